@@ -17,7 +17,7 @@ export SEED
 unexport GPCS_TEST_TIER
 
 # The commits of the earlier releases with which gpcs must stay compatible, oldest first.
-RELEASES ?= 5a88f8d,cd97f134,b16bfb6d
+RELEASES ?= 5a88f8d,cd97f134,b16bfb6d,6dd004ad
 VERSION ?= $(shell sed -n 's/^var Version = "\(.*\)"/\1/p' internal/base/version/release.go)
 NODES ?= 5
 FROM ?= 0
@@ -44,6 +44,7 @@ man: build ## Generate the manual pages in bin/man
 # The links to gpcs (pcs, crm_mon and so on) get their own directory, which is in the agents' PATH.
 # The packages also put them into /usr/sbin.
 install: build man ## Install below DESTDIR, which defaults to /
+	$(if $(filter-out /,$(DESTDIR)),,cat packaging/transitional/guard packaging/upgrade-guard | sh)
 	packaging/stage "$(or $(DESTDIR),/)" bin
 
 ARCH ?= amd64 arm64
@@ -97,6 +98,7 @@ lint-packages: ## Check the packages in dist/repo with lintian, rpmlint and syst
 	packaging/verify-units
 	packaging/verify-selinux
 	packaging/verify-rpm
+	packaging/verify-deb
 
 # This checks the commands, options, routes, outputs and stored files of the releases. It then builds each release and
 # upgrades a cluster from it on all nodes at once. From the last release it also upgrades node by node: with the stored
@@ -227,6 +229,9 @@ twin: build ## Run SEQUENCES of commands and faults on gpcs and on the stack in 
 
 twin-timed: build ## Check in SEQUENCES of timed faults that gpcs stops and fences no more than Pacemaker (root)
 	$(GO) run ./test/twin -timed -steps 5 -parallel 2 -from $(FROM) -seeds $(SEQUENCES)
+
+twin-fencing: build ## Compare SEQUENCES of recoveries with slow and failing fence devices with Pacemaker's (root)
+	$(GO) run ./test/twin -fencing -steps 3 -parallel 2 -attempts 3 -from $(FROM) -seeds $(SEQUENCES)
 
 # The scripts are generated configurations, joins and node losses.
 SCRIPTS ?= 660

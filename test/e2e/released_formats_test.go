@@ -12,7 +12,7 @@ import (
 	"gpcs/test/failover"
 )
 
-// storedMembers are the members of the cluster in formats 2 and 3. node4 is its qnetd server and node5 a remote node.
+// storedMembers are the members of the cluster from format 2 on. node4 is its qnetd server and node5 a remote node.
 var storedMembers = []string{"node1", "node2", "node3"}
 
 // Data stored by release cd97f134 still works without any manual step: the history, secrets, quorum device certificates
@@ -26,20 +26,31 @@ func TestStoredByARelease_Format2(t *testing.T) {
 
 // Release 0.2.0 also stored named tokens, permissions, overrides and exported configurations.
 func TestStoredByARelease_Format3(t *testing.T) {
+	slowTier(t)
+	checkStoredWithBackups(t, format3, "c22")
+}
+
+// Release 0.3.0 also stored a check with its follower, a health port, both brakes, an accepted finding and a drill.
+func TestStoredByARelease_Format4(t *testing.T) {
 	fastTier(t)
-	c := startStored(t, binDir, format3)
-	checkStored(t, c, format3)
+	checkStoredWithBackups(t, format4, "c36")
+}
+
+// checkStoredWithBackups starts the cluster of format 3 or later, undoes the given change, and uses both backups.
+func checkStoredWithBackups(t *testing.T, format, lastChange string) {
+	c := startStored(t, binDir, format)
+	checkStored(t, c, format)
 	// The exported file takes its passwords from the environment.
 	diff := runOn(t, c, "node1", "env", "SECRET_FENCE_NODE1_PASSWORD=secret", "SECRET_FENCE_NODE2_PASSWORD=secret",
 		"SECRET_FENCE_NODE3_PASSWORD=secret", "pcs", "config", "diff", "/root/backup.yaml")
 	if diff != (failover.Result{}) {
 		t.Errorf("pcs config diff of the exported file = %+v, want no difference", diff)
 	}
-	checkUndo(t, c, "c22")
+	checkUndo(t, c, lastChange)
 	must(t, c, "node1", "pcs", "cluster", "stop", "--all")
 	must(t, c, "node1", "pcs", "config", "restore", "/root/backup.tar.bz2")
 	must(t, c, "node1", "pcs", "cluster", "start", "--all", "--wait=60")
-	eventually(t, func() error { return storedResourcesRun(c) })
+	eventually(t, func() error { return storedResourcesRun(c, format) })
 }
 
 // checkUndo checks that "pcs undo" with the given arguments reverts the release's last change.
@@ -51,7 +62,7 @@ func checkUndo(t *testing.T, c *failover.Cluster, args ...string) {
 	}
 }
 
-// startStored starts the cluster of format 2 or 3 with the programs in the given directory.
+// startStored starts the cluster of format 2 or later with the programs in the given directory.
 func startStored(t *testing.T, programs, format string) *failover.Cluster {
 	t.Helper()
 	c := storedNodes(t, programs, format, 5)
@@ -64,13 +75,13 @@ func startStored(t *testing.T, programs, format string) *failover.Cluster {
 	return c
 }
 
-// checkStored compares the cluster of format 2 or 3 with what the release reported before it stopped.
+// checkStored compares the cluster of format 2 or later with what the release reported before it stopped.
 func checkStored(t *testing.T, c *failover.Cluster, format string) {
 	t.Helper()
 	if err := c.AwaitOnline(stepTimeout, storedMembers...); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, func() error { return storedResourcesRun(c) })
+	eventually(t, func() error { return storedResourcesRun(c, format) })
 	for name, command := range map[string]string{
 		"configuration.xml": "pcs cluster cib scope=configuration",
 		"quorum-config.txt": "pcs quorum config",
@@ -96,32 +107,50 @@ func checkStored(t *testing.T, c *failover.Cluster, format string) {
 			t.Errorf("the history lacks the release's event %s", id)
 		}
 	}
-	if format == format3 {
-		checkFormat3Additions(t, c)
+	switch format {
+	case format3:
+		checkFormat3Additions(t, c, format, time.Date(2027, 12, 29, 3, 37, 53, 0, time.UTC))
+	case format4:
+		checkFormat3Additions(t, c, format, time.Date(2027, 12, 31, 4, 49, 11, 0, time.UTC))
+		checkFormat4Additions(t, c)
 	}
 }
 
-// checkFormat3Additions checks the permissions, the named token and the override. The last two expire on 2027-12-29.
-func checkFormat3Additions(t *testing.T, c *failover.Cluster) {
+// checkFormat4Additions checks the drill's result and the health port. The other additions are in the configuration.
+func checkFormat4Additions(t *testing.T, c *failover.Cluster) {
+	t.Helper()
+	got := must(t, c, "node1", "env", "TZ=UTC", "pcs", "cluster", "drill", "--status")
+	if want := releasedOutput(t, format4, "drill.txt"); got != want {
+		t.Errorf("the drill's result is\n%s\nwant\n%s", got, want)
+	}
+	eventually(t, func() error {
+		_, err := c.Sh("node1", "curl -fsS http://"+activeNode(t, c)+":8080/web_server")
+		return err
+	})
+}
+
+// checkFormat3Additions checks the permissions, the named token and the override. The override ends at expiry, and the
+// token on the same day.
+func checkFormat3Additions(t *testing.T, c *failover.Cluster, format string, expiry time.Time) {
 	t.Helper()
 	for _, node := range storedMembers {
 		got := must(t, c, node, "pcs", "pcsd", "permissions", "list")
-		if want := releasedOutput(t, format3, "permissions.txt"); got != want {
+		if want := releasedOutput(t, format, "permissions.txt"); got != want {
 			t.Errorf("the permissions on %s are\n%s\nwant\n%s", node, got, want)
 		}
 	}
-	if time.Now().After(time.Date(2027, 12, 29, 0, 0, 0, 0, time.UTC)) {
+	if time.Now().After(expiry.Truncate(24 * time.Hour)) {
 		t.Log("NOT RUN: the checks of the stored token and override, which have expired")
 		return
 	}
-	header := "Authorization: Bearer " + strings.TrimSpace(releasedOutput(t, format3, "token.txt"))
+	header := "Authorization: Bearer " + strings.TrimSpace(releasedOutput(t, format, "token.txt"))
 	for path, want := range map[string]string{"/metrics": "200", api.PathState: "403"} { // the token's scope is metrics
 		got := must(t, c, "node1", "curl", "-sk", "-o", "/dev/null", "-w", "%{http_code}", "-H", header, "https://node1:2224"+path)
 		if got != want {
 			t.Errorf("GET %s with the stored token = status %s, want %s", path, got, want)
 		}
 	}
-	const override = "at 2027-12-29 03:37:53 (set by root: an override that has not expired)"
+	override := "at " + expiry.Format(time.DateTime) + " (set by root: an override that has not expired)"
 	if status := must(t, c, "node1", "env", "TZ=UTC", "pcs", "status"); !strings.Contains(status, override) {
 		t.Errorf("the status lacks %q:\n%s", override, status)
 	}
@@ -140,7 +169,7 @@ func eventIDs(t *testing.T, text string) (ids []string) {
 }
 
 // storedResourcesRun returns an error unless all resources run, the quorum device votes, and no change was lost.
-func storedResourcesRun(c *failover.Cluster) error {
+func storedResourcesRun(c *failover.Cluster, format string) error {
 	status, err := c.Sh("node1", "pcs status && pcs quorum status")
 	if err != nil {
 		return err
@@ -150,8 +179,12 @@ func storedResourcesRun(c *failover.Cluster) error {
 			return fmt.Errorf("the status lacks %q:\n%s", want, status)
 		}
 	}
-	if strings.Count(status, "Started node") != 7 || strings.Contains(status, "Failed") || strings.Contains(status, "lost-changes") {
-		return fmt.Errorf("want 7 started resources, no failure and no lost changes:\n%s", status)
+	started := 7
+	if format == format4 {
+		started++ // second_ip, which follows the check
+	}
+	if strings.Count(status, "Started node") != started || strings.Contains(status, "Failed") || strings.Contains(status, "lost-changes") {
+		return fmt.Errorf("want %d started resources, no failure and no lost changes:\n%s", started, status)
 	}
 	return nil
 }

@@ -20,6 +20,7 @@ const (
 	format1 = "../fixtures/format-1/" // 5a88f8d: three members
 	format2 = "../fixtures/format-2/" // cd97f134: three members, a qnetd server and a remote node
 	format3 = "../fixtures/format-3/" // b16bfb6d: the same nodes as in format 2
+	format4 = "../fixtures/format-4/" // 6dd004ad: the same nodes as in format 2
 )
 
 // Nodes can start with the files of an earlier release, without manual steps or data loss.
@@ -40,11 +41,16 @@ func TestStoredByARelease_Format1(t *testing.T) {
 	eventually(t, func() error { return format1Runs(c) })
 }
 
+// useStoredUID gives hacluster the user ID that it had when the files were stored, because a named token is tied to that
+// ID. An account that has this ID on the test host gets hacluster's.
+const useStoredUID = `sed -i -E -e "s/^([^:]+:[^:]*):102:/\1:$(id -u hacluster):/" -e 's/^(hacluster:[^:]*):[0-9]+:/\1:102:/' /etc/passwd`
+
 // storedNodes returns nodes that have booted with the files that a release stored.
 func storedNodes(t *testing.T, programs, format string, count int) *failover.Cluster {
 	t.Helper()
 	c := newNodesWith(t, sandbox.Options{Nodes: count, BMC: true, BinDir: programs})
 	for _, n := range c.Nodes() {
+		sh(t, c, n, useStoredUID)
 		archive, err := os.Open(format + "nodes.tar.gz")
 		if err != nil {
 			t.Fatal(err)

@@ -19,7 +19,7 @@ import (
 var releases = flag.String("releases", "", "comma-separated commits of the releases to upgrade from, oldest first")
 
 // releaseFormats maps each release to the files that it stored.
-var releaseFormats = map[string]string{"5a88f8d": format1, "cd97f134": format2, "b16bfb6d": format3}
+var releaseFormats = map[string]string{"5a88f8d": format1, "cd97f134": format2, "b16bfb6d": format3, "6dd004ad": format4}
 
 // A cluster that runs any release can be upgraded on all nodes at once, and one that runs the previous release also
 // node by node. The resources keep running, and nothing is lost.
@@ -37,6 +37,9 @@ func TestUpgradeFromReleases(t *testing.T) {
 			}
 			old := buildRelease(t, commit)
 			t.Run("all at once", func(t *testing.T) { upgradeAllAtOnce(t, old, format) })
+			if i == len(commits)-2 {
+				t.Run("rolling is refused", func(t *testing.T) { refuseRollingUpgrade(t, old) })
+			}
 			if i == len(commits)-1 {
 				t.Run("rolling with stored data", func(t *testing.T) { upgradeStoredNodeByNode(t, old, format) })
 				t.Run("rolling with watchdogs", func(t *testing.T) { upgradeWithWatchdogs(t, old) })
@@ -68,6 +71,36 @@ func upgradeAllAtOnce(t *testing.T, old, format string) {
 	}
 	sh(t, c, "node1", "pcs cluster start --all --wait=60 && pcs status wait 60 && pcs property set maintenance-mode="+storedMode)
 	check()
+	undisturbed()
+}
+
+// refuseRollingUpgrade upgrades one of three nodes from a release that is too old. The package refuses that while the
+// node is a member. Afterwards the node cannot join, and starts nothing although it ignores its lack of quorum.
+func refuseRollingUpgrade(t *testing.T, old string) {
+	c := newPristineNodes(t, sandbox.Options{Nodes: 3, BinDir: old})
+	if err := c.Tutorial(); err != nil {
+		t.Fatal(err)
+	}
+	guard, err := os.ReadFile("../../packaging/upgrade-guard")
+	if err != nil {
+		t.Fatal(err)
+	}
+	sh(t, c, "node1", "pcs property set no-quorum-policy=ignore && pcs resource ban virtual_ip node3 && pcs status wait 60 && "+
+		"pcs resource clear virtual_ip && pcs status wait 60")
+	undisturbed := watchDisturbances(t, c)
+	if r := runOn(t, c, "node3", "sh", "-ec", string(guard)); r.Code != 1 || !strings.Contains(r.Stderr, "cannot share a cluster") {
+		t.Errorf("the package's guard on a member = %+v, want a refusal", r)
+	}
+	must(t, c, "node3", "pcs", "cluster", "stop")
+	must(t, c, "node3", "sh", "-ec", string(guard))
+	upgradeNode(t, c, "node3")
+	must(t, c, "node3", "pcs", "cluster", "start")
+	awaitOutput(t, c, "node1", "pcs status", "gpcs here is too old")
+	awaitOutput(t, c, "node3", "pcs status", "has quorum with an incompatible gpcs release")
+	awaitOutput(t, c, "node3", "cibadmin --query", "virtual_ip_monitor_0")
+	if cib := sh(t, c, "node3", "pcs status wait 60 && cibadmin --query"); strings.Contains(cib, "_start_0") {
+		t.Errorf("the upgraded node has started a resource:\n%s", cib)
+	}
 	undisturbed()
 }
 
@@ -128,6 +161,9 @@ func upgradeWithoutNames(t *testing.T, old string) {
 	}
 	must(t, c, "node3", "pcs", "cluster", "start")
 	check("node1 node2 node3")
+	// node3 keeps the short tolerance, which must not keep a resource with data from starting on an upgraded node.
+	sh(t, c, "node1", "pcs resource create data ocf:heartbeat:symlink link=/run/data target=/etc --disabled && "+
+		"pcs constraint location data prefers node1 && pcs resource enable data --wait=60")
 	if out := must(t, c, "node1", "cibadmin", "--query"); strings.Contains(out, `operation="stop"`) {
 		t.Errorf("a resource was stopped:\n%s", out)
 	}

@@ -75,6 +75,13 @@ func restartDaemon(t *testing.T, c *failover.Cluster, node string) {
 	})
 }
 
+// allowSlowRestarts makes the lease outlast a restart of gpcsd on a busy machine. With the short default, a node whose
+// daemon is away for a second removes its virtual IPs and fails its health checks.
+func allowSlowRestarts(t *testing.T, c *failover.Cluster) {
+	t.Helper()
+	sh(t, c, "node1", "pcs cluster config update totem token=30000 && pcs status wait 30")
+}
+
 const nextVersion = "99.0"
 
 // buildNextGpcsd builds a gpcsd with the next feature level and returns its path.

@@ -32,7 +32,7 @@ func releasePackages(t *testing.T, r release) string {
 }
 
 // releases lists the earlier releases. Only the last one can share a cluster with this version.
-var releases = []release{{"5a88f8d", "0.1.0"}, {"cd97f134", "0.1.0"}, {"b16bfb6d", "0.2.0"}}
+var releases = []release{{"5a88f8d", "0.1.0"}, {"cd97f134", "0.1.0"}, {"b16bfb6d", "0.2.0"}, {"6dd004ad", "0.3.0"}}
 
 type release struct{ commit, version string }
 
@@ -111,7 +111,7 @@ func TestUpgrade_RemovesAptPinAndSource(t *testing.T) {
 	l.wantOutput("node1", "dpkg-query -W -f '${Version}' pcs", "0~gpcs")
 	l.tutorial()
 
-	l.checkUpgrade(true, func(node string) {
+	l.checkUpgrade(false, func(node string) {
 		if node == "node1" {
 			l.addAptRepository(node)
 			l.on(node, "mv /etc/apt/preferences.d/gpcs /root/pin")
