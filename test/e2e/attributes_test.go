@@ -50,7 +50,8 @@ func TestAttributes_SurvivePartitionAndCrash(t *testing.T) {
 	old := daemonPID(t, c, "node3")
 	sh(t, c, "node3", "kill -9 "+old)
 	eventually(t, func() error {
-		if state, err := c.State("node3"); err != nil || !state.Running || sh(t, c, "node3", "pgrep -xo gpcsd || true") == old {
+		pid := sh(t, c, "node3", "pgrep -xo gpcsd || true") // read first, because the old daemon may still answer
+		if state, err := c.State("node3"); err != nil || !state.Running || pid == old {
 			return fmt.Errorf("gpcsd of node3 is not back: %v", err)
 		}
 		return nil

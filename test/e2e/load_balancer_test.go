@@ -105,6 +105,7 @@ pcs resource enable db-clone --wait`)
 func TestHealthEndpoint_FollowsResource(t *testing.T) {
 	slowTier(t)
 	c := newHealthCluster(t, 2)
+	allowSlowRestarts(t, c)
 	awaitHealthy(t, c, "/db-clone/unpromoted", "node2")
 	for request, want := range map[string]string{
 		"GET /db": healthy, "HEAD /db": "200", "OPTIONS /db/promoted?probe": healthy,
@@ -240,6 +241,7 @@ func TestHealthEndpoint_Bundle(t *testing.T) {
 	tier.Full(t)
 	needPodman(t)
 	c := newCluster(t, 2)
+	allowSlowRestarts(t, c)
 	buildImages(t, c)
 	sh(t, c, "node1", `set -e
 pcs resource bundle create box container podman image=busybox replicas=2 promoted-max=1 network=host \

@@ -29,14 +29,8 @@ func TestRules_UseLocalTime(t *testing.T) {
 	}
 	zone := base64.StdEncoding.EncodeToString(fixedZoneFile(time.Duration(local-utc) * time.Hour))
 	for _, node := range c.Nodes() {
-		old := daemonPID(t, c, node)
-		sh(t, c, node, "rm -f /etc/localtime && echo "+zone+" | base64 -d > /etc/localtime && kill "+old)
-		eventually(t, func() error {
-			if _, err := c.State(node); err != nil || sh(t, c, node, "pgrep -xo gpcsd || true") == old {
-				return fmt.Errorf("gpcsd of %s has not restarted: %v", node, err)
-			}
-			return nil
-		})
+		sh(t, c, node, "rm -f /etc/localtime && echo "+zone+" | base64 -d > /etc/localtime")
+		restartDaemon(t, c, node)
 	}
 	if err := c.Setup(); err != nil {
 		t.Fatal(err)

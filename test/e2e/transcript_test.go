@@ -69,7 +69,7 @@ var varying = []struct {
 	{regexp.MustCompile(`version [0-9][^)]*\)`), "version V)"},
 	{regexp.MustCompile(`feature set [0-9.]+`), "feature set V"},
 	{regexp.MustCompile(`Ring ID: .*`), "Ring ID: R"},
-	{regexp.MustCompile(`(?m)^(Links|gpcs Version):\n(  .*\n)+\n`), ""},
+	{regexp.MustCompile(`(?m)^(Timeouts|Links|gpcs Version):\n(  .*\n)+\n`), ""},
 	{regexp.MustCompile(`[ \t]+\n`), "\n"},
 }
 
