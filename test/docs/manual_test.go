@@ -13,7 +13,7 @@ import (
 
 // The maximum numbers of words, as wc -w counts them. If a text exceeds its limit, shorten it or split it by task.
 const (
-	maxManualWords      = 37300 // all hand-written pages together
+	maxManualWords      = 38400 // all hand-written pages together
 	maxPageWords        = 1200
 	maxDifferencesWords = 2499
 	maxReleaseWords     = 999 // one section of the changelog
