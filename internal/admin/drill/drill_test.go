@@ -275,6 +275,34 @@ func TestTracker_FindsOutages(t *testing.T) {
 	}
 }
 
+// A busy observer can read a response after later attempts have failed. That does not show that the service was up again.
+func TestTracker_LateResponseDoesNotSplitOutage(t *testing.T) {
+	type result struct {
+		beganMS, endMS int64
+		err            error
+	}
+	refused := errors.New("refused")
+	one := []drilljob.Outage{{StartMS: 0, DurationMS: 500}}
+	for name, test := range map[string]struct {
+		results []result
+		want    []drilljob.Outage
+	}{
+		"after the failure":  {[]result{{10, 11, refused}, {1, 30, nil}}, one},
+		"before the failure": {[]result{{1, 30, nil}, {10, 31, refused}}, one},
+		"two responses":      {[]result{{10, 11, refused}, {1, 30, nil}, {2, 35, nil}}, one},
+		"real recovery": {[]result{{10, 11, refused}, {20, 30, nil}},
+			[]drilljob.Outage{{StartMS: 0, DurationMS: 30}, {StartMS: 30, DurationMS: 470}}},
+	} {
+		tracker := NewTracker(0, time.UnixMilli(0))
+		for _, r := range append(test.results, result{40, 41, refused}, result{499, 500, nil}) {
+			tracker.Add(time.UnixMilli(r.beganMS), time.UnixMilli(r.endMS), r.err)
+		}
+		if got := tracker.Measurement(time.UnixMilli(500)).Outages; !slices.Equal(got, test.want) {
+			t.Errorf("%s: outages = %+v, want %+v", name, got, test.want)
+		}
+	}
+}
+
 func TestWriteHTML_EscapesText(t *testing.T) {
 	w := newWorld(t)
 	w.must(w.start())

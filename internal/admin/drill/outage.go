@@ -33,7 +33,19 @@ type Measurement struct {
 // gap is the time between two consecutive successful attempts.
 type gap struct {
 	from, to time.Time
-	failed   bool // an attempt that began during the gap has failed, which makes the gap an outage
+	// upAt is the start of the newest attempt that had succeeded when the gap began.
+	upAt time.Time
+	// downAt is the start of the newest failed attempt that began during the gap, or zero if none has failed.
+	downAt time.Time
+}
+
+func (g gap) isOutage() bool { return !g.downAt.IsZero() }
+
+// addFailure records a failed attempt, unless it began outside the gap.
+func (g *gap) addFailure(began time.Time) {
+	if !began.Before(g.from) && (g.to.IsZero() || began.Before(g.to)) && began.After(g.downAt) {
+		g.downAt = began
+	}
 }
 
 // Tracker derives outages from the results of a probe. It is not safe for concurrent use.
@@ -56,21 +68,24 @@ func NewTracker(step int, now time.Time) *Tracker {
 func (t *Tracker) Add(began, now time.Time, err error) {
 	if err != nil {
 		t.disturbed, t.lastError = now, err.Error()
-		t.open.failed = t.open.failed || !began.Before(t.open.from)
-		for i, g := range t.gaps {
-			t.gaps[i].failed = g.failed || !began.Before(g.from) && began.Before(g.to)
+		t.open.addFailure(began)
+		for i := range t.gaps {
+			t.gaps[i].addFailure(began)
 		}
 		return
 	}
-	t.gaps = slices.DeleteFunc(t.gaps, func(g gap) bool { return !g.failed && now.Sub(g.to) > 2*stableAfter })
+	t.gaps = slices.DeleteFunc(t.gaps, func(g gap) bool { return !g.isOutage() && now.Sub(g.to) > 2*stableAfter })
 	t.open.to = now
-	if length := now.Sub(t.open.from); t.open.failed || length > ProbeInterval*3/2 {
+	if length := now.Sub(t.open.from); t.open.isOutage() || length > ProbeInterval*3/2 {
 		t.gaps = append(t.gaps, t.open)
 		if length > stableAfter/4 {
 			t.disturbed = now
 		}
 	}
-	t.open = gap{from: now}
+	t.open = gap{from: now, upAt: t.open.upAt}
+	if began.After(t.open.upAt) {
+		t.open.upAt = began
+	}
 }
 
 // Measurement returns the state of the probe at now. Durations are not affected if the clock is set.
@@ -78,13 +93,18 @@ func (t *Tracker) Measurement(now time.Time) *Measurement {
 	ms := func(at time.Time) int64 { return t.started.UnixMilli() + at.Sub(t.started).Milliseconds() }
 	m := &Measurement{Step: t.step, StartedMS: ms(t.started), NowMS: ms(now), Error: t.lastError,
 		Up: now.Sub(t.disturbed) >= stableAfter && now.Sub(t.open.from) < stableAfter/4}
-	for i, g := range append(slices.Clone(t.gaps), gap{t.open.from, now, t.open.failed}) {
-		if !g.failed {
+	open := t.open
+	open.to = now
+	var downAt time.Time // of the previous outage
+	for i, g := range append(slices.Clone(t.gaps), open) {
+		if !g.isOutage() {
 			continue
 		}
-		if len(m.Outages) < maxOutages {
+		// A late response to an attempt from before the failure does not end an outage.
+		if len(m.Outages) == 0 || g.upAt.After(downAt) && len(m.Outages) < maxOutages {
 			m.Outages = append(m.Outages, drilljob.Outage{StartMS: ms(g.from)})
 		}
+		downAt = g.downAt
 		last := &m.Outages[len(m.Outages)-1]
 		last.DurationMS, last.Ongoing = ms(g.to)-last.StartMS, i == len(t.gaps)
 	}
