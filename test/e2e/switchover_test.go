@@ -3,6 +3,7 @@ package e2e
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -168,8 +169,10 @@ pcs constraint colocation add clients with Promoted db-clone`)
 	}
 	eventually(t, func() error { return noSwitchoverConstraint(t, c, "node2") })
 	eventually(t, func() error {
-		if roles := sh(t, c, "node2", "cat /run/role") + " " + sh(t, c, "node3", "cat /run/role"); strings.Count(roles, "unpromoted") != 1 {
-			return fmt.Errorf("the roles of node2 and node3 are %q, want one primary", roles)
+		const readRole = "cat /run/role || echo stopped" // the old primary, node3, has to start again
+		roles := []string{sh(t, c, "node2", readRole), sh(t, c, "node3", readRole)}
+		if !slices.Contains(roles, "promoted") || !slices.Contains(roles, "unpromoted") {
+			return fmt.Errorf("the roles of node2 and node3 are %q, want one primary and one replica", roles)
 		}
 		return nil
 	})
@@ -186,7 +189,7 @@ func TestSwitchover_AgentKeepsItsScores(t *testing.T) {
 	sh(t, c, "node1", `pcs property set stonith-enabled=false && pcs resource create db ocf:test:Late \
 	op monitor interval=1s role=Promoted op monitor interval=2s role=Unpromoted promotable && pcs status wait 30`)
 	const remedy = "run 'pcs resource switchover db-clone node1'"
-	sh(t, c, "node1", "pcs resource switchover db-clone >/run/out 2>&1 &")
+	sh(t, c, "node1", "touch /run/out; pcs resource switchover db-clone >/run/out 2>&1 &")
 	err := wait.Poll(5*time.Minute, time.Second, func() error {
 		if out := sh(t, c, "node1", "cat /run/out"); !strings.Contains(out, remedy) {
 			return fmt.Errorf("the command has printed %q, want %q", out, remedy)
