@@ -87,10 +87,6 @@ func runInit(b childConfig) error {
 	if err := unix.Sethostname([]byte(b.Node)); err != nil {
 		return err
 	}
-	// After this call, /proc/self/cgroup and the cgroup file system show only the node's subtree.
-	if err := unix.Unshare(unix.CLONE_NEWCGROUP); err != nil && !errors.Is(err, unix.EINVAL) {
-		return fmt.Errorf("cannot create a cgroup namespace: %w", err)
-	}
 	if err := enterDisk(b); err != nil {
 		return err
 	}

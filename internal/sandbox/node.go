@@ -57,7 +57,9 @@ func (s *Sandbox) boot(node string) error {
 		}
 		return plug(hub, pid, cable{managementBridge, "vm-" + node, managementLink, managementAddress(number), 1, byte(number)})
 	}
-	flags := uintptr(unix.CLONE_NEWNS | unix.CLONE_NEWUTS | unix.CLONE_NEWIPC | unix.CLONE_NEWPID | unix.CLONE_NEWNET)
+	// The init is created in the node's cgroup, which therefore becomes the root of the new cgroup namespace.
+	const flags = unix.CLONE_NEWNS | unix.CLONE_NEWUTS | unix.CLONE_NEWIPC | unix.CLONE_NEWPID | unix.CLONE_NEWNET |
+		unix.CLONE_NEWCGROUP
 	if err := s.launch(argInit, node, flags, wiring); err != nil {
 		return fmt.Errorf("%s failed to boot: %w", node, err)
 	}

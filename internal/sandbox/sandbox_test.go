@@ -158,6 +158,20 @@ func TestUp_IsolatesNodes(t *testing.T) {
 	}
 }
 
+// Any thread of a node's init may start the service, so all of them must be in the node's cgroup namespace.
+func TestUp_HidesHostCgroups(t *testing.T) {
+	s := up(t, 1)
+	if cgroupRoot() == "" {
+		t.Skip("NOT RUN: the host has no cgroup v2")
+	}
+	if got := shell(t, s, "node1", "readlink /proc/[0-9]*/task/*/ns/cgroup | sort -u"); strings.Count(got, "cgroup") != 1 {
+		t.Errorf("cgroup namespaces of the node's threads:\n%s\nwant one", got)
+	}
+	if got := shell(t, s, "node1", "grep ^0: /proc/1/cgroup"); got != "0::/" {
+		t.Errorf("cgroup of the node's init = %q, want the root", got)
+	}
+}
+
 func TestExitCode_MatchesShell(t *testing.T) {
 	s := up(t, 1)
 	for script, want := range map[string]int{"exit 0": 0, "exit 7": 7, "kill -9 $$": 137, "no-such-program": 127} {
