@@ -42,7 +42,7 @@ func TestHistory_RecordsChangesAndFailover(t *testing.T) {
 	for _, q := range []struct{ command, want string }{
 		{"pcs why vip", "moved from node1, which was lost (v"},
 		{"pcs blame vip", "pcs resource create vip"},
-		{"pcs at c2 status", "Online: [ node1 node2 node3 ]"},
+		{"pcs at c4 status", "Online: [ node1 node2 node3 ]"}, // c1 and c2 can precede the nodes' joins
 		{"pcs history --kind command", "pcs resource refresh vip"},
 		{"pcs history --kind command", "probe again"},
 		{"PCS_AUTO_COMPLETE=1 COMP_WORDS='pcs undo c' COMP_LENGTHS='3 4 1' COMP_CWORD=2 pcs", "c3\nc2"},
