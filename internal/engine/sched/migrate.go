@@ -67,6 +67,10 @@ func (as *actionSet) orderMigration(o *ordering) {
 		flags |= ifFirstUnmigratable
 	}
 	switch {
+	case as.nativeRules() && thenTask == ophistory.Stop && o.firstAct.leavesNodeOf(b):
+		// The action uses the old connection, even if it is part of a live migration.
+		as.addOrdering(ordering{first: a, firstAct: o.firstAct, firstKey: o.firstKey, then: b, thenKey: b.key(ophistory.MigrateTo),
+			flags: ordered | guestAllowed})
 	case thenTask == ophistory.Start && (firstTask == ophistory.Start || firstTask == ophistory.Promote):
 		if a.AllowMigrate && firstTask == ophistory.Start {
 			as.orderRaw(a, ophistory.MigrateFrom, b, ophistory.MigrateTo, ordered)

@@ -75,6 +75,11 @@ func (a *action) leavesNode() bool {
 	return a.task == ophistory.Stop || a.task == ophistory.MigrateTo || a.task == ophistory.MigrateFrom
 }
 
+// leavesNodeOf reports whether a, which may be nil, is such an action on the node behind the connection conn.
+func (a *action) leavesNodeOf(conn *resource) bool {
+	return a != nil && a.leavesNode() && a.node != nil && a.node.Connection == conn
+}
+
 // orderOnGuest orders an action on a guest node after the start, or before the stop, of the guest's launcher and
 // connection.
 func (ab *actionBuilder) orderOnGuest(a *action, conn *resource) {
