@@ -80,6 +80,7 @@ func (c *Core) Cluster(now time.Time, s Cluster) []Effect {
 			c.readOwnDevices(now, func(fence.Device) bool { return true })
 		}
 	}
+	c.forgetRefutedReports(before.Suspects)
 	if s.DC == before.DC && reflect.DeepEqual(s.View, before.View) {
 		return c.advance(now)
 	}

@@ -138,9 +138,8 @@ func (c *Core) handle(now time.Time, from uint32, kind string, body any) {
 	}
 }
 
-// SendFailed handles a Send effect whose message could not be sent. A lost response to an administrator needs no
-// handling, because its outcome is also in the fencing history. Lost test requests and results need none either,
-// because they are sent again.
+// SendFailed handles a Send effect whose message could not be sent. Lost test requests and results need no
+// handling, because they are sent again.
 func (c *Core) SendFailed(now time.Time, s Send, err error) []Effect {
 	switch s.Kind {
 	case kindJob:

@@ -233,3 +233,12 @@ func (c *Core) forgetReturnedSuspects() {
 		}
 	}
 }
+
+// forgetRefutedReports drops the reports about the former suspects that are heard again.
+func (c *Core) forgetRefutedReports(formerSuspects []uint32) {
+	for _, id := range formerSuspects {
+		if c.node(id).Online && !slices.Contains(c.cluster.Suspects, id) {
+			clear(c.suspectOf(id).off)
+		}
+	}
+}

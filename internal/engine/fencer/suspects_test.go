@@ -137,3 +137,16 @@ func TestCore_ReportOfEarlierReleaseEndsNoWait(t *testing.T) {
 	c.pass(time.Millisecond)
 	c.wantLog("n1 off n3 with board")
 }
+
+func TestCore_HearingSuspectRefutesOffReport(t *testing.T) {
+	c := newCheckedCluster(t, bmc)
+	c.suspect(3)
+	c.reportPower(1, true) // the expulsion spares n3, because it is heard again
+	c.suspects = nil
+	c.tickAll()
+	c.lose(3)
+	c.log = nil
+	if c.fence("n3", 15000); len(c.running) > 0 {
+		t.Errorf("the fencing skipped its delay: %v", c.log)
+	}
+}
