@@ -55,17 +55,19 @@ func Missing(have, list []Record) []Record {
 	return slices.DeleteFunc(slices.Clone(have), func(r Record) bool { return known[r.ID] })
 }
 
-// Offer returns the operations that add missing ledger records to the CIB. It adds only the newest ones, so
-// that the CIB does not exceed maxRecords.
+// Offer returns the operations that add missing ledger records to the CIB. Of the records of both, the CIB keeps the
+// newest maxRecords.
 func Offer(doc *cib.Document, ledger []Record) []cib.Op {
 	have := Records(doc)
-	ledger = ledger[max(0, len(ledger)-maxRecords):]
-	missing := Missing(ledger, have)
-	missing = missing[max(0, len(missing)-max(0, maxRecords-len(have))):]
+	newest := Merge(have, ledger)
+	newest = newest[max(0, len(newest)-maxRecords):]
 	var ops []cib.Op
-	for _, r := range missing {
+	for _, r := range Missing(newest, have) {
 		r.Archived = true
 		ops = append(ops, add(r))
+	}
+	for _, r := range Missing(have, newest) {
+		ops = append(ops, drop(r))
 	}
 	return ops
 }

@@ -2,6 +2,7 @@ package fence
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"gpcs/internal/cib"
@@ -77,8 +78,17 @@ func TestOffer_RestoresRecordsToNewCIB(t *testing.T) {
 	if len(long) != maxRecords {
 		t.Errorf("the CIB holds %d records, want %d", len(long), maxRecords)
 	}
-	if ops := Offer(doc, long); len(ops) != maxRecords-3 {
-		t.Errorf("Offer() added %d records, want %d", len(ops), maxRecords-3)
+	doc = mustApply(t, doc, Offer(doc, long))
+	if got := Records(doc); len(got) != maxRecords || len(Missing(long, got)) > 0 {
+		t.Errorf("after Offer(), the CIB holds %d records, want the newest %d", len(got), maxRecords)
+	}
+	cutOff := Chain(Record{ID: "cut-off", Target: "n1", Action: Off, State: Success, Fabric: true}, LastHash(long))
+	doc = mustApply(t, doc, Offer(doc, append(long, cutOff)))
+	if got := Records(doc); len(got) != maxRecords || LastHash(got) != cutOff.Hash {
+		t.Errorf("a full CIB holds %d records and ends with %+v, want %d and the offered record", len(got), got[len(got)-1], maxRecords)
+	}
+	if ops := Offer(doc, slices.Concat(list, long)); ops != nil {
+		t.Errorf("Offer() of older records = %v, want nil", ops)
 	}
 }
 

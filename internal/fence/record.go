@@ -41,8 +41,8 @@ type Record struct {
 	CompletedMS int64  `json:"completed_ms"`       // ms since 1970
 	Prev        string `json:"prev,omitempty"`
 	Hash        string `json:"hash"`
-	// Fabric is true if one of the devices provided unfencing at the time. The hash does not cover this field, so that
-	// earlier releases can verify the record.
+	// Fabric is true if one of the devices provided unfencing at the time. A failed unfencing has it only if a device
+	// reported the target as cut off. The hash does not cover this field, so that earlier releases can verify the record.
 	Fabric bool `json:"fabric,omitempty"`
 	// Archived is true if the record is from an earlier run of the cluster or was removed by a history cleanup. It is
 	// then in the ledger, but not in the history. The hash does not cover this field.
@@ -138,9 +138,13 @@ func LastHash(list []Record) string {
 func Append(doc *cib.Document, r Record) []cib.Op {
 	ops := []cib.Op{add(r)}
 	if list := Records(doc); len(list) >= maxRecords {
-		ops = append(ops, cib.Op{Kind: cib.Delete, Path: "/cib/status/" + HistoryTag + "/" + eventTag + "[@id='" + list[0].ID + "']"})
+		ops = append(ops, drop(list[0]))
 	}
 	return ops
+}
+
+func drop(r Record) cib.Op {
+	return cib.Op{Kind: cib.Delete, Path: "/cib/status/" + HistoryTag + "/" + eventTag + "[@id='" + r.ID + "']"}
 }
 
 func add(r Record) cib.Op {
