@@ -35,6 +35,9 @@ type Job struct {
 	// OnlyIfAutomatic is true if the DC could not read the agent's metadata for an unfencing. The executor acts only if
 	// the agent's on action has automatic="1", and replies Unfit if it does not.
 	OnlyIfAutomatic bool `json:"only_if_automatic,omitempty"`
+	// OnlyIfOn is true if an unfencing is repeated under running resources. If the device reports the target as off, the
+	// executor does not act, and replies CutOff.
+	OnlyIfOn bool `json:"only_if_on,omitempty"`
 }
 
 // Run tells the caller to send a job to the member Node. The caller passes Seq and the reply to Plan.HandleReply.
@@ -76,6 +79,8 @@ type Ended struct {
 	Aborted bool
 	// Untouched is true if the plan was spared before any device could act.
 	Untouched bool
+	// CutOff is true if an unfencing ended because of Reply.CutOff.
+	CutOff bool
 	// Cause classifies the failure.
 	Cause Cause
 }
@@ -127,6 +132,8 @@ type Reply struct {
 	// PoweredOff is true in the reply to a Status job if the device controls the target's power and reports that it
 	// is off.
 	PoweredOff bool `json:"powered_off,omitempty"`
+	// CutOff is true if Job.OnlyIfOn prevented an unfencing.
+	CutOff bool `json:"cut_off,omitempty"`
 	// Slow is true if the host check (whether the device can fence the target) exceeded Job.HostCheckTimeoutMS.
 	Slow bool `json:"slow,omitempty"`
 	// TimedOut is true if the job failed because its timeout expired.

@@ -13,14 +13,13 @@ func MayUnfence(doc *cib.Document) bool { return cib.ContainsPair(doc.Find("reso
 // IsOnlyCutOff reports whether the node's last fencing has cut it off from its storage, and is not known to have removed its
 // power too. It is false once the cluster has unfenced the node.
 func IsOnlyCutOff(doc *cib.Document, node string) bool {
-	id := CutOffBy(doc, node)
-	if id == "" {
+	if CutOffBy(doc, node) == "" {
 		return false
 	}
 	for _, r := range slices.Backward(Records(doc)) {
 		if r.Target == node && r.IsCompletedFencing() {
 			used := strings.Split(r.Device, ",")
-			return r.ID == id && !slices.ContainsFunc(DevicesOf(doc, 0).On(""), func(d Device) bool {
+			return UsedFabric(doc, r) && !slices.ContainsFunc(DevicesOf(doc, 0).On(""), func(d Device) bool {
 				return d.OffMeansNoPower() && slices.Contains(used, d.ID)
 			})
 		}
@@ -39,9 +38,9 @@ func WasFabricFenced(doc *cib.Document, node string) bool {
 	return false
 }
 
-// CutOffBy returns the ID of the latest record in which a device with provides=unfencing has fenced the node, if the
-// cluster has yet to unfence it. Otherwise it returns "". Such a node may still run resources that have since been
-// recovered elsewhere.
+// CutOffBy returns the ID of the latest record in which a device with provides=unfencing has fenced the node or reported
+// it as fenced, if the cluster has yet to unfence it. Otherwise it returns "". Such a node may still run resources that
+// have since been recovered elsewhere.
 func CutOffBy(doc *cib.Document, node string) string {
 	// Each node calls this function for every new CIB. These checks avoid parsing the records and unpacking the CIB.
 	if n, _ := Count(doc); n == 0 || !MayUnfence(doc) {
@@ -49,14 +48,25 @@ func CutOffBy(doc *cib.Document, node string) string {
 	}
 	for _, r := range slices.Backward(Records(doc)) {
 		switch {
-		case r.Target != node || r.State != Success:
-		case r.Action == On:
+		case r.Target != node:
+		case r.Action == On && r.State == Success:
 			return ""
-		case r.IsCompletedFencing() && UsedFabric(doc, r) && !Disabled(doc, 0):
+		case (r.Action == On && r.Fabric || r.IsCompletedFencing() && UsedFabric(doc, r)) && !Disabled(doc, 0):
 			return r.ID
 		}
 	}
 	return ""
+}
+
+// UnfencedBy returns the devices that have unfenced the node according to the records.
+func UnfencedBy(doc *cib.Document, node string) (devices []string) {
+	for _, r := range Records(doc) {
+		if r.Target == node && r.Action == On && r.State == Success {
+			devices = append(devices, strings.Split(r.Device, ",")...)
+		}
+	}
+	slices.Sort(devices)
+	return slices.Compact(devices)
 }
 
 // UsedFabric reports whether a fencing used a device with provides=unfencing. The record remembers that, because the device

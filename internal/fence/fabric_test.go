@@ -29,6 +29,28 @@ func TestCutOffBy_LastsUntilUnfencing(t *testing.T) {
 	}
 }
 
+func TestCutOffBy_CountsRefusedUnfencing(t *testing.T) {
+	doc := parseConfig(t, "device san provides=unfencing")
+	for _, c := range []struct {
+		record Record
+		want   string
+	}{
+		{Record{ID: "failed", Action: On, State: Failed}, ""},
+		{Record{ID: "refused", Action: On, State: Failed, Fabric: true}, "refused"},
+		{Record{ID: "fenced", Action: Off, State: Success, Fabric: true}, "fenced"},
+		{Record{ID: "again", Action: On, State: Failed, Fabric: true}, "again"},
+	} {
+		c.record.Target, c.record.Device = "n1", "san"
+		doc = mustApply(t, doc, Append(doc, Chain(c.record, LastHash(Records(doc)))))
+		if by := CutOffBy(doc, "n1"); by != c.want {
+			t.Errorf("after %+v: CutOffBy() = %q, want %q", c.record, by, c.want)
+		}
+	}
+	if !IsOnlyCutOff(doc, "n1") {
+		t.Error("IsOnlyCutOff() = false, want true: the node may still be running")
+	}
+}
+
 func TestCutOffBy_OutlivesItsDevice(t *testing.T) {
 	r := Record{ID: "1", Target: "n1", Action: Off, State: Success, Device: "san"}
 	r.Fabric = UsedFabric(parseConfig(t, "device san provides=unfencing"), r)

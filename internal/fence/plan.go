@@ -63,6 +63,8 @@ type Request struct {
 	External bool
 	// Device limits an unfencing to one SCSI device. Disks is a comma-separated list that replaces that device's disks.
 	Device, Disks string
+	// ExpectOn lists the devices that must not unfence the target if they report it as off; see Job.OnlyIfOn.
+	ExpectOn []string
 }
 
 // OutdatedReason is the Reply.Reason of a job that was valid when it arrived, but no longer when it was due.
@@ -283,6 +285,9 @@ func (p *Plan) HandleReply(now time.Time, seq int, r Reply) []Effect {
 	case r.Aborted:
 		p.ended = true
 		return []Effect{Ended{Spared: true, Aborted: true, Failures: p.failures}}
+	case r.CutOff:
+		p.ended = true
+		return []Effect{Ended{CutOff: true, Failures: p.failures}}
 	case r.Unfit, r.Unavailable: // the device did not run, so the cause stays as it is
 	case r.TimedOut:
 		p.cause = TimedOut

@@ -137,6 +137,10 @@ func (u *deviceRun) try() {
 		u.done(fence.Reply{Stale: true, Reason: fence.OutdatedReason})
 		return
 	}
+	if u.job.OnlyIfOn && u.device.feed == storageFeed && u.target.cutOff {
+		u.by.after(retryPause, timer, func() { u.done(fence.Reply{CutOff: true, Reason: "the node was cut off"}) })
+		return
+	}
 	u.tries++
 	boots, wasOff := u.target.boots, !u.target.power
 	u.invokeAgent(func() bool { return u.act(boots, wasOff) }, func(ok bool) {

@@ -99,6 +99,8 @@ func (c *fenceCoordinator) begin(now time.Time, f *fencing, delayMS int64) {
 		Device: f.request.Device, Disks: f.request.Disks}
 	if f.request.Action != fence.On {
 		f.params.NotBefore, f.params.LeaseEnd = c.view.node(f.targetID).FenceAfter, c.view.node(f.targetID).LeaseEnd
+	} else if !f.recordOnly {
+		f.params.ExpectOn = expectedAccess(c.doc, f.targetID, f.request.Target)
 	}
 	c.fencings[f.seq], f.recordedID = f, c.storedMembershipID(f.targetID)
 	f.lastMembershipID, f.lostAfter = c.lastMembershipID(f.targetID), c.view.node(f.targetID).LastView
@@ -229,7 +231,7 @@ func (c *fenceCoordinator) planEnded(now time.Time, seq int, e fence.Ended) {
 	if !f.recordOnly {
 		c.failures[f.request.Target]++
 	}
-	c.recordFailure(now, f, reason)
+	c.recordFailure(now, f, reason, e.CutOff)
 	for _, req := range f.waiters {
 		c.out = append(c.out, FenceAnswer{ID: req.ID, Error: reason, Cause: e.Cause})
 	}
@@ -238,10 +240,11 @@ func (c *fenceCoordinator) planEnded(now time.Time, seq int, e fence.Ended) {
 	}
 }
 
-// recordFailure adds a failed operation to the fencing history.
-func (c *fenceCoordinator) recordFailure(now time.Time, f *fencing, reason string) {
+// recordFailure adds a failed operation to the fencing history. If cutOff is true, the record makes the target stop its
+// resources and join again.
+func (c *fenceCoordinator) recordFailure(now time.Time, f *fencing, reason string, cutOff bool) {
 	r := c.newRecord(now, f)
-	r.State, r.Reason = fence.Failed, reason
+	r.State, r.Reason, r.Fabric = fence.Failed, reason, cutOff
 	c.submit(step{}, append(c.addRecords(r), fence.ClearPending(c.doc, r)...)...)
 }
 

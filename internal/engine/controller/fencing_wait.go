@@ -98,7 +98,7 @@ func (c *fenceCoordinator) planSpared(now time.Time, f *fencing) {
 // that wait for it. Only the scheduler may decide whether to fence the target again. A repeated administrator request
 // would run without quorum and without the tie delay.
 func (c *fenceCoordinator) reportAborted(now time.Time, f *fencing, reason string) {
-	c.recordFailure(now, f, reason)
+	c.recordFailure(now, f, reason, false)
 	for _, req := range f.waiters {
 		c.out = append(c.out, FenceAnswer{ID: req.ID, Error: reason})
 	}

@@ -46,3 +46,15 @@ func (c *Controller) hasUncleanAbsentee(now time.Time) bool {
 	cluster, err := model.UnpackForExecution(c.doc, now.Unix())
 	return err != nil || slices.ContainsFunc(cluster.Nodes, func(n *model.Node) bool { return n.Kind == model.Member && n.Unclean && !n.Online })
 }
+
+// expectedAccess returns the devices through which a member that has kept its resources should still have access. The ledger
+// can lack the fencing of such a member: the only node that knows of it may be down, or the agent may have failed after acting.
+// Once the member has been unfenced in this membership, a further unfencing means that a device has changed.
+func expectedAccess(doc *cib.Document, id, name string) []string {
+	state := cib.NodeState(doc, id)
+	isUnfenced := func(pair *cib.Element) bool { return cib.Name(pair) == unfencedAttribute }
+	if !ophistory.KeptResources(state) || slices.ContainsFunc(cib.Transient(state), isUnfenced) {
+		return nil
+	}
+	return fence.UnfencedBy(doc, name)
+}

@@ -97,7 +97,7 @@ func (cb *constraintBuilder) avoidWithheldNodes(top *resource) {
 }
 
 // keptAccess reports whether n has only lost the record of its unfencing, which therefore restarts nothing. A node that
-// knows that it was cut off stops its resources before it joins.
+// was cut off stops its resources and joins again before it is unfenced.
 func (n *node) keptAccess() bool {
 	return !n.unfenced() && n.Attributes.Get(ophistory.KeptResourcesAttribute) != ""
 }

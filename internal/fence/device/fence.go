@@ -72,6 +72,9 @@ func (r *Runner) Fence(ctx context.Context, j Job) fence.Reply {
 			return refusal
 		}
 	}
+	if j.OnlyIfOn && u.isCutOff(ctx, j.Target) {
+		return fence.Reply{CutOff: true, Reason: "the node was cut off while its resources kept running, so it stops them first"}
+	}
 	start := time.Now()
 	reply := u.execute(ctx, j)
 	reply.TimedOut = !reply.OK && errors.Is(ctx.Err(), context.DeadlineExceeded)

@@ -61,3 +61,17 @@ func (r *Runner) onAction(ctx context.Context, agent string) (metadata.Action, e
 	}
 	return metadata.Action{}, err
 }
+
+// isCutOff reports whether the device's status for a node is "off". Without a status, the fencing ledger alone decides
+// whether the node may be unfenced.
+func (u *handle) isCutOff(ctx context.Context, node string) bool {
+	if !u.r.supports(ctx, u.d, fence.Status) {
+		return false
+	}
+	res := u.runReadOnly(ctx, fence.Status, node)
+	if !res.ok() && res.code != exitOff {
+		u.r.log.Warn("cannot check whether the node was cut off; relying on the fencing ledger", "device", u.d.ID, "target", node,
+			"reason", res.reason)
+	}
+	return res.code == exitOff
+}

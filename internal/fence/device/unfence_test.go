@@ -1,6 +1,7 @@
 package device
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"strings"
@@ -87,6 +88,29 @@ func TestFence_PassesNodeID(t *testing.T) {
 		_, rest, _ := strings.Cut(string(input), "nodeid=")
 		if got, _, _ := strings.Cut(rest, "\n"); got != c.want {
 			t.Errorf("%+v: the agent got nodeid=%q, want %q", c, got, c.want)
+		}
+	}
+}
+
+func TestFence_RepeatedUnfencingKeepsNodeCutOff(t *testing.T) {
+	for _, c := range []struct {
+		name        string
+		prepare     func(dir string)
+		wantActions string
+		wantCutOff  bool
+	}{
+		{"access", func(string) {}, "status on", false},
+		{"cut off", func(dir string) { remove(t, dir, "on") }, "status", true},
+		{"cut off, and one failed query", func(dir string) { remove(t, dir, "on"); touch(t, dir, "flaky") }, "status status", true},
+		{"no status", func(dir string) { touch(t, dir, "renamed") }, "status status on", false},
+	} {
+		r, dir := newFakeRunner(t)
+		c.prepare(dir)
+		j := job(nil)
+		j.Action, j.OnlyIfOn = fence.On, true
+		reply := r.Fence(context.Background(), j)
+		if got := agentActions(t, dir); got != c.wantActions || reply.CutOff != c.wantCutOff || reply.OK == c.wantCutOff {
+			t.Errorf("%s: Fence() = %+v after %q, want CutOff = %t after %q", c.name, reply, got, c.wantCutOff, c.wantActions)
 		}
 	}
 }
