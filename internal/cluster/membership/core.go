@@ -18,6 +18,8 @@ type Core struct {
 	// promised is the highest ballot that this node has promised to or proposed. It never decreases, and a Prepare with a
 	// lower ballot is rejected.
 	promised Ballot
+	// proposer is the daemon whose Prepare this node answered last. Only that daemon can send the Install.
+	proposer Peer
 	// promisedToPeers holds the ballots that this node has promised to other nodes since it last installed a view. A view
 	// with such a ballot includes this node. enter clears it.
 	promisedToPeers []Ballot

@@ -81,7 +81,8 @@ func (c *Core) awaitsInstall() bool {
 	if c.bootstrapPause() > 0 {
 		timeouts = 10
 	}
-	return c.isReachable(c.promised.Node) && !c.unresponsive(c.peers[c.promised.Node]) && c.mismatchTicks() <= timeouts*c.responseTicks()
+	p := c.peers[c.promised.Node]
+	return c.isReachable(c.promised.Node) && p.Peer == c.proposer && !c.unresponsive(p) && c.mismatchTicks() <= timeouts*c.responseTicks()
 }
 
 // membersReachable reports whether all members of a proposal are still reachable in the same incarnation.
@@ -272,7 +273,7 @@ func (c *Core) onPrepare(p *peer, m *Message) {
 	if c.promised != m.Ballot {
 		c.promised, c.promisedToPeers = m.Ballot, append(c.promisedToPeers, m.Ballot)
 	}
-	c.proposal = nil
+	c.proposal, c.proposer = nil, p.Peer
 	c.mismatchSinceTick = c.nowTick
 	c.closeView()
 	mine := c.cfg.Stamp()
