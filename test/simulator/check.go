@@ -277,10 +277,6 @@ func (w *world) checkDaemonRestart() {
 	if f := w.fences; f != nil && f.layout == storageFabric && f.hasDroppedReply {
 		return
 	}
-	// A member is still cut off if the daemon that fenced it died before the result. The restart reveals that.
-	if slices.ContainsFunc(w.hosts, func(h *host) bool { return h.cutOff }) {
-		return
-	}
 	v := w.first().d.core.View()
 	for _, id := range []uint32{v.DC, w.conf.nodes[w.rnd.IntN(len(w.conf.nodes))]} {
 		before := w.stats

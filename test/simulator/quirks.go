@@ -110,3 +110,19 @@ func (f *fenceState) setStorageAccess(h *host, on bool) {
 	}
 	h.checkFencingHasCause("fencing")
 }
+
+// checkRestartRestoresAccess applies the manual's remedy to each member that is still cut off from its storage, because
+// the result of that fencing was lost.
+func (w *world) checkRestartRestoresAccess() {
+	for _, h := range w.members() {
+		if !h.cutOff || w.violation != nil {
+			continue
+		}
+		w.stats.ByKind["unrecorded cut-off"]++
+		w.restart(h, 0)
+		w.runUntil(w.now+2*w.conf.tolerance, nil)
+		if !w.runUntilOK(w.now+settleLimit, w.now, token/4, w.unsettled) || h.cutOff {
+			w.fail("%s has not regained its storage after a restart of its daemon: %s", h.name, w.unsettled())
+		}
+	}
+}

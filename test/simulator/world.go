@@ -329,6 +329,7 @@ func (w *world) run() {
 		w.fail("cluster did not settle within %v after the last fault: %s", settleLimit, w.unsettled())
 	}
 	w.stats.MaxSettleTime = w.now - start
+	w.checkRestartRestoresAccess()
 	w.forbidFencing = true
 	w.checkFinalState()
 	w.checkDiskLoss()
