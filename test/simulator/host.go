@@ -28,6 +28,7 @@ type host struct {
 	hasMigrated   bool             // true if the machine has ever changed its hypervisor
 	misreportedAt time.Duration    // when the machine was last expelled because of a false status, or 0
 	editedAlone   bool             // true if the node has accepted a change with its peer down, and has not been in a view with it since
+	lostWrites    bool             // true if the last daemon was killed during a disk fault, and no other has started
 	lastView      *membership.View // the view that a daemon of this node has entered last, or nil
 	stoppingUntil time.Duration    // until when a cloud reports the machine as neither running nor stopped
 	backlog       []deferredEvent  // events that were due during the current stall
@@ -126,13 +127,16 @@ func (h *host) boot() {
 	if p := h.watchdog.process; p != nil && p.evidence.Ordered { // the reset is imminent, so each new daemon withdraws
 		h.addCause(causeFenced)
 	}
-	if h.diskDelay() > 0 || h.diskFull { // without its last CIB on disk, the daemon cannot rely on an earlier quorum
+	if h.lostWrites || h.hasDiskFault() { // without its last CIB on disk, the daemon cannot rely on an earlier quorum
 		h.addCause(causeQuorum)
 	}
+	h.lostWrites = false
 	h.d = newDaemon(h)
 	h.w.logf("%s starts with CIB version %s, lineage %s", h.name, h.doc.Version(), h.lineage)
 	h.d.start()
 }
+
+func (h *host) hasDiskFault() bool { return h.diskDelay() > 0 || h.diskFull }
 
 // kill terminates the daemon immediately. The operating system closes its connections.
 func (h *host) kill() {
@@ -145,6 +149,7 @@ func (h *host) kill() {
 		return
 	}
 	h.w.logf("%s: the daemon dies", h.name)
+	h.lostWrites = h.hasDiskFault()
 	if !h.stopped && h.conf != nil {
 		h.w.silences.extendAll(h)
 	}
