@@ -60,7 +60,15 @@ func awaited(state *cib.Element, name string) bool {
 
 // changes returns the operations that write the record to the CIB. They leave fail counts unchanged, because each
 // failure was counted when it was first reported.
+//
+// A probe that the node has begun by itself replaces the resource's history. It would otherwise overwrite only the last
+// action, such as a demotion, and an older monitor would then decide the role.
 func (r *NodeRecord) changes(n Node, agent func(Op) Agent) (ops []cib.Op) {
+	for _, res := range r.Results {
+		if key, ok := cib.ParseTransitionKey(res.Op.TransitionKey); ok && key.UUID == cib.NoTransition && res.Op.Probe() && !r.Update {
+			ops = append(ops, cib.Op{Kind: cib.Delete, Path: cib.HistoryPath(n.ID, res.Op.Rsc.ID)})
+		}
+	}
 	for _, res := range r.Results {
 		if entries := Record(n.Name, res, agent(res.Op)); len(entries) > 0 {
 			ops = append(ops, cib.ModifyStatus(nodeState(n, res.Op, entries)))
