@@ -348,6 +348,8 @@ func (c *Controller) handleResult(resultPath string, result opResult) {
 			c.addReason(reason{path: resultPath})
 			ok, c.dirty = result.notInstalled && c.survivesBan(f, result.key), true
 		}
+		// Resources may prefer the connected node. Its node_state does not change if an earlier start has already recorded it.
+		c.dirty = c.dirty || transition.ManagesConnection(f.act) && f.act.Operation == ophistory.Start
 		c.actionDone(result.key, ok)
 		return
 	}

@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/txn"
 )
 
@@ -75,5 +76,16 @@ func TestController_RegistrationOfRemoteNodeKeepsTransition(t *testing.T) {
 		if !b.c.Idle() || b.schedulerRuns != runs+1 {
 			t.Errorf("%s: %d scheduler runs after the transition, want 1 and an idle controller", c.name, b.schedulerRuns-runs)
 		}
+	}
+}
+
+func TestController_SchedulesAgainAfterConnecting(t *testing.T) {
+	g := starts("1")
+	g.Synapses[0].Actions[0].Rsc = &graph.Resource{ID: "r", Class: "ocf", Provider: "pacemaker", Type: "remote"}
+	b := newTestBed(t, g)
+	b.do(b.c.View(b.now, view(1, node(1), node(2))))
+	runs := b.schedulerRuns
+	if b.result(0, 0); !b.c.Idle() || b.schedulerRuns != runs+1 {
+		t.Errorf("%d scheduler runs after the connection's start, want 1 and an idle controller", b.schedulerRuns-runs)
 	}
 }

@@ -32,7 +32,7 @@ func (p *placer) preferConnected(r *resource, chosen *node) *node {
 	if i < 0 || score(best[i]) < score(chosen) && !p.connectFailedOrOverdue(chosen) {
 		return chosen
 	}
-	// Schedule a recheck, because a successful connection does not by itself trigger a new transition.
+	// Schedule a recheck, because a successful connection does not abort the current transition.
 	if score(best[i]) < score(chosen) {
 		p.recheckBy = model.EarlierRecheck(p.recheckBy, p.Now+connectWaitSeconds, p.Now)
 	}
