@@ -154,6 +154,8 @@ type Reply struct {
 	// TargetIncarnation is the incarnation of the target that was in the executing member's view when the device
 	// started, or 0 if the target was not a member.
 	TargetIncarnation uint64 `json:"struck,omitempty"`
+	// LastUnfencing is the result of the function LastUnfencing on the executing member when the device started.
+	LastUnfencing string `json:"last_unfencing,omitempty"`
 }
 
 func (Run) effect()    {}

@@ -58,6 +58,19 @@ func CutOffBy(doc *cib.Document, node string) string {
 	return ""
 }
 
+// LastUnfencing returns the ID of the record of the node's latest unfencing, or "".
+func LastUnfencing(doc *cib.Document, node string) string {
+	if doc == nil || !MayUnfence(doc) {
+		return ""
+	}
+	for _, r := range slices.Backward(Records(doc)) {
+		if r.Target == node && r.Action == On && r.State == Success {
+			return r.ID
+		}
+	}
+	return ""
+}
+
 // UnfencedBy returns the devices that have unfenced the node according to the records.
 func UnfencedBy(doc *cib.Document, node string) (devices []string) {
 	for _, r := range Records(doc) {

@@ -273,10 +273,6 @@ func (w *world) checkDaemonRestart() {
 	if w.plan == nil || w.violation != nil {
 		return
 	}
-	// The next DC would get the result that this one has missed. A node that was cut off has not rebooted, so it still applies.
-	if f := w.fences; f != nil && f.layout == storageFabric && f.hasDroppedReply {
-		return
-	}
 	v := w.first().d.core.View()
 	for _, id := range []uint32{v.DC, w.conf.nodes[w.rnd.IntN(len(w.conf.nodes))]} {
 		before := w.stats

@@ -23,8 +23,6 @@ type fenceState struct {
 	// degradedUntil is when the devices will have recovered from their faults. Until then, a two-node cluster is not
 	// guaranteed a survivor.
 	degradedUntil time.Duration
-	// hasDroppedReply is true once a response has been dropped.
-	hasDroppedReply bool
 	// lastFault is when the most recent fault occurred.
 	lastFault         time.Duration
 	owners            map[string]ownership

@@ -62,9 +62,7 @@ func (f *fencerDriver) step(ev func(c *fencer.Core, now time.Time) []fencer.Effe
 		switch e := effects[0].(type) {
 		case fencer.Send:
 			w.fences.noteOrder(e)
-			if e.IsReply() && w.fences.dropReplies {
-				w.fences.hasDroppedReply = true
-			} else if !d.sendCommand(e.To, command{from: d.self.ID, fencing: &e}) {
+			if dropped := e.IsReply() && w.fences.dropReplies; !dropped && !d.sendCommand(e.To, command{from: d.self.ID, fencing: &e}) {
 				effects = append(effects, f.core.SendFailed(now, e, errors.New("peer is lost"))...)
 			}
 		case fencer.RunDevice:

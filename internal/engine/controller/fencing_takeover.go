@@ -135,6 +135,8 @@ type FencingResult struct {
 	Target string       `json:"target"`
 	Action string       `json:"action"` // the requested action
 	Proven fence.Proven `json:"proven"`
+	// LastUnfencing is fence.Reply.LastUnfencing. A later unfencing may have undone the fencing, although the same daemon runs.
+	LastUnfencing string `json:"last_unfencing,omitempty"`
 }
 
 // maxEarlyResults is the maximum number of results that a node keeps while it is not the DC. A sender may install the
@@ -162,7 +164,7 @@ func (c *fenceCoordinator) applyEarlyResults(now time.Time) {
 }
 
 // applyResult records the result of another DC's order, unless it is already recorded. If the CIB has a newer membership
-// of the target, the result only responds to the requests that wait for it.
+// or unfencing of the target, the result only responds to the requests that wait for it.
 func (c *fenceCoordinator) applyResult(now time.Time, r FencingResult) {
 	f := &fencing{targetID: r.Target, request: FenceRequest{Target: r.Target, Action: r.Action, Origin: c.selfName(), Client: "pacemaker-controld"}}
 	isCurrent := r.Proven.TargetIncarnation != 0 && remotenode.Incarnation(c.doc, r.Target) == r.Proven.TargetIncarnation
@@ -175,7 +177,7 @@ func (c *fenceCoordinator) applyResult(now time.Time, r FencingResult) {
 		f.request = f.waiters[0]
 	}
 	switch _, isStoring := c.proofSubmits[f.targetID]; {
-	case isCurrent && !isStoring:
+	case isCurrent && !isStoring && r.LastUnfencing == fence.LastUnfencing(c.doc, r.Target):
 		c.applyExternalProof(now, f, r.Proven)
 	case len(f.waiters) > 0:
 		c.seq++

@@ -38,6 +38,8 @@ type job struct {
 	// attemptTarget is the target's state when the latest attempt began. InForce sets it. It is zero before the first
 	// attempt, and if the target is not a cluster node.
 	attemptTarget controller.Node
+	// lastUnfencing becomes fence.Reply.LastUnfencing. InForce sets it.
+	lastUnfencing string
 	// targetRestarted is true if a daemon other than fencedIncarnation has been a member since the latest attempt began.
 	targetRestarted bool
 	// resetSentTo is the target's incarnation to which awaitReset last sent a reset request, or 0.
@@ -172,6 +174,7 @@ func (c *Core) InForce(id string) bool {
 	}
 	j.fencedIncarnation = remotenode.Incarnation(c.cluster.Doc, j.Job.Target) // 0 for cluster nodes
 	j.attemptTarget, j.targetRestarted = c.named(j.Job.Target), false
+	j.lastUnfencing = fence.LastUnfencing(c.cluster.Doc, j.Job.Target)
 	if j.attemptTarget.Online {
 		j.fencedIncarnation = j.attemptTarget.Incarnation
 	}
@@ -231,6 +234,7 @@ func (c *Core) finish(now time.Time, j *job, r fence.Reply) {
 func (c *Core) reply(now time.Time, j *job, r fence.Reply) {
 	c.jobs = slices.DeleteFunc(c.jobs, func(other *job) bool { return other == j })
 	m := j.jobMessage
+	r.LastUnfencing = j.lastUnfencing
 	m.Job, m.Reply = fence.Job{Target: m.Job.Target}, &r
 	// A DC that did not give the job has no plan that holds the target, so it needs the proof before the agent's end.
 	c.keepProof(now, m, j)
