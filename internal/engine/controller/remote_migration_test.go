@@ -52,3 +52,22 @@ func TestRemote_LiveMigrationSurvivesMoveOfConnection(t *testing.T) {
 		}
 	}
 }
+
+// These constraints make the live migration wait for the connection, so the connection must not wait for the migration.
+func TestRemote_StandbyWithMigrationAfterConnectionEnds(t *testing.T) {
+	for _, order := range []string{`first="far" then="vm"`, `first="vm" then="app"`} {
+		s := newSimCluster(t, 3, fenceDevice+primitive("far", "remote")+primitive("vm", "Dummy", "allow-migrate=true")+primitive("app", "Dummy"),
+			prefers("f", "n3", 50)+prefers("far", "n2", 50)+prefers("vm", "n2", 100)+prefers("app", "n2", 100)+
+				prefers("vm", "far", 50)+prefers("app", "far", 50)+`<rsc_order id="o" `+order+`/>`)
+		s.up["far"] = true
+		s.view()
+		s.pass(time.Minute)
+		s.drainLog()
+		s.change(cib.Op{Kind: cib.Modify,
+			XML: `<nodes><node id="2"><instance_attributes id="s"><nvpair id="s1" name="standby" value="on"/></instance_attributes></node></nodes>`})
+		s.pass(time.Minute)
+		if log := s.drainLog(); s.where("vm") != "far" || s.where("app") != "far" || strings.Contains(log, "fence") {
+			t.Errorf("%s: vm runs on %q and app on %q after %s; want both on far", order, s.where("vm"), s.where("app"), log)
+		}
+	}
+}

@@ -37,8 +37,14 @@ func (oa *orderApplier) isInvalid(a *action, in *relation) bool {
 		return true
 	}
 	// A bundle's connection is probed after its container has started. If the container restarts or moves, the stops
-	// that precede that start cannot wait for the probe.
-	if oa.nativeRules() && in.flags == ordered && a.task == ophistory.Stop && isProbe(f) && f.rsc != nil && f.rsc.IsRemoteConnection {
+	// that precede that start cannot wait for the probe. Likewise, a stop cannot wait for the start of a connection that
+	// moves only after that stop; see stopsAfterConnection.
+	if oa.nativeRules() && in.flags == ordered && a.task == ophistory.Stop && (isProbe(f) || f.task == ophistory.Start) &&
+		f.rsc != nil && f.rsc.IsRemoteConnection {
+		return oa.isInput(a, in) && oa.waitsFor(f, a)
+	}
+	// Constraints can make a live migration on a remote node wait for the move of the connection; see orderMigration.
+	if in.flags == ordered|guestAllowed && a.task == ophistory.MigrateTo && f.is(migratable) && f.leavesNodeOf(a.rsc) {
 		return oa.isInput(a, in) && oa.waitsFor(f, a)
 	}
 	return in.flags == ifOnSameNodeOrTarget && a.rsc != nil && a.task == ophistory.MigrateTo && oa.isInput(a, in) && oa.waitsFor(f, a)
