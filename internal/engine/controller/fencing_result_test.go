@@ -39,7 +39,10 @@ func TestFenced_PreventsSecondFencing(t *testing.T) {
 
 // A node that was only cut off keeps its daemon. Once it has been unfenced, the old result no longer shows that it is down.
 func TestFenced_IgnoresResultFromBeforeUnfencing(t *testing.T) {
-	for seen, want := range map[string]bool{"": false, "first": false, "second": true} {
+	for _, c := range []struct {
+		device, seen string
+		want         bool
+	}{{"san", "", false}, {"san", "first", false}, {"san", "second", true}, {"bmc", "", true}} {
 		b := newTestBed(t)
 		b.do(b.c.View(b.now, view(1, node(1), node(2))))
 		b.change(cib.Op{Kind: cib.Modify, XML: fabricDevice})
@@ -47,10 +50,10 @@ func TestFenced_IgnoresResultFromBeforeUnfencing(t *testing.T) {
 			r := fence.Record{ID: id, Target: "n2", Action: fence.On, State: fence.Success, Device: "san"}
 			b.change(fence.Append(b.doc, fence.Chain(r, fence.LastHash(fence.Records(b.doc))))...)
 		}
-		b.do(b.c.Fenced(b.now, FencingResult{Target: "n2", Action: fence.Off, LastUnfencing: seen,
-			Proven: fence.Proven{Proof: "p", Devices: []string{"san"}, TargetIncarnation: node(2).Incarnation}}))
-		if got := WasFenced(b.doc, "2", node(2).Incarnation); got != want {
-			t.Errorf("result after the unfencing %q: marked as fenced = %t, want %t", seen, got, want)
+		b.do(b.c.Fenced(b.now, FencingResult{Target: "n2", Action: fence.Off, LastUnfencing: c.seen,
+			Proven: fence.Proven{Proof: "p", Devices: []string{c.device}, TargetIncarnation: node(2).Incarnation}}))
+		if got := WasFenced(b.doc, "2", node(2).Incarnation); got != c.want {
+			t.Errorf("result of %s after the unfencing %q: marked as fenced = %t, want %t", c.device, c.seen, got, c.want)
 		}
 	}
 }

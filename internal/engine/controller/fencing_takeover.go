@@ -139,6 +139,11 @@ type FencingResult struct {
 	LastUnfencing string `json:"last_unfencing,omitempty"`
 }
 
+// mayBeUndone reports whether the fencing used a fabric device, and the target has been unfenced since.
+func (r FencingResult) mayBeUndone(doc *cib.Document) bool {
+	return r.LastUnfencing != fence.LastUnfencing(doc, r.Target) && fence.UsedFabric(doc, fence.Record{Device: strings.Join(r.Proven.Devices, ",")})
+}
+
 // maxEarlyResults is the maximum number of results that a node keeps while it is not the DC. A sender may install the
 // new view before the new DC does.
 const maxEarlyResults = 16
@@ -177,7 +182,7 @@ func (c *fenceCoordinator) applyResult(now time.Time, r FencingResult) {
 		f.request = f.waiters[0]
 	}
 	switch _, isStoring := c.proofSubmits[f.targetID]; {
-	case isCurrent && !isStoring && r.LastUnfencing == fence.LastUnfencing(c.doc, r.Target):
+	case isCurrent && !isStoring && !r.mayBeUndone(c.doc):
 		c.applyExternalProof(now, f, r.Proven)
 	case len(f.waiters) > 0:
 		c.seq++
