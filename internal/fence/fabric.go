@@ -71,11 +71,16 @@ func LastUnfencing(doc *cib.Document, node string) string {
 	return ""
 }
 
-// UnfencedBy returns the devices that have unfenced the node according to the records.
-func UnfencedBy(doc *cib.Document, node string) (devices []string) {
+// UnfencedBy returns the devices that have unfenced the node since it got its position in the node list. By default,
+// fence_scsi derives a node's key from that position, and reports the node as off if it has changed.
+func UnfencedBy(doc *cib.Document, node string, position int) (devices []string) {
 	for _, r := range Records(doc) {
-		if r.Target == node && r.Action == On && r.State == Success {
+		switch {
+		case r.Target != node || r.Action != On || r.State != Success:
+		case r.Position == position && position > 0:
 			devices = append(devices, strings.Split(r.Device, ",")...)
+		default:
+			devices = nil
 		}
 	}
 	slices.Sort(devices)

@@ -44,6 +44,8 @@ type Record struct {
 	// Fabric is true if one of the devices provided unfencing at the time. A failed unfencing has it only if a device
 	// reported the target as cut off. The hash does not cover this field, so that earlier releases can verify the record.
 	Fabric bool `json:"fabric,omitempty"`
+	// Position is the place of an unfenced cluster node in the node list, starting at 1. The hash does not cover this field.
+	Position int `json:"position,omitempty"`
 	// Archived is true if the record is from an earlier run of the cluster or was removed by a history cleanup. It is
 	// then in the ledger, but not in the history. The hash does not cover this field.
 	Archived bool `json:"-"`
@@ -111,6 +113,7 @@ func Records(doc *cib.Document) []Record {
 			}
 			r.Hash, r.Archived = e.SelectAttrValue("hash", ""), e.SelectAttrValue("past", "") != ""
 			r.Fabric = e.SelectAttrValue("fabric", "") != ""
+			r.Position, _ = strconv.Atoi(e.SelectAttrValue("position", ""))
 			r.CompletedMS, _ = strconv.ParseInt(e.SelectAttrValue("completed", ""), 10, 64)
 			list = append(list, r)
 		}
@@ -156,6 +159,9 @@ func add(r Record) cib.Op {
 	e.CreateAttr("hash", r.Hash)
 	if r.Fabric {
 		e.CreateAttr("fabric", "true")
+	}
+	if r.Position > 0 {
+		e.CreateAttr("position", strconv.Itoa(r.Position))
 	}
 	if r.Archived {
 		e.CreateAttr("past", "true")

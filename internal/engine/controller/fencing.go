@@ -100,7 +100,7 @@ func (c *fenceCoordinator) begin(now time.Time, f *fencing, delayMS int64) {
 	if f.request.Action != fence.On {
 		f.params.NotBefore, f.params.LeaseEnd = c.view.node(f.targetID).FenceAfter, c.view.node(f.targetID).LeaseEnd
 	} else if !f.recordOnly {
-		f.params.ExpectOn = expectedAccess(c.doc, f.targetID, f.request.Target)
+		f.params.ExpectOn = expectedAccess(c.doc, c.view, f.targetID)
 	}
 	c.fencings[f.seq], f.recordedID = f, c.storedMembershipID(f.targetID)
 	f.lastMembershipID, f.lostAfter = c.lastMembershipID(f.targetID), c.view.node(f.targetID).LastView

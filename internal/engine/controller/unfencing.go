@@ -50,11 +50,16 @@ func (c *Controller) hasUncleanAbsentee(now time.Time) bool {
 // expectedAccess returns the devices through which a member that has kept its resources should still have access. The ledger
 // can lack the fencing of such a member: the only node that knows of it may be down, or the agent may have failed after acting.
 // Once the member has been unfenced in this membership, a further unfencing means that a device has changed.
-func expectedAccess(doc *cib.Document, id, name string) []string {
-	state := cib.NodeState(doc, id)
+func expectedAccess(doc *cib.Document, v View, id string) []string {
+	state, name := cib.NodeState(doc, id), v.node(id).Name
 	isUnfenced := func(pair *cib.Element) bool { return cib.Name(pair) == unfencedAttribute }
 	if !ophistory.KeptResources(state) || slices.ContainsFunc(cib.Transient(state), isUnfenced) {
 		return nil
 	}
-	return fence.UnfencedBy(doc, name)
+	return fence.UnfencedBy(doc, name, v.position(name))
+}
+
+// position returns the place of a node in the node list, starting at 1, or 0 if it is not a cluster node.
+func (v View) position(name string) int {
+	return 1 + slices.IndexFunc(v.Nodes, func(n Node) bool { return n.Name == name })
 }

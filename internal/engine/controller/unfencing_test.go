@@ -105,20 +105,25 @@ func TestController_PartitionThatMayBeCutOffUnfencesNobody(t *testing.T) {
 
 func TestExpectedAccess_OnlyForKeptResources(t *testing.T) {
 	b := newTestBed(t)
-	b.do(b.c.View(b.now, view(1, node(1), node(2))))
+	v := view(1, node(1), node(2))
+	b.do(b.c.View(b.now, v))
 	want := func(when, want string) {
 		t.Helper()
-		if got := strings.Join(expectedAccess(b.doc, "1", "n1"), ","); got != want {
+		if got := strings.Join(expectedAccess(b.doc, v, "1"), ","); got != want {
 			t.Errorf("%s: expectedAccess() = %q, want %q", when, got, want)
 		}
 	}
 	for _, name := range []string{"n1", "n2"} {
-		r := fence.Record{ID: name, Target: name, Action: fence.On, State: fence.Success, Device: "san-" + name}
+		r := fence.Record{ID: name, Target: name, Action: fence.On, State: fence.Success, Device: "san-" + name, Position: v.position(name)}
 		b.change(fence.Append(b.doc, fence.Chain(r, ""))...)
 	}
 	want("without active resources", "")
 	b.keepResources("1")
 	want("with kept resources", "san-n1")
+	v = view(2, node(2), node(1))
+	want("at another position in the node list", "")
+	v = view(3, node(1), node(2), node(3))
+	want("after the addition of a node", "san-n1")
 	b.change(markUnfenced("1", b.now, [2]string{}))
 	want("after the unfencing", "")
 }
