@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"gpcs/internal/cib"
@@ -129,10 +130,21 @@ func offline(have *cib.Element, n Node) []cib.Op {
 	want := cib.NewElement("node_state", "id", idText(n.ID), "uname", n.Name, "in_ccm", "false", "crmd", "offline", "join", "down")
 	if n.Left {
 		want.CreateAttr("expected", "down")
+	} else if m := n.LostWithDC; mayHaveBeenAdmitted(have, m) {
+		want.CreateAttr("expected", "member")
+		want.CreateAttr("incarnation", Node{Incarnation: m.Incarnation, Since: m.Since}.membershipID())
 	}
 	if hasAttributes(have, want) {
 		return nil
 	}
 	want.CreateAttr("crm-debug-origin", "post_cache_update")
 	return []cib.Op{deleteNodeSection(idText(n.ID), "transient_attributes"), cib.ModifyStatus(want)}
+}
+
+// mayHaveBeenAdmitted reports whether a node that is recorded as safely down has had the later membership m. The record of
+// its join may have been lost with the DC, so the node is unclean.
+func mayHaveBeenAdmitted(have *cib.Element, m Membership) bool {
+	_, since, _ := strings.Cut(cib.Incarnation(have), "-")
+	recorded, _ := strconv.ParseUint(since, 10, 64) // 0 if the node was never a member
+	return cib.ExpectedDown(have) && m.Since > recorded && !isFenced(have, m.Incarnation)
 }
