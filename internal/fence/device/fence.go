@@ -73,7 +73,7 @@ func (r *Runner) Fence(ctx context.Context, j Job) fence.Reply {
 		}
 	}
 	if j.OnlyIfOn && u.isCutOff(ctx, j.Target) {
-		return fence.Reply{CutOff: true, Reason: "the node was cut off while its resources kept running, so it stops them first"}
+		return fence.Reply{CutOff: true, Reason: "the device reports the node as off although the node has kept its resources, so the node stops them first"}
 	}
 	start := time.Now()
 	reply := u.execute(ctx, j)
