@@ -230,6 +230,8 @@ func (s *testCluster) run(d *datadriven.TestData) {
 			s.muted = s.node(arg.Key)
 		case "since":
 			fmt.Fprintf(&s.log, "%v\n", s.cores[s.node(arg.Key)].View().Since)
+		case "unrecorded":
+			fmt.Fprintf(&s.log, "%s lists as unrecorded: %v\n", arg.Key, s.cores[s.node(arg.Key)].View().Unrecorded)
 		case "kill":
 			s.kill(s.node(arg.Key))
 		case "stall":
@@ -280,7 +282,7 @@ func (s *testCluster) run(d *datadriven.TestData) {
 	s.deliver()
 }
 
-var quietLines = regexp.MustCompile(`(?m)^\d+ (opened|has a lease) .*\n`)
+var quietLines = regexp.MustCompile(`(?m)^\d+ (opened|has a lease|lists) .*\n`)
 
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {

@@ -59,7 +59,9 @@ func (c *Core) buildView(pr *proposal) *View {
 		outcome.Memory.BaseCIB = pr.best.sortKey()
 	}
 	v := &View{Ballot: pr.ballot, Ring: ring, AwaitsDevice: awaits, DC: c.cfg.Self.ID, Members: slices.Clone(pr.members), Quorum: outcome, Override: order,
-		Since: c.memberSince(pr), Unreserved: c.unreserved(pr)}
+		Unreserved: c.unreserved(pr)}
+	origin := c.originOfCIB(pr)
+	v.Since, v.Unrecorded = c.memberSince(pr, origin), c.unrecorded(pr, origin)
 	c.negotiate(v, pr)
 	c.describeVotes(v, pr)
 	return v
@@ -90,39 +92,4 @@ func (c *Core) onlyCleanDepartures(pr *proposal) bool {
 		}
 	}
 	return true
-}
-
-// memberSince returns View.Since for a proposal. It carries over the values of the newest view among the nodes that hold
-// the winning CIB. A member that was in a later view counts as new, because the winning CIB does not record what the
-// member did in that view.
-func (c *Core) memberSince(pr *proposal) map[uint32]uint64 {
-	var before *View
-	newer := func(v *View) {
-		if v != nil && (before == nil || v.Ballot.Compare(before.Ballot) > 0) {
-			before = v
-		}
-	}
-	if c.cfg.Stamp() == pr.best {
-		newer(c.view)
-	}
-	for _, m := range pr.members {
-		if promise, ok := pr.promises[m.ID]; ok && promise.Stamp == pr.best {
-			newer(promise.View)
-		}
-	}
-	wasInLaterView := func(m Peer) bool {
-		v := c.view
-		if m != c.cfg.Self {
-			v = pr.promises[m.ID].View
-		}
-		return v != nil && v.Ballot.Compare(before.Ballot) > 0
-	}
-	since := map[uint32]uint64{}
-	for _, m := range pr.members {
-		since[m.ID] = pr.ballot.Counter
-		if before != nil && slices.Contains(before.Members, m) && before.Since[m.ID] != 0 && !wasInLaterView(m) {
-			since[m.ID] = before.Since[m.ID]
-		}
-	}
-	return since
 }

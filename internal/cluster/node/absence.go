@@ -23,13 +23,7 @@ type Absence struct {
 	// LastView is the counter of the last installed view that contained the node, or 0. It lets a reader detect that
 	// the node was in a view that never opened, or that the reader missed.
 	LastView uint64
-	// LostWithDC is the node's last membership, if the node disappeared together with the DC. That DC may have admitted the
-	// node and started resources there, although the remaining members' CIB does not show it. It is zero otherwise.
-	LostWithDC Membership
 }
-
-// Membership identifies one uninterrupted membership of one daemon; see membership.View.Since.
-type Membership struct{ Incarnation, Since uint64 }
 
 const (
 	// rejoinTime is how long after its last heartbeat an excluded node is not fenced, because it may be reconnecting.
@@ -106,7 +100,6 @@ func (a *absences) noteEntered(v *membership.View, self uint32, now time.Time) {
 			a.lost[id] = lost
 		}
 	}
-	a.noteLostWithDC(before, v)
 	for _, m := range v.Members {
 		delete(a.lost, m.ID)
 		a.lastViews[m.ID] = v.Ballot.Counter
@@ -115,21 +108,6 @@ func (a *absences) noteEntered(v *membership.View, self uint32, now time.Time) {
 	if v.DC == self {
 		a.grantEnds = map[uint32]time.Time{}
 		a.noteGrants(a.heartbeats.GrantedLeases(), now)
-	}
-}
-
-// noteLostWithDC sets Absence.LostWithDC if the view v lacks the daemon that was the DC of the view before, which may be nil.
-func (a *absences) noteLostWithDC(before, v *membership.View) {
-	if before == nil || slices.ContainsFunc(before.Members, func(m membership.Peer) bool {
-		return m.ID == before.DC && slices.Contains(v.Members, m)
-	}) {
-		return
-	}
-	for _, m := range before.Members {
-		if lost := a.lost[m.ID]; !v.Has(m.ID) && !lost.Left {
-			lost.LostWithDC = Membership{m.Incarnation, before.Since[m.ID]}
-			a.lost[m.ID] = lost
-		}
 	}
 }
 

@@ -32,25 +32,6 @@ func viewOf(size int) *membership.View {
 	return &membership.View{DC: 1, Members: members[:size], Quorum: quorum.Outcome{Quorate: size > 1}}
 }
 
-func TestAbsences_RemembersMembershipLostWithDC(t *testing.T) {
-	self, dc, other := membership.Peer{ID: 1}, membership.Peer{ID: 2, Incarnation: 20}, membership.Peer{ID: 3, Incarnation: 30}
-	for name, tc := range map[string]struct {
-		remaining []membership.Peer
-		want      Membership
-	}{
-		"the DC stays":    {[]membership.Peer{self, dc}, Membership{}},
-		"the DC is lost":  {[]membership.Peer{self}, Membership{30, 7}},
-		"the DC restarts": {[]membership.Peer{self, {ID: 2, Incarnation: 21}}, Membership{30, 7}},
-	} {
-		a := newAbsences(Config{Heartbeats: &fakeHeartbeats{}})
-		a.noteEntered(&membership.View{DC: 2, Members: []membership.Peer{self, dc, other}, Since: map[uint32]uint64{3: 7}}, 1, time.Time{})
-		a.noteEntered(&membership.View{DC: 1, Members: tc.remaining}, 1, time.Time{})
-		if got := a.describe(3, true).LostWithDC; got != tc.want {
-			t.Errorf("%s: LostWithDC = %v, want %v", name, got, tc.want)
-		}
-	}
-}
-
 func TestAbsences_ReleaseTime(t *testing.T) {
 	type grants = map[uint32]time.Duration
 	now := time.Unix(1000, 0)

@@ -130,7 +130,7 @@ func offline(have *cib.Element, n Node) []cib.Op {
 	want := cib.NewElement("node_state", "id", idText(n.ID), "uname", n.Name, "in_ccm", "false", "crmd", "offline", "join", "down")
 	if n.Left {
 		want.CreateAttr("expected", "down")
-	} else if m := n.LostWithDC; mayHaveBeenAdmitted(have, m) {
+	} else if m := n.Unrecorded; mayHaveBeenAdmitted(have, m) {
 		want.CreateAttr("expected", "member")
 		want.CreateAttr("incarnation", Node{Incarnation: m.Incarnation, Since: m.Since}.membershipID())
 	}

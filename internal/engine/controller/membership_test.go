@@ -170,7 +170,7 @@ func TestOffline_NodeLostWithDCIsUncleanIfItsJoinIsMissing(t *testing.T) {
 		b := newTestBed(t)
 		b.change(markFenced(b.doc, "2", "n2", c.recorded, "", nil)...)
 		n := lost(2)
-		n.LostWithDC = c.lostWithDC
+		n.Unrecorded = c.lostWithDC
 		b.do(b.c.View(b.now, view(8, node(1), n)))
 		if state := cib.NodeState(b.doc, "2"); cib.ExpectedDown(state) == c.wantUnclean {
 			t.Errorf("%s: state = %s, want unclean = %t", name, cib.Print(state), c.wantUnclean)

@@ -19,11 +19,11 @@ type Node struct {
 	FeatureSet  string // the node's crm_feature_set; "" means Config.FeatureSet
 	Since       uint64 // view since which the node has been a member without interruption
 	Left        bool   // the node is offline because it left cleanly
-	// FenceAfter, LeaseEnd, ReleasedBy, LastView and LostWithDC describe a node that is not online; see Absence in cluster/node.
+	// FenceAfter, LeaseEnd, ReleasedBy and LastView describe a node that is not online; see Absence in cluster/node.
 	FenceAfter, LeaseEnd, ReleasedBy time.Time
 	LastView                         uint64
-	LostWithDC                       Membership
-	RunsCorosync                     bool // this node receives the packets of Corosync from the node
+	Unrecorded                       Membership // a membership that the CIB may not show; see View in cluster/membership
+	RunsCorosync                     bool       // this node receives the packets of Corosync from the node
 }
 
 // Membership identifies one uninterrupted membership of one daemon.

@@ -84,13 +84,13 @@ func View(s node.Status, nodes []Node) controller.View {
 		absent := s.Absent[node.ID]
 		n := controller.Node{ID: node.ID, Name: node.Name, Unnamed: node.Unnamed, Left: absent.Left, FenceAfter: absent.FenceAfter,
 			LeaseEnd: absent.LeaseEnd, ReleasedBy: absent.ReleasedBy, LastView: absent.LastView, RunsCorosync: slices.Contains(s.Freeze.Heard, node.ID)}
-		n.LostWithDC = controller.Membership(absent.LostWithDC)
 		if slices.Contains(s.Freeze.Corosync, node.ID) {
 			v.Frozen = "node " + node.Name + " was running Corosync instead of gpcs"
 		} else if slices.Contains(s.Freeze.Incompatible, node.ID) {
 			v.Frozen = "node " + node.Name + " has quorum with an incompatible gpcs release"
 		}
 		if s.View != nil {
+			n.Unrecorded = controller.Membership(s.View.Unrecorded[node.ID])
 			for _, m := range s.View.Members {
 				if m.ID == n.ID {
 					n.Online, n.Incarnation, n.Since, n.FeatureSet = true, m.Incarnation, s.View.Since[m.ID], s.View.Sets[m.ID]
