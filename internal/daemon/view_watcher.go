@@ -3,7 +3,6 @@ package daemon
 import (
 	"context"
 	"log/slog"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -72,7 +71,7 @@ func (w *viewWatcher) enterView(ctx context.Context, v controller.View) {
 	w.alerts.ViewChanged(v)
 	w.submitLedger(ctx)
 	w.attributes.ViewChanged(ctx, v)
-	w.driver.Post(ctx, func(c *controller.Controller, now time.Time) []controller.Effect { return c.View(now, v) })
+	w.driver.ViewChanged(ctx, v)
 }
 
 // submitLedger adds the records of this node's fencing ledger that are missing from the CIB. Records are missing after

@@ -216,6 +216,17 @@ func (d *Driver) CIBChanged(ctx context.Context) (time.Duration, error) {
 	}
 }
 
+// ViewChanged passes a view to the controller. The DC first gets the newest CIB, because it may have adopted
+// another node's CIB with the view.
+func (d *Driver) ViewChanged(ctx context.Context, v controller.View) {
+	d.Post(ctx, func(c *controller.Controller, now time.Time) (effects []controller.Effect) {
+		if v.DC {
+			effects = d.syncCIB(c, now)
+		}
+		return append(effects, c.View(now, v)...)
+	})
+}
+
 // syncCIB is the event that passes a changed CIB to the controller. It reads the newest CIB when it runs, because the
 // event may have been queued. The controller must never go back to an older CIB, which lacks results that it has
 // already acted on.
