@@ -67,9 +67,8 @@ func (c *Core) unrecorded(pr *proposal, origin *View) map[uint32]Membership {
 	list := map[uint32]Membership{}
 	maps.Copy(list, origin.Unrecorded)
 	for _, m := range origin.Members {
-		if slices.Contains(pr.members, m) {
-			delete(list, m.ID)
-		} else if !isComplete {
+		p := c.peers[m.ID]
+		if hasLeft := p != nil && p.leftIncarnation == m.Incarnation; !isComplete && !hasLeft && !slices.Contains(pr.members, m) {
 			list[m.ID] = Membership{m.Incarnation, origin.Since[m.ID]}
 		}
 	}

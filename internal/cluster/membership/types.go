@@ -63,7 +63,8 @@ type View struct {
 	// is out of date for any member that was absent from those views.
 	Since map[uint32]uint64 `json:"since,omitempty"`
 	// Unrecorded holds the last membership of the nodes that disappeared together with a DC. That DC may have admitted
-	// them and started resources there, although this view's initial CIB does not show it.
+	// them and started resources there, although this view's initial CIB does not show it. An entry stays, but has no
+	// effect once the CIB records that membership or a later one.
 	Unrecorded map[uint32]Membership `json:"unrecorded,omitempty"`
 	// Level is the feature level at which all members work. Sets holds the crm_feature_set of each member's engine. See
 	// Features.

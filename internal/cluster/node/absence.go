@@ -9,8 +9,9 @@ import (
 
 // Absence describes a node that is not a member.
 type Absence struct {
-	// Left is true if the node announced a clean departure.
-	Left bool
+	// Left is true if the node announced a clean departure. LeftAs is the incarnation that announced it.
+	Left   bool
+	LeftAs uint64
 	// LastHeard is when the absent node's last heartbeat arrived. It is zero if none has arrived.
 	LastHeard time.Time
 	// LeaseEnd is the latest time until which the node may hold its lease. ReleasedBy is the

@@ -122,7 +122,7 @@ func (c *Core) observe(ev membership.Event) {
 	case membership.Receive:
 		switch m := ev.Message; {
 		case m.Kind == membership.Bye:
-			c.absences.lost[ev.From.ID] = Absence{Left: true, LastHeard: c.now}
+			c.absences.lost[ev.From.ID] = Absence{Left: true, LeftAs: ev.From.Incarnation, LastHeard: c.now}
 		case m.Kind == membership.Installed && c.absences.grantEnds != nil && m.Ballot == c.View().Ballot && !c.Open():
 			c.absences.noteGrants(m.Grants, c.now)
 		}

@@ -147,6 +147,7 @@ func (c *Controller) Document(now time.Time, doc *cib.Document) []Effect {
 		c.compare(doc, seen)
 	}
 	c.doc, c.snapshot = doc, seen
+	c.dropOutdatedDepartures()
 	c.trackMigrations()
 	c.abandonDisconnected()
 	c.trackLeases(now, doc)

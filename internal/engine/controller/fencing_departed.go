@@ -29,7 +29,7 @@ func Departed(doc *cib.Document, v View) []*cib.Element {
 			continue
 		}
 		n := v.node(cib.ID(state))
-		if cib.ID(state) == idText(v.Self) || n.Online && !isFenced(state, n.Incarnation) {
+		if cib.ID(state) == idText(v.Self) || n.Online && !isFenced(state, n.Incarnation) || mayHaveBeenAdmitted(state, n) {
 			continue
 		}
 		if !v.hasMajority() && cib.ExpectedDown(state) && fence.IsOnlyCutOff(doc, n.Name) {

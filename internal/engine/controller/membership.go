@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"gpcs/internal/cib"
@@ -117,6 +116,12 @@ func deleteUnlessCurrent(want *cib.Element, part string) cib.Op {
 // offline returns the operations that mark a node as offline. A node that was never seen has no node_state and gets
 // none.
 func offline(have *cib.Element, n Node) []cib.Op {
+	want := cib.NewElement("node_state", "id", idText(n.ID), "uname", n.Name, "in_ccm", "false", "crmd", "offline", "join", "down")
+	if mayHaveBeenAdmitted(have, n) {
+		want.CreateAttr("expected", "member")
+		want.CreateAttr("incarnation", n.Unrecorded.id())
+		return markOffline(n, want)
+	}
 	if have == nil {
 		return nil
 	}
@@ -127,24 +132,16 @@ func offline(have *cib.Element, n Node) []cib.Op {
 		}
 		return []cib.Op{{Kind: cib.Delete, Path: cib.NodeStatePath(idText(n.ID)) + "[not(@in_ccm)]"}}
 	}
-	want := cib.NewElement("node_state", "id", idText(n.ID), "uname", n.Name, "in_ccm", "false", "crmd", "offline", "join", "down")
 	if n.Left {
 		want.CreateAttr("expected", "down")
-	} else if m := n.Unrecorded; mayHaveBeenAdmitted(have, m) {
-		want.CreateAttr("expected", "member")
-		want.CreateAttr("incarnation", Node{Incarnation: m.Incarnation, Since: m.Since}.membershipID())
 	}
 	if hasAttributes(have, want) {
 		return nil
 	}
-	want.CreateAttr("crm-debug-origin", "post_cache_update")
-	return []cib.Op{deleteNodeSection(idText(n.ID), "transient_attributes"), cib.ModifyStatus(want)}
+	return markOffline(n, want)
 }
 
-// mayHaveBeenAdmitted reports whether a node that is recorded as safely down has had the later membership m. The record of
-// its join may have been lost with the DC, so the node is unclean.
-func mayHaveBeenAdmitted(have *cib.Element, m Membership) bool {
-	_, since, _ := strings.Cut(cib.Incarnation(have), "-")
-	recorded, _ := strconv.ParseUint(since, 10, 64) // 0 if the node was never a member
-	return cib.ExpectedDown(have) && m.Since > recorded && !isFenced(have, m.Incarnation)
+func markOffline(n Node, state *cib.Element) []cib.Op {
+	state.CreateAttr("crm-debug-origin", "post_cache_update")
+	return []cib.Op{deleteNodeSection(idText(n.ID), "transient_attributes"), cib.ModifyStatus(state)}
 }

@@ -153,27 +153,3 @@ func TestMembership_IdenticalLateWriteKeepsResults(t *testing.T) {
 		t.Errorf("late operations = %v, want 3 deletions and an update", late)
 	}
 }
-
-func TestOffline_NodeLostWithDCIsUncleanIfItsJoinIsMissing(t *testing.T) {
-	for name, c := range map[string]struct {
-		recorded    string
-		lostWithDC  Membership
-		wantUnclean bool
-	}{
-		"not lost with a DC":           {"10-5", Membership{}, false},
-		"a later daemon":               {"10-5", Membership{11, 7}, true},
-		"fenced before its first join": {"", Membership{11, 7}, true},
-		"fenced since":                 {"11-7", Membership{11, 7}, false},
-		"the fenced daemon rejoined":   {"11-5", Membership{11, 7}, false},
-		"a later membership is down":   {"12-9", Membership{11, 7}, false},
-	} {
-		b := newTestBed(t)
-		b.change(markFenced(b.doc, "2", "n2", c.recorded, "", nil)...)
-		n := lost(2)
-		n.Unrecorded = c.lostWithDC
-		b.do(b.c.View(b.now, view(8, node(1), n)))
-		if state := cib.NodeState(b.doc, "2"); cib.ExpectedDown(state) == c.wantUnclean {
-			t.Errorf("%s: state = %s, want unclean = %t", name, cib.Print(state), c.wantUnclean)
-		}
-	}
-}

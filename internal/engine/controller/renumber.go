@@ -116,10 +116,9 @@ func (c *Controller) trackRenumbered(now time.Time, before View) {
 		if !known || n.Online {
 			continue
 		}
-		if pending[n.ID] = at; n.Left { // the departure was that of the node which had this ID before
-			c.view.Nodes = slices.Clone(c.view.Nodes)
-			c.view.Nodes[i].Left = false
-		}
+		pending[n.ID] = at
+		c.view.Nodes = slices.Clone(c.view.Nodes)
+		c.view.Nodes[i].Left, c.view.Nodes[i].Unrecorded = false, Membership{} // they describe the node that had this ID before
 	}
 	c.renumberedAt = pending
 }

@@ -19,15 +19,13 @@ type Node struct {
 	FeatureSet  string // the node's crm_feature_set; "" means Config.FeatureSet
 	Since       uint64 // view since which the node has been a member without interruption
 	Left        bool   // the node is offline because it left cleanly
+	LeftAs      uint64 // the incarnation that left
 	// FenceAfter, LeaseEnd, ReleasedBy and LastView describe a node that is not online; see Absence in cluster/node.
 	FenceAfter, LeaseEnd, ReleasedBy time.Time
 	LastView                         uint64
 	Unrecorded                       Membership // a membership that the CIB may not show; see View in cluster/membership
 	RunsCorosync                     bool       // this node receives the packets of Corosync from the node
 }
-
-// Membership identifies one uninterrupted membership of one daemon.
-type Membership struct{ Incarnation, Since uint64 }
 
 // View is the membership that this node has installed.
 type View struct {
@@ -50,6 +48,7 @@ func (c *Controller) View(now time.Time, v View) []Effect {
 	c.view, c.viewInstalledAt = v, now
 	c.trackQuorumLoss(now, before)
 	c.trackRenumbered(now, before)
+	c.dropOutdatedDepartures()
 	if c.firstViewAt.IsZero() && v.Number > 0 {
 		c.firstViewAt = now
 	}

@@ -1,0 +1,51 @@
+package controller
+
+import (
+	"fmt"
+	"slices"
+
+	"gpcs/internal/cib"
+)
+
+// An absent node may have had a membership that the CIB does not record, or that this node has not seen. It may then run
+// resources, whatever is known about an earlier membership.
+
+// Membership identifies one uninterrupted membership of one daemon.
+type Membership struct{ Incarnation, Since uint64 }
+
+// id returns the membership in the form of Node.membershipID.
+func (m Membership) id() string {
+	return Node{Incarnation: m.Incarnation, Since: m.Since}.membershipID()
+}
+
+// recordedMembership returns the membership in a node_state, which may be nil. It is zero if the node was never a member.
+func recordedMembership(state *cib.Element) (m Membership) {
+	if state != nil {
+		_, _ = fmt.Sscanf(cib.Incarnation(state), "%d-%d", &m.Incarnation, &m.Since)
+	}
+	return m
+}
+
+// mayHaveBeenAdmitted reports whether an absent node has had a later membership than the one in its node_state, which may
+// be nil. The record of its join may have been lost with the DC, so the node is unclean.
+func mayHaveBeenAdmitted(state *cib.Element, n Node) bool {
+	return !n.Left && n.Unrecorded.Since > recordedMembership(state).Since && !isFenced(state, n.Unrecorded.Incarnation)
+}
+
+// dropOutdatedDepartures clears Node.Left if another daemon of that node has since been a member of a view that this node
+// has missed. It must be called after the view or the CIB has changed.
+func (c *Controller) dropOutdatedDepartures() {
+	for i, n := range c.view.Nodes {
+		if !n.Left || n.LeftAs == 0 || c.doc == nil {
+			continue
+		}
+		last := recordedMembership(cib.NodeState(c.doc, idText(n.ID)))
+		if n.Unrecorded.Since > last.Since {
+			last = n.Unrecorded
+		}
+		if last.Since > n.LastView && last.Incarnation != n.LeftAs {
+			c.view.Nodes = slices.Clone(c.view.Nodes)
+			c.view.Nodes[i].Left = false
+		}
+	}
+}
