@@ -156,8 +156,12 @@ func (w *world) isAtRest(h *host) bool {
 	return !slices.ContainsFunc(w.hosts, func(m *host) bool { return m.d != nil && m.d.core.View() != nil && m.d.engine.unsettled() != "" })
 }
 
-// noteResult records a failed operation as a cause.
+// noteResult records a failed operation as a cause. So is a probe that is the first to notice a crash.
 func (h *host) noteResult(r ophistory.Result) {
+	if r.Op.Probe() && r.RC == ophistory.RCNotRunning && h.machine.died[r.Op.Rsc.ID] {
+		h.machine.died[r.Op.Rsc.ID] = false
+		h.addCause(causeFailure)
+	}
 	if !r.Failed() || r.Op.Probe() && (r.RC == ophistory.RCNotRunning || r.RC == ophistory.RCOK) {
 		return
 	}

@@ -14,6 +14,7 @@ type machine struct {
 	h          *host
 	active     map[string]bool
 	ended      map[string]bool          // resources that were active and have stopped
+	died       map[string]bool          // resources that have died, and have not been active since
 	busyUntil  map[string]time.Duration // when the running agent exits, by resource; agents outlive the daemon
 	faults     map[string]agentFault
 	record     map[string]lrm.Entry // the operation record in /run
@@ -39,7 +40,8 @@ const (
 )
 
 func newMachine(h *host) *machine {
-	return &machine{h: h, active: map[string]bool{}, ended: map[string]bool{}, busyUntil: map[string]time.Duration{}, faults: map[string]agentFault{},
+	return &machine{h: h, active: map[string]bool{}, ended: map[string]bool{}, died: map[string]bool{},
+		busyUntil: map[string]time.Duration{}, faults: map[string]agentFault{},
 		failedStops: map[string]bool{}, record: map[string]lrm.Entry{}, runs: map[string]agentRun{}}
 }
 
@@ -76,7 +78,7 @@ func (m *machine) hasVirtualIP() bool {
 // setActive starts or stops a resource. When the resource starts, it checks the mutual exclusion invariants.
 func (m *machine) setActive(rsc string, on bool) {
 	if on && !m.active[rsc] {
-		m.active[rsc] = true
+		m.active[rsc], m.died[rsc] = true, false
 		m.h.w.logf("%s: %s is active", m.h.name, rsc)
 		m.h.w.checkVirtualIPUnique(m.h, rsc)
 		m.h.w.checkExclusive(m.h, rsc)

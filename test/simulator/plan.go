@@ -279,6 +279,7 @@ func (w *world) agentFails(h *host) {
 	kind := agentFault(w.rnd.IntN(int(startUnkillable) + 1))
 	w.logf("FAULT the agent of %s on %s misbehaves (fault kind %d)", rsc, h.name, kind)
 	if kind == 0 {
+		h.machine.died[rsc] = h.machine.died[rsc] || h.machine.active[rsc]
 		h.machine.setActive(rsc, false)
 		return
 	}
