@@ -6,6 +6,7 @@ import (
 
 	"github.com/coreos/go-systemd/v22/daemon"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cluster/leasefile"
 	gpcsd "gpcs/internal/daemon"
@@ -46,5 +47,5 @@ func loopRanWithin(root paths.Root, period time.Duration) bool {
 		return false
 	}
 	defer lease.Close()
-	return leasefile.Now()-lease.LoopTime() < period
+	return machine.Local.SinceBoot()-lease.LoopTime() < period
 }

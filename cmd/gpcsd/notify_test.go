@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cluster/leasefile"
 )
@@ -15,7 +16,7 @@ func TestLoopRanWithin(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer lease.Close()
-	lease.SetLoopTime(leasefile.Now() - time.Minute)
+	lease.SetLoopTime(machine.Local.SinceBoot() - time.Minute)
 	for period, want := range map[time.Duration]bool{10 * time.Second: false, time.Hour: true} {
 		if got := loopRanWithin(root, period); got != want {
 			t.Errorf("loopRanWithin(%v) a minute after the last run = %t, want %t", period, got, want)

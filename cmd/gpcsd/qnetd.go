@@ -16,6 +16,7 @@ import (
 	"github.com/coreos/go-systemd/v22/daemon"
 
 	"gpcs/internal/base/logging"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/version"
 	"gpcs/internal/cluster/qnetd"
@@ -61,7 +62,7 @@ func runQnetd(ctx context.Context, debug bool, args []string) error {
 	if err := os.MkdirAll(filepath.Dir(o.socket), 0o750); err != nil {
 		return err
 	}
-	local, err := server.ListenLocal(o.socket)
+	local, err := server.ListenLocal(machine.Local, o.socket)
 	if err != nil {
 		return err
 	}

@@ -5,26 +5,17 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"log/slog"
 	"net"
 	"os"
 	"strconv"
-	"sync"
-	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
 
-	"gpcs/internal/auth"
 	"gpcs/internal/base/launch"
 	"gpcs/internal/base/logging"
 	"gpcs/internal/base/paths"
-	"gpcs/internal/base/version"
-	alertrunner "gpcs/internal/engine/alert/runner"
-	agentrunner "gpcs/internal/engine/runner"
-	"gpcs/internal/fence/selffence"
-	"gpcs/internal/remote/psktls"
+	"gpcs/internal/daemon/remotehost"
 	"gpcs/internal/remote/remoted"
-	"gpcs/internal/server"
 )
 
 // remotePort is the default port of Pacemaker Remote.
@@ -74,98 +65,11 @@ func runRemote(ctx context.Context, debug bool, args []string) error {
 		return fmt.Errorf("this host is configured as a cluster member (%s), so it cannot be a remote node. To remove it from its "+
 			"cluster, run 'pcs cluster node remove' on another node, or 'pcs cluster destroy' on this host", root.CorosyncConf())
 	}
-	security := psktls.FromEnvironment(os.Getenv, root.PacemakerAuthkey())
-	if security.LoadErr != nil {
-		log.Warn("authentication key is missing; refusing connections until it is installed", "err", security.LoadErr)
-	}
-	l, err := net.Listen("tcp", net.JoinHostPort(os.Getenv("PCMK_remote_address"), strconv.Itoa(port)))
-	if err != nil {
-		return fmt.Errorf("listen for cluster nodes: %w", err)
-	}
-	defer l.Close()
 	name, err := os.Hostname()
 	if err != nil {
 		return err
 	}
-	runner, err := agentrunner.New(agentrunner.Options{Root: root, Node: name, Log: log})
-	if err != nil {
-		return err
-	}
-	defer runner.Close()
-	alerts := alertrunner.New(alertrunner.Options{Log: log, Account: func() (uid, gid int, ok bool) { return auth.IDs(root) }})
-	var work sync.WaitGroup
-	defer work.Wait()
-	workCtx, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	work.Go(func() { _ = alerts.Run(workCtx) })
-	options := remoted.Options{Log: log, Runner: runner, Alerts: alerts, Secure: security.Server, StartState: state}
-	return serveRemote(ctx, root, name, l, runner, options)
-}
-
-// serveRemote handles connections from cluster nodes until ctx is done. It also starts SBD if SBD is enabled.
-func serveRemote(ctx context.Context, root paths.Root, name string, l net.Listener, runner *agentrunner.Runner,
-	options remoted.Options) error {
-	log := options.Log
-	session, err := selffence.Start(ctx, selffence.Options{Root: root, Node: name, Remote: true, Log: log,
-		Warn: func(text string) { log.Warn(text) }, Waiting: func(what string) { log.Info("waiting " + what) }})
-	if err != nil {
-		return fmt.Errorf("start SBD: %w; fix it, or run 'systemctl disable sbd sbd_remote'", err)
-	}
-	if session != nil {
-		options.SelfFence = session
-	}
-	host := remoted.New(options)
-	ctx, exit := context.WithCancel(ctx)
-	defer exit()
-	var work sync.WaitGroup
-	defer work.Wait()
-	workCtx, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	// A remote node holds no membership lease, so it reports a missing virtual IP and does not restore it.
-	work.Go(func() { runner.WatchAddresses(workCtx, agentrunner.AddressSupervisor{Monitor: host.Hasten}) })
-	if session != nil {
-		work.Go(func() {
-			if err := session.Run(workCtx, remoteNode{host, exit}); err != nil {
-				log.Error("failed to disarm the watchdog", "err", err)
-			}
-		})
-	}
-	if err := serveTools(workCtx, &work, root, log, host); err != nil {
-		return err
-	}
-	log.Info("gpcsd remote is listening", "version", version.Current().String(), "address", l.Addr())
-	notify(daemon.SdNotifyReady)
-	return host.Run(ctx, l)
-}
-
-// remoteNode implements selffence.Node. A remote node has no status output for warnings, so it logs them.
-type remoteNode struct {
-	*remoted.Host
-	exit func()
-}
-
-func (remoteNode) Fenced()          {}
-func (n remoteNode) Exit()          { n.exit() }
-func (remoteNode) WarningsChanged() {}
-
-// serveTools serves the local socket through which Pacemaker tools, called by agents, reach the cluster.
-func serveTools(ctx context.Context, work *sync.WaitGroup, root paths.Root, log *slog.Logger, host *remoted.Host) error {
-	if err := os.MkdirAll(root.RunDir(), 0o755); err != nil {
-		return err
-	}
-	passwords, err := auth.NewPasswords(root, time.Now, auth.Sleep)
-	if err != nil {
-		return err
-	}
-	socket, err := server.ListenLocal(root.RemoteSocket())
-	if err != nil {
-		return err
-	}
-	tools := server.New(server.Options{Root: root, Cluster: host.Cluster(), Passwords: passwords, Log: log})
-	work.Go(func() {
-		if err := tools.Serve(ctx, nil, socket); err != nil {
-			log.Error("local socket failed; Pacemaker tools cannot reach the cluster", "err", err)
-		}
-	})
-	return nil
+	return remotehost.Run(ctx, remotehost.Options{Root: root, Log: log, Host: name, StartState: state,
+		Address: net.JoinHostPort(os.Getenv("PCMK_remote_address"), strconv.Itoa(port)),
+		Ready:   func() { notify(daemon.SdNotifyReady) }})
 }

@@ -16,6 +16,7 @@ import (
 	"gpcs/internal/api/client"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/bounded"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
@@ -126,7 +127,7 @@ func nodeFacts(c *console.Call) (*migration.NodeFacts, error) {
 		for _, a := range node.Addrs {
 			addresses = append(addresses, a.Addr)
 		}
-		return node.Name == host || client.IsLocal(addresses, soleNode)
+		return node.Name == host || client.IsLocal(machine.Local, addresses, soleNode)
 	}
 	if info, err := os.Stat(c.Root.CorosyncAuthkey()); err == nil {
 		n.CorosyncKey = int(info.Size())

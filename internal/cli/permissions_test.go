@@ -20,6 +20,7 @@ import (
 	"gpcs/internal/admin/backup"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/txn"
@@ -106,7 +107,7 @@ func startPermissionNode(t *testing.T) *permissionNode {
 		n.mu.Unlock()
 		routes.ServeHTTP(denialRecorder{w, n, r.URL.Path}, r)
 	})
-	socket, err := server.ListenLocal(n.Root.Socket())
+	socket, err := server.ListenLocal(machine.Local, n.Root.Socket())
 	n.check(err)
 	local := &httptest.Server{Listener: socket, Config: &http.Server{Handler: handler, ConnContext: core.ConnContext}}
 	local.Start()

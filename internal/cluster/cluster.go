@@ -135,7 +135,7 @@ func (c *Cluster) meshOptions() link.Options {
 	return link.Options{
 		Change: c.opt.Config.linkConfig(c.opt.Key), Self: c.self, Cluster: c.opt.Config.Name, Dial: c.opt.Dial, Log: c.opt.Log, FIPS: fips140.Enabled(),
 		Tolerance: c.config.Fenced.Tolerance(), InheritedGrant: cmp.Or(c.memory.LongestGrant, c.config.Token),
-		StoreLease: c.storeLease, CorosyncGroups: c.config.CorosyncGroups,
+		StoreLease: c.storeLease, CorosyncGroups: c.config.CorosyncGroups, Machine: c.opt.Machine,
 		Deliver: func(e link.Event) {
 			if app, ok := e.(link.App); ok {
 				c.apps.Put(app)

@@ -7,8 +7,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/qdevice"
 	"gpcs/internal/cluster/qdevice/conn"
@@ -29,19 +27,11 @@ type device struct {
 	core *qdevice.Core
 	// steps queues the calls to core that stepDevice has yet to complete. It is empty outside stepDevice.
 	steps []func(now time.Duration) []qdevice.Effect
-	// trialEnd is the time, on the clock of SinceBoot, until which quorum is computed without a newly added device.
+	// trialEnd is the time, measured from boot, until which quorum is computed without a newly added device.
 	// startDeviceTrial sets it, and applyVotes resets it to 0.
 	trialEnd time.Duration
 	// status is the status after the last step, or nil if core is nil. Any goroutine may read it.
 	status atomic.Pointer[qdevice.Status]
-}
-
-// SinceBoot returns the time since boot. This clock cannot be set, and it keeps running while the machine is suspended,
-// as the clocks of the other nodes do.
-func SinceBoot() time.Duration {
-	var now unix.Timespec
-	_ = unix.ClockGettime(unix.CLOCK_BOOTTIME, &now) // fails only on kernels before 2.6.39
-	return time.Duration(now.Nano())
 }
 
 // openDevice starts the quorum device client and returns a function that stops it.
@@ -68,7 +58,7 @@ func (c *Cluster) startDeviceTrial() bool {
 		return false
 	}
 	if c.device.trialEnd == 0 {
-		c.device.trialEnd = SinceBoot() + c.config.Device.Sync
+		c.device.trialEnd = c.opt.Machine.SinceBoot() + c.config.Device.Sync
 	}
 	return true
 }
@@ -89,7 +79,7 @@ func (c *Cluster) configureDevice() bool {
 		c.stepDevice(func(now time.Duration) []qdevice.Effect { return core.Configure(now, cfg) })
 		return true
 	}
-	c.device.core = qdevice.New(SinceBoot(), cfg)
+	c.device.core = qdevice.New(c.opt.Machine.SinceBoot(), cfg)
 	c.tickDevice()
 	if v := c.core.View(); v != nil {
 		c.notifyDevice(v)
@@ -114,10 +104,10 @@ func (c *Cluster) tickDevice() {
 	if c.device.core == nil {
 		return
 	}
-	if c.device.trialEnd > 0 && SinceBoot() >= c.device.trialEnd {
+	if c.device.trialEnd > 0 && c.opt.Machine.SinceBoot() >= c.device.trialEnd {
 		c.applyVotes()
 	}
-	if due := c.device.core.Tick(SinceBoot()); len(due) > 0 {
+	if due := c.device.core.Tick(c.opt.Machine.SinceBoot()); len(due) > 0 {
 		c.stepDevice(func(time.Duration) []qdevice.Effect { return due })
 	}
 }
@@ -137,7 +127,7 @@ func (c *Cluster) stepDevice(step func(now time.Duration) []qdevice.Effect) {
 		return // the outer call runs this step
 	}
 	for ; len(d.steps) > 0; d.steps = d.steps[1:] {
-		for _, e := range d.steps[0](SinceBoot()) {
+		for _, e := range d.steps[0](c.opt.Machine.SinceBoot()) {
 			switch e := e.(type) {
 			case qdevice.Vote:
 				c.applyEffects(c.core.StepView(e.Device, time.Now()))
@@ -151,7 +141,7 @@ func (c *Cluster) stepDevice(step func(now time.Duration) []qdevice.Effect) {
 			}
 		}
 	}
-	status := d.core.Status(SinceBoot(), time.Now())
+	status := d.core.Status(c.opt.Machine.SinceBoot(), time.Now())
 	d.status.Store(&status)
 }
 

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/cluster/qdevice"
 	"gpcs/internal/cluster/qnetd/vote"
 	"gpcs/internal/cluster/qnetd/wire"
@@ -65,11 +66,11 @@ func (a *labQnetd) serve(conn net.Conn) {
 		a.mu.Lock()
 		var out []vote.Send
 		if err == nil {
-			out, err = a.server.Receive(SinceBoot(), number, vote.Peer{}, m)
+			out, err = a.server.Receive(machine.Local.SinceBoot(), number, vote.Peer{}, m)
 		}
 		if err != nil {
 			delete(a.conns, number)
-			out = a.server.Remove(SinceBoot(), number)
+			out = a.server.Remove(machine.Local.SinceBoot(), number)
 		}
 		for _, send := range out {
 			if to := a.conns[send.To]; to != nil {

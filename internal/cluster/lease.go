@@ -3,14 +3,13 @@ package cluster
 import (
 	"time"
 
-	"gpcs/internal/cluster/leasefile"
 	"gpcs/internal/cluster/link"
 )
 
 // inheritLease passes the lease of an earlier daemon on this node to the mesh, and returns the time left.
 func (c *Cluster) inheritLease() (left time.Duration) {
 	if expiry := c.leaseFile.Expiry(); expiry != 0 {
-		left = expiry - leasefile.Now()
+		left = expiry - c.opt.Machine.SinceBoot()
 		c.mesh.InheritLease(left)
 	}
 	return left
@@ -18,7 +17,7 @@ func (c *Cluster) inheritLease() (left time.Duration) {
 
 // storeLease publishes the end of the lease. Only the heartbeat thread calls it.
 func (c *Cluster) storeLease(remaining func() time.Duration) {
-	now := leasefile.Now() // read first, so that a delay can only shorten the lease
+	now := c.opt.Machine.SinceBoot() // read first, so that a delay can only shorten the lease
 	if !c.left.Load() {
 		c.leaseFile.SetExpiry(max(now+remaining(), 1))
 	}
@@ -27,7 +26,7 @@ func (c *Cluster) storeLease(remaining func() time.Duration) {
 // surrenderLease ends the lease before this node announces its departure.
 func (c *Cluster) surrenderLease() {
 	c.left.Store(true)
-	c.leaseFile.SetExpiry(min(c.leaseFile.Expiry(), leasefile.Now()))
+	c.leaseFile.SetExpiry(min(c.leaseFile.Expiry(), c.opt.Machine.SinceBoot()))
 }
 
 // releaseIfLeaseLost removes the virtual IPs if e reports the loss of the lease. It runs in the heartbeat thread, which
@@ -41,12 +40,12 @@ func (c *Cluster) releaseIfLeaseLost(e link.Event) {
 // noteLoopRan informs the heartbeat thread and other processes that the event loop is making progress. extraSleep
 // is how long the loop intends to rest, which does not count as a hang.
 func (c *Cluster) noteLoopRan(extraSleep time.Duration) {
-	c.leaseFile.SetLoopTime(leasefile.Now())
+	c.leaseFile.SetLoopTime(c.opt.Machine.SinceBoot())
 	c.mesh.LoopRan(max(c.mesh.Tolerance(), c.config.Fenced.Token) + extraSleep) // a large CIB can keep the loop busy for seconds
 }
 
 // HoldsLease reports whether this node's membership lease is valid now. It never blocks.
-func (c *Cluster) HoldsLease() bool { return leasefile.Now() < c.leaseFile.Expiry() }
+func (c *Cluster) HoldsLease() bool { return c.opt.Machine.SinceBoot() < c.leaseFile.Expiry() }
 
 // AgreedTolerance returns the tolerance that every member is known to have in effect. It never blocks.
 func (c *Cluster) AgreedTolerance() time.Duration { return c.mesh.AgreedTolerance() }

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
 	"gpcs/internal/cluster/link"
@@ -85,12 +86,13 @@ type Store interface {
 
 // Options holds the parameters of New.
 type Options struct {
-	Root   paths.Root // locates the files with this node's membership state
-	Log    *slog.Logger
-	Self   uint32 // this node's id in Config
-	Host   string // this node's name if Config gives none
-	Config Config
-	Key    []byte // content of Corosync's authkey
+	Root    paths.Root // locates the files with this node's membership state
+	Log     *slog.Logger
+	Machine machine.Machine
+	Self    uint32 // this node's id in Config
+	Host    string // this node's name if Config gives none
+	Config  Config
+	Key     []byte // content of Corosync's authkey
 	// Document and Lineage are the stored CIB and its metadata. Both are nil for a new cluster. The CIB's status
 	// section is discarded, because it dates from before this daemon started.
 	Document *cib.Document
@@ -131,7 +133,7 @@ const (
 )
 
 func (o *Options) complete() error {
-	o.Config = o.Config.withDefaults()
+	o.Config, o.Machine = o.Config.withDefaults(), machine.Or(o.Machine)
 	if o.Features == (membership.Features{}) {
 		o.Features = membership.Features{Level: FeatureLevel, Oldest: OldestLevel, Set: o.FeatureSet}
 	}

@@ -131,7 +131,7 @@ func (d *Daemon) stopRecorded() error {
 	if err != nil {
 		return err
 	}
-	cfg, _, name, err := loadconf.Config(file, d.opts.Root, d.name, d.log)
+	cfg, _, name, err := loadconf.Config(file, d.opts.Root, d.opts.Machine, d.name, d.log)
 	if err != nil || len(cfg.Nodes) == 1 {
 		return err
 	}
@@ -140,7 +140,7 @@ func (d *Daemon) stopRecorded() error {
 		return err
 	}
 	log := componentLog(d.log, logging.Execd)
-	runner, err := runner.New(runner.Options{Root: d.opts.Root, Node: name, Log: log, NoCgroups: d.opts.NoCgroups})
+	runner, err := runner.New(runner.Options{Root: d.opts.Root, Machine: d.opts.Machine, Node: name, Log: log, NoCgroups: d.opts.NoCgroups})
 	if err != nil {
 		return err
 	}

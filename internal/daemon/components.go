@@ -120,7 +120,7 @@ func (i *instance) components(d *Daemon) []component {
 		{"announced operations", i.control.starter.Run},
 		{"remote reconnection", func(ctx context.Context) error {
 			return reconnect.Run(ctx, reconnect.Options{Log: i.log, NodeID: i.node.id, Cluster: i.cluster,
-				Refresh: i.resources.refresher.Refresh})
+				Machine: i.node.machine, Refresh: i.resources.refresher.Refresh})
 		}},
 		{"remote proxy", i.remote.proxy.Run},
 
@@ -149,6 +149,11 @@ func (i *instance) components(d *Daemon) []component {
 			crashloop.NewCounter(i.node.root).ResetWhenSettled(ctx, i.resources.executor.Joined, i.control.dc.WaitIdle)
 			return nil
 		}},
-		{"process priority", func(ctx context.Context) error { return tuning.Run(ctx, i.log, i.cluster, i.life.group) }},
+		{"process priority", func(ctx context.Context) error {
+			if !i.node.machine.HasKernel() {
+				return nil
+			}
+			return tuning.Run(ctx, i.log, i.cluster, i.life.group)
+		}},
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"gpcs/internal/admin/systemd"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/selinux"
 	"gpcs/internal/base/version"
@@ -40,6 +41,8 @@ import (
 type Options struct {
 	Root paths.Root
 	Log  *slog.Logger
+	// Machine provides the clock, the sockets and the processes. It defaults to machine.Local.
+	Machine machine.Machine
 	// Host is this node's name. It defaults to the host name.
 	Host string
 	// Address is the address to listen on; empty means all addresses. Port is the pcsd port, which is the same on all
@@ -94,7 +97,7 @@ type Daemon struct {
 	markStarted func() // closes started; may be called repeatedly
 
 	// commands is held while cluster services are started or stopped.
-	commands    sync.Mutex
+	commands    chan struct{}
 	ipcSessions *ipcserver.Sessions // libcorosync clients, kept while cluster services restart; guarded by commands
 	units       *systemd.Keeper
 	remote      *systemd.RemoteNode
@@ -109,6 +112,7 @@ type Daemon struct {
 
 // New returns a daemon that is ready to run.
 func New(opts Options) (*Daemon, error) {
+	opts.Machine = machine.Or(opts.Machine)
 	if opts.Port == 0 {
 		opts.Port = auth.DefaultPort
 	}
@@ -117,7 +121,7 @@ func New(opts Options) (*Daemon, error) {
 		return nil, err
 	}
 	d := &Daemon{opts: opts, log: opts.Log, name: host, remote: systemd.NewRemoteNode(opts.Root), hostWarnings: management.NewWarnings(opts.Log)}
-	d.started = make(chan struct{})
+	d.commands, d.started = make(chan struct{}, 1), make(chan struct{})
 	d.markStarted = sync.OnceFunc(func() { close(d.started) })
 	d.variables = nodesettings.ProcessVariables(opts.Root)
 	d.units = systemd.New(systemd.Options{Root: opts.Root, Log: opts.Log, Want: d.unitState})
@@ -214,7 +218,8 @@ func (d *Daemon) listen() (tcp, local net.Listener, err error) {
 		}
 	}
 	tcp, tcpErr := management.NewRetryListener(d.listenTCP, warn("TCP port"))
-	local, localErr := management.NewRetryListener(func() (net.Listener, error) { return server.ListenLocal(d.opts.Root.Socket()) }, warn("local socket"))
+	listenLocal := func() (net.Listener, error) { return server.ListenLocal(d.opts.Machine, d.opts.Root.Socket()) }
+	local, localErr := management.NewRetryListener(listenLocal, warn("local socket"))
 	if err = errors.Join(tcpErr, localErr); err != nil && (errors.Is(err, server.ErrSocketInUse) || !exists(d.opts.Root.CorosyncConf())) {
 		return nil, nil, errors.Join(err, tcp.Close(), local.Close())
 	}
@@ -223,7 +228,7 @@ func (d *Daemon) listen() (tcp, local net.Listener, err error) {
 
 func (d *Daemon) listenTCP() (net.Listener, error) {
 	port := d.opts.Port
-	l, err := net.Listen("tcp", net.JoinHostPort(d.opts.Address, strconv.Itoa(port)))
+	l, err := d.opts.Machine.Listen("tcp", net.JoinHostPort(d.opts.Address, strconv.Itoa(port)))
 	if err != nil {
 		return nil, fmt.Errorf("cannot listen on port %d: %w; is pcsd running too? see 'ss -tlnp sport = :%d'", port, err, port)
 	}
@@ -233,7 +238,7 @@ func (d *Daemon) listenTCP() (net.Listener, error) {
 // serveMetrics serves metrics on their dedicated port. Errors are only logged: a port that is in use, for example by an
 // exporter, must not keep the cluster from running.
 func (d *Daemon) serveMetrics(ctx context.Context, srv *server.Server) error {
-	l, err := net.Listen("tcp", d.opts.Metrics)
+	l, err := d.opts.Machine.Listen("tcp", d.opts.Metrics)
 	if err != nil {
 		d.log.Error("cannot listen on GPCS_METRICS_LISTEN; serving metrics only on the pcsd port", "err", err)
 		return nil
@@ -271,7 +276,7 @@ func (d *Daemon) running() (*instance, error) {
 
 // dial opens a cluster connection to another node.
 func (d *Daemon) dial(ctx context.Context, dialer *net.Dialer, _ uint32, host string) (net.Conn, error) {
-	return dialer.DialContext(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(d.opts.Port)))
+	return d.opts.Machine.Dial(ctx, dialer, "tcp", net.JoinHostPort(host, strconv.Itoa(d.opts.Port)))
 }
 
 // handleStream passes a cluster connection from another node to cluster services. It closes the connection if they are

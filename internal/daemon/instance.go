@@ -11,6 +11,7 @@ import (
 
 	"gpcs/internal/admin/reboot/rebootd"
 	"gpcs/internal/base/logging"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/queue"
 	"gpcs/internal/cib/ophistory"
@@ -56,6 +57,7 @@ type localNode struct {
 	uuid        string // unique to this run; part of transition keys and request IDs
 	clusterName string
 	root        paths.Root
+	machine     machine.Machine
 	baseLog     *slog.Logger // the daemon's logger, without a component name
 }
 

@@ -43,7 +43,7 @@ func (d *Daemon) loadStartInput() (startInput, error) {
 	if err := file.CheckTiming(); err != nil { // earlier releases accepted such a file
 		d.log.Warn("using the default for an invalid timeout in corosync.conf", "err", err)
 	}
-	cfg, id, name, err := loadconf.Config(file, root, host, d.log)
+	cfg, id, name, err := loadconf.Config(file, root, d.opts.Machine, host, d.log)
 	if err != nil {
 		return startInput{}, err
 	}
@@ -59,7 +59,7 @@ func (d *Daemon) loadStartInput() (startInput, error) {
 		return startInput{}, err
 	}
 	in.node = localNode{id: id, name: name, host: host, uuid: d.newUUID(cfg, id), clusterName: cfg.Name,
-		root: root, baseLog: d.log}
+		root: root, machine: d.opts.Machine, baseLog: d.log}
 	return in, nil
 }
 

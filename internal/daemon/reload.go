@@ -56,9 +56,10 @@ func (d *Daemon) reload(broadcast bool) error {
 	if err != nil {
 		return fmt.Errorf("reload failed; keeping the current configuration: %w", err)
 	}
-	cfg, self, _, err := loadconf.Config(file, d.opts.Root, i.node.host, d.log)
+	cfg, self, _, err := loadconf.Config(file, d.opts.Root, d.opts.Machine, i.node.host, d.log)
 	if err == nil {
-		err = loadconf.CheckReload(i.config.active.cfg, cfg, onlineIDs(i.cluster.State()), client.SameHost)
+		sameHost := func(a, b string) bool { return client.SameHost(d.opts.Machine, a, b) }
+		err = loadconf.CheckReload(i.config.active.cfg, cfg, onlineIDs(i.cluster.State()), sameHost)
 	}
 	if err != nil {
 		return fmt.Errorf("reload failed; keeping the current configuration: %w", err)

@@ -81,8 +81,8 @@ func (d *Daemon) runCommand(ctx context.Context, c api.ClusterCommand) error {
 
 // withCommandLock calls command while holding d.commands.
 func (d *Daemon) withCommandLock(command func() error) error {
-	d.commands.Lock()
-	defer d.commands.Unlock()
+	d.commands <- struct{}{}
+	defer func() { <-d.commands }()
 	return command()
 }
 

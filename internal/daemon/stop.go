@@ -93,9 +93,8 @@ func (d *Daemon) awaitEvacuation(ctx context.Context, i *instance, attempt *evac
 			"stopping them; run 'pcs cluster start' to cancel the shutdown" + d.describeRemaining()}
 	}
 	if errors.Is(attempt.Err(), evacuation.ErrInterrupted) {
-		d.commands.Lock() // waits for the end of a restart
-		awaitResumed := i.awaitResumedStop
-		d.commands.Unlock()
+		var awaitResumed func(context.Context) error
+		_ = d.withCommandLock(func() error { awaitResumed = i.awaitResumedStop; return nil }) // waits for the end of a restart
 		if awaitResumed != nil {
 			return awaitResumed(ctx)
 		}

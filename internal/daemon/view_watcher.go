@@ -24,6 +24,7 @@ import (
 // viewWatcher passes membership changes to the components that depend on them.
 type viewWatcher struct {
 	nodeName      string
+	hasKernel     bool // see machine.Machine
 	log, fenceLog *slog.Logger
 	group         *errgroup.Group // tracks the goroutines that submit the fencing ledger
 
@@ -58,7 +59,7 @@ func (w *viewWatcher) run(ctx context.Context) error {
 				w.router.MemberLost()
 			}
 			if a.View != nil {
-				if a.View.LinksDown = runner.Disconnected(s.Addresses); a.View.LinksDown && a.MemberLost {
+				if a.View.LinksDown = w.hasKernel && runner.Disconnected(s.Addresses); a.View.LinksDown && a.MemberLost {
 					w.log.Warn("no cluster link has a carrier", "addresses", s.Addresses)
 				}
 				w.enterView(ctx, *a.View)

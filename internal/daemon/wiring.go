@@ -52,14 +52,14 @@ func (i *instance) addFencingService() {
 	n := i.node
 	i.fencing.node = &fencingNode{views: &i.views}
 	i.fencing.service = service.New(service.Options{Root: n.root, Log: n.logAs(logging.Fenced), Node: i.fencing.node,
-		Fencer: fencer.Config{Self: n.id, Name: n.name, ID: n.uuid}})
+		Machine: n.machine, Fencer: fencer.Config{Self: n.id, Name: n.name, ID: n.uuid}})
 }
 
 // addRouter creates the router for this node's connections to remote nodes. It has no connections until the DC starts a
 // connection resource here.
 func (i *instance) addRouter() {
 	secure := psktls.FromEnvironment(os.Getenv, i.node.root.PacemakerAuthkey())
-	i.remote.router = router.New(router.Options{Log: i.node.logAs(logging.Controld), Secure: secure.Client,
+	i.remote.router = router.New(router.Options{Log: i.node.logAs(logging.Controld), Machine: i.node.machine, Secure: secure.Client,
 		Results:   i.reportResult,
 		Tolerated: func(r ophistory.Result) { i.reporting.recorder.FailureTolerated(r) },
 		Broken:    func(resource string) { i.resources.executor.RunMonitorsNow(resource) },
@@ -71,7 +71,7 @@ func (i *instance) addRouter() {
 // runner must be closed.
 func (i *instance) addExecutor(doc *cib.Document, noCgroups bool) (err error) {
 	n, r, log := i.node, &i.resources, i.node.logAs(logging.Execd)
-	r.runner, err = runner.New(runner.Options{Root: n.root, Node: n.name, Log: log, NoCgroups: noCgroups,
+	r.runner, err = runner.New(runner.Options{Root: n.root, Machine: n.machine, Node: n.name, Log: log, NoCgroups: noCgroups,
 		Devices: i.fencing.service.Devices, DisconnectRemotes: i.remote.router.HangUp,
 		Waiting: func(agents int) { i.control.capacity.SetWaitingAgents(agents) },
 		Publish: func(ctx context.Context, name, value string, dampen time.Duration) error {
@@ -83,7 +83,7 @@ func (i *instance) addExecutor(doc *cib.Document, noCgroups bool) (err error) {
 	if err != nil {
 		return err
 	}
-	r.metadata = r.runner.NewMetadataCache(catalog.Finder{Root: n.root}.Metadata)
+	r.metadata = r.runner.NewMetadataCache(catalog.Finder{Root: n.root, Machine: n.machine}.Metadata)
 	r.guard = &departureGuard{nodeName: n.name}
 	r.executor = executor.New(executor.Options{Runner: r.runner, Log: log, Store: executor.NewStore(n.root),
 		MayActivate: r.guard.mayActivate, LastCallID: ophistory.LastCallID(doc, n.inCIB().ID),
@@ -99,7 +99,7 @@ func (i *instance) newCluster(d *Daemon, in startInput, events *queue.Queue[any]
 	return cluster.New(cluster.Options{Root: n.root, Log: n.logAs(logging.Corosync), Self: n.id, Host: n.host,
 		Config: active.cfg, Key: active.key, Document: in.cib.Doc, Lineage: in.cib.Lineage, Store: in.disk,
 		Tickets: tickets.Load(n.root, i.log), Departed: i.fencing.service.RestoreDeparted(in.cib.Doc),
-		Schema: version.Schema, FeatureSet: version.Features,
+		Schema: version.Schema, FeatureSet: version.Features, Machine: n.machine,
 		Dial: d.dial, Receive: i.receive, OnConfigMismatch: d.reloadInBackground, OnEvent: events.Put,
 		ReleaseVirtualIPs: func() { releaseVirtualIPs(i.cluster.Document(), i.node.name, i.resources.runner) }})
 }
@@ -146,12 +146,12 @@ func (i *instance) addServices(d *Daemon, events *queue.Queue[any]) {
 	i.reporting.recorder = recorder.New(ctx, recorder.Options{Root: n.root, Log: i.log, NodeID: n.id, NodeName: n.name,
 		UUID: n.uuid, Limit: d.opts.History, Cluster: i.cluster, Inbox: events, Group: group})
 	i.reporting.alerts = dispatch.New(ctx, dispatch.Options{Root: n.root, Log: n.logAs(logging.Execd), NodeName: n.name,
-		Cluster: i.cluster, Cause: i.reporting.recorder.Cause})
+		Machine: n.machine, Cluster: i.cluster, Cause: i.reporting.recorder.Cause})
 	i.remote.proxy = proxyserver.New(proxyserver.Options{NodeName: n.name, Cluster: i.cluster, Router: i.remote.router,
 		Attributes: i.attributes.service, Group: group})
 	i.ipcServer = ipcserver.New(ctx, ipcserver.Options{Root: n.root, Log: n.logAs(logging.Corosync), NodeID: n.id,
 		NodeName: n.name, Config: i.config.file, Cluster: i.cluster, Execute: d.executeForClient, Warn: i.warn,
-		Inherited: d.ipcSessions})
+		Machine: n.machine, Inherited: d.ipcSessions})
 	d.ipcSessions = nil
 	i.reboots = rebootd.New(ctx, rebootd.Options{Log: i.log, NodeName: n.name, Cluster: i.cluster, Host: d.rebootHost,
 		ClusterName: n.clusterName, Faults: i.drillFaults(),
@@ -164,7 +164,7 @@ func (i *instance) addHealth(resumed bool) {
 	n := i.node
 	record, _ := executor.NewStore(n.root).Load() // the executor has logged the error
 	i.resources.health = healthd.New(healthd.Options{Log: i.log, NodeID: n.inCIB().ID, NodeName: n.name,
-		Cluster: i.cluster, View: i.views.of, Record: record, Resumed: resumed,
+		Cluster: i.cluster, View: i.views.of, Record: record, Resumed: resumed, Machine: n.machine,
 		WaitSettled: func(ctx context.Context, primitives []string) ([]string, error) {
 			return i.control.dc.WaitSettled(ctx, primitives)
 		},
@@ -201,7 +201,7 @@ func (i *instance) addControl(resumed bool, actionLimit int) {
 	i.fencing.node.driver = c.driver
 	c.dc = driver.NewLink(ctx, driver.LinkOptions{Log: i.log, NodeID: n.id, Cluster: i.cluster, Driver: c.driver,
 		Group: group})
-	c.capacity = driver.NewCapacityReporter(i.cluster, c.dc, actionLimit)
+	c.capacity = driver.NewCapacityReporter(i.cluster, c.dc, actionLimit, n.machine.HasKernel())
 
 	accepted := &operations.Accepted{}
 	outputs := failureoutput.New(failureoutput.Options{Log: i.log, Node: n.inCIB(), UUID: n.uuid, Cluster: i.cluster,
@@ -221,7 +221,8 @@ func (i *instance) addControl(resumed bool, actionLimit int) {
 func (i *instance) newViewWatcher() *viewWatcher {
 	return &viewWatcher{nodeName: i.node.name, log: i.log, fenceLog: i.node.logAs(logging.Fenced), group: i.life.group,
 		cluster: i.cluster, executor: i.resources.executor, router: i.remote.router, fencing: i.fencing.service,
-		attributes: i.attributes.service, alerts: i.reporting.alerts, driver: i.control.driver}
+		attributes: i.attributes.service, alerts: i.reporting.alerts, driver: i.control.driver,
+		hasKernel: i.node.machine.HasKernel()}
 }
 
 // newCIBWatcher creates the component that acts on CIB changes.

@@ -23,6 +23,7 @@ import (
 	"gpcs/internal/admin/command"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/txn"
@@ -212,7 +213,7 @@ func start(t *testing.T, streams func(net.Conn), more ...func(*Options)) *node {
 		t.Fatal(err)
 	}
 	n.unix = filepath.Join(t.TempDir(), "s")
-	local, err := ListenLocal(n.unix)
+	local, err := ListenLocal(machine.Local, n.unix)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,6 +22,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/connlimit"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/server/core"
 	"gpcs/internal/server/pcsd"
@@ -233,14 +234,14 @@ var ErrSocketInUse = errors.New("is in use: is another gpcsd or pcsd running?")
 
 // ListenLocal opens the local socket. Any user may connect, because the server identifies the caller by its peer
 // credentials. A stale socket from a previous daemon is replaced.
-func ListenLocal(name string) (net.Listener, error) {
-	if c, err := net.Dial("unix", name); err == nil {
+func ListenLocal(network machine.Network, name string) (net.Listener, error) {
+	if c, err := network.Dial(context.Background(), &net.Dialer{}, "unix", name); err == nil {
 		return nil, errors.Join(fmt.Errorf("%s %w", name, ErrSocketInUse), c.Close())
 	}
 	if err := os.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	l, err := net.Listen("unix", name)
+	l, err := network.Listen("unix", name)
 	if err != nil {
 		return nil, err
 	}

@@ -17,6 +17,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
 	"gpcs/internal/conf"
@@ -208,7 +209,7 @@ func TestLocalSocket_AuthenticatesRoot(t *testing.T) {
 	if code, body := roundTrip(t, transport, r); code != 200 || !strings.Contains(body, `"node":"node1"`) {
 		t.Errorf("GET state on the local socket = %d %s, want 200 and node1", code, body)
 	}
-	if _, err := ListenLocal(n.unix); err == nil || !strings.Contains(err.Error(), "in use") {
+	if _, err := ListenLocal(machine.Local, n.unix); err == nil || !strings.Contains(err.Error(), "in use") {
 		t.Errorf("second ListenLocal = %v, want an error that the socket is in use", err)
 	}
 }

@@ -28,6 +28,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/atomicfile"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/version"
 	"gpcs/internal/cib"
@@ -125,7 +126,7 @@ func (n *Node) Start(port int) error {
 	if err != nil {
 		return err
 	}
-	local, err := server.ListenLocal(n.Root.Socket())
+	local, err := server.ListenLocal(machine.Local, n.Root.Socket())
 	if err != nil {
 		return err
 	}

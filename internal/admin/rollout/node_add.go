@@ -13,6 +13,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
 	"gpcs/internal/base/charset"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/report"
 	"gpcs/internal/conf"
 	"gpcs/internal/fence/watchdog"
@@ -95,7 +96,7 @@ func checkCanGrow(cluster *conf.Corosync, host string, added []string) report.Li
 		own = append(own, a.Addr)
 	}
 	isLoopbackOnly := func(addresses []string) bool {
-		return client.IsLocal(addresses, true) && !client.IsLocal(addresses, false)
+		return client.IsLocal(machine.Local, addresses, true) && !client.IsLocal(machine.Local, addresses, false)
 	}
 	if !isLoopbackOnly(own) || isLoopbackOnly(added) {
 		return nil

@@ -9,6 +9,7 @@ import (
 
 	"gpcs/internal/agent/builtin"
 	"gpcs/internal/agent/metadata"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 )
 
@@ -17,6 +18,8 @@ type Finder struct {
 	Root paths.Root
 	// Timeout limits an agent's metadata and validation actions. 0 selects a default.
 	Timeout time.Duration
+	// Machine runs the agents' metadata and validation actions.
+	Machine machine.Machine
 }
 
 // Directories of fence agents and LSB init scripts.

@@ -12,6 +12,7 @@ import (
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/base/bounded"
 	"gpcs/internal/base/launch"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/shebang"
 	"gpcs/internal/base/version"
 )
@@ -99,7 +100,7 @@ func (f Finder) run(ctx context.Context, name metadata.Name, path string, args, 
 	cmd.Env = append(f.environ(name), env...)
 	out, errs := bounded.Buffer{Limit: bounded.SmallFile}, bounded.Buffer{Limit: bounded.SmallFile}
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(input), &out, &errs
-	err := cmd.Run(ctx)
+	err := machine.Run(ctx, machine.Or(f.Machine), cmd)
 	if out.Exceeded || errs.Exceeded {
 		return nil, fmt.Errorf("the output of %s is %w", path, bounded.TooLargeError{Limit: out.Limit})
 	}

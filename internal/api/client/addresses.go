@@ -2,10 +2,11 @@ package client
 
 import (
 	"context"
-	"net"
 	"net/netip"
 	"slices"
 	"time"
+
+	"gpcs/internal/base/machine"
 )
 
 // resolveTimeout is the timeout for one host name lookup.
@@ -13,55 +14,38 @@ const resolveTimeout = 2 * time.Second
 
 // IsLocal reports whether one of the addresses or host names belongs to this host. A loopback address counts only
 // for the sole node of a cluster, because every host has it.
-func IsLocal(addresses []string, soleNode bool) bool {
-	own, err := net.InterfaceAddrs()
-	if err != nil {
-		return false
-	}
-	for _, a := range addresses {
-		for _, ip := range resolve(a) {
-			if soleNode && ip.IsLoopback() {
-				return true
-			}
-			for _, o := range own {
-				if n, ok := o.(*net.IPNet); ok && n.IP.Equal(ip) && !ip.IsLoopback() {
-					return true
-				}
-			}
+func IsLocal(network machine.Network, addresses []string, soleNode bool) bool {
+	own, err := network.Addresses()
+	isOwn := func(a netip.Addr) bool {
+		if a.IsLoopback() {
+			return soleNode
 		}
+		return slices.Contains(own, a)
 	}
-	return false
+	return err == nil && slices.ContainsFunc(addresses, func(host string) bool { return slices.ContainsFunc(resolve(network, host), isOwn) })
 }
 
 // SameHost reports whether two addresses or host names resolve to a common address.
-func SameHost(a, b string) bool {
-	others := resolve(b)
-	return slices.ContainsFunc(resolve(a), func(ip net.IP) bool { return slices.ContainsFunc(others, ip.Equal) })
+func SameHost(network machine.Network, a, b string) bool {
+	others := resolve(network, b)
+	return slices.ContainsFunc(resolve(network, a), func(ip netip.Addr) bool { return slices.Contains(others, ip) })
 }
 
 // Address resolves a host name or address from corosync.conf. It returns the zero Addr if the lookup fails.
 func Address(host string) netip.Addr {
-	for _, ip := range resolve(host) {
-		if a, ok := netip.AddrFromSlice(ip); ok {
-			return a.Unmap()
-		}
+	if found := resolve(machine.Local, host); len(found) > 0 {
+		return found[0]
 	}
 	return netip.Addr{}
 }
 
-func resolve(host string) []net.IP {
-	if ip := net.ParseIP(host); ip != nil {
-		return []net.IP{ip}
-	}
+// resolve returns the addresses of a host, without their zones. It returns nil if the lookup fails.
+func resolve(network machine.Network, host string) []netip.Addr {
 	ctx, cancel := context.WithTimeout(context.Background(), resolveTimeout)
 	defer cancel()
-	addrs, err := net.DefaultResolver.LookupIPAddr(ctx, host)
-	if err != nil {
-		return nil
+	found, _ := network.LookupIP(ctx, "ip", host) // an address needs no lookup
+	for i, a := range found {
+		found[i] = a.Unmap().WithZone("")
 	}
-	var ips []net.IP
-	for _, a := range addrs {
-		ips = append(ips, a.IP)
-	}
-	return ips
+	return found
 }

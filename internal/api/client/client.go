@@ -18,6 +18,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 )
 
@@ -33,6 +34,7 @@ const maxResponseBytes = 128 << 20
 // Options configures a Client.
 type Options struct {
 	Root    paths.Root
+	Machine machine.Machine
 	Socket  string        // socket of the local daemon; default: Root.Socket()
 	Timeout time.Duration // timeout for one request; default: DefaultTimeout
 	// ExpectDaemon, if set, reports whether the local daemon should be running. If so, a request that finds no daemon on
@@ -61,6 +63,7 @@ func New(o Options) *Client {
 	if o.Timeout == 0 {
 		o.Timeout = DefaultTimeout
 	}
+	o.Machine = machine.Or(o.Machine)
 	return &Client{Options: o}
 }
 
@@ -110,7 +113,9 @@ func (c *Client) Host(name string, h auth.Host) *Target {
 		t.dests = []auth.Dest{{Addr: name, Port: auth.DefaultPort}}
 	}
 	t.transport = &http.Transport{
-		DialContext:       (&net.Dialer{Timeout: min(dialTimeout, c.Timeout)}).DialContext,
+		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
+			return c.Machine.Dial(ctx, &net.Dialer{Timeout: min(dialTimeout, c.Timeout)}, network, address)
+		},
 		TLSClientConfig:   t.tlsConfig(),
 		ForceAttemptHTTP2: false,
 		IdleConnTimeout:   30 * time.Second,

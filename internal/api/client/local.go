@@ -11,6 +11,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"gpcs/internal/base/machine"
 )
 
 // restartTimeout is how long a client waits for the local daemon to listen again. systemd restarts it after 100 ms.
@@ -27,7 +29,7 @@ func (c *Client) At(socket string) *Target {
 	if i := slices.IndexFunc(c.targets, func(t *Target) bool { return t.socket == socket }); i >= 0 && socket != "" {
 		return c.targets[i]
 	}
-	dialer := &localDialer{socket: socket}
+	dialer := &localDialer{network: c.Machine, socket: socket}
 	if socket == c.Root.Socket() {
 		dialer.expectDaemon = c.ExpectDaemon
 	}
@@ -43,6 +45,7 @@ func IsDaemonAbsent(err error) bool {
 
 // localDialer connects to a local socket, and waits for a daemon that is restarting.
 type localDialer struct {
+	network      machine.Network
 	socket       string
 	expectDaemon func() bool // may be nil
 
@@ -53,7 +56,7 @@ type localDialer struct {
 
 func (d *localDialer) dial(ctx context.Context, _, _ string) (net.Conn, error) {
 	for {
-		conn, err := (&net.Dialer{}).DialContext(ctx, "unix", d.socket)
+		conn, err := d.network.Dial(ctx, &net.Dialer{}, "unix", d.socket)
 		if !d.shouldRetry(err) {
 			return conn, err
 		}

@@ -13,6 +13,7 @@ import (
 	"gpcs/internal/admin/command"
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/api/client"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib/unconfirmed"
@@ -24,6 +25,7 @@ type Env struct {
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
 	Root           paths.Root
+	Machine        machine.Machine
 	Socket         string // socket of the local daemon; see client.Options
 	// HistoryLine is the command line as the cluster history shows it, with secrets masked.
 	HistoryLine string
@@ -131,4 +133,4 @@ func (c *Call) Conclude(reports report.List) error {
 var ErrUnable = Fail("Errors have occurred, therefore pcs is unable to continue")
 
 // Agents returns a finder for the agents that are installed on this node.
-func (c *Call) Agents() catalog.Finder { return catalog.Finder{Root: c.Root} }
+func (c *Call) Agents() catalog.Finder { return catalog.Finder{Root: c.Root, Machine: c.Machine} }

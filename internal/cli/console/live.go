@@ -18,6 +18,7 @@ import (
 	"gpcs/internal/admin/systemd"
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/txn"
@@ -35,7 +36,7 @@ func (c *Call) Daemons() (*client.Client, error) {
 	if err != nil {
 		return nil, Fail("%s", err)
 	}
-	o := client.Options{Root: c.Root, Socket: c.Socket, As: as, Timeout: c.Job.RequestTimeout, ExpectDaemon: c.servicesStarted}
+	o := client.Options{Root: c.Root, Machine: c.Machine, Socket: c.Socket, As: as, Timeout: c.Job.RequestTimeout, ExpectDaemon: c.servicesStarted}
 	if v, given := c.Value("--request-timeout"); given {
 		n, err := strconv.Atoi(v)
 		if err != nil || n < 1 {
@@ -63,7 +64,7 @@ func (c *Call) servicesStarted() bool {
 
 // daemonAbsent reports whether no daemon listens on this node's socket.
 func (c *Call) daemonAbsent() bool {
-	conn, err := net.Dial("unix", cmp.Or(c.Socket, c.Root.Socket()))
+	conn, err := machine.Or(c.Machine).Dial(context.Background(), &net.Dialer{}, "unix", cmp.Or(c.Socket, c.Root.Socket()))
 	if err == nil {
 		_ = conn.Close() // nothing was sent
 	}
@@ -92,7 +93,7 @@ func (c *Call) OnRemoteNode() bool {
 	if _, err := os.Stat(c.Root.CorosyncConf()); !errors.Is(err, fs.ErrNotExist) {
 		return false
 	}
-	conn, err := net.Dial("unix", c.Root.RemoteSocket())
+	conn, err := machine.Or(c.Machine).Dial(context.Background(), &net.Dialer{}, "unix", c.Root.RemoteSocket())
 	if err != nil {
 		return false
 	}

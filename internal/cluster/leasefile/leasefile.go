@@ -34,15 +34,6 @@ type File struct {
 	record  *record
 }
 
-// Now returns the time on the clock that leases use. The clock cannot be set,
-// and it keeps running while the machine is suspended.
-func Now() time.Duration {
-	var now unix.Timespec
-	// The call fails only on kernels before 2.6.39. RawSyscall does not wake the runtime's monitor thread.
-	_, _, _ = unix.RawSyscall(unix.SYS_CLOCK_GETTIME, unix.CLOCK_BOOTTIME, uintptr(unsafe.Pointer(&now)), 0)
-	return time.Duration(now.Nano())
-}
-
 // Open maps the lease file. If the file does not exist, Open creates it without a lease.
 func Open(root paths.Root) (*File, error) {
 	name := filepath.Join(root.RunDir(), "lease")
@@ -65,7 +56,7 @@ func Open(root paths.Root) (*File, error) {
 	return &File{mapping: mapping, record: (*record)(unsafe.Pointer(&mapping[0]))}, nil
 }
 
-// Expiry returns the time, on the clock of Now, at which the lease ends or ended.
+// Expiry returns the time, measured from boot, at which the lease ends or ended.
 // It returns 0 if this node has not held a lease since it booted.
 func (f *File) Expiry() time.Duration { return time.Duration(f.record.expiry.Load()) }
 

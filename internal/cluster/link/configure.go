@@ -73,7 +73,7 @@ func (m *Mesh) rebind(hosts []string, c Change) error {
 			problems[link] = err
 			continue
 		}
-		if sockets[link], err = m.listen(ownAddresses(found, bound), link, port, bound); err != nil {
+		if sockets[link], err = m.listen(m.ownAddresses(found, bound), link, port, bound); err != nil {
 			for i, set := range sockets {
 				set.closeExcept(socketsOf(old, i))
 			}

@@ -19,10 +19,14 @@ import (
 // In an idle cluster, the thread wakes once per interval. That is enough because the kernel timestamps each datagram,
 // and all datagrams are read before the check. While peers are coming up or going down, the thread polls more often.
 func (m *Mesh) runHeartbeats(ctx context.Context) error {
-	runtime.LockOSThread()
-	thread, err := priority.EnterRealTime(1)
-	if err != nil {
-		m.opt.Log.Debug("heartbeats run without real-time priority", "err", err)
+	var thread *priority.RealTime
+	hasKernel := m.opt.Machine.HasKernel()
+	if hasKernel {
+		runtime.LockOSThread()
+		var err error
+		if thread, err = priority.EnterRealTime(1); err != nil {
+			m.opt.Log.Debug("heartbeats run without real-time priority", "err", err)
+		}
 	}
 	defer thread.Stop()
 	defer m.alarm.close()
@@ -32,7 +36,11 @@ func (m *Mesh) runHeartbeats(ctx context.Context) error {
 	exact := true
 	buf := make([]byte, maxDatagram)
 	for {
-		rung := m.alarm.wait(wake-m.now(), exact)
+		sleep := wake - m.now()
+		if !hasKernel { // a virtual clock advances only while this goroutine waits for a Go timer
+			sleep, exact = max(sleep, time.Microsecond), false
+		}
+		rung := m.alarm.wait(sleep, exact)
 		if ctx.Err() != nil {
 			return nil
 		}
@@ -155,7 +163,7 @@ func (m *Mesh) readAllLocked(buf []byte) (events []Event) {
 			}
 			if err == nil { // ignore other errors, such as an ICMP error for an earlier send
 				m.arrivedOn = on.own
-				if p := m.corosyncSender(buf[:n], on.lastSource(), on.port, false); p != nil {
+				if p := m.corosyncSender(buf[:n], on.LastSource(), on.port, false); p != nil {
 					events = append(events, Corosync{p.ID})
 				}
 				events = append(events, m.handleDatagramLocked(link, buf[:n], arrivalTime(ago, m.lastRead, m.now()))...)

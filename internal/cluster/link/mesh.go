@@ -16,7 +16,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"gpcs/internal/cluster/leasefile"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/cluster/membership"
 )
 
@@ -38,7 +38,8 @@ type Options struct {
 	// CorosyncGroups is the result of conf.Corosync.MulticastGroups.
 	CorosyncGroups []netip.Addr
 	Dial           DialFunc
-	Lookup         LookupFunc // nil means the system resolver
+	Lookup         LookupFunc // nil means the resolver of Machine
+	Machine        machine.Machine
 	Log            *slog.Logger
 	// Deliver is called with every event, in order for each peer. It must not block.
 	Deliver func(Event)
@@ -64,7 +65,7 @@ func portOf(ports []int, link int) int {
 // Mesh manages this node's UDP links and streams to all other nodes.
 type Mesh struct {
 	opt            Options       // opt.Change is guarded by mu
-	start          time.Duration // origin of the mesh's times, on the clock of leasefile.Now
+	start          time.Duration // origin of the mesh's times, as a time since boot
 	handshakeSlots chan struct{} // semaphore that limits concurrent outgoing TLS handshakes
 	dialSlot       chan struct{} // serializes connection attempts; see awaitDialTurn
 	diagnosisSlots chan struct{} // semaphore that limits concurrent diagnoses
@@ -221,13 +222,14 @@ type path struct {
 // New opens the sockets of this node's links. A name that does not resolve is not an error: Run keeps trying, and
 // OwnProblems reports it.
 func New(opt Options) (*Mesh, error) {
+	opt.Machine = machine.Or(opt.Machine)
 	if opt.Lookup == nil {
-		opt.Lookup = net.DefaultResolver.LookupNetIP
+		opt.Lookup = opt.Machine.LookupIP
 	}
 	m := &Mesh{
 		opt:            opt,
 		keys:           keyring{opt.Key, opt.Cluster},
-		start:          leasefile.Now() - time.Second, // start one second early, because a time of 0 means never
+		start:          opt.Machine.SinceBoot() - time.Second, // start one second early, because a time of 0 means never
 		handshakeSlots: make(chan struct{}, maxHandshakes),
 		dialSlot:       make(chan struct{}, 1),
 		diagnosisSlots: make(chan struct{}, maxDiagnoses),
@@ -301,7 +303,7 @@ func (m *Mesh) currentKeys() keyring {
 }
 
 // now returns the mesh's time. Unlike Go's monotonic clock, it includes time spent in suspend.
-func (m *Mesh) now() time.Duration { return leasefile.Now() - m.start }
+func (m *Mesh) now() time.Duration { return m.opt.Machine.SinceBoot() - m.start }
 
 // Run exchanges heartbeats and maintains the streams until ctx is cancelled. It then closes all sockets and streams.
 func (m *Mesh) Run(ctx context.Context) error {

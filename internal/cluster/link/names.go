@@ -4,12 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net"
 	"net/netip"
 	"slices"
 	"strings"
 	"sync"
 	"time"
+
+	"gpcs/internal/base/machine"
 )
 
 // LookupFunc resolves a host name, like net.Resolver.LookupNetIP.
@@ -67,11 +68,8 @@ func (m *Mesh) lookup(ctx context.Context, host, ipVersion string) ([]netip.Addr
 
 // ownAddresses picks one address of each family from the addresses of this node's name. Addresses that are assigned to
 // this host come first. Among those, an address that is already bound stays in use if DNS rotates its answers.
-func ownAddresses(found []netip.Addr, bound socketSet) []netip.Addr {
-	isLocal := func(a netip.Addr) bool {
-		conn, err := net.ListenUDP("udp", net.UDPAddrFromAddrPort(netip.AddrPortFrom(a, 0)))
-		return err == nil && conn.Close() == nil
-	}
+func (m *Mesh) ownAddresses(found []netip.Addr, bound socketSet) []netip.Addr {
+	isLocal := m.opt.Machine.HasAddress
 	if local := slices.DeleteFunc(slices.Clone(found), func(a netip.Addr) bool { return !isLocal(a) }); len(local) > 0 {
 		found = slices.Concat(local, found)
 	}
@@ -165,7 +163,7 @@ func (m *Mesh) refreshOwnAddress(ctx context.Context, link int, host string, cha
 	m.mu.Unlock()
 	var opened socketSet
 	if err == nil {
-		opened, err = m.listen(ownAddresses(found, sockets[link]), link, port, sockets[link])
+		opened, err = m.listen(m.ownAddresses(found, sockets[link]), link, port, sockets[link])
 	}
 	if err == nil {
 		sockets[link], problems[link] = opened, nil
@@ -225,7 +223,7 @@ func (m *Mesh) resolveLink(ctx context.Context, p *peer, link int) {
 	var chosen netip.Addr
 	var mtu int
 	if err == nil {
-		chosen, mtu, err = choosePeerAddress(found, sockets, current, oneWay)
+		chosen, mtu, err = choosePeerAddress(m.opt.Machine, found, sockets, current, oneWay)
 	}
 
 	m.mu.Lock()
@@ -263,7 +261,7 @@ func (m *Mesh) followIPVersionLocked(p *peer, link int) {
 // choosePeerAddress returns the first of a peer's addresses to which this node has a route, and the route's MTU.
 // If the link works only from the peer to this node, the peer listens on another of its addresses, so the address after
 // current is tried. If no address has a route, the result is the first address together with an error.
-func choosePeerAddress(found []netip.Addr, sockets socketSet, current netip.Addr, oneWay bool) (netip.Addr, int, error) {
+func choosePeerAddress(network machine.Network, found []netip.Addr, sockets socketSet, current netip.Addr, oneWay bool) (netip.Addr, int, error) {
 	var routable []netip.Addr
 	var mtus []int
 	var first netip.Addr
@@ -273,7 +271,7 @@ func choosePeerAddress(found []netip.Addr, sockets socketSet, current netip.Addr
 		if s == nil {
 			continue
 		}
-		if mtu, err := routeMTU(s.own, a); err == nil {
+		if mtu, err := network.RouteMTU(s.own, netip.AddrPortFrom(a, DefaultPort)); err == nil {
 			routable, mtus = append(routable, a), append(mtus, mtu)
 		} else if firstErr == nil {
 			first, firstErr = a, routeProblem(s.own, a, err)

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"gpcs/internal/base/machine"
 )
 
 // lookupIn returns a resolver that resolves every name to the given addresses.
@@ -72,7 +74,7 @@ func TestChoosePeerAddress(t *testing.T) {
 		{"no common IP version", []netip.Addr{six}, local, false, six, ReasonName},
 		{"the local address is missing", []netip.Addr{a}, absent, false, a, ReasonRoute},
 	} {
-		got, _, err := choosePeerAddress(tc.found, tc.sockets, a, tc.oneWay)
+		got, _, err := choosePeerAddress(machine.Local, tc.found, tc.sockets, a, tc.oneWay)
 		cause := &problem{}
 		if errors.As(err, &cause); got != tc.want || cause.reason != tc.wantReason {
 			t.Errorf("%s: choosePeerAddress(%v) = %s, %v, want %s, reason %q", tc.name, tc.found, got, err, tc.want, tc.wantReason)

@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/cluster/membership"
 	"gpcs/test/wait"
 )
@@ -120,7 +121,7 @@ func (p *pair) blockTCP() {
 	defer p.mu.Unlock()
 	dropAll := unix.SockFprog{Len: 1, Filter: &unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K}}
 	for _, conn := range p.tcpConns {
-		err := control(conn, func(fd int) error {
+		err := machine.Control(conn, func(fd int) error {
 			return unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &dropAll)
 		})
 		if errors.Is(err, unix.EPERM) { // other errors mean that the connection is already closed

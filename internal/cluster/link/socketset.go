@@ -3,7 +3,6 @@ package link
 import (
 	"errors"
 	"fmt"
-	"net"
 	"net/netip"
 	"slices"
 	"syscall"
@@ -25,10 +24,10 @@ func (set socketSet) forPeer(a netip.Addr) *socket {
 	return nil
 }
 
-// receive returns a datagram from any socket of the set, and the socket on which it arrived; see socket.receive.
+// receive returns a datagram from any socket of the set, and the socket on which it arrived; see machine.Datagrams.
 func (set socketSet) receive(buf []byte) (n int, ago time.Duration, on *socket, err error) {
 	for _, s := range set {
-		if n, ago, err = s.receive(buf); !errors.Is(err, syscall.EAGAIN) {
+		if n, ago, err = s.Receive(buf); !errors.Is(err, syscall.EAGAIN) {
 			return n, ago, s, err
 		}
 	}
@@ -37,7 +36,7 @@ func (set socketSet) receive(buf []byte) (n int, ago time.Duration, on *socket, 
 
 func (set socketSet) send(b []byte, to netip.AddrPort) error {
 	if s := set.forPeer(to.Addr()); s != nil {
-		return s.send(b, to)
+		return s.Send(b, to)
 	}
 	return syscall.EAFNOSUPPORT
 }
@@ -60,15 +59,16 @@ func (m *Mesh) listen(addresses []netip.Addr, link, port int, old socketSet) (so
 			set = append(set, s)
 			continue
 		}
-		address := net.JoinHostPort(a.String(), fmt.Sprint(port))
-		s, err := openSocket(m.stopped, address)
+		address := netip.AddrPortFrom(a, uint16(port))
+		datagrams, err := m.opt.Machine.ListenDatagrams(m.stopped, address)
 		switch {
 		case err == nil:
-			if err := s.openTunnelSocket(m.stopped, address); err != nil {
+			s := &socket{Datagrams: datagrams, own: a, port: port}
+			if err := s.openTunnelSocket(m.stopped); err != nil {
 				m.opt.Log.Warn("cannot open the socket for QUIC; streams on this link need TCP", "link", link, "err", err)
 			}
 			if group, ok := groupFor(m.opt.CorosyncGroups, a); ok && link == 0 {
-				if err := s.joinGroup(group); err != nil {
+				if s.group, err = s.JoinGroup(group); err != nil {
 					m.opt.Log.Warn("cannot listen for the multicasts of Corosync; a node that runs it will not be noticed", "group", group, "err", err)
 				}
 			}

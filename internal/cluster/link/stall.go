@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"gpcs/internal/base/machine"
 )
 
 // streamID names a stream in stall notices. Both ends derive it from the TLS session.
@@ -43,7 +45,7 @@ type sendProgress struct {
 }
 
 func sampleProgress(conn syscall.Conn) (sample sendProgress) {
-	_ = control(conn, func(fd int) error { // on a closed connection, the sample stays zero, which means that no data is waiting
+	_ = machine.Control(conn, func(fd int) error { // on a closed connection, the sample stays zero, which means that no data is waiting
 		info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO)
 		if err == nil {
 			// Data stays unsent despite an open window if a local firewall drops it or the route is gone.

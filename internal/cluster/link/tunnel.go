@@ -13,6 +13,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"gpcs/internal/base/machine"
 )
 
 // The tunnel carries QUIC packets, stall notices and the roster's datagrams on the links' UDP ports. The kernel steers these datagrams to a
@@ -55,7 +57,7 @@ type tunnelTable struct {
 }
 
 type tunnelTarget struct {
-	from   *socket
+	from   machine.DatagramSender
 	to     netip.AddrPort
 	pieces *pieceControl
 }
@@ -93,7 +95,7 @@ func (t *tunnel) send(kind byte, to tunnelAddr, payload []byte) {
 	table := t.table.Load()
 	if target, ok := table.targets[to]; ok {
 		head := binary.BigEndian.AppendUint32([]byte{kind}, t.self)
-		_ = target.from.send(slices.Concat(head, table.tag(kind, t.self, to.node, to.link, payload), payload), target.to)
+		_ = target.from.Send(slices.Concat(head, table.tag(kind, t.self, to.node, to.link, payload), payload), target.to)
 	}
 }
 
@@ -175,7 +177,7 @@ func (m *Mesh) updateTunnelLocked() {
 		for _, s := range set {
 			if m.running && s.tunnel != nil && !s.tunnel.hasReader {
 				s.tunnel.hasReader = true
-				m.background(func() { m.readTunnel(link, s.port, s.tunnel.conn) })
+				m.background(func() { m.readTunnel(link, s.port, s.tunnel.reader) })
 				if s.group != nil {
 					m.background(func() { m.readTunnel(link, s.port, s.group) })
 				}
@@ -185,7 +187,7 @@ func (m *Mesh) updateTunnelLocked() {
 }
 
 // readTunnel dispatches the datagrams of a tunnel or group socket until the socket is closed.
-func (m *Mesh) readTunnel(link, port int, conn *net.UDPConn) {
+func (m *Mesh) readTunnel(link, port int, conn machine.DatagramReader) {
 	buf := make([]byte, tunnelHeaderSize+quicPacketSize)
 	partial := map[uint32]reassembly{} // by sender
 	for {

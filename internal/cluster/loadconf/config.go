@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"gpcs/internal/api/client"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cluster"
 	"gpcs/internal/cluster/quorum"
@@ -19,7 +20,8 @@ import (
 )
 
 // Config converts corosync.conf to a cluster.Config. It also returns this node's ID and name.
-func Config(c *conf.Corosync, root paths.Root, host string, log *slog.Logger) (cfg cluster.Config, self uint32, name string, err error) {
+func Config(c *conf.Corosync, root paths.Root, network machine.Network, host string,
+	log *slog.Logger) (cfg cluster.Config, self uint32, name string, err error) {
 	cfg = cluster.Config{Name: c.ClusterName(), Fenced: c.Timing(true), Unfenced: c.Timing(false),
 		ListenTime: c.ListenTime(), CorosyncGroups: c.MulticastGroups()}
 	if cfg.TokenSet = c.HasToken(); cfg.TokenSet {
@@ -35,7 +37,7 @@ func Config(c *conf.Corosync, root paths.Root, host string, log *slog.Logger) (c
 			node.Addresses[a.Link] = a.Addr
 		}
 		cfg.Nodes = append(cfg.Nodes, node)
-		if node.Name == host || self == 0 && client.IsLocal(node.Addresses, len(c.Nodes()) == 1) {
+		if node.Name == host || self == 0 && client.IsLocal(network, node.Addresses, len(c.Nodes()) == 1) {
 			self, name = n.ID, cmp.Or(node.Name, host)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"testing"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/conf"
 )
@@ -15,7 +16,7 @@ func TestConfig_LoopbackIdentifiesOnlyASoleNode(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, _, name, err := Config(c, paths.Root(t.TempDir()), "other-host", slog.New(slog.DiscardHandler))
+		_, _, name, err := Config(c, paths.Root(t.TempDir()), machine.Local, "other-host", slog.New(slog.DiscardHandler))
 		if name != want || (err != nil) != (want == "") {
 			t.Errorf("%q: own name = %q, %v, want %q", nodes, name, err, want)
 		}

@@ -19,14 +19,17 @@ type CapacityReporter struct {
 	cluster     Cluster
 	link        *Link
 	actionLimit int
+	hasLoad     bool
 
 	waitingAgents  atomic.Int64
 	waitingChanged chan struct{} // signaled when waitingAgents changes
 }
 
-// NewCapacityReporter returns a reporter that sends through link. For actionLimit, see controller.Capacity.
-func NewCapacityReporter(cluster Cluster, link *Link, actionLimit int) *CapacityReporter {
-	return &CapacityReporter{cluster: cluster, link: link, actionLimit: actionLimit, waitingChanged: make(chan struct{}, 1)}
+// NewCapacityReporter returns a reporter that sends through link. For actionLimit, see controller.Capacity. hasLoad
+// is false on a simulated machine.
+func NewCapacityReporter(cluster Cluster, link *Link, actionLimit int, hasLoad bool) *CapacityReporter {
+	return &CapacityReporter{cluster: cluster, link: link, actionLimit: actionLimit, hasLoad: hasLoad,
+		waitingChanged: make(chan struct{}, 1)}
 }
 
 // Run sends a report to each new DC, and whenever the capacity changes.
@@ -49,7 +52,7 @@ func (r *CapacityReporter) Run(ctx context.Context) error {
 			}
 			dc, reported = s.DC, controller.Capacity{}
 		}
-		current := capacity()
+		current := r.capacity()
 		current.Waiting, current.ActionLimit = int(r.waitingAgents.Load()), r.actionLimit
 		if dc != 0 && current != reported && r.link.reportCapacity(ctx, dc, current) == nil {
 			reported = current
@@ -68,9 +71,9 @@ func (r *CapacityReporter) SetWaitingAgents(agents int) {
 
 // capacity returns this node's processor count and load. The load is rounded down to a multiple of 10 percent, so that
 // small fluctuations do not cause a report.
-func capacity() controller.Capacity {
+func (r *CapacityReporter) capacity() controller.Capacity {
 	c := controller.Capacity{Processors: runtime.NumCPU()}
-	if text, err := os.ReadFile("/proc/loadavg"); err == nil {
+	if text, err := os.ReadFile("/proc/loadavg"); err == nil && r.hasLoad {
 		c.Load = parseLoad(string(text), c.Processors)
 	}
 	return c

@@ -37,6 +37,9 @@ const (
 // WatchAddresses follows the kernel's interface and address events until ctx ends. It restores virtual IPs that
 // another program has removed, and runs the monitors of those that it cannot restore or whose interface has failed.
 func (r *Runner) WatchAddresses(ctx context.Context, s AddressSupervisor) {
+	if !r.opts.Machine.HasKernel() {
+		return
+	}
 	a := r.addresses
 	a.supervisor.Store(&s)
 	defer a.supervisor.Store(nil)

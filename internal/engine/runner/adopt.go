@@ -45,7 +45,7 @@ func (r *Runner) createStatus(c command) (*os.File, error) {
 		return nil, statusError(err)
 	}
 	if err = unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); err == nil {
-		_, err = fmt.Fprintln(f, "call", c.callID, (sinceBoot() + c.timeout).Milliseconds())
+		_, err = fmt.Fprintln(f, "call", c.callID, (r.opts.Machine.SinceBoot() + c.timeout).Milliseconds())
 	}
 	if err != nil {
 		f.Close()
@@ -72,6 +72,7 @@ func (r *Runner) readStatus(rsc string) (s agentStatus, launcherAlive bool, err 
 		return s, false, err
 	}
 	defer f.Close()
+	s.process.on = r.opts.Machine
 	launcherAlive = unix.Flock(int(f.Fd()), unix.LOCK_SH|unix.LOCK_NB) != nil
 	data, err := io.ReadAll(f)
 	for line := range strings.Lines(string(data)) {
@@ -123,7 +124,7 @@ func (r *Runner) awaitAdopted(ctx context.Context, req Request) ophistory.Outcom
 		s, alive, err = r.readStatus(rsc)
 		return !s.exited && (alive || s.process.alive())
 	}
-	if !poll(ctx, s.deadline-sinceBoot(), func() bool { return !running() }) {
+	if !poll(ctx, s.deadline-r.opts.Machine.SinceBoot(), func() bool { return !running() }) {
 		if ctx.Err() != nil {
 			return cancelled()
 		}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"gpcs/internal/agent/builtin"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/test/wait"
@@ -145,7 +146,7 @@ func TestCheckProbe_TimeoutKillsProcessGroup(t *testing.T) {
 		text, _ := os.ReadFile(file)
 		pid, _ = strconv.Atoi(strings.TrimSpace(string(text)))
 	}
-	if (process{pid, startTime(pid)}).alive() {
+	if findProcess(machine.Local, pid).alive() {
 		t.Errorf("child %d of the command is still running", pid)
 	}
 }

@@ -6,8 +6,6 @@ import (
 	"math"
 	"os"
 	"path/filepath"
-	"strconv"
-	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -30,7 +28,7 @@ func (r *Runner) processFile(rsc string) string {
 }
 
 func (r *Runner) recordProcess(c command, p process) {
-	text := fmt.Sprintf("%d %s %d %s\n", p.pid, p.started, sinceBoot().Milliseconds()+c.timeout.Milliseconds(), c.action)
+	text := fmt.Sprintf("%d %s %d %s\n", p.pid, p.started, r.opts.Machine.SinceBoot().Milliseconds()+c.timeout.Milliseconds(), c.action)
 	if err := smallfile.Write(r.processFile(c.rsc), []byte(text), 0o600); err != nil {
 		r.log.Warn("failed to record running action; gpcsd will not find it after a restart", "rsc", c.rsc, "op", c.action, "err", err)
 	}
@@ -40,10 +38,10 @@ func (r *Runner) forgetProcess(rsc string) { _ = os.Remove(r.processFile(rsc)) }
 
 // killAgent sends SIGKILL to the process group of the resource's running agent, if there is one. It does not wait.
 func (r *Runner) killAgent(rsc string) {
-	var p process
+	p := process{on: r.opts.Machine}
 	data, _ := smallfile.Read(r.processFile(rsc))
 	if _, err := fmt.Sscan(string(data), &p.pid, &p.started); err == nil && p.alive() {
-		_ = unix.Kill(-p.pid, unix.SIGKILL)
+		p.signalGroup(unix.SIGKILL)
 	}
 }
 
@@ -55,7 +53,7 @@ func (r *Runner) awaitOrphan(ctx context.Context, req Request) (ophistory.Outcom
 	if err != nil {
 		return ophistory.Outcome{}, true
 	}
-	var p process
+	p := process{on: r.opts.Machine}
 	var action string
 	var endMS int64
 	if _, err := fmt.Sscan(string(data), &p.pid, &p.started, &endMS, &action); err != nil {
@@ -64,7 +62,7 @@ func (r *Runner) awaitOrphan(ctx context.Context, req Request) (ophistory.Outcom
 	if p.alive() {
 		r.log.Info("waiting for an action started by the previous gpcsd process", "rsc", rsc, "op", action)
 	}
-	inTime := poll(ctx, time.Duration(endMS)*time.Millisecond-sinceBoot(), func() bool { return !p.alive() })
+	inTime := poll(ctx, time.Duration(endMS)*time.Millisecond-r.opts.Machine.SinceBoot(), func() bool { return !p.alive() })
 	if ctx.Err() != nil {
 		return cancelled(), false
 	}
@@ -107,88 +105,4 @@ func poll(ctx context.Context, timeout time.Duration, done func() bool) bool {
 		}
 	}
 	return true
-}
-
-// process identifies an agent, which leads a process group. The start time guards against reused process ids.
-type process struct {
-	pid     int
-	started string
-}
-
-// alive reports whether the agent itself is still running.
-func (p process) alive() bool {
-	stat := procStat(p.pid)
-	return p.pid > 1 && stat != nil && stat[statStartTime] == p.started && !isZombie(stat)
-}
-
-// groupAlive reports whether any process of the agent's group is still running. Linux does not reuse the id of a
-// process group that has members.
-func (p process) groupAlive() bool {
-	if p.pid <= 1 || unix.Kill(-p.pid, 0) == unix.ESRCH {
-		return false
-	}
-	if stat := procStat(p.pid); stat != nil && stat[statStartTime] != p.started {
-		return false
-	}
-	files, err := os.ReadDir("/proc")
-	for _, file := range files {
-		if pid, err := strconv.Atoi(file.Name()); err == nil {
-			if stat := procStat(pid); stat != nil && stat[statGroup] == strconv.Itoa(p.pid) && !isZombie(stat) {
-				return true
-			}
-		}
-	}
-	return err != nil
-}
-
-// killGroup sends SIGTERM and then SIGKILL to the agent's process group, and reports whether the group has exited.
-func (p process) killGroup() bool {
-	if !p.groupAlive() {
-		return true
-	}
-	_ = unix.Kill(-p.pid, unix.SIGTERM)
-	poll(context.Background(), killGrace, func() bool { return !p.alive() })
-	_ = unix.Kill(-p.pid, unix.SIGKILL)
-	return poll(context.Background(), killTimeout, func() bool { return !p.groupAlive() })
-}
-
-// Indexes into the result of procStat, which begins with field 3 of proc_pid_stat(5).
-const (
-	statState     = 0
-	statGroup     = 2
-	statThreads   = 17
-	statStartTime = 19
-)
-
-// procStat returns the fields of /proc/PID/stat that follow the command name, or nil if the process is gone.
-func procStat(pid int) []string {
-	data, err := smallfile.Read(fmt.Sprintf("/proc/%d/stat", pid))
-	if err != nil {
-		return nil
-	}
-	// The command name may contain spaces and parentheses.
-	fields := strings.Fields(string(data[strings.LastIndexByte(string(data), ')')+1:]))
-	if len(fields) <= statStartTime {
-		return nil
-	}
-	return fields
-}
-
-// isZombie reports whether all threads of a process have exited.
-func isZombie(stat []string) bool { return stat[statState] == "Z" && stat[statThreads] == "1" }
-
-// startTime returns the time at which a process was started, in clock ticks since boot, or "0" if it is gone.
-func startTime(pid int) string {
-	if stat := procStat(pid); stat != nil {
-		return stat[statStartTime]
-	}
-	return "0"
-}
-
-func sinceBoot() time.Duration {
-	var ts unix.Timespec
-	if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &ts); err != nil {
-		return 0
-	}
-	return time.Duration(ts.Nano())
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"gpcs/internal/base/launch"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/shebang"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
@@ -103,8 +104,8 @@ func (r *Runner) run(ctx context.Context, c command) ophistory.Outcome {
 // value if the agent will never run. ctx applies only until then.
 func (r *Runner) runProcess(ctx context.Context, c command, out *output, started chan<- process) ophistory.Outcome {
 	var p process
-	cmd, err := r.startProcess(ctx, c, out, func(pid int) {
-		p = process{pid, startTime(pid)}
+	child, err := r.startProcess(ctx, c, out, func(pid int) {
+		p = findProcess(r.opts.Machine, pid)
 		r.recordProcess(c, p)
 	})
 	if err != nil {
@@ -116,7 +117,7 @@ func (r *Runner) runProcess(ctx context.Context, c command, out *output, started
 	}
 	started <- p
 	var exit *launch.ExitError
-	switch err := cmd.Wait(context.Background()); {
+	switch err := child.Wait(context.Background()); {
 	case err == nil:
 		return ophistory.Outcome{}
 	case errors.As(err, &exit):
@@ -131,7 +132,7 @@ func (r *Runner) runProcess(ctx context.Context, c command, out *output, started
 
 // startProcess starts the command, outside the resource's cgroup if necessary. If it succeeds, it has called
 // record with the agent's process ID. An agent without a status file runs only after that call.
-func (r *Runner) startProcess(ctx context.Context, c command, out *output, record func(pid int)) (*launch.Cmd, error) {
+func (r *Runner) startProcess(ctx context.Context, c command, out *output, record func(pid int)) (machine.Child, error) {
 	dir, err := r.cgroups.open(c.rsc)
 	if err != nil {
 		r.log.Warn("failed to create resource cgroup", "rsc", c.rsc, "err", err)
@@ -148,11 +149,12 @@ func (r *Runner) startProcess(ctx context.Context, c command, out *output, recor
 		} else {
 			cmd.BeforeExec = record
 		}
-		if err = cmd.Start(ctx); err == nil && cmd.BeforeExec == nil {
-			record(cmd.PID())
+		child, err := r.opts.Machine.Start(ctx, cmd)
+		if err == nil && cmd.BeforeExec == nil {
+			record(child.PID())
 		}
 		if cgroup == nil || !isCgroupError(err) {
-			return cmd, err
+			return child, err
 		}
 		r.log.Warn("failed to start agent in the resource cgroup; retrying without the cgroup", "rsc", c.rsc, "err", err)
 	}

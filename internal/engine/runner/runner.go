@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"gpcs/internal/agent/catalog"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
@@ -29,6 +30,8 @@ type Options struct {
 	Root paths.Root
 	Node string // this node's name
 	Log  *slog.Logger
+	// Machine runs the agents. Without a kernel, it implies NoBuiltin and NoCgroups.
+	Machine machine.Machine
 	// Devices runs fence device actions. If it is nil, New creates a runner for them.
 	Devices *device.Runner
 	// Connections runs the actions of ocf:pacemaker:remote resources, which the cluster implements itself. If it is
@@ -96,10 +99,14 @@ func New(opts Options) (*Runner, error) {
 	if opts.Log == nil {
 		opts.Log = slog.New(slog.DiscardHandler)
 	}
+	if opts.Machine = machine.Or(opts.Machine); !opts.Machine.HasKernel() {
+		opts.NoBuiltin, opts.NoCgroups = true, true
+	}
 	r := &Runner{opts: opts, log: opts.Log, devices: opts.Devices}
 	r.idle.onChange, r.idle.busy = opts.Waiting, overloaded
 	if r.devices == nil {
 		r.devices = device.New(opts.Root, opts.Log)
+		r.devices.Machine = opts.Machine
 	}
 	if err := r.makeDirs(); err != nil {
 		return nil, err

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
@@ -181,7 +182,7 @@ func awaitGone(t *testing.T, pid string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := process{id, startTime(id)}
+	p := findProcess(machine.Local, id)
 	if !poll(context.Background(), 10*time.Second, func() bool { return !p.alive() }) {
 		t.Errorf("process %d is still running", id)
 	}
@@ -190,7 +191,7 @@ func awaitGone(t *testing.T, pid string) {
 // alive reports whether the process exists and is not a zombie.
 func alive(pid string) bool {
 	id, _ := strconv.Atoi(strings.TrimSpace(pid))
-	return process{id, startTime(id)}.alive()
+	return findProcess(machine.Local, id).alive()
 }
 
 func TestRun_SignalledAgentIsAnError(t *testing.T) {

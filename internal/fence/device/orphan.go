@@ -1,7 +1,6 @@
 package device
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +14,7 @@ import (
 	"time"
 
 	"gpcs/internal/base/launch"
+	"gpcs/internal/base/machine"
 )
 
 // A fence agent outlives a daemon that is killed. It could then switch off a node that has
@@ -45,16 +45,14 @@ func (r *Runner) runRecorded(ctx context.Context, cmd *launch.Cmd, input string)
 	}
 	defer stdin.Close() // ends a blocked write
 	cmd.Stdin = agentEnd
-	err = cmd.Start(ctx)
+	agent, err := r.Machine.Start(ctx, cmd)
 	agentEnd.Close()
 	if err != nil {
 		return err
 	}
-	record := filepath.Join(r.agentDir(), strconv.Itoa(cmd.PID()))
-	p, err := readProcess(cmd.PID())
-	if err == nil {
-		err = errors.Join(os.MkdirAll(r.agentDir(), 0o700), os.WriteFile(record, []byte(p.startTime), 0o600))
-	}
+	record := filepath.Join(r.agentDir(), strconv.Itoa(agent.PID()))
+	p, _ := r.Machine.Process(agent.PID()) // without a start time, isAgentSession identifies the agent by its environment
+	err = errors.Join(os.MkdirAll(r.agentDir(), 0o700), os.WriteFile(record, []byte(p.StartTime), 0o600))
 	if err != nil { // a full /run must not prevent fencing
 		r.log.Warn("cannot record a running fence agent", "err", err)
 	}
@@ -63,7 +61,7 @@ func (r *Runner) runRecorded(ctx context.Context, cmd *launch.Cmd, input string)
 		_, _ = io.WriteString(stdin, input) // an agent may exit without reading
 		_ = stdin.Close()
 	}()
-	return cmd.Wait(ctx)
+	return agent.Wait(ctx)
 }
 
 // KillOrphans kills the agents of an earlier daemon, with their children, and waits until they have exited.
@@ -73,9 +71,9 @@ func (r *Runner) KillOrphans() {
 	for _, entry := range records {
 		record := filepath.Join(r.agentDir(), entry.Name())
 		startTime, _ := os.ReadFile(record) // if the start time is unreadable, isAgentSession identifies the agent by its environment
-		if session, err := strconv.Atoi(entry.Name()); err == nil && isAgentSession(session, string(startTime)) {
+		if session, err := strconv.Atoi(entry.Name()); err == nil && r.isAgentSession(session, string(startTime)) {
 			r.log.Warn("killing a fence agent that outlived the previous daemon", "pid", session)
-			if !killSession(session) {
+			if !r.killSession(session) {
 				r.log.Error("a killed fence agent has not exited", "pid", session)
 				continue
 			}
@@ -85,64 +83,32 @@ func (r *Runner) KillOrphans() {
 }
 
 // isAgentSession reports whether a session still belongs to the recorded agent. Its ID may have been reused.
-func isAgentSession(session int, startTime string) bool {
-	return slices.ContainsFunc(sessionProcesses(session), func(p process) bool {
-		if p.pid == session && startTime != "" {
-			return p.startTime == startTime
+func (r *Runner) isAgentSession(session int, startTime string) bool {
+	return slices.ContainsFunc(r.sessionProcesses(session), func(p machine.Process) bool {
+		if p.PID == session && startTime != "" {
+			return p.StartTime == startTime
 		}
-		environ, _ := os.ReadFile(fmt.Sprintf("/proc/%d/environ", p.pid)) // the process may have exited
+		environ, _ := os.ReadFile(fmt.Sprintf("/proc/%d/environ", p.PID)) // the process may have exited
 		return slices.Contains(strings.Split(string(environ), "\x00"), serviceVariable)
 	})
 }
 
 // killSession kills all processes of a session and reports whether they exited in time.
-func killSession(session int) bool {
+func (r *Runner) killSession(session int) bool {
 	for deadline := time.Now().Add(orphanTimeout); time.Now().Before(deadline); time.Sleep(firstPause) {
-		running := sessionProcesses(session)
+		running := r.sessionProcesses(session)
 		if len(running) == 0 {
 			return true
 		}
 		for _, p := range running {
-			_ = syscall.Kill(p.pid, syscall.SIGKILL) // the next iteration checks whether it has exited
+			_ = r.Machine.Kill(p.PID, syscall.SIGKILL) // the next iteration checks whether it has exited
 		}
 	}
 	return false
 }
 
-// process holds fields of /proc/PID/stat.
-type process struct {
-	pid, session int
-	startTime    string // in clock ticks since boot
-	zombie       bool
-}
-
-func readProcess(pid int) (process, error) {
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	if err != nil {
-		return process{}, err
-	}
-	const state, session, startTime = 0, 3, 19 // field indices, counted from the field after the command name
-	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
-	if len(fields) <= startTime {
-		return process{}, fmt.Errorf("parse /proc/%d/stat: too few fields", pid)
-	}
-	p := process{pid: pid, startTime: fields[startTime], zombie: fields[state] == "Z"}
-	p.session, err = strconv.Atoi(fields[session])
-	return p, err
-}
-
 // sessionProcesses returns the processes of a session that have not exited.
-func sessionProcesses(session int) []process {
-	var found []process
-	entries, _ := os.ReadDir("/proc") // on error, ReadDir still returns the entries that it has read
-	for _, entry := range entries {
-		pid, err := strconv.Atoi(entry.Name())
-		if err != nil {
-			continue
-		}
-		if p, err := readProcess(pid); err == nil && p.session == session && !p.zombie {
-			found = append(found, p)
-		}
-	}
-	return found
+func (r *Runner) sessionProcesses(session int) []machine.Process {
+	all, _ := r.Machine.AllProcesses() // after an error, the list has the processes that could be read
+	return slices.DeleteFunc(all, func(p machine.Process) bool { return p.Session != session || p.Exited })
 }

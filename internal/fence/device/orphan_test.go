@@ -52,7 +52,7 @@ func TestRunner_KillOrphansSparesProcessWithReusedPID(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.KillOrphans()
-	if got := sessionProcesses(other.Process.Pid); len(got) != 1 {
+	if got := New("", nil).sessionProcesses(other.Process.Pid); len(got) != 1 {
 		t.Errorf("sessionProcesses() = %v, want the unrelated process", got)
 	}
 }

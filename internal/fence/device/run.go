@@ -19,6 +19,7 @@ import (
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/base/launch"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/shebang"
 	"gpcs/internal/fence"
@@ -38,6 +39,8 @@ type Runner struct {
 
 	// Node is the name of this cluster node, or "" on a remote node. Set it before the first use.
 	Node string
+	// Machine runs the installed agents. New sets it to machine.Local. Change it only before the first use.
+	Machine machine.Machine
 	// Tested is called with the result of each completed device test. err is nil if the device works. It may be called
 	// concurrently, and must be set before the first use.
 	Tested func(d fence.Device, err error)
@@ -58,7 +61,7 @@ func New(root paths.Root, log *slog.Logger) *Runner {
 		log = slog.New(slog.DiscardHandler)
 	}
 	return &Runner{root: root, log: log, meta: map[string]metadata.Agent{}, slotsByID: map[string]*slots{}, backoffs: map[loginKey]backoff{},
-		Tested: func(fence.Device, error) {}, Monitored: func(string, fence.MonitorRun) {}}
+		Machine: machine.Local, Tested: func(fence.Device, error) {}, Monitored: func(string, fence.MonitorRun) {}}
 }
 
 type result struct {
@@ -182,7 +185,7 @@ func (r *Runner) metadata(ctx context.Context, agent string) (metadata.Agent, er
 	if known {
 		return m, nil
 	}
-	m, err := catalog.Finder{Root: r.root}.Metadata(ctx, metadata.Name{Standard: "stonith", Type: agent})
+	m, err := catalog.Finder{Root: r.root, Machine: r.Machine}.Metadata(ctx, metadata.Name{Standard: "stonith", Type: agent})
 	if err != nil {
 		return m, err
 	}

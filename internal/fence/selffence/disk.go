@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"time"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
-	"gpcs/internal/cluster/leasefile"
 	"gpcs/internal/fence/sbd"
 	"gpcs/internal/fence/sbd/volume"
 )
@@ -16,7 +16,7 @@ import (
 // runDisk is the main function of the process that watches disk n. It returns when the session has ended.
 func runDisk(root paths.Root, s *state, n int) {
 	w := &volume.Watcher{Path: root.Join(s.Disks[n]), Node: s.Node, Older: s.Older, First: !s.disks[n].started.Load(),
-		Clean: s.Clean, Now: leasefile.Now, Observer: &diskObserver{state: s, disk: &s.disks[n], path: s.Disks[n]}}
+		Clean: s.Clean, Now: machine.Local.SinceBoot, Observer: &diskObserver{state: s, disk: &s.disks[n], path: s.Disks[n]}}
 	go w.Run(context.Background()) // may hang in the kernel
 	for !s.ended.Load() {
 		time.Sleep(pollInterval)

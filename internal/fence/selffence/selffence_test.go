@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cluster/leasefile"
 	"gpcs/internal/fence"
@@ -96,7 +97,7 @@ func TestSession_DisarmsOnlyIfNothingRuns(t *testing.T) {
 		root := newNode(t, "SBD_WATCHDOG_TIMEOUT=60\n")
 		s := start(t, root)
 		if test.lease {
-			s.lease.SetExpiry(leasefile.Now() + time.Second)
+			s.lease.SetExpiry(machine.Local.SinceBoot() + time.Second)
 		}
 		if test.ordered {
 			s.Order()

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"gpcs/internal/base/atomicfile"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/cluster/leasefile"
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/sbd"
@@ -94,7 +95,7 @@ func (s *Session) RequireLease() { s.state.mayRun.Store(true) }
 // RenewLease renews the lease of a remote node, which has no membership loop. If confirm returns true, the lease
 // expires at the start time of the call plus length.
 func (s *Session) RenewLease(confirm func() bool, length time.Duration) {
-	requestedAt := leasefile.Now()
+	requestedAt := machine.Local.SinceBoot()
 	if confirm() {
 		s.lease.SetExpiry(requestedAt + length)
 	}
@@ -191,7 +192,7 @@ func (s *Session) superviseProcesses() {
 }
 
 func (s *Session) publish(node Node) {
-	now := leasefile.Now() // read the clock first, so that a stall cannot make the observation look newer
+	now := machine.Local.SinceBoot() // read the clock first, so that a stall cannot make the observation look newer
 	o := node.Observe()
 	s.state.tolerance.store(o.Tolerance)
 	s.state.twoNode.Store(o.TwoNode)
@@ -296,7 +297,7 @@ func (s *state) diskFailure(n int) string {
 	if read == 0 {
 		return "it has not responded yet"
 	}
-	if leasefile.Now()-read > 2*s.wantedTimeouts().MaxReadAge() {
+	if machine.Local.SinceBoot()-read > 2*s.wantedTimeouts().MaxReadAge() {
 		return "it has not been read recently"
 	}
 	return ""

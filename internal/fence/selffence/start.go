@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cluster/leasefile"
@@ -110,7 +111,7 @@ func (s *Session) warnWithoutWatchdog() {
 // begin creates the state file for a new session and arms the watchdog.
 func (s *Session) begin(ctx context.Context, settings watchdog.Settings) (err error) {
 	c := config{Device: settings.Device, Timeout: settings.Timeout, Disks: settings.Disks, Node: settings.Node, Clean: settings.Clean,
-		DisksOnly: settings.DisksOnly || s.opts.Remote, TimeoutEnd: settings.TimeoutAction, PriorExpiry: max(s.lease.Expiry(), leasefile.Now())}
+		DisksOnly: settings.DisksOnly || s.opts.Remote, TimeoutEnd: settings.TimeoutAction, PriorExpiry: max(s.lease.Expiry(), machine.Local.SinceBoot())}
 	if c.Node == "" { // sbd defaults to the host name
 		c.Node, c.Older = s.opts.Node, volume.Host()
 	}
@@ -145,7 +146,7 @@ func (s *Session) arm(ctx context.Context, settings watchdog.Settings) error {
 		if err := s.awaitDisks(ctx, 0, timeout); err != nil {
 			return err
 		}
-		st.lastFeed.store(leasefile.Now())
+		st.lastFeed.store(machine.Local.SinceBoot())
 		st.armed.Store(true)
 		if err := s.startProcesses(); err != nil {
 			return err
@@ -189,7 +190,7 @@ func (s *Session) delayStart(ctx context.Context, delay time.Duration, setting s
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	return s.awaitDisks(ctx, leasefile.Now(), diskTimeout)
+	return s.awaitDisks(ctx, machine.Local.SinceBoot(), diskTimeout)
 }
 
 // awaitDisks waits until enough disks have been read successfully after the given time.
@@ -249,5 +250,5 @@ func uptime() time.Duration {
 	if err != nil {
 		return time.Hour
 	}
-	return leasefile.Now() - time.Duration(began)*tick
+	return machine.Local.SinceBoot() - time.Duration(began)*tick
 }

@@ -38,7 +38,7 @@ type config struct {
 	PriorExpiry time.Duration // see fence.Evidence
 }
 
-// record is the mutable part of the shared state file. Times are on the clock of leasefile.Now.
+// record is the mutable part of the shared state file. Times are measured from boot.
 type record struct {
 	// The daemon sets these fields. Those from tolerance to ordered correspond to the fields of fence.Evidence. The
 	// unnamed one keeps the layout of release 0.2, whose watchdog process can outlive an upgrade.

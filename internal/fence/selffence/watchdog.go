@@ -4,6 +4,7 @@ import (
 	"runtime/debug"
 	"time"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cluster/leasefile"
 	"gpcs/internal/conf"
@@ -12,8 +13,8 @@ import (
 	"gpcs/internal/fence/watchdog"
 )
 
-// machine is the part of watchdog.Machine that a feeder uses.
-type machine interface {
+// resetter is the part of watchdog.Machine that a feeder uses.
+type resetter interface {
 	StartFlush()
 	Reset(watchdog.ResetAction, *watchdog.Timer) error
 }
@@ -23,13 +24,13 @@ type machine interface {
 type feeder struct {
 	*state
 	lease   *leasefile.File
-	machine machine
+	machine resetter
 	device  *watchdog.Timer // nil until it is open
 	policy  fence.SelfFenceConfig
 	last    fence.SelfFenceAction
 }
 
-func newFeeder(s *state, lease *leasefile.File, m machine) *feeder {
+func newFeeder(s *state, lease *leasefile.File, m resetter) *feeder {
 	f := &feeder{state: s, lease: lease, machine: m, policy: fence.SelfFenceConfig{
 		Timeouts: s.wantedTimeouts(), Disks: len(s.Disks), DisksOnly: s.DisksOnly,
 		Preempt: s.Device == conf.NoWatchdog || s.TimeoutEnd.Off || s.TimeoutEnd.Crashdump}}
@@ -52,7 +53,7 @@ func runWatchdog(root paths.Root, s *state) error {
 		if f.device == nil {
 			f.openDevice(root)
 		}
-		if f.step(leasefile.Now()); s.ended.Load() {
+		if f.step(machine.Local.SinceBoot()); s.ended.Load() {
 			return nil
 		}
 		watchdog.Sleep(fence.SelfFenceTick)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"gpcs/internal/api"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/remotenode"
 	"gpcs/internal/cluster"
@@ -35,6 +36,7 @@ type Cluster interface {
 // Options configures Run.
 type Options struct {
 	Log     *slog.Logger
+	Machine machine.Machine
 	NodeID  uint32
 	Cluster Cluster
 	// Refresh deletes the operation history of a connection resource.
@@ -57,7 +59,7 @@ func Run(ctx context.Context, opts Options) error {
 		before := open
 		open = map[string]bool{}
 		doc := opts.Cluster.Document()
-		for host, isOpen := range checkPorts(ctx, remotenode.Disconnected(doc)) {
+		for host, isOpen := range checkPorts(ctx, machine.Or(opts.Machine), remotenode.Disconnected(doc)) {
 			open[host.Node] = isOpen
 			if !isOpen || !hasReturned(doc, host, before) {
 				continue
@@ -83,7 +85,7 @@ func hasReturned(doc *cib.Document, host remotenode.Host, wasOpen map[string]boo
 }
 
 // checkPorts reports for each host whether its port accepts connections.
-func checkPorts(ctx context.Context, hosts []remotenode.Host) map[remotenode.Host]bool {
+func checkPorts(ctx context.Context, network machine.Network, hosts []remotenode.Host) map[remotenode.Host]bool {
 	found := map[remotenode.Host]bool{}
 	var mu sync.Mutex
 	var wg sync.WaitGroup
@@ -92,8 +94,7 @@ func checkPorts(ctx context.Context, hosts []remotenode.Host) map[remotenode.Hos
 		slots <- struct{}{}
 		wg.Go(func() {
 			defer func() { <-slots }()
-			dialer := net.Dialer{Timeout: portCheckTimeout}
-			conn, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(h.Address, h.Port))
+			conn, err := network.Dial(ctx, &net.Dialer{Timeout: portCheckTimeout}, "tcp", net.JoinHostPort(h.Address, h.Port))
 			if err == nil {
 				_ = conn.Close()
 			}

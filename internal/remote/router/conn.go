@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/sourceaddr"
 	"gpcs/internal/cib"
 	"gpcs/internal/remote/connection"
@@ -105,7 +106,7 @@ func (r *Router) dial(ctx context.Context, d connection.Dial) (net.Conn, error) 
 	dialer.Control = func(network, address string, c syscall.RawConn) error {
 		return errors.Join(sourceaddr.Bind(network, address, c), setUserTimeout(network, address, c))
 	}
-	plain, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(d.Address, strconv.Itoa(d.Port)))
+	plain, err := machine.Or(r.opts.Machine).Dial(ctx, &dialer, "tcp", net.JoinHostPort(d.Address, strconv.Itoa(d.Port)))
 	if err != nil {
 		return nil, classifyError(err)
 	}

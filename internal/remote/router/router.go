@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/engine/runner"
@@ -16,7 +17,8 @@ import (
 // Options configures a Router. The callbacks Results, Broken, Released and Proxied are called one at a time, in the
 // order of the events, and may call the Router.
 type Options struct {
-	Log *slog.Logger
+	Log     *slog.Logger
+	Machine machine.Machine
 	// Secure performs mutual authentication on a new connection and returns the encrypted connection. It closes the
 	// connection on failure.
 	Secure func(net.Conn) (net.Conn, error)

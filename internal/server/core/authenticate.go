@@ -10,10 +10,9 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/sys/unix"
-
 	"gpcs/internal/api/client"
 	"gpcs/internal/auth"
+	"gpcs/internal/base/machine"
 )
 
 // peerKey is the context key for the user ID of the process at the other end of the local socket.
@@ -22,23 +21,10 @@ type peerKey struct{}
 // withPeerUID returns ctx with the peer's user ID (SO_PEERCRED) if c is a Unix socket connection, and ctx unchanged
 // otherwise.
 func withPeerUID(ctx context.Context, c net.Conn) context.Context {
-	u, ok := c.(*net.UnixConn)
-	if !ok {
-		return ctx
+	if uid, ok := machine.PeerUID(c); ok {
+		return context.WithValue(ctx, peerKey{}, uid)
 	}
-	raw, err := u.SyscallConn()
-	if err != nil {
-		return ctx
-	}
-	var cred *unix.Ucred
-	var credErr error
-	err = raw.Control(func(fd uintptr) {
-		cred, credErr = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED)
-	})
-	if err != nil || credErr != nil {
-		return ctx
-	}
-	return context.WithValue(ctx, peerKey{}, cred.Uid)
+	return ctx
 }
 
 // errUnauthenticated is returned for a request without valid credentials.

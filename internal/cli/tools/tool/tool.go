@@ -10,6 +10,7 @@ import (
 	"os"
 	"slices"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/cli/console"
 )
 
@@ -66,7 +67,7 @@ func (program Tool) Run(ctx context.Context, pcs Pcs, env console.Env, name stri
 	}
 	out := &console.CheckedOutput{W: env.Stdout}
 	env.Stdout = out
-	if socket := env.Root.RemoteSocket(); isListening(socket) {
+	if socket := env.Root.RemoteSocket(); isListening(ctx, env, socket) {
 		env.Socket = socket
 	}
 	t := &Invocation{Call: &console.Call{Env: env.WithCommandLine(name, argv), CommandLine: words},
@@ -83,8 +84,8 @@ func (program Tool) Run(ctx context.Context, pcs Pcs, env console.Env, name stri
 }
 
 // isListening reports whether a process accepts connections on a Unix socket.
-func isListening(socket string) bool {
-	c, err := net.Dial("unix", socket)
+func isListening(ctx context.Context, env console.Env, socket string) bool {
+	c, err := machine.Or(env.Machine).Dial(ctx, &net.Dialer{}, "unix", socket)
 	if err != nil {
 		return false
 	}

@@ -13,6 +13,8 @@ import (
 	"sync"
 
 	"golang.org/x/sys/unix"
+
+	"gpcs/internal/base/machine"
 )
 
 // Peer holds the credentials of a client process, as reported by the kernel.
@@ -32,8 +34,9 @@ type Options struct {
 	// Open starts a session for a new connection. If it returns nil, the client is told to try again.
 	Open func(service string, c *Conn) Session
 	// Resume continues a session from the state that another daemon saved.
-	Resume func(service string, c *Conn, state []byte) Session
-	Log    *slog.Logger
+	Resume  func(service string, c *Conn, state []byte) Session
+	Log     *slog.Logger
+	Machine machine.Machine
 }
 
 // Session serves one connection.
@@ -60,7 +63,7 @@ type Server struct {
 func Listen(opts Options) (*Server, error) {
 	s := &Server{opts: opts, conns: map[*Conn]bool{}, done: make(chan struct{})}
 	for _, name := range opts.Services {
-		l, err := net.Listen("unix", address(name))
+		l, err := machine.Or(opts.Machine).Listen("unix", address(name))
 		if err != nil {
 			s.Close()
 			return nil, fmt.Errorf("listen on socket '%s': %w", name, err)

@@ -19,6 +19,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
 	"gpcs/internal/auth"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/queue"
 	"gpcs/internal/cluster"
@@ -43,6 +44,7 @@ type Cluster interface {
 type Options struct {
 	Root     paths.Root
 	Log      *slog.Logger
+	Machine  machine.Machine
 	NodeID   uint32
 	NodeName string
 	Config   *conf.Corosync
@@ -142,7 +144,7 @@ func (s *Server) Run(ctx context.Context) error {
 
 func (s *Server) listen() {
 	listener, err := ipc.Listen(ipc.Options{Services: service.Names, Memory: s.opts.Root.SharedMemory(), MaxConns: maxClients,
-		Admit: s.isAuthorized, Ready: s.ready, Open: s.openSession, Resume: s.resumeSession, Log: s.opts.Log})
+		Admit: s.isAuthorized, Ready: s.ready, Open: s.openSession, Resume: s.resumeSession, Log: s.opts.Log, Machine: s.opts.Machine})
 	if err != nil {
 		s.opts.Warn("Programs that use the Corosync libraries cannot reach the cluster on " + s.opts.NodeName + ": " +
 			err.Error() + ". If corosync is running there, stop it, then run 'pcs cluster stop' and 'pcs cluster start'")

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"gpcs/internal/auth"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
@@ -31,6 +32,7 @@ type Cluster interface {
 type Options struct {
 	Root     paths.Root
 	Log      *slog.Logger
+	Machine  machine.Machine
 	NodeName string
 	Cluster  Cluster
 	// Cause describes what led to an event in the history. It may wait for the event until its context ends.
@@ -65,7 +67,7 @@ type targetCache struct {
 // New returns a dispatcher. ctx must end when cluster services stop.
 func New(ctx context.Context, opts Options) *Dispatcher {
 	changed := make(chan struct{}, 1)
-	runnerOpts := runner.Options{Log: opts.Log, FailuresChanged: func() {
+	runnerOpts := runner.Options{Log: opts.Log, Machine: opts.Machine, FailuresChanged: func() {
 		select {
 		case changed <- struct{}{}:
 		default:

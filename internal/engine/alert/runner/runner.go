@@ -18,6 +18,7 @@ import (
 
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/base/launch"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/shebang"
 	"gpcs/internal/cib/redact"
 	"gpcs/internal/engine/alert"
@@ -34,7 +35,8 @@ const (
 
 // Options configures a Runner.
 type Options struct {
-	Log *slog.Logger
+	Log     *slog.Logger
+	Machine machine.Machine
 	// Account returns the user and group that agents run as. If ok is false, the account does not exist and no agent
 	// runs. If Account is nil, agents run as the daemon's user.
 	Account func() (uid, gid int, ok bool)
@@ -221,7 +223,7 @@ func (r *Runner) runProcess(c call) (output string, err error) {
 	cmd.Dir, cmd.Setsid, cmd.User = "/", true, account
 	out := &tailBuffer{}
 	cmd.Stdout, cmd.Stderr = out, out
-	err = cmd.Run(ctx)
+	err = machine.Run(ctx, machine.Or(r.opts.Machine), cmd)
 	switch {
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		err = fmt.Errorf("agent did not end within %s and was killed", c.target.Timeout)

@@ -62,7 +62,7 @@ func ForgetDeparted(root paths.Root) error {
 // cleanly or been fenced. It returns nil if they may be stale. doc is the CIB from the disk, or nil.
 // The caller must not have started the membership loop yet.
 func (s *Service) RestoreDeparted(doc *cib.Document) []*cib.Element {
-	states, err := loadDeparted(s.opt.Root, doc)
+	states, err := loadDeparted(s.opt.Root, doc, s.opt.Machine.SinceBoot)
 	if states == nil {
 		// Remove a stale file now. Once the membership loop runs, the daemon's downtime is unknown, so the file could
 		// no longer be recognized as stale.
@@ -74,7 +74,7 @@ func (s *Service) RestoreDeparted(doc *cib.Document) []*cib.Element {
 	return states
 }
 
-func loadDeparted(root paths.Root, doc *cib.Document) ([]*cib.Element, error) {
+func loadDeparted(root paths.Root, doc *cib.Document, sinceBoot func() time.Duration) ([]*cib.Element, error) {
 	text, err := os.ReadFile(departedPath(root))
 	if doc == nil || errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -91,7 +91,7 @@ func loadDeparted(root paths.Root, doc *cib.Document) ([]*cib.Element, error) {
 		return nil, err
 	}
 	defer lease.Close()
-	if last := lease.LoopTime(); last == 0 || !controller.DepartedStillValid(doc, time.Now(), leasefile.Now()-last) {
+	if last := lease.LoopTime(); last == 0 || !controller.DepartedStillValid(doc, time.Now(), sinceBoot()-last) {
 		return nil, errors.New("gpcsd was down for longer than dc-deadtime")
 	}
 	return status.SelectElements("node_state"), nil

@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/queue"
 	"gpcs/internal/cib"
@@ -41,10 +42,11 @@ type Node interface {
 
 // Options configures a Service.
 type Options struct {
-	Root   paths.Root
-	Log    *slog.Logger
-	Fencer fencer.Config
-	Node   Node
+	Root    paths.Root
+	Log     *slog.Logger
+	Fencer  fencer.Config
+	Node    Node
+	Machine machine.Machine
 }
 
 // ErrStopped is returned if the Service stops before a request is answered.
@@ -77,6 +79,7 @@ type Service struct {
 // New kills the fence agents that an earlier daemon left behind and loads the saved state.
 // It does not call opt.Node.
 func New(opt Options) *Service {
+	opt.Machine = machine.Or(opt.Machine)
 	s := &Service{
 		Devices: device.New(opt.Root, opt.Log), opt: opt, reports: queue.New[fencer.Report](),
 		timer: time.NewTimer(time.Hour), unsaved: make(chan struct{}, 1), core: fencer.New(opt.Fencer),
@@ -84,7 +87,7 @@ func New(opt Options) *Service {
 		aborts: map[string]context.CancelFunc{},
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
-	s.Devices.Node = opt.Fencer.Name
+	s.Devices.Node, s.Devices.Machine = opt.Fencer.Name, opt.Machine
 	s.Devices.KillOrphans()
 	s.Devices.Tested = func(d fence.Device, err error) {
 		s.step(func(now time.Time) []fencer.Effect { return s.core.Tested(now, d, err) })

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/txn"
@@ -106,7 +107,7 @@ func TestService_RestoreDeparted(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer lease.Close()
-			lease.SetLoopTime(leasefile.Now() - time.Second)
+			lease.SetLoopTime(machine.Local.SinceBoot() - time.Second)
 			s, node := newService(root, doc)
 			s.Update()
 			if err := tc.change(s, node); err != nil {
@@ -117,7 +118,7 @@ func TestService_RestoreDeparted(t *testing.T) {
 				if got := next.RestoreDeparted(doc); len(got) != tc.want {
 					t.Errorf("RestoreDeparted() returned %d entries, want %d", len(got), tc.want)
 				}
-				lease.SetLoopTime(leasefile.Now())
+				lease.SetLoopTime(machine.Local.SinceBoot())
 			}
 		})
 	}

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/ophistory"
@@ -43,6 +44,7 @@ type Cluster interface {
 // Options configures a Service.
 type Options struct {
 	Log      *slog.Logger
+	Machine  machine.Machine
 	NodeID   string
 	NodeName string
 	Cluster  Cluster
@@ -136,7 +138,7 @@ func (s *Service) serves(port int, resource string, role model.Role) bool {
 func (s *Service) Run(ctx context.Context) error {
 	docs, stop := s.opts.Cluster.WatchDocument()
 	defer stop()
-	listener := newPortSet(s.opts.Log)
+	listener := newPortSet(machine.Or(s.opts.Machine), s.opts.Log)
 	defer s.serveHTTP(listener)()
 	var known *cib.Version
 	var wanted map[int]string

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/cib/option"
 )
 
@@ -20,6 +21,7 @@ const acceptRetryDelay = 100 * time.Millisecond
 // portSet is a net.Listener for a changing set of TCP ports. All ports therefore share one connection limit.
 type portSet struct {
 	log      *slog.Logger
+	network  machine.Network
 	accepted chan net.Conn
 	closed   chan struct{}
 	once     sync.Once
@@ -30,8 +32,8 @@ type portSet struct {
 	failed    map[int]bool // the ports whose failure has been logged
 }
 
-func newPortSet(log *slog.Logger) *portSet {
-	return &portSet{log: log, accepted: make(chan net.Conn), closed: make(chan struct{}),
+func newPortSet(network machine.Network, log *slog.Logger) *portSet {
+	return &portSet{log: log, network: network, accepted: make(chan net.Conn), closed: make(chan struct{}),
 		listeners: map[int]net.Listener{}}
 }
 
@@ -49,7 +51,7 @@ func (p *portSet) update(wanted map[int]string) (warnings []string) {
 		if p.listeners[port] != nil {
 			continue
 		}
-		l, err := net.Listen("tcp", ":"+strconv.Itoa(port))
+		l, err := p.network.Listen("tcp", ":"+strconv.Itoa(port))
 		if err != nil {
 			if failed[port] = true; !p.failed[port] {
 				p.log.Warn("cannot open the port of a health endpoint; retrying", "port", port, "err", err)

@@ -1,4 +1,4 @@
-package link
+package machine
 
 import (
 	"errors"
@@ -11,12 +11,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// joinGroup opens a socket that receives what is sent to a multicast or broadcast address on the link of s. The standard
-// library cannot do that, because it binds the wildcard address, which conflicts with s.
-func (s *socket) joinGroup(group netip.Addr) error {
+// JoinGroup implements Datagrams. The standard library cannot do that, because it binds the wildcard address, which
+// conflicts with s.
+func (s *socket) JoinGroup(group netip.Addr) (DatagramReader, error) {
 	index, err := interfaceOf(s.own)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	family := unix.AF_INET6
 	var address unix.Sockaddr = &unix.SockaddrInet6{Addr: group.As16(), Port: s.port, ZoneId: uint32(index)}
@@ -25,7 +25,7 @@ func (s *socket) joinGroup(group netip.Addr) error {
 	}
 	fd, err := unix.Socket(family, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	file := os.NewFile(uintptr(fd), "multicast")
 	defer file.Close()
@@ -37,13 +37,13 @@ func (s *socket) joinGroup(group netip.Addr) error {
 		err = unix.SetsockoptIPv6Mreq(fd, unix.IPPROTO_IPV6, unix.IPV6_JOIN_GROUP, &unix.IPv6Mreq{Multiaddr: group.As16(), Interface: uint32(index)})
 	}
 	if err := errors.Join(err, unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1), unix.Bind(fd, address)); err != nil {
-		return err
+		return nil, err
 	}
 	conn, err := net.FilePacketConn(file)
-	if err == nil {
-		s.group = conn.(*net.UDPConn)
+	if err != nil {
+		return nil, err
 	}
-	return err
+	return conn.(*net.UDPConn), nil
 }
 
 // interfaceOf returns the index of the interface that has an address.
@@ -54,7 +54,7 @@ func interfaceOf(own netip.Addr) (int, error) {
 	}
 	isOwn := func(a net.Addr) bool {
 		prefix, err := netip.ParsePrefix(a.String())
-		return err == nil && prefix.Addr() == plainAddr(own)
+		return err == nil && prefix.Addr() == own.WithZone("")
 	}
 	for _, i := range interfaces {
 		if addresses, _ := i.Addrs(); slices.ContainsFunc(addresses, isOwn) {

@@ -1,4 +1,4 @@
-package link
+package machine
 
 import (
 	"context"
@@ -14,28 +14,22 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// socket is a non-blocking UDP socket on one link. No goroutine waits on it. The heartbeat thread polls it, and the
-// kernel timestamps each datagram. With Go's network poller, the daemon would wake up for every datagram that is
-// received or sent.
+// socket implements Datagrams. Its descriptor is outside Go's network poller.
 type socket struct {
-	own    netip.Addr
-	port   int
-	tunnel *tunnelSocket // nil if the kernel does not support it
-	group  *net.UDPConn  // see joinGroup; nil unless Corosync would use the udp transport
-	mu     sync.RWMutex  // guards fd
-	fd     int           // -1 after Close
-	// These buffers let receive avoid allocations; see datagramBuffers.
+	own  netip.Addr
+	port int
+	mu   sync.RWMutex // guards fd
+	fd   int          // -1 after Close
+	// These buffers let Receive avoid allocations.
 	oob    [64]byte
 	source unix.RawSockaddrInet6 // large enough for both IP versions
 	into   unix.Iovec
 	header unix.Msghdr
 }
 
-// openSocket binds a UDP socket to an address of this node. The address need not exist yet, and it may be removed and
-// added again later.
-func openSocket(ctx context.Context, addr string) (*socket, error) {
+func (local) ListenDatagrams(ctx context.Context, address netip.AddrPort) (Datagrams, error) {
 	lc := net.ListenConfig{Control: freebind}
-	conn, err := lc.ListenPacket(ctx, "udp", addr)
+	conn, err := lc.ListenPacket(ctx, "udp", address.String())
 	if err != nil {
 		return nil, err
 	}
@@ -44,8 +38,7 @@ func openSocket(ctx context.Context, addr string) (*socket, error) {
 	if err != nil {
 		return nil, err
 	}
-	local := conn.LocalAddr().(*net.UDPAddr)
-	s := &socket{own: local.AddrPort().Addr().Unmap(), port: local.Port}
+	s := &socket{own: address.Addr().Unmap(), port: int(address.Port())}
 	ctl := raw.Control(func(fd uintptr) {
 		s.fd, err = unix.FcntlInt(fd, unix.F_DUPFD_CLOEXEC, 0)
 	})
@@ -59,9 +52,7 @@ func openSocket(ctx context.Context, addr string) (*socket, error) {
 	return s, nil
 }
 
-// receive reads one datagram and returns its age by the wall clock. It returns syscall.EAGAIN if none is pending, and
-// net.ErrClosed after Close. Other errors may refer to an earlier send. Calls must not overlap.
-func (s *socket) receive(buf []byte) (n int, ago time.Duration, err error) {
+func (s *socket) Receive(buf []byte) (n int, age time.Duration, err error) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	if s.fd < 0 {
@@ -72,8 +63,8 @@ func (s *socket) receive(buf []byte) (n int, ago time.Duration, err error) {
 	s.header = unix.Msghdr{Iov: &s.into, Control: &s.oob[0], Name: (*byte)(unsafe.Pointer(&s.source)), Namelen: unix.SizeofSockaddrInet6}
 	s.header.SetIovlen(1)
 	s.header.SetControllen(len(s.oob))
-	// Call recvmsg directly, because the library wrappers allocate; see datagramBuffers. RawSyscall is safe, because
-	// the call does not block.
+	// Call recvmsg directly, because the library wrappers allocate. RawSyscall is safe, because the call
+	// does not block.
 	got, _, errno := unix.RawSyscall(unix.SYS_RECVMSG, uintptr(s.fd), uintptr(unsafe.Pointer(&s.header)), unix.MSG_DONTWAIT)
 	if errno != 0 {
 		return 0, 0, errno
@@ -81,8 +72,7 @@ func (s *socket) receive(buf []byte) (n int, ago time.Duration, err error) {
 	return int(got), s.arrivalAge(), nil
 }
 
-// lastSource returns the sender of the last received datagram.
-func (s *socket) lastSource() netip.AddrPort {
+func (s *socket) LastSource() netip.AddrPort {
 	var port [2]byte
 	binary.NativeEndian.PutUint16(port[:], s.source.Port)
 	address := netip.AddrFrom16(s.source.Addr)
@@ -102,8 +92,7 @@ func (s *socket) arrivalAge() time.Duration {
 	return time.Since(time.Unix(int64(sec), int64(nsec)))
 }
 
-// send sends one datagram. It fails instead of blocking.
-func (s *socket) send(b []byte, to netip.AddrPort) error {
+func (s *socket) Send(b []byte, to netip.AddrPort) error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	if s.fd < 0 {
@@ -151,46 +140,36 @@ func (s *sockaddr) set(a netip.AddrPort, six bool) (unsafe.Pointer, uintptr, err
 	return unsafe.Pointer(&s.six), unix.SizeofSockaddrInet6, nil
 }
 
-// Close closes the socket and its tunnel and group sockets.
 func (s *socket) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.fd < 0 {
 		return net.ErrClosed
 	}
-	if s.tunnel != nil {
-		s.tunnel.close()
-	}
-	if s.group != nil {
-		_ = s.group.Close()
-	}
 	fd := s.fd
 	s.fd = -1
 	return unix.Close(fd)
 }
 
-// routeMTU returns the MTU of the route between two addresses. It fails if there is no route or if this host does
-// not have the local address. It sends nothing.
-func routeMTU(local, remote netip.Addr) (mtu int, err error) {
-	conn, err := net.DialUDP("udp", net.UDPAddrFromAddrPort(netip.AddrPortFrom(local, 0)),
-		net.UDPAddrFromAddrPort(netip.AddrPortFrom(remote, DefaultPort)))
+func (local) RouteMTU(own netip.Addr, remote netip.AddrPort) (mtu int, err error) {
+	conn, err := net.DialUDP("udp", net.UDPAddrFromAddrPort(netip.AddrPortFrom(own, 0)), net.UDPAddrFromAddrPort(remote))
 	if err != nil {
 		return 0, err
 	}
 	defer conn.Close()
 	level, option := unix.IPPROTO_IPV6, unix.IPV6_MTU
-	if remote.Is4() {
+	if remote.Addr().Is4() {
 		level, option = unix.IPPROTO_IP, unix.IP_MTU
 	}
-	err = control(conn, func(fd int) (err error) {
+	err = Control(conn, func(fd int) (err error) {
 		mtu, err = unix.GetsockoptInt(fd, level, option)
 		return err
 	})
 	return mtu, err
 }
 
-// control calls f with the file descriptor of a connection.
-func control(conn syscall.Conn, f func(fd int) error) error {
+// Control calls f with the file descriptor of a connection.
+func Control(conn syscall.Conn, f func(fd int) error) error {
 	raw, err := conn.SyscallConn()
 	if err != nil {
 		return err
