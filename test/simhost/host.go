@@ -1,0 +1,125 @@
+package simhost
+
+import (
+	"io/fs"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"gpcs/internal/base/paths"
+)
+
+// Host is a simulated machine.
+type Host struct {
+	Name    string
+	Address netip.Addr
+
+	w         *World
+	programs  Program
+	on        bool
+	bootedAt  time.Time
+	dir       string
+	processes map[int]*Process
+	listeners map[string]*listener // by listenerKey
+	sockets   map[uint16]*socket
+}
+
+// AddHost adds a host that is switched on and has no files. programs runs all commands that its processes start.
+func (w *World) AddHost(name string, programs Program) *Host {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	h := &Host{Name: name, Address: netip.AddrFrom4([4]byte{192, 0, 2, byte(len(w.hosts) + 1)}), w: w, programs: programs,
+		on: true, bootedAt: time.Now(), processes: map[int]*Process{}, listeners: map[string]*listener{}, sockets: map[uint16]*socket{}}
+	h.dir = must(os.MkdirTemp(w.dir, name))
+	w.hosts = append(w.hosts, h)
+	return h
+}
+
+// Root returns the host's current directory. It changes with each Crash and PowerOff.
+func (h *Host) Root() paths.Root {
+	h.w.mu.Lock()
+	defer h.w.mu.Unlock()
+	return paths.Root(h.dir)
+}
+
+// IsOn reports whether the host has power.
+func (h *Host) IsOn() bool {
+	h.w.mu.Lock()
+	defer h.w.mu.Unlock()
+	return h.on
+}
+
+// PowerOn switches the host on. It starts no process.
+func (h *Host) PowerOn() {
+	h.w.mu.Lock()
+	defer h.w.mu.Unlock()
+	if !h.on {
+		h.on, h.bootedAt = true, time.Now()
+		h.w.changed.raise()
+	}
+}
+
+// PowerOff kills all processes and empties /run. Peers get no notice. It must be called through World.Quietly.
+func (h *Host) PowerOff() {
+	h.w.mu.Lock()
+	defer h.w.mu.Unlock()
+	h.on = false
+	for _, p := range h.processes {
+		p.exit(syscall.WaitStatus(syscall.SIGKILL))
+	}
+	h.moveFiles(false)
+	h.w.changed.raise()
+}
+
+// Crash kills a process that writes files. Its children keep running. It must be called through World.Quietly.
+func (h *Host) Crash(p *Process) {
+	h.w.mu.Lock()
+	defer h.w.mu.Unlock()
+	p.exit(syscall.WaitStatus(syscall.SIGKILL))
+	h.moveFiles(true)
+}
+
+// moveFiles gives the host a copy of its directory. The goroutines of a killed process cannot be stopped, and keep writing to
+// the old one. The records of running processes are linked instead, because their exit status is still to be added.
+func (h *Host) moveFiles(keepRun bool) {
+	var records []fs.FileInfo
+	for _, p := range h.processes {
+		if p.record != nil {
+			records = append(records, must(p.record.Stat()))
+		}
+	}
+	old := h.dir
+	h.dir = must(os.MkdirTemp(h.w.dir, h.Name))
+	check(filepath.Walk(old, func(name string, info fs.FileInfo, err error) error {
+		relative := strings.TrimPrefix(name, old)
+		switch {
+		case err != nil:
+			return err
+		case relative == "/run" && !keepRun:
+			return fs.SkipDir
+		case info.IsDir():
+			return os.MkdirAll(h.dir+relative, 0o755)
+		case info.Mode()&fs.ModeSymlink != 0:
+			return os.Symlink(must(os.Readlink(name)), h.dir+relative)
+		case slices.ContainsFunc(records, func(r fs.FileInfo) bool { return os.SameFile(r, info) }):
+			return os.Link(name, h.dir+relative)
+		}
+		return os.WriteFile(h.dir+relative, must(os.ReadFile(name)), info.Mode())
+	}))
+}
+
+// check panics on an error of the real machine, such as a full disk.
+func check(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
+func must[T any](value T, err error) T {
+	check(err)
+	return value
+}
