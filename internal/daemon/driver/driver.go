@@ -123,6 +123,9 @@ func (d *Driver) Run(ctx context.Context) error {
 	}
 }
 
+// staleViewPause delays the result of a request whose view has ended.
+const staleViewPause = 5 * time.Millisecond
+
 func (d *Driver) applyEffect(ctx context.Context, effect controller.Effect, timer *time.Timer) {
 	switch effect := effect.(type) {
 	case controller.Note:
@@ -137,6 +140,9 @@ func (d *Driver) applyEffect(ctx context.Context, effect controller.Effect, time
 	case controller.Submit:
 		d.wg.Go(func() {
 			_, err := d.opts.Cluster.Submit(ctx, effect.Request)
+			if errors.Is(err, txn.ErrViewChanged) { // the controller repeats the request until it gets the next view
+				time.Sleep(staleViewPause)
+			}
 			// Pass the new CIB before the result. Scheduling on a CIB without this change would repeat completed
 			// actions, and could fence a node twice.
 			d.Post(ctx, func(c *controller.Controller, now time.Time) []controller.Effect {
