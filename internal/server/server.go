@@ -58,6 +58,9 @@ type Options struct {
 	Streams func(net.Conn)
 	// Started, if not nil, delays all requests until it is closed. It does not delay Streams.
 	Started <-chan struct{}
+	// Drained, if not nil, is called by Serve when its context has ended and all clients are disconnected. Streams are
+	// served until it returns.
+	Drained func()
 	// DisableWebUI disables the gpcs web UI, pcs-web-ui and their logins.
 	DisableWebUI bool
 	// Profiles enables the runtime profiles for root on the local socket; see package profile.
@@ -116,59 +119,62 @@ func Capabilities() []string { return pcsd.Capabilities() }
 // Handler returns the routes without any listener, for tests.
 func (s *Server) Handler() http.Handler { return s.routes }
 
-// Timeouts for client connections and for shutdown. Handlers have no timeout, because the client decides how long to
-// wait.
+// Timeouts for client connections. Handlers have no timeout, because the client decides how long to wait.
 const (
 	headerTimeout = 10 * time.Second
 	bodyTimeout   = 2 * time.Minute
 	idleTimeout   = 2 * time.Minute
-	stopTimeout   = 5 * time.Second
 )
 
-// Serve serves HTTPS on a TCP listener and HTTP on the local socket until ctx is done. It returns after the last
-// request has completed or been aborted. Either listener may be nil. Serve closes both.
+// Serve serves HTTPS on a TCP listener and HTTP on the local socket until ctx is done. It then waits briefly for a moment
+// without requests, and closes all connections. Either listener may be nil. Serve closes both.
 func (s *Server) Serve(ctx context.Context, tcp, unix net.Listener) error {
 	g, ctx := errgroup.WithContext(ctx)
-	defer context.AfterFunc(ctx, s.rest.EndStreams)()
+	secure, local := s.httpServer(true), s.httpServer(false)
+	var busy busyConns
+	serve := func(h *http.Server, l net.Listener) {
+		s.delayRequests(ctx, h)
+		busy.track(h)
+		g.Go(func() error { return listenerError(l, h.Serve(l)) })
+	}
 	if tcp != nil {
 		secured, err := s.tlsConfig()
 		if err != nil {
 			return err
 		}
-		g.Go(func() error { return s.serve(ctx, s.httpServer(true), tls.NewListener(s.limitConns(tcp), secured)) })
+		serve(secure, tls.NewListener(s.limitConns(tcp), secured))
 	}
 	if unix != nil {
-		local := s.httpServer(false)
 		if s.Profiles {
 			local.Handler = s.withProfiles(ctx, local.Handler)
 		}
-		g.Go(func() error { return s.serve(ctx, local, s.limitConns(unix)) })
+		serve(local, s.limitConns(unix))
 	}
-	err := g.Wait()
+	<-ctx.Done()
+	s.rest.EndStreams()
+	busy.await()
+	_ = local.Close() // an error means that the listener has failed, which Wait reports
+	s.gate.close()
 	s.backend.Tasks.Stop()
-	return err
+	if s.Drained != nil {
+		s.Drained()
+	}
+	_ = secure.Close()
+	return g.Wait()
 }
 
-func (s *Server) serve(ctx context.Context, h *http.Server, l net.Listener) error {
+func (s *Server) delayRequests(ctx context.Context, h *http.Server) {
 	if s.Started != nil {
 		h.Handler = delayUntil(ctx, s.Started, h.Handler)
 	}
-	stopped := make(chan struct{})
-	stopShutdown := context.AfterFunc(ctx, func() {
-		defer close(stopped)
-		limit, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
-		defer cancel()
-		if h.Shutdown(limit) != nil {
-			_ = h.Close() // aborts streams and slow requests
-		}
-	})
-	err := h.Serve(l)
-	if stopShutdown() { // ctx is not done, so the listener has failed
-		_ = h.Close()
-		return fmt.Errorf("listen on %s: %w", l.Addr(), err)
+}
+
+// listenerError converts the result of http.Server.Serve. It returns nil if the server was closed.
+func listenerError(l net.Listener, err error) error {
+	if errors.Is(err, http.ErrServerClosed) {
+		return nil
 	}
-	<-stopped
-	return nil
+	return fmt.Errorf("listen on %s: %w", l.Addr(), err)
 }
 
 func (s *Server) httpServer(secure bool) *http.Server {
@@ -270,5 +276,8 @@ func (s *Server) ServeMetrics(ctx context.Context, l net.Listener) error {
 	mux.HandleFunc("GET "+api.PathMetrics, s.rest.ServePublicMetrics)
 	h := s.httpServer(false)
 	h.Handler, h.ReadTimeout, h.WriteTimeout = mux, headerTimeout, headerTimeout
-	return s.serve(ctx, h, connlimit.New(l, connlimit.Metrics, s.Log))
+	s.delayRequests(ctx, h)
+	defer h.Close()
+	defer context.AfterFunc(ctx, func() { _ = h.Close() })()
+	return listenerError(l, h.Serve(connlimit.New(l, connlimit.Metrics, s.Log)))
 }
