@@ -223,7 +223,10 @@ const maxStopAttempts = 15
 func retryOnTimeout(command string, form url.Values) func(context.Context, *client.Target) (string, error) {
 	return func(ctx context.Context, t *client.Target) (text string, err error) {
 		for range maxStopAttempts {
-			text, err = t.Remote(ctx, command, form)
+			err = client.AcrossRestarts(ctx, func() (err error) {
+				text, err = t.Remote(ctx, command, form)
+				return err
+			})
 			var f *client.Failure
 			if !errors.As(err, &f) || f.Layer != client.LayerTimeout || !f.Sent() || ctx.Err() != nil {
 				break

@@ -89,6 +89,11 @@ func (t *Target) call(ctx context.Context, method, path string, timeout time.Dur
 	return nil
 }
 
+// callRepeatably is like call, for a request that is safe to repeat; see AcrossRestarts.
+func (t *Target) callRepeatably(ctx context.Context, method, path string, timeout time.Duration, in, out any) error {
+	return AcrossRestarts(ctx, func() error { return t.call(ctx, method, path, timeout, in, out) })
+}
+
 // decodeAPIError copies the code and message of the api.Error in a failed request's response body into the Failure.
 // Other errors are returned unchanged.
 func decodeAPIError(err error) error {
@@ -115,7 +120,11 @@ func (t *Target) CIB(ctx context.Context, local bool) (*cib.Document, error) {
 	if local {
 		path += "?local=1"
 	}
-	text, err := t.send(ctx, request{method: http.MethodGet, path: path})
+	var text string
+	err := AcrossRestarts(ctx, func() (err error) {
+		text, err = t.send(ctx, request{method: http.MethodGet, path: path})
+		return err
+	})
 	if err != nil {
 		return nil, decodeAPIError(err)
 	}
@@ -132,7 +141,11 @@ func (t *Target) RequireWholeConfiguration(ctx context.Context) error {
 // corresponding error of package cib, such as cib.ErrConflict.
 func (t *Target) Change(ctx context.Context, r txn.Request) (api.ChangeResult, error) {
 	var result api.ChangeResult
-	err := t.call(ctx, http.MethodPost, api.PathChange, 0, r, &result)
+	call := t.call
+	if r.ID != "" { // the cluster applies each ID once
+		call = t.callRepeatably
+	}
+	err := call(ctx, http.MethodPost, api.PathChange, 0, r, &result)
 	return result, err
 }
 
@@ -155,14 +168,18 @@ const reportTimeout = 2 * time.Minute
 // State returns the target's state and its view of the cluster.
 func (t *Target) State(ctx context.Context) (api.State, error) {
 	var s api.State
-	err := t.call(ctx, http.MethodGet, api.PathState, 0, nil, &s)
+	err := t.callRepeatably(ctx, http.MethodGet, api.PathState, 0, nil, &s)
 	return s, err
 }
 
 // Do sends the target a command that controls its cluster services, such as start or stop. There is no timeout, because
 // a stop lasts until all resources have stopped.
 func (t *Target) Do(ctx context.Context, c api.ClusterCommand) error {
-	return t.call(ctx, http.MethodPost, api.PathCluster, NoLimit, c, nil)
+	call := t.call
+	if c.Do == "start" || c.Do == "stop" || c.Do == "reload" {
+		call = t.callRepeatably
+	}
+	return call(ctx, http.MethodPost, api.PathCluster, NoLimit, c, nil)
 }
 
 // RecordCommand adds a command to the history.
@@ -177,7 +194,7 @@ func (t *Target) FlushHistory(ctx context.Context) error {
 
 // Refresh clears the operation history of resources.
 func (t *Target) Refresh(ctx context.Context, r api.RefreshRequest) error {
-	return t.call(ctx, http.MethodPost, api.PathRefresh, 0, r, nil)
+	return t.callRepeatably(ctx, http.MethodPost, api.PathRefresh, 0, r, nil)
 }
 
 // Fence fences a node manually, confirms that it is off, or clears the fencing history, depending on r.Do.
@@ -191,9 +208,17 @@ const responseGrace = 30 * time.Second
 // Idle waits until the cluster has no pending or running actions, and reports whether it became idle in time. The
 // timeout is rounded down to whole seconds, with a minimum of one second.
 func (t *Target) Idle(ctx context.Context, timeout time.Duration) (bool, error) {
-	path := api.PathIdle + "?timeout=" + strconv.Itoa(max(1, int(timeout.Seconds())))
 	var resp api.Idle
-	err := t.call(ctx, http.MethodGet, path, timeout+responseGrace, nil, &resp)
+	var began time.Time
+	err := AcrossRestarts(ctx, func() error {
+		left := timeout
+		if began.IsZero() {
+			began = time.Now()
+		} else {
+			left = max(0, timeout-time.Since(began))
+		}
+		return t.call(ctx, http.MethodGet, api.PathIdle+"?timeout="+strconv.Itoa(max(1, int(left.Seconds()))), left+responseGrace, nil, &resp)
+	})
 	return resp.Idle, err
 }
 

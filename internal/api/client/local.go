@@ -63,7 +63,7 @@ func (d *localDialer) dial(ctx context.Context, _, _ string) (net.Conn, error) {
 		select {
 		case <-ctx.Done():
 			return nil, err
-		case <-time.After(20 * time.Millisecond):
+		case <-time.After(redialInterval):
 		}
 	}
 }

@@ -1,0 +1,53 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"time"
+)
+
+const (
+	// maxRepeats limits how many daemons may exit during one request.
+	maxRepeats = 3
+	// redialInterval is the time between two attempts to reach a daemon that is restarting.
+	redialInterval = 20 * time.Millisecond
+)
+
+// AcrossRestarts calls send, and calls it again if the daemon exits before it has responded. It waits up to restartTimeout
+// for the next daemon. If none appears, it returns the error of the request that may have run. It must be safe to run
+// the request twice.
+func AcrossRestarts(ctx context.Context, send func() error) error {
+	err := send()
+	for range maxRepeats {
+		if !isBroken(err) {
+			break
+		}
+		broken := err
+		for deadline := time.Now().Add(restartTimeout); ; {
+			select {
+			case <-ctx.Done():
+				return broken
+			case <-time.After(redialInterval):
+			}
+			if err = send(); !IsDaemonAbsent(err) && !isRefusedHandshake(err) {
+				break
+			}
+			if time.Now().After(deadline) {
+				return broken
+			}
+		}
+	}
+	return err
+}
+
+// isBroken reports whether the connection ended after the request may have been sent.
+func isBroken(err error) bool {
+	var f *Failure
+	return MayHaveRun(err) && errors.As(err, &f) && f.Layer != LayerTimeout && !f.interrupted()
+}
+
+// isRefusedHandshake reports whether TLS has failed before the request was sent, as it does while a daemon exits.
+func isRefusedHandshake(err error) bool {
+	var f *Failure
+	return errors.As(err, &f) && f.Layer == LayerTLS && !f.Sent()
+}
