@@ -64,7 +64,7 @@ func TestController_NotifiesRemoteInstanceWhileConnectionMoves(t *testing.T) {
 		s := withNotifyingClone(t)
 		s.loseNodes(2)
 		s.pass(time.Minute)
-		s.wantNotified("n1", "pre-stop n2, post-stop n2, pre-start far") // the probe on far then finds db running
+		s.wantNotified("n1", "pre-stop n2, post-stop n2") // no start is announced, because the probe on far finds db running
 	})
 }
 

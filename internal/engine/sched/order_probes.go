@@ -105,39 +105,70 @@ func orderProbesBeforeRestarts(c *model.Cluster, g *graph.Graph) {
 	}
 }
 
-// orderProbesBeforeNotifications makes the notifications before a stop or demotion wait for the same probes as that
-// action. Such a probe can cancel the action, and agents act on the notification: mysql becomes read-only. Only probes
-// without inputs are used, because they cannot create a cycle.
+// orderProbesBeforeNotifications makes the notifications before an action wait for the probes of the clone's instances, and for
+// the same probes as the action. Such a probe can cancel the action or find another instance to notify, and agents act on the
+// notification: mysql becomes read-only.
+//
+// A probe that follows a notification is omitted, because it could create a cycle. A stop or demotion waits only for probes
+// without inputs, so that an unreachable remote node does not delay it.
 func orderProbesBeforeNotifications(g *graph.Graph) {
+	isNotification := func(s *graph.Synapse) bool {
+		return s.Actions[0].Kind == graph.RscOp && s.Actions[0].Operation == ophistory.Notify
+	}
+	if !slices.ContainsFunc(g.Synapses, isNotification) {
+		return
+	}
 	type operation struct{ rsc, task string }
-	isReadyProbe := map[int]bool{}
+	followsNotification, probes := follows(g, isNotification), map[int]*graph.Synapse{}
 	for _, s := range g.Synapses {
-		if a := s.Actions[0]; a.Kind == graph.RscOp && isGraphProbe(a) && len(s.Inputs) == 0 {
-			isReadyProbe[a.ID] = true
+		if a := s.Actions[0]; a.Kind == graph.RscOp && isGraphProbe(a) && !followsNotification(s) {
+			probes[a.ID] = s
 		}
 	}
-	probes := map[operation][]int{}
+	awaited := map[operation][]int{} // the task of a resource's own probes is ""
+	for _, s := range g.Synapses {
+		switch a := s.Actions[0]; {
+		case probes[a.ID] != nil:
+			own := operation{rsc: model.BaseName(a.Rsc.ID)}
+			awaited[own] = append(awaited[own], a.ID)
+		case a.Kind == graph.RscOp:
+			op := operation{a.Rsc.ID, a.Operation}
+			awaited[op] = append(awaited[op], slices.DeleteFunc(slices.Clone(s.Inputs), func(id int) bool { return probes[id] == nil })...)
+		}
+	}
 	for _, s := range g.Synapses {
 		a := s.Actions[0]
-		if a.Kind != graph.RscOp || a.Operation != ophistory.Stop && a.Operation != ophistory.Demote {
+		if !isNotification(s) || a.Attr("CRM_meta_notify_type") != "pre" {
 			continue
 		}
-		op := operation{a.Rsc.ID, a.Operation}
-		for _, id := range s.Inputs {
-			if isReadyProbe[id] {
-				probes[op] = append(probes[op], id)
+		task := a.Attr("CRM_meta_notify_operation")
+		for _, id := range slices.Concat(awaited[operation{a.Rsc.ID, task}], awaited[operation{rsc: model.BaseName(a.Rsc.ID)}]) {
+			if ophistory.Activates(task) || len(probes[id].Inputs) == 0 {
+				s.Inputs = append(s.Inputs, id)
 			}
 		}
-	}
-	for _, s := range g.Synapses {
-		a := s.Actions[0]
-		if a.Kind != graph.RscOp || a.Operation != ophistory.Notify || a.Attr("CRM_meta_notify_type") != "pre" {
-			continue
-		}
-		s.Inputs = append(s.Inputs, probes[operation{a.Rsc.ID, a.Attr("CRM_meta_notify_operation")}]...)
 		slices.Sort(s.Inputs)
 		s.Inputs = slices.Compact(s.Inputs)
 	}
+}
+
+// follows returns a function that reports whether a synapse waits, directly or not, for one for which matches is true.
+func follows(g *graph.Graph, matches func(*graph.Synapse) bool) func(*graph.Synapse) bool {
+	byID, known := map[int]*graph.Synapse{}, map[*graph.Synapse]bool{}
+	for _, s := range g.Synapses {
+		byID[s.Actions[0].ID] = s
+	}
+	var check func(s *graph.Synapse) bool
+	check = func(s *graph.Synapse) bool {
+		result, isKnown := known[s]
+		if !isKnown {
+			known[s] = true // ends the recursion if the graph has a cycle
+			result = slices.ContainsFunc(s.Inputs, func(id int) bool { return byID[id] != nil && (matches(byID[id]) || check(byID[id])) })
+			known[s] = result
+		}
+		return result
+	}
+	return check
 }
 
 func isGraphProbe(a *graph.Action) bool { return strings.HasSuffix(a.Key, "_monitor_0") }
