@@ -138,7 +138,10 @@ func (u *unpacker) applyHistory(r *Resource, n *Node, ops []*cib.HistoryEntry) {
 	s := &stateReader{u: u, rsc: r, node: n, trusted: u.trustsFencing(n, ops)}
 	for i, h := range ops {
 		s.later = ops[i+1:]
-		s.read(h)
+		if s.read(h); ophistory.IsRecovered(h) { // as after a successful stop
+			r.Role = RoleStopped
+			s.clearFailure()
+		}
 	}
 	if s.containerAwaitsRecovery(ops) {
 		r.containerLost = true

@@ -62,7 +62,7 @@ func (b *PendingFilter) Filter(batch []Result) []Result {
 func Batch(doc *cib.Document, n Node, batch []Result, agent func(Op) Agent, nowS int64) (ops []cib.Op) {
 	for _, r := range batch {
 		if r.Record != nil {
-			ops = append(ops, r.Record.changes(n, agent)...)
+			ops = append(ops, r.Record.changes(doc, n, agent)...)
 			continue
 		}
 		next := Changes(doc, n, r, agent(r.Op), nowS)

@@ -30,6 +30,10 @@ func Changes(doc *cib.Document, n Node, r Result, a Agent, nowS int64) []cib.Op 
 	if len(entries) == 0 {
 		return nil
 	}
+	// A probe that finds the resource active counts as failed too, but its entry for that is only a copy.
+	if isFound := r.Op.Probe() && r.Status == cib.ExecDone && (r.RC == RCOK || r.RC == RCPromoted); r.Recovered != nil && (isFound || !r.Failed()) {
+		entries = []*cib.Element{recoveredEntry(n.Name, *r.Recovered, a), entries[len(entries)-1]}
+	}
 	if r.Op.Node != "" {
 		n = Node{ID: r.Op.Node, Name: r.Op.Node}
 	}
@@ -146,26 +150,29 @@ func failureAttributes(doc *cib.Document, n Node, r Result, nowS int64) (attrs *
 	if !r.Failed() {
 		return nil, ""
 	}
-	final := false
-	switch {
-	case r.Op.IntervalMS > 0, r.Op.Operation == Promote, r.Op.Operation == Demote, r.Op.Operation == ReportedFailure:
-	case r.Op.Operation == Stop:
-		final = true
-	case r.Op.Operation == Start:
-		final = doc == nil || option.Read(doc, nowS).Flag("start-failure-is-fatal")
+	switch r.Op.Operation {
+	case Start, Stop, Promote, Demote, ReportedFailure:
 	default:
-		return nil, ""
+		if r.Op.IntervalMS == 0 {
+			return nil, ""
+		}
 	}
 	var pairs []*cib.Element
 	if r.Op.Attr("CRM_meta_on_fail") != "ignore" || r.Op.IntervalMS > 0 && hasResult(doc, n, r.Op) {
 		count := value.Infinity
-		if !final {
+		if !isFinalFailure(doc, r, nowS) {
 			count = min(value.Infinity, currentFailCount(doc, n, FailCountName(r.Op))+1)
 		}
 		pairs = append(pairs, attribute(doc, n, FailCountName(r.Op), score(count)))
 	}
 	last := attribute(doc, n, LastFailureName(r.Op), strconv.FormatInt(nowS, 10))
 	return cib.NewTransient(n.ID, append(pairs, last)...), cib.ID(last)
+}
+
+// isFinalFailure reports whether r is a failure that sets the fail count to INFINITY, unless it is ignored.
+func isFinalFailure(doc *cib.Document, r Result, nowS int64) bool {
+	return r.Failed() && r.Op.IntervalMS == 0 &&
+		(r.Op.Operation == Stop || r.Op.Operation == Start && (doc == nil || option.Read(doc, nowS).Flag("start-failure-is-fatal")))
 }
 
 // hasResult reports whether the history has a result of an earlier run of the recurring operation o.

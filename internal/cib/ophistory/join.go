@@ -58,12 +58,12 @@ func awaited(state *cib.Element, name string) bool {
 	})
 }
 
-// changes returns the operations that write the record to the CIB. They leave fail counts unchanged, because each
-// failure was counted when it was first reported.
+// changes returns the operations that write the record to the CIB. A daemon may have exited before it could
+// report a failure. A fail count of INFINITY is therefore set again. Other counts stay, because an increase cannot be repeated.
 //
 // A probe that the node has begun by itself replaces the resource's history. It would otherwise overwrite only the last
 // action, such as a demotion, and an older monitor would then decide the role.
-func (r *NodeRecord) changes(n Node, agent func(Op) Agent) (ops []cib.Op) {
+func (r *NodeRecord) changes(doc *cib.Document, n Node, agent func(Op) Agent) (ops []cib.Op) {
 	for _, res := range r.Results {
 		if key, ok := cib.ParseTransitionKey(res.Op.TransitionKey); ok && key.UUID == cib.NoTransition && res.Op.Probe() && !r.Update {
 			ops = append(ops, cib.Op{Kind: cib.Delete, Path: cib.HistoryPath(n.ID, res.Op.Rsc.ID)})
@@ -71,7 +71,12 @@ func (r *NodeRecord) changes(n Node, agent func(Op) Agent) (ops []cib.Op) {
 	}
 	for _, res := range r.Results {
 		if entries := Record(n.Name, res, agent(res.Op)); len(entries) > 0 {
-			ops = append(ops, cib.ModifyStatus(nodeState(n, res.Op, entries)))
+			state := nodeState(n, res.Op, entries)
+			if isFinalFailure(doc, res, res.RunAt) {
+				attrs, _ := failureAttributes(doc, n, res, res.RunAt)
+				state.AddChild(attrs)
+			}
+			ops = append(ops, cib.ModifyStatus(state))
 		}
 	}
 	if r.KeptResources {

@@ -139,6 +139,9 @@ type Result struct {
 	// Tolerated is set only in a monitor failure that is withheld from the cluster. It is the number of consecutive
 	// failures so far, which is below FailureThreshold.
 	Tolerated, FailureThreshold int `json:"-"`
+	// Recovered, if set, is an earlier failure from which the resource has recovered. The first result after a join carries
+	// it, because the DC has erased the history.
+	Recovered *Result `json:"-"`
 	// Record, if set, is the node's operation record, and all other fields are zero. The record is sent in a Result
 	// so that it reaches the CIB after the results that it includes and before all later ones.
 	Record *NodeRecord `json:"-"`

@@ -2,6 +2,7 @@ package ophistory
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 
 	"gpcs/internal/base/version"
@@ -76,8 +77,10 @@ func entry(id, node string, r Result, a Agent) *cib.Element {
 		e.CreateAttr("migrate_source", r.Op.Attr("CRM_meta_migrate_source"))
 		e.CreateAttr("migrate_target", r.Op.Attr("CRM_meta_migrate_target"))
 	}
-	if r.Op.Attr("CRM_meta_"+AfterFailedProbe) != "" {
-		e.CreateAttr(AfterFailedProbe, r.Op.TransitionKey)
+	for _, mark := range []string{AfterFailedProbe, BeforeRestart} {
+		if r.Op.Attr("CRM_meta_"+mark) != "" {
+			e.CreateAttr(mark, r.Op.TransitionKey)
+		}
 	}
 	e.CreateAttr("op-digest", digest.Operation(r.Op.Attrs, r.Op.IntervalMS))
 	addReloadDigests(e, r.Op, a)
@@ -92,6 +95,31 @@ const AfterFailedProbe = "after_failed_probe"
 // FollowsFailedProbe reports whether the operation of h had the meta attribute AfterFailedProbe.
 func FollowsFailedProbe(h *cib.HistoryEntry) bool {
 	return h.TransitionKey != "" && cib.Value(h.XML, AfterFailedProbe) == h.TransitionKey
+}
+
+// BeforeRestart is a meta attribute of a demotion that begins a restart for changed parameters. The demotion's entry replaces
+// the one with the old parameters, so it repeats the attribute, like AfterFailedProbe.
+const BeforeRestart = "before_restart"
+
+// PrecedesRestart reports whether the operation of h had the meta attribute BeforeRestart.
+func PrecedesRestart(h *cib.HistoryEntry) bool {
+	return h.TransitionKey != "" && cib.Value(h.XML, BeforeRestart) == h.TransitionKey
+}
+
+// recoveredAttr marks a failure whose recovery is missing from the history. Its value is the call ID, because a later entry
+// with the same ID inherits the attribute.
+const recoveredAttr = "recovered"
+
+func recoveredEntry(node string, failure Result, a Agent) *cib.Element {
+	e := entry(OpKey(failure.Op.Rsc.ID, "last_failure", 0), node, failure, a)
+	e.CreateAttr(recoveredAttr, strconv.Itoa(failure.CallID))
+	return e
+}
+
+// IsRecovered reports whether h is a failure from which the resource had recovered before its node last joined.
+func IsRecovered(h *cib.HistoryEntry) bool {
+	marked := cib.Value(h.XML, recoveredAttr)
+	return marked != "" && marked == cib.Value(h.XML, "call-id")
 }
 
 // addReloadDigests adds the attributes that the scheduler needs to choose between a reload and a restart.

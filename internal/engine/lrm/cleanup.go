@@ -73,7 +73,7 @@ func (c *Core) followCleanups(doc *cib.Document, state *cib.Element) {
 		if r.entry.Empty() {
 			continue
 		}
-		listed, failureListed := history != nil, hasResult(history, r.entry.Failure)
+		listed, failureListed := history != nil, hasResult(history, r.entry.lastFailure())
 		if r.listed && !listed || r.failureListed && !failureListed {
 			cleaned = append(cleaned, id)
 		}

@@ -93,7 +93,7 @@ func (c *Core) join(now Now, doc *cib.Document, state *cib.Element, membershipID
 		if fenced != "" && fenced == incarnation(r.entry.MembershipID) {
 			c.clearFailure(r) // the node was fenced since; reporting the failure again would fence it again
 		}
-		if e := r.entry; e.Failure != nil || e.InFlight != nil {
+		if e := r.entry; e.lastFailure() != nil || e.InFlight != nil {
 			e.MembershipID = membershipID
 			c.save(r, e)
 		}
@@ -144,7 +144,7 @@ func (c *Core) submit(now Now, dcProbes func(rsc string) bool) {
 	record := &ophistory.NodeRecord{Life: c.membershipID, KeptResources: c.RecordState().HasActive && fence.MayUnfence(c.doc)}
 	var delay time.Duration
 	for _, r := range c.sorted() {
-		r.listed, r.failureListed = false, false
+		r.listed, r.failureListed, r.hasRejoined = false, false, true
 		c.cleanups.recheck(r)
 		e := r.entry
 		if f := e.Failure; f != nil {
@@ -164,6 +164,27 @@ func (c *Core) submit(now Now, dcProbes func(rsc string) bool) {
 	}
 	c.submitting = true
 	c.report(ophistory.Result{Record: record})
+}
+
+// restoreHistory adds to the first result after a join what the DC has erased, and what no probe can find.
+//
+// A probe carries the configured parameters. If it finds the resource active, the result gets those of the history entry that
+// it replaces, so that the cluster still applies a change.
+func (r *resource) restoreHistory(res *ophistory.Result) {
+	if !r.hasRejoined || res.Op.IntervalMS > 0 || res.Op.Operation == ophistory.Notify || res.Status == cib.ExecCancelled {
+		return
+	}
+	r.hasRejoined, res.Recovered = false, r.entry.Recovered
+	e := r.entry
+	if !res.Op.Probe() || !active(res.Outcome) || e.Last == nil || e.Released {
+		return
+	}
+	switch last := e.Last.Op; {
+	case last.Attr("CRM_meta_"+ophistory.BeforeRestart) != "":
+		res.Op.Attrs = stopAttrs(res.Op.Attrs, append([]value.Attr{}, e.Attrs...))
+	case last.Operation != ophistory.Demote: // the scheduler does not compare the parameters of a demotion
+		res.Op.Attrs = stopAttrs(res.Op.Attrs, append([]value.Attr{}, last.Attrs...))
+	}
 }
 
 // submitUpdate reports the unfinished operations to a new DC. The report is queued behind all earlier results.

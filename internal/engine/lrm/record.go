@@ -12,7 +12,7 @@ import (
 )
 
 // Entry is the state of one resource in the node's operation record. The record outlives the daemon, but not a
-// reboot. A resource that is known to be inactive has no entry.
+// reboot. A resource that is known to be inactive has no entry, unless it has failed.
 type Entry struct {
 	Rsc graph.Resource `json:"resource"`
 
@@ -33,6 +33,14 @@ type Entry struct {
 	// operation, a cleanup, fencing or a clean departure. A probe never clears the failure of a one-time operation.
 	Failure *ophistory.Result `json:"failure,omitempty"`
 
+	// Recovered is the former Failure if the resource has recovered from it. The status shows it until a cleanup, its
+	// expiry, fencing or a clean departure.
+	Recovered *ophistory.Result `json:"recovered,omitempty"`
+
+	// Released is true if the node has left the cluster cleanly since Last. An administrator may then have
+	// restarted the resource with other parameters.
+	Released bool `json:"released,omitempty"`
+
 	// InFlight is the state-changing operation that is running. It is saved before the agent starts, and cleared when
 	// the agent's processes have exited.
 	InFlight *InFlight `json:"in_flight,omitempty"`
@@ -52,7 +60,9 @@ type InFlight struct {
 }
 
 // Empty reports whether the entry has no active state, failure or operation in flight, and so need not be stored.
-func (e Entry) Empty() bool { return !e.Active && e.Failure == nil && e.InFlight == nil }
+func (e Entry) Empty() bool { return !e.Active && e.lastFailure() == nil && e.InFlight == nil }
+
+func (e Entry) lastFailure() *ophistory.Result { return cmp.Or(e.Failure, e.Recovered) }
 
 // MayBeActive reports whether the resource may be running here, or may begin to run.
 func (e Entry) MayBeActive() bool {
@@ -73,7 +83,7 @@ func (c *Core) Restore(now Now, entries []Entry) {
 		if e.Active {
 			r.params, r.since = append([]value.Attr{}, e.Attrs...), e.Since
 		}
-		for _, res := range []*ophistory.Result{e.Last, e.Failure} {
+		for _, res := range []*ophistory.Result{e.Last, e.Failure, e.Recovered} {
 			if res != nil {
 				c.lastCall = max(c.lastCall, res.CallID)
 			}
@@ -108,6 +118,10 @@ func (c *Core) Active() (ids []string) {
 func (c *Core) Left(now Now) []Effect {
 	for _, r := range c.sorted() {
 		c.clearFailure(r)
+		if e := r.entry; e.Active {
+			e.Released = true
+			c.save(r, e)
+		}
 	}
 	return c.advance(now)
 }
@@ -137,7 +151,7 @@ func (c *Core) save(r *resource, e Entry) {
 	if e.Empty() {
 		e, r.listed = Entry{}, false
 	}
-	if e.Failure != r.entry.Failure {
+	if e.lastFailure() != r.entry.lastFailure() {
 		r.failureListed = false
 	}
 	e.Rsc = r.rsc
@@ -147,8 +161,8 @@ func (c *Core) save(r *resource, e Entry) {
 }
 
 func (c *Core) clearFailure(r *resource) {
-	if e := r.entry; e.Failure != nil {
-		e.Failure = nil
+	if e := r.entry; e.lastFailure() != nil {
+		e.Failure, e.Recovered = nil, nil
 		c.save(r, e)
 	}
 }
@@ -167,7 +181,7 @@ func (c *Core) recordResult(r *resource, j *job, res ophistory.Result) {
 	if res.Op.Operation == ophistory.Notify || res.Status == cib.ExecCancelled && c.closed {
 		return // an agent that was left running stays in flight for the next daemon
 	}
-	res.Stdout, res.Stderr = "", ""
+	res.Stdout, res.Stderr, res.Recovered = "", "", nil
 	e := r.entry
 	if f := e.InFlight; f != nil && f.CallID == res.CallID {
 		e.InFlight = nil
@@ -188,6 +202,9 @@ func (c *Core) recordResult(r *resource, j *job, res ophistory.Result) {
 		e.addMonitor(res)
 	default:
 		e.addAction(res)
+	}
+	if e.Recovered = nil; e.Failure == nil && res.Op.Operation != ophistory.Delete {
+		e.Recovered = r.entry.lastFailure()
 	}
 	if e.Failure != r.entry.Failure {
 		e.MembershipID = cmp.Or(c.membershipID, e.MembershipID)
@@ -212,7 +229,7 @@ func (e *Entry) addProbe(res ophistory.Result) {
 		}
 	case active(res.Outcome):
 		e.activate(res.Op, res.CallID)
-		e.Attrs, e.Last = res.Op.Attrs, &res
+		e.Attrs, e.Last, e.Released = res.Op.Attrs, &res, false
 	default:
 		e.activate(res.Op, res.CallID)
 	}
@@ -233,7 +250,7 @@ func (e *Entry) addAction(res ophistory.Result) {
 	operation := res.Op.Operation
 	failed := res.Status != cib.ExecDone || !active(res.Outcome)
 	if operation == ophistory.Stop && (!failed || res.Op.Attr("CRM_meta_on_fail") == "ignore") {
-		*e = Entry{InFlight: e.InFlight}
+		*e = Entry{InFlight: e.InFlight, MembershipID: e.MembershipID}
 		return
 	}
 	e.activate(res.Op, res.CallID)
@@ -241,7 +258,7 @@ func (e *Entry) addAction(res ophistory.Result) {
 		e.Failure = &res
 		return
 	}
-	e.Last, e.Failure = &res, nil
+	e.Last, e.Failure, e.Released = &res, nil, false
 	if isStart(operation) || operation == ophistory.Reload || operation == ophistory.ReloadAgent {
 		e.Attrs = res.Op.Attrs
 	}

@@ -217,8 +217,8 @@ func TestCore_UnkillableStartMakesStopTimeOut(t *testing.T) {
 			t.Errorf("restart=%v: results = %+v, want the start and a timed-out stop", restart, n.results)
 		}
 		n.run("stop", 0)
-		if !n.saved.Empty() {
-			t.Errorf("restart=%v: entry after a successful stop = %+v, want none", restart, n.saved)
+		if n.saved.MayBeActive() || n.saved.Failure != nil {
+			t.Errorf("restart=%v: entry after a successful stop = %+v, want an inactive resource", restart, n.saved)
 		}
 	}
 }

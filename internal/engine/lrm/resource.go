@@ -32,8 +32,10 @@ type resource struct {
 
 	entry Entry // the resource's entry in the operation record
 	// listed is true if the latest CIB of this membership has history for the resource. failureListed is true if that
-	// history contains entry.Failure. followCleanups uses them to detect a cleanup.
+	// history contains the entry's last failure. followCleanups uses them to detect a cleanup.
 	listed, failureListed bool
+	// hasRejoined is true from when the record is submitted until the next result; see restoreHistory.
+	hasRejoined bool
 	// historyHasFailure is true if that history has a last failure of any operation; see followExpiry.
 	historyHasFailure bool
 	blockedSince      time.Time // when the running operation was found to be unkillable
@@ -151,6 +153,7 @@ func (c *Core) Ended(now Now, id int, out ophistory.Outcome) []Effect {
 func (c *Core) finish(now Now, r *resource, j *job, out ophistory.Outcome) {
 	res := ophistory.Result{Op: j.op, Outcome: out, CallID: j.callID, ExecMS: now.Sub(j.began.Time).Milliseconds(),
 		QueueMS: max(0, j.began.Sub(j.due).Milliseconds()), RunAt: j.began.Unix(), RCChange: j.began.Unix()}
+	r.restoreHistory(&res)
 	r.updateParams(res)
 	if j.op.Probe() && notRunning(out) {
 		// The history was cleaned up and the resource is stopped. Monitors from before the cleanup would report that as

@@ -107,6 +107,8 @@ func (cb *constraintBuilder) checkEntry(r *resource, n *node, h *cib.HistoryEntr
 	switch {
 	case h.IntervalMS > 0 && (r.Maintenance || n.Maintenance):
 		cb.scheduleCancel(r, n, h)
+	case h.Task == ophistory.Demote && ophistory.PrecedesRestart(h):
+		cb.forceRestart(r, &cib.HistoryEntry{Task: ophistory.Start}, n)
 	case h.IntervalMS == 0 && restartTask(h) != ophistory.Start:
 	case cb.UsesHostAddress(r.Resource):
 		cb.addressChecks = append(cb.addressChecks, func() { cb.applyDefinition(r, n, h) })
@@ -206,6 +208,18 @@ func (cb *constraintBuilder) forceRestart(r *resource, h *cib.HistoryEntry, n *n
 	a := cb.ensureAction(r, ophistory.OpKey(r.ID, task, h.IntervalMS), task, nil, false)
 	a.setReason("resource definition change", true)
 	cb.repeatUnfencing(r, n, "Device parameters changed")
+	if h.IntervalMS == 0 && cb.nativeRules() {
+		r.outdatedOn = n
+	}
+}
+
+// markDemotionBeforeRestart adds the meta attribute ophistory.BeforeRestart to the demotion of r if it needs it.
+func (r *resource) markDemotionBeforeRestart() {
+	for _, a := range r.actions {
+		if a.task == ophistory.Demote && r.outdatedOn != nil && a.node == r.outdatedOn {
+			a.meta.Set(ophistory.BeforeRestart, "true")
+		}
+	}
 }
 
 // reload schedules a reload of r on n. The reload is dropped if r is stopped or demoted in the same transition.

@@ -182,6 +182,7 @@ func (ab *actionBuilder) createPrimitiveActions(r *resource) {
 		role = next
 	}
 	r.markStopsAfterFailedProbe()
+	r.markDemotionBeforeRestart()
 	ab.recurring(r)
 	if migrate {
 		ab.migrate(r, now)

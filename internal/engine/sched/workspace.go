@@ -47,6 +47,7 @@ type resource struct {
 	LockNode                      *node
 	LockTime                      int64
 	PartialSource, PartialTarget  *node
+	outdatedOn                    *node // where the resource runs with parameters that require a restart, or nil
 
 	// State of the node assignment.
 	Priority           int // for a promotable instance, the promotion priority so far
