@@ -47,6 +47,8 @@ type Options struct {
 	Cluster  Cluster
 	// View converts a cluster state to the controller's view.
 	View func(cluster.State) controller.View
+	// WasDownBriefly is true if what the previous daemon knew about other nodes is still valid.
+	WasDownBriefly bool
 }
 
 // Service manages node attributes for one run of cluster services.
@@ -57,6 +59,9 @@ type Service struct {
 	updates   updateQueue               // consumed by RunUpdates
 	published sync.Map                  // maps an attribute name to the value of the last call of Publish
 	restored  chan struct{}             // see Restored
+
+	remoteMu sync.Mutex // guards remote
+	remote   attr.Remote
 
 	// mu guards the following fields. It is held while sending, so that peers receive changes in order.
 	mu      sync.Mutex
@@ -73,6 +78,7 @@ func New(ctx context.Context, opts Options) *Service {
 		restored: make(chan struct{})}
 	s.updates.added = make(chan struct{}, 1)
 	s.loadPrivate()
+	s.loadRemote()
 	return s
 }
 
@@ -112,7 +118,7 @@ func privateFile(root paths.Root) string   { return filepath.Join(root.RunDir(),
 // RemoveSaved deletes the attributes that were saved for the next daemon.
 func RemoveSaved(root paths.Root) error {
 	var errs []error
-	for _, file := range []string{transientFile(root), privateFile(root)} {
+	for _, file := range []string{transientFile(root), privateFile(root), remoteFile(root)} {
 		if err := os.Remove(file); !errors.Is(err, fs.ErrNotExist) {
 			errs = append(errs, err)
 		}

@@ -86,13 +86,24 @@ func loadDeparted(root paths.Root, doc *cib.Document, sinceBoot func() time.Dura
 	if err != nil || len(status.SelectElements("node_state")) == 0 {
 		return nil, err
 	}
-	lease, err := leasefile.Open(root)
-	if err != nil {
-		return nil, err
-	}
-	defer lease.Close()
-	if last := lease.LoopTime(); last == 0 || !controller.DepartedStillValid(doc, time.Now(), sinceBoot()-last) {
+	if !wasDownBriefly(root, doc, sinceBoot) {
 		return nil, errors.New("gpcsd was down for longer than dc-deadtime")
 	}
 	return status.SelectElements("node_state"), nil
+}
+
+// WasDownBriefly reports whether the other nodes still count on the previous daemon; see controller.DepartedStillValid. doc is
+// the CIB from the disk, or nil. The caller must not have started the membership loop yet.
+func (s *Service) WasDownBriefly(doc *cib.Document) bool {
+	return doc != nil && wasDownBriefly(s.opt.Root, doc, s.opt.Machine.SinceBoot)
+}
+
+func wasDownBriefly(root paths.Root, doc *cib.Document, sinceBoot func() time.Duration) bool {
+	lease, err := leasefile.Open(root)
+	if err != nil {
+		return false // the start of cluster services fails for the same reason
+	}
+	defer lease.Close()
+	last := lease.LoopTime()
+	return last != 0 && controller.DepartedStillValid(doc, time.Now(), sinceBoot()-last)
 }
