@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/base/logging"
 	"gpcs/internal/cluster/loadconf"
 	"gpcs/internal/daemon/crashloop"
+	"gpcs/internal/daemon/lifecycle"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/executor"
 	"gpcs/internal/engine/runner"
@@ -27,9 +28,9 @@ const bootTimeout = 5 * time.Second
 // boot starts cluster services when the daemon starts. After bootTimeout, the start continues in the background. If the
 // previous daemon left them running, API requests stay delayed until this node has rejoined with its attributes. They
 // cannot wait for the probes that follow, because the agents send requests too.
-func (d *Daemon) boot() {
-	resumed := exists(d.runningFile())
-	ctx, cancel := context.WithTimeout(d.ctx, bootTimeout)
+func (d *Daemon) boot(serving context.Context) {
+	resumed := d.life.get().Supervises
+	ctx, cancel := context.WithTimeout(serving, bootTimeout)
 	done := make(chan struct{})
 	d.work.Go(func() {
 		if err := d.withCommandLock(d.startAtBoot); err != nil {
@@ -51,7 +52,7 @@ func (d *Daemon) boot() {
 			case <-ctx.Done():
 			}
 		}
-		if d.ctx.Err() == nil {
+		if serving.Err() == nil {
 			d.markStarted()
 		}
 	})
@@ -73,6 +74,7 @@ func (d *Daemon) startAtBoot() error {
 		d.log.Error("crash loop detected; this node stays out of the cluster", "crashes", crashes, "retry_in", crashloop.Pause)
 		d.setStartWarning(fmt.Sprintf("gpcsd on %s crashed %d times in a row, so the node is treated as failed. The node rejoins when gpcsd has run for %s. "+
 			"Check 'journalctl -u gpcsd' for the cause", d.name, crashes, crashloop.Pause))
+		d.life.note(lifecycle.CrashedTooOften{})
 		if err := d.stopRecorded(); err != nil {
 			d.log.Error("failed to stop the resources of a crash-looping node", "err", err)
 		}
@@ -81,6 +83,7 @@ func (d *Daemon) startAtBoot() error {
 	}
 	err := d.startServices()
 	if err != nil && d.current() == nil {
+		d.life.note(lifecycle.StartFailed{Before: d.life.get(), Automatic: true})
 		d.retryStart(minStartRetry)
 	}
 	return err

@@ -128,6 +128,7 @@ func (i *instance) components(d *Daemon) []component {
 		{"attribute updates", i.attributes.service.RunUpdates},
 		{"attribute dampening", i.attributes.service.RunDampening},
 		{"attribute restore", i.attributes.service.RunRestore},
+		{"remote attribute backup", i.attributes.service.RunRemoteBackup},
 		{"promotion score restore", i.attributes.promotion.Restore},
 		{"switchover cleanup", func(ctx context.Context) error {
 			return switchover.Run(ctx, i.node.name, i.log, i.cluster, i.reporting.warnings.SetSwitchovers)

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -89,7 +90,9 @@ type Daemon struct {
 	management   *management.API   // set by Run
 	variables    map[string]string // see nodesettings.ProcessVariables
 
-	ctx context.Context // set by Run; the parent context of every instance
+	ctx  context.Context    // set by Run; the parent context of every instance. It ends after the API has stopped
+	exit context.CancelFunc // ends ctx
+	life *lifeStore
 
 	// started delays API requests until cluster services are ready, or a warning explains why they are not; see boot. A
 	// restarted daemon would otherwise report its node as offline, and agents would miss their attributes.
@@ -123,6 +126,7 @@ func New(opts Options) (*Daemon, error) {
 	d := &Daemon{opts: opts, log: opts.Log, name: host, remote: systemd.NewRemoteNode(opts.Root), hostWarnings: management.NewWarnings(opts.Log)}
 	d.commands, d.started = make(chan struct{}, 1), make(chan struct{})
 	d.markStarted = sync.OnceFunc(func() { close(d.started) })
+	d.life = &lifeStore{root: opts.Root, log: opts.Log}
 	d.variables = nodesettings.ProcessVariables(opts.Root)
 	d.units = systemd.New(systemd.Options{Root: opts.Root, Log: opts.Log, Want: d.unitState})
 	d.rebootHost = rebootd.NewHost(opts.Root, d.enabled)
@@ -160,8 +164,10 @@ func (d *Daemon) Run(ctx context.Context) error {
 		d.log.Error("failed to revert an interrupted restore", "err", err)
 	}
 	selinux.RestoreLabels(ctx, d.opts.Root, d.log)
+	d.life.load()
+	d.ctx, d.exit = context.WithCancel(context.WithoutCancel(ctx))
+	defer d.exit()
 	group, ctx := errgroup.WithContext(ctx)
-	d.ctx = ctx
 	d.management = management.New(management.Options{Root: d.opts.Root, Log: d.log, Host: d.name, Server: srv,
 		Warnings: d.hostWarnings, SettingsChanged: d.opts.SettingsChanged})
 	if d.management.Apply(ctx) == nil { // Apply reports a failure as a warning
@@ -177,7 +183,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 	}
 	d.takeOverClients()
 	if d.shouldStartServices() {
-		d.boot()
+		d.boot(ctx)
 	} else {
 		d.disconnectClients()
 		d.markStarted()
@@ -192,16 +198,17 @@ func (d *Daemon) Run(ctx context.Context) error {
 		}
 	})
 	err = group.Wait()
-	_ = d.withCommandLock(func() error {
-		if i := d.current(); i != nil {
-			i.stop()
-			d.ipcSessions = i.ipcServer.Detached()
-		}
-		d.handOverClients()
-		return nil
-	})
+	d.endServices()
+	_ = d.withCommandLock(func() error { d.handOverClients(); return nil })
 	d.work.Wait()
 	return err
+}
+
+// endServices ends cluster services for the next daemon to resume. The other nodes wait only briefly for that daemon, so
+// this is the last step that may take time.
+func (d *Daemon) endServices() {
+	d.exit()
+	_ = d.withCommandLock(func() error { d.shutDownInstance(); return nil })
 }
 
 // listen opens the TCP port and the local socket. If that fails on a cluster node, the daemon starts anyway and keeps
@@ -256,7 +263,8 @@ func (d *Daemon) newServer() (*server.Server, error) {
 	}
 	return server.New(server.Options{Root: d.opts.Root, Cluster: d, Passwords: passwords, Profiles: true,
 		Program: d.runCLI, FenceDevice: d.useFenceDevice, Streams: d.handleStream, RemoteNode: d.remote, DisableWebUI: d.opts.DisableWebUI,
-		SessionIdle: d.opts.SessionIdle, Log: d.log, Now: time.Now, Warn: d.hostWarnings.Set, Started: d.started}), nil
+		SessionIdle: d.opts.SessionIdle, Log: d.log, Now: time.Now, Warn: d.hostWarnings.Set, Started: d.started,
+		Drained: d.endServices}), nil
 }
 
 func (d *Daemon) current() *instance {
@@ -301,8 +309,8 @@ func (d *Daemon) State() api.State {
 	}
 	d.mu.Lock()
 	i := d.instance
-	if d.startWarning != "" {
-		s.Warnings = append(s.Warnings, d.startWarning)
+	if text := cmp.Or(d.startWarning, d.life.get().Reason); text != "" {
+		s.Warnings = append(s.Warnings, text)
 	}
 	d.mu.Unlock()
 	if i != nil {

@@ -16,6 +16,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"gpcs/internal/admin/systemd"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/paths"
@@ -113,6 +114,8 @@ quorum {
     provider: corosync_votequorum
 }
 `
+
+func (n *testNode) runningFile() string { return systemd.RunningMarker(n.root) }
 
 func must(t *testing.T, err error) {
 	t.Helper()

@@ -12,6 +12,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cluster"
+	"gpcs/internal/daemon/lifecycle"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/coordinator"
 	"gpcs/internal/engine/executor"
@@ -85,7 +86,10 @@ func (d *Daemon) restartAfterFencing(i *instance, f ownFencing) {
 			if f.fabric {
 				return d.rejoinAfterFabricFencing(i, f.leave)
 			}
-			return d.restartServices(i, d.killServices)
+			if err := d.killServices(lifecycle.Rejoining{}); err != nil {
+				return err
+			}
+			return d.resumeServices()
 		})
 		if err == nil && f.leave && !replaced && !f.fabric {
 			d.log.Error("this node was fenced while it was alive; leaving the cluster")
@@ -105,20 +109,23 @@ func (d *Daemon) restartAfterFencing(i *instance, f ownFencing) {
 // resources are stopped first. Cluster services stay stopped if that fails, if leave is true, or if the node was
 // already shutting down.
 func (d *Daemon) rejoinAfterFabricFencing(i *instance, leave bool) error {
-	leave = leave || i.resources.evacuator.Requested()
-	if err := d.killServices(); err != nil {
+	var next lifecycle.Event = lifecycle.Rejoining{}
+	if leave = leave || i.resources.evacuator.Requested(); leave {
+		next = lifecycle.Ended{Phase: lifecycle.Stopped}
+	}
+	if err := d.killServices(next); err != nil {
 		return err
 	}
-	if left := i.resources.executor.StopAll(d.ctx); len(left) > 0 {
+	switch left := i.resources.executor.StopAll(d.ctx); {
+	case d.ctx.Err() != nil: // the next daemon finds the fencing record when it joins
+		return d.ctx.Err()
+	case len(left) > 0:
 		text := fmt.Sprintf("Node %s was fenced from its storage or network and could not stop %s. It stays out of the cluster, "+
 			"because joining would restore its access while other nodes use the data. Restart this machine", i.node.name, report.Quote(left))
 		d.log.Error(text)
-		d.setStartWarning(text)
+		return d.life.apply(lifecycle.Ended{Phase: lifecycle.Fenced, Reason: text})
+	case leave:
 		return nil
 	}
-	if leave {
-		i.awaitResumedStop = func(context.Context) error { return nil } // all resources have stopped
-		return nil
-	}
-	return d.startServices()
+	return d.resumeServices()
 }

@@ -24,16 +24,12 @@ import (
 
 // instance is one run of this node's cluster services, from their start to their stop. Its methods only create,
 // connect, start and stop the components. Each component has its own state and receives its dependencies as options.
-// Only config and awaitResumedStop change after newInstance has returned.
+// Only config changes after newInstance has returned.
 type instance struct {
 	node   localNode
 	log    *slog.Logger // logs as pacemakerd
 	config loadedConfig // guarded by Daemon.commands
 	life   lifetime
-
-	// awaitResumedStop waits for the result of an evacuation that has outlasted this instance. The restart that ends the
-	// instance sets it. It is nil if the instance has ended in another way. It is guarded by Daemon.commands.
-	awaitResumedStop func(context.Context) error
 
 	cluster   *cluster.Cluster
 	views     viewCache
@@ -133,7 +129,11 @@ func newInstance(d *Daemon, resumed bool) (_ *instance, err error) {
 		State: in.settings.StartState, Resumed: resumed, Cluster: i.cluster, Executor: i.resources.executor})
 	i.resources.record = &recordKeeper{nodeID: i.node.inCIB().ID, cluster: i.cluster, views: &i.views,
 		executor: i.resources.executor, startState: startState}
-	i.addServices(d, events)
+	wasDownBriefly := resumed && i.fencing.service.WasDownBriefly(in.cib.Doc)
+	if wasDownBriefly { // the previous daemon's connections to remote nodes have just ended
+		i.remote.router.MemberLost()
+	}
+	i.addServices(d, events, wasDownBriefly)
 	i.addHealth(resumed)
 	i.addControl(resumed, in.settings.ActionLimit)
 	// Set this now, because the lease inherited from the previous daemon may already have expired.

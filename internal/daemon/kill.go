@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"gpcs/internal/api"
+	"gpcs/internal/daemon/lifecycle"
 )
 
 // A client of Corosync's cfg API can kill a node, which stops cluster services on that node. dlm_controld does this to
@@ -67,8 +68,7 @@ func (d *Daemon) killSelf(i *instance, k killRequest) error {
 			i.node.name, time.Now().Format(time.DateTime), k.By, k.Reason)
 		i.log.Error(why)
 		i.resources.executor.Withdraw()
-		err := d.killServices()
-		d.setStartWarning(why + ". Its resources may also be running on other nodes. Restart this machine if the cluster has not fenced it")
-		return err
+		return d.killServices(lifecycle.Ended{Phase: lifecycle.Killed,
+			Reason: why + ". Its resources may also be running on other nodes. Restart this machine if the cluster has not fenced it"})
 	})
 }

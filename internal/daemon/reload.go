@@ -95,7 +95,8 @@ func (d *Daemon) reload(broadcast bool) error {
 		return nil
 	case errors.Is(err, cluster.ErrRestart):
 		d.log.Info("restarting cluster services to apply the changed configuration", "err", err)
-		return d.restartServices(i, func() error { d.shutDownInstance(); return nil })
+		d.shutDownInstance()
+		return d.resumeServices()
 	}
 	return fmt.Errorf("apply changed configuration: %w", err)
 }

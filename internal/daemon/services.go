@@ -19,6 +19,7 @@ import (
 	"gpcs/internal/cluster/tickets"
 	"gpcs/internal/daemon/crashloop"
 	"gpcs/internal/daemon/driver"
+	"gpcs/internal/daemon/lifecycle"
 	"gpcs/internal/engine/attr/attrd"
 	"gpcs/internal/engine/executor"
 	"gpcs/internal/engine/fencer/service"
@@ -54,11 +55,16 @@ func (d *Daemon) runCommand(ctx context.Context, c api.ClusterCommand) error {
 		if c.Unit && d.enabled() { // systemd starts the enabled units at boot, and does not retry
 			start = d.startAtBoot
 		}
-		return d.withCommandLock(func() error { return errors.Join(d.setDeviceStopped(false), start()) })
+		return d.withCommandLock(func() error {
+			if d.current() == nil && d.life.get().Evacuate { // otherwise the evacuator cancels the stop
+				d.life.note(lifecycle.Evacuation{})
+			}
+			return errors.Join(d.setDeviceStopped(false), start())
+		})
 	case "stop":
 		return d.stopServices(ctx, c)
 	case "kill":
-		return d.withCommandLock(d.killServices)
+		return d.withCommandLock(func() error { return d.killServices(lifecycle.Ended{Phase: lifecycle.Killed}) })
 	case "enable":
 		return d.withCommandLock(func() error { return d.enable(ctx, true) })
 	case "disable":
@@ -124,21 +130,29 @@ func (d *Daemon) tryStart() error {
 	if err := backup.RollBackInterrupted(d.opts.Root); err != nil {
 		return err
 	}
-	wasRunning := exists(d.runningFile())
-	if err := setMarker(d.runningFile(), true); err != nil {
-		return fmt.Errorf("write run marker: %w", err)
+	if err := d.ctx.Err(); err != nil {
+		return errors.New("gpcsd is exiting")
+	}
+	before := d.life.get()
+	if err := d.life.apply(lifecycle.Starting{}); err != nil {
+		d.life.note(lifecycle.StartFailed{Before: before})
+		return err
 	}
 	crashes := crashloop.NewCounter(d.opts.Root)
 	if err := crashes.Increment(); err != nil {
 		d.log.Warn("failed to update the crash counter", "err", err)
 	}
-	i, err := newInstance(d, wasRunning)
+	i, err := newInstance(d, before.Supervises)
 	if err != nil {
 		crashes.Reset()
 		d.disconnectClients()
-		return errors.Join(err, setMarker(d.runningFile(), wasRunning))
+		return errors.Join(err, d.life.apply(lifecycle.StartFailed{Before: before}))
 	}
 	d.stopRetrying()
+	if before.Evacuate { // before the node joins, so that the DC gets the request together with the operation record
+		d.log.Info("resuming the shutdown after a restart of cluster services")
+		i.resources.evacuator.Start()
+	}
 	i.start(d)
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -146,13 +160,13 @@ func (d *Daemon) tryStart() error {
 	return nil
 }
 
-// killServices stops cluster services immediately and deletes their runtime state. Resources keep running.
-func (d *Daemon) killServices() error {
+// killServices stops cluster services immediately and deletes their runtime state. Resources keep running. why leads to the
+// next state.
+func (d *Daemon) killServices(why lifecycle.Event) error {
 	d.shutDownInstance()
 	d.disconnectClients()
 	root := d.opts.Root
-	return errors.Join(setMarker(d.runningFile(), false), attrd.RemoveSaved(root), setMarker(tickets.File(root), false),
-		service.ForgetDeparted(root))
+	return errors.Join(d.life.apply(why), attrd.RemoveSaved(root), setMarker(tickets.File(root), false), service.ForgetDeparted(root))
 }
 
 // shutDownInstance stops cluster services but keeps their runtime state, such as node attributes, for an immediate
@@ -169,26 +183,17 @@ func (d *Daemon) shutDownInstance() {
 	}
 }
 
-// restartServices ends the current instance i by calling stop, and starts cluster services again. If i was being
-// evacuated, or has been, the new instance is evacuated too: only a start command cancels a stop command. The caller
-// must hold d.commands.
-func (d *Daemon) restartServices(i *instance, stop func() error) error {
-	isStopping := i.resources.evacuator.Requested()
-	if err := stop(); err != nil {
-		return err
+// resumeServices starts cluster services again after they were ended for a reload or after a fencing. If that fails, it
+// keeps trying. The caller must hold d.commands.
+func (d *Daemon) resumeServices() error {
+	err := d.startServices()
+	if err == nil {
+		return nil
 	}
-	if err := d.startServices(); err != nil {
-		err = errors.Join(err, setMarker(d.runningFile(), false))
-		return fmt.Errorf("cluster services stopped and cannot be started again: %w. Resources were left unchanged. "+
-			"Fix the problem, then run 'pcs cluster start'", err)
-	}
-	if isStopping {
-		d.log.Info("resuming the shutdown after a restart of cluster services")
-		next := d.current()
-		attempt := next.resources.evacuator.Start()
-		i.awaitResumedStop = func(ctx context.Context) error { return d.awaitEvacuation(ctx, next, attempt) }
-	}
-	return nil
+	d.life.note(lifecycle.RestartFailed{})
+	d.retryStart(minStartRetry)
+	return fmt.Errorf("cluster services stopped and cannot be started again: %w. Resources were left unchanged. "+
+		"gpcsd keeps trying until you have fixed the problem", err)
 }
 
 // Document returns this node's copy of the CIB if local is true, and the DC's copy otherwise.
@@ -238,10 +243,7 @@ func (d *Daemon) awaitCommand(ctx context.Context) {
 	}
 }
 
-// enabledFile and runningFile return the marker files that tell a new daemon to start cluster services.
-
 func (d *Daemon) enabledFile() string { return systemd.EnabledMarker(d.opts.Root) }
-func (d *Daemon) runningFile() string { return systemd.RunningMarker(d.opts.Root) }
 
 func exists(name string) bool {
 	_, err := os.Stat(name)
@@ -250,7 +252,7 @@ func exists(name string) bool {
 
 // shouldStartServices reports whether cluster services must start together with the daemon.
 func (d *Daemon) shouldStartServices() bool {
-	return exists(d.opts.Root.CorosyncConf()) && (exists(d.enabledFile()) || exists(d.runningFile()))
+	return exists(d.opts.Root.CorosyncConf()) && d.life.get().StartsWithDaemon(exists(d.enabledFile()))
 }
 
 // enable sets whether cluster services start at boot. It uses the systemd units if they are installed, and a marker

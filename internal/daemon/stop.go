@@ -14,6 +14,7 @@ import (
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/daemon/evacuation"
+	"gpcs/internal/daemon/lifecycle"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/executor"
 	"gpcs/internal/engine/health"
@@ -47,6 +48,8 @@ var errActiveAgain = errors.New("managed resources are active on the evacuated n
 // d.commands.
 func (d *Daemon) leaveIfEvacuated() error {
 	switch i := d.current(); {
+	case d.ctx.Err() != nil: // the other nodes expect the next daemon
+		return evacuation.ErrInterrupted
 	case i == nil:
 	case !i.resources.evacuator.Requested():
 		return evacuation.ErrStarted
@@ -70,43 +73,37 @@ func (d *Daemon) depart() {
 // ends first, the evacuation continues, as it does in pcs after a client timeout. A later call waits for the same
 // evacuation.
 func (d *Daemon) evacuate(ctx context.Context) error {
-	var i *instance
-	var attempt *evacuation.Attempt
-	err := d.withCommandLock(func() error {
-		if i = d.current(); i != nil {
-			attempt = i.resources.evacuator.Start()
+	for isResumed := false; ; isResumed = true {
+		var attempt *evacuation.Attempt
+		err := d.withCommandLock(func() error {
+			state := d.life.get()
+			if i := d.current(); i != nil && (!isResumed || state.Evacuate) {
+				attempt = i.resources.evacuator.Start()
+			} else if isResumed && state.Phase != lifecycle.Stopped {
+				return evacuation.ErrInterrupted
+			}
+			return d.checkUnsupervised()
+		})
+		if attempt == nil {
+			return err
 		}
-		return d.checkUnsupervised()
-	})
-	if attempt == nil {
-		return err
-	}
-	return d.awaitEvacuation(ctx, i, attempt)
-}
-
-// awaitEvacuation returns the result of an attempt of i, or of the attempt that resumes it after a restart.
-func (d *Daemon) awaitEvacuation(ctx context.Context, i *instance, attempt *evacuation.Attempt) error {
-	select {
-	case <-attempt.Done():
-	case <-ctx.Done():
-		return &api.Error{Code: api.CodeTimeout, Message: "resources on " + d.name + " have not stopped yet. The node is still " +
-			"stopping them; run 'pcs cluster start' to cancel the shutdown" + d.describeRemaining()}
-	}
-	if errors.Is(attempt.Err(), evacuation.ErrInterrupted) {
-		var awaitResumed func(context.Context) error
-		_ = d.withCommandLock(func() error { awaitResumed = i.awaitResumedStop; return nil }) // waits for the end of a restart
-		if awaitResumed != nil {
-			return awaitResumed(ctx)
+		select {
+		case <-attempt.Done():
+		case <-ctx.Done():
+			return &api.Error{Code: api.CodeTimeout, Message: "resources on " + d.name + " have not stopped yet. The node is still " +
+				"stopping them; run 'pcs cluster start' to cancel the shutdown" + d.describeRemaining()}
+		}
+		if !errors.Is(attempt.Err(), evacuation.ErrInterrupted) || d.ctx.Err() != nil {
+			return attempt.Err()
 		}
 	}
-	return attempt.Err()
 }
 
 // checkUnsupervised returns an error if resources may be running although cluster services have failed to restart. Only
 // the DC can stop them safely, because this node's CIB may be outdated. A kill removes the run marker, and thereby
 // accepts that they keep running. The caller must hold d.commands.
 func (d *Daemon) checkUnsupervised() error {
-	if d.current() != nil || !exists(d.runningFile()) {
+	if d.current() != nil || !d.life.get().Supervises {
 		return nil
 	}
 	active, err := executor.NewStore(d.opts.Root).Active()
@@ -147,7 +144,7 @@ func (d *Daemon) leave() error {
 			d.log.Warn("failed to announce departure to the other nodes", "err", err)
 		}
 	}
-	return d.killServices()
+	return d.killServices(lifecycle.Ended{Phase: lifecycle.Stopped})
 }
 
 // destroy stops the resources of this node and removes the node from its cluster. Each stop gets its full timeout.

@@ -20,6 +20,7 @@ import (
 	"gpcs/internal/cluster/tickets"
 	"gpcs/internal/daemon/driver"
 	"gpcs/internal/daemon/evacuation"
+	"gpcs/internal/daemon/lifecycle"
 	"gpcs/internal/daemon/management"
 	"gpcs/internal/daemon/operations"
 	"gpcs/internal/engine/alert/dispatch"
@@ -125,18 +126,19 @@ func (i *instance) addWarnings(host *management.Warnings) {
 
 // addServices creates the components that build on the cluster and the executor. It also takes over the daemon's
 // libcorosync sessions. That is safe here, because addServices cannot fail. events receives the cluster's events for
-// the history.
-func (i *instance) addServices(d *Daemon, events *queue.Queue[any]) {
+// the history. The last parameter is described in attrd.Options.
+func (i *instance) addServices(d *Daemon, events *queue.Queue[any], wasDownBriefly bool) {
 	ctx, group, n, r := i.life.ctx, i.life.group, i.node, &i.resources
 	changeAttribute := attributeChanger(i.cluster, n.name)
 	i.attributes.service = attrd.New(ctx, attrd.Options{Root: n.root, Log: i.log, NodeID: n.id, NodeName: n.name,
-		Cluster: i.cluster, View: i.views.of})
+		Cluster: i.cluster, View: i.views.of, WasDownBriefly: wasDownBriefly})
 	i.attributes.promotion = promotion.New(promotion.Options{Root: n.root, Log: i.log, NodeID: n.inCIB().ID,
 		NodeName: n.name, Cluster: i.cluster, Change: changeAttribute,
 		MembershipID: func() string { return i.views.of(i.cluster.CachedState()).MembershipID() }})
 	r.evacuator = evacuation.New(ctx, evacuation.Options{Log: i.log, NodeID: n.inCIB().ID, NodeName: n.name,
 		Cluster: i.cluster, Scores: i.attributes.promotion, Change: changeAttribute, Active: r.guard.activeManaged,
-		Resubmit: r.executor.Resubmit, Group: group})
+		Resubmit: r.executor.Resubmit, Group: group,
+		Requested: func(on bool) { d.life.note(lifecycle.Evacuation{Requested: on}) }})
 	r.guard.cluster, r.guard.executor, r.guard.evacuator = i.cluster, r.executor, r.evacuator
 	r.refresher = refresh.New(refresh.Options{Log: i.log, NodeName: n.name, Cluster: i.cluster})
 	r.virtualIPs = virtualip.New(virtualip.Options{Log: i.log, NodeName: n.name, Cluster: i.cluster, Runner: r.runner,
@@ -209,7 +211,8 @@ func (i *instance) addControl(resumed bool, actionLimit int) {
 	c.results = operations.NewResultWriter(operations.ResultOptions{Log: i.log, Node: n.inCIB(), UUID: n.uuid,
 		Cluster: i.cluster, DC: c.dc, Accepted: accepted, Metadata: r.metadata, StartState: r.record.startState,
 		Outputs: outputs, Group: group, Alert: i.reporting.alerts.OperationCompleted,
-		FlushAttributes: i.attributes.service.Flush, RecordSubmitted: r.record.submitted})
+		FlushAttributes: i.attributes.service.Flush, RecordSubmitted: r.record.submitted, JoinChanges: r.evacuator.JoinChanges,
+		RemoteChanges: i.attributes.service.RemoteChanges})
 	c.starter = operations.NewStarter(operations.StarterOptions{Log: i.log, Node: n.inCIB(), UUID: n.uuid,
 		Cluster: i.cluster, Executor: r.executor, Router: i.remote.router, Metadata: r.metadata, Results: c.results,
 		Begin: r.health.Begin})

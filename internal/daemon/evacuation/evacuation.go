@@ -52,6 +52,9 @@ type Options struct {
 	Active func() []string
 	// Resubmit sends the operation record to the DC again.
 	Resubmit func()
+	// Requested is called when an attempt begins, and when it has failed or was canceled, but not when cluster services stop.
+	// It must not call the Evacuator.
+	Requested func(bool)
 	// Group tracks the goroutine of each attempt. Those goroutines exit when the context that was passed to New ends.
 	Group *errgroup.Group
 }
@@ -111,6 +114,7 @@ func (e *Evacuator) Start() *Attempt {
 	ctx, cancel := context.WithCancelCause(e.ctx)
 	a := &Attempt{cancel: cancel, done: make(chan struct{}), exited: make(chan struct{})}
 	e.attempt, e.released = a, make(chan struct{}, 1) // the new channel drops a stale signal from the DC
+	e.opts.Requested(true)
 	e.opts.Group.Go(func() error {
 		defer close(a.exited)
 		defer cancel(nil)
@@ -124,7 +128,9 @@ func (e *Evacuator) Start() *Attempt {
 		defer close(a.done)
 		e.mu.Lock()
 		defer e.mu.Unlock()
-		e.attempt = nil // the next stop tries again
+		if e.attempt = nil; e.ctx.Err() == nil { // the next stop tries again
+			e.opts.Requested(false)
+		}
 		return nil
 	})
 	return a
@@ -166,6 +172,15 @@ func (e *Evacuator) renewShutdownRequest(ctx context.Context) {
 			e.opts.Log.Warn("failed to renew the shutdown request", "err", err)
 		}
 	}
+}
+
+// JoinChanges returns the CIB operation that repeats the shutdown request, if there is one. A joining node submits it with its
+// operation record, so that the DC places nothing here in between.
+func (e *Evacuator) JoinChanges() []cib.Op {
+	if !e.Requested() {
+		return nil
+	}
+	return []cib.Op{attr.Set(e.opts.NodeID, "shutdown", strconv.FormatInt(e.nextShutdownTime(time.Now()), 10))}
 }
 
 // nextShutdownTime returns the value for the shutdown attribute, in Unix seconds. It is always greater than the
@@ -291,6 +306,7 @@ func (e *Evacuator) Cancel() error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.attempt = nil
+	e.opts.Requested(false)
 	return nil
 }
 

@@ -38,8 +38,9 @@ func newEvacuator(t *testing.T, active ...string) (*Evacuator, *fakeNode) {
 	t.Cleanup(func() { _ = group.Wait() })
 	var e *Evacuator
 	e = New(t.Context(), Options{Log: slog.New(slog.DiscardHandler), NodeID: "1", NodeName: "alone", Cluster: n, Scores: n,
-		Change: func(_ context.Context, op cib.Op) error { n.changes <- op; return nil },
-		Active: func() []string { return active }, Resubmit: func() { e.Release() }, Group: group})
+		Requested: func(bool) {},
+		Change:    func(_ context.Context, op cib.Op) error { n.changes <- op; return nil },
+		Active:    func() []string { return active }, Resubmit: func() { e.Release() }, Group: group})
 	return e, n
 }
 

@@ -22,6 +22,10 @@ import (
 // resultRetryDelay is the delay before a failed submission of results is repeated.
 const resultRetryDelay = 500 * time.Millisecond
 
+// recoveredFailureLevel is the feature level from which a DC knows ophistory.IsRecovered. An older one would recover the
+// resource again.
+const recoveredFailureLevel = 7
+
 // DC is the part of driver.Link that a ResultWriter uses.
 type DC interface {
 	ReportCompleted(ctx context.Context, keys []string)
@@ -45,6 +49,10 @@ type ResultOptions struct {
 	Alert func(ophistory.Result)
 	// FlushAttributes waits until the node attributes that agents have set are in the CIB.
 	FlushAttributes func(context.Context)
+	// JoinChanges returns further operations for the request with which this node joins.
+	JoinChanges func() []cib.Op
+	// RemoteChanges returns further operations for the request that records a connection to a remote node.
+	RemoteChanges func(*cib.Document, ophistory.Result) []cib.Op
 	// RecordSubmitted is called after each batch that contains this node's operation record.
 	RecordSubmitted func()
 }
@@ -69,6 +77,9 @@ func (w *ResultWriter) Add(r ophistory.Result) {
 	if r.Record != nil {
 		w.put(r)
 		return
+	}
+	if view := w.opts.Cluster.CachedState().View; r.Recovered != nil && (view == nil || view.Level < recoveredFailureLevel) {
+		r.Recovered = nil
 	}
 	if r.Op.IntervalMS == 0 || r.Status != cib.ExecCancelled { // a canceled monitor triggers no alert
 		w.opts.Alert(r)
@@ -106,6 +117,13 @@ func (w *ResultWriter) submitResults(ctx context.Context, id string, batch []oph
 		doc := w.opts.Cluster.Document()
 		r.Ops = slices.Concat(w.opts.StartState.Changes(doc, batch), remoteStartStates(doc, batch),
 			ophistory.Batch(doc, w.opts.Node, batch, agent, time.Now().Unix()))
+		for _, result := range batch {
+			if result.Record != nil && !result.Record.Update {
+				r.Ops = append(r.Ops, w.opts.JoinChanges()...)
+			} else if result.ConnectionChange != ophistory.Unchanged {
+				r.Ops = append(r.Ops, w.opts.RemoteChanges(doc, result)...)
+			}
+		}
 		if len(r.Ops) == 0 {
 			return
 		}
