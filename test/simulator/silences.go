@@ -186,7 +186,7 @@ func (s *silences) mayLackQuorum(h *host, nodes []*host) bool {
 			return c.kind == causeSilence || c.kind == causeOff || c.kind == causeFenced || c.kind == causeFencing
 		})
 		absent := peer.stopped || peer.isReturningTo(h) || delayed && !wasMember(peer) && !(h.hasMember(peer) && peer.hasMember(h))
-		cannotJoin := dc != nil && !h.hasMember(peer) && s.isImpaired(h, peer)
+		cannotJoin := dc != nil && !h.hasMember(peer) && (s.isImpaired(h, peer) || s.length(h, peer) > 0) // also just after a fault
 		if peer == h || length < w.longSilence() && !unreliable && !absent && !cannotJoin {
 			present = append(present, peer.id)
 		}
