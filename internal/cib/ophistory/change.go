@@ -30,9 +30,8 @@ func Changes(doc *cib.Document, n Node, r Result, a Agent, nowS int64) []cib.Op 
 	if len(entries) == 0 {
 		return nil
 	}
-	// A probe that finds the resource active counts as failed too, but its entry for that is only a copy.
-	if isFound := r.Op.Probe() && r.Status == cib.ExecDone && (r.RC == RCOK || r.RC == RCPromoted); r.Recovered != nil && (isFound || !r.Failed()) {
-		entries = []*cib.Element{recoveredEntry(n.Name, *r.Recovered, a), entries[len(entries)-1]}
+	if r.Recovered != nil && !r.isRealFailure() {
+		entries = append(entries, entry(RecoveredID(r.Op.Rsc.ID), n.Name, *r.Recovered, a))
 	}
 	if r.Op.Node != "" {
 		n = Node{ID: r.Op.Node, Name: r.Op.Node}
@@ -47,7 +46,16 @@ func Changes(doc *cib.Document, n Node, r Result, a Agent, nowS int64) []cib.Op 
 	}
 	op := cib.ModifyStatus(state)
 	op.Stamp = lastFailureID
-	return append(remoteNodeChanges(doc, r), op)
+	ops := append(remoteNodeChanges(doc, r), op)
+	if id := RecoveredID(r.Op.Rsc.ID); r.isRealFailure() && doc != nil && cib.FindEntry(doc, n.ID, r.Op.Rsc.ID, id) != nil {
+		ops = append(ops, cib.Op{Kind: cib.Delete, Path: cib.HistoryPath(n.ID, r.Op.Rsc.ID) + "/lrm_rsc_op[@id='" + id + "']"})
+	}
+	return ops
+}
+
+// isRealFailure is like Failed, but is false for a probe that has found the resource active.
+func (r Result) isRealFailure() bool {
+	return r.Failed() && !(r.Op.Probe() && r.Status == cib.ExecDone && (r.RC == RCOK || r.RC == RCPromoted))
 }
 
 // shutdownLock returns the new value of the shutdown-lock attribute in the resource's history, or "" to leave it

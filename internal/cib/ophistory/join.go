@@ -72,8 +72,8 @@ func (r *NodeRecord) changes(doc *cib.Document, n Node, agent func(Op) Agent) (o
 	for _, res := range r.Results {
 		if entries := Record(n.Name, res, agent(res.Op)); len(entries) > 0 {
 			state := nodeState(n, res.Op, entries)
-			if isFinalFailure(doc, res, res.RunAt) {
-				attrs, _ := failureAttributes(doc, n, res, res.RunAt)
+			if endedAt := res.RunAt + res.ExecMS/1000; isFinalFailure(doc, res, endedAt) {
+				attrs, _ := failureAttributes(doc, n, res, endedAt)
 				state.AddChild(attrs)
 			}
 			ops = append(ops, cib.ModifyStatus(state))

@@ -2,7 +2,6 @@ package ophistory
 
 import (
 	"fmt"
-	"strconv"
 	"strings"
 
 	"gpcs/internal/base/version"
@@ -106,20 +105,15 @@ func PrecedesRestart(h *cib.HistoryEntry) bool {
 	return h.TransitionKey != "" && cib.Value(h.XML, BeforeRestart) == h.TransitionKey
 }
 
-// recoveredAttr marks a failure whose recovery is missing from the history. Its value is the call ID, because a later entry
-// with the same ID inherits the attribute.
-const recoveredAttr = "recovered"
+// RecoveredID returns the ID of the entry for a failure from which a resource had recovered before its node last joined. The
+// entry is shown as a failure, but says nothing about the resource's state, because the operations after it are missing.
+func RecoveredID(rsc string) string { return rsc + recoveredSuffix }
 
-func recoveredEntry(node string, failure Result, a Agent) *cib.Element {
-	e := entry(OpKey(failure.Op.Rsc.ID, "last_failure", 0), node, failure, a)
-	e.CreateAttr(recoveredAttr, strconv.Itoa(failure.CallID))
-	return e
-}
+const recoveredSuffix = "_recovered_last_failure_0"
 
-// IsRecovered reports whether h is a failure from which the resource had recovered before its node last joined.
-func IsRecovered(h *cib.HistoryEntry) bool {
-	marked := cib.Value(h.XML, recoveredAttr)
-	return marked != "" && marked == cib.Value(h.XML, "call-id")
+// IsRecovered reports whether h has the ID that RecoveredID returns for the resource history rsc.
+func IsRecovered(rsc string, h *cib.HistoryEntry) bool {
+	return len(h.ID) == len(rsc)+len(recoveredSuffix) && strings.HasSuffix(h.ID, recoveredSuffix)
 }
 
 // addReloadDigests adds the attributes that the scheduler needs to choose between a reload and a restart.

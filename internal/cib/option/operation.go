@@ -1,6 +1,8 @@
 package option
 
 import (
+	"slices"
+	"strings"
 	"time"
 
 	"gpcs/internal/cib"
@@ -40,6 +42,20 @@ func (r *Reader) Operation(primitive, name string, now int64) Values {
 	}
 	r.Add(&v, r.doc.Find("op_defaults"), cib.MetaAttributes, holds)
 	return v
+}
+
+// HasActionParameters reports whether an operation of a primitive that does not recur has instance attributes.
+func (r *Reader) HasActionParameters(primitive string) bool {
+	e := r.Find(primitive)
+	if e == nil || e.Tag != "primitive" {
+		return false
+	}
+	e, _ = r.Primitive(e)
+	return slices.ContainsFunc(r.Operations(e), func(op *cib.Element) bool {
+		op = r.Deref(op)
+		isRecurring := cib.Value(op, "name") == "monitor" && strings.ContainsAny(cib.Value(op, "interval"), "123456789")
+		return !isRecurring && op.SelectElement(cib.InstanceAttributes) != nil
+	})
 }
 
 func (r *Reader) operation(primitive *cib.Element, name string) *cib.Element {

@@ -39,10 +39,13 @@ const daemonAttr = "daemon"
 // Daemon returns the name of the most recently connected daemon of a remote node, or "".
 func Daemon(doc *cib.Document, node string) string {
 	if s := cib.NodeState(doc, node); s != nil {
-		return s.SelectAttrValue(daemonAttr, "")
+		return DaemonOf(s)
 	}
 	return ""
 }
+
+// DaemonOf is like Daemon, but takes a node_state.
+func DaemonOf(state *cib.Element) string { return cib.Value(state, daemonAttr) }
 
 // NextIncarnation returns the incarnation for a node that connects at the Unix time now. It is always greater than the
 // previous incarnation, even if the node reconnects within the same second.

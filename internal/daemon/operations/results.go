@@ -22,7 +22,7 @@ import (
 // resultRetryDelay is the delay before a failed submission of results is repeated.
 const resultRetryDelay = 500 * time.Millisecond
 
-// recoveredFailureLevel is the feature level from which a DC knows ophistory.IsRecovered. An older one would recover the
+// recoveredFailureLevel is the feature level from which a DC knows ophistory.RecoveredID. An older one would recover the
 // resource again.
 const recoveredFailureLevel = 7
 

@@ -86,6 +86,7 @@ func (c *Core) followCleanups(doc *cib.Document, state *cib.Element) {
 	tops := topLevels(doc)
 	for _, id := range cleaned {
 		r := c.resources[id]
+		r.hasRejoined = false
 		if primitive, _, _ := strings.Cut(id, ":"); tops[primitive] == "" && !r.listed {
 			c.save(r, Entry{InFlight: r.entry.InFlight, MembershipID: r.entry.MembershipID})
 		} else if !r.failureListed {

@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/option"
 )
 
 // Now is the time of an event, together with the node's lease state at that time.
@@ -51,6 +52,9 @@ type Core struct {
 	nodeID   string
 	cleanups cleanupTracker
 	doc      *cib.Document // the latest CIB, or nil; a remote node never has one
+	// reader is the cached result of config, for the configuration with the version readerVersion. It may be nil.
+	reader        *option.Reader
+	readerVersion string
 }
 
 // delayedJob is a job that will be queued at a later time.

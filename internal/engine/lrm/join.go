@@ -88,6 +88,7 @@ func (c *Core) Resubmit(now Now) []Effect {
 
 func (c *Core) join(now Now, doc *cib.Document, state *cib.Element, membershipID string) {
 	fenced := incarnation(cib.FencedIncarnation(state))
+	c.reader = nil // another partition's CIB may have the same version
 	c.membershipID, c.cutOffBy = membershipID, fence.CutOffBy(doc, cib.NodeName(state))
 	for _, r := range c.sorted() {
 		if fenced != "" && fenced == incarnation(r.entry.MembershipID) {
@@ -146,6 +147,9 @@ func (c *Core) submit(now Now, dcProbes func(rsc string) bool) {
 	for _, r := range c.sorted() {
 		r.listed, r.failureListed, r.hasRejoined = false, false, true
 		c.cleanups.recheck(r)
+		if r.entry.Recovered != nil && !r.entry.MayBeActive() && !dcProbes(r.rsc.ID) {
+			c.clearFailure(r) // no result would carry it to the CIB, where a cleanup can find it
+		}
 		e := r.entry
 		if f := e.Failure; f != nil {
 			if e.Last != nil && f.Op.IntervalMS > 0 && e.Last.CallID < f.CallID {
@@ -170,7 +174,7 @@ func (c *Core) submit(now Now, dcProbes func(rsc string) bool) {
 //
 // A probe carries the configured parameters. If it finds the resource active, the result gets those of the history entry that
 // it replaces, so that the cluster still applies a change.
-func (r *resource) restoreHistory(res *ophistory.Result) {
+func (c *Core) restoreHistory(r *resource, res *ophistory.Result) {
 	if !r.hasRejoined || res.Op.IntervalMS > 0 || res.Op.Operation == ophistory.Notify || res.Status == cib.ExecCancelled {
 		return
 	}
@@ -179,12 +183,24 @@ func (r *resource) restoreHistory(res *ophistory.Result) {
 	if !res.Op.Probe() || !active(res.Outcome) || e.Last == nil || e.Released {
 		return
 	}
+	// The scheduler compares the parameters of a probe with those of a probe, which may differ from those of a start.
+	if primitive, _, _ := strings.Cut(r.rsc.ID, ":"); c.doc == nil || c.config().HasActionParameters(primitive) {
+		return
+	}
 	switch last := e.Last.Op; {
 	case last.Attr("CRM_meta_"+ophistory.BeforeRestart) != "":
 		res.Op.Attrs = stopAttrs(res.Op.Attrs, append([]value.Attr{}, e.Attrs...))
 	case last.Operation != ophistory.Demote: // the scheduler does not compare the parameters of a demotion
 		res.Op.Attrs = stopAttrs(res.Op.Attrs, append([]value.Attr{}, last.Attrs...))
 	}
+}
+
+// config returns a reader for the latest CIB. It is shared, because its first use indexes the whole configuration.
+func (c *Core) config() *option.Reader {
+	if version := c.doc.Version().Configuration(); c.reader == nil || version != c.readerVersion {
+		c.reader, c.readerVersion = option.NewReader(c.doc), version
+	}
+	return c.reader
 }
 
 // submitUpdate reports the unfinished operations to a new DC. The report is queued behind all earlier results.

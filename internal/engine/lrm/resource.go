@@ -153,7 +153,7 @@ func (c *Core) Ended(now Now, id int, out ophistory.Outcome) []Effect {
 func (c *Core) finish(now Now, r *resource, j *job, out ophistory.Outcome) {
 	res := ophistory.Result{Op: j.op, Outcome: out, CallID: j.callID, ExecMS: now.Sub(j.began.Time).Milliseconds(),
 		QueueMS: max(0, j.began.Sub(j.due).Milliseconds()), RunAt: j.began.Unix(), RCChange: j.began.Unix()}
-	r.restoreHistory(&res)
+	c.restoreHistory(r, &res)
 	r.updateParams(res)
 	if j.op.Probe() && notRunning(out) {
 		// The history was cleaned up and the resource is stopped. Monitors from before the cleanup would report that as

@@ -5,6 +5,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
+	"gpcs/internal/cib/ophistory"
 )
 
 // RunLive is like Run, but follows a running cluster where crm_simulate does not. It clears fail counts and deletes
@@ -30,7 +31,7 @@ func (r *runner) forget(a *graph.Action) {
 			continue
 		}
 		for _, op := range cib.Operations(history) {
-			if cib.ID(op) == a.Rsc.ID+"_last_failure_0" {
+			if cib.ID(op) == a.Rsc.ID+"_last_failure_0" || cib.ID(op) == ophistory.RecoveredID(a.Rsc.ID) {
 				remove(op)
 			}
 		}
