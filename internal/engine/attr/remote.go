@@ -18,6 +18,8 @@ type Remote struct {
 type remoteAttributes struct {
 	daemon string       // see remotenode.Daemon
 	sets   *cib.Element // the transient_attributes element
+	// isInherited is true if the previous daemon has saved the attributes, and no CIB has shown the node since.
+	isInherited bool
 }
 
 // RestoreRemote returns the Remote whose method Saved has returned saved.
@@ -25,7 +27,7 @@ func RestoreRemote(saved *cib.Element) Remote {
 	r := Remote{nodes: map[string]remoteAttributes{}}
 	for _, node := range saved.ChildElements() {
 		if sets := cib.TransientSets(node); sets != nil {
-			r.nodes[cib.ID(node)] = remoteAttributes{cib.Value(node, "daemon"), sets}
+			r.nodes[cib.ID(node)] = remoteAttributes{remotenode.DaemonOf(node), sets, true}
 		}
 	}
 	return r
@@ -35,7 +37,7 @@ func RestoreRemote(saved *cib.Element) Remote {
 func (r *Remote) Saved() *cib.Element {
 	saved := cib.NewElement("remote_attributes")
 	for _, name := range slices.Sorted(maps.Keys(r.nodes)) {
-		node := cib.NewElement("node", "id", name, "daemon", r.nodes[name].daemon)
+		node := cib.NewElement("node_state", "id", name, "daemon", r.nodes[name].daemon)
 		node.AddChild(r.nodes[name].sets.Copy())
 		saved.AddChild(node)
 	}
@@ -60,17 +62,18 @@ func (r *Remote) Document(doc *cib.Document) (changed bool) {
 		if r.nodes == nil {
 			r.nodes = map[string]remoteAttributes{}
 		}
-		r.nodes[name] = remoteAttributes{remotenode.Daemon(doc, name), sets}
+		r.nodes[name] = remoteAttributes{remotenode.DaemonOf(state), sets, false}
 	}
 	return changed
 }
 
 // Changes returns the operations that restore a node's attributes if result is the first connection to it since the status
-// was lost, and its daemon has kept running. They must follow the operations that record the result.
+// was lost, and its daemon has kept running. That is unknown for pacemaker-remoted. The operations must follow those that
+// record the result.
 func (r *Remote) Changes(doc *cib.Document, result ophistory.Result) []cib.Op {
 	name := result.Op.Rsc.ID
-	saved, known := r.nodes[name]
-	if !known || result.ConnectionChange != ophistory.Rejoined || result.RemoteProgress.Daemon != saved.daemon {
+	saved := r.nodes[name]
+	if !saved.isInherited || result.ConnectionChange != ophistory.Rejoined || saved.daemon == "" || result.RemoteProgress.Daemon != saved.daemon {
 		return nil
 	}
 	var present *cib.Element

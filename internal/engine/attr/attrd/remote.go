@@ -43,7 +43,7 @@ func (s *Service) RunRemoteBackup(ctx context.Context) error {
 	}
 }
 
-// remoteToSave returns what has to be saved, or nil.
+// remoteToSave returns the attributes if they have changed, and nil otherwise.
 func (s *Service) remoteToSave(doc *cib.Document) *cib.Element {
 	s.remoteMu.Lock()
 	defer s.remoteMu.Unlock()
