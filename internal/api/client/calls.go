@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"gpcs/internal/api"
@@ -141,11 +143,21 @@ func (t *Target) RequireWholeConfiguration(ctx context.Context) error {
 // corresponding error of package cib, such as cib.ErrConflict.
 func (t *Target) Change(ctx context.Context, r txn.Request) (api.ChangeResult, error) {
 	var result api.ChangeResult
-	call := t.call
-	if r.ID != "" { // the cluster applies each ID once
-		call = t.callRepeatably
+	attempts := 0
+	send := func() error {
+		attempts++
+		return t.call(ctx, http.MethodPost, api.PathChange, 0, r, &result)
 	}
-	err := call(ctx, http.MethodPost, api.PathChange, 0, r, &result)
+	// The cluster applies each ID once. It forgets the IDs of changes to the status if all daemons restart.
+	increments := func(op cib.Op) bool { return strings.Contains(op.XML, "++") || strings.Contains(op.XML, "+=") }
+	if r.ID == "" || slices.ContainsFunc(r.Ops, increments) {
+		err := send()
+		return result, err
+	}
+	err := AcrossRestarts(ctx, send)
+	if f := (*Failure)(nil); attempts > 1 && errors.As(err, &f) {
+		f.Err = errors.Join(f.Err, txn.ErrMayBeApplied)
+	}
 	return result, err
 }
 

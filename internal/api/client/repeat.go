@@ -29,7 +29,7 @@ func AcrossRestarts(ctx context.Context, send func() error) error {
 				return broken
 			case <-time.After(redialInterval):
 			}
-			if err = send(); !IsDaemonAbsent(err) && !isRefusedHandshake(err) {
+			if err = send(); !isRefused(err) {
 				break
 			}
 			if time.Now().After(deadline) {
@@ -46,8 +46,8 @@ func isBroken(err error) bool {
 	return MayHaveRun(err) && errors.As(err, &f) && f.Layer != LayerTimeout && !f.interrupted()
 }
 
-// isRefusedHandshake reports whether TLS has failed before the request was sent, as it does while a daemon exits.
-func isRefusedHandshake(err error) bool {
+// isRefused reports whether no daemon accepts requests, which is also the case while one exits.
+func isRefused(err error) bool {
 	var f *Failure
-	return errors.As(err, &f) && f.Layer == LayerTLS && !f.Sent()
+	return errors.As(err, &f) && f.Layer == LayerPort && !f.Sent()
 }
