@@ -74,7 +74,7 @@ func (d *Daemon) startAtBoot() error {
 		d.log.Error("crash loop detected; this node stays out of the cluster", "crashes", crashes, "retry_in", crashloop.Pause)
 		d.setStartWarning(fmt.Sprintf("gpcsd on %s crashed %d times in a row, so the node is treated as failed. The node rejoins when gpcsd has run for %s. "+
 			"Check 'journalctl -u gpcsd' for the cause", d.name, crashes, crashloop.Pause))
-		d.life.note(lifecycle.CrashedTooOften{})
+		d.life.applyOrLog(lifecycle.CrashedTooOften{})
 		if err := d.stopRecorded(); err != nil {
 			d.log.Error("failed to stop the resources of a crash-looping node", "err", err)
 		}
@@ -83,7 +83,7 @@ func (d *Daemon) startAtBoot() error {
 	}
 	err := d.startServices()
 	if err != nil && d.current() == nil {
-		d.life.note(lifecycle.StartFailed{Before: d.life.get(), Automatic: true})
+		d.life.applyOrLog(lifecycle.StartFailed{Before: d.life.get(), Automatic: true})
 		d.retryStart(minStartRetry)
 	}
 	return err

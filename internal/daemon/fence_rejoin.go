@@ -89,7 +89,11 @@ func (d *Daemon) restartAfterFencing(i *instance, f ownFencing) {
 			if err := d.killServices(lifecycle.Rejoining{}); err != nil {
 				return err
 			}
-			return d.resumeServices()
+			err := d.resumeServices()
+			if err != nil && f.leave { // the node must not stay a member when a later attempt succeeds
+				d.life.applyOrLog(lifecycle.Evacuation{Requested: true})
+			}
+			return err
 		})
 		if err == nil && f.leave && !replaced && !f.fabric {
 			d.log.Error("this node was fenced while it was alive; leaving the cluster")
@@ -111,13 +115,14 @@ func (d *Daemon) restartAfterFencing(i *instance, f ownFencing) {
 func (d *Daemon) rejoinAfterFabricFencing(i *instance, leave bool) error {
 	var next lifecycle.Event = lifecycle.Rejoining{}
 	if leave = leave || i.resources.evacuator.Requested(); leave {
-		next = lifecycle.Ended{Phase: lifecycle.Stopped}
+		next = lifecycle.Ended{Phase: lifecycle.Fenced, Reason: "Node " + i.node.name + " was fenced from its storage or network " +
+			"and has not finished stopping its resources. Restart this machine if this persists"}
 	}
 	if err := d.killServices(next); err != nil {
 		return err
 	}
 	switch left := i.resources.executor.StopAll(d.ctx); {
-	case d.ctx.Err() != nil: // the next daemon finds the fencing record when it joins
+	case d.ctx.Err() != nil: // the next daemon stays out, or finds the fencing record when it joins
 		return d.ctx.Err()
 	case len(left) > 0:
 		text := fmt.Sprintf("Node %s was fenced from its storage or network and could not stop %s. It stays out of the cluster, "+
@@ -125,7 +130,7 @@ func (d *Daemon) rejoinAfterFabricFencing(i *instance, leave bool) error {
 		d.log.Error(text)
 		return d.life.apply(lifecycle.Ended{Phase: lifecycle.Fenced, Reason: text})
 	case leave:
-		return nil
+		return d.life.apply(lifecycle.Ended{Phase: lifecycle.Stopped})
 	}
 	return d.resumeServices()
 }

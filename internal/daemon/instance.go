@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"strconv"
+	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
 
@@ -24,12 +25,15 @@ import (
 
 // instance is one run of this node's cluster services, from their start to their stop. Its methods only create,
 // connect, start and stop the components. Each component has its own state and receives its dependencies as options.
-// Only config changes after newInstance has returned.
+// Only config and isRebooting change after newInstance has returned.
 type instance struct {
 	node   localNode
 	log    *slog.Logger // logs as pacemakerd
 	config loadedConfig // guarded by Daemon.commands
 	life   lifetime
+	// isRebooting is true during the evacuation for a rolling reboot. The next daemon halts that reboot, so it must not
+	// resume the evacuation.
+	isRebooting atomic.Bool
 
 	cluster   *cluster.Cluster
 	views     viewCache

@@ -38,9 +38,13 @@ func (s *lifeStore) load() {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		s.log.Warn("failed to read the state of cluster services", "file", s.file(), "err", err)
 	}
+	marker, err := os.Stat(systemd.RunningMarker(s.root))
+	if err == nil && marker.Size() == 0 { // release 0.3.0 has started cluster services, perhaps after a downgrade
+		saved = lifecycle.State{}
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.state = lifecycle.Resume(saved, exists(systemd.RunningMarker(s.root)))
+	s.state = lifecycle.Resume(saved, err == nil)
 }
 
 func (s *lifeStore) get() lifecycle.State {
@@ -55,7 +59,7 @@ func (s *lifeStore) apply(e lifecycle.Event) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.state = s.state.After(e)
-	markerErr := setMarker(systemd.RunningMarker(s.root), s.state.Supervises)
+	markerErr := s.saveMarker()
 	data, _ := json.Marshal(s.state) // cannot fail for strings and flags
 	if err := atomicfile.Write(s.file(), data, 0o600); err != nil {
 		s.log.Warn("failed to save the state of cluster services; a restart of gpcsd may cancel a stop", "err", err)
@@ -67,8 +71,16 @@ func (s *lifeStore) apply(e lifecycle.Event) error {
 	return nil
 }
 
-// note is like apply, but logs the error.
-func (s *lifeStore) note(e lifecycle.Event) {
+// saveMarker stores State.Supervises. The marker is not empty; see load.
+func (s *lifeStore) saveMarker() error {
+	if s.state.Supervises {
+		return atomicfile.Write(systemd.RunningMarker(s.root), []byte("\n"), 0o644)
+	}
+	return setMarker(systemd.RunningMarker(s.root), false)
+}
+
+// applyOrLog is like apply, but logs the error.
+func (s *lifeStore) applyOrLog(e lifecycle.Event) {
 	if err := s.apply(e); err != nil {
 		s.log.Warn("failed to save the state of cluster services", "err", err)
 	}

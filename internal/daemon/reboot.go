@@ -96,6 +96,8 @@ func (d *Daemon) rebootFor(i *instance, job *rebootjob.Job) {
 // leaveFor stops cluster services for a rolling reboot. Unlike a normal stop, it fails if the node cannot announce a
 // clean departure. left reports whether cluster services were stopped.
 func (d *Daemon) leaveFor(i *instance, job *rebootjob.Job) (left bool, err error) {
+	i.isRebooting.Store(true)
+	defer i.isRebooting.Store(false)
 	if err := d.evacuate(i.life.ctx); err != nil {
 		return false, fmt.Errorf("stop resources: %w", err)
 	}

@@ -57,7 +57,7 @@ func (d *Daemon) runCommand(ctx context.Context, c api.ClusterCommand) error {
 		}
 		return d.withCommandLock(func() error {
 			if d.current() == nil && d.life.get().Evacuate { // otherwise the evacuator cancels the stop
-				d.life.note(lifecycle.Evacuation{})
+				d.life.applyOrLog(lifecycle.Evacuation{})
 			}
 			return errors.Join(d.setDeviceStopped(false), start())
 		})
@@ -135,7 +135,7 @@ func (d *Daemon) tryStart() error {
 	}
 	before := d.life.get()
 	if err := d.life.apply(lifecycle.Starting{}); err != nil {
-		d.life.note(lifecycle.StartFailed{Before: before})
+		d.life.applyOrLog(lifecycle.StartFailed{Before: before})
 		return err
 	}
 	crashes := crashloop.NewCounter(d.opts.Root)
@@ -149,9 +149,8 @@ func (d *Daemon) tryStart() error {
 		return errors.Join(err, d.life.apply(lifecycle.StartFailed{Before: before}))
 	}
 	d.stopRetrying()
-	if before.Evacuate { // before the node joins, so that the DC gets the request together with the operation record
-		d.log.Info("resuming the shutdown after a restart of cluster services")
-		i.resources.evacuator.Start()
+	if before.Evacuate {
+		d.resumeEvacuation(i)
 	}
 	i.start(d)
 	d.mu.Lock()
@@ -190,7 +189,7 @@ func (d *Daemon) resumeServices() error {
 	if err == nil {
 		return nil
 	}
-	d.life.note(lifecycle.RestartFailed{})
+	d.life.applyOrLog(lifecycle.RestartFailed{})
 	d.retryStart(minStartRetry)
 	return fmt.Errorf("cluster services stopped and cannot be started again: %w. Resources were left unchanged. "+
 		"gpcsd keeps trying until you have fixed the problem", err)

@@ -99,11 +99,24 @@ func (d *Daemon) evacuate(ctx context.Context) error {
 	}
 }
 
-// checkUnsupervised returns an error if resources may be running although cluster services have failed to restart. Only
+// resumeEvacuation continues the stop of an earlier instance. It must be called before i starts, so that the DC gets the
+// request together with the operation record.
+func (d *Daemon) resumeEvacuation(i *instance) {
+	d.log.Info("resuming the shutdown after a restart of cluster services")
+	attempt := i.resources.evacuator.Start()
+	d.work.Go(func() {
+		if <-attempt.Done(); attempt.Err() != nil && i.life.ctx.Err() == nil {
+			d.log.Warn("the shutdown has ended, and this node stays in the cluster", "err", attempt.Err())
+		}
+		d.units.Changed()
+	})
+}
+
+// checkUnsupervised returns an error if resources may be running although cluster services have not restarted. Only
 // the DC can stop them safely, because this node's CIB may be outdated. A kill removes the run marker, and thereby
 // accepts that they keep running. The caller must hold d.commands.
 func (d *Daemon) checkUnsupervised() error {
-	if d.current() != nil || !d.life.get().Supervises {
+	if state := d.life.get(); d.current() != nil || !state.Supervises && state.Phase != lifecycle.Fenced {
 		return nil
 	}
 	active, err := executor.NewStore(d.opts.Root).Active()

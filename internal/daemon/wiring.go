@@ -138,7 +138,7 @@ func (i *instance) addServices(d *Daemon, events *queue.Queue[any], wasDownBrief
 	r.evacuator = evacuation.New(ctx, evacuation.Options{Log: i.log, NodeID: n.inCIB().ID, NodeName: n.name,
 		Cluster: i.cluster, Scores: i.attributes.promotion, Change: changeAttribute, Active: r.guard.activeManaged,
 		Resubmit: r.executor.Resubmit, Group: group,
-		Requested: func(on bool) { d.life.note(lifecycle.Evacuation{Requested: on}) }})
+		Requested: func(on bool) { d.life.applyOrLog(lifecycle.Evacuation{Requested: on && !i.isRebooting.Load()}) }})
 	r.guard.cluster, r.guard.executor, r.guard.evacuator = i.cluster, r.executor, r.evacuator
 	r.refresher = refresh.New(refresh.Options{Log: i.log, NodeName: n.name, Cluster: i.cluster})
 	r.virtualIPs = virtualip.New(virtualip.Options{Log: i.log, NodeName: n.name, Cluster: i.cluster, Runner: r.runner,

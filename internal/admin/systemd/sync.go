@@ -37,6 +37,8 @@ func (k *Keeper) Sync(ctx context.Context) {
 	done := make(chan struct{})
 	select {
 	case k.syncRequests <- done:
+	case <-k.exited:
+		return
 	case <-ctx.Done():
 		k.Changed()
 		return
@@ -49,6 +51,7 @@ func (k *Keeper) Sync(ctx context.Context) {
 
 // Run synchronizes the units after each change until ctx is done.
 func (k *Keeper) Run(ctx context.Context) error {
+	defer close(k.exited)
 	retry := time.NewTimer(time.Hour)
 	defer retry.Stop()
 	for tries := 0; ; {

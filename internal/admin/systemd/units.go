@@ -59,6 +59,7 @@ type Keeper struct {
 
 	changed      chan struct{}
 	syncRequests chan chan struct{}
+	exited       chan struct{} // closed when Run has returned
 
 	mu  sync.Mutex // guards the following
 	job job        // the job that the Keeper has queued and is waiting for; zero if none
@@ -69,7 +70,8 @@ type job struct{ do, component string }
 
 // New returns a Keeper.
 func New(o Options) *Keeper {
-	k := &Keeper{opts: o, changed: make(chan struct{}, 1), syncRequests: make(chan chan struct{}), connect: connect}
+	k := &Keeper{opts: o, changed: make(chan struct{}, 1), syncRequests: make(chan chan struct{}),
+		exited: make(chan struct{}), connect: connect}
 	k.present = k.installed
 	return k
 }

@@ -80,6 +80,7 @@ func (e *Evacuator) Evacuated() bool { return e.evacuated.Load() }
 
 // Attempt is one attempt to stop or move all resources of this node before cluster services stop.
 type Attempt struct {
+	ctx    context.Context // ends when the attempt is canceled or has failed
 	cancel context.CancelCauseFunc
 	done   chan struct{} // closed when the attempt has succeeded or failed
 	exited chan struct{} // closed when the shutdown request is not renewed any more
@@ -112,7 +113,7 @@ func (e *Evacuator) Start() *Attempt {
 		return e.attempt
 	}
 	ctx, cancel := context.WithCancelCause(e.ctx)
-	a := &Attempt{cancel: cancel, done: make(chan struct{}), exited: make(chan struct{})}
+	a := &Attempt{ctx: ctx, cancel: cancel, done: make(chan struct{}), exited: make(chan struct{})}
 	e.attempt, e.released = a, make(chan struct{}, 1) // the new channel drops a stale signal from the DC
 	e.opts.Requested(true)
 	e.opts.Group.Go(func() error {
@@ -177,7 +178,10 @@ func (e *Evacuator) renewShutdownRequest(ctx context.Context) {
 // JoinChanges returns the CIB operation that repeats the shutdown request, if there is one. A joining node submits it with its
 // operation record, so that the DC places nothing here in between.
 func (e *Evacuator) JoinChanges() []cib.Op {
-	if !e.Requested() {
+	e.mu.Lock()
+	a := e.attempt
+	e.mu.Unlock()
+	if a == nil || a.ctx.Err() != nil {
 		return nil
 	}
 	return []cib.Op{attr.Set(e.opts.NodeID, "shutdown", strconv.FormatInt(e.nextShutdownTime(time.Now()), 10))}
@@ -292,6 +296,9 @@ func (e *Evacuator) Cancel() error {
 	e.mu.Lock()
 	a := e.attempt
 	e.mu.Unlock()
+	if a == nil && controller.WantsToLeave(e.opts.Cluster.Document(), e.opts.NodeID) { // a join has overtaken a cancellation
+		return e.withdrawShutdownRequest()
+	}
 	if a == nil {
 		return nil
 	}
