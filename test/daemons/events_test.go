@@ -1,0 +1,115 @@
+package daemons
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"time"
+)
+
+// event is a command of the administrator or a failure of a service. It returns when the command has returned.
+type event func(*session)
+
+// session is an administrator's shell on a node.
+type session struct {
+	*cluster
+	on *node
+	// isPatient is true if faults may make a command fail. The administrator then repeats it on another node.
+	isPatient bool
+}
+
+// run runs a command until it succeeds, and then changes the intent.
+func (s *session) run(line string, change func(*intent)) {
+	for attempt := 1; ; attempt++ {
+		s.note("* on %s: pcs %s", s.on.Name, line)
+		output, ok := s.pcs(s.on, line)
+		if ok {
+			s.locked(func() { change(&s.want); s.lastChange = time.Now() })
+			return
+		}
+		if s.note("* the command failed: %s", output); !s.isPatient || attempt == 100 || s.hasEnded() {
+			s.violate("lost request: pcs %s: %s", line, output)
+			return
+		}
+		time.Sleep(3 * time.Second)
+		s.on = s.liveMember(attempt)
+	}
+}
+
+func command(line string) event { return func(s *session) { s.run(line, func(*intent) {}) } }
+
+func setMode(rsc, mode string) event {
+	return func(s *session) { s.run("resource update "+rsc+" mode="+mode, func(i *intent) { i.modes[rsc] = mode }) }
+}
+
+func setDisabled(rsc string, on bool) event {
+	verb := map[bool]string{true: "disable", false: "enable"}[on]
+	return func(s *session) { s.run("resource "+verb+" "+rsc, func(i *intent) { i.disabled[rsc] = on }) }
+}
+
+func setStandby(node string, on bool) event {
+	verb := map[bool]string{true: "standby", false: "unstandby"}[on]
+	return func(s *session) { s.run("node "+verb+" "+node, func(i *intent) { i.standby[node] = on }) }
+}
+
+func setMaintenance(on bool) event {
+	return func(s *session) {
+		s.run(fmt.Sprint("property set maintenance-mode=", on), func(i *intent) { i.inMaintenance = on })
+	}
+}
+
+func banPrimary(node string) event {
+	return func(s *session) {
+		s.run("resource ban db-clone "+node+" --promoted", func(i *intent) { i.banned = node })
+	}
+}
+
+func clearBans(s *session) { s.run("resource clear db-clone", func(i *intent) { i.banned = "" }) }
+
+// setStopped stops or starts the cluster services of a node, with a command on that node.
+func setStopped(node string, on bool) event {
+	line := map[bool]string{true: "cluster stop --force", false: "cluster start"}[on]
+	return func(s *session) {
+		local := session{cluster: s.cluster, on: s.node(node)}
+		local.run(line, func(i *intent) { i.stopped[node] = on })
+	}
+}
+
+// crashService ends a service, or the primary of db. If failStart is true, its next start on that node fails too.
+func crashService(rsc string, failStart bool) event {
+	return func(s *session) {
+		s.locked(func() {
+			for _, n := range s.nodes {
+				if i := n.instances[rsc]; i != nil && i.isExclusive {
+					s.note("* %s crashes on %s", rsc, n.Name)
+					delete(n.instances, rsc)
+					n.failNext[rsc+" start"] = failStart
+				}
+			}
+		})
+	}
+}
+
+// randomEpisode returns events that end with nothing disabled, banned or in standby. serial makes its parameters unique.
+// Cluster services are stopped only if mayStop is true.
+func randomEpisode(r *rand.Rand, l layout, serial int, mayStop bool) []event {
+	pick := func(choices ...string) string { return choices[r.IntN(len(choices))] }
+	member, mode := memberName(r.IntN(l.members)), fmt.Sprint("m", serial+1)
+	anyNode := member
+	if l.remote {
+		anyNode = pick(member, remoteNode)
+	}
+	episodes := [][]event{
+		{setMode(pick("solo", "fs", "db"), mode)},
+		{setDisabled("web", true), setDisabled("web", false)},
+		{setStandby(anyNode, true), setStandby(anyNode, false)},
+		{banPrimary(member), clearBans},
+		{setMaintenance(true), setMode(pick("solo", "fs"), mode), setMaintenance(false)},
+		{crashService(pick("solo", "fs", "db"), false), command("resource cleanup")},
+		{crashService("solo", true), command("resource cleanup")},
+		{command("cluster reload corosync")},
+	}
+	if mayStop {
+		episodes = append(episodes, []event{setStopped(member, true), setStopped(member, false)})
+	}
+	return episodes[r.IntN(len(episodes))]
+}

@@ -1,0 +1,114 @@
+package daemons
+
+import (
+	"math/rand/v2"
+	"sync"
+	"time"
+)
+
+// runFaults lets an administrator work while faults overlap. It then checks that the cluster recovers.
+func (c *cluster) runFaults(r *rand.Rand) {
+	const rounds = 3
+	for round := 0; round < rounds && c.settle(); round++ {
+		c.note("== round %d", round+1)
+		var work sync.WaitGroup
+		episode, shell := randomEpisode(r, c.layout, round, false), c.liveMember(r.IntN(c.members))
+		work.Go(func() {
+			for _, e := range episode {
+				e(&session{cluster: c, on: shell, isPatient: true})
+				time.Sleep(monitorInterval)
+			}
+		})
+		for range 1 + r.IntN(3) {
+			fault := c.randomFault(r, c.awaitCall(r))
+			work.Go(fault)
+		}
+		work.Wait()
+		c.repair()
+		if c.settle() {
+			c.checkStatus()
+		}
+	}
+}
+
+// awaitCall waits until an agent call begins or ends, or for a few seconds. It returns the node of the call, or a random one.
+func (c *cluster) awaitCall(r *rand.Rand) *node {
+	called, skip := make(chan string, 1), r.IntN(8)
+	c.locked(func() {
+		c.onCall = func(what call, _ bool) {
+			if skip--; skip == -1 {
+				called <- what.node
+			}
+		}
+	})
+	defer c.locked(func() { c.onCall = nil })
+	target, keepsTarget := c.nodes[r.IntN(len(c.nodes))], r.IntN(2) == 0
+	select {
+	case name := <-called:
+		if !keepsTarget {
+			target = c.node(name)
+		}
+	case <-time.After(time.Duration(r.IntN(6000)) * time.Millisecond):
+	}
+	if target.Name == guestNode {
+		return c.nodes[0]
+	}
+	return target
+}
+
+// randomFault returns a function that injects a fault, and returns when the fault has ended.
+func (c *cluster) randomFault(r *rand.Rand, n *node) func() {
+	length, kind := time.Duration(r.IntN(15000))*time.Millisecond, r.IntN(6)
+	if !n.isMember {
+		kind = 3 + kind%2
+	}
+	switch kind {
+	case 0, 1:
+		return func() { c.restart(n, kind == 1) }
+	case 2:
+		return func() {
+			c.locked(func() { n.downtime = length })
+			c.restart(n, true)
+			time.Sleep(length)
+		}
+	case 3:
+		return func() {
+			c.isolate(n, true)
+			time.Sleep(length)
+			c.isolate(n, false)
+		}
+	case 4:
+		return func() {
+			c.powerOff(n)
+			time.Sleep(bootTime + length)
+			c.boot(n)
+		}
+	}
+	return func() { // the failed stop gets the node fenced
+		c.locked(func() { n.failNext["solo stop"] = true })
+		crashService("solo", false)(&session{cluster: c})
+		time.Sleep(2 * monitorInterval)
+		c.locked(func() { clear(n.failNext) })
+	}
+}
+
+func (c *cluster) isolate(n *node, cut bool) {
+	c.note("* %s is isolated: %t", n.Name, cut)
+	for _, other := range c.nodes {
+		if other != n {
+			c.world.SetCut(n.Host, other.Host, cut)
+		}
+	}
+}
+
+// repair does what an administrator does after an incident: it switches on the nodes that are still off, and clears the
+// failures that keep a resource from a node.
+func (c *cluster) repair() {
+	time.Sleep(2 * bootTime)
+	for _, n := range c.nodes {
+		if c.locked(func() { clear(n.failNext) }); n.Name != guestNode {
+			c.boot(n)
+		}
+	}
+	command("resource cleanup")(&session{cluster: c, on: c.liveMember(0), isPatient: true})
+}

@@ -1,0 +1,99 @@
+package daemons
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+var (
+	firstSeed = flag.Uint64("from", 1, "first seed of TestHistories")
+	seeds     = flag.Uint64("seeds", 4, "number of seeds of TestHistories")
+	limit     = flag.Duration("for", 0, "start no history after this time")
+	traceDir  = flag.String("traces", os.TempDir(), "directory for the traces of failed histories")
+	keepAll   = flag.Bool("keep", false, "also keep the traces of histories that pass")
+)
+
+// The simulated hosts have names such as node1. Code that bypasses machine.Machine must not look them up on the real network.
+func TestMain(m *testing.M) {
+	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
+		panic("a simulated process has used the real resolver")
+	}}
+	os.Exit(m.Run())
+}
+
+// An odd seed selects a history that is compared with and without its restarts, and an even one a history of faults.
+func TestHistories(t *testing.T) {
+	began := time.Now()
+	for seed := *firstSeed; seed < *firstSeed+*seeds && (*limit == 0 || time.Since(began) < *limit); seed++ {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			r := rand.New(rand.NewPCG(seed, 0))
+			l := randomLayout(r)
+			if seed%2 == 1 {
+				checkRestarts(t, l, seed, randomSteps(r, l)...)
+			} else {
+				simulate(t, newTrace(t), l, seed, func(c *cluster) { c.runFaults(r) })
+			}
+		})
+	}
+}
+
+// checkRestarts runs steps with and without their restarts, and compares the outcomes.
+func checkRestarts(t *testing.T, l layout, seed uint64, steps ...step) {
+	tr := newTrace(t)
+	var reference []outcome
+	if simulate(t, tr, l, seed, func(c *cluster) { reference = c.runSteps(steps, nil) }); !t.Failed() {
+		tr.add("\n==== The same steps with restarts\n")
+		simulate(t, tr, l, seed, func(c *cluster) { c.runSteps(steps, reference) })
+	}
+}
+
+// newTrace returns a trace that is saved if the test fails.
+func newTrace(t *testing.T) *trace {
+	tr := &trace{}
+	t.Cleanup(func() {
+		if t.Failed() || *keepAll {
+			name := filepath.Join(*traceDir, "gpcs-"+strings.ReplaceAll(t.Name(), "/", "-")+".trace")
+			check(os.MkdirAll(*traceDir, 0o755))
+			check(os.WriteFile(name, tr.text.Bytes(), 0o644))
+			t.Log("the trace is in", name)
+		}
+	})
+	return tr
+}
+
+// stallLimit is how long a history may take in real time. The virtual clock stops while a goroutine spins or waits for a mutex.
+var stallLimit = flag.Duration("stall", 5*time.Minute, "real time after which a history counts as stalled")
+
+// simulate boots a cluster, passes it to script, and reports the violations.
+func simulate(t *testing.T, tr *trace, l layout, seed uint64, script func(*cluster)) {
+	certificate()
+	dir, err := os.MkdirTemp("/dev/shm", "gpcs") // the daemons sync many files
+	if err != nil {
+		dir = t.TempDir()
+	}
+	defer os.RemoveAll(dir)
+	defer time.AfterFunc(*stallLimit, func() {
+		debug.SetTraceback("all")
+		panic(t.Name() + ": the virtual clock has stopped")
+	}).Stop()
+	var violations []string
+	synctest.Test(t, func(*testing.T) {
+		c := newCluster(dir, l, seed, tr)
+		script(c)
+		c.end()
+		violations = c.violations
+	})
+	if len(violations) > 0 {
+		t.Error(violations[0])
+	}
+}

@@ -1,0 +1,122 @@
+package daemons
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"time"
+)
+
+// layout describes a cluster. It has these resources:
+//
+//	db    a promotable clone with notifications, on every node except the guest
+//	app   a group of fs and web, on the node with the promoted db
+//	solo  an independent resource, which prefers the guest node and then the remote node
+//	vm    the machine of the guest node, if there is one
+type layout struct {
+	members         int
+	remote, guest   bool
+	fabric          bool // the fence device cuts off the storage instead of the power
+	permanentScores bool
+	shortToken      bool
+}
+
+const (
+	remoteNode      = "far"
+	guestNode       = "guest"
+	monitorInterval = 4 * time.Second
+)
+
+func randomLayout(r *rand.Rand) layout {
+	l := layout{members: 2 + min(r.IntN(3), 1), permanentScores: r.IntN(3) == 0, shortToken: r.IntN(2) == 0}
+	switch r.IntN(6) {
+	case 0, 1:
+		l.remote = true
+	case 2:
+		l.guest = true
+	case 3:
+		l.fabric = true
+	}
+	return l
+}
+
+func memberName(i int) string { return fmt.Sprint("node", i+1) }
+
+func (l layout) corosyncConf() string {
+	var b strings.Builder
+	b.WriteString("totem {\nversion: 2\ncluster_name: lab\ntransport: knet\n")
+	if l.shortToken {
+		b.WriteString("token: 1000\n")
+	}
+	b.WriteString("}\nquorum {\nprovider: corosync_votequorum\n")
+	if l.members == 2 {
+		b.WriteString("two_node: 1\n")
+	}
+	b.WriteString("}\nnodelist {\n")
+	for i := range l.members {
+		fmt.Fprintf(&b, "node {\nring0_addr: %s\nname: %[1]s\nnodeid: %d\n}\n", memberName(i), i+1)
+	}
+	return b.String() + "}\n"
+}
+
+// pairs returns an attribute set. The values alternate with their names.
+func pairs(tag, id string, values ...string) string {
+	text := ""
+	for i := 0; i < len(values); i += 2 {
+		text += fmt.Sprintf(`<nvpair id="%s-%s" name="%[2]s" value="%s"/>`, id, values[i], values[i+1])
+	}
+	return fmt.Sprintf(`<%s id="%s">%s</%[1]s>`, tag, id, text)
+}
+
+func primitive(id, agent, content, moreOperations string) string {
+	return fmt.Sprintf(`<primitive id="%s" class="ocf" provider="sim" type="%s">%s%s<operations><op id="%[1]s-monitor" name="monitor" interval="%[5]s"/>`+
+		`%s</operations></primitive>`, id, agent, pairs("instance_attributes", id+"-params", "mode", firstMode), content, monitorInterval, moreOperations)
+}
+
+func prefers(rsc, node string, score int) string {
+	return fmt.Sprintf(`<rsc_location id="%s-on-%s" rsc="%[1]s" node="%[2]s" score="%d"/>`, rsc, node, score)
+}
+
+// cib returns the configuration. No two nodes have the same score, so that the placement does not depend on the timing.
+func (l layout) cib() string {
+	const never = -1000000
+	var nodes, constraints string
+	var fenced []string
+	for i := range l.members {
+		name := memberName(i)
+		nodes += fmt.Sprintf(`<node id="%d" uname="%s"/>`, i+1, name)
+		fenced = append(fenced, name)
+		constraints += prefers("solo", name, 10*(i+1))
+		if l.remote {
+			constraints += prefers(remoteNode, name, 10*(l.members-i))
+		}
+		if l.guest {
+			constraints += prefers("vm", name, 10*(i+1))
+		}
+	}
+	resources := `<clone id="db-clone">` + pairs("meta_attributes", "db-meta", "promotable", "true", "notify", "true") +
+		primitive("db", databaseAgent, "", `<op id="db-promoted" name="monitor" interval="3s" role="Promoted"/>`) + `</clone>` +
+		`<group id="app">` + primitive("fs", serviceAgent, "", "") + primitive("web", serviceAgent, "", "") + `</group>` +
+		primitive("solo", serviceAgent, "", "")
+	constraints += `<rsc_colocation id="app-with-db" rsc="app" with-rsc="db-clone" with-rsc-role="Promoted" score="INFINITY"/>` +
+		`<rsc_order id="app-after-db" first="db-clone" first-action="promote" then="app" then-action="start"/>`
+	if l.remote {
+		fenced = append(fenced, remoteNode)
+		resources += `<primitive id="far" class="ocf" provider="pacemaker" type="remote">` +
+			pairs("instance_attributes", "far-params", "reconnect_interval", "10s") +
+			`<operations><op id="far-monitor" name="monitor" interval="4s" timeout="10s"/></operations></primitive>`
+		constraints += prefers("solo", remoteNode, 500)
+	}
+	if l.guest {
+		resources += primitive("vm", machineAgent, pairs("meta_attributes", "vm-meta", "remote-node", guestNode), "")
+		constraints += prefers("solo", guestNode, 500) + prefers("db-clone", guestNode, never)
+	}
+	device := pairs("instance_attributes", "fence-params", "pcmk_host_list", strings.Join(fenced, " "))
+	if l.fabric {
+		device += pairs("meta_attributes", "fence-meta", "provides", "unfencing")
+	}
+	return `<cib validate-with="pacemaker-3.9" crm_feature_set="3.19.0" epoch="5" admin_epoch="0" num_updates="0"><configuration>` +
+		`<crm_config/><nodes>` + nodes + `</nodes><resources><primitive id="fence" class="stonith" type="` + fenceAgent + `">` + device +
+		`</primitive>` + resources + `</resources><constraints>` + constraints + `</constraints><rsc_defaults>` +
+		pairs("meta_attributes", "defaults", "resource-stickiness", "100") + `</rsc_defaults></configuration><status/></cib>`
+}

@@ -1,0 +1,150 @@
+package daemons
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+// step is an event with a restart of gpcsd. A history of steps runs twice, with and without its restarts.
+type step struct {
+	event   event
+	shell   int // selects the member on which the administrator works
+	restart restart
+}
+
+// restart describes a restart of gpcsd. It is aimed at the first agent call that contains the text at, if that is set.
+// Otherwise nth selects one of the calls of the run without restarts, or the time after the last one.
+type restart struct {
+	nodes []string // nil means all members
+	kill  bool
+	at    string
+	nth   int
+	atEnd bool          // aim at the end of the call instead of its beginning
+	delay time.Duration // after that moment
+}
+
+func randomSteps(r *rand.Rand, l layout) (steps []step) {
+	for episode := 0; len(steps) < 4; episode++ {
+		for _, e := range randomEpisode(r, l, episode, true) {
+			plan := restart{kill: r.IntN(3) == 0, nth: r.IntN(1000), atEnd: r.IntN(3) == 0,
+				delay: []time.Duration{0, time.Millisecond, 50 * time.Millisecond}[r.IntN(3)]}
+			if r.IntN(4) > 0 {
+				plan.nodes = []string{memberName(r.IntN(l.members))}
+			}
+			steps = append(steps, step{event: e, shell: r.IntN(l.members), restart: plan})
+		}
+	}
+	return steps
+}
+
+// outcome is what the agents and the administrator see of one step.
+type outcome struct {
+	calls  []call
+	status []string
+}
+
+// runSteps returns the outcome of each step, until a check fails. If reference is nil, it omits the restarts. Otherwise it
+// compares each outcome with the reference.
+func (c *cluster) runSteps(steps []step, reference []outcome) (outcomes []outcome) {
+	if !c.settle() {
+		return nil
+	}
+	for i, s := range steps {
+		c.note("== step %d", i+1)
+		var restarted sync.WaitGroup
+		fire := func() {}
+		if c.locked(func() { c.calls = nil }); reference != nil {
+			fire = c.aim(s.restart, len(reference[i].calls), &restarted)
+		}
+		c.runWithClients(s)
+		c.settle()
+		fire() // if no call has matched
+		if restarted.Wait(); !c.settle() {
+			break
+		}
+		got := outcome{status: c.checkStatus()}
+		c.locked(func() { got.calls, c.onCall = c.calls, nil })
+		if outcomes = append(outcomes, got); reference != nil {
+			c.compare(got, reference[i])
+		}
+	}
+	return outcomes
+}
+
+// runWithClients runs a step's event while each member has an idle connection, and then waits for the cluster on all of them.
+func (c *cluster) runWithClients(s step) {
+	shell := c.liveMember(s.shell)
+	for _, n := range c.nodes[:c.members] {
+		openIdleConnection(shell, n)
+	}
+	s.event(&session{cluster: c, on: shell})
+	var waiting sync.WaitGroup
+	for i, n := range c.nodes[:c.members] {
+		if c.liveMember(i) == n {
+			waiting.Go(func() { command("status wait 120")(&session{cluster: c, on: n}) })
+		}
+	}
+	waiting.Wait()
+}
+
+// aim arranges a restart during a step that has the given number of calls. The result starts the restart, unless it has
+// begun. done tracks it.
+func (c *cluster) aim(r restart, calls int, done *sync.WaitGroup) (fire func()) {
+	fire = sync.OnceFunc(func() {
+		done.Go(func() {
+			time.Sleep(r.delay)
+			for _, n := range c.nodes[:c.members] {
+				if r.nodes == nil || slices.Contains(r.nodes, n.Name) {
+					c.restart(n, r.kill)
+				}
+			}
+			c.locked(func() { c.lastChange = time.Now() })
+		})
+	})
+	seen := 0
+	c.locked(func() {
+		c.onCall = func(what call, ended bool) {
+			if ended != r.atEnd {
+				return
+			}
+			if r.at != "" && strings.Contains(what.String(), r.at) || r.at == "" && seen == r.nth%(calls+1) {
+				fire()
+			}
+			seen++
+		}
+	})
+	return fire
+}
+
+// compare checks that each agent got the same calls in the same order, and that the status is the same.
+func (c *cluster) compare(got, want outcome) {
+	byAgent := func(calls []call) map[string][]string {
+		actions := map[string][]string{}
+		for _, call := range calls {
+			agent := fmt.Sprintf("%s on %s", call.rsc, call.node)
+			actions[agent] = append(actions[agent], call.action)
+		}
+		return actions
+	}
+	with, without := byAgent(got.calls), byAgent(want.calls)
+	all := maps.Clone(with)
+	maps.Copy(all, without)
+	for _, agent := range slices.Sorted(maps.Keys(all)) {
+		if !slices.Equal(with[agent], without[agent]) {
+			c.violate("changed calls: %s got %q instead of %q", agent, with[agent], without[agent])
+			return
+		}
+	}
+	if !slices.Equal(got.status, want.status) {
+		c.violate("changed status: it has %q and lacks %q", except(got.status, want.status), except(want.status, got.status))
+	}
+}
+
+func except(list, other []string) []string {
+	return slices.DeleteFunc(slices.Clone(list), func(s string) bool { return slices.Contains(other, s) })
+}

@@ -1,0 +1,47 @@
+package daemons
+
+import "testing"
+
+// Each script is a fault that TestHistories has found. It runs with SIGTERM and with SIGKILL.
+func TestRestart(t *testing.T) {
+	const settled = "no call matches, so the restart follows the last one"
+	pair, first, second := layout{members: 2}, []string{"node1"}, []string{"node2"}
+	withoutNotifications := command("resource meta db-clone notify=false") // a restart during an action can lose them
+	afterwards := func(nodes []string) step { return step{event: func(*session) {}, restart: restart{nodes: nodes}} }
+	for name, c := range map[string]struct {
+		layout
+		steps []step
+	}{
+		"clients do not delay the exit": {layout{members: 2, shortToken: true},
+			[]step{{event: setDisabled("web", true), restart: restart{nodes: first, at: "web stop"}}}},
+		"a changed parameter takes effect": {pair,
+			[]step{{event: setMode("fs", "m1"), restart: restart{nodes: first, at: "web stop"}}}},
+		"a change in maintenance takes effect": {pair,
+			[]step{{event: setMaintenance(true), restart: restart{nodes: first}}, {event: setMode("solo", "m1")},
+				{event: setMaintenance(false), restart: restart{nodes: first, at: settled}}}},
+		"parameters of the start are no change": {pair,
+			[]step{{event: command("resource update solo op start OCF_CHECK_LEVEL=10"), restart: restart{at: settled}},
+				{event: setDisabled("solo", true), restart: restart{at: settled}}, {event: setDisabled("solo", false), restart: restart{at: settled}}}},
+		"a change outlasts the demotion": {pair,
+			[]step{{event: setMode("db", "m1"), restart: restart{nodes: second, at: settled}}}},
+		"a recovered failure stays until a cleanup": {pair,
+			[]step{{event: crashService("solo", false), restart: restart{at: settled}}, afterwards(second),
+				{event: command("resource cleanup"), restart: restart{at: settled}}}},
+		"a failed start counts": {pair,
+			[]step{{event: crashService("solo", true), restart: restart{at: "solo start", atEnd: true}}}},
+		"a stop continues and stays": {pair,
+			[]step{{event: withoutNotifications, restart: restart{at: settled}}, {event: setStopped("node2", true), shell: 1, restart: restart{nodes: second, at: "solo stop"}}, afterwards(second)}},
+		"a remote primary keeps its score": {layout{members: 2, remote: true},
+			[]step{{event: command("constraint location db-clone rule role=Promoted score=5000 #uname eq far"),
+				restart: restart{at: settled}}}},
+	} {
+		for signal, kill := range map[string]bool{"SIGTERM": false, "SIGKILL": true} {
+			t.Run(name+"/"+signal, func(t *testing.T) {
+				for i := range c.steps {
+					c.steps[i].restart.kill = kill
+				}
+				checkRestarts(t, c.layout, 1, c.steps...)
+			})
+		}
+	}
+}
