@@ -161,6 +161,9 @@ nemesis: build ## Inject faults into sandbox clusters for MINUTES and check the 
 	scripts/setup tc
 	$(GO) run ./test/nemesis -setup $(SETUP) -minutes $(MINUTES) $(if $(filter file,$(origin NODES)),,-nodes $(NODES))
 
+explore: ## Run the simulator and whole daemons on fresh seeds for MINUTES, and keep the traces of failures
+	GO='$(GO)' scripts/explore $(MINUTES) dist/explore
+
 # The CIB before each mispredicted step is saved in the directory KEEP, if it is set.
 STEPS ?= 500
 check-plan: setup ## Compare 'pcs plan' with the result of STEPS random commands and node losses (root)
