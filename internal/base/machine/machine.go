@@ -64,7 +64,7 @@ type Datagrams interface {
 	// Split opens a second socket on the same address and port. It receives the datagrams whose first byte is at least
 	// firstByte, which Receive then no longer returns.
 	Split(ctx context.Context, firstByte byte) (DatagramReader, DatagramSender, error)
-	// JoinGroup opens a socket that receives what is sent to a multicast or broadcast address, on the same interface
+	// JoinGroup opens a socket that receives the datagrams for a multicast or broadcast address, on the same interface
 	// and port.
 	JoinGroup(group netip.Addr) (DatagramReader, error)
 }
