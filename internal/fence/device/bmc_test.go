@@ -26,7 +26,7 @@ import (
 type testBMC struct {
 	*bmc.BMC
 	host, port string
-	machine    *machine
+	machine    *chassis
 	socket     *slowSocket
 
 	mu sync.Mutex
@@ -57,14 +57,14 @@ func (s *slowSocket) WriteTo(response []byte, to net.Addr) (int, error) {
 	return s.PacketConn.WriteTo(response, to)
 }
 
-// machine records its power commands. It rejects those that do not change its state, as some BMCs do.
-type machine struct {
+// chassis records its power commands. It rejects those that do not change its state, as some BMCs do.
+type chassis struct {
 	mock.Chassis
 	mu       sync.Mutex
 	commands []string
 }
 
-func (m *machine) record(ctx context.Context, command string, needsOn bool) error {
+func (m *chassis) record(ctx context.Context, command string, needsOn bool) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.commands = append(m.commands, command)
@@ -74,16 +74,16 @@ func (m *machine) record(ctx context.Context, command string, needsOn bool) erro
 	return nil
 }
 
-func (m *machine) SetPower(ctx context.Context, on bool) error {
+func (m *chassis) SetPower(ctx context.Context, on bool) error {
 	if err := m.record(ctx, map[bool]string{true: "up", false: "down"}[on], !on); err != nil {
 		return err
 	}
 	return m.Chassis.SetPower(ctx, on)
 }
 
-func (m *machine) PowerCycle(ctx context.Context) error { return m.record(ctx, "cycle", true) }
+func (m *chassis) PowerCycle(ctx context.Context) error { return m.record(ctx, "cycle", true) }
 
-func (m *machine) log() string {
+func (m *chassis) log() string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return strings.Join(m.commands, " ")
@@ -108,7 +108,7 @@ func startBMCAt(t *testing.T, host string) *testBMC {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := &testBMC{host: host, machine: &machine{Chassis: mock.Chassis{On: true}}}
+	b := &testBMC{host: host, machine: &chassis{Chassis: mock.Chassis{On: true}}}
 	_, b.port, _ = net.SplitHostPort(front.LocalAddr().String())
 	b.BMC = bmc.New(bmc.DeviceInfo{DeviceID: 32, IPMIVersion: 0x20}, [16]byte{1}, &board{mock.New(), b.machine})
 	b.Sessions = bmc.NewSessionStoreWithOptions(clock.Real, bmc.WithMaxSessions(1))
