@@ -8,7 +8,6 @@ import (
 	"os"
 	"time"
 
-	"gpcs/internal/api"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cluster"
@@ -78,32 +77,33 @@ const reprobeTimeout = time.Minute
 // restart stops i, so it runs in a goroutine of the daemon.
 func (d *Daemon) restartAfterFencing(i *instance, f ownFencing) {
 	d.work.Go(func() {
-		replaced := false
 		err := d.withCommandLock(func() error {
-			if replaced = d.current() != i; replaced {
+			if d.current() != i {
 				return nil
 			}
 			if f.fabric {
 				return d.rejoinAfterFabricFencing(i, f.leave)
 			}
-			if err := d.killServices(lifecycle.Rejoining{}); err != nil {
+			if err := d.killServices(lifecycle.Rejoining{Leave: f.leave}); err != nil {
 				return err
 			}
-			err := d.resumeServices()
-			if err != nil && f.leave { // the node must not stay a member when a later attempt succeeds
-				d.life.applyOrLog(lifecycle.Evacuation{Requested: true})
-			}
-			return err
+			return d.resumeServices()
 		})
-		if err == nil && f.leave && !replaced && !f.fabric {
-			d.log.Error("this node was fenced while it was alive; leaving the cluster")
-			probeCtx, cancel := context.WithTimeout(d.ctx, reprobeTimeout)
-			_ = d.Idle(probeCtx) // a shutdown request takes effect only after the node has rejoined
-			cancel()
-			err = d.stopServices(d.ctx, api.ClusterCommand{})
-		}
 		if err != nil && d.ctx.Err() == nil {
 			d.log.Error("failed to restart cluster services after this node was fenced", "err", err)
+		}
+	})
+}
+
+// leaveAfterProbes makes a node that has survived its fencing leave the cluster, unless i ends first.
+func (d *Daemon) leaveAfterProbes(i *instance) {
+	d.log.Error("this node was fenced while it was alive; leaving the cluster")
+	d.work.Go(func() {
+		probing, cancel := context.WithTimeout(i.life.ctx, reprobeTimeout)
+		defer cancel()
+		_ = i.control.dc.WaitIdle(probing) // a shutdown request takes effect only after the node has rejoined
+		if i.life.ctx.Err() == nil {
+			d.depart()
 		}
 	})
 }

@@ -73,10 +73,14 @@ func (s *lifeStore) apply(e lifecycle.Event) error {
 
 // saveMarker stores State.Supervises. The marker is not empty; see load.
 func (s *lifeStore) saveMarker() error {
-	if s.state.Supervises {
-		return atomicfile.Write(systemd.RunningMarker(s.root), []byte("\n"), 0o644)
+	marker := systemd.RunningMarker(s.root)
+	if info, err := os.Stat(marker); s.state.Supervises && err == nil && info.Size() > 0 {
+		return nil
 	}
-	return setMarker(systemd.RunningMarker(s.root), false)
+	if err := setMarker(marker, s.state.Supervises); err != nil || !s.state.Supervises {
+		return err
+	}
+	return os.Truncate(marker, 1) // unlike a write, this works if /run is full
 }
 
 // applyOrLog is like apply, but logs the error.

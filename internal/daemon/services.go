@@ -56,7 +56,7 @@ func (d *Daemon) runCommand(ctx context.Context, c api.ClusterCommand) error {
 			start = d.startAtBoot
 		}
 		return d.withCommandLock(func() error {
-			if d.current() == nil && d.life.get().Evacuate { // otherwise the evacuator cancels the stop
+			if state := d.life.get(); d.current() == nil && (state.Evacuate || state.Leave) { // otherwise the evacuator cancels the stop
 				d.life.applyOrLog(lifecycle.Evacuation{})
 			}
 			return errors.Join(d.setDeviceStopped(false), start())
@@ -153,6 +153,9 @@ func (d *Daemon) tryStart() error {
 		d.resumeEvacuation(i)
 	}
 	i.start(d)
+	if before.Leave {
+		d.leaveAfterProbes(i)
+	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.instance = i

@@ -26,6 +26,8 @@ type State struct {
 	Phase Phase `json:"phase"`
 	// Evacuate is true from a stop command until the node has left, or a start command or a timeout has canceled the stop.
 	Evacuate bool `json:"evacuate,omitempty"`
+	// Leave is true if the node must leave the cluster once its resources have been probed, because of fencing-reaction.
+	Leave bool `json:"leave,omitempty"`
 	// Reason explains the phases Killed and Fenced in the status. It is empty after an administrator's command.
 	Reason string `json:"reason,omitempty"`
 	// Supervises is true while the other nodes expect this node to supervise its resources. A stop or a removal is refused
@@ -45,7 +47,7 @@ type (
 		Automatic bool
 	}
 	// Rejoining ends cluster services on a node that has survived its fencing, and that will start them as a new member.
-	Rejoining struct{}
+	Rejoining struct{ Leave bool }
 	// RestartFailed is a failed start directly after cluster services were ended for a reload or after a fencing. The
 	// resources are still running.
 	RestartFailed struct{}
@@ -64,20 +66,24 @@ type (
 func (s State) After(e Event) State { return e.apply(s) }
 
 func (Starting) apply(s State) State {
-	return State{Phase: Running, Evacuate: s.Evacuate, Supervises: true}
+	s.Phase, s.Reason, s.Supervises = Running, "", true
+	return s
 }
 
 func (e StartFailed) apply(State) State {
 	if e.Automatic {
-		return State{Phase: Retry, Evacuate: e.Before.Evacuate, Supervises: e.Before.Supervises}
+		e.Before.Phase, e.Before.Reason = Retry, ""
 	}
 	return e.Before
 }
 
-func (Rejoining) apply(s State) State { return State{Phase: Retry, Evacuate: s.Evacuate} }
+func (e Rejoining) apply(s State) State {
+	return State{Phase: Retry, Evacuate: s.Evacuate, Leave: s.Leave || e.Leave}
+}
 
 func (RestartFailed) apply(s State) State {
-	return State{Phase: Retry, Evacuate: s.Evacuate, Supervises: true}
+	s.Phase, s.Supervises = Retry, true
+	return s
 }
 
 func (CrashedTooOften) apply(s State) State {
@@ -86,7 +92,7 @@ func (CrashedTooOften) apply(s State) State {
 }
 
 func (e Evacuation) apply(s State) State {
-	s.Evacuate = e.Requested && s.WantsToRun()
+	s.Evacuate, s.Leave = e.Requested && s.WantsToRun(), e.Requested && s.Leave
 	return s
 }
 

@@ -17,9 +17,11 @@ func TestState_After(t *testing.T) {
 		"a stop outlasts a failed restart":        {evacuating, []Event{RestartFailed{}, Starting{}}, evacuating},
 		"a stop outlasts a crash loop":            {evacuating, []Event{CrashedTooOften{}, Starting{}}, evacuating},
 		"a stop outlasts a fencing":               {evacuating, []Event{Rejoining{}, Starting{}}, evacuating},
-		"a stop can be canceled":                  {running, []Event{Evacuation{true}, Evacuation{false}}, running},
-		"a finished stop ends with the services":  {evacuating, []Event{Ended{Phase: Stopped}, Starting{}}, running},
-		"a late evacuation is ignored":            {State{Phase: Killed}, []Event{Evacuation{true}, Starting{}}, running},
+		"a fenced node still has to leave": {running, []Event{Rejoining{Leave: true}, RestartFailed{}, Starting{}},
+			State{Phase: Running, Leave: true, Supervises: true}},
+		"a stop can be canceled":                 {running, []Event{Evacuation{true}, Evacuation{false}}, running},
+		"a finished stop ends with the services": {evacuating, []Event{Ended{Phase: Stopped}, Starting{}}, running},
+		"a late evacuation is ignored":           {State{Phase: Killed}, []Event{Evacuation{true}, Starting{}}, running},
 	} {
 		got := c.from
 		for _, e := range c.events {
