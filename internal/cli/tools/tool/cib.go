@@ -250,6 +250,9 @@ var cibErrorTable = []struct {
 // DescribeCIBError returns the exit status and the message for an error from a CIB change.
 func DescribeCIBError(err error) (status int, text string) {
 	for _, r := range cibErrorTable {
+		if errors.Is(err, r.is) && errors.Is(err, txn.ErrMayBeApplied) {
+			return r.status, r.text + " (an earlier attempt may have been applied)"
+		}
 		if errors.Is(err, r.is) {
 			return r.status, r.text
 		}
