@@ -85,6 +85,21 @@ func Histories(state *Element) []*Element {
 // Operations returns the lrm_rsc_op elements of a resource history.
 func Operations(history *Element) []*Element { return history.SelectElements("lrm_rsc_op") }
 
+// RecoveredTag is the name of the element that RecoveredFailure returns.
+const RecoveredTag = "recovered_failure"
+
+// RecoveredFailure returns the failure from which a resource had recovered before its node last joined, or nil. The element has
+// the attributes of an lrm_rsc_op, but is only shown. It must not decide anything, because the operations after it are missing.
+func RecoveredFailure(history *Element) *Element { return history.SelectElement(RecoveredTag) }
+
+// OperationsWithRecovered returns the Operations of a resource history, and its RecoveredFailure if it has one.
+func OperationsWithRecovered(history *Element) []*Element {
+	if e := RecoveredFailure(history); e != nil {
+		return append(Operations(history), e)
+	}
+	return Operations(history)
+}
+
 // NewTransient returns a new transient_attributes element with the given nvpairs. node is the node ID.
 func NewTransient(node string, pairs ...*Element) *Element {
 	set := NewElement("instance_attributes", "id", "status-"+node)
@@ -149,7 +164,7 @@ func Stopped(history *Element) bool {
 // They select everything except the lrm_resource elements that record a shutdown-lock.
 func PathsClearedOnJoin() []string {
 	const each = "lrm/lrm_resources/lrm_resource"
-	return []string{each + "[not(@shutdown-lock) or @shutdown-lock='0']", each + "/lrm_rsc_op"}
+	return []string{each + "[not(@shutdown-lock) or @shutdown-lock='0']", each + "/*"}
 }
 
 // SafeID replaces each character that is not allowed in an XML ID with a dot, as Pacemaker does.

@@ -34,7 +34,7 @@ func ReadFailures(doc *cib.Document) []Failure {
 	list := []Failure{}
 	for _, state := range cib.NodeStates(doc) {
 		for _, history := range cib.Histories(state) {
-			for _, e := range cib.Operations(history) {
+			for _, e := range cib.OperationsWithRecovered(history) {
 				if !strings.HasSuffix(cib.ID(e), "_last_failure_0") {
 					continue
 				}

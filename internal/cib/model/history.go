@@ -13,8 +13,7 @@ func maskedProbe(h *cib.HistoryEntry) bool {
 	return h.Probe() && (h.ExitStatus == ophistory.RCInstalled || h.ExitStatus == ophistory.RCArgs || h.ExecStatus == cib.ExecNotInstalled)
 }
 
-// OldestFirst returns the entries of an lrm_resource element, oldest first. It omits a recovered failure. The result is
-// cached.
+// OldestFirst returns the entries of an lrm_resource element, oldest first. The result is cached.
 //
 // compareAge is not a total order, so the result depends on the sort algorithm. As in Pacemaker, the entries are
 // reversed and then sorted by a merge sort whose first half is the shorter one.
@@ -22,18 +21,12 @@ func (c *Cluster) OldestFirst(e *cib.Element) []*cib.HistoryEntry {
 	if ops, read := c.histories[e]; read {
 		return ops
 	}
-	rsc, ops := cib.ID(e), make([]*cib.HistoryEntry, 0, len(e.Child))
+	ops := make([]*cib.HistoryEntry, 0, len(e.Child))
 	for _, t := range slices.Backward(e.Child) {
 		if op, ok := t.(*cib.Element); ok && op.Tag == "lrm_rsc_op" {
 			h := c.entrySlab.New()
-			if h.Read(op); !ophistory.IsRecovered(rsc, h) {
-				ops = append(ops, h)
-				continue
-			}
-			if c.recovered == nil {
-				c.recovered = map[*cib.Element]*cib.HistoryEntry{}
-			}
-			c.recovered[e] = h
+			h.Read(op)
+			ops = append(ops, h)
 		}
 	}
 	ops = mergeSorted(ops)
@@ -136,8 +129,10 @@ func (u *unpacker) unpackResourceHistory(n *Node, e *cib.Element) {
 	if u.Config.ShutdownLock {
 		u.readShutdownLock(r, n, e)
 	}
-	if h := u.recovered[e]; h != nil && !(&stateReader{u: u, rsc: r, node: n}).expired(h) {
-		u.recordFailure(r, n, h)
+	if recovered := cib.RecoveredFailure(e); recovered != nil {
+		if h := cib.ReadEntry(recovered); !(&stateReader{u: u, rsc: r, node: n}).expired(h) {
+			u.recordFailure(r, n, h)
+		}
 	}
 	u.applyHistory(r, n, ops)
 }

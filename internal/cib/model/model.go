@@ -266,7 +266,6 @@ type Cluster struct {
 	// the monitors that the failed move of a connection has cancelled.
 	expiredEntries map[*cib.Element]bool
 	histories      map[*cib.Element][]*cib.HistoryEntry // cache for OldestFirst
-	recovered      map[*cib.Element]*cib.HistoryEntry   // the entries that OldestFirst has omitted
 	entrySlab      slab.Of[cib.HistoryEntry]
 }
 

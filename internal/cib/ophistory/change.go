@@ -31,7 +31,7 @@ func Changes(doc *cib.Document, n Node, r Result, a Agent, nowS int64) []cib.Op 
 		return nil
 	}
 	if r.Recovered != nil && !r.isRealFailure() {
-		entries = append(entries, entry(RecoveredID(r.Op.Rsc.ID), n.Name, *r.Recovered, a))
+		entries = append(entries, recoveredEntry(n.Name, *r.Recovered, a))
 	}
 	if r.Op.Node != "" {
 		n = Node{ID: r.Op.Node, Name: r.Op.Node}
@@ -47,8 +47,10 @@ func Changes(doc *cib.Document, n Node, r Result, a Agent, nowS int64) []cib.Op 
 	op := cib.ModifyStatus(state)
 	op.Stamp = lastFailureID
 	ops := append(remoteNodeChanges(doc, r), op)
-	if id := RecoveredID(r.Op.Rsc.ID); r.isRealFailure() && doc != nil && cib.FindEntry(doc, n.ID, r.Op.Rsc.ID, id) != nil {
-		ops = append(ops, cib.Op{Kind: cib.Delete, Path: cib.HistoryPath(n.ID, r.Op.Rsc.ID) + "/lrm_rsc_op[@id='" + id + "']"})
+	if r.isRealFailure() && doc != nil {
+		if history := cib.History(doc, n.ID, r.Op.Rsc.ID); history != nil && cib.RecoveredFailure(history) != nil {
+			ops = append(ops, ForgetRecovered(n.ID, r.Op.Rsc.ID))
+		}
 	}
 	return ops
 }

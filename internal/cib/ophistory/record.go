@@ -105,15 +105,16 @@ func PrecedesRestart(h *cib.HistoryEntry) bool {
 	return h.TransitionKey != "" && cib.Value(h.XML, BeforeRestart) == h.TransitionKey
 }
 
-// RecoveredID returns the ID of the entry for a failure from which a resource had recovered before its node last joined. The
-// entry is shown as a failure, but says nothing about the resource's state, because the operations after it are missing.
-func RecoveredID(rsc string) string { return rsc + recoveredSuffix }
+// recoveredEntry returns the element for cib.RecoveredFailure.
+func recoveredEntry(node string, failure Result, a Agent) *cib.Element {
+	e := entry(OpKey(failure.Op.Rsc.ID, "recovered_last_failure", 0), node, failure, a)
+	e.Tag = cib.RecoveredTag
+	return e
+}
 
-const recoveredSuffix = "_recovered_last_failure_0"
-
-// IsRecovered reports whether h has the ID that RecoveredID returns for the resource history rsc.
-func IsRecovered(rsc string, h *cib.HistoryEntry) bool {
-	return len(h.ID) == len(rsc)+len(recoveredSuffix) && strings.HasSuffix(h.ID, recoveredSuffix)
+// ForgetRecovered returns the operation that deletes the cib.RecoveredFailure of a resource on a node.
+func ForgetRecovered(nodeID, rsc string) cib.Op {
+	return cib.Op{Kind: cib.Delete, Path: cib.HistoryPath(nodeID, rsc) + "/" + cib.RecoveredTag}
 }
 
 // addReloadDigests adds the attributes that the scheduler needs to choose between a reload and a restart.

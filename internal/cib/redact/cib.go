@@ -123,7 +123,7 @@ func dataName(e *cib.Element, key string) (name string, isData bool) {
 	switch {
 	case key == "value" && e.Tag == "nvpair":
 		return e.SelectAttrValue("name", ""), true
-	case e.Tag == "lrm_rsc_op":
+	case e.Tag == "lrm_rsc_op" || e.Tag == cib.RecoveredTag:
 		return key, key == "exit-reason"
 	case key == "value" && e.Tag == "expression":
 		return e.SelectAttrValue("attribute", ""), true

@@ -22,10 +22,6 @@ import (
 // resultRetryDelay is the delay before a failed submission of results is repeated.
 const resultRetryDelay = 500 * time.Millisecond
 
-// recoveredFailureLevel is the feature level from which a DC knows ophistory.RecoveredID. An older one would recover the
-// resource again.
-const recoveredFailureLevel = 7
-
 // DC is the part of driver.Link that a ResultWriter uses.
 type DC interface {
 	ReportCompleted(ctx context.Context, keys []string)
@@ -77,9 +73,6 @@ func (w *ResultWriter) Add(r ophistory.Result) {
 	if r.Record != nil {
 		w.put(r)
 		return
-	}
-	if view := w.opts.Cluster.CachedState().View; r.Recovered != nil && (view == nil || view.Level < recoveredFailureLevel) {
-		r.Recovered = nil
 	}
 	if r.Op.IntervalMS == 0 || r.Status != cib.ExecCancelled { // a canceled monitor triggers no alert
 		w.opts.Alert(r)

@@ -202,7 +202,7 @@ func (c *Controller) startAction(now time.Time, tr *transition.Transition, a *gr
 	switch a.Operation {
 	case graph.ClearFailCount:
 		c.submit(current, append(ForgetFailures(a.NodeID, a.Rsc.ID), cib.Op{Kind: cib.Delete, Path: cib.HistoryPath(a.NodeID, a.Rsc.ID) +
-			fmt.Sprintf("/lrm_rsc_op[@id='%s' or @id='%s']", a.Rsc.ID+"_last_failure_0", ophistory.RecoveredID(a.Rsc.ID))})...)
+			fmt.Sprintf("/lrm_rsc_op[@id='%s']", a.Rsc.ID+"_last_failure_0")}, ophistory.ForgetRecovered(a.NodeID, a.Rsc.ID))...)
 	case "delete", graph.DeleteHistory:
 		if c.view.executingNode(a).Online { // for an offline node, only the CIB is updated
 			c.execute(tr, a)
@@ -212,8 +212,7 @@ func (c *Controller) startAction(now time.Time, tr *transition.Transition, a *gr
 		c.execute(tr, a)
 		// The record of the monitor's last failure has the same key, and must be kept.
 		c.submit(current, cib.Op{Kind: cib.Delete, Path: cib.HistoryPath(a.NodeID, a.Rsc.ID) +
-			fmt.Sprintf("/lrm_rsc_op[@operation_key='%s' and @id!='%s_last_failure_0' and @id!='%s']", a.Key, a.Rsc.ID,
-				ophistory.RecoveredID(a.Rsc.ID))})
+			fmt.Sprintf("/lrm_rsc_op[@operation_key='%s' and @id!='%s_last_failure_0']", a.Key, a.Rsc.ID)})
 	case graph.Shutdown:
 		if c.fencing.postponeShutdown(tr, a) {
 			return

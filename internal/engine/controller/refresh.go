@@ -166,7 +166,7 @@ func (r Refresh) matches(rsc *cib.Element, failCounts []string) bool {
 	if slices.ContainsFunc(failCounts, r.SelectsFailCount) {
 		return true
 	}
-	return slices.ContainsFunc(cib.Operations(rsc), func(e *cib.Element) bool {
+	return slices.ContainsFunc(cib.OperationsWithRecovered(rsc), func(e *cib.Element) bool {
 		op := cib.ReadRawEntry(e)
 		return (r.Operation == "" || op.Task == r.Operation) && (r.Interval == "" || op.IntervalMS == r.Interval) &&
 			(!r.Failed || strings.Contains(op.ID, "_last_failure_") && !probeFoundActive(&op))

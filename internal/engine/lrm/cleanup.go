@@ -116,7 +116,7 @@ const lastFailureSuffix = "_last_failure_0"
 
 // hasResult reports whether the history of a resource contains an entry for a failure.
 func hasResult(rsc *cib.Element, failure *ophistory.Result) bool {
-	return rsc != nil && failure != nil && slices.ContainsFunc(cib.Operations(rsc), func(e *cib.Element) bool {
+	return rsc != nil && failure != nil && slices.ContainsFunc(cib.OperationsWithRecovered(rsc), func(e *cib.Element) bool {
 		op := cib.ReadRawEntry(e)
 		return op.CallID == strconv.Itoa(failure.CallID) &&
 			(strings.HasSuffix(op.ID, lastFailureSuffix) || failure.Op.IntervalMS == 0 && !op.Pending())

@@ -5,7 +5,6 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
-	"gpcs/internal/cib/ophistory"
 )
 
 // RunLive is like Run, but follows a running cluster where crm_simulate does not. It clears fail counts and deletes
@@ -30,8 +29,8 @@ func (r *runner) forget(a *graph.Action) {
 			remove(history)
 			continue
 		}
-		for _, op := range cib.Operations(history) {
-			if cib.ID(op) == a.Rsc.ID+"_last_failure_0" || cib.ID(op) == ophistory.RecoveredID(a.Rsc.ID) {
+		for _, op := range cib.OperationsWithRecovered(history) {
+			if cib.ID(op) == a.Rsc.ID+"_last_failure_0" || op.Tag == cib.RecoveredTag {
 				remove(op)
 			}
 		}

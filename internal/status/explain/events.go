@@ -145,7 +145,7 @@ func Refresh(doc *cib.Document, now time.Time, r controller.Refresh) error {
 // removeFailures removes the failed operations from the history of a resource. It removes the whole history if nothing
 // else is left, or if locks is true and the history holds a shutdown lock.
 func removeFailures(history *cib.Element, locks bool) {
-	for _, op := range cib.Operations(history) {
+	for _, op := range cib.OperationsWithRecovered(history) {
 		// A probe that found the resource active is not a failure. It may be the only record that the resource is running.
 		if h := cib.ReadEntry(op); strings.Contains(h.ID, "_last_failure_") || h.ExitStatus != h.Expected && h.ExecStatus >= 0 && ophistory.IsFault(h) {
 			history.RemoveChild(op)
