@@ -38,6 +38,8 @@ type fencerDriver struct {
 	due             bool
 	targets         map[int]string  // target names, by the controller's plan number
 	pendingRequests map[string]bool // administrator requests that have no response yet
+	// hasAgents is set while the controller assumes that an agent runs. That can outlast an agent whose daemon has died.
+	hasAgents bool
 }
 
 func newFencing(e *engine) *fencerDriver {
@@ -132,6 +134,9 @@ func (f *fencerDriver) report(r fencer.Report) {
 			w.fences.maybeConfirmManually(f.targets[r.Seq])
 		}
 		delete(f.targets, r.Seq)
+	}
+	if agents, ok := r.Event.([]controller.RunningAgent); ok {
+		f.hasAgents = len(agents) > 0
 	}
 	d.after(0, timer, func() { f.e.step(r.Deliver(f.e.ctl, w.wall())) })
 }
@@ -232,7 +237,7 @@ func (f *fencerDriver) unsettled() string {
 	switch {
 	case f == nil:
 		return ""
-	case f.core.Fencing("") || f.e.d.h.w.fences.runningAgents > 0 || len(fence.Pending(f.e.d.core.Document())) > 0:
+	case f.core.Fencing("") || f.hasAgents || f.e.d.h.w.fences.runningAgents > 0 || len(fence.Pending(f.e.d.core.Document())) > 0:
 		return "a node is being fenced"
 	case len(f.pendingRequests) > 0:
 		return "an administrator's fencing request has no response"
