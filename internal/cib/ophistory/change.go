@@ -31,7 +31,7 @@ func Changes(doc *cib.Document, n Node, r Result, a Agent, nowS int64) []cib.Op 
 		return nil
 	}
 	if r.Recovered != nil && !r.isRealFailure() {
-		entries = append(entries, recoveredEntry(n.Name, *r.Recovered, a))
+		entries = append(entries, recoveredEntry(n.Name, *r.Recovered))
 	}
 	if r.Op.Node != "" {
 		n = Node{ID: r.Op.Node, Name: r.Op.Node}

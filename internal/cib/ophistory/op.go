@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/digest"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/value"
 )
@@ -136,6 +137,8 @@ type Result struct {
 	QueueMS  int64 // time spent in the queue after becoming due
 	RunAt    int64 // Unix time at which the operation ran
 	RCChange int64 // Unix time at which the return code last changed
+	// Digest is the digest of the operation's parameters. It is set only by WithoutParameters.
+	Digest string `json:",omitempty"`
 	// Tolerated is set only in a monitor failure that is withheld from the cluster. It is the number of consecutive
 	// failures so far, which is below FailureThreshold.
 	Tolerated, FailureThreshold int `json:"-"`
@@ -145,6 +148,16 @@ type Result struct {
 	// Record, if set, is the node's operation record, and all other fields are zero. The record is sent in a Result
 	// so that it reaches the CIB after the results that it includes and before all later ones.
 	Record *NodeRecord `json:"-"`
+}
+
+// WithoutParameters returns a copy of r that has only the digest of its parameters, or nil if r is nil.
+func (r *Result) WithoutParameters() *Result {
+	if r == nil || r.Digest != "" {
+		return r
+	}
+	stripped := *r
+	stripped.Op.Attrs, stripped.Digest = nil, digest.Operation(r.Op.Attrs, r.Op.IntervalMS)
+	return &stripped
 }
 
 // Failed reports whether the history treats the result as a failure. That is the case if the agent could not be run to

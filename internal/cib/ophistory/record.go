@@ -105,10 +105,11 @@ func PrecedesRestart(h *cib.HistoryEntry) bool {
 	return h.TransitionKey != "" && cib.Value(h.XML, BeforeRestart) == h.TransitionKey
 }
 
-// recoveredEntry returns the element for cib.RecoveredFailure.
-func recoveredEntry(node string, failure Result, a Agent) *cib.Element {
-	e := entry(OpKey(failure.Op.Rsc.ID, "recovered_last_failure", 0), node, failure, a)
+// recoveredEntry returns the element for cib.RecoveredFailure. failure must be a result of WithoutParameters.
+func recoveredEntry(node string, failure Result) *cib.Element {
+	e := entry(OpKey(failure.Op.Rsc.ID, "recovered_last_failure", 0), node, failure, Agent{})
 	e.Tag = cib.RecoveredTag
+	e.CreateAttr("op-digest", failure.Digest)
 	return e
 }
 

@@ -34,7 +34,7 @@ type Entry struct {
 	Failure *ophistory.Result `json:"failure,omitempty"`
 
 	// Recovered is the former Failure if the resource has recovered from it. The status shows it until a cleanup, its
-	// expiry, fencing or a clean departure.
+	// expiry, fencing or a clean departure. It has no parameters, because they may include secrets that are no longer in use.
 	Recovered *ophistory.Result `json:"recovered,omitempty"`
 
 	// Released is true if the node has left the cluster cleanly since Last. An administrator may then have
@@ -151,7 +151,7 @@ func (c *Core) save(r *resource, e Entry) {
 	if e.Empty() {
 		e, r.listed = Entry{}, false
 	}
-	if e.lastFailure() != r.entry.lastFailure() {
+	if e.Recovered == nil && e.Failure != r.entry.lastFailure() { // Recovered is always the previous failure
 		r.failureListed = false
 	}
 	e.Rsc = r.rsc
@@ -204,7 +204,7 @@ func (c *Core) recordResult(r *resource, j *job, res ophistory.Result) {
 		e.addAction(res)
 	}
 	if e.Recovered = nil; e.Failure == nil && res.Op.Operation != ophistory.Delete {
-		e.Recovered = r.entry.lastFailure()
+		e.Recovered = r.entry.lastFailure().WithoutParameters()
 	}
 	if e.Failure != r.entry.Failure {
 		e.MembershipID = cmp.Or(c.membershipID, e.MembershipID)

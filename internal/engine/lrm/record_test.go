@@ -220,6 +220,9 @@ func TestCore_UnkillableStartMakesStopTimeOut(t *testing.T) {
 		if n.saved.MayBeActive() || n.saved.Failure != nil {
 			t.Errorf("restart=%v: entry after a successful stop = %+v, want an inactive resource", restart, n.saved)
 		}
+		if r := n.saved.Recovered; r == nil || r.Digest == "" || len(r.Op.Attrs)+len(n.saved.Attrs) > 0 {
+			t.Errorf("restart=%v: entry after a successful stop = %+v with %+v, want the failure without parameters", restart, n.saved, r)
+		}
 	}
 }
 
