@@ -57,5 +57,8 @@ func forgetAllButLastResult(nodeID string, rsc *cib.Element) (ops []cib.Op) {
 			ops = append(ops, cib.Op{Kind: cib.Delete, Path: cib.OperationPath(nodeID, cib.ID(rsc), op.ID)})
 		}
 	}
+	if cib.RecoveredFailure(rsc) != nil {
+		ops = append(ops, ophistory.ForgetRecovered(nodeID, cib.ID(rsc)))
+	}
 	return ops
 }

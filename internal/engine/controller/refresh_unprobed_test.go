@@ -38,6 +38,7 @@ func TestForget_KeepsActiveResourcesThatAreNotProbed(t *testing.T) {
 			<resources><group id="g"><primitive id="a"/></group><primitive id="b"/></resources><constraints>%s</constraints></configuration>
 			<status><node_state id="1" uname="n1"><lrm><lrm_resources><lrm_resource id="a"><lrm_rsc_op id="a_last_0" %s/>
 			<lrm_rsc_op id="a_last_failure_0" operation="monitor" rc-code="7"/><lrm_rsc_op id="a_monitor_10000" operation="monitor"/>
+			<recovered_failure id="a_recovered_last_failure_0" operation="monitor" rc-code="7"/>
 			</lrm_resource></lrm_resources></lrm></node_state></status></cib>`, tc.properties, tc.constraint, tc.last))
 		if err != nil {
 			t.Fatal(err)
@@ -51,7 +52,7 @@ func TestForget_KeepsActiveResourcesThatAreNotProbed(t *testing.T) {
 		}
 		var got, want []string
 		for _, rsc := range cib.Histories(cib.NodeState(doc, "1")) {
-			for _, op := range cib.Operations(rsc) {
+			for _, op := range cib.OperationsWithRecovered(rsc) {
 				got = append(got, cib.ID(op))
 			}
 		}
