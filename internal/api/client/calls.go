@@ -157,7 +157,7 @@ func (t *Target) Change(ctx context.Context, r txn.Request) (api.ChangeResult, e
 	err := AcrossRestarts(ctx, send)
 	if f := (*Failure)(nil); attempts > 1 && errors.As(err, &f) {
 		f.Err = errors.Join(f.Err, txn.ErrMayBeApplied)
-		f.Reason += ". gpcsd restarted during the request, so the change may have been applied before"
+		f.Reason += ". The connection to gpcsd was lost during the request, so the change may already have been applied"
 	}
 	return result, err
 }
