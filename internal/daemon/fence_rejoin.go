@@ -95,14 +95,14 @@ func (d *Daemon) restartAfterFencing(i *instance, f ownFencing) {
 	})
 }
 
-// leaveAfterProbes makes a node that has survived its fencing leave the cluster, unless i ends first.
+// leaveAfterProbes makes a node that has survived its fencing leave the cluster, unless i ends or a start command comes first.
 func (d *Daemon) leaveAfterProbes(i *instance) {
 	d.log.Error("this node was fenced while it was alive; leaving the cluster")
 	d.work.Go(func() {
 		probing, cancel := context.WithTimeout(i.life.ctx, reprobeTimeout)
 		defer cancel()
 		_ = i.control.dc.WaitIdle(probing) // a shutdown request takes effect only after the node has rejoined
-		if i.life.ctx.Err() == nil {
+		if i.life.ctx.Err() == nil && d.life.get().Leave {
 			d.depart()
 		}
 	})

@@ -56,7 +56,9 @@ func (d *Daemon) runCommand(ctx context.Context, c api.ClusterCommand) error {
 			start = d.startAtBoot
 		}
 		return d.withCommandLock(func() error {
-			if state := d.life.get(); d.current() == nil && (state.Evacuate || state.Leave) { // otherwise the evacuator cancels the stop
+			// A running evacuator cancels its own stop. gpcsd starts the units itself when the node rejoins.
+			state, isRunning := d.life.get(), d.current() != nil
+			if !isRunning && (state.Evacuate || state.Leave) || state.Leave && !state.Evacuate && !c.Unit {
 				d.life.applyOrLog(lifecycle.Evacuation{})
 			}
 			return errors.Join(d.setDeviceStopped(false), start())
