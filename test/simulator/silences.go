@@ -191,7 +191,8 @@ func (s *silences) mayLackQuorum(h *host, nodes []*host) bool {
 			present = append(present, peer.id)
 		}
 	}
-	return !w.surelyQuorate(present)
+	// One node of two can continue alone only in a view of its own, which a restarted daemon does not have yet.
+	return !w.surelyQuorate(present) || isRestarting && w.conf.votes.TwoNode && len(present) < 2
 }
 
 // isReturningTo reports whether h is outside the view of member, and has started too recently to have joined it. A node
