@@ -133,7 +133,7 @@ func (c *Core) runDueJobs(now time.Time) {
 		case j.awaitsDevice() || now.Before(j.dueAt):
 		case j.withheld != nil:
 			c.finish(now, j, *j.withheld)
-		case !j.byWatchdog() && !c.isValid(j):
+		case !j.byWatchdog() && !c.isValid(j) && !c.outlastsViewChange(now, j):
 			c.reply(now, j, fence.Reply{Stale: true, Reason: fence.OutdatedReason})
 		case !j.heldSince.IsZero() && j.remainingMS(now) <= 0:
 			c.reply(now, j, fence.Reply{TimedOut: true, Reason: "timed out waiting for " + j.heldFor})

@@ -105,3 +105,10 @@ func (c *Core) awaitsFormerJob(now time.Time, j *job) bool {
 		return p.sentBy != j.from && p.Target == j.Job.Target && p.Action != fence.On && now.Before(p.provenAt.Add(proofDeliveryTime))
 	})
 }
+
+// outlastsViewChange reports whether a job keeps waiting for a former DC's job while a view forms. The view often forms
+// because that job has rebooted the target. If the waiting job failed then, the DC would report a failure of a fencing
+// that is about to succeed. The job is checked again when the view is open.
+func (c *Core) outlastsViewChange(now time.Time, j *job) bool {
+	return c.cluster.DC == 0 && !j.cancelled && c.awaitsFormerJob(now, j)
+}

@@ -80,12 +80,21 @@ func TestCore_JobAwaitsFormerDCsJob(t *testing.T) {
 		c.pass(10 * time.Second)
 		c.wantLog("n3 off n1 with board")
 	})
-	t.Run("the DC begins a new view during the wait", func(t *testing.T) {
+	t.Run("a view forms during the wait", func(t *testing.T) {
 		c := repeatJob(t, "n1")
 		c.forming = 2
+		c.pass(2 * formerJobPollInterval)
+		if len(c.running) != 1 || !c.cores[1].Fencing("n1") {
+			t.Errorf("%d devices run, log %q; want only the former job, and a waiting plan", len(c.running), c.log)
+		}
+	})
+	t.Run("the former job fails while a view forms", func(t *testing.T) {
+		c := repeatJob(t, "n1")
+		c.forming = 2
+		c.finishDevice(2, false)
 		c.pass(formerJobPollInterval)
-		if len(c.running) != 1 || c.cores[1].Fencing("n1") {
-			t.Errorf("%d devices run, log %q; want only the former job, and an ended plan", len(c.running), c.log)
+		if len(c.running) != 0 || c.cores[1].Fencing("n1") {
+			t.Errorf("%d devices run, log %q; want none, and an ended plan", len(c.running), c.log)
 		}
 	})
 	t.Run("another target", func(t *testing.T) {
