@@ -29,7 +29,7 @@ type host struct {
 	misreportedAt time.Duration    // when the machine was last expelled because of a false status, or 0
 	editedAlone   bool             // true if the node has accepted a change with its peer down, and has not been in a view with it since
 	lostWrites    bool             // true if the last daemon was killed during a disk fault, and no other has started
-	lastView      *membership.View // the view that a daemon of this node has entered last, or nil
+	lastView      *membership.View // the last view that a daemon of this boot has entered, or nil
 	stoppingUntil time.Duration    // until when a cloud reports the machine as neither running nor stopped
 	backlog       []deferredEvent  // events that were due during the current stall
 	paused        []func()         // fence agents and disk requests that the stall has paused
@@ -184,6 +184,7 @@ func (h *host) powerOff() {
 		h.forgottenBallots++
 	}
 	h.seenAll, h.leaseExpiry, h.watchdog, h.preparing, h.prepared, h.watcher = false, 0, watchdog{}, false, false, nil
+	h.lastView = nil
 	h.boots++
 	h.holdOff()
 	h.resumeAgents()

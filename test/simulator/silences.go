@@ -192,7 +192,7 @@ func (s *silences) mayLackQuorum(h *host, nodes []*host) bool {
 		}
 	}
 	// One node of two can continue alone only in a view of its own, which a restarted daemon does not have yet.
-	return !w.surelyQuorate(present) || isRestarting && w.conf.votes.TwoNode && len(present) < 2
+	return !w.surelyQuorate(present) || isRestarting && h.lastView != nil && w.conf.votes.TwoNode && len(present) < 2
 }
 
 // isReturningTo reports whether h is outside the view of member, and has started too recently to have joined it. A node
