@@ -9,7 +9,6 @@ import (
 	"gpcs/internal/daemon/driver"
 	"gpcs/internal/daemon/evacuation"
 	"gpcs/internal/daemon/operations"
-	"gpcs/internal/daemon/switchover"
 	"gpcs/internal/daemon/tuning"
 	"gpcs/internal/engine/alert/dispatch"
 	"gpcs/internal/engine/attr/attrd"
@@ -130,10 +129,11 @@ func (i *instance) components(d *Daemon) []component {
 		{"attribute restore", i.attributes.service.RunRestore},
 		{"remote attribute backup", i.attributes.service.RunRemoteBackup},
 		{"promotion score restore", i.attributes.promotion.Restore},
-		{"switchover cleanup", func(ctx context.Context) error {
-			return switchover.Run(ctx, i.node.name, i.log, i.cluster, i.reporting.warnings.SetSwitchovers)
-		}},
 		{"ticket writer", func(ctx context.Context) error { return tickets.Save(ctx, i.node.root, i.log, i.cluster) }},
+
+		// Temporary changes.
+		{"undo of temporary changes", i.undo.Run},
+		{"owners of temporary changes", i.watchOwners},
 
 		// Reporting.
 		{"alerts", i.reporting.alerts.Run},

@@ -19,6 +19,7 @@ import (
 	"gpcs/internal/admin/reboot"
 	"gpcs/internal/admin/reboot/rebootd"
 	"gpcs/internal/admin/systemd"
+	"gpcs/internal/admin/temporary"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/machine"
@@ -27,7 +28,6 @@ import (
 	"gpcs/internal/base/version"
 	"gpcs/internal/cib/drilljob"
 	"gpcs/internal/cib/rebootjob"
-	"gpcs/internal/cib/unconfirmed"
 	"gpcs/internal/cluster/libcorosync/ipcserver"
 	"gpcs/internal/cluster/qnetd/certs"
 	"gpcs/internal/conf"
@@ -324,8 +324,8 @@ func (d *Daemon) State() api.State {
 		s.Fencing = fenceTests(i.fencing.service)
 		s.ToleratedFailures = i.reporting.recorder.ToleratedFailures()
 		s.Warnings = append(s.Warnings, i.reporting.warnings.List()...)
-		if u := unconfirmed.Read(i.cluster.Document()); u != nil {
-			s.Warnings = append(s.Warnings, unconfirmedWarning(u, i.reporting.recorder.RollbackHold(u)))
+		if text := temporary.RollbackWarning(i.cluster.Document(), s.Warnings); text != "" {
+			s.Warnings = append(s.Warnings, text)
 		}
 		if text := reboot.Warning(rebootjob.Read(i.cluster.Document())); text != "" {
 			s.Warnings = append(s.Warnings, text)

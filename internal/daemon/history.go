@@ -4,12 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
-	"gpcs/internal/cib/unconfirmed"
 	"gpcs/internal/cluster"
 	"gpcs/internal/history/store"
 )
@@ -56,19 +54,6 @@ func (d *Daemon) Follow(since string) (*store.Reader, error) {
 		return nil, err
 	}
 	return i.reporting.recorder.Follow(since)
-}
-
-// unconfirmedWarning returns the status warning about changes that an administrator has not confirmed. hold is the
-// condition for which the rollback is waiting, or "".
-func unconfirmedWarning(u *unconfirmed.Record, hold string) string {
-	if u.Failed != "" {
-		return u.String() + " was not confirmed in time, and the cluster could not roll it back: " + strings.ReplaceAll(u.Failed, "\n", ". ") +
-			". Correct the configuration, then run 'pcs apply --confirm'"
-	}
-	if hold != "" {
-		return u.String() + " was not confirmed in time, but is not rolled back until " + hold + ". To keep the change, run 'pcs apply --confirm'"
-	}
-	return u.String() + " will be rolled back at " + u.Until.Format(time.TimeOnly) + " unless it is confirmed: pcs apply --confirm"
 }
 
 // uuidSearchTimeout limits how long a search of the history may delay the start of cluster services.

@@ -20,6 +20,7 @@ import (
 	"gpcs/internal/cluster"
 	"gpcs/internal/cluster/libcorosync/ipcserver"
 	"gpcs/internal/daemon/nodesettings"
+	"gpcs/internal/daemon/undo"
 	"gpcs/internal/engine/controller"
 )
 
@@ -40,6 +41,7 @@ type instance struct {
 	handlers  map[string]messageHandler // by message kind
 	ipcServer *ipcserver.Server
 	reboots   *rebootd.Service
+	undo      *undo.Loop
 
 	control    controlComponents
 	resources  resourceComponents

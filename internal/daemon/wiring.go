@@ -13,6 +13,7 @@ import (
 	"gpcs/internal/base/version"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/override"
 	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster"
@@ -23,6 +24,7 @@ import (
 	"gpcs/internal/daemon/lifecycle"
 	"gpcs/internal/daemon/management"
 	"gpcs/internal/daemon/operations"
+	"gpcs/internal/daemon/undo"
 	"gpcs/internal/engine/alert/dispatch"
 	"gpcs/internal/engine/attr/attrd"
 	"gpcs/internal/engine/attr/promotion"
@@ -146,7 +148,10 @@ func (i *instance) addServices(d *Daemon, events *queue.Queue[any], wasDownBrief
 	i.fencing.requests = request.New(ctx, request.Options{Log: n.logAs(logging.Fenced), NodeName: n.name,
 		Cluster: i.cluster, Fencer: i.fencing.service, Devices: i.fencing.service.Devices})
 	i.reporting.recorder = recorder.New(ctx, recorder.Options{Root: n.root, Log: i.log, NodeID: n.id, NodeName: n.name,
-		UUID: n.uuid, Limit: d.opts.History, Cluster: i.cluster, Inbox: events, Group: group})
+		UUID: n.uuid, Limit: d.opts.History, Cluster: i.cluster, Inbox: events, Group: group,
+		Recorded: func(doc *cib.Document, live bool) { i.undo.Observe(doc, live) }})
+	i.undo = undo.New(undo.Options{Log: i.log, NodeName: n.name, Cluster: i.cluster, History: i.reporting.recorder,
+		SetWarnings: i.reporting.warnings.SetTemporaryChanges})
 	i.reporting.alerts = dispatch.New(ctx, dispatch.Options{Root: n.root, Log: n.logAs(logging.Execd), NodeName: n.name,
 		Machine: n.machine, Cluster: i.cluster, Cause: i.reporting.recorder.Cause})
 	i.remote.proxy = proxyserver.New(proxyserver.Options{NodeName: n.name, Cluster: i.cluster, Router: i.remote.router,
@@ -234,4 +239,14 @@ func (i *instance) newCIBWatcher(d *Daemon) *cibWatcher {
 		watchdog: i.fencing.watchdog, alerts: i.reporting.alerts, warnings: i.reporting.warnings, driver: i.control.driver,
 		ownFencing: &ownFencingDetector{node: i.node, log: i.log, cluster: i.cluster, views: &i.views,
 			executor: i.resources.executor, restart: func(f ownFencing) { d.restartAfterFencing(i, f) }}}
+}
+
+// watchOwners runs an undo.OwnerWatcher until ctx is done.
+func (i *instance) watchOwners(ctx context.Context) error {
+	docs, stop := i.cluster.WatchDocument()
+	defer stop()
+	return undo.WatchOwners(ctx, undo.OwnerWatcher{Log: i.log, Processes: i.node.machine, Submit: i.cluster.Submit,
+		Owners: func(context.Context) ([]override.Owner, error) {
+			return override.Owners(i.cluster.Document(), i.node.name), nil
+		}}, docs)
 }

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"slices"
 	"time"
 
 	"gpcs/internal/cib"
@@ -46,9 +47,9 @@ func (v *View) Redact(secrets *redact.Secrets) {
 	}
 }
 
-// currentOverrides returns the overrides that are in effect, with the secrets in their reasons masked.
+// currentOverrides returns the overrides that have an expiry time, with the secrets in their reasons masked.
 func currentOverrides(doc *cib.Document, now time.Time) []override.Record {
-	records := override.Current(doc, now)
+	records := slices.DeleteFunc(override.Current(doc, now), override.Record.IsOwned)
 	if len(records) == 0 {
 		return records
 	}

@@ -13,6 +13,8 @@ import (
 func OverrideText(r override.Record, now time.Time) string {
 	text, until := override.Describe(r.OverrideTarget), r.Until.In(now.Location()).Format(time.DateTime)
 	switch left := r.Left(now); {
+	case r.IsOwned():
+		text += " ends with the command on " + r.Owner.Node + " that has set it"
 	case left > 0 && r.Hold != "":
 		text += fmt.Sprintf(" expires in %s, at %s, but does not end until %s", override.FormatDuration(left), until, r.Hold)
 	case left > 0:

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"syscall"
 	"time"
+
+	"gpcs/internal/base/machine"
 )
 
 // stream is one end of a TCP or local connection. Its writes never block.
@@ -113,5 +115,8 @@ func (s *stream) SetReadDeadline(t time.Time) error {
 	return nil
 }
 
-// SimulatedPeerUID serves machine.PeerUID. All processes belong to root.
-func (s *stream) SimulatedPeerUID() (uint32, bool) { return 0, s.address.Network() == "unix" }
+// SimulatedPeer serves machine.PeerOf. All processes belong to root.
+func (s *stream) SimulatedPeer() (machine.Peer, bool) {
+	process := func() (machine.Process, bool) { return s.owner.Process(s.peer.owner.info.PID) }
+	return machine.Peer{Process: process}, s.address.Network() == "unix"
+}

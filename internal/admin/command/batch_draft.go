@@ -95,8 +95,8 @@ func (d *draft) LocalState(ctx context.Context) (api.State, error) { return d.ou
 func (d *draft) ClusterNodes() ([]string, error)                   { return d.outer.ClusterNodes() }
 func (d *draft) CorosyncConfFile() (string, []byte, error)         { return d.outer.CorosyncConfFile() }
 
-func (d *draft) Temporarily(context.Context, Edit, Edit, Change, func()) error { return errMustStop }
-func (d *draft) WaitIdle(context.Context, time.Duration) (bool, error)         { return false, errMustWait }
+func (d *draft) Temporarily(context.Context, Edit, Edit, func()) error { return errMustStop }
+func (d *draft) WaitIdle(context.Context, time.Duration) (bool, error) { return false, errMustWait }
 
 func (d *draft) ConfirmChange(context.Context, string) (*unconfirmed.Record, error) {
 	return nil, errOutsideCIB

@@ -100,7 +100,7 @@ func (c *simulatedCluster) EditCIB(_ context.Context, edit Edit) error {
 	return nil
 }
 
-func (c *simulatedCluster) Temporarily(ctx context.Context, set, unset Edit, _ Change, during func()) error {
+func (c *simulatedCluster) Temporarily(ctx context.Context, set, unset Edit, during func()) error {
 	if err := c.EditCIB(ctx, set); err != nil {
 		return err
 	}

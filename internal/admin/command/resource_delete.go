@@ -147,7 +147,7 @@ func stopBeforeDelete(ctx context.Context, env Env, ids []string, remove Edit) (
 		}
 		return roles.Restore(doc)
 	}
-	err = env.Temporarily(ctx, quietly(roles.Stop), restoreUnlessDone, RestoreTargetRoles{Roles: roles}, func() {
+	err = env.Temporarily(ctx, quietly(roles.Stop), restoreUnlessDone, func() {
 		var stopped *snapshot
 		if stopped, stepErr = (Wait{}).settle(ctx, env); stepErr == nil {
 			stepErr = stopped.checkStopped(env, running)

@@ -48,7 +48,7 @@ func (r MoveResource) Run(ctx context.Context, env Env) error {
 	}
 	wait := Wait{Timeout: r.Timeout, ignored: findBystanders(before.doc, []string{r.Resource}, env.Clock())}
 	var waitErr error
-	err = env.Temporarily(ctx, quietly(constrain), quietly(undo.edit(env)), undo, func() {
+	err = env.Temporarily(ctx, quietly(constrain), quietly(undo.edit(env)), func() {
 		env.Report(report.NewInfo("RESOURCE_MOVE_CONSTRAINT_CREATED",
 			fmt.Sprintf("Location constraint to move resource '%s' has been created", r.Resource)).With(r.payload()))
 		waitErr = wait.applied(ctx, env)

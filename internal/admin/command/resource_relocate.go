@@ -39,7 +39,7 @@ const WaitingToMove = "\nWaiting for resources to move...\n"
 func (r Relocate) Run(ctx context.Context, env Env) error {
 	var waitErr error
 	constrain := func(doc *cib.Document) report.List { return resource.Relocate(doc, r.Targets) }
-	err := env.Temporarily(ctx, constrain, resource.ClearRelocation, ClearRelocation{}, func() {
+	err := env.Temporarily(ctx, constrain, resource.ClearRelocation, func() {
 		env.Report(report.NewInfo("", WaitingToMove))
 		switch idle, err := env.WaitIdle(ctx, DefaultWaitTimeout); {
 		case err != nil:

@@ -57,7 +57,7 @@ func (r RestartResource) Run(ctx context.Context, env Env) error {
 	if err := r.checkRunning(ctx, env, before.doc); err != nil {
 		return err
 	}
-	stop, start, undo := r.steps(before.doc)
+	stop, start := r.steps(before.doc)
 	affected, err := r.checkPossible(env, before, stop, start)
 	if err != nil {
 		return err
@@ -65,7 +65,7 @@ func (r RestartResource) Run(ctx context.Context, env Env) error {
 	var stopped *snapshot
 	var stopErr error
 	isStopped := func(now *snapshot) bool { return len(now.active(r.ID).on(r.Node)) == 0 && r.isSettled(affected, now) }
-	err = env.Temporarily(ctx, quietly(stop), quietly(start), undo, func() { stopped, stopErr = r.await(ctx, env, isStopped) })
+	err = env.Temporarily(ctx, quietly(stop), quietly(start), func() { stopped, stopErr = r.await(ctx, env, isStopped) })
 	if err := cmp.Or(err, stopErr); err != nil {
 		return err
 	}
@@ -224,15 +224,14 @@ func (r RestartResource) awaitStart(ctx context.Context, env Env, before *snapsh
 	}
 }
 
-// steps returns the edits that stop and start the resource. undo is a request with the same effect as start.
-func (r RestartResource) steps(doc *cib.Document) (stop, start Edit, undo Change) {
+// steps returns the edits that stop and start the resource.
+func (r RestartResource) steps(doc *cib.Document) (stop, start Edit) {
 	if r.Node == "" {
 		roles := resource.SaveTargetRoles(doc, []string{r.ID})
-		return roles.Stop, roles.Restore, RestoreTargetRoles{Roles: roles}
+		return roles.Stop, roles.Restore
 	}
 	return func(doc *cib.Document) report.List { return resource.BanTemporarily(doc, r.ID, r.Node) },
-		func(doc *cib.Document) report.List { return resource.RemoveTemporaryBan(doc, r.ID, r.Node) },
-		DeleteConstraints{IDs: []string{resource.BanID(r.ID, r.Node)}}
+		func(doc *cib.Document) report.List { return resource.RemoveTemporaryBan(doc, r.ID, r.Node) }
 }
 
 var _ = declare(plain, func(r *RestartResource) Descriptor {
@@ -252,7 +251,8 @@ var _ = declare(plain, func(r *RestartResource) Descriptor {
 	}
 })
 
-// RestoreTargetRoles undoes the temporary stop of a restart or a deletion.
+// RestoreTargetRoles undoes the temporary stop of a restart or a deletion. A command of release 0.3.0 that is interrupted during
+// an upgrade leaves this request to the new executable.
 type RestoreTargetRoles struct{ Roles resource.TargetRoles }
 
 // Run implements Change.

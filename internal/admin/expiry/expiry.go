@@ -41,7 +41,7 @@ func Cancel(doc *cib.Document, targets []override.OverrideTarget) report.List {
 	records := override.Records(doc)
 	for _, t := range targets {
 		expires := slices.ContainsFunc(records, func(r override.Record) bool { return r.OverrideTarget == t })
-		if expires {
+		if slices.ContainsFunc(records, func(r override.Record) bool { return r.OverrideTarget == t && !r.IsOwned() }) {
 			out = append(out, report.NewWarning("OVERRIDE_EXPIRY_CANCELLED", fmt.Sprintf("The %s no longer expires", override.Describe(t))))
 		}
 		if expires || doc.Find("status") == nil ||

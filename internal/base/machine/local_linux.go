@@ -51,21 +51,27 @@ func (local) HasAddress(a netip.Addr) bool {
 	return err == nil && conn.Close() == nil
 }
 
-// PeerUID returns the user ID of the process at the other end of a local socket. It returns false for any other
-// connection.
-func PeerUID(c net.Conn) (uid uint32, ok bool) {
+// Peer is the process at the other end of a local socket.
+type Peer struct {
+	UID uint32
+	// Process returns the process. It returns false if the process has exited, or is in a namespace that hides it.
+	Process func() (Process, bool)
+}
+
+// PeerOf returns the peer of a local socket. It returns false for any other connection.
+func PeerOf(c net.Conn) (peer Peer, ok bool) {
 	switch c := c.(type) {
 	case *net.UnixConn:
 		err := Control(c, func(fd int) error {
 			cred, err := unix.GetsockoptUcred(fd, unix.SOL_SOCKET, unix.SO_PEERCRED)
 			if err == nil {
-				uid = cred.Uid
+				peer = Peer{UID: cred.Uid, Process: func() (Process, bool) { return Local.Process(int(cred.Pid)) }}
 			}
 			return err
 		})
-		return uid, err == nil
-	case interface{ SimulatedPeerUID() (uint32, bool) }:
-		return c.SimulatedPeerUID()
+		return peer, err == nil
+	case interface{ SimulatedPeer() (Peer, bool) }:
+		return c.SimulatedPeer()
 	}
-	return 0, false
+	return Peer{}, false
 }

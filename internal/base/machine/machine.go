@@ -117,3 +117,9 @@ func Run(ctx context.Context, m Processes, cmd *launch.Cmd) error {
 	}
 	return child.Wait(ctx)
 }
+
+// IsRunning reports whether the process with the given ID and Process.StartTime is still running.
+func IsRunning(m Processes, pid int, startTime string) bool {
+	p, exists := m.Process(pid)
+	return exists && p.StartTime == startTime && !p.Exited
+}

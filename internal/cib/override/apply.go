@@ -63,6 +63,12 @@ func nextRecords(doc, next *cib.Document, r txn.Request, expiries []Expiry, now 
 		}
 	}
 	for _, x := range expiries {
+		if x.Step != "" {
+			var affected []Record
+			records, affected = applyStep(records, x, r, &configuration{doc: doc}, config)
+			changed = append(changed, affected...)
+			continue
+		}
 		if i := slices.IndexFunc(records, func(old Record) bool { return old.OverrideTarget == x.OverrideTarget }); i >= 0 {
 			changed = append(changed, records[i])
 			records = slices.Delete(records, i, i+1)
@@ -95,16 +101,22 @@ func newRecord(earlier, config *configuration, x Expiry, now time.Time) (Record,
 	if r.Duration < MinDuration || r.Duration > MaxDuration {
 		return r, fmt.Errorf("%w: override duration of %d seconds is out of range", cib.ErrInvalid, x.Seconds)
 	}
-	before := earlier.values(x.OverrideTarget)
-	for _, v := range config.values(x.OverrideTarget) {
-		if old, _ := before.find(cib.ID(v.element)); v.isSet && (!old.isSet || old.text != v.text) {
-			r.settings = append(r.settings, setting{element: cib.ID(v.element), before: old.text, after: v.text, existed: old.isSet})
-		}
-	}
-	if before.impose() || !r.retain(config) {
+	r.settings = changedSettings(x.OverrideTarget, earlier, config)
+	if earlier.values(x.OverrideTarget).impose() || !r.retain(config) {
 		return r, fmt.Errorf("%w: the %s cannot expire, because this change does not put it into effect", cib.ErrInvalid, Describe(x.OverrideTarget))
 	}
 	return r, nil
+}
+
+// changedSettings returns the values of an override that are set in config, and that were different earlier.
+func changedSettings(t OverrideTarget, earlier, config *configuration) (settings []setting) {
+	before := earlier.values(t)
+	for _, v := range config.values(t) {
+		if old, _ := before.find(cib.ID(v.element)); v.isSet && (!old.isSet || old.text != v.text) {
+			settings = append(settings, setting{element: cib.ID(v.element), before: old.text, after: v.text, existed: old.isSet})
+		}
+	}
+	return settings
 }
 
 func xmlText(text string) string {

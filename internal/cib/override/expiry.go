@@ -16,9 +16,12 @@ type OverrideTarget struct {
 }
 
 // Expiry tells the DC to end an override after a time. If Seconds is 0, it cancels the expiry and keeps the override.
+// If Step is set, it applies to the overrides of Owner instead.
 type Expiry struct {
 	OverrideTarget
 	Seconds int64 `json:"seconds,omitempty"`
+	Step    Step  `json:"step,omitempty"`
+	Owner   Owner `json:"owner,omitzero"`
 }
 
 // RequestExpiry attaches an expiry to an edit of d. The client that submits the edit sends it as an operation. A later

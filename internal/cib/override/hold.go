@@ -18,8 +18,8 @@ func Current(doc *cib.Document, now time.Time) []Record {
 	return records
 }
 
-// unmanages reports whether the override takes resources out of the cluster's control.
-func (r Record) unmanages() bool {
+// Unmanages reports whether the override takes resources out of the cluster's control.
+func (r Record) Unmanages() bool {
 	return r.Kind == NodeMaintenance || r.Kind == ClusterMaintenance || r.Kind == Unmanage
 }
 
@@ -28,7 +28,7 @@ func (r Record) unmanages() bool {
 func setHolds(doc *cib.Document, records []Record, now time.Time) {
 	byChange := map[int64][]Record{}
 	for _, r := range records {
-		if r.unmanages() {
+		if r.Unmanages() {
 			byChange[r.Change] = append(byChange[r.Change], r)
 		}
 	}
@@ -40,7 +40,7 @@ func setHolds(doc *cib.Document, records []Record, now time.Time) {
 		holds[change] = Hold(doc, Ended(doc, group...), now)
 	}
 	for i, r := range records {
-		if r.unmanages() {
+		if r.Unmanages() {
 			records[i].Hold = holds[r.Change]
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/txn"
@@ -34,7 +33,7 @@ func n1Is(attributes, children string) cib.Op {
 	return cib.Op{Kind: cib.Modify, XML: `<status>` + n1 + `<node_state id="2" uname="n2" ` + online + `/></status>`}
 }
 
-func TestTimer_WaitsForNodeThatMayRunUnmanagedResources(t *testing.T) {
+func TestCurrent_WaitsForNodeThatMayRunUnmanagedResources(t *testing.T) {
 	const shutdown = `<transient_attributes id="1"><instance_attributes id="s"><nvpair id="s1" name="shutdown" value="9"/>` +
 		`</instance_attributes></transient_attributes>`
 	maintenance := func(node string) txn.Request {
@@ -72,15 +71,9 @@ func TestTimer_WaitsForNodeThatMayRunUnmanagedResources(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				var timer Timer
-				timer.Observe(doc, false, start, 0)
-				request, due := timer.EndRequest(doc, start, time.Minute)
 				hold, want := Current(doc, start)[0].Hold, tc.manages && n1.mayRun
-				if due == want || strings.HasPrefix(hold, "node n1 has rejoined, because db") != want {
-					t.Errorf("%s, fencing %s, n1 %s: due = %t with the hold %q, want due = %t", tc.name, fencing, n1.name, due, hold, !want)
-				}
-				if due && !request.Automatic {
-					t.Errorf("%s: the request is not marked as automatic", tc.name)
+				if strings.HasPrefix(hold, "node n1 has rejoined, because db") != want {
+					t.Errorf("%s, fencing %s, n1 %s: hold = %q, want a hold: %t", tc.name, fencing, n1.name, hold, want)
 				}
 			}
 		}
@@ -122,7 +115,7 @@ func TestHold_NamesResourceThatLosesItsProtection(t *testing.T) {
 	}
 }
 
-func TestTimer_WaitsForDisconnectedRemoteNode(t *testing.T) {
+func TestCurrent_WaitsForDisconnectedRemoteNode(t *testing.T) {
 	const joined, disconnected = `in_ccm="true" node_fenced="0"`, `in_ccm="false" node_fenced="0"`
 	const untilRejoined, untilEnded = "node r1 has rejoined, because db", "you make the change yourself, because db"
 	node := cib.Op{Kind: cib.Create, Path: "//nodes",
@@ -168,11 +161,8 @@ func TestTimer_WaitsForDisconnectedRemoteNode(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", tc.name, err)
 		}
-		var timer Timer
-		timer.Observe(doc, false, start, 0)
-		_, due := timer.EndRequest(doc, start, time.Minute)
-		if hold := Current(doc, start)[0].Hold; due != (tc.want == "") || !strings.HasPrefix(hold, tc.want) {
-			t.Errorf("%s: due = %t with the hold %q, want the hold %q", tc.name, due, hold, tc.want)
+		if hold := Current(doc, start)[0].Hold; (hold == "") != (tc.want == "") || !strings.HasPrefix(hold, tc.want) {
+			t.Errorf("%s: hold = %q, want %q", tc.name, hold, tc.want)
 		}
 	}
 }

@@ -21,9 +21,10 @@ const (
 	Disable            = "disable"             // Target is a resource or fence device
 	Unmanage           = "unmanage"            // Target is a primitive or bundle
 	Ban                = "ban"                 // Target is a resource, and Node is set
+	Constraint         = "constraint"          // Target is a location constraint; only a record with an Owner has this kind
 )
 
-// Record describes an override that expires.
+// Record describes an override that ends at a deadline, or with its owner.
 type Record struct {
 	OverrideTarget
 	User, Reason string
@@ -33,6 +34,9 @@ type Record struct {
 	Duration time.Duration
 	// Until is the time of the expiry, by the clock of the DC that accepted the change.
 	Until time.Time
+	// Owner is set instead of Duration and Until; see IsOwned. IsAbandoned is true once its node has reported its exit.
+	Owner       Owner
+	IsAbandoned bool
 	// Hold, if not empty, describes a condition that must be met before the override can end. Only Current sets it.
 	Hold string
 	// settings holds the values that the override has changed.
@@ -55,6 +59,8 @@ func Describe(t OverrideTarget) string {
 		return "disabled state of " + t.Target
 	case Unmanage:
 		return "unmanaged state of " + t.Target
+	case Constraint:
+		return "constraint " + t.Target
 	}
 	return "ban of " + t.Target + " from node " + t.Node
 }
@@ -109,6 +115,7 @@ func readRecord(e *cib.Element) Record {
 		OverrideTarget: OverrideTarget{Kind: cib.Value(e, "kind"), Target: cib.Value(e, "target"), Node: cib.Value(e, "on")},
 		User:           cib.Value(e, "user"), Reason: cib.Value(e, "reason"), Change: number("change"),
 		Duration: value.Seconds(max(0, number("for"))), Until: time.Unix(number("until"), 0),
+		Owner: readOwner(e), IsAbandoned: value.True(cib.Value(e, "abandoned")),
 	}
 	for _, s := range e.SelectElements("setting") {
 		r.settings = append(r.settings, setting{element: cib.Value(s, "element"), after: cib.Value(s, "after"),
@@ -126,7 +133,8 @@ func sectionFor(records []Record) *cib.Element {
 	for i, r := range records {
 		id := fmt.Sprintf("gpcs:override-%d", i+1)
 		e := cib.NewElement("override", "id", id, "kind", r.Kind, "change", strconv.FormatInt(r.Change, 10),
-			"for", strconv.FormatInt(int64(r.Duration/time.Second), 10), "until", strconv.FormatInt(r.Until.Unix(), 10))
+			"for", strconv.FormatInt(int64(r.Duration/time.Second), 10), "until", strconv.FormatInt(max(0, r.Until.Unix()), 10))
+		r.writeOwner(e)
 		for _, a := range [][2]string{{"target", r.Target}, {"on", r.Node}, {"user", r.User}, {"reason", r.Reason}} {
 			if a[1] != "" {
 				e.CreateAttr(a[0], a[1])

@@ -41,6 +41,7 @@ func set(id, name, value string) cib.Op {
 func after(t OverrideTarget, seconds int64) cib.Op {
 	return Expiry{OverrideTarget: t, Seconds: seconds}.Op()
 }
+func step(s Step, pid int) cib.Op    { return Expiry{Step: s, Owner: Owner{Node: "n2", PID: pid}}.Op() }
 func remove(path string) cib.Op      { return cib.Op{Kind: cib.Delete, Path: path} }
 func root(ops ...cib.Op) txn.Request { return txn.Request{User: "root", Reason: "disk\x00", Ops: ops} }
 func dba(ops ...cib.Op) txn.Request {
@@ -66,17 +67,20 @@ func run(t *testing.T, requests ...txn.Request) (*cib.Document, error) {
 	return doc, err
 }
 
-func TestTimer_RestoresEarlierConfiguration(t *testing.T) {
+func TestEnded_RestoresEarlierConfiguration(t *testing.T) {
 	ban := cib.Op{Kind: cib.Create, Path: "//constraints", XML: `<rsc_location id="cli-ban-db-on-n1" rsc="db" node="n1" score="-INFINITY"/>`}
+	prefer := cib.Op{Kind: cib.Create, Path: "//constraints", XML: `<rsc_location id="cli-prefer-db" rsc="db" node="n2" score="INFINITY"/>`}
 	for name, requests := range map[string][]txn.Request{
-		"standby":          {root(standbyOn, after(standby, 60))},
-		"node maintenance": {root(set("n2", "maintenance", "on"), after(OverrideTarget{Kind: NodeMaintenance, Target: "n2"}, 60))},
-		"maintenance mode": {root(set("o", "maintenance-mode", "true"), after(OverrideTarget{Kind: ClusterMaintenance}, 60))},
-		"disable":          {dba(disableOn, after(disable, 60))},
-		"extension":        {dba(disableOn, after(disable, 10)), root(disableOn, after(disable, 60))},
-		"unmanage":         {root(unmanageOn...)},
-		"ban":              {root(ban, after(OverrideTarget{Kind: Ban, Target: "db", Node: "n1"}, 60))},
-		"two at once":      {root(standbyOn, disableOn, after(standby, 60), after(disable, 60))},
+		"standby":                  {root(standbyOn, after(standby, 60))},
+		"node maintenance":         {root(set("n2", "maintenance", "on"), after(OverrideTarget{Kind: NodeMaintenance, Target: "n2"}, 60))},
+		"maintenance mode":         {root(set("o", "maintenance-mode", "true"), after(OverrideTarget{Kind: ClusterMaintenance}, 60))},
+		"disable":                  {dba(disableOn, after(disable, 60))},
+		"extension":                {dba(disableOn, after(disable, 10)), root(disableOn, after(disable, 60))},
+		"unmanage":                 {root(unmanageOn...)},
+		"ban":                      {root(ban, after(OverrideTarget{Kind: Ban, Target: "db", Node: "n1"}, 60))},
+		"command":                  {dba(disableOn, step(Claim, 1))},
+		"command with constraints": {root(ban, prefer, step(Claim, 1))},
+		"two at once":              {root(standbyOn, disableOn, after(standby, 60), after(disable, 60))},
 	} {
 		t.Run(name, func(t *testing.T) {
 			original, _ := run(t)
@@ -87,16 +91,7 @@ func TestTimer_RestoresEarlierConfiguration(t *testing.T) {
 			if doc, err = cib.Parse(doc.Bytes()); err != nil { // as after a restart
 				t.Fatal(err)
 			}
-			var timer Timer
-			timer.Observe(doc, false, start, 0)
-			if _, due := timer.EndRequest(doc, start, 59*time.Second); due {
-				t.Error("EndRequest() is due after 59 of 60 seconds")
-			}
-			request, _ := timer.EndRequest(doc, start, time.Minute)
-			if want := requests[len(requests)-1].User; request.User != want || !strings.HasSuffix(request.Command, "ended after 1m") {
-				t.Errorf("EndRequest() = %q by %q, want an expiry by %s", request.Command, request.User, want)
-			}
-			if doc, err = Apply(doc, request, start); err != nil {
+			if doc, err = Apply(doc, root(patch(doc, Ended(doc, Records(doc)...))...), start); err != nil {
 				t.Fatal(err)
 			}
 			if got, want := cib.Print(doc.Configuration()), cib.Print(original.Configuration()); string(got) != string(want) || sectionOf(doc) != nil {
@@ -124,6 +119,12 @@ func TestApply_MaintainsRecords(t *testing.T) {
 		{"node deleted", []txn.Request{timed, root(remove("//node[@id='1']"))}, "", nil},
 		{"resource deleted", []txn.Request{root(unmanageOn...), root(remove("//primitive"))}, "", nil},
 		{"monitor deleted", []txn.Request{root(unmanageOn...), root(remove("//op"))}, "db 1m", nil},
+		{"claim", []txn.Request{timed, dba(disableOn, step(Claim, 1))}, "n1 1m, db 0s", nil},
+		{"claim of an earlier change", []txn.Request{root(disableOn), dba(step(Claim, 1))}, "", nil},
+		{"claim without an owner", []txn.Request{root(disableOn, Expiry{Step: Claim}.Op())}, "", nil},
+		{"release", []txn.Request{root(disableOn, step(Claim, 1)), root(step(Release, 1))}, "", nil},
+		{"release by another command", []txn.Request{root(disableOn, step(Claim, 1)), root(step(Release, 2))}, "db 0s", nil},
+		{"claim made permanent", []txn.Request{root(disableOn, step(Claim, 1)), root(after(disable, 0))}, "", nil},
 		{"forged record", []txn.Request{dba(forged)}, "", nil},
 		{"forged record with a change", []txn.Request{timed, dba(forged, disableOn)}, "n1 1m", nil},
 		{"edited record", []txn.Request{timed, dba(cib.Op{Kind: cib.Modify, Path: "//overrides", XML: `<override id="gpcs:override-1" for="5"/>`})}, "n1 1m", nil},
@@ -148,28 +149,6 @@ func TestApply_MaintainsRecords(t *testing.T) {
 				t.Errorf("records = %q, error = %v, want %q, %v", got, err, tc.want, tc.err)
 			}
 		})
-	}
-}
-
-func TestTimer_Clocks(t *testing.T) {
-	doc, _ := run(t, root(standbyOn, after(standby, 60)))
-	for _, tc := range []struct {
-		name         string
-		live         bool
-		offset, want time.Duration // offset of this node's wall clock from the time of the change
-	}{
-		{"live, clock ahead", true, time.Hour, time.Minute},
-		{"live, clock behind", true, -time.Hour, time.Minute},
-		{"restart", false, 20 * time.Second, 40 * time.Second},
-		{"restart after the expiry", false, time.Hour, 0},
-		{"restart, clock behind", false, -time.Hour, time.Minute},
-	} {
-		var timer Timer
-		timer.Observe(doc, tc.live, start.Add(tc.offset), 0)
-		timer.Observe(doc, true, start.AddDate(1, 0, 0), time.Second) // the wall clock jumps
-		if got, _ := timer.Next(); got != tc.want {
-			t.Errorf("%s: Next() = %v, want %v", tc.name, got, tc.want)
-		}
 	}
 }
 

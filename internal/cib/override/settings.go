@@ -35,8 +35,9 @@ func (values configValues) find(id string) (configValue, bool) {
 
 // configuration looks up the values of overrides in one CIB.
 type configuration struct {
-	doc       *cib.Document
-	resources map[string]*cib.Element // by ID; built on first use
+	doc *cib.Document
+	// resources and locations are indexed by ID, and built on first use.
+	resources, locations map[string]*cib.Element
 }
 
 // values returns the configuration values that an override of t may change. When the override expires, only these
@@ -56,7 +57,9 @@ func (c *configuration) values(t OverrideTarget) configValues {
 		r := c.resource(t.Target)
 		return append(pairs(r, "meta_attributes", "is-managed", func(v string) bool { return !value.BoolOr(v, true) }), monitors(r)...)
 	case Ban:
-		return ban(c.doc, t)
+		return c.location(banID(t))
+	case Constraint:
+		return c.location(t.Target)
 	}
 	return nil
 }
@@ -105,16 +108,23 @@ func monitors(resource *cib.Element) configValues {
 	return values
 }
 
-// ban returns the constraint that "pcs resource ban" creates. The text omits the resource, because cloning a resource
-// transfers its constraints to the clone.
-func ban(doc *cib.Document, t OverrideTarget) configValues {
-	for _, e := range children(doc.Find("constraints"), "rsc_location") {
-		if cib.ID(e) == "cli-ban-"+t.Target+"-on-"+t.Node {
-			text := strings.Join([]string{cib.Value(e, "node"), cib.Value(e, "score"), cib.Value(e, "role")}, " ")
-			return configValues{{e, text, true, true}}
+// banID returns the ID of the constraint that "pcs resource ban" creates.
+func banID(t OverrideTarget) string { return "cli-ban-" + t.Target + "-on-" + t.Node }
+
+// location returns a location constraint. The text omits the resource, because cloning a resource transfers its constraints
+// to the clone.
+func (c *configuration) location(id string) configValues {
+	if c.locations == nil {
+		c.locations = map[string]*cib.Element{}
+		for _, e := range cib.Locations(c.doc) {
+			c.locations[cib.ID(e)] = e
 		}
 	}
-	return nil
+	e := c.locations[id]
+	if e == nil {
+		return nil
+	}
+	return configValues{{e, strings.Join([]string{cib.Value(e, "node"), cib.Value(e, "score"), cib.Value(e, "role")}, " "), true, true}}
 }
 
 // restore resets the settings of r to their values from before the override. r must be one of the Records of c.doc.
@@ -123,7 +133,7 @@ func (c *configuration) restore(r Record) {
 	for _, s := range r.settings {
 		v, exists := current.find(s.element)
 		switch e := v.element; {
-		case !exists:
+		case !exists, e.Parent() == nil:
 		case e.Tag == "op" && s.existed:
 			e.CreateAttr("enabled", s.before)
 		case e.Tag == "op":

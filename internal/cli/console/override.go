@@ -16,8 +16,8 @@ import (
 // one of them.
 func (c *Call) expiriesToSend(ctx context.Context, old, edited *cib.Document) ([]override.Expiry, error) {
 	expiries, records := override.RequestedExpiries(edited), override.Records(old)
-	if len(expiries) == 0 {
-		return nil, nil
+	if len(expiries) == 0 || expiries[0].Step != "" {
+		return expiries, nil
 	}
 	changesRecord := slices.ContainsFunc(expiries, func(x override.Expiry) bool { return findRecord(records, x) >= 0 })
 	obstacle := ""

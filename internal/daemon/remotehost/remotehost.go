@@ -124,7 +124,9 @@ func serveTools(ctx context.Context, work *sync.WaitGroup, o Options, host *remo
 	if err != nil {
 		return err
 	}
-	tools := server.New(server.Options{Root: root, Cluster: host.Cluster(), Passwords: passwords, Log: log})
+	cluster := claimingCluster{host.Cluster(), make(chan struct{}, 1)}
+	work.Go(func() { cluster.watchOwners(ctx, o) })
+	tools := server.New(server.Options{Root: root, Cluster: cluster, Passwords: passwords, Log: log})
 	work.Go(func() {
 		if err := tools.Serve(ctx, nil, socket); err != nil {
 			log.Error("local socket failed; Pacemaker tools cannot reach the cluster", "err", err)

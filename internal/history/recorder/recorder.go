@@ -1,5 +1,4 @@
-// Package recorder records the cluster's history as this node sees it, exchanges records with the other members, and
-// rolls back configuration changes that were not confirmed in time. It also ends overrides that expire.
+// Package recorder records the cluster's history as this node sees it, and exchanges records with the other members.
 // Package history defines the records, and package history/store saves them.
 // No other component ever waits for the recorder.
 package recorder
@@ -13,7 +12,6 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -22,7 +20,6 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/queue"
 	"gpcs/internal/cib"
-	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/replica"
@@ -37,7 +34,6 @@ type Cluster interface {
 	State() cluster.State
 	CachedState() cluster.State
 	Document() *cib.Document
-	Submit(context.Context, txn.Request) (cib.Version, error)
 	SendJSON(ctx context.Context, to uint32, kind string, message any) error
 }
 
@@ -54,6 +50,9 @@ type Options struct {
 	// Inbox receives the values of cluster.Options.OnEvent. The recorder also queues its own events there, so that all
 	// events are recorded in order.
 	Inbox *queue.Queue[any]
+	// Recorded is called for each new CIB, once Revert can undo its change. live is true if the change was made just now. It
+	// must not block.
+	Recorded func(doc *cib.Document, live bool)
 	// Group tracks the recorder's background goroutines. They finish when the context of New ends.
 	Group *errgroup.Group
 }
@@ -69,11 +68,8 @@ type Recorder struct {
 	// forwards holds the records that this node, as the DC, has yet to forward.
 	forwards forwardQueue
 
-	// expirer receives CIB updates from Run, and runs in its own goroutine.
-	expirer *expirer
-
-	// rollbackHold is set by the goroutine of the rollback timer.
-	rollbackHold atomic.Pointer[rollbackHold]
+	// unconfirmed is updated by Run.
+	unconfirmed unconfirmedChanges
 
 	// running is the transition in progress, or nil. Only the controller's goroutine uses it.
 	running *transition
@@ -81,7 +77,6 @@ type Recorder struct {
 	// Only Run uses the remaining fields.
 
 	builder history.Recorder
-	pending pendingRollback
 	view    *membership.View
 	// doc is the CIB of the last replica.Changed, and docTimeMS is the time of that change.
 	doc       *cib.Document
@@ -101,7 +96,7 @@ type Recorder struct {
 // New returns a recorder. ctx must end when cluster services stop.
 func New(ctx context.Context, opts Options) *Recorder {
 	return &Recorder{ctx: ctx, opts: opts, builder: history.Recorder{Private: catalog.Finder{Root: opts.Root}.PrivateParameters},
-		store: store.Open(opts.Root, opts.Limit), views: queue.New[*membership.View](), expirer: newExpirer(opts),
+		store: store.Open(opts.Root, opts.Limit), views: queue.New[*membership.View](),
 		silences: history.Silences{Self: opts.NodeName}}
 }
 
@@ -182,7 +177,6 @@ func (r *Recorder) readChanges(from, to time.Time) (history.History, error) {
 func (r *Recorder) Run(ctx context.Context) error {
 	r.goDetached(func() { r.store.Run(ctx) })
 	r.goDetached(r.runSyncSchedule)
-	r.opts.Group.Go(func() error { r.expirer.run(ctx); return nil })
 	for {
 		items := r.opts.Inbox.Wait(ctx)
 		if items == nil {
@@ -251,8 +245,8 @@ func (r *Recorder) recordChange(c replica.Changed) {
 	by.Undoes, by.Invocation = c.By.Undoes, c.By.Invocation
 	records := r.builder.Document(r.doc, c.Doc, by)
 	r.store.Add(records...)
-	r.updateRollback(r.doc, c.Doc, records)
-	r.expirer.observe(c.Doc, !by.Replaced)
+	r.unconfirmed.update(r.doc, c.Doc, records)
+	r.opts.Recorded(c.Doc, !by.Replaced)
 	switch {
 	case r.doc == nil || configVersion(r.doc) != configVersion(c.Doc):
 		r.saveConfig(c.Doc, by)

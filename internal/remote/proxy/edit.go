@@ -1,12 +1,14 @@
 package proxy
 
 import (
+	"encoding/json"
 	"errors"
 	"slices"
 
 	"gpcs/internal/admin/crmtools"
 	"gpcs/internal/base/version"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/override"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/cib/upgrade"
 	"gpcs/internal/remote/wire"
@@ -26,7 +28,7 @@ func (p *Proxy) edit(f Facts, r request, msg *cib.Element) {
 		if err != nil {
 			return txn.Request{}, err
 		}
-		change := r.change(f, ops)
+		change := r.change(f, append(overrideStep(r.node, msg), ops...))
 		change.Base = base
 		next, err := txn.Apply(f.Doc, txn.Request{Ops: ops}, "")
 		switch {
@@ -43,6 +45,16 @@ func (p *Proxy) edit(f Facts, r request, msg *cib.Element) {
 		}
 		p.replyCIB(r, msg, data, err)
 	})
+}
+
+// overrideStep returns the operation for the wire.OverrideStep of a request from a node, if it has one.
+func overrideStep(node string, msg *cib.Element) []cib.Op {
+	var x override.Expiry
+	if json.Unmarshal([]byte(wire.Attr(msg, wire.OverrideStep)), &x) != nil || x.Step == "" {
+		return nil
+	}
+	x.Owner.Node = node
+	return []cib.Op{x.Op()}
 }
 
 // configChanged reports whether the configuration differs between two CIBs, judging by their epochs.

@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/admin/crmtools"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/override"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/remote/wire"
 )
@@ -34,6 +35,10 @@ func planChange(doc *cib.Document, r txn.Request) (p plan, err error) {
 	}
 	// Clear the identity fields: the cluster enforces the ACLs and records the author.
 	r.As, r.Origin, r.Client, r.User = nil, "", "", ""
+	var step *override.Expiry
+	if r.Ops, step, err = splitStep(r.Ops); err != nil {
+		return p, err
+	}
 	next, err := txn.Apply(doc, r, "")
 	if err != nil {
 		return p, err
@@ -47,7 +52,22 @@ func planChange(doc *cib.Document, r txn.Request) (p plan, err error) {
 	if diff := diffWithoutNodeStates(doc, next); !cib.DiffEmpty(diff) {
 		p.operations = operations(doc, diff, r.Ops)
 	}
+	if step != nil && step.Step == override.Abandon {
+		p.operations = append(p.operations, wire.ChangeCIB("cib_modify", "configuration", cib.NewElement("configuration")))
+	}
+	if step != nil && len(p.operations) > 0 {
+		p.operations[0].CreateAttr(wire.OverrideStep, step.Op().XML)
+	}
 	return p, nil
+}
+
+// splitStep separates the step of a command's overrides, or nil, from the other operations.
+func splitStep(ops []cib.Op) (others []cib.Op, step *override.Expiry, err error) {
+	others, expiries, err := override.SplitExpiries(ops)
+	if err != nil || len(expiries) != 1 || expiries[0].Step == "" {
+		return ops, nil, err
+	}
+	return others, &expiries[0], nil
 }
 
 // attributesChanged returns the transient attributes that differ between doc and next. It returns an error if anything

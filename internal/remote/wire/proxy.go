@@ -157,6 +157,9 @@ func RegisterCIB(client string) *cib.Element {
 // Query returns a request for the whole CIB.
 func Query() *cib.Element { return cibOperation("cib_query", "", callerWaits|localCopy) }
 
+// OverrideStep is an attribute of a CIB request that only gpcs reads. Its value is an override.Expiry with a Step, as JSON.
+const OverrideStep = "gpcs_override_step"
+
 // ChangeCIB returns a request that applies the operation op with data to a section of the CIB.
 func ChangeCIB(op, section string, data *cib.Element) *cib.Element {
 	e := cibOperation(op, section, callerWaits)

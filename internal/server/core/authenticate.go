@@ -15,14 +15,13 @@ import (
 	"gpcs/internal/base/machine"
 )
 
-// peerKey is the context key for the user ID of the process at the other end of the local socket.
+// peerKey is the context key for the machine.Peer at the other end of the local socket.
 type peerKey struct{}
 
-// withPeerUID returns ctx with the peer's user ID (SO_PEERCRED) if c is a Unix socket connection, and ctx unchanged
-// otherwise.
-func withPeerUID(ctx context.Context, c net.Conn) context.Context {
-	if uid, ok := machine.PeerUID(c); ok {
-		return context.WithValue(ctx, peerKey{}, uid)
+// withPeer returns ctx with the peer (SO_PEERCRED) if c is a Unix socket connection, and ctx unchanged otherwise.
+func withPeer(ctx context.Context, c net.Conn) context.Context {
+	if peer, ok := machine.PeerOf(c); ok {
+		return context.WithValue(ctx, peerKey{}, peer)
 	}
 	return ctx
 }
@@ -33,7 +32,8 @@ var errUnauthenticated = errors.New("not authenticated")
 // authenticate returns the caller of a request. It tries the peer of the local socket, then a token, and then a session
 // if the route accepts sessions.
 func (b *Backend) authenticate(r *http.Request, rt *Route) (auth.User, error) {
-	if uid, local := r.Context().Value(peerKey{}).(uint32); local {
+	if peer, local := r.Context().Value(peerKey{}).(machine.Peer); local {
+		uid := peer.UID
 		if uid == 0 {
 			return onBehalfOf(r, auth.User{Name: auth.Superuser, Groups: []string{auth.Group}})
 		}
@@ -68,8 +68,8 @@ func (b *Backend) authenticate(r *http.Request, rt *Route) (auth.User, error) {
 // AdmitLocalRoot reports whether a request comes from root on the local socket, and is not sent on behalf of a user. If
 // so, it protects the connection from the connection limiter until the response has been sent.
 func AdmitLocalRoot(r *http.Request) bool {
-	uid, local := r.Context().Value(peerKey{}).(uint32)
-	if named, err := client.CallerFromHeader(r.Header); !local || uid != 0 || named != nil || err != nil {
+	peer, local := r.Context().Value(peerKey{}).(machine.Peer)
+	if named, err := client.CallerFromHeader(r.Header); !local || peer.UID != 0 || named != nil || err != nil {
 		return false
 	}
 	holdConn(r, auth.User{Name: auth.Superuser})
@@ -107,7 +107,7 @@ func onBehalfOf(r *http.Request, sender auth.User) (auth.User, error) {
 // stream belongs to a web UI session. The name is empty for a superuser on the local socket, whose streams are not
 // limited.
 func (b *Backend) StreamHolder(r *http.Request, user auth.User) (name string, webUI bool) {
-	if _, local := r.Context().Value(peerKey{}).(uint32); local {
+	if _, local := r.Context().Value(peerKey{}).(machine.Peer); local {
 		if user.Super() {
 			return "", false
 		}

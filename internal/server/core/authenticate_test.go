@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"gpcs/internal/auth"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/test/filetest"
 )
@@ -37,7 +38,7 @@ func TestProtect_LocalSocketChecksTheAccount(t *testing.T) {
 	} {
 		filetest.Write(t, b.Root.Join("/etc/shadow"), c.shadow+"\n", 0o600)
 		w := httptest.NewRecorder()
-		handler(w, httptest.NewRequestWithContext(context.WithValue(t.Context(), peerKey{}, c.uid), "GET", "/", nil))
+		handler(w, httptest.NewRequestWithContext(context.WithValue(t.Context(), peerKey{}, machine.Peer{UID: c.uid}), "GET", "/", nil))
 		if w.Code != c.want {
 			t.Errorf("%s: status = %d (%s), want %d", c.name, w.Code, w.Body, c.want)
 		}

@@ -13,9 +13,11 @@ import (
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/override"
 	"gpcs/internal/cib/redact"
 	"gpcs/internal/cib/store"
 	"gpcs/internal/cib/txn"
@@ -109,6 +111,10 @@ func (b *Backend) Submit(ctx context.Context, user auth.User, request txn.Reques
 	if request.Origin == "" {
 		request.Origin = b.Cluster.State().Node
 	}
+	var err error
+	if request.Ops, err = override.WithOwner(request.Ops, func() override.Owner { return b.owner(ctx) }); err != nil {
+		return cib.Version{}, err
+	}
 	if request.KeepACLs = request.KeepACLs || !b.Allowed(user, auth.Grant); request.KeepACLs {
 		// The DC enforces KeepACLs. This check covers remote nodes. A change of a transient attribute
 		// must not wait for the DC.
@@ -122,6 +128,17 @@ func (b *Backend) Submit(ctx context.Context, user auth.User, request txn.Reques
 		}
 	}
 	return b.Cluster.Submit(ctx, request)
+}
+
+// owner identifies the process that has sent the request with the given context.
+func (b *Backend) owner(ctx context.Context) override.Owner {
+	o := override.Owner{Node: b.Cluster.State().Node}
+	if peer, isLocal := ctx.Value(peerKey{}).(machine.Peer); isLocal {
+		if p, isVisible := peer.Process(); isVisible {
+			o.PID, o.StartTime = p.PID, p.StartTime
+		}
+	}
+	return o
 }
 
 // ClusterDo runs a command on this node's cluster services on behalf of the user.

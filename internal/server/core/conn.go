@@ -14,7 +14,7 @@ type connKey struct{}
 
 // ConnContext returns the context for the requests of a connection.
 func ConnContext(ctx context.Context, c net.Conn) context.Context {
-	return withPeerUID(context.WithValue(ctx, connKey{}, c), connlimit.Socket(c))
+	return withPeer(context.WithValue(ctx, connKey{}, c), connlimit.Socket(c))
 }
 
 // holdConn protects the connection of an authenticated request from being evicted by the connection limiter until the

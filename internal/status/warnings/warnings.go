@@ -51,12 +51,12 @@ type Exchange struct {
 	opts    Options
 	changed chan struct{} // wakes Run when this node's warnings may have changed
 
-	mu          sync.Mutex // guards the following
-	added       []string
-	alerts      []string
-	health      []string
-	switchovers []string
-	byPeer      map[uint32][]string
+	mu        sync.Mutex // guards the following
+	added     []string
+	alerts    []string
+	health    []string
+	temporary []string
+	byPeer    map[uint32][]string
 }
 
 // New returns an exchange without warnings.
@@ -78,8 +78,8 @@ func (e *Exchange) SetAlerts(list []string) { e.replace(&e.alerts, list) }
 // SetHealth replaces the warnings about this node's health endpoints.
 func (e *Exchange) SetHealth(list []string) { e.replace(&e.health, list) }
 
-// SetSwitchovers replaces the warnings about switchovers that do not end.
-func (e *Exchange) SetSwitchovers(list []string) { e.replace(&e.switchovers, list) }
+// SetTemporaryChanges replaces the warnings about temporary changes that do not end.
+func (e *Exchange) SetTemporaryChanges(list []string) { e.replace(&e.temporary, list) }
 
 func (e *Exchange) replace(warnings *[]string, list []string) {
 	e.mu.Lock()
@@ -138,7 +138,7 @@ func (e *Exchange) Run(ctx context.Context) error {
 func (e *Exchange) collect(membershipWarnings []string) []string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return slices.Concat(membershipWarnings, e.added, e.alerts, e.health, e.switchovers, e.opts.Host(), e.opts.Devices(),
+	return slices.Concat(membershipWarnings, e.added, e.alerts, e.health, e.temporary, e.opts.Host(), e.opts.Devices(),
 		LostChanges(e.opts.Root))
 }
 
@@ -170,7 +170,7 @@ func (e *Exchange) List() []string {
 	members, timeouts := e.opts.Cluster.CachedState().Members, e.opts.Timeouts()
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	list := slices.Concat(e.added, e.alerts, e.health, e.switchovers, e.opts.Devices(), timeouts)
+	list := slices.Concat(e.added, e.alerts, e.health, e.temporary, e.opts.Devices(), timeouts)
 	for _, m := range members {
 		for _, text := range e.byPeer[m.ID] {
 			if m.Online && m.ID != e.opts.NodeID {
