@@ -106,8 +106,8 @@ func New(opt Options) (*Cluster, error) {
 	for _, state := range opt.Departed {
 		doc.Section("status").AddChild(state.Copy())
 	}
-	if opt.Tickets != nil {
-		doc.Section("status").AddChild(opt.Tickets.Copy())
+	for _, e := range opt.Status {
+		doc.Section("status").AddChild(e.Copy())
 	}
 	if c.leaseFile, err = leasefile.Open(opt.Root); err != nil {
 		return nil, err

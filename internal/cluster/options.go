@@ -97,9 +97,8 @@ type Options struct {
 	// section is discarded, because it dates from before this daemon started.
 	Document *cib.Document
 	Lineage  []byte
-	// Tickets is the tickets element from the status section of a daemon that has just exited, or nil. It lets the site
-	// keep its granted tickets across a restart.
-	Tickets *cib.Element
+	// Status holds the elements of the status section that a daemon has just left; see package runstatus.
+	Status []*cib.Element
 	// Departed holds the node_state elements of nodes that had left cleanly or been fenced before this daemon started.
 	Departed []*cib.Element
 	Store    Store

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"gpcs/internal/admin/scrub"
-	"gpcs/internal/cluster/tickets"
+	"gpcs/internal/cluster/runstatus"
 	"gpcs/internal/daemon/crashloop"
 	"gpcs/internal/daemon/driver"
 	"gpcs/internal/daemon/evacuation"
@@ -129,7 +129,7 @@ func (i *instance) components(d *Daemon) []component {
 		{"attribute restore", i.attributes.service.RunRestore},
 		{"remote attribute backup", i.attributes.service.RunRemoteBackup},
 		{"promotion score restore", i.attributes.promotion.Restore},
-		{"ticket writer", func(ctx context.Context) error { return tickets.Save(ctx, i.node.root, i.log, i.cluster) }},
+		{"status writer", func(ctx context.Context) error { return runstatus.Save(ctx, i.node.root, i.log, i.cluster) }},
 
 		// Temporary changes.
 		{"undo of temporary changes", i.undo.Run},

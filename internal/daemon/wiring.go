@@ -18,7 +18,7 @@ import (
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster"
 	"gpcs/internal/cluster/libcorosync/ipcserver"
-	"gpcs/internal/cluster/tickets"
+	"gpcs/internal/cluster/runstatus"
 	"gpcs/internal/daemon/driver"
 	"gpcs/internal/daemon/evacuation"
 	"gpcs/internal/daemon/lifecycle"
@@ -101,7 +101,7 @@ func (i *instance) newCluster(d *Daemon, in startInput, events *queue.Queue[any]
 	n, active := i.node, i.config.active
 	return cluster.New(cluster.Options{Root: n.root, Log: n.logAs(logging.Corosync), Self: n.id, Host: n.host,
 		Config: active.cfg, Key: active.key, Document: in.cib.Doc, Lineage: in.cib.Lineage, Store: in.disk,
-		Tickets: tickets.Load(n.root, i.log), Departed: i.fencing.service.RestoreDeparted(in.cib.Doc),
+		Status: runstatus.Load(n.root, i.log), Departed: i.fencing.service.RestoreDeparted(in.cib.Doc),
 		Schema: version.Schema, FeatureSet: version.Features, Machine: n.machine,
 		Dial: d.dial, Receive: i.receive, OnConfigMismatch: d.reloadInBackground, OnEvent: events.Put,
 		ReleaseVirtualIPs: func() { releaseVirtualIPs(i.cluster.Document(), i.node.name, i.resources.runner) }})

@@ -114,6 +114,7 @@ func (r *Roster) config(fast bool) *memberlist.Config {
 
 // Run runs the gossip protocol until ctx is cancelled. memberlist cannot change its intervals, so SetFast restarts it.
 func (r *Roster) Run(ctx context.Context) error {
+	defer func() { r.transport.Load().close() }() // closes the streams that arrive later
 	for ctx.Err() == nil {
 		if err := r.run(ctx, r.fast.Load()); err != nil {
 			return err

@@ -88,6 +88,8 @@ type Controller struct {
 
 	// drains holds the health endpoints that fail ahead of a planned stop.
 	drains drainTracker
+	// series holds the clone notifications that have begun and have not ended.
+	series openSeries
 
 	confirmation viewConfirmation
 	// migrations holds the live migrations whose outcome on the target is unknown. It survives a change of the DC.
@@ -168,6 +170,10 @@ func (c *Controller) Tick(now time.Time) []Effect {
 
 // Submitted handles the outcome of the Submit effect with the given sequence number.
 func (c *Controller) Submitted(now time.Time, seq int, err error) []Effect {
+	if seq == c.series.writeSeq {
+		c.series.stored(now, err)
+		return c.advance(now)
+	}
 	confirms, known := c.pending[seq]
 	if !known {
 		return nil
@@ -191,7 +197,7 @@ func (c *Controller) Submitted(now time.Time, seq int, err error) []Effect {
 func (c *Controller) Failed(now time.Time, key string, err error) []Effect {
 	if f := c.inFlight[key]; f != nil {
 		c.log(c.transitionNum, fmt.Sprintf("failed to send %s to %s: %v", f.act.Key, f.act.Node, err))
-		c.actionDone(key, false)
+		c.actionLost(key, false)
 		c.notBefore = now.Add(retryDelay)
 	}
 	return c.advance(now)
@@ -204,7 +210,7 @@ func (c *Controller) Refused(now time.Time, key string) []Effect {
 		if f.tr != nil {
 			f.tr.Abort(f.act.Key+" was refused", transition.Infinity)
 		}
-		c.actionDone(key, isNotification(f.act)) // later notifications that are due are still sent
+		c.actionLost(key, isNotification(f.act)) // later notifications that are due are still sent
 		c.dirty = true
 		c.backOffAfterRefusal(now)
 	}
@@ -242,7 +248,7 @@ func (c *Controller) resetDCState() {
 	c.pending, c.inFlight, c.timedOut, c.cleanedUp = map[int]step{}, map[string]*sentAction{}, map[string]bool{}, map[string]bool{}
 	c.lostNodes, c.reasons = map[string]lostNode{}, nil
 	c.deferredScores = map[string]Cause{}
-	c.drains = drainTracker{}
+	c.drains, c.series = drainTracker{}, openSeries{}
 	c.fencing.reset()
 }
 
@@ -264,7 +270,9 @@ func (c *Controller) advance(now time.Time) []Effect {
 	}
 	c.countLongRunning(now)
 	c.fencing.fencePostponed(now)
+	c.series.load(c.doc)
 	c.runTransitions(now)
+	c.dirty = c.series.update(now) || c.dirty
 	c.fencing.takeOverFencing(now)
 	c.revokeExpiredTickets(now)
 	if c.tr == nil && c.syncSeq == 0 && !now.Before(c.notBefore) {
@@ -273,6 +281,7 @@ func (c *Controller) advance(now time.Time) []Effect {
 	if c.tr == nil && len(c.pending) == 0 {
 		c.decide(now)
 	}
+	c.storeSeries(now)
 	c.sendDrains()
 	c.requestWake(now)
 	return c.flushEffects()
@@ -314,6 +323,7 @@ func (c *Controller) requestWake(now time.Time) {
 	earlier(c.notBefore)
 	c.fencing.deadlines(earlier)
 	earlier(c.config.retryAt())
+	earlier(c.series.retryAt)
 	for _, f := range c.inFlight {
 		earlier(f.deadline)
 		if c.tr != nil && c.tr.Throttled() {

@@ -42,6 +42,7 @@ func (c *Controller) decide(now time.Time) {
 	}
 	if !hasRealActions(g) {
 		c.reasons = nil
+		c.dropIdleSeries()
 		return
 	}
 	causes := c.causes()
@@ -49,6 +50,7 @@ func (c *Controller) decide(now time.Time) {
 	keepFencingNotifications(g)
 	c.setLimits(now, g)
 	r := c.reconcile(now, g)
+	planned := c.planSeries(now, g, r)
 	announced := c.announceFencing(g, r)
 	c.tr = transition.New(g, c.transitionNum, c.cfg.UUID, c.load)
 	c.latest = c.tr
@@ -60,6 +62,7 @@ func (c *Controller) decide(now time.Time) {
 	c.stayForNotifications(g, r)
 	c.withholdUntilRecorded(g)
 	c.settleClaims()
+	c.runSeries(planned)
 	c.log(c.transitionNum, fmt.Sprintf("transition started with %d actions on CIB version %s", len(g.Synapses), c.doc.Version()))
 	c.out = append(c.out, Began{Number: c.transitionNum, Document: c.doc.Version(), Causes: causes})
 	c.runTransitions(now)
@@ -70,6 +73,9 @@ func (c *Controller) decide(now time.Time) {
 func (c *Controller) nextGraph(now time.Time) (*graph.Graph, error) {
 	doc, err := renumbered(c.withoutUnfencing(now, c.withQuorumLoss(now, c.doc)), c.view)
 	if err != nil {
+		return nil, err
+	}
+	if doc, err = c.withDueSeries(doc); err != nil {
 		return nil, err
 	}
 	if c.view.Frozen != "" {

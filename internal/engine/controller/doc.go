@@ -31,8 +31,9 @@
 //
 // # Clone notifications
 //
-// Agents rely on notifications, but the CIB does not record which ones are due. An aborted transition therefore still
-// sends its post-notifications and those about a fenced node, and the DC does not shut down before it has sent them.
+// Agents rely on notifications. An aborted transition therefore still sends its post-notifications and those about a fenced
+// node, and the DC does not shut down before it has sent them. If a transition cannot complete a series of notifications, the
+// next one does; see series_resume.go.
 //
 // # Remote nodes
 //

@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/digest"
 	"gpcs/internal/cib/graph"
+	"gpcs/internal/cib/notification"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/value"
@@ -45,6 +46,24 @@ type sentAction struct {
 // actionDone removes an action from c.inFlight and passes the outcome to its transition. If that is not the current
 // transition, it requests a new scheduler run, because related actions may have been withheld.
 func (c *Controller) actionDone(key string, ok bool) {
+	if f := c.inFlight[key]; f != nil {
+		c.series.actionDone(f.act, true)
+		c.removeAction(key, ok)
+	}
+}
+
+// actionLost is like actionDone for an action that may not have reached a member, or that its next daemon may still run. If the
+// action was announced, its post-notifications are left to the next transition.
+func (c *Controller) actionLost(key string, ok bool) {
+	f := c.inFlight[key]
+	if c.series.actionDone(f.act, false); f.tr != nil && c.series.announces(f.act) {
+		f.tr.Release(f.id)
+		f.tr.Abort(f.act.Key+" was interrupted", transition.Infinity)
+	}
+	c.removeAction(key, ok)
+}
+
+func (c *Controller) removeAction(key string, ok bool) {
 	if f := c.inFlight[key]; f != nil {
 		delete(c.inFlight, key)
 		f.confirm(ok)
@@ -91,10 +110,10 @@ func endsConnection(a *graph.Action) bool {
 var migrationEnds = []string{"CRM_meta_migrate_source", "CRM_meta_migrate_target"}
 
 // matches reports whether a is the same operation as the one in flight, with the same parameters. Notifications match
-// only if all their attributes are equal.
+// only if all their attributes except the ID are equal.
 func (f *sentAction) matches(a *graph.Action) bool {
 	if a.Operation == "notify" {
-		return slices.Equal(a.Attrs, f.act.Attrs)
+		return slices.Equal(a.Attrs, slices.DeleteFunc(slices.Clone(f.act.Attrs), func(attr value.Attr) bool { return attr.Name == notification.IDAttr }))
 	}
 	for _, end := range migrationEnds {
 		if a.Attr(end) != f.act.Attr(end) {

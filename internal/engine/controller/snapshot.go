@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/drilljob"
 	"gpcs/internal/cib/graph"
+	"gpcs/internal/cib/notification"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/promotionclaim"
 	"gpcs/internal/cib/rebootjob"
@@ -71,7 +72,7 @@ func snapshotOf(doc *cib.Document, last snapshot) snapshot {
 	for _, state := range status.ChildElements() {
 		switch state.Tag {
 		case "node_state":
-		case fence.HistoryTag, unconfirmed.Tag, rebootjob.Tag, drilljob.Tag, cib.NewNodesTag: // irrelevant to scheduling
+		case fence.HistoryTag, unconfirmed.Tag, rebootjob.Tag, drilljob.Tag, cib.NewNodesTag, notification.Tag: // irrelevant to scheduling
 			continue
 		default:
 			s.otherStatus += string(cib.Print(state))

@@ -67,6 +67,7 @@ func (c *Controller) View(now time.Time, v View) []Effect {
 	}
 	c.recordLostNodes(now, before)
 	c.abandonLostActions(now, before)
+	c.series.viewChanged()
 	c.queryInFlight()
 	c.fencing.viewChanged(now, before)
 	c.dirty = true
@@ -96,7 +97,12 @@ func (c *Controller) abandonLostActions(now time.Time, before View) {
 		was, is := before.executingNode(f.act), c.view.executingNode(f.act)
 		return !is.Online || is.membershipID() != was.membershipID()
 	}) {
-		c.actionDone(key, isNotification(c.inFlight[key].act)) // the other instances are still notified
+		a := c.inFlight[key].act
+		if c.view.executingNode(a).Online {
+			c.actionLost(key, isNotification(a)) // the other instances are still notified
+		} else {
+			c.actionDone(key, isNotification(a))
+		}
 	}
 }
 

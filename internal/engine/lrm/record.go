@@ -41,7 +41,10 @@ type Entry struct {
 	// restarted the resource with other parameters.
 	Released bool `json:"released,omitempty"`
 
-	// InFlight is the state-changing operation that is running. It is saved before the agent starts, and cleared when
+	// Notified is the notification.IDAttr of the latest notification that has begun. The DC repeats a notification if it has
+	// missed the result.
+	Notified string `json:"notified,omitempty"`
+	// InFlight is the notification or state-changing operation that is running. It is saved before the agent starts, and cleared when
 	// the agent's processes have exited.
 	InFlight *InFlight `json:"in_flight,omitempty"`
 
@@ -169,8 +172,9 @@ func (c *Core) clearFailure(r *resource) {
 
 // recordBegin updates the operation record before a job runs.
 func (c *Core) recordBegin(r *resource, j *job) {
-	if j.recurring == nil && ChangesState(j.op.Operation) {
+	if j.recurring == nil && ChangesState(j.op.Operation) || j.notificationID != "" && r.entry.Active {
 		e := r.entry
+		e.Notified = cmp.Or(j.notificationID, e.Notified)
 		e.InFlight, e.MembershipID = &InFlight{Op: j.op, CallID: j.callID, RunAt: j.began.Unix()}, cmp.Or(c.membershipID, e.MembershipID)
 		c.save(r, e)
 	}
@@ -178,7 +182,7 @@ func (c *Core) recordBegin(r *resource, j *job) {
 
 // recordResult updates the operation record with a result that is reported to the cluster.
 func (c *Core) recordResult(r *resource, j *job, res ophistory.Result) {
-	if res.Op.Operation == ophistory.Notify || res.Status == cib.ExecCancelled && c.closed {
+	if res.Status == cib.ExecCancelled && c.closed {
 		return // an agent that was left running stays in flight for the next daemon
 	}
 	res.Stdout, res.Stderr, res.Recovered = "", "", nil
@@ -190,6 +194,11 @@ func (c *Core) recordResult(r *resource, j *job, res ophistory.Result) {
 		}
 	}
 	switch {
+	case res.Op.Operation == ophistory.Notify:
+		if e.InFlight != r.entry.InFlight {
+			c.save(r, e)
+		}
+		return
 	case res.Status == cib.ExecCancelled:
 	case res.Op.Operation == ophistory.Delete:
 		e = Entry{}
@@ -265,10 +274,10 @@ func (e *Entry) addAction(res ophistory.Result) {
 }
 
 // adoptedWithoutAgent handles an adopted operation for which no agent process was started: either the daemon died
-// before it could start one, or the operation ran within the daemon. A stop is repeated. After any other operation the
-// resource counts as active until it has been probed.
+// before it could start one, or the operation ran within the daemon. A stop or a notification is repeated. After any
+// other operation the resource counts as active until it has been probed.
 func (c *Core) adoptedWithoutAgent(now Now, r *resource, j *job) {
-	if j.op.Operation == ophistory.Stop {
+	if j.op.Operation == ophistory.Stop || j.op.Operation == ophistory.Notify {
 		j.adopted = false
 		c.run(r, j, j.op)
 		return

@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
+	"gpcs/internal/cib/notification"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/value"
 )
@@ -55,6 +56,9 @@ type job struct {
 	firstOutcome *ophistory.Outcome
 	retryAttrs   []value.Attr
 
+	// notificationID is the notification.IDAttr that has been removed from op, or "".
+	notificationID string
+
 	adopted    bool // an earlier daemon started the agent
 	unkillable bool // the result has been reported, but the agent's processes are still running
 }
@@ -91,6 +95,13 @@ func (c *Core) runNext(now Now, r *resource) {
 			r.lastStart = j
 		case ophistory.Stop:
 			j.op.Attrs = stopAttrs(j.op.Attrs, r.lastParams())
+		case ophistory.Notify:
+			j.notificationID = j.op.Attr(notification.IDAttr)
+			j.op.Attrs = slices.DeleteFunc(slices.Clone(j.op.Attrs), func(a value.Attr) bool { return a.Name == notification.IDAttr })
+			if j.notificationID != "" && j.notificationID == r.entry.Notified {
+				c.report(ophistory.Result{Op: j.op, CallID: j.callID, RunAt: now.Unix(), RCChange: now.Unix()})
+				continue
+			}
 		case ophistory.Delete:
 			c.forget(r)
 			c.finish(now, r, j, ophistory.Outcome{})

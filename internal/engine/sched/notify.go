@@ -111,6 +111,9 @@ func (gb *graphBuilder) notifyClone(r *resource) {
 		n.requireIfNeeded()
 		r.eachLeaf(func(k *resource) { gb.notifyInstance(k, n) })
 	}
+	if r.Notify {
+		gb.addDueNotifications(r)
+	}
 }
 
 // dropUnmanagedStarts removes the starts and promotions of unmanaged instances from a notification. The restart of a

@@ -251,10 +251,14 @@ func (t *Transition) WithholdFunc(match func(*graph.Action) bool) {
 }
 
 // Defer keeps an action from starting until isDue reports true. Once the action's inputs are complete, each call of Next
-// asks again, and the transition counts as running.
+// asks again, and the transition counts as running. Several conditions are asked in the order of the calls.
 func (t *Transition) Defer(id int, isDue func() bool) {
 	if t.conditions == nil {
 		t.conditions = map[int]func() bool{}
+	}
+	if earlier := t.conditions[id]; earlier != nil {
+		t.conditions[id] = func() bool { return earlier() && isDue() }
+		return
 	}
 	t.conditions[id] = isDue
 }
@@ -310,6 +314,11 @@ func (t *Transition) Abort(reason string, priority int) {
 		t.throttled[p] = slices.DeleteFunc(list, func(i int) bool { return t.synapses[i].Priority < t.priority })
 		return len(t.throttled[p]) == 0
 	})
+}
+
+// HasEnded reports whether an action has succeeded or failed.
+func (t *Transition) HasEnded(id int) bool {
+	return t.states[id] == confirmed || t.states[id] == failed
 }
 
 // Aborted returns why the transition was aborted, or "".

@@ -1,0 +1,143 @@
+package controller
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/graph"
+	"gpcs/internal/cib/notification"
+	"gpcs/internal/cib/txn"
+	"gpcs/internal/engine/transition"
+)
+
+// series is a notification.Series that this DC runs or has found in the CIB.
+type series struct {
+	notification.Series
+	// owner is the transition that runs the series, and members are its actions there. Both are nil for a series from the CIB.
+	owner   *transition.Transition
+	members []*graph.Action
+	// isStored is true once the attempt to store the series has ended. No member starts before that.
+	isStored bool
+	// isInterrupted is true if a member may not have reached its node. The end of the members then does not end the series.
+	isInterrupted bool
+	// delivered holds the deliveryKey of each notification that has a result.
+	delivered map[string]bool
+	// lastActive is when an action of the clone last ended, or the view last changed. It is zero if that has just happened.
+	lastActive time.Time
+	// isWaiting is true if the current transition withholds actions until the state of the clone is known.
+	isWaiting bool
+}
+
+func deliveryKey(a *graph.Action) string { return eventOf(a) + " " + instancePath(a) }
+
+// concerns reports whether an action belongs to the primitive of the series, or to one that the series announces.
+func (s *series) concerns(a *graph.Action) bool {
+	return a.Rsc != nil && (primitiveOf(a.Rsc.ID) == s.Primitive ||
+		slices.ContainsFunc(s.Announced(), func(i notification.Instance) bool { return i.Primitive() == primitiveOf(a.Rsc.ID) }))
+}
+
+func (s *series) hasEnded() bool {
+	return s.owner != nil && !s.isInterrupted && !slices.ContainsFunc(s.members, func(a *graph.Action) bool { return !s.owner.HasEnded(a.ID) })
+}
+
+// openSeries holds the series that have begun and have not ended, and keeps a copy of them in the CIB.
+type openSeries struct {
+	byPrimitive map[string]*series // nil until load has been called
+	// writing holds the series in the CIB request with the number writeSeq, which is 0 if none is in progress.
+	writing  []*series
+	writeSeq int
+	retryAt  time.Time // after a failed request
+}
+
+// load adopts the series of the previous DC, once.
+func (o *openSeries) load(doc *cib.Document) {
+	if o.byPrimitive != nil {
+		return
+	}
+	o.byPrimitive = map[string]*series{}
+	for _, stored := range notification.Read(doc) {
+		stored.IsDue = false
+		o.byPrimitive[stored.Primitive] = &series{Series: stored, isStored: true, delivered: map[string]bool{}}
+	}
+}
+
+func (o *openSeries) sorted() (list []*series) {
+	for _, primitive := range slices.Sorted(maps.Keys(o.byPrimitive)) {
+		list = append(list, o.byPrimitive[primitive])
+	}
+	return list
+}
+
+// open makes s the series of its primitive, and reports whether its members may start.
+func (o *openSeries) open(s *series) bool {
+	o.byPrimitive[s.Primitive] = s
+	return s.isStored || !o.retryAt.IsZero()
+}
+
+// actionDone notes that an action is no longer in flight. isDelivered is false if it may not have reached its node.
+func (o *openSeries) actionDone(a *graph.Action, isDelivered bool) {
+	for _, s := range o.byPrimitive {
+		if !s.concerns(a) {
+			continue
+		}
+		s.lastActive, s.isInterrupted = time.Time{}, s.isInterrupted || !isDelivered && slices.Contains(s.members, a)
+		if isDelivered && isNotification(a) && a.Attr(notification.IDAttr) == s.NotificationID(a.Attr(notification.AttrPrefix+"type")) &&
+			primitiveOf(a.Rsc.ID) == s.Primitive {
+			s.delivered[deliveryKey(a)] = true
+		}
+	}
+}
+
+// announces reports whether a is the operation of an open series.
+func (o *openSeries) announces(a *graph.Action) bool {
+	s := o.byPrimitive[primitiveOf(a.Rsc.ID)]
+	return s != nil && a.Operation == s.Operation
+}
+
+func (o *openSeries) viewChanged() {
+	for _, s := range o.byPrimitive {
+		s.lastActive = time.Time{}
+	}
+}
+
+// update closes the series that have ended. It reports whether a waiting series has made progress.
+func (o *openSeries) update(now time.Time) (hasProgress bool) {
+	maps.DeleteFunc(o.byPrimitive, func(_ string, s *series) bool { return s.hasEnded() })
+	for _, s := range o.byPrimitive {
+		if s.lastActive.IsZero() {
+			s.lastActive, hasProgress = now, hasProgress || s.isWaiting
+		}
+	}
+	return hasProgress
+}
+
+// storeSeries submits the open series if the CIB has others. The request does not delay a scheduler run.
+func (c *Controller) storeSeries(now time.Time) {
+	o := &c.series
+	if o.writeSeq != 0 || now.Before(o.retryAt) {
+		return
+	}
+	open := o.sorted()
+	if slices.EqualFunc(open, notification.Read(c.doc), func(s *series, stored notification.Series) bool { return s.isStored && s.ID == stored.ID }) {
+		o.retryAt = time.Time{}
+		return
+	}
+	var records []notification.Series
+	for _, s := range open {
+		records = append(records, s.Series)
+	}
+	o.writing, o.writeSeq = open, c.submitRequest(step{}, txn.Request{View: txn.AnyViewOf(c.view.Self), Ops: notification.ReplaceOps(records)})
+	delete(c.pending, o.writeSeq)
+}
+
+// stored handles the outcome of the request from storeSeries. Notifications do not wait for a CIB that fails.
+func (o *openSeries) stored(now time.Time, err error) {
+	for _, s := range o.writing {
+		s.isStored = true
+	}
+	if o.writing, o.writeSeq, o.retryAt = nil, 0, (time.Time{}); err != nil {
+		o.retryAt = now.Add(retryDelay)
+	}
+}

@@ -1,0 +1,240 @@
+package controller
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/graph"
+	"gpcs/internal/cib/notification"
+	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/txn"
+	"gpcs/internal/cib/value"
+	"gpcs/internal/engine/transition"
+)
+
+// A transition can end in the middle of a series of notifications, for example because gpcsd restarts. The next one completes
+// the series, once it knows the state of the clone:
+//
+//   - If it still has announced actions, it continues the series. It does not repeat the pre-notifications, and its
+//     post-notifications have the original lists.
+//   - If all announced actions have taken place, it sends the post-notifications first.
+//   - Otherwise it drops the series, as Pacemaker does.
+//
+// A transition that fences a node, or has no quorum, neither records nor completes a series.
+
+// seriesTimeout is how long a series may be inactive. It limits the wait for a hanging probe or connection, and the age of a
+// pre-notification that is not repeated.
+const seriesTimeout = 10 * time.Second
+
+// seriesOrder lists the operations of a clone in the order of their notifications.
+var seriesOrder = []string{ophistory.Demote, ophistory.Stop, ophistory.Start, ophistory.Promote}
+
+// orphanedSeries returns the open series that no earlier transition is going to complete.
+func (c *Controller) orphanedSeries() []*series {
+	if !c.view.Quorate {
+		return nil
+	}
+	return slices.DeleteFunc(c.series.sorted(), func(s *series) bool {
+		return slices.Contains(c.draining, s.owner) &&
+			slices.ContainsFunc(s.owner.RemainingActions(), func(a *graph.Action) bool { return slices.Contains(s.members, a) })
+	})
+}
+
+// withDueSeries returns the scheduler's input, in which the orphaned series are due.
+func (c *Controller) withDueSeries(doc *cib.Document) (*cib.Document, error) {
+	var due []notification.Series
+	for _, s := range c.orphanedSeries() {
+		due = append(due, s.Series)
+		due[len(due)-1].IsDue = true
+	}
+	if len(due) == 0 {
+		return doc, nil
+	}
+	return txn.Apply(doc, txn.Request{Ops: notification.ReplaceOps(due)}, "")
+}
+
+// seriesPlan holds the series of a new graph.
+type seriesPlan struct {
+	series  []*series
+	related relations
+	waiting map[string]bool // roots of the sets of related resources that wait for the state of a clone
+}
+
+// planSeries gives each notification in g its ID, and edits g so that it completes the orphaned series.
+func (c *Controller) planSeries(now time.Time, g *graph.Graph, r reconciliation) seriesPlan {
+	orphans := c.orphanedSeries()
+	planned, due := seriesIn(g, fmt.Sprint(c.cfg.UUID, "-", c.transitionNum))
+	if !c.view.Quorate || len(planned)+len(orphans) == 0 {
+		return seriesPlan{}
+	}
+	p := seriesPlan{series: planned, related: relationsOf(c.doc), waiting: map[string]bool{}}
+	isFencing := len(fencingActions(g)) > 0
+	if isFencing {
+		p.series = nil
+	}
+	for _, s := range orphans {
+		root, deadline := p.related.root(s.Primitive), s.lastActive.Add(seriesTimeout)
+		isBusy, isUnknown := r.busySets[root], hasAction(g, func(a *graph.Action) bool { return revealsState(a, s) })
+		isLate := !now.Before(deadline) && len(c.sentActions(func(f *sentAction) bool { return s.concerns(f.act) && !isProbe(f.act) })) == 0
+		switch s.isWaiting = false; {
+		case isFencing || isLate:
+			delete(c.series.byPrimitive, s.Primitive)
+			skip(due[s.Primitive]...)
+		case isBusy || isUnknown:
+			s.isWaiting, p.waiting[root] = true, true
+			if deadline.After(now) && deadline.Before(c.recheckAt) {
+				c.recheckAt = deadline
+			}
+		case len(due[s.Primitive]) > 0:
+			p.complete(g, s, due[s.Primitive])
+		case !p.resume(s):
+			delete(c.series.byPrimitive, s.Primitive)
+		}
+	}
+	for _, s := range p.series {
+		s.label()
+	}
+	return p
+}
+
+// revealsState reports whether an action may change what the scheduler knows about the instances of a series.
+func revealsState(a *graph.Action, s *series) bool {
+	return a.Kind == graph.RscOp && (isProbe(a) && s.concerns(a) || a.Operation == ophistory.Start && transition.ManagesConnection(a))
+}
+
+func hasAction(g *graph.Graph, match func(*graph.Action) bool) bool {
+	return slices.ContainsFunc(g.Synapses, func(s *graph.Synapse) bool { return match(s.Actions[0]) })
+}
+
+// seriesIn returns the series that the scheduler has planned in g, and the due post-notifications by primitive. The IDs begin
+// with prefix.
+func seriesIn(g *graph.Graph, prefix string) (planned []*series, due map[string][]*graph.Action) {
+	due = map[string][]*graph.Action{}
+	byKey := map[[2]string]*series{}
+	for _, synapse := range g.Synapses {
+		a := synapse.Actions[0]
+		if a.Kind != graph.RscOp {
+			continue
+		}
+		primitive, operation := primitiveOf(a.Rsc.ID), a.Operation
+		if isNotification(a) {
+			operation = a.Attr(notification.AttrPrefix + "operation")
+		}
+		switch key := [2]string{primitive, operation}; {
+		case !slices.Contains(seriesOrder, operation) || a.Attr(notification.AttrPrefix+operation+"_uname") == "":
+		case a.Attr(notification.IDAttr) != "":
+			due[primitive] = append(due[primitive], a)
+		case byKey[key] == nil:
+			lists := slices.DeleteFunc(slices.Clone(a.Attrs), func(attr value.Attr) bool { return !notification.IsList(attr) })
+			byKey[key] = &series{Series: notification.Series{ID: prefix + "-" + operation, Primitive: primitive, Operation: operation, Lists: lists},
+				delivered: map[string]bool{}}
+			planned = append(planned, byKey[key])
+			fallthrough
+		default:
+			byKey[key].members = append(byKey[key].members, a)
+		}
+	}
+	return planned, due
+}
+
+// complete makes the post-notifications of s precede all actions of related resources.
+func (p *seriesPlan) complete(g *graph.Graph, s *series, posts []*graph.Action) {
+	for _, synapse := range g.Synapses {
+		if a := synapse.Actions[0]; p.follows(a, p.related.root(s.Primitive)) && a.Attr(notification.IDAttr) == "" {
+			for _, post := range posts {
+				addInput(synapse, post.ID)
+			}
+		}
+	}
+	s.members = posts
+	p.series = append(p.series, s)
+}
+
+// follows reports whether an action has to wait for a series of the set of related resources with the given root.
+func (p *seriesPlan) follows(a *graph.Action, root string) bool {
+	return a.Kind == graph.RscOp && !isProbe(a) && !transition.ManagesConnection(a) && p.related.root(a.Rsc.ID) == root
+}
+
+// resume replaces the first planned series of a primitive with s, if that series has only actions that s has announced.
+func (p *seriesPlan) resume(s *series) bool {
+	own := slices.DeleteFunc(slices.Clone(p.series), func(other *series) bool { return other.Primitive != s.Primitive })
+	if len(own) == 0 {
+		return false
+	}
+	first := slices.MinFunc(own, func(a, b *series) int {
+		return cmp.Compare(slices.Index(seriesOrder, a.Operation), slices.Index(seriesOrder, b.Operation))
+	})
+	announced, remaining := s.Announced(), first.Announced()
+	isNew := func(i notification.Instance) bool {
+		return !slices.ContainsFunc(announced, func(was notification.Instance) bool { return was.Primitive() == i.Primitive() && was.Node == i.Node })
+	}
+	if first.Operation != s.Operation || slices.ContainsFunc(remaining, isNew) {
+		return false
+	}
+	for _, a := range first.members {
+		switch {
+		case len(remaining) == len(announced) || !isNotification(a):
+		case strings.HasPrefix(eventOf(a), "pre-"): // an announced action has taken place, so all of them have been sent
+			skip(a)
+		default:
+			a.Attrs = withAttrs(a.Attrs, s.Lists...)
+		}
+	}
+	s.members, p.series[slices.Index(p.series, first)] = first.members, s
+	return true
+}
+
+// label gives the notifications of s their IDs, and skips those that have been delivered.
+func (s *series) label() {
+	for _, a := range s.members {
+		if !isNotification(a) {
+			continue
+		}
+		a.Attrs = withAttrs(a.Attrs, value.Attr{Name: notification.IDAttr, Value: s.NotificationID(a.Attr(notification.AttrPrefix + "type"))})
+		if s.delivered[deliveryKey(a)] {
+			skip(a)
+		}
+	}
+}
+
+// skip turns actions into ordering points.
+func skip(actions ...*graph.Action) {
+	for _, a := range actions {
+		a.Kind = graph.Pseudo
+	}
+}
+
+// withAttrs returns a sorted copy of attrs in which the given ones are set.
+func withAttrs(attrs []value.Attr, set ...value.Attr) []value.Attr {
+	all := slices.Concat(set, attrs)
+	slices.SortStableFunc(all, func(a, b value.Attr) int { return strings.Compare(a.Name, b.Name) })
+	return slices.CompactFunc(all, func(a, b value.Attr) bool { return a.Name == b.Name })
+}
+
+// runSeries makes the current transition the owner of the planned series. Each series opens when its first member is ready.
+func (c *Controller) runSeries(p seriesPlan) {
+	for root := range p.waiting {
+		c.tr.WithholdFunc(func(a *graph.Action) bool { return p.follows(a, root) })
+	}
+	for _, s := range p.series {
+		s.owner, s.isInterrupted = c.tr, false
+		for _, a := range s.members {
+			if a.Kind == graph.RscOp {
+				c.tr.Defer(a.ID, func() bool { return c.series.open(s) })
+			}
+		}
+	}
+}
+
+// dropIdleSeries closes the orphaned series when the scheduler has found nothing to do.
+func (c *Controller) dropIdleSeries() {
+	for _, s := range c.orphanedSeries() {
+		if len(c.sentActions(func(f *sentAction) bool { return s.concerns(f.act) })) == 0 {
+			delete(c.series.byPrimitive, s.Primitive)
+		}
+	}
+}
