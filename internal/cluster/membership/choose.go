@@ -112,13 +112,13 @@ func (c *Core) followsOtherDC(p Peer, set []Peer) bool {
 }
 
 // reduceToClique removes nodes from set until all remaining nodes reach each other, and returns the remainder. It
-// removes the node with the fewest connections first. Among equally connected nodes, it keeps members of the installed
-// view before newcomers, and lower ids before higher ones. It modifies set in place.
+// removes the node with the fewest connections first. Among equally connected nodes, it keeps those with the higher
+// standing, and then lower ids before higher ones. It modifies set in place.
 func (c *Core) reduceToClique(set []Peer) []Peer {
 	connected := c.connectivity(set)
-	links, member := make([]int, len(set)), make([]bool, len(set))
+	links, standings := make([]int, len(set)), make([]standing, len(set))
 	for i, p := range set {
-		member[i] = c.isRunningMember(p)
+		standings[i] = c.standingOf(p)
 		for j := range set {
 			if connected[i*len(set)+j] {
 				links[i]++
@@ -132,7 +132,7 @@ func (c *Core) reduceToClique(set []Peer) []Peer {
 			if removed[i] || links[i] == remaining {
 				continue
 			}
-			if worst < 0 || links[i] < links[worst] || (links[i] == links[worst] && (member[worst] || !member[i])) {
+			if worst < 0 || links[i] < links[worst] || (links[i] == links[worst] && standings[i] <= standings[worst]) {
 				worst = i
 			}
 		}
@@ -153,6 +153,27 @@ func (c *Core) reduceToClique(set []Peer) []Peer {
 		}
 	}
 	return kept
+}
+
+// standing decides which of two nodes that do not reach each other stays in the view.
+type standing int
+
+const (
+	newcomer standing = iota
+	// silentMember is reachable only because its daemon may be restarting. Nodes whose settings allow less time for that
+	// have already lost it, and must not be excluded in its place.
+	silentMember
+	heardMember
+)
+
+func (c *Core) standingOf(p Peer) standing {
+	switch {
+	case !c.isRunningMember(p):
+		return newcomer
+	case p != c.cfg.Self && c.cfg.Hears != nil && !c.cfg.Hears(p.ID):
+		return silentMember
+	}
+	return heardMember
 }
 
 // isRunningMember reports whether p is a member of the installed view that may be running resources. A new

@@ -25,7 +25,8 @@ type testCluster struct {
 	self        map[uint32]Peer
 	large       int // Config.LargeCluster
 	muted       uint32
-	quiet       bool // log only the views that are opened, and the results of queries
+	silent      uint32 // the node whose heartbeats arrive nowhere
+	quiet       bool   // log only the views that are opened, and the results of queries
 	stamp       map[uint32]Stamp
 	features    map[uint32]Features
 	cut         map[[2]uint32]bool
@@ -80,6 +81,7 @@ func (s *testCluster) start(id uint32) {
 		Features: s.features[id], Memory: s.savedMemory[id], FileID: 1,
 		Tolerance: func() time.Duration { return time.Second }, LargeCluster: s.large, Window: 20,
 		Stamp: func() Stamp { return s.stamp[id] },
+		Hears: func(peer uint32) bool { return peer != s.silent && s.cores[peer] != nil && !s.isCut(id, peer) },
 	})
 	for _, other := range s.ids {
 		if s.cores[other] != nil && other != id && !s.isCut(id, other) {
@@ -228,6 +230,11 @@ func (s *testCluster) run(d *datadriven.TestData) {
 			fmt.Fprintf(&s.log, "%s has a lease from %v: %v\n", arg.Key, grantors, terms.IsQuorum(grantors, false))
 		case "mute": // drops all messages to the node, although it still reaches its peers
 			s.muted = s.node(arg.Key)
+		case "silence": // ends the node's daemon, which its peers still count as reachable
+			s.silent = s.node(arg.Key)
+			delete(s.cores, s.silent)
+		case "unreachable": // node=peer
+			s.step(s.node(arg.Key), Reach{s.self[s.node(arg.Vals[0])], false})
 		case "since":
 			fmt.Fprintf(&s.log, "%v\n", s.cores[s.node(arg.Key)].View().Since)
 		case "unrecorded":
