@@ -98,6 +98,7 @@ type plan struct {
 	// The remaining fields cover only the actions that are not in flight yet.
 	added         map[string][]*graph.Action // by primitive
 	stopping      map[setOnNode]bool         // a resource of the set stops, is demoted or migrates away
+	leaving       map[string][]*graph.Action // those actions, by node ID
 	disconnecting map[string]bool            // remote nodes whose connection is closed
 }
 
@@ -106,7 +107,8 @@ type setOnNode struct{ root, node string }
 
 func newPlan(g *graph.Graph, related relations, inFlight map[string]*sentAction) plan {
 	p := plan{related: related, before: precedenceOf(g), wanted: map[string]*graph.Action{}, same: map[int]*sentAction{},
-		added: map[string][]*graph.Action{}, stopping: map[setOnNode]bool{}, disconnecting: map[string]bool{}}
+		added: map[string][]*graph.Action{}, stopping: map[setOnNode]bool{}, disconnecting: map[string]bool{},
+		leaving: map[string][]*graph.Action{}}
 	for _, s := range g.Synapses {
 		for _, a := range s.Actions {
 			if a.Kind == graph.RscOp {
@@ -130,6 +132,7 @@ func newPlan(g *graph.Graph, related relations, inFlight map[string]*sentAction)
 		}
 		if a.Operation == "stop" || a.Operation == "demote" || a.Operation == "migrate_to" {
 			p.stopping[setOnNode{related.root(a.Rsc.ID), a.NodeID}] = true
+			p.leaving[a.NodeID] = append(p.leaving[a.NodeID], a)
 		}
 	}
 	return p
@@ -137,7 +140,16 @@ func newPlan(g *graph.Graph, related relations, inFlight map[string]*sentAction)
 
 // canAdopt reports whether the graph stays valid if the action in flight f takes the place of its action a.
 func (p plan) canAdopt(f *sentAction, a *graph.Action) bool {
-	return p.same[a.ID] == f && !p.stopsBeforeProbe(a) && !p.misjudges(f.act) && !p.disconnecting[a.NodeID] && !p.ordersRelatedFirst(a)
+	return p.same[a.ID] == f && !p.stopsBeforeProbe(a) && !p.misjudges(f.act) && !p.disconnecting[a.NodeID] && !p.ordersRelatedFirst(a) &&
+		!p.usesTooEarly(a)
+}
+
+// usesTooEarly reports whether a opens a connection, and the graph has a stop or demotion on that node that does not wait for it.
+// The scheduler treats a pending start as complete. Such an action would fail, and the node would be fenced.
+func (p plan) usesTooEarly(a *graph.Action) bool {
+	return a.Operation == "start" && transition.ManagesConnection(a) && slices.ContainsFunc(p.leaving[a.Rsc.ID], func(b *graph.Action) bool {
+		return !p.before.anyPredecessor(b.ID, func(earlier *graph.Action) bool { return earlier == a })
+	})
 }
 
 // stopsBeforeProbe reports whether a is a probe on a node where the graph stops a related resource. For example, a
