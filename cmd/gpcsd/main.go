@@ -18,6 +18,7 @@ import (
 
 	"github.com/coreos/go-systemd/v22/daemon"
 
+	"gpcs/internal/base/invariant"
 	"gpcs/internal/base/launch"
 	"gpcs/internal/base/logging"
 	"gpcs/internal/base/paths"
@@ -100,6 +101,7 @@ func run(ctx context.Context, debug bool) error {
 	runtime.MemProfileRate = memProfileRate
 	launch.Prepare()
 	log := logging.New(os.Stderr, logLevel(debug))
+	invariant.LogTo(log)
 	log.Info("gpcsd starts", "version", version.Current().String(), "fips", fips140.Enabled())
 	historyLimit, err := history.ParseLimit(os.Getenv("GPCS_HISTORY_SIZE"), os.Getenv("GPCS_HISTORY_DAYS"))
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/coreos/go-systemd/v22/daemon"
 
+	"gpcs/internal/base/invariant"
 	"gpcs/internal/base/launch"
 	"gpcs/internal/base/logging"
 	"gpcs/internal/base/paths"
@@ -28,6 +29,7 @@ func runRemote(ctx context.Context, debug bool, args []string) error {
 		return runAsInit(debug)
 	}
 	log := logging.New(os.Stderr, logLevel(debug)).With(logging.Key, logging.Remoted)
+	invariant.LogTo(log)
 	root := paths.FromEnv()
 	if os.Getenv(pid1Variable) == "vars" {
 		if err := remoted.LoadEnvironment(root.InitEnvironment()); err != nil {

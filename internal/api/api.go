@@ -95,6 +95,8 @@ type State struct {
 	Fencing []FenceTest `json:"fencing,omitempty"`
 	// ToleratedFailures covers this node and the remote nodes that it is or was connected to.
 	ToleratedFailures []ToleratedFailures `json:"tolerated_failures,omitempty"`
+	// InvariantViolations counts the internal checks that have failed since gpcsd started. Each one is a bug.
+	InvariantViolations int64 `json:"invariant_violations,omitempty"`
 	// Private holds the node attributes that are never written to the CIB, by node ID and attribute name.
 	Private map[string]map[string]string `json:"private,omitempty"`
 }

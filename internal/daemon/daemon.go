@@ -22,6 +22,7 @@ import (
 	"gpcs/internal/admin/temporary"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
+	"gpcs/internal/base/invariant"
 	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/selinux"
@@ -335,6 +336,10 @@ func (d *Daemon) State() api.State {
 		}
 		s.Private = i.attributes.service.Private()
 		s.Watchdog = i.fencing.watchdog.Device()
+	}
+	if s.InvariantViolations = invariant.Violations(); s.InvariantViolations > 0 {
+		s.Warnings = append(s.Warnings, "gpcsd on "+s.Node+" has detected a bug in gpcs and has continued. Report the entries of "+
+			"'journalctl -u gpcsd --grep invariant', and restart gpcsd there")
 	}
 	s.Warnings = append(s.Warnings, d.hostWarnings.List()...)
 	s.Warnings = append(s.Warnings, warnings.LostChanges(d.opts.Root)...)

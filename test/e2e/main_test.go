@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"gpcs/internal/base/invariant"
 	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
 	"gpcs/test/testbin"
@@ -112,6 +113,7 @@ func newPristineNodes(t *testing.T, o sandbox.Options) *failover.Cluster {
 	}
 	t.Cleanup(func() {
 		t.Logf("the nodes used %.1f s of CPU time", c.CPUTime().Seconds())
+		checkInvariants(t, c)
 		if t.Failed() {
 			showLogs(t, c)
 		}
@@ -140,6 +142,15 @@ func newTutorialCluster(t *testing.T, n int) *failover.Cluster {
 		t.Fatal(err)
 	}
 	return c
+}
+
+// checkInvariants fails the test if a daemon on a running node has logged a violation.
+func checkInvariants(t *testing.T, c *failover.Cluster) {
+	for _, node := range c.Nodes() {
+		if r, err := c.Do(node, "grep", "-m", "1", "-F", invariant.LogMessage, "/var/log/gpcsd.log"); err == nil && r.Code == 0 {
+			t.Errorf("log of %s: %s", node, r.Stdout)
+		}
+	}
 }
 
 func showLogs(t *testing.T, c *failover.Cluster) {

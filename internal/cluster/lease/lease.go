@@ -27,6 +27,7 @@ import (
 	"slices"
 	"time"
 
+	"gpcs/internal/base/invariant"
 	"gpcs/internal/cluster/membership"
 )
 
@@ -263,8 +264,13 @@ func (h *Holder) Check(now time.Duration, responsive bool) Change {
 	case !stalled || !h.held:
 		until = h.renew(now)
 	}
+	if !invariant.Check(until <= now+h.tolerance+Guard(h.tolerance), "a lease lasts for one tolerance at most") {
+		until = now + h.tolerance
+	}
 	if until > now {
 		acquired := !h.held
+		v := h.terms.View
+		invariant.Require(!acquired || v != nil && v.Quorum.Quorate && v != h.lostIn, "a lease begins only in a quorate view in which it was not lost")
 		h.held, h.expiry, h.acquireBy = true, until, 0
 		if acquired {
 			return Acquired

@@ -155,6 +155,7 @@ func (c *Core) Step(ev Event) []Effect {
 	if c.left {
 		return c.stepAfterLeave(ev)
 	}
+	promised := c.promised
 	if _, tick := ev.(Tick); !tick && !c.isRepeatedHello(ev) {
 		c.idleUntilTick = 0
 	}
@@ -189,6 +190,7 @@ func (c *Core) Step(ev Event) []Effect {
 	if !c.left && (c.nowTick >= c.idleUntilTick || c.recount.shrinkDue) && !NeedsEffectsDone(c.out) && !c.deferEvaluation(ev) {
 		c.evaluate()
 	}
+	c.checkStep(promised)
 	out := c.out
 	c.out = nil
 	return out

@@ -1,6 +1,7 @@
 package membership
 
 import (
+	"math"
 	"slices"
 )
 
@@ -102,6 +103,9 @@ func (c *Core) propose(want []Peer) {
 		if p.hello != nil {
 			highest = max(highest, p.hello.Promised.Counter)
 		}
+	}
+	if highest == math.MaxUint64 { // only a damaged file has this counter, and no ballot can exceed it
+		return
 	}
 	pr := &proposal{
 		ballot:         Ballot{highest + 1, c.cfg.Self.ID},
@@ -309,6 +313,7 @@ func (c *Core) onInstall(p *peer, m *Message) {
 
 // enter installs a view on this node and emits Entered. document is the snapshot that came with the view, or nil.
 func (c *Core) enter(v *View, document []byte) {
+	c.checkEntry(v)
 	c.view, c.phase, c.stalled, c.memberLeftView = v, phaseInstalled, false, false
 	c.memory, c.recount, c.promisedToPeers = v.Quorum.Memory, recountReasons{}, nil
 	c.updateVoteChange()

@@ -203,6 +203,7 @@ func (c *Core) Step(ev Event, now time.Time) []Effect {
 	}
 	_, ticked := ev.(Tick)
 	c.checkReservation(ticked, now)
+	c.checkStep()
 	out := c.out
 	c.out = nil
 	return out

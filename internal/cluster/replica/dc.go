@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"gpcs/internal/base/invariant"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/override"
 	"gpcs/internal/cib/remotenode"
@@ -184,6 +185,7 @@ func configChanged(old, next *cib.Document) bool {
 
 // commit replaces the DC's CIB with next and sends the patch to the members.
 func (c *Core) commit(from uint32, id string, next *cib.Document, by By) {
+	invariant.Require(c.isDC() && c.opened, "only the DC of an open view changes the CIB")
 	diff := cib.Diff(c.doc, next)
 	m := Message{ID: id, Version: next.Version(), Diff: string(cib.PrintPatch(diff)), By: by}
 	config := configChanged(c.doc, next)
@@ -226,7 +228,7 @@ func (c *Core) sendResult(to uint32, m Message) {
 }
 
 func (c *Core) onAck(from uint32, m Message) {
-	if c.isDC() && c.view.Has(from) {
+	if c.isDC() && c.view.Has(from) && c.isPlausible(m) {
 		c.recordAck(from, m)
 		c.completePending()
 	}

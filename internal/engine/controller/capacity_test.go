@@ -61,12 +61,12 @@ func setOption(name, value string) cib.Op {
 		`<nvpair id="o-%s" name="%s" value="%s"/></cluster_property_set></crm_config>`, name, name, value)}
 }
 
-// manyStarts returns a graph that starts n resources r0, r1, ... on each of the nodes.
+// manyStarts returns a graph that starts n resources on each of the nodes.
 func manyStarts(n int, nodes ...string) *graph.Graph {
 	g := &graph.Graph{}
 	for i := range n {
 		for _, node := range nodes {
-			rsc := fmt.Sprintf("r%d", i)
+			rsc := fmt.Sprintf("r%d-on-%s", i, node)
 			g.Synapses = append(g.Synapses, &graph.Synapse{ID: len(g.Synapses), Actions: []*graph.Action{{ID: len(g.Synapses) + 1,
 				Kind: graph.RscOp, Operation: "start", Key: rsc + "_start_0", Node: "n" + node, NodeID: node, Rsc: &graph.Resource{ID: rsc}}}})
 		}

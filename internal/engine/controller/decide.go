@@ -228,6 +228,10 @@ func (c *Controller) startAction(now time.Time, tr *transition.Transition, a *gr
 	case graph.Fence:
 		c.fencing.fence(now, current, a)
 	default:
+		if !c.maySend(tr, a) {
+			tr.Release(a.ID)
+			return
+		}
 		c.execute(tr, a)
 		c.trackCommand(a, tr.Key(a))
 		c.inFlight[tr.Key(a)] = &sentAction{step: current, act: a, digest: digestOf(a), began: now, deadline: now.Add(actionTimeout(a) + c.options(now).delay)}

@@ -106,8 +106,8 @@ func TestController_WaitsForCapacityOnSameNodeOnly(t *testing.T) {
 	const config = `<configuration><crm_config><cluster_property_set id="o"><nvpair id="p" name="placement-strategy" value="STRATEGY"/><nvpair id="q" name="node-action-limit" value="9"/></cluster_property_set></crm_config>
 		<resources><template id="t"><utilization id="tu"/></template><primitive id="db"><utilization id="u"/></primitive><primitive id="app" template="t"/>
 		<primitive id="vip"/></resources></configuration>`
-	for strategy, want := range map[string]string{"default": "app_start_0@1 vip_start_0@1 app_start_0@2", "balanced": "vip_start_0@1 app_start_0@2"} {
-		b := newTestBed(t, buildGraph("db_start_0 1"), buildGraph("db_stop_0 1", "app_start_0 1", "vip_start_0 1", "app_start_0 2"))
+	for strategy, want := range map[string]string{"default": "app:0_start_0@1 vip_start_0@1 app:1_start_0@2", "balanced": "vip_start_0@1 app:1_start_0@2"} {
+		b := newTestBed(t, buildGraph("db_start_0 1"), buildGraph("db_stop_0 1", "app:0_start_0 1", "vip_start_0 1", "app:1_start_0 2"))
 		b.change(cib.Op{Kind: cib.Modify, XML: strings.Replace(config, "STRATEGY", strategy, 1)})
 		b.do(b.c.View(b.now, view(1, node(1), node(2))))
 		b.change(cib.Op{Kind: cib.Modify, XML: `<nodes><node id="7" uname="n7"/></nodes>`})

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"gpcs/internal/agent/builtin"
+	"gpcs/internal/base/invariant"
 	"gpcs/internal/cib/graph"
 )
 
@@ -83,6 +84,7 @@ func (l *Load) freeSlots(p limitKey) int {
 // actions.
 func (l *Load) Count(a *graph.Action, by int) {
 	l.total += by
+	invariant.Check(l.total >= 0, "an action ends only once")
 	for _, n := range chargedNodes(a) {
 		if ManagesConnection(a) {
 			l.connections[n] += by

@@ -43,7 +43,8 @@ func gpcsFamilies(f Facts) []*Family {
 	for _, t := range s.ToleratedFailures {
 		tolerated.add(float64(t.Count), "resource", t.Resource, "node", t.Node)
 	}
-	list = append(list, tolerated)
+	list = append(list, tolerated,
+		counter("gpcs_invariant_violations_total", "Internal checks that have failed since gpcsd started; each one is a bug").add(float64(s.InvariantViolations)))
 	return append(append(list, links(s)...), fencing(s, f.Doc)...)
 }
 
