@@ -67,7 +67,7 @@ type CIBAccess interface {
 	// ChangeSummary returns a sentence that says whether the operation has changed the CIB so far.
 	ChangeSummary() string
 	// Temporarily applies the edit set, calls the function during, and then applies the edit unset, even if the context
-	// is cancelled. If this process dies or cannot apply unset, the DC undoes set. It may only disable
+	// is cancelled. If this process dies or cannot apply unset, the DC undoes set. The edit set may only disable
 	// resources and set location constraints.
 	Temporarily(ctx context.Context, set, unset Edit, during func()) error
 	// ConfirmChange confirms the change that awaits confirmation, and returns that change. If id is not empty, it

@@ -25,8 +25,8 @@ import (
 type Change struct {
 	// key identifies the change and its deadline.
 	key string
-	// duration is the time from the version epoch to the deadline until. If until is zero, it begins when a node first sees
-	// the change.
+	// The change was made in the CIB version epoch, lasts for duration, and ends at until. If until is zero, the duration
+	// begins when a node first sees the change.
 	duration time.Duration
 	epoch    int64
 	until    time.Time
@@ -44,7 +44,7 @@ type History interface {
 type undo struct {
 	// after is the CIB after the step. It is nil if the configuration must stay as it is.
 	after *cib.Document
-	// request describes the step for the history, and has its further operations.
+	// request describes the step for the history. Its operations are applied in addition to after.
 	request txn.Request
 	// warning is shown in the status. heldWarning, which may be nil, replaces it while the step waits for a condition.
 	warning     string

@@ -1,6 +1,7 @@
 package temporary
 
 import (
+	"errors"
 	"strconv"
 	"strings"
 	"time"
@@ -24,6 +25,10 @@ func rollbacks(doc *cib.Document) []Change {
 // rollback returns the step that reverts the changes, or that records why they cannot be reverted.
 func rollback(doc *cib.Document, u *unconfirmed.Record, h History) undo {
 	reverted, err := h.Revert(doc, u)
+	if errors.Is(err, unconfirmed.ErrNotInHistory) {
+		return undo{warning: u.String() + " was not confirmed in time, but is not rolled back until a node that has recorded it is online: " +
+			err.Error() + ". To keep the change, run 'pcs apply --confirm'"}
+	}
 	if err != nil {
 		return undo{request: txn.Request{User: "hacluster", Reason: err.Error(), Ops: u.RollbackFailedOps(err.Error()),
 			Command: "change " + u.Numbers(", ") + " was not confirmed and could not be rolled back"}}

@@ -147,6 +147,14 @@ func TestChange_RecordsFailedRollback(t *testing.T) {
 	}
 }
 
+func TestChange_RollbackWaitsForHistory(t *testing.T) {
+	doc := apply(t, []cib.Op{disable, unconfirmedC2})
+	request, warning, err := list(doc)[0].End(doc, start, revertFunc(func(*cib.Document) (*cib.Document, error) { return nil, unconfirmed.ErrNotInHistory }))
+	if request != nil || err != nil || !strings.Contains(warning, "until a node that has recorded it is online") {
+		t.Errorf("End() = %v, %q, %v, want only a warning", request, warning, err)
+	}
+}
+
 func TestTimer_ForgetsDeadlineIfOwnerReturns(t *testing.T) {
 	var timer Timer
 	timer.Observe(apply(t, claim, n1Is(lost)), true, start, 0)

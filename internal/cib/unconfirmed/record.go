@@ -3,6 +3,7 @@
 package unconfirmed
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -27,6 +28,9 @@ type Record struct {
 	// Failed is the reason why the rollback failed. It is empty if no rollback has been attempted.
 	Failed string
 }
+
+// ErrNotInHistory means that a change cannot be rolled back until another node has supplied its history.
+var ErrNotInHistory = errors.New("the DC's history lacks it")
 
 // Read returns the record of unconfirmed changes, or nil if there is none. d may be nil.
 func Read(d *cib.Document) *Record {

@@ -2,6 +2,7 @@ package recorder
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -64,11 +65,11 @@ func (r *Recorder) Revert(doc *cib.Document, u *unconfirmed.Record) (*cib.Docume
 		if !ok { // this node was not a member at the time, or its daemon has restarted
 			record, err := h.Find(id)
 			if err != nil {
-				return nil, err
+				return nil, fmt.Errorf("%w: %w", unconfirmed.ErrNotInHistory, err)
 			}
 			s.record = *record
 			if s.before, s.after, err = r.store.CIBsAround(record); err != nil {
-				return nil, err
+				return nil, fmt.Errorf("%w: %w", unconfirmed.ErrNotInHistory, err)
 			}
 		}
 		var undone history.AlreadyUndoneError
