@@ -156,7 +156,7 @@ func (d *Daemon) stopRecorded() error {
 	active := e.Active()
 	managed := managedOn(loaded.Doc, name, active)
 	unmanaged := slices.DeleteFunc(slices.Clone(active), func(id string) bool { return slices.Contains(managed, id) })
-	if left := e.StopAll(d.ctx, unmanaged...); len(left) > 0 {
+	if left := e.StopAll(d.ctx, loaded.Doc, unmanaged...); len(left) > 0 {
 		return fmt.Errorf("stop %v", left)
 	}
 	return nil

@@ -208,6 +208,9 @@ func (d *Daemon) Run(ctx context.Context) error {
 // endServices ends cluster services for the next daemon to resume. The other nodes wait only briefly for that daemon, so
 // this is the last step that may take time.
 func (d *Daemon) endServices() {
+	if i := d.current(); i != nil {
+		i.reporting.alerts.Drain()
+	}
 	d.exit()
 	_ = d.withCommandLock(func() error { d.shutDownInstance(); return nil })
 }

@@ -121,7 +121,7 @@ func (d *Daemon) rejoinAfterFabricFencing(i *instance, leave bool) error {
 	if err := d.killServices(next); err != nil {
 		return err
 	}
-	switch left := i.resources.executor.StopAll(d.ctx); {
+	switch left := i.resources.executor.StopAll(d.ctx, i.cluster.Document()); {
 	case d.ctx.Err() != nil: // the next daemon stays out, or finds the fencing record when it joins
 		return d.ctx.Err()
 	case len(left) > 0:

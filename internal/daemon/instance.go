@@ -22,6 +22,7 @@ import (
 	"gpcs/internal/daemon/nodesettings"
 	"gpcs/internal/daemon/undo"
 	"gpcs/internal/engine/controller"
+	"gpcs/internal/engine/executor"
 )
 
 // instance is one run of this node's cluster services, from their start to their stop. Its methods only create,
@@ -138,6 +139,7 @@ func newInstance(d *Daemon, resumed bool) (_ *instance, err error) {
 	wasDownBriefly := resumed && i.fencing.service.WasDownBriefly(in.cib.Doc)
 	if wasDownBriefly { // the previous daemon's connections to remote nodes have just ended
 		i.remote.router.MemberLost()
+		i.remote.router.Inherit(executor.NewStore(i.node.root).Connected())
 	}
 	i.addServices(d, events, wasDownBriefly)
 	i.addHealth(resumed)

@@ -153,7 +153,7 @@ func (i *instance) addServices(d *Daemon, events *queue.Queue[any], wasDownBrief
 	i.undo = undo.New(undo.Options{Log: i.log, NodeName: n.name, Cluster: i.cluster, History: i.reporting.recorder,
 		SetWarnings: i.reporting.warnings.SetTemporaryChanges})
 	i.reporting.alerts = dispatch.New(ctx, dispatch.Options{Root: n.root, Log: n.logAs(logging.Execd), NodeName: n.name,
-		Machine: n.machine, Cluster: i.cluster, Cause: i.reporting.recorder.Cause})
+		Machine: n.machine, Cluster: i.cluster, Cause: i.reporting.recorder.Cause, WasDownBriefly: wasDownBriefly})
 	i.remote.proxy = proxyserver.New(proxyserver.Options{NodeName: n.name, Cluster: i.cluster, Router: i.remote.router,
 		Attributes: i.attributes.service, Group: group})
 	i.ipcServer = ipcserver.New(ctx, ipcserver.Options{Root: n.root, Log: n.logAs(logging.Corosync), NodeID: n.id,
@@ -216,7 +216,8 @@ func (i *instance) addControl(resumed bool, actionLimit int) {
 	c.results = operations.NewResultWriter(operations.ResultOptions{Log: i.log, Node: n.inCIB(), UUID: n.uuid,
 		Cluster: i.cluster, DC: c.dc, Accepted: accepted, Metadata: r.metadata, StartState: r.record.startState,
 		Outputs: outputs, Group: group, Alert: i.reporting.alerts.OperationCompleted,
-		FlushAttributes: i.attributes.service.Flush, RecordSubmitted: r.record.submitted, JoinChanges: r.evacuator.JoinChanges,
+		FlushAttributes: i.attributes.service.Flush, RecordSubmitted: r.record.submitted,
+		JoinChanges:   func() []cib.Op { return append(r.evacuator.JoinChanges(), i.attributes.service.JoinChanges()...) },
 		RemoteChanges: i.attributes.service.RemoteChanges})
 	c.starter = operations.NewStarter(operations.StarterOptions{Log: i.log, Node: n.inCIB(), UUID: n.uuid,
 		Cluster: i.cluster, Executor: r.executor, Router: i.remote.router, Metadata: r.metadata, Results: c.results,

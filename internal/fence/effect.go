@@ -38,6 +38,9 @@ type Job struct {
 	// OnlyIfOn is true if an unfencing is repeated under running resources. If the device reports the target as off, the
 	// executor does not act, and replies CutOff.
 	OnlyIfOn bool `json:"only_if_on,omitempty"`
+	// SkipIfOn is true if the device has not changed since that earlier unfencing. If it reports the target as on, the executor
+	// does not act either, and replies OK and Unchanged.
+	SkipIfOn bool `json:"skip_if_on,omitempty"`
 }
 
 // Run tells the caller to send a job to the member Node. The caller passes Seq and the reply to Plan.HandleReply.
@@ -63,6 +66,8 @@ type Proven struct {
 	// target was not a member.
 	Rebooted          bool   `json:"Back"`
 	TargetIncarnation uint64 `json:"Struck"`
+	// Unchanged is true if no device has acted; see Reply.Unchanged.
+	Unchanged bool `json:",omitempty"`
 }
 
 // Ended reports that the plan has finished. Failures lists all failed attempts, even if the target was then fenced in
@@ -97,7 +102,7 @@ const (
 // ProvedBy completes p, the Claim of a job, with the data in the job's reply r. It returns false if p is empty, the
 // job failed, or the reply does not identify the incarnation that was fenced.
 func (p Proven) ProvedBy(r Reply) (Proven, bool) {
-	if len(p.Devices) == 0 || !r.OK || r.TargetIncarnation == 0 {
+	if len(p.Devices) == 0 || !r.OK || r.Unchanged || r.TargetIncarnation == 0 {
 		return Proven{}, false
 	}
 	if p.TargetIncarnation = r.TargetIncarnation; !r.Verified {
@@ -134,6 +139,8 @@ type Reply struct {
 	PoweredOff bool `json:"powered_off,omitempty"`
 	// CutOff is true if Job.OnlyIfOn prevented an unfencing.
 	CutOff bool `json:"cut_off,omitempty"`
+	// Unchanged is true if Job.SkipIfOn made an unfencing unnecessary.
+	Unchanged bool `json:"unchanged,omitempty"`
 	// Slow is true if the host check (whether the device can fence the target) exceeded Job.HostCheckTimeoutMS.
 	Slow bool `json:"slow,omitempty"`
 	// TimedOut is true if the job failed because its timeout expired.

@@ -87,6 +87,12 @@ func UnfencedBy(doc *cib.Document, node string, position int) (devices []string)
 	return slices.Compact(devices)
 }
 
+// WasUnfencedWith reports whether the node's latest unfencing has the given Record.Digest.
+func WasUnfencedWith(doc *cib.Document, node, digest string) bool {
+	id := LastUnfencing(doc, node)
+	return digest != "" && slices.ContainsFunc(Records(doc), func(r Record) bool { return r.ID == id && r.Digest == digest })
+}
+
 // UsedFabric reports whether a fencing used a device with provides=unfencing. The record remembers that, because the device
 // can be replaced while its target is cut off. For the records of earlier releases, the configuration decides.
 func UsedFabric(doc *cib.Document, r Record) bool {

@@ -65,6 +65,8 @@ type Request struct {
 	Device, Disks string
 	// ExpectOn lists the devices that must not unfence the target if they report it as off; see Job.OnlyIfOn.
 	ExpectOn []string
+	// IsRepeated is true if the target's latest unfencing used the same devices and parameters; see Job.SkipIfOn.
+	IsRepeated bool
 }
 
 // OutdatedReason is the Reply.Reason of a job that was valid when it arrived, but no longer when it was due.
@@ -139,6 +141,8 @@ type Plan struct {
 
 	// verified is true as long as every successful reply in the current level was confirmed by a status action.
 	verified bool
+	// hasActed is true once a job has succeeded without Reply.Unchanged.
+	hasActed bool
 	// targetIncarnation is Reply.TargetIncarnation of the last successful reply.
 	targetIncarnation uint64
 	// done lists the IDs of the devices of the current level that have succeeded. It does not change once poweringOn is
@@ -272,7 +276,7 @@ func (p *Plan) HandleReply(now time.Time, seq int, r Reply) []Effect {
 	}
 	if r.OK {
 		p.targetIncarnation = r.TargetIncarnation
-		p.verified = p.verified && r.Verified
+		p.verified, p.hasActed = p.verified && r.Verified, p.hasActed || !r.Unchanged
 		if !p.poweringOn {
 			p.done = append(p.done, run.Device.ID)
 			p.staysOff[run.Device.ID] = r.StaysOff || run.Device.staysOff()
@@ -343,7 +347,7 @@ func (p *Plan) completeLevel(now time.Time) []Effect {
 		return p.next(now)
 	}
 	proven := p.claim(p.done, p.running)
-	proven.TargetIncarnation = p.targetIncarnation
+	proven.TargetIncarnation, proven.Unchanged = p.targetIncarnation, !p.hasActed && len(p.done) > 0 && len(p.failures) == 0
 	if len(proven.SwitchOn) == 0 {
 		return append([]Effect{proven}, p.end(true)...)
 	}

@@ -46,6 +46,8 @@ type Record struct {
 	Fabric bool `json:"fabric,omitempty"`
 	// Position is the place of an unfenced cluster node in the node list, starting at 1. The hash does not cover this field.
 	Position int `json:"position,omitempty"`
+	// Digest identifies the devices of an unfencing and their parameters, except the private ones. It is not hashed either.
+	Digest string `json:"digest,omitempty"`
 	// Archived is true if the record is from an earlier run of the cluster or was removed by a history cleanup. It is
 	// then in the ledger, but not in the history. The hash does not cover this field.
 	Archived bool `json:"-"`
@@ -114,6 +116,7 @@ func Records(doc *cib.Document) []Record {
 			r.Hash, r.Archived = e.SelectAttrValue("hash", ""), e.SelectAttrValue("past", "") != ""
 			r.Fabric = e.SelectAttrValue("fabric", "") != ""
 			r.Position, _ = strconv.Atoi(e.SelectAttrValue("position", ""))
+			r.Digest = e.SelectAttrValue("digest", "")
 			r.CompletedMS, _ = strconv.ParseInt(e.SelectAttrValue("completed", ""), 10, 64)
 			list = append(list, r)
 		}
@@ -162,6 +165,9 @@ func add(r Record) cib.Op {
 	}
 	if r.Position > 0 {
 		e.CreateAttr("position", strconv.Itoa(r.Position))
+	}
+	if r.Digest != "" {
+		e.CreateAttr("digest", r.Digest)
 	}
 	if r.Archived {
 		e.CreateAttr("past", "true")

@@ -116,7 +116,7 @@ func (b *builder) resourceHistory(e *cib.Element, node *model.Node) (h ResourceH
 		h.ID = r.ID
 		b.setFailCount(&h, r, node)
 	}
-	for _, op := range cib.Operations(e) {
+	for _, op := range cib.OperationsWithRecovered(e) {
 		o := operation(op, b.nodes[node])
 		o.Resource = h.ID
 		if r != nil && o.isMaskedProbe() && !b.expired(r, o) {

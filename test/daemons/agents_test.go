@@ -51,6 +51,10 @@ func (c *cluster) runAgent(n *node, p *simhost.Process, cmd simhost.Command) (st
 	if agent == fenceAgent {
 		return c.runFenceAgent(n, p, cmd)
 	}
+	if agent == alertAgent {
+		c.recordAlert(cmd.Env)
+		return "", 0
+	}
 	rsc, _, _ := strings.Cut(cmd.Env["OCF_RESOURCE_INSTANCE"], ":")
 	r := agentRun{c: c, n: n, p: p, agent: agent, rsc: rsc, action: cmd.Args[0], env: cmd.Env}
 	switch r.action {

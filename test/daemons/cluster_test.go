@@ -21,10 +21,13 @@ import (
 // restartDelay is how long systemd waits before it restarts gpcsd.
 const restartDelay = 100 * time.Millisecond
 
+var clusterKey = strings.Repeat("k", 256)
+
 // cluster is a running layout. It lives in one synctest bubble.
 type cluster struct {
 	layout
 	seed  uint64 // selects the durations of the agents
+	dir   string // holds the files of all hosts, and the alert agent
 	world *simhost.World
 	nodes []*node // the members come first
 	began time.Time
@@ -33,6 +36,7 @@ type cluster struct {
 	mu         sync.Mutex // guards the following, and the nodes; never held during a wait
 	want       intent
 	calls      []call
+	alerts     []string
 	onCall     func(c call, ended bool) // may be nil
 	lastChange time.Time                // when an agent last did something other than a monitor
 	running    int                      // such agents
@@ -61,7 +65,7 @@ var certificate = sync.OnceValue(func() [2][]byte {
 
 // newCluster boots a cluster whose files are in dir.
 func newCluster(dir string, l layout, seed uint64, t *trace) *cluster {
-	c := &cluster{layout: l, seed: seed, world: simhost.NewWorld(dir), began: time.Now(), trace: t, want: newIntent()}
+	c := &cluster{layout: l, seed: seed, dir: dir, world: simhost.NewWorld(dir), began: time.Now(), trace: t, want: newIntent()}
 	c.note("layout %+v", l)
 	for i := range l.members {
 		c.addNode(memberName(i), true)
@@ -83,12 +87,14 @@ func (c *cluster) addNode(name string, isMember bool) *node {
 	n := &node{isMember: isMember, instances: map[string]*instance{}, failNext: map[string]bool{}}
 	n.Host = c.world.AddHost(name, func(p *simhost.Process, cmd simhost.Command) (string, int) { return c.runAgent(n, p, cmd) })
 	root := n.Root()
-	files := map[string]string{root.PacemakerAuthkey(): strings.Repeat("r", 256), root.Join("/usr/sbin/" + fenceAgent): ""}
+	files := map[string]string{root.PacemakerAuthkey(): strings.Repeat("r", 256), root.Join("/usr/sbin/" + fenceAgent): "", filepath.Join(c.dir, alertAgent): "",
+		root.Join("/etc/passwd"): fmt.Sprintf("hacluster:x:%d:%d::/:\n", os.Getuid(), os.Getgid()),
+		root.Join("/etc/group"):  fmt.Sprintf("haclient:x:%d:\n", os.Getgid())}
 	for _, agent := range []string{serviceAgent, databaseAgent, machineAgent} {
 		files[filepath.Join(root.OCFDir("sim"), agent)] = ""
 	}
 	if isMember {
-		files[root.CorosyncConf()], files[root.CorosyncAuthkey()], files[root.CIB()] = c.corosyncConf(), strings.Repeat("k", 256), c.cib()
+		files[root.CorosyncConf()], files[root.CorosyncAuthkey()], files[root.CIB()] = c.corosyncConf(c.members), clusterKey, c.cib(filepath.Join(c.dir, alertAgent))
 		files[root.Certificate()], files[root.CertificateKey()] = string(certificate()[0]), string(certificate()[1])
 		files[systemd.EnabledMarker(root)] = ""
 	}

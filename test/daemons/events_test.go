@@ -3,6 +3,7 @@ package daemons
 import (
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"time"
 )
 
@@ -36,6 +37,27 @@ func (s *session) run(line string, change func(*intent)) {
 }
 
 func command(line string) event { return func(s *session) { s.run(line, func(*intent) {}) } }
+
+// temporarily runs a command that must leave the configuration as it is, however it ends. It may fail if there are faults.
+func temporarily(line string) event {
+	return func(s *session) {
+		if !s.isPatient {
+			command(line)(s)
+			return
+		}
+		s.note("* on %s: pcs %s", s.on.Name, line)
+		output, _ := s.pcs(s.on, line)
+		s.note("* the command has ended: %s", output)
+	}
+}
+
+// expiring runs a command whose change the cluster undoes after 20 s, and waits for that time.
+func expiring(line string) event {
+	return func(s *session) {
+		temporarily(line)(s)
+		time.Sleep(21 * time.Second)
+	}
+}
 
 func setMode(rsc, mode string) event {
 	return func(s *session) { s.run("resource update "+rsc+" mode="+mode, func(i *intent) { i.modes[rsc] = mode }) }
@@ -74,6 +96,16 @@ func setStopped(node string, on bool) event {
 	}
 }
 
+// setMembers removes the last member, which must be stopped, from the other nodes' corosync.conf, or adds it again.
+func setMembers(members int) event {
+	return func(s *session) {
+		for _, n := range s.nodes[:s.members-1] {
+			check(os.WriteFile(n.Root().CorosyncConf(), []byte(s.corosyncConf(members)), 0o600))
+		}
+		command("cluster reload corosync")(s)
+	}
+}
+
 // crashService ends a service, or the primary of db. If failStart is true, its next start on that node fails too.
 func crashService(rsc string, failStart bool) event {
 	return func(s *session) {
@@ -107,9 +139,16 @@ func randomEpisode(r *rand.Rand, l layout, serial int, mayStop bool) []event {
 		{crashService(pick("solo", "fs", "db"), false), command("resource cleanup")},
 		{crashService("solo", true), command("resource cleanup")},
 		{command("cluster reload corosync")},
+		{temporarily("resource restart " + pick("solo", "fs", "db-clone", "db-clone "+member))},
+		{temporarily("resource relocate run solo")},
+		{expiring("node standby " + anyNode + " --for 20s")},
+		{expiring("apply --confirm-within 20s -- resource disable web")},
 	}
 	if mayStop {
 		episodes = append(episodes, []event{setStopped(member, true), setStopped(member, false)})
+	}
+	if mayStop && l.members == 3 {
+		episodes = append(episodes, []event{setStopped("node3", true), setMembers(2), setMembers(3), setStopped("node3", false)})
 	}
 	return episodes[r.IntN(len(episodes))]
 }

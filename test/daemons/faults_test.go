@@ -2,6 +2,8 @@ package daemons
 
 import (
 	"math/rand/v2"
+	"os"
+	"strings"
 	"sync"
 	"time"
 )
@@ -13,18 +15,22 @@ func (c *cluster) runFaults(r *rand.Rand) {
 		c.note("== round %d", round+1)
 		var work sync.WaitGroup
 		episode, shell := randomEpisode(r, c.layout, round, false), c.liveMember(r.IntN(c.members))
-		work.Go(func() {
+		administer := func() {
 			for _, e := range episode {
 				e(&session{cluster: c, on: shell, isPatient: true})
 				time.Sleep(monitorInterval)
 			}
-		})
+		}
+		work.Go(administer)
 		for range 1 + r.IntN(3) {
 			fault := c.randomFault(r, c.awaitCall(r))
 			work.Go(fault)
 		}
 		work.Wait()
 		c.repair()
+		if c.clearLostChanges() {
+			administer()
+		}
 		if c.settle() {
 			c.checkStatus()
 		}
@@ -58,7 +64,7 @@ func (c *cluster) awaitCall(r *rand.Rand) *node {
 
 // randomFault returns a function that injects a fault, and returns when the fault has ended.
 func (c *cluster) randomFault(r *rand.Rand, n *node) func() {
-	length, kind := time.Duration(r.IntN(15000))*time.Millisecond, r.IntN(6)
+	length, kind := time.Duration(r.IntN(15000))*time.Millisecond, r.IntN(7)
 	if !n.isMember {
 		kind = 3 + kind%2
 	}
@@ -83,6 +89,13 @@ func (c *cluster) randomFault(r *rand.Rand, n *node) func() {
 			time.Sleep(bootTime + length)
 			c.boot(n)
 		}
+	case 5:
+		return func() { // cluster services fail to start until the key is back
+			check(os.WriteFile(n.Root().CorosyncAuthkey(), nil, 0o600))
+			c.restart(n, false)
+			time.Sleep(length)
+			check(os.WriteFile(n.Root().CorosyncAuthkey(), []byte(clusterKey), 0o600))
+		}
 	}
 	return func() { // the failed stop gets the node fenced
 		c.locked(func() { n.failNext["solo stop"] = true })
@@ -101,14 +114,31 @@ func (c *cluster) isolate(n *node, cut bool) {
 	}
 }
 
-// repair does what an administrator does after an incident: it switches on the nodes that are still off, and clears the
-// failures that keep a resource from a node.
+// repair does what an administrator does after an incident: it switches on the nodes that are still off, restarts those
+// that ask for it, and clears the failures that keep a resource from a node.
 func (c *cluster) repair() {
 	time.Sleep(2 * bootTime)
 	for _, n := range c.nodes {
-		if c.locked(func() { clear(n.failNext) }); n.Name != guestNode {
+		if c.locked(func() { clear(n.failNext) }); n.isMember && n.IsOn() {
+			if status, _ := c.pcs(n, "status"); strings.Contains(status, "Restart this machine") {
+				c.powerOff(n)
+			}
+		}
+		if n.Name != guestNode {
 			c.boot(n)
 		}
 	}
 	command("resource cleanup")(&session{cluster: c, on: c.liveMember(0), isPatient: true})
+}
+
+// clearLostChanges reports whether a node warns that the cluster has discarded changes of its partition, and clears the warning.
+// As in Pacemaker, a partition without quorum accepts changes.
+func (c *cluster) clearLostChanges() (found bool) {
+	for _, n := range c.nodes[:c.members] {
+		if status, _ := c.pcs(n, "status"); strings.Contains(status, "pcs cluster lost-changes") {
+			found = true
+			c.pcs(n, "cluster lost-changes clear")
+		}
+	}
+	return found
 }

@@ -17,7 +17,7 @@ import (
 
 var (
 	firstSeed = flag.Uint64("from", 1, "first seed of TestHistories")
-	seeds     = flag.Uint64("seeds", 0, "number of seeds of TestHistories")
+	seeds     = flag.Uint64("seeds", 8, "number of seeds of TestHistories")
 	limit     = flag.Duration("for", 0, "start no history after this time")
 	traceDir  = flag.String("traces", os.TempDir(), "directory for the traces of failed histories")
 	keepAll   = flag.Bool("keep", false, "also keep the traces of histories that pass")
@@ -33,9 +33,6 @@ func TestMain(m *testing.M) {
 
 // An odd seed selects a history that is compared with and without its restarts, and an even one a history of faults.
 func TestHistories(t *testing.T) {
-	if *seeds == 0 {
-		t.Skip("random histories still find open faults; run 'make explore'")
-	}
 	began := time.Now()
 	for seed := *firstSeed; seed < *firstSeed+*seeds && (*limit == 0 || time.Since(began) < *limit); seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -44,6 +41,7 @@ func TestHistories(t *testing.T) {
 			if seed%2 == 1 {
 				checkRestarts(t, l, seed, randomSteps(r, l)...)
 			} else {
+				l.stickySolo = true
 				simulate(t, newTrace(t), l, seed, func(c *cluster) { c.runFaults(r) })
 			}
 		})

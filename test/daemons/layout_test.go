@@ -19,6 +19,9 @@ type layout struct {
 	fabric          bool // the fence device cuts off the storage instead of the power
 	permanentScores bool
 	shortToken      bool
+	// stickySolo gives solo the stickiness of the other resources. Its placement then depends on when the scheduler runs: a
+	// stopped resource has no stickiness.
+	stickySolo bool
 }
 
 const (
@@ -42,18 +45,19 @@ func randomLayout(r *rand.Rand) layout {
 
 func memberName(i int) string { return fmt.Sprint("node", i+1) }
 
-func (l layout) corosyncConf() string {
+// corosyncConf returns the file for the first members of the layout.
+func (l layout) corosyncConf(members int) string {
 	var b strings.Builder
 	b.WriteString("totem {\nversion: 2\ncluster_name: lab\ntransport: knet\n")
 	if l.shortToken {
 		b.WriteString("token: 1000\n")
 	}
 	b.WriteString("}\nquorum {\nprovider: corosync_votequorum\n")
-	if l.members == 2 {
+	if members == 2 {
 		b.WriteString("two_node: 1\n")
 	}
 	b.WriteString("}\nnodelist {\n")
-	for i := range l.members {
+	for i := range members {
 		fmt.Fprintf(&b, "node {\nring0_addr: %s\nname: %[1]s\nnodeid: %d\n}\n", memberName(i), i+1)
 	}
 	return b.String() + "}\n"
@@ -78,7 +82,7 @@ func prefers(rsc, node string, score int) string {
 }
 
 // cib returns the configuration. No two nodes have the same score, so that the placement does not depend on the timing.
-func (l layout) cib() string {
+func (l layout) cib(alertPath string) string {
 	const never = -1000000
 	var nodes, constraints string
 	var fenced []string
@@ -97,7 +101,7 @@ func (l layout) cib() string {
 	resources := `<clone id="db-clone">` + pairs("meta_attributes", "db-meta", "promotable", "true", "notify", "true") +
 		primitive("db", databaseAgent, "", `<op id="db-promoted" name="monitor" interval="3s" role="Promoted"/>`) + `</clone>` +
 		`<group id="app">` + primitive("fs", serviceAgent, "", "") + primitive("web", serviceAgent, "", "") + `</group>` +
-		primitive("solo", serviceAgent, "", "")
+		primitive("solo", serviceAgent, pairs("meta_attributes", "solo-meta", "resource-stickiness", map[bool]string{true: "100", false: "0"}[l.stickySolo]), "")
 	constraints += `<rsc_colocation id="app-with-db" rsc="app" with-rsc="db-clone" with-rsc-role="Promoted" score="INFINITY"/>` +
 		`<rsc_order id="app-after-db" first="db-clone" first-action="promote" then="app" then-action="start"/>`
 	if l.remote {
@@ -118,5 +122,5 @@ func (l layout) cib() string {
 	return `<cib validate-with="pacemaker-3.9" crm_feature_set="3.19.0" epoch="5" admin_epoch="0" num_updates="0"><configuration>` +
 		`<crm_config/><nodes>` + nodes + `</nodes><resources><primitive id="fence" class="stonith" type="` + fenceAgent + `">` + device +
 		`</primitive>` + resources + `</resources><constraints>` + constraints + `</constraints><rsc_defaults>` +
-		pairs("meta_attributes", "defaults", "resource-stickiness", "100") + `</rsc_defaults></configuration><status/></cib>`
+		pairs("meta_attributes", "defaults", "resource-stickiness", "100") + `</rsc_defaults><alerts><alert id="log" path="` + alertPath + `"/></alerts></configuration><status/></cib>`
 }

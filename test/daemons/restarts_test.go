@@ -44,8 +44,8 @@ func randomSteps(r *rand.Rand, l layout) (steps []step) {
 
 // outcome is what the agents and the administrator see of one step.
 type outcome struct {
-	calls  []call
-	status []string
+	calls          []call
+	alerts, status []string
 }
 
 // runSteps returns the outcome of each step, until a check fails. If reference is nil, it omits the restarts. Otherwise it
@@ -58,7 +58,7 @@ func (c *cluster) runSteps(steps []step, reference []outcome) (outcomes []outcom
 		c.note("== step %d", i+1)
 		var restarted sync.WaitGroup
 		fire := func() {}
-		if c.locked(func() { c.calls = nil }); reference != nil {
+		if c.locked(func() { c.calls, c.alerts = nil, nil }); reference != nil {
 			fire = c.aim(s.restart, len(reference[i].calls), &restarted)
 		}
 		c.runWithClients(s)
@@ -68,9 +68,9 @@ func (c *cluster) runSteps(steps []step, reference []outcome) (outcomes []outcom
 			break
 		}
 		got := outcome{status: c.checkStatus()}
-		c.locked(func() { got.calls, c.onCall = c.calls, nil })
+		c.locked(func() { got.calls, got.alerts, c.onCall = c.calls, slices.Sorted(slices.Values(c.alerts)), nil })
 		if outcomes = append(outcomes, got); reference != nil {
-			c.compare(got, reference[i])
+			c.compare(got, reference[i], s.restart.kill)
 		}
 	}
 	return outcomes
@@ -121,13 +121,16 @@ func (c *cluster) aim(r restart, calls int, done *sync.WaitGroup) (fire func()) 
 	return fire
 }
 
-// compare checks that each agent got the same calls in the same order, and that the status is the same.
-func (c *cluster) compare(got, want outcome) {
+// compare checks that each agent got the same calls in the same order, and that the alerts and the status are the same.
+func (c *cluster) compare(got, want outcome, wasKilled bool) {
 	byAgent := func(calls []call) map[string][]string {
 		actions := map[string][]string{}
 		for _, call := range calls {
 			agent := fmt.Sprintf("%s on %s", call.rsc, call.node)
-			actions[agent] = append(actions[agent], call.action)
+			// A fence agent ends with its daemon. Without its result, the cluster has to repeat an unfencing.
+			if done := actions[agent]; call.rsc != "fence" || call.action != "on" || !slices.Contains(done, "on") {
+				actions[agent] = append(done, call.action)
+			}
 		}
 		return actions
 	}
@@ -140,11 +143,29 @@ func (c *cluster) compare(got, want outcome) {
 			return
 		}
 	}
+	// SIGKILL loses the queued alerts, and no daemon sees an action end on a disconnected remote node.
+	extra, missing := except(got.alerts, want.alerts), slices.DeleteFunc(except(want.alerts, got.alerts), func(alert string) bool {
+		return wasKilled || strings.HasPrefix(alert, remoteNode) || strings.HasPrefix(alert, guestNode)
+	})
+	// A node that gets SIGKILL while it leaves joins again to finish its stop.
+	extra = slices.DeleteFunc(extra, func(alert string) bool {
+		return wasKilled && strings.HasSuffix(alert, " member") && slices.Contains(want.alerts, strings.TrimSuffix(alert, "member")+"lost")
+	})
+	if len(extra)+len(missing) > 0 {
+		c.violate("changed alerts: %q are extra, and %q are missing", extra, missing)
+	}
 	if !slices.Equal(got.status, want.status) {
 		c.violate("changed status: it has %q and lacks %q", except(got.status, want.status), except(want.status, got.status))
 	}
 }
 
+// except returns list without one occurrence of each element of other.
 func except(list, other []string) []string {
-	return slices.DeleteFunc(slices.Clone(list), func(s string) bool { return slices.Contains(other, s) })
+	list = slices.Clone(list)
+	for _, s := range other {
+		if i := slices.Index(list, s); i >= 0 {
+			list = slices.Delete(list, i, i+1)
+		}
+	}
+	return list
 }

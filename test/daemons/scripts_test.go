@@ -6,7 +6,7 @@ import "testing"
 func TestRestart(t *testing.T) {
 	const settled = "no call matches, so the restart follows the last one"
 	pair, first, second := layout{members: 2}, []string{"node1"}, []string{"node2"}
-	withoutNotifications := command("resource meta db-clone notify=false") // a restart during an action can lose them
+	withRemote := layout{members: 2, remote: true}
 	afterwards := func(nodes []string) step { return step{event: func(*session) {}, restart: restart{nodes: nodes}} }
 	for name, c := range map[string]struct {
 		layout
@@ -30,8 +30,21 @@ func TestRestart(t *testing.T) {
 		"a failed start counts": {pair,
 			[]step{{event: crashService("solo", true), restart: restart{at: "solo start", atEnd: true}}}},
 		"a stop continues and stays": {pair,
-			[]step{{event: withoutNotifications, restart: restart{at: settled}}, {event: setStopped("node2", true), shell: 1, restart: restart{nodes: second, at: "solo stop"}}, afterwards(second)}},
-		"a remote primary keeps its score": {layout{members: 2, remote: true},
+			[]step{{event: setStopped("node2", true), shell: 1, restart: restart{nodes: second, at: "solo stop"}}, afterwards(second)}},
+		"replicas are notified of a promotion": {pair,
+			[]step{{event: banPrimary("node1"), restart: restart{at: "db promote"}}}},
+		"a failed primary is stopped after its demotion": {pair,
+			[]step{{event: crashService("db", false), restart: restart{at: "db demote"}}}},
+		"a restarted resource is started again": {pair,
+			[]step{{event: temporarily("resource restart solo"), restart: restart{at: "solo stop"}}}},
+		"an unfencing is not repeated": {layout{members: 2, fabric: true}, []step{afterwards(second)}},
+		"a remote node gets a changed parameter": {withRemote,
+			[]step{{event: setMaintenance(true), restart: restart{at: settled}}, {event: setMode("db", "m1"), restart: restart{at: settled}},
+				{event: setMaintenance(false), restart: restart{at: settled}}}},
+		"a guest is not fenced while its host goes into standby": {layout{members: 2, guest: true},
+			[]step{{event: setStandby("node1", true), restart: restart{at: "solo stop"}}, {event: setStandby("node1", false), restart: restart{at: settled}},
+				{event: setStandby("node2", true), restart: restart{at: "solo stop"}}}},
+		"a remote primary keeps its score": {withRemote,
 			[]step{{event: command("constraint location db-clone rule role=Promoted score=5000 #uname eq far"),
 				restart: restart{at: settled}}}},
 	} {

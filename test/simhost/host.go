@@ -67,11 +67,11 @@ func (h *Host) PowerOn() {
 func (h *Host) PowerOff() {
 	h.w.mu.Lock()
 	defer h.w.mu.Unlock()
+	h.moveFiles(false)
 	h.on = false
 	for _, p := range h.processes {
 		p.exit(syscall.WaitStatus(syscall.SIGKILL))
 	}
-	h.moveFiles(false)
 	h.w.changed.raise()
 }
 
@@ -79,8 +79,8 @@ func (h *Host) PowerOff() {
 func (h *Host) Crash(p *Process) {
 	h.w.mu.Lock()
 	defer h.w.mu.Unlock()
-	p.exit(syscall.WaitStatus(syscall.SIGKILL))
 	h.moveFiles(true)
+	p.exit(syscall.WaitStatus(syscall.SIGKILL))
 }
 
 // moveFiles gives the host a copy of its directory. The goroutines of a killed process cannot be stopped, and keep writing to

@@ -137,6 +137,10 @@ func (u *deviceRun) try() {
 		u.done(fence.Reply{Stale: true, Reason: fence.OutdatedReason})
 		return
 	}
+	if u.job.SkipIfOn && u.device.feed == storageFeed && !u.target.cutOff {
+		u.done(fence.Reply{OK: true, Unchanged: true})
+		return
+	}
 	if u.job.OnlyIfOn && u.device.feed == storageFeed && u.target.cutOff {
 		u.by.after(retryPause, timer, func() { u.done(fence.Reply{CutOff: true, Reason: "the node was cut off"}) })
 		return

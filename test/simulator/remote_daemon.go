@@ -33,7 +33,7 @@ type remoteClient struct {
 
 func newRemoteDaemon(h *host) *remoteDaemon {
 	s := &remoteDaemon{process: process{h: h, began: h.w.now}, reportsIdentity: h.w.now/time.Microsecond%2 == 0}
-	s.executor = &executor{process: &s.process, core: lrm.New(0), aborted: map[int]bool{}, results: func(r ophistory.Result) {
+	s.executor = &executor{process: &s.process, core: lrm.NewRemote(), aborted: map[int]bool{}, results: func(r ophistory.Result) {
 		s.results = append(s.results, r)
 		s.after(0, timer, s.orders.Flush)
 	}}

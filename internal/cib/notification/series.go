@@ -4,6 +4,7 @@ package notification
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"gpcs/internal/cib"
@@ -19,12 +20,14 @@ const AttrPrefix = "CRM_meta_notify_"
 // IDAttr is the action attribute that identifies a notification. A node runs each ID only once in a row.
 const IDAttr = AttrPrefix + "id"
 
-// Series is what the instances of one primitive get for one operation of their clone: the pre-notifications, the operation
+// Series describes the actions of one primitive's instances for one operation of their clone: the pre-notifications, the operation
 // itself and the post-notifications. It has no resource parameters.
 type Series struct {
 	ID        string
 	Primitive string
 	Operation string // start, stop, promote or demote
+	// Expires is the Unix time after which a new DC does not complete the series.
+	Expires int64
 	// Lists holds the attributes that list instances and nodes, such as CRM_meta_notify_start_uname.
 	Lists []value.Attr
 	// IsDue is set only in the scheduler's input. If all announced actions have taken place, the scheduler then adds the
@@ -85,6 +88,7 @@ func Read(doc *cib.Document) (all []Series) {
 	for _, e := range section.SelectElements("series") {
 		s := Series{ID: cib.Value(e, "key"), Primitive: cib.Value(e, "primitive"), Operation: cib.Value(e, "operation"),
 			IsDue: e.SelectAttr("due") != nil}
+		s.Expires, _ = strconv.ParseInt(cib.Value(e, "expires"), 10, 64)
 		for _, a := range e.Attr {
 			if list := (value.Attr{Name: AttrPrefix + a.Key, Value: a.Value}); IsList(list) {
 				s.Lists = append(s.Lists, list)
@@ -103,7 +107,8 @@ func ReplaceOps(all []Series) []cib.Op {
 	}
 	section := cib.NewElement(Tag, "id", "gpcs:"+Tag) // the colon prevents a clash with configuration IDs
 	for _, s := range all {
-		e := cib.NewElement("series", "id", "gpcs:series-"+s.Primitive, "key", s.ID, "primitive", s.Primitive, "operation", s.Operation)
+		e := cib.NewElement("series", "id", "gpcs:series-"+s.Primitive, "key", s.ID, "primitive", s.Primitive, "operation", s.Operation,
+			"expires", strconv.FormatInt(s.Expires, 10))
 		for _, a := range s.Lists {
 			e.CreateAttr(strings.TrimPrefix(a.Name, AttrPrefix), a.Value)
 		}

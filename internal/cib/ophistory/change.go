@@ -82,7 +82,7 @@ func remoteNodeChanges(doc *cib.Document, r Result) []cib.Op {
 	switch r.ConnectionChange {
 	case Joined, Rejoined:
 		var ops []cib.Op
-		if node := r.Op.Rsc.ID; r.RemoteProgress.isRecorded(doc, node) {
+		if node := r.Op.Rsc.ID; r.RemoteProgress.IsRecorded(doc, node) {
 			ops = remotenode.Resumed(node)
 		} else {
 			incarnation := remotenode.NextIncarnation(doc, node, r.RunAt)
@@ -157,7 +157,7 @@ func failureName(prefix string, o Op) string {
 // notifications and migrations are not counted. With on-fail=ignore, only failures of recurring operations after their
 // first run are counted, as in Pacemaker.
 func failureAttributes(doc *cib.Document, n Node, r Result, nowS int64) (attrs *cib.Element, lastFailureID string) {
-	if !r.Failed() {
+	if !r.Failed() || r.IsRepeated && !isFinalFailure(doc, r, nowS) {
 		return nil, ""
 	}
 	switch r.Op.Operation {

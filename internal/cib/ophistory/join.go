@@ -16,8 +16,11 @@ const recordAwaited = "#record-awaited"
 // has submitted its queued results.
 const resultsAwaited = "#results-awaited"
 
-// KeptResourcesAttribute is the transient attribute of a node that has joined with active resources. It is set only if the cluster
-// may unfence nodes.
+// UnfencedAttribute is the transient attribute of a node that has been unfenced since it joined.
+const UnfencedAttribute = "#node-unfenced"
+
+// KeptResourcesAttribute is the transient attribute of a node that should still have access to its storage, for example because it
+// has joined with active resources. It is set only if the cluster may unfence nodes.
 const KeptResourcesAttribute = "#kept-resources"
 
 // NodeRecord holds the entries of a node's operation record that the DC could not discover with probes.
@@ -52,6 +55,13 @@ func KeptResources(state *cib.Element) bool {
 	return slices.ContainsFunc(cib.Transient(state), func(pair *cib.Element) bool { return cib.Name(pair) == KeptResourcesAttribute })
 }
 
+// MarkKeptResources returns the operation that makes KeptResources true for a node.
+func MarkKeptResources(nodeID string) cib.Op {
+	state := cib.NewElement("node_state", "id", nodeID)
+	state.AddChild(cib.NewTransient(nodeID, cib.NewTransientPair(nodeID, KeptResourcesAttribute, "true")))
+	return cib.ModifyStatus(state)
+}
+
 func awaited(state *cib.Element, name string) bool {
 	return slices.ContainsFunc(cib.Transient(state), func(pair *cib.Element) bool {
 		return cib.Value(pair, "name") == name && cib.Value(pair, "value") == cib.Value(state, "incarnation")
@@ -80,9 +90,7 @@ func (r *NodeRecord) changes(doc *cib.Document, n Node, agent func(Op) Agent) (o
 		}
 	}
 	if r.KeptResources {
-		state := cib.NewElement("node_state", "id", n.ID)
-		state.AddChild(cib.NewTransient(n.ID, cib.NewTransientPair(n.ID, KeptResourcesAttribute, "true")))
-		ops = append(ops, cib.ModifyStatus(state))
+		ops = append(ops, MarkKeptResources(n.ID))
 	}
 	name := recordAwaited
 	if r.Update {

@@ -145,6 +145,11 @@ type Result struct {
 	// Recovered, if set, is an earlier failure from which the resource has recovered. The first result after a join carries
 	// it, because the DC has erased the history.
 	Recovered *Result `json:"-"`
+	// Unrecovered is like Recovered, for a failure whose recovery has not ended. It includes the action that determines the
+	// role. Only a remote node sets it.
+	Unrecovered []Result `json:"-"`
+	// IsRepeated is true for a result that the cluster may have had before. It causes no alert, and no increase of a fail count.
+	IsRepeated bool `json:"-"`
 	// Record, if set, is the node's operation record, and all other fields are zero. The record is sent in a Result
 	// so that it reaches the CIB after the results that it includes and before all later ones.
 	Record *NodeRecord `json:"-"`

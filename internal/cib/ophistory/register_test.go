@@ -18,7 +18,7 @@ func TestRemoteNodeChanges_ResumedConnectionRegistersNode(t *testing.T) {
 	}
 	r := Result{Outcome: Outcome{ConnectionChange: Rejoined, RemoteProgress: RemoteProgress{Daemon: "d"}}}
 	r.Op.Rsc.ID = "r"
-	if !r.RemoteProgress.isRecorded(doc, "r") {
+	if !r.RemoteProgress.IsRecorded(doc, "r") {
 		t.Fatal("the connection does not count as resumed")
 	}
 	next, err := txn.Apply(doc, txn.Request{Ops: remoteNodeChanges(doc, r)}, "")

@@ -30,10 +30,10 @@ func ParseRemoteProgress(text string) RemoteProgress {
 	return RemoteProgress{daemon, n}
 }
 
-// isRecorded reports whether the CIB has the result of every operation that the remote daemon has run. If so, the state
+// IsRecorded reports whether the CIB has the result of every operation that the remote daemon has run. If so, the state
 // of the node's resources is known without probes. It returns false after an orderly disconnect (see isReleased),
 // because no monitor would detect a resource that was started manually in the meantime.
-func (p RemoteProgress) isRecorded(doc *cib.Document, node string) bool {
+func (p RemoteProgress) IsRecorded(doc *cib.Document, node string) bool {
 	if doc == nil || p.Daemon == "" || remotenode.Daemon(doc, node) != p.Daemon || LastCallID(doc, node) != p.Call {
 		return false
 	}

@@ -23,7 +23,7 @@ func ForgetRemoved(doc *cib.Document) (ops []cib.Op) {
 		}
 		node := cib.ID(state)
 		mayBeActive := func(history *cib.Element) bool { return !cib.Stopped(history) }
-		if configured(node) || slices.ContainsFunc(cib.Histories(state), mayBeActive) || mayBeConnected(doc, node) {
+		if configured(node) || slices.ContainsFunc(cib.Histories(state), mayBeActive) || HasOtherRouter(doc, node, "") {
 			continue
 		}
 		ops = append(ops, cib.Op{Kind: cib.Delete, Path: cib.NodeStatePath(node) + "[@in_ccm='false']"},
@@ -48,10 +48,11 @@ func Configured(doc *cib.Document) func(node string) bool {
 	}
 }
 
-// mayBeConnected reports whether an online member has not yet stopped its connection to a node.
-func mayBeConnected(doc *cib.Document, node string) bool {
+// HasOtherRouter reports whether an online member, other than the one with the given ID, has not yet stopped its connection
+// to a node.
+func HasOtherRouter(doc *cib.Document, node, memberID string) bool {
 	return slices.ContainsFunc(cib.NodeStates(doc), func(member *cib.Element) bool {
 		history := cib.History(doc, cib.ID(member), node)
-		return cib.Value(member, "crmd") == "online" && history != nil && !cib.Stopped(history)
+		return cib.ID(member) != memberID && cib.Value(member, "crmd") == "online" && history != nil && !cib.Stopped(history)
 	})
 }

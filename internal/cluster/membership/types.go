@@ -75,6 +75,8 @@ type View struct {
 	// Unreserved lists the members that promised to the view's ballot before they had reserved it on disk. After a
 	// power failure, such a member can promise to a lower ballot.
 	Unreserved []uint32 `json:"unreserved,omitempty"`
+	// Restarted lists the members whose daemon has replaced another one without a reboot.
+	Restarted []uint32 `json:"restarted,omitempty"`
 }
 
 // Has reports whether the node is a member, in any incarnation. v may be nil.

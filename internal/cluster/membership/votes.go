@@ -59,12 +59,23 @@ func (c *Core) buildView(pr *proposal) *View {
 		outcome.Memory.BaseCIB = pr.best.sortKey()
 	}
 	v := &View{Ballot: pr.ballot, Ring: ring, AwaitsDevice: awaits, DC: c.cfg.Self.ID, Members: slices.Clone(pr.members), Quorum: outcome, Override: order,
-		Unreserved: c.unreserved(pr)}
+		Unreserved: c.unreserved(pr), Restarted: c.restarted(pr)}
 	origin := c.originOfCIB(pr)
 	v.Since, v.Unrecorded = c.memberSince(pr, origin), c.unrecorded(pr, origin)
 	c.negotiate(v, pr)
 	c.describeVotes(v, pr)
 	return v
+}
+
+// restarted returns View.Restarted for a proposal.
+func (c *Core) restarted(pr *proposal) (ids []uint32) {
+	for _, m := range pr.members {
+		last := c.lastView(pr, m)
+		if pr.promises[m.ID].Restarting || m == c.cfg.Self && c.isRestarting() || last != nil && slices.Contains(last.Restarted, m.ID) {
+			ids = append(ids, m.ID)
+		}
+	}
+	return ids
 }
 
 // unreserved returns the members of a proposal that have not reserved its ballot on disk; see View.Unreserved.

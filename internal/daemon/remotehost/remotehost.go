@@ -125,6 +125,7 @@ func serveTools(ctx context.Context, work *sync.WaitGroup, o Options, host *remo
 		return err
 	}
 	cluster := claimingCluster{host.Cluster(), make(chan struct{}, 1)}
+	cluster.claimed <- struct{}{} // a command may have outlived the previous daemon
 	work.Go(func() { cluster.watchOwners(ctx, o) })
 	tools := server.New(server.Options{Root: root, Cluster: cluster, Passwords: passwords, Log: log})
 	work.Go(func() {

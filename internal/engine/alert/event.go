@@ -3,6 +3,7 @@ package alert
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 
@@ -53,6 +54,23 @@ const remoteID = "0"
 type Remotes struct {
 	joined map[string]bool
 	states []*cib.Element // the node_state elements from which the joined field was computed
+	// inherited lists the nodes that were connected for the previous daemon, until a CIB says whether they still are.
+	inherited []string
+}
+
+// ResumeRemotes continues from a saved result of Remotes.Online.
+func ResumeRemotes(online []string) Remotes { return Remotes{inherited: online} }
+
+// Online returns the sorted names of the connected nodes.
+func (r *Remotes) Online() []string {
+	online := slices.Clone(r.inherited)
+	for name, isJoined := range r.joined {
+		if isJoined {
+			online = append(online, name)
+		}
+	}
+	slices.Sort(online)
+	return online
 }
 
 // Changed returns the events that have occurred since the previous call. The first call returns none.
@@ -69,8 +87,17 @@ func (r *Remotes) Changed(doc *cib.Document) []Event {
 		}
 		name := cib.NodeName(e)
 		now[name] = cib.RecordedUp(e)
-		if r.joined != nil && now[name] != r.joined[name] {
+		wasJoined := r.joined[name]
+		if i := slices.Index(r.inherited, name); i >= 0 && (now[name] || cib.RecordedDown(e)) {
+			r.inherited, wasJoined = slices.Delete(r.inherited, i, i+1), true
+		}
+		if r.joined != nil && now[name] != wasJoined {
 			events = append(events, NodeChanged(name, remoteID, now[name]))
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.joined)) {
+		if _, hasState := now[name]; r.joined[name] && !hasState { // the node was disconnected before its probes
+			events = append(events, NodeChanged(name, remoteID, false))
 		}
 	}
 	r.joined = now
@@ -112,7 +139,9 @@ func OperationCompleted(node string, r ophistory.Result) (Event, bool) {
 	switch {
 	case task == ophistory.Delete, r.Status == cib.ExecPending:
 		return Event{}, false
-	case r.Op.Probe() && r.RC == target:
+	case r.Op.Probe() && r.RC == target, r.IsRepeated:
+		return Event{}, false
+	case r.Status == cib.ExecCancelled && r.Op.IntervalMS == 0 && task != ophistory.Cancel: // it continues, or is repeated
 		return Event{}, false
 	case task == ophistory.Cancel:
 		task, r.Status = r.Op.CancelTarget(), cib.ExecCancelled
@@ -140,9 +169,15 @@ func AttributeSet(node, id, name, value string) Event {
 // Members detects the nodes that have joined or left between two views.
 type Members struct{ online map[string]uint64 } // incarnations, by node ID
 
+// ResumeMembers continues from a saved result of Members.Online.
+func ResumeMembers(online map[string]uint64) Members { return Members{online} }
+
+// Online returns the incarnations of the members in the previous view, by node ID.
+func (m *Members) Online() map[string]uint64 { return m.online }
+
 // Changed returns the events that have occurred since the previous view, in the order of v.Nodes. In the first view,
-// every member counts as having joined. A node that restarted without missing a view has a new incarnation, and is
-// reported first as lost and then as a member.
+// every member counts as having joined. A node that has rebooted without missing a view is reported first as lost
+// and then as a member. A mere restart of gpcsd is not reported.
 func (m *Members) Changed(v controller.View) []Event {
 	now := map[string]uint64{}
 	var events []Event
@@ -152,7 +187,7 @@ func (m *Members) Changed(v controller.View) []Event {
 		if n.Online {
 			now[id] = n.Incarnation
 		}
-		same := was && n.Online && before == n.Incarnation
+		same := was && n.Online && (before == n.Incarnation || n.Restarted)
 		if was && !same {
 			events = append(events, NodeChanged(n.Name, id, false))
 		}

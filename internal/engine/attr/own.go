@@ -2,9 +2,11 @@ package attr
 
 import (
 	"maps"
+	"slices"
 	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/option"
 )
 
@@ -24,6 +26,13 @@ func RestoreOwn(sets *cib.Element) Own { return Own{membershipID: "previous daem
 
 // Sets returns the transient_attributes element that was last seen, or nil. The caller must not modify it.
 func (o *Own) Sets() *cib.Element { return o.sets }
+
+// HadAccess reports whether the attributes show that the node has been unfenced.
+func (o *Own) HadAccess() bool {
+	return slices.ContainsFunc(cib.OwnPairs(o.sets, cib.InstanceAttributes), func(pair *cib.Element) bool {
+		return cib.Name(pair) == ophistory.UnfencedAttribute || cib.Name(pair) == ophistory.KeptResourcesAttribute
+	})
+}
 
 // HasSeen reports whether Document has processed a CIB in which this node has the given membership.
 func (o *Own) HasSeen(membershipID string) bool {

@@ -270,7 +270,7 @@ func (c *Controller) advance(now time.Time) []Effect {
 	}
 	c.countLongRunning(now)
 	c.fencing.fencePostponed(now)
-	c.series.load(c.doc)
+	c.series.load(now, c.doc)
 	c.runTransitions(now)
 	c.dirty = c.series.update(now) || c.dirty
 	c.fencing.takeOverFencing(now)
@@ -302,7 +302,7 @@ func (c *Controller) syncMembership(now time.Time, extra []cib.Op) {
 		config = c.configChanges(now, unproven)
 	}
 	if ops := slices.Concat(config, c.featureSetChanges(), membership(c.cfg, c.doc, admitted), c.requestResults(admitted),
-		remotenode.ForgetRemoved(c.doc), extra); len(ops) > 0 {
+		remotenode.ForgetRemoved(c.doc), c.fencing.accessChecks(), extra); len(ops) > 0 {
 		c.syncSeq = c.submitInView(append(ops, c.fencing.membershipRecords(now, unproven)...)...)
 		c.resultsRequest.seq = c.syncSeq
 	}

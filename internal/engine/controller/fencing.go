@@ -101,6 +101,7 @@ func (c *fenceCoordinator) begin(now time.Time, f *fencing, delayMS int64) {
 		f.params.NotBefore, f.params.LeaseEnd = c.view.node(f.targetID).FenceAfter, c.view.node(f.targetID).LeaseEnd
 	} else if !f.recordOnly {
 		f.params.ExpectOn = expectedAccess(c.doc, c.view, f.targetID)
+		f.params.IsRepeated = fence.WasUnfencedWith(c.doc, f.request.Target, f.digests[1])
 	}
 	c.fencings[f.seq], f.recordedID = f, c.storedMembershipID(f.targetID)
 	f.lastMembershipID, f.lostAfter = c.lastMembershipID(f.targetID), c.view.node(f.targetID).LastView

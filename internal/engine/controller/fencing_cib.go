@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/fence"
 )
 
@@ -115,8 +116,6 @@ func isOfIncarnation(membershipID string, incarnation uint64) bool {
 	return incarnation != 0 && daemon == strconv.FormatUint(incarnation, 10)
 }
 
-const unfencedAttribute = "#node-unfenced"
-
 // markUnfenced returns the operation that records an unfencing in the node attributes that Pacemaker uses. The digests
 // let the scheduler unfence the node again when a device's parameters change.
 func markUnfenced(id string, now time.Time, digests [2]string) cib.Op {
@@ -126,7 +125,7 @@ func markUnfenced(id string, now time.Time, digests [2]string) cib.Op {
 			pairs = append(pairs, cib.NewTransientPair(id, name, value))
 		}
 	}
-	addPair(unfencedAttribute, strconv.FormatInt(now.Unix(), 10))
+	addPair(ophistory.UnfencedAttribute, strconv.FormatInt(now.Unix(), 10))
 	addPair("#digests-all", digests[0])
 	addPair("#digests-secure", digests[1])
 	state := cib.NewElement("node_state", "id", id)

@@ -34,6 +34,8 @@ type fenceCoordinator struct {
 	takeOverAt   time.Time            // earliest next check for fencing that another DC left unfinished
 	earlyResults []FencingResult      // results that arrived before this node was the DC
 	agents       []RunningAgent       // as last reported by the fencer
+	// unchecked lists the targets of agents that have ended; see accessChecks. It survives a change of the DC.
+	unchecked []uncheckedAccess
 
 	// The reset method clears the following fields.
 	fencings      map[int]*fencing          // in progress, by seq

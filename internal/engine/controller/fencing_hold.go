@@ -24,6 +24,11 @@ type RunningAgent struct {
 
 // AgentsChanged handles the list of all running agents, whichever DC has ordered them.
 func (c *Controller) AgentsChanged(now time.Time, agents []RunningAgent) []Effect {
+	for _, a := range c.fencing.agents {
+		if !slices.Contains(agents, a) {
+			c.fencing.noteEndedAgent(a.Target)
+		}
+	}
 	c.fencing.agents = agents
 	return c.advance(now)
 }

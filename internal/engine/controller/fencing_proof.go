@@ -51,11 +51,17 @@ func (c *fenceCoordinator) planProven(now time.Time, seq int, p fence.Proven) {
 func (c *fenceCoordinator) recordProof(now time.Time, f *fencing, p fence.Proven) {
 	f.proven = true
 	delete(c.failures, f.request.Target)
+	if p.Unchanged {
+		c.log(c.transitionNum, f.request.Target+" still has its access, so it is not unfenced again")
+		f.submitSeq = c.submit(f.step, append(fence.ClearPending(c.doc, c.newRecord(now, f)), markUnfenced(f.targetID, now, f.digests))...)
+		c.submitWaiters[f.submitSeq] = f.waiters
+		return
+	}
 	c.log(c.transitionNum, fmt.Sprintf("%s of %s succeeded: %s (%s by %s)", f.request.Action, f.request.Target, p.Proof, strings.Join(p.Devices, ","), p.Delegate))
 	r := c.withInheritedRequester(now, c.newRecord(now, f))
 	r.State, r.Delegate, r.Device, r.Proof = fence.Success, p.Delegate, strings.Join(p.Devices, ","), p.Proof
 	if r.Fabric = fence.UsedFabric(c.doc, r); r.Fabric && r.Action == fence.On {
-		r.Position = c.view.position(r.Target)
+		r.Position, r.Digest = c.view.position(r.Target), f.digests[1]
 	}
 	ops := append(c.addRecords(r), fence.ClearPending(c.doc, r)...)
 	switch {

@@ -38,6 +38,14 @@ func (s *series) concerns(a *graph.Action) bool {
 		slices.ContainsFunc(s.Announced(), func(i notification.Instance) bool { return i.Primitive() == primitiveOf(a.Rsc.ID) }))
 }
 
+func (s *series) maxDuration() time.Duration {
+	sum := seriesTimeout
+	for _, a := range s.members {
+		sum += actionTimeout(a)
+	}
+	return sum
+}
+
 func (s *series) hasEnded() bool {
 	return s.owner != nil && !s.isInterrupted && !slices.ContainsFunc(s.members, func(a *graph.Action) bool { return !s.owner.HasEnded(a.ID) })
 }
@@ -51,13 +59,16 @@ type openSeries struct {
 	retryAt  time.Time // after a failed request
 }
 
-// load adopts the series of the previous DC, once.
-func (o *openSeries) load(doc *cib.Document) {
+// load adopts the series of the previous DC, once. An expired one can be left by a DC without quorum, or of release 0.3.0.
+func (o *openSeries) load(now time.Time, doc *cib.Document) {
 	if o.byPrimitive != nil {
 		return
 	}
 	o.byPrimitive = map[string]*series{}
 	for _, stored := range notification.Read(doc) {
+		if now.Unix() > stored.Expires {
+			continue
+		}
 		stored.IsDue = false
 		o.byPrimitive[stored.Primitive] = &series{Series: stored, isStored: true, delivered: map[string]bool{}}
 	}
@@ -96,9 +107,12 @@ func (o *openSeries) announces(a *graph.Action) bool {
 	return s != nil && a.Operation == s.Operation
 }
 
-func (o *openSeries) viewChanged() {
+// viewChanged gives the series that have not timed out more time, because the members are probed again.
+func (o *openSeries) viewChanged(now time.Time) {
 	for _, s := range o.byPrimitive {
-		s.lastActive = time.Time{}
+		if now.Sub(s.lastActive) < seriesTimeout {
+			s.lastActive = time.Time{}
+		}
 	}
 }
 
@@ -126,6 +140,9 @@ func (c *Controller) storeSeries(now time.Time) {
 	}
 	var records []notification.Series
 	for _, s := range open {
+		if s.Expires == 0 {
+			s.Expires = now.Add(s.maxDuration()).Unix()
+		}
 		records = append(records, s.Series)
 	}
 	o.writing, o.writeSeq = open, c.submitRequest(step{}, txn.Request{View: txn.AnyViewOf(c.view.Self), Ops: notification.ReplaceOps(records)})

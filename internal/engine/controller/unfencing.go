@@ -52,8 +52,7 @@ func (c *Controller) hasUncleanAbsentee(now time.Time) bool {
 // Once the member has been unfenced in this membership, a further unfencing means that a device has changed.
 func expectedAccess(doc *cib.Document, v View, id string) []string {
 	state, name := cib.NodeState(doc, id), v.node(id).Name
-	isUnfenced := func(pair *cib.Element) bool { return cib.Name(pair) == unfencedAttribute }
-	if !ophistory.KeptResources(state) || slices.ContainsFunc(cib.Transient(state), isUnfenced) {
+	if !ophistory.KeptResources(state) || unfencedAt(state) != "" {
 		return nil
 	}
 	return fence.UnfencedBy(doc, name, v.position(name))
@@ -62,4 +61,44 @@ func expectedAccess(doc *cib.Document, v View, id string) []string {
 // position returns the place of a node in the node list, starting at 1, or 0 if it is not a cluster node.
 func (v View) position(name string) int {
 	return 1 + slices.IndexFunc(v.Nodes, func(n Node) bool { return n.Name == name })
+}
+
+// uncheckedAccess names the target of a fence agent that has ended. unfencedAt identifies its unfencing at that time.
+type uncheckedAccess struct{ target, unfencedAt string }
+
+func (c *fenceCoordinator) noteEndedAgent(target string) {
+	if c.doc == nil {
+		return
+	}
+	c.unchecked = append(slices.DeleteFunc(c.unchecked, func(u uncheckedAccess) bool { return u.target == target }),
+		uncheckedAccess{target, unfencedAt(cib.NodeState(c.doc, idText(c.view.named(target).ID)))})
+}
+
+// accessChecks returns the operations that make the cluster check the storage access of members whose fence agent has ended
+// without a recorded proof. The agent may have cut the node off, which then stops its resources and joins again.
+func (c *fenceCoordinator) accessChecks() (ops []cib.Op) {
+	c.unchecked = slices.DeleteFunc(c.unchecked, func(u uncheckedAccess) bool {
+		n := c.view.named(u.target)
+		id := idText(n.ID)
+		if _, isStoring := c.proofSubmits[id]; isStoring || c.isBeingFenced(u.target) {
+			return false
+		}
+		if !n.Online || c.isJoining(n) || !fence.MayUnfence(c.doc) || u.unfencedAt == "" || u.unfencedAt != unfencedAt(cib.NodeState(c.doc, id)) {
+			return true
+		}
+		ops = append(ops, ophistory.MarkKeptResources(id),
+			cib.Op{Kind: cib.Delete, Path: cib.TransientPath(id) + "[@name='" + ophistory.UnfencedAttribute + "']"})
+		return false // until the CIB shows the change
+	})
+	return ops
+}
+
+// unfencedAt returns the time of a node's unfencing in its current membership, or "".
+func unfencedAt(state *cib.Element) string {
+	for _, pair := range cib.Transient(state) {
+		if cib.Name(pair) == ophistory.UnfencedAttribute {
+			return cib.Value(pair, "value")
+		}
+	}
+	return ""
 }

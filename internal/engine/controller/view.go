@@ -18,6 +18,7 @@ type Node struct {
 	Incarnation uint64 // identifies the node's daemon; 0 if the node is offline
 	FeatureSet  string // the node's crm_feature_set; "" means Config.FeatureSet
 	Since       uint64 // view since which the node has been a member without interruption
+	Restarted   bool   // this daemon has replaced another one without a reboot
 	Left        bool   // the node is offline because it left cleanly
 	LeftAs      uint64 // the incarnation that left
 	// FenceAfter, LeaseEnd, ReleasedBy and LastView describe a node that is not online; see Absence in cluster/node.
@@ -67,7 +68,7 @@ func (c *Controller) View(now time.Time, v View) []Effect {
 	}
 	c.recordLostNodes(now, before)
 	c.abandonLostActions(now, before)
-	c.series.viewChanged()
+	c.series.viewChanged(now)
 	c.queryInFlight()
 	c.fencing.viewChanged(now, before)
 	c.dirty = true

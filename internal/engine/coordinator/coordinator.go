@@ -91,6 +91,7 @@ func View(s node.Status, nodes []Node) controller.View {
 			v.Frozen = "node " + node.Name + " has quorum with an incompatible gpcs release"
 		}
 		if s.View != nil {
+			n.Restarted = slices.Contains(s.View.Restarted, node.ID)
 			n.Unrecorded = controller.Membership(s.View.Unrecorded[node.ID])
 			for _, m := range s.View.Members {
 				if m.ID == n.ID {

@@ -3,7 +3,6 @@ package executor
 import (
 	"context"
 	"log/slog"
-	"slices"
 	"sync"
 	"time"
 
@@ -42,6 +41,8 @@ type Options struct {
 	// DisconnectRemotes closes the managed connections to remote nodes. It is called without the executor's lock, and may
 	// be nil.
 	DisconnectRemotes func()
+	// IsRemote is true on a remote node.
+	IsRemote bool
 	// Now returns the current time. The default is time.Now.
 	Now func() time.Time
 }
@@ -74,6 +75,9 @@ func New(opts Options) *Executor {
 		opts.Log = slog.New(slog.DiscardHandler)
 	}
 	e := &Executor{opts: opts, log: opts.Log, core: lrm.New(opts.LastCallID), aborts: map[int]chan struct{}{}}
+	if opts.IsRemote {
+		e.core = lrm.NewRemote()
+	}
 	e.ctx, e.cancel = context.WithCancel(context.Background())
 	if opts.Store != nil {
 		entries, err := opts.Store.Load()
@@ -205,31 +209,6 @@ func (e *Executor) Withdraw() []string {
 
 // Recheck probes the withdrawn resources. Call it when the node has regained its lease.
 func (e *Executor) Recheck() { e.step((*lrm.Core).Recheck) }
-
-// stopAllTimeout is the timeout of each stop in StopAll.
-const stopAllTimeout = time.Minute
-
-// StopAll stops all resources that were last seen active on this node or whose start did not succeed, in reverse start
-// order. It skips the resources in keep, and returns those that failed to stop. It is intended for a node whose
-// resources are already running on other nodes. It must not be called while Run is running.
-func (e *Executor) StopAll(ctx context.Context, keep ...string) (failed []string) {
-	e.mu.Lock()
-	e.core.Close() // prevents adopting operations in flight; the runner waits for them before each stop
-	stops := e.core.Stops()
-	e.mu.Unlock()
-	for _, op := range stops {
-		if slices.Contains(keep, op.Rsc.ID) {
-			continue
-		}
-		out := e.opts.Runner.Run(ctx, runner.Request{Rsc: op.Rsc, Action: op.Operation, Timeout: stopAllTimeout, Attrs: op.Attrs, Epoch: e.opts.Runner.Epoch()})
-		if out.Status != cib.ExecDone || out.RC != ophistory.RCOK {
-			failed = append(failed, op.Rsc.ID)
-			continue
-		}
-		e.step(func(c *lrm.Core, now lrm.Now) []lrm.Effect { return c.Stopped(now, op.Rsc.ID) })
-	}
-	return failed
-}
 
 func (e *Executor) logResult(res ophistory.Result) {
 	attrs := []any{"rsc", res.Op.Rsc.ID, "op", res.Op.Operation, "interval", res.Op.IntervalMS,

@@ -2,10 +2,13 @@ package executor
 
 import (
 	"context"
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/engine/runner"
 )
@@ -36,11 +39,38 @@ func TestExecutor_StopAll(t *testing.T) {
 			}
 			return ophistory.Outcome{}
 		})
-		if left := strings.Join(b.StopAll(context.Background()), " "); left != "files" {
+		if left := strings.Join(b.StopAll(context.Background(), nil), " "); left != "files" {
 			t.Errorf("StopAll() = %q, want files", left)
 		}
 		if got, want := b.drainActions(), "late stop, half stop, web stop, files stop, disk stop"; got != want {
 			t.Errorf("actions = %q, want %q", got, want)
+		}
+	})
+}
+
+func TestExecutor_StopAllTreatsPrimaryAsTheClusterWould(t *testing.T) {
+	withTestBed(t, func(b *testBed) {
+		for _, operation := range []string{ophistory.Start, ophistory.Promote} {
+			b.Do(op("db", operation, 0, "CRM_meta_master_max", "1", "CRM_meta_timeout", "5000", "CRM_meta_notify_start_uname", "n1"))
+			time.Sleep(2 * time.Second) // virtual time
+		}
+		b.drainResults()
+		b.close()
+		var calls []string
+		b.setOutcome(func(r runner.Request) ophistory.Outcome {
+			calls = append(calls, fmt.Sprint(r.Action, " ", r.Timeout, " ", r.Attrs))
+			return ophistory.Outcome{RC: map[string]int{ophistory.Demote: 1}[r.Action]}
+		})
+		doc, err := cib.Parse([]byte(`<cib><configuration><resources><primitive id="db"><operations>
+			<op id="stop" name="stop" interval="0" timeout="10min"/></operations></primitive></resources></configuration></cib>`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if left := b.StopAll(context.Background(), doc); len(left) > 0 {
+			t.Errorf("StopAll() = %q after a successful stop", left)
+		}
+		if want := []string{"demote 1m0s [{CRM_meta_master_max 1}]", "stop 10m0s [{CRM_meta_master_max 1}]"}; !slices.Equal(calls, want) {
+			t.Errorf("calls = %q, want %q", calls, want)
 		}
 	})
 }

@@ -56,6 +56,17 @@ func (s *Store) Active() (ids []string, err error) {
 	return ids, err
 }
 
+// Connected returns the remote nodes whose connection is open according to the stored record. It skips unreadable entries.
+func (s *Store) Connected() (nodes []string) {
+	entries, _ := s.Load()
+	for _, e := range entries {
+		if e.Connected {
+			nodes = append(nodes, e.Rsc.ID)
+		}
+	}
+	return nodes
+}
+
 // Save replaces the entry of a resource atomically. It does not sync, because the files are in /run and do not survive
 // a reboot.
 func (s *Store) Save(e lrm.Entry) error {

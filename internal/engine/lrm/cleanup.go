@@ -73,7 +73,7 @@ func (c *Core) followCleanups(doc *cib.Document, state *cib.Element) {
 		if r.entry.Empty() {
 			continue
 		}
-		listed, failureListed := history != nil, hasResult(history, r.entry.lastFailure())
+		listed, failureListed := history != nil, HasFailure(history, r.entry.lastFailure())
 		if r.listed && !listed || r.failureListed && !failureListed {
 			cleaned = append(cleaned, id)
 		}
@@ -114,8 +114,8 @@ func (r *resource) followExpiry(history *cib.Element) {
 // lastFailureSuffix ends the ID of the history entry that holds a resource's last failure.
 const lastFailureSuffix = "_last_failure_0"
 
-// hasResult reports whether the history of a resource contains an entry for a failure.
-func hasResult(rsc *cib.Element, failure *ophistory.Result) bool {
+// HasFailure reports whether the history of a resource contains an entry for a failure.
+func HasFailure(rsc *cib.Element, failure *ophistory.Result) bool {
 	return rsc != nil && failure != nil && slices.ContainsFunc(cib.OperationsWithRecovered(rsc), func(e *cib.Element) bool {
 		op := cib.ReadRawEntry(e)
 		return op.CallID == strconv.Itoa(failure.CallID) &&

@@ -21,7 +21,9 @@ type Now struct {
 // Core is the state machine. It is not safe for concurrent use. Create one with New.
 type Core struct {
 	// closed is set by Close and never cleared. A closed core starts no queued operation.
-	closed    bool
+	closed bool
+	// isRemote is true on a remote node; see NewRemote.
+	isRemote  bool
 	lastCall  int // last call ID assigned
 	lastRun   int // last Run.ID assigned
 	resources map[string]*resource
@@ -68,6 +70,13 @@ type delayedJob struct {
 // higher.
 func New(lastCall int) *Core {
 	return &Core{lastCall: lastCall, resources: map[string]*resource{}, running: map[int]*resource{}, withdrawn: map[string]bool{}}
+}
+
+// NewRemote returns a core for a remote node, which has no CIB and never submits its record.
+func NewRemote() *Core {
+	c := New(0)
+	c.isRemote = true
+	return c
 }
 
 // Close stops all monitors and discards the queued operations. Running actions still report their results.

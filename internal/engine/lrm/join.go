@@ -151,12 +151,7 @@ func (c *Core) submit(now Now, dcProbes func(rsc string) bool) {
 			c.clearFailure(r) // no result would carry it to the CIB, where a cleanup can find it
 		}
 		e := r.entry
-		if f := e.Failure; f != nil {
-			if e.Last != nil && f.Op.IntervalMS > 0 && e.Last.CallID < f.CallID {
-				record.Results = append(record.Results, *e.Last)
-			}
-			record.Results = append(record.Results, *f)
-		}
+		record.Results = append(record.Results, e.unrecovered()...)
 		j := c.nextChange(r)
 		if j == nil && e.Failure == nil && e.MayBeActive() && !dcProbes(r.rsc.ID) {
 			j = c.probe(now, r, delay)
@@ -168,31 +163,6 @@ func (c *Core) submit(now Now, dcProbes func(rsc string) bool) {
 	}
 	c.submitting = true
 	c.report(ophistory.Result{Record: record})
-}
-
-// restoreHistory adds to the first result after a join what the DC has erased, and what no probe can find.
-//
-// A probe carries the configured parameters. If it finds the resource active, the result gets those of the history entry that
-// it replaces, so that the cluster still applies a change.
-func (c *Core) restoreHistory(r *resource, res *ophistory.Result) {
-	if !r.hasRejoined || res.Op.IntervalMS > 0 || res.Op.Operation == ophistory.Notify || res.Status == cib.ExecCancelled {
-		return
-	}
-	r.hasRejoined, res.Recovered = false, r.entry.Recovered
-	e := r.entry
-	if !res.Op.Probe() || !active(res.Outcome) || e.Last == nil || e.Released {
-		return
-	}
-	// The scheduler compares the parameters of a probe with those of a probe, which may differ from those of a start.
-	if primitive, _, _ := strings.Cut(r.rsc.ID, ":"); c.doc == nil || c.config().HasActionParameters(primitive) {
-		return
-	}
-	switch last := e.Last.Op; {
-	case last.Attr("CRM_meta_"+ophistory.BeforeRestart) != "":
-		res.Op.Attrs = stopAttrs(res.Op.Attrs, append([]value.Attr{}, e.Attrs...))
-	case last.Operation != ophistory.Demote: // the scheduler does not compare the parameters of a demotion
-		res.Op.Attrs = stopAttrs(res.Op.Attrs, append([]value.Attr{}, last.Attrs...))
-	}
 }
 
 // config returns a reader for the latest CIB. It is shared, because its first use indexes the whole configuration.

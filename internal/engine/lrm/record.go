@@ -30,7 +30,8 @@ type Entry struct {
 	Last *ophistory.Result `json:"last,omitempty"`
 
 	// Failure is the latest failure from which the resource has not recovered. It is cleared by a later successful
-	// operation, a cleanup, fencing or a clean departure. A probe never clears the failure of a one-time operation.
+	// operation, a cleanup, fencing or a clean departure. A probe never clears the failure of a one-time operation,
+	// and a demotion does not if it only precedes a stop.
 	Failure *ophistory.Result `json:"failure,omitempty"`
 
 	// Recovered is the former Failure if the resource has recovered from it. The status shows it until a cleanup, its
@@ -48,6 +49,8 @@ type Entry struct {
 	// the agent's processes have exited.
 	InFlight *InFlight `json:"in_flight,omitempty"`
 
+	// Connected is true if the resource is the connection to a remote node, and is open. No other field is set then.
+	Connected bool `json:"connected,omitempty"`
 	// MembershipID identifies the membership of this node in which Failure or InFlight was last changed or submitted.
 	MembershipID string `json:"life,omitempty"`
 }
@@ -63,9 +66,25 @@ type InFlight struct {
 }
 
 // Empty reports whether the entry has no active state, failure or operation in flight, and so need not be stored.
-func (e Entry) Empty() bool { return !e.Active && e.lastFailure() == nil && e.InFlight == nil }
+func (e Entry) Empty() bool {
+	return !e.Active && e.lastFailure() == nil && e.InFlight == nil && !e.Connected
+}
 
 func (e Entry) lastFailure() *ophistory.Result { return cmp.Or(e.Failure, e.Recovered) }
+
+// unrecovered returns the results from which the scheduler can continue the recovery from Failure, oldest first.
+func (e Entry) unrecovered() []ophistory.Result {
+	switch f := e.Failure; {
+	case f == nil:
+		return nil
+	case e.Last != nil && e.Last.CallID > f.CallID && e.Last.Op.Operation == ophistory.Demote:
+		return []ophistory.Result{*f, *e.Last}
+	case e.Last != nil && e.Last.CallID < f.CallID && f.Op.IntervalMS > 0:
+		return []ophistory.Result{*e.Last, *f}
+	default:
+		return []ophistory.Result{*f}
+	}
+}
 
 // MayBeActive reports whether the resource may be running here, or may begin to run.
 func (e Entry) MayBeActive() bool {
@@ -81,7 +100,10 @@ func recorded(rsc graph.Resource) bool { return rsc.Class != "stonith" && !rsc.R
 func (c *Core) Restore(now Now, entries []Entry) {
 	for _, e := range entries {
 		r := c.resource(e.Rsc.ID)
-		r.rsc, r.entry = e.Rsc, e
+		if r.rsc, r.isConnected = e.Rsc, e.Connected; e.Connected {
+			continue
+		}
+		r.entry = e
 		c.lastCall = max(c.lastCall, e.Since)
 		if e.Active {
 			r.params, r.since = append([]value.Attr{}, e.Attrs...), e.Since
@@ -185,7 +207,11 @@ func (c *Core) recordResult(r *resource, j *job, res ophistory.Result) {
 	if res.Status == cib.ExecCancelled && c.closed {
 		return // an agent that was left running stays in flight for the next daemon
 	}
-	res.Stdout, res.Stderr, res.Recovered = "", "", nil
+	if r.rsc.RemoteConnection() {
+		c.recordConnection(r, res)
+		return
+	}
+	res.Stdout, res.Stderr, res.Recovered, res.Unrecovered = "", "", nil, nil
 	e := r.entry
 	if f := e.InFlight; f != nil && f.CallID == res.CallID {
 		e.InFlight = nil
@@ -219,6 +245,15 @@ func (c *Core) recordResult(r *resource, j *job, res ophistory.Result) {
 		e.MembershipID = cmp.Or(c.membershipID, e.MembershipID)
 	}
 	c.save(r, e)
+}
+
+// recordConnection maintains Entry.Connected, for the next daemon only.
+func (c *Core) recordConnection(r *resource, res ophistory.Result) {
+	isOpen := active(res.Outcome) && (isStart(res.Op.Operation) || res.Op.Operation == ophistory.Monitor)
+	if res.Status != cib.ExecCancelled && res.Op.Operation != ophistory.Reload && res.Op.Operation != ophistory.ReloadAgent && isOpen != r.isConnected {
+		r.isConnected = isOpen
+		c.out = append(c.out, Save{Entry{Rsc: r.rsc, Connected: isOpen}})
+	}
 }
 
 // activate marks the resource as active with the parameters of op.
@@ -267,7 +302,10 @@ func (e *Entry) addAction(res ophistory.Result) {
 		e.Failure = &res
 		return
 	}
-	e.Last, e.Failure, e.Released = &res, nil, false
+	e.Last, e.Released = &res, false
+	if f := e.Failure; f != nil && (operation != ophistory.Demote || slices.Contains([]string{"demote", "ignore"}, f.Op.Attr("CRM_meta_on_fail"))) {
+		e.Failure = nil
+	}
 	if isStart(operation) || operation == ophistory.Reload || operation == ophistory.ReloadAgent {
 		e.Attrs = res.Op.Attrs
 	}

@@ -35,6 +35,8 @@ type resource struct {
 	// listed is true if the latest CIB of this membership has history for the resource. failureListed is true if that
 	// history contains the entry's last failure. followCleanups uses them to detect a cleanup.
 	listed, failureListed bool
+	// isConnected is the stored Entry.Connected.
+	isConnected bool
 	// hasRejoined is true from when the record is submitted until the next result; see restoreHistory.
 	hasRejoined bool
 	// historyHasFailure is true if that history has a last failure of any operation; see followExpiry.
@@ -58,6 +60,7 @@ type job struct {
 
 	// notificationID is the notification.IDAttr that has been removed from op, or "".
 	notificationID string
+	restore        string // the RestoreAttr that has been removed from op, or ""
 
 	adopted    bool // an earlier daemon started the agent
 	unkillable bool // the result has been reported, but the agent's processes are still running
@@ -82,6 +85,7 @@ func (c *Core) runNext(now Now, r *resource) {
 			continue
 		}
 		j.began = now
+		c.takeRestoreRequest(r, j)
 		if ophistory.Activates(j.op.Operation) && !j.adopted && (now.NoLease || j.epoch < now.Epoch) {
 			// The lease ended after the operation was ordered, so another node may have taken over.
 			if j.op.Operation == ophistory.Start && !r.entry.MayBeActive() {
@@ -97,9 +101,9 @@ func (c *Core) runNext(now Now, r *resource) {
 			j.op.Attrs = stopAttrs(j.op.Attrs, r.lastParams())
 		case ophistory.Notify:
 			j.notificationID = j.op.Attr(notification.IDAttr)
-			j.op.Attrs = slices.DeleteFunc(slices.Clone(j.op.Attrs), func(a value.Attr) bool { return a.Name == notification.IDAttr })
+			j.op.Attrs = withoutAttr(j.op.Attrs, notification.IDAttr)
 			if j.notificationID != "" && j.notificationID == r.entry.Notified {
-				c.report(ophistory.Result{Op: j.op, CallID: j.callID, RunAt: now.Unix(), RCChange: now.Unix()})
+				c.report(ophistory.Result{Op: j.op, CallID: j.callID, RunAt: now.Unix(), RCChange: now.Unix(), IsRepeated: true})
 				continue
 			}
 		case ophistory.Delete:
@@ -164,7 +168,7 @@ func (c *Core) Ended(now Now, id int, out ophistory.Outcome) []Effect {
 func (c *Core) finish(now Now, r *resource, j *job, out ophistory.Outcome) {
 	res := ophistory.Result{Op: j.op, Outcome: out, CallID: j.callID, ExecMS: now.Sub(j.began.Time).Milliseconds(),
 		QueueMS: max(0, j.began.Sub(j.due).Milliseconds()), RunAt: j.began.Unix(), RCChange: j.began.Unix()}
-	c.restoreHistory(r, &res)
+	c.restoreHistory(r, j, &res)
 	r.updateParams(res)
 	if j.op.Probe() && notRunning(out) {
 		// The history was cleaned up and the resource is stopped. Monitors from before the cleanup would report that as
@@ -276,7 +280,7 @@ func sameAttrs(a, b []value.Attr) bool {
 }
 
 // Stops returns stop operations for all resources that were last seen active on this node or whose start did not
-// succeed, in reverse start order.
+// succeed, in reverse start order. A demotion precedes the stop of a promoted instance.
 func (c *Core) Stops() []ophistory.Op {
 	var found []*resource
 	for _, r := range c.resources {
@@ -290,7 +294,18 @@ func (c *Core) Stops() []ophistory.Op {
 	slices.SortFunc(found, func(a, b *resource) int { return cmp.Compare(b.since, a.since) })
 	var ops []ophistory.Op
 	for _, r := range found {
-		ops = append(ops, ophistory.Op{Rsc: r.rsc, Operation: ophistory.Stop, Attrs: withoutMeta(r.params)})
+		// The meta attributes of the resource must stay. Without them, pgsql reports a successful stop and leaves the server running.
+		attrs := slices.DeleteFunc(slices.Clone(r.params), describesOperation)
+		if last := r.entry.Last; last != nil && (last.Op.Operation == ophistory.Promote || last.RC == ophistory.RCPromoted) {
+			ops = append(ops, ophistory.Op{Rsc: r.rsc, Operation: ophistory.Demote, Attrs: attrs})
+		}
+		ops = append(ops, ophistory.Op{Rsc: r.rsc, Operation: ophistory.Stop, Attrs: attrs})
 	}
 	return ops
+}
+
+// describesOperation reports whether an attribute is valid only for the operation that it came with.
+func describesOperation(a value.Attr) bool {
+	return slices.Contains([]string{"CRM_meta_name", "CRM_meta_interval", "CRM_meta_timeout"}, a.Name) ||
+		strings.HasPrefix(a.Name, "CRM_meta_migrate_") || strings.HasPrefix(a.Name, notification.AttrPrefix)
 }

@@ -70,10 +70,10 @@ func (cb *constraintBuilder) orderRestartVsUnfence(r *resource) {
 			continue
 		}
 		on := cb.fenceAction(n, "on", true, "", false)
-		cb.order(ordering{first: r, firstKey: r.key(ophistory.Stop), thenAct: on, flags: ordered | ifOnSameNode})
-		flags := firstImpliesSameNodeThen
-		if n.keptAccess() {
-			flags = ordered
+		flags := ordered
+		if !n.keptAccess() { // on a node that has kept its access, a stop may wait for probes, which wait for the unfencing
+			flags = firstImpliesSameNodeThen
+			cb.order(ordering{first: r, firstKey: r.key(ophistory.Stop), thenAct: on, flags: ordered | ifOnSameNode})
 		}
 		cb.order(ordering{firstAct: on, then: r, thenKey: r.key(ophistory.Start), flags: flags | ifOnSameNode})
 	}
@@ -103,7 +103,7 @@ func (n *node) keptAccess() bool {
 }
 
 func (n *node) unfenced() bool {
-	v := n.Attributes.Get("#node-unfenced")
+	v := n.Attributes.Get(ophistory.UnfencedAttribute)
 	return v != "" && v != "0"
 }
 

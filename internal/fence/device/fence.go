@@ -72,8 +72,13 @@ func (r *Runner) Fence(ctx context.Context, j Job) fence.Reply {
 			return refusal
 		}
 	}
-	if j.OnlyIfOn && u.isCutOff(ctx, j.Target) {
-		return fence.Reply{CutOff: true, Reason: "the device reports the node as off although the node has kept its resources, so the node stops them first"}
+	if j.OnlyIfOn {
+		switch isOn, isOff := u.access(ctx, j.Target); {
+		case isOff:
+			return fence.Reply{CutOff: true, Reason: "the device reports the node as off although the node has kept its resources, so the node stops them first"}
+		case isOn && j.SkipIfOn:
+			return fence.Reply{OK: true, Unchanged: true}
+		}
 	}
 	start := time.Now()
 	reply := u.execute(ctx, j)

@@ -114,3 +114,24 @@ func TestFence_RepeatedUnfencingKeepsNodeCutOff(t *testing.T) {
 		}
 	}
 }
+
+func TestFence_SkipsUnfencingOnlyIfOn(t *testing.T) {
+	for _, c := range []struct {
+		name, wantActions string
+		prepare           func(dir string)
+		wantUnchanged     bool
+	}{
+		{"access", "status", func(string) {}, true},
+		{"cut off", "status", func(dir string) { remove(t, dir, "on") }, false},
+		{"no status", "status status on", func(dir string) { touch(t, dir, "renamed") }, false},
+	} {
+		r, dir := newFakeRunner(t)
+		c.prepare(dir)
+		j := job(nil)
+		j.Action, j.OnlyIfOn, j.SkipIfOn = fence.On, true, true
+		reply := r.Fence(context.Background(), j)
+		if got := agentActions(t, dir); got != c.wantActions || reply.Unchanged != c.wantUnchanged {
+			t.Errorf("%s: Fence() = %+v after %q, want Unchanged = %t after %q", c.name, reply, got, c.wantUnchanged, c.wantActions)
+		}
+	}
+}

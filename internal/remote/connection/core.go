@@ -24,6 +24,7 @@ type Core struct {
 	memberLostAt time.Time
 	doc          *cib.Document // the latest CIB, or nil
 	maintenance  maintenanceCache
+	inherited    []string // see Inherit
 	// wakeAt is the time of the last Wake that was emitted.
 	wakeAt time.Time
 	// out collects the effects of the current call. It is empty between calls.
@@ -69,6 +70,10 @@ type link struct {
 	// joined is true once a CIB has shown the node as not fenced while this connection was up. Only then does a fenced
 	// mark in the CIB apply to this connection rather than to an earlier one.
 	joined bool
+	// lostHistory is true if this connection has made the cluster erase the history of a node that kept running.
+	lostHistory bool
+	// erased is the node_state before that, or nil if the CIB had none.
+	erased *cib.Element
 	// broken is the error with which the connection was lost, or nil. Recurring monitors fail with it until a start,
 	// stop or probe clears it.
 	broken error
@@ -258,7 +263,7 @@ func (c *Core) Received(now time.Time, dial int, m *cib.Element) []Effect {
 			c.emit(Managed{t.id, ophistory.Outcome{}})
 		}
 	case op == wire.Exec:
-		c.handleResult(now, l, wire.ReadResult(m))
+		c.handleResult(now, l, m)
 	}
 	return c.flush(now)
 }

@@ -43,6 +43,7 @@ func (c *Core) Manage(now time.Time, id int, op ophistory.Op) []Effect {
 	}
 	t := &task{id: id, op: op, began: now, until: now.Add(timeout)}
 	done := func(out ophistory.Outcome) { c.emit(Managed{id, out}) }
+	reopens := c.reopens(op)
 	switch op.Operation {
 	case ophistory.Start, ophistory.MigrateFrom:
 		c.start(now, l, t)
@@ -54,6 +55,8 @@ func (c *Core) Manage(now time.Time, id int, op ophistory.Op) []Effect {
 			}
 			l.polls = append(l.polls, t)
 			c.request(now, l, wire.Poke, resourceRef(l.node), nil)
+		case reopens:
+			c.start(now, l, t)
 		case l.released && op.IntervalMS > 0: // the requested stop cancels this monitor
 		case l.broken != nil && op.IntervalMS > 0:
 			done(l.lostOutcome())
@@ -162,6 +165,8 @@ func (c *Core) attemptFailed(now time.Time, l *link, err error) {
 	}
 	out := l.failure(err)
 	switch next := now.Add(pause); {
+	case t.op.Probe(): // see Inherit
+		out = ophistory.Outcome{RC: ophistory.RCNotRunning}
 	case errors.Is(err, ErrNoKey), errors.Is(err, ErrKey), errors.Is(err, ErrCertificate):
 		out.RC = ophistory.RCArgs
 	case !t.hungUpSince.IsZero() && now.Sub(t.hungUpSince) >= hangUpTolerance, errors.Is(err, errVersion):
@@ -205,9 +210,15 @@ func (c *Core) registered(now time.Time, l *link, m *cib.Element) {
 	t := l.starting
 	out := ophistory.Outcome{ConnectionChange: c.connectionChange(now, l, time.Duration(wire.Int(m, wire.Uptime))*time.Second)}
 	out.RemoteProgress = ophistory.ParseRemoteProgress(wire.Attr(m, wire.RemoteProgress))
+	mayRestore := c.mayRestoreHistory(now, l)
 	l.up, l.starting, l.broken, l.lostAt = true, nil, nil, time.Time{}
 	if t.op.Operation == ophistory.MigrateFrom {
 		out.ConnectionChange = c.connectionChangeAfterMove(l.node, m, now.Sub(t.began))
+	}
+	l.lostHistory = mayRestore && out.ConnectionChange == ophistory.Rejoined && out.RemoteProgress.Daemon != "" &&
+		!out.RemoteProgress.IsRecorded(c.doc, l.node)
+	if l.erased = nil; l.lostHistory && c.doc != nil {
+		l.erased = cib.NodeState(c.doc, l.node)
 	}
 	if out.ConnectionChange == ophistory.Unchanged {
 		l.adopting = true
@@ -222,14 +233,18 @@ func (c *Core) registered(now time.Time, l *link, m *cib.Element) {
 // connectionChange classifies a new connection to a node, given the uptime of its daemon. If the daemon has been
 // running since before the previous connection was lost, the node keeps its transient attributes.
 func (c *Core) connectionChange(now time.Time, l *link, uptime time.Duration) ophistory.ConnectionChange {
-	lost := l.lostAt
-	if lost.IsZero() {
-		lost = c.memberLostAt
-	}
-	if uptime > 0 && !lost.IsZero() && uptime+uptimeMargin >= now.Sub(lost) {
+	if lost := c.lostAt(l); uptime > 0 && !lost.IsZero() && uptime+uptimeMargin >= now.Sub(lost) {
 		return ophistory.Rejoined
 	}
 	return ophistory.Joined
+}
+
+// lostAt returns when the node's previous connection may have been lost, here or on another member, or zero.
+func (c *Core) lostAt(l *link) time.Time {
+	if l.lostAt.IsZero() {
+		return c.memberLostAt
+	}
+	return l.lostAt
 }
 
 // takeoverTimeout is the maximum time that a stop waits for the notification that another node has taken over. The DC

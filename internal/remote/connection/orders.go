@@ -73,7 +73,7 @@ func (c *Core) Do(now time.Time, op ophistory.Op) []Effect {
 		l.resource(op.Rsc.ID).rsc = graph.Resource{}
 		c.request(now, l, wire.DropResource, resourceRef(op.Rsc.ID), func(now time.Time, _ *cib.Element) { c.report(now, op, ophistory.Result{}) })
 	default:
-		c.order(now, l, &order{op: op})
+		c.order(now, l, &order{op: c.withRestoreRequest(l, op)})
 	}
 	return c.flush(now)
 }
@@ -223,7 +223,8 @@ func (r *resource) remove(o *order) {
 
 // handleResult handles the result of an operation, which can arrive before the reply with its call ID. A result without
 // an order belongs to an operation that was cancelled or that another router started.
-func (c *Core) handleResult(now time.Time, l *link, received ophistory.Result) {
+func (c *Core) handleResult(now time.Time, l *link, m *cib.Element) {
+	received := wire.ReadResult(m)
 	r := l.resource(received.Op.Rsc.ID)
 	o := r.orderFor(received)
 	if o == nil && l.adopting {
@@ -239,7 +240,10 @@ func (c *Core) handleResult(now time.Time, l *link, received ophistory.Result) {
 	if o.reported && (l.takenOver || received.Status == cib.ExecCancelled) || o.adopted && !o.learn(r, received) {
 		return
 	}
-	if c.withhold(now, o, received) {
+	if o.op.Attr(lrm.RestoreAttr) != "" {
+		wire.ReadFailures(m, o.op.Rsc, &received)
+	}
+	if c.withhold(now, o, received) || c.reportUnrecovered(now, l, o.op, received) {
 		return
 	}
 	o.reported = o.op.IntervalMS > 0

@@ -66,7 +66,7 @@ func New(opts Options) *Host {
 	h := &Host{opts: opts, log: opts.Log, startedAt: time.Now(), id: rand.Text(),
 		stateChanged: make(chan struct{}, 1), sessions: map[string]*session{}, private: map[string]bool{}}
 	results := queue.New[ophistory.Result]()
-	h.exec = queuedExecutor{executor.New(executor.Options{Runner: opts.Runner, Log: opts.Log, Results: results.Put}), results}
+	h.exec = queuedExecutor{executor.New(executor.Options{Runner: opts.Runner, Log: opts.Log, Results: results.Put, IsRemote: true}), results}
 	h.orders = orders.New(h.exec, h.broadcast)
 	if opts.SelfFence != nil && opts.SelfFence.Inherited() {
 		h.needsLease, h.unknownResources = true, true

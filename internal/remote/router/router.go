@@ -211,3 +211,8 @@ func (r *Router) Document(doc *cib.Document) {
 func (r *Router) MemberLost() {
 	r.step(func(c *connection.Core, now time.Time) []connection.Effect { c.MemberLost(now); return nil })
 }
+
+// Inherit names the nodes to which the previous daemon was connected. See connection.Core.Inherit.
+func (r *Router) Inherit(nodes []string) {
+	r.step(func(c *connection.Core, _ time.Time) []connection.Effect { c.Inherit(nodes); return nil })
+}

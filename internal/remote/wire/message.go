@@ -146,6 +146,9 @@ func Attrs(attrs []value.Attr) *cib.Element {
 	return list
 }
 
+// repeatedAttr marks the result of a notification that "gpcsd remote" had already passed to the agent.
+const repeatedAttr = "gpcs_repeated"
+
 // Result returns the notification with the result of an operation. deleted is true if the resource has since been
 // unregistered.
 func Result(r ophistory.Result, deleted bool) *cib.Element {
@@ -164,6 +167,10 @@ func Result(r ophistory.Result, deleted bool) *cib.Element {
 	if r.Reason != "" {
 		e.CreateAttr("lrmd_rsc_exit_reason", printable(r.Reason))
 	}
+	if r.IsRepeated {
+		e.CreateAttr(repeatedAttr, "true")
+	}
+	addFailures(e, r)
 	e.AddChild(Attrs(r.Op.Attrs))
 	return e
 }

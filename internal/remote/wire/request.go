@@ -67,5 +67,6 @@ func ReadResult(e *cib.Element) ophistory.Result {
 	return ophistory.Result{Op: ReadOp(e, graph.Resource{ID: Attr(e, ResourceID)}), CallID: int(Int(e, CallID)),
 		Outcome: ophistory.Outcome{RC: int(Int(e, "lrmd_exec_rc")), Status: cib.ExecStatus(Int(e, "lrmd_exec_op_status")),
 			Reason: Attr(e, "lrmd_rsc_exit_reason"), Stderr: Attr(e, "lrmd_rsc_output")},
-		ExecMS: Int(e, "lrmd_exec_time"), QueueMS: Int(e, "lrmd_queue_time"), RunAt: Int(e, "lrmd_run_time"), RCChange: Int(e, "lrmd_rcchange_time")}
+		ExecMS: Int(e, "lrmd_exec_time"), QueueMS: Int(e, "lrmd_queue_time"), RunAt: Int(e, "lrmd_run_time"), RCChange: Int(e, "lrmd_rcchange_time"),
+		IsRepeated: Attr(e, repeatedAttr) != "" && Attr(e, Action) == ophistory.Notify}
 }

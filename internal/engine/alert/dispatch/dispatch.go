@@ -35,6 +35,8 @@ type Options struct {
 	Machine  machine.Machine
 	NodeName string
 	Cluster  Cluster
+	// WasDownBriefly is true if gpcsd has restarted before the other nodes could treat this node as lost.
+	WasDownBriefly bool
 	// Cause describes what led to an event in the history. It may wait for the event until its context ends.
 	Cause func(ctx context.Context, eventID string) string
 }
@@ -54,6 +56,7 @@ type Dispatcher struct {
 	fencings   alert.Fencings
 	attributes alert.Attributes
 	cache      targetCache
+	isUnsaved  bool // the baseline has changed since it was saved
 }
 
 // targetCache caches the alert targets of one configuration version. An entry expires after one second, because rules can
@@ -76,11 +79,16 @@ func New(ctx context.Context, opts Options) *Dispatcher {
 	if os.Geteuid() == 0 {
 		runnerOpts.Account = func() (uid, gid int, ok bool) { return auth.IDs(opts.Root) }
 	}
-	return &Dispatcher{ctx: ctx, opts: opts, runner: runner.New(runnerOpts), failuresChanged: changed}
+	d := &Dispatcher{ctx: ctx, opts: opts, runner: runner.New(runnerOpts), failuresChanged: changed}
+	d.loadBaseline()
+	return d
 }
 
 // Run executes alert agents until ctx ends.
 func (d *Dispatcher) Run(ctx context.Context) error { return d.runner.Run(ctx) }
+
+// Drain waits briefly until the queued alerts have been sent; see runner.Runner.Drain.
+func (d *Dispatcher) Drain() { d.runner.Drain() }
 
 func (d *Dispatcher) sendLocked(doc *cib.Document, events ...alert.Event) {
 	if len(events) == 0 || doc == nil {
@@ -100,13 +108,16 @@ func (d *Dispatcher) ViewChanged(v controller.View) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.sendLocked(d.opts.Cluster.Document(), d.members.Changed(v)...)
+	d.saveBaselineLocked(d.opts.Cluster.Document(), true)
 }
 
 // CIBChanged sends alerts for remote nodes, fencing and node attributes.
 func (d *Dispatcher) CIBChanged(doc *cib.Document) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.sendLocked(doc, d.remotes.Changed(doc)...)
+	remotes := d.remotes.Changed(doc)
+	d.sendLocked(doc, remotes...)
+	d.saveBaselineLocked(doc, len(remotes) > 0)
 	if !d.presence.Continues(doc, d.opts.NodeName) { // doc is the new baseline
 		d.fencings, d.attributes = alert.Fencings{}, alert.Attributes{}
 	}

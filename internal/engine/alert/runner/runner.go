@@ -14,6 +14,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"gpcs/internal/agent/catalog"
@@ -29,7 +30,7 @@ const (
 	defaultSlowAfter = time.Second
 	// maxQueued is the maximum number of alerts that may be queued for one recipient.
 	maxQueued = 1000
-	// shutdownGrace is how long running agents may continue after cluster services stop.
+	// shutdownGrace is how long alerts are still sent after cluster services stop.
 	shutdownGrace = 2 * time.Second
 )
 
@@ -54,6 +55,8 @@ type Runner struct {
 	ctx  context.Context // canceled by kill to terminate the running agents
 	kill context.CancelFunc
 	wg   sync.WaitGroup
+	// unfinished counts the alerts that are queued or running. It is not maintained after kill.
+	unfinished atomic.Int64
 	// mu guards the following fields.
 	mu    sync.Mutex
 	ended bool // set by Run on shutdown; later alerts are dropped
@@ -91,21 +94,30 @@ func New(opts Options) *Runner {
 	return r
 }
 
-// Run blocks until ctx ends. It then discards the queued alerts and waits for the running agents, which are killed
-// after shutdownGrace.
+// Run blocks until ctx ends. It then accepts no more alerts, and waits for those that it has. After shutdownGrace, it
+// kills the agents and discards the rest.
 func (r *Runner) Run(ctx context.Context) error {
 	<-ctx.Done()
 	r.mu.Lock()
 	r.ended = true
-	for key := range r.queues {
-		r.queues[key] = nil
-	}
 	r.mu.Unlock()
 	late := time.AfterFunc(shutdownGrace, r.kill)
 	r.wg.Wait()
 	late.Stop()
 	r.kill()
 	return nil
+}
+
+// Drain waits until no alert is queued or running. After shutdownGrace, it kills the agents, and no later alert is sent. It lets
+// the daemon send its alerts before its heartbeats end.
+func (r *Runner) Drain() {
+	const pollInterval = 10 * time.Millisecond
+	for deadline := time.Now().Add(shutdownGrace); r.unfinished.Load() > 0 && r.ctx.Err() == nil; time.Sleep(pollInterval) {
+		if time.Now().After(deadline) {
+			r.kill()
+			return
+		}
+	}
 }
 
 // Send queues an event for each target that has selected it. It does not block.
@@ -143,6 +155,7 @@ func (r *Runner) enqueueLocked(c call) {
 		return
 	}
 	r.queues[key] = append(waiting, c)
+	r.unfinished.Add(1)
 	if !busy {
 		r.wg.Go(func() { r.drainQueue(key) })
 	}
@@ -153,7 +166,7 @@ func (r *Runner) drainQueue(key queueKey) {
 	for {
 		r.mu.Lock()
 		waiting := r.queues[key]
-		if len(waiting) == 0 {
+		if len(waiting) == 0 || r.ctx.Err() != nil {
 			delete(r.queues, key)
 			r.mu.Unlock()
 			return
@@ -163,6 +176,7 @@ func (r *Runner) drainQueue(key queueKey) {
 		done := make(chan struct{})
 		r.wg.Go(func() {
 			defer close(done)
+			defer r.unfinished.Add(-1)
 			r.run(waiting[0])
 		})
 		slow := time.NewTimer(r.opts.SlowAfter)

@@ -59,6 +59,7 @@ type Service struct {
 	updates   updateQueue               // consumed by RunUpdates
 	published sync.Map                  // maps an attribute name to the value of the last call of Publish
 	restored  chan struct{}             // see Restored
+	inherited attr.Own                  // what the previous daemon has saved; never modified
 
 	remoteMu sync.Mutex // guards remote
 	remote   attr.Remote
@@ -78,6 +79,7 @@ func New(ctx context.Context, opts Options) *Service {
 		restored: make(chan struct{})}
 	s.updates.added = make(chan struct{}, 1)
 	s.loadPrivate()
+	s.inherited = s.loadTransient()
 	s.loadRemote()
 	return s
 }

@@ -7,8 +7,10 @@ import (
 
 	"gpcs/internal/base/atomicfile"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/attr"
+	"gpcs/internal/fence"
 )
 
 // RunRestore saves this node's transient attributes until ctx ends. It sets them again if the other nodes have erased
@@ -16,7 +18,7 @@ import (
 func (s *Service) RunRestore(ctx context.Context) error {
 	docs, stop := s.opts.Cluster.WatchDocument()
 	defer stop()
-	own, saved := s.loadTransient(), ""
+	own, saved := s.inherited, ""
 	markRestored := sync.OnceFunc(func() { close(s.restored) })
 	for {
 		select {
@@ -44,6 +46,15 @@ func (s *Service) RunRestore(ctx context.Context) error {
 // Restored returns a channel that is closed once the CIB shows this node as online, with the attributes that the
 // previous daemon saved.
 func (s *Service) Restored() <-chan struct{} { return s.restored }
+
+// JoinChanges returns further operations for the request with which this node joins. If the cluster has unfenced the previous
+// daemon, they make it check the node's access instead of unfencing it again.
+func (s *Service) JoinChanges() []cib.Op {
+	if doc := s.opts.Cluster.Document(); !s.inherited.HadAccess() || !fence.MayUnfence(doc) || fence.CutOffBy(doc, s.opts.NodeName) != "" {
+		return nil
+	}
+	return []cib.Op{ophistory.MarkKeptResources(s.cibNodeID())}
+}
 
 func (s *Service) loadTransient() attr.Own {
 	text, err := os.ReadFile(transientFile(s.opts.Root))

@@ -1,0 +1,73 @@
+package connection
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/remotenode"
+	"gpcs/internal/cib/value"
+	"gpcs/internal/engine/lrm"
+)
+
+// If a remote node has run operations that the CIB lacks, its history is erased when it is connected again. After a brief
+// interruption, such as a restart of gpcsd on the router, the first probe of each resource asks "gpcsd remote" for what no
+// probe can find: the parameters with which the resource runs, and its last failure. pacemaker-remoted ignores the request.
+
+// briefInterruption is the longest interruption after which the history is restored. After a longer one, an administrator may
+// have repaired or restarted the resources.
+const briefInterruption = 5 * time.Minute
+
+// mayRestoreHistory reports whether a node's failures and parameters are still valid for a new connection. They are not after
+// a fencing that the remote daemon has survived. A failed stop would otherwise get the node fenced again.
+func (c *Core) mayRestoreHistory(now time.Time, l *link) bool {
+	return now.Sub(c.lostAt(l)) <= briefInterruption && (c.doc == nil || !remotenode.WasFenced(c.doc, l.node))
+}
+
+// withRestoreRequest returns op with lrm.RestoreAttr, if it needs that.
+func (c *Core) withRestoreRequest(l *link, op ophistory.Op) ophistory.Op {
+	if !l.lostHistory || l.resources[op.Rsc.ID] != nil && l.resources[op.Rsc.ID].rsc.ID != "" || !op.Probe() {
+		return op
+	}
+	what := lrm.RestoreAll
+	if primitive, _, _ := strings.Cut(op.Rsc.ID, ":"); c.doc == nil || option.NewReader(c.doc).HasActionParameters(primitive) {
+		what = lrm.RestoreFailure
+	}
+	op.Attrs = append(slices.Clone(op.Attrs), value.Attr{Name: lrm.RestoreAttr, Value: what})
+	return op
+}
+
+// reportUnrecovered reports the failed action that a remote node has returned with the result of a probe, and cancels that
+// probe, whose entry would replace the failure. It returns false if there is no such action.
+func (c *Core) reportUnrecovered(now time.Time, l *link, probe ophistory.Op, received ophistory.Result) bool {
+	if len(received.Unrecovered) == 0 {
+		return false
+	}
+	for _, earlier := range received.Unrecovered {
+		earlier.Op.Node = probe.Node
+		earlier.IsRepeated = l.erased == nil || !earlier.Failed() ||
+			slices.ContainsFunc(cib.Histories(l.erased), func(history *cib.Element) bool { return lrm.HasFailure(history, &earlier) })
+		c.emit(Report{earlier})
+	}
+	c.report(now, probe, ophistory.Result{CallID: received.CallID, Outcome: ophistory.Outcome{Status: cib.ExecCancelled}})
+	return true
+}
+
+// Inherit names the nodes to which the previous daemon was connected until just now. The probe of such a connection makes one
+// attempt to open it, so that the cluster finds it as it was. It would not start the connection again in maintenance, in
+// standby or during a shutdown.
+func (c *Core) Inherit(nodes []string) { c.inherited = nodes }
+
+// reopens reports whether an action of a connection has to open it; see Inherit. It must be called for each action.
+func (c *Core) reopens(op ophistory.Op) bool {
+	node := op.Rsc.ID
+	if !slices.Contains(c.inherited, node) {
+		return false
+	}
+	c.inherited = slices.DeleteFunc(c.inherited, func(other string) bool { return other == node })
+	return op.Probe() && c.doc != nil && cib.HasQuorum(c.doc) &&
+		!remotenode.HasOtherRouter(c.doc, node, op.Attr("CRM_meta_on_node_uuid")) // a second connection would displace the first
+}
