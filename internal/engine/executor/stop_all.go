@@ -3,18 +3,26 @@ package executor
 import (
 	"context"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/value"
 	"gpcs/internal/engine/lrm"
 	"gpcs/internal/engine/runner"
 )
 
-// minStopAllTimeout is the shortest timeout in StopAll. The agents' cluster commands fail meanwhile, and some agents retry them.
-const minStopAllTimeout = time.Minute
+const (
+	// demoteAllTimeout limits a demotion in StopAll. Cluster commands fail meanwhile, and pgsql retries one forever before it
+	// stops the server.
+	demoteAllTimeout = 5 * time.Second
+	// stopAllTimeout is the timeout that an agent sees in StopAll, so that it soon uses force. It is not killed before its
+	// configured timeout.
+	stopAllTimeout = time.Minute
+)
 
 // StopAll demotes and stops all resources that were last seen active on this node or whose start did not succeed, in reverse
 // start order. doc supplies the timeouts, and may be nil. StopAll skips the resources in keep, and returns those that failed
@@ -31,8 +39,7 @@ func (e *Executor) StopAll(ctx context.Context, doc *cib.Document, keep ...strin
 		if slices.Contains(keep, op.Rsc.ID) {
 			continue
 		}
-		out := e.opts.Runner.Run(ctx, runner.Request{Rsc: op.Rsc, Action: op.Operation, Timeout: stopAllTimeout(doc, op), Attrs: op.Attrs,
-			Epoch: e.opts.Runner.Epoch()})
+		out := e.opts.Runner.Run(ctx, e.stopAllRequest(doc, op))
 		e.logResult(ophistory.Result{Op: op, Outcome: out})
 		switch {
 		case op.Operation != ophistory.Stop:
@@ -45,10 +52,15 @@ func (e *Executor) StopAll(ctx context.Context, doc *cib.Document, keep ...strin
 	return failed
 }
 
-func stopAllTimeout(doc *cib.Document, op ophistory.Op) time.Duration {
-	if doc == nil {
-		return minStopAllTimeout
+func (e *Executor) stopAllRequest(doc *cib.Document, op ophistory.Op) runner.Request {
+	req := runner.Request{Rsc: op.Rsc, Action: op.Operation, Timeout: demoteAllTimeout, Attrs: op.Attrs, Epoch: e.opts.Runner.Epoch()}
+	if op.Operation != ophistory.Stop {
+		return req
 	}
-	primitive, _, _ := strings.Cut(op.Rsc.ID, ":")
-	return max(minStopAllTimeout, option.NewReader(doc).Operation(primitive, op.Operation, time.Now().Unix()).Timeout())
+	req.Timeout, req.KillsLeftovers = stopAllTimeout, true
+	req.Attrs = append(slices.Clone(op.Attrs), value.Attr{Name: "CRM_meta_timeout", Value: strconv.FormatInt(stopAllTimeout.Milliseconds(), 10)})
+	if primitive, _, _ := strings.Cut(op.Rsc.ID, ":"); doc != nil {
+		req.Timeout = max(req.Timeout, option.NewReader(doc).Operation(primitive, op.Operation, time.Now().Unix()).Timeout())
+	}
+	return req
 }

@@ -48,7 +48,7 @@ func TestExecutor_StopAll(t *testing.T) {
 	})
 }
 
-func TestExecutor_StopAllTreatsPrimaryAsTheClusterWould(t *testing.T) {
+func TestExecutor_StopAllDemotesBrieflyAndKeepsMetaAttributes(t *testing.T) {
 	withTestBed(t, func(b *testBed) {
 		for _, operation := range []string{ophistory.Start, ophistory.Promote} {
 			b.Do(op("db", operation, 0, "CRM_meta_master_max", "1", "CRM_meta_timeout", "5000", "CRM_meta_notify_start_uname", "n1"))
@@ -58,7 +58,7 @@ func TestExecutor_StopAllTreatsPrimaryAsTheClusterWould(t *testing.T) {
 		b.close()
 		var calls []string
 		b.setOutcome(func(r runner.Request) ophistory.Outcome {
-			calls = append(calls, fmt.Sprint(r.Action, " ", r.Timeout, " ", r.Attrs))
+			calls = append(calls, fmt.Sprint(r.Action, " ", r.Timeout, " ", r.Attrs, " ", r.KillsLeftovers))
 			return ophistory.Outcome{RC: map[string]int{ophistory.Demote: 1}[r.Action]}
 		})
 		doc, err := cib.Parse([]byte(`<cib><configuration><resources><primitive id="db"><operations>
@@ -69,7 +69,8 @@ func TestExecutor_StopAllTreatsPrimaryAsTheClusterWould(t *testing.T) {
 		if left := b.StopAll(context.Background(), doc); len(left) > 0 {
 			t.Errorf("StopAll() = %q after a successful stop", left)
 		}
-		if want := []string{"demote 1m0s [{CRM_meta_master_max 1}]", "stop 10m0s [{CRM_meta_master_max 1}]"}; !slices.Equal(calls, want) {
+		want := []string{"demote 5s [{CRM_meta_master_max 1}] false", "stop 10m0s [{CRM_meta_master_max 1} {CRM_meta_timeout 60000}] true"}
+		if !slices.Equal(calls, want) {
 			t.Errorf("calls = %q, want %q", calls, want)
 		}
 	})

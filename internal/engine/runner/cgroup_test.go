@@ -77,6 +77,23 @@ esac`)
 	}
 }
 
+func TestRun_StopKillsLeftoversOnlyOnRequest(t *testing.T) {
+	n := newNode(t)
+	if n.cgroups == nil {
+		t.Skip("NOT RUN: killing leftover processes requires a writable cgroup2 hierarchy (run as root)")
+	}
+	n.agent("false-stop", `[ $1 = stop ] || { setsid sleep 300 >/dev/null 2>&1 & }`)
+	n.Run(context.Background(), ocf("false-stop", "start"))
+	for _, kills := range []bool{false, true} {
+		stop := ocf("false-stop", "stop")
+		stop.KillsLeftovers = kills
+		out := n.Run(context.Background(), stop)
+		if left := n.cgroups.processes(stop.Rsc.ID); out.RC != 0 || (len(left) == 0) != kills {
+			t.Errorf("KillsLeftovers = %t: the stop returned %d and left the processes %v", kills, out.RC, left)
+		}
+	}
+}
+
 func TestRun_StopRemovesEmptyCgroup(t *testing.T) {
 	n := newNode(t)
 	if n.cgroups == nil {

@@ -67,6 +67,9 @@ type Request struct {
 	// a request that has the same CallID and has Adopt set.
 	CallID int
 	Adopt  bool
+	// KillsLeftovers makes a stop kill the processes that the agent has left running. On storage that has failed, some agents
+	// report success without having stopped anything.
+	KillsLeftovers bool
 	// Unkillable, if set, receives the outcome if the agent's process group survives SIGKILL. Run then returns only
 	// when the group has exited or the context has ended.
 	Unkillable func(ophistory.Outcome)
@@ -200,8 +203,10 @@ func (r *Runner) runAction(ctx context.Context, req Request, attrs []value.Attr,
 	if out, proceed := r.awaitOrphan(ctx, req); !proceed {
 		return out
 	}
-	if !r.killLeftovers(req) {
-		return ophistory.Outcome{RC: ophistory.RCError, Status: cib.ExecError, Reason: "Processes of the resource are still running after SIGKILL"}
+	survived := ophistory.Outcome{RC: ophistory.RCError, Status: cib.ExecError, Reason: "Processes of the resource are still running after SIGKILL"}
+	// If the resource is up, a DC that took over during its start has requested the start again.
+	if _, up := r.up.Load(req.Rsc.ID); req.Action == ophistory.Start && !up && !r.killLeftovers(req) {
+		return survived
 	}
 	if secretErr != nil && req.Action != ophistory.Stop { // most agents can stop without their secrets
 		return ophistory.Outcome{RC: ophistory.RCArgs, Status: cib.ExecNoSecrets, Reason: secretErr.Error()}
@@ -209,7 +214,11 @@ func (r *Runner) runAction(ctx context.Context, req Request, attrs []value.Attr,
 	if req.Rsc.Class != "stonith" { // a device's results are matched with the CIB's parameters, so it reads its own secrets
 		req.Attrs = attrs
 	}
-	return r.finishAction(req, run(ctx, req))
+	out := run(ctx, req)
+	if req.Action == ophistory.Stop && req.KillsLeftovers && ctx.Err() == nil && !r.killLeftovers(req) {
+		out = survived
+	}
+	return r.finishAction(req, out)
 }
 
 // withSecrets returns req.Attrs with the cibsecret placeholders replaced by the values stored on this node. On error,
@@ -241,14 +250,11 @@ func (r *Runner) finishAction(req Request, out ophistory.Outcome) ophistory.Outc
 	return out
 }
 
-// killLeftovers kills the processes in the resource's cgroup if req is a start. It returns false if any of them survive.
-//
-// Nothing is killed after a stop, because an agent may leave work to finish in the background. Nothing is killed either
-// if the resource is up. A DC that took over during the first start requests the start again, and the processes then
-// belong to the running resource.
+// killLeftovers kills the processes in the resource's cgroup. It returns false if any of them survive. It does not follow an
+// ordinary stop, because an agent may leave work to finish in the background.
 func (r *Runner) killLeftovers(req Request) bool {
 	rsc := req.Rsc.ID
-	if _, up := r.up.Load(rsc); req.Action != ophistory.Start || up || !value.BoolOr(req.params()[killLeftoversAttr], true) {
+	if !value.BoolOr(req.params()[killLeftoversAttr], true) {
 		return true
 	}
 	n, err := r.cgroups.killAll(rsc)
