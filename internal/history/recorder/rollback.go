@@ -71,6 +71,9 @@ func (r *Recorder) Revert(doc *cib.Document, u *unconfirmed.Record) (*cib.Docume
 			if s.before, s.after, err = r.store.CIBsAround(record); err != nil {
 				return nil, fmt.Errorf("%w: %w", unconfirmed.ErrNotInHistory, err)
 			}
+			if s.before == nil || s.after == nil { // the nodes exchange records and configurations separately
+				return nil, unconfirmed.ErrNotInHistory
+			}
 		}
 		var undone history.AlreadyUndoneError
 		switch err := h.Reverse(reverted, s.before, s.after, &s.record); {
