@@ -91,7 +91,7 @@ func (r *Remotes) Changed(doc *cib.Document) []Event {
 		if i := slices.Index(r.inherited, name); i >= 0 && (now[name] || cib.RecordedDown(e)) {
 			r.inherited, wasJoined = slices.Delete(r.inherited, i, i+1), true
 		}
-		if r.joined != nil && now[name] != wasJoined {
+		if (r.joined != nil || wasJoined) && now[name] != wasJoined {
 			events = append(events, NodeChanged(name, remoteID, now[name]))
 		}
 	}
