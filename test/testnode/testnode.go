@@ -32,6 +32,7 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/version"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/override"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/conf"
 	"gpcs/internal/history/store"
@@ -267,7 +268,7 @@ func (n *Node) Submit(_ context.Context, r txn.Request) (cib.Version, error) {
 		v.Epoch++
 		n.doc.SetVersion(v)
 	}
-	next, err := txn.Apply(n.doc, r, "now")
+	next, err := override.Apply(n.doc, r, time.Now())
 	if err != nil {
 		return cib.Version{}, err
 	}
