@@ -97,7 +97,7 @@ func (c *fenceCoordinator) accessChecks() (ops []cib.Op) {
 func unfencedAt(state *cib.Element) string {
 	for _, pair := range cib.Transient(state) {
 		if cib.Name(pair) == ophistory.UnfencedAttribute {
-			return cib.Value(pair, "value")
+			return cib.PairValue(pair)
 		}
 	}
 	return ""
