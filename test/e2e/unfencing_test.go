@@ -65,7 +65,7 @@ func TestUnfencing_AsksDeviceAfterRestart(t *testing.T) {
 	slowTier(t)
 	c := newTutorialCluster(t, 2)
 	agent := strings.Replace(fabricAgent, `on) echo "$(value nodename) with $(value fabric)"`,
-		`status) [ ! -e /run/cut-off ] || exit 2;;
+		`status) echo asked > /run/status; [ ! -e /run/cut-off ] || exit 2;;
 on) rm -f /run/cut-off; echo "nginx=$(pgrep -x nginx | wc -l | sed 's/^[1-9].*/running/')"`, 1)
 	for _, node := range c.Nodes() {
 		install(t, c, node, "/usr/sbin/fence_fabric", agent)
@@ -73,18 +73,23 @@ on) rm -f /run/cut-off; echo "nginx=$(pgrep -x nginx | wc -l | sed 's/^[1-9].*/r
 	must(t, c, "node1", "pcs", "stonith", "create", "fabric", "fence_fabric", "fabric=a", "pcmk_host_list=node1,node2")
 	must(t, c, "node1", "pcs", "property", "set", "stonith-enabled=true")
 	awaitShellOutput(t, c, "node1", "pcs stonith history | grep -c ^unfencing", "2")
-	for _, step := range []struct{ prepare, want string }{{"true", "nginx=running\n"}, {"touch /run/cut-off", "nginx=0\n"}} {
+	settle := func() {
 		if err := c.AwaitSettled(stepTimeout); err != nil {
 			t.Fatal(err)
 		}
-		active := activeNode(t, c)
-		sh(t, c, active, "rm /var/lib/fabric; "+step.prepare+"; kill $(pgrep -xo gpcsd)")
-		if got := awaitShellOutput(t, c, active, "cat /var/lib/fabric", "\n"); got != step.want {
-			t.Fatalf("unfencing of %s after %q and a restart: %q, want %q", active, step.prepare, got, step.want)
-		}
 	}
-	if err := c.AwaitSettled(stepTimeout); err != nil {
-		t.Fatal(err)
+	settle()
+	active := activeNode(t, c)
+	sh(t, c, active, "rm -f /var/lib/fabric /run/status; kill $(pgrep -xo gpcsd)")
+	awaitShellOutput(t, c, active, "cat /run/status", "asked")
+	settle()
+	if got := sh(t, c, active, "cat /var/lib/fabric 2>/dev/null || true"); got != "" {
+		t.Fatalf("%s was unfenced again although it had access: %q", active, got)
 	}
+	sh(t, c, active, "touch /run/cut-off; kill $(pgrep -xo gpcsd)")
+	if got := awaitShellOutput(t, c, active, "cat /var/lib/fabric", "\n"); got != "nginx=0\n" {
+		t.Fatalf("unfencing of %s after it was cut off: %q, want nginx=0", active, got)
+	}
+	settle()
 	t.Log(sh(t, c, activeNode(t, c), "pcs status --full; pcs history"))
 }
