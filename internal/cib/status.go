@@ -152,12 +152,23 @@ func HistoryPath(node, rsc string) string {
 // Stopped reports whether a resource history shows the resource as inactive on the node. That is the case if the last
 // operation is a successful stop or a probe that did not find the resource.
 func Stopped(history *Element) bool {
+	operation, rc := lastCompleted(history)
+	return operation == "stop" && rc == "0" || operation == "monitor" && rc == "7"
+}
+
+// Started reports whether the last operation in a resource history is a successful start.
+func Started(history *Element) bool {
+	operation, rc := lastCompleted(history)
+	return operation == "start" && rc == "0"
+}
+
+// lastCompleted returns the last operation in a resource history that does not recur, or "" if it has not completed.
+func lastCompleted(history *Element) (operation, rc string) {
 	last := history.FindElement("./lrm_rsc_op[@id='" + history.SelectAttrValue("id", "") + "_last_0']")
 	if last == nil || last.SelectAttrValue("op-status", "") != "0" {
-		return false
+		return "", ""
 	}
-	operation, rc := last.SelectAttrValue("operation", ""), last.SelectAttrValue("rc-code", "")
-	return operation == "stop" && rc == "0" || operation == "monitor" && rc == "7"
+	return last.SelectAttrValue("operation", ""), last.SelectAttrValue("rc-code", "")
 }
 
 // PathsClearedOnJoin returns the paths, relative to a node_state, of the history that is deleted when the node joins.

@@ -51,8 +51,17 @@ func Configured(doc *cib.Document) func(node string) bool {
 // HasOtherRouter reports whether an online member, other than the one with the given ID, has not yet stopped its connection
 // to a node.
 func HasOtherRouter(doc *cib.Document, node, memberID string) bool {
+	return hasOtherHistory(doc, node, memberID, func(history *cib.Element) bool { return !cib.Stopped(history) })
+}
+
+// WasStartedElsewhere is like HasOtherRouter, but only for a connection that a start has opened, and not a migration.
+func WasStartedElsewhere(doc *cib.Document, node, memberID string) bool {
+	return hasOtherHistory(doc, node, memberID, cib.Started)
+}
+
+func hasOtherHistory(doc *cib.Document, node, memberID string, matches func(history *cib.Element) bool) bool {
 	return slices.ContainsFunc(cib.NodeStates(doc), func(member *cib.Element) bool {
 		history := cib.History(doc, cib.ID(member), node)
-		return cib.ID(member) != memberID && cib.Value(member, "crmd") == "online" && history != nil && !cib.Stopped(history)
+		return cib.ID(member) != memberID && cib.Value(member, "crmd") == "online" && history != nil && matches(history)
 	})
 }

@@ -352,6 +352,7 @@ func (c *Core) Document(now time.Time, doc *cib.Document) []Effect {
 			c.failPending(now, l, errFenced, ophistory.Outcome{RC: ophistory.RCUnknown, Status: cib.ExecCancelled, Reason: errFenced.Error()})
 		}
 	}
+	c.closeReplaced(now)
 	return c.flush(now)
 }
 

@@ -328,6 +328,25 @@ func TestCore_MigratesConnection(t *testing.T) {
 	k.tick(takeoverTimeout, "hang up 1", "managed 3: 0 complete 3") // no other node took over
 }
 
+func TestDocument_ClosesConnectionThatStartHasDisplaced(t *testing.T) {
+	afterOnNode2 := func(operation string) *cib.Document {
+		doc, err := cib.Parse([]byte(`<cib><status><node_state id="2" crmd="online"><lrm><lrm_resources><lrm_resource id="r1">
+			<lrm_rsc_op id="r1_last_0" operation="` + operation + `" op-status="0" rc-code="0"/></lrm_resource></lrm_resources></lrm></node_state></status></cib>`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return doc
+	}
+	k := newFixture(t)
+	k.up(1)
+	k.manage(ophistory.MigrateTo)
+	k.expect(k.core.Document(k.now, afterOnNode2(ophistory.Start))) // no other client has connected
+	k.expect(k.core.Received(k.now, 1, wire.Notify(wire.NewClient)))
+	k.expect(k.core.Document(k.now, afterOnNode2(ophistory.MigrateFrom))) // a stop follows
+	k.expect(k.core.Document(k.now, afterOnNode2(ophistory.Start)), "hang up 1")
+	k.expect(k.manage(ophistory.Stop), "managed 3: 0 complete 0")
+}
+
 // A reconnected node keeps its attributes if its daemon kept running.
 func TestStart_ConnectionChangeAfterReconnect(t *testing.T) {
 	for _, c := range []struct {

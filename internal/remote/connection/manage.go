@@ -12,6 +12,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/remotenode"
 	"gpcs/internal/remote/wire"
 )
 
@@ -314,6 +315,23 @@ func (c *Core) handleNewClient(now time.Time, l *link) {
 	l.takenOver = true
 	if l.stopping != nil {
 		c.finishStop(now, l)
+	}
+}
+
+// closeReplaced closes the connections that a start on another member has displaced. That start follows a move whose target
+// was lost, and the DC sends no stop to the source then.
+func (c *Core) closeReplaced(now time.Time) {
+	var replaced []string
+	for node, l := range c.links {
+		if l.up && l.takenOver && remotenode.WasStartedElsewhere(c.doc, node, l.started.Attr("CRM_meta_on_node_uuid")) {
+			replaced = append(replaced, node)
+		}
+	}
+	slices.Sort(replaced)
+	for _, node := range replaced {
+		l := c.links[node]
+		c.end(now, l, ophistory.Outcome{RC: ophistory.RCUnknown, Status: cib.ExecCancelled, Reason: closedLocally})
+		l.takeover = true // a stop must not record that the node has left
 	}
 }
 
