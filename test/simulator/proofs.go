@@ -85,8 +85,8 @@ func (f *fenceState) checkFencingNeeded(dc *daemon, target string) {
 			f.lastFault > known.at || f.networkFaultUntil > w.now {
 			return
 		}
-		// Another DC's result counts only for the daemon that the CIB records, and not for a boot that no DC has admitted.
-		if state := cib.NodeState(dc.core.Document(), fmt.Sprint(h.id)); state != nil &&
+		// A result that outlasts its plan counts only for the daemon that the CIB records, and not for a boot that no DC has admitted.
+		if state := cib.NodeState(dc.core.Document(), fmt.Sprint(h.id)); state == nil ||
 			!strings.HasPrefix(cib.Incarnation(state), fmt.Sprint(h.incarnation, "-")) {
 			return
 		}
