@@ -184,6 +184,9 @@ func (c *Cluster) Run(ctx context.Context) error {
 	g.Go(func() error {
 		defer endMembership()
 		(&saver{c: c, hangTimeout: diskHangTimeout}).run(ctx)
+		if c.opt.LastWork != nil {
+			c.opt.LastWork()
+		}
 		return nil
 	})
 	g.Go(func() error { return c.mesh.Run(member) })
