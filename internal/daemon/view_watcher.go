@@ -105,6 +105,7 @@ func releaseVirtualIPs(doc *cib.Document, nodeName string, agents *runner.Runner
 // Resources on remote nodes keep running, because another member connects to them.
 func (w *viewWatcher) withdraw(s cluster.State) {
 	var gone []string
+	w.executor.LeaseLost()
 	if controller.DropsWhenIsolated(w.cluster.Document(), w.nodeName) {
 		gone = w.executor.Withdraw()
 	}

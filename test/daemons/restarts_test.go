@@ -24,14 +24,16 @@ type restart struct {
 	kill  bool
 	at    string
 	nth   int
-	atEnd bool          // aim at the end of the call instead of its beginning
-	delay time.Duration // after that moment
+	// atOnce aims at the moment at which the event has returned, before any monitor has seen its effect.
+	atOnce bool
+	atEnd  bool          // aim at the end of the call instead of its beginning
+	delay  time.Duration // after that moment
 }
 
 func randomSteps(r *rand.Rand, l layout) (steps []step) {
 	for episode := 0; len(steps) < 4; episode++ {
 		for _, e := range randomEpisode(r, l, episode, true) {
-			plan := restart{kill: r.IntN(3) == 0, nth: r.IntN(1000), atEnd: r.IntN(3) == 0,
+			plan := restart{kill: r.IntN(3) == 0, nth: r.IntN(1000), atEnd: r.IntN(3) == 0, atOnce: r.IntN(5) == 0,
 				delay: []time.Duration{0, time.Millisecond, 50 * time.Millisecond}[r.IntN(3)]}
 			if r.IntN(4) > 0 {
 				plan.nodes = []string{memberName(r.IntN(l.members))}
@@ -61,7 +63,7 @@ func (c *cluster) runSteps(steps []step, reference []outcome) (outcomes []outcom
 		if c.locked(func() { c.calls, c.alerts = nil, nil }); reference != nil {
 			fire = c.aim(s.restart, len(reference[i].calls), &restarted)
 		}
-		c.runWithClients(s)
+		c.runWithClients(s, fire)
 		c.settle()
 		fire() // if no call has matched
 		if restarted.Wait(); !c.settle() {
@@ -77,12 +79,15 @@ func (c *cluster) runSteps(steps []step, reference []outcome) (outcomes []outcom
 }
 
 // runWithClients runs a step's event while each member has an idle connection, and then waits for the cluster on all of them.
-func (c *cluster) runWithClients(s step) {
+func (c *cluster) runWithClients(s step, fire func()) {
 	shell := c.liveMember(s.shell)
 	for _, n := range c.nodes[:c.members] {
 		openIdleConnection(shell, n)
 	}
 	s.event(&session{cluster: c, on: shell})
+	if s.restart.atOnce {
+		fire()
+	}
 	var waiting sync.WaitGroup
 	for i, n := range c.nodes[:c.members] {
 		if c.liveMember(i) == n {

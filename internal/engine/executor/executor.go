@@ -207,6 +207,16 @@ func (e *Executor) Withdraw() []string {
 	return withdrawn
 }
 
+// LeaseLost records that this node has lost its lease; see lrm.Core.LeaseLost.
+func (e *Executor) LeaseLost() {
+	e.step(func(c *lrm.Core, _ lrm.Now) []lrm.Effect { c.LeaseLost(); return nil })
+}
+
+// ClientLost records that the connection to this remote node has ended; see lrm.Core.ClientLost.
+func (e *Executor) ClientLost() {
+	e.step(func(c *lrm.Core, _ lrm.Now) []lrm.Effect { c.ClientLost(); return nil })
+}
+
 // Recheck probes the withdrawn resources. Call it when the node has regained its lease.
 func (e *Executor) Recheck() { e.step((*lrm.Core).Recheck) }
 

@@ -38,6 +38,9 @@ type Entry struct {
 	// expiry, fencing or a clean departure. It has no parameters, because they may include secrets that are no longer in use.
 	Recovered *ophistory.Result `json:"recovered,omitempty"`
 
+	// Monitor is a recurring operation that has found the resource active, and has not been cancelled since.
+	Monitor *ophistory.Op `json:"monitor,omitempty"`
+
 	// Released is true if the node has left the cluster cleanly since Last. An administrator may then have
 	// restarted the resource with other parameters.
 	Released bool `json:"released,omitempty"`
@@ -103,7 +106,7 @@ func (c *Core) Restore(now Now, entries []Entry) {
 		if r.rsc, r.isConnected = e.Rsc, e.Connected; e.Connected {
 			continue
 		}
-		r.entry = e
+		r.entry, r.interruptedMonitor = e, e.Monitor
 		c.lastCall = max(c.lastCall, e.Since)
 		if e.Active {
 			r.params, r.since = append([]value.Attr{}, e.Attrs...), e.Since
@@ -231,10 +234,14 @@ func (c *Core) recordResult(r *resource, j *job, res ophistory.Result) {
 	case res.Op.Probe():
 		e.addProbe(res)
 	case res.Op.IntervalMS > 0:
-		if !res.Failed() && (e.Failure == nil || e.Failure.Op.Key() != res.Op.Key()) {
+		if res.Failed() || e.Failure != nil && e.Failure.Op.Key() == res.Op.Key() {
+			e.addMonitor(res)
+		} else if e.Monitor != nil || !e.Active {
 			return
 		}
-		e.addMonitor(res)
+		if e.Monitor == nil && !res.Failed() && active(res.Outcome) {
+			e.Monitor = &res.Op
+		}
 	default:
 		e.addAction(res)
 	}

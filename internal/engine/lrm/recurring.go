@@ -103,6 +103,9 @@ func (c *Core) cancelRecurring(r *resource, match func(*recurring) bool) int {
 			continue
 		}
 		t.cancelled, c.nextDue = true, time.Time{}
+		if m := r.entry.Monitor; m != nil && t.is(m.Operation, m.IntervalMS) && !c.closed {
+			c.forgetMonitor(r)
+		}
 		if !t.reported && !c.closed {
 			// The DC is waiting for the first result, so report the cancellation.
 			c.report(ophistory.Result{Op: t.op, Outcome: ophistory.Outcome{Status: cib.ExecCancelled}, CallID: t.callID})

@@ -39,6 +39,9 @@ type resource struct {
 	isConnected bool
 	// hasRejoined is true from when the record is submitted until the next result; see restoreHistory.
 	hasRejoined bool
+	// interruptedMonitor is the Entry.Monitor of the previous daemon or connection, until the next result of a one-time
+	// operation or the loss of the lease.
+	interruptedMonitor *ophistory.Op
 	// historyHasFailure is true if that history has a last failure of any operation; see followExpiry.
 	historyHasFailure bool
 	blockedSince      time.Time // when the running operation was found to be unkillable
@@ -168,6 +171,10 @@ func (c *Core) Ended(now Now, id int, out ophistory.Outcome) []Effect {
 func (c *Core) finish(now Now, r *resource, j *job, out ophistory.Outcome) {
 	res := ophistory.Result{Op: j.op, Outcome: out, CallID: j.callID, ExecMS: now.Sub(j.began.Time).Milliseconds(),
 		QueueMS: max(0, j.began.Sub(j.due).Milliseconds()), RunAt: j.began.Unix(), RCChange: j.began.Unix()}
+	if c.recordMissedFailure(now, r, j, res) && !c.isRemote { // a remote node adds the failure to the result of the probe
+		c.reportMissedFailure(r, j)
+		return
+	}
 	c.restoreHistory(r, j, &res)
 	r.updateParams(res)
 	if j.op.Probe() && notRunning(out) {

@@ -16,6 +16,8 @@ const RestoreAttr = "CRM_meta_gpcs_restore"
 const (
 	RestoreFailure = "failure"
 	RestoreAll     = "failure,parameters"
+	// RestoreMonitor may follow either value. A resource that was being monitored has then failed if the probe does not find it.
+	RestoreMonitor = ",monitor"
 )
 
 // takeRestoreRequest removes RestoreAttr from a job. A probe on a remote node that lacks the attribute follows a
@@ -60,7 +62,7 @@ func (c *Core) restoreHistory(r *resource, j *job, res *ophistory.Result) {
 // the parameters of a start, in the result of a probe, for a change.
 func (c *Core) mayRestoreParameters(r *resource, j *job) bool {
 	if c.isRemote || c.doc == nil {
-		return j.restore == RestoreAll
+		return strings.HasPrefix(j.restore, RestoreAll)
 	}
 	primitive, _, _ := strings.Cut(r.rsc.ID, ":")
 	return !c.config().HasActionParameters(primitive)

@@ -72,6 +72,8 @@ type link struct {
 	joined bool
 	// lostHistory is true if this connection has made the cluster erase the history of a node that kept running.
 	lostHistory bool
+	// isReopened is true if a probe has opened this connection; see Inherit. The node has then never counted as lost.
+	isReopened bool
 	// erased is the node_state before that, or nil if the CIB had none.
 	erased *cib.Element
 	// broken is the error with which the connection was lost, or nil. Recurring monitors fail with it until a start,

@@ -218,6 +218,7 @@ func (c *Core) registered(now time.Time, l *link, m *cib.Element) {
 	}
 	l.lostHistory = mayRestore && out.ConnectionChange == ophistory.Rejoined && out.RemoteProgress.Daemon != "" &&
 		!out.RemoteProgress.IsRecorded(c.doc, l.node)
+	l.isReopened = t.op.Probe()
 	if l.erased = nil; l.lostHistory && c.doc != nil {
 		l.erased = cib.NodeState(c.doc, l.node)
 	}

@@ -36,6 +36,9 @@ func (c *Core) withRestoreRequest(l *link, op ophistory.Op) ophistory.Op {
 	if primitive, _, _ := strings.Cut(op.Rsc.ID, ":"); c.doc == nil || option.NewReader(c.doc).HasActionParameters(primitive) {
 		what = lrm.RestoreFailure
 	}
+	if l.isReopened {
+		what += lrm.RestoreMonitor
+	}
 	op.Attrs = append(slices.Clone(op.Attrs), value.Attr{Name: lrm.RestoreAttr, Value: what})
 	return op
 }
@@ -48,8 +51,9 @@ func (c *Core) reportUnrecovered(now time.Time, l *link, probe ophistory.Op, rec
 	}
 	for _, earlier := range received.Unrecovered {
 		earlier.Op.Node = probe.Node
-		earlier.IsRepeated = l.erased == nil || !earlier.Failed() ||
-			slices.ContainsFunc(cib.Histories(l.erased), func(history *cib.Element) bool { return lrm.HasFailure(history, &earlier) })
+		isFoundByProbe := earlier.CallID == received.CallID
+		earlier.IsRepeated = !isFoundByProbe && (l.erased == nil || !earlier.Failed() ||
+			slices.ContainsFunc(cib.Histories(l.erased), func(history *cib.Element) bool { return lrm.HasFailure(history, &earlier) }))
 		c.emit(Report{earlier})
 	}
 	c.report(now, probe, ophistory.Result{CallID: received.CallID, Outcome: ophistory.Outcome{Status: cib.ExecCancelled}})

@@ -104,6 +104,7 @@ func (h *Host) removeClient(c *client) {
 	c.removed = true
 	close(c.out)
 	if !slices.ContainsFunc(h.clients, func(c *client) bool { return c.registered }) {
+		h.exec.ClientLost()
 		h.orders.LastClientGone()
 	}
 	h.signalChange()
