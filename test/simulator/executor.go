@@ -30,7 +30,7 @@ func (e *executor) step(ev func(c *lrm.Core, now lrm.Now) []lrm.Effect) {
 	for _, f := range ev(e.core, lrm.Now{Time: w.wall(), Epoch: e.epoch, NoLease: !h.mayActivate()}) {
 		switch f := f.(type) {
 		case lrm.Run:
-			e.run(f)
+			w.script.runAgent(e, f)
 		case lrm.Save:
 			e.save(f.Entry)
 		case lrm.Abort:

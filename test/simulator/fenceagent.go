@@ -77,7 +77,7 @@ func (f *fenceState) runJob(by *daemon, r fence.Job, stillValid func() bool, don
 	if r.MayReboot && !u.device.verifies() {
 		u.job.Action = fence.Reboot
 	}
-	u.try()
+	f.w.script.runDevice(u)
 }
 
 func takesDown(j fence.Job) bool { return j.Action == fence.Off || j.Action == fence.Reboot }

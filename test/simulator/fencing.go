@@ -86,6 +86,7 @@ func (f *fencerDriver) step(ev func(c *fencer.Core, now time.Time) []fencer.Effe
 		case fencer.Answer:
 			w.logf("%s: response to %s: %s %v", d.h.name, e.ID, e.Error, e.Lost)
 			delete(f.pendingRequests, e.ID)
+			w.script.observe(e)
 		case fencer.Wake:
 			f.wake.set(&d.process, e.At, func() { f.step((*fencer.Core).Tick) })
 		case fencer.Note:

@@ -151,6 +151,7 @@ type world struct {
 	qnetd         *qnetdHost
 	forbidFencing bool // set once the cluster has settled; any fencing is then a violation
 	transitions   transitionCounter
+	script        *script // nil in random histories
 }
 
 func newWorld(opt Options) *world {
