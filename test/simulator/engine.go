@@ -75,7 +75,7 @@ func newEngine(d *daemon, doc *cib.Document) *engine {
 	e.router = newRouter(e)
 	e.executor.router = e.router
 	e.executor.restore()
-	if d.h.w.opt.Stress || d.h.w.opt.Workloads {
+	if d.h.w.opt.Stress || d.h.w.opt.Workloads || d.h.w.script != nil {
 		e.documentChanged() // otherwise the controller would wait for a CIB change, and the clients may have stopped
 	}
 	return e
@@ -84,6 +84,7 @@ func newEngine(d *daemon, doc *cib.Document) *engine {
 func (e *engine) step(effects []controller.Effect) {
 	w := e.d.h.w
 	for _, f := range effects {
+		w.script.observe(f)
 		switch f := f.(type) {
 		case controller.Note:
 			w.logf("%s: controller: %s (transition %d)", e.d.h.name, f.Text, f.Transition)
