@@ -22,4 +22,7 @@
 // A stressor is a resource or setting that is permanently slow or broken. Histories with stressors apply one fault at a
 // time and check that a stressor delays only the resources that depend on it. All other resources must recover within a
 // time bound. At the end, every runnable resource must be active and the DC must be idle.
+//
+// Scripted tests run the same cluster with a fixed configuration and a fixed sequence of faults. They check the rules of
+// the controller and the scheduler that need a particular order of events; see scripted_test.go.
 package simulator
