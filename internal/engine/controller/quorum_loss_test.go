@@ -1,39 +1,41 @@
-package controller_test
+package controller
 
 import (
-	"strings"
+	"slices"
 	"testing"
 	"time"
 )
 
 func TestController_NoQuorumPolicyFence(t *testing.T) {
 	for _, c := range []struct {
-		name, policy         string
-		hadQuorum, wantFence bool
-		outage               time.Duration
+		name, policy string
+		hadQuorum    bool
+		outage       time.Duration
+		want         []string // the nodes that are fenced
 	}{
-		{"quorum is lost", "fence", true, true, time.Minute},
-		{"quorum is lost, with the older name", "suicide", true, true, time.Minute},
-		{"quorum returns before the others could be fenced", "fence", true, false, 2 * time.Second},
-		{"there never was quorum", "fence", false, false, time.Minute},
-		{"another policy", "stop", true, false, time.Minute},
+		{"quorum is lost", "fence", true, time.Minute, []string{"n1"}},
+		{"quorum is lost, with the older name", "suicide", true, time.Minute, []string{"n1"}},
+		{"quorum returns before the others could be fenced", "fence", true, 2 * time.Second, nil},
+		{"there never was quorum", "fence", false, time.Minute, nil},
+		{"another policy", "stop", true, time.Minute, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s := newSimCluster(t, 3, fenceDevice+primitive("web", "Dummy"), "", "no-quorum-policy="+c.policy)
-			s.fenceAfter = 3 * time.Second
-			s.fencingStalls = true
+			b := newScheduledBed(t, "no-quorum-policy", c.policy, "")
 			if c.hadQuorum {
-				s.view()
-				s.pass(time.Minute)
+				b.do(b.c.View(b.now, view(1, node(1), node(2), node(3))))
+				b.advance(time.Minute)
 			}
-			s.loseNodes(2, 3)
-			s.pass(c.outage)
-			s.online[2], s.online[3] = true, true
-			s.view()
-			s.pass(time.Minute)
-			actions := s.drainLog()
-			if strings.Contains(actions, "fence n1") != c.wantFence || strings.Contains(actions, "fence n2") {
-				t.Errorf("actions = %q, want n1 fenced = %v and no other node fenced", actions, c.wantFence)
+			alone := view(2, node(1), lost(2), lost(3))
+			alone.Quorate = false
+			for i := 1; i < len(alone.Nodes); i++ {
+				alone.Nodes[i].FenceAfter = b.now.Add(3 * time.Second)
+			}
+			b.do(b.c.View(b.now, alone))
+			b.advance(c.outage)
+			b.do(b.c.View(b.now, view(3, node(1), node(2), node(3))))
+			b.advance(time.Minute)
+			if got := b.fencedNodes(); !slices.Equal(got, c.want) {
+				t.Errorf("fenced nodes = %v, want %v", got, c.want)
 			}
 		})
 	}
