@@ -53,6 +53,9 @@ func runSeeds(t *testing.T, seeds uint64, opt Options) (total Stats) {
 
 // Each of these core seeds once exposed a bug in gpcs or a false positive in a check. Bugs found with an engine have
 // unit tests in their own packages instead, because those histories change whenever a component is added.
+//
+// A core history changes with the protocol too, and may then no longer reach its bug, as with seed 8054. A fix therefore
+// also needs a unit test and a mutant; see quorum-vote-change-forgotten in test/mutants.
 func TestRun_RegressionSeeds(t *testing.T) {
 	for _, c := range []struct {
 		seed uint64
