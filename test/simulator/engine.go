@@ -172,6 +172,7 @@ func (e *engine) stateChanged() {
 		e.stateDue = false
 		a := e.tracker.Update(e.d.core.Status(), e.nodes())
 		if a.Withdraw {
+			e.executor.core.LeaseLost()
 			e.withdraw()
 		}
 		if a.Recheck {
