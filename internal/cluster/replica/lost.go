@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -45,8 +46,8 @@ func (Lost) effect() {}
 // isSharedView reports whether the current view has a majority of all votes or contains all nodes. A change that such a
 // view has acknowledged cannot be overwritten by another partition's CIB.
 func (c *Core) isSharedView() bool {
-	q := c.view.Quorum
-	return (q.Quorate && q.Majority) || len(c.view.Members) == len(c.cfg.Quorum.Votes)
+	q, settings := c.view.Quorum, cmp.Or(c.view.Votes, &c.cfg.Quorum) // during a reload, all members must judge as the DC does
+	return (q.Quorate && q.Majority) || len(c.view.Members) == len(settings.Votes)
 }
 
 // recordUnshared records the edit with the sequence number seq as unshared. It must be called before the edit
