@@ -69,7 +69,7 @@ func (c *cluster) deviationLocked() string {
 			return fmt.Sprintf("%s is active on %q, and disabled = %t", rsc, active[rsc], c.want.disabled[rsc])
 		}
 	}
-	if active["db"] == c.want.banned || active["fs"] != active["db"] || c.guest && active["vm"] == "" {
+	if active["db"] == c.want.banned || active["fs"] != active["db"] || c.guest && (active["vm"] == "") != c.want.disabled["vm"] {
 		return fmt.Sprintf("the placement is %v, and db is banned from %q", active, c.want.banned)
 	}
 	return ""

@@ -144,6 +144,9 @@ func randomEpisode(r *rand.Rand, l layout, serial int, mayStop bool) []event {
 		{expiring("node standby " + anyNode + " --for 20s")},
 		{expiring("apply --confirm-within 20s -- resource disable web")},
 	}
+	if l.guest {
+		episodes = append(episodes, []event{setDisabled("vm", true), setDisabled("vm", false)})
+	}
 	if mayStop {
 		episodes = append(episodes, []event{setStopped(member, true), setStopped(member, false)})
 	}

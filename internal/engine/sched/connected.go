@@ -149,11 +149,11 @@ func (ws *workspace) connectFailedOrOverdue(n *node) bool {
 }
 
 // mayHideResources reports whether n is a guest node that may run resources unknown to the cluster. That is the case if
-// n has no history and will not be probed, for example after all daemons have restarted. The guest's container may
-// still be running, so starts must wait until the container is known to be stopped.
+// n will not be probed, and its history may be incomplete, for example after all daemons have restarted. The guest's
+// container may still be running, so starts must wait until the container is known to be stopped.
 func (ab *actionBuilder) mayHideResources(n *node) bool {
 	container := n.launcher()
-	return ab.nativeRules() && container != nil && !n.InBundle && n.State == nil &&
+	return ab.nativeRules() && container != nil && !n.InBundle &&
 		(container.Role == model.RoleStopped || container.NextRole == model.RoleStopped)
 }
 

@@ -77,3 +77,34 @@ func TestSchedule_MoveIntoRestartingGuestHasNoLoop(t *testing.T) {
 		waiting = slices.Delete(waiting, i, i+1)
 	}
 }
+
+// After a restart of all daemons, nothing is known about guest g, whose container a is disabled.
+func TestSchedule_UnprobedGuestStops(t *testing.T) {
+	disabled := strings.Replace(guestResources, `<nvpair id="mg"`, `<nvpair id="mt" name="target-role" value="Stopped"/><nvpair id="mg"`, 1)
+	for _, c := range []struct {
+		name, connection, isUp string
+		first, then            string
+	}{
+		{"connected", started, "true", "b_monitor_0", "g_stop_0"},
+		{"already disconnected", "stop 0 6 0 0", "false", "a_stop_0", "b_start_0"},
+	} {
+		doc := document(t, "RESOURCES", disabled,
+			"HISTORY1", history("a", started)+connection("g", c.connection)+device+history("b", probedStopped),
+			"HISTORY2", history("a", probedStopped)+connection("g", probedStopped)+history("f", probedStopped)+history("b", probedStopped))
+		doc.Section("status").AddChild(cib.NewElement("node_state", "id", "g", "uname", "g", "remote_node", "true", "in_ccm", c.isUp))
+		r, err := sched.Schedule(doc, sched.Options{Now: 1600000100})
+		if err != nil {
+			t.Fatal(err)
+		}
+		find := func(key string) *graph.Synapse {
+			i := slices.IndexFunc(r.Graph.Synapses, func(s *graph.Synapse) bool { return s.Actions[0].Key == key })
+			if i < 0 {
+				t.Fatalf("%s: actions = %v, want %s among them", c.name, keys(r), key)
+			}
+			return r.Graph.Synapses[i]
+		}
+		if !slices.Contains(find(c.then).Inputs, find(c.first).Actions[0].ID) {
+			t.Errorf("%s: %s does not wait for %s", c.name, c.then, c.first)
+		}
+	}
+}

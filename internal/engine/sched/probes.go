@@ -108,8 +108,8 @@ func (ab *actionBuilder) needsProbe(r *resource, n *node) bool {
 	return guest == nil || ab.guestNeedsProbe(r, n, guest)
 }
 
-// guestNeedsProbe reports whether r must be probed on the guest node n, whose launcher is guest. A guest that is
-// stopped or about to stop is not probed. Instead, the start of r is ordered after the launcher's probe or stop.
+// guestNeedsProbe reports whether r must be probed on the guest node n, whose launcher is guest. The start of r is
+// ordered after the probe of a stopped launcher, and after the stop of one that leaves its node.
 func (ab *actionBuilder) guestNeedsProbe(r *resource, n *node, guest *resource) bool {
 	top := r.top
 	switch {
@@ -118,13 +118,25 @@ func (ab *actionBuilder) guestNeedsProbe(r *resource, n *node, guest *resource) 
 			ab.orderTasks(guest, ophistory.Monitor, top, ophistory.Start, ordered)
 		}
 		return false
-	case n.RequiresReset || n.Unclean || guest.Failed || guest.NextRole == model.RoleStopped ||
-		guest.assignedTo != nil && !slices.Contains(guest.RunningOn, guest.assignedTo):
+	case n.RequiresReset || n.Unclean || guest.Failed || guest.leavesItsNode():
 		ab.orderTasks(guest, ophistory.Stop, top, ophistory.Start, ordered)
 		ab.beforePromotions(ordering{first: guest, firstKey: guest.key(ophistory.Stop)}, r)
-		return false
+		return ab.isProbedBeforeStop(n)
 	}
 	return true
+}
+
+// leavesItsNode reports whether an active primitive stops or moves.
+func (r *resource) leavesItsNode() bool {
+	return r.NextRole == model.RoleStopped || r.assignedTo != nil && !slices.Contains(r.RunningOn, r.assignedTo)
+}
+
+// isProbedBeforeStop reports whether n is a healthy, connected guest node whose launcher stops or moves. Pacemaker does not
+// probe it. After a restart of gpcsd, the launcher would then be stopped under the guest's running resources.
+func (ws *workspace) isProbedBeforeStop(n *node) bool {
+	guest := n.launcher()
+	return ws.nativeRules() && guest != nil && guest.leavesItsNode() && !guest.Failed && !n.Connection.Failed &&
+		n.Online && !n.RequiresReset && !n.Unclean && connected(n)
 }
 
 func (ab *actionBuilder) makeProbe(r *resource, n *node) {

@@ -128,6 +128,9 @@ func (ws *workspace) connectionHolder(conn *resource) *node {
 // ordering cycle. A failed connection is used for probes only if a resource has to stop through it anyway.
 func (ws *workspace) probesUseOpenConnection(n *node) bool {
 	conn := n.Connection
+	if ws.isProbedBeforeStop(n) {
+		return true
+	}
 	if !ws.nativeRules() || conn.StartPending || ws.connectionState(n) != connAlive {
 		return false
 	}
