@@ -1,6 +1,9 @@
 package daemons
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 // Each script is a fault that TestHistories has found. It runs with SIGTERM and with SIGKILL.
 func TestRestart(t *testing.T) {
@@ -66,4 +69,18 @@ func TestRestart(t *testing.T) {
 			})
 		}
 	}
+}
+
+// No member remembers the connection, and the remote node has not begun to restart db.
+func TestPowerLoss_RemoteNodeGetsChangedParameter(t *testing.T) {
+	simulate(t, newTrace(t), layout{members: 2, remote: true}, 1, func(c *cluster) {
+		c.settle()
+		setMode("db", "m1")(&session{cluster: c, on: c.nodes[0]})
+		time.Sleep(time.Second) // until both members have stored the change
+		for _, step := range []func(*node){c.powerOff, c.boot} {
+			step(c.nodes[0])
+			step(c.nodes[1])
+		}
+		c.settle()
+	})
 }

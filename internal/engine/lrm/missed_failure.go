@@ -1,8 +1,6 @@
 package lrm
 
 import (
-	"strings"
-
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
 )
@@ -14,7 +12,7 @@ import (
 // find the resource, it records a failure of the monitor, and returns true.
 func (c *Core) recordMissedFailure(now Now, r *resource, j *job, probe ophistory.Result) bool {
 	monitor, e := r.interruptedMonitor, r.entry
-	if probe.Op.Operation == ophistory.Notify || probe.Op.IntervalMS > 0 || probe.Status == cib.ExecCancelled {
+	if probe.Op.Operation == ophistory.Notify || probe.Status == cib.ExecCancelled || j.recurring != nil && j.recurring.cancelled {
 		return false
 	}
 	if r.interruptedMonitor = nil; len(r.recurring) == 0 && !c.closed {
@@ -24,7 +22,7 @@ func (c *Core) recordMissedFailure(now Now, r *resource, j *job, probe ophistory
 		return false
 	}
 	hasLostLease := now.NoLease || now.Epoch > 0 // LeaseLost is about to be called
-	if hasLostLease || c.isRemote && !strings.HasSuffix(j.restore, RestoreMonitor) {
+	if hasLostLease || c.isRemote && !j.restores(RestoreMonitor) {
 		return false
 	}
 	failure := probe
@@ -45,7 +43,7 @@ func (c *Core) reportMissedFailure(r *resource, j *job) {
 	c.report(ophistory.Result{Op: j.op, CallID: j.callID, Outcome: ophistory.Outcome{Status: cib.ExecCancelled}})
 }
 
-// ClientLost tells the core of a remote node that its monitors are about to be cancelled, because the connection has ended.
+// ClientLost tells the core of a remote node that its monitors may be cancelled, because the connection has ended.
 func (c *Core) ClientLost() {
 	for _, r := range c.resources {
 		if r.entry.Monitor != nil {

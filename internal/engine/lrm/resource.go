@@ -39,8 +39,8 @@ type resource struct {
 	isConnected bool
 	// hasRejoined is true from when the record is submitted until the next result; see restoreHistory.
 	hasRejoined bool
-	// interruptedMonitor is the Entry.Monitor of the previous daemon or connection, until the next result of a one-time
-	// operation or the loss of the lease.
+	// interruptedMonitor is the Entry.Monitor of the previous daemon or connection, until the next result or the loss of
+	// the lease.
 	interruptedMonitor *ophistory.Op
 	// historyHasFailure is true if that history has a last failure of any operation; see followExpiry.
 	historyHasFailure bool
@@ -63,7 +63,7 @@ type job struct {
 
 	// notificationID is the notification.IDAttr that has been removed from op, or "".
 	notificationID string
-	restore        string // the RestoreAttr that has been removed from op, or ""
+	restore        []string // the items of the RestoreAttr that has been removed from op
 
 	adopted    bool // an earlier daemon started the agent
 	unkillable bool // the result has been reported, but the agent's processes are still running

@@ -12,25 +12,32 @@ import (
 // RestoreAttr is an attribute of a probe on a remote node whose history the cluster has just erased. The agent does not get it.
 const RestoreAttr = "CRM_meta_gpcs_restore"
 
-// The values of RestoreAttr.
+// The value of RestoreAttr is a comma-separated list of these items.
 const (
+	// RestoreFailure requests the last failure. It implies that the interruption was brief.
 	RestoreFailure = "failure"
-	RestoreAll     = "failure,parameters"
-	// RestoreMonitor may follow either value. A resource that was being monitored has then failed if the probe does not find it.
-	RestoreMonitor = ",monitor"
+	// RestoreParameters requests the parameters with which the resource runs. Without RestoreFailure, it applies only to a
+	// resource that was being monitored when the connection ended. An administrator may have restarted any other.
+	RestoreParameters = "parameters"
+	// RestoreMonitor makes a resource that was being monitored fail if the probe does not find it.
+	RestoreMonitor = "monitor"
 )
 
-// takeRestoreRequest removes RestoreAttr from a job. A probe on a remote node that lacks the attribute follows a
-// cleanup, a fencing or a long absence, and clears the failure.
+// takeRestoreRequest removes RestoreAttr from a job. A probe on a remote node that does not request the failure follows a
+// cleanup, a fencing or a long absence, and clears it.
 func (c *Core) takeRestoreRequest(r *resource, j *job) {
 	if !c.isRemote || !j.op.Probe() {
 		return
 	}
-	if j.restore = j.op.Attr(RestoreAttr); j.restore == "" {
-		c.clearFailure(r)
+	if j.restore = strings.Split(j.op.Attr(RestoreAttr), ","); !j.restores(RestoreFailure) {
+		if c.clearFailure(r); r.interruptedMonitor == nil {
+			j.restore = nil
+		}
 	}
 	j.op.Attrs = withoutAttr(j.op.Attrs, RestoreAttr)
 }
+
+func (j *job) restores(item string) bool { return slices.Contains(j.restore, item) }
 
 func withoutAttr(attrs []value.Attr, name string) []value.Attr {
 	return slices.DeleteFunc(slices.Clone(attrs), func(a value.Attr) bool { return a.Name == name })
@@ -39,12 +46,12 @@ func withoutAttr(attrs []value.Attr, name string) []value.Attr {
 // restoreHistory adds to the first result after a join what the DC has erased and no probe can find: the last failure, and the
 // parameters with which the resource runs. The cluster then still applies a change of the parameters.
 func (c *Core) restoreHistory(r *resource, j *job, res *ophistory.Result) {
-	if !r.hasRejoined && j.restore == "" || res.Op.IntervalMS > 0 || res.Op.Operation == ophistory.Notify || res.Status == cib.ExecCancelled {
+	if !r.hasRejoined && j.restore == nil || res.Op.IntervalMS > 0 || res.Op.Operation == ophistory.Notify || res.Status == cib.ExecCancelled {
 		return
 	}
 	e := r.entry
 	r.hasRejoined, res.Recovered = false, e.Recovered
-	if j.restore != "" { // a member reports the failure in its record
+	if j.restores(RestoreFailure) { // a member reports the failure in its record
 		res.Unrecovered = e.unrecovered()
 	}
 	if !res.Op.Probe() || !active(res.Outcome) || e.Last == nil || e.Released || !c.mayRestoreParameters(r, j) {
@@ -62,7 +69,7 @@ func (c *Core) restoreHistory(r *resource, j *job, res *ophistory.Result) {
 // the parameters of a start, in the result of a probe, for a change.
 func (c *Core) mayRestoreParameters(r *resource, j *job) bool {
 	if c.isRemote || c.doc == nil {
-		return strings.HasPrefix(j.restore, RestoreAll)
+		return j.restores(RestoreParameters)
 	}
 	primitive, _, _ := strings.Cut(r.rsc.ID, ":")
 	return !c.config().HasActionParameters(primitive)

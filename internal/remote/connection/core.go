@@ -70,11 +70,13 @@ type link struct {
 	// joined is true once a CIB has shown the node as not fenced while this connection was up. Only then does a fenced
 	// mark in the CIB apply to this connection rather than to an earlier one.
 	joined bool
-	// lostHistory is true if this connection has made the cluster erase the history of a node that kept running.
+	// lostHistory is true if this connection has made the cluster erase the history of a node that runs "gpcsd remote".
 	lostHistory bool
+	// keptRunning is true if that daemon is known to have run through a brief interruption without a fencing.
+	keptRunning bool
 	// isReopened is true if a probe has opened this connection; see Inherit. The node has then never counted as lost.
 	isReopened bool
-	// erased is the node_state before that, or nil if the CIB had none.
+	// erased is the node_state before the history was erased, or nil if the CIB had none.
 	erased *cib.Element
 	// broken is the error with which the connection was lost, or nil. Recurring monitors fail with it until a start,
 	// stop or probe clears it.

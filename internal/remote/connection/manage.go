@@ -216,9 +216,8 @@ func (c *Core) registered(now time.Time, l *link, m *cib.Element) {
 	if t.op.Operation == ophistory.MigrateFrom {
 		out.ConnectionChange = c.connectionChangeAfterMove(l.node, m, now.Sub(t.began))
 	}
-	l.lostHistory = mayRestore && out.ConnectionChange == ophistory.Rejoined && out.RemoteProgress.Daemon != "" &&
-		!out.RemoteProgress.IsRecorded(c.doc, l.node)
-	l.isReopened = t.op.Probe()
+	l.lostHistory = out.ConnectionChange != ophistory.Unchanged && out.RemoteProgress.Daemon != "" && !out.RemoteProgress.IsRecorded(c.doc, l.node)
+	l.keptRunning, l.isReopened = mayRestore && out.ConnectionChange == ophistory.Rejoined, t.op.Probe()
 	if l.erased = nil; l.lostHistory && c.doc != nil {
 		l.erased = cib.NodeState(c.doc, l.node)
 	}

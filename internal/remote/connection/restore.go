@@ -13,9 +13,9 @@ import (
 	"gpcs/internal/engine/lrm"
 )
 
-// If a remote node has run operations that the CIB lacks, its history is erased when it is connected again. After a brief
-// interruption, such as a restart of gpcsd on the router, the first probe of each resource asks "gpcsd remote" for what no
-// probe can find: the parameters with which the resource runs, and its last failure. pacemaker-remoted ignores the request.
+// If a remote node has run operations that the CIB lacks, its history is erased when it is connected again. The first probe
+// of each resource then asks "gpcsd remote" for what no probe can find: the parameters with which the resource runs and,
+// after a brief interruption such as a restart of gpcsd on the router, its last failure.
 
 // briefInterruption is the longest interruption after which the history is restored. After a longer one, an administrator may
 // have repaired or restarted the resources.
@@ -32,14 +32,17 @@ func (c *Core) withRestoreRequest(l *link, op ophistory.Op) ophistory.Op {
 	if !l.lostHistory || l.resources[op.Rsc.ID] != nil && l.resources[op.Rsc.ID].rsc.ID != "" || !op.Probe() {
 		return op
 	}
-	what := lrm.RestoreAll
-	if primitive, _, _ := strings.Cut(op.Rsc.ID, ":"); c.doc == nil || option.NewReader(c.doc).HasActionParameters(primitive) {
-		what = lrm.RestoreFailure
+	var items []string
+	if l.keptRunning {
+		items = append(items, lrm.RestoreFailure)
 	}
-	if l.isReopened {
-		what += lrm.RestoreMonitor
+	if l.keptRunning && l.isReopened {
+		items = append(items, lrm.RestoreMonitor)
 	}
-	op.Attrs = append(slices.Clone(op.Attrs), value.Attr{Name: lrm.RestoreAttr, Value: what})
+	if primitive, _, _ := strings.Cut(op.Rsc.ID, ":"); c.doc != nil && !option.NewReader(c.doc).HasActionParameters(primitive) {
+		items = append(items, lrm.RestoreParameters)
+	}
+	op.Attrs = append(slices.Clone(op.Attrs), value.Attr{Name: lrm.RestoreAttr, Value: strings.Join(items, ",")})
 	return op
 }
 
