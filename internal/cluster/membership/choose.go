@@ -302,6 +302,8 @@ func (c *Core) shouldDelayProposal(want []Peer) bool {
 		return c.mismatchTicks() < c.memberTicks()
 	case slices.ContainsFunc(c.members(), func(m Peer) bool { return m != c.cfg.Self && !c.isReachable(m.ID) }):
 		return false // the lost member's resources must be recovered
+	case slices.ContainsFunc(want, c.awaitsOwnMembers):
+		return c.mismatchTicks() < c.toleranceTicks()+reconnectTicks
 	}
 	// Wait briefly for the hellos of new and returning nodes, so that they all join in one view change.
 	expected := 1
@@ -311,6 +313,21 @@ func (c *Core) shouldDelayProposal(want []Peer) bool {
 		}
 	}
 	return len(want) < expected && c.mismatchTicks() < c.responseTicks()
+}
+
+// awaitsOwnMembers reports whether p is outside this node's view, and has lost a DC that other members of its view still
+// follow. A view with p but without them could cost p its quorum.
+func (c *Core) awaitsOwnMembers(p Peer) bool {
+	if p == c.cfg.Self || slices.Contains(c.members(), p) {
+		return false
+	}
+	h := c.peers[p.ID].hello
+	for other := range c.reachablePeers() {
+		if o := other.hello; o != nil && h.DC == 0 && o.DC != 0 && o.Ballot == h.Ballot && reaches(h, other.Peer) && !c.isReachable(o.DC) {
+			return true
+		}
+	}
+	return false
 }
 
 func (c *Core) isResponsive(p *peer) bool { return p.skipUntilTick <= c.nowTick && !c.unresponsive(p) }
