@@ -1,12 +1,17 @@
 package e2e
 
 import (
+	"errors"
+	"fmt"
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
+	"gpcs/internal/daemon/crashloop"
 	"gpcs/test/failover"
 	"gpcs/test/tier"
+	"gpcs/test/wait"
 )
 
 // After a failed promotion, the pgsql agent either elects the target again or leaves no instance that may be promoted.
@@ -80,4 +85,33 @@ func TestPostgreSQL_FailedSwitchoverPrintsWorkingAdvice(t *testing.T) {
 	t.Log("the administrator goes back to the old primary")
 	source, _, advice = fail("10s", true)
 	follow(advice, "To go back", source)
+}
+
+// The other nodes promote a standby at once. The agent would retry the demotion forever, and would skip the stop if it got no
+// meta attributes.
+func TestPostgreSQL_CrashLoopStopsThePrimary(t *testing.T) {
+	tier.Full(t) // runs alone, because three database servers need all the CPU time
+	d, written := newPostgreSQL(t), 0
+	more := func() error {
+		written++
+		return d.write(written)
+	}
+	eventually(t, more)
+	primary, standby := sh(t, d.Cluster, "node1", "crm_resource --resource vip --locate --quiet"), d.awaitSynchronousStandby(t)
+	sh(t, d.Cluster, primary, "pcs status wait 60")
+	sh(t, d.Cluster, primary, fmt.Sprintf("truncate --size=%d /run/gpcs/unsettled-starts; %s", crashloop.MaxCrashes, killGpcsd))
+	// The server waits for its standbys, which used the virtual IP, until the agent uses force.
+	err := wait.Poll(3*stepTimeout, time.Second, func() error {
+		if r := runOn(t, d.Cluster, primary, "sh", "-c", "pgrep -ax postgres || ls /srv/pg/postmaster.pid"); r.Code == 0 {
+			return errors.New("the old primary has not shut down:\n" + r.Stdout)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, more)
+	if err := d.checkRows(standby); err != nil {
+		t.Fatal(err)
+	}
 }
