@@ -75,9 +75,7 @@ func newEngine(d *daemon, doc *cib.Document) *engine {
 	e.router = newRouter(e)
 	e.executor.router = e.router
 	e.executor.restore()
-	if d.h.w.opt.Stress || d.h.w.opt.Workloads || d.h.w.script != nil {
-		e.documentChanged() // otherwise the controller would wait for a CIB change, and the clients may have stopped
-	}
+	e.documentChanged() // the daemon also passes on its initial CIB
 	return e
 }
 
