@@ -181,11 +181,17 @@ func (c *Cluster) Run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	// The node stays a member during its last writes. On a slow disk, they could use up the tolerance of a restart.
 	member, endMembership := context.WithCancel(context.WithoutCancel(ctx))
+	saving, endSaving := context.WithCancel(context.WithoutCancel(ctx))
 	g.Go(func() error {
 		defer endMembership()
-		(&saver{c: c, hangTimeout: diskHangTimeout}).run(ctx)
-		if c.opt.LastWork != nil {
-			c.opt.LastWork()
+		(&saver{c: c, hangTimeout: diskHangTimeout}).run(saving)
+		return nil
+	})
+	g.Go(func() error {
+		defer endSaving()
+		<-ctx.Done()
+		if c.opt.BeforeStop != nil {
+			c.opt.BeforeStop()
 		}
 		return nil
 	})

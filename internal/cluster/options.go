@@ -112,8 +112,8 @@ type Options struct {
 	// ReleaseVirtualIPs is called by the heartbeat thread when this node loses its lease. It must remove the virtual
 	// IPs without blocking on anything else. State reports the loss shortly afterwards. It may be nil.
 	ReleaseVirtualIPs func()
-	// LastWork is called when Run is about to end. The heartbeats continue until it has returned. It may be nil.
-	LastWork func()
+	// BeforeStop is called when Run is about to end. The node stays a member until it has returned. It may be nil.
+	BeforeStop func()
 	// OnConfigMismatch is called repeatedly while another node uses a different configuration, because this node may
 	// have missed a change of its own files. It runs in the loop, so it must not wait for the Cluster. If it is nil,
 	// different configurations are not reported.

@@ -104,7 +104,7 @@ func (i *instance) newCluster(d *Daemon, in startInput, events *queue.Queue[any]
 		Status: runstatus.Load(n.root, i.log), Departed: i.fencing.service.RestoreDeparted(in.cib.Doc),
 		Schema: version.Schema, FeatureSet: version.Features, Machine: n.machine,
 		Dial: d.dial, Receive: i.receive, OnConfigMismatch: d.reloadInBackground, OnEvent: events.Put,
-		LastWork:          func() { i.reporting.alerts.Drain() },
+		BeforeStop:        func() { i.reporting.alerts.Drain() },
 		ReleaseVirtualIPs: func() { releaseVirtualIPs(i.cluster.Document(), i.node.name, i.resources.runner) }})
 }
 
