@@ -302,7 +302,7 @@ func (c *Core) shouldDelayProposal(want []Peer) bool {
 		return c.mismatchTicks() < c.memberTicks()
 	case slices.ContainsFunc(c.members(), func(m Peer) bool { return m != c.cfg.Self && !c.isReachable(m.ID) }):
 		return false // the lost member's resources must be recovered
-	case slices.ContainsFunc(want, c.awaitsOwnMembers):
+	case slices.ContainsFunc(want, c.hasLostDCFirst):
 		return c.mismatchTicks() < c.toleranceTicks()+reconnectTicks
 	}
 	// Wait briefly for the hellos of new and returning nodes, so that they all join in one view change.
@@ -315,15 +315,16 @@ func (c *Core) shouldDelayProposal(want []Peer) bool {
 	return len(want) < expected && c.mismatchTicks() < c.responseTicks()
 }
 
-// awaitsOwnMembers reports whether p is outside this node's view, and has lost a DC that other members of its view still
-// follow. A view with p but without them could cost p its quorum.
-func (c *Core) awaitsOwnMembers(p Peer) bool {
-	if p == c.cfg.Self || slices.Contains(c.members(), p) {
+// hasLostDCFirst reports whether p is in another view, and has lost a DC that other members of that view still follow. A view
+// with p but without them could cost p its quorum.
+func (c *Core) hasLostDCFirst(p Peer) bool {
+	if p == c.cfg.Self || slices.Contains(c.members(), p) || c.peers[p.ID].hello.DC != 0 {
 		return false
 	}
 	h := c.peers[p.ID].hello
 	for other := range c.reachablePeers() {
-		if o := other.hello; o != nil && h.DC == 0 && o.DC != 0 && o.Ballot == h.Ballot && reaches(h, other.Peer) && !c.isReachable(o.DC) {
+		sharesView := other.hello != nil && other.hello.Ballot == h.Ballot && reaches(h, other.Peer)
+		if sharesView && other.hello.DC != 0 && !c.isReachable(other.hello.DC) {
 			return true
 		}
 	}
