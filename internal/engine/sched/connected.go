@@ -149,8 +149,8 @@ func (ws *workspace) connectFailedOrOverdue(n *node) bool {
 }
 
 // mayHideResources reports whether n is a guest node that may run resources unknown to the cluster. That is the case if
-// n will not be probed, and its history may be incomplete, for example after all daemons have restarted. The guest's
-// container may still be running, so starts must wait until the container is known to be stopped.
+// n cannot be probed, because its container is stopped or stopping. The container may still be running, for example after
+// all daemons have restarted. A resource without history on n must therefore wait until it is known to be stopped.
 func (ab *actionBuilder) mayHideResources(n *node) bool {
 	container := n.launcher()
 	return ab.nativeRules() && container != nil && !n.InBundle &&
