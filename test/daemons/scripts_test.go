@@ -84,3 +84,43 @@ func TestPowerLoss_RemoteNodeGetsChangedParameter(t *testing.T) {
 		c.settle()
 	})
 }
+
+// An administrator stops a service on a remote node in maintenance. Its connection has moved since its last monitor.
+func TestRestart_StopInMaintenanceIsNoFailure(t *testing.T) {
+	pause := func(*session) { time.Sleep(monitorInterval) }
+	simulate(t, newTrace(t), layout{members: 2, remote: true}, 1, func(c *cluster) {
+		c.settle()
+		for _, e := range []event{command("resource update solo op monitor interval=60s on-fail=block"), pause, command("resource ban far node1"),
+			pause, setMaintenance(true), pause, crashService("solo", false)} {
+			e(&session{cluster: c, on: c.nodes[0]})
+		}
+		c.restartMembers()
+		setMaintenance(false)(&session{cluster: c, on: c.nodes[0]})
+		c.settle()
+	})
+}
+
+func TestRestart_BlockedResourceOnRemoteNodeStaysBlocked(t *testing.T) {
+	simulate(t, newTrace(t), layout{members: 2, remote: true}, 1, func(c *cluster) {
+		s := &session{cluster: c, on: c.nodes[0]}
+		command("resource update solo op monitor interval=60s on-fail=block")(s)
+		c.settle()
+		crashService("solo", false)(s)
+		c.locked(func() { c.calls = nil })
+		c.restartMembers()
+		c.restartMembers()
+		c.locked(func() {
+			if len(c.calls) > 0 {
+				c.violateLocked("calls = %v, want none", c.calls)
+			}
+		})
+	})
+}
+
+// restartMembers restarts all daemons, and gives the cluster time to react.
+func (c *cluster) restartMembers() {
+	for _, n := range c.nodes[:c.members] {
+		c.restart(n, false)
+	}
+	time.Sleep(2 * monitorInterval)
+}

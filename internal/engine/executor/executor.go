@@ -212,9 +212,9 @@ func (e *Executor) LeaseLost() {
 	e.step(func(c *lrm.Core, _ lrm.Now) []lrm.Effect { c.LeaseLost(); return nil })
 }
 
-// ClientLost records that the connection to this remote node has ended; see lrm.Core.ClientLost.
-func (e *Executor) ClientLost() {
-	e.step(func(c *lrm.Core, _ lrm.Now) []lrm.Effect { c.ClientLost(); return nil })
+// SnapshotMonitors notes which resources of this remote node are being monitored; see lrm.Core.SnapshotMonitors.
+func (e *Executor) SnapshotMonitors() {
+	e.step(func(c *lrm.Core, _ lrm.Now) []lrm.Effect { c.SnapshotMonitors(); return nil })
 }
 
 // Recheck probes the withdrawn resources. Call it when the node has regained its lease.

@@ -7,48 +7,83 @@ import (
 
 // A service can crash between its last monitor and the probe that follows a restart of gpcsd. The scheduler would take the
 // result of that probe for a cleanly stopped resource, and start it without a stop, a fail count or its on-fail action.
+//
+// If the probe finds nothing, the interrupted monitor therefore runs once more and decides. The probe alone is no evidence of
+// a failure: the agent dnsupdate reports "not running" to every probe.
 
-// recordMissedFailure handles the first result of a resource whose monitor was interrupted. If that is a probe that does not
-// find the resource, it records a failure of the monitor, and returns true.
-func (c *Core) recordMissedFailure(now Now, r *resource, j *job, probe ophistory.Result) bool {
-	monitor, e := r.interruptedMonitor, r.entry
-	if probe.Op.Operation == ophistory.Notify || probe.Status == cib.ExecCancelled || j.recurring != nil && j.recurring.cancelled {
-		return false
+// trackMonitor updates Entry.Monitor and resource.interruptedMonitor after a job has finished.
+func (c *Core) trackMonitor(r *resource, j *job, res ophistory.Result) {
+	isCancelled := res.Status == cib.ExecCancelled || j.recurring != nil && j.recurring.cancelled
+	if c.closed || isCancelled || res.Op.Operation == ophistory.Notify {
+		return
 	}
-	if r.interruptedMonitor = nil; len(r.recurring) == 0 && !c.closed {
+	r.interruptedMonitor = nil
+	if e := r.entry; len(r.recurring) == 0 {
 		c.forgetMonitor(r)
+	} else if j.recurring != nil && e.Active && e.Monitor == nil && worksInExpectedRole(res) {
+		e.Monitor = &j.recurring.op
+		c.save(r, e)
 	}
-	if monitor == nil || !probe.Op.Probe() || !notRunning(probe.Outcome) || e.Last == nil || e.Failure != nil || e.Released {
+}
+
+func (c *Core) forgetMonitor(r *resource) {
+	if e := r.entry; e.Monitor != nil {
+		e.Monitor = nil
+		c.save(r, e)
+	}
+}
+
+// mustBeActive reports whether the resource that a probe looks for was being monitored, and cannot have been recovered elsewhere.
+func (c *Core) mustBeActive(now Now, r *resource, probe *job) bool {
+	e := r.entry
+	hasKeptLease := !now.NoLease && now.Epoch == 0 // the virtual IPs are withdrawn before LeaseLost is called
+	return r.interruptedMonitor != nil && e.Last != nil && e.Failure == nil && !e.Released && hasKeptLease &&
+		(!c.isRemote || probe.restores(RestoreMonitor))
+}
+
+// rerunMonitor runs the interrupted monitor if a probe has not found the resource, and reports whether it did.
+func (c *Core) rerunMonitor(now Now, r *resource, j *job, out ophistory.Outcome) bool {
+	if c.closed || !j.op.Probe() || !notRunning(out) || !c.mustBeActive(now, r, j) {
 		return false
 	}
-	hasLostLease := now.NoLease || now.Epoch > 0 // LeaseLost is about to be called
-	if hasLostLease || c.isRemote && !j.restores(RestoreMonitor) {
-		return false
-	}
-	failure := probe
-	failure.Op = *monitor
-	c.out = append(c.out, Ran{failure})
-	c.recordResult(r, j, failure)
+	j.firstOutcome, j.monitor = &out, r.interruptedMonitor
+	c.run(r, j, *j.monitor)
 	return true
 }
 
-// reportMissedFailure reports the failure that recordMissedFailure has recorded. It cancels the probe, whose entry would
-// replace that failure.
-func (c *Core) reportMissedFailure(r *resource, j *job) {
+// finishRerun completes a probe with the outcome of rerunMonitor.
+func (c *Core) finishRerun(now Now, r *resource, j *job, out ophistory.Outcome) {
+	failure := j.result(now, out)
+	failure.Op = *j.monitor
+	switch {
+	case out.Status == cib.ExecCancelled || worksInExpectedRole(failure):
+		c.finish(now, r, j, out)
+		return
+	case !c.mustBeActive(now, r, j):
+		c.finish(now, r, j, *j.firstOutcome)
+		return
+	}
+	c.out = append(c.out, Ran{failure})
+	c.recordResult(r, j, failure)
+	if c.isRemote {
+		c.finish(now, r, j, *j.firstOutcome) // restoreHistory adds the failure
+		return
+	}
+	c.trackMonitor(r, j, failure)
 	r.hasRejoined = false
 	for _, res := range r.entry.unrecovered() {
 		res.IsRepeated = res.Op.IntervalMS == 0
 		c.report(res)
 	}
+	// The entry of a completed probe would replace the failure.
 	c.report(ophistory.Result{Op: j.op, CallID: j.callID, Outcome: ophistory.Outcome{Status: cib.ExecCancelled}})
 }
 
-// ClientLost tells the core of a remote node that its monitors may be cancelled, because the connection has ended.
-func (c *Core) ClientLost() {
+// SnapshotMonitors notes which resources of a remote node are being monitored. Call it when the cluster's connection ends or is
+// replaced, before the monitors are cancelled.
+func (c *Core) SnapshotMonitors() {
 	for _, r := range c.resources {
-		if r.entry.Monitor != nil {
-			r.interruptedMonitor = r.entry.Monitor
-		}
+		r.interruptedMonitor = r.entry.Monitor
 	}
 }
 
@@ -57,12 +92,5 @@ func (c *Core) ClientLost() {
 func (c *Core) LeaseLost() {
 	for _, r := range c.resources {
 		r.interruptedMonitor = nil
-	}
-}
-
-func (c *Core) forgetMonitor(r *resource) {
-	if e := r.entry; e.Monitor != nil {
-		e.Monitor = nil
-		c.save(r, e)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/value"
@@ -14,6 +15,8 @@ func TestCore_ProbeAfterRestartFindsNothing(t *testing.T) {
 	nothing := func(*testNode) {}
 	cancel := dbOp(ophistory.Cancel)
 	cancel.IntervalMS, cancel.Attrs = 10000, []value.Attr{{Name: "CRM_meta_operation", Value: ophistory.Monitor}}
+	second := dbOp(ophistory.Monitor)
+	second.IntervalMS = 20000
 	for _, c := range []struct {
 		name          string
 		before, after func(*testNode) // the restart
@@ -25,6 +28,13 @@ func TestCore_ProbeAfterRestartFindsNothing(t *testing.T) {
 		{"monitor cancelled for maintenance", func(n *testNode) { n.request(cancel) }, nothing, stopped},
 		{"clean departure", func(n *testNode) { n.apply(n.core.Left(n.now)) }, nothing, stopped},
 		{"stopped", func(n *testNode) { n.run("stop", 0) }, nothing, stopped},
+		{"the remaining one of two monitors", func(n *testNode) {
+			n.request(second)
+			n.end(ophistory.Outcome{})
+			n.request(cancel)
+			n.wait(20 * time.Second)
+			n.end(ophistory.Outcome{})
+		}, nothing, strings.Replace(failed, "10000", "20000", 1)},
 		{"lease lost", nothing, func(n *testNode) { n.core.LeaseLost() }, stopped},
 		{"virtual IPs withdrawn", nothing, func(n *testNode) { n.now.Epoch++ }, stopped},
 		{"an earlier probe has found it", nothing, func(n *testNode) { n.run("probe", 0) }, stopped},
@@ -40,6 +50,9 @@ func TestCore_ProbeAfterRestartFindsNothing(t *testing.T) {
 			c.after(n)
 			n.results = nil
 			n.run("probe", ophistory.RCNotRunning)
+			for len(n.runs) > 0 {
+				n.end(ophistory.Outcome{RC: ophistory.RCNotRunning})
+			}
 			var got []string
 			for _, r := range n.results {
 				got = append(got, fmt.Sprint(r.Op.Key(), " rc=", r.RC))
@@ -47,9 +60,26 @@ func TestCore_ProbeAfterRestartFindsNothing(t *testing.T) {
 			if text := strings.Join(got, ", "); text != c.want {
 				t.Errorf("results = %s, want %s", text, c.want)
 			}
-			if isRecorded := n.saved.Failure != nil && n.saved.Active; isRecorded != (c.want == failed) {
-				t.Errorf("entry = %+v, want a failure: %t", n.saved, c.want == failed)
+			if isRecorded := n.saved.Failure != nil && n.saved.Active; isRecorded != (c.want != stopped) {
+				t.Errorf("entry = %+v, want a failure: %t", n.saved, c.want != stopped)
 			}
 		})
+	}
+}
+
+// The agent dnsupdate reports "not running" to every probe.
+func TestCore_MonitorOverrulesProbeAfterRestart(t *testing.T) {
+	n := newTestNode(t)
+	n.run("start", 0)
+	n.run("monitor", 0)
+	n.restart()
+	n.join()
+	n.run("probe", ophistory.RCNotRunning)
+	if len(n.runs) != 1 || n.runs[0].Op.IntervalMS == 0 {
+		t.Fatalf("runs = %+v, want the monitor", n.runs)
+	}
+	n.end(ophistory.Outcome{})
+	if len(n.results) != 1 || !n.results[0].Op.Probe() || n.results[0].RC != ophistory.RCOK || n.saved.Failure != nil {
+		t.Errorf("results = %+v and failure = %+v, want only a probe that has found the resource", n.results, n.saved.Failure)
 	}
 }

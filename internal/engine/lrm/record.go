@@ -234,14 +234,10 @@ func (c *Core) recordResult(r *resource, j *job, res ophistory.Result) {
 	case res.Op.Probe():
 		e.addProbe(res)
 	case res.Op.IntervalMS > 0:
-		if res.Failed() || e.Failure != nil && e.Failure.Op.Key() == res.Op.Key() {
-			e.addMonitor(res)
-		} else if e.Monitor != nil || !e.Active {
+		if !res.Failed() && (e.Failure == nil || e.Failure.Op.Key() != res.Op.Key()) {
 			return
 		}
-		if e.Monitor == nil && !res.Failed() && active(res.Outcome) {
-			e.Monitor = &res.Op
-		}
+		e.addMonitor(res)
 	default:
 		e.addAction(res)
 	}

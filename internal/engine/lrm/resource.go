@@ -56,9 +56,10 @@ type job struct {
 	recurring *recurring // set for runs of a recurring operation
 	id        int        // Run.ID of the latest run
 	began     Now
-	// firstOutcome is the outcome of a probe that found the resource stopped and is being repeated with the parameters
-	// retryAttrs. It is nil for all other jobs; see retryProbe.
+	// firstOutcome is the outcome of a probe that found the resource stopped and is being repeated, either with the
+	// parameters retryAttrs or as monitor. It is nil for all other jobs; see retryProbe and rerunMonitor.
 	firstOutcome *ophistory.Outcome
+	monitor      *ophistory.Op
 	retryAttrs   []value.Attr
 
 	// notificationID is the notification.IDAttr that has been removed from op, or "".
@@ -155,11 +156,17 @@ func (c *Core) Ended(now Now, id int, out ophistory.Outcome) []Effect {
 	case j.adopted && out.Status == cib.ExecCancelled && !c.closed:
 		c.adoptedWithoutAgent(now, r, j)
 		return c.advance(now)
-	case j.firstOutcome != nil:
-		c.finish(now, r, j, j.probeOutcome(out))
-	case c.retryProbe(r, j, out):
+	case j.monitor != nil:
+		c.finishRerun(now, r, j, out)
+	case j.firstOutcome == nil && c.retryProbe(r, j, out):
 		return c.advance(now)
 	default:
+		if j.firstOutcome != nil {
+			out = j.probeOutcome(out)
+		}
+		if c.rerunMonitor(now, r, j, out) {
+			return c.advance(now)
+		}
 		c.finish(now, r, j, out)
 	}
 	r.running = nil
@@ -169,12 +176,7 @@ func (c *Core) Ended(now Now, id int, out ophistory.Outcome) []Effect {
 
 // finish completes a job. If the cluster needs the result, finish records and reports it.
 func (c *Core) finish(now Now, r *resource, j *job, out ophistory.Outcome) {
-	res := ophistory.Result{Op: j.op, Outcome: out, CallID: j.callID, ExecMS: now.Sub(j.began.Time).Milliseconds(),
-		QueueMS: max(0, j.began.Sub(j.due).Milliseconds()), RunAt: j.began.Unix(), RCChange: j.began.Unix()}
-	if c.recordMissedFailure(now, r, j, res) && !c.isRemote { // a remote node adds the failure to the result of the probe
-		c.reportMissedFailure(r, j)
-		return
-	}
+	res := j.result(now, out)
 	c.restoreHistory(r, j, &res)
 	r.updateParams(res)
 	if j.op.Probe() && notRunning(out) {
@@ -185,9 +187,17 @@ func (c *Core) finish(now Now, r *resource, j *job, out ophistory.Outcome) {
 	report := j.recurring == nil || c.finishRecurringRun(now, r, j.recurring, &res, c.causedByWithdrawal(r, out, now.Epoch != j.began.Epoch))
 	c.out = append(c.out, Ran{res})
 	if report {
-		c.recordResult(r, j, res)
+		if len(res.Unrecovered) == 0 { // otherwise the cluster gets the failure instead of this probe
+			c.recordResult(r, j, res)
+		}
 		c.report(res)
 	}
+	c.trackMonitor(r, j, res)
+}
+
+func (j *job) result(now Now, out ophistory.Outcome) ophistory.Result {
+	return ophistory.Result{Op: j.op, Outcome: out, CallID: j.callID, ExecMS: now.Sub(j.began.Time).Milliseconds(),
+		QueueMS: max(0, j.began.Sub(j.due).Milliseconds()), RunAt: j.began.Unix(), RCChange: j.began.Unix()}
 }
 
 func notRunning(out ophistory.Outcome) bool {

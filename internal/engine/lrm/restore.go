@@ -19,7 +19,7 @@ const (
 	// RestoreParameters requests the parameters with which the resource runs. Without RestoreFailure, it applies only to a
 	// resource that was being monitored when the connection ended. An administrator may have restarted any other.
 	RestoreParameters = "parameters"
-	// RestoreMonitor makes a resource that was being monitored fail if the probe does not find it.
+	// RestoreMonitor requests a last run of the interrupted monitor if the probe finds nothing; see rerunMonitor.
 	RestoreMonitor = "monitor"
 )
 
@@ -29,8 +29,10 @@ func (c *Core) takeRestoreRequest(r *resource, j *job) {
 	if !c.isRemote || !j.op.Probe() {
 		return
 	}
-	if j.restore = strings.Split(j.op.Attr(RestoreAttr), ","); !j.restores(RestoreFailure) {
-		if c.clearFailure(r); r.interruptedMonitor == nil {
+	j.restore = strings.FieldsFunc(j.op.Attr(RestoreAttr), func(c rune) bool { return c == ',' })
+	if !j.restores(RestoreFailure) {
+		c.clearFailure(r)
+		if r.interruptedMonitor == nil {
 			j.restore = nil
 		}
 	}
@@ -46,7 +48,7 @@ func withoutAttr(attrs []value.Attr, name string) []value.Attr {
 // restoreHistory adds to the first result after a join what the DC has erased and no probe can find: the last failure, and the
 // parameters with which the resource runs. The cluster then still applies a change of the parameters.
 func (c *Core) restoreHistory(r *resource, j *job, res *ophistory.Result) {
-	if !r.hasRejoined && j.restore == nil || res.Op.IntervalMS > 0 || res.Op.Operation == ophistory.Notify || res.Status == cib.ExecCancelled {
+	if !r.hasRejoined && len(j.restore) == 0 || res.Op.IntervalMS > 0 || res.Op.Operation == ophistory.Notify || res.Status == cib.ExecCancelled {
 		return
 	}
 	e := r.entry

@@ -103,8 +103,10 @@ func (h *Host) removeClient(c *client) {
 	}
 	c.removed = true
 	close(c.out)
-	if !slices.ContainsFunc(h.clients, func(c *client) bool { return c.registered }) {
-		h.exec.ClientLost()
+	if !h.hasRegisteredClient() {
+		if c.registered {
+			h.exec.SnapshotMonitors()
+		}
 		h.orders.LastClientGone()
 	}
 	h.signalChange()
@@ -120,4 +122,9 @@ func (c *client) disconnectReason(err error) string {
 		return "connection closed by the cluster"
 	}
 	return err.Error()
+}
+
+// hasRegisteredClient reports whether a cluster node is connected. The caller must hold h.mu.
+func (h *Host) hasRegisteredClient() bool {
+	return slices.ContainsFunc(h.clients, func(c *client) bool { return c.registered })
 }

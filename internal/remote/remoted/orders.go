@@ -54,7 +54,9 @@ func (h *Host) register(c *client, m *cib.Element) {
 		c.send(wire.Reply(m, wire.OtherProtocol, wire.Version, wire.Protocol))
 		return
 	}
-	h.exec.ClientLost() // this client may replace one whose loss has not been noticed
+	if h.hasRegisteredClient() { // its loss may not have been noticed
+		h.exec.SnapshotMonitors()
+	}
 	c.registered, c.provider = true, wire.Attr(m, "lrmd_is_ipc_provider") == "true"
 	attrs := []string{"lrmd_clientid", c.id, wire.Version, wire.Protocol, wire.Uptime, strconv.Itoa(int(time.Since(h.startedAt).Seconds()))}
 	attrs = append(attrs, wire.RemoteProgress, ophistory.RemoteProgress{Daemon: h.id, Call: h.orders.LastCall()}.String())
