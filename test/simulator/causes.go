@@ -88,15 +88,19 @@ func (h *host) holdOff() {
 	}
 }
 
-// useCause marks one of the causes of h as used for an action, and reports whether there was one that permits it.
+// useCause marks one of the causes of h as used for an action, and reports whether there was one that permits it. It takes the
+// cause that expires first, so that a condition that still holds remains for a later action.
 func (h *host) useCause(action string, permits func(causeKind) bool) bool {
+	var oldest *cause
 	for _, c := range h.causes.causes {
-		if !c.used[action] && permits(c.kind) {
-			c.used[action] = true
-			return true
+		if !c.used[action] && permits(c.kind) && (oldest == nil || c.heldAt < oldest.heldAt) {
+			oldest = c
 		}
 	}
-	return false
+	if oldest != nil {
+		oldest.used[action] = true
+	}
+	return oldest != nil
 }
 
 // watchCauses evaluates the conditions periodically, and drops the causes that the cluster has dealt with.
