@@ -26,7 +26,7 @@ func (p *Plan) nextRun(d Device) (Run, bool) {
 	r := Run{Seq: p.seq, Node: m, Job: Job{Device: d, Action: p.req.Action, Target: p.req.Target,
 		NeedsHostCheck: d.CanFence(p.req.Target) == Ask && !p.poweringOn}}
 	r.OnlyIfAutomatic, r.OnlyIfOn = onlyIfAutomatic, d.Unfences && slices.Contains(p.req.ExpectOn, d.ID)
-	r.SkipIfOn = r.OnlyIfOn && p.req.IsRepeated && d.hasConclusiveStatus()
+	r.CheckOnly = r.OnlyIfOn && p.req.IsRepeated
 	p.chooseAction(&r)
 	if r.NeedsHostCheck && !a.fullTimeout && d.hasDefaultHostCheckTimeout() {
 		r.HostCheckTimeoutMS = hostCheckTimeout.Milliseconds()

@@ -38,9 +38,9 @@ type Job struct {
 	// OnlyIfOn is true if an unfencing is repeated under running resources. If the device reports the target as off, the
 	// executor does not act, and replies CutOff.
 	OnlyIfOn bool `json:"only_if_on,omitempty"`
-	// SkipIfOn is true if the device has not changed since that earlier unfencing. If it reports the target as on, the executor
-	// does not act either, and replies OK and Unchanged.
-	SkipIfOn bool `json:"skip_if_on,omitempty"`
+	// CheckOnly is true if the device has not changed since that earlier unfencing. The executor then never acts. Unless the
+	// target is off, it replies OK and Unchanged. An agent that is paused with its machine could otherwise undo a later fencing.
+	CheckOnly bool `json:"check_only,omitempty"`
 }
 
 // Run tells the caller to send a job to the member Node. The caller passes Seq and the reply to Plan.HandleReply.
@@ -139,7 +139,7 @@ type Reply struct {
 	PoweredOff bool `json:"powered_off,omitempty"`
 	// CutOff is true if Job.OnlyIfOn prevented an unfencing.
 	CutOff bool `json:"cut_off,omitempty"`
-	// Unchanged is true if Job.SkipIfOn made an unfencing unnecessary.
+	// Unchanged is true if Job.CheckOnly made an unfencing unnecessary.
 	Unchanged bool `json:"unchanged,omitempty"`
 	// Slow is true if the host check (whether the device can fence the target) exceeded Job.HostCheckTimeoutMS.
 	Slow bool `json:"slow,omitempty"`

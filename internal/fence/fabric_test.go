@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 )
 
 func TestCutOffBy_LastsUntilUnfencing(t *testing.T) {
@@ -76,5 +77,23 @@ func TestCutOffBy_IgnoresClockThatStepsBack(t *testing.T) {
 	slices.Reverse(newestFirst)
 	if got, _ := ParseLedger(PrintLedger(newestFirst)); !slices.Equal(got, Records(doc)) {
 		t.Errorf("ParseLedger() = %+v, want the order of the chain", got)
+	}
+}
+
+func TestPlan_RepeatedUnfencingOnlyChecks(t *testing.T) {
+	doc := parseConfig(t, "device san provides=unfencing pcmk_host_list=n1 devices=/dev/sda,/dev/sdb")
+	for _, c := range []struct {
+		name             string
+		expectOn         []string
+		isRepeated, want bool
+	}{
+		{"kept resources", []string{"san"}, true, true},
+		{"no resources", nil, true, false},
+		{"changed device", []string{"san"}, false, false},
+	} {
+		req := Request{Target: "n1", Action: On, TimeoutMS: 1000, Members: []Member{{1, "n1"}}, ExpectOn: c.expectOn, IsRepeated: c.isRepeated}
+		if effects := NewPlan(doc, req).Begin(time.Time{}); len(effects) != 1 || effects[0].(Run).CheckOnly != c.want {
+			t.Errorf("%s: effects = %+v, want one job with CheckOnly = %t", c.name, effects, c.want)
+		}
 	}
 }

@@ -65,7 +65,7 @@ type Request struct {
 	Device, Disks string
 	// ExpectOn lists the devices that must not unfence the target if they report it as off; see Job.OnlyIfOn.
 	ExpectOn []string
-	// IsRepeated is true if the target's latest unfencing used the same devices and parameters; see Job.SkipIfOn.
+	// IsRepeated is true if the target's latest unfencing used the same devices and parameters; see Job.CheckOnly.
 	IsRepeated bool
 }
 

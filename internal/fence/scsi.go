@@ -2,7 +2,6 @@ package fence
 
 import (
 	"slices"
-	"strings"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
@@ -34,10 +33,4 @@ func UnfencedMembers(doc *cib.Document, id string, now int64) map[string]string 
 		}
 	}
 	return members
-}
-
-// hasConclusiveStatus reports whether the status "on" shows that a node has all the access that an unfencing gives. The SCSI
-// agents report "on" if the key is on any of their disks. Without the parameter "devices", the disks can also change.
-func (d Device) hasConclusiveStatus() bool {
-	return !slices.Contains(SCSIAgents, d.Agent) || d.Params["devices"] != "" && !strings.ContainsAny(d.Params["devices"], ", \t\n")
 }

@@ -137,7 +137,7 @@ func (u *deviceRun) try() {
 		u.done(fence.Reply{Stale: true, Reason: fence.OutdatedReason})
 		return
 	}
-	if u.job.SkipIfOn && u.device.feed == storageFeed && !u.target.cutOff {
+	if u.job.CheckOnly && u.device.feed == storageFeed && !u.target.cutOff {
 		u.done(fence.Reply{OK: true, Unchanged: true})
 		return
 	}

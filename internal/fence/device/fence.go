@@ -73,10 +73,10 @@ func (r *Runner) Fence(ctx context.Context, j Job) fence.Reply {
 		}
 	}
 	if j.OnlyIfOn {
-		switch isOn, isOff := u.access(ctx, j.Target); {
-		case isOff:
+		switch {
+		case u.isCutOff(ctx, j.Target):
 			return fence.Reply{CutOff: true, Reason: "the device reports the node as off although the node has kept its resources, so the node stops them first"}
-		case isOn && j.SkipIfOn:
+		case j.CheckOnly:
 			return fence.Reply{OK: true, Unchanged: true}
 		}
 	}

@@ -62,16 +62,16 @@ func (r *Runner) onAction(ctx context.Context, agent string) (metadata.Action, e
 	return metadata.Action{}, err
 }
 
-// access returns the device's status for a node. Both results are false if it is unknown. The fencing ledger alone then decides
-// whether the node may be unfenced.
-func (u *handle) access(ctx context.Context, node string) (isOn, isOff bool) {
+// isCutOff reports whether the device's status for a node is off. If the status is unknown, the fencing ledger alone decides
+// whether the node keeps its resources.
+func (u *handle) isCutOff(ctx context.Context, node string) bool {
 	if !u.r.supports(ctx, u.d, fence.Status) {
-		return false, false
+		return false
 	}
 	res := u.runReadOnly(ctx, fence.Status, node)
 	if !res.ok() && res.code != exitOff {
 		u.r.log.Warn("cannot check whether the node was cut off; relying on the fencing ledger", "device", u.d.ID, "target", node,
 			"reason", res.reason)
 	}
-	return res.ok(), res.code == exitOff
+	return res.code == exitOff
 }

@@ -115,7 +115,7 @@ func TestFence_RepeatedUnfencingKeepsNodeCutOff(t *testing.T) {
 	}
 }
 
-func TestFence_SkipsUnfencingOnlyIfOn(t *testing.T) {
+func TestFence_CheckOnlyNeverUnfences(t *testing.T) {
 	for _, c := range []struct {
 		name, wantActions string
 		prepare           func(dir string)
@@ -123,12 +123,12 @@ func TestFence_SkipsUnfencingOnlyIfOn(t *testing.T) {
 	}{
 		{"access", "status", func(string) {}, true},
 		{"cut off", "status", func(dir string) { remove(t, dir, "on") }, false},
-		{"no status", "status status on", func(dir string) { touch(t, dir, "renamed") }, false},
+		{"no status", "status status", func(dir string) { touch(t, dir, "renamed") }, true},
 	} {
 		r, dir := newFakeRunner(t)
 		c.prepare(dir)
 		j := job(nil)
-		j.Action, j.OnlyIfOn, j.SkipIfOn = fence.On, true, true
+		j.Action, j.OnlyIfOn, j.CheckOnly = fence.On, true, true
 		reply := r.Fence(context.Background(), j)
 		if got := agentActions(t, dir); got != c.wantActions || reply.Unchanged != c.wantUnchanged {
 			t.Errorf("%s: Fence() = %+v after %q, want Unchanged = %t after %q", c.name, reply, got, c.wantUnchanged, c.wantActions)
