@@ -222,7 +222,8 @@ func (k *call) handleReply(r replica.Reply, quorate bool) {
 	}
 	k.withoutQuorum = !quorate && r.Err == nil && k.kind != kindRead && k.kind != kindStatus
 	k.bySurvivor = k.withoutQuorum && k.d.isSurvivor()
-	k.d.h.editedAlone = k.d.h.editedAlone || k.withoutQuorum && k.d.showsPeerDown()
+	k.d.h.hasLoneEdit = k.d.h.hasLoneEdit || k.withoutQuorum
+	k.d.noteLoneEdit()
 	if errors.Is(r.Err, cib.ErrExists) {
 		w.fail("request %s was applied twice", k.id)
 	}

@@ -272,7 +272,9 @@ func (d *daemon) applyEffects(effects []node.Effect) {
 			d.remember(e)
 		case membership.Entered:
 			d.h.lastView = e.View
-			d.h.editedAlone = d.h.editedAlone && len(e.View.Members) == 1
+			if len(e.View.Members) > 1 {
+				d.h.hasLoneEdit, d.h.editedAlone = false, false
+			}
 			w.logf("%s: entered %s with CIB version %s", d.h.name, e.View, d.core.Document().Version())
 			d.entered(e.View)
 		case membership.Opened:
@@ -363,6 +365,7 @@ func (d *daemon) save() {
 		return
 	}
 	d.saving = true
+	d.noteLoneEdit()
 	last := d.saves[len(d.saves)-1]
 	d.saves, d.write = nil, last
 	w := d.h.w

@@ -27,7 +27,8 @@ type host struct {
 	hypervisor    int              // index of the hypervisor on which the machine runs
 	hasMigrated   bool             // true if the machine has ever changed its hypervisor
 	misreportedAt time.Duration    // when the machine was last expelled because of a false status, or 0
-	editedAlone   bool             // true if the node has accepted a change with its peer down, and has not been in a view with it since
+	hasLoneEdit   bool             // true if the node has accepted a change without quorum, and has not been in a view with another node since
+	editedAlone   bool             // true if its status has also shown its peer as down
 	lostWrites    bool             // true if the last daemon was killed during a disk fault, and no other has started
 	lastView      *membership.View // the last view that a daemon of this boot has entered, or nil
 	stoppingUntil time.Duration    // until when a cloud reports the machine as neither running nor stopped

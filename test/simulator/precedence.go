@@ -28,6 +28,11 @@ func (d *daemon) isSurvivor() bool {
 	return d.showsPeerDown()
 }
 
+// noteLoneEdit maintains host.editedAlone. The edit may precede the fencing of the peer.
+func (d *daemon) noteLoneEdit() {
+	d.h.editedAlone = d.h.editedAlone || d.h.hasLoneEdit && d.showsPeerDown()
+}
+
 // showsPeerDown reports whether the status of this node of a pair shows the other one as fenced or shut down.
 func (d *daemon) showsPeerDown() bool {
 	peer := cib.NodeState(d.core.Document(), strconv.Itoa(int(3-d.h.id)))
