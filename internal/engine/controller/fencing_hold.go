@@ -54,9 +54,13 @@ func (c *fenceCoordinator) admittedView() View {
 	v := c.view
 	v.Nodes = slices.Clone(v.Nodes)
 	for i, n := range v.Nodes {
-		if _, isStoring := c.proofSubmits[idText(n.ID)]; (isStoring || c.isBeingFenced(n.Name)) && c.isJoining(n) {
+		_, isStoring := c.proofSubmits[idText(n.ID)]
+		if (isStoring || c.isBeingFenced(n.Name)) && c.isJoining(n) {
 			c.hold(n.Name)
 			v.Nodes[i].Online = false
+		}
+		if isStoring && isOfIncarnation(c.storedMembershipID(idText(n.ID)), n.Unrecorded.Incarnation) {
+			v.Nodes[i].Unrecorded = Membership{} // the proof covers that daemon, and must not be overwritten
 		}
 	}
 	return v

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/fence"
 )
 
 func TestOffline_NodeLostWithDCIsUncleanIfItsJoinIsMissing(t *testing.T) {
@@ -73,5 +74,22 @@ func TestOffline_DepartureDoesNotCoverLaterDaemon(t *testing.T) {
 		if state := cib.NodeState(b.doc, "2"); cib.ExpectedDown(state) != c.wantDown {
 			t.Errorf("%s: state = %s, want down = %t", name, cib.Print(state), c.wantDown)
 		}
+	}
+}
+
+// The result of the former DC's fencing arrives before the view in which this node becomes the DC.
+func TestOffline_KeepsProofThatIsBeingStored(t *testing.T) {
+	b := newTestBed(t)
+	b.change(cib.ModifyStatus(cib.NewElement("node_state", "id", "2", "uname", "n2", "in_ccm", "true", "expected", "member", "incarnation", "10-5")))
+	b.do(b.c.Fenced(b.now, FencingResult{Target: "n2", Action: fence.Off, Proven: fence.Proven{Proof: "p", TargetIncarnation: 10}}))
+	n := lost(2)
+	n.Unrecorded = Membership{10, 7}
+	b.hold = true
+	b.do(b.c.View(b.now, view(8, node(1), n)))
+	for _, submit := range b.held {
+		b.change(submit.Request.Ops...)
+	}
+	if state := cib.NodeState(b.doc, "2"); !cib.ExpectedDown(state) {
+		t.Errorf("node_state = %s, want a node that is known to be down", cib.Print(state))
 	}
 }
