@@ -228,6 +228,9 @@ func (h *host) stall(d time.Duration) {
 // first, or the original order.
 func (h *host) resume() {
 	h.w.logf("%s resumes", h.name)
+	if f := h.w.fences; f != nil && f.sbd != nil && f.sbd.isUnreachable(h) {
+		h.addCause(causeFencing) // it has missed a feeding, and may not be allowed another one
+	}
 	h.stalled, h.resumed = false, h.w.now
 	h.resumeAgents()
 	list := h.backlog
