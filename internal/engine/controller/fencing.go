@@ -37,6 +37,8 @@ type fencing struct {
 	lastMembershipID string
 	// recordedID is the membership ID that the CIB had for the target when the operation began.
 	recordedID string
+	// lastSuccessID is the ID of the target's latest successful fencing when the operation began, or "".
+	lastSuccessID string
 	// lostAfter is the target's Node.LastView when the operation began. It is meaningful only if the target was not a
 	// member.
 	lostAfter uint64
@@ -105,6 +107,8 @@ func (c *fenceCoordinator) begin(now time.Time, f *fencing, delayMS int64) {
 	}
 	c.fencings[f.seq], f.recordedID = f, c.storedMembershipID(f.targetID)
 	f.lastMembershipID, f.lostAfter = c.lastMembershipID(f.targetID), c.view.node(f.targetID).LastView
+	last, _ := fence.LastSuccess(c.doc, f.request.Target)
+	f.lastSuccessID = last.ID
 	if n := c.view.node(f.targetID); n.Online {
 		f.membershipID = n.membershipID()
 		f.params.Member = len(f.waiters) == 0 && f.request.Action != fence.On && c.needsQuorum(now)

@@ -2,9 +2,11 @@ package controller
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
+	"gpcs/internal/cib"
 	"gpcs/internal/fence"
 )
 
@@ -53,4 +55,28 @@ func (c *fenceCoordinator) expireAwaited(now time.Time) {
 		}
 		return expired
 	})
+}
+
+// endFulfilledRequests ends an administrator's reboot that the DC of another partition has completed. This DC has missed the
+// result, and its next attempt would reboot the node again.
+func (c *fenceCoordinator) endFulfilledRequests() {
+	for _, seq := range slices.Sorted(maps.Keys(c.fencings)) {
+		f := c.fencings[seq]
+		if f.proven || len(f.waiters) == 0 || f.request.Action != fence.Reboot || f.membershipID == "" {
+			continue
+		}
+		last, _ := fence.LastSuccess(c.doc, f.request.Target)
+		state := cib.NodeState(c.doc, f.targetID)
+		if last.ID == f.lastSuccessID || last.Action != fence.Reboot || state == nil || cib.FencedIncarnation(state) != f.membershipID {
+			continue
+		}
+		c.log(c.transitionNum, "another DC has completed the reboot of "+f.request.Target)
+		delete(c.fencings, seq)
+		c.out = append(c.out, StopFencing{Seq: seq})
+		for _, req := range f.waiters {
+			c.out = append(c.out, FenceAnswer{ID: req.ID})
+		}
+		f.step.confirm(false)
+		c.decider.decideAgain()
+	}
 }

@@ -121,3 +121,19 @@ func TestRequestFencing_MemberIsNotUnfencedIfAnotherPartitionMayHaveFencedIt(t *
 	b.begins(FenceRequest{ID: "c", Target: "n2", Action: fence.On})
 	b.answersAtOnce(FenceRequest{ID: "d", Target: "n2", Action: fence.Off, Confirm: true}, "is being unfenced")
 }
+
+// This DC has missed the result of its job. The CIB of the partition that has received it arrives later.
+func TestRequestFencing_EndsIfAnotherDCHasRebootedTarget(t *testing.T) {
+	for name, c := range map[string]struct {
+		fenced string
+		want   bool
+	}{"the same daemon": {node(3).membershipID(), true}, "an earlier daemon": {"9-0", false}} {
+		b := newRequestBed(t)
+		f := b.begins(FenceRequest{ID: "r", Target: "n3", Action: fence.Reboot})
+		record := fence.Record{ID: "other", Target: "n3", Action: fence.Reboot, State: fence.Success}
+		b.change(append(fence.Append(b.doc, fence.Chain(record, "")), cib.ModifyStatus(cib.NewElement("node_state", "id", "3", "fenced", c.fenced)))...)
+		if failure, answered := b.answers["r"]; answered != c.want || failure != "" || (b.stopped == f.Seq) != c.want {
+			t.Errorf("%s: responses = %q and stopped plan = %d, want the success and the end of plan %d: %t", name, b.answers, b.stopped, f.Seq, c.want)
+		}
+	}
+}
