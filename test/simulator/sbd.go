@@ -67,10 +67,10 @@ func newSBD(w *world) *sbdSetup {
 // longestPause returns the longest stall of a machine that certainly does not trigger its watchdog.
 func (s *sbdSetup) longestPause() time.Duration { return s.Watchdog*4/5 - 400*time.Millisecond }
 
-// isUnreachable reports whether h has lost a disk and its connection to a peer.
+// isUnreachable reports whether h has lost the majority of the disks, and its connections to all peers.
 func (s *sbdSetup) isUnreachable(h *host) bool {
-	return slices.ContainsFunc(s.disks, func(d *sharedDisk) bool { return d.lost[h] }) &&
-		slices.ContainsFunc(s.w.hosts, func(peer *host) bool { return peer != h && (!s.w.passes(h, peer) || !s.w.passes(peer, h)) })
+	return len(s.disks) > 0 && !s.readable(h) &&
+		!slices.ContainsFunc(s.w.hosts, func(peer *host) bool { return peer != h && s.w.passes(h, peer) && s.w.passes(peer, h) })
 }
 
 // diskTimeout is how long a disk request may take before it fails. It models the timeout in package fence/sbd/volume.

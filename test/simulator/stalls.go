@@ -30,7 +30,9 @@ func (w *world) stallLoop(h *host) {
 	length := w.between(token/4, 2*loopLimit)
 	w.logf("FAULT the membership loop of %s stalls for %v", h.name, length)
 	w.fences.recordNetworkFault(length)
-	w.fences.recordStall(length)
+	if w.fences != nil && w.fences.oneSurvives() {
+		w.fences.recordStall(length)
+	}
 	d.loopStalled = true
 	if limit := max(loopLimit, w.timing(&configuration{tolerance: w.longestTolerance()}).Fenced) + token/2; length > limit {
 		w.after(limit, func() {
