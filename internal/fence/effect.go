@@ -38,8 +38,9 @@ type Job struct {
 	// OnlyIfOn is true if an unfencing is repeated under running resources. If the device reports the target as off, the
 	// executor does not act, and replies CutOff.
 	OnlyIfOn bool `json:"only_if_on,omitempty"`
-	// CheckOnly is true if the device has not changed since that earlier unfencing. The executor then never acts. Unless the
-	// target is off, it replies OK and Unchanged. An agent that is paused with its machine could otherwise undo a later fencing.
+	// CheckOnly is true if the device has not changed since that earlier unfencing. Unless the target is off, or a SCSI agent
+	// has lost its files in a reboot, the executor then does not act, and replies OK and Unchanged. An agent that is paused with
+	// its machine could otherwise undo a later fencing.
 	CheckOnly bool `json:"check_only,omitempty"`
 }
 

@@ -87,10 +87,11 @@ func UnfencedBy(doc *cib.Document, node string, position int) (devices []string)
 	return slices.Compact(devices)
 }
 
-// WasUnfencedWith reports whether the node's latest unfencing has the given Record.Digest.
+// WasUnfencedWith reports whether the node's latest unfencing has the given Record.Digest. One that an administrator
+// requested has no digest, and counts for any.
 func WasUnfencedWith(doc *cib.Document, node, digest string) bool {
 	id := LastUnfencing(doc, node)
-	return digest != "" && slices.ContainsFunc(Records(doc), func(r Record) bool { return r.ID == id && r.Digest == digest })
+	return digest != "" && slices.ContainsFunc(Records(doc), func(r Record) bool { return r.ID == id && (r.Digest == digest || r.Digest == "") })
 }
 
 // UsedFabric reports whether a fencing used a device with provides=unfencing. The record remembers that, because the device

@@ -74,9 +74,9 @@ func (r *Runner) Fence(ctx context.Context, j Job) fence.Reply {
 	}
 	if j.OnlyIfOn {
 		switch {
-		case u.isCutOff(ctx, j.Target):
+		case u.isCutOff(ctx, j.Target), j.CheckOnly && u.lacksDisk(ctx, j.Target):
 			return fence.Reply{CutOff: true, Reason: "the device reports the node as off although the node has kept its resources, so the node stops them first"}
-		case j.CheckOnly:
+		case j.CheckOnly && u.hasLocalState(ctx):
 			return fence.Reply{OK: true, Unchanged: true}
 		}
 	}

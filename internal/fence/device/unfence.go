@@ -2,7 +2,10 @@ package device
 
 import (
 	"context"
+	"maps"
 	"slices"
+	"strings"
+	"unicode"
 
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/fence"
@@ -74,4 +77,22 @@ func (u *handle) isCutOff(ctx context.Context, node string) bool {
 			"reason", res.reason)
 	}
 	return res.code == exitOff
+}
+
+// lacksDisk reports whether a node is cut off from one of several listed disks of a SCSI device. The agents' status is "on" while
+// any one disk has the node's key.
+func (u *handle) lacksDisk(ctx context.Context, node string) bool {
+	disks := strings.FieldsFunc(u.d.Params[fence.DisksParameter], func(c rune) bool { return c == ',' || unicode.IsSpace(c) })
+	return slices.Contains(fence.SCSIAgents, u.d.Agent) && len(disks) > 1 && slices.ContainsFunc(disks, func(disk string) bool {
+		single := *u
+		single.d.Params = maps.Clone(u.d.Params)
+		single.d.Params[fence.DisksParameter] = disk
+		return single.isCutOff(ctx, node)
+	})
+}
+
+// hasLocalState reports whether the agent can work without another unfencing. The unfencing of a SCSI agent writes files that
+// a reboot removes. Its monitor fails without them, and so does a fencing.
+func (u *handle) hasLocalState(ctx context.Context) bool {
+	return !slices.Contains(fence.SCSIAgents, u.d.Agent) || u.runReadOnly(ctx, "monitor", "").ok()
 }

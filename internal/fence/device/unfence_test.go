@@ -135,3 +135,40 @@ func TestFence_CheckOnlyNeverUnfences(t *testing.T) {
 		}
 	}
 }
+
+func TestFence_CheckOnlyWithSCSIAgent(t *testing.T) {
+	// As the real agent does, it reports "on" if any disk is registered, and fails its monitor without its key file.
+	const agent = `#!/bin/sh
+cd DIR
+[ "$1" = -o ] && { echo '<resource-agent name="fence_scsi"><actions><action name="on"/><action name="status"/></actions></resource-agent>'; exit; }
+eval "$(grep -E '^(action|devices)=')"
+case $action in
+status) for disk in $(echo "$devices" | tr , ' '); do [ -e "$disk" ] && exit 0; done; exit 2;;
+monitor) test -e key;;
+on) touch unfenced;;
+esac
+`
+	for _, c := range []struct {
+		name, files              string
+		wantCutOff, wantUnfenced bool
+	}{
+		{"all disks", "a b key", false, false},
+		{"an interrupted fencing", "b key", true, false},
+		{"no unfencing since the boot", "a b", false, true},
+	} {
+		r, dir := newFakeRunner(t)
+		if err := os.WriteFile(filepath.Join(dir, "../usr/sbin/fence_scsi"), []byte(strings.ReplaceAll(agent, "DIR", dir)), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		for _, name := range strings.Fields(c.files) {
+			touch(t, dir, name)
+		}
+		j := job(map[string]string{"devices": "a,b"})
+		j.Device.Agent, j.Action, j.OnlyIfOn, j.CheckOnly = "fence_scsi", fence.On, true, true
+		reply := r.Fence(t.Context(), j)
+		_, err := os.Stat(filepath.Join(dir, "unfenced"))
+		if reply.CutOff != c.wantCutOff || reply.OK == c.wantCutOff || (err == nil) != c.wantUnfenced {
+			t.Errorf("%s: Fence() = %+v and unfenced = %t, want CutOff = %t and %t", c.name, reply, err == nil, c.wantCutOff, c.wantUnfenced)
+		}
+	}
+}
