@@ -273,7 +273,7 @@ func (c *Controller) advance(now time.Time) []Effect {
 	c.series.load(now, c.doc)
 	c.runTransitions(now)
 	c.dirty = c.series.update(now) || c.dirty
-	c.fencing.endFulfilledRequests()
+	c.fencing.spareFulfilled()
 	c.fencing.takeOverFencing(now)
 	c.revokeExpiredTickets(now)
 	if c.tr == nil && c.syncSeq == 0 && !now.Before(c.notBefore) {

@@ -47,6 +47,8 @@ type fencing struct {
 	// proven is true once the operation has succeeded. It is never cleared. A proven operation remains in progress
 	// until its plan ends.
 	proven bool
+	// isFulfilled is true once another DC has done what the waiters have requested; see spareFulfilled.
+	isFulfilled bool
 	// switchingOn is true if the target of a reboot is off and is being powered on again. It implies proven.
 	switchingOn bool
 	// submitSeq is the sequence number of the Submit that stores the proof, or 0 if there is none yet.

@@ -57,26 +57,21 @@ func (c *fenceCoordinator) expireAwaited(now time.Time) {
 	})
 }
 
-// endFulfilledRequests ends an administrator's reboot that the DC of another partition has completed. This DC has missed the
-// result, and its next attempt would reboot the node again.
-func (c *fenceCoordinator) endFulfilledRequests() {
+// spareFulfilled cancels an administrator's reboot that the DC of another partition has completed. This DC has missed the
+// result, and its next attempt would reboot the node again. If an agent has already acted again, the plan still powers the
+// node on.
+func (c *fenceCoordinator) spareFulfilled() {
 	for _, seq := range slices.Sorted(maps.Keys(c.fencings)) {
 		f := c.fencings[seq]
-		if f.proven || len(f.waiters) == 0 || f.request.Action != fence.Reboot || f.membershipID == "" {
+		if f.proven || f.isFulfilled || f.request.ID == "" || f.request.Action != fence.Reboot || f.membershipID == "" {
 			continue
 		}
 		last, _ := fence.LastSuccess(c.doc, f.request.Target)
 		state := cib.NodeState(c.doc, f.targetID)
-		if last.ID == f.lastSuccessID || last.Action != fence.Reboot || state == nil || cib.FencedIncarnation(state) != f.membershipID {
-			continue
+		if last.ID != f.lastSuccessID && last.Action == fence.Reboot && state != nil && cib.FencedIncarnation(state) == f.membershipID {
+			c.log(c.transitionNum, "another DC has completed the reboot of "+f.request.Target)
+			f.isFulfilled = true
+			c.out = append(c.out, Spare{Seq: seq})
 		}
-		c.log(c.transitionNum, "another DC has completed the reboot of "+f.request.Target)
-		delete(c.fencings, seq)
-		c.out = append(c.out, StopFencing{Seq: seq})
-		for _, req := range f.waiters {
-			c.out = append(c.out, FenceAnswer{ID: req.ID})
-		}
-		f.step.confirm(false)
-		c.decider.decideAgain()
 	}
 }

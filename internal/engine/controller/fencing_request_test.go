@@ -132,8 +132,12 @@ func TestRequestFencing_EndsIfAnotherDCHasRebootedTarget(t *testing.T) {
 		f := b.begins(FenceRequest{ID: "r", Target: "n3", Action: fence.Reboot})
 		record := fence.Record{ID: "other", Target: "n3", Action: fence.Reboot, State: fence.Success}
 		b.change(append(fence.Append(b.doc, fence.Chain(record, "")), cib.ModifyStatus(cib.NewElement("node_state", "id", "3", "fenced", c.fenced)))...)
-		if failure, answered := b.answers["r"]; answered != c.want || failure != "" || (b.stopped == f.Seq) != c.want {
-			t.Errorf("%s: responses = %q and stopped plan = %d, want the success and the end of plan %d: %t", name, b.answers, b.stopped, f.Seq, c.want)
+		if (b.spared == f.Seq) != c.want || len(b.answers) > 0 {
+			t.Fatalf("%s: spared plan = %d and responses = %q, want plan %d spared: %t, and no response yet", name, b.spared, b.answers, f.Seq, c.want)
+		}
+		again := b.fences(b.c.Ended(b.now, f.Seq, fence.Ended{Spared: true}))
+		if failure, answered := b.answers["r"]; answered != c.want || failure != "" || (len(again) == 0) != c.want {
+			t.Errorf("%s: responses = %q and %d new fencings, want a success instead of a fencing: %t", name, b.answers, len(again), c.want)
 		}
 	}
 }

@@ -86,11 +86,14 @@ func (c *fenceCoordinator) planSpared(now time.Time, f *fencing) {
 	c.decider.decideAgain()
 	f.step.confirm(false)
 	for _, req := range f.waiters {
-		if req.Repeated {
+		switch {
+		case f.isFulfilled && req.ID == f.request.ID: // a later request may be meant for the new boot
+			c.out = append(c.out, FenceAnswer{ID: req.ID})
+		case req.Repeated:
 			c.awaitResult(now, req)
-			continue
+		default:
+			c.dispatchRequest(now, &fencing{request: req, waiters: []FenceRequest{req}, targetID: f.targetID})
 		}
-		c.dispatchRequest(now, &fencing{request: req, waiters: []FenceRequest{req}, targetID: f.targetID})
 	}
 }
 
