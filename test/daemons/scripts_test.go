@@ -103,6 +103,7 @@ func TestRestart_StopInMaintenanceIsNoFailure(t *testing.T) {
 func TestRestart_BlockedResourceOnRemoteNodeStaysBlocked(t *testing.T) {
 	simulate(t, newTrace(t), layout{members: 2, remote: true}, 1, func(c *cluster) {
 		s := &session{cluster: c, on: c.nodes[0]}
+		c.settle()
 		command("resource update solo op monitor interval=60s on-fail=block")(s)
 		c.settle()
 		crashService("solo", false)(s)
