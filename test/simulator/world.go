@@ -5,6 +5,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"gpcs/internal/base/version"
@@ -107,12 +108,26 @@ func (s *Stats) Add(o Stats) {
 // Run simulates one history. The error, if any, describes the first violation and its virtual time.
 func Run(opt Options) (Stats, error) {
 	w := newWorld(opt)
-	if opt.Stress {
+	w.runCatchingInvariants()
+	return w.stats, w.violation
+}
+
+// runCatchingInvariants runs the history. It turns the panic of package invariant into a violation, so that a search reports
+// the seed and continues.
+func (w *world) runCatchingInvariants() {
+	defer func() {
+		cause := recover()
+		if text, _ := cause.(string); strings.HasPrefix(text, "invariant violated") {
+			w.fail("%s", text)
+		} else if cause != nil {
+			panic(cause)
+		}
+	}()
+	if w.opt.Stress {
 		w.runStress()
 	} else {
 		w.run()
 	}
-	return w.stats, w.violation
 }
 
 // world is the complete state of one simulation: the hosts, the network, the clients and the checks.
