@@ -8,8 +8,8 @@ import (
 // A service can crash between its last monitor and the probe that follows a restart of gpcsd. The scheduler would take the
 // result of that probe for a cleanly stopped resource, and start it without a stop, a fail count or its on-fail action.
 //
-// If the probe finds nothing, the interrupted monitor therefore runs once more and decides. The probe alone is no evidence of
-// a failure: the agent dnsupdate reports "not running" to every probe.
+// If the probe does not find the resource, the node runs the interrupted monitor once more and uses that result. The probe
+// alone does not prove a failure, because some agents, such as dnsupdate, report "not running" to every probe.
 
 // trackMonitor updates Entry.Monitor and resource.interruptedMonitor after a job has finished.
 func (c *Core) trackMonitor(r *resource, j *job, res ophistory.Result) {
