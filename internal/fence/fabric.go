@@ -87,11 +87,15 @@ func UnfencedBy(doc *cib.Document, node string, position int) (devices []string)
 	return slices.Compact(devices)
 }
 
-// WasUnfencedWith reports whether the node's latest unfencing has the given Record.Digest. One that an administrator
-// requested has no digest, and counts for any.
+// WasUnfencedWith reports whether the latest unfencing that the scheduler requested for the node has the given Record.Digest.
+// One that an administrator requested has no digest, and shows nothing about the configured parameters.
 func WasUnfencedWith(doc *cib.Document, node, digest string) bool {
-	id := LastUnfencing(doc, node)
-	return digest != "" && slices.ContainsFunc(Records(doc), func(r Record) bool { return r.ID == id && (r.Digest == digest || r.Digest == "") })
+	for _, r := range slices.Backward(Records(doc)) {
+		if r.Target == node && r.Action == On && r.State == Success && r.Digest != "" {
+			return r.Digest == digest
+		}
+	}
+	return false
 }
 
 // UsedFabric reports whether a fencing used a device with provides=unfencing. The record remembers that, because the device

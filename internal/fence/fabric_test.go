@@ -80,6 +80,19 @@ func TestCutOffBy_IgnoresClockThatStepsBack(t *testing.T) {
 	}
 }
 
+func TestWasUnfencedWith_IgnoresRecordsWithoutDigest(t *testing.T) {
+	doc := parseConfig(t, "device san provides=unfencing")
+	for i, c := range []struct{ recorded, want string }{{"", ""}, {"one-disk", "one-disk"}, {"", "one-disk"}, {"two-disks", "two-disks"}} {
+		r := Record{ID: fmt.Sprint(i), Target: "n1", Action: On, State: Success, Device: "san", Digest: c.recorded}
+		doc = mustApply(t, doc, Append(doc, Chain(r, LastHash(Records(doc)))))
+		for _, digest := range []string{"", "one-disk", "two-disks"} {
+			if got, want := WasUnfencedWith(doc, "n1", digest), digest != "" && digest == c.want; got != want {
+				t.Errorf("after record %d: WasUnfencedWith(%q) = %t, want %t", i, digest, got, want)
+			}
+		}
+	}
+}
+
 func TestPlan_RepeatedUnfencingOnlyChecks(t *testing.T) {
 	doc := parseConfig(t, "device san provides=unfencing pcmk_host_list=n1 devices=/dev/sda,/dev/sdb")
 	for _, c := range []struct {

@@ -52,7 +52,7 @@ func (c *fenceCoordinator) recordProof(now time.Time, f *fencing, p fence.Proven
 	f.proven = true
 	delete(c.failures, f.request.Target)
 	if p.Unchanged {
-		c.log(c.transitionNum, f.request.Target+" still has its access, so it is not unfenced again")
+		c.log(c.transitionNum, f.request.Target+" is not unfenced again: its devices are unchanged, and none reports it as off")
 		f.submitSeq = c.submit(f.step, append(fence.ClearPending(c.doc, c.newRecord(now, f)), markUnfenced(f.targetID, now, f.digests))...)
 		c.submitWaiters[f.submitSeq] = f.waiters
 		return
