@@ -105,10 +105,10 @@ func releaseVirtualIPs(doc *cib.Document, nodeName string, agents *runner.Runner
 // Resources on remote nodes keep running, because another member connects to them.
 func (w *viewWatcher) withdraw(s cluster.State) {
 	var gone []string
-	w.executor.LeaseLost()
 	if controller.DropsWhenIsolated(w.cluster.Document(), w.nodeName) {
-		gone = w.executor.Withdraw()
+		gone = w.executor.Withdraw() // first, because it does not wait for the executor's lock
 	}
+	w.executor.LeaseLost()
 	if len(gone) > 0 {
 		w.log.Warn("membership lease lost; released virtual IPs and remote node connections", "resources", gone)
 	} else if s.View != nil { // do not warn before the first view: that lease belonged to the previous daemon
