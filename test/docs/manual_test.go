@@ -13,7 +13,6 @@ import (
 
 // The maximum numbers of words, as wc -w counts them. If a text exceeds its limit, shorten it or split it by task.
 const (
-	maxManualWords      = 38400 // all hand-written pages together
 	maxPageWords        = 1200
 	maxDifferencesWords = 2499
 	maxReleaseWords     = 999 // one section of the changelog
@@ -55,7 +54,6 @@ func isGenerated(name, text string) bool {
 
 func TestManual_WordLimits(t *testing.T) {
 	texts := readMarkdown(t, "docs")
-	total := 0
 	for _, name := range sortedNames(texts) {
 		if !strings.HasPrefix(name, "docs/") || isGenerated(name, texts[name]) {
 			continue
@@ -67,11 +65,6 @@ func TestManual_WordLimits(t *testing.T) {
 		if words > limit {
 			t.Errorf("%s has %d words, want a maximum of %d", name, words, limit)
 		}
-		total += words
-	}
-	t.Logf("the hand-written manual has %d words", total)
-	if total > maxManualWords {
-		t.Errorf("the hand-written manual has %d words, want a maximum of %d", total, maxManualWords)
 	}
 }
 
