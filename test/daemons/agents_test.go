@@ -37,6 +37,8 @@ type call struct {
 
 func (c call) String() string { return c.node + " " + c.rsc + " " + c.action }
 
+func (c call) isUnfencing() bool { return c.rsc == "fence" && c.action == "on" }
+
 // agentRun is one run of a resource agent.
 type agentRun struct {
 	c                  *cluster
@@ -106,6 +108,15 @@ func (c *cluster) duration(longest time.Duration, action ...string) time.Duratio
 
 func (r agentRun) monitor() int {
 	r.p.Sleep(r.c.duration(200*time.Millisecond, r.n.Name, r.rsc, r.action))
+	code := r.state()
+	if r.c.scoringMonitor && r.agent == databaseAgent && code != ophistory.RCNotRunning {
+		r.setScore(code)
+	}
+	return code
+}
+
+// state returns the exit code that describes the service's state.
+func (r agentRun) state() int {
 	r.c.mu.Lock()
 	defer r.c.mu.Unlock()
 	switch i := r.n.instances[r.rsc]; {
@@ -126,6 +137,9 @@ func (r agentRun) change() int {
 	r.update(func() {
 		fails = r.n.failNext[r.rsc+" "+r.action]
 		delete(r.n.failNext, r.rsc+" "+r.action)
+		if ophistory.Activates(r.action) {
+			r.c.checkActivationLocked(r.n, r.rsc)
+		}
 		switch i := r.n.instances[r.rsc]; {
 		case r.action == ophistory.Start && i == nil:
 			r.n.instances[r.rsc] = &instance{mode: r.env["OCF_RESKEY_mode"], isExclusive: r.agent != databaseAgent}
@@ -139,11 +153,12 @@ func (r agentRun) change() int {
 		return ophistory.RCError
 	}
 	switch {
-	case r.agent == databaseAgent:
-		r.setScore()
+	case r.agent == databaseAgent && r.action != ophistory.Notify:
+		r.checkScore()
+		r.setScore(map[string]int{ophistory.Promote: ophistory.RCPromoted, ophistory.Stop: ophistory.RCNotRunning}[r.action])
 	case r.agent == machineAgent && r.action == ophistory.Start:
 		r.c.boot(r.c.node(guestNode))
-	case r.agent == machineAgent && r.action == ophistory.Stop && r.isActive():
+	case r.agent == machineAgent && r.action == ophistory.Stop && r.state() == ophistory.RCOK:
 		r.c.powerOff(r.c.node(guestNode))
 	}
 	r.update(func() {
@@ -156,11 +171,6 @@ func (r agentRun) change() int {
 	return ophistory.RCOK
 }
 
-func (r agentRun) isActive() (active bool) {
-	r.c.locked(func() { active = r.n.instances[r.rsc] != nil })
-	return active
-}
-
 // update changes the state of the node's services, unless the agent has been killed.
 func (r agentRun) update(f func()) {
 	r.c.mu.Lock()
@@ -168,27 +178,5 @@ func (r agentRun) update(f func()) {
 	if !r.p.Killed() {
 		f()
 		r.c.checkExclusiveLocked()
-	}
-}
-
-// setScore sets the promotion score as database agents do: the primary has the highest, and a stopped instance has none.
-// Like many agents, it ignores a failure.
-func (r agentRun) setScore() {
-	args := []string{"--node", r.n.Name, "--name", "master-" + r.rsc, "--lifetime", "reboot"}
-	if r.c.permanentScores {
-		args[len(args)-1] = "forever"
-	}
-	switch r.action {
-	case ophistory.Start, ophistory.Demote:
-		args = append(args, "--update", fmt.Sprint(50-slices.Index(r.c.nodes, r.n)))
-	case ophistory.Promote:
-		args = append(args, "--update", "1000")
-	case ophistory.Stop:
-		args = append(args, "--delete")
-	default:
-		return
-	}
-	if output, code := runCLI(r.p, "crm_attribute", args...); code != 0 {
-		r.c.note("crm_attribute on %s exited with %d: %s", r.n.Name, code, output)
 	}
 }

@@ -41,6 +41,16 @@ func (c *cluster) checkExclusiveLocked() {
 	}
 }
 
+// checkActivationLocked checks that a node on which a start or a promotion begins may run resources.
+func (c *cluster) checkActivationLocked(n *node, rsc string) {
+	if c.want.stopped[n.Name] {
+		c.violateLocked("%s is activated on %s, whose cluster services are stopped", rsc, n.Name)
+	}
+	if silence := time.Since(n.isolatedAt); c.members > 2 && !n.isolatedAt.IsZero() && silence > c.tolerance() {
+		c.violateLocked("%s is activated on %s, which has been isolated for %v", rsc, n.Name, silence)
+	}
+}
+
 // deviationLocked describes one way in which the agents' state differs from the intent, or returns "".
 func (c *cluster) deviationLocked() string {
 	if c.want.inMaintenance {

@@ -37,6 +37,7 @@ type cluster struct {
 	want       intent
 	calls      []call
 	alerts     []string
+	isHarmless bool                     // the current step must cause no agent call
 	onCall     func(c call, ended bool) // may be nil
 	lastChange time.Time                // when an agent last did something other than a monitor
 	running    int                      // such agents
@@ -54,6 +55,9 @@ type node struct {
 	instances map[string]*instance // the running services, by resource
 	isCutOff  bool                 // from its storage
 	failNext  map[string]bool      // the actions that fail once, as "RESOURCE ACTION"
+	score     string               // the promotion score that the agent has set, or "" if it has none or does not know
+	// isolatedAt is when the node lost its contact with all other members. It is zero while it has some.
+	isolatedAt time.Time
 }
 
 // certificate is shared by all nodes, because generating a key is slow. Each bubble begins in the year 2000.
@@ -94,7 +98,7 @@ func (c *cluster) addNode(name string, isMember bool) *node {
 		files[filepath.Join(root.OCFDir("sim"), agent)] = ""
 	}
 	if isMember {
-		files[root.CorosyncConf()], files[root.CorosyncAuthkey()], files[root.CIB()] = c.corosyncConf(c.members), clusterKey, c.cib(filepath.Join(c.dir, alertAgent))
+		files[root.CorosyncConf()], files[root.CorosyncAuthkey()], files[root.CIB()] = c.corosyncConf(c.memberIDs()), clusterKey, c.cib(filepath.Join(c.dir, alertAgent))
 		files[root.Certificate()], files[root.CertificateKey()] = string(certificate()[0]), string(certificate()[1])
 		files[systemd.EnabledMarker(root)] = ""
 	}
@@ -187,7 +191,7 @@ func (c *cluster) powerOffLocked(n *node) {
 	if n.IsOn() {
 		c.note("* %s is off", n.Name)
 		n.PowerOff()
-		n.daemon, c.lastChange = nil, time.Now()
+		n.daemon, n.score, c.lastChange = nil, "", time.Now()
 		clear(n.instances)
 		delete(c.want.stopped, n.Name) // cluster services are enabled
 	}

@@ -2,8 +2,10 @@ package daemons
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"time"
 )
 
@@ -16,6 +18,7 @@ type session struct {
 	on *node
 	// isPatient is true if faults may make a command fail. The administrator then repeats it on another node.
 	isPatient bool
+	isLocal   bool // the command acts on the node on which it runs, so it is repeated there
 }
 
 // run runs a command until it succeeds, and then changes the intent.
@@ -32,7 +35,11 @@ func (s *session) run(line string, change func(*intent)) {
 			return
 		}
 		time.Sleep(3 * time.Second)
-		s.on = s.liveMember(attempt)
+		if s.isLocal {
+			s.rebootIfAsked(s.on)
+		} else {
+			s.on = s.liveMember(attempt)
+		}
 	}
 }
 
@@ -87,22 +94,41 @@ func banPrimary(node string) event {
 
 func clearBans(s *session) { s.run("resource clear db-clone", func(i *intent) { i.banned = "" }) }
 
-// setStopped stops or starts the cluster services of a node, with a command on that node.
-func setStopped(node string, on bool) event {
-	line := map[bool]string{true: "cluster stop --force", false: "cluster start"}[on]
+// stopServices stops the cluster services of a node with a command on that node. flag selects one component, or is "".
+func stopServices(node, flag string) event {
 	return func(s *session) {
-		local := session{cluster: s.cluster, on: s.node(node)}
-		local.run(line, func(i *intent) { i.stopped[node] = on })
+		n := s.node(node)
+		local := session{cluster: s.cluster, on: n, isPatient: s.isPatient, isLocal: true}
+		local.run("cluster stop --force "+flag, func(i *intent) {
+			if i.stopped[node] = true; !i.inMaintenance && len(n.instances) > 0 {
+				s.violateLocked("the stop of %s has succeeded, but it runs %v", node, slices.Sorted(maps.Keys(n.instances)))
+			}
+		})
 	}
 }
 
-// setMembers removes the last member, which must be stopped, from the other nodes' corosync.conf, or adds it again.
-func setMembers(members int) event {
+func startServices(node string) event {
 	return func(s *session) {
-		for _, n := range s.nodes[:s.members-1] {
-			check(os.WriteFile(n.Root().CorosyncConf(), []byte(s.corosyncConf(members)), 0o600))
+		s.locked(func() { delete(s.want.stopped, node) })
+		command("cluster start")(&session{cluster: s.cluster, on: s.node(node), isPatient: s.isPatient, isLocal: true})
+	}
+}
+
+// setNodeIDs changes the node list in corosync.conf. A member without an ID is removed, and must be stopped.
+func setNodeIDs(ids ...int) event {
+	return func(s *session) {
+		for _, n := range s.nodes[:len(ids)] {
+			check(os.WriteFile(n.Root().CorosyncConf(), []byte(s.corosyncConf(ids)), 0o600))
 		}
 		command("cluster reload corosync")(s)
+	}
+}
+
+// harmless marks an event that must cause no agent call, unless there are faults.
+func harmless(e event) event {
+	return func(s *session) {
+		s.locked(func() { s.isHarmless = true })
+		e(s)
 	}
 }
 
@@ -122,8 +148,8 @@ func crashService(rsc string, failStart bool) event {
 }
 
 // randomEpisode returns events that end with nothing disabled, banned or in standby. serial makes its parameters unique.
-// Cluster services are stopped only if mayStop is true.
-func randomEpisode(r *rand.Rand, l layout, serial int, mayStop bool) []event {
+// Unless isHealthy is true, it omits the procedures that require all nodes to be reachable.
+func randomEpisode(r *rand.Rand, l layout, serial int, isHealthy bool) []event {
 	pick := func(choices ...string) string { return choices[r.IntN(len(choices))] }
 	member, mode := memberName(r.IntN(l.members)), fmt.Sprint("m", serial+1)
 	anyNode := member
@@ -138,7 +164,9 @@ func randomEpisode(r *rand.Rand, l layout, serial int, mayStop bool) []event {
 		{setMaintenance(true), setMode(pick("solo", "fs"), mode), setMaintenance(false)},
 		{crashService(pick("solo", "fs", "db"), false), command("resource cleanup")},
 		{crashService("solo", true), command("resource cleanup")},
-		{command("cluster reload corosync")},
+		{harmless(command("cluster reload corosync"))},
+		{stopServices(member, ""), startServices(member)},
+		{stopServices(member, pick("--pacemaker", "--corosync")), startServices(member)},
 		{temporarily("resource restart " + pick("solo", "fs", "db-clone", "db-clone "+member))},
 		{temporarily("resource relocate run solo")},
 		{expiring("node standby " + anyNode + " --for 20s")},
@@ -147,11 +175,14 @@ func randomEpisode(r *rand.Rand, l layout, serial int, mayStop bool) []event {
 	if l.guest {
 		episodes = append(episodes, []event{setDisabled("vm", true), setDisabled("vm", false)})
 	}
-	if mayStop {
-		episodes = append(episodes, []event{setStopped(member, true), setStopped(member, false)})
+	if isHealthy {
+		renumbered := l.memberIDs()
+		renumbered[r.IntN(l.members)] += 10
+		episodes = append(episodes, []event{harmless(setNodeIDs(renumbered...)), harmless(setNodeIDs(l.memberIDs()...))},
+			[]event{setMaintenance(true), harmless(stopServices(member, "")), harmless(startServices(member)), harmless(setMaintenance(false))})
 	}
-	if mayStop && l.members == 3 {
-		episodes = append(episodes, []event{setStopped("node3", true), setMembers(2), setMembers(3), setStopped("node3", false)})
+	if isHealthy && l.members == 3 {
+		episodes = append(episodes, []event{stopServices("node3", ""), harmless(setNodeIDs(1, 2)), harmless(setNodeIDs(1, 2, 3)), startServices("node3")})
 	}
 	return episodes[r.IntN(len(episodes))]
 }

@@ -78,11 +78,8 @@ func (c *cluster) randomFault(r *rand.Rand, n *node) func() {
 			time.Sleep(length)
 		}
 	case 3:
-		return func() {
-			c.isolate(n, true)
-			time.Sleep(length)
-			c.isolate(n, false)
-		}
+		from := [][]*node{c.nodes, c.nodes, c.nodes[:c.members], {c.nodes[r.IntN(len(c.nodes))]}}[r.IntN(4)]
+		return func() { c.cut(n, from, length) }
 	case 4:
 		return func() {
 			c.powerOff(n)
@@ -105,13 +102,25 @@ func (c *cluster) randomFault(r *rand.Rand, n *node) func() {
 	}
 }
 
-func (c *cluster) isolate(n *node, cut bool) {
-	c.note("* %s is isolated: %t", n.Name, cut)
-	for _, other := range c.nodes {
-		if other != n {
-			c.world.SetCut(n.Host, other.Host, cut)
+// cut drops the traffic between a node and others, and returns when it has restored it.
+func (c *cluster) cut(n *node, others []*node, length time.Duration) {
+	set := func(isCut bool) {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		for _, other := range others {
+			if other != n {
+				c.note("* %s is cut from %s: %t", n.Name, other.Name, isCut)
+				c.world.SetCut(n.Host, other.Host, isCut)
+				other.isolatedAt = time.Time{}
+			}
+		}
+		if n.isolatedAt = (time.Time{}); isCut && n.isMember && len(others) >= c.members {
+			n.isolatedAt = time.Now()
 		}
 	}
+	set(true)
+	time.Sleep(length)
+	set(false)
 }
 
 // repair does what an administrator does after an incident: it switches on the nodes that are still off, restarts those
@@ -119,16 +128,21 @@ func (c *cluster) isolate(n *node, cut bool) {
 func (c *cluster) repair() {
 	time.Sleep(2 * bootTime)
 	for _, n := range c.nodes {
-		if c.locked(func() { clear(n.failNext) }); n.isMember && n.IsOn() {
-			if status, _ := c.pcs(n, "status"); strings.Contains(status, "Restart this machine") {
-				c.powerOff(n)
-			}
+		if c.locked(func() { clear(n.failNext) }); n.isMember {
+			c.rebootIfAsked(n)
 		}
 		if n.Name != guestNode {
 			c.boot(n)
 		}
 	}
 	command("resource cleanup")(&session{cluster: c, on: c.liveMember(0), isPatient: true})
+}
+
+func (c *cluster) rebootIfAsked(n *node) {
+	if status, _ := c.pcs(n, "status"); strings.Contains(status, "Restart this machine") {
+		c.powerOff(n)
+		c.boot(n)
+	}
 }
 
 // clearLostChanges reports whether a node warns that the cluster has discarded changes of its partition, and clears the warning.

@@ -22,7 +22,7 @@ func fenceMetadata(isFabric bool) string {
 		actions + `<action name="off"/><action name="status"/><action name="monitor"/></actions></resource-agent>`
 }
 
-// runFenceAgent acts in the middle of its run. For some seeds, it returns only after the target has booted again.
+// runFenceAgent acts in the middle of its run. For some seeds, it acts late, or returns only after the target has booted again.
 func (c *cluster) runFenceAgent(n *node, p *simhost.Process, cmd simhost.Command) (string, int) {
 	const exitOff = 2
 	if slices.Contains(cmd.Args, "metadata") {
@@ -46,6 +46,9 @@ func (c *cluster) runFenceAgent(n *node, p *simhost.Process, cmd simhost.Command
 		return "", map[bool]int{true: 0, false: exitOff}[isOn]
 	}
 	defer c.record(call{target.Name, "fence", action})()
+	if action != "on" && c.seed%3 == 0 && !p.Sleep(c.duration(bootTime, "act")) {
+		return "", 1
+	}
 	c.switchDevice(target, action)
 	if action != "on" {
 		p.Sleep(c.duration(bootTime*3/2, "answer"))

@@ -1,6 +1,7 @@
 package daemons
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -18,7 +19,10 @@ type layout struct {
 	remote, guest   bool
 	fabric          bool // the fence device cuts off the storage instead of the power
 	permanentScores bool
-	shortToken      bool
+	token           time.Duration // zero means the default
+	// scoringMonitor makes each monitor of db set its promotion score, as pgsql and DRBD do.
+	scoringMonitor bool
+	delayedStart   bool // each start of solo waits for startDelay
 	// stickySolo gives solo the stickiness of the other resources. Its placement then depends on when the scheduler runs: a
 	// stopped resource has no stickiness.
 	stickySolo bool
@@ -28,10 +32,12 @@ const (
 	remoteNode      = "far"
 	guestNode       = "guest"
 	monitorInterval = 4 * time.Second
+	startDelay      = 10 * time.Second
 )
 
 func randomLayout(r *rand.Rand) layout {
-	l := layout{members: 2 + min(r.IntN(3), 1), permanentScores: r.IntN(3) == 0, shortToken: r.IntN(2) == 0}
+	l := layout{members: 2 + min(r.IntN(3), 1), permanentScores: r.IntN(3) == 0, scoringMonitor: r.IntN(4) == 0, delayedStart: r.IntN(6) == 0,
+		token: []time.Duration{0, 0, time.Second, time.Second, 10 * time.Second}[r.IntN(5)]}
 	switch r.IntN(6) {
 	case 0, 1:
 		l.remote = true
@@ -45,20 +51,29 @@ func randomLayout(r *rand.Rand) layout {
 
 func memberName(i int) string { return fmt.Sprint("node", i+1) }
 
-// corosyncConf returns the file for the first members of the layout.
-func (l layout) corosyncConf(members int) string {
+// tolerance returns the silence after which a member is lost, by Corosync's formula.
+func (l layout) tolerance() time.Duration {
+	token := cmp.Or(l.token, 3*time.Second) + time.Duration(l.members-2)*650*time.Millisecond
+	return token + token*6/5
+}
+
+// memberIDs returns the node IDs that the members have at first.
+func (l layout) memberIDs() []int { return []int{1, 2, 3}[:l.members] }
+
+// corosyncConf returns the file for the first members of the layout, with the given node IDs.
+func (l layout) corosyncConf(ids []int) string {
 	var b strings.Builder
 	b.WriteString("totem {\nversion: 2\ncluster_name: lab\ntransport: knet\n")
-	if l.shortToken {
-		b.WriteString("token: 1000\n")
+	if l.token > 0 {
+		fmt.Fprintf(&b, "token: %d\n", l.token.Milliseconds())
 	}
 	b.WriteString("}\nquorum {\nprovider: corosync_votequorum\n")
-	if members == 2 {
+	if len(ids) == 2 {
 		b.WriteString("two_node: 1\n")
 	}
 	b.WriteString("}\nnodelist {\n")
-	for i := range members {
-		fmt.Fprintf(&b, "node {\nring0_addr: %s\nname: %[1]s\nnodeid: %d\n}\n", memberName(i), i+1)
+	for i, id := range ids {
+		fmt.Fprintf(&b, "node {\nring0_addr: %s\nname: %[1]s\nnodeid: %d\n}\n", memberName(i), id)
 	}
 	return b.String() + "}\n"
 }
@@ -73,7 +88,7 @@ func pairs(tag, id string, values ...string) string {
 }
 
 func primitive(id, agent, content, moreOperations string) string {
-	return fmt.Sprintf(`<primitive id="%s" class="ocf" provider="sim" type="%s">%s%s<operations><op id="%[1]s-monitor" name="monitor" interval="%[5]s"/>`+
+	return fmt.Sprintf(`<primitive id="%s" class="ocf" provider="sim" type="%s">%s%s<operations><op id="%[1]s-monitor" name="monitor" interval="%[5]s" timeout="10s"/>`+
 		`%s</operations></primitive>`, id, agent, pairs("instance_attributes", id+"-params", "mode", firstMode), content, monitorInterval, moreOperations)
 }
 
@@ -98,10 +113,14 @@ func (l layout) cib(alertPath string) string {
 			constraints += prefers("vm", name, 10*(i+1))
 		}
 	}
+	soloStart := ""
+	if l.delayedStart {
+		soloStart = fmt.Sprintf(`<op id="solo-start" name="start" interval="0" start-delay="%s"/>`, startDelay)
+	}
 	resources := `<clone id="db-clone">` + pairs("meta_attributes", "db-meta", "promotable", "true", "notify", "true") +
-		primitive("db", databaseAgent, "", `<op id="db-promoted" name="monitor" interval="3s" role="Promoted"/>`) + `</clone>` +
+		primitive("db", databaseAgent, "", `<op id="db-promoted" name="monitor" interval="3s" timeout="10s" role="Promoted"/>`) + `</clone>` +
 		`<group id="app">` + primitive("fs", serviceAgent, "", "") + primitive("web", serviceAgent, "", "") + `</group>` +
-		primitive("solo", serviceAgent, pairs("meta_attributes", "solo-meta", "resource-stickiness", map[bool]string{true: "100", false: "0"}[l.stickySolo]), "")
+		primitive("solo", serviceAgent, pairs("meta_attributes", "solo-meta", "resource-stickiness", map[bool]string{true: "100", false: "0"}[l.stickySolo]), soloStart)
 	constraints += `<rsc_colocation id="app-with-db" rsc="app" with-rsc="db-clone" with-rsc-role="Promoted" score="INFINITY"/>` +
 		`<rsc_order id="app-after-db" first="db-clone" first-action="promote" then="app" then-action="start"/>`
 	if l.remote {

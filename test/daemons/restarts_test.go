@@ -22,8 +22,10 @@ type step struct {
 type restart struct {
 	nodes []string // nil means all members
 	kill  bool
-	at    string
-	nth   int
+	// isOutage replaces the restart with a cut between the first of nodes and the other members, within the tolerance.
+	isOutage bool
+	at       string
+	nth      int
 	// atOnce aims at the moment at which the event has returned, before any monitor has seen its effect.
 	atOnce bool
 	atEnd  bool          // aim at the end of the call instead of its beginning
@@ -36,7 +38,7 @@ func randomSteps(r *rand.Rand, l layout) (steps []step) {
 			plan := restart{kill: r.IntN(3) == 0, nth: r.IntN(1000), atEnd: r.IntN(3) == 0, atOnce: r.IntN(5) == 0,
 				delay: []time.Duration{0, time.Millisecond, 50 * time.Millisecond}[r.IntN(3)]}
 			if r.IntN(4) > 0 {
-				plan.nodes = []string{memberName(r.IntN(l.members))}
+				plan.nodes, plan.isOutage = []string{memberName(r.IntN(l.members))}, r.IntN(5) == 0
 			}
 			steps = append(steps, step{event: e, shell: r.IntN(l.members), restart: plan})
 		}
@@ -60,7 +62,7 @@ func (c *cluster) runSteps(steps []step, reference []outcome) (outcomes []outcom
 		c.note("== step %d", i+1)
 		var restarted sync.WaitGroup
 		fire := func() {}
-		if c.locked(func() { c.calls, c.alerts = nil, nil }); reference != nil {
+		if c.locked(func() { c.calls, c.alerts, c.isHarmless = nil, nil, false }); reference != nil {
 			fire = c.aim(s.restart, len(reference[i].calls), &restarted)
 		}
 		c.runWithClients(s, fire)
@@ -70,7 +72,12 @@ func (c *cluster) runSteps(steps []step, reference []outcome) (outcomes []outcom
 			break
 		}
 		got := outcome{status: c.checkStatus()}
-		c.locked(func() { got.calls, got.alerts, c.onCall = c.calls, slices.Sorted(slices.Values(c.alerts)), nil })
+		c.locked(func() {
+			got.calls, got.alerts, c.onCall = c.calls, slices.Sorted(slices.Values(c.alerts)), nil
+			if needless := slices.DeleteFunc(slices.Clone(c.calls), call.isUnfencing); c.isHarmless && len(needless) > 0 {
+				c.violateLocked("needless calls: %v", needless)
+			}
+		})
 		if outcomes = append(outcomes, got); reference != nil {
 			c.compare(got, reference[i], s.restart.kill)
 		}
@@ -104,7 +111,11 @@ func (c *cluster) aim(r restart, calls int, done *sync.WaitGroup) (fire func()) 
 		done.Go(func() {
 			time.Sleep(r.delay)
 			for _, n := range c.nodes[:c.members] {
-				if r.nodes == nil || slices.Contains(r.nodes, n.Name) {
+				switch {
+				case r.nodes != nil && !slices.Contains(r.nodes, n.Name):
+				case r.isOutage:
+					c.cut(n, c.nodes[:c.members], c.tolerance()*3/5)
+				default:
 					c.restart(n, r.kill)
 				}
 			}
@@ -133,7 +144,7 @@ func (c *cluster) compare(got, want outcome, wasKilled bool) {
 		for _, call := range calls {
 			agent := fmt.Sprintf("%s on %s", call.rsc, call.node)
 			// A fence agent ends with its daemon. Without its result, the cluster has to repeat an unfencing.
-			if done := actions[agent]; call.rsc != "fence" || call.action != "on" || !slices.Contains(done, "on") {
+			if done := actions[agent]; !call.isUnfencing() || !slices.Contains(done, "on") {
 				actions[agent] = append(done, call.action)
 			}
 		}

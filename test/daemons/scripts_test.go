@@ -15,7 +15,7 @@ func TestRestart(t *testing.T) {
 		layout
 		steps []step
 	}{
-		"clients do not delay the exit": {layout{members: 2, shortToken: true},
+		"clients do not delay the exit": {layout{members: 2, token: time.Second},
 			[]step{{event: setDisabled("web", true), restart: restart{nodes: first, at: "web stop"}}}},
 		"a changed parameter takes effect": {pair,
 			[]step{{event: setMode("fs", "m1"), restart: restart{nodes: first, at: "web stop"}}}},
@@ -36,7 +36,7 @@ func TestRestart(t *testing.T) {
 		"a failed start counts": {pair,
 			[]step{{event: crashService("solo", true), restart: restart{at: "solo start", atEnd: true}}}},
 		"a stop continues and stays": {pair,
-			[]step{{event: setStopped("node2", true), shell: 1, restart: restart{nodes: second, at: "solo stop"}}, afterwards(second)}},
+			[]step{{event: stopServices("node2", ""), shell: 1, restart: restart{nodes: second, at: "solo stop"}}, afterwards(second)}},
 		"replicas are notified of a promotion": {pair,
 			[]step{{event: banPrimary("node1"), restart: restart{at: "db promote"}}}},
 		"a failed primary is stopped after its demotion": {pair,
@@ -55,7 +55,7 @@ func TestRestart(t *testing.T) {
 				{event: setDisabled("vm", true), restart: restart{atOnce: true}}, {event: setDisabled("vm", false), restart: restart{at: settled}},
 				{event: setStandby("node2", true), restart: restart{atOnce: true}}}},
 		"the others keep their state after a node's removal": {layout{members: 3, remote: true},
-			[]step{{event: setStopped("node3", true), restart: restart{nodes: second, at: settled}}, {event: setMembers(2), shell: 1, restart: restart{nodes: first, at: settled}}}},
+			[]step{{event: stopServices("node3", ""), restart: restart{nodes: second, at: settled}}, {event: setNodeIDs(1, 2), shell: 1, restart: restart{nodes: first, at: settled}}}},
 		"a remote primary keeps its score": {withRemote,
 			[]step{{event: command("constraint location db-clone rule role=Promoted score=5000 #uname eq far"),
 				restart: restart{at: settled}}}},
