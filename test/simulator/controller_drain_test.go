@@ -80,6 +80,26 @@ func TestDrain_IsRepeatedInNewView(t *testing.T) {
 	c.wantInOrder("n2 drains [web]")
 }
 
+// Until it is probed, a resource of a restarted node seems to be stopped.
+func TestDrain_OutlastsRestartOfDependencysNode(t *testing.T) {
+	c := startDrainCluster(t)
+	moveGroup(c)
+	c.restart(c.hostNamed("n3"), 0)
+	c.wait(drainTime / 2)
+	c.wantNone("ip_stop")
+}
+
+func TestDrain_IsNotCausedByRestart(t *testing.T) {
+	for _, node := range []string{"n1", "n2", "n3"} {
+		t.Run(node, func(t *testing.T) {
+			c := startDrainCluster(t)
+			c.restart(c.hostNamed(node), 0)
+			c.wait(drainTime / 2)
+			c.wantNone("drains [web]")
+		})
+	}
+}
+
 func TestDrain_LeavesTimeForShutdown(t *testing.T) {
 	c := startDrainCluster(t, "shutdown-escalation=20s")
 	c.beginShutdown("n2")

@@ -139,13 +139,14 @@ type drainPlan struct {
 	byRoot        map[string][]*graph.Action // the resource operations of each set of related resources
 	deactivations map[health.Part][]*graph.Action
 	instances     map[string][]*model.Resource // by primitive
+	isProbed      map[string]bool              // by primitive
 	lacksTicket   map[string]bool              // by the root of a set
 }
 
 func newDrainPlan(g *graph.Graph, cluster *model.Cluster, related relations) drainPlan {
 	p := drainPlan{cluster: cluster, related: related, before: precedenceOf(g), byRoot: map[string][]*graph.Action{},
 		deactivations: map[health.Part][]*graph.Action{}, instances: map[string][]*model.Resource{},
-		lacksTicket: map[string]bool{}}
+		isProbed: map[string]bool{}, lacksTicket: map[string]bool{}}
 	p.after = precedence{inputs: map[int][]int{}, actions: p.before.actions}
 	for _, s := range g.Synapses {
 		a := s.Actions[0]
@@ -154,6 +155,9 @@ func newDrainPlan(g *graph.Graph, cluster *model.Cluster, related relations) dra
 		}
 		if a.Kind == graph.RscOp {
 			p.byRoot[related.root(a.Rsc.ID)] = append(p.byRoot[related.root(a.Rsc.ID)], a)
+		}
+		if a.Kind == graph.RscOp && isProbe(a) {
+			p.isProbed[primitiveOf(a.Rsc.ID)] = true
 		}
 		if deactivates(a) {
 			part := health.PartOf(ophistory.FromAction(a, ""))
@@ -232,8 +236,12 @@ func (p drainPlan) handlesFailure(a *graph.Action) bool {
 }
 
 // endsOutage reports whether an action starts a resource that is active nowhere, or promotes one that is promoted
-// nowhere. That is how the recovery from the loss of a node looks once the node has been fenced.
+// nowhere. That is how the recovery from the loss of a node looks once the node has been fenced. A resource
+// that is still to be probed may be running, for example on a node whose daemon has restarted.
 func (p drainPlan) endsOutage(a *graph.Action) bool {
+	if p.isProbed[primitiveOf(a.Rsc.ID)] {
+		return false
+	}
 	instances := p.instances[primitiveOf(a.Rsc.ID)]
 	isActive := func(r *model.Resource) bool { return len(r.RunningOn) > 0 }
 	return a.Operation == ophistory.Start && !slices.ContainsFunc(instances, isActive) ||
