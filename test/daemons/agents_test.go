@@ -49,6 +49,9 @@ type agentRun struct {
 }
 
 func (c *cluster) runAgent(n *node, p *simhost.Process, cmd simhost.Command) (string, int) {
+	if code, isDone := c.runOverride(p, cmd); isDone {
+		return "", code
+	}
 	agent := filepath.Base(cmd.Path)
 	if agent == fenceAgent {
 		return c.runFenceAgent(n, p, cmd)

@@ -33,6 +33,8 @@ type cluster struct {
 	began time.Time
 	trace *trace
 
+	overrides sync.Map // an agentOverride by the agent's name
+
 	mu         sync.Mutex // guards the following, and the nodes; never held during a wait
 	want       intent
 	calls      []call

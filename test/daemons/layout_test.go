@@ -26,6 +26,7 @@ type layout struct {
 	// stickySolo gives solo the stickiness of the other resources. Its placement then depends on when the scheduler runs: a
 	// stopped resource has no stickiness.
 	stickySolo bool
+	isEmpty    bool // omit the resources above, and disable fencing; see runScenario
 }
 
 const (
@@ -112,6 +113,9 @@ func (l layout) cib(alertPath string) string {
 		if l.guest {
 			constraints += prefers("vm", name, 10*(i+1))
 		}
+	}
+	if l.isEmpty {
+		return l.emptyCIB(nodes)
 	}
 	soloStart := ""
 	if l.delayedStart {

@@ -20,6 +20,8 @@ type Command struct {
 	Args  []string // without the program's name
 	Env   map[string]string
 	Input string
+	// Stderr is the standard error. Like the standard output, it is delivered when the program returns.
+	Stderr io.Writer
 }
 
 // Program runs a command in the process p, and returns its standard output and exit code. It must have no more effect once
@@ -158,7 +160,7 @@ func (p *Process) Start(ctx context.Context, cmd *launch.Cmd) (_ machine.Child, 
 	if cmd.BeforeExec != nil {
 		cmd.BeforeExec(started.info.PID)
 	}
-	c := &child{parent: p, process: started, stdout: cmd.Stdout}
+	c := &child{parent: p, process: started, stdout: cmd.Stdout, stderr: cmd.Stderr}
 	go c.run(Command{Path: cmd.Path, Args: cmd.Args[1:], Env: environment(cmd.Env)}, inherit(cmd.Stdin))
 	return c, nil
 }
@@ -186,18 +188,23 @@ func inherit(stdin io.Reader) io.ReadCloser {
 // child implements machine.Child.
 type child struct {
 	parent, process *Process
-	stdout          io.Writer // may be nil
+	stdout, stderr  io.Writer // may be nil
 }
 
 func (c *child) run(command Command, stdin io.ReadCloser) {
 	p := c.process
 	command.Input = string(must(io.ReadAll(stdin)))
 	check(stdin.Close())
+	var errorOutput strings.Builder
+	command.Stderr = &errorOutput
 	output, code := p.Host.programs(p, command)
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()
 	if !p.info.Exited && c.stdout != nil {
 		_, _ = io.WriteString(c.stdout, output) // a parent that has ended has closed the file
+	}
+	if !p.info.Exited && c.stderr != nil {
+		_, _ = io.WriteString(c.stderr, errorOutput.String())
 	}
 	p.exit(syscall.WaitStatus(code << 8))
 }
