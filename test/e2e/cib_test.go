@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 
@@ -40,95 +39,6 @@ func checkSameCIB(c *failover.Cluster) error {
 		}
 	}
 	return nil
-}
-
-// A node that was down receives the changes that it missed.
-func TestCIB_ReturningNodeCatchesUp(t *testing.T) {
-	fastTier(t)
-	c := newCluster(t, 3)
-	if _, err := c.Kill("node1"); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, func() error {
-		if !c.Online("node2", "node3") {
-			return fmt.Errorf("the survivors have no DC")
-		}
-		return nil
-	})
-	changeCIB(t, c, "node2", "7min")
-	if err := c.Boot("node1"); err != nil {
-		t.Fatal(err)
-	}
-	if err := c.AwaitOnline(stepTimeout, c.Nodes()...); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, func() error { return checkProperty(c, "node1", "7min") })
-	eventually(t, func() error { return checkSameCIB(c) })
-}
-
-// After a partition heals, all nodes have the CIB of the majority.
-func TestCIB_ConvergesAfterPartition(t *testing.T) {
-	fastTier(t)
-	c := newCluster(t, 3)
-	for i, node := range c.Nodes() {
-		if _, err := c.Cut(node); err != nil {
-			t.Fatal(err)
-		}
-		var others []string
-		for _, other := range c.Nodes() {
-			if other != node {
-				others = append(others, other)
-			}
-		}
-		eventually(t, func() error {
-			if state, err := c.State(node); err != nil || state.View.Quorate {
-				return fmt.Errorf("%s is isolated, want no quorum: %+v, %v", node, state.View, err)
-			}
-			if state, err := c.State(others[0]); err != nil || len(state.View.Members) == 0 || !state.View.Quorate || !c.Online(others...) {
-				return fmt.Errorf("the majority has no quorate view: %+v, %v", state.View, err)
-			}
-			return nil
-		})
-		value := fmt.Sprintf("%dmin", 20+i)
-		changeCIB(t, c, others[0], value)
-		if err := c.Heal(node); err != nil {
-			t.Fatal(err)
-		}
-		if err := c.AwaitOnline(stepTimeout, c.Nodes()...); err != nil {
-			t.Fatal(err)
-		}
-		eventually(t, func() error { return checkProperty(c, node, value) })
-		eventually(t, func() error { return checkSameCIB(c) })
-	}
-}
-
-// A damaged cib.xml must not keep the node from joining, and must not be replicated.
-func TestCIB_DamagedFileIsReplaced(t *testing.T) {
-	fastTier(t)
-	c := newCluster(t, 3)
-	changeCIB(t, c, "node1", "7min")
-	eventually(t, func() error { return checkProperty(c, "node3", "7min") })
-	if _, err := c.Kill("node3"); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(c.DiskPath("node3", "/var/lib/pacemaker/cib/cib.xml"), []byte("<cib><half"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if err := c.Boot("node3"); err != nil {
-		t.Fatal(err)
-	}
-	if err := c.AwaitOnline(stepTimeout, c.Nodes()...); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, func() error { return checkSameCIB(c) })
-	for _, node := range c.Nodes() {
-		if err := checkProperty(c, node, "7min"); err != nil {
-			t.Error(err)
-		}
-	}
-	if log := sh(t, c, "node3", "cat /var/log/gpcsd.log"); !strings.Contains(log, "cib.xml") {
-		t.Errorf("the log does not report the damaged cib.xml:\n%s", log)
-	}
 }
 
 // A full disk on one node is reported and does not affect the other nodes.

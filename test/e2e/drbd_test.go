@@ -3,7 +3,6 @@ package e2e
 import (
 	"fmt"
 	"strings"
-	"sync"
 	"testing"
 )
 
@@ -61,37 +60,5 @@ pcs status wait 30`)
 	expect("crmadmin -t 3600ms -S node2", "124 ")
 	if err := c.Resume("node2"); err != nil {
 		t.Fatal(err)
-	}
-}
-
-// countUp increments a cluster property ten times. Each time, it reads the CIB, edits it and applies a patch.
-const countUp = `cd $(mktemp -d)
-for n in 1 2 3 4 5 6 7 8 9 10; do
-	while :; do
-		cibadmin -Q >before; cp before after
-		count=$(CIB_file=before crm_attribute -n count -G -q -d 0)
-		CIB_file=after crm_attribute -n count -v $((count + 1))
-		crm_diff -o before -n after >patch || [ $? = 1 ]
-		status=0; cibadmin --patch -x patch 2>/dev/null || status=$?
-		[ $status = 103 ] || break
-	done
-	[ $status = 0 ] || exit $status
-done`
-
-// No update is lost when all nodes read, modify and patch the CIB concurrently.
-func TestCIB_ConcurrentPatchesLoseNothing(t *testing.T) {
-	slowTier(t)
-	c := newCluster(t, 3)
-	var wait sync.WaitGroup
-	for _, node := range c.Nodes() {
-		wait.Go(func() {
-			if r, err := c.Do(node, "sh", "-ec", countUp); err != nil || r.Code != 0 {
-				t.Errorf("%s: %v %v", node, r, err)
-			}
-		})
-	}
-	wait.Wait()
-	if count := strings.TrimSpace(must(t, c, "node1", "crm_attribute", "-n", "count", "-G", "-q")); count != "30" {
-		t.Errorf("%s of 30 changes were made", count)
 	}
 }

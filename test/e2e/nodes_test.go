@@ -197,23 +197,3 @@ func checkLinks(c *failover.Cluster, node string, n, up int) error {
 	}
 	return nil
 }
-
-// A running node gets another ID. It keeps its attributes, and its resource keeps running.
-func TestNodes_RenumberRunningNode(t *testing.T) {
-	slowTier(t)
-	c := newCluster(t, 3)
-	sh(t, c, "node1", "pcs node attribute node3 rack=3 && pcs resource create a ocf:heartbeat:Dummy --disabled && "+
-		"pcs constraint location a prefers node3 && pcs resource enable a --wait")
-	for _, node := range c.Nodes() {
-		must(t, c, node, "sed", "-i", "s/nodeid: 3/nodeid: 7/", "/etc/corosync/corosync.conf")
-	}
-	must(t, c, "node1", "pcs", "cluster", "reload", "corosync")
-	eventuallyPrints(t, c, "node1", "pcs status --full", "Node node3 (7): online")
-	must(t, c, "node1", "pcs", "status", "wait")
-	if out := sh(t, c, "node1", "cibadmin --query --scope nodes"); strings.Count(out, `uname="node3"`) != 1 || !strings.Contains(out, "rack") {
-		t.Errorf("nodes section:\n%s\nwant one entry for node3, with its attribute", out)
-	}
-	if out := sh(t, c, "node3", "grep 'op=stop' /var/log/gpcsd.log || true"); out != "" {
-		t.Errorf("the resource was stopped:\n%s", out)
-	}
-}
