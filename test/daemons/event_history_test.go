@@ -103,7 +103,7 @@ func TestHistory_Follow(t *testing.T) {
 		time.Sleep(time.Second) // until both commands have subscribed
 		s.must("node2", "pcs resource create a ocf:sim:service")
 		s.setIsolated("node3", true)
-		awaitText("root on node2: pcs resource create a ocf:sim:service", "node3 was lost")
+		awaitText(userName()+" on node2: pcs resource create a ocf:sim:service", "node3 was lost")
 		awaitJSON(`"gone":["node3"]`)
 		s.setIsolated("node3", false)
 		awaitJSON(`"came":["node3"]`)

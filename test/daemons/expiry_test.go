@@ -13,7 +13,7 @@ func TestOverrides_ExpireAcrossRestartAndNewDC(t *testing.T) {
 	runScenario(t, layout{members: 3}, func(s *scenario) {
 		s.must("node1", "pcs resource create a ocf:sim:service", "pcs resource create b ocf:sim:service")
 		s.expectOutput("node1", "pcs node standby node3 --for 2h --reason 'new disk password=Tulip-1'", "The standby of node node3 ends in 2h, at ")
-		s.awaitOutput("node2", "pcs why node3", "(set by root: new disk password=******)")
+		s.awaitOutput("node2", "pcs why node3", "(set by "+userName()+": new disk password=******)")
 		s.expectOutput("node2", "pcs status", "new disk password=******")
 		s.expectOutput("node2", "pcs config export", "but not its expiry")
 		s.must("node1", "pcs resource disable a --for 1h", "pcs undo --yes", "pcs resource disable b --for 1h")
@@ -99,7 +99,7 @@ func TestApply_RollsBackUnconfirmedChanges(t *testing.T) {
 		s.expectOutput(other, "pcs history", "not confirmed by")
 
 		s.must(other, "pcs apply --confirm-within 5s -- resource create b ocf:sim:service", "pcs constraint location b prefers "+other)
-		s.awaitOutput(other, "pcs status", "could not roll it back", "by root uses b (location")
+		s.awaitOutput(other, "pcs status", "could not roll it back", "by "+userName()+" uses b (location")
 		s.must(other, "pcs resource config b", "pcs apply --confirm")
 		s.expectOmits(other, "pcs status", "could not roll it back")
 	})

@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"os/user"
 	"path/filepath"
 	"regexp"
 	"runtime"
@@ -371,4 +372,11 @@ func (c *cluster) runOverride(p *simhost.Process, cmd simhost.Command) (code int
 
 func isProbe(cmd simhost.Command) bool {
 	return cmd.Args[0] == "monitor" && cmd.Env["OCF_RESKEY_CRM_meta_interval"] == "0"
+}
+
+// userName returns the name under which the CLI records its changes, which is that of the real user.
+func userName() string {
+	current, err := user.Current()
+	check(err)
+	return current.Username
 }
