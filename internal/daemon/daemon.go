@@ -265,7 +265,7 @@ func (d *Daemon) newServer() (*server.Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	return server.New(server.Options{Root: d.opts.Root, Cluster: d, Passwords: passwords, Profiles: true,
+	return server.New(server.Options{Root: d.opts.Root, Machine: d.opts.Machine, Cluster: d, Passwords: passwords, Profiles: true,
 		Program: d.runCLI, FenceDevice: d.useFenceDevice, Streams: d.handleStream, RemoteNode: d.remote, DisableWebUI: d.opts.DisableWebUI,
 		SessionIdle: d.opts.SessionIdle, Log: d.log, Now: time.Now, Warn: d.hostWarnings.Set, Started: d.started,
 		Drained: d.endServices}), nil

@@ -40,6 +40,7 @@ const StreamProtocol = "gpcs-cluster/1"
 // Options configures a Server.
 type Options struct {
 	Root      paths.Root
+	Machine   machine.Machine // opens the connections to other nodes
 	Cluster   Cluster
 	Passwords *auth.Passwords
 	// Certificate is the node's TLS certificate. If it is empty, the TCP listener accepts only cluster streams until
@@ -101,8 +102,8 @@ func New(o Options) *Server {
 	if o.RemoteNode == nil {
 		o.RemoteNode = systemd.NewRemoteNode(o.Root)
 	}
-	backend := &core.Backend{Root: o.Root, Cluster: o.Cluster, Passwords: o.Passwords, Program: o.Program, Log: o.Log, Now: o.Now,
-		FenceDevice: o.FenceDevice}
+	backend := &core.Backend{Root: o.Root, Machine: o.Machine, Cluster: o.Cluster, Passwords: o.Passwords, Program: o.Program, Log: o.Log,
+		Now: o.Now, FenceDevice: o.FenceDevice}
 	backend.Init(cmp.Or(o.SessionIdle, auth.SessionIdle), o.Warn)
 	s := &Server{Options: o, backend: backend, rest: rest.New(backend)}
 	backend.Certificate.Store(&s.Certificate)

@@ -77,7 +77,7 @@ func (s *scenario) authenticate() {
 }
 
 // shellRoot returns a directory that links to the current files of a node, and adds a known-hosts file for the members.
-// A daemon must not see that file: package authsync bypasses machine.Machine, and would look for its peers on the real network.
+// The node itself lacks that file; see startServicesOn.
 func (s *scenario) shellRoot(n *node) paths.Root {
 	dir, err := os.MkdirTemp(s.dir, "shell")
 	check(err)

@@ -45,7 +45,7 @@ func (s *Syncer) callPeers(ctx context.Context, nodes []string, call func(contex
 	if err != nil {
 		return nodes, err
 	}
-	peers := client.New(client.Options{Root: s.Root, Timeout: requestTimeout})
+	peers := client.New(client.Options{Root: s.Root, Machine: s.Machine, Timeout: requestTimeout})
 	defer peers.Close()
 	var errs []error
 	fail := func(node string, err error) {

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"gpcs/internal/auth"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/conf"
 )
@@ -31,10 +32,11 @@ const (
 
 // Options are the dependencies of a Syncer.
 type Options struct {
-	Root   paths.Root
-	Tokens *auth.Tokens
-	Log    *slog.Logger
-	Now    func() time.Time
+	Root    paths.Root
+	Machine machine.Machine
+	Tokens  *auth.Tokens
+	Log     *slog.Logger
+	Now     func() time.Time
 	// NodeName returns this node's name in the cluster, or its host name if cluster services are stopped.
 	NodeName func() string
 	// Certificate returns the certificate that this node presents.

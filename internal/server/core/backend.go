@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/admin/authsync"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/txn"
@@ -56,6 +57,7 @@ var errNoProgram = errors.New("the gpcs executable is not available")
 // Backend is the state that all APIs of a node share. Set the exported fields up to Certificate and then call Init.
 type Backend struct {
 	Root      paths.Root
+	Machine   machine.Machine
 	Cluster   Cluster
 	Passwords *auth.Passwords
 	Program   Program // nil if gpcs cannot be run
@@ -89,6 +91,7 @@ func (b *Backend) Init(sessionIdle time.Duration, warn func(topic, text string))
 	b.Authn = auth.NewAuthenticator(b.Root, b.Now)
 	b.Sessions = auth.NewSessions(sessionIdle, b.Now)
 	b.Library = library.NewRunner(b.Root, b.Log, b.Program.runWorker)
-	b.Syncer = authsync.New(authsync.Options{Root: b.Root, Tokens: b.Authn.Tokens, Log: b.Log, Now: b.Now, Warn: warn,
+	b.Library.Machine = b.Machine
+	b.Syncer = authsync.New(authsync.Options{Root: b.Root, Machine: b.Machine, Tokens: b.Authn.Tokens, Log: b.Log, Now: b.Now, Warn: warn,
 		NodeName: func() string { return b.Cluster.State().Node }, Certificate: b.Certificate.Load})
 }

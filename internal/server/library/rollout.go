@@ -19,7 +19,7 @@ func (r *Runner) runRollout(ctx context.Context, user auth.User, request command
 		r.log.Error("failed to read known-hosts", "err", err)
 		return exception()
 	}
-	peers := client.New(client.Options{Root: r.root, Timeout: call.RequestTimeout, As: &user})
+	peers := client.New(client.Options{Root: r.root, Machine: r.Machine, Timeout: call.RequestTimeout, As: &user})
 	defer peers.Close()
 	outcome := Outcome{Finish: Success, Reports: []Report{}}
 	emit := func(reports ...report.Report) {

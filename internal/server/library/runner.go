@@ -13,6 +13,7 @@ import (
 	"gpcs/internal/admin/command/param"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/report"
 )
@@ -47,6 +48,9 @@ type Call struct {
 
 // Runner runs commands. It is safe for concurrent use.
 type Runner struct {
+	// Machine opens the connections to other nodes. It must not change after the first command.
+	Machine machine.Machine
+
 	root   paths.Root
 	log    *slog.Logger
 	worker Worker

@@ -122,7 +122,7 @@ func (s *Server) checkCanAdd(c pcsd.Call) pcsd.Response {
 }
 
 func (s *Server) peersFor(c pcsd.Call) *client.Client {
-	return client.New(client.Options{Root: s.Root, Timeout: peerTimeout, As: &c.User})
+	return client.New(client.Options{Root: s.Root, Machine: s.Machine, Timeout: peerTimeout, As: &c.User})
 }
 
 // knownTargets returns a target for each of nodes for which this node has a token, sorted by name.
