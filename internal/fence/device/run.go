@@ -110,7 +110,7 @@ func (r *Runner) run(ctx context.Context, d fence.Device, action, target string)
 	res := result{out: out.String()}
 	switch code, exited := launch.ExitCode(err); {
 	case ctx.Err() != nil:
-		res.code, res.reason = exitFailed, fmt.Sprintf("agent %s timed out", d.Agent)
+		res.code, res.reason = exitFailed, whyEnded(ctx, d.Agent)
 	case err == nil:
 	case errors.Is(err, os.ErrNotExist):
 		res.code, res.notInstalled, res.reason = exitFailed, true, fmt.Sprintf("agent %s is not installed", d.Agent)
@@ -208,4 +208,12 @@ func (r *Runner) hasAction(ctx context.Context, d fence.Device, action string) b
 // either under its usual name or under a name from pcmk_ACTION_action.
 func (r *Runner) supports(ctx context.Context, d fence.Device, action string) bool {
 	return d.Action(action) != action || r.hasAction(ctx, d, action)
+}
+
+// whyEnded describes the end of an agent whose context has ended.
+func whyEnded(ctx context.Context, agent string) string {
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return "agent " + agent + " timed out"
+	}
+	return "agent " + agent + " was interrupted"
 }

@@ -71,7 +71,7 @@ func (u DiskUpdate) call(ctx context.Context, root paths.Root, action string, di
 	case err == nil:
 		return result{}
 	case ctx.Err() != nil:
-		return result{code: exitFailed, reason: fmt.Sprintf("agent %s timed out", u.Agent)}
+		return result{code: exitFailed, reason: whyEnded(ctx, u.Agent)}
 	}
 	code, _ := launch.ExitCode(err)
 	return result{code: max(code, exitFailed), reason: lastLine(out.String(), err.Error())}
