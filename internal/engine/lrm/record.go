@@ -142,9 +142,14 @@ func (c *Core) Active() (ids []string) {
 }
 
 // Left tells the core that the node has left the cluster cleanly. Unmanaged resources stay in the record. Their
-// failures are cleared, because an administrator may change the resources while the node is down.
+// failures are cleared, because an administrator may change the resources while the node is down. The connections to remote
+// nodes end with cluster services.
 func (c *Core) Left(now Now) []Effect {
 	for _, r := range c.sorted() {
+		if r.isConnected {
+			r.isConnected = false
+			c.out = append(c.out, Save{Entry{Rsc: r.rsc}})
+		}
 		c.clearFailure(r)
 		if e := r.entry; e.Active {
 			e.Released = true

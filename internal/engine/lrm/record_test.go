@@ -246,3 +246,15 @@ func TestCore_StartDelay(t *testing.T) {
 		t.Errorf("runs = %+v, want no start that was ordered in an earlier membership", n.runs)
 	}
 }
+
+func TestCore_CleanDepartureForgetsConnection(t *testing.T) {
+	n, start := newTestNode(t), dbOp(ophistory.Start)
+	start.Rsc = graph.Resource{ID: "far", Class: "ocf", Provider: "pacemaker", Type: "remote"}
+	n.request(start)
+	if n.end(ophistory.Outcome{}); !n.saved.Connected {
+		t.Fatalf("entry after the start = %+v, want an open connection", n.saved)
+	}
+	if n.apply(n.core.Left(n.now)); !n.saved.Empty() {
+		t.Errorf("entry after the departure = %+v, want an empty one", n.saved)
+	}
+}
