@@ -15,6 +15,8 @@ const Port = "3121"
 type Host struct {
 	Node, Address, Port string
 	Failed              bool // the connection has a recorded failure
+	// IsUnmanaged is true if the connection is unmanaged, or the cluster is in maintenance mode.
+	IsUnmanaged bool
 }
 
 // Disconnected returns the remote nodes that should be connected but are not. It skips nodes whose connection has a
@@ -34,7 +36,8 @@ func Disconnected(doc *cib.Document) (hosts []Host) {
 			continue
 		}
 		params := reader.Inherited(n.element, cib.InstanceAttributes, anyTime)
-		hosts = append(hosts, Host{n.Resource, cmp.Or(params.Get("server"), params.Get("addr"), n.Resource), cmp.Or(params.Get("port"), Port), failed})
+		hosts = append(hosts, Host{n.Resource, cmp.Or(params.Get("server"), params.Get("addr"), n.Resource), cmp.Or(params.Get("port"), Port), failed,
+			!reader.Managed(n.element) || option.Read(doc, 0).Flag("maintenance-mode")})
 	}
 	return hosts
 }

@@ -19,9 +19,9 @@ func TestDisconnected(t *testing.T) {
 			`"/></lrm_resource></lrm_resources></lrm></node_state>`
 	}
 	for _, c := range []struct{ id, status, want string }{
-		{"trying_last_0", "-1", "[{unseen unseen 3121 false} {left 192.0.2.4 3121 false} {moved 192.0.2.5 4000 false}]"},
-		{"trying_last_0", "0", "[{unseen unseen 3121 false} {left 192.0.2.4 3121 false} {trying trying 3121 false} {moved 192.0.2.5 4000 false}]"},
-		{"trying_last_failure_0", "0", "[{unseen unseen 3121 false} {left 192.0.2.4 3121 false} {trying trying 3121 true} {moved 192.0.2.5 4000 false}]"},
+		{"trying_last_0", "-1", "[{unseen unseen 3121 false false} {left 192.0.2.4 3121 false false} {moved 192.0.2.5 4000 false false}]"},
+		{"trying_last_0", "0", "[{unseen unseen 3121 false false} {left 192.0.2.4 3121 false false} {trying trying 3121 false false} {moved 192.0.2.5 4000 false false}]"},
+		{"trying_last_failure_0", "0", "[{unseen unseen 3121 false false} {left 192.0.2.4 3121 false false} {trying trying 3121 true false} {moved 192.0.2.5 4000 false false}]"},
 	} {
 		doc, err := cib.Parse([]byte(`<cib><configuration><resources>` + strings.Join([]string{
 			fmt.Sprintf(connection, "unseen", "", ""),
@@ -40,6 +40,23 @@ func TestDisconnected(t *testing.T) {
 		}
 		if got := fmt.Sprint(Disconnected(doc)); got != c.want {
 			t.Errorf("%s, status %s: %s, want %s", c.id, c.status, got, c.want)
+		}
+	}
+}
+
+func TestDisconnected_MarksUnmanagedConnections(t *testing.T) {
+	const set = `<%s id="s"><nvpair id="p" name="%s" value="%s"/></%[1]s>`
+	for name, c := range map[string]struct{ properties, meta string }{
+		"maintenance mode": {properties: fmt.Sprintf(set, "cluster_property_set", "maintenance-mode", "true")},
+		"unmanaged":        {meta: fmt.Sprintf(set, "meta_attributes", "is-managed", "false")},
+	} {
+		doc, err := cib.Parse([]byte(`<cib><configuration><crm_config>` + c.properties + `</crm_config><resources>` +
+			`<primitive id="far" class="ocf" provider="pacemaker" type="remote">` + c.meta + `</primitive></resources></configuration><status/></cib>`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := Disconnected(doc); len(got) != 1 || !got[0].IsUnmanaged {
+			t.Errorf("%s: Disconnected() = %+v, want one unmanaged host", name, got)
 		}
 	}
 }

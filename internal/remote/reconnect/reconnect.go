@@ -64,6 +64,10 @@ func Run(ctx context.Context, opts Options) error {
 			if !isOpen || !hasReturned(doc, host, before) {
 				continue
 			}
+			if host.IsUnmanaged { // its history must stay, so it counts as unreachable until the cluster manages it again
+				open[host.Node] = false
+				continue
+			}
 			opts.Log.Info("remote node is reachable again", "node", host.Node)
 			if err := opts.Refresh(ctx, api.RefreshRequest{Resource: host.Node}); err != nil {
 				opts.Log.Warn("failed to clear connection failures of remote node", "node", host.Node, "err", err)
