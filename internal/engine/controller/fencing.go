@@ -223,7 +223,7 @@ func (c *fenceCoordinator) planEnded(now time.Time, seq int, e fence.Ended) {
 	if e.Aborted {
 		c.reportAborted(now, f, e.Failures[len(e.Failures)-1])
 	}
-	if e.Spared {
+	if e.Spared || c.isInterruptedUnfencing(f, e) {
 		c.planSpared(now, f)
 		return
 	}
@@ -245,6 +245,13 @@ func (c *fenceCoordinator) planEnded(now time.Time, seq int, e fence.Ended) {
 	if f.step.tr != nil || f.orphan {
 		c.scheduleRetry(now, f)
 	}
+}
+
+// isInterruptedUnfencing reports whether the target of the scheduler's unfencing has rejoined before the unfencing succeeded. Its
+// agent has then ended with its daemon, which is no failure of the device. The join requests another unfencing.
+func (c *fenceCoordinator) isInterruptedUnfencing(f *fencing, e fence.Ended) bool {
+	n := c.view.node(f.targetID)
+	return f.request.Action == fence.On && !f.recordOnly && !f.proven && !e.CutOff && n.Online && n.membershipID() != f.membershipID
 }
 
 // recordFailure adds a failed operation to the fencing history. If cutOff is true, the record makes the target stop its
