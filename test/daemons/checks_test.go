@@ -19,6 +19,9 @@ type intent struct {
 	disabled, standby, stopped map[string]bool
 	banned                     string // the node on which db must not be promoted, or ""
 	inMaintenance              bool
+	// isDetached is true from a stop of cluster services in maintenance until its end. No member may then be connected to the
+	// remote nodes, so the status cannot show their state.
+	isDetached bool
 }
 
 func newIntent() intent {
@@ -127,7 +130,7 @@ func (c *cluster) checkStatus() (summary []string) {
 		c.violate("no status on %s: %s", n.Name, text)
 		return nil
 	}
-	shown, actual := shownInstances(status.SelectElement("resources")), c.actualInstances()
+	shown, actual := c.withoutUnknown(shownInstances(status.SelectElement("resources"))), c.withoutUnknown(c.actualInstances())
 	if slices.Sort(shown); !slices.Equal(shown, actual) {
 		c.violate("wrong status: it shows %q, but the agents run %q", shown, actual)
 	}
@@ -144,7 +147,16 @@ func (c *cluster) checkStatus() (summary []string) {
 		}
 	})
 	slices.Sort(summary)
-	return summary
+	return c.withoutUnknown(summary)
+}
+
+// withoutUnknown removes the lines about remote nodes while intent.isDetached is true.
+func (c *cluster) withoutUnknown(lines []string) []string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.DeleteFunc(lines, func(line string) bool {
+		return c.want.isDetached && (strings.Contains(line, remoteNode) || strings.Contains(line, guestNode))
+	})
 }
 
 func walk(e *cib.Element, visit func(*cib.Element)) {

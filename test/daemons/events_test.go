@@ -82,7 +82,7 @@ func setStandby(node string, on bool) event {
 
 func setMaintenance(on bool) event {
 	return func(s *session) {
-		s.run(fmt.Sprint("property set maintenance-mode=", on), func(i *intent) { i.inMaintenance = on })
+		s.run(fmt.Sprint("property set maintenance-mode=", on), func(i *intent) { i.inMaintenance, i.isDetached = on, false })
 	}
 }
 
@@ -98,9 +98,11 @@ func clearBans(s *session) { s.run("resource clear db-clone", func(i *intent) { 
 func stopServices(node, flag string) event {
 	return func(s *session) {
 		n := s.node(node)
+		s.locked(func() { n.score = "" })
 		local := session{cluster: s.cluster, on: n, isPatient: s.isPatient, isLocal: true}
 		local.run("cluster stop --force "+flag, func(i *intent) {
-			if i.stopped[node] = true; !i.inMaintenance && len(n.instances) > 0 {
+			i.stopped[node], i.isDetached, n.score = true, i.inMaintenance, ""
+			if !i.inMaintenance && len(n.instances) > 0 {
 				s.violateLocked("the stop of %s has succeeded, but it runs %v", node, slices.Sorted(maps.Keys(n.instances)))
 			}
 		})
@@ -117,6 +119,7 @@ func startServices(node string) event {
 // setNodeIDs changes the node list in corosync.conf. A member without an ID is removed, and must be stopped.
 func setNodeIDs(ids ...int) event {
 	return func(s *session) {
+		s.locked(func() { s.changesNodeList = true })
 		for _, n := range s.nodes[:len(ids)] {
 			check(os.WriteFile(n.Root().CorosyncConf(), []byte(s.corosyncConf(ids)), 0o600))
 		}

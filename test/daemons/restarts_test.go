@@ -62,7 +62,7 @@ func (c *cluster) runSteps(steps []step, reference []outcome) (outcomes []outcom
 		c.note("== step %d", i+1)
 		var restarted sync.WaitGroup
 		fire := func() {}
-		if c.locked(func() { c.calls, c.alerts, c.isHarmless = nil, nil, false }); reference != nil {
+		if c.locked(func() { c.calls, c.alerts, c.isHarmless, c.changesNodeList = nil, nil, false, false }); reference != nil {
 			fire = c.aim(s.restart, len(reference[i].calls), &restarted)
 		}
 		c.runWithClients(s, fire)
@@ -117,6 +117,7 @@ func (c *cluster) aim(r restart, calls int, done *sync.WaitGroup) (fire func()) 
 					c.cut(n, c.nodes[:c.members], c.tolerance()*3/5)
 				default:
 					c.restart(n, r.kill)
+					c.queryDuringRestart(n)
 				}
 			}
 			c.locked(func() { c.lastChange = time.Now() })

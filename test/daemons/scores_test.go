@@ -3,8 +3,10 @@ package daemons
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"gpcs/internal/cib/ophistory"
+	"gpcs/test/simhost"
 )
 
 // setScore sets the promotion score for a state, as database agents do: the primary has the highest, and a stopped instance
@@ -28,9 +30,20 @@ func (r agentRun) checkScore() {
 	if r.c.locked(func() { want = r.n.score }); want == "" {
 		return
 	}
-	if got, code := r.scoreCommand("--query", "--quiet"); code == exitNoSuchObject || code == 0 && got != want {
+	got, code := r.scoreCommand("--query", "--quiet")
+	isWrong := code == exitNoSuchObject || code == 0 && got != want
+	if r.c.locked(func() { isWrong = isWrong && r.n.score == want }); isWrong {
 		r.c.record(call{r.n.Name, r.rsc, "misses its score"})()
 	}
+}
+
+// queryDuringRestart reads a node's score as soon as its next daemon accepts the request, as a monitoring script may do.
+func (c *cluster) queryDuringRestart(n *node) {
+	n.Go(func(p *simhost.Process) {
+		if p.Sleep(restartDelay + time.Millisecond) {
+			agentRun{c: c, n: n, p: p, rsc: "db"}.checkScore()
+		}
+	})
 }
 
 func (r agentRun) scoreCommand(args ...string) (string, int) {
