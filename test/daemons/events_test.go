@@ -150,11 +150,12 @@ func crashService(rsc string, failStart bool) event {
 	}
 }
 
-// randomEpisode returns events that end with nothing disabled, banned or in standby. serial makes its parameters unique.
+// randomEpisode returns events that end with nothing disabled, banned or in standby. Commands for one node name member.
+// serial makes the parameters unique.
 // Unless isHealthy is true, it omits the procedures that require all nodes to be reachable.
-func randomEpisode(r *rand.Rand, l layout, serial int, isHealthy bool) []event {
+func randomEpisode(r *rand.Rand, l layout, member string, serial int, isHealthy bool) []event {
 	pick := func(choices ...string) string { return choices[r.IntN(len(choices))] }
-	member, mode := memberName(r.IntN(l.members)), fmt.Sprint("m", serial+1)
+	mode := fmt.Sprint("m", serial+1)
 	anyNode := member
 	if l.remote {
 		anyNode = pick(member, remoteNode)

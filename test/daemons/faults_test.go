@@ -14,17 +14,23 @@ func (c *cluster) runFaults(r *rand.Rand) {
 	for round := 0; round < rounds && c.settle(); round++ {
 		c.note("== round %d", round+1)
 		var work sync.WaitGroup
-		episode, shell := randomEpisode(r, c.layout, round, false), c.liveMember(r.IntN(c.members))
+		subject := c.nodes[r.IntN(c.members)]
+		episode, shell := randomEpisode(r, c.layout, subject.Name, round, false), c.liveMember(r.IntN(c.members))
+		pause := monitorInterval * time.Duration([]int{1, 1, 5}[r.IntN(3)])
 		administer := func() {
 			for _, e := range episode {
 				e(&session{cluster: c, on: shell, isPatient: true})
-				time.Sleep(monitorInterval)
+				time.Sleep(pause)
 			}
 		}
+		if r.IntN(2) == 0 { // the administrator works on a node that is in trouble already
+			work.Go(c.randomFault(r, subject))
+			time.Sleep(time.Duration(r.IntN(2000)) * time.Millisecond)
+		}
 		work.Go(administer)
-		for range 1 + r.IntN(3) {
-			fault := c.randomFault(r, c.awaitCall(r))
-			work.Go(fault)
+		for range 1 + r.IntN(2) {
+			target := c.awaitCall(r)
+			work.Go(c.randomFault(r, []*node{target, target, subject}[r.IntN(3)]))
 		}
 		work.Wait()
 		c.repair()

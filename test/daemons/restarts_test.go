@@ -34,7 +34,7 @@ type restart struct {
 
 func randomSteps(r *rand.Rand, l layout) (steps []step) {
 	for episode := 0; len(steps) < 4; episode++ {
-		for _, e := range randomEpisode(r, l, episode, true) {
+		for _, e := range randomEpisode(r, l, memberName(r.IntN(l.members)), episode, true) {
 			plan := restart{kill: r.IntN(3) == 0, nth: r.IntN(1000), atEnd: r.IntN(3) == 0, atOnce: r.IntN(5) == 0,
 				delay: []time.Duration{0, time.Millisecond, 50 * time.Millisecond}[r.IntN(3)]}
 			if r.IntN(4) > 0 {
