@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
 	"gpcs/internal/base/atomicfile"
@@ -39,10 +40,15 @@ type Options struct {
 }
 
 // Keeper saves and restores the scores of one node.
-type Keeper struct{ opts Options }
+type Keeper struct {
+	opts Options
+
+	mu       sync.Mutex // orders Save and the end of Restore
+	hasSaved bool
+}
 
 // New returns a Keeper. It does not access the disk.
-func New(opts Options) *Keeper { return &Keeper{opts} }
+func New(opts Options) *Keeper { return &Keeper{opts: opts} }
 
 func (k *Keeper) file() string {
 	return filepath.Join(k.opts.Root.RunDir(), "promotion-scores.json")
@@ -50,6 +56,9 @@ func (k *Keeper) file() string {
 
 // Save stores the scores of the instances that keep running after this node has left.
 func (k *Keeper) Save() {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.hasSaved = true
 	var scores []model.PromotionScore
 	if c, err := model.Unpack(k.opts.Cluster.Document(), time.Now().Unix()); err == nil {
 		scores = c.UnmanagedPromotionScores(k.opts.NodeName)
@@ -74,7 +83,8 @@ func (k *Keeper) Discard() {
 	}
 }
 
-// Restore waits for the probe of each instance that has a saved score, and then restores or discards the score.
+// Restore waits for the probe of each instance that has a saved score, and then restores or discards the score. The file stays
+// until then, so that the next daemon can continue.
 func (k *Keeper) Restore(ctx context.Context) error {
 	var scores []model.PromotionScore
 	data, err := os.ReadFile(k.file())
@@ -87,7 +97,6 @@ func (k *Keeper) Restore(ctx context.Context) error {
 	if err != nil {
 		k.opts.Log.Warn("failed to load saved promotion scores", "err", err)
 	}
-	k.Discard()
 	docs, stop := k.opts.Cluster.WatchDocument()
 	defer stop()
 	for len(scores) > 0 {
@@ -97,6 +106,11 @@ func (k *Keeper) Restore(ctx context.Context) error {
 		case doc := <-docs:
 			scores = slices.DeleteFunc(scores, func(s model.PromotionScore) bool { return k.restoreScore(ctx, doc, s) })
 		}
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if !k.hasSaved {
+		k.Discard()
 	}
 	return nil
 }
