@@ -76,6 +76,8 @@ func (r *Runner) Fence(ctx context.Context, j Job) fence.Reply {
 		switch {
 		case u.isCutOff(ctx, j.Target), j.CheckOnly && u.lacksDisk(ctx, j.Target):
 			return fence.Reply{CutOff: true, Reason: "the device reports the node as off although the node has kept its resources, so the node stops them first"}
+		case errors.Is(ctx.Err(), context.Canceled):
+			return fence.Reply{NotRun: true, Reason: "the check of the node's access was interrupted"}
 		case j.CheckOnly && u.hasLocalState(ctx):
 			return fence.Reply{OK: true, Unchanged: true}
 		}

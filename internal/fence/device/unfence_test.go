@@ -9,6 +9,7 @@ import (
 
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/fence"
+	"gpcs/test/wait"
 )
 
 func TestFence_RebootDoesNotUnfence(t *testing.T) {
@@ -133,6 +134,21 @@ func TestFence_CheckOnlyNeverUnfences(t *testing.T) {
 		if got := agentActions(t, dir); got != c.wantActions || reply.Unchanged != c.wantUnchanged {
 			t.Errorf("%s: Fence() = %+v after %q, want Unchanged = %t after %q", c.name, reply, got, c.wantUnchanged, c.wantActions)
 		}
+	}
+}
+
+func TestFence_InterruptedCheckIsNoUnfencing(t *testing.T) {
+	r, dir := newFakeRunner(t)
+	touch(t, dir, "hang")
+	j := job(nil)
+	j.Action, j.OnlyIfOn, j.CheckOnly = fence.On, true, true
+	ctx, cancel := context.WithCancel(t.Context())
+	replies := make(chan fence.Reply)
+	go func() { replies <- r.Fence(ctx, j) }()
+	wait.Until(t, "the status action", func() bool { return agentActions(t, dir) == "status" })
+	cancel()
+	if reply := <-replies; reply.OK {
+		t.Errorf("Fence() = %+v, want a failure", reply)
 	}
 }
 
