@@ -17,15 +17,21 @@ func (c *cluster) runFaults(r *rand.Rand) {
 		subject := c.nodes[r.IntN(c.members)]
 		episode, shell := randomEpisode(r, c.layout, subject.Name, round, false), c.liveMember(r.IntN(c.members))
 		pause := monitorInterval * time.Duration([]int{1, 1, 5}[r.IntN(3)])
+		afterFirst := func() {}
 		administer := func() {
 			for _, e := range episode {
 				e(&session{cluster: c, on: shell, isPatient: true})
+				work.Go(afterFirst)
+				afterFirst = func() {}
 				time.Sleep(pause)
 			}
 		}
-		if r.IntN(2) == 0 { // the administrator works on a node that is in trouble already
-			work.Go(c.randomFault(r, subject))
+		switch fault := c.randomFault(r, subject); r.IntN(3) {
+		case 0: // the administrator works on a node that is in trouble already
+			work.Go(fault)
 			time.Sleep(time.Duration(r.IntN(2000)) * time.Millisecond)
+		case 1:
+			afterFirst = fault
 		}
 		work.Go(administer)
 		for range 1 + r.IntN(2) {
