@@ -25,6 +25,7 @@ const (
 type deviceTests struct {
 	node   string      // name of this node
 	config cib.Version // configuration version from which devices was read
+	isRead bool        // config is valid; a CIB can have the version 0.0
 	// ruled is true if the device configuration contains rules. It can then change without a new configuration version.
 	ruled   bool
 	devices []fence.Device
@@ -50,12 +51,12 @@ func newDeviceTests(node string) deviceTests {
 func (t *deviceTests) configure(doc *cib.Document, now time.Time) {
 	v := doc.Version()
 	v = cib.Version{AdminEpoch: v.AdminEpoch, Epoch: v.Epoch}
-	if v == t.config && !t.ruled {
+	if t.isRead && v == t.config && !t.ruled {
 		return
 	}
 	devices := fence.DevicesOf(doc, now.Unix())
 	t.needsBroadcast = t.needsBroadcast || v != t.config // results are sent only for the devices that are in use
-	t.config, t.ruled, t.devices = v, devices.HasRules, nil
+	t.config, t.isRead, t.ruled, t.devices = v, true, devices.HasRules, nil
 	if !fence.Disabled(doc, now.Unix()) {
 		t.devices = devices.On(t.node)
 	}

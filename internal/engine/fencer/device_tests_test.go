@@ -23,6 +23,15 @@ func (c *testCluster) monitor(times int, run fence.MonitorRun) {
 	}
 }
 
+func TestDeviceTests_ReadConfigurationOfVersionZero(t *testing.T) {
+	c := newTestCluster(t, 2, monitoredBoard, "")
+	doc, tests := c.doc.Copy(), newDeviceTests("n1")
+	doc.SetVersion(cib.Version{})
+	if tests.configure(doc, c.now); len(tests.devices) != 1 {
+		t.Errorf("devices = %+v, want board", tests.devices)
+	}
+}
+
 func TestCore_MembersTakeTurnsToTestAfterMonitors(t *testing.T) {
 	c := newTestCluster(t, 4, monitoredBoard, `<rsc_location id="l" rsc="board" node="n3" score="-INFINITY"/>`)
 	c.monitor(1, fence.MonitorRun{})
