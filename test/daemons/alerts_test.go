@@ -27,7 +27,7 @@ func (c *cluster) recordAlert(env map[string]string) {
 	default:
 		c.locked(func() {
 			// Every member sends the alerts about nodes, so their number depends on when a member leaves.
-			if get("kind") == "resource" || !slices.Contains(c.alerts, text) && !(c.changesNodeList && get("desc") == "lost") {
+			if get("kind") == "resource" || !slices.Contains(c.alerts, text) && (get("kind") != "node" || get("desc") != c.optionalAlert) {
 				c.alerts = append(c.alerts, text)
 			}
 		})

@@ -40,13 +40,13 @@ type cluster struct {
 	calls      []call
 	alerts     []string
 	isHarmless bool // the current step must cause no agent call
-	// changesNodeList is true during such a step. A member reports a node's old ID as lost only if it has not reloaded yet.
-	changesNodeList bool
-	onCall          func(c call, ended bool) // may be nil
-	lastChange      time.Time                // when an agent last did something other than a monitor
-	running         int                      // such agents
-	violations      []string
-	ended           bool
+	// optionalAlert is the description of the node alerts that the current step may or may not cause, even without a restart.
+	optionalAlert string
+	onCall        func(c call, ended bool) // may be nil
+	lastChange    time.Time                // when an agent last did something other than a monitor
+	running       int                      // such agents
+	violations    []string
+	ended         bool
 }
 
 // node is a host with its daemon and its services.

@@ -82,6 +82,11 @@ func setStandby(node string, on bool) event {
 
 func setMaintenance(on bool) event {
 	return func(s *session) {
+		s.locked(func() {
+			if s.want.isDetached { // a remote node may still be shown as online
+				s.optionalAlert = "member"
+			}
+		})
 		s.run(fmt.Sprint("property set maintenance-mode=", on), func(i *intent) { i.inMaintenance, i.isDetached = on, false })
 	}
 }
@@ -119,7 +124,7 @@ func startServices(node string) event {
 // setNodeIDs changes the node list in corosync.conf. A member without an ID is removed, and must be stopped.
 func setNodeIDs(ids ...int) event {
 	return func(s *session) {
-		s.locked(func() { s.changesNodeList = true })
+		s.locked(func() { s.optionalAlert = "lost" }) // a member reports an old ID as lost only if it has not reloaded yet
 		for _, n := range s.nodes[:len(ids)] {
 			check(os.WriteFile(n.Root().CorosyncConf(), []byte(s.corosyncConf(ids)), 0o600))
 		}
