@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/model"
 )
 
 // MayUnfence reports whether the configuration may have a device with provides=unfencing. It does not unpack the CIB.
@@ -96,6 +97,27 @@ func WasUnfencedWith(doc *cib.Document, node, digest string) bool {
 		}
 	}
 	return false
+}
+
+// CarryOverDigests updates the records in after to match model.CarryOverUnfencing, which has changed the nodes' digests. A node's
+// next unfencing is then still recognized as a repetition.
+func CarryOverDigests(before, after *cib.Document) {
+	digestOf := func(doc *cib.Document, nodeID string) string {
+		for _, pair := range cib.Transient(cib.NodeState(doc, nodeID)) {
+			if cib.Name(pair) == model.SecureDigestsAttribute {
+				return cib.Value(pair, "value")
+			}
+		}
+		return ""
+	}
+	for _, state := range cib.NodeStates(after) {
+		was, is := digestOf(before, cib.ID(state)), digestOf(after, cib.ID(state))
+		for _, e := range after.Root().FindElements("./status/" + HistoryTag + "/" + eventTag) {
+			if was != "" && cib.Value(e, "digest") == was && cib.Value(e, "target") == cib.NodeName(state) {
+				e.CreateAttr("digest", is)
+			}
+		}
+	}
 }
 
 // UsedFabric reports whether a fencing used a device with provides=unfencing. The record remembers that, because the device

@@ -5,6 +5,9 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/model"
 )
 
 func TestCutOffBy_LastsUntilUnfencing(t *testing.T) {
@@ -90,6 +93,25 @@ func TestWasUnfencedWith_IgnoresRecordsWithoutDigest(t *testing.T) {
 				t.Errorf("after record %d: WasUnfencedWith(%q) = %t, want %t", i, digest, got, want)
 			}
 		}
+	}
+}
+
+func TestCarryOverDigests_FollowsEachNodesAttribute(t *testing.T) {
+	withAttributes := func(digests ...string) *cib.Document {
+		doc := parseConfig(t, "device san provides=unfencing")
+		for i, digest := range digests {
+			id := fmt.Sprint(i + 1)
+			r := Record{ID: id, Target: "n" + id, Action: On, State: Success, Device: "san", Digest: "old"}
+			state := cib.NewElement("node_state", "id", id, "uname", r.Target)
+			state.AddChild(cib.NewTransient(id, cib.NewTransientPair(id, model.SecureDigestsAttribute, digest)))
+			doc = mustApply(t, doc, append(Append(doc, Chain(r, LastHash(Records(doc)))), cib.ModifyStatus(state)))
+		}
+		return doc
+	}
+	after := withAttributes("new", "old")
+	CarryOverDigests(withAttributes("old", "old"), after)
+	if !WasUnfencedWith(after, "n1", "new") || !WasUnfencedWith(after, "n2", "old") {
+		t.Errorf("records = %+v, want the new digest for n1 only", Records(after))
 	}
 }
 

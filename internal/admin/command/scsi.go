@@ -130,6 +130,7 @@ func (u *scsiUpdate) edit(doc *cib.Document) report.List {
 	var err error
 	if slices.Equal(added, u.added) && maps.Equal(fence.UnfencedMembers(before, u.ID, now), u.members) {
 		err = model.CarryOverUnfencing(before, doc, u.ID, slices.Collect(maps.Keys(u.members)), now)
+		fence.CarryOverDigests(before, doc)
 	} else {
 		err = errors.New("the cluster membership or the fence device changed during the update")
 	}
