@@ -43,7 +43,7 @@ type Options struct {
 type Keeper struct {
 	opts Options
 
-	mu       sync.Mutex // orders Save and the end of Restore
+	mu       sync.Mutex // orders the writes of Save and Restore
 	hasSaved bool
 }
 
@@ -63,6 +63,10 @@ func (k *Keeper) Save() {
 	if c, err := model.Unpack(k.opts.Cluster.Document(), time.Now().Unix()); err == nil {
 		scores = c.UnmanagedPromotionScores(k.opts.NodeName)
 	}
+	k.store(scores)
+}
+
+func (k *Keeper) store(scores []model.PromotionScore) {
 	if len(scores) == 0 {
 		k.Discard()
 		return
@@ -83,8 +87,8 @@ func (k *Keeper) Discard() {
 	}
 }
 
-// Restore waits for the probe of each instance that has a saved score, and then restores or discards the score. The file stays
-// until then, so that the next daemon can continue.
+// Restore waits for the probe of each instance that has a saved score, and then restores or discards the score. Each score stays
+// in the file until then, so that the next daemon can continue.
 func (k *Keeper) Restore(ctx context.Context) error {
 	var scores []model.PromotionScore
 	data, err := os.ReadFile(k.file())
@@ -96,6 +100,7 @@ func (k *Keeper) Restore(ctx context.Context) error {
 	}
 	if err != nil {
 		k.opts.Log.Warn("failed to load saved promotion scores", "err", err)
+		k.storeRemaining(nil)
 	}
 	docs, stop := k.opts.Cluster.WatchDocument()
 	defer stop()
@@ -104,15 +109,23 @@ func (k *Keeper) Restore(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case doc := <-docs:
+			before := len(scores)
 			scores = slices.DeleteFunc(scores, func(s model.PromotionScore) bool { return k.restoreScore(ctx, doc, s) })
+			if len(scores) < before {
+				k.storeRemaining(scores)
+			}
 		}
 	}
+	return nil
+}
+
+// storeRemaining stores the scores that are still to be restored, unless Save has stored newer ones.
+func (k *Keeper) storeRemaining(scores []model.PromotionScore) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if !k.hasSaved {
-		k.Discard()
+		k.store(scores)
 	}
-	return nil
 }
 
 // restoreScore tries to restore a saved score. It reports whether the score has been set or no longer applies.
