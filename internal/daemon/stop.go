@@ -35,10 +35,23 @@ func (d *Daemon) stopServices(ctx context.Context, c api.ClusterCommand) error {
 		if err := d.evacuate(ctx); err != nil || c.Component == "pacemaker" {
 			return err
 		}
+		d.awaitMembers(ctx)
 		if err := d.withCommandLock(d.leaveIfEvacuated); !errors.Is(err, errActiveAgain) {
 			return err
 		}
 	}
+}
+
+// awaitMembers waits until enough members respond, or the silent ones have been excluded. Members whose daemons are
+// restarting would miss this node's departure, and would later fence the node as unseen.
+func (d *Daemon) awaitMembers(ctx context.Context) {
+	i := d.current()
+	if i == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, 2*i.cluster.CachedState().Status.Tolerance)
+	defer cancel()
+	_, _ = i.cluster.Read(ctx) // the members acknowledge a read; the node leaves even if that fails
 }
 
 // errActiveAgain reports that a resource became active or managed on this node after the node was evacuated.

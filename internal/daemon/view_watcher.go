@@ -106,7 +106,7 @@ func releaseVirtualIPs(doc *cib.Document, nodeName string, agents *runner.Runner
 func (w *viewWatcher) withdraw(s cluster.State) {
 	var gone []string
 	if controller.DropsWhenIsolated(w.cluster.Document(), w.nodeName) {
-		gone = w.executor.Withdraw() // first, because it does not wait for the executor's lock
+		gone = w.executor.Withdraw() // first, because LeaseLost can wait for a write to the operation record
 	}
 	w.executor.LeaseLost()
 	if len(gone) > 0 {

@@ -124,6 +124,28 @@ func TestRestart_BlockedResourceOnRemoteNodeStaysBlocked(t *testing.T) {
 	})
 }
 
+func TestRestart_PeerLearnsOfDeparture(t *testing.T) {
+	for _, members := range []int{2, 3} {
+		simulate(t, newTrace(t), layout{members: members}, 1, func(c *cluster) {
+			s := &session{cluster: c, on: c.nodes[0]}
+			c.settle()
+			stopServices("node1", "--pacemaker")(s)
+			c.settle()
+			c.locked(func() { c.calls = nil })
+			for _, n := range c.nodes[1:] {
+				c.restart(n, false)
+			}
+			stopServices("node1", "--corosync")(s)
+			time.Sleep(time.Minute) // longer than dc-deadtime
+			c.locked(func() {
+				if len(c.calls) > 0 {
+					c.violateLocked("calls = %v, want none", c.calls)
+				}
+			})
+		})
+	}
+}
+
 // restartMembers restarts all daemons, and gives the cluster time to react.
 func (c *cluster) restartMembers() {
 	for _, n := range c.nodes[:c.members] {
