@@ -47,6 +47,9 @@ type cluster struct {
 	running       int                      // such agents
 	violations    []string
 	ended         bool
+
+	highestEpoch      int64 // after an acknowledged change; see session.configure
+	mayHaveUsedOldCIB bool
 }
 
 // node is a host with its daemon and its services.

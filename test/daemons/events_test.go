@@ -7,6 +7,8 @@ import (
 	"os"
 	"slices"
 	"time"
+
+	"gpcs/internal/cib"
 )
 
 // event is a command of the administrator or a failure of a service. It returns when the command has returned.
@@ -43,6 +45,23 @@ func (s *session) run(line string, change func(*intent)) {
 	}
 }
 
+// configure runs a command that changes the configuration. A partition that lacks the previous change may find nothing to do,
+// so that no warning shows the loss of this one. The administrator notices that by the epoch.
+func (s *session) configure(line string, change func(*intent)) {
+	if s.run(line, change); !s.isPatient {
+		return
+	}
+	text, _ := s.pcs(s.on, "cluster cib")
+	doc, err := cib.Parse([]byte(text))
+	s.locked(func() {
+		if err != nil || doc.Version().Epoch <= s.highestEpoch {
+			s.mayHaveUsedOldCIB = true
+		} else {
+			s.highestEpoch = doc.Version().Epoch
+		}
+	})
+}
+
 func command(line string) event { return func(s *session) { s.run(line, func(*intent) {}) } }
 
 // temporarily runs a command that must leave the configuration as it is, however it ends. It may fail if there are faults.
@@ -67,17 +86,19 @@ func expiring(line string) event {
 }
 
 func setMode(rsc, mode string) event {
-	return func(s *session) { s.run("resource update "+rsc+" mode="+mode, func(i *intent) { i.modes[rsc] = mode }) }
+	return func(s *session) {
+		s.configure("resource update "+rsc+" mode="+mode, func(i *intent) { i.modes[rsc] = mode })
+	}
 }
 
 func setDisabled(rsc string, on bool) event {
 	verb := map[bool]string{true: "disable", false: "enable"}[on]
-	return func(s *session) { s.run("resource "+verb+" "+rsc, func(i *intent) { i.disabled[rsc] = on }) }
+	return func(s *session) { s.configure("resource "+verb+" "+rsc, func(i *intent) { i.disabled[rsc] = on }) }
 }
 
 func setStandby(node string, on bool) event {
 	verb := map[bool]string{true: "standby", false: "unstandby"}[on]
-	return func(s *session) { s.run("node "+verb+" "+node, func(i *intent) { i.standby[node] = on }) }
+	return func(s *session) { s.configure("node "+verb+" "+node, func(i *intent) { i.standby[node] = on }) }
 }
 
 func setMaintenance(on bool) event {
@@ -87,17 +108,17 @@ func setMaintenance(on bool) event {
 				s.optionalAlert = "member"
 			}
 		})
-		s.run(fmt.Sprint("property set maintenance-mode=", on), func(i *intent) { i.inMaintenance, i.isDetached = on, false })
+		s.configure(fmt.Sprint("property set maintenance-mode=", on), func(i *intent) { i.inMaintenance, i.isDetached = on, false })
 	}
 }
 
 func banPrimary(node string) event {
 	return func(s *session) {
-		s.run("resource ban db-clone "+node+" --promoted", func(i *intent) { i.banned = node })
+		s.configure("resource ban db-clone "+node+" --promoted", func(i *intent) { i.banned = node })
 	}
 }
 
-func clearBans(s *session) { s.run("resource clear db-clone", func(i *intent) { i.banned = "" }) }
+func clearBans(s *session) { s.configure("resource clear db-clone", func(i *intent) { i.banned = "" }) }
 
 // stopServices stops the cluster services of a node with a command on that node. flag selects one component, or is "".
 func stopServices(node, flag string) event {

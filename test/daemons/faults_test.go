@@ -40,8 +40,9 @@ func (c *cluster) runFaults(r *rand.Rand) {
 		}
 		work.Wait()
 		c.repair()
-		if c.clearLostChanges() {
+		if c.clearLostChanges() || c.mayHaveUsedOldCIB {
 			administer()
+			c.mayHaveUsedOldCIB = false
 		}
 		if c.settle() {
 			c.checkStatus()

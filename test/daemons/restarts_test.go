@@ -74,8 +74,8 @@ func (c *cluster) runSteps(steps []step, reference []outcome) (outcomes []outcom
 		got := outcome{status: c.checkStatus()}
 		c.locked(func() {
 			got.calls, got.alerts, c.onCall = c.calls, slices.Sorted(slices.Values(c.alerts)), nil
-			if needless := slices.DeleteFunc(slices.Clone(c.calls), call.isUnfencing); c.isHarmless && len(needless) > 0 {
-				c.violateLocked("needless calls: %v", needless)
+			if c.isHarmless && len(c.calls) > 0 {
+				c.violateLocked("needless calls: %v", c.calls)
 			}
 		})
 		if outcomes = append(outcomes, got); reference != nil {
