@@ -41,6 +41,8 @@ type absences struct {
 	lost       map[uint32]Absence // nodes that were lost or have left; LeaseEnd, ReleasedBy and LastView are not set here
 	lastViews  map[uint32]uint64
 	installed  *membership.View
+	// overdue lists the members of the installed view that were silent for half the tolerance when a peer was lost.
+	overdue []uint32
 	// inherited lists the members of the previous daemon's last view, if only the daemon has restarted.
 	inherited []uint32
 	// startedAt is the time of the first tick. No absent node is fenced before sparedUntil, unless it is seen to be off.
@@ -73,6 +75,19 @@ func (a *absences) noteLost(id uint32, now time.Time) {
 	a.lost[id] = lost
 }
 
+// noteOverdue records the members that are silent too when a peer is lost. The outage may then be this node's own.
+func (a *absences) noteOverdue() {
+	if a.installed == nil {
+		return
+	}
+	for _, id := range a.installed.IDs() {
+		_, isLost := a.lost[id]
+		if silence, ok := a.heartbeats.Silence(id); ok && !isLost && silence > a.heartbeats.Tolerance()/2 && !slices.Contains(a.overdue, id) {
+			a.overdue = append(a.overdue, id)
+		}
+	}
+}
+
 // dispensable returns the members of a view without which the others have quorum. A lost member does not count.
 // It stays in the view while another silent member delays the next one.
 func (a *absences) dispensable(v *membership.View, isQuorum func(ids []uint32) bool) (list []uint32) {
@@ -94,6 +109,10 @@ func (a *absences) noteEntered(v *membership.View, self uint32, now time.Time) {
 			a.sparedUntil = later(a.sparedUntil, now.Add(regroupTime))
 		}
 	}
+	if slices.ContainsFunc(a.overdue, v.Has) { // an outage has just ended, so the lost nodes may be about to return too
+		a.sparedUntil = later(a.sparedUntil, now.Add(rejoinTime))
+	}
+	a.overdue = nil
 	for _, id := range previous {
 		if a.noteLost(id, now); !a.lost[id].Left {
 			lost := a.lost[id]

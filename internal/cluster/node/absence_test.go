@@ -100,3 +100,18 @@ func TestAbsences_FenceAfter(t *testing.T) {
 		}
 	}
 }
+
+func TestAbsences_LostNodeIsSparedIfAnotherSilenceHasJustEnded(t *testing.T) {
+	for name, c := range map[string]struct{ silence, want time.Duration }{
+		"the others were heard":      {100 * ms, 400 * ms},
+		"the others were silent too": {900 * ms, rejoinTime},
+	} {
+		core := &Core{now: time.Unix(1000, 0), absences: newAbsences(Config{Heartbeats: &fakeHeartbeats{silence: c.silence}})}
+		core.absences.noteEntered(viewOf(3), 1, core.now.Add(-time.Hour))
+		core.observe(membership.Reach{Peer: membership.Peer{ID: 3}})
+		core.absences.noteEntered(viewOf(2), 1, core.now)
+		if got := core.absences.describe(3, true).FenceAfter.Sub(core.now); got != c.want {
+			t.Errorf("%s: wait before fencing = %v, want %v", name, got, c.want)
+		}
+	}
+}

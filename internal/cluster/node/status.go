@@ -114,6 +114,7 @@ func (c *Core) observe(ev membership.Event) {
 	case membership.Reach:
 		if !ev.Up {
 			c.absences.noteLost(ev.Peer.ID, c.now)
+			c.absences.noteOverdue()
 		}
 	case membership.Stalled: // the peers may have been paused too, and get one tolerance to resume
 		c.absences.sparedUntil = later(c.absences.sparedUntil, c.now.Add(c.absences.heartbeats.Tolerance()))
