@@ -26,6 +26,9 @@ func (c *cluster) recordAlert(env map[string]string) {
 	case get("rsc") == "fence" || get("rsc") == remoteNode || get("rsc") == guestNode:
 	default:
 		c.locked(func() {
+			if c.want.isDetached && (get("node") == remoteNode || get("node") == guestNode) {
+				return
+			}
 			// Every member sends the alerts about nodes, so their number depends on when a member leaves.
 			if get("kind") == "resource" || !slices.Contains(c.alerts, text) && (get("kind") != "node" || get("desc") != c.optionalAlert) {
 				c.alerts = append(c.alerts, text)

@@ -13,6 +13,11 @@ import (
 // has none. Like many agents, it ignores a failure.
 func (r agentRun) setScore(state int) {
 	score := map[int]string{ophistory.RCOK: fmt.Sprint(50 - slices.Index(r.c.nodes, r.n)), ophistory.RCPromoted: "1000"}[state]
+	isCurrent := false
+	if r.c.locked(func() { isCurrent = r.n.score == score }); isCurrent && r.c.permanentScores && r.action == ophistory.Monitor {
+		r.checkScore() // as pgsqlms does, because a change of the configuration waits during an outage
+		return
+	}
 	args := []string{"--update", score}
 	if score == "" {
 		args = []string{"--delete"}
