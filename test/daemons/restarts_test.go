@@ -114,7 +114,7 @@ func (c *cluster) aim(r restart, calls int, done *sync.WaitGroup) (fire func()) 
 				switch {
 				case r.nodes != nil && !slices.Contains(r.nodes, n.Name):
 				case r.isOutage:
-					c.cut(n, c.nodes[:c.members], c.tolerance()*3/5)
+					c.cut(n, c.nodes[:c.members], layout{members: 2, token: c.token}.tolerance()*3/5) // node3 may have been removed
 				default:
 					c.restart(n, r.kill)
 					c.queryDuringRestart(n)
