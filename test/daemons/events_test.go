@@ -186,12 +186,16 @@ func randomEpisode(r *rand.Rand, l layout, member string, serial int, isHealthy 
 	if l.remote {
 		anyNode = pick(member, remoteNode)
 	}
+	unmonitored := pick("solo", "fs")
+	if !isHealthy && (l.remote || l.guest) { // a remote node that is probed after a long absence is taken to have the new parameters
+		unmonitored = "fs"
+	}
 	episodes := [][]event{
 		{setMode(pick("solo", "fs", "db"), mode)},
 		{setDisabled("web", true), setDisabled("web", false)},
 		{setStandby(anyNode, true), setStandby(anyNode, false)},
 		{banPrimary(member), clearBans},
-		{setMaintenance(true), setMode(pick("solo", "fs"), mode), setMaintenance(false)},
+		{setMaintenance(true), setMode(unmonitored, mode), setMaintenance(false)},
 		{crashService(pick("solo", "fs", "db"), false), command("resource cleanup")},
 		{crashService("solo", true), command("resource cleanup")},
 		{harmless(command("cluster reload corosync"))},
