@@ -186,12 +186,15 @@ func randomEpisode(r *rand.Rand, l layout, member string, serial int, isHealthy 
 	if l.remote {
 		anyNode = pick(member, remoteNode)
 	}
-	unmonitored := pick("solo", "fs")
+	changed, unmonitored := pick("solo", "fs"), pick("solo", "fs")
+	if serial == 0 { // later, an instance may have been demoted; as in Pacemaker, a change then does not restart it
+		changed = pick("solo", "fs", "db", "db")
+	}
 	if !isHealthy && (l.remote || l.guest) { // a remote node that is probed after a long absence is taken to have the new parameters
 		unmonitored = "fs"
 	}
 	episodes := [][]event{
-		{setMode(pick("solo", "fs", "db"), mode)},
+		{setMode(changed, mode)},
 		{setDisabled("web", true), setDisabled("web", false)},
 		{setStandby(anyNode, true), setStandby(anyNode, false)},
 		{banPrimary(member), clearBans},
