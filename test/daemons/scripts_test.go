@@ -1,6 +1,7 @@
 package daemons
 
 import (
+	"strings"
 	"testing"
 	"time"
 )
@@ -88,6 +89,36 @@ func TestPowerLoss_RemoteNodeGetsChangedParameter(t *testing.T) {
 			step(c.nodes[1])
 		}
 		c.settle()
+	})
+}
+
+// The remote node reports the failure to a router that is unreachable, and that is gone when the cut ends.
+func TestRestart_FailureOnRemoteNodeOutlastsMoveOfConnection(t *testing.T) {
+	simulate(t, newTrace(t), layout{members: 2, remote: true}, 1, func(c *cluster) {
+		s, far := &session{cluster: c, on: c.nodes[1]}, c.node(remoteNode)
+		c.settle()
+		go c.cut(far, c.nodes, monitorInterval*3/2)
+		crashService("solo", false)(s)
+		command("resource ban far node1")(s)
+		time.Sleep(100 * time.Millisecond) // until the move has begun
+		c.restart(c.nodes[0], false)
+		c.settle()
+	})
+}
+
+// The remote node repeats its failures to each new router.
+func TestRemoteNode_MoveOfConnectionCountsNoFailureAgain(t *testing.T) {
+	simulate(t, newTrace(t), layout{members: 2, remote: true}, 1, func(c *cluster) {
+		s := &session{cluster: c, on: c.nodes[1]}
+		for _, e := range []event{command("resource update solo op monitor interval=4s on-fail=ignore"), crashService("solo", false),
+			command("resource ban far node1")} {
+			time.Sleep(3 * monitorInterval)
+			e(s)
+		}
+		time.Sleep(3 * monitorInterval)
+		if output, _ := c.pcs(s.on, "resource failcount show solo"); !strings.HasSuffix(output, "far: 1") {
+			c.violate("fail counts = %q, want 1 on far", output)
+		}
 	})
 }
 

@@ -90,6 +90,7 @@ func (c *Core) Handle(m *cib.Element, reply func(*cib.Element)) {
 		rc = c.cancel(r, recurringKey{wire.Attr(data, wire.Action), wire.Int(data, wire.Interval)})
 	case wire.GetRecurring:
 		reply(c.listRecurring(m, data))
+		c.repeatFailures(reply)
 		return
 	default:
 		rc = wire.Unsupported
@@ -209,6 +210,19 @@ func (c *Core) listRecurring(m, data *cib.Element) *cib.Element {
 		reply.AddChild(rsc)
 	}
 	return reply
+}
+
+// repeatFailures sends the last result of each failing recurring operation to a client that takes over. The result is sent
+// only when it changes, and the previous client may have been unreachable then.
+func (c *Core) repeatFailures(send func(*cib.Element)) {
+	for _, id := range slices.Sorted(maps.Keys(c.resources)) {
+		r := c.resources[id]
+		for _, e := range r.recurringKeys() {
+			if last := r.recurring[e].last; last != nil && last.Failed() {
+				send(wire.Result(*last, false))
+			}
+		}
+	}
 }
 
 // Flush sends the executor's available results to the clients.
