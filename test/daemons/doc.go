@@ -5,7 +5,9 @@
 // The checks judge from the agents' side:
 //
 //   - A resource is never active twice.
-//   - Restarts of gpcsd change no agent call, no alert and no status, and lose no request.
+//   - Nothing starts on a node that is stopped, or that has been isolated for longer than the tolerance.
+//   - Restarts of gpcsd and tolerated outages change no agent call, no alert and no status, and lose no request.
+//   - A reload, a new node ID and a stop in maintenance cause no agent call.
 //   - Acknowledged changes are in effect in the end.
 //   - The status equals the agents' state.
 //   - A recovery ends within a bound.
