@@ -122,6 +122,21 @@ func TestRemoteNode_MoveOfConnectionCountsNoFailureAgain(t *testing.T) {
 	})
 }
 
+func TestRemoteNode_MoveOfConnectionRepeatsNoClearedFailure(t *testing.T) {
+	simulate(t, newTrace(t), layout{members: 2, remote: true}, 1, func(c *cluster) {
+		s := &session{cluster: c, on: c.nodes[1]}
+		for _, e := range []event{command("resource update solo op monitor interval=4s on-fail=block"), crashService("solo", false),
+			setDisabled("solo", true), command("resource cleanup solo"), command("resource ban far node1")} {
+			time.Sleep(3 * monitorInterval)
+			e(s)
+		}
+		time.Sleep(3 * monitorInterval)
+		if output, _ := c.pcs(s.on, "resource failcount show solo"); strings.Contains(output, remoteNode) {
+			c.violate("fail counts = %q, want none", output)
+		}
+	})
+}
+
 // An administrator stops a service on a remote node in maintenance. Its connection has moved since its last monitor.
 func TestRestart_StopInMaintenanceIsNoFailure(t *testing.T) {
 	pause := func(*session) { time.Sleep(monitorInterval) }

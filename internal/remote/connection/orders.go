@@ -236,8 +236,10 @@ func (c *Core) handleResult(now time.Time, l *link, m *cib.Element) {
 	if o.op.IntervalMS == 0 || received.Status == cib.ExecCancelled {
 		r.remove(o)
 	}
-	if o.adopted && o.callID == 0 && c.doc != nil { // the remote node repeats its failures after a takeover
-		received.IsRepeated = received.Failed() && lrm.HasFailure(cib.History(c.doc, l.node, received.Op.Rsc.ID), &received)
+	if received.IsRepeated && o.op.IntervalMS > 0 {
+		if received.IsRepeated = false; !c.hasMissed(l, received) {
+			return
+		}
 	}
 	// After a takeover, the new router reports the results of recurring operations.
 	if o.reported && (l.takenOver || received.Status == cib.ExecCancelled) || o.adopted && !o.learn(r, received) {

@@ -1,12 +1,14 @@
 package connection
 
 import (
+	"slices"
 	"time"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/remotenode"
+	"gpcs/internal/engine/lrm"
 	"gpcs/internal/remote/wire"
 )
 
@@ -46,6 +48,18 @@ func (c *Core) listRecurring(now time.Time, l *link, handle func(now time.Time, 
 				}
 			}
 		}
+	}, wire.RepeatFailures, "true")
+}
+
+// hasMissed reports whether the CIB has the recurring operation of a repeated failure, but not that failure. After a cleanup,
+// it has neither.
+func (c *Core) hasMissed(l *link, failure ophistory.Result) bool {
+	if c.doc == nil {
+		return false
+	}
+	history := cib.History(c.doc, l.node, failure.Op.Rsc.ID)
+	return history != nil && !lrm.HasFailure(history, &failure) && slices.ContainsFunc(cib.Operations(history), func(e *cib.Element) bool {
+		return cib.ReadRawEntry(e).TransitionKey == failure.Op.TransitionKey
 	})
 }
 
@@ -90,7 +104,8 @@ func (c *Core) handleResourceInfo(now time.Time, r *resource, id string, m *cib.
 			held := *o.held
 			o.held = nil
 			o.op.Rsc = r.rsc
-			c.report(now, o.op, held)
+			held.RCChange = 0 // it is by the remote node's clock
+			o.lastChange = c.report(now, o.op, held)
 		}
 	}
 }

@@ -90,7 +90,9 @@ func (c *Core) Handle(m *cib.Element, reply func(*cib.Element)) {
 		rc = c.cancel(r, recurringKey{wire.Attr(data, wire.Action), wire.Int(data, wire.Interval)})
 	case wire.GetRecurring:
 		reply(c.listRecurring(m, data))
-		c.repeatFailures(reply)
+		if wire.Attr(m, wire.RepeatFailures) != "" {
+			c.repeatFailures(reply)
+		}
 		return
 	default:
 		rc = wire.Unsupported
@@ -212,14 +214,16 @@ func (c *Core) listRecurring(m, data *cib.Element) *cib.Element {
 	return reply
 }
 
-// repeatFailures sends the last result of each failing recurring operation to a client that takes over. The result is sent
-// only when it changes, and the previous client may have been unreachable then.
+// repeatFailures sends the last result of each failing recurring operation to a client that takes over, if results are
+// sent only when they change. The previous client may have been unreachable at that time.
 func (c *Core) repeatFailures(send func(*cib.Element)) {
 	for _, id := range slices.Sorted(maps.Keys(c.resources)) {
 		r := c.resources[id]
 		for _, e := range r.recurringKeys() {
-			if last := r.recurring[e].last; last != nil && last.Failed() {
-				send(wire.Result(*last, false))
+			if last := r.recurring[e].last; last != nil && last.Failed() && !last.Op.ReportsEveryRun {
+				repeated := *last
+				repeated.IsRepeated = true
+				send(wire.Result(repeated, false))
 			}
 		}
 	}

@@ -146,7 +146,8 @@ func Attrs(attrs []value.Attr) *cib.Element {
 	return list
 }
 
-// repeatedAttr marks the result of a notification that "gpcsd remote" had already passed to the agent.
+// repeatedAttr marks the result of a notification that "gpcsd remote" had already passed to the agent, or a
+// result that it sends because of RepeatFailures.
 const repeatedAttr = "gpcs_repeated"
 
 // Result returns the notification with the result of an operation. deleted is true if the resource has since been

@@ -15,6 +15,8 @@ const (
 	// RemoteProgress identifies the daemon instance and its last call ID. Only gpcs sends it. Package cib/ophistory
 	// defines the format.
 	RemoteProgress = "gpcs_past"
+	// RepeatFailures in a GetRecurring request asks "gpcsd remote" to repeat the failures of those operations after its reply.
+	RepeatFailures = "gpcs_repeat_failures"
 )
 
 // NewRequest returns a client's request. Requests on a connection are numbered from 1. data is the payload, and may be
@@ -68,5 +70,5 @@ func ReadResult(e *cib.Element) ophistory.Result {
 		Outcome: ophistory.Outcome{RC: int(Int(e, "lrmd_exec_rc")), Status: cib.ExecStatus(Int(e, "lrmd_exec_op_status")),
 			Reason: Attr(e, "lrmd_rsc_exit_reason"), Stderr: Attr(e, "lrmd_rsc_output")},
 		ExecMS: Int(e, "lrmd_exec_time"), QueueMS: Int(e, "lrmd_queue_time"), RunAt: Int(e, "lrmd_run_time"), RCChange: Int(e, "lrmd_rcchange_time"),
-		IsRepeated: Attr(e, repeatedAttr) != "" && Attr(e, Action) == ophistory.Notify}
+		IsRepeated: Attr(e, repeatedAttr) != "" && (Attr(e, Action) == ophistory.Notify || Int(e, Interval) > 0)}
 }
