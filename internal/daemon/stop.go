@@ -42,6 +42,9 @@ func (d *Daemon) stopServices(ctx context.Context, c api.ClusterCommand) error {
 	}
 }
 
+// maxMemberWait keeps a stop within the timeout of corosync.service, whatever the tolerance.
+const maxMemberWait = 15 * time.Second
+
 // awaitMembers waits until enough members respond, or the silent ones have been excluded. Members whose daemons are
 // restarting would miss this node's departure, and would later fence the node as unseen.
 func (d *Daemon) awaitMembers(ctx context.Context) {
@@ -49,7 +52,7 @@ func (d *Daemon) awaitMembers(ctx context.Context) {
 	if i == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, 2*i.cluster.CachedState().Status.Tolerance)
+	ctx, cancel := context.WithTimeout(ctx, min(2*i.cluster.CachedState().Status.Tolerance, maxMemberWait))
 	defer cancel()
 	_, _ = i.cluster.Read(ctx) // the members acknowledge a read; the node leaves even if that fails
 }
