@@ -105,17 +105,14 @@ func CarryOverDigests(before, after *cib.Document) {
 	digestOf := func(doc *cib.Document, nodeID string) string {
 		for _, pair := range cib.Transient(cib.NodeState(doc, nodeID)) {
 			if cib.Name(pair) == model.SecureDigestsAttribute {
-				return cib.Value(pair, "value")
+				return cib.PairValue(pair)
 			}
 		}
 		return ""
 	}
 	for _, state := range cib.NodeStates(after) {
-		was, is := digestOf(before, cib.ID(state)), digestOf(after, cib.ID(state))
-		for _, e := range after.Root().FindElements("./status/" + HistoryTag + "/" + eventTag) {
-			if was != "" && cib.Value(e, "digest") == was && cib.Value(e, "target") == cib.NodeName(state) {
-				e.CreateAttr("digest", is)
-			}
+		if was := digestOf(before, cib.ID(state)); was != "" {
+			replaceDigest(after, cib.NodeName(state), was, digestOf(after, cib.ID(state)))
 		}
 	}
 }

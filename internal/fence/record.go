@@ -125,6 +125,15 @@ func Records(doc *cib.Document) []Record {
 	return list
 }
 
+// replaceDigest changes Record.Digest in the records of a target.
+func replaceDigest(doc *cib.Document, target, from, to string) {
+	for _, e := range doc.Root().FindElements("./status/" + HistoryTag + "/" + eventTag) {
+		if cib.Value(e, "target") == target && cib.Value(e, "digest") == from {
+			e.CreateAttr("digest", to)
+		}
+	}
+}
+
 // Chain returns r linked to the record whose hash is prev, with its own hash computed.
 func Chain(r Record, prev string) Record {
 	r.Reason, r.Prev = cib.OneLine(r.Reason), prev
