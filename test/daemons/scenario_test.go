@@ -374,7 +374,7 @@ func isProbe(cmd simhost.Command) bool {
 	return cmd.Args[0] == "monitor" && cmd.Env["OCF_RESKEY_CRM_meta_interval"] == "0"
 }
 
-// userName returns the name under which the CLI records its changes, which is that of the real user.
+// userName returns the name of the user who runs the test. The CLI records its changes under that name.
 func userName() string {
 	current, err := user.Current()
 	check(err)

@@ -284,7 +284,7 @@ func (c *customCluster) dc() *daemon {
 
 func (c *customCluster) cib() *cib.Document { return c.dc().core.Document() }
 
-// where returns the sorted names of the machines on which rsc is active, separated by spaces.
+// where returns the machines that run rsc as a sorted list, for example "n1 n3".
 func (c *customCluster) where(rsc string) string {
 	var names []string
 	for _, h := range c.machines() {

@@ -248,7 +248,7 @@ func (c *fenceCoordinator) planEnded(now time.Time, seq int, e fence.Ended) {
 }
 
 // isInterruptedUnfencing reports whether the target of the scheduler's unfencing has rejoined before the unfencing succeeded. Its
-// agent has then ended with its daemon, which is no failure of the device. The join requests another unfencing.
+// agent was killed when its daemon exited, so the device has not failed. The scheduler requests the unfencing again.
 func (c *fenceCoordinator) isInterruptedUnfencing(f *fencing, e fence.Ended) bool {
 	n := c.view.node(f.targetID)
 	return f.request.Action == fence.On && !f.recordOnly && !f.proven && !e.CutOff && n.Online && n.membershipID() != f.membershipID
