@@ -122,6 +122,24 @@ func TestRemoteNode_MoveOfConnectionCountsNoFailureAgain(t *testing.T) {
 	})
 }
 
+func TestRemoteNode_MoveOfConnectionReportsNoToleratedFailure(t *testing.T) {
+	simulate(t, newTrace(t), layout{members: 2, remote: true}, 1, func(c *cluster) {
+		s := &session{cluster: c, on: c.nodes[1]}
+		c.settle()
+		command("resource update solo op monitor interval=20s failure-threshold=3 --wait")(s)
+		var service *instance
+		c.locked(func() { service = c.node(remoteNode).instances["solo"] })
+		crashService("solo", false)(s)
+		time.Sleep(25 * time.Second) // one monitor fails
+		command("resource ban far node1 --wait")(s)
+		c.locked(func() { c.node(remoteNode).instances["solo"] = service })
+		time.Sleep(3 * monitorInterval)
+		if output, _ := c.pcs(s.on, "resource failcount show solo"); strings.Contains(output, remoteNode) {
+			c.violate("fail counts = %q, want none", output)
+		}
+	})
+}
+
 func TestRemoteNode_MoveOfConnectionRepeatsNoClearedFailure(t *testing.T) {
 	simulate(t, newTrace(t), layout{members: 2, remote: true}, 1, func(c *cluster) {
 		s := &session{cluster: c, on: c.nodes[1]}

@@ -85,7 +85,7 @@ func (c *Core) adopt(now time.Time, l *link, op ophistory.Op) *order {
 	if r.rsc == (graph.Resource{}) && len(r.orders) == 1 {
 		c.request(now, l, wire.Info, resourceRef(op.Rsc.ID), func(now time.Time, m *cib.Element) {
 			if m != nil && wire.Int(m, wire.RC) == 0 {
-				c.handleResourceInfo(now, r, op.Rsc.ID, m)
+				c.handleResourceInfo(now, l, r, op.Rsc.ID, m)
 			}
 		})
 	}
@@ -94,7 +94,7 @@ func (c *Core) adopt(now time.Time, l *link, op ophistory.Op) *order {
 
 // handleResourceInfo records the agent of an adopted resource, and reports the results that were held until it was
 // known.
-func (c *Core) handleResourceInfo(now time.Time, r *resource, id string, m *cib.Element) {
+func (c *Core) handleResourceInfo(now time.Time, l *link, r *resource, id string, m *cib.Element) {
 	if r.rsc == (graph.Resource{}) {
 		r.rsc = wire.ReadResource(m)
 		r.rsc.ID = id
@@ -106,6 +106,7 @@ func (c *Core) handleResourceInfo(now time.Time, r *resource, id string, m *cib.
 			o.op.Rsc = r.rsc
 			held.RCChange = 0 // it is by the remote node's clock
 			o.lastChange = c.report(now, o.op, held)
+			l.trackFailure(o, o.op, held)
 		}
 	}
 }
