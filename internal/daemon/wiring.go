@@ -124,7 +124,7 @@ func (i *instance) addSelfFencing(d *Daemon) {
 func (i *instance) addWarnings(host *management.Warnings) {
 	i.reporting.warnings = warnings.New(warnings.Options{Root: i.node.root, Log: i.log, NodeID: i.node.id,
 		Cluster: i.cluster, View: i.views.of, Host: host.List, Devices: i.fencing.watchdog.DeviceWarnings,
-		Timeouts: i.fencing.watchdog.TimeoutWarnings})
+		Timeouts: i.fencing.watchdog.TimeoutWarnings, Unprobed: func() []string { return i.resources.executor.Unprobed() }})
 }
 
 // addServices creates the components that build on the cluster and the executor. It also takes over the daemon's
@@ -217,9 +217,10 @@ func (i *instance) addControl(resumed bool, actionLimit int) {
 	c.results = operations.NewResultWriter(operations.ResultOptions{Log: i.log, Node: n.inCIB(), UUID: n.uuid,
 		Cluster: i.cluster, DC: c.dc, Accepted: accepted, Metadata: r.metadata, StartState: r.record.startState,
 		Outputs: outputs, Group: group, Alert: i.reporting.alerts.OperationCompleted,
-		FlushAttributes: i.attributes.service.Flush, RecordSubmitted: r.record.submitted,
-		JoinChanges:   func() []cib.Op { return append(r.evacuator.JoinChanges(), i.attributes.service.JoinChanges()...) },
-		RemoteChanges: i.attributes.service.RemoteChanges})
+		FlushAttributes: i.attributes.service.Flush,
+		RecordSubmitted: func() { r.record.submitted(); i.reporting.warnings.Refresh() },
+		JoinChanges:     func() []cib.Op { return append(r.evacuator.JoinChanges(), i.attributes.service.JoinChanges()...) },
+		RemoteChanges:   i.attributes.service.RemoteChanges})
 	c.starter = operations.NewStarter(operations.StarterOptions{Log: i.log, Node: n.inCIB(), UUID: n.uuid,
 		Cluster: i.cluster, Executor: r.executor, Router: i.remote.router, Metadata: r.metadata, Results: c.results,
 		Begin: r.health.Begin})

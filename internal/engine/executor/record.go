@@ -49,6 +49,13 @@ func (e *Executor) Active() []string {
 	return e.core.Active()
 }
 
+// Unprobed returns the active resources that the CIB shows as stopped; see lrm.Core.Unprobed.
+func (e *Executor) Unprobed() []string {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.core.Unprobed()
+}
+
 // Joined reports whether the cluster has received the operation record.
 func (e *Executor) Joined() bool {
 	e.mu.Lock()

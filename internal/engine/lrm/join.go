@@ -49,6 +49,18 @@ func (c *Core) Submitted() { c.submitting, c.updating = false, false }
 // Joined reports whether the cluster has received this daemon's operation record.
 func (c *Core) Joined() bool { return c.membershipID != "" && !c.submitting }
 
+// Unprobed returns the resources that were active when this node rejoined, and that the CIB shows as stopped because they have
+// no result since.
+func (c *Core) Unprobed() (ids []string) {
+	for id, r := range c.resources {
+		if r.hasRejoined && r.entry.MayBeActive() && r.entry.Failure == nil && c.nextChange(r) == nil {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
 // RecordState summarizes the operation record.
 type RecordState struct {
 	// MembershipID is the membership in which this daemon last submitted the record, or "" if it never has.

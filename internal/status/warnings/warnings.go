@@ -5,12 +5,14 @@ package warnings
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"log/slog"
 	"slices"
 	"sync"
 	"time"
 
 	"gpcs/internal/base/paths"
+	"gpcs/internal/base/report"
 	"gpcs/internal/cluster"
 	"gpcs/internal/cluster/lostchanges"
 	"gpcs/internal/engine/controller"
@@ -19,8 +21,14 @@ import (
 // Kind is the type of the message that lists all current warnings of a node.
 const Kind = "troubles"
 
-// recheckInterval is how often a node with warnings checks whether they still apply.
-const recheckInterval = 5 * time.Second
+const (
+	// recheckInterval is how often a node with warnings checks whether they still apply.
+	recheckInterval = 5 * time.Second
+	// probeRecheckInterval replaces recheckInterval while resources await their probes.
+	probeRecheckInterval = 250 * time.Millisecond
+	// maxNamed is the maximum number of resources that a warning names.
+	maxNamed = 5
+)
 
 // Cluster is the part of cluster.Cluster that the exchange uses.
 type Cluster interface {
@@ -44,6 +52,9 @@ type Options struct {
 	Devices func() []string
 	// Timeouts returns the warnings about SBD timeouts. They concern all nodes, so they are not sent to the peers.
 	Timeouts func() []string
+	// Unprobed returns the resources that were active when this node rejoined, and that have not been probed since. Call
+	// Refresh when the node rejoins.
+	Unprobed func() []string
 }
 
 // Exchange holds the warnings of this node and of the other members for one run of cluster services.
@@ -56,6 +67,7 @@ type Exchange struct {
 	alerts    []string
 	health    []string
 	temporary []string
+	unprobed  []string
 	byPeer    map[uint32][]string
 }
 
@@ -105,12 +117,12 @@ func (e *Exchange) Run(ctx context.Context) error {
 	defer stop()
 	var online []uint32
 	var membershipWarnings, sent []string
-	informed := controller.Audience{}
+	informed, interval := controller.Audience{}, recheckInterval
 	for {
 		var recheck <-chan time.Time
 		var recipients []uint32
 		if len(sent) > 0 { // poll, because nothing signals that the lost-changes warning was resolved
-			recheck = time.After(recheckInterval)
+			recheck = time.After(interval)
 		}
 		select {
 		case <-ctx.Done():
@@ -122,6 +134,11 @@ func (e *Exchange) Run(ctx context.Context) error {
 				online, recipients = s.OnlinePeers(), informed.NewRecipients(e.opts.View(s))
 			}
 		}
+		unprobed := unprobedWarnings(e.opts.Unprobed())
+		if interval = recheckInterval; len(unprobed) > 0 {
+			interval = probeRecheckInterval
+		}
+		e.replace(&e.unprobed, unprobed)
 		current := e.collect(membershipWarnings)
 		if !slices.Equal(current, sent) {
 			sent, recipients = current, online
@@ -138,8 +155,20 @@ func (e *Exchange) Run(ctx context.Context) error {
 func (e *Exchange) collect(membershipWarnings []string) []string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return slices.Concat(membershipWarnings, e.added, e.alerts, e.health, e.temporary, e.opts.Host(), e.opts.Devices(),
+	return slices.Concat(membershipWarnings, e.added, e.alerts, e.health, e.temporary, e.unprobed, e.opts.Host(), e.opts.Devices(),
 		LostChanges(e.opts.Root))
+}
+
+func unprobedWarnings(ids []string) []string {
+	if len(ids) == 0 {
+		return nil
+	}
+	names := report.Quote(ids[:min(len(ids), maxNamed)])
+	if len(ids) > maxNamed {
+		names += fmt.Sprintf(" and %d more", len(ids)-maxNamed)
+	}
+	return []string{"These resources were running when this node rejoined, but show as stopped until they are probed: " + names +
+		". Do not start them manually"}
 }
 
 // LostChanges returns a warning if this node has saved configuration changes that were lost when its CIB was replaced
@@ -170,7 +199,7 @@ func (e *Exchange) List() []string {
 	members, timeouts := e.opts.Cluster.CachedState().Members, e.opts.Timeouts()
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	list := slices.Concat(e.added, e.alerts, e.health, e.temporary, e.opts.Devices(), timeouts)
+	list := slices.Concat(e.added, e.alerts, e.health, e.temporary, e.unprobed, e.opts.Devices(), timeouts)
 	for _, m := range members {
 		for _, text := range e.byPeer[m.ID] {
 			if m.Online && m.ID != e.opts.NodeID {
