@@ -9,6 +9,8 @@ import (
 
 const alertAgent = "alert_sim"
 
+func nodeAlert(name, description string) string { return "node " + name + " " + description }
+
 // recordAlert notes an alert. It omits those that a restart may change: about monitors that find nothing wrong, and about
 // resources without an agent of their own, which are fence devices and connections.
 func (c *cluster) recordAlert(env map[string]string) {
@@ -16,7 +18,7 @@ func (c *cluster) recordAlert(env map[string]string) {
 	text := fmt.Sprint(get("node"), " ", get("rsc"), " ", get("task"), " rc=", get("rc"))
 	switch get("kind") {
 	case "node":
-		text = fmt.Sprint("node ", get("node"), " ", get("desc"))
+		text = nodeAlert(get("node"), get("desc"))
 	case "fencing":
 		text = fmt.Sprint("fencing ", get("node"), " rc=", get("rc"))
 	}
@@ -30,7 +32,7 @@ func (c *cluster) recordAlert(env map[string]string) {
 				return
 			}
 			// Every member sends the alerts about nodes, so their number depends on when a member leaves.
-			if get("kind") == "resource" || !slices.Contains(c.alerts, text) && (get("kind") != "node" || get("desc") != c.optionalAlert) {
+			if get("kind") == "resource" || !slices.Contains(c.alerts, text) && !slices.Contains(c.optionalAlerts, text) {
 				c.alerts = append(c.alerts, text)
 			}
 		})

@@ -19,8 +19,8 @@ type intent struct {
 	disabled, standby, stopped map[string]bool
 	banned                     string // the node on which db must not be promoted, or ""
 	inMaintenance              bool
-	// isDetached is true from a stop of cluster services in maintenance until its end. No member may then be connected to the
-	// remote nodes, so the status cannot show their state.
+	// isDetached is true from a stop of a router's cluster services in maintenance until its end. No member is then connected to
+	// the remote node, so the status cannot show their state.
 	isDetached bool
 }
 

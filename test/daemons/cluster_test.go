@@ -40,13 +40,14 @@ type cluster struct {
 	calls      []call
 	alerts     []string
 	isHarmless bool // the current step must cause no agent call
-	// optionalAlert is the description of the node alerts that the current step may or may not cause, even without a restart.
-	optionalAlert string
-	onCall        func(c call, ended bool) // may be nil
-	lastChange    time.Time                // when an agent last did something other than a monitor
-	running       int                      // such agents
-	violations    []string
-	ended         bool
+	// optionalAlerts lists the alerts that the current step may or may not cause, even without a restart.
+	optionalAlerts []string
+	nodeIDs        []int                    // of the members in corosync.conf
+	onCall         func(c call, ended bool) // may be nil
+	lastChange     time.Time                // when an agent last did something other than a monitor
+	running        int                      // such agents
+	violations     []string
+	ended          bool
 
 	highestEpoch      int64 // after an acknowledged change; see session.configure
 	mayHaveUsedOldCIB bool
@@ -76,7 +77,8 @@ var certificate = sync.OnceValue(func() [2][]byte {
 
 // newCluster boots a cluster whose files are in dir.
 func newCluster(dir string, l layout, seed uint64, t *trace) *cluster {
-	c := &cluster{layout: l, seed: seed, dir: dir, world: simhost.NewWorld(dir), began: time.Now(), trace: t, want: newIntent()}
+	c := &cluster{layout: l, seed: seed, dir: dir, world: simhost.NewWorld(dir), began: time.Now(), trace: t, want: newIntent(),
+		nodeIDs: l.memberIDs()}
 	c.note("layout %+v", l)
 	for i := range l.members {
 		c.addNode(memberName(i), true)

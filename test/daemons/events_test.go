@@ -5,10 +5,13 @@ import (
 	"maps"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/store"
 )
 
 // event is a command of the administrator or a failure of a service. It returns when the command has returned.
@@ -51,7 +54,11 @@ func (s *session) configure(line string, change func(*intent)) {
 	if s.run(line, change); !s.isPatient {
 		return
 	}
-	text, _ := s.pcs(s.on, "cluster cib")
+	text, ok := s.pcs(s.on, "cluster cib")
+	if !ok { // an acknowledged change is on the disk
+		stored, _ := store.Newest(filepath.Dir(s.on.Root().CIB()))
+		text = string(stored)
+	}
 	doc, err := cib.Parse([]byte(text))
 	s.locked(func() {
 		if err != nil || doc.Version().Epoch <= s.highestEpoch {
@@ -105,7 +112,7 @@ func setMaintenance(on bool) event {
 	return func(s *session) {
 		s.locked(func() {
 			if s.want.isDetached { // a remote node may still be shown as online
-				s.optionalAlert = "member"
+				s.optionalAlerts = []string{nodeAlert(remoteNode, "member"), nodeAlert(guestNode, "member")}
 			}
 		})
 		s.configure(fmt.Sprint("property set maintenance-mode=", on), func(i *intent) { i.inMaintenance, i.isDetached = on, false })
@@ -126,13 +133,24 @@ func stopServices(node, flag string) event {
 		n := s.node(node)
 		s.locked(func() { n.score = "" })
 		local := session{cluster: s.cluster, on: n, isPatient: s.isPatient, isLocal: true}
+		isRouter := s.holdsConnection(n)
 		local.run("cluster stop --force "+flag, func(i *intent) {
-			i.stopped[node], i.isDetached, n.score = true, i.inMaintenance, ""
+			i.stopped[node], i.isDetached, n.score = true, i.inMaintenance && isRouter, ""
 			if !i.inMaintenance && len(n.instances) > 0 {
 				s.violateLocked("the stop of %s has succeeded, but it runs %v", node, slices.Sorted(maps.Keys(n.instances)))
 			}
 		})
 	}
+}
+
+// holdsConnection reports whether a member is connected to a remote or guest node during maintenance.
+func (s *session) holdsConnection(n *node) (holds bool) {
+	var inMaintenance bool
+	if s.locked(func() { inMaintenance, holds = s.want.inMaintenance, n.instances["vm"] != nil }); !inMaintenance || !s.remote {
+		return holds
+	}
+	output, _ := s.pcs(n, "resource status "+remoteNode)
+	return holds || strings.Contains(output, n.Name)
 }
 
 func startServices(node string) event {
@@ -145,7 +163,14 @@ func startServices(node string) event {
 // setNodeIDs changes the node list in corosync.conf. A member without an ID is removed, and must be stopped.
 func setNodeIDs(ids ...int) event {
 	return func(s *session) {
-		s.locked(func() { s.optionalAlert = "lost" }) // a member reports an old ID as lost only if it has not reloaded yet
+		s.locked(func() {
+			for i, old := range s.nodeIDs { // a member reports an old ID as lost only if it has not reloaded yet
+				if i >= len(ids) || ids[i] != old {
+					s.optionalAlerts = append(s.optionalAlerts, nodeAlert(memberName(i), "lost"))
+				}
+			}
+			s.nodeIDs = ids
+		})
 		for _, n := range s.nodes[:len(ids)] {
 			check(os.WriteFile(n.Root().CorosyncConf(), []byte(s.corosyncConf(ids)), 0o600))
 		}

@@ -62,7 +62,7 @@ func (c *cluster) runSteps(steps []step, reference []outcome) (outcomes []outcom
 		c.note("== step %d", i+1)
 		var restarted sync.WaitGroup
 		fire := func() {}
-		if c.locked(func() { c.calls, c.alerts, c.isHarmless, c.optionalAlert = nil, nil, false, "" }); reference != nil {
+		if c.locked(func() { c.calls, c.alerts, c.isHarmless, c.optionalAlerts = nil, nil, false, nil }); reference != nil {
 			fire = c.aim(s.restart, len(reference[i].calls), &restarted)
 		}
 		c.runWithClients(s, fire)
