@@ -58,3 +58,17 @@ func ParseTransitionKey(key string) (k TransitionKey, ok bool) {
 
 // TransitionID returns the history ID of a transition. uuid identifies the term of the DC that ran it.
 func TransitionID(uuid string, number int) string { return fmt.Sprintf("t%.4s.%d", uuid, number) }
+
+// EventID returns the ID of the entry's record in the cluster's history.
+func (h *HistoryEntry) EventID() string {
+	k, ok := ParseTransitionKey(h.TransitionKey)
+	if !ok || k.UUID == NoTransition {
+		// The action was not part of a transition.
+		return fmt.Sprintf("x%s.%s.%d", h.Node, h.Key, h.LastChange)
+	}
+	id := TransitionID(k.UUID, k.Transition) + "." + strconv.Itoa(k.Action)
+	if h.IntervalMS > 0 {
+		id += "." + strconv.FormatInt(h.LastChange, 36)
+	}
+	return id
+}

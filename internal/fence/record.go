@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cause"
 )
 
 // Final states of a fencing, with the names that Pacemaker uses.
@@ -48,6 +49,8 @@ type Record struct {
 	Position int `json:"position,omitempty"`
 	// Digest identifies the devices of an unfencing and their parameters, except the private ones. It is not hashed either.
 	Digest string `json:"digest,omitempty"`
+	// Cause is the reason for the fencing. It is nil in the records of earlier releases, and is not hashed either.
+	Cause *cause.Cause `json:"cause,omitempty"`
 	// Archived is true if the record is from an earlier run of the cluster or was removed by a history cleanup. It is
 	// then in the ledger, but not in the history. The hash does not cover this field.
 	Archived bool `json:"-"`
@@ -116,7 +119,7 @@ func Records(doc *cib.Document) []Record {
 			r.Hash, r.Archived = e.SelectAttrValue("hash", ""), e.SelectAttrValue("past", "") != ""
 			r.Fabric = e.SelectAttrValue("fabric", "") != ""
 			r.Position, _ = strconv.Atoi(e.SelectAttrValue("position", ""))
-			r.Digest = e.SelectAttrValue("digest", "")
+			r.Digest, r.Cause = e.SelectAttrValue("digest", ""), cause.Decode(e.SelectAttrValue("cause", ""))
 			r.CompletedMS, _ = strconv.ParseInt(e.SelectAttrValue("completed", ""), 10, 64)
 			list = append(list, r)
 		}
@@ -181,7 +184,14 @@ func add(r Record) cib.Op {
 	if r.Archived {
 		e.CreateAttr("past", "true")
 	}
-	return modify(e)
+	return modify(withCause(e, r))
+}
+
+func withCause(e *cib.Element, r Record) *cib.Element {
+	if r.Cause != nil {
+		e.CreateAttr("cause", r.Cause.Encode())
+	}
+	return e
 }
 
 func modify(event *cib.Element) cib.Op {
@@ -213,8 +223,8 @@ const pendingTag = "fence_pending"
 
 // MarkPending returns the operation that records a fencing as in progress.
 func MarkPending(r Record) cib.Op {
-	return modify(cib.NewElement(pendingTag, "id", "pending-"+r.ID, "target", r.Target, "action", r.Action, "origin", r.Origin,
-		"client", r.Client))
+	return modify(withCause(cib.NewElement(pendingTag, "id", "pending-"+r.ID, "target", r.Target, "action", r.Action, "origin", r.Origin,
+		"client", r.Client), r))
 }
 
 // ClearPending returns the operations that remove all pending entries for the record's target.
@@ -242,9 +252,19 @@ func Pending(doc *cib.Document) []Record {
 	for _, e := range status.FindElements(HistoryTag + "/" + pendingTag) {
 		at := func(name string) string { return e.SelectAttrValue(name, "") }
 		list = append(list, Record{ID: strings.TrimPrefix(at("id"), "pending-"), Target: at("target"), Action: at("action"), State: StatePending,
-			Origin: at("origin"), Client: at("client")})
+			Origin: at("origin"), Client: at("client"), Cause: cause.Decode(at("cause"))})
 	}
 	return list
+}
+
+// PendingCause returns the cause of a target's fencing in progress, or nil.
+func PendingCause(doc *cib.Document, target string) *cause.Cause {
+	for _, r := range Pending(doc) {
+		if r.Target == target && r.Cause != nil {
+			return r.Cause
+		}
+	}
+	return nil
 }
 
 // An attempt is the latest automatic fencing of a cluster node, noted in the CIB when it begins. The DC that records the

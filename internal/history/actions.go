@@ -23,12 +23,12 @@ func (r *Recorder) actions(before, after *cib.Document, diff *cib.Element, by At
 		newEntries, device := entries(after, p)
 		for _, e := range oldEntries {
 			if h := cib.ReadEntry(e); h.ExecStatus != cib.ExecPending {
-				recorded[ActionID(h)] = true
+				recorded[h.EventID()] = true
 			}
 		}
 		for _, e := range newEntries {
 			h := cib.ReadEntry(e)
-			id := ActionID(h)
+			id := h.EventID()
 			if recorded[id] || !isRecordable(h) {
 				continue
 			}

@@ -29,7 +29,7 @@ type Failover struct {
 // monitor, and at least one resource was down and has recovered.
 func (s *EventGroup) Failover() (f Failover, ok bool) {
 	root := s.Root
-	f.NodeLost = root.Kind == View && len(root.Gone) > len(root.Left)
+	f.NodeLost = root.Kind == View && len(root.lost()) > 0
 	if !f.NodeLost && (root.Kind != Action || root.OK || root.Interval == 0) {
 		return f, false
 	}

@@ -3,6 +3,7 @@ package history
 import (
 	"slices"
 
+	"gpcs/internal/cib/cause"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/fence"
 )
@@ -16,12 +17,16 @@ type EventGroup struct {
 	overlaps []Overlap // the overlaps that began in this group
 }
 
-// Cause returns the ID and title of the root cause of a record. The text is empty if the record is itself a root cause.
+// Cause returns the ID and title of the root cause of a record. For the fencing after a failed operation, it returns that
+// operation. The text is empty if the record is itself a root cause.
 // known is false if there is no such record.
 func (h *History) Cause(id string) (text string, known bool) {
 	at := slices.IndexFunc(h.Records, func(r Record) bool { return r.ID == id })
 	if at < 0 {
 		return "", false
+	}
+	if r := &h.Records[at]; r.Kind == Fencing && r.Because.Is(cause.OperationFailed) {
+		return h.Name(r.Because.Event) + ": " + r.Because.String(), true
 	}
 	parent, root := h.parents(), at
 	for parent[root] >= 0 {

@@ -9,6 +9,7 @@ import (
 
 	"gpcs/internal/base/printable"
 	"gpcs/internal/base/wrap"
+	"gpcs/internal/cib/cause"
 	"gpcs/internal/fence"
 )
 
@@ -208,10 +209,24 @@ func (s *EventGroup) fencingText(r *Record, attempts int) string {
 		}
 		return text
 	}
+	if r.Because != nil && !s.titleStates(r.Because) {
+		after += ", because " + r.Because.String()
+	}
 	if r.Device == "" && r.Proof != "" {
 		return text + ": " + r.Proof + after
 	}
 	return text + ": " + cmp.Or(powerStates[r.Act], r.Act) + after
+}
+
+// titleStates reports whether the root of the group is the given cause, so that repeating it would add nothing.
+func (s *EventGroup) titleStates(c *cause.Cause) bool {
+	switch c.Kind {
+	case cause.NodeLost:
+		return s.Root.Kind == View && slices.Contains(s.Root.lost(), c.Node)
+	case cause.Requested:
+		return s.Root.Kind == Command
+	}
+	return c.Kind == cause.OperationFailed && c.Event == s.Root.ID
 }
 
 // DetailLines formats every record of the group with its time and ID. See Lines for columns.

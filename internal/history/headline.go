@@ -110,7 +110,7 @@ func (s *EventGroup) departures(view *Record) (lost, left []string) {
 	for _, node := range view.Gone {
 		if slices.Contains(view.Left, node) || s.Has(func(r *Record) bool { return r.Kind == Fencing && r.Act == fence.Leave && r.Target == node }) {
 			left = append(left, node)
-		} else {
+		} else if !slices.Contains(view.Fenced, node) {
 			lost = append(lost, node)
 		}
 	}

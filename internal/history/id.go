@@ -3,7 +3,6 @@ package history
 import (
 	"crypto/sha256"
 	"fmt"
-	"strconv"
 	"strings"
 	"time"
 
@@ -40,20 +39,6 @@ func CommandID(request string) string { return "k" + request }
 func silenceID(observer string, began time.Time) string {
 	sum := sha256.Sum256(fmt.Append(nil, observer, began.UnixMilli()))
 	return fmt.Sprintf("s%x", sum[:4])
-}
-
-// ActionID returns the record ID for an entry of a resource's operation history.
-func ActionID(h *cib.HistoryEntry) string {
-	k, ok := cib.ParseTransitionKey(h.TransitionKey)
-	if !ok || k.UUID == cib.NoTransition {
-		// The action was not part of a transition.
-		return fmt.Sprintf("x%s.%s.%d", h.Node, h.Key, h.LastChange)
-	}
-	id := cib.TransitionID(k.UUID, k.Transition) + "." + strconv.Itoa(k.Action)
-	if h.IntervalMS > 0 {
-		id += "." + strconv.FormatInt(h.LastChange, 36)
-	}
-	return id
 }
 
 // Short returns the short form of a change or view ID. It omits the suffix that distinguishes records from different

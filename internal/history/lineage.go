@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/cib/cause"
 	"gpcs/internal/fence"
 )
 
@@ -110,7 +111,11 @@ func (t *lineage) guess(i int) int {
 		return t.guessTransition(i)
 	case r.Kind == View:
 		return t.guessView(i)
-	case r.Kind == Fencing && IsUserClient(r.Requester):
+	case r.Kind == Fencing && r.Because.Is(cause.NodeLost):
+		return t.lossOfTarget(i)
+	case r.Kind == Fencing && r.Because != nil && !r.Because.Is(cause.Requested):
+		return -1 // the record of the cause is missing, and no other event may take its place
+	case r.Kind == Fencing && (IsUserClient(r.Requester) || r.Because != nil):
 		return t.causeWithin(commandGapMS, i, func(c *Record) bool { return c.stops(r.Target) }) // search further back, because a fence device may be slow
 	case r.Kind == Fencing:
 		return t.guessFencing(i)
@@ -141,24 +146,34 @@ func (t *lineage) guessTransition(i int) int {
 	return -1
 }
 
-// guessFencing returns the position of the event that made the cluster request fencing i, or -1. Attempts can be slow,
-// and are repeated for minutes. An attempt that follows a failed one is attributed to the first attempt.
-func (t *lineage) guessFencing(i int) int {
+// lossOfTarget returns the position of the view that lost the target of fencing i, or -1. Attempts can be slow, and are repeated
+// for minutes. An attempt that follows a failed one is attributed to the first attempt.
+func (t *lineage) lossOfTarget(i int) int {
 	r := &t.list[i]
 	at := t.causeWithin(commandGapMS, i, func(c *Record) bool { return c.changesMembership(r.Target) })
-	if at >= 0 && r.Act != fence.Leave {
-		switch c := &t.list[at]; {
-		case c.Kind == Fencing && c.State == fence.Failed && !IsUserClient(c.Requester):
-			if first, ok := t.firstRecords[at]; ok {
-				at = first
-			}
-			t.firstRecords[i] = at
-			return at
-		case c.Kind == View && slices.Contains(c.lost(), r.Target):
-			return at
-		}
+	if at < 0 || r.Act == fence.Leave {
+		return -1
 	}
-	return t.recentCause(i, func(c *Record) bool { return c.leadsToFencing(r.Target) })
+	switch c := &t.list[at]; {
+	case c.Kind == Fencing && c.State == fence.Failed && !IsUserClient(c.Requester):
+		if first, ok := t.firstRecords[at]; ok {
+			at = first
+		}
+		t.firstRecords[i] = at
+		return at
+	case c.Kind == View && slices.Contains(c.Gone, r.Target) && !slices.Contains(c.Left, r.Target):
+		return at
+	}
+	return -1
+}
+
+// guessFencing returns the position of the event that led to ledger record i, or -1. It is used for the records that have no
+// cause: clean departures, unfencings, and the fencings of earlier releases.
+func (t *lineage) guessFencing(i int) int {
+	if at := t.lossOfTarget(i); at >= 0 {
+		return at
+	}
+	return t.recentCause(i, func(c *Record) bool { return c.leadsToFencing(t.list[i].Target) })
 }
 
 // guessView returns the position of the command or fencing that explains all membership changes in view record i, or -1.

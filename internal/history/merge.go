@@ -53,11 +53,14 @@ func (r *Record) completeness() int {
 		r.Decision != nil && slices.ContainsFunc(r.Moves, func(m Move) bool { return m.PlannedIn != "" }) {
 		weight++
 	}
+	if r.Fence != nil && r.Because != nil || r.Decision != nil && slices.ContainsFunc(r.Moves, func(m Move) bool { return m.Because != nil }) {
+		weight++
+	}
 	if r.Edit != nil && r.Failed {
 		weight++
 	}
 	if r.Members != nil {
-		weight += len(r.Gone) + len(r.Joined) + len(r.Left)
+		weight += len(r.Gone) + len(r.Joined) + len(r.Left) + len(r.Fenced)
 	}
 	return weight
 }

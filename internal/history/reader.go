@@ -21,16 +21,21 @@ func (r Record) VisibleTo(canSee func(resource string) bool) (Record, bool) {
 		d := *r.Decision
 		d.Trigger, d.TriggerKind, d.TriggerNode, d.Moves = "", "", "", nil // these fields may name any resource
 		for _, m := range r.Moves {
-			if m.Why = ""; m.Change == "fence" || canSee(instanceSuffix().ReplaceAllString(m.Resource, "")) {
+			if m.Why, m.Because = "", nil; m.Change == "fence" || canSee(instanceSuffix().ReplaceAllString(m.Resource, "")) {
 				d.Moves = append(d.Moves, m)
 			}
 		}
 		seen := len(d.Moves) > 0 || len(r.Moves) == 0
 		r.Decision, r.Text = &d, d.summary()
 		return r, seen
-	case r.Fence != nil && r.Device != "":
+	case r.Fence != nil:
 		f := *r.Fence
-		f.Device, f.Failure = "", "" // Device may list several devices, and any of them may be hidden
+		if f.Because != nil && f.Because.Resource != "" && !canSee(f.Because.Resource) {
+			f.Because = nil
+		}
+		if f.Device != "" { // it may list several devices, and any of them may be hidden
+			f.Device, f.Failure = "", ""
+		}
 		r.Fence, r.Text = &f, f.summary()
 	}
 	return r, true

@@ -1,6 +1,10 @@
 package history
 
-import "encoding/json"
+import (
+	"encoding/json"
+
+	"gpcs/internal/cib/cause"
+)
 
 // Kind is the type of a record.
 type Kind string
@@ -93,6 +97,8 @@ type Members struct {
 	Joined  []string `json:"came,omitempty"`
 	Gone    []string `json:"gone,omitempty"`
 	Left    []string `json:"left,omitempty"` // the nodes in Gone that left cleanly
+	// Fenced lists the nodes in Gone that were being fenced as members.
+	Fenced  []string `json:"being_fenced,omitempty"`
 	Quorate bool     `json:"quorate"`
 	// Previous is the ID of the view that the recording node was in before this one.
 	Previous string   `json:"previous,omitempty"`
@@ -139,6 +145,8 @@ type Move struct {
 	From     string `json:"from,omitempty"`
 	To       string `json:"to,omitempty"`
 	Why      string `json:"why,omitempty"`
+	// Because is the fault that required the decision, or nil if there was none.
+	Because *cause.Cause `json:"because,omitempty"`
 	// PlannedIn is the ID of an earlier transition that made this decision first, but was aborted.
 	PlannedIn string `json:"planned_in,omitempty"`
 }
@@ -170,6 +178,8 @@ type Fence struct {
 	State     string `json:"state,omitempty"`
 	Proof     string `json:"proof,omitempty"`
 	Failure   string `json:"failure,omitempty"`
+	// Because is nil for an unfencing, and in the records of earlier releases.
+	Because *cause.Cause `json:"because,omitempty"`
 }
 
 // SilenceDetails describes outages that the cluster has tolerated. Record.Node is the member that observed them.

@@ -142,8 +142,11 @@ func (r *Recorder) fencings(before, after *cib.Document, diff *cib.Element, by A
 // Fencing returns the record for one entry of the fencing ledger.
 func (r *Recorder) Fencing(f fence.Record, by Attribution) Record {
 	e := &Fence{Target: f.Target, Act: f.Action, Device: f.Device, Delegate: f.Delegate, Requester: f.Client, State: f.State,
-		Proof: r.maskCommand(f.Proof), Failure: r.mask(f.Reason)}
+		Proof: r.maskCommand(f.Proof), Failure: r.mask(f.Reason), Because: f.Cause}
 	rec := Record{ID: f.ID, At: f.CompletedMS, Kind: Fencing, Node: f.Target, Fence: e, Text: e.summary()}
+	if f.Cause != nil && f.Cause.Event != "" {
+		rec.Cause = []string{f.Cause.Event}
+	}
 	if f.Archived { // the fencing happened in an earlier view
 		return rec
 	}
@@ -163,6 +166,9 @@ func (f *Fence) summary() string {
 	}
 	if f.Delegate != "" {
 		text += " from " + f.Delegate
+	}
+	if f.Because != nil && f.State == fence.Success {
+		text += " because " + f.Because.String()
 	}
 	if f.Failure != "" {
 		text += ": " + f.Failure

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"gpcs/internal/base/printable"
+	"gpcs/internal/cib/cause"
 	"gpcs/internal/cib/ophistory"
 )
 
@@ -18,6 +19,8 @@ type Since struct {
 	Cause    string  `json:"cause"` // ID of the root cause
 	Why      string  `json:"why"`   // description of the root cause
 	Outage   *Outage `json:"away,omitempty"`
+	// Because is the fault that decided about the resource, if that is not the root cause itself.
+	Because *cause.Cause `json:"because,omitempty"`
 }
 
 // Since returns the last start, promotion or move of a resource to a node. If node is empty, it returns the last stop
@@ -44,6 +47,9 @@ func (h *History) SinceAmong(resource, node string, accept func(*Since) bool) *S
 			if r.Kind == Action && r.Result != nil && r.Resource == resource && (r.OK || r == s.Root) && r.Operation != ophistory.Monitor {
 				since.At = max(since.At, r.At)
 			}
+			if why := r.causeFor(resource); why != nil && !s.titleStates(why) {
+				since.Because = why
+			}
 		})
 		if f.outage != nil {
 			since.From, since.Outage = f.outage.Node, f.outage
@@ -53,6 +59,18 @@ func (h *History) SinceAmong(resource, node string, accept func(*Since) bool) *S
 		}
 		if accept(since) {
 			return since
+		}
+	}
+	return nil
+}
+
+// causeFor returns the fault that a transition names for its decision about a resource, or nil.
+func (r *Record) causeFor(resource string) *cause.Cause {
+	if r.Kind == Transition {
+		for _, m := range r.Moves {
+			if m.Because != nil && isInstanceOf(m.Resource, resource) {
+				return m.Because
+			}
 		}
 	}
 	return nil
@@ -87,6 +105,8 @@ func (s *Since) Line(h *History, now time.Time) string {
 	text := "since " + formatTime(s.At, now) + ": " + s.How
 	root, err := h.Find(s.Cause)
 	switch {
+	case s.Because != nil:
+		text += " because " + s.Because.String() + ", after " + s.Why + id
 	case err == nil && root.Kind == View && s.From != "" && slices.Contains(root.lost(), s.From):
 		text += ", which was lost" + id
 	case err == nil && root.Kind == View && s.From != "" && slices.Contains(root.Gone, s.From):

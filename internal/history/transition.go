@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cause"
 	"gpcs/internal/engine/sched"
 )
 
@@ -35,6 +36,10 @@ func (r *Recorder) Transition(d TransitionInfo, by Attribution) Record {
 	}
 	rec := Record{ID: cib.TransitionID(d.UUID, d.Number), Kind: Transition, Node: by.Origin, Cause: slices.Clone(d.Causes),
 		Version: d.Document.String(), Decision: e, Text: e.summary()}
+	// A fault that the scheduler names takes precedence over the other events since its last run.
+	if i := slices.IndexFunc(rec.Cause, e.respondsTo); i > 0 {
+		rec.Cause[0], rec.Cause[i] = rec.Cause[i], rec.Cause[0]
+	}
 	if r.latest.ID != rec.ID {
 		r.previous = r.latest
 	}
@@ -43,6 +48,13 @@ func (r *Recorder) Transition(d TransitionInfo, by Attribution) Record {
 	}
 	r.latest = rec
 	return by.stamped(rec)
+}
+
+// respondsTo reports whether a move names the event with the given ID as its cause.
+func (d *Decision) respondsTo(id string) bool {
+	return slices.ContainsFunc(d.Moves, func(m Move) bool {
+		return m.Because != nil && m.Because.Event == id || m.Because.Is(cause.NodeLost) && strings.HasPrefix(id, "v")
+	})
 }
 
 // markResumed links the moves of r to the transition that originally scheduled them.
@@ -73,9 +85,9 @@ func (r *Record) markResumed(aborted *Record) {
 func move(d sched.Decision) Move {
 	if d.IsAboutNode() {
 		name, _, _ := strings.Cut(d.Resource, " ") // the name of a guest node is followed by its resource
-		return Move{Resource: name, Change: "fence", Why: d.Reason}
+		return Move{Resource: name, Change: "fence", Why: d.Reason, Because: d.Cause}
 	}
-	return Move{Resource: d.Resource, Change: strings.ToLower(d.Change), From: d.From, To: d.To, Why: d.Reason}
+	return Move{Resource: d.Resource, Change: strings.ToLower(d.Change), From: d.From, To: d.To, Why: d.Reason, Because: d.Cause}
 }
 
 func (d *Decision) summary() string {

@@ -4,7 +4,10 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/cause"
 	"gpcs/internal/cluster/membership"
+	"gpcs/internal/fence"
 )
 
 // ViewChange describes the installation of a view on one member.
@@ -12,9 +15,10 @@ type ViewChange struct {
 	Before *membership.View // the member's previous view; nil if there was none
 	View   *membership.View
 	Name   func(id uint32) string
-	Left   []uint32 // departed nodes that left cleanly
-	Heard  []uint32 // departed nodes whose heartbeats still arrived
-	Silent int64    // ms since a lost node was last heard
+	Left   []uint32      // departed nodes that left cleanly
+	Heard  []uint32      // departed nodes whose heartbeats still arrived
+	Silent int64         // ms since a lost node was last heard
+	CIB    *cib.Document // the member's CIB before the change; may be nil
 }
 
 // View returns the record of a membership change.
@@ -26,6 +30,7 @@ func (r *Recorder) View(v ViewChange, by Attribution) Record {
 			m.Joined = append(m.Joined, v.Name(id))
 		}
 	}
+	var causes []string
 	if v.Before != nil {
 		m.Previous = ViewID(v.Before.Ballot)
 		for _, id := range v.Before.IDs() {
@@ -33,17 +38,35 @@ func (r *Recorder) View(v ViewChange, by Attribution) Record {
 				continue
 			}
 			m.Gone = append(m.Gone, v.Name(id))
-			if slices.Contains(v.Left, id) {
+			switch why := v.fencingCause(id); {
+			case slices.Contains(v.Left, id):
 				m.Left = append(m.Left, v.Name(id))
-			}
-			if slices.Contains(v.Heard, id) {
+			case why != nil:
+				if m.Fenced = append(m.Fenced, v.Name(id)); why.Event != "" {
+					causes = append(causes, why.Event)
+				}
+			case slices.Contains(v.Heard, id):
 				m.Heard = append(m.Heard, v.Name(id))
 			}
 		}
 	}
 	rec := Record{ID: ViewID(v.View.Ballot), Kind: View, Node: m.DC, Members: m, Text: m.summary()}
+	if len(m.lost()) == 0 {
+		rec.Cause = causes
+	}
 	by.View, by.Order = rec.ID, 0
 	return by.stamped(rec)
+}
+
+// fencingCause returns why a member was being fenced, or nil. A fencing for an earlier absence does not count.
+func (v ViewChange) fencingCause(id uint32) *cause.Cause {
+	if v.CIB == nil {
+		return nil
+	}
+	if why := fence.PendingCause(v.CIB, v.Name(id)); !why.Is(cause.NodeLost) && !why.Is(cause.NodeUnseen) {
+		return why
+	}
+	return nil
 }
 
 func (m *Members) summary() string {
@@ -54,6 +77,9 @@ func (m *Members) summary() string {
 			text += " (silent for " + formatDuration(m.Silent) + ")"
 		}
 		list = append(list, text)
+	}
+	if len(m.Fenced) > 0 {
+		list = append(list, joinNames(m.Fenced)+wasOrWere(len(m.Fenced))+" being fenced and stopped responding")
 	}
 	if len(m.Heard) > 0 {
 		list = append(list, "heartbeats of "+joinNames(m.Heard)+" still arrived, but other cluster traffic failed")
@@ -73,9 +99,9 @@ func (m *Members) summary() string {
 	return strings.Join(list, "; ")
 }
 
-// lost returns the departed nodes that did not leave cleanly.
+// lost returns the departed nodes that neither left cleanly nor were being fenced.
 func (m *Members) lost() []string {
-	return slices.DeleteFunc(slices.Clone(m.Gone), func(n string) bool { return slices.Contains(m.Left, n) })
+	return slices.DeleteFunc(slices.Clone(m.Gone), func(n string) bool { return slices.Contains(m.Left, n) || slices.Contains(m.Fenced, n) })
 }
 
 // joinNames joins names as in a sentence: "a, b and c".

@@ -6,7 +6,10 @@
 // once all its inputs are confirmed.
 package graph
 
-import "gpcs/internal/cib/value"
+import (
+	"gpcs/internal/cib/cause"
+	"gpcs/internal/cib/value"
+)
 
 // Kind is the type of an action. It determines which component runs the action.
 type Kind string
@@ -65,6 +68,7 @@ type Action struct {
 	Downed       []string     // IDs of the nodes that the action is expected to take down
 	Maintenance  []value.Attr // node ID to "0" or "1", for the maintenance_nodes operation
 	ShutdownLock string
+	Cause        *cause.Cause // of a fencing; not part of the XML
 }
 
 // Resource identifies the resource instance that an action operates on.

@@ -4,19 +4,21 @@ import (
 	"slices"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cause"
 	"gpcs/internal/cib/ophistory"
 )
 
 // stateReader replays the history of one resource on one node, oldest entry first, to determine the resource's state on
 // that node.
 type stateReader struct {
-	u           *unpacker
-	rsc         *Resource
-	node        *Node
-	later       []*cib.HistoryEntry // entries after the current one
-	lastFailure *cib.HistoryEntry
-	onFail      onFail
-	trusted     bool // see trustsFencing
+	u            *unpacker
+	rsc          *Resource
+	node         *Node
+	later        []*cib.HistoryEntry // entries after the current one
+	lastFailure  *cib.HistoryEntry
+	onFail       onFail
+	worstFailure *cib.HistoryEntry // the entry that determines onFail
+	trusted      bool              // see trustsFencing
 }
 
 func (s *stateReader) read(h *cib.HistoryEntry) {
@@ -292,7 +294,9 @@ func (s *stateReader) failure(h *cib.HistoryEntry, exit int, action failAction) 
 	if s.u.Config.Symmetric || exit != ophistory.RCInstalled { // in an opt-in cluster, agents need not be on every node
 		s.u.recordFailure(r, s.node, h)
 	}
-	s.onFail = max(s.onFail, action.response)
+	if action.response >= s.onFail {
+		s.onFail, s.worstFailure = action.response, h
+	}
 	switch h.Task {
 	case ophistory.Stop:
 		s.u.banFrom(r, s.node)
@@ -350,6 +354,12 @@ func (u *unpacker) applyFinalState(s *stateReader) {
 			if p.Unique {
 				break
 			}
+		}
+	}
+	if s.onFail != onFailIgnore && s.worstFailure != nil {
+		r.Failure = cause.Failure(r.ConfiguredID(), n.Name, s.worstFailure)
+		if s.onFail == onFailFence && n.FenceCause.Is(cause.NodeLost) { // the failure came first, and its fencing may have begun
+			n.FenceCause = r.Failure
 		}
 	}
 	if active && !n.Online && !n.Maintenance && r.Managed {

@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/base/slab"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cause"
 	"gpcs/internal/cib/fencingstandby"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/rule"
@@ -93,7 +94,9 @@ type NodeStatus struct {
 	// or maintenance. Standby and Maintenance are set only when its state is read.
 	excludedOnceConnected bool
 	ShuttingDown          bool
-	RequiresReset         bool // remote or guest node that must be fenced or restarted first
+	// FenceCause is the first reason that was found to fence the node, or nil.
+	FenceCause    *cause.Cause
+	RequiresReset bool // remote or guest node that must be fenced or restarted first
 }
 
 // Available reports whether the node can run resources.
@@ -131,10 +134,11 @@ type Resource struct {
 	RunningOn  []*Node // nodes on which the resource is active, in history order
 
 	Maintenance    bool
-	FailureIgnored bool // failed with on-fail=ignore
-	Removed        bool // still in the history but no longer configured ("orphaned")
-	Unique         bool // false for an anonymous clone and its descendants
-	Promotable     bool // promotable clone or part of one
+	FailureIgnored bool         // failed with on-fail=ignore
+	Failure        *cause.Cause // the failure that determines the response, or nil
+	Removed        bool         // still in the history but no longer configured ("orphaned")
+	Unique         bool         // false for an anonymous clone and its descendants
+	Promotable     bool         // promotable clone or part of one
 	Notify         bool
 	Critical       bool
 	Priority       int

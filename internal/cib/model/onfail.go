@@ -136,7 +136,7 @@ func (u *unpacker) applyOnFail(r *Resource, n *Node, effect onFail, active bool)
 		r.Failed = true
 		u.EarlyActions = append(u.EarlyActions, EarlyAction{Resource: r, Node: n, Task: ophistory.Demote})
 	case onFailFence:
-		u.fenceNode(n, r.ID+" failed there", false)
+		u.fenceNode(n, r.Failure, r.ID+" failed there", false)
 	case onFailStandby:
 		n.Standby, n.StandbyOnFail = true, true
 	case onFailBlock:
@@ -173,7 +173,7 @@ func (u *unpacker) resetRemote(r *Resource, n *Node) {
 	r.Failed, r.StopIfFailed = true, true
 	if u.Config.Fencing {
 		if rn := u.nodeByID[r.ID]; rn != nil && rn.Kind == RemoteNode && !rn.Fenced {
-			u.fenceNode(rn, "remote connection is unrecoverable", false)
+			u.fenceNode(rn, rn.LossCause(), "remote connection is unrecoverable", false)
 			rn.RequiresReset = true
 		}
 	}

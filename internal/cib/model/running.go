@@ -10,13 +10,13 @@ func (u *unpacker) activeOnOffline(r *Resource, n *Node) {
 		n.Unclean, n.Unseen = true, true
 	case n.Kind == GuestNode:
 		r.Failed, r.StopIfFailed = true, true
-		u.fenceNode(n, r.ID+" is thought to be active there", false)
+		u.fenceNode(n, n.LossCause(), r.ID+" is thought to be active there", false)
 	case !u.Config.Fencing:
 	case n.Kind == RemoteNode && n.Connection != nil && !n.Connection.Failed:
 		n.Unseen = true
-		u.fenceNode(n, r.ID+" is active there (fencing will be revoked if remote connection can be re-established elsewhere)", false)
+		u.fenceNode(n, n.LossCause(), r.ID+" is active there (fencing will be revoked if remote connection can be re-established elsewhere)", false)
 	default:
-		u.fenceNode(n, r.ID+" is thought to be active there", false)
+		u.fenceNode(n, n.LossCause(), r.ID+" is thought to be active there", false)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cause"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/value"
 )
@@ -124,7 +125,7 @@ func (u *unpacker) memberOnline(n *Node) {
 	} else {
 		n.Online = inCCM && crmd && join == "member"
 		if inCCM && !crmd && n.ExpectedUp {
-			u.fenceNode(n, "peer is unexpectedly down", false)
+			u.fenceNode(n, n.cause(cause.NotJoined), "peer is unexpectedly down", false)
 		}
 	}
 	if !n.Online || n.ShuttingDown {
@@ -148,30 +149,30 @@ func (u *unpacker) onlineWithFencing(n *Node, inCCM, crmd bool, join, expected s
 	case n.ShuttingDown && isAdmitted:
 		return crmd
 	case n.State.SelectAttr("in_ccm") == nil:
-		u.fenceNode(n, "peer has not been seen by the cluster", false)
+		u.fenceNode(n, n.cause(cause.NodeUnseen), "peer has not been seen by the cluster", false)
 		return false
 	case join == "nack" || join == "banned":
-		u.fenceNode(n, "peer failed Pacemaker membership criteria", false)
+		u.fenceNode(n, n.cause(cause.NotJoined), "peer failed Pacemaker membership criteria", false)
 		return inCCM
 	case (value.True(terminate) || num > 0) && (inCCM || crmd || join != "down"):
-		u.fenceNode(n, "fencing was requested", false)
+		u.fenceNode(n, n.cause(cause.Terminated), "fencing was requested", false)
 		return inCCM
 	case expected == "down":
 		if u.pendingTooLong(n, inCCM, crmd) {
-			u.fenceNode(n, "peer pending timed out on joining the process group", true)
+			u.fenceNode(n, n.cause(cause.NotJoined), "peer pending timed out on joining the process group", true)
 		} else if inCCM || crmd {
 			n.Pending, n.Standby = true, true
 		}
 		return inCCM
 	case !inCCM:
-		u.fenceNode(n, "peer is no longer part of the cluster", true)
+		u.fenceNode(n, n.cause(cause.NodeLost), "peer is no longer part of the cluster", true)
 	case !crmd:
-		u.fenceNode(n, "peer process is no longer available", false)
+		u.fenceNode(n, n.cause(cause.NotJoined), "peer process is no longer available", false)
 	case join == "member":
 	case join == "pending" || join == "down":
 		n.Pending, n.Standby = true, true
 	default:
-		u.fenceNode(n, "peer was in an unknown state", false)
+		u.fenceNode(n, n.cause(cause.NotJoined), "peer was in an unknown state", false)
 	}
 	return inCCM
 }

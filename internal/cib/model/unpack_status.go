@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cause"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/option"
@@ -107,7 +108,7 @@ func (u *unpacker) unpackNodeState(e *cib.Element) {
 	n.Unclean, n.Unseen = false, false
 	u.memberOnline(n)
 	if n.Online && !u.Quorate && u.Config.NoQuorumPolicy == QuorumFence {
-		u.fenceNode(n, "cluster does not have quorum", false)
+		u.fenceNode(n, n.cause(cause.NoQuorum), "cluster does not have quorum", false)
 	}
 }
 
@@ -255,8 +256,24 @@ func (n *Node) leftInMaintenance() bool {
 	return n.Maintenance && n.recordedByGPCS() && cib.Value(n.State, "expected") == "down"
 }
 
-// fenceNode marks a node as unclean and adds an EarlyAction to fence it.
-func (u *unpacker) fenceNode(n *Node, reason string, delay bool) {
+// cause returns the cause of the given kind for the fencing of n.
+func (n *Node) cause(kind cause.Kind) *cause.Cause { return &cause.Cause{Kind: kind, Node: n.Name} }
+
+// LossCause returns the cause for the fencing of n if it is unreachable.
+func (n *Node) LossCause() *cause.Cause {
+	if n.Kind == Member {
+		return n.cause(cause.NodeLost)
+	}
+	why := n.cause(cause.ConnectionLost)
+	if n.Connection != nil && n.Connection.Failure != nil {
+		why.Event = n.Connection.Failure.Event
+	}
+	return why
+}
+
+// fenceNode marks a node as unclean and adds an EarlyAction to fence it. reason is Pacemaker's text for why.
+func (u *unpacker) fenceNode(n *Node, why *cause.Cause, reason string, delay bool) {
+	n.FenceCause = cmp.Or(n.FenceCause, why)
 	var conn, launcher *ResourceStatus
 	if n.Connection != nil {
 		conn, launcher = &n.Connection.ResourceStatus, n.Connection.ContainedBy.status()

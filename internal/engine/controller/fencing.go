@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"gpcs/internal/cib/cause"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/engine/transition"
 	"gpcs/internal/fence"
@@ -24,6 +25,8 @@ type fencing struct {
 	orphan bool
 	// request describes the operation. For an operation of a transition, the controller fills it in.
 	request FenceRequest
+	// cause is the scheduler's reason for the operation, or nil.
+	cause *cause.Cause
 	// waiters holds the administrator requests that get a response when the operation succeeds or fails.
 	waiters []FenceRequest
 	// targetID is the target's node ID in the CIB, or "" for an external target.
@@ -62,6 +65,9 @@ type fencing struct {
 	isFirstAttempt bool
 }
 
+// controllerClient is the client of the fencing that the cluster requests itself.
+const controllerClient = "pacemaker-controld"
+
 // The retry delay after a fencing failure starts at fenceRetry and grows by that amount, up to fenceRetryMax.
 const (
 	fenceRetry    = 2 * time.Second
@@ -87,7 +93,8 @@ func (c *fenceCoordinator) fence(now time.Time, current step, a *graph.Action) {
 		return
 	}
 	delay, _ := strconv.ParseInt(a.Attr("CRM_meta_priority_fencing_delay"), 10, 64)
-	f := &fencing{step: current, targetID: a.NodeID, request: FenceRequest{Target: a.Node, Action: op, Origin: c.selfName(), Client: "pacemaker-controld"}}
+	f := &fencing{step: current, targetID: a.NodeID, cause: c.causeOf(a),
+		request: FenceRequest{Target: a.Node, Action: op, Origin: c.selfName(), Client: controllerClient}}
 	f.digests = [2]string{a.Attr("CRM_meta_digests_all"), a.Attr("CRM_meta_digests_secure")}
 	c.begin(now, f, delay*1000+c.tieDelayMS(now))
 }

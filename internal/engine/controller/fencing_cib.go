@@ -14,7 +14,7 @@ import (
 
 func (c *fenceCoordinator) newRecord(now time.Time, f *fencing) fence.Record {
 	return fence.Record{ID: fmt.Sprintf("%s-%d", c.cfg.UUID, f.seq), Target: f.request.Target, Action: f.request.Action,
-		Origin: f.request.Origin, Client: f.request.Client, CompletedMS: now.UnixMilli()}
+		Origin: f.request.Origin, Client: f.request.Client, Cause: c.recordedCause(f), CompletedMS: now.UnixMilli()}
 }
 
 // addRecords returns the operations of one request that append records to the fencing history. The first record is chained
@@ -46,7 +46,7 @@ func (c *fenceCoordinator) membershipRecords(now time.Time, unproven map[uint32]
 		}
 		c.seq++
 		records = append(records, fence.Record{ID: fmt.Sprintf("%s-%d", c.cfg.UUID, c.seq), Target: n.Name, Action: fence.Leave,
-			State: fence.Success, Origin: n.Name, Client: "pacemaker-controld", Proof: "left after it had stopped what it ran",
+			State: fence.Success, Origin: n.Name, Client: controllerClient, Proof: "left after it had stopped what it ran",
 			CompletedMS: now.UnixMilli()})
 	}
 	return c.addRecords(records...)

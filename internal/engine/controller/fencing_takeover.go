@@ -171,7 +171,7 @@ func (c *fenceCoordinator) applyEarlyResults(now time.Time) {
 // applyResult records the result of another DC's order, unless it is already recorded. If the CIB has a newer membership
 // or unfencing of the target, the result only responds to the requests that wait for it.
 func (c *fenceCoordinator) applyResult(now time.Time, r FencingResult) {
-	f := &fencing{targetID: r.Target, request: FenceRequest{Target: r.Target, Action: r.Action, Origin: c.selfName(), Client: "pacemaker-controld"}}
+	f := &fencing{targetID: r.Target, request: FenceRequest{Target: r.Target, Action: r.Action, Origin: c.selfName(), Client: controllerClient}}
 	isCurrent := r.Proven.TargetIncarnation != 0 && remotenode.Incarnation(c.doc, r.Target) == r.Proven.TargetIncarnation
 	if n := c.view.named(r.Target); n.ID != 0 {
 		f.targetID = idText(n.ID)

@@ -112,7 +112,7 @@ func (as *actionSet) checkRunnable(a *action) {
 	case !a.is(onDC) && !n.Online && (n.Kind != model.GuestNode || n.RequiresReset):
 		a.clear(runnable)
 		if r.Managed && a.task == ophistory.Stop && !n.Unclean {
-			as.markFence(n, "stop is unrunnable")
+			as.markFence(n, n.LossCause(), "stop is unrunnable")
 		}
 	case !a.is(onDC) && n.Pending:
 		a.clear(runnable)

@@ -190,6 +190,9 @@ func (gb *graphBuilder) export(a *action) *graph.Action {
 	case clusterTasks[a.task]:
 		ga.Kind = graph.Cluster
 	}
+	if a.task == graph.Fence {
+		ga.Cause = a.node.fenceCause()
+	}
 	r := a.rsc
 	if r != nil && r.HistoryName != "" && r.HistoryName != r.ID {
 		ga.InternalKey, ga.Key = a.key, historyKey(a)

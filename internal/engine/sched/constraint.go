@@ -2,6 +2,7 @@ package sched
 
 import (
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cause"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/ophistory"
@@ -105,7 +106,7 @@ func (cb *constraintBuilder) applyTicket(r *resource, tc *model.TicketConstraint
 	case model.LossFences:
 		cb.banFrom(r, nil)
 		for _, n := range r.RunningOn {
-			cb.markFence(n, "deadman ticket was lost")
+			cb.markFence(n, &cause.Cause{Kind: cause.TicketLost, Node: n.Name, Resource: r.ConfiguredID()}, "deadman ticket was lost")
 		}
 	case model.LossFreezes:
 		r.Managed, r.Blocked = false, true

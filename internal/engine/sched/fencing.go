@@ -1,9 +1,11 @@
 package sched
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 
+	"gpcs/internal/cib/cause"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/ophistory"
@@ -13,7 +15,8 @@ import (
 
 // markFence marks n as unclean and creates its fencing action. It is used for nodes that turn out to need fencing
 // during scheduling.
-func (as *actionSet) markFence(n *node, reason string) {
+func (as *actionSet) markFence(n *node, why *cause.Cause, reason string) {
+	n.FenceCause = cmp.Or(n.FenceCause, why)
 	var conn, launcher *model.ResourceStatus
 	if n.Connection != nil {
 		conn, launcher = &n.Connection.ResourceStatus, n.Connection.ContainedBy.status()
@@ -91,6 +94,9 @@ func (ab *actionBuilder) scheduleFencing() {
 				ab.fenceGuest(n)
 			}
 		case managed && n.Unclean && ab.canFence(n):
+			if n.Unseen {
+				n.FenceCause = cmp.Or(n.FenceCause, causeOf(cause.NodeUnseen, n))
+			}
 			a := ab.fenceAction(n, "", false, "node is unclean", false)
 			ab.orderVsFencing(a)
 			if n.DC {

@@ -18,7 +18,7 @@ func (ab *actionBuilder) probeAll() {
 	}
 	for _, n := range ab.Nodes {
 		if !n.Online && n.Kind == model.RemoteNode && n.Connection != nil && ab.connectionState(n) == connFailed && !(ab.nativeRules() && isReleased(n)) {
-			ab.markFence(n, "the connection is unrecoverable")
+			ab.markFence(n, n.LossCause(), "the connection is unrecoverable")
 		}
 		if (!n.Online || n.Unclean) && !ab.mayHideResources(n) || ab.discoveryDisabled(n) {
 			continue

@@ -184,7 +184,7 @@ func (ab *actionBuilder) orderOnRemote(a *action, conn *resource) {
 		ab.afterStart(conn, a, firstImpliesThen)
 	default:
 		if a.task == ophistory.Monitor && state == connFailed {
-			ab.markFence(a.node, "resources are in unknown state and connection is unrecoverable")
+			ab.markFence(a.node, a.node.LossCause(), "resources are in unknown state and connection is unrecoverable")
 		}
 		if conn.current() != nil && state == connStopped || a.task == ophistory.Monitor && ab.probesUseOpenConnection(a.node) {
 			ab.beforeStop(a, conn, unrunnableFirstBlocks)
@@ -202,7 +202,7 @@ func (ab *actionBuilder) orderRemoteStop(a *action, conn *resource, state connec
 		ab.beforeStop(a, conn, thenImpliesFirst)
 	case state == connFailed:
 		// Only fencing the remote node can stop the resource now.
-		ab.markFence(a.node, "resources are active but connection is unrecoverable")
+		ab.markFence(a.node, a.node.LossCause(), "resources are active but connection is unrecoverable")
 	case conn.NextRole == model.RoleStopped:
 		ab.beforeStop(a, conn, thenImpliesFirst)
 	default:

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/cib/cause"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/ophistory"
@@ -25,6 +26,8 @@ type Decision struct {
 	From, To    string // names of the current and the next node; empty if there is none
 	// Role is the current role. A started instance of a promotable clone is reported as Unpromoted.
 	Role, NextRole model.Role
+	// Cause is the fault that requires the decision, or nil if there is none.
+	Cause *cause.Cause
 }
 
 // FenceDecision returns the decision to fence or unfence a node.
@@ -49,7 +52,11 @@ func (gb *graphBuilder) summarize() []Decision {
 		if launcher := a.node.launcher(); launcher != nil {
 			name += " (resource: " + launcher.ID + ")"
 		}
-		out = append(out, FenceDecision(name, a.meta.Get("stonith_action"), a.reason))
+		d := FenceDecision(name, a.meta.Get("stonith_action"), a.reason)
+		if d.Fences() {
+			d.Cause = a.node.fenceCause()
+		}
+		out = append(out, d)
 	}
 	for _, r := range gb.Resources {
 		summarizeResource(r, &out)
@@ -177,7 +184,7 @@ func (s *changeLine) stops() []Decision {
 			details = r.shownRole().String() + " " + n.Name
 		}
 		d := Decision{Change: "Stop", Resource: r.ID, Details: details, Blocked: stop != nil && !stop.is(runnable), From: n.Name,
-			Role: r.shownRole(), NextRole: model.RoleStopped}
+			Role: r.shownRole(), NextRole: model.RoleStopped, Cause: r.recoveryCause(n)}
 		if why != nil {
 			d.Reason = why.reason
 		}
@@ -189,7 +196,8 @@ func (s *changeLine) stops() []Decision {
 // describe returns the Decision for a change that the action "main" performs. The reason is taken from the action
 // "why", or from "main" if "why" is nil.
 func (s *changeLine) describe(change string, main, why *action) []Decision {
-	d := Decision{Change: change, Resource: s.r.ID, Details: s.details(), From: nameOf(s.now), To: nameOf(s.next), Role: s.r.shownRole(), NextRole: s.r.NextRole}
+	d := Decision{Change: change, Resource: s.r.ID, Details: s.details(), From: nameOf(s.now), To: nameOf(s.next), Role: s.r.shownRole(), NextRole: s.r.NextRole,
+		Cause: s.r.recoveryCause(s.now)}
 	// main may be nil, because no promote action is created after an unrunnable start.
 	d.Blocked = main == nil || !main.is(runnable)
 	if why = cmp.Or(why, main); why != nil {

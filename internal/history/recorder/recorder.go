@@ -309,7 +309,7 @@ func (r *Recorder) markDiscarded(g cluster.CIBReplaced) {
 func (r *Recorder) recordView(v cluster.Installed) {
 	r.view = v.View
 	installed := history.ViewChange{Before: v.Before, View: v.View, Name: r.nodeName, Left: v.Left, Heard: v.Heard,
-		Silent: v.Silent.Milliseconds()}
+		Silent: v.Silent.Milliseconds(), CIB: r.doc}
 	r.store.Add(r.builder.View(installed, r.attribution(v.At.UnixMilli())))
 	r.views.Put(v.View)
 }
@@ -381,7 +381,7 @@ func (r *Recorder) TransitionBegan(b controller.Began, decisions []sched.Decisio
 		case c.Epoch > 0:
 			t.Causes = append(t.Causes, fmt.Sprintf("c%d", c.Epoch))
 		case c.Result != nil:
-			t.Causes = append(t.Causes, history.ActionID(c.Result))
+			t.Causes = append(t.Causes, c.Result.EventID())
 		case c.Transition > 0:
 			t.Causes = append(t.Causes, cib.TransitionID(r.opts.UUID, c.Transition))
 		case t.Trigger == "":

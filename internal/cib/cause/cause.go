@@ -1,0 +1,90 @@
+// Package cause describes why the cluster fences a node or recovers a resource. The code that makes the decision creates the
+// cause. It is stored in the CIB and in the history, and all views print it without interpreting other events.
+package cause
+
+import (
+	"encoding/json"
+
+	"gpcs/internal/cib"
+)
+
+// Kind classifies a cause. The values are stored, and must not change.
+type Kind string
+
+// The kinds of causes. Node is the affected node unless a comment says otherwise.
+const (
+	NodeLost        Kind = "node-lost"        // the node left the membership without announcing it
+	NodeUnseen      Kind = "node-unseen"      // the node has not joined since the cluster started
+	NotJoined       Kind = "not-joined"       // the node is a member, but its cluster services do not work
+	OperationFailed Kind = "operation-failed" // Operation of Resource failed
+	ConnectionLost  Kind = "connection-lost"  // the remote or guest node cannot be reached
+	NoQuorum        Kind = "no-quorum"        // no-quorum-policy demands the fencing
+	TicketLost      Kind = "ticket-lost"      // the loss-policy of Resource demands the fencing
+	Terminated      Kind = "terminated"       // the node has the attribute "terminate"
+	Requested       Kind = "requested"        // Client asked for the fencing on Node
+)
+
+// Cause is the reason for one decision. A nil *Cause means that the reason is unknown.
+type Cause struct {
+	Kind      Kind   `json:"kind"`
+	Node      string `json:"node,omitempty"`
+	Resource  string `json:"resource,omitempty"`
+	Operation string `json:"operation,omitempty"`
+	TimedOut  bool   `json:"timed_out,omitempty"`
+	Client    string `json:"client,omitempty"`
+	// Event is the ID of the history record of the failure, or else of the transition that made the decision. It may be empty.
+	Event string `json:"event,omitempty"`
+}
+
+// Failure returns the cause for a failed operation of a resource on a node.
+func Failure(resource, node string, h *cib.HistoryEntry) *Cause {
+	return &Cause{Kind: OperationFailed, Node: node, Resource: resource, Operation: h.Task, TimedOut: h.ExecStatus == cib.ExecTimeout, Event: h.EventID()}
+}
+
+// Is reports whether c is known and has the given kind.
+func (c *Cause) Is(kind Kind) bool { return c != nil && c.Kind == kind }
+
+// String returns a clause that can follow "because".
+func (c *Cause) String() string {
+	switch {
+	case c.Is(NodeLost):
+		return c.Node + " was lost"
+	case c.Is(NodeUnseen):
+		return c.Node + " had not joined since the cluster started"
+	case c.Is(NotJoined):
+		return "the cluster services of " + c.Node + " did not join"
+	case c.Is(OperationFailed) && c.TimedOut:
+		return "the " + c.Operation + " of " + c.Resource + " timed out on " + c.Node
+	case c.Is(OperationFailed):
+		return "the " + c.Operation + " of " + c.Resource + " failed on " + c.Node
+	case c.Is(ConnectionLost):
+		return "the connection to " + c.Node + " was lost"
+	case c.Is(NoQuorum):
+		return c.Node + " had no quorum, and no-quorum-policy demands fencing"
+	case c.Is(TicketLost):
+		return c.Resource + " lost its ticket, and its loss-policy is fence"
+	case c.Is(Terminated):
+		return "the attribute 'terminate' was set for " + c.Node
+	case c.Is(Requested):
+		return c.Client + " requested it on " + c.Node
+	}
+	return "of an unknown cause"
+}
+
+// Encode returns the cause as the value of an XML attribute, or "" if it is unknown.
+func (c *Cause) Encode() string {
+	if c == nil {
+		return ""
+	}
+	text, _ := json.Marshal(c) // strings and booleans can always be encoded
+	return string(text)
+}
+
+// Decode reverses Encode. It returns nil for invalid text.
+func Decode(text string) *Cause {
+	var c Cause
+	if text == "" || json.Unmarshal([]byte(text), &c) != nil || c.Kind == "" {
+		return nil
+	}
+	return &c
+}
