@@ -29,6 +29,7 @@ type Cluster interface {
 
 // Journal is the part of runner.Runner that a Writer uses.
 type Journal interface {
+	LogFileText(ophistory.Result) string
 	JournalText(context.Context, ophistory.Result) (string, error)
 }
 
@@ -84,12 +85,17 @@ func (w *Writer) Run(ctx context.Context) error {
 	}
 }
 
-// collect stores the agent's output. It then adds the agent's journal entries, which take longer to read.
+// collect stores the agent's output at once, because the node may be about to be fenced. It then adds the new lines of the service's
+// log files, and the journal entries, which take longest to read.
 func (w *Writer) collect(ctx context.Context, r ophistory.Result) {
 	printed := r.Stdout + "\n" + r.Stderr
 	w.store(ctx, r, printed)
 	if r.Op.Node != "" {
-		return // the journal is on the remote node
+		return // the logs are on the remote node
+	}
+	if lines := w.opts.Journal.LogFileText(r); lines != "" {
+		printed += "\n" + lines
+		w.store(ctx, r, printed)
 	}
 	logged, err := w.opts.Journal.JournalText(ctx, r)
 	if err != nil {

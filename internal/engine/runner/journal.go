@@ -37,6 +37,7 @@ type failedRun struct {
 	req          Request
 	attrs        []value.Attr // req.Attrs with the cibsecret values
 	began, ended time.Time
+	logs         []logPosition
 }
 
 // rememberFailure records an unsuccessful run for JournalText. It does no I/O.
@@ -49,7 +50,18 @@ func (r *Runner) rememberFailure(req Request, attrs []value.Attr, began time.Tim
 	if req.Adopt { // an earlier daemon began the action
 		began = began.Add(-req.Timeout)
 	}
-	r.failedRuns.Store(ophistory.OpKey(req.Rsc.ID, req.Action, req.IntervalMS), failedRun{req, attrs, began, time.Now()})
+	r.failedRuns.Store(ophistory.OpKey(req.Rsc.ID, req.Action, req.IntervalMS), failedRun{req, attrs, began, time.Now(), r.logPositions(req)})
+}
+
+// LogFileText returns the new lines in the log files of a failed local operation, with the resource's secrets masked. Call it before
+// JournalText. It may block for a second.
+func (r *Runner) LogFileText(res ophistory.Result) string {
+	stored, found := r.failedRuns.Load(res.Op.Key())
+	if !found || stored.(failedRun).ended.Unix() < res.RunAt {
+		return ""
+	}
+	run := stored.(failedRun)
+	return r.maskSecrets(run.req, run.attrs, ophistory.Outcome{Stderr: r.newLogLines(run)}).Stderr
 }
 
 // JournalText returns what the agent or systemd unit of a failed local operation wrote to the journal, with the

@@ -94,6 +94,7 @@ type Runner struct {
 	startedDevices sync.Map // IDs of the started fence devices
 	up             sync.Map // IDs of the resources that were started and have not failed or stopped since
 	failedRuns     sync.Map // maps an operation key to its failedRun, until JournalText reads it
+	logWatches     sync.Map // maps a logKey to its *logWatch
 }
 
 // New returns a Runner. It creates the directories that agents expect and checks whether cgroups are usable. If they
@@ -164,6 +165,7 @@ func (r *Runner) Run(ctx context.Context, req Request) ophistory.Outcome {
 	// outcome.
 	attrs, secretErr := r.withSecrets(req)
 	began := time.Now()
+	r.markLogFiles(req)
 	out := r.runAction(ctx, req, attrs, secretErr)
 	r.rememberFailure(req, attrs, began, out)
 	return r.maskSecrets(req, attrs, out)

@@ -1,0 +1,54 @@
+package runner
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"gpcs/internal/cib/graph"
+	"gpcs/internal/cib/value"
+)
+
+func TestNewLogLines(t *testing.T) {
+	write := func(text string) func(string) error {
+		return func(path string) error { return os.WriteFile(path, []byte(text), 0o600) }
+	}
+	for name, c := range map[string]struct {
+		intervalMS     int64
+		before, during func(path string) error // the failed action
+		want           string
+	}{
+		"only new lines":                {0, write("old\nearlier\n"), write("old\nearlier\nFATAL\n"), "db.log: FATAL\n"},
+		"since the previous monitor":    {1000, write("old\nPANIC\n"), write("old\nPANIC\n"), "db.log: PANIC\n"},
+		"nothing new":                   {0, write("old\n"), write("old\n"), ""},
+		"a new file":                    {0, os.Remove, write("first\n"), "db.log: first\n"},
+		"a truncated file":              {0, write("a long old line\n"), write("new\n"), "db.log: new\n"},
+		"only the last lines":           {0, os.Remove, write(strings.Repeat("x\n", 1e5)), strings.Repeat("db.log: x\n", maxLogLines)},
+		"no part of an overlong line":   {0, os.Remove, write(strings.Repeat("s", 2*maxLogBytes) + "\nend\n"), "db.log: end\n"},
+		"a binary file":                 {0, os.Remove, write("row\x00data\n"), ""},
+		"a link to another user's file": {0, os.Remove, func(path string) error { return os.Symlink("/etc/passwd", path) }, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			path := filepath.Join(t.TempDir(), "db.log")
+			req := Request{Rsc: graph.Resource{ID: "db"}, IntervalMS: c.intervalMS, Attrs: []value.Attr{{Name: "logfile", Value: path}}}
+			synctest.Test(t, func(t *testing.T) {
+				r := &Runner{}
+				for _, change := range []func(string) error{write("old\n"), c.before} {
+					if err := change(path); err != nil {
+						t.Fatal(err)
+					}
+					r.markLogFiles(req)
+					synctest.Wait()
+				}
+				if err := c.during(path); err != nil {
+					t.Fatal(err)
+				}
+				if got := r.newLogLines(failedRun{req: req, logs: r.logPositions(req)}); got != c.want {
+					t.Errorf("newLogLines() = %q, want %q", got, c.want)
+				}
+			})
+		})
+	}
+}
