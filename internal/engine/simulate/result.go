@@ -7,6 +7,7 @@ import (
 	"gpcs/internal/cib/digest"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/value"
 )
 
 // result is the result of a simulated action or of an injected operation.
@@ -70,10 +71,19 @@ func (r *runner) write(state *cib.Element, e result) {
 			continue
 		}
 		entry.CreateAttr("op-digest", digest.Operation(e.action.Attrs, e.interval))
+		renewDigest(entry, "op-force-restart", "op-restart-digest", digest.Restart, e.action.Attrs)
+		renewDigest(entry, "op-secure-params", "op-secure-digest", digest.Secure, e.action.Attrs)
 		for _, end := range []string{"migrate_source", "migrate_target"} {
 			if v := e.action.Attr("CRM_meta_" + end); v != "" {
 				entry.CreateAttr(end, v)
 			}
 		}
+	}
+}
+
+// renewDigest recomputes a digest that an entry has from a real operation. namesAttr is the attribute that lists the parameters for sum.
+func renewDigest(entry *cib.Element, namesAttr, digestAttr string, sum func([]value.Attr, []string) string, params []value.Attr) {
+	if entry.SelectAttr(digestAttr) != nil {
+		entry.CreateAttr(digestAttr, sum(params, digest.ParseNames(cib.Value(entry, namesAttr))))
 	}
 }
