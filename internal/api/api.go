@@ -12,16 +12,18 @@ import (
 
 // Paths of the native gpcs endpoints. Bodies are JSON unless noted otherwise.
 const (
-	PathCIB     = "/api/gpcs/v1/cib"         // GET: the DC's CIB as XML; ?local=1 selects this node's copy
-	PathCheck   = "/api/gpcs/v1/cib/check"   // POST txn.Request; fails if the ACLs deny it, and changes nothing
-	PathChange  = "/api/gpcs/v1/cib/change"  // POST txn.Request -> ChangeResult
-	PathState   = "/api/gpcs/v1/state"       // GET: State
-	PathCluster = "/api/gpcs/v1/cluster"     // POST ClusterCommand, this node only
-	PathRefresh = "/api/gpcs/v1/lrm/refresh" // POST RefreshRequest: clear the operation history and probe again
-	PathFence   = "/api/gpcs/v1/fence"       // POST FenceRequest
-	PathRecord  = "/api/gpcs/v1/record"      // POST CommandRecord: add a command to the history
-	PathFlush   = "/api/gpcs/v1/flush"       // POST: wait until the history contains all events that the node has seen
-	PathIdle    = "/api/gpcs/v1/idle"        // GET ?timeout=seconds: returns Idle once no action is pending or running
+	PathCIB         = "/api/gpcs/v1/cib"         // GET: the DC's CIB as XML; ?local=1 selects this node's copy
+	PathCheck       = "/api/gpcs/v1/cib/check"   // POST txn.Request; fails if the ACLs deny it, and changes nothing
+	PathChange      = "/api/gpcs/v1/cib/change"  // POST txn.Request -> ChangeResult
+	PathState       = "/api/gpcs/v1/state"       // GET: State
+	PathCluster     = "/api/gpcs/v1/cluster"     // POST ClusterCommand, this node only
+	PathRefresh     = "/api/gpcs/v1/lrm/refresh" // POST RefreshRequest: clear the operation history and probe again
+	PathFence       = "/api/gpcs/v1/fence"       // POST FenceRequest
+	PathRecord      = "/api/gpcs/v1/record"      // POST CommandRecord: add a command to the history
+	PathAcknowledge = "/api/gpcs/v1/acknowledge" // POST: AcknowledgeRequest; the response lists the IDs
+	PathAlertTest   = "/api/gpcs/v1/alert-test"  // POST: AlertTestRequest; the response is a list of AlertTestResult
+	PathFlush       = "/api/gpcs/v1/flush"       // POST: wait until the history contains all events that the node has seen
+	PathIdle        = "/api/gpcs/v1/idle"        // GET ?timeout=seconds: returns Idle once no action is pending or running
 	// GET ?since=&kind=&resource=&node=: a live stream of events, as text/event-stream
 	PathEvents  = "/api/gpcs/v1/events"
 	PathReport  = "/api/gpcs/v1/report" // GET ?from=&to= (epoch s): this node's part of a report, a tar archive
@@ -95,6 +97,10 @@ type State struct {
 	Fencing []FenceTest `json:"fencing,omitempty"`
 	// ToleratedFailures covers this node and the remote nodes that it is or was connected to.
 	ToleratedFailures []ToleratedFailures `json:"tolerated_failures,omitempty"`
+	// Incidents holds the newest incidents that await an acknowledgement, and the newest of all, in chronological order.
+	Incidents []Incident `json:"incidents,omitempty"`
+	// UnacknowledgedIncidents also counts those that Incidents omits.
+	UnacknowledgedIncidents int `json:"unacknowledged_incidents,omitempty"`
 	// InvariantViolations counts the internal checks that have failed since gpcsd started. Each one is a bug.
 	InvariantViolations int64 `json:"invariant_violations,omitempty"`
 	// Private holds the node attributes that are never written to the CIB, by node ID and attribute name.

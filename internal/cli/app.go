@@ -117,7 +117,9 @@ func printNotes(c *console.Call) {
 // execute runs the command that c.Args name and returns its exit status.
 func execute(ctx context.Context, root *subcommand.Command, c *console.Call) int {
 	cmd, args := subcommand.Resolve(root, c.Args)
-	return finish(c, subcommand.Run(ctx, c, cmd, args))
+	err := subcommand.Run(ctx, c, cmd, args)
+	c.WarnAboutFaults(ctx, err)
+	return finish(c, err)
 }
 
 // finish prints a command's error, followed by the usage if it is a usage error, and returns the exit status.
@@ -202,6 +204,7 @@ func topLevelCommands() []*subcommand.Command {
 		stonith.New(),
 		newPlan(),
 		newWhy(),
+		newIncident(),
 		cluster.NewBooth(),
 		cluster.NewQdevice(),
 		cluster.NewClient(),

@@ -18,17 +18,23 @@ import (
 
 func newWhy() *subcommand.Command {
 	return subcommand.New(subcommand.Spec{
-		Use:     "why (<resource id> | <node>) [--output-format text|json]",
+		Use:     "why [<resource id> | <node>] [--output-format text|json]",
 		Summary: "Explain why a resource is stopped or runs where it does, or explain the state of a node.",
 		Details: "The explanation covers failures, constraints and nodes that cannot run the resource. It " +
-			"also suggests commands that would change this state.",
+			"also suggests commands that would change this state. Without an argument, the command says what is wrong now, and " +
+			"explains the last incident.",
 		Options:    opt.List{opt.File, opt.TextOrJSON},
-		Examples:   []string{"db", "node1"},
+		Examples:   []string{"", "db", "node1"},
 		Permission: subcommand.Read,
 		Prose:      true,
 		Plan:       subcommand.PlanCIB,
 		NotInPcs:   true,
-		Run:        subcommand.Exactly(1, subcommand.WithCIB(whyResource)),
+		Run: func(ctx context.Context, c *console.Call) error {
+			if len(c.Args) == 0 {
+				return subcommand.WithCIB(whyCluster)(ctx, c)
+			}
+			return subcommand.Exactly(1, subcommand.WithCIB(whyResource))(ctx, c)
+		},
 	})
 }
 

@@ -62,7 +62,7 @@ func runJob(ctx context.Context, env console.Env, job command.Job) command.Resul
 	}
 	var result command.Result
 	data, err := w.run(ctx)
-	if err == nil {
+	if w.call.WarnAboutFaults(ctx, err); err == nil {
 		w.call.WarnUnusedReason()
 		if u := w.call.Unconfirmed(); u != nil && job.ConfirmWithin > 0 {
 			w.collect(report.NewInfo("CHANGE_AWAITS_CONFIRMATION", fmt.Sprintf("Change %s will be rolled back in %s unless you confirm it", u.Numbers(", "), u.Within)))

@@ -22,6 +22,7 @@ import (
 	"gpcs/internal/engine/runner"
 	"gpcs/internal/engine/virtualip"
 	"gpcs/internal/fence/selffence/member"
+	"gpcs/internal/history/incident/incidentd"
 	"gpcs/internal/history/recorder"
 	"gpcs/internal/remote/proxyserver"
 	"gpcs/internal/remote/reconnect"
@@ -75,9 +76,10 @@ type attributeComponents struct {
 
 // reportingComponents report what happens in the cluster.
 type reportingComponents struct {
-	alerts   *dispatch.Dispatcher
-	warnings *warnings.Exchange
-	recorder *recorder.Recorder
+	alerts    *dispatch.Dispatcher
+	warnings  *warnings.Exchange
+	recorder  *recorder.Recorder
+	incidents *incidentd.Service
 }
 
 // component is a goroutine of cluster services. run returns when its context ends, or earlier if it has nothing to do.
@@ -139,6 +141,7 @@ func (i *instance) components(d *Daemon) []component {
 		{"alerts", i.reporting.alerts.Run},
 		{"warnings", i.reporting.warnings.Run},
 		{"history", i.reporting.recorder.Run},
+		{"incidents", i.reporting.incidents.Run},
 		{"scheduler input writer", i.control.inputs.Run},
 		{"secret scrubber", func(ctx context.Context) error {
 			return scrubSecrets(ctx, scrub.New(i.node.root, i.log), i.cluster, i.life.group)

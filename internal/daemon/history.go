@@ -28,6 +28,34 @@ func (d *Daemon) RecordCommand(c api.CommandRecord) error {
 	return err
 }
 
+// Acknowledge acknowledges incidents. It fails unless cluster services are running.
+func (d *Daemon) Acknowledge(request api.AcknowledgeRequest) ([]string, error) {
+	i, err := d.running()
+	if err != nil {
+		return nil, err
+	}
+	ids, err := i.reporting.incidents.Acknowledge(request)
+	return append([]string{}, ids...), asInvalid(err)
+}
+
+// TestAlert sends a test message to each recipient of a built-in alert. It fails unless cluster services are running.
+func (d *Daemon) TestAlert(ctx context.Context, request api.AlertTestRequest) ([]api.AlertTestResult, error) {
+	i, err := d.running()
+	if err != nil {
+		return nil, err
+	}
+	results, err := i.reporting.incidents.TestAlert(ctx, request.Alert)
+	return results, asInvalid(err)
+}
+
+// asInvalid returns err as the error of an invalid request, or nil.
+func asInvalid(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &api.Error{Code: api.CodeInvalid, Message: err.Error()}
+}
+
 // FlushHistory waits until all events that this node has seen can be read from its history.
 func (d *Daemon) FlushHistory(ctx context.Context) error {
 	i, err := d.running()

@@ -41,6 +41,8 @@ import (
 	"gpcs/internal/engine/virtualip"
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/selffence/member"
+	"gpcs/internal/history"
+	"gpcs/internal/history/incident/incidentd"
 	"gpcs/internal/history/recorder"
 	"gpcs/internal/remote/proxyserver"
 	"gpcs/internal/remote/psktls"
@@ -150,7 +152,10 @@ func (i *instance) addServices(d *Daemon, events *queue.Queue[any], wasDownBrief
 		Cluster: i.cluster, Fencer: i.fencing.service, Devices: i.fencing.service.Devices})
 	i.reporting.recorder = recorder.New(ctx, recorder.Options{Root: n.root, Log: i.log, NodeID: n.id, NodeName: n.name,
 		UUID: n.uuid, Limit: d.opts.History, Cluster: i.cluster, Inbox: events, Group: group,
-		Recorded: func(doc *cib.Document, live bool) { i.undo.Observe(doc, live) }})
+		Recorded: func(doc *cib.Document, live bool) { i.undo.Observe(doc, live) },
+		Added:    func(records []history.Record) { i.reporting.incidents.Observe(records) }})
+	i.reporting.incidents = incidentd.New(incidentd.Options{Log: i.log, Machine: n.machine, ClusterName: n.clusterName, NodeName: n.name,
+		Cluster: i.cluster, History: i.reporting.recorder, SetWarnings: i.reporting.warnings.SetMessages})
 	i.undo = undo.New(undo.Options{Log: i.log, NodeName: n.name, Cluster: i.cluster, History: i.reporting.recorder,
 		SetWarnings: i.reporting.warnings.SetTemporaryChanges})
 	i.reporting.alerts = dispatch.New(ctx, dispatch.Options{Root: n.root, Log: n.logAs(logging.Execd), NodeName: n.name,

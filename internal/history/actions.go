@@ -3,10 +3,13 @@ package history
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/agentoutput"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/fence"
 )
 
 // historyKey identifies the operation history of one resource on one node.
@@ -29,16 +32,48 @@ func (r *Recorder) actions(before, after *cib.Document, diff *cib.Element, by At
 		for _, e := range newEntries {
 			h := cib.ReadEntry(e)
 			id := h.EventID()
-			if recorded[id] || !isRecordable(h) {
-				continue
+			if !recorded[id] && isRecordable(h) {
+				recorded[id] = true // a failure has two entries in the operation history
+				a := r.action(id, p, h, after, by)
+				if a.Fences = device; a.IsFault() {
+					r.failures = append(r.failures[max(0, len(r.failures)+1-recentFailures):], a)
+				}
+				list = append(list, a)
 			}
-			recorded[id] = true // a failure has two entries in the operation history
-			a := r.action(id, p, h, after, by)
-			a.Fences = device
-			list = append(list, a)
+			list = append(list, r.withOutput(id, agentoutput.Read(e))...)
 		}
 	}
 	return list
+}
+
+// recentFailures is the number of failures that the recorder remembers until their output arrives.
+const recentFailures = 64
+
+// withOutput returns a new copy of a recent failure's record if that record lacks the given output. The history then keeps the output
+// after a fencing or a cleanup has removed it from the CIB.
+func (r *Recorder) withOutput(id string, output []string) []Record {
+	if len(output) == 0 {
+		return nil
+	}
+	i := slices.IndexFunc(r.failures, func(f Record) bool { return f.ID == id })
+	if i < 0 || slices.Equal(r.failures[i].Output, output) {
+		return nil
+	}
+	result := *r.failures[i].Result
+	result.Output = output
+	r.failures[i].Result = &result
+	return []Record{r.failures[i]}
+}
+
+// IsFault reports whether the record shows a failed operation, a lost node, or a fencing that the cluster has decided on.
+func (r *Record) IsFault() bool {
+	switch r.Kind {
+	case Action:
+		return !r.OK && !r.foundActive() && cib.ExecStatus(r.Status) != cib.ExecCancelled
+	case View:
+		return len(r.lost()) > 0
+	}
+	return r.Kind == Fencing && r.Act != fence.Leave && !IsUserClient(r.Requester) && (r.Act != fence.On || r.State == fence.Failed)
 }
 
 // isRecordable reports whether an operation result belongs in the history.

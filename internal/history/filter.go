@@ -70,12 +70,16 @@ func (r *Record) Touches(id string) bool {
 }
 
 // WithoutDetails returns a copy of the record for a user who is restricted by ACLs. It omits the configuration
-// differences, and also the command line and the reason, which could reveal them.
+// differences, and also the command line, the reason and the output of agents, which could reveal them.
 func (r Record) WithoutDetails() Record {
 	if r.Edit != nil {
 		r.Edit = &Edit{User: r.User, Client: r.Client, Origin: r.Origin, Before: r.Before, After: r.After, Lost: r.Lost,
 			Invocation: r.Invocation, Stops: r.Stops, Starts: r.Starts, Failed: r.Failed}
 		r.Text = r.Edit.summary()
+	}
+	if r.Result != nil && r.Output != nil {
+		result := *r.Result
+		result.Output, r.Result = nil, &result
 	}
 	return r
 }

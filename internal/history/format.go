@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// formatDuration formats a duration in milliseconds in a unit that suits its size.
-func formatDuration(ms int64) string {
+// FormatDuration formats a duration in milliseconds in a unit that suits its size.
+func FormatDuration(ms int64) string {
 	d := time.Duration(ms) * time.Millisecond
 	switch {
 	case d < 100*time.Millisecond:

@@ -98,9 +98,11 @@ func (s *EventGroup) each(visit func(*Record)) {
 }
 
 // isRoutine reports whether the group is a routine event without consequences: an empty transition, a successful
-// monitor, or the ledger entry of a clean leave.
+// monitor, the ledger entry of a clean leave, or the record of an incident.
 func (s *EventGroup) isRoutine() bool {
 	switch r := s.Root; r.Kind {
+	case Incident:
+		return true
 	case Transition:
 		return len(r.Moves) == 0 && len(s.Follows) == 0
 	case Action:

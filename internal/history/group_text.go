@@ -13,12 +13,8 @@ import (
 	"gpcs/internal/fence"
 )
 
-// defaultColumns is the column at which the right-aligned event IDs end if the output is not a terminal.
-// maxColumns keeps the IDs near their text on a wide terminal.
-const (
-	defaultColumns = 98
-	maxColumns     = 132
-)
+// maxColumns keeps the right-aligned event IDs near their text on a wide terminal.
+const maxColumns = 132
 
 // outcomeIndent is the indentation of the lines below an event.
 const outcomeIndent = "            "
@@ -38,8 +34,8 @@ func (s EventGroup) Lines(now time.Time, columns int) []string {
 	return list
 }
 
-// aligned returns the lines of an event, with its ID at the right margin of the first line. Continuation lines start
-// below the text.
+// aligned returns the lines of an event, with its ID at the end of the first line. On a terminal, the ID is at the right
+// margin. Continuation lines start below the text.
 func aligned(prefix, text, id string, columns int) []string {
 	lines, indent := []string{printable.Line(text)}, strings.Repeat(" ", min(len(prefix), columns/3))
 	if columns > 0 {
@@ -49,7 +45,7 @@ func aligned(prefix, text, id string, columns int) []string {
 	for i := range lines[1:] {
 		lines[i+1] = indent + lines[i+1]
 	}
-	padding := cmp.Or(columns, defaultColumns) - wrap.Width(prefix+lines[0]+id)
+	padding := columns - wrap.Width(prefix+lines[0]+id)
 	lines[0] = prefix + lines[0] + strings.Repeat(" ", max(2, padding)) + id
 	return lines
 }
@@ -198,10 +194,10 @@ func (s *EventGroup) fencingText(r *Record, attempts int) string {
 	if r.Delegate != "" {
 		text += " from " + r.Delegate
 	}
-	after := " after " + formatDuration(r.At-s.Root.At)
+	after := " after " + FormatDuration(r.At-s.Root.At)
 	if r.State != fence.Success {
 		if attempts > 1 {
-			after = fmt.Sprintf(" %d times in %s", attempts, formatDuration(r.At-s.Root.At))
+			after = fmt.Sprintf(" %d times in %s", attempts, FormatDuration(r.At-s.Root.At))
 		}
 		text += " failed" + after
 		if r.Failure != "" {
@@ -235,6 +231,11 @@ func (s EventGroup) DetailLines(now time.Time, columns int) []string {
 	s.Tree(func(r *Record, text string, depth int) {
 		at := formatTime(r.At, now) + fmt.Sprintf(".%03d", r.At%1000)
 		list = append(list, aligned(at+strings.Repeat("  ", depth+1), text, s.all.Name(r.ID), columns)...)
+		if r.Result != nil {
+			for _, line := range r.Output {
+				list = append(list, strings.Repeat(" ", len(at)+2*depth+4)+"| "+printable.Line(line))
+			}
+		}
 	})
 	return list
 }

@@ -39,6 +39,9 @@ func moreComplete(a, b Record) Record {
 }
 
 func (r *Record) completeness() int {
+	if e := r.Incident; e != nil && e.State != nil { // two partitions may each have revised an incident, and an end is final
+		return b2i(e.State.EndedMS != 0)<<30 + e.Revision
+	}
 	weight := 0
 	for i, known := range []bool{r.Edit != nil && r.User+r.Command != "", len(r.Cause) > 0, r.View != "",
 		r.Decision != nil && r.Ended != 0, r.Edit != nil && r.Lost != ""} {
@@ -58,6 +61,9 @@ func (r *Record) completeness() int {
 	}
 	if r.Edit != nil && r.Failed {
 		weight++
+	}
+	if r.Result != nil {
+		weight += len(strings.Join(r.Output, "\n")) // the output only grows, and has a maximum of a few KiB
 	}
 	if r.Members != nil {
 		weight += len(r.Gone) + len(r.Joined) + len(r.Left) + len(r.Fenced)

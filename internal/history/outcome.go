@@ -117,10 +117,10 @@ func downtimeText(list []Outage, now time.Time) string {
 			atMost = "at most "
 		}
 	}
-	if formatDuration(least) != formatDuration(longest) {
-		return ", down for " + formatDuration(least) + " to " + formatDuration(longest)
+	if FormatDuration(least) != FormatDuration(longest) {
+		return ", down for " + FormatDuration(least) + " to " + FormatDuration(longest)
 	}
-	return ", down for " + atMost + formatDuration(longest)
+	return ", down for " + atMost + FormatDuration(longest)
 }
 
 // resources returns the outcome of each resource in the group, by resource ID.

@@ -39,9 +39,9 @@ func (o Overlap) Text() string {
 	case o.To == 0:
 		return text + ", and no stop is recorded"
 	case o.AtMost:
-		return text + ", for at most " + formatDuration(o.To-o.From)
+		return text + ", for at most " + FormatDuration(o.To-o.From)
 	}
-	return text + ", for " + formatDuration(o.To-o.From)
+	return text + ", for " + FormatDuration(o.To-o.From)
 }
 
 func (o Overlap) summary() string {

@@ -15,6 +15,8 @@ import (
 func (r Record) VisibleTo(canSee func(resource string) bool) (Record, bool) {
 	r = r.WithoutDetails()
 	switch {
+	case r.Kind == Incident: // its text may name any resource
+		return r, false
 	case r.Result != nil:
 		return r, r.Resource == "" || canSee(instanceSuffix().ReplaceAllString(r.Resource, ""))
 	case r.Decision != nil:

@@ -19,9 +19,10 @@ const (
 	Command    Kind = "command"    // a user command that acts outside the CIB configuration
 	Silence    Kind = "silence"    // members were silent for less than the tolerance
 	Tolerated  Kind = "tolerated"  // a monitor failed, but fewer times in a row than its failure-threshold
+	Incident   Kind = "incident"   // an incident's state, its acknowledgement, or the delivery of its message
 )
 
-// Kinds lists all kinds of records.
+// Kinds lists the kinds of events. Records of kind Incident only describe other events.
 var Kinds = []Kind{Change, View, Transition, Action, Fencing, Command, Silence, Tolerated}
 
 // Record is one event. Its JSON form is stored in files and returned by the API, so fields may be added but never
@@ -49,6 +50,8 @@ type Record struct {
 	*Fence    `json:",omitempty"` // for Fencing
 
 	*SilenceDetails `json:",omitempty"` // for Silence
+
+	Incident *IncidentEntry `json:"incident,omitempty"` // for Incident
 }
 
 // Edit describes a change or command: who ran it, what it changed, and why.
@@ -164,6 +167,8 @@ type Result struct {
 	Why       string `json:"exit-reason,omitempty"`
 	Queued    int64  `json:"queued,omitempty"` // ms
 	ExecMS    int64  `json:"took,omitempty"`   // ms
+	// Output holds the last lines that the agent printed or the service logged during a failure, with secrets masked.
+	Output []string `json:"output,omitempty"`
 	// Failures is the number of failures that a record of kind Tolerated sums up. The other fields describe the last.
 	Failures int `json:"failures,omitempty"`
 }

@@ -37,6 +37,7 @@ type Recorder struct {
 	secrets redact.Secrets
 	// latest is the last transition that this node recorded as the DC, and previous is the one before it.
 	latest, previous Record
+	failures         []Record // the most recent failed actions
 }
 
 // Document returns the history records for the differences between two consecutive CIBs: configuration changes, action

@@ -39,7 +39,23 @@ func (r Record) Masked(s *redact.Secrets) Record {
 	if r.Result != nil {
 		result := *r.Result
 		mask(&result.Why, s.MaskWords)
+		result.Output = slices.Clone(result.Output)
+		for i, line := range result.Output {
+			result.Output[i] = s.MaskWords(line)
+		}
 		r.Result = &result
+	}
+	if r.Incident != nil && r.Incident.State != nil {
+		entry, state := *r.Incident, *r.Incident.State
+		mask(&state.Cause, s.MaskWords)
+		mask(&state.Command, s.Command)
+		for _, lines := range []*[]string{&state.Actions, &state.Output} {
+			*lines = slices.Clone(*lines)
+			for i, line := range *lines {
+				(*lines)[i] = s.MaskWords(line)
+			}
+		}
+		entry.State, r.Incident = &state, &entry
 	}
 	if r.Fence != nil {
 		f := *r.Fence

@@ -48,11 +48,13 @@ type StoredFile struct {
 	Day      time.Time // the time of its newest content
 	Bytes    int64
 	Document bool // true if the file holds CIBs, false if it holds records
+	// StatusOnly is true for a CIB whose configuration is also in an earlier file. Each recovery saves such a CIB.
+	StatusOnly bool
 }
 
 // FilesToDrop returns the files that must be removed to stay within the limit. These are all expired files, and as many
-// other files as needed to fit the size limit. The oldest day is removed first, and a day's CIBs are removed before its
-// records.
+// other files as needed to fit the size limit. CIBs that differ only in their status are removed first, as long as they take
+// more than an eighth of the limit. Then the oldest day is removed, its CIBs before its records.
 func FilesToDrop(files []StoredFile, limit Limit, now time.Time) []StoredFile {
 	files = slices.Clone(files)
 	day := func(k StoredFile) string { return k.Day.UTC().Format(time.DateOnly) }
@@ -61,17 +63,41 @@ func FilesToDrop(files []StoredFile, limit Limit, now time.Time) []StoredFile {
 		return cmp.Or(cmp.Compare(day(a), day(b)), b2i(b.Document)-b2i(a.Document), a.Day.Compare(b.Day),
 			cmp.Compare(stemLength(a), stemLength(b)), cmp.Compare(a.Name, b.Name))
 	})
-	total := int64(0)
+	var total, statusBytes int64
 	for _, f := range files {
-		total += f.Bytes
+		if total += f.Bytes; f.StatusOnly {
+			statusBytes += f.Bytes
+		}
+	}
+	var gone, rest []StoredFile
+	for _, f := range files {
+		if f.StatusOnly && total > limit.Bytes && statusBytes > limit.Bytes/statusShare {
+			gone, total, statusBytes = append(gone, f), total-f.Bytes, statusBytes-f.Bytes
+		} else {
+			rest = append(rest, f)
+		}
 	}
 	oldest := now.AddDate(0, 0, -limit.Days)
-	var gone []StoredFile
-	for _, f := range files {
+	for _, f := range rest {
 		if f.Day.Before(oldest) || total > limit.Bytes {
-			gone = append(gone, f)
-			total -= f.Bytes
+			gone, total = append(gone, f), total-f.Bytes
 		}
 	}
 	return gone
+}
+
+// statusShare is the divisor of the size limit that gives the space which is reserved for files with StatusOnly.
+const statusShare = 8
+
+// ExcessBytes returns by how much the files exceed the limit once FilesToDrop has removed the CIBs that it removes first.
+func ExcessBytes(files []StoredFile, limit Limit) int64 {
+	var other, status int64
+	for _, f := range files {
+		if f.StatusOnly {
+			status += f.Bytes
+		} else {
+			other += f.Bytes
+		}
+	}
+	return other + min(status, limit.Bytes/statusShare) - limit.Bytes
 }

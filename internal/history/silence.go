@@ -101,10 +101,10 @@ func (s *Silences) Take(view string, peers int, now time.Time) Record {
 	if peers > 1 && len(details.SilentNodes) == peers {
 		nodes = "any other member"
 	}
-	duration := "for " + formatDuration(details.SilentMS)
+	duration := "for " + FormatDuration(details.SilentMS)
 	if details.Outages > 1 {
-		duration = fmt.Sprintf("%d times, for up to %s", details.Outages, formatDuration(details.SilentMS))
+		duration = fmt.Sprintf("%d times, for up to %s", details.Outages, FormatDuration(details.SilentMS))
 	}
 	return Record{ID: silenceID(s.Self, began), At: began.UnixMilli(), View: view, Kind: Silence, Node: s.Self, SilenceDetails: details,
-		Text: fmt.Sprintf("%s did not hear from %s %s (tolerance %s)", s.Self, nodes, duration, formatDuration(details.ToleranceMS))}
+		Text: fmt.Sprintf("%s did not hear from %s %s (tolerance %s)", s.Self, nodes, duration, FormatDuration(details.ToleranceMS))}
 }

@@ -96,7 +96,7 @@ func (r *Recorder) Tolerated(f ToleratedFailure, doc *cib.Document, view string)
 	if f.Count == 1 {
 		text += fmt.Sprintf("failure %d was tolerated", res.Tolerated)
 	} else {
-		text += fmt.Sprintf("%d failures in %s were tolerated", f.Count, formatDuration(f.When.Sub(f.First).Milliseconds()))
+		text += fmt.Sprintf("%d failures in %s were tolerated", f.Count, FormatDuration(f.When.Sub(f.First).Milliseconds()))
 	}
 	text += fmt.Sprintf(" (%s=%d)", option.FailureThreshold, res.FailureThreshold)
 	sum := sha256.Sum256(fmt.Append(nil, f.Node, " ", res.Op.Key(), " ", f.When.UnixNano()))

@@ -74,7 +74,7 @@ func (m *Members) summary() string {
 	if lost := m.lost(); len(lost) > 0 {
 		text := joinNames(lost) + wasOrWere(len(lost)) + " lost"
 		if m.Silent > 0 {
-			text += " (silent for " + formatDuration(m.Silent) + ")"
+			text += " (silent for " + FormatDuration(m.Silent) + ")"
 		}
 		list = append(list, text)
 	}

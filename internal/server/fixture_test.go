@@ -325,5 +325,9 @@ func remoteCommands() (names []string) {
 	return names
 }
 
-func (*fakeCluster) RecordCommand(api.CommandRecord) error { return nil }
-func (*fakeCluster) FlushHistory(context.Context) error    { return nil }
+func (*fakeCluster) RecordCommand(api.CommandRecord) error                  { return nil }
+func (*fakeCluster) Acknowledge(r api.AcknowledgeRequest) ([]string, error) { return r.IDs, nil }
+func (*fakeCluster) TestAlert(context.Context, api.AlertTestRequest) ([]api.AlertTestResult, error) {
+	return []api.AlertTestResult{{Recipient: "ops"}}, nil
+}
+func (*fakeCluster) FlushHistory(context.Context) error { return nil }

@@ -26,12 +26,13 @@ var clusterKey = strings.Repeat("k", 256)
 // cluster is a running layout. It lives in one synctest bubble.
 type cluster struct {
 	layout
-	seed  uint64 // selects the durations of the agents
-	dir   string // holds the files of all hosts, and the alert agent
-	world *simhost.World
-	nodes []*node // the members come first
-	began time.Time
-	trace *trace
+	seed      uint64 // selects the durations of the agents
+	dir       string // holds the files of all hosts, and the alert agent
+	world     *simhost.World
+	nodes     []*node         // the members come first
+	outsiders []*simhost.Host // hosts without gpcs
+	began     time.Time
+	trace     *trace
 
 	overrides sync.Map // an agentOverride by the agent's name
 
@@ -225,6 +226,9 @@ func (c *cluster) end() {
 	c.locked(func() { c.ended, c.onCall = true, nil })
 	for _, n := range c.nodes {
 		c.powerOff(n)
+	}
+	for _, host := range c.outsiders {
+		c.world.Quietly(host.PowerOff)
 	}
 	time.Sleep(time.Hour)
 }

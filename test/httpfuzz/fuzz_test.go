@@ -205,6 +205,16 @@ func FuzzAuthenticated(f *testing.F) {
 	})
 }
 
+// Acknowledge implements core.Cluster.
+func (c *fakeCluster) Acknowledge(api.AcknowledgeRequest) ([]string, error) {
+	return []string{}, c.change()
+}
+
+// TestAlert implements core.Cluster.
+func (c *fakeCluster) TestAlert(context.Context, api.AlertTestRequest) ([]api.AlertTestResult, error) {
+	return []api.AlertTestResult{}, c.change()
+}
+
 // FlushHistory implements core.Cluster.
 func (*fakeCluster) FlushHistory(context.Context) error { return nil }
 

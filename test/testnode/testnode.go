@@ -379,6 +379,14 @@ func (r remoteService) Do(_ context.Context, command string) error {
 	return nil
 }
 
+// Acknowledge implements core.Cluster.
+func (*Node) Acknowledge(api.AcknowledgeRequest) ([]string, error) { return []string{}, nil }
+
+// TestAlert implements core.Cluster.
+func (*Node) TestAlert(context.Context, api.AlertTestRequest) ([]api.AlertTestResult, error) {
+	return []api.AlertTestResult{}, nil
+}
+
 // FlushHistory implements core.Cluster.
 func (*Node) FlushHistory(context.Context) error { return nil }
 

@@ -33,7 +33,7 @@ func alertArgs(least int, a *alert.Args, names ...string) Term {
 }
 
 func asAlertPath(p param.Param) param.Param {
-	return p.Label("Agent").Help("The path of an executable file that exists on every node.")
+	return p.Label("Agent").Help("The path of an executable file that exists on every node, or gpcs:mail or gpcs:webhook.")
 }
 
 func asRecipientValue(p param.Param) param.Param {
@@ -53,12 +53,26 @@ func alertMetaParam(a *alert.Args) param.Param {
 
 const allowSameValueHelp = "Allow a value that another recipient of the alert already has."
 
+// editAlerts applies an edit, unless it gives a built-in alert a new invalid setting.
+func editAlerts(ctx context.Context, env Env, edit Edit) error {
+	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
+		known := alert.BuiltinErrors(doc, env.Clock())
+		reports := edit(doc)
+		for _, text := range alert.BuiltinErrors(doc, env.Clock()) {
+			if !slices.Contains(known, text) {
+				reports = append(reports, report.NewError("INVALID_ALERT_SETTING", text))
+			}
+		}
+		return reports
+	})
+}
+
 // CreateAlert creates an alert.
 type CreateAlert struct{ Alert alert.Args }
 
 // Run implements Change.
 func (r CreateAlert) Run(ctx context.Context, env Env) error {
-	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
+	return editAlerts(ctx, env, func(doc *cib.Document) report.List {
 		return alert.Create(doc, r.Alert)
 	})
 }
@@ -72,8 +86,9 @@ var _ = declare(configEdit, func(r *CreateAlert) Descriptor {
 			"[<name>=<value>]...]",
 		Summary: "Create an alert.",
 		Details: "The cluster runs the alert agent at <path> for every node event, fencing event and resource event. The " +
-			"agent receives the options as environment variables.",
-		Examples:   []string{"path=/usr/local/bin/alert_file.sh id=log meta timeout=15s"},
+			"agent receives the options as environment variables. The paths gpcs:webhook and gpcs:mail need no agent, and send one " +
+			"message for each incident and one when it ends.",
+		Examples:   []string{"path=/usr/local/bin/alert_file.sh id=log meta timeout=15s", "path=gpcs:mail id=ops options server=smtp.example.com:587"},
 		Permission: auth.Write, Plan: PlanCIB,
 		Syntax: Syntax{alertArgs(1, &r.Alert, "path", "description", "id"), accepts(opt.File, opt.IfNotExists)},
 		API: []API{endpoint("alert.create_alert", auth.Write,
@@ -93,7 +108,7 @@ type UpdateAlert struct {
 
 // Run implements Change.
 func (r UpdateAlert) Run(ctx context.Context, env Env) error {
-	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
+	return editAlerts(ctx, env, func(doc *cib.Document) report.List {
 		return alert.Update(doc, r.ID, r.Alert)
 	})
 }
@@ -147,7 +162,7 @@ type AddRecipient struct {
 
 // Run implements Change.
 func (r AddRecipient) Run(ctx context.Context, env Env) error {
-	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
+	return editAlerts(ctx, env, func(doc *cib.Document) report.List {
 		return alert.AddRecipient(doc, r.AlertID, r.Recipient, r.AllowSameValue)
 	})
 }
@@ -186,7 +201,7 @@ type UpdateRecipient struct {
 
 // Run implements Change.
 func (r UpdateRecipient) Run(ctx context.Context, env Env) error {
-	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
+	return editAlerts(ctx, env, func(doc *cib.Document) report.List {
 		return alert.UpdateRecipient(doc, r.ID, r.Recipient, r.AllowSameValue)
 	})
 }

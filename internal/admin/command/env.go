@@ -28,6 +28,7 @@ type Env interface {
 	NodeAccess
 	RebootAccess
 	DrillAccess
+	IncidentAccess
 
 	Clock() time.Time
 	// Agents returns the agents that are installed on this node.

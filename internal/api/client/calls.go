@@ -200,6 +200,18 @@ func (t *Target) RecordCommand(ctx context.Context, r api.CommandRecord) error {
 	return t.call(ctx, http.MethodPost, api.PathRecord, 0, r, nil)
 }
 
+// Acknowledge acknowledges incidents, and returns the IDs of those that were not acknowledged before.
+func (t *Target) Acknowledge(ctx context.Context, r api.AcknowledgeRequest) (ids []string, err error) {
+	err = t.call(ctx, http.MethodPost, api.PathAcknowledge, 0, r, &ids)
+	return ids, err
+}
+
+// TestAlert makes the node send a test message to each recipient of a built-in alert. The alert's timeout limits the call.
+func (t *Target) TestAlert(ctx context.Context, r api.AlertTestRequest) (results []api.AlertTestResult, err error) {
+	err = t.call(ctx, http.MethodPost, api.PathAlertTest, NoLimit, r, &results)
+	return results, err
+}
+
 // FlushHistory waits until all events that the node has seen can be read from its history.
 func (t *Target) FlushHistory(ctx context.Context) error {
 	return t.call(ctx, http.MethodPost, api.PathFlush, 0, struct{}{}, nil)

@@ -195,6 +195,7 @@ func editLiveCIB(ctx context.Context, c *Call, edit func(*cib.Document) report.L
 			Undoes:     append([]string{}, c.Undoes...), // never nil, which would mean "unknown"
 			Ops:        changeOps(diff, expiries)})
 		c.edits.record(err)
+		c.edits.before = cmp.Or(c.edits.before, old)
 		if errors.Is(err, cib.ErrConflict) {
 			continue
 		}
@@ -256,6 +257,7 @@ func (c *Call) WaitIdle(ctx context.Context, timeout time.Duration) (bool, error
 	if err != nil {
 		return false, err
 	}
+	c.hasWaited.Store(true)
 	if c.Progress != nil {
 		progressCtx, done := context.WithCancel(ctx)
 		var updater sync.WaitGroup

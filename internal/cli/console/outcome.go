@@ -6,15 +6,17 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
+	"gpcs/internal/cib"
 	"gpcs/internal/cib/txn"
 )
 
 // editHistory records what the requests of one command have done to the live CIB, so that an error message can state
 // accurately whether anything was changed.
 type editHistory struct {
-	applied   bool // a request succeeded
-	uncertain bool // a request failed, but may have been applied
-	temporary bool // the requests so far will be rolled back
+	before    *cib.Document // the CIB on which the first request was based
+	applied   bool          // a request succeeded
+	uncertain bool          // a request failed, but may have been applied
+	temporary bool          // the requests so far will be rolled back
 }
 
 // record updates h with the result of a request to change the CIB.

@@ -12,6 +12,8 @@ import (
 
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
+	"gpcs/internal/history"
+	"gpcs/internal/history/store"
 )
 
 // Main runs a complete pcs command line and returns its exit status.
@@ -92,6 +94,9 @@ func at(ctx context.Context, c *console.Call) error {
 		return console.Fail("an earlier configuration cannot be changed: 'pcs at' accepts only read-only commands")
 	}
 	fmt.Fprintf(c.Stderr, "As of %s, the last recorded state before %s\n", m.At.In(when.Location()).Format(time.DateTime), when.Format(time.DateTime))
+	if hasLaterActions(s, m.At, when) {
+		fmt.Fprintln(c.Stderr, "Warning: the cluster acted between these times, but that state is not stored. See 'pcs history'")
+	}
 	if _, err := c.Stderr.Write(errOut.Bytes()); err != nil {
 		return err
 	}
@@ -102,4 +107,12 @@ func at(ctx context.Context, c *console.Call) error {
 		return console.ExitError{Code: status}
 	}
 	return nil
+}
+
+// hasLaterActions reports whether a transition has ended in a period. The CIBs of old transitions are removed at the size limit.
+func hasLaterActions(s store.Archive, from, to time.Time) bool {
+	const saveDelay = 2 * time.Second // only one CIB per second is saved
+	return slices.ContainsFunc(s.Query(from.Add(saveDelay), to).Records(history.Transition), func(r history.Record) bool {
+		return len(r.Moves) > 0 && r.Ended != 0 && r.Ended < to.Add(-saveDelay).UnixMilli()
+	})
 }

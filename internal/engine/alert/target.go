@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/base/version"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/redact"
 	"gpcs/internal/cib/value"
 )
 
@@ -20,14 +21,15 @@ const (
 
 // Target is an alert agent paired with one of its recipients. Recipient is empty if the alert has no recipients.
 type Target struct {
-	Alert     string // ID of the alert element
-	Path      string
-	Recipient string
-	Timeout   time.Duration
-	Format    string // format of CRM_alert_timestamp
-	Options   []Var  // instance attributes, passed to the agent without a prefix
-	kinds     []Kind
-	names     []string // node attributes to report; empty means all
+	Alert       string // ID of the alert element
+	Path        string
+	Recipient   string
+	RecipientID string
+	Timeout     time.Duration
+	Format      string // format of CRM_alert_timestamp
+	Options     []Var  // instance attributes, passed to the agent without a prefix
+	kinds       []Kind
+	names       []string // node attributes to report; empty means all
 }
 
 // Targets returns the enabled alert targets in doc. It evaluates rules at the time now. As in Pacemaker, the recipients
@@ -43,7 +45,7 @@ func Targets(doc *cib.Document, now time.Time) []Target {
 		}
 		for _, r := range slices.Backward(a.Recipients) {
 			one := t
-			one.Recipient, one.Options = r.Value, slices.Clone(t.Options)
+			one.Recipient, one.RecipientID, one.Options = r.Value, r.ID, slices.Clone(t.Options)
 			if one.applySettings(doc, r.XML, now, on) {
 				list = append(list, one)
 			}
@@ -89,9 +91,19 @@ func (t *Target) applySettings(doc *cib.Document, e *cib.Element, now time.Time,
 	return on
 }
 
-// Wants reports whether the target has selected the event.
+// Secrets returns the secrets in the target's recipient and options.
+func (t Target) Secrets() *redact.Secrets {
+	secrets := &redact.Secrets{}
+	secrets.LearnRecipient(t.Recipient)
+	for _, o := range t.Options {
+		secrets.LearnParameter(o.Name, o.Value)
+	}
+	return secrets
+}
+
+// Wants reports whether the target is an agent that has selected the event.
 func (t Target) Wants(e Event) bool {
-	if !slices.Contains(t.kinds, e.Kind) {
+	if t.IsBuiltin() || !slices.Contains(t.kinds, e.Kind) {
 		return false
 	}
 	return e.Kind != Attribute || len(t.names) == 0 || slices.Contains(t.names, e.Attribute)

@@ -53,6 +53,8 @@ type Options struct {
 	// Recorded is called for each new CIB, once Revert can undo its change. live is true if the change was made just now. It
 	// must not block.
 	Recorded func(doc *cib.Document, live bool)
+	// Added is called with the new records, including those of other members. It must not block, and may be nil.
+	Added func([]history.Record)
 	// Group tracks the recorder's background goroutines. They finish when the context of New ends.
 	Group *errgroup.Group
 }
@@ -95,8 +97,10 @@ type Recorder struct {
 
 // New returns a recorder. ctx must end when cluster services stop.
 func New(ctx context.Context, opts Options) *Recorder {
+	writer := store.Open(opts.Root, opts.Limit)
+	writer.Added = opts.Added
 	return &Recorder{ctx: ctx, opts: opts, builder: history.Recorder{Private: catalog.Finder{Root: opts.Root}.PrivateParameters},
-		store: store.Open(opts.Root, opts.Limit), views: queue.New[*membership.View](),
+		store: writer, views: queue.New[*membership.View](),
 		silences: history.Silences{Self: opts.NodeName}}
 }
 
@@ -156,19 +160,42 @@ func (r *Recorder) goDetached(fn func()) {
 
 // readChanges returns the configuration changes in a time range. It gives up after diskTimeout.
 func (r *Recorder) readChanges(from, to time.Time) (history.History, error) {
+	return r.read(diskTimeout, from, to, history.Change)
+}
+
+// Stored returns the stored records of the given kinds since a time, or those of all kinds.
+func (r *Recorder) Stored(since time.Time, kinds ...history.Kind) ([]history.Record, error) {
+	const timeout = 10 * time.Second // a full history takes a while on a busy node
+	h, err := r.read(timeout, since, time.Now().AddDate(0, 0, 1), kinds...)
+	return h.Records, err
+}
+
+// published is a record that another component has created.
+type published history.Record
+
+// Publish stores records and sends them to the other members. It does not block.
+func (r *Recorder) Publish(records ...history.Record) {
+	for _, record := range records {
+		r.opts.Inbox.Put(published(record))
+	}
+}
+
+func (r *Recorder) read(timeout time.Duration, from, to time.Time, kinds ...history.Kind) (history.History, error) {
 	type result struct {
 		history history.History
 		err     error
 	}
 	done := make(chan result, 1)
 	r.goDetached(func() {
-		h, err := r.store.History(from, to, history.Change)
+		h, err := r.store.History(from, to, kinds...)
 		done <- result{h, err}
 	})
 	select {
 	case res := <-done:
 		return res.history, res.err
-	case <-time.After(diskTimeout):
+	case <-r.ctx.Done():
+		return history.History{}, cluster.ErrStopped
+	case <-time.After(timeout):
 		return history.History{}, errors.New("disk is not responding")
 	}
 }
@@ -212,6 +239,9 @@ func (r *Recorder) process(item any) {
 		r.recordRefusedLogin(item)
 	case userCommand:
 		r.recordCommand(item)
+	case published:
+		r.store.Add(history.Record(item))
+		r.broadcast(history.Record(item), r.peers())
 	case flushRequest:
 		close(item)
 	case history.Record: // from another member

@@ -155,6 +155,9 @@ func (b *Writer) cleanUp(now time.Time) {
 	}
 	limit := b.effectiveLimit(used)
 	b.lastLimitBytes = limit.Bytes
+	if b.thinRecords(kept, history.ExcessBytes(kept, limit)) {
+		kept = b.storedFiles()
+	}
 	for _, k := range history.FilesToDrop(kept, limit, now) {
 		_ = os.Remove(filepath.Join(b.dir, k.Name)) // the next cleanUp retries
 	}
@@ -217,5 +220,6 @@ func (b *Writer) storedFiles() []history.StoredFile {
 			list = append(list, k)
 		}
 	}
+	markStatusSnapshots(list)
 	return list
 }

@@ -31,6 +31,8 @@ const maxFileBytes = 4 << 20
 // Writer writes a node's history while cluster services are running. Its embedded Archive reads the history.
 type Writer struct {
 	Archive
+	// Added, if set before the first use, is called with the records that are passed to Add. It must not block.
+	Added func([]history.Record)
 	limit history.Limit
 	queue *queue.Queue[entry]
 	write func(name string, data []byte) error // appends to a file; replaced in tests
@@ -50,6 +52,7 @@ type Writer struct {
 	written        int64           // bytes written since the last cleanUp
 	lastLimitBytes int64           // the size limit that the disk allowed at the last cleanUp
 	dirty          map[string]bool // files that need an fsync
+	examined       map[string]bool // record files that thinRecords has read
 	unchecked      []string        // record files that may lack an index; see addIndexes
 	// compressor is reused, because it takes more than 1 MiB. The pointer is weak, so that an idle daemon does not keep it.
 	compressor weak.Pointer[gzip.Writer]
@@ -78,7 +81,8 @@ func (e entry) snapshot() Snapshot {
 
 // Open returns the Writer for a node's history. It does not access the disk; Run does.
 func Open(root paths.Root, limit history.Limit) *Writer {
-	b := &Writer{Archive: OpenArchive(root), limit: limit, queue: queue.New[entry](), dirty: map[string]bool{}}
+	b := &Writer{Archive: OpenArchive(root), limit: limit, queue: queue.New[entry](), dirty: map[string]bool{},
+		examined: map[string]bool{}}
 	b.write, b.space = b.appendToFile, measureDisk
 	return b
 }
@@ -89,7 +93,13 @@ func (b *Writer) Disabled() bool { return b.limit.Disabled() }
 // Add publishes records to readers and queues them for writing. It never blocks. If the queue is full, the records are
 // dropped and counted as a gap.
 func (b *Writer) Add(list ...history.Record) {
-	b.stream.publish(list)
+	events := list
+	if slices.ContainsFunc(list, isIncident) { // an incident has no place in the order of the events
+		events = slices.DeleteFunc(slices.Clone(list), isIncident)
+	}
+	if b.stream.publish(events); b.Added != nil {
+		b.Added(list)
+	}
 	if b.limit.Disabled() {
 		return
 	}
@@ -104,6 +114,8 @@ func (b *Writer) Add(list ...history.Record) {
 		b.queue.Put(entry{record: &list[i]})
 	}
 }
+
+func isIncident(r history.Record) bool { return r.Kind == history.Incident }
 
 // SaveCIB queues a CIB to be stored with the given time in Unix milliseconds. The caller must not modify doc
 // afterwards. SaveCIB never blocks. If the queue is full, the CIB is dropped.

@@ -244,6 +244,14 @@ func (*Cluster) Follow(string) (*store.Reader, error) {
 // Refused does nothing, because only members keep the history. Refused requests appear only in the log.
 func (*Cluster) Refused(string, string, int) {}
 
+// Acknowledge fails, because a remote node keeps no incidents.
+func (*Cluster) Acknowledge(api.AcknowledgeRequest) ([]string, error) { return nil, errMembersOnly }
+
+// TestAlert fails, because only members send messages.
+func (*Cluster) TestAlert(context.Context, api.AlertTestRequest) ([]api.AlertTestResult, error) {
+	return nil, errMembersOnly
+}
+
 // FlushHistory fails, because a remote node keeps no history.
 func (*Cluster) FlushHistory(context.Context) error { return errMembersOnly }
 

@@ -42,6 +42,10 @@ type Cluster interface {
 	Refused(user, source string, times int)
 	// RecordCommand adds a command to the history.
 	RecordCommand(api.CommandRecord) error
+	// Acknowledge acknowledges incidents, and returns the IDs of those that were not acknowledged before.
+	Acknowledge(api.AcknowledgeRequest) ([]string, error)
+	// TestAlert sends a test message to each recipient of a built-in alert.
+	TestAlert(context.Context, api.AlertTestRequest) ([]api.AlertTestResult, error)
 	// FlushHistory waits until all events that this node has seen can be read from its history.
 	FlushHistory(context.Context) error
 	// Follow returns a reader for the history events after the event with the ID since. If since is empty, the

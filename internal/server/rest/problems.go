@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"gpcs/internal/api"
+	"gpcs/internal/history/incident"
 	"gpcs/internal/status"
 	"gpcs/internal/status/explain"
 )
@@ -19,6 +20,10 @@ func problems(found []explain.Problem, warnings []status.Warning, state api.Stat
 	for _, w := range warnings {
 		if w.Code == status.WarnFencingStandby {
 			continue // found has the same problem, with an action
+		}
+		if w.Code == status.WarnIncident {
+			out = append(out, incidentProblems(state)...)
+			continue
 		}
 		if p := warningProblem(w, found); p.Severity == string(explain.Critical) {
 			out = slices.Insert(out, 0, p) // it blocks the recovery of all resources
@@ -39,6 +44,19 @@ func problems(found []explain.Problem, warnings []status.Warning, state api.Stat
 		out = append(out, p)
 	}
 	return out
+}
+
+// incidentProblems returns a problem for each incident that awaits an acknowledgement, newest first.
+func incidentProblems(state api.State) (list []api.Problem) {
+	for _, i := range slices.Backward(state.Incidents) {
+		if i.NeedsAttention() {
+			summary := "Incident: " + incident.Title(i)
+			list = append(list, api.Problem{Text: summary, Summary: summary, Severity: string(explain.Warning), Fault: i.ID, Incident: i.ID,
+				Fix:    []string{"pcs incident acknowledge " + i.ID},
+				Action: &api.Action{Label: "Acknowledge", Command: "incident.acknowledge", Params: map[string]any{"incident_id_list": []string{i.ID}}}})
+		}
+	}
+	return list
 }
 
 // warningProblem converts a status warning to a Problem. A warning that describes the same fault as one of the found

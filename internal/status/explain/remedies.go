@@ -6,6 +6,9 @@ import (
 	"strconv"
 	"strings"
 
+	"gpcs/internal/base/lazyregexp"
+	"gpcs/internal/cib/agentoutput"
+
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cib/model"
@@ -23,7 +26,11 @@ func cleanup(r *model.Resource) remedy.Step {
 // minLongerTimeoutS is the least timeout that is proposed for an operation that has timed out.
 const minLongerTimeoutS = 60
 
-// retryFailure returns the remedy for a failed operation. If the operation timed out, it proposes a longer timeout.
+// fatalMessage matches a log line with which a service usually exits.
+var fatalMessage = lazyregexp.Of(`\b(FATAL|PANIC)\b|\[(emerg|ERROR)\]|(?i:syntax error)`)
+
+// retryFailure returns the remedy for a failed operation. If the operation timed out, it proposes a longer timeout, unless the service
+// has logged a fatal error.
 func (e *explainer) retryFailure(r *model.Resource, f *model.FailedOp) remedy.Remedy {
 	retry := remedy.Run(cleanup(r))
 	if f != nil && !slices.Contains(f.Resource.RunningOn, f.Node) && (f.Entry.Task != "monitor" || !active(r)) {
@@ -31,6 +38,9 @@ func (e *explainer) retryFailure(r *model.Resource, f *model.FailedOp) remedy.Re
 	}
 	if f == nil || f.Entry.ExecStatus != cib.ExecTimeout || configuredID(f.Resource) != f.Resource.ConfiguredID() {
 		return retry
+	}
+	if slices.ContainsFunc(agentoutput.Read(f.Entry.XML), fatalMessage().MatchString) { // the agent has waited for a service that had exited
+		return remedy.After("correct the error that its output shows, then run", cleanup(r))
 	}
 	failed, h := f.Resource, f.Entry
 	op := e.c.FindOp(failed, h.Task, h.IntervalMS, false)

@@ -3,6 +3,9 @@ package explain
 import (
 	"slices"
 	"strings"
+	"time"
+
+	"gpcs/internal/fence"
 
 	"gpcs/internal/cib/model"
 	"gpcs/internal/status"
@@ -18,6 +21,7 @@ func (e *explainer) explainNode(name string) *Chain {
 	n := e.c.Nodes[at]
 	chain := &Chain{Resource: n.Name, State: describeNode(n, e.activeOn(n))}
 	chain.Details = e.failureDetails(func(f status.Failure) bool { return strings.EqualFold(f.Node, n.Name) })
+	chain.Details = append(chain.Details, e.fencingDetails(n)...)
 	for _, d := range e.result.Summary {
 		r := e.c.Resource(d.Resource)
 		if !d.IsAboutNode() && r != nil && (onNode(r, n) || e.assignedTo(r, n)) {
@@ -31,6 +35,20 @@ func (e *explainer) explainNode(name string) *Chain {
 	}
 	chain.Causes = e.absentResources(n)
 	return chain
+}
+
+// fencingDetails gives the recorded cause of the fencing of n that is in progress, or else of its last one.
+func (e *explainer) fencingDetails(n *model.Node) []string {
+	if why := fence.PendingCause(e.doc, n.Name); why != nil {
+		return []string{"it is being fenced because " + why.String()}
+	}
+	for _, r := range slices.Backward(fence.Records(e.doc)) {
+		if r.Target == n.Name && r.IsCompletedFencing() {
+			at := time.UnixMilli(r.CompletedMS).In(e.now.Location()).Format(time.DateTime)
+			return []string{"it was last fenced at " + at + " because " + r.Cause.String()}
+		}
+	}
+	return nil
 }
 
 // activeOn returns the IDs of the primitives that are active on n.

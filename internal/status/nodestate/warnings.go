@@ -28,7 +28,20 @@ func Warnings(root paths.Root, state api.State, doc *cib.Document, view *status.
 	if view.Live {
 		found = append(found, status.PlainWarnings(remotePrerequisiteWarnings(root, doc)...)...)
 	}
-	return append(found, status.PlainWarnings(view.RemoteWarnings(doc)...)...)
+	return slices.Concat(found, status.PlainWarnings(view.RemoteWarnings(doc)...), incidentWarnings(state))
+}
+
+// incidentWarnings counts the incidents that await an acknowledgement. It omits their causes, because scripts search the status
+// for words such as "failed".
+func incidentWarnings(state api.State) []status.Warning {
+	text := fmt.Sprintf("%d incidents have not been acknowledged. Run 'pcs incident' to see them", state.UnacknowledgedIncidents)
+	switch state.UnacknowledgedIncidents {
+	case 0:
+		return nil
+	case 1:
+		text = "1 incident has not been acknowledged. Run 'pcs incident' to see it"
+	}
+	return []status.Warning{{Code: status.WarnIncident, Text: text}}
 }
 
 // heldNodeWarnings returns a warning for each member that waits for the end of its fencing before it joins.

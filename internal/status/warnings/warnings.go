@@ -65,6 +65,7 @@ type Exchange struct {
 	mu        sync.Mutex // guards the following
 	added     []string
 	alerts    []string
+	messages  []string
 	health    []string
 	temporary []string
 	unprobed  []string
@@ -86,6 +87,9 @@ func (e *Exchange) Add(text string) {
 
 // SetAlerts replaces the warnings about this node's alert agents.
 func (e *Exchange) SetAlerts(list []string) { e.replace(&e.alerts, list) }
+
+// SetMessages replaces the warnings about the messages of the built-in alerts.
+func (e *Exchange) SetMessages(list []string) { e.replace(&e.messages, list) }
 
 // SetHealth replaces the warnings about this node's health endpoints.
 func (e *Exchange) SetHealth(list []string) { e.replace(&e.health, list) }
@@ -155,7 +159,7 @@ func (e *Exchange) Run(ctx context.Context) error {
 func (e *Exchange) collect(membershipWarnings []string) []string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return slices.Concat(membershipWarnings, e.added, e.alerts, e.health, e.temporary, e.unprobed, e.opts.Host(), e.opts.Devices(),
+	return slices.Concat(membershipWarnings, e.added, e.alerts, e.messages, e.health, e.temporary, e.unprobed, e.opts.Host(), e.opts.Devices(),
 		LostChanges(e.opts.Root))
 }
 
@@ -199,7 +203,7 @@ func (e *Exchange) List() []string {
 	members, timeouts := e.opts.Cluster.CachedState().Members, e.opts.Timeouts()
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	list := slices.Concat(e.added, e.alerts, e.health, e.temporary, e.unprobed, e.opts.Devices(), timeouts)
+	list := slices.Concat(e.added, e.alerts, e.messages, e.health, e.temporary, e.unprobed, e.opts.Devices(), timeouts)
 	for _, m := range members {
 		for _, text := range e.byPeer[m.ID] {
 			if m.Online && m.ID != e.opts.NodeID {

@@ -275,24 +275,41 @@ class PlanDialog {
         h("p", { class: "recorded" }, "Recorded in the history as ", h("a", link, id.replace(/^(c\d+)\..*/, "$1"))),
       );
     });
+    if (result.ok)
+      eventWatch.fault.then((text) => {
+        this.message.textContent = `The command succeeded, but afterwards: ${text}`;
+        this.message.className = "status-message bad";
+      });
     this.dialog.addEventListener("close", eventWatch.stop);
   }
 }
 
 /**
- * watchForEvent waits for the history event of a command line. The event can arrive before or after the response.
- * @param {string} text
+ * watchForEvent waits for the history event of a command line, and for the first fault after that event. Both can
+ * arrive before or after the response.
+ * @param {string} line
  */
-function watchForEvent(text) {
+function watchForEvent(line) {
   /** @type {PromiseWithResolvers<string>} */
-  const { promise, resolve } = Promise.withResolvers();
-  const unsubscribe = live.on("event", ({ command, id }) => {
-    if (command !== text || !id) return;
-    unsubscribe();
-    resolve(id);
+  const recorded = Promise.withResolvers();
+  /** @type {PromiseWithResolvers<string>} */
+  const fault = Promise.withResolvers();
+  let isRecorded = false;
+  const stop = live.on("event", (event) => {
+    if (event.command === line && event.id) {
+      isRecorded = true;
+      recorded.resolve(event.id);
+    } else if (isRecorded && isFault(event)) fault.resolve(event.text ?? "");
   });
-  return { id: promise, stop: unsubscribe };
+  return { id: recorded.promise, fault: fault.promise, stop };
 }
+
+/**
+ * isFault reports whether an event is a failed operation other than a probe, or a fencing that nobody requested.
+ * @param {Record<string, any>} event
+ */
+const isFault = ({ kind, ok, operation, interval, because }) =>
+  kind === "action" ? !ok && (operation !== "monitor" || interval > 0) : Boolean(because && because.kind !== "requested");
 
 /**
  * previewCommand opens the plan of a command. It resolves to true if the command was applied successfully, to "batched"

@@ -1,8 +1,8 @@
 // Alarms: the cluster's problems, grouped by the fault that causes them.
 
 import { find, flatten, h, must, setChildren } from "./dom.js";
-import { remedy } from "./dialog.js";
-import { hasPermission } from "./live.js";
+import { remedy, textList } from "./dialog.js";
+import { hasPermission, live } from "./live.js";
 import { capitalize, screenURL } from "./components.js";
 
 /**
@@ -78,6 +78,7 @@ function faultAlarm({ problems, severity }) {
     details: [
       problems.map((p) => p.text !== first.summary && h("p", {}, p.text, " ", subjectLink(p, "Details"))),
       [...texts].map(remedy),
+      first.incident && incidentDetails(first.incident),
     ],
     action: action || h("span"),
   });
@@ -90,6 +91,26 @@ function faultAlarm({ problems, severity }) {
   if (first.resource && !onOwnScreen)
     item.querySelector("details")?.addEventListener("toggle", addOutput, { once: true });
   return item;
+}
+
+/**
+ * incidentDetails returns the times of an incident, what the cluster did, and the output of the failed service.
+ * @param {string} id
+ */
+function incidentDetails(id) {
+  const incident = live.snapshot.state.incidents?.find((i) => i.id === id);
+  if (!incident) return null;
+  const { began, ended, command, undo, actions, output, event } = incident;
+  /** @param {number} ms */
+  const time = (ms) => new Date(ms).toLocaleString();
+  return [
+    h("p", {}, `Began at ${time(began)}, and ${ended ? "ended at " + time(ended) : "has not ended"}.`),
+    command && h("p", {}, `It followed ${command}`),
+    textList(actions),
+    output && h("pre", { tabindex: 0 }, output.join("\n")),
+    undo && [h("p", {}, "If the change was a mistake, revert it:"), remedy(`pcs undo ${undo}`)],
+    h("p", {}, h("a", { href: "#/events/" + encodeURIComponent(event) }, "Show each step")),
+  ];
 }
 
 /** @param {api.Problem} problem */

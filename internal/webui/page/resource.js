@@ -105,8 +105,8 @@ async function showResource(root, id, tab) {
     const r = findResource(status.resources, id),
       definition = config.resources.find((r) => r.id === id);
     if (!definition) return;
-    // A resource inside a clone or bundle has no row of its own.
-    const cells = grid[id] ?? Object.fromEntries((r?.nodes ?? []).map((node) => [node, { state: "started" }]));
+    // The only child of a clone or bundle shares its row.
+    const cells = grid[id] ?? grid[definition.parent ?? ""] ?? {};
     renderIfChanged(head, [definition, cells, r], () =>
       setChildren(
         head,

@@ -21,7 +21,6 @@ import (
 	"gpcs/internal/base/launch"
 	"gpcs/internal/base/machine"
 	"gpcs/internal/base/shebang"
-	"gpcs/internal/cib/redact"
 	"gpcs/internal/engine/alert"
 )
 
@@ -151,7 +150,7 @@ func (r *Runner) enqueueLocked(c call) {
 	key := queueKey{c.target.Alert, c.target.Recipient}
 	waiting, busy := r.queues[key]
 	if len(waiting) >= maxQueued {
-		r.opts.Log.Warn("alert dropped: recipient queue is full", "alert", key.alert, "recipient", secretsOf(c.target).Recipient(key.recipient))
+		r.opts.Log.Warn("alert dropped: recipient queue is full", "alert", key.alert, "recipient", c.target.Secrets().Recipient(key.recipient))
 		return
 	}
 	r.queues[key] = append(waiting, c)
@@ -193,7 +192,7 @@ const maxOutputBytes = 2 << 10
 
 // run runs one agent until it exits or times out, and logs the outcome.
 func (r *Runner) run(c call) {
-	secrets := secretsOf(c.target)
+	secrets := c.target.Secrets()
 	log := r.opts.Log.With("alert", c.target.Alert, "kind", string(c.kind), "recipient", secrets.Recipient(c.target.Recipient))
 	output, err := r.runProcess(c)
 	output = secrets.Text(output)
@@ -203,16 +202,6 @@ func (r *Runner) run(c call) {
 		return
 	}
 	log.Debug("alert sent", "output", output)
-}
-
-// secretsOf returns the secrets that an alert agent receives.
-func secretsOf(t alert.Target) *redact.Secrets {
-	secrets := &redact.Secrets{}
-	secrets.LearnRecipient(t.Recipient)
-	for _, o := range t.Options {
-		secrets.LearnParameter(o.Name, o.Value)
-	}
-	return secrets
 }
 
 func (r *Runner) runProcess(c call) (output string, err error) {

@@ -1,0 +1,52 @@
+package api
+
+// Incident is a fault together with the cluster's response. It lasts until everything that failed has worked again for a
+// while. The history stores this type, so fields may be added but never renamed.
+type Incident struct {
+	ID      string `json:"id"`
+	BeganMS int64  `json:"began"`           // Unix ms
+	EndedMS int64  `json:"ended,omitempty"` // 0 while the incident lasts
+	// Cause describes the first fault. Event is the ID of its record in the history.
+	Cause string `json:"cause"`
+	Event string `json:"event"`
+	// Resources and Nodes list what has failed. They omit the resources that only had to move.
+	Resources []string `json:"resources,omitempty"`
+	Nodes     []string `json:"nodes,omitempty"`
+	// Failures is the number of failed operations.
+	Failures int `json:"failures,omitempty"`
+	// Command describes the change that led to the fault or shortly preceded it. Undo is the ID that "pcs undo" takes for it.
+	Command string `json:"command,omitempty"`
+	Undo    string `json:"undo,omitempty"`
+	// Actions describes what the cluster did, one sentence each. Output holds what the failed agent or its service logged.
+	Actions []string `json:"actions,omitempty"`
+	Output  []string `json:"output,omitempty"`
+	// OutageMS is the longest outage of a resource that has ended. OutageAtMost is true if that is an upper bound.
+	OutageMS     int64 `json:"outage_ms,omitempty"`
+	OutageAtMost bool  `json:"outage_at_most,omitempty"`
+	// IsDrill is true if the incident began during a drill. It then needs no acknowledgement.
+	IsDrill bool `json:"drill,omitempty"`
+	// AcknowledgedBy is the user who has acknowledged the incident, or "".
+	AcknowledgedBy string `json:"acknowledged_by,omitempty"`
+}
+
+// NeedsAttention reports whether the incident awaits an acknowledgement.
+func (i *Incident) NeedsAttention() bool { return i.AcknowledgedBy == "" && !i.IsDrill }
+
+// AcknowledgeRequest acknowledges the incidents with the given IDs, or all of them.
+type AcknowledgeRequest struct {
+	IDs []string `json:"ids,omitempty"`
+	All bool     `json:"all,omitempty"`
+	// User is the user who ran the command. The server replaces it with the caller unless the caller is a superuser.
+	User string `json:"user,omitempty"`
+}
+
+// AlertTestRequest sends a test message to each recipient of a built-in alert.
+type AlertTestRequest struct {
+	Alert string `json:"alert"`
+}
+
+// AlertTestResult is the result of the test for one recipient. Error is "" if the message was accepted.
+type AlertTestResult struct {
+	Recipient string `json:"recipient"` // the ID of the recipient
+	Error     string `json:"error,omitempty"`
+}

@@ -1,0 +1,91 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"gpcs/internal/admin/fix"
+	"gpcs/internal/api"
+	"gpcs/internal/base/printable"
+	"gpcs/internal/cib"
+	"gpcs/internal/cli/console"
+	"gpcs/internal/cli/history"
+	"gpcs/internal/history/incident"
+	"gpcs/internal/status"
+	"gpcs/internal/status/explain"
+	"gpcs/internal/status/nodestate"
+)
+
+// clusterExplanation is the JSON output of "pcs why" without an argument.
+type clusterExplanation struct {
+	Problems []api.Problem `json:"problems"`
+	Incident *api.Incident `json:"incident,omitempty"` // the last one
+}
+
+// whyCluster prints what is wrong now, and the last incident.
+func whyCluster(ctx context.Context, c *console.Call, doc *cib.Document) error {
+	format, err := c.OutputFormat()
+	if err != nil {
+		return err
+	}
+	var state api.State
+	isLive := !c.Has("-f") && c.Plan == nil
+	if isLive {
+		if state, err = c.LocalState(ctx); err != nil {
+			return err
+		}
+	}
+	overview, err := explain.Inspect(doc, explain.Context{Votes: nodestate.ExplainVotes(state), Apply: fix.ApplyStep}, c.Clock())
+	if err != nil {
+		return console.Fail("cannot compute the cluster state: %v", err)
+	}
+	overview.Status.Live = isLive
+	answer := clusterExplanation{Problems: currentProblems(overview.Problems, nodestate.Warnings(c.Root, state, doc, overview.Status))}
+	if n := len(state.Incidents); n > 0 {
+		answer.Incident = &state.Incidents[n-1]
+	}
+	if format == "json" {
+		return history.PrintJSON(c, answer)
+	}
+	lines := problemLines(answer.Problems)
+	if i := answer.Incident; i != nil {
+		lines = slices.Concat(lines, []string{""}, incident.Lines(*i, c.Clock().Location()))
+		if others := state.UnacknowledgedIncidents; others > 1 || others == 1 && !i.NeedsAttention() {
+			lines = append(lines, "", "Earlier incidents await an acknowledgement too. Run 'pcs incident' to see them")
+		}
+	}
+	c.PrintLines(lines)
+	return nil
+}
+
+func currentProblems(found []explain.Problem, warnings []status.Warning) []api.Problem {
+	list := []api.Problem{}
+	for _, p := range found {
+		problem := api.Problem{Resource: p.Resource, Node: p.Node, Text: p.Text, Severity: string(p.Severity)}
+		if text := p.Fix.String(); text != "" {
+			problem.Fix = []string{text}
+		}
+		list = append(list, problem)
+	}
+	for _, w := range warnings {
+		if w.Code != status.WarnIncident && w.Code != status.WarnFencingStandby { // found has the latter too
+			list = append(list, api.Problem{Text: strings.ReplaceAll(w.Text, "\n", " "), Severity: string(explain.Warning)})
+		}
+	}
+	return list
+}
+
+func problemLines(problems []api.Problem) (lines []string) {
+	if len(problems) == 0 {
+		return []string{"No node or resource has a problem now. 'pcs doctor' also checks the configuration and the hosts"}
+	}
+	for _, p := range problems {
+		lines = append(lines, fmt.Sprintf("* %s: %s", p.Severity, p.Text))
+		for _, text := range p.Fix {
+			lines = append(lines, "    to change that: "+text)
+		}
+	}
+	return printable.Lines(lines)
+}

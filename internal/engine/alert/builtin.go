@@ -1,0 +1,97 @@
+package alert
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"net/mail"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// The paths of the built-in alerts. They report incidents instead of single events.
+const (
+	WebhookPath = "gpcs:webhook"
+	MailPath    = "gpcs:mail"
+)
+
+// IsBuiltin reports whether gpcsd sends the target's messages itself.
+func (t Target) IsBuiltin() bool { return t.Path == WebhookPath || t.Path == MailPath }
+
+// Key identifies the target without revealing the value of its recipient.
+func (t Target) Key() string { return t.Alert + "/" + t.RecipientID }
+
+// Option returns the value of an option, or "".
+func (t Target) Option(name string) string {
+	if i := slices.IndexFunc(t.Options, func(v Var) bool { return v.Name == name }); i >= 0 {
+		return t.Options[i].Value
+	}
+	return ""
+}
+
+// builtinOptions holds the check of each option, by the path of the alert.
+var builtinOptions = map[string]map[string]func(string) error{
+	WebhookPath: {"format": oneOf("json", "alertmanager"), "token": isOneLine, "ca_file": isAbsolute},
+	MailPath: {"server": isHostAndPort, "from": isAddress, "username": isOneLine, "password": isOneLine, "ca_file": isAbsolute,
+		"tls": oneOf("starttls", "implicit", "none")},
+}
+
+// Check returns an error if a built-in target cannot work. The error quotes no value, which may be a secret.
+func (t Target) Check() error {
+	for _, o := range t.Options {
+		check := builtinOptions[t.Path][o.Name]
+		if check == nil {
+			return fmt.Errorf("%s has no option '%s'. Its options are: %s", t.Path, o.Name, strings.Join(slices.Sorted(maps.Keys(builtinOptions[t.Path])), ", "))
+		}
+		if err := check(o.Value); err != nil {
+			return fmt.Errorf("the option '%s' %w", o.Name, err)
+		}
+	}
+	check := isURL
+	if t.Path == MailPath {
+		check = isAddress
+	}
+	if err := check(t.Recipient); err != nil && t.RecipientID != "" {
+		return fmt.Errorf("the value of the recipient %w", err)
+	}
+	return nil
+}
+
+func oneOf(values ...string) func(string) error {
+	return func(v string) error {
+		return unless(slices.Contains(values, v), "must be one of: "+strings.Join(values, ", "))
+	}
+}
+
+func isOneLine(v string) error {
+	return unless(!strings.ContainsAny(v, "\r\n"), "must not contain a line break")
+}
+
+func isAbsolute(v string) error { return unless(filepath.IsAbs(v), "must be an absolute path") }
+
+func isAddress(v string) error {
+	_, err := mail.ParseAddress(v)
+	return unless(err == nil, "must be one email address, such as ops@example.com")
+}
+
+func isURL(v string) error {
+	u, err := url.Parse(v)
+	return unless(err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != "", "must be a URL that begins with https:// or http://")
+}
+
+func isHostAndPort(v string) error {
+	host, port, err := net.SplitHostPort(v)
+	number, _ := strconv.ParseUint(port, 10, 32)
+	return unless(err == nil && host != "" && number > 0 && number < 1<<16, "must be a host and a port, such as smtp.example.com:587")
+}
+
+func unless(ok bool, problem string) error {
+	if ok {
+		return nil
+	}
+	return errors.New(problem)
+}

@@ -1,0 +1,96 @@
+// Package send delivers the messages of the built-in alerts by webhook and by mail.
+package send
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+
+	"gpcs/internal/api"
+	"gpcs/internal/base/machine"
+	"gpcs/internal/base/printable"
+	"gpcs/internal/engine/alert"
+)
+
+// Status says what a message announces.
+type Status string
+
+// The states of messages.
+const (
+	Began Status = "began"
+	Ended Status = "ended"
+	Test  Status = "test"
+)
+
+// Message is the content of one message. Its JSON form is the body of a webhook.
+type Message struct {
+	// ID is the same in a repeated message.
+	ID      string `json:"id"`
+	Status  Status `json:"status"`
+	Cluster string `json:"cluster"`
+	Node    string `json:"node"` // the sender
+	Title   string `json:"title"`
+	// Text is the complete message for people. Slack and Mattermost show this field.
+	Text     string        `json:"text"`
+	Incident *api.Incident `json:"incident,omitempty"` // nil in a test
+}
+
+// To delivers a message to a built-in target within the target's timeout. The error reveals none of the target's secrets.
+func To(ctx context.Context, network machine.Network, t alert.Target, m Message) error {
+	if err := t.Check(); err != nil {
+		return err
+	}
+	config, err := tlsConfig(t)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, t.Timeout)
+	defer cancel()
+	dial := func(_ context.Context, kind, address string) (net.Conn, error) {
+		conn, err := network.Dial(ctx, &net.Dialer{}, kind, address)
+		if err == nil { // a server that stops responding must not outlast the timeout
+			context.AfterFunc(ctx, func() { _ = conn.Close() })
+		}
+		return conn, err
+	}
+	if t.Path == alert.MailPath {
+		err = sendMail(ctx, dial, config, t, m)
+	} else {
+		err = postWebhook(ctx, dial, config, t, m)
+	}
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(ctx.Err(), context.DeadlineExceeded):
+		return fmt.Errorf("no response within %v", t.Timeout)
+	}
+	return errors.New(printable.Line(t.Secrets().Text(err.Error())))
+}
+
+type dialFunc func(ctx context.Context, network, address string) (net.Conn, error)
+
+func tlsConfig(t alert.Target) (*tls.Config, error) {
+	config := &tls.Config{MinVersion: tls.VersionTLS12}
+	if name := t.Option("ca_file"); name != "" {
+		text, err := readCertificates(name)
+		if err != nil {
+			return nil, fmt.Errorf("read ca_file: %w", err)
+		}
+		if config.RootCAs = x509.NewCertPool(); !config.RootCAs.AppendCertsFromPEM(text) {
+			return nil, fmt.Errorf("%s has no certificate in PEM format", name)
+		}
+	}
+	return config, nil
+}
+
+// readCertificates reads a regular file of a maximum of 4 MiB. A device or a pipe might never end.
+func readCertificates(name string) ([]byte, error) {
+	if info, err := os.Stat(name); err == nil && (!info.Mode().IsRegular() || info.Size() > 4<<20) {
+		return nil, fmt.Errorf("%s is not a regular file of a maximum of 4 MiB", name)
+	}
+	return os.ReadFile(name)
+}

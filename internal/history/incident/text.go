@@ -1,0 +1,77 @@
+package incident
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"gpcs/internal/api"
+	"gpcs/internal/base/printable"
+	"gpcs/internal/history"
+)
+
+// Title returns the one-line description of an incident.
+func Title(i api.Incident) string {
+	if i.IsDrill {
+		return "During a drill: " + printable.Line(i.Cause)
+	}
+	return printable.Line(i.Cause)
+}
+
+// Lines describes an incident for people, with times in the given zone.
+func Lines(i api.Incident, zone *time.Location) []string {
+	lines := []string{"Incident " + i.ID + ": " + Title(i)}
+	add := func(label string, texts ...string) {
+		for _, text := range texts {
+			lines, label = append(lines, fmt.Sprintf("  %-9s%s", label, printable.Line(text))), ""
+		}
+	}
+	const layout = time.DateTime + " MST"
+	add("Began:", time.UnixMilli(i.BeganMS).In(zone).Format(layout))
+	if i.EndedMS == 0 {
+		add("Ended:", "not yet")
+	} else {
+		add("Ended:", time.UnixMilli(i.EndedMS).In(zone).Format(layout))
+	}
+	if i.Command != "" {
+		add("After:", i.Command)
+	}
+	if i.Failures > 1 {
+		add("Failed:", fmt.Sprintf("%d operations of %s", i.Failures, strings.Join(i.Resources, ", ")))
+	}
+	if i.OutageAtMost {
+		add("Outage:", "at most "+history.FormatDuration(i.OutageMS))
+	} else if i.OutageMS > 0 {
+		add("Outage:", history.FormatDuration(i.OutageMS))
+	}
+	add("Cluster:", i.Actions...)
+	add("Output:", i.Output...)
+	add("Next:", NextSteps(i)...)
+	if i.AcknowledgedBy != "" {
+		add("Seen by:", i.AcknowledgedBy)
+	}
+	return lines
+}
+
+// NextSteps returns advice. Only its undo changes a resource, and that command shows a plan and asks first.
+func NextSteps(i api.Incident) (steps []string) {
+	const maxSubjects = 3
+	for _, id := range i.Resources[:min(len(i.Resources), maxSubjects)] {
+		steps = append(steps, "see the state of "+id+", and how to recover it: pcs why "+id)
+	}
+	for _, name := range i.Nodes[:min(len(i.Nodes), maxSubjects)] {
+		if len(i.Resources) == 0 {
+			steps = append(steps, "find out whether "+name+" lost its power, crashed or lost its network; its log is in: pcs cluster report")
+		} else if i.EndedMS == 0 {
+			steps = append(steps, "see the state of "+name+": pcs why "+name)
+		}
+	}
+	if i.Undo != "" {
+		steps = append(steps, "if the change was a mistake, revert it: pcs undo "+i.Undo)
+	}
+	steps = append(steps, "see each step: pcs history "+i.Event)
+	if i.NeedsAttention() {
+		steps = append(steps, "once it is understood: pcs incident acknowledge "+i.ID)
+	}
+	return steps
+}

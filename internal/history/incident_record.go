@@ -1,0 +1,86 @@
+package history
+
+import (
+	"slices"
+	"time"
+
+	"gpcs/internal/api"
+	"gpcs/internal/cib/cause"
+	"gpcs/internal/fence"
+)
+
+// IncidentEntry is the content of a record of kind Incident. Package history/incident creates these records. Exactly one of State,
+// AcknowledgedBy and Delivered is set.
+type IncidentEntry struct {
+	ID string `json:"id"` // of the incident
+	// State is the DC's description. Its record has the ID of the incident, and is replaced by each later Revision.
+	State    *api.Incident `json:"state,omitempty"`
+	Revision int           `json:"revision,omitempty"`
+	// Root is the ID of the root of the first fault's event group.
+	Root string `json:"root,omitempty"`
+	// Recipients lists the built-in alerts' recipients at the beginning of the incident.
+	Recipients []string `json:"recipients,omitempty"`
+	// HadQuorum and HasFenced describe the partition that has opened the incident.
+	HadQuorum bool `json:"had_quorum,omitempty"`
+	HasFenced bool `json:"has_fenced,omitempty"`
+
+	AcknowledgedBy string `json:"acknowledged_by,omitempty"`
+	// Delivered is the recipient that has accepted a message about the incident.
+	Delivered string `json:"delivered,omitempty"`
+}
+
+// FaultSubjects returns the resource or the nodes whose fault the record shows; see IsFault.
+func (r *Record) FaultSubjects() (resources, nodes []string) {
+	switch {
+	case !r.IsFault():
+		return nil, nil
+	case r.Kind == Action:
+		return []string{baseID(r.Resource)}, nil
+	case r.Kind == View:
+		return nil, r.lost()
+	}
+	return nil, []string{r.Target}
+}
+
+// precedingChangeMS is how long before a failure a change of its resource is mentioned.
+const precedingChangeMS = 10 * 60_000
+
+// Describe fills in the cause, the command, the actions and the outage of an incident whose first fault is in the group.
+func (s *EventGroup) Describe(i *api.Incident, fault *Record, now time.Time) {
+	i.Cause, i.Actions = (&EventGroup{Root: fault, all: s.all}).Title(), s.Outcome(now)
+	if fault.Kind == Action {
+		i.Output = fault.Output
+	}
+	if h := s.Headline(now); h.DowntimeMS > i.OutageMS {
+		i.OutageMS, i.OutageAtMost = h.DowntimeMS, h.AtMost
+	}
+	change := s.Root
+	if !change.byUser() {
+		change = s.all.changeBefore(fault)
+	}
+	if change != nil {
+		if i.Command, i.Undo = s.all.DescribeChange(change, now), ""; change.Undoable() && !s.all.Reverted()[change.ID] {
+			i.Undo = s.all.Name(change.ID)
+		}
+	}
+}
+
+// changeBefore returns the last change of a failed resource by a user shortly before the fault, or nil.
+func (h *History) changeBefore(fault *Record) *Record {
+	if fault.Kind != Action {
+		return nil
+	}
+	for i := range slices.Backward(h.Records) {
+		if r := &h.Records[i]; r.At <= fault.At && fault.At-r.At <= precedingChangeMS && r.Undoable() && r.Touches(baseID(fault.Resource)) {
+			return r
+		}
+	}
+	return nil
+}
+
+// HasFenced reports whether the group has a successful fencing of a lost node.
+func (s *EventGroup) HasFenced() bool {
+	return s.Has(func(r *Record) bool {
+		return r.Kind == Fencing && r.State == fence.Success && r.Because.Is(cause.NodeLost)
+	})
+}
