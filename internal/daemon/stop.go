@@ -98,7 +98,10 @@ func (d *Daemon) evacuate(ctx context.Context) error {
 			} else if isResumed && state.Phase != lifecycle.Stopped {
 				return evacuation.ErrInterrupted
 			}
-			return d.checkUnsupervised()
+			if err := d.checkUnsupervised(); err != nil || d.current() != nil || !state.WantsToRun() {
+				return err
+			}
+			return d.leave() // a pending retry would start resources after the stop has succeeded
 		})
 		if attempt == nil {
 			return err

@@ -1,8 +1,10 @@
 package daemons
 
 import (
+	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"gpcs/internal/api"
 )
@@ -27,6 +29,21 @@ func TestClusterStop_RefusesQuorumLoss(t *testing.T) {
 		s.must("node1", "pcs cluster stop --all")
 		s.expectServicesStopped(s.memberNames()...)
 	})
+}
+
+func TestClusterStop_EndsRetriesWithEitherComponent(t *testing.T) {
+	for _, flag := range []string{"--pacemaker", "--corosync"} {
+		runScenario(t, layout{members: 3}, func(s *scenario) {
+			n := s.node("node3")
+			check(os.WriteFile(n.Root().CorosyncAuthkey(), nil, 0o600))
+			s.restart(n, false)
+			time.Sleep(time.Second)
+			s.must("node3", "pcs cluster stop --force "+flag)
+			check(os.WriteFile(n.Root().CorosyncAuthkey(), []byte(clusterKey), 0o600))
+			time.Sleep(time.Minute)
+			s.expectServicesStopped("node3")
+		})
+	}
 }
 
 // pcs cluster kill stops a node's cluster services immediately. The other nodes detect the loss, and the node can rejoin.
