@@ -78,7 +78,7 @@ func (r Drill) Run(ctx context.Context, env Env) error {
 }
 
 var _ = declare(plain, func(r *Drill) Descriptor {
-	const probeHelp = "Measure outages from another node with tcp://HOST:PORT, an HTTP URL or icmp://HOST. " +
+	const probeHelp = "Measure outages from another node with tcp://HOST:PORT, an HTTP URL, icmp://HOST or the program exec:/PATH. " +
 		"By default, the virtual IP is pinged if there is exactly one."
 	const rejoinHelp = "Allow fencing nodes that do not rejoin by themselves. You must then bring them back."
 	return Descriptor{

@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"gpcs/internal/admin/reboot"
@@ -46,6 +47,10 @@ func ParseProbe(text string) (*url.URL, error) {
 	if err == nil && u.User != nil {
 		return nil, errors.New("the probe must not contain a user or password, because it is stored in the CIB")
 	}
+	// A program gets no arguments, so that no secret is stored in the CIB.
+	if err == nil && u.Scheme == "exec" && strings.HasPrefix(u.Path, "/") && text == "exec:"+u.Path && !strings.ContainsAny(u.Path, " \t") {
+		return u, nil
+	}
 	if err == nil && u.Hostname() != "" {
 		port, portErr := strconv.ParseUint(u.Port(), 10, 16)
 		hasPort, onlyHost := portErr == nil && port > 0, text == u.Scheme+"://"+u.Host
@@ -54,7 +59,8 @@ func ParseProbe(text string) (*url.URL, error) {
 			return u, nil
 		}
 	}
-	return nil, fmt.Errorf("invalid probe %q: expected tcp://HOST:PORT, http://HOST[:PORT]/PATH or icmp://HOST", text)
+	return nil, fmt.Errorf("invalid probe %q: expected tcp://HOST:PORT, http://HOST[:PORT]/PATH, icmp://HOST or exec:/PATH without arguments",
+		drilljob.MaskProbe(text))
 }
 
 // Control returns the update that starts or aborts a drill, or the reason to refuse the request. id is the ID of a new

@@ -162,6 +162,7 @@ func restartsWithoutFencing(f *explain.Forecast, resource string) bool {
 // complete simulates a whole step: inject, followed by the return of the node.
 func (s *simulation) complete(step *drilljob.Step) error {
 	attributes := cib.Transient(cib.NodeStateByName(s.doc.Copy(), step.Node))
+	scores := promotedScores(s.model)
 	if err := s.inject(step); err != nil {
 		return err
 	}
@@ -176,6 +177,7 @@ func (s *simulation) complete(step *drilljob.Step) error {
 			explain.NodeAttribute(step.Node, cib.Name(pair), cib.PairValue(pair))(s.doc, s.now)
 		}
 	}
+	s.handOverScores(scores, promotedScores(s.model))
 	_, err := s.settle()
 	return err
 }

@@ -163,6 +163,9 @@ func (r *run) noteScenarios(tolerance time.Duration) {
 	if r.hasScenario(drilljob.Cut) || r.hasScenario(drilljob.Fence) {
 		r.addNote("A fenced node is not shut down. Data that it has not written to disk or replicated is lost.")
 	}
+	if len(promotedScores(r.Model)) > 0 && len(r.job.Steps) > 1 {
+		r.addNote("Agents decide where the promoted role goes. The plan assumes that it stays on each new node, so any step may move it.")
+	}
 	switch {
 	case r.job.Probe == "":
 		r.addNote("Outages are not measured. Use --probe to measure them.")

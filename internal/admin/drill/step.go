@@ -94,7 +94,7 @@ func (r *run) awaitedProbe() string {
 	case p == nil || p.Error == "":
 		return "the probe on " + r.step.Observer
 	default:
-		return fmt.Sprintf("%s to respond to %s (%s)", r.job.Probe, r.step.Observer, p.Error)
+		return fmt.Sprintf("%s to respond to %s (%s)", drilljob.MaskProbe(r.job.Probe), r.step.Observer, p.Error)
 	}
 }
 
@@ -131,7 +131,7 @@ func (r *run) arm() (*reboot.Step, string, error) {
 	switch {
 	case awaited != "" && p != nil && p.Error != "" && p.NowMS-p.StartedMS > probeStartTimeout.Milliseconds():
 		return nil, "", fmt.Errorf("%s does not respond reliably to %s before the fault: %s",
-			r.job.Probe, step.Observer, p.Error)
+			drilljob.MaskProbe(r.job.Probe), step.Observer, p.Error)
 	case awaited != "" || !r.Idle:
 		return nil, cmp.Or(awaited, awaitedIdle), nil
 	case step.Scenario == drilljob.Kill && Instance(r.Model, r.job.Resource, step.Node) == nil:
@@ -148,7 +148,7 @@ func (r *run) arm() (*reboot.Step, string, error) {
 	if p != nil {
 		r.job.ProbeSinceMS = p.NowMS
 	}
-	step.Phase = drilljob.PhaseArmed
+	step.Phase, r.job.Before = drilljob.PhaseArmed, capabilityOf(r.Model)
 	return r.store("the cluster is healthy"), "", nil
 }
 

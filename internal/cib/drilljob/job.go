@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"slices"
 
+	"gpcs/internal/cib/redact"
+
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/jobrecord"
 )
@@ -40,6 +42,14 @@ type Job struct {
 	Settled bool `json:"settled,omitempty"`
 	// Rescued is true once the drill has made its only attempt to bring back a service after a surprise.
 	Rescued bool `json:"rescued,omitempty"`
+	// Before is what the cluster could do when the current step began.
+	Before Capability `json:"before,omitzero"`
+}
+
+// Capability counts the instances that could be promoted and the nodes on which a check passes, by resource.
+type Capability struct {
+	Promotable map[string]int `json:"promotable,omitempty"`
+	Passing    map[string]int `json:"passing,omitempty"`
 }
 
 // IsRunning reports whether the job has not finished. j may be nil.
@@ -76,9 +86,13 @@ func Read(d *cib.Document) *Job {
 	return j
 }
 
-// ReportOf returns the report of the latest drill, or nil. d may be nil.
+// MaskProbe returns the URL of a probe without the secrets in its query.
+func MaskProbe(probe string) string { return new(redact.Secrets).Command(probe) }
+
+// ReportOf returns the report of the latest drill with a masked probe, or nil. d may be nil.
 func ReportOf(d *cib.Document) *Report {
 	if j := Read(d); j != nil {
+		j.Probe = MaskProbe(j.Probe)
 		return &j.Report
 	}
 	return nil

@@ -42,3 +42,15 @@ func (c *Cluster) ScoreStillApplies(node string, s PromotionScore) bool {
 		return r.NameInHistory() == s.Resource && !r.Managed && !r.Failed && (r.Role == RolePromoted) == s.Promoted
 	})
 }
+
+// PromotionScoreOn returns the score that the agent of a promotable primitive has set for it on n, and whether it has set one.
+func (r *Resource) PromotionScoreOn(n *Node) (score int, isSet bool) {
+	if r.Top().Promotable {
+		for _, name := range []string{r.NameInHistory(), BaseName(r.ID)} {
+			if text, found := n.Attributes.Lookup("master-" + name); found {
+				return ParseScore(text), true
+			}
+		}
+	}
+	return 0, false
+}

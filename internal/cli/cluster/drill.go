@@ -78,7 +78,7 @@ func (out drillOutput) review(ctx context.Context, plan *drilljob.Report) error 
 			printable.Line(drill.Expectation(step)))
 	}
 	if plan.Probe != "" {
-		fmt.Fprintf(out.progress, "Another node probes %s every %s.\n", printable.Line(plan.Probe), drill.ProbeInterval)
+		fmt.Fprintf(out.progress, "Another node probes %s every %s.\n", printable.Line(plan.Probe), drill.IntervalOf(plan.Probe))
 	}
 	switch {
 	case out.Has("--yes"):

@@ -43,7 +43,7 @@ func (p *probe) run(ctx context.Context, target string) {
 		p.add(time.Now(), err)
 		return
 	}
-	ticker := time.NewTicker(drill.ProbeInterval)
+	ticker := time.NewTicker(drill.IntervalOf(target))
 	defer ticker.Stop()
 	for {
 		select {
@@ -76,6 +76,9 @@ func resolveProbe(ctx context.Context, target string) (*url.URL, netip.Addr, err
 	if err != nil {
 		return nil, netip.Addr{}, err
 	}
+	if u.Scheme == "exec" {
+		return u, netip.Addr{}, checkProgram(u.Path)
+	}
 	addresses, err := net.DefaultResolver.LookupNetIP(ctx, "ip", u.Hostname())
 	if err != nil {
 		return nil, netip.Addr{}, err
@@ -85,6 +88,9 @@ func resolveProbe(ctx context.Context, target string) (*url.URL, netip.Addr, err
 
 // attempt checks the target once, on a new connection.
 func attempt(ctx context.Context, u *url.URL, address netip.Addr) (err error) {
+	if u.Scheme == "exec" {
+		return runProgram(ctx, u.Path)
+	}
 	defer func() {
 		if failed := (*net.OpError)(nil); errors.As(err, &failed) {
 			err = failed.Err // without the addresses and the ephemeral port
