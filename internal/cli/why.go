@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/fix"
@@ -44,9 +45,10 @@ func whyResource(ctx context.Context, c *console.Call, doc *cib.Document) error 
 		return err
 	}
 	var votes explain.Votes
+	var warnings []string
 	if !c.Has("-f") && c.Plan == nil {
 		if state, err := c.LocalState(ctx); err == nil { // on an error, explain from the CIB alone
-			votes = nodestate.ExplainVotes(state)
+			votes, warnings = nodestate.ExplainVotes(state), state.Warnings
 		}
 	}
 	chain, err := explain.WhyWith(doc, explain.Context{Votes: votes, Apply: fix.ApplyStep}, c.Args[0], c.Clock())
@@ -55,6 +57,11 @@ func whyResource(ctx context.Context, c *console.Call, doc *cib.Document) error 
 	}
 	if err != nil {
 		return console.Fail("cannot compute the cluster state: %v", err)
+	}
+	for _, text := range warnings { // the daemons know conditions that are not in the CIB, such as a drain
+		if strings.Contains(text, "'"+chain.Resource+"'") {
+			chain.Details = append(chain.Details, "warning: "+text)
+		}
 	}
 	answer := api.Why{Lines: chain.Lines(), Chain: chain.Wire()}
 	if !c.Has("-f") && c.Plan == nil {

@@ -126,7 +126,9 @@ func (i *instance) addSelfFencing(d *Daemon) {
 func (i *instance) addWarnings(host *management.Warnings) {
 	i.reporting.warnings = warnings.New(warnings.Options{Root: i.node.root, Log: i.log, NodeID: i.node.id,
 		Cluster: i.cluster, View: i.views.of, Host: host.List, Devices: i.fencing.watchdog.DeviceWarnings,
-		Timeouts: i.fencing.watchdog.TimeoutWarnings, Unprobed: func() []string { return i.resources.executor.Unprobed() }})
+		Timeouts: i.fencing.watchdog.TimeoutWarnings,
+		Unprobed: func() []string { return i.resources.executor.Unprobed() },
+		Draining: func() []string { return i.resources.health.Draining() }})
 }
 
 // addServices creates the components that build on the cluster and the executor. It also takes over the daemon's
@@ -181,7 +183,7 @@ func (i *instance) addHealth(resumed bool) {
 		WaitSettled: func(ctx context.Context, primitives []string) ([]string, error) {
 			return i.control.dc.WaitSettled(ctx, primitives)
 		},
-		SetWarnings: i.reporting.warnings.SetHealth})
+		SetWarnings: i.reporting.warnings.SetHealth, DrainsChanged: i.reporting.warnings.Refresh})
 }
 
 // reportResult passes on the result of an operation. The health endpoints get it before the cluster can react to it.

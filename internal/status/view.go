@@ -23,7 +23,8 @@ type View struct {
 	PendingFencing []fence.Record // fencing actions in progress
 	Tickets        []Ticket
 	Bans           []Ban
-	Overrides      []override.Record   // overrides that have an expiry time
+	Overrides      []override.Record // overrides that have an expiry time
+	Weaknesses     []Weakness
 	Unconfirmed    *unconfirmed.Record // the change that awaits confirmation, or nil
 }
 

@@ -42,6 +42,13 @@ type drain struct {
 	urgent bool
 }
 
+// continueFrom takes over the wait of the same drain in an earlier graph. A changed health-drain-time applies to that wait.
+func (d *drain) continueFrom(old *drain) {
+	if !old.until.IsZero() {
+		d.until = old.until.Add(d.duration - old.duration)
+	}
+}
+
 // drainTracker holds the drains of a DC. Its zero value has none.
 type drainTracker struct {
 	// active holds the drains of the latest graph. A drain is removed when its actions have finished.

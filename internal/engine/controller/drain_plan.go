@@ -54,7 +54,8 @@ func (c *Controller) planDrains(now time.Time, g *graph.Graph) (gates map[int][]
 		urgent, isNew := isRecovering || p.recovers(set.root, delayed), true
 		for key := range set.drains {
 			if old := before.active[key]; old != nil {
-				set.drains[key].until, urgent, isNew = old.until, urgent || old.urgent, false
+				set.drains[key].continueFrom(old)
+				urgent, isNew = urgent || old.urgent, false
 			}
 		}
 		urgent = urgent || isNew && !before.requested && slices.ContainsFunc(delayed, func(a *graph.Action) bool {

@@ -181,6 +181,14 @@ func (s *State) SetDrains(order DrainOrder) {
 	}
 }
 
+// Drains returns the drains that apply in a view.
+func (s *State) Drains(view uint64) []Drain {
+	if s.order.View < view {
+		return nil
+	}
+	return s.order.Drains
+}
+
 // Serves reports whether a load balancer may send requests for a resource to this node. role is RoleStarted for any
 // active instance, RolePromoted or RoleUnpromoted.
 func (s *State) Serves(e Endpoint, role model.Role, m Membership) bool {

@@ -27,6 +27,9 @@ func Warnings(root paths.Root, state api.State, doc *cib.Document, view *status.
 		view.FencingStandbyWarnings(), view.DeviceWarnings(doc, FenceTests(state, doc, view.Now)))
 	if view.Live {
 		found = append(found, status.PlainWarnings(remotePrerequisiteWarnings(root, doc)...)...)
+		for _, w := range view.Weaknesses {
+			found = append(found, status.Warning{Text: w.Text() + ".\n" + w.Advice()})
+		}
 	}
 	return slices.Concat(found, status.PlainWarnings(view.RemoteWarnings(doc)...), incidentWarnings(state))
 }

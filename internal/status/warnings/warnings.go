@@ -24,8 +24,8 @@ const Kind = "troubles"
 const (
 	// recheckInterval is how often a node with warnings checks whether they still apply.
 	recheckInterval = 5 * time.Second
-	// probeRecheckInterval replaces recheckInterval while resources await their probes.
-	probeRecheckInterval = 250 * time.Millisecond
+	// briefRecheckInterval replaces recheckInterval while resources await their probes or are being drained.
+	briefRecheckInterval = 250 * time.Millisecond
 	// maxNamed is the maximum number of resources that a warning names.
 	maxNamed = 5
 )
@@ -55,6 +55,8 @@ type Options struct {
 	// Unprobed returns the resources that were active when this node rejoined, and that have not been probed since. Call
 	// Refresh when the node rejoins.
 	Unprobed func() []string
+	// Draining returns the resources that are being drained on this node. Call Refresh when a drain begins.
+	Draining func() []string
 }
 
 // Exchange holds the warnings of this node and of the other members for one run of cluster services.
@@ -68,7 +70,7 @@ type Exchange struct {
 	messages  []string
 	health    []string
 	temporary []string
-	unprobed  []string
+	brief     []string // see briefRecheckInterval
 	byPeer    map[uint32][]string
 }
 
@@ -138,11 +140,11 @@ func (e *Exchange) Run(ctx context.Context) error {
 				online, recipients = s.OnlinePeers(), informed.NewRecipients(e.opts.View(s))
 			}
 		}
-		unprobed := unprobedWarnings(e.opts.Unprobed())
-		if interval = recheckInterval; len(unprobed) > 0 {
-			interval = probeRecheckInterval
+		brief := slices.Concat(aboutResources(unprobedText, e.opts.Unprobed()), aboutResources(drainingText, e.opts.Draining()))
+		if interval = recheckInterval; len(brief) > 0 {
+			interval = briefRecheckInterval
 		}
-		e.replace(&e.unprobed, unprobed)
+		e.replace(&e.brief, brief)
 		current := e.collect(membershipWarnings)
 		if !slices.Equal(current, sent) {
 			sent, recipients = current, online
@@ -159,11 +161,17 @@ func (e *Exchange) Run(ctx context.Context) error {
 func (e *Exchange) collect(membershipWarnings []string) []string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return slices.Concat(membershipWarnings, e.added, e.alerts, e.messages, e.health, e.temporary, e.unprobed, e.opts.Host(), e.opts.Devices(),
+	return slices.Concat(membershipWarnings, e.added, e.alerts, e.messages, e.health, e.temporary, e.brief, e.opts.Host(), e.opts.Devices(),
 		LostChanges(e.opts.Root))
 }
 
-func unprobedWarnings(ids []string) []string {
+const (
+	unprobedText = "These resources were running when this node rejoined, but show as stopped until they are probed: %s. Do not start them manually"
+	drainingText = "These resources are draining, and stop or are demoted after their health-drain-time: %s. Lower that meta attribute to wait less"
+)
+
+// aboutResources returns a warning with the names of resources, or nil if there are none.
+func aboutResources(format string, ids []string) []string {
 	if len(ids) == 0 {
 		return nil
 	}
@@ -171,8 +179,7 @@ func unprobedWarnings(ids []string) []string {
 	if len(ids) > maxNamed {
 		names += fmt.Sprintf(" and %d more", len(ids)-maxNamed)
 	}
-	return []string{"These resources were running when this node rejoined, but show as stopped until they are probed: " + names +
-		". Do not start them manually"}
+	return []string{fmt.Sprintf(format, names)}
 }
 
 // LostChanges returns a warning if this node has saved configuration changes that were lost when its CIB was replaced
@@ -203,7 +210,7 @@ func (e *Exchange) List() []string {
 	members, timeouts := e.opts.Cluster.CachedState().Members, e.opts.Timeouts()
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	list := slices.Concat(e.added, e.alerts, e.messages, e.health, e.temporary, e.unprobed, e.opts.Devices(), timeouts)
+	list := slices.Concat(e.added, e.alerts, e.messages, e.health, e.temporary, e.brief, e.opts.Devices(), timeouts)
 	for _, m := range members {
 		for _, text := range e.byPeer[m.ID] {
 			if m.Online && m.ID != e.opts.NodeID {

@@ -58,6 +58,8 @@ type Options struct {
 	WaitSettled func(ctx context.Context, primitives []string) ([]string, error)
 	// SetWarnings replaces the warnings about ports that cannot be opened. It must not block.
 	SetWarnings func([]string)
+	// DrainsChanged is called when the result of Draining may have changed. It must not block, and may be nil.
+	DrainsChanged func()
 }
 
 // Service follows this node's operations, and responds to load balancers. Its methods are safe for concurrent use, and
@@ -102,8 +104,23 @@ func (s *Service) Finish(r ophistory.Result) {
 // SetDrains applies an order from the DC.
 func (s *Service) SetDrains(order health.DrainOrder) {
 	s.mu.Lock()
-	defer s.mu.Unlock()
 	s.state.SetDrains(order)
+	if s.mu.Unlock(); s.opts.DrainsChanged != nil {
+		s.opts.DrainsChanged()
+	}
+}
+
+// Draining returns the resources whose endpoints fail on this node because their stop or demotion is about to begin.
+func (s *Service) Draining() (ids []string) {
+	view := s.opts.Cluster.CachedState().View
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if view != nil {
+		for _, d := range s.state.Drains(view.Ballot.Counter) {
+			ids = append(ids, d.Resource)
+		}
+	}
+	return slices.Compact(ids)
 }
 
 // HandleDrain handles a KindDrain message.
