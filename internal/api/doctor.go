@@ -26,10 +26,12 @@ type NodeFacts struct {
 	UnsafeTimeouts []string `json:"unsafe_timeouts,omitempty"` // descriptions of unsafe SBD and watchdog timeouts
 
 	// The following fields cover the resources that may run on the node.
-	MissingAgents     []ResourceFact `json:"missing_agents,omitempty"`  // Name is the agent
-	MissingSecrets    []ResourceFact `json:"missing_secrets,omitempty"` // Name is the parameter
-	EnabledUnits      []UnitFact     `json:"enabled_units,omitempty"`
-	Files             []FileFact     `json:"files,omitempty"`
+	MissingAgents  []ResourceFact `json:"missing_agents,omitempty"`  // Name is the agent
+	MissingSecrets []ResourceFact `json:"missing_secrets,omitempty"` // Name is the parameter
+	EnabledUnits   []UnitFact     `json:"enabled_units,omitempty"`
+	Files          []FileFact     `json:"files,omitempty"`
+	// AgentFiles describes the files of the resources' agents, each with the first resource that uses it.
+	AgentFiles        []FileFact     `json:"agent_files,omitempty"`
 	MissingPrograms   []ResourceFact `json:"missing_programs,omitempty"` // Name is the program
 	MaskedUnits       []UnitFact     `json:"masked_units,omitempty"`
 	BootMounts        []MountFact    `json:"boot_mounts,omitempty"`
@@ -98,7 +100,7 @@ type UnlistedNode struct {
 }
 
 // ReadinessMS is the maximum time that a node spends on the tests of its resources.
-const ReadinessMS = 8000
+const ReadinessMS = 50_000
 
 // ResourceProblem is a reason why a node could not start a resource, or could not start it safely.
 type ResourceProblem struct {

@@ -6,6 +6,7 @@ const PathFenceDevice = "/api/gpcs/v1/fence/device"
 // The actions of a FenceDeviceRequest. The first three run on the node that receives the request.
 const (
 	DeviceMonitor = "monitor"  // succeed if the device works
+	DeviceRetest  = "retest"   // repeat this node's periodic test, and succeed if the device works
 	DeviceList    = "list"     // return the machines that the device controls
 	DeviceCheck   = "check"    // report whether the device can fence Node
 	DeviceAddDisk = "add-disk" // give Node access to Disks, which are about to be added to a SCSI device

@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 
 	"gpcs/internal/admin/checkup"
@@ -67,7 +66,7 @@ func runDoctor(ctx context.Context, c *console.Call, r command.CheckAndRepair) (
 	if format == "json" {
 		err = history.PrintJSON(c, result)
 	} else {
-		printFindings(c, result.Findings)
+		fmt.Fprint(c.Stdout, doctor.Text(result.Findings))
 		printAccepted(c, result.Accepted)
 	}
 	return exitStatus(result), err
@@ -145,29 +144,4 @@ func applyRepairs(ctx context.Context, c *console.Call, e *checkup.Checkup, find
 		}
 	}
 	return repaired
-}
-
-func printFindings(c *console.Call, findings []doctor.Finding) {
-	isProblem := func(f doctor.Finding) bool { return f.Severity != doctor.Note || f.Code == doctor.CheckIncomplete }
-	isHealthy := !slices.ContainsFunc(findings, isProblem)
-	if isHealthy {
-		fmt.Fprintln(c.Stdout, "No problems found.")
-	}
-	for i, f := range findings {
-		if i > 0 || isHealthy {
-			fmt.Fprintln(c.Stdout)
-		}
-		lines := []string{fmt.Sprintf("%s [%s] %s", strings.ToUpper(string(f.Severity)), f.Code, f.Summary)}
-		if len(f.Nodes) > 0 {
-			lines = append(lines, "  Nodes:    "+strings.Join(f.Nodes, ", "))
-		}
-		label := "  Evidence: "
-		for _, evidence := range f.Evidence {
-			lines, label = append(lines, label+evidence), strings.Repeat(" ", len(label))
-		}
-		if lines = append(lines, "  Fix:      "+f.Fix); f.Repair != nil {
-			lines = append(lines, label+"or: pcs doctor --fix")
-		}
-		fmt.Fprintln(c.Stdout, strings.Join(printable.Lines(lines), "\n"))
-	}
 }

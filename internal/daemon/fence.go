@@ -91,5 +91,8 @@ func (d *Daemon) useFenceDevice(ctx context.Context, r api.FenceDeviceRequest) (
 	if err != nil {
 		return api.FenceDeviceResult{}, err
 	}
+	if r.Do == api.DeviceRetest {
+		return api.FenceDeviceResult{}, asInvalid(i.fencing.service.Retest(ctx, r.Device))
+	}
 	return i.fencing.requests.UseDevice(ctx, r)
 }

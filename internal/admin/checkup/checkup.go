@@ -70,13 +70,18 @@ func (e *Checkup) Run(ctx context.Context) (doctor.Report, error) {
 	if err != nil {
 		return doctor.Report{}, err
 	}
+	if e.retestDevices(ctx, nodes) {
+		again, cancel := context.WithTimeout(ctx, doctorTimeout)
+		defer cancel()
+		analysis, deadline = e.startAnalysis(again, slices.Collect(maps.Values(e.targets))), time.After(analysisTimeout)
+	}
 	in := analysis.cluster()
 	nodes = slices.DeleteFunc(nodes, func(n doctor.Node) bool { return in.IsRebooting(n.Name) })
 	findings := probeNetwork(ctx, nodes, e.targets, api.ProbeRequest{VirtualIPs: true})
 	findings = slices.Concat(findings, doctor.CheckHosts(nodes, e.now()), doctor.CheckNetwork(nodes), e.checkReadiness(ctx, nodes))
 	analyzed, finished := analysis.wait(ctx, deadline)
 	report := doctor.NewReport(in, append(findings, analyzed...))
-	report.Unfinished = !finished
+	report.Unfinished = !finished || slices.ContainsFunc(nodes, func(n doctor.Node) bool { return len(n.Readiness.Skipped) > 0 })
 	return report, ctx.Err()
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"slices"
 	"sync"
 	"time"
 
@@ -16,11 +15,11 @@ import (
 // readinessTimeout is how long a checkup waits for the nodes' resource agents, in addition to doctorTimeout.
 const readinessTimeout = api.ReadinessMS*time.Millisecond + 2*time.Second
 
-// checkReadiness makes each node that runs cluster services test its resources, and returns the findings.
+// checkReadiness makes each node that runs cluster services test its resources. It stores the results in nodes, and
+// returns the findings.
 func (e *Checkup) checkReadiness(ctx context.Context, nodes []doctor.Node) []doctor.Finding {
 	ctx, cancel := context.WithTimeout(ctx, readinessTimeout)
 	defer cancel()
-	nodes = slices.Clone(nodes)
 	var requests sync.WaitGroup
 	for i, n := range nodes {
 		if e.SkipAgents || n.Facts == nil || n.Facts.Incomplete || !n.Facts.State.Running || !n.Facts.State.View.Quorate {

@@ -3,6 +3,7 @@ package nodefacts
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"regexp"
 	"slices"
 	"strings"
@@ -40,7 +41,8 @@ func (n Node) testAgents(ctx context.Context, cluster Cluster, tests []doctor.Re
 	var remaining atomic.Int32
 	workers, untilBusy := errgroup.WithContext(ctx)
 	workers.SetLimit(agentWorkers)
-	for i, t := range tests {
+	for _, i := range rand.Perm(len(tests)) { // if the time runs out, the next run tests others
+		t := tests[i]
 		if incomplete[t.Resource] || !t.Validate && !t.Probe {
 			continue
 		}

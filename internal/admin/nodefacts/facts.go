@@ -90,6 +90,7 @@ func (n Node) Facts() api.NodeFacts {
 	facts.MissingAlertAgents = n.missingAlertAgents()
 	facts.EnabledUnits, facts.MaskedUnits = n.enabledUnits(needs), n.maskedUnits(needs)
 	facts.Files, facts.BootMounts = n.files(needs, key), n.bootMounts(needs)
+	facts.AgentFiles = n.agentFiles(needs, key)
 	return facts
 }
 

@@ -91,3 +91,20 @@ func (n Node) leadsToMount(file string, needs doctor.Needs) bool {
 	}
 	return false
 }
+
+// agentFiles returns the digests of the OCF agents and init scripts that the resources use.
+func (n Node) agentFiles(needs doctor.Needs, key []byte) (files []api.FileFact) {
+	seen := map[metadata.Name]bool{}
+	for _, a := range needs.Agents {
+		path := map[string]string{"ocf": filepath.Join("/usr/lib/ocf/resource.d", a.Agent.Provider, a.Agent.Type),
+			"lsb": filepath.Join("/etc/init.d", a.Agent.Type)}[a.Agent.Standard]
+		if path == "" || seen[a.Agent] {
+			continue
+		}
+		seen[a.Agent] = true
+		if digest := n.inspectFile(path, needs, key).Digest; digest != "" {
+			files = append(files, api.FileFact{Resource: a.Resource, Path: path, Digest: digest})
+		}
+	}
+	return files
+}

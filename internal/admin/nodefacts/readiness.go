@@ -15,6 +15,12 @@ import (
 // idleTimeout is how long the tests wait for a transition to end.
 const idleTimeout = time.Second
 
+// The tests of a node may take baseTestTime, plus timePerTest for each resource.
+const (
+	baseTestTime = 6 * time.Second
+	timePerTest  = time.Second
+)
+
 // Cluster is the running cluster, as this node sees it.
 type Cluster interface {
 	// Idle returns nil as soon as no action is pending or running.
@@ -27,7 +33,7 @@ const busyReason = "the resources were not tested, because the cluster is runnin
 // Readiness tests the resources that may run on this node. On the DC, it also compares all resources with the metadata
 // of their agents, and the nodes with the targets that the fence devices list.
 func (n Node) Readiness(ctx context.Context, cluster Cluster) api.Readiness {
-	limited, cancel := context.WithTimeout(ctx, api.ReadinessMS*time.Millisecond-2*idleTimeout)
+	limited, cancel := context.WithTimeout(ctx, baseTestTime)
 	defer cancel()
 	clusterWide := make(chan api.Readiness, 1)
 	go func(n Node) { clusterWide <- n.testCluster(limited) }(n.withOwnCIB())
@@ -48,7 +54,7 @@ func (n Node) testResources(ctx context.Context, cluster Cluster) api.Readiness 
 	if err != nil {
 		return api.Readiness{Skipped: []string{busyReason}}
 	}
-	limited, cancel := context.WithTimeout(ctx, api.ReadinessMS*time.Millisecond-2*idleTimeout)
+	limited, cancel := context.WithTimeout(ctx, min(baseTestTime+time.Duration(len(tests))*timePerTest, api.ReadinessMS*time.Millisecond-2*idleTimeout))
 	defer cancel()
 	result := combine(n.testUnits(limited, tests), n.testAgents(limited, cluster, tests))
 	if len(result.Problems) == 0 {

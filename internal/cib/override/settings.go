@@ -109,6 +109,11 @@ func monitors(resource *cib.Element) configValues {
 }
 
 // banID returns the ID of the constraint that "pcs resource ban" creates.
+// HoldsConstraint reports whether the override is the location constraint with the given ID.
+func (r Record) HoldsConstraint(id string) bool {
+	return r.Kind == Ban && banID(r.OverrideTarget) == id || r.Kind == Constraint && r.Target == id
+}
+
 func banID(t OverrideTarget) string { return "cli-ban-" + t.Target + "-on-" + t.Node }
 
 // location returns a location constraint. The text omits the resource, because cloning a resource transfers its constraints

@@ -105,6 +105,12 @@ func (c *Core) testableDevice(id string) (fence.Device, bool) {
 	return c.tests.devices[i], true
 }
 
+// TestableDevice returns the device with the given ID, if this node may test it now.
+func (c *Core) TestableDevice(id string) (fence.Device, bool) {
+	d, ok := c.testableDevice(id)
+	return d, ok && !d.Banned[c.cfg.Name]
+}
+
 // Monitored handles a successful start, probe or monitor of a device on this node, after its session has ended.
 func (c *Core) Monitored(now time.Time, id string, run fence.MonitorRun) []Effect {
 	if run.Interval == 0 {
@@ -149,7 +155,7 @@ func (c *Core) requestTest(d fence.Device, req fence.TestRequest) {
 }
 
 func (c *Core) handleTestRequest(req fence.TestRequest) {
-	if d, ok := c.testableDevice(req.Device); ok && !d.Banned[c.cfg.Name] {
+	if d, ok := c.TestableDevice(req.Device); ok {
 		c.out = append(c.out, Test{d, req})
 	}
 }

@@ -41,7 +41,7 @@ func SurveyAddresses(ctx context.Context, list []builtin.Address, wait time.Dura
 		return nil, fmt.Errorf("open ARP socket: %w", err)
 	}
 	defer out.close()
-	uses, probed := make([]AddressUse, len(list)), make([]linkLayer, len(list))
+	uses, probed, controls := make([]AddressUse, len(list)), make([]linkLayer, len(list)), make([][][4]byte, len(list))
 	for i, cfg := range list {
 		uses[i].Held = slices.ContainsFunc(own, func(a netlink.Addr) bool { return a.IP.Equal(cfg.IP.AsSlice()) })
 		p, err := locate(cfg)
@@ -49,22 +49,58 @@ func SurveyAddresses(ctx context.Context, list []builtin.Address, wait time.Dura
 			continue
 		}
 		// Skip a link that is down, because it can neither send the probe nor receive a reply.
-		if w, ok := linkLayerOf(p.link); ok &&
-			out.send(w, unix.ETH_P_ARP, w.broadcast(), w.arp(1, [4]byte{}, make(net.HardwareAddr, len(w.hwAddr)), cfg.IP.As4())) == nil {
-			probed[i] = w
+		w, ok := linkLayerOf(p.link)
+		probe := func(ip [4]byte) error {
+			return out.send(w, unix.ETH_P_ARP, w.broadcast(), w.arp(1, [4]byte{}, make(net.HardwareAddr, len(w.hwAddr)), ip))
+		}
+		if ok && probe(cfg.IP.As4()) == nil {
+			probed[i], controls[i] = w, controlAddresses(cfg.IP.As4(), own)
+			for _, ip := range controls[i] {
+				_ = probe(ip) // without it, each responder counts
+			}
 		}
 	}
+	type reply struct {
+		index int
+		ip    [4]byte
+	}
+	responders := map[reply][]string{}
 	err = readPackets(ctx, fd, wait, func(index int, packet []byte) {
-		for i, w := range probed {
-			if w.index != index {
-				continue
-			}
-			if owner, ip, ok := w.senderOf(packet); ok && ip == list[i].IP.As4() && !slices.Contains(uses[i].Responders, owner.String()) {
-				uses[i].Responders = append(uses[i].Responders, owner.String())
+		if i := slices.IndexFunc(probed, func(w linkLayer) bool { return w.index == index }); i >= 0 {
+			if owner, ip, ok := probed[i].senderOf(packet); ok && !slices.Contains(responders[reply{index, ip}], owner.String()) {
+				responders[reply{index, ip}] = append(responders[reply{index, ip}], owner.String())
 			}
 		}
 	})
+	for i, w := range probed {
+		if w.index == 0 {
+			continue
+		}
+		for _, owner := range responders[reply{w.index, list[i].IP.As4()}] {
+			others := slices.DeleteFunc(slices.Clone(controls[i]), func(ip [4]byte) bool { return !slices.Contains(responders[reply{w.index, ip}], owner) })
+			if len(others) < 2 {
+				uses[i].Responders = append(uses[i].Responders, owner)
+			}
+		}
+	}
 	return uses, err
+}
+
+// controlAddresses returns scattered addresses in the subnet of ip. Some networks, such as Azure's, respond to every ARP request
+// themselves. A responder that also claims several of these addresses is such a network, and not a host that uses ip.
+func controlAddresses(ip [4]byte, own []netlink.Addr) (list [][4]byte) {
+	i := slices.IndexFunc(own, func(a netlink.Addr) bool { return a.Contains(ip[:]) && !a.IP.Equal(ip[:]) })
+	if i < 0 {
+		return nil
+	}
+	hostBits := ^own[i].Mask[len(own[i].Mask)-1]
+	for _, bits := range []byte{0x55, 0xaa, 0xe3} {
+		other := ip
+		if other[3] ^= bits & hostBits; other != ip && !slices.Contains(list, other) {
+			list = append(list, other)
+		}
+	}
+	return list
 }
 
 // readPackets calls handle with each packet that arrives on a packet socket within wait, and with its interface index.

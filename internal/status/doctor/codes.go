@@ -107,6 +107,12 @@ const (
 	// FileMissing (error): A file that a parameter names is missing on some nodes, or a configuration file is missing
 	// on all.
 	FileMissing Code = "file-missing"
+	// AgentDiffers (warning): The file of a resource's agent differs between nodes.
+	AgentDiffers Code = "agent-differs"
+	// CheckFailing (warning): A check that resources can follow fails on a node.
+	CheckFailing Code = "check-failing"
+	// ReplicaUnpromotable (warning): A running replica has a negative promotion score.
+	ReplicaUnpromotable Code = "replica-unpromotable"
 	// FileDiffers (warning): A file that a parameter names differs between nodes.
 	FileDiffers Code = "file-differs"
 	// UnitEnabled (error, warning): systemd starts a service that the cluster manages. The finding is only a warning
@@ -212,14 +218,14 @@ const (
 
 // Codes lists all codes.
 var Codes = []Code{
-	AddressNotLocal, AgentMismatch, AgentMissing, BanForgotten, BootDisabled, CertificateExpiring, CheckIncomplete,
+	AddressNotLocal, AgentDiffers, AgentMismatch, AgentMissing, BanForgotten, BootDisabled, CertificateExpiring, CheckFailing, CheckIncomplete,
 	ClockSkew, CloneMisconfigured, ClusterSplit, ColocationConflict, ColocationRole, CorosyncConfDiffers,
 	DependencyMissing, DiskFull, Failback, FenceDeviceFailing, FenceRace, FenceUnreliable, FenceUntested, FenceWrongMachine,
 	FencingDisabled, FencingFailed, FileDiffers, FileMissing, FilesystemUnsafe, KeyDiffers, LocationConflict,
 	Maintenance, MonitorMissing, MTUTooLarge, NameLoopback, NameMismatch, NameUnresolved, NoFailoverTarget, NoQuorum,
 	NoRoute, NodeInCluster, NodeNotAuthenticated, NodeRunsCorosync, NodeStandby, NodeStopped, NodeTooOld, NodeUnclean,
 	NodeUnfenceable, NodeUnknown, NodeUnreachable, NodeWarning, OptionIgnored, OrderCycle, PartlyReachable, ProgramMissing,
-	QuorumAtRisk, QuorumDeviceDependent, QuorumIgnored, RecoveryLimited, RecoveryUnsafe, ResourceFailed,
+	QuorumAtRisk, QuorumDeviceDependent, QuorumIgnored, RecoveryLimited, RecoveryUnsafe, ReplicaUnpromotable, ResourceFailed,
 	ResourceNotPromoted, ResourceStopped, ResourceWaiting, RuleIneffective, RunningOutside, SecretMissing,
 	SELinuxDenial, ServiceDuplicated, TCPBlocked, TimeoutUnsafe, UDPBlocked, UnitEnabled, UnitUnusable, ValidationFailed, VersionDiffers,
 	VirtualIPConflict, VirtualIPNoInterface, VotesMismatch,

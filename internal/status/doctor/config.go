@@ -48,7 +48,7 @@ func analyze(in Cluster) *analysis {
 	if a.status, err = explain.Assess(in.CIB, in.Now); err != nil {
 		a.findings = append(a.findings, Incomplete("the scheduler failed: "+err.Error()))
 	} else {
-		a.findings = append(a.findings, checkStatus(c, a.status.Problems)...)
+		a.findings = slices.Concat(a.findings, checkStatus(c, a.status.Problems), checkWeaknesses(c))
 	}
 	return a
 }

@@ -44,7 +44,8 @@ func CheckHosts(nodes []Node, now time.Time) []Finding {
 		responding = append(responding, n)
 		found = slices.Concat(found, checkClock(n), checkSystem(n, now), checkResourceNeeds(n), daemonWarnings(n))
 	}
-	return slices.Concat(found, compareNodes(responding), compareFiles(responding, len(nodes)), checkMembership(responding),
+	return slices.Concat(found, compareNodes(responding), compareFiles(responding, len(nodes)), checkAgentFiles(responding),
+		checkMembership(responding),
 		checkBoot(responding, len(nodes)))
 }
 

@@ -16,6 +16,9 @@ const repeatedFailures = 3
 
 var standardActions = []string{"monitor", "start", "stop", "promote", "demote", "notify", "migrate_to", "migrate_from", "reload", "reload-agent"}
 
+// advertisedActions are in the metadata of agents or init scripts, so pcs writes them as default operations.
+var advertisedActions = []string{"status", "restart", "force-reload", "recover", "validate-all", "meta-data"}
+
 // checkFailureHandling finds operations and meta attributes that keep the cluster from recovering a resource, or that
 // make the recovery unsafe.
 func checkFailureHandling(in Cluster, l layout) []Finding {
@@ -76,7 +79,7 @@ func checkOperationOptions(r *model.Resource, ops []model.ConfiguredOp) []Findin
 		ignored := newFinding(Warning, OptionIgnored, "The operation %s of %s has no effect", opID, id).forResource(id).about(opID)
 		twin := slices.IndexFunc(ops[:i], func(o model.ConfiguredOp) bool { return o.Name == op.Name && o.IntervalMS == op.IntervalMS })
 		switch similar := spelling.Closest(op.Name, standardActions); {
-		case len(similar) > 0 && op.Name != "status":
+		case len(similar) > 0 && !slices.Contains(advertisedActions, op.Name):
 			found = append(found, ignored.withEvidence("the action %s is unknown, but resembles %s", op.Name, similar[0]).withFix("correct the operation's name"))
 		case op.IntervalMS > 0 && slices.Contains([]string{"start", "stop", "promote", "demote"}, op.Name):
 			found = append(found, ignored.withEvidence("a %s operation cannot recur", op.Name).withFix("set its interval to 0"))

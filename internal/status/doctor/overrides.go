@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/cib/override"
+
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/rebootjob"
@@ -16,10 +18,14 @@ import (
 // checkOverrides finds the settings that administrators apply temporarily and tend to forget.
 func checkOverrides(in Cluster, c *model.Cluster) []Finding {
 	var found []Finding
+	overrides := override.Records(in.CIB)
+	expires := func(id string) bool {
+		return slices.ContainsFunc(overrides, func(r override.Record) bool { return r.HoldsConstraint(id) })
+	}
 	for _, e := range c.Section("constraints") {
 		constraint := cib.ReadConstraint(e)
 		id, resource := constraint.ID, constraint.Resource
-		if (strings.HasPrefix(id, "cli-ban-") || strings.HasPrefix(id, "cli-prefer-")) && !constraint.DependsOnDate() {
+		if (strings.HasPrefix(id, "cli-ban-") || strings.HasPrefix(id, "cli-prefer-")) && !constraint.DependsOnDate() && !expires(id) {
 			found = append(found, newFinding(Warning, BanForgotten, "A move or ban still restricts where %s runs", resource).forResource(resource).
 				about(id).withEvidence("constraint %s does not expire", id).
 				withRemedy(explain.RemoveConstraint(resource, id).Or(remedy.RunOrPreview(remedy.DeleteConstraint{ID: id}))))

@@ -17,7 +17,7 @@ type Report struct {
 	// Accepted holds the findings that an administrator has accepted. They are not in Findings. It also has a note for
 	// each acceptance that matches no finding, because that record would hide a future one.
 	Accepted []Finding `json:"accepted,omitempty"`
-	// Unfinished is true if the configuration could not be analyzed completely.
+	// Unfinished is true if the configuration could not be analyzed completely, or if resources were not tested.
 	Unfinished bool `json:"unfinished,omitempty"`
 }
 

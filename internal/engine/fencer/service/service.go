@@ -9,8 +9,10 @@ package service
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -238,6 +240,24 @@ func (s *Service) Receive(from uint32, kind string, payload []byte) {
 func (s *Service) Tests() (tests []fence.Test) {
 	s.step(func(now time.Time) []fencer.Effect { tests = s.core.Tests(now); return nil })
 	return tests
+}
+
+// Retest tests a device on this node, and returns an error unless it works. Like a periodic test, it yields to a fencing, and does not
+// repeat a login that the device has refused.
+func (s *Service) Retest(ctx context.Context, id string) error {
+	const limitMS = 4000
+	var d fence.Device
+	var isTestable bool
+	if s.step(func(time.Time) []fencer.Effect { d, isTestable = s.core.TestableDevice(id); return nil }); !isTestable {
+		return fmt.Errorf("fence device %q cannot be tested on this node now", id)
+	}
+	ctx, cancel := context.WithTimeout(ctx, limitMS*time.Millisecond) // a test that is cut short records no result
+	defer cancel()
+	s.Devices.Test(ctx, d, fence.TestRequest{Device: id, TimeoutMS: 2 * limitMS, WindowMS: limitMS})
+	if slices.ContainsFunc(s.Tests(), func(t fence.Test) bool { return t.Device == id && t.Node == s.opt.Fencer.Name && t.Error == "" }) {
+		return nil
+	}
+	return fmt.Errorf("fence device %q has not passed a test on this node", id)
 }
 
 // Records returns this node's fencing ledger, oldest record first.
