@@ -57,6 +57,7 @@ func Node(ctx context.Context, o Options) Files {
 	c := collector{Options: o, files: Files{Text: map[string][]byte{}}}
 	secrets := loadSecrets(o.Root)
 	c.addCIB(&secrets)
+	c.addSchedulerInputs(&secrets, catalog.Finder{Root: c.Root}.PrivateParameters)
 	maps.Copy(c.files.Text, o.Extra)
 	for _, name := range []string{"/etc/corosync/corosync.conf", "/etc/default/gpcsd", "/etc/sysconfig/gpcsd", "/etc/default/pcsd",
 		"/etc/sysconfig/pcsd", "/etc/default/pacemaker",
@@ -72,11 +73,20 @@ func Node(ctx context.Context, o Options) Files {
 		}
 	}
 	c.addCommandOutput(ctx)
-	for _, text := range c.files.Text {
-		secrets.Learn(text)
+	for name, text := range c.files.Text {
+		if filepath.Ext(name) != ".json" {
+			secrets.Learn(text)
+		}
 	}
 	for name, text := range c.files.Text {
-		c.files.Text[name] = secrets.Hide(text)
+		if masked, isJSON := hideInJSON(name, text, &secrets); isJSON {
+			c.files.Text[name] = masked
+		} else {
+			c.files.Text[name] = secrets.Hide(text)
+		}
+	}
+	if text := c.historyText(&secrets); len(text) > 0 {
+		c.files.Text[HistoryFile] = text
 	}
 	return c.files
 }
@@ -157,6 +167,7 @@ func (c *collector) addCommandOutput(ctx context.Context) {
 	for name, argv := range map[string][]string{
 		"uname.txt": {"uname", "-a"}, "addresses.txt": {"ip", "-o", "address"}, "routes.txt": {"ip", "route"}, "sockets.txt": {"ss", "-lntu"},
 		"disks.txt": {"df", "-hT"}, "uptime.txt": {"uptime"},
+		"kernel.txt": {"journalctl", "--no-pager", "-o", "short-iso-precise", "--since", at(c.From), "--until", at(c.To), "_TRANSPORT=kernel"},
 		"journal.txt": {"journalctl", "--no-pager", "-o", "short-iso-precise", "--since", at(c.From), "--until", at(c.To), "-u", "gpcsd.service",
 			"-u", "pcsd.service", "-u", "pacemaker.service", "-u", "corosync.service", "-u", "pacemaker_remote.service"},
 	} {

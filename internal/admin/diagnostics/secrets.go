@@ -1,6 +1,8 @@
 package diagnostics
 
 import (
+	"bytes"
+	"encoding/json"
 	"os"
 	"path/filepath"
 	"strings"
@@ -74,4 +76,32 @@ func addTokens(s *redact.Secrets, value any, secret bool) {
 			addTokens(s, child, secret || redact.IsName(name))
 		}
 	}
+}
+
+// hideInJSON masks the secrets in the strings of a JSON file, so that the file stays valid. isJSON is false for any other file.
+func hideInJSON(name string, text []byte, secrets *redact.Secrets) (masked []byte, isJSON bool) {
+	var content any
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	if decoder.UseNumber(); filepath.Ext(name) != ".json" || !json.Valid(text) || decoder.Decode(&content) != nil {
+		return nil, false
+	}
+	addTokens(secrets, content, false)
+	var hide func(any) any
+	hide = func(value any) any {
+		switch v := value.(type) {
+		case string:
+			return string(secrets.Hide([]byte(v)))
+		case []any:
+			for i := range v {
+				v[i] = hide(v[i])
+			}
+		case map[string]any:
+			for key := range v {
+				v[key] = hide(v[key])
+			}
+		}
+		return value
+	}
+	masked, err := json.MarshalIndent(hide(content), "", "  ")
+	return append(masked, '\n'), err == nil
 }

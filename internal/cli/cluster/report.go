@@ -8,6 +8,10 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/admin/checkup"
+	"gpcs/internal/admin/diagnostics"
+	"gpcs/internal/status/doctor"
+
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib/edit"
@@ -55,9 +59,14 @@ func clusterReport(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
-	files, err := crmreport.CollectReport(ctx, c, append(nodes, remoteHosts(ctx, c)...), from, to)
+	summary := diagnostics.Summary{From: from, To: to, Nodes: append(nodes, remoteHosts(ctx, c)...)}
+	files, err := crmreport.CollectReport(ctx, c, summary.Nodes, from, to)
 	if err != nil {
 		return err
+	}
+	summary.Cluster, summary.Findings = reportFindings(ctx, c)
+	if err := diagnostics.AddSummary(files, summary); err != nil {
+		return console.Fail("unable to create the summary of the report: %v", err)
 	}
 	if err := crmreport.PackReport(ctx, c, name, files); err != nil {
 		return err
@@ -74,4 +83,26 @@ func remoteHosts(ctx context.Context, c *console.Call) []string {
 		return nil // these errors are reported when the cluster members are queried
 	}
 	return slices.DeleteFunc(edit.RemoteNodeNames(doc), func(n string) bool { return known.Hosts[n].Token == "" })
+}
+
+// reportFindings returns the cluster's name and the output of "pcs doctor". It runs no agent, because the cluster may be in trouble.
+func reportFindings(ctx context.Context, c *console.Call) (cluster, text string) {
+	corosync, err := c.CorosyncConf()
+	if err != nil {
+		return "", "The doctor did not run: " + err.Error()
+	}
+	var e *checkup.Checkup
+	var result doctor.Report
+	nodes, err := c.Rollout()
+	if err == nil {
+		e, err = checkup.New(nodes, corosync, c.Clock)
+	}
+	if err == nil {
+		e.SkipAgents = true
+		result, err = e.Run(ctx)
+	}
+	if err != nil {
+		return corosync.ClusterName(), "The doctor did not run: " + err.Error()
+	}
+	return corosync.ClusterName(), doctor.Text(result.Findings) + "\nThe agents of the resources were not tested.\n"
 }

@@ -236,6 +236,9 @@ func (q *Query) search(d direction, sets ...keySet) iter.Seq[history.Record] {
 	}
 }
 
+// Newest iterates over the records of the range in the reverse order of their writing. It may yield several copies of a record.
+func (q *Query) Newest() iter.Seq[history.Record] { return q.search(newestFirst) }
+
 // Records returns all records of the range, or those of the given kinds. Its memory use grows with their number.
 func (q *Query) Records(kinds ...history.Kind) []history.Record {
 	var list []history.Record
