@@ -34,6 +34,8 @@ type cluster struct {
 	began     time.Time
 	trace     *trace
 
+	causes causeJudge // only runFaults uses it
+
 	overrides sync.Map // an agentOverride by the agent's name
 
 	mu         sync.Mutex // guards the following, and the nodes; never held during a wait

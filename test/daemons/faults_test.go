@@ -13,6 +13,7 @@ func (c *cluster) runFaults(r *rand.Rand) {
 	const rounds = 3
 	for round := 0; round < rounds && c.settle(); round++ {
 		c.note("== round %d", round+1)
+		c.causes.beginRound()
 		var work sync.WaitGroup
 		subject := c.nodes[r.IntN(c.members)]
 		episode, shell := randomEpisode(r, c.layout, subject.Name, round, false), c.liveMember(r.IntN(c.members))
@@ -46,7 +47,11 @@ func (c *cluster) runFaults(r *rand.Rand) {
 		}
 		if c.settle() {
 			c.checkStatus()
+			c.judgeCauses()
 		}
+	}
+	for _, text := range c.causes.wrong {
+		c.violate("%s", text)
 	}
 }
 
@@ -81,6 +86,9 @@ func (c *cluster) randomFault(r *rand.Rand, n *node) func() {
 	if !n.isMember {
 		kind = 3 + kind%2
 	}
+	if kind <= 5 {
+		c.causes.disturbed[n.Name] = true
+	}
 	switch kind {
 	case 0, 1:
 		return func() { c.restart(n, kind == 1) }
@@ -92,6 +100,9 @@ func (c *cluster) randomFault(r *rand.Rand, n *node) func() {
 		}
 	case 3:
 		from := [][]*node{c.nodes, c.nodes, c.nodes[:c.members], {c.nodes[r.IntN(len(c.nodes))]}}[r.IntN(4)]
+		for _, other := range from { // either side of a cut may lose
+			c.causes.disturbed[other.Name] = true
+		}
 		return func() { c.cut(n, from, length) }
 	case 4:
 		return func() {
@@ -107,6 +118,7 @@ func (c *cluster) randomFault(r *rand.Rand, n *node) func() {
 			check(os.WriteFile(n.Root().CorosyncAuthkey(), []byte(clusterKey), 0o600))
 		}
 	}
+	c.causes.failsToStop[n.Name] = true
 	return func() { // the failed stop gets the node fenced
 		c.locked(func() { n.failNext["solo stop"] = true })
 		crashService("solo", false)(&session{cluster: c})

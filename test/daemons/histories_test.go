@@ -41,8 +41,13 @@ func TestHistories(t *testing.T) {
 			if seed%2 == 1 {
 				checkRestarts(t, l, seed, randomSteps(r, l)...)
 			} else {
+				var causes causeJudge
 				l.stickySolo = true
-				simulate(t, newTrace(t), l, seed, func(c *cluster) { c.runFaults(r) })
+				simulate(t, newTrace(t), l, seed, func(c *cluster) {
+					c.runFaults(r)
+					causes = c.causes
+				})
+				t.Logf("causes of fencing: %d right, %d unknown, %d wrong", causes.known, causes.unknown, len(causes.wrong))
 			}
 		})
 	}
