@@ -1,0 +1,162 @@
+package send
+
+import (
+	"crypto/tls"
+	"encoding/json"
+	"encoding/pem"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"net/mail"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/emersion/go-sasl"
+	"github.com/emersion/go-smtp"
+
+	"gpcs/internal/api"
+	"gpcs/internal/base/machine"
+	"gpcs/internal/engine/alert"
+)
+
+var began = Message{ID: "i1.began.aa", Status: Began, Cluster: "lab", Node: "node1", Title: "[lab] node2 was lost", Text: "details\n.\nmore",
+	Incident: &api.Incident{ID: "i1", BeganMS: 1000}}
+
+func target(path, recipient string, options ...string) alert.Target {
+	t := alert.Target{Alert: "ops", Path: path, Recipient: recipient, RecipientID: "r", Timeout: time.Minute}
+	for _, o := range options {
+		name, value, _ := strings.Cut(o, "=")
+		t.Options = append(t.Options, alert.Var{Name: name, Value: value})
+	}
+	return t
+}
+
+// mailbox is an SMTP session that accepts the password "s3cret".
+type mailbox struct{ received chan string }
+
+func (mailbox) Reset()                               {}
+func (mailbox) Logout() error                        { return nil }
+func (mailbox) Mail(string, *smtp.MailOptions) error { return nil }
+func (mailbox) Rcpt(string, *smtp.RcptOptions) error { return nil }
+func (mailbox) AuthMechanisms() []string             { return []string{sasl.Plain} }
+
+func (mailbox) Auth(string) (sasl.Server, error) {
+	return sasl.NewPlainServer(func(_, _, password string) error {
+		if password != "s3cret" {
+			return errors.New("wrong password " + password)
+		}
+		return nil
+	}), nil
+}
+
+func (m mailbox) Data(r io.Reader) error {
+	text, err := io.ReadAll(r)
+	m.received <- string(text)
+	return err
+}
+
+// startMailServer starts a server with the given value of the option "tls", and returns the options that reach and trust it.
+func startMailServer(t *testing.T, mode string, box mailbox) (server, caFile string) {
+	web := httptest.NewTLSServer(nil) // for its certificate
+	web.Close()
+	caFile = filepath.Join(t.TempDir(), "ca.pem")
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err := errors.Join(err, os.WriteFile(caFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: web.Certificate().Raw}), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	s := smtp.NewServer(smtp.BackendFunc(func(*smtp.Conn) (smtp.Session, error) { return box, nil }))
+	switch config := (&tls.Config{Certificates: web.TLS.Certificates}); mode {
+	case "implicit":
+		listener = tls.NewListener(listener, config)
+	case "starttls":
+		s.TLSConfig = config
+	default:
+		s.AllowInsecureAuth = true
+	}
+	go func() { _ = s.Serve(listener) }()
+	t.Cleanup(func() { _ = listener.Close() })
+	return "server=" + listener.Addr().String(), "ca_file=" + caFile
+}
+
+func TestTo_Mail(t *testing.T) {
+	for name, c := range map[string]struct {
+		server    string
+		options   []string
+		isTrusted bool
+		wantError string
+	}{
+		"a local relay":             {"none", nil, false, ""},
+		"STARTTLS with a login":     {"starttls", []string{"tls=starttls", "username=u", "password=s3cret"}, true, ""},
+		"implicit TLS with a login": {"implicit", []string{"tls=implicit", "username=u", "password=s3cret"}, true, ""},
+		"a server without STARTTLS": {"none", []string{"tls=starttls"}, true, "STARTTLS"},
+		"an unknown certificate":    {"starttls", []string{"tls=starttls"}, false, "certificate"},
+		"a wrong password":          {"starttls", []string{"tls=starttls", "username=u", "password=hunter2x"}, true, "wrong password"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			box := mailbox{make(chan string, 1)}
+			server, caFile := startMailServer(t, c.server, box)
+			if c.options = append(c.options, server); c.isTrusted {
+				c.options = append(c.options, caFile)
+			}
+			err := To(t.Context(), machine.Or(nil), target(alert.MailPath, "ops@example.com", c.options...), began)
+			if (err != nil) != (c.wantError != "") || err != nil && (!strings.Contains(err.Error(), c.wantError) || strings.Contains(err.Error(), "hunter2x")) {
+				t.Fatalf("To() = %v, want the error %q without the password", err, c.wantError)
+			}
+			if err != nil {
+				return
+			}
+			m, err := mail.ReadMessage(strings.NewReader(<-box.received))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if body, _ := io.ReadAll(m.Body); m.Header.Get("Subject") != began.Title || !strings.HasPrefix(m.Header.Get("Message-ID"), "<"+began.ID) ||
+				!strings.Contains(string(body), "more") {
+				t.Errorf("mail = %v %q, want the title, the ID and the whole text of %+v", m.Header, body, began)
+			}
+		})
+	}
+}
+
+func TestTo_WebhookErrorsOmitTheURL(t *testing.T) {
+	for want, handle := range map[string]http.HandlerFunc{
+		"responded with 302": func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, "/login", http.StatusFound) },
+		"responded with 404": http.NotFound,
+		"EOF":                func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) },
+	} {
+		server := httptest.NewServer(handle)
+		err := To(t.Context(), machine.Or(nil), target(alert.WebhookPath, server.URL+"/hooks/T0PS3CRET"), began)
+		if server.Close(); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "T0PS3CRET") {
+			t.Errorf("To() = %v, want %q without the URL's path", err, want)
+		}
+	}
+}
+
+func TestTo_SilentServerTimesOut(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	for _, to := range []alert.Target{target(alert.MailPath, "a@b", "server="+listener.Addr().String()), target(alert.WebhookPath, "http://"+listener.Addr().String())} {
+		to.Timeout = 50 * time.Millisecond
+		if err := To(t.Context(), machine.Or(nil), to, began); err == nil {
+			t.Errorf("To(%s) = nil, want a timeout", to.Path)
+		}
+	}
+}
+
+func TestAlertmanagerAlerts_EndResolvesTheSameAlert(t *testing.T) {
+	now, ended := time.Unix(5000, 0), began
+	ended.ID, ended.Status = "i1.ended.aa", Ended
+	first, last := alertmanagerAlerts(began, now)[0], alertmanagerAlerts(ended, now)[0]
+	firstLabels, _ := json.Marshal(first.Labels)
+	lastLabels, _ := json.Marshal(last.Labels)
+	if string(firstLabels) != string(lastLabels) || first.EndsAt.Sub(now) < 30*24*time.Hour || last.EndsAt.After(now) {
+		t.Errorf("alerts = %+v and %+v, want the same labels, and an end only in the second", first, last)
+	}
+}
