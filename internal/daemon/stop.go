@@ -101,7 +101,7 @@ func (d *Daemon) evacuate(ctx context.Context) error {
 			if err := d.checkUnsupervised(); err != nil || d.current() != nil || !state.WantsToRun() {
 				return err
 			}
-			return d.leave() // a pending retry would start resources after the stop has succeeded
+			return d.leaveIfEvacuated() // a pending retry would start resources after the stop has succeeded
 		})
 		if attempt == nil {
 			return err

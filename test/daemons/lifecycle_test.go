@@ -3,6 +3,7 @@ package daemons
 import (
 	"os"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -42,6 +43,23 @@ func TestClusterStop_EndsRetriesWithEitherComponent(t *testing.T) {
 			check(os.WriteFile(n.Root().CorosyncAuthkey(), []byte(clusterKey), 0o600))
 			time.Sleep(time.Minute)
 			s.expectServicesStopped("node3")
+		})
+	}
+}
+
+// The outage begins when the DC has withdrawn the node's shutdown request. The longer one outlasts the wait of the command.
+func TestClusterStart_CancelsStopDuringOutage(t *testing.T) {
+	for outage, token := range map[time.Duration]time.Duration{15 * time.Second: 10 * time.Second, 70 * time.Second: 50 * time.Second} {
+		simulate(t, newTrace(t), layout{members: 3, token: token}, 1, func(c *cluster) {
+			c.settle()
+			stopServices("node2", "--pacemaker")(&session{cluster: c})
+			c.settle()
+			begin := sync.OnceFunc(func() { go c.cut(c.nodes[0], c.nodes[:c.members], outage) })
+			c.locked(func() { c.onCall, c.want.stopped["node2"] = func(call, bool) { begin() }, false })
+			if output, ok := c.pcs(c.nodes[1], "cluster start"); !ok && outage < time.Minute {
+				c.violate("pcs cluster start = %s, want a success", output)
+			}
+			c.settle()
 		})
 	}
 }

@@ -25,8 +25,12 @@ import (
 	"gpcs/internal/status/explain"
 )
 
-// withdrawShutdownTimeout limits the CIB update that withdraws this node's shutdown request.
-const withdrawShutdownTimeout = 10 * time.Second
+// The CIB update that withdraws this node's shutdown request may take withdrawShutdownTimeout, plus the tolerance for an outage. The
+// maximum keeps a start within the timeout of pacemaker.service.
+const (
+	withdrawShutdownTimeout    = 10 * time.Second
+	maxWithdrawShutdownTimeout = time.Minute
+)
 
 // Cluster is the part of cluster.Cluster that an Evacuator uses.
 type Cluster interface {
@@ -42,6 +46,8 @@ type Scores interface {
 
 // Options configures an Evacuator.
 type Options struct {
+	// Tolerance returns how long a silent node stays a member. It may be nil.
+	Tolerance        func() time.Duration
 	Log              *slog.Logger
 	NodeID, NodeName string
 	Cluster          Cluster
@@ -291,7 +297,8 @@ func (e *Evacuator) interrupted(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// Cancel cancels a running or completed evacuation, so that this node can run resources again.
+// Cancel cancels a running or completed evacuation, so that this node can run resources again. The evacuation ends
+// even after an error, because the DC may still apply the withdrawal and would then send starts that this node refuses.
 func (e *Evacuator) Cancel() error {
 	e.mu.Lock()
 	a := e.attempt
@@ -305,21 +312,24 @@ func (e *Evacuator) Cancel() error {
 	a.cancel(ErrStarted)
 	<-a.exited
 	e.opts.Scores.Discard()
-	wasEvacuated := e.evacuated.Swap(false) // clear the flag first, so that this node accepts the DC's next start
-	if err := e.withdrawShutdownRequest(); err != nil {
-		e.evacuated.Store(wasEvacuated && len(e.opts.Active()) == 0)
-		return fmt.Errorf("cancel shutdown request: %w", err)
-	}
+	e.evacuated.Store(false) // first, so that this node accepts the DC's next start
+	err := e.withdrawShutdownRequest()
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.attempt = nil
-	e.opts.Requested(false)
+	if e.opts.Requested(false); err != nil {
+		return fmt.Errorf("cancel shutdown request: %w. Repeat the command if this node gets no resources", err)
+	}
 	return nil
 }
 
 // withdrawShutdownRequest deletes the shutdown attribute that an evacuation has set.
 func (e *Evacuator) withdrawShutdownRequest() error {
-	ctx, cancel := context.WithTimeout(e.ctx, withdrawShutdownTimeout)
+	timeout := withdrawShutdownTimeout
+	if e.opts.Tolerance != nil {
+		timeout = min(timeout+e.opts.Tolerance(), maxWithdrawShutdownTimeout)
+	}
+	ctx, cancel := context.WithTimeout(e.ctx, timeout)
 	defer cancel()
 	return e.opts.Change(ctx, attr.Unset(e.opts.NodeID, "shutdown"))
 }
