@@ -27,20 +27,23 @@ func PrintLedger(list []Record) []byte {
 	return b.Bytes()
 }
 
-// ParseLedger parses a ledger file. It returns the records, oldest first, and the number of invalid lines. It skips
-// exact duplicates, which a repeated write can leave.
+// ParseLedger parses a ledger file. It returns the records, oldest first, and the number of invalid lines. A later line
+// replaces an earlier one that differs only in fields that are not hashed. A repeated write can leave such lines too.
 func ParseLedger(data []byte) (list []Record, bad int) {
-	seen := map[Record]bool{}
+	type identity struct{ id, hash, sum string }
+	seen := map[identity]int{}
 	for line := range bytes.Lines(data) {
 		var r Record
 		if json.Unmarshal(line, &r) != nil || r.ID == "" {
 			bad++
 			continue
 		}
-		if !seen[r] {
-			seen[r] = true
-			list = append(list, r)
+		key := identity{r.ID, r.Hash, r.sum()}
+		if i, found := seen[key]; found {
+			list[i] = r
+			continue
 		}
+		seen[key], list = len(list), append(list, r)
 	}
 	sortRecords(list)
 	return list, bad

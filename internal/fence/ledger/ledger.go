@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 
 	"gpcs/internal/base/paths"
@@ -39,6 +40,7 @@ type Ledger struct {
 	unsaved []fence.Record // records that have not been written to the file yet
 	count   int            // count and last cache the results of fence.Count for the CIB that was last passed to Add
 	last    string
+	epoch   int64 // of that CIB
 }
 
 // Open reads the ledger. If that fails, it returns an empty, usable ledger with the error.
@@ -54,16 +56,28 @@ func (l *Ledger) Records() []fence.Record {
 	return l.list
 }
 
-// Add adds the new records of a CIB in memory, and reports whether there were any.
+// Add adds the new and the changed records of a CIB in memory, and reports whether there were any.
 func (l *Ledger) Add(doc *cib.Document) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	count, last := fence.Count(doc)
-	if count == l.count && last == l.last {
+	if count == l.count && last == l.last && doc.Version().Epoch == l.epoch {
 		return false
 	}
-	fresh := fence.Missing(fence.Records(doc), l.list)
-	l.count, l.last, l.list, l.unsaved = count, last, fence.Merge(l.list, fresh), append(l.unsaved, fresh...)
+	records := fence.Records(doc)
+	fresh := fence.Missing(records, l.list)
+	l.count, l.last, l.epoch, l.list = count, last, doc.Version().Epoch, fence.Merge(l.list, fresh)
+	for _, r := range records { // a change of the configuration may update a digest; see fence.CarryOverDigests
+		if r.Digest == "" {
+			continue
+		}
+		if i := slices.IndexFunc(l.list, func(old fence.Record) bool { return old.ID == r.ID && old.Digest != r.Digest }); i >= 0 {
+			l.list = slices.Clone(l.list) // Records has returned the old slice
+			l.list[i].Digest = r.Digest
+			fresh = append(fresh, l.list[i])
+		}
+	}
+	l.unsaved = append(l.unsaved, fresh...)
 	return len(fresh) > 0
 }
 

@@ -2,10 +2,12 @@ package ledger
 
 import (
 	"os"
+	"strconv"
 	"testing"
 
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cause"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/fence"
 )
@@ -84,5 +86,25 @@ func TestLedger_FlushRetriesWithoutDuplicates(t *testing.T) {
 		if list, bad, err := Load(root); len(list) != 1 || bad != 0 || err != nil {
 			t.Errorf("Load() = %v, %d, %v, want one record", list, bad, err)
 		}
+	}
+}
+
+func TestLedger_KeepsLatestDigestOfRecord(t *testing.T) {
+	root := paths.Root(t.TempDir())
+	l := open(t, root)
+	for epoch, digest := range []string{"old", "new"} {
+		r := fence.Chain(fence.Record{ID: "a", Target: "n1", Action: fence.On, State: fence.Success, Digest: digest, Cause: &cause.Cause{Kind: cause.Requested}}, "")
+		doc := cib.New("pacemaker-3.9", "3.16.1")
+		doc.Root().CreateAttr("epoch", strconv.Itoa(epoch+1))
+		doc, err := txn.Apply(doc, txn.Request{Ops: fence.Append(doc, r)}, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if l.Add(doc); l.Flush() != nil {
+			t.Fatal("Flush() failed")
+		}
+	}
+	if got := open(t, root).Records(); len(got) != 1 || got[0].Digest != "new" {
+		t.Errorf("Records() = %+v, want one record with the new digest", got)
 	}
 }
