@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net"
 	"net/mail"
 	"net/url"
 	"path/filepath"
@@ -84,9 +83,9 @@ func isURL(v string) error {
 }
 
 func isHostAndPort(v string) error {
-	host, port, err := net.SplitHostPort(v)
-	number, _ := strconv.ParseUint(port, 10, 32)
-	return unless(err == nil && host != "" && number > 0 && number < 1<<16, "must be a host and a port, such as smtp.example.com:587")
+	u, err := url.Parse("smtp://" + v)
+	number, _ := strconv.ParseUint(v[strings.LastIndexByte(v, ':')+1:], 10, 32)
+	return unless(err == nil && u.Host == v && u.Hostname() != "" && u.Port() != "" && number > 0 && number < 1<<16, "must be a host and a port, such as smtp.example.com:587")
 }
 
 func unless(ok bool, problem string) error {

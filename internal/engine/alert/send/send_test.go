@@ -90,12 +90,13 @@ func TestTo_Mail(t *testing.T) {
 		isTrusted bool
 		wantError string
 	}{
-		"a local relay":             {"none", nil, false, ""},
-		"STARTTLS with a login":     {"starttls", []string{"tls=starttls", "username=u", "password=s3cret"}, true, ""},
-		"implicit TLS with a login": {"implicit", []string{"tls=implicit", "username=u", "password=s3cret"}, true, ""},
-		"a server without STARTTLS": {"none", []string{"tls=starttls"}, true, "STARTTLS"},
-		"an unknown certificate":    {"starttls", []string{"tls=starttls"}, false, "certificate"},
-		"a wrong password":          {"starttls", []string{"tls=starttls", "username=u", "password=hunter2x"}, true, "wrong password"},
+		"a local relay":              {"none", nil, false, ""},
+		"a local relay with a login": {"none", []string{"username=u", "password=s3cret"}, false, ""},
+		"STARTTLS with a login":      {"starttls", []string{"tls=starttls", "username=u", "password=s3cret"}, true, ""},
+		"implicit TLS with a login":  {"implicit", []string{"tls=implicit", "username=u", "password=s3cret"}, true, ""},
+		"a server without STARTTLS":  {"none", []string{"tls=starttls"}, true, "STARTTLS"},
+		"an unknown certificate":     {"starttls", []string{"tls=starttls"}, false, "certificate"},
+		"a wrong password":           {"starttls", []string{"tls=starttls", "username=u", "password=hunter2x"}, true, "wrong password"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			box := mailbox{make(chan string, 1)}
@@ -152,11 +153,11 @@ func TestTo_SilentServerTimesOut(t *testing.T) {
 
 func TestAlertmanagerAlerts_EndResolvesTheSameAlert(t *testing.T) {
 	now, ended := time.Unix(5000, 0), began
-	ended.ID, ended.Status = "i1.ended.aa", Ended
+	ended.ID, ended.Status, ended.Incident = "i1.ended.aa", Ended, &api.Incident{ID: "i1", BeganMS: 1000, EndedMS: 2000}
 	first, last := alertmanagerAlerts(began, now)[0], alertmanagerAlerts(ended, now)[0]
 	firstLabels, _ := json.Marshal(first.Labels)
 	lastLabels, _ := json.Marshal(last.Labels)
-	if string(firstLabels) != string(lastLabels) || first.EndsAt.Sub(now) < 30*24*time.Hour || last.EndsAt.After(now) {
+	if string(firstLabels) != string(lastLabels) || first.EndsAt.Sub(now) < 30*24*time.Hour || !last.EndsAt.Equal(time.UnixMilli(2000)) {
 		t.Errorf("alerts = %+v and %+v, want the same labels, and an end only in the second", first, last)
 	}
 }

@@ -71,7 +71,7 @@ func alertmanagerAlerts(m Message, now time.Time) []alertmanagerAlert {
 	if i := m.Incident; i != nil {
 		a.Labels["alertname"], a.Labels["incident"] = "GpcsIncident", i.ID
 		if a.StartsAt, a.EndsAt = time.UnixMilli(i.BeganMS), now.Add(openAlertLifetime); m.Status == Ended {
-			a.EndsAt = now
+			a.EndsAt = time.UnixMilli(i.EndedMS) // an end in the future of Alertmanager's clock would be ignored
 		}
 		if a.EndsAt.Before(a.StartsAt) { // the clock was set back, and Alertmanager would refuse the alert
 			a.StartsAt = a.EndsAt
