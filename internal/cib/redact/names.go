@@ -9,7 +9,7 @@ import (
 var (
 	// secretParts lists the substrings that mark a parameter name as secret, wherever they occur in the name.
 	secretParts = []string{"passw", "passphrase", "passcode", "secret", "token", "community", "cookie", "credential",
-		"authorization", "webhook", "_key", "apikey", "accesskey", "authkey", "privkey", "privatekey", "hexadecimal_kg"}
+		"authorization", "webhook", "_key", "apikey", "accesskey", "authkey", "privkey", "privatekey", "hexadecimal_kg", "rediscli_auth"}
 	// secretEndings lists the endings that mark a name as secret if any word in the name has one, as in test_pass or
 	// bindpw.
 	secretEndings = []string{"pass", "pw", "pwd", "psk"}
@@ -25,7 +25,7 @@ var (
 	stateSuffixes = []string{"_status", "_state", "_xlog_loc", "_master_baseline"}
 	// publicPrefixes lists the prefixes of non-secret node attributes whose names continue with an arbitrary resource
 	// ID.
-	publicPrefixes = []string{"fail_count_", "last_failure_"}
+	publicPrefixes = []string{"fail_count_", "last_failure_", "gpcs_check_"}
 	// publicNames lists corosync.conf options and operation history attributes that look secret but are not.
 	publicNames = []string{"token_retransmit", "token_coefficient", "token_warning", "token_retransmits_before_loss_const",
 		"operation_key", "transition_key"}

@@ -124,6 +124,9 @@ func (sc scanner) userInfo(i int) match {
 	if next := strings.Index(word, "://"); next >= 0 {
 		word = word[:next]
 	}
+	if token, _, found := strings.Cut(word, "@"); found && !strings.ContainsAny(token, ":/?[") && len(token) >= minTokenLength {
+		return match{i, i + len(token), true}
+	}
 	user, rest, _ := strings.Cut(word, ":")
 	at := strings.LastIndexByte(rest, '@')
 	afterPort := strings.TrimLeft(rest, "0123456789")
@@ -201,7 +204,12 @@ func (sc scanner) option(start, end int) match {
 	if next == end || sc.at(next) == '-' || start > 0 && !isOneOf(sc.at(start-1), " \t\n\"'=") {
 		return match{}
 	}
-	if name == "-u" || name == "--user" {
+	if sc.mode == inValue && sc.isPasswordOption(name, start) {
+		m := sc.value(next)
+		m.certain = true
+		return m
+	}
+	if name == "--user" || strings.HasSuffix(name, "u") && strings.LastIndexByte(name, '-') == 0 { // also the last of several short options
 		m := sc.value(next)
 		user, password, _ := strings.Cut(sc.text[m.start:m.end], ":")
 		if strings.Trim(password, "0123456789") == "" || strings.Contains(user, " ") { // docker has --user UID:GID
@@ -274,4 +282,22 @@ func (sc scanner) endsValue(i int) bool {
 		end = sc.nameEnd(end + 1)
 	}
 	return name == len(sc.text) || end > name && sc.at(end) == '='
+}
+
+// minTokenLength distinguishes the token in https://TOKEN@host from a user name.
+const minTokenLength = 16
+
+// passwordOptions holds the short option with which each of these programs takes a password. It means something else in others.
+var passwordOptions = map[string]string{"redis-cli": "-a", "valkey-cli": "-a", "ldapwhoami": "-w", "ldapsearch": "-w", "mongo": "-p", "mongosh": "-p",
+	"sqlcmd": "-P", "ipmitool": "-P", "sshpass": "-p", "mosquitto_pub": "-P", "mosquitto_sub": "-P"}
+
+// isPasswordOption reports whether the option at start is the password option of a program earlier in the same command.
+func (sc scanner) isPasswordOption(name string, start int) bool {
+	const maxCommand = 512 // bytes
+	if len(name) != 2 {
+		return false
+	}
+	command := sc.text[max(0, start-maxCommand):start]
+	words := strings.FieldsFunc(command[strings.LastIndexAny(command, ";|&\n")+1:], func(r rune) bool { return strings.ContainsRune(" \t\"'=/(`", r) })
+	return slices.ContainsFunc(words, func(word string) bool { return passwordOptions[word] == name })
 }
