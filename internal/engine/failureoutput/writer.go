@@ -93,17 +93,36 @@ func (w *Writer) collect(ctx context.Context, r ophistory.Result) {
 	if r.Op.Node != "" {
 		return // the logs are on the remote node
 	}
-	if lines := w.opts.Journal.LogFileText(r); lines != "" {
-		printed += "\n" + lines
-		w.store(ctx, r, printed)
+	files := w.opts.Journal.LogFileText(r)
+	if files != "" {
+		w.store(ctx, r, share(printed, files))
 	}
 	logged, err := w.opts.Journal.JournalText(ctx, r)
 	if err != nil {
 		w.opts.Log.Debug("failed to read the journal of a failed operation", "rsc", r.Op.Rsc.ID, "err", err)
 	}
 	if logged != "" {
-		w.store(ctx, r, printed+"\n"+logged)
+		w.store(ctx, r, share(printed, files, logged))
 	}
+}
+
+// share joins the last lines of several sources, so that no source displaces the others from the stored lines.
+func share(sources ...string) string {
+	parts, total := make([][]string, len(sources)), 0
+	for i, text := range sources {
+		parts[i] = strings.FieldsFunc(text, func(r rune) bool { return r == '\n' })
+		total += len(parts[i])
+	}
+	for ; total > ophistory.MaxOutputLines; total-- {
+		longest := 0
+		for i := range parts {
+			if len(parts[i]) > len(parts[longest]) {
+				longest = i
+			}
+		}
+		parts[longest] = parts[longest][1:]
+	}
+	return strings.Join(slices.Concat(parts...), "\n")
 }
 
 // store attaches text to the failure entry of r. It does not retry, because the entry may have been cleaned up.

@@ -78,7 +78,7 @@ func SurveyAddresses(ctx context.Context, list []builtin.Address, wait time.Dura
 		}
 		for _, owner := range responders[reply{w.index, list[i].IP.As4()}] {
 			others := slices.DeleteFunc(slices.Clone(controls[i]), func(ip [4]byte) bool { return !slices.Contains(responders[reply{w.index, ip}], owner) })
-			if len(others) < 2 {
+			if len(others) < max(2, len(controls[i])) {
 				uses[i].Responders = append(uses[i].Responders, owner)
 			}
 		}
@@ -87,7 +87,7 @@ func SurveyAddresses(ctx context.Context, list []builtin.Address, wait time.Dura
 }
 
 // controlAddresses returns scattered addresses in the subnet of ip. Some networks, such as Azure's, respond to every ARP request
-// themselves. A responder that also claims several of these addresses is such a network, and not a host that uses ip.
+// themselves. A responder that also claims all of these addresses is such a network, and not a host that uses ip.
 func controlAddresses(ip [4]byte, own []netlink.Addr) (list [][4]byte) {
 	i := slices.IndexFunc(own, func(a netlink.Addr) bool { return a.Contains(ip[:]) && !a.IP.Equal(ip[:]) })
 	if i < 0 {
@@ -96,7 +96,7 @@ func controlAddresses(ip [4]byte, own []netlink.Addr) (list [][4]byte) {
 	hostBits := ^own[i].Mask[len(own[i].Mask)-1]
 	for _, bits := range []byte{0x55, 0xaa, 0xe3} {
 		other := ip
-		if other[3] ^= bits & hostBits; other != ip && !slices.Contains(list, other) {
+		if other[3] ^= bits & hostBits; other != ip && !slices.Contains(list, other) && !own[i].IP.Equal(other[:]) {
 			list = append(list, other)
 		}
 	}

@@ -2,14 +2,18 @@ package runner
 
 import (
 	"bytes"
-	"io"
+	"context"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
+
+	"gpcs/internal/base/launch"
+	"gpcs/internal/base/lazyregexp"
 
 	"gpcs/internal/cib/value"
 )
@@ -28,10 +32,17 @@ const (
 	logReadTimeout = time.Second
 )
 
+var (
+	logParameter   = lazyregexp.Of(`(?i)log`)
+	otherParameter = lazyregexp.Of(`(?i)login|conf|bin|cmd|command|pass|key`)
+	// statementLine matches the lines in which a database quotes a statement or a row. They may have passwords and users' data.
+	statementLine = lazyregexp.Of(`(?i)\b(statement|query|detail|context):|\bpassword\s*[('"]|\bidentified\s+(by|with)\b|^\s`)
+)
+
 // logFiles returns the values of the parameters that look like the path of a log file.
 func logFiles(attrs []value.Attr) (paths []string) {
 	for _, a := range attrs {
-		isLog := strings.Contains(strings.ToLower(a.Name), "log") && !strings.Contains(strings.ToLower(a.Name), "login") || strings.HasSuffix(a.Value, ".log")
+		isLog := logParameter().MatchString(a.Name) && !otherParameter().MatchString(a.Name) || strings.HasSuffix(a.Value, ".log")
 		if isLog && filepath.IsAbs(a.Value) && !strings.HasPrefix(a.Name, "CRM_meta_") && len(paths) < maxLogFiles {
 			paths = append(paths, a.Value)
 		}
@@ -121,15 +132,16 @@ func (r *Runner) logPositions(req Request) (list []logPosition) {
 
 // newLogLines returns the last new lines of the log files of a failed run. Each line begins with the name of its file.
 func (r *Runner) newLogLines(run failedRun) (text string) {
-	deadline := time.After(logReadTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), logReadTimeout)
+	defer cancel()
 	for _, position := range run.logs {
 		lines := make(chan string, 1)
 		select {
-		case <-r.logWatch(run.req.Rsc.ID, position.path).goUnlessBusy(func() { lines <- position.read() }):
+		case <-r.logWatch(run.req.Rsc.ID, position.path).goUnlessBusy(func() { lines <- position.read(ctx, r.systemProgram("dd")) }):
 			if len(lines) > 0 {
 				text += <-lines
 			}
-		case <-deadline:
+		case <-ctx.Done():
 			return text
 		}
 	}
@@ -137,18 +149,10 @@ func (r *Runner) newLogLines(run failedRun) (text string) {
 }
 
 // read returns the last lines after the position. It does not follow a symbolic link, because the service's user may have created
-// it to read another file.
-func (p logPosition) read() (text string) {
-	if info, err := os.Lstat(p.path); err != nil || !info.Mode().IsRegular() { // opening a device can have side effects
-		return ""
-	}
-	f, err := os.OpenFile(p.path, os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0)
-	if err != nil {
-		return ""
-	}
-	defer f.Close()
-	info, err := f.Stat()
-	if err != nil || !info.Mode().IsRegular() {
+// it to read another file. The program dd opens the file, because the stop of a file system kills the processes that use it.
+func (p logPosition) read(ctx context.Context, dd string) (text string) {
+	info, err := os.Lstat(p.path)
+	if err != nil || !info.Mode().IsRegular() || dd == "" { // opening a device can have side effects
 		return ""
 	}
 	from := int64(0) // the file is new, rotated or truncated
@@ -156,14 +160,18 @@ func (p logPosition) read() (text string) {
 		from = old.Size()
 	}
 	start := max(from, info.Size()-maxLogBytes)
-	data, _ := io.ReadAll(io.NewSectionReader(f, start, info.Size()-start)) // a part is better than nothing
-	if start > from {                                                       // the first line is cut, so a secret in it might not be recognized
+	if start == info.Size() {
+		return ""
+	}
+	data, _ := launch.Command(dd, "if="+p.path, "iflag=nofollow,nonblock,skip_bytes", "count=1", "status=none",
+		fmt.Sprint("skip=", start), fmt.Sprint("bs=", info.Size()-start)).Output(ctx) // after an error, there are no lines
+	if start > from { // the first line is cut, so a secret in it might not be recognized
 		_, data, _ = bytes.Cut(data, []byte("\n"))
 	}
 	if bytes.IndexByte(data, 0) >= 0 { // a binary log, such as that of a database's transactions
 		return ""
 	}
-	lines := strings.FieldsFunc(string(data), func(r rune) bool { return r == '\n' })
+	lines := slices.DeleteFunc(strings.FieldsFunc(string(data), func(r rune) bool { return r == '\n' }), statementLine().MatchString)
 	for _, line := range lines[max(0, len(lines)-maxLogLines):] {
 		text += filepath.Base(p.path) + ": " + line + "\n"
 	}

@@ -1,11 +1,14 @@
 package runner
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"testing/synctest"
+	"time"
+
+	"gpcs/test/wait"
 
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/value"
@@ -27,28 +30,37 @@ func TestNewLogLines(t *testing.T) {
 		"a truncated file":              {0, write("a long old line\n"), write("new\n"), "db.log: new\n"},
 		"only the last lines":           {0, os.Remove, write(strings.Repeat("x\n", 1e5)), strings.Repeat("db.log: x\n", maxLogLines)},
 		"no part of an overlong line":   {0, os.Remove, write(strings.Repeat("s", 2*maxLogBytes) + "\nend\n"), "db.log: end\n"},
+		"no statements":                 {0, os.Remove, write("ERROR: x\nSTATEMENT: ALTER ROLE a\n\tPASSWORD 'p'\n"), "db.log: ERROR: x\n"},
 		"a binary file":                 {0, os.Remove, write("row\x00data\n"), ""},
 		"a link to another user's file": {0, os.Remove, func(path string) error { return os.Symlink("/etc/passwd", path) }, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "db.log")
 			req := Request{Rsc: graph.Resource{ID: "db"}, IntervalMS: c.intervalMS, Attrs: []value.Attr{{Name: "logfile", Value: path}}}
-			synctest.Test(t, func(t *testing.T) {
-				r := &Runner{}
-				for _, change := range []func(string) error{write("old\n"), c.before} {
-					if err := change(path); err != nil {
-						t.Fatal(err)
-					}
-					r.markLogFiles(req)
-					synctest.Wait()
-				}
-				if err := c.during(path); err != nil {
+			r := &Runner{}
+			for _, change := range []func(string) error{write("old\n"), c.before} {
+				if err := change(path); err != nil {
 					t.Fatal(err)
 				}
-				if got := r.newLogLines(failedRun{req: req, logs: r.logPositions(req)}); got != c.want {
-					t.Errorf("newLogLines() = %q, want %q", got, c.want)
+				r.markLogFiles(req)
+				if err := wait.Poll(time.Minute, time.Millisecond, func() error {
+					w := r.logWatch("db", path)
+					w.mu.Lock()
+					defer w.mu.Unlock()
+					if w.isBusy {
+						return errors.New("the size of the file is not known yet")
+					}
+					return nil
+				}); err != nil {
+					t.Fatal(err)
 				}
-			})
+			}
+			if err := c.during(path); err != nil {
+				t.Fatal(err)
+			}
+			if got := r.newLogLines(failedRun{req: req, logs: r.logPositions(req)}); got != c.want {
+				t.Errorf("newLogLines() = %q, want %q", got, c.want)
+			}
 		})
 	}
 }
