@@ -79,6 +79,7 @@ func (r *planRun) run(s planStep) {
 	if *planKeep != "" {
 		cibBefore = must(t, c, s.on, "cibadmin", "--query")
 	}
+	files := r.stateFiles()
 	plan, planFailed := r.plan(s)
 	result := r.execute(s)
 	r.gen.done(s, result.Code == 0)
@@ -90,6 +91,9 @@ func (r *planRun) run(s planStep) {
 	}
 	if err == nil {
 		err = wait.Poll(5*time.Second, 100*time.Millisecond, func() error { return comparePlacement(r.observe(), want, plan) })
+	}
+	if err == nil && s.countsStarts {
+		err = compareStarts(files, r.stateFiles(), plan)
 	}
 	r.count(s, plan, result, !maps.Equal(before, want))
 	if err != nil {
@@ -180,9 +184,15 @@ func (r *planRun) awaitIdle() {
 	}
 }
 
-// observe reads the agents' state files on all nodes that have power.
-func (r *planRun) observe() placement {
-	found := placement{}
+// stateFile is the file that an agent creates when it starts, and removes when it stops.
+type stateFile struct {
+	info os.FileInfo
+	role string
+}
+
+// stateFiles reads the agents' state files on all nodes that have power, by "resource@node".
+func (r *planRun) stateFiles() map[string]stateFile {
+	found := map[string]stateFile{}
 	for _, node := range r.gen.nodesIn(nodeMember, nodeStopped) {
 		dir, err := r.c.Path(node, "/run")
 		if err != nil {
@@ -190,14 +200,46 @@ func (r *planRun) observe() placement {
 		}
 		files, _ := filepath.Glob(filepath.Join(dir, "*.active")) // the pattern is valid
 		for _, file := range files {
-			role := "Started"
+			f := stateFile{role: "Started"}
 			if text, _ := os.ReadFile(file); strings.TrimSpace(string(text)) == "Promoted" {
-				role = "Promoted"
+				f.role = "Promoted"
 			}
-			found[strings.TrimSuffix(filepath.Base(file), ".active")+"@"+node] = role
+			f.info, _ = os.Stat(file) // nil if the agent has just removed it
+			found[strings.TrimSuffix(filepath.Base(file), ".active")+"@"+node] = f
 		}
 	}
 	return found
+}
+
+func (r *planRun) observe() placement {
+	found := placement{}
+	for key, f := range r.stateFiles() {
+		found[key] = f.role
+	}
+	return found
+}
+
+// compareStarts checks that a plan has one start for each state file that is new, and no other.
+func compareStarts(before, after map[string]stateFile, plan api.Plan) error {
+	var started, planned []string
+	for key, f := range after {
+		if !os.SameFile(before[key].info, f.info) {
+			started = append(started, key)
+		}
+	}
+	for _, stage := range plan.Stages {
+		for _, step := range stage.Steps {
+			if m := planAction.FindStringSubmatch(step); m != nil && m[1] == "start" {
+				planned = append(planned, m[2]+"@"+m[3])
+			} else if m != nil && m[1] == "migrate" {
+				planned = append(planned, m[2]+"@"+m[4])
+			}
+		}
+	}
+	if slices.Sort(started); !slices.Equal(started, slices.Sorted(slices.Values(planned))) {
+		return fmt.Errorf("the agents have started %v, but the plan has %v", started, planned)
+	}
+	return nil
 }
 
 var planAction = regexp.MustCompile(`^(start|stop|promote|demote|reload|migrate) (\S+)(?: \(of \S+\))? (?:on|from) (\S+)(?: to (\S+))?$`)

@@ -14,7 +14,9 @@ type planStep struct {
 	lose  string   // a node to power off
 	setup string   // a shell command that has no plan, so it is neither checked nor counted
 	boot  string   // a node to power on first
-	apply func()   // updates the generator if the step succeeds; may be nil
+	// countsStarts is true if the plan must also name exactly the instances that are started anew, each once.
+	countsStarts bool
+	apply        func() // updates the generator if the step succeeds; may be nil
 }
 
 func (s planStep) String() string {
@@ -96,7 +98,7 @@ func (g *stepGenerator) next() (s planStep) {
 	}{
 		{3, g.create}, {1, g.delete}, {4, g.override}, {3, g.move}, {2 * len(g.reverts), g.revert}, {4, g.constrain},
 		{len(g.constraints) / 2, g.unconstrain}, {4, g.tune}, {1, g.regroup}, {2, g.fail}, {1, g.followPromoted},
-		{2, g.changeMembers},
+		{2, g.changeMembers}, {3, g.changeParameter}, {2, g.switchOver},
 		{3 * (len(g.nodes) - len(g.nodesIn(nodeMember))), g.rejoin},
 	}
 	var choices []func() planStep
@@ -285,6 +287,30 @@ func (g *stepGenerator) tune() planStep {
 		"property set placement-strategy="+g.pick("default", "default", "utilization", "balanced", "minimal"),
 		"property set no-quorum-policy="+g.pick("stop", "freeze", "demote", "ignore"),
 	))
+}
+
+// changeParameter changes a parameter that needs a restart, or one that can be reloaded. An undo may follow.
+func (g *stepGenerator) changeParameter() planStep {
+	r := g.resource()
+	if r.kind == "promotable" { // its agent has no such parameters
+		return g.switchOver()
+	}
+	change, undo := pcsStep("resource update %s %s=%s", g.pick(r.primitives...), g.pick("passwd", "passwd", "fake"), g.newID("value")), pcsStep("undo --yes")
+	change.countsStarts, undo.countsStarts = true, true
+	return change.then(func() {
+		if g.rand.IntN(2) == 0 {
+			g.queue = append([]planStep{undo}, g.queue...)
+		}
+	})
+}
+
+func (g *stepGenerator) switchOver() planStep {
+	i := slices.IndexFunc(g.resources, func(r *generatedResource) bool { return r.kind == "promotable" || r.kind == "group" })
+	if i < 0 {
+		return g.create()
+	}
+	id := g.resources[i].id
+	return g.withRevert("resource switchover "+id+" "+g.node(), "resource clear "+id)
 }
 
 // fail makes a resource fail, which no plan predicts. Later plans have to account for the failure.
