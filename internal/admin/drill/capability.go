@@ -19,7 +19,7 @@ func capabilityOf(c *model.Cluster) drilljob.Capability {
 	for _, n := range c.Nodes {
 		for _, r := range n.Active {
 			id := r.ConfiguredID()
-			if score, isSet := r.PromotionScoreOn(n); r.Role == model.RolePromoted || isSet && score >= 0 {
+			if score, isSet := r.PromotionScoreOn(n); isSet && score >= 0 {
 				found.Promotable[id]++
 			}
 			if n.Attributes.Get(option.CheckAttributePrefix+id) == option.CheckPassed {

@@ -89,11 +89,16 @@ func Read(d *cib.Document) *Job {
 // MaskProbe returns the URL of a probe without the secrets in its query.
 func MaskProbe(probe string) string { return new(redact.Secrets).Command(probe) }
 
+// Masked returns a copy of the report that can be shown.
+func (r Report) Masked() *Report {
+	r.Probe = MaskProbe(r.Probe)
+	return &r
+}
+
 // ReportOf returns the report of the latest drill with a masked probe, or nil. d may be nil.
 func ReportOf(d *cib.Document) *Report {
 	if j := Read(d); j != nil {
-		j.Probe = MaskProbe(j.Probe)
-		return &j.Report
+		return j.Masked()
 	}
 	return nil
 }

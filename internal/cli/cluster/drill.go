@@ -133,7 +133,7 @@ func drillStatus(ctx context.Context, c *console.Call, r command.ShowDrill) erro
 	if r.Follow && job.IsRunning() {
 		return out.follow(ctx)
 	}
-	return out.result(&job.Report)
+	return out.result(job.Masked())
 }
 
 // result prints a report and writes its HTML file. It returns an error if the drill failed or was aborted.
@@ -182,7 +182,7 @@ func (out drillOutput) follow(ctx context.Context) error {
 			id, lastRead = job.ID, time.Now()
 			out.printEvents(job, printed)
 			if !job.IsRunning() {
-				return out.result(&job.Report)
+				return out.result(job.Masked())
 			}
 		case time.Since(lastRead) > rebootReadTimeout:
 			return err

@@ -155,7 +155,7 @@ func (s *Service) ControlDrill(ctx context.Context, r api.DrillRequest) (report 
 		if err != nil {
 			return err
 		}
-		report, step.Request.Reason = &step.Request.Drill.Report, r.Reason
+		report, step.Request.Reason = step.Request.Drill.Masked(), r.Reason
 		if r.DryRun {
 			return nil
 		}

@@ -5,21 +5,30 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"syscall"
 
 	"gpcs/internal/admin/drill"
 	"gpcs/internal/base/launch"
 )
 
-// checkProgram returns an error unless only gpcsd's user can change a probe's program, which runs as that user.
+// checkProgram returns an error unless only root and gpcsd's user can replace a probe's program, which runs as that user.
 func checkProgram(path string) error {
-	info, err := os.Stat(path)
+	resolved, err := filepath.EvalSymlinks(path)
 	if err != nil {
 		return err
 	}
-	owner, ok := info.Sys().(*syscall.Stat_t)
-	if !ok || int(owner.Uid) != os.Geteuid() || !info.Mode().IsRegular() || info.Mode().Perm()&0o022 != 0 {
-		return fmt.Errorf("%s must be a file that belongs to root, and that no other user can write", path)
+	for _, name := range []string{resolved, filepath.Dir(path)} {
+		for ; name != "/"; name = filepath.Dir(name) {
+			info, err := os.Stat(name)
+			if err != nil {
+				return err
+			}
+			owner, ok := info.Sys().(*syscall.Stat_t)
+			if !ok || owner.Uid != 0 && int(owner.Uid) != os.Geteuid() || info.Mode().Perm()&0o022 != 0 {
+				return fmt.Errorf("%s must belong to root, and no other user may write it", name)
+			}
+		}
 	}
 	return nil
 }
