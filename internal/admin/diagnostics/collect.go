@@ -9,6 +9,7 @@ import (
 	"archive/tar"
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -74,13 +75,16 @@ func Node(ctx context.Context, o Options) Files {
 	}
 	c.addCommandOutput(ctx)
 	for name, text := range c.files.Text {
-		if filepath.Ext(name) != ".json" {
+		if content, isJSON := decodeJSON(name, text); isJSON {
+			addTokens(&secrets, content, false)
+		} else {
 			secrets.Learn(text)
 		}
 	}
 	for name, text := range c.files.Text {
-		if masked, isJSON := hideInJSON(name, text, &secrets); isJSON {
-			c.files.Text[name] = masked
+		if content, isJSON := decodeJSON(name, text); isJSON {
+			masked, _ := json.MarshalIndent(hideInJSON(content, false, &secrets), "", "  ") // it has just been decoded
+			c.files.Text[name] = append(masked, '\n')
 		} else {
 			c.files.Text[name] = secrets.Hide(text)
 		}

@@ -2,12 +2,15 @@ package diagnostics
 
 import (
 	"bytes"
+	"compress/bzip2"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/redact"
@@ -53,30 +56,47 @@ func (c *collector) addSchedulerInputs(secrets *redact.Secrets, private redact.P
 	}
 	var inputs []fs.FileInfo
 	for _, e := range entries {
-		if info, err := e.Info(); err == nil && filepath.Ext(e.Name()) == ".xml" && !info.ModTime().Before(c.From) && !info.ModTime().After(c.To) {
+		if info, err := e.Info(); err == nil && slices.Contains([]string{".xml", ".bz2"}, filepath.Ext(e.Name())) && !info.ModTime().Before(c.From) && !info.ModTime().After(c.To) {
 			inputs = append(inputs, info)
 		}
 	}
 	slices.SortFunc(inputs, func(a, b fs.FileInfo) int { return b.ModTime().Compare(a.ModTime()) })
-	size := int64(0)
+	size := 0
 	for i, info := range inputs {
-		if size += info.Size(); i == maxInputs || size > maxInputBytes {
+		if i == maxInputs || size > maxInputBytes {
 			// This is normal for a busy cluster, so it gets no warning.
 			c.files.Text["pengine/README.txt"] = fmt.Appendf(nil, "The %d older scheduler inputs of the period were left out.\n", len(inputs)-i)
 			return
 		}
-		data, err := os.ReadFile(filepath.Join(c.Root.SchedulerInputs(), info.Name()))
-		if err != nil {
-			continue // the DC has replaced it
-		}
-		doc, err := cib.Parse(data)
-		if err != nil {
+		doc, err := readInput(filepath.Join(c.Root.SchedulerInputs(), info.Name()))
+		if errors.Is(err, fs.ErrNotExist) { // the DC has replaced it
+			continue
+		} else if err != nil {
 			c.recordMissing(info.Name(), err)
 			continue
 		}
 		secrets.LearnCIB(doc.Root(), private)
-		c.files.Text["pengine/"+info.Name()] = secrets.Document(doc).Bytes()
+		text := secrets.Document(doc).Bytes()
+		c.files.Text["pengine/"+strings.TrimSuffix(info.Name(), filepath.Ext(info.Name()))+".xml"], size = text, size+len(text)
 	}
+}
+
+// readInput reads a scheduler input, which may be compressed.
+func readInput(name string) (*cib.Document, error) {
+	f, err := os.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	var text io.Reader = f
+	if filepath.Ext(name) == ".bz2" {
+		text = bzip2.NewReader(f)
+	}
+	data, err := io.ReadAll(io.LimitReader(text, maxInputBytes))
+	if err != nil {
+		return nil, err
+	}
+	return cib.Parse(data)
 }
 
 // mergedHistory returns the records of all nodes' history files in a report.

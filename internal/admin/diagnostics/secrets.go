@@ -78,30 +78,30 @@ func addTokens(s *redact.Secrets, value any, secret bool) {
 	}
 }
 
-// hideInJSON masks the secrets in the strings of a JSON file, so that the file stays valid. isJSON is false for any other file.
-func hideInJSON(name string, text []byte, secrets *redact.Secrets) (masked []byte, isJSON bool) {
-	var content any
+// decodeJSON returns the content of a JSON file. isJSON is false for any other file.
+func decodeJSON(name string, text []byte) (content any, isJSON bool) {
 	decoder := json.NewDecoder(bytes.NewReader(text))
-	if decoder.UseNumber(); filepath.Ext(name) != ".json" || !json.Valid(text) || decoder.Decode(&content) != nil {
-		return nil, false
-	}
-	addTokens(secrets, content, false)
-	var hide func(any) any
-	hide = func(value any) any {
-		switch v := value.(type) {
-		case string:
-			return string(secrets.Hide([]byte(v)))
-		case []any:
-			for i := range v {
-				v[i] = hide(v[i])
-			}
-		case map[string]any:
-			for key := range v {
-				v[key] = hide(v[key])
-			}
+	decoder.UseNumber()
+	isJSON = filepath.Ext(name) == ".json" && json.Valid(text) && decoder.Decode(&content) == nil
+	return content, isJSON
+}
+
+// hideInJSON masks the secrets in the strings of a JSON value, so that it stays valid. isSecret is true below a key that names a secret.
+func hideInJSON(value any, isSecret bool, secrets *redact.Secrets) any {
+	switch v := value.(type) {
+	case string:
+		if isSecret && v != "" {
+			return redact.Mark
 		}
-		return value
+		return string(secrets.Hide([]byte(v)))
+	case []any:
+		for i := range v {
+			v[i] = hideInJSON(v[i], isSecret, secrets)
+		}
+	case map[string]any:
+		for key := range v {
+			v[key] = hideInJSON(v[key], isSecret || redact.IsName(key), secrets)
+		}
 	}
-	masked, err := json.MarshalIndent(hide(content), "", "  ")
-	return append(masked, '\n'), err == nil
+	return value
 }
