@@ -97,6 +97,8 @@ type State struct {
 	Fencing []FenceTest `json:"fencing,omitempty"`
 	// ToleratedFailures covers this node and the remote nodes that it is or was connected to.
 	ToleratedFailures []ToleratedFailures `json:"tolerated_failures,omitempty"`
+	// Notices describes normal conditions that explain the status for a while, such as a drain.
+	Notices []string `json:"notices,omitempty"`
 	// Incidents holds the newest incidents that await an acknowledgement, and the newest of all, in chronological order.
 	Incidents []Incident `json:"incidents,omitempty"`
 	// UnacknowledgedIncidents also counts those that Incidents omits.
@@ -216,6 +218,8 @@ type Link struct {
 	Reason string `json:"reason,omitempty"`
 	Detail string `json:"detail,omitempty"`
 	QUIC   bool   `json:"quic,omitempty"` // the stream with the peer uses QUIC on this link instead of TCP
+	// LossPercent is the share of the peer's recent datagrams that were lost, apart from outages.
+	LossPercent int `json:"loss_percent,omitempty"`
 	// PacketsReceived and PacketsLost count the peer's datagrams; see link.PacketCounts. Only the metrics report them.
 	PacketsReceived uint64 `json:"-"`
 	PacketsLost     uint64 `json:"-"`

@@ -48,7 +48,7 @@ func whyResource(ctx context.Context, c *console.Call, doc *cib.Document) error 
 	var warnings []string
 	if !c.Has("-f") && c.Plan == nil {
 		if state, err := c.LocalState(ctx); err == nil { // on an error, explain from the CIB alone
-			votes, warnings = nodestate.ExplainVotes(state), state.Warnings
+			votes, warnings = nodestate.ExplainVotes(state), slices.Concat(state.Warnings, state.Notices)
 		}
 	}
 	chain, err := explain.WhyWith(doc, explain.Context{Votes: votes, Apply: fix.ApplyStep}, c.Args[0], c.Clock())
@@ -60,7 +60,7 @@ func whyResource(ctx context.Context, c *console.Call, doc *cib.Document) error 
 	}
 	for _, text := range warnings { // the daemons know conditions that are not in the CIB, such as a drain
 		if strings.Contains(text, "'"+chain.Resource+"'") {
-			chain.Details = append(chain.Details, "warning: "+text)
+			chain.Details = append(chain.Details, "note: "+text)
 		}
 	}
 	answer := api.Why{Lines: chain.Lines(), Chain: chain.Wire()}

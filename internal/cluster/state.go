@@ -140,7 +140,8 @@ func (s State) Fill(out *api.State) {
 	}
 	for _, l := range s.Links {
 		out.Links = append(out.Links, api.Link{Number: l.Link, Peer: l.Peer, Up: l.Up, Used: l.Used, Address: l.Address, RTTus: l.RTT.Microseconds(),
-			Reason: string(l.Reason), Detail: l.Detail, QUIC: l.QUIC, PacketsReceived: l.Packets.Received, PacketsLost: l.Packets.Lost})
+			Reason: string(l.Reason), Detail: l.Detail, QUIC: l.QUIC, PacketsReceived: l.Packets.Received, PacketsLost: l.Packets.Lost,
+			LossPercent: l.Packets.LossPercent()})
 	}
 	if j := s.Jitter; j.Over > 0 {
 		out.Jitter = &api.Jitter{LateMS: j.Worst.Milliseconds(), OverS: int64(j.Over.Seconds()), TokenMS: j.Token.Milliseconds()}

@@ -78,6 +78,7 @@ type attributeComponents struct {
 type reportingComponents struct {
 	alerts    *dispatch.Dispatcher
 	warnings  *warnings.Exchange
+	notices   *warnings.Notices
 	recorder  *recorder.Recorder
 	incidents *incidentd.Service
 }
@@ -140,6 +141,7 @@ func (i *instance) components(d *Daemon) []component {
 		// Reporting.
 		{"alerts", i.reporting.alerts.Run},
 		{"warnings", i.reporting.warnings.Run},
+		{"notices", i.reporting.notices.Run},
 		{"history", i.reporting.recorder.Run},
 		{"incidents", i.reporting.incidents.Run},
 		{"scheduler input writer", i.control.inputs.Run},

@@ -92,7 +92,7 @@ func (d *Daemon) useFenceDevice(ctx context.Context, r api.FenceDeviceRequest) (
 		return api.FenceDeviceResult{}, err
 	}
 	if r.Do == api.DeviceRetest {
-		return api.FenceDeviceResult{}, asInvalid(i.fencing.service.Retest(ctx, r.Device))
+		return api.FenceDeviceResult{}, asInvalid(i.fencing.service.Retest(r.Device))
 	}
 	return i.fencing.requests.UseDevice(ctx, r)
 }

@@ -30,6 +30,7 @@ func (i *instance) messageHandlers(d *Daemon) map[string]messageHandler {
 
 		healthd.KindDrain:         i.resources.health.HandleDrain,
 		warnings.Kind:             i.reporting.warnings.HandleMessage,
+		warnings.KindNotices:      i.reporting.notices.HandleMessage,
 		attrd.KindDampen:          i.attributes.service.HandleDampen,
 		attrd.KindPrivate:         i.attributes.service.HandlePrivate,
 		ipcserver.KindCPG:         i.ipcServer.HandleCPG,

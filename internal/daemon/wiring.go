@@ -126,9 +126,10 @@ func (i *instance) addSelfFencing(d *Daemon) {
 func (i *instance) addWarnings(host *management.Warnings) {
 	i.reporting.warnings = warnings.New(warnings.Options{Root: i.node.root, Log: i.log, NodeID: i.node.id,
 		Cluster: i.cluster, View: i.views.of, Host: host.List, Devices: i.fencing.watchdog.DeviceWarnings,
-		Timeouts: i.fencing.watchdog.TimeoutWarnings,
-		Unprobed: func() []string { return i.resources.executor.Unprobed() },
-		Draining: func() []string { return i.resources.health.Draining() }})
+		Timeouts: i.fencing.watchdog.TimeoutWarnings})
+	i.reporting.notices = warnings.NewNotices(warnings.Options{Log: i.log, NodeID: i.node.id, Cluster: i.cluster, View: i.views.of},
+		func() []string { return i.resources.executor.Unprobed() },
+		func() []string { return i.resources.health.Draining() })
 }
 
 // addServices creates the components that build on the cluster and the executor. It also takes over the daemon's
@@ -144,7 +145,7 @@ func (i *instance) addServices(d *Daemon, events *queue.Queue[any], wasDownBrief
 		MembershipID: func() string { return i.views.of(i.cluster.CachedState()).MembershipID() }})
 	r.evacuator = evacuation.New(ctx, evacuation.Options{Log: i.log, NodeID: n.inCIB().ID, NodeName: n.name,
 		Cluster: i.cluster, Scores: i.attributes.promotion, Change: changeAttribute, Active: r.guard.activeManaged,
-		Resubmit: r.executor.Resubmit, Group: group,
+		Resubmit: r.executor.Resubmit, Group: group, Tolerance: func() time.Duration { return i.cluster.CachedState().Status.Tolerance },
 		Requested: func(on bool) { d.life.applyOrLog(lifecycle.Evacuation{Requested: on && !i.isRebooting.Load()}) }})
 	r.guard.cluster, r.guard.executor, r.guard.evacuator = i.cluster, r.executor, r.evacuator
 	r.refresher = refresh.New(refresh.Options{Log: i.log, NodeName: n.name, Cluster: i.cluster})
@@ -183,13 +184,14 @@ func (i *instance) addHealth(resumed bool) {
 		WaitSettled: func(ctx context.Context, primitives []string) ([]string, error) {
 			return i.control.dc.WaitSettled(ctx, primitives)
 		},
-		SetWarnings: i.reporting.warnings.SetHealth, DrainsChanged: i.reporting.warnings.Refresh})
+		SetWarnings: i.reporting.warnings.SetHealth, DrainsChanged: i.reporting.notices.Refresh})
 }
 
 // reportResult passes on the result of an operation. The health endpoints get it before the cluster can react to it.
 func (i *instance) reportResult(r ophistory.Result) {
 	i.resources.health.Finish(r)
 	i.control.results.Add(r)
+	i.reporting.recorder.OperationEnded(r)
 }
 
 // attributeChanger returns a function that sets or removes an attribute of this node.
@@ -225,7 +227,7 @@ func (i *instance) addControl(resumed bool, actionLimit int) {
 		Cluster: i.cluster, DC: c.dc, Accepted: accepted, Metadata: r.metadata, StartState: r.record.startState,
 		Outputs: outputs, Group: group, Alert: i.reporting.alerts.OperationCompleted,
 		FlushAttributes: i.attributes.service.Flush,
-		RecordSubmitted: func() { r.record.submitted(); i.reporting.warnings.Refresh() },
+		RecordSubmitted: func() { r.record.submitted(); i.reporting.notices.Refresh() },
 		JoinChanges:     func() []cib.Op { return append(r.evacuator.JoinChanges(), i.attributes.service.JoinChanges()...) },
 		RemoteChanges:   i.attributes.service.RemoteChanges})
 	c.starter = operations.NewStarter(operations.StarterOptions{Log: i.log, Node: n.inCIB(), UUID: n.uuid,

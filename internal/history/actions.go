@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/agentoutput"
+	"gpcs/internal/cib/cause"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/fence"
 )
@@ -69,11 +70,14 @@ func (r *Recorder) withOutput(id string, output []string) []Record {
 func (r *Record) IsFault() bool {
 	switch r.Kind {
 	case Action:
-		return !r.OK && !r.foundActive() && cib.ExecStatus(r.Status) != cib.ExecCancelled
+		return !r.OK && !r.foundActive() && !r.foundUnavailable() && r.Operation != ophistory.Notify && cib.ExecStatus(r.Status) != cib.ExecCancelled
 	case View:
 		return len(r.lost()) > 0
 	}
-	return r.Kind == Fencing && r.Act != fence.Leave && !IsUserClient(r.Requester) && (r.Act != fence.On || r.State == fence.Failed)
+	if r.Kind != Fencing || r.Because.Is(cause.Requested) && IsUserClient(r.Because.Client) { // a new DC completes a request in its own name
+		return false
+	}
+	return r.Act != fence.Leave && !IsUserClient(r.Requester) && (r.Act != fence.On || r.State == fence.Failed)
 }
 
 // isRecordable reports whether an operation result belongs in the history.
@@ -125,6 +129,12 @@ func (e *Result) summary(node string) string {
 // foundActive reports whether the result is from a probe that found the resource running.
 func (e *Result) foundActive() bool {
 	return e.Operation == ophistory.Monitor && e.Interval == 0 && cib.ExecStatus(e.Status) == cib.ExecDone && isActiveRC(e.RC)
+}
+
+// foundUnavailable reports whether a probe has found that the resource cannot run on its node. The cluster treats that as stopped.
+func (e *Result) foundUnavailable() bool {
+	return e.Operation == ophistory.Monitor && e.Interval == 0 &&
+		(e.RC == ophistory.RCInstalled || e.RC == ophistory.RCArgs || cib.ExecStatus(e.Status) == cib.ExecNotInstalled)
 }
 
 func isActiveRC(rc int) bool { return rc == ophistory.RCOK || rc == ophistory.RCPromoted }

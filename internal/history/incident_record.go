@@ -18,6 +18,10 @@ type IncidentEntry struct {
 	Revision int           `json:"revision,omitempty"`
 	// Root is the ID of the root of the first fault's event group.
 	Root string `json:"root,omitempty"`
+	// Split is the result of History.SplitOf for the first fault.
+	Split string `json:"split,omitempty"`
+	// RecoveredMS holds the time from which a new fault of a resource or node begins another incident, because it has recovered.
+	RecoveredMS map[string]int64 `json:"recovered,omitempty"`
 	// Recipients lists the built-in alerts' recipients at the beginning of the incident.
 	Recipients []string `json:"recipients,omitempty"`
 	// HadQuorum and HasFenced describe the partition that has opened the incident.
@@ -40,6 +44,21 @@ func (r *Record) FaultSubjects() (resources, nodes []string) {
 		return nil, r.lost()
 	}
 	return nil, []string{r.Target}
+}
+
+// SplitOf returns the ID of the view from which a view descends by departures alone. It is the same in all partitions of one split
+// brain. The result is "" for other records.
+func (h *History) SplitOf(r *Record) string {
+	if r.Kind != View {
+		return ""
+	}
+	id := r.Previous
+	for i := range slices.Backward(h.Records) {
+		if v := &h.Records[i]; v.ID == id && v.Kind == View && len(v.Joined) == 0 && v.Previous != "" {
+			id = v.Previous
+		}
+	}
+	return id
 }
 
 // precedingChangeMS is how long before a failure a change of its resource is mentioned.

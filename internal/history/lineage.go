@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/cib/ophistory"
+
 	"gpcs/internal/cib/cause"
 	"gpcs/internal/fence"
 )
@@ -241,7 +243,7 @@ func (r *Record) mayCauseTransition() bool {
 	case Command:
 		return r.Client == cleanupClient || len(r.Stops)+len(r.Starts) > 0
 	case Action:
-		return !r.OK
+		return !r.OK && r.Operation != ophistory.Notify
 	}
 	return false
 }

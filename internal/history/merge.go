@@ -39,8 +39,9 @@ func moreComplete(a, b Record) Record {
 }
 
 func (r *Record) completeness() int {
-	if e := r.Incident; e != nil && e.State != nil { // two partitions may each have revised an incident, and an end is final
-		return b2i(e.State.EndedMS != 0)<<30 + e.Revision
+	// An older release stores the record without its entry. Two partitions may each have revised an incident, and an end is final.
+	if e := r.Incident; e != nil {
+		return b2i(e.State != nil && e.State.EndedMS != 0)<<30 + e.Revision + 1
 	}
 	weight := 0
 	for i, known := range []bool{r.Edit != nil && r.User+r.Command != "", len(r.Cause) > 0, r.View != "",
@@ -66,7 +67,7 @@ func (r *Record) completeness() int {
 		weight += len(strings.Join(r.Output, "\n")) // the output only grows, and has a maximum of a few KiB
 	}
 	if r.Members != nil {
-		weight += len(r.Gone) + len(r.Joined) + len(r.Left) + len(r.Fenced)
+		weight += len(r.Gone) + len(r.Joined) + len(r.Left) + len(r.Fenced) + b2i(r.IsDrill)
 	}
 	return weight
 }

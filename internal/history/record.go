@@ -101,8 +101,10 @@ type Members struct {
 	Gone    []string `json:"gone,omitempty"`
 	Left    []string `json:"left,omitempty"` // the nodes in Gone that left cleanly
 	// Fenced lists the nodes in Gone that were being fenced as members.
-	Fenced  []string `json:"being_fenced,omitempty"`
-	Quorate bool     `json:"quorate"`
+	Fenced []string `json:"being_fenced,omitempty"`
+	// IsDrill is true if a drill was injecting a fault on a node in Gone.
+	IsDrill bool `json:"drill,omitempty"`
+	Quorate bool `json:"quorate"`
 	// Previous is the ID of the view that the recording node was in before this one.
 	Previous string   `json:"previous,omitempty"`
 	Heard    []string `json:"heard,omitempty"`  // the nodes in Gone whose heartbeats still arrived

@@ -12,9 +12,9 @@ func TestFilesToDrop(t *testing.T) {
 	for back := range 5 {
 		at := now.AddDate(0, 0, -back)
 		for i := range 2 {
-			files = append(files, StoredFile{fmt.Sprintf("docs%d.%d", back, i), at.Add(time.Duration(i) * time.Minute), 10, true})
+			files = append(files, StoredFile{fmt.Sprintf("docs%d.%d", back, i), at.Add(time.Duration(i) * time.Minute), 10, true, false})
 		}
-		files = append(files, StoredFile{fmt.Sprintf("list%d", back), at, 10, false})
+		files = append(files, StoredFile{fmt.Sprintf("list%d", back), at, 10, false, false})
 	}
 	for _, c := range []struct {
 		limit Limit
@@ -50,7 +50,7 @@ func TestParseLimit(t *testing.T) {
 
 func TestFilesToDrop_OrdersFilesOfOneDayByNumber(t *testing.T) {
 	now := time.Date(2026, 11, 23, 0, 0, 0, 0, time.UTC)
-	files := []StoredFile{{"20261123-10.jsonl.gz", now, 10, false}, {"20261123-11.jsonl", now, 10, false}, {"20261123-9.jsonl.gz", now, 10, false}}
+	files := []StoredFile{{"20261123-10.jsonl.gz", now, 10, false, false}, {"20261123-11.jsonl", now, 10, false, false}, {"20261123-9.jsonl.gz", now, 10, false, false}}
 	if got := FilesToDrop(files, Limit{20, 400}, now); len(got) != 1 || got[0] != files[2] {
 		t.Errorf("FilesToDrop() = %v, want only %v", got, files[2])
 	}

@@ -82,6 +82,9 @@ func (s *EventGroup) arrivalText(f *resourceOutcome, node string) string {
 	here := func(list []string) bool { return node != "" && slices.Contains(list, node) }
 	switch {
 	case node == "" && f.outage != nil && f.outage.To == 0 && f.outage.From > 0 && len(f.stopped) == 0:
+		if f.outage.AtMost && s.Has(func(r *Record) bool { return r.ID == f.outage.Cause && r.Kind == Action && r.Resource == f.id }) {
+			return "found failed on " + f.outage.Node
+		}
 		return "lost with " + f.outage.Node
 	case node == "" && len(f.started) == 0 && len(f.stopped) > 0:
 		return "stopped"

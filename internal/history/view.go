@@ -2,7 +2,10 @@ package history
 
 import (
 	"slices"
+	"strconv"
 	"strings"
+
+	"gpcs/internal/cib/drilljob"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/cause"
@@ -51,6 +54,9 @@ func (r *Recorder) View(v ViewChange, by Attribution) Record {
 		}
 	}
 	rec := Record{ID: ViewID(v.View.Ballot), Kind: View, Node: m.DC, Members: m, Text: m.summary()}
+	if job := drilljob.Read(v.CIB); job.IsRunning() && job.Current() != nil {
+		m.IsDrill = job.Current().Scenario.Fences() && slices.Contains(m.Gone, job.Current().Node)
+	}
 	if len(m.lost()) == 0 {
 		rec.Cause = causes
 	}
@@ -58,15 +64,24 @@ func (r *Recorder) View(v ViewChange, by Attribution) Record {
 	return by.stamped(rec)
 }
 
-// fencingCause returns why a member was being fenced, or nil. A fencing for an earlier absence does not count.
+// fencingCause returns why a member was being fenced, or nil. The proof may have been stored already. A fencing for an earlier
+// absence does not count.
 func (v ViewChange) fencingCause(id uint32) *cause.Cause {
 	if v.CIB == nil {
 		return nil
 	}
-	if why := fence.PendingCause(v.CIB, v.Name(id)); !why.Is(cause.NodeLost) && !why.Is(cause.NodeUnseen) {
-		return why
+	why := fence.PendingCause(v.CIB, v.Name(id))
+	if state := cib.NodeStateByName(v.CIB, v.Name(id)); state != nil {
+		daemon, _, _ := strings.Cut(cib.FencedIncarnation(state), "-")
+		isFenced := func(m membership.Peer) bool { return m.ID == id && strconv.FormatUint(m.Incarnation, 10) == daemon }
+		if last, found := fence.LastSuccess(v.CIB, v.Name(id)); found && slices.ContainsFunc(v.Before.Members, isFenced) {
+			why = last.Cause
+		}
 	}
-	return nil
+	if why.Is(cause.NodeLost) || why.Is(cause.NodeUnseen) {
+		return nil
+	}
+	return why
 }
 
 func (m *Members) summary() string {
@@ -95,6 +110,9 @@ func (m *Members) summary() string {
 	}
 	if !m.Quorate {
 		list = append(list, "there is no quorum")
+	}
+	if m.IsDrill {
+		return "drill: " + strings.Join(list, "; ")
 	}
 	return strings.Join(list, "; ")
 }

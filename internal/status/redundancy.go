@@ -62,7 +62,6 @@ func Weaknesses(c *model.Cluster) (list []Weakness) {
 			found[id].Nodes = append(found[id].Nodes, n.Name)
 		}
 	}
-	isTolerant := map[string]bool{}
 	for _, n := range c.Nodes {
 		if !n.Online || n.Unclean {
 			continue
@@ -71,16 +70,14 @@ func Weaknesses(c *model.Cluster) (list []Weakness) {
 			id := r.ConfiguredID()
 			if verdict := n.Attributes.Get(option.CheckAttributePrefix + id); verdict == option.CheckFailed || verdict == option.CheckPassed {
 				note(id, n, true, verdict == option.CheckPassed)
-			} else if score, isSet := r.PromotionScoreOn(n); isSet && r.Role != model.RolePromoted && r.Managed {
-				isTolerant[id] = usesNegativeScores(r)
+			} else if score, isSet := r.PromotionScoreOn(n); isSet && r.Role != model.RolePromoted && r.Managed && !usesNegativeScores(r) {
 				note(id, n, false, score >= 0)
 			}
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(found)) {
-		if found[id].IsTotal = !hasGoodNode[id]; found[id].IsTotal || !isTolerant[id] {
-			list = append(list, *found[id])
-		}
+		found[id].IsTotal = !hasGoodNode[id]
+		list = append(list, *found[id])
 	}
 	return list
 }

@@ -29,6 +29,7 @@ const (
 	WarnWaitForAll    WarningCode = "wait-for-all"    // wait_for_all withholds quorum
 	WarnLink          WarningCode = "link"            // Subject names a node to which a link does not work
 
+	WarnNotice         WarningCode = "notice"          // a normal condition that will pass
 	WarnIncident       WarningCode = "incident"        // incidents await an acknowledgement
 	WarnFencingStandby WarningCode = "fencing-standby" // Subject names a node in standby after repeated fencing
 )

@@ -144,6 +144,10 @@ func TestIncident_PlannedWorkIsNone(t *testing.T) {
 			e(s)
 			s.settle()
 		}
+		for _, n := range s.nodes { // each node asks for its own fencing, and one of them is the DC
+			s.pcs(n, "stonith fence "+n.Name)
+			time.Sleep(time.Minute)
+		}
 		time.Sleep(time.Minute)
 		s.expectOutput("incident", "No incident")
 		p.expect(s.cluster)
@@ -173,6 +177,52 @@ func TestIncident_SplitIsReportedOnce(t *testing.T) {
 		time.Sleep(3 * time.Minute)
 		p.expect(s.cluster, "[lab] node3 was lost", "[lab] Ended: node3 was lost")
 		s.expectOutput("status", "1 incident has")
+	})
+}
+
+func TestIncident_OpenOneDoesNotHideLaterFaults(t *testing.T) {
+	runIncident(t, func(s *session, p *pager) {
+		command("property set stonith-action=off")(s)
+		s.locked(func() { s.nodes[2].failNext["solo stop"] = true })
+		for range 2 {
+			crashService("solo", false)(s)
+			time.Sleep(3 * time.Minute)
+		}
+		p.expect(s.cluster, "[lab] solo failed on node3", "[lab] solo failed on node2", "[lab] Ended: solo failed on node2")
+	})
+}
+
+func TestIncident_LastsWhileReplicaStaysStopped(t *testing.T) {
+	runIncident(t, func(s *session, p *pager) {
+		crashService("db", true)(s)
+		time.Sleep(3 * time.Minute)
+		p.expect(s.cluster, "[lab] db failed")
+		command("resource cleanup")(s)
+		time.Sleep(time.Minute)
+		p.expect(s.cluster, "[lab] Ended: db failed")
+	})
+}
+
+func TestHistory_ShowsNotificationThatTimedOut(t *testing.T) {
+	runIncident(t, func(s *session, _ *pager) {
+		s.overrides.Store(databaseAgent, agentOverride(func(p *simhost.Process, cmd simhost.Command) (int, bool) {
+			if cmd.Args[0] == "notify" && p.Host.Name == "node2" {
+				time.Sleep(time.Minute)
+			}
+			return 0, false
+		}))
+		command("node standby node3 --wait=300")(s)
+		s.expectOutput("history", "notify of db on node2 failed: timed out")
+		s.expectOutput("incident", "No incident")
+	})
+}
+
+func TestWhy_UnmanagedFailureDoesNotBlameItsNode(t *testing.T) {
+	runIncident(t, func(s *session, _ *pager) {
+		command("resource unmanage solo")(s)
+		crashService("solo", false)(s)
+		time.Sleep(3 * monitorInterval)
+		s.expectOutput("why solo", "found failed on node3")
 	})
 }
 

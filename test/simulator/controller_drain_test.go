@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"gpcs/internal/cib"
+
 	"gpcs/internal/engine/attr"
 )
 
@@ -59,6 +61,16 @@ func TestDrain_DelaysPlannedStopOnce(t *testing.T) {
 				t.Error("ip has not started after the drain, want the whole move")
 			}
 		})
+	}
+}
+
+func TestDrain_ShorterTimeAppliesAtOnce(t *testing.T) {
+	c := startDrainCluster(t)
+	c.submit(constraint(prefers("g", "n1", 200)))
+	c.awaitDrain("n2 drains [web]")
+	c.submit(cib.Op{Kind: cib.Modify, Path: "//nvpair[@name='health-drain-time']", XML: `<nvpair value="1s"/>`})
+	if c.wait(drainTime / 2); !strings.Contains(c.log(), "ip_start") {
+		t.Error("ip has not moved after the new drain time, want the whole move")
 	}
 }
 

@@ -70,12 +70,12 @@ func (e *Checkup) Run(ctx context.Context) (doctor.Report, error) {
 	if err != nil {
 		return doctor.Report{}, err
 	}
-	if e.retestDevices(ctx, nodes) {
+	in := analysis.cluster()
+	if e.retestDevices(ctx, in, nodes) {
 		again, cancel := context.WithTimeout(ctx, doctorTimeout)
 		defer cancel()
 		analysis, deadline = e.startAnalysis(again, slices.Collect(maps.Values(e.targets))), time.After(analysisTimeout)
 	}
-	in := analysis.cluster()
 	nodes = slices.DeleteFunc(nodes, func(n doctor.Node) bool { return in.IsRebooting(n.Name) })
 	findings := probeNetwork(ctx, nodes, e.targets, api.ProbeRequest{VirtualIPs: true})
 	findings = slices.Concat(findings, doctor.CheckHosts(nodes, e.now()), doctor.CheckNetwork(nodes), e.checkReadiness(ctx, nodes))

@@ -36,8 +36,12 @@ type Cause struct {
 	Event string `json:"event,omitempty"`
 }
 
-// Failure returns the cause for a failed operation of a resource on a node.
+// Failure returns the cause for a failed operation of a resource on a node. An operation whose remote node was unreachable
+// says nothing about its resource.
 func Failure(resource, node string, h *cib.HistoryEntry) *Cause {
+	if h.ExecStatus == cib.ExecNotConnected && resource != node {
+		return &Cause{Kind: ConnectionLost, Node: node, Event: h.EventID()}
+	}
 	return &Cause{Kind: OperationFailed, Node: node, Resource: resource, Operation: h.Task, TimedOut: h.ExecStatus == cib.ExecTimeout, Event: h.EventID()}
 }
 

@@ -358,6 +358,9 @@ func (u *unpacker) applyFinalState(s *stateReader) {
 	}
 	if s.onFail != onFailIgnore && s.worstFailure != nil {
 		r.Failure = cause.Failure(r.ConfiguredID(), n.Name, s.worstFailure)
+		if c := n.Connection; c != nil && c.Failure != nil && s.worstFailure.ExecStatus != cib.ExecDone { // the agent has not responded
+			r.Failure = n.LossCause()
+		}
 		if s.onFail == onFailFence && n.FenceCause.Is(cause.NodeLost) { // the failure came first, and its fencing may have begun
 			n.FenceCause = r.Failure
 		}

@@ -6,7 +6,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -87,7 +86,7 @@ type Call struct {
 	ReadOnly      bool           // the command changes nothing, so ReadCIB need not wait for the end of an outage
 	ConfirmWithin time.Duration  // time allowed for confirming a change; 0 if no confirmation is needed
 	edits         editHistory
-	hasWaited     atomic.Bool         // WaitIdle was called outside a dry run
+	hasWaited     bool                // WaitIdle was called outside a dry run
 	unconfirmed   *unconfirmed.Record // this command's change that awaits confirmation, or nil
 	warned        []string            // the texts that WarnAboutChange has reported
 	reasonUsed    bool                // set by Reason once the --reason text has been used

@@ -257,7 +257,7 @@ func (c *Call) WaitIdle(ctx context.Context, timeout time.Duration) (bool, error
 	if err != nil {
 		return false, err
 	}
-	c.hasWaited.Store(true)
+	c.hasWaited = true
 	if c.Progress != nil {
 		progressCtx, done := context.WithCancel(ctx)
 		var updater sync.WaitGroup

@@ -13,7 +13,7 @@ const sideEffectTimeout = 3 * time.Second
 // WarnAboutFaults reports the fencings and the failures since the command's first change, if the command has waited for the
 // cluster. The final state alone may look like a success. err is the command's result. An error explains its failures itself.
 func (c *Call) WarnAboutFaults(ctx context.Context, err error) {
-	if c.edits.before == nil || !c.hasWaited.Load() {
+	if c.edits.before == nil || !c.hasWaited {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, sideEffectTimeout)

@@ -26,6 +26,23 @@ type PacketCounts struct {
 	Received uint64
 	// Lost counts the datagrams that had not arrived when a later one did. It includes those that arrive out of order.
 	Lost uint64
+	// recentSent and recentLost are halved whenever recentSent reaches lossWindow. They omit outages.
+	recentSent, recentLost uint64
+}
+
+const (
+	lossWindow    = 400 // datagrams
+	minLossSample = 30
+	// maxLossBurst is the number of consecutive lost datagrams above which the link counts as having been down.
+	maxLossBurst = 8
+)
+
+// LossPercent returns the share of the recent datagrams that were lost while the link worked, or 0 if that is unknown.
+func (c PacketCounts) LossPercent() int {
+	if c.recentSent < minLossSample {
+		return 0
+	}
+	return int(100 * c.recentLost / c.recentSent)
 }
 
 // add counts a new datagram. highest is the highest earlier sequence number of the peer's incarnation, or 0 if there is
@@ -35,8 +52,15 @@ func (c *PacketCounts) add(highest, seq uint64) {
 		return // already counted as lost
 	}
 	c.Received++
-	if highest != 0 {
-		c.Lost += seq - highest - 1
+	if highest == 0 {
+		return
+	}
+	lost := seq - highest - 1
+	if c.Lost += lost; lost <= maxLossBurst {
+		c.recentSent, c.recentLost = c.recentSent+lost+1, c.recentLost+lost
+	}
+	if c.recentSent >= lossWindow {
+		c.recentSent, c.recentLost = c.recentSent/2, c.recentLost/2
 	}
 }
 

@@ -18,7 +18,7 @@ import (
 type Log struct {
 	states       map[string]history.Record // by incident ID
 	acknowledged map[string]string         // the user, by incident ID
-	delivered    map[string]bool           // by Message.ID
+	delivered    map[string]history.Record // by Message.ID
 }
 
 // maxIncidents is the maximum number of incidents that a Log remembers. It forgets the oldest ones that have ended.
@@ -27,7 +27,7 @@ const maxIncidents = 1000
 // Add applies records. It ignores those of other kinds.
 func (l *Log) Add(records ...history.Record) {
 	if l.states == nil {
-		l.states, l.acknowledged, l.delivered = map[string]history.Record{}, map[string]string{}, map[string]bool{}
+		l.states, l.acknowledged, l.delivered = map[string]history.Record{}, map[string]string{}, map[string]history.Record{}
 	}
 	for _, r := range records {
 		switch e := r.Incident; {
@@ -40,16 +40,19 @@ func (l *Log) Add(records ...history.Record) {
 		case e.AcknowledgedBy != "":
 			l.acknowledged[e.ID] = e.AcknowledgedBy
 		case e.Delivered != "":
-			l.delivered[r.ID] = true
+			l.delivered[r.ID] = r
 		}
 	}
-	if len(l.states) > maxIncidents {
-		for _, r := range l.sorted()[:len(l.states)-maxIncidents] {
-			if r.Incident.State.EndedMS != 0 {
-				delete(l.states, r.ID)
-			}
+	if len(l.states) <= maxIncidents {
+		return
+	}
+	for _, r := range l.sorted()[:len(l.states)-maxIncidents*9/10] { // some more, because sorting is slow
+		if r.Incident.State.EndedMS != 0 {
+			delete(l.states, r.ID)
+			delete(l.acknowledged, r.ID)
 		}
 	}
+	maps.DeleteFunc(l.delivered, func(_ string, r history.Record) bool { return l.states[r.Incident.ID].ID == "" })
 }
 
 // Clone returns an independent copy of the log.
@@ -74,11 +77,11 @@ const splitWindow = 2 * time.Minute
 // of the partition that went on counts.
 func (l *Log) isDuplicate(r history.Record) bool {
 	rank := func(r history.Record) string { return fmt.Sprint(r.Incident.HasFenced, r.Incident.HadQuorum, r.ID) } // "true" sorts last
-	if len(r.Incident.State.Nodes) == 0 {
+	if r.Incident.Split == "" {
 		return false
 	}
 	for _, other := range l.states {
-		if slices.Contains(other.Incident.State.Nodes, r.Node) && slices.Contains(r.Incident.State.Nodes, other.Node) && other.Node != r.Node &&
+		if other.Incident.Split == r.Incident.Split && slices.Contains(other.Incident.State.Nodes, r.Node) && slices.Contains(r.Incident.State.Nodes, other.Node) && other.Node != r.Node &&
 			max(other.At-r.At, r.At-other.At) <= splitWindow.Milliseconds() && rank(other) > rank(r) {
 			return true
 		}

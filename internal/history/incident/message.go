@@ -9,8 +9,13 @@ import (
 	"gpcs/internal/history"
 )
 
-// maxMessageAge is how long after the end of an incident its messages are still retried.
-const maxMessageAge = 24 * time.Hour
+const (
+	// maxMessageAge is how long after the end of an incident its messages are still retried.
+	maxMessageAge = 24 * time.Hour
+	// minMessageGap is the minimum time between the two messages of an incident. By default, Alertmanager waits for 30 s, and tells nobody
+	// about an alert that has been resolved by then.
+	minMessageGap = time.Minute
+)
 
 // Message tells one recipient that an incident has begun or ended.
 type Message struct {
@@ -29,32 +34,34 @@ func newMessage(i api.Incident, recipient string, isEnd bool) Message {
 	return Message{ID: fmt.Sprintf("%s.%s.%x", i.ID, phase, sum[:3]), Incident: i, IsEnd: isEnd, Recipient: recipient}
 }
 
-// Unsent returns the messages that no recipient has accepted yet, oldest first. The end of an incident is listed only once its
-// beginning has been delivered. next is when another message becomes due without a new record, or the zero time.
-func (l *Log) Unsent(now time.Time) (due []Message, next time.Time) {
+// Unsent returns the messages that are due, oldest first. The end of an incident is listed only once its beginning has been
+// delivered. hasLater is true if another message becomes due without a new record.
+func (l *Log) Unsent(now time.Time) (due []Message, hasLater bool) {
+	isWithin := func(ms int64, d time.Duration) bool { return now.Sub(time.UnixMilli(ms)).Abs() < d } // the clock may have been set back
 	for _, r := range l.sorted() {
 		i := l.incident(r)
 		if len(r.Incident.Recipients) == 0 || i.EndedMS != 0 && now.Sub(time.UnixMilli(i.EndedMS)) > maxMessageAge {
 			continue
 		}
-		// A clock that was set back must not delay the message.
-		if at := time.UnixMilli(i.BeganMS).Add(gatherTime); now.Before(at) && at.Sub(now) <= 2*gatherTime {
-			if next.IsZero() {
-				next = at
-			}
+		if isWithin(i.BeganMS, gatherTime) {
+			hasLater = true
 			continue
 		}
 		for _, recipient := range r.Incident.Recipients {
 			began, ended := newMessage(i, recipient, false), newMessage(i, recipient, true)
-			switch {
-			case !l.delivered[began.ID] && !l.isDuplicate(r):
+			first, hasBegun := l.delivered[began.ID]
+			switch _, hasEnded := l.delivered[ended.ID]; {
+			case !hasBegun && !l.isDuplicate(r):
 				due = append(due, began)
-			case l.delivered[began.ID] && i.EndedMS != 0 && !l.delivered[ended.ID]:
+			case !hasBegun || hasEnded || i.EndedMS == 0:
+			case isWithin(first.At, minMessageGap):
+				hasLater = true
+			default:
 				due = append(due, ended)
 			}
 		}
 	}
-	return due, next
+	return due, hasLater
 }
 
 // Delivered returns the record of the message's delivery by a node.

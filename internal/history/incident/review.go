@@ -3,6 +3,7 @@ package incident
 import (
 	"crypto/sha256"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"time"
@@ -44,8 +45,8 @@ type Reviewer struct {
 
 // progress is the DC's knowledge about an open incident.
 type progress struct {
-	healthySince time.Time       // zero while something that has failed does not work
-	counted      map[string]bool // the IDs of the recent failures that the incident has counted
+	healthySince map[string]time.Time // by resource or node, while it works
+	counted      map[string]bool      // the IDs of the recent failures that the incident has counted
 	failures     int
 	describedAt  time.Time
 }
@@ -64,16 +65,15 @@ func (v *Reviewer) Review(l *Log, o Observation) (records []history.Record) {
 		ended := r.Incident.State.EndedMS
 		return ended != 0 && o.Now.Sub(time.UnixMilli(ended)) > 2*MaxFaultAge
 	})
-	faults := map[string][]*history.Record{} // by incident ID
+	faults := map[string][]fault{} // by incident ID
 	for i := range h.Records {
-		fault := &h.Records[i]
-		if !fault.IsFault() || groupOf[fault.ID] == nil {
+		if !h.Records[i].IsFault() || groupOf[h.Records[i].ID] == nil {
 			continue
 		}
-		root := groupOf[fault.ID].Root.ID
-		at := slices.IndexFunc(incidents, func(r history.Record) bool { return covers(r, fault, root, faults[r.ID]) })
+		fault := fault{&h.Records[i], groupOf[h.Records[i].ID], h.SplitOf(&h.Records[i])}
+		at := slices.IndexFunc(incidents, func(r history.Record) bool { return covers(r, fault, faults[r.ID]) })
 		if at < 0 && o.Now.Sub(time.UnixMilli(fault.At)) <= MaxFaultAge {
-			at, incidents = len(incidents), append(incidents, open(fault, root, o))
+			at, incidents = len(incidents), append(incidents, open(fault, o))
 		}
 		if at >= 0 {
 			faults[incidents[at].ID] = append(faults[incidents[at].ID], fault)
@@ -82,7 +82,7 @@ func (v *Reviewer) Review(l *Log, o Observation) (records []history.Record) {
 	for _, r := range incidents {
 		if r.Incident.State.EndedMS != 0 {
 			delete(v.progress, r.ID)
-		} else if next, isDue := v.update(r, faults[r.ID], groupOf, o); isDue {
+		} else if next, isDue := v.update(r, faults[r.ID], o); isDue {
 			records = append(records, next)
 		}
 	}
@@ -90,30 +90,38 @@ func (v *Reviewer) Review(l *Log, o Observation) (records []history.Record) {
 	return records
 }
 
-// covers reports whether a fault belongs to an incident. root is the root of the fault's event group, and earlier holds the
-// incident's other recent faults.
-func covers(r history.Record, fault *history.Record, root string, earlier []*history.Record) bool {
-	i := r.Incident.State
-	if fault.ID == i.Event {
-		return true
-	}
-	if fault.At < i.BeganMS-gatherTime.Milliseconds() || i.EndedMS != 0 && fault.At > i.EndedMS {
-		return false
-	}
-	allResources, allNodes := subjects(i, earlier)
-	resources, nodes := fault.FaultSubjects()
-	// A lost node records the loss of the others, and what fails in its partition.
-	isOnLostNode := fault.Kind == history.View && slices.Contains(allNodes, fault.Node)
-	return fault.At <= i.BeganMS+gatherTime.Milliseconds() || root == r.Incident.Root || isOnLostNode ||
-		overlap(resources, allResources) || overlap(nodes, allNodes)
+// fault is a record for which IsFault is true.
+type fault struct {
+	*history.Record
+	group *history.EventGroup
+	split string // see history.History.SplitOf
 }
 
-func overlap(a, b []string) bool {
-	return slices.ContainsFunc(a, func(s string) bool { return slices.Contains(b, s) })
+// isFromOtherSide reports whether the fault is a lost node's own account of the split in which the incident has lost it.
+func (f fault) isFromOtherSide(e *history.IncidentEntry, lost []string) bool {
+	return f.split != "" && f.split == e.Split && slices.Contains(lost, f.Node)
+}
+
+// covers reports whether a fault belongs to an incident. earlier holds the incident's other recent faults.
+func covers(r history.Record, f fault, earlier []fault) bool {
+	e, i := r.Incident, r.Incident.State
+	if f.ID == i.Event {
+		return true
+	}
+	if f.At < i.BeganMS-gatherTime.Milliseconds() || i.EndedMS != 0 && f.At > i.EndedMS {
+		return false
+	}
+	resources, nodes := subjects(e, earlier)
+	isStillFailing := func(name string) bool {
+		recoveredMS, hasRecovered := e.RecoveredMS[name]
+		return (slices.Contains(resources, name) || slices.Contains(nodes, name)) && (!hasRecovered || f.At <= recoveredMS)
+	}
+	return f.At <= i.BeganMS+gatherTime.Milliseconds() || f.group.Root.ID == e.Root || f.isFromOtherSide(e, nodes) ||
+		slices.ContainsFunc(slices.Concat(f.FaultSubjects()), isStillFailing)
 }
 
 // subjects returns the resources and nodes of an incident, extended by those of some faults.
-func subjects(i *api.Incident, faults []*history.Record) (resources, nodes []string) {
+func subjects(e *history.IncidentEntry, faults []fault) (resources, nodes []string) {
 	add := func(list []string, names []string) []string {
 		for _, name := range names {
 			if !slices.Contains(list, name) {
@@ -122,9 +130,9 @@ func subjects(i *api.Incident, faults []*history.Record) (resources, nodes []str
 		}
 		return list
 	}
-	resources, nodes = i.Resources, i.Nodes
+	resources, nodes = e.State.Resources, e.State.Nodes
 	for _, f := range faults {
-		if r, n := f.FaultSubjects(); f.Kind != history.View || !slices.Contains(nodes, f.Node) {
+		if r, n := f.FaultSubjects(); !f.isFromOtherSide(e, nodes) {
 			resources, nodes = add(resources, r), add(nodes, n)
 		}
 	}
@@ -132,54 +140,51 @@ func subjects(i *api.Incident, faults []*history.Record) (resources, nodes []str
 }
 
 // open returns the record of a new incident, without a description. Every DC derives the same ID from a fault.
-func open(fault *history.Record, root string, o Observation) history.Record {
-	sum := sha256.Sum256(fmt.Append(nil, fault.ID, fault.At/time.Hour.Milliseconds())) // a new cluster repeats the IDs of views
+func open(f fault, o Observation) history.Record {
+	sum := sha256.Sum256(fmt.Append(nil, f.ID, f.At/time.Hour.Milliseconds())) // a new cluster repeats the IDs of views
 	id := fmt.Sprintf("i%x", sum[:4])
-	return history.Record{ID: id, At: fault.At, Kind: history.Incident, Node: o.Node, Incident: &history.IncidentEntry{ID: id, Root: root,
-		Recipients: o.Recipients, HadQuorum: o.Cluster.Quorate, State: &api.Incident{ID: id, BeganMS: fault.At, Event: fault.ID, IsDrill: o.IsDrill}}}
+	// An older release shows the text to every user, so it names no resource.
+	return history.Record{ID: id, At: f.At, Kind: history.Incident, Node: o.Node, Text: "incident " + id + " began",
+		Incident: &history.IncidentEntry{ID: id, Root: f.group.Root.ID, Split: f.split, Recipients: o.Recipients, HadQuorum: o.Cluster.Quorate,
+			State: &api.Incident{ID: id, BeganMS: f.At, Event: f.ID, IsDrill: o.IsDrill}}}
 }
 
 // update returns the next revision of an open incident, and whether it should be stored now.
-func (v *Reviewer) update(r history.Record, faults []*history.Record, groupOf map[string]*history.EventGroup, o Observation) (history.Record, bool) {
+func (v *Reviewer) update(r history.Record, faults []fault, o Observation) (history.Record, bool) {
 	old := r.Incident
 	entry, state := *old, *old.State
 	entry.State, r.Incident = &state, &entry
 	p := v.progress[r.ID]
 	if p == nil {
-		p = &progress{}
+		p = &progress{healthySince: map[string]time.Time{}}
 		v.progress[r.ID] = p
 	}
-	state.Resources, state.Nodes = subjects(&state, faults)
+	state.Resources, state.Nodes = subjects(&entry, faults)
 	state.Failures = p.count(faults, state.Failures)
-	describe(&entry, faults, groupOf, o.Now)
-	if !isHealthy(o.Cluster, &state) {
-		p.healthySince = time.Time{}
-	} else if p.healthySince.IsZero() {
-		p.healthySince = o.Now
-	} else if o.Now.Sub(p.healthySince) >= quietTime {
-		state.EndedMS = max(p.healthySince.UnixMilli(), state.BeganMS)
-		for _, f := range faults { // the clock of an earlier DC may have been ahead
-			state.EndedMS = max(state.EndedMS, f.At)
-		}
-	}
+	describe(&entry, faults, o.Now)
+	p.trackRecovery(&entry, faults, o)
 	// A long incident is described less and less often, because each revision takes space.
-	isUrgent := old.Revision == 0 || state.EndedMS != 0 || len(state.Resources)+len(state.Nodes) > len(old.State.Resources)+len(old.State.Nodes)
+	isUrgent := old.Revision == 0 || !maps.Equal(entry.RecoveredMS, old.RecoveredMS) || state.EndedMS != 0 ||
+		len(state.Resources)+len(state.Nodes) > len(old.State.Resources)+len(old.State.Nodes)
 	if !isUrgent && (reflect.DeepEqual(entry, *old) || o.Now.Sub(p.describedAt) < o.Now.Sub(time.UnixMilli(state.BeganMS))/20) {
 		return r, false
 	}
-	entry.Revision, p.describedAt, r.Text = old.Revision+1, o.Now, "incident "+r.ID+": "+state.Cause
+	entry.Revision, p.describedAt = old.Revision+1, o.Now
 	return r, true
 }
 
 // count returns the number of an incident's failed operations, given its recent faults and the stored number. A new fault
-// restarts the quiet time.
-func (p *progress) count(faults []*history.Record, stored int) int {
+// restarts the quiet time of its resource or nodes.
+func (p *progress) count(faults []fault, stored int) int {
 	counted := make(map[string]bool, len(faults))
 	for _, f := range faults {
 		if counted[f.ID] = true; p.counted[f.ID] {
 			continue
 		}
-		if p.healthySince = (time.Time{}); f.Kind == history.Action {
+		for _, name := range slices.Concat(f.FaultSubjects()) {
+			delete(p.healthySince, name)
+		}
+		if f.Kind == history.Action {
 			p.failures++
 		}
 	}
@@ -187,21 +192,55 @@ func (p *progress) count(faults []*history.Record, stored int) int {
 	return p.failures
 }
 
+// trackRecovery notes the resources and nodes that have worked for the quiet time, and ends the incident once all of them have.
+func (p *progress) trackRecovery(e *history.IncidentEntry, faults []fault, o Observation) {
+	i, recovered := e.State, map[string]int64{}
+	maps.Copy(recovered, e.RecoveredMS)
+	endedMS, isOver := i.BeganMS, true
+	for _, f := range faults {
+		endedMS = max(endedMS, f.At) // the clock of an earlier DC may have been ahead
+		for _, name := range slices.Concat(f.FaultSubjects()) {
+			if f.At > recovered[name] {
+				delete(recovered, name)
+			}
+		}
+	}
+	for _, name := range slices.Concat(i.Resources, i.Nodes) {
+		since, wasHealthy := p.healthySince[name]
+		switch _, hasRecovered := recovered[name]; {
+		case hasRecovered:
+		case !nodeWorks(o.Cluster, name) || !resourceWorks(o.Cluster, name): // a remote node has the name of its connection
+			delete(p.healthySince, name)
+		case !wasHealthy:
+			p.healthySince[name] = o.Now
+		case o.Now.Sub(since) >= quietTime:
+			recovered[name] = max(o.Now.UnixMilli(), endedMS)
+		}
+		at, hasRecovered := recovered[name]
+		endedMS, isOver = max(endedMS, at-quietTime.Milliseconds()), isOver && hasRecovered
+	}
+	if e.RecoveredMS = nil; isOver {
+		i.EndedMS = endedMS
+	} else if len(recovered) > 0 {
+		e.RecoveredMS = recovered
+	}
+}
+
 // describe updates the text of an incident from the event groups of its faults. It keeps the text once the first fault is no
 // longer among the recent records.
-func describe(e *history.IncidentEntry, faults []*history.Record, groupOf map[string]*history.EventGroup, now time.Time) {
+func describe(e *history.IncidentEntry, faults []fault, now time.Time) {
 	i := e.State
-	at := slices.IndexFunc(faults, func(f *history.Record) bool { return f.ID == i.Event })
+	at := slices.IndexFunc(faults, func(f fault) bool { return f.ID == i.Event })
 	if at < 0 {
 		return
 	}
-	first := groupOf[i.Event]
-	first.Describe(i, faults[at], now)
+	first := faults[at].group
+	first.Describe(i, faults[at].Record, now)
 	e.HasFenced = e.HasFenced || first.HasFenced()
 	described := []*history.EventGroup{first}
 	for _, f := range faults {
-		if g := groupOf[f.ID]; !slices.Contains(described, g) && (f.Kind != history.View || !slices.Contains(i.Nodes, f.Node)) {
-			described = append(described, g)
+		if !slices.Contains(described, f.group) && !f.isFromOtherSide(e, i.Nodes) {
+			described = append(described, f.group)
 		}
 	}
 	const maxGroups = 3 // the first and the latest
@@ -216,39 +255,4 @@ func describe(e *history.IncidentEntry, faults []*history.Record, groupOf map[st
 	if more := len(i.Actions) - maxActions; more > 0 {
 		i.Actions = append(i.Actions[:maxActions], fmt.Sprintf("and %d more", more))
 	}
-}
-
-// isHealthy reports whether the nodes and resources of an incident work, or are no longer meant to.
-func isHealthy(c *model.Cluster, i *api.Incident) bool {
-	for _, name := range i.Nodes {
-		if n := c.Node(name); n != nil && (n.Unclean || !n.Online && !isDisabledRemote(n)) {
-			return false
-		}
-	}
-	return !slices.ContainsFunc(i.Resources, func(id string) bool { return !works(c, id) })
-}
-
-func isDisabledRemote(n *model.Node) bool {
-	r := n.Connection
-	if r != nil && r.ContainedBy != nil {
-		r = r.ContainedBy
-	}
-	return r != nil && r.TargetRole == model.RoleStopped
-}
-
-// works reports whether a primitive has no failed instance, and runs in its highest role unless it is disabled or deleted.
-func works(c *model.Cluster, id string) bool {
-	isWanted, isRunning := false, false
-	for _, r := range c.All {
-		if r.Kind != model.Primitive || r.ConfiguredID() != id {
-			continue
-		}
-		if r.Failed && len(r.RunningOn) > 0 {
-			return false
-		}
-		needsPromotion := r.Top().Promotable && r.TargetRole != model.RoleUnpromoted
-		isWanted = isWanted || !r.Removed && r.TargetRole != model.RoleStopped
-		isRunning = isRunning || len(r.RunningOn) > 0 && r.PendingTask == "" && (!needsPromotion || r.Role == model.RolePromoted)
-	}
-	return isRunning || !isWanted
 }

@@ -13,7 +13,7 @@ import (
 // Title returns the one-line description of an incident.
 func Title(i api.Incident) string {
 	if i.IsDrill {
-		return "During a drill: " + printable.Line(i.Cause)
+		return "During a drill: " + printable.Line(strings.TrimPrefix(i.Cause, "drill: "))
 	}
 	return printable.Line(i.Cause)
 }

@@ -239,6 +239,8 @@ func (r *Recorder) process(item any) {
 		r.recordRefusedLogin(item)
 	case userCommand:
 		r.recordCommand(item)
+	case failedNotification:
+		r.recordNotification(item)
 	case published:
 		r.store.Add(history.Record(item))
 		r.broadcast(history.Record(item), r.peers())

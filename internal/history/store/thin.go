@@ -2,6 +2,7 @@ package store
 
 import (
 	"encoding/json"
+	"os"
 	"path/filepath"
 	"strings"
 
@@ -35,15 +36,17 @@ func (b *Writer) thinRecords(files []history.StoredFile, bytes int64) (hasChange
 			text = append(text, kept[i].Line()...)
 		}
 		compressFile(strings.TrimSuffix(name, gzipSuffix), text)
-		bytes, hasChanged = bytes-f.Bytes*int64(gap.Lost)/int64(len(records)), true
+		if info, err := os.Stat(name); err == nil {
+			bytes, hasChanged = bytes-f.Bytes+info.Size(), true
+		}
 	}
 	return hasChanged
 }
 
-// markStatusSnapshots sets StatusOnly for each file whose only CIB has the configuration of the file before it. The files must be
-// in the order of their names.
+// markStatusSnapshots sets StatusOnly for each file whose only CIB has the configuration of the file before it. The last CIB
+// before a change is not marked, because an undo needs it. The files must be in the order of their names.
 func markStatusSnapshots(files []history.StoredFile) {
-	previous := ""
+	previous, previousIndex := "", 0
 	for i, f := range files {
 		if !f.Document {
 			continue
@@ -54,6 +57,9 @@ func markStatusSnapshots(files []history.StoredFile) {
 			// The CIB that a change has produced may sort after a status update of the same millisecond.
 			files[i].StatusOnly = configuration == previous && !strings.HasSuffix(parts[1], ".0")
 		}
-		previous = configuration
+		if configuration != previous {
+			files[previousIndex].StatusOnly = false
+		}
+		previous, previousIndex = configuration, i
 	}
 }

@@ -226,6 +226,7 @@ func VisibleState(state api.State, doc, visible *cib.Document) api.State {
 	state.ToleratedFailures = slices.DeleteFunc(slices.Clone(state.ToleratedFailures),
 		func(t api.ToleratedFailures) bool { return hidden(t.Resource) })
 	state.Warnings = slices.DeleteFunc(slices.Clone(state.Warnings), hidden)
+	state.Notices = slices.DeleteFunc(slices.Clone(state.Notices), hidden)
 	state.Incidents, state.UnacknowledgedIncidents = nil, 0
 	if cib.FindResource(visible, state.Timing.Resource) == nil {
 		state.Timing.Resource = ""

@@ -6,6 +6,7 @@ import (
 	"math"
 	"net"
 	"net/http"
+	"path"
 	"slices"
 	"sync"
 	"time"
@@ -23,7 +24,13 @@ const sessionCookie = "__Host-gpcs"
 
 // backgroundPaths are the paths that an open web UI requests without user activity. Requests for them do not reset the
 // session's idle timeout.
-var backgroundPaths = []string{api.PathEvents, api.PathStatus, api.PathConfig, api.PathHistory, api.PathCommandLines}
+var backgroundPaths = []string{api.PathEvents, api.PathStatus, api.PathConfig, api.PathHistory, api.PathCommandLines,
+	api.PathTimeline, api.PathWhy}
+
+// isBackground reports whether a path matches one of backgroundPaths.
+func isBackground(requested string) bool {
+	return slices.Contains(backgroundPaths, requested) || slices.Contains(backgroundPaths, path.Dir(requested)+"/{id}")
+}
 
 // isCrossOrigin reports whether the browser's headers show that the request comes from another origin.
 func isCrossOrigin(r *http.Request) bool {
@@ -53,7 +60,7 @@ func (b *Backend) session(r *http.Request) (user auth.User, ok bool) {
 	if !isFromWebUI(r) {
 		return auth.User{}, false
 	}
-	name, ok := b.Sessions.User(SessionKey(r), !slices.Contains(backgroundPaths, r.URL.Path))
+	name, ok := b.Sessions.User(SessionKey(r), !isBackground(r.URL.Path))
 	if !ok {
 		return auth.User{}, false
 	}

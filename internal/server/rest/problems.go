@@ -65,6 +65,8 @@ func warningProblem(w status.Warning, found []explain.Problem) api.Problem {
 	text, fix, _ := strings.Cut(w.Text, "\n")
 	p := api.Problem{Text: text, Fix: optionalList(fix), Summary: firstClause(text), Severity: string(explain.Warning)}
 	switch w.Code {
+	case status.WarnNotice:
+		p.Severity = string(explain.Info)
 	case status.WarnNoFenceDevice:
 		p.Summary, p.Fault = "Fencing is enabled, but there is no fence device", explain.FaultNoFenceDevice
 	case status.WarnWaitForAll:

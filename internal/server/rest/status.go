@@ -104,7 +104,7 @@ func stateKey(doc *cib.Document, state api.State) string {
 	state.Jitter = nil
 	state.Links = slices.Clone(state.Links)
 	for i := range state.Links {
-		state.Links[i].RTTus = 0
+		state.Links[i].RTTus, state.Links[i].LossPercent = 0, 0
 	}
 	state.View.Members = slices.Clone(state.View.Members)
 	for i := range state.View.Members {

@@ -109,6 +109,8 @@ const (
 	FileMissing Code = "file-missing"
 	// AgentDiffers (warning): The file of a resource's agent differs between nodes.
 	AgentDiffers Code = "agent-differs"
+	// PacketLoss (warning): A link works, but loses a tenth of its heartbeats or more.
+	PacketLoss Code = "packet-loss"
 	// CheckFailing (warning): A check that resources can follow fails on a node.
 	CheckFailing Code = "check-failing"
 	// ReplicaUnpromotable (warning): A running replica has a negative promotion score.
@@ -224,7 +226,7 @@ var Codes = []Code{
 	FencingDisabled, FencingFailed, FileDiffers, FileMissing, FilesystemUnsafe, KeyDiffers, LocationConflict,
 	Maintenance, MonitorMissing, MTUTooLarge, NameLoopback, NameMismatch, NameUnresolved, NoFailoverTarget, NoQuorum,
 	NoRoute, NodeInCluster, NodeNotAuthenticated, NodeRunsCorosync, NodeStandby, NodeStopped, NodeTooOld, NodeUnclean,
-	NodeUnfenceable, NodeUnknown, NodeUnreachable, NodeWarning, OptionIgnored, OrderCycle, PartlyReachable, ProgramMissing,
+	NodeUnfenceable, NodeUnknown, NodeUnreachable, NodeWarning, OptionIgnored, OrderCycle, PacketLoss, PartlyReachable, ProgramMissing,
 	QuorumAtRisk, QuorumDeviceDependent, QuorumIgnored, RecoveryLimited, RecoveryUnsafe, ReplicaUnpromotable, ResourceFailed,
 	ResourceNotPromoted, ResourceStopped, ResourceWaiting, RuleIneffective, RunningOutside, SecretMissing,
 	SELinuxDenial, ServiceDuplicated, TCPBlocked, TimeoutUnsafe, UDPBlocked, UnitEnabled, UnitUnusable, ValidationFailed, VersionDiffers,

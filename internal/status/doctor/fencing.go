@@ -1,10 +1,12 @@
 package doctor
 
 import (
+	"fmt"
 	"net/netip"
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
@@ -50,7 +52,7 @@ func checkFencing(in Cluster, c *model.Cluster) []Finding {
 			withFix("correct the device with 'pcs stonith update %s', then run: pcs stonith cleanup %s", d.Device, d.Device)
 		for _, n := range d.Nodes {
 			if n.Tested && n.Error != "" {
-				f = f.withEvidence("%s: %s", n.Node, n.Error)
+				f = f.withEvidence("%s: %s%s", n.Node, n.Error, testAge(n.TriedMS, in.Now))
 			}
 		}
 		found = append(found, f)
@@ -61,6 +63,14 @@ func checkFencing(in Cluster, c *model.Cluster) []Finding {
 			withRemedy(remedy.Run(remedy.SetProperty{Name: name, Value: "60s"}).Or(remedy.Advise("raise %s to 60s or more", name))))
 	}
 	return found
+}
+
+// testAge returns a remark about the age of a device test, unless the test is recent.
+func testAge(triedMS int64, now time.Time) string {
+	if age := now.Sub(time.UnixMilli(triedMS)); triedMS > 0 && age > time.Minute {
+		return fmt.Sprintf(" (last tested %v ago)", age.Round(time.Second))
+	}
+	return ""
 }
 
 // fencingProperty returns the name of a fencing property. The newer name takes precedence, so it is returned if the CIB

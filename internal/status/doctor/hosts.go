@@ -42,7 +42,7 @@ func CheckHosts(nodes []Node, now time.Time) []Finding {
 			continue
 		}
 		responding = append(responding, n)
-		found = slices.Concat(found, checkClock(n), checkSystem(n, now), checkResourceNeeds(n), daemonWarnings(n))
+		found = slices.Concat(found, checkClock(n), checkSystem(n, now), checkResourceNeeds(n), checkPacketLoss(n), daemonWarnings(n))
 	}
 	return slices.Concat(found, compareNodes(responding), compareFiles(responding, len(nodes)), checkAgentFiles(responding),
 		checkMembership(responding),

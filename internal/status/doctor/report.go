@@ -54,6 +54,7 @@ func NewReport(in Cluster, findings []Finding) Report {
 
 // Without returns r without the findings that are ignored. An entry without an object ignores its whole code.
 func (r Report) Without(ignored []Acceptance) Report {
+	r.Unfinished = r.Unfinished && !slices.Contains(ignored, Acceptance{Code: CheckIncomplete})
 	r.Findings = slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool {
 		return slices.Contains(ignored, Acceptance{Code: f.Code}) ||
 			!slices.ContainsFunc(f.objects(), func(object string) bool { return !slices.Contains(ignored, Acceptance{f.Code, object}) })

@@ -31,7 +31,11 @@ func Warnings(root paths.Root, state api.State, doc *cib.Document, view *status.
 			found = append(found, status.Warning{Text: w.Text() + ".\n" + w.Advice()})
 		}
 	}
-	return slices.Concat(found, status.PlainWarnings(view.RemoteWarnings(doc)...), incidentWarnings(state))
+	found = append(found, status.PlainWarnings(view.RemoteWarnings(doc)...)...)
+	for _, text := range state.Notices {
+		found = append(found, status.Warning{Code: status.WarnNotice, Text: text})
+	}
+	return append(found, incidentWarnings(state)...)
 }
 
 // incidentWarnings counts the incidents that await an acknowledgement. It omits their causes, because scripts search the status

@@ -3,16 +3,15 @@
 package warnings
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
-	"fmt"
 	"log/slog"
 	"slices"
 	"sync"
 	"time"
 
 	"gpcs/internal/base/paths"
-	"gpcs/internal/base/report"
 	"gpcs/internal/cluster"
 	"gpcs/internal/cluster/lostchanges"
 	"gpcs/internal/engine/controller"
@@ -21,14 +20,8 @@ import (
 // Kind is the type of the message that lists all current warnings of a node.
 const Kind = "troubles"
 
-const (
-	// recheckInterval is how often a node with warnings checks whether they still apply.
-	recheckInterval = 5 * time.Second
-	// briefRecheckInterval replaces recheckInterval while resources await their probes or are being drained.
-	briefRecheckInterval = 250 * time.Millisecond
-	// maxNamed is the maximum number of resources that a warning names.
-	maxNamed = 5
-)
+// recheckInterval is how often a node with warnings checks whether they still apply.
+const recheckInterval = 5 * time.Second
 
 // Cluster is the part of cluster.Cluster that the exchange uses.
 type Cluster interface {
@@ -52,11 +45,10 @@ type Options struct {
 	Devices func() []string
 	// Timeouts returns the warnings about SBD timeouts. They concern all nodes, so they are not sent to the peers.
 	Timeouts func() []string
-	// Unprobed returns the resources that were active when this node rejoined, and that have not been probed since. Call
-	// Refresh when the node rejoins.
-	Unprobed func() []string
-	// Draining returns the resources that are being drained on this node. Call Refresh when a drain begins.
-	Draining func() []string
+
+	// kind and interval replace Kind and recheckInterval; see NewNotices.
+	kind     string
+	interval time.Duration
 }
 
 // Exchange holds the warnings of this node and of the other members for one run of cluster services.
@@ -70,7 +62,6 @@ type Exchange struct {
 	messages  []string
 	health    []string
 	temporary []string
-	brief     []string // see briefRecheckInterval
 	byPeer    map[uint32][]string
 }
 
@@ -123,12 +114,12 @@ func (e *Exchange) Run(ctx context.Context) error {
 	defer stop()
 	var online []uint32
 	var membershipWarnings, sent []string
-	informed, interval := controller.Audience{}, recheckInterval
+	informed := controller.Audience{}
 	for {
 		var recheck <-chan time.Time
 		var recipients []uint32
 		if len(sent) > 0 { // poll, because nothing signals that the lost-changes warning was resolved
-			recheck = time.After(interval)
+			recheck = time.After(cmp.Or(e.opts.interval, recheckInterval))
 		}
 		select {
 		case <-ctx.Done():
@@ -140,17 +131,12 @@ func (e *Exchange) Run(ctx context.Context) error {
 				online, recipients = s.OnlinePeers(), informed.NewRecipients(e.opts.View(s))
 			}
 		}
-		brief := slices.Concat(aboutResources(unprobedText, e.opts.Unprobed()), aboutResources(drainingText, e.opts.Draining()))
-		if interval = recheckInterval; len(brief) > 0 {
-			interval = briefRecheckInterval
-		}
-		e.replace(&e.brief, brief)
 		current := e.collect(membershipWarnings)
 		if !slices.Equal(current, sent) {
 			sent, recipients = current, online
 		}
 		for _, id := range recipients {
-			if e.opts.Cluster.SendJSON(ctx, id, Kind, current) != nil {
+			if e.opts.Cluster.SendJSON(ctx, id, cmp.Or(e.opts.kind, Kind), current) != nil {
 				informed.Missed(id) // the peer is informed when it rejoins
 			}
 		}
@@ -159,27 +145,13 @@ func (e *Exchange) Run(ctx context.Context) error {
 
 // collect returns the warnings to send to the peers.
 func (e *Exchange) collect(membershipWarnings []string) []string {
+	if e.opts.kind == KindNotices {
+		return e.opts.Host()
+	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return slices.Concat(membershipWarnings, e.added, e.alerts, e.messages, e.health, e.temporary, e.brief, e.opts.Host(), e.opts.Devices(),
+	return slices.Concat(membershipWarnings, e.added, e.alerts, e.messages, e.health, e.temporary, e.opts.Host(), e.opts.Devices(),
 		LostChanges(e.opts.Root))
-}
-
-const (
-	unprobedText = "These resources were running when this node rejoined, but show as stopped until they are probed: %s. Do not start them manually"
-	drainingText = "These resources are draining, and stop or are demoted after their health-drain-time: %s. Lower that meta attribute to wait less"
-)
-
-// aboutResources returns a warning with the names of resources, or nil if there are none.
-func aboutResources(format string, ids []string) []string {
-	if len(ids) == 0 {
-		return nil
-	}
-	names := report.Quote(ids[:min(len(ids), maxNamed)])
-	if len(ids) > maxNamed {
-		names += fmt.Sprintf(" and %d more", len(ids)-maxNamed)
-	}
-	return []string{fmt.Sprintf(format, names)}
 }
 
 // LostChanges returns a warning if this node has saved configuration changes that were lost when its CIB was replaced
@@ -210,7 +182,7 @@ func (e *Exchange) List() []string {
 	members, timeouts := e.opts.Cluster.CachedState().Members, e.opts.Timeouts()
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	list := slices.Concat(e.added, e.alerts, e.messages, e.health, e.temporary, e.brief, e.opts.Devices(), timeouts)
+	list := slices.Concat(e.added, e.alerts, e.messages, e.health, e.temporary, e.opts.Devices(), timeouts)
 	for _, m := range members {
 		for _, text := range e.byPeer[m.ID] {
 			if m.Online && m.ID != e.opts.NodeID {

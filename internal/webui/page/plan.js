@@ -306,10 +306,12 @@ function watchForEvent(line) {
 
 /**
  * isFault reports whether an event is a failed operation other than a probe, or a fencing that nobody requested.
- * @param {Record<string, any>} event
+ * @param {StreamEvent} event
  */
 const isFault = ({ kind, ok, operation, interval, because }) =>
-  kind === "action" ? !ok && (operation !== "monitor" || interval > 0) : Boolean(because && because.kind !== "requested");
+  kind === "action"
+    ? !ok && (operation !== "monitor" || Boolean(interval))
+    : Boolean(because && because.kind !== "requested");
 
 /**
  * previewCommand opens the plan of a command. It resolves to true if the command was applied successfully, to "batched"

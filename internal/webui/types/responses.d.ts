@@ -51,6 +51,11 @@ interface StreamEvent {
   kind: string;
   id?: string;
   command?: string;
+  text?: string;
+  ok?: boolean;
+  operation?: string;
+  interval?: number;
+  because?: { kind: string };
 }
 
 /** Params holds the parameters of an API command. TestFiles_NameOnlyExistingCommands checks their names. */

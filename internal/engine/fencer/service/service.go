@@ -242,18 +242,16 @@ func (s *Service) Tests() (tests []fence.Test) {
 	return tests
 }
 
-// Retest tests a device on this node, and returns an error unless it works. Like a periodic test, it yields to a fencing, and does not
-// repeat a login that the device has refused.
-func (s *Service) Retest(ctx context.Context, id string) error {
-	const limitMS = 4000
+// Retest tests a device on this node, and returns an error unless it works. Like a periodic test, it yields to a fencing, and is skipped
+// after repeated failures. It does not end with its caller, because an agent that is killed may leave a session open.
+func (s *Service) Retest(id string) error {
+	const timeoutMS = 20_000 // unless the device has pcmk_monitor_timeout
 	var d fence.Device
 	var isTestable bool
 	if s.step(func(time.Time) []fencer.Effect { d, isTestable = s.core.TestableDevice(id); return nil }); !isTestable {
 		return fmt.Errorf("fence device %q cannot be tested on this node now", id)
 	}
-	ctx, cancel := context.WithTimeout(ctx, limitMS*time.Millisecond) // a test that is cut short records no result
-	defer cancel()
-	s.Devices.Test(ctx, d, fence.TestRequest{Device: id, TimeoutMS: 2 * limitMS, WindowMS: limitMS})
+	s.Devices.Test(s.ctx, d, fence.TestRequest{Device: id, TimeoutMS: timeoutMS, WindowMS: 2 * d.TimeoutMS(timeoutMS, "monitor")})
 	if slices.ContainsFunc(s.Tests(), func(t fence.Test) bool { return t.Device == id && t.Node == s.opt.Fencer.Name && t.Error == "" }) {
 		return nil
 	}

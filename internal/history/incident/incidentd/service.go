@@ -26,6 +26,8 @@ const (
 	reviewInterval = 2 * time.Second
 	// joinDelay is how long after a join the members may still be exchanging their incidents and deliveries.
 	joinDelay = 5 * time.Second
+	// reloadInterval is the time between two attempts to read the stored incidents. New incidents are reported meanwhile.
+	reloadInterval = time.Minute
 	// maxRecent is the number of recent records that a review sees at least.
 	maxRecent = 2000
 	// maxListed is the maximum number of unacknowledged incidents in a node's state.
@@ -90,9 +92,9 @@ func (s *Service) Observe(records []history.Record) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	isRelevant, oldest := false, time.Now().Add(-2*incident.MaxFaultAge).UnixMilli()
+	s.log.Add(records...)
 	for _, r := range records {
 		if r.Kind == history.Incident {
-			s.log.Add(r)
 			s.isListed, isRelevant = false, true
 			continue
 		}
@@ -161,12 +163,18 @@ func (s *Service) publish(records ...history.Record) {
 // Run loads the stored incidents, and then reviews the history whenever it changes, until ctx ends.
 func (s *Service) Run(ctx context.Context) error {
 	defer s.courier.wait()
-	s.load()
-	var timer <-chan time.Time
-	for {
+	var timer, reload <-chan time.Time
+	load := func() {
+		if reload = nil; !s.load() {
+			reload = time.After(reloadInterval)
+		}
+	}
+	for load(); ; {
 		select {
 		case <-ctx.Done():
 			return nil
+		case <-reload:
+			load()
 		case <-timer:
 		case <-s.changed:
 		}
@@ -181,14 +189,16 @@ func (s *Service) Run(ctx context.Context) error {
 	}
 }
 
-func (s *Service) load() {
+// load reads the stored incidents and the recent records, and reports whether that has worked.
+func (s *Service) load() bool {
 	incidents, err := s.opts.History.Stored(time.Unix(0, 0), history.Incident)
 	if err != nil {
 		s.opts.Log.Warn("failed to read the earlier incidents", "err", err)
-		return
+		return false
 	}
 	recent, _ := s.opts.History.Stored(time.Now().Add(-incident.MaxFaultAge)) // an error has just been ruled out, and only loses detail
 	s.Observe(append(incidents, recent[max(0, len(recent)-maxRecent):]...))
+	return true
 }
 
 // step reviews the incidents and sends their messages, if this node is the DC. It reports whether it must be called again
@@ -196,9 +206,9 @@ func (s *Service) load() {
 func (s *Service) step(ctx context.Context) (again bool) {
 	s.mu.Lock()
 	isDue, sinceJoin := s.hasFault || s.log.HasOpen(), time.Since(s.joinedAt)
-	unsent, next := s.log.Unsent(time.Now())
+	unsent, hasLater := s.log.Unsent(time.Now())
 	s.mu.Unlock()
-	again = isDue || len(unsent) > 0 || !next.IsZero()
+	again = isDue || len(unsent) > 0 || hasLater
 	state, doc := s.opts.Cluster.CachedState(), s.opts.Cluster.Document()
 	if !state.IsDC() || doc == nil {
 		s.courier.reset()
@@ -212,9 +222,9 @@ func (s *Service) step(ctx context.Context) (again bool) {
 		s.review(doc)
 	}
 	s.mu.Lock()
-	unsent, _ = s.log.Unsent(time.Now())
+	unsent, hasLater = s.log.Unsent(time.Now())
 	s.mu.Unlock()
-	return s.courier.send(ctx, doc, unsent) || isDue || !next.IsZero()
+	return s.courier.send(ctx, doc, unsent) || isDue || hasLater
 }
 
 func (s *Service) review(doc *cib.Document) {
