@@ -23,6 +23,8 @@ type Incident struct {
 	// OutageMS is the longest outage of a resource that has ended. OutageAtMost is true if that is an upper bound.
 	OutageMS     int64 `json:"outage_ms,omitempty"`
 	OutageAtMost bool  `json:"outage_at_most,omitempty"`
+	// WasHeard is true if the heartbeats of a lost node still arrived, so that its network must have failed.
+	WasHeard bool `json:"was_heard,omitempty"`
 	// IsDrill is true if the incident began during a drill. It then needs no acknowledgement.
 	IsDrill bool `json:"drill,omitempty"`
 	// AcknowledgedBy is the user who has acknowledged the incident, or "".

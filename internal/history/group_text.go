@@ -107,6 +107,15 @@ func (s *EventGroup) wasFenced(node string) bool {
 	})
 }
 
+// awaitsFencing reports whether the group has a decision to fence the node, but no success.
+func (s *EventGroup) awaitsFencing(node string) bool {
+	return !s.wasFenced(node) && s.Has(func(r *Record) bool {
+		return r.Kind == Transition && slices.ContainsFunc(r.Moves, func(m Move) bool {
+			return m.Change == "fence" && m.Resource == node && m.Because.Is(cause.NodeLost)
+		})
+	})
+}
+
 // userPrefix returns a prefix that names the user who ran the command and the node, such as "root on node1: ".
 func (e *Edit) userPrefix() string {
 	switch {

@@ -70,6 +70,7 @@ func (s *EventGroup) Describe(i *api.Incident, fault *Record, now time.Time) {
 	if fault.Kind == Action {
 		i.Output = fault.Output
 	}
+	i.WasHeard = fault.Kind == View && len(fault.Heard) > 0
 	if h := s.Headline(now); h.DowntimeMS > i.OutageMS {
 		i.OutageMS, i.OutageAtMost = h.DowntimeMS, h.AtMost
 	}
@@ -91,10 +92,20 @@ func (h *History) changeBefore(fault *Record) *Record {
 	}
 	for i := range slices.Backward(h.Records) {
 		if r := &h.Records[i]; r.At <= fault.At && fault.At-r.At <= precedingChangeMS && r.Undoable() && r.Touches(baseID(fault.Resource)) {
+			if r.creates(baseID(fault.Resource)) { // it has worked since, and an undo would delete it
+				return nil
+			}
 			return r
 		}
 	}
 	return nil
+}
+
+// creates reports whether the change adds the given primitive.
+func (e *Edit) creates(id string) bool {
+	return slices.ContainsFunc(e.Parts, func(p Part) bool {
+		return p.Old == "" && slices.ContainsFunc(primitiveID().FindAllStringSubmatch(p.New, -1), func(m []string) bool { return m[1] == id })
+	})
 }
 
 // HasFenced reports whether the group has a successful fencing of a lost node.

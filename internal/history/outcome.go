@@ -209,6 +209,9 @@ func (s *EventGroup) outcomeText(f *resourceOutcome, now time.Time) string {
 	case len(f.started) > 0:
 		return "started on " + joinNames(f.started)
 	case f.outage != nil && f.outage.To == 0 && len(f.failures)+len(f.stopped) == 0:
+		if s.awaitsFencing(f.outage.Node) {
+			return "is not recovered, and may still run on " + f.outage.Node
+		}
 		if f.outage.cloned {
 			return "lost its instance on " + f.outage.Node
 		}

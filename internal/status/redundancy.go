@@ -10,7 +10,7 @@ import (
 	"gpcs/internal/cib/option"
 )
 
-// A failing check or a broken replica is no failed operation, so the rest of the status looks healthy.
+// A failing check or a broken replica is not a failed operation, so the rest of the status looks healthy.
 
 // Weakness is a running check or replica that cannot take part in a failover on some nodes.
 type Weakness struct {

@@ -226,6 +226,39 @@ func TestWhy_UnmanagedFailureDoesNotBlameItsNode(t *testing.T) {
 	})
 }
 
+func TestIncident_SuggestsUndoOfRecentChangeButNotOfCreation(t *testing.T) {
+	runIncident(t, func(s *session, _ *pager) {
+		command("resource create fresh ocf:sim:service op monitor interval=2s --wait")(s)
+		crashService("fresh", false)(s)
+		time.Sleep(time.Minute)
+		s.expectOutput("why", "fresh failed")
+		s.expectOmits("why", "pcs undo")
+		command("resource update fresh mode=m1 --wait")(s)
+		crashService("fresh", false)(s)
+		time.Sleep(time.Minute)
+		s.expectOutput("why", "pcs resource update fresh", "pcs undo c")
+	})
+}
+
+func TestIncident_FailureAfterAcknowledgementIsNew(t *testing.T) {
+	runIncident(t, func(s *session, _ *pager) {
+		for range 2 {
+			crashService("solo", false)(s)
+			time.Sleep(3 * monitorInterval)
+			s.expectOutput("incident acknowledge --all", "Acknowledged: i")
+		}
+	})
+}
+
+func TestIncident_UnfencedNodeMayStillRunResources(t *testing.T) {
+	runIncident(t, func(s *session, _ *pager) {
+		command("stonith update fence pcmk_host_list=node1")(s)
+		s.powerOff(s.nodes[2])
+		time.Sleep(time.Minute)
+		s.expectOutput("incident", "solo is not recovered, and may still run on node3", "pcs doctor")
+	})
+}
+
 func TestIncident_FailedDeliveryIsShownAndRetried(t *testing.T) {
 	runIncident(t, func(s *session, p *pager) {
 		s.expectOutput("alert test ops", "Recipient 'pager' has accepted")

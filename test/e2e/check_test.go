@@ -108,8 +108,8 @@ func TestCheck_VirtualIPFollowsOnlyRealFailures(t *testing.T) {
 	if strings.Contains(out, "hunter2") || strings.Contains(out, "Failed Resource Actions") {
 		t.Errorf("the status, history or log shows the password or a failed action:\n%s", out)
 	}
-	if out := runOn(t, c.Cluster, "node1", "pcs", "doctor").Stdout; strings.Contains(out, "web") {
-		t.Errorf("pcs doctor has a finding about the check:\n%s", out)
+	if out := runOn(t, c.Cluster, "node1", "pcs", "doctor").Stdout; strings.Count(out, "web") != 2 || !strings.Contains(out, "Check 'web' fails on node3") {
+		t.Errorf("pcs doctor = %s, want only the finding that the check fails on node3", out)
 	}
 
 	pcs("resource delete web")

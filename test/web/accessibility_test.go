@@ -113,9 +113,9 @@ func (s session) controlNames(screen string) []string {
 		if (control || slices.Contains(others, element.Role)) && strings.TrimSpace(element.Name) == "" {
 			s.Errorf("%s has a %s without a name", screen, element.Role)
 		}
-		// Skip the Copy buttons and the browser's own buttons, which vary between runs, and the button that appears when
-		// the history has grown.
-		if control && !regexp.MustCompile(`^Copy |picker|^Show (older|all) `).MatchString(element.Name) {
+		// Skip the Copy buttons and the browser's own buttons, which vary between runs, and the buttons that depend on
+		// the history.
+		if control && !regexp.MustCompile(`^Copy |picker|^Show (older|all) |^Acknowledge$`).MatchString(element.Name) {
 			names = append(names, regexp.MustCompile(`node\d(DC)?`).ReplaceAllString(element.String(), "nodeN"))
 		}
 	}

@@ -29,6 +29,7 @@ type Cluster interface {
 
 // Journal is the part of runner.Runner that a Writer uses.
 type Journal interface {
+	UnusualOutput(ophistory.Result) string
 	LogFileText(ophistory.Result) string
 	JournalText(context.Context, ophistory.Result) (string, error)
 }
@@ -88,7 +89,7 @@ func (w *Writer) Run(ctx context.Context) error {
 // collect stores the agent's output at once, because the node may be about to be fenced. It then adds the new lines of the service's
 // log files, and the journal entries, which take longest to read.
 func (w *Writer) collect(ctx context.Context, r ophistory.Result) {
-	printed := r.Stdout + "\n" + r.Stderr
+	printed := w.opts.Journal.UnusualOutput(r)
 	w.store(ctx, r, printed)
 	if r.Op.Node != "" {
 		return // the logs are on the remote node

@@ -95,6 +95,7 @@ type Runner struct {
 	up             sync.Map // IDs of the resources that were started and have not failed or stopped since
 	failedRuns     sync.Map // maps an operation key to its failedRun, until JournalText reads it
 	logWatches     sync.Map // maps a logKey to its *logWatch
+	usualOutput    sync.Map // maps a usualKey to its text
 }
 
 // New returns a Runner. It creates the directories that agents expect and checks whether cgroups are usable. If they
@@ -168,7 +169,9 @@ func (r *Runner) Run(ctx context.Context, req Request) ophistory.Outcome {
 	r.markLogFiles(req)
 	out := r.runAction(ctx, req, attrs, secretErr)
 	r.rememberFailure(req, attrs, began, out)
-	return r.maskSecrets(req, attrs, out)
+	out = r.maskSecrets(req, attrs, out)
+	r.rememberUsualOutput(req, out)
+	return out
 }
 
 // runAction implements Run, except that it does not mask secrets. attrs and secretErr are the results of withSecrets.

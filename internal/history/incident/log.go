@@ -17,7 +17,7 @@ import (
 // Log holds what the records of kind history.Incident say. The zero value is ready to use.
 type Log struct {
 	states       map[string]history.Record // by incident ID
-	acknowledged map[string]string         // the user, by incident ID
+	acknowledged map[string]history.Record // by incident ID
 	delivered    map[string]history.Record // by Message.ID
 }
 
@@ -27,7 +27,7 @@ const maxIncidents = 1000
 // Add applies records. It ignores those of other kinds.
 func (l *Log) Add(records ...history.Record) {
 	if l.states == nil {
-		l.states, l.acknowledged, l.delivered = map[string]history.Record{}, map[string]string{}, map[string]history.Record{}
+		l.states, l.acknowledged, l.delivered = map[string]history.Record{}, map[string]history.Record{}, map[string]history.Record{}
 	}
 	for _, r := range records {
 		switch e := r.Incident; {
@@ -38,7 +38,7 @@ func (l *Log) Add(records ...history.Record) {
 			}
 			l.states[e.ID] = r
 		case e.AcknowledgedBy != "":
-			l.acknowledged[e.ID] = e.AcknowledgedBy
+			l.acknowledged[e.ID] = r
 		case e.Delivered != "":
 			l.delivered[r.ID] = r
 		}
@@ -92,7 +92,9 @@ func (l *Log) isDuplicate(r history.Record) bool {
 // incident returns the state in a record, with its acknowledgement.
 func (l *Log) incident(r history.Record) api.Incident {
 	i := *r.Incident.State
-	i.AcknowledgedBy = l.acknowledged[r.ID]
+	if ack, found := l.acknowledged[r.ID]; found {
+		i.AcknowledgedBy = ack.Incident.AcknowledgedBy
+	}
 	return i
 }
 

@@ -71,7 +71,7 @@ func (v *Reviewer) Review(l *Log, o Observation) (records []history.Record) {
 			continue
 		}
 		fault := fault{&h.Records[i], groupOf[h.Records[i].ID], h.SplitOf(&h.Records[i])}
-		at := slices.IndexFunc(incidents, func(r history.Record) bool { return covers(r, fault, faults[r.ID]) })
+		at := slices.IndexFunc(incidents, func(r history.Record) bool { return l.covers(r, fault, faults[r.ID]) })
 		if at < 0 && o.Now.Sub(time.UnixMilli(fault.At)) <= MaxFaultAge {
 			at, incidents = len(incidents), append(incidents, open(fault, o))
 		}
@@ -103,7 +103,7 @@ func (f fault) isFromOtherSide(e *history.IncidentEntry, lost []string) bool {
 }
 
 // covers reports whether a fault belongs to an incident. earlier holds the incident's other recent faults.
-func covers(r history.Record, f fault, earlier []fault) bool {
+func (l *Log) covers(r history.Record, f fault, earlier []fault) bool {
 	e, i := r.Incident, r.Incident.State
 	if f.ID == i.Event {
 		return true
@@ -112,6 +112,9 @@ func covers(r history.Record, f fault, earlier []fault) bool {
 		return false
 	}
 	resources, nodes := subjects(e, earlier)
+	if ack, found := l.acknowledged[r.ID]; found && f.At > ack.At { // nobody would see the fault, so only a repeated fencing stays
+		return f.group.Root.ID == e.Root && f.Kind == history.Fencing
+	}
 	isStillFailing := func(name string) bool {
 		recoveredMS, hasRecovered := e.RecoveredMS[name]
 		return (slices.Contains(resources, name) || slices.Contains(nodes, name)) && (!hasRecovered || f.At <= recoveredMS)

@@ -60,11 +60,16 @@ func NextSteps(i api.Incident) (steps []string) {
 		steps = append(steps, "see the state of "+id+", and how to recover it: pcs why "+id)
 	}
 	for _, name := range i.Nodes[:min(len(i.Nodes), maxSubjects)] {
-		if len(i.Resources) == 0 {
+		if i.WasHeard {
+			steps = append(steps, name+" could send but not receive; check its firewall for the cluster's ports, by default 5405")
+		} else if len(i.Resources) == 0 {
 			steps = append(steps, "find out whether "+name+" lost its power, crashed or lost its network; its log is in: pcs cluster report")
 		} else if i.EndedMS == 0 {
 			steps = append(steps, "see the state of "+name+": pcs why "+name)
 		}
+	}
+	if len(i.Resources) > 0 || i.EndedMS == 0 {
+		steps = append(steps, "test the services' configurations, the fence devices and the network: pcs doctor")
 	}
 	if i.Undo != "" {
 		steps = append(steps, "if the change was a mistake, revert it: pcs undo "+i.Undo)

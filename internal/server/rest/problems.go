@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/base/printable"
+
 	"gpcs/internal/api"
 	"gpcs/internal/history/incident"
 	"gpcs/internal/status"
@@ -50,8 +52,8 @@ func problems(found []explain.Problem, warnings []status.Warning, state api.Stat
 func incidentProblems(state api.State) (list []api.Problem) {
 	for _, i := range slices.Backward(state.Incidents) {
 		if i.NeedsAttention() {
-			summary := "Incident: " + incident.Title(i)
-			list = append(list, api.Problem{Text: summary, Summary: summary, Severity: string(explain.Warning), Fault: i.ID, Incident: i.ID,
+			summary, _, _ := strings.Cut(i.Cause, ": ") // without the agent's result
+			list = append(list, api.Problem{Text: incident.Title(i), Summary: "Incident: " + printable.Line(summary), Severity: string(explain.Warning), Fault: i.ID, Incident: i.ID,
 				Fix:    []string{"pcs incident acknowledge " + i.ID},
 				Action: &api.Action{Label: "Acknowledge", Command: "incident.acknowledge", Params: map[string]any{"incident_id_list": []string{i.ID}}}})
 		}

@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/base/lazyregexp"
 	"gpcs/internal/cib/agentoutput"
+	"gpcs/internal/cib/ophistory"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
@@ -57,6 +58,10 @@ func (e *explainer) retryFailure(r *model.Resource, f *model.FailedOp) remedy.Re
 			edit.Pair{Name: "timeout", Value: timeout})
 	default:
 		return retry
+	}
+	if h.Task == ophistory.Start { // many agents repeat their test until the timeout, whatever the reason for its failure
+		return remedy.After("check whether the service has exited or rejects the agent's test, in its log and with 'pcs doctor'; "+
+			"only if it needs more time, run", longer, cleanup(r)).Or(retry)
 	}
 	return remedy.After("find out why it is slow; if it needs more time, run", longer, cleanup(r)).Or(retry)
 }

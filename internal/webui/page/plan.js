@@ -277,7 +277,7 @@ class PlanDialog {
     });
     if (result.ok)
       eventWatch.fault.then((text) => {
-        this.message.textContent = `The command succeeded, but afterwards: ${text}`;
+        this.message.textContent = `Done. But afterwards, ${text}`;
         this.message.className = "status-message bad";
       });
     this.dialog.addEventListener("close", eventWatch.stop);

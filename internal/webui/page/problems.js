@@ -51,12 +51,14 @@ export function faultsOf(problems = []) {
  */
 export function problemList(problems) {
   if (!problems?.length) return null;
-  const items = faultsOf(problems).map(faultAlarm),
+  const items = faultsOf(problems.filter((p) => !p.incident)).map(faultAlarm),
+    incidents = faultsOf(problems.filter((p) => p.incident)).map(faultAlarm),
     visible = items.length <= maxVisibleAlarms ? items.length : maxVisibleAlarms - 1,
-    card = alarmList(items.slice(0, visible));
-  if (visible < items.length) {
-    const rest = h("ul", { class: "alarms" }, items.slice(visible));
-    card.append(h("details", { class: "more-alarms" }, h("summary", {}, `${items.length - visible} more`), rest));
+    card = alarmList([items.slice(0, visible), incidents.slice(0, 1)]), // past incidents never displace a problem
+    hidden = [...items.slice(visible), ...incidents.slice(1)];
+  if (hidden.length) {
+    const rest = h("ul", { class: "alarms" }, hidden);
+    card.append(h("details", { class: "more-alarms" }, h("summary", {}, `${hidden.length} more`), rest));
   }
   return card;
 }
