@@ -10,7 +10,7 @@ func TestPacketCounts(t *testing.T) {
 			got.add(highest, seq)
 		}
 	}
-	if want := (PacketCounts{Received: 4, Lost: 2}); got != want {
+	if want := (PacketCounts{Received: 4, Lost: 2, recentSent: 5, recentLost: 2}); got != want {
 		t.Errorf("counts = %+v, want %+v", got, want)
 	}
 }
