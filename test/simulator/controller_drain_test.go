@@ -6,8 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"gpcs/internal/cib"
-
 	"gpcs/internal/engine/attr"
 )
 
@@ -68,8 +66,10 @@ func TestDrain_ShorterTimeAppliesAtOnce(t *testing.T) {
 	c := startDrainCluster(t)
 	c.submit(constraint(prefers("g", "n1", 200)))
 	c.awaitDrain("n2 drains [web]")
-	c.submit(cib.Op{Kind: cib.Modify, Path: "//nvpair[@name='health-drain-time']", XML: `<nvpair value="1s"/>`})
-	if c.wait(drainTime / 2); !strings.Contains(c.log(), "ip_start") {
+	c.submit(modification("<resources>" + group("g", resource("web", "health-drain-time", "5s")) + "</resources>"))
+	c.wait(3 * time.Second)
+	c.wantNone("ip_stop")
+	if c.wait(3 * time.Second); !strings.Contains(c.log(), "ip_start") {
 		t.Error("ip has not moved after the new drain time, want the whole move")
 	}
 }
