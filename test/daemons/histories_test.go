@@ -13,6 +13,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"gpcs/test/tier"
 )
 
 var (
@@ -82,6 +84,11 @@ var stallLimit = flag.Duration("stall", 5*time.Minute, "real time after which a 
 
 // simulate boots a cluster, passes it to script, and reports the violations.
 func simulate(t *testing.T, tr *trace, l layout, seed uint64, script func(*cluster)) {
+	if l.isSlow {
+		tier.Slow(t)
+	} else {
+		tier.Fast(t)
+	}
 	certificate()
 	dir, err := os.MkdirTemp("/dev/shm", "gpcs") // the daemons sync many files
 	if err != nil {

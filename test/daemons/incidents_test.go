@@ -82,7 +82,7 @@ func (s *session) expectOmits(line, part string) {
 
 // runIncident runs script on a settled cluster of three nodes, whose DC is node1. solo runs on node3, and the session is on node2.
 func runIncident(t *testing.T, script func(*session, *pager)) {
-	simulate(t, newTrace(t), layout{members: 3, stickySolo: true}, 1, func(c *cluster) {
+	simulate(t, newTrace(t), layout{members: 3, stickySolo: true, isSlow: true}, 1, func(c *cluster) {
 		s := &session{cluster: c, on: c.nodes[1]}
 		c.settle()
 		script(s, c.startPager(s))

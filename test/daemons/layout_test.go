@@ -15,6 +15,7 @@ import (
 //	solo  an independent resource, which prefers the guest node and then the remote node
 //	vm    the machine of the guest node, if there is one
 type layout struct {
+	isSlow          bool // the test belongs to the slow tier
 	members         int
 	remote, guest   bool
 	fabric          bool // the fence device cuts off the storage instead of the power

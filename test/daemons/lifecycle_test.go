@@ -50,7 +50,7 @@ func TestClusterStop_EndsRetriesWithEitherComponent(t *testing.T) {
 // The outage begins when the DC has withdrawn the node's shutdown request. The longer one outlasts the wait of the command.
 func TestClusterStart_CancelsStopDuringOutage(t *testing.T) {
 	for outage, token := range map[time.Duration]time.Duration{15 * time.Second: 10 * time.Second, 70 * time.Second: 50 * time.Second} {
-		simulate(t, newTrace(t), layout{members: 3, token: token}, 1, func(c *cluster) {
+		simulate(t, newTrace(t), layout{members: 3, token: token, isSlow: true}, 1, func(c *cluster) {
 			c.settle()
 			stopServices("node2", "--pacemaker")(&session{cluster: c})
 			c.settle()

@@ -72,6 +72,7 @@ func TestRestart(t *testing.T) {
 				for i := range c.steps {
 					c.steps[i].restart.kill = kill
 				}
+				c.layout.isSlow = kill
 				checkRestarts(t, c.layout, 1, c.steps...)
 			})
 		}
