@@ -99,8 +99,12 @@ type UnlistedNode struct {
 	Listed string `json:"listed"` // the first names in the device's list
 }
 
-// ReadinessMS is the maximum time that a node spends on the tests of its resources.
-const ReadinessMS = 50_000
+// The time that a node may spend on the tests of its resources, in seconds. The query parameter timeout of
+// PathDoctorReadiness selects a value between these.
+const (
+	DefaultReadinessS = 8 // clients of 0.3.0 send no timeout, and give up after 10 s
+	MaxReadinessS     = 50
+)
 
 // ResourceProblem is a reason why a node could not start a resource, or could not start it safely.
 type ResourceProblem struct {

@@ -13,7 +13,7 @@ import (
 )
 
 // readinessTimeout is how long a checkup waits for the nodes' resource agents, in addition to doctorTimeout.
-const readinessTimeout = api.ReadinessMS*time.Millisecond + 2*time.Second
+const readinessTimeout = (api.MaxReadinessS + 2) * time.Second
 
 // checkReadiness makes each node that runs cluster services test its resources. It stores the results in nodes, and
 // returns the findings.

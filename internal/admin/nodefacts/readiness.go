@@ -31,13 +31,13 @@ type Cluster interface {
 const busyReason = "the resources were not tested, because the cluster is running actions"
 
 // Readiness tests the resources that may run on this node. On the DC, it also compares all resources with the metadata
-// of their agents, and the nodes with the targets that the fence devices list.
-func (n Node) Readiness(ctx context.Context, cluster Cluster) api.Readiness {
+// of their agents, and the nodes with the targets that the fence devices list. It returns within timeout.
+func (n Node) Readiness(ctx context.Context, cluster Cluster, timeout time.Duration) api.Readiness {
 	limited, cancel := context.WithTimeout(ctx, baseTestTime)
 	defer cancel()
 	clusterWide := make(chan api.Readiness, 1)
 	go func(n Node) { clusterWide <- n.testCluster(limited) }(n.withOwnCIB())
-	local := n.testResources(ctx, cluster)
+	local := n.testResources(ctx, cluster, timeout)
 	return combine(local, <-clusterWide)
 }
 
@@ -46,7 +46,7 @@ func (n Node) Readiness(ctx context.Context, cluster Cluster) api.Readiness {
 //
 // An agent is started only while the cluster is idle. The cluster never waits for these tests, so it may start a
 // resource in the meantime. Results are therefore discarded if the state of their resource has changed.
-func (n Node) testResources(ctx context.Context, cluster Cluster) api.Readiness {
+func (n Node) testResources(ctx context.Context, cluster Cluster, timeout time.Duration) api.Readiness {
 	if len(n.testsIn(n.CIB)) == 0 {
 		return api.Readiness{}
 	}
@@ -54,7 +54,7 @@ func (n Node) testResources(ctx context.Context, cluster Cluster) api.Readiness 
 	if err != nil {
 		return api.Readiness{Skipped: []string{busyReason}}
 	}
-	limited, cancel := context.WithTimeout(ctx, min(baseTestTime+time.Duration(len(tests))*timePerTest, api.ReadinessMS*time.Millisecond-2*idleTimeout))
+	limited, cancel := context.WithTimeout(ctx, min(baseTestTime+time.Duration(len(tests))*timePerTest, timeout-2*idleTimeout))
 	defer cancel()
 	result := combine(n.testUnits(limited, tests), n.testAgents(limited, cluster, tests))
 	if len(result.Problems) == 0 {

@@ -8,8 +8,10 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"gpcs/internal/agent/catalog"
+	"gpcs/internal/api"
 	"gpcs/internal/cib"
 )
 
@@ -58,7 +60,7 @@ func readiness(t *testing.T, files map[string]string, cluster *fakeCluster) stri
 	t.Helper()
 	n := newTestNode(t, files)
 	n.CIB = cluster.docs[0]
-	result := n.Readiness(t.Context(), cluster)
+	result := n.Readiness(t.Context(), cluster, api.MaxReadinessS*time.Second)
 	lines := result.Skipped
 	for _, p := range result.Problems {
 		lines = append(lines, fmt.Sprintf("%s uncertain=%t %s", p.Kind, p.Uncertain, p.Detail))
@@ -99,6 +101,16 @@ func TestReadiness_Agents(t *testing.T) {
 				t.Errorf("result = %q, want %q", got, test.want)
 			}
 		})
+	}
+}
+
+func TestReadiness_ReportsResourcesLeftAtTimeout(t *testing.T) {
+	cluster := &fakeCluster{docs: []*cib.Document{parseCIB(t, app, false)}}
+	n := newTestNode(t, agent("sleep 1; exit 7", "exit 0"))
+	n.CIB = cluster.docs[0]
+	got := n.Readiness(t.Context(), cluster, 2*idleTimeout+100*time.Millisecond).Skipped
+	if len(got) != 1 || !strings.HasSuffix(got[0], "untested resources: 1") {
+		t.Errorf("skipped = %q, want one untested resource", got)
 	}
 }
 

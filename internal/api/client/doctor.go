@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"net/http"
+	"strconv"
 
 	"gpcs/internal/api"
 )
@@ -33,6 +34,6 @@ func (t *Target) Repair(ctx context.Context, r api.Repair) error {
 // Readiness makes the node test the resources that may run on it, and returns the results.
 func (t *Target) Readiness(ctx context.Context) (api.Readiness, error) {
 	var result api.Readiness
-	err := t.call(ctx, http.MethodPost, api.PathDoctorReadiness, 0, struct{}{}, &result)
+	err := t.call(ctx, http.MethodPost, api.PathDoctorReadiness+"?timeout="+strconv.Itoa(api.MaxReadinessS), 0, struct{}{}, &result)
 	return result, err
 }

@@ -1,8 +1,11 @@
 package rest
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"net/http"
+	"strconv"
 	"time"
 
 	"gpcs/internal/admin/nodefacts"
@@ -82,13 +85,27 @@ func (s *Server) probeNetwork(r *http.Request, user auth.User, request api.Probe
 	return result, err
 }
 
+// readinessTimeout parses the query parameter timeout.
+func readinessTimeout(text string) (time.Duration, error) {
+	seconds, err := strconv.Atoi(cmp.Or(text, strconv.Itoa(api.DefaultReadinessS)))
+	if err != nil || seconds < api.DefaultReadinessS || seconds > api.MaxReadinessS {
+		return 0, &api.Error{Code: api.CodeInvalid,
+			Message: fmt.Sprintf("timeout must be a number of seconds from %d to %d", api.DefaultReadinessS, api.MaxReadinessS)}
+	}
+	return time.Duration(seconds) * time.Second, nil
+}
+
 func (s *Server) testResources(w http.ResponseWriter, r *http.Request, user auth.User) error {
+	timeout, err := readinessTimeout(r.URL.Query().Get("timeout"))
+	if err != nil {
+		return err
+	}
 	node, err := s.localNode(r.Context(), user, true)
 	if err != nil {
 		return err
 	}
 	var result api.Readiness
-	if err := readinessSlots.run(r.Context(), func() error { result = node.Readiness(r.Context(), s.Cluster); return nil }); err != nil {
+	if err := readinessSlots.run(r.Context(), func() error { result = node.Readiness(r.Context(), s.Cluster, timeout); return nil }); err != nil {
 		return err
 	}
 	if len(result.Problems) > 0 && node.CIB != nil { // an agent can print the secrets of another resource
