@@ -9,7 +9,7 @@ type Incident struct {
 	// Cause describes the first fault. Event is the ID of its record in the history.
 	Cause string `json:"cause"`
 	Event string `json:"event"`
-	// Resources and Nodes list what has failed. They omit the resources that only had to move.
+	// Resources and Nodes list the failed resources and nodes. Resources that only had to move are omitted.
 	Resources []string `json:"resources,omitempty"`
 	Nodes     []string `json:"nodes,omitempty"`
 	// Failures is the number of failed operations.

@@ -86,7 +86,7 @@ type Problem struct {
 	Severity string   `json:"severity,omitempty"` // critical, warning or info
 	// Fault is an opaque ID of the root cause. Problems with the same root cause have the same value.
 	Fault string `json:"fault,omitempty"`
-	// Incident is the ID of the incident in State.Incidents, if the problem is that nobody has acknowledged it.
+	// Incident is the ID in State.Incidents, if this problem is an unacknowledged incident.
 	Incident string `json:"incident,omitempty"`
 	// Action is the fix as a request, if the fix is one command.
 	Action *Action `json:"action,omitempty"`

@@ -24,7 +24,7 @@ type clusterExplanation struct {
 	Incident *api.Incident `json:"incident,omitempty"` // the last one
 }
 
-// whyCluster prints what is wrong now, and the last incident.
+// whyCluster prints the current problems and the last incident.
 func whyCluster(ctx context.Context, c *console.Call, doc *cib.Document) error {
 	format, err := c.OutputFormat()
 	if err != nil {

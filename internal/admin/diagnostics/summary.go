@@ -22,7 +22,7 @@ const maxSummaryGroups = 200
 // Summary describes a report.
 type Summary struct {
 	Cluster  string
-	From, To time.Time // their time zone is that of the summary
+	From, To time.Time // the summary uses their time zone
 	// Nodes lists the nodes from which the report was requested.
 	Nodes []string
 	// Findings is the output of "pcs doctor".

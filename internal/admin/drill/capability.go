@@ -30,7 +30,7 @@ func capabilityOf(c *model.Cluster) drilljob.Capability {
 	return found
 }
 
-// awaitedCapability returns "" if the cluster is as capable as before the fault. Otherwise it describes what is missing.
+// awaitedCapability describes a replica or check that has not recovered since the fault, or returns "".
 func (r *run) awaitedCapability() string {
 	before, now := r.job.Before, capabilityOf(r.Model)
 	for _, id := range slices.Sorted(maps.Keys(before.Promotable)) {

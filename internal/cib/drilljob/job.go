@@ -42,7 +42,7 @@ type Job struct {
 	Settled bool `json:"settled,omitempty"`
 	// Rescued is true once the drill has made its only attempt to bring back a service after a surprise.
 	Rescued bool `json:"rescued,omitempty"`
-	// Before is what the cluster could do when the current step began.
+	// Before counts the promotable instances and passing checks at the start of the current step.
 	Before Capability `json:"before,omitzero"`
 }
 

@@ -24,7 +24,7 @@ type Log struct {
 // maxIncidents is the maximum number of incidents that a Log remembers. It forgets the oldest ones that have ended.
 const maxIncidents = 1000
 
-// Add applies records. It ignores those of other kinds.
+// Add applies records. It ignores records that are not about incidents.
 func (l *Log) Add(records ...history.Record) {
 	if l.states == nil {
 		l.states, l.acknowledged, l.delivered = map[string]history.Record{}, map[string]history.Record{}, map[string]history.Record{}

@@ -26,7 +26,7 @@ const (
 	maxActions = 20
 )
 
-// Observation is what the DC knows at one moment.
+// Observation is the DC's view of the cluster at one moment.
 type Observation struct {
 	Now  time.Time
 	Node string // the DC
