@@ -54,7 +54,7 @@ func (r *Runner) rememberFailure(req Request, attrs []value.Attr, began time.Tim
 }
 
 // LogFileText returns the new lines in the log files of a failed local operation, with the resource's secrets masked. Call it before
-// JournalText. It may block for a second.
+// JournalText. It may block for seconds.
 func (r *Runner) LogFileText(res ophistory.Result) string {
 	stored, found := r.failedRuns.Load(res.Op.Key())
 	if !found || stored.(failedRun).ended.Unix() < res.RunAt {

@@ -3,24 +3,27 @@ package runner
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"gpcs/internal/base/launch"
 	"gpcs/internal/base/lazyregexp"
-
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/value"
 )
 
 // A service often explains a failure only in its own log file, which a parameter of its resource names. The runner notes
-// the size of each such file when an action begins, so that it can read the new lines after a failure. A log file may be on
-// a hung disk, so no action waits for this.
+// the size of each such file when an action begins, so that it can read the new lines after a failure.
+//
+// Only child processes access these files. The stop of a file system kills the processes that have a file open on it. And a call
+// that hangs on a lost file server keeps the mount busy until its process is killed, so the stop would fail and fence the node.
 
 const (
 	// maxLogFiles is the maximum number of log files of one resource.
@@ -28,8 +31,10 @@ const (
 	// maxLogLines and maxLogBytes limit what is read from the end of one file.
 	maxLogLines = 6
 	maxLogBytes = 16 << 10
-	// logReadTimeout limits the reading of a resource's log files.
-	logReadTimeout = time.Second
+	// logAccessTimeout limits one access to a log file.
+	logAccessTimeout = 2 * time.Second
+	// logMarkWait is how long an action waits for the sizes. If they come later, the first new lines may be missed.
+	logMarkWait = 100 * time.Millisecond
 )
 
 var (
@@ -50,17 +55,18 @@ func logFiles(attrs []value.Attr) (paths []string) {
 	return paths
 }
 
-// logMark is the state of a log file when an action began. info is nil if the file did not exist.
+// logMark is the state of a log file at one time. The zero value means that it is unknown.
 type logMark struct {
-	info    fs.FileInfo
 	isKnown bool
+	id      string // the device and inode, or "" if there is no regular file
+	size    int64
 }
 
-// logWatch follows one log file of a resource.
+// logWatch follows one log file of a resource until the resource has stopped.
 type logWatch struct {
 	mu                sync.Mutex // guards the following; not held during I/O
 	previous, current logMark    // at the last two actions
-	isBusy            bool       // a call on the file has not returned
+	hasHung           bool       // an access has timed out; further ones might pile up as unkillable processes
 }
 
 type logKey struct{ resource, path string }
@@ -70,46 +76,84 @@ func (r *Runner) logWatch(resource, path string) *logWatch {
 	return w.(*logWatch)
 }
 
-// markLogFiles notes the sizes of the log files of an action that begins. It does not block.
+// markLogFiles notes the sizes of the log files of an action that begins. It waits for at most logMarkWait.
 func (r *Runner) markLogFiles(req Request) {
-	for _, path := range logFiles(req.Attrs) {
+	paths := logFiles(req.Attrs)
+	if len(paths) == 0 {
+		return
+	}
+	marked := make(chan struct{}, len(paths))
+	for _, path := range paths {
 		w := r.logWatch(req.Rsc.ID, path)
 		w.mu.Lock()
 		w.previous, w.current = w.current, logMark{}
 		w.mu.Unlock()
-		w.goUnlessBusy(func() {
-			info, _ := os.Lstat(path) // a missing file is read from its beginning
+		go func() {
+			mark := r.statLogFile(w, path)
 			w.mu.Lock()
 			defer w.mu.Unlock()
-			w.current = logMark{info, true}
-		})
+			w.current = mark
+			marked <- struct{}{}
+		}()
+	}
+	deadline := time.After(logMarkWait)
+	for range paths {
+		select {
+		case <-marked:
+		case <-deadline:
+			return
+		}
 	}
 }
 
-// goUnlessBusy runs access in a new goroutine, unless an earlier access hangs. The result is closed when access has returned.
-func (w *logWatch) goUnlessBusy(access func()) <-chan struct{} {
-	done := make(chan struct{})
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.isBusy {
-		close(done)
-		return done
+// forgetLogFiles ends the watches of a resource that has stopped.
+func (r *Runner) forgetLogFiles(req Request, out ophistory.Outcome) {
+	if req.Action == ophistory.Stop && out.Status == cib.ExecDone && out.RC == ophistory.RCOK {
+		for _, path := range logFiles(req.Attrs) {
+			r.logWatches.Delete(logKey{req.Rsc.ID, path})
+		}
 	}
-	w.isBusy = true
-	go func() {
-		defer close(done)
-		access()
+}
+
+// accessLogFile runs a program on a log file and returns its output. ok is false if the program did not run to its end.
+func (r *Runner) accessLogFile(w *logWatch, name string, args ...string) (output []byte, ok bool) {
+	w.mu.Lock()
+	hasHung := w.hasHung
+	w.mu.Unlock()
+	program := r.systemProgram(name)
+	if hasHung || program == "" {
+		return nil, false
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), logAccessTimeout)
+	defer cancel()
+	output, err := launch.Command(program, args...).Output(ctx)
+	if ctx.Err() != nil {
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		w.isBusy = false
-	}()
-	return done
+		w.hasHung = true
+		return nil, false
+	}
+	var exit *launch.ExitError
+	return output, err == nil || errors.As(err, &exit)
+}
+
+// statLogFile returns the state of a log file. It does not follow a symbolic link, because the service's user may have created
+// it to read another file.
+func (r *Runner) statLogFile(w *logWatch, path string) logMark {
+	output, ok := r.accessLogFile(w, "stat", "-c", "%f %d:%i %s", path)
+	var mode uint32
+	mark := logMark{isKnown: ok}
+	if _, err := fmt.Sscanf(string(output), "%x %s %d", &mode, &mark.id, &mark.size); err != nil || mode&syscall.S_IFMT != syscall.S_IFREG {
+		return logMark{isKnown: ok}
+	}
+	return mark
 }
 
 // logPosition is a log file, and the place from which its lines belong to a failed run.
 type logPosition struct {
-	path string
-	mark logMark
+	watch *logWatch
+	path  string
+	mark  logMark
 }
 
 // logPositions returns the positions for an action that has just ended. If a recurring monitor finds a failure, the service may
@@ -124,7 +168,7 @@ func (r *Runner) logPositions(req Request) (list []logPosition) {
 		}
 		w.mu.Unlock()
 		if mark.isKnown {
-			list = append(list, logPosition{path, mark})
+			list = append(list, logPosition{w, path, mark})
 		}
 	}
 	return list
@@ -132,39 +176,28 @@ func (r *Runner) logPositions(req Request) (list []logPosition) {
 
 // newLogLines returns the last new lines of the log files of a failed run. Each line begins with the name of its file.
 func (r *Runner) newLogLines(run failedRun) (text string) {
-	ctx, cancel := context.WithTimeout(context.Background(), logReadTimeout)
-	defer cancel()
 	for _, position := range run.logs {
-		lines := make(chan string, 1)
-		select {
-		case <-r.logWatch(run.req.Rsc.ID, position.path).goUnlessBusy(func() { lines <- position.read(ctx, r.systemProgram("dd")) }):
-			if len(lines) > 0 {
-				text += <-lines
-			}
-		case <-ctx.Done():
-			return text
-		}
+		text += r.linesAfter(position)
 	}
 	return text
 }
 
-// read returns the last lines after the position. It does not follow a symbolic link, because the service's user may have created
-// it to read another file. The program dd opens the file, because the stop of a file system kills the processes that use it.
-func (p logPosition) read(ctx context.Context, dd string) (text string) {
-	info, err := os.Lstat(p.path)
-	if err != nil || !info.Mode().IsRegular() || dd == "" { // opening a device can have side effects
+// linesAfter returns the last lines after a position.
+func (r *Runner) linesAfter(p logPosition) (text string) {
+	now := r.statLogFile(p.watch, p.path)
+	if now.id == "" { // opening a device can have side effects
 		return ""
 	}
 	from := int64(0) // the file is new, rotated or truncated
-	if old := p.mark.info; old != nil && os.SameFile(old, info) && old.Size() <= info.Size() {
-		from = old.Size()
+	if p.mark.id == now.id && p.mark.size <= now.size {
+		from = p.mark.size
 	}
-	start := max(from, info.Size()-maxLogBytes)
-	if start == info.Size() {
+	start := max(from, now.size-maxLogBytes)
+	if start == now.size {
 		return ""
 	}
-	data, _ := launch.Command(dd, "if="+p.path, "iflag=nofollow,nonblock,skip_bytes", "count=1", "status=none",
-		fmt.Sprint("skip=", start), fmt.Sprint("bs=", info.Size()-start)).Output(ctx) // after an error, there are no lines
+	data, _ := r.accessLogFile(p.watch, "dd", "if="+p.path, "iflag=nofollow,nonblock,skip_bytes", "count=1", "status=none",
+		fmt.Sprint("skip=", start), fmt.Sprint("bs=", now.size-start)) // after an error, there are no lines
 	if start > from { // the first line is cut, so a secret in it might not be recognized
 		_, data, _ = bytes.Cut(data, []byte("\n"))
 	}

@@ -2,16 +2,19 @@ package runner
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
-	"gpcs/test/wait"
-
+	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
+	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/value"
+	"gpcs/test/wait"
 )
 
 func TestNewLogLines(t *testing.T) {
@@ -47,7 +50,7 @@ func TestNewLogLines(t *testing.T) {
 					w := r.logWatch("db", path)
 					w.mu.Lock()
 					defer w.mu.Unlock()
-					if w.isBusy {
+					if !w.current.isKnown {
 						return errors.New("the size of the file is not known yet")
 					}
 					return nil
@@ -62,5 +65,40 @@ func TestNewLogLines(t *testing.T) {
 				t.Errorf("newLogLines() = %q, want %q", got, c.want)
 			}
 		})
+	}
+}
+
+// The mount's server never responds, like a file server that is down.
+func TestLogFileOnHungMount(t *testing.T) {
+	device, err := syscall.Open("/dev/fuse", syscall.O_RDWR|syscall.O_CLOEXEC, 0)
+	if err != nil {
+		t.Skip("NOT RUN: needs root and FUSE")
+	}
+	defer syscall.Close(device)
+	dir := t.TempDir()
+	if err := syscall.Mount("hung", dir, "fuse", 0, fmt.Sprintf("fd=%d,rootmode=40000,user_id=0,group_id=0", device)); err != nil {
+		t.Skip("NOT RUN: needs root and FUSE")
+	}
+	defer syscall.Unmount(dir, syscall.MNT_DETACH)
+
+	path := filepath.Join(dir, "db.log")
+	req := Request{Rsc: graph.Resource{ID: "db"}, Attrs: []value.Attr{{Name: "logfile", Value: path}}}
+	r := &Runner{}
+	r.markLogFiles(req)
+	if mark := r.statLogFile(r.logWatch("db", path), path); mark.isKnown {
+		t.Errorf("statLogFile() = %+v, want an unknown state", mark)
+	}
+	if err := wait.Poll(time.Minute, 10*time.Millisecond, func() error { return syscall.Unmount(dir, 0) }); err != nil {
+		t.Fatalf("the file system cannot be unmounted: %v", err)
+	}
+
+	// The file is examined again only after the resource has stopped.
+	if r.statLogFile(r.logWatch("db", path), path).isKnown {
+		t.Error("the file was examined again before a stop")
+	}
+	req.Action = ophistory.Stop
+	r.forgetLogFiles(req, ophistory.Outcome{Status: cib.ExecDone, RC: ophistory.RCOK})
+	if !r.statLogFile(r.logWatch("db", path), path).isKnown {
+		t.Error("the file was not examined after a stop")
 	}
 }

@@ -169,6 +169,7 @@ func (r *Runner) Run(ctx context.Context, req Request) ophistory.Outcome {
 	r.markLogFiles(req)
 	out := r.runAction(ctx, req, attrs, secretErr)
 	r.rememberFailure(req, attrs, began, out)
+	r.forgetLogFiles(req, out)
 	out = r.maskSecrets(req, attrs, out)
 	r.rememberUsualOutput(req, out)
 	return out
