@@ -157,7 +157,7 @@ func (c *sandboxCall) up() error {
 	if err != nil {
 		return err
 	}
-	s, err := sandbox.Up(sandbox.Options{Name: c.name, Nodes: c.nodes, BMC: c.bmc, Watchdog: c.watchdog, BinDir: bin, Command: command})
+	s, err := sandbox.Up(sandbox.Options{Name: c.name, Nodes: c.nodes, BMC: c.bmc, Watchdog: c.watchdog, Journal: true, BinDir: bin, Command: command})
 	if err != nil {
 		return err
 	}

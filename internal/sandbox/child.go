@@ -102,6 +102,11 @@ func runInit(b childConfig) error {
 	if err := setBootID(); err != nil {
 		return err
 	}
+	if b.Journal {
+		if err := startJournal(); err != nil {
+			return fmt.Errorf("cannot start the node's journal: %w", err)
+		}
+	}
 	powerButton, err := startPowerButton()
 	if err != nil {
 		return err

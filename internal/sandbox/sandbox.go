@@ -32,6 +32,7 @@ type Options struct {
 	BMC   bool   `json:"bmc,omitempty"` // give each node a BMC (IPMI over LAN) on a management network
 
 	Watchdog bool `json:"watchdog,omitempty"` // give each node a watchdog, /dev/watchdog
+	Journal  bool `json:"journal,omitempty"`  // run systemd-journald in each node, if it is installed
 
 	// StateDisk, if not 0, gives each node a separate disk of this many bytes for its cluster state. The disk survives
 	// power cycles. Tests can fill it through StatePath.

@@ -3,6 +3,7 @@ package web
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"regexp"
 	"strings"
 	"testing"
@@ -47,7 +48,7 @@ func startJourney(t *testing.T) journey {
 		}
 		t.Cleanup(func() { _ = os.RemoveAll(programs) })
 	}
-	c, err := failover.UpWithBMC(fmt.Sprintf("web-%d-new", os.Getpid()), programs, 2)
+	c, err := failover.UpWith(programs, sandbox.Options{Name: fmt.Sprintf("web-%d-new", os.Getpid()), Nodes: 2, BMC: true, Journal: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -162,8 +163,11 @@ func (j journey) repairSite() {
 	j.onAllNodes("cp /etc/nginx/nginx.conf /root; echo 'lisen 80;' >> /etc/nginx/nginx.conf")
 	j.press("button", "^Enable$")
 	j.apply()
-	// The agent logs the message of "nginx -t" to the journal, which a sandbox lacks. Only its standard error is shown.
-	j.awaitText(`Failed operations\s+start of web_server on node\d: not installed.*\s+.*/etc/nginx`)
+	output := `unknown directive "lisen"` // the agent logs this message of "nginx -t" only to the journal
+	if _, err := exec.LookPath("journalctl"); err != nil {
+		output = "No output was recorded"
+	}
+	j.awaitText(`Failed operations\s+start of web_server on node\d: not installed(?s).*` + output)
 	j.settle()
 	j.onAllNodes("cp /root/nginx.conf /etc/nginx")
 	j.press("button", "^Clean up$")
