@@ -192,17 +192,6 @@ func state(id, name, pairs string) string {
 }
 
 func TestChanged_DetectsEvents(t *testing.T) {
-	values := func(events []Event) string {
-		var lines []string
-		for _, e := range events {
-			var w []string
-			for _, v := range e.Vars {
-				w = append(w, v.Value)
-			}
-			lines = append(lines, strings.Join(w, " "))
-		}
-		return strings.Join(lines, "; ")
-	}
 	var a Attributes
 	for _, c := range []struct{ status, want string }{
 		{state("1", "n1", `<nvpair id="a" name="x" value="1"/>`), ""},
@@ -295,4 +284,40 @@ func TestPresence_EndsWithMembership(t *testing.T) {
 			t.Errorf("%s: Continues() = %t, want %t", step.what, got, step.want)
 		}
 	}
+}
+
+func TestRemotes_ConnectionClosedDuringRestart(t *testing.T) {
+	member := func(id, rc string) string {
+		history := ""
+		if rc != "" {
+			history = `<lrm id="` + id + `"><lrm_resources><lrm_resource id="far">` +
+				`<lrm_rsc_op id="far_last_0" operation="monitor" op-status="0" rc-code="` + rc + `"/></lrm_resource></lrm_resources></lrm>`
+		}
+		return `<node_state id="` + id + `" uname="n` + id + `" in_ccm="true">` + history + `</node_state>`
+	}
+	far := ResumeRemotes([]string{"far"})
+	for _, c := range []struct{ status, want string }{
+		{"", ""},
+		{member("1", "7") + member("2", ""), ""},
+		{member("1", "7") + member("2", "0"), ""},
+		{member("1", "7") + member("2", "7"), "far 0 lost"},
+		{member("1", "7") + member("2", "7"), ""},
+		{member("1", "0") + `<node_state remote_node="true" id="far" uname="far" in_ccm="true"/>`, "far 0 member"},
+	} {
+		if got := values(far.Changed(parseCIB(t, "", c.status))); got != c.want {
+			t.Errorf("%s: node events = %q, want %q", c.status, got, c.want)
+		}
+	}
+}
+
+func values(events []Event) string {
+	var lines []string
+	for _, e := range events {
+		var w []string
+		for _, v := range e.Vars {
+			w = append(w, v.Value)
+		}
+		lines = append(lines, strings.Join(w, " "))
+	}
+	return strings.Join(lines, "; ")
 }

@@ -76,7 +76,7 @@ func (r *Remotes) Online() []string {
 // Changed returns the events that have occurred since the previous call. The first call returns none.
 func (r *Remotes) Changed(doc *cib.Document) []Event {
 	before := r.states
-	if r.states = cib.NodeStates(doc); r.joined != nil && slices.EqualFunc(before, r.states, sameRemoteState) {
+	if r.states = cib.NodeStates(doc); r.joined != nil && len(r.inherited) == 0 && slices.EqualFunc(before, r.states, sameRemoteState) {
 		return nil
 	}
 	now := make(map[string]bool, len(r.joined))
@@ -100,8 +100,30 @@ func (r *Remotes) Changed(doc *cib.Document) []Event {
 			events = append(events, NodeChanged(name, remoteID, false))
 		}
 	}
+	r.inherited = slices.DeleteFunc(r.inherited, func(name string) bool {
+		isLost := isStoppedEverywhere(doc, name)
+		if isLost {
+			events = append(events, NodeChanged(name, remoteID, false))
+		}
+		return isLost
+	})
 	r.joined = now
 	return events
+}
+
+// isStoppedEverywhere reports whether all members have found that a connection is closed. If it was closed while no DC ran, its
+// node has no recorded state.
+func isStoppedEverywhere(doc *cib.Document, connection string) (isStopped bool) {
+	for _, e := range cib.NodeStates(doc) {
+		if cib.IsRemoteState(e) || !cib.RecordedUp(e) {
+			continue
+		}
+		if history := cib.History(doc, cib.ID(e), connection); history == nil || !cib.Stopped(history) {
+			return false
+		}
+		isStopped = true
+	}
+	return isStopped
 }
 
 // sameRemoteState reports whether two node_state elements are equal in all attributes that Remotes reads.
