@@ -81,16 +81,19 @@ func TestRestart(t *testing.T) {
 
 // No member remembers the connection, and the remote node has not begun to restart db.
 func TestPowerLoss_RemoteNodeGetsChangedParameter(t *testing.T) {
-	simulate(t, newTrace(t), layout{members: 2, remote: true}, 1, func(c *cluster) {
-		c.settle()
-		setMode("db", "m1")(&session{cluster: c, on: c.nodes[0]})
-		time.Sleep(time.Second) // until both members have stored the change
-		for _, step := range []func(*node){c.powerOff, c.boot} {
-			step(c.nodes[0])
-			step(c.nodes[1])
-		}
-		c.settle()
-	})
+	for _, downtime := range []time.Duration{0, 2 * monitorInterval} { // the remote node's monitors continue meanwhile
+		simulate(t, newTrace(t), layout{members: 2, remote: true}, 1, func(c *cluster) {
+			c.settle()
+			setMode("db", "m1")(&session{cluster: c, on: c.nodes[0]})
+			time.Sleep(time.Second) // until both members have stored the change
+			c.powerOff(c.nodes[0])
+			c.powerOff(c.nodes[1])
+			time.Sleep(downtime)
+			c.boot(c.nodes[0])
+			c.boot(c.nodes[1])
+			c.settle()
+		})
+	}
 }
 
 // The remote node reports the failure to a router that is unreachable, and that is gone when the cut ends.

@@ -17,7 +17,9 @@ func (c *Core) trackMonitor(r *resource, j *job, res ophistory.Result) {
 	if c.closed || isCancelled || res.Op.Operation == ophistory.Notify {
 		return
 	}
-	r.interruptedMonitor = nil
+	if !c.isRemote || j.recurring == nil || !worksInExpectedRole(res) { // a remote node's monitors continue without a connection
+		r.interruptedMonitor = nil
+	}
 	if e := r.entry; len(r.recurring) == 0 {
 		c.forgetMonitor(r)
 	} else if j.recurring != nil && e.Active && e.Monitor == nil && worksInExpectedRole(res) {
