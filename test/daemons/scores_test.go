@@ -18,6 +18,11 @@ func (r agentRun) setScore(state int) {
 		r.checkScore() // as pgsqlms does, because a change of the configuration waits during an outage
 		return
 	}
+	if r.c.permanentScores && r.action == ophistory.Monitor {
+		if stored, code := r.scoreCommand("--query", "--quiet"); code == 0 && stored == score {
+			return
+		}
+	}
 	args := []string{"--update", score}
 	if score == "" {
 		args = []string{"--delete"}
