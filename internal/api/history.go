@@ -10,6 +10,8 @@ type CommandRecord struct {
 	// Stops and Starts list the nodes that the command takes out of the cluster, or brings into it.
 	Stops  []string `json:"stops,omitempty"`
 	Starts []string `json:"starts,omitempty"`
+	// IsOrderly is true if the nodes in Stops are to leave cleanly.
+	IsOrderly bool `json:"orderly,omitempty"`
 	// ElapsedMS is the time since the action began. A command that starts cluster services is recorded afterwards.
 	ElapsedMS int64 `json:"elapsed_ms,omitempty"`
 	Failed    bool  `json:"failed,omitempty"`

@@ -71,7 +71,7 @@ func (d *Daemon) rebootFor(i *instance, job *rebootjob.Job) {
 		return
 	}
 	i.reporting.recorder.CommandRan(api.CommandRecord{User: job.User, Client: "pcs", Invocation: job.ID, Stops: []string{i.node.name},
-		Command: "rolling reboot: stop cluster services on " + i.node.name})
+		IsOrderly: true, Command: "rolling reboot: stop cluster services on " + i.node.name})
 	left, err := d.leaveFor(i, job)
 	if err == nil {
 		d.log.Warn("rebooting the host for a rolling reboot", "user", job.User)

@@ -189,7 +189,7 @@ func (t *lineage) guessView(i int) int {
 	}
 	var stopped, started []string
 	switch c := &t.list[at]; {
-	case c.Kind == Command && !c.Failed:
+	case c.Kind == Command && !c.Failed && !(c.IsOrderly && len(r.lost()) > 0):
 		stopped, started = c.Stops, c.Starts
 	case c.Kind == Fencing && c.State == fence.Success && c.Act != fence.On:
 		stopped = []string{c.Target}

@@ -55,6 +55,11 @@ func TestEventGroups_AttributeEffectsToTheirCause(t *testing.T) {
 			p.at("09:00:03").trigger("the state of node node1 changed", "Start job node2 node2")
 			p.at("09:00:04").result(2, "job", "start", 0, 100, 0)
 		}, []string{"node1 was lost (silent for 1.0 s)", "fenced by bmc: off after 2.0 s", "job moved to node2, down for 5.0 s"}},
+		{"power loss during an orderly stop", func(p *fakeCluster) {
+			p.command("pcs cluster stop node1", "1", "node1")
+			p.list[len(p.list)-1].IsOrderly = true
+			p.at("09:00:02").members(0, 2, 3)
+		}, []string{"root on node2: pcs cluster stop node1", "node1 was lost", "job runs nowhere"}},
 		{"repeated fencing failures", func(p *fakeCluster) {
 			p.members(1000, 2, 3)
 			for _, clock := range []string{"09:00:40", "09:01:20", "09:02:00"} {

@@ -66,6 +66,8 @@ type Edit struct {
 	// Stops and Starts list the nodes that a command takes out of the cluster, or brings into it.
 	Stops  []string `json:"stops,omitempty"`
 	Starts []string `json:"starts,omitempty"`
+	// IsOrderly is true if the nodes in Stops are to leave cleanly. The command then does not explain their loss.
+	IsOrderly bool `json:"orderly,omitempty"`
 	// Failed is true if a command's action outside the CIB failed. The action may have had some of its effects.
 	Failed bool `json:"failed,omitempty"`
 	// Undoes lists the IDs, possibly short ones, of the changes that this change reverts. It is

@@ -157,7 +157,7 @@ func (r StopCluster) Run(ctx context.Context, env Env) error {
 			}
 		})
 		if err == nil {
-			p.Stops = nodes
+			p.Stops, p.IsOrderly = nodes, true
 		}
 		return p, err
 	})

@@ -34,6 +34,8 @@ type Plan struct {
 	Finally report.List
 	// Stops and Starts list the nodes that the plan stops and starts. They are recorded in the history.
 	Stops, Starts []string
+	// IsOrderly is true if the nodes in Stops leave cleanly.
+	IsOrderly bool
 
 	deliver func(...report.Report)
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"gpcs/internal/admin/rollout"
+	"gpcs/internal/api"
 	"gpcs/internal/api/client"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/bounded"
@@ -59,7 +60,7 @@ func (c *Call) RunRollout(ctx context.Context, plan func(*rollout.Env) (*rollout
 		c.Report(slices.Concat(p.Done, p.Finally)...)
 		return nil
 	}
-	return c.recorded(ctx, p.Stops, p.Starts, func() error { return p.Run(ctx) })
+	return c.recorded(ctx, api.CommandRecord{Stops: p.Stops, Starts: p.Starts, IsOrderly: p.IsOrderly}, func() error { return p.Run(ctx) })
 }
 
 // Targets returns a client for the daemon of each named node. As in pcs, a node that is not in known-hosts is contacted

@@ -319,8 +319,7 @@ func (c *Call) RunOnLocalNode(ctx context.Context, request api.ClusterCommand, f
 	if err != nil {
 		return err
 	}
-	stops, starts := c.localNodeEffect(ctx, request)
-	return c.recorded(ctx, stops, starts, func() error {
+	return c.recorded(ctx, c.localNodeEffect(ctx, request), func() error {
 		if err := daemon.Do(ctx, request); err != nil && !systemd.DoneWithoutDaemon(c.Root, request.Do, err) {
 			return Fail("%s: %s", failure, ErrorReason(err))
 		}

@@ -18,17 +18,17 @@ type pendingRecord struct {
 }
 
 // recorded runs an action other than a CIB edit, such as stopping a node, and records the command in the history.
-// stops and starts are the nodes that leave or join the cluster. A command with several actions has one record.
+// effect names the nodes that leave or join the cluster. A command with several actions has one record.
 //
 // The record is sent first, because the action may stop this node. If cluster services do not run here yet, it is sent
 // afterwards. The action runs even if the command cannot be recorded.
-func (c *Call) recorded(ctx context.Context, stops, starts []string, action func() error) error {
+func (c *Call) recorded(ctx context.Context, effect api.CommandRecord, action func() error) error {
 	if c.HistoryLine == "" {
 		return action()
 	}
 	if c.record == nil {
-		c.record = &pendingRecord{began: time.Now(),
-			CommandRecord: api.CommandRecord{User: UserName(), Command: c.HistoryLine, Invocation: c.Invocation, Stops: stops, Starts: starts}}
+		effect.User, effect.Command, effect.Invocation = UserName(), c.HistoryLine, c.Invocation
+		c.record = &pendingRecord{began: time.Now(), CommandRecord: effect}
 		c.sendRecord(ctx)
 	}
 	err := action()
@@ -55,20 +55,20 @@ func (c *Call) sendRecord(ctx context.Context) {
 	}
 }
 
-// localNodeEffect returns this node's name in stops if the command stops the node, or in starts if it starts the node.
-func (c *Call) localNodeEffect(ctx context.Context, request api.ClusterCommand) (stops, starts []string) {
+// localNodeEffect returns this node's name in Stops if the command stops the node, or in Starts if it starts the node.
+func (c *Call) localNodeEffect(ctx context.Context, request api.ClusterCommand) api.CommandRecord {
 	stopping := request.Do == "stop" || request.Do == "kill" || request.Do == "destroy"
 	if c.record != nil || c.HistoryLine == "" || request.Component == api.Qdevice || !stopping && request.Do != "start" {
-		return nil, nil
+		return api.CommandRecord{}
 	}
 	ctx, cancel := context.WithTimeout(ctx, recordTimeout)
 	defer cancel()
 	state, err := c.LocalState(ctx)
 	switch {
 	case err != nil || state.Node == "":
-		return nil, nil
+		return api.CommandRecord{}
 	case stopping:
-		return []string{state.Node}, nil
+		return api.CommandRecord{Stops: []string{state.Node}, IsOrderly: request.Do == "stop"}
 	}
-	return nil, []string{state.Node}
+	return api.CommandRecord{Starts: []string{state.Node}}
 }

@@ -32,7 +32,7 @@ func (r *Recorder) recordCommand(c userCommand) {
 	if first := r.lastCommand; first.ID == record.ID {
 		record.At, record.View = first.At, first.View
 	}
-	record.Stops, record.Starts, record.Failed = c.Stops, c.Starts, c.Failed
+	record.Stops, record.Starts, record.IsOrderly, record.Failed = c.Stops, c.Starts, c.IsOrderly, c.Failed
 	r.lastCommand = record
 	r.store.Add(record)
 	r.broadcast(record, r.peers())
