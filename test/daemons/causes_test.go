@@ -1,58 +1,62 @@
 package daemons
 
 import (
-	"fmt"
+	"encoding/json"
+	"slices"
+	"strings"
 	"time"
 
-	"gpcs/internal/cib"
-	"gpcs/internal/cib/cause"
-	"gpcs/internal/fence"
+	"gpcs/internal/history"
+	"gpcs/test/causes"
 )
 
-// causeJudge compares the recorded cause of each fencing with the faults that were injected in its round.
-type causeJudge struct {
-	since       time.Time
-	disturbed   map[string]bool // the nodes that were cut, restarted or switched off by a fault
-	failsToStop map[string]bool // the nodes on which the stop of solo was made to fail
+// dependents lists the resources that stop with a resource of the layout.
+var dependents = map[string][]string{"db": {"fs", "web"}, "fs": {"web"}, "vm": {guestNode, "solo"}}
 
-	known, unknown int
-	wrong          []string
+// injectLocked notes a fault that begins now.
+func (c *cluster) injectLocked(f causes.Fault) {
+	f.Begun = time.Now()
+	c.faults = append(c.faults, f)
 }
 
-func (j *causeJudge) beginRound() {
-	j.since, j.disturbed, j.failsToStop = time.Now(), map[string]bool{}, map[string]bool{}
-}
-
-// isPlausible reports whether the injected faults explain a cause.
-func (j *causeJudge) isPlausible(target string, c *cause.Cause) bool {
-	switch c.Kind {
-	case cause.OperationFailed:
-		return c.Node == target && c.Resource == "solo" && c.Operation == "stop" && j.failsToStop[target]
-	case cause.NodeLost, cause.NodeUnseen:
-		return c.Node == target && j.disturbed[target]
-	case cause.ConnectionLost: // a fault of a member can break its connection
-		return c.Node == target && len(j.disturbed) > 0
-	}
-	return false
-}
-
-// judgeCauses judges the fencings of the round that has ended.
-func (c *cluster) judgeCauses() {
-	text, _ := c.pcs(c.liveMember(0), "cluster cib")
-	doc, err := cib.Parse([]byte(text))
-	if err != nil {
-		c.violate("no CIB: %s", text)
-		return
-	}
-	for _, r := range fence.Records(doc) {
-		switch j := &c.causes; {
-		case !r.IsCompletedFencing() || r.CompletedMS < j.since.UnixMilli():
-		case r.Cause == nil:
-			j.unknown++
-		case j.isPlausible(r.Target, r.Cause):
-			j.known++
-		default:
-			j.wrong = append(j.wrong, fmt.Sprintf("wrong cause: %s was fenced at %.3f because %s", r.Target, time.UnixMilli(r.CompletedMS).Sub(c.began).Seconds(), r.Cause))
+// noteRecovery notes that the faults so far explain no later event.
+func (c *cluster) noteRecovery() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for i, f := range c.faults {
+		if f.Recovered.IsZero() {
+			c.faults[i].Recovered = time.Now()
 		}
 	}
+}
+
+// mayStop reports whether a command of randomEpisode can stop or move a resource.
+func mayStop(command, rsc string) bool {
+	words := strings.Fields(command)
+	verb := slices.IndexFunc(words, func(w string) bool {
+		return slices.Contains([]string{"update", "disable", "enable", "restart", "ban", "clear", "run"}, w)
+	})
+	if verb < 0 || verb+1 == len(words) { // the command is about a node or the whole cluster
+		return !strings.Contains(command, "cluster reload") && !strings.Contains(command, "maintenance-mode=true")
+	}
+	subject := strings.TrimSuffix(words[verb+1], "-clone")
+	return rsc == subject || slices.Contains(dependents[subject], rsc)
+}
+
+// judgeCauses compares the causes in the cluster's history with the injected faults.
+func (c *cluster) judgeCauses() causes.Tally {
+	text, _ := c.pcs(c.liveMember(0), "history --output-format=json")
+	var h history.History
+	if err := json.Unmarshal([]byte(text), &h); err != nil {
+		c.violate("no history: %s", text)
+	}
+	tally := causes.Truth{Faults: c.faults, Connections: []string{remoteNode, guestNode}, Dependents: dependents, MayStop: mayStop}.Judge(&h)
+	if len(tally.Wrong) > 0 {
+		events, _ := c.pcs(c.liveMember(0), "history --full")
+		c.note("* pcs history --full\n%s\n%s", events, text)
+	}
+	for _, text := range tally.Wrong {
+		c.violate("%s", text)
+	}
+	return tally
 }

@@ -15,6 +15,7 @@ import (
 	"gpcs/internal/daemon"
 	"gpcs/internal/daemon/remotehost"
 	"gpcs/internal/history"
+	"gpcs/test/causes"
 	"gpcs/test/simhost"
 )
 
@@ -34,7 +35,7 @@ type cluster struct {
 	began     time.Time
 	trace     *trace
 
-	causes causeJudge // only runFaults uses it
+	faults []causes.Fault // the injected faults
 
 	overrides sync.Map // an agentOverride by the agent's name
 

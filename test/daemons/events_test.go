@@ -11,7 +11,9 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/store"
+	"gpcs/test/causes"
 )
 
 // event is a command of the administrator or a failure of a service. It returns when the command has returned.
@@ -194,7 +196,10 @@ func crashService(rsc string, failStart bool) event {
 				if i := n.instances[rsc]; i != nil && i.isExclusive {
 					s.note("* %s crashes on %s", rsc, n.Name)
 					delete(n.instances, rsc)
-					n.failNext[rsc+" start"] = failStart
+					s.injectLocked(causes.Fault{Resource: rsc, Operation: ophistory.Monitor, Node: n.Name})
+					if n.failNext[rsc+" start"] = failStart; failStart {
+						s.injectLocked(causes.Fault{Resource: rsc, Operation: ophistory.Start, Node: n.Name})
+					}
 				}
 			}
 		})

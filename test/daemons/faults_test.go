@@ -6,14 +6,17 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"gpcs/internal/cib/ophistory"
+	"gpcs/test/causes"
 )
 
-// runFaults lets an administrator work while faults overlap. It then checks that the cluster recovers.
-func (c *cluster) runFaults(r *rand.Rand) {
+// runFaults lets an administrator work while faults overlap. It then checks that the cluster recovers, and that
+// its history states the right causes.
+func (c *cluster) runFaults(r *rand.Rand) causes.Tally {
 	const rounds = 3
 	for round := 0; round < rounds && c.settle(); round++ {
 		c.note("== round %d", round+1)
-		c.causes.beginRound()
 		var work sync.WaitGroup
 		subject := c.nodes[r.IntN(c.members)]
 		episode, shell := randomEpisode(r, c.layout, subject.Name, round, false), c.liveMember(r.IntN(c.members))
@@ -47,12 +50,10 @@ func (c *cluster) runFaults(r *rand.Rand) {
 		}
 		if c.settle() {
 			c.checkStatus()
-			c.judgeCauses()
 		}
+		c.noteRecovery()
 	}
-	for _, text := range c.causes.wrong {
-		c.violate("%s", text)
-	}
+	return c.judgeCauses()
 }
 
 // awaitCall waits until an agent call begins or ends, or for a few seconds. It returns the node of the call, or a random one.
@@ -86,41 +87,53 @@ func (c *cluster) randomFault(r *rand.Rand, n *node) func() {
 	if !n.isMember {
 		kind = 3 + kind%2
 	}
-	if kind <= 5 {
-		c.causes.disturbed[n.Name] = true
+	silence := func(peers ...*node) {
+		f := causes.Fault{Nodes: []string{n.Name}}
+		for _, peer := range peers {
+			f.Peers = append(f.Peers, peer.Name)
+		}
+		c.locked(func() { c.injectLocked(f) })
 	}
 	switch kind {
 	case 0, 1:
-		return func() { c.restart(n, kind == 1) }
+		return func() {
+			silence()
+			c.restart(n, kind == 1)
+		}
 	case 2:
 		return func() {
+			silence()
 			c.locked(func() { n.downtime = length })
 			c.restart(n, true)
 			time.Sleep(length)
 		}
 	case 3:
 		from := [][]*node{c.nodes, c.nodes, c.nodes[:c.members], {c.nodes[r.IntN(len(c.nodes))]}}[r.IntN(4)]
-		for _, other := range from { // either side of a cut may lose
-			c.causes.disturbed[other.Name] = true
+		return func() {
+			silence(from...)
+			c.cut(n, from, length)
 		}
-		return func() { c.cut(n, from, length) }
 	case 4:
 		return func() {
+			silence()
 			c.powerOff(n)
 			time.Sleep(bootTime + length)
 			c.boot(n)
 		}
 	case 5:
 		return func() { // cluster services fail to start until the key is back
+			silence()
 			check(os.WriteFile(n.Root().CorosyncAuthkey(), nil, 0o600))
 			c.restart(n, false)
 			time.Sleep(length)
 			check(os.WriteFile(n.Root().CorosyncAuthkey(), []byte(clusterKey), 0o600))
 		}
 	}
-	c.causes.failsToStop[n.Name] = true
 	return func() { // the failed stop gets the node fenced
-		c.locked(func() { n.failNext["solo stop"] = true })
+		c.locked(func() {
+			n.failNext["solo stop"] = true
+			c.injectLocked(causes.Fault{Resource: "solo", Operation: ophistory.Stop, Node: n.Name})
+		})
 		crashService("solo", false)(&session{cluster: c})
 		time.Sleep(2 * monitorInterval)
 		c.locked(func() { clear(n.failNext) })

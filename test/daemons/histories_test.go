@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"gpcs/test/causes"
 	"gpcs/test/tier"
 )
 
@@ -43,13 +44,10 @@ func TestHistories(t *testing.T) {
 			if seed%2 == 1 {
 				checkRestarts(t, l, seed, randomSteps(r, l)...)
 			} else {
-				var causes causeJudge
+				var tally causes.Tally
 				l.stickySolo = true
-				simulate(t, newTrace(t), l, seed, func(c *cluster) {
-					c.runFaults(r)
-					causes = c.causes
-				})
-				t.Logf("causes of fencing: %d right, %d unknown, %d wrong", causes.known, causes.unknown, len(causes.wrong))
+				simulate(t, newTrace(t), l, seed, func(c *cluster) { tally = c.runFaults(r) })
+				t.Log("causes of incidents:", tally)
 			}
 		})
 	}

@@ -45,11 +45,12 @@ type fault struct {
 	changesNodes bool
 }
 
-// The faults that the plan of a round refers to.
+// The faults that other code refers to.
 const (
-	cutFault      = "cut"
-	pauseFault    = "pause"
-	slowDiskFault = "slow-disks"
+	cutFault         = "cut"
+	pauseFault       = "pause"
+	slowDiskFault    = "slow-disks"
+	failMonitorFault = "fail-monitor"
 )
 
 var allFaults = []fault{
@@ -85,7 +86,7 @@ var allFaults = []fault{
 	{name: "hung-log", severity: mild, victims: one, inject: hangLog, survivable: true},
 	{name: "disk-full", severity: mild, victims: minority, inject: fillDisks, survivable: true},
 	{name: slowDiskFault, severity: mild, victims: all, inject: slowDisks, survivable: true},
-	{name: "fail-monitor", severity: mild, victims: one, inject: failMonitor},
+	{name: failMonitorFault, severity: mild, victims: one, inject: failMonitor},
 	{name: "leave", severity: mild, victims: one, inject: leave, effect: history.Removes, survivable: true,
 		orderly: true},
 	{name: "standby", severity: mild, victims: one, inject: standby, effect: history.Evacuates, survivable: true,

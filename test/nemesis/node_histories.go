@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -12,7 +14,7 @@ import (
 )
 
 // checkNodeHistories checks the histories that the nodes themselves have recorded. All nodes must have the same events,
-// and every action must have a recorded cause.
+// and every action must have a recorded cause. The cause of each fencing and outage must match the injected faults.
 func (r *run) checkNodeHistories() (violations []string) {
 	histories := map[string]history.History{}
 	var mismatch string
@@ -47,7 +49,23 @@ func (r *run) checkNodeHistories() (violations []string) {
 	if orphans > 0 {
 		violations = append(violations, fmt.Sprintf("%d events have no recorded cause", orphans))
 	}
-	return violations
+	tally := r.truth().Judge(&h)
+	r.printf("causes of incidents: %v", tally)
+	if len(tally.Wrong) > 0 {
+		r.saveEvents(&h)
+	}
+	return append(violations, tally.Wrong...)
+}
+
+// saveEvents writes a node's history to the directory of the run, as "pcs history --full" prints it.
+func (r *run) saveEvents(h *history.History) {
+	var lines []string
+	for _, group := range h.EventGroups() {
+		lines = append(lines, group.DetailLines(time.Now().UTC(), 0)...)
+	}
+	if err := os.WriteFile(filepath.Join(r.dir, "events.txt"), []byte(strings.Join(lines, "\n")), 0o644); err != nil {
+		r.printf("cannot save the nodes' events: %v", err)
+	}
 }
 
 // describeMissingEvents describes the events that some nodes lack, or returns "" if there are none. It compares only
