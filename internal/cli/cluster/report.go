@@ -5,16 +5,11 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"slices"
 	"strings"
 
-	"gpcs/internal/admin/checkup"
-	"gpcs/internal/admin/diagnostics"
-	"gpcs/internal/status/doctor"
-
 	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/admin/diagnostics"
 	"gpcs/internal/base/report"
-	"gpcs/internal/cib/edit"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/cli/tools/crmreport"
@@ -55,54 +50,21 @@ func clusterReport(ctx context.Context, c *console.Call) error {
 	if _, err := os.Stat(c.Root.CorosyncConf()); errors.Is(err, fs.ErrNotExist) {
 		return console.Fail("cluster is not configured on this node")
 	}
-	nodes, err := c.ClusterNodes()
-	if err != nil {
+	cluster := diagnostics.Cluster{Clock: c.Clock}
+	if cluster.Corosync, err = c.CorosyncConf(); err != nil {
 		return err
 	}
-	summary := diagnostics.Summary{From: from, To: to, Nodes: append(nodes, remoteHosts(ctx, c)...)}
-	files, err := crmreport.CollectReport(ctx, c, summary.Nodes, from, to)
-	if err != nil {
+	if cluster.Nodes, err = c.Rollout(); err != nil {
 		return err
 	}
-	summary.Cluster, summary.Findings = reportFindings(ctx, c)
-	if err := diagnostics.AddSummary(files, summary); err != nil {
-		return console.Fail("unable to create the summary of the report: %v", err)
+	cluster.CIB, _ = console.LiveCIB(ctx, c) // a stopped cluster has a report too
+	files, err := cluster.Report(ctx, from, to)
+	if err != nil {
+		return console.Fail("%v", err)
 	}
 	if err := crmreport.PackReport(ctx, c, name, files); err != nil {
 		return err
 	}
 	c.Report(report.NewInfo("REPORT_WRITTEN", "Collected results are available in "+name))
 	return nil
-}
-
-// remoteHosts returns the remote and guest nodes for which this node has a token.
-func remoteHosts(ctx context.Context, c *console.Call) []string {
-	doc, err := console.LiveCIB(ctx, c)
-	known, hostsErr := c.KnownHosts()
-	if err != nil || hostsErr != nil {
-		return nil // these errors are reported when the cluster members are queried
-	}
-	return slices.DeleteFunc(edit.RemoteNodeNames(doc), func(n string) bool { return known.Hosts[n].Token == "" })
-}
-
-// reportFindings returns the cluster's name and the output of "pcs doctor". It runs no agent, because the cluster may be in trouble.
-func reportFindings(ctx context.Context, c *console.Call) (cluster, text string) {
-	corosync, err := c.CorosyncConf()
-	if err != nil {
-		return "", "The doctor did not run: " + err.Error()
-	}
-	var e *checkup.Checkup
-	var result doctor.Report
-	nodes, err := c.Rollout()
-	if err == nil {
-		e, err = checkup.New(nodes, corosync, c.Clock)
-	}
-	if err == nil {
-		e.SkipAgents = true
-		result, err = e.Run(ctx)
-	}
-	if err != nil {
-		return corosync.ClusterName(), "The doctor did not run: " + err.Error()
-	}
-	return corosync.ClusterName(), doctor.Text(result.Findings) + "\nThe agents of the resources were not tested.\n"
 }

@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -18,10 +17,8 @@ import (
 	"gpcs/internal/admin/backup"
 	"gpcs/internal/admin/crmtools"
 	"gpcs/internal/admin/diagnostics"
-	"gpcs/internal/api/client"
 	"gpcs/internal/base/atomicfile"
 	"gpcs/internal/base/bounded"
-	"gpcs/internal/base/report"
 	"gpcs/internal/cib/redact"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/tools/tool"
@@ -242,41 +239,11 @@ func reportTime(text string) (at time.Time, err error) {
 	return at, err
 }
 
-// CollectReport requests the report files from each node, and warns about nodes that fail. If the local daemon does not
-// respond, it collects this node's files directly.
-func CollectReport(ctx context.Context, c *console.Call, nodes []string, from, to time.Time) (map[string][]byte, error) {
-	targets, err := c.Targets(nodes)
+// collectFromDaemons requests the report files from the daemon of each node.
+func collectFromDaemons(ctx context.Context, c *console.Call, nodes []string, from, to time.Time) (map[string][]byte, error) {
+	e, err := c.Rollout()
 	if err != nil {
 		return nil, err
 	}
-	files := map[string][]byte{}
-	add := func(node string, texts map[string][]byte) {
-		for name, text := range texts {
-			if name == diagnostics.MissingListFile {
-				c.Report(report.NewWarning("REPORT_LACKS", "the report from node '"+node+"' lacks "+strings.ReplaceAll(strings.TrimSpace(string(text)), "\n", "; ")))
-			}
-			files[path.Join(node, name)] = text
-		}
-	}
-	hostname, _ := os.Hostname() // on error, the empty name matches no node
-	client.Each(ctx, targets, func(ctx context.Context, t *client.Target) (backup.Archive, error) {
-		data, err := t.Report(ctx, from, to)
-		if err != nil {
-			return nil, err
-		}
-		return backup.OpenLimited(data, backup.MaxReportSize)
-	}, func(t *client.Target, part backup.Archive, err error) {
-		if err == nil {
-			add(t.Name, part)
-			return
-		}
-		c.Report(report.NewWarning("REPORT_LACKS", "unable to collect the report from node '"+t.Name+"': "+console.ErrorReason(err)))
-		if t.Name == hostname {
-			add(hostname, diagnostics.Node(ctx, diagnostics.Options{Root: c.Root, From: from, To: to}).Text)
-		}
-	})
-	if len(files) == 0 {
-		return nil, console.Fail("no node returned any data for the report. Run 'pcs status pcsd' to see which daemons respond")
-	}
-	return files, nil
+	return diagnostics.FromNodes(ctx, e, nodes, from, to)
 }

@@ -47,11 +47,11 @@ func collectFromNodes(ctx context.Context, t *tool.Invocation, nodes []string, f
 	if len(remaining) == 0 {
 		return files, nil
 	}
-	rest, err := CollectReport(ctx, t.Call, remaining, from, to)
+	rest, err := collectFromDaemons(ctx, t.Call, remaining, from, to)
 	if len(files) == 0 {
 		return rest, err
 	}
-	maps.Copy(files, rest) // CollectReport has warned about each node that failed
+	maps.Copy(files, rest) // collectFromDaemons has warned about each node that failed
 	return files, nil
 }
 
