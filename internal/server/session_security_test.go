@@ -174,6 +174,9 @@ func TestSession_BackgroundRequestsDoNotExtendIt(t *testing.T) {
 	if code := b.statusCode("GET", api.PathStatus); code != http.StatusOK {
 		t.Errorf("GET status after 50 s idle = %d, want 200", code)
 	}
+	if code := b.statusCode("GET", api.PathAgents, "X-Gpcs-Background: 1"); code != http.StatusOK {
+		t.Errorf("GET agents after 50 s idle = %d, want 200", code)
+	}
 	later.Add(int64(15 * time.Second))
 	await(t, frames, "")
 	if code := b.statusCode("GET", api.PathStatus); code != http.StatusUnauthorized {

@@ -22,6 +22,7 @@ func TestWording_NamesButtonsInsteadOfCommands(t *testing.T) {
 		"pcs property set stonith-timeout=60s":                                     "Use Settings › Properties (stonith-timeout=60s)",
 		"pcs resource update web ..., then run: pcs resource cleanup web":          "Use “Edit” on the page of web, then use “Clean up” on the page of web",
 		"review the effects first: pcs plan -- node unstandby n1":                  "review the effects first: use “Leave standby” on the page of n1",
+		"preview a move with: pcs plan -- resource move app n1":                    "preview a move with “Move” on the page of app (n1)",
 		unchanged: unchanged,
 	} {
 		if got := evaluate[string](s, fmt.Sprintf(`import("./wording.js").then((m) => m.forWeb(%q))`, message)); got != want {

@@ -27,9 +27,10 @@ const sessionCookie = "__Host-gpcs"
 var backgroundPaths = []string{api.PathEvents, api.PathStatus, api.PathConfig, api.PathHistory, api.PathCommandLines,
 	api.PathTimeline, api.PathWhy}
 
-// isBackground reports whether a path matches one of backgroundPaths.
-func isBackground(requested string) bool {
-	return slices.Contains(backgroundPaths, requested) || slices.Contains(backgroundPaths, path.Dir(requested)+"/{id}")
+// isBackground reports whether a request has one of backgroundPaths, or was marked by the web UI because its user is inactive.
+func isBackground(r *http.Request) bool {
+	requested := r.URL.Path
+	return r.Header.Get("X-Gpcs-Background") != "" || slices.Contains(backgroundPaths, requested) || slices.Contains(backgroundPaths, path.Dir(requested)+"/{id}")
 }
 
 // isCrossOrigin reports whether the browser's headers show that the request comes from another origin.
@@ -60,7 +61,7 @@ func (b *Backend) session(r *http.Request) (user auth.User, ok bool) {
 	if !isFromWebUI(r) {
 		return auth.User{}, false
 	}
-	name, ok := b.Sessions.User(SessionKey(r), !isBackground(r.URL.Path))
+	name, ok := b.Sessions.User(SessionKey(r), !isBackground(r))
 	if !ok {
 		return auth.User{}, false
 	}

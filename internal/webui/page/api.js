@@ -56,6 +56,10 @@ const prefetched = {
 };
 for (const path in prefetched) prefetched[path].catch(() => {}); // send() reports the error when it uses the response
 
+// A request that does not follow an input of the user must not keep the session alive.
+let lastInput = Date.now();
+for (const kind of ["keydown", "pointerdown"]) addEventListener(kind, () => (lastInput = Date.now()), { capture: true });
+
 /** @typedef {{body?: unknown, signal?: AbortSignal, tag?: string}} RequestOptions */
 
 /**
@@ -69,6 +73,7 @@ export async function send(method, path, { body, signal, tag } = {}) {
   const headers = {
     ...csrfHeaders,
     ...(body !== undefined && { "Content-Type": "application/json" }),
+    ...(Date.now() - lastInput > 10_000 && { "X-Gpcs-Background": "1" }),
     ...(tag && { "If-None-Match": tag }),
   };
   const pending = method === "GET" && prefetched[path];

@@ -133,6 +133,20 @@ function constraintForms(config) {
       .map((r) => r.id),
     others = [...resources.slice(1), resources[0]],
     nodes = config.nodes.map((n) => n.name);
+  // A promotable clone is offered with its promoted role first, because an address or a service usually needs that one.
+  const promotable = config.resources.filter((r) => r.promotable).map((r) => r.id);
+  /** @param {string[]} ids @returns {Choice[]} */
+  const withRoles = (ids) =>
+    ids.flatMap((id) =>
+      promotable.includes(id)
+        ? /** @type {Choice[]} */ ([
+            [`${id} promoted`, `${id} (promoted)`],
+            [id, `${id} (any instance)`],
+          ])
+        : [id],
+    );
+  /** @param {unknown} choice */
+  const parse = (choice) => ({ id: String(choice).split(" ")[0], isPromoted: String(choice).includes(" ") });
   /** @param {string} name @param {string} label @param {Choice[]} values */
   const select = (name, label, values) =>
     h(
@@ -194,25 +208,30 @@ function constraintForms(config) {
     resources.length > 1 &&
       form(
         "Colocation constraint",
-        (data, signedScore) => [
-          "constraint.colocation.create",
-          { resource_id: data.a, with_resource_id: data.b, score: signedScore },
-        ],
+        (data, signedScore) => {
+          const { id, isPromoted } = parse(data.b),
+            role = isPromoted && { with_resource_role: "Promoted" };
+          return ["constraint.colocation.create", { resource_id: data.a, with_resource_id: id, ...role, score: signedScore }];
+        },
         select("a", "Resource", resources),
         " runs ",
         select("sign", "Placement", [
           ["positive", "where"],
           ["negative", "never where"],
         ]),
-        select("b", "Other resource", others),
+        select("b", "Other resource", withRoles(others)),
         " runs, ",
         score(),
       ),
     resources.length > 1 &&
       form(
         "Order constraint",
-        (data) => ["constraint.order.create", { first_resource_id: data.a, then_resource_id: data.b }],
-        select("a", "First resource", resources),
+        (data) => {
+          const { id, isPromoted } = parse(data.a),
+            actions = isPromoted && { first_action: "promote", then_action: "start" };
+          return ["constraint.order.create", { first_resource_id: id, then_resource_id: data.b, ...actions }];
+        },
+        select("a", "First resource", withRoles(resources)),
         " starts before ",
         select("b", "Second resource", others),
       ),

@@ -1,8 +1,9 @@
-// The Doctor screen: the findings of "pcs doctor".
+// The Doctor screen: the findings of "pcs doctor", and the report.
 
 import { h, setChildren, timestamp } from "./dom.js";
 import { live, hasPermission } from "./live.js";
 import { pageHeader } from "./components.js";
+import { reportSection } from "./diagnostics.js";
 import { doctorPanel } from "./findings.js";
 
 export const title = () => "Doctor";
@@ -24,6 +25,7 @@ export function show(root) {
     root,
     pageHeader("Doctor", "Checks the nodes, the network between them and the configuration.", checked, again),
     panel.element,
+    reportSection(),
   );
   panel.check();
 }

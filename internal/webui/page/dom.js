@@ -201,3 +201,14 @@ setInterval(() => {
     if (element.textContent !== text) element.textContent = text;
   }
 }, 10_000);
+
+/**
+ * download lets the browser save a file.
+ * @param {string} name
+ * @param {Blob} content
+ */
+export function download(name, content) {
+  const url = URL.createObjectURL(content);
+  h("a", { href: url, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(url), 60_000);
+}

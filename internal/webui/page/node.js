@@ -15,6 +15,7 @@ import {
   valueList,
   stateLabels,
 } from "./components.js";
+import { logSection } from "./diagnostics.js";
 import { problemList } from "./problems.js";
 
 /** @param {RouteParams} params */
@@ -112,6 +113,7 @@ export async function show(root, { id = "" }) {
     h("div", { class: "head" }, head, actions),
     problemArea,
     h("div", { class: "columns" }, h("div", {}, resourceCard, events.element), h("div", {}, details, attributes)),
+    logSection(id),
   );
   draw();
   const unsubscribe = live.on("snapshot", async () => {

@@ -85,7 +85,8 @@ class PlanDialog {
     this.body = h("div", { class: "plan-effects" });
     this.options = applyOptions(request.reason);
     this.options.element.hidden = true;
-    this.apply = h("button", { class: "primary", disabled: true }, "Apply");
+    this.consent = fencingConsent(request);
+    this.apply = h("button", { class: this.consent ? "danger" : "primary", disabled: true }, "Apply");
     this.add = h("button", { type: "button", hidden: true, onclick: () => this.addToBatch() }, "Add to batch");
     this.cancel = h("button", { type: "button", onclick: () => this.dialog.close() }, "Cancel");
     /** @param {Event} e */
@@ -97,7 +98,7 @@ class PlanDialog {
       title,
       this.message,
       this.body,
-      h("form", { onsubmit }, this.options.element, h("div", { class: "row" }, this.apply, this.add, this.cancel)),
+      h("form", { onsubmit }, this.options.element, this.consent, h("div", { class: "row" }, this.apply, this.add, this.cancel)),
     );
     this.dialog.classList.add("plan");
     find(this.dialog, ".reason").after(durationField(request, () => this.loadPlan()));
@@ -177,6 +178,7 @@ class PlanDialog {
     this.message.classList.toggle("warn", Boolean(old));
     this.message.classList.toggle("muted", !old);
     this.options.element.hidden = this.apply.hidden = rejected || this.needsBatch;
+    if (this.consent) this.consent.hidden = this.apply.hidden;
     this.options.rollback.hidden = !plan.can_roll_back;
     this.add.hidden = rejected || Boolean(this.onBatchApplied) || !(plan.batchable || plan.commands);
     this.add.classList.toggle("primary", this.needsBatch);
@@ -267,6 +269,7 @@ class PlanDialog {
     this.message.className = "status-message " + (result.ok ? "good" : "bad");
     setChildren(this.body, callout(result.ok ? null : "bad", result.lines), planCommands(plan));
     this.options.element.hidden = this.apply.hidden = this.add.hidden = true;
+    this.consent?.remove();
     this.cancel.textContent = "Close";
     this.cancel.focus();
     eventWatch.id.then((id) => {
@@ -282,6 +285,22 @@ class PlanDialog {
       });
     this.dialog.addEventListener("close", eventWatch.stop);
   }
+}
+
+/**
+ * fencingConsent returns the box that must be checked before a drill that fences nodes, or null for any other request.
+ * @param {api.CommandRequest} request
+ */
+function fencingConsent({ command, params }) {
+  if (command !== "cluster.drill_start" || !/fence|cut/.test(String(params?.scenarios))) return null;
+  const { node } = live.snapshot.state;
+  return h(
+    "label",
+    { class: "check danger-zone" },
+    h("input", { type: "checkbox", required: true }),
+    `Fence nodes, which lose the data that they have not written. If ${node} is fenced, I have to log in again. ` +
+      "The drill continues meanwhile.",
+  );
 }
 
 /**

@@ -1,6 +1,6 @@
 // The page that exports the configuration as a YAML file, compares a file with the cluster, and applies it.
 
-import { h, setChildren, syncChildren } from "./dom.js";
+import { download, h, setChildren, syncChildren } from "./dom.js";
 import { messagesOf, post } from "./api.js";
 import { live, hasPermission } from "./live.js";
 import { diffView, textList } from "./dialog.js";
@@ -23,13 +23,6 @@ async function decodeFile(file) {
   } catch {
     throw new Error(`${file.name} is not a text file in ${encoding.toUpperCase()}. Save it as UTF-8.`);
   }
-}
-
-/** @param {string} name @param {string} text */
-function download(name, text) {
-  const url = URL.createObjectURL(new Blob([text], { type: "application/yaml" }));
-  h("a", { href: url, download: name }).click();
-  setTimeout(() => URL.revokeObjectURL(url), 60_000);
 }
 
 /**
@@ -239,7 +232,7 @@ export async function show(root) {
         { class: "row" },
         actionButton(
           "Download",
-          withExport((text) => download(`${live.session.cluster}.yaml`, text)),
+          withExport((text) => download(`${live.session.cluster}.yaml`, new Blob([text], { type: "application/yaml" }))),
         ),
         actionButton("Edit here", withExport(edit)),
       ),

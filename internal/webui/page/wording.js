@@ -19,6 +19,7 @@ const places = {
   "cluster node remove-remote": "the Nodes page",
   "cluster reboot": "Settings › Rolling reboot",
   "cluster drill": "Settings › Drill",
+  "cluster report": "“Download the report” on the Doctor page",
   "cluster start": (node) => (node ? `“Start cluster services” on the page of ${node}` : "“Start cluster services”"),
   "cluster stop": "“Stop cluster services”",
   "config diff": "“Compare with the cluster”",
@@ -139,10 +140,11 @@ export function forWeb(message) {
     (rest, [pattern, replacement]) => rest.replace(pattern, /** @type {string} */ (replacement)),
     message,
   );
-  return text.replace(commandPattern, (whole, run, see, start, line, runQuoted, quoted) => {
+  return text.replace(commandPattern, (whole, run, see, start, line, runQuoted, quoted, offset) => {
     const place = placeOf(line ?? quoted),
       verb = verbs[run ?? runQuoted];
     if (!place) return whole;
+    if (start === ": " && text.endsWith(" with", offset)) return " " + place;
     if (start === "" && !text.startsWith(whole + " shows ")) return "Use " + place;
     return (verb ?? (see ? "see " : start === ": " ? ": use " : "")) + place;
   });

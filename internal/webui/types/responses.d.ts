@@ -69,9 +69,11 @@ interface QueryResults {
   "cib_options.operation_defaults_config": Defaults;
   "cib_options.resource_defaults_config": Defaults;
   "cluster.get_corosync_conf_struct": CorosyncConfig;
+  "cluster.get_report": { name: string; data: string };
   "config.diff": Difference[];
   "config.export": string;
   "doctor.check": { findings: Finding[]; accepted?: Finding[] };
+  "node.get_log": { lines: string[] };
   "resource.get_failures": Failure[];
   "sbd.get_config": SBDNode[];
 }
