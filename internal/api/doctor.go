@@ -20,6 +20,8 @@ type NodeFacts struct {
 	// CertificateExpiryS is the end of the TLS certificate's validity in Unix seconds, or 0 without a certificate.
 	CertificateExpiryS int64      `json:"certificate_expiry_s,omitempty"`
 	Disks              []DiskFact `json:"disks,omitempty"`
+	// MachineIDs holds the product UUID and the machine ID, in hexadecimal.
+	MachineIDs []string `json:"machine_ids,omitempty"`
 	// SELinuxDenials counts the recent denials for cluster processes. LastDenial describes the newest one.
 	SELinuxDenials int      `json:"selinux_denials,omitempty"`
 	LastDenial     string   `json:"last_denial,omitempty"`
@@ -79,9 +81,17 @@ type Readiness struct {
 	Problems []ResourceProblem `json:"problems,omitempty"`
 	Valid    []string          `json:"valid,omitempty"`   // the resources whose validation has succeeded
 	Skipped  []string          `json:"skipped,omitempty"` // the tests that were not completed, with the reasons
+	BMCs     []BMCFact         `json:"bmcs,omitempty"`    // of the fence devices that run on the node
 	// Only the DC reports Mismatches and Unlisted.
 	Mismatches []Mismatch     `json:"mismatches,omitempty"`
 	Unlisted   []UnlistedNode `json:"unlisted,omitempty"`
+}
+
+// BMCFact is the system GUID that the BMC of a fence device reports, in hexadecimal.
+type BMCFact struct {
+	Device string `json:"device"`
+	Target string `json:"target"` // the node that the device is configured to fence
+	GUID   string `json:"guid"`
 }
 
 // Mismatch is a setting of a resource that contradicts the metadata of its agent.

@@ -3,13 +3,14 @@ package api
 // PathFenceDevice accepts a POST of a FenceDeviceRequest and returns a FenceDeviceResult.
 const PathFenceDevice = "/api/gpcs/v1/fence/device"
 
-// The actions of a FenceDeviceRequest. The first three run on the node that receives the request.
+// The actions of a FenceDeviceRequest. All except the last run on the node that receives the request.
 const (
-	DeviceMonitor = "monitor"  // succeed if the device works
-	DeviceRetest  = "retest"   // repeat this node's periodic test, and succeed if the device works
-	DeviceList    = "list"     // return the machines that the device controls
-	DeviceCheck   = "check"    // report whether the device can fence Node
-	DeviceAddDisk = "add-disk" // give Node access to Disks, which are about to be added to a SCSI device
+	DeviceMonitor  = "monitor"  // succeed if the device works
+	DeviceRetest   = "retest"   // repeat this node's periodic test, and succeed if the device works
+	DeviceList     = "list"     // return the machines that the device controls
+	DeviceCheck    = "check"    // report whether the device can fence Node
+	DeviceIdentify = "identify" // return the GUID that the device's BMC reports, if any
+	DeviceAddDisk  = "add-disk" // give Node access to Disks, which are about to be added to a SCSI device
 )
 
 // FenceDeviceRequest is a request to run an action other than fencing on one configured fence device.
@@ -26,4 +27,5 @@ type FenceDeviceRequest struct {
 type FenceDeviceResult struct {
 	Targets  []string `json:"targets,omitempty"`
 	CanFence bool     `json:"can_fence,omitempty"`
+	GUID     string   `json:"guid,omitempty"`
 }

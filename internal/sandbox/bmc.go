@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -15,8 +16,10 @@ import (
 	"github.com/bougou/go-ipmi/pkg/bmc"
 	"github.com/bougou/go-ipmi/pkg/hal"
 	"github.com/bougou/go-ipmi/pkg/hal/mock"
+	"github.com/bougou/go-ipmi/pkg/handlers"
 	"github.com/bougou/go-ipmi/pkg/server"
 	"github.com/bougou/go-ipmi/pkg/transport/udp"
+	"github.com/bougou/go-ipmi/pkg/types"
 	"golang.org/x/sys/unix"
 )
 
@@ -82,7 +85,7 @@ func runBMCs(dir string) error {
 			return fmt.Errorf("BMC of %s: %w", node, err)
 		}
 		b := bmc.New(bmc.DeviceInfo{DeviceID: 32, DeviceRevision: 1, FirmwareMajor: 1, IPMIVersion: 0x20, ManufacturerID: 0x157, ProductID: 1},
-			[16]byte{'g', 'p', 'c', 's', 0, byte(i + 1)}, &machine{HAL: mock.New(), power: &chassis{ChassisHAL: &mock.Chassis{}, s: s, node: node}})
+			machineID(dir, node), &machine{HAL: mock.New(), power: &chassis{ChassisHAL: &mock.Chassis{}, s: s, node: node}})
 		user, err := b.Users.Add(2, BMCUser)
 		if err != nil {
 			return err
@@ -91,7 +94,7 @@ func runBMCs(dir string) error {
 		user.Enabled = true
 		user.ChannelAccess[1] = bmc.UserChannelAccess{MaxPrivilege: bmc.PrivilegeLevelAdministrator, Enabled: true}
 		wg.Go(func() {
-			if err := server.NewServer(b, conn).Serve(context.Background()); err != nil {
+			if err := server.NewServer(b, conn, server.WithHandlerRegistry(bmcCommands())).Serve(context.Background()); err != nil {
 				fmt.Fprintf(os.Stderr, "BMC of %s: %v\n", node, err)
 			}
 		})
@@ -101,6 +104,16 @@ func runBMCs(dir string) error {
 	}
 	wg.Wait()
 	return errors.New("all BMCs have exited")
+}
+
+// bmcCommands returns the library's commands and Get System GUID.
+func bmcCommands() *handlers.Registry {
+	r := handlers.NewRegistry()
+	handlers.RegisterAllHandlers(r)
+	r.RegisterFunc(types.CommandGetSystemGUID, func(_ context.Context, c *handlers.HandlerContext, _ []byte) ([]byte, types.CompletionCode, error) {
+		return slices.Clone(c.BMC.GUID[:]), types.CodeOK, nil
+	})
+	return r
 }
 
 // PowerEvent records that a BMC switched a node on or off.

@@ -40,12 +40,11 @@ func provision(b childConfig) error {
 	if exists(provisionedMarker) {
 		return nil
 	}
-	id := fmt.Sprintf("%x\n", sha256.Sum256([]byte(b.Dir+"/"+b.Node)))
 	files := []struct{ name, text string }{
 		{"/etc/hostname", b.Node + "\n"},
 		{"/etc/hosts", hostsFile(b.Nodes)},
 		{"/etc/resolv.conf", ""},
-		{"/etc/machine-id", id[:32] + "\n"},
+		{"/etc/machine-id", fmt.Sprintf("%x\n", machineID(b.Dir, b.Node))},
 	}
 	for _, f := range files {
 		if err := replaceFile(f.name, f.text, 0o644); err != nil {
@@ -62,6 +61,12 @@ func provision(b childConfig) error {
 		}
 	}
 	return replaceFile(provisionedMarker, b.Dir+"\n", 0o644)
+}
+
+// machineID returns the ID of a node in a sandbox, which its BMC reports as the system GUID.
+func machineID(dir, node string) [16]byte {
+	sum := sha256.Sum256([]byte(dir + "/" + node))
+	return [16]byte(sum[:])
 }
 
 // hostsFile returns the content of /etc/hosts for the nodes and the client.

@@ -155,6 +155,21 @@ esac`
 	}
 }
 
+func TestDoctor_FindsSwappedBMCs(t *testing.T) {
+	slowTier(t)
+	c := newNodesWith(t, sandbox.Options{Nodes: 2, BMC: true})
+	sh(t, c, "node1", "pcs host auth node1 node2 -u hacluster -p "+sandbox.Password+" && pcs cluster setup my_cluster node1 node2 --start --wait")
+	if err := c.FenceByBMC("node1", "1s"); err != nil {
+		t.Fatal(err)
+	}
+	count := func(found []doctor.Finding) int {
+		return len(slices.DeleteFunc(slices.Clone(found), func(f doctor.Finding) bool { return f.Code != doctor.FenceWrongMachine }))
+	}
+	awaitFindings(t, c, "no wrong machine", func(found []doctor.Finding) bool { return count(found) == 0 })
+	sh(t, c, "node1", "pcs stonith update fence-node1 ip="+sandbox.BMCAddress(2)+" && pcs stonith update fence-node2 ip="+sandbox.BMCAddress(1))
+	awaitFindings(t, c, "two wrong machines", func(found []doctor.Finding) bool { return count(found) == 2 })
+}
+
 func TestDoctor_NamesTheCauseOfEachMistake(t *testing.T) {
 	slowTier(t)
 	c := newNodesWith(t, sandbox.Options{Nodes: 3, BMC: true})

@@ -70,7 +70,7 @@ func (n Node) needs() doctor.Needs {
 
 // Facts collects the "pcs doctor" data that is read from local files. It blocks if a file system hangs.
 func (n Node) Facts() api.NodeFacts {
-	facts := api.NodeFacts{Disks: n.disks()}
+	facts := api.NodeFacts{Disks: n.disks(), MachineIDs: n.machineIDs()}
 	key, err := bounded.ReadFile(n.Root.CorosyncAuthkey(), conf.MaxKey)
 	if err == nil {
 		facts.KeyDigest = digest(key, nil)

@@ -30,15 +30,18 @@ type Cluster interface {
 
 const busyReason = "the resources were not tested, because the cluster is running actions"
 
-// Readiness tests the resources that may run on this node. On the DC, it also compares all resources with the metadata
+// Readiness tests the resources that may run on this node, and identifies the BMCs of its fence devices.
+// On the DC, it also compares all resources with the metadata
 // of their agents, and the nodes with the targets that the fence devices list. It returns within timeout.
 func (n Node) Readiness(ctx context.Context, cluster Cluster, timeout time.Duration) api.Readiness {
 	limited, cancel := context.WithTimeout(ctx, baseTestTime)
 	defer cancel()
 	clusterWide := make(chan api.Readiness, 1)
 	go func(n Node) { clusterWide <- n.testCluster(limited) }(n.withOwnCIB())
+	identities := make(chan api.Readiness, 1)
+	go func(n Node) { identities <- n.identifyBMCs(limited) }(n.withOwnCIB())
 	local := n.testResources(ctx, cluster, timeout)
-	return combine(local, <-clusterWide)
+	return combine(local, <-clusterWide, <-identities)
 }
 
 // testResources asks the agents and systemd whether this node could start the resources that may run on it, and whether
@@ -121,6 +124,7 @@ func combine(parts ...api.Readiness) api.Readiness {
 		all.Valid = append(all.Valid, part.Valid...)
 		all.Mismatches = append(all.Mismatches, part.Mismatches...)
 		all.Unlisted = append(all.Unlisted, part.Unlisted...)
+		all.BMCs = append(all.BMCs, part.BMCs...)
 		all.Skipped = append(all.Skipped, part.Skipped...)
 	}
 	return all

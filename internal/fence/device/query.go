@@ -2,6 +2,7 @@ package device
 
 import (
 	"context"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"time"
@@ -52,6 +53,26 @@ func (r *Runner) Targets(ctx context.Context, d fence.Device, timeout time.Durat
 		return res.err()
 	})
 	return targets, err
+}
+
+// SystemGUID returns the GUID of the machine that a device controls, in hexadecimal. The result is "" if the device does not use the
+// built-in IPMI agent, or if its BMC does not support the command.
+func (r *Runner) SystemGUID(ctx context.Context, d fence.Device, timeout time.Duration) (guid string, err error) {
+	if b, isBuiltIn := r.builtIn(d, ""); !isBuiltIn || b.host == "" {
+		return "", nil
+	}
+	err = r.query(ctx, d, "monitor", "", timeout, func(ctx context.Context, u *handle) error {
+		if u.session == nil { // a secret has changed a parameter that selects the agent
+			return nil
+		}
+		if err := u.runReadOnly(ctx, "monitor", "").err(); err != nil || u.session.client == nil {
+			return err
+		}
+		data, _ := u.session.client.SystemGUID(ctx) // the command is optional, and a BMC may ignore it
+		guid = hex.EncodeToString(data)
+		return nil
+	})
+	return guid, err
 }
 
 // CanFence reports whether a device can fence target. It queries the agent if the configuration is not enough to decide.

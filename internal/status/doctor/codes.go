@@ -146,7 +146,8 @@ const (
 	// list or `list` action names it.
 	NodeUnfenceable Code = "node-unfenceable"
 	// FenceWrongMachine (error): Two nodes are fenced through the same BMC or plug, a BMC has no host list, a
-	// device has the node's own address instead of its BMC's, or a device reports a running node as off.
+	// device has the node's own address instead of its BMC's, a BMC reports the system GUID of another node, or a device
+	// reports a running node as off.
 	FenceWrongMachine Code = "fence-wrong-machine"
 	// FenceDeviceFailing (error): The last test of a device failed on all nodes, or on all except its target.
 	FenceDeviceFailing Code = "fence-device-failing"

@@ -24,7 +24,7 @@ func CheckReadiness(nodes []Node) []Finding {
 			}
 		}
 	}
-	var found []Finding
+	found := checkBMCIdentities(nodes)
 	for _, n := range nodes {
 		for _, p := range n.Readiness.Problems {
 			f := problemFinding(p)

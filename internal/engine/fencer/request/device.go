@@ -15,7 +15,7 @@ import (
 	"gpcs/internal/fence"
 )
 
-// UseDevice runs a fence device action that does not fence a node: monitor, list, check or add-disk.
+// UseDevice runs a fence device action that does not fence a node: monitor, list, check, identify or add-disk.
 func (h *Handler) UseDevice(ctx context.Context, r api.FenceDeviceRequest) (result api.FenceDeviceResult, err error) {
 	doc, now := h.opts.Cluster.Document(), time.Now().Unix()
 	devices := fence.DevicesOf(doc, now).On(h.opts.NodeName)
@@ -39,6 +39,8 @@ func (h *Handler) UseDevice(ctx context.Context, r api.FenceDeviceRequest) (resu
 		err = runner.Query(ctx, device, timeout)
 	case api.DeviceList:
 		result.Targets, err = runner.Targets(ctx, device, timeout)
+	case api.DeviceIdentify:
+		result.GUID, err = runner.SystemGUID(ctx, device, timeout)
 	case api.DeviceCheck:
 		result.CanFence, err = runner.CanFence(ctx, device, r.Node, timeout)
 	default:

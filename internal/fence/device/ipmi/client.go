@@ -151,6 +151,16 @@ func (c *Client) IsOn(ctx context.Context) (bool, error) {
 	return err == nil && status[0]&1 != 0, err
 }
 
+// SystemGUID returns the 16 bytes that identify the machine (22.14). Their order depends on the vendor.
+func (c *Client) SystemGUID(ctx context.Context) ([]byte, error) {
+	const size = 16
+	guid, err := c.command(ctx, types.CommandGetSystemGUID, nil, size)
+	if err != nil {
+		return nil, err
+	}
+	return guid[:size], nil
+}
+
 // Control is an argument of the Chassis Control command (28.3).
 type Control byte
 

@@ -1,0 +1,49 @@
+package nodefacts
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"gpcs/internal/api"
+	"gpcs/internal/base/bounded"
+	"gpcs/internal/cib/model"
+	"gpcs/internal/status/doctor"
+)
+
+// machineIDs returns the identifiers of this machine that a BMC may report, in hexadecimal. In a virtual machine, systemd
+// derives the machine ID from the product UUID.
+func (n Node) machineIDs() (ids []string) {
+	for _, name := range []string{"/sys/class/dmi/id/product_uuid", "/etc/machine-id"} {
+		if text, err := bounded.ReadFile(n.Root.Join(name), 4096); err == nil && len(text) >= 32 {
+			ids = append(ids, strings.ToLower(strings.ReplaceAll(strings.TrimSpace(string(text)), "-", "")))
+		}
+	}
+	return ids
+}
+
+// identifyBMCs asks the BMCs of the devices that run on this node without a failure for their GUID. Each BMC thus gets one login,
+// with a password that is known to work.
+func (n Node) identifyBMCs(ctx context.Context) (result api.Readiness) {
+	if n.CIB == nil || n.FenceDevice == nil {
+		return result
+	}
+	c, err := model.Unpack(n.CIB, n.Now.Unix())
+	if err != nil || slices.ContainsFunc(c.Nodes, func(node *model.Node) bool { return node.Unclean }) {
+		return result
+	}
+	targets := doctor.BMCTargets(n.CIB, n.Name, n.Now.Unix())
+	for _, id := range slices.Sorted(maps.Keys(targets)) {
+		r := c.Find(id)
+		if r == nil || r.Failed || !r.Managed || len(r.RunningOn) == 0 || r.RunningOn[0].Name != n.Name {
+			continue
+		}
+		if reply, err := n.FenceDevice(ctx, api.FenceDeviceRequest{Device: id, Do: api.DeviceIdentify}); err != nil {
+			result.Skipped = append(result.Skipped, "the BMC of "+id+" did not report which machine it controls")
+		} else if reply.GUID != "" {
+			result.BMCs = append(result.BMCs, api.BMCFact{Device: id, Target: targets[id], GUID: reply.GUID})
+		}
+	}
+	return result
+}

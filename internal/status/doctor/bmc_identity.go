@@ -1,0 +1,71 @@
+package doctor
+
+import (
+	"encoding/hex"
+	"slices"
+
+	"gpcs/internal/api"
+	"gpcs/internal/cib"
+	"gpcs/internal/fence"
+)
+
+// A BMC reports the GUID of its machine, which Linux shows as the product UUID. Some BMCs report an unrelated GUID, and some
+// machines share a placeholder. Only a GUID that identifies exactly one node therefore proves anything.
+
+// BMCTargets returns the target of each device that controls the machine of one cluster node, by device ID.
+func BMCTargets(doc *cib.Document, node string, now int64) map[string]string {
+	targets := map[string]string{}
+	for _, d := range fence.DevicesOf(doc, now).On(node) {
+		nodes := slices.DeleteFunc(cib.ClusterNodeNames(doc), func(name string) bool { return d.CanFence(name) != fence.Yes })
+		if controlsOneMachine(d) && len(nodes) == 1 {
+			targets[d.ID] = nodes[0]
+		}
+	}
+	return targets
+}
+
+// guidSpellings returns a GUID in each byte order that BMCs use: that of RFC 4122, of SMBIOS and of IPMI.
+func guidSpellings(guid string) []string {
+	b, err := hex.DecodeString(guid)
+	if err != nil || len(b) != 16 || len(slices.Compact(slices.Clone(b))) == 1 { // all bits are 0 or 1 if there is no GUID
+		return nil
+	}
+	smbios, ipmi := slices.Clone(b), slices.Clone(b)
+	for _, field := range [][]byte{smbios[:4], smbios[4:6], smbios[6:8], ipmi} {
+		slices.Reverse(field)
+	}
+	return []string{hex.EncodeToString(b), hex.EncodeToString(smbios), hex.EncodeToString(ipmi)}
+}
+
+// checkBMCIdentities finds the devices whose BMC belongs to another node than their target.
+func checkBMCIdentities(nodes []Node) (found []Finding) {
+	for _, reporter := range nodes {
+		for _, bmc := range reporter.Readiness.BMCs {
+			if owner := ownerOf(bmc, nodes); owner != "" && owner != bmc.Target {
+				found = append(found, newFinding(Error, FenceWrongMachine, "The fence device %s would switch off %s instead of %s", bmc.Device, owner, bmc.Target).
+					forResource(bmc.Device).onNodes(bmc.Target, owner).withEvidence("its BMC reports the system GUID of %s", owner).
+					withFix("set the parameter ip of %s to the address of the BMC of %s; see: pcs stonith config %[1]s", bmc.Device, bmc.Target))
+			}
+		}
+	}
+	return found
+}
+
+// ownerOf returns the node that a BMC's GUID identifies, or "". If the target has sent no facts, it may have the same GUID.
+func ownerOf(bmc api.BMCFact, nodes []Node) string {
+	var owners []string
+	spellings := guidSpellings(bmc.GUID)
+	for _, n := range nodes {
+		isKnown := n.Facts != nil && len(n.Facts.MachineIDs) > 0
+		if !isKnown && n.Name == bmc.Target {
+			return ""
+		}
+		if isKnown && slices.ContainsFunc(n.Facts.MachineIDs, func(id string) bool { return slices.Contains(spellings, id) }) {
+			owners = append(owners, n.Name)
+		}
+	}
+	if len(owners) != 1 {
+		return ""
+	}
+	return owners[0]
+}
