@@ -97,7 +97,28 @@ func (s *EventGroup) viewText(view *Record) string {
 			m.Left = append(slices.Clone(m.Left), f.Target)
 		}
 	})
+	if s.all.isLosingSide(view) {
+		return m.summary() + ", as seen by " + joinNames(m.Members)
+	}
 	return m.summary()
+}
+
+// isLosingSide reports whether the members of a view were lost by another partition, which had quorum and either was the only one
+// to have it, or fenced them.
+func (h *History) isLosingSide(view *Record) bool {
+	if h == nil || view.Previous == "" || len(view.Gone) == 0 {
+		return false
+	}
+	var hasRival, wasFenced bool
+	for i := range h.Records {
+		switch r := &h.Records[i]; {
+		case r.Kind == View && r.Previous == view.Previous && r.Quorate && containsAll(r.Gone, view.Members.Members):
+			hasRival = true
+		case r.Kind == Fencing && r.State == fence.Success && r.Because.Is(cause.NodeLost) && r.At >= view.At && r.At-view.At < commandGapMS:
+			wasFenced = wasFenced || slices.Contains(view.Members.Members, r.Target)
+		}
+	}
+	return hasRival && (!view.Quorate || wasFenced)
 }
 
 // wasFenced reports whether the group has a successful fencing of the node.

@@ -18,7 +18,8 @@ type Headline struct {
 	Text string
 	// Failed is true if a node was lost, a resource ran twice, or an action, a command or a fencing attempt failed.
 	Failed bool
-	// DowntimeMS is the length of the longest outage that ended in the group. AtMost is true if it is an upper bound.
+	// DowntimeMS is the length of the longest outage that ended in the group, or 0 if a resource has failed to start. AtMost
+	// is true if it is an upper bound.
 	DowntimeMS int64
 	AtMost     bool
 }
@@ -41,6 +42,9 @@ func (s *EventGroup) Headline(now time.Time) Headline {
 			h.DowntimeMS, h.AtMost = o.Length(0), o.AtMost
 		}
 	}
+	if slices.ContainsFunc(outcomes, (*resourceOutcome).staysDown) { // a shorter outage of another resource would mislead
+		h.DowntimeMS, h.AtMost = 0, false
+	}
 	parts := slices.Concat(failures, membership, s.effects(outcomes, now))
 	switch {
 	case len(parts) > 0:
@@ -51,6 +55,11 @@ func (s *EventGroup) Headline(now time.Time) Headline {
 		h.Text = s.Root.changeSummary()
 	}
 	return h
+}
+
+// staysDown reports whether the resource has failed to start, and has not started anywhere in the group.
+func (f *resourceOutcome) staysDown() bool {
+	return len(f.started)+len(f.promoted) == 0 && slices.ContainsFunc(f.failures, func(r *Record) bool { return r.Operation == ophistory.Start })
 }
 
 // overlapHeadline returns a phrase that names the resources that ran twice, or nil if there are none.

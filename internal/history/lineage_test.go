@@ -85,6 +85,15 @@ func TestEventGroups_AttributeEffectsToTheirCause(t *testing.T) {
 			p.at("09:00:02").result(2, "web", "start", 0, 100, 0)
 			p.result(3, "db", "start", 0, 100, 0)
 		}, []string{"root on node2: pcs first", "web started on node2", "root on node2: pcs second", "db started on node3"}},
+		{"a start that is withheld from the transition that resumes it", func(p *fakeCluster) {
+			web, db := sched.Decision{Change: "Start", Resource: "web", To: "node2"}, sched.Decision{Change: "Start", Resource: "db", To: "node3"}
+			p.abort([]string{p.edit("root", "pcs first", "", modify(`<resources><primitive id="web" a="1"/></resources>`))}, web)
+			p.abort([]string{p.at("09:00:01").edit("root", "pcs second", "", modify(`<resources><primitive id="web" b="1"/></resources>`))}, web, db)
+			p.result(3, "db", "start", 0, 100, 0)
+			p.rec.latest.Complete = true
+			p.at("09:00:02").decide("", []string{p.rec.latest.ID}, "Start web node2 node2")
+			p.result(2, "web", "start", 0, 100, 0)
+		}, []string{"root on node2: pcs first", "web started on node2", "root on node2: pcs second", "db started on node3"}},
 		{"a clone loses an instance", func(p *fakeCluster) {
 			p.decide("", []string{p.members(0, 1, 2)}, "Stop ping:2 node3")
 		}, []string{"node3 was lost"}},

@@ -35,7 +35,7 @@ func (o Overlap) Text() string {
 	text := o.summary()
 	switch {
 	case o.From == 0:
-		return text + ", for an unknown time"
+		return text + ", for an unknown time, if the agent's probe on " + o.Second + " is right"
 	case o.To == 0:
 		return text + ", and no stop is recorded"
 	case o.AtMost:

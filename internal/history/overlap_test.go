@@ -86,7 +86,7 @@ func TestOverlaps(t *testing.T) {
 			p.decide("", []string{p.at("11:00:00").result(1, "vip", "monitor", 0, 10, 0)}, "Restart vip node2 node2")
 			p.result(1, "vip", "stop", 0, 10, 0)
 			p.result(2, "vip", "stop", 0, 10, 0)
-		}, []string{"vip ran twice, on node1 and node2, for an unknown time"}},
+		}, []string{"vip ran twice, on node1 and node2, for an unknown time, if the agent's probe on node1 is right"}},
 	} {
 		p := failedOver(t, c.alive, c.fenced)
 		c.then(p)

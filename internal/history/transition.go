@@ -43,7 +43,9 @@ func (r *Recorder) Transition(d TransitionInfo, by Attribution) Record {
 	if r.latest.ID != rec.ID {
 		r.previous = r.latest
 	}
-	if r.previous.ID == cib.TransitionID(d.UUID, d.Number-1) && r.previous.Ended != 0 && !r.previous.Complete {
+	// A complete transition may have withheld actions. The next one then has no other cause.
+	isContinued := r.previous.Decision != nil && !r.previous.Complete || slices.Equal(rec.Cause, []string{r.previous.ID})
+	if r.previous.ID == cib.TransitionID(d.UUID, d.Number-1) && r.previous.Ended != 0 && isContinued {
 		rec.markResumed(&r.previous)
 	}
 	r.latest = rec
