@@ -83,6 +83,10 @@ func (all acceptances) unused(findings []Finding) (notes []Finding) {
 		}
 		f := newFinding(Note, a.Code, "Not found at present, but it would not be reported").withEvidence("the CIB records that it is accepted").
 			withFix("pcs doctor --unaccept %s", shellWord(a.String()))
+		if slices.ContainsFunc(findings, func(f Finding) bool { return f.Code == a.Code && slices.Contains(f.objects(), "") }) {
+			f = newFinding(Note, a.Code, "The acceptance for %s has no effect, because the finding is about the whole cluster", a.Object).
+				withEvidence("only 'pcs doctor --accept %s' accepts that finding", a.Code).withFix("pcs doctor --unaccept %s", shellWord(a.String()))
+		}
 		f.Objects, f.Reason = strings.Fields(a.Object), all[key]
 		notes = append(notes, f)
 	}
