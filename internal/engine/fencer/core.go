@@ -87,6 +87,7 @@ func (c *Core) Cluster(now time.Time, s Cluster) []Effect {
 	c.tests.setMembers(s)
 	c.forgetReturnedSuspects()
 	c.announceAgents(now)
+	c.announceInheritedAgents()
 	c.followMembership(now)
 	c.sendProofsToNewDC(now)
 	c.sendRequestsToNewDC()

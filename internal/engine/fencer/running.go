@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"gpcs/internal/engine/controller"
+	"gpcs/internal/fence"
 )
 
 // A fence agent can outlast the plan that started it, and the DC that ran the plan. Each member therefore tells all
@@ -39,6 +40,32 @@ type runningAgents struct {
 	reported []controller.RunningAgent
 	// hasAnnounced is true once this daemon has announced an agent. A member may have missed its end.
 	hasAnnounced bool
+	// inherited lists the targets of the previous daemon's agents that have not been announced; see InheritAgents.
+	inherited []string
+}
+
+// inheritedAgentTime is how long an agent of the previous daemon counts as running.
+const inheritedAgentTime = time.Second
+
+// InheritAgents names the nodes that the agents of the previous daemon may have cut off from their storage. No DC has their
+// results. Each agent is announced once its target is a member, so that the DC checks the target's access when the agent ends.
+func (c *Core) InheritAgents(targets []string) { c.agents.inherited = targets }
+
+// announceInheritedAgents announces the previous daemon's agents whose targets are members. Call it when the view has changed.
+func (c *Core) announceInheritedAgents() {
+	if c.cluster.DC == 0 {
+		return
+	}
+	c.agents.inherited = slices.DeleteFunc(c.agents.inherited, func(target string) bool {
+		if !c.named(target).Online {
+			return false
+		}
+		m := agentsMessage{Daemon: c.cfg.ID + "-" + target, Agents: []agentState{{target, fence.Off, inheritedAgentTime.Milliseconds()}}}
+		for _, member := range c.members() {
+			c.send(Send{To: member.ID, Kind: kindAgents}, m)
+		}
+		return true
+	})
 }
 
 // announceAgents sends the list of this node's agents to all members. Call it when the list or the view has changed.

@@ -32,13 +32,19 @@ const (
 // the kernel, and its pending SIGKILL keeps it from running any more of its own code.
 const orphanTimeout = 2 * time.Second
 
+// targetMemory is how long the record of an agent that may have cut off a node is kept. This node may have been cut off too, and
+// then restarts its cluster services before its report has any effect.
+const targetMemory = 5 * time.Minute
+
 // agentDir holds one file per running agent. The name is the agent's PID, which is also its
-// session ID. The content is its start time.
+// session ID. The content is its start time, followed by a line with the node that it may cut off from its
+// storage, and one with the Unix time.
 func (r *Runner) agentDir() string { return filepath.Join(r.root.RunDir(), "fence-agents") }
 
 // runRecorded runs an agent in its own session. The agent gets its input only after it has been recorded,
-// so an unrecorded agent does not know which device or node to act on.
-func (r *Runner) runRecorded(ctx context.Context, cmd *launch.Cmd, input string) error {
+// so an unrecorded agent does not know which device or node to act on. cutsOff is the node that the agent
+// fences from its storage, or "".
+func (r *Runner) runRecorded(ctx context.Context, cmd *launch.Cmd, input, cutsOff string) error {
 	agentEnd, stdin, err := os.Pipe()
 	if err != nil {
 		return err
@@ -52,11 +58,15 @@ func (r *Runner) runRecorded(ctx context.Context, cmd *launch.Cmd, input string)
 	}
 	record := filepath.Join(r.agentDir(), strconv.Itoa(agent.PID()))
 	p, _ := r.Machine.Process(agent.PID()) // without a start time, isAgentSession identifies the agent by its environment
-	err = errors.Join(os.MkdirAll(r.agentDir(), 0o700), os.WriteFile(record, []byte(p.StartTime), 0o600))
+	err = errors.Join(os.MkdirAll(r.agentDir(), 0o700), os.WriteFile(record, fmt.Appendf(nil, "%s\n%s\n%d", p.StartTime, cutsOff, time.Now().Unix()), 0o600))
 	if err != nil { // a full /run must not prevent fencing
 		r.log.Warn("cannot record a running fence agent", "err", err)
 	}
-	defer os.Remove(record)
+	defer func() {
+		if cutsOff == "" || ctx.Err() == nil { // the daemon may be exiting, and the next one has to report the agent
+			_ = os.Remove(record)
+		}
+	}()
 	go func() {
 		_, _ = io.WriteString(stdin, input) // an agent may exit without reading
 		_ = stdin.Close()
@@ -65,21 +75,30 @@ func (r *Runner) runRecorded(ctx context.Context, cmd *launch.Cmd, input string)
 }
 
 // KillOrphans kills the agents of an earlier daemon, with their children, and waits until they have exited.
-// It must be called before this daemon runs any agent.
-func (r *Runner) KillOrphans() {
+// It must be called before this daemon runs any agent. It returns the nodes that those agents may have cut off from their
+// storage.
+func (r *Runner) KillOrphans() (targets []string) {
 	records, _ := os.ReadDir(r.agentDir()) // absent until the first agent runs
 	for _, entry := range records {
 		record := filepath.Join(r.agentDir(), entry.Name())
-		startTime, _ := os.ReadFile(record) // if the start time is unreadable, isAgentSession identifies the agent by its environment
-		if session, err := strconv.Atoi(entry.Name()); err == nil && r.isAgentSession(session, string(startTime)) {
+		text, _ := os.ReadFile(record) // if the start time is unreadable, isAgentSession identifies the agent by its environment
+		startTime, rest, _ := strings.Cut(string(text), "\n")
+		target, began, _ := strings.Cut(rest, "\n")
+		if target != "" && !slices.Contains(targets, target) {
+			targets = append(targets, target)
+		}
+		if session, err := strconv.Atoi(entry.Name()); err == nil && r.isAgentSession(session, startTime) {
 			r.log.Warn("killing a fence agent that outlived the previous daemon", "pid", session)
 			if !r.killSession(session) {
 				r.log.Error("a killed fence agent has not exited", "pid", session)
 				continue
 			}
 		}
-		_ = os.Remove(record) // a leftover record is checked again at the next start
+		if seconds, _ := strconv.ParseInt(began, 10, 64); target == "" || time.Since(time.Unix(seconds, 0)).Abs() > targetMemory {
+			_ = os.Remove(record) // a leftover record is checked again at the next start
+		}
 	}
+	return targets
 }
 
 // isAgentSession reports whether a session still belongs to the recorded agent. Its ID may have been reused.

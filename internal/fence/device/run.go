@@ -106,7 +106,11 @@ func (r *Runner) run(ctx context.Context, d fence.Device, action, target string)
 	cmd.Dir = "/"
 	// Signal the whole process group, so that children such as ipmitool or ssh exit too.
 	cmd.Setsid, cmd.StopSignal, cmd.Grace = true, syscall.SIGTERM, killGrace
-	err := r.runRecorded(ctx, cmd, r.input(ctx, d, action, target))
+	cutsOff := ""
+	if d.Unfences && (action == d.Action(fence.Off) || action == d.Action(fence.Reboot)) {
+		cutsOff = target
+	}
+	err := r.runRecorded(ctx, cmd, r.input(ctx, d, action, target), cutsOff)
 	res := result{out: out.String()}
 	switch code, exited := launch.ExitCode(err); {
 	case ctx.Err() != nil:

@@ -90,7 +90,7 @@ func New(opt Options) *Service {
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.Devices.Node, s.Devices.Machine = opt.Fencer.Name, opt.Machine
-	s.Devices.KillOrphans()
+	s.core.InheritAgents(s.Devices.KillOrphans())
 	s.Devices.Tested = func(d fence.Device, err error) {
 		s.step(func(now time.Time) []fencer.Effect { return s.core.Tested(now, d, err) })
 	}
