@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"gpcs/internal/admin/command/opt"
@@ -64,7 +65,9 @@ func (r RestartResource) Run(ctx context.Context, env Env) error {
 	}
 	var stopped *snapshot
 	var stopErr error
-	isStopped := func(now *snapshot) bool { return len(now.active(r.ID).on(r.Node)) == 0 && r.isSettled(affected, now) }
+	isStopped := func(now *snapshot) bool {
+		return len(now.active(r.ID).on(r.Node)) == 0 && r.isSettled(affected, now) && !awaitsProbe(affected, now)
+	}
 	err = env.Temporarily(ctx, quietly(stop), quietly(start), func() { stopped, stopErr = r.await(ctx, env, isStopped) })
 	if err := cmp.Or(err, stopErr); err != nil {
 		return err
@@ -189,6 +192,19 @@ func (r RestartResource) isSettled(affected instances, now *snapshot) bool {
 	ids := affected.names()
 	return !slices.ContainsFunc(now.primitives(""), func(p *model.Resource) bool {
 		return p.PendingTask != "" && (isWithin(p, r.ID) || slices.Contains(ids, p.ConfiguredID()))
+	})
+}
+
+// awaitsProbe reports whether the state of an instance is unknown, because gpcsd has restarted on its node. It then only looks
+// stopped.
+func awaitsProbe(affected instances, now *snapshot) bool {
+	return slices.ContainsFunc(affected, func(i instance) bool {
+		state := cib.NodeStateByName(now.doc, i.node)
+		isOfInstance := func(history *cib.Element) bool {
+			primitive, _, _ := strings.Cut(cib.ID(history), ":")
+			return primitive == i.primitive
+		}
+		return state != nil && cib.RecordedUp(state) && !slices.ContainsFunc(cib.Histories(state), isOfInstance)
 	})
 }
 
