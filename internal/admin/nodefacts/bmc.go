@@ -23,8 +23,7 @@ func (n Node) machineIDs() (ids []string) {
 	return ids
 }
 
-// identifyBMCs asks the BMCs of the devices that run on this node without a failure for their GUID. Each BMC thus gets one login,
-// with a password that is known to work.
+// identifyBMCs asks the BMCs of the devices that run on this node without a failure for their GUID. Each BMC thus gets one login.
 func (n Node) identifyBMCs(ctx context.Context) (result api.Readiness) {
 	if n.CIB == nil || n.FenceDevice == nil {
 		return result
@@ -36,11 +35,11 @@ func (n Node) identifyBMCs(ctx context.Context) (result api.Readiness) {
 	targets := doctor.BMCTargets(n.CIB, n.Name, n.Now.Unix())
 	for _, id := range slices.Sorted(maps.Keys(targets)) {
 		r := c.Find(id)
-		if r == nil || r.Failed || !r.Managed || len(r.RunningOn) == 0 || r.RunningOn[0].Name != n.Name {
+		if r == nil || r.Failed || len(r.RunningOn) == 0 || r.RunningOn[0].Name != n.Name {
 			continue
 		}
 		if reply, err := n.FenceDevice(ctx, api.FenceDeviceRequest{Device: id, Do: api.DeviceIdentify}); err != nil {
-			result.Skipped = append(result.Skipped, "the BMC of "+id+" did not report which machine it controls")
+			result.Skipped = append(result.Skipped, "the BMC of "+id+" did not report which machine it controls: "+err.Error())
 		} else if reply.GUID != "" {
 			result.BMCs = append(result.BMCs, api.BMCFact{Device: id, Target: targets[id], GUID: reply.GUID})
 		}

@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
+	"gpcs/internal/engine/alert"
 	"gpcs/internal/status/doctor"
 )
 
@@ -58,7 +59,7 @@ func (n Node) missingAlertAgents() []api.ResourceFact {
 	}
 	var missing []api.ResourceFact
 	for _, a := range cib.ReadAlerts(n.CIB) {
-		if a.Path != os.DevNull && !n.hasProgram(a.Path) { // /dev/null is the usual way to silence an alert
+		if a.Path != os.DevNull && !(alert.Target{Path: a.Path}).IsBuiltin() && !n.hasProgram(a.Path) { // /dev/null is the usual way to silence an alert
 			missing = append(missing, api.ResourceFact{Resource: a.ID, Name: a.Path})
 		}
 	}

@@ -56,23 +56,32 @@ func (r *Runner) Targets(ctx context.Context, d fence.Device, timeout time.Durat
 }
 
 // SystemGUID returns the GUID of the machine that a device controls, in hexadecimal. The result is "" if the device does not use the
-// built-in IPMI agent, or if its BMC does not support the command.
-func (r *Runner) SystemGUID(ctx context.Context, d fence.Device, timeout time.Duration) (guid string, err error) {
-	if b, isBuiltIn := r.builtIn(d, ""); !isBuiltIn || b.host == "" {
+// built-in IPMI agent, or if its BMC does not support the command. The query counts as a test of the device. It logs in once,
+// yields to every other use, and does not run after a refused login.
+func (r *Runner) SystemGUID(ctx context.Context, d fence.Device, timeout time.Duration) (string, error) {
+	resolved, err := r.withSecrets(d)
+	if err != nil {
+		return "", err
+	}
+	u := r.newHandle(resolved, "", forTest)
+	defer u.close()
+	if u.session == nil || u.session.bmc.host == "" {
 		return "", nil
 	}
-	err = r.query(ctx, d, "monitor", "", timeout, func(ctx context.Context, u *handle) error {
-		if u.session == nil { // a secret has changed a parameter that selects the agent
-			return nil
-		}
-		if err := u.runReadOnly(ctx, "monitor", "").err(); err != nil || u.session.client == nil {
-			return err
-		}
-		data, _ := u.session.client.SystemGUID(ctx) // the command is optional, and a BMC may ignore it
-		guid = hex.EncodeToString(data)
-		return nil
-	})
-	return guid, err
+	if u.backsOff() {
+		return "", errors.New("the BMC has refused the last login")
+	}
+	if ctx, err = u.acquire(ctx); err != nil {
+		return "", err
+	}
+	if _, err = u.monitor(ctx, timeout); err == nil || ctx.Err() == nil {
+		r.Tested(d, err)
+	}
+	if err != nil || u.session.client == nil {
+		return "", err
+	}
+	guid, _ := u.session.client.SystemGUID(ctx) // the command is optional, and a BMC may ignore it
+	return hex.EncodeToString(guid), nil
 }
 
 // CanFence reports whether a device can fence target. It queries the agent if the configuration is not enough to decide.

@@ -37,16 +37,29 @@ func guidSpellings(guid string) []string {
 	return []string{hex.EncodeToString(b), hex.EncodeToString(smbios), hex.EncodeToString(ipmi)}
 }
 
-// checkBMCIdentities finds the devices whose BMC belongs to another node than their target.
+// checkBMCIdentities finds the devices whose BMC belongs to another node than their target. A BMC that matches no
+// node is noted only if this cluster's hardware is known to report usable GUIDs.
 func checkBMCIdentities(nodes []Node) (found []Finding) {
+	var unmatched []Finding
+	hasMatch := false
 	for _, reporter := range nodes {
 		for _, bmc := range reporter.Readiness.BMCs {
-			if owner := ownerOf(bmc, nodes); owner != "" && owner != bmc.Target {
+			switch owner := ownerOf(bmc, nodes); owner {
+			case bmc.Target:
+				hasMatch = true
+			case "":
+				unmatched = append(unmatched, newFinding(Note, FenceWrongMachine, "The fence device %s is not known to control %s", bmc.Device, bmc.Target).
+					forResource(bmc.Device).withEvidence("its BMC reports the system GUID %s, which identifies no node, although other BMCs identify theirs", bmc.GUID).
+					withFix("check the parameter ip; see: pcs stonith config %s", bmc.Device))
+			default:
 				found = append(found, newFinding(Error, FenceWrongMachine, "The fence device %s would switch off %s instead of %s", bmc.Device, owner, bmc.Target).
 					forResource(bmc.Device).onNodes(bmc.Target, owner).withEvidence("its BMC reports the system GUID of %s", owner).
 					withFix("set the parameter ip of %s to the address of the BMC of %s; see: pcs stonith config %[1]s", bmc.Device, bmc.Target))
 			}
 		}
+	}
+	if hasMatch {
+		found = append(found, unmatched...)
 	}
 	return found
 }
