@@ -5,8 +5,6 @@ import (
 	"compress/gzip"
 	"context"
 	"errors"
-	"slices"
-	"strings"
 	"time"
 
 	"gpcs/internal/admin/command/param"
@@ -14,12 +12,8 @@ import (
 	"gpcs/internal/auth"
 )
 
-const (
-	// diagnosticsPeriod is how far back the report and the log of the API reach.
-	diagnosticsPeriod = 24 * time.Hour
-	// maxLogLines is the number of the newest lines that GetNodeLog returns.
-	maxLogLines = 1000
-)
+// diagnosticsPeriod is how far back the report and the log of the API reach.
+const diagnosticsPeriod = 24 * time.Hour
 
 // lastDay returns the period of the report and the log. It allows for clock skew between the nodes.
 func lastDay(env Env) (from, to time.Time) {
@@ -91,17 +85,6 @@ func (r GetNodeLog) Query(ctx context.Context, env Env) (any, error) {
 		return nil, err
 	}
 	from, to := lastDay(env)
-	files, err := diagnostics.Part(ctx, targets[0], from, to)
-	if err != nil {
-		return nil, err
-	}
-	lines := []string{}
-	for _, name := range []string{"var/log/gpcsd.log", "journal.txt"} { // only a node without systemd has the first
-		for line := range strings.Lines(string(files[name])) {
-			if !strings.HasPrefix(line, "-- No entries") {
-				lines = append(lines, strings.TrimSuffix(line, "\n"))
-			}
-		}
-	}
-	return NodeLog{slices.Clone(lines[max(0, len(lines)-maxLogLines):])}, nil
+	lines, err := diagnostics.Log(ctx, targets[0], from, to)
+	return NodeLog{lines}, err
 }

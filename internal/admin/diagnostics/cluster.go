@@ -22,9 +22,14 @@ import (
 // ErrNoData means that no node has sent its part of a report.
 var ErrNoData = errors.New("no node returned any data for the report. Run 'pcs status pcsd' to see which daemons respond")
 
-// Part requests a node's part of a report.
-func Part(ctx context.Context, t *client.Target, from, to time.Time) (backup.Archive, error) {
-	data, err := t.Report(ctx, from, to)
+// Log returns the newest lines that a node's gpcsd and agents have logged in a period.
+func Log(ctx context.Context, t *client.Target, from, to time.Time) ([]string, error) {
+	files, err := unpack(t.Log(ctx, from, to))
+	lines := strings.FieldsFunc(string(files[LogFile])+string(files["journal.txt"]), func(r rune) bool { return r == '\n' })
+	return append([]string{}, lines[max(0, len(lines)-MaxLogLines):]...), err
+}
+
+func unpack(data []byte, err error) (backup.Archive, error) {
 	if err != nil {
 		return nil, err
 	}
@@ -49,7 +54,7 @@ func FromNodes(ctx context.Context, e *rollout.Env, nodes []string, from, to tim
 	}
 	hostname, _ := os.Hostname() // on error, the empty name matches no node
 	client.Each(ctx, targets, func(ctx context.Context, t *client.Target) (backup.Archive, error) {
-		return Part(ctx, t, from, to)
+		return unpack(t.Report(ctx, from, to))
 	}, func(t *client.Target, part backup.Archive, err error) {
 		if err == nil {
 			add(t.Name, part)

@@ -21,7 +21,6 @@ import (
 	"time"
 
 	"gpcs/internal/agent/catalog"
-	"gpcs/internal/base/launch"
 	"gpcs/internal/base/lazyregexp"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
@@ -36,6 +35,8 @@ type Options struct {
 	Doc *cib.Document
 	// From and To limit the time range of the logs.
 	From, To time.Time
+	// OnlyLog limits the result to LogFile, which has the end of the log of gpcsd and its agents.
+	OnlyLog bool
 	// Extra holds additional files to include, by name.
 	Extra map[string][]byte
 }
@@ -58,6 +59,9 @@ func Node(ctx context.Context, o Options) Files {
 	c := collector{Options: o, files: Files{Text: map[string][]byte{}}}
 	secrets := loadSecrets(o.Root)
 	c.addCIB(&secrets)
+	if o.OnlyLog {
+		return c.logTail(ctx, &secrets)
+	}
 	c.addSchedulerInputs(&secrets, catalog.Finder{Root: c.Root}.PrivateParameters)
 	maps.Copy(c.files.Text, o.Extra)
 	for _, name := range []string{"/etc/corosync/corosync.conf", "/etc/default/gpcsd", "/etc/sysconfig/gpcsd", "/etc/default/pcsd",
@@ -162,36 +166,6 @@ func readTail(name string, limit int64) ([]byte, error) {
 		return nil, err
 	}
 	return io.ReadAll(io.LimitReader(f, limit))
-}
-
-// addCommandOutput adds the output of system commands such as ip and journalctl. It skips commands that are not
-// installed.
-func (c *collector) addCommandOutput(ctx context.Context) {
-	at := func(t time.Time) string { return fmt.Sprintf("@%d", t.Unix()) }
-	for name, argv := range map[string][]string{
-		"uname.txt": {"uname", "-a"}, "addresses.txt": {"ip", "-o", "address"}, "routes.txt": {"ip", "route"}, "sockets.txt": {"ss", "-lntu"},
-		"disks.txt": {"df", "-hT"}, "uptime.txt": {"uptime"},
-		"kernel.txt": {"journalctl", "--no-pager", "-o", "short-iso-precise", "--since", at(c.From), "--until", at(c.To), "_TRANSPORT=kernel"},
-		"journal.txt": {"journalctl", "--no-pager", "-o", "short-iso-precise", "--since", at(c.From), "--until", at(c.To), "-u", "gpcsd.service",
-			"-u", "pcsd.service", "-u", "pacemaker.service", "-u", "corosync.service", "-u", "pacemaker_remote.service"},
-	} {
-		program, err := launch.LookPath(argv[0])
-		if err != nil {
-			continue
-		}
-		ctx, cancel := context.WithTimeout(ctx, commandTimeout)
-		out, err := launch.Command(program, argv[1:]...).Output(ctx)
-		cancel()
-		if err != nil {
-			c.recordMissing(strings.Join(argv, " "), err)
-		}
-		if len(out) > maxLog {
-			out = out[len(out)-maxLog:]
-		}
-		if len(out) > 0 {
-			c.files.Text[name] = out
-		}
-	}
 }
 
 // Pack returns a tar archive that contains files below the directory dir, sorted by name.

@@ -175,6 +175,13 @@ func (t *Target) Report(ctx context.Context, from, to time.Time) ([]byte, error)
 	return []byte(text), decodeAPIError(err)
 }
 
+// Log is like Report, but requests only the end of the log. A daemon of 0.3.0 returns its whole report.
+func (t *Target) Log(ctx context.Context, from, to time.Time) ([]byte, error) {
+	text, err := t.send(ctx, request{method: http.MethodGet, timeout: reportTimeout,
+		path: fmt.Sprintf("%s?from=%d&to=%d&only=log", api.PathReport, from.Unix(), to.Unix())})
+	return []byte(text), err
+}
+
 // reportTimeout is how long a node may take to collect its part of a report.
 const reportTimeout = 2 * time.Minute
 

@@ -147,7 +147,8 @@ func (s *Server) getReport(w http.ResponseWriter, r *http.Request, user auth.Use
 		}
 		bounds[i] = time.Unix(seconds, 0)
 	}
-	o := diagnostics.Options{Root: s.Root, From: bounds[0], To: bounds[1], Extra: map[string][]byte{}}
+	o := diagnostics.Options{Root: s.Root, From: bounds[0], To: bounds[1], Extra: map[string][]byte{},
+		OnlyLog: r.URL.Query().Get("only") == "log"}
 	state := s.Cluster.State()
 	if text, err := json.MarshalIndent(state, "", "  "); err == nil {
 		o.Extra["state.json"] = append(text, '\n')
@@ -159,7 +160,10 @@ func (s *Server) getReport(w http.ResponseWriter, r *http.Request, user auth.Use
 			o.Extra["status.txt"] = []byte(view.Text(status.Show{Sections: status.All, Inactive: true, Detail: true}))
 		}
 	}
-	files := diagnostics.Node(r.Context(), o)
+	var files diagnostics.Files
+	if err := reportSlots.run(r.Context(), func() error { files = diagnostics.Node(r.Context(), o); return nil }); err != nil {
+		return err
+	}
 	if len(files.Missing) > 0 {
 		files.Text[diagnostics.MissingListFile] = []byte(strings.Join(files.Missing, "\n") + "\n")
 	}

@@ -32,6 +32,7 @@ type slots chan struct{}
 var (
 	historySlots   = make(slots, 2)
 	metadataSlots  = make(slots, 4)
+	reportSlots    = make(slots, 1) // a report can take 100 MB of memory
 	factsSlots     = make(slots, 8)
 	readinessSlots = make(slots, 1)  // an agent must not run twice for one resource
 	probeSlots     = make(slots, 32) // enough for one check from each node at the same time
