@@ -66,7 +66,7 @@ type logMark struct {
 type logWatch struct {
 	mu                sync.Mutex // guards the following; not held during I/O
 	previous, current logMark    // at the last two actions
-	hasHung           bool       // an access has timed out; further ones might pile up as unkillable processes
+	hasHung           bool       // an access has survived SIGKILL, so further ones would pile up
 }
 
 type logKey struct{ resource, path string }
@@ -126,11 +126,12 @@ func (r *Runner) accessLogFile(w *logWatch, name string, args ...string) (output
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), logAccessTimeout)
 	defer cancel()
-	output, err := launch.Command(program, args...).Output(ctx)
+	cmd := launch.Command(program, args...)
+	output, err := cmd.Output(ctx)
 	if ctx.Err() != nil {
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		w.hasHung = true
+		w.hasHung = cmd.PID() != 0 && syscall.Kill(cmd.PID(), 0) == nil
 		return nil, false
 	}
 	var exit *launch.ExitError

@@ -92,7 +92,12 @@ func TestLogFileOnHungMount(t *testing.T) {
 		t.Fatalf("the file system cannot be unmounted: %v", err)
 	}
 
-	// The file is examined again only after the resource has stopped.
+	if !r.statLogFile(r.logWatch("db", path), path).isKnown {
+		t.Error("the file was not examined again, although the hung process has ended")
+	}
+
+	// After a process has survived SIGKILL, the file is examined again only once the resource has stopped.
+	r.logWatch("db", path).hasHung = true
 	if r.statLogFile(r.logWatch("db", path), path).isKnown {
 		t.Error("the file was examined again before a stop")
 	}
