@@ -304,9 +304,15 @@ func TestRemotes_ConnectionClosedDuringRestart(t *testing.T) {
 		{member("1", "7") + member("2", "7"), ""},
 		{member("1", "0") + `<node_state remote_node="true" id="far" uname="far" in_ccm="true"/>`, "far 0 member"},
 	} {
-		if got := values(far.Changed(parseCIB(t, "", c.status))); got != c.want {
+		doc := parseCIB(t, "", c.status)
+		doc.Section("resources").AddChild(cib.NewElement("primitive", "id", "far", "class", "ocf", "provider", "pacemaker", "type", "remote"))
+		if got := values(far.Changed(doc)); got != c.want {
 			t.Errorf("%s: node events = %q, want %q", c.status, got, c.want)
 		}
+	}
+	deleted := ResumeRemotes([]string{"far"})
+	if got := values(deleted.Changed(parseCIB(t, "", member("1", "")))); got != "far 0 lost" {
+		t.Errorf("node events for a deleted node = %q, want it lost", got)
 	}
 }
 

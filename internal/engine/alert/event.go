@@ -9,6 +9,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/remotenode"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/fence"
 )
@@ -101,7 +102,7 @@ func (r *Remotes) Changed(doc *cib.Document) []Event {
 		}
 	}
 	r.inherited = slices.DeleteFunc(r.inherited, func(name string) bool {
-		isLost := isStoppedEverywhere(doc, name)
+		isLost := isStoppedEverywhere(doc, name) || !remotenode.Configured(doc)(name)
 		if isLost {
 			events = append(events, NodeChanged(name, remoteID, false))
 		}
