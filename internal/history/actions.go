@@ -33,6 +33,14 @@ func (r *Recorder) actions(before, after *cib.Document, diff *cib.Element, by At
 		for _, e := range newEntries {
 			h := cib.ReadEntry(e)
 			id := h.EventID()
+			if !recorded[id] {
+				if view := r.vanishedIn(p, h); view != "" {
+					a := r.action(id, p, h, after, by)
+					a.OK, a.Vanished, a.Cause = false, true, []string{view}
+					a.Text = a.Result.summary(a.Node)
+					recorded[id], list = true, append(list, a)
+				}
+			}
 			if !recorded[id] && isRecordable(h) {
 				recorded[id] = true // a failure has two entries in the operation history
 				a := r.action(id, p, h, after, by)
@@ -118,6 +126,8 @@ func (r *Recorder) action(id string, p historyKey, h *cib.HistoryEntry, doc *cib
 func (e *Result) summary(node string) string {
 	text := fmt.Sprintf("%s of %s on %s", e.Operation, e.Resource, node)
 	switch {
+	case e.Vanished:
+		return e.Resource + " no longer ran on " + node
 	case e.foundActive():
 		return e.Resource + " was found running on " + node
 	case e.OK:

@@ -74,6 +74,8 @@ func (s *EventGroup) Title() string {
 		return s.viewText(r)
 	case r.Edit != nil:
 		return r.userPrefix() + r.commandText()
+	case r.Kind == Action && r.Result != nil && r.Vanished:
+		return rebootText(r.Node)
 	case r.Kind == Action && r.Result != nil && !r.OK && !r.foundActive():
 		return r.Resource + " failed on " + r.Node + ": " + r.Operation + " " + r.failureText()
 	case r.Kind == Transition && r.Decision != nil && r.TriggerKind == TriggerShutdown:
@@ -97,6 +99,9 @@ func (s *EventGroup) viewText(view *Record) string {
 			m.Left = append(slices.Clone(m.Left), f.Target)
 		}
 	})
+	if rebooted := s.rebootedNodes(view); len(rebooted) > 0 && len(m.Gone) == 0 {
+		return rebootText(rebooted...)
+	}
 	if s.all.isLosingSide(view) {
 		return m.summary() + ", as seen by " + joinNames(m.Members)
 	}

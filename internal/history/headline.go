@@ -86,6 +86,8 @@ func (s *EventGroup) incidents() (failures, membership []string) {
 	}
 	s.each(func(r *Record) {
 		switch {
+		case r.Kind == Action && r.Vanished:
+			add(&failures, r.Node+" restarted unexpectedly")
 		case r.Kind == Action && !r.OK && !r.foundActive() && r.Operation == ophistory.Monitor:
 			add(&failures, r.Resource+" failed on "+r.Node)
 		case r.Kind == Action && !r.OK && !r.foundActive():

@@ -38,6 +38,8 @@ func (r *Record) FaultSubjects() (resources, nodes []string) {
 	switch {
 	case !r.IsFault():
 		return nil, nil
+	case r.Kind == Action && r.Vanished:
+		return nil, []string{r.Node}
 	case r.Kind == Action:
 		return []string{baseID(r.Resource)}, nil
 	case r.Kind == View:
@@ -79,15 +81,22 @@ func (s *EventGroup) Describe(i *api.Incident, fault *Record, now time.Time) {
 		change = s.all.changeBefore(fault)
 	}
 	if change != nil {
-		if i.Command, i.Undo = s.all.DescribeChange(change, now), ""; change.Undoable() && !s.all.Reverted()[change.ID] {
+		if i.Command, i.Undo = s.all.DescribeChange(change, now), ""; change.Undoable() && !s.all.Reverted()[change.ID] && !s.all.wasTemporary(change) {
 			i.Undo = s.all.Name(change.ID)
 		}
 	}
 }
 
+// wasTemporary reports whether a later change has restored the configuration from before a change, as "pcs resource restart" does.
+func (h *History) wasTemporary(change *Record) bool {
+	return change.Before != "" && slices.ContainsFunc(h.Records, func(r Record) bool {
+		return r.Kind == Change && r.At >= change.At && r.ID != change.ID && r.Before == change.After && r.After == change.Before
+	})
+}
+
 // changeBefore returns the last change of a failed resource by a user shortly before the fault, or nil.
 func (h *History) changeBefore(fault *Record) *Record {
-	if fault.Kind != Action {
+	if fault.Kind != Action || fault.Vanished {
 		return nil
 	}
 	for i := range slices.Backward(h.Records) {

@@ -1,12 +1,12 @@
 package history
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
-	"gpcs/internal/cib/ophistory"
-
 	"gpcs/internal/cib/cause"
+	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/fence"
 )
 
@@ -59,7 +59,11 @@ func (t *lineage) plannedIn(transition int, action *Record) string {
 	byPlace, ok := t.resumed[transition]
 	if !ok {
 		byPlace = map[string]string{}
+		interrupted := t.interruptedByElection(transition)
 		for _, m := range t.list[transition].Moves {
+			if at := slices.IndexFunc(interrupted.Moves, m.resumes); at >= 0 && m.Because == nil {
+				m.PlannedIn = cmp.Or(interrupted.Moves[at].PlannedIn, interrupted.ID)
+			}
 			if m.PlannedIn != "" {
 				byPlace[baseID(m.Resource)+" "+m.From], byPlace[baseID(m.Resource)+" "+m.To] = m.PlannedIn, m.PlannedIn
 			}
@@ -70,6 +74,17 @@ func (t *lineage) plannedIn(transition int, action *Record) string {
 		return ""
 	}
 	return byPlace[baseID(action.Resource)+" "+action.Node]
+}
+
+// interruptedByElection returns the last transition of the previous DC, if it was incomplete and the given transition follows
+// it within reactionMS. Otherwise the result has no moves.
+func (t *lineage) interruptedByElection(transition int) *Record {
+	term, _, _ := strings.Cut(t.list[transition].ID, ".")
+	at := t.recentCause(transition, func(c *Record) bool { return c.Kind == Transition && !strings.HasPrefix(c.ID, term+".") })
+	if at < 0 || t.list[at].Decision == nil || t.list[at].Complete {
+		return &Record{Decision: &Decision{}}
+	}
+	return &t.list[at]
 }
 
 // baseID returns the ID of a resource without the number of a clone instance.
@@ -137,7 +152,7 @@ func (t *lineage) guessTransition(i int) int {
 	case r.TriggerKind == TriggerShutdown:
 		return t.recentCause(i, func(c *Record) bool { return c.stops(r.TriggerNode) })
 	case r.TriggerKind == TriggerNodeState:
-		return t.recentCause(i, func(c *Record) bool {
+		return t.causeWithin(commandGapMS, i, func(c *Record) bool { // a join can wait for a fencing
 			return (c.Kind == View || c.Kind == Fencing) && c.changesMembership(r.TriggerNode) || c.Kind == Action && c.Resource == r.TriggerNode
 		})
 	case r.TriggerKind == TriggerPromotionScore: // an agent reacts to the start, stop or loss of an instance

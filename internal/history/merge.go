@@ -67,7 +67,7 @@ func (r *Record) completeness() int {
 		weight += len(strings.Join(r.Output, "\n")) // the output only grows, and has a maximum of a few KiB
 	}
 	if r.Members != nil {
-		weight += len(r.Gone) + len(r.Joined) + len(r.Left) + len(r.Fenced) + b2i(r.IsDrill)
+		weight += len(r.Gone) + len(r.Joined) + len(r.Left) + len(r.Fenced) + len(r.DuringFencingOf) + b2i(r.IsDrill)
 	}
 	return weight
 }

@@ -228,6 +228,8 @@ func (f *outageTracker) applyAction(r *Record) {
 		switch {
 		case r.OK, r.foundActive():
 			f.monitorSucceeded(s, r)
+		case r.Vanished:
+			f.markStopped(r.Resource, s, r.Node, r.At-r.ExecMS, false, r.ID)
 		case r.Interval > 0:
 			f.monitorFailed(s, r)
 		}

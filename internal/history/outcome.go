@@ -158,7 +158,7 @@ func (s *EventGroup) resources() map[string]*resourceOutcome {
 
 func (f *resourceOutcome) addAction(r *Record, root bool) {
 	switch {
-	case r.foundActive():
+	case r.foundActive(), r.Vanished:
 	case !r.OK:
 		if !root {
 			f.failures = append(f.failures, r)

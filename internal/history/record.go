@@ -104,6 +104,8 @@ type Members struct {
 	Left    []string `json:"left,omitempty"` // the nodes in Gone that left cleanly
 	// Fenced lists the nodes in Gone that were being fenced as members.
 	Fenced []string `json:"being_fenced,omitempty"`
+	// DuringFencingOf lists the other nodes whose fencing was in progress when a node was lost.
+	DuringFencingOf []string `json:"during_fencing_of,omitempty"`
 	// IsDrill is true if a drill was injecting a fault on a node in Gone.
 	IsDrill bool `json:"drill,omitempty"`
 	Quorate bool `json:"quorate"`
@@ -173,6 +175,8 @@ type Result struct {
 	ExecMS    int64  `json:"took,omitempty"`   // ms
 	// Output holds the last lines that the agent printed or the service logged during a failure, with secrets masked.
 	Output []string `json:"output,omitempty"`
+	// Vanished is true for a probe that has not found a resource which was running before its node rejoined.
+	Vanished bool `json:"vanished,omitempty"`
 	// Failures is the number of failures that a record of kind Tolerated sums up. The other fields describe the last.
 	Failures int `json:"failures,omitempty"`
 }

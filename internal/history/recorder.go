@@ -38,6 +38,8 @@ type Recorder struct {
 	// latest is the last transition that this node recorded as the DC, and previous is the one before it.
 	latest, previous Record
 	failures         []Record // the most recent failed actions
+	// expected holds the resources that a rejoined member should still run, with the ID of the view; see noteRejoined.
+	expected map[historyKey]string
 }
 
 // Document returns the history records for the differences between two consecutive CIBs: configuration changes, action

@@ -71,9 +71,7 @@ func (r *Record) markResumed(aborted *Record) {
 	}
 	for i, m := range r.Moves {
 		old, ok := earlier[m.Resource]
-		// A partly executed move or restart is resumed as a start. A partly executed start in the promoted role is
-		// resumed as a promotion.
-		if !ok || old.To != m.To || old.Change != m.Change && m.Change != "start" && m.Change != "promote" {
+		if !ok || !m.resumes(old) {
 			continue
 		}
 		first := cmp.Or(old.PlannedIn, aborted.ID)
@@ -82,6 +80,12 @@ func (r *Record) markResumed(aborted *Record) {
 			r.Cause = append(r.Cause, first)
 		}
 	}
+}
+
+// resumes reports whether m continues an earlier move. A partly executed move or restart is resumed as a start. A partly executed
+// start in the promoted role is resumed as a promotion.
+func (m Move) resumes(old Move) bool {
+	return old.Resource == m.Resource && old.To == m.To && (old.Change == m.Change || m.Change == "start" || m.Change == "promote")
 }
 
 func move(d sched.Decision) Move {

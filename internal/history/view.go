@@ -5,10 +5,9 @@ import (
 	"strconv"
 	"strings"
 
-	"gpcs/internal/cib/drilljob"
-
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/cause"
+	"gpcs/internal/cib/drilljob"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/fence"
 )
@@ -38,8 +37,12 @@ func (r *Recorder) View(v ViewChange, by Attribution) Record {
 		m.Previous = ViewID(v.Before.Ballot)
 		for _, id := range v.Before.IDs() {
 			if v.View.Has(id) {
+				if v.CIB != nil && v.isReplaced(id) && !v.isBeingFenced(id) {
+					r.noteRejoined(v.CIB, v.Name(id), ViewID(v.View.Ballot))
+				}
 				continue
 			}
+			r.forgetExpected(strconv.FormatUint(uint64(id), 10))
 			m.Gone = append(m.Gone, v.Name(id))
 			switch why := v.fencingCause(id); {
 			case slices.Contains(v.Left, id):
@@ -53,6 +56,13 @@ func (r *Recorder) View(v ViewChange, by Attribution) Record {
 			}
 		}
 	}
+	if v.CIB != nil && len(m.lost()) > 0 {
+		for _, p := range fence.Pending(v.CIB) {
+			if p.Action != fence.On && !slices.Contains(m.Gone, p.Target) && !slices.Contains(m.DuringFencingOf, p.Target) {
+				m.DuringFencingOf = append(m.DuringFencingOf, p.Target)
+			}
+		}
+	}
 	rec := Record{ID: ViewID(v.View.Ballot), Kind: View, Node: m.DC, Members: m, Text: m.summary()}
 	if job := drilljob.Read(v.CIB); job.IsRunning() && job.Current() != nil {
 		m.IsDrill = job.Current().Scenario.Fences() && slices.Contains(m.Gone, job.Current().Node)
@@ -62,6 +72,16 @@ func (r *Recorder) View(v ViewChange, by Attribution) Record {
 	}
 	by.View, by.Order = rec.ID, 0
 	return by.stamped(rec)
+}
+
+// isReplaced reports whether a member of both views has another daemon now.
+func (v ViewChange) isReplaced(id uint32) bool {
+	return !slices.ContainsFunc(v.Before.Members, func(m membership.Peer) bool { return m.ID == id && slices.Contains(v.View.Members, m) })
+}
+
+// isBeingFenced reports whether a fencing of a member is in progress or has just succeeded.
+func (v ViewChange) isBeingFenced(id uint32) bool {
+	return v.fencingCause(id) != nil || fence.PendingCause(v.CIB, v.Name(id)) != nil
 }
 
 // fencingCause returns why a member was being fenced, or nil. The proof may have been stored already. A fencing for an earlier
@@ -90,6 +110,9 @@ func (m *Members) summary() string {
 		text := joinNames(lost) + wasOrWere(len(lost)) + " lost"
 		if m.Silent > 0 {
 			text += " (silent for " + FormatDuration(m.Silent) + ")"
+		}
+		if len(m.DuringFencingOf) > 0 {
+			text += " during the fencing of " + joinNames(m.DuringFencingOf)
 		}
 		list = append(list, text)
 	}

@@ -34,23 +34,44 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// An odd seed selects a history that is compared with and without its restarts, and an even one a history of faults.
 func TestHistories(t *testing.T) {
 	began := time.Now()
+	var total causes.Tally
+	defer func() {
+		if total.HasTooManyUnknown() {
+			t.Error("too many causes are unknown:", total)
+		}
+	}()
 	for seed := *firstSeed; seed < *firstSeed+*seeds && (*limit == 0 || time.Since(began) < *limit); seed++ {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			r := rand.New(rand.NewPCG(seed, 0))
-			l := randomLayout(r)
-			if seed%2 == 1 {
-				checkRestarts(t, l, seed, randomSteps(r, l)...)
-			} else {
-				var tally causes.Tally
-				l.stickySolo = true
-				simulate(t, newTrace(t), l, seed, func(c *cluster) { tally = c.runFaults(r) })
-				t.Log("causes of incidents:", tally)
-			}
-		})
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { total.Add(runHistory(t, seed, false)) })
 	}
+}
+
+// Each seed has found a fault that is hard to provoke with a script.
+func TestHistories_Regressions(t *testing.T) {
+	for name, seed := range map[string]uint64{
+		"an interrupted storage fencing is checked":         8450036,
+		"also if its node has been cut off too":             8500108,
+		"a restart waits for the probes of its resource":    8550177,
+		"a new DC keeps the cause of an unfinished restart": 8550042,
+	} {
+		t.Run(name, func(t *testing.T) { runHistory(t, seed, true) })
+	}
+}
+
+// runHistory runs the history of a seed. An odd seed selects one that is compared with and without its restarts, and an even one
+// a history of faults.
+func runHistory(t *testing.T, seed uint64, isSlow bool) (tally causes.Tally) {
+	r := rand.New(rand.NewPCG(seed, 0))
+	l := randomLayout(r)
+	if l.isSlow = isSlow; seed%2 == 1 {
+		checkRestarts(t, l, seed, randomSteps(r, l)...)
+		return tally
+	}
+	l.stickySolo = true
+	simulate(t, newTrace(t), l, seed, func(c *cluster) { tally = c.runFaults(r) })
+	t.Log("causes of incidents:", tally)
+	return tally
 }
 
 // checkRestarts runs steps with and without their restarts, and compares the outcomes.

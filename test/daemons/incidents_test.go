@@ -275,3 +275,29 @@ func TestIncident_FailedDeliveryIsShownAndRetried(t *testing.T) {
 		s.expectOmits("status", "cannot reach")
 	})
 }
+
+func TestIncident_RebootWithinTheTolerance(t *testing.T) {
+	runIncident(t, func(s *session, p *pager) {
+		s.restart(s.nodes[2], true)
+		time.Sleep(time.Minute)
+		s.expectOutput("incident", "No incident")
+		s.powerOff(s.nodes[2])
+		s.boot(s.nodes[2])
+		time.Sleep(2 * time.Minute)
+		const cause = "node3 restarted without leaving the cluster"
+		s.expectOutput("why solo", cause, "down for")
+		p.expect(s.cluster, "[lab] "+cause, "[lab] Ended: "+cause)
+	})
+}
+
+// The node that was cut off has opened an incident of its own, which is hidden as a duplicate.
+func TestIncident_LossSoonAfterSplitIsNew(t *testing.T) {
+	runIncident(t, func(s *session, _ *pager) {
+		s.cut(s.nodes[2], s.nodes, 15*time.Second)
+		s.settle()
+		s.expectOutput("incident acknowledge --all", "Acknowledged: i")
+		s.powerOff(s.nodes[0])
+		time.Sleep(30 * time.Second)
+		s.expectOutput("incident", "node1 was lost")
+	})
+}

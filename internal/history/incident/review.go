@@ -112,6 +112,9 @@ func (l *Log) covers(r history.Record, f fault, earlier []fault) bool {
 		return false
 	}
 	resources, nodes := subjects(e, earlier)
+	if l.isDuplicate(r) { // nobody sees this incident
+		return f.group.Root.ID == e.Root || f.split == e.Split
+	}
 	if ack, found := l.acknowledged[r.ID]; found && f.At > ack.At { // nobody would see the fault, so only a repeated fencing stays
 		return f.group.Root.ID == e.Root && f.Kind == history.Fencing
 	}
@@ -187,7 +190,7 @@ func (p *progress) count(faults []fault, stored int) int {
 		for _, name := range slices.Concat(f.FaultSubjects()) {
 			delete(p.healthySince, name)
 		}
-		if f.Kind == history.Action {
+		if f.Kind == history.Action && !f.Vanished {
 			p.failures++
 		}
 	}
@@ -242,6 +245,9 @@ func describe(e *history.IncidentEntry, faults []fault, now time.Time) {
 	e.HasFenced = e.HasFenced || first.HasFenced()
 	described := []*history.EventGroup{first}
 	for _, f := range faults {
+		if len(i.Output) == 0 && f.Kind == history.Action {
+			i.Output = f.Output
+		}
 		if !slices.Contains(described, f.group) && !f.isFromOtherSide(e, i.Nodes) {
 			described = append(described, f.group)
 		}

@@ -68,9 +68,7 @@ func NextSteps(i api.Incident) (steps []string) {
 			steps = append(steps, "see the state of "+name+": pcs why "+name)
 		}
 	}
-	if len(i.Resources) > 0 || i.EndedMS == 0 {
-		steps = append(steps, "test the services' configurations, the fence devices and the network: pcs doctor")
-	}
+	steps = append(steps, "test the services' configurations, the fence devices and the network: pcs doctor")
 	if i.Undo != "" {
 		steps = append(steps, "if the change was a mistake, revert it: pcs undo "+i.Undo)
 	}
