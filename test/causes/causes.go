@@ -42,6 +42,17 @@ func (t Tally) String() string {
 	return fmt.Sprintf("%d right, %d unknown, %d wrong", t.Right, t.Unknown, len(t.Wrong))
 }
 
+// Add adds the counts of another tally.
+func (t *Tally) Add(other Tally) {
+	t.Right, t.Unknown, t.Wrong = t.Right+other.Right, t.Unknown+other.Unknown, append(t.Wrong, other.Wrong...)
+}
+
+// HasTooManyUnknown reports whether 5% or more of the causes are unknown. A small sample proves nothing.
+func (t Tally) HasTooManyUnknown() bool {
+	total := t.Right + t.Unknown + len(t.Wrong)
+	return total >= 200 && t.Unknown*20 >= total
+}
+
 type verdict int
 
 const (
@@ -115,8 +126,14 @@ func (t Truth) injected(r *history.Record, match func(Fault) bool) bool {
 // explainsLoss reports whether a fault kept the members of a view from hearing a node.
 func (t Truth) explainsLoss(view *history.Record, node string) bool {
 	isMember := func(name string) bool { return slices.Contains(view.Members.Members, name) }
+	hasGone := func(name string) bool { return slices.Contains(view.Gone, name) }
 	return t.injected(view, func(f Fault) bool {
-		return slices.Contains(f.Nodes, node) || slices.Contains(f.Peers, node) && slices.ContainsFunc(f.Nodes, isMember)
+		if slices.Contains(f.Nodes, node) {
+			return true
+		}
+		// A cut splits the cluster, and a third node may end up on either side.
+		return slices.ContainsFunc(f.Nodes, isMember) && slices.ContainsFunc(f.Peers, hasGone) ||
+			slices.ContainsFunc(f.Peers, isMember) && slices.ContainsFunc(f.Nodes, hasGone) && slices.Contains(view.Heard, node)
 	})
 }
 
@@ -152,6 +169,8 @@ func (t Truth) judgeOutage(h *history.History, group *history.EventGroup, began 
 	root := group.Root
 	isByNodeFault := began.IsFault() && began.Kind != history.Action
 	switch _, lost := root.FaultSubjects(); {
+	case began.Kind == history.Action && began.Vanished:
+		return rightIf(t.injected(began, func(f Fault) bool { return slices.Contains(f.Nodes, began.Node) }))
 	case root.Edit != nil: // a command explains only the stops that it has asked for
 		return rightIf(t.MayStop(root.Command, o.Resource) && !isByNodeFault)
 	case isFencing(root):
@@ -159,14 +178,16 @@ func (t Truth) judgeOutage(h *history.History, group *history.EventGroup, began 
 	case root.Kind == history.View && len(lost) > 0:
 		return rightIf(!slices.ContainsFunc(lost, func(node string) bool { return !t.explainsLoss(root, node) }))
 	case root.Kind == history.View: // resources move to a node that joins, or stop when another one leaves
-		return rightIf(!isByNodeFault)
+		return rightIf(!isByNodeFault && (began.OK || began.Kind != history.Action || began.Interval == 0))
 	case root.Kind == history.Action && root.IsFault():
 		failed := root.Resource
 		if cib.ExecStatus(root.Status) == cib.ExecNotConnected && root.Via != "" {
 			failed = root.Node
 		}
 		isAffected := o.Resource == failed || slices.Contains(t.Dependents[failed], o.Resource) || slices.Contains(t.Connections, failed) ||
-			group.Has(func(r *history.Record) bool { return r.Kind == history.Fencing && r.Because.Is(cause.OperationFailed) })
+			group.Has(func(r *history.Record) bool {
+				return r.Kind == history.Fencing && r.Because.Is(cause.OperationFailed) && r.Because.Resource == failed
+			})
 		return rightIf(isAffected && t.explainsFailure(root, failed, root.Operation, root.Node))
 	}
 	return unknown

@@ -51,6 +51,9 @@ func (r *run) checkNodeHistories() (violations []string) {
 	}
 	tally := r.truth().Judge(&h)
 	r.printf("causes of incidents: %v", tally)
+	if tally.HasTooManyUnknown() {
+		violations = append(violations, "too many causes are unknown")
+	}
 	if len(tally.Wrong) > 0 {
 		r.saveEvents(&h)
 	}

@@ -1,0 +1,48 @@
+package causes
+
+import (
+	"testing"
+	"time"
+
+	"gpcs/internal/cib/cause"
+	"gpcs/internal/fence"
+	"gpcs/internal/history"
+)
+
+func TestJudge(t *testing.T) {
+	action := func(id string, at int64, operation string, interval int64, ok bool, causes ...string) history.Record {
+		return history.Record{ID: id, At: at, Kind: history.Action, Node: "n1", Cause: causes,
+			Result: &history.Result{Resource: "db", Operation: operation, Interval: interval, OK: ok, RC: map[bool]int{false: 1}[ok]}}
+	}
+	loss := history.Record{ID: "v2", At: 100_000, Kind: history.View, Members: &history.Members{Members: []string{"n2", "n3"}, Gone: []string{"n1"}, Quorate: true}}
+	fencing := func(because *cause.Cause) history.Record {
+		return history.Record{ID: "f", At: 100_000, Kind: history.Fencing, Fence: &history.Fence{Target: "n1", Act: fence.Off, State: fence.Success, Because: because}}
+	}
+	command := func(line string) []history.Record {
+		return []history.Record{{ID: "c2", At: 100_000, Kind: history.Change, Edit: &history.Edit{Command: line}}, action("a2", 100_100, "stop", 0, true, "c2")}
+	}
+	crash, power := Fault{Resource: "db", Operation: "monitor", Node: "n1"}, Fault{Nodes: []string{"n1"}}
+	for name, c := range map[string]struct {
+		fault   Fault
+		records []history.Record
+		want    string
+	}{
+		"a lost node":              {power, []history.Record{loss}, "1 right, 0 unknown, 0 wrong"},
+		"another node was lost":    {Fault{Nodes: []string{"n2"}}, []history.Record{loss}, "0 right, 0 unknown, 1 wrong"},
+		"a crash blamed on a loss": {crash, []history.Record{loss}, "0 right, 0 unknown, 1 wrong"},
+		"a crash":                  {crash, []history.Record{action("a2", 100_000, "monitor", 10, false)}, "1 right, 0 unknown, 0 wrong"},
+		"a loss blamed on a crash": {power, []history.Record{action("a2", 100_000, "monitor", 10, false)}, "0 right, 0 unknown, 1 wrong"},
+		"a command":                {Fault{}, command("stop"), "1 right, 0 unknown, 0 wrong"},
+		"a harmless command":       {Fault{}, command("list"), "0 right, 0 unknown, 1 wrong"},
+		"a fencing without cause":  {power, []history.Record{fencing(nil)}, "0 right, 2 unknown, 0 wrong"},
+		"a failed stop blamed on a loss": {Fault{Resource: "db", Operation: "stop", Node: "n1"},
+			[]history.Record{fencing(&cause.Cause{Kind: cause.NodeLost, Node: "n1"})}, "0 right, 0 unknown, 2 wrong"},
+	} {
+		c.fault.Begun, c.fault.Recovered = time.UnixMilli(90_000), time.UnixMilli(200_000)
+		truth := Truth{Faults: []Fault{c.fault}, MayStop: func(command, _ string) bool { return command == "stop" }}
+		h := &history.History{Records: append([]history.Record{action("a1", 1000, "start", 0, true)}, c.records...)}
+		if got := truth.Judge(h).String(); got != c.want {
+			t.Errorf("%s: Judge() = %s, want %s", name, got, c.want)
+		}
+	}
+}
