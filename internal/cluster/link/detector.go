@@ -202,7 +202,11 @@ func (j *Detector) ReceiveHeartbeat(from membership.Peer, b Heartbeat, now time.
 		if !s.hearsUs {
 			return j.markDown(s, now), reply
 		}
-		j.recordJitter(now-min(s.upHeard, s.upAcked), now)
+		if s.acked > s.upAcked {
+			j.recordJitter(now-min(s.upHeard, s.upAcked), now)
+		} else { // an acknowledgement that never comes is not a delay
+			j.recordJitter(now-s.upHeard, now)
+		}
 		if silent := now - s.upHeard; silent >= notableSilence+j.peerInterval {
 			events = append(events, Resumed{from, silent})
 		}

@@ -206,3 +206,21 @@ func TestDetector_LateStreamNeedsFreshHeartbeat(t *testing.T) {
 		t.Errorf("events of the next heartbeat = %v, want that the peer is up", events)
 	}
 }
+
+// A peer that hears nothing, for example behind a firewall, is not a reason for a longer token.
+func TestDetector_MissingAcknowledgementIsNoJitter(t *testing.T) {
+	j, peer := testDetector(9, 1), membership.Peer{ID: 1, Incarnation: 5}
+	j.ReceiveHeartbeat(peer, Heartbeat{Hears: 9, Acked: time.Second}, time.Second)
+	j.StreamConnected(peer)
+	at := time.Second
+	for range 8 {
+		at += 100 * time.Millisecond
+		j.ReceiveHeartbeat(peer, Heartbeat{Hears: 9, Acked: time.Second}, at)
+	}
+	if got := j.Jitter(at).Worst; got != 0 {
+		t.Errorf("without acknowledgements, the worst delay = %v, want 0", got)
+	}
+	if j.ReceiveHeartbeat(peer, Heartbeat{Hears: 9, Acked: at}, at); j.Jitter(at).Worst == 0 {
+		t.Error("an acknowledgement that came late does not count")
+	}
+}
