@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"gpcs/internal/agent/metadata"
 	"gpcs/internal/base/launch"
 	"gpcs/internal/base/lazyregexp"
 	"gpcs/internal/cib"
@@ -44,12 +46,35 @@ var (
 	statementLine = lazyregexp.Of(`(?i)\b(statement|query|detail|context):|\bpassword\s*[('"]|\bidentified\s+(by|with)\b|^\s`)
 )
 
-// logFiles returns the values of the parameters that look like the path of a log file.
-func logFiles(attrs []value.Attr) (paths []string) {
-	for _, a := range attrs {
-		isLog := logParameter().MatchString(a.Name) && !otherParameter().MatchString(a.Name) || strings.HasSuffix(a.Value, ".log")
-		if isLog && filepath.IsAbs(a.Value) && !strings.HasPrefix(a.Name, "CRM_meta_") && len(paths) < maxLogFiles {
+// isLogFile reports whether a parameter looks like the path of a log file.
+func isLogFile(a value.Attr) bool {
+	isLog := logParameter().MatchString(a.Name) && !otherParameter().MatchString(a.Name) || strings.HasSuffix(a.Value, ".log")
+	return isLog && filepath.IsAbs(a.Value) && a.Value != os.DevNull && !strings.HasPrefix(a.Name, "CRM_meta_")
+}
+
+// defaultLogFiles returns the parameters of an agent whose default is a log file.
+func defaultLogFiles(m *metadata.Agent) (logs []value.Attr) {
+	for _, p := range m.Parameters {
+		if a := (value.Attr{Name: p.Name, Value: p.Default}); isLogFile(a) {
+			logs = append(logs, a)
+		}
+	}
+	return logs
+}
+
+// logFiles returns the log files that the parameters of a request name, or that they default to.
+func (r *Runner) logFiles(req Request) (paths []string) {
+	add := func(a value.Attr) {
+		if isLogFile(a) && len(paths) < maxLogFiles && !slices.Contains(paths, a.Value) {
 			paths = append(paths, a.Value)
+		}
+	}
+	for _, a := range req.Attrs {
+		add(a)
+	}
+	for _, unset := range r.metadata.defaultLogs(req.Rsc) {
+		if !slices.ContainsFunc(req.Attrs, func(a value.Attr) bool { return a.Name == unset.Name }) {
+			add(unset)
 		}
 	}
 	return paths
@@ -78,7 +103,7 @@ func (r *Runner) logWatch(resource, path string) *logWatch {
 
 // markLogFiles notes the sizes of the log files of an action that begins. It waits for at most logMarkWait.
 func (r *Runner) markLogFiles(req Request) {
-	paths := logFiles(req.Attrs)
+	paths := r.logFiles(req)
 	if len(paths) == 0 {
 		return
 	}
@@ -109,7 +134,7 @@ func (r *Runner) markLogFiles(req Request) {
 // forgetLogFiles ends the watches of a resource that has stopped.
 func (r *Runner) forgetLogFiles(req Request, out ophistory.Outcome) {
 	if req.Action == ophistory.Stop && out.Status == cib.ExecDone && out.RC == ophistory.RCOK {
-		for _, path := range logFiles(req.Attrs) {
+		for _, path := range r.logFiles(req) {
 			r.logWatches.Delete(logKey{req.Rsc.ID, path})
 		}
 	}
@@ -160,7 +185,7 @@ type logPosition struct {
 // logPositions returns the positions for an action that has just ended. If a recurring monitor finds a failure, the service may
 // have logged it at any time since the previous action.
 func (r *Runner) logPositions(req Request) (list []logPosition) {
-	for _, path := range logFiles(req.Attrs) {
+	for _, path := range r.logFiles(req) {
 		w := r.logWatch(req.Rsc.ID, path)
 		w.mu.Lock()
 		mark := w.current

@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"gpcs/internal/agent/metadata"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
@@ -105,5 +107,16 @@ func TestLogFileOnHungMount(t *testing.T) {
 	r.forgetLogFiles(req, ophistory.Outcome{Status: cib.ExecDone, RC: ophistory.RCOK})
 	if !r.statLogFile(r.logWatch("db", path), path).isKnown {
 		t.Error("the file was not examined after a stop")
+	}
+}
+
+func TestLogFiles_UseTheAgentsDefault(t *testing.T) {
+	agent := metadata.Agent{Parameters: []metadata.Parameter{
+		{Name: "log", Default: "/var/log/db.log"}, {Name: "logfile", Default: "/dev/null"}, {Name: "config", Default: "/etc/db.conf"}}}
+	r := &Runner{metadata: &MetadataCache{entries: map[metadata.Name]metadataEntry{{}: {logs: defaultLogFiles(&agent)}}}}
+	for want, attrs := range map[string][]value.Attr{"/var/log/db.log": nil, "/srv/own": {{Name: "log", Value: "/srv/own"}}} {
+		if got := r.logFiles(Request{Attrs: attrs}); !slices.Equal(got, []string{want}) {
+			t.Errorf("logFiles(%v) = %q, want %s", attrs, got, want)
+		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/value"
 )
 
 // MetadataCache caches the parts of agent metadata that the operation history needs. A metadata query takes tens of
@@ -33,7 +34,8 @@ type metadataEntry struct {
 	modTime time.Time // modification time of the agent's file
 	size    int64
 	agent   ophistory.Agent
-	retryAt time.Time // when to retry a failed query; zero after a successful one
+	logs    []value.Attr // the parameters whose default is a log file, with that default
+	retryAt time.Time    // when to retry a failed query; zero after a successful one
 }
 
 // metadataRetryDelay is how long to wait before retrying a failed metadata query.
@@ -91,7 +93,7 @@ func (f *MetadataCache) Get(ctx context.Context, rsc graph.Resource) ophistory.A
 			"rsc", rsc.ID, "err", err)
 		entry.retryAt = time.Now().Add(metadataRetryDelay)
 	} else {
-		entry.agent = reloadFacts(&m)
+		entry.agent, entry.logs = reloadFacts(&m), defaultLogFiles(&m)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -104,6 +106,16 @@ func (f *MetadataCache) Cached(rsc graph.Resource) ophistory.Agent {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.entries[metadata.Name{Standard: rsc.Class, Provider: rsc.Provider, Type: rsc.Type}].agent
+}
+
+// defaultLogs returns the cached result of defaultLogFiles for a resource's agent. f may be nil.
+func (f *MetadataCache) defaultLogs(rsc graph.Resource) []value.Attr {
+	if f == nil {
+		return nil
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.entries[metadata.Name{Standard: rsc.Class, Provider: rsc.Provider, Type: rsc.Type}].logs
 }
 
 // WhenLoaded calls do once the metadata of a resource's agent is cached. If no query is needed, it calls do
