@@ -79,7 +79,7 @@ func currentProblems(found []explain.Problem, warnings []status.Warning) []api.P
 
 func problemLines(problems []api.Problem) (lines []string) {
 	if len(problems) == 0 {
-		return []string{"No node or resource has a problem now. 'pcs doctor' also checks the configuration and the hosts"}
+		return []string{"The cluster has detected no problem. If a service does not work, run 'pcs doctor', which also checks the configuration and the hosts"}
 	}
 	for _, p := range problems {
 		lines = append(lines, fmt.Sprintf("* %s: %s", p.Severity, p.Text))

@@ -162,10 +162,14 @@ func (e *Edit) commandText() string {
 
 // failureText returns statusText as a verb phrase, such as `returned "not running"` or "timed out".
 func (e *Result) failureText() string {
-	if text := e.statusText(); text[0] != '"' {
+	switch text := e.statusText(); {
+	case text[0] == '"':
+		return "returned " + text
+	case text == e.Why:
+		return "failed: " + text
+	default:
 		return text
 	}
-	return "returned " + e.statusText()
 }
 
 // Outcome describes the consequences of the root cause, one sentence per line.

@@ -2,6 +2,7 @@ package history
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"gpcs/internal/api"
@@ -115,6 +116,11 @@ func (e *Edit) creates(id string) bool {
 	return slices.ContainsFunc(e.Parts, func(p Part) bool {
 		return p.Old == "" && slices.ContainsFunc(primitiveID().FindAllStringSubmatch(p.New, -1), func(m []string) bool { return m[1] == id })
 	})
+}
+
+// createsAnew is like creates, but excludes a primitive that has only moved, for example into a group.
+func (e *Edit) createsAnew(id string) bool {
+	return e.creates(id) && !slices.ContainsFunc(e.Parts, func(p Part) bool { return strings.Contains(p.Old, ` id="`+id+`"`) })
 }
 
 // HasFenced reports whether the group has a successful fencing of a lost node.

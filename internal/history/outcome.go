@@ -208,7 +208,7 @@ func (s *EventGroup) outcomeText(f *resourceOutcome, now time.Time) string {
 		return "restarted on " + joinNames(f.started)
 	case len(f.started) > 0:
 		return "started on " + joinNames(f.started)
-	case f.outage != nil && f.outage.To == 0 && len(f.failures)+len(f.stopped) == 0:
+	case f.outage != nil && f.outage.To == 0 && len(f.failures)+len(f.stopped)+len(f.demoted) == 0:
 		if s.awaitsFencing(f.outage.Node) {
 			return "is not recovered, and may still run on " + f.outage.Node
 		}

@@ -33,6 +33,9 @@ func (h *History) Since(resource, node string) *Since {
 func (h *History) SinceAmong(resource, node string, accept func(*Since) bool) *Since {
 	groups := h.EventGroups()
 	for i := range slices.Backward(groups) {
+		if i+1 < len(groups) && groups[i+1].Has(func(r *Record) bool { return r.Kind == Change && r.Edit != nil && r.createsAnew(resource) }) {
+			break // the earlier events are those of another resource with the same ID
+		}
 		s := &groups[i]
 		f := s.resources()[resource]
 		if f == nil {
@@ -47,7 +50,7 @@ func (h *History) SinceAmong(resource, node string, accept func(*Since) bool) *S
 			if r.Kind == Action && r.Result != nil && r.Resource == resource && (r.OK || r == s.Root) && r.Operation != ophistory.Monitor {
 				since.At = max(since.At, r.At)
 			}
-			if why := r.causeFor(resource); why != nil && !s.titleStates(why) {
+			if why := r.causeFor(resource, node); why != nil && !s.titleStates(why) {
 				since.Because = why
 			}
 		})
@@ -64,11 +67,12 @@ func (h *History) SinceAmong(resource, node string, accept func(*Since) bool) *S
 	return nil
 }
 
-// causeFor returns the fault that a transition names for its decision about a resource, or nil.
-func (r *Record) causeFor(resource string) *cause.Cause {
+// causeFor returns the fault that a transition names for its decision about a resource, or nil. If node is not empty, the decision must be
+// about the instance there.
+func (r *Record) causeFor(resource, node string) *cause.Cause {
 	if r.Kind == Transition {
 		for _, m := range r.Moves {
-			if m.Because != nil && isInstanceOf(m.Resource, resource) {
+			if m.Because != nil && isInstanceOf(m.Resource, resource) && (node == "" || m.Resource == resource || m.To == node) {
 				return m.Because
 			}
 		}

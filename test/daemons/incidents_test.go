@@ -132,7 +132,7 @@ func TestIncident_StaysVisibleUntilAcknowledged(t *testing.T) {
 		time.Sleep(time.Second)
 		s.on = s.nodes[2]
 		s.expectOmits("status", "incident")
-		s.expectOutput("why", "No node or resource has a problem now", "Seen by:")
+		s.expectOutput("why", "has detected no problem", "Seen by:")
 		p.expect(s.cluster)
 	})
 }
@@ -299,5 +299,21 @@ func TestIncident_LossSoonAfterSplitIsNew(t *testing.T) {
 		s.powerOff(s.nodes[0])
 		time.Sleep(30 * time.Second)
 		s.expectOutput("incident", "node1 was lost")
+	})
+}
+
+func TestWhy_IgnoresAnEarlierResourceWithTheSameID(t *testing.T) {
+	runIncident(t, func(s *session, _ *pager) {
+		command("resource create fresh ocf:sim:service --wait")(s)
+		command("resource delete fresh")(s)
+		command("resource create fresh ocf:sim:service --disabled --wait")(s)
+		s.expectOmits("why fresh", "resource delete")
+	})
+}
+
+func TestHistory_DemotedResourceStillRuns(t *testing.T) {
+	runIncident(t, func(s *session, _ *pager) {
+		command("resource meta db-clone target-role=Unpromoted --wait")(s)
+		s.expectOutput("history", "db was demoted on node1")
 	})
 }

@@ -150,7 +150,7 @@ func checkVirtualIPs(nodes []Node) []Finding {
 			if ip.Problem != "" {
 				found = append(found, newFinding(Error, VirtualIPNoInterface, "No interface is suitable for the virtual IP %s", ip.Address).
 					onNodes(n.Name).forResource(ip.Resource).withEvidence("%s: %s", n.Name, ip.Problem).
-					withFix("correct the parameter ip of %s, or set its parameters nic and cidr_netmask", ip.Resource))
+					withFix("correct or set the parameters ip, nic and cidr_netmask of %s", ip.Resource))
 			}
 			if owner := linkOwner(n, ip.Address); owner != "" {
 				found = append(found, ownAddress(ip.Resource, ip.Address, owner))

@@ -89,6 +89,9 @@ func (e *explainer) hardErrorCause(r *model.Resource, n *model.Node) *Cause {
 			repair = "provide what the agent's message asks for"
 		}
 		return failure("software required by its agent "+agent+" is not installed there", repair)
+	case h.ExitStatus == badArguments && h.ExitReason == "":
+		return failure(fmt.Sprintf("its agent %s exited with status 2, which means an invalid parameter or an error in its script", agent),
+			"correct what the agent's output names (pcs resource failure show "+r.ConfiguredID()+")")
 	case h.ExitStatus == notConfigured || h.ExitStatus == badArguments:
 		return failure(fmt.Sprintf("its agent %s rejects its parameters (%s)", agent, result), fmt.Sprintf("pcs %s update %s ...", commandGroup(r), r.ConfiguredID()))
 	case h.ExitStatus == noPermission || h.ExitStatus == unimplemented:
