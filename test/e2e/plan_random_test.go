@@ -13,7 +13,9 @@ import (
 	"testing"
 	"time"
 
+	"gpcs/internal/admin/drill"
 	"gpcs/internal/api"
+	"gpcs/internal/cib/drilljob"
 	"gpcs/test/failover"
 	"gpcs/test/wait"
 )
@@ -35,8 +37,8 @@ func TestPlan_PredictsRandomSteps(t *testing.T) {
 	for r.steps < *planSteps {
 		r.run(r.gen.next())
 	}
-	t.Logf("%d steps, %d mispredicted; %d node losses, %d losses of quorum, %d refused commands, %d steps that changed the placement",
-		r.steps, r.mispredicted, r.losses, r.quorumLosses, r.refused, r.moved)
+	t.Logf("%d steps, %d mispredicted; %d node losses, %d losses of quorum, %d refused commands, %d drills, %d other steps that changed the placement",
+		r.steps, r.mispredicted, r.losses, r.quorumLosses, r.refused, r.drills, r.moved)
 	if r.moved == 0 {
 		t.Error("no step changed the placement")
 	}
@@ -48,7 +50,7 @@ type planRun struct {
 	c   *failover.Cluster
 	gen *stepGenerator
 
-	steps, mispredicted, losses, quorumLosses, refused, moved int
+	steps, mispredicted, losses, quorumLosses, refused, moved, drills int
 }
 
 // placement maps "resource@node" to the role of each active resource: Started or Promoted.
@@ -85,6 +87,10 @@ func (r *planRun) run(s planStep) {
 	r.gen.done(s, result.Code == 0)
 	r.awaitIdle()
 
+	if s.isDrill() && !planFailed {
+		r.checkDrill(s, plan, result)
+		return
+	}
 	want, err := predict(before, s.lose, plan)
 	if err == nil && planFailed != (result.Code != 0) {
 		err = fmt.Errorf("the plan predicted failure=%t, but the exit status is %d: %s", planFailed, result.Code, result.Stderr)
@@ -101,6 +107,35 @@ func (r *planRun) run(s planStep) {
 		text, _ := json.MarshalIndent(plan, "", " ")
 		t.Errorf("step %d, %s: %v\nbefore: %s\nplan: %s", r.steps, s, err, before, text)
 		r.keep(s.on, cibBefore)
+	}
+}
+
+// checkDrill checks that a drill has passed, and that each service went where the plan said in each step.
+func (r *planRun) checkDrill(s planStep, plan api.Plan, result failover.Result) {
+	r.drills++
+	text, _ := json.Marshal(plan) // it has just been decoded
+	rest, problem := string(text), ""
+	if result.Code != 0 {
+		problem = "the drill has failed: " + result.Stdout + result.Stderr
+	} else {
+		var report drilljob.Report
+		if err := json.Unmarshal([]byte(must(r.t, r.c, s.on, "pcs", "cluster", "drill", "--status", "--output-format", "json")), &report); err != nil {
+			r.t.Fatal(err)
+		}
+		for _, step := range report.Steps {
+			for i, p := range step.Services {
+				step.Services[i].Expected = p.Actual
+			}
+			happened, isPlanned := drill.Action(&report, step)+"; "+drill.Expectation(step), false
+			if _, rest, isPlanned = strings.Cut(rest, happened+`"`); !isPlanned {
+				problem = "the plan lacks the step " + happened
+				break
+			}
+		}
+	}
+	if problem != "" {
+		r.mispredicted++
+		r.t.Errorf("step %d, %s: %s\nplan: %s", r.steps, s, problem, text)
 	}
 }
 

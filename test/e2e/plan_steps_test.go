@@ -98,7 +98,7 @@ func (g *stepGenerator) next() (s planStep) {
 	}{
 		{3, g.create}, {1, g.delete}, {4, g.override}, {3, g.move}, {2 * len(g.reverts), g.revert}, {4, g.constrain},
 		{len(g.constraints) / 2, g.unconstrain}, {4, g.tune}, {1, g.regroup}, {2, g.fail}, {1, g.followPromoted},
-		{2, g.changeMembers}, {3, g.changeParameter}, {2, g.switchOver},
+		{2, g.changeMembers}, {3, g.changeParameter}, {2, g.switchOver}, {2, g.drill},
 		{3 * (len(g.nodes) - len(g.nodesIn(nodeMember))), g.rejoin},
 	}
 	var choices []func() planStep
@@ -119,7 +119,7 @@ func (g *stepGenerator) next() (s planStep) {
 
 // targetNode returns the node that the step starts or stops, if any.
 func (s planStep) targetNode() string {
-	if len(s.argv) > 2 && s.argv[0] == "cluster" {
+	if len(s.argv) > 2 && s.argv[0] == "cluster" && !s.isDrill() {
 		return s.argv[2]
 	}
 	return ""
@@ -312,6 +312,13 @@ func (g *stepGenerator) switchOver() planStep {
 	id := g.resources[i].id
 	return g.withRevert("resource switchover "+id+" "+g.node(), "resource clear "+id)
 }
+
+// drill tests the standby of one node or of all. The command refuses to start in many of the generated states.
+func (g *stepGenerator) drill() planStep {
+	return pcsStep("cluster drill --yes %s", g.pick("", g.node(), g.node()))
+}
+
+func (s planStep) isDrill() bool { return len(s.argv) > 1 && s.argv[1] == "drill" }
 
 // fail makes a resource fail, which no plan predicts. Later plans have to account for the failure.
 func (g *stepGenerator) fail() planStep {
