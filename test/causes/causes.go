@@ -178,7 +178,7 @@ func (t Truth) judgeOutage(h *history.History, group *history.EventGroup, began 
 	case root.Kind == history.View && len(lost) > 0:
 		return rightIf(!slices.ContainsFunc(lost, func(node string) bool { return !t.explainsLoss(root, node) }))
 	case root.Kind == history.View: // resources move to a node that joins, or stop when another one leaves
-		return rightIf(!isByNodeFault && (began.OK || began.Kind != history.Action || began.Interval == 0))
+		return rightIf(!isByNodeFault && (began.Kind != history.Action || began.OK || began.Interval == 0))
 	case root.Kind == history.Action && root.IsFault():
 		failed := root.Resource
 		if cib.ExecStatus(root.Status) == cib.ExecNotConnected && root.Via != "" {
