@@ -16,6 +16,7 @@ import (
 	"gpcs/internal/admin/drill"
 	"gpcs/internal/api"
 	"gpcs/internal/cib/drilljob"
+	"gpcs/internal/status/explain"
 	"gpcs/test/failover"
 	"gpcs/test/wait"
 )
@@ -37,8 +38,9 @@ func TestPlan_PredictsRandomSteps(t *testing.T) {
 	for r.steps < *planSteps {
 		r.run(r.gen.next())
 	}
-	t.Logf("%d steps, %d mispredicted; %d node losses, %d losses of quorum, %d refused commands, %d drills, %d other steps that changed the placement",
-		r.steps, r.mispredicted, r.losses, r.quorumLosses, r.refused, r.drills, r.moved)
+	t.Logf("%d steps, %d mispredicted; %d node losses, %d losses of quorum, %d refused commands, %d drills, %d plans with deferred steps, "+
+		"%d other steps that changed the placement",
+		r.steps, r.mispredicted, r.losses, r.quorumLosses, r.refused, r.drills, r.deferred, r.moved)
 	if r.moved == 0 {
 		t.Error("no step changed the placement")
 	}
@@ -50,7 +52,7 @@ type planRun struct {
 	c   *failover.Cluster
 	gen *stepGenerator
 
-	steps, mispredicted, losses, quorumLosses, refused, moved, drills int
+	steps, mispredicted, losses, quorumLosses, refused, moved, drills, deferred int
 }
 
 // placement maps "resource@node" to the role of each active resource: Started or Promoted.
@@ -87,6 +89,11 @@ func (r *planRun) run(s planStep) {
 	r.gen.done(s, result.Code == 0)
 	r.awaitIdle()
 
+	if strings.Contains(fmt.Sprint(plan.Stages), explain.DeferredText) {
+		r.deferred++
+		must(t, c, s.on, "crm_attribute", "--name", "next-event", "--update", fmt.Sprint(r.steps))
+		r.awaitIdle()
+	}
 	if s.isDrill() && !planFailed {
 		r.checkDrill(s, plan, result)
 		return

@@ -29,6 +29,9 @@ type Outlook struct {
 	End *cib.Document
 }
 
+// DeferredText ends the sentence about the steps that do not follow at once.
+const DeferredText = " would wait for the next event in the cluster, or for cluster-recheck-interval."
+
 // Change is like Forecaster.Change, and assumes that fencing succeeds.
 func Change(before, after *cib.Document, now time.Time) (*Outlook, error) {
 	return Forecaster{Now: now}.Change(before, after)
@@ -78,6 +81,15 @@ func (p Forecaster) Change(before, after *cib.Document) (*Outlook, error) {
 		}
 	}
 	out.Changes = append(out.Changes, describeOpenPromotions(f, isOwn)...)
+	var deferred []string
+	for _, a := range f.Deferred {
+		if name := w.name(subject(a)); isOwn(a) && !slices.Contains(deferred, name) {
+			deferred = append(deferred, name)
+		}
+	}
+	if len(deferred) > 0 {
+		out.Changes = append(out.Changes, "The last steps for "+strings.Join(deferred, ", ")+DeferredText)
+	}
 	out.Outages = expectedOutages(own, old.End, f.End)
 	return out, nil
 }

@@ -1,6 +1,7 @@
 package explain_test
 
 import (
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -62,6 +63,31 @@ func TestCleanup_DoesNotClaimThatUnmanagedResourceStops(t *testing.T) {
 		explain.Cleanup("ip", "", true)(after, now)
 		if stopped, err := explain.LeftStopped(before, settled(t, after), now); err != nil || len(stopped) > 0 {
 			t.Errorf("%s: LeftStopped() = %q, %v; want nothing", name, stopped, err)
+		}
+	}
+}
+
+// The group r37-group stays next to a resource that depends on it until that one has stopped.
+func TestChange_SaysWhichStepsWaitForTheNextEvent(t *testing.T) {
+	text, err := os.ReadFile("testdata/deferred-move.xml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	before, err := cib.Parse(text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for id, want := range map[string]bool{"r34": true, "r65": false} {
+		after := before.Copy()
+		meta := cib.NewElement("meta_attributes", "id", "disabled")
+		meta.AddChild(cib.NewElement("nvpair", "id", "disabled-role", "name", "target-role", "value", "Stopped"))
+		cib.FindResource(after, id).InsertChildAt(0, meta)
+		outlook, err := explain.Change(before, after, now)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := slices.Contains(outlook.Changes, "The last steps for r38, r37"+explain.DeferredText); got != want {
+			t.Errorf("without %s, the changes are %q, want deferred steps: %t", id, outlook.Changes, want)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package explain
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"gpcs/internal/cib"
@@ -18,6 +19,8 @@ const maxRounds = 10
 
 // Forecast describes what the cluster would do until it is idle, assuming that every agent action succeeds.
 type Forecast struct {
+	// Deferred lists the actions that need another run of the scheduler, which the earlier actions do not cause.
+	Deferred  []*graph.Action
 	Decisions []sched.Decision // in execution order
 	Actions   []*graph.Action  // agent and fencing actions in execution order, without monitors
 	End       *model.Cluster   // final state
@@ -54,6 +57,7 @@ func Settle(doc *cib.Document, nowS int64) (*Forecast, error) {
 // updates doc in place.
 func (p Forecaster) Settle(doc *cib.Document) (*Forecast, error) {
 	f, idle := &Forecast{Fencing: map[string]fence.TargetReadiness{}}, 0
+	isIdle := false // whether a real cluster would have become idle by now
 	for range maxRounds {
 		r, err := sched.Schedule(doc, sched.Options{Now: p.Now.Unix()})
 		if err != nil {
@@ -71,15 +75,31 @@ func (p Forecaster) Settle(doc *cib.Document) (*Forecast, error) {
 			f.add(markBlocked(r.Summary, walk.Actions), walk.Actions)
 			return f, nil
 		}
+		earlier := len(f.Actions)
 		if !f.add(r.Summary, walk.Actions) && !walk.Forgot {
 			idle++ // the transition had only monitors and other minor actions
 		}
+		if isIdle {
+			f.Deferred = append(f.Deferred, f.Actions[earlier:]...)
+		}
+		isIdle = isIdle || !walk.Forgot && !slices.ContainsFunc(walk.Actions, func(a *graph.Action) bool { return mayCauseNextRun(r.Cluster, a) })
 		if idle > 1 {
 			f.Stable = true
 			return f, nil
 		}
 	}
 	return f, nil
+}
+
+// mayCauseNextRun reports whether an action can make the scheduler run again. A successful start, stop or recurring monitor does
+// not, unless it sets a promotion score or connects a node.
+func mayCauseNextRun(c *model.Cluster, a *graph.Action) bool {
+	if a.Rsc == nil || a.Kind == graph.Pseudo {
+		return a.Kind != graph.Pseudo || a.Operation == graph.Fence
+	}
+	r := c.Named(a.Rsc.ID)
+	isPlain := a.Operation == "start" || a.Operation == "stop" || a.Operation == "monitor" && !strings.HasSuffix(a.Key, "_0")
+	return !isPlain || r == nil || r.Top().Promotable || r.IsRemoteConnection
 }
 
 // checkFencing adds the readiness of each node that a transition fences to found.
