@@ -25,8 +25,22 @@ func (h *History) parents() []int {
 		if parent[i] = t.recordedCause(i); parent[i] < 0 {
 			parent[i] = t.guess(i)
 		}
+		if r := &h.Records[i]; r.Kind == Action && r.Result != nil && r.foundActive() && t.followsOtherFailure(parent, i) {
+			parent[i] = t.recentCause(i, func(c *Record) bool { return c.byUser() && c.Touches(baseID(r.Resource)) })
+		}
 	}
 	return parent
+}
+
+// followsOtherFailure reports whether the root cause of action i is the failure of another resource. A probe can run in the transition
+// that recovers from such a failure, but the cluster's response to what it finds has another cause.
+func (t *lineage) followsOtherFailure(parent []int, i int) bool {
+	root := i
+	for parent[root] >= 0 {
+		root = parent[root]
+	}
+	c := &t.list[root]
+	return c.Kind == Action && c.IsFault() && c.Resource != t.list[i].Resource && c.Resource != t.list[i].Node
 }
 
 // recordedCause returns the position of the first cause that record i names, or -1. For an action, the cause is the

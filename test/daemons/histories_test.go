@@ -54,6 +54,7 @@ func TestHistories_Regressions(t *testing.T) {
 		"also if its node has been cut off too":             8500108,
 		"a restart waits for the probes of its resource":    8550177,
 		"a new DC keeps the cause of an unfinished restart": 8550042,
+		"a probe does not blame another resource":           8700032,
 	} {
 		t.Run(name, func(t *testing.T) { runHistory(t, seed, true) })
 	}
