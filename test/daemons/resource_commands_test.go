@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"gpcs/test/simhost"
 )
 
 // createSite creates the resources fs and web, which depends on fs. It returns the node that runs them.
@@ -98,5 +100,14 @@ func TestResource_RelocateShowsAndRunsMove(t *testing.T) {
 		if now := s.siteNode(); now != other {
 			t.Errorf("the site is on %s after 'relocate run', want %s", now, other)
 		}
+	})
+}
+
+func TestResourceDelete_ForceStopsPgsqlmsFirst(t *testing.T) {
+	runScenario(t, layout{members: 2, isSlow: true}, func(s *scenario) {
+		s.installAgent("pgsqlms", func(*simhost.Process, simhost.Command) (int, bool) { return 0, false })
+		s.must("node1", "pcs resource create pg ocf:sim:pgsqlms --wait", "pcs resource create other ocf:sim:service --wait")
+		s.expectOutput("node1", "pcs resource delete pg --force", "before deletion")
+		s.expectOmits("node1", "pcs resource delete other --force", "before deletion")
 	})
 }

@@ -27,7 +27,7 @@ type DeleteResources struct {
 	IDs     []string
 	Stonith bool
 	NoStop  bool
-	// Force implies NoStop and allows deleting the last fence device.
+	// Force allows deleting the last fence device. It implies NoStop, except as described at needsConfigurationToStop.
 	Force bool
 }
 
@@ -42,7 +42,7 @@ func (r DeleteResources) Run(ctx context.Context, env Env) error {
 		return out
 	}
 	var err error
-	if env.Offline() || r.Stonith || r.NoStop || r.Force {
+	if env.Offline() || r.Stonith || r.NoStop || r.Force && !needsConfigurationToStop(ctx, env, r.IDs) {
 		err = env.EditCIB(ctx, remove)
 	} else if err = env.CheckEdit(ctx, remove); err == nil {
 		_, err = stopBeforeDelete(ctx, env, r.IDs, remove)
@@ -76,7 +76,7 @@ var _ = declareVariants(configEdit, func(r *DeleteResources) []Descriptor {
 		Permission: auth.Write, Plan: PlanCIB,
 		Fixed: fixed(&r.Stonith, false),
 		Syntax: Syntax{uniqueArgs(1, &r.IDs),
-			force("Do not stop the resources first, and treat forceable errors as warnings.", &r.Force),
+			force("Do not stop the resources first, except for those of pgsqlms, and treat forceable errors as warnings.", &r.Force),
 			accepts(opt.File, opt.Future.Ignored()), flag(opt.NoStop, &r.NoStop)},
 		API: api(plainResource),
 	}, {
@@ -91,6 +91,22 @@ var _ = declareVariants(configEdit, func(r *DeleteResources) []Descriptor {
 		API:    api(fenceDevice),
 	}}
 })
+
+// needsConfigurationToStop reports whether a running resource with the agent pgsqlms would be deleted with ids. That agent reads its
+// meta attributes from the CIB, so its stop fails once the resource is deleted, and every node that runs it is fenced.
+func needsConfigurationToStop(ctx context.Context, env Env, ids []string) bool {
+	doc, err := env.ReadCIB(ctx)
+	if err != nil {
+		return false // the deletion reports the error
+	}
+	primitives, _ := resource.PrimitivesOf(doc, ids)
+	primitives = slices.DeleteFunc(primitives, func(id string) bool { return cib.Value(cib.FindResource(doc, id), "type") != "pgsqlms" })
+	if len(primitives) == 0 {
+		return false
+	}
+	now, err := observe(ctx, env)
+	return err == nil && len(now.activeAmong(primitives)) > 0
+}
 
 const allowNoFencingHelp = "Continue even if no means of fencing would remain."
 
