@@ -68,7 +68,8 @@ func (t *lineage) recordedCause(i int) int {
 	return -1
 }
 
-// plannedIn returns the ID of the aborted transition that first scheduled an action (see Move.PlannedIn), or "".
+// plannedIn returns the ID of the aborted transition that first scheduled an action (see Move.PlannedIn), or of
+// the failure that it responds to. The result is "" if the action belongs to its own transition.
 func (t *lineage) plannedIn(transition int, action *Record) string {
 	byPlace, ok := t.resumed[transition]
 	if !ok {
@@ -77,6 +78,9 @@ func (t *lineage) plannedIn(transition int, action *Record) string {
 		for _, m := range t.list[transition].Moves {
 			if at := slices.IndexFunc(interrupted.Moves, m.resumes); at >= 0 && m.Because == nil {
 				m.PlannedIn = cmp.Or(interrupted.Moves[at].PlannedIn, interrupted.ID)
+			}
+			if m.PlannedIn == "" && m.Because.Is(cause.OperationFailed) && !t.list[transition].hasFirstCause(m.Because.Event) {
+				m.PlannedIn = m.Because.Event // the transition responds to several failures
 			}
 			if m.PlannedIn != "" {
 				byPlace[baseID(m.Resource)+" "+m.From], byPlace[baseID(m.Resource)+" "+m.To] = m.PlannedIn, m.PlannedIn
@@ -89,6 +93,8 @@ func (t *lineage) plannedIn(transition int, action *Record) string {
 	}
 	return byPlace[baseID(action.Resource)+" "+action.Node]
 }
+
+func (r *Record) hasFirstCause(id string) bool { return len(r.Cause) > 0 && r.Cause[0] == id }
 
 // interruptedByElection returns the last transition of the previous DC, if it was incomplete and the given transition follows
 // it within reactionMS. Otherwise the result has no moves.
@@ -210,6 +216,9 @@ func (t *lineage) guessFencing(i int) int {
 // guessView returns the position of the command or fencing that explains all membership changes in view record i, or -1.
 func (t *lineage) guessView(i int) int {
 	r := &t.list[i]
+	if at := t.failureBehindLoss(i); at >= 0 {
+		return at
+	}
 	changed := slices.Concat(r.Gone, r.Joined)
 	// Stop at an earlier membership change of these nodes, because one command causes only one join or leave.
 	at := t.recentCause(i, func(c *Record) bool { return slices.ContainsFunc(changed, c.changesMembership) })
@@ -225,6 +234,23 @@ func (t *lineage) guessView(i int) int {
 	}
 	if containsAll(stopped, r.Gone) && containsAll(started, r.Joined) {
 		return at
+	}
+	return -1
+}
+
+// failureBehindLoss returns the position of the failure for which the only lost node of view record i was fenced, or -1. The
+// fencing may be recorded only after the view, if that node was the DC.
+func (t *lineage) failureBehindLoss(i int) int {
+	lost := t.list[i].lost()
+	for j := i + 1; len(lost) == 1 && j < len(t.list) && t.list[j].At-t.list[i].At <= reactionMS; j++ {
+		if r := &t.list[j]; r.Kind == Fencing && r.Target == lost[0] && r.Act != fence.Leave {
+			if r.Because.Is(cause.OperationFailed) && r.View == t.list[i].ID {
+				if at := t.known.find(r.Because.Event, r); at < i {
+					return at
+				}
+			}
+			break
+		}
 	}
 	return -1
 }

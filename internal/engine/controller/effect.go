@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cause"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/fence"
@@ -56,6 +57,7 @@ type Fence struct {
 	Seq     int
 	Request fence.Request // the fencer fills in Members
 	Doc     *cib.Document
+	Cause   *cause.Cause // the scheduler's reason, or nil; see FencingResult.Cause
 }
 
 // StopFencing cancels the plan of the Fence effect with the same Seq. If Seq is 0, it cancels all plans.

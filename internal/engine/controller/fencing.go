@@ -123,7 +123,7 @@ func (c *fenceCoordinator) begin(now time.Time, f *fencing, delayMS int64) {
 		f.params.Member = len(f.waiters) == 0 && f.request.Action != fence.On && c.needsQuorum(now)
 	}
 	c.log(c.transitionNum, fmt.Sprintf("fencing of %s (%s) started", f.request.Target, f.request.Action))
-	c.out = append(c.out, Fence{Seq: f.seq, Request: f.params, Doc: c.doc})
+	c.out = append(c.out, Fence{Seq: f.seq, Request: f.params, Doc: c.doc, Cause: f.cause})
 	c.submit(step{}, append(c.attemptChanges(now, f), fence.MarkPending(c.newRecord(now, f)))...)
 }
 

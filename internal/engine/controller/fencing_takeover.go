@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cause"
 	"gpcs/internal/cib/remotenode"
 	"gpcs/internal/fence"
 )
@@ -137,6 +138,8 @@ type FencingResult struct {
 	Proven fence.Proven `json:"proven"`
 	// LastUnfencing is fence.Reply.LastUnfencing. A later unfencing may have undone the fencing, although the same daemon runs.
 	LastUnfencing string `json:"last_unfencing,omitempty"`
+	// Cause is the reason of the DC that gave the order, or nil. A DC that fences itself may be off before the CIB has it.
+	Cause *cause.Cause `json:"cause,omitempty"`
 }
 
 // mayBeUndone reports whether the fencing used a fabric device, and the target has been unfenced since.
@@ -172,6 +175,7 @@ func (c *fenceCoordinator) applyEarlyResults(now time.Time) {
 // or unfencing of the target, the result only responds to the requests that wait for it.
 func (c *fenceCoordinator) applyResult(now time.Time, r FencingResult) {
 	f := &fencing{targetID: r.Target, request: FenceRequest{Target: r.Target, Action: r.Action, Origin: c.selfName(), Client: controllerClient}}
+	f.cause = r.Cause
 	isCurrent := r.Proven.TargetIncarnation != 0 && remotenode.Incarnation(c.doc, r.Target) == r.Proven.TargetIncarnation
 	if n := c.view.named(r.Target); n.ID != 0 {
 		f.targetID = idText(n.ID)

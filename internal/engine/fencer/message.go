@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"gpcs/internal/cib/cause"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/fence"
 )
@@ -31,8 +32,9 @@ const (
 type jobMessage struct {
 	ID    string       `json:"id"`
 	Job   fence.Job    `json:"order"`
-	Goal  string       `json:"goal"`  // action of the whole plan, such as "reboot"
-	Claim fence.Proven `json:"claim"` // the proof that results if the job succeeds
+	Goal  string       `json:"goal"`            // action of the whole plan, such as "reboot"
+	Claim fence.Proven `json:"claim"`           // the proof that results if the job succeeds
+	Cause *cause.Cause `json:"cause,omitempty"` // see controller.FencingResult
 	// Quorate is true if the job was given with quorum. It is then valid only while the view has quorum.
 	Quorate bool `json:"quorate,omitempty"`
 	// Member is true if the job was given without quorum, for a target that was a member. It is then valid only while

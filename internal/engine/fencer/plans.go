@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"gpcs/internal/cib/cause"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/fence"
 )
@@ -12,9 +13,10 @@ import (
 // plan is the fencing of one target, as requested by this node's controller.
 type plan struct {
 	*fence.Plan
-	seq  int // Seq of the controller.Fence
-	req  fence.Request
-	open []sentJob // jobs of this plan that await a reply
+	seq   int // Seq of the controller.Fence
+	req   fence.Request
+	cause *cause.Cause
+	open  []sentJob // jobs of this plan that await a reply
 }
 
 // sentJob is a job that has been sent and has no reply yet.
@@ -35,7 +37,7 @@ func (c *Core) Controller(now time.Time, e controller.Effect) []Effect {
 		if s := c.suspects[c.named(req.Target).ID]; s != nil && !c.named(req.Target).Online {
 			s.addEvidence(now, &req)
 		}
-		p := &plan{Plan: fence.NewPlan(e.Doc, req), seq: e.Seq, req: req}
+		p := &plan{Plan: fence.NewPlan(e.Doc, req), seq: e.Seq, req: req, cause: e.Cause}
 		c.plans = append(c.plans, p)
 		if agents := p.AwaitMetadata(now); agents != nil {
 			c.out = append(c.out, ReadMetadata{Seq: e.Seq, Agents: agents})
@@ -116,7 +118,7 @@ func (c *Core) applyPlanEffects(now time.Time, p *plan, effects []fence.Effect) 
 		case fence.Run:
 			c.lastID++
 			m := jobMessage{ID: fmt.Sprintf("%s-%d", c.cfg.ID, c.lastID), Job: e.Job, Goal: p.req.Action, Claim: e.Claim,
-				Quorate: p.req.Quorate, Member: p.req.Member}
+				Quorate: p.req.Quorate, Member: p.req.Member, Cause: p.cause}
 			p.open = append(p.open, sentJob{m.ID, e.Seq, e.Node.ID})
 			c.sendJob(p, e.Node.ID, m)
 		case fence.Proven:

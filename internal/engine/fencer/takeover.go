@@ -27,7 +27,7 @@ type proof struct {
 // result returns the fencing result that the message's reply proves. The boolean is false if it proves nothing.
 func (m jobMessage) result() (controller.FencingResult, bool) {
 	p, ok := m.Claim.ProvedBy(*m.Reply)
-	return controller.FencingResult{Target: m.Job.Target, Action: m.Goal, Proven: p, LastUnfencing: m.Reply.LastUnfencing}, ok
+	return controller.FencingResult{Target: m.Job.Target, Action: m.Goal, Proven: p, LastUnfencing: m.Reply.LastUnfencing, Cause: m.Cause}, ok
 }
 
 // keepProof keeps a successful result until the CIB contains it or proofRetention has passed. Without the result, the
