@@ -87,6 +87,11 @@ func checkPath(n, peer Node, path api.PathFact) []Finding {
 	if reverse.MTU == 0 {
 		return nil
 	}
+	if path.UDPPort != reverse.UDPPort {
+		return []Finding{newFinding(Error, CorosyncConfDiffers, "The nodes use different UDP ports for link %d", path.Link).onNodes(n.Name).
+			withEvidence("%s uses port %d, and %s uses port %d", n.Name, path.UDPPort, peer.Name, reverse.UDPPort).
+			withFix("on a node whose corosync.conf is correct, run: pcs cluster sync")}
+	}
 	var found []Finding
 	switch {
 	case !path.Small:

@@ -124,7 +124,7 @@ func TestCheckHostsAndNetwork(t *testing.T) {
 		}, "warning tcp-blocked b"},
 		{"port outside the service", func(a, b *Node) {
 			b.Probe.Paths[0].Small, b.Probe.Paths[0].UDPPort, b.Probe.Firewalld = false, 6000, true
-			b.Probe.Paths[0].Zone = "internal"
+			b.Probe.Paths[0].Zone, a.Probe.Paths[0].UDPPort = "internal", 6000
 		}, "error udp-blocked b"},
 		{"peer sent no probes", func(a, b *Node) { a.Probe.Paths[0].Small, b.Probe = false, nil }, ""},
 		{"TCP", func(a, b *Node) { a.Probe.Paths[0].TCPOpen = false }, "warning tcp-blocked b"},

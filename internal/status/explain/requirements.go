@@ -68,6 +68,9 @@ func (e *explainer) hardErrorCause(r *model.Resource, n *model.Node) *Cause {
 	if score, in := e.result.Score(r, n); h == nil || in && score >= 0 { // a failure that has expired has no effect
 		return nil
 	}
+	if h.Probe() && e.banned(r, n) != nil { // a node that must not run the resource often lacks its software or data
+		return nil
+	}
 	failure := func(text, repair string) *Cause {
 		if h.ExitReason != "" {
 			text += ": " + h.ExitReason
