@@ -35,7 +35,7 @@ func (s session) tabTo(name string) {
 
 // Using only the keyboard, a user can log in, open a node, put it in standby and return to the overview.
 func TestAccessibility_KeyboardOnly(t *testing.T) {
-	tier.Fast(t)
+	tier.Slow(t)
 	s := newSession(t)
 	s.must(s.Open(Address("node1")))
 	s.find("textbox", "Password")
@@ -81,7 +81,7 @@ func (s session) checkWidth(name string) {
 
 // On a phone and at 400% zoom, the UI is usable without horizontal scrolling.
 func TestAccessibility_NarrowWindows(t *testing.T) {
-	tier.Fast(t)
+	tier.Slow(t)
 	for _, display := range narrowDisplays {
 		t.Run(display.Name, func(t *testing.T) {
 			s := adminSession(t, "node1")
