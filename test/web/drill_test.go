@@ -24,3 +24,15 @@ func TestDrill_FormProgressAndReport(t *testing.T) {
 		t.Errorf("GET %s = %d %s, want the report", api.PathDrillReport, r.Status, r.Text)
 	}
 }
+
+func TestDrill_FencingNeedsConsent(t *testing.T) {
+	tier.Slow(t)
+	s := adminSession(t, "node1")
+	const isValid = `String(document.querySelector("dialog.plan[open] .danger-zone input")?.checkValidity())`
+	for scenario, want := range map[string]string{"fence": "false", "standby": "undefined"} {
+		evaluate[bool](s, `import("./plan.js").then((m) => (m.previewCommand("cluster.drill_start", {scenarios: ["`+scenario+`"]}, {title: "Drill"}), true))`)
+		s.awaitText("Nothing (is|was) changed")
+		s.awaitScript(isValid, want)
+		s.press("button", "^Cancel$")
+	}
+}

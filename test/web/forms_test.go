@@ -42,8 +42,9 @@ func cleanUp(t *testing.T, line string) {
 func TestConstraints_FormsCreateConstraints(t *testing.T) {
 	tier.Fast(t)
 	s := adminSession(t, "node1")
-	sh(t, "node1", "for id in a b c; do pcs resource create $id ocf:heartbeat:Dummy --disabled; done")
-	cleanUp(t, "for id in a b c; do pcs resource delete $id; done")
+	sh(t, "node1", "for id in a b c; do pcs resource create $id ocf:heartbeat:Dummy --disabled; done; "+
+		"pcs resource create p ocf:heartbeat:Stateful promotable --disabled")
+	cleanUp(t, "for id in a b c p; do pcs resource delete $id; done")
 	s.navigate("#/constraints")
 	s.find("heading", "^Add a simple constraint$")
 	for _, c := range []struct{ form, choices, want string }{
@@ -51,6 +52,8 @@ func TestConstraints_FormsCreateConstraints(t *testing.T) {
 		{"Location", "a,avoids,node2", "resource 'a' avoids node 'node2'"},
 		{"Colocation", "a,where,b", "resource 'a' with resource 'b'\n    score=INFINITY"},
 		{"Colocation", "c,never where,a", "resource 'c' with resource 'a'\n    score=-INFINITY"},
+		{"Colocation", "b,where,p-clone (promoted)", "resource 'b' with Promoted resource 'p-clone'"},
+		{"Order", "p-clone (promoted),c", "promote resource 'p-clone' then start resource 'c'"},
 		{"Order", "b,a", "start resource 'b' then start resource 'a'"},
 	} {
 		evaluate[bool](s, fmt.Sprintf(`(() => {
