@@ -32,12 +32,7 @@ func UndoPending(before *cib.Document, self Node, op Op) cib.Op {
 	change := cib.Op{Kind: cib.Delete, Path: cib.HistoryPath(node, op.Rsc.ID) +
 		fmt.Sprintf("/lrm_rsc_op[@id='%s' and @transition-key='%s']", id, op.TransitionKey)}
 	if rsc := cib.History(before, node, op.Rsc.ID); rsc != nil {
-		switch last := rsc.FindElement("./lrm_rsc_op[@id='" + id + "']"); {
-		case last == nil:
-		case cib.ReadEntry(last).ExecStatus == cib.ExecPending:
-			// The DC had the result of that operation before this node's copy did. Without a history, it probes the resource.
-			change.Path = cib.HistoryPath(node, op.Rsc.ID) + fmt.Sprintf("[lrm_rsc_op[@id='%s' and @transition-key='%s']]", id, op.TransitionKey)
-		default:
+		if last := rsc.FindElement("./lrm_rsc_op[@id='" + id + "']"); last != nil {
 			change.Kind, change.XML = cib.Replace, string(cib.Print(last))
 		}
 	}

@@ -16,11 +16,9 @@ func TestPendingChanges_RecordAndUndo(t *testing.T) {
 	const stopped = `<lrm_resource id="web"><lrm_rsc_op id="web_last_0" operation="stop" call-id="5" op-status="0" transition-key="7:7:0:u"/></lrm_resource>`
 	const later = `<lrm_resource id="web"><lrm_rsc_op id="web_last_0" operation="start" call-id="9" op-status="0" transition-key="9:9:0:u"/></lrm_resource>`
 	for name, c := range map[string]struct{ before, meanwhile, after string }{
-		"previous entry is restored":              {stopped, "", "stop 7:7:0:u"},
-		"outdated pending entry is not restored":  {strings.Replace(stopped, `op-status="0"`, `op-status="-1"`, 1), "", ""},
-		"newer entry is kept after a pending one": {strings.Replace(stopped, `op-status="0"`, `op-status="-1"`, 1), later, "start 9:9:0:u"},
-		"no previous entry":                       {"", "", ""},
-		"newer entry is kept":                     {stopped, later, "start 9:9:0:u"},
+		"previous entry is restored": {stopped, "", "stop 7:7:0:u"},
+		"no previous entry":          {"", "", ""},
+		"newer entry is kept":        {stopped, later, "start 9:9:0:u"},
 	} {
 		doc, err := cib.Parse([]byte(`<cib><configuration/><status><node_state id="r1" remote_node="true"><lrm id="r1"><lrm_resources>` + c.before +
 			`</lrm_resources></lrm></node_state></status></cib>`))

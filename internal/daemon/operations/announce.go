@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"gpcs/internal/cib"
@@ -65,7 +66,7 @@ type announcer struct {
 // begin announces operations and starts them. It returns the operations that it did not start, because the view changed
 // or the announcement failed.
 func (a announcer) begin(ctx context.Context, id string, batch []announcedOp) (skipped []announcedOp) {
-	before := a.document()
+	before := a.currentDocument(batch)
 	ops := make([]ophistory.Op, len(batch))
 	for n, o := range batch {
 		ops[n] = o.Op
@@ -84,6 +85,24 @@ func (a announcer) begin(ctx context.Context, id string, batch []announcedOp) (s
 		skipped = append(skipped, o)
 	}
 	return skipped
+}
+
+// catchUpTimeout limits the wait for a result that the DC had when it issued an operation.
+const catchUpTimeout = time.Second
+
+// currentDocument returns this node's CIB once it has no pending entry that the operations would replace. The DC can have a result
+// before this node's copy does. A withdrawal would then restore the pending entry, and the DC would wait for its timeout.
+func (a announcer) currentDocument(batch []announcedOp) *cib.Document {
+	for deadline := time.Now().Add(catchUpTimeout); ; time.Sleep(time.Millisecond) {
+		doc := a.document()
+		isBehind := slices.ContainsFunc(batch, func(o announcedOp) bool {
+			last := cib.FindEntry(doc, cmp.Or(o.Node, a.node.ID), o.Rsc.ID, ophistory.OpKey(o.Rsc.ID, "last", 0))
+			return last != nil && cib.ReadEntry(last).ExecStatus == cib.ExecPending
+		})
+		if !isBehind || !time.Now().Before(deadline) {
+			return doc
+		}
+	}
 }
 
 // submitWithRetry submits a change until it is applied. It returns an error if the change can no longer be applied or

@@ -3,6 +3,8 @@ package operations
 import (
 	"context"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
@@ -47,4 +49,26 @@ func must(t *testing.T, err error) {
 	if err != nil {
 		t.Fatal(err)
 	}
+}
+
+func TestAnnouncer_WaitsForTheResultThatTheDCHas(t *testing.T) {
+	node, op := ophistory.Node{ID: "1", Name: "alone"}, ophistory.Op{Node: "r1", Operation: ophistory.Stop, TransitionKey: "1:2:0:uuid"}
+	op.Rsc.ID = "app"
+	current := cib.New("pacemaker-3.9", "3.19.0")
+	behind, err := txn.Apply(current, txn.Request{Ops: ophistory.PendingChanges(current, node, []ophistory.Op{op}, 1)}, "")
+	must(t, err)
+	synctest.Test(t, func(t *testing.T) {
+		for lag, want := range map[time.Duration]*cib.Document{catchUpTimeout / 2: current, time.Hour: behind} {
+			arrival := time.Now().Add(lag)
+			a := announcer{node: node, document: func() *cib.Document {
+				if time.Now().Before(arrival) {
+					return behind
+				}
+				return current
+			}}
+			if a.currentDocument([]announcedOp{{Op: op}}) != want {
+				t.Errorf("with a lag of %v, currentDocument() returned the wrong CIB", lag)
+			}
+		}
+	})
 }
