@@ -109,5 +109,6 @@ func TestResourceDelete_ForceStopsPgsqlmsFirst(t *testing.T) {
 		s.must("node1", "pcs resource create pg ocf:sim:pgsqlms --wait", "pcs resource create other ocf:sim:service --wait")
 		s.expectOutput("node1", "pcs resource delete pg --force", "before deletion")
 		s.expectOmits("node1", "pcs resource delete other --force", "before deletion")
+		s.must("node1", "pcs resource create stuck ocf:sim:pgsqlms --wait", "pcs resource unmanage stuck", "pcs resource delete stuck --force")
 	})
 }

@@ -76,7 +76,7 @@ var _ = declareVariants(configEdit, func(r *DeleteResources) []Descriptor {
 		Permission: auth.Write, Plan: PlanCIB,
 		Fixed: fixed(&r.Stonith, false),
 		Syntax: Syntax{uniqueArgs(1, &r.IDs),
-			force("Do not stop the resources first, except for those of pgsqlms, and treat forceable errors as warnings.", &r.Force),
+			force("Do not stop the resources first, unless their agent is pgsqlms, and treat forceable errors as warnings.", &r.Force),
 			accepts(opt.File, opt.Future.Ignored()), flag(opt.NoStop, &r.NoStop)},
 		API: api(plainResource),
 	}, {
@@ -92,20 +92,23 @@ var _ = declareVariants(configEdit, func(r *DeleteResources) []Descriptor {
 	}}
 })
 
-// needsConfigurationToStop reports whether a running resource with the agent pgsqlms would be deleted with ids. That agent reads its
-// meta attributes from the CIB, so its stop fails once the resource is deleted, and every node that runs it is fenced.
+// needsConfigurationToStop reports whether a running resource with the agent pgsqlms would be deleted with ids, and could be stopped
+// first. That agent reads its meta attributes from the CIB, so its stop fails once the resource is deleted, and every node that
+// runs it is fenced.
 func needsConfigurationToStop(ctx context.Context, env Env, ids []string) bool {
-	doc, err := env.ReadCIB(ctx)
+	now, err := observe(ctx, env)
 	if err != nil {
 		return false // the deletion reports the error
 	}
-	primitives, _ := resource.PrimitivesOf(doc, ids)
-	primitives = slices.DeleteFunc(primitives, func(id string) bool { return cib.Value(cib.FindResource(doc, id), "type") != "pgsqlms" })
-	if len(primitives) == 0 {
+	primitives, _ := resource.PrimitivesOf(now.doc, ids)
+	if !slices.ContainsFunc(now.primitives(""), func(p *model.Resource) bool {
+		return p.Type == "pgsqlms" && len(p.RunningOn) > 0 && slices.Contains(primitives, p.ConfiguredID())
+	}) {
 		return false
 	}
-	now, err := observe(ctx, env)
-	return err == nil && len(now.activeAmong(primitives)) > 0
+	running := now.activeAmong(primitives)
+	predicted, err := now.predict(env, resource.SaveTargetRoles(now.doc, running).Stop)
+	return err == nil && len(predicted.activeAmong(running)) == 0
 }
 
 const allowNoFencingHelp = "Continue even if no means of fencing would remain."
