@@ -63,8 +63,11 @@ func (r *Runner) runRecorded(ctx context.Context, cmd *launch.Cmd, input, cutsOf
 		r.log.Warn("cannot record a running fence agent", "err", err)
 	}
 	defer func() {
-		if cutsOff == "" || ctx.Err() == nil { // the daemon may be exiting, and the next one has to report the agent
-			_ = os.Remove(record)
+		remove := func() { _ = os.Remove(record) }
+		if cutsOff != "" && ctx.Err() != nil { // the daemon may be exiting, and the next one has to report the agent
+			time.AfterFunc(time.Minute, remove)
+		} else {
+			remove()
 		}
 	}()
 	go func() {
