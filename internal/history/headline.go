@@ -87,7 +87,7 @@ func (s *EventGroup) incidents() (failures, membership []string) {
 	s.each(func(r *Record) {
 		switch {
 		case r.Kind == Action && r.Vanished:
-			add(&failures, r.Node+" restarted unexpectedly")
+			add(&failures, r.Resource+" no longer ran on "+r.Node)
 		case r.Kind == Action && !r.OK && !r.foundActive() && r.Operation == ophistory.Monitor:
 			add(&failures, r.Resource+" failed on "+r.Node)
 		case r.Kind == Action && !r.OK && !r.foundActive():

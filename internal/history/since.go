@@ -34,7 +34,7 @@ func (h *History) SinceAmong(resource, node string, accept func(*Since) bool) *S
 	groups := h.EventGroups()
 	for i := range slices.Backward(groups) {
 		if i+1 < len(groups) && groups[i+1].Has(func(r *Record) bool { return r.Kind == Change && r.Edit != nil && r.createsAnew(resource) }) {
-			break // the earlier events are those of another resource with the same ID
+			break // earlier events belong to a deleted resource with the same ID
 		}
 		s := &groups[i]
 		f := s.resources()[resource]

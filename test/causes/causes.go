@@ -21,7 +21,7 @@ type Fault struct {
 	Resource, Operation, Node string
 }
 
-// Truth is what a test knows about its own run.
+// Truth describes the injected faults and the configuration of a test.
 type Truth struct {
 	Faults []Fault
 	// Connections lists the resources that connect to remote and guest nodes. Any fault of a node can break them.

@@ -83,7 +83,7 @@ func (r *Runner) logFiles(req Request) (paths []string) {
 // logMark is the state of a log file at one time. The zero value means that it is unknown.
 type logMark struct {
 	isKnown bool
-	id      string // the device and inode, or "" if there is no regular file
+	id      string // the device and inode numbers; empty unless it is a regular file
 	size    int64
 }
 

@@ -112,7 +112,7 @@ func (l *Log) covers(r history.Record, f fault, earlier []fault) bool {
 		return false
 	}
 	resources, nodes := subjects(e, earlier)
-	if l.isDuplicate(r) { // nobody sees this incident
+	if l.isDuplicate(r) { // a duplicate is hidden, so it must not absorb later faults
 		return f.group.Root.ID == e.Root || f.split == e.Split
 	}
 	if ack, found := l.acknowledged[r.ID]; found && f.At > ack.At { // nobody would see the fault, so only a repeated fencing stays

@@ -24,10 +24,10 @@ func BMCTargets(doc *cib.Document, node string, now int64) map[string]string {
 	return targets
 }
 
-// guidSpellings returns a GUID in each byte order that BMCs use: that of RFC 4122, of SMBIOS and of IPMI.
+// guidSpellings returns a GUID in the byte orders of RFC 4122, SMBIOS and IPMI. BMCs use all three.
 func guidSpellings(guid string) []string {
 	b, err := hex.DecodeString(guid)
-	if err != nil || len(b) != 16 || len(slices.Compact(slices.Clone(b))) == 1 { // all bits are 0 or 1 if there is no GUID
+	if err != nil || len(b) != 16 || len(slices.Compact(slices.Clone(b))) == 1 { // identical bytes are a placeholder
 		return nil
 	}
 	smbios, ipmi := slices.Clone(b), slices.Clone(b)
