@@ -3,7 +3,6 @@ package explain
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"gpcs/internal/cib"
@@ -91,14 +90,14 @@ func (p Forecaster) Settle(doc *cib.Document) (*Forecast, error) {
 	return f, nil
 }
 
-// mayCauseNextRun reports whether an action can make the scheduler run again. A successful start, stop or recurring monitor does
-// not, unless it sets a promotion score or connects a node.
+// mayCauseNextRun reports whether an action can make the scheduler run again. A start, stop or monitor with the expected result
+// does not, unless it sets a promotion score or connects a node.
 func mayCauseNextRun(c *model.Cluster, a *graph.Action) bool {
 	if a.Rsc == nil || a.Kind == graph.Pseudo {
 		return a.Kind != graph.Pseudo || a.Operation == graph.Fence
 	}
 	r := c.Named(a.Rsc.ID)
-	isPlain := a.Operation == "start" || a.Operation == "stop" || a.Operation == "monitor" && !strings.HasSuffix(a.Key, "_0")
+	isPlain := a.Operation == "start" || a.Operation == "stop" || a.Operation == "monitor"
 	return !isPlain || r == nil || r.Top().Promotable || r.IsRemoteConnection
 }
 
