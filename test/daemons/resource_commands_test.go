@@ -112,3 +112,16 @@ func TestResourceDelete_ForceStopsPgsqlmsFirst(t *testing.T) {
 		s.must("node1", "pcs resource create stuck ocf:sim:pgsqlms --wait", "pcs resource unmanage stuck", "pcs resource delete stuck --force")
 	})
 }
+
+func TestResourceDelete_RemovedCloneIsDemotedWithItsParameters(t *testing.T) {
+	runScenario(t, layout{members: 2, isSlow: true}, func(s *scenario) {
+		s.must("node1", "pcs resource create db ocf:sim:database mode=own promotable", "pcs status wait 60")
+		s.awaitOutput("node1", "pcs resource status", "Promoted")
+		s.must("node1", "pcs status wait 60")
+		s.takeCalls()
+		s.must("node1", "pcs resource delete db-clone --no-stop", "pcs status wait 60")
+		if calls := fmt.Sprint(s.takeCalls()); !strings.Contains(calls, "db demote mode=own") || strings.Count(calls, "db stop mode=own") != 2 {
+			t.Errorf("calls = %s, want a demotion and two stops with mode=own", calls)
+		}
+	})
+}

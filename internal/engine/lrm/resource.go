@@ -101,8 +101,10 @@ func (c *Core) runNext(now Now, r *resource) {
 		switch j.op.Operation {
 		case ophistory.Start, ophistory.MigrateFrom:
 			r.lastStart = j
+		case ophistory.Demote:
+			j.op.Attrs = withFormerClone(j.op.Attrs, r.lastParams())
 		case ophistory.Stop:
-			j.op.Attrs = stopAttrs(j.op.Attrs, r.lastParams())
+			j.op.Attrs = stopAttrs(withFormerClone(j.op.Attrs, r.lastParams()), r.lastParams())
 		case ophistory.Notify:
 			j.notificationID = j.op.Attr(notification.IDAttr)
 			j.op.Attrs = withoutAttr(j.op.Attrs, notification.IDAttr)
