@@ -79,9 +79,9 @@ func (v ViewChange) isReplaced(id uint32) bool {
 	return !slices.ContainsFunc(v.Before.Members, func(m membership.Peer) bool { return m.ID == id && slices.Contains(v.View.Members, m) })
 }
 
-// isBeingFenced reports whether a fencing of a member is in progress or has just succeeded.
+// isBeingFenced reports whether a fencing of a member is in progress or has just succeeded, or has cut it off from its storage.
 func (v ViewChange) isBeingFenced(id uint32) bool {
-	return v.fencingCause(id) != nil || fence.PendingCause(v.CIB, v.Name(id)) != nil
+	return v.fencingCause(id) != nil || fence.PendingCause(v.CIB, v.Name(id)) != nil || fence.CutOffBy(v.CIB, v.Name(id)) != ""
 }
 
 // fencingCause returns why a member was being fenced, or nil. The proof may have been stored already. A fencing for an earlier
