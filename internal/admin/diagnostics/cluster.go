@@ -26,6 +26,9 @@ var ErrNoData = errors.New("no node returned any data for the report. Run 'pcs s
 func Log(ctx context.Context, t *client.Target, from, to time.Time) ([]string, error) {
 	files, err := unpack(t.Log(ctx, from, to))
 	lines := strings.FieldsFunc(string(files[LogFile])+string(files["journal.txt"]), func(r rune) bool { return r == '\n' })
+	if missing := strings.TrimSpace(string(files[MissingListFile])); len(lines) == 0 && missing != "" {
+		return nil, errors.New("cannot read the log of " + t.Name + ": " + missing)
+	}
 	return append([]string{}, lines[max(0, len(lines)-MaxLogLines):]...), err
 }
 
