@@ -83,6 +83,16 @@ func TestWaitFor_OverridesOtherFiles(t *testing.T) {
 	}
 }
 
+func TestReassert_KeepsCommitsWaitingWithoutItsFile(t *testing.T) {
+	s, _ := fileServer(t, map[string]string{"data/postgresql.conf": "port = 1"})
+	if err := s.Reassert(Live{}); err != nil {
+		t.Fatal(err)
+	}
+	if text, _ := os.ReadFile(s.settingsFile()); !strings.Contains(string(text), settingStandbys+" = "+quote(placeholderStandby)) {
+		t.Errorf("the agent's file is\n%s", text)
+	}
+}
+
 func TestMoveAside_KeepsDataAndWAL(t *testing.T) {
 	s, root := fileServer(t, map[string]string{"data/global/pg_control": "", "wal/segment": "commits"})
 	if err := os.Symlink(root+"/wal", s.inData("pg_wal")); err != nil {

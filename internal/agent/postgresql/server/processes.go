@@ -104,7 +104,7 @@ func (s *Server) Start(ctx context.Context, limit time.Duration, settings ...str
 	}
 	defer log.Close()
 	_, _ = log.WriteString(startMark) // a full log must not prevent the start
-	cmd := s.command(context.WithoutCancel(ctx), "postgres", "-D", s.DataDir, "-c", "config_file="+s.configFile())
+	cmd := s.command(context.WithoutCancel(ctx), "postgres", "-D", s.DataDir, "-c", "config_file="+s.rootFile())
 	for _, setting := range settings {
 		cmd.Args = append(cmd.Args, "-c", setting)
 	}

@@ -40,6 +40,7 @@ const (
 const placeholderStandby = "ANY 1 (" + postgresql.NamePrefix + ")"
 
 func (s *Server) settingsFile() string { return filepath.Join(s.Dir, "postgresql.conf") }
+func (s *Server) rootFile() string     { return filepath.Join(s.Dir, "includes.conf") }
 func (s *Server) passwordFile() string { return filepath.Join(s.Dir, "pgpass") }
 
 // quote returns a string literal for postgresql.conf or for a connection string.
@@ -47,10 +48,10 @@ func quote(text string) string {
 	return "'" + strings.NewReplacer(`\`, `\\`, `'`, `\'`).Replace(text) + "'"
 }
 
-// settings reads the agent's file.
+// settings reads the agent's file. If that is missing, commits are to wait.
 func (s *Server) settings() map[string]string {
-	text, _ := os.ReadFile(s.settingsFile()) // a missing file has no settings
-	values := map[string]string{}
+	text, _ := os.ReadFile(s.settingsFile()) // the next change writes it again
+	values := map[string]string{settingStandbys: placeholderStandby}
 	for line := range strings.Lines(string(text)) {
 		if name, value, ok := strings.Cut(strings.TrimSuffix(line, "'\n"), " = '"); ok {
 			values[name] = strings.NewReplacer(`\\`, `\`, `\'`, `'`).Replace(value)
@@ -80,8 +81,13 @@ func editFile(name string, edit func(string) string) (changed bool, err error) {
 }
 
 // writeSettings replaces the agent's file, makes sure that nothing overrides it, and reloads the server if necessary.
+//
+// The server's config_file is rootFile, which includes postgresql.conf and then the agent's file. The last value of a setting
+// applies, so commits keep waiting if a tool replaces postgresql.conf and reloads the server.
 func (s *Server) writeSettings(values map[string]string) error {
-	text := "# The agent ocf:gpcs:postgresql writes this file. Do not edit it.\n"
+	header := "# The agent ocf:gpcs:postgresql writes this file. Put your settings into " + quote(s.configFile()) + ".\n"
+	root := header + "include = " + quote(s.configFile()) + "\ninclude = " + quote(s.settingsFile()) + "\n"
+	text := header
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		text += name + " = " + quote(values[name]) + "\n"
 	}
@@ -94,6 +100,7 @@ func (s *Server) writeSettings(values map[string]string) error {
 		edit func(string) string
 	}{
 		{s.settingsFile(), func(string) string { return text }},
+		{s.rootFile(), func(string) string { return root }},
 		{s.configFile(), func(old string) string { return withInclude(old, s.settingsFile()) }},
 		{s.inData("postgresql.auto.conf"), withoutReplicationSettings},
 	} {
@@ -153,7 +160,8 @@ func withoutMarkedLines(text string) string {
 	}), "")
 }
 
-// withInclude ends postgresql.conf with the agent's file, because the last value of a setting applies.
+// withInclude ends postgresql.conf with the agent's file. A former primary that is started outside the cluster then waits
+// for standbys too, and acknowledges no commit.
 func withInclude(config, file string) string {
 	if config == "" { // there is no configuration to extend
 		return ""

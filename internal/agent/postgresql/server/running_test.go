@@ -2,6 +2,8 @@ package server
 
 import (
 	"context"
+	"errors"
+	"io/fs"
 	"os"
 	"os/user"
 	"path/filepath"
@@ -41,23 +43,51 @@ func newDatabase(t *testing.T, bin string) *Server {
 		t.Fatal(err)
 	}
 	config := "listen_addresses = ''\nunix_socket_directories = '" + owner.Home + "'\nshared_buffers = 8MB\nfsync = off\nautovacuum = off\n"
-	if err := os.WriteFile(s.configFile(), []byte(config), 0o600); err != nil {
+	if err := errors.Join(os.WriteFile(s.configFile(), []byte(config), 0o600), s.WaitFor([]string{"b"})); err != nil {
+		t.Fatal(err)
+	}
+	err = filepath.WalkDir(owner.Home, func(name string, _ fs.DirEntry, _ error) error { // the test has not called Assume
+		return os.Chown(name, int(owner.credential.Uid), -1)
+	})
+	if err != nil {
 		t.Fatal(err)
 	}
 	return s
 }
 
-// After a crash, the end of the WAL must be where PostgreSQL's own recovery ends, which is where it begins the next timeline.
-// GPCS_POSTGRES_BINS adds directories with other versions, separated by colons.
-func TestDescribe_AgreesWithRecovery(t *testing.T) {
+// forEachVersion runs a test with a new database of each installed version. GPCS_POSTGRES_BINS adds directories with other
+// versions, separated by colons.
+func forEachVersion(t *testing.T, test func(*testing.T, *Server)) {
 	bins, _ := filepath.Glob("/usr/lib/postgresql/*/bin")
 	if bins = append(bins, filepath.SplitList(os.Getenv("GPCS_POSTGRES_BINS"))...); len(bins) == 0 || testing.Short() {
 		t.Skip("NOT RUN: needs PostgreSQL, and is not short; 'scripts/setup pg_ctlcluster' installs it")
 	}
 	for _, bin := range bins {
-		t.Run(strings.ReplaceAll(bin, "/", "_"), func(t *testing.T) { checkRecoveries(t, newDatabase(t, bin)) })
+		t.Run(strings.ReplaceAll(bin, "/", "_"), func(t *testing.T) { test(t, newDatabase(t, bin)) })
 	}
 }
+
+func TestStart_KeepsSettingsWhenConfigurationIsReplaced(t *testing.T) {
+	forEachVersion(t, func(t *testing.T, s *Server) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		config, err := os.ReadFile(s.configFile())
+		replacement := withoutMarkedLines(string(config)) + "work_mem = 7MB\nsynchronous_standby_names = ''\n"
+		if err := errors.Join(err, s.Start(ctx, time.Minute), os.WriteFile(s.configFile(), []byte(replacement), 0o600), s.reload()); err != nil {
+			t.Fatal(err)
+		}
+		reloadErr := Poll(ctx, func() (bool, error) {
+			value, err := s.query(ctx, "show work_mem")
+			return value == "7MB", err
+		})
+		if state, err := s.ReadPrimary(ctx); errors.Join(reloadErr, err) != nil || state.Live != (Live{StandbyNames: "ANY 1 (gpcs_b)"}) {
+			t.Errorf("the server uses %+v, with the error %v", state.Live, errors.Join(reloadErr, err))
+		}
+	})
+}
+
+// After a crash, the end of the WAL must be where PostgreSQL's own recovery ends, which is where it begins the next timeline.
+func TestDescribe_AgreesWithRecovery(t *testing.T) { forEachVersion(t, checkRecoveries) }
 
 func checkRecoveries(t *testing.T, s *Server) {
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
