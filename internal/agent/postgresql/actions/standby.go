@@ -131,7 +131,10 @@ func (i *instance) disconnect(ctx context.Context) error {
 		isDisconnected, err = server.PollFor(ctx, 5*time.Second, func() (bool, error) {
 			short, cancel := context.WithTimeout(ctx, time.Second)
 			defer cancel()
-			state, _ := i.server.ReadStandby(short) // a server that accepts no connections is judged by its processes
+			state, err := i.server.ReadStandby(short)
+			if err != nil { // it accepts no connections, and has ignored the change if its files have an error
+				return !i.server.IsReceiving(), i.server.CheckConfiguration(ctx)
+			}
 			if state.Upstream != "" && state.ConfigError != "" {
 				return false, errors.New(state.ConfigError)
 			}
