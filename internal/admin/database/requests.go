@@ -81,8 +81,7 @@ func (d *Database) CheckRollingRestart() error {
 
 // RestartError returns the reason why the restart that a node has just finished did not take place, or nil.
 func (d *Database) RestartError(node string) error {
-	// The primary's note about unsafe settings is the only one that does not come from a failure.
-	if s := d.Node(node).Status; s.Note != "" && s.State != postgresql.Connecting && !strings.HasPrefix(s.Note, "acknowledged commits can be lost") {
+	if s := d.Node(node).Status; s.Note != "" && s.State != postgresql.Connecting && !s.IsAdvice {
 		return errors.New(s.Note)
 	}
 	return nil

@@ -45,6 +45,8 @@ type Status struct {
 	Busy bool
 	// Note says why the instance waits or is stuck. On a primary, it names a setting that endangers commits.
 	Note string
+	// IsAdvice is true if the note concerns a setting, and not a step that has failed.
+	IsAdvice bool
 
 	// HasCurrentRecord is true once the instance has known that no other node can have a later record.
 	HasCurrentRecord bool
@@ -85,7 +87,7 @@ func (d Data) IsDatabase() bool {
 func (s *Status) fields() []field {
 	return []field{{"state", (*string)(&s.State)}, {"lag-mb", (*int64)(&s.Lag)}, {"progress", &s.Progress},
 		{"needs-restart", &s.NeedsRestart}, {"low-space", &s.IsLowOnSpace}, {"config-error", &s.HasConfigError},
-		{"busy", &s.Busy}, {"current", &s.HasCurrentRecord},
+		{"busy", &s.Busy}, {"advice", &s.IsAdvice}, {"current", &s.HasCurrentRecord},
 		{"sealed", &s.Sealed}, {"sealed-at", &s.SealedAt}, {"data", (*string)(&s.Data.Kind)}, {"system", &s.Data.System},
 		{"timeline", &s.Data.Timeline}, {"end", &s.Data.End}, {"overrides", &s.Data.Overrides}, {"served", &s.Data.IsServed}}
 }

@@ -85,9 +85,9 @@ func (i *instance) tendPrimary(ctx context.Context) error {
 	case job.Task == taskRestart && job.Error != "":
 		status.Note = job.Error
 	case len(state.Unsafe) > 0 && i.params.Mode != postgresql.Never:
-		status.Note = "acknowledged commits can be lost with " + strings.Join(state.Unsafe, " and ")
+		status.IsAdvice, status.Note = true, "acknowledged commits can be lost with "+strings.Join(state.Unsafe, " and ")
 	case i.paramsProblem != nil:
-		status.Note = i.paramsProblem.Error()
+		status.IsAdvice, status.Note = true, i.paramsProblem.Error()
 	}
 	return i.report(ctx, v, status, postgresql.PrimaryScore)
 }
