@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -54,6 +55,26 @@ func TestFacts(t *testing.T) {
 		`} {web other /etc/absent true }] 1 { read } by "nginx" on u:o:home_t:s0` + "\n"
 	if got != want {
 		t.Errorf("facts = %swant    %s", got, want)
+	}
+}
+
+// A server that systemd starts at boot would be a second primary after a failover.
+func TestEnabledUnits_PostgreSQL(t *testing.T) {
+	const wants = "/etc/systemd/system/multi-user.target.wants/"
+	n := newTestNode(t, map[string]string{"/run/systemd/system/x": "", wants + "postgresql.service": "",
+		wants + "postgresql-17.service": "", wants + "postgresql-exporter.service": ""})
+	for _, agent := range []string{`provider="gpcs" type="postgresql"`, `provider="heartbeat" type="pgsql"`, `provider="heartbeat" type="pgsqlms"`} {
+		var err error
+		if n.CIB, err = cib.Parse([]byte(strings.Replace(testCIB, `provider="heartbeat" type="nginx"`, agent, 1))); err != nil {
+			t.Fatal(err)
+		}
+		var got []string
+		for _, u := range n.enabledUnits(n.needs()) {
+			got = append(got, u.Unit)
+		}
+		if want := "[postgresql.service postgresql-17.service]"; fmt.Sprint(got) != want {
+			t.Errorf("%s: enabled units = %v, want %s", agent, got, want)
+		}
 	}
 }
 

@@ -22,10 +22,19 @@ func (n Node) enabledUnits(needs doctor.Needs) []api.UnitFact {
 	if !n.hasSystemd() {
 		return nil
 	}
-	dirs, _ := filepath.Glob(n.Root.Join("/etc/systemd/system/*.target.wants")) // the pattern is valid
-	return slices.DeleteFunc(slices.Clone(needs.Units), func(u api.UnitFact) bool {
-		return strings.Contains(u.Unit, "/") || !slices.ContainsFunc(dirs, func(dir string) bool { return exists(filepath.Join(dir, u.Unit)) })
-	})
+	links, _ := filepath.Glob(n.Root.Join("/etc/systemd/system/*.target.wants/*")) // the pattern is valid
+	var enabled []api.UnitFact
+	for _, wanted := range needs.Units {
+		for _, link := range links {
+			found := wanted
+			found.Unit = filepath.Base(link)
+			matches, _ := filepath.Match(wanted.Unit, found.Unit) // an exact name need not be a valid pattern
+			if (found == wanted || matches && !wanted.Exact) && !slices.Contains(enabled, found) {
+				enabled = append(enabled, found)
+			}
+		}
+	}
+	return enabled
 }
 
 // unitFileNames returns the name of a unit and, if it is an instance, the name of its template.

@@ -12,11 +12,15 @@ import (
 
 // This file holds what the doctor knows about the agents of the resource-agents and Pacemaker packages.
 
-// usualUnits maps ocf:heartbeat and ocf:gpcs agents to the units with which distributions start the same service.
+// postgresqlUnits includes the units of the PostgreSQL project's packages, such as postgresql-17.
+var postgresqlUnits = []string{"postgresql", "postgresql-[0-9]*"}
+
+// usualUnits maps ocf:heartbeat and ocf:gpcs agents to the units with which distributions start the same service. A name can
+// be a pattern of path.Match.
 var usualUnits = map[string][]string{
 	"apache": {"apache2", "httpd"}, "galera": {"mariadb"}, "mariadb": {"mariadb"}, "mysql": {"mariadb", "mysql", "mysqld"},
 	"named": {"named"}, "nfsserver": {"nfs-server"}, "nginx": {"nginx"}, "redis": {"redis", "redis-server"}, "slapd": {"slapd"},
-	"postgresql": {"postgresql"},
+	"pgsql": postgresqlUnits, "pgsqlms": postgresqlUnits, "postgresql": postgresqlUnits,
 }
 
 // agentProgram describes how an agent finds the program of its service.

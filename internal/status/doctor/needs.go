@@ -20,7 +20,7 @@ type Needs struct {
 	Agents      []AgentNeed
 	Programs    []ProgramNeed
 	Secrets     []api.ResourceFact // parameters whose values are stored with cibsecret
-	Units       []api.UnitFact     // units that must not be enabled
+	Units       []api.UnitFact     // units that must not be enabled; one that is not Exact can be a pattern
 	Startable   []api.UnitFact     // units that must not be masked
 	Files       []api.FileFact
 	Mounts      []api.MountFact // file systems that must not be mounted at boot
