@@ -232,6 +232,8 @@ const (
 	// DatabaseUnsafe (warning, error): The primary has a setting that can lose commits, or cannot manage its standbys.
 	// The finding is an error if the cluster's record of the database is damaged.
 	DatabaseUnsafe Code = "database-unsafe"
+	// DatabaseDiskLow (warning): The disk of an instance's data or WAL is almost full.
+	DatabaseDiskLow Code = "database-disk-low"
 	// RestartPending (note): A changed setting takes effect only after a restart.
 	RestartPending Code = "restart-pending"
 )
@@ -239,7 +241,7 @@ const (
 // Codes lists all codes.
 var Codes = []Code{
 	AddressNotLocal, AgentDiffers, AgentMismatch, AgentMissing, BanForgotten, BootDisabled, CertificateExpiring, CheckFailing, CheckIncomplete,
-	ClockSkew, CloneMisconfigured, ClusterSplit, ColocationConflict, ColocationRole, CommitsBlocked, CorosyncConfDiffers, DatabaseUnsafe,
+	ClockSkew, CloneMisconfigured, ClusterSplit, ColocationConflict, ColocationRole, CommitsBlocked, CorosyncConfDiffers, DatabaseDiskLow, DatabaseUnsafe,
 	DependencyMissing, DiskFull, Failback, FenceDeviceFailing, FenceRace, FenceUnreliable, FenceUntested, FenceWrongMachine,
 	FencingDisabled, FencingFailed, FileDiffers, FileMissing, FilesystemUnsafe, KeyDiffers, LocationConflict,
 	Maintenance, MonitorMissing, MTUTooLarge, NameLoopback, NameMismatch, NameUnresolved, NoFailoverTarget, NoQuorum,

@@ -19,6 +19,7 @@ func TestCheckConfiguration_PostgreSQL(t *testing.T) {
 		{func(*cluster) {}, ""},
 		{func(c *cluster) { c.Nodes[2].Status.Lag = 16 }, "warning replica-lagging"},
 		{func(c *cluster) { c.Nodes[2].Status.NeedsRestart = true }, "note restart-pending"},
+		{func(c *cluster) { c.Nodes[2].Status.IsLowOnSpace = true }, "warning database-disk-low"},
 		{func(c *cluster) { c.Nodes[0].Status.Note = "fsync=off" }, "warning database-unsafe"},
 		{func(c *cluster) { c.Record.Standbys = nil }, "warning standby-missing"},
 		{func(c *cluster) {

@@ -19,6 +19,7 @@ const (
 	PrimaryWarning ProblemKind = "primary-warning" // the primary has a note, for example about an unsafe setting
 	ReplicaStuck   ProblemKind = "replica-stuck"
 	ReplicaLagging ProblemKind = "replica-lagging"
+	LowSpace       ProblemKind = "low-space"
 	RestartPending ProblemKind = "restart-pending"
 )
 
@@ -84,6 +85,11 @@ func (r *reader) checkInstances() {
 					sizeText(*i.LagBytes)),
 				Steps: []string{"check " + i.Node + " for a slow disk, a long query or a paused replay", "raise max_lag if this lag is acceptable"}})
 		}
+	}
+	for _, node := range r.nodesWhere(func(i Instance) bool { return i.Role != RoleNone && r.cluster.Node(i.Node).Status.IsLowOnSpace }) {
+		r.report(Problem{Kind: LowSpace, Node: node, Summary: fmt.Sprintf("The disk of %s on %s is almost full", id, node),
+			Detail: "the server stops when it cannot write its WAL, so this node is promoted only if no other can be",
+			Steps:  []string{"enlarge the disk of the data or of the WAL, or free space on it without deleting anything in the data directory"}})
 	}
 	if nodes := r.nodesWhere(func(i Instance) bool { return i.NeedsRestart }); nodes != nil {
 		r.report(Problem{Kind: RestartPending, Summary: id + " needs a restart on " + list(nodes),
