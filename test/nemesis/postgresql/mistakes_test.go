@@ -73,6 +73,29 @@ var mistakes = []scenario{
 		r.powerOff("power loss", r.primary)
 		r.awaitWriter(takeoverTime / 2)
 	}},
+	// The daemon is stopped, so that no monitor can repair the file before the power loss.
+	{"a tool replaces postgresql.conf", func(r *run) {
+		for _, node := range r.others(r.primary) {
+			r.blockReplication(node)
+		}
+		r.sh(r.primary, "pkill -STOP --exact gpcsd; sed -i /include_if_exists/d postgresql.conf && kill -HUP $(head -1 postmaster.pid)")
+		r.awaitWriter(time.Second)
+		r.powerOff("power loss", r.primary)
+		for _, node := range r.others(r.primary) {
+			r.unblockReplication(node)
+		}
+		r.awaitWriter(2 * takeoverTime)
+	}},
+	{"a standby is started by hand", func(r *run) {
+		node := r.standby()
+		r.sh(r.primary, "pcs resource ban "+resource+"-clone "+node+" --wait=60")
+		r.sh(node, `su postgres -c "`+r.programs+`/pg_ctl -D . -o '-c max_connections=200' -l /dev/null start"`)
+		r.sh(r.primary, "pcs resource refresh "+resource+" node="+node+" && pcs status wait 60 && pcs resource clear "+resource+"-clone")
+		r.check(wait.Poll(time.Minute, 200*time.Millisecond, func() error {
+			_, err := r.Sh(node, "pgrep -f '^[^ ]*postgres .*includes.conf'")
+			return err
+		}))
+	}},
 	{"new port", func(r *run) {
 		r.sh(r.primary, "echo 'port = 5433' >>postgresql.conf")
 		r.restart(r.primary)

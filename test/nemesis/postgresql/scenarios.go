@@ -129,6 +129,23 @@ var scenarios = []scenario{
 			r.pause(3 * time.Second)
 		}
 	}},
+	// The servers keep running while the daemons restart, and the primary can be lost meanwhile.
+	{"daemon-restarts", func(r *run) {
+		for _, node := range r.shuffled()[:2] {
+			if r.try(node, "pkill -"+r.pick("KILL", "TERM")+" --oldest --exact gpcsd") {
+				r.note("restart of gpcsd", node)
+			}
+			r.pause(2 * time.Second)
+		}
+		if r.random.IntN(2) == 0 {
+			r.powerOff("power loss", r.primary)
+			r.awaitWriter(takeoverTime)
+		}
+	}},
+	{"pause", func(r *run) {
+		r.freeze(r.pick(r.primary, r.primary, r.standby()))
+		r.pause(12 * time.Second)
+	}},
 	{"cluster-restart", func(r *run) {
 		r.note("restart of the cluster", "all nodes")
 		r.try(r.standby(), "timeout 100 pcs cluster stop --all")

@@ -101,6 +101,17 @@ func (r *run) partition(node string) {
 	}
 }
 
+// freeze stops all processes of a node until the end of the round.
+func (r *run) freeze(node string) {
+	if r.Pause(node) == nil {
+		r.note("pause", node)
+		r.repairs = append(r.repairs, func() error {
+			_ = r.Resume(node) // it may have been fenced
+			return nil
+		})
+	}
+}
+
 // blockReplication drops the WAL that a node would receive, and leaves the cluster's traffic alone.
 func (r *run) blockReplication(node string) {
 	const rule = `nft 'add table ip stall; add chain ip stall input { type filter hook input priority 0; }; add rule ip stall input tcp sport 5432 drop'`
