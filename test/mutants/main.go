@@ -151,6 +151,10 @@ func (m mutant) writeOverlay(dir string) (string, error) {
 	}
 	replace := map[string]string{}
 	for name, text := range files {
+		// A test that builds the programs runs the go command in its own directory.
+		if name, err = filepath.Abs(name); err != nil {
+			return "", err
+		}
 		replace[name] = filepath.Join(dir, fmt.Sprintf("%d.go", len(replace)))
 		if err := os.WriteFile(replace[name], []byte(text), 0o600); err != nil {
 			return "", err
@@ -185,12 +189,12 @@ func catchWithSimulator(overlay string, args []string) (string, error) {
 }
 
 func catchWithTest(overlay string, args []string) (string, error) {
-	// GOFLAGS also reaches the programs that a test builds.
+	// GOFLAGS also reaches the programs that a test builds. The cache of test results does not know about them.
 	flags, err := runGo([]string{"env", "GOFLAGS"})
 	if err != nil {
 		return "", fmt.Errorf("read GOFLAGS: %w\n%s", err, flags)
 	}
-	cmd := exec.Command("go", append([]string{"test", "-vet=off", "-failfast"}, args...)...)
+	cmd := exec.Command("go", append([]string{"test", "-count=1", "-vet=off", "-failfast"}, args...)...)
 	cmd.Env = append(os.Environ(), "GOFLAGS="+strings.TrimSpace(flags)+" "+overlay)
 	text, err := cmd.CombinedOutput()
 	output := string(text)
