@@ -38,7 +38,7 @@ type cause struct {
 	peers []string
 }
 
-// crashLoopLength is the number of crashes in a row after which a node counts as failed; see docs/restarts.md.
+// crashLoopLength is the number of crashes in a row after which a node counts as failed; see docs/daemon-restarts.md.
 const crashLoopLength = 5
 
 // replayStep is the time between two evaluations of the conditions.
