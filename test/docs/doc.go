@@ -11,6 +11,10 @@
 //	<!-- type: y -->         the input for prompts (default: the password hacluster)
 //	<!-- expect: text -->    placed after a block: its output must contain this text
 //
+// A block with the language output shows all that the preceding sh block prints. The tests compare it line by line, but
+// ignore spacing, dates, times of day, measured durations and event IDs. A line "..." stands for any number of lines, and
+// " ..." for the rest of a line. If the output has changed, the failed test prints the new text.
+//
 // The value of start is the initial state: nothing (the default), members (a cluster without resources) or tutorial (a
 // cluster with the tutorial's resources). It may be followed by these extras:
 //

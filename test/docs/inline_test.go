@@ -65,6 +65,9 @@ func isKnownCommand(t *testing.T, line string) bool {
 			break
 		}
 		offered := completions(t, before)
+		if w == "status" && slices.Equal(before, []string{"stonith"}) {
+			return true // completion does not offer this default subcommand
+		}
 		if !slices.Contains(offered, w) {
 			// Accept w if it is an argument of a complete subcommand, or if it is "sandbox", which completion does not
 			// offer.

@@ -11,12 +11,16 @@ import (
 	"testing"
 )
 
-// The maximum numbers of words, as wc -w counts them. If a text exceeds its limit, shorten it or split it by task.
+// The maximum numbers of words, as wc -w counts them. If a page exceeds its limit, split it by task.
+// Do not compress its sentences.
 const (
-	maxPageWords        = 1200
-	maxDifferencesWords = 2499
-	maxReleaseWords     = 999 // one section of the changelog
+	maxPageWords    = 1200
+	maxListWords    = 2499 // a page in lookupPages
+	maxReleaseWords = 999  // one section of the changelog
 )
+
+// lookupPages lists the pages that describe no task. Readers search them, so each is more useful in one piece.
+var lookupPages = []string{"docs/differences.md", "docs/limits.md"}
 
 // readMarkdown returns the Markdown files at the top of the repository and below dirs, by their relative path.
 func readMarkdown(t *testing.T, dirs ...string) map[string]string {
@@ -59,8 +63,8 @@ func TestManual_WordLimits(t *testing.T) {
 			continue
 		}
 		limit, words := maxPageWords, len(strings.Fields(texts[name]))
-		if name == "docs/differences.md" {
-			limit = maxDifferencesWords
+		if slices.Contains(lookupPages, name) {
+			limit = maxListWords
 		}
 		if words > limit {
 			t.Errorf("%s has %d words, want a maximum of %d", name, words, limit)

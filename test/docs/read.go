@@ -30,6 +30,7 @@ type Block struct {
 	Before     []string // actions to run before the block
 	Type       string   // input for the block's prompts
 	Expect     []string // strings that the output must contain
+	Output     string   // the output that the page shows, or ""
 }
 
 // At returns the position of the block as file:line.
@@ -112,6 +113,13 @@ func (r *reader) line(n int, line string) error {
 func (r *reader) addBlock(b *Block) error {
 	moreNodes := r.moreNodes
 	r.moreNodes = nil
+	if b.Lang == "output" {
+		if r.last == nil || r.last.Output != "" || r.last.Place == "make" {
+			return fmt.Errorf("an output block must follow the sh block that prints it")
+		}
+		r.last.Output = b.Text
+		return nil
+	}
 	if b.Lang != "sh" {
 		for line := range strings.Lines(b.Text) {
 			if word := command(line); word != "" && b.Lang != "text" && b.Lang != "yaml" {

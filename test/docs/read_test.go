@@ -68,6 +68,7 @@ func TestRead(t *testing.T) {
 		"<!-- hello -->\n":                          "malformed directive",
 		"<!-- on: host -->\n":                       "not followed by a block",
 		"<!-- expect: x -->\n":                      "without a preceding block",
+		"```output\nOnline\n```\n":                  "must follow the sh block",
 		"```sh\n":                                   "unterminated block",
 		"<!-- page: nodes=1 colour=red -->\n":       "unknown page option",
 	} {

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -50,6 +51,7 @@ func TestDocs_WrongCommandIsDetected(t *testing.T) {
 		"it does not fail": {Place: "host", Text: "true\n", Fails: true},
 		"a line fails":     {Place: "host", Text: "false\ntrue\n"},
 		"other output":     {Place: "host", Text: "echo one\n", Expect: []string{"two"}},
+		"another line":     {Place: "host", Text: "echo one; echo two\n", Output: "one\n"},
 		"no such target":   {Place: "make", Text: "make frobnicate\n"},
 	} {
 		if err := (&pageRun{root: repository(t)}).block(t, b); err == nil {
@@ -104,7 +106,9 @@ func runPage(t *testing.T, root string, page *docs.Page) {
 		if b.Place == "lab" {
 			continue
 		}
-		if err := run.block(t, b); err != nil {
+		if err := run.block(t, b); errors.Is(err, docs.ErrOutput) {
+			t.Errorf("%s: %v", b.At(), err)
+		} else if err != nil {
 			t.Fatalf("%s: %v", b.At(), err)
 		}
 	}
@@ -152,12 +156,7 @@ func (p *pageRun) block(t *testing.T, b *docs.Block) error {
 	if (err != nil) != b.Fails {
 		return fmt.Errorf("unexpected result %v:\n%s\n%s", err, b.Text, out.String())
 	}
-	for _, text := range b.Expect {
-		if !strings.Contains(out.String(), text) {
-			return fmt.Errorf("the output lacks %q:\n%s\n%s", text, b.Text, out.String())
-		}
-	}
-	return nil
+	return b.CheckOutput(out.String())
 }
 
 func (p *pageRun) command(t *testing.T, b *docs.Block) (*exec.Cmd, error) {

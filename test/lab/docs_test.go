@@ -2,7 +2,6 @@ package lab
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
 	"gpcs/test/docs"
@@ -97,10 +96,8 @@ func (l *testLab) runBlock(b *docs.Block) {
 		if (err != nil) != b.Fails {
 			l.t.Errorf("%s on %s: %v\n%s\n%s", b.At(), node, err, b.Text, out)
 		}
-		for _, want := range b.Expect {
-			if !strings.Contains(out, want) {
-				l.t.Errorf("%s on %s does not print %q:\n%s\n%s", b.At(), node, want, b.Text, out)
-			}
+		if err := b.CheckOutput(out); err != nil {
+			l.t.Errorf("%s on %s: %v", b.At(), node, err)
 		}
 	}
 }
