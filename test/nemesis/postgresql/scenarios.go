@@ -34,7 +34,7 @@ var scenarios = []scenario{
 		for _, node := range r.shuffled()[1:] {
 			r.powerOn(node)
 		}
-		r.awaitWriter(takeoverTime)
+		r.awaitWriter(coldStartTime)
 	}},
 	// The old primary has the highest position, on the wrong timeline, and returns instead of its successor.
 	{"staggered", func(r *run) {
@@ -54,7 +54,7 @@ var scenarios = []scenario{
 		}
 		r.powerOn(outdated)
 		r.powerOn(r.pick(r.others(r.primary)...))
-		r.awaitWriter(takeoverTime)
+		r.awaitWriter(coldStartTime)
 	}},
 	{"lagging-standby", func(r *run) {
 		lagging := r.others(r.primary)[0] // the scheduler prefers the first node

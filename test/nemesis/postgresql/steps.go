@@ -75,6 +75,9 @@ func (r *run) awaitWriter(limit time.Duration) (node string) {
 // takeoverTime is how long a scenario waits for a takeover that may be refused.
 const takeoverTime = 15 * time.Second
 
+// coldStartTime is the same after all nodes were off. The cluster waits 20 seconds before it fences those that are missing.
+const coldStartTime = 20*time.Second + takeoverTime
+
 func (r *run) powerOff(fault, node string) {
 	if node == "" || !r.isOn(node) {
 		return
