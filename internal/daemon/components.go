@@ -150,7 +150,7 @@ func (i *instance) components(d *Daemon) []component {
 		}},
 
 		// The daemon process.
-		{"rolling reboots and drills", i.reboots.Run},
+		{"rolling reboots and drills", i.jobs.Run},
 		{"crash counter", func(ctx context.Context) error {
 			crashloop.NewCounter(i.node.root).ResetWhenSettled(ctx, i.resources.executor.Joined, i.control.dc.WaitIdle)
 			return nil

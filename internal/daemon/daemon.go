@@ -17,7 +17,6 @@ import (
 	"gpcs/internal/admin/backup"
 	"gpcs/internal/admin/drill"
 	"gpcs/internal/admin/reboot"
-	"gpcs/internal/admin/reboot/rebootd"
 	"gpcs/internal/admin/systemd"
 	"gpcs/internal/admin/temporary"
 	"gpcs/internal/api"
@@ -32,6 +31,7 @@ import (
 	"gpcs/internal/cluster/libcorosync/ipcserver"
 	"gpcs/internal/cluster/qnetd/certs"
 	"gpcs/internal/conf"
+	"gpcs/internal/daemon/jobs"
 	"gpcs/internal/daemon/management"
 	"gpcs/internal/daemon/nodesettings"
 	"gpcs/internal/history"
@@ -87,7 +87,7 @@ type Daemon struct {
 	name string // host name when the daemon started
 
 	hostWarnings *management.Warnings
-	rebootHost   *rebootd.Host
+	jobHost      *jobs.Host
 	management   *management.API   // set by Run
 	variables    map[string]string // see nodesettings.ProcessVariables
 
@@ -130,7 +130,7 @@ func New(opts Options) (*Daemon, error) {
 	d.life = &lifeStore{root: opts.Root, log: opts.Log}
 	d.variables = nodesettings.ProcessVariables(opts.Root)
 	d.units = systemd.New(systemd.Options{Root: opts.Root, Log: opts.Log, Want: d.unitState})
-	d.rebootHost = rebootd.NewHost(opts.Root, d.enabled)
+	d.jobHost = jobs.NewHost(opts.Root, d.enabled)
 	return d, nil
 }
 

@@ -10,7 +10,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"gpcs/internal/admin/reboot/rebootd"
 	"gpcs/internal/base/logging"
 	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
@@ -19,6 +18,7 @@ import (
 	"gpcs/internal/cib/upgrade"
 	"gpcs/internal/cluster"
 	"gpcs/internal/cluster/libcorosync/ipcserver"
+	"gpcs/internal/daemon/jobs"
 	"gpcs/internal/daemon/nodesettings"
 	"gpcs/internal/daemon/undo"
 	"gpcs/internal/engine/controller"
@@ -41,7 +41,7 @@ type instance struct {
 	views     viewCache
 	handlers  map[string]messageHandler // by message kind
 	ipcServer *ipcserver.Server
-	reboots   *rebootd.Service
+	jobs      *jobs.Service
 	undo      *undo.Loop
 
 	control    controlComponents

@@ -1,9 +1,9 @@
 package daemon
 
 import (
-	"gpcs/internal/admin/reboot/rebootd"
 	"gpcs/internal/cluster/libcorosync/ipcserver"
 	"gpcs/internal/daemon/driver"
+	"gpcs/internal/daemon/jobs"
 	"gpcs/internal/engine/attr/attrd"
 	"gpcs/internal/engine/health/healthd"
 	"gpcs/internal/history/recorder"
@@ -34,8 +34,8 @@ func (i *instance) messageHandlers(d *Daemon) map[string]messageHandler {
 		attrd.KindDampen:          i.attributes.service.HandleDampen,
 		attrd.KindPrivate:         i.attributes.service.HandlePrivate,
 		ipcserver.KindCPG:         i.ipcServer.HandleCPG,
-		rebootd.KindQuery:         i.reboots.HandleQuery,
-		rebootd.KindHost:          i.reboots.HandleHost,
+		jobs.KindQuery:            i.jobs.HandleQuery,
+		jobs.KindHost:             i.jobs.HandleHost,
 		recorder.KindRecords:      i.reporting.recorder.HandleRecords,
 		recorder.KindSyncRequest:  i.reporting.recorder.HandleSyncRequest,
 		recorder.KindSyncResponse: i.reporting.recorder.HandleSyncResponse,

@@ -21,7 +21,7 @@ func (d *Daemon) RebootHosts(ctx context.Context) ([]api.RebootHost, error) {
 	if err != nil {
 		return nil, err
 	}
-	return i.reboots.Hosts(ctx), nil
+	return i.jobs.Hosts(ctx), nil
 }
 
 // ControlReboot starts, resumes or aborts a rolling reboot.
@@ -30,7 +30,7 @@ func (d *Daemon) ControlReboot(ctx context.Context, r api.RebootRequest) error {
 	if err != nil {
 		return err
 	}
-	return i.reboots.Control(ctx, r)
+	return i.jobs.Control(ctx, r)
 }
 
 // ControlDrill plans, starts or aborts a drill, and returns its report.
@@ -39,10 +39,10 @@ func (d *Daemon) ControlDrill(ctx context.Context, r api.DrillRequest) (*drilljo
 	if err != nil {
 		return nil, err
 	}
-	return i.reboots.ControlDrill(ctx, r)
+	return i.jobs.ControlDrill(ctx, r)
 }
 
-// drillFaults implements rebootd.Faults.
+// drillFaults implements jobs.Faults.
 type drillFaults struct {
 	runner   *runner.Runner
 	requests *request.Handler
@@ -65,9 +65,9 @@ func (f drillFaults) FenceTests() []api.FenceTest { return fenceTests(f.fencing)
 
 // rebootFor leaves the cluster cleanly and reboots the host. If that fails, the node returns to the cluster.
 func (d *Daemon) rebootFor(i *instance, job *rebootjob.Job) {
-	if err := i.reboots.CheckDeparture(i.life.ctx, job.ID); err != nil {
+	if err := i.jobs.CheckDeparture(i.life.ctx, job.ID); err != nil {
 		d.log.Error("failed to reboot the host", "err", err)
-		d.rebootHost.Failed(job.ID, err)
+		d.jobHost.Failed(job.ID, err)
 		return
 	}
 	i.reporting.recorder.CommandRan(api.CommandRecord{User: job.User, Client: "pcs", Invocation: job.ID, Stops: []string{i.node.name},
@@ -81,7 +81,7 @@ func (d *Daemon) rebootFor(i *instance, job *rebootjob.Job) {
 		return
 	}
 	d.log.Error("failed to reboot the host", "err", err)
-	d.rebootHost.Failed(job.ID, err)
+	d.jobHost.Failed(job.ID, err)
 	if err := d.withCommandLock(func() error {
 		if !left && d.current() == nil { // an administrator or fencing has stopped cluster services
 			return nil
@@ -103,7 +103,7 @@ func (d *Daemon) leaveFor(i *instance, job *rebootjob.Job) (left bool, err error
 	}
 	// Check only after the shutdown request is in the CIB, to avoid a race with an abort. Either this check detects
 	// that the job was aborted, or the next job detects the shutdown request.
-	if err := i.reboots.CheckDeparture(i.life.ctx, job.ID); err != nil {
+	if err := i.jobs.CheckDeparture(i.life.ctx, job.ID); err != nil {
 		return false, err
 	}
 	err = d.withCommandLock(func() error {

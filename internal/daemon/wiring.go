@@ -6,7 +6,6 @@ import (
 	"runtime"
 	"time"
 
-	"gpcs/internal/admin/reboot/rebootd"
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/base/logging"
 	"gpcs/internal/base/queue"
@@ -21,6 +20,7 @@ import (
 	"gpcs/internal/cluster/runstatus"
 	"gpcs/internal/daemon/driver"
 	"gpcs/internal/daemon/evacuation"
+	"gpcs/internal/daemon/jobs"
 	"gpcs/internal/daemon/lifecycle"
 	"gpcs/internal/daemon/management"
 	"gpcs/internal/daemon/operations"
@@ -169,7 +169,7 @@ func (i *instance) addServices(d *Daemon, events *queue.Queue[any], wasDownBrief
 		NodeName: n.name, Config: i.config.file, Cluster: i.cluster, Execute: d.executeForClient, Warn: i.warn,
 		Machine: n.machine, Inherited: d.ipcSessions})
 	d.ipcSessions = nil
-	i.reboots = rebootd.New(ctx, rebootd.Options{Log: i.log, NodeName: n.name, Cluster: i.cluster, Host: d.rebootHost,
+	i.jobs = jobs.New(ctx, jobs.Options{Log: i.log, NodeName: n.name, Cluster: i.cluster, Host: d.jobHost,
 		ClusterName: n.clusterName, Faults: i.drillFaults(),
 		WaitIdle: func(ctx context.Context) error { return i.control.dc.WaitIdle(ctx) },
 		Depart:   func(job *rebootjob.Job) { d.work.Go(func() { d.rebootFor(i, job) }) }})

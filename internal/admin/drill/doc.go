@@ -1,5 +1,5 @@
 // Package drill makes the decisions of a drill, which injects faults into a healthy cluster to test its recovery, and
-// formats the results. It does no I/O; package rebootd runs it in gpcsd.
+// formats the results. It does no I/O; package daemon/jobs runs it in gpcsd.
 //
 // Like a rolling reboot, a drill is a record in the CIB (drilljob.Job) that is replaced by conditional updates. Only
 // the first step that has not ended is in progress:

@@ -1,4 +1,4 @@
-// Package reboot makes the decisions of a rolling reboot. It does no I/O; package rebootd runs it in gpcsd.
+// Package reboot makes the decisions of a rolling reboot. It does no I/O; package daemon/jobs runs it in gpcsd.
 //
 // The job is a record in the CIB (rebootjob.Job). Each [Step] replaces that record and may change one node's standby in
 // the same CIB update. The update is conditional on the CIB version, so only one of two concurrent steps is stored.

@@ -1,4 +1,4 @@
-package rebootd
+package jobs
 
 import (
 	"context"

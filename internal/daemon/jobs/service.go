@@ -1,10 +1,11 @@
-// Package rebootd runs rolling reboots and drills in gpcsd. Packages reboot and drill make the decisions.
+// Package jobs runs the jobs that take one node after another out of service: rolling reboots and drills. Only one job
+// runs at a time. Packages reboot and drill make the decisions.
 //
 // A host reboots only if two conditions hold. The record in the CIB must name the host's current boot ID, and the host
 // must hold a permit for the job. A permit is a file in /run that the host writes when a user with the full permission
 // starts or resumes the job, and removes before it leaves the cluster. A record from any other source, such as a DC of an
 // earlier release that does not protect it, therefore reboots nothing. A drill needs a permit in the same way.
-package rebootd
+package jobs
 
 import (
 	"context"
