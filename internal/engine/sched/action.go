@@ -61,9 +61,9 @@ type action struct {
 	// For a minRunnable action, minInputs is the number of inputs that must be runnable. runnableInputs is the number
 	// that update has counted so far.
 	minInputs, runnableInputs int
-	inGraph                   bool // already added to the graph
-	inputsMerged              bool // mergeInputs has run
-	notifyType                string
+	inGraph                   bool             // already added to the graph
+	inputsMerged              bool             // mergeInputs has run
+	resend                    bool             // a running recurring operation has changed; send it again
 	flagCache                 []flagCacheEntry // per node; see cachedFlags
 	lastScan                  instanceScan     // see updateInstances
 }

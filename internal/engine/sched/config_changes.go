@@ -177,7 +177,7 @@ func (cb *constraintBuilder) checkDefinition(r *resource, n *node, h *cib.Histor
 		cb.forceRestart(r, h, n)
 	case h.IntervalMS > 0:
 		a := cb.ensureAction(r, ophistory.OpKey(r.ID, h.Task, h.IntervalMS), h.Task, n, true)
-		a.notifyType = reschedule
+		a.resend = true
 	case cib.ReadRawEntry(h.XML).RestartDigest != "":
 		if op := cb.FindOp(r.Resource, restartTask(h), 0, true); op != nil && len(cb.OpParams(n.modelNode(), op)) > 0 {
 			cb.forceRestart(r, h, n)

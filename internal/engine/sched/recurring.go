@@ -64,7 +64,7 @@ func (ab *actionBuilder) recurringOp(r *resource, c model.ConfiguredOp) (recurri
 
 func (ab *actionBuilder) recurWhereActive(r *resource, start *action, n *node, op recurringOp) {
 	a := r.find(op.key, "", n)
-	isOptional := a != nil && start.is(optional) && a.notifyType != reschedule
+	isOptional := a != nil && start.is(optional) && !a.resend
 	role := op.role
 	if role == model.RoleUnknown && r.NextRole == model.RolePromoted || role != model.RoleUnknown && role != r.NextRole {
 		if isOptional {
@@ -95,9 +95,6 @@ func (ab *actionBuilder) recurWhereActive(r *resource, start *action, n *node, o
 
 // expect sets the expected exit status of the action.
 func (a *action) expect(status int) { a.meta.Set("op_target_rc", strconv.Itoa(status)) }
-
-// reschedule is the notifyType that marks a running recurring operation that must be sent to the executor again.
-const reschedule = "reschedule"
 
 // cancelForRole cancels a recurring operation for a role that the resource is leaving.
 func (ab *actionBuilder) cancelForRole(r *resource, n *node, op recurringOp) {
