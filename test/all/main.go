@@ -1,13 +1,18 @@
-// Command all runs go test with the given arguments and then lists the skipped tests with their reasons, which go test
-// prints only in verbose mode. The exit status is 1 if a test failed.
+// Command all runs go test with the given arguments. It prints the output of failed tests, and then lists the skipped
+// tests with their reasons, which go test prints only in verbose mode. The exit status is 1 if a test failed.
 //
-// If GPCS_TEST_SKIPPED names a file, the list is appended to that file instead. "all -summarize FILE" prints such a
-// file in a few lines.
+// If GPCS_TEST_RESULTS names a file, the result of each test is appended to that file, and no list is printed.
+//
+//	all -summarize RESULTS LIST [REQUIRED...]
+//
+// prints the counts of such a file, and writes its skipped tests to the file LIST. The exit status is 1 if a test
+// failed, or if a REQUIRED test did not run. REQUIRED is a package, or PACKAGE.PREFIX for some of its tests.
 package main
 
 import (
 	"bufio"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -25,39 +30,74 @@ type event struct {
 type reporter struct {
 	out     io.Writer
 	output  map[[2]string][]string // by package and test
-	skipped []string
+	results []result
+	// hasResults and hasFailures contain each package or test, in the form of result.name, below which a result or a
+	// failure has been recorded.
+	hasResults, hasFailures map[string]bool
 }
 
-// skipPrefix starts each line about tests that did not run.
-const skipPrefix = "NOT RUN: "
+func newReporter(out io.Writer) *reporter {
+	return &reporter{out: out, output: map[[2]string][]string{}, hasResults: map[string]bool{}, hasFailures: map[string]bool{}}
+}
+
+// skipPrefix marks the reason in the output of a skipped test.
+const skipPrefix = string(skipped) + ": "
 
 func main() {
-	if len(os.Args) == 3 && os.Args[1] == "-summarize" {
-		list, err := os.ReadFile(os.Args[2])
-		exitOnError("read the list of skipped tests", err)
-		summarize(os.Stdout, string(list))
-		return
+	var ok bool
+	if len(os.Args) >= 4 && os.Args[1] == "-summarize" {
+		ok = summarizeFile(os.Args[2], os.Args[3], os.Args[4:])
+	} else {
+		ok = runTests(os.Args[1:])
 	}
-	skipList := os.Stdout
-	if name := os.Getenv("GPCS_TEST_SKIPPED"); name != "" {
-		var err error
-		skipList, err = os.OpenFile(name, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644)
-		exitOnError("open the list of skipped tests", err)
+	if !ok {
+		os.Exit(1)
 	}
-	cmd := exec.Command("go", append([]string{"test", "-json"}, os.Args[1:]...)...)
+}
+
+// runTests runs go test, and reports whether it succeeded.
+func runTests(args []string) bool {
+	cmd := exec.Command("go", append([]string{"test", "-json"}, args...)...)
 	cmd.Stderr = os.Stderr
 	events, err := cmd.StdoutPipe()
 	if err == nil {
 		err = cmd.Start()
 	}
 	exitOnError("run go test", err)
-	r := &reporter{out: os.Stdout, output: map[[2]string][]string{}}
+	r := newReporter(os.Stdout)
 	r.readEvents(events)
-	err = cmd.Wait()
-	r.printSkipped(skipList)
-	if err != nil {
-		os.Exit(1)
+	ok := cmd.Wait() == nil
+	if name := os.Getenv("GPCS_TEST_RESULTS"); name != "" {
+		exitOnError("save the results", appendToFile(name, formatResults(r.results)))
+	} else {
+		fmt.Print(listSkipped(r.results))
 	}
+	return ok
+}
+
+// appendToFile appends text in one write, because several runs share the file.
+func appendToFile(name, text string) error {
+	file, err := os.OpenFile(name, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644)
+	if err != nil {
+		return err
+	}
+	_, err = file.WriteString(text)
+	return errors.Join(err, file.Close())
+}
+
+// summarizeFile prints the summary of a results file, and reports whether it has no failures.
+func summarizeFile(resultsFile, listFile string, required []string) bool {
+	text, err := os.ReadFile(resultsFile)
+	exitOnError("read the results", err)
+	results := parseResults(string(text))
+	results = append(results, checkRequired(results, required)...)
+	list := listSkipped(results)
+	exitOnError("write the list of skipped tests", os.WriteFile(listFile, []byte(list), 0o644))
+	summarize(os.Stdout, results)
+	if list != "" {
+		fmt.Printf("%s lists each skipped test with its reason.\n", listFile)
+	}
+	return len(withOutcome(results, failed)) == 0
 }
 
 func exitOnError(operation string, err error) {
@@ -102,13 +142,33 @@ func (r *reporter) handleEvent(e event) {
 				delete(r.output, other)
 			}
 		}
+		r.record(e, failed, "")
 	case "skip":
 		if why := skipReason(r.output[test]); e.Test != "" && why != "" {
-			r.skipped = append(r.skipped, e.Package+" "+e.Test+": "+why)
+			r.record(e, skipped, why)
 		}
 		delete(r.output, test)
 	case "pass":
+		if e.Test != "" {
+			r.record(e, passed, "")
+		}
 		delete(r.output, test)
+	}
+}
+
+// record saves the outcome of a test or package, unless the results of its subtests already account for it.
+func (r *reporter) record(e event, o outcome, reason string) {
+	name := strings.TrimSpace(e.Package + " " + e.Test)
+	if o == passed && r.hasResults[name] || o == failed && r.hasFailures[name] {
+		return
+	}
+	r.results = append(r.results, result{o, name, reason})
+	for i := len(e.Package); i < len(name); i++ {
+		if name[i] == ' ' || name[i] == '/' {
+			parent := name[:i]
+			r.hasResults[parent] = true
+			r.hasFailures[parent] = r.hasFailures[parent] || o == failed
+		}
 	}
 }
 
@@ -148,10 +208,4 @@ func skipReason(lines []string) string {
 		return line
 	}
 	return ""
-}
-
-func (r *reporter) printSkipped(out io.Writer) {
-	for _, line := range r.skipped {
-		fmt.Fprintln(out, skipPrefix+line)
-	}
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"io"
 	"slices"
 	"strings"
 	"testing"
@@ -8,7 +9,7 @@ import (
 
 func TestReporter_PrintsFailuresAndSkips(t *testing.T) {
 	var out strings.Builder
-	r := &reporter{out: &out, output: map[[2]string][]string{}}
+	r := newReporter(&out)
 	r.readEvents(strings.NewReader(`{"Action":"start","Package":"p"}
 {"Action":"output","Package":"p","Test":"TestGood","Output":"    a_test.go:3: all is well\n"}
 {"Action":"pass","Package":"p","Test":"TestGood"}
@@ -23,7 +24,7 @@ func TestReporter_PrintsFailuresAndSkips(t *testing.T) {
 {"Action":"output","Package":"p","Output":"FAIL\tp\t0.1s\n"}
 {"Action":"fail","Package":"p"}
 `))
-	r.printSkipped(&out)
+	out.WriteString(listSkipped(r.results))
 	const want = `    a_test.go:5: broken
 FAIL	p	0.1s
 NOT RUN: p TestRoot: needs root
@@ -43,20 +44,36 @@ func TestReporter_RepeatsStartOfLongFailure(t *testing.T) {
 	}
 }
 
-func TestSummarize_PrintsOneLinePerPrerequisite(t *testing.T) {
-	var out strings.Builder
-	summarize(&out, `NOT RUN: gpcs/a TestA: this user may not lock memory: operation not permitted
-NOT RUN: gpcs/b TestB: a sandbox needs root
-NOT RUN: gpcs/c TestC/1: whole-node tests need root
-NOT RUN: gpcs/c TestC/2: whole-node tests need root
-NOT RUN: gpcs/c TestRemote: set GPCS_STACK_ROOT to a Debian root directory
-NOT RUN: gpcs/root TestShell: zsh is not installed
-`)
-	const want = `NOT RUN: tests that need the real stack ('make test-full'): 1 in c
-NOT RUN: tests that need root ('sudo make test'): 2 in c, 1 in a, 1 elsewhere
-NOT RUN: tests that need optional programs or kernel features: 1 in root
+func TestReporter_RecordsEachOutcomeOnce(t *testing.T) {
+	r := newReporter(io.Discard)
+	for _, e := range []event{
+		{Action: "pass", Package: "a/p", Test: "TestTable/one"},
+		{Action: "fail", Package: "a/p", Test: "TestTable/two/x"},
+		{Action: "fail", Package: "a/p", Test: "TestTable/two"},
+		{Action: "fail", Package: "a/p", Test: "TestTable"},
+		{Action: "output", Package: "a/p", Test: "TestShells/zsh", Output: "NOT RUN: zsh: not installed\n"},
+		{Action: "skip", Package: "a/p", Test: "TestShells/zsh"},
+		{Action: "pass", Package: "a/p", Test: "TestShells"},
+		{Action: "pass", Package: "a/p", Test: "TestCleanup/step"},
+		{Action: "fail", Package: "a/p", Test: "TestCleanup"},
+		{Action: "skip", Package: "a/p", Test: "TestOtherTier"},
+		{Action: "fail", Package: "a/p"},
+		{Action: "fail", Package: "a/broken"},
+		{Action: "pass", Package: "a/empty"},
+	} {
+		r.handleEvent(e)
+	}
+	const want = `PASS: a/p TestTable/one
+FAIL: a/p TestTable/two/x
+NOT RUN: a/p TestShells/zsh: zsh: not installed
+PASS: a/p TestCleanup/step
+FAIL: a/p TestCleanup
+FAIL: a/broken
 `
-	if out.String() != want {
-		t.Errorf("summarize printed\n%swant\n%s", &out, want)
+	if got := formatResults(r.results); got != want {
+		t.Errorf("the results are\n%swant\n%s", got, want)
+	}
+	if got := parseResults(want); !slices.Equal(got, r.results) {
+		t.Errorf("parseResults() = %q, want %q", got, r.results)
 	}
 }

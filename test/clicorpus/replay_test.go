@@ -67,7 +67,7 @@ type harness struct {
 // TestRecordedCalls replays all recorded calls. Each call must reach at least the grade listed in expected.txt.
 func TestRecordedCalls(t *testing.T) {
 	if testing.Short() {
-		t.Skip("NOT RUN: replaying all recorded calls takes a while")
+		t.Skip("NOT RUN: replaying all recorded calls takes too long for -short")
 	}
 	calls, inputs := load(t)
 	b := &harness{t: t, inputs: inputs, bin: t.TempDir(), begun: time.Now()}

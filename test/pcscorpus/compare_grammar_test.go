@@ -42,7 +42,7 @@ type realPCS struct {
 func startReal(t *testing.T) *realPCS {
 	t.Helper()
 	if *originalPCS == "" {
-		t.Skip("NOT RUN: needs the original pcs; set -pcs")
+		t.Skip("NOT RUN: needs the original pcs; run 'make compare-cli'")
 	}
 	args := append(strings.Fields(*python), "-Es", "-c", realServer)
 	cmd := exec.Command(args[0], args[1:]...)

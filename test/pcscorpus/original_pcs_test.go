@@ -29,7 +29,7 @@ type programPair struct{ real, ours string }
 func programs(t *testing.T) programPair {
 	t.Helper()
 	if *originalPCS == "" {
-		t.Skip("NOT RUN: needs the original pcs; set -pcs")
+		t.Skip("NOT RUN: needs the original pcs; run 'make compare-cli'")
 	}
 	ours := filepath.Join(t.TempDir(), "pcs")
 	if out, err := exec.Command("go", "build", "-o", ours, "gpcs/cmd/gpcs").CombinedOutput(); err != nil {

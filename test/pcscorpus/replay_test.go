@@ -29,7 +29,7 @@ var (
 // expected.txt must behave as it was recorded.
 func TestRecordedCalls(t *testing.T) {
 	if testing.Short() {
-		t.Skip("NOT RUN: replaying all recorded calls takes half a minute")
+		t.Skip("NOT RUN: replaying all recorded calls takes too long for -short")
 	}
 	c := loadCorpus(t)
 	expected := readExpected(t)
