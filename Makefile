@@ -22,6 +22,12 @@ VERSION ?= $(shell sed -n 's/^var Version = "\(.*\)"/\1/p' internal/base/version
 NODES ?= 5
 FROM ?= 0
 
+# TIER and KIND select a variant of a target. Only the command line sets them, not the environment.
+TIER = fast
+KIND =
+# $(call one-of,VARIABLE,VALUES) is the value of VARIABLE. It stops make if that value is neither empty nor in VALUES.
+one-of = $(if $(filter-out $(2),$($(1))),$(error $(1)=$($(1)) is not valid for 'make $@'; use one of: $(2)),$($(1)))
+
 .PHONY: $(shell sed -n 's/^\([a-z][a-z-]*\):.*/\1/p' Makefile)
 
 ##@ Build and install
@@ -30,7 +36,7 @@ build: ## Build gpcs, gpcsd and gpcs-pam in bin/
 	scripts/build bin
 
 help: ## List the targets
-	@awk -F ':.*## ' '/^##@/ { printf "\n%s\n", substr($$0, 5) } /^[a-z-]+:.*## / { printf "  %-21s %s\n", $$1, $$2 }' Makefile
+	@awk -F ':.*## ' '/^##@/ { printf "\n%s\n", substr($$0, 5) } /^[a-z-]+:.*## / { printf "  %-19s %s\n", $$1, $$2 }' Makefile
 
 setup: ## Install nginx and the resource agents for the demo and the tests (root)
 	scripts/setup
@@ -67,11 +73,8 @@ clean: ## Remove bin/ and dist/
 unit: ## Run the fast tier of the unit tests, without root and without installing anything
 	@scripts/test unit
 
-test: ## Run the fast tier of unit, whole-node and web UI tests (root for all of them)
-	@scripts/test fast
-
-test-slow: ## Run the slow tier of the same tests (root)
-	@scripts/test slow
+test: ## Run the unit, whole-node and web UI tests of TIER=fast or slow (root for all of them)
+	@scripts/test $(call one-of,TIER,fast slow)
 
 # An existing GPCS_STACK_ROOT is used as it is. Otherwise the root is created in STACK_ROOT.
 STACK_ROOT = $(or $(GPCS_STACK_ROOT),/var/lib/gpcs-test/debian13)
@@ -138,15 +141,12 @@ vmlab: ## Test the deb on virtual machines, with all or some SCENARIOS (root, De
 # devices, and one in 100 has many slow or failing resources. Process groups are simulated separately.
 # MIX sets the weight of each kind of run: MIX=release SEEDS=20000 includes 2,000 runs with remote nodes and 4,000 other
 # runs with resources.
+# KIND=fencing simulates small clusters with fencing faults instead: devices that fail, lie, are slow or are unreachable,
+# lost responses, the loss of the DC during fencing, and a split brain of two nodes.
 SEEDS ?= 1000
-sim: ## Simulate SEEDS clusters with random faults
-	$(GO) test -count=1 -timeout 1h -run '^TestOrder$$' ./internal/cluster/cpg -args -seeds $(SEEDS) -from $(FROM)
-	$(GO) run ./test/sim -seeds $(SEEDS) -from $(FROM) $(if $(MIX),-mix $(MIX))
-
-# The faults include devices that fail, lie, are slow or are unreachable, lost responses, the loss of the DC during
-# fencing, and a split brain of two nodes.
-sim-fencing: ## Simulate SEEDS small clusters with fencing faults
-	$(GO) run ./test/sim -fencing -seeds $(SEEDS)
+sim: ## Simulate SEEDS clusters with random faults, or with those of KIND=fencing
+	$(if $(call one-of,KIND,fencing),,$(GO) test -count=1 -timeout 1h -run '^TestOrder$$' ./internal/cluster/cpg -args -seeds $(SEEDS) -from $(FROM))
+	$(GO) run ./test/sim $(KIND:%=-%) -seeds $(SEEDS) -from $(FROM) $(if $(MIX),-mix $(MIX))
 
 # MUTANTS selects mutants by name or pattern, as in MUTANTS='view-* fencer-no-delays'. Without it, the simulator's own
 # switches are checked too.
@@ -222,31 +222,31 @@ compare-scheduler: ## Compare the scheduler with that in GPCS_STACK_ROOT on INPU
 compare-tools: build ## Compare the options of the Pacemaker tools with those in GPCS_STACK_ROOT (root)
 	$(GO) run ./test/toolcompare $(ARGS)
 
+# KIND=grammar, the default, generates the commands. KIND=variants changes one or two arguments of recorded commands. Both
+# compare the exit status, the output and the CIB. KIND=shuffled shuffles arguments and compares the exit status.
+# KIND=speed compares the run times.
 PCS ?= /usr/sbin/pcs
 PYTHON ?= /usr/bin/python3
 CALLS ?= 500
-COMPARE_PCS = -pcs $(PCS) -python '$(PYTHON)' -calls $(CALLS) -seed $(SEED)
+pcs-test-grammar = Grammar
+pcs-test-variants = Variants
+pcs-test-shuffled = ScrambledArguments
+pcs-test-speed = Speed
+pcs-test = TestComparePCS_$(pcs-test-$(or $(call one-of,KIND,grammar variants shuffled speed),grammar))
+compare-cli: ## Compare gpcs with PCS on CALLS commands of KIND=grammar, variants, shuffled or speed
+	$(GO) test -count=1 -v -timeout 1h -run '^$(pcs-test)$$' ./test/pcscorpus \
+		-args -pcs $(PCS) -python '$(PYTHON)' -calls $(CALLS) -seed $(SEED)
 
-# This compares the exit status, both output streams and the CIB, and prints each difference in full.
-compare-cli-grammar: ## Compare gpcs with PCS on CALLS commands generated from a grammar
-	$(GO) test -count=1 -v -timeout 1h -run '^TestComparePCS_Grammar$$' ./test/pcscorpus -args $(COMPARE_PCS)
-
-compare-cli-variants: ## Compare gpcs with PCS on recorded commands with one or two arguments changed
-	$(GO) test -count=1 -v -timeout 1h -run '^TestComparePCS_Variants$$' ./test/pcscorpus -args $(COMPARE_PCS)
-
-fuzz-cli-args: ## Compare the exit status of gpcs and PCS on shuffled arguments
-	$(GO) test -count=1 -v -timeout 1h -run '^TestComparePCS_ScrambledArguments$$' ./test/pcscorpus -args $(COMPARE_PCS)
-
+# KIND=timed checks that gpcs stops and fences no more than Pacemaker after timed faults. KIND=fencing compares
+# recoveries with slow and failing fence devices.
 SEQUENCES ?= 30
+twin-flags-timed = -timed -steps 5 -parallel 2
+twin-flags-fencing = -fencing -steps 3 -parallel 2 -attempts 3
+ifeq ($(KIND),)
 twin: FROM = 200
-twin: build ## Run SEQUENCES of commands and faults on gpcs and on the stack in GPCS_STACK_ROOT (root)
-	$(GO) run ./test/twin -from $(FROM) -seeds $(SEQUENCES)
-
-twin-timed: build ## Check in SEQUENCES of timed faults that gpcs stops and fences no more than Pacemaker (root)
-	$(GO) run ./test/twin -timed -steps 5 -parallel 2 -from $(FROM) -seeds $(SEQUENCES)
-
-twin-fencing: build ## Compare SEQUENCES of recoveries with slow and failing fence devices with Pacemaker's (root)
-	$(GO) run ./test/twin -fencing -steps 3 -parallel 2 -attempts 3 -from $(FROM) -seeds $(SEQUENCES)
+endif
+twin: build ## Run SEQUENCES of faults on gpcs and the stack in GPCS_STACK_ROOT; also KIND=timed or fencing (root)
+	$(GO) run ./test/twin $(twin-flags-$(call one-of,KIND,timed fencing)) -from $(FROM) -seeds $(SEQUENCES)
 
 # The scripts are generated configurations, joins and node losses.
 SCRIPTS ?= 660
@@ -255,15 +255,11 @@ vqsim: ## Compare the quorum calculation with corosync-vqsim on SCRIPTS scripts
 
 ##@ Benchmark
 
-bench: setup build ## Run the cluster benchmarks and the Go benchmarks (root)
-	$(GO) run ./test/bench
-	$(GO) test -run '^$$' -bench . -benchtime 200ms ./internal/...
-
-bench-engine: build ## Measure the CPU time of the scheduler, and of crm_simulate if it is installed
-	$(GO) run ./test/bench engine
-
-bench-failover: setup build ## Measure the outage that a client sees when the active node dies (root)
-	$(GO) run ./test/bench failover
+# 'go doc ./test/bench' lists the names for ONLY. The benchmark engine needs neither root nor nginx. The benchmarks agent
+# and ipmi need ipmitool, openipmi and fence-agents.
+bench: $(if $(filter-out engine,$(or $(ONLY),all)),setup) build ## Run the cluster and Go benchmarks, or ONLY some cluster benchmarks (root)
+	$(GO) run ./test/bench $(ONLY)
+	$(if $(ONLY),,$(GO) test -run '^$$' -bench . -benchtime 200ms ./internal/...)
 
 # This prints the tables of docs/performance.md. ARGS holds options, and patterns that select cells; see
 # 'go doc ./test/bench/compare'.
@@ -273,13 +269,6 @@ bench-compare: build ## Compare gpcs with Pacemaker, keepalived and the last rel
 	@packaging/build $(VERSION) $(shell $(GO) env GOARCH) >&2
 	@GPCS_STACK_ROOT='$(STACK_ROOT)' $(GO) run ./test/bench/compare -rounds $(or $(ROUNDS),5) $(ARGS)
 
-# The agent and ipmi benchmarks need ipmitool, openipmi and fence-agents.
-bench-fencing: setup build ## Measure a two-node split brain with BMCs, and IPMI fencing (root)
-	$(GO) run ./test/bench fencing silence agent ipmi
-
-bench-cli: ## Measure the speed of gpcs and PCS on the same commands
-	$(GO) test -count=1 -v -timeout 1h -run '^TestComparePCS_Speed$$' ./test/pcscorpus -args -pcs $(PCS)
-
 # This uses 16 nodes and 200 resources. It measures the time to the first view, the bytes transferred, and the node's
 # CPU use while the web UI is idle.
 bench-web: ## Measure the load time and cost of the web UI (root)
@@ -288,14 +277,24 @@ bench-web: ## Measure the load time and cost of the web UI (root)
 
 ##@ Documentation
 
-# Each screen is captured in light mode, in dark mode and at phone size.
+# Each screen is captured in light mode, in dark mode and at phone size. KIND=readme updates only docs/web-ui.webp.
 RESOURCES ?= 9
-screenshots: ## Capture the web UI of a cluster with NODES nodes and RESOURCES resources in shots/ (root)
+screenshots: ## Capture the web UI with NODES nodes and RESOURCES resources in shots/, or for KIND=readme (root)
 	scripts/setup chromium
-	$(GO) run ./test/web/shots -nodes $(NODES) -resources $(RESOURCES)
+	$(GO) run ./test/web/shots $(if $(call one-of,KIND,readme),-card docs/web-ui.webp,-nodes $(NODES) -resources $(RESOURCES))
 
-readme-screenshot: ## Update the web UI screenshot in the README (root)
-	scripts/setup chromium
-	$(GO) run ./test/web/shots -card docs/web-ui.webp
-
+# Earlier names of the targets above. Each runs make again, so that one command line can have several of them.
+remake = @$(MAKE) --no-print-directory
+test-slow: ; +$(remake) test TIER=slow
+sim-fencing: ; +$(remake) sim KIND=fencing
+twin-timed: ; +$(remake) twin KIND=timed
+twin-fencing: ; +$(remake) twin KIND=fencing
+compare-cli-grammar: ; +$(remake) compare-cli KIND=grammar
+compare-cli-variants: ; +$(remake) compare-cli KIND=variants
+fuzz-cli-args: ; +$(remake) compare-cli KIND=shuffled
+bench-cli: ; +$(remake) compare-cli KIND=speed
+bench-engine: ; +$(remake) bench ONLY=engine
+bench-failover: ; +$(remake) bench ONLY=failover
+bench-fencing: ; +$(remake) bench ONLY='fencing silence agent ipmi'
+readme-screenshot: ; +$(remake) screenshots KIND=readme
 picture: readme-screenshot

@@ -44,8 +44,8 @@
 //	ipmi       time for the built-in and the installed fence_ipmilan to power off OpenIPMI's
 //	           ipmi_sim
 //
-// `make bench`, `make bench-failover` and `make bench-fencing` run this command. The command in the directory compare
-// compares gpcs with Pacemaker and keepalived.
+// `make bench` runs this command, with the benchmarks in ONLY. The command in the directory compare compares
+// gpcs with Pacemaker and keepalived.
 package main
 
 import (

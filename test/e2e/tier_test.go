@@ -17,7 +17,7 @@ func fastTier(t *testing.T) {
 	t.Parallel()
 }
 
-// slowTier marks a test that "make test-slow" runs, in parallel with others. Use it for a test that takes long, uses
+// slowTier marks a test of the slow tier, which runs in parallel with others. Use it for a test that takes long, uses
 // much CPU time, or needs optional programs. A test that must run alone calls tier.Slow instead.
 func slowTier(t *testing.T) {
 	tier.Slow(t)

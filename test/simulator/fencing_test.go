@@ -4,7 +4,7 @@ import (
 	"testing"
 )
 
-// This test runs a few fencing histories. `make sim-fencing` runs thousands.
+// This test runs a few fencing histories. `make sim KIND=fencing` runs thousands.
 func TestRun_FencingHistories(t *testing.T) {
 	total := runSeeds(t, 60, Options{Fencing: true})
 	if total.Fenced == 0 || total.Proofs == 0 || total.Races == 0 {

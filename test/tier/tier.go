@@ -1,6 +1,6 @@
-// Package tier divides slow tests into the tiers of "make test" and "make test-slow". Importing it defines the -tier
-// flag. The flag defaults to the environment variable GPCS_TEST_TIER, which also works for a run that includes packages
-// without tiers.
+// Package tier divides slow tests into the tiers of "make test" and "make test TIER=slow". Importing it defines the
+// -tier flag. The flag defaults to the environment variable GPCS_TEST_TIER, which also works for a run that includes
+// packages without tiers.
 package tier
 
 import (
