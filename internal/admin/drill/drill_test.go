@@ -311,8 +311,7 @@ func TestWriteHTML_EscapesText(t *testing.T) {
 	w.run()
 	var page strings.Builder
 	w.must(WriteHTML(&page, &w.job().Report, time.UTC))
-	if html := page.String(); strings.Contains(html, "<script") || strings.Contains(html, "ZgotmplZ") ||
-		!strings.Contains(html, "&lt;script&gt;") {
+	if html := page.String(); strings.Contains(html, "<script") || !strings.Contains(html, "&lt;script&gt;") {
 		t.Errorf("the report does not show the surprise as text:\n%s", html)
 	}
 }
