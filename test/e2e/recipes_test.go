@@ -39,7 +39,7 @@ func TestRecipe_KeepsAcknowledgedWrites(t *testing.T) {
 
 // Each database page is a recipe, the sequel of one, or has its own test.
 func TestRecipe_EveryPageIsRun(t *testing.T) {
-	run := []string{postgresqlFailuresPage, postgresqlTwoNodesPage}
+	run := []string{readmePage, postgresqlFailuresPage, postgresqlTwoNodesPage}
 	for file, recipe := range recipes {
 		run = append(append(run, file), recipe.sequels...)
 	}
