@@ -1,4 +1,3 @@
-// Package arch tests the four rules in ARCHITECTURE.md: the directories of internal/ import each other in one order,
-// the packages that make decisions are deterministic, code outside cib reads the CIB through typed accessors, and gpcsd
-// starts children only through the launcher.
+// Package arch tests the rules in ARCHITECTURE.md. It also checks that the code names only options that exist, and
+// that gpcs and gpcsd are linked statically.
 package arch

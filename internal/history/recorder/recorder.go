@@ -1,6 +1,7 @@
 // Package recorder records the cluster's history as this node sees it, and exchanges records with the other members.
 // Package history defines the records, and package history/store saves them.
-// No other component ever waits for the recorder.
+// No other component ever waits for the recorder. It never changes the CIB: for a rollback, daemon/undo keeps the
+// deadline and submits the result of Recorder.Revert.
 package recorder
 
 import (
