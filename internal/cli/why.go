@@ -79,7 +79,7 @@ func whyResource(ctx context.Context, c *console.Call) error {
 		return err
 	}
 	doc, votes, warnings := in.doc, nodestate.ExplainVotes(in.state), slices.Concat(in.state.Warnings, in.state.Notices)
-	chain, err := explain.WhyWith(doc, explain.Context{Votes: votes, Apply: fix.ApplyStep}, c.Args[0], c.Clock())
+	chain, err := explain.Why(doc, explain.Context{Votes: votes, Apply: fix.ApplyStep}, c.Args[0], c.Clock())
 	if errors.Is(err, explain.ErrNoResource) {
 		return console.Fail("resource or group '%s' does not exist. Run 'pcs resource' to list the resources", c.Args[0])
 	}

@@ -209,7 +209,7 @@ func TestWorker_OverrideAppliesOnlyToItsCheck(t *testing.T) {
 		fails bool
 	}{
 		{constraint.Overrides{Duplicate: true}, true}, {constraint.Overrides{InClone: true}, false},
-		{constraint.Overrides{InClone: true}, true}, {constraint.Force(true), false},
+		{constraint.Overrides{InClone: true}, true}, {constraint.Overrides{InClone: true, Duplicate: true}, false},
 	} {
 		result := d.runWorker(t, command.Job{Request: command.AddTicket{Ticket: "t", Resource: "inner", Allow: step.allow}})
 		if result.Reports.Failed() != step.fails {

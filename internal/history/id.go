@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"gpcs/internal/cib"
 	"gpcs/internal/cluster/membership"
 )
 
@@ -24,11 +23,6 @@ import (
 //	a UUID          the fencing with that ID in the ledger
 //
 // Users and Record.Cause may omit the part after the dot in a change or view ID. See History.Find.
-
-// ChangeID returns the ID of the change that produced a CIB.
-func ChangeID(after *cib.Document) string {
-	return changeID(after.Version().Epoch, after.Base().Digest)
-}
 
 func changeID(epoch int64, digest string) string { return fmt.Sprintf("c%d.%.4s", epoch, digest) }
 

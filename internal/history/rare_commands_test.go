@@ -99,7 +99,7 @@ func (e *editor) rareCommands() map[string]func(*cib.Document) report.List {
 			return stonith.DeleteLevels(d, stonith.Level{Index: e.one("1", "2")})
 		},
 		"ticket": func(d *cib.Document) report.List {
-			return constraint.AddTicket(d, e.one("T", "U"), e.any(), "", edit.Pairs{{Name: "loss-policy", Value: e.one("stop", "fence")}}, constraint.Force(true))
+			return constraint.AddTicket(d, e.one("T", "U"), e.any(), "", edit.Pairs{{Name: "loss-policy", Value: e.one("stop", "fence")}}, constraint.Overrides{InClone: true, Duplicate: true})
 		},
 		"no ticket": func(d *cib.Document) report.List { return constraint.DeleteTicket(d, e.one("T", "U"), e.any()) },
 		"rule": func(d *cib.Document) report.List {
@@ -110,7 +110,7 @@ func (e *editor) rareCommands() map[string]func(*cib.Document) report.List {
 			return constraint.AddRule(d, e.one("location-a", "l"), nil, "rack eq 2", true)
 		},
 		"colocation set": func(d *cib.Document) report.List {
-			return constraint.AddColocationSet(d, []constraint.SetArg{{Resources: e.some("a", "b", "c")}, {Resources: e.some("d")}}, nil, constraint.Force(true))
+			return constraint.AddColocationSet(d, []constraint.SetArg{{Resources: e.some("a", "b", "c")}, {Resources: e.some("d")}}, nil, constraint.Overrides{InClone: true, Duplicate: true})
 		},
 		"no colocation": func(d *cib.Document) report.List { return constraint.DeleteColocations(d, e.any(), e.any()) },
 		"no constraint": func(d *cib.Document) report.List {

@@ -149,7 +149,7 @@ func (e *editor) commands() map[string]func(*cib.Document) report.List {
 		},
 		"order": func(d *cib.Document) report.List { return constraint.AddOrder(d, e.any(), e.any(), nil, true) },
 		"order set": func(d *cib.Document) report.List {
-			return constraint.AddOrderSet(d, []constraint.SetArg{{Resources: e.some("a", "b", "c")}}, nil, constraint.Force(true))
+			return constraint.AddOrderSet(d, []constraint.SetArg{{Resources: e.some("a", "b", "c")}}, nil, constraint.Overrides{InClone: true, Duplicate: true})
 		},
 		"no order": func(d *cib.Document) report.List { return constraint.DeleteOrders(d, e.some("a", "b")) },
 		"move": func(d *cib.Document) report.List {

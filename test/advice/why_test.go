@@ -193,7 +193,7 @@ func checkReasons(t *testing.T, doc *cib.Document, before *sched.Result, id stri
 	t.Helper()
 	var given []string
 	for round := range maxRounds {
-		chain := must(explain.Why(doc, id, now))
+		chain := must(explain.Why(doc, explain.Context{}, id, now))
 		given = append(given, chain.Lines()...)
 		if isFrozen(chain) { // the reason has an effect only once the cluster wants to stop the resource
 			setMeta(doc, id, "target-role", "Stopped")

@@ -123,7 +123,7 @@ func TestExplain_Layouts(t *testing.T) {
 	}
 }
 
-func TestReadInputs_SortsByExecutionDate(t *testing.T) {
+func TestReader_SortsInputsByExecutionDate(t *testing.T) {
 	dir := t.TempDir()
 	packed, err := base64.StdEncoding.DecodeString("QlpoOTFBWSZTWfaLLLQAAAQZgFAC0Ac+IYZAIAAihpo00YmIUwmmgNMQxJhArmpqyYR5Zwgokd/F3JFOFCQ9osstAA==") // <cib execution-date="200"/>
 	check(t, err)
@@ -133,15 +133,15 @@ func TestReadInputs_SortsByExecutionDate(t *testing.T) {
 	write(t, dir, "pe-input-1.bz2", string(packed[:20]))
 	write(t, dir, "pe-input.last", "2")
 	write(t, dir, "cib.xml", "<cib/>")
-	inputs, skipped, err := ReadInputs(t.Context(), dir)
-	check(t, err)
+	r := newReader(t.Context(), defaultLimits)
+	check(t, r.readAll(dir))
 	var got []string
-	for _, in := range inputs {
+	for _, in := range r.inputs {
 		got = append(got, fmt.Sprint(in.Name, " ", in.At.Unix()))
 	}
-	got = append(got, skipped...)
+	got = append(got, r.skipped...)
 	if want := []string{"pe-warn-7.xml 100", "pe-input-3999.xml 100", "pe-input-0.bz2 200", "pe-input-1.bz2: the file is truncated"}; !slices.Equal(got, want) {
-		t.Errorf("ReadInputs = %q, want %q", got, want)
+		t.Errorf("the inputs and skipped files are %q, want %q", got, want)
 	}
 }
 

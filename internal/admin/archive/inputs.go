@@ -3,7 +3,6 @@ package archive
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"fmt"
 	"io"
 	"path"
@@ -15,20 +14,6 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/history/reconstruct"
 )
-
-// Input is a saved input of the scheduler.
-type Input = reconstruct.Snapshot
-
-// ReadInputs returns the scheduler inputs in a directory or an archive, oldest first. skipped describes the files that are
-// damaged or unreadable, and the oldest inputs if there are too many. The XML is decompressed, but not parsed or masked.
-func ReadInputs(ctx context.Context, dir string) (inputs []Input, skipped []string, err error) {
-	r := newReader(ctx, defaultLimits)
-	r.wants = isInput
-	if err := r.readAll(dir); err != nil {
-		return nil, nil, err
-	}
-	return r.inputs, r.skipped, nil
-}
 
 var inputName = lazyregexp.Of(`^pe-(?:input|warn|error)-(\d+)(?:\.(?:xml|raw))?(?:\.(?:bz2|gz|xz))?$`)
 

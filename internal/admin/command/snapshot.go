@@ -187,7 +187,7 @@ const maxExplained = 3
 func (s *snapshot) why(ids ...string) string {
 	var text strings.Builder
 	for _, id := range ids[:min(len(ids), maxExplained)] {
-		if chain, err := explain.WhyWith(s.doc, explain.Context{Apply: fix.ApplyStep}, id, s.now); err == nil {
+		if chain, err := explain.Why(s.doc, explain.Context{Apply: fix.ApplyStep}, id, s.now); err == nil {
 			text.WriteString("\n" + strings.Join(chain.Lines(), "\n"))
 		}
 	}

@@ -21,9 +21,6 @@ type Overrides struct {
 	Duplicate bool // an equal constraint exists
 }
 
-// Force returns the overrides that --force implies: all of them if force is true, otherwise none.
-func Force(force bool) Overrides { return Overrides{InClone: force, Duplicate: force} }
-
 // AddColocationSet adds a colocation constraint with resource sets.
 func AddColocationSet(doc *cib.Document, sets []SetArg, options edit.Pairs, allow Overrides) report.List {
 	var out report.List

@@ -24,14 +24,6 @@ func (c *Call) PrintLines(lines []string) {
 // OutputFormat returns the validated value of --output-format. See command.Input.
 func (c *Call) OutputFormat() (string, error) { return c.Input().OutputFormat() }
 
-// PluralWord returns word if n is 1, and otherwise word with an "s" appended.
-func PluralWord(word string, n int) string {
-	if n == 1 {
-		return word
-	}
-	return word + "s"
-}
-
 // FormerName returns the deprecation warning for old, the name that pcs 0.9 would have given to the promotable clone
 // id.
 func FormerName(old, id string) string {

@@ -26,8 +26,6 @@ type Step struct {
 	XML  *cib.Element // nil if the step does not appear in XML output
 }
 
-func (s Step) String() string { return s.Text }
-
 // Run is like RunFailing without injected failures.
 func Run(doc *cib.Document, g *graph.Graph, known func(id string) bool, nowS int64) Report {
 	return RunFailing(doc, g, known, nowS, nil)

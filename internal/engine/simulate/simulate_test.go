@@ -1,7 +1,6 @@
 package simulate_test
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 
@@ -34,7 +33,7 @@ func TestRun_ReachesFixedPoint(t *testing.T) {
 	}
 	report := simulate.Run(doc, first.Graph, func(id string) bool { return !strings.Contains(id, ":") }, 1700000000)
 	if !report.Complete {
-		t.Fatalf("the transition did not complete:\n%s", fmt.Sprint(report.Steps))
+		t.Fatalf("the transition did not complete:\n%v", report.Steps)
 	}
 	again, err := sched.Schedule(doc, sched.Options{Now: 1700000060})
 	if err != nil {

@@ -166,7 +166,7 @@ func TestRun_EachOverrideSetsOnlyItsField(t *testing.T) {
 		"constraint.order.create_with_set", `{"resource_set_list":[{"ids":["a"]}],"constraint_options":{}}`,
 		func(r command.Request) any { return r.(command.AddSetConstraint).Allow },
 		map[string]any{"resource_in_clone_alowed": constraint.Overrides{InClone: true}, "duplication_alowed": constraint.Overrides{Duplicate: true}},
-		constraint.Force(true),
+		constraint.Overrides{InClone: true, Duplicate: true},
 	}, {
 		"fencing_topology.add_level", `{"level":1,"target_type":"node","target_value":"n","devices":["d"]}`,
 		func(r command.Request) any { return r.(command.AddLevel).Allow },

@@ -300,7 +300,7 @@ func (s *Server) getWhy(w http.ResponseWriter, r *http.Request, user auth.User) 
 	if doc, err = p.readable(doc); err != nil {
 		return err
 	}
-	chain, err := explain.WhyWith(doc, explain.Context{Votes: votes, Apply: fix.ApplyStep}, id, at)
+	chain, err := explain.Why(doc, explain.Context{Votes: votes, Apply: fix.ApplyStep}, id, at)
 	if errors.Is(err, explain.ErrNoResource) {
 		return &api.Error{Code: api.CodeNotFound, Message: fmt.Sprintf("resource or group '%s' does not exist", id)}
 	}

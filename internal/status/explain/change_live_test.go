@@ -163,7 +163,7 @@ func TestLeftStopped_DoesNotRunSchedulerPerResource(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if stopped, err := explain.LeftStopped(before, o.End, now); err != nil || len(stopped) != 2*groups {
+			if stopped, err := (explain.Forecaster{Now: now}).LeftStopped(before, o.End); err != nil || len(stopped) != 2*groups {
 				t.Fatalf("LeftStopped() returned %d resources, %v; want %d", len(stopped), err, 2*groups)
 			}
 		})

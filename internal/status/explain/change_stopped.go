@@ -2,17 +2,11 @@ package explain
 
 import (
 	"slices"
-	"time"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/redact"
 )
-
-// LeftStopped is like Forecaster.LeftStopped, and assumes that fencing succeeds.
-func LeftStopped(before, end *cib.Document, now time.Time) ([]string, error) {
-	return Forecaster{Now: now}.LeftStopped(before, end)
-}
 
 // LeftStopped returns one explanation for each primitive that a change leaves stopped, including new primitives that do
 // not start. before is the CIB without the change, and end is the CIB with the change after Settle. It does not modify

@@ -61,7 +61,7 @@ func TestCleanup_DoesNotClaimThatUnmanagedResourceStops(t *testing.T) {
 <lrm_rsc_op id="ip_last_0" call-id="9" op-status="0" interval="0" `+result+`/></lrm_resource></lrm_resources></lrm></node_state>`)
 		after := before.Copy()
 		explain.Cleanup("ip", "", true)(after, now)
-		if stopped, err := explain.LeftStopped(before, settled(t, after), now); err != nil || len(stopped) > 0 {
+		if stopped, err := (explain.Forecaster{Now: now}).LeftStopped(before, settled(t, after)); err != nil || len(stopped) > 0 {
 			t.Errorf("%s: LeftStopped() = %q, %v; want nothing", name, stopped, err)
 		}
 	}

@@ -199,7 +199,7 @@ func TestChange(t *testing.T) {
 			if string(before.Bytes()) != was || string(changed.Bytes()) != is {
 				t.Error("Change modified one of its input CIBs")
 			}
-			stopped, err := explain.LeftStopped(before, settled(t, changed), now)
+			stopped, err := (explain.Forecaster{Now: now}).LeftStopped(before, settled(t, changed))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -260,7 +260,7 @@ func TestWhy(t *testing.T) {
 			if c.settle {
 				settled(t, doc)
 			}
-			chain, err := explain.WhyWith(doc, withTrials, c.ask, now)
+			chain, err := explain.Why(doc, withTrials, c.ask, now)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -268,7 +268,7 @@ func TestWhy(t *testing.T) {
 			checkRemedies(t, doc, chain)
 		})
 	}
-	if _, err := explain.Why(cluster(t, "", "", "", "", ""), "x", now); err == nil {
+	if _, err := explain.Why(cluster(t, "", "", "", "", ""), explain.Context{}, "x", now); err == nil {
 		t.Error("Why succeeded for an unknown resource, want an error")
 	}
 }

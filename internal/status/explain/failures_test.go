@@ -52,7 +52,7 @@ func TestWhy_FailuresAndNodes(t *testing.T) {
 		{"standby node", primitives, "1", "", "n3",
 			"n3 is online and runs no resources\n  * the node is in standby\n    to change that: pcs node unstandby n3", "web"},
 	} {
-		chain, err := explain.WhyWith(failedCluster(t, c.resources, c.rc, c.output), withTrials, c.id, now)
+		chain, err := explain.Why(failedCluster(t, c.resources, c.rc, c.output), withTrials, c.id, now)
 		if err != nil {
 			t.Fatalf("%s: %v", c.name, err)
 		}

@@ -79,7 +79,7 @@ func TestTally_PlanFollowsNoQuorumPolicy(t *testing.T) {
 			if _, err := explain.Settle(after, now.Unix()); err != nil {
 				t.Fatal(err)
 			}
-			stopped, err := explain.LeftStopped(before, after, now)
+			stopped, err := (explain.Forecaster{Now: now}).LeftStopped(before, after)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -95,7 +95,7 @@ func ruleConstraint(id, rsc, score, rule string) string {
 	return `<rsc_location id="` + id + `" rsc="` + rsc + `"><rule id="` + id + `-rule" score="` + score + `">` + rule + `</rule></rsc_location>`
 }
 
-func TestWhyWith_Causes(t *testing.T) {
+func TestWhy_Causes(t *testing.T) {
 	all := func(s string) [3]string { return [3]string{s, s, s} }
 	util := func(id string, pairs ...string) string { return set("utilization", id+"-u", pairs...) }
 	caps := [3]string{util("n1", "cpu", "2", "memory", "4096"), util("n2", "cpu", "4", "memory", "1024"), util("n3", "cpu", "1")}
@@ -286,7 +286,7 @@ func TestWhyWith_Causes(t *testing.T) {
 			if c.settle {
 				settled(t, doc)
 			}
-			chain, err := explain.WhyWith(doc, explain.Context{Votes: c.votes, Apply: fix.ApplyStep}, c.ask, now)
+			chain, err := explain.Why(doc, explain.Context{Votes: c.votes, Apply: fix.ApplyStep}, c.ask, now)
 			if err != nil {
 				t.Fatal(err)
 			}

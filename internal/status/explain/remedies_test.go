@@ -48,7 +48,7 @@ func checkRemedies(t *testing.T, doc *cib.Document, chain *explain.Chain) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			after, err := explain.Why(changed, chain.Resource, now)
+			after, err := explain.Why(changed, explain.Context{}, chain.Resource, now)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -15,7 +15,7 @@ import (
 func explanations(t *testing.T, doc *cib.Document, id string) (why, problems string) {
 	t.Helper()
 	with := explain.Context{Apply: fix.ApplyStep}
-	chain, err := explain.WhyWith(doc, with, id, now)
+	chain, err := explain.Why(doc, with, id, now)
 	if err != nil {
 		t.Fatal(err)
 	}

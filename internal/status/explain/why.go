@@ -29,13 +29,6 @@ type Chain struct {
 // ErrNoResource is returned if the requested resource is not in the CIB.
 var ErrNoResource = errors.New("no such resource")
 
-// Why explains the state and placement of a resource, group or clone in the CIB. If id is not a resource, it
-// may name a node. now is the current time, and its location is the time zone in which times are shown. The
-// explanation suggests no commands that change the CIB; see WhyWith.
-func Why(doc *cib.Document, id string, now time.Time) (*Chain, error) {
-	return WhyWith(doc, Context{}, id, now)
-}
-
 // Votes holds the quorum state of a running cluster that is not recorded in the CIB.
 type Votes struct {
 	WaitForAll    bool // quorum is withheld until all nodes have joined once (wait_for_all)
@@ -49,8 +42,9 @@ type Context struct {
 	Apply remedy.Applier
 }
 
-// WhyWith is like Why, but also uses the quorum state of a running cluster, and suggests commands.
-func WhyWith(doc *cib.Document, with Context, id string, now time.Time) (*Chain, error) {
+// Why explains the state and placement of a resource, group or clone in the CIB. If id is not a resource, it may name
+// a node. now is the current time, and its location is the time zone in which times are shown.
+func Why(doc *cib.Document, with Context, id string, now time.Time) (*Chain, error) {
 	e, err := newExplainer(doc, now)
 	if err != nil {
 		return nil, err
