@@ -2,6 +2,7 @@ package history
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"gpcs/internal/base/printable"
@@ -121,9 +122,9 @@ func (s *Since) Line(h *History, now time.Time) string {
 	case s.Because != nil:
 		text += " because " + s.Because.String() + ", after " + s.Why + id
 	case err == nil && root.Kind == View && s.From != "" && slices.Contains(root.lost(), s.From):
-		text += ", which was lost" + id
+		text += s.departure("was lost") + id
 	case err == nil && root.Kind == View && s.From != "" && slices.Contains(root.Gone, s.From):
-		text += ", which left the cluster" + id
+		text += s.departure("left the cluster") + id
 	case err == nil && root.Edit != nil && root.User != "":
 		text += " by " + root.User + ": " + root.commandText() + id
 	case err == nil && root.Edit == nil:
@@ -135,4 +136,12 @@ func (s *Since) Line(h *History, now time.Time) string {
 		text += ";" + downtimeText([]Outage{*s.Outage}, now)[1:]
 	}
 	return printable.Line(text)
+}
+
+// departure says what has happened to the resource's earlier node, in words that can follow s.How.
+func (s *Since) departure(event string) string {
+	if strings.HasSuffix(s.How, " "+s.From) {
+		return ", which " + event
+	}
+	return " after " + s.From + " " + event
 }
