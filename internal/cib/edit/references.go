@@ -324,7 +324,10 @@ func kindLines(elements []*cib.Element, indent string) []string {
 	}
 	var lines []string
 	for k, ids := range byKind {
-		lines = append(lines, indent+report.Plural(len(ids), k)+": "+QuoteSorted(ids))
+		if !strings.HasSuffix(k, "s") { // "Options" is a plural already
+			k = report.Plural(len(ids), k)
+		}
+		lines = append(lines, indent+k+": "+QuoteSorted(ids))
 	}
 	slices.Sort(lines)
 	return lines
