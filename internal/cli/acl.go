@@ -4,51 +4,51 @@ import (
 	"context"
 
 	"gpcs/internal/admin/acl"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/auth"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
 )
 
 func newACL() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{Use: "acl", Summary: "Manage access control lists (ACLs) for the CIB."},
+	return subcommand.Group(command.Descriptor{Name: "acl", Summary: "Manage access control lists (ACLs) for the CIB."},
 		newACLConfig(), newACLRole(),
-		subcommand.Group(subcommand.Spec{Use: "user", Summary: "Manage the users that have ACL roles."}),
-		subcommand.Group(subcommand.Spec{Use: "group", Summary: "Manage the groups that have ACL roles."}),
+		subcommand.Group(command.Descriptor{Name: "acl user", Summary: "Manage the users that have ACL roles."}),
+		subcommand.Group(command.Descriptor{Name: "acl group", Summary: "Manage the groups that have ACL roles."}),
 		newACLPermission(), newACLShow(),
 	)
 }
 
 func newACLConfig() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "config",
+	return subcommand.New(command.Descriptor{
+		Name:       "acl config",
 		Summary:    "Show the ACL roles and their assignments to users and groups.",
-		Options:    opt.List{opt.File},
+		Syntax:     command.Options(opt.File),
 		Examples:   []string{""},
-		Permission: subcommand.Read,
-		Plan:       subcommand.PlanCIB,
+		Permission: auth.Read,
+		Plan:       command.PlanCIB,
 		Default:    true,
-		Run:        subcommand.WithoutArgs(subcommand.WithCIB(aclConfig)),
-	})
+	}, subcommand.WithoutArgs(subcommand.WithCIB(aclConfig)))
 }
 
 func newACLRole() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{Use: "role", Summary: "Manage ACL roles."})
+	return subcommand.Group(command.Descriptor{Name: "acl role", Summary: "Manage ACL roles."})
 }
 
 func newACLPermission() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{Use: "permission", Summary: "Manage the permissions of ACL roles."})
+	return subcommand.Group(command.Descriptor{Name: "acl permission", Summary: "Manage the permissions of ACL roles."})
 }
 
 func newACLShow() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "show",
+	return subcommand.New(command.Descriptor{
+		Name:       "acl show",
 		ReplacedBy: "acl config",
-		Options:    opt.List{opt.File},
-		Permission: subcommand.Read,
-		Plan:       subcommand.PlanCIB,
-		Run:        subcommand.WithoutArgs(subcommand.WithCIB(aclConfig)),
-	})
+		Syntax:     command.Options(opt.File),
+		Permission: auth.Read,
+		Plan:       command.PlanCIB,
+	}, subcommand.WithoutArgs(subcommand.WithCIB(aclConfig)))
 }
 
 func aclConfig(_ context.Context, c *console.Call, doc *cib.Document) error {

@@ -6,7 +6,9 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/alert"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/auth"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cli/console"
@@ -14,56 +16,54 @@ import (
 )
 
 func newAlert() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{Use: "alert", Summary: "Manage alerts, which run a program on cluster events."},
+	return subcommand.Group(command.Descriptor{Name: "alert", Summary: "Manage alerts, which run a program on cluster events."},
 		newAlertConfig(), newAlertRecipient(),
 		newAlertGetAllAlerts(), newAlertShow(),
 	)
 }
 
 func newAlertConfig() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "config [--output-format text|cmd|json]",
+	return subcommand.New(command.Descriptor{
+		Name:       "alert config",
+		Usage:      "[--output-format text|cmd|json]",
 		Summary:    "Show the alerts and their recipients.",
-		Options:    opt.List{opt.File, opt.OutputFormat},
+		Syntax:     command.Options(opt.File, opt.OutputFormat),
 		Examples:   []string{"", "--output-format cmd"},
-		Permission: subcommand.Read,
-		Plan:       subcommand.PlanCIB,
+		Permission: auth.Read,
+		Plan:       command.PlanCIB,
 		Default:    true,
-		Run:        subcommand.WithoutArgs(subcommand.WithFormatAndCIB(alertConfig)),
-	})
+	}, subcommand.WithoutArgs(subcommand.WithFormatAndCIB(alertConfig)))
 }
 
 func newAlertRecipient() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{Use: "recipient", Summary: "Manage the recipients of alerts."})
+	return subcommand.Group(command.Descriptor{Name: "alert recipient", Summary: "Manage the recipients of alerts."})
 }
 
 func newAlertGetAllAlerts() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "get_all_alerts",
+	return subcommand.New(command.Descriptor{
+		Name:       "alert get_all_alerts",
 		Summary:    "Print the alerts as JSON.",
-		Options:    opt.List{opt.File},
-		Permission: subcommand.Read,
-		Plan:       subcommand.PlanCIB,
+		Syntax:     command.Options(opt.File),
+		Permission: auth.Read,
+		Plan:       command.PlanCIB,
 		Hidden:     true,
-		Run: func(ctx context.Context, c *console.Call) error {
-			doc, err := c.ReadCIB(ctx)
-			if err == nil {
-				fmt.Fprintln(c.Stdout, edit.JSONLine(alert.Read(doc, c.Clock()).List))
-			}
-			return err
-		},
+	}, func(ctx context.Context, c *console.Call) error {
+		doc, err := c.ReadCIB(ctx)
+		if err == nil {
+			fmt.Fprintln(c.Stdout, edit.JSONLine(alert.Read(doc, c.Clock()).List))
+		}
+		return err
 	})
 }
 
 func newAlertShow() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "show",
+	return subcommand.New(command.Descriptor{
+		Name:       "alert show",
 		ReplacedBy: "alert config",
-		Options:    opt.List{opt.File, opt.OutputFormat},
-		Permission: subcommand.Read,
-		Plan:       subcommand.PlanCIB,
-		Run:        subcommand.WithoutArgs(subcommand.WithFormatAndCIB(alertConfig)),
-	})
+		Syntax:     command.Options(opt.File, opt.OutputFormat),
+		Permission: auth.Read,
+		Plan:       command.PlanCIB,
+	}, subcommand.WithoutArgs(subcommand.WithFormatAndCIB(alertConfig)))
 }
 
 func alertConfig(c *console.Call, format string, doc *cib.Document) error {

@@ -74,14 +74,14 @@ func runCommandLine(ctx context.Context, env console.Env, argv []string) int {
 	if cmdline.Has("-h") {
 		return finish(c, subcommand.Help(c, cmdline.Args))
 	}
-	if cmd, _ := subcommand.Resolve(root, c.Args); subcommand.SpecOf(cmd).Prose && !requestsJSON(c) {
+	if cmd, _ := subcommand.Resolve(root, c.Args); subcommand.DescriptorOf(cmd).Prose && !requestsJSON(c) {
 		c.Stdout, c.Stderr = console.FitTerminal(c.Stdout), console.FitTerminal(c.Stderr)
 	}
 	if c.BesidePacemaker() {
 		if err := checkPacemakerHost(c); err != nil {
 			return finish(c, err)
 		}
-		if cmd, _ := subcommand.Resolve(root, c.Args); subcommand.SpecOf(cmd).Prose {
+		if cmd, _ := subcommand.Resolve(root, c.Args); subcommand.DescriptorOf(cmd).Prose {
 			c.Stdout = ownName{c.Stdout}
 		}
 	}
@@ -182,11 +182,10 @@ func commandTree() *subcommand.Command {
 }
 
 func newRoot() *subcommand.Command {
-	root := subcommand.Group(subcommand.Spec{
-		Use:     "pcs",
+	root := subcommand.Group(command.Descriptor{
 		Summary: "Configure and control a high-availability cluster.",
 		Details: "Use 'pcs <command> --help' for the options and examples of a command.",
-		Options: opt.List{opt.File, opt.CorosyncConf, opt.RequestTimeout},
+		Syntax:  command.Options(opt.File, opt.CorosyncConf, opt.RequestTimeout),
 	}, topLevelCommands()...)
 	subcommand.AddDeclared(root)
 	return root

@@ -25,7 +25,7 @@ func apply(ctx context.Context, c *console.Call, r command.ApplyWithRollback) er
 		}
 	}
 	root := c.Cmd.Root()
-	if name, mode := planMode(root, cmdline); mode != subcommand.PlanCIB {
+	if name, mode := planMode(root, cmdline); mode != command.PlanCIB {
 		return console.Fail("'%s' has effects outside the CIB configuration, so the cluster cannot roll it back. Nothing was done.", name)
 	}
 	env := c.Env

@@ -1,9 +1,12 @@
 package cli
 
-import "gpcs/internal/cli/subcommand"
+import (
+	"gpcs/internal/admin/command"
+	"gpcs/internal/cli/subcommand"
+)
 
 func newCIB() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{Use: "cib", Summary: "Manage the Cluster Information Base (CIB)."},
-		subcommand.Group(subcommand.Spec{Use: "element", Summary: "Manage elements of the CIB by their IDs."}),
+	return subcommand.Group(command.Descriptor{Name: "cib", Summary: "Manage the Cluster Information Base (CIB)."},
+		subcommand.Group(command.Descriptor{Name: "cib element", Summary: "Manage elements of the CIB by their IDs."}),
 	)
 }

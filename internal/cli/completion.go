@@ -110,7 +110,7 @@ func child(cmd *subcommand.Command, name string) *subcommand.Command {
 func subcommandNames(cmd *subcommand.Command, all bool) []string {
 	var names []string
 	for _, c := range cmd.Commands() {
-		if spec := subcommand.SpecOf(c); !spec.Hidden && !spec.Default && (all || !spec.NotInPcs) {
+		if d := subcommand.DescriptorOf(c); !d.Hidden && !d.Default && (all || !d.NotInPcs) {
 			names = append(names, c.Name())
 		}
 	}
@@ -125,9 +125,9 @@ const completionTimeout = 500 * time.Millisecond
 // expects at that position. typed holds the preceding arguments and options. isName is true if word cannot be a file name.
 func candidates(ctx context.Context, env console.Env, options opt.List, cmd *subcommand.Command, typed []string,
 	word string) (list []string, isName bool) {
-	spec := subcommand.SpecOf(cmd)
+	d := subcommand.DescriptorOf(cmd)
 	if strings.HasPrefix(word, "-") {
-		return append(spec.Options.Names(), "--help", "--debug"), true
+		return append(d.Syntax.Options().Names(), "--help", "--debug"), true
 	}
 	cmdline, err := console.ParseCommandLine(typed, options.Syntax()...)
 	if err != nil {
@@ -146,8 +146,8 @@ func candidates(ctx context.Context, env console.Env, options opt.List, cmd *sub
 		return nil, false
 	}
 	next := []string{placeholder(cmd.Use, len(cmdline.Args))}
-	if spec.Form != nil && len(cmdline.Args) >= spec.FormAt {
-		if follow := spec.Form(c).Next(cmdline.Args[spec.FormAt:]); follow != nil {
+	if d.Form != nil && len(cmdline.Args) >= d.FormAt {
+		if follow := d.Form(c.Input()).Next(cmdline.Args[d.FormAt:]); follow != nil {
 			next = follow
 		}
 	}

@@ -8,10 +8,12 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/backup"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/listing"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/api/client"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/atomicfile"
 	"gpcs/internal/base/bounded"
 	"gpcs/internal/base/report"
@@ -24,17 +26,16 @@ import (
 )
 
 func newConfig() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{Use: "config", Summary: "Show, export, apply, back up and restore the cluster configuration."},
-		subcommand.New(subcommand.Spec{
-			Use:        "show",
+	return subcommand.Group(command.Descriptor{Name: "config", Summary: "Show, export, apply, back up and restore the cluster configuration."},
+		subcommand.New(command.Descriptor{
+			Name:       "config show",
 			Summary:    "Show the complete cluster configuration.",
-			Options:    opt.List{opt.File, opt.CorosyncConf, opt.ShowSecrets},
+			Syntax:     command.Options(opt.File, opt.CorosyncConf, opt.ShowSecrets),
 			Examples:   []string{""},
-			Permission: subcommand.Read,
-			Plan:       subcommand.PlanCIB,
+			Permission: auth.Read,
+			Plan:       command.PlanCIB,
 			Default:    true,
-			Run:        subcommand.WithoutArgs(subcommand.WithCIB(configShow)),
-		}),
+		}, subcommand.WithoutArgs(subcommand.WithCIB(configShow))),
 		newConfigCheckpoint(), newConfigBackup(), newConfigRestore(), newConfigSchema(),
 	)
 }
@@ -60,29 +61,29 @@ func configShow(_ context.Context, c *console.Call, doc *cib.Document) error {
 }
 
 func newConfigBackup() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "backup [filename]",
+	return subcommand.New(command.Descriptor{
+		Name:       "config backup",
+		Usage:      "[filename]",
 		Summary:    "Save this node's cluster configuration to an archive.",
 		Details:    "Without a file name, the archive is written to standard output. It contains the cluster's keys.",
-		Options:    opt.List{opt.Force.WithHelp("Overwrite an existing file.")},
+		Syntax:     command.Options(opt.Force.WithHelp("Overwrite an existing file.")),
 		Examples:   []string{"/root/cluster-backup"},
-		Permission: subcommand.Root,
-		Run:        subcommand.AtMost(1, configBackup),
-	})
+		Permission: auth.Super,
+	}, subcommand.AtMost(1, configBackup))
 }
 
 func newConfigRestore() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "restore [--local] [filename]",
+	return subcommand.New(command.Descriptor{
+		Name:       "config restore",
+		Usage:      "[--local] [filename]",
 		Summary:    "Restore the configuration from an archive on all nodes that it lists.",
 		Details:    "Without a file name, the archive is read from standard input. The cluster must be stopped.",
-		Options:    opt.List{opt.Local.WithHelp("Restore the files on this node only."), opt.RequestTimeout},
+		Syntax:     command.Options(opt.Local.WithHelp("Restore the files on this node only."), opt.RequestTimeout),
 		Examples:   []string{"/root/cluster-backup.tar.bz2"},
-		Permission: subcommand.Full,
-		Plan:       subcommand.PlanNodes,
-		Delegate:   subcommand.ToDaemon,
-		Run:        subcommand.AtMost(1, configRestore),
-	})
+		Permission: auth.Full,
+		Plan:       command.PlanNodes,
+		Delegate:   command.ToDaemon,
+	}, subcommand.AtMost(1, configRestore))
 }
 
 func configBackup(ctx context.Context, c *console.Call) error {

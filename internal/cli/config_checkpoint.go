@@ -14,6 +14,7 @@ import (
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/listing"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/lazyregexp"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
@@ -21,17 +22,16 @@ import (
 )
 
 func newConfigCheckpoint() *subcommand.Command {
-	list := subcommand.New(subcommand.Spec{
-		Use:        "list",
+	list := subcommand.New(command.Descriptor{
+		Name:       "config checkpoint list",
 		Summary:    "List the checkpoints on this node.",
 		Examples:   []string{""},
-		Permission: subcommand.Root,
+		Permission: auth.Super,
 		Hidden:     true,
 		Default:    true,
-		Run:        subcommand.WithoutArgs(checkpointList),
-	})
-	return subcommand.Group(subcommand.Spec{
-		Use:      "checkpoint",
+	}, subcommand.WithoutArgs(checkpointList))
+	return subcommand.Group(command.Descriptor{
+		Name:     "config checkpoint",
 		Summary:  "List, compare and restore checkpoints, which are earlier versions of the CIB.",
 		Examples: []string{""},
 	},
@@ -41,26 +41,26 @@ func newConfigCheckpoint() *subcommand.Command {
 }
 
 func newConfigCheckpointView() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "view <checkpoint_number>",
+	return subcommand.New(command.Descriptor{
+		Name:       "config checkpoint view",
+		Usage:      "<checkpoint_number>",
 		Summary:    "Show the configuration in a checkpoint.",
 		Examples:   []string{"12"},
-		Permission: subcommand.Root,
-		Run:        subcommand.Exactly(1, checkpointView),
-	})
+		Permission: auth.Super,
+	}, subcommand.Exactly(1, checkpointView))
 }
 
 func newConfigCheckpointDiff() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "diff <checkpoint_number> <checkpoint_number>",
+	return subcommand.New(command.Descriptor{
+		Name:       "config checkpoint diff",
+		Usage:      "<checkpoint_number> <checkpoint_number>",
 		Summary:    "Show the differences between two checkpoints.",
 		Details:    "Use 'live' for the current configuration.",
-		Options:    opt.List{opt.File},
+		Syntax:     command.Options(opt.File),
 		Examples:   []string{"12 live"},
-		Permission: subcommand.Root,
-		Plan:       subcommand.PlanCIB,
-		Run:        subcommand.Exactly(2, checkpointDiff),
-	})
+		Permission: auth.Super,
+		Plan:       command.PlanCIB,
+	}, subcommand.Exactly(2, checkpointDiff))
 }
 
 var checkpointName = lazyregexp.Of(`^cib-([0-9]+)\.raw$`)

@@ -9,6 +9,7 @@ import (
 
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/configfile"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/bounded"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
@@ -31,17 +32,16 @@ func configExport(ctx context.Context, c *console.Call, r command.ExportConfig) 
 }
 
 func newConfigSchema() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "schema",
+	return subcommand.New(command.Descriptor{
+		Name:       "config schema",
 		Summary:    "Print the JSON Schema of the files that 'pcs config export' writes.",
 		Examples:   []string{""},
-		Permission: subcommand.Anyone,
+		Permission: auth.None,
 		NotInPcs:   true,
-		Run: subcommand.WithoutArgs(func(_ context.Context, c *console.Call) error {
-			_, err := c.Stdout.Write(configfile.JSONSchema())
-			return err
-		}),
-	})
+	}, subcommand.WithoutArgs(func(_ context.Context, c *console.Call) error {
+		_, err := c.Stdout.Write(configfile.JSONSchema())
+		return err
+	}))
 }
 
 var _ = subcommand.FrontEnd(configDiff)

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cli/console"
@@ -18,11 +19,11 @@ import (
 )
 
 // accessRow returns the columns of a command's row in testdata/commands.txt.
-func accessRow(spec *subcommand.Spec) string {
-	delegation := map[subcommand.Delegation]string{0: "-", subcommand.ToDaemon: "daemon", subcommand.ToNamedNodes: "nodes"}[spec.Delegate]
-	plan := map[subcommand.PlanMode]string{0: "-", subcommand.PlanCIB: "cib", subcommand.PlanEffects: "effects", subcommand.PlanNodes: "nodes",
-		subcommand.PlanEffects | subcommand.PlanNodes: "effects+nodes"}[spec.Plan]
-	return fmt.Sprintf("%s %s %s", spec.Permission, delegation, plan)
+func accessRow(d *command.Descriptor) string {
+	delegation := map[command.Delegation]string{0: "-", command.ToDaemon: "daemon", command.ToNamedNodes: "nodes"}[d.Delegate]
+	plan := map[command.PlanMode]string{0: "-", command.PlanCIB: "cib", command.PlanEffects: "effects", command.PlanNodes: "nodes",
+		command.PlanEffects | command.PlanNodes: "effects+nodes"}[d.Plan]
+	return fmt.Sprintf("%s %s %s", d.Permission, delegation, plan)
 }
 
 // accessTable reads testdata/commands.txt as a map from command name to the other columns.
@@ -44,14 +45,17 @@ func accessTable(t *testing.T) map[string]string {
 func TestDeclarations_MatchAccessTable(t *testing.T) {
 	rows := accessTable(t)
 	subcommand.Walk(newRoot(), func(cmd *subcommand.Command) {
-		spec, name := subcommand.SpecOf(cmd), cmd.CommandPath()
-		if spec.Run == nil {
+		d, name := subcommand.DescriptorOf(cmd), cmd.CommandPath()
+		if want := strings.TrimSpace("pcs " + d.Name); name != want {
+			t.Errorf("the descriptor of %s is at %s in the command tree", want, name)
+		}
+		if !subcommand.HasHandler(cmd) {
 			if !cmd.HasSubCommands() {
 				t.Errorf("%s has neither a handler nor subcommands", name)
 			}
 			return
 		}
-		if got := accessRow(spec); got != rows[name] {
+		if got := accessRow(d); got != rows[name] {
 			t.Errorf("%s is declared as %q, but testdata/commands.txt has %q", name, got, rows[name])
 		}
 		delete(rows, name)
@@ -65,21 +69,21 @@ func TestDeclarations_AreDocumented(t *testing.T) {
 	isSentence := regexp.MustCompile(`^[A-Z].*\.$`).MatchString
 	mentioned := regexp.MustCompile(`--[a-z][a-z_-]*`)
 	walkVisible(newRoot(), func(cmd *subcommand.Command) {
-		spec, name := subcommand.SpecOf(cmd), cmd.CommandPath()
-		if !isSentence(spec.Summary) {
-			t.Errorf("%s: summary = %q, want one line that is a sentence", name, spec.Summary)
+		d, name := subcommand.DescriptorOf(cmd), cmd.CommandPath()
+		if !isSentence(d.Summary) {
+			t.Errorf("%s: summary = %q, want one line that is a sentence", name, d.Summary)
 		}
 		for _, o := range subcommand.DocumentedOptions(cmd) {
 			if !isSentence(o.Help) {
 				t.Errorf("%s: help of %s = %q, want a sentence", name, o.Name(), o.Help)
 			}
 		}
-		for _, option := range mentioned.FindAllString(spec.Use, -1) {
+		for _, option := range mentioned.FindAllString(cmd.Use, -1) {
 			if !subcommand.Takes(cmd, option) {
 				t.Errorf("%s: the syntax mentions %s, which is not declared", name, option)
 			}
 		}
-		if !cmd.HasSubCommands() && len(spec.Examples) == 0 {
+		if !cmd.HasSubCommands() && len(d.Examples) == 0 {
 			t.Errorf("%s has no example", name)
 		}
 	})
@@ -97,7 +101,7 @@ func TestExamples_ParseAndNameTheirCommand(t *testing.T) {
 			if found, _ := subcommand.Resolve(root, cmdline.Args); found != cmd {
 				t.Errorf("%s runs %s, want %s", example, found.CommandPath(), cmd.CommandPath())
 			}
-			if err := subcommand.CheckOptions(&console.Call{CommandLine: cmdline}, subcommand.SpecOf(cmd).Options.Names()); err != nil {
+			if err := subcommand.CheckOptions(&console.Call{CommandLine: cmdline}, subcommand.Options(cmd).Names()); err != nil {
 				t.Errorf("%s: %v", example, err)
 			}
 		}

@@ -28,12 +28,12 @@ import (
 // in this process.
 func delegate(ctx context.Context, c *console.Call) (status int, done bool) {
 	cmd, args := subcommand.Resolve(c.Cmd, c.Args)
-	if subcommand.SpecOf(cmd).Delegate == 0 {
+	if subcommand.DescriptorOf(cmd).Delegate == 0 {
 		return 0, false
 	}
 	options, cmdline := subcommand.AllOptions(c.Cmd), &console.CommandLine{Values: maps.Clone(c.Values)}
 	delete(cmdline.Values, opt.Debug.Name()) // --debug would print the daemon's tokens, and does not affect the result
-	if !delegable(options, cmdline, subcommand.SpecOf(cmd), args) {
+	if !delegable(options, cmdline, cmd, args) {
 		return 0, false
 	}
 	f, err := os.Open(c.Root.KnownHosts())
@@ -72,7 +72,7 @@ func delegate(ctx context.Context, c *console.Call) (status int, done bool) {
 		return 0, false // run the command in this process, which reports the actual problem
 	case out.Status == api.RunPCSAccessDenied:
 		fmt.Fprintln(c.Stderr, strings.TrimSuffix("Error: Access denied: "+out.Data.Stderr, ": "))
-		return cmp.Or(subcommand.SpecOf(cmd).DeniedStatus, 1), true
+		return cmp.Or(subcommand.DescriptorOf(cmd).DeniedStatus, 1), true
 	}
 	fmt.Fprint(c.Stdout, out.Data.Stdout)
 	fmt.Fprint(c.Stderr, out.Data.Stderr)

@@ -5,7 +5,9 @@ import (
 	"os"
 
 	"gpcs/internal/admin/archive"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/atomicfile"
 	"gpcs/internal/base/printable"
 	"gpcs/internal/base/version"
@@ -15,21 +17,21 @@ import (
 )
 
 func newExplain() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:     "explain <path> [--html <file> [--overwrite]] [--output-format text|json]",
+	return subcommand.New(command.Descriptor{
+		Name:    "explain",
+		Usage:   "<path> [--html <file> [--overwrite]] [--output-format text|json]",
 		Summary: "Explain the incidents and the findings in a report from a Pacemaker or gpcs cluster.",
 		Details: "The path is the output of crm_report, 'pcs cluster report' or 'sos report', or a directory of scheduler inputs. It may be " +
 			"unpacked, or a tar archive that is compressed with gzip, bzip2 or xz. The command needs no cluster, and extracts nothing.",
-		Options: opt.List{
+		Syntax: command.Options(
 			opt.HTML.WithHelp("Also write a self-contained page with the timeline to this file."),
 			opt.Overwrite.WithHelp("Replace an existing HTML file."),
 			opt.TextOrJSON,
-		},
+		),
 		Examples:   []string{"report.tar.bz2", "sosreport-node1.tar.xz --html outage.html", "pengine/ --output-format json"},
-		Permission: subcommand.Anyone,
+		Permission: auth.None,
 		NotInPcs:   true,
-		Run:        subcommand.Exactly(1, explainArchive),
-	})
+	}, subcommand.Exactly(1, explainArchive))
 }
 
 func explainArchive(ctx context.Context, c *console.Call) error {

@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"slices"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/api"
+	"gpcs/internal/auth"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/history"
 	"gpcs/internal/cli/subcommand"
@@ -14,18 +16,18 @@ import (
 )
 
 func newIncident() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{Use: "incident", Summary: "Show and acknowledge incidents, such as a lost node.", NotInPcs: true},
-		subcommand.New(subcommand.Spec{
-			Use:        "list [--output-format text|json]",
+	return subcommand.Group(command.Descriptor{Name: "incident", Summary: "Show and acknowledge incidents, such as a lost node.", NotInPcs: true},
+		subcommand.New(command.Descriptor{
+			Name:       "incident list",
+			Usage:      "[--output-format text|json]",
 			Summary:    "Show the incidents that nobody has acknowledged.",
 			Details:    "Each incident has its cause, the outage, what the cluster did and what to do next.",
-			Options:    opt.List{opt.TextOrJSON},
+			Syntax:     command.Options(opt.TextOrJSON),
 			Examples:   []string{"", "--output-format json"},
-			Permission: subcommand.Read,
+			Permission: auth.Read,
 			Default:    true,
 			NotInPcs:   true,
-			Run:        subcommand.WithoutArgs(listIncidents),
-		}))
+		}, subcommand.WithoutArgs(listIncidents)))
 }
 
 // incidentList is the JSON output of "pcs incident list".

@@ -17,20 +17,20 @@ func ManPage(w io.Writer) {
 	fmt.Fprint(w, ".TH GPCS 8 \"\" \"gpcs\" \"System Administration\"\n.SH NAME\ngpcs, pcs \\- configure and control a high-availability cluster\n")
 	fmt.Fprint(w, ".SH SYNOPSIS\n.B gpcs\n[\\fB\\-f\\fR \\fIfile\\fR] [\\fB\\-h\\fR] [\\fIcommands\\fR]...\n")
 	fmt.Fprintf(w, ".SH DESCRIPTION\n%s gpcs is a drop\\-in replacement for pcs and is also installed under that name. "+
-		"It provides the Pacemaker and Corosync command\\-line tools under their usual names.\n", Roff(subcommand.SpecOf(root).Summary))
+		"It provides the Pacemaker and Corosync command\\-line tools under their usual names.\n", Roff(subcommand.DescriptorOf(root).Summary))
 	fmt.Fprint(w, ".SH OPTIONS\n")
 	manOptions(w, root)
 	fmt.Fprint(w, ".SH COMMANDS\n")
 	walkVisible(root, func(cmd *subcommand.Command) {
-		spec := subcommand.SpecOf(cmd)
+		d := subcommand.DescriptorOf(cmd)
 		if cmd.Parent() == root {
 			fmt.Fprintf(w, ".SS %s\n", Roff(cmd.Name()))
 		}
 		switch {
-		case len(spec.Examples) > 0:
+		case len(d.Examples) > 0:
 			manCommand(w, cmd)
 		case cmd.Parent() == root:
-			fmt.Fprintln(w, Roff(strings.TrimSpace(spec.Summary+" "+spec.Details)))
+			fmt.Fprintln(w, Roff(strings.TrimSpace(d.Summary+" "+d.Details)))
 		}
 	})
 	fmt.Fprint(w, ".SH FILES\n.TP\n/etc/corosync/corosync.conf\nThe nodes, their links and the quorum settings.\n"+
@@ -40,9 +40,9 @@ func ManPage(w io.Writer) {
 }
 
 func manCommand(w io.Writer, cmd *subcommand.Command) {
-	spec := subcommand.SpecOf(cmd)
-	use := strings.TrimPrefix(cmd.Parent().CommandPath()+" "+spec.Use, "pcs ")
-	fmt.Fprintf(w, ".TP\n\\fB%s\\fR\n%s\n", Roff(use), Roff(strings.TrimSpace(spec.Summary+" "+spec.Details)))
+	d := subcommand.DescriptorOf(cmd)
+	use := strings.TrimPrefix(cmd.Parent().CommandPath()+" "+cmd.Use, "pcs ")
+	fmt.Fprintf(w, ".TP\n\\fB%s\\fR\n%s\n", Roff(use), Roff(strings.TrimSpace(d.Summary+" "+d.Details)))
 	fmt.Fprintf(w, "%s\n.RS\n", Roff(subcommand.Requirements(cmd)))
 	manOptions(w, cmd)
 	for _, example := range subcommand.Examples(cmd) {

@@ -7,9 +7,11 @@ import (
 	"strconv"
 	"time"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/migration"
 	"gpcs/internal/admin/replay"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/bounded"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
@@ -23,50 +25,50 @@ func newMigrate() *subcommand.Command {
 		opt.Wait.WithHelp(fmt.Sprintf("Wait at most this long for nodes, probes and other operations. The default is %d seconds.", int(defaultGuideWait.Seconds()))),
 	}
 	const guideStatus = "The exit status is 0 if the migration can continue or is complete, 2 if it must not continue yet, and 1 on an error."
-	return subcommand.Group(subcommand.Spec{
-		Use:      "migrate",
+	return subcommand.Group(command.Descriptor{
+		Name:     "migrate",
 		Summary:  "Migrate a Corosync and Pacemaker cluster to gpcs, or back.",
 		NotInPcs: true,
-	}, subcommand.New(subcommand.Spec{
-		Use:     "check [--inputs <count>] [--back [--pacemaker-version <version>]] [--output-format text|json] [--corosync_conf <path>]",
+	}, subcommand.New(command.Descriptor{
+		Name:    "migrate check",
+		Usage:   "[--inputs <count>] [--back [--pacemaker-version <version>]] [--output-format text|json] [--corosync_conf <path>]",
 		Summary: "Report which parts of this node's cluster gpcs can take over.",
 		Details: "The command changes nothing, so the cluster may be running. If Pacemaker is installed, it also replays " +
 			"the node's saved scheduler inputs at the lowest priority, and compares the decisions of gpcs with those of crm_simulate. " +
 			"With -f or --corosync_conf, it checks only those files, which may come from another machine. The exit status is 0 if " +
 			"everything is supported, 2 if something is not, and 1 on an error. The replay does not affect it.",
-		Options: opt.List{opt.File, opt.CorosyncConf, opt.TextOrJSON, versionOption,
+		Syntax: command.Options(opt.File, opt.CorosyncConf, opt.TextOrJSON, versionOption,
 			opt.Back.WithHelp("Report which parts of a gpcs cluster Pacemaker can take over."),
 			opt.Inputs.WithHelp(fmt.Sprintf("Replay this many of the newest scheduler inputs, or none with 0. The default is %d, or as many as fit into %d seconds.",
 				defaultReplayCount, int(defaultReplayBudget.Seconds()))),
-		},
+		),
 		Examples: []string{"", "--inputs 2000", "-f cib.xml --corosync_conf corosync.conf", "--back"},
 		// The guiding commands run the check on the other nodes through their daemons.
-		Permission: subcommand.Full,
-		Delegate:   subcommand.ToDaemon,
+		Permission: auth.Full,
+		Delegate:   command.ToDaemon,
 		Prose:      true,
-		Plan:       subcommand.PlanCIB,
-		Run:        subcommand.WithoutArgs(migrateCheck),
-	}), subcommand.New(subcommand.Spec{
-		Use:     "next [--wait=<seconds>] [--force] [--output-format text|json]",
+		Plan:       command.PlanCIB,
+	}, subcommand.WithoutArgs(migrateCheck)), subcommand.New(command.Descriptor{
+		Name:    "migrate next",
+		Usage:   "[--wait=<seconds>] [--force] [--output-format text|json]",
 		Summary: "Check the current stage of a migration to gpcs on all nodes, and show the next step.",
 		Details: "Run the command again after each step. It changes only one thing: once gpcs runs on all nodes, it probes all resources again " +
 			"and ends maintenance mode, unless that would stop, demote or move a resource or fence a node. " + guideStatus,
-		Options:    guideOptions,
+		Syntax:     command.Options(guideOptions...),
 		Examples:   []string{"", "--wait=600"},
-		Permission: subcommand.Root,
+		Permission: auth.Super,
 		Prose:      true,
-		Run:        subcommand.WithoutArgs(func(ctx context.Context, c *console.Call) error { return guideMigration(ctx, c, false) }),
-	}), subcommand.New(subcommand.Spec{
-		Use:     "back [--pacemaker-version <version>] [--wait=<seconds>] [--force] [--output-format text|json]",
+	}, subcommand.WithoutArgs(func(ctx context.Context, c *console.Call) error { return guideMigration(ctx, c, false) })), subcommand.New(command.Descriptor{
+		Name:    "migrate back",
+		Usage:   "[--pacemaker-version <version>] [--wait=<seconds>] [--force] [--output-format text|json]",
 		Summary: "Check the current stage of a migration back to Pacemaker on all nodes, and show the next step.",
 		Details: "Run the command again after each step. It changes nothing. It shows the command that ends maintenance mode " +
 			"only if that would not stop, demote or move a resource or fence a node. " + guideStatus,
-		Options:    append(opt.List{versionOption}, guideOptions...),
+		Syntax:     command.Options(append(opt.List{versionOption}, guideOptions...)...),
 		Examples:   []string{"", "--pacemaker-version 2.1.5"},
-		Permission: subcommand.Root,
+		Permission: auth.Super,
 		Prose:      true,
-		Run:        subcommand.WithoutArgs(func(ctx context.Context, c *console.Call) error { return guideMigration(ctx, c, true) }),
-	}))
+	}, subcommand.WithoutArgs(func(ctx context.Context, c *console.Call) error { return guideMigration(ctx, c, true) })))
 }
 
 // exitUnsupported is the exit status of "pcs migrate" if something is not carried over, or if the migration must not

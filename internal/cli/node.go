@@ -15,7 +15,7 @@ import (
 )
 
 func newNode() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{Use: "node", Summary: "Manage the attributes and modes of nodes."},
+	return subcommand.Group(command.Descriptor{Name: "node", Summary: "Manage the attributes and modes of nodes."},
 		newNodePacemakerStatus(),
 	)
 }

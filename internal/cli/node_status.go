@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 
+	"gpcs/internal/admin/command"
+	"gpcs/internal/auth"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
@@ -12,13 +14,12 @@ import (
 )
 
 func newNodePacemakerStatus() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "pacemaker-status",
+	return subcommand.New(command.Descriptor{
+		Name:       "node pacemaker-status",
 		Summary:    "Print the state of this node as JSON.",
-		Permission: subcommand.Read,
+		Permission: auth.Read,
 		Hidden:     true,
-		Run:        subcommand.WithoutArgs(nodePacemakerStatus),
-	})
+	}, subcommand.WithoutArgs(nodePacemakerStatus))
 }
 
 // localNodeStatus is the output of "pcs node pacemaker-status" while cluster services are running.

@@ -5,7 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/pacemaker"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/lazyregexp"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
@@ -19,7 +21,7 @@ var readOnlyCommands = []string{"config diff", "doctor", "migrate", "plan", "res
 // Call.Daemons fails.
 func checkPacemakerHost(c *console.Call) error {
 	cmd, args := subcommand.Resolve(c.Cmd, c.Args)
-	spec := subcommand.SpecOf(cmd)
+	d := subcommand.DescriptorOf(cmd)
 	name := strings.TrimPrefix(cmd.CommandPath(), "pcs ")
 	isListed := slices.ContainsFunc(readOnlyCommands, func(entry string) bool { return strings.HasPrefix(name+" ", entry+" ") })
 	switch {
@@ -30,26 +32,26 @@ func checkPacemakerHost(c *console.Call) error {
 		return checkOutputFiles(c, name, slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return strings.Contains(arg, "=") }))
 	case name == "explain":
 		return checkOutputFiles(c, name, c.Values["--html"])
-	case spec.Dispatches(args), isListed, spec.Permission == subcommand.Anyone:
+	case subcommand.Dispatches(cmd, args), isListed, d.Permission == auth.None:
 		return nil
-	case spec.Permission == subcommand.Read && spec.Plan&subcommand.PlanCIB != 0:
+	case d.Permission == auth.Read && d.Plan&command.PlanCIB != 0:
 		return nil
-	case editedFiles(c, spec) != nil:
-		return checkOutputFiles(c, name, editedFiles(c, spec))
-	case spec.Permission == subcommand.Read:
+	case editedFiles(c, d) != nil:
+		return checkOutputFiles(c, name, editedFiles(c, d))
+	case d.Permission == auth.Read:
 		return console.ErrNeedsDaemon
 	}
 	advice := "Use pcs instead"
-	if spec.Plan&(subcommand.PlanCIB|subcommand.PlanEffects) != 0 {
+	if d.Plan&(command.PlanCIB|command.PlanEffects) != 0 {
 		advice += ", or preview the command with 'gpcs plan -- " + name + " ...'"
 	}
 	return console.Fail("gpcs is read-only on this host, because its cluster is Pacemaker's. '%s' was not run. %s", name, advice)
 }
 
 // editedFiles returns the files that the command is given to edit instead of the cluster.
-func editedFiles(c *console.Call, spec *subcommand.Spec) (files []string) {
+func editedFiles(c *console.Call, d *command.Descriptor) (files []string) {
 	for _, option := range []string{"-f", "--corosync_conf"} {
-		if name, given := c.Value(option); given && slices.Contains(spec.Options.Names(), option) {
+		if name, given := c.Value(option); given && slices.Contains(d.Syntax.Options().Names(), option) {
 			files = append(files, name)
 		}
 	}

@@ -261,7 +261,7 @@ func TestPacemakerHost_NoCommandChangesAnything(t *testing.T) {
 			argv := shellCommands(example)[0][1:]
 			for _, prefix := range [][]string{nil, {"plan", "--"}, {"-f", "copy.xml"}, {"--corosync_conf", "copy.conf"}} {
 				if len(prefix) > 0 && prefix[0] != "plan" {
-					if !slices.Contains(subcommand.SpecOf(cmd).Options.Names(), prefix[0]) {
+					if !slices.Contains(subcommand.Options(cmd).Names(), prefix[0]) {
 						continue // a usage error
 					}
 					filetest.Write(t, prefix[1], map[string]string{"-f": string(live), "--corosync_conf": pacemakerCorosyncConf}[prefix[0]], 0o600)

@@ -178,11 +178,11 @@ func (n *permissionNode) exampleCIBs(scripts string) (docs []*cib.Document) {
 // a user who has the declared permission, and some route must deny a user who has less.
 func TestPermissions_DeclarationsMatchRoutes(t *testing.T) {
 	permissions := map[auth.Level]struct{ enough, less []string }{
-		subcommand.Anyone: {},
-		subcommand.Read:   {[]string{"read"}, []string{"grant"}},
-		subcommand.Write:  {[]string{"write"}, []string{"read", "grant"}},
-		subcommand.Grant:  {[]string{"write", "grant"}, []string{"write"}},
-		subcommand.Full:   {[]string{"full"}, []string{"write", "grant"}},
+		auth.None:  {},
+		auth.Read:  {[]string{"read"}, []string{"grant"}},
+		auth.Write: {[]string{"write"}, []string{"read", "grant"}},
+		auth.Grant: {[]string{"write", "grant"}, []string{"write"}},
+		auth.Full:  {[]string{"full"}, []string{"write", "grant"}},
 	}
 	scripts, err := os.ReadFile("testdata/example_cibs.txt")
 	if err != nil {
@@ -192,11 +192,11 @@ func TestPermissions_DeclarationsMatchRoutes(t *testing.T) {
 	docs := n.exampleCIBs(string(scripts))
 	var enforced, inconclusive []string
 	walkVisible(newRoot(), func(cmd *subcommand.Command) {
-		spec, name := subcommand.SpecOf(cmd), cmd.CommandPath()
-		p, usesRoutes := permissions[spec.Permission]
+		d, name := subcommand.DescriptorOf(cmd), cmd.CommandPath()
+		p, usesRoutes := permissions[d.Permission]
 		// Skip delegated commands that need the full permission. They contact the hosts in their examples, and /run_pcs
 		// enforces their declarations. A user with the full permission is never denied.
-		if !usesRoutes || len(spec.Examples) == 0 || spec.WrapsCommand || spec.Permission == subcommand.Full && spec.Delegate != 0 {
+		if !usesRoutes || len(d.Examples) == 0 || d.WrapsCommand || d.Permission == auth.Full && d.Delegate != 0 {
 			return
 		}
 		conclusive, denied := false, false
@@ -209,11 +209,11 @@ func TestPermissions_DeclarationsMatchRoutes(t *testing.T) {
 			for _, doc := range docs {
 				r := n.run(doc, p.enough, argv)
 				if len(r.denied) > 0 && !r.succeeded {
-					t.Errorf("%s is declared as %q, but %q deny it:\n%s", example, spec.Permission, r.denied, r.output)
+					t.Errorf("%s is declared as %q, but %q deny it:\n%s", example, d.Permission, r.denied, r.output)
 				}
 				// A command that fails early or has nothing to change sends no write, so the run does not test the
 				// write permission.
-				if onlyReads := p.less == nil || spec.Permission == subcommand.Read; r.posted || r.succeeded && onlyReads {
+				if onlyReads := p.less == nil || d.Permission == auth.Read; r.posted || r.succeeded && onlyReads {
 					conclusive, denied = true, denied || p.less == nil || len(n.run(doc, p.less, argv).denied) > 0
 				}
 				if denied {
@@ -226,8 +226,8 @@ func TestPermissions_DeclarationsMatchRoutes(t *testing.T) {
 			enforced = append(enforced, name)
 		case !conclusive:
 			inconclusive = append(inconclusive, name)
-		case spec.Delegate == 0:
-			t.Errorf("%s is declared as %q, but no route denies a user who has only %q", name, spec.Permission, p.less)
+		case d.Delegate == 0:
+			t.Errorf("%s is declared as %q, but no route denies a user who has only %q", name, d.Permission, p.less)
 		}
 	})
 	t.Logf("%d commands are enforced as declared; the examples are inconclusive for %q", len(enforced), inconclusive)

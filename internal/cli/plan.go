@@ -6,7 +6,9 @@ import (
 	"io"
 	"maps"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/history"
@@ -14,18 +16,19 @@ import (
 )
 
 func newPlan() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:     "plan [--output-format text|json] -- <command that changes the configuration>",
+	return subcommand.New(command.Descriptor{
+		Name:    "plan",
+		Usage:   "[--output-format text|json] -- <command that changes the configuration>",
 		Summary: "Show what a command would do, without changing anything.",
 		Details: "The plan lists, in order, what the cluster would stop, move, start, promote or fence. " +
 			"For a command that acts on several nodes, it lists the steps on each node.",
-		Options:    opt.List{opt.File, opt.TextOrJSON},
-		Prose:      true,
-		Examples:   []string{"-- node standby node1", "--output-format json -- resource disable db"},
-		Permission: subcommand.Read,
-		NotInPcs:   true, WrapsCommand: true,
-		Run: plan,
-	})
+		Syntax:       command.Options(opt.File, opt.TextOrJSON),
+		Prose:        true,
+		Examples:     []string{"-- node standby node1", "--output-format json -- resource disable db"},
+		Permission:   auth.Read,
+		NotInPcs:     true,
+		WrapsCommand: true,
+	}, plan)
 }
 
 func plan(ctx context.Context, c *console.Call) error {
@@ -39,12 +42,12 @@ func plan(ctx context.Context, c *console.Call) error {
 	}
 	root := c.Cmd.Root()
 	name, mode := planMode(root, cmdline)
-	if mode == subcommand.PlanNodes {
+	if mode == command.PlanNodes {
 		return planOnNodes(ctx, c, cmdline, root, collector)
 	}
 	maps.Copy(c.Values, cmdline.Values) // -f may be on either side of "--"
 	before, err := c.ReadCIB(ctx)
-	if err != nil && mode&subcommand.PlanNodes != 0 && !cmdline.Has("-f") {
+	if err != nil && mode&command.PlanNodes != 0 && !cmdline.Has("-f") {
 		return planOnNodes(ctx, c, cmdline, root, collector)
 	}
 	if err != nil {
@@ -92,12 +95,12 @@ func innerCommand(c *console.Call) (*console.CommandLine, error) {
 }
 
 // planMode returns the name of the command in cmdline, and how it can be planned.
-func planMode(root *subcommand.Command, cmdline *console.CommandLine) (name string, mode subcommand.PlanMode) {
+func planMode(root *subcommand.Command, cmdline *console.CommandLine) (name string, mode command.PlanMode) {
 	cmd, args := subcommand.Resolve(root, cmdline.Args)
-	if subcommand.SpecOf(cmd).Dispatches(args) {
-		return cmd.CommandPath(), subcommand.PlanCIB // the command only prints help or a usage error
+	if subcommand.Dispatches(cmd, args) {
+		return cmd.CommandPath(), command.PlanCIB // the command only prints help or a usage error
 	}
-	return cmd.CommandPath(), subcommand.SpecOf(cmd).Plan
+	return cmd.CommandPath(), subcommand.DescriptorOf(cmd).Plan
 }
 
 // planOnNodes prints, in order, the steps that a command would run on the nodes. It contacts the nodes to check that

@@ -18,6 +18,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"gpcs/internal/api"
+	"gpcs/internal/auth"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cli/subcommand"
@@ -88,12 +89,12 @@ func TestPlan_EveryCommandIsTested(t *testing.T) {
 		}
 	}
 	subcommand.Walk(root, func(cmd *subcommand.Command) {
-		spec := subcommand.SpecOf(cmd)
-		readOnly := spec.Permission == subcommand.Read || spec.Permission == subcommand.Anyone || cmd.CommandPath() == "pcs migrate check"
-		if spec.Plan == 0 || readOnly || tested[cmd] {
+		d := subcommand.DescriptorOf(cmd)
+		readOnly := d.Permission == auth.Read || d.Permission == auth.None || cmd.CommandPath() == "pcs migrate check"
+		if d.Plan == 0 || readOnly || tested[cmd] {
 			return
 		}
-		synonym := func(other *subcommand.Command) bool { return other.Name() == spec.Synonym && tested[other] }
+		synonym := func(other *subcommand.Command) bool { return other.Name() == d.Synonym && tested[other] }
 		if !slices.ContainsFunc(cmd.Parent().Commands(), synonym) {
 			t.Errorf("%s offers a plan, but no script in %s has a successful 'plan' line for it", cmd.CommandPath(), planScripts)
 		}

@@ -1,8 +1,14 @@
 package cli
 
-import "gpcs/internal/cli/subcommand"
+import (
+	"gpcs/internal/admin/command"
+	"gpcs/internal/cli/subcommand"
+)
 
 func newPostgreSQL() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{Use: "postgresql", NotInPcs: true,
-		Summary: "Run PostgreSQL with replication and automatic failover."}, newPostgreSQLStatus())
+	return subcommand.Group(command.Descriptor{
+		Name:     "postgresql",
+		NotInPcs: true,
+		Summary:  "Run PostgreSQL with replication and automatic failover.",
+	}, newPostgreSQLStatus())
 }

@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"strings"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/wrap"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/history"
@@ -14,17 +16,17 @@ import (
 )
 
 func newPostgreSQLStatus() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:     "status [<resource id>] [--output-format text|json]",
+	return subcommand.New(command.Descriptor{
+		Name:    "postgresql status",
+		Usage:   "[<resource id>] [--output-format text|json]",
 		Summary: "Show the role, state and lag of each instance of a database.",
 		Details: "The output also says whether another node could take over, and lists the problems with their next steps. " +
 			"Without a resource ID, the command shows all databases. The exit status does not depend on their health.",
-		Options:    opt.List{opt.File, opt.TextOrJSON},
+		Syntax:     command.Options(opt.File, opt.TextOrJSON),
 		Examples:   []string{"", "db --output-format json"},
-		Permission: subcommand.Read,
+		Permission: auth.Read,
 		NotInPcs:   true,
-		Run:        showPostgreSQLStatus,
-	})
+	}, showPostgreSQLStatus)
 }
 
 func showPostgreSQLStatus(ctx context.Context, c *console.Call) error {

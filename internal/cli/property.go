@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"strings"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/property"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cib/option"
@@ -21,7 +23,7 @@ var propertyShowOptions = opt.List{
 }
 
 func newProperty() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{Use: "property", Summary: "Manage cluster properties."},
+	return subcommand.Group(command.Descriptor{Name: "property", Summary: "Manage cluster properties."},
 		newPropertyConfig(), newPropertyDefaults(),
 		newPropertyDescribe(), newPropertyGetClusterPropertiesDefinition(), newPropertyList(),
 		newPropertyShow(),
@@ -29,70 +31,67 @@ func newProperty() *subcommand.Command {
 }
 
 func newPropertyConfig() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "config [<property>... | --all] [--output-format text|cmd|json]",
+	return subcommand.New(command.Descriptor{
+		Name:       "property config",
+		Usage:      "[<property>... | --all] [--output-format text|cmd|json]",
 		Summary:    "Show the named cluster properties, or all that are set.",
-		Options:    propertyShowOptions,
+		Syntax:     command.Options(propertyShowOptions...),
 		Examples:   []string{"", "stonith-enabled"},
-		Permission: subcommand.Read,
-		Plan:       subcommand.PlanCIB,
+		Permission: auth.Read,
+		Plan:       command.PlanCIB,
 		Default:    true,
-		Run:        propertyConfig,
-	})
+	}, propertyConfig)
 }
 
 func newPropertyDefaults() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "defaults [<property>...] [--full]",
+	return subcommand.New(command.Descriptor{
+		Name:       "property defaults",
+		Usage:      "[<property>...] [--full]",
 		Summary:    "Show the default values of cluster properties.",
-		Options:    opt.List{opt.Full.WithHelp("Include advanced properties.")},
+		Syntax:     command.Options(opt.Full.WithHelp("Include advanced properties.")),
 		Examples:   []string{"no-quorum-policy"},
-		Permission: subcommand.Anyone,
-		Run:        propertyDefaults,
-	})
+		Permission: auth.None,
+	}, propertyDefaults)
 }
 
 func newPropertyDescribe() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "describe [<property>...] [--full] [--output-format text|json]",
+	return subcommand.New(command.Descriptor{
+		Name:       "property describe",
+		Usage:      "[<property>...] [--full] [--output-format text|json]",
 		Summary:    "Describe cluster properties.",
-		Options:    opt.List{opt.Full.WithHelp("Include advanced properties."), opt.TextOrJSON},
+		Syntax:     command.Options(opt.Full.WithHelp("Include advanced properties."), opt.TextOrJSON),
 		Examples:   []string{"no-quorum-policy"},
-		Permission: subcommand.Anyone,
-		Run:        propertyDescribe,
-	})
+		Permission: auth.None,
+	}, propertyDescribe)
 }
 
 func newPropertyGetClusterPropertiesDefinition() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "get_cluster_properties_definition",
+	return subcommand.New(command.Descriptor{
+		Name:       "property get_cluster_properties_definition",
 		Summary:    "Print the definitions of the cluster properties as JSON.",
-		Permission: subcommand.Anyone,
+		Permission: auth.None,
 		Hidden:     true,
-		Run:        propertyDefinitions,
-	})
+	}, propertyDefinitions)
 }
 
 func newPropertyList() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "list",
+	return subcommand.New(command.Descriptor{
+		Name:       "property list",
 		ReplacedBy: "property config",
-		Options:    propertyShowOptions,
-		Permission: subcommand.Read,
-		Plan:       subcommand.PlanCIB,
-		Run:        propertyConfig,
-	})
+		Syntax:     command.Options(propertyShowOptions...),
+		Permission: auth.Read,
+		Plan:       command.PlanCIB,
+	}, propertyConfig)
 }
 
 func newPropertyShow() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "show",
+	return subcommand.New(command.Descriptor{
+		Name:       "property show",
 		ReplacedBy: "property config",
-		Options:    propertyShowOptions,
-		Permission: subcommand.Read,
-		Plan:       subcommand.PlanCIB,
-		Run:        propertyConfig,
-	})
+		Syntax:     command.Options(propertyShowOptions...),
+		Permission: auth.Read,
+		Plan:       command.PlanCIB,
+	}, propertyConfig)
 }
 
 // atMostOne returns an error if more than one of the options was given.

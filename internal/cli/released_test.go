@@ -22,7 +22,7 @@ func TestReleasedCommands(t *testing.T) {
 			have = append(have, strings.TrimSpace(command+" "+option))
 		}
 	}
-	subcommand.Walk(newRoot(), func(cmd *subcommand.Command) { add(cmd.CommandPath(), subcommand.SpecOf(cmd).Options.Names()) })
+	subcommand.Walk(newRoot(), func(cmd *subcommand.Command) { add(cmd.CommandPath(), subcommand.Options(cmd).Names()) })
 	for name := range tools.Tools() {
 		var help strings.Builder
 		env := console.Env{Stdin: strings.NewReader(""), Stdout: &help, Stderr: io.Discard, Root: paths.Root(t.TempDir())}

@@ -40,11 +40,11 @@ func runDelegated(ctx context.Context, env console.Env, root *subcommand.Command
 	cmdline.Args = request.Command
 	modernize(options, cmdline, "")
 	cmd, args := subcommand.Resolve(root, cmdline.Args)
-	spec, name := subcommand.SpecOf(cmd), cmd.CommandPath()
+	d, name := subcommand.DescriptorOf(cmd), cmd.CommandPath()
 	switch {
-	case !delegable(options, cmdline, spec, args):
+	case !delegable(options, cmdline, cmd, args):
 		return api.RunPCSResponse{Status: api.RunPCSBadCommand, Name: name}
-	case !slices.Contains(request.Granted, string(spec.LocalPermission(args))):
+	case !slices.Contains(request.Granted, string(d.LocalPermission(args))):
 		return api.RunPCSResponse{Status: api.RunPCSAccessDenied, Name: name}
 	}
 	var stdout, stderr bytes.Buffer
@@ -60,13 +60,13 @@ func runDelegated(ctx context.Context, env console.Env, root *subcommand.Command
 }
 
 // delegable reports whether gpcsd may run the command with these options and arguments.
-func delegable(options opt.List, cmdline *console.CommandLine, spec *subcommand.Spec, args []string) bool {
+func delegable(options opt.List, cmdline *console.CommandLine, cmd *subcommand.Command, args []string) bool {
 	for _, name := range cmdline.Given() {
 		if o, known := options.Find(name); !known || o.LocalOnly {
 			return false
 		}
 	}
-	return spec.Delegate != 0 && !spec.Dispatches(args)
+	return subcommand.DescriptorOf(cmd).Delegate != 0 && !subcommand.Dispatches(cmd, args)
 }
 
 // delegableOptions returns the options in argv that a delegated command may have.

@@ -19,12 +19,12 @@ import (
 func echoTree() *subcommand.Command {
 	root := newRoot()
 	subcommand.Walk(root, func(cmd *subcommand.Command) {
-		if spec := subcommand.SpecOf(cmd); spec.Run != nil {
-			spec.Run = func(_ context.Context, c *console.Call) error {
+		if subcommand.HasHandler(cmd) {
+			subcommand.SetHandler(cmd, func(_ context.Context, c *console.Call) error {
 				input, err := io.ReadAll(c.Stdin)
 				fmt.Fprintf(c.Stdout, "%s %v %v%s", cmd.CommandPath(), c.Args, c.Values, input)
 				return err
-			}
+			})
 		}
 	})
 	return root

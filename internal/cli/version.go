@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"strings"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/version"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/status"
@@ -14,17 +16,16 @@ import (
 )
 
 func newVersion() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "version",
+	return subcommand.New(command.Descriptor{
+		Name:       "version",
 		Summary:    "Show the gpcs version of this program and of each node.",
 		Details:    "The output also lists the compatible pcs, Pacemaker and Corosync versions.",
-		Options:    opt.List{opt.RequestTimeout, opt.TextOrJSON},
+		Syntax:     command.Options(opt.RequestTimeout, opt.TextOrJSON),
 		Examples:   []string{""},
-		Permission: subcommand.Anyone,
-		Delegate:   subcommand.ToDaemon,
+		Permission: auth.None,
+		Delegate:   command.ToDaemon,
 		NotInPcs:   true,
-		Run:        subcommand.WithoutArgs(showVersion),
-	})
+	}, subcommand.WithoutArgs(showVersion))
 }
 
 // versions is the JSON output of "pcs version".

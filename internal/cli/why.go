@@ -6,10 +6,12 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/fix"
 	"gpcs/internal/admin/pacemaker"
 	"gpcs/internal/api"
+	"gpcs/internal/auth"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/history"
@@ -19,24 +21,24 @@ import (
 )
 
 func newWhy() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:     "why [<resource id> | <node>] [--output-format text|json]",
+	return subcommand.New(command.Descriptor{
+		Name:    "why",
+		Usage:   "[<resource id> | <node>] [--output-format text|json]",
 		Summary: "Explain why a resource is stopped or runs where it does, or explain the state of a node.",
 		Details: "The explanation covers failures, constraints and nodes that cannot run the resource. It " +
 			"also suggests commands that would change this state. Without an argument, the command says what is wrong now, and " +
 			"explains the last incident.",
-		Options:    opt.List{opt.File, opt.TextOrJSON},
+		Syntax:     command.Options(opt.File, opt.TextOrJSON),
 		Examples:   []string{"", "db", "node1"},
-		Permission: subcommand.Read,
+		Permission: auth.Read,
 		Prose:      true,
-		Plan:       subcommand.PlanCIB,
+		Plan:       command.PlanCIB,
 		NotInPcs:   true,
-		Run: func(ctx context.Context, c *console.Call) error {
-			if len(c.Args) == 0 {
-				return whyCluster(ctx, c)
-			}
-			return subcommand.Exactly(1, whyResource)(ctx, c)
-		},
+	}, func(ctx context.Context, c *console.Call) error {
+		if len(c.Args) == 0 {
+			return whyCluster(ctx, c)
+		}
+		return subcommand.Exactly(1, whyResource)(ctx, c)
 	})
 }
 

@@ -8,13 +8,17 @@ import (
 	"gpcs/internal/auth"
 )
 
-// Descriptor declares a command: its syntax and help in the CLI, and its names and parameters in the APIs. Syntax and
-// API are bound to the fields of one request. The CLI's parser, the command line in the history, the API's decoder and
-// the forms of the web UI are all derived from the descriptor.
+// Descriptor declares a command: its syntax and help in the CLI, and its names and parameters in the APIs. Option
+// parsing, help, completion, the manual page, "pcs plan" and the authorization of /run_pcs are derived from it.
+//
+// The descriptor of a request type is registered with declare, and its Syntax and API are bound to the fields of one
+// request. The CLI's parser, the command line in the history, the API's decoder and the forms of the web UI are then
+// derived from it too. A command group, or a command without a request type, passes its descriptor to package
+// cli/subcommand instead.
 type Descriptor struct {
 	// Name is the command without "pcs", such as "tag create". Aliases are further places in the command tree.
 	//
-	// If Name is set, the CLI creates the subcommand from this descriptor. The subcommand parses its arguments and runs
+	// If the descriptor of a request type has a name, the CLI creates a subcommand that parses its arguments and runs
 	// the request. If it must also prompt or print, package cli registers a front end for the request type.
 	Name    string
 	Aliases []string
@@ -27,7 +31,10 @@ type Descriptor struct {
 	Summary, Details string
 	// Examples holds, in shell syntax, what follows the name in each example.
 	Examples []string
-	// Permission is required of CLI users other than root.
+	// Permission is required of CLI users other than root. For /run_pcs requests, gpcsd checks this field. Otherwise,
+	// each API route that the command calls checks its own permission. A command that needs auth.Grant and edits the
+	// CIB needs auth.Write too. auth.Super is for commands that use files which only root can access, including the
+	// tokens for other nodes.
 	Permission auth.Level
 	Plan       PlanMode
 	Delegate   Delegation
@@ -37,9 +44,12 @@ type Descriptor struct {
 	// Hidden omits the command from help and completion.
 	Hidden bool
 	// ReplacedBy names the successor of a deprecated command, without "pcs". It takes the place of Summary.
+	// The command is hidden and prints a deprecation warning.
 	ReplacedBy string
 	// NotInPcs omits the command from completion if the program is invoked as pcs.
 	NotInPcs bool
+	// SharedUsage makes all subcommands print the usage line of this group.
+	SharedUsage bool
 	// Prose is true if the text output is for people and does not imitate pcs. On a terminal, long lines are broken.
 	Prose bool
 	// WrapsCommand is true if the arguments are another command, which checks the options.
@@ -60,6 +70,14 @@ type Descriptor struct {
 	Print func() Line
 
 	API []API
+}
+
+// LocalPermission returns the permission that gpcsd requires before it runs the command with these arguments.
+func (d *Descriptor) LocalPermission(args []string) auth.Level {
+	if d.Delegate == ToNamedNodes && len(args) > 0 {
+		return auth.None
+	}
+	return d.Permission
 }
 
 // Setting is a value that a field has in all requests of a command.

@@ -163,6 +163,9 @@ func rejectEmptyArgs(err error) Term {
 // irregular term reads them, or they control the prompts and the output of a front end.
 func accepts(options ...opt.Option) Term { return Term{options: options} }
 
+// Options returns the syntax of a command without a request type. Its handler reads the options and the arguments.
+func Options(options ...opt.Option) Syntax { return Syntax{accepts(options...)} }
+
 // flag returns the term for an option without a value. The option sets all of the fields, and is printed if any of
 // them is set.
 func flag(option opt.Option, fields ...*bool) Term {

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/rollout"
@@ -23,17 +24,16 @@ import (
 // NewBooth returns the command group "pcs booth".
 func NewBooth() *subcommand.Command {
 	service := func(action, help string) *subcommand.Command {
-		return subcommand.New(subcommand.Spec{
-			Use:        action,
+		return subcommand.New(command.Descriptor{
+			Name:       "booth " + action,
 			Summary:    help,
-			Options:    opt.List{opt.BoothName},
+			Syntax:     command.Options(opt.BoothName),
 			Examples:   []string{""},
-			Permission: subcommand.Root,
-			Run:        subcommand.WithoutArgs(func(ctx context.Context, c *console.Call) error { return boothService(ctx, c, action) }),
-		})
+			Permission: auth.Super,
+		}, subcommand.WithoutArgs(func(ctx context.Context, c *console.Call) error { return boothService(ctx, c, action) }))
 	}
-	return subcommand.Group(subcommand.Spec{
-		Use:     "booth",
+	return subcommand.Group(command.Descriptor{
+		Name:    "booth",
 		Summary: "Manage booth, the ticket manager for multi-site clusters.",
 	},
 		newBoothSetup(), newBoothDestroy(), newBoothTicket(), newBoothConfig(),
@@ -47,127 +47,121 @@ func NewBooth() *subcommand.Command {
 }
 
 func newBoothSetup() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:     "setup sites <address> <address> [<address>...] [arbitrators <address> ...] [--force]",
+	return subcommand.New(command.Descriptor{
+		Name:    "booth setup",
+		Usage:   "sites <address> <address> [<address>...] [arbitrators <address> ...] [--force]",
 		Summary: "Create a booth configuration and key on this node.",
 		Details: "The total number of sites and arbitrators must be odd.",
-		Options: opt.List{
+		Syntax: command.Options(
 			opt.Force.WithHelp("Overwrite an existing configuration and key."),
 			opt.BoothConf, opt.BoothKey, opt.BoothName,
-		},
+		),
 		Examples:   []string{"sites 192.0.2.10 198.51.100.10 arbitrators 203.0.113.10"},
-		Permission: subcommand.Root,
-		Run:        boothSetup,
-	})
+		Permission: auth.Super,
+	}, boothSetup)
 }
 
 func newBoothDestroy() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "destroy",
+	return subcommand.New(command.Descriptor{
+		Name:       "booth destroy",
 		Summary:    "Delete the booth configuration and key from this node.",
-		Options:    opt.List{opt.Force.WithHelp("Continue even if the configuration cannot be read."), opt.BoothName},
+		Syntax:     command.Options(opt.Force.WithHelp("Continue even if the configuration cannot be read."), opt.BoothName),
 		Examples:   []string{""},
-		Permission: subcommand.Root,
-		Run:        subcommand.WithoutArgs(subcommand.With(selectBooth, boothDestroy)),
-	})
+		Permission: auth.Super,
+	}, subcommand.WithoutArgs(subcommand.With(selectBooth, boothDestroy)))
 }
 
 func newBoothConfig() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "config [<node>]",
+	return subcommand.New(command.Descriptor{
+		Name:       "booth config",
+		Usage:      "[<node>]",
 		Summary:    "Show the booth configuration of this node or of another node.",
-		Options:    opt.List{opt.BoothName, opt.RequestTimeout},
+		Syntax:     command.Options(opt.BoothName, opt.RequestTimeout),
 		Examples:   []string{"", "node2"},
-		Permission: subcommand.Root,
-		Run:        subcommand.AtMost(1, subcommand.With(selectBooth, boothConfig)),
-	})
+		Permission: auth.Super,
+	}, subcommand.AtMost(1, subcommand.With(selectBooth, boothConfig)))
 }
 
 func newBoothEnableAuthfile() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "enable-authfile",
+	return subcommand.New(command.Descriptor{
+		Name:       "booth enable-authfile",
 		Summary:    "Add the option enable-authfile to the booth configuration.",
-		Options:    opt.List{opt.BoothConf, opt.BoothKey, opt.BoothName},
+		Syntax:     command.Options(opt.BoothConf, opt.BoothKey, opt.BoothName),
 		Examples:   []string{""},
-		Permission: subcommand.Root,
-		Run:        subcommand.WithoutArgs(func(ctx context.Context, c *console.Call) error { return boothAuthfile(c, true) }),
-	})
+		Permission: auth.Super,
+	}, subcommand.WithoutArgs(func(ctx context.Context, c *console.Call) error { return boothAuthfile(c, true) }))
 }
 
 func newBoothCleanEnableAuthfile() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "clean-enable-authfile",
+	return subcommand.New(command.Descriptor{
+		Name:       "booth clean-enable-authfile",
 		Summary:    "Remove the option enable-authfile from the booth configuration.",
-		Options:    opt.List{opt.BoothConf, opt.BoothKey, opt.BoothName},
+		Syntax:     command.Options(opt.BoothConf, opt.BoothKey, opt.BoothName),
 		Examples:   []string{""},
-		Permission: subcommand.Root,
-		Run:        subcommand.WithoutArgs(func(ctx context.Context, c *console.Call) error { return boothAuthfile(c, false) }),
-	})
+		Permission: auth.Super,
+	}, subcommand.WithoutArgs(func(ctx context.Context, c *console.Call) error { return boothAuthfile(c, false) }))
 }
 
 func newBoothDelete() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:     "delete",
+	return subcommand.New(command.Descriptor{
+		Name:    "booth delete",
 		Synonym: "remove",
 		Summary: "Delete the resources that 'pcs booth create' created.",
-		Options: opt.List{
-			opt.Force.WithHelp("Delete all resources of the booth instance if there are several, without stopping them " +
+		Syntax: command.Options(
+			opt.Force.WithHelp("Delete all resources of the booth instance if there are several, without stopping them "+
 				"first."),
 			opt.File, opt.BoothName, opt.NoStop, opt.Future.Ignored(),
-		},
+		),
 		Examples:   []string{""},
-		Permission: subcommand.Write,
-		Plan:       subcommand.PlanCIB,
-		Run:        subcommand.WithoutArgs(boothDelete),
-	})
+		Permission: auth.Write,
+		Plan:       command.PlanCIB,
+	}, subcommand.WithoutArgs(boothDelete))
 }
 
 func newBoothRestart() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:     "restart",
+	return subcommand.New(command.Descriptor{
+		Name:    "booth restart",
 		Summary: "Restart the booth resource of this cluster.",
-		Options: opt.List{
+		Syntax: command.Options(
 			opt.Force.WithHelp("Restart all resources of the booth instance if there are several."),
 			opt.BoothName,
-		},
+		),
 		Examples:   []string{""},
-		Permission: subcommand.Write,
-		Run:        subcommand.WithoutArgs(boothRestart),
-	})
+		Permission: auth.Write,
+	}, subcommand.WithoutArgs(boothRestart))
 }
 
 func newBoothStatus() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "status",
+	return subcommand.New(command.Descriptor{
+		Name:       "booth status",
 		Summary:    "Show the status of the booth tickets, peers and daemon on this node.",
-		Options:    opt.List{opt.BoothName},
+		Syntax:     command.Options(opt.BoothName),
 		Examples:   []string{""},
-		Permission: subcommand.Root,
-		Run:        subcommand.WithoutArgs(BoothStatus),
-	})
+		Permission: auth.Super,
+	}, subcommand.WithoutArgs(BoothStatus))
 }
 
 func newBoothPull() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "pull <node>",
+	return subcommand.New(command.Descriptor{
+		Name:       "booth pull",
+		Usage:      "<node>",
 		Summary:    "Copy the booth configuration and key from another node to this node.",
-		Options:    opt.List{opt.BoothName, opt.RequestTimeout},
+		Syntax:     command.Options(opt.BoothName, opt.RequestTimeout),
 		Examples:   []string{"node2"},
-		Permission: subcommand.Root,
-		Run:        subcommand.Exactly(1, subcommand.With(selectBooth, boothPull)),
-	})
+		Permission: auth.Super,
+	}, subcommand.Exactly(1, subcommand.With(selectBooth, boothPull)))
 }
 
 func newBoothSync() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "sync [--skip-offline]",
+	return subcommand.New(command.Descriptor{
+		Name:       "booth sync",
+		Usage:      "[--skip-offline]",
 		Summary:    "Copy the booth configuration and key from this node to all cluster nodes.",
-		Options:    opt.List{opt.SkipOffline, opt.RequestTimeout, opt.BoothConf, opt.BoothKey, opt.BoothName},
+		Syntax:     command.Options(opt.SkipOffline, opt.RequestTimeout, opt.BoothConf, opt.BoothKey, opt.BoothName),
 		Examples:   []string{""},
-		Permission: subcommand.Root,
-		Plan:       subcommand.PlanNodes,
-		Run:        subcommand.WithoutArgs(subcommand.With(selectBooth, boothSync)),
-	})
+		Permission: auth.Super,
+		Plan:       command.PlanNodes,
+	}, subcommand.WithoutArgs(subcommand.With(selectBooth, boothSync)))
 }
 
 // boothFiles holds the file paths of one booth instance.

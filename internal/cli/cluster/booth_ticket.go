@@ -5,8 +5,10 @@ import (
 	"slices"
 
 	"gpcs/internal/admin/booth"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
@@ -16,18 +18,18 @@ import (
 
 func newBoothTicket() *subcommand.Command {
 	grant := func(action, help string) *subcommand.Command {
-		return subcommand.New(subcommand.Spec{
-			Use:        action + " <ticket> [<site address>]",
+		return subcommand.New(command.Descriptor{
+			Name:       "booth ticket " + action,
+			Usage:      "<ticket> [<site address>]",
 			Summary:    help,
 			Details:    "The site defaults to this cluster.",
-			Options:    opt.List{opt.BoothName},
+			Syntax:     command.Options(opt.BoothName),
 			Examples:   []string{"web", "web 198.51.100.10"},
-			Permission: subcommand.Root,
-			Plan:       subcommand.PlanEffects,
-			Run:        func(ctx context.Context, c *console.Call) error { return boothTicket(ctx, c, action) },
-		})
+			Permission: auth.Super,
+			Plan:       command.PlanEffects,
+		}, func(ctx context.Context, c *console.Call) error { return boothTicket(ctx, c, action) })
 	}
-	return subcommand.Group(subcommand.Spec{Use: "ticket", Summary: "Manage booth tickets."},
+	return subcommand.Group(command.Descriptor{Name: "booth ticket", Summary: "Manage booth tickets."},
 		newBoothTicketAdd(), newBoothTicketDelete(),
 		grant("grant", "Grant a ticket to a site."),
 		grant("revoke", "Revoke a ticket from a site."),
@@ -35,29 +37,29 @@ func newBoothTicket() *subcommand.Command {
 }
 
 func newBoothTicketAdd() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:     "add <ticket> [<name>=<value> ...]",
+	return subcommand.New(command.Descriptor{
+		Name:    "booth ticket add",
+		Usage:   "<ticket> [<name>=<value> ...]",
 		Summary: "Add a ticket to the booth configuration on this node.",
-		Options: opt.List{
+		Syntax: command.Options(
 			opt.Force.WithHelp("Allow unknown ticket options."),
 			opt.BoothConf, opt.BoothKey, opt.BoothName,
-		},
+		),
 		Examples:   []string{"web expire=600"},
-		Permission: subcommand.Root,
-		Run:        subcommand.AtLeast(1, boothTicketAdd),
-	})
+		Permission: auth.Super,
+	}, subcommand.AtLeast(1, boothTicketAdd))
 }
 
 func newBoothTicketDelete() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "delete <ticket>",
+	return subcommand.New(command.Descriptor{
+		Name:       "booth ticket delete",
+		Usage:      "<ticket>",
 		Synonym:    "remove",
 		Summary:    "Remove a ticket from the booth configuration on this node.",
-		Options:    opt.List{opt.BoothConf, opt.BoothKey, opt.BoothName},
+		Syntax:     command.Options(opt.BoothConf, opt.BoothKey, opt.BoothName),
 		Examples:   []string{"web"},
-		Permission: subcommand.Root,
-		Run:        subcommand.Exactly(1, boothTicketRemove),
-	})
+		Permission: auth.Super,
+	}, subcommand.Exactly(1, boothTicketRemove))
 }
 
 func boothTicketAdd(_ context.Context, c *console.Call) error {

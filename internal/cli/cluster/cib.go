@@ -17,6 +17,7 @@ import (
 	"gpcs/internal/admin/shell"
 	"gpcs/internal/admin/verify"
 	"gpcs/internal/admin/warning"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/bounded"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
@@ -37,38 +38,38 @@ func clusterCIBCommands() []*subcommand.Command {
 }
 
 func newClusterCIB() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "cib [filename] [scope=<scope> | --config]",
+	return subcommand.New(command.Descriptor{
+		Name:       "cluster cib",
+		Usage:      "[filename] [scope=<scope> | --config]",
 		Summary:    "Print the CIB as XML, or save it to a file.",
 		Details:    "The scope selects one section, such as resources or constraints.",
-		Options:    opt.List{opt.ConfigScope, opt.File},
+		Syntax:     command.Options(opt.ConfigScope, opt.File),
 		Examples:   []string{"", "backup.xml --config"},
-		Permission: subcommand.Read,
-		Run:        clusterCIB,
-	})
+		Permission: auth.Read,
+	}, clusterCIB)
 }
 
 func newClusterEdit() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "edit [scope=<scope> | --config] [--wait[=<n>]]",
+	return subcommand.New(command.Descriptor{
+		Name:       "cluster edit",
+		Usage:      "[scope=<scope> | --config] [--wait[=<n>]]",
 		Summary:    "Edit the CIB in $EDITOR, then apply the result.",
-		Options:    opt.List{opt.ConfigScope, opt.Wait, opt.File},
+		Syntax:     command.Options(opt.ConfigScope, opt.Wait, opt.File),
 		Examples:   []string{"scope=resources"},
-		Permission: subcommand.Write,
-		Run:        clusterEdit,
-	})
+		Permission: auth.Write,
+	}, clusterEdit)
 }
 
 func newClusterVerify() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "verify [--full] [-f <filename>]",
+	return subcommand.New(command.Descriptor{
+		Name:       "cluster verify",
+		Usage:      "[--full] [-f <filename>]",
 		Summary:    "Check the CIB for errors.",
-		Options:    opt.List{opt.Full.WithHelp("Show more details."), opt.File},
+		Syntax:     command.Options(opt.Full.WithHelp("Show more details."), opt.File),
 		Examples:   []string{"", "-f new.xml"},
-		Permission: subcommand.Read,
-		Plan:       subcommand.PlanCIB,
-		Run:        subcommand.WithoutArgs(clusterVerify),
-	})
+		Permission: auth.Read,
+		Plan:       command.PlanCIB,
+	}, subcommand.WithoutArgs(clusterVerify))
 }
 
 func clusterCIB(ctx context.Context, c *console.Call) error {

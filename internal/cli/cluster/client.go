@@ -4,6 +4,7 @@ import (
 	"context"
 	"strconv"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/auth"
 	"gpcs/internal/cli/console"
@@ -12,15 +13,15 @@ import (
 
 // NewClient returns the command group "pcs client".
 func NewClient() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{Use: "client", Summary: "Manage authentication with the daemon on this node."},
-		subcommand.New(subcommand.Spec{
-			Use:        "local-auth [<pcsd-port>] [-u <username>] [-p <password>]",
+	return subcommand.Group(command.Descriptor{Name: "client", Summary: "Manage authentication with the daemon on this node."},
+		subcommand.New(command.Descriptor{
+			Name:       "client local-auth",
+			Usage:      "[<pcsd-port>] [-u <username>] [-p <password>]",
 			Summary:    "Log in to the daemon on this node and store the token.",
-			Options:    opt.List{opt.Username, opt.Password, opt.RequestTimeout},
+			Syntax:     command.Options(opt.Username, opt.Password, opt.RequestTimeout),
 			Examples:   []string{"-u hacluster"},
-			Permission: subcommand.Root,
-			Run:        subcommand.AtMost(1, clientLocalAuth),
-		}),
+			Permission: auth.Super,
+		}, subcommand.AtMost(1, clientLocalAuth)),
 	)
 }
 

@@ -12,6 +12,7 @@ import (
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/rollout"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/charset"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
@@ -22,54 +23,52 @@ import (
 
 // NewDR returns the command group "pcs dr".
 func NewDR() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{Use: "dr", Summary: "Manage disaster recovery with a second, standby cluster."},
+	return subcommand.Group(command.Descriptor{Name: "dr", Summary: "Manage disaster recovery with a second, standby cluster."},
 		newDRConfig(), newDRStatus(), newDRSetRecoverySite(), newDRDestroy(),
 	)
 }
 
 func newDRConfig() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "config",
+	return subcommand.New(command.Descriptor{
+		Name:       "dr config",
 		Summary:    "Show the primary site and the recovery site.",
 		Examples:   []string{""},
-		Permission: subcommand.Root,
-		Run:        subcommand.WithoutArgs(subcommand.With(readSites, drConfig)),
-	})
+		Permission: auth.Super,
+	}, subcommand.WithoutArgs(subcommand.With(readSites, drConfig)))
 }
 
 func newDRStatus() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "status [--full] [--hide-inactive]",
+	return subcommand.New(command.Descriptor{
+		Name:       "dr status",
+		Usage:      "[--full] [--hide-inactive]",
 		Summary:    "Show the cluster status of all sites.",
-		Options:    opt.List{opt.Full.WithHelp("Show more details."), opt.HideInactive, opt.RequestTimeout},
+		Syntax:     command.Options(opt.Full.WithHelp("Show more details."), opt.HideInactive, opt.RequestTimeout),
 		Examples:   []string{""},
-		Permission: subcommand.Root,
-		Run:        subcommand.WithoutArgs(subcommand.With(readSites, drStatus)),
-	})
+		Permission: auth.Super,
+	}, subcommand.WithoutArgs(subcommand.With(readSites, drStatus)))
 }
 
 func newDRSetRecoverySite() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "set-recovery-site <recovery site node>",
+	return subcommand.New(command.Descriptor{
+		Name:       "dr set-recovery-site",
+		Usage:      "<recovery site node>",
 		Summary:    "Make this cluster the primary site, and the named node's cluster the recovery site.",
-		Options:    opt.List{opt.RequestTimeout},
+		Syntax:     command.Options(opt.RequestTimeout),
 		Examples:   []string{"backup-node1"},
-		Permission: subcommand.Root,
-		Plan:       subcommand.PlanNodes,
-		Run:        subcommand.Exactly(1, subcommand.With(LibCorosyncConf, drSetRecoverySite)),
-	})
+		Permission: auth.Super,
+		Plan:       command.PlanNodes,
+	}, subcommand.Exactly(1, subcommand.With(LibCorosyncConf, drSetRecoverySite)))
 }
 
 func newDRDestroy() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "destroy",
+	return subcommand.New(command.Descriptor{
+		Name:       "dr destroy",
 		Summary:    "Delete the disaster recovery configuration from all sites.",
-		Options:    opt.List{opt.SkipOffline, opt.RequestTimeout},
+		Syntax:     command.Options(opt.SkipOffline, opt.RequestTimeout),
 		Examples:   []string{""},
-		Permission: subcommand.Root,
-		Plan:       subcommand.PlanNodes,
-		Run:        subcommand.WithoutArgs(subcommand.With(readSites, drDestroy)),
-	})
+		Permission: auth.Super,
+		Plan:       command.PlanNodes,
+	}, subcommand.WithoutArgs(subcommand.With(readSites, drDestroy)))
 }
 
 // capitalize returns a site role as pcs prints it, such as "Primary".

@@ -18,16 +18,16 @@ import (
 
 // NewHost returns the command group "pcs host".
 func NewHost() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{Use: "host", Summary: "Manage the hosts that this node can send commands to."},
-		subcommand.New(subcommand.Spec{
-			Use:        "deauth [<host name>]...",
+	return subcommand.Group(command.Descriptor{Name: "host", Summary: "Manage the hosts that this node can send commands to."},
+		subcommand.New(command.Descriptor{
+			Name:       "host deauth",
+			Usage:      "[<host name>]...",
 			Summary:    "Delete the stored tokens of the named hosts, or of all hosts.",
-			Options:    opt.List{opt.RequestTimeout},
+			Syntax:     command.Options(opt.RequestTimeout),
 			Examples:   []string{"node3"},
-			Permission: subcommand.Full,
-			Delegate:   subcommand.ToDaemon,
-			Run:        hostDeauth,
-		}),
+			Permission: auth.Full,
+			Delegate:   command.ToDaemon,
+		}, hostDeauth),
 	)
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/auth"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
@@ -18,8 +19,8 @@ import (
 // newLostChanges returns the command group "pcs cluster lost-changes". It manages the changes that were discarded when
 // another partition's CIB replaced this node's. pcs has no such command, because Pacemaker does not keep them.
 func newLostChanges() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{
-		Use:      "lost-changes",
+	return subcommand.Group(command.Descriptor{
+		Name:     "cluster lost-changes",
 		Summary:  "Manage this node's CIB changes that were discarded after a network partition.",
 		NotInPcs: true,
 	},
@@ -28,35 +29,34 @@ func newLostChanges() *subcommand.Command {
 }
 
 func newClusterLostChangesList() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "[list]",
+	return subcommand.New(command.Descriptor{
+		Name:       "cluster lost-changes [list]",
 		Summary:    "List the discarded changes. Each overwrite of this node's CIB creates one entry.",
 		Examples:   []string{""},
-		Permission: subcommand.Root,
+		Permission: auth.Super,
 		Default:    true,
-		Run:        subcommand.WithoutArgs(subcommand.With(lostChanges, lostList)),
-	})
+	}, subcommand.WithoutArgs(subcommand.With(lostChanges, lostList)))
 }
 
 func newClusterLostChangesShow() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "show [<name>]...",
+	return subcommand.New(command.Descriptor{
+		Name:       "cluster lost-changes show",
+		Usage:      "[<name>]...",
 		Summary:    "Print the named entries, or all entries, as patches.",
 		Details:    "If the patches are incomplete, the whole discarded CIB is printed instead.",
 		Examples:   []string{""},
-		Permission: subcommand.Root,
-		Run:        subcommand.With(lostChanges, lostShow),
-	})
+		Permission: auth.Super,
+	}, subcommand.With(lostChanges, lostShow))
 }
 
 func newClusterLostChangesClear() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "clear [<name>]...",
+	return subcommand.New(command.Descriptor{
+		Name:       "cluster lost-changes clear",
+		Usage:      "[<name>]...",
 		Summary:    "Permanently delete the named entries, or all entries.",
 		Examples:   []string{""},
-		Permission: subcommand.Root,
-		Run:        subcommand.With(lostChanges, lostClear),
-	})
+		Permission: auth.Super,
+	}, subcommand.With(lostChanges, lostClear))
 }
 
 // lostChanges loads the entries named on the command line, or all entries if none is named.

@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
@@ -12,7 +14,7 @@ import (
 )
 
 func newClusterNode() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{Use: "node", Summary: "Add, remove and rename cluster nodes."},
+	return subcommand.Group(command.Descriptor{Name: "cluster node", Summary: "Add, remove and rename cluster nodes."},
 		newClusterNodeRenameCorosync(),
 	)
 }
@@ -40,15 +42,15 @@ func nodeRenameCorosync(ctx context.Context, c *console.Call, cluster *conf.Coro
 }
 
 func newClusterNodeRenameCorosync() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "rename-corosync <old name> <new name> [--skip-offline]",
+	return subcommand.New(command.Descriptor{
+		Name:       "cluster node rename-corosync",
+		Usage:      "<old name> <new name> [--skip-offline]",
 		Summary:    "Rename a node in corosync.conf on all nodes.",
 		Details:    "The cluster must be stopped on all nodes.",
-		Options:    opt.List{opt.RequestTimeout, opt.SkipOffline},
+		Syntax:     command.Options(opt.RequestTimeout, opt.SkipOffline),
 		Examples:   []string{"node3 node4"},
-		Permission: subcommand.Full,
-		Plan:       subcommand.PlanNodes,
-		Delegate:   subcommand.ToDaemon,
-		Run:        subcommand.Exactly(2, subcommand.With(LibCorosyncConf, nodeRenameCorosync)),
-	})
+		Permission: auth.Full,
+		Plan:       command.PlanNodes,
+		Delegate:   command.ToDaemon,
+	}, subcommand.Exactly(2, subcommand.With(LibCorosyncConf, nodeRenameCorosync)))
 }

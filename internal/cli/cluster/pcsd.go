@@ -6,6 +6,7 @@ import (
 	"os"
 	"strings"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/atomicfile"
@@ -19,25 +20,25 @@ import (
 
 // NewPcsd returns the command group "pcs pcsd".
 func NewPcsd() *subcommand.Command {
-	cmd := subcommand.Group(subcommand.Spec{Use: "pcsd", Summary: "Manage the daemon's tokens, permissions and certificate."},
-		subcommand.New(subcommand.Spec{
-			Use:        "status [<node>]...",
+	cmd := subcommand.Group(command.Descriptor{Name: "pcsd", Summary: "Manage the daemon's tokens, permissions and certificate."},
+		subcommand.New(command.Descriptor{
+			Name:       "pcsd status",
+			Usage:      "[<node>]...",
 			Summary:    "Check that the daemon responds on the named nodes, or on all cluster nodes.",
-			Options:    opt.List{opt.RequestTimeout},
+			Syntax:     command.Options(opt.RequestTimeout),
 			Examples:   []string{"", "node1 node2"},
-			Permission: subcommand.Anyone,
-			Delegate:   subcommand.ToDaemon,
-			Run:        status.PcsdStatus,
-		}),
-		subcommand.New(subcommand.Spec{
-			Use:        "deauth [<token>]...",
+			Permission: auth.None,
+			Delegate:   command.ToDaemon,
+		}, status.PcsdStatus),
+		subcommand.New(command.Descriptor{
+			Name:       "pcsd deauth",
+			Usage:      "[<token>]...",
 			Summary:    "Revoke the given tokens, or all tokens that this node has issued.",
 			Details:    "Hosts whose tokens are revoked must run 'pcs host auth' again.",
 			Examples:   []string{""},
-			Permission: subcommand.Full,
-			Delegate:   subcommand.ToDaemon,
-			Run:        pcsdDeauth,
-		}),
+			Permission: auth.Full,
+			Delegate:   command.ToDaemon,
+		}, pcsdDeauth),
 	)
 	subcommand.Add(cmd, newToken(), newPermissions())
 	subcommand.Add(cmd, pcsdCertCommands()...)
@@ -57,33 +58,32 @@ func pcsdDeauth(_ context.Context, c *console.Call) error {
 
 // pcsdCertCommands returns the subcommands of "pcs pcsd" that install certificates and tokens.
 func pcsdCertCommands() []*subcommand.Command {
-	accept := subcommand.New(subcommand.Spec{
-		Use:        "accept_token <file>",
+	accept := subcommand.New(command.Descriptor{
+		Name:       "pcsd accept_token",
+		Usage:      "<file>",
 		Summary:    "Read a token from a file and accept it as a login token for hacluster.",
-		Permission: subcommand.Root,
+		Permission: auth.Super,
 		Hidden:     true,
-		Run:        pcsdAcceptToken,
-	})
+	}, pcsdAcceptToken)
 	return []*subcommand.Command{
-		subcommand.New(subcommand.Spec{
-			Use:        "certkey <certificate file> <key file>",
+		subcommand.New(command.Descriptor{
+			Name:       "pcsd certkey",
+			Usage:      "<certificate file> <key file>",
 			Summary:    "Replace the daemon's TLS certificate and key.",
 			Details:    "Afterwards, run 'pcs host auth' for this node, because other nodes have pinned the old certificate.",
-			Options:    opt.List{opt.Force.WithHelp("Overwrite the existing certificate and key.")},
+			Syntax:     command.Options(opt.Force.WithHelp("Overwrite the existing certificate and key.")),
 			Examples:   []string{"node1.crt node1.key --force"},
-			Permission: subcommand.Root,
-			Run:        subcommand.Exactly(2, pcsdCertkey),
-		}),
-		subcommand.New(subcommand.Spec{
-			Use:        "sync-certificates",
+			Permission: auth.Super,
+		}, subcommand.Exactly(2, pcsdCertkey)),
+		subcommand.New(command.Descriptor{
+			Name:       "pcsd sync-certificates",
 			Summary:    "Not supported: each node keeps its own certificate.",
 			Details:    "The command changes nothing and fails.",
-			Options:    opt.List{opt.SkipOffline.Ignored()},
+			Syntax:     command.Options(opt.SkipOffline.Ignored()),
 			Examples:   []string{""},
-			Permission: subcommand.Full,
-			Delegate:   subcommand.ToDaemon,
-			Run:        subcommand.WithoutArgs(pcsdSyncCertificates),
-		}),
+			Permission: auth.Full,
+			Delegate:   command.ToDaemon,
+		}, subcommand.WithoutArgs(pcsdSyncCertificates)),
 		accept,
 	}
 }

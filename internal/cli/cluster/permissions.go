@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"text/tabwriter"
 
+	"gpcs/internal/admin/command"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/printable"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
@@ -12,15 +14,14 @@ import (
 
 // newPermissions returns the command group "pcs pcsd permissions".
 func newPermissions() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{Use: "permissions", Summary: "Manage the pcsd permissions of users and groups.", NotInPcs: true},
-		subcommand.New(subcommand.Spec{
-			Use:        "list",
+	return subcommand.Group(command.Descriptor{Name: "pcsd permissions", Summary: "Manage the pcsd permissions of users and groups.", NotInPcs: true},
+		subcommand.New(command.Descriptor{
+			Name:       "pcsd permissions list",
 			Summary:    "List the users and groups that have pcsd permissions.",
 			Details:    "root and hacluster always have all permissions.",
 			Examples:   []string{""},
-			Permission: subcommand.Grant,
-			Run:        subcommand.WithoutArgs(permissionsList),
-		}),
+			Permission: auth.Grant,
+		}, subcommand.WithoutArgs(permissionsList)),
 	)
 }
 

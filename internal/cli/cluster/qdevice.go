@@ -10,7 +10,9 @@ import (
 	"strings"
 	"time"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
@@ -24,27 +26,27 @@ const qnetdUnit = "corosync-qnetd"
 // NewQdevice returns the command group "pcs qdevice".
 func NewQdevice() *subcommand.Command {
 	service := func(action, help string, options ...opt.Option) *subcommand.Command {
-		return subcommand.New(subcommand.Spec{
-			Use:        action + " <device model>",
+		return subcommand.New(command.Descriptor{
+			Name:       "qdevice " + action,
+			Usage:      "<device model>",
 			Summary:    help,
-			Options:    options,
+			Syntax:     command.Options(options...),
 			Examples:   []string{"net"},
-			Permission: subcommand.Root,
-			Run: func(ctx context.Context, c *console.Call) error {
-				if err := checkQdeviceModel(c, 1); err != nil {
+			Permission: auth.Super,
+		}, func(ctx context.Context, c *console.Call) error {
+			if err := checkQdeviceModel(c, 1); err != nil {
+				return err
+			}
+			if action == "stop" {
+				if err := checkQdeviceUnused(ctx, c); err != nil {
 					return err
 				}
-				if action == "stop" {
-					if err := checkQdeviceUnused(ctx, c); err != nil {
-						return err
-					}
-				}
-				return manageQnetd(ctx, c, action)
-			},
+			}
+			return manageQnetd(ctx, c, action)
 		})
 	}
-	return subcommand.Group(subcommand.Spec{
-		Use:     "qdevice",
+	return subcommand.Group(command.Descriptor{
+		Name:    "qdevice",
 		Summary: "Manage the qnetd server on this host, which provides quorum devices to clusters.",
 	},
 		newQdeviceStatus(), newQdeviceSetup(), newQdeviceDestroy(),
@@ -59,51 +61,50 @@ func NewQdevice() *subcommand.Command {
 }
 
 func newQdeviceStatus() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "status <device model> [--full] [<cluster name>]",
+	return subcommand.New(command.Descriptor{
+		Name:       "qdevice status",
+		Usage:      "<device model> [--full] [<cluster name>]",
 		Summary:    "Show the status of the qnetd server and its connected clusters.",
-		Options:    opt.List{opt.Full.WithHelp("Show more details of each client.")},
+		Syntax:     command.Options(opt.Full.WithHelp("Show more details of each client.")),
 		Examples:   []string{"net", "net production"},
-		Permission: subcommand.Root,
-		Run:        QdeviceStatus,
-	})
+		Permission: auth.Super,
+	}, QdeviceStatus)
 }
 
 func newQdeviceSetup() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:     "setup model <device model> [--enable] [--start]",
+	return subcommand.New(command.Descriptor{
+		Name:    "qdevice setup",
+		Usage:   "model <device model> [--enable] [--start]",
 		Summary: "Set up this host as a qnetd server.",
 		Details: "The only supported model is 'net'.",
-		Options: opt.List{
+		Syntax: command.Options(
 			opt.Enable.WithHelp("Start the server at boot."),
 			opt.Start.WithHelp("Start the server now."),
-		},
+		),
 		Examples:   []string{"model net --enable --start"},
-		Permission: subcommand.Root,
-		Run:        qdeviceSetup,
-	})
+		Permission: auth.Super,
+	}, qdeviceSetup)
 }
 
 func newQdeviceDestroy() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "destroy <device model>",
+	return subcommand.New(command.Descriptor{
+		Name:       "qdevice destroy",
+		Usage:      "<device model>",
 		Summary:    "Stop and disable the qnetd server, and delete its certificates.",
-		Options:    opt.List{opt.Force.WithHelp("Continue even if clusters are using the server.")},
+		Syntax:     command.Options(opt.Force.WithHelp("Continue even if clusters are using the server.")),
 		Examples:   []string{"net"},
-		Permission: subcommand.Root,
-		Run:        qdeviceDestroy,
-	})
+		Permission: auth.Super,
+	}, qdeviceDestroy)
 }
 
 func newQdeviceSignNetCertRequest() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "sign-net-cert-request",
+	return subcommand.New(command.Descriptor{
+		Name:       "qdevice sign-net-cert-request",
 		Summary:    "Sign the certificate request on standard input.",
-		Options:    opt.List{opt.Name.WithHelp("The name of the requesting cluster.")},
-		Permission: subcommand.Root,
+		Syntax:     command.Options(opt.Name.WithHelp("The name of the requesting cluster.")),
+		Permission: auth.Super,
 		Hidden:     true,
-		Run:        subcommand.WithoutArgs(qdeviceSign),
-	})
+	}, subcommand.WithoutArgs(qdeviceSign))
 }
 
 // checkQdeviceModel checks that the first argument is the model "net" and that there are at most maxArgs arguments.
@@ -264,34 +265,31 @@ func newQdeviceClient() *subcommand.Command {
 			return nil
 		})
 	}
-	return subcommand.Group(subcommand.Spec{
-		Use:     "net-client",
+	return subcommand.Group(command.Descriptor{
+		Name:    "qdevice net-client",
 		Summary: "Manage this host's quorum device client certificates.",
 		Hidden:  true,
 	},
-		subcommand.New(subcommand.Spec{
-			Use:        "setup",
+		subcommand.New(command.Descriptor{
+			Name:       "qdevice net-client setup",
 			Summary:    "Create the certificate store from the CA certificate on standard input.",
-			Permission: subcommand.Root,
-			Run:        store("Unable to initialize quorum device 'net'", certs.Node.Init),
-		}),
-		subcommand.New(subcommand.Spec{
-			Use:        "import-certificate",
+			Permission: auth.Super,
+		}, store("Unable to initialize quorum device 'net'", certs.Node.Init)),
+		subcommand.New(command.Descriptor{
+			Name:       "qdevice net-client import-certificate",
 			Summary:    "Import this host's certificate and key from standard input.",
-			Permission: subcommand.Root,
-			Run:        store("Unable to import quorum device certificate", certs.Node.Import),
-		}),
+			Permission: auth.Super,
+		}, store("Unable to import quorum device certificate", certs.Node.Import)),
 		newQdeviceNetClientDestroy(),
 	)
 }
 
 func newQdeviceNetClientDestroy() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "destroy",
+	return subcommand.New(command.Descriptor{
+		Name:       "qdevice net-client destroy",
 		Summary:    "Delete the certificate store if it exists.",
-		Permission: subcommand.Root,
-		Run:        subcommand.WithoutArgs(qdeviceClientDestroy),
-	})
+		Permission: auth.Super,
+	}, subcommand.WithoutArgs(qdeviceClientDestroy))
 }
 
 func qdeviceClientDestroy(_ context.Context, c *console.Call) error {

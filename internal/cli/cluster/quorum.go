@@ -6,9 +6,11 @@ import (
 	"slices"
 	"strconv"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/api"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
@@ -18,74 +20,72 @@ import (
 
 // NewQuorum returns the command group "pcs quorum".
 func NewQuorum() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{Use: "quorum", Summary: "Manage quorum settings and the quorum device."},
+	return subcommand.Group(command.Descriptor{Name: "quorum", Summary: "Manage quorum settings and the quorum device."},
 		newQuorumConfig(), newQuorumUpdate(), newQuorumDevice(), newQuorumExpectedVotes(), newQuorumUnblock(),
 		newQuorumStatus(),
 	)
 }
 
 func newQuorumConfig() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "config",
+	return subcommand.New(command.Descriptor{
+		Name:       "quorum config",
 		Summary:    "Show the quorum options and the quorum device.",
-		Options:    opt.List{opt.CorosyncConf},
+		Syntax:     command.Options(opt.CorosyncConf),
 		Examples:   []string{""},
-		Permission: subcommand.Anyone,
+		Permission: auth.None,
 		Default:    true,
-		Run:        subcommand.WithoutArgs(subcommand.With((*console.Call).CorosyncConf, quorumConfig)),
-	})
+	}, subcommand.WithoutArgs(subcommand.With((*console.Call).CorosyncConf, quorumConfig)))
 }
 
 func newQuorumUpdate() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use: "update [auto_tie_breaker=[0|1]] [last_man_standing=[0|1]] [last_man_standing_window=[<time in " +
+	return subcommand.New(command.Descriptor{
+		Name: "quorum update",
+		Usage: "[auto_tie_breaker=[0|1]] [last_man_standing=[0|1]] [last_man_standing_window=[<time in " +
 			"ms>]] [wait_for_all=[0|1]]",
 		Summary:    "Change quorum options.",
 		Details:    "An empty value removes an option. The cluster must be stopped on all nodes.",
-		Options:    opt.List{opt.CorosyncConf, opt.Force.Ignored(), opt.RequestTimeout, opt.SkipOffline},
+		Syntax:     command.Options(opt.CorosyncConf, opt.Force.Ignored(), opt.RequestTimeout, opt.SkipOffline),
 		Examples:   []string{"wait_for_all=1"},
-		Permission: subcommand.Root,
-		Plan:       subcommand.PlanNodes,
-		Run:        quorumUpdate,
-	})
+		Permission: auth.Super,
+		Plan:       command.PlanNodes,
+	}, quorumUpdate)
 }
 
 func newQuorumExpectedVotes() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:     "expected-votes <votes>",
+	return subcommand.New(command.Descriptor{
+		Name:    "quorum expected-votes",
+		Usage:   "<votes>",
 		Summary: "Set the expected votes in the running cluster.",
 		Details: "corosync.conf is not changed. Warning: a value that is too low lets two partitions have quorum " +
 			"at once.",
 		Examples:   []string{"2"},
-		Permission: subcommand.Write,
-		Plan:       subcommand.PlanNodes,
-		Run:        subcommand.Exactly(1, quorumExpectedVotes),
-	})
+		Permission: auth.Write,
+		Plan:       command.PlanNodes,
+	}, subcommand.Exactly(1, quorumExpectedVotes))
 }
 
 func newQuorumUnblock() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:     "unblock [--yes]",
+	return subcommand.New(command.Descriptor{
+		Name:    "quorum unblock",
+		Usage:   "[--yes]",
 		Summary: "Stop waiting for the missing nodes, so that this partition gains quorum.",
 		Details: "Warning: data can be corrupted unless the missing nodes are powered off or disconnected from shared " +
 			"storage.",
-		Options:    opt.List{opt.ForceAsYes, opt.Yes},
+		Syntax:     command.Options(opt.ForceAsYes, opt.Yes),
 		Examples:   []string{""},
-		Permission: subcommand.Full,
-		Plan:       subcommand.PlanEffects,
-		Run:        subcommand.WithoutArgs(quorumUnblock),
-	})
+		Permission: auth.Full,
+		Plan:       command.PlanEffects,
+	}, subcommand.WithoutArgs(quorumUnblock))
 }
 
 func newQuorumStatus() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "status",
+	return subcommand.New(command.Descriptor{
+		Name:       "quorum status",
 		Summary:    "Show the current votes and quorum.",
 		Examples:   []string{""},
-		Permission: subcommand.Read,
-		Delegate:   subcommand.ToDaemon,
-		Run:        subcommand.WithoutArgs(QuorumStatus),
-	})
+		Permission: auth.Read,
+		Delegate:   command.ToDaemon,
+	}, subcommand.WithoutArgs(QuorumStatus))
 }
 
 func quorumConfig(_ context.Context, c *console.Call, conf *conf.Corosync) error {

@@ -8,6 +8,7 @@ import (
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/rollout"
+	"gpcs/internal/auth"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/cluster/qdevice"
@@ -15,40 +16,39 @@ import (
 )
 
 func newQuorumHeuristicsDelete() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "delete",
+	return subcommand.New(command.Descriptor{
+		Name:       "quorum device heuristics delete",
 		Synonym:    "remove",
 		Summary:    "Remove all heuristics from the quorum device.",
-		Options:    opt.List{opt.CorosyncConf, opt.RequestTimeout, opt.SkipOffline},
+		Syntax:     command.Options(opt.CorosyncConf, opt.RequestTimeout, opt.SkipOffline),
 		Examples:   []string{""},
-		Permission: subcommand.Root,
-		Plan:       subcommand.PlanNodes,
-		Run:        subcommand.WithoutArgs(subcommand.With(LibCorosyncConf, quorumHeuristicsDelete)),
-	})
+		Permission: auth.Super,
+		Plan:       command.PlanNodes,
+	}, subcommand.WithoutArgs(subcommand.With(LibCorosyncConf, quorumHeuristicsDelete)))
 }
 
 func newQuorumDevice() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{Use: "device", Summary: "Manage the cluster's quorum device."},
+	return subcommand.Group(command.Descriptor{Name: "quorum device", Summary: "Manage the cluster's quorum device."},
 		newQuorumDeviceHeuristics(), newQuorumDeviceStatus(),
 	)
 }
 
 func newQuorumDeviceHeuristics() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{Use: "heuristics", Summary: "Manage the heuristics of the quorum device."},
+	return subcommand.Group(command.Descriptor{Name: "quorum device heuristics", Summary: "Manage the heuristics of the quorum device."},
 		newQuorumHeuristicsDelete(),
 	)
 }
 
 func newQuorumDeviceStatus() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "status [--full]",
+	return subcommand.New(command.Descriptor{
+		Name:       "quorum device status",
+		Usage:      "[--full]",
 		Summary:    "Show the state of the quorum device client on this node.",
-		Options:    opt.List{opt.Full.WithHelp("Show more details.")},
+		Syntax:     command.Options(opt.Full.WithHelp("Show more details.")),
 		Examples:   []string{""},
-		Permission: subcommand.Read,
-		Delegate:   subcommand.ToDaemon,
-		Run:        subcommand.WithoutArgs(quorumDeviceStatus),
-	})
+		Permission: auth.Read,
+		Delegate:   command.ToDaemon,
+	}, subcommand.WithoutArgs(quorumDeviceStatus))
 }
 
 var _ = subcommand.FrontEnd(quorumDeviceAdd)

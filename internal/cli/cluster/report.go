@@ -7,8 +7,10 @@ import (
 	"os"
 	"strings"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/diagnostics"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
@@ -16,21 +18,21 @@ import (
 )
 
 func newClusterReport() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:     `report [--from "YYYY-M-D H:M:S" [--to "YYYY-M-D H:M:S"]] <dest> [--overwrite]`,
+	return subcommand.New(command.Descriptor{
+		Name:    "cluster report",
+		Usage:   `[--from "YYYY-M-D H:M:S" [--to "YYYY-M-D H:M:S"]] <dest> [--overwrite]`,
 		Summary: "Collect diagnostic data from all nodes into <dest>.tar.bz2.",
 		Details: "The archive contains the configuration, status, logs, versions and network settings. Passwords, " +
 			"keys and tokens are removed.",
-		Options: opt.List{
+		Syntax: command.Options(
 			opt.Force.WithHelp("Same as --overwrite."),
 			opt.From.WithHelp("Include logs from this time on. The default is 24 hours ago."),
 			opt.Overwrite.WithHelp("Replace an existing archive."),
 			opt.To.WithHelp("Include logs up to this time. Requires --from."),
-		},
+		),
 		Examples:   []string{"/tmp/outage --from '2026-11-23 08:00:00'"},
-		Permission: subcommand.Root,
-		Run:        subcommand.Exactly(1, clusterReport),
-	})
+		Permission: auth.Super,
+	}, subcommand.Exactly(1, clusterReport))
 }
 
 // clusterReport implements "pcs cluster report". If some data cannot be collected from a node, it prints a warning and

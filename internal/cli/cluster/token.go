@@ -11,6 +11,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
@@ -21,43 +22,41 @@ import (
 
 // newToken returns the command group "pcs pcsd token".
 func newToken() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{Use: "token", Summary: "Manage the tokens that this node has issued.", NotInPcs: true},
-		subcommand.New(subcommand.Spec{
-			Use:        "list",
+	return subcommand.Group(command.Descriptor{Name: "pcsd token", Summary: "Manage the tokens that this node has issued.", NotInPcs: true},
+		subcommand.New(command.Descriptor{
+			Name:       "pcsd token list",
 			Summary:    "List the tokens that this node has issued, without their secret values.",
 			Details:    "Users without the 'full' permission see only their own tokens. Times are in UTC.",
-			Options:    opt.List{opt.TextOrJSON},
+			Syntax:     command.Options(opt.TextOrJSON),
 			Examples:   []string{""},
-			Permission: subcommand.Anyone,
-			Run:        subcommand.WithoutArgs(tokenList),
-		}),
-		subcommand.New(subcommand.Spec{
-			Use:     "create <name> scope=metrics|all [expires=<duration>] [user=<user>]",
+			Permission: auth.None,
+		}, subcommand.WithoutArgs(tokenList)),
+		subcommand.New(command.Descriptor{
+			Name:    "pcsd token create",
+			Usage:   "<name> scope=metrics|all [expires=<duration>] [user=<user>]",
 			Summary: "Create a named token for this node, and print it.",
 			Details: "The token cannot be shown again. With scope=metrics it can only read /metrics. With scope=all it has the " +
 				"permissions of its user, which is hacluster by default. The duration is a number with the unit s, m, h or d. " +
 				"The default is 365d, and the maximum is 3650d.",
 			Examples:   []string{"prometheus scope=metrics", "deploy scope=all user=anna expires=30d"},
-			Permission: subcommand.Root,
-			Run:        subcommand.AtLeast(1, tokenCreate),
-		}),
-		subcommand.New(subcommand.Spec{
-			Use:     "revoke [<id or name>]... [user=<user>]",
+			Permission: auth.Super,
+		}, subcommand.AtLeast(1, tokenCreate)),
+		subcommand.New(command.Descriptor{
+			Name:    "pcsd token revoke",
+			Usage:   "[<id or name>]... [user=<user>]",
 			Summary: "Revoke tokens that this node has issued.",
 			Details: "If only user=<user> is given, revoke all tokens and web UI sessions of that user, except node tokens. " +
 				"Revoking another user's tokens requires the 'full' permission.",
 			Examples:   []string{"prometheus", "user=anna"},
-			Permission: subcommand.Anyone,
-			Run:        subcommand.AtLeast(1, tokenRevoke),
-		}),
-		subcommand.New(subcommand.Spec{
-			Use:        "rotate",
+			Permission: auth.None,
+		}, subcommand.AtLeast(1, tokenRevoke)),
+		subcommand.New(command.Descriptor{
+			Name:       "pcsd token rotate",
 			Summary:    "Replace the token that the cluster nodes use to authenticate to this node.",
 			Details:    "Hosts outside the cluster that share this token must run 'pcs host auth' again.",
 			Examples:   []string{""},
-			Permission: subcommand.Full,
-			Run:        subcommand.WithoutArgs(tokenRotate),
-		}),
+			Permission: auth.Full,
+		}, subcommand.WithoutArgs(tokenRotate)),
 	)
 }
 

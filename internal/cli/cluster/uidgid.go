@@ -8,7 +8,9 @@ import (
 	"path/filepath"
 	"strings"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/atomicfile"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
@@ -17,30 +19,29 @@ import (
 )
 
 func newClusterUIDGID() *subcommand.Command {
-	form := " [uid=<uid>] [gid=<gid>]"
-	remove := subcommand.New(subcommand.Spec{
-		Use:        "delete" + form,
+	form := "[uid=<uid>] [gid=<gid>]"
+	remove := subcommand.New(command.Descriptor{
+		Name:       "cluster uidgid delete",
+		Usage:      form,
 		Synonym:    "remove",
 		Summary:    "Revoke a user's or group's access to Corosync on this node.",
 		Examples:   []string{"uid=monitor"},
-		Permission: subcommand.Root,
-		Run:        uidgidRemove,
-	})
-	return subcommand.Group(subcommand.Spec{
-		Use:         "uidgid",
+		Permission: auth.Super,
+	}, uidgidRemove)
+	return subcommand.GroupWithHandler(command.Descriptor{
+		Name:        "cluster uidgid",
 		Summary:     "Show or change the users and groups that can access Corosync on this node.",
 		Examples:    []string{""},
-		Permission:  subcommand.Root,
+		Permission:  auth.Super,
 		SharedUsage: true,
-		Run:         uidgidList,
-	},
-		subcommand.New(subcommand.Spec{
-			Use:        "add" + form,
+	}, uidgidList,
+		subcommand.New(command.Descriptor{
+			Name:       "cluster uidgid add",
+			Usage:      form,
 			Summary:    "Allow a user or group to access Corosync on this node.",
 			Examples:   []string{"uid=monitor gid=monitor"},
-			Permission: subcommand.Root,
-			Run:        uidgidAdd,
-		}),
+			Permission: auth.Super,
+		}, uidgidAdd),
 		remove,
 	)
 }

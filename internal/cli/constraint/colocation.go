@@ -2,32 +2,31 @@ package constraint
 
 import (
 	"gpcs/internal/admin/command"
+	"gpcs/internal/auth"
 	"gpcs/internal/cli/subcommand"
 )
 
 func newColocation() *subcommand.Command {
 	show := showConstraints("colocation")
-	return subcommand.Group(subcommand.Spec{
-		Use:     "colocation",
+	return subcommand.Group(command.Descriptor{
+		Name:    "constraint colocation",
 		Summary: "Manage colocation constraints, which keep resources together or apart.",
 	},
-		subcommand.New(subcommand.Spec{
-			Use:        "config",
+		subcommand.New(command.Descriptor{
+			Name:       "constraint colocation config",
 			Summary:    "Show colocation constraints.",
-			Options:    command.ShowConstraintsOptions,
+			Syntax:     command.Options(command.ShowConstraintsOptions...),
 			Examples:   []string{"--full"},
-			Permission: subcommand.Read,
-			Plan:       subcommand.PlanCIB,
+			Permission: auth.Read,
+			Plan:       command.PlanCIB,
 			Default:    true,
-			Run:        subcommand.WithoutArgs(show),
-		}),
-		subcommand.New(subcommand.Spec{
-			Use:        "show",
+		}, subcommand.WithoutArgs(show)),
+		subcommand.New(command.Descriptor{
+			Name:       "constraint colocation show",
 			ReplacedBy: "constraint colocation config",
-			Options:    command.ShowConstraintsOptions,
-			Permission: subcommand.Read,
-			Plan:       subcommand.PlanCIB,
-			Run:        show,
-		}),
+			Syntax:     command.Options(command.ShowConstraintsOptions...),
+			Permission: auth.Read,
+			Plan:       command.PlanCIB,
+		}, show),
 	)
 }

@@ -3,62 +3,60 @@ package constraint
 import (
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/auth"
 	"gpcs/internal/cli/subcommand"
 )
 
 // New returns the command group "pcs constraint".
 func New() *subcommand.Command {
 	show := showConstraints("")
-	return subcommand.Group(subcommand.Spec{
-		Use:     "constraint",
+	return subcommand.Group(command.Descriptor{
+		Name:    "constraint",
 		Summary: "Manage constraints on where and in which order resources run.",
 	},
-		subcommand.New(subcommand.Spec{
-			Use:        "config",
+		subcommand.New(command.Descriptor{
+			Name:       "constraint config",
 			Summary:    "Show all constraints.",
-			Options:    command.ShowConstraintsOptions,
+			Syntax:     command.Options(command.ShowConstraintsOptions...),
 			Examples:   []string{"--full"},
-			Permission: subcommand.Read,
-			Plan:       subcommand.PlanCIB,
+			Permission: auth.Read,
+			Plan:       command.PlanCIB,
 			Default:    true,
-			Run:        subcommand.WithoutArgs(show),
-		}),
+		}, subcommand.WithoutArgs(show)),
 		newLocation(), newOrder(), newColocation(), newTicket(), newConstraintRef(),
 		newConstraintRule(),
-		subcommand.New(subcommand.Spec{
-			Use:        "list",
+		subcommand.New(command.Descriptor{
+			Name:       "constraint list",
 			ReplacedBy: "constraint config",
-			Options:    command.ShowConstraintsOptions,
-			Permission: subcommand.Read,
-			Plan:       subcommand.PlanCIB,
-			Run:        show,
-		}),
-		subcommand.New(subcommand.Spec{
-			Use:        "show",
+			Syntax:     command.Options(command.ShowConstraintsOptions...),
+			Permission: auth.Read,
+			Plan:       command.PlanCIB,
+		}, show),
+		subcommand.New(command.Descriptor{
+			Name:       "constraint show",
 			ReplacedBy: "constraint config",
-			Options:    command.ShowConstraintsOptions,
-			Permission: subcommand.Read,
-			Plan:       subcommand.PlanCIB,
-			Run:        show,
-		}),
+			Syntax:     command.Options(command.ShowConstraintsOptions...),
+			Permission: auth.Read,
+			Plan:       command.PlanCIB,
+		}, show),
 	)
 }
 
 func newConstraintRef() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "ref <resource>...",
+	return subcommand.New(command.Descriptor{
+		Name:       "constraint ref",
+		Usage:      "<resource>...",
 		Summary:    "List the constraints that refer to resources.",
-		Options:    opt.List{opt.File},
+		Syntax:     command.Options(opt.File),
 		Examples:   []string{"web"},
-		Permission: subcommand.Read,
-		Plan:       subcommand.PlanCIB,
-		Run:        subcommand.AtLeast(1, subcommand.WithCIB(ref)),
-	})
+		Permission: auth.Read,
+		Plan:       command.PlanCIB,
+	}, subcommand.AtLeast(1, subcommand.WithCIB(ref)))
 }
 
 func newConstraintRule() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{
-		Use:     "rule",
+	return subcommand.Group(command.Descriptor{
+		Name:    "constraint rule",
 		Summary: "Deprecated. Use 'pcs constraint location <resource> rule' and 'pcs constraint delete'.",
 		Hidden:  true,
 	})

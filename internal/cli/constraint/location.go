@@ -6,6 +6,7 @@ import (
 
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/constraint"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
@@ -13,25 +14,24 @@ import (
 
 func newLocation() *subcommand.Command {
 	show := showConstraints("location")
-	return subcommand.Declared("location",
-		subcommand.New(subcommand.Spec{
-			Use:        "config [resources [<resource>...] | nodes [<node>...]]",
+	return subcommand.Declared("constraint location",
+		subcommand.New(command.Descriptor{
+			Name:       "constraint location config",
+			Usage:      "[resources [<resource>...] | nodes [<node>...]]",
 			Summary:    "Show location constraints, optionally grouped by resource or by node.",
-			Options:    command.ShowConstraintsOptions,
+			Syntax:     command.Options(command.ShowConstraintsOptions...),
 			Examples:   []string{"", "nodes node1"},
-			Permission: subcommand.Read,
-			Plan:       subcommand.PlanCIB,
+			Permission: auth.Read,
+			Plan:       command.PlanCIB,
 			Default:    true,
-			Run:        locationConfig(show),
-		}),
-		subcommand.New(subcommand.Spec{
-			Use:        "show",
+		}, locationConfig(show)),
+		subcommand.New(command.Descriptor{
+			Name:       "constraint location show",
 			ReplacedBy: "constraint location config",
-			Options:    command.ShowConstraintsOptions,
-			Permission: subcommand.Read,
-			Plan:       subcommand.PlanCIB,
-			Run:        locationConfig(show),
-		}),
+			Syntax:     command.Options(command.ShowConstraintsOptions...),
+			Permission: auth.Read,
+			Plan:       command.PlanCIB,
+		}, locationConfig(show)),
 	)
 }
 

@@ -2,29 +2,28 @@ package constraint
 
 import (
 	"gpcs/internal/admin/command"
+	"gpcs/internal/auth"
 	"gpcs/internal/cli/subcommand"
 )
 
 func newOrder() *subcommand.Command {
 	show := showConstraints("order")
-	return subcommand.Declared("order",
-		subcommand.New(subcommand.Spec{
-			Use:        "config",
+	return subcommand.Declared("constraint order",
+		subcommand.New(command.Descriptor{
+			Name:       "constraint order config",
 			Summary:    "Show order constraints.",
-			Options:    command.ShowConstraintsOptions,
+			Syntax:     command.Options(command.ShowConstraintsOptions...),
 			Examples:   []string{"--full"},
-			Permission: subcommand.Read,
-			Plan:       subcommand.PlanCIB,
+			Permission: auth.Read,
+			Plan:       command.PlanCIB,
 			Default:    true,
-			Run:        subcommand.WithoutArgs(show),
-		}),
-		subcommand.New(subcommand.Spec{
-			Use:        "show",
+		}, subcommand.WithoutArgs(show)),
+		subcommand.New(command.Descriptor{
+			Name:       "constraint order show",
 			ReplacedBy: "constraint order config",
-			Options:    command.ShowConstraintsOptions,
-			Permission: subcommand.Read,
-			Plan:       subcommand.PlanCIB,
-			Run:        show,
-		}),
+			Syntax:     command.Options(command.ShowConstraintsOptions...),
+			Permission: auth.Read,
+			Plan:       command.PlanCIB,
+		}, show),
 	)
 }

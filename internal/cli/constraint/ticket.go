@@ -2,32 +2,31 @@ package constraint
 
 import (
 	"gpcs/internal/admin/command"
+	"gpcs/internal/auth"
 	"gpcs/internal/cli/subcommand"
 )
 
 func newTicket() *subcommand.Command {
 	show := showConstraints("ticket")
-	return subcommand.Group(subcommand.Spec{
-		Use:     "ticket",
+	return subcommand.Group(command.Descriptor{
+		Name:    "constraint ticket",
 		Summary: "Manage ticket constraints, which tie resources to a site of a multi-site cluster.",
 	},
-		subcommand.New(subcommand.Spec{
-			Use:        "config",
+		subcommand.New(command.Descriptor{
+			Name:       "constraint ticket config",
 			Summary:    "Show ticket constraints.",
-			Options:    command.ShowConstraintsOptions,
+			Syntax:     command.Options(command.ShowConstraintsOptions...),
 			Examples:   []string{"--full"},
-			Permission: subcommand.Read,
-			Plan:       subcommand.PlanCIB,
+			Permission: auth.Read,
+			Plan:       command.PlanCIB,
 			Default:    true,
-			Run:        subcommand.WithoutArgs(show),
-		}),
-		subcommand.New(subcommand.Spec{
-			Use:        "show",
+		}, subcommand.WithoutArgs(show)),
+		subcommand.New(command.Descriptor{
+			Name:       "constraint ticket show",
 			ReplacedBy: "constraint ticket config",
-			Options:    command.ShowConstraintsOptions,
-			Permission: subcommand.Read,
-			Plan:       subcommand.PlanCIB,
-			Run:        show,
-		}),
+			Syntax:     command.Options(command.ShowConstraintsOptions...),
+			Permission: auth.Read,
+			Plan:       command.PlanCIB,
+		}, show),
 	)
 }

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"gpcs/internal/admin/command"
+	"gpcs/internal/auth"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/history"
@@ -23,15 +25,16 @@ type Main func(ctx context.Context, env console.Env, argv []string) int
 type MainKey struct{}
 
 func newAt() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "at <time> <read-only command>",
-		Summary:    "Run a read-only command on the configuration and status at an earlier time.",
-		Details:    "The time has the same format as in 'pcs history'. A command that makes a change is refused.",
-		Examples:   []string{"08:13 status", "yesterday constraint config", "c41 why db"},
-		Permission: subcommand.Root,
-		NotInPcs:   true, WrapsCommand: true,
-		Run: at,
-	})
+	return subcommand.New(command.Descriptor{
+		Name:         "at",
+		Usage:        "<time> <read-only command>",
+		Summary:      "Run a read-only command on the configuration and status at an earlier time.",
+		Details:      "The time has the same format as in 'pcs history'. A command that makes a change is refused.",
+		Examples:     []string{"08:13 status", "yesterday constraint config", "c41 why db"},
+		Permission:   auth.Super,
+		NotInPcs:     true,
+		WrapsCommand: true,
+	}, at)
 }
 
 // innerArgv returns the command line that follows the time argument of "pcs at", including its options.

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/auth"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/redact"
 	"gpcs/internal/cli/console"
@@ -13,17 +15,17 @@ import (
 )
 
 func newBlame() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "blame [<id> | <node> | property <name>] [--output-format text|json]",
+	return subcommand.New(command.Descriptor{
+		Name:       "blame",
+		Usage:      "[<id> | <node> | property <name>] [--output-format text|json]",
 		Summary:    "Show who last set each option, when, and with which command.",
 		Details:    "Name a CIB element, a node or a property. The default is the whole configuration.",
-		Options:    opt.List{opt.File, opt.TextOrJSON},
+		Syntax:     command.Options(opt.File, opt.TextOrJSON),
 		Examples:   []string{"db", "property stonith-enabled"},
-		Permission: subcommand.Root,
-		Plan:       subcommand.PlanCIB,
+		Permission: auth.Super,
+		Plan:       command.PlanCIB,
 		NotInPcs:   true,
-		Run:        subcommand.AtMost(2, blame),
-	})
+	}, subcommand.AtMost(2, blame))
 }
 
 func blame(ctx context.Context, c *console.Call) error {

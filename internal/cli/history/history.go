@@ -7,7 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/auth"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/history"
@@ -15,30 +17,30 @@ import (
 )
 
 func newHistory() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use: "history [<event id>] [--since <time>] [--until <time>] [--node <node>] [--resource <resource " +
+	return subcommand.New(command.Descriptor{
+		Name: "history",
+		Usage: "[<event id>] [--since <time>] [--until <time>] [--node <node>] [--resource <resource " +
 			"id>] [--user <user>] [--kind <kind>] [--full] [--follow] [--verify] [--output-format text|json]",
 		Summary: "Show what happened in the cluster, why, and how long resources were down.",
 		Details: "With an event ID, show that event and what it changed. A time is 09:14, 'yesterday 09:14', " +
 			"'2026-11-23 08:04:50', a duration before now such as 30min, or an event ID.",
-		Options: opt.List{
+		Syntax: command.Options(
 			opt.Since.WithHelp("Start at this time. The default is 24 hours ago."),
 			opt.Until.WithHelp("End at this time."),
 			opt.Node.WithHelp("Show only events that involve this node."),
 			opt.Resource.WithHelp("Show only events that involve this resource, or the members of this group, clone, bundle or tag."),
 			opt.User.WithHelp("Show only events that this user caused."),
-			opt.Kind.WithHelp("Show only events of this kind, and in text output their related events: change, view, transition, action, " +
+			opt.Kind.WithHelp("Show only events of this kind, and in text output their related events: change, view, transition, action, "+
 				"fencing, command, silence, tolerated or replication."),
 			opt.Full.WithHelp("Print each event on its own line instead of grouping related events."),
 			opt.Follow.WithHelp("Keep printing events as they happen."),
 			opt.Verify.WithHelp("Check that no recorded change was altered or removed."),
 			opt.TextOrJSON,
-		},
+		),
 		Examples:   []string{"--since 2h --resource db", "c41"},
-		Permission: subcommand.Root,
+		Permission: auth.Super,
 		NotInPcs:   true,
-		Run:        subcommand.AtMost(1, runHistory),
-	})
+	}, subcommand.AtMost(1, runHistory))
 }
 
 func runHistory(ctx context.Context, c *console.Call) error {

@@ -1,8 +1,11 @@
 package resource
 
-import "gpcs/internal/cli/subcommand"
+import (
+	"gpcs/internal/admin/command"
+	"gpcs/internal/cli/subcommand"
+)
 
 func newBundle() *subcommand.Command {
 	return subcommand.Group(
-		subcommand.Spec{Use: "bundle", Summary: "Manage bundles, which run resources in containers."})
+		command.Descriptor{Name: "resource bundle", Summary: "Manage bundles, which run resources in containers."})
 }

@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"strings"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/listing"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
@@ -14,15 +16,15 @@ import (
 )
 
 func newConfig() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "config [--show-secrets] [--output-format text|cmd|json] [<resource id>]...",
+	return subcommand.New(command.Descriptor{
+		Name:       "resource config",
+		Usage:      "[--show-secrets] [--output-format text|cmd|json] [<resource id>]...",
 		Summary:    "Show the configuration of the named resources, or of all resources.",
-		Options:    opt.List{opt.File, opt.OutputFormat, opt.ShowSecrets},
+		Syntax:     command.Options(opt.File, opt.OutputFormat, opt.ShowSecrets),
 		Examples:   []string{"web", "--output-format cmd"},
-		Permission: subcommand.Read,
-		Plan:       subcommand.PlanCIB,
-		Run:        subcommand.WithFormatAndCIB(config),
-	})
+		Permission: auth.Read,
+		Plan:       command.PlanCIB,
+	}, subcommand.WithFormatAndCIB(config))
 }
 
 func config(c *console.Call, format string, doc *cib.Document) error {

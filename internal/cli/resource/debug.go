@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"strings"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/resource"
 	"gpcs/internal/agent/catalog"
+	"gpcs/internal/auth"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cli/console"
@@ -20,20 +22,20 @@ import (
 func debugCommands() []*subcommand.Command {
 	var commands []*subcommand.Command
 	for _, d := range crmresource.DebugActions {
-		commands = append(commands, subcommand.New(subcommand.Spec{
-			Use:     d.New + " <resource id> [--full]",
+		commands = append(commands, subcommand.New(command.Descriptor{
+			Name:    "resource " + d.New,
+			Usage:   "<resource id> [--full]",
 			Summary: "Run the agent's " + d.What + " action on this node and show its output.",
 			Details: "Use this to find out why a resource fails. The cluster is bypassed and does not record the " +
 				"result.",
-			Options: opt.List{
+			Syntax: command.Options(
 				opt.Full.WithHelp("Also list the names of the parameters that the agent receives."),
 				opt.Force.Ignored(),
-			},
+			),
 			Examples:   []string{"web --full"},
-			Permission: subcommand.Root,
-			Run: func(ctx context.Context, c *console.Call) error {
-				return debug(ctx, c, d.New, d.Action, d.Force)
-			},
+			Permission: auth.Super,
+		}, func(ctx context.Context, c *console.Call) error {
+			return debug(ctx, c, d.New, d.Action, d.Force)
 		}))
 	}
 	return commands

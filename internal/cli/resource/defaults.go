@@ -12,14 +12,14 @@ import (
 	"gpcs/internal/cli/subcommand"
 )
 
-// NewDefaults returns the command group "defaults" for resources or for operations.
-func NewDefaults(of defaults.Section) *subcommand.Command {
+// NewDefaults returns the command group "defaults" below group, for resources or for operations.
+func NewDefaults(group string, of defaults.Section) *subcommand.Command {
 	subject := "resource meta attributes"
 	if of == defaults.Operations {
 		subject = "operations"
 	}
-	return subcommand.Group(subcommand.Spec{Use: "defaults", Summary: "Manage the default values for " + subject + "."},
-		subcommand.Group(subcommand.Spec{Use: "set", Summary: "Manage sets of default values."}),
+	return subcommand.Group(command.Descriptor{Name: group + " defaults", Summary: "Manage the default values for " + subject + "."},
+		subcommand.Group(command.Descriptor{Name: group + " defaults set", Summary: "Manage sets of default values."}),
 	)
 }
 

@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/admin/listing"
 	"gpcs/internal/agent/agentjson"
 	"gpcs/internal/agent/metadata"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cli/console"
@@ -16,14 +17,14 @@ import (
 )
 
 func newDescribe() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "describe [<standard>:[<provider>:]]<type> [--full]",
+	return subcommand.New(command.Descriptor{
+		Name:       "resource describe",
+		Usage:      "[<standard>:[<provider>:]]<type> [--full]",
 		Summary:    "Show the description and the options of a resource agent.",
-		Options:    opt.List{opt.Full.WithHelp("Include advanced and deprecated options.")},
+		Syntax:     command.Options(opt.Full.WithHelp("Include advanced and deprecated options.")),
 		Examples:   []string{"ocf:heartbeat:IPaddr2"},
-		Permission: subcommand.Anyone,
-		Run:        subcommand.Exactly(1, describe),
-	})
+		Permission: auth.None,
+	}, subcommand.Exactly(1, describe))
 }
 
 func describe(ctx context.Context, c *console.Call) error {
@@ -46,13 +47,13 @@ func DescribeAgent(ctx context.Context, c *console.Call, name metadata.Name) err
 }
 
 func newAgentInfo() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "get_resource_agent_info [<standard>:[<provider>:]]<type>",
+	return subcommand.New(command.Descriptor{
+		Name:       "resource get_resource_agent_info",
+		Usage:      "[<standard>:[<provider>:]]<type>",
 		Summary:    "Print the metadata of a resource agent as JSON.",
-		Permission: subcommand.Anyone,
+		Permission: auth.None,
 		Hidden:     true,
-		Run:        agentInfo,
-	})
+	}, agentInfo)
 }
 
 func agentInfo(ctx context.Context, c *console.Call) error {

@@ -4,28 +4,30 @@ import (
 	"context"
 	"fmt"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/resource"
+	"gpcs/internal/auth"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/status"
 )
 
-// NewFailcount returns the command group "failcount" of "pcs resource" and "pcs stonith".
-func NewFailcount() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{Use: "failcount", Summary: "Show how often operations have failed."}, subcommand.New(subcommand.Spec{
-		Use: "show [<resource id | stonith id>] [node=<node>] [operation=<operation> [interval=<interval>]] " +
+// NewFailcount returns the command group "failcount" below group, which is "resource" or "stonith".
+func NewFailcount(group string) *subcommand.Command {
+	return subcommand.Group(command.Descriptor{Name: group + " failcount", Summary: "Show how often operations have failed."}, subcommand.New(command.Descriptor{
+		Name: group + " failcount show",
+		Usage: "[<resource id | stonith id>] [node=<node>] [operation=<operation> [interval=<interval>]] " +
 			"[--full]",
 		Summary:    "Show fail counts, optionally for one resource, node or operation.",
 		Details:    "'cleanup' and 'refresh' reset the counts.",
-		Options:    opt.List{opt.Full.WithHelp("Show each operation separately instead of the sum."), opt.File},
+		Syntax:     command.Options(opt.Full.WithHelp("Show each operation separately instead of the sum."), opt.File),
 		Examples:   []string{"node=node1 --full"},
-		Permission: subcommand.Read,
-		Plan:       subcommand.PlanCIB,
+		Permission: auth.Read,
+		Plan:       command.PlanCIB,
 		Default:    true,
-		Run:        showFailcounts,
-	}))
+	}, showFailcounts))
 }
 
 func showFailcounts(ctx context.Context, c *console.Call) error {

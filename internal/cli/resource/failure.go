@@ -12,7 +12,7 @@ import (
 
 func newFailure() *subcommand.Command {
 	return subcommand.Group(
-		subcommand.Spec{Use: "failure", Summary: "Show failed operations and their output.", NotInPcs: true})
+		command.Descriptor{Name: "resource failure", Summary: "Show failed operations and their output.", NotInPcs: true})
 }
 
 var _ = subcommand.FrontEnd(showFailures)

@@ -3,30 +3,31 @@ package resource
 import (
 	"context"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/listing"
+	"gpcs/internal/auth"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
 )
 
 func newGroup() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{
-		Use:     "group",
+	return subcommand.Group(command.Descriptor{
+		Name:    "resource group",
 		Summary: "Manage groups, whose members run on one node and start in order.",
 	}, newGroupList())
 }
 
 func newGroupList() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "list",
+	return subcommand.New(command.Descriptor{
+		Name:       "resource group list",
 		Summary:    "List the groups and their members.",
-		Options:    opt.List{opt.File},
+		Syntax:     command.Options(opt.File),
 		Examples:   []string{""},
-		Permission: subcommand.Read,
-		Plan:       subcommand.PlanCIB,
-		Run:        subcommand.WithoutArgs(subcommand.WithCIB(listGroups)),
-	})
+		Permission: auth.Read,
+		Plan:       command.PlanCIB,
+	}, subcommand.WithoutArgs(subcommand.WithCIB(listGroups)))
 }
 
 func listGroups(_ context.Context, c *console.Call, doc *cib.Document) error {

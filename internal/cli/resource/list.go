@@ -4,24 +4,26 @@ import (
 	"context"
 	"strings"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/agent/metadata"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/lazyregexp"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
 )
 
 func newList() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "list [filter] [--nodesc]",
+	return subcommand.New(command.Descriptor{
+		Name:       "resource list",
+		Usage:      "[filter] [--nodesc]",
 		Summary:    "List the installed resource agents with their descriptions.",
 		Details:    "With a filter, list only agents whose name contains it.",
-		Options:    opt.List{opt.NoDesc},
+		Syntax:     command.Options(opt.NoDesc),
 		Examples:   []string{"ipaddr"},
-		Permission: subcommand.Anyone,
-		Run: func(ctx context.Context, c *console.Call) error {
-			return ListAgents(ctx, c, c.Agents().Resources(), "resource", metadata.Name.String)
-		},
+		Permission: auth.None,
+	}, func(ctx context.Context, c *console.Call) error {
+		return ListAgents(ctx, c, c.Agents().Resources(), "resource", metadata.Name.String)
 	})
 }
 

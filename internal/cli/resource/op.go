@@ -1,12 +1,13 @@
 package resource
 
 import (
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/defaults"
 	"gpcs/internal/cli/subcommand"
 )
 
 func newOp() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{Use: "op", Summary: "Manage the operations of resources."},
-		NewDefaults(defaults.Operations),
+	return subcommand.Group(command.Descriptor{Name: "resource op", Summary: "Manage the operations of resources."},
+		NewDefaults("resource op", defaults.Operations),
 	)
 }

@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/resource"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
@@ -18,32 +19,31 @@ import (
 )
 
 func newRelocate() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{
-		Use:     "relocate",
+	return subcommand.Group(command.Descriptor{
+		Name:    "resource relocate",
 		Summary: "Move resources to their preferred nodes, ignoring stickiness.",
 	}, newRelocateDryRun(), newRelocateShow())
 }
 
 func newRelocateDryRun() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "dry-run [<resource id>]...",
+	return subcommand.New(command.Descriptor{
+		Name:       "resource relocate dry-run",
+		Usage:      "[<resource id>]...",
 		Summary:    "Show what 'relocate run' would do.",
-		Options:    opt.List{opt.File},
+		Syntax:     command.Options(opt.File),
 		Examples:   []string{"web"},
-		Permission: subcommand.Read,
-		Plan:       subcommand.PlanCIB,
-		Run:        relocateDryRun,
-	})
+		Permission: auth.Read,
+		Plan:       command.PlanCIB,
+	}, relocateDryRun)
 }
 
 func newRelocateShow() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "show",
+	return subcommand.New(command.Descriptor{
+		Name:       "resource relocate show",
 		Summary:    "Show the resources and where they would run without stickiness.",
 		Examples:   []string{""},
-		Permission: subcommand.Read,
-		Run:        subcommand.WithoutArgs(relocateShow),
-	})
+		Permission: auth.Read,
+	}, subcommand.WithoutArgs(relocateShow))
 }
 
 // cibWithoutStickiness returns a copy of the CIB in which the given resources, or all resources if ids is empty, have

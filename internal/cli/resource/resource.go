@@ -1,6 +1,7 @@
 package resource
 
 import (
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/defaults"
 	"gpcs/internal/cli/subcommand"
 )
@@ -10,13 +11,13 @@ func New() *subcommand.Command {
 	commands := append(debugCommands(),
 		newConfig(),
 		newStatus(),
-		NewFailcount(), newFailure(),
+		NewFailcount("resource"), newFailure(),
 		newOp(),
 		newGroup(),
 		newRelocate(),
 		newList(), newDescribe(), newAgentInfo(),
-		NewDefaults(defaults.Resources),
+		NewDefaults("resource", defaults.Resources),
 		newBundle(),
 	)
-	return subcommand.Group(subcommand.Spec{Use: "resource", Summary: "Manage cluster resources."}, commands...)
+	return subcommand.Group(command.Descriptor{Name: "resource", Summary: "Manage cluster resources."}, commands...)
 }

@@ -1,20 +1,22 @@
 package resource
 
 import (
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/auth"
 	"gpcs/internal/cli/status"
 	"gpcs/internal/cli/subcommand"
 )
 
 func newStatus() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "status [<resource id | tag id>] [node=<node>] [--hide-inactive]",
+	return subcommand.New(command.Descriptor{
+		Name:       "resource status",
+		Usage:      "[<resource id | tag id>] [node=<node>] [--hide-inactive]",
 		Summary:    "Show the state of resources, optionally of one resource, tag or node.",
-		Options:    opt.List{opt.File, opt.HideInactive},
+		Syntax:     command.Options(opt.File, opt.HideInactive),
 		Examples:   []string{"", "node=node1"},
-		Permission: subcommand.Read,
-		Plan:       subcommand.PlanCIB,
+		Permission: auth.Read,
+		Plan:       command.PlanCIB,
 		Default:    true,
-		Run:        status.ResourceStatus,
-	})
+	}, status.ResourceStatus)
 }

@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"strings"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/tag"
+	"gpcs/internal/auth"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cli/console"
@@ -14,33 +16,32 @@ import (
 
 // NewTag returns the command group "pcs tag".
 func NewTag() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{Use: "tag", Summary: "Manage tags, which are named sets of resources."},
+	return subcommand.Group(command.Descriptor{Name: "tag", Summary: "Manage tags, which are named sets of resources."},
 		newTagConfig(), newTagList(),
 	)
 }
 
 func newTagConfig() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "config [<tag id>...] [--output-format text|cmd|json]",
+	return subcommand.New(command.Descriptor{
+		Name:       "tag config",
+		Usage:      "[<tag id>...] [--output-format text|cmd|json]",
 		Summary:    "Show the named tags, or all tags.",
-		Options:    opt.List{opt.File, opt.OutputFormat},
+		Syntax:     command.Options(opt.File, opt.OutputFormat),
 		Examples:   []string{""},
-		Permission: subcommand.Read,
-		Plan:       subcommand.PlanCIB,
+		Permission: auth.Read,
+		Plan:       command.PlanCIB,
 		Default:    true,
-		Run:        subcommand.WithFormatAndCIB(tagConfig),
-	})
+	}, subcommand.WithFormatAndCIB(tagConfig))
 }
 
 func newTagList() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "list",
+	return subcommand.New(command.Descriptor{
+		Name:       "tag list",
 		ReplacedBy: "tag config",
-		Options:    opt.List{opt.File, opt.OutputFormat},
-		Permission: subcommand.Read,
-		Plan:       subcommand.PlanCIB,
-		Run:        subcommand.WithFormatAndCIB(tagConfig),
-	})
+		Syntax:     command.Options(opt.File, opt.OutputFormat),
+		Permission: auth.Read,
+		Plan:       command.PlanCIB,
+	}, subcommand.WithFormatAndCIB(tagConfig))
 }
 
 func tagConfig(c *console.Call, format string, doc *cib.Document) error {

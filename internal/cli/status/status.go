@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/wrap"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cli/console"
@@ -23,142 +24,137 @@ type SharedHandlers struct{ Quorum, Booth, Qdevice subcommand.Handler }
 
 // New returns the "status" command group.
 func New(shared SharedHandlers) *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{Use: "status", Summary: "Show the state of the cluster."},
+	return subcommand.Group(command.Descriptor{Name: "status", Summary: "Show the state of the cluster."},
 		newStatusResources(), newStatusCluster(), newStatusCorosync(),
-		subcommand.New(subcommand.Spec{
-			Use:        "quorum",
+		subcommand.New(command.Descriptor{
+			Name:       "status quorum",
 			Summary:    "Show the current votes and quorum.",
 			Examples:   []string{""},
-			Permission: subcommand.Read,
-			Delegate:   subcommand.ToDaemon,
-			Run:        subcommand.WithoutArgs(shared.Quorum),
-		}),
+			Permission: auth.Read,
+			Delegate:   command.ToDaemon,
+		}, subcommand.WithoutArgs(shared.Quorum)),
 		newStatusNodes(), newStatusPcsd(),
-		subcommand.New(subcommand.Spec{
-			Use:        "booth",
+		subcommand.New(command.Descriptor{
+			Name:       "status booth",
 			Summary:    "Show the status of the booth daemon on this node, its tickets and its peers.",
-			Options:    opt.List{opt.Name.WithHelp("Use this booth instance instead of 'booth'.")},
+			Syntax:     command.Options(opt.Name.WithHelp("Use this booth instance instead of 'booth'.")),
 			Examples:   []string{""},
-			Permission: subcommand.Root,
-			Run:        subcommand.WithoutArgs(shared.Booth),
-		}),
-		subcommand.New(subcommand.Spec{
-			Use:        "qdevice <device model> [--full] [<cluster name>]",
+			Permission: auth.Super,
+		}, subcommand.WithoutArgs(shared.Booth)),
+		subcommand.New(command.Descriptor{
+			Name:       "status qdevice",
+			Usage:      "<device model> [--full] [<cluster name>]",
 			Summary:    "Show the status of the local qnetd server and its connected clusters.",
-			Options:    opt.List{opt.Full.WithHelp("Show more details of each client.")},
+			Syntax:     command.Options(opt.Full.WithHelp("Show more details of each client.")),
 			Examples:   []string{"net"},
-			Permission: subcommand.Root,
-			Run:        shared.Qdevice,
-		}),
+			Permission: auth.Super,
+		}, shared.Qdevice),
 		newStatusXml(), newStatusWait(), newStatusQuery(),
 	)
 }
 
 func newStatusResources() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "resources [<resource id | tag id>] [node=<node>] [--hide-inactive]",
+	return subcommand.New(command.Descriptor{
+		Name:       "status resources",
+		Usage:      "[<resource id | tag id>] [node=<node>] [--hide-inactive]",
 		Summary:    "Show the state of resources, optionally of one resource, tag or node.",
-		Options:    opt.List{opt.HideInactive, opt.File},
+		Syntax:     command.Options(opt.HideInactive, opt.File),
 		Examples:   []string{"node=node1"},
-		Permission: subcommand.Read,
-		Plan:       subcommand.PlanCIB,
-		Run:        ResourceStatus,
-	})
+		Permission: auth.Read,
+		Plan:       command.PlanCIB,
+	}, ResourceStatus)
 }
 
 func newStatusCluster() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "cluster",
+	return subcommand.New(command.Descriptor{
+		Name:       "status cluster",
 		Summary:    "Show the cluster summary and the nodes, without the resources.",
-		Options:    opt.List{opt.File, opt.RequestTimeout},
+		Syntax:     command.Options(opt.File, opt.RequestTimeout),
 		Examples:   []string{""},
-		Permission: subcommand.Read,
-		Plan:       subcommand.PlanCIB,
-		Run:        subcommand.WithoutArgs(ClusterStatus),
-	})
+		Permission: auth.Read,
+		Plan:       command.PlanCIB,
+	}, subcommand.WithoutArgs(ClusterStatus))
 }
 
 func newStatusCorosync() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "corosync",
+	return subcommand.New(command.Descriptor{
+		Name:       "status corosync",
 		Summary:    "Show the current cluster membership.",
 		Examples:   []string{""},
-		Permission: subcommand.Read,
-		Delegate:   subcommand.ToDaemon,
-		Run:        subcommand.WithoutArgs(corosync),
-	})
+		Permission: auth.Read,
+		Delegate:   command.ToDaemon,
+	}, subcommand.WithoutArgs(corosync))
 }
 
 func newStatusNodes() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:     "nodes [corosync | both | config]",
+	return subcommand.New(command.Descriptor{
+		Name:    "status nodes",
+		Usage:   "[corosync | both | config]",
 		Summary: "Show the state of the nodes.",
 		Details: "By default, the state comes from the CIB. 'corosync' shows the membership, 'both' shows both, " +
 			"and 'config' lists the configured nodes.",
-		Options:    opt.List{opt.File, opt.CorosyncConf},
+		Syntax:     command.Options(opt.File, opt.CorosyncConf),
 		Examples:   []string{"", "config"},
-		Permission: subcommand.Read,
-		Plan:       subcommand.PlanCIB,
-		Run:        subcommand.AtMost(1, nodes),
-	})
+		Permission: auth.Read,
+		Plan:       command.PlanCIB,
+	}, subcommand.AtMost(1, nodes))
 }
 
 func newStatusPcsd() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "pcsd [<node>]...",
+	return subcommand.New(command.Descriptor{
+		Name:       "status pcsd",
+		Usage:      "[<node>]...",
 		Summary:    "Check that the daemon responds on the named nodes, or on all cluster nodes.",
-		Options:    opt.List{opt.RequestTimeout},
+		Syntax:     command.Options(opt.RequestTimeout),
 		Examples:   []string{"node1 node2"},
-		Permission: subcommand.Anyone,
-		Delegate:   subcommand.ToDaemon,
-		Run:        PcsdStatus,
-	})
+		Permission: auth.None,
+		Delegate:   command.ToDaemon,
+	}, PcsdStatus)
 }
 
 func newStatusXml() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "xml",
+	return subcommand.New(command.Descriptor{
+		Name:       "status xml",
 		Summary:    "Print the state of the cluster as XML, in the format of crm_mon.",
-		Options:    opt.List{opt.File},
+		Syntax:     command.Options(opt.File),
 		Examples:   []string{""},
-		Permission: subcommand.Read,
-		Plan:       subcommand.PlanCIB,
-		Run:        subcommand.WithoutArgs(showXML),
-	})
+		Permission: auth.Read,
+		Plan:       command.PlanCIB,
+	}, subcommand.WithoutArgs(showXML))
 }
 
 func newStatusWait() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "wait [<timeout>]",
+	return subcommand.New(command.Descriptor{
+		Name:       "status wait",
+		Usage:      "[<timeout>]",
 		Summary:    "Wait until the cluster has no pending actions.",
 		Details:    "The timeout is in seconds.",
-		Options:    opt.List{opt.RequestTimeout},
+		Syntax:     command.Options(opt.RequestTimeout),
 		Examples:   []string{"60"},
-		Permission: subcommand.Read,
-		Run:        wait,
-	})
+		Permission: auth.Read,
+	}, wait)
 }
 
 func newStatusQuery() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{Use: "query", Summary: "Query the state of the cluster from scripts."},
+	return subcommand.Group(command.Descriptor{Name: "status query", Summary: "Query the state of the cluster from scripts."},
 		newStatusQueryResource(),
 	)
 }
 
 func newStatusQueryResource() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:     "resource <resource id> <query> [...] [--quiet]",
+	return subcommand.New(command.Descriptor{
+		Name:    "status query resource",
+		Usage:   "<resource id> <query> [...] [--quiet]",
 		Summary: "Query the type, state or placement of a resource.",
 		Details: queryHelp,
-		Options: opt.List{
+		Syntax: command.Options(
 			opt.Quiet.WithHelp("Print nothing. Report the result only in the exit status."),
 			opt.File,
-		},
+		),
 		Examples:   []string{"web is-state started on-node node1", "web get-nodes"},
-		Permission: subcommand.Read,
-		Plan:       subcommand.PlanCIB,
-		Run:        subcommand.AtLeast(2, queryResource),
-	})
+		Permission: auth.Read,
+		Plan:       command.PlanCIB,
+	}, subcommand.AtLeast(2, queryResource))
 }
 
 // showOptions returns the display settings for r. They match the options that pcs passes to crm_mon.

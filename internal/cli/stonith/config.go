@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"strings"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/listing"
 	"gpcs/internal/admin/resource"
 	"gpcs/internal/admin/stonith"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
@@ -17,15 +19,15 @@ import (
 )
 
 func newConfig() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "config [--show-secrets] [--output-format text|cmd|json] [<stonith id>]...",
+	return subcommand.New(command.Descriptor{
+		Name:       "stonith config",
+		Usage:      "[--show-secrets] [--output-format text|cmd|json] [<stonith id>]...",
 		Summary:    "Show the configuration of the named fence devices, or of all fence devices.",
-		Options:    opt.List{opt.File, opt.OutputFormat, opt.ShowSecrets},
+		Syntax:     command.Options(opt.File, opt.OutputFormat, opt.ShowSecrets),
 		Examples:   []string{"fence-node1"},
-		Permission: subcommand.Read,
-		Plan:       subcommand.PlanCIB,
-		Run:        subcommand.WithFormatAndCIB(config),
-	})
+		Permission: auth.Read,
+		Plan:       command.PlanCIB,
+	}, subcommand.WithFormatAndCIB(config))
 }
 
 // config prints the configuration of fence devices. The formats text and cmd include the fencing levels.

@@ -6,20 +6,21 @@ import (
 
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/auth"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/resource"
 	"gpcs/internal/cli/subcommand"
 )
 
 func newDescribe() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "describe <stonith agent> [--full]",
+	return subcommand.New(command.Descriptor{
+		Name:       "stonith describe",
+		Usage:      "<stonith agent> [--full]",
 		Summary:    "Show the description and the options of a fence agent.",
-		Options:    opt.List{opt.Full.WithHelp("Include advanced and deprecated options.")},
+		Syntax:     command.Options(opt.Full.WithHelp("Include advanced and deprecated options.")),
 		Examples:   []string{"fence_ipmilan"},
-		Permission: subcommand.Anyone,
-		Run:        subcommand.Exactly(1, describe),
-	})
+		Permission: auth.None,
+	}, subcommand.Exactly(1, describe))
 }
 
 func describe(ctx context.Context, c *console.Call) error {
@@ -31,13 +32,13 @@ func describe(ctx context.Context, c *console.Call) error {
 }
 
 func newAgentInfo() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "get_fence_agent_info stonith:<stonith agent>",
+	return subcommand.New(command.Descriptor{
+		Name:       "stonith get_fence_agent_info",
+		Usage:      "stonith:<stonith agent>",
 		Summary:    "Print the metadata of a fence agent as JSON.",
-		Permission: subcommand.Anyone,
+		Permission: auth.None,
 		Hidden:     true,
-		Run:        agentInfo,
-	})
+	}, agentInfo)
 }
 
 func agentInfo(ctx context.Context, c *console.Call) error {

@@ -5,36 +5,37 @@ import (
 	"fmt"
 	"strings"
 
+	"gpcs/internal/admin/command"
+	"gpcs/internal/auth"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/cli/tools/fencing"
 )
 
 func newHistory() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{Use: "history", Summary: "Show and clear the fencing history."},
+	return subcommand.Group(command.Descriptor{Name: "stonith history", Summary: "Show and clear the fencing history."},
 		newHistoryShow(), newHistoryUpdate(),
 	)
 }
 
 func newHistoryShow() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "show [<node>]",
+	return subcommand.New(command.Descriptor{
+		Name:       "stonith history show",
+		Usage:      "[<node>]",
 		Summary:    "Show the fencing history of one node, or of all nodes.",
 		Examples:   []string{"node2"},
-		Permission: subcommand.Read,
+		Permission: auth.Read,
 		Default:    true,
-		Run:        subcommand.With(optionalNode, historyShow),
-	})
+	}, subcommand.With(optionalNode, historyShow))
 }
 
 func newHistoryUpdate() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "update",
+	return subcommand.New(command.Descriptor{
+		Name:       "stonith history update",
 		Summary:    "Do nothing, because all nodes already share one fencing history.",
 		Examples:   []string{""},
-		Permission: subcommand.Read,
-		Run:        subcommand.WithoutArgs(historyUpdate),
-	})
+		Permission: auth.Read,
+	}, subcommand.WithoutArgs(historyUpdate))
 }
 
 // optionalNode returns the node argument of a history subcommand, or "" if there is none.

@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"time"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
@@ -15,15 +17,15 @@ import (
 )
 
 func newLedger() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "ledger [--verify]",
+	return subcommand.New(command.Descriptor{
+		Name:       "stonith ledger",
+		Usage:      "[--verify]",
 		Summary:    "Show each fencing action and how its success was verified.",
-		Options:    opt.List{opt.Verify.WithHelp("Check that no record was altered or removed.")},
+		Syntax:     command.Options(opt.Verify.WithHelp("Check that no record was altered or removed.")),
 		Examples:   []string{"--verify"},
-		Permission: subcommand.Root,
+		Permission: auth.Super,
 		NotInPcs:   true,
-		Run:        subcommand.WithoutArgs(showLedger),
-	})
+	}, subcommand.WithoutArgs(showLedger))
 }
 
 // ledgerHint is appended to the error if ledger verification fails.

@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"strings"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/stonith"
+	"gpcs/internal/auth"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cli/console"
@@ -14,23 +16,23 @@ import (
 )
 
 func newLevel() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{
-		Use:     "level",
+	return subcommand.Group(command.Descriptor{
+		Name:    "stonith level",
 		Summary: "Manage fencing levels, which set the order in which devices are tried.",
 	}, newLevelConfig())
 }
 
 func newLevelConfig() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "config [--output-format text|cmd|json]",
+	return subcommand.New(command.Descriptor{
+		Name:       "stonith level config",
+		Usage:      "[--output-format text|cmd|json]",
 		Summary:    "Show the fencing levels.",
-		Options:    opt.List{opt.File, opt.OutputFormat},
+		Syntax:     command.Options(opt.File, opt.OutputFormat),
 		Examples:   []string{""},
-		Permission: subcommand.Read,
-		Plan:       subcommand.PlanCIB,
+		Permission: auth.Read,
+		Plan:       command.PlanCIB,
 		Default:    true,
-		Run:        subcommand.WithoutArgs(subcommand.WithFormatAndCIB(levelConfig)),
-	})
+	}, subcommand.WithoutArgs(subcommand.WithFormatAndCIB(levelConfig)))
 }
 
 func levelConfig(c *console.Call, format string, doc *cib.Document) error {

@@ -3,23 +3,25 @@ package stonith
 import (
 	"context"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/agent/metadata"
+	"gpcs/internal/auth"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/resource"
 	"gpcs/internal/cli/subcommand"
 )
 
 func newList() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "list [filter] [--nodesc]",
+	return subcommand.New(command.Descriptor{
+		Name:       "stonith list",
+		Usage:      "[filter] [--nodesc]",
 		Summary:    "List the installed fence agents with their descriptions.",
 		Details:    "With a filter, list only agents whose name contains it.",
-		Options:    opt.List{opt.NoDesc},
+		Syntax:     command.Options(opt.NoDesc),
 		Examples:   []string{"ipmi"},
-		Permission: subcommand.Anyone,
-		Run:        list,
-	})
+		Permission: auth.None,
+	}, list)
 }
 
 func list(ctx context.Context, c *console.Call) error {

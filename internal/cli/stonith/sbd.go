@@ -7,9 +7,11 @@ import (
 	"os"
 	"slices"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/api/client"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
@@ -18,26 +20,24 @@ import (
 )
 
 func newStonithSBD() *subcommand.Command {
-	local := subcommand.New(subcommand.Spec{
-		Use:        "local_config_in_json",
+	local := subcommand.New(command.Descriptor{
+		Name:       "stonith sbd local_config_in_json",
 		Summary:    "Print this node's SBD configuration as JSON.",
-		Permission: subcommand.Root,
+		Permission: auth.Super,
 		Hidden:     true,
-		Run:        subcommand.WithoutArgs(sbdLocalConfig),
-	})
-	watchdogs := subcommand.New(subcommand.Spec{
-		Use:        "list_json",
+	}, subcommand.WithoutArgs(sbdLocalConfig))
+	watchdogs := subcommand.New(command.Descriptor{
+		Name:       "stonith sbd watchdog list_json",
 		Summary:    "Print this node's watchdog devices as JSON.",
-		Permission: subcommand.Anyone,
+		Permission: auth.None,
 		Hidden:     true,
-		Run:        subcommand.WithoutArgs(sbdWatchdogsJSON),
-	})
-	return subcommand.Group(subcommand.Spec{
-		Use:     "sbd",
+	}, subcommand.WithoutArgs(sbdWatchdogsJSON))
+	return subcommand.Group(command.Descriptor{
+		Name:    "stonith sbd",
 		Summary: "Manage SBD, which fences a node through its own watchdog.",
 	},
 		newSBDDevice(), newSBDStatus(), newSBDConfig(),
-		subcommand.Group(subcommand.Spec{Use: "watchdog", Summary: "List and test watchdog devices."},
+		subcommand.Group(command.Descriptor{Name: "stonith sbd watchdog", Summary: "List and test watchdog devices."},
 			newSBDWatchdogList(), newSBDWatchdogTest(),
 			watchdogs,
 		),
@@ -46,76 +46,74 @@ func newStonithSBD() *subcommand.Command {
 }
 
 func newSBDDevice() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{Use: "device", Summary: "Manage SBD disks."}, newSBDDeviceSetup(), newSBDDeviceMessage())
+	return subcommand.Group(command.Descriptor{Name: "stonith sbd device", Summary: "Manage SBD disks."}, newSBDDeviceSetup(), newSBDDeviceMessage())
 }
 
 func newSBDDeviceSetup() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use: "setup device=<path> [device=<path>]... [watchdog-timeout=<integer>] " +
+	return subcommand.New(command.Descriptor{
+		Name: "stonith sbd device setup",
+		Usage: "device=<path> [device=<path>]... [watchdog-timeout=<integer>] " +
 			"[allocate-timeout=<integer>] [loop-timeout=<integer>] [msgwait-timeout=<integer>] [--yes]",
 		Summary:    "Initialize disks for SBD.",
 		Details:    "Warning: this overwrites the data on the disks. The timeouts are in seconds.",
-		Options:    opt.List{opt.ForceAsYes, opt.Yes},
+		Syntax:     command.Options(opt.ForceAsYes, opt.Yes),
 		Examples:   []string{"device=/dev/disk/by-id/scsi-sbd1"},
-		Permission: subcommand.Root,
-		Run:        sbdDeviceSetup,
-	})
+		Permission: auth.Super,
+	}, sbdDeviceSetup)
 }
 
 func newSBDDeviceMessage() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "message <device-path> <node> <message-type>",
+	return subcommand.New(command.Descriptor{
+		Name:       "stonith sbd device message",
+		Usage:      "<device-path> <node> <message-type>",
 		Summary:    "Write a message to a node's slot on an SBD disk.",
 		Details:    "The message is test, reset, off, crashdump, exit or clear.",
 		Examples:   []string{"/dev/disk/by-id/scsi-sbd1 node2 test"},
-		Permission: subcommand.Root,
-		Run:        subcommand.Exactly(3, sbdMessage),
-	})
+		Permission: auth.Super,
+	}, subcommand.Exactly(3, sbdMessage))
 }
 
 func newSBDStatus() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "status [--full]",
+	return subcommand.New(command.Descriptor{
+		Name:       "stonith sbd status",
+		Usage:      "[--full]",
 		Summary:    "Show whether SBD is installed, enabled and running on each node.",
 		Details:    "The messages on this node's SBD disks are listed too.",
-		Options:    opt.List{opt.Full.WithHelp("Also show the disk headers."), opt.RequestTimeout},
+		Syntax:     command.Options(opt.Full.WithHelp("Also show the disk headers."), opt.RequestTimeout),
 		Examples:   []string{""},
-		Permission: subcommand.Root,
-		Run:        subcommand.WithoutArgs(subcommand.With(sbdTargets, sbdStatus)),
-	})
+		Permission: auth.Super,
+	}, subcommand.WithoutArgs(subcommand.With(sbdTargets, sbdStatus)))
 }
 
 func newSBDConfig() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "config",
+	return subcommand.New(command.Descriptor{
+		Name:       "stonith sbd config",
 		Summary:    "Show the SBD configuration.",
-		Options:    opt.List{opt.RequestTimeout},
+		Syntax:     command.Options(opt.RequestTimeout),
 		Examples:   []string{""},
-		Permission: subcommand.Root,
-		Run:        subcommand.WithoutArgs(subcommand.With(sbdTargets, sbdConfig)),
-	})
+		Permission: auth.Super,
+	}, subcommand.WithoutArgs(subcommand.With(sbdTargets, sbdConfig)))
 }
 
 func newSBDWatchdogList() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "list",
+	return subcommand.New(command.Descriptor{
+		Name:       "stonith sbd watchdog list",
 		Summary:    "List the watchdog devices on this node.",
 		Examples:   []string{""},
-		Permission: subcommand.Anyone,
-		Run:        subcommand.WithoutArgs(sbdWatchdogList),
-	})
+		Permission: auth.None,
+	}, subcommand.WithoutArgs(sbdWatchdogList))
 }
 
 func newSBDWatchdogTest() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "test [<watchdog-path>] [--yes]",
+	return subcommand.New(command.Descriptor{
+		Name:       "stonith sbd watchdog test",
+		Usage:      "[<watchdog-path>] [--yes]",
 		Summary:    "Test a watchdog device.",
 		Details:    "Warning: if the watchdog works, this node resets immediately without a shutdown.",
-		Options:    opt.List{opt.ForceAsYes, opt.Yes},
+		Syntax:     command.Options(opt.ForceAsYes, opt.Yes),
 		Examples:   []string{"/dev/watchdog"},
-		Permission: subcommand.Root,
-		Run:        subcommand.AtMost(1, sbdWatchdogTest),
-	})
+		Permission: auth.Super,
+	}, subcommand.AtMost(1, sbdWatchdogTest))
 }
 
 // sbdTargets returns the cluster nodes that are in known-hosts, and warns about the others. It fails if no node is

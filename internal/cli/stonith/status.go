@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/auth"
 	"gpcs/internal/cli/console"
 	clistatus "gpcs/internal/cli/status"
 	"gpcs/internal/cli/subcommand"
@@ -13,19 +15,19 @@ import (
 )
 
 func newStatus() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:     "status [<stonith id | tag id>] [node=<node>] [--hide-inactive] [--full]",
+	return subcommand.New(command.Descriptor{
+		Name:    "stonith status",
+		Usage:   "[<stonith id | tag id>] [node=<node>] [--hide-inactive] [--full]",
 		Summary: "Show the state of fence devices, optionally of one device, tag or node.",
-		Options: opt.List{
+		Syntax: command.Options(
 			opt.Full.WithHelp("Also show the nodes from which each device can be used."),
 			opt.HideInactive, opt.File,
-		},
+		),
 		Examples:   []string{"--full"},
-		Permission: subcommand.Read,
-		Plan:       subcommand.PlanCIB,
+		Permission: auth.Read,
+		Plan:       command.PlanCIB,
 		Default:    true,
-		Run:        showStatus,
-	})
+	}, showStatus)
 }
 
 // showStatus implements "pcs stonith status". It prints the fence devices and, if there are no arguments, the fencing

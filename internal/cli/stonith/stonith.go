@@ -1,6 +1,7 @@
 package stonith
 
 import (
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/defaults"
 	"gpcs/internal/cli/resource"
 	"gpcs/internal/cli/subcommand"
@@ -8,12 +9,12 @@ import (
 
 // New returns the command group "pcs stonith".
 func New() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{Use: "stonith", Summary: "Manage fence devices and fencing."},
+	return subcommand.Group(command.Descriptor{Name: "stonith", Summary: "Manage fence devices and fencing."},
 		newConfig(), newList(),
 		newDescribe(), newAgentInfo(), newOp(),
-		resource.NewDefaults(defaults.Resources),
+		resource.NewDefaults("stonith", defaults.Resources),
 		newLevel(), newStonithSBD(), newStatus(),
 		newHistory(), newLedger(),
-		resource.NewFailcount(),
+		resource.NewFailcount("stonith"),
 	)
 }

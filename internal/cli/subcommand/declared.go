@@ -3,74 +3,42 @@ package subcommand
 import (
 	"context"
 	"fmt"
-	"slices"
-	"strings"
 
 	"gpcs/internal/admin/command"
-	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/cli/console"
 )
 
 // AddDeclared adds a subcommand for each descriptor in package command that has a name. It panics if root lacks the
 // group that a descriptor names.
 func AddDeclared(root *Command) {
-	groups := map[string]*Command{"": root}
-	incomplete := map[string]*Command{}
-	Walk(root, func(cmd *Command) {
-		if SpecOf(cmd).awaitsDescriptor {
-			incomplete[strings.TrimPrefix(cmd.CommandPath(), root.Name()+" ")] = cmd
-		}
-	})
+	byName := map[string]*Command{}
+	Walk(root, func(cmd *Command) { byName[DescriptorOf(cmd).Name] = cmd })
 	declared := command.Commands()
 	for i := range declared {
-		d := &declared[i]
+		d := declared[i].Descriptor
 		if d.Name == "" {
 			continue
 		}
-		for _, path := range append([]string{d.Name}, d.Aliases...) {
-			split := strings.LastIndexByte(path, ' ')
-			group, name := path[:max(split, 0)], path[split+1:]
-			if groups[group] == nil {
-				groups[group] = findGroup(root, group)
-			}
-			if parent := incomplete[path]; parent != nil {
-				*SpecOf(parent) = specOf(d, name)
-				parent.Use = SpecOf(parent).Use
-			} else {
-				Add(groups[group], New(specOf(d, name)))
+		for _, d.Name = range append([]string{d.Name}, d.Aliases...) {
+			group, _ := splitName(d.Name)
+			switch existing, run := byName[d.Name], handlerOf(&declared[i]); {
+			case byName[group] == nil:
+				panic("a descriptor names the unknown command group " + group)
+			case existing == nil:
+				Add(byName[group], New(d, run))
+			case DescriptorOf(existing).Summary == "":
+				define(existing, d, run)
+			default:
+				panic("the command " + d.Name + " has two descriptors")
 			}
 		}
 	}
 }
 
-// Declared creates a command that has subcommands and also a descriptor. AddDeclared completes it.
+// Declared creates a command that has subcommands, and whose descriptor is in package command. AddDeclared
+// completes it.
 func Declared(name string, subcommands ...*Command) *Command {
-	return New(Spec{Use: name, awaitsDescriptor: true}, subcommands...)
-}
-
-func findGroup(cmd *Command, path string) *Command {
-	for name := range strings.FieldsSeq(path) {
-		i := slices.IndexFunc(cmd.Commands(), func(sub *Command) bool { return sub.Name() == name })
-		if i < 0 {
-			panic("a descriptor names the unknown command group " + path)
-		}
-		cmd = cmd.Commands()[i]
-	}
-	return cmd
-}
-
-func specOf(d *command.Command, name string) Spec {
-	spec := Spec{
-		Use: strings.TrimSpace(name + " " + d.Usage), Synonym: d.Synonym, Summary: d.Summary, Details: d.Details,
-		Options: d.Syntax.Options(), Examples: d.Examples,
-		Permission: d.Permission, Plan: d.Plan, Delegate: d.Delegate, DeniedStatus: d.DeniedStatus,
-		Default: d.Default, Hidden: d.Hidden, ReplacedBy: d.ReplacedBy, NotInPcs: d.NotInPcs,
-		WrapsCommand: d.WrapsCommand, Prose: d.Prose, FormAt: d.FormAt, Run: handlerOf(d),
-	}
-	if d.Form != nil {
-		spec.Form = func(c *console.Call) grammar.Form { return d.Form(c.Input()) }
-	}
-	return spec
+	return New(command.Descriptor{Name: name}, nil, subcommands...)
 }
 
 // handlerOf returns a handler that parses the arguments with a command's descriptor and runs the request.

@@ -1,4 +1,4 @@
-// Package subcommand builds the pcs command tree. A Spec gives the options, help, permission and dry-run support of a
-// command. AddDeclared derives the Specs of the commands that package command declares, and FrontEnd adds
-// prompts and output to them.
+// Package subcommand builds the pcs command tree. Each command has a command.Descriptor, which gives its options, help,
+// permission and dry-run support. AddDeclared adds the commands that have a request type in package command, and
+// FrontEnd adds prompts and output to them. New adds a command that has only a handler, such as a listing.
 package subcommand

@@ -15,7 +15,7 @@ type Handler func(ctx context.Context, c *console.Call) error
 
 // Takes reports whether a command declares an option.
 func Takes(cmd *Command, option string) bool {
-	_, ok := SpecOf(cmd).Options.Find(option)
+	_, ok := Options(cmd).Find(option)
 	return ok
 }
 

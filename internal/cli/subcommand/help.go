@@ -6,7 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/wrap"
 	"gpcs/internal/cli/console"
 )
@@ -19,13 +21,13 @@ func PrintForms(w io.Writer, cmd *Command) { printForms(w, cmd, "") }
 
 // printForms is like PrintForms, but writes prefix before the command's own syntax.
 func printForms(w io.Writer, cmd *Command, prefix string) {
-	spec := SpecOf(cmd)
-	if spec.isGroup {
-		printWrapped(w, 0, spec.Summary+" "+spec.Details)
+	d := DescriptorOf(cmd)
+	if nodeOf(cmd).isGroup {
+		printWrapped(w, 0, d.Summary+" "+d.Details)
 	} else {
-		printSyntax(w, "    "+prefix+spec.Use)
-		printWrapped(w, 8, spec.Summary)
-		printWrapped(w, 8, spec.Details)
+		printSyntax(w, "    "+prefix+cmd.Use)
+		printWrapped(w, 8, d.Summary)
+		printWrapped(w, 8, d.Details)
 	}
 	if cmd.HasSubCommands() {
 		fmt.Fprint(w, "\nCommands:\n")
@@ -33,7 +35,7 @@ func printForms(w io.Writer, cmd *Command, prefix string) {
 	for _, sub := range cmd.Commands() {
 		if !sub.Hidden {
 			printSyntax(w, "    "+sub.Use)
-			printWrapped(w, 8, SpecOf(sub).Summary)
+			printWrapped(w, 8, DescriptorOf(sub).Summary)
 		}
 	}
 }
@@ -53,7 +55,7 @@ func printHelp(w io.Writer, cmd *Command, prefix string) {
 	if examples := Examples(cmd); len(examples) > 0 {
 		fmt.Fprintf(w, "\nExamples:\n    %s\n", strings.Join(examples, "\n    "))
 	}
-	if SpecOf(cmd).Run != nil {
+	if HasHandler(cmd) {
 		fmt.Fprintln(w)
 		printWrapped(w, 0, Requirements(cmd))
 	}
@@ -63,16 +65,16 @@ func printHelp(w io.Writer, cmd *Command, prefix string) {
 // global options are described once, with the root command.
 func DocumentedOptions(cmd *Command) opt.List {
 	if !cmd.HasParent() {
-		return slices.Concat(opt.Global, SpecOf(cmd).Options)
+		return slices.Concat(opt.Global, Options(cmd))
 	}
-	return SpecOf(cmd).Options
+	return Options(cmd)
 }
 
 // Examples returns the examples of a command as complete command lines.
 func Examples(cmd *Command) []string {
 	name := strings.NewReplacer("[", "", "]", "").Replace(cmd.CommandPath())
 	var lines []string
-	for _, args := range SpecOf(cmd).Examples {
+	for _, args := range DescriptorOf(cmd).Examples {
 		lines = append(lines, strings.TrimSpace(name+" "+args))
 	}
 	return lines
@@ -80,22 +82,22 @@ func Examples(cmd *Command) []string {
 
 // Requirements returns the help text that states which permission a command needs and whether it can be previewed.
 func Requirements(cmd *Command) string {
-	spec := SpecOf(cmd)
-	text := "Requires the '" + string(spec.Permission) + "' permission."
-	switch spec.Permission {
-	case Anyone:
+	d := DescriptorOf(cmd)
+	text := "Requires the '" + string(d.Permission) + "' permission."
+	switch d.Permission {
+	case auth.None:
 		text = "Requires no permission."
-	case Grant:
-		if spec.Plan&PlanCIB != 0 {
+	case auth.Grant:
+		if d.Plan&command.PlanCIB != 0 {
 			text = "Requires the 'write' and 'grant' permissions."
 		}
-	case Root:
+	case auth.Super:
 		text = "Requires root."
 	}
-	if spec.WrapsCommand {
+	if d.WrapsCommand {
 		text += " The nested command may require further permissions."
 	}
-	if spec.Plan != 0 && spec.Permission != Read && spec.Permission != Anyone {
+	if d.Plan != 0 && d.Permission != auth.Read && d.Permission != auth.None {
 		text += " Use 'pcs plan' for a dry run."
 	}
 	return text

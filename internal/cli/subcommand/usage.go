@@ -58,14 +58,14 @@ func UsageLine(cmd *Command) string {
 	}
 	top := cmd
 	for ; !isTopLevel(top); top = top.Parent() {
-		if SpecOf(top).SharedUsage {
+		if DescriptorOf(top).SharedUsage {
 			return top.CommandPath() + "..."
 		}
 	}
 	switch form := usageForms[top.Name()]; {
 	case form != "":
 		return top.CommandPath() + " " + form
-	case cmd.HasSubCommands() || cmd.Hidden || SpecOf(cmd).Default:
+	case cmd.HasSubCommands() || cmd.Hidden || DescriptorOf(cmd).Default:
 		if !isTopLevel(cmd) && !cmd.HasSubCommands() {
 			if cmd = cmd.Parent(); !isTopLevel(cmd) {
 				return cmd.CommandPath() + "..."

@@ -20,7 +20,7 @@ import (
 func visibleSubcommands(cmd *subcommand.Command) (list []*subcommand.Command) {
 	seen := map[string]bool{}
 	for _, sub := range cmd.Commands() {
-		if !sub.Hidden && !seen[subcommand.SpecOf(sub).Synonym] {
+		if !sub.Hidden && !seen[subcommand.DescriptorOf(sub).Synonym] {
 			seen[sub.Name()], list = true, append(list, sub)
 		}
 	}
@@ -33,7 +33,7 @@ func commandIndex() string {
 	var rows [][]string
 	for _, group := range visibleSubcommands(cli.Commands()) {
 		link := fmt.Sprintf("[%s](%s)", group.Name(), commandPageName(group))
-		rows = append(rows, []string{link, sentence(subcommand.SpecOf(group).Summary)})
+		rows = append(rows, []string{link, sentence(subcommand.DescriptorOf(group).Summary)})
 	}
 	return table([]string{"Command", "Purpose"}, rows)
 }
@@ -62,22 +62,22 @@ func commandPages() map[string]string {
 
 // writeCommand writes the sections of a command and of its subcommands.
 func writeCommand(w io.Writer, heading string, cmd *subcommand.Command) {
-	spec := subcommand.SpecOf(cmd)
-	fmt.Fprintf(w, "%s %s\n\n%s\n\n", heading, strings.NewReplacer("[", "", "]", "").Replace(cmd.CommandPath()), sentence(spec.Summary))
+	d := subcommand.DescriptorOf(cmd)
+	fmt.Fprintf(w, "%s %s\n\n%s\n\n", heading, strings.NewReplacer("[", "", "]", "").Replace(cmd.CommandPath()), sentence(d.Summary))
 	examples := subcommand.Examples(cmd)
 	if len(examples) > 0 {
-		fmt.Fprintf(w, "```text\n%s %s\n```\n\n", cmd.Parent().CommandPath(), spec.Use)
+		fmt.Fprintf(w, "```text\n%s %s\n```\n\n", cmd.Parent().CommandPath(), cmd.Use)
 	}
-	for paragraph := range strings.Lines(spec.Details) {
+	for paragraph := range strings.Lines(d.Details) {
 		if text := strings.TrimSpace(paragraph); text != "" {
 			fmt.Fprintf(w, "%s\n\n", markup.Replace(text))
 		}
 	}
-	if spec.Synonym != "" {
-		fmt.Fprintf(w, "Synonym: %s.\n\n", code(spec.Synonym))
+	if d.Synonym != "" {
+		fmt.Fprintf(w, "Synonym: %s.\n\n", code(d.Synonym))
 	}
 	if len(examples) > 0 {
-		if len(spec.Options) > 0 {
+		if len(subcommand.Options(cmd)) > 0 {
 			fmt.Fprintf(w, "%s\n\n", optionTable(cmd))
 		}
 		fmt.Fprintf(w, "%s For example:\n\n```text\n%s\n```\n\n", subcommand.Requirements(cmd), strings.Join(examples, "\n"))
