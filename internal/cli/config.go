@@ -69,6 +69,7 @@ func newConfigBackup() *subcommand.Command {
 		Syntax:     command.Options(opt.Force.WithHelp("Overwrite an existing file.")),
 		Examples:   []string{"/root/cluster-backup"},
 		Permission: auth.Super,
+		ReadOnly:   true,
 	}, subcommand.AtMost(1, configBackup))
 }
 
@@ -81,6 +82,8 @@ func newConfigRestore() *subcommand.Command {
 		Syntax:     command.Options(opt.Local.WithHelp("Restore the files on this node only."), opt.RequestTimeout),
 		Examples:   []string{"/root/cluster-backup.tar.bz2"},
 		Permission: auth.Full,
+		Via:        []string{"/remote/config_restore"},
+		Exempt:     command.WhileStopped,
 		Plan:       command.PlanNodes,
 		Delegate:   command.ToDaemon,
 	}, subcommand.AtMost(1, configRestore))

@@ -27,6 +27,7 @@ func newConfigCheckpoint() *subcommand.Command {
 		Summary:    "List the checkpoints on this node.",
 		Examples:   []string{""},
 		Permission: auth.Super,
+		ReadOnly:   true,
 		Hidden:     true,
 		Default:    true,
 	}, subcommand.WithoutArgs(checkpointList))
@@ -47,6 +48,7 @@ func newConfigCheckpointView() *subcommand.Command {
 		Summary:    "Show the configuration in a checkpoint.",
 		Examples:   []string{"12"},
 		Permission: auth.Super,
+		ReadOnly:   true,
 	}, subcommand.Exactly(1, checkpointView))
 }
 
@@ -59,6 +61,7 @@ func newConfigCheckpointDiff() *subcommand.Command {
 		Syntax:     command.Options(opt.File),
 		Examples:   []string{"12 live"},
 		Permission: auth.Super,
+		ReadOnly:   true,
 		Plan:       command.PlanCIB,
 	}, subcommand.Exactly(2, checkpointDiff))
 }

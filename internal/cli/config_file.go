@@ -37,6 +37,7 @@ func newConfigSchema() *subcommand.Command {
 		Summary:    "Print the JSON Schema of the files that 'pcs config export' writes.",
 		Examples:   []string{""},
 		Permission: auth.None,
+		ReadOnly:   true,
 		NotInPcs:   true,
 	}, subcommand.WithoutArgs(func(_ context.Context, c *console.Call) error {
 		_, err := c.Stdout.Write(configfile.JSONSchema())

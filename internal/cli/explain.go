@@ -30,6 +30,7 @@ func newExplain() *subcommand.Command {
 		),
 		Examples:   []string{"report.tar.bz2", "sosreport-node1.tar.xz --html outage.html", "pengine/ --output-format json"},
 		Permission: auth.None,
+		ReadOnly:   true,
 		NotInPcs:   true,
 	}, subcommand.Exactly(1, explainArchive))
 }

@@ -45,6 +45,7 @@ func newMigrate() *subcommand.Command {
 		Examples: []string{"", "--inputs 2000", "-f cib.xml --corosync_conf corosync.conf", "--back"},
 		// The guiding commands run the check on the other nodes through their daemons.
 		Permission: auth.Full,
+		ReadOnly:   true,
 		Delegate:   command.ToDaemon,
 		Prose:      true,
 		Plan:       command.PlanCIB,
@@ -57,6 +58,8 @@ func newMigrate() *subcommand.Command {
 		Syntax:     command.Options(guideOptions...),
 		Examples:   []string{"", "--wait=600"},
 		Permission: auth.Super,
+		Via:        []string{"resource.refresh", "cluster_property.set_properties"},
+		Exempt:     command.Exemptions{Plan: "it plans its only change itself, and refuses if a resource would be disturbed"},
 		Prose:      true,
 	}, subcommand.WithoutArgs(func(ctx context.Context, c *console.Call) error { return guideMigration(ctx, c, false) })), subcommand.New(command.Descriptor{
 		Name:    "migrate back",
@@ -67,6 +70,7 @@ func newMigrate() *subcommand.Command {
 		Syntax:     command.Options(append(opt.List{versionOption}, guideOptions...)...),
 		Examples:   []string{"", "--pacemaker-version 2.1.5"},
 		Permission: auth.Super,
+		ReadOnly:   true,
 		Prose:      true,
 	}, subcommand.WithoutArgs(func(ctx context.Context, c *console.Call) error { return guideMigration(ctx, c, true) })))
 }

@@ -41,7 +41,11 @@ func plan(ctx context.Context, c *console.Call) error {
 		return err
 	}
 	root := c.Cmd.Root()
-	name, mode := planMode(root, cmdline)
+	_, mode := planMode(root, cmdline)
+	if mode == 0 {
+		cmd, _ := subcommand.Resolve(root, cmdline.Args)
+		return unplannableError(cmd)
+	}
 	if mode == command.PlanNodes {
 		return planOnNodes(ctx, c, cmdline, root, collector)
 	}
@@ -69,9 +73,6 @@ func plan(ctx context.Context, c *console.Call) error {
 	for _, note := range cmdline.Notes {
 		call.Report(report.NewDeprecation("", note))
 	}
-	if mode == 0 {
-		return console.Fail("'%s' has effects outside the CIB configuration, so it cannot be planned. Nothing was done.", name)
-	}
 	if status := execute(ctx, root, call); status != 0 {
 		return collector.wouldFail(c, status)
 	}
@@ -83,6 +84,15 @@ func plan(ctx context.Context, c *console.Call) error {
 	}
 	printPlan(p, c)
 	return nil
+}
+
+// unplannableError returns the refusal to plan a command, with the reason that its declaration gives.
+func unplannableError(cmd *subcommand.Command) error {
+	text := "'" + cmd.CommandPath() + "' has effects outside the CIB configuration, so it cannot be planned. Nothing was done."
+	if reason := subcommand.DescriptorOf(cmd).Exempt.Plan; reason != "" {
+		text += "\nThe command has no plan because " + reason + "."
+	}
+	return console.MessageError(text)
 }
 
 // innerCommand parses the command line that forms the arguments of plan or apply.

@@ -34,6 +34,7 @@ const planScripts = "testdata/plan"
 //
 //	load FILE       give the current node this CIB, and let its fake cluster run the scheduler's actions after each change
 //	plan ARGS...    plan a pcs command, run it, and compare; with "!", both must fail
+//	request NAME JSON    plan and run an API command in a worker, which prints its result; with "!", both must fail
 //	suggested       run the pcs command that the last output suggests
 //	offline NODE    let the current node know a member that is offline
 //	tested DEVICE NODE ERROR    make this the only result of a fence device test
@@ -43,7 +44,7 @@ func TestPlan_MatchesCommand(t *testing.T) {
 	}
 	params := networkParams(t, planScripts)
 	maps.Copy(params.Cmds, map[string]func(*testscript.TestScript, bool, []string){
-		"load": loadCIB, "plan": comparePlan, "suggested": runSuggested,
+		"load": loadCIB, "plan": comparePlan, "request": planRequest, "suggested": runSuggested,
 		"offline": func(ts *testscript.TestScript, _ bool, args []string) { currentNode(ts).AddOfflineMember(args[0]) },
 		"tested": func(ts *testscript.TestScript, _ bool, args []string) {
 			currentNode(ts).SetFenceTests(api.FenceTest{Device: args[0], Node: args[1], Error: args[2], TriedMS: 1})
@@ -90,7 +91,7 @@ func TestPlan_EveryCommandIsTested(t *testing.T) {
 	}
 	subcommand.Walk(root, func(cmd *subcommand.Command) {
 		d := subcommand.DescriptorOf(cmd)
-		readOnly := d.Permission == auth.Read || d.Permission == auth.None || cmd.CommandPath() == "pcs migrate check"
+		readOnly := d.Permission == auth.Read || d.ReadOnly
 		if d.Plan == 0 || readOnly || tested[cmd] {
 			return
 		}
@@ -125,16 +126,21 @@ func runSuggested(ts *testscript.TestScript, _ bool, args []string) {
 }
 
 // comparePlan checks that the plan of a command changes nothing, and that it predicts the command's failure, warnings,
-// changes to the configuration and actions. It leaves the output of the real command for the script to check.
+// changes to the configuration and actions. It also checks that a change is recorded in the history.
+// It leaves the output of the real command for the script to check.
 func comparePlan(ts *testscript.TestScript, mustFail bool, args []string) {
 	node, initial := currentNode(ts), snapshotNodes(ts)
 	before := node.CIB()
+	node.TakeRecordedCommands()
 	planErr := ts.Exec("pcs", append([]string{"plan", "--output-format=json", "--"}, args...)...)
 	var plan api.Plan
 	lines := strings.Split(strings.TrimSpace(ts.ReadFile("stdout")), "\n")
 	ts.Check(json.Unmarshal([]byte(lines[len(lines)-1]), &plan))
 	if diff := cmp.Diff(initial, snapshotNodes(ts)); diff != "" {
 		ts.Fatalf("the plan changed the nodes (-before +after):\n%s", diff)
+	}
+	if recorded := node.TakeRecordedCommands(); len(recorded) > 0 {
+		ts.Fatalf("the plan added %q to the history", recorded)
 	}
 	if err := ts.Exec("pcs", args...); (planErr != nil) != mustFail || (err != nil) != mustFail {
 		ts.Fatalf("plan: %v, command: %v; want failure=%t for both", planErr, err, mustFail)
@@ -143,13 +149,17 @@ func comparePlan(ts *testscript.TestScript, mustFail bool, args []string) {
 		return
 	}
 	compareWarnings(ts, plan.Warnings, ts.ReadFile("stderr"))
+	changed, tookRequest := !maps.Equal(initial, snapshotNodes(ts)), node.TookRequest()
+	if changed && !tookRequest { // gpcsd records the requests that the fake cluster only takes
+		checkRecorded(ts, node, args)
+	}
 	if plan.Version == "" { // the plan lists only steps on the nodes
-		if changed := !maps.Equal(initial, snapshotNodes(ts)); changed && len(plan.Work) == 0 {
+		if changed && len(plan.Work) == 0 {
 			ts.Fatalf("the command changed the nodes, but its plan has no steps")
 		}
 		return
 	}
-	if len(plan.Work) > 0 && len(plan.Diff) == 0 || node.TookRequest() {
+	if len(plan.Work) > 0 && len(plan.Diff) == 0 || tookRequest {
 		return // the fake cluster has no membership, fencing or probes; the script checks such a plan itself
 	}
 	after := node.CIB()
@@ -158,6 +168,18 @@ func comparePlan(ts *testscript.TestScript, mustFail bool, args []string) {
 	}
 	if diff := cmp.Diff(activeIn(ts, after), applySteps(activeIn(ts, before), plan)); diff != "" {
 		ts.Fatalf("active resources (-command +plan):\n%s", diff)
+	}
+}
+
+// checkRecorded fails unless the command has sent its line for the history, or is declared not to.
+func checkRecorded(ts *testscript.TestScript, node *testnode.Node, args []string) {
+	cmd, _ := subcommand.Resolve(commandTree(), args)
+	recorded := node.TakeRecordedCommands()
+	if len(recorded) == 0 && subcommand.DescriptorOf(cmd).Exempt.History == "" {
+		ts.Fatalf("the command changed the nodes, but added nothing to the history")
+	}
+	if text := strings.Join(recorded, "\n"); strings.Contains(text, "Secret.123") {
+		ts.Fatalf("the history shows the password: %s", text)
 	}
 }
 

@@ -51,6 +51,7 @@ func newPropertyDefaults() *subcommand.Command {
 		Syntax:     command.Options(opt.Full.WithHelp("Include advanced properties.")),
 		Examples:   []string{"no-quorum-policy"},
 		Permission: auth.None,
+		ReadOnly:   true,
 	}, propertyDefaults)
 }
 
@@ -62,6 +63,7 @@ func newPropertyDescribe() *subcommand.Command {
 		Syntax:     command.Options(opt.Full.WithHelp("Include advanced properties."), opt.TextOrJSON),
 		Examples:   []string{"no-quorum-policy"},
 		Permission: auth.None,
+		ReadOnly:   true,
 	}, propertyDescribe)
 }
 
@@ -70,6 +72,7 @@ func newPropertyGetClusterPropertiesDefinition() *subcommand.Command {
 		Name:       "property get_cluster_properties_definition",
 		Summary:    "Print the definitions of the cluster properties as JSON.",
 		Permission: auth.None,
+		ReadOnly:   true,
 		Hidden:     true,
 	}, propertyDefinitions)
 }

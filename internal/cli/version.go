@@ -23,6 +23,7 @@ func newVersion() *subcommand.Command {
 		Syntax:     command.Options(opt.RequestTimeout, opt.TextOrJSON),
 		Examples:   []string{""},
 		Permission: auth.None,
+		ReadOnly:   true,
 		Delegate:   command.ToDaemon,
 		NotInPcs:   true,
 	}, subcommand.WithoutArgs(showVersion))

@@ -461,6 +461,7 @@ var wantCommandAccess = map[string]string{
 		list_agents_for_standard_and_provider cib_options.resource_defaults_config operation_defaults_config`,
 	"write": `batch alert.create_alert update_alert remove_alert add_recipient update_recipient remove_recipient
 		booth.ticket_cleanup ticket_cleanup_auto ticket_standby ticket_unstandby
+		cluster.kill reload_corosync_conf quorum.set_expected_votes_live
 		cluster.node_clear start stop enable disable cluster_property.set_properties history.undo confirm config.export diff apply
 		constraint.colocation.create constraint.colocation.create_with_set constraint.order.create constraint.order.create_with_set
 		cib_options.resource_defaults_create resource_defaults_update resource_defaults_remove operation_defaults_create
@@ -478,9 +479,11 @@ var wantCommandAccess = map[string]string{
 		assign_role_to_target assign_role_to_group unassign_role_from_target unassign_role_from_group permissions.set`,
 	"full": `cluster.add_nodes remove_nodes node_add node_remove node_add_remote node_remove_remote
 		cluster.add_link update_link remove_links quorum.add_device update_device remove_device
+		cluster.config_update sync_corosync_conf rename rename_node_corosync replace_authkey
+		quorum.set_options unblock remove_device_heuristics booth.config_sync host.deauth
 		cluster.reboot_start reboot_resume reboot_abort drill_start drill_abort protect get_report node.get_log
 		doctor.check repair accept unaccept qdevice.client_net_import_certificate stonith.fence confirm history_cleanup host.auth`,
-	"super": `cluster.setup generate_cluster_uuid`,
+	"super": `cluster.setup generate_cluster_uuid dr.set_recovery_site destroy booth.ticket_grant ticket_revoke`,
 }
 
 func TestCommands_EveryCaller(t *testing.T) {

@@ -78,3 +78,21 @@ func (n *Node) AddOfflineMember(name string) {
 	defer n.mu.Unlock()
 	n.state.View.Members = append(n.state.View.Members, api.Member{Name: name})
 }
+
+func (n *Node) recordCommand(line string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if line != "" {
+		n.commands = append(n.commands, line)
+	}
+}
+
+// TakeRecordedCommands returns the command lines that a real cluster would have added to its history since the last
+// call.
+func (n *Node) TakeRecordedCommands() []string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	commands := n.commands
+	n.commands = nil
+	return commands
+}

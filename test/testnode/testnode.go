@@ -59,6 +59,7 @@ type Node struct {
 	records       []*cib.Element            // see ShowRecords
 	readError     error                     // see FailReads
 	tookRequest   bool                      // see TookRequest
+	commands      []string                  // see TakeRecordedCommands
 
 	deviceStopped bool // the quorum device client is stopped
 	shutdown      context.CancelFunc
@@ -259,6 +260,7 @@ func (n *Node) Document(_ context.Context, local bool) (*cib.Document, error) {
 }
 
 func (n *Node) Submit(_ context.Context, r txn.Request) (cib.Version, error) {
+	n.recordCommand(r.Command)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.conflicts > 0 {
@@ -390,5 +392,8 @@ func (*Node) TestAlert(context.Context, api.AlertTestRequest) ([]api.AlertTestRe
 // FlushHistory implements core.Cluster.
 func (*Node) FlushHistory(context.Context) error { return nil }
 
-// RecordCommand implements core.Cluster.
-func (*Node) RecordCommand(api.CommandRecord) error { return nil }
+// RecordCommand notes the command line for TakeRecordedCommands.
+func (n *Node) RecordCommand(r api.CommandRecord) error {
+	n.recordCommand(r.Command)
+	return nil
+}

@@ -51,6 +51,8 @@ func (d *draft) replay(doc *cib.Document) report.List {
 
 func (d *draft) Report(reports ...report.Report) { d.reports = append(d.reports, reports...) }
 
+func (d *draft) Advise(reports ...report.Report) { d.Report(reports...) }
+
 func (d *draft) Conclude(reports report.List) error {
 	if d.Report(reports...); reports.Failed() {
 		return errReported
@@ -118,6 +120,9 @@ func (d *draft) SetTransientAttribute(context.Context, *model.Node, string, stri
 func (d *draft) RunRollout(context.Context, func(*rollout.Env) (*rollout.Plan, error)) error {
 	return errOutsideCIB
 }
+
+func (d *draft) RunStep(context.Context, string, []string, func() error) error { return errOutsideCIB }
+func (d *draft) RunBooth(context.Context, ...string) error                     { return errOutsideCIB }
 
 func (d *draft) Permissions(context.Context) (api.Permissions, error) {
 	return api.Permissions{}, errOutsideCIB

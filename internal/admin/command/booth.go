@@ -13,6 +13,7 @@ import (
 	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/agent/metadata"
+	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
@@ -161,6 +162,7 @@ var _ = declare(plain, func(r *CreateBoothSite) Descriptor {
 		Summary:    "Create the resources that run booth on a virtual IP in this cluster.",
 		Examples:   []string{"ip 192.0.2.10"},
 		Permission: auth.Write, Plan: PlanCIB,
+		Via: []string{api.PathChange},
 		Syntax: Syntax{literalArg("ip"), arg(&r.Site.IP),
 			force("Continue even if a resource agent is not installed.", &r.Force), accepts(opt.File, opt.BoothName)},
 	}

@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/agent/metadata"
+	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/report"
@@ -51,7 +52,7 @@ var _ = declareVariants(configEdit, func(r *EditBundle) []Descriptor {
 		d.Permission, d.Plan, d.Fixed = auth.Write, PlanCIB, fixed(&r.Create, create, fixed(&r.Reset, reset)...)
 		d.Syntax = slices.Concat(Syntax{arg(&r.ID), irregular(0, r.parse, r.print)}, d.Syntax,
 			Syntax{accepts(opt.File), flag(opt.ForceValidation, &r.Parts.Force), waitOption(&r.Wait)})
-		d.FormAt = 1
+		d.Via, d.FormAt = []string{api.PathChange}, 1
 		d.Form = func(*Input) grammar.Form { return (&EditBundle{Create: create, Reset: reset}).form() }
 		return d
 	}

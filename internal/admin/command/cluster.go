@@ -96,6 +96,7 @@ var _ = declare(plain, func(r *DestroyCluster) Descriptor {
 		Details:    "This cannot be undone. Run 'pcs cluster stop' first.",
 		Examples:   []string{"--all --yes"},
 		Permission: auth.Full, Plan: PlanNodes, Delegate: ToDaemon,
+		Via: []string{"/remote/cluster_destroy"}, Exempt: Exemptions{History: "it deletes the history"},
 		Syntax: Syntax{check(onlyThisNode),
 			printedFlag(opt.All.WithHelp("Destroy the cluster on all nodes, including remote and guest nodes.")),
 			flag(opt.ForceAsYes, &r.Force), accepts(opt.RequestTimeout, opt.Yes)},

@@ -226,3 +226,22 @@ var _ = declareVariants(plain, func(r *SetClusterAutostart) []Descriptor {
 		API:    []API{endpoint("cluster.disable", auth.Write, r.param())},
 	}}
 })
+
+// KillCluster stops cluster services on this node immediately, without stopping its resources.
+type KillCluster struct{}
+
+// Run implements Change.
+func (KillCluster) Run(ctx context.Context, env Env) error {
+	return env.RunOnLocalNode(ctx, api.ClusterCommand{Do: "kill"}, "unable to kill cluster")
+}
+
+var _ = declare(recovery, func(*KillCluster) Descriptor {
+	return Descriptor{
+		Name:       "cluster kill",
+		Summary:    "Stop cluster services on this node immediately, without stopping its resources.",
+		Details:    "The other nodes treat this as a node failure and may fence the node.",
+		Examples:   []string{""},
+		Permission: auth.Write, Plan: PlanEffects,
+		API: []API{endpoint("cluster.kill", auth.Write)},
+	}
+})

@@ -152,8 +152,9 @@ var _ = declare(plain, func(r *DiffConfig) Descriptor {
 			"without differences, 2 with differences, and 1 after an error. The file name - means standard input.",
 		Examples:   []string{"cluster.yaml"},
 		Permission: auth.Super, NotInPcs: true, Prose: true,
-		Syntax: Syntax{arg(&r.File.Name), accepts(opt.File, opt.TextOrJSON)},
-		API:    []API{endpoint("config.diff", auth.Write, r.File.params()...).needsWholeCIB()},
+		ReadOnly: true,
+		Syntax:   Syntax{arg(&r.File.Name), accepts(opt.File, opt.TextOrJSON)},
+		API:      []API{endpoint("config.diff", auth.Write, r.File.params()...).needsWholeCIB()},
 	}
 })
 

@@ -35,6 +35,7 @@ var _ = declare(plain, func(r *ConfirmChange) Descriptor {
 			"The command must modify only the CIB.",
 		Examples:   []string{"--confirm-within 5min -- node standby node1", "--confirm"},
 		Permission: auth.Write, NotInPcs: true, WrapsCommand: true,
+		Exempt: Exemptions{Plan: "it runs or confirms another command; plan that command instead"},
 		Syntax: Syntax{irregular(0, parseApply, nil),
 			accepts(opt.ConfirmWithin.WithHelp("Roll the change back after this time, from 5s to 168h.")),
 			printedFlag(opt.Confirm.WithHelp("Keep the change that is waiting for confirmation.")),

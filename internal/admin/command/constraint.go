@@ -40,6 +40,7 @@ var _ = declareVariants(configEdit, func(r *DeleteConstraints) []Descriptor {
 		Synonym:    "remove",
 		ReplacedBy: "constraint delete",
 		Permission: auth.Write, Plan: PlanCIB,
+		Via:    []string{"constraint.delete"},
 		Syntax: syntax,
 	}}
 })

@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/constraint"
 	"gpcs/internal/admin/resource"
+	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
@@ -168,6 +169,7 @@ var _ = declare(configEdit, func(r *DeleteColocations) Descriptor {
 		Summary:    "Delete the colocation constraints between two resources.",
 		Examples:   []string{"web vip"},
 		Permission: auth.Write, Plan: PlanCIB,
+		Via:    []string{api.PathChange},
 		Syntax: Syntax{arg(&r.Resource), arg(&r.With), accepts(opt.File)},
 	}
 })

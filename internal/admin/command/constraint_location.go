@@ -121,6 +121,7 @@ var _ = declare(configEdit, func(r *PreferNodes) Descriptor {
 			"web rule score=-INFINITY 'not_defined pingd or pingd lt 1'",
 		},
 		Permission: auth.Write, Plan: PlanCIB,
+		Via:    []string{"constraint.location.create", "constraint.location.create_with_rule"},
 		Syntax: showOrCreate("location", 3, &r.Force, irregular(0, r.parse, r.print)),
 	}
 })
@@ -327,6 +328,7 @@ var _ = declare(configEdit, func(r *AddRule) Descriptor {
 			"<expression>",
 		Summary:    "Add a rule to a location constraint.",
 		Permission: auth.Write, Plan: PlanCIB,
+		Via:    []string{api.PathChange},
 		Syntax: Syntax{arg(&r.Constraint), rule, force("Allow a duplicate constraint.", &r.Force), accepts(opt.File)},
 	}
 })
@@ -352,6 +354,7 @@ var _ = declare(configEdit, func(r *DeleteLocations) Descriptor {
 		Summary:    "Delete location constraints by ID.",
 		Examples:   []string{"web-on-node1"},
 		Permission: auth.Write, Plan: PlanCIB,
+		Via:    []string{"constraint.delete"},
 		Syntax: Syntax{check(warn), requireArgs(1), uniqueArgs(0, &r.IDs), accepts(opt.File)},
 	}
 })

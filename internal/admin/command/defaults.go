@@ -168,6 +168,7 @@ var _ = declareVariants(configEdit, func(r *UpdateDefaults) []Descriptor {
 			Details:  "An empty value removes a default.",
 			Examples: []string{"site meta " + k.example},
 			Syntax:   Syntax{irregular(1, r.parseSet, r.printSet), accepts(opt.File)},
+			Via:      []string{k.api + "update"},
 		}}
 	})
 })

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
@@ -33,6 +34,7 @@ var _ = declareVariants(configEdit, func(r *SetDescription) []Descriptor {
 				"Put '--' before a description that starts with a dash.",
 			Examples:   []string{example + " 'Managed by the storage team'"},
 			Permission: auth.Write, Plan: PlanCIB,
+			Via:    []string{api.PathChange},
 			Syntax: syntax,
 		}
 	}
@@ -43,6 +45,7 @@ var _ = declareVariants(configEdit, func(r *SetDescription) []Descriptor {
 		Details:    "An empty text removes the description. Put '--' before a text that starts with a dash.",
 		Examples:   []string{"db 'Customer database'"},
 		Permission: auth.Write, Plan: PlanCIB,
+		Via:    []string{api.PathChange},
 		Syntax: syntax,
 	}, ofResource("resource", "db"), ofResource("stonith", "fence-node1")}
 })

@@ -38,6 +38,15 @@ type Descriptor struct {
 	Permission auth.Level
 	Plan       PlanMode
 	Delegate   Delegation
+	// PlanUnadvertised keeps help and error messages from suggesting "pcs plan" for the command.
+	PlanUnadvertised bool
+
+	// ReadOnly is true if the command changes nothing, except for output files. The permission auth.Read implies it.
+	// Any other command must have a plan, an API request and an entry in the history, or a reason in Exempt.
+	ReadOnly bool
+	// Via lists the API commands or routes that make the same change, if API is empty.
+	Via    []string
+	Exempt Exemptions
 
 	// Default makes this the subcommand that its group runs if none is named.
 	Default bool
@@ -102,6 +111,9 @@ type API struct {
 	// PlanContactsHosts is true if a plan resolves or contacts hosts that the caller names. Planning then requires the
 	// permission in Need.
 	PlanContactsHosts bool
+	// PlanReadsRootFiles is true if a plan shows content of files that only root can read. Planning then requires the
+	// permission in Need.
+	PlanReadsRootFiles bool
 	// InDaemon is true if gpcsd runs the request itself instead of sending it to a worker. The request is then a
 	// DaemonCall or a DaemonRollout, and the command cannot be planned.
 	InDaemon bool
@@ -151,6 +163,11 @@ func (a API) needsWholeCIB() API {
 
 func (a API) contactsHosts() API {
 	a.PlanContactsHosts = true
+	return a
+}
+
+func (a API) readsRootFiles() API {
+	a.PlanReadsRootFiles = true
 	return a
 }
 

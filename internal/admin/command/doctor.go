@@ -90,6 +90,8 @@ var _ = declare(plain, func(r *CheckAndRepair) Descriptor {
 		Examples: []string{"", "--fix", "--ignore file-differs,node-standby --output-format json",
 			"--accept no-failover-target:backup --reason 'runs only on node1'"},
 		Permission: auth.Full, Delegate: ToDaemon, DeniedStatus: DoctorExitUnknown, NotInPcs: true, Prose: true,
+		Via:    []string{"doctor.repair", "doctor.accept", "doctor.unaccept"},
+		Exempt: Exemptions{Plan: "it lists its repairs if it is run without --fix"},
 		Syntax: Syntax{check(parseAcceptance),
 			flag(opt.Fix, &r.Fix), flag(opt.SkipAgents, &r.SkipAgents), valueOption(opt.Ignore, &r.Ignore),
 			accepts(opt.Accept, opt.Unaccept, opt.Reason.WithHelp("Record why the findings are accepted."),

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"time"
 
 	"gpcs/internal/admin/rollout"
@@ -50,6 +51,8 @@ type Env interface {
 // Reporter delivers reports to the user.
 type Reporter interface {
 	Report(...report.Report)
+	// Advise is like Report, for warnings that pcs does not have. On a terminal, it breaks their long lines.
+	Advise(...report.Report)
 	// Conclude delivers reports and returns an error if one of them is an error.
 	Conclude(report.List) error
 }
@@ -106,6 +109,11 @@ type NodeAccess interface {
 	Rollout() (*rollout.Env, error)
 	// RunRollout creates a plan for several nodes and runs it. In a preview it only records the plan.
 	RunRollout(context.Context, func(*rollout.Env) (*rollout.Plan, error)) error
+	// RunStep calls action and records the command in the history. A preview only lists description as a step on the
+	// nodes, or on this node if there are none.
+	RunStep(ctx context.Context, description string, nodes []string, action func() error) error
+	// RunBooth runs the booth client and records the command in the history. It fails in a preview.
+	RunBooth(ctx context.Context, args ...string) error
 }
 
 // ErrNoDaemon means that no gpcsd responds on this node.
@@ -125,6 +133,21 @@ func (e *Error) Error() string {
 // Errorf returns an error with a report code and a payload, which may be nil.
 func Errorf(code string, payload report.Payload, format string, args ...any) error {
 	return &Error{report.Stop(code, fmt.Sprintf(format, args...)).With(payload)}
+}
+
+// PathReason returns the cause of a file system error without the operation and the path. A missing file and a denied
+// permission are worded as in strerror, which is what pcs prints.
+func PathReason(err error) string {
+	var p *fs.PathError
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return "No such file or directory"
+	case errors.Is(err, fs.ErrPermission):
+		return "Permission denied"
+	case errors.As(err, &p):
+		return p.Err.Error()
+	}
+	return err.Error()
 }
 
 // forceable returns an error that --force overrides.

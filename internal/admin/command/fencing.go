@@ -88,8 +88,8 @@ var _ = declare(plain, func(r *CleanFenceHistory) Descriptor {
 		Usage:      "[<node>]",
 		Summary:    "Clear the fencing history of one node, or of all nodes.",
 		Examples:   []string{"node2"},
-		Permission: auth.Full,
-		Syntax:     Syntax{optionalArg(&r.Node)},
-		API:        []API{endpoint("stonith.history_cleanup", auth.Full, optionalNodeParam(&r.Node))},
+		Permission: auth.Full, Plan: PlanNodes, PlanUnadvertised: true,
+		Syntax: Syntax{optionalArg(&r.Node)},
+		API:    []API{endpoint("stonith.history_cleanup", auth.Full, optionalNodeParam(&r.Node))},
 	}
 })

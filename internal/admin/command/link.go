@@ -117,6 +117,7 @@ var _ = declare(plain, func(r *UpdateLink) Descriptor {
 		Details:    "The cluster must be stopped on all nodes.",
 		Examples:   []string{"1 node2=198.51.100.22"},
 		Permission: auth.Super, Plan: PlanNodes,
+		Exempt: WhileStopped,
 		Syntax: r.syntax(forceAddressesHelp, arg(&r.Link.Number), linkArgs(&r.Link)),
 		API: []API{endpoint("cluster.update_link", auth.Full, param.ID("linknumber", &r.Link.Number),
 			asLinkAddresses(param.Map("node_addr_map", &r.Link.Addrs)).Optional(), linkOptionsParam(&r.Link),

@@ -170,8 +170,11 @@ var _ = declare(plain, func(r *AddNodeFromOutside) Descriptor {
 			"authenticated to the cluster node, and the cluster node to the new node; see 'pcs host auth'.",
 		Examples:   []string{"node1 node3 --start --enable"},
 		Permission: auth.Super,
-		Hidden:     true, // as in pcs
-		Syntax:     append(Syntax{arg(&r.Member)}, r.Add.syntax()...),
+		Via:        []string{"cluster.add_nodes"},
+		Exempt: Exemptions{Plan: "it runs outside the cluster; plan 'cluster node add' on a member instead",
+			History: "it runs outside the cluster"},
+		Hidden: true, // as in pcs
+		Syntax: append(Syntax{arg(&r.Member)}, r.Add.syntax()...),
 	}
 })
 
@@ -269,6 +272,7 @@ var _ = declare(configEdit, func(r *RenameNode) Descriptor {
 		Summary:    "Replace a node's name in constraints and fencing levels.",
 		Examples:   []string{"node3 node4"},
 		Permission: auth.Full, Plan: PlanCIB, Delegate: ToDaemon,
+		Via:    []string{api.PathChange},
 		Syntax: Syntax{arg(&r.Old), arg(&r.New), accepts(opt.File, opt.Force.Ignored())},
 	}
 })

@@ -57,9 +57,11 @@ var _ = declareVariants(configEdit, func(r *SetNodeMode) []Descriptor {
 	describe := func(mode string, on bool, d Descriptor) Descriptor {
 		d.Name, d.Fixed = "node "+choose(on, "", "un")+mode, fixed(&r.Mode, mode, fixed(&r.On, on)...)
 		d.Syntax = Syntax{irregular(0, r.parse, r.print)}
-		if on {
+		if name := "node." + mode + "_un" + mode; !on {
+			d.Via = []string{name + "_all", name + "_list"}
+		} else {
 			d.Syntax = append(d.Syntax, accepts(opt.For))
-			name, state := "node."+mode+"_un"+mode, param.Bool(mode, &r.On)
+			state := param.Bool(mode, &r.On)
 			list := endpoint(name+"_list", auth.Write, state, nodeNamesParam(&r.Nodes), waitParam(&r.Wait), forParam(&r.For))
 			list.PathV1 = PathV1(name)
 			d.API = []API{

@@ -79,6 +79,11 @@ func nodeOverridesParam(field *NodeOverrides) param.Param {
 	return param.Implicit(func(p *param.Values) { *field = NodeOverrides{p.Force, p.SkipOffline} })
 }
 
+// skipOfflineParam is like nodeOverridesParam, for a command on which --force has no effect.
+func skipOfflineParam(field *NodeOverrides) param.Param {
+	return param.Implicit(func(p *param.Values) { field.SkipOffline = p.SkipOffline })
+}
+
 // forceFlagsParam returns the parameter force_flags. The options of the native API imply its flags.
 func forceFlagsParam(field *NodeOverrides) param.Param {
 	return param.Custom("force_flags", api.ParamList, func(p *param.Values, name string) {

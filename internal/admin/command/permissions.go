@@ -90,6 +90,7 @@ var _ = declareVariants(plain, func(r *SetPermission) []Descriptor {
 		Details:    "A user still has the permissions that are granted to the user's groups.",
 		Examples:   []string{"user anna"},
 		Permission: auth.Grant, Plan: PlanNodes,
+		Via:    []string{"permissions.set"},
 		Syntax: Syntax{arg(&r.Type), arg(&r.Name)},
 	}}
 })

@@ -100,6 +100,7 @@ var _ = declareVariants(configEdit, func(r *SetProperties) []Descriptor {
 		Summary:    "Remove cluster properties, so that their defaults apply.",
 		Examples:   []string{"maintenance-mode"},
 		Permission: auth.Write, Plan: PlanCIB,
+		Via: []string{"cluster_property.set_properties"},
 		Syntax: Syntax{irregular(1, r.parseUnset, nil), force("Do not fail if a property is not set.", &r.Force),
 			accepts(opt.File)},
 	}, {
@@ -108,6 +109,7 @@ var _ = declareVariants(configEdit, func(r *SetProperties) []Descriptor {
 		Details:    "Users other than root and hacluster can then access only what their roles allow.",
 		Examples:   []string{""},
 		Permission: auth.Grant, Plan: PlanCIB,
+		Via:    []string{"cluster_property.set_properties"},
 		Syntax: enableACLs("true"),
 	}, {
 		Name:       "acl disable",
@@ -115,6 +117,7 @@ var _ = declareVariants(configEdit, func(r *SetProperties) []Descriptor {
 		Details:    "The roles stay in the configuration.",
 		Examples:   []string{""},
 		Permission: auth.Grant, Plan: PlanCIB,
+		Via:    []string{"cluster_property.set_properties"},
 		Syntax: enableACLs("false"),
 	}}
 })

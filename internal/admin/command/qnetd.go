@@ -24,8 +24,9 @@ func (r CheckQnetdCertificate) Query(ctx context.Context, env Env) (any, error) 
 
 var _ = declare(plain, func(r *CheckQnetdCertificate) Descriptor {
 	return qnetdCommand(&r.Host, &r.Cluster, Descriptor{
-		Name:    "quorum device check_local_qnetd_certs",
-		Summary: "Check whether this node has the cluster's certificate for a qnetd server.",
+		Name:     "quorum device check_local_qnetd_certs",
+		Summary:  "Check whether this node has the cluster's certificate for a qnetd server.",
+		ReadOnly: true,
 		API: []API{endpoint("quorum.device_net_certificate_check_local", auth.Read,
 			param.ID("qnetd_host", &r.Host), param.ID("cluster_name", &r.Cluster))},
 	})
@@ -79,6 +80,7 @@ var _ = declare(plain, func(r *SetUpQnetdCertificate) Descriptor {
 	return qnetdCommand(&r.Host, &r.Cluster, Descriptor{
 		Name:    "quorum device setup_local_qnetd_certs",
 		Summary: "Get a certificate from a qnetd server for this node only.",
+		Exempt:  Exemptions{Plan: "it stores only a certificate on this node", History: "it stores only a certificate on this node"},
 		API: []API{endpoint("quorum.device_net_certificate_setup_local", auth.Write,
 			param.ID("qnetd_host", &r.Host), param.ID("cluster_name", &r.Cluster))},
 	})

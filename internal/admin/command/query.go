@@ -105,6 +105,7 @@ var _ = declare(plain, func(*ListStandards) Descriptor {
 		Summary:    "List the supported resource agent standards.",
 		Examples:   []string{""},
 		Permission: auth.None,
+		ReadOnly:   true,
 		API:        []API{endpoint("resource_agent.list_standards", auth.Read).onlyInV1()},
 	}
 })
@@ -127,6 +128,7 @@ var _ = declare(plain, func(*ListProviders) Descriptor {
 		Summary:    "List the installed OCF providers.",
 		Examples:   []string{""},
 		Permission: auth.None,
+		ReadOnly:   true,
 		API:        []API{endpoint("resource_agent.list_ocf_providers", auth.Read).onlyInV1()},
 	}
 })
@@ -158,6 +160,7 @@ var _ = declare(plain, func(r *ListAgentTypes) Descriptor {
 		Summary:    "List the installed resource agents, optionally of one standard or provider.",
 		Examples:   []string{"ocf:heartbeat"},
 		Permission: auth.None,
+		ReadOnly:   true,
 		Syntax:     Syntax{optionalArg(&r.Filter)},
 		API: []API{endpoint("resource_agent.list_agents_for_standard_and_provider", auth.Read,
 			param.Text("standard_provider", &r.Filter).Optional()).onlyInV1()},

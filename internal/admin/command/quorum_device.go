@@ -196,3 +196,35 @@ var _ = declare(plain, func(r *RemoveQuorumDevice) Descriptor {
 		API:    []API{endpoint("quorum.remove_device", auth.Full, nodeOverridesParam(&r.NodeOverrides))},
 	}
 })
+
+// RemoveHeuristics removes all heuristics from the quorum device.
+type RemoveHeuristics struct{ NodeOverrides }
+
+// Run implements Change.
+func (r RemoveHeuristics) Run(ctx context.Context, env Env) error {
+	base, cluster, err := ReadCorosyncConf(env)
+	if err != nil {
+		return err
+	}
+	if err := env.Conclude(cluster.RemoveHeuristics()); err != nil {
+		return err
+	}
+	return r.rollOut(ctx, env, func(e *rollout.Env) (*rollout.Plan, error) {
+		return e.ChangeDevice(ctx, base, cluster, false)
+	})
+}
+
+// AffectsResources implements NodeChange.
+func (RemoveHeuristics) AffectsResources() bool { return false }
+
+var _ = declare(plain, func(r *RemoveHeuristics) Descriptor {
+	return Descriptor{
+		Name:       "quorum device heuristics delete",
+		Synonym:    "remove",
+		Summary:    "Remove all heuristics from the quorum device.",
+		Examples:   []string{""},
+		Permission: auth.Super, Plan: PlanNodes,
+		Syntax: Syntax{accepts(opt.CorosyncConf, opt.RequestTimeout), flag(opt.SkipOffline, &r.SkipOffline)},
+		API:    []API{endpoint("quorum.remove_device_heuristics", auth.Full, skipOfflineParam(&r.NodeOverrides))},
+	}
+})

@@ -104,6 +104,7 @@ var _ = declare(plain, func(r *AddGuestNode) Descriptor {
 		Details:    "The guest receives the Pacemaker Remote key and starts pacemaker_remote.",
 		Examples:   []string{"guest1 vm1 remote-addr=192.0.2.31"},
 		Permission: auth.Full, Plan: PlanCIB, Delegate: ToDaemon,
+		Via: []string{"/run_pcs"},
 		Syntax: Syntax{arg(&r.Node), arg(&r.Resource), pairArgs(0, &r.Options),
 			force("Continue even if the host checks fail.", &r.Force), waitOption(&r.Wait),
 			accepts(opt.File, opt.CorosyncConf, opt.RequestTimeout), flag(opt.SkipOffline, &r.SkipOffline)},

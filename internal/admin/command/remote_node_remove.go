@@ -136,6 +136,7 @@ var _ = declare(plain, func(r *RemoveGuestNode) Descriptor {
 			"pacemaker_remote is stopped on it.",
 		Examples:   []string{"guest1"},
 		Permission: auth.Full, Plan: PlanCIB, Delegate: ToDaemon,
+		Via: []string{"/run_pcs"},
 		Syntax: Syntax{arg(&r.Node), force("Remove all nodes that match, even if their hosts cannot be reached.", &r.Force),
 			waitOption(&r.Wait), accepts(opt.File, opt.CorosyncConf, opt.RequestTimeout), flag(opt.SkipOffline, &r.SkipOffline)},
 	}

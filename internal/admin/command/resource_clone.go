@@ -64,10 +64,12 @@ var _ = declareVariants(configEdit, func(r *CloneResource) []Descriptor {
 			API: apis,
 		}
 	}
+	promotable := describe("promotable", "Run a resource or a group on several nodes, with some instances promoted.")
+	promotable.Via = []string{"resource.clone"}
 	return []Descriptor{
 		describe("clone", "Run a resource or a group on several nodes at once.", endpoint("resource.clone", auth.Write,
 			resourceParam(&r.ID), cloneOptionsParam(&r.Clone).Optional(), waitParam(&r.Wait), param.Force(&r.Force))),
-		describe("promotable", "Run a resource or a group on several nodes, with some instances promoted."),
+		promotable,
 	}
 })
 

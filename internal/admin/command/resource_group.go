@@ -123,6 +123,7 @@ var _ = declareVariants(configEdit, func(r *RemoveFromGroup) []Descriptor {
 		Details:    "The resources are kept. An empty group is deleted.",
 		Examples:   []string{"frontend"},
 		Permission: auth.Write, Plan: PlanCIB,
+		Via:    []string{"resource.group_remove"},
 		Syntax: syntax,
 	}}
 })

@@ -127,6 +127,7 @@ var _ = declareVariants(configEdit, func(r *RemoveOperation) []Descriptor {
 			Syntax: Syntax{arg(&r.ID), optionalArg(&r.Action), args(0, &r.Options), accepts(opt.File)},
 		}
 	})
+	variants[1].Via = []string{api.PathChange}
 	variants[0].API = []API{endpoint("resource.remove_operation", auth.Write, param.ID("operation_id", &r.ID))}
 	return variants
 })

@@ -8,6 +8,7 @@ import (
 	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/resource"
+	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
@@ -28,6 +29,7 @@ var _ = declare(plain, func(r *Relocate) Descriptor {
 		Details:    "The command creates temporary constraints and removes them after the resources have moved.",
 		Examples:   []string{"web"},
 		Permission: auth.Write, Plan: PlanEffects,
+		Via:    []string{api.PathChange},
 		Syntax: Syntax{args(0, &r.IDs)},
 	}
 })
@@ -87,6 +89,7 @@ var _ = declare(plain, func(*ClearRelocation) Descriptor {
 		Summary:    "Remove the constraints that an interrupted 'relocate run' left behind.",
 		Examples:   []string{""},
 		Permission: auth.Write, Plan: PlanCIB,
+		Via:    []string{api.PathChange},
 		Syntax: Syntax{accepts(opt.File)},
 	}
 })

@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/admin/node"
 	"gpcs/internal/admin/resource"
 	"gpcs/internal/agent/metadata"
+	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
@@ -141,6 +142,7 @@ var _ = declareVariants(configEdit, func(r *SetMeta) []Descriptor {
 				waitOption(&r.Wait)},
 		}
 	})
+	variants[1].Via = []string{api.PathChange}
 	variants[0].API = []API{endpoint("resource.meta", auth.Write, resourceParam(&r.ID),
 		param.RequiredPairs("meta_attributes", &r.Meta).Options("meta"), waitParam(&r.Wait), param.Force(&r.Force))}
 	return variants

@@ -38,6 +38,7 @@ var _ = declare(plain, func(r *UpdateScsiDevices) Descriptor {
 		Details:    "The online nodes are unfenced on the added disks first. Other resources are not restarted.",
 		Examples:   []string{"scsi-fence add /dev/disk/by-id/scsi-data2"},
 		Permission: auth.Write, Plan: PlanEffects,
+		Via: []string{api.PathFenceDevice, api.PathChange},
 		Syntax: Syntax{arg(&r.ID), irregular(1, r.parse, r.print), accepts(opt.RequestTimeout,
 			opt.SkipOffline.WithHelp("Has no effect, because offline nodes are unfenced when they join."))},
 	}

@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/verify"
+	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
@@ -42,6 +43,7 @@ var _ = declare(plain, func(*UpgradeCIB) Descriptor {
 		Summary:    "Upgrade the CIB to the newest schema.",
 		Examples:   []string{""},
 		Permission: auth.Write, Plan: PlanCIB,
+		Via:    []string{api.PathChange},
 		Syntax: Syntax{accepts(opt.File)},
 	}
 })
@@ -92,6 +94,7 @@ var _ = declare(plain, func(r *PushCIBFile) Descriptor {
 			"made since then.",
 		Examples:   []string{"new.xml --config", "new.xml diff-against=original.xml"},
 		Permission: auth.Write, Plan: PlanCIB,
+		Via:    []string{api.PathChange},
 		Syntax: Syntax{irregular(0, r.parse, r.print).atMost(2), accepts(opt.ConfigScope, opt.Wait, opt.File)},
 	}
 })
@@ -153,6 +156,7 @@ var _ = declare(plain, func(r *RestoreCheckpoint) Descriptor {
 		Summary:    "Replace the current configuration with a checkpoint.",
 		Examples:   []string{"12"},
 		Permission: auth.Super, Plan: PlanCIB,
+		Via:    []string{api.PathChange},
 		Syntax: Syntax{arg(&r.Number), accepts(opt.File)},
 	}
 })
@@ -178,6 +182,7 @@ var _ = declare(plain, func(r *ApplyLostChanges) Descriptor {
 		Details:    "Either all changes are applied or none. The entries are deleted afterwards.",
 		Examples:   []string{""},
 		Permission: auth.Super, Plan: PlanEffects,
+		Via:    []string{api.PathChange},
 		Syntax: Syntax{args(0, &r.Names)},
 	}
 })

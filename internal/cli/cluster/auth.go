@@ -27,10 +27,10 @@ func clusterAuth(ctx context.Context, c *console.Call, cluster *conf.Corosync) e
 	missing = append(missing, denied...)
 	if len(missing) == 0 {
 		fmt.Fprintln(c.Stderr, "Sending cluster config files to the nodes...")
-		return changeHosts(ctx, c, nil, nil)
+		return storeHosts(ctx, c, nil)
 	}
 	fmt.Fprintf(c.Stdout, "Nodes to authorize: %s\n", strings.Join(missing, ", "))
-	user, password, err := c.Credentials(ctx)
+	user, password, err := credentials(ctx, c)
 	if err != nil {
 		return err
 	}

@@ -30,6 +30,7 @@ func NewBooth() *subcommand.Command {
 			Syntax:     command.Options(opt.BoothName),
 			Examples:   []string{""},
 			Permission: auth.Super,
+			Exempt:     command.LocalService,
 		}, subcommand.WithoutArgs(func(ctx context.Context, c *console.Call) error { return boothService(ctx, c, action) }))
 	}
 	return subcommand.Group(command.Descriptor{
@@ -38,7 +39,7 @@ func NewBooth() *subcommand.Command {
 	},
 		newBoothSetup(), newBoothDestroy(), newBoothTicket(), newBoothConfig(),
 		newBoothEnableAuthfile(), newBoothCleanEnableAuthfile(), newBoothDelete(), newBoothRestart(),
-		newBoothStatus(), newBoothPull(), newBoothSync(),
+		newBoothStatus(), newBoothPull(),
 		service("enable", "Start the booth daemon at boot on this node. Use this on arbitrators."),
 		service("disable", "Do not start the booth daemon at boot on this node."),
 		service("start", "Start the booth daemon on this node. Use this on arbitrators."),
@@ -58,6 +59,7 @@ func newBoothSetup() *subcommand.Command {
 		),
 		Examples:   []string{"sites 192.0.2.10 198.51.100.10 arbitrators 203.0.113.10"},
 		Permission: auth.Super,
+		Exempt:     command.LocalFiles,
 	}, boothSetup)
 }
 
@@ -68,6 +70,7 @@ func newBoothDestroy() *subcommand.Command {
 		Syntax:     command.Options(opt.Force.WithHelp("Continue even if the configuration cannot be read."), opt.BoothName),
 		Examples:   []string{""},
 		Permission: auth.Super,
+		Exempt:     command.LocalFiles,
 	}, subcommand.WithoutArgs(subcommand.With(selectBooth, boothDestroy)))
 }
 
@@ -79,6 +82,7 @@ func newBoothConfig() *subcommand.Command {
 		Syntax:     command.Options(opt.BoothName, opt.RequestTimeout),
 		Examples:   []string{"", "node2"},
 		Permission: auth.Super,
+		ReadOnly:   true,
 	}, subcommand.AtMost(1, subcommand.With(selectBooth, boothConfig)))
 }
 
@@ -89,6 +93,7 @@ func newBoothEnableAuthfile() *subcommand.Command {
 		Syntax:     command.Options(opt.BoothConf, opt.BoothKey, opt.BoothName),
 		Examples:   []string{""},
 		Permission: auth.Super,
+		Exempt:     command.LocalFiles,
 	}, subcommand.WithoutArgs(func(ctx context.Context, c *console.Call) error { return boothAuthfile(c, true) }))
 }
 
@@ -99,6 +104,7 @@ func newBoothCleanEnableAuthfile() *subcommand.Command {
 		Syntax:     command.Options(opt.BoothConf, opt.BoothKey, opt.BoothName),
 		Examples:   []string{""},
 		Permission: auth.Super,
+		Exempt:     command.LocalFiles,
 	}, subcommand.WithoutArgs(func(ctx context.Context, c *console.Call) error { return boothAuthfile(c, false) }))
 }
 
@@ -114,6 +120,7 @@ func newBoothDelete() *subcommand.Command {
 		),
 		Examples:   []string{""},
 		Permission: auth.Write,
+		Via:        []string{"resource.delete"},
 		Plan:       command.PlanCIB,
 	}, subcommand.WithoutArgs(boothDelete))
 }
@@ -128,6 +135,8 @@ func newBoothRestart() *subcommand.Command {
 		),
 		Examples:   []string{""},
 		Permission: auth.Write,
+		Plan:       command.PlanEffects, PlanUnadvertised: true,
+		Via: []string{"resource.restart"},
 	}, subcommand.WithoutArgs(boothRestart))
 }
 
@@ -138,6 +147,7 @@ func newBoothStatus() *subcommand.Command {
 		Syntax:     command.Options(opt.BoothName),
 		Examples:   []string{""},
 		Permission: auth.Super,
+		ReadOnly:   true,
 	}, subcommand.WithoutArgs(BoothStatus))
 }
 
@@ -149,19 +159,8 @@ func newBoothPull() *subcommand.Command {
 		Syntax:     command.Options(opt.BoothName, opt.RequestTimeout),
 		Examples:   []string{"node2"},
 		Permission: auth.Super,
+		Exempt:     command.LocalFiles,
 	}, subcommand.Exactly(1, subcommand.With(selectBooth, boothPull)))
-}
-
-func newBoothSync() *subcommand.Command {
-	return subcommand.New(command.Descriptor{
-		Name:       "booth sync",
-		Usage:      "[--skip-offline]",
-		Summary:    "Copy the booth configuration and key from this node to all cluster nodes.",
-		Syntax:     command.Options(opt.SkipOffline, opt.RequestTimeout, opt.BoothConf, opt.BoothKey, opt.BoothName),
-		Examples:   []string{""},
-		Permission: auth.Super,
-		Plan:       command.PlanNodes,
-	}, subcommand.WithoutArgs(subcommand.With(selectBooth, boothSync)))
 }
 
 // boothFiles holds the file paths of one booth instance.
@@ -197,20 +196,6 @@ func selectBooth(c *console.Call) (boothFiles, error) {
 	return b, nil
 }
 
-// readBooth reads and parses the booth configuration.
-func readBooth(c *console.Call, b boothFiles) (*conf.Booth, error) {
-	data, err := os.ReadFile(b.conf)
-	if err != nil {
-		return nil, console.Fail("Unable to read Booth configuration '%s': %s", b.conf, console.PathReason(err))
-	}
-	parsed, err := conf.ParseBooth(data)
-	var lines conf.BoothLinesError
-	if errors.As(err, &lines) {
-		return nil, c.Conclude(report.List{report.NewError("BOOTH_CONFIG_UNEXPECTED_LINES", lines.In(b.conf))})
-	}
-	return parsed, err
-}
-
 func writeBooth(b boothFiles, booth *conf.Booth) error {
 	if err := atomicfile.Write(b.conf, booth.Bytes(), 0o644); err != nil {
 		return console.Fail("Unable to write Booth configuration '%s': %s", b.conf, console.PathReason(err))
@@ -232,7 +217,7 @@ func editBooth(c *console.Call, edit func(*conf.Booth) report.List) error {
 	if err != nil {
 		return err
 	}
-	booth, err := readBooth(c, b)
+	booth, err := command.ReadBooth(c, b.conf)
 	if err != nil {
 		return err
 	}
@@ -338,7 +323,7 @@ func boothDestroy(ctx context.Context, c *console.Call, b boothFiles) error {
 // removeBoothKey deletes a booth key. If the key is outside /etc/booth, it only prints a warning.
 func removeBoothKey(c *console.Call, key string) error {
 	if filepath.Dir(key) != "/etc/booth" {
-		c.Report(outsideBoothDir(key))
+		c.Report(command.BoothKeyOutsideDir(key))
 		return nil
 	}
 	file := filepath.Join(c.Root.BoothDir(), filepath.Base(key))
@@ -346,9 +331,4 @@ func removeBoothKey(c *console.Call, key string) error {
 		return console.Fail("Unable to remove Booth key '%s': %s", file, console.PathReason(err))
 	}
 	return nil
-}
-
-func outsideBoothDir(key string) report.Report {
-	return report.NewWarning("BOOTH_UNSUPPORTED_FILE_LOCATION", fmt.Sprintf(
-		"Booth key '%s' is outside of supported booth config directory '/etc/booth', ignoring the file", key))
 }

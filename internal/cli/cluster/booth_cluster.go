@@ -14,9 +14,6 @@ import (
 	"gpcs/internal/cli/subcommand"
 )
 
-// boothProgram is the booth client, which the booth package installs.
-var boothProgram = console.Program{Name: "booth", Path: "/usr/sbin/booth"}
-
 // checkBoothUnused returns an error report for each remaining use of a booth instance: a cluster resource, or a systemd
 // unit that is running or enabled. doc is nil on a host that is not in a cluster.
 func checkBoothUnused(ctx context.Context, c *console.Call, b boothFiles, doc *cib.Document) report.List {
@@ -54,7 +51,7 @@ func boothCreate(ctx context.Context, c *console.Call, r command.CreateBoothSite
 		return c.Conclude(report.List{report.NewError("BOOTH_ALREADY_IN_CIB",
 			fmt.Sprintf("booth instance '%s' is already created as cluster resource", b.instance))})
 	}
-	config, err := readBooth(c, b)
+	config, err := command.ReadBooth(c, b.conf)
 	if err != nil {
 		return err
 	}
@@ -141,7 +138,7 @@ func BoothStatus(ctx context.Context, c *console.Call) error {
 	var text strings.Builder
 	for _, part := range []struct{ title, command, what string }{
 		{"TICKETS:", "list", "booth tickets"}, {"PEERS:", "peers", "booth peers"}, {"DAEMON STATUS:", "status", "booth daemon"}} {
-		out, errs, code, err := c.RunProgram(ctx, boothProgram, append([]string{part.command}, instanceArgs...)...)
+		out, errs, code, err := c.RunProgram(ctx, console.Booth, append([]string{part.command}, instanceArgs...)...)
 		notRunning := part.command == "status" && code == 7 // OCF_NOT_RUNNING
 		switch {
 		case err != nil:

@@ -9,14 +9,14 @@ import (
 	"path/filepath"
 	"strings"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
 	"gpcs/internal/base/atomicfile"
-	"gpcs/internal/base/bounded"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/conf"
+	"gpcs/internal/cli/subcommand"
 )
 
 func boothConfig(ctx context.Context, c *console.Call, b boothFiles) error {
@@ -81,45 +81,15 @@ func boothPull(ctx context.Context, c *console.Call, b boothFiles) error {
 	return nil
 }
 
-func boothSync(ctx context.Context, c *console.Call, b boothFiles) error {
-	cluster, err := LibCorosyncConf(c)
-	if err != nil {
-		return err
-	}
-	booth, err := readBooth(c, b)
-	if err != nil {
-		return err
-	}
-	files, reports, err := boothFilesToSend(c, b, booth)
-	if err != nil {
-		return err
-	}
-	if err := c.Conclude(reports); err != nil {
-		return err
-	}
-	return c.RunRollout(ctx, func(nodes *rollout.Env) (*rollout.Plan, error) { return nodes.Booth(cluster, b.instance, files) })
-}
+var _ = subcommand.FrontEnd(boothSync)
 
-// boothFilesToSend returns the booth configuration and the key that it refers to, encoded for sending to other nodes.
-func boothFilesToSend(c *console.Call, b boothFiles, booth *conf.Booth) (api.BoothFiles, report.List, error) {
-	name, text := b.instance+".conf", string(booth.Bytes())
-	files := api.BoothFiles{Config: api.BoothFile{Name: &name, Data: &text}}
-	key := booth.Authfile()
-	if key == "" {
-		return files, nil, nil
-	}
-	file := b.key
-	if !b.overridden {
-		if filepath.Dir(key) != "/etc/booth" {
-			return files, report.List{outsideBoothDir(key)}, nil
-		}
-		file = filepath.Join(c.Root.BoothDir(), filepath.Base(key))
-	}
-	data, err := bounded.ReadFile(file, bounded.SmallFile)
+func boothSync(ctx context.Context, c *console.Call, r command.SyncBooth) error {
+	b, err := selectBooth(c)
 	if err != nil {
-		return files, nil, console.Fail("Unable to read Booth key '%s': %s", file, console.PathReason(err))
+		return err
 	}
-	keyName, encoded := filepath.Base(key), base64.StdEncoding.EncodeToString(data)
-	files.Authfile = &api.BoothFile{Name: &keyName, Data: &encoded}
-	return files, nil, nil
+	if b.overridden {
+		r.ConfFile, r.KeyFile = &b.conf, &b.key
+	}
+	return c.Execute(ctx, r)
 }

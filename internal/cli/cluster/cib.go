@@ -17,6 +17,7 @@ import (
 	"gpcs/internal/admin/shell"
 	"gpcs/internal/admin/verify"
 	"gpcs/internal/admin/warning"
+	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/bounded"
 	"gpcs/internal/base/report"
@@ -57,6 +58,8 @@ func newClusterEdit() *subcommand.Command {
 		Syntax:     command.Options(opt.ConfigScope, opt.Wait, opt.File),
 		Examples:   []string{"scope=resources"},
 		Permission: auth.Write,
+		Via:        []string{api.PathChange},
+		Exempt:     command.Exemptions{Plan: "it opens an editor; plan 'cluster cib-push' with the edited file instead"},
 	}, clusterEdit)
 }
 

@@ -21,6 +21,8 @@ func NewClient() *subcommand.Command {
 			Syntax:     command.Options(opt.Username, opt.Password, opt.RequestTimeout),
 			Examples:   []string{"-u hacluster"},
 			Permission: auth.Super,
+			Plan:       command.PlanNodes, PlanUnadvertised: true,
+			Via: []string{"host.auth"},
 		}, subcommand.AtMost(1, clientLocalAuth)),
 	)
 }
@@ -34,7 +36,7 @@ func clientLocalAuth(ctx context.Context, c *console.Call) error {
 		}
 		port = n
 	}
-	user, password, err := c.Credentials(ctx)
+	user, password, err := credentials(ctx, c)
 	if err != nil {
 		return err
 	}

@@ -8,8 +8,6 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/command"
-	"gpcs/internal/admin/command/grammar"
-	"gpcs/internal/admin/rollout"
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
 	"gpcs/internal/base/atomicfile"
@@ -26,17 +24,6 @@ func LibCorosyncConf(c *console.Call) (*conf.Corosync, error) {
 	data, parsed, err := command.ReadCorosyncConf(c)
 	c.Base = data
 	return parsed, err
-}
-
-// StoreCorosyncConf writes a changed corosync.conf to the file given with --corosync_conf. Without that option, it
-// sends the file to all nodes, which reload it. needsStop is true if the change requires a stopped cluster.
-func StoreCorosyncConf(ctx context.Context, c *console.Call, cluster *conf.Corosync, needsStop bool) error {
-	if name, given := c.Value("--corosync_conf"); given {
-		return writeCorosyncConf(c, name, cluster)
-	}
-	return c.RunRollout(ctx, func(nodes *rollout.Env) (*rollout.Plan, error) {
-		return nodes.CorosyncConf(ctx, c.Base, cluster, needsStop)
-	})
 }
 
 // changeCorosyncConf runs change on the cluster nodes. With --corosync_conf, it calls apply to edit that file instead.
@@ -114,41 +101,19 @@ func tokenAdvice(j api.Jitter, nodes int) string {
 	return fmt.Sprintf("Shortest token for these nodes: %s (heartbeats were up to %d ms late in the last %s)", token, j.LateMS, period)
 }
 
-func clusterConfigUpdate(ctx context.Context, c *console.Call) error {
-	var u conf.Update
-	err := grammar.Form{
-		{Name: "transport", Read: grammar.Map(&u.Transport)},
-		{Name: "compression", Read: grammar.Map(&u.Compression)},
-		{Name: "crypto", Read: grammar.Map(&u.Crypto)},
-		{Name: "totem", Read: grammar.Map(&u.Totem)},
-	}.Read(c.Args)
-	if err != nil {
+var _ = subcommand.FrontEnd(clusterConfigUpdate)
+
+func clusterConfigUpdate(ctx context.Context, c *console.Call, r command.UpdateCorosyncConf) error {
+	return changeCorosyncConf(ctx, c, r, func(cluster *conf.Corosync) error {
+		_, err := r.Apply(c, cluster)
 		return err
-	}
-	cluster, err := LibCorosyncConf(c)
-	if err != nil {
-		return err
-	}
-	if err := c.Conclude(u.Validate(cluster)); err != nil {
-		return err
-	}
-	stopped := u.NeedsStop(cluster)
-	u.Apply(cluster)
-	return StoreCorosyncConf(ctx, c, cluster, stopped)
+	})
 }
 
 var _ = subcommand.FrontEnd(generateUUID)
 
 func generateUUID(ctx context.Context, c *console.Call, r command.GenerateUUID) error {
 	return changeCorosyncConf(ctx, c, r, func(cluster *conf.Corosync) error { return r.Apply(c, cluster) })
-}
-
-func clusterSync(ctx context.Context, c *console.Call, nodes []string) error {
-	data, err := os.ReadFile(c.Root.CorosyncConf())
-	if err != nil {
-		return console.Fail("Unable to read %s: %v", c.Root.CorosyncConf(), err)
-	}
-	return c.RunRollout(ctx, func(e *rollout.Env) (*rollout.Plan, error) { return e.Sync(nodes, data), nil })
 }
 
 func clusterCorosync(ctx context.Context, c *console.Call) error {
@@ -176,15 +141,4 @@ func clusterCorosync(ctx context.Context, c *console.Call) error {
 		return nil
 	}
 	return console.ErrUsage
-}
-
-func clusterReload(ctx context.Context, c *console.Call) error {
-	if err := c.RunOnLocalNode(ctx, api.ClusterCommand{Do: "reload"}, "Could not reload corosync configuration"); err != nil {
-		return err
-	}
-	c.Done("Corosync reloaded")
-	if cluster, err := c.CorosyncConf(); err == nil {
-		c.Advise(ignored.Warnings(ignored.Unusual(ignored.InConf(cluster)))...)
-	}
-	return nil
 }

@@ -6,25 +6,22 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"os"
 	"strings"
 
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/auth"
-	"gpcs/internal/base/charset"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/status"
 	"gpcs/internal/cli/subcommand"
-	"gpcs/internal/conf"
 )
 
 // NewDR returns the command group "pcs dr".
 func NewDR() *subcommand.Command {
 	return subcommand.Group(command.Descriptor{Name: "dr", Summary: "Manage disaster recovery with a second, standby cluster."},
-		newDRConfig(), newDRStatus(), newDRSetRecoverySite(), newDRDestroy(),
+		newDRConfig(), newDRStatus(),
 	)
 }
 
@@ -34,6 +31,7 @@ func newDRConfig() *subcommand.Command {
 		Summary:    "Show the primary site and the recovery site.",
 		Examples:   []string{""},
 		Permission: auth.Super,
+		ReadOnly:   true,
 	}, subcommand.WithoutArgs(subcommand.With(readSites, drConfig)))
 }
 
@@ -45,30 +43,8 @@ func newDRStatus() *subcommand.Command {
 		Syntax:     command.Options(opt.Full.WithHelp("Show more details."), opt.HideInactive, opt.RequestTimeout),
 		Examples:   []string{""},
 		Permission: auth.Super,
+		ReadOnly:   true,
 	}, subcommand.WithoutArgs(subcommand.With(readSites, drStatus)))
-}
-
-func newDRSetRecoverySite() *subcommand.Command {
-	return subcommand.New(command.Descriptor{
-		Name:       "dr set-recovery-site",
-		Usage:      "<recovery site node>",
-		Summary:    "Make this cluster the primary site, and the named node's cluster the recovery site.",
-		Syntax:     command.Options(opt.RequestTimeout),
-		Examples:   []string{"backup-node1"},
-		Permission: auth.Super,
-		Plan:       command.PlanNodes,
-	}, subcommand.Exactly(1, subcommand.With(LibCorosyncConf, drSetRecoverySite)))
-}
-
-func newDRDestroy() *subcommand.Command {
-	return subcommand.New(command.Descriptor{
-		Name:       "dr destroy",
-		Summary:    "Delete the disaster recovery configuration from all sites.",
-		Syntax:     command.Options(opt.SkipOffline, opt.RequestTimeout),
-		Examples:   []string{""},
-		Permission: auth.Super,
-		Plan:       command.PlanNodes,
-	}, subcommand.WithoutArgs(subcommand.With(readSites, drDestroy)))
 }
 
 // capitalize returns a site role as pcs prints it, such as "Primary".
@@ -79,22 +55,7 @@ func capitalize(role string) string {
 	return strings.ToUpper(role[:1]) + strings.ToLower(role[1:])
 }
 
-// readSites reads the disaster recovery configuration of this node.
-func readSites(c *console.Call) (rollout.Sites, error) {
-	var s rollout.Sites
-	file := c.Root.DisasterRecovery()
-	data, err := os.ReadFile(file)
-	switch {
-	case errors.Is(err, os.ErrNotExist):
-		return s, c.Conclude(report.List{report.NewError("DR_CONFIG_DOES_NOT_EXIST", "Disaster-recovery is not configured")})
-	case err != nil:
-		return s, console.Fail("Unable to read disaster-recovery configuration '%s': %s", file, console.PathReason(err))
-	}
-	if err := charset.JSON(data, &s); err != nil {
-		return s, console.Fail("Unable to parse disaster-recovery configuration '%s': %v", file, err)
-	}
-	return s, nil
-}
+func readSites(c *console.Call) (rollout.Sites, error) { return command.ReadSites(c) }
 
 func drConfig(_ context.Context, c *console.Call, sites rollout.Sites) error {
 	fmt.Fprintf(c.Stdout, "Local site:\n  Role: %s\n", capitalize(sites.Local.Role))
@@ -105,18 +66,6 @@ func drConfig(_ context.Context, c *console.Call, sites rollout.Sites) error {
 		}
 	}
 	return nil
-}
-
-func drSetRecoverySite(ctx context.Context, c *console.Call, cluster *conf.Corosync) error {
-	return c.RunRollout(ctx, func(nodes *rollout.Env) (*rollout.Plan, error) { return nodes.RecoverySite(ctx, cluster, c.Args[0]) })
-}
-
-func drDestroy(ctx context.Context, c *console.Call, sites rollout.Sites) error {
-	cluster, err := LibCorosyncConf(c)
-	if err != nil {
-		return err
-	}
-	return c.RunRollout(ctx, func(nodes *rollout.Env) (*rollout.Plan, error) { return nodes.RemoveSites(cluster, sites) })
 }
 
 func drStatus(ctx context.Context, c *console.Call, sites rollout.Sites) error {

@@ -1,13 +1,13 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"errors"
 	"strings"
 
 	"gpcs/internal/admin/command"
-	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/bounded"
@@ -18,27 +18,20 @@ import (
 
 // NewHost returns the command group "pcs host".
 func NewHost() *subcommand.Command {
-	return subcommand.Group(command.Descriptor{Name: "host", Summary: "Manage the hosts that this node can send commands to."},
-		subcommand.New(command.Descriptor{
-			Name:       "host deauth",
-			Usage:      "[<host name>]...",
-			Summary:    "Delete the stored tokens of the named hosts, or of all hosts.",
-			Syntax:     command.Options(opt.RequestTimeout),
-			Examples:   []string{"node3"},
-			Permission: auth.Full,
-			Delegate:   command.ToDaemon,
-		}, hostDeauth),
-	)
+	return subcommand.Group(command.Descriptor{Name: "host", Summary: "Manage the hosts that this node can send commands to."})
 }
 
-// changeHosts adds and removes known-hosts entries on this node. If this node is in a cluster, it also sends the change
-// to the other cluster nodes.
-func changeHosts(ctx context.Context, c *console.Call, add map[string]auth.Host, remove []string) error {
+// storeHosts adds known-hosts entries on this node. If this node is in a cluster, it also sends the file to the other
+// cluster nodes.
+func storeHosts(ctx context.Context, c *console.Call, add map[string]auth.Host) error {
 	nodes, err := c.Rollout()
 	if err != nil {
 		return err
 	}
-	return nodes.ChangeHosts(ctx, clusterSharingTokens(c), add, remove)
+	cluster := clusterSharingTokens(c)
+	return c.RunStep(ctx, "store the tokens", command.NodesSharingTokens(cluster), func() error {
+		return nodes.ChangeHosts(ctx, cluster, add, nil)
+	})
 }
 
 // clusterSharingTokens returns the cluster whose nodes must receive changes to known-hosts. It returns nil if the
@@ -66,13 +59,21 @@ func hostAuth(ctx context.Context, c *console.Call, r command.AuthenticateHosts)
 			h.Token = token
 			login.Hosts[name] = h
 		}
-		return changeHosts(ctx, c, login.Hosts, nil)
+		return storeHosts(ctx, c, login.Hosts)
 	}
-	user, password, err := c.Credentials(ctx)
+	user, password, err := credentials(ctx, c)
 	if err != nil {
 		return err
 	}
 	return authenticate(ctx, c, login.Hosts, login.Order, user, password)
+}
+
+// credentials returns the user name and the password for a login. A dry run needs neither, so it does not prompt.
+func credentials(ctx context.Context, c *console.Call) (user, password string, err error) {
+	if c.DryRun() {
+		return "", "", nil
+	}
+	return c.Credentials(ctx)
 }
 
 // authenticate logs in to hosts and saves their tokens on this node and on the other nodes of its cluster.
@@ -81,7 +82,11 @@ func authenticate(ctx context.Context, c *console.Call, hosts map[string]auth.Ho
 	if err != nil {
 		return err
 	}
-	err = nodes.LogIn(ctx, clusterSharingTokens(c), rollout.Login{Hosts: hosts, Order: order, User: user, Password: password})
+	cluster := clusterSharingTokens(c)
+	storedOn := cmp.Or(strings.Join(command.NodesSharingTokens(cluster), ", "), "this node")
+	err = c.RunStep(ctx, "log in, and store the token and the certificate's fingerprint on "+storedOn, order, func() error {
+		return nodes.LogIn(ctx, cluster, rollout.Login{Hosts: hosts, Order: order, User: user, Password: password})
+	})
 	if errors.Is(err, rollout.ErrFailed) {
 		return console.ExitError{Code: 1} // pcs prints no summary here
 	}
@@ -100,28 +105,4 @@ func readToken(file string) (string, error) {
 		return "", console.Fail("Maximal token size of 256 bytes exceeded")
 	}
 	return base64.StdEncoding.EncodeToString(data), nil
-}
-
-func hostDeauth(ctx context.Context, c *console.Call) error {
-	known, err := c.KnownHosts()
-	if err != nil {
-		return err
-	}
-	remove := c.Args
-	if len(remove) == 0 {
-		remove = known.Names()
-	}
-	var missing []string
-	for _, name := range remove {
-		if _, ok := known.Hosts[name]; !ok {
-			missing = append(missing, name)
-		}
-	}
-	if len(missing) < len(remove) {
-		err = changeHosts(ctx, c, nil, remove)
-	}
-	if len(missing) > 0 {
-		return errors.Join(console.Fail("Following hosts were not found: '%s'", strings.Join(missing, "', '")), err)
-	}
-	return err
 }

@@ -32,12 +32,14 @@ func legacyClusterCommands() []*subcommand.Command {
 			Usage:      "<certificate file> <key file>",
 			Syntax:     command.Options(opt.Force.WithHelp("Overwrite the existing certificate and key.")),
 			Permission: auth.Super,
+			Exempt:     command.LocalFiles,
 		}, subcommand.Exactly(2, pcsdCertkey), "pcsd certkey"),
 		old(command.Descriptor{
 			Name:       "cluster pcsd-status",
 			Usage:      "[<node>]...",
 			Syntax:     command.Options(opt.RequestTimeout),
 			Permission: auth.None,
+			ReadOnly:   true,
 			Delegate:   command.ToDaemon,
 		}, status.PcsdStatus, "pcsd status"),
 		subcommand.New(command.Descriptor{
@@ -45,6 +47,7 @@ func legacyClusterCommands() []*subcommand.Command {
 			Usage:      "<node>...",
 			Summary:    "Delete nodes from the CIB.",
 			Permission: auth.Write,
+			Via:        []string{"/remote/remove_nodes_from_cib"},
 			Plan:       command.PlanNodes,
 			Hidden:     true,
 		}, subcommand.AtLeast(1, removeNodesFromCIB)),

@@ -34,6 +34,7 @@ func newClusterLostChangesList() *subcommand.Command {
 		Summary:    "List the discarded changes. Each overwrite of this node's CIB creates one entry.",
 		Examples:   []string{""},
 		Permission: auth.Super,
+		ReadOnly:   true,
 		Default:    true,
 	}, subcommand.WithoutArgs(subcommand.With(lostChanges, lostList)))
 }
@@ -46,6 +47,7 @@ func newClusterLostChangesShow() *subcommand.Command {
 		Details:    "If the patches are incomplete, the whole discarded CIB is printed instead.",
 		Examples:   []string{""},
 		Permission: auth.Super,
+		ReadOnly:   true,
 	}, subcommand.With(lostChanges, lostShow))
 }
 
@@ -56,6 +58,7 @@ func newClusterLostChangesClear() *subcommand.Command {
 		Summary:    "Permanently delete the named entries, or all entries.",
 		Examples:   []string{""},
 		Permission: auth.Super,
+		Exempt:     command.LocalFiles,
 	}, subcommand.With(lostChanges, lostClear))
 }
 

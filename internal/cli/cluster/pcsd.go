@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/atomicfile"
 	"gpcs/internal/base/bounded"
@@ -28,6 +29,7 @@ func NewPcsd() *subcommand.Command {
 			Syntax:     command.Options(opt.RequestTimeout),
 			Examples:   []string{"", "node1 node2"},
 			Permission: auth.None,
+			ReadOnly:   true,
 			Delegate:   command.ToDaemon,
 		}, status.PcsdStatus),
 		subcommand.New(command.Descriptor{
@@ -37,6 +39,8 @@ func NewPcsd() *subcommand.Command {
 			Details:    "Hosts whose tokens are revoked must run 'pcs host auth' again.",
 			Examples:   []string{""},
 			Permission: auth.Full,
+			Via:        []string{api.PathRevokeTokens},
+			Exempt:     command.LocalCredentials,
 			Delegate:   command.ToDaemon,
 		}, pcsdDeauth),
 	)
@@ -63,6 +67,7 @@ func pcsdCertCommands() []*subcommand.Command {
 		Usage:      "<file>",
 		Summary:    "Read a token from a file and accept it as a login token for hacluster.",
 		Permission: auth.Super,
+		Exempt:     command.LocalFiles,
 		Hidden:     true,
 	}, pcsdAcceptToken)
 	return []*subcommand.Command{
@@ -74,6 +79,7 @@ func pcsdCertCommands() []*subcommand.Command {
 			Syntax:     command.Options(opt.Force.WithHelp("Overwrite the existing certificate and key.")),
 			Examples:   []string{"node1.crt node1.key --force"},
 			Permission: auth.Super,
+			Exempt:     command.LocalFiles,
 		}, subcommand.Exactly(2, pcsdCertkey)),
 		subcommand.New(command.Descriptor{
 			Name:       "pcsd sync-certificates",
@@ -82,6 +88,7 @@ func pcsdCertCommands() []*subcommand.Command {
 			Syntax:     command.Options(opt.SkipOffline.Ignored()),
 			Examples:   []string{""},
 			Permission: auth.Full,
+			ReadOnly:   true,
 			Delegate:   command.ToDaemon,
 		}, subcommand.WithoutArgs(pcsdSyncCertificates)),
 		accept,

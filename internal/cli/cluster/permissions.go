@@ -21,6 +21,7 @@ func newPermissions() *subcommand.Command {
 			Details:    "root and hacluster always have all permissions.",
 			Examples:   []string{""},
 			Permission: auth.Grant,
+			ReadOnly:   true,
 		}, subcommand.WithoutArgs(permissionsList)),
 	)
 }

@@ -33,6 +33,7 @@ func NewQdevice() *subcommand.Command {
 			Syntax:     command.Options(options...),
 			Examples:   []string{"net"},
 			Permission: auth.Super,
+			Exempt:     command.LocalService,
 		}, func(ctx context.Context, c *console.Call) error {
 			if err := checkQdeviceModel(c, 1); err != nil {
 				return err
@@ -68,6 +69,7 @@ func newQdeviceStatus() *subcommand.Command {
 		Syntax:     command.Options(opt.Full.WithHelp("Show more details of each client.")),
 		Examples:   []string{"net", "net production"},
 		Permission: auth.Super,
+		ReadOnly:   true,
 	}, QdeviceStatus)
 }
 
@@ -83,6 +85,7 @@ func newQdeviceSetup() *subcommand.Command {
 		),
 		Examples:   []string{"model net --enable --start"},
 		Permission: auth.Super,
+		Exempt:     command.LocalService,
 	}, qdeviceSetup)
 }
 
@@ -94,6 +97,7 @@ func newQdeviceDestroy() *subcommand.Command {
 		Syntax:     command.Options(opt.Force.WithHelp("Continue even if clusters are using the server.")),
 		Examples:   []string{"net"},
 		Permission: auth.Super,
+		Exempt:     command.LocalService,
 	}, qdeviceDestroy)
 }
 
@@ -103,6 +107,7 @@ func newQdeviceSignNetCertRequest() *subcommand.Command {
 		Summary:    "Sign the certificate request on standard input.",
 		Syntax:     command.Options(opt.Name.WithHelp("The name of the requesting cluster.")),
 		Permission: auth.Super,
+		Exempt:     command.LocalService,
 		Hidden:     true,
 	}, subcommand.WithoutArgs(qdeviceSign))
 }
@@ -274,11 +279,13 @@ func newQdeviceClient() *subcommand.Command {
 			Name:       "qdevice net-client setup",
 			Summary:    "Create the certificate store from the CA certificate on standard input.",
 			Permission: auth.Super,
+			Exempt:     command.LocalFiles,
 		}, store("Unable to initialize quorum device 'net'", certs.Node.Init)),
 		subcommand.New(command.Descriptor{
 			Name:       "qdevice net-client import-certificate",
 			Summary:    "Import this host's certificate and key from standard input.",
 			Permission: auth.Super,
+			Exempt:     command.LocalFiles,
 		}, store("Unable to import quorum device certificate", certs.Node.Import)),
 		newQdeviceNetClientDestroy(),
 	)
@@ -289,6 +296,7 @@ func newQdeviceNetClientDestroy() *subcommand.Command {
 		Name:       "qdevice net-client destroy",
 		Summary:    "Delete the certificate store if it exists.",
 		Permission: auth.Super,
+		Exempt:     command.LocalFiles,
 	}, subcommand.WithoutArgs(qdeviceClientDestroy))
 }
 

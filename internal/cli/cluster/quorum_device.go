@@ -7,25 +7,12 @@ import (
 
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
-	"gpcs/internal/admin/rollout"
 	"gpcs/internal/auth"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/cluster/qdevice"
 	"gpcs/internal/conf"
 )
-
-func newQuorumHeuristicsDelete() *subcommand.Command {
-	return subcommand.New(command.Descriptor{
-		Name:       "quorum device heuristics delete",
-		Synonym:    "remove",
-		Summary:    "Remove all heuristics from the quorum device.",
-		Syntax:     command.Options(opt.CorosyncConf, opt.RequestTimeout, opt.SkipOffline),
-		Examples:   []string{""},
-		Permission: auth.Super,
-		Plan:       command.PlanNodes,
-	}, subcommand.WithoutArgs(subcommand.With(LibCorosyncConf, quorumHeuristicsDelete)))
-}
 
 func newQuorumDevice() *subcommand.Command {
 	return subcommand.Group(command.Descriptor{Name: "quorum device", Summary: "Manage the cluster's quorum device."},
@@ -34,9 +21,7 @@ func newQuorumDevice() *subcommand.Command {
 }
 
 func newQuorumDeviceHeuristics() *subcommand.Command {
-	return subcommand.Group(command.Descriptor{Name: "quorum device heuristics", Summary: "Manage the heuristics of the quorum device."},
-		newQuorumHeuristicsDelete(),
-	)
+	return subcommand.Group(command.Descriptor{Name: "quorum device heuristics", Summary: "Manage the heuristics of the quorum device."})
 }
 
 func newQuorumDeviceStatus() *subcommand.Command {
@@ -73,19 +58,11 @@ func quorumDeviceDelete(ctx context.Context, c *console.Call, r command.RemoveQu
 	return changeCorosyncConf(ctx, c, r, remove)
 }
 
-func quorumHeuristicsDelete(ctx context.Context, c *console.Call, cluster *conf.Corosync) error {
-	if err := c.Conclude(cluster.RemoveHeuristics()); err != nil {
-		return err
-	}
-	return storeDevice(ctx, c, cluster, false)
-}
+var _ = subcommand.FrontEnd(quorumHeuristicsDelete)
 
-// storeDevice is like StoreCorosyncConf, for a change that can affect the quorum device.
-func storeDevice(ctx context.Context, c *console.Call, cluster *conf.Corosync, needsStop bool) error {
-	if name, given := c.Value("--corosync_conf"); given {
-		return writeCorosyncConf(c, name, cluster)
-	}
-	return c.RunRollout(ctx, func(e *rollout.Env) (*rollout.Plan, error) { return e.ChangeDevice(ctx, c.Base, cluster, needsStop) })
+func quorumHeuristicsDelete(ctx context.Context, c *console.Call, r command.RemoveHeuristics) error {
+	remove := func(cluster *conf.Corosync) error { return c.Conclude(cluster.RemoveHeuristics()) }
+	return changeCorosyncConf(ctx, c, r, remove)
 }
 
 // quorumDeviceStatus implements "pcs quorum device status".

@@ -32,6 +32,7 @@ func newClusterReport() *subcommand.Command {
 		),
 		Examples:   []string{"/tmp/outage --from '2026-11-23 08:00:00'"},
 		Permission: auth.Super,
+		ReadOnly:   true,
 	}, subcommand.Exactly(1, clusterReport))
 }
 

@@ -77,7 +77,3 @@ func setAutostart(ctx context.Context, c *console.Call, r command.SetClusterAuto
 	}
 	return c.RunOnLocalNode(ctx, api.ClusterCommand{Do: action}, "unable to "+action+" cluster")
 }
-
-func clusterKill(ctx context.Context, c *console.Call) error {
-	return c.RunOnLocalNode(ctx, api.ClusterCommand{Do: "kill"}, "unable to kill cluster")
-}

@@ -30,6 +30,7 @@ func newToken() *subcommand.Command {
 			Syntax:     command.Options(opt.TextOrJSON),
 			Examples:   []string{""},
 			Permission: auth.None,
+			ReadOnly:   true,
 		}, subcommand.WithoutArgs(tokenList)),
 		subcommand.New(command.Descriptor{
 			Name:    "pcsd token create",
@@ -40,6 +41,8 @@ func newToken() *subcommand.Command {
 				"The default is 365d, and the maximum is 3650d.",
 			Examples:   []string{"prometheus scope=metrics", "deploy scope=all user=anna expires=30d"},
 			Permission: auth.Super,
+			Via:        []string{api.PathTokens},
+			Exempt:     command.LocalCredentials,
 		}, subcommand.AtLeast(1, tokenCreate)),
 		subcommand.New(command.Descriptor{
 			Name:    "pcsd token revoke",
@@ -49,6 +52,8 @@ func newToken() *subcommand.Command {
 				"Revoking another user's tokens requires the 'full' permission.",
 			Examples:   []string{"prometheus", "user=anna"},
 			Permission: auth.None,
+			Via:        []string{api.PathRevokeTokens},
+			Exempt:     command.LocalCredentials,
 		}, subcommand.AtLeast(1, tokenRevoke)),
 		subcommand.New(command.Descriptor{
 			Name:       "pcsd token rotate",
@@ -56,6 +61,8 @@ func newToken() *subcommand.Command {
 			Details:    "Hosts outside the cluster that share this token must run 'pcs host auth' again.",
 			Examples:   []string{""},
 			Permission: auth.Full,
+			Plan:       command.PlanNodes, PlanUnadvertised: true,
+			Via: []string{api.PathRotateToken},
 		}, subcommand.WithoutArgs(tokenRotate)),
 	)
 }
@@ -176,13 +183,12 @@ func tokenRotate(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
-	rotated, err := daemon.RotateToken(ctx)
-	if err != nil {
+	return c.RunStep(ctx, "replace the node token, and send it to the other nodes", nil, func() error {
+		rotated, err := daemon.RotateToken(ctx)
+		if err == nil && len(rotated.Unreached) > 0 {
+			c.Report(report.NewWarning("NODE_TOKEN_NOT_SENT", fmt.Sprintf("The new token has not reached %s. gpcsd keeps trying to send it.",
+				report.Quote(rotated.Unreached))))
+		}
 		return err
-	}
-	if len(rotated.Unreached) > 0 {
-		c.Report(report.NewWarning("NODE_TOKEN_NOT_SENT", fmt.Sprintf("The new token has not reached %s. gpcsd keeps trying to send it.",
-			report.Quote(rotated.Unreached))))
-	}
-	return nil
+	})
 }

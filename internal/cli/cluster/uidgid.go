@@ -27,12 +27,14 @@ func newClusterUIDGID() *subcommand.Command {
 		Summary:    "Revoke a user's or group's access to Corosync on this node.",
 		Examples:   []string{"uid=monitor"},
 		Permission: auth.Super,
+		Exempt:     command.LocalFiles,
 	}, uidgidRemove)
 	return subcommand.GroupWithHandler(command.Descriptor{
 		Name:        "cluster uidgid",
 		Summary:     "Show or change the users and groups that can access Corosync on this node.",
 		Examples:    []string{""},
 		Permission:  auth.Super,
+		ReadOnly:    true,
 		SharedUsage: true,
 	}, uidgidList,
 		subcommand.New(command.Descriptor{
@@ -41,6 +43,7 @@ func newClusterUIDGID() *subcommand.Command {
 			Summary:    "Allow a user or group to access Corosync on this node.",
 			Examples:   []string{"uid=monitor gid=monitor"},
 			Permission: auth.Super,
+			Exempt:     command.LocalFiles,
 		}, uidgidAdd),
 		remove,
 	)

@@ -1,12 +1,11 @@
 package console
 
 import (
-	"cmp"
 	"context"
 
 	"gpcs/internal/admin/command"
-	"gpcs/internal/admin/rollout"
 	"gpcs/internal/api"
+	"gpcs/internal/api/client"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
@@ -63,8 +62,7 @@ func (c *Call) Refresh(ctx context.Context, request api.RefreshRequest) error {
 // SetTransientAttribute implements command.Env.
 func (c *Call) SetTransientAttribute(ctx context.Context, node *model.Node, name, value, description string) error {
 	if p := c.Plan; p != nil {
-		p.Work = cmp.Or(p.Work, &rollout.Plan{})
-		p.Work.Then = append(p.Work.Then, rollout.NewStep(description, []string{node.Name}, nil, nil))
+		p.addStep(description, node.Name)
 		return nil
 	}
 	daemon, err := c.Cluster()
@@ -81,6 +79,26 @@ func (c *Call) SetTransientAttribute(ctx context.Context, node *model.Node, name
 			return Fail("cannot set the node attribute %s: %s", name, ErrorReason(err))
 		}
 		return nil
+	})
+}
+
+// RunStep implements command.Env.
+func (c *Call) RunStep(ctx context.Context, description string, nodes []string, action func() error) error {
+	if c.Plan != nil {
+		c.Plan.addStep(description, nodes...)
+		return nil
+	}
+	return c.recorded(ctx, api.CommandRecord{}, action)
+}
+
+// RunBooth implements command.Env.
+func (c *Call) RunBooth(ctx context.Context, args ...string) error {
+	if c.Plan != nil {
+		return client.ErrReadOnly
+	}
+	return c.recorded(ctx, api.CommandRecord{}, func() error {
+		_, err := c.ProgramOutput(ctx, Booth, args...)
+		return err
 	})
 }
 

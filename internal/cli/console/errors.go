@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/base/report"
 )
@@ -37,20 +37,8 @@ func (w UnknownCommand) Error() string { return fmt.Sprintf("unknown command '%s
 // must be reported only after the CIB has been read.
 func ErrorReports(err error) report.List { return report.List{report.Stop("ERROR", err.Error())} }
 
-// PathReason returns the cause of a file system error without the operation and the path. A missing file and a denied
-// permission are worded as in strerror, which is what pcs prints.
-func PathReason(err error) string {
-	var p *os.PathError
-	switch {
-	case errors.Is(err, os.ErrNotExist):
-		return "No such file or directory"
-	case errors.Is(err, os.ErrPermission):
-		return "Permission denied"
-	case errors.As(err, &p):
-		return p.Err.Error()
-	}
-	return err.Error()
-}
+// PathReason returns the cause of a file system error as pcs prints it, without the operation and the path.
+func PathReason(err error) string { return command.PathReason(err) }
 
 // SystemReason returns the operating system's message for err, without the operation and the path that Go adds.
 func SystemReason(err error) string {

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -61,6 +62,15 @@ func (p *Planned) ApplyEvent(event explain.Event) {
 	}
 }
 
+// addStep appends a step on the given nodes, or on this node if there are none.
+func (p *Planned) addStep(description string, nodes ...string) {
+	if len(nodes) == 0 {
+		nodes = []string{"this node"}
+	}
+	p.Work = cmp.Or(p.Work, &rollout.Plan{})
+	p.Work.Then = append(p.Work.Then, rollout.NewStep(description, nodes, nil, nil))
+}
+
 // stepDescriptions maps a cluster command, optionally followed by its component, to the text that a plan shows for it.
 var stepDescriptions = map[string]string{
 	"start": "start the cluster", "stop": "stop the resources and leave the cluster", "stop pacemaker": "stop the resources", "stop corosync": "leave the cluster",
@@ -84,16 +94,13 @@ func (p *Planned) planLocalCommand(ctx context.Context, c *Call, request api.Clu
 	if err != nil {
 		return Fail("cannot determine the name of this node: %v", err)
 	}
-	if p.Work == nil {
-		p.Work = &rollout.Plan{}
-	}
 	if request.Votes > 0 {
 		description += fmt.Sprintf(" %d votes", request.Votes)
 	}
 	if request.Nodes != nil {
 		description += " " + strings.Join(request.Nodes, ", ")
 	}
-	p.Work.Then = append(p.Work.Then, rollout.NewStep(description, []string{name}, nil, nil))
+	p.addStep(description, name)
 	switch {
 	case request.Do == "start":
 		p.ApplyEvent(command.PreviewTally(ctx, c).Start([]string{name}))
@@ -110,8 +117,12 @@ func (p *Planned) planLocalCommand(ctx context.Context, c *Call, request api.Clu
 	return nil
 }
 
-// fence simulates fencing a node, or confirming that the node is powered off.
+// fence simulates fencing a node, confirming that the node is powered off, or clearing its fencing history.
 func (p *Planned) fence(ctx context.Context, c *Call, request api.FenceRequest) error {
+	if request.Do == api.FenceForget {
+		p.addStep("clear the fencing history of "+cmp.Or(request.Node, "all nodes"), "all nodes")
+		return nil
+	}
 	if p.Doc == nil {
 		return Fail("node '%s' is not known to the cluster", request.Node)
 	}

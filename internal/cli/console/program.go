@@ -71,6 +71,9 @@ func Reason(out, errs string) string {
 	return strings.TrimSpace(strings.TrimSpace(errs) + "\n" + strings.TrimSpace(out))
 }
 
+// Booth is the booth client, which the booth package installs.
+var Booth = Program{Name: "booth", Path: "/usr/sbin/booth"}
+
 var systemctl = Program{"systemd", "/usr/bin/systemctl"}
 
 // ManageUnit tells systemd to start, stop, kill, enable or disable a unit. service is its name in messages. A unit that

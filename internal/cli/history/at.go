@@ -32,6 +32,7 @@ func newAt() *subcommand.Command {
 		Details:      "The time has the same format as in 'pcs history'. A command that makes a change is refused.",
 		Examples:     []string{"08:13 status", "yesterday constraint config", "c41 why db"},
 		Permission:   auth.Super,
+		ReadOnly:     true,
 		NotInPcs:     true,
 		WrapsCommand: true,
 	}, at)

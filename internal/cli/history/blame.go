@@ -23,6 +23,7 @@ func newBlame() *subcommand.Command {
 		Syntax:     command.Options(opt.File, opt.TextOrJSON),
 		Examples:   []string{"db", "property stonith-enabled"},
 		Permission: auth.Super,
+		ReadOnly:   true,
 		Plan:       command.PlanCIB,
 		NotInPcs:   true,
 	}, subcommand.AtMost(2, blame))

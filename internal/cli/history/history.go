@@ -39,6 +39,7 @@ func newHistory() *subcommand.Command {
 		),
 		Examples:   []string{"--since 2h --resource db", "c41"},
 		Permission: auth.Super,
+		ReadOnly:   true,
 		NotInPcs:   true,
 	}, subcommand.AtMost(1, runHistory))
 }

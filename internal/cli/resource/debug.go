@@ -34,6 +34,7 @@ func debugCommands() []*subcommand.Command {
 			),
 			Examples:   []string{"web --full"},
 			Permission: auth.Super,
+			Exempt:     command.ExemptFromAll("it runs the agent on this host and bypasses the cluster"),
 		}, func(ctx context.Context, c *console.Call) error {
 			return debug(ctx, c, d.New, d.Action, d.Force)
 		}))

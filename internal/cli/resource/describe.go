@@ -24,6 +24,7 @@ func newDescribe() *subcommand.Command {
 		Syntax:     command.Options(opt.Full.WithHelp("Include advanced and deprecated options.")),
 		Examples:   []string{"ocf:heartbeat:IPaddr2"},
 		Permission: auth.None,
+		ReadOnly:   true,
 	}, subcommand.Exactly(1, describe))
 }
 
@@ -52,6 +53,7 @@ func newAgentInfo() *subcommand.Command {
 		Usage:      "[<standard>:[<provider>:]]<type>",
 		Summary:    "Print the metadata of a resource agent as JSON.",
 		Permission: auth.None,
+		ReadOnly:   true,
 		Hidden:     true,
 	}, agentInfo)
 }

@@ -22,6 +22,7 @@ func newList() *subcommand.Command {
 		Syntax:     command.Options(opt.NoDesc),
 		Examples:   []string{"ipaddr"},
 		Permission: auth.None,
+		ReadOnly:   true,
 	}, func(ctx context.Context, c *console.Call) error {
 		return ListAgents(ctx, c, c.Agents().Resources(), "resource", metadata.Name.String)
 	})

@@ -40,6 +40,7 @@ func New(shared SharedHandlers) *subcommand.Command {
 			Syntax:     command.Options(opt.Name.WithHelp("Use this booth instance instead of 'booth'.")),
 			Examples:   []string{""},
 			Permission: auth.Super,
+			ReadOnly:   true,
 		}, subcommand.WithoutArgs(shared.Booth)),
 		subcommand.New(command.Descriptor{
 			Name:       "status qdevice",
@@ -48,6 +49,7 @@ func New(shared SharedHandlers) *subcommand.Command {
 			Syntax:     command.Options(opt.Full.WithHelp("Show more details of each client.")),
 			Examples:   []string{"net"},
 			Permission: auth.Super,
+			ReadOnly:   true,
 		}, shared.Qdevice),
 		newStatusXml(), newStatusWait(), newStatusQuery(),
 	)
@@ -108,6 +110,7 @@ func newStatusPcsd() *subcommand.Command {
 		Syntax:     command.Options(opt.RequestTimeout),
 		Examples:   []string{"node1 node2"},
 		Permission: auth.None,
+		ReadOnly:   true,
 		Delegate:   command.ToDaemon,
 	}, PcsdStatus)
 }

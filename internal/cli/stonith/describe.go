@@ -20,6 +20,7 @@ func newDescribe() *subcommand.Command {
 		Syntax:     command.Options(opt.Full.WithHelp("Include advanced and deprecated options.")),
 		Examples:   []string{"fence_ipmilan"},
 		Permission: auth.None,
+		ReadOnly:   true,
 	}, subcommand.Exactly(1, describe))
 }
 
@@ -37,6 +38,7 @@ func newAgentInfo() *subcommand.Command {
 		Usage:      "stonith:<stonith agent>",
 		Summary:    "Print the metadata of a fence agent as JSON.",
 		Permission: auth.None,
+		ReadOnly:   true,
 		Hidden:     true,
 	}, agentInfo)
 }

@@ -24,6 +24,7 @@ func newLedger() *subcommand.Command {
 		Syntax:     command.Options(opt.Verify.WithHelp("Check that no record was altered or removed.")),
 		Examples:   []string{"--verify"},
 		Permission: auth.Super,
+		ReadOnly:   true,
 		NotInPcs:   true,
 	}, subcommand.WithoutArgs(showLedger))
 }

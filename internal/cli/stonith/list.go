@@ -21,6 +21,7 @@ func newList() *subcommand.Command {
 		Syntax:     command.Options(opt.NoDesc),
 		Examples:   []string{"ipmi"},
 		Permission: auth.None,
+		ReadOnly:   true,
 	}, list)
 }
 

@@ -24,12 +24,14 @@ func newStonithSBD() *subcommand.Command {
 		Name:       "stonith sbd local_config_in_json",
 		Summary:    "Print this node's SBD configuration as JSON.",
 		Permission: auth.Super,
+		ReadOnly:   true,
 		Hidden:     true,
 	}, subcommand.WithoutArgs(sbdLocalConfig))
 	watchdogs := subcommand.New(command.Descriptor{
 		Name:       "stonith sbd watchdog list_json",
 		Summary:    "Print this node's watchdog devices as JSON.",
 		Permission: auth.None,
+		ReadOnly:   true,
 		Hidden:     true,
 	}, subcommand.WithoutArgs(sbdWatchdogsJSON))
 	return subcommand.Group(command.Descriptor{
@@ -59,6 +61,7 @@ func newSBDDeviceSetup() *subcommand.Command {
 		Syntax:     command.Options(opt.ForceAsYes, opt.Yes),
 		Examples:   []string{"device=/dev/disk/by-id/scsi-sbd1"},
 		Permission: auth.Super,
+		Exempt:     command.ExemptFromAll("it only formats disks on this host, before a cluster uses them"),
 	}, sbdDeviceSetup)
 }
 
@@ -70,6 +73,8 @@ func newSBDDeviceMessage() *subcommand.Command {
 		Details:    "The message is test, reset, off, crashdump, exit or clear.",
 		Examples:   []string{"/dev/disk/by-id/scsi-sbd1 node2 test"},
 		Permission: auth.Super,
+		Plan:       command.PlanNodes, PlanUnadvertised: true,
+		Exempt: command.Exemptions{API: "it writes as root to any device that the caller names"},
 	}, subcommand.Exactly(3, sbdMessage))
 }
 
@@ -82,6 +87,7 @@ func newSBDStatus() *subcommand.Command {
 		Syntax:     command.Options(opt.Full.WithHelp("Also show the disk headers."), opt.RequestTimeout),
 		Examples:   []string{""},
 		Permission: auth.Super,
+		ReadOnly:   true,
 	}, subcommand.WithoutArgs(subcommand.With(sbdTargets, sbdStatus)))
 }
 
@@ -92,6 +98,7 @@ func newSBDConfig() *subcommand.Command {
 		Syntax:     command.Options(opt.RequestTimeout),
 		Examples:   []string{""},
 		Permission: auth.Super,
+		ReadOnly:   true,
 	}, subcommand.WithoutArgs(subcommand.With(sbdTargets, sbdConfig)))
 }
 
@@ -101,6 +108,7 @@ func newSBDWatchdogList() *subcommand.Command {
 		Summary:    "List the watchdog devices on this node.",
 		Examples:   []string{""},
 		Permission: auth.None,
+		ReadOnly:   true,
 	}, subcommand.WithoutArgs(sbdWatchdogList))
 }
 
@@ -113,6 +121,7 @@ func newSBDWatchdogTest() *subcommand.Command {
 		Syntax:     command.Options(opt.ForceAsYes, opt.Yes),
 		Examples:   []string{"/dev/watchdog"},
 		Permission: auth.Super,
+		Exempt:     command.ExemptFromAll("it only tests a device of this host, which then resets"),
 	}, subcommand.AtMost(1, sbdWatchdogTest))
 }
 

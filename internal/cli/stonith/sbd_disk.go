@@ -123,7 +123,10 @@ func sbdMessage(ctx context.Context, c *console.Call) error {
 		types := []string{"clear", "crashdump", "exit", "off", "reset", "test"}
 		return console.Fail("'%s' is not a valid message type value, use %s", arg, report.Quote(types))
 	}
-	err := volume.Send(ctx, []string{c.Root.Join(device)}, node, sbd.Mail{Message: message, From: volume.Host()})
+	description := fmt.Sprintf("write the message '%s' to the slot of %s on %s", arg, node, device)
+	err := c.RunStep(ctx, description, nil, func() error {
+		return volume.Send(ctx, []string{c.Root.Join(device)}, node, sbd.Mail{Message: message, From: volume.Host()})
+	})
 	if errors.Is(err, volume.ErrNoSlot) {
 		err = fmt.Errorf("the node has no slot on the device. Its cluster services were never started with this device, or its name is " +
 			"spelled differently (see 'pcs stonith sbd status --full')")
@@ -131,7 +134,7 @@ func sbdMessage(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return console.Fail("Unable to set message '%s' for node '%s' on device '%s': %v", arg, node, device, err)
 	}
-	if message == sbd.Test {
+	if message == sbd.Test && !c.DryRun() {
 		warnUnread(c, device, node)
 	}
 	return nil

@@ -41,6 +41,9 @@ func Declared(name string, subcommands ...*Command) *Command {
 	return New(command.Descriptor{Name: name}, nil, subcommands...)
 }
 
+// DeclaredGroup is like Declared, for a command whose first argument, if any, must be a subcommand.
+func DeclaredGroup(name string) *Command { return Group(command.Descriptor{Name: name}) }
+
 // handlerOf returns a handler that parses the arguments with a command's descriptor and runs the request.
 func handlerOf(d *command.Command) Handler {
 	return func(ctx context.Context, c *console.Call) error {

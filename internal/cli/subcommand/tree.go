@@ -96,7 +96,8 @@ func Add(cmd *Command, subcommands ...*Command) {
 		d, run := *DescriptorOf(sub), nodeOf(sub).run
 		if group := nodeOf(cmd); group.isGroup && d.Default {
 			g := &group.descriptor
-			group.run, g.Syntax, g.Permission, g.Plan, g.Delegate = run, d.Syntax, d.Permission, d.Plan, d.Delegate
+			group.run, g.Syntax, g.ReadOnly = run, d.Syntax, d.ReadOnly
+			g.Permission, g.Plan, g.Delegate = d.Permission, d.Plan, d.Delegate
 		}
 		if d.Synonym != "" {
 			d.Name, d.Synonym = strings.TrimSuffix(d.Name, sub.Name())+d.Synonym, sub.Name()

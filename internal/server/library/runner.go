@@ -116,7 +116,7 @@ func (r *Runner) Run(ctx context.Context, caller Caller, c Command, call Call) O
 }
 
 // Preview returns what a command would do. The route must have checked the read permission, which is enough unless
-// c.PlanContactsHosts is set. A refusal is an *api.Error.
+// c.PlanContactsHosts or c.PlanReadsRootFiles is set. A refusal is an *api.Error.
 func (r *Runner) Preview(ctx context.Context, caller Caller, c Command, call Call) (*api.Plan, error) {
 	unplannable := &api.Error{Code: api.CodeInvalid, Message: fmt.Sprintf("'%s' cannot be planned", c.Name)}
 	if c.InDaemon {
@@ -128,6 +128,10 @@ func (r *Runner) Preview(ctx context.Context, caller Caller, c Command, call Cal
 	if c.PlanContactsHosts && !caller.Allowed(c.Need) {
 		return nil, &api.Error{Code: api.CodeDenied,
 			Message: fmt.Sprintf("planning '%s' contacts the new host, so it requires the '%s' permission", c.Name, c.Need)}
+	}
+	if c.PlanReadsRootFiles && !caller.Allowed(c.Need) {
+		return nil, &api.Error{Code: api.CodeDenied,
+			Message: fmt.Sprintf("planning '%s' reads files of root, so it requires the '%s' permission", c.Name, c.Need)}
 	}
 	mayRunAgents := func() bool { return caller.Allowed(c.Need) && !caller.Restricted(ctx) }
 	_, request, err := decode(c, withCurrentCloneIDs(ctx, caller, c, call), mayRunAgents)
