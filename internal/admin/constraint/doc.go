@@ -1,3 +1,3 @@
-// Package constraint adds, removes and formats the constraints in a CIB. Each constraint type has its own file. Like
-// package admin, it performs no I/O.
+// Package constraint adds, removes and formats the constraints in a CIB. Each constraint type has its own file. It
+// performs no I/O.
 package constraint
