@@ -146,8 +146,7 @@ func finish(c *console.Call, err error) int {
 	case errors.Is(err, console.ErrUsage):
 		subcommand.PrintUsage(c.Stderr, c.Cmd)
 	case errors.As(err, &unknown):
-		subcommand.PrintUsage(c.Stderr, c.Cmd)
-		fmt.Fprintf(c.Stderr, "\nError: %v%s\n", unknown, didYouMean(c.Cmd, string(unknown)))
+		printUnknownCommand(c, unknown)
 	case errors.Is(err, rollout.ErrFailed):
 		fmt.Fprintf(c.Stderr, "Error: %v\n", console.ErrUnable)
 	default:
@@ -156,14 +155,17 @@ func finish(c *console.Call, err error) int {
 	return 1
 }
 
-// didYouMean returns a suffix for an error message that suggests the subcommands spelled similarly to word. It returns
-// "" if there are none.
-func didYouMean(cmd *subcommand.Command, word string) string {
-	near := cmd.SuggestionsFor(word)
+// printUnknownCommand prints the usage, as pcs does, followed by the error. If there are subcommands with a similar
+// spelling, it suggests them instead of listing all subcommands.
+func printUnknownCommand(c *console.Call, unknown console.UnknownCommand) {
+	near := c.Cmd.SuggestionsFor(string(unknown))
 	if len(near) == 0 {
-		return ""
+		subcommand.PrintUsage(c.Stderr, c.Cmd)
+		fmt.Fprintf(c.Stderr, "\nError: %v\n", unknown)
+		return
 	}
-	return ", did you mean " + report.Quote(near) + "?"
+	subcommand.PrintUsageLine(c.Stderr, c.Cmd)
+	fmt.Fprintf(c.Stderr, "\nError: %v, did you mean %s?\n", unknown, report.Quote(near))
 }
 
 var tree struct {

@@ -20,5 +20,8 @@ func TestMain_ReportsUnknownCommandAfterUsage(t *testing.T) {
 		if code != 1 || out.Len() > 0 || !strings.HasPrefix(errs.String(), "\nUsage: pcs ") || !strings.HasSuffix(errs.String(), want) {
 			t.Errorf("%s: status %d, stdout %q, stderr %q; want status 1, the usage and %q", args, code, &out, &errs, want)
 		}
+		if listed := strings.Contains(errs.String(), "Commands:"); listed == strings.Contains(want, "did you mean") {
+			t.Errorf("%s: stderr %q; want either a suggestion or the list of commands", args, &errs)
+		}
 	}
 }

@@ -79,6 +79,9 @@ func UsageLine(cmd *Command) string {
 // PrintUsage writes the short usage that follows a usage error.
 func PrintUsage(w io.Writer, cmd *Command) { printUsageAs(w, cmd, UsageLine(cmd), PrintForms) }
 
+// PrintUsageLine writes only the first line of the usage.
+func PrintUsageLine(w io.Writer, cmd *Command) { printSyntax(w, "\nUsage: "+UsageLine(cmd)) }
+
 func printUsageAs(w io.Writer, cmd *Command, line string, body func(io.Writer, *Command)) {
 	printSyntax(w, "\nUsage: "+line)
 	body(w, cmd)
