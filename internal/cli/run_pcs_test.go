@@ -16,18 +16,27 @@ import (
 )
 
 // echoTree returns the command tree with handlers that only print what they received.
-func echoTree() *subcommand.Command {
-	root := newRoot()
-	subcommand.Walk(root, func(cmd *subcommand.Command) {
-		if subcommand.HasHandler(cmd) {
-			subcommand.SetHandler(cmd, func(_ context.Context, c *console.Call) error {
-				input, err := io.ReadAll(c.Stdin)
-				fmt.Fprintf(c.Stdout, "%s %v %v%s", cmd.CommandPath(), c.Args, c.Values, input)
-				return err
-			})
+func echoTree() *subcommand.Command { return echoCopy(newRoot()) }
+
+func echoCopy(cmd *subcommand.Command) *subcommand.Command {
+	var subcommands []*subcommand.Command
+	for _, sub := range cmd.Commands() {
+		subcommands = append(subcommands, echoCopy(sub))
+	}
+	var echo subcommand.Handler
+	if subcommand.HasHandler(cmd) {
+		echo = func(_ context.Context, c *console.Call) error {
+			input, err := io.ReadAll(c.Stdin)
+			fmt.Fprintf(c.Stdout, "%s %v %v%s", cmd.CommandPath(), c.Args, c.Values, input)
+			return err
 		}
-	})
-	return root
+	}
+	d := *subcommand.DescriptorOf(cmd)
+	d.Synonym, d.Default = "", false // the original tree has applied them
+	if subcommand.Dispatches(cmd, []string{"unknown"}) {
+		return subcommand.GroupWithHandler(d, echo, subcommands...)
+	}
+	return subcommand.New(d, echo, subcommands...)
 }
 
 // The test requests every command at every permission level, and compares the results with testdata/commands.txt.

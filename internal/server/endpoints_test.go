@@ -38,13 +38,16 @@ func commandPermission(command string) auth.Level {
 	switch {
 	case area == "acl" || area == "permissions":
 		return auth.Grant
-	case command == "cluster.setup" || command == "cluster.generate_cluster_uuid":
+	case command == "cluster.setup" || command == "cluster.generate_cluster_uuid",
+		area == "dr", command == "booth.ticket_grant", command == "booth.ticket_revoke":
 		return auth.Super
 	case command == "cluster.add_nodes" || command == "cluster.remove_nodes" || command == "qdevice.client_net_import_certificate",
 		command == "stonith.fence", command == "stonith.confirm", command == "stonith.history_cleanup", area == "host", area == "doctor",
 		strings.HasPrefix(verb, "node_add"), strings.HasPrefix(verb, "node_remove"), strings.HasPrefix(verb, "reboot_"),
 		strings.HasPrefix(verb, "drill_"), command == "cluster.protect", command == "cluster.get_report", command == "node.get_log",
-		strings.Contains(verb, "_link"), area == "quorum" && strings.HasSuffix(verb, "_device"):
+		strings.Contains(verb, "_link"), area == "quorum" && strings.Contains(verb, "_device"),
+		strings.HasPrefix(command, "cluster.rename"), slices.Contains([]string{"cluster.config_update", "cluster.replace_authkey",
+			"cluster.sync_corosync_conf", "quorum.set_options", "quorum.unblock", "booth.config_sync"}, command):
 		return auth.Full
 	case area == "status" || area == "resource_agent" || area == "stonith_agent" || strings.HasPrefix(verb, "get_") || strings.HasSuffix(verb, "_check_local"),
 		verb == "relations", strings.HasSuffix(verb, "_defaults_config"):

@@ -60,7 +60,7 @@ var _ = declare(plain, func(r *SetupCluster) Descriptor {
 			"production node1 addr=192.0.2.11 node2 addr=192.0.2.12 totem token=3000",
 		},
 		Permission: auth.Super, Plan: PlanNodes,
-		Exempt: Exemptions{History: "the cluster does not exist yet"},
+		Exempt: Exemptions{History: "the cluster does not exist yet; with --start, it is recorded afterwards"},
 		Syntax: Syntax{check(checkSetupOptions), requireArgs(2), irregular(0, r.parse, r.print),
 			force("Overwrite existing cluster configurations, and allow addresses that cannot be resolved.", &r.Force),
 			flag(opt.NoClusterUUID.WithHelp("Do not generate a cluster UUID."), &r.NoUUID),

@@ -136,7 +136,7 @@ func Errorf(code string, payload report.Payload, format string, args ...any) err
 }
 
 // PathReason returns the cause of a file system error without the operation and the path. A missing file and a denied
-// permission are worded as in strerror, which is what pcs prints.
+// permission are worded as in strerror, because pcs prints that text.
 func PathReason(err error) string {
 	var p *fs.PathError
 	switch {

@@ -26,7 +26,7 @@ func clusterAuth(ctx context.Context, c *console.Call, cluster *conf.Corosync) e
 	}
 	missing = append(missing, denied...)
 	if len(missing) == 0 {
-		fmt.Fprintln(c.Stderr, "Sending cluster config files to the nodes...")
+		c.Done("Sending cluster config files to the nodes...")
 		return storeHosts(ctx, c, nil)
 	}
 	fmt.Fprintf(c.Stdout, "Nodes to authorize: %s\n", strings.Join(missing, ", "))

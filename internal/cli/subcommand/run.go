@@ -36,6 +36,3 @@ func Run(ctx context.Context, c *console.Call, cmd *Command, args []string) erro
 	}
 	return nodeOf(cmd).run(ctx, c)
 }
-
-// SetHandler replaces the handler of a command. Tests use it to check the dispatch without running the commands.
-func SetHandler(cmd *Command, run Handler) { nodeOf(cmd).run = run }

@@ -16,7 +16,7 @@ import (
 // Command is a node of the command tree. Create one with New or Group.
 type Command = cobra.Command
 
-// node is what the tree stores with each Command.
+// node holds the declaration and the handler of a Command.
 type node struct {
 	descriptor command.Descriptor
 	run        Handler // nil for a group that only dispatches
