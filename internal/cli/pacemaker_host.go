@@ -42,7 +42,7 @@ func checkPacemakerHost(c *console.Call) error {
 		return console.ErrNeedsDaemon
 	}
 	advice := "Use pcs instead"
-	if d.Plan&(command.PlanCIB|command.PlanEffects) != 0 && !d.PlanUnadvertised {
+	if d.Plan&(command.PlanCIB|command.PlanEffects) != 0 {
 		advice += ", or preview the command with 'gpcs plan -- " + name + " ...'"
 	}
 	return console.Fail("gpcs is read-only on this host, because its cluster is Pacemaker's. '%s' was not run. %s", name, advice)

@@ -38,8 +38,6 @@ type Descriptor struct {
 	Permission auth.Level
 	Plan       PlanMode
 	Delegate   Delegation
-	// PlanUnadvertised keeps help and error messages from suggesting "pcs plan" for the command.
-	PlanUnadvertised bool
 
 	// ReadOnly is true if the command changes nothing, except for output files. The permission auth.Read implies it.
 	// Any other command must have a plan, an API request and an entry in the history, or a reason in Exempt.

@@ -88,7 +88,7 @@ var _ = declare(plain, func(r *CleanFenceHistory) Descriptor {
 		Usage:      "[<node>]",
 		Summary:    "Clear the fencing history of one node, or of all nodes.",
 		Examples:   []string{"node2"},
-		Permission: auth.Full, Plan: PlanNodes, PlanUnadvertised: true,
+		Permission: auth.Full, Plan: PlanNodes,
 		Syntax: Syntax{optionalArg(&r.Node)},
 		API:    []API{endpoint("stonith.history_cleanup", auth.Full, optionalNodeParam(&r.Node))},
 	}

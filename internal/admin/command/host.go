@@ -76,7 +76,7 @@ var _ = declare(plain, func(r *AuthenticateHosts) Descriptor {
 		Details: "The address defaults to the host name. The command pins each host's TLS certificate. " +
 			"Later connections accept only that certificate or a renewal of it.",
 		Examples:   []string{"node1 node2 -u hacluster", "node3 addr=192.0.2.13:2224"},
-		Permission: auth.Full, Plan: PlanNodes, PlanUnadvertised: true, Delegate: ToDaemon,
+		Permission: auth.Full, Plan: PlanNodes, Delegate: ToDaemon,
 		// The front end reads the credentials or prompts for them, so they are never printed.
 		Syntax: Syntax{irregular(1, r.parse, r.print),
 			accepts(opt.Username, opt.Password, opt.RequestTimeout, opt.Token)},

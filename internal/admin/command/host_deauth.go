@@ -60,7 +60,7 @@ var _ = declare(plain, func(r *DeauthenticateHosts) Descriptor {
 		Usage:      "[<host name>]...",
 		Summary:    "Delete the stored tokens of the named hosts, or of all hosts.",
 		Examples:   []string{"node3"},
-		Permission: auth.Full, Plan: PlanNodes, PlanUnadvertised: true, Delegate: ToDaemon,
+		Permission: auth.Full, Plan: PlanNodes, Delegate: ToDaemon,
 		Syntax: Syntax{args(0, &r.Names), accepts(opt.RequestTimeout)},
 		API:    []API{endpoint("host.deauth", auth.Full, param.IDs("host_names", &r.Names)).readsRootFiles()},
 	}

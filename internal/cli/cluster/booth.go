@@ -135,8 +135,8 @@ func newBoothRestart() *subcommand.Command {
 		),
 		Examples:   []string{""},
 		Permission: auth.Write,
-		Plan:       command.PlanEffects, PlanUnadvertised: true,
-		Via: []string{"resource.restart"},
+		Plan:       command.PlanEffects,
+		Via:        []string{"resource.restart"},
 	}, subcommand.WithoutArgs(boothRestart))
 }
 

@@ -21,8 +21,8 @@ func NewClient() *subcommand.Command {
 			Syntax:     command.Options(opt.Username, opt.Password, opt.RequestTimeout),
 			Examples:   []string{"-u hacluster"},
 			Permission: auth.Super,
-			Plan:       command.PlanNodes, PlanUnadvertised: true,
-			Via: []string{"host.auth"},
+			Plan:       command.PlanNodes,
+			Via:        []string{"host.auth"},
 		}, subcommand.AtMost(1, clientLocalAuth)),
 	)
 }

@@ -53,9 +53,9 @@ func newClusterAuth() *subcommand.Command {
 		Syntax:     command.Options(opt.CorosyncConf, opt.RequestTimeout, opt.Username, opt.Password),
 		Examples:   []string{"-u hacluster"},
 		Permission: auth.Full,
-		Plan:       command.PlanNodes, PlanUnadvertised: true,
-		Via:      []string{"host.auth"},
-		Delegate: command.ToDaemon,
+		Plan:       command.PlanNodes,
+		Via:        []string{"host.auth"},
+		Delegate:   command.ToDaemon,
 	}, subcommand.WithoutArgs(subcommand.With((*console.Call).CorosyncConf, clusterAuth)))
 }
 

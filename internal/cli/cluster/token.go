@@ -61,8 +61,8 @@ func newToken() *subcommand.Command {
 			Details:    "Hosts outside the cluster that share this token must run 'pcs host auth' again.",
 			Examples:   []string{""},
 			Permission: auth.Full,
-			Plan:       command.PlanNodes, PlanUnadvertised: true,
-			Via: []string{api.PathRotateToken},
+			Plan:       command.PlanNodes,
+			Via:        []string{api.PathRotateToken},
 		}, subcommand.WithoutArgs(tokenRotate)),
 	)
 }

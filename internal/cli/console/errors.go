@@ -7,7 +7,6 @@ import (
 
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/grammar"
-	"gpcs/internal/base/report"
 )
 
 // ExitError makes the program exit with Code without printing a message.
@@ -32,10 +31,6 @@ func Fail(format string, args ...any) error { return grammar.Fail(format, args..
 type UnknownCommand string
 
 func (w UnknownCommand) Error() string { return fmt.Sprintf("unknown command '%s'", string(w)) }
-
-// ErrorReports wraps err in a report list that stops the command. An edit uses it for an error in the arguments that
-// must be reported only after the CIB has been read.
-func ErrorReports(err error) report.List { return report.List{report.Stop("ERROR", err.Error())} }
 
 // PathReason returns the cause of a file system error as pcs prints it, without the operation and the path.
 func PathReason(err error) string { return command.PathReason(err) }

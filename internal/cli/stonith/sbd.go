@@ -73,8 +73,8 @@ func newSBDDeviceMessage() *subcommand.Command {
 		Details:    "The message is test, reset, off, crashdump, exit or clear.",
 		Examples:   []string{"/dev/disk/by-id/scsi-sbd1 node2 test"},
 		Permission: auth.Super,
-		Plan:       command.PlanNodes, PlanUnadvertised: true,
-		Exempt: command.Exemptions{API: "it writes as root to any device that the caller names"},
+		Plan:       command.PlanNodes,
+		Exempt:     command.Exemptions{API: "it writes as root to any device that the caller names"},
 	}, subcommand.Exactly(3, sbdMessage))
 }
 

@@ -97,7 +97,7 @@ func Requirements(cmd *Command) string {
 	if d.WrapsCommand {
 		text += " The nested command may require further permissions."
 	}
-	if d.Plan != 0 && !d.PlanUnadvertised && d.Permission != auth.Read && d.Permission != auth.None {
+	if d.Plan != 0 && d.Permission != auth.Read && d.Permission != auth.None {
 		text += " Use 'pcs plan' for a dry run."
 	}
 	return text
