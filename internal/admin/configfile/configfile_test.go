@@ -245,26 +245,31 @@ func TestExport_KeepsEmoji(t *testing.T) {
 func TestErrorsNameTheLine(t *testing.T) {
 	const db = "resources:\n  db:\n    agent: ocf:x:y\n"
 	for file, want := range map[string]string{
-		"# nothing\n":                                       "the file is empty",
-		"properties:\n\ta: b":                               "line 2: invalid YAML",
-		"properties: {}\n---\nnodes: {}":                    "line 2: the file must contain only one",
-		"\nresource: {}":                                    `line 2: unknown key "resource"`,
-		"properties:\n  a: 1\n  a: 2":                       `line 3: "a" is already defined on line 2`,
-		"properties:\n  a: #b":                              "line 2: a value is missing",
-		"properties:\n  a: !vault b":                        "line 2: the YAML tag !vault",
-		"properties: &a\n  a: *a":                           "too deeply nested",
-		"resources:\n  db: {agent: mysql}":                  `line 2: "mysql" is not a full agent name`,
-		"resources:\n  db: {}":                              `line 2: resource "db" needs an agent`,
-		"resources:\n  site: {agent: lsb:x}":                `line 2: "site" exists as a group`,
-		db + "    params: {password: s3cret}":               "line 4: this value is a secret",
-		db + "    params: {password: {env: NONE}}":          "line 4: the environment variable NONE is not set",
-		db + "    params: {password: {file: gone}}":         "line 4: cannot read the secret",
-		db + "    operations:\n    - {timeout: 1s}":         "line 5: op in",
-		db + "    description: log in with password=s3cret": "line 4: this value is a secret",
-		"```yaml\nnodes: {}\n```\n":                         "line 1: remove this Markdown code fence",
-		"properties:\n  a:\u00a0b":                          "line 2: replace the no-break space",
-		"properties:\n\u00a0\u00a0a: b":                     "line 2: replace the no-break space",
-		"tags: {a: &a " + strings.Repeat("x", MaxSize/8) + ", b: [" + strings.Repeat("*a,", 8) + "]}": "too large",
+		"# nothing\n":                                         "the file is empty",
+		"properties:\n\ta: b":                                 "line 2: invalid YAML",
+		"properties: {}\n---\nnodes: {}":                      "line 2: the file must contain only one",
+		"\nresource: {}":                                      `line 2: unknown key "resource"`,
+		"properties:\n  a: 1\n  a: 2":                         `line 3: "a" is already defined on line 2`,
+		"properties:\n  a: #b":                                "line 2: a value is missing",
+		"properties:\n  a: !vault b":                          "line 2: the YAML tag !vault",
+		"properties: &a\n  a: *a":                             "too deeply nested after expanding its aliases: the limit is 100 levels",
+		"properties:\n  a: ! test -e x":                       "line 2: the YAML tag ! is not",
+		"\ufeffproperties: {é: ü, a: &x ! 'b'}":               "line 1: the YAML tag ! is not",
+		"properties:\r\n  b: |\r\n    ! c\r\n  a:\r\n    ! b": "line 5: the YAML tag ! is not",
+		"properties:\n  a: !!b c":                             "line 2: the YAML tag !!b",
+		"tags: [" + strings.Repeat("a,", maxNodes) + "]":      "it has about 2000002 keys and values, and the limit is 2000000",
+		"resources:\n  db: {agent: mysql}":                    `line 2: "mysql" is not a full agent name`,
+		"resources:\n  db: {}":                                `line 2: resource "db" needs an agent`,
+		"resources:\n  site: {agent: lsb:x}":                  `line 2: "site" exists as a group`,
+		db + "    params: {password: s3cret}":                 "line 4: this value is a secret",
+		db + "    params: {password: {env: NONE}}":            "line 4: the environment variable NONE is not set",
+		db + "    params: {password: {file: gone}}":           "line 4: cannot read the secret",
+		db + "    operations:\n    - {timeout: 1s}":           "line 5: op in",
+		db + "    description: log in with password=s3cret":   "line 4: this value is a secret",
+		"```yaml\nnodes: {}\n```\n":                           "line 1: remove this Markdown code fence",
+		"properties:\n  a:\u00a0b":                            "line 2: replace the no-break space",
+		"properties:\n\u00a0\u00a0a: b":                       "line 2: replace the no-break space",
+		"tags: {a: &a " + strings.Repeat("x", MaxSize/8) + ", b: [" + strings.Repeat("*a,", 8) + "]}": "the limit is 16777216 bytes",
 		"nodes:\n  node3: {}":                                                 `line 2: node "node3" is not in the cluster`,
 		"constraints:\n  c: {rsc: vip}":                                       `line 2: the type of "c" must be one of`,
 		"constraints:\n  c: {type: order, first: vip, then: x}":               "line 2: rsc_order in",
@@ -320,6 +325,14 @@ func BenchmarkApply2000(b *testing.B) {
 	for b.Loop() {
 		if _, err := apply(cib.New("pacemaker-3.1", "3.1.0"), text.String(), false); err != nil {
 			b.Fatal(err)
+		}
+	}
+}
+
+func TestParse_KeepsExclamationMarksInValues(t *testing.T) {
+	for _, value := range []string{`"! a"`, `'! a'`, "a ! b", "|-\n    ! a", "&x a # ! b", "!!str a"} {
+		if _, err := Parse([]byte("properties:\n  a: "+value+"\n"), Sources{}); err != nil {
+			t.Errorf("Parse() of the value %q = %v, want no error", value, err)
 		}
 	}
 }

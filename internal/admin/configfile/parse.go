@@ -16,15 +16,6 @@ import (
 	"gpcs/internal/cib/redact"
 )
 
-// MaxSize is the maximum size of a configuration file in bytes.
-const MaxSize = 16 << 20
-
-// maxNodes and maxDepth, like MaxSize, limit the size of a file after its aliases are expanded.
-const (
-	maxNodes = 2_000_000
-	maxDepth = 100
-)
-
 // YAML keys of the secret references {env: NAME} and {file: PATH}.
 const (
 	keyEnv  = "env"
@@ -75,6 +66,9 @@ func Parse(data []byte, sources Sources) (*File, error) {
 	if err := checkPasted(data); err != nil {
 		return nil, err
 	}
+	if err := checkLength(data); err != nil {
+		return nil, err
+	}
 	// The decoder reads YAML 1.2, but refuses a directive that says so.
 	data = versionDirective().ReplaceAll(data, []byte("${1}%YAML 1.1"))
 	decoder := yaml.NewDecoder(bytes.NewReader(data))
@@ -93,8 +87,14 @@ func Parse(data []byte, sources Sources) (*File, error) {
 			return nil, &Error{next.Line, "the file must contain only one YAML document"}
 		}
 	}
+	if err := checkTags(data, &root); err != nil {
+		return nil, err
+	}
+	if err := new(expansion).expand(&root.Content[0], 0); err != nil {
+		return nil, err
+	}
 	p := &parser{sources: sources, file: &File{lines: map[*cib.Element]int{}, unset: map[attribute]string{}}}
-	p.file.config = p.element("configuration", p.expand(root.Content[0], 0), "")
+	p.file.config = p.element("configuration", root.Content[0], "")
 	if p.err != nil {
 		return nil, p.err
 	}
@@ -109,12 +109,13 @@ var keyWithNoBreakSpace = lazyregexp.Of(`^(?: *\x{a0}|[ -]*[\w.-]+:\x{a0})`)
 
 // checkPasted refuses the traces of copying from a web page, for which the decoder's errors would be misleading.
 func checkPasted(data []byte) error {
-	for i, line := range strings.Split(string(data), "\n") {
-		switch {
-		case strings.HasPrefix(line, "```"):
-			return &Error{i + 1, "remove this Markdown code fence"}
-		case keyWithNoBreakSpace().MatchString(line):
-			return &Error{i + 1, "replace the no-break space (U+00A0) with an ordinary space"}
+	number := 0
+	for line := range bytes.Lines(data) {
+		switch number++; {
+		case bytes.HasPrefix(line, []byte("```")):
+			return &Error{number, "remove this Markdown code fence"}
+		case keyWithNoBreakSpace().Match(line):
+			return &Error{number, "replace the no-break space (U+00A0) with an ordinary space"}
 		}
 	}
 	return nil
@@ -139,8 +140,6 @@ func syntaxError(data []byte, err error) error {
 type parser struct {
 	sources Sources
 	file    *File
-	nodes   int // the number of nodes that expand has visited
-	bytes   int // the total length of their text
 	err     *Error
 }
 
@@ -151,25 +150,6 @@ func (p *parser) fail(at *yaml.Node, format string, args ...any) {
 }
 
 func isNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.Tag == "!!null" }
-
-// expand returns a copy of n without aliases.
-func (p *parser) expand(n *yaml.Node, depth int) *yaml.Node {
-	if p.nodes, p.bytes = p.nodes+1, p.bytes+len(n.Value); p.nodes > maxNodes || p.bytes > MaxSize || depth > maxDepth {
-		p.fail(n, "the file is too large or too deeply nested after expanding its aliases")
-	}
-	if n.Kind == yaml.AliasNode && p.err == nil {
-		return p.expand(n.Alias, depth+1)
-	}
-	if n.Tag != "" && !strings.HasPrefix(n.Tag, "!!") {
-		p.fail(n, "the YAML tag %s is not supported", n.Tag)
-	}
-	out := *n
-	out.Content = nil
-	for i := 0; i < len(n.Content) && p.err == nil; i++ {
-		out.Content = append(out.Content, p.expand(n.Content[i], depth+1))
-	}
-	return &out
-}
 
 type entry struct{ key, value *yaml.Node }
 
