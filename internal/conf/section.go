@@ -28,7 +28,7 @@ var (
 	errAfterOpening    = errors.New("extra characters after {")
 	errAroundClosing   = errors.New("extra characters before or after }")
 	errNotALine        = errors.New("a line is not opening or closing a section or key: value")
-	errTooDeep         = errors.New("sections are nested too deep")
+	errTooDeep         = fmt.Errorf("sections are nested too deep, the limit is %d levels", maxNesting)
 )
 
 // LineError is a syntax error in one line.
