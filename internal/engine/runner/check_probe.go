@@ -108,7 +108,7 @@ func getStatus(ctx context.Context, client *http.Client, target string) error {
 	return err
 }
 
-// checkCommandAction is the action name in the process file and the output files of a check's command.
+// checkCommandAction is the action name in the process file of a check's command.
 const checkCommandAction = "run"
 
 // checkCommandID returns the resource ID under which a check's commands run. They have their own process file and
@@ -129,7 +129,7 @@ func (r *Runner) runCheckCommand(ctx context.Context, rsc string, cfg builtin.Ch
 	// The end of the context would leave the command running, so it aborts the command instead.
 	out := r.run(context.WithoutCancel(ctx), command{rsc: id, action: checkCommandAction, path: "/bin/sh",
 		args: []string{"-c", cfg.Command}, env: catalog.Environment("pacemaker-execd"), timeout: cfg.Timeout,
-		abort: ctx.Done()})
+		abort: ctx.Done(), silent: true})
 	switch {
 	case out.Status == cib.ExecTimeout:
 		return fmt.Errorf("the command did not exit within %v", cfg.Timeout)
@@ -148,7 +148,7 @@ func (r *Runner) cleanUpCheckCommands(rsc string) error {
 	_, err := r.cgroups.killAll(id)
 	r.cgroups.remove(id)
 	for _, suffix := range []string{".out", ".err"} {
-		_ = os.Remove(r.outputBase(id, checkCommandAction) + suffix) // only a command check has these files
+		_ = os.Remove(r.outputBase(id, checkCommandAction) + suffix) // release 0.3 wrote these files
 	}
 	return err
 }

@@ -151,6 +151,19 @@ func TestCheckProbe_TimeoutKillsProcessGroup(t *testing.T) {
 	}
 }
 
+func TestRun_KeepsNoLargeOutput(t *testing.T) {
+	t.Parallel()
+	n := newNode(t)
+	const flood = "head -c 9000000 /dev/zero"
+	if err := n.newProbe("c", builtin.Check{Command: flood + "; test /dev/stdout -ef /dev/null", Timeout: time.Minute})(t.Context()); err != nil {
+		t.Errorf("probe = %v, want a command whose output is discarded", err)
+	}
+	out := n.run(t.Context(), command{rsc: "r", action: "start", path: "/bin/sh", args: []string{"-c", flood}, timeout: time.Minute})
+	if info, err := os.Stat(n.outputBase("r", "start") + ".out"); err != nil || out.RC != 0 || info.Size() > maxOutput {
+		t.Errorf("after exit status %d, the output file is %+v, %v, want at most %d bytes", out.RC, info, err, maxOutput)
+	}
+}
+
 func TestCheckProbe_KillsLeftoversOfPreviousRun(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)

@@ -18,7 +18,7 @@ import (
 const (
 	// outputTailSize is the number of bytes kept from the end of an agent's output.
 	outputTailSize = 8 << 10
-	// maxOutput is the size at which an output file is truncated while the agent runs.
+	// maxOutput is the size at which an output file is truncated while the agent runs, and when it has exited.
 	maxOutput = 4 << 20
 	// reasonPrefix marks an agent's exit reason (OCF_EXIT_REASON_PREFIX).
 	reasonPrefix = "ocf-exit-reason:"
@@ -34,9 +34,12 @@ type output struct {
 	out, err *os.File
 }
 
-func (r *Runner) openOutput(rsc, action string) (*output, error) {
-	base := r.outputBase(rsc, action)
+func (r *Runner) openOutput(c command) (*output, error) {
+	base := r.outputBase(c.rsc, c.action)
 	open := func(suffix string) (*os.File, error) {
+		if c.silent {
+			return os.OpenFile(os.DevNull, os.O_RDWR, 0)
+		}
 		return smallfile.Open(base+suffix, os.O_RDWR|os.O_CREATE|os.O_TRUNC|os.O_APPEND, 0o600)
 	}
 	out, err := open(".out")

@@ -39,6 +39,7 @@ type command struct {
 	timeout     time.Duration
 	abort       <-chan struct{}
 	limited     bool                    // counts toward the node's limit on concurrent agents
+	silent      bool                    // its output is discarded
 	callID      int                     // if not 0, the launcher saves the exit status in the status file
 	unkillable  func(ophistory.Outcome) // see Request
 }
@@ -63,7 +64,7 @@ func findAgent(ctx context.Context, req Request, find func(Request) (string, oph
 // run runs the command in a new session and process group, inside the resource's cgroup. The outcome's RC is the exit
 // status.
 func (r *Runner) run(ctx context.Context, c command) ophistory.Outcome {
-	out, err := r.openOutput(c.rsc, c.action)
+	out, err := r.openOutput(c)
 	if err != nil {
 		return ophistory.Outcome{RC: ophistory.RCError, Status: cib.ExecError, Reason: err.Error()}
 	}
@@ -94,6 +95,7 @@ func (r *Runner) run(ctx context.Context, c command) ophistory.Outcome {
 		r.forgetProcess(c.rsc)
 	}
 	o.Stdout, o.Stderr = tail(out.out), tail(out.err)
+	out.truncateIfLarge() // otherwise the files would occupy memory until the next run
 	if reason := exitReason(o.Stderr); reason != "" && o.Status == cib.ExecDone {
 		o.Reason = reason
 	}
