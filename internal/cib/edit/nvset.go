@@ -1,7 +1,6 @@
 package edit
 
 import (
-	"slices"
 	"sort"
 
 	"gpcs/internal/cib"
@@ -197,15 +196,10 @@ func FindNvpair(set *cib.Element, name string) *cib.Element {
 	return nil
 }
 
-// NvsetValue returns the value of an option in the attribute sets of parent with the given tag. If several sets contain
-// the option, the last one wins.
+// NvsetValue returns the value of an option in the attribute sets of parent with the given tag. See
+// option.Unconditional for the precedence.
 func NvsetValue(parent *cib.Element, tag, name string) (string, bool) {
-	for _, set := range slices.Backward(parent.SelectElements(tag)) {
-		if nv := FindNvpair(set, name); nv != nil {
-			return nv.SelectAttrValue("value", ""), true
-		}
-	}
-	return "", false
+	return option.Unconditional(parent, tag).Lookup(name)
 }
 
 // NvsetPairs returns the nvpairs of set in document order.

@@ -12,6 +12,8 @@ import (
 type Reader struct {
 	doc *cib.Document
 	ids map[string]*cib.Element // first configuration element with each ID; built on first use
+	// root replaces doc in the short-lived Reader of Unconditional, for which an index would not pay off.
+	root *cib.Element
 }
 
 // NewReader returns a Reader for doc.
@@ -19,6 +21,9 @@ func NewReader(doc *cib.Document) *Reader { return &Reader{doc: doc} }
 
 // Find returns the configuration element with the given ID, or nil.
 func (r *Reader) Find(id string) *cib.Element {
+	if r.root != nil {
+		return search(r.root, id)
+	}
 	if r.ids == nil {
 		r.ids = map[string]*cib.Element{}
 		if configuration := r.doc.FindConfiguration(); configuration != nil {
@@ -39,6 +44,21 @@ func (r *Reader) index(e *cib.Element) {
 		}
 		r.index(k)
 	}
+}
+
+// search returns the first descendant of e with the given ID, or nil.
+func search(e *cib.Element, id string) *cib.Element {
+	for _, t := range e.Child {
+		if k, ok := t.(*cib.Element); ok {
+			if cib.Value(k, "id") == id {
+				return k
+			}
+			if found := search(k, id); found != nil {
+				return found
+			}
+		}
+	}
+	return nil
 }
 
 // Deref returns the element that the id-ref attribute of e refers to. It returns e itself if there is no valid
@@ -71,6 +91,16 @@ func (r *Reader) Values(e *cib.Element, kind string, holds func(rule *cib.Elemen
 	var v Values
 	r.Add(&v, e, kind, holds)
 	return v
+}
+
+// Unconditional returns the values in the attribute sets of e that have the tag kind and no rule, with the precedence
+// and the id-refs of Reader.Add. It does not include inherited values.
+func Unconditional(e *cib.Element, kind string) Values {
+	r := Reader{root: e}
+	for r.root.Parent() != nil && r.root.Tag != "configuration" {
+		r.root = r.root.Parent()
+	}
+	return r.Values(e, kind, func(*cib.Element) bool { return false })
 }
 
 // At returns a function that evaluates rules at the Unix time now. Expressions about a node, resource or operation are
