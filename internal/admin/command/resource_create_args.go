@@ -160,6 +160,8 @@ func (w *createArgs) parse(_ context.Context, in *Input) error {
 		if err := w.groupOptions(in); err != nil {
 			return err
 		}
+	} else if replaced := in.given("--after", "--before", "--group"); len(replaced) > 0 {
+		return grammar.Fail("%s", grammar.NotSupported(replaced))
 	}
 	switch err := w.form(in).Read(in.Args); {
 	case err != nil:
