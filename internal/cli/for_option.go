@@ -2,6 +2,7 @@ package cli
 
 import (
 	"slices"
+	"strings"
 
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/base/getopt"
@@ -32,7 +33,7 @@ func takes(root *subcommand.Command, cmdline *console.CommandLine, option opt.Op
 	return subcommand.Takes(cmd, option.Name())
 }
 
+// isDuration reports whether arg is a valid value of --for. An ISO 8601 duration such as P1D could be a resource ID.
 func isDuration(arg string) bool {
-	_, err := override.ParseDuration(arg)
-	return err == nil
+	return override.Durations.Valid(arg) && !strings.HasPrefix(strings.ToUpper(arg), "P")
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
 	"time"
 
 	"gpcs/internal/admin/command"
@@ -14,6 +13,7 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/base/bounded"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/strict"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
 )
@@ -145,8 +145,8 @@ func printMigration(c *console.Call, result interface {
 func replayInputs(ctx context.Context, c *console.Call) (*migration.Replay, error) {
 	o := replay.Options{Dir: c.Root.SchedulerInputs(), Count: defaultReplayCount, Budget: defaultReplayBudget, Read: readSchedulerInput}
 	if text, given := c.Value("--inputs"); given {
-		count, err := strconv.Atoi(text)
-		if err != nil || count < 0 {
+		count, ok := strict.Count{}.Parse(text)
+		if !ok {
 			return nil, console.Fail("'%s' is not a valid --inputs value. Use a number of scheduler inputs, or 0 to replay none", text)
 		}
 		if o.Count, o.Budget = count, 0; count == 0 {

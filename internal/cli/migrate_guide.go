@@ -149,16 +149,12 @@ func examineNodes(ctx context.Context, c *console.Call, back bool) (nodes []migr
 	if err != nil {
 		return nil, "", console.Fail("%v. Run the command on a cluster node", err)
 	}
-	e := examiner{Call: c, back: back, timeout: guideRequestTimeout}
+	e := examiner{Call: c, back: back}
 	if e.known, err = c.KnownHosts(); err != nil {
 		return nil, "", err
 	}
-	if text, given := c.Value("--request-timeout"); given {
-		seconds, err := strconv.Atoi(text)
-		if err != nil || seconds < 1 {
-			return nil, "", console.Fail("'%s' is not a valid --request-timeout value, use a positive integer", text)
-		}
-		e.timeout = time.Duration(seconds) * time.Second
+	if e.timeout, err = c.RequestTimeout(guideRequestTimeout); err != nil {
+		return nil, "", err
 	}
 	// Call.Daemons refuses to work on a Pacemaker host. This client sends only two requests, which change nothing.
 	options := client.Options{Root: c.Root, Machine: c.Machine, Timeout: e.timeout}

@@ -2,12 +2,10 @@ package history
 
 import (
 	"fmt"
-	"slices"
-	"strconv"
 	"strings"
 	"time"
 
-	"gpcs/internal/base/lazyregexp"
+	"gpcs/internal/cib/strict"
 )
 
 // weekdays maps the lower-case names of weekdays to their values.
@@ -18,8 +16,8 @@ var weekdays = map[string]time.Weekday{"sunday": 0, "monday": 1, "tuesday": 2, "
 func ParseTime(text string, now time.Time) (time.Time, error) {
 	fields := strings.Fields(strings.ToLower(strings.TrimSuffix(strings.TrimSpace(text), " ago")))
 	text = strings.Join(fields, " ")
-	if at, ok := parseAgo(text, now); ok {
-		return at, nil
+	if ago, _ := (strict.Duration{NeedsUnit: true}).Parse(text); ago > 0 {
+		return now.Add(-ago), nil
 	}
 	if text == "now" {
 		return now, nil
@@ -52,37 +50,6 @@ func ParseTime(text string, now time.Time) (time.Time, error) {
 		return at, nil
 	}
 	return time.Time{}, fmt.Errorf("'%s' is not a valid time: use a format such as 09:14, yesterday 09:14, 2026-11-23 08:04:50, or 30min for 30 minutes ago", text)
-}
-
-type unit struct {
-	prefix string
-	length time.Duration
-}
-
-// units lists the duration units by the prefixes of their names. "mo" (months) is listed only to reject it.
-var units = []unit{{"ms", time.Millisecond}, {"mo", 0}, {"s", time.Second}, {"m", time.Minute}, {"h", time.Hour},
-	{"d", 24 * time.Hour}, {"w", 7 * 24 * time.Hour}}
-
-var durationPattern = lazyregexp.Of(`^([0-9]+(?:\.[0-9]+)?) ?([a-z]+) ?`)
-
-// parseAgo parses a duration such as "30min" or "1h 30min" and returns the time that long before now. A unit is
-// required.
-func parseAgo(text string, now time.Time) (time.Time, bool) {
-	total := time.Duration(0)
-	for text != "" {
-		m := durationPattern().FindStringSubmatch(text)
-		if m == nil {
-			return now, false
-		}
-		number, err := strconv.ParseFloat(m[1], 64)
-		i := slices.IndexFunc(units, func(u unit) bool { return strings.HasPrefix(m[2], u.prefix) })
-		if err != nil || i < 0 || units[i].length == 0 || number*units[i].length.Hours() > 1e6 {
-			return now, false
-		}
-		total += time.Duration(number * float64(units[i].length))
-		text = text[len(m[0]):]
-	}
-	return now.Add(-total), total > 0
 }
 
 func timeOfDay(word string) (time.Time, bool) {

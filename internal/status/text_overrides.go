@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/base/printable"
 	"gpcs/internal/cib/override"
+	"gpcs/internal/cib/strict"
 )
 
 // OverrideText describes when an override ends, who set it and why. The text begins with the name of the override.
@@ -16,9 +17,9 @@ func OverrideText(r override.Record, now time.Time) string {
 	case r.IsOwned():
 		text += " ends with the command on " + r.Owner.Node + " that has set it"
 	case left > 0 && r.Hold != "":
-		text += fmt.Sprintf(" expires in %s, at %s, but does not end until %s", override.FormatDuration(left), until, r.Hold)
+		text += fmt.Sprintf(" expires in %s, at %s, but does not end until %s", strict.FormatDuration(left), until, r.Hold)
 	case left > 0:
-		text += fmt.Sprintf(" ends in %s, at %s", override.FormatDuration(left), until)
+		text += fmt.Sprintf(" ends in %s, at %s", strict.FormatDuration(left), until)
 	case r.Hold != "":
 		text += fmt.Sprintf(" expired at %s, but does not end until %s", until, r.Hold)
 	default:

@@ -141,7 +141,7 @@ func Create(doc *cib.Document, id string, parts Parts) report.List {
 	} else {
 		out = append(out, parts.checkContainer(false)...)
 	}
-	out = append(out, parts.checkNonContainerOptions(ids)...)
+	out = append(out, parts.checkNonContainerOptions(doc, ids)...)
 	if out.Failed() {
 		return out
 	}
@@ -256,7 +256,7 @@ func Update(doc *cib.Document, id string, parts Parts) report.List {
 	out = append(out, parts.checkMaps(ids)...)
 	out = append(out, noSuchMaps(doc, bundle, "port-map", "network", parts.RemovePorts)...)
 	out = append(out, noSuchMaps(doc, bundle, "storage-map", "storage", parts.RemoveStorage)...)
-	out = append(out, resource.CheckMetaValues(parts.Meta)...)
+	out = append(out, resource.CheckMetaValues(doc, parts.Meta)...)
 	if edit.AnyValue(parts.Meta) {
 		out = append(out, resource.MetaNotChecked("bundle"))
 	}
@@ -331,9 +331,9 @@ func removeMaps(bundle *cib.Element, part string, ids []string) {
 }
 
 // checkNonContainerOptions validates the network options, mappings and meta attributes of a new or reset bundle.
-func (p Parts) checkNonContainerOptions(ids *edit.IDs) report.List {
+func (p Parts) checkNonContainerOptions(doc *cib.Document, ids *edit.IDs) report.List {
 	out := append(p.checkNetwork(false), p.checkMaps(ids)...)
-	out = append(out, resource.CheckMetaValues(p.Meta)...)
+	out = append(out, resource.CheckMetaValues(doc, p.Meta)...)
 	if edit.AnyValue(p.Meta) {
 		out = append(out, resource.MetaNotChecked("bundle"))
 	}
@@ -348,7 +348,7 @@ func Reset(doc *cib.Document, id string, parts Parts) report.List {
 	}
 	ids := edit.NewIDs(doc)
 	out := append(parts.renameMasters(nil), parts.checkContainer(false)...)
-	out = append(out, parts.checkNonContainerOptions(ids)...)
+	out = append(out, parts.checkNonContainerOptions(doc, ids)...)
 	if out.Failed() {
 		return out
 	}

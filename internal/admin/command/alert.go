@@ -58,12 +58,7 @@ func editAlerts(ctx context.Context, env Env, edit Edit) error {
 	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
 		known := alert.BuiltinErrors(doc, env.Clock())
 		reports := edit(doc)
-		for _, text := range alert.BuiltinErrors(doc, env.Clock()) {
-			if !slices.Contains(known, text) {
-				reports = append(reports, report.NewError("INVALID_ALERT_SETTING", text))
-			}
-		}
-		return reports
+		return append(reports, alert.NewErrors(doc, env.Clock(), known)...)
 	})
 }
 

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/admin/alert"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/configfile"
@@ -291,6 +292,7 @@ func (r ApplyConfig) check(ctx context.Context, env Env, before, after *cib.Docu
 	for _, f := range verify.Structure(before, after, described, r.Force) {
 		at(f.Element, report.List{f.Report})
 	}
+	out = append(out, report.AllowForce(alert.NewErrors(after, env.Clock(), alert.BuiltinErrors(before, env.Clock())), r.Force)...)
 	changed, reports := property.CheckChanges(before, after, configfile.IsMaintained, propertyOptions(env, r.Force))
 	at(cib.ByID(after, cib.PropertySetID), append(reports, checkFencingTimeouts(env, after, changed)...))
 	if !env.Offline() {

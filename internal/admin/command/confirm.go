@@ -11,8 +11,8 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/strict"
 	"gpcs/internal/cib/unconfirmed"
-	"gpcs/internal/cib/value"
 )
 
 // ConfirmChange confirms a pending change, which cancels its automatic rollback.
@@ -64,19 +64,14 @@ func parseApply(_ context.Context, in *Input) error {
 
 var errRollbackInFile = grammar.Fail("-f cannot be used, because only a live cluster can roll a change back")
 
+var confirmTimeouts = strict.Duration{Min: MinConfirmTimeout, Max: MaxConfirmTimeout, WholeSeconds: true, Example: "5min"}
+
 // ConfirmTimeout returns the value of --confirm-within.
 func (in *Input) ConfirmTimeout() (time.Duration, error) {
 	if in.Offline() {
 		return 0, errRollbackInFile
 	}
-	text, _ := in.Value("--confirm-within")
-	ms, ok := value.Milliseconds(text)
-	timeout := time.Duration(ms) * time.Millisecond
-	if !ok || ms > MaxConfirmTimeout.Milliseconds() || timeout < MinConfirmTimeout {
-		return 0, grammar.Fail("'%s' is not a valid --confirm-within value, use a duration from 5s to 7 days (168h), "+
-			"such as 5min", text)
-	}
-	return timeout, nil
+	return in.duration("--confirm-within", confirmTimeouts)
 }
 
 // Run implements Change.

@@ -15,7 +15,6 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib/drilljob"
-	"gpcs/internal/cib/value"
 )
 
 // DrillAccess controls drills through the local daemon.
@@ -140,13 +139,9 @@ func (r *Drill) parse(_ context.Context, in *Input) error {
 	if list, given := in.Value("--scenarios"); given {
 		r.Scenarios = strings.Split(list, ",")
 	}
-	if text, given := in.Value("--step-timeout"); given {
-		ms, ok := value.Milliseconds(text)
-		if !ok || ms < reboot.MinTimeout.Milliseconds() || ms > reboot.MaxTimeout.Milliseconds() {
-			return grammar.Fail("'%s' is not a valid --step-timeout value, use a duration from 10s to 24h, "+
-				"such as 30min", text)
-		}
-		r.Timeout = time.Duration(ms) * time.Millisecond
+	var err error
+	if r.Timeout, err = in.duration("--step-timeout", stepTimeouts); err != nil {
+		return err
 	}
 	if err := drill.CheckRequest(r.request()); err != nil {
 		return grammar.Fail("%s", err)

@@ -2,13 +2,12 @@ package command
 
 import (
 	"slices"
-	"strconv"
 	"time"
 
 	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib/override"
-	"gpcs/internal/cib/value"
+	"gpcs/internal/cib/strict"
 )
 
 // Invocation is the environment of a command that was given on a command line.
@@ -74,11 +73,11 @@ func (in *Input) WaitSeconds() (time.Duration, error) {
 	if v == "" {
 		return 0, nil
 	}
-	n, err := strconv.Atoi(v)
-	if err != nil || n < 0 {
+	timeout, ok := strict.Seconds.Parse(v)
+	if !ok {
 		return -1, grammar.Fail("'%s' is not a valid number of seconds to wait", v)
 	}
-	return value.Seconds(n), nil
+	return timeout, nil
 }
 
 // ResourceWait is like WaitSeconds, but also prints pcs's deprecation warning for --wait in resource commands.
@@ -99,16 +98,16 @@ func (in *Input) ResourceWaitOption() (Wait, error) {
 }
 
 // ForOption returns the value of --for, or zero if the option is not given.
-func (in *Input) ForOption() (time.Duration, error) {
-	text, given := in.Value("--for")
-	if !given {
-		return 0, nil
+func (in *Input) ForOption() (time.Duration, error) { return in.duration("--for", override.Durations) }
+
+// duration returns the value of an option that is a duration in the given range, or zero if the option is not given.
+func (in *Input) duration(option string, valid strict.Duration) (time.Duration, error) {
+	text, given := in.Value(option)
+	d, ok := valid.Parse(text)
+	if given && !ok {
+		return 0, grammar.Fail("%s", strict.Invalid(valid, option, text))
 	}
-	duration, err := override.ParseDuration(text)
-	if err != nil {
-		return 0, grammar.Fail("%s", err)
-	}
-	return duration, nil
+	return d, nil
 }
 
 // OutputFormat returns the validated value of --output-format. The default is "text".

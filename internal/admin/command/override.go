@@ -7,6 +7,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/override"
+	"gpcs/internal/cib/strict"
 )
 
 // CodeCannotExpire is the report code for a --for option that the request or the cluster does not support.
@@ -49,5 +50,5 @@ func refuseDuration(duration time.Duration, allowed string) error {
 
 // expiresAfter appends --for, unless duration is zero.
 func (l Line) expiresAfter(duration time.Duration) Line {
-	return l.flag("--for="+override.FormatDuration(duration), duration > 0)
+	return l.flag("--for="+strict.FormatDuration(duration), duration > 0)
 }

@@ -66,11 +66,7 @@ func waitParam(field *Wait) param.Param {
 // forParam returns the parameter "for", which is a duration such as "2h".
 func forParam(field *time.Duration) param.Param {
 	return param.Custom("for", api.ParamString, func(p *param.Values, name string) {
-		text := p.Text(name)
-		var err error
-		if *field, err = override.ParseDuration(text); err != nil && text != "" {
-			p.WrongType(name, "duration from 5s to 365d, such as 30min or 2h")
-		}
+		*field = p.Duration(name, override.Durations)
 	}).Optional().Label("Duration").Help("Restore the earlier state after this time, such as 30min, 2h or 1d.")
 }
 

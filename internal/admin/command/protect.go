@@ -15,7 +15,7 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
-	"gpcs/internal/cib/value"
+	"gpcs/internal/cib/strict"
 	"gpcs/internal/status/nodestate"
 )
 
@@ -162,10 +162,12 @@ func notProtected(err error) report.List {
 	return report.List{report.NewError(codeNotProtected, err.Error())}
 }
 
+var watchdogTimeouts = strict.Duration{Min: api.MinWatchdogTimeoutS * time.Second,
+	Max: api.MaxWatchdogTimeoutS * time.Second, WholeSeconds: true, Example: "15s"}
+
 func checkWatchdogTimeout(d time.Duration) error {
-	if d != 0 && (d%time.Second != 0 || d < api.MinWatchdogTimeoutS*time.Second || d > api.MaxWatchdogTimeoutS*time.Second) {
-		return Errorf("INVALID_OPTION_VALUE", nil, "'%v' is not a valid watchdog timeout, use whole seconds from %ds to %ds",
-			d, api.MinWatchdogTimeoutS, api.MaxWatchdogTimeoutS)
+	if d != 0 && !watchdogTimeouts.Valid(d.String()) {
+		return Errorf("INVALID_OPTION_VALUE", nil, "%v", strict.Invalid(watchdogTimeouts, "watchdog timeout", d.String()))
 	}
 	return nil
 }
@@ -190,7 +192,7 @@ var _ = declare(plain, func(r *Protect) Descriptor {
 	}
 })
 
-func (r *Protect) parse(_ context.Context, in *Input) error {
+func (r *Protect) parse(_ context.Context, in *Input) (err error) {
 	var hasWitness bool
 	switch r.Witness, hasWitness = in.Value("--witness"); {
 	case hasWitness && r.Witness == "":
@@ -198,16 +200,8 @@ func (r *Protect) parse(_ context.Context, in *Input) error {
 	case !hasWitness && len(in.given("-u", "-p")) > 0:
 		return grammar.Fail("-u and -p require --witness")
 	}
-	text, hasTimeout := in.Value("--watchdog-timeout")
-	if !hasTimeout {
-		return nil
-	}
-	ms, ok := value.Milliseconds(text)
-	if !ok || ms <= 0 || ms > time.Hour.Milliseconds() {
-		return grammar.Fail("'%s' is not a valid --watchdog-timeout value, use a duration such as 15s", text)
-	}
-	r.WatchdogTimeout = time.Duration(ms) * time.Millisecond
-	return checkWatchdogTimeout(r.WatchdogTimeout)
+	r.WatchdogTimeout, err = in.duration("--watchdog-timeout", watchdogTimeouts)
+	return err
 }
 
 func (r *Protect) print(l Line) Line {

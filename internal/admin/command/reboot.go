@@ -15,7 +15,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
-	"gpcs/internal/cib/value"
+	"gpcs/internal/cib/strict"
 )
 
 // RebootAccess queries and controls rolling reboots through the local daemon.
@@ -141,33 +141,28 @@ type ShowReboot struct {
 	Follow bool // print the progress until the rolling reboot ends
 }
 
-func (r *RollingReboot) parse(_ context.Context, in *Input) error {
+// stepTimeouts is the type of the timeout for one step of a rolling reboot or a drill.
+var stepTimeouts = strict.Duration{Min: reboot.MinTimeout, Max: reboot.MaxTimeout, WholeSeconds: true, Example: "30min"}
+
+func (r *RollingReboot) parse(_ context.Context, in *Input) (err error) {
 	modes := in.given("--rolling", "--resume", "--abort", "--status")
 	if len(modes) != 1 {
 		return grammar.Fail("specify exactly one of --rolling, --resume, --abort and --status")
 	}
 	actions := map[string]string{"--rolling": api.RebootStart, "--resume": api.RebootResume, "--abort": api.RebootAbort}
 	r.Do, r.Nodes = actions[modes[0]], in.Args
-	text, hasTimeout := in.Value("--step-timeout")
 	switch {
 	case len(r.Nodes) > 0 && r.Do != api.RebootStart:
 		return grammar.Fail("node arguments require --rolling")
 	case in.Has("--follow") && r.Do != "":
 		return grammar.Fail("--follow requires --status")
-	case hasTimeout && r.Do != api.RebootStart && r.Do != api.RebootResume:
+	case in.Has("--step-timeout") && r.Do != api.RebootStart && r.Do != api.RebootResume:
 		return grammar.Fail("--step-timeout requires --rolling or --resume")
 	case r.Do == "":
 		return in.resultIn(ShowReboot{Follow: in.Has("--follow")})
-	case !hasTimeout:
-		return nil
 	}
-	ms, ok := value.Milliseconds(text)
-	if !ok || ms < reboot.MinTimeout.Milliseconds() || ms > reboot.MaxTimeout.Milliseconds() {
-		return grammar.Fail("'%s' is not a valid --step-timeout value, use a duration from 10s to 24h, such as 30min",
-			text)
-	}
-	r.Timeout = time.Duration(ms) * time.Millisecond
-	return nil
+	r.Timeout, err = in.duration("--step-timeout", stepTimeouts)
+	return err
 }
 
 func (r *RollingReboot) print(l Line) Line {

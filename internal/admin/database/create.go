@@ -95,7 +95,7 @@ func (n New) check(c *model.Cluster) report.List {
 	if _, err := n.addressParams(); n.IP != "" && err != nil {
 		return n.refuse("ip must be an IP address with an optional prefix length, such as 192.0.2.100/24, not %q", n.IP)
 	}
-	if expected := option.ExpectedHealthValue(option.HealthPort, n.HealthPort); n.HealthPort != "" && expected != "" {
+	if expected := option.ExpectedOwn(option.HealthMetaAttributes(), option.HealthPort, n.HealthPort); expected != "" {
 		return n.refuse("health-port must be %s, not %q", expected, n.HealthPort)
 	}
 	for i, name := range n.Nodes {

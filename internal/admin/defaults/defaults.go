@@ -112,18 +112,18 @@ func overridden() report.Report {
 // checkDefaults warns about meta attributes in resource defaults that have no effect. It can only check them if
 // forResources is true, which means that the set's rule selects resources by agent. Otherwise it warns that the
 // attributes were not validated. In operation defaults, it rejects an invalid failure-threshold.
-func checkDefaults(of Section, meta edit.Pairs, forResources bool) report.List {
-	switch invalid := resource.CheckMetaValues(meta); {
-	case of != Resources:
+func checkDefaults(doc *cib.Document, of Section, meta edit.Pairs, forResources bool) report.List {
+	if of != Resources {
 		return resource.CheckFailureThreshold(meta)
-	case len(meta) == 0:
-		return nil
-	case invalid.Failed():
-		return invalid
-	case forResources:
-		return resource.UnknownMeta("Resource / stonith", resource.MetaWithEffect(true), meta)
 	}
-	return report.List{resource.MetaNotChecked(cib.ResourceTags...)}
+	switch out := resource.CheckMetaValues(doc, meta); {
+	case len(meta) == 0 || out.Failed():
+		return out
+	case forResources:
+		return append(out, resource.UnknownMeta("Resource / stonith", resource.MetaWithEffect(true), meta)...)
+	default:
+		return append(out, resource.MetaNotChecked(cib.ResourceTags...))
+	}
 }
 
 // Create creates a set of default values. If rule is not empty, the set applies only if the rule matches.
@@ -152,7 +152,7 @@ func Create(doc *cib.Document, of Section, options, meta edit.Pairs, rule string
 		}
 		out = append(out, bad...)
 	}
-	out = append(out, checkDefaults(of, meta, used[syntax.NodeResource])...)
+	out = append(out, checkDefaults(doc, of, meta, used[syntax.NodeResource])...)
 	if out.Failed() {
 		return out
 	}
@@ -226,7 +226,7 @@ func UpdateSet(doc *cib.Document, of Section, id string, meta edit.Pairs) report
 	if set == nil {
 		return report.List{noSuchSet(doc, of, id)}
 	}
-	out := checkDefaults(of, meta, isForResources(set))
+	out := checkDefaults(doc, of, meta, isForResources(set))
 	ids := edit.NewIDs(doc)
 	for _, p := range meta {
 		ids.SetNvpair(set, p)
@@ -261,7 +261,7 @@ func Update(doc *cib.Document, of Section, meta edit.Pairs) report.List {
 	for _, p := range meta {
 		ids.SetNvpair(sets[0], p)
 	}
-	return append(report.List{overridden()}, checkDefaults(of, meta, isForResources(sets[0]))...)
+	return append(report.List{overridden()}, checkDefaults(doc, of, meta, isForResources(sets[0]))...)
 }
 
 // isForResources reports whether the set has a rule that selects resources by agent.

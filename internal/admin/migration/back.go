@@ -19,6 +19,7 @@ import (
 	"gpcs/internal/cib/override"
 	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/rule"
+	"gpcs/internal/cib/strict"
 	"gpcs/internal/cib/unconfirmed"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/conf"
@@ -275,7 +276,7 @@ func (m *Result) checkTemporaryChanges(doc *cib.Document) {
 		if subject := override.Describe(r.OverrideTarget); r.IsOwned() {
 			m.add(Lost, code, subject, "belongs to a command on "+r.Owner.Node+permanent, "wait until that command has ended")
 		} else {
-			m.add(Lost, code, subject, "was set with --for "+override.FormatDuration(r.Duration)+permanent,
+			m.add(Lost, code, subject, "was set with --for "+strict.FormatDuration(r.Duration)+permanent,
 				"end it, or repeat its command without --for to keep it")
 		}
 	}

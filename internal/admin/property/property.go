@@ -271,6 +271,9 @@ func isTimeOrDuration(text string) bool {
 
 // propertyCheck returns the validation rule for the property's type. ok is false if the type accepts any value.
 func propertyCheck(p option.Property) (check edit.ValueRule, ok bool) {
+	if p.Own != nil {
+		return edit.ValueRule{Name: p.Name, Ok: func(v string) bool { return p.Expected(v) == "" }, Hint: p.Own.Expected()}, true
+	}
 	switch p.Type {
 	case "boolean":
 		return edit.ValueRule{Name: p.Name, Ok: value.IsBool, Hint: hintPropertyBool}, true

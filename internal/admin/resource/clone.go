@@ -82,7 +82,7 @@ func CloneResource(doc *cib.Document, id string, c Clone, agents Agents, force b
 	case !ids.Reserve(c.ID):
 		return append(out, report.Fatalf("id '%s' already exists", c.ID)...)
 	}
-	if out = append(out, CheckMetaValues(userMeta)...); out.Failed() {
+	if out = append(out, CheckMetaValues(doc, userMeta)...); out.Failed() {
 		return out
 	}
 	if edit.AnyValue(userMeta) {

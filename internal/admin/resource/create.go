@@ -129,7 +129,7 @@ func createInClone(doc *cib.Document, r New, c Clone) report.List {
 	if len(c.Meta) > 0 {
 		out = append(out, MetaNotChecked("clone"))
 	}
-	out = append(out, CheckMetaValues(c.Meta)...)
+	out = append(out, CheckMetaValues(doc, c.Meta)...)
 	out = append(out, checkCloneCompatibility(c.Meta, "", r.Agent.Name, r.Agent, r.Allow.IncompatibleCloneMeta)...)
 	if out.Failed() {
 		return out
@@ -275,10 +275,10 @@ func MakePrimitive(b *edit.IDs, doc *cib.Document, r New, disabled bool) (*cib.E
 		return nil, out
 	}
 	out = append(out, attrCheck{values: newValueIndex(doc), agent: r.Agent, force: r.Allow.InvalidAttributes}.created(r.Attributes)...)
-	if !out.Failed() {
+	if out = append(out, checkNewParameters(r)...); !out.Failed() {
 		out = append(out, r.AgentCheck.created(r.Attributes, r.Allow.InvalidAttributes)...)
 	}
-	out = append(out, CheckMetaValues(r.Meta)...)
+	out = append(out, CheckMetaValues(doc, r.Meta)...)
 	if out = append(out, checkMeta(r.Meta, kind == "stonith", r.Bundle != nil)...); out.Failed() {
 		return nil, out
 	}

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"gpcs/internal/admin/constraint"
-	"gpcs/internal/agent/builtin"
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
@@ -74,13 +73,6 @@ func createCheck(doc *cib.Document, id string, params edit.Pairs, agent metadata
 	}
 	if out.Failed() {
 		return out
-	}
-	values := map[string]string{}
-	for _, p := range params {
-		values[p.Name] = p.Value
-	}
-	if _, err := builtin.ParseCheck(values); err != nil {
-		return refuse("INVALID_OPTION_VALUE", "Cannot create check '%s': %v", id, err)
 	}
 	clone := constraint.Target{Name: cib.ID(cib.FindResource(doc, id).Parent())}
 	options := edit.Pairs{{Name: "score", Value: "0"}, {Name: "resource-discovery", Value: "exclusive"}}

@@ -44,7 +44,7 @@ func normalOperation(op edit.Pairs) edit.Pairs {
 func checkOperation(op edit.Pairs, allowed []string, force bool) report.List {
 	normal := normalOperation(op)
 	out := edit.CheckNames("resource operation", op.Without(option.FailureThreshold), operationOptions, report.Never, false)
-	out = append(out, checkMonitorThreshold(op)...)
+	out = append(out, CheckMonitorThreshold(op)...)
 	if name, ok := op.Get("name"); !ok {
 		out = append(out, edit.MissingOptions("resource operation", []string{"name"}, report.Never, false))
 	} else if allowed != nil && !edit.OneOf("", allowed...).Ok(name) {

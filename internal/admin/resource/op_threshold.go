@@ -10,14 +10,11 @@ import (
 // CheckFailureThreshold returns an error if options have an invalid failure-threshold. An empty value is valid, because
 // it removes the option.
 func CheckFailureThreshold(options edit.Pairs) report.List {
-	if threshold, _ := options.Get(option.FailureThreshold); threshold == "" {
-		return nil
-	}
-	return edit.CheckValues(options, report.Never, false, edit.PositiveRule(option.FailureThreshold))
+	return checkOwnValues(option.OperationOptions(), options)
 }
 
-// checkMonitorThreshold is like CheckFailureThreshold, but also rejects the option if op is not a recurring monitor.
-func checkMonitorThreshold(op edit.Pairs) report.List {
+// CheckMonitorThreshold is like CheckFailureThreshold, but also rejects the option if op is not a recurring monitor.
+func CheckMonitorThreshold(op edit.Pairs) report.List {
 	name, _ := op.Get("name")
 	interval, _ := op.Get("interval")
 	seconds, isDuration := edit.Seconds(interval)

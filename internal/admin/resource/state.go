@@ -243,7 +243,7 @@ func anyEnabled(ops []*cib.Element) bool {
 // UpdateMeta changes meta attributes of resources; an empty value removes one.
 func UpdateMeta(doc *cib.Document, id string, meta edit.Pairs, agents Agents, force bool) report.List {
 	e, out := edit.LookUp(doc, id, cib.ResourceTags...)
-	if out = append(out, CheckMetaValues(meta)...); out.Failed() {
+	if out = append(out, CheckMetaValues(doc, meta)...); out.Failed() {
 		return out
 	}
 	if e.Tag == "clone" { // globally-unique is not checked, because the clone runs whether or not its agent supports it

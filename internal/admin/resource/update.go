@@ -42,12 +42,12 @@ func updateClone(doc *cib.Document, e *cib.Element, change Change, agents Agents
 		meta = meta.With(p.Name, p.Value)
 	}
 	inner := innerResource(e)
-	out := CheckMetaValues(meta)
+	out := CheckMetaValues(doc, meta)
 	if out.Failed() {
 		return out
 	}
 	if inner != nil {
-		if out = CheckMembersCloneable(meta, inner, agents, change.Force).MarkFatal(); out.Failed() {
+		if out = append(out, CheckMembersCloneable(meta, inner, agents, change.Force).MarkFatal()...); out.Failed() {
 			return out
 		}
 	}
@@ -61,7 +61,7 @@ func updateClone(doc *cib.Document, e *cib.Element, change Change, agents Agents
 }
 
 func updatePrimitive(doc *cib.Document, e *cib.Element, change Change, agents Agents) report.List {
-	out := CheckMetaValues(change.Meta)
+	out := CheckMetaValues(doc, change.Meta)
 	if out.Failed() {
 		return out
 	}
@@ -106,7 +106,7 @@ func updateAttributes(doc *cib.Document, e *cib.Element, change Change, agents A
 	}
 	agent := agents(AgentName(e))
 	out := attrCheck{values: newValueIndex(doc), agent: agent, id: cib.ID(e), force: change.Force}.updated(current, change.Attributes)
-	if !out.Failed() {
+	if out = append(out, checkChangedParameters(doc, e, change.Attributes, change.Force)...); !out.Failed() {
 		final := current
 		for _, p := range change.Attributes {
 			if final = final.Without(p.Name); p.Value != "" {

@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/override"
+	"gpcs/internal/cib/strict"
 	"gpcs/internal/cib/txn"
 )
 
@@ -58,7 +59,7 @@ func expiryRequest(records []override.Record) txn.Request {
 	if len(records) > 1 {
 		subject += fmt.Sprintf(" and %d more", len(records)-1)
 	}
-	command := fmt.Sprintf("expiry of change %d: %s ended after %s", first.Change, subject, override.FormatDuration(first.Duration))
+	command := fmt.Sprintf("expiry of change %d: %s ended after %s", first.Change, subject, strict.FormatDuration(first.Duration))
 	if first.IsOwned() {
 		command = fmt.Sprintf("end of change %d: %s ended, because its command on %s did not finish", first.Change, subject, first.Owner.Node)
 	}

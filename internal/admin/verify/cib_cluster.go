@@ -32,6 +32,8 @@ func (v *verifier) checkProperties() {
 func isValidProperty(p option.Property, text string) bool {
 	score, isScore := value.Score(text)
 	switch {
+	case p.Own != nil:
+		return p.Expected(text) == ""
 	case strings.HasSuffix(p.Name, "-reaction"): // any unknown value selects the default
 		return true
 	case strings.HasSuffix(p.Name, "-max-attempts"), p.Type == "nonnegative_integer":

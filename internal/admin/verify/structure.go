@@ -12,6 +12,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
+	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/rule/syntax"
 	"gpcs/internal/cib/unconfirmed"
 )
@@ -40,6 +41,7 @@ func Structure(before, after *cib.Document, agents resource.Agents, force bool) 
 type structureCheck struct {
 	doc      *cib.Document
 	ids      *edit.IDs
+	read     *option.Reader
 	agents   resource.Agents
 	force    bool
 	findings []Finding
@@ -48,7 +50,8 @@ type structureCheck struct {
 }
 
 func structureFindings(doc *cib.Document, agents resource.Agents, force bool) []Finding {
-	c := &structureCheck{doc: doc, ids: edit.NewIDs(doc), agents: agents, force: force, nodes: map[string]int{}}
+	c := &structureCheck{doc: doc, ids: edit.NewIDs(doc), read: option.NewReader(doc), agents: agents, force: force,
+		nodes: map[string]int{}}
 	for _, n := range cib.Nodes(doc) {
 		if n.SelectAttrValue("type", "") != "remote" {
 			c.nodes[n.SelectAttrValue("uname", "")]++
@@ -89,6 +92,8 @@ func (c *structureCheck) check(e *cib.Element) {
 		c.checkClone(e)
 	case "meta_attributes":
 		c.checkMetaValues(e)
+	case cib.PropertySet:
+		c.checkOwnProperties(e)
 	case "fencing-level":
 		c.checkLevel(e)
 	case "obj_ref":
@@ -127,6 +132,7 @@ func (c *structureCheck) checkClone(e *cib.Element) {
 }
 
 func (c *structureCheck) checkPrimitive(e *cib.Element) {
+	c.add(e, resource.CheckBuiltinParameters(c.read, e, c.force)...)
 	parent := e.Parent()
 	if parent.Tag == "bundle" && !resource.BundleReachable(parent) {
 		c.add(e, resource.BundleUnreachableError(cib.ID(e), cib.ID(parent), c.force))

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"strconv"
 	"strings"
 	"time"
 
+	"gpcs/internal/cib/strict"
 	"gpcs/internal/cib/value"
 )
 
@@ -29,47 +29,52 @@ const (
 	defaultCheckFall     = "3"
 )
 
-// Bounds of a check's parameters.
-const (
-	minCheckDuration = 100 * time.Millisecond
-	maxCheckDuration = time.Hour
-	maxCheckCount    = 1000
+// The types of a check's parameters.
+var (
+	checkPeriods = strict.Duration{Min: 100 * time.Millisecond, Max: time.Hour}
+	checkDelays  = strict.Duration{Max: time.Hour}
+	checkCounts  = strict.Count{Min: 1, Max: 1000}
 )
 
-// ParseCheck parses the parameters of a check. The error never quotes a URL or a command, which may contain a password.
+// ErrCheckTarget is returned if a check has no target or several.
+var ErrCheckTarget = errors.New("a check needs exactly one of the parameters url, tcp and command")
+
+// ParseCheck parses the parameters of a check, and returns the first of CheckErrors.
 func ParseCheck(params map[string]string) (Check, error) {
-	c := Check{URL: params["url"], TCP: params["tcp"], Command: strings.TrimSpace(params["command"])}
-	problems := []error{c.validateTarget()}
-	duration := func(name, byDefault string, minimum time.Duration) time.Duration {
-		text := cmp.Or(params[name], byDefault)
-		d, err := time.ParseDuration(text)
-		if err != nil {
-			d, err = time.ParseDuration(text + "s") // a number without a unit means seconds
-		}
-		if err != nil || d < minimum || d > maxCheckDuration {
-			problems = append(problems,
-				fmt.Errorf("invalid %s %q: expected a duration from %v to 1h", name, text, minimum))
-		}
-		return d
-	}
-	count := func(name, byDefault string) int {
-		text := cmp.Or(params[name], byDefault)
-		n, err := strconv.Atoi(text)
-		if err != nil || n < 1 || n > maxCheckCount {
-			problems = append(problems,
-				fmt.Errorf("invalid %s %q: expected a number from 1 to %d", name, text, maxCheckCount))
-		}
-		return n
-	}
-	c.Interval = duration("interval", defaultCheckInterval, minCheckDuration)
-	c.Timeout = duration("timeout", defaultCheckTimeout, minCheckDuration)
-	c.Dampen = duration("dampen", defaultCheckDampen, 0)
-	c.Rise, c.Fall = count("rise", defaultCheckRise), count("fall", defaultCheckFall)
-	var isBool bool
-	if c.VerifyTLS, isBool = value.Bool(cmp.Or(params["tls_verify"], "true")); !isBool {
-		problems = append(problems, fmt.Errorf("invalid tls_verify %q: expected true or false", params["tls_verify"]))
-	}
+	c, problems := parseCheck(params)
 	return c, cmp.Or(problems...)
+}
+
+// CheckErrors returns all problems with the parameters of a check. The errors never quote a URL or a command, which may
+// contain a password.
+func CheckErrors(params map[string]string) []error {
+	_, problems := parseCheck(params)
+	return problems
+}
+
+func parseCheck(params map[string]string) (c Check, problems []error) {
+	c = Check{URL: params["url"], TCP: params["tcp"], Command: strings.TrimSpace(params["command"])}
+	if err := c.validateTarget(); err != nil {
+		problems = append(problems, err)
+	}
+	text := func(name, byDefault string, t strict.Type) string {
+		text := cmp.Or(params[name], byDefault)
+		if !t.Valid(text) {
+			problems = append(problems, invalidParameter(name, text, t))
+		}
+		return text
+	}
+	c.Interval, _ = checkPeriods.Parse(text("interval", defaultCheckInterval, checkPeriods))
+	c.Timeout, _ = checkPeriods.Parse(text("timeout", defaultCheckTimeout, checkPeriods))
+	c.Dampen, _ = checkDelays.Parse(text("dampen", defaultCheckDampen, checkDelays))
+	c.Rise, _ = checkCounts.Parse(text("rise", defaultCheckRise, checkCounts))
+	c.Fall, _ = checkCounts.Parse(text("fall", defaultCheckFall, checkCounts))
+	c.VerifyTLS = value.True(text("tls_verify", "true", strict.Bool{}))
+	return c, problems
+}
+
+func invalidParameter(name, text string, t strict.Type) error {
+	return fmt.Errorf("invalid %s %q: expected %s", name, text, t.Expected())
 }
 
 func (c Check) validateTarget() error {
@@ -77,25 +82,20 @@ func (c Check) validateTarget() error {
 	case c.URL != "" && c.TCP == "" && c.Command == "":
 		u, err := url.Parse(c.URL)
 		if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" ||
-			u.Port() != "" && !isPort(u.Port()) {
+			u.Port() != "" && !strict.Port.Valid(u.Port()) {
 			return errors.New("invalid url: expected an HTTP or HTTPS URL, such as http://127.0.0.1:8080/health")
 		}
 	case c.TCP != "" && c.URL == "" && c.Command == "":
 		u, err := url.Parse("//" + c.TCP)
-		if err != nil || u.Host != c.TCP || u.Hostname() == "" || !isPort(u.Port()) ||
+		if err != nil || u.Host != c.TCP || u.Hostname() == "" || !strict.Port.Valid(u.Port()) ||
 			strings.Contains(u.Hostname(), ":") && c.TCP[0] != '[' {
 			return errors.New("invalid tcp: expected a host and a port, such as 127.0.0.1:5432 or [::1]:5432")
 		}
 	case c.Command != "" && c.URL == "" && c.TCP == "":
 	default:
-		return errors.New("a check needs exactly one of the parameters url, tcp and command")
+		return ErrCheckTarget
 	}
 	return nil
-}
-
-func isPort(text string) bool {
-	port, err := strconv.ParseUint(text, 10, 16)
-	return err == nil && port > 0
 }
 
 // CheckMetadata is the metadata of ocf:gpcs:check.

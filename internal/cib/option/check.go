@@ -19,8 +19,8 @@ func Lookup(table []Property, name string) (Property, bool) {
 // Expected describes the valid values of the option if the cluster cannot parse text, and would therefore use the
 // default. It returns "" if text is valid, or if the option's type accepts any text.
 func (p Property) Expected(text string) string {
-	if expected := ExpectedHealthValue(p.Name, text); expected != "" {
-		return expected
+	if p.Own != nil {
+		return p.expectedOwn(text)
 	}
 	isOneOf := func(values ...string) bool {
 		return slices.ContainsFunc(values, func(v string) bool { return strings.EqualFold(v, text) })
@@ -45,6 +45,23 @@ func (p Property) Expected(text string) string {
 		return "an integer"
 	case (p.Type == "duration" || p.Type == "timeout") && !isDuration && !isISODuration:
 		return "a duration such as 60s"
+	}
+	return ""
+}
+
+// expectedOwn implements Expected for an option of gpcs. A Reader skips the value "#default", and the word "default"
+// selects the default like any other invalid value.
+func (p Property) expectedOwn(text string) string {
+	if text == "" || text == "#default" || p.Default != "" && strings.EqualFold(text, "default") || p.Own.Valid(text) {
+		return ""
+	}
+	return p.Own.Expected()
+}
+
+// ExpectedOwn is like Property.Expected for the named option of a table, but returns "" unless gpcs defines the option.
+func ExpectedOwn(table []Property, name, text string) string {
+	if p, _ := Lookup(table, name); p.Own != nil {
+		return p.expectedOwn(text)
 	}
 	return ""
 }

@@ -3,6 +3,7 @@ package option
 import (
 	"gpcs/internal/base/version"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/strict"
 )
 
 const (
@@ -13,13 +14,14 @@ const (
 )
 
 func monitorOnCrashAttribute() Property {
-	return Property{Name: MonitorOnCrash, Type: "boolean", Summary: "Whether a crash runs the monitor early",
+	return Property{Name: MonitorOnCrash, Type: "boolean", Own: strict.Bool{},
+		Summary: "Whether a crash runs the monitor early",
 		Description: "If true, the recurring monitor runs as soon as the resource's main process has crashed or its systemd " +
 			"unit has failed. The default is the cluster property " + CrashDetection + ". Pacemaker ignores this attribute."}
 }
 
 func crashDetectionProperty() Property {
-	return Property{Name: CrashDetection, Type: "boolean", Advanced: true,
+	return Property{Name: CrashDetection, Type: "boolean", Own: strict.Bool{}, Advanced: true,
 		Description: "The default of the meta attribute " + MonitorOnCrash + ". If this is not set, it is true in a cluster " +
 			"that gpcs has created. A migration from Pacemaker sets this property to false."}
 }

@@ -2,11 +2,11 @@ package option
 
 import (
 	"cmp"
-	"strconv"
 	"strings"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/rule"
+	"gpcs/internal/cib/strict"
 	"gpcs/internal/cib/value"
 )
 
@@ -14,9 +14,11 @@ import (
 // failures. It is stored as a meta attribute, because Pacemaker's schema has no such attribute on an op element.
 const FailureThreshold = "failure-threshold"
 
+var failureThresholds = strict.Count{Min: 1}
+
 // ParseFailureThreshold returns the value of FailureThreshold. A missing or invalid value counts as 1.
 func ParseFailureThreshold(text string) int {
-	if n, err := strconv.Atoi(text); err == nil && n > 0 {
+	if n, ok := failureThresholds.Parse(text); ok {
 		return n
 	}
 	return 1

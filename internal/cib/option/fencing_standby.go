@@ -1,5 +1,7 @@
 package option
 
+import "gpcs/internal/cib/strict"
+
 // The cluster properties that put a node in standby after repeated fencing. See package cib/fencingstandby.
 const (
 	FencingStandbyThreshold = "fencing-standby-threshold"
@@ -8,10 +10,10 @@ const (
 
 func fencingStandbyProperties() []Property {
 	return []Property{
-		{Name: FencingStandbyThreshold, Type: "nonnegative_integer", Default: "0",
+		{Name: FencingStandbyThreshold, Type: "nonnegative_integer", Own: strict.Count{}, Default: "0",
 			Description: "How many times the cluster must fence a node within fencing-standby-period for the node to " +
 				"rejoin in standby; 0 means never. From then on, the cluster powers the node off instead of rebooting it."},
-		{Name: FencingStandbyPeriod, Type: "duration", Default: "1h",
+		{Name: FencingStandbyPeriod, Type: "duration", Own: strict.Duration{Example: "1h"}, Default: "1h",
 			Description: "The period in which fencings count towards fencing-standby-threshold"},
 	}
 }

@@ -1,6 +1,9 @@
 package option
 
-import "gpcs/internal/cib"
+import (
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/strict"
+)
 
 // KillLeftovers is the name of the meta attribute that decides whether a start first kills the resource's old processes.
 const KillLeftovers = "kill-leftover-processes"
@@ -50,7 +53,8 @@ func MetaAttributes() []Property {
 			Description: "If no connection is established within this time, the guest node is considered lost."},
 		{Name: "remote-allow-migrate", Type: "boolean", Default: "true", Summary: "Whether the connection supports live migration",
 			Description: "Whether the connection to the guest node can be migrated."},
-		{Name: KillLeftovers, Type: "boolean", Default: "true", Summary: "Whether leftover processes are killed before a start",
+		{Name: KillLeftovers, Type: "boolean", Own: strict.Bool{}, Default: "true",
+			Summary: "Whether leftover processes are killed before a start",
 			Description: "If true, processes that the resource's agent started earlier on a node are killed before the resource " +
 				"starts there again. Pacemaker ignores this attribute and never kills them."},
 		{Name: FollowCheck, Type: "string", Summary: "ID of the check that the resource follows",

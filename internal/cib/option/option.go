@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/strict"
 	"gpcs/internal/cib/upgrade"
 	"gpcs/internal/cib/value"
 )
@@ -57,19 +58,26 @@ func (v Values) Flag(name string) bool {
 	return value.True(definitions[name].Default)
 }
 
-// Milliseconds returns the value of a duration option in milliseconds, or its default if it is missing or invalid.
-func (v Values) Milliseconds(name string) int64 {
-	if ms, ok := value.Milliseconds(v.Get(name)); ok && ms >= 0 {
-		return ms
+// Duration returns the value of a duration option, or its default if it is missing or invalid.
+func (v Values) Duration(name string) time.Duration {
+	parse := pacemakerDuration
+	if definitions[name].Own != nil {
+		parse = strict.StoredDuration
 	}
-	ms, _ := value.Milliseconds(definitions[name].Default)
-	return ms
+	if d, ok := parse(v.Get(name)); ok {
+		return d
+	}
+	d, _ := parse(definitions[name].Default)
+	return d
 }
 
-// Duration is like Milliseconds, but returns a time.Duration.
-func (v Values) Duration(name string) time.Duration {
-	return time.Duration(v.Milliseconds(name)) * time.Millisecond
+func pacemakerDuration(text string) (time.Duration, bool) {
+	ms, ok := value.Milliseconds(text)
+	return time.Duration(ms) * time.Millisecond, ok && ms >= 0
 }
+
+// Milliseconds is like Duration, but returns a number of milliseconds.
+func (v Values) Milliseconds(name string) int64 { return v.Duration(name).Milliseconds() }
 
 // Score returns the value of an integer or score option, or its default if it is missing or invalid.
 func (v Values) Score(name string) int {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/value"
@@ -80,6 +81,24 @@ func TestDefinitions_AreConsistent(t *testing.T) {
 		}
 		if wrong := (Values{{Name: p.Name, Value: "?"}}); p.Values != nil && wrong.Choice(p.Name) != p.Default {
 			t.Errorf("%s: Choice() of an invalid value = %q, want the default", p.Name, wrong.Choice(p.Name))
+		}
+	}
+}
+
+func TestDuration_UsesTheParserOfTheOptionsOwner(t *testing.T) {
+	for _, test := range []struct {
+		name, text string
+		want       time.Duration
+	}{
+		{HealthDrainTime, "0.1min", 6 * time.Second},
+		{HealthDrainTime, "1m30s", 90 * time.Second},
+		{HealthDrainTime, "5sx", 5 * time.Second},
+		{FencingStandbyPeriod, "1d", 24 * time.Hour},
+		{FencingStandbyPeriod, "soon", time.Hour},
+		{"dc-deadtime", "1m30s", time.Minute},
+	} {
+		if got := (Values{{Name: test.name, Value: test.text}}).Duration(test.name); got != test.want {
+			t.Errorf("Duration(%s=%s) = %v, want %v", test.name, test.text, got, test.want)
 		}
 	}
 }

@@ -1,6 +1,10 @@
 package option
 
-import "slices"
+import (
+	"slices"
+
+	"gpcs/internal/cib/strict"
+)
 
 // Property describes a cluster property or a meta attribute.
 type Property struct {
@@ -14,6 +18,9 @@ type Property struct {
 	Generated   bool   // set by the cluster itself
 	Deprecated  bool   // kept for old configurations
 	ReplacedBy  string // the name to use instead
+	// Own is the type of the option's values if gpcs defines the option. It is nil for Pacemaker's options, and for
+	// free text.
+	Own strict.Type
 }
 
 var (
@@ -25,9 +32,10 @@ var (
 // are those of Pacemaker 3.0. The properties that exist only in gpcs come last.
 func Properties() []Property {
 	return slices.Concat(controlProperties(), fencingProperties(), schedulingProperties(), []Property{
-		{Name: CorosyncTimeouts, Type: "boolean", Advanced: true, Description: "Whether the defaults of totem.token " +
-			"and totem.consensus are those of Corosync even if fencing is disabled. If this is not set, they are while a resource may have data. " +
-			"A migration from Pacemaker without fencing sets this property."},
+		{Name: CorosyncTimeouts, Type: "boolean", Own: strict.Bool{}, Advanced: true,
+			Description: "Whether the defaults of totem.token and totem.consensus are those of Corosync even if fencing is " +
+				"disabled. If this is not set, they are while a resource may have data. " +
+				"A migration from Pacemaker without fencing sets this property."},
 		crashDetectionProperty(),
 		powerCheckProperty(),
 	}, fencingStandbyProperties())

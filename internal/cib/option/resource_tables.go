@@ -49,7 +49,7 @@ func OperationOptions() []Property {
 		{Name: "start-delay", Type: "duration", Summary: "Delay before the operation runs for the first time"},
 		{Name: "interval-origin", Type: "string", Summary: "Date and time to which the interval is aligned"},
 		{Name: "record-pending", Type: "boolean", Default: "true", Summary: "Whether the status shows the operation while it is in progress"},
-		{Name: FailureThreshold, Type: "integer", Default: "1",
+		{Name: FailureThreshold, Type: "integer", Own: failureThresholds, Default: "1",
 			Summary: "Number of consecutive failures after which a recurring monitor is considered to have failed"},
 		{Name: "OCF_CHECK_LEVEL", Type: "integer", Summary: "Depth of the agent's check: 0, 10 or 20"},
 		{Name: "description", Type: "string", Summary: "A comment"},

@@ -9,6 +9,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/cibacl"
+	"gpcs/internal/cib/strict"
 	"gpcs/internal/cib/txn"
 )
 
@@ -143,7 +144,7 @@ func TestApply_MaintainsRecords(t *testing.T) {
 			doc, err := run(t, tc.requests...)
 			var got []string
 			for _, r := range Records(doc) {
-				got = append(got, r.Target+" "+FormatDuration(r.Duration))
+				got = append(got, r.Target+" "+strict.FormatDuration(r.Duration))
 			}
 			if strings.Join(got, ", ") != tc.want || !errors.Is(err, tc.err) {
 				t.Errorf("records = %q, error = %v, want %q, %v", got, err, tc.want, tc.err)
@@ -152,12 +153,12 @@ func TestApply_MaintainsRecords(t *testing.T) {
 	}
 }
 
-func TestParseDuration(t *testing.T) {
+func TestDurations(t *testing.T) {
 	for text, want := range map[string]string{"5s": "5s", "90min": "1h30m", "1h30m": "1h30m", "2d": "2d", "365d": "365d",
-		"": "", "30": "", "4s": "", "366d": "", "-1h": "", "1.5h": "", "500ms": "", "99999999999999999999h": ""} {
-		d, err := ParseDuration(text)
-		if (err != nil) != (want == "") || err == nil && FormatDuration(d) != want {
-			t.Errorf("ParseDuration(%q) = %v, %v, want %q", text, d, err, want)
+		"": "", "30": "", "4s": "", "366d": "", "-1h": "", "1.5h": "1h30m", "5.5s": "", "500ms": "", "99999999999999999999h": ""} {
+		d, ok := Durations.Parse(text)
+		if ok != (want != "") || ok && strict.FormatDuration(d) != want {
+			t.Errorf("Parse(%q) = %v, %v, want %q", text, d, ok, want)
 		}
 	}
 }

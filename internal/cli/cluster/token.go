@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
+	"gpcs/internal/cib/strict"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
 )
@@ -117,15 +117,8 @@ func splitTokenArgs(args []string, allowed ...string) (plain []string, options m
 	return plain, options, nil
 }
 
-// parseLifetime returns the number of seconds in a duration such as "90d".
-func parseLifetime(text string) (int64, error) {
-	unit := map[byte]int64{'s': 1, 'm': 60, 'h': 3600, 'd': 86400}[text[len(text)-1]]
-	count, err := strconv.ParseInt(text[:len(text)-1], 10, 32)
-	if err != nil || unit == 0 {
-		return 0, console.Fail("invalid expires value %q: expected a duration such as 12h or 90d", text)
-	}
-	return count * unit, nil
-}
+// lifetimes is the type of a token's lifetime. gpcsd checks the bounds.
+var lifetimes = strict.Duration{WholeSeconds: true, NeedsUnit: true, Example: "12h or 90d"}
 
 func tokenCreate(ctx context.Context, c *console.Call) error {
 	names, options, err := splitTokenArgs(c.Args, "expires", "scope", "user")
@@ -137,11 +130,11 @@ func tokenCreate(ctx context.Context, c *console.Call) error {
 	}
 	request := api.CreateTokenRequest{Name: names[0], Scope: options["scope"], User: options["user"]}
 	if text := options["expires"]; text != "" {
-		seconds, err := parseLifetime(text)
-		if err != nil {
-			return err
+		lifetime, ok := lifetimes.Parse(text)
+		if !ok {
+			return console.Fail("invalid expires value %q: expected %s", text, lifetimes.Expected())
 		}
-		request.LifetimeSeconds = &seconds
+		request.LifetimeSeconds = new(int64(lifetime / time.Second))
 	}
 	daemon, err := c.Local()
 	if err != nil {

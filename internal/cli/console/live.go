@@ -10,7 +10,6 @@ import (
 	"net"
 	"os"
 	"os/user"
-	"strconv"
 	"sync"
 	"time"
 
@@ -21,6 +20,7 @@ import (
 	"gpcs/internal/base/machine"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/strict"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/cib/unconfirmed"
 	"gpcs/internal/cib/value"
@@ -39,13 +39,9 @@ func (c *Call) Daemons() (*client.Client, error) {
 	if err != nil {
 		return nil, Fail("%s", err)
 	}
-	o := client.Options{Root: c.Root, Machine: c.Machine, Socket: c.Socket, As: as, Timeout: c.Job.RequestTimeout, ExpectDaemon: c.servicesStarted}
-	if v, given := c.Value("--request-timeout"); given {
-		n, err := strconv.Atoi(v)
-		if err != nil || n < 1 {
-			return nil, Fail("'%s' is not a valid --request-timeout value, use a positive integer", v)
-		}
-		o.Timeout = value.Seconds(n)
+	o := client.Options{Root: c.Root, Machine: c.Machine, Socket: c.Socket, As: as, ExpectDaemon: c.servicesStarted}
+	if o.Timeout, err = c.RequestTimeout(c.Job.RequestTimeout); err != nil {
+		return nil, err
 	}
 	if c.Has("--debug") {
 		o.Debug = c.Stderr
@@ -342,4 +338,19 @@ func (c *Call) RunOnLocalNode(ctx context.Context, request api.ClusterCommand, f
 		}
 		return nil
 	})
+}
+
+// RequestTimeout returns the value of --request-timeout, or fallback if the option is not given. As in pcs, the value
+// is a number of seconds.
+func (c *Call) RequestTimeout(fallback time.Duration) (time.Duration, error) {
+	text, given := c.Value("--request-timeout")
+	if !given {
+		return fallback, nil
+	}
+	valid := strict.Count{Min: 1}
+	seconds, ok := valid.Parse(text)
+	if !ok {
+		return 0, Fail("%s", strict.Invalid(valid, "--request-timeout", text))
+	}
+	return value.Seconds(seconds), nil
 }

@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/override"
+	"gpcs/internal/cib/strict"
 )
 
 // expiriesToSend returns the expiry times (--for) that an edit sets or cancels. It fails if the cluster might ignore
@@ -56,7 +57,7 @@ func (c *Call) expiryReports(ctx context.Context, expiries []override.Expiry) re
 		subject := override.Describe(x.OverrideTarget)
 		if i := findRecord(records, x); i >= 0 {
 			out = append(out, report.NewInfo("OVERRIDE_EXPIRES", fmt.Sprintf("The %s ends in %s, at %s", subject,
-				override.FormatDuration(records[i].Duration), records[i].Until.In(c.Clock().Location()).Format(time.DateTime))))
+				strict.FormatDuration(records[i].Duration), records[i].Until.In(c.Clock().Location()).Format(time.DateTime))))
 		}
 	}
 	return out

@@ -2,10 +2,9 @@ package status
 
 import (
 	"context"
-	"strconv"
 	"time"
 
-	"gpcs/internal/cib/value"
+	"gpcs/internal/cib/strict"
 	"gpcs/internal/cli/console"
 )
 
@@ -14,11 +13,9 @@ func wait(ctx context.Context, c *console.Call) error {
 	switch len(c.Args) {
 	case 0:
 	case 1:
-		n, err := strconv.Atoi(c.Args[0])
-		if err != nil || n < 1 {
+		if timeout, _ = strict.Seconds.Parse(c.Args[0]); timeout == 0 {
 			return console.Fail("'%s' is not a valid number of seconds to wait", c.Args[0])
 		}
-		timeout = value.Seconds(n)
 	default:
 		return console.ErrUsage
 	}

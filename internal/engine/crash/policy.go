@@ -31,11 +31,10 @@ func Refusal(doc *cib.Document, now int64, node, instance string) string {
 	case r.MigrationThreshold > 0 && r.MigrationThreshold < model.Infinity && hasFailedRecently(c, r, now):
 		return "the resource has a migration-threshold, and has failed in the last minute"
 	}
-	text, set := r.Meta.Lookup(option.MonitorOnCrash)
-	switch {
-	case set && !value.True(text):
+	switch text := r.Meta.Get(option.MonitorOnCrash); {
+	case text != "" && !value.True(text):
 		return "the meta attribute " + option.MonitorOnCrash + " is " + text
-	case !set && !option.DetectsCrashes(doc, now):
+	case text == "" && !option.DetectsCrashes(doc, now):
 		return "the cluster property " + option.CrashDetection + " is off"
 	}
 	return ""

@@ -64,7 +64,7 @@ func Endpoints(c *model.Cluster) (endpoints []Endpoint) {
 	add = func(r, bundle *model.Resource) {
 		if port, ok := option.ParseHealthPort(r.Meta.Get(option.HealthPort)); ok && !r.Removed && !r.IsFenceDevice {
 			e := newEndpoint(r, bundle, port)
-			e.DrainTime = min(e.DrainTime, c.Config.Duration("shutdown-escalation")/2)
+			e.DrainTime = min(e.DrainTime, c.Config.MaxDrainTime())
 			endpoints = append(endpoints, e)
 		}
 		switch {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"gpcs/internal/agent/builtin"
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/device/ipmi"
 )
@@ -65,7 +66,7 @@ func (u *handle) call(ctx context.Context, action, target string) result {
 	switch {
 	case u.session != nil:
 		res = u.session.call(ctx, action)
-		if level := u.d.Params["verbose_level"]; isTrue(u.d.Params["verbose"]) || level != "" && level != "0" {
+		if level := u.d.Params["verbose_level"]; builtin.FenceTrue(u.d.Params["verbose"]) || level != "" && level != "0" {
 			u.r.log.Info("IPMI action completed", "device", u.d.ID, "op", action, "code", res.code, "reason", u.d.Hide(res.reason))
 		}
 	case u.purpose.isOptional() && ctx.Err() == nil:

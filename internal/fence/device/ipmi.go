@@ -3,15 +3,13 @@ package device
 import (
 	"cmp"
 	"net"
-	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/bougou/go-ipmi/pkg/types"
 
 	"gpcs/internal/agent/builtin"
-	"gpcs/internal/cib/value"
+	"gpcs/internal/cib/strict"
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/device/ipmi"
 )
@@ -47,7 +45,7 @@ func parseIPMI(d fence.Device, target string) (bmcSettings, bool) {
 	p := ipmiParams{d}
 	b := bmcSettings{Config: p.config(), host: p.text("ip", "ipaddr"), script: p.text("password_script", "passwd_script"),
 		cycle: p.keyword("method") == methodCycle, delay: p.duration("delay"), powerWait: p.duration("power_wait")}
-	portAsIP := isTrue(p.text("port_as_ip"))
+	portAsIP := builtin.FenceTrue(p.text("port_as_ip"))
 	if plug := p.text("plug", "port"); portAsIP && plug != "" && plug != "dynamic" {
 		b.host = plug
 	} else if portAsIP && target != "" {
@@ -78,7 +76,7 @@ func (p ipmiParams) config() ipmi.Config {
 		c.Timeout = time.Second
 	}
 	switch {
-	case !isTrue(p.text("lanplus")):
+	case !builtin.FenceTrue(p.text("lanplus")):
 		c.Version = ipmi.V15
 	case p.d.Params["lanplus"] == "": // for some names, the installed agent defaults to IPMI 1.5
 		c.Version = ipmi.V20OrV15
@@ -86,12 +84,12 @@ func (p ipmiParams) config() ipmi.Config {
 		c.Version = ipmi.V20
 	}
 	switch {
-	case isTrue(p.text("inet6_only")):
+	case builtin.FenceTrue(p.text("inet6_only")):
 		c.Network = "udp6"
-	case isTrue(p.text("inet4_only")):
+	case builtin.FenceTrue(p.text("inet4_only")):
 		c.Network = "udp4"
 	}
-	if n, err := strconv.ParseUint(p.text("cipher"), 10, 8); err == nil {
+	if n, ok := builtin.CipherSuites.Parse(p.text("cipher")); ok {
 		c.Suites = []types.CipherSuiteID{types.CipherSuiteID(n)}
 	}
 	if t, ok := authTypes[p.keyword("auth")]; ok {
@@ -104,11 +102,8 @@ func (p ipmiParams) config() ipmi.Config {
 // removes trailing white space and enclosing double quotes.
 func (p ipmiParams) text(names ...string) string {
 	for _, name := range names {
-		v := strings.TrimRight(p.d.Params[name], " \t\r\n")
-		if len(v) >= 2 && v[0] == '"' && v[len(v)-1] == '"' {
-			return v[1 : len(v)-1]
-		} else if v != "" {
-			return v
+		if v := p.d.Params[name]; strings.TrimRight(v, " \t\r\n") != "" {
+			return builtin.FenceValue(v)
 		}
 	}
 	return builtin.IPMIDefault(p.d.Agent, names[0])
@@ -121,18 +116,14 @@ func (p ipmiParams) duration(name string) time.Duration {
 }
 
 func parseDuration(text string, fallback time.Duration) time.Duration {
-	if ms, ok := value.Milliseconds(text); ok && ms >= 0 {
-		return time.Duration(ms) * time.Millisecond
+	if d, ok := strict.StoredDuration(builtin.FenceValue(text)); ok {
+		return d
 	}
 	return fallback
 }
 
 func durationParam(d fence.Device, name string, fallback time.Duration) time.Duration {
 	return parseDuration(d.Params[name], fallback)
-}
-
-func isTrue(v string) bool {
-	return slices.Contains([]string{"1", "on", "true", "yes"}, strings.ToLower(v))
 }
 
 // Values of the method parameter of fence agents.

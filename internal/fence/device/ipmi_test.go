@@ -26,6 +26,7 @@ func TestParseIPMI_Parameters(t *testing.T) {
 		{"fence_ipmilan", "shell_timeout", "7", func(b bmcSettings) bool { return b.CommandTimeout == 7*time.Second }},
 		{"fence_ipmilan", "login_timeout", "9s", func(b bmcSettings) bool { return b.LoginTimeout == 9*time.Second }},
 		{"fence_ipmilan", "delay", "15", func(b bmcSettings) bool { return b.delay == 15*time.Second }},
+		{"fence_ipmilan", "delay", "0.5", func(b bmcSettings) bool { return b.delay == 500*time.Millisecond }},
 		{"fence_ipmilan", "inet6_only", "1", func(b bmcSettings) bool { return b.Network == "udp6" }},
 		{"fence_ipmilan", "inet4_only", "1", func(b bmcSettings) bool { return b.Network == "udp4" }},
 		{"fence_ipmilan", "method", "Cycle", func(b bmcSettings) bool { return b.cycle }},

@@ -44,7 +44,7 @@ func (r *Runner) runBuiltinSBD(ctx context.Context, d fence.Device, action, targ
 		plug = d.Plug(target)
 	}
 	if m, writes := sbdMessages[action]; writes {
-		if m.Fatal() && isTrue(d.Params["crashdump"]) {
+		if m.Fatal() && builtin.FenceTrue(d.Params["crashdump"]) {
 			m = sbd.Crashdump
 		}
 		if !sleep(ctx, durationParam(d, "delay", 0)) {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"gpcs/internal/agent/builtin"
 	"gpcs/internal/fence"
 )
 
@@ -80,7 +81,7 @@ func (u *handle) checkPower(ctx context.Context, j Job) fence.Reply {
 // powerTimeout applies the power_timeout parameter to ctx if the built-in agent is used and disable_timeout is
 // explicitly false. As for installed agents, disable_timeout defaults to true in a cluster.
 func (u *handle) powerTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
-	if off := u.d.Params["disable_timeout"]; u.session != nil && off != "" && !isTrue(off) {
+	if off := u.d.Params["disable_timeout"]; u.session != nil && off != "" && !builtin.FenceTrue(off) {
 		if timeout := (ipmiParams{u.d}).duration("power_timeout"); timeout > 0 {
 			return context.WithTimeout(ctx, timeout)
 		}
@@ -94,7 +95,7 @@ const powerOnRetryInterval = 5 * time.Second
 // awaitPowerOn polls until the machine is on, and repeats the on action while it stays off. It returns success if the
 // status cannot be read.
 func (u *handle) awaitPowerOn(ctx context.Context, j Job) fence.Reply {
-	retries, err := strconv.Atoi(u.d.Params["retry_on"])
+	retries, err := strconv.Atoi(builtin.FenceValue(u.d.Params["retry_on"]))
 	limited := err == nil
 	lastOn := time.Now()
 	for pause := firstPause; ; pause = min(2*pause, statusPause) {

@@ -15,8 +15,8 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/cibacl"
+	"gpcs/internal/cib/strict"
 	"gpcs/internal/cib/txn"
-	"gpcs/internal/cib/value"
 	"gpcs/internal/server/core"
 	"gpcs/internal/status"
 )
@@ -119,11 +119,11 @@ const maxIdleWait = 24 * time.Hour
 func (s *Server) idle(w http.ResponseWriter, r *http.Request, _ auth.User) error {
 	limit := maxIdleWait
 	if v := r.URL.Query().Get("timeout"); v != "" {
-		seconds, err := strconv.Atoi(v)
-		if err != nil || seconds < 0 {
+		timeout, ok := strict.Duration{}.Parse(v)
+		if !ok {
 			return &api.Error{Code: api.CodeInvalid, Message: "timeout must be a number of seconds"}
 		}
-		limit = min(limit, value.Seconds(seconds))
+		limit = min(limit, timeout)
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), limit)
 	defer cancel()

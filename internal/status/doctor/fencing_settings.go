@@ -7,7 +7,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
-	"gpcs/internal/cib/value"
+	"gpcs/internal/cib/strict"
 	"gpcs/internal/fence"
 )
 
@@ -93,8 +93,8 @@ func checkFenceRace(in Cluster, c *model.Cluster, devices []fence.Device) []Find
 			if d.DelayMS(target, 0) != d.DelayMS(target, 0.99) {
 				return found // a random delay
 			}
-			own, _ := value.Milliseconds(d.Params["delay"])
-			delays[i] = max(delays[i], d.DelayMS(target, 0)+own)
+			own, _ := strict.StoredDuration(d.Params["delay"])
+			delays[i] = max(delays[i], d.DelayMS(target, 0)+own.Milliseconds())
 		}
 	}
 	race := newFinding(Warning, FenceRace, "After a network split, both nodes may fence each other at once").about("delay").

@@ -61,7 +61,7 @@ func Override(name string, field *bool) Param {
 	return d.Optional()
 }
 
-// Seconds returns a parameter that is a number of seconds.
+// Seconds returns a parameter that is a number of seconds, or a duration such as "5min".
 func Seconds(name string, field *time.Duration) Param {
 	return bind(name, api.ParamSeconds, field, (*Values).Seconds)
 }

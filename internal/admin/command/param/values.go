@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib/edit"
+	"gpcs/internal/cib/strict"
 )
 
 // Values holds the decoded JSON parameters of a call. Its methods keep the first error in Err, so that a request can be
@@ -29,6 +30,15 @@ type Values struct {
 func NewValues(object any) *Values {
 	values, _ := object.(map[string]any)
 	return &Values{values: values}
+}
+
+// RefuseUnknown records an error if an object within the named parameter has a member that is not one of known.
+func (p *Values) RefuseUnknown(name string, object any, known ...string) {
+	for _, member := range slices.Sorted(maps.Keys(NewValues(object).values)) {
+		if !slices.Contains(known, member) {
+			p.Fail(fmt.Errorf("unknown field %q in %q - should be one of: %s", member, name, strings.Join(known, ", ")))
+		}
+	}
 }
 
 // Raw returns a parameter as it was decoded, and whether it is present.
@@ -109,15 +119,18 @@ func (p *Values) Bool(name string) bool {
 	return typed[bool](p, name, "bool")
 }
 
-// Seconds returns a duration, or zero if the parameter is null or absent.
-func (p *Values) Seconds(name string) time.Duration {
+// Duration returns a duration in the given range, or zero if the parameter is null, absent or empty.
+func (p *Values) Duration(name string, valid strict.Duration) time.Duration {
 	text := p.Text(name)
-	n, err := strconv.ParseUint(text, 10, 31)
-	if err != nil && text != "" {
-		p.WrongType(name, "number of seconds")
+	d, ok := valid.Parse(text)
+	if !ok && text != "" {
+		p.WrongType(name, strings.TrimPrefix(valid.Expected(), "a "))
 	}
-	return time.Duration(n) * time.Second
+	return d
 }
+
+// Seconds is like Duration, for any duration in whole seconds.
+func (p *Values) Seconds(name string) time.Duration { return p.Duration(name, strict.Seconds) }
 
 // Items returns the undecoded items of a list.
 func (p *Values) Items(name string) []any { return typed[[]any](p, name, "list") }
