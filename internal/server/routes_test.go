@@ -384,7 +384,7 @@ func TestRoutes_ChangesAreSubmittedAsTheCaller(t *testing.T) {
 	n, restricted := restrictedNode(t)
 	for _, c := range []struct{ path, body string }{
 		{api.PathChange, `{"id":"1","as":{"user":"root"},"ops":[]}`},
-		{api.PathRefresh, `{"resource":"web","user":"root","As":{"user":"root"}}`},
+		{api.PathRefresh, `{"resource":"web","user":"root"}`},
 		{api.PathFence, `{"do":"forget"}`},
 		{api.PathCluster, `{"do":"forget","nodes":["n2"]}`},
 		{api.PathCluster, `{"do":"unblock","nodes":["n2"]}`},

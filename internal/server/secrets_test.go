@@ -135,7 +135,10 @@ func TestSecrets_NoRouteRevealsThemToASession(t *testing.T) {
 				continue
 			}
 			for _, id := range []string{"ip", "web", "n1", "c5"} {
-				path := examplePath(strings.ReplaceAll(route.Pattern, "{id}", id)) + "?from=0&to=1&id=" + id
+				path := examplePath(strings.ReplaceAll(route.Pattern, "{id}", id))
+				if method == "GET" || !strings.HasPrefix(path, "/api/gpcs/") { // native changes refuse a query
+					path += "?from=0&to=1&id=" + id
+				}
 				w := n.do(session, method, path, "{}")
 				if found := planted.FindAllString(w.Body.String(), 3); found != nil {
 					t.Errorf("%s %s reveals %v", method, path, found)

@@ -101,6 +101,7 @@ func readWatchdog(p *param.Values) *string {
 func readNewNodes(p *param.Values, name string) []rollout.NewNode {
 	var list []rollout.NewNode
 	for _, item := range p.Items(name) {
+		p.RefuseUnknown(name, item, "name", "addrs", "devices", "watchdog")
 		nested := param.NewValues(item)
 		list = append(list, rollout.NewNode{
 			NewNode: conf.NewNode{Name: nested.ID("name"), Addrs: nested.List("addrs")},

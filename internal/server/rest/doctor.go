@@ -12,6 +12,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/cib/redact"
+	"gpcs/internal/cib/strict"
 	"gpcs/internal/server/core"
 )
 
@@ -22,7 +23,7 @@ const fileFactsTimeout = 1200 * time.Millisecond
 func (s *Server) DoctorRoutes() []core.Route {
 	return []core.Route{
 		{Methods: core.MethodGet, Pattern: api.PathDoctorFacts, Need: auth.Full, Format: formatNative, Handle: s.native(s.getFacts)},
-		{Methods: core.MethodPost, Pattern: api.PathDoctorProbe, Need: auth.Full, Format: formatNative, Handle: s.native(jsonHandler(s.probeNetwork))},
+		{Methods: core.MethodPost, Pattern: api.PathDoctorProbe, Need: auth.Full, Format: formatNative, Handle: s.native(lenientHandler(s.probeNetwork))},
 		{Methods: core.MethodPost, Pattern: api.PathDoctorReadiness, Need: auth.Full, Format: formatNative, Handle: s.native(s.testResources)},
 		{Methods: core.MethodPost, Pattern: api.PathDoctorRepair, Need: auth.Full, Format: formatNative, Handle: s.native(jsonHandler(s.repair))},
 	}
@@ -87,12 +88,13 @@ func (s *Server) probeNetwork(r *http.Request, user auth.User, request api.Probe
 
 // readinessTimeout parses the query parameter timeout.
 func readinessTimeout(text string) (time.Duration, error) {
-	seconds, err := strconv.Atoi(cmp.Or(text, strconv.Itoa(api.DefaultReadinessS)))
-	if err != nil || seconds < api.DefaultReadinessS || seconds > api.MaxReadinessS {
+	valid := strict.Duration{Min: api.DefaultReadinessS * time.Second, Max: api.MaxReadinessS * time.Second}
+	timeout, ok := valid.Parse(cmp.Or(text, strconv.Itoa(api.DefaultReadinessS)))
+	if !ok {
 		return 0, &api.Error{Code: api.CodeInvalid,
 			Message: fmt.Sprintf("timeout must be a number of seconds from %d to %d", api.DefaultReadinessS, api.MaxReadinessS)}
 	}
-	return time.Duration(seconds) * time.Second, nil
+	return timeout, nil
 }
 
 func (s *Server) testResources(w http.ResponseWriter, r *http.Request, user auth.User) error {

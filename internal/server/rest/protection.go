@@ -25,7 +25,7 @@ func (s *Server) ProtectionRoutes() []core.Route {
 		{Methods: core.MethodGet, Pattern: api.PathWatchdog, Need: auth.Read, Handle: s.native(s.getWatchdog)},
 		{Methods: core.MethodPost, Pattern: api.PathWatchdog, Need: auth.Full, Handle: s.native(jsonHandler(s.armWatchdog))},
 		{Methods: core.MethodPost, Pattern: api.PathWitness, Need: auth.Full, Handle: s.native(jsonHandler(s.setUpWitness))},
-		{Methods: core.MethodPost, Pattern: api.PathWitnessTest, Need: auth.Full, Handle: s.native(jsonHandler(s.testWitness))},
+		{Methods: core.MethodPost, Pattern: api.PathWitnessTest, Need: auth.Full, Handle: s.native(lenientHandler(s.testWitness))},
 	}
 	for i := range table {
 		table[i].Format = formatNative

@@ -1,13 +1,10 @@
 package rest
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
-	"io"
 	"net/http"
-	"unicode/utf8"
 
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
@@ -79,38 +76,6 @@ func selectNames(r *http.Request, response interface{ WithoutLegacyNames() any }
 		return response
 	}
 	return response.WithoutLegacyNames()
-}
-
-func decode(r *http.Request, v any) error {
-	body, err := io.ReadAll(r.Body)
-	if err == nil && !utf8.Valid(body) {
-		err = core.ErrNotUTF8
-	}
-	if err == nil {
-		err = json.NewDecoder(bytes.NewReader(body)).Decode(v)
-	}
-	if err != nil {
-		if core.TooLarge(err) != "" {
-			return err
-		}
-		return &api.Error{Code: api.CodeInvalid, Message: "invalid JSON request: " + err.Error()}
-	}
-	return checkFields(v)
-}
-
-// jsonHandler adapts h to a handler that decodes the JSON request body into a T and writes the result of h as JSON.
-func jsonHandler[T any](h func(*http.Request, auth.User, T) (any, error)) func(http.ResponseWriter, *http.Request, auth.User) error {
-	return func(w http.ResponseWriter, r *http.Request, user auth.User) error {
-		var request T
-		if err := decode(r, &request); err != nil {
-			return err
-		}
-		result, err := h(r, user, request)
-		if err == nil {
-			writeJSON(w, http.StatusOK, result)
-		}
-		return err
-	}
 }
 
 var formatNative = core.RefusalFormat{

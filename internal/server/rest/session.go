@@ -27,7 +27,7 @@ func (s *Server) writeSession(w http.ResponseWriter, user auth.User) {
 func (s *Server) postSession(w http.ResponseWriter, r *http.Request) {
 	r.Body = http.MaxBytesReader(w, r.Body, core.LoginLimit)
 	var login api.Login
-	if err := decode(r, &login); err != nil {
+	if err := decode(r, &login, ignoreUnknown); err != nil {
 		s.writeError(w, r, err)
 		return
 	}

@@ -1,0 +1,67 @@
+package server
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"gpcs/internal/api"
+)
+
+func TestChanges_RefuseUnknownFields(t *testing.T) {
+	n, _ := restrictedNode(t)
+	caller := testCaller{cookie: n.tokens["hacluster"]}
+	refuses := func(path, body string) bool {
+		w := n.do(caller, "POST", path, body)
+		return w.Code == http.StatusBadRequest && strings.Contains(w.Body.String(), "the request has the unknown")
+	}
+	for _, path := range []string{api.PathChange, api.PathCheck, api.PathDo, api.PathPlan, api.PathCluster, api.PathRefresh,
+		api.PathFence, api.PathFenceDevice, api.PathAcknowledge, api.PathAlertTest, api.PathDrill, api.PathDrillPlan,
+		api.PathReboot, api.PathDoctorRepair, api.PathWatchdog, api.PathWitness, api.PathPermissions, api.PathRevokeTokens,
+		api.PathTokens, api.PathRotateToken} {
+		if !refuses(path, `{"pretend": true}`) || !refuses(path+"?pretend=1", `{}`) {
+			t.Errorf("POST %s accepts an unknown field or query parameter", path)
+		}
+	}
+	if !refuses(api.PathChange, `{"id": "1", "ops": [{"kind": "delete", "xpath": "/cib"}]}`) {
+		t.Error("an operation may have an unknown field")
+	}
+	for _, path := range []string{api.PathWhatIf, api.PathCommandLines, api.PathFlush, api.PathRecord} {
+		if refuses(path, `{"pretend": true}`) {
+			t.Errorf("POST %s refuses an unknown field, although it changes nothing", path)
+		}
+	}
+	for _, params := range []string{
+		`"constraint.order.create_with_set", "params": {"constraint_options": {}, "resource_set_list": [{"ids": ["a"], "optoins": {}}]}`,
+		`"cluster.add_nodes", "params": {"nodes": [{"name": "n9", "optoins": {}}]}`,
+	} {
+		if w := n.do(caller, "POST", api.PathDo, `{"command": `+params+`}`); !strings.Contains(w.Body.String(), `unknown field \"optoins\"`) {
+			t.Errorf("do %s = %d %s, want a refusal of the nested field", params, w.Code, w.Body)
+		}
+	}
+}
+
+// A field that a release has offered must stay, because clients and older nodes still send it.
+func TestChanges_KnowTheFieldsOfReleases(t *testing.T) {
+	n, _ := restrictedNode(t)
+	for path, fields := range map[string]string{
+		api.PathChange:       "id origin client user command reason invocation undoes as keep_acls base view ops dampen automatic reboot drill",
+		api.PathDo:           "command params reason force version confirm_within",
+		api.PathCluster:      "do component unit votes nodes node reason",
+		api.PathRefresh:      "resource node operation interval failed command reason user",
+		api.PathFence:        "do node user client timeout delay tolerance command reason",
+		api.PathFenceDevice:  "do device node disks timeout",
+		api.PathDrill:        "do nodes scenarios resource probe manual_rejoin timeout reason user",
+		api.PathReboot:       "do nodes outages timeout reason user",
+		api.PathDoctorRepair: "do unit zone",
+		api.PathPermissions:  "type name allow reason user",
+		api.PathTokens:       "name scope user lifetime_seconds",
+		api.PathRevokeTokens: "tokens user",
+	} {
+		// The response names the first unknown field.
+		body := `{"` + strings.ReplaceAll(fields, " ", `": null, "`) + `": null, "pretend": true}`
+		if w := n.do(testCaller{cookie: n.tokens["hacluster"]}, "POST", path, body); !strings.Contains(w.Body.String(), `field \"pretend\"`) {
+			t.Errorf("POST %s %s = %d %s, want a refusal of only the last field", path, body, w.Code, w.Body)
+		}
+	}
+}
