@@ -206,6 +206,8 @@ func TestConfigApply_ChecksOwnSettingsEverywhere(t *testing.T) {
 		"resources: {t: {type: template, " + check + ", params: {tcp: h}}, k: {template: t}}":                             "invalid tcp",
 		"resources: {t: {type: template, " + check + ", meta: {health-port: x}}}":                                         "health-port",
 		"resources: {k: {" + check + ", params: {tcp: 'h:1'}, operations: [{name: stop, meta: {failure-threshold: 2}}]}}": "only to a monitor",
+		"resources: {b: {type: bundle, podman: {image: i, replicas: -1}}}":                                                "not a valid replicas",
+		"resources: {b: {type: bundle, podman: {image: i}, network: {ports: [{port: 70000}]}}}":                           "not a valid port",
 		"properties: [{id: other, values: {fencing-standby-period: 1hx}}]":                                                "fencing-standby-period",
 		"alerts: {a: {path: 'gpcs:mail', params: {tls: maybe}, recipients: [{value: a@example.com}]}}":                    "'tls' must be one of",
 	} {

@@ -3,8 +3,6 @@ package bundle
 import (
 	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 
 	"gpcs/internal/admin/resource"
 	"gpcs/internal/base/report"
@@ -38,19 +36,6 @@ var (
 	storageOptions   = []string{"id", "options", "source-dir", "source-dir-root", "target-dir"}
 )
 
-// netmaskRule returns a validation rule for an IPv4 prefix length.
-func netmaskRule(name string) edit.ValueRule {
-	return edit.ValueRule{Name: name, Ok: func(v string) bool { n, err := strconv.Atoi(v); return err == nil && n >= 1 && n <= 32 },
-		Hint: "a number of bits of the mask (1..32)"}
-}
-
-// portRangeOK reports whether v is a port range such as "3000-3300".
-func portRangeOK(v string) bool {
-	from, to, found := strings.Cut(v, "-")
-	port := edit.PortRule("").Ok
-	return found && port(from) && port(to)
-}
-
 // withoutEmpty returns the pairs that have a value. An empty value is a request to remove the option.
 func withoutEmpty(pairs edit.Pairs) edit.Pairs {
 	var set edit.Pairs
@@ -77,8 +62,7 @@ func (b Parts) checkContainer(change bool) report.List {
 	case !given && !change:
 		out = append(out, edit.MissingOptions("container", []string{"image"}, report.Never, false))
 	}
-	return append(out, edit.CheckValues(set, report.Never, false,
-		edit.NonNegativeRule("promoted-max"), edit.PositiveRule("replicas"), edit.PositiveRule("replicas-per-host"))...)
+	return append(out, edit.CheckValues(set, report.Never, false, countRules...)...)
 }
 
 func (b Parts) checkNetwork(change bool) report.List {
@@ -87,8 +71,8 @@ func (b Parts) checkNetwork(change bool) report.List {
 		set = withoutEmpty(b.Network)
 	}
 	out := edit.CheckNames("network", set, networkOptions, report.Force, b.Force)
-	out = append(out, edit.CheckValues(set, report.Never, false, edit.PortRule("control-port"))...)
-	return append(out, edit.CheckValues(set, report.Force, b.Force, netmaskRule("host-netmask"))...)
+	out = append(out, edit.CheckValues(set, report.Never, false, controlPortRule)...)
+	return append(out, edit.CheckValues(set, report.Force, b.Force, netmaskRule)...)
 }
 
 // checkMaps validates the port and storage mappings and reserves their IDs.
@@ -104,8 +88,8 @@ func (b Parts) checkMaps(ids *edit.IDs) report.List {
 				"If port-map option 'internal-port' is specified, port-map option 'port' must be specified as well"))
 		}
 		out = append(out, oneRequired("port-map", p, "port", "range")...)
-		out = append(out, edit.CheckValues(p, report.Never, false, edit.PortRule("port"), edit.PortRule("internal-port"))...)
-		out = append(out, edit.CheckValues(p, report.Force, b.Force, edit.ValueRule{Name: "range", Ok: portRangeOK, Hint: "port-port"})...)
+		out = append(out, edit.CheckValues(p, report.Never, false, portRules...)...)
+		out = append(out, edit.CheckValues(p, report.Force, b.Force, portRangeRule)...)
 	}
 	for _, s := range b.Storage {
 		out = append(out, edit.CheckNames("storage-map", s, storageOptions, report.Force, b.Force)...)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/admin/bundle"
 	"gpcs/internal/admin/constraint"
 	"gpcs/internal/admin/nvset"
 	"gpcs/internal/admin/resource"
@@ -90,6 +91,10 @@ func (c *structureCheck) check(e *cib.Element) {
 		c.checkPrimitive(e)
 	case "clone":
 		c.checkClone(e)
+	case "docker", "podman", "rkt", "network":
+		c.refuseFor(e, "Bundle '"+cib.ID(e.Parent())+"'", bundle.CheckNumbers(e))
+	case "port-mapping":
+		c.refuseFor(e, "Port mapping '"+cib.ID(e)+"'", bundle.CheckNumbers(e))
 	case "meta_attributes":
 		c.checkMetaValues(e)
 	case cib.PropertySet:
