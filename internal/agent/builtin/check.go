@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"strings"
 	"time"
@@ -39,8 +40,15 @@ var (
 // ErrCheckTarget is returned if a check has no target or several.
 var ErrCheckTarget = errors.New("a check needs exactly one of the parameters url, tcp and command")
 
-// ParseCheck parses the parameters of a check, and returns the first of CheckErrors.
+// ParseCheck parses the stored parameters of a check, and returns the first of CheckErrors. Release 0.3 also stored
+// durations whose last "s" is missing, such as 1h0, so those keep their meaning.
 func ParseCheck(params map[string]string) (Check, error) {
+	params = maps.Clone(params)
+	for _, name := range []string{"interval", "timeout", "dampen"} {
+		if d, err := time.ParseDuration(params[name] + "s"); err == nil && !(strict.Duration{}).Valid(params[name]) {
+			params[name] = d.String()
+		}
+	}
 	c, problems := parseCheck(params)
 	return c, cmp.Or(problems...)
 }

@@ -49,3 +49,13 @@ func TestParseCheck_RejectsInvalidParameters(t *testing.T) {
 		}
 	}
 }
+
+func TestParseCheck_KeepsStoredDurations(t *testing.T) {
+	params := map[string]string{"tcp": "127.0.0.1:80", "interval": "1h0", "timeout": "1s5", "dampen": "1m"}
+	if c, err := ParseCheck(params); err != nil || c.Interval != time.Hour || c.Timeout != 6*time.Second || c.Dampen != time.Minute {
+		t.Errorf("ParseCheck() = %+v, %v", c, err)
+	}
+	if problems := CheckErrors(params); len(problems) != 2 {
+		t.Errorf("CheckErrors() = %v, want interval and timeout refused", problems)
+	}
+}
