@@ -111,7 +111,7 @@ var mistakes = []scenario{
 		r.restart(r.primary)
 	}},
 	{"invalid max_lag", func(r *run) {
-		r.sh(r.primary, "pcs resource update "+resource+" max_lag=32M")
+		r.sh(r.primary, "pcs resource update "+resource+" max_lag=32M --force")
 		r.expectNote(r.primary, "max_lag")
 		r.sh(r.primary, "pcs resource update "+resource+" max_lag=")
 	}},
