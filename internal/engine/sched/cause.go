@@ -62,7 +62,7 @@ func (s *changeLine) stateCause(n *node) *cause.Cause {
 		return r.causeOn(cause.AllDisabled, n)
 	case disabled != nil:
 		return disabled.causeOn(cause.Disabled, n)
-	case len(r.RunningOn) > 1 && r.PartialTarget == nil:
+	case len(r.RunningOn) > 1 && r.PartialTarget == nil && !r.abandonsMigration:
 		return r.causeOn(cause.MultipleActive, n)
 	case s.start != nil && s.start.reason == reasonNoQuorum:
 		return r.causeOn(cause.QuorumLost, n)

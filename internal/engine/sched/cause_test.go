@@ -20,6 +20,8 @@ func TestSchedule_NamesTheCauseOfEachDecision(t *testing.T) {
 		{"primitive db; db on n1; node n1 shutdown", "db: n1 is shutting down"},
 		{"primitive db; db on n1; quorum lost", "db: n1 has no quorum"},
 		{"primitive db; db on n1 n2", "db: db was active on several nodes"},
+		{"primitive db allow-migrate=true; db on n1; db did migrate_to on n1 migrate_source=n1 migrate_target=n2; node n1 shutdown; node n2 shutdown",
+			"db: n2 is shutting down; db: n1 is shutting down"},
 		{"primitive db; db on n1; location db n1=-INFINITY", "db: db may not run on n1"},
 		{"primitive db; db on n1; location db n2=50", "db: the scores and the load favor n2"},
 		{"primitive db; primitive web; group g db web; db failed monitor on n1; web on n1", "db: the monitor of db failed on n1; web: it depends on db"},

@@ -205,7 +205,7 @@ func checkMultiple(r *resource, now *node) (needStop, multiple bool) {
 	case partial && len(r.RunningOn) == 2 && r.assignedTo != nil && now == r.PartialSource && r.assignedTo == r.PartialTarget && canMigrate(r, now):
 		return false, false
 	case partial:
-		r.PartialSource, r.PartialTarget = nil, nil
+		r.PartialSource, r.PartialTarget, r.abandonsMigration = nil, nil, true
 		return true, true
 	case count > 1:
 		r.keepExpected = r.MultipleActive == model.StopUnexpected

@@ -79,6 +79,8 @@ type resource struct {
 	cloneActs    cloneActions
 	reload       bool
 	keepExpected bool // active on several nodes with multiple-active=stop_unexpected
+	// abandonsMigration is true if the resource counts as active on two nodes only because its migration cannot continue.
+	abandonsMigration bool
 }
 
 // replica is one container of a bundle together with its associated resources.
