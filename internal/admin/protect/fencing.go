@@ -118,7 +118,8 @@ func (p *planner) checkFenceable(after *cib.Document) error {
 		case r.Readiness == fence.Failing:
 			return fmt.Errorf("the fence device of %s has failed its test. Run 'pcs doctor' to see why", r.Target)
 		default:
-			return fmt.Errorf("no other node has tested the fence device of %s yet. Run 'pcs doctor', and then this command again", r.Target)
+			return fmt.Errorf("no other node has tested the fence device of %s yet. A test follows each monitor of the device. "+
+				"See 'pcs stonith status --full', and run this command again after the next monitor", r.Target)
 		}
 	}
 	return nil

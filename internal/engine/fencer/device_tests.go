@@ -10,7 +10,8 @@ import (
 
 // Device tests have no timer. After each successful recurring monitor, the member that ran it may ask one other member
 // for a test. A test therefore does not overlap the monitor or another test. A device that is stopped, failing or in
-// maintenance is not monitored successfully, so it is not tested either.
+// maintenance is not monitored successfully, so it is not tested either. Tests also run while fencing is disabled,
+// because their results decide whether "pcs cluster protect" may enable it.
 
 const (
 	// retestMonitors is the minimum number of monitors between two tests on a member where the device works.
@@ -56,10 +57,7 @@ func (t *deviceTests) configure(doc *cib.Document, now time.Time) {
 	}
 	devices := fence.DevicesOf(doc, now.Unix())
 	t.needsBroadcast = t.needsBroadcast || v != t.config // results are sent only for the devices that are in use
-	t.config, t.isRead, t.ruled, t.devices = v, true, devices.HasRules, nil
-	if !fence.Disabled(doc, now.Unix()) {
-		t.devices = devices.On(t.node)
-	}
+	t.config, t.isRead, t.ruled, t.devices = v, true, devices.HasRules, devices.On(t.node)
 }
 
 func (t *deviceTests) setMembers(s Cluster) {

@@ -70,6 +70,16 @@ func TestCore_MembersTakeTurnsToTestAfterMonitors(t *testing.T) {
 	}
 }
 
+func TestCore_TestsDevicesBeforeFencingIsEnabled(t *testing.T) {
+	c := newTestCluster(t, 2, monitoredBoard, "")
+	c.doc = c.modifiedCIB(`<crm_config><cluster_property_set id="o"><nvpair id="p" name="stonith-enabled" value="false"/>` +
+		`</cluster_property_set></crm_config>`)
+	c.tickAll()
+	c.monitor(1, usualMonitor)
+	c.wantLog("n2 test board first=true within 20000/30000")
+	c.wantReadings()
+}
+
 func TestCore_NoTestThatCouldDisturb(t *testing.T) {
 	with := func(xml string) string { return strings.Replace(monitoredBoard, "<operations>", xml+"<operations>", 1) }
 	meta := func(name, value string) string {
