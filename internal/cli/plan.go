@@ -116,6 +116,11 @@ func planMode(root *subcommand.Command, cmdline *console.CommandLine) (name stri
 // planOnNodes prints, in order, the steps that a command would run on the nodes. It contacts the nodes to check that
 // they can run the steps.
 func planOnNodes(ctx context.Context, c *console.Call, cmdline *console.CommandLine, root *subcommand.Command, collector *planCollector) error {
+	for option, values := range c.Values { // options may be on either side of "--"
+		if option != "-f" && option != "--output-format" {
+			cmdline.Values[option] = values
+		}
+	}
 	call := &console.Call{Env: c.Env, CommandLine: cmdline, Cmd: root, Progress: c.Progress, Plan: &console.Planned{Now: c.Clock()}}
 	collector.attach(call)
 	defer call.CloseConnections()
