@@ -41,6 +41,23 @@ func TestChanges_RefuseUnknownFields(t *testing.T) {
 	}
 }
 
+func TestChanges_RefuseIgnoredInput(t *testing.T) {
+	n, _ := restrictedNode(t)
+	for body, want := range map[string]string{
+		`{"do": "stop", "nodes": ["n2"]}`:          "does not take nodes",
+		`{"do": "kill", "node": 2}`:                "does not take node",
+		`{"do": "unblock", "votes": 1}`:            "does not take votes",
+		`{"do": "kill", "component": "corosync"}`:  "does not take component",
+		`{"do": "stop", "component": "pacemker"}`:  "takes only the components",
+		`{"do": "stop"}, "component": "corosync"}`: "text after its first value",
+	} {
+		w := n.do(testCaller{cookie: n.tokens["hacluster"]}, "POST", api.PathCluster, body)
+		if w.Code != http.StatusBadRequest || !strings.Contains(w.Body.String(), want) {
+			t.Errorf("POST %s = %d %s, want status 400 and %q", body, w.Code, w.Body, want)
+		}
+	}
+}
+
 // A field that a release has offered must stay, because clients and older nodes still send it.
 func TestChanges_KnowTheFieldsOfReleases(t *testing.T) {
 	n, _ := restrictedNode(t)

@@ -60,6 +60,9 @@ func (s *Server) getState(w http.ResponseWriter, r *http.Request, user auth.User
 }
 
 func (s *Server) clusterCommand(r *http.Request, user auth.User, c api.ClusterCommand) (any, error) {
+	if err := checkClusterCommand(c); err != nil {
+		return nil, err
+	}
 	if c.Do == "destroy" && !s.Allowed(user, auth.Full) {
 		return nil, &api.Error{Code: api.CodeDenied, Message: "user " + user.Name + " has no permission to destroy the cluster"}
 	}
@@ -68,6 +71,27 @@ func (s *Server) clusterCommand(r *http.Request, user auth.User, c api.ClusterCo
 	}
 	s.Log.Info("cluster command", "do", c.Do, "component", c.Component, "user", user.Name, "from", r.RemoteAddr)
 	return struct{}{}, s.ClusterDo(r.Context(), user, c)
+}
+
+// checkClusterCommand refuses a field that the command would ignore. For example, a stop that names other nodes would
+// stop this node.
+func checkClusterCommand(c api.ClusterCommand) error {
+	var problem string
+	switch {
+	case len(c.Nodes) > 0 && c.Do != "forget" && c.Do != "unblock":
+		problem = "acts only on this node and does not take nodes"
+	case c.Node != 0 && c.Do != api.KillNode:
+		problem = "acts only on this node and does not take node"
+	case c.Votes != 0 && c.Do != "expected-votes":
+		problem = "does not take votes"
+	case c.Component != "" && c.Do != "start" && c.Do != "stop":
+		problem = "does not take component"
+	case !slices.Contains([]string{"", "pacemaker", "corosync", api.Qdevice}, c.Component):
+		problem = "takes only the components pacemaker, corosync and " + api.Qdevice
+	default:
+		return nil
+	}
+	return &api.Error{Code: api.CodeInvalid, Message: "the command " + strconv.Quote(c.Do) + " " + problem + ", so nothing was done"}
 }
 
 // author returns the user to record for a request. Only a superuser may name a different author, which is needed

@@ -3,6 +3,7 @@ package rest
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -85,6 +86,9 @@ func decode(r *http.Request, v any, unknown unknownFields) error {
 	}
 	if err == nil {
 		err = decoder.Decode(v)
+	}
+	if err == nil && unknown == refuseUnknown && len(bytes.TrimSpace(body[decoder.InputOffset():])) > 0 {
+		err = errors.New("the body has text after its first value, so nothing was done")
 	}
 	switch {
 	case err == nil:
