@@ -206,6 +206,10 @@ func TestAPIs_ErrorResponsesMatchPcsd(t *testing.T) {
 		{"POST", v2 + "run", `{"command_name":"a","params":{},"options":{},"y":1,"x":2}`, 400, bad + `"Request body contains unexpected keys: x, y."}`},
 		{"POST", v2 + "run", `{"command_name":"a","params":{},"options":{"foo":1}}`, 400, bad + `"Request body contains unexpected keys: foo."}`},
 		{"POST", v2 + "run", `{"command_name":1,"params":{},"options":{}}`, 400, bad + `"Malformed request body."}`},
+		{"POST", v2 + "run?dry_run=1", `{"command_name":"resource.disable","params":{},"options":{}}`, 400,
+			bad + `"Request URL contains the unexpected argument \"dry_run\", so nothing was done."}`},
+		{"POST", "/api/v1/acl-create-role/v1?dry_run=1", "{}", 200, `{"status":"input_error",` +
+			`"status_msg":"Request URL contains the unexpected argument \"dry_run\", so nothing was done.","report_list":[],"data":null}`},
 		{"POST", v2 + "kill", `{}`, 400, bad + `"Required key \"task_ident\" is missing in request body."}`},
 		{"POST", v2 + "kill", `{"task_ident":"x"}`, 404, `{"http_code":404,"http_error":"Not Found","error_message":"Task with this identifier does not exist."}`},
 		{"GET", v2 + "result", "", 400, bad + `"URL argument \"task_ident\" is missing."}`},

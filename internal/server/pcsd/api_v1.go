@@ -3,7 +3,10 @@ package pcsd
 import (
 	"context"
 	"encoding/json"
+	"fmt"
+	"maps"
 	"net/http"
+	"slices"
 
 	"github.com/go-chi/chi/v5"
 
@@ -100,6 +103,10 @@ func (s *Server) ServeCommandV1(w http.ResponseWriter, r *http.Request, user aut
 		writeJSON(w, http.StatusOK, false, ErrorV1("unknown_cmd", "Unknown command '"+path+"'"))
 		return
 	}
+	if problem := checkQuery(r, command); problem != "" {
+		writeJSON(w, http.StatusOK, false, ErrorV1("input_error", problem))
+		return
+	}
 	var params map[string]json.RawMessage
 	_ = json.Unmarshal(body, &params) // JSON that is not an object means no parameters
 	resp, authorized := s.RunV1(r.Context(), user, command, params)
@@ -108,6 +115,14 @@ func (s *Server) ServeCommandV1(w http.ResponseWriter, r *http.Request, user aut
 		return
 	}
 	writeJSON(w, http.StatusOK, true, resp)
+}
+
+// checkQuery returns the error message for a change whose URL has a parameter. The client may rely on it, as in ?dry_run=1.
+func checkQuery(r *http.Request, c library.Command) string {
+	if names := slices.Sorted(maps.Keys(r.URL.Query())); len(names) > 0 && c.Need != auth.Read && c.Need != auth.None {
+		return fmt.Sprintf("Request URL contains the unexpected argument %q, so nothing was done.", names[0])
+	}
+	return ""
 }
 
 // RunV1 runs a command on behalf of u and returns its API v1 response. authorized is false if u may not run the

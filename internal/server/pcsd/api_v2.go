@@ -121,6 +121,9 @@ func (s *Server) taskStart(w http.ResponseWriter, r *http.Request, user auth.Use
 	if name := command.Options.User; problem == "" && user.Super() && name != nil && *name == "" {
 		problem = msgMalformed // an empty user name must not give the task hacluster's permissions
 	}
+	if c, known := library.Find(command.Name); problem == "" && known {
+		problem = checkQuery(r, c)
+	}
 	if problem != "" {
 		writeErrorV2(w, http.StatusBadRequest, problem)
 		return
