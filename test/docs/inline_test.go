@@ -15,6 +15,7 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cli"
 	"gpcs/internal/cli/console"
+	"gpcs/internal/cli/subcommand"
 )
 
 // span matches an inline code span with a pcs or gpcs command.
@@ -65,8 +66,8 @@ func isKnownCommand(t *testing.T, line string) bool {
 			break
 		}
 		offered := completions(t, before)
-		if w == "status" && slices.Equal(before, []string{"stonith"}) {
-			return true // completion does not offer this default subcommand
+		if isDefaultCommand(strings.Join(append(slices.Clone(before), w), " ")) {
+			return true
 		}
 		if !slices.Contains(offered, w) {
 			// Accept w if it is an argument of a complete subcommand, or if it is "sandbox", which completion does not
@@ -78,6 +79,15 @@ func isKnownCommand(t *testing.T, line string) bool {
 	}
 	first := strings.Fields(line)[1]
 	return len(before) > 0 || strings.HasPrefix(first, "-") || first == strings.ToUpper(first)
+}
+
+// isDefaultCommand reports whether a name is that of a group's default subcommand, which completion does not offer.
+func isDefaultCommand(name string) (found bool) {
+	subcommand.Walk(cli.Commands(), func(cmd *subcommand.Command) {
+		d := subcommand.DescriptorOf(cmd)
+		found = found || d.Default && d.Name == name
+	})
+	return found
 }
 
 // completions returns the candidates that shell completion offers after the given arguments. It uses the name gpcs,
