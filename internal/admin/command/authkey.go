@@ -60,6 +60,6 @@ var _ = declare(plain, func(r *ReplaceAuthkey) Descriptor {
 		Examples:   []string{""},
 		Permission: auth.Super, Plan: PlanNodes,
 		Syntax: r.syntax("Allow a key that does not have the standard length.", args(0, &r.File).atMost(1)),
-		API:    []API{endpoint("cluster.replace_authkey", auth.Full, skipOfflineParam(&r.NodeOverrides))},
+		API:    []API{endpoint("cluster.replace_authkey", auth.Full, skipOfflineParam(&r.NodeOverrides)).needsWholeCIB()},
 	}
 })

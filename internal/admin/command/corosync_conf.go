@@ -60,7 +60,7 @@ var _ = declare(plain, func(r *UpdateCorosyncConf) Descriptor {
 			param.Map("transport_options", &u.Transport).Optional(),
 			param.Map("compression_options", &u.Compression).Optional(),
 			param.Map("crypto_options", &u.Crypto).Optional(), param.Map("totem_options", &u.Totem).Optional(),
-			requireChange(&u.Transport, &u.Compression, &u.Crypto, &u.Totem))},
+			requireChange(&u.Transport, &u.Compression, &u.Crypto, &u.Totem)).needsWholeCIB()},
 	}
 })
 

@@ -73,6 +73,10 @@ func (r SetExpectedVotes) Run(ctx context.Context, env Env) error {
 	if err != nil || votes < 1 {
 		return Errorf("INVALID_OPTION_VALUE", nil, "'%s' is not a valid expected votes value, use positive integer", r.Votes)
 	}
+	if env.DryRun() {
+		env.Advise(report.NewWarning("QUORUM_EFFECT_NOT_PLANNED", "This plan does not show the cluster's reaction. "+
+			"If the value gives this partition quorum, it fences the missing nodes and starts their resources"))
+	}
 	return env.RunOnLocalNode(ctx, api.ClusterCommand{Do: "expected-votes", Votes: votes}, "Unable to set expected votes")
 }
 

@@ -225,6 +225,6 @@ var _ = declare(plain, func(r *RemoveHeuristics) Descriptor {
 		Examples:   []string{""},
 		Permission: auth.Super, Plan: PlanNodes,
 		Syntax: Syntax{accepts(opt.CorosyncConf, opt.RequestTimeout), flag(opt.SkipOffline, &r.SkipOffline)},
-		API:    []API{endpoint("quorum.remove_device_heuristics", auth.Full, skipOfflineParam(&r.NodeOverrides))},
+		API:    []API{endpoint("quorum.remove_device_heuristics", auth.Full, skipOfflineParam(&r.NodeOverrides)).needsWholeCIB()},
 	}
 })
