@@ -181,7 +181,7 @@ func TestCmd_SetsUserAndOOMScore(t *testing.T) {
 	const file = "/proc/self/oom_score_adj"
 	before, _ := os.ReadFile(file)
 	if err := os.WriteFile(file, []byte("-500"), 0); err != nil {
-		t.Skip("NOT RUN: lowering the OOM score requires root:", err)
+		t.Skip("NOT RUN: lowering the OOM score requires CAP_SYS_RESOURCE:", err)
 	}
 	defer ReplaceLauncher()
 	defer os.WriteFile(file, before, 0)
