@@ -58,7 +58,7 @@ func (c *fenceCoordinator) recordProof(now time.Time, f *fencing, p fence.Proven
 		return
 	}
 	c.log(c.transitionNum, fmt.Sprintf("%s of %s succeeded: %s (%s by %s)", f.request.Action, f.request.Target, p.Proof, strings.Join(p.Devices, ","), p.Delegate))
-	r := c.withInheritedRequester(now, c.newRecord(now, f))
+	r := c.withInheritedRequester(c.newRecord(now, f))
 	r.State, r.Delegate, r.Device, r.Proof = fence.Success, p.Delegate, strings.Join(p.Devices, ","), p.Proof
 	if r.Fabric = fence.UsedFabric(c.doc, r); r.Fabric && r.Action == fence.On {
 		r.Position, r.Digest = c.view.position(r.Target), f.digests[1]

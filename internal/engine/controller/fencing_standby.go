@@ -64,7 +64,7 @@ func (c *fenceCoordinator) attemptChanges(now time.Time, f *fencing) []cib.Op {
 		c.options(now).Score(option.FencingStandbyThreshold) <= 0 {
 		return nil
 	}
-	c.inheritRequests(now)
+	c.inheritRequests()
 	if _, isRequested := c.inherited[c.membershipKey(r.Target)]; isRequested {
 		return nil
 	}
@@ -121,10 +121,9 @@ func (c *fenceCoordinator) membershipKey(target string) string {
 }
 
 // inheritRequests remembers the unfinished requests that administrators have made to an earlier DC.
-func (c *fenceCoordinator) inheritRequests(now time.Time) {
+func (c *fenceCoordinator) inheritRequests() {
 	for _, r := range fence.Pending(c.doc) {
-		if !r.IsAutomatic() && r.Action != fence.On && !strings.HasPrefix(r.ID, c.cfg.UUID+"-") &&
-			c.options(now).Score(option.FencingStandbyThreshold) > 0 {
+		if !r.IsAutomatic() && r.Action != fence.On && !strings.HasPrefix(r.ID, c.cfg.UUID+"-") {
 			c.inherited[c.membershipKey(r.Target)] = r
 		}
 	}
@@ -132,11 +131,11 @@ func (c *fenceCoordinator) inheritRequests(now time.Time) {
 
 // withInheritedRequester returns the record of a successful fencing, attributed to the administrator who requested it
 // from an earlier DC, if there is one.
-func (c *fenceCoordinator) withInheritedRequester(now time.Time, r fence.Record) fence.Record {
+func (c *fenceCoordinator) withInheritedRequester(r fence.Record) fence.Record {
 	if r.Action == fence.On {
 		return r
 	}
-	c.inheritRequests(now)
+	c.inheritRequests()
 	key := c.membershipKey(r.Target)
 	if request, found := c.inherited[key]; found && r.IsAutomatic() {
 		r.Origin, r.Client = request.Origin, request.Client

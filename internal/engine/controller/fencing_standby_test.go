@@ -71,3 +71,17 @@ func TestFencingStandby_CountsUnprovenReset(t *testing.T) {
 		}
 	}
 }
+
+// A threshold that is set later counts the earlier fencings too, so the requester matters without one.
+func TestFencing_KeepsRequesterOfEarlierDC(t *testing.T) {
+	b := newTestBed(t)
+	b.do(b.c.View(b.now, view(1, node(1), node(2))))
+	b.do(b.c.View(b.now, View{}))
+	b.change(fence.MarkPending(fence.Record{ID: "earlier-1", Target: "n2", Action: fence.Reboot, Origin: "n1", Client: "stonith_admin.1"}))
+	b.graphs = []*graph.Graph{fenceThenStart()}
+	b.do(b.c.View(b.now, view(2, node(1), lost(2))))
+	b.do(b.c.Proven(b.now, b.fenced[0].Seq, fence.Proven{Proof: "off", Delegate: "n1"}))
+	if r, _ := fence.LastSuccess(b.doc, "n2"); r.Client != "stonith_admin.1" {
+		t.Errorf("the record is %+v, want the administrator's client", r)
+	}
+}

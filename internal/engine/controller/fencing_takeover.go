@@ -51,7 +51,7 @@ func (c *fenceCoordinator) takeOverFencing(now time.Time) {
 			c.switchOn(now, id, cib.NodeName(state), cib.SwitchOnDevices(state))
 		}
 	}
-	c.inheritRequests(now)
+	c.inheritRequests()
 	if ops = append(ops, c.pendingChanges()...); len(ops) > 0 {
 		c.takeOverAt = now.Add(retryDelay)
 		c.submit(step{}, ops...)
