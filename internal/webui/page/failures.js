@@ -5,6 +5,9 @@ import { live } from "./live.js";
 import { renderIfChanged } from "./components.js";
 import { loadStyles, runQuery } from "./operations.js";
 
+/** A node adds the lines from its journal up to five seconds after a failure, and that does not change the status. */
+const LATE_OUTPUT_MS = [1000, 6000];
+
 /** @param {Failure} f */
 function failureView(f) {
   const subject = `${f.operation} of ${f.resource} on ${f.node}`;
@@ -62,18 +65,32 @@ export async function showFailures(element, resource) {
 export function failureCard(resource) {
   const element = h("section", { class: "card stack", hidden: true });
   let latestRequest = 0;
+  /** @type {ReturnType<typeof setTimeout>[]} */
+  let timers = [];
+  let shownText = "";
   /** @param {api.StatusFailure[]} failures */
   const load = async (failures) => {
     const request = ++latestRequest;
     const content = failures.length > 0 ? await failureViews(resource) : [];
-    if (request !== latestRequest) return;
+    const text = content.map((view) => view.textContent).join("\n");
+    if (request !== latestRequest || text === shownText) return;
+    shownText = text;
     setChildren(element, h("h2", {}, "Failed operations"), content);
     element.hidden = content.length === 0;
   };
   const update = () => {
     const failures = live.snapshot.status.failures ?? [];
-    renderIfChanged(element, failures, () => load(failures));
+    renderIfChanged(element, failures, () => {
+      timers.forEach(clearTimeout);
+      timers = failures.length > 0 ? LATE_OUTPUT_MS.map((delay) => setTimeout(() => load(failures), delay)) : [];
+      load(failures);
+    });
   };
   update();
-  return { element, stop: live.on("snapshot", update) };
+  const unsubscribe = live.on("snapshot", update);
+  const stop = () => {
+    timers.forEach(clearTimeout);
+    unsubscribe();
+  };
+  return { element, stop };
 }
