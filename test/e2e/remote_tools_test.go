@@ -36,6 +36,17 @@ func TestRemoteNode_ToolsReachCluster(t *testing.T) {
 		return nil
 	})
 
+	// The resource is enabled again if the command that restarts it is killed.
+	sh(t, f.Cluster, member, "pcs resource create slow ocf:pacemaker:Dummy op_sleep=3 --wait")
+	sh(t, f.Cluster, remote, "crm_resource --restart -r slow >/dev/null 2>&1 & "+
+		"until cibadmin -Q -o status | grep -q owner-node; do sleep 0.05; done; kill -9 $!")
+	eventually(t, func() error {
+		if config := sh(t, f.Cluster, member, "pcs resource config slow"); strings.Contains(config, "target-role=Stopped") {
+			return fmt.Errorf("still disabled after the command was killed:\n%s", config)
+		}
+		return nil
+	})
+
 	dc := strings.TrimPrefix(sh(t, f.Cluster, remote, "crmadmin -D"), "Designated Controller is: ")
 	if _, err := f.Kill(dc); err != nil {
 		t.Fatal(err)

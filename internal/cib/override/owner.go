@@ -85,6 +85,9 @@ func claimed(r Record, before, after *configuration) (records []Record) {
 	return records
 }
 
+// OwnedPath is an XPath expression for the records that have an owner. If it selects nothing, no node has Owners.
+const OwnedPath = "/cib/status/" + Tag + "/override[@owner-node]"
+
 // Owners returns the owners on a node whose overrides are in effect and have not been abandoned.
 func Owners(doc *cib.Document, node string) (owners []Owner) {
 	for _, r := range Records(doc) {

@@ -31,13 +31,5 @@ func (c claimingCluster) Submit(ctx context.Context, r txn.Request) (cib.Version
 
 // watchOwners runs an undo.OwnerWatcher until ctx is done.
 func (c claimingCluster) watchOwners(ctx context.Context, o Options) {
-	_ = undo.WatchOwners(ctx, undo.OwnerWatcher{Log: o.Log, Processes: o.Machine, Submit: c.Cluster.Submit,
-		Owners: func(ctx context.Context) ([]override.Owner, error) {
-			node := c.State().Node
-			doc, err := c.Document(ctx, true)
-			if err == nil && node == "" {
-				err = cib.ErrNotFound
-			}
-			return override.Owners(doc, node), err
-		}}, c.claimed)
+	_ = undo.WatchOwners(ctx, undo.OwnerWatcher{Log: o.Log, Processes: o.Machine, Submit: c.Cluster.Submit, Owners: c.Owners}, c.claimed)
 }

@@ -13,6 +13,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/override"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/sched"
 	"gpcs/internal/history/store"
@@ -39,6 +40,23 @@ func (c *Cluster) Document(ctx context.Context, _ bool) (*cib.Document, error) {
 		return nil, errors.New("the cluster's reply contains no CIB")
 	}
 	return cib.Parse(cib.Line(data))
+}
+
+// Owners returns the result of override.Owners for this node. It reads the whole CIB only if there is an owner. Each remote
+// daemon calls it on its first connection, and the CIB grows with the number of remote nodes.
+func (c *Cluster) Owners(ctx context.Context) ([]override.Owner, error) {
+	switch _, err := c.cib(ctx, caller{}, wire.QueryPath(override.OwnedPath)); {
+	case errors.Is(err, cib.ErrNotFound):
+		return nil, nil
+	case err != nil:
+		return nil, err
+	}
+	node := c.State().Node
+	if node == "" {
+		return nil, errors.New("the cluster did not report the name of this node")
+	}
+	doc, err := c.Document(ctx, true)
+	return override.Owners(doc, node), err
 }
 
 // caller identifies the user and client on whose behalf a request is made. The defaults are root and gpcs.

@@ -109,3 +109,16 @@ func TestCluster_Document(t *testing.T) {
 		}
 	})
 }
+
+// The simulated cluster has no element for any query, so a request for the whole CIB would be an error.
+func TestCluster_OwnersDoesNotReadCIBWithoutOwner(t *testing.T) {
+	withHost(t, func(b *fixture) {
+		if _, err := b.host.Cluster().Owners(b.t.Context()); err == nil {
+			t.Error("Owners() succeeded without a cluster")
+		}
+		go b.connect().answer(`<cib-reply cib_rc="-6"/>`)
+		if owners, err := b.host.Cluster().Owners(b.t.Context()); err != nil || len(owners) != 0 {
+			t.Errorf("Owners() = %v, %v, want no owner and no error", owners, err)
+		}
+	})
+}

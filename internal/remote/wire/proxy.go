@@ -157,6 +157,11 @@ func RegisterCIB(client string) *cib.Element {
 // Query returns a request for the whole CIB.
 func Query() *cib.Element { return cibOperation("cib_query", "", callerWaits|localCopy) }
 
+// QueryPath returns a request for the elements that an XPath expression selects.
+func QueryPath(path string) *cib.Element {
+	return cibOperation("cib_query", path, callerWaits|localCopy|ByXPath)
+}
+
 // OverrideStep is an attribute of a CIB request that only gpcs reads. Its value is an override.Expiry with a Step, as JSON.
 const OverrideStep = "gpcs_override_step"
 
