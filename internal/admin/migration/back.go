@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -67,6 +68,7 @@ func CheckBack(f BackFacts) Result {
 			m.checkRelease(doc)
 			m.checkNewPropertyNames(doc)
 			m.checkOwnAgents(doc, f.Node)
+			m.checkFenceDurations(doc)
 			m.checkOwnOptions(doc)
 			m.checkTemporaryChanges(doc)
 			m.checkTransientAttributes(doc)
@@ -221,6 +223,25 @@ func (m *Result) checkOwnAgents(doc *cib.Document, node *BackNodeFacts) {
 		if (alert.Target{Path: a.Path}).IsBuiltin() {
 			m.add(Lost, "GPCS_ALERT", fmt.Sprintf("alert '%s' (%s)", a.ID, a.Path), "exists only in gpcs, so Pacemaker would send nothing",
 				"replace it with an alert agent")
+		}
+	}
+}
+
+// checkFenceDurations adds a finding for each duration that a built-in fence agent accepts and the installed one refuses.
+func (m *Result) checkFenceDurations(doc *cib.Document) {
+	read := option.NewReader(doc)
+	for _, e := range cib.AllPrimitives(doc) {
+		r, _ := read.Primitive(e)
+		agent := agentOf(r)
+		if !agent.IsStonith() {
+			continue
+		}
+		params := read.Values(r, cib.InstanceAttributes, read.At(0)).Map()
+		for _, name := range builtin.BuiltinOnlyDurations(agent.Type, params) {
+			d, _ := strict.StoredDuration(builtin.FenceValue(params[name]))
+			m.add(Lost, "FENCE_DURATION", fmt.Sprintf("%s=%s in primitive '%s'", name, params[name], cib.ID(e)),
+				"is refused by the installed "+agent.Type+", which accepts only a number of seconds, so the device would fail",
+				fmt.Sprintf("run: pcs stonith update %s %s=%.0f", cib.ID(e), name, math.Ceil(d.Seconds())))
 		}
 	}
 }
