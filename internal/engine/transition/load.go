@@ -2,6 +2,7 @@ package transition
 
 import (
 	"math"
+	"slices"
 	"strings"
 
 	"gpcs/internal/agent/builtin"
@@ -34,11 +35,33 @@ type Load struct {
 	agents      map[string]int // by node
 	migrations  map[string]int // by node
 	connections map[string]int // by node
+	// runs counts how often each action has started since a transition last completed.
+	runs map[actionKey]int
 }
+
+// actionKey identifies an action across transitions.
+type actionKey struct{ key, node string }
 
 // NewLoad returns a Load with no limits and no actions in flight.
 func NewLoad() *Load {
-	return &Load{agents: map[string]int{}, migrations: map[string]int{}, connections: map[string]int{}}
+	return &Load{agents: map[string]int{}, migrations: map[string]int{}, connections: map[string]int{}, runs: map[actionKey]int{}}
+}
+
+// inStartOrder returns synapses in the order in which they get free slots. That is the graph's order, except that repeated
+// actions come last. A resource that fails after each start aborts every transition, and would otherwise take the slots of
+// the resources after it again and again.
+func (l *Load) inStartOrder(synapses []*graph.Synapse) []*graph.Synapse {
+	runs := func(s *graph.Synapse) int { return l.runs[actionKey{s.Actions[0].Key, s.Actions[0].Node}] }
+	var ordered, repeated []*graph.Synapse
+	for _, s := range synapses {
+		if len(s.Actions) > 0 && runs(s) > 0 {
+			repeated = append(repeated, s)
+		} else {
+			ordered = append(ordered, s)
+		}
+	}
+	slices.SortStableFunc(repeated, func(a, b *graph.Synapse) int { return runs(a) - runs(b) })
+	return append(ordered, repeated...)
 }
 
 // limitKey identifies one limit: the agents, the migrations or the connection actions on a node, or the actions in the

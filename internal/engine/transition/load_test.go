@@ -207,3 +207,24 @@ func TestLoad_ConnectionsHaveTheirOwnLimit(t *testing.T) {
 		t.Fatalf("Next() after the first agent = %q, want the second agent", started(got))
 	}
 }
+
+// Actions 1 and 2 fail each time, and there is one slot.
+func TestLoad_RepeatedActionsDoNotStarveOthers(t *testing.T) {
+	load := NewLoad()
+	load.Batch = 1
+	first := func() string {
+		tr := New(parseGraph("1 op", "2 op", "3 op"), 1, "u", load)
+		actions := tr.Next()
+		tr.Confirm(actions[0].ID, false)
+		return started(append(actions, tr.Next()...))
+	}
+	for i, want := range []string{"a1", "a2", "a3", "a1"} {
+		if got := first(); got != want {
+			t.Errorf("transition %d starts %q, want %s", i, got, want)
+		}
+	}
+	New(parseGraph(), 1, "u", load).Next()
+	if got := first(); got != "a1" {
+		t.Errorf("after a complete transition, the next one starts %q, want a1", got)
+	}
+}

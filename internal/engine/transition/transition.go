@@ -74,7 +74,7 @@ type Transition struct {
 // in flight.
 func New(g *graph.Graph, number int, uuid string, load *Load) *Transition {
 	t := &Transition{number: number, uuid: uuid, load: load, actions: map[int]*graph.Action{}, states: map[int]state{},
-		synapses: g.Synapses, missing: make([]int, len(g.Synapses)), dependents: map[int][]int{}, synapseOf: map[int]*graph.Synapse{},
+		synapses: load.inStartOrder(g.Synapses), missing: make([]int, len(g.Synapses)), dependents: map[int][]int{}, synapseOf: map[int]*graph.Synapse{},
 		throttled: map[limitKey][]int{}}
 	for _, s := range g.Synapses {
 		for _, a := range s.Actions {
@@ -82,7 +82,7 @@ func New(g *graph.Graph, number int, uuid string, load *Load) *Transition {
 		}
 	}
 	t.open = len(t.actions)
-	for i, s := range g.Synapses {
+	for i, s := range t.synapses {
 		for _, in := range s.Inputs {
 			if _, known := t.actions[in]; known {
 				t.missing[i]++
@@ -117,9 +117,9 @@ func (t *Transition) Has(match func(*graph.Action) bool) bool {
 	return false
 }
 
-// Next returns the actions to start now, in graph order and within the load limits, and marks them as in flight. Each
-// action is returned only once. Pseudo-actions are confirmed immediately and not returned, except those that must be
-// recorded in the CIB. After an abort, only synapses with sufficient priority start.
+// Next returns the actions to start now, within the load limits, and marks them as in flight. Load.inStartOrder defines their
+// order. Each action is returned only once. Pseudo-actions are confirmed immediately and not returned, except those that must
+// be recorded in the CIB. After an abort, only synapses with sufficient priority start.
 //
 // A throttled synapse is reconsidered only when its limit has a free slot. The cost of a call therefore depends on the
 // actions that it unblocks, not on the size of the graph.
@@ -128,6 +128,9 @@ func (t *Transition) Next() []*graph.Action {
 	t.ready, t.deferred = append(t.ready, t.deferred...), nil
 	for {
 		if t.unthrottle(); len(t.ready) == 0 {
+			if t.open == 0 && t.aborted == "" {
+				clear(t.load.runs)
+			}
 			return start
 		}
 		now := t.ready
@@ -180,6 +183,7 @@ func (t *Transition) fire(synapse int) (start []*graph.Action) {
 			continue
 		}
 		t.begin(a)
+		t.load.runs[actionKey{a.Key, a.Node}]++
 		start = append(start, a)
 	}
 	return start
