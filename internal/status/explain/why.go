@@ -166,6 +166,8 @@ func describeState(list []*model.Resource) string {
 				parts = append(parts, word+n.Name)
 			} else if n.Kind == model.Member && !n.Online {
 				parts = append(parts, "was on "+n.Name+" when that node was lost")
+			} else if r.Failed && len(r.RunningOn) == 1 { // the model does not say which of several copies has failed
+				parts = append(parts, "has failed on "+n.Name)
 			} else if !slices.Contains(where[role], n.Name) {
 				where[role] = append(where[role], n.Name)
 			}
