@@ -87,6 +87,11 @@ func (all acceptances) unused(findings []Finding) (notes []Finding) {
 			f = newFinding(Note, a.Code, "The acceptance for %s has no effect, because the finding is about the whole cluster", a.Object).
 				withEvidence("only 'pcs doctor --accept %s' accepts that finding", a.Code).withFix("pcs doctor --unaccept %s", shellWord(a.String()))
 		}
+		if i := slices.IndexFunc(findings, func(f Finding) bool { return f.Code == a.Code && slices.Contains(f.Nodes, a.Object) }); i >= 0 {
+			f = newFinding(Note, a.Code, "The acceptance for %s has no effect, because the finding is about a resource", a.Object).
+				withEvidence("only 'pcs doctor --accept %s' accepts that finding", acceptancesOf(findings[i])).
+				withFix("pcs doctor --unaccept %s", shellWord(a.String()))
+		}
 		f.Objects, f.Reason = strings.Fields(a.Object), all[key]
 		notes = append(notes, f)
 	}

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -42,6 +43,27 @@ func TestNewReport_AcceptsOneObject(t *testing.T) {
 	}
 	if rest := report.Without([]Acceptance{{FileMissing, "x"}, {FileDiffers, "z"}}); rest.Worst() != Warning || len(rest.Findings) != 1 {
 		t.Errorf("findings after ignoring one = %+v, want file-differs of y", rest.Findings)
+	}
+}
+
+func TestNewReport_NamesAcceptanceWithoutEffect(t *testing.T) {
+	missing := newFinding(Error, FileMissing, "missing").forResource("web")
+	missing.Nodes = []string{"n2"}
+	for accepted, c := range map[Acceptance]struct {
+		finding Finding
+		want    string
+	}{
+		{FileMissing, "n2"}: {missing, "--accept file-missing:web'"},
+		{Failback, "web"}:   {newFinding(Warning, Failback, "moves back"), "--accept failback'"},
+	} {
+		in := setup{}.cluster(t)
+		set := cib.NewElement(cib.PropertySet, "id", AcceptedSetID)
+		set.AddChild(cib.NewElement("nvpair", "id", "a", "name", accepted.Key(), "value", "known"))
+		in.CIB.Section("crm_config").AddChild(set)
+		report := NewReport(in, []Finding{c.finding})
+		if text := fmt.Sprint(report.Accepted); len(report.Findings) != 1 || !strings.Contains(text, "has no effect") || !strings.Contains(text, c.want) {
+			t.Errorf("%s: report = %+v, want the finding and a note with %q", accepted, report, c.want)
+		}
 	}
 }
 
