@@ -2,6 +2,7 @@ package controller
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"gpcs/internal/cib"
@@ -10,10 +11,14 @@ import (
 // lease is the period for which the booth daemon holds a ticket for this site. If the daemon dies and cannot be
 // restarted, the lease is not renewed, and another site takes the ticket when it expires.
 type lease struct {
-	until    int64         // expiry in Unix seconds, by the clock of the booth daemon's node
-	seenAt   time.Time     // when this node first saw this expiry time
-	interval time.Duration // time between the last two renewals, or 0 if only one was seen
+	until  int64           // expiry in Unix seconds, by the clock of the booth daemon's node
+	seenAt time.Time       // when this node first saw this expiry time
+	gaps   []time.Duration // times between the latest renewals, oldest first
 }
+
+// maxGaps is the number of gaps that a lease keeps. The shortest of them is the usual interval, so that a late renewal does
+// not postpone the revocation beyond the time at which another site acquires the ticket.
+const maxGaps = 4
 
 // expired reports whether the lease has ended. The lease stays valid as long as renewals arrive at the usual interval,
 // regardless of the clock skew between the booth daemon's node and this one.
@@ -22,7 +27,10 @@ func (l lease) expired(now time.Time) bool { return !now.Before(l.end()) }
 // end returns the time at which the lease expires unless it is renewed.
 func (l lease) end() time.Time {
 	end := time.Unix(l.until, 0)
-	if overdue := l.seenAt.Add(l.interval * 3 / 2); overdue.After(end) {
+	if len(l.gaps) == 0 {
+		return end
+	}
+	if overdue := l.seenAt.Add(slices.Min(l.gaps) * 3 / 2); overdue.After(end) {
 		return overdue
 	}
 	return end
@@ -44,7 +52,7 @@ func (c *Controller) trackLeases(now time.Time, doc *cib.Document) {
 		if l.until != end {
 			next := lease{until: end, seenAt: now}
 			if known {
-				next.interval = now.Sub(l.seenAt)
+				next.gaps = slices.Concat(l.gaps[max(0, len(l.gaps)-maxGaps+1):], []time.Duration{now.Sub(l.seenAt)})
 			}
 			l = next
 		}
