@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/option"
 )
 
 // Stack names the cluster software of a node.
@@ -225,11 +226,36 @@ func (g *guide) leaveOldStack() {
 	}
 	g.reviewChecks()
 	g.awaitOperations()
+	g.requireLocksReleased()
 	if g.model.Config.Maintenance {
 		g.stop()
 	} else {
 		g.prepare()
 	}
+}
+
+// requireLocksReleased adds a problem if a user of the DLM is active. The check of the files sees only that such a resource is
+// disabled, which does not stop it in maintenance mode.
+func (g *guide) requireLocksReleased() {
+	var active []string
+	read := option.NewReader(g.Live)
+	for _, r := range g.model.All {
+		if r.Kind != model.Primitive || len(r.RunningOn) == 0 || r.XML == nil {
+			continue
+		}
+		if e, _ := read.Primitive(r.XML); needsLocks(e, agentOf(e)) && !slices.Contains(active, cib.ID(r.XML)) {
+			active = append(active, cib.ID(r.XML))
+		}
+	}
+	if active == nil {
+		return
+	}
+	advice := "disable these resources, and wait until 'pcs status' shows them as stopped"
+	if g.model.Config.Maintenance {
+		advice = "end maintenance mode, because nothing stops in it. Then " + advice
+	}
+	g.refuse("users of the lock manager (DLM) are still active: "+shortList(active)+
+		". A node that holds locks must be rebooted after corosync has stopped", advice)
 }
 
 func (g *guide) prepare() {

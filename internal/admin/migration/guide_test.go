@@ -67,6 +67,24 @@ func TestGuide_Stages(t *testing.T) {
 	}
 }
 
+// A disabled DLM keeps running if maintenance mode was set before it had stopped.
+func TestGuide_RefusesWhileLockManagerIsActive(t *testing.T) {
+	dlm := `<clone id="dlm-clone">` + pairs("meta_attributes", "m", "target-role=Stopped") + primitive("dlm", "ocf:pacemaker:controld", "") + `</clone>`
+	for _, c := range []struct{ maintenance, probe, want, text string }{
+		{"true", "dlm=0", "refuse", "end maintenance mode"},
+		{"false", "dlm=0", "refuse", "still active: dlm."},
+		{"true", "dlm=7", "pcs cluster stop --all", ""},
+	} {
+		live := fixture{properties: "maintenance-mode=" + c.maintenance, resources: dlm, probes: [2]string{"dlm=7", c.probe}}
+		step := Guide(Cluster{Force: true, Local: "n1", Live: live.doc(t), LiveStack: Pacemaker, Now: now,
+			Nodes: []Node{{Name: "n1", Stack: Pacemaker}, {Name: "n2", Stack: Pacemaker}}})
+		if outcome(step) != c.want {
+			t.Errorf("%+v: got %q\n%s", c, outcome(step), step.Text())
+		}
+		wantText(t, c.probe, step.Text(), c.text)
+	}
+}
+
 func outcome(s Step) string {
 	switch {
 	case s.EndsMaintenance:
