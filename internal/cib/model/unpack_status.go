@@ -250,10 +250,10 @@ func (n *Node) recordedByGPCS() bool {
 	return n.State != nil && n.State.SelectAttr("incarnation") != nil
 }
 
-// leftInMaintenance reports whether an offline member stopped its cluster services while it was in maintenance. Its
-// resources were not stopped, so its history still applies.
+// leftInMaintenance reports whether an offline member stopped its cluster services or was lost while it was in
+// maintenance. Its resources were not stopped, so its history still applies.
 func (n *Node) leftInMaintenance() bool {
-	return n.Maintenance && n.recordedByGPCS() && cib.Value(n.State, "expected") == "down"
+	return n.Maintenance && n.recordedByGPCS() && (cib.ExpectedDown(n.State) || cib.Value(n.State, cib.LostInMaintenance) == "1")
 }
 
 // cause returns the cause of the given kind for the fencing of n.

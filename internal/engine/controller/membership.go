@@ -73,7 +73,7 @@ func nodeState(cfg Config, doc *cib.Document, n Node) []cib.Op {
 		n.Online, n.Left = false, true
 	}
 	if !n.Online {
-		return offline(have, n)
+		return offline(doc, have, n)
 	}
 	want := cib.NewElement("node_state", "id", id, "in_ccm", "true", "crmd", "online",
 		"join", "member", "expected", "member", "incarnation", n.membershipID())
@@ -115,7 +115,7 @@ func deleteUnlessCurrent(want *cib.Element, part string) cib.Op {
 
 // offline returns the operations that mark a node as offline. A node that was never seen has no node_state and gets
 // none.
-func offline(have *cib.Element, n Node) []cib.Op {
+func offline(doc *cib.Document, have *cib.Element, n Node) []cib.Op {
 	want := cib.NewElement("node_state", "id", idText(n.ID), "uname", n.Name, "in_ccm", "false", "crmd", "offline", "join", "down")
 	if mayHaveBeenAdmitted(have, n) {
 		want.CreateAttr("expected", "member")
@@ -134,6 +134,11 @@ func offline(have *cib.Element, n Node) []cib.Op {
 	}
 	if n.Left {
 		want.CreateAttr("expected", "down")
+	} else if cib.RecordedUp(have) {
+		// Maintenance that begins after the loss must not revive the history of resources that have been recovered.
+		if isSet := inMaintenance(doc, n.Name); isSet || have.SelectAttr(cib.LostInMaintenance) != nil {
+			want.CreateAttr(cib.LostInMaintenance, flag(isSet))
+		}
 	}
 	if hasAttributes(have, want) {
 		return nil

@@ -86,7 +86,8 @@ func DropsWhenIsolated(doc *cib.Document, node string) bool {
 	return o.policy != "ignore" && o.policy != "freeze" && !o.Flag("maintenance-mode") && !inMaintenance(doc, node)
 }
 
-// MayFenceWhenLost reports whether the cluster would fence a node that is lost. Time-based rules are not evaluated.
+// MayFenceWhenLost reports whether a silent node may be fenced before its tolerance has ended. It returns false in
+// maintenance, although the loss of a node in node maintenance still leads to its fencing. Time-based rules are not evaluated.
 func MayFenceWhenLost(doc *cib.Document, node string) bool {
 	o := options(doc, 0)
 	return o.fencing && !o.Flag("maintenance-mode") && !inMaintenance(doc, node)
