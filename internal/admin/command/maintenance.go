@@ -66,7 +66,7 @@ const leftRunningTimeout = 2 * time.Second
 
 // leftRunning calls the function found for each of the given nodes on which the cluster will leave resources running.
 // It does nothing if the CIB is not available.
-func leftRunning(ctx context.Context, env Env, nodes []string, found func(n *model.Node, ids []string)) {
+func leftRunning(ctx context.Context, env Env, nodes []string, found func(cluster *model.Cluster, n *model.Node, ids []string)) {
 	ctx, cancel := context.WithTimeout(ctx, leftRunningTimeout)
 	defer cancel()
 	doc, err := env.LiveCIB(ctx)
@@ -85,17 +85,25 @@ func leftRunning(ctx context.Context, env Env, nodes []string, found func(n *mod
 			}
 		}
 		if len(ids) > 0 && slices.Contains(nodes, n.Name) {
-			found(n, ids)
+			found(cluster, n, ids)
 		}
 	}
 }
 
 // WarnIfNodeInMaintenance warns if a node that is about to leave the cluster is in maintenance and has active resources.
+// Maintenance mode causes no warning if all nodes leave, as they do for an upgrade or a migration.
 func WarnIfNodeInMaintenance(ctx context.Context, env Env, nodes []string) {
-	leftRunning(ctx, env, nodes, func(n *model.Node, ids []string) {
-		if n.Maintenance && n.Online {
+	leftRunning(ctx, env, nodes, func(cluster *model.Cluster, n *model.Node, ids []string) {
+		stays := func(m *model.Node) bool { return m.Kind == model.Member && m.Online && !slices.Contains(nodes, m.Name) }
+		switch {
+		case !n.Online:
+		case n.Maintenance:
 			env.Report(report.NewWarning("NODE_IN_MAINTENANCE", fmt.Sprintf("Node '%s' is in maintenance, so the cluster will not stop %s. "+
 				"Keep the node in maintenance until it has rejoined. Otherwise a resource can be started twice.", n.Name, resourceList(ids))))
+		case cluster.Config.Maintenance && slices.ContainsFunc(cluster.Nodes, stays):
+			env.Report(report.NewWarning("NODE_IN_MAINTENANCE", fmt.Sprintf("The cluster is in maintenance mode, so it will not stop %s on node '%s'. "+
+				"Keep maintenance mode until the node has rejoined. Otherwise the node is fenced or, without fencing, a resource can be started twice.",
+				resourceList(ids), n.Name)))
 		}
 	})
 }
@@ -104,7 +112,7 @@ func WarnIfNodeInMaintenance(ctx context.Context, env Env, nodes []string) {
 // unmanaged resources would keep running on them, because the cluster would start those resources a second time.
 func CheckNodesRemovable(ctx context.Context, env Env, nodes []string, force bool) error {
 	var reports report.List
-	leftRunning(ctx, env, nodes, func(n *model.Node, ids []string) {
+	leftRunning(ctx, env, nodes, func(_ *model.Cluster, n *model.Node, ids []string) {
 		text := fmt.Sprintf("%s unmanaged and would keep running on node '%s', where the cluster could no longer monitor it. "+
 			"End the maintenance first", resourcesAre(ids), n.Name)
 		reports = append(reports, report.NewOverridable("RESOURCES_STILL_ON_NODE", text, report.Force, force))
