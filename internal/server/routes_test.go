@@ -380,6 +380,36 @@ func TestRoutes_ACLsHideResourceFromEveryResponse(t *testing.T) {
 	}
 }
 
+func TestRoutes_NodeStatusShowsOnlyMembershipIfACLsHideIt(t *testing.T) {
+	n, _ := restrictedNode(t)
+	n.cluster.doc = cib.New("pacemaker-3.9", "3.19.0")
+	properties := cib.NewElement(cib.PropertySet, "id", "p")
+	properties.AddChild(cib.NewElement("nvpair", "id", "acl", "name", "enable-acl", "value", "true"))
+	n.cluster.doc.Section("crm_config").AddChild(properties)
+	n.cluster.doc.Section("status").AddChild(cib.NewElement("node_state", "id", "1", "uname", "n1", "in_ccm", "true",
+		"crmd", "online", "join", "pending", "expected", "member"))
+	for _, isMember := range []bool{false, true} {
+		n.cluster.state.View = api.View{DC: 1, Members: []api.Member{{ID: 1, Name: "n1", Online: isMember}}}
+		body := n.do(testCaller{cookie: n.tokens["reader"]}, "GET", "/remote/pacemaker_node_status", "").Body.String()
+		if online := fmt.Sprintf(`"online":%t`, isMember); !strings.Contains(body, online) ||
+			strings.Contains(strings.Replace(body, online, "", 1), "true") {
+			t.Errorf("status = %s, want %s and no other flag", body, online)
+		}
+	}
+}
+
+func TestCommands_NeedsWholeCIBRefusesRestrictedUser(t *testing.T) {
+	n, restricted := restrictedNode(t)
+	for _, name := range []string{"cluster.config_update", "cluster.replace_authkey", "quorum.remove_device_heuristics"} {
+		for _, path := range []string{api.PathDo, api.PathPlan} {
+			body := n.do(restricted, "POST", path, `{"command":"`+name+`"}`).Body.String()
+			if !strings.Contains(body, "CIB ACLs apply to user admin") {
+				t.Errorf("%s at %s = %s, want a refusal because of ACLs", name, path, body)
+			}
+		}
+	}
+}
+
 func TestRoutes_ChangesAreSubmittedAsTheCaller(t *testing.T) {
 	n, restricted := restrictedNode(t)
 	for _, c := range []struct{ path, body string }{

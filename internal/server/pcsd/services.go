@@ -20,9 +20,11 @@ import (
 	"gpcs/internal/base/version"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/cibacl"
+	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/conf"
 	"gpcs/internal/fence/watchdog"
+	"gpcs/internal/server/core"
 	"gpcs/internal/server/pcswebui/viewmodel"
 	"gpcs/internal/status"
 	"gpcs/internal/status/nodestate"
@@ -170,19 +172,22 @@ type nodeState struct {
 	Resources     int    `json:"resources_running"`
 }
 
-// nodeStatus returns this node's state in the cluster. pcs polls it until the node is online.
+// nodeStatus returns this node's state in the cluster. pcs polls it until the node is online. If ACLs hide that state
+// from the user, the response has only the node's membership, which quorumInfo shows regardless of ACLs.
 func (s *Server) nodeStatus(c Call) Response {
 	state := s.Cluster.State()
-	doc, err := s.Readable(c.Context(), c.User, true)
-	if errors.Is(err, cibacl.ErrDenied) {
-		return forbidden(err)
-	}
+	doc, err := s.Cluster.Document(c.Context(), true)
 	if !state.Running || err != nil {
 		return Response{JSON: map[string]bool{"pacemaker_not_running": true}}
 	}
-	n := nodeState{ID: strconv.Itoa(int(state.NodeID)), Name: state.Node, Type: "member",
-		IsDC: state.View.DC != 0 && state.View.DC == state.NodeID}
-	n.fill(doc)
+	n := nodeState{ID: strconv.Itoa(int(state.NodeID)), Name: state.Node, Type: "member"}
+	visible, err := cibacl.Readable(doc, option.Restricted(doc, core.ACLSubject(c.User)))
+	if err != nil || cib.NodeStateByName(visible, n.Name) == nil && cib.NodeStateByName(doc, n.Name) != nil {
+		n.Online = slices.ContainsFunc(state.View.Members, func(m api.Member) bool { return m.ID == state.NodeID && m.Online })
+		return Response{JSON: n}
+	}
+	n.IsDC = state.View.DC != 0 && state.View.DC == state.NodeID
+	n.fill(visible)
 	return Response{JSON: n}
 }
 
