@@ -26,11 +26,11 @@ func pcsErrorf(format string, args ...any) error { return fmt.Errorf(format, arg
 type Plan struct {
 	// Steps run in order. If one fails, it and all earlier steps are rolled back in reverse order.
 	Steps []Step
-	// Done is reported after all Steps have succeeded.
+	// Done is reported after all Steps have succeeded. A dry run shows its warnings, so they must not describe completed work.
 	Done report.List
 	// Then holds the steps that run after Steps. If one of them fails, the plan stops without a rollback.
 	Then []Step
-	// Finally is reported after all steps in Then have succeeded.
+	// Finally is reported after all steps in Then have succeeded. A dry run omits it.
 	Finally report.List
 	// Stops and Starts list the nodes that the plan stops and starts. They are recorded in the history.
 	Stops, Starts []string

@@ -207,7 +207,7 @@ func (e *Env) Destroy(ctx context.Context, nodes, remote []string) *Plan {
 // Sync returns a plan that overwrites corosync.conf on nodes with file, without checking for concurrent changes.
 func (e *Env) Sync(nodes []string, file []byte) *Plan {
 	s := e.services(nodes)
-	p := s.plan("store corosync.conf", func(ctx context.Context) error {
+	p := s.plan("store corosync.conf, but do not reload it", func(ctx context.Context) error {
 		return s.all(ctx, nodes, "Unable to set corosync config", Remote("set_corosync_conf", 0, url.Values{"corosync_conf": {string(file)}}))
 	})
 	p.Finally = report.List{report.NewWarning("", "Corosync configuration has been synchronized, please reload corosync daemon using "+

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"os"
-	"slices"
 
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/api"
@@ -57,7 +56,7 @@ func (c *Call) RunRollout(ctx context.Context, plan func(*rollout.Env) (*rollout
 	}
 	if c.Plan != nil {
 		c.Plan.Work = p
-		c.Report(slices.Concat(p.Done, p.Finally)...)
+		c.Report(p.Done...)
 		return nil
 	}
 	return c.recorded(ctx, api.CommandRecord{Stops: p.Stops, Starts: p.Starts, IsOrderly: p.IsOrderly}, func() error { return p.Run(ctx) })
