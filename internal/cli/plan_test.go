@@ -185,7 +185,7 @@ func checkRecorded(ts *testscript.TestScript, node *testnode.Node, args []string
 
 // planOnly matches the warnings that only a plan has. executionOnly matches those that report how a step has turned out.
 var (
-	planOnly      = regexp.MustCompile(`This plan does not show|could no longer be fenced`)
+	planOnly      = regexp.MustCompile(`could no longer be fenced`)
 	executionOnly = regexp.MustCompile(`does not have its address on link|TCP port \d+ is blocked|reload of the corosync configuration is not possible|` +
 		`has been synchronized`)
 )

@@ -73,15 +73,11 @@ func (r SetExpectedVotes) Run(ctx context.Context, env Env) error {
 	if err != nil || votes < 1 {
 		return Errorf("INVALID_OPTION_VALUE", nil, "'%s' is not a valid expected votes value, use positive integer", r.Votes)
 	}
-	if env.DryRun() {
-		env.Advise(report.NewWarning("QUORUM_EFFECT_NOT_PLANNED", "This plan does not show the cluster's reaction. "+
-			"If the value gives this partition quorum, it fences the missing nodes and starts their resources"))
-	}
 	return env.RunOnLocalNode(ctx, api.ClusterCommand{Do: "expected-votes", Votes: votes}, "Unable to set expected votes")
 }
 
 // AffectsResources implements NodeChange.
-func (SetExpectedVotes) AffectsResources() bool { return false }
+func (SetExpectedVotes) AffectsResources() bool { return true }
 
 var _ = declare(recovery, func(r *SetExpectedVotes) Descriptor {
 	return Descriptor{
@@ -91,7 +87,7 @@ var _ = declare(recovery, func(r *SetExpectedVotes) Descriptor {
 		Details: "corosync.conf is not changed. Warning: a value that is too low lets two partitions have quorum " +
 			"at once.",
 		Examples:   []string{"2"},
-		Permission: auth.Write, Plan: PlanNodes,
+		Permission: auth.Write, Plan: PlanEffects | PlanNodes,
 		Syntax: Syntax{arg(&r.Votes)},
 		API:    []API{endpoint("quorum.set_expected_votes_live", auth.Write, param.ID("expected_votes", &r.Votes))},
 	}

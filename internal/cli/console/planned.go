@@ -110,6 +110,12 @@ func (p *Planned) planLocalCommand(ctx context.Context, c *Call, request api.Clu
 		return command.AssumeStop(ctx, c, []string{name})
 	case request.Do == "kill":
 		p.ApplyEvent(command.PreviewTally(ctx, c).Lose(name))
+	case request.Do == "expected-votes":
+		event, err := command.PreviewTally(ctx, c).Expect(request.Votes)
+		if err != nil {
+			return Fail("Unable to set expected votes: %v", err)
+		}
+		p.ApplyEvent(event)
 	case request.Do == "unblock":
 		p.ApplyEvent(explain.NodesOff(request.Nodes))
 		p.ApplyEvent(explain.Quorum(true))

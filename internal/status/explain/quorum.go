@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 type Tally struct {
 	Votes       map[string]int // by node name
 	DeviceVotes int            // 0 unless the quorum device currently votes for this partition
+	Total       int            // the current votes of this partition, including DeviceVotes
 	Expected    int
 	Needed      int
 	TieWinner   string // the node whose partition wins an even split; empty without auto_tie_breaker
@@ -106,6 +108,19 @@ func (t *Tally) Start(nodes []string) Event {
 			Quorum(true)(doc, now)
 		}
 	}
+}
+
+// Expect returns an event in which the expected votes are set at run time. Like the cluster, it refuses a number with
+// which this partition would lack a majority. The event has no effect if t is nil.
+func (t *Tally) Expect(votes int) (Event, error) {
+	if needed := votes/2 + 1; t != nil && needed > t.Total {
+		return nil, fmt.Errorf("with %d expected votes, quorum requires %d votes, but the current members have %d", votes, needed, t.Total)
+	}
+	return func(doc *cib.Document, now time.Time) {
+		if t != nil && (!t.WaitsForAll || t.Total >= votes) {
+			Quorum(true)(doc, now)
+		}
+	}, nil
 }
 
 // quorumLossEffects describes what a partition does under each value of no-quorum-policy.

@@ -47,7 +47,7 @@ func Tally(state api.State) *explain.Tally {
 	if !state.Running || q.Needed == 0 {
 		return nil
 	}
-	t := &explain.Tally{Votes: map[string]int{}, Expected: q.Expected, Needed: q.Needed, WaitsForAll: q.WaitsForAll}
+	t := &explain.Tally{Votes: map[string]int{}, Total: q.Total, Expected: q.Expected, Needed: q.Needed, WaitsForAll: q.WaitsForAll}
 	memberVotes := 0
 	for _, m := range state.View.Members {
 		t.Votes[m.Name] = m.Votes
