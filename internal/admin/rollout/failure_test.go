@@ -89,6 +89,25 @@ func (l *lab) setup(members int) {
 	l.reports = nil
 }
 
+func TestRemoveNodes_FailedStopSuggestsOnlyARetry(t *testing.T) {
+	l := newLab(t, []string{"node1", "node2", "node3"})
+	l.setup(3)
+	l.nodes[2].Intercept(func(command string, w http.ResponseWriter, r *http.Request, next http.Handler) {
+		if command == "cluster_destroy" {
+			http.Error(w, "Error: "+api.ResourcesStillActive+" node3: 'db'", http.StatusBadRequest)
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+	plan, err := l.env.RemoveNodes(t.Context(), l.base, l.cluster, []string{"node3"})
+	l.must(err)
+	err = plan.Run(t.Context())
+	if text := fmt.Sprint(l.reports); !errors.Is(err, rollout.ErrFailed) || strings.Contains(text, "pcs cluster") ||
+		!strings.Contains(text, "active on 'node3'. Resolve that first") {
+		t.Errorf("Run() = %v with reports %s, want a failure that suggests only a retry", err, text)
+	}
+}
+
 // files returns, for each node, a summary of the state that an operation could leave incomplete. It omits tokens,
 // because a leftover token is harmless.
 func (l *lab) files() map[string]string {

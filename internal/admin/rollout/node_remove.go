@@ -142,8 +142,7 @@ func (r *nodeRemoval) destroy(ctx context.Context) error {
 		return nil
 	}
 	r.info("Destroying cluster on hosts: %s...", report.Quote(namesOf(r.targets)))
-	var failed []string
-	var result error
+	var failed, busy []string
 	client.Each(ctx, r.targets, retryOnTimeout("cluster_destroy", nil), func(t *client.Target, _ string, err error) {
 		if err == nil {
 			r.info("%s: Successfully destroyed cluster", t.Name)
@@ -153,7 +152,7 @@ func (r *nodeRemoval) destroy(ctx context.Context) error {
 		stillStopping := errors.As(err, &f) && f.Layer == client.LayerTimeout && f.Sent() && !r.SkipOffline
 		if stillStopping || strings.Contains(err.Error(), api.ResourcesStillActive) {
 			r.Report(report.NewError("NODE_COMMUNICATION_ERROR", err.Error()))
-			result = ErrFailed
+			busy = append(busy, t.Name)
 			return
 		}
 		failed = append(failed, t.Name)
@@ -164,7 +163,14 @@ func (r *nodeRemoval) destroy(ctx context.Context) error {
 		r.Report(removedUnreachable(failed))
 		r.unreachable = append(r.unreachable, failed...)
 	}
-	return result
+	if len(busy) == 0 {
+		return nil
+	}
+	// The remaining steps must not be run manually, because they would delete a node that still runs resources.
+	slices.Sort(busy)
+	r.Report(report.NewError("NOT_FINISHED", fmt.Sprintf("No node was removed from corosync.conf or the CIB, because "+
+		"resources may still be active on %s. Resolve that first, and then run the command again", report.Quote(busy))))
+	return errExplained
 }
 
 func removedUnreachable(names []string) report.Report {
