@@ -158,7 +158,7 @@ func (e *explainer) fencingStatus(n *model.Node) (text string, undo remedy.Remed
 	switch {
 	case devices != nil:
 		return fmt.Sprintf("%s (by %s)", text, strings.Join(devices, " or ")), remedy.Remedy{}
-	case fence.ByWatchdogs(e.doc, e.c.Now) && configured.WatchdogCovers(n.Name):
+	case n.Kind == model.Member && fence.ByWatchdogs(e.doc, e.c.Now) && configured.WatchdogCovers(n.Name):
 		return text + "; its watchdog will reset it", remedy.Remedy{}
 	}
 	return text + ", but no fence device is configured for it", confirmFencing("add the node to the pcmk_host_list of a fence device", n.Name)

@@ -3,6 +3,7 @@ package explain
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"gpcs/internal/cib/model"
@@ -95,6 +96,26 @@ func (e *explainer) connectionState(r *model.Resource) string {
 		return "is not connected"
 	}
 	return "is connected through " + r.RunningOn[0].Name
+}
+
+// addFencing adds the scheduled or last fencing of the remote or guest node n to the explanation of its connection.
+func (e *explainer) addFencing(chain *Chain, n *model.Node) {
+	chain.Details = append(chain.Details, e.fencingDetails(n)...)
+	for _, d := range e.result.Summary {
+		// The name of a guest node is followed by its resource.
+		if name, _, _ := strings.Cut(d.Resource, " "); !d.Fences() || name != n.Name {
+			continue
+		}
+		plan := fmt.Sprintf("%s would be fenced (%s)", n.Name, d.FenceAction)
+		if d.Cause != nil {
+			plan += ", because " + d.Cause.String()
+		}
+		chain.Plans = slices.Insert(chain.Plans, 0, plan)
+		if n.Kind == model.RemoteNode {
+			text, undo := e.fencingStatus(n)
+			chain.Causes = slices.Insert(chain.Causes, 0, Cause{Kind: NodeFailed, Subject: n.Name, Text: text, Undo: undo})
+		}
+	}
 }
 
 // reachable reports whether the cluster can run actions on n. A remote node counts as online as soon as its connection

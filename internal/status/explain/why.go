@@ -64,6 +64,9 @@ func Why(doc *cib.Document, with Context, id string, now time.Time) (*Chain, err
 func (e *explainer) explainAny(id string) *Chain {
 	e.explained = map[string]bool{}
 	if chain := e.explain(id); chain != nil {
+		if n := e.c.Node(id); n != nil && n.Kind != model.Member { // the node has the name of its connection
+			e.addFencing(chain, n)
+		}
 		return chain
 	}
 	return e.explainNode(id)
