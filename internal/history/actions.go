@@ -111,9 +111,12 @@ func (r *Recorder) action(id string, p historyKey, h *cib.HistoryEntry, doc *cib
 	if h.Node != rec.Node { // for a remote node, on_node names the member that holds the connection
 		e.Via = h.Node
 	}
+	k, hasKey := cib.ParseTransitionKey(h.TransitionKey)
+	e.Disconnected = hasKey && k.UUID == cib.NoTransition && h.Task == ophistory.Stop && e.OK &&
+		cib.Value(cib.History(doc, p.node, p.resource), "type") == "remote"
 	rec.Text = e.Summary(rec.Node)
 	// A recurring monitor that fails later was not caused by the transition that started it.
-	if k, ok := cib.ParseTransitionKey(h.TransitionKey); ok && k.UUID != cib.NoTransition && (h.IntervalMS == 0 || e.OK) {
+	if hasKey && k.UUID != cib.NoTransition && (h.IntervalMS == 0 || e.OK) {
 		rec.Cause = []string{cib.TransitionID(k.UUID, k.Transition)}
 	}
 	if by.Replaced { // the time at which the result was added to the CIB is unknown
@@ -129,6 +132,8 @@ func (e *Result) Summary(node string) string {
 	switch {
 	case e.Vanished:
 		return e.Resource + " no longer ran on " + node
+	case e.Disconnected:
+		return node + " lost its connection to " + e.Resource + ", which was unmanaged or in maintenance"
 	case e.foundActive():
 		return e.Resource + " was found running on " + node
 	case e.OK:

@@ -76,6 +76,8 @@ func (s *EventGroup) Title() string {
 		return r.userPrefix() + r.commandText()
 	case r.Kind == Action && r.Result != nil && r.Vanished:
 		return rebootText(r.Node)
+	case r.Kind == Action && r.Result != nil && r.Disconnected:
+		return r.Result.Summary(r.Node)
 	case r.Kind == Action && r.Result != nil && !r.OK && !r.foundActive():
 		return r.Resource + " failed on " + r.Node + ": " + r.Operation + " " + r.failureText()
 	case r.Kind == Transition && r.Decision != nil && r.TriggerKind == TriggerShutdown:

@@ -88,6 +88,8 @@ func (s *EventGroup) incidents() (failures, membership []string) {
 		switch {
 		case r.Kind == Action && r.Vanished:
 			add(&failures, r.Resource+" no longer ran on "+r.Node)
+		case r.Kind == Action && r.Disconnected:
+			add(&membership, "the connection to "+r.Resource+" was lost")
 		case r.Kind == Action && !r.OK && !r.foundActive() && r.Operation == ophistory.Monitor:
 			add(&failures, r.Resource+" failed on "+r.Node)
 		case r.Kind == Action && !r.OK && !r.foundActive():

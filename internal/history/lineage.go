@@ -169,6 +169,8 @@ func (t *lineage) guess(i int) int {
 		}
 		t.orphans[r.Cause[0]] = i
 		return t.recentCause(i, (*Record).mayCauseTransition)
+	case r.Kind == Action && r.Result != nil && r.Disconnected: // the user may have fenced the node
+		return t.recentCause(i, func(c *Record) bool { return c.changesMembership(r.Resource) })
 	case r.Kind == Transition:
 		return t.guessTransition(i)
 	case r.Kind == View:

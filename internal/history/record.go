@@ -179,6 +179,9 @@ type Result struct {
 	Output []string `json:"output,omitempty"`
 	// Vanished is true for a probe that has not found a resource which was running before its node rejoined.
 	Vanished bool `json:"vanished,omitempty"`
+	// Disconnected is true for the stop that records the loss of a connection to a remote or guest node, if the connection
+	// was unmanaged or the node was in maintenance. The cluster records no failure in that case.
+	Disconnected bool `json:"disconnected,omitempty"`
 	// Failures is the number of failures that a record of kind Tolerated sums up. The other fields describe the last.
 	Failures int `json:"failures,omitempty"`
 }
