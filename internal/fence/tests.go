@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/remotenode"
 )
 
 // A device is useless if the only member that can reach it is the one to be fenced. The members therefore take turns
@@ -59,7 +60,7 @@ func (n NodeTest) fails() bool { return n.Online && !n.Banned && n.Tested && n.E
 // DeviceTests is the test status of a device on all cluster nodes.
 type DeviceTests struct {
 	Device  string
-	Targets []string   // nodes that the device can fence according to its configuration
+	Targets []string   // cluster nodes and remote nodes that the device can fence according to its configuration
 	Nodes   []NodeTest // in the order of the nodes in the CIB
 }
 
@@ -67,7 +68,7 @@ type DeviceTests struct {
 // reconfigured. now is in seconds since 1970.
 func TestsByDevice(doc *cib.Document, online []string, tests []Test, now int64) []DeviceTests {
 	var list []DeviceTests
-	nodes, devices := cib.ClusterNodeNames(doc), DevicesOf(doc, now)
+	nodes, remotes, devices := cib.ClusterNodeNames(doc), remotenode.Find(doc), DevicesOf(doc, now)
 	for _, base := range devices.On("") {
 		device := DeviceTests{Device: base.ID}
 		for _, node := range nodes {
@@ -83,6 +84,11 @@ func TestsByDevice(doc *cib.Document, online []string, tests []Test, now int64) 
 				}
 			}
 			device.Nodes = append(device.Nodes, n)
+		}
+		for _, use := range remotes { // a guest node is fenced through its resource, and no remote node by its watchdog
+			if use.Kind == remotenode.Link && base.Agent != WatchdogAgent && base.CanFence(use.Resource) == Yes {
+				device.Targets = append(device.Targets, use.Resource)
+			}
 		}
 		list = append(list, device)
 	}

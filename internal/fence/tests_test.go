@@ -57,6 +57,18 @@ func TestDeviceTests_DetectUnusableDevices(t *testing.T) {
 	}
 }
 
+func TestTestsByDevice_ListsRemoteTargets(t *testing.T) {
+	doc := mustApply(t, cibWithDevice(t), []cib.Op{
+		{Kind: cib.Modify, XML: `<resources><primitive id="far" class="ocf" provider="pacemaker" type="remote"/>` +
+			`<primitive id="other" class="ocf" provider="pacemaker" type="remote"/></resources>`},
+	})
+	cib.ByID(doc, "a1").CreateAttr("value", "n1 far")
+	got := TestsByDevice(doc, nil, nil, 0)[0]
+	if want := []string{"n1", "far"}; !slices.Equal(got.Targets, want) || len(got.Nodes) != 3 {
+		t.Errorf("Targets = %q with tests on %d nodes, want %q and 3 nodes", got.Targets, len(got.Nodes), want)
+	}
+}
+
 func TestDevice_HideMasksSecrets(t *testing.T) {
 	d := Device{Params: map[string]string{"passwd": "geheim", "login": "admin", "password_script": "/bin/pw", "snmp_priv_passwd": "auch"}}
 	if got := d.Hide("ipmitool -U admin -P geheim -x auch /bin/pw"); got != "ipmitool -U admin -P ****** -x ****** /bin/pw" {
