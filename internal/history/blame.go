@@ -21,6 +21,7 @@ type BlameEntry struct {
 	At      int64  `json:"at,omitempty"`         // Unix ms; the start of the history if Change is empty
 	User    string `json:"user,omitempty"`       // empty if unknown
 	Command string `json:"command,omitempty"`    // the command line, or else the name of the client
+	Reason  string `json:"reason,omitempty"`     // the value of --reason
 	Cluster bool   `json:"by-cluster,omitempty"` // true if the cluster made the change, not a user
 	// Unrecorded is true if the option was set after At, by a change that is missing from the history.
 	Unrecorded bool `json:"unrecorded,omitempty"`
@@ -54,7 +55,7 @@ func Blame(e *cib.Element, oldest int64, changes iter.Seq[*Record]) []BlameEntry
 	indexOf := map[string]int{} // position in list by element and change ID, to merge an operation's options
 	for i, b := range blameOptions(all, oldest, changes) {
 		o := all[i]
-		b.Command = secrets.Command(b.Command)
+		b.Command, b.Reason = secrets.Command(b.Command), secrets.MaskWords(b.Reason)
 		group := o.id + " " + b.Change
 		if first, more := indexOf[group]; more && o.tag == "op" {
 			list[first].Option += " " + o.name + "=" + o.value
@@ -158,7 +159,7 @@ func (r *Record) blame(o setting, newValue string) BlameEntry {
 	if newValue != o.value && !strings.Contains(newValue+o.value, redact.Mark) {
 		return BlameEntry{Option: o.text, At: r.At, Unrecorded: true}
 	}
-	b := BlameEntry{Option: o.text, Change: r.ID, At: r.At, User: r.User, Command: cmp.Or(r.Edit.Command, r.Client)}
+	b := BlameEntry{Option: o.text, Change: r.ID, At: r.At, User: r.User, Command: cmp.Or(r.Edit.Command, r.Client), Reason: r.Edit.Reason}
 	if !r.byUser() {
 		b.User, b.Cluster = "", true
 	}
@@ -224,7 +225,8 @@ func (o setting) findElement(e *cib.Element) *cib.Element {
 	return nil
 }
 
-// BlameLines returns the output of "pcs blame". Each command is printed once, next to the last option that it set.
+// BlameLines returns the output of "pcs blame". Each command is printed once, with its reason, next to the last
+// option that it set.
 // If the table is wider than columns, each change is printed as a paragraph instead. 0 columns means no limit.
 func BlameLines(h *History, list []BlameEntry, now time.Time, columns int) []string {
 	rows := make([][3]string, len(list))
@@ -258,6 +260,8 @@ func BlameLines(h *History, list []BlameEntry, now time.Time, columns int) []str
 			source = "not recorded"
 		case b.Change == "":
 			source = "older than the history"
+		case b.Reason != "":
+			source += `  "` + b.Reason + `"`
 		}
 		if i == 0 || rows[i-1][0] != rows[i][0] || rows[i-1][1] != rows[i][1] {
 			paragraphs = append(paragraphs, strings.TrimSpace(rows[i][0]+"  "+rows[i][1]), "  "+source)

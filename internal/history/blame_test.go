@@ -15,7 +15,7 @@ func TestBlame(t *testing.T) {
 		modify(`<resources><primitive id="web_server" class="ocf" provider="heartbeat" type="nginx"><instance_attributes id="i">
 <nvpair id="i1" name="configfile" value="/etc/nginx/nginx.conf"/><nvpair id="i2" name="token" value="sesame"/></instance_attributes>
 <operations><op id="m" name="monitor" interval="10s" timeout="20s" on-fail="block"/></operations></primitive></resources>`))
-	p.at("08:31:00").edit("hacluster", "pcs resource update web_server op monitor timeout=40s", "",
+	p.at("08:31:00").edit("hacluster", "pcs resource update web_server op monitor timeout=40s", "slow since the upgrade",
 		modify(`<resources><primitive id="web_server"><operations><op id="m" timeout="40s"/></operations></primitive></resources>`))
 	p.at("08:32:00").edit("hacluster", "pcs resource update web_server token=...", "",
 		modify(`<resources><primitive id="web_server"><instance_attributes id="i"><nvpair id="i2" value="mellon"/></instance_attributes></primitive></resources>`))

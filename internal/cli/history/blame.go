@@ -16,10 +16,11 @@ import (
 
 func newBlame() *subcommand.Command {
 	return subcommand.New(command.Descriptor{
-		Name:       "blame",
-		Usage:      "[<id> | <node> | property <name>] [--output-format text|json]",
-		Summary:    "Show who last set each option, when, and with which command.",
-		Details:    "Name a CIB element, a node or a property. The default is the whole configuration.",
+		Name:    "blame",
+		Usage:   "[<id> | <node> | property <name>] [--output-format text|json]",
+		Summary: "Show who last set each option, when, and with which command.",
+		Details: "Name a CIB element, a node or a property. The default is the whole configuration. " +
+			"If a command had --reason, the reason follows it in quotes.",
 		Syntax:     command.Options(opt.File, opt.TextOrJSON),
 		Examples:   []string{"db", "property stonith-enabled"},
 		Permission: auth.Super,

@@ -267,7 +267,7 @@ func (s *Server) getBlame(w http.ResponseWriter, r *http.Request, user auth.User
 	}
 	if p.restricted != nil {
 		for i := range list {
-			list[i].Command = "" // the command line may name a hidden resource
+			list[i].Command, list[i].Reason = "", "" // both may name a hidden resource
 		}
 	}
 	writeJSON(w, http.StatusOK, list)
