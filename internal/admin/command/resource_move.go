@@ -142,8 +142,13 @@ func (r MoveResource) resolveSource(ctx context.Context, env Env, c *resource.Mo
 	case len(nodes) == 0:
 		return env.Conclude(report.List{report.NewError("CANNOT_MOVE_RESOURCE_NOT_RUNNING", where.Text(r.Resource)).With(r.payload())})
 	case slices.Contains(nodes, r.Node):
-		return Errorf(codeMoveError, r.payload(),
-			"cannot move resource '%s'\ncrm_resource: Error performing operation: Requested item already exists", r.Resource)
+		state := "running"
+		if len(where["Promoted"]) > 0 {
+			state = "promoted"
+		}
+		return Errorf(codeMoveError, r.payload(), // pcs prints the first two lines
+			"cannot move resource '%[1]s'\ncrm_resource: Error performing operation: Requested item already exists\n"+
+				"Resource '%[1]s' is already %[2]s on node '%[3]s'. Nothing was changed", r.Resource, state, r.Node)
 	case r.Node == "":
 		if len(nodes) > 1 {
 			return Errorf(codeMoveError, r.payload(), "resource '%s' is running on several nodes. Specify the destination node", r.Resource)
