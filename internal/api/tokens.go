@@ -20,7 +20,7 @@ type Token struct {
 	Source  string    `json:"source,omitempty"`
 	Created time.Time `json:"created,omitzero"`
 	Expires time.Time `json:"expires,omitzero"`
-	// LastUsed is rounded down to the hour.
+	// LastUsed is rounded down to the hour, but not to before Created.
 	LastUsed time.Time `json:"last_used,omitzero"`
 }
 

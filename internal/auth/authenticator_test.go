@@ -137,6 +137,27 @@ func TestTokens_LoginsReplaceUnusedTokensOfTheBusiestSource(t *testing.T) {
 	}
 }
 
+func TestTokens_LastUseIsNotBeforeCreation(t *testing.T) {
+	hour := today.Truncate(time.Hour)
+	now := hour.Add(20 * time.Minute)
+	a, _ := newAuthenticator(t, &now)
+	login := must(a.IssueLoginToken(t.Context(), Superuser, "192.0.2.1:1"))
+	named, _, err := a.IssueNamedToken(TokenSpec{"ci", Superuser, ScopeAll, 2 * time.Hour})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []time.Time{now, hour.Add(time.Hour)} {
+		now = want.Add(10 * time.Minute)
+		must(a.Authenticate(t.Context(), login, testClient))
+		must(a.Authenticate(t.Context(), named, testClient))
+		for _, token := range must(a.Tokens.List()) {
+			if !token.LastUsed.Equal(want) {
+				t.Errorf("%s token used at %v: LastUsed = %v, want %v", token.Kind, now, token.LastUsed, want)
+			}
+		}
+	}
+}
+
 func TestTokens_ParsedOnlyAfterAChange(t *testing.T) {
 	a, root := newAuthenticator(t, &today)
 	token := must(a.Tokens.Create(Superuser, today))

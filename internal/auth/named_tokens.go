@@ -94,5 +94,5 @@ func (a *Authenticator) IssueNamedToken(spec TokenSpec) (string, TokenInfo, erro
 
 func (r tokenRecord) namedInfo(digest string) TokenInfo {
 	return TokenInfo{ID: digest[:min(len(digest), tokenIDLength)], Kind: KindNamed, Name: r.Name, User: r.User, Scope: r.Scope,
-		Created: r.Created, Expires: r.Expires, LastUsed: r.LastUsed, digest: digest}
+		Created: r.Created, Expires: r.Expires, LastUsed: r.lastUsedSince(r.Created), digest: digest}
 }

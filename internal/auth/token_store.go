@@ -165,6 +165,14 @@ func (t *Tokens) read() (*tokenSet, error) {
 // lastUsedResolution limits how often the use of a token causes a write.
 const lastUsedResolution = time.Hour
 
+// lastUsedSince returns LastUsed, or created if the rounding has put LastUsed before that time.
+func (r tokenRecord) lastUsedSince(created time.Time) time.Time {
+	if !r.LastUsed.IsZero() && r.LastUsed.Before(created) {
+		return created
+	}
+	return r.LastUsed
+}
+
 func (t *Tokens) markUsed(digest string, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -29,7 +29,8 @@ type TokenInfo struct {
 	ID, Kind, Name, User string
 	Scope                Scope
 	Source               string // the address that the login came from, if known
-	// Expires is zero for login tokens. LastUsed is rounded down to the hour, and zero if unknown.
+	// Expires is zero for login tokens. LastUsed is rounded down to the hour, but not to before Created. It is zero if
+	// unknown.
 	Created, Expires, LastUsed time.Time
 
 	digest string
@@ -82,7 +83,7 @@ func evictionCandidate(tokens []TokenInfo) string {
 		if i.LastUsed.IsZero() {
 			return i.Created.Unix()
 		}
-		return i.LastUsed.Add(lastUsedResolution).Unix()
+		return i.LastUsed.Truncate(lastUsedResolution).Add(lastUsedResolution).Unix()
 	}
 	count := map[string]int{}
 	for _, i := range tokens {
@@ -109,7 +110,7 @@ func (s *tokenSet) list() []TokenInfo {
 		r := s.Tokens[digest]
 		created, _ := time.Parse(creationDateLayout, e.CreationDate) // an unreadable date is shown as unknown
 		info := TokenInfo{ID: digest[:tokenIDLength], Kind: KindLogin, User: e.Username, Scope: ScopeAll, Source: r.Source,
-			Created: created.UTC(), LastUsed: r.LastUsed, digest: digest}
+			Created: created.UTC(), LastUsed: r.lastUsedSince(created.UTC()), digest: digest}
 		if r.Node {
 			info.Kind = KindNode
 		}
