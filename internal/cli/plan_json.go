@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/admin/database"
 	"gpcs/internal/api"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib/redact"
@@ -114,6 +115,7 @@ func completePlan(ctx context.Context, c *console.Call, p *console.Planned) (err
 	for _, text := range explain.FencingLosses(p.First, p.Doc, p.Now.Unix()) {
 		c.Advise(report.NewWarning("NODE_NO_LONGER_FENCEABLE", text))
 	}
+	c.Advise(database.CommitWarnings(p.First, p.Doc, p.Now.Unix())...)
 	if !p.File {
 		p.Downtimes = history.EstimateDowntime(c, p.Outlooks)
 	}

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"gpcs/internal/agent/postgresql"
+	"gpcs/internal/base/report"
+	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 )
 
@@ -119,4 +121,40 @@ func WaitingCommits(c *model.Cluster, nodes []string) (ids []string) {
 		}
 	}
 	return ids
+}
+
+// CommitWarnings returns a warning for each database whose commits would wait after a change, because the primary would run
+// without a standby. before is the current CIB, and after is the simulated one, in which the agents have published nothing.
+func CommitWarnings(before, after *cib.Document, nowS int64) (warnings report.List) {
+	current, err := model.Unpack(before.Copy(), nowS)
+	if err != nil || len(postgresql.Resources(current)) == 0 {
+		return nil
+	}
+	planned, err := model.Unpack(after.Copy(), nowS)
+	if err != nil {
+		return nil
+	}
+	for _, r := range postgresql.Resources(planned) {
+		old, oldErr := Find(current, r.ConfiguredID())
+		d, err := read(planned, r)
+		if oldErr != nil || err != nil || d.Mode != postgresql.Always || len(old.Record.Standbys) == 0 {
+			continue
+		}
+		if !old.isPrimaryAlone() && d.isPrimaryAlone() {
+			warnings = append(warnings, report.NewWarning("POSTGRESQL_COMMITS_WAIT", fmt.Sprintf(
+				"Commits to '%s' would wait until a standby runs again, because it has synchronous=always", d.Primitive)))
+		}
+	}
+	return warnings
+}
+
+// isPrimaryAlone reports whether the only active instance is promoted.
+func (d *Database) isPrimaryAlone() bool {
+	var roles []model.Role
+	for _, r := range d.model.All {
+		if r.Kind == model.Primitive && r.ConfiguredID() == d.Primitive && len(r.RunningOn) > 0 {
+			roles = append(roles, r.Role)
+		}
+	}
+	return slices.Equal(roles, []model.Role{model.RolePromoted})
 }
