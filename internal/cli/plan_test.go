@@ -187,7 +187,7 @@ func checkRecorded(ts *testscript.TestScript, node *testnode.Node, args []string
 var (
 	planOnly      = regexp.MustCompile(`could no longer be fenced`)
 	executionOnly = regexp.MustCompile(`does not have its address on link|TCP port \d+ is blocked|reload of the corosync configuration is not possible|` +
-		`has been synchronized`)
+		`has been synchronized|A move constraint has been created`)
 )
 
 func compareWarnings(ts *testscript.TestScript, planned []string, stderr string) {

@@ -153,7 +153,9 @@ func (r ConstrainResource) edit(env Env, c resource.MoveConstraint) Edit {
 				return reports
 			}
 		}
-		return resource.AddMoveConstraint(doc, c)
+		reports := resource.AddMoveConstraint(doc, c)
+		// This warning describes completed work, and a plan shows whether the resource moves.
+		return slices.DeleteFunc(reports, func(r report.Report) bool { return env.DryRun() && r.Code == "RESOURCE_MOVE_CONSTRAINT_CREATED" })
 	}
 	if !c.Ban {
 		return constrain
