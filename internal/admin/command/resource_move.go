@@ -108,10 +108,13 @@ func (r MoveResource) checkPossible(env Env, before *snapshot, c resource.MoveCo
 		}
 	}
 	if !released.changesConnection && !released.hasMoved(c, running) {
+		advice := "Raise its resource-stickiness, or use 'pcs resource move-with-constraint'."
+		if len(running.promoted()) > 0 { // a constraint would promote even an instance that the agent has given no score
+			advice = "Check its location constraints, and that 'pcs status --full' shows a promotion score for the destination."
+		}
 		return nil, Errorf("RESOURCE_MOVE_AUTOCLEAN_SIMULATION_FAILURE", report.Payload{"resource_id": r.Resource, "others_affected": false},
-			"Unable to move resource '%[1]s' %[2]s, because it would move again when the temporary constraint is removed. %[3]s "+
-				"Raise its resource-stickiness, or use 'pcs resource move-with-constraint'. After the move:%[4]s",
-			r.Resource, direction(c), env.ChangeSummary(), released.why(r.Resource))
+			"Unable to move resource '%[1]s' %[2]s, because it would move again when the temporary constraint is removed. %[3]s %[4]s After the move:%[5]s",
+			r.Resource, direction(c), env.ChangeSummary(), advice, released.why(r.Resource))
 	}
 	return exchangeScores, nil
 }
