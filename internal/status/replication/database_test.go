@@ -51,6 +51,7 @@ var situations = []struct {
 		c.Record.Standbys, c.Nodes[1].Status.State, c.Nodes[2] = nil, postgresql.Rewinding, offline
 	}},
 	{"asynchronous", func(c *cluster) { c.Record.Standbys, c.Record.Asynchronous = nil, true }},
+	{"standby has no score yet", func(c *cluster) { c.Nodes[2].Score = postgresql.IneligibleScore }},
 	{"unmanaged", func(c *cluster) { c.Meta = append(c.Meta, "maintenance=true") }},
 	{"record is hidden", func(c *cluster) { c.Record = postgresql.Record{} }},
 	{"stopped", func(c *cluster) { c.Nodes = make([]node, 3) }},

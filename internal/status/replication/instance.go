@@ -74,7 +74,8 @@ func (r *reader) readInstance(n postgresql.Node) Instance {
 		_, maxLag := postgresql.ReplicationSettings(r.model, r.resource, node)
 		i.applyStatus(n.Status, maxLag)
 	}
-	i.Summary = i.describe(r.cluster.Record.HasPrimary())
+	isJoining := i.Synchronous && i.State == postgresql.Streaming && n.Score <= 0 && r.cluster.HasRunningPrimary()
+	i.Summary = i.describe(r.cluster.Record.HasPrimary(), isJoining)
 	return i
 }
 
@@ -90,8 +91,9 @@ func (i *Instance) applyStatus(s postgresql.Status, maxLag postgresql.Size) {
 	}
 }
 
-// describe returns the summary. hasRecord is false if the synchronous set is unknown.
-func (i Instance) describe(hasRecord bool) string {
+// describe returns the summary. hasRecord is false if the synchronous set is unknown. isJoining is true from the time
+// that the primary has recorded the standby until the standby's next monitor sets its score. A switchover needs that score.
+func (i Instance) describe(hasRecord, isJoining bool) string {
 	var parts []string
 	add := func(applies bool, text string) {
 		if applies {
@@ -104,7 +106,8 @@ func (i Instance) describe(hasRecord bool) string {
 	} else {
 		add(i.State != postgresql.Primary, string(i.State))
 	}
-	add(i.Synchronous && i.Role != RoleNone, "synchronous")
+	add(isJoining, "joining the synchronous set")
+	add(i.Synchronous && i.Role != RoleNone && !isJoining, "synchronous")
 	add(i.Synchronous && i.Role == RoleNone, "still in the synchronous set")
 	add(!i.Synchronous && i.State == postgresql.Streaming && hasRecord, "asynchronous")
 	add(i.LagBytes != nil, "lag "+i.lagText())
