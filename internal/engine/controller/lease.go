@@ -27,7 +27,7 @@ func (l lease) expired(now time.Time) bool { return !now.Before(l.end()) }
 // end returns the time at which the lease expires unless it is renewed.
 func (l lease) end() time.Time {
 	end := time.Unix(l.until, 0)
-	if len(l.gaps) == 0 {
+	if len(l.gaps) < 2 { // a single gap may be a late renewal
 		return end
 	}
 	if overdue := l.seenAt.Add(slices.Min(l.gaps) * 3 / 2); overdue.After(end) {

@@ -67,17 +67,16 @@ func TestTicket_ToleratesClockSkew(t *testing.T) {
 
 // A late renewal is not the usual interval, so it does not extend the next lease.
 func TestTicket_LateRenewalDoesNotPostponeRevocation(t *testing.T) {
-	b := newTestBed(t)
-	b.do(b.c.View(b.now, view(1, node(1), node(2))))
-	for _, gap := range []time.Duration{10, 19, 19, 20} {
-		if b.renew(0, 20*time.Second); !b.granted() {
-			t.Fatal("the ticket is not granted after a renewal")
+	for _, gaps := range [][]time.Duration{{10, 19, 19, 20}, {19, 20}} {
+		b := newTestBed(t)
+		b.do(b.c.View(b.now, view(1, node(1), node(2))))
+		for _, gap := range gaps {
+			b.renew(0, 20*time.Second)
+			b.now = b.now.Add(gap * time.Second)
+			if b.do(b.c.Tick(b.now)); b.granted() != (gap < 20) {
+				t.Errorf("gaps %d: granted = %v after %d s of a lease of 20 s", gaps, b.granted(), gap)
+			}
 		}
-		b.now = b.now.Add(gap * time.Second)
-		b.do(b.c.Tick(b.now))
-	}
-	if b.granted() {
-		t.Error("the ticket is still granted at the end of its lease")
 	}
 }
 
