@@ -34,7 +34,7 @@ func TestCheckBack_Configuration(t *testing.T) {
 		"harmless":       {fixture{resources: withMeta("monitor-on-crash=no"), properties: "fence-reaction=stop"}, "2.1.5", "", "", ""},
 		"properties":     {fixture{properties: "fencing-standby-threshold=3 fence-reaction=rejoin"}, "2.1.5", "", "GPCS_OPTION GPCS_OPTION", ""},
 		"fence delay":    {fixture{resources: device("delay=1m30s power_wait=4")}, "2.1.5", "FENCE_DURATION", "", "pcs stonith update f delay=90"},
-		"fence fraction": {fixture{resources: device("power_wait=0.5")}, "2.1.5", "FENCE_DURATION", "", "power_wait=1"},
+		"fence fraction": {fixture{resources: device("ipmitool_timeout=0.5")}, "2.1.5", "FENCE_DURATION", "", "timeout=1"},
 		"fence seconds":  {fixture{resources: device("delay=15 pcmk_delay_base=5s")}, "2.1.5", "", "", ""},
 		"alert":          {fixture{sections: `<alerts><alert id="a" path="gpcs:mail"/><alert id="b" path="/bin/true"/></alerts>`}, "2.1.5", "GPCS_ALERT", "", "'a'"},
 		"standby for 2h": {fixture{permanent: [2]string{"standby=on"}, status: `<overrides><override kind="standby" target="n1" for="7200" until="1">

@@ -65,14 +65,15 @@ func FenceErrors(typ string, params map[string]string) (problems []error) {
 }
 
 // BuiltinOnlyDurations returns the names of the parameters whose value only the built-in fence agent typ accepts, such as
-// delay=15s. The installed agent of the same name fails unless a parameter of the type "second" is an integer.
+// delay=15s. The installed agent of the same name fails unless a duration is an integer.
 func BuiltinOnlyDurations(typ string, params map[string]string) (names []string) {
 	if _, isIPMI := IPMIAgent(typ); !isIPMI && typ != SBDAgent {
 		return nil
 	}
-	for _, p := range ipmiParameters { // these include the durations of fence_sbd
-		if text := FenceValue(params[p.name]); p.kind == "second" && (strict.Duration{}).Valid(text) && !(strict.Count{}).Valid(text) {
-			names = append(names, p.name)
+	for _, name := range slices.Sorted(maps.Keys(params)) {
+		t, isDuration := fenceTypes[name].(strict.Duration)
+		if text := FenceValue(params[name]); isDuration && t.Valid(text) && !(strict.Count{}).Valid(text) {
+			names = append(names, name)
 		}
 	}
 	return names
