@@ -67,9 +67,9 @@ func ExpectedUp(state *Element) bool { return Value(state, "expected") == "membe
 // ExpectedDown reports whether the DC expects the node to be down, as it does after a clean shutdown or fencing.
 func ExpectedDown(state *Element) bool { return Value(state, "expected") == "down" }
 
-// LostInMaintenance is an attribute of the node_state of an offline member. It is "1" if the member was in maintenance when
-// it was lost. Such a node does not stop its resources, even without quorum.
-const LostInMaintenance = "lost_in_maintenance"
+// LeftInMaintenance is an attribute of the node_state of an offline member. It is "1" if the member or the cluster has been in
+// maintenance ever since the member stopped or was lost. Such a node does not stop its resources, even without quorum.
+const LeftInMaintenance = "left_in_maintenance"
 
 // KnownInactive reports whether a cluster node is known to run no resource, not even an unmanaged one. That is the case
 // if the node is expected to be down and has no lrm element. The DC adds that element when the node joins, and deletes

@@ -90,6 +90,9 @@ type NodeStatus struct {
 	Unclean     bool // must be fenced before its resources can be recovered
 	Standby     bool
 	Maintenance bool
+	// LeftInMaintenance is true for an offline member that has stopped or was lost during a maintenance that continues. It has
+	// not stopped its resources, so its history still applies.
+	LeftInMaintenance bool
 	// excludedOnceConnected is true for a disconnected remote or guest node whose permanent attributes put it in standby
 	// or maintenance. Standby and Maintenance are set only when its state is read.
 	excludedOnceConnected bool

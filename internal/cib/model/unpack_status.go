@@ -107,6 +107,7 @@ func (u *unpacker) unpackNodeState(e *cib.Element) {
 	n.FeatureSet = cmp.Or(n.FeatureSet, n.Attributes.Get("#feature-set"))
 	n.Unclean, n.Unseen = false, false
 	u.memberOnline(n)
+	n.LeftInMaintenance = u.leftInMaintenance(n)
 	if n.Online && !u.Quorate && u.Config.NoQuorumPolicy == QuorumFence {
 		u.fenceNode(n, n.cause(cause.NoQuorum), "cluster does not have quorum", false)
 	}
@@ -242,7 +243,7 @@ func (u *unpacker) historyReadable(n *Node, _ *cib.Element) bool {
 		return conn != nil && (u.Config.ShutdownLock || conn.Role == RoleStarted)
 	}
 	// Without fencing, the history of an offline node is normally ignored.
-	return u.Config.Fencing || u.Config.ShutdownLock || n.Online || n.leftInMaintenance()
+	return u.Config.Fencing || u.Config.ShutdownLock || n.Online || n.LeftInMaintenance
 }
 
 // recordedByGPCS reports whether gpcs wrote the state of n. Only gpcs writes the attribute "incarnation".
@@ -250,10 +251,15 @@ func (n *Node) recordedByGPCS() bool {
 	return n.State != nil && n.State.SelectAttr("incarnation") != nil
 }
 
-// leftInMaintenance reports whether an offline member stopped its cluster services or was lost while it was in
-// maintenance. Its resources were not stopped, so its history still applies.
-func (n *Node) leftInMaintenance() bool {
-	return n.Maintenance && n.recordedByGPCS() && (cib.ExpectedDown(n.State) || cib.Value(n.State, cib.LostInMaintenance) == "1")
+// leftInMaintenance returns the value of NodeStatus.LeftInMaintenance for a member.
+func (u *unpacker) leftInMaintenance(n *Node) bool {
+	if n.Online || n.Unclean || !n.recordedByGPCS() {
+		return false
+	}
+	if recorded := cib.Value(n.State, cib.LeftInMaintenance); recorded != "" {
+		return recorded == "1" && (n.Maintenance || u.Config.Maintenance)
+	}
+	return n.Maintenance && cib.ExpectedDown(n.State) // a DC of release 0.3.0 does not write the attribute
 }
 
 // cause returns the cause of the given kind for the fencing of n.

@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/remotenode"
 )
 
@@ -134,10 +135,11 @@ func offline(doc *cib.Document, have *cib.Element, n Node) []cib.Op {
 	}
 	if n.Left {
 		want.CreateAttr("expected", "down")
-	} else if cib.RecordedUp(have) {
-		// Maintenance that begins after the loss must not revive the history of resources that have been recovered.
-		if isSet := inMaintenance(doc, n.Name); isSet || have.SelectAttr(cib.LostInMaintenance) != nil {
-			want.CreateAttr(cib.LostInMaintenance, flag(isSet))
+	}
+	// Once the maintenance has ended, the resources are recovered. A later maintenance must not revive their history.
+	if was := cib.Value(have, cib.LeftInMaintenance); was == "1" || cib.RecordedUp(have) {
+		if is := option.InMaintenance(doc, n.Name); is || was != "" {
+			want.CreateAttr(cib.LeftInMaintenance, flag(is))
 		}
 	}
 	if hasAttributes(have, want) {

@@ -6,7 +6,6 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
-	"gpcs/internal/cib/value"
 )
 
 // clusterOptions holds the cluster properties that the controller itself uses.
@@ -83,24 +82,13 @@ func FenceReaction(doc *cib.Document, now time.Time) string { return options(doc
 // resources again.
 func DropsWhenIsolated(doc *cib.Document, node string) bool {
 	o := options(doc, 0)
-	return o.policy != "ignore" && o.policy != "freeze" && !o.Flag("maintenance-mode") && !inMaintenance(doc, node)
+	return o.policy != "ignore" && o.policy != "freeze" && !option.InMaintenance(doc, node)
 }
 
 // MayFenceWhenLost reports whether a silent node may be fenced before its tolerance has ended. It returns false in
 // maintenance, although the loss of a node in node maintenance still leads to its fencing. Time-based rules are not evaluated.
 func MayFenceWhenLost(doc *cib.Document, node string) bool {
-	o := options(doc, 0)
-	return o.fencing && !o.Flag("maintenance-mode") && !inMaintenance(doc, node)
-}
-
-func inMaintenance(doc *cib.Document, node string) bool {
-	for _, n := range cib.Nodes(doc) {
-		if cib.NodeName(n) == node {
-			read := option.NewReader(doc)
-			return value.True(read.Values(n, cib.InstanceAttributes, read.At(0)).Get("maintenance"))
-		}
-	}
-	return false
+	return options(doc, 0).fencing && !option.InMaintenance(doc, node)
 }
 
 // UnmanagedResources returns the IDs of the unmanaged primitives. They are left alone even if the node loses quorum.

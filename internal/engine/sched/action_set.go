@@ -1,6 +1,8 @@
 package sched
 
 import (
+	"slices"
+
 	"gpcs/internal/base/slab"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/model"
@@ -109,6 +111,9 @@ func (as *actionSet) checkRunnable(a *action) {
 	switch {
 	case n == nil:
 		a.clear(runnable)
+	case n.LeftInMaintenance && !n.Unclean && !r.Managed && slices.Contains(r.RunningOn, n) &&
+		(a.task == ophistory.Start || a.task == ophistory.Promote):
+		a.set(runnable) // the action stays optional, and the resources that are ordered after it keep running
 	case !a.is(onDC) && !n.Online && (n.Kind != model.GuestNode || n.RequiresReset):
 		a.clear(runnable)
 		if r.Managed && a.task == ophistory.Stop && !n.Unclean {

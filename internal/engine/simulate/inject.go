@@ -61,7 +61,13 @@ func (in *injector) apply(e Event) {
 		eraseNodeStatus(state)
 	case "node-fail":
 		in.addStep(cib.NewElement("modify_node", "action", "Failing", "node", v), "Failing node %s", v)
-		setState(in.node(v), "false", "online", "member", "member")
+		state := in.node(v)
+		if cib.Incarnation(state) != "" && cib.RecordedUp(state) { // as a gpcs DC records the loss
+			if is := option.InMaintenance(in.doc, v); is || cib.Value(state, cib.LeftInMaintenance) != "" {
+				state.CreateAttr(cib.LeftInMaintenance, map[bool]string{true: "1", false: "0"}[is])
+			}
+		}
+		setState(state, "false", "online", "member", "member")
 	case "ticket-grant":
 		in.addStep(cib.NewElement("modify_ticket", "action", "Granting", "ticket", v), "Granting ticket %s", v)
 		in.setTicket(v, "granted", "true")

@@ -79,6 +79,9 @@ func (e *explainer) unavailable(n *model.Node) *Cause {
 	case n.Unclean:
 		text, undo := e.fencingStatus(n)
 		return at(NodeFailed, text, undo)
+	case n.LeftInMaintenance && len(n.Active) > 0:
+		return at(NodeFailed, "the node went offline in maintenance, in which it stops no resource",
+			confirmFencing("bring the node back", n.Name))
 	case !n.Online && StoppedCleanly(n):
 		return at(NodeStopped, "the node is offline", remedy.Start(e.c, n.Name))
 	case !n.Online && n.Brake.Stage == fencingstandby.Held:

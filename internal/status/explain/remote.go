@@ -134,6 +134,8 @@ func (e *explainer) unknownStateCause(n *model.Node) Cause {
 		}
 	} else if n.Unclean {
 		cause.Text, cause.Undo = e.fencingStatus(n)
+	} else if n.LeftInMaintenance {
+		cause = *e.unavailable(n)
 	}
 	cause.Text += "; until this is resolved, the resource may still be running there"
 	return cause
