@@ -225,8 +225,7 @@ func (o setting) findElement(e *cib.Element) *cib.Element {
 	return nil
 }
 
-// BlameLines returns the output of "pcs blame". Each command is printed once, with its reason, next to the last
-// option that it set.
+// BlameLines returns the output of "pcs blame". Each command is printed once, next to the last option that it set.
 // If the table is wider than columns, each change is printed as a paragraph instead. 0 columns means no limit.
 func BlameLines(h *History, list []BlameEntry, now time.Time, columns int) []string {
 	rows := make([][3]string, len(list))
@@ -260,8 +259,6 @@ func BlameLines(h *History, list []BlameEntry, now time.Time, columns int) []str
 			source = "not recorded"
 		case b.Change == "":
 			source = "older than the history"
-		case b.Reason != "":
-			source += `  "` + b.Reason + `"`
 		}
 		if i == 0 || rows[i-1][0] != rows[i][0] || rows[i-1][1] != rows[i][1] {
 			paragraphs = append(paragraphs, strings.TrimSpace(rows[i][0]+"  "+rows[i][1]), "  "+source)

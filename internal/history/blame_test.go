@@ -32,6 +32,9 @@ func TestBlame(t *testing.T) {
 	for _, id := range []string{"web_server", "g", "old"} {
 		got = append(got, BlameLines(h, h.Blame(cib.ByID(p.doc, id)), now, 0)...)
 	}
+	if list := h.Blame(cib.ByID(p.doc, "web_server")); list[1].Reason != "slow since the upgrade" {
+		t.Errorf("entry = %+v, want the reason of its change", list[1])
+	}
 	narrow := BlameLines(h, h.Blame(cib.ByID(p.doc, "g")), now, 80)
 	golden(t, "blame-narrow.txt", strings.Join(narrow, "\n")+"\n")
 	golden(t, "blame.txt", strings.Join(got, "\n")+"\n")

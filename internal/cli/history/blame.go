@@ -20,7 +20,7 @@ func newBlame() *subcommand.Command {
 		Usage:   "[<id> | <node> | property <name>] [--output-format text|json]",
 		Summary: "Show who last set each option, when, and with which command.",
 		Details: "Name a CIB element, a node or a property. The default is the whole configuration. " +
-			"If a command had --reason, the reason follows it in quotes.",
+			"The JSON output also has each command's --reason.",
 		Syntax:     command.Options(opt.File, opt.TextOrJSON),
 		Examples:   []string{"db", "property stonith-enabled"},
 		Permission: auth.Super,
