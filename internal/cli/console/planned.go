@@ -111,7 +111,12 @@ func (p *Planned) planLocalCommand(ctx context.Context, c *Call, request api.Clu
 	case request.Do == "kill":
 		p.ApplyEvent(command.PreviewTally(ctx, c).Lose(name))
 	case request.Do == "expected-votes":
-		event, err := command.PreviewTally(ctx, c).Expect(request.Votes)
+		tally := command.PreviewTally(ctx, c)
+		if tally == nil {
+			c.Advise(report.NewWarning("QUORUM_EFFECT_NOT_PLANNED", "The votes are unknown, so this plan does not show the cluster's reaction. "+
+				"If the value gives this partition quorum, it fences the missing nodes and starts their resources"))
+		}
+		event, err := tally.Expect(request.Votes)
 		if err != nil {
 			return Fail("Unable to set expected votes: %v", err)
 		}
