@@ -251,7 +251,10 @@ func (g *guide) requireLocksReleased() {
 		return
 	}
 	advice := "disable these resources, and wait until 'pcs status' shows them as stopped"
-	if g.model.Config.Maintenance {
+	switch {
+	case g.installed(g.to) != nil: // the old stack would fence the nodes that have the new one
+		advice = "keep maintenance mode. Stop these resources manually, and run 'pcs resource refresh'"
+	case g.model.Config.Maintenance:
 		advice = "end maintenance mode, because nothing stops in it. Then " + advice
 	}
 	g.refuse("users of the lock manager (DLM) are still active: "+shortList(active)+

@@ -70,14 +70,18 @@ func TestGuide_Stages(t *testing.T) {
 // A disabled DLM keeps running if maintenance mode was set before it had stopped.
 func TestGuide_RefusesWhileLockManagerIsActive(t *testing.T) {
 	dlm := `<clone id="dlm-clone">` + pairs("meta_attributes", "m", "target-role=Stopped") + primitive("dlm", "ocf:pacemaker:controld", "") + `</clone>`
-	for _, c := range []struct{ maintenance, probe, want, text string }{
-		{"true", "dlm=0", "refuse", "end maintenance mode"},
-		{"false", "dlm=0", "refuse", "still active: dlm."},
-		{"true", "dlm=7", "pcs cluster stop --all", ""},
+	for _, c := range []struct {
+		third                          Stack
+		maintenance, probe, want, text string
+	}{
+		{Pacemaker, "true", "dlm=0", "refuse", "end maintenance mode"},
+		{Gpcs, "true", "dlm=0", "refuse", "keep maintenance mode"},
+		{Pacemaker, "false", "dlm=0", "refuse", "still active: dlm."},
+		{Pacemaker, "true", "dlm=7", "pcs cluster stop --all", ""},
 	} {
 		live := fixture{properties: "maintenance-mode=" + c.maintenance, resources: dlm, probes: [2]string{"dlm=7", c.probe}}
 		step := Guide(Cluster{Force: true, Local: "n1", Live: live.doc(t), LiveStack: Pacemaker, Now: now,
-			Nodes: []Node{{Name: "n1", Stack: Pacemaker}, {Name: "n2", Stack: Pacemaker}}})
+			Nodes: []Node{{Name: "n1", Stack: Pacemaker}, {Name: "n2", Stack: Pacemaker}, {Name: "n3", Stack: c.third}}})
 		if outcome(step) != c.want {
 			t.Errorf("%+v: got %q\n%s", c, outcome(step), step.Text())
 		}
