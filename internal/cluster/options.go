@@ -129,8 +129,8 @@ type Options struct {
 // FeatureLevel is the feature level of this release. OldestLevel is the level of the oldest release with which it can
 // form a cluster during a rolling upgrade.
 const (
-	FeatureLevel = 7
-	OldestLevel  = 6
+	FeatureLevel = 8
+	OldestLevel  = 7
 )
 
 func (o *Options) complete() error {

@@ -32,8 +32,14 @@ func TestStoredByARelease_Format3(t *testing.T) {
 
 // Release 0.3.0 also stored a check with its follower, a health port, both brakes, an accepted finding and a drill.
 func TestStoredByARelease_Format4(t *testing.T) {
-	fastTier(t)
+	slowTier(t)
 	checkStoredWithBackups(t, format4, "c36")
+}
+
+// Release 0.4.0 also stored an open incident and a built-in alert.
+func TestStoredByARelease_Format5(t *testing.T) {
+	fastTier(t)
+	checkStoredWithBackups(t, format5, "c39")
 }
 
 // checkStoredWithBackups starts the cluster of format 3 or later, undoes the given change, and uses both backups.
@@ -112,15 +118,32 @@ func checkStored(t *testing.T, c *failover.Cluster, format string) {
 		checkFormat3Additions(t, c, format, time.Date(2027, 12, 29, 3, 37, 53, 0, time.UTC))
 	case format4:
 		checkFormat3Additions(t, c, format, time.Date(2027, 12, 31, 4, 49, 11, 0, time.UTC))
-		checkFormat4Additions(t, c)
+		checkFormat4Additions(t, c, format)
+	case format5:
+		checkFormat3Additions(t, c, format, time.Date(2028, 1, 2, 10, 26, 22, 0, time.UTC))
+		checkFormat4Additions(t, c, format)
+		checkFormat5Additions(t, c, format)
+	}
+}
+
+// checkFormat5Additions checks what the release knew about the incident, which may have ended since. The alert is in
+// the configuration.
+func checkFormat5Additions(t *testing.T, c *failover.Cluster, format string) {
+	t.Helper()
+	got := must(t, c, "node1", "env", "TZ=UTC", "pcs", "incident")
+	facts, _, _ := strings.Cut(releasedOutput(t, format, "incidents.txt"), "  Next:")
+	for line := range strings.Lines(facts) {
+		if !strings.Contains(line, "Ended:") && !strings.Contains(got, line) {
+			t.Errorf("the incident lacks the release's line %q:\n%s", line, got)
+		}
 	}
 }
 
 // checkFormat4Additions checks the drill's result and the health port. The other additions are in the configuration.
-func checkFormat4Additions(t *testing.T, c *failover.Cluster) {
+func checkFormat4Additions(t *testing.T, c *failover.Cluster, format string) {
 	t.Helper()
 	got := must(t, c, "node1", "env", "TZ=UTC", "pcs", "cluster", "drill", "--status")
-	if want := releasedOutput(t, format4, "drill.txt"); got != want {
+	if want := releasedOutput(t, format, "drill.txt"); got != want {
 		t.Errorf("the drill's result is\n%s\nwant\n%s", got, want)
 	}
 	eventually(t, func() error {
@@ -180,7 +203,7 @@ func storedResourcesRun(c *failover.Cluster, format string) error {
 		}
 	}
 	started := 7
-	if format == format4 {
+	if format == format4 || format == format5 {
 		started++ // second_ip, which follows the check
 	}
 	if strings.Count(status, "Started node") != started || strings.Contains(status, "Failed") || strings.Contains(status, "lost-changes") {

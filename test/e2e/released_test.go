@@ -21,6 +21,7 @@ const (
 	format2 = "../fixtures/format-2/" // cd97f134: three members, a qnetd server and a remote node
 	format3 = "../fixtures/format-3/" // b16bfb6d: the same nodes as in format 2
 	format4 = "../fixtures/format-4/" // 6dd004ad: the same nodes as in format 2
+	format5 = "../fixtures/format-5/" // 2a28b0a6: the same nodes as in format 2
 )
 
 // Nodes can start with the files of an earlier release, without manual steps or data loss.

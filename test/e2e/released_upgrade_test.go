@@ -19,7 +19,9 @@ import (
 var releases = flag.String("releases", "", "comma-separated commits of the releases to upgrade from, oldest first")
 
 // releaseFormats maps each release to the files that it stored.
-var releaseFormats = map[string]string{"5a88f8d": format1, "cd97f134": format2, "b16bfb6d": format3, "6dd004ad": format4}
+var releaseFormats = map[string]string{
+	"5a88f8d": format1, "cd97f134": format2, "b16bfb6d": format3, "6dd004ad": format4, "2a28b0a6": format5,
+}
 
 // A cluster that runs any release can be upgraded on all nodes at once, and one that runs the previous release also
 // node by node. The resources keep running, and nothing is lost.
@@ -161,7 +163,7 @@ func upgradeWithoutNames(t *testing.T, old string) {
 	}
 	must(t, c, "node3", "pcs", "cluster", "start")
 	check("node1 node2 node3")
-	// node3 keeps the short tolerance, which must not keep a resource with data from starting on an upgraded node.
+	// A resource with data starts only after the members of both releases have switched to the long tolerance.
 	sh(t, c, "node1", "pcs resource create data ocf:heartbeat:symlink link=/run/data target=/etc --disabled && "+
 		"pcs constraint location data prefers node1 && pcs resource enable data --wait=60")
 	if out := must(t, c, "node1", "cibadmin", "--query"); strings.Contains(out, `operation="stop"`) {

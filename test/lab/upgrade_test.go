@@ -32,7 +32,9 @@ func releasePackages(t *testing.T, r release) string {
 }
 
 // releases lists the earlier releases. Only the last one can share a cluster with this version.
-var releases = []release{{"5a88f8d", "0.1.0"}, {"cd97f134", "0.1.0"}, {"b16bfb6d", "0.2.0"}, {"6dd004ad", "0.3.0"}}
+var releases = []release{
+	{"5a88f8d", "0.1.0"}, {"cd97f134", "0.1.0"}, {"b16bfb6d", "0.2.0"}, {"6dd004ad", "0.3.0"}, {"2a28b0a6", "0.4.0"},
+}
 
 type release struct{ commit, version string }
 
