@@ -1,6 +1,7 @@
 package api
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -50,6 +51,27 @@ func decodeWithLegacyNames(data []byte, target any) error {
 		}
 	}
 	return nil
+}
+
+// WithoutPlanFields removes the fields of a Plan, except for its version, from an encoded CommandRequest. A client may
+// merge the whole plan into its request to pass that version on. Invalid JSON is returned unchanged.
+func WithoutPlanFields(request []byte) []byte {
+	var members map[string]json.RawMessage
+	if json.Unmarshal(request, &members) != nil {
+		return request
+	}
+	for field := range reflect.TypeFor[Plan]().Fields() {
+		for _, name := range []string{jsonName(field), field.Tag.Get("legacy")} {
+			if name != "" && name != "version" {
+				delete(members, name)
+			}
+		}
+	}
+	var rest bytes.Buffer
+	encoder := json.NewEncoder(&rest)
+	encoder.SetEscapeHTML(false)
+	_ = encoder.Encode(members) // the members were just decoded
+	return rest.Bytes()
 }
 
 func jsonName(field reflect.StructField) string {

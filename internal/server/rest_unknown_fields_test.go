@@ -45,9 +45,10 @@ func TestChanges_RefuseIgnoredInput(t *testing.T) {
 	n, _ := restrictedNode(t)
 	for body, want := range map[string]string{
 		`{"do": "stop", "nodes": ["n2"]}`:          "does not take nodes",
+		`{"do": "stop", "nodes": ["n1", "n2"]}`:    "does not take nodes",
 		`{"do": "kill", "node": 2}`:                "does not take node",
 		`{"do": "unblock", "votes": 1}`:            "does not take votes",
-		`{"do": "kill", "component": "corosync"}`:  "does not take component",
+		`{"do": "kill", "component": "pacemaker"}`: "does not take component",
 		`{"do": "stop", "component": "pacemker"}`:  "takes only the components",
 		`{"do": "stop"}, "component": "corosync"}`: "text after its first value",
 	} {
@@ -55,6 +56,29 @@ func TestChanges_RefuseIgnoredInput(t *testing.T) {
 		if w.Code != http.StatusBadRequest || !strings.Contains(w.Body.String(), want) {
 			t.Errorf("POST %s = %d %s, want status 400 and %q", body, w.Code, w.Body, want)
 		}
+	}
+}
+
+func TestChanges_AcceptRedundantInput(t *testing.T) {
+	n, _ := restrictedNode(t)
+	const disable = `"command": "resource.disable", "params": {"resource_or_tag_ids": ["web"]}`
+	for _, c := range []struct{ path, body string }{
+		{api.PathCluster, `{"do": "start", "nodes": ["n1"]}`},
+		{api.PathCluster, `{"do": "start", "node": 1}`},
+		{api.PathCluster + "?_=123", `{"do": "reload", "component": "corosync"}`},
+		{api.PathDo, `{` + disable + `, "line": "pcs", "diff": [], "stages": [{"steps": []}], "away": [], "batchable": true}`},
+		{api.PathDo, `{"command": "constraint.order.create_with_set", "params": {"constraint_options": {},
+			"resource_set_list": [{"id": "s", "ids": ["web"], "options": {}}]}}`},
+		{"/api/v1/resource-disable/v1?_=123&legacy=0", `{"resource_or_tag_ids": ["web"]}`},
+	} {
+		w := n.do(testCaller{cookie: n.tokens["hacluster"]}, "POST", c.path, c.body)
+		if got := w.Body.String(); w.Code != http.StatusOK || strings.Contains(got, "unknown field") || strings.Contains(got, "input_error") {
+			t.Errorf("POST %s %s = %d %s, want it accepted", c.path, c.body, w.Code, got)
+		}
+	}
+	stale := `{` + disable + `, "line": "pcs", "version": "7.7"}`
+	if w := n.do(testCaller{cookie: n.tokens["hacluster"]}, "POST", api.PathDo, stale); w.Code != http.StatusConflict {
+		t.Errorf("do %s = %d %s, want a conflict", stale, w.Code, w.Body)
 	}
 }
 

@@ -28,12 +28,25 @@ func portRangeOK(v string) bool {
 	return found && strict.Port.Valid(from) && strict.Port.Valid(to)
 }
 
+// worksAsWritten reports whether an attribute of e has a value that pcs refuses, but that the cluster uses as written.
+func worksAsWritten(e *cib.Element, name, text string) bool {
+	switch name {
+	case "replicas":
+		return text == "0"
+	case "range":
+		return strict.Port.Valid(text)
+	case "host-netmask":
+		return strings.Contains(cib.Value(e, "ip-range-start"), ":") && strict.Count{Min: 1, Max: 128}.Valid(text)
+	}
+	return false
+}
+
 // CheckNumbers validates the container, network or port mapping element of a bundle that was written directly into a
-// CIB. Unlike the commands, it accepts replicas=0, which the cluster uses as written.
+// CIB. Unlike the commands, it accepts the values for which worksAsWritten is true.
 func CheckNumbers(e *cib.Element) report.List {
 	var attributes edit.Pairs
 	for _, a := range e.Attr {
-		if a.Key != "replicas" || a.Value != "0" {
+		if !worksAsWritten(e, a.Key, a.Value) {
 			attributes = append(attributes, edit.Pair{Name: a.Key, Value: a.Value})
 		}
 	}

@@ -81,7 +81,7 @@ func withOverrideParams(allow *constraint.Overrides, params ...param.Param) []pa
 
 func (r *AddSetConstraint) readSets(p *param.Values, name string) {
 	for _, item := range p.Items(name) {
-		p.RefuseUnknown(name, item, "ids", "options")
+		p.RefuseUnknown(name, item, "id", "ids", "options") // as in pcs, each set gets a generated ID
 		nested := param.NewValues(item)
 		r.Sets = append(r.Sets, constraint.SetArg{Resources: nested.IDs("ids"),
 			Options: modernizeRole(nested.Pairs("options"))})

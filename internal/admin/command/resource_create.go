@@ -42,6 +42,7 @@ func (r CreateResource) Run(ctx context.Context, env Env) error {
 	if err := env.Conclude(append(reports, more...)); err != nil {
 		return err
 	}
+	primitive.InFile = env.Offline()
 	primitive.Agent, primitive.AgentCheck = agent, r.Validation.check(ctx, env, agent)
 	if err := env.EditCIB(ctx, func(doc *cib.Document) report.List { return create(doc, primitive) }); err != nil {
 		return err

@@ -32,6 +32,7 @@ type UpdateResource struct {
 func (r UpdateResource) Run(ctx context.Context, env Env) error {
 	return r.Wait.afterEdit(ctx, env, []string{r.ID}, func(doc *cib.Document) report.List {
 		change := resource.Change{Attributes: r.Attributes, Meta: r.Meta, Operations: r.Operations, Stonith: r.Stonith, Force: r.Force}
+		change.InFile = env.Offline()
 		var loaded report.List
 		// The agent is loaded inside the edit, because its name comes from the CIB.
 		if name, found := resource.AgentOf(doc, r.ID); found && name.IsStonith() == r.Stonith {

@@ -33,7 +33,7 @@ func Known(names []string, advanced bool) (known []option.Property, unknown []st
 func DefaultLines(list []option.Property) []string {
 	var lines []string
 	for _, p := range list {
-		if p.Default != "" {
+		if p.Default = shownDefault(p); p.Default != "" {
 			lines = append(lines, p.Name+"="+p.Default)
 		}
 	}
@@ -60,7 +60,7 @@ func DescriptionLines(list []option.Property) []string {
 		} else {
 			lines = append(lines, "  Type: "+p.Type)
 		}
-		if p.Default != "" {
+		if p.Default = shownDefault(p); p.Default != "" {
 			lines = append(lines, "  Default: "+p.Default)
 		}
 	}
@@ -96,7 +96,7 @@ func Describe() Metadata {
 	for _, p := range option.Properties() {
 		m := propertyMetadata{Name: p.Name, ShortDesc: p.Description, LongDesc: p.Description, Type: p.Type, EnumValues: p.Values,
 			Advanced: p.Advanced, Deprecated: p.Deprecated || p.ReplacedBy != "", DeprecatedBy: []string{}}
-		if p.Default != "" {
+		if p.Default = shownDefault(p); p.Default != "" {
 			m.Default = &p.Default
 		}
 		if p.ReplacedBy != "" {

@@ -39,7 +39,7 @@ func Set(doc *cib.Document, values edit.Pairs, o Options) report.List {
 		}
 	}
 	set := FirstSet(doc)
-	values, out := convertObsoleteProperties(doc, set, values, o)
+	values, out := convertObsoleteProperties(doc, set, convertAutomatic(set, values), o)
 	if out.Failed() || len(values) == 0 {
 		return out
 	}
@@ -321,7 +321,7 @@ func (s Sets) Lines(all bool, names []string) []string {
 		values := map[string]string{}
 		if all || len(names) > 0 {
 			for _, p := range option.Properties() {
-				if p.Default != "" {
+				if p.Default = shownDefault(p); p.Default != "" {
 					values[p.Name] = p.Default + " (default)"
 				}
 			}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"gpcs/internal/agent/builtin"
 	"gpcs/internal/agent/metadata"
@@ -22,7 +23,7 @@ import (
 // CheckBuiltinParameters validates the parameters of a primitive that was written directly into a CIB.
 func CheckBuiltinParameters(read *option.Reader, e *cib.Element, force bool) report.List {
 	p := readParameters(read, e)
-	out := parameterErrors(cib.ID(e), p.problems(), force)
+	out := parameterErrors(cib.ID(e), p.problems(), force, false)
 	// The commands run validate-all of IPaddr2, and only warn of its result, as pcs does.
 	if builtin.Has(p.agent.Standard, p.agent.Provider, p.agent.Type) && !p.isPartial() {
 		if a, err := builtin.ParseAddress(p.always); err != nil && a.NeedsAgent == "" && !errors.Is(err, builtin.ErrNoIP) {
@@ -36,21 +37,51 @@ func CheckBuiltinParameters(read *option.Reader, e *cib.Element, force bool) rep
 // checkNewParameters validates the parameters of a new primitive.
 func checkNewParameters(r New) report.List {
 	p := parameters{agent: r.Agent.Name, always: map[string]string{}}.with(r.Attributes)
-	return parameterErrors(r.ID, p.problems(), r.Allow.InvalidAttributes)
+	return parameterErrors(r.ID, p.problems(), r.Allow.InvalidAttributes, (r.InFile || !r.Starts()) && !hasTwoTargets(r.Attributes))
 }
 
 // checkChangedParameters validates a change to the parameters of the primitive e. It accepts the problems that e has
 // already, so that they can be fixed one at a time.
-func checkChangedParameters(doc *cib.Document, e *cib.Element, change edit.Pairs, force bool) report.List {
+func checkChangedParameters(doc *cib.Document, e *cib.Element, change Change) report.List {
 	before := readParameters(option.NewReader(doc), e)
 	known := before.problems()
-	added := slices.DeleteFunc(before.with(change).problems(), func(text string) bool { return slices.Contains(known, text) })
-	return parameterErrors(cib.ID(e), added, force)
+	added := slices.DeleteFunc(before.with(change.Attributes).problems(), func(err error) bool { return hasProblem(known, err) })
+	return parameterErrors(cib.ID(e), added, change.Force, (change.InFile || isDormant(doc, e)) && !hasTwoTargets(change.Attributes))
 }
 
-func parameterErrors(id string, problems []string, force bool) (out report.List) {
-	for _, problem := range problems {
-		out = append(out, report.NewOverridable("INVALID_OPTION_VALUE", fmt.Sprintf("Resource '%s': %s", id, problem), report.Force, force))
+// isDormant reports whether the primitive e is disabled or unmanaged, so that the cluster does not start it with changed
+// parameters yet.
+func isDormant(doc *cib.Document, e *cib.Element) bool {
+	read := option.NewReader(doc)
+	var meta option.Values
+	for ; cib.IsResource(e); e = e.Parent() {
+		read.Add(&meta, e, cib.MetaAttributes, read.At(0))
+	}
+	return strings.EqualFold(meta.Get("target-role"), "Stopped") || !meta.Flag("is-managed") || meta.Flag("maintenance") ||
+		option.Read(doc, 0).Flag("maintenance-mode")
+}
+
+// hasTwoTargets reports whether the arguments of one command give a check more than one target.
+func hasTwoTargets(args edit.Pairs) bool {
+	targets := 0
+	for _, name := range []string{"url", "tcp", "command"} {
+		if text, _ := args.Get(name); text != "" {
+			targets++
+		}
+	}
+	return targets > 1
+}
+
+func hasProblem(list []error, err error) bool {
+	return slices.ContainsFunc(list, func(other error) bool { return other.Error() == err.Error() })
+}
+
+// parameterErrors converts problems to reports. isDraft is true if a later command can still add or remove the target of
+// a check before the check starts. The wrong number of targets is then only a warning.
+func parameterErrors(id string, problems []error, force, isDraft bool) (out report.List) {
+	for _, err := range problems {
+		isWarning := force || errors.Is(err, builtin.ErrOnlyLogging) || isDraft && errors.Is(err, builtin.ErrCheckTarget)
+		out = append(out, report.NewOverridable("INVALID_OPTION_VALUE", fmt.Sprintf("Resource '%s': %v", id, err), report.Force, isWarning))
 	}
 	return out
 }
@@ -98,13 +129,13 @@ func (p parameters) isPartial() bool {
 }
 
 // problems describes the invalid values, whether or not a rule applies.
-func (p parameters) problems() (list []string) {
+func (p parameters) problems() (list []error) {
 	for _, set := range slices.Concat([]edit.Pairs{nil}, p.conditional) {
 		values := p.with(set).always
 		maps.DeleteFunc(values, func(_, text string) bool { return text == SecretValue })
 		for _, err := range parseParameters(p.agent, values) {
-			if !slices.Contains(list, err.Error()) && !(p.isPartial() && errors.Is(err, builtin.ErrCheckTarget)) {
-				list = append(list, err.Error())
+			if !hasProblem(list, err) && !(p.isPartial() && errors.Is(err, builtin.ErrCheckTarget)) {
+				list = append(list, err)
 			}
 		}
 	}

@@ -23,6 +23,7 @@ type New struct {
 	Disabled     bool
 	Allow        CreateOverrides
 	AgentCheck   AgentCheck `json:"-"`
+	InFile       bool       `json:"-"` // no cluster acts on the CIB
 	NodeCommand  bool       // the request comes from the add-remote command
 	// At most one of Clone, Group and Bundle is set. It selects the parent of the new resource.
 	Clone  *Clone

@@ -13,6 +13,7 @@ type Change struct {
 	Operations []edit.Pairs // each has a "name"; an entry with no other option is ignored
 	Stonith    bool         // the request comes from "pcs stonith"
 	Force      bool
+	InFile     bool // no cluster acts on the CIB
 	AgentCheck AgentCheck
 }
 
@@ -106,7 +107,7 @@ func updateAttributes(doc *cib.Document, e *cib.Element, change Change, agents A
 	}
 	agent := agents(AgentName(e))
 	out := attrCheck{values: newValueIndex(doc), agent: agent, id: cib.ID(e), force: change.Force}.updated(current, change.Attributes)
-	if out = append(out, checkChangedParameters(doc, e, change.Attributes, change.Force)...); !out.Failed() {
+	if out = append(out, checkChangedParameters(doc, e, change)...); !out.Failed() {
 		final := current
 		for _, p := range change.Attributes {
 			if final = final.Without(p.Name); p.Value != "" {

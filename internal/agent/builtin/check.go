@@ -41,7 +41,7 @@ var (
 var ErrCheckTarget = errors.New("a check needs exactly one of the parameters url, tcp and command")
 
 // ParseCheck parses the stored parameters of a check, and returns the first of CheckErrors. Release 0.3 also stored
-// durations whose last "s" is missing, such as 1h0, so those keep their meaning.
+// durations whose last "s" is missing, such as 1s5, so those keep their meaning.
 func ParseCheck(params map[string]string) (Check, error) {
 	params = maps.Clone(params)
 	for _, name := range []string{"interval", "timeout", "dampen"} {

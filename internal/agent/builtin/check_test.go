@@ -55,7 +55,7 @@ func TestParseCheck_KeepsStoredDurations(t *testing.T) {
 	if c, err := ParseCheck(params); err != nil || c.Interval != time.Hour || c.Timeout != 6*time.Second || c.Dampen != time.Minute {
 		t.Errorf("ParseCheck() = %+v, %v", c, err)
 	}
-	if problems := CheckErrors(params); len(problems) != 2 {
-		t.Errorf("CheckErrors() = %v, want interval and timeout refused", problems)
+	if problems := CheckErrors(params); len(problems) != 1 {
+		t.Errorf("CheckErrors() = %v, want only timeout refused", problems)
 	}
 }

@@ -1,6 +1,8 @@
 package builtin
 
 import (
+	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -47,8 +49,11 @@ var fenceTypes = map[string]strict.Type{
 	"lanplus": fenceBool{}, "port_as_ip": fenceBool{}, "verbose": fenceBool{},
 
 	"auth": strict.Choice{"md5", "none", "password"}, "method": strict.Choice{"cycle", "onoff"},
-	"privlvl": strict.Choice{"administrator", "callback", "operator", "user"},
+	"privlvl": strict.Choice{"admin", "administrator", "callback", "operator", "user"}, // admin selects the default
 }
+
+// ErrOnlyLogging is wrapped by the error for a parameter that has no effect on fencing.
+var ErrOnlyLogging = errors.New("it affects only logging")
 
 // FenceErrors returns an error for each value that the built-in fence agent typ would ignore or misread. It returns nil
 // for any other agent.
@@ -58,7 +63,11 @@ func FenceErrors(typ string, params map[string]string) (problems []error) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(params)) {
 		if t, text := fenceTypes[name], FenceValue(params[name]); t != nil && text != "" && !t.Valid(text) {
-			problems = append(problems, invalidParameter(name, text, t))
+			err := invalidParameter(name, text, t)
+			if name == "verbose" || name == "verbose_level" {
+				err = fmt.Errorf("%w; %w", err, ErrOnlyLogging)
+			}
+			problems = append(problems, err)
 		}
 	}
 	return problems

@@ -48,7 +48,7 @@ func (r Duration) Parse(text string) (time.Duration, bool) {
 	if rest, isISO := strings.CutPrefix(text, "p"); isISO {
 		parts = splitISO(rest)
 	} else {
-		parts = splitUnits(strings.TrimPrefix(text, "+"), r.NeedsUnit)
+		parts = splitUnits(trimZero(strings.TrimPrefix(text, "+")), r.NeedsUnit)
 	}
 	d := sum(parts)
 	if parts == nil || d < r.Min || r.Max != 0 && d > r.Max || r.WholeSeconds && d%time.Second != 0 {
@@ -128,6 +128,12 @@ type part struct {
 	number string
 	unit   time.Duration
 }
+
+var trailingZeroForm = lazyregexp.Of(`^(\d+ *(?:h\pL*|s\pL*|ms)) *0+$`)
+
+// trimZero shortens "1h00" to "1h", because zero is the same in every unit. It does so only for the forms to which
+// Pacemaker's parser gives the same value, so that StoredDuration is not affected.
+func trimZero(text string) string { return trailingZeroForm().ReplaceAllString(text, "$1") }
 
 var partForm = lazyregexp.Of(`^(\d+\.?\d*|\.\d+) *(\pL*) *`)
 

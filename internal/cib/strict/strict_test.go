@@ -13,6 +13,7 @@ func TestDuration_UsesValuesAsWritten(t *testing.T) {
 		6 * time.Second:        {"6", "06", "+6s", " 6 S ", "6.s", "0.1min", "6seconds", "P6S"},
 		10 * time.Second:       {"010", "010s"},
 		90 * time.Second:       {"1m30s", "1min 30sec", "1m30", "1.5m", "PT1M30S"},
+		time.Hour:              {"1h0", "1h00", "3600s0"},
 		36 * time.Hour:         {"1d12h", "1.5 days", "36hr", "P1DT12H"},
 		30 * Day:               {"P1M", "4w2d"},
 		longest:                {"99999999999999999999h", "P100Y"},
@@ -26,7 +27,7 @@ func TestDuration_UsesValuesAsWritten(t *testing.T) {
 }
 
 func TestDuration_RefusesWhatItWouldMisread(t *testing.T) {
-	for _, text := range []string{"", "+", ".", "s", "-5s", "5sx", "5months", "1h30", "1 2", "1,5s", "1.2.3s", "1e3", "0x10",
+	for _, text := range []string{"", "+", ".", "s", "-5s", "5sx", "5months", "1h30", "1h05", "1d0", "1hx0", "1 2", "1,5s", "1.2.3s", "1e3", "0x10",
 		"5s-", "P", "PT", "PT5", "PT-5S", "PT5S/x", "PT5S x", "INFINITY", strings.Repeat("1s", 51)} {
 		if got, ok := (Duration{}).Parse(text); ok {
 			t.Errorf("Parse(%q) = %v, want a refusal", text, got)

@@ -4,9 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"net/http"
-	"slices"
 
 	"github.com/go-chi/chi/v5"
 
@@ -117,10 +115,10 @@ func (s *Server) ServeCommandV1(w http.ResponseWriter, r *http.Request, user aut
 	writeJSON(w, http.StatusOK, true, resp)
 }
 
-// checkQuery returns the error message for a change whose URL has a parameter. The client may rely on it, as in ?dry_run=1.
+// checkQuery returns the error message for a change whose URL has an unknown parameter.
 func checkQuery(r *http.Request, c library.Command) string {
-	if names := slices.Sorted(maps.Keys(r.URL.Query())); len(names) > 0 && c.Need != auth.Read && c.Need != auth.None {
-		return fmt.Sprintf("Request URL contains the unexpected argument %q, so nothing was done.", names[0])
+	if name, found := core.UnknownQueryParameter(r); found && c.Need != auth.Read && c.Need != auth.None {
+		return fmt.Sprintf("Request URL contains the unexpected argument %q, so nothing was done.", name)
 	}
 	return ""
 }

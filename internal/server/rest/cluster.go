@@ -60,7 +60,7 @@ func (s *Server) getState(w http.ResponseWriter, r *http.Request, user auth.User
 }
 
 func (s *Server) clusterCommand(r *http.Request, user auth.User, c api.ClusterCommand) (any, error) {
-	if err := checkClusterCommand(c); err != nil {
+	if err := checkClusterCommand(c, s.Cluster.State); err != nil {
 		return nil, err
 	}
 	if c.Do == "destroy" && !s.Allowed(user, auth.Full) {
@@ -74,17 +74,23 @@ func (s *Server) clusterCommand(r *http.Request, user auth.User, c api.ClusterCo
 }
 
 // checkClusterCommand refuses a field that the command would ignore. For example, a stop that names other nodes would
-// stop this node.
-func checkClusterCommand(c api.ClusterCommand) error {
+// stop this node. It accepts a field that only repeats what the command does anyway, such as this node's name.
+func checkClusterCommand(c api.ClusterCommand, self func() api.State) error {
+	takesNodes, takesNode := c.Do == "forget" || c.Do == "unblock", c.Do == api.KillNode
+	isOtherNode := func(name string) bool { return !strings.EqualFold(name, self().Node) }
+	allServices := "corosync" // the component whose command affects all cluster services
+	if c.Do == "enable" {
+		allServices = "pacemaker"
+	}
 	var problem string
 	switch {
-	case len(c.Nodes) > 0 && c.Do != "forget" && c.Do != "unblock":
+	case len(c.Nodes) > 0 && !takesNodes && (takesNode || slices.ContainsFunc(c.Nodes, isOtherNode)):
 		problem = "acts only on this node and does not take nodes"
-	case c.Node != 0 && c.Do != api.KillNode:
+	case c.Node != 0 && !takesNode && (takesNodes || c.Node != self().NodeID):
 		problem = "acts only on this node and does not take node"
 	case c.Votes != 0 && c.Do != "expected-votes":
 		problem = "does not take votes"
-	case c.Component != "" && c.Do != "start" && c.Do != "stop":
+	case c.Component != "" && c.Component != allServices && c.Do != "start" && c.Do != "stop":
 		problem = "does not take component"
 	case !slices.Contains([]string{"", "pacemaker", "corosync", api.Qdevice}, c.Component):
 		problem = "takes only the components pacemaker, corosync and " + api.Qdevice

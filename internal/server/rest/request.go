@@ -77,6 +77,9 @@ func decode(r *http.Request, v any, unknown unknownFields) error {
 	if err == nil && !utf8.Valid(body) {
 		err = core.ErrNotUTF8
 	}
+	if _, isCommand := v.(*api.CommandRequest); isCommand && err == nil {
+		body = api.WithoutPlanFields(body)
+	}
 	decoder := json.NewDecoder(bytes.NewReader(body))
 	if unknown == refuseUnknown {
 		if err := checkQuery(r); err != nil {
@@ -102,12 +105,10 @@ func decode(r *http.Request, v any, unknown unknownFields) error {
 	return &api.Error{Code: api.CodeInvalid, Message: "invalid JSON request: " + err.Error()}
 }
 
-// checkQuery refuses all query parameters but "legacy", which a client may add to every request.
+// checkQuery refuses a change that has an unknown query parameter.
 func checkQuery(r *http.Request) error {
-	for _, name := range slices.Sorted(maps.Keys(r.URL.Query())) {
-		if name != "legacy" {
-			return unknownFieldError(fmt.Sprintf("query parameter %q", name))
-		}
+	if name, found := core.UnknownQueryParameter(r); found {
+		return unknownFieldError(fmt.Sprintf("query parameter %q", name))
 	}
 	return nil
 }

@@ -154,7 +154,7 @@ const (
 	// FencingFailed (warning): The last attempt to fence a node has failed.
 	FencingFailed Code = "fencing-failed"
 	// FenceUnreliable (warning, note): A device can report success too early, lacks unfencing, depends on the cluster,
-	// or needs fencing levels.
+	// waits for longer than its timeout, or needs fencing levels.
 	FenceUnreliable Code = "fence-unreliable"
 	// FenceUntested (note): The cluster has no record of a successful fencing with a device.
 	FenceUntested Code = "fence-untested"

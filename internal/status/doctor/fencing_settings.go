@@ -4,7 +4,9 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
 
+	"gpcs/internal/agent/builtin"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/strict"
@@ -30,6 +32,15 @@ func checkFencingSettings(in Cluster, l layout) []Finding {
 		if d.Params["method"] == "cycle" {
 			found = append(found, report("method").withEvidence("with method=cycle, the agent can report success before the node is off").
 				withFix("set the parameter method of %s to onoff", d.ID))
+		}
+		timeoutMS := d.TimeoutMS(c.Config.Milliseconds("fencing-timeout"), c.Config.Choice("fencing-action"), fence.Off)
+		for _, name := range []string{"delay", "power_wait"} {
+			if wait, _ := strict.StoredDuration(builtin.FenceValue(d.Params[name])); wait > 0 && wait.Milliseconds() >= timeoutMS {
+				found = append(found, report(name).
+					withEvidence("with %s=%s, the agent waits for %d s, but a fencing times out after %d s",
+						name, d.Params[name], wait/time.Second, timeoutMS/1000).
+					withFix("remove the parameter %s of %s, or set it to a few seconds", name, d.ID))
+			}
 		}
 		if d.Params["action"] != "" {
 			found = append(found, report("action").withEvidence("the parameter action is set, but the cluster chooses the action").

@@ -126,6 +126,8 @@ func TestCheckSettings_CommonMistakes(t *testing.T) {
 		{"endless starts", setup{property: "start-failure-is-fatal=false"}, "retried on the same node forever"},
 		{"timeout as a meta attribute", setup{resources: withMeta("r", "timeout=60s")}, "an option of operations"},
 
+		{"delay of a day", setup{devices: fencer("fence_ipmilan", "delay=1d")}, "with delay=1d, the agent waits for 86400 s"},
+		{"delay within the timeout", setup{devices: fencer("fence_ipmilan", "delay=90", "pcmk_reboot_timeout=120")}, ""},
 		{"power cycle", setup{devices: fencer("fence_x", "method=cycle")}, "method=cycle"},
 		{"no unfencing", setup{devices: fencer("fence_scsi")}, "provides=unfencing"},
 		{"only kdump", setup{devices: fencer("fence_kdump")}, "cannot power off"},
