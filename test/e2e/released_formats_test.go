@@ -48,7 +48,8 @@ func checkStoredWithBackups(t *testing.T, format, lastChange string) {
 	checkStored(t, c, format)
 	// The exported file takes its passwords from the environment.
 	diff := runOn(t, c, "node1", "env", "SECRET_FENCE_NODE1_PASSWORD=secret", "SECRET_FENCE_NODE2_PASSWORD=secret",
-		"SECRET_FENCE_NODE3_PASSWORD=secret", "pcs", "config", "diff", "/root/backup.yaml")
+		"SECRET_FENCE_NODE3_PASSWORD=secret", "SECRET_CHAT_RECIPIENT_VALUE=http://127.0.0.1:9/hook",
+		"pcs", "config", "diff", "/root/backup.yaml")
 	if diff != (failover.Result{}) {
 		t.Errorf("pcs config diff of the exported file = %+v, want no difference", diff)
 	}
