@@ -52,6 +52,20 @@ func TestWorker_BatchIsOneChange(t *testing.T) {
 	}
 }
 
+func TestWorker_BatchChangesTheTargetOfACheckInSteps(t *testing.T) {
+	d := startCIBDaemon(t)
+	create := command.CreateResource{AgentName: "ocf:gpcs:check",
+		Resource: resource.New{ID: "c", Attributes: edit.Pairs{{Name: "tcp", Value: "127.0.0.1:80"}}}}
+	add := command.UpdateResource{ID: "c", Attributes: edit.Pairs{{Name: "command", Value: "true"}}}
+	remove := command.UpdateResource{ID: "c", Attributes: edit.Pairs{{Name: "tcp"}}}
+	if reports := d.runWorker(t, command.Job{Request: batchOf(create, add)}).Reports; !reports.Failed() {
+		t.Errorf("reports of a batch that leaves two targets = %v, want an error", reports)
+	}
+	if reports := d.runWorker(t, command.Job{Request: batchOf(create, add, remove)}).Reports; reports.Failed() {
+		t.Errorf("reports of a batch that leaves one target = %v, want no error", reports)
+	}
+}
+
 func TestWorker_BatchWithFailingStepChangesNothing(t *testing.T) {
 	const active = `<status><node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member"><lrm id="1"><lrm_resources>
 <lrm_resource id="inner" class="ocf" provider="pacemaker" type="Dummy"><lrm_rsc_op id="inner_last_0" operation="start" call-id="1" rc-code="0"

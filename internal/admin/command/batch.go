@@ -52,7 +52,7 @@ func (r Batch) Run(ctx context.Context, env Env) error {
 	return env.EditCIB(ctx, func(doc *cib.Document) (reports report.List) {
 		d := &draft{outer: env, doc: doc}
 		for i, step := range r.Steps {
-			for _, stepReport := range r.runStep(ctx, d, step.Change) {
+			for _, stepReport := range r.runStep(ctx, d, markContinued(step.Change, r.Steps[i+1:])) {
 				payload := stepReport.Payload()
 				payload["batch_step"] = i + 1
 				stepReport.Text = StepLabel(i, step.Name) + stepReport.Text

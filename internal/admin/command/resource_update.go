@@ -3,6 +3,7 @@ package command
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/admin/command/opt"
@@ -26,13 +27,15 @@ type UpdateResource struct {
 	Validation       Validation
 	Force            bool
 	Wait             Wait
+
+	isContinued bool // a later step of the batch changes the target of the same check
 }
 
 // Run implements Change.
 func (r UpdateResource) Run(ctx context.Context, env Env) error {
 	return r.Wait.afterEdit(ctx, env, []string{r.ID}, func(doc *cib.Document) report.List {
 		change := resource.Change{Attributes: r.Attributes, Meta: r.Meta, Operations: r.Operations, Stonith: r.Stonith, Force: r.Force}
-		change.InFile = env.Offline()
+		change.IsDraft = env.Offline() || r.isContinued
 		var loaded report.List
 		// The agent is loaded inside the edit, because its name comes from the CIB.
 		if name, found := resource.AgentOf(doc, r.ID); found && name.IsStonith() == r.Stonith {
@@ -44,6 +47,27 @@ func (r UpdateResource) Run(ctx context.Context, env Env) error {
 		}
 		return append(loaded, resource.Update(doc, r.ID, change, OptionalAgents(ctx, env))...)
 	})
+}
+
+// markContinued returns a step of a batch, with isContinued set if that applies.
+func markContinued(step Change, later []BatchStep) Change {
+	update := asUpdate(step)
+	for _, s := range later {
+		if next := asUpdate(s.Change); next.ID == update.ID && slices.ContainsFunc(resource.CheckTargets, next.Attributes.Has) {
+			update.isContinued = true
+			return update
+		}
+	}
+	return step
+}
+
+// asUpdate returns the zero value if c is not an update.
+func asUpdate(c Change) UpdateResource {
+	if update, ok := c.(*UpdateResource); ok {
+		return *update
+	}
+	update, _ := c.(UpdateResource)
+	return update
 }
 
 var _ = declareVariants(configEdit, func(r *UpdateResource) []Descriptor {

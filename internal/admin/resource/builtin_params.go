@@ -46,7 +46,7 @@ func checkChangedParameters(doc *cib.Document, e *cib.Element, change Change) re
 	before := readParameters(option.NewReader(doc), e)
 	known := before.problems()
 	added := slices.DeleteFunc(before.with(change.Attributes).problems(), func(err error) bool { return hasProblem(known, err) })
-	return parameterErrors(cib.ID(e), added, change.Force, (change.InFile || isDormant(doc, e)) && !hasTwoTargets(change.Attributes))
+	return parameterErrors(cib.ID(e), added, change.Force, (change.IsDraft || isDormant(doc, e)) && !hasTwoTargets(change.Attributes))
 }
 
 // isDormant reports whether the primitive e is disabled or unmanaged, so that the cluster does not start it with changed
@@ -61,10 +61,13 @@ func isDormant(doc *cib.Document, e *cib.Element) bool {
 		option.Read(doc, 0).Flag("maintenance-mode")
 }
 
+// CheckTargets lists the parameters of a check of which exactly one must be set.
+var CheckTargets = []string{"url", "tcp", "command"}
+
 // hasTwoTargets reports whether the arguments of one command give a check more than one target.
 func hasTwoTargets(args edit.Pairs) bool {
 	targets := 0
-	for _, name := range []string{"url", "tcp", "command"} {
+	for _, name := range CheckTargets {
 		if text, _ := args.Get(name); text != "" {
 			targets++
 		}

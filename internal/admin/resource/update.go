@@ -13,7 +13,7 @@ type Change struct {
 	Operations []edit.Pairs // each has a "name"; an entry with no other option is ignored
 	Stonith    bool         // the request comes from "pcs stonith"
 	Force      bool
-	InFile     bool // no cluster acts on the CIB
+	IsDraft    bool // no cluster acts on the result before it can be changed again
 	AgentCheck AgentCheck
 }
 
