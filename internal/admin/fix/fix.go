@@ -48,6 +48,8 @@ func stepReports(doc *cib.Document, step remedy.Step, now time.Time) report.List
 		return resource.Update(doc, s.Resource, resource.Change{Attributes: s.Values, Stonith: s.IsFenceDevice}, unknownAgents)
 	case remedy.UpdateOperation:
 		return resource.Update(doc, s.Resource, resource.Change{Operations: []edit.Pairs{s.Options}, Stonith: s.IsFenceDevice}, unknownAgents)
+	case remedy.DeleteOperation:
+		return resource.DeleteOperation(doc, []string{s.ID}, false)
 	case remedy.Enable:
 		return resource.Enable(doc, []string{s.Resource})
 	case remedy.Manage:

@@ -27,6 +27,12 @@ func (op ConfiguredOp) TimeoutMS() (ms int64, ok bool) {
 	return value.Milliseconds(cib.Value(op.Element, "timeout"))
 }
 
+// IsDeepMonitor reports whether the operation is a monitor with an OCF_CHECK_LEVEL above 0.
+func (op ConfiguredOp) IsDeepMonitor() bool {
+	level := op.FindElement("instance_attributes/nvpair[@name='OCF_CHECK_LEVEL']")
+	return op.Name == "monitor" && level != nil && cib.Value(level, "value") != "0"
+}
+
 // IntervalText returns the interval as it is written, or "0s" if there is none.
 func (op ConfiguredOp) IntervalText() string { return cmp.Or(cib.Value(op.Element, "interval"), "0s") }
 

@@ -14,7 +14,7 @@ import (
 func TestRemedy_ActionMatchesCommandLine(t *testing.T) {
 	pairs := edit.Pairs{{Name: "a", Value: "1"}}
 	steps := []remedy.Step{
-		remedy.DeleteConstraint{ID: "c"}, remedy.ClearMove{Resource: "r"},
+		remedy.DeleteConstraint{ID: "c"}, remedy.ClearMove{Resource: "r"}, remedy.DeleteOperation{ID: "o"},
 		remedy.Colocate{Resource: "r", With: "s", WithRole: "Promoted"}, remedy.Order{First: "r", Then: "s"},
 		remedy.SetProperty{Name: "a", Value: "false"}, remedy.SetDefault{Name: "a"}, remedy.Manage{Resource: "r"},
 		remedy.EndNodeMode{Node: "n", Mode: "standby"}, remedy.EndNodeMode{Node: "n", Mode: "maintenance"}, remedy.StartNodes{Nodes: []string{"m", "n"}},

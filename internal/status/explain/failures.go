@@ -3,7 +3,9 @@ package explain
 import (
 	"fmt"
 	"slices"
+	"strings"
 
+	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/status"
@@ -33,13 +35,42 @@ func (e *explainer) fatalCause(r *model.Resource, _ *model.Node) *Cause {
 		if f.Entry.ExitStatus == ophistory.RCConfigured {
 			return &Cause{Kind: Failure, Subject: f.Resource.ConfiguredID(),
 				Text: text + "; this result bans it from all nodes until its configuration is fixed and the failure is cleaned up",
-				Undo: remedy.After(fmt.Sprintf("pcs %s update %s ..., then run", commandGroup(f.Resource), id), cleanup(f.Resource)).
+				Undo: e.deleteDeepMonitors(&f.FailedOp).
+					Or(remedy.After(correctParameters(f.Resource)+", then run", cleanup(f.Resource))).
 					Or(remedy.Advise("correct the parameters of %s", id))}
 		}
 		return &Cause{Kind: Failure, Subject: f.Resource.ConfiguredID(), Undo: e.retryFailure(f.Resource, &f.FailedOp),
 			Text: text + "; the operation's on-fail setting keeps it stopped on all nodes until the failure is cleaned up"}
 	}
 	return nil
+}
+
+// correctParameters returns the instruction for a resource whose agent has rejected its parameters.
+func correctParameters(r *model.Resource) string {
+	return fmt.Sprintf("correct the parameters of %s ('pcs %s describe %s' explains them)",
+		r.ConfiguredID(), commandGroup(r), strings.TrimPrefix(agentOf(r), "stonith:"))
+}
+
+// deleteDeepMonitors returns the remedy for a failure of a deep monitor that lacks its parameters, provided that a
+// basic monitor remains. pcs adds all monitors that an agent advertises, so the other deep ones would fail next.
+func (e *explainer) deleteDeepMonitors(f *model.FailedOp) remedy.Remedy {
+	var steps []remedy.Step
+	var hasFailed, hasBasicMonitor bool
+	for _, op := range e.c.Ops(f.Resource) {
+		switch {
+		case !op.Enabled || op.Name != "monitor" || op.IntervalMS == 0:
+		case op.IsDeepMonitor():
+			steps = append(steps, remedy.DeleteOperation{ID: cib.ID(op.Element)})
+			hasFailed = hasFailed || op.IntervalMS == f.Entry.IntervalMS
+		default:
+			hasBasicMonitor = true
+		}
+	}
+	if !hasFailed || !hasBasicMonitor || f.Resource.IsFenceDevice {
+		return remedy.Remedy{}
+	}
+	return remedy.After("set the parameters that its monitors with OCF_CHECK_LEVEL need, or remove those monitors",
+		append(steps, cleanup(f.Resource))...)
 }
 
 // failureDetails returns the output of the most recent failures that match, or advice on how to obtain it.

@@ -71,3 +71,32 @@ func TestInspect_FatalFailureBansGroupMemberEverywhere(t *testing.T) {
 		t.Errorf("row of web = %v, want failed on n1 and not-allowed on n2", row)
 	}
 }
+
+func TestWhy_MonitorIsNotConfigured(t *testing.T) {
+	const (
+		basic = `<op id="basic" name="monitor" interval="10s"/>`
+		deep  = `<op id="deep" name="monitor" interval="30s"><instance_attributes id="d">` +
+			`<nvpair id="d1" name="OCF_CHECK_LEVEL" value="10"/></instance_attributes></op>`
+		correct = "('pcs resource describe ocf:heartbeat:apache' explains them), then run: pcs resource cleanup web"
+	)
+	for _, c := range []struct{ operations, failedInterval, want string }{
+		{basic + deep, "30000", "monitors: pcs resource op remove deep && pcs resource cleanup web"},
+		{basic + deep, "10000", correct},
+		{deep, "30000", correct},
+	} {
+		doc := failedCluster(t, `<primitive id="web" class="ocf" provider="heartbeat" type="apache"><operations>`+
+			c.operations+`</operations></primitive>`, "6", "")
+		failure := doc.Root().FindElement("//lrm_rsc_op[@id='web_last_failure_0']")
+		failure.CreateAttr("operation", "monitor")
+		failure.CreateAttr("operation_key", "web_monitor_"+c.failedInterval)
+		failure.CreateAttr("interval", c.failedInterval)
+		chain, err := explain.Why(doc, withTrials, "web", now)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(chain.Lines(), "\n"); !strings.Contains(got, c.want) {
+			t.Errorf("%s, interval %s: Why(web) =\n%s\nwant %q", c.operations, c.failedInterval, got, c.want)
+		}
+		checkRemedies(t, doc, chain)
+	}
+}

@@ -96,12 +96,11 @@ func (e *explainer) hardErrorCause(r *model.Resource, n *model.Node) *Cause {
 		return failure(fmt.Sprintf("its agent %s exited with status 2, which means an invalid parameter or an error in its script", agent),
 			"correct what the agent's output names (pcs resource failure show "+r.ConfiguredID()+")")
 	case h.ExitStatus == notConfigured || h.ExitStatus == badArguments:
-		update := fmt.Sprintf("pcs %s update %s ...", commandGroup(r), r.ConfiguredID())
 		if h.ExitStatus == badArguments { // by the OCF standard, the fault is on this node, and may be in the service's own files
 			return failure(fmt.Sprintf("its agent %s rejects its configuration there (%s)", agent, result),
-				"correct what the agent's message names, on that node or with: "+update)
+				"correct what the agent's message names, on that node or in the parameters of "+r.ConfiguredID())
 		}
-		return failure(fmt.Sprintf("its agent %s rejects its parameters (%s)", agent, result), update)
+		return failure(fmt.Sprintf("its agent %s rejects its parameters (%s)", agent, result), correctParameters(r))
 	case h.ExitStatus == noPermission || h.ExitStatus == unimplemented:
 		return failure(fmt.Sprintf("its agent %s cannot run there (%s)", agent, result), "fix the problem on that node")
 	}

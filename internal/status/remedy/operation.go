@@ -2,6 +2,7 @@ package remedy
 
 import (
 	"slices"
+	"strings"
 
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
@@ -70,4 +71,19 @@ func (s UpdateOperation) action() api.Action {
 	}
 	return api.Action{Label: "Set the " + name + " operation", Command: group + ".update",
 		Params: params{group + "_id": s.Resource, list: []params{pairParams(s.Options)}}}
+}
+
+// DeleteOperation deletes an operation of a resource that is not a fence device.
+type DeleteOperation struct{ ID string }
+
+// Args implements Step.
+func (s DeleteOperation) Args() []string { return []string{"resource", "op", "remove", s.ID} }
+
+func (s DeleteOperation) promises(c change) bool {
+	operation, _, _ := strings.Cut(c.place, "/")
+	return c.removed && operation == "op#"+s.ID
+}
+
+func (s DeleteOperation) action() api.Action {
+	return api.Action{Label: "Delete operation", Command: "resource.remove_operation", Params: params{"operation_id": s.ID}}
 }
