@@ -40,6 +40,7 @@ contents:
   - {dst: /var/log/pacemaker, type: dir, packager: rpm, file_info: {mode: 0750, owner: hacluster, group: haclient}}
   - {src: packaging/default, dst: /etc/default/gpcsd, type: config, packager: deb, file_info: {mode: 0644}}
   - {src: packaging/default, dst: /etc/sysconfig/gpcsd, type: config|noreplace, packager: rpm, file_info: {mode: 0644}}
+  - {src: packaging/ufw/gpcs, dst: /etc/ufw/applications.d/gpcs, type: config, packager: deb, file_info: {mode: 0644}}
   - {src: packaging/pam/deb, dst: /etc/pam.d/pcsd, type: config, packager: deb, file_info: {mode: 0644}}
   - {src: packaging/pam/rpm, dst: /etc/pam.d/pcsd, type: config|noreplace, packager: rpm, file_info: {mode: 0644}}
 

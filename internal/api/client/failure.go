@@ -108,7 +108,7 @@ var errPin = errors.New("certificate does not match the pinned certificate")
 func firewallHint(node string) string {
 	return "If " + node + " uses firewalld, run 'firewall-cmd --zone=ZONE --add-service=high-availability' there, and again " +
 		"with --permanent. ZONE is the zone that 'firewall-cmd --get-active-zones' lists for the cluster's network or " +
-		"interface, or else the default zone"
+		"interface, or else the default zone. If it uses ufw, run 'ufw allow high-availability' there"
 }
 
 // diagnose converts a network or TLS error to a Failure that explains the likely cause.

@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"slices"
+	"strings"
 
 	"gpcs/internal/api"
 )
@@ -131,8 +132,12 @@ func NeedsFirewallZones(node string, results map[string]*api.ProbeResult) bool {
 func withFirewallFix(f Finding, receiver Node, incoming api.PathFact, protocol string, port int) Finding {
 	f = f.onNodes(receiver.Name)
 	inService := protocol == "TCP" && port == 2224 || protocol == "UDP" && port >= 5404 && port <= 5412
-	if !receiver.Probe.Firewalld || !inService || incoming.ZoneOpen {
-		return f.withFix("allow %s port %d in the firewalls of the nodes and of the network between them", protocol, port)
+	const allow = "allow %s port %d in the firewalls of the nodes and of the network between them"
+	if !receiver.Probe.Firewalld {
+		return f.withFix(allow+". With ufw, run on the node: ufw allow %[2]d/%[3]s", protocol, port, strings.ToLower(protocol))
+	}
+	if !inService || incoming.ZoneOpen {
+		return f.withFix(allow, protocol, port)
 	}
 	zone := incoming.Zone
 	if zone == "" {
