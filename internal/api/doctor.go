@@ -65,7 +65,7 @@ type ResourceFact struct {
 type UnitFact struct {
 	Resource string `json:"resource"`
 	Unit     string `json:"unit"`
-	Exact    bool   `json:"exact,omitempty"` // true if the resource names the unit; false if inferred from the agent
+	Exact    bool   `json:"exact,omitempty"` // false if the unit may run another instance of the service
 	Path     string `json:"path,omitempty"`  // the file that masks the unit
 }
 

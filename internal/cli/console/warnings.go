@@ -1,10 +1,13 @@
 package console
 
 import (
+	"fmt"
 	"slices"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/nodefacts"
 	"gpcs/internal/admin/warning"
+	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 )
 
@@ -15,10 +18,25 @@ func (c *Call) WarnAboutChange(old, edited *cib.Document) {
 	if !c.DryRunOnFile() || c.DryRunOnPacemaker() {
 		target.Corosync, _ = c.CorosyncConf() // a remote node has no corosync.conf
 	}
-	for _, w := range slices.Concat(warning.AboutChange(old, edited, target), command.ResumeWarnings(old, edited, target.Now)) {
+	warnings := slices.Concat(warning.AboutChange(old, edited, target), command.ResumeWarnings(old, edited, target.Now),
+		c.enabledUnitWarnings(old, edited))
+	for _, w := range warnings {
 		if !slices.Contains(c.warned, w.Text) {
 			c.warned = append(c.warned, w.Text)
 			c.Advise(w)
 		}
 	}
+}
+
+// enabledUnitWarnings warns about each new resource whose service this host also starts at boot.
+func (c *Call) enabledUnitWarnings(old, edited *cib.Document) (warnings report.List) {
+	if c.DryRunOnFile() {
+		return nil
+	}
+	for _, u := range (nodefacts.Node{Root: c.Root, CIB: edited, Now: c.Clock()}).EnabledUnitsOfNewResources(old) {
+		warnings = append(warnings, report.NewWarning("UNIT_ENABLED", fmt.Sprintf("%s is enabled on this node, so each boot "+
+			"starts '%s' outside the cluster, which can make the cluster restart it. To disable the unit on all nodes, "+
+			"run: pcs doctor --fix", u.Unit, u.Resource)))
+	}
+	return warnings
 }

@@ -91,7 +91,7 @@ func (n *Needs) addResource(r *model.Resource, params option.Values, managed boo
 	}
 	programs, programParameter := programsOf(r, params)
 	if r.Managed {
-		n.Units = append(n.Units, unitsOf(r)...)
+		n.Units = append(n.Units, CompetingUnits(r, params)...)
 	}
 	if managed && len(programs) > 0 {
 		n.Programs = append(n.Programs, ProgramNeed{id, programs})

@@ -122,6 +122,8 @@ func checkResourceNeeds(n Node) []Finding {
 			withFix("on the node: systemctl disable %s", shellWord(u.Unit))
 		if u.Exact {
 			f.Severity, f.Repair = Error, &api.Repair{Do: api.RepairDisableUnit, Unit: u.Unit}
+		} else {
+			f = f.withEvidence("--fix leaves this unit alone, because it may also start an instance other than %s", u.Resource)
 		}
 		found = append(found, f)
 	}
