@@ -235,6 +235,9 @@ type ClusterCommand struct {
 	// so that the cluster keeps quorum while resources stop. Qdevice selects only this node's quorum device client, and
 	// is also valid for a start.
 	Component string `json:"component,omitempty"`
+	// Force lets a stop disarm the watchdog under unmanaged resources, even if a node that could take over does not learn
+	// of them.
+	Force bool `json:"force,omitempty"`
 	// Unit is true if the systemd unit of Component sent the command. That unit waits for the response, so the daemon
 	// must not wait for the unit.
 	Unit  bool `json:"unit,omitempty"`
@@ -248,6 +251,9 @@ type ClusterCommand struct {
 	// As is set by the server. It is the user whose ACLs apply to changes of the CIB, or nil for a superuser.
 	As *cibacl.Caller `json:"-"`
 }
+
+// StopDisarmsWatchdog begins the error of a stop that needs ClusterCommand.Force.
+const StopDisarmsWatchdog = "the stop would disarm the watchdog of"
 
 // KillNode makes a member terminate its cluster services as if it had crashed, so that it is fenced.
 const KillNode = "kill-node"

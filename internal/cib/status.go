@@ -156,6 +156,16 @@ func Stopped(history *Element) bool {
 	return operation == "stop" && rc == "0" || operation == "monitor" && rc == "7"
 }
 
+// MayBeActive reports whether a resource history has an operation, and shows neither that the resource is stopped nor that a
+// probe has found it unable to run on the node.
+func MayBeActive(history *Element) bool {
+	ops := Operations(history)
+	return len(ops) > 0 && !Stopped(history) && !slices.ContainsFunc(ops, func(e *Element) bool {
+		op, rc := ReadRawEntry(e), Value(e, "rc-code")
+		return op.IsLast() && op.Probe() && (rc == "2" || rc == "5")
+	})
+}
+
 // Started reports whether the last operation in a resource history is a successful start.
 func Started(history *Element) bool {
 	operation, rc := lastCompleted(history)

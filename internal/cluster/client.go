@@ -20,14 +20,25 @@ import (
 // The error can wrap an error of txn.Apply, such as cib.ErrConflict, ErrNotFound, ErrExists or ErrOlder. It wraps
 // replica.ErrNotStored if too few members could write the change to disk.
 func (c *Cluster) Submit(ctx context.Context, r txn.Request) (cib.Version, error) {
+	reply, err := c.submit(ctx, r)
+	return reply.Version, err
+}
+
+// SubmitShared is like Submit for a configuration change. It reports whether every set of nodes that could have quorum has
+// the change on at least one disk.
+func (c *Cluster) SubmitShared(ctx context.Context, r txn.Request) (isShared bool, err error) {
+	reply, err := c.submit(ctx, r)
+	return reply.IsShared, err
+}
+
+func (c *Cluster) submit(ctx context.Context, r txn.Request) (replica.Reply, error) {
 	if r.ID == "" {
 		r.ID = rand.Text()
 	}
 	if r.Origin == "" {
 		r.Origin = c.state.get().Name(c.self.ID)
 	}
-	reply, err := c.await(ctx, r.ID, replica.Submit{Request: r})
-	return reply.Version, err
+	return c.await(ctx, r.ID, replica.Submit{Request: r})
 }
 
 // Read returns the DC's CIB, which contains all changes that were acknowledged before the call. The caller must not

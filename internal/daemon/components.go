@@ -51,6 +51,7 @@ type resourceComponents struct {
 	virtualIPs *virtualip.Supervisor
 	health     *healthd.Service
 	evacuator  *evacuation.Evacuator
+	announcer  *evacuation.Announcer
 	guard      *departureGuard
 }
 
@@ -104,6 +105,7 @@ func (i *instance) components(d *Daemon) []component {
 		{"executor", i.resources.executor.Run},
 		{"result writer", i.control.results.Run},
 		{"operation record watcher", i.resources.record.run},
+		{"record of resources left running", i.resources.announcer.Run},
 		{"capacity reporter", i.control.capacity.Run},
 		{"virtual IP watcher", i.resources.virtualIPs.Watch},
 		{"virtual IP recovery", i.resources.virtualIPs.ClearLinkFailures},

@@ -98,7 +98,7 @@ func (d *Daemon) rebootFor(i *instance, job *rebootjob.Job) {
 func (d *Daemon) leaveFor(i *instance, job *rebootjob.Job) (left bool, err error) {
 	i.isRebooting.Store(true)
 	defer i.isRebooting.Store(false)
-	if err := d.evacuate(i.life.ctx); err != nil {
+	if err := d.evacuate(i.life.ctx, false); err != nil {
 		return false, fmt.Errorf("stop resources: %w", err)
 	}
 	// Check only after the shutdown request is in the CIB, to avoid a race with an abort. Either this check detects

@@ -32,7 +32,7 @@ const drainTimeout = 2 * time.Second
 // with managed resources would be fenced, or the resources would run twice.
 func (d *Daemon) stopServices(ctx context.Context, c api.ClusterCommand) error {
 	for {
-		if err := d.evacuate(ctx); err != nil || c.Component == "pacemaker" {
+		if err := d.evacuate(ctx, c.Force); err != nil || c.Component == "pacemaker" {
 			return err
 		}
 		d.awaitMembers(ctx)
@@ -87,14 +87,14 @@ func (d *Daemon) depart() {
 // evacuate asks the cluster to stop or move all resources of this node, and waits until it has. Other commands may run
 // in the meantime: a start cancels the evacuation, a kill ends the wait, and a restart resumes the evacuation. If ctx
 // ends first, the evacuation continues, as it does in pcs after a client timeout. A later call waits for the same
-// evacuation.
-func (d *Daemon) evacuate(ctx context.Context) error {
+// evacuation. force is as in api.ClusterCommand.
+func (d *Daemon) evacuate(ctx context.Context, force bool) error {
 	for isResumed := false; ; isResumed = true {
 		var attempt *evacuation.Attempt
 		err := d.withCommandLock(func() error {
 			state := d.life.get()
 			if i := d.current(); i != nil && (!isResumed || state.Evacuate) {
-				attempt = i.resources.evacuator.Start()
+				attempt = i.resources.evacuator.Start(force)
 			} else if isResumed && state.Phase != lifecycle.Stopped {
 				return evacuation.ErrInterrupted
 			}
@@ -122,7 +122,7 @@ func (d *Daemon) evacuate(ctx context.Context) error {
 // request together with the operation record.
 func (d *Daemon) resumeEvacuation(i *instance) {
 	d.log.Info("resuming the shutdown after a restart of cluster services")
-	attempt := i.resources.evacuator.Start()
+	attempt := i.resources.evacuator.Start(false)
 	d.work.Go(func() {
 		if <-attempt.Done(); attempt.Err() != nil && i.life.ctx.Err() == nil {
 			d.log.Warn("the shutdown has ended, and this node stays in the cluster", "err", attempt.Err())
@@ -187,7 +187,7 @@ func (d *Daemon) destroy(ctx context.Context) error {
 	if i := d.current(); i != nil {
 		go cancelWhenStalled(waiting, cancel, i.cluster.Document)
 	}
-	evacuateErr := d.evacuate(waiting)
+	evacuateErr := d.evacuate(waiting, true)
 	if evacuateErr != nil && ctx.Err() != nil {
 		return evacuateErr
 	}

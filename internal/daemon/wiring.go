@@ -143,7 +143,9 @@ func (i *instance) addServices(d *Daemon, events *queue.Queue[any], wasDownBrief
 	i.attributes.promotion = promotion.New(promotion.Options{Root: n.root, Log: i.log, NodeID: n.inCIB().ID,
 		NodeName: n.name, Cluster: i.cluster, Change: changeAttribute,
 		MembershipID: func() string { return i.views.of(i.cluster.CachedState()).MembershipID() }})
-	r.evacuator = evacuation.New(ctx, evacuation.Options{Log: i.log, NodeID: n.inCIB().ID, NodeName: n.name,
+	r.announcer = evacuation.NewAnnouncer(evacuation.AnnouncerOptions{Log: i.log, NodeID: n.inCIB().ID, NodeName: n.name,
+		Cluster: i.cluster, Operations: r.executor, IsWatchdogReliedOn: i.fencing.watchdog.IsReliedOn})
+	r.evacuator = evacuation.New(ctx, evacuation.Options{Log: i.log, NodeID: n.inCIB().ID, NodeName: n.name, Announcement: r.announcer,
 		Cluster: i.cluster, Scores: i.attributes.promotion, Change: changeAttribute, Active: r.guard.activeManaged,
 		Resubmit: r.executor.Resubmit, Group: group, Tolerance: func() time.Duration { return i.cluster.CachedState().Status.Tolerance },
 		Requested: func(on bool) { d.life.applyOrLog(lifecycle.Evacuation{Requested: on && !i.isRebooting.Load()}) }})

@@ -34,6 +34,8 @@ type Request struct {
 	DelayMS   int64  // priority-fencing-delay, added to the device's own delay
 	// WatchdogMS is the time after which the target has reset itself, or 0 if it cannot fence itself.
 	WatchdogMS int64
+	// IsDisarmed is true if neither the watchdog nor a message on an SBD disk would reset the target.
+	IsDisarmed bool
 	// LeaseMS is how long a member's lease can last after it has left the view.
 	LeaseMS int64
 	// NotBefore is the earliest time at which the target may be fenced without evidence that it is off.
@@ -204,7 +206,7 @@ func (p *Plan) chooseLevels(devices []Device) {
 		return
 	}
 	for _, d := range devices {
-		if p.canFence(d) {
+		if p.canFence(d) && !p.isUnread(d) {
 			p.levels = append(p.levels, []Device{d})
 		}
 	}
@@ -219,6 +221,8 @@ func (p *Plan) resolveLevel(ids []string, devices []Device) ([]Device, error) {
 	for _, id := range ids {
 		at := slices.IndexFunc(devices, func(d Device) bool { return d.ID == id })
 		switch {
+		case at >= 0 && p.isUnread(devices[at]):
+			return nil, fmt.Errorf("device %s of the fencing topology cannot be used: %s", id, DisarmedReason)
 		case at >= 0:
 			level = append(level, devices[at])
 		case !p.devices.isWatchdog(id):
@@ -249,7 +253,8 @@ func (p *Plan) resume(devices []Device) {
 func (p *Plan) Begin(now time.Time) []Effect {
 	if len(p.levels) == 0 {
 		reason := "no usable fence device is configured for " + p.req.Target
-		inUse := ByWatchdogs(p.doc, p.req.Now) || len(p.devices.watchdogIDs) > 0
+		inUse := ByWatchdogs(p.doc, p.req.Now) || len(p.devices.watchdogIDs) > 0 ||
+			slices.ContainsFunc(p.devices.On(""), p.isUnread)
 		if refusal := p.watchdogRefusal(); p.req.Action != On && inUse && refusal != "" {
 			reason += ", and " + refusal
 		}

@@ -90,3 +90,20 @@ func WasFencedByWatchdog(doc *cib.Document, node string) bool {
 // ByDisk reports whether agent fences through SBD's shared disks. If the target is a member, it also gets the order
 // over the network, because it may have lost its disks.
 func ByDisk(agent string) bool { return agent == "fence_sbd" }
+
+// DisarmedReason explains why a node for which Request.IsDisarmed is true cannot fence itself.
+const DisarmedReason = "SBD cannot reset a node that has stopped cluster services and left resources running"
+
+// isUnread reports whether d would write a message that the target does not read.
+func (p *Plan) isUnread(d Device) bool {
+	return p.req.IsDisarmed && p.req.Action != On && ByDisk(d.Agent)
+}
+
+// IsByWatchdog reports whether the proof consists of waiting for the target's watchdog.
+func (p Proven) IsByWatchdog() bool { return p.Proof == watchdogProof }
+
+// ReliesOnSelfFencing reports whether fencing is enabled and may use watchdogs or SBD disks. now is in seconds since 1970.
+func ReliesOnSelfFencing(doc *cib.Document, now int64) bool {
+	return option.Read(doc, now).Flag("fencing-enabled") && (ByWatchdogs(doc, now) ||
+		slices.ContainsFunc(DevicesOf(doc, now).On(""), func(d Device) bool { return ByDisk(d.Agent) }))
+}

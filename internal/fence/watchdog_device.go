@@ -43,6 +43,8 @@ func (p *Plan) watchdogRefusal() string {
 	switch {
 	case p.req.Action == On:
 		return "a watchdog cannot unfence a node"
+	case p.req.IsDisarmed:
+		return DisarmedReason
 	case !p.devices.WatchdogCovers(p.req.Target, p.req.Members...):
 		return "no enabled " + WatchdogAgent + " device lists the node"
 	case p.req.WatchdogMS > 0 && !p.req.External:

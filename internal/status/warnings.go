@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/edit"
+	"gpcs/internal/cib/leftrunning"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/fence"
 	"gpcs/internal/status/remedy"
@@ -80,7 +82,17 @@ func Warnings(doc *cib.Document, stonith, watchdog bool) []Warning {
 			"place: %s\nRun 'pcs constraint location' or 'pcs resource clear <resource id>' to view or remove the "+
 			"constraints, respectively", quoted(moved))})
 	}
+	for _, r := range leftrunning.Absent(doc) {
+		found = append(found, Warning{Text: LeftRunningText(r)})
+	}
 	return found
+}
+
+// LeftRunningText describes the resources that an absent node has left running, and how to return them to the cluster.
+func LeftRunningText(r leftrunning.Record) string {
+	return fmt.Sprintf("Node '%s' is offline, but %s may still be running there.\n"+
+		"Run 'pcs cluster start %s'. If that is not possible, power the node off by hand and only then run 'pcs stonith confirm %[3]s'",
+		r.Node, quoted(r.IDs()), edit.ShellQuote(r.Node))
 }
 
 // enableFencing is the step that enables fencing. It uses the former name of the property, as most guides do.

@@ -55,6 +55,9 @@ func TestMaintenance_AfterRecoveryLeavesResourcesManaged(t *testing.T) {
 				s.powerOff(s.node("node3"))
 				s.awaitOutput("node1", "pcs status nodes", "Offline: node3")
 				s.must("node1", "pcs node unmaintenance node3")
+				if c.stops {
+					s.must("node1", "pcs stonith confirm node3 --force")
+				}
 				s.awaitActive("a", "node1")
 				s.must("node1", "pcs node maintenance node3", "pcs status wait 60")
 				s.expectOmits("node1", "pcs status resources", "node3", "maintenance")

@@ -9,8 +9,10 @@ import (
 
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/leftrunning"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/value"
+	"gpcs/internal/status"
 	"gpcs/internal/status/explain"
 )
 
@@ -43,22 +45,40 @@ func ResumeWarnings(before, after *cib.Document, now time.Time) report.List {
 			resumed = append(resumed, r.ConfiguredID())
 		}
 	}
+	held := heldWarnings(before, after, is, now)
 	if len(resumed) == 0 {
-		return nil
+		return held
 	}
 	outlook, err := explain.Change(before, after, now)
 	if err != nil {
-		return nil
+		return held
 	}
 	effects := slices.DeleteFunc(outlook.Changes, func(sentence string) bool {
 		subject, _, _ := strings.Cut(sentence, " ")
 		return !slices.Contains(resumed, model.BaseName(subject))
 	})
 	if len(effects) == 0 {
-		return nil
+		return held
 	}
-	return report.List{report.NewWarning("MANAGING_RESOURCES_CHANGES_THEM",
-		"The cluster manages these resources again and will change their state:\n  "+strings.Join(effects, "\n  "))}
+	return append(held, report.NewWarning("MANAGING_RESOURCES_CHANGES_THEM",
+		"The cluster manages these resources again and will change their state:\n  "+strings.Join(effects, "\n  ")))
+}
+
+// heldWarnings warns if an edit ends the maintenance of resources that an absent node keeps. is is the model of after.
+func heldWarnings(before, after *cib.Document, is *model.Cluster, now time.Time) (list report.List) {
+	for _, r := range leftrunning.Absent(after) {
+		managed := func(doc *cib.Document) int {
+			c, err := model.UnpackConfiguration(doc, now.Unix())
+			if err != nil {
+				return 0
+			}
+			return len(c.ManagedOn(r.Node, r.IDs()))
+		}
+		if n := is.Node(r.Node); n != nil && n.KeepsResources && managed(after) > managed(before) {
+			list = append(list, report.NewWarning("RESOURCES_STILL_ON_NODE", "Some resources stay unmanaged. "+status.LeftRunningText(r)))
+		}
+	}
+	return list
 }
 
 // leftRunningTimeout limits the request for the CIB, because a node must be able to stop without a DC.
@@ -90,6 +110,8 @@ func leftRunning(ctx context.Context, env Env, nodes []string, found func(cluste
 	}
 }
 
+const ifMaintenanceEnds = "Otherwise the node is fenced or, if no device can fence it, its resources stay unmanaged."
+
 // WarnIfNodeInMaintenance warns if a node that is about to leave the cluster is in maintenance and has active resources.
 // Maintenance mode causes no warning if all nodes leave, as they do for an upgrade or a migration.
 func WarnIfNodeInMaintenance(ctx context.Context, env Env, nodes []string) {
@@ -99,11 +121,10 @@ func WarnIfNodeInMaintenance(ctx context.Context, env Env, nodes []string) {
 		case !n.Online:
 		case n.Maintenance:
 			env.Report(report.NewWarning("NODE_IN_MAINTENANCE", fmt.Sprintf("Node '%s' is in maintenance, so the cluster will not stop %s. "+
-				"Keep the node in maintenance until it has rejoined. Otherwise a resource can be started twice.", n.Name, resourceList(ids))))
+				"Keep the node in maintenance until it has rejoined. %s", n.Name, resourceList(ids), ifMaintenanceEnds)))
 		case cluster.Config.Maintenance && slices.ContainsFunc(cluster.Nodes, stays):
 			env.Report(report.NewWarning("NODE_IN_MAINTENANCE", fmt.Sprintf("The cluster is in maintenance mode, so it will not stop %s on node '%s'. "+
-				"Keep maintenance mode until the node has rejoined. Otherwise the node is fenced or, without fencing, a resource can be started twice.",
-				resourceList(ids), n.Name)))
+				"Keep maintenance mode until the node has rejoined. %s", resourceList(ids), n.Name, ifMaintenanceEnds)))
 		}
 	})
 }

@@ -15,6 +15,7 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/leftrunning"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/status"
@@ -57,10 +58,28 @@ func (r ForgetHistory) Run(ctx context.Context, env Env) error {
 		return r.failure(fmt.Sprintf(notFound, "Node", r.Node))
 	case r.Resource != "" && view.Resource(r.Resource) == nil:
 		return r.failure(fmt.Sprintf(notFound, "Resource", r.Resource))
-	case r.Resource == "":
+	}
+	if slices.ContainsFunc(view.Nodes, func(n *status.Node) bool { return !n.Online }) {
+		r.warnOfAbsentNodes(ctx, env)
+	}
+	if r.Resource == "" {
 		return r.forgetAll(ctx, env, view)
 	}
 	return r.forgetResource(ctx, env, view)
+}
+
+// warnOfAbsentNodes names the selected nodes that have left resources running.
+func (r ForgetHistory) warnOfAbsentNodes(ctx context.Context, env Env) {
+	doc, err := env.LiveCIB(ctx)
+	if err != nil {
+		return // the request itself reports why
+	}
+	for _, record := range leftrunning.Absent(doc) {
+		if r.Node == "" || r.Node == record.Node {
+			env.Report(report.NewWarning("RESOURCES_STILL_ON_NODE",
+				"The history of an offline node's active resources is kept. "+status.LeftRunningText(record)))
+		}
+	}
 }
 
 func (r ForgetHistory) code() string {

@@ -3,12 +3,14 @@ package rollout
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/url"
 	"strings"
 	"sync"
 	"time"
 
 	"gpcs/internal/admin/fix"
+	"gpcs/internal/api"
 	"gpcs/internal/api/client"
 	"gpcs/internal/base/report"
 	"gpcs/internal/status/explain"
@@ -117,6 +119,25 @@ func stopRequest(component string) func(context.Context, *client.Target) (string
 	return retryOnTimeout("cluster_stop", url.Values{"component": {component}, "force": {"1"}})
 }
 
+// ForcedDisarmWarning returns the warning for a forced stop of node. ok is false unless err is the refusal that
+// api.ClusterCommand.Force overrides.
+func ForcedDisarmWarning(node string, err error) (text string, ok bool) {
+	return fmt.Sprintf("Resources keep running on '%s' without a watchdog, and other nodes do not know it. Start the cluster on "+
+			"'%[1]s' before any other node, or power it off. Otherwise a resource can be started twice.", node),
+		err != nil && strings.Contains(err.Error(), api.StopDisarmsWatchdog)
+}
+
+// stopResources is a request that stops the component pacemaker. It obeys e.Force.
+func (e *Env) stopResources(ctx context.Context, t *client.Target) (string, error) {
+	text, err := stopRequest("pacemaker")(ctx, t)
+	warning, isRefused := ForcedDisarmWarning(t.Name, err)
+	if !isRefused || !e.Force {
+		return text, err
+	}
+	text, err = retryOnTimeout("cluster_stop", url.Values{"component": {"pacemaker"}, "force": {"1"}, "force_disarm": {"1"}})(ctx, t)
+	return text + "Warning: " + warning, err
+}
+
 // Stop returns a plan that stops the cluster on nodes. cluster lists all members. Unless Force is set, Stop fails if
 // the remaining nodes would lose quorum. The plan first stops the resources on all the nodes, while the cluster still
 // has quorum. Then it calls beforeLeaving, unless that is nil, and the nodes leave.
@@ -131,7 +152,7 @@ func (e *Env) Stop(ctx context.Context, cluster, nodes []string, beforeLeaving f
 	return &Plan{deliver: s.Report, Then: []Step{
 		{Description: "stop the resources", Nodes: nodes, do: func(ctx context.Context) error {
 			defer s.ReportPendingStops(ctx, nodes)()
-			failed = s.send(ctx, nodes, stopRequest("pacemaker"))
+			failed = s.send(ctx, nodes, e.stopResources)
 			if err := s.joinFailures("unable to stop all nodes", failed); err != nil {
 				if len(failed) == len(nodes) {
 					return err

@@ -181,10 +181,25 @@ func Control(ctx context.Context, root paths.Root, do, component string) error {
 		return StopAPI(ctx, root)
 	}
 	err := sendWhenListening(ctx, root, api.ClusterCommand{Do: do, Component: component, Unit: true})
+	if err != nil && strings.Contains(err.Error(), api.StopDisarmsWatchdog) && isShuttingDown(ctx) {
+		// The resources end with the host. An armed watchdog would reset it during its shutdown.
+		err = sendWhenListening(ctx, root, api.ClusterCommand{Do: do, Component: component, Unit: true, Force: true})
+	}
 	if do == "stop" && client.IsDaemonAbsent(err) {
 		return nil
 	}
 	return err
+}
+
+// isShuttingDown reports whether systemd is powering off or rebooting this host.
+func isShuttingDown(ctx context.Context) bool {
+	conn, err := dbus.NewWithContext(ctx)
+	if err != nil {
+		return false
+	}
+	defer conn.Close()
+	state, err := conn.SystemStateContext(ctx)
+	return err == nil && state.Value.Value() == "stopping"
 }
 
 // sendWhenListening sends a command to this node's daemon. It waits for a daemon that is restarting.

@@ -11,15 +11,20 @@ func (c *Cluster) ManagedOn(node string, ids []string) []string {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool {
-		r := c.Find(id)
-		if n != nil {
-			if i := slices.IndexFunc(n.Active, func(r *Resource) bool { return r.ID == id || r.HistoryName == id }); i >= 0 {
-				r = n.Active[i]
-			}
-		}
+		r := c.findOn(n, id)
 		if r == nil {
 			return !c.Config.StopRemoved
 		}
 		return r.Maintenance || !r.Managed && !r.Blocked
 	})
+}
+
+// findOn returns the resource that has an ID in the operation history of n, or nil. n may be nil.
+func (c *Cluster) findOn(n *Node, id string) *Resource {
+	if n != nil {
+		if i := slices.IndexFunc(n.Active, func(r *Resource) bool { return r.ID == id || r.HistoryName == id }); i >= 0 {
+			return n.Active[i]
+		}
+	}
+	return c.Find(id)
 }

@@ -365,6 +365,9 @@ func (u *unpacker) applyFinalState(s *stateReader) {
 			n.FenceCause = r.Failure
 		}
 	}
+	if active {
+		u.holdLeftRunning(r, n)
+	}
 	if active && !n.Online && !n.Maintenance && r.Managed {
 		u.activeOnOffline(r, n)
 	}

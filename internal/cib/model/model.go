@@ -93,6 +93,11 @@ type NodeStatus struct {
 	// LeftInMaintenance is true for an offline member that has stopped or was lost during a maintenance that continues. It has
 	// not stopped its resources, so its history still applies.
 	LeftInMaintenance bool
+	// LeftRunning is true for an offline member that has stopped cluster services while resources were active.
+	LeftRunning bool
+	// KeepsResources is true if LeftRunning is, and the cluster cannot fence such a node. Its resources are then unmanaged
+	// until the node rejoins or is confirmed to be off.
+	KeepsResources bool
 	// excludedOnceConnected is true for a disconnected remote or guest node whose permanent attributes put it in standby
 	// or maintenance. Standby and Maintenance are set only when its state is read.
 	excludedOnceConnected bool

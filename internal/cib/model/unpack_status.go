@@ -17,7 +17,7 @@ import (
 // or guest node can be read only after the history of another node has shown its connection to be started. The
 // histories are therefore read in passes until a pass finds nothing new.
 func (u *unpacker) unpackStatus() {
-	states := u.Section("status")
+	states := u.withLeftRunning(u.Section("status"))
 	for _, e := range states {
 		switch e.Tag {
 		case "tickets":
@@ -253,6 +253,9 @@ func (n *Node) recordedByGPCS() bool {
 
 // leftInMaintenance returns the value of NodeStatus.LeftInMaintenance for a member.
 func (u *unpacker) leftInMaintenance(n *Node) bool {
+	if n.KeepsResources {
+		return !n.Unclean
+	}
 	if n.Online || n.Unclean || !n.recordedByGPCS() {
 		return false
 	}

@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/drilljob"
+	"gpcs/internal/cib/leftrunning"
 	"gpcs/internal/cib/override"
 	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/unconfirmed"
@@ -20,7 +21,7 @@ import (
 // is not saved when it changes, so no reader may rely on it being current.
 func SurvivesRestart(tag string) bool {
 	return tag == unconfirmed.Tag || tag == override.Tag || tag == rebootjob.Tag || tag == drilljob.Tag ||
-		tag == cib.NewNodesTag
+		tag == cib.NewNodesTag || tag == leftrunning.Tag
 }
 
 // volatileAttributes are the attributes of the root element that change with the status.

@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/cib/drilljob"
+	"gpcs/internal/cib/leftrunning"
 	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/unconfirmed"
 )
@@ -29,6 +30,9 @@ func Apply(doc *cib.Document, r Request, now string) (*cib.Document, error) {
 		unconfirmed.Guard(next, doc, r.As != nil)
 		rebootjob.Guard(next, doc, r.Reboot)
 		drilljob.Guard(next, doc, r.Drill)
+		if !r.Automatic {
+			leftrunning.Guard(next, doc)
+		}
 		return nil
 	}
 	return cib.ApplyBatch(doc, cib.Batch{
@@ -41,5 +45,5 @@ func Apply(doc *cib.Document, r Request, now string) (*cib.Document, error) {
 // namesProtectedRecord reports whether op may write a record that the guards have to reset.
 func namesProtectedRecord(op cib.Op) bool {
 	return strings.Contains(op.XML, rebootjob.Tag) || strings.Contains(op.XML, drilljob.Tag) ||
-		strings.Contains(op.XML, unconfirmed.Tag)
+		strings.Contains(op.XML, unconfirmed.Tag) || strings.Contains(op.XML, leftrunning.Tag)
 }

@@ -8,6 +8,7 @@ import (
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/api"
+	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
 )
@@ -25,13 +26,21 @@ func clusterStop(ctx context.Context, c *console.Call, r command.StopCluster) er
 }
 
 // stopComponent stops "pacemaker" or "corosync" on this node. It prints the resources that the shutdown is waiting for.
-func stopComponent(ctx context.Context, c *console.Call, component string) error {
-	if state, err := c.LocalState(ctx); err == nil && state.Running && c.Plan == nil {
+func stopComponent(ctx context.Context, c *console.Call, component string, force bool) error {
+	state, err := c.LocalState(ctx)
+	if err == nil && state.Running && c.Plan == nil {
 		if peers, err := c.Daemons(); err == nil {
 			defer (&rollout.Env{Peers: peers, Report: c.Report}).ReportPendingStops(ctx, []string{state.Node})()
 		}
 	}
-	return c.RunOnLocalNode(ctx, api.ClusterCommand{Do: "stop", Component: component}, "unable to stop "+component)
+	request, failure := api.ClusterCommand{Do: "stop", Component: component}, "unable to stop "+component
+	err = c.RunOnLocalNode(ctx, request, failure)
+	if warning, isRefused := rollout.ForcedDisarmWarning(state.Node, err); isRefused && force {
+		c.Report(report.NewWarning("NODE_IN_MAINTENANCE", warning))
+		request.Force = true
+		return c.RunOnLocalNode(ctx, request, failure)
+	}
+	return err
 }
 
 // stopLocal stops cluster services on this node. Unless force is true, it fails if the cluster would lose quorum.
@@ -58,7 +67,7 @@ func stopLocal(ctx context.Context, c *console.Call, force bool) error {
 			continue
 		}
 		c.Done(fmt.Sprintf("Stopping Cluster (%s)...", component))
-		if err := stopComponent(ctx, c, component); err != nil {
+		if err := stopComponent(ctx, c, component, force); err != nil {
 			return err
 		}
 		if both && component == "pacemaker" && force {

@@ -292,6 +292,12 @@ func (c *Core) isAcknowledged(e *entry) bool {
 	return true
 }
 
+// isShared returns the value of Reply.IsShared for an entry.
+func (c *Core) isShared(e *entry) bool {
+	return e.needsDisk && c.isSharedView() &&
+		c.isAckQuorum(c.filterMembers(func(id uint32) bool { return c.dc.progress[id].durable >= e.seq }))
+}
+
 func (c *Core) filterMembers(keep func(id uint32) bool) []uint32 {
 	return slices.DeleteFunc(c.view.IDs(), func(id uint32) bool { return !keep(id) })
 }
@@ -314,7 +320,7 @@ func (c *Core) completePending() {
 	c.dc.pending = left
 	c.updateSafeSeq()
 	for _, e := range done {
-		m := Message{ID: e.id, Version: e.version}
+		m := Message{ID: e.id, Version: e.version, Shared: c.isShared(e)}
 		if !c.isAcknowledged(e) {
 			err := fmt.Errorf("%w: it is in force as version %s but will be lost when these nodes stop: %s",
 				ErrNotStored, e.version, c.describeStoreErrors())

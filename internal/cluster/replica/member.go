@@ -107,7 +107,7 @@ func (c *Core) onStored(ev Stored) {
 }
 
 func (c *Core) onResult(m Message) {
-	r := Reply{ID: m.ID, Version: m.Version}
+	r := Reply{ID: m.ID, Version: m.Version, IsShared: m.Shared}
 	switch {
 	case m.Error != "":
 		r.Err = remoteError{m.Error, errorsByCode[m.Code]}

@@ -151,6 +151,8 @@ type Reply struct {
 	Version cib.Version
 	Doc     *cib.Document // set only for a Read
 	Err     error
+	// IsShared is true for a configuration change that every possible quorum has on at least one disk.
+	IsShared bool
 }
 
 func (Send) effect()    {}
@@ -195,6 +197,8 @@ type Message struct {
 
 	// Reserved is set in an ack from a member in View.Unreserved once its disk has reserved the view's ballot.
 	Reserved bool `json:"reserved,omitempty"`
+	// Shared is set in a result; see Reply.IsShared.
+	Shared bool `json:"shared,omitempty"`
 }
 
 // SamePatch reports whether m and o are the same patch, which the DC sends to several members.

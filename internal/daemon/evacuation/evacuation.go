@@ -1,7 +1,8 @@
 // Package evacuation makes the cluster stop or move all resources of this node before its cluster services stop.
 //
 // The node sets its shutdown attribute and waits until the DC reports that its resources have stopped. The evacuation
-// succeeds only if the node's own operation record also shows no active managed resource.
+// succeeds only if the node's own operation record also shows no active managed resource. An Announcer tells
+// the other nodes about the unmanaged resources, which keep running.
 package evacuation
 
 import (
@@ -44,6 +45,14 @@ type Scores interface {
 	Discard()
 }
 
+// Announcement is the part of Announcer that an Evacuator uses.
+type Announcement interface {
+	Force()
+	Check(managed []string) error
+	Announce(context.Context) error
+	Withdraw()
+}
+
 // Options configures an Evacuator.
 type Options struct {
 	// Tolerance returns how long a silent node stays a member. It may be nil.
@@ -52,6 +61,7 @@ type Options struct {
 	NodeID, NodeName string
 	Cluster          Cluster
 	Scores           Scores
+	Announcement     Announcement
 	// Change sets or removes an attribute of this node.
 	Change func(context.Context, cib.Op) error
 	// Active returns the managed resources that may be active on this node according to its operation record.
@@ -110,9 +120,12 @@ func (e *Evacuator) Requested() bool {
 }
 
 // Start asks the cluster to stop all resources on this node. If an evacuation is in progress, or has succeeded and no
-// managed resource has become active since, it returns that attempt.
-func (e *Evacuator) Start() *Attempt {
+// managed resource has become active since, it returns that attempt. For force, see Announcer.Force.
+func (e *Evacuator) Start(force bool) *Attempt {
 	e.discardOutdatedSuccess()
+	if force {
+		e.opts.Announcement.Force()
+	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.attempt != nil {
@@ -133,6 +146,7 @@ func (e *Evacuator) Start() *Attempt {
 			return nil
 		}
 		defer close(a.done)
+		e.opts.Announcement.Withdraw()
 		e.mu.Lock()
 		defer e.mu.Unlock()
 		if e.attempt = nil; e.ctx.Err() == nil { // the next stop tries again
@@ -157,6 +171,7 @@ func (e *Evacuator) discardOutdatedSuccess() {
 	<-a.exited
 	e.opts.Scores.Discard()
 	e.evacuated.Store(false)
+	e.opts.Announcement.Withdraw()
 }
 
 // renewShutdownRequest keeps the shutdown attribute of an evacuated node set until ctx ends. The DC deletes the
@@ -203,6 +218,31 @@ func (e *Evacuator) nextShutdownTime(now time.Time) int64 {
 }
 
 func (e *Evacuator) run(ctx context.Context) error {
+	err := e.opts.Announcement.Check(e.opts.Active())
+	if err == nil {
+		if err := e.stopResources(ctx); err != nil {
+			return err
+		}
+		err = e.opts.Announcement.Announce(ctx)
+	}
+	if ctx.Err() != nil {
+		return e.interrupted(ctx)
+	}
+	if err != nil && controller.WantsToLeave(e.opts.Cluster.Document(), e.opts.NodeID) {
+		e.stayInCluster()
+	}
+	return err
+}
+
+// stayInCluster withdraws the shutdown request of an attempt that has failed.
+func (e *Evacuator) stayInCluster() {
+	if err := e.withdrawShutdownRequest(); err != nil {
+		e.opts.Log.Warn("failed to cancel shutdown request; node stays in the cluster", "err", err)
+	}
+}
+
+// stopResources requests the shutdown, and waits until no managed resource is active on this node.
+func (e *Evacuator) stopResources(ctx context.Context) error {
 	limited, cancel := context.WithTimeout(ctx, controller.ShutdownEscalation(e.opts.Cluster.Document(), time.Now()))
 	defer cancel()
 	at := strconv.FormatInt(e.nextShutdownTime(time.Now()), 10)
@@ -252,9 +292,7 @@ func (e *Evacuator) run(ctx context.Context) error {
 	}
 	// The evacuation timed out. Withdraw the shutdown request, because staying in the cluster is safer than a partial
 	// shutdown.
-	if err := e.withdrawShutdownRequest(); err != nil {
-		e.opts.Log.Warn("failed to cancel shutdown request; node stays in the cluster", "err", err)
-	}
+	e.stayInCluster()
 	if active := e.opts.Active(); len(overlooked) > 0 && len(active) > 0 {
 		return fmt.Errorf("the cluster did not stop %s on %s, so cluster services are still running. Stop the resources by hand, "+
 			"run 'pcs resource refresh' and try again", report.Quote(active), e.opts.NodeName)
@@ -313,6 +351,7 @@ func (e *Evacuator) Cancel() error {
 	<-a.exited
 	e.opts.Scores.Discard()
 	e.evacuated.Store(false) // first, so that this node accepts the DC's next start
+	e.opts.Announcement.Withdraw()
 	err := e.withdrawShutdownRequest()
 	e.mu.Lock()
 	defer e.mu.Unlock()

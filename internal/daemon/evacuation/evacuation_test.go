@@ -2,6 +2,7 @@ package evacuation
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"reflect"
 	"strings"
@@ -16,15 +17,20 @@ import (
 
 // fakeNode implements the dependencies of an Evacuator. Its CIB never changes.
 type fakeNode struct {
-	doc     *cib.Document
-	changes chan cib.Op
-	saved   atomic.Bool // whether promotion scores are saved
+	doc         *cib.Document
+	changes     chan cib.Op
+	saved       atomic.Bool // whether promotion scores are saved
+	announceErr error
 }
 
 func (n *fakeNode) Document() *cib.Document                       { return n.doc }
 func (n *fakeNode) WatchDocument() (<-chan *cib.Document, func()) { return nil, func() {} }
 func (n *fakeNode) Save()                                         { n.saved.Store(true) }
 func (n *fakeNode) Discard()                                      { n.saved.Store(false) }
+func (n *fakeNode) Force()                                        {}
+func (n *fakeNode) Check([]string) error                          { return nil }
+func (n *fakeNode) Announce(context.Context) error                { return n.announceErr }
+func (n *fakeNode) Withdraw()                                     {}
 
 // newEvacuator returns an Evacuator whose operation record always lists the given resources as active. Its DC releases
 // the node again whenever the record is resubmitted.
@@ -37,7 +43,7 @@ func newEvacuator(t *testing.T, active ...string) (*Evacuator, *fakeNode) {
 	n, group := &fakeNode{doc: doc, changes: make(chan cib.Op, 8)}, &errgroup.Group{}
 	t.Cleanup(func() { _ = group.Wait() })
 	var e *Evacuator
-	e = New(t.Context(), Options{Log: slog.New(slog.DiscardHandler), NodeID: "1", NodeName: "alone", Cluster: n, Scores: n,
+	e = New(t.Context(), Options{Log: slog.New(slog.DiscardHandler), NodeID: "1", NodeName: "alone", Cluster: n, Scores: n, Announcement: n,
 		Requested: func(bool) {},
 		Change:    func(_ context.Context, op cib.Op) error { n.changes <- op; return nil },
 		Active:    func() []string { return active }, Resubmit: func() { e.Release() }, Group: group})
@@ -58,12 +64,12 @@ func (n *fakeNode) wantWithdrawn(t *testing.T) {
 
 func TestEvacuator_CancelRevertsSuccess(t *testing.T) {
 	e, n := newEvacuator(t)
-	a := e.Start()
+	a := e.Start(false)
 	e.Release()
 	if <-a.Done(); a.Err() != nil || !e.Evacuated() || !n.saved.Load() {
 		t.Fatalf("Err() = %v, evacuated = %v, scores saved = %v; want nil, true, true", a.Err(), e.Evacuated(), n.saved.Load())
 	}
-	if e.Start() != a {
+	if e.Start(false) != a {
 		t.Error("Start() on an evacuated node began a new attempt")
 	}
 	if err := e.Cancel(); err != nil || e.Evacuated() || n.saved.Load() {
@@ -74,10 +80,20 @@ func TestEvacuator_CancelRevertsSuccess(t *testing.T) {
 
 func TestEvacuator_FailsIfRecordContradictsDC(t *testing.T) {
 	e, n := newEvacuator(t, "db")
-	a := e.Start()
+	a := e.Start(false)
 	e.Release()
 	if <-a.Done(); a.Err() == nil || !strings.Contains(a.Err().Error(), "did not stop 'db'") || e.Evacuated() {
 		t.Errorf("Err() = %v, evacuated = %v; want an error that names db, false", a.Err(), e.Evacuated())
 	}
 	n.wantWithdrawn(t)
+}
+
+func TestEvacuator_FailsIfAnnouncementFails(t *testing.T) {
+	e, n := newEvacuator(t)
+	n.announceErr = errors.New("disk is full")
+	a := e.Start(false)
+	e.Release()
+	if <-a.Done(); !errors.Is(a.Err(), n.announceErr) || e.Evacuated() {
+		t.Errorf("Err() = %v, Evacuated() = %v, want the announcement's error and false", a.Err(), e.Evacuated())
+	}
 }

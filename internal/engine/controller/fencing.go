@@ -107,7 +107,7 @@ func (c *fenceCoordinator) begin(now time.Time, f *fencing, delayMS int64) {
 	f.params = fence.Request{Target: f.request.Target, Action: f.request.Action, DelayMS: delayMS, Now: now.Unix(), Quorate: c.view.Quorate,
 		TimeoutMS:  cmp.Or(f.request.TimeoutMS, c.options(now).fenceTimeoutMS),
 		WatchdogMS: c.watchdogWaitMS(now, f.request.Target), NoDelay: f.request.NoDelay, External: f.external,
-		Device: f.request.Device, Disks: f.request.Disks}
+		Device: f.request.Device, Disks: f.request.Disks, IsDisarmed: c.refusesSelfFencing(f)}
 	if f.request.Action != fence.On {
 		f.params.NotBefore, f.params.LeaseEnd = c.view.node(f.targetID).FenceAfter, c.view.node(f.targetID).LeaseEnd
 	} else if !f.recordOnly {

@@ -51,6 +51,10 @@ func (c *fenceCoordinator) planProven(now time.Time, seq int, p fence.Proven) {
 func (c *fenceCoordinator) recordProof(now time.Time, f *fencing, p fence.Proven) {
 	f.proven = true
 	delete(c.failures, f.request.Target)
+	if c.reliesOnDisarmed(now, f, p) {
+		c.endWithoutProof(now, f)
+		return
+	}
 	if p.Unchanged {
 		c.log(c.transitionNum, f.request.Target+" is not unfenced again: its devices are unchanged, and none reports it as off")
 		f.submitSeq = c.submit(f.step, append(fence.ClearPending(c.doc, c.newRecord(now, f)), markUnfenced(f.targetID, now, f.digests))...)
@@ -113,6 +117,11 @@ func (c *fenceCoordinator) outlivedDiskProof(now time.Time, f *fencing, p fence.
 	if last == f.lastMembershipID && !c.rejoinedAndLostAgain(f) || last != f.lastMembershipID && isOfIncarnation(last, p.TargetIncarnation) {
 		return false
 	}
+	return c.isByDisk(now, p)
+}
+
+// isByDisk reports whether a proof depends on a message on the SBD disks.
+func (c *fenceCoordinator) isByDisk(now time.Time, p fence.Proven) bool {
 	return slices.ContainsFunc(fence.DevicesOf(c.doc, now.Unix()).On(""), func(d fence.Device) bool {
 		return slices.Contains(p.Devices, d.ID) && fence.ByDisk(d.Agent)
 	})

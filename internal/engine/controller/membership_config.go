@@ -39,6 +39,7 @@ func (c *Controller) configChanges(now time.Time, unproven map[uint32][]fence.Re
 	}
 	ops = append(ops, fencingStandbyChanges(c.doc, c.view, option.Read(c.doc, now.Unix()), unproven)...)
 	ops = append(ops, promotionclaim.Tidy(c.doc)...)
+	ops = append(ops, c.leftRunningChanges(now)...)
 	if ops = append(ops, c.newNodeChanges()...); len(ops) == 0 {
 		c.config = configAttempt{}
 	} else if !c.mayAttempt(now, ops) {

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/leftrunning"
 	"gpcs/internal/cib/model"
-	"gpcs/internal/cib/value"
 	"gpcs/internal/fence"
 )
 
@@ -32,7 +32,7 @@ type Forgotten struct {
 // History that a probe cannot replace is kept:
 //   - A resource that may be active on a disconnected remote node is skipped. Naming that node is an error.
 //   - An active resource that is never probed keeps its last result; see mustKeepLastResult.
-//   - An active resource on a member that left in maintenance is skipped, unless the request names that member.
+//   - A resource that may be active on an offline cluster node is skipped.
 func Forget(doc *cib.Document, now int64, r Refresh) ([]Forgotten, []cib.Op, error) {
 	wanted, err := primitives(doc, r.Resource)
 	if err != nil {
@@ -48,13 +48,17 @@ func Forget(doc *cib.Document, now int64, r Refresh) ([]Forgotten, []cib.Op, err
 		}
 		found = true
 		id := cib.ID(state)
+		var unprobed []string
+		if cib.ControllerOffline(state) && !cib.IsRemoteState(state) {
+			unprobed = leftrunning.InHistory(state)
+		}
 		for _, rsc := range cib.Histories(state) {
 			name := cib.ID(rsc)
 			base, _, _ := strings.Cut(name, ":")
 			if (wanted != nil && !wanted[base]) || !r.matches(rsc, failCounts(state, base)) {
 				continue
 			}
-			if r.Node == "" && !cib.Stopped(rsc) && leftInMaintenance(doc, state) {
+			if slices.Contains(unprobed, name) {
 				continue
 			}
 			if unseen(state, rsc) {
@@ -78,20 +82,6 @@ func Forget(doc *cib.Document, now int64, r Refresh) ([]Forgotten, []cib.Op, err
 		return nil, nil, fmt.Errorf("node '%s': %w", r.Node, cib.ErrNotFound)
 	}
 	return gone, ops, nil
-}
-
-// leftInMaintenance reports whether a member is offline and in maintenance. It cannot be probed, and only its history
-// keeps the cluster from starting its resources a second time.
-func leftInMaintenance(doc *cib.Document, state *cib.Element) bool {
-	if !cib.ControllerOffline(state) {
-		return false
-	}
-	setsMaintenance := func(pair *cib.Element) bool {
-		return cib.Name(pair) == "maintenance" && value.True(cib.PairValue(pair))
-	}
-	return slices.ContainsFunc(cib.Nodes(doc), func(node *cib.Element) bool {
-		return cib.ID(node) == cib.ID(state) && slices.ContainsFunc(cib.OwnPairs(node, cib.InstanceAttributes), setsMaintenance)
-	})
 }
 
 // primitives returns the IDs of the primitives in a resource. If id is empty, it returns nil, which selects all.

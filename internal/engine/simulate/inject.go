@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/leftrunning"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/value"
 )
@@ -59,6 +60,7 @@ func (in *injector) apply(e Event) {
 		state := in.node(v)
 		setState(state, "false", "offline", "down", "down")
 		eraseNodeStatus(state)
+		leftrunning.Drop(in.doc, v)
 	case "node-fail":
 		in.addStep(cib.NewElement("modify_node", "action", "Failing", "node", v), "Failing node %s", v)
 		state := in.node(v)

@@ -10,6 +10,8 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
+	"gpcs/internal/cib/leftrunning"
+	"gpcs/internal/cib/model"
 )
 
 // Report describes a simulated transition.
@@ -160,6 +162,12 @@ func (r *runner) fence(a *graph.Action) {
 	e := r.nodeState(a)
 	setState(e, "false", "offline", "down", "down")
 	eraseNodeStatus(e)
+	if len(leftrunning.Of(r.doc, a.Node)) == 0 {
+		return
+	}
+	if c, err := model.Unpack(r.doc, r.now); err == nil && c.Node(a.Node) != nil && !c.Node(a.Node).KeepsResources {
+		leftrunning.Drop(r.doc, a.Node)
+	}
 }
 
 // nodeState returns the node_state of an action's node, and creates it if necessary.

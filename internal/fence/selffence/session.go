@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"gpcs/internal/base/atomicfile"
@@ -56,6 +57,7 @@ type Session struct {
 	state     *state
 	lease     *leasefile.File
 	inherited bool
+	heldLease atomic.Bool // set by Run
 
 	// logged holds the events that Run has already reported. Only Run accesses it.
 	logged struct {
@@ -91,6 +93,10 @@ func (s *Session) DiskTimeouts() sbd.Timeouts {
 
 // Inherited reports whether an earlier daemon may have left resources running.
 func (s *Session) Inherited() bool { return s.inherited }
+
+// HeldLease reports whether the node has held a membership lease since the watchdog was armed. It can lag by one
+// pollInterval.
+func (s *Session) HeldLease() bool { return s.heldLease.Load() || s.opts.IsLive || s.inherited }
 
 // RequireLease enables self-fencing even if the node has not held a membership lease yet. From then on, the watchdog is
 // fed only while fence.Evidence permits it.
@@ -198,6 +204,9 @@ func (s *Session) superviseProcesses() {
 func (s *Session) publish(node Node) {
 	now := machine.Local.SinceBoot() // read the clock first, so that a stall cannot make the observation look newer
 	o := node.Observe()
+	if evidence := s.state.evidence(s.lease.Expiry()); evidence.HeldLease() {
+		s.heldLease.Store(true)
+	}
 	s.state.tolerance.store(o.Tolerance)
 	s.state.twoNode.Store(o.TwoNode)
 	if o.PeerOnline {

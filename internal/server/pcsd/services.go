@@ -64,11 +64,14 @@ func (s *Server) nodeServices(c Call) Response {
 
 // clusterStop stops the component that the request names (pacemaker or corosync), or both if it names none.
 func (s *Server) clusterStop(c Call) Response {
+	force := c.Form.Get("force_disarm") == "1" // only gpcs sends it; pcs always sends force=1
 	switch component := c.Form.Get("component"); component {
 	case "pacemaker", "corosync":
-		return s.runClusterCommand(c, api.ClusterCommand{Do: "stop", Component: component}, "Stopping Cluster ("+component+")...\n")
+		return s.runClusterCommand(c, api.ClusterCommand{Do: "stop", Component: component, Force: force},
+			"Stopping Cluster ("+component+")...\n")
 	case "":
-		return s.runClusterCommand(c, api.ClusterCommand{Do: "stop"}, "Stopping Cluster (pacemaker)...\nStopping Cluster (corosync)...\n")
+		return s.runClusterCommand(c, api.ClusterCommand{Do: "stop", Force: force},
+			"Stopping Cluster (pacemaker)...\nStopping Cluster (corosync)...\n")
 	}
 	return Failure("unknown component")
 }

@@ -88,6 +88,8 @@ func checkClusterCommand(c api.ClusterCommand, self func() api.State) error {
 		problem = "acts only on this node and does not take nodes"
 	case c.Node != 0 && !takesNode && (takesNodes || c.Node != self().NodeID):
 		problem = "acts only on this node and does not take node"
+	case c.Force && c.Do != "stop":
+		problem = "does not take force"
 	case c.Votes != 0 && c.Do != "expected-votes":
 		problem = "does not take votes"
 	case c.Component != "" && c.Component != allServices && c.Do != "start" && c.Do != "stop":

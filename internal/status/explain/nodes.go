@@ -79,6 +79,8 @@ func (e *explainer) unavailable(n *model.Node) *Cause {
 	case n.Unclean:
 		text, undo := e.fencingStatus(n)
 		return at(NodeFailed, text, undo)
+	case n.LeftRunning:
+		return e.leftRunning(n)
 	case n.LeftInMaintenance && len(n.Active) > 0:
 		return at(NodeFailed, "the node went offline in maintenance, in which it stops no resource",
 			confirmFencing("bring the node back", n.Name))
@@ -146,6 +148,9 @@ func (e *explainer) fencingStatus(n *model.Node) (text string, undo remedy.Remed
 	text = "the node is unclean and must be fenced first"
 	if e.noQuorum("") != nil {
 		return text + ", but a partition without quorum cannot fence nodes", missingVotes
+	}
+	if n.KeepsResources {
+		return "the node has not been seen since it left resources running, and SBD cannot reset it", e.leftRunning(n).Undo
 	}
 	if last := e.lastFencing(n); last.State == fence.Failed {
 		return fmt.Sprintf("%s, but the last attempt failed at %s: %s", text, e.formatTime(last.CompletedMS/1000), last.FailureText()),

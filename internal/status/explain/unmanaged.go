@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/cib/edit"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/status/remedy"
 )
@@ -15,7 +16,10 @@ const resourceDefaults = "resource defaults"
 // notManaged returns the reason why the cluster takes no action on r, such as maintenance mode or a blocking failure.
 // It returns nil if the cluster manages r normally.
 func (e *explainer) notManaged(r *model.Resource) *Cause {
+	left := slices.IndexFunc(r.RunningOn, func(n *model.Node) bool { return n.LeftRunning })
 	switch {
+	case left >= 0 && !r.Managed:
+		return e.leftRunning(r.RunningOn[left])
 	case e.c.Config.Maintenance && !r.Blocked:
 		return &Cause{Kind: Unmanaged, Subject: "maintenance-mode", Undo: turnOff("maintenance-mode"),
 			Text: "the cluster is in maintenance mode and does not manage resources"}
@@ -53,6 +57,13 @@ func (e *explainer) notManaged(r *model.Resource) *Cause {
 		})
 	}
 	return nil
+}
+
+// leftRunning returns the cause that describes a node for which NodeStatus.LeftRunning is true.
+func (e *explainer) leftRunning(n *model.Node) *Cause {
+	return &Cause{Kind: NodeFailed, Subject: n.Name, Where: n.Name,
+		Text: "the node has stopped cluster services and left its resources running",
+		Undo: confirmFencing("run 'pcs cluster start "+edit.ShellQuote(n.Name)+"'", n.Name)}
 }
 
 // setBy returns a cause that names where the meta attribute option is set: on r, on an ancestor or in the resource

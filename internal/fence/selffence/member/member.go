@@ -98,6 +98,12 @@ func (f *Service) Run(ctx context.Context) error {
 // Enabled reports whether SBD is in use.
 func (f *Service) Enabled() bool { return f.session.Load() != nil }
 
+// IsReliedOn reports whether the other nodes may have begun to rely on this node's self-fencing since its last stop.
+func (f *Service) IsReliedOn() bool {
+	return f.Enabled() && (f.opts.Cluster.HoldsLease() || f.session.Load().HeldLease()) &&
+		fence.ReliesOnSelfFencing(f.opts.Cluster.Document(), time.Now().Unix())
+}
+
 // Device returns the path of the watchdog, or "" without SBD.
 func (f *Service) Device() string {
 	if !f.Enabled() {

@@ -1,0 +1,112 @@
+package model
+
+import (
+	"slices"
+	"strconv"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/leftrunning"
+	"gpcs/internal/cib/ophistory"
+)
+
+// This file applies the records of package leftrunning. They take the place of any operation history that has been lost.
+
+// KeptOn describes resources for the record of a node. ids are IDs from the node's operation history.
+func (c *Cluster) KeptOn(node string, ids []string) (kept []leftrunning.Resource) {
+	for _, id := range ids {
+		rsc := leftrunning.Resource{ID: id}
+		if r := c.findOn(c.Node(node), id); r != nil {
+			rsc.Class, rsc.Provider, rsc.Type, rsc.IsPromoted = r.Class, r.Provider, r.Type, r.Role == RolePromoted
+		}
+		kept = append(kept, rsc)
+	}
+	return kept
+}
+
+// withLeftRunning returns the children of the status section, in which the state of each absent node shows the resources
+// that the node has left running. It also sets NodeStatus.LeftRunning and NodeStatus.KeepsResources.
+func (u *unpacker) withLeftRunning(states []*cib.Element) []*cib.Element {
+	for _, record := range leftrunning.Absent(u.doc) {
+		n := u.nodeByID[record.NodeID]
+		if n == nil || n.Kind != Member {
+			continue
+		}
+		states = slices.Clone(states)
+		at := slices.IndexFunc(states, func(e *cib.Element) bool { return e.Tag == "node_state" && u.nodeOfState(e) == n })
+		if at < 0 {
+			at, states = len(states), append(states, u.unseenState(n))
+		}
+		states[at] = u.withKept(n, states[at], record.Resources)
+		states[at].CreateAttr(cib.LeftInMaintenance, "1")
+		if !record.IsLost {
+			n.LeftRunning, n.KeepsResources = true, !u.canFenceStoppedNode()
+		}
+	}
+	return states
+}
+
+// unseenState returns a node_state that has the same effect as a missing one. A record does not make its node clean,
+// because the node may have run cluster services since.
+func (u *unpacker) unseenState(n *Node) *cib.Element {
+	state := cib.NewElement("node_state", "id", n.ID, "uname", n.Name, "incarnation", "")
+	if !u.Config.Fencing || !u.Config.StartupFencing {
+		state.CreateAttr("in_ccm", "false")
+	}
+	return state
+}
+
+// withKept returns a copy of the node_state of n in which each resource of kept may be active.
+func (u *unpacker) withKept(n *Node, state *cib.Element, kept []leftrunning.Resource) *cib.Element {
+	state = state.Copy()
+	state.CreateAttr("id", n.ID)
+	histories := map[string]*cib.Element{}
+	for _, history := range cib.Histories(state) {
+		histories[cib.ID(history)] = history
+	}
+	var added []*cib.Element
+	for _, rsc := range kept {
+		switch history := histories[rsc.ID]; {
+		case history != nil && cib.MayBeActive(history), rsc.Type == "" && u.Find(rsc.ID) == nil:
+			continue
+		case history != nil:
+			history.Parent().RemoveChild(history)
+		}
+		added = append(added, activeHistory(n, rsc))
+	}
+	state.AddChild(cib.NewHistories(n.ID, added...))
+	return state
+}
+
+// activeHistory returns the history of a resource that a probe has found active.
+func activeHistory(n *Node, rsc leftrunning.Resource) *cib.Element {
+	rc := ophistory.RCOK
+	if rsc.IsPromoted {
+		rc = ophistory.RCPromoted
+	}
+	history := cib.NewElement("lrm_resource", "id", rsc.ID, "class", rsc.Class, "type", rsc.Type)
+	if rsc.Provider != "" {
+		history.CreateAttr("provider", rsc.Provider)
+	}
+	history.AddChild(cib.NewElement("lrm_rsc_op", "id", ophistory.OpKey(rsc.ID, "last", 0),
+		"operation_key", ophistory.OpKey(rsc.ID, ophistory.Monitor, 0), "operation", ophistory.Monitor,
+		"transition-key", cib.TransitionKey{TargetRC: ophistory.RCNotRunning, UUID: cib.NoTransition}.String(),
+		"on_node", n.Name, "call-id", "1", "rc-code", strconv.Itoa(rc), "op-status", "0", "interval", "0"))
+	return history
+}
+
+// canFenceStoppedNode reports whether the cluster has a fence device that works without its target's cluster services.
+func (u *unpacker) canFenceStoppedNode() bool {
+	return u.Config.Fencing && slices.ContainsFunc(u.All, func(r *Resource) bool {
+		return r.IsFenceDevice && r.TargetRole != RoleStopped &&
+			!slices.Contains([]string{"fence_watchdog", "fence_sbd", "fence_kdump"}, r.Type)
+	})
+}
+
+// holdLeftRunning keeps r, which is active on n, from starting elsewhere while n may have left it running.
+func (u *unpacker) holdLeftRunning(r *Resource, n *Node) {
+	if n.KeepsResources {
+		r.Managed = false
+	} else if n.LeftRunning {
+		r.Requires = max(r.Requires, RequiresFencing)
+	}
+}
