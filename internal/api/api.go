@@ -159,6 +159,8 @@ type Member struct {
 	SilentMS int64 `json:"silent_ms,omitempty"`
 	// Corosync is true if this node receives the packets of Corosync from the node.
 	Corosync bool `json:"runs_corosync,omitempty"`
+	// LacksDeviceVote is true if there is a quorum device, and this member does not receive its vote.
+	LacksDeviceVote bool `json:"lacks_device_vote,omitempty"`
 }
 
 // Quorum holds the vote counts and flags that votequorum would report.

@@ -47,6 +47,8 @@ type Cluster struct {
 	saves *queue.Queue[any]      // input of the saver: replica.Store or replica.Lost
 	state *watched[State]
 	doc   *watched[*cib.Document]
+	// withoutDeviceVote is set by the loop. It is not part of state, because no watcher acts on it.
+	withoutDeviceVote atomic.Pointer[[]uint32]
 
 	left      atomic.Bool // true once this node has announced its departure
 	leaseFile *leasefile.File
@@ -218,6 +220,9 @@ func (c *Cluster) State() State {
 	s := c.state.get()
 	s.Links, s.Jitter = c.mesh.Status(), c.mesh.Jitter()
 	s.Device = c.device.status.Load()
+	if ids := c.withoutDeviceVote.Load(); ids != nil {
+		s.WithoutDeviceVote = *ids
+	}
 	reports, unchangedFor := c.roster.Unreachable()
 	s.setReach(reports, unchangedFor > c.mesh.Interval()+gossipDelay)
 	// After a stall, a caller may run before the heartbeat thread has noticed that the lease expired.

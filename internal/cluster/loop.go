@@ -156,6 +156,11 @@ func (c *Cluster) applyEffects(effects []node.Effect) {
 	if entered != nil {
 		c.notifyDevice(entered)
 	}
+	if ids := c.core.WithoutDeviceVote(); ids != nil {
+		c.withoutDeviceVote.Store(new(ids))
+	} else {
+		c.withoutDeviceVote.Store(nil)
+	}
 }
 
 func (c *Cluster) onEntered(v *membership.View) {

@@ -25,6 +25,8 @@ type State struct {
 	Device  *qdevice.Status // status of the quorum device client, or nil if there is none
 	Members []Member        // all configured nodes
 	Links   []link.Status
+	// WithoutDeviceVote lists the members that do not receive the quorum device's vote. Only Cluster.State sets it.
+	WithoutDeviceVote []uint32
 	// Reach lists which members can reach each node outside the view. It is empty while their reports are still
 	// changing. Only Cluster.State sets it.
 	Reach map[uint32]Reach
@@ -124,7 +126,8 @@ func (s State) Fill(out *api.State) {
 	}
 	for _, m := range s.Members {
 		out.View.Members = append(out.View.Members, api.Member{ID: m.ID, Name: m.Name, Online: m.Online, Votes: m.Votes, Address: m.Address, Seen: m.Seen,
-			ReachedBy: s.Reach[m.ID].By, UnreachedBy: s.Reach[m.ID].NotBy, Corosync: slices.Contains(s.Freeze.Heard, m.ID)})
+			ReachedBy: s.Reach[m.ID].By, UnreachedBy: s.Reach[m.ID].NotBy, Corosync: slices.Contains(s.Freeze.Heard, m.ID),
+			LacksDeviceVote: slices.Contains(s.WithoutDeviceVote, m.ID)})
 	}
 	out.Timing = api.Timing{TokenMS: s.Timing.Token.Milliseconds(), ConsensusMS: s.Timing.Consensus.Milliseconds(), ToleranceMS: s.Tolerance.Milliseconds(),
 		Reason: timingReasons[s.Defaults.Cause], Resource: s.Defaults.Resource, TokenSet: s.TokenSet}

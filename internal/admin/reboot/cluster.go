@@ -60,7 +60,7 @@ func (c Cluster) KeepsQuorum(node string, hosts []api.RebootHost) bool {
 	if t == nil || len(others) == 0 {
 		return false
 	}
-	votes := t.DeviceVotes
+	votes := t.DeviceVotesFor(others)
 	if slices.ContainsFunc(hosts, func(h api.RebootHost) bool { return h.Node != node && !h.DeviceVote }) {
 		votes = 0
 	}

@@ -47,13 +47,20 @@ func askQuorumLoss(ctx context.Context, targets []*client.Target, leaving []stri
 }
 
 // LosesQuorum reports whether the remaining members and the quorum device have too few votes once the nodes in leaving
-// stop.
+// stop. The device's votes count only if a remaining member receives them.
 func LosesQuorum(state api.State, leaving []string) bool {
-	votes := state.Quorum.Total
+	votes, deviceVotes, hasDevice := 0, state.Quorum.Total, false
 	for _, m := range state.View.Members {
-		if m.Online && slices.Contains(leaving, m.Name) {
-			votes -= m.Votes
+		if !m.Online {
+			continue
 		}
+		deviceVotes -= m.Votes
+		if !slices.Contains(leaving, m.Name) {
+			votes, hasDevice = votes+m.Votes, hasDevice || !m.LacksDeviceVote
+		}
+	}
+	if hasDevice {
+		votes += deviceVotes
 	}
 	return votes < state.Quorum.Needed
 }

@@ -38,3 +38,13 @@ func TestLosesQuorum(t *testing.T) {
 		}
 	}
 }
+
+func TestLosesQuorum_DeviceVoteMustReachRemainingNode(t *testing.T) {
+	s := api.State{Quorum: api.Quorum{Total: 3, Needed: 2, Device: true}, View: api.View{Members: []api.Member{
+		{Name: "a", Online: true, Votes: 1}, {Name: "b", Online: true, Votes: 1, LacksDeviceVote: true}}}}
+	for leaving, want := range map[string]bool{"a": true, "b": false} {
+		if got := LosesQuorum(s, []string{leaving}); got != want {
+			t.Errorf("LosesQuorum(%s) = %v, want %v", leaving, got, want)
+		}
+	}
+}

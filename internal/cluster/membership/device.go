@@ -33,6 +33,20 @@ func (c *Core) deviceWillDecide(members []Peer) bool {
 	return c.anyDevice(members, func(d Device) bool { return d.Decides })
 }
 
+// WithoutDeviceVote returns the members that do not receive the quorum device's vote themselves. The view counts that vote if
+// any one member receives it.
+func (c *Core) WithoutDeviceVote() (ids []uint32) {
+	if c.view == nil || c.cfg.Quorum.DeviceVotes == 0 {
+		return nil
+	}
+	for i, m := range c.view.Members {
+		if !c.anyDevice(c.view.Members[i:i+1], func(d Device) bool { return d.Votes }) {
+			ids = append(ids, m.ID)
+		}
+	}
+	return ids
+}
+
 // deviceVoteChanged reports whether the installed view must be replaced because of the quorum device. That is the case
 // if the vote differs from the one that the view counted, or if the view awaits a decision that can no longer arrive.
 func (c *Core) deviceVoteChanged() bool {

@@ -21,6 +21,16 @@ type Tally struct {
 	Needed      int
 	TieWinner   string // the node whose partition wins an even split; empty without auto_tie_breaker
 	WaitsForAll bool   // wait_for_all is not satisfied yet
+	// WithoutDeviceVote lists the members that do not receive the quorum device's vote themselves.
+	WithoutDeviceVote []string
+}
+
+// DeviceVotesFor returns the votes that the quorum device would give to a partition of the given nodes.
+func (t *Tally) DeviceVotesFor(nodes []string) int {
+	if slices.ContainsFunc(nodes, func(name string) bool { return !slices.Contains(t.WithoutDeviceVote, name) }) {
+		return t.DeviceVotes
+	}
+	return 0
 }
 
 func defaultTally(members []string, quorate bool) *Tally {
@@ -53,7 +63,7 @@ func (t *Tally) quorateWithout(doc *cib.Document, leaving []string, now time.Tim
 	if t == nil {
 		t = defaultTally(members, cib.HasQuorum(doc))
 	}
-	total := t.DeviceVotes
+	total := t.DeviceVotesFor(online)
 	for _, name := range online {
 		total += t.Votes[name]
 	}

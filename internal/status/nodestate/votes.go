@@ -54,6 +54,9 @@ func Tally(state api.State) *explain.Tally {
 		if m.Online {
 			memberVotes += m.Votes
 		}
+		if m.LacksDeviceVote {
+			t.WithoutDeviceVote = append(t.WithoutDeviceVote, m.Name)
+		}
 		if q.TieWinner != 0 && m.ID == q.TieWinner {
 			t.TieWinner = m.Name
 		}
