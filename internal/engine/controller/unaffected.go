@@ -116,6 +116,11 @@ func (c *Controller) unaffectedBy(now time.Time, node string, related relations)
 			touched[related.root(id)] = true
 		}
 	}
+	for _, p := range cib.AllPrimitives(c.doc) {
+		if !l.known[cib.ID(p)] { // never probed there, and its service may have been started by hand
+			touched[related.root(cib.ID(p))] = true
+		}
+	}
 	for _, e := range cib.TopResources(c.doc) {
 		if cib.IsClone(e) || e.Tag == "bundle" {
 			touched[related.root(cib.ID(e))] = true

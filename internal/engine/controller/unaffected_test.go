@@ -10,7 +10,7 @@ import (
 )
 
 // Node 3 is lost and has to be fenced. It was running db, had stopped vip, and had not probed fs. The resource "later"
-// is created after the loss.
+// is created after the loss, so it has not been probed either.
 func TestController_UnaffectedResourcesStartBeforeFencing(t *testing.T) {
 	const resources = `<configuration><resources><primitive id="db"/><primitive id="app"/><primitive id="vip"/><primitive id="fs"/>
 		<group id="g"><primitive id="nfs"/></group><clone id="c"><primitive id="web"/></clone></resources>
@@ -29,7 +29,7 @@ func TestController_UnaffectedResourcesStartBeforeFencing(t *testing.T) {
 		view func(b *testBed)
 		want string
 	}{
-		{"this DC lost it", func(b *testBed) {}, "vip_start_0@1 nfs_start_0@1 later_start_0@1"},
+		{"this DC lost it", func(b *testBed) {}, "vip_start_0@1 nfs_start_0@1"},
 		{"a DC that came later", func(b *testBed) {
 			b.do(b.c.View(b.now, View{Number: 3, Self: 1, Nodes: []Node{node(1), node(2), lost(3)}}))
 			b.do(b.c.View(b.now, view(4, node(1), node(2), lost(3))))
@@ -39,7 +39,7 @@ func TestController_UnaffectedResourcesStartBeforeFencing(t *testing.T) {
 		}, ""},
 		{"a later view with the same majority", func(b *testBed) {
 			b.do(b.c.View(b.now, view(3, node(1), node(2), lost(3))))
-		}, "vip_start_0@1 nfs_start_0@1 later_start_0@1"},
+		}, "vip_start_0@1 nfs_start_0@1"},
 		{"the majority was lost meanwhile", func(b *testBed) {
 			b.do(b.c.View(b.now, view(3, node(1), Node{ID: 2, Name: "n2", Left: true}, lost(3))))
 			b.do(b.c.View(b.now, view(4, node(1), node(2), lost(3))))
@@ -61,6 +61,7 @@ func TestController_UnaffectedResourcesStartBeforeFencing(t *testing.T) {
 		b.do(b.c.View(b.now, view(1, node(1), node(2), node(3))))
 		b.change(cib.Op{Kind: cib.Modify, XML: ops("db start 0 0", "app monitor 7 0", "vip stop 0 0", "nfs monitor 7 0", "web monitor 7 0")})
 		b.do(b.c.View(b.now, view(2, node(1), node(2), lost(3))))
+		b.change(cib.Op{Kind: cib.Modify, XML: `<configuration><resources><primitive id="later"/></resources></configuration>`})
 		c.view(b)
 		g := buildGraph("stonith 3", "db_start_0 1 1", "app_start_0 1 1", "vip_start_0 1 1", "fs_start_0 1 1", "nfs_start_0 1 1",
 			"web_start_0 1 1", "later_start_0 1 1")
