@@ -227,6 +227,25 @@ start_writers() {
     for node; do must "$node has a writer" start_writer "$node" /data; done
 }
 
+# stop_in_maintenance NODE stops cluster services under the writing node's file system, which disarms its watchdog. The
+# peer must not mount the file system, even after its own reboot and the end of the maintenance.
+stop_in_maintenance() {
+    local peer
+    peer=$(peer_of "$1")
+    step "$1 stops in maintenance, and $peer reboots"; mark
+    must "cluster services stop" on "$1" "pcs node maintenance $1 --wait=120; pcs cluster stop"
+    check "the watchdog of $1 is disarmed" watchdog_is "$1" inactive
+    vmlab kill "$peer"; vmlab boot "$peer"
+    must "$peer has quorum" within 300 status_matches "$peer" 'partition with quorum'
+    must "the maintenance ends" on "$peer" "pcs node unmaintenance $1 --wait=300"
+    check "the status says what still runs" on "$peer" 'pcs status | grep "may still be running there"'
+    on "$1" 'pcs cluster start'
+    must "$1 rejoins" within 300 on "$peer" 'pcs status >/tmp/status; ! cibadmin --query | grep -q left_running'
+    check "$1 is not reset" untouched "$1"
+    check "only $1 has written" eval "is_writing $1 && [ $(writer_changes) = 0 ]"
+    check "the watchdog of $1 is armed again" watchdog_is "$1" active
+}
+
 ## Partitions
 
 # split_cluster: node1 and node2 no longer reach each other, but both reach the iSCSI target. heal_split reverts it.

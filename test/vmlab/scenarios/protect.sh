@@ -95,6 +95,7 @@ drill_fencing() {
 
 inject_faults() {
     drill_fencing
+    stop_in_maintenance "$(writing_node)"
     lose_witness
     cut_writer
     power_off_writer
