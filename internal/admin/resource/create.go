@@ -271,7 +271,8 @@ func MakePrimitive(b *edit.IDs, doc *cib.Document, r New, disabled bool) (*cib.E
 		return nil, append(out, bad.MarkFatal()...)
 	}
 	b.Reserve(r.ID)
-	ops, more := NewOperations(r.Operations, r.Agent, r.MonitorsOnly, r.Allow.InvalidOperation)
+	agent := withUsableMonitors(r.Agent, r.Attributes)
+	ops, more := NewOperations(r.Operations, agent, r.MonitorsOnly, r.Allow.InvalidOperation)
 	if out = append(out, more...); out.Failed() {
 		return nil, out
 	}

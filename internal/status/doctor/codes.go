@@ -118,7 +118,7 @@ const (
 	// FileDiffers (warning): A file that a parameter names differs between nodes.
 	FileDiffers Code = "file-differs"
 	// UnitEnabled (error, warning): systemd starts a service that the cluster manages. The finding is only a warning
-	// if the resource does not name the unit, but uses an OCF agent for the same service.
+	// if the unit may run another instance, as when an OCF resource has a configuration file of its own.
 	UnitEnabled Code = "unit-enabled"
 	// FilesystemUnsafe (error, warning, note): A file system such as ext4 or XFS is cloned or has two resources, its
 	// device name is not stable, another device is mounted on its directory, or `/etc/fstab` mounts the device or
