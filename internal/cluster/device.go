@@ -115,7 +115,10 @@ func (c *Cluster) tickDevice() {
 // notifyDevice informs the quorum device client that a view was installed.
 func (c *Cluster) notifyDevice(v *membership.View) {
 	if core := c.device.core; core != nil {
-		c.stepDevice(func(now time.Duration) []qdevice.Effect { return core.Entered(now, v) })
+		c.stepDevice(func(now time.Duration) []qdevice.Effect {
+			core.SetStandby(qdevice.AllInStandby(c.Document(), v.IDs()))
+			return core.Entered(now, v)
+		})
 	}
 }
 

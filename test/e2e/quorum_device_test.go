@@ -122,6 +122,25 @@ func TestQuorumDevice_TwoNodeFailover(t *testing.T) {
 	}
 }
 
+// In a split, the vote goes to the serving node, although the node in standby has the lowest ID. The node in standby
+// still gets the vote as the lone survivor.
+func TestQuorumDevice_PrefersTheNodeThatIsNotInStandby(t *testing.T) {
+	t.Parallel()
+	for name, program := range qnetdCommands(t) {
+		t.Run(name, func(t *testing.T) {
+			slowTier(t)
+			c := newQdeviceCluster(t, program, "ffsplit")
+			sh(t, c.Cluster, "node1", "pcs quorum device heuristics remove && pcs node standby node1 --wait=60")
+			c.awaitVote()
+			c.checkPartition("node2", "node1")
+			if _, err := c.Kill("node2"); err != nil {
+				t.Fatal(err)
+			}
+			c.awaitQuorumStatus("node1", "Nodes:            1", "Quorate:          Yes", "A,V,NMW node1")
+		})
+	}
+}
+
 func (c *qdeviceCluster) checkQnetdLoss() {
 	c.t.Helper()
 	site := watchSite(c.Client)

@@ -22,6 +22,8 @@ type Config struct {
 	TieBreaker wire.TieBreaker
 	KeepActive bool
 	TLS        wire.TLS
+	// TieBreakerSet is true if corosync.conf has tie_breaker. It is not part of the configuration's hash.
+	TieBreakerSet bool `json:"-"`
 	// Timeout is quorum.device.timeout, Sync is its sync_timeout, and Connect is the model's connect_timeout.
 	Timeout, Sync, Connect time.Duration
 	Heuristics             Heuristics

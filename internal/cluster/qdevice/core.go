@@ -18,6 +18,13 @@ type Core struct {
 	ringChangedAt time.Duration // when the ring or the handshake settings last changed
 	left          bool          // set by Leave and never cleared
 
+	// inStandby is the value of the last SetStandby.
+	inStandby bool
+	// hasWon is true if this node has held the vote since the members last changed.
+	hasWon bool
+	// hasYielded is true if the last membership list reported failed heuristics because of a standby.
+	hasYielded bool
+
 	connection
 	lease
 	grant
@@ -46,6 +53,7 @@ func (c *Core) Entered(now time.Duration, v *membership.View) []Effect {
 	switch {
 	case c.left:
 	case before == nil || ring != c.ring:
+		c.hasWon = c.hasWon && slices.Equal(c.members, v.IDs())
 		c.ring, c.members, c.ringChangedAt = ring, v.IDs(), now
 		c.verdict, c.usableAt = 0, 0
 		if c.contested() {
@@ -68,6 +76,7 @@ func (c *Core) Tick(now time.Duration) []Effect {
 	if c.phase == established {
 		c.tickLease(now)
 		c.tickChecks(now)
+		c.recordWin(now)
 	}
 	return c.finish(now)
 }

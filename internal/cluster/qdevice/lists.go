@@ -74,8 +74,8 @@ func (c *Core) sendLists(now time.Duration) {
 		c.sendConfigList(now, wire.InitialConfig)
 	}
 	m := c.newMessage(wire.NodeList).U8(wire.ListTypeKey, uint8(wire.Membership)).Ring(c.ring).Nodes(nodeList(c.members)...)
-	if c.result != wire.Undefined {
-		m.U8(wire.HeuristicsKey, uint8(c.result))
+	if result := c.reportedHeuristics(); result != wire.Undefined {
+		m.U8(wire.HeuristicsKey, uint8(result))
 	}
 	c.sendRequest(now, m)
 	if c.contested() && c.held && c.renewBy == 0 {

@@ -202,6 +202,7 @@ func (w *world) enter() {
 		if n.next != nil && w.now >= n.at {
 			n.view, n.next = n.next, nil
 			w.logf("%d enters %v", n.id, n.view)
+			n.core.SetStandby((n.view.Ring.Counter+uint64(n.id))%3 == 0)
 			w.do(n, n.core.Entered(w.now, n.view))
 		}
 	}
