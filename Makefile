@@ -111,7 +111,7 @@ lint-packages: ## Check the packages in dist/repo with lintian, rpmlint and syst
 
 # This checks the commands, options, routes, outputs and stored files of the releases. It then builds each release and
 # upgrades a cluster from it on all nodes at once. From the last release it also upgrades node by node: with the stored
-# data, with watchdogs, and with 16 nodes.
+# data, with watchdogs, with PostgreSQL, and with 16 nodes.
 compat: setup ## Check compatibility with RELEASES and upgrade from them (root)
 	$(GO) test -count=1 -run Released ./internal/cli ./internal/server ./internal/cib/store ./internal/cluster
 	$(GO) test -count=1 -timeout 30m -v -run 'StoredByARelease|UpgradeFromReleases' ./test/e2e -args -releases $(RELEASES)

@@ -1,0 +1,72 @@
+package e2e
+
+import (
+	"os"
+	"testing"
+
+	"gpcs/internal/sandbox"
+	"gpcs/test/failover"
+)
+
+// upgradePostgreSQL upgrades a cluster with the built-in PostgreSQL agent node by node, while a client commits. No server
+// restarts, no commit fails or is lost, and the upgraded cluster fails over.
+func upgradePostgreSQL(t *testing.T, old string) {
+	r := newReleasedPostgreSQL(t, old)
+	servers := func() (list string) { // the process ID, the data directory and the start time
+		for _, node := range r.Nodes() {
+			list += sh(t, r.Cluster, node, "head -3 /var/lib/postgresql/15/main/postmaster.pid") + "\n"
+		}
+		return list
+	}
+	before, primary := servers(), r.awaitReady()
+	var order []string
+	for _, node := range r.Nodes() {
+		if node != primary {
+			order = append(order, node)
+		}
+	}
+	// The primary is the second, so that each release is the primary for a standby of the other one.
+	for _, node := range []string{order[0], primary, order[1]} {
+		_, to, outages := r.measure("upgrade of "+node, func(string) {
+			upgradeNode(t, r.Cluster, node)
+			if err := r.AwaitSettled(stepTimeout); err != nil {
+				t.Fatalf("after the upgrade of %s: %v", node, err)
+			}
+			// The probe makes the new agent judge the server that the old one has started.
+			sh(t, r.Cluster, node, "! pcs status | grep Failed && pcs resource refresh db node="+node+" && pcs status wait 60")
+			r.awaitWrites(r.writer, 20)
+		})
+		if to != primary || len(outages) > 0 {
+			t.Errorf("after the upgrade of %s, the primary is %s with the outages %q, want %s and none", node, to, outages, primary)
+		}
+	}
+	if after := servers(); after != before {
+		t.Errorf("the servers after the upgrade are\n%swant\n%s", after, before)
+	}
+	checkFeatureLevel(t, r.Cluster)
+	r.observe("power loss", r.powerCycle)
+}
+
+// newReleasedPostgreSQL creates a database as the manual of release 0.4.0 says, and starts a client.
+func newReleasedPostgreSQL(t *testing.T, programs string) *recipeRun {
+	recipe := recipes[postgresqlPage]
+	if _, err := os.Stat("/etc/postgresql/15/main"); err != nil {
+		t.Skipf("NOT RUN: %v; install the Debian package postgresql", err)
+	}
+	c := newPristineNodes(t, sandbox.Options{Nodes: 3, BMC: true, BinDir: programs})
+	if err := c.Setup(); err != nil {
+		t.Fatal(err)
+	}
+	if err := c.FenceByBMC("", ""); err != nil {
+		t.Fatal(err)
+	}
+	r := &recipeRun{replicatedDatabase: &replicatedDatabase{Cluster: c, t: t, server: recipe.client}, recipe: recipe}
+	t.Cleanup(r.saveArtifacts)
+	recipe.prepare(t, c)
+	for _, node := range c.Nodes() {
+		sh(t, c, node, "echo 'host all all samenet scram-sha-256' >> /etc/postgresql/15/main/pg_hba.conf")
+	}
+	sh(t, c, "node1", "pcs property set stonith-action=off && pcs cluster enable --all && pcs postgresql create db ip="+failover.VIP)
+	r.startClients()
+	return r
+}
