@@ -44,11 +44,13 @@ type Cluster struct {
 
 	inbox *queue.Queue[any]      // input of the loop: link.Event or func()
 	apps  *queue.Queue[link.App] // input of Options.Receive
-	saves *queue.Queue[any]      // input of the saver: replica.Store or replica.Lost
+	saves *queue.Queue[any]      // input of the saver: replica.Store, replica.Lost or a completed restoration
 	state *watched[State]
 	doc   *watched[*cib.Document]
 	// withoutDeviceVote is set by the loop. It is not part of state, because no watcher acts on it.
 	withoutDeviceVote atomic.Pointer[[]uint32]
+
+	restorations *queue.Queue[restoration] // input of restoreLostEdits
 
 	left      atomic.Bool // true once this node has announced its departure
 	leaseFile *leasefile.File
@@ -86,11 +88,14 @@ func New(opt Options) (*Cluster, error) {
 		return nil, err
 	}
 	c := &Cluster{
-		opt:      opt,
-		config:   opt.Config,
-		inbox:    queue.New[any](),
-		apps:     queue.New[link.App](),
-		saves:    queue.New[any](),
+		opt:    opt,
+		config: opt.Config,
+		inbox:  queue.New[any](),
+		apps:   queue.New[link.App](),
+		saves:  queue.New[any](),
+
+		restorations: queue.New[restoration](),
+
 		clients:  map[string][]chan replica.Reply{},
 		done:     make(chan struct{}),
 		up:       map[uint32]membership.Peer{},
@@ -202,6 +207,7 @@ func (c *Cluster) Run(ctx context.Context) error {
 	g.Go(func() error { return c.loop(member) })
 	g.Go(func() error { return c.deliverAppMessages(ctx) })
 	g.Go(func() error { return c.keepMemoryOnDisk(member) })
+	g.Go(func() error { return c.restoreLostEdits(ctx) })
 	return g.Wait()
 }
 

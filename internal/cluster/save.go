@@ -62,8 +62,9 @@ type saver struct {
 	hangTimeout time.Duration
 	settleCost  time.Duration // the duration of the last checkpoint
 
-	next replica.Store  // the newest CIB waiting to be written; N is 0 if there is none
-	lost []replica.Lost // replaced CIBs with lost edits, which must be saved before next overwrites them
+	next     replica.Store  // the newest CIB waiting to be written; N is 0 if there is none
+	lost     []replica.Lost // replaced CIBs with lost edits, which must be saved before next overwrites them
+	restored []restoration  // saved lost changes that the cluster has again
 
 	// These errors cause the disk warning. Each is nil while its operation succeeds.
 	hangErr, saveErr, readOnlyErr error
@@ -85,6 +86,10 @@ func (s *saver) run(ctx context.Context) {
 			} else if ctx.Err() == nil && s.settle(ctx) {
 				unsettledSince = time.Time{}
 			}
+			continue
+		}
+		if len(s.restored) > 0 {
+			s.forgetNextRestored(ctx)
 			continue
 		}
 		select {
@@ -114,6 +119,8 @@ func (s *saver) collect() {
 			s.next = item
 		case replica.Lost:
 			s.lost = append(s.lost, item)
+		case restoration:
+			s.restored = append(s.restored, item)
 		}
 	}
 }
@@ -224,8 +231,22 @@ func (s *saver) saveLost(ctx context.Context) error {
 	s.c.opt.Log.Warn("the local CIB was replaced and some of its changes were lost; see 'pcs cluster lost-changes'",
 		"version", l.Version.String(), "winner", l.Winner.String(), "requests", l.Changes.Requests(), "saved", name)
 	s.c.notify(CIBReplaced{Name: name, Doc: l.Doc, Changes: l.Changes})
+	if l.Rival != nil {
+		s.c.restorations.Put(restoration{l, name})
+	}
 	s.c.inbox.Put(s.c.publish)
 	return nil
+}
+
+// forgetNextRestored deletes the saved copy of the oldest changes in s.restored.
+func (s *saver) forgetNextRestored(ctx context.Context) {
+	r := s.restored[0]
+	s.restored = s.restored[1:]
+	if err := s.await(ctx, func() error { return s.c.forgetRestored(r) }); err != nil {
+		s.c.opt.Log.Warn("cannot delete lost changes that were restored", "saved", r.name, "err", err)
+	}
+	s.report()
+	s.c.inbox.Put(s.c.publish)
 }
 
 func (c *Cluster) writeCIB(s replica.Store) error {

@@ -2,7 +2,8 @@
 // saves the whole CIB and, as patches, the edits that were made without quorum or in the losing partition. Package
 // cluster/replica decides what is lost.
 //
-// Nothing is applied automatically. An administrator reviews the files, and then applies or clears them.
+// An administrator reviews the files, and then applies or clears them. The cluster does that by itself only if the edits of
+// agents have displaced the changes; see Restore.
 package lostchanges
 
 import (
@@ -171,9 +172,16 @@ func Remove(root paths.Root, name string) error {
 // changes that doc already contains, and it does not modify doc. The error wraps cib.ErrPatch if a change refers to an
 // element that no longer exists or would duplicate an id.
 func (c Changes) Apply(doc *cib.Document) (*cib.Document, error) {
+	return applyAll(doc, c.Patches, withoutAppliedChanges)
+}
+
+// adapter returns a copy of diff that fits doc.
+type adapter func(doc *cib.Document, diff *cib.Element) (*cib.Element, error)
+
+func applyAll(doc *cib.Document, patches []*cib.Element, adapt adapter) (*cib.Document, error) {
 	next := doc
-	for _, p := range c.Patches {
-		diff, err := withoutAppliedChanges(next, p)
+	for _, p := range patches {
+		diff, err := adapt(next, p)
 		if err != nil {
 			return nil, err
 		}
@@ -197,17 +205,12 @@ func (c Changes) Apply(doc *cib.Document) (*cib.Document, error) {
 // withoutAppliedChanges returns a copy of diff without the changes that doc already contains: creations of existing
 // elements and deletions of missing ones.
 func withoutAppliedChanges(doc *cib.Document, diff *cib.Element) (*cib.Element, error) {
-	diff = diff.Copy()
+	diff, err := mergeSets(doc, diff)
+	if err != nil {
+		return nil, err
+	}
 	for _, change := range cib.Changes(diff) {
-		path := cib.ChangePath(change)
-		children := change.ChildElements()
-		operation := cib.ChangeOperation(change)
-		if operation == "create" && len(children) == 1 {
-			path += "/" + children[0].FullTag()
-			if id := cib.ID(children[0]); id != "" {
-				path += "[@id='" + id + "']"
-			}
-		}
+		path, operation := targetPath(change), cib.ChangeOperation(change)
 		found, err := doc.XPath(path)
 		if err != nil {
 			return nil, fmt.Errorf("%w: invalid path %q", cib.ErrPatch, path)
@@ -217,6 +220,56 @@ func withoutAppliedChanges(doc *cib.Document, diff *cib.Element) (*cib.Element, 
 		}
 	}
 	return diff, nil
+}
+
+// mergeSets returns a copy of diff that adds pairs to the attribute sets of doc instead of creating those sets again. Two
+// partitions create the same set if each gives a node its first attribute.
+func mergeSets(doc *cib.Document, diff *cib.Element) (*cib.Element, error) {
+	diff = diff.Copy()
+	for _, change := range cib.Changes(diff) {
+		path, set := targetPath(change), createdSet(change)
+		if set == nil {
+			continue
+		}
+		if found, err := doc.XPath(path); err != nil {
+			return nil, fmt.Errorf("%w: invalid path %q", cib.ErrPatch, path)
+		} else if len(found) == 0 {
+			continue
+		}
+		diff.RemoveChild(change)
+		for _, pair := range set.ChildElements() {
+			add := cib.NewElement("change", "operation", "create", "path", path)
+			add.AddChild(pair.Copy())
+			diff.AddChild(add)
+		}
+	}
+	return diff, nil
+}
+
+// createdSet returns the attribute set that a change creates, or nil. It ignores a set with a rule or a score.
+func createdSet(change *cib.Element) *cib.Element {
+	for _, e := range change.ChildElements() {
+		if cib.ChangeOperation(change) == "create" && len(e.Attr) == 1 && e.SelectElement("rule") == nil &&
+			cib.IsTag(e, cib.InstanceAttributes, cib.MetaAttributes, cib.PropertySet, "utilization") {
+			return e
+		}
+	}
+	return nil
+}
+
+// targetPath returns the path of the element that a change creates, modifies, moves or deletes.
+func targetPath(change *cib.Element) string {
+	if children := change.ChildElements(); cib.ChangeOperation(change) == "create" && len(children) == 1 {
+		return childPath(cib.ChangePath(change), children[0])
+	}
+	return cib.ChangePath(change)
+}
+
+func childPath(parent string, e *cib.Element) string {
+	if id := cib.ID(e); id != "" {
+		return parent + "/" + e.FullTag() + "[@id='" + id + "']"
+	}
+	return parent + "/" + e.FullTag()
 }
 
 // countIDs returns how often each id occurs in the configuration section.

@@ -68,6 +68,8 @@ type Core struct {
 	// unsharedSeq is the value of seq when the last of those edits was recorded in this view, or 0. The edits stay unshared
 	// until the DC has announced that number in a Settled message.
 	unsharedSeq int64
+	// unsharedOrigin describes those edits. It is valid while unsharedBase is not nil.
+	unsharedOrigin PatchOrigin
 	// unsharedStored is true if all unshared edits have been included in a Store effect. recordUnshared clears it.
 	unsharedStored bool
 
@@ -295,7 +297,7 @@ func (c *Core) setCIB(to Changed) {
 func (c *Core) advance(id string, to Changed) {
 	config, edit := configChanged(c.doc, to.Doc), isEdit(c.doc, to.Doc, to.By)
 	if edit {
-		c.recordUnshared(id, to.Seq)
+		c.recordUnshared(id, to.Seq, to.By)
 	}
 	c.addRecent(Applied{ID: id, Version: to.Doc.Version(), Automatic: config && !edit})
 	raises := edit || !to.By.Automatic && ticketsChanged(c.doc, to.Doc)

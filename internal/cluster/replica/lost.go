@@ -18,6 +18,7 @@ type Unshared []UnsharedPatch
 type UnsharedPatch struct {
 	Diff string   `json:"diff"` // <diff format="2">
 	IDs  []string `json:"ids"`  // ids of the newest requests in the patch
+	PatchOrigin
 }
 
 // Requests returns the number of request ids in the patches.
@@ -39,6 +40,9 @@ type Lost struct {
 	Acknowledged bool
 	Version      cib.Version // version of the losing CIB
 	Winner       cib.Version // version of the CIB that replaces it
+	// Rival is set if Changes has an administrator's edits that were all made with quorum, and that only the edits of
+	// agents have displaced.
+	Rival *Rival
 }
 
 func (Lost) effect() {}
@@ -52,7 +56,8 @@ func (c *Core) isSharedView() bool {
 
 // recordUnshared records the edit with the sequence number seq as unshared. It must be called before the edit
 // replaces c.doc.
-func (c *Core) recordUnshared(id string, seq int64) {
+func (c *Core) recordUnshared(id string, seq int64, by By) {
+	c.recordOrigin(by)
 	if c.unsharedBase == nil {
 		c.unsharedBase = c.doc
 	}
@@ -74,13 +79,16 @@ func (c *Core) clearUnshared(seq int64) {
 // isSharedView is false, it also stores the patches, so that they are on disk before the view acknowledges anything.
 func (c *Core) foldUnshared() {
 	if c.unsharedBase != nil {
-		c.unshared, c.unsharedBase, c.unsharedIDs = c.Unshared(), nil, nil
+		c.completePatch()
 	}
 	c.unsharedSeq = 0
 	if len(c.unshared) > 0 && !c.unsharedStored && !c.isSharedView() {
 		c.store()
 	}
 }
+
+// completePatch turns the edits since the last patch into a patch.
+func (c *Core) completePatch() { c.unshared, c.unsharedBase, c.unsharedIDs = c.Unshared(), nil, nil }
 
 // Unshared returns the edits in this node's CIB that other nodes may not have.
 func (c *Core) Unshared() Unshared {
@@ -91,7 +99,7 @@ func (c *Core) Unshared() Unshared {
 	if diff == "" {
 		return c.unshared
 	}
-	return append(slices.Clip(c.unshared), UnsharedPatch{diff, slices.Clone(c.unsharedIDs)})
+	return append(slices.Clip(c.unshared), UnsharedPatch{diff, slices.Clone(c.unsharedIDs), c.unsharedOrigin})
 }
 
 // configDiff returns the diff between two CIBs, restricted to the configuration section. It returns "" if that section
@@ -127,7 +135,7 @@ func (c *Core) discardFor(winner *cib.Document, recent []Applied, theirs Unshare
 			both = append(both, p)
 		}
 	}
-	c.reportLoss(winner, missing, c.lacksOlderEdits(winner.Version(), recent, missing) || c.hasEditOutside(missing))
+	c.reportLoss(winner, missing, theirs, c.lacksOlderEdits(winner.Version(), recent, missing) || c.hasEditOutside(missing))
 	return append(both, theirs...)
 }
 
@@ -153,7 +161,7 @@ func containsRequest(list []Applied, id string) bool {
 
 // reportLoss emits Lost, unless the winning CIB has the same settings as this one. That is the case if both partitions
 // made the same change.
-func (c *Core) reportLoss(winner *cib.Document, missing Unshared, acknowledged bool) {
+func (c *Core) reportLoss(winner *cib.Document, missing, winning Unshared, acknowledged bool) {
 	if c.isBlank() || (len(missing) == 0 && !acknowledged) {
 		return
 	}
@@ -163,7 +171,11 @@ func (c *Core) reportLoss(winner *cib.Document, missing Unshared, acknowledged b
 		return err != nil || !ours.agreesOn(diff, theirs)
 	}
 	if !ours.equal(theirs) && (acknowledged || slices.ContainsFunc(missing, differs)) {
-		c.emit(Lost{Doc: c.doc, Changes: missing, Acknowledged: acknowledged, Version: c.doc.Version(), Winner: winner.Version()})
+		lost := Lost{Doc: c.doc, Changes: missing, Acknowledged: acknowledged, Version: c.doc.Version(), Winner: winner.Version()}
+		if !acknowledged {
+			lost.Rival = c.rivalOf(winner, missing, winning)
+		}
+		c.emit(lost)
 	}
 }
 
