@@ -17,6 +17,7 @@ import (
 	"github.com/getkin/kin-openapi/openapi3filter"
 	"github.com/getkin/kin-openapi/routers"
 
+	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/api"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib/txn"
@@ -86,6 +87,7 @@ func TestOpenAPI_SchemasMatchWireTypes(t *testing.T) {
 	for name, value := range map[string]any{
 		"Error": api.Error{}, "Login": api.Login{}, "Session": api.Session{}, "ChangeRequest": txn.Request{},
 		"ChangeResult": api.ChangeResult{}, "ClusterCommand": api.ClusterCommand{}, "RefreshRequest": api.RefreshRequest{},
+		"DatabaseRequest": api.DatabaseRequest{}, "DatabaseInstallation": postgresql.Installation{},
 		"NodeFacts": api.NodeFacts{}, "ProbeRequest": api.ProbeRequest{}, "ProbeResult": api.ProbeResult{}, "Repair": api.Repair{},
 		"Readiness": api.Readiness{}, "RebootRequest": api.RebootRequest{}, "RebootHost": api.RebootHost{},
 		"DrillRequest":       api.DrillRequest{},

@@ -20,6 +20,9 @@ var postgresqlPrefix = flag.String("postgresql-prefix", "",
 const (
 	postgresqlFailuresPage = "docs/postgresql-failures.md"
 	postgresqlTwoNodesPage = "docs/postgresql-two-nodes.md"
+
+	// postgresqlVIP is the database's address in the manual. The clients of the tests use failover.VIP instead.
+	postgresqlVIP = "192.168.1.101"
 )
 
 // preparePostgreSQL gives node1 a database with the client's table, and leaves the other nodes as the package would.
@@ -27,8 +30,11 @@ func preparePostgreSQL(t *testing.T, c *failover.Cluster) *strings.Replacer {
 	const socketDir = "set -e\ninstall -d -o postgres -g postgres /run/postgresql\n"
 	if *postgresqlPrefix == "" {
 		const control = "\npg_ctlcluster --skip-systemctl-redirect 15 main "
-		sh(t, c, "node1", socketDir+control+"start\n"+postgresqlSchema+control+"stop")
-		return nil
+		for _, node := range c.Nodes() { // ANALYZE is what autovacuum does after a minute
+			sh(t, c, node, socketDir+control+"start\nsu - postgres -c 'psql -c analyze'")
+		}
+		sh(t, c, "node1", postgresqlSchema)
+		return strings.NewReplacer(postgresqlVIP, failover.VIP)
 	}
 	const data = "/var/lib/pgsql/data"
 	for _, node := range c.Nodes() {
@@ -42,14 +48,15 @@ func preparePostgreSQL(t *testing.T, c *failover.Cluster) *strings.Replacer {
 	sh(t, c, "node1", socketDir+run("initdb --auth=peer --auth-host=scram-sha-256 --no-sync")+
 		`echo "unix_socket_directories = '/run/postgresql, /tmp'" >> `+data+"/postgresql.conf"+
 		run("pg_ctl start --log=/dev/null")+postgresqlSchema+run("pg_ctl stop"))
-	return strings.NewReplacer("echo 'host", "[ ! -e "+data+"/pg_hba.conf ] || echo 'host", "/etc/postgresql/15/main", data)
+	return strings.NewReplacer("echo 'host", "[ ! -e "+data+"/pg_hba.conf ] || echo 'host", "/etc/postgresql/15/main", data,
+		postgresqlVIP, failover.VIP)
 }
 
 // installPAF copies the agent pgsqlms from the root of the real stack, unless the host has it.
 func installPAF(t *testing.T, c *failover.Cluster) *strings.Replacer {
 	const agent = "/usr/lib/ocf/resource.d/heartbeat/pgsqlms"
 	if _, err := os.Stat(agent); err == nil {
-		return nil
+		return strings.NewReplacer(postgresqlVIP, failover.VIP)
 	}
 	root := stackRoot(t)
 	if _, err := os.Stat(filepath.Join(root, agent)); err != nil {
@@ -58,7 +65,7 @@ func installPAF(t *testing.T, c *failover.Cluster) *strings.Replacer {
 	for _, node := range c.Nodes() {
 		sh(t, c, node, "cp "+root+agent+" "+agent+" && cp "+root+"/usr/lib/ocf/lib/heartbeat/OCF_*.pm /usr/lib/ocf/lib/heartbeat/")
 	}
-	return nil
+	return strings.NewReplacer(postgresqlVIP, failover.VIP)
 }
 
 // A rolling reboot and a drill with all scenarios lose no acknowledged write. A forced promotion ends the wait for nodes

@@ -102,24 +102,43 @@ func (t *databaseTask) abandon(ctx context.Context, node string, reason error) e
 
 // await refreshes the state until done returns true or an error. It also fails if the node or its instance does.
 func (t *databaseTask) await(ctx context.Context, node string, done func() (bool, error)) error {
+	err := t.poll(ctx, func() (bool, error) {
+		if err := t.checkAlive(node); err != nil {
+			return false, err
+		}
+		return done()
+	})
+	switch {
+	case errors.Is(err, errDatabaseInterrupted):
+		return fmt.Errorf("%w. The instance was %s", err, t.Describe(node))
+	case errors.Is(err, errDatabaseTimeout):
+		return fmt.Errorf("%w. The instance is %s", err, t.Describe(node))
+	}
+	return err
+}
+
+var (
+	errDatabaseInterrupted = errors.New("interrupted")
+	errDatabaseTimeout     = errors.New("waiting timeout")
+)
+
+// poll refreshes the state until done returns true or an error.
+func (t *databaseTask) poll(ctx context.Context, done func() (bool, error)) error {
 	for lastRead := time.Now(); ; {
 		err := t.refresh(ctx)
 		if err == nil {
 			lastRead = time.Now()
-			if err := t.checkAlive(node); err != nil {
-				return err
-			}
 			if isDone, err := done(); isDone || err != nil {
 				return err
 			}
 		}
 		switch {
 		case ctx.Err() != nil:
-			return fmt.Errorf("interrupted. The instance was %s", t.Describe(node))
+			return errDatabaseInterrupted
 		case time.Since(lastRead) > databaseRetryTimeout:
 			return err
 		case time.Now().After(t.deadline):
-			return fmt.Errorf("waiting timeout. The instance is %s", t.Describe(node))
+			return errDatabaseTimeout
 		}
 		select {
 		case <-ctx.Done():

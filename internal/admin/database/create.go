@@ -3,6 +3,7 @@ package database
 import (
 	"fmt"
 	"net/netip"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,14 +30,21 @@ var (
 // PasswordParameter is the agent's parameter that a new database gets a random value for.
 const PasswordParameter = "replication_password"
 
+// CodeRefused is the report code for a database that cannot be created.
+const CodeRefused = "POSTGRESQL_CREATE_REFUSED"
+
 // New describes a database to create.
 type New struct {
 	ID         string
 	IP         string     // the virtual IP, optionally with a prefix length; empty for none
 	HealthPort string     // empty for none
 	Nodes      []string   // empty for all cluster nodes
+	From       string     // the node whose data becomes the database; empty if there is only one choice
 	Params     edit.Pairs // for the agent
 }
+
+// AddressID returns the ID of the virtual IP.
+func (n New) AddressID() string { return n.ID + "-ip" }
 
 // Create adds a promotable clone, and the virtual IP with its constraints. agent and address are the metadata of AgentName
 // and AddressName. The caller must run postgresql.Records.Keep, which adds the record.
@@ -54,6 +62,9 @@ func Create(doc *cib.Document, n New, agent, address metadata.Agent, now time.Ti
 	}
 	if n.HealthPort != "" {
 		meta = meta.With(option.HealthPort, n.HealthPort)
+	}
+	if n.From != "" {
+		n.Params = slices.Clone(n.Params).With("from", n.From)
 	}
 	out = resource.Create(doc, resource.New{ID: n.ID, Agent: agent, Attributes: n.Params,
 		Clone: &resource.Clone{Promotable: true, Meta: meta}})
@@ -81,7 +92,7 @@ func onlyErrors(reports report.List) (out report.List) {
 }
 
 func (n New) refuse(format string, args ...any) report.List {
-	return report.List{report.Stop("POSTGRESQL_CREATE_REFUSED", fmt.Sprintf("cannot create '%s': %s", n.ID, fmt.Sprintf(format, args...)))}
+	return report.List{report.Stop(CodeRefused, fmt.Sprintf("cannot create '%s': %s", n.ID, fmt.Sprintf(format, args...)))}
 }
 
 func (n New) params() (postgresql.Params, error) {
@@ -106,11 +117,31 @@ func (n New) check(c *model.Cluster) report.List {
 			return n.refuse("the node '%s' is listed twice", name)
 		}
 	}
+	if nodes := n.NodesIn(c); n.From != "" && len(nodes) > 0 && !slices.Contains(nodes, n.From) {
+		return n.refuse("from must be one of the database's nodes (%s), not %q", report.Quote(nodes), n.From)
+	}
+	if rival := n.rivalIn(c); rival != "" {
+		return n.refuse("the resource '%s' already manages the same data directory. To add a database to its server, use "+
+			"CREATE DATABASE. To run a second server, set pgdata on both resources", rival)
+	}
 	if !c.Config.Fencing || !c.HasDevice {
 		return n.refuse("the cluster has no fencing, so two servers could accept writes at once. " +
 			"Set it up with 'pcs cluster protect' or 'pcs stonith create', and leave stonith-enabled on")
 	}
 	return nil
+}
+
+// rivalIn returns a resource that has the same pgdata and too many instances to avoid the new database's nodes, or "".
+// Only the nodes can compare other paths.
+func (n New) rivalIn(c *model.Cluster) string {
+	pgdata, _ := n.Params.Get("pgdata")
+	for _, r := range postgresql.Resources(c) {
+		if r.ConfiguredID() != n.ID && path.Clean(c.Params(r, nil).Get("pgdata")) == path.Clean(pgdata) &&
+			r.Top().CloneMax+len(n.NodesIn(c)) > len(members(c)) {
+			return r.ConfiguredID()
+		}
+	}
+	return ""
 }
 
 func members(c *model.Cluster) (names []string) {
@@ -145,7 +176,7 @@ func (n New) locate(doc *cib.Document, id string, now time.Time) (out report.Lis
 
 // addAddress adds the virtual IP. Its ordering is not symmetrical, because a demotion need not wait for its stop.
 func (n New) addAddress(doc *cib.Document, clone string, agent metadata.Agent, isOptOut bool, now time.Time) report.List {
-	id := n.ID + "-ip"
+	id := n.AddressID()
 	params, _ := n.addressParams() // check has parsed it
 	out := resource.Create(doc, resource.New{ID: id, Agent: agent, Attributes: params})
 	if out.Failed() {
@@ -183,10 +214,7 @@ func removePermanentScores(doc *cib.Document, id string) report.List {
 func (n New) explainMode(c *model.Cluster) report.List {
 	const code = "POSTGRESQL_SYNCHRONOUS_MODE"
 	p, _ := n.params() // check has parsed them
-	instances := len(n.Nodes)
-	if instances == 0 {
-		instances = len(members(c))
-	}
+	instances := len(n.NodesIn(c))
 	switch {
 	case p.Mode == postgresql.Never:
 		return report.List{report.NewWarning(code, "With synchronous=never, a failover can lose acknowledged commits")}

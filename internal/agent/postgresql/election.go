@@ -1,7 +1,6 @@
 package postgresql
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -19,6 +18,8 @@ type Election struct {
 	Binding bool
 	// WroteRecord is true if the candidate has written the record, and has seen the cluster acknowledge that.
 	WroteRecord bool
+	// From is the parameter of that name; see FirstPrimary.
+	From string
 }
 
 // Outcome is the result of an election.
@@ -179,44 +180,25 @@ func (e Election) coversAllCommits(end wal.LSN) (Verdict, bool) {
 
 // chooseFirstPrimary decides for a new resource. It compares all instances.
 func (e Election) chooseFirstPrimary() Verdict {
-	var used, unused, silent []string
+	var reports []NodeData
+	var silent []string
 	for _, n := range e.Nodes {
-		switch d := e.report(n.Name); d.Kind {
-		case "":
+		if d := e.report(n.Name); d.Kind == "" {
 			silent = append(silent, n.Name)
-		case Incomplete:
-			return refuse("the data on %s is incomplete or unreadable, and may be the latest", n.Name)
-		case Unused:
-			unused = append(unused, n.Name)
-		case OfPrimary, OfStandby:
-			used = append(used, n.Name)
+		} else {
+			reports = append(reports, NodeData{n.Name, d})
 		}
 	}
-	if len(e.Nodes)-len(silent) < e.Instances {
+	if len(reports) < e.Instances {
 		verdict := refuse("the first start compares the data of all %d instances, and none is running on %s", e.Instances, list(silent))
 		if slices.ContainsFunc(silent, e.willReport) {
 			verdict.Outcome = Undecided
 		}
 		return verdict
 	}
-	if len(used) == 0 {
-		used = unused[:1]
-	}
-	latest := slices.MaxFunc(used, func(a, b string) int {
-		x, y := e.report(a), e.report(b)
-		// A primary wins a tie, because its kind sorts first.
-		return cmp.Or(cmp.Compare(x.Timeline.ID, y.Timeline.ID), cmp.Compare(x.End, y.End), cmp.Compare(y.Kind, x.Kind))
-	})
-	best := e.report(latest)
-	for _, name := range used {
-		switch d := e.report(name); {
-		case d.System != best.System:
-			return refuse("%s and %s have different databases. Move the data directory of the wrong one aside", latest, name)
-		case d.Kind == OfPrimary && name != latest && best.Kind == OfPrimary:
-			return refuse("%s and %s were both primaries. Move the data directory of the outdated one aside", latest, name)
-		case d.Kind == OfPrimary && name != latest:
-			return refuse("%s was a primary, but %s has later data. Move the data directory of the outdated one aside", name, latest)
-		}
+	latest, err := FirstPrimary(reports, e.From)
+	if err != nil {
+		return refuse("%v. Delete its resources, and choose the data with 'pcs postgresql create %s from=NODE'", err, e.Primitive)
 	}
 	if e.Candidate != latest {
 		return refuse("%s has the database and becomes the first primary", latest)

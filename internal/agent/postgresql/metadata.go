@@ -17,7 +17,7 @@ notify=true, in a cluster with fencing. 'pcs postgresql create' sets it up.
       <shortdesc lang="en">Password for replication</shortdesc>
       <content type="string"/>
     </parameter>
-    <parameter name="synchronous">
+    <parameter name="synchronous" reloadable="1">
       <longdesc lang="en">With always, a commit waits until a standby has stored it. With if-possible, the primary
 continues alone while no standby is available, and no other node can take over until one has caught up. With never,
 commits do not wait, and a failover can lose them. Commits never wait before the first standby has caught up, also
@@ -28,6 +28,12 @@ after a forced promotion.</longdesc>
         <option value="` + string(IfPossible) + `"/>
         <option value="` + string(Never) + `"/>
       </content>
+    </parameter>
+    <parameter name="from" reloadable="1">
+      <longdesc lang="en">The node that has the database at the first start. The agent replaces no used data because of
+this parameter, and prefers a later copy of the same database. It has no effect after the first promotion.</longdesc>
+      <shortdesc lang="en">Node that has the database at first</shortdesc>
+      <content type="string"/>
     </parameter>
     <parameter name="pgdata" unique-group="pgdata">
       <longdesc lang="en">The directory of postgresql.conf. By default, the agent uses the only database in the standard

@@ -44,6 +44,7 @@ type Params struct {
 	PGData, BinDir string // "" if the agent is to find them
 	User           string
 	Password       string
+	From           string
 	Mode           Mode
 	MaxLag         Size
 	MaxWALKeep     Size
@@ -53,11 +54,9 @@ type Params struct {
 // are still set, so that it can be stopped.
 func ParseParams(get func(name string) string) (p Params, err error) {
 	p = Params{PGData: get("pgdata"), BinDir: get("bindir"), User: cmp.Or(get("system_user"), defaultUser),
-		Password: get("replication_password"), Mode: cmp.Or(Mode(get("synchronous")), Always)}
-	for _, name := range []string{"pgdata", "bindir"} {
-		if dir := get(name); dir != "" && (!path.IsAbs(dir) || strings.ContainsFunc(dir, isControl)) {
-			return p, fmt.Errorf("%s must be an absolute path, not %q", name, dir)
-		}
+		Password: get("replication_password"), From: get("from"), Mode: cmp.Or(Mode(get("synchronous")), Always)}
+	if err := p.CheckPaths(); err != nil {
+		return p, err
 	}
 	if p.Password == "" || strings.ContainsFunc(p.Password, isControl) {
 		return p, errors.New("replication_password must be set, and must not contain control characters")
@@ -79,6 +78,16 @@ func ParseParams(get func(name string) string) (p Params, err error) {
 		return p, DefaultUsedError{errors.Join(problems...)}
 	}
 	return p, nil
+}
+
+// CheckPaths validates pgdata and bindir.
+func (p Params) CheckPaths() error {
+	for _, param := range []struct{ name, dir string }{{"pgdata", p.PGData}, {"bindir", p.BinDir}} {
+		if param.dir != "" && (!path.IsAbs(param.dir) || strings.ContainsFunc(param.dir, isControl)) {
+			return fmt.Errorf("%s must be an absolute path, not %q", param.name, param.dir)
+		}
+	}
+	return nil
 }
 
 // DefaultUsedError means that ParseParams has replaced invalid values by their defaults. That is no reason to stop a

@@ -1,7 +1,8 @@
 package postgresql
 
 import (
-	"slices"
+	"strconv"
+	"strings"
 
 	"gpcs/internal/conf"
 )
@@ -42,7 +43,7 @@ func (c Cluster) MayHaveLaterRecord(rule QuorumRule) []string {
 	for _, n := range c.Nodes {
 		if !n.Online {
 			absent = append(absent, n.Name)
-		} else if n.Status.State == "" && (n.Name == c.Record.Primary || slices.Contains(c.Record.Standbys, n.Name)) {
+		} else if n.Status.State == "" && c.Record.Names(n.Name) {
 			silent = append(silent, n.Name) // its instance has not yet compared its own copy with the CIB
 		}
 	}
@@ -53,4 +54,26 @@ func (c Cluster) MayHaveLaterRecord(rule QuorumRule) []string {
 		return silent
 	}
 	return nil
+}
+
+// SettledMembership returns a text that identifies the membership in the output of "corosync-quorumtool -s". It returns ""
+// unless that membership has quorum, the CIB reflects it, and all lost nodes have been fenced.
+func (c Cluster) SettledMembership(output string) string {
+	values := map[string]string{}
+	for line := range strings.Lines(output) {
+		label, value, _ := strings.Cut(line, ":")
+		values[label] = strings.TrimSpace(value)
+	}
+	online := 0
+	for _, n := range c.Nodes {
+		if n.Unclean {
+			return ""
+		} else if n.Online {
+			online++
+		}
+	}
+	if !c.Quorate || values["Quorate"] != "Yes" || values["Nodes"] != strconv.Itoa(online) || values["Ring ID"] == "" {
+		return ""
+	}
+	return c.Record.ID + " " + values["Ring ID"] // a new cluster reuses the ring IDs
 }

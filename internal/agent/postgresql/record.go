@@ -2,6 +2,7 @@ package postgresql
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"gpcs/internal/agent/postgresql/wal"
@@ -57,6 +58,11 @@ func (r Record) String() string { return formatFields(r.fields()) }
 
 // HasPrimary reports whether any node has been promoted yet.
 func (r Record) HasPrimary() bool { return r.Primary != "" }
+
+// Names reports whether a node is the primary or a synchronous standby.
+func (r Record) Names(node string) bool {
+	return node == r.Primary || slices.Contains(r.Standbys, node)
+}
 
 // Supersedes reports whether r, a node's copy, is a later version of the record in the CIB. That happens if the CIB has
 // been replaced by an older one.

@@ -48,7 +48,8 @@ type Status struct {
 	// IsAdvice is true if the note concerns a setting, and not a step that has failed.
 	IsAdvice bool
 
-	// HasCurrentRecord is true once the instance has known that no other node can have a later record.
+	// HasCurrentRecord is true once the instance has known that no other node can have a later record. It survives
+	// a restart of the instance if the membership has not changed.
 	HasCurrentRecord bool
 	// Data is published only while there is no primary, or while the instance is sealed.
 	Data Data

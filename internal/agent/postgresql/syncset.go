@@ -63,6 +63,12 @@ func (c Cluster) WantedStandbys(mode Mode, senders []Sender, alone time.Duration
 	return wanted
 }
 
+// WantsAsynchronous returns the value that Record.Asynchronous should have. Until it is fenced, a lost node could regain
+// quorum with the old record, so the record promises nothing new until then.
+func (c Cluster) WantsAsynchronous(mode Mode) bool {
+	return mode == Never || c.Record.Asynchronous && slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Unclean })
+}
+
 // IsLeavingSyncSet reports whether a node that is to be rebuilt should first wait for the primary to remove it from the
 // synchronous set. No failover is possible while a member of that set has no data.
 func (c Cluster) IsLeavingSyncSet(node string) bool {

@@ -79,7 +79,8 @@ func isReadOnly(r request) bool {
 		return slices.Contains(readOnlyCommands, command)
 	}
 	// A flush only waits for the history to be written.
-	return r.method == http.MethodGet || r.path == api.PathFlush || r.path == api.PathDrillPlan
+	return r.method == http.MethodGet || r.path == api.PathFlush || r.path == api.PathDrillPlan ||
+		r.path == api.PathDatabaseInspect
 }
 
 // Close closes the idle connections of all targets.

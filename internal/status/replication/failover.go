@@ -82,7 +82,7 @@ func (r *reader) reportBlockedCommits() {
 	p := Problem{Kind: CommitsBlocked, Summary: "Commits of " + r.db.ID + " are blocked", Steps: r.standbySteps(),
 		Detail: "the primary waits for " + strings.Join(r.cluster.Record.Standbys, " or ") + ", and no synchronous standby is streaming"}
 	if r.db.Mode == postgresql.Always {
-		p.Steps = append(p.Steps, fmt.Sprintf("to restart the database and accept commits that only %s stores, run: pcs resource update %s synchronous=%s",
+		p.Steps = append(p.Steps, fmt.Sprintf("to accept commits that only %s stores, run: pcs resource update %s synchronous=%s",
 			r.db.Primary, r.db.ID, postgresql.IfPossible))
 	}
 	r.report(p)

@@ -161,16 +161,23 @@ async function postgresqlForm(agent, id, common) {
   const form = await commandForm("postgresql.create", {
     title: "Create a PostgreSQL database",
     intro:
-      "The cluster needs fencing. Stop PostgreSQL on all nodes, and disable its service. " +
-      "The node that has the database becomes the primary, and the others copy it.",
+      "The cluster needs fencing. The preview shows the databases on the nodes. Their servers are stopped, " +
+      "the node with the used database becomes the primary, and the others copy it. " +
+      "On two nodes, commits wait while either one is down, unless synchronous is if-possible.",
     values: { resource_id: id },
     fields: [
       "resource_id",
       "ip",
       "health_port",
       "nodes",
-      // The command generates the only required parameter.
-      { name: "instance_attributes", show: common, options: agent.parameters.map((p) => ({ ...p, required: false })) },
+      "from",
+      "replace_data",
+      {
+        name: "instance_attributes",
+        show: common,
+        // The command generates the only required parameter.
+        options: agent.parameters.filter((p) => p.name !== "from").map((p) => ({ ...p, required: false })),
+      },
     ],
     onApplied: ({ resource_id }) => (location.hash = screenURL("resource", String(resource_id))),
   });

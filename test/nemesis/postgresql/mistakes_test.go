@@ -122,6 +122,11 @@ var mistakes = []scenario{
 		r.writeWAL(successor, 5)
 		_ = exec.Command("cp", "-a", r.hostPath(successor, dataDir, "pg_wal"), r.hostPath(r.primary, "pg", "archive")).Run() // files can vanish meanwhile
 	}},
+	{"a second resource for the directory", func(r *run) {
+		r.sh(r.primary, "head -1 postmaster.pid >/run/primary.pid && pcs resource create shop ocf:gpcs:postgresql pgdata=$PWD bindir="+
+			r.programs+" replication_password=secret promotable meta notify=true --future --force && pcs status wait 60")
+		r.sh(r.primary, "pcs status | grep 'already manages' && pcs resource delete shop && kill -0 $(cat /run/primary.pid)")
+	}},
 	{"another database", func(r *run) {
 		node := r.standby()
 		r.sh(r.primary, "pcs resource ban "+resource+"-clone "+node+" --wait=60")

@@ -38,6 +38,7 @@ type view struct {
 	postgresql.Cluster
 	stored string // the text of the record in the CIB
 	me     *postgresql.Node
+	model  *model.Cluster
 }
 
 // errNoCluster marks an error in reaching the cluster, which says nothing about the database.
@@ -57,7 +58,7 @@ func (i *instance) readCluster(ctx context.Context) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := &view{stored: postgresql.RecordText(doc, i.primitive())}
+	v := &view{stored: postgresql.RecordText(doc, i.primitive()), model: unpacked}
 	if v.Cluster, err = postgresql.ReadCluster(unpacked, i.primitive()); err != nil {
 		i.logf("%v", err)
 		v.Record = postgresql.Record{}
@@ -127,7 +128,7 @@ func (i *instance) writeRecord(ctx context.Context, v *view, r postgresql.Record
 	if err := i.updateSession(func(s *session) { s.Written = "" }); err != nil {
 		return err
 	}
-	if c := i.recordCopy(); c.Written && len(r.Standbys) > 0 {
+	if c := i.recordCopy(); c.Written && (len(r.Standbys) > 0 || r.Asynchronous) {
 		if old, _ := postgresql.ParseRecord(c.Record); len(old.Standbys) == 0 {
 			if err := i.storeFile(recordFile, recordCopy{Record: c.Record}); err != nil {
 				return err
@@ -164,7 +165,8 @@ func (i *instance) publish(ctx context.Context, v *view, s postgresql.Status) er
 	s.IsLowOnSpace = i.server.IsLowOnSpace()
 	v.me.Status = s
 	// The attribute is removed when the node leaves the cluster, which is when it can miss a change.
-	s.HasCurrentRecord = before.HasCurrentRecord || v.Quorate && len(v.MayHaveLaterRecord(i.quorumRule())) == 0
+	s.HasCurrentRecord = before.HasCurrentRecord || v.Quorate && len(v.MayHaveLaterRecord(i.quorumRule())) == 0 ||
+		i.hasSavedMembership(ctx, v)
 	if v.me.Status = postgresql.ParseStatus(s.String()); v.me.Status == before {
 		return nil
 	}
@@ -200,5 +202,5 @@ func (i *instance) report(ctx context.Context, v *view, s postgresql.Status, sco
 func (i *instance) election(v *view, binding bool) postgresql.Election {
 	c := i.recordCopy()
 	return postgresql.Election{Cluster: v.Cluster, Candidate: i.node(), Quorum: i.quorumRule(), Binding: binding,
-		WroteRecord: c.Written && c.Record == v.Record.String()}
+		WroteRecord: c.Written && c.Record == v.Record.String(), From: i.params.From}
 }

@@ -48,12 +48,12 @@ type session struct {
 var errUnreachable = errors.New("the instance is started, but the agent cannot manage it")
 
 // openInstance locates the server. It returns an instance together with an error if the server can be stopped, but not
-// started.
+// started. It returns no instance if another resource has started one in the same directory.
 func openInstance(c Call, params postgresql.Params) (*instance, error) {
 	if c.primitive() == "" {
 		return nil, errors.New("OCF_RESOURCE_INSTANCE is not set")
 	}
-	i := &instance{Call: c, params: params, runDir: runDir(filepath.Join(c.Root.Join(catalog.StateDir), "postgresql-"+c.primitive()))}
+	i := &instance{Call: c, params: params, runDir: runDir(filepath.Join(c.Root.Join(catalog.StateDir), runDirPrefix+c.primitive()))}
 	i.runDir.load("session", &i.session)
 	owner, err := server.LookupOwner(params.User)
 	if err != nil && i.session != nil {
@@ -68,6 +68,11 @@ func openInstance(c Call, params postgresql.Params) (*instance, error) {
 		return nil, err
 	}
 	i.server = server.New(layout, owner, c.primitive())
+	if i.session == nil {
+		if err := i.refuseRival(i.startedRival()); err != nil {
+			return nil, err
+		}
+	}
 	return i, err
 }
 
@@ -103,6 +108,9 @@ func (i *instance) disconnectedFor(isDisconnected bool) (time.Duration, error) {
 
 // runDir is a directory that belongs to root and lasts until the next boot.
 type runDir string
+
+// runDirPrefix precedes the resource's ID in the name of its runDir.
+const runDirPrefix = "postgresql-"
 
 func (d runDir) file(name string) string { return filepath.Join(string(d), name) }
 

@@ -12,6 +12,11 @@ import (
 
 // start starts the instance as a standby. It does not wait for a recovery, a rewind or a copy.
 func (i *instance) start(ctx context.Context) error {
+	if i.session == nil && i.server.RunsUnused(ctx) {
+		if err := i.shutDown(ctx); err != nil {
+			return err
+		}
+	}
 	if i.session != nil && i.session.IsPrimary || i.server.IsRunning() && !i.server.IsStandby() {
 		return errors.New("PostgreSQL is already running as a primary")
 	}
@@ -25,14 +30,18 @@ func (i *instance) start(ctx context.Context) error {
 		return err
 	}
 	data, _ := i.identify(ctx)
+	if err := i.refuseRival(i.configuredRival(v, data)); err != nil {
+		return err
+	}
 	if err := i.checkOwnership(v, data); err != nil {
 		return err
 	}
-	if err := i.updateSession(func(*session) {}); err != nil {
+	if err := i.claimDirectory(); err != nil {
 		return err
 	}
+	i.adoptService(ctx, v.Record)
 	// Before the first promotion, it is unknown which directories hold the database, so none is touched.
-	if v.Record.HasPrimary() && v.me.Request != postgresql.Rebuild && isStartable(data) && !i.currentJob().isActive {
+	if v.Record.HasPrimary() && v.me.Request != postgresql.Rebuild && data.IsUsed() && !i.currentJob().isActive {
 		if err := i.startStandby(ctx); err != nil {
 			return err
 		}
@@ -47,10 +56,6 @@ func (i *instance) checkOwnership(v *view, data postgresql.Data) error {
 	}
 	return fmt.Errorf("%s holds another database (system %s instead of %s). Move it aside, or set pgdata",
 		i.server.DataDir, data.System, v.Record.System)
-}
-
-func isStartable(d postgresql.Data) bool {
-	return d.Kind == postgresql.OfPrimary || d.Kind == postgresql.OfStandby
 }
 
 // tolerate drops an error in reaching the cluster. The next monitor repeats the work.
@@ -107,7 +112,7 @@ func (i *instance) startStandby(ctx context.Context) error {
 
 // shutDown ends any job and stops the server. A clean shutdown may take two thirds of the action's timeout.
 func (i *instance) shutDown(ctx context.Context) error {
-	return errors.Join(i.cancelJob(ctx), i.server.Stop(ctx, i.timeout()*2/3))
+	return errors.Join(i.cancelJob(ctx), i.service().Stop(ctx, i.timeout()*2/3))
 }
 
 // stop succeeds as soon as no process is left, whatever the state of the data or of the cluster.
@@ -123,6 +128,9 @@ func (i *instance) stop(ctx context.Context) error {
 	}
 	err := i.setAttribute(ctx, i.scoreAttribute(), "")
 	if err == nil {
+		if err := i.saveMembership(ctx); err != nil {
+			i.logf("%v", err) // the next start may then wait for absent nodes
+		}
 		err = i.setAttribute(ctx, postgresql.StatusAttribute(i.primitive()), "")
 	}
 	return i.tolerate(err)
@@ -139,7 +147,7 @@ func (i *instance) monitor(ctx context.Context) error {
 		return nil
 	case i.session == nil && !isRunning && i.server.HasProcesses():
 		return errors.New("the main process of PostgreSQL has exited, but others are left")
-	case i.session == nil && !isRunning:
+	case i.session == nil && (!isRunning || i.server.RunsUnused(ctx)): // the server of a new package is not an instance
 		i.exitCode = notRunning
 		return nil
 	case !isRunning && wasPrimary:
@@ -162,7 +170,7 @@ func (i *instance) monitor(ctx context.Context) error {
 	return i.tolerate(err)
 }
 
-// reload applies the reloadable parameters.
+// reload applies the reloadable parameters. The primary's next monitor applies synchronous.
 func (i *instance) reload(ctx context.Context) error {
 	if i.session == nil || !i.session.ExpectsServer {
 		return nil

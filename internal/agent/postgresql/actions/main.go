@@ -101,6 +101,8 @@ func (c Call) run(ctx context.Context) (int, error) {
 	case c.Action == "meta-data":
 		_, err := io.WriteString(c.Stdout, postgresql.Metadata)
 		return success, err
+	case c.Action == postgresql.ActionInspect || c.Action == postgresql.ActionPrepare || c.Action == postgresql.ActionMoveAside:
+		return success, c.runPreparation(ctx, params)
 	case !ok && c.Action != "validate-all":
 		return 0, failure{errUnimplemented, fmt.Errorf("the agent has no action %q", c.Action)}
 	case paramsErr != nil && !isStopping && !c.isProbe():
@@ -118,7 +120,7 @@ func (c Call) run(ctx context.Context) (int, error) {
 		defer cancel()
 	}
 	i, err := openInstance(c, params)
-	switch { // without a data directory, there is no server
+	switch { // without a data directory of its own, there is no server
 	case errors.Is(err, errUnreachable):
 		return 0, err
 	case i == nil && c.isProbe():

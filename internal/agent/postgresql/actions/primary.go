@@ -110,7 +110,7 @@ func (i *instance) adaptStandbys(ctx context.Context, v *view, state server.Prim
 	if err != nil {
 		return err
 	}
-	v.Record.Port = port // a difference is recorded below
+	v.Record.Port, v.Record.Asynchronous = port, v.WantsAsynchronous(i.params.Mode) // a difference is recorded below
 	wanted := v.WantedStandbys(i.params.Mode, state.Senders, alone)
 	change := postgresql.PlanSyncChange(v.Record.Standbys, wanted)
 	// A record that was only read may yet be discarded. A new generation also releases the standbys that have sealed

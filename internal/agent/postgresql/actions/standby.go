@@ -54,7 +54,7 @@ func (i *instance) awaitPrimary(ctx context.Context, v *view) error {
 			i.logf("%v", err)
 		}
 	}
-	if data, _ := i.identify(ctx); v.Record.HasPrimary() && !i.session.ExpectsServer && isStartable(data) &&
+	if data, _ := i.identify(ctx); v.Record.HasPrimary() && !i.session.ExpectsServer && data.IsUsed() &&
 		!v.Record.IsForeign(data) && !i.currentJob().isActive && !i.isAboutToStop() {
 		if err := i.startStandby(ctx); err != nil {
 			return err
@@ -205,7 +205,7 @@ func (i *instance) attach(ctx context.Context, v *view, primary server.Peer) (is
 	job := i.currentJob()
 	isApproved := job.Task != taskRestart && job.isFor(v.Record) && job.IsDone && !job.IsUsed
 	data, _ := i.identify(ctx)
-	if err := i.checkOwnership(v, data); err != nil || !isStartable(data) {
+	if err := i.checkOwnership(v, data); err != nil || !data.IsUsed() {
 		return false, err
 	}
 	if err := i.startStandby(ctx); err != nil {

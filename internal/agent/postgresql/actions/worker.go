@@ -176,29 +176,36 @@ func (w *worker) copy(ctx context.Context, primary server.Peer, reason string) e
 	if err := w.server.Stop(ctx, shutdownTime); err != nil {
 		return err
 	}
-	o, err := w.origin()
-	if dir := w.server.WALDir(); err == nil && dir != "" && dir != o.WALDir {
-		o.WALDir = dir
-		err = w.storeFile(originFile, o)
-	}
+	_, walDir, err := w.moveAside()
 	if err != nil {
 		return err
 	}
-	moved, err := w.server.MoveAside(o.WALDir)
-	if err != nil {
-		return err
-	}
-	if moved != "" {
-		w.logf("gpcs: moved the data directory to %s", moved)
-	}
-	if o.IsRewinding {
-		o.IsRewinding = false
-		if err := w.storeFile(originFile, o); err != nil {
-			return err
-		}
-	}
-	if err := w.server.Copy(ctx, primary, w.node(), o.WALDir, w.progress); err != nil {
+	if err := w.server.Copy(ctx, primary, w.node(), walDir, w.progress); err != nil {
 		return err
 	}
 	return w.storeFile(originFile, origin{RecordID: w.job.Record.ID, Overrides: w.job.Record.Overrides})
+}
+
+// moveAside renames the data directory of the stopped server. It returns the new name, or "" if the directory was empty,
+// and the separate directory into which the next copy must put the WAL, if there is one.
+func (i *instance) moveAside() (moved, walDir string, err error) {
+	o, err := i.origin()
+	if dir := i.server.WALDir(); err == nil && dir != "" && dir != o.WALDir {
+		o.WALDir = dir
+		err = i.storeFile(originFile, o)
+	}
+	if err != nil {
+		return "", "", err
+	}
+	if moved, err = i.server.MoveAside(o.WALDir); err != nil {
+		return "", "", err
+	}
+	if moved != "" {
+		i.logf("gpcs: moved the data directory to %s", moved)
+	}
+	if o.IsRewinding {
+		o.IsRewinding = false
+		err = i.storeFile(originFile, o)
+	}
+	return moved, o.WALDir, err
 }

@@ -59,11 +59,9 @@ func (c Control) IsShutDown() bool { return c.state() == "shut down" }
 // IsRecovering reports whether the server has finished its crash recovery, and replays WAL as a standby.
 func (c Control) IsRecovering() bool { return c.state() == "in archive recovery" }
 
-func (c Control) kind() postgresql.DataKind {
-	const firstUserOID = 16384
-	next := c.number("Latest checkpoint's NextOID")
+func (s *Server) kind(c Control) postgresql.DataKind {
 	switch {
-	case c.IsShutDown() && next > 0 && next < firstUserOID:
+	case c.IsShutDown() && s.hasNoUserObjects(c):
 		return postgresql.Unused
 	case c.IsRecovering() || c.state() == "shut down in recovery":
 		return postgresql.OfStandby
@@ -111,7 +109,7 @@ func (s *Server) Identify(ctx context.Context) (postgresql.Data, Control, error)
 	if err != nil {
 		return postgresql.Data{Kind: postgresql.Incomplete}, nil, err
 	}
-	return postgresql.Data{Kind: c.kind(), System: c["Database system identifier"]}, c, nil
+	return postgresql.Data{Kind: s.kind(c), System: c["Database system identifier"]}, c, nil
 }
 
 // Describe is like Identify, but also finds the end of the WAL. replayed is as for wal.Log.End. The error says why the

@@ -2,6 +2,7 @@ package server
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -20,6 +21,9 @@ const oldestVersion = 15
 
 // programs lists the programs that the agent runs.
 var programs = []string{"postgres", "psql", "pg_ctl", "pg_isready", "pg_controldata", "pg_basebackup", "pg_rewind"}
+
+// debianConfigDir matches the version and the name of a server in Debian's layout.
+const debianConfigDir = `/etc/postgresql/(\d+)/([^/]+)$`
 
 // Layout says where a database and its programs are.
 type Layout struct {
@@ -50,7 +54,7 @@ func FindLayout(root paths.Root, pgdata, bindir string) (l Layout, err error) {
 		l.DataDir = resolved
 	}
 	var version string
-	if m := regexp.MustCompile(`/etc/postgresql/(\d+)/([^/]+)$`).FindStringSubmatch(l.ConfigDir); m != nil {
+	if m := regexp.MustCompile(debianConfigDir).FindStringSubmatch(l.ConfigDir); m != nil {
 		version, l.LogFile = m[1], root.Join("/var/log/postgresql/postgresql-"+m[1]+"-"+m[2]+".log")
 	} else if m := regexp.MustCompile(`/var/lib/pgsql/(\d+)/`).FindStringSubmatch(l.ConfigDir); m != nil {
 		version = m[1]
@@ -66,6 +70,31 @@ func FindLayout(root paths.Root, pgdata, bindir string) (l Layout, err error) {
 }
 
 func (l Layout) configFile() string { return filepath.Join(l.ConfigDir, "postgresql.conf") }
+
+// IsSameDir reports whether two paths name one directory.
+func IsSameDir(a, b string) bool {
+	x, errA := os.Stat(a)
+	y, errB := os.Stat(b)
+	return a == b || errA == nil && errB == nil && os.SameFile(x, y)
+}
+
+// CheckLayout returns an error if the configuration files would prevent a start, or select another data directory.
+func (s *Server) CheckLayout(ctx context.Context) error {
+	dir, err := s.configured(ctx, "data_directory")
+	if err != nil {
+		return fmt.Errorf("PostgreSQL would not start: %w", err)
+	}
+	if !IsSameDir(dir, s.DataDir) {
+		return fmt.Errorf("PostgreSQL uses %s instead of %s. Set data_directory in %s itself", dir, s.DataDir, s.configFile())
+	}
+	return nil
+}
+
+// Version returns the major version of the programs.
+func (s *Server) Version(ctx context.Context) (string, error) {
+	text, err := run(s.command(ctx, "postgres", "--version"))
+	return regexp.MustCompile(`\d+`).FindString(text), err
+}
 
 func glob(root paths.Root, patterns ...string) (found []string) {
 	for _, pattern := range patterns {

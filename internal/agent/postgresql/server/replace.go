@@ -14,6 +14,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/agent/postgresql/wal"
 	"gpcs/internal/base/atomicfile"
@@ -217,6 +219,24 @@ func (s *Server) WALDir() string {
 func (s *Server) CheckMovable() error {
 	if tablespaces, _ := os.ReadDir(s.inData("pg_tblspc")); len(tablespaces) > 0 {
 		return fmt.Errorf("the node needs a new copy, and has tablespaces. Stop its instance, and move %s and their directories aside", s.DataDir)
+	}
+	return nil
+}
+
+// CheckRenamable returns the reason for which MoveAside would fail, or nil.
+func (s *Server) CheckRenamable() error {
+	if s.CheckMovable() != nil {
+		return errors.New("it has tablespaces")
+	}
+	for _, dir := range []string{s.DataDir, s.WALDir()} {
+		var info unix.Statx_t
+		switch {
+		case unix.Statx(unix.AT_FDCWD, dir, 0, 0, &info) != nil: // there is nothing to move
+		case info.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0:
+			return fmt.Errorf("%s is a mount point", dir)
+		case unix.Faccessat(unix.AT_FDCWD, filepath.Dir(dir), unix.W_OK, unix.AT_EACCESS) != nil:
+			return fmt.Errorf("the user %s cannot write to %s", s.Owner.Name, filepath.Dir(dir))
+		}
 	}
 	return nil
 }

@@ -1,0 +1,93 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"sync"
+
+	"gpcs/internal/admin/database"
+	"gpcs/internal/api"
+	"gpcs/internal/api/client"
+	"gpcs/internal/base/report"
+	"gpcs/internal/cib/model"
+)
+
+// This file inspects and prepares the PostgreSQL servers that a database is to consist of.
+
+// databaseServers gives access to one server on each node.
+type databaseServers struct {
+	env     Env
+	request api.DatabaseRequest
+}
+
+func serversOf(env Env, n database.New) databaseServers {
+	if batch, ok := env.(*draft); ok { // a batch may inspect, and its plan has no steps
+		env = batch.outer
+	}
+	get := func(name string) string { value, _ := n.Params.Get(name); return value }
+	return databaseServers{env,
+		api.DatabaseRequest{Resource: n.ID, PGData: get("pgdata"), BinDir: get("bindir"), User: get("system_user")}}
+}
+
+func (s databaseServers) target(node string) (*client.Target, error) {
+	e, err := s.env.Rollout()
+	if err != nil {
+		return nil, err
+	}
+	targets, _ := e.Members([]string{node}, false)
+	if len(targets) == 0 {
+		return nil, fmt.Errorf("there is no token for it; see 'pcs host auth %s'", node)
+	}
+	return targets[0], nil
+}
+
+// inspect returns a finding for each node, also for one that cannot be inspected.
+func (s databaseServers) inspect(ctx context.Context, c *model.Cluster, nodes []string) []database.Finding {
+	findings := make([]database.Finding, len(nodes))
+	var requests sync.WaitGroup
+	for i, node := range nodes {
+		f := &findings[i]
+		f.Node = node
+		switch target, err := s.target(node); {
+		case !c.Node(node).Online:
+			f.Skipped = "it is offline"
+		case err != nil:
+			f.Skipped = err.Error()
+		default:
+			requests.Go(func() {
+				f.Installation, err = target.InspectDatabase(ctx, s.request)
+				if failure := (*client.Failure)(nil); errors.As(err, &failure) && failure.Status == http.StatusNotFound {
+					f.Skipped = "it runs an earlier release of gpcs, which also ignores from="
+				} else if err != nil {
+					f.Skipped = client.Reason(err)
+				}
+			})
+		}
+	}
+	requests.Wait()
+	return findings
+}
+
+// prepare runs one step of a plan.
+func (s databaseServers) prepare(ctx context.Context, step database.Step) error {
+	return s.env.RunStep(ctx, step.Description(), []string{step.Node}, func() error {
+		s.env.Report(report.NewInfo(codeDatabaseProgress, "Preparing "+step.Node+": "+step.Description()))
+		target, err := s.target(step.Node)
+		if err != nil {
+			return err
+		}
+		request := s.request
+		request.MoveAside, request.System = step.MovesAside, step.System
+		result, err := target.PrepareDatabase(ctx, request)
+		if err != nil {
+			return Errorf(codeDatabaseFailed, report.Payload{"resource_id": request.Resource, "node": step.Node},
+				"cannot prepare %s: %s", step.Node, client.Reason(err))
+		}
+		if result.MovedTo != "" {
+			s.env.Report(report.NewInfo(codeDatabaseProgress, step.Node+": the old data is now in "+result.MovedTo))
+		}
+		return nil
+	})
+}

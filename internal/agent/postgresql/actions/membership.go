@@ -1,0 +1,37 @@
+package actions
+
+import (
+	"context"
+	"path/filepath"
+)
+
+// This file carries Status.HasCurrentRecord from a stop to the next start. A stopped instance cannot notice that its node
+// is partitioned, so the flag survives only within one membership.
+
+// membershipFile returns a file that outlives the instance's own runDir.
+func (i *instance) membershipFile() (dir runDir, name string) {
+	return runDir(filepath.Dir(string(i.runDir))), "postgresql.membership-" + i.primitive()
+}
+
+func (i *instance) membership(ctx context.Context, v *view) string {
+	output, _ := i.tool(ctx, "corosync-quorumtool", "-s") // after an error, the output identifies no membership
+	return v.SettledMembership(output)
+}
+
+// saveMembership notes the membership in which the stopping instance has a current record.
+func (i *instance) saveMembership(ctx context.Context) error {
+	v, err := i.readCluster(ctx)
+	if err != nil || !v.me.Status.HasCurrentRecord {
+		return err
+	}
+	dir, name := i.membershipFile()
+	return dir.store(name, i.membership(ctx, v))
+}
+
+// hasSavedMembership reports whether the node is still in the membership that saveMembership has noted.
+func (i *instance) hasSavedMembership(ctx context.Context, v *view) bool {
+	var saved string
+	dir, name := i.membershipFile()
+	dir.load(name, &saved)
+	return saved != "" && saved == i.membership(ctx, v)
+}

@@ -1,0 +1,102 @@
+package actions
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"gpcs/internal/agent/postgresql"
+	"gpcs/internal/agent/postgresql/server"
+)
+
+// This file inspects and takes over a server that the cluster does not manage yet.
+
+func (i *instance) service() server.Service { return server.Service{Server: i.server, Root: i.Root} }
+
+// runPreparation runs one of the actions that print a postgresql.Installation.
+func (c Call) runPreparation(ctx context.Context, params postgresql.Params) error {
+	var found postgresql.Installation
+	i, err := openInstance(c, params)
+	if err == nil {
+		err = i.server.Owner.Assume()
+	}
+	if err == nil {
+		found, err = i.inspect(ctx)
+	}
+	if err == nil && c.Action != postgresql.ActionInspect {
+		found.MovedTo, err = i.prepare(ctx, found)
+	}
+	if err != nil {
+		found.Problem = err.Error()
+	}
+	return json.NewEncoder(c.Stdout).Encode(found)
+}
+
+// inspect describes the server. The error says why the agent could not take it over.
+func (i *instance) inspect(ctx context.Context) (found postgresql.Installation, err error) {
+	s := i.server
+	if i.session != nil {
+		return found, i.refuseRival(i.primitive())
+	}
+	isUnused := s.RunsUnused(ctx)
+	data, _, _ := i.describe(ctx, postgresql.Record{}) // the kind shows an error
+	if isUnused {
+		data.Kind = postgresql.Unused
+	}
+	v, err := i.readCluster(ctx)
+	if err == nil {
+		err = i.refuseRival(i.configuredRival(v, data))
+	}
+	if err != nil {
+		return found, err
+	}
+	found = postgresql.Installation{ConfigDir: s.ConfigDir, DataDir: s.DataDir, Kind: data.Kind, System: data.System,
+		Timeline: data.Timeline.ID, End: uint64(data.End), IsRunning: s.IsRunning(), Unit: i.service().ActiveUnit(),
+		StartedBy: i.service().StartedBy(ctx)}
+	found.SizeBytes, found.UnloggedBytes = s.Sizes()
+	if control, err := s.ReadControl(ctx); err == nil {
+		found.Checkpoint = control["Time of latest checkpoint"]
+	}
+	if err := s.CheckRenamable(); err != nil {
+		found.Immovable = err.Error()
+	}
+	if found.Version, err = s.Version(ctx); err != nil || !data.IsDatabase() {
+		return found, err
+	}
+	if err := s.CheckLayout(ctx); err != nil || !found.IsRunning || s.Ping(ctx) != server.Accepting {
+		return found, err
+	}
+	if found.Databases, err = s.Databases(ctx); err != nil {
+		return found, fmt.Errorf("the user %s must be able to log in through the local socket: %w", i.params.User, err)
+	}
+	return found, s.CheckAccessRules(ctx)
+}
+
+// prepare disables and stops the server. For ActionMoveAside, it returns the new name of the data directory.
+func (i *instance) prepare(ctx context.Context, found postgresql.Installation) (movedTo string, err error) {
+	movesAside := i.Action == postgresql.ActionMoveAside
+	if movesAside && found.System != i.param(postgresql.SystemParameter) {
+		return "", errors.New("the data directory has been replaced since it was inspected")
+	}
+	if err := i.service().Disable(ctx); err != nil {
+		return "", err
+	}
+	if err := i.service().Stop(ctx, shutdownTime); err != nil || !movesAside {
+		return "", err
+	}
+	movedTo, _, err = i.moveAside()
+	return movedTo, err
+}
+
+// adoptService does the work of prepare on a node that has not held the database yet, such as one that was added later.
+func (i *instance) adoptService(ctx context.Context, r postgresql.Record) {
+	if o, _ := i.origin(); o.RecordID != "" && o.RecordID == r.ID {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, i.timeout()/3)
+	defer cancel()
+	if err := i.service().Disable(ctx); err != nil {
+		i.logf("cannot keep PostgreSQL from starting at boot: %v", err)
+	}
+}

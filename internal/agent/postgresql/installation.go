@@ -1,0 +1,73 @@
+package postgresql
+
+import "gpcs/internal/agent/postgresql/wal"
+
+// The actions that gpcsd runs for a resource that does not exist yet. Each prints an Installation as JSON.
+const (
+	// ActionInspect changes nothing.
+	ActionInspect = "inspect"
+	// ActionPrepare stops the server, and keeps it from starting at boot.
+	ActionPrepare = "prepare"
+	// ActionMoveAside is like ActionPrepare, but also renames the data directory. The parameter SystemParameter must have
+	// the Installation.System that the administrator has seen.
+	ActionMoveAside = "move-aside"
+	SystemParameter = "system"
+)
+
+// Installation describes PostgreSQL on one node. Its JSON form is a part of the API.
+type Installation struct {
+	// Problem says why the agent could not run this server, or why the action has failed.
+	Problem   string `json:"problem,omitempty"`
+	ConfigDir string `json:"config_dir,omitempty"`
+	DataDir   string `json:"data_dir,omitempty"`
+	Version   string `json:"version,omitempty"` // the major version of the programs
+
+	Kind      DataKind `json:"kind,omitempty"`
+	System    string   `json:"system,omitempty"`
+	Timeline  uint32   `json:"timeline,omitempty"`
+	End       uint64   `json:"end,omitempty"`
+	SizeBytes int64    `json:"size_bytes,omitempty"`
+	// Databases has the names of the databases, without the templates. Only a running server reports them.
+	Databases []string `json:"databases,omitempty"`
+	// Checkpoint is the time of the last checkpoint, as pg_controldata prints it.
+	Checkpoint string `json:"checkpoint,omitempty"`
+	// UnloggedBytes is the size of the unlogged tables, which a start as a standby empties.
+	UnloggedBytes int64 `json:"unlogged_bytes,omitempty"`
+	// Immovable says why the data directory cannot be moved aside. MovedTo is its new name after ActionMoveAside.
+	Immovable string `json:"immovable,omitempty"`
+	MovedTo   string `json:"moved_to,omitempty"`
+
+	IsRunning bool `json:"running,omitempty"`
+	// Unit is the systemd unit in which the server runs.
+	Unit string `json:"unit,omitempty"`
+	// StartedBy lists the enabled units and the start.conf that would start the server outside the cluster.
+	StartedBy []string `json:"started_by,omitempty"`
+}
+
+// Data returns the facts that FirstPrimary compares.
+func (i Installation) Data() Data {
+	d := Data{Kind: i.Kind, System: i.System, Timeline: wal.Timeline{ID: i.Timeline}, End: wal.LSN(i.End)}
+	if i.IsRunning && i.Kind == OfPrimary { // a standby that is inspected a moment later must not seem to be ahead
+		d.End = ^wal.LSN(0)
+	}
+	return d
+}
+
+// DirectoryClaim is the claim of one resource to a data directory that several resources find on a node.
+type DirectoryClaim struct {
+	Cluster
+	// HoldsData is true if the resource has run on the node, and the directory has its database.
+	HoldsData bool
+	// Position is the resource's index in the configuration.
+	Position int
+}
+
+// Precedes reports whether the resource of other must leave the directory alone, even while the resource of c is stopped.
+// Resources that are limited to different nodes can use the same path.
+func (c DirectoryClaim) Precedes(other DirectoryClaim) bool {
+	isEarlier := c.Position < other.Position
+	if c.HoldsData || other.HoldsData {
+		return c.HoldsData && (!other.HoldsData || isEarlier)
+	}
+	return c.Instances == len(c.Nodes) && !other.Record.HasPrimary() && (c.Record.HasPrimary() || isEarlier)
+}

@@ -1,0 +1,23 @@
+package postgresql
+
+import "testing"
+
+func TestCluster_SettledMembership(t *testing.T) {
+	const alone = "Nodes:            1\nRing ID:          2.a\nQuorate:          Yes\n"
+	for _, tt := range []struct {
+		name         string
+		peer         Node
+		output, want string
+	}{
+		{"the peer is fenced", Node{}, alone, "x 2.a"},
+		{"the peer may still run", Node{Unclean: true}, alone, ""},
+		{"the CIB lacks the loss", Node{Online: true}, alone, ""},
+		{"no quorum", Node{}, alone + "Quorate: No\n", ""},
+		{"no output", Node{}, "", ""},
+	} {
+		c := Cluster{Quorate: true, Record: Record{ID: "x"}, Nodes: []Node{tt.peer, {Online: true}}}
+		if got := c.SettledMembership(tt.output); got != tt.want {
+			t.Errorf("%s: SettledMembership = %q, want %q", tt.name, got, tt.want)
+		}
+	}
+}

@@ -1,0 +1,80 @@
+package rest
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"strings"
+
+	"gpcs/internal/admin/database"
+	"gpcs/internal/agent/catalog"
+	"gpcs/internal/agent/postgresql"
+	"gpcs/internal/api"
+	"gpcs/internal/auth"
+	"gpcs/internal/cib/edit"
+	"gpcs/internal/cib/value"
+	"gpcs/internal/server/core"
+)
+
+// databaseSlots keeps an inspection from seeing half of a preparation.
+var databaseSlots = make(slots, 1)
+
+// DatabaseRoutes returns the routes that "pcs postgresql create" calls on each node. Both run programs that the request
+// selects, so they need the same rights as the creation of any resource.
+func (s *Server) DatabaseRoutes() []core.Route {
+	return []core.Route{
+		{Methods: core.MethodPost, Pattern: api.PathDatabaseInspect, Need: auth.Write, Format: formatNative,
+			Handle: s.native(jsonHandler(s.inspectDatabase))},
+		{Methods: core.MethodPost, Pattern: api.PathDatabasePrepare, Need: auth.Write, Format: formatNative,
+			Handle: s.native(jsonHandler(s.prepareDatabase))},
+	}
+}
+
+func (s *Server) inspectDatabase(r *http.Request, user auth.User, request api.DatabaseRequest) (any, error) {
+	if request.MoveAside {
+		return nil, &api.Error{Code: api.CodeInvalid, Message: "move_aside applies only to a preparation"}
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), api.DatabaseInspectTimeout)
+	defer cancel()
+	return s.runDatabaseAction(ctx, user, request, postgresql.ActionInspect)
+}
+
+// prepareDatabase continues if the client disconnects, so that no directory is left half moved.
+func (s *Server) prepareDatabase(r *http.Request, user auth.User, request api.DatabaseRequest) (any, error) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), api.DatabasePrepareTimeout)
+	defer cancel()
+	action := postgresql.ActionPrepare
+	if request.MoveAside {
+		action = postgresql.ActionMoveAside
+	}
+	s.Log.Info("PostgreSQL preparation request", "action", action, "resource", request.Resource, "user", user.Name)
+	found, err := s.runDatabaseAction(ctx, user, request, action)
+	if err == nil && found.Problem != "" {
+		err = &api.Error{Code: api.CodeConflict, Message: found.Problem}
+	}
+	return found, err
+}
+
+func (s *Server) runDatabaseAction(ctx context.Context, user auth.User, r api.DatabaseRequest,
+	action string) (found postgresql.Installation, err error) {
+	if err := s.RequireWholeCIB(ctx, user); err != nil {
+		return found, err
+	}
+	if r.Resource == "" || r.Resource != edit.SanitizeID(r.Resource) || strings.Contains(r.Resource, ":") {
+		return found, &api.Error{Code: api.CodeInvalid, Message: "resource must be a valid resource ID"}
+	}
+	if err := (postgresql.Params{PGData: r.PGData, BinDir: r.BinDir}).CheckPaths(); err != nil {
+		return found, &api.Error{Code: api.CodeInvalid, Message: err.Error()}
+	}
+	instance := catalog.Instance{ID: r.Resource, Node: s.Cluster.State().Node, Agent: database.AgentName,
+		Params: []value.Attr{{Name: "pgdata", Value: r.PGData}, {Name: "bindir", Value: r.BinDir},
+			{Name: "system_user", Value: r.User}, {Name: postgresql.SystemParameter, Value: r.System}}}
+	err = databaseSlots.run(ctx, func() error {
+		out, err := catalog.Finder{Root: s.Root}.Output(ctx, instance, action)
+		if err != nil {
+			return err
+		}
+		return json.Unmarshal(out, &found)
+	})
+	return found, err
+}
