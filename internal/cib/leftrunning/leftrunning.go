@@ -12,7 +12,6 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/jobrecord"
-	"gpcs/internal/cib/option"
 )
 
 const (
@@ -118,13 +117,6 @@ func IsDisarmed(doc *cib.Document, node string) bool {
 	}
 	state := cib.NodeStateByName(doc, node) // release 0.4.0 leaves without a record
 	return state != nil && cib.ControllerOffline(state) && cib.ExpectedDown(state) && len(InHistory(state)) > 0
-}
-
-// IsAwayInMaintenance reports whether a node_state belongs to a node that has been in maintenance ever since it went offline.
-// state may be nil.
-func IsAwayInMaintenance(doc *cib.Document, state *cib.Element) bool {
-	return state != nil && cib.ControllerOffline(state) && cib.Value(state, cib.LeftInMaintenance) == "1" &&
-		option.InMaintenance(doc, cib.NodeName(state))
 }
 
 // InHistory returns the resources that may be active according to a node_state, and that outlive cluster services.

@@ -19,3 +19,10 @@ func InMaintenance(doc *cib.Document, node string) bool {
 	}
 	return false
 }
+
+// IsAwayInMaintenance reports whether a node_state belongs to a node that has been in maintenance ever since it went offline.
+// state may be nil.
+func IsAwayInMaintenance(doc *cib.Document, state *cib.Element) bool {
+	return state != nil && cib.ControllerOffline(state) && cib.Value(state, cib.LeftInMaintenance) == "1" &&
+		InMaintenance(doc, cib.NodeName(state))
+}

@@ -39,7 +39,7 @@ func (c *Controller) lostInMaintenance(now time.Time, n Node) (r leftrunning.Rec
 		return r, false
 	}
 	state := cib.NodeState(c.doc, idText(n.ID))
-	if !leftrunning.IsAwayInMaintenance(c.doc, state) || len(leftrunning.Of(c.doc, n.Name)) > 0 {
+	if !option.IsAwayInMaintenance(c.doc, state) || len(leftrunning.Of(c.doc, n.Name)) > 0 {
 		return r, false
 	}
 	ids := leftrunning.InHistory(state)
