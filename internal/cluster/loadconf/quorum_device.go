@@ -131,7 +131,7 @@ func readDevice(d *conf.Device, name string) (*cluster.Device, []string, error) 
 	out.IPVersion = enumOption(netw, "force_ip_version", map[string]int{"0": 0, "4": 4, "6": 6}, "0")
 	out.TLS = enumOption(netw, "tls", map[string]wire.TLS{"on": wire.TLSAvailable, "off": wire.TLSUnsupported, "required": wire.TLSRequired}, "on")
 	out.KeepActive = enumOption(netw, "keep_active_partition_tie_breaker", map[string]bool{"on": true, "off": false}, "on")
-	out.TieBreaker = netw.tieBreaker()
+	out.TieBreaker, out.TieBreakerSet = netw.tieBreaker(), d.ModelOpts["tie_breaker"] != ""
 	out.Timeout = general.duration("timeout", 10*time.Second, time.Millisecond, maxInterval)
 	out.Sync = general.duration("sync_timeout", conf.DefaultDeviceSync, time.Millisecond, maxInterval)
 	out.Connect = netw.duration("connect_timeout", out.Timeout*8/10, minTimeout, maxTimeout)
