@@ -99,9 +99,13 @@ func (r *CreateDatabase) plan(ctx context.Context, env Env, c *model.Cluster) (d
 	if ctx.Err() != nil {
 		return database.Plan{}, r.refusal("interrupted")
 	}
+	finding := report.NewInfo
+	if env.DryRun() { // a preview omits info reports
+		finding = report.NewWarning
+	}
 	for _, f := range findings {
 		if f.Skipped == "" && f.Problem == "" {
-			env.Report(report.NewInfo("POSTGRESQL_FOUND", f.String()).
+			env.Report(finding("POSTGRESQL_FOUND", f.String()).
 				With(report.Payload{"node": f.Node, "installation": f.Installation}))
 		}
 	}
@@ -110,7 +114,7 @@ func (r *CreateDatabase) plan(ctx context.Context, env Env, c *model.Cluster) (d
 		return plan, r.refusal(err.Error())
 	}
 	if plan.Node != "" {
-		env.Report(report.NewInfo("POSTGRESQL_SOURCE", "The data on "+plan.Node+" becomes the database").
+		env.Report(finding("POSTGRESQL_SOURCE", "The data on "+plan.Node+" becomes the database").
 			With(report.Payload{"node": plan.Node}))
 	}
 	for _, text := range slices.Concat(plan.Warnings, plan.Losses) {

@@ -59,7 +59,7 @@ func (s databaseServers) inspect(ctx context.Context, c *model.Cluster, nodes []
 			requests.Go(func() {
 				f.Installation, err = target.InspectDatabase(ctx, s.request)
 				if failure := (*client.Failure)(nil); errors.As(err, &failure) && failure.Status == http.StatusNotFound {
-					f.Skipped = "it runs an earlier release of gpcs, which also ignores from="
+					f.Skipped = "it runs an earlier release of gpcs, which ignores from= and may take an unused database for data"
 				} else if err != nil {
 					f.Skipped = client.Reason(err)
 				}

@@ -1,0 +1,39 @@
+package e2e
+
+import (
+	"strings"
+	"testing"
+
+	"gpcs/test/tier"
+)
+
+// Of two used databases, one is replaced only with a choice and with consent. Until then, all servers keep running.
+func TestPostgreSQLCreate_ReplacesUsedDataOnlyWithConsent(t *testing.T) {
+	tier.Full(t) // runs alone, because three database servers need all the CPU time
+	if *postgresqlPrefix != "" {
+		t.Skip("NOT RUN: needs Debian's layout")
+	}
+	c := newRecipeRun(t, databasePage(t, postgresqlPage)).Cluster
+	sh(t, c, "node2", `su - postgres -c "psql -c 'create table chosen (); create unlogged table cache as select 1'"`)
+	for _, tt := range []struct {
+		line, want string
+		status     int
+	}{
+		{"pcs postgresql create db --yes", "Add from=NODE", 1},
+		{"pcs postgresql create db from=node3 --yes", "names a node without data", 1},
+		{"pcs postgresql create db from=node2", "unlogged tables on node2", 1},
+		{"pcs plan -- postgresql create db from=node2 --yes", "node3: unused database", 0},
+	} {
+		if r := runOn(t, c, "node1", "sh", "-c", tt.line); r.Code != tt.status || !strings.Contains(r.Stderr, tt.want) {
+			t.Fatalf("%s: status %d, want %d and %q:\n%s", tt.line, r.Code, tt.status, tt.want, r.Stderr)
+		}
+	}
+	for _, node := range c.Nodes() {
+		sh(t, c, node, "pg_isready && grep -x auto /etc/postgresql/15/main/start.conf && ! pcs resource config db")
+	}
+	sh(t, c, "node1", "pcs postgresql create db from=node2 --yes --wait")
+	for _, node := range c.Nodes() {
+		sh(t, c, node, `su - postgres -c "psql -c 'table chosen'" && grep -x manual /etc/postgresql/15/main/start.conf`)
+	}
+	sh(t, c, "node1", "test -s /var/lib/postgresql/15/main.replaced-*/PG_VERSION")
+}
