@@ -19,6 +19,7 @@ func TestCompareDigest_SynchronousNeedsNoRestartWithOldHistory(t *testing.T) {
 		{"gpcs", []value.Attr{{Name: "synchronous", Value: "always"}}, digestAll},
 		{"gpcs", []value.Attr{{Name: "synchronous", Value: "if-possible"}}, DigestMatch},
 		{"gpcs", []value.Attr{{Name: "pgdata", Value: "/old"}}, DigestRestart},
+		{"gpcs", []value.Attr{{Name: "synchronous", Value: "never"}}, DigestRestart},
 		{"other", nil, DigestRestart},
 	} {
 		doc, err := cib.Parse(fmt.Appendf(nil, `<cib validate-with="pacemaker-3.9"><configuration><crm_config/>
