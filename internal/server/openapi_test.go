@@ -179,6 +179,8 @@ var openAPIExamples = map[string]struct{ path, body string }{
 	"useFenceDevice":       {body: `{"do":"list","device":"web"}`},
 	"probeNetwork":         {body: `{"nodes":["n1"],"round":1}`},
 	"repairNode":           {body: `{"do":"open-firewall"}`},
+	"inspectDatabase":      {body: `{"resource":"db"}`},
+	"prepareDatabase":      {body: `{"resource":"db","move_aside":true,"system":"7"}`},
 	"planCommand":          {body: `{"command":"resource.disable","params":{"resource_or_tag_ids":["web"]}}`},
 	"runCommand":           {body: `{"command":"resource.disable","params":{"resource_or_tag_ids":["web"]},"force":["--force"]}`},
 	"getCommandLines":      {body: `{"commands":[{"command":"resource.delete","params":{"resource_id":"web"}}]}`},
@@ -201,10 +203,12 @@ var undocumentedNames = map[string]string{
 func TestOpenAPI_ResponsesMatch(t *testing.T) {
 	n, restricted := restrictedNode(t)
 	n.cluster.history = store.Open(paths.Root(t.TempDir()), history.DefaultLimit)
-	agent := n.root.Join("/usr/lib/ocf/resource.d/own/fake")
-	write(t, agent, fakeAgent)
-	if err := os.Chmod(agent, 0o755); err != nil {
-		t.Fatal(err)
+	for name, script := range map[string]string{"own/fake": fakeAgent, "gpcs/postgresql": "#!/bin/sh\necho '{\"kind\":\"empty\"}'"} {
+		agent := n.root.Join("/usr/lib/ocf/resource.d/" + name)
+		write(t, agent, script)
+		if err := os.Chmod(agent, 0o755); err != nil {
+			t.Fatal(err)
+		}
 	}
 	write(t, n.root.CorosyncConf(), "totem {\ncluster_name: c\n}\nnodelist {\nnode {\nname: n1\nnodeid: 1\nring0_addr: 127.0.0.1\n}\n"+
 		"node {\nname: n2\nnodeid: 2\nring0_addr: 127.0.0.2\n}\n}\n")
