@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/daemon/driver"
 	"gpcs/internal/daemon/evacuation"
 	"gpcs/internal/daemon/operations"
+	"gpcs/internal/daemon/release"
 	"gpcs/internal/daemon/tuning"
 	"gpcs/internal/engine/alert/dispatch"
 	"gpcs/internal/engine/attr/attrd"
@@ -53,6 +54,7 @@ type resourceComponents struct {
 	evacuator  *evacuation.Evacuator
 	announcer  *evacuation.Announcer
 	guard      *departureGuard
+	releases   *release.Announcer
 }
 
 // fencingComponents fence other nodes and this node.
@@ -109,6 +111,7 @@ func (i *instance) components(d *Daemon) []component {
 		{"capacity reporter", i.control.capacity.Run},
 		{"virtual IP watcher", i.resources.virtualIPs.Watch},
 		{"virtual IP recovery", i.resources.virtualIPs.ClearLinkFailures},
+		{"release announcement", i.resources.releases.Run},
 		{"health endpoints", i.resources.health.Run},
 		{"health endpoint confirmation", i.resources.health.Confirm},
 

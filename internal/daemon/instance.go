@@ -193,6 +193,7 @@ func (i *instance) start(d *Daemon) {
 
 // stop stops all components and waits for them to exit. Resources keep running.
 func (i *instance) stop() {
+	i.resources.releases.Retract(i.life.ctx)
 	i.life.cancel()
 	<-i.life.done
 }

@@ -24,6 +24,7 @@ import (
 	"gpcs/internal/daemon/lifecycle"
 	"gpcs/internal/daemon/management"
 	"gpcs/internal/daemon/operations"
+	"gpcs/internal/daemon/release"
 	"gpcs/internal/daemon/undo"
 	"gpcs/internal/engine/alert/dispatch"
 	"gpcs/internal/engine/attr/attrd"
@@ -151,6 +152,7 @@ func (i *instance) addServices(d *Daemon, events *queue.Queue[any], wasDownBrief
 		Requested: func(on bool) { d.life.applyOrLog(lifecycle.Evacuation{Requested: on && !i.isRebooting.Load()}) }})
 	r.guard.cluster, r.guard.executor, r.guard.evacuator = i.cluster, r.executor, r.evacuator
 	r.refresher = refresh.New(refresh.Options{Log: i.log, NodeName: n.name, Cluster: i.cluster})
+	r.releases = release.New(i.cluster, i.log, n.id, n.name)
 	r.virtualIPs = virtualip.New(virtualip.Options{Log: i.log, NodeName: n.name, Cluster: i.cluster, Runner: r.runner,
 		Monitor: r.executor.RunMonitorsNow, Evacuated: r.evacuator.Evacuated, Refresh: r.refresher.Refresh})
 	i.fencing.requests = request.New(ctx, request.Options{Log: n.logAs(logging.Fenced), NodeName: n.name,

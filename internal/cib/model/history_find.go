@@ -118,7 +118,7 @@ func (r *Resource) currentOrPendingNodes() []*Node {
 // mustNotUseInstance reports whether r is on a lost node and could start elsewhere without fencing. The history on that
 // node must then not use up one of the clone's instance numbers.
 func (u *unpacker) mustNotUseInstance(r, clone *Resource, n *Node) bool {
-	return r.Requires < RequiresFencing && (!n.Online || n.Unclean) && !n.LeftInMaintenance && !n.LeftRunning &&
+	return r.RequiresOf(n) < RequiresFencing && (!n.Online || n.Unclean) && !n.LeftInMaintenance && !n.LeftRunning &&
 		n.Kind != GuestNode && clone.CloneMax != len(u.Nodes)
 }
 

@@ -76,6 +76,8 @@ type Node struct {
 	hidden            bool // bundle node whose connection resource has not been created yet
 	BundleOnly        bool // only the bundle's own primitive may run on the node
 
+	released map[string]bool // see Resource.RequiresOf
+
 	// The remaining fields are set only for a node that was fenced repeatedly. See fencing_standby.go.
 	Brake           fencingstandby.Brake
 	StandbyByBrake  bool        // Brake is the only reason for Standby

@@ -122,6 +122,7 @@ func (u *unpacker) memberOnline(n *Node) {
 	}
 	if u.Config.Fencing {
 		n.Online = u.onlineWithFencing(n, inCCM, crmd, join, expected)
+		u.findReleased(n)
 	} else {
 		n.Online = inCCM && crmd && join == "member"
 		if inCCM && !crmd && n.ExpectedUp {

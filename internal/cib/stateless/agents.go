@@ -1,5 +1,6 @@
 // Package stateless decides which resources have no data, so that running them on two nodes for a moment does no damage.
-// A cluster without fencing replaces a silent node sooner while it has only such resources.
+// A cluster without fencing replaces a silent node sooner while it has only such resources. A cluster with watchdogs
+// can recover them before the fencing has ended; see Releasable.
 //
 // The decision depends only on the agent. An agent that is not listed here counts as having data.
 package stateless
@@ -9,20 +10,25 @@ import (
 	"strings"
 )
 
+// agentAddresses lists the virtual IPs that only their agent can remove, unlike those of IPaddr2.
+var agentAddresses = []string{
+	"IPaddr", "IPv6addr", "VIPArip",
+	"aliyun-vpc-move-ip", "aws-vpc-move-ip", "awseip", "awsvip", "gcp-vpc-move-ip", "gcp-vpc-move-route", "gcp-vpc-move-vip",
+	"ocivip", "openstack-floating-ip", "openstack-virtual-ip",
+}
+
 // ocfAgents lists the OCF agents without data, by provider.
 var ocfAgents = map[string][]string{
-	"heartbeat": {
+	"heartbeat": slices.Concat(agentAddresses, []string{
 		// Virtual IPs and their routes.
-		"IPaddr", "IPaddr2", "IPv6addr", "IPsrcaddr", "Route", "SendArp", "VIPArip",
-		"aliyun-vpc-move-ip", "aws-vpc-move-ip", "awseip", "awsvip", "gcp-vpc-move-ip", "gcp-vpc-move-route", "gcp-vpc-move-vip",
-		"ocivip", "openstack-floating-ip", "openstack-virtual-ip",
+		"IPaddr2", "IPsrcaddr", "Route", "SendArp",
 		// Web servers and load balancers.
 		"apache", "nginx", "azure-lb", "gcp-ilb", "haproxy", "ldirectord", "pound", "varnish",
 		// Checks.
 		"ClusterMon", "SysInfo", "ethmonitor", "pingd",
 		// Test agents.
 		"Delay", "Dummy", "Stateful", "dummypy",
-	},
+	}),
 	"pacemaker": {
 		"ClusterMon", "HealthCPU", "HealthIOWait", "HealthSMART", "SysInfo", "attribute", "ifspeed", "ping",
 		"Dummy", "Stateful",

@@ -85,6 +85,7 @@ func (c *Controller) nextGraph(now time.Time) (*graph.Graph, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.awaitRelease(now, g)
 	c.startUnaffected(now, g)
 	notifyAfterConnectionMoves(g)
 	return g, nil

@@ -64,7 +64,8 @@ func ShutdownEscalation(doc *cib.Document, now time.Time) time.Duration {
 func (c *shared) options(now time.Time) clusterOptions { return options(c.doc, now.Unix()) }
 
 // skipsReleaseWait reports whether recovery can skip waiting for a lost node to release its resources. With fencing,
-// recovery waits for the fencing result instead. With no-quorum-policy=ignore, the lost node never releases them.
+// recovery waits for the fencing result instead, or in awaitRelease. With no-quorum-policy=ignore,
+// the lost node never releases them.
 func (o clusterOptions) skipsReleaseWait() bool { return o.fencing || o.policy == "ignore" }
 
 // The values of fencing-reaction, which determine what a running node does when it learns that it was fenced.
@@ -77,12 +78,9 @@ const (
 // FenceReaction returns the value of fencing-reaction (formerly fence-reaction) at the given time.
 func FenceReaction(doc *cib.Document, now time.Time) string { return options(doc, now.Unix()).reaction }
 
-// DropsWhenIsolated reports whether no-quorum-policy makes a node without quorum release its resources. Time-based
-// rules are not evaluated for the current time. It returns false in maintenance mode, because no node would start the
-// resources again.
+// DropsWhenIsolated is option.DropsWhenIsolated.
 func DropsWhenIsolated(doc *cib.Document, node string) bool {
-	o := options(doc, 0)
-	return o.policy != "ignore" && o.policy != "freeze" && !option.InMaintenance(doc, node)
+	return option.DropsWhenIsolated(doc, node)
 }
 
 // MayFenceWhenLost reports whether a silent node may be fenced before its tolerance has ended. It returns false in

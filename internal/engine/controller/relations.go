@@ -8,83 +8,13 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/related"
 )
 
-// relations is a union-find structure that partitions resources into sets of related ones. Resources are related if
-// they belong to the same group, clone or bundle, or share an ordering or colocation constraint.
-type relations struct {
-	parent  map[string]string // another member of the same set, or "" for the root
-	bundles []string
-}
+// relations holds the sets of related resources.
+type relations struct{ root func(id string) string }
 
-// root returns the ID that represents the set of a resource, a clone instance, or an implicit resource of a bundle.
-func (r relations) root(id string) string {
-	id, _, _ = strings.Cut(id, ":")
-	if r.parent[id] == "" {
-		for _, b := range r.bundles {
-			if strings.HasPrefix(id, b+"-") {
-				id = b
-			}
-		}
-	}
-	top := id
-	for r.parent[top] != "" {
-		top = r.parent[top]
-	}
-	for id != top { // path compression
-		id, r.parent[id] = r.parent[id], top
-	}
-	return top
-}
-
-func (r relations) join(a, b string) {
-	if a, b = r.root(a), r.root(b); a != b {
-		r.parent[a] = b
-	}
-}
-
-func relationsOf(doc *cib.Document) relations {
-	r := relations{parent: map[string]string{}}
-	named := map[string]bool{}
-	for _, e := range cib.Constraints(doc) {
-		if cib.IsTag(e, "rsc_order", "rsc_colocation") {
-			c := cib.ReadConstraint(e)
-			for _, ids := range [...][]string{c.NamedIDs(), c.SetIDs()} {
-				for _, id := range ids {
-					named[id] = true
-					r.join(id, "constraint "+c.ID)
-				}
-			}
-		}
-	}
-	for _, e := range cib.TopResources(doc) {
-		r.addResource(e, named)
-	}
-	for _, tag := range cib.Tags(doc) {
-		if id := cib.ID(tag); named[id] {
-			for _, member := range cib.TagMembers(tag) {
-				r.join(member, id)
-			}
-		}
-	}
-	return r
-}
-
-// addResource joins a resource with its children, and with its template if a constraint refers to the template. named
-// holds the IDs that constraints refer to.
-func (r *relations) addResource(e *cib.Element, named map[string]bool) {
-	id := cib.ID(e)
-	if e.Tag == "bundle" {
-		r.bundles = append(r.bundles, id)
-	}
-	if template := cib.TemplateID(e); named[template] {
-		r.join(id, template)
-	}
-	for _, member := range cib.Members(e) {
-		r.join(cib.ID(member), id)
-		r.addResource(member, named)
-	}
-}
+func relationsOf(doc *cib.Document) relations { return relations{related.Of(doc).Root} }
 
 // inBundle reports whether a primitive may belong to a bundle, as its member or as one of its implicit resources.
 func inBundle(doc *cib.Document, primitive string) bool {

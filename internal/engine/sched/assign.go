@@ -142,7 +142,7 @@ func (r *resource) current() *node {
 	up := func(n *node) bool { return n.Online && !n.Unclean }
 	var best *node
 	for _, n := range r.activeNodes {
-		if best == nil || firstPrimitive(r).Requires < model.RequiresFencing && up(n) && !up(best) {
+		if best == nil || firstPrimitive(r).RequiresOf(best.Node) < model.RequiresFencing && up(n) && !up(best) {
 			best = n
 		}
 	}

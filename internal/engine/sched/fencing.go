@@ -162,11 +162,16 @@ func (ab *actionBuilder) orderVsFencing(fence *action) {
 			if ab.nativeRules() && fence.node.Kind == model.GuestNode && r.IsRemoteConnection && r.ContainedBy == nil {
 				return
 			}
+			requires := r.RequiresOf(fence.node.Node)
 			for _, a := range slices.Backward(r.actions) {
+				needs := a.needs
+				if requires < r.Requires {
+					needs = min(needs, requires)
+				}
 				switch {
-				case a.needs >= model.RequiresFencing:
+				case needs >= model.RequiresFencing:
 					ab.link(fence, a, ordered)
-				case a.needs == model.RequiresQuorum && a.task == ophistory.Start && r.Allowed[fence.node.Index].In && !r.probedOn(fence.node):
+				case needs == model.RequiresQuorum && a.task == ophistory.Start && r.Allowed[fence.node.Index].In && !r.probedOn(fence.node):
 					// The resource's state on the fenced node is unknown, so it may be active there.
 					ab.link(fence, a, ordered|unrunnableFirstBlocks)
 				}
@@ -184,7 +189,7 @@ func (r *resource) probedOn(n *node) bool {
 // stopsVsFencing turns the stops and demotes of r on the fenced node into pseudo-actions, because fencing implies them.
 func (ab *actionBuilder) stopsVsFencing(r *resource, fence *action) {
 	n := fence.node
-	implied := r.Requires >= model.RequiresFencing || n.Kind == model.GuestNode
+	implied := r.RequiresOf(n.Node) >= model.RequiresFencing || n.Kind == model.GuestNode
 	stops := r.findAll(r.key(ophistory.Stop), n)
 	var parentStop *action
 	if len(stops) > 0 && implied {

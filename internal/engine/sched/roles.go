@@ -196,7 +196,7 @@ func checkMultiple(r *resource, now *node) (needStop, multiple bool) {
 	// An instance on a lost node is counted only if the resource requires fencing. Otherwise the resource may start
 	// elsewhere before that node is fenced.
 	for _, n := range r.RunningOn {
-		if r.Requires >= model.RequiresFencing || n.Online && !n.Unclean {
+		if r.RequiresOf(n.Node) >= model.RequiresFencing || n.Online && !n.Unclean {
 			count++
 		}
 	}

@@ -1,0 +1,88 @@
+// Package related finds the resources that are tied to each other.
+package related
+
+import (
+	"strings"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/option"
+)
+
+// Sets is a union-find structure that partitions resources into sets of related ones. Resources are related if
+// they belong to the same group, clone or bundle, or share an ordering or colocation constraint.
+type Sets struct {
+	parent  map[string]string // another member of the same set, or "" for the root
+	bundles []string
+}
+
+// Root returns the ID that represents the set of a resource, a clone instance, or an implicit resource of a bundle.
+func (r Sets) Root(id string) string {
+	id, _, _ = strings.Cut(id, ":")
+	if r.parent[id] == "" {
+		for _, b := range r.bundles {
+			if strings.HasPrefix(id, b+"-") {
+				id = b
+			}
+		}
+	}
+	top := id
+	for r.parent[top] != "" {
+		top = r.parent[top]
+	}
+	for id != top { // path compression
+		id, r.parent[id] = r.parent[id], top
+	}
+	return top
+}
+
+func (r Sets) join(a, b string) {
+	if a, b = r.Root(a), r.Root(b); a != b {
+		r.parent[a] = b
+	}
+}
+
+// Of returns the sets of a configuration.
+func Of(doc *cib.Document) Sets {
+	r := Sets{parent: map[string]string{}}
+	read, named := option.NewReader(doc), map[string]bool{}
+	for _, e := range cib.Constraints(doc) {
+		if cib.IsTag(e, "rsc_order", "rsc_colocation") {
+			c := cib.ReadConstraint(e)
+			ids := c.NamedIDs()
+			for _, set := range cib.ResourceSets(e) {
+				ids = append(ids, cib.SetMembers(read.Deref(set))...)
+			}
+			for _, id := range ids {
+				named[id] = true
+				r.join(id, "constraint "+c.ID)
+			}
+		}
+	}
+	for _, e := range cib.TopResources(doc) {
+		r.addResource(e, named)
+	}
+	for _, tag := range cib.Tags(doc) {
+		if id := cib.ID(tag); named[id] {
+			for _, member := range cib.TagMembers(tag) {
+				r.join(member, id)
+			}
+		}
+	}
+	return r
+}
+
+// addResource joins a resource with its children, and with its template if a constraint refers to the template. named
+// holds the IDs that constraints refer to.
+func (r *Sets) addResource(e *cib.Element, named map[string]bool) {
+	id := cib.ID(e)
+	if e.Tag == "bundle" {
+		r.bundles = append(r.bundles, id)
+	}
+	if template := cib.TemplateID(e); named[template] {
+		r.join(id, template)
+	}
+	for _, member := range cib.Members(e) {
+		r.join(cib.ID(member), id)
+		r.addResource(member, named)
+	}
+}
