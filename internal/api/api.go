@@ -74,6 +74,8 @@ type State struct {
 	Running     bool   `json:"running"`      // whether cluster services are running on this node
 	Enabled     bool   `json:"enabled"`      // whether cluster services start at boot
 	Daemon      string `json:"daemon"`       // the pcsd version that the daemon reports
+	// Starting is true while a start of cluster services is delayed, for example by SBD_DELAY_START.
+	Starting bool `json:"starting,omitempty"`
 	// Build identifies the gpcs build of the daemon. Older releases omit it.
 	Build  version.Build `json:"build,omitzero"`
 	View   View          `json:"view"`

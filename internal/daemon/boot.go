@@ -63,6 +63,7 @@ func (d *Daemon) reportSlowStart() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.instance == nil && d.startWarning == "" {
+		d.isStarting = true
 		d.startWarning = "Cluster services on " + d.name + " are still starting. Check 'journalctl -u gpcsd' if this persists"
 	}
 }

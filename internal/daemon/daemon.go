@@ -112,6 +112,8 @@ type Daemon struct {
 	// startWarning explains in the status why cluster services are not running, or what is delaying their startup. A
 	// successful start or a stop clears it.
 	startWarning string
+	// isStarting is true if startWarning is about a start that is still in progress.
+	isStarting bool
 }
 
 // New returns a daemon that is ready to run.
@@ -213,6 +215,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 func (d *Daemon) endServices() {
 	if i := d.current(); i != nil {
 		i.reporting.alerts.Drain()
+		i.resources.releases.Retract(d.ctx)
 	}
 	d.exit()
 	_ = d.withCommandLock(func() error { d.shutDownInstance(); return nil })
@@ -320,6 +323,7 @@ func (d *Daemon) State() api.State {
 	}
 	d.mu.Lock()
 	i := d.instance
+	s.Starting = i == nil && d.isStarting
 	if text := cmp.Or(d.startWarning, d.life.get().Reason); text != "" {
 		s.Warnings = append(s.Warnings, text)
 	}

@@ -111,10 +111,12 @@ func (d *Daemon) startServices() error {
 
 // setStartWarning makes State show why cluster services are not running; text is empty if they run. A warning ends
 // the delay of API requests.
-func (d *Daemon) setStartWarning(text string) {
+func (d *Daemon) setStartWarning(text string) { d.setStartState(text, false) }
+
+func (d *Daemon) setStartState(text string, isStarting bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.startWarning = text
+	d.startWarning, d.isStarting = text, isStarting
 	if text != "" {
 		d.markStarted()
 	}
@@ -122,7 +124,7 @@ func (d *Daemon) setStartWarning(text string) {
 
 // reportStartWait makes State show what the start of cluster services is waiting for, until the start finishes.
 func (d *Daemon) reportStartWait(what string) {
-	d.setStartWarning(fmt.Sprintf("Cluster services on %s are starting and are waiting %s", d.name, what))
+	d.setStartState(fmt.Sprintf("Cluster services on %s are starting and are waiting %s", d.name, what), true)
 }
 
 func (d *Daemon) tryStart() error {
@@ -179,7 +181,7 @@ func (d *Daemon) shutDownInstance() {
 	d.stopRetrying()
 	d.mu.Lock()
 	i := d.instance
-	d.instance, d.startWarning = nil, ""
+	d.instance, d.startWarning, d.isStarting = nil, "", false
 	d.mu.Unlock()
 	if i != nil {
 		i.stop()

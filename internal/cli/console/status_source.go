@@ -26,8 +26,8 @@ var NotConnected = []string{
 // StartHint tells the user how to start a stopped cluster.
 const StartHint = command.StartHint
 
-// StoppedHint returns StartHint, or other advice if this host has no cluster, if only its daemon is down, or if it may
-// have to be rebuilt first.
+// StoppedHint returns StartHint, or other advice if this host has no cluster, if only its daemon is down, if it is
+// already starting, or if it may have to be rebuilt first.
 func (c *Call) StoppedHint() string {
 	if _, err := os.Stat(c.Root.CorosyncConf()); errors.Is(err, fs.ErrNotExist) {
 		return "this host has no cluster. To create one, see: pcs cluster setup --help"
@@ -35,11 +35,19 @@ func (c *Call) StoppedHint() string {
 	if c.servicesStarted() && c.daemonAbsent() {
 		return "gpcsd is not running, but this node's resources may be. Check 'systemctl status gpcsd'"
 	}
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	if state, err := c.LocalState(ctx); err == nil && state.Starting {
+		return "the cluster is still starting on this node. Try again later"
+	}
 	return cmp.Or(c.formerPrimaryHint(), StartHint)
 }
 
 // AdaptHint returns err with its StartHint, if any, replaced by StoppedHint.
 func (c *Call) AdaptHint(err error) error {
+	if err == nil || !strings.Contains(err.Error(), StartHint) {
+		return err
+	}
 	switch err := err.(type) {
 	case MessageError:
 		return MessageError(strings.Replace(string(err), StartHint, c.StoppedHint(), 1))
