@@ -26,6 +26,10 @@ type WatchdogState struct {
 	TimeoutS   int    `json:"timeout_s,omitempty"` // the longer of the armed and the configured timeout
 	HasDisks   bool   `json:"disks,omitempty"`     // SBD is enabled with shared disks
 	Armed      string `json:"armed,omitempty"`     // the device that is armed now
+	// CanSetTimeout is true if the node supports ArmRequest.SetTimeout.
+	CanSetTimeout bool `json:"can_set_timeout,omitempty"`
+	// RequestedTimeoutS is the configured timeout if it is also the one that the armed device was asked for, and otherwise 0.
+	RequestedTimeoutS int `json:"requested_timeout_s,omitempty"`
 	// Problem is the reason why the configuration cannot be read or the armed watchdog does not work.
 	Problem string `json:"problem,omitempty"`
 }
@@ -38,6 +42,8 @@ type ArmRequest struct {
 	TimeoutS int    `json:"timeout_s"`
 	// StartDelayS is SBD_DELAY_START: the node joins only once its machine has been up for this long.
 	StartDelayS uint16 `json:"start_delay_s,omitempty"`
+	// SetTimeout applies TimeoutS and StartDelayS to a watchdog that is already armed, and arms none.
+	SetTimeout bool `json:"set_timeout,omitempty"`
 }
 
 // The limits of ArmRequest.TimeoutS.

@@ -18,6 +18,12 @@ import (
 // margin covers a late watchdog, and the extra feed that Linux performs if the process that holds the device is killed.
 func MinWatchdogWait(watchdog time.Duration) time.Duration { return 2 * watchdog }
 
+// WaitCovers reports whether a running node may change its watchdog to the given timeout, because the cluster waits long
+// enough or does not rely on watchdogs. An automatic wait does not count, since it would follow the change too late.
+func WaitCovers(doc *cib.Document, now int64, watchdog time.Duration) bool {
+	return !ByWatchdogs(doc, now) || Timeouts{}.WithCIB(doc, now).WatchdogWait >= MinWatchdogWait(watchdog)
+}
+
 // Timeouts are the settings on which self-fencing depends. A zero value is unknown, and is not checked.
 type Timeouts struct {
 	// Watchdog is the watchdog's timeout on a node without disks.

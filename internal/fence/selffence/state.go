@@ -64,6 +64,10 @@ type record struct {
 	diskTimeoutsState atomic.Uint32
 	diskTimeouts      sbd.Timeouts
 	disks             [fence.MaxDisks]diskRecord
+
+	// The daemon sets newTimeout to replace config.Timeout. The watchdog process sets appliedTimeout to the timeout that it
+	// has last passed to the device. A process of release 0.4 leaves it at 0.
+	newTimeout, appliedTimeout duration
 }
 
 // Compile-time check that the record fits before configOffset.

@@ -67,13 +67,15 @@ func (f *feeder) openDevice(root paths.Root) {
 	if f.timeout.load() > 0 { // an earlier process has armed the device
 		open = watchdog.Reopen
 	}
-	device, err := open(root, watchdog.Settings{Device: f.Device, Timeout: f.wantedTimeouts().Watchdog})
+	wanted := f.requestedTimeout()
+	device, err := open(root, watchdog.Settings{Device: f.Device, Timeout: wanted})
 	if err != nil {
 		f.deviceError.store(err.Error())
 		return
 	}
 	f.device, f.policy.Watchdog = device, device.Timeout
 	f.deviceError.store("")
+	f.appliedTimeout.store(wanted)
 	f.timeout.store(device.Timeout)
 }
 
@@ -99,6 +101,7 @@ func (f *feeder) step(now time.Duration) {
 	switch {
 	case action == fence.Feed && f.device != nil:
 		f.lastFeed.store(core.LastFeed)
+		f.applyTimeout()
 		f.report(f.device.Feed())
 	case action == fence.Flush && f.last != fence.Flush && f.TimeoutEnd.Flush:
 		f.machine.StartFlush()

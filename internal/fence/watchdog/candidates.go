@@ -37,7 +37,11 @@ func Candidates(ctx context.Context, root paths.Root) []api.Watchdog {
 	for _, module := range []string{emulated, softdog} {
 		isLoaded := slices.ContainsFunc(list, func(w api.Watchdog) bool { return w.Module == module })
 		if !isLoaded && (module == softdog || hasEmulatedDevice(root)) && modprobe(ctx, root, "--dry-run", module) == nil {
-			list = append(list, api.Watchdog{Module: module, Identity: identities[module], IsSoftware: module == softdog})
+			w := api.Watchdog{Module: module, Identity: identities[module], IsSoftware: module == softdog}
+			if w.IsSoftware {
+				w.Problem = SoftdogProblem(root)
+			}
+			list = append(list, w)
 		}
 	}
 	// An i6300esb was added on purpose. The chipset of a virtual machine may have another watchdog that is not connected.
@@ -67,6 +71,8 @@ func devices(root paths.Root) (list []api.Watchdog) {
 			w.Problem = "it cannot be stopped (nowayout), so a stop of the cluster would reset the node"
 		case attribute(root, name, "state") == "active":
 			w.Problem = "another program uses it, for example systemd with RuntimeWatchdogSec"
+		case w.IsSoftware:
+			w.Problem = SoftdogProblem(root)
 		}
 		list = append(list, w)
 	}

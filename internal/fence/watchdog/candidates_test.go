@@ -28,6 +28,10 @@ case " `+modules+` " in *" $module "*) ;; *) echo "$module not found"; exit 1 ;;
 
 func TestCandidates(t *testing.T) {
 	const first, second = "/sys/class/watchdog/watchdog0/", "/sys/class/watchdog/watchdog1/"
+	loaded := func(name, text string) map[string]string {
+		return map[string]string{"/dev/watchdog": "", first + "identity": "Software Watchdog", "/sys/module/softdog/refcnt": "0", name: text}
+	}
+	const banner = "6,1,2,-;softdog: initialized. soft_noboot="
 	const pci = "/sys/bus/pci/devices/0000:00:04.0/modalias"
 	for _, c := range []struct {
 		modules string
@@ -35,6 +39,12 @@ func TestCandidates(t *testing.T) {
 		want    string
 	}{
 		{"", nil, ""},
+		{"softdog", map[string]string{"/etc/modprobe.d/a.conf": "options softdog soft_margin=9 soft_noboot=1\n"}, "+softdog!"},
+		{"softdog", map[string]string{"/etc/modprobe.d/a.conf": "# options softdog soft_noboot=1\noptions softdog soft_noboot=0"}, "+softdog"},
+		{"", loaded("/proc/cmdline", "ro softdog.soft_noboot=1\n"), "/dev/watchdog+softdog!"},
+		{"", loaded("/sys/module/softdog/parameters/soft_noboot", "1\n"), "/dev/watchdog+softdog!"},
+		{"", loaded("/dev/kmsg", banner+"1 soft_margin=60 sec\n"), "/dev/watchdog+softdog!"},
+		{"", loaded("/dev/kmsg", banner+"1\n"+banner+"0\n"), "/dev/watchdog+softdog"},
 		{"softdog i6300esb", nil, "+softdog"},
 		{"softdog i6300esb", map[string]string{pci: "pci:v00008086d000025ABsv00001AF4"}, "+i6300esb +softdog"},
 		{"softdog", map[string]string{"/dev/watchdog": "", "/dev/watchdog0": "", first + "identity": "iTCO_wdt\n"}, "/dev/watchdog+ +softdog"},

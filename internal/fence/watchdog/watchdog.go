@@ -197,8 +197,9 @@ func Describe(root paths.Root, device string) Info {
 type Timer struct {
 	// Timeout is the timeout that the device reports. It can differ from the requested one, because some devices
 	// support only certain values.
-	Timeout time.Duration
-	file    *os.File
+	Timeout  time.Duration
+	file     *os.File
+	isDevice bool // false for the simulated watchdog of a sandbox
 }
 
 // Open opens and starts a watchdog. If the watchdog is not a character device, as in a sandbox, Open writes the timeout
@@ -215,19 +216,29 @@ func open(root paths.Root, s Settings, closeOnError func(*Timer) error) (*Timer,
 	if err != nil {
 		return nil, fmt.Errorf("open watchdog %s: %w", s.Device, err)
 	}
-	t := &Timer{s.Timeout, f}
+	t := &Timer{Timeout: s.Timeout, file: f}
 	info, err := f.Stat()
-	switch {
-	case err != nil, s.Device == conf.NoWatchdog:
-	case info.Mode()&fs.ModeCharDevice != 0:
-		t.Timeout, err = setTimeout(int(f.Fd()), s.Timeout)
-	default:
-		_, err = fmt.Fprintf(f, "timeout=%d\n", s.Timeout/time.Second)
+	if err == nil && s.Device != conf.NoWatchdog {
+		t.isDevice = info.Mode()&fs.ModeCharDevice != 0
+		err = t.SetTimeout(s.Timeout)
 	}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("set timeout of watchdog %s to %v: %w", s.Device, s.Timeout, err), closeOnError(t))
 	}
 	return t, nil
+}
+
+// SetTimeout requests a timeout, and updates d.Timeout. It also restarts the countdown.
+func (d *Timer) SetTimeout(timeout time.Duration) (err error) {
+	if d.isDevice {
+		timeout, err = setTimeout(int(d.file.Fd()), timeout)
+	} else {
+		_, err = fmt.Fprintf(d.file, "timeout=%d\n", timeout/time.Second)
+	}
+	if err == nil {
+		d.Timeout = timeout
+	}
+	return err
 }
 
 // setTimeout sets a device's timeout and returns the timeout in effect. Some devices have a fixed timeout, which is not

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -11,13 +12,14 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/conf"
+	"gpcs/internal/fence"
 	"gpcs/internal/fence/watchdog"
 )
 
 // State describes the watchdogs of a node. f is nil if cluster services are stopped.
 func State(ctx context.Context, root paths.Root, f *Service) api.WatchdogState {
 	settings, err := watchdog.Load(root)
-	s := api.WatchdogState{Watchdogs: watchdog.Candidates(ctx, root), IsEnabled: settings.Enabled}
+	s := api.WatchdogState{Watchdogs: watchdog.Candidates(ctx, root), IsEnabled: settings.Enabled, CanSetTimeout: true}
 	if settings.Enabled {
 		s.Configured, s.TimeoutS, s.HasDisks = settings.Device, int(settings.Timeout/time.Second), len(settings.Disks) > 0
 		if err != nil {
@@ -29,10 +31,15 @@ func State(ctx context.Context, root paths.Root, f *Service) api.WatchdogState {
 	}
 	session := f.session.Load()
 	s.Armed, s.TimeoutS, s.HasDisks = session.Device(), max(s.TimeoutS, int(session.Timeout()/time.Second)), s.HasDisks || session.Disks() > 0
+	if s.CanSetTimeout = session.CanSetTimeout(); session.RequestedTimeout() == settings.Timeout {
+		s.RequestedTimeoutS = int(settings.Timeout / time.Second)
+	}
 	if warnings := session.Warnings(); len(warnings) > 0 {
 		s.Problem = strings.Join(warnings, "; ")
 	} else if watchdog.IsStopped(root, s.Armed) {
 		s.Problem = "the kernel reports that watchdog " + s.Armed + " is not running"
+	} else if slices.ContainsFunc(s.Watchdogs, func(w api.Watchdog) bool { return w.IsSoftware && w.Device == s.Armed }) {
+		s.Problem = watchdog.SoftdogProblem(root)
 	}
 	return s
 }
@@ -40,6 +47,9 @@ func State(ctx context.Context, root paths.Root, f *Service) api.WatchdogState {
 // Arm arms the watchdog of a node that may be running resources, and then enables SBD. The order matters, because a node does not start if
 // SBD is enabled and its watchdog does not work. The calls must not overlap.
 func (f *Service) Arm(ctx context.Context, r api.ArmRequest) error {
+	if r.SetTimeout {
+		return f.setTimeout(ctx, r)
+	}
 	if !f.Enabled() {
 		if err := f.configure(ctx, r); err != nil {
 			return err
@@ -68,16 +78,49 @@ func (f *Service) configure(ctx context.Context, r api.ArmRequest) error {
 		return errors.New("SBD is configured with shared disks, which a node opens only when it starts. Stop and start the cluster on this node")
 	case settings.Enabled:
 		return err
-	case r.TimeoutS < api.MinWatchdogTimeoutS || r.TimeoutS > api.MaxWatchdogTimeoutS:
-		return fmt.Errorf("the watchdog timeout must be between %d and %d seconds", api.MinWatchdogTimeoutS, api.MaxWatchdogTimeoutS)
+	}
+	options, err := sbdOptions(r)
+	if err != nil {
+		return err
 	}
 	device, err := watchdog.Provide(ctx, root, r.Device, r.Module)
 	if err != nil {
 		return err
 	}
-	sbd := conf.SBD{Watchdog: device, Options: map[string]string{"SBD_WATCHDOG_TIMEOUT": strconv.Itoa(r.TimeoutS)}}
-	if r.StartDelayS > 0 {
-		sbd.Options["SBD_DELAY_START"] = strconv.Itoa(int(r.StartDelayS))
-	}
+	sbd := conf.SBD{Watchdog: device, Options: options}
 	return watchdog.Save(root, sbd.File(f.opts.NodeName))
+}
+
+// sbdOptions returns the variables of the SBD configuration for a request.
+func sbdOptions(r api.ArmRequest) (map[string]string, error) {
+	if r.TimeoutS < api.MinWatchdogTimeoutS || r.TimeoutS > api.MaxWatchdogTimeoutS {
+		return nil, fmt.Errorf("the watchdog timeout must be between %d and %d seconds", api.MinWatchdogTimeoutS, api.MaxWatchdogTimeoutS)
+	}
+	options := map[string]string{"SBD_WATCHDOG_TIMEOUT": strconv.Itoa(r.TimeoutS)}
+	if r.StartDelayS > 0 {
+		options["SBD_DELAY_START"] = strconv.Itoa(int(r.StartDelayS))
+	}
+	return options, nil
+}
+
+// setTimeout changes the timeout of the armed watchdog, and then stores it for the next start.
+func (f *Service) setTimeout(ctx context.Context, r api.ArmRequest) error {
+	options, err := sbdOptions(r)
+	root, timeout := f.opts.Root, time.Duration(r.TimeoutS)*time.Second
+	switch {
+	case err != nil:
+		return err
+	case !fence.WaitCovers(f.opts.Cluster.Document(), time.Now().Unix(), timeout):
+		return fmt.Errorf("the other nodes would not wait for a watchdog timeout of %v. Run 'pcs property set stonith-watchdog-timeout=%ds' first",
+			timeout, fence.MinWatchdogWait(timeout)/time.Second)
+	case !f.Enabled():
+		return errors.New("no watchdog is armed on this node. Run 'pcs cluster protect' first")
+	}
+	if err := f.session.Load().SetTimeout(ctx, timeout); err != nil {
+		return err
+	}
+	if err := watchdog.Update(root, options); err != nil {
+		return fmt.Errorf("store the watchdog timeout: %w", err)
+	}
+	return nil
 }
