@@ -23,6 +23,9 @@ var (
 	heuristicsNames = []string{"interval", "mode", "sync_timeout", "timeout"}
 )
 
+// DefaultDeviceTimeout is the default of a quorum device's timeout.
+const DefaultDeviceTimeout = 10 * time.Second
+
 // DefaultDeviceSync is the default of a quorum device's sync_timeout.
 const DefaultDeviceSync = 30 * time.Second
 

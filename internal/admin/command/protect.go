@@ -23,6 +23,8 @@ import (
 type Protect struct {
 	Witness         string
 	WatchdogTimeout time.Duration // 0 selects the default
+	// Fast selects the settings for a faster takeover, and NoFast reverts them. With neither, the cluster keeps its settings.
+	Fast, NoFast bool
 	// Review, if set, is called with the plan, and shows its notes. If it returns an error, nothing is changed.
 	Review func(protect.Plan) error `json:"-"`
 	// Credentials, if set, returns the account with which to log in to a witness that this node does not know.
@@ -38,6 +40,9 @@ func (r Protect) Run(ctx context.Context, env Env) error {
 	}
 	if err := checkWatchdogTimeout(r.WatchdogTimeout); err != nil {
 		return err
+	}
+	if r.Fast && r.NoFast {
+		return Errorf("MUTUALLY_EXCLUSIVE_OPTIONS", nil, "only one of --fast and --no-fast can be used")
 	}
 	e, err := env.Rollout()
 	if err != nil {
@@ -64,6 +69,12 @@ func (r Protect) Run(ctx context.Context, env Env) error {
 			protect.RestorePolicy: func(ctx context.Context) error {
 				return env.EditCIB(ctx, func(doc *cib.Document) report.List { return notProtected(protect.RemoveQuorumPolicy(doc, env.Clock())) })
 			},
+			protect.ExtendWait: func(ctx context.Context) error {
+				return env.EditCIB(ctx, func(doc *cib.Document) report.List {
+					facts.CIB = doc
+					return notProtected(protect.Extend(facts))
+				})
+			},
 			protect.EnableFencing: func(ctx context.Context) error { return r.enableFencing(ctx, env, e) },
 		})
 		p.Finally = report.List{report.NewInfo("CLUSTER_PROTECTED", "The cluster is protected. Only a real fencing proves that a node "+
@@ -77,6 +88,12 @@ func (Protect) AffectsResources() bool { return false }
 
 func (r Protect) gather(ctx context.Context, env Env, e *rollout.Env) (f protect.Facts, err error) {
 	f = protect.Facts{Now: env.Clock(), Witness: e.Witness(r.Witness), WatchdogTimeout: r.WatchdogTimeout}
+	switch {
+	case r.Fast:
+		f.Speed = protect.Fast
+	case r.NoFast:
+		f.Speed = protect.NotFast
+	}
 	names, err := env.ClusterNodes()
 	if err != nil {
 		return f, err
@@ -174,20 +191,28 @@ func checkWatchdogTimeout(d time.Duration) error {
 
 var _ = declare(plain, func(r *Protect) Descriptor {
 	const witnessHelp = "A host outside the cluster on which gpcs is running. It decides which half of a split continues."
-	const timeoutHelp = "Reset a node that has been without quorum for this long. A takeover waits twice as long. The default is 15s."
+	const timeoutHelp = "Reset a node that has been without quorum for this long. A takeover waits twice as long. " +
+		"The default is 15s, or 8s with --fast."
+	const fastHelp = "Shorten the timeouts, and start services without data before a lost node is fenced. Shorter outages then " +
+		"reset a node, and a hung gpcsd keeps its virtual IPs until the reset."
+	const noFastHelp = "Return from the fast settings to the defaults."
 	return Descriptor{
 		Name: "cluster protect",
-		Usage: "[--witness <host> [-u <username>] [-p <password>]] [--watchdog-timeout <time>] [--yes] " +
+		Usage: "[--witness <host> [-u <username>] [-p <password>]] [--fast | --no-fast] [--watchdog-timeout <time>] [--yes] " +
 			"[--output-format text|json]",
 		Summary: "Give a running cluster working fencing, with a witness and watchdogs or with its fence devices.",
 		Details: "The command looks at the nodes, shows its plan and asks for confirmation. Resources keep running. " +
-			"If the command is interrupted, run it again. It changes nothing in a cluster that is already protected.",
-		Examples:   []string{"--witness node3 -u hacluster", "--yes"},
+			"If the command is interrupted, run it again. " +
+			"Without --fast or --no-fast, it changes nothing in a cluster that is already protected.",
+		Examples:   []string{"--witness node3 -u hacluster", "--yes", "--fast"},
 		Permission: auth.Super, Plan: PlanNodes, NotInPcs: true, Prose: true,
 		Syntax: Syntax{irregular(0, r.parse, r.print).atMost(0), accepts(opt.Witness.WithHelp(witnessHelp),
-			opt.WatchdogTimeout.WithHelp(timeoutHelp), opt.Username, opt.Password, opt.RequestTimeout, opt.TextOrJSON, opt.Yes)},
+			opt.WatchdogTimeout.WithHelp(timeoutHelp), opt.Username, opt.Password, opt.RequestTimeout, opt.TextOrJSON, opt.Yes),
+			flag(opt.Fast.WithHelp(fastHelp), &r.Fast), flag(opt.NoFast.WithHelp(noFastHelp), &r.NoFast)},
 		API: []API{endpoint("cluster.protect", auth.Full,
 			param.Text("witness", &r.Witness).Optional().Label("Witness").Help(witnessHelp),
+			param.Bool("fast", &r.Fast).Optional().Label("Fast takeover").Help(fastHelp),
+			param.Bool("no_fast", &r.NoFast).Optional().Label("Default takeover").Help(noFastHelp),
 			param.Seconds("watchdog_timeout", &r.WatchdogTimeout).Optional().Label("Watchdog timeout").Help(timeoutHelp)).needsWholeCIB()},
 	}
 })

@@ -31,15 +31,30 @@ func (p *planner) planFencing() error {
 	if set := property.FirstSet(after); p.Method == ByWatchdog && set != nil { // the DC sets this once its watchdog is armed
 		edit.NewIDs(after).SetNvpair(set, edit.Pair{Name: "have-watchdog", Value: "true"})
 	}
+	for _, s := range p.Steps {
+		if state := cib.NodeStateByName(after, s.Hosts[0]); s.Kind == SetWatchdogTimeout && state != nil { // the node announces this
+			state.CreateAttr("watchdog", strconv.Itoa(s.Arm.TimeoutS*1000))
+		}
+	}
 	if !option.Read(after, p.Now.Unix()).Flag("fencing-enabled") {
 		return errors.New("a rule or another property set keeps fencing disabled. See 'pcs property config' and 'pcs cluster cib scope=crm_config'")
+	}
+	if p.Speed != Unchanged && skipsFencing(after) != (p.Speed == Fast) {
+		return fmt.Errorf("a rule or another property set overrides %s. See 'pcs cluster cib scope=crm_config'", option.StatelessRequires)
+	}
+	if p.Method == ByWatchdog {
+		p.noteTimes(after)
 	}
 	if err := p.checkFenceable(after); err != nil || len(pairs) == 0 {
 		return err
 	}
 	var settings []string
 	for _, pair := range pairs {
-		settings = append(settings, pair.Name+"="+pair.Value)
+		if pair.Value == "" {
+			settings = append(settings, pair.Name+" to its default")
+		} else {
+			settings = append(settings, pair.Name+"="+pair.Value)
+		}
 	}
 	p.add(EnableFencing, p.names, "check that fencing would work, and set %s", strings.Join(settings, " and "))
 	return p.checkUndisturbed(after)
@@ -55,10 +70,28 @@ func (p *planner) configuredWait() time.Duration {
 	return time.Duration(ms) * time.Millisecond
 }
 
+// wantedWait returns stonith-watchdog-timeout at the end of the plan. Only Fast shortens it.
+func (p *planner) wantedWait() time.Duration {
+	if p.Speed == Fast {
+		return fence.MinWatchdogWait(p.longestTimeout)
+	}
+	return max(fence.MinWatchdogWait(p.longestTimeout), p.configuredWait())
+}
+
+func (p *planner) waitProperty() edit.Pair {
+	return edit.Pair{Name: "stonith-watchdog-timeout", Value: strconv.Itoa(int(p.wantedWait()/time.Second)) + "s"}
+}
+
 // fencingProperties returns the properties that have to change.
 func (p *planner) fencingProperties() (pairs edit.Pairs) {
-	if wait := fence.MinWatchdogWait(p.longestTimeout); p.Method == ByWatchdog && p.configuredWait() < wait {
-		pairs = append(pairs, edit.Pair{Name: "stonith-watchdog-timeout", Value: strconv.Itoa(int(wait/time.Second)) + "s"})
+	if p.Method == ByWatchdog && p.configuredWait() != p.wantedWait() {
+		pairs = append(pairs, p.waitProperty())
+	}
+	switch {
+	case p.Speed == Fast && !skipsFencing(p.CIB):
+		pairs = append(pairs, edit.Pair{Name: option.StatelessRequires, Value: "quorum"})
+	case p.Speed == NotFast && skipsFencing(p.CIB):
+		pairs = append(pairs, edit.Pair{Name: option.StatelessRequires})
 	}
 	if !option.Read(p.CIB, p.Now.Unix()).Flag("fencing-enabled") {
 		pairs = append(pairs, edit.Pair{Name: "stonith-enabled", Value: "true"})
@@ -175,8 +208,11 @@ func Enable(f Facts) error {
 		return fmt.Errorf("a step is no longer in effect on %s: %s", strings.Join(p.Steps[0].Hosts, ", "), p.Steps[0].Description)
 	}
 	announced := fence.AnnouncedWatchdogs(f.CIB)
+	isOutdated := func(name string) bool {
+		return announced[name] <= 0 || announced[name] > p.longestTimeout.Milliseconds()
+	}
 	if p.Method == ByWatchdog && (!option.Read(f.CIB, f.Now.Unix()).Flag("have-watchdog") ||
-		slices.ContainsFunc(p.names, func(name string) bool { return announced[name] <= 0 })) {
+		slices.ContainsFunc(p.names, isOutdated)) {
 		return ErrNotAnnounced
 	}
 	return p.set(f.CIB, p.fencingProperties())

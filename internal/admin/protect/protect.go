@@ -47,8 +47,9 @@ type Facts struct {
 	Nodes   []Node // sorted by name
 	Tests   []fence.DeviceTests
 	Witness Witness
-	// WatchdogTimeout applies to the nodes on which SBD is not enabled yet. 0 selects the default.
+	// WatchdogTimeout applies to the nodes on which SBD is not enabled yet, or to all if Speed is set. 0 selects the default.
 	WatchdogTimeout time.Duration
+	Speed           Speed
 }
 
 // Kind identifies a step. The values are part of the JSON output.
@@ -65,12 +66,19 @@ const (
 	EnableFencing Kind = "enable-fencing"
 )
 
+// The kinds of steps that only a Speed adds. fast.go explains their order.
+const (
+	SetDeviceTimeout   Kind = "set-quorum-device-timeout"
+	SetWatchdogTimeout Kind = "set-watchdog-timeout"
+	ExtendWait         Kind = "extend-watchdog-wait"
+)
+
 // Step is one step of a plan.
 type Step struct {
 	Kind        Kind           `json:"kind"`
 	Hosts       []string       `json:"hosts"`
 	Description string         `json:"description"`
-	Arm         api.ArmRequest `json:"-"` // for ArmWatchdog
+	Arm         api.ArmRequest `json:"-"` // for ArmWatchdog and SetWatchdogTimeout
 }
 
 // Plan is the result of Decide.
@@ -117,8 +125,8 @@ func Decide(f Facts) (Plan, error) {
 
 func decide(f Facts) (*planner, error) {
 	p := &planner{Facts: f, Plan: Plan{Steps: []Step{}, Notes: []string{}}}
-	for _, part := range []func() error{p.checkMembers, p.chooseMethod, p.checkVotes, p.planWitness, p.planPolicy, p.planWatchdogs,
-		p.planFencing} {
+	for _, part := range []func() error{p.checkMembers, p.chooseMethod, p.checkVotes, p.checkFast, p.planWitness, p.planPolicy,
+		p.planDeviceTimeout(Fast), p.planWatchdogs, p.planDeviceTimeout(NotFast), p.planFencing} {
 		if err := part(); err != nil {
 			return nil, err
 		}

@@ -14,7 +14,7 @@ import (
 
 // planWatchdogs adds a step for each node whose watchdog is not armed, or would not be armed again at the next start.
 func (p *planner) planWatchdogs() error {
-	var software, unconfigured []string
+	var software []string
 	for _, n := range p.Nodes {
 		switch s := n.Watchdog; {
 		case s.Problem != "":
@@ -31,33 +31,45 @@ func (p *planner) planWatchdogs() error {
 		if err != nil {
 			return err
 		}
-		if unsafe := (fence.Timeouts{Watchdog: timeout}).WithCorosync(p.corosync).Check(); len(unsafe) > 0 {
-			return fmt.Errorf("the watchdog of %s could reset a healthy node. %s", n.Name, unsafe[0].Text)
-		}
-		p.longestTimeout = max(p.longestTimeout, timeout)
 		if w.IsSoftware {
 			software = append(software, n.Name)
-		}
-		if n.Watchdog.Armed == "" && !n.Watchdog.IsEnabled { // any other node keeps its SBD configuration
-			unconfigured = append(unconfigured, n.Name)
 		}
 		if n.Watchdog.Armed == "" || !n.Watchdog.IsEnabled {
 			p.add(ArmWatchdog, []string{n.Name}, "%s with a timeout of %v, now and at each start", armText(w), timeout)
 			p.Steps[len(p.Steps)-1].Arm = api.ArmRequest{Device: w.Device, Module: w.Module, TimeoutS: int(timeout / time.Second)}
 		}
+		if timeout, err = p.planTimeout(n, timeout); err != nil {
+			return err
+		}
+		if unsafe := (fence.Timeouts{Watchdog: timeout}).WithCorosync(p.corosync).Check(); len(unsafe) > 0 {
+			return fmt.Errorf("the watchdog of %s could reset a healthy node. %s", n.Name, unsafe[0].Text)
+		}
+		p.longestTimeout = max(p.longestTimeout, timeout)
 	}
 	if p.Method != ByWatchdog {
 		return nil
 	}
-	delayS := uint16(min(p.takeoverTime()/time.Second+2, maxStartDelayS))
-	for i := range p.Steps { // a node that rejoins before its fencing has ended makes that fencing fail
-		p.Steps[i].Arm.StartDelayS = delayS
-	}
+	p.planLongerWait()
 	p.noteLimits(software)
-	if len(unconfigured) > 0 {
-		p.note("On %s, cluster services start only when the machine has been up for %d s.", strings.Join(unconfigured, " and "), delayS)
-	}
+	p.planStartDelay()
 	return nil
+}
+
+// planStartDelay adds SBD_DELAY_START to the steps that write an SBD configuration. A node that rejoins before its fencing has
+// ended makes that fencing fail.
+func (p *planner) planStartDelay() {
+	delayS := uint16(min(p.takeoverTime()/time.Second+2, maxStartDelayS))
+	var delayed []string
+	for i, s := range p.Steps {
+		p.Steps[i].Arm.StartDelayS = delayS
+		isUnconfigured := func(n Node) bool { return n.Name == s.Hosts[0] && n.Watchdog.Armed == "" && !n.Watchdog.IsEnabled }
+		if s.Kind == SetWatchdogTimeout || s.Kind == ArmWatchdog && slices.ContainsFunc(p.Nodes, isUnconfigured) {
+			delayed = append(delayed, s.Hosts...)
+		}
+	}
+	if len(delayed) > 0 {
+		p.note("On %s, cluster services start only when the machine has been up for %d s.", strings.Join(delayed, " and "), delayS)
+	}
 }
 
 // isFencedByDisk reports whether a fence_sbd device may be used for a node. The test of such a device only reads the disks.
@@ -78,8 +90,8 @@ func (p *planner) chooseWatchdog(n Node) (api.Watchdog, time.Duration, error) {
 		switch {
 		case s.Armed == "" && w.Problem != "":
 			return w, 0, fmt.Errorf("SBD is enabled on %s with watchdog %s, but %s", n.Name, device, w.Problem)
-		case p.WatchdogTimeout != 0 && p.WatchdogTimeout != timeout:
-			p.note("%s keeps its watchdog timeout of %v. Only 'pcs stonith sbd enable' and a restart of the cluster change it.", n.Name, timeout)
+		case p.Speed == Unchanged && p.WatchdogTimeout != 0 && p.WatchdogTimeout != timeout:
+			p.note("%s keeps its watchdog timeout of %v. To change it, add --fast or --no-fast.", n.Name, timeout)
 		}
 		return w, timeout, nil
 	}
@@ -89,9 +101,9 @@ func (p *planner) chooseWatchdog(n Node) (api.Watchdog, time.Duration, error) {
 			if len(problems) > 0 {
 				p.note("On %s, %s.", n.Name, strings.Join(problems, ", and "))
 			}
-			return w, cmp.Or(p.WatchdogTimeout, DefaultWatchdogTimeout), nil
+			return w, p.timeoutFor(p.Speed, 0), nil
 		}
-		problems = append(problems, w.Device+" is not used, because "+w.Problem)
+		problems = append(problems, cmp.Or(w.Device, w.Module)+" is not used, because "+w.Problem)
 	}
 	if len(problems) == 0 {
 		problems = []string{"there is no /dev/watchdog, and the module softdog cannot be loaded"}
@@ -116,7 +128,11 @@ const maxStartDelayS = 270
 // takeoverTime returns how long the watchdog fencing of a silent node takes: one tolerance until it is lost, another until its
 // lease has ended for certain, and then stonith-watchdog-timeout.
 func (p *planner) takeoverTime() time.Duration {
-	return (2*p.corosync.Timing(true).Tolerance() + max(fence.MinWatchdogWait(p.longestTimeout), p.configuredWait())).Round(time.Second)
+	return p.takeoverAfter(p.wantedWait())
+}
+
+func (p *planner) takeoverAfter(wait time.Duration) time.Duration {
+	return (2*p.corosync.Timing(true).Tolerance() + wait).Round(time.Second)
 }
 
 // noteLimits says what watchdog fencing cannot do. software lists the nodes that use softdog.

@@ -46,13 +46,15 @@ func (p *planner) planWitness() error {
 		if isStored = isStored && err == nil && c.Device() != nil; err == nil && w.Name != "" {
 			c, err = WithWitness(n.Corosync, w.Address) // an interrupted run may have changed only some nodes
 		}
-		switch {
-		case err != nil:
+		if err != nil {
 			return fmt.Errorf("%s: %w", n.Name, err)
+		}
+		p.Speed.SetDeviceTimeout(c)
+		switch {
 		case first == nil:
 			first = c.Bytes()
 		case !bytes.Equal(first, c.Bytes()):
-			return fmt.Errorf("corosync.conf differs between %s and %s. If an earlier run was interrupted, repeat it with the same --witness. "+
+			return fmt.Errorf("corosync.conf differs between %s and %s. If an earlier run was interrupted, repeat it with the same options. "+
 				"Otherwise run 'pcs cluster sync' on the node with the correct file", p.names[0], n.Name)
 		}
 	}

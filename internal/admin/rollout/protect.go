@@ -75,7 +75,7 @@ func (e *Env) Protect(f protect.Facts, steps []protect.Step, others map[protect.
 			if !errors.Is(err, ErrFailed) && err.Error() != "" {
 				e.Report(report.NewError("PROTECTION_STEP_FAILED", err.Error()))
 			}
-			e.Report(report.NewError("NOT_FINISHED", "The cluster is not protected yet. The completed steps remain in effect. "+
+			e.Report(report.NewError("NOT_FINISHED", "The protection is not complete yet. The completed steps remain in effect. "+
 				"Once the problem is solved, run the command again"))
 			return errExplained
 		}, nil))
@@ -84,10 +84,13 @@ func (e *Env) Protect(f protect.Facts, steps []protect.Step, others map[protect.
 }
 
 func (e *Env) protectionStep(ctx context.Context, f protect.Facts, s protect.Step) error {
-	next, err := conf.ParseCorosync(f.Nodes[0].Corosync)
-	if err == nil && s.Kind != protect.ArmWatchdog {
-		next, err = protect.WithWitness(f.Nodes[0].Corosync, f.Witness.Address)
+	switch s.Kind {
+	case protect.ArmWatchdog, protect.SetWatchdogTimeout:
+		return e.onEach(ctx, s.Hosts, func(ctx context.Context, t *client.Target) error { return t.ArmWatchdog(ctx, s.Arm) })
+	case protect.SetDeviceTimeout:
+		return e.setDeviceTimeout(ctx, s.Hosts, f.Speed)
 	}
+	next, err := protect.WithWitness(f.Nodes[0].Corosync, f.Witness.Address)
 	if err != nil {
 		return err
 	}
@@ -107,30 +110,56 @@ func (e *Env) protectionStep(ctx context.Context, f protect.Facts, s protect.Ste
 			}
 			return nil
 		})
-	case protect.AddDevice:
-		return e.addWitness(ctx, f.Nodes[0].Corosync, next)
 	}
-	return e.onEach(ctx, s.Hosts, func(ctx context.Context, t *client.Target) error { return t.ArmWatchdog(ctx, s.Arm) })
+	return e.addWitness(ctx, f.Nodes[0].Corosync, next)
+}
+
+// setDeviceTimeout changes the timeout of the quorum device, and fails if a node does not get the vote again.
+func (e *Env) setDeviceTimeout(ctx context.Context, names []string, speed protect.Speed) error {
+	nodes, err := e.ProtectionFacts(ctx, names) // an earlier step may have changed corosync.conf
+	if err != nil {
+		return err
+	}
+	next, err := conf.ParseCorosync(nodes[0].Corosync)
+	if err != nil {
+		return err
+	}
+	speed.SetDeviceTimeout(next)
+	quiet, hasVote := e.watchingVote()
+	p, err := quiet.ChangeDevice(ctx, nodes[0].Corosync, next, false)
+	if err != nil {
+		return err
+	}
+	if err := p.run(ctx); err != nil || *hasVote {
+		return err
+	}
+	return errors.New("the witness has not voted for all nodes. See 'pcs doctor'")
+}
+
+// watchingVote returns a copy of e that reports no progress. *hasVote becomes false if a node does not get the vote.
+func (e *Env) watchingVote() (quiet Env, hasVote *bool) {
+	quiet, hasVote = *e, new(true)
+	quiet.Report = func(reports ...report.Report) {
+		for _, r := range reports {
+			if *hasVote = *hasVote && r.Code != codeNoVote; r.Severity != report.Info {
+				e.Report(r)
+			}
+		}
+	}
+	return quiet, hasVote
 }
 
 // addWitness adds the quorum device. Unlike "pcs quorum device add", it fails if a node does not get the vote. It then removes a
 // device that it has added, because a node that is left alone would have no quorum.
 func (e *Env) addWitness(ctx context.Context, base []byte, next *conf.Corosync) error {
-	quiet, hasVote := *e, true
-	quiet.Report = func(reports ...report.Report) {
-		for _, r := range reports {
-			if hasVote = hasVote && r.Code != codeNoVote; r.Severity != report.Info {
-				e.Report(r)
-			}
-		}
-	}
+	quiet, hasVote := e.watchingVote()
 	run := func(p *Plan, err error) error {
 		if err != nil {
 			return err
 		}
 		return p.run(ctx)
 	}
-	if err := run(quiet.AddDevice(ctx, base, next, false)); err != nil || hasVote {
+	if err := run(quiet.AddDevice(ctx, base, next, false)); err != nil || *hasVote {
 		return err
 	}
 	const problem = "the witness has not voted for all nodes"

@@ -132,7 +132,7 @@ func readDevice(d *conf.Device, name string) (*cluster.Device, []string, error) 
 	out.TLS = enumOption(netw, "tls", map[string]wire.TLS{"on": wire.TLSAvailable, "off": wire.TLSUnsupported, "required": wire.TLSRequired}, "on")
 	out.KeepActive = enumOption(netw, "keep_active_partition_tie_breaker", map[string]bool{"on": true, "off": false}, "on")
 	out.TieBreaker, out.TieBreakerSet = netw.tieBreaker(), d.ModelOpts["tie_breaker"] != ""
-	out.Timeout = general.duration("timeout", 10*time.Second, time.Millisecond, maxInterval)
+	out.Timeout = general.duration("timeout", conf.DefaultDeviceTimeout, time.Millisecond, maxInterval)
 	out.Sync = general.duration("sync_timeout", conf.DefaultDeviceSync, time.Millisecond, maxInterval)
 	out.Connect = netw.duration("connect_timeout", out.Timeout*8/10, minTimeout, maxTimeout)
 	out.Heuristics = qdevice.Heuristics{

@@ -39,7 +39,7 @@ export async function show(root) {
     historyList = h("ol", { class: "timeline" }),
     emptyNote = h("p", { class: "muted" }),
     warning = h("p", { class: "bad" }),
-    protection = h("p", { hidden: true }, protectButton());
+    protection = h("p", null, protectButton());
   const table = h(
     "table",
     { class: "tests" },
@@ -83,7 +83,8 @@ export async function show(root) {
       devices = config.resources.filter((r) => r.fences);
     const { state: overall, nodes: states } = must(live.snapshot.dashboard).fencing;
     const { fencing } = live.snapshot.state;
-    protection.hidden = overall !== "disabled" && !states.some((n) => n.state === "unfenceable");
+    const isUnprotected = overall === "disabled" || states.some((n) => n.state === "unfenceable");
+    protection.querySelector("button")?.classList.toggle("primary", isUnprotected);
     setChildren(
       warning,
       overall === "disabled" && "Fencing is disabled. In a split brain, two nodes can write to the same data.",

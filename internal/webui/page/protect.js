@@ -9,13 +9,13 @@ export function protectButton() {
   let entered = {};
   return formButton("Protect the cluster ...", "cluster.protect", {
     permission: "full",
-    class: "primary",
     intro:
       "Enables fencing while resources keep running. Two nodes without fence devices need a witness, which is a third host with gpcs.",
-    fields: [{ name: "witness" }, passwordField, { name: "watchdog_timeout" }],
+    fields: [{ name: "witness" }, passwordField, { name: "fast" }, { name: "no_fast" }, { name: "watchdog_timeout" }],
     build(params) {
       entered = params;
-      return ["cluster.protect", { witness: params.witness, watchdog_timeout: params.watchdog_timeout }];
+      const { witness, fast, no_fast, watchdog_timeout } = params;
+      return ["cluster.protect", { witness, fast, no_fast, watchdog_timeout }];
     },
     submit: (command, params) =>
       submitAfterLogin(entered.witness, entered._password, () =>

@@ -1,0 +1,187 @@
+package e2e
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"gpcs/test/failover"
+	"gpcs/test/wait"
+)
+
+const protectWithWitness = "pcs cluster protect --witness node3 -u hacluster -p hacluster --yes"
+
+// fastPair is a pair with the settings of --fast. The node active has the site and the resource "data", which requires fencing.
+type fastPair struct {
+	*failover.Cluster
+	t             *testing.T
+	active, other string
+}
+
+func newFastPair(t *testing.T) fastPair {
+	t.Helper()
+	slowTier(t)
+	p := fastPair{Cluster: newPair(t), t: t}
+	p.active = activeNode(t, p.Cluster)
+	p.other = map[string]string{"node1": "node2", "node2": "node1"}[p.active]
+	sh(t, p.Cluster, "node1", fmt.Sprintf(`set -e; pcs resource defaults update resource-stickiness=100
+pcs resource create data ocf:pacemaker:Dummy meta requires=fencing; pcs constraint location data prefers %s
+%s --fast; pcs status wait 60`, p.active, protectWithWitness))
+	return p
+}
+
+func (p fastPair) isFenced() bool {
+	return strings.Contains(sh(p.t, p.Cluster, p.other, "pcs stonith ledger"), "watchdog time over")
+}
+
+// takeOver applies a fault to the active node, and checks whether the site moves before the end of the fencing. It then waits
+// for the resource with data, and checks that the site has stayed up.
+func (p fastPair) takeOver(wantEarly bool, fault func(node string) (time.Time, error)) {
+	p.t.Helper()
+	begin, err := fault(p.active)
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	await := func(what string, hasMoved func() bool) {
+		if err := wait.Poll(2*time.Minute, 100*time.Millisecond, func() error {
+			if !hasMoved() {
+				return fmt.Errorf("%s has not moved to %s", what, p.other)
+			}
+			return nil
+		}); err != nil {
+			p.t.Fatal(err)
+		}
+		p.t.Logf("%s moved after %v", what, time.Since(begin).Round(100*time.Millisecond))
+	}
+	await("the site", func() bool { return failover.Get(p.Client, failover.VIP).Body == p.other })
+	if isEarly := !p.isFenced(); isEarly != wantEarly {
+		p.t.Errorf("the site has moved before the fencing: %v, want %v", isEarly, wantEarly)
+	}
+	awaitReset(p.t, p.Cluster, p.active)
+	site := watchSite(p.Client)
+	sh(p.t, p.Cluster, p.other, "pcs node attribute "+p.other+" reschedule=1")
+	await("the data", func() bool {
+		return strings.Contains(sh(p.t, p.Cluster, p.other, "crm_resource --locate -r data"), p.other)
+	})
+	if !p.isFenced() {
+		p.t.Error("the data has moved before the fencing")
+	}
+	sh(p.t, p.Cluster, p.other, "pcs status wait 60")
+	checkNoRequestLost(p.t, site)
+}
+
+// running returns a fault that runs a script on the node.
+func (p fastPair) running(script string) func(string) (time.Time, error) {
+	return func(node string) (time.Time, error) {
+		_, err := p.Sh(node, script)
+		return time.Now(), err
+	}
+}
+
+func TestProtectFast_ToleratesOutagesAndSurvivesPowerLoss(t *testing.T) {
+	p := newFastPair(t)
+	if err := p.Pause(p.active); err != nil {
+		t.Fatal(err)
+	}
+	time.Sleep(5 * time.Second)
+	if err := p.Resume(p.active); err != nil {
+		t.Fatal(err)
+	}
+	site := watchSite(p.Client)
+	if _, err := p.Kill("node3"); err != nil {
+		t.Fatal(err)
+	}
+	time.Sleep(16 * time.Second) // longer than the vote's lease and the watchdog timeout together
+	if err := p.Boot("node3"); err != nil {
+		t.Fatal(err)
+	}
+	for _, node := range p.Nodes() {
+		eventually(t, func() error {
+			if s, err := p.State(node); err != nil || s.Device == nil || !s.Device.Votes {
+				return fmt.Errorf("%s has no vote: %v", node, err)
+			}
+			return nil
+		})
+	}
+	checkNoRequestLost(t, site)
+	p.takeOver(true, p.Kill)
+}
+
+func TestProtectFast_PartitionNeverHasTwoOwners(t *testing.T) {
+	p := newFastPair(t)
+	owners := watchOwners(t, p.Cluster)
+	p.takeOver(true, func(node string) (time.Time, error) {
+		at, err := p.Cut(node)
+		eventually(t, func() error { // the node itself removes the address, before its reset does
+			_, err := p.Sh(node, "! ip -o address | grep -F "+failover.VIP)
+			return err
+		})
+		return at, err
+	})
+	events, err := owners.Stop()
+	if _, twice := failover.HeldTwice(events); err != nil || twice {
+		t.Errorf("want one owner of the virtual IP at a time: %+v, %v", events, err)
+	}
+}
+
+// The manual's shortest setting, with a group that depends on a clone. The lost node then boots into its start delay.
+func TestProtectFast_ShortToken(t *testing.T) {
+	p := newFastPair(t)
+	sh(t, p.Cluster, "node1", `set -e; pcs constraint delete colocation-web_server-virtual_ip-INFINITY order-virtual_ip-web_server-mandatory
+pcs resource group add site virtual_ip web_server; pcs resource create base ocf:pacemaker:Dummy clone interleave=true --wait
+pcs constraint order base-clone then site; pcs cluster config update totem token=900; pcs status wait 60`)
+	time.Sleep(7 * time.Second) // the leases that were granted under the old token must end
+	p.takeOver(true, p.Kill)
+	if err := p.Boot(p.active); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, func() error {
+		if out := runOn(t, p.Cluster, p.active, "pcs", "status").Stderr; !strings.Contains(out, "are starting") || strings.Contains(out, "is stopped") {
+			return fmt.Errorf("status during the start delay: %s", out)
+		}
+		return nil
+	})
+}
+
+func TestProtectFast_HungDaemonIsReset(t *testing.T) {
+	p := newFastPair(t)
+	p.takeOver(true, p.running("kill -STOP $(pgrep -xo gpcsd)"))
+}
+
+func TestProtectFast_KilledServicesWaitForFencing(t *testing.T) {
+	p := newFastPair(t)
+	p.takeOver(false, p.running("pcs cluster kill"))
+}
+
+// Each run is killed as soon as it begins its second step, until a run has only one step left.
+func TestProtectFast_ChangesProtectedClusterStepByStep(t *testing.T) {
+	slowTier(t)
+	c := newPair(t)
+	site := watchSite(c.Client)
+	t.Log(sh(t, c, "node1", protectWithWitness))
+	const settings = `sort /etc/default/sbd; cat /etc/corosync/corosync.conf; pcs property config; cibadmin --query | grep -o 'watchdog="[0-9]*"'`
+	before := sh(t, c, "node2", settings)
+	change := func(option string) string {
+		command := "pcs cluster protect --yes " + option
+		t.Log(sh(t, c, "node1", "pcs plan -- cluster protect "+option+" 2>&1"))
+		for range 4 {
+			must(t, c, "node1", "sh", "-c", interruptAt, "sh", "KILL", "Step 2 of", command)
+		}
+		sh(t, c, "node2", command)
+		if out := sh(t, c, "node1", command+"; pcs cluster protect"); strings.Count(out, "Nothing was changed") != 2 {
+			t.Errorf("further runs after %s have steps:\n%s", option, out)
+		}
+		return sh(t, c, "node2", settings)
+	}
+	fast := change("--fast")
+	for _, want := range []string{"SBD_WATCHDOG_TIMEOUT=8", "SBD_DELAY_START=31", "timeout: 4000", "watchdog-timeout=16s", `watchdog="8000"`} {
+		if !strings.Contains(fast, want) {
+			t.Errorf("the settings of --fast lack %s:\n%s", want, fast)
+		}
+	}
+	if after := change("--no-fast"); after != before {
+		t.Errorf("settings after --no-fast:\n%s\nwant:\n%s", after, before)
+	}
+	checkNoRequestLost(t, site)
+}
