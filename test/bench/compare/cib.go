@@ -45,8 +45,8 @@ func virtualIP() string {
 
 // configure adds the XML of resources and constraints to the CIB, together with the fence devices.
 func (c *cluster) configure(resources, constraints string) error {
-	properties := []string{fmt.Sprintf("stonith-enabled=%t", c.fencing != unfenced)}
-	if c.fencing != unfenced {
+	properties := []string{fmt.Sprintf("stonith-enabled=%t", c.hasBMC())}
+	if c.hasBMC() {
 		for i, node := range c.Nodes() {
 			resources += fenceDevice(node, sandbox.BMCAddress(i+1), c.fencing)
 			constraints += fmt.Sprintf(`<rsc_location id="avoid-%[1]s" rsc="fence-%[1]s" node="%[1]s" score="-INFINITY"/>`, node)

@@ -90,9 +90,12 @@ func (b *benchmark) withCheckedCluster(s setup, interval time.Duration, bin stri
 // withNodes boots the nodes for a cluster, calls use, and removes them.
 func (b *benchmark) withNodes(s setup, bin string, use func(*cluster) error) (err error) {
 	options := sandbox.Options{
-		Name: b.sandboxes.newName(), Nodes: b.nodes, Root: b.root, BMC: s.fencing != unfenced, Executable: filepath.Join(b.bin, "gpcs"),
+		Name: b.sandboxes.newName(), Nodes: b.nodes, Root: b.root, BMC: s.hasBMC(), Executable: filepath.Join(b.bin, "gpcs"),
 	}
 	c := &cluster{Cluster: &failover.Cluster{}, setup: s, product: stacks[s.stack]}
+	if s.isPair() {
+		options.Nodes, options.Watchdog, c.QnetdNode = 3, true, witness
+	}
 	if c.product == (gpcs{}) {
 		options.BinDir, options.Command = bin, []string{"gpcsd"}
 	}
@@ -103,17 +106,18 @@ func (b *benchmark) withNodes(s setup, bin string, use func(*cluster) error) (er
 		return errors.Join(err, sandbox.Down(options.Name))
 	}
 	defer func() { err = errors.Join(err, c.Down()) }()
-	if err := c.onAllNodes(prepareNode); err != nil {
+	if err := c.onAllNodes(disableSBD + " && " + prepareNode); err != nil {
 		return err
 	}
 	return use(c)
 }
 
-// prepareNode is the script that runs on each node after each boot. It disables SBD, which Debian enables when its
-// package is installed. It also hides the host's load average, which includes other nodes and earlier measurements,
-// because gpcs and Pacemaker run fewer actions at once if the load is high.
-const prepareNode = `rm -f /etc/systemd/system/*/sbd*.service &&
-	echo '0.10 0.10 0.10 1/100 100' >/run/loadavg && mount --bind /run/loadavg /proc/loadavg`
+// disableSBD runs once on each node, because Debian enables SBD when its package is installed.
+const disableSBD = "rm -f /etc/systemd/system/*/sbd*.service"
+
+// prepareNode is the script that runs on each node after each boot. It hides the host's load average, which includes
+// other nodes and earlier measurements, because gpcs and Pacemaker run fewer actions at once if the load is high.
+const prepareNode = `echo '0.10 0.10 0.10 1/100 100' >/run/loadavg && mount --bind /run/loadavg /proc/loadavg`
 
 // run runs a shell script on a node.
 func (c *cluster) run(node, script string) error {

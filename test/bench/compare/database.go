@@ -58,6 +58,9 @@ var databaseSetups = []setup{
 }
 
 func databaseCell(s setup, fault string) string {
+	if s.isPair() {
+		return pairCell(s, "postgresql")
+	}
 	return path.Join("postgresql", s.stack, s.fencing, fault)
 }
 
@@ -78,7 +81,7 @@ func (b *benchmark) measureDatabases() {
 }
 
 func (b *benchmark) measureDatabase(s setup, fault string) error {
-	if _, err := os.Stat(filepath.Join(b.root, "usr/bin/patroni")); err != nil {
+	if _, err := os.Stat(filepath.Join(b.root, "usr/bin/patroni")); err != nil && !s.isPair() {
 		return fmt.Errorf("%w. Remove %s, so that 'make bench-compare' creates it with Patroni and PostgreSQL", err, b.root)
 	}
 	return b.withNodes(s, b.bin, func(c *cluster) error {
@@ -96,7 +99,7 @@ func (b *benchmark) measureDatabase(s setup, fault string) error {
 			if outage, rejoin, primary, err = d.measureRound(w, fault, primary); err != nil {
 				return fmt.Errorf("round %d: %w", round+1, err)
 			}
-			if b.results.add(databaseCell(s, fault), outage.Seconds()); fault == powerLoss {
+			if b.results.add(databaseCell(s, fault), outage.Seconds()); fault == powerLoss && !s.isPair() {
 				b.results.add(databaseCell(s, redundancy), rejoin.Seconds())
 			}
 		}
@@ -126,7 +129,7 @@ func (d *database) create() (primary string, err error) {
 }
 
 func (c *cluster) query(node, statement string) (string, error) {
-	return c.Sh(node, `cd / && runuser -u postgres -- `+postgresqlBin+`/psql --no-align --tuples-only --command="`+statement+`"`)
+	return c.Sh(node, `cd / && runuser -u postgres -- /usr/lib/postgresql/*/bin/psql --no-align --tuples-only --command="`+statement+`"`)
 }
 
 // awaitPrimary waits until the product has settled and all other nodes replicate from one node, which it returns.

@@ -25,12 +25,18 @@ var (
 )
 
 func failoverCell(s setup, fault string) string {
+	if s.isPair() {
+		return pairCell(s, "site")
+	}
 	return path.Join("failover", s.stack, s.token, s.fencing, fault)
 }
 
 // rowApplies reports whether a fault is measured in a setup. A planned move fences no node. After a partition of two
 // nodes, either node may survive. With the long token, every other failover takes more than a minute.
 func (b *benchmark) rowApplies(s setup, fault string) bool {
+	if s.isPair() {
+		return fault == powerLoss
+	}
 	if s.token == tokenLong {
 		return s.stack == stackGPCS && s.fencing != unfenced && fault == powerLoss
 	}
@@ -183,10 +189,10 @@ func (c *cluster) restore(fault, node string, since time.Time) error {
 	return c.awaitSettled()
 }
 
-// reboot power-cycles a node, which also ends its partition. With fencing, it waits for the cluster to do that, and so
+// reboot power-cycles a node, which also ends its partition. With BMCs, it waits for the cluster to do that, and so
 // verifies that the node was fenced.
 func (c *cluster) reboot(node string, since time.Time) error {
-	if c.fencing == unfenced {
+	if !c.hasBMC() {
 		if _, err := c.Kill(node); err != nil && !errors.Is(err, sandbox.ErrNotRunning) {
 			return err
 		}

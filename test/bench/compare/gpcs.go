@@ -19,7 +19,10 @@ func (g gpcs) create(c *cluster) error {
 	if c.checkInterval > 0 {
 		return g.followCheck(c)
 	}
-	return g.configureSite(c)
+	if err := g.configureSite(c); err != nil {
+		return err
+	}
+	return c.protect()
 }
 
 func (g gpcs) form(c *cluster) error {

@@ -10,6 +10,7 @@
 //
 //	failover/STACK/TOKEN/FENCING/FAULT
 //	postgresql/STACK/FENCING/FAULT
+//	pair/MODE/SERVICE
 //	check/STACK/INTERVAL
 //	crash/STACK/KIND
 //	idle/STACK/FENCING
@@ -19,6 +20,10 @@
 // STACK is gpcs, pacemaker, keepalived, patroni or release. TOKEN is default or long. FENCING is unfenced, agent or
 // builtin. FAULT is power, partition or move. INTERVAL is 1s or 200ms. KIND is ocf or unit. A unit needs systemd, so
 // those cells run in the containers of test/lab, with the package in dist/.
+//
+// The pair cells are two gpcs nodes and a witness after "pcs cluster protect". MODE is protect or fast, and SERVICE is
+// site or postgresql. If their pattern begins with "pair", they also run without GPCS_STACK_ROOT,
+// with the nginx, resource agents and PostgreSQL of the host.
 //
 // A cell that fails is marked in the table, and the other cells are still measured. The exit status is then 1.
 package main
@@ -31,6 +36,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 )
@@ -76,11 +82,13 @@ func parseArguments() (*benchmark, error) {
 	if b.selection, err = regexp.Compile(strings.Join(flag.Args(), "|")); err != nil {
 		return nil, fmt.Errorf("invalid pattern: %w", err)
 	}
-	if b.root = os.Getenv(stackEnv); b.root == "" {
+	needsRoot := flag.NArg() == 0 || slices.ContainsFunc(flag.Args(), func(p string) bool { return !strings.HasPrefix(p, "pair") })
+	if root := os.Getenv(stackEnv); root != "" {
+		if b.root, err = filepath.Abs(root); err != nil {
+			return nil, err
+		}
+	} else if needsRoot {
 		return nil, fmt.Errorf("%s is not set. Set it to a directory that scripts/stack-root has created", stackEnv)
-	}
-	if b.root, err = filepath.Abs(b.root); err != nil {
-		return nil, err
 	}
 	if b.bin, err = filepath.Abs("bin"); err != nil {
 		return nil, err
@@ -99,6 +107,7 @@ func (b *benchmark) run() error {
 	}
 	b.measureFailovers()
 	b.measureDatabases()
+	b.measurePairs()
 	b.measureChecks()
 	b.measureCrashes()
 	b.measureWorkloads()

@@ -18,11 +18,18 @@ func (a postgresqlAgent) create(c *cluster) error {
 	if err := c.configure("", ""); err != nil {
 		return err
 	}
-	err := c.onAllNodes("echo 'host all app samenet scram-sha-256' >>" + pafConfigDir + "/pg_hba.conf")
+	if err := c.protect(); err != nil {
+		return err
+	}
+	err := c.onAllNodes("echo 'host all app samenet scram-sha-256' | tee -a /etc/postgresql/*/main/pg_hba.conf")
 	if err != nil {
 		return err
 	}
-	return c.run(c.Nodes()[0], "pcs postgresql create db ip="+failover.VIP)
+	command := "pcs postgresql create db ip=" + failover.VIP
+	if c.isPair() {
+		command += " synchronous=if-possible" // the survivor has no standby
+	}
+	return c.run(c.Nodes()[0], command)
 }
 
 func (a postgresqlAgent) rejoin(c *cluster, node string) error { return a.join(c, node) }

@@ -11,6 +11,7 @@ var labels = map[string]string{
 	powerLoss: "Power loss", partition: "Partition", plannedMove: "Planned move",
 	tokenDefault: "default", tokenLong: "30 s",
 	unfenced: "none", fencingAgent: "`fence_ipmilan`", fencingBuiltin: "built-in IPMI",
+	protected: "`pcs cluster protect`", protectedFast: "`pcs cluster protect --fast`",
 }
 
 // Format strings for a table cell, which shows a median and a maximum.
@@ -78,6 +79,7 @@ func (t *table) print(w io.Writer, heading string) {
 func (b *benchmark) printTables(w io.Writer) {
 	b.failoverTable().print(w, "Failover time")
 	b.databaseTable().print(w, "Time without writes to PostgreSQL")
+	b.pairTable().print(w, "Power loss in a pair with a witness and watchdogs")
 	b.checkTable().print(w, "Time to follow a failed check")
 	b.crashTable().print(w, "Time to recover a killed nginx")
 	b.workloadTable().print(w, "Resource starts and commands")
