@@ -130,14 +130,14 @@ func (r *run) nextRepair() (update *reboot.Step, awaited string) {
 	switch serving := r.isServing(); {
 	case r.mayStillFence():
 		return nil, r.step.Node + " to be fenced"
+	case r.standbyKeepsServiceDown():
+		return r.releaseStandby(), ""
 	case !r.Idle:
 		return nil, awaitedIdle
 	case len(own) > 0 && !r.job.Cleared:
 		return r.clearFailures(own, ""), ""
 	case r.job.Standby != "" && (serving || r.waited() > min(r.timeout(), probeTimeout)/2):
-		node := r.job.Standby
-		r.endStandby()
-		return r.store("take %s out of standby", node), ""
+		return r.releaseStandby(), ""
 	case !serving && !r.job.Rescued && !r.job.Settled:
 		r.job.Settled = true
 		return r.store("the cluster is idle; wait for the services"), ""
@@ -149,6 +149,22 @@ func (r *run) nextRepair() (update *reboot.Step, awaited string) {
 		return nil, r.awaitedProbe()
 	}
 	return nil, r.awaitedNode()
+}
+
+// standbyKeepsServiceDown reports whether one of the step's services can run only on the node that rescue has put in
+// standby.
+func (r *run) standbyKeepsServiceDown() bool {
+	down := r.KeptDownByStandby(r.job.Standby)
+	return slices.ContainsFunc(r.step.Services, func(p drilljob.Placement) bool {
+		// An agent may need some time to set the promotion score on another node.
+		return slices.Contains(down, p.Service) && !strings.HasSuffix(p.Service, reboot.PromotedSuffix)
+	})
+}
+
+func (r *run) releaseStandby() *reboot.Step {
+	node := r.job.Standby
+	r.endStandby()
+	return r.store("take %s out of standby", node)
 }
 
 // rescue is the drill's only attempt to bring back services that its fault has left stopped or unreachable. It clears

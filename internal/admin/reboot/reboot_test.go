@@ -86,10 +86,43 @@ func TestNext_Disturbances(t *testing.T) {
 			}
 			w.store(step)
 			before := w.summary()
+			if c.name == "resource not started elsewhere" {
+				before = "n1 n2 n3 halted"
+			}
 			if w.runUntil("finished"); w.summary() != before {
 				t.Errorf("the halted job went from %q to %q", before, w.summary())
 			}
 		})
+	}
+}
+
+func TestNext_HaltedJobReleasesStandbyForService(t *testing.T) {
+	banWeb := func(w *world) { w.ban("web", "n2"); w.ban("web", "n3") }
+	const kept, released = "n1(standby) n2 n3 halted", "n1 n2 n3 halted"
+	for name, c := range map[string]struct {
+		afterHalt func(*world)
+		want      string
+	}{
+		"service runs elsewhere":  {func(*world) {}, kept},
+		"service needs the node":  {banWeb, released},
+		"service can run nowhere": {func(w *world) { banWeb(w); w.ban("web", "n1") }, kept},
+		"node is down":            {func(w *world) { banWeb(w); w.leave("n1") }, kept},
+		"node has returned":       {func(w *world) { banWeb(w); w.leave("n1"); w.boot("n1") }, "n1+ n2 n3 halted"},
+		"no quorum":               {func(w *world) { banWeb(w); w.State.View.Quorate = false }, kept},
+		"administrator's standby": {func(w *world) { banWeb(w); w.setMode("standby", true, "n1") }, kept},
+		"no promoted instance": {func(w *world) {
+			w.add("//clone", `<meta_attributes id="cm"><nvpair id="cm1" name="promotable" value="true"/></meta_attributes>`)
+		}, released},
+	} {
+		w := newWorld(t, 3)
+		w.start("n1")
+		w.runUntil("drain n1")
+		w.fail(2)
+		w.runUntil("finished")
+		c.afterHalt(w)
+		if w.runUntil("finished"); w.summary() != c.want {
+			t.Errorf("%s: the cluster is %q, want %q", name, w.summary(), c.want)
+		}
 	}
 }
 

@@ -52,7 +52,7 @@ func (c Cluster) NewStep(kind, text string, edited *cib.Document) *Step {
 	return &Step{Kind: kind, Text: text, Request: r}
 }
 
-// Halt returns the step that halts the job, or nil if no job is running. It does not take any node out of standby.
+// Halt returns the step that halts the job, or nil if no job is running. Next decides about its standby.
 func Halt(c Cluster, reason error) *Step {
 	job := rebootjob.Read(c.Doc)
 	if job == nil || job.State != rebootjob.Running {
@@ -77,6 +77,9 @@ func Rejoin(c Cluster, node, bootID string) *Step {
 // continue the job.
 func Next(c Cluster) *Step {
 	job := rebootjob.Read(c.Doc)
+	if HoldsStandby(job) && c.State.View.Quorate {
+		return releaseStandby(c, job)
+	}
 	if job == nil || job.State != rebootjob.Running || !c.State.View.Quorate {
 		return nil
 	}

@@ -67,6 +67,8 @@ func New(ctx context.Context, opts Options) *Service { return &Service{ctx: ctx,
 const (
 	// pollInterval is the time between two checks of a running job.
 	pollInterval = 500 * time.Millisecond
+	// haltedInterval is the maximum time between two checks of a halted job that has a node in standby.
+	haltedInterval = 5 * time.Second
 	// submitTimeout limits the CIB update of one step.
 	submitTimeout = 30 * time.Second
 )
@@ -86,6 +88,13 @@ func (s *Service) Run(ctx context.Context) error {
 			s.advanceDrill(ctx)
 		case job != nil && job.State == rebootjob.Running:
 			s.advanceReboot(ctx)
+		case reboot.HoldsStandby(job):
+			s.advanceReboot(ctx)
+			select {
+			case <-ctx.Done():
+			case <-docs:
+			case <-time.After(haltedInterval):
+			}
 		default:
 			select {
 			case <-ctx.Done():
