@@ -18,7 +18,7 @@ func (c *Call) CheckEdit(ctx context.Context, edit command.Edit) error {
 		return err
 	}
 	edited := old.Copy()
-	if reports := c.withValidation(edit)(edited); reports.Failed() {
+	if reports := c.withValidation(c.protectingLinks(ctx, edit))(edited); reports.Failed() {
 		return c.Conclude(reports)
 	}
 	diff := cib.Diff(old, edited)

@@ -90,7 +90,7 @@ func (c *Call) EditCIB(ctx context.Context, edit func(*cib.Document) report.List
 }
 
 func (c *Call) editCIB(ctx context.Context, edit func(*cib.Document) report.List) error {
-	edit = c.withValidation(keepingRecords(edit))
+	edit = c.withValidation(c.protectingLinks(ctx, keepingRecords(edit)))
 	if c.Plan != nil {
 		return c.Plan.edit(c, edit)
 	}

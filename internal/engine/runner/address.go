@@ -19,6 +19,7 @@ import (
 // withdrawn at once and restored if another program removes them.
 type addresses struct {
 	log      *slog.Logger
+	node     string // this node's name
 	dir      string // directory of the state files for the next daemon
 	state    string // the agents' run state directory
 	announce *announcer
@@ -33,6 +34,7 @@ type addresses struct {
 
 	unmanaged  atomic.Pointer[map[string]bool]   // IDs of unmanaged resources; nil if there are none
 	supervisor atomic.Pointer[AddressSupervisor] // nil unless WatchAddresses is running
+	linkOwner  atomic.Pointer[LinkOwner]         // nil before ProtectLinks
 	wake       chan struct{}                     // makes the watcher check all addresses
 	failures   linkFailures
 }
@@ -147,6 +149,9 @@ var errWithdrawn = errors.New(staleStartReason)
 func (a *addresses) start(ctx context.Context, req Request, h *virtualIP, cfg builtin.Address) ophistory.Outcome {
 	a.stopRestoring(h)
 	a.forgetLinkFailure(req.Rsc.ID)
+	if node, _ := a.ownerOf(cfg); node != "" && node != a.node {
+		return failed("%s is the address of node %s on a cluster link. Give the resource an unused address", cfg.IP, node)
+	}
 	iface, err := prepare(ctx, cfg, min(negotiationTimeout, req.Timeout/2))
 	if err == nil {
 		err = a.bringUp(req, h, iface, cfg)
@@ -244,7 +249,8 @@ func (a *addresses) markStarted(h *virtualIP) {
 	}
 }
 
-// removeLocked removes the address. It succeeds if the address is absent. The caller must hold h.mu.
+// removeLocked removes the address, unless a cluster link uses it. It succeeds if the address is absent.
+// The caller must hold h.mu.
 func (a *addresses) removeLocked(h *virtualIP, cfg builtin.Address) error {
 	h.started, h.removing = false, true
 	if h.announced != nil {
@@ -257,7 +263,9 @@ func (a *addresses) removeLocked(h *virtualIP, cfg builtin.Address) error {
 			cfg.NIC = "lo" // removeAddress skips the loopback interface unless it is named
 		}
 	}
-	if err := inNetworkNamespace(cfg.Namespace, func() error { return a.remove(cfg) }); err != nil {
+	if a.isOwnLink(h, cfg) {
+		a.log.Warn("kept a virtual IP, because a cluster link uses the address", "rsc", h.rsc, "address", cfg.IP.String())
+	} else if err := inNetworkNamespace(cfg.Namespace, func() error { return a.remove(cfg) }); err != nil {
 		return err
 	}
 	h.removing = false

@@ -22,6 +22,8 @@ type site struct {
 	Metric    int        `json:",omitempty"`
 	// Secondary is true if the interface already had another IPv4 address in the same network.
 	Secondary bool `json:",omitempty"`
+	// IsLink is true if this node uses the address for a cluster link. markUp sets it.
+	IsLink bool `json:",omitempty"`
 }
 
 // site returns the site of an address on this interface. found may be nil.

@@ -68,6 +68,7 @@ func (a *addresses) recordFile(rsc, suffix string) string {
 
 // markUp records that the address is up. The caller must hold h.mu.
 func (a *addresses) markUp(req Request, h *virtualIP, cfg builtin.Address, at site) {
+	at.IsLink = a.isOwnLink(h, cfg)
 	if h.up && h.cfg == cfg && h.site == at {
 		return
 	}

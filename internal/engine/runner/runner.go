@@ -133,6 +133,7 @@ func New(opts Options) (*Runner, error) {
 	}
 	r.overrides = newOverrides(r.opts.Root.Join("/run/systemd/system"), connectSystemd, r.log)
 	r.addresses = newAddresses(r.outputDir(), r.opts.Root.Join(stateDir), r.log)
+	r.addresses.node = opts.Node
 	if opts.Crashed != nil && opts.Machine.HasKernel() {
 		r.crashes = watch.New(r.log, opts.Root.Join("/run"), opts.Crashed)
 	}

@@ -5,6 +5,7 @@ package virtualip
 import (
 	"context"
 	"log/slog"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -19,12 +20,14 @@ import (
 type Cluster interface {
 	Document() *cib.Document
 	HoldsLease() bool
+	LinkOwner(netip.Addr) string
 	UntilBeat(period time.Duration) time.Duration
 }
 
 // Runner is the part of runner.Runner that a Supervisor uses.
 type Runner interface {
 	WatchAddresses(context.Context, runner.AddressSupervisor)
+	ProtectLinks(runner.LinkOwner)
 	RecoveredAddresses() []string
 	ForgetLinkFailure(resource string)
 }
@@ -46,8 +49,11 @@ type Options struct {
 // Supervisor supervises the virtual IPs of one node.
 type Supervisor struct{ opts Options }
 
-// New returns a Supervisor. The caller must run Watch and ClearLinkFailures.
-func New(opts Options) *Supervisor { return &Supervisor{opts} }
+// New returns a Supervisor, and tells the runner about the cluster links. The caller must run Watch and ClearLinkFailures.
+func New(opts Options) *Supervisor {
+	opts.Runner.ProtectLinks(opts.Cluster.LinkOwner)
+	return &Supervisor{opts}
+}
 
 // Watch monitors the network interfaces of this node's virtual IPs and reacts to their state changes, until ctx ends.
 func (s *Supervisor) Watch(ctx context.Context) error {

@@ -60,12 +60,12 @@ func checkAddresses(in Cluster, c *model.Cluster) []Finding {
 }
 
 // ownAddress returns the finding about a virtual IP that is a node's cluster address. No command is safe to offer,
-// because stopping, updating or deleting the resource removes that address from the node.
+// because an installed agent removes that address from the node when the resource stops.
 func ownAddress(resource, address, node string) Finding {
 	return newFinding(Error, VirtualIPConflict, "The virtual IP %s is the address of %s", address, node).forResource(resource).onNodes(node).
-		withEvidence("%s uses the address for a cluster link, and loses it if %s stops or moves", node, resource).
-		withFix("plan an outage of %s, because any change of %s removes the address. Give the resource an unused address, "+
-			"then restore the node's address at its console", node, resource)
+		withEvidence("%s uses the address for a cluster link, so %s cannot fail over", node, resource).
+		withFix("give %s an unused address. The built-in IPaddr2 of release 0.5.0 or later leaves the node's address in place. "+
+			"Any other agent removes it, so have the console of %s ready", resource, node)
 }
 
 // checkPromotedRoles finds promotable clones whose promoted role is missing from a colocation or from the monitors.
