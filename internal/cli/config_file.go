@@ -9,6 +9,7 @@ import (
 
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/configfile"
+	"gpcs/internal/admin/deletion"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/bounded"
 	"gpcs/internal/cib"
@@ -107,13 +108,13 @@ func reviewConfig(ctx context.Context, c *console.Call, before, after *cib.Docum
 	if c.Offline() {
 		return true, nil
 	}
-	outlook, err := explain.Change(before, after, c.Clock())
+	effects, err := configEffects(c, before, after)
 	if err != nil {
 		return false, console.Fail("cannot compute what the cluster would do: %v", err)
 	}
 	fmt.Fprintln(c.Stdout)
-	c.PrintLines(outlook.Changes)
-	if len(outlook.Changes) == 0 {
+	c.PrintLines(effects)
+	if len(effects) == 0 {
 		fmt.Fprintln(c.Stdout, "No resource would be started, stopped or moved.")
 	}
 	c.WarnAboutChange(before, after)
@@ -128,6 +129,18 @@ func reviewConfig(ctx context.Context, c *console.Call, before, after *cib.Docum
 		err = console.ExitError{Code: 1}
 	}
 	return proceed, err
+}
+
+// configEffects describes how the cluster would react to a configuration change.
+func configEffects(c *console.Call, before, after *cib.Document) ([]string, error) {
+	if !c.Has("--force") {
+		return deletion.Effects(before, after, c.Clock())
+	}
+	outlook, err := explain.Change(before, after, c.Clock())
+	if err != nil {
+		return nil, err
+	}
+	return outlook.Changes, nil
 }
 
 // readConfigFile reads a file, or standard input if name is "-". Paths of secrets are relative to its directory.

@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/redact"
+	"gpcs/internal/cib/stopmark"
 )
 
 // Reverse undoes a change in doc, which it modifies in place. before and after are the CIBs before and after the
@@ -19,6 +20,12 @@ import (
 func (h *History) Reverse(doc, before, after *cib.Document, change *Record) error {
 	if before == nil || after == nil {
 		return fmt.Errorf("%s cannot be undone on this node, which has no saved configuration from that time. Try another node", h.changeName(change))
+	}
+	// The marks of a deletion belong to the command that is waiting for the stop. An undo neither restores nor removes them.
+	changesMarks := !slices.Equal(stopmark.IDs(before), stopmark.IDs(after))
+	before, after = stopmark.Without(before), stopmark.Without(after)
+	if changesMarks && same(before.Configuration(), after.Configuration()) {
+		return nil
 	}
 	if _, undoneBy := h.laterChanges(change, true); undoneBy != nil {
 		return AlreadyUndoneError(h.changeName(change) + " was already undone by " + h.changeName(undoneBy))
@@ -35,6 +42,7 @@ func (h *History) Reverse(doc, before, after *cib.Document, change *Record) erro
 		}
 	}
 	next := doc.Copy()
+	restoreMarks := stopmark.Hide(next)
 	r := reversal{next: next}
 	r.attributes(root, next.Root(), configRoot(after), configRoot(before))
 	r.element(root+"/configuration", next.Configuration(), after.Configuration(), before.Configuration())
@@ -44,6 +52,7 @@ func (h *History) Reverse(doc, before, after *cib.Document, change *Record) erro
 	if len(r.conflicts) > 0 {
 		return h.conflictError(change, r)
 	}
+	restoreMarks()
 	replaceConfiguration(doc, next)
 	return nil
 }

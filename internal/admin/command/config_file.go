@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -13,6 +12,7 @@ import (
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/configfile"
+	"gpcs/internal/admin/deletion"
 	"gpcs/internal/admin/property"
 	"gpcs/internal/admin/resource"
 	"gpcs/internal/admin/verify"
@@ -20,9 +20,9 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
-	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/override"
 	"gpcs/internal/cib/upgrade"
+	"gpcs/internal/history"
 )
 
 // ExportConfig returns the configuration as the text of a YAML file.
@@ -181,7 +181,7 @@ var _ = declare(reversible, func(r *ApplyConfig) Descriptor {
 		Syntax: Syntax{arg(&r.File.Name), accepts(opt.File), printedFlag(opt.Yes),
 			flag(opt.Prune.WithHelp("Delete everything that the file does not list."), &r.Prune),
 			force("Accept unknown agents, parameters and properties and other inconsistencies, and delete active "+
-				"resources.", &r.Force),
+				"resources without stopping them first.", &r.Force),
 			accepts(opt.ConfirmWithin.WithHelp(
 				"Roll the change back unless 'pcs apply --confirm' is run within this time."))},
 		API: []API{endpoint("config.apply", auth.Write,
@@ -222,20 +222,32 @@ func (r ApplyConfig) Run(ctx context.Context, env Env) error {
 	if len(reviewed) == 0 {
 		return nil
 	}
-	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
+	return r.store(ctx, env, before, after)
+}
+
+// store changes the configuration from that of before to that of after.
+func (r ApplyConfig) store(ctx context.Context, env Env, before, after *cib.Document) error {
+	changed := report.List{report.Stop("CONFIG_CHANGED", "The configuration was changed after the file was compared with it. "+
+		"Nothing was applied. Run the command again")}
+	replace := func(doc *cib.Document) report.List {
 		if !bytes.Equal(cib.Print(before.Configuration()), cib.Print(doc.Configuration())) {
-			return report.List{report.Stop("CONFIG_CHANGED", "The configuration was changed after the file was compared with it. "+
-				"Nothing was applied. Run the command again")}
-		}
-		if out := r.checkDeleted(env, doc, after); out.Failed() { // a resource may have started in the meantime
-			return out
+			return changed
 		}
 		doc.Root().CreateAttr("validate-with", after.Root().SelectAttrValue("validate-with", ""))
 		position := doc.Configuration().Index()
 		doc.Root().RemoveChildAt(position)
 		doc.Root().InsertChildAt(position, after.Configuration().Copy())
 		return nil
-	})
+	}
+	if r.Force {
+		return env.EditCIB(ctx, replace)
+	}
+	return stopBeforeDelete(ctx, env, deletingEdit{edit: replace, afterStop: func(doc *cib.Document) report.List {
+		if !history.Reapply(doc, before, after) { // agents may change the configuration when they stop
+			return changed
+		}
+		return nil
+	}})
 }
 
 // keptSettings reports the settings of a merged CIB that the file does not list.
@@ -311,39 +323,21 @@ func describeOwned(e *cib.Element) string {
 	return fmt.Sprintf("The property '%s'", e.SelectAttrValue("name", ""))
 }
 
-// checkDeleted refuses to delete active resources. Their ordering constraints would be deleted with them, so the
-// cluster would stop them in any order, or leave them running in maintenance mode.
+// checkDeleted warns if --force deletes active resources without stopping them first.
 func (r ApplyConfig) checkDeleted(env Env, before, after *cib.Document) report.List {
-	deleted, kept := runnableIDs(before), runnableIDs(after)
-	maps.DeleteFunc(deleted, func(id string, _ bool) bool { return kept[id] })
-	if len(deleted) == 0 || env.Offline() {
+	if !r.Force || env.Offline() {
 		return nil
 	}
-	cluster, err := model.Unpack(before, env.Clock().Unix())
+	step, err := deletion.Next(before, after, env.Clock())
 	if err != nil {
 		return report.List{report.Stop("", simulationError(err).Error())}
 	}
-	state := &snapshot{doc: before, cluster: cluster}
-	active := slices.DeleteFunc(slices.Sorted(maps.Keys(deleted)), func(id string) bool { return len(state.active(id)) == 0 })
+	active := slices.DeleteFunc(step.Active, func(id string) bool { return cib.FindResource(after, id) != nil })
 	if len(active) == 0 {
 		return nil
 	}
-	return report.List{report.NewOverridable("CANNOT_DELETE_ACTIVE_RESOURCES", fmt.Sprintf("--prune would delete active %s. "+
-		"Run 'pcs resource disable %s --wait' first", resourceList(active), strings.Join(active, " ")), report.Force, r.Force)}
-}
-
-// runnableIDs returns the IDs of the primitives and bundles. A bundle runs containers even without a primitive.
-func runnableIDs(doc *cib.Document) map[string]bool {
-	ids := map[string]bool{}
-	for _, e := range cib.Resources(doc) {
-		if cib.IsTag(e, "primitive", "bundle") {
-			ids[cib.ID(e)] = true
-		}
-	}
-	for id := range primitivesByID(doc) {
-		ids[id] = true
-	}
-	return ids
+	return report.List{report.NewWarning("CANNOT_DELETE_ACTIVE_RESOURCES",
+		"--prune would delete active "+resourceList(active)+". Omit --force for an orderly stop")}
 }
 
 func primitivesByID(doc *cib.Document) map[string]*cib.Element {

@@ -1,12 +1,15 @@
 package command
 
 import (
+	"slices"
 	"time"
 
 	"gpcs/internal/admin/expiry"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/edit"
 	"gpcs/internal/cib/override"
+	"gpcs/internal/cib/stopmark"
 	"gpcs/internal/cib/strict"
 )
 
@@ -36,6 +39,18 @@ func expiring(env Env, duration time.Duration, edit Edit, targets func(*cib.Docu
 			return out
 		}
 		return append(out, reports...)
+	}
+}
+
+// takeOverDisable makes a target-role in meta outlast a command that has stopped the resource temporarily, such as a
+// restart. Setting the same value again would not change the CIB.
+func takeOverDisable(env Env, doc *cib.Document, id string, meta edit.Pairs) {
+	target := override.OverrideTarget{Kind: override.Disable, Target: id}
+	setsRole := slices.ContainsFunc(meta, func(p edit.Pair) bool { return p.Name == "target-role" })
+	isHeld := func(r override.Record) bool { return r.OverrideTarget == target }
+	if setsRole && !env.Offline() && slices.ContainsFunc(override.Owned(doc), isHeld) {
+		stopmark.Clear(doc, []string{id})
+		override.RequestExpiry(doc, override.Expiry{OverrideTarget: target})
 	}
 }
 

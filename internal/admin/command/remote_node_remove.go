@@ -41,9 +41,13 @@ func (r RemoveRemoteNode) Run(ctx context.Context, env Env) error {
 	work := rollout.LeavingRemoteNodes{Names: o.names}
 	if !r.NoStop && !r.Force {
 		var stopped resource.TargetRoles
-		work.Before = []rollout.Step{rollout.NewStep("stop the connection to "+report.Quote(o.names), o.members, func(ctx context.Context) (err error) {
-			stopped, err = stopBeforeDelete(ctx, env, o.names, nil)
-			return err
+		disable := func(doc *cib.Document) report.List {
+			stopped = resource.SaveTargetRoles(doc, o.names)
+			return stopped.Stop(doc)
+		}
+		work.Before = []rollout.Step{rollout.NewStep("stop the connection to "+report.Quote(o.names), o.members, func(ctx context.Context) error {
+			return stopBeforeDelete(ctx, env, deletingEdit{edit: remove, instead: quietly(disable),
+				check: func() error { return CheckNodesEmpty(ctx, env, o.names) }})
 		}, func(ctx context.Context) {
 			if len(stopped) > 0 {
 				reportRollbackFailure(env, env.EditCIB(ctx, stopped.Restore),

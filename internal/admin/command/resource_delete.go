@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -45,8 +44,9 @@ func (r DeleteResources) Run(ctx context.Context, env Env) error {
 	var err error
 	if env.Offline() || r.Stonith || r.NoStop || r.Force && !needsConfigurationToStop(ctx, env, r.IDs) {
 		err = env.EditCIB(ctx, remove)
-	} else if err = env.CheckEdit(ctx, remove); err == nil {
-		_, err = stopBeforeDelete(ctx, env, r.IDs, remove)
+	} else {
+		err = stopBeforeDelete(ctx, env, deletingEdit{edit: remove,
+			check: func() error { return CheckNodesEmpty(ctx, env, nodes) }})
 	}
 	if err != nil || env.Offline() || len(nodes) == 0 {
 		return err
@@ -68,11 +68,12 @@ var _ = declareVariants(configEdit, func(r *DeleteResources) []Descriptor {
 		return []API{endpoint(k.group+".delete", auth.Write, k.asID(param.OneID(k.id(), &r.IDs)), param.Force(&r.Force))}
 	}
 	return []Descriptor{{
-		Name:       "resource delete",
-		Synonym:    "remove",
-		Usage:      "<resource id|group id|bundle id|clone id>... [--no-stop] [--future]",
-		Summary:    "Stop and delete resources.",
-		Details:    "Constraints that refer to them are deleted too, as are groups and clones that become empty.",
+		Name:    "resource delete",
+		Synonym: "remove",
+		Usage:   "<resource id|group id|bundle id|clone id>... [--no-stop] [--future]",
+		Summary: "Stop and delete resources.",
+		Details: "Constraints that refer to them are deleted too, as are groups and clones that become empty. " +
+			"Resources that depend on them keep running.",
 		Examples:   []string{"web"},
 		Permission: auth.Write, Plan: PlanCIB,
 		Fixed: fixed(&r.Stonith, false),
@@ -120,90 +121,10 @@ func forgetNodes(ctx context.Context, env Env, nodes []string) error {
 		fmt.Sprintf("Unable to remove node(s) %s from pacemaker", report.Quote(nodes)))
 }
 
-// stopBeforeDelete stops the active primitives that would be deleted with ids, and then applies remove unless it is
-// nil. If a step fails, it restores the target-roles of those primitives. Otherwise it returns the target-roles that it
-// has changed.
-func stopBeforeDelete(ctx context.Context, env Env, ids []string, remove Edit) (resource.TargetRoles, error) {
-	before, err := observe(ctx, env)
-	if err != nil {
-		return nil, err
-	}
-	primitives, reports := resource.PrimitivesOf(before.doc, ids)
-	if reports.Failed() {
-		return nil, env.Conclude(reports)
-	}
-	finish := func() error {
-		var nodes []string
-		for _, id := range primitives {
-			if node := edit.NodeOf(cib.FindResource(before.doc, id)); node != "" {
-				nodes = append(nodes, node)
-			}
-		}
-		if err := CheckNodesEmpty(ctx, env, nodes); err != nil || remove == nil {
-			return err
-		}
-		return env.EditCIB(ctx, remove)
-	}
-	running := before.activeAmong(primitives)
-	if len(running) == 0 {
-		return nil, finish()
-	}
-	roles := resource.SaveTargetRoles(before.doc, running)
-	predicted, err := before.predict(env, roles.Stop)
-	if err != nil {
-		return nil, err
-	}
-	if predicted.reliable {
-		if err := predicted.checkStopped(env, running); err != nil {
-			return nil, err
-		}
-	}
-	env.Report(report.NewInfo("STOPPING_RESOURCES_BEFORE_DELETING", fmt.Sprintf("Stopping %s before deletion", resourceList(running))).
-		With(report.Payload{"resource_id_list": running}))
-	var done bool
-	var stepErr error
-	restoreUnlessDone := func(doc *cib.Document) report.List {
-		if done && ctx.Err() == nil {
-			return nil
-		}
-		return roles.Restore(doc)
-	}
-	err = env.Temporarily(ctx, quietly(roles.Stop), restoreUnlessDone, func() {
-		var stopped *snapshot
-		if stopped, stepErr = (Wait{}).settle(ctx, env); stepErr == nil {
-			stepErr = stopped.checkStopped(env, running)
-		}
-		if stepErr == nil {
-			stepErr = finish()
-		}
-		done = stepErr == nil
-	})
-	switch {
-	case done && (err == nil || remove != nil):
-		return roles, nil
-	case err == nil:
-		env.Report(report.NewInfo("TARGET_ROLES_RESTORED", "The target-role of "+resourceList(running)+" has been restored"))
-	}
-	return nil, cmp.Or(err, stepErr)
-}
-
 // activeAmong returns the subset of ids that is active.
 func (s *snapshot) activeAmong(ids []string) []string {
 	active := s.active("").names()
 	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return !slices.Contains(active, id) })
-}
-
-// checkStopped fails if one of the primitives is active.
-func (s *snapshot) checkStopped(env Env, ids []string) error {
-	still := s.activeAmong(ids)
-	if len(still) == 0 {
-		return nil
-	}
-	return env.Conclude(report.List{
-		report.NewOverridable("CANNOT_STOP_RESOURCES_BEFORE_DELETING", "Cannot stop "+resourceList(still)+" before deleting", report.Force, false).
-			With(report.Payload{"resource_id_list": still}),
-		report.NewInfo("", env.ChangeSummary()+s.why(still...)),
-	})
 }
 
 // CheckNodesEmpty fails if a resource may still run on one of the nodes. If that node were removed, the cluster would

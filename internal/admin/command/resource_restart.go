@@ -229,7 +229,10 @@ func (r RestartResource) awaitStart(ctx context.Context, env Env, before *snapsh
 		down, unpromoted := r.stillDown(affected, now), affected.promoted().fewerIn(now.running("").promoted())
 		failed := now.failedSince(before)
 		hasFailed := func(id string) bool { return slices.Contains(failed, id) }
-		switch {
+		isEnabled := func(p *model.Resource) bool { return p.TargetRole != model.RoleStopped }
+		switch own := now.primitives(r.ID); {
+		case len(down) > 0 && len(own) > 0 && !slices.ContainsFunc(own, isEnabled):
+			return r.failure("%s was disabled during the restart, and stays stopped. See 'pcs history'", r.ID)
 		case len(unpromoted) > 0 && !slices.ContainsFunc(unpromoted, hasFailed) && !env.DryRun() && time.Now().Before(deadline):
 		case len(down) > 0:
 			return r.failure("%s did not start again%s", resourceList(down), now.why(down...))

@@ -230,10 +230,12 @@ func (r RevertChanges) Apply(doc *cib.Document) error {
 
 // Run implements Change.
 func (r RevertChanges) Run(ctx context.Context, env Env) error {
-	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
+	revert := func(doc *cib.Document) report.List {
 		if err := r.Apply(doc); err != nil {
 			return report.List{report.Stop("UNDO_NOT_POSSIBLE", err.Error())}
 		}
 		return nil
-	})
+	}
+	return stopBeforeDelete(ctx, env, deletingEdit{edit: revert, deletesUnmanaged: true,
+		remedy: "Fix the cause, then run 'pcs undo " + r.History.Name(r.Changes[0].Record.ID) + "'"})
 }

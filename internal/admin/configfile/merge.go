@@ -252,7 +252,7 @@ func insert(parent, child *cib.Element, following []*cib.Element) {
 // element's removable children instead.
 func removeUnlisted(e *cib.Element) {
 	hasMaintained := e.Tag == cib.PropertySet && slices.ContainsFunc(e.ChildElements(), isMaintainedPair) ||
-		slices.ContainsFunc(e.ChildElements(), isTemporary)
+		!cib.IsResource(e) && slices.ContainsFunc(e.ChildElements(), isTemporary)
 	switch {
 	case e.Tag == unconfirmed.Tag || isMaintainedPair(e) || isTemporary(e):
 	case hasMaintained || cib.IsTag(e, "crm_config", "nodes", "resources", "constraints", "node"):

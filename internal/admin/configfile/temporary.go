@@ -6,13 +6,14 @@ import (
 	"gpcs/internal/admin/switchover"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/fencingstandby"
+	"gpcs/internal/cib/stopmark"
 )
 
 // isTemporary reports whether e is temporary state that the cluster stores in the configuration. It is
 // neither exported nor pruned. A file that contained it would repeat a switchover or a standby whenever it is applied.
 func isTemporary(e *cib.Element) bool {
 	if e.Tag != "nvpair" {
-		return switchover.IsConstraint(e)
+		return switchover.IsConstraint(e) || stopmark.IsMark(e)
 	}
 	set := e.Parent()
 	return slices.Contains(fencingstandby.Attributes(), cib.Name(e)) && cib.IsTag(set, cib.InstanceAttributes) &&

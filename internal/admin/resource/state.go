@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/stopmark"
 	"gpcs/internal/cib/value"
 )
 
@@ -87,6 +88,7 @@ func innerResource(e *cib.Element) *cib.Element {
 
 // Disable sets the target-role of the resources to Stopped.
 func Disable(doc *cib.Document, ids []string) report.List {
+	defer stopmark.Hide(doc)() // the setting must outlast a deletion that fails
 	found, out := SelectResources(doc, ids)
 	idSet := edit.NewIDs(doc)
 	for _, e := range found {
@@ -115,6 +117,7 @@ func managed(doc *cib.Document, p *cib.Element) bool {
 // Enable removes target-role from the resources. It also removes it from a clone or bundle that directly
 // contains one of them, and from the resource inside a named clone or bundle.
 func Enable(doc *cib.Document, ids []string) report.List {
+	defer stopmark.Hide(doc)()
 	found, out := SelectResources(doc, ids)
 	idSet := edit.NewIDs(doc)
 	for _, e := range found {

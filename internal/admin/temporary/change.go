@@ -46,14 +46,13 @@ type undo struct {
 	after *cib.Document
 	// request describes the step for the history. Its operations are applied in addition to after.
 	request txn.Request
-	// warning is shown in the status. heldWarning, which may be nil, replaces it while the step waits for a condition.
-	warning     string
-	heldWarning func(condition string) string
+	// warning is shown in the status.
+	warning string
 }
 
 // list returns the changes in doc that have a deadline.
 func list(doc *cib.Document) []Change {
-	return slices.Concat(overrides(doc), rollbacks(doc), switchovers(doc))
+	return slices.Concat(overrides(doc), rollbacks(doc), staleMarks(doc), switchovers(doc))
 }
 
 // End returns the request that ends a change whose deadline has passed, or nil if it has to wait. warning is a text for the
@@ -66,10 +65,7 @@ func (c Change) End(doc *cib.Document, now time.Time, h History) (request *txn.R
 		return nil, "", err
 	}
 	if u.after != nil {
-		if condition := override.Hold(doc, u.after, now); condition != "" {
-			if u.heldWarning != nil {
-				u.warning = u.heldWarning(condition)
-			}
+		if override.Hold(doc, u.after, now) != "" {
 			return nil, u.warning, nil
 		}
 		u.request.Ops = slices.Insert(u.request.Ops, 0, cib.Op{Kind: cib.Patch, XML: string(cib.PrintPatch(cib.Diff(doc, u.after)))})

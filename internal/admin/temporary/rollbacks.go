@@ -2,11 +2,16 @@ package temporary
 
 import (
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"gpcs/internal/admin/deletion"
+	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/override"
+	"gpcs/internal/cib/stopmark"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/cib/unconfirmed"
 )
@@ -19,27 +24,80 @@ func rollbacks(doc *cib.Document) []Change {
 	}
 	epoch, _ := strconv.ParseInt(strings.TrimPrefix(u.Changes[len(u.Changes)-1], "c"), 10, 64)
 	return []Change{{key: "rollback " + u.Numbers(" "), epoch: epoch, duration: u.Within, until: u.Until,
-		undo: func(doc *cib.Document, _ time.Time, h History) (undo, error) { return rollback(doc, u, h), nil }}}
+		undo: func(doc *cib.Document, now time.Time, h History) (undo, error) { return rollback(doc, u, now, h) }}}
 }
 
-// rollback returns the step that reverts the changes, or that records why they cannot be reverted.
-func rollback(doc *cib.Document, u *unconfirmed.Record, h History) undo {
+// rollback returns the next step of a rollback. It stops the resources that the rollback deletes, reverts the changes,
+// or records why they cannot be reverted.
+func rollback(doc *cib.Document, u *unconfirmed.Record, now time.Time, h History) (undo, error) {
+	waiting := func(condition string) string {
+		return u.String() + " was not confirmed in time, but is not rolled back until " + condition +
+			". To keep the change, run 'pcs apply --confirm'"
+	}
 	reverted, err := h.Revert(doc, u)
 	if errors.Is(err, unconfirmed.ErrNotInHistory) {
-		return undo{warning: u.String() + " was not confirmed in time, but is not rolled back until a node that has recorded it is online: " +
-			err.Error() + ". To keep the change, run 'pcs apply --confirm'"}
+		return undo{warning: waiting("a node that has recorded it is online: " + err.Error())}, nil
 	}
 	if err != nil {
-		return undo{request: txn.Request{User: "hacluster", Reason: err.Error(), Ops: u.RollbackFailedOps(err.Error()),
-			Command: "change " + u.Numbers(", ") + " was not confirmed and could not be rolled back"}}
+		return failedRollback(u, err.Error()), nil
 	}
-	return undo{after: reverted,
-		request: txn.Request{User: "hacluster", Reason: "not confirmed by " + u.Until.Format(time.TimeOnly),
-			Command: "pcs undo " + u.Numbers(" "), Undoes: u.Changes, Ops: unconfirmed.ClearOps()},
-		heldWarning: func(condition string) string {
-			return u.String() + " was not confirmed in time, but is not rolled back until " + condition +
-				". To keep the change, run 'pcs apply --confirm'"
-		}}
+	stopmark.Clear(reverted, unownedMarks(doc))
+	if condition := override.Hold(doc, reverted, now); condition != "" { // stop nothing for a rollback that has to wait
+		return undo{warning: waiting(condition)}, nil
+	}
+	step, err := deletion.Next(doc, reverted, now)
+	if err != nil {
+		return undo{}, err
+	}
+	switch marked := step.Marked(doc); {
+	case step.State == deletion.Ready || step.State == deletion.Unmanaged:
+		return undo{after: reverted,
+			request: txn.Request{User: "hacluster", Reason: "not confirmed by " + u.Until.Format(time.TimeOnly),
+				Command: "pcs undo " + u.Numbers(" "), Undoes: u.Changes, Ops: unconfirmed.ClearOps()}}, nil
+	case step.State == deletion.Failed:
+		return failedRollback(u, step.Failure+", so nothing was reverted (to retry, run "+
+			"'pcs resource cleanup' and 'pcs undo "+u.Changes[0]+"')"), nil
+	case step.State == deletion.Blocked:
+		return undo{warning: waiting(report.Quote(step.Stuck) + " can be stopped. See 'pcs why " + step.Stuck[0] + "'")}, nil
+	case !slices.Equal(stopmark.IDs(doc), stopmark.IDs(marked)):
+		return undo{after: marked, request: txn.Request{Undoes: []string{},
+			Command: "stop " + strings.Join(step.Marks, ", ") + " for the rollback of change " + u.Numbers(", ")}}, nil
+	}
+	return undo{warning: waiting("the cluster has stopped " + report.Quote(step.Marks))}, nil
+}
+
+func failedRollback(u *unconfirmed.Record, reason string) undo {
+	return undo{request: txn.Request{User: "hacluster", Reason: reason, Ops: u.RollbackFailedOps(reason),
+		Command: "change " + u.Numbers(", ") + " was not confirmed and could not be rolled back"}}
+}
+
+// unownedMarks returns the resources with a stop mark that does not belong to a running command.
+func unownedMarks(doc *cib.Document) []string {
+	ids := stopmark.IDs(doc)
+	if len(ids) == 0 {
+		return nil
+	}
+	for _, r := range override.Records(doc) {
+		if r.IsOwned() && r.Kind == override.Disable {
+			ids = slices.DeleteFunc(ids, func(id string) bool { return id == r.Target })
+		}
+	}
+	return ids
+}
+
+// staleMarks returns a change for the stop marks that no deletion is waiting for. They remain after a rollback has
+// failed or was confirmed late, and they can be part of a restored CIB.
+func staleMarks(doc *cib.Document) []Change {
+	ids := unownedMarks(doc)
+	if len(ids) == 0 || len(rollbacks(doc)) > 0 {
+		return nil
+	}
+	return []Change{{key: "stop marks", undo: func(doc *cib.Document, _ time.Time, _ History) (undo, error) {
+		after := doc.Copy()
+		stopmark.Clear(after, ids)
+		return undo{after: after, request: txn.Request{Undoes: []string{},
+			Command: "end of the stop of " + strings.Join(ids, ", ") + ", because the deletion was cancelled"}}, nil
+	}}}
 }
 
 // RollbackWarning returns the warning for the change in doc that awaits confirmation. It returns "" if there is none, or if one

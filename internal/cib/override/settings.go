@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/stopmark"
 	"gpcs/internal/cib/value"
 )
 
@@ -143,6 +144,8 @@ func (c *configuration) restore(r Record) {
 			e.CreateAttr("enabled", s.before)
 		case e.Tag == "op":
 			e.RemoveAttr("enabled")
+		case stopmark.IsMark(e.Parent()):
+			stopmark.Clear(c.doc, []string{r.Target})
 		case e.Tag == "nvpair" && s.existed:
 			e.CreateAttr("value", s.before)
 		default:

@@ -6,13 +6,14 @@ import (
 	"fmt"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/deletion"
 	"gpcs/internal/base/printable"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/stopmark"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/history"
-	"gpcs/internal/status/explain"
 )
 
 var _ = subcommand.FrontEnd(Undo)
@@ -48,7 +49,11 @@ func Undo(ctx context.Context, c *console.Call, request command.Undo) error {
 		if err != nil {
 			return console.Fail("%v", err)
 		}
-		c.PrintLines(change.ReversedDifferences())
+		if before != nil && after != nil && len(stopmark.IDs(before))+len(stopmark.IDs(after)) > 0 {
+			c.PrintLines(history.Compare(stopmark.Without(after), stopmark.Without(before), c.Agents().PrivateParameters))
+		} else {
+			c.PrintLines(change.ReversedDifferences())
+		}
 		c.Undoes = append(c.Undoes, change.ID)
 		revert.Changes = append(revert.Changes, command.RecordedChange{Record: change, Before: before, After: after})
 	}
@@ -118,12 +123,12 @@ func confirmUndo(ctx context.Context, c *console.Call, reverse func(*cib.Documen
 	if err := reverse(reverted); err != nil {
 		return false, console.Fail("%v", err)
 	}
-	outlook, err := explain.Change(current, reverted, c.Clock())
+	effects, err := deletion.Effects(current, reverted, c.Clock())
 	if err != nil {
 		return false, console.Fail("cannot compute what the cluster would do: %v", err)
 	}
-	c.PrintLines(outlook.Changes)
-	if len(outlook.Changes) == 0 {
+	c.PrintLines(effects)
+	if len(effects) == 0 {
 		fmt.Fprintln(c.Stdout, "No resource would be started, stopped or moved.")
 	}
 	c.WarnAboutChange(current, reverted)

@@ -54,7 +54,11 @@ func (cb *constraintBuilder) unpackColocation(def cib.Constraint) {
 
 func (cb *constraintBuilder) colocateSets(id string, sets []*cib.Element, score int, influence string) {
 	var last *resourceSet
-	for _, set := range cb.readSets(sets) {
+	list := cb.readSets(sets)
+	if score > 0 {
+		list = cb.withoutMarked(list)
+	}
+	for _, set := range list {
 		cb.colocateWithin(set, score, influence)
 		if last != nil {
 			cb.colocateTwoSets(id, *last, set, score, influence)
@@ -108,7 +112,7 @@ func (cb *constraintBuilder) colocateTwoSets(id string, dep, prim resourceSet, s
 
 // addColocation registers a colocation with both of its resources. A colocation with score 0 is ignored.
 func (as *actionSet) addColocation(c *colocation) {
-	if c.score == 0 {
+	if c.score == 0 || c.score > 0 && c.explicit && as.spares(c.dependent, c.primary) {
 		return
 	}
 	if c.depRole == model.RoleStarted {

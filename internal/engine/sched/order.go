@@ -82,6 +82,10 @@ func (cb *constraintBuilder) unpackOrder(def cib.Constraint) {
 	}
 	firstAction := cmp.Or(def.FirstAction.Text, ophistory.Start)
 	thenAction := cmp.Or(def.ThenAction.Text, firstAction)
+	if ophistory.Activates(firstAction) && cb.spares(then.list[0], first.list[0]) ||
+		!ophistory.Activates(thenAction) && cb.spares(first.list[0], then.list[0]) {
+		return
+	}
 	cb.orderPair(&def, first.list[0], firstAction, then.list[0], thenAction, kind, sym)
 }
 
@@ -183,6 +187,7 @@ func (cb *constraintBuilder) orderMinimum(id string, first *resource, firstActio
 }
 
 func (cb *constraintBuilder) orderList(sets []resourceSet, kind orderKind, sym symmetry) {
+	sets = cb.withoutMarked(sets)
 	for i, s := range sets {
 		if _, all := s.UpToUnknown(); !all {
 			return

@@ -24,7 +24,9 @@ func (ab *actionBuilder) probeAll() {
 			continue
 		}
 		for _, r := range ab.Resources {
-			ab.probe(r, n)
+			if r.Parent == nil { // a detached member is probed with its group
+				ab.probe(r, n)
+			}
 		}
 	}
 }
@@ -41,6 +43,9 @@ func (ab *actionBuilder) probe(r *resource, n *node) {
 	switch r.Kind {
 	case model.Group:
 		for _, m := range r.Children {
+			ab.probe(m, n)
+		}
+		for _, m := range r.detached {
 			ab.probe(m, n)
 		}
 	case model.Clone:

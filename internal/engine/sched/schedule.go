@@ -40,8 +40,9 @@ func unpack(doc *cib.Document, opts Options) (*model.Cluster, error) {
 }
 
 func schedule(c *model.Cluster, opts Options) *Result {
-	ws := newVariantWorkspace(c, opts, variant{released: neededNodes(c, opts)})
-	constraints := buildConstraints(ws)
+	v := variant{released: neededNodes(c, opts)}
+	constraints := spareDependents(buildConstraints(newVariantWorkspace(c, opts, v)), v)
+	ws := constraints.workspace
 	placement := placeResources(constraints)
 	actions := buildActions(placement)
 	final := orderActions(actions)

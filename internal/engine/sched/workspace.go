@@ -19,6 +19,7 @@ type workspace struct {
 	scores    []ScoreLine
 
 	expectPromotable bool // see variant
+	sparesDependents bool // see spareDependents
 }
 
 // node is the working state for a node.
@@ -41,6 +42,7 @@ type resource struct {
 	Replicas            []*replica  // bundles only
 	InnerClone          *resource   // implicit clone of a bundle's primitive, or nil
 	top                 *resource
+	detached            []*resource // former Children of a group; see detachMarkedMembers
 
 	RunningOn, DanglingMigrations []*node
 	activeNodes                   []*node // nodes on which the resource or a descendant is active

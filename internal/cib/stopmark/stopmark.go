@@ -1,0 +1,77 @@
+// Package stopmark stores the marks that stop resources before a deletion.
+//
+// A mark is a meta attribute set with target-role=Stopped, the highest score and a reserved ID. It overwrites nothing,
+// so any node can remove it without knowing the earlier configuration. Unlike a disabled resource, a marked resource
+// does not stop the resources that depend on it. Release 0.4.0 reads a mark as an ordinary target-role.
+package stopmark
+
+import (
+	"slices"
+	"strings"
+
+	"gpcs/internal/cib"
+)
+
+const (
+	setPrefix  = "gpcs-deletion-set-"
+	pairPrefix = "gpcs-deletion-role-"
+)
+
+// IsMark reports whether e is the attribute set of a mark.
+func IsMark(e *cib.Element) bool {
+	return cib.IsTag(e, cib.MetaAttributes) && strings.HasPrefix(cib.ID(e), setPrefix)
+}
+
+// Has reports whether the definition of a resource has a mark.
+func Has(resource *cib.Element) bool {
+	return resource != nil && slices.ContainsFunc(resource.ChildElements(), IsMark)
+}
+
+// IDs returns the IDs of the marked resources.
+func IDs(doc *cib.Document) (ids []string) {
+	for _, r := range cib.Resources(doc) {
+		if Has(r) {
+			ids = append(ids, cib.ID(r))
+		}
+	}
+	return ids
+}
+
+// Set marks resources. It skips those that do not exist or have a mark.
+func Set(doc *cib.Document, ids []string) {
+	for _, r := range cib.Resources(doc) {
+		if id := cib.ID(r); slices.Contains(ids, id) && !Has(r) {
+			set := cib.NewElement(cib.MetaAttributes, "id", setPrefix+id, "score", "INFINITY")
+			set.AddChild(cib.NewElement("nvpair", "id", pairPrefix+id, "name", "target-role", "value", "Stopped"))
+			r.AddChild(set)
+		}
+	}
+}
+
+// Clear removes the marks of resources.
+func Clear(doc *cib.Document, ids []string) {
+	for _, r := range cib.Resources(doc) {
+		for _, set := range r.ChildElements() {
+			if IsMark(set) && slices.Contains(ids, cib.ID(r)) {
+				r.RemoveChild(set)
+			}
+		}
+	}
+}
+
+// Without returns a copy of doc that has no marks.
+func Without(doc *cib.Document) *cib.Document {
+	doc = doc.Copy()
+	Clear(doc, IDs(doc))
+	return doc
+}
+
+// Hide removes all marks from doc for the duration of an edit. The function that it returns sets them again.
+func Hide(doc *cib.Document) (restore func()) {
+	ids := IDs(doc)
+	if len(ids) == 0 {
+		return func() {}
+	}
+	Clear(doc, ids)
+	return func() { Set(doc, ids) }
+}
