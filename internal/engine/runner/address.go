@@ -149,7 +149,7 @@ var errWithdrawn = errors.New(staleStartReason)
 func (a *addresses) start(ctx context.Context, req Request, h *virtualIP, cfg builtin.Address) ophistory.Outcome {
 	a.stopRestoring(h)
 	a.forgetLinkFailure(req.Rsc.ID)
-	if node, _ := a.ownerOf(cfg); node != "" && node != a.node {
+	if node := a.ownerOf(cfg); node != "" && node != a.node {
 		return failed("%s is the address of node %s on a cluster link. Give the resource an unused address", cfg.IP, node)
 	}
 	iface, err := prepare(ctx, cfg, min(negotiationTimeout, req.Timeout/2))

@@ -13,20 +13,18 @@ type LinkOwner func(netip.Addr) string
 // ProtectLinks keeps the built-in IPaddr2 from removing this node's link addresses, and from adding those of other nodes.
 func (r *Runner) ProtectLinks(owner LinkOwner) { r.addresses.linkOwner.Store(&owner) }
 
-// ownerOf returns the node that uses the address of cfg for a cluster link, or "". isKnown is false before ProtectLinks.
-func (a *addresses) ownerOf(cfg builtin.Address) (node string, isKnown bool) {
+// ownerOf returns the node that uses the address of cfg for a cluster link, or "".
+func (a *addresses) ownerOf(cfg builtin.Address) string {
 	owner := a.linkOwner.Load()
 	if owner == nil || cfg.Namespace != "" || !cfg.IP.IsValid() {
-		return "", owner != nil
+		return ""
 	}
-	return (*owner)(cfg.IP), true
+	return (*owner)(cfg.IP)
 }
 
-// isOwnLink reports whether this node uses the address of cfg for a cluster link. While the links are unknown, the record
-// of the address applies. The caller must hold h.mu.
+// isOwnLink reports whether this node uses the address of cfg for a cluster link. The record of the address applies too,
+// because the links are unknown until cluster services have started. The caller must hold h.mu.
 func (a *addresses) isOwnLink(h *virtualIP, cfg builtin.Address) bool {
-	if node, isKnown := a.ownerOf(cfg); isKnown {
-		return node != "" && node == a.node
-	}
-	return h.up && h.site.IsLink
+	node := a.ownerOf(cfg)
+	return node != "" && node == a.node || h.up && h.site.IsLink && h.cfg.IP == cfg.IP
 }
