@@ -143,19 +143,26 @@ func TestDeletion_CancelledStopIsReverted(t *testing.T) {
 
 func TestDeletion_FailedStopRevertsNothing(t *testing.T) {
 	runShop(t, func(s *shop) {
+		expectEnabled := func() { // web now stops, like any dependent of a failed resource
+			s.awaitOmits("node1", "pcs resource config", "Stopped")
+			s.must("node1", "pcs status wait 60")
+			s.awaitActive("fs", s.activeOn("db")...)
+		}
 		s.stopFails.Store(true)
 		s.push(withRollback)
 		s.awaitOutput("node1", "pcs status", "could not roll it back: db failed to stop on")
-		s.expectRunning()
+		expectEnabled()
 		_, advice, _ := strings.Cut(s.must("node1", "pcs status"), "cleanup' and '")
 		undo, _, _ := strings.Cut(advice, "'")
 
 		s.must("node1", "pcs resource cleanup", "pcs status wait 60")
 		s.expectRefusal("node1", undo+" --yes", "Cannot stop resources 'db', 'fs'", "Nothing was deleted", undo)
-		s.expectRunning()
+		expectEnabled()
 
 		s.stopFails.Store(false)
-		s.must("node1", "pcs resource cleanup", "pcs status wait 60", undo+" --yes")
+		s.must("node1", "pcs resource cleanup")
+		s.expectRunning()
+		s.must("node1", undo+" --yes")
 		s.expectDeleted("node1", "db stop", "fs stop")
 		s.expectOmits("node1", "pcs status", "not confirmed")
 	})
