@@ -55,10 +55,11 @@ func TestWorker_BatchIsOneChange(t *testing.T) {
 func TestWorker_BatchChangesTheTargetOfACheckInSteps(t *testing.T) {
 	d := startCIBDaemon(t)
 	create := command.CreateResource{AgentName: "ocf:gpcs:check",
-		Resource: resource.New{ID: "c", Attributes: edit.Pairs{{Name: "tcp", Value: "127.0.0.1:80"}}}}
-	add := command.UpdateResource{ID: "c", Attributes: edit.Pairs{{Name: "command", Value: "true"}}}
-	remove := command.UpdateResource{ID: "c", Attributes: edit.Pairs{{Name: "tcp"}}}
-	if reports := d.runWorker(t, command.Job{Request: batchOf(create, add)}).Reports; !reports.Failed() {
+		Resource: resource.New{ID: "check", Attributes: edit.Pairs{{Name: "tcp", Value: "127.0.0.1:80"}}}}
+	add := command.UpdateResource{ID: "check", Attributes: edit.Pairs{{Name: "command", Value: "true"}}}
+	remove := command.UpdateResource{ID: "check", Attributes: edit.Pairs{{Name: "tcp"}}}
+	if reports := d.runWorker(t, command.Job{Request: batchOf(create, add)}).Reports; !reports.Failed() ||
+		!strings.Contains(reports[len(reports)-1].Text, "exactly one") {
 		t.Errorf("reports of a batch that leaves two targets = %v, want an error", reports)
 	}
 	if reports := d.runWorker(t, command.Job{Request: batchOf(create, add, remove)}).Reports; reports.Failed() {
