@@ -62,7 +62,12 @@ func newReleasedPostgreSQL(t *testing.T, programs string) *recipeRun {
 	}
 	r := &recipeRun{replicatedDatabase: &replicatedDatabase{Cluster: c, t: t, server: recipe.client}, recipe: recipe}
 	t.Cleanup(r.saveArtifacts)
-	recipe.prepare(t, c)
+	// That release needs stopped servers, and takes the package's database for a second one once it has run.
+	const control = "\npg_ctlcluster --skip-systemctl-redirect 15 main "
+	sh(t, c, "node1", "set -e\ninstall -d -o postgres -g postgres /run/postgresql"+control+"start\n"+postgresqlSchema+control+"stop")
+	for _, node := range c.Nodes()[1:] {
+		sh(t, c, node, "rm -r /var/lib/postgresql/15/main/*")
+	}
 	for _, node := range c.Nodes() {
 		sh(t, c, node, "echo 'host all all samenet scram-sha-256' >> /etc/postgresql/15/main/pg_hba.conf")
 	}
