@@ -131,7 +131,7 @@ func (d *Database) Risk(node string) (string, error) {
 	switch {
 	case !d.Fencing:
 		return "", errors.New("the cluster has no fencing, which the agent requires")
-	case d.IsPrimaryUnaccounted():
+	case d.IsPrimaryUnaccounted() || d.IsPrimaryLeftRunning():
 		return "", fmt.Errorf("the primary %s has not been fenced, and may still accept writes. "+
 			"If it is powered off, run 'pcs stonith confirm %[1]s'", d.Record.Primary)
 	case s.State != postgresql.Waiting:

@@ -23,7 +23,9 @@ type Node struct {
 	Name    string
 	Online  bool
 	Unclean bool // lost, and not yet fenced
-	Started bool // the cluster considers the instance active
+	// KeepsInstance is true if the node has stopped cluster services and left its instance running.
+	KeepsInstance bool
+	Started       bool // the cluster considers the instance active
 	// IsUnmanaged is true if the cluster has been told to leave the instance alone.
 	IsUnmanaged bool
 	Status      Status
@@ -50,6 +52,8 @@ func ReadCluster(c *model.Cluster, primitive string) (Cluster, error) {
 			continue
 		}
 		node := Node{Name: n.Name, Online: n.Online && !n.Unclean, Unclean: n.Unclean}
+		node.KeepsInstance = n.LeftRunning &&
+			slices.ContainsFunc(n.Active, func(r *model.Resource) bool { return model.BaseName(r.ID) == primitive })
 		if node.Online {
 			node.Status = ParseStatus(n.Attributes.Get(StatusAttribute(primitive)))
 			node.Request = Request(n.Attributes.Get(RequestAttribute(primitive)))
@@ -101,3 +105,6 @@ func (c Cluster) HasRunningPrimary() bool {
 
 // IsPrimaryUnaccounted reports whether the recorded primary is lost but not yet fenced, and may thus still be running.
 func (c Cluster) IsPrimaryUnaccounted() bool { return c.Node(c.Record.Primary).Unclean }
+
+// IsPrimaryLeftRunning reports whether the node of the recorded primary has stopped cluster services without stopping it.
+func (c Cluster) IsPrimaryLeftRunning() bool { return c.Node(c.Record.Primary).KeepsInstance }

@@ -65,6 +65,8 @@ func (e Election) Decide() Verdict {
 		return refuse("the cluster has no fencing, which this agent requires")
 	case !e.Quorate:
 		return refuse("the cluster has no quorum")
+	case e.IsPrimaryLeftRunning():
+		return refuse("the primary may still be running on %s, which has stopped cluster services", e.Record.Primary)
 	case e.IsPrimaryUnaccounted():
 		return Verdict{Outcome: Undecided, Reason: fmt.Sprintf("the primary %s has not been fenced yet", e.Record.Primary)}
 	}

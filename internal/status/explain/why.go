@@ -167,6 +167,8 @@ func describeState(list []*model.Resource) string {
 		for _, n := range r.RunningOn {
 			if word := pendingStates[r.PendingTask]; word != "" && r.PendingNode == n {
 				parts = append(parts, word+n.Name)
+			} else if n.LeftRunning {
+				parts = append(parts, "was left running on "+n.Name)
 			} else if n.Kind == model.Member && !n.Online {
 				parts = append(parts, "was on "+n.Name+" when that node was lost")
 			} else if r.Failed && len(r.RunningOn) == 1 { // the model does not say which of several copies has failed

@@ -56,6 +56,9 @@ var situations = []struct {
 	{"record is hidden", func(c *cluster) { c.Record = postgresql.Record{} }},
 	{"stopped", func(c *cluster) { c.Nodes = make([]node, 3) }},
 	{"primary is not fenced yet", func(c *cluster) { c.Nodes[0].Unclean = true }},
+	{"primary was left running", func(c *cluster) {
+		c.Nodes, c.Meta = []node{{Offline: true, KeepsPrimary: true}, waiting(0x2000, noStandby)}, append(c.Meta, "maintenance=true")
+	}},
 	{"failover in progress", func(c *cluster) {
 		c.Nodes = []node{offline, waiting(0x2000, ""), waiting(0x2000, "")}
 		c.Nodes[1].Score = postgresql.CurrentScore

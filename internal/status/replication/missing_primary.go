@@ -18,6 +18,12 @@ func (r *reader) explainMissingPrimary() {
 	eligible := r.nodesWhere(func(i Instance) bool { return i.Role == RoleStandby && i.Note == "" && c.Node(i.Node).Score > 0 })
 	p := Problem{Kind: NoPrimary, Summary: db.ID + " has no primary"}
 	switch {
+	case c.IsPrimaryLeftRunning():
+		db.Summary = "the primary may still be running on " + db.LastPrimary + ", outside the cluster's control"
+		r.report(Problem{Kind: PrimaryWarning, Node: db.LastPrimary, Summary: db.ID + " cannot fail over",
+			Detail: db.LastPrimary + " has stopped cluster services and left the primary running. Commits wait if its standbys disconnect",
+			Steps:  []string{"run 'pcs cluster start " + db.LastPrimary + "'"}})
+		return
 	case promoting != nil:
 		db.Summary = "the instance on " + promoting[0] + " is being promoted"
 		return

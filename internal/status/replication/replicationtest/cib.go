@@ -14,6 +14,8 @@ import (
 // Node is a node's state.
 type Node struct {
 	Offline, Unclean bool
+	// KeepsPrimary is true for an offline node that has left the primary running in maintenance.
+	KeepsPrimary bool
 	// Status is what the instance has published. The instance is stopped if it has no State.
 	Status postgresql.Status
 	Score  int
@@ -60,6 +62,9 @@ func (c Cluster) CIB() *cib.Document {
 	for i, n := range c.Nodes {
 		nodes += fmt.Sprintf(`<node id="%d" uname="n%[1]d"/>`, i+1)
 		states += n.state(i + 1)
+		if n.KeepsPrimary {
+			states += fmt.Sprintf(`<left_running><departure node="n%d"><kept_resource resource="db" promoted="true"/></departure></left_running>`, i+1)
+		}
 	}
 	doc, err := cib.Parse(fmt.Appendf(nil, `<cib validate-with="pacemaker-3.9" epoch="1" have-quorum="1" dc-uuid="2"><configuration><crm_config>
 <cluster_property_set id="%s"><nvpair id="%s" name="%[2]s" value="%s"/></cluster_property_set></crm_config><nodes>%s</nodes><resources>
