@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"os"
@@ -11,6 +12,9 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/base/atomicfile"
 	"gpcs/internal/base/paths"
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/leftrunning"
+	"gpcs/internal/cib/store"
 )
 
 func restoreBatch(root paths.Root) atomicfile.Batch {
@@ -37,6 +41,9 @@ func (a Archive) Restore(root paths.Root) error {
 			continue
 		}
 		change := atomicfile.Change{Path: f.path, Data: a[name], Mode: f.mode}
+		if f.path == root.CIB() {
+			change.Data = withCurrentRecords(root, change.Data)
+		}
 		if f.hacluster {
 			change.Owner = hacluster
 		}
@@ -49,6 +56,25 @@ func (a Archive) Restore(root paths.Root) error {
 		return fmt.Errorf("unable to restore the cluster: %w. The node keeps its previous configuration", err)
 	}
 	return nil
+}
+
+// withCurrentRecords returns an archive's CIB with the records of package leftrunning that this node has now. A restore
+// does not change what runs on the nodes.
+func withCurrentRecords(root paths.Root, archived []byte) []byte {
+	saved, _ := store.Newest(root.CIBDir()) // a missing or damaged CIB has no records
+	if tag := []byte("<" + leftrunning.Tag); !bytes.Contains(saved, tag) && !bytes.Contains(archived, tag) {
+		return archived
+	}
+	doc, err := cib.Parse(archived)
+	if err != nil {
+		return archived // cluster services report the error
+	}
+	current, err := cib.Parse(saved)
+	if err != nil {
+		current = cib.New("", "")
+	}
+	leftrunning.Guard(doc, current)
+	return doc.Bytes()
 }
 
 // RollBackInterrupted reverts the changes of a Restore that did not finish. It must be called before the node's CIB or
