@@ -56,6 +56,9 @@ type resourceState struct {
 	promoted bool             // it has been promoted, so only the promoted role is tracked
 	fences   bool             // the resource is a fence device
 	outage   *Outage
+	// leftOn holds the nodes that have left cleanly without stopping it, and on which no monitor has found it since. It counts as
+	// running there unless it has to be started again.
+	leftOn map[string]loss
 }
 
 // outageTracker replays a history and collects the outages.
@@ -111,7 +114,7 @@ func (h *History) trackOutages() *outageTracker {
 func (f *outageTracker) resource(id string) *resourceState {
 	s := f.resources[id]
 	if s == nil {
-		s = &resourceState{on: map[string]int64{}}
+		s = &resourceState{on: map[string]int64{}, leftOn: map[string]loss{}}
 		f.resources[id] = s
 	}
 	return s
@@ -134,7 +137,11 @@ func (f *outageTracker) applyView(r *Record) {
 			continue // without quorum, assume that n still runs its resources until they start elsewhere
 		}
 		for id, s := range f.resources {
-			f.markStopped(id, s, n, at, false, r.ID)
+			if _, runs := s.on[n]; runs && !s.fences && slices.Contains(r.Left, n) {
+				s.leftOn[n] = loss{at, r.ID}
+			} else {
+				f.markStopped(id, s, n, at, false, r.ID)
+			}
 		}
 	}
 }
@@ -241,6 +248,9 @@ func (f *outageTracker) applyAction(r *Record) {
 func (f *outageTracker) monitorSucceeded(s *resourceState, r *Record) {
 	if _, known := s.on[r.Node]; known {
 		s.on[r.Node] = r.At
+		if r.foundActive() || r.Interval > 0 {
+			delete(s.leftOn, r.Node)
+		}
 		return
 	}
 	s.promoted = s.promoted || r.RC == ophistory.RCPromoted
@@ -261,6 +271,8 @@ func (f *outageTracker) markRunning(s *resourceState, r *Record) {
 	for node := range s.on {
 		if l, gone := f.departed[node]; gone && node != r.Node {
 			f.markStopped(r.Resource, s, node, l.at, false, l.id)
+		} else if l, left := s.leftOn[node]; left {
+			f.markStopped(r.Resource, s, node, l.at, true, l.id)
 		}
 	}
 	s.on[r.Node] = r.At
@@ -277,6 +289,7 @@ func (f *outageTracker) markStopped(id string, s *resourceState, node string, at
 		return
 	}
 	delete(s.on, node)
+	delete(s.leftOn, node)
 	if len(s.on) == 0 && s.outage == nil {
 		s.outage = &Outage{Resource: id, From: at, AtMost: atMost, Node: node, Cause: cause, fences: s.fences}
 		f.outages = append(f.outages, s.outage)
