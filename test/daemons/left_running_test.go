@@ -29,6 +29,9 @@ func TestLeftRunning_IsRememberedWithoutFencing(t *testing.T) {
 				s.createOn("node3", "a", "ocf:sim:service")
 				s.must("node1", way[0], "pcs status wait 60", "pcs cluster stop node3", "pcs resource refresh",
 					"pcs resource refresh a node=node3", "cibadmin --delete --xpath /cib/status/left_running", "pcs status wait 60")
+				s.expectOmits("node1", "pcs history", "runs nowhere")
+				s.must("node1", "pcs cluster stop --force")
+				s.expectRefusal("node1", "pcs cluster node remove node3", "'a' may still be running there")
 				s.rebootPeers()
 				s.must("node1", way[1], "pcs status wait 60")
 				s.expectCalls()
@@ -96,5 +99,53 @@ func TestLeftRunning_PartitionInMaintenanceIsRemembered(t *testing.T) {
 		s.awaitSettled()
 		s.awaitOmits("node1", "cibadmin --query", "left_running")
 		s.expectCalls()
+	})
+}
+
+func TestLeftRunning_OutlivesEntryOfConfiguredNode(t *testing.T) {
+	runScenario(t, layout{members: 3}, func(s *scenario) {
+		s.createOn("node3", "a", "ocf:sim:service")
+		s.must("node1", "pcs node maintenance node3", "pcs cluster stop node3", "pcs status wait 60",
+			"crm_node --remove node3 --force", "pcs status wait 60")
+		s.expectCalls()
+	})
+}
+
+func TestLeftRunning_DeviceForOtherNodesBlocksNothingElse(t *testing.T) {
+	runScenario(t, layout{members: 3}, func(s *scenario) {
+		s.must("node1", "pcs stonith create power fence_sim pcmk_host_list=node1,node2", "pcs property set stonith-enabled=true")
+		s.createOn("node3", "a", "ocf:sim:service")
+		s.must("node1", "pcs node maintenance node3", "pcs cluster stop node3", "pcs node unmaintenance node3")
+		s.createOn("node1", "b", "ocf:sim:service")
+		s.awaitActive("a", "node3")
+	})
+}
+
+func TestLeftRunning_IncludesResourcesInGuest(t *testing.T) {
+	runScenario(t, layout{members: 3, guest: true}, func(s *scenario) {
+		s.createOn("node3", "vm", "ocf:sim:"+machineAgent+" meta remote-node="+guestNode+" --force")
+		s.createOn(guestNode, "a", "ocf:sim:service")
+		s.must("node1", "pcs node maintenance node3", "pcs cluster stop node3", "pcs status wait 60", "pcs resource refresh", "pcs status wait 60")
+		s.rebootPeers()
+		s.must("node1", "pcs node unmaintenance node3", "pcs status wait 60")
+		s.expectCalls()
+		s.expectOutput("node1", "pcs why a", "pcs cluster start node3")
+
+		s.must("node3", "pcs cluster start")
+		s.awaitOmits("node1", "cibadmin --query", "left_running")
+		s.must("node1", "pcs status wait 60")
+		s.expectCalls()
+	})
+}
+
+func TestLeftRunning_LossWithUnmanagedResourceWarns(t *testing.T) {
+	runScenario(t, layout{members: 3}, func(s *scenario) {
+		s.createOn("node3", "a", "ocf:sim:service")
+		s.must("node1", "pcs resource unmanage a", "pcs status wait 60")
+		s.powerOff(s.node("node3"))
+		s.awaitOutput("node1", "pcs status", "'a' may still be running there")
+		s.expectOutput("node1", "pcs resource manage a", "starts a second instance")
+		s.awaitActive("a", "node1")
+		s.expectOmits("node1", "cibadmin --query", "left_running")
 	})
 }

@@ -7,11 +7,13 @@ import (
 	"strings"
 	"time"
 
+	"gpcs/internal/admin/nodefacts"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/leftrunning"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/value"
+	"gpcs/internal/fence"
 	"gpcs/internal/status"
 	"gpcs/internal/status/explain"
 )
@@ -74,7 +76,12 @@ func heldWarnings(before, after *cib.Document, is *model.Cluster, now time.Time)
 			}
 			return len(c.ManagedOn(r.Node, r.IDs()))
 		}
-		if n := is.Node(r.Node); n != nil && n.KeepsResources && managed(after) > managed(before) {
+		switch n := is.Node(r.Node); {
+		case n == nil || managed(after) <= managed(before):
+		case r.IsLost && !is.Config.Fencing:
+			list = append(list, report.NewWarning("RESOURCES_STILL_ON_NODE", fmt.Sprintf("Node '%s' was lost with %s, and has not been "+
+				"fenced. If it is still running, the cluster starts a second instance. Power the node off", r.Node, resourceList(r.IDs()))))
+		case n.KeepsResources:
 			list = append(list, report.NewWarning("RESOURCES_STILL_ON_NODE", "Some resources stay unmanaged. "+status.LeftRunningText(r)))
 		}
 	}
@@ -110,6 +117,19 @@ func leftRunning(ctx context.Context, env Env, nodes []string, found func(cluste
 	}
 }
 
+// disarmsUnnoticed reports whether SBD is in use, and at least half of the nodes are offline.
+func disarmsUnnoticed(c *model.Cluster) bool {
+	lead := 0 // of the online nodes over the offline ones
+	for _, n := range c.Nodes {
+		if n.Kind == model.Member && n.Online {
+			lead++
+		} else if n.Kind == model.Member {
+			lead--
+		}
+	}
+	return lead <= 0 && fence.ReliesOnSelfFencing(c.Document(), c.Now)
+}
+
 const ifMaintenanceEnds = "Otherwise the node is fenced or, if no device can fence it, its resources stay unmanaged."
 
 // WarnIfNodeInMaintenance warns if a node that is about to leave the cluster is in maintenance and has active resources.
@@ -119,6 +139,9 @@ func WarnIfNodeInMaintenance(ctx context.Context, env Env, nodes []string) {
 		stays := func(m *model.Node) bool { return m.Kind == model.Member && m.Online && !slices.Contains(nodes, m.Name) }
 		switch {
 		case !n.Online:
+		case disarmsUnnoticed(cluster):
+			env.Report(report.NewWarning("NODE_IN_MAINTENANCE", fmt.Sprintf("The cluster will not stop %s on node '%s', and cannot tell that "+
+				"to the offline nodes. Start them first. After a stop with --force, they can start a resource twice.", resourceList(ids), n.Name)))
 		case n.Maintenance:
 			env.Report(report.NewWarning("NODE_IN_MAINTENANCE", fmt.Sprintf("Node '%s' is in maintenance, so the cluster will not stop %s. "+
 				"Keep the node in maintenance until it has rejoined. %s", n.Name, resourceList(ids), ifMaintenanceEnds)))
@@ -129,6 +152,22 @@ func WarnIfNodeInMaintenance(ctx context.Context, env Env, nodes []string) {
 	})
 }
 
+// leftRunningRecords returns the records of the stopped nodes. It reads the saved CIB if cluster services are stopped here.
+func leftRunningRecords(ctx context.Context, env Env) []leftrunning.Record {
+	if env.DryRunOnFile() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, leftRunningTimeout)
+	defer cancel()
+	if doc, err := env.LiveCIB(ctx); err == nil {
+		return leftrunning.Absent(doc)
+	}
+	if doc, err := nodefacts.SavedCIB(env.RootDir()); err == nil && doc != nil {
+		return leftrunning.Stored(doc) // the saved status is outdated
+	}
+	return nil
+}
+
 // CheckNodesRemovable fails if the user may not delete the nodes from the CIB. Unless force is true, it also fails if
 // unmanaged resources would keep running on them, because the cluster would start those resources a second time.
 func CheckNodesRemovable(ctx context.Context, env Env, nodes []string, force bool) error {
@@ -136,8 +175,16 @@ func CheckNodesRemovable(ctx context.Context, env Env, nodes []string, force boo
 	leftRunning(ctx, env, nodes, func(_ *model.Cluster, n *model.Node, ids []string) {
 		text := fmt.Sprintf("%s unmanaged and would keep running on node '%s', where the cluster could no longer monitor it. "+
 			"End the maintenance first", resourcesAre(ids), n.Name)
-		reports = append(reports, report.NewOverridable("RESOURCES_STILL_ON_NODE", text, report.Force, force))
+		if !n.LeftRunning {
+			reports = append(reports, report.NewOverridable("RESOURCES_STILL_ON_NODE", text, report.Force, force))
+		}
 	})
+	for _, r := range leftRunningRecords(ctx, env) {
+		if !r.IsLost && slices.Contains(nodes, r.Node) {
+			reports = append(reports, report.NewOverridable("RESOURCES_STILL_ON_NODE", status.LeftRunningText(r)+
+				". The cluster would otherwise start a second instance", report.Force, force))
+		}
+	}
 	if err := env.Conclude(reports); err != nil {
 		return err
 	}

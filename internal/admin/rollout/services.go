@@ -174,8 +174,10 @@ func (e *Env) Stop(ctx context.Context, cluster, nodes []string, beforeLeaving f
 func (s services) leave(ctx context.Context, failed map[string]string) error {
 	var reachable []string
 	for _, n := range s.names {
-		if _, hasFailed := failed[n]; hasFailed {
-			s.info("%s: Not stopping cluster - node is unreachable", n)
+		if failure, hasFailed := failed[n]; hasFailed {
+			if !strings.Contains(failure, api.StopDisarmsWatchdog) {
+				s.info("%s: Not stopping cluster - node is unreachable", n)
+			}
 			continue
 		}
 		reachable = append(reachable, n)

@@ -30,8 +30,8 @@ type Record struct {
 	NodeID, Node string
 	// Stamp differs between two records of a node, so that a delayed removal cannot delete the later record.
 	Stamp string
-	// IsLost is true if the DC of a cluster without fencing has written the record, for a node that went offline in
-	// maintenance without writing one. That node may be off, so the record ends with the maintenance.
+	// IsLost is true if the DC of a cluster without fencing has written the record, for a node that went offline
+	// without writing one. That node may be off, so the record ends when its resources are managed again.
 	IsLost    bool
 	Resources []Resource
 }
@@ -41,14 +41,20 @@ type Resource struct {
 	ID                    string // as in the operation history
 	Class, Provider, Type string
 	IsPromoted            bool
+	Guest                 string // the guest node in which the resource runs, or "" for the node itself
 }
 
-// IDs returns the IDs of the record's resources.
+// IDs returns the IDs of the resources on the node itself.
 func (r Record) IDs() (ids []string) {
-	for _, rsc := range r.Resources {
+	for _, rsc := range r.In("") {
 		ids = append(ids, rsc.ID)
 	}
 	return ids
+}
+
+// In returns the resources in a guest node, or those on the node itself if guest is empty.
+func (r Record) In(guest string) []Resource {
+	return slices.DeleteFunc(slices.Clone(r.Resources), func(rsc Resource) bool { return rsc.Guest != guest })
 }
 
 // Stored returns all records, including those that no longer apply. If a node has been renamed or renumbered, its record
@@ -66,7 +72,8 @@ func Stored(doc *cib.Document) (records []Record) {
 		}
 		for k := range e.SelectElementsSeq(resourceTag) {
 			r.Resources = append(r.Resources, Resource{ID: cib.Value(k, "resource"), Class: cib.Value(k, "class"),
-				Provider: cib.Value(k, "provider"), Type: cib.Value(k, "type"), IsPromoted: cib.Value(k, "promoted") == "true"})
+				Provider: cib.Value(k, "provider"), Type: cib.Value(k, "type"), IsPromoted: cib.Value(k, "promoted") == "true",
+				Guest: cib.Value(k, "guest")})
 		}
 		records = append(records, r)
 	}
@@ -155,11 +162,14 @@ func (r Record) element() *cib.Element {
 	if r.IsLost {
 		e.CreateAttr("lost", "true")
 	}
-	for _, rsc := range r.Resources {
-		k := cib.NewElement(resourceTag, "id", id+":"+rsc.ID, "resource", rsc.ID, "class", rsc.Class,
+	for i, rsc := range r.Resources {
+		k := cib.NewElement(resourceTag, "id", fmt.Sprint(id, ":", i), "resource", rsc.ID, "class", rsc.Class,
 			"provider", rsc.Provider, "type", rsc.Type)
 		if rsc.IsPromoted {
 			k.CreateAttr("promoted", "true")
+		}
+		if rsc.Guest != "" {
+			k.CreateAttr("guest", rsc.Guest)
 		}
 		e.AddChild(k)
 	}

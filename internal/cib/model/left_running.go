@@ -1,8 +1,10 @@
 package model
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/leftrunning"
@@ -11,35 +13,54 @@ import (
 
 // This file applies the records of package leftrunning. They take the place of any operation history that has been lost.
 
-// KeptOn describes resources for the record of a node. ids are IDs from the node's operation history.
+// KeptOn describes resources for the record of a node. ids are IDs from the node's operation history. The result includes
+// the resources in the guest nodes that they have launched.
 func (c *Cluster) KeptOn(node string, ids []string) (kept []leftrunning.Resource) {
-	for _, id := range ids {
-		rsc := leftrunning.Resource{ID: id}
-		if r := c.findOn(c.Node(node), id); r != nil {
-			rsc.Class, rsc.Provider, rsc.Type, rsc.IsPromoted = r.Class, r.Provider, r.Type, r.Role == RolePromoted
+	visited := map[*Node]bool{}
+	var add func(r *Resource, id, guest string)
+	add = func(r *Resource, id, guest string) {
+		kept = append(kept, leftrunning.Resource{ID: id, Class: r.Class, Provider: r.Provider, Type: r.Type,
+			IsPromoted: r.Role == RolePromoted, Guest: guest})
+		for _, n := range c.Nodes {
+			if n.Connection != nil && n.Connection.ContainedBy == r && !visited[n] {
+				visited[n] = true
+				for _, inner := range n.Active {
+					add(inner, cmp.Or(inner.HistoryName, inner.ID), n.Name)
+				}
+			}
 		}
-		kept = append(kept, rsc)
+	}
+	for _, id := range ids {
+		add(cmp.Or(c.findOn(c.Node(node), id), &Resource{}), id, "")
 	}
 	return kept
 }
 
-// withLeftRunning returns the children of the status section, in which the state of each absent node shows the resources
-// that the node has left running. It also sets NodeStatus.LeftRunning and NodeStatus.KeepsResources.
+// withLeftRunning returns the children of the status section, in which the state of each absent node and of its guests shows
+// the resources that the node has left running. It also sets NodeStatus.LeftRunning and NodeStatus.KeepsResources.
 func (u *unpacker) withLeftRunning(states []*cib.Element) []*cib.Element {
-	for _, record := range leftrunning.Absent(u.doc) {
-		n := u.nodeByID[record.NodeID]
-		if n == nil || n.Kind != Member {
-			continue
-		}
+	show := func(n *Node, kept []leftrunning.Resource) {
 		states = slices.Clone(states)
 		at := slices.IndexFunc(states, func(e *cib.Element) bool { return e.Tag == "node_state" && u.nodeOfState(e) == n })
 		if at < 0 {
 			at, states = len(states), append(states, u.unseenState(n))
 		}
-		states[at] = u.withKept(n, states[at], record.Resources)
-		states[at].CreateAttr(cib.LeftInMaintenance, "1")
+		states[at] = u.withKept(n, states[at], kept)
+	}
+	for _, record := range leftrunning.Absent(u.doc) {
+		n := u.nodeByID[record.NodeID]
+		if n == nil || n.Kind != Member {
+			continue
+		}
+		show(n, record.In(""))
 		if !record.IsLost {
-			n.LeftRunning, n.KeepsResources = true, !u.canFenceStoppedNode()
+			n.LeftRunning, n.KeepsResources = true, !u.canFenceWhileStopped(n)
+		}
+		for _, guest := range u.Nodes {
+			if kept := record.In(guest.Name); guest.Kind == GuestNode && len(kept) > 0 {
+				show(guest, kept)
+				guest.KeepsResources = true
+			}
 		}
 	}
 	return states
@@ -48,8 +69,8 @@ func (u *unpacker) withLeftRunning(states []*cib.Element) []*cib.Element {
 // unseenState returns a node_state that has the same effect as a missing one. A record does not make its node clean,
 // because the node may have run cluster services since.
 func (u *unpacker) unseenState(n *Node) *cib.Element {
-	state := cib.NewElement("node_state", "id", n.ID, "uname", n.Name, "incarnation", "")
-	if !u.Config.Fencing || !u.Config.StartupFencing {
+	state := cib.NewElement("node_state", "id", n.ID, "uname", n.Name, "incarnation", "", cib.LeftInMaintenance, "1")
+	if n.Kind == GuestNode || !u.Config.Fencing || !u.Config.StartupFencing {
 		state.CreateAttr("in_ccm", "false")
 	}
 	return state
@@ -94,11 +115,18 @@ func activeHistory(n *Node, rsc leftrunning.Resource) *cib.Element {
 	return history
 }
 
-// canFenceStoppedNode reports whether the cluster has a fence device that works without its target's cluster services.
-func (u *unpacker) canFenceStoppedNode() bool {
+// canFenceWhileStopped reports whether n has a fence device that works without the node's cluster services. A device without
+// a static list of targets is assumed to cover n.
+func (u *unpacker) canFenceWhileStopped(n *Node) bool {
 	return u.Config.Fencing && slices.ContainsFunc(u.All, func(r *Resource) bool {
-		return r.IsFenceDevice && r.TargetRole != RoleStopped &&
-			!slices.Contains([]string{"fence_watchdog", "fence_sbd", "fence_kdump"}, r.Type)
+		if !r.IsFenceDevice || r.TargetRole == RoleStopped || slices.Contains([]string{"fence_watchdog", "fence_sbd", "fence_kdump"}, r.Type) {
+			return false
+		}
+		params := u.Params(r, nil)
+		listed := strings.FieldsFunc(params.Get("pcmk_host_list")+" "+params.Get("pcmk_host_map"),
+			func(c rune) bool { return strings.ContainsRune(",;:= \t\r\n", c) })
+		return len(listed) == 0 || cmp.Or(params.Get("pcmk_host_check"), "static-list") != "static-list" ||
+			slices.ContainsFunc(listed, func(name string) bool { return strings.EqualFold(name, n.Name) })
 	})
 }
 

@@ -98,7 +98,7 @@ type NodeStatus struct {
 	// LeftRunning is true for an offline member that has stopped cluster services while resources were active.
 	LeftRunning bool
 	// KeepsResources is true if LeftRunning is, and the cluster cannot fence such a node. Its resources are then unmanaged
-	// until the node rejoins or is confirmed to be off.
+	// until the node rejoins or is confirmed to be off. It is also true for a guest node that its host has left running.
 	KeepsResources bool
 	// excludedOnceConnected is true for a disconnected remote or guest node whose permanent attributes put it in standby
 	// or maintenance. Standby and Maintenance are set only when its state is read.

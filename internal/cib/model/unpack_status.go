@@ -228,7 +228,7 @@ func (u *unpacker) remoteAttributes(n *Node, state *cib.Element) {
 // Unlike a cluster node, an unreachable remote node does not stop its resources. Without fencing, they must not start
 // elsewhere until their state is known. This applies only to states written by gpcs.
 func (u *unpacker) historyStillApplies(n *Node, state *cib.Element) bool {
-	if u.forExecution && n.Kind == GuestNode && cib.Value(state, "node_in_maintenance") == "1" {
+	if n.KeepsResources || u.forExecution && n.Kind == GuestNode && cib.Value(state, "node_in_maintenance") == "1" {
 		return true // losing the connection to a guest in maintenance does not affect its resources
 	}
 	return u.Config.Fencing || n.Kind == RemoteNode && n.recordedByGPCS() && cib.Value(state, "node_fenced") == "0"

@@ -49,6 +49,9 @@ func stopLocal(ctx context.Context, c *console.Call, force bool) error {
 		return console.Fail("this host is a remote node, not a cluster member. Run 'pcs node standby' to move its resources away, or " +
 			"'systemctl stop pacemaker_remote' to disconnect it")
 	}
+	if state, err := c.LocalState(ctx); err == nil && state.Running {
+		command.WarnIfNodeInMaintenance(ctx, c, []string{state.Node})
+	}
 	if !force {
 		state, err := c.LocalState(ctx)
 		if err == nil && state.Running && state.View.Quorate && rollout.LosesQuorum(state, []string{state.Node}) {
@@ -57,9 +60,6 @@ func stopLocal(ctx context.Context, c *console.Call, force bool) error {
 		if err != nil && !errors.Is(err, console.ErrNoDaemon) {
 			return console.Fail("Unable to determine whether stopping the node will cause a loss of the quorum, use --force to override\n%v", err)
 		}
-	}
-	if state, err := c.LocalState(ctx); err == nil && state.Running {
-		command.WarnIfNodeInMaintenance(ctx, c, []string{state.Node})
 	}
 	both := c.Has("--pacemaker") == c.Has("--corosync")
 	for _, component := range []string{"pacemaker", "corosync"} {

@@ -14,44 +14,52 @@ import (
 
 // This file has the DC's part in the records of package leftrunning.
 
-// leftRunningChanges returns the operations that remove the records which have ended. Without fencing, they also add a
-// record for each node that has gone offline in maintenance without writing one.
+// leftRunningChanges returns the operations that remove the records which have ended. Without fencing, they also maintain a
+// record for each node that has gone offline with unmanaged resources, and has not written one.
 func (c *Controller) leftRunningChanges(now time.Time) []cib.Op {
 	var ended, added []leftrunning.Record
 	for _, r := range leftrunning.Stored(c.doc) {
 		n := c.view.named(r.Node)
-		isRemoved := n.ID == 0 && !r.IsConfigured(c.doc)
-		if isRemoved || r.IsFenced(c.doc) || r.IsLost && (n.Online || !option.InMaintenance(c.doc, r.Node)) {
+		if isRemoved := n.ID == 0 && !r.IsConfigured(c.doc); isRemoved || r.IsFenced(c.doc) || r.IsLost && n.Online {
 			ended = append(ended, r)
+		} else if r.IsLost {
+			if ids := c.unmanagedOn(n, r.IDs()); len(ids) < len(r.IDs()) {
+				ended, added = append(ended, r), append(added, c.lostRecord(now, n, ids)...)
+			}
 		}
 	}
 	for _, n := range c.view.Nodes {
-		if r, ok := c.lostInMaintenance(now, n); ok {
-			added = append(added, r)
+		if n.Online || !c.view.Quorate || c.options(now).fencing || len(leftrunning.Of(c.doc, n.Name)) > 0 {
+			continue
+		}
+		// The history of a node that has been offline for longer shows resources that may have been recovered since.
+		if state := cib.NodeState(c.doc, idText(n.ID)); state != nil && cib.RecordedUp(state) || option.IsAwayInMaintenance(c.doc, state) {
+			added = append(added, c.lostRecord(now, n, c.unmanagedOn(n, leftrunning.InHistory(state)))...)
 		}
 	}
 	return leftrunning.Replace(ended, added...)
 }
 
-// lostInMaintenance returns the record that the DC has to add for a node. ok is false if none is needed.
-func (c *Controller) lostInMaintenance(now time.Time, n Node) (r leftrunning.Record, ok bool) {
-	if n.Online || !c.view.Quorate || c.options(now).fencing {
-		return r, false
+// unmanagedOn removes the resources that the cluster manages on a node from ids.
+func (c *Controller) unmanagedOn(n Node, ids []string) []string {
+	if option.InMaintenance(c.doc, n.Name) {
+		return ids
 	}
-	state := cib.NodeState(c.doc, idText(n.ID))
-	if !option.IsAwayInMaintenance(c.doc, state) || len(leftrunning.Of(c.doc, n.Name)) > 0 {
-		return r, false
-	}
-	ids := leftrunning.InHistory(state)
+	unmanaged := UnmanagedResources(c.doc)
+	return slices.DeleteFunc(ids, func(id string) bool { return !unmanaged[primitiveOf(id)] })
+}
+
+// lostRecord returns the record for a lost node that has the resources in ids. It returns none if ids is empty.
+func (c *Controller) lostRecord(now time.Time, n Node, ids []string) []leftrunning.Record {
 	if len(ids) == 0 {
-		return r, false
+		return nil
 	}
 	cluster, err := model.UnpackForExecution(c.doc, now.Unix())
 	if err != nil {
-		return r, false // the scheduler fails too, and reports the error
+		return nil // the scheduler fails too, and reports the error
 	}
-	return leftrunning.Record{NodeID: idText(n.ID), Node: n.Name, Stamp: fmt.Sprintf("%d-%d", n.ID, c.view.Number),
-		IsLost: true, Resources: cluster.KeptOn(n.Name, ids)}, true
+	return []leftrunning.Record{{NodeID: idText(n.ID), Node: n.Name, Stamp: fmt.Sprintf("%d-%d", n.ID, c.view.Number),
+		IsLost: true, Resources: cluster.KeptOn(n.Name, ids)}}
 }
 
 // refusesSelfFencing reports whether an operation must not use the target's watchdog or SBD disks.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/leftrunning"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/remotenode"
@@ -39,10 +40,10 @@ func hasAttributes(e, want *cib.Element) bool {
 }
 
 // nodeEntry returns the operations that add a node to the configuration, or nil if it is already there. A node that
-// left cleanly is not added: it had an entry before, so it is being removed from the cluster. The entry of a former remote
-// node with the same name is deleted.
+// left cleanly is not added: it had an entry before, so it is being removed from the cluster. That does not apply if it has
+// left resources running. The entry of a former remote node with the same name is deleted.
 func nodeEntry(doc *cib.Document, n Node) []cib.Op {
-	if n.Left && !n.Online || n.isUnknown() {
+	if n.Left && !n.Online && len(leftrunning.Of(doc, n.Name)) == 0 || n.isUnknown() {
 		return nil
 	}
 	want := cib.NewElement("node", "id", idText(n.ID), "uname", n.Name)

@@ -72,7 +72,7 @@ func (e *explainer) unmanagedProblems(reported []Problem) []Problem {
 	var out []Problem
 	for _, r := range e.c.All {
 		if r.Kind != model.Primitive || r.Managed || r.Blocked || r.Removed ||
-			slices.ContainsFunc(r.RunningOn, func(n *model.Node) bool { return n.Maintenance || n.LeftRunning }) {
+			slices.ContainsFunc(r.RunningOn, func(n *model.Node) bool { return n.Maintenance && !n.LeftRunning }) {
 			continue
 		}
 		fix := e.notManaged(r).Undo

@@ -137,6 +137,11 @@ func (e *explainer) unknownStateCause(n *model.Node) Cause {
 	} else if n.LeftInMaintenance {
 		cause = *e.unavailable(n)
 	}
+	if n.Kind == model.GuestNode && n.KeepsResources && len(n.Active) > 0 {
+		if host := e.keeperOf(n.Active[0]); host != nil {
+			cause = *e.leftRunning(host)
+		}
+	}
 	cause.Text += "; until this is resolved, the resource may still be running there"
 	return cause
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cib/edit"
+	"gpcs/internal/cib/leftrunning"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/status/remedy"
 )
@@ -16,10 +17,9 @@ const resourceDefaults = "resource defaults"
 // notManaged returns the reason why the cluster takes no action on r, such as maintenance mode or a blocking failure.
 // It returns nil if the cluster manages r normally.
 func (e *explainer) notManaged(r *model.Resource) *Cause {
-	left := slices.IndexFunc(r.RunningOn, func(n *model.Node) bool { return n.LeftRunning })
-	switch {
-	case left >= 0 && !r.Managed:
-		return e.leftRunning(r.RunningOn[left])
+	switch keeper := e.keeperOf(r); {
+	case keeper != nil && !r.Managed:
+		return e.leftRunning(keeper)
 	case e.c.Config.Maintenance && !r.Blocked:
 		return &Cause{Kind: Unmanaged, Subject: "maintenance-mode", Undo: turnOff("maintenance-mode"),
 			Text: "the cluster is in maintenance mode and does not manage resources"}
@@ -55,6 +55,21 @@ func (e *explainer) notManaged(r *model.Resource) *Cause {
 		return e.setBy(r, "is-managed", "true", "is unmanaged, so the cluster does not start or stop it", func(k *model.Resource) remedy.Step {
 			return remedy.Manage{Resource: k.ConfiguredID()}
 		})
+	}
+	return nil
+}
+
+// keeperOf returns the cluster node that has left r running, by itself or in a guest, or nil.
+func (e *explainer) keeperOf(r *model.Resource) *model.Node {
+	for _, n := range r.RunningOn {
+		if n.LeftRunning {
+			return n
+		}
+		for _, record := range leftrunning.Absent(e.doc) {
+			if len(record.In(n.Name)) > 0 {
+				return e.c.Node(record.Node)
+			}
+		}
 	}
 	return nil
 }
