@@ -34,6 +34,7 @@ type UpdateResource struct {
 // Run implements Change.
 func (r UpdateResource) Run(ctx context.Context, env Env) error {
 	return r.Wait.afterEdit(ctx, env, []string{r.ID}, func(doc *cib.Document) report.List {
+		takeOverDisable(env, doc, r.ID, r.Meta)
 		change := resource.Change{Attributes: r.Attributes, Meta: r.Meta, Operations: r.Operations, Stonith: r.Stonith, Force: r.Force}
 		change.IsDraft = env.Offline() || r.isContinued
 		var loaded report.List
@@ -146,6 +147,7 @@ func (r SetMeta) Run(ctx context.Context, env Env) error {
 		return err
 	}
 	return r.Wait.afterEdit(ctx, env, []string{r.ID}, func(doc *cib.Document) report.List {
+		takeOverDisable(env, doc, r.ID, r.Meta)
 		return resource.UpdateMeta(doc, r.ID, r.Meta, OptionalAgents(ctx, env), r.Force)
 	})
 }
