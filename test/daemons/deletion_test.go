@@ -93,7 +93,7 @@ func (s *shop) expectRunning() {
 func TestDeletion_StopsOnlyDeletedResourcesInOrder(t *testing.T) {
 	runShop(t, func(s *shop) {
 		s.push(withRollback)
-		for _, line := range []string{"", "undo --yes", "resource delete fs db", "config apply " + s.dir + "/old.yaml --prune --yes"} {
+		for _, line := range []string{"", "undo --yes", "config apply " + s.dir + "/old.yaml --prune --yes"} {
 			if line != "" {
 				s.expectOutput("node1", "pcs plan -- "+line, "1. stop db", "2. stop fs")
 				s.expectOmits("node1", "pcs plan -- "+line, "web would", "gpcs-deletion")
@@ -103,6 +103,15 @@ func TestDeletion_StopsOnlyDeletedResourcesInOrder(t *testing.T) {
 			s.expectOmits("node1", "pcs undo --yes", "Stopped")
 			s.expectRunning()
 		}
+	})
+}
+
+// As in pcs, the configured order also applies to the dependents that remain.
+func TestDeletion_DeleteStopsDependentsFirst(t *testing.T) {
+	runShop(t, func(s *shop) {
+		s.push("pcs ")
+		s.must("node1", "pcs resource delete fs db")
+		s.expectDeleted("node1", "web stop", "db stop", "fs stop", "web start")
 	})
 }
 

@@ -21,6 +21,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/override"
+	"gpcs/internal/cib/stopmark"
 	"gpcs/internal/cib/upgrade"
 	"gpcs/internal/history"
 )
@@ -328,7 +329,7 @@ func (r ApplyConfig) checkDeleted(env Env, before, after *cib.Document) report.L
 	if !r.Force || env.Offline() {
 		return nil
 	}
-	step, err := deletion.Next(before, after, env.Clock())
+	step, err := deletion.Next(before, after, stopmark.SparesDependents, env.Clock())
 	if err != nil {
 		return report.List{report.Stop("", simulationError(err).Error())}
 	}

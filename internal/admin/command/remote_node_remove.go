@@ -13,6 +13,7 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/stopmark"
 )
 
 // RemoveRemoteNode moves the resources off a remote node, removes the node and stops Pacemaker Remote on its host.
@@ -46,7 +47,7 @@ func (r RemoveRemoteNode) Run(ctx context.Context, env Env) error {
 			return stopped.Stop(doc)
 		}
 		work.Before = []rollout.Step{rollout.NewStep("stop the connection to "+report.Quote(o.names), o.members, func(ctx context.Context) error {
-			return stopBeforeDelete(ctx, env, deletingEdit{edit: remove, instead: quietly(disable),
+			return stopBeforeDelete(ctx, env, deletingEdit{edit: remove, kind: stopmark.StopsDependents, instead: quietly(disable),
 				check: func() error { return CheckNodesEmpty(ctx, env, o.names) }})
 		}, func(ctx context.Context) {
 			if len(stopped) > 0 {

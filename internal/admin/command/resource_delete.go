@@ -19,6 +19,7 @@ import (
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/remotenode"
+	"gpcs/internal/cib/stopmark"
 	"gpcs/internal/status/explain"
 )
 
@@ -45,7 +46,7 @@ func (r DeleteResources) Run(ctx context.Context, env Env) error {
 	if env.Offline() || r.Stonith || r.NoStop || r.Force && !needsConfigurationToStop(ctx, env, r.IDs) {
 		err = env.EditCIB(ctx, remove)
 	} else {
-		err = stopBeforeDelete(ctx, env, deletingEdit{edit: remove,
+		err = stopBeforeDelete(ctx, env, deletingEdit{edit: remove, kind: stopmark.StopsDependents,
 			check: func() error { return CheckNodesEmpty(ctx, env, nodes) }})
 	}
 	if err != nil || env.Offline() || len(nodes) == 0 {
@@ -68,12 +69,11 @@ var _ = declareVariants(configEdit, func(r *DeleteResources) []Descriptor {
 		return []API{endpoint(k.group+".delete", auth.Write, k.asID(param.OneID(k.id(), &r.IDs)), param.Force(&r.Force))}
 	}
 	return []Descriptor{{
-		Name:    "resource delete",
-		Synonym: "remove",
-		Usage:   "<resource id|group id|bundle id|clone id>... [--no-stop] [--future]",
-		Summary: "Stop and delete resources.",
-		Details: "Constraints that refer to them are deleted too, as are groups and clones that become empty. " +
-			"Resources that depend on them keep running.",
+		Name:       "resource delete",
+		Synonym:    "remove",
+		Usage:      "<resource id|group id|bundle id|clone id>... [--no-stop] [--future]",
+		Summary:    "Stop and delete resources.",
+		Details:    "Constraints that refer to them are deleted too, as are groups and clones that become empty.",
 		Examples:   []string{"web"},
 		Permission: auth.Write, Plan: PlanCIB,
 		Fixed: fixed(&r.Stonith, false),

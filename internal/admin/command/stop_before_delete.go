@@ -13,6 +13,7 @@ import (
 // deletingEdit is an edit that may delete active resources.
 type deletingEdit struct {
 	edit Edit
+	kind stopmark.Kind
 	// afterStop, if not nil, replaces edit once the command has begun to stop resources.
 	afterStop Edit
 	// deletesUnmanaged allows the deletion of resources that stay active because they are unmanaged.
@@ -41,7 +42,7 @@ func stopBeforeDelete(ctx context.Context, env Env, d deletingEdit) error {
 	if err := env.CheckEdit(ctx, d.edit); err != nil {
 		return err
 	}
-	mark := func(doc *cib.Document) report.List { stopmark.Set(doc, step.Marks); return nil }
+	mark := func(doc *cib.Document) report.List { stopmark.Set(doc, step.Marks, step.Kind); return nil }
 	if step.State != deletion.Stopping || len(step.Stuck) > 0 && !d.deletesUnmanaged {
 		predicted, err := before.predict(env, mark)
 		if err != nil {
@@ -86,7 +87,7 @@ func (d deletingEdit) observe(ctx context.Context, env Env, marks []string) (*sn
 	if reports := d.edit(after); reports.Failed() {
 		return nil, deletion.Step{}, env.Conclude(reports)
 	}
-	step, err := deletion.Next(now.doc, after, now.now)
+	step, err := deletion.Next(now.doc, after, d.kind, now.now)
 	if err != nil {
 		return nil, step, simulationError(err)
 	}

@@ -8,6 +8,7 @@ package deletion
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"gpcs/internal/cib"
@@ -44,6 +45,7 @@ type Step struct {
 	// Marks lists the resources to mark. These are the deleted resources, and their dependents that the change stops or
 	// restarts anyway.
 	Marks []string
+	Kind  stopmark.Kind
 	// Active is the subset of Marks that is active, and Stuck the subset that would stay active.
 	Active, Stuck []string
 	// Failure describes the failed stop in the state Failed.
@@ -52,8 +54,10 @@ type Step struct {
 
 // Next returns the next step from the CIB doc to the configuration of after. It depends only on its arguments, so a new
 // DC continues where the previous one was lost. doc may have the marks of an earlier step, and after must not have them.
-func Next(doc, after *cib.Document, now time.Time) (Step, error) {
-	s := Step{Marks: deletedIDs(doc, after)}
+//
+// Dependents are spared if kind says so, unless storage is deleted. Its stop would fail while they use it.
+func Next(doc, after *cib.Document, kind stopmark.Kind, now time.Time) (Step, error) {
+	s := Step{Marks: deletedIDs(doc, after), Kind: kind}
 	if len(s.Marks) == 0 {
 		return s, nil
 	}
@@ -67,11 +71,17 @@ func Next(doc, after *cib.Document, now time.Time) (Step, error) {
 		}
 		return s, nil
 	}
-	dependents, err := interruptedDependents(doc, after, s.Marks, now)
-	if err != nil {
-		return s, err
+	if slices.ContainsFunc(current.Cluster.All, func(r *model.Resource) bool { return isStorage(r) && ownerAmong(r, s.Marks) != "" }) {
+		s.Kind = stopmark.StopsDependents
 	}
-	s.Marks = slices.Sorted(slices.Values(append(s.Marks, dependents...)))
+	if s.Kind == stopmark.SparesDependents {
+		dependents, err := interruptedDependents(doc, after, s.Marks, now)
+		if err != nil {
+			return s, err
+		}
+		s.Marks = append(s.Marks, dependents...)
+	}
+	slices.Sort(s.Marks)
 	forecast, err := explain.Settle(s.Marked(doc), now.Unix())
 	if err != nil {
 		return s, fmt.Errorf("simulate the stop: %w", err)
@@ -84,7 +94,7 @@ func Next(doc, after *cib.Document, now time.Time) (Step, error) {
 // Marked returns a copy of doc with the marks of s.
 func (s Step) Marked(doc *cib.Document) *cib.Document {
 	doc = doc.Copy()
-	stopmark.Set(doc, s.Marks)
+	stopmark.Set(doc, s.Marks, s.Kind)
 	return doc
 }
 
@@ -130,6 +140,14 @@ func deletedIDs(doc, after *cib.Document) (ids []string) {
 		}
 	}
 	return ids
+}
+
+// storageAgents lists the agents whose resources cannot stop while another resource uses them.
+var storageAgents = []string{"Filesystem", "LVM", "LVM-activate", "Raid1", "ZFS", "clvm", "controld", "crypt", "drbd", "iscsi",
+	"lvmlockd", "mdraid", "mpathpersist", "rbd", "sfex", "sg_persist"}
+
+func isStorage(r *model.Resource) bool {
+	return slices.Contains(storageAgents, r.Type) || r.Class == "systemd" && strings.HasSuffix(r.Type, ".mount")
 }
 
 func isActive(r *model.Resource) bool {

@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/admin/resource"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
+	"gpcs/internal/cib/stopmark"
 	"gpcs/internal/engine/sched"
 	"gpcs/internal/engine/simulate"
 	"gpcs/internal/status/explain"
@@ -94,7 +95,7 @@ func TestNext_StopsOnlyDeletedResourcesInOrder(t *testing.T) {
 			doc := runningCluster(t, tc.resources, tc.constraints)
 			after := doc.Copy()
 			resource.Delete(after, []string{"fs", "db"}, resource.Deletion{})
-			step, err := Next(doc, after, now)
+			step, err := Next(doc, after, stopmark.SparesDependents, now)
 			if err != nil || step.State != Stopping || !slices.Equal(step.Marks, []string{"db", "fs"}) || len(step.Stuck) > 0 {
 				t.Fatalf("Next() = %+v, %v, want a stop of db and fs", step, err)
 			}
@@ -113,7 +114,7 @@ func TestNext_StopsOnlyDeletedResourcesInOrder(t *testing.T) {
 					t.Errorf("the marks cause a %s of %s, which remains", a.Operation, a.Rsc.ID)
 				}
 			}
-			if step, err = Next(marked, after, now); err != nil || step.State != Ready {
+			if step, err = Next(marked, after, stopmark.SparesDependents, now); err != nil || step.State != Ready {
 				t.Errorf("after the stop, Next() = %+v, %v, want Ready", step, err)
 			}
 		})
@@ -136,7 +137,20 @@ func TestNext_UnknownStateIsNotStopped(t *testing.T) {
 	for _, e := range doc.Root().FindElements("//lrm") {
 		e.Parent().RemoveChild(e)
 	}
-	if step, err := Next(doc, runningCluster(t, "", ""), now); err != nil || step.State != Probing {
+	if step, err := Next(doc, runningCluster(t, "", ""), stopmark.SparesDependents, now); err != nil || step.State != Probing {
 		t.Errorf("Next() = %+v, %v, want Probing", step, err)
+	}
+}
+
+func TestNext_DependentsOfStorageStopFirst(t *testing.T) {
+	doc := runningCluster(t, strings.Replace(group("g", "fs db"), "Dummy", "Filesystem", 1), "")
+	after := doc.Copy()
+	resource.Delete(after, []string{"fs"}, resource.Deletion{})
+	step, err := Next(doc, after, stopmark.SparesDependents, now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if active := activeAmong(settle(t, step.Marked(doc)).End, []string{"fs", "db"}); len(active) > 0 {
+		t.Errorf("active resources = %v, want none", active)
 	}
 }

@@ -58,7 +58,7 @@ func stopsEverywhere(c *model.Cluster, f *explain.Forecast, id string) bool {
 
 // Effects returns one sentence for each effect of a change that follows Next, in execution order.
 func Effects(doc, after *cib.Document, now time.Time) (sentences []string, err error) {
-	step, err := Next(doc, after, now)
+	step, err := Next(doc, after, stopmark.SparesDependents, now)
 	if err != nil {
 		return nil, err
 	}

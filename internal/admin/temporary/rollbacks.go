@@ -45,7 +45,7 @@ func rollback(doc *cib.Document, u *unconfirmed.Record, now time.Time, h History
 	if condition := override.Hold(doc, reverted, now); condition != "" { // stop nothing for a rollback that has to wait
 		return undo{warning: waiting(condition)}, nil
 	}
-	step, err := deletion.Next(doc, reverted, now)
+	step, err := deletion.Next(doc, reverted, stopmark.SparesDependents, now)
 	if err != nil {
 		return undo{}, err
 	}

@@ -11,13 +11,13 @@ import (
 // This file stops the resources that are marked for a deletion, without stopping the resources that depend on them.
 // The other resources are placed as if the marked ones were already deleted. The marked ones keep their stop order.
 
-// isMarked reports whether r, its bundle or all of its members have a stop mark. r may be nil.
+// isMarked reports whether r, its bundle or all of its members have a mark that spares dependents. r may be nil.
 func (r *resource) isMarked() bool {
 	if r == nil {
 		return false
 	}
 	for k := r.Resource; k != nil; k = k.Parent {
-		if k.TargetRole == model.RoleStopped && stopmark.Has(k.XML) {
+		if k.TargetRole == model.RoleStopped && stopmark.Spares(k.XML) {
 			return true
 		}
 	}
