@@ -20,7 +20,7 @@ const (
 )
 
 // lookupPages lists the pages that describe no task. Readers search them, so each is more useful in one piece.
-var lookupPages = []string{"docs/differences.md", "docs/limits.md"}
+var lookupPages = []string{"docs/README.md", "docs/differences.md", "docs/limits.md"}
 
 // readMarkdown returns the Markdown files at the top of the repository and below dirs, by their relative path.
 func readMarkdown(t *testing.T, dirs ...string) map[string]string {
