@@ -33,6 +33,8 @@ type Voter struct {
 	ID    uint32
 	Name  string
 	Votes int
+	// LacksDeviceVote is true if the member does not receive the quorum device's vote, although another one may.
+	LacksDeviceVote bool
 }
 
 // QuorumText formats the quorum state as corosync-quorumtool -p does.
@@ -63,11 +65,12 @@ func QuorumText(v Votes) string {
 // writeMembersWithDevice writes the member table with the Qdevice column, followed by a row for the quorum device.
 func (v Votes) writeMembersWithDevice(b *strings.Builder) {
 	fmt.Fprintf(b, "%10s %10s %10s %s\n", "Nodeid", "Votes", "Qdevice", "Name")
-	deviceState := "NR" // not registered
-	if v.Device != nil {
-		deviceState = choose(v.Device.Cast, "A,V,NMW", "A,NV,NMW") // alive, voting or not voting, no master_wins
-	}
 	for _, m := range v.sorted() {
+		deviceState := "NR" // not registered
+		if v.Device != nil {
+			// The flags mean alive, voting or not voting, and no master_wins.
+			deviceState = choose(v.Device.Cast && !m.LacksDeviceVote, "A,V,NMW", "A,NV,NMW")
+		}
 		fmt.Fprintf(b, "%10d %10d %10s %s%s\n", m.ID, m.Votes, deviceState, m.Name, v.local(m))
 	}
 	switch d := v.Device; {

@@ -14,7 +14,7 @@ import (
 
 // With a quorum device, the table has a row for the device's votes, and each member's row shows the device's state.
 func TestQuorumText_WithDevice(t *testing.T) {
-	votes := Votes{Now: testNow, NodeID: 1, Total: 3, Members: []Voter{{2, "beta", 1}, {1, "alpha", 1}}, Device: &DeviceVotes{Votes: 1, Cast: true}}
+	votes := Votes{Now: testNow, NodeID: 1, Total: 3, Members: []Voter{{2, "beta", 1, false}, {1, "alpha", 1, false}}, Device: &DeviceVotes{Votes: 1, Cast: true}}
 	for _, c := range []struct {
 		cast bool
 		want string
@@ -43,11 +43,18 @@ Membership information
 	}
 }
 
+func TestQuorumText_ShowsTheDeviceVoteOfEachMember(t *testing.T) {
+	text := QuorumText(Votes{Members: []Voter{{1, "alpha", 1, false}, {2, "beta", 1, true}}, Device: &DeviceVotes{1, true}})
+	if !strings.Contains(text, "A,V,NMW alpha") || !strings.Contains(text, "A,NV,NMW beta") {
+		t.Errorf("QuorumText() =\n%s\nwant a vote for alpha only", text)
+	}
+}
+
 func TestQuorumText(t *testing.T) {
 	votes := Votes{
 		Now: testNow, NodeID: 1, RingID: "1.e", Quorate: true, Expected: 2, HighestExpected: 2, Total: 2, Needed: 1,
 		Flags:   []string{"2Node", "Quorate", "WaitForAll"},
-		Members: []Voter{{2, "beta", 1}, {1, "alpha", 1}},
+		Members: []Voter{{2, "beta", 1, false}, {1, "alpha", 1, false}},
 	}
 	want := `Quorum information
 ------------------

@@ -23,7 +23,7 @@ func TestQdeviceUnit_ControlsClient(t *testing.T) {
 	l.on("node1", "pcs quorum device add model net host=node3 algorithm=ffsplit")
 	client("node1", "active")
 	client("node2", "active")
-	l.wantOutput("node2", "pcs quorum status | grep -c A,V,NMW", "2")
+	l.on("node2", "until [ $(pcs quorum status | grep -c A,V,NMW) = 2 ]; do sleep 0.2; done")
 
 	l.on("node2", "systemctl stop corosync-qdevice")
 	l.wantOutput("node2", "corosync-qdevice-tool -s >/dev/null 2>&1; echo $?", "3")

@@ -29,7 +29,8 @@ func Votes(state api.State, now time.Time) status.Votes {
 			continue
 		}
 		lowest = min(lowest, m.ID)
-		v.Members = append(v.Members, status.Voter{ID: m.ID, Name: m.Name, Votes: m.Votes})
+		v.Members = append(v.Members, status.Voter{ID: m.ID, Name: m.Name, Votes: m.Votes,
+				LacksDeviceVote: m.LacksDeviceVote})
 	}
 	v.RingID = fmt.Sprintf("%d.%x", lowest, state.View.Counter)
 	return v
