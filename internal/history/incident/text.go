@@ -76,7 +76,8 @@ func NextSteps(i api.Incident) (steps []string) {
 		if i.WasHeard {
 			steps = append(steps, name+" could send but not receive; check its firewall for the cluster's ports, by default 5405")
 		} else if len(i.Resources) == 0 && !i.UnfencingFailed {
-			steps = append(steps, "find out whether "+name+" lost its power, crashed or lost its network; its log is in: pcs cluster report")
+			steps = append(steps, "find out whether "+name+" lost its power, crashed or lost its network; "+
+				"its log is in: pcs cluster report "+i.ID)
 		} else if i.EndedMS == 0 {
 			steps = append(steps, "see the state of "+name+": pcs why "+name)
 		}

@@ -20,7 +20,7 @@ const places = {
   "cluster protect": "“Protect the cluster” on the Fencing page",
   "cluster reboot": "Settings › Rolling reboot",
   "cluster drill": "Settings › Drill",
-  "cluster report": "“Download the report” on the Doctor page",
+  "cluster report": () => "“Download the report” on the Doctor page",
   "cluster start": (node) => (node ? `“Start cluster services” on the page of ${node}` : "“Start cluster services”"),
   "cluster stop": "“Stop cluster services”",
   "config diff": "“Compare with the cluster”",
