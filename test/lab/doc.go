@@ -4,4 +4,11 @@
 // The tests need root, Debian and the package from `make packages`, and are skipped with a message otherwise. Run them
 // with `make lab`. Each test has its own cluster. The first run builds the root file systems from a Debian mirror, and
 // stores them in /var/lib/gpcs-test.
+//
+// TestPair uses the features together, in README's cluster. To extend it, add a step to the list in pair_test.go. Runs
+// with different values of LAB_SUITE can share a machine:
+//
+//	LAB_SUITE=trixie go test -v -timeout 1h -artifacts -run TestPair ./test/lab -args -lab
+//
+// The containers share this machine's page cache, so a simulated power loss does not lose unsynchronized writes.
 package lab

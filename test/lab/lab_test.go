@@ -74,10 +74,11 @@ func boot(t *testing.T, count int, profile string) *testLab {
 	case deb == "":
 		t.Skip("NOT RUN: there is no package in dist/; run 'make packages'")
 	}
-	// The tests use their own directory and namespace, so that they do not remove the nodes of an interactive lab.
+	// The tests use their own directory and namespace, so that they do not remove the nodes of an interactive lab
+	// or of a run on another release.
 	suite := cmp.Or(os.Getenv("LAB_SUITE"), "bookworm")
 	t.Setenv("LAB_DIR", cmp.Or(os.Getenv("LAB_DIR"), "/var/lib/gpcs-test/lab-tests-"+suite))
-	t.Setenv("LAB_NS", cmp.Or(os.Getenv("LAB_NS"), "gpcs-lab-tests"))
+	t.Setenv("LAB_NS", cmp.Or(os.Getenv("LAB_NS"), "gpcs-lab-tests-"+suite))
 	t.Setenv("LAB_COPY", deb+":/root/gpcs.deb")
 	l.lab("down")
 	t.Cleanup(func() {
