@@ -114,7 +114,7 @@ func (p *pair) stopInMaintenance() {
 		p.awaitOutput(peer, "pcs status", "Online: [ "+peer+" ]")
 		p.run(peer, "pcs status wait 100; pcs resource refresh; pcs status wait 100; pcs status")
 		p.run(peer, "pcs node unmaintenance "+node+" && pcs status wait 100")
-		p.wantRefusal(peer, "pcs postgresql promote db "+peer+" --accept-data-loss", "may still accept writes")
+		p.wantRefusal(peer, "pcs postgresql promote db "+peer+" --accept-data-loss", "cannot promote 'db'")
 		p.wantAdvice(peer, "pcs cluster start")
 		p.awaitHealthy()
 	})
