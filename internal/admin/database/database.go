@@ -68,7 +68,12 @@ func (d *Database) CanTakeOver(node string) bool {
 
 // HoldsUpCommits reports whether commits would wait while the standby on a node is down.
 func (d *Database) HoldsUpCommits(node string) bool {
-	return d.Mode == postgresql.Always && d.Primary() != "" && slices.Contains(d.Record.Standbys, node) &&
+	return slices.Contains(d.Record.Standbys, node) && d.NeedsStandbyOn(node)
+}
+
+// NeedsStandbyOn reports whether commits need a standby, and none is streaming on any other node.
+func (d *Database) NeedsStandbyOn(node string) bool {
+	return d.Mode == postgresql.Always && d.Primary() != "" && len(d.Record.Standbys) > 0 &&
 		!slices.ContainsFunc(d.Standbys(), func(other string) bool {
 			return other != node && d.Node(other).Status.State == postgresql.Streaming
 		})

@@ -3,6 +3,8 @@ package reboot
 import (
 	"slices"
 
+	"gpcs/internal/admin/database"
+	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/status/explain"
@@ -33,7 +35,8 @@ func releaseStandby(c Cluster, job *rebootjob.Job) *Step {
 }
 
 // KeptDownByStandby returns the services that can run only if a job ends its standby of a node. It returns nil if the
-// node is not healthy, or if an administrator has taken the standby over.
+// node is not healthy, or if an administrator has taken the standby over. A PostgreSQL standby counts as a service if
+// all commits wait for it.
 func (s *Snapshot) KeptDownByStandby(name string) []string {
 	n := s.Model.Node(name)
 	if n == nil || !s.IsMember(name) || !n.Online || n.Pending || n.Unclean || n.ShuttingDown {
@@ -53,6 +56,12 @@ func (s *Snapshot) KeptDownByStandby(name string) []string {
 		id := r.ConfiguredID()
 		if s.Idle && r.Promotable && r.TargetRole != model.RoleUnpromoted && with[id+PromotedSuffix] == 0 && without[id] > with[id] {
 			down = append(down, id+PromotedSuffix)
+		}
+	}
+	for _, r := range postgresql.Resources(s.Model) {
+		id := r.ConfiguredID()
+		if d, err := database.Find(s.Model, id); err == nil && d.NeedsStandbyOn(name) && without[id] > with[id] {
+			down = append(down, "the synchronous standby of "+id)
 		}
 	}
 	slices.Sort(down)

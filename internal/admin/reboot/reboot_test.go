@@ -359,3 +359,29 @@ func TestNext_WaitsForPostgreSQLStandbys(t *testing.T) {
 	publish("n2", "streaming", "900")
 	expectLast("finished")
 }
+
+func TestNext_HaltedJobReleasesStandbyForBlockedCommits(t *testing.T) {
+	const kept, released = "n1 n2(standby) n3 halted", "n1 n2 n3 halted"
+	for _, c := range []struct{ mode, standbys, stateOfN3, want string }{
+		{"always", "n2", "stuck", released},
+		{"always", "n3", "stuck", released},
+		{"always", "n2,n3", "streaming", kept},
+		{"if-possible", "n2", "stuck", kept},
+	} {
+		w := newWorld(t, 3)
+		w.start("n2")
+		w.runUntil("drain n2")
+		w.store(Halt(w.Cluster, errors.New("halted by the test")))
+		w.add("//resources", `<clone id="db-clone"><meta_attributes id="dm"><nvpair id="dm1" name="promotable" value="true"/>`+
+			`</meta_attributes><primitive id="db" class="ocf" provider="gpcs" type="postgresql"><instance_attributes id="di">`+
+			`<nvpair id="di1" name="synchronous" value="`+c.mode+`"/></instance_attributes></primitive></clone>`)
+		w.add("//cluster_property_set",
+			`<nvpair id="gpcs-postgresql-db" name="gpcs-postgresql-db" value="primary=n1 standbys=`+c.standbys+`"/>`)
+		explain.NodeAttribute("n1", "master-db", "1000")(w.Doc, w.Now)
+		explain.NodeAttribute("n1", "gpcs-postgresql-db", "state=primary")(w.Doc, w.Now)
+		explain.NodeAttribute("n3", "gpcs-postgresql-db", "state="+c.stateOfN3)(w.Doc, w.Now)
+		if w.runUntil("finished"); w.summary() != c.want {
+			t.Errorf("%+v: the cluster is %q", c, w.summary())
+		}
+	}
+}
