@@ -72,6 +72,9 @@ func (n New) Plan(c *model.Cluster, findings []Finding, isCIBOnly bool) (p Plan,
 	if p.Source, err = ChooseSource(findings, n.From); err != nil {
 		return p, err
 	}
+	if err := p.Source.checkPromotable(findings); err != nil {
+		return p, err
+	}
 	var last []Step
 	for _, f := range findings {
 		if reason := whyNoStart(c, f.Node); reason != "" {
@@ -91,7 +94,8 @@ func (n New) Plan(c *model.Cluster, findings []Finding, isCIBOnly bool) (p Plan,
 			return p, fmt.Errorf("the data on %s cannot be moved aside in maintenance mode, in a batch or in a change "+
 				"that can be rolled back", f.Node)
 		case isLeftAlone && f.IsRunning:
-			p.warn("PostgreSQL is running on %s. The cluster stops it, and may record that as a failure", f.Node)
+			p.warn("PostgreSQL is running on %s. The cluster stops it, and may record that as a failure. "+
+				"A rollback or an undo leaves the server stopped", f.Node)
 		case isLeftAlone || step.Description() == "":
 		case f.Node == p.Node:
 			last = []Step{step}

@@ -84,3 +84,23 @@ func ChooseSource(findings []Finding, from string) (s Source, err error) {
 	}
 	return s, nil
 }
+
+// checkPromotable returns an error if the first primary could not start, or would not be the only primary.
+func (s Source) checkPromotable(findings []Finding) error {
+	for _, f := range findings {
+		runsItsPrimary := func(other Finding) bool {
+			return other.IsRunning && other.Kind != postgresql.OfStandby && other.System == f.System &&
+				other.Data().Timeline == f.Data().Timeline
+		}
+		switch {
+		case slices.Contains(s.Replaced, f.Node):
+		case f.HasMinimalWAL && (f.Node == s.Node || f.Data().IsUsed()):
+			return fmt.Errorf("on %s, %w", f.Node, postgresql.ErrMinimalWAL)
+		case f.Upstream != "" && !slices.ContainsFunc(findings, runsItsPrimary):
+			return fmt.Errorf("the standby on %s still streams from %s, and no inspected node runs its primary, so two "+
+				"servers could accept writes. To move the database into the cluster, first shut down that primary and "+
+				"any standby in between, and keep them from starting again", f.Node, printable.Line(f.Upstream))
+		}
+	}
+	return nil
+}

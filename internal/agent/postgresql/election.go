@@ -200,7 +200,8 @@ func (e Election) chooseFirstPrimary() Verdict {
 	}
 	latest, err := FirstPrimary(reports, e.From)
 	if err != nil {
-		return refuse("%v. Delete its resources, and choose the data with 'pcs postgresql create %s from=NODE'", err, e.Primitive)
+		return refuse("%v. Delete its resources, and repeat 'pcs postgresql create %s' with its original options, "+
+			"adding from=NODE to choose the data", err, e.Primitive)
 	}
 	if e.Candidate != latest {
 		return refuse("%s has the database and becomes the first primary", latest)

@@ -125,7 +125,12 @@ func TestElection_WithWitness(t *testing.T) {
 }
 
 func TestElection_FirstPrimary(t *testing.T) {
-	primary := Data{Kind: OfPrimary, System: "7", Timeline: current, End: 200}
+	first := wal.Timeline{ID: 1}
+	primary := Data{Kind: OfPrimary, System: "7", Timeline: current, End: 200,
+		Ancestors: AncestorsIn(wal.History{first, parent, current})}
+	withStandby := func(timeline wal.Timeline, end wal.LSN) func(*Election) {
+		return func(e *Election) { e.set(sealed("a", standbyAt(timeline, end))) }
+	}
 	unused := Data{Kind: Unused, System: "9", Timeline: wal.Timeline{ID: 1}, End: 900}
 	base := func() Election {
 		e := failover()
@@ -147,6 +152,16 @@ func TestElection_FirstPrimary(t *testing.T) {
 		{"two databases", func(e *Election) { e.set(sealed("c", other)) }, Refused, "different databases"},
 		{"two primaries", func(e *Election) { e.set(sealed("c", primary)) }, Refused, "both primaries"},
 		{"an equal standby", func(e *Election) { e.set(sealed("a", standbyAt(current, 200))) }, Allowed, ""},
+		{"a lagging standby", withStandby(current, 150), Allowed, ""},
+		{"a standby at the fork", withStandby(parent, 100), Allowed, ""},
+		{"a standby two timelines behind", withStandby(first, 50), Allowed, ""},
+		{"a standby past the fork", withStandby(parent, 101), Refused, "may have commits"},
+		{"a standby past an earlier fork", withStandby(first, 51), Refused, "may have commits"},
+		{"a standby on another branch", withStandby(wal.Timeline{ID: 2, Begin: 40}, 60), Refused, "may have commits"},
+		{"another timeline with the same ID", withStandby(wal.Timeline{ID: 3, Begin: 90}, 150), Refused, "may have commits"},
+		{"unknown ancestors", func(e *Election) {
+			e.set(sealed("a", standbyAt(parent, 60)), sealed("b", standbyAt(current, 200)))
+		}, Refused, "may have commits"},
 		{"a later standby", func(e *Election) { e.set(sealed("a", standbyAt(current, 300))) }, Refused, "a has later data"},
 		{"unreadable data", func(e *Election) { e.set(sealed("c", Data{Kind: Incomplete})) }, Refused, "unreadable"},
 	})

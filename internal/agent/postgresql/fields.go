@@ -43,7 +43,7 @@ func formatFields(fields []field) string {
 			}
 		case *wal.Timeline:
 			if v.ID != 0 {
-				text = fmt.Sprintf("%d@%s", v.ID, v.Begin)
+				text = formatTimeline(*v)
 			}
 		}
 		if text != "" {
@@ -86,13 +86,19 @@ func (f field) parse(text string) (err error) {
 	case *wal.LSN:
 		*v, err = wal.ParseLSN(text)
 	case *wal.Timeline:
-		number, begin, _ := strings.Cut(text, "@")
-		id, idErr := strconv.ParseUint(number, 10, 32)
-		if idErr != nil {
-			return idErr
-		}
-		v.ID = uint32(id)
-		v.Begin, err = wal.ParseLSN(begin)
+		*v, err = parseTimeline(text)
 	}
 	return err
+}
+
+func formatTimeline(t wal.Timeline) string { return fmt.Sprintf("%d@%s", t.ID, t.Begin) }
+
+func parseTimeline(text string) (wal.Timeline, error) {
+	number, position, _ := strings.Cut(text, "@")
+	id, err := strconv.ParseUint(number, 10, 32)
+	if err != nil {
+		return wal.Timeline{}, err
+	}
+	begin, err := wal.ParseLSN(position)
+	return wal.Timeline{ID: uint32(id), Begin: begin}, err
 }

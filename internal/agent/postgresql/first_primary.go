@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
+
+	"gpcs/internal/agent/postgresql/wal"
 )
 
 // NodeData is the data directory of a named node.
@@ -49,7 +52,8 @@ func FirstPrimary(nodes []NodeData, from string) (string, error) {
 	return latestCopy(candidates)
 }
 
-// latestCopy returns the first node with the latest data. It fails unless all other nodes are standbys of that database.
+// latestCopy returns the first node with the latest data. It fails unless all other nodes are standbys whose WAL is a
+// prefix of that node's.
 func latestCopy(used []NodeData) (string, error) {
 	best := slices.MaxFunc(used, func(x, y NodeData) int {
 		// A primary wins a tie, because its kind sorts first.
@@ -63,7 +67,44 @@ func latestCopy(used []NodeData) (string, error) {
 			return "", fmt.Errorf("%s and %s were both primaries", best.Node, n.Node)
 		case isRival:
 			return "", fmt.Errorf("%s was a primary, but %s has later data", n.Node, best.Node)
+		case !n.isPrefixOf(best.Data):
+			return "", fmt.Errorf("%s (timeline %d) may have commits that %s (timeline %d) lacks",
+				n.Node, n.Timeline.ID, best.Node, best.Timeline.ID)
 		}
 	}
 	return best.Node, nil
+}
+
+// isPrefixOf reports whether other, a copy of the same database, is known to have all of d's WAL.
+func (d Data) isPrefixOf(other Data) bool {
+	history := append(other.Ancestors.timelines(), other.Timeline)
+	return slices.Contains(history, d.Timeline) && history.Contains(d.Timeline.ID, d.End) && d.End <= other.End
+}
+
+// Ancestors lists the timelines that precede a timeline, oldest first, such as "1@0/0,2@0/3000000". It is text, so that
+// a Status stays comparable.
+type Ancestors string
+
+// AncestorsIn returns the latest ancestors of a history's last timeline. Their number is limited, because the CIB
+// stores them.
+func AncestorsIn(history wal.History) Ancestors {
+	const limit = 32
+	var words []string
+	last := len(history) - 1
+	for _, timeline := range history[max(last-limit, 0):last] {
+		words = append(words, formatTimeline(timeline))
+	}
+	return Ancestors(strings.Join(words, ","))
+}
+
+// timelines returns nil if the text is empty or invalid.
+func (a Ancestors) timelines() (history wal.History) {
+	for word := range strings.SplitSeq(string(a), ",") {
+		timeline, err := parseTimeline(word)
+		if err != nil {
+			return nil
+		}
+		history = append(history, timeline)
+	}
+	return history
 }

@@ -45,6 +45,7 @@ func TestRecord_Supersedes(t *testing.T) {
 
 func TestStatus_Text(t *testing.T) {
 	s := Status{State: Stuck, Lag: 32, Sealed: true, SealedAt: 9, Data: standbyAt(current, 200), Note: "a note=with\nstate=primary"}
+	s.Data.Ancestors = "1@0/0,2@0/32"
 	want := s
 	if want.Note = "a note=with state=primary"; ParseStatus(s.String()) != want {
 		t.Errorf("ParseStatus(%q) = %+v", s, ParseStatus(s.String()))

@@ -1,6 +1,10 @@
 package postgresql
 
-import "gpcs/internal/agent/postgresql/wal"
+import (
+	"errors"
+
+	"gpcs/internal/agent/postgresql/wal"
+)
 
 // The actions that gpcsd runs for a resource that does not exist yet. Each prints an Installation as JSON.
 const (
@@ -13,6 +17,10 @@ const (
 	ActionMoveAside = "move-aside"
 	SystemParameter = "system"
 )
+
+// ErrMinimalWAL says why data with Installation.HasMinimalWAL cannot become the database. Every server starts as a standby.
+var ErrMinimalWAL = errors.New("PostgreSQL was last started with wal_level=minimal, so it cannot replicate. " +
+	"Set wal_level=replica, and restart PostgreSQL once outside the cluster")
 
 // Installation describes PostgreSQL on one node. Its JSON form is a part of the API.
 type Installation struct {
@@ -27,6 +35,11 @@ type Installation struct {
 	Timeline  uint32   `json:"timeline,omitempty"`
 	End       uint64   `json:"end,omitempty"`
 	SizeBytes int64    `json:"size_bytes,omitempty"`
+	// TimelineBegin is the position at which Timeline branches off the last of its Ancestors.
+	TimelineBegin uint64    `json:"timeline_begin,omitempty"`
+	Ancestors     Ancestors `json:"ancestors,omitempty"`
+	// HasMinimalWAL is true if the server was last started with wal_level=minimal.
+	HasMinimalWAL bool `json:"minimal_wal,omitempty"`
 	// Databases has the names of the databases, without the templates. Only a running server reports them.
 	Databases []string `json:"databases,omitempty"`
 	// Checkpoint is the time of the last checkpoint, as pg_controldata prints it.
@@ -38,6 +51,8 @@ type Installation struct {
 	MovedTo   string `json:"moved_to,omitempty"`
 
 	IsRunning bool `json:"running,omitempty"`
+	// Upstream describes the server from which a running standby receives WAL, if there is one.
+	Upstream string `json:"upstream,omitempty"`
 	// Unit is the systemd unit in which the server runs.
 	Unit string `json:"unit,omitempty"`
 	// StartedBy lists the enabled units and the start.conf that would start the server outside the cluster.
@@ -46,7 +61,8 @@ type Installation struct {
 
 // Data returns the facts that FirstPrimary compares.
 func (i Installation) Data() Data {
-	d := Data{Kind: i.Kind, System: i.System, Timeline: wal.Timeline{ID: i.Timeline}, End: wal.LSN(i.End)}
+	d := Data{Kind: i.Kind, System: i.System, Timeline: wal.Timeline{ID: i.Timeline, Begin: wal.LSN(i.TimelineBegin)},
+		Ancestors: i.Ancestors, End: wal.LSN(i.End)}
 	if i.IsRunning && i.Kind == OfPrimary { // a standby that is inspected a moment later must not seem to be ahead
 		d.End = ^wal.LSN(0)
 	}

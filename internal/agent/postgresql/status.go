@@ -75,6 +75,7 @@ type Data struct {
 	Kind      DataKind
 	System    string
 	Timeline  wal.Timeline
+	Ancestors Ancestors // of Timeline; published only before the first promotion
 	End       wal.LSN
 	Overrides int64 // of the record under which it last was the primary or followed one
 	IsServed  bool  // a server runs, from which another node can fetch WAL
@@ -90,7 +91,8 @@ func (s *Status) fields() []field {
 		{"needs-restart", &s.NeedsRestart}, {"low-space", &s.IsLowOnSpace}, {"config-error", &s.HasConfigError},
 		{"busy", &s.Busy}, {"advice", &s.IsAdvice}, {"current", &s.HasCurrentRecord},
 		{"sealed", &s.Sealed}, {"sealed-at", &s.SealedAt}, {"data", (*string)(&s.Data.Kind)}, {"system", &s.Data.System},
-		{"timeline", &s.Data.Timeline}, {"end", &s.Data.End}, {"overrides", &s.Data.Overrides}, {"served", &s.Data.IsServed}}
+		{"timeline", &s.Data.Timeline}, {"end", &s.Data.End}, {"overrides", &s.Data.Overrides}, {"served", &s.Data.IsServed},
+		{"ancestors", (*string)(&s.Data.Ancestors)}}
 }
 
 // noteSeparator precedes the note, which is the rest of the text.

@@ -89,6 +89,9 @@ func (i *instance) describe(ctx context.Context, r postgresql.Record) (d postgre
 		replayed = state.Replayed
 	}
 	d, err = i.server.Describe(ctx, replayed)
+	if r.HasPrimary() {
+		d.Ancestors = ""
+	}
 	if o, _ := i.origin(); r.Primary == i.node() {
 		d.Overrides = r.Overrides
 	} else if o.RecordID == r.ID {

@@ -52,11 +52,12 @@ func (i *instance) inspect(ctx context.Context) (found postgresql.Installation, 
 		return found, err
 	}
 	found = postgresql.Installation{ConfigDir: s.ConfigDir, DataDir: s.DataDir, Kind: data.Kind, System: data.System,
-		Timeline: data.Timeline.ID, End: uint64(data.End), IsRunning: s.IsRunning(), Unit: i.service().ActiveUnit(),
-		StartedBy: i.service().StartedBy(ctx)}
+		Timeline: data.Timeline.ID, TimelineBegin: uint64(data.Timeline.Begin), Ancestors: data.Ancestors,
+		End: uint64(data.End), IsRunning: s.IsRunning(), Upstream: s.DescribeUpstream(ctx),
+		Unit: i.service().ActiveUnit(), StartedBy: i.service().StartedBy(ctx)}
 	found.SizeBytes, found.UnloggedBytes = s.Sizes()
 	if control, err := s.ReadControl(ctx); err == nil {
-		found.Checkpoint = control["Time of latest checkpoint"]
+		found.Checkpoint, found.HasMinimalWAL = control["Time of latest checkpoint"], control.HasMinimalWAL()
 	}
 	if err := s.CheckRenamable(); err != nil {
 		found.Immovable = err.Error()

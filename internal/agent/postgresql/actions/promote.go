@@ -34,6 +34,11 @@ func (i *instance) promote(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if !v.Record.HasPrimary() { // once marked as a standby, such data would not start outside the cluster either
+		if control, err := i.server.ReadControl(ctx); err == nil && control.HasMinimalWAL() {
+			return postgresql.ErrMinimalWAL
+		}
+	}
 	if err := errors.Join(i.cancelJob(ctx), i.startStandby(ctx)); err != nil {
 		return err
 	}

@@ -59,6 +59,9 @@ func (c Control) IsShutDown() bool { return c.state() == "shut down" }
 // IsRecovering reports whether the server has finished its crash recovery, and replays WAL as a standby.
 func (c Control) IsRecovering() bool { return c.state() == "in archive recovery" }
 
+// HasMinimalWAL reports whether the server was last started with wal_level=minimal.
+func (c Control) HasMinimalWAL() bool { return c["wal_level setting"] == "minimal" }
+
 func (s *Server) kind(c Control) postgresql.DataKind {
 	switch {
 	case c.IsShutDown() && s.hasNoUserObjects(c):
@@ -130,7 +133,7 @@ func (s *Server) Describe(ctx context.Context, replayed wal.LSN) (postgresql.Dat
 	if !history.Contains(uint32(c.number("Min recovery ending loc's timeline")), c.position("Minimum recovery ending location")) {
 		return d, fmt.Errorf("%s has WAL files of a timeline from which its data has diverged", s.inData("pg_wal"))
 	}
-	d.Timeline, d.End = history.Last(), end
+	d.Timeline, d.Ancestors, d.End = history.Last(), postgresql.AncestorsIn(history), end
 	if c.position("Backup start location") != 0 || end < c.position("Minimum recovery ending location") {
 		return d, fmt.Errorf("%s has not reached a consistent state yet", s.DataDir)
 	}

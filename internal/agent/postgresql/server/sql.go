@@ -131,6 +131,18 @@ func (s *Server) ReadStandby(ctx context.Context) (StandbyState, error) {
 	return state.StandbyState, err
 }
 
+// DescribeUpstream returns a phrase for the server from which this one receives WAL, or "" if there is none.
+func (s *Server) DescribeUpstream(ctx context.Context) string {
+	if !s.IsRunning() || !s.IsStandby() {
+		return ""
+	}
+	upstream, err := s.query(ctx, "select sender_host || ' port ' || sender_port from pg_stat_wal_receiver")
+	if err != nil && s.IsReceiving() { // as with hot_standby=off
+		return "the host in primary_conninfo"
+	}
+	return upstream
+}
+
 // createSlot returns the statements that give a node a usable replication slot.
 func createSlot(node string) string {
 	return strings.ReplaceAll(`select pg_drop_replication_slot(slot_name) from pg_replication_slots
