@@ -478,3 +478,12 @@ func TestCore_CorosyncQnetdRestart(t *testing.T) {
 		})
 	}
 }
+
+func TestCore_LongTokenLeavesTimeToUseTheVote(t *testing.T) {
+	st := newFixture(t, func(c *Config) { c.Timeout, c.Token, c.Tolerance = 4*s, 20*s, 44*s })
+	st.enter(5, 1)
+	lease := st.core.desiredSilence(false)
+	if usable := lease - st.core.releaseTime(); usable <= lease/4 {
+		t.Errorf("the vote lasts %v, want longer than the %v until its renewal", usable, lease/4)
+	}
+}

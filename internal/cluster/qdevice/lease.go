@@ -59,8 +59,9 @@ func (c *Core) fastHeartbeat() time.Duration {
 	return min(max(c.cfg.Tolerance*5/6, minHeartbeat), c.slowHeartbeat())
 }
 
+// slowHeartbeat follows the device's timeout. With a long token, it grows so that the lease is renewed before releaseTime.
 func (c *Core) slowHeartbeat() time.Duration {
-	return min(max(c.cfg.Timeout*8/10, minHeartbeat), maxHeartbeat)
+	return min(max(c.cfg.Timeout*8/10, c.cfg.Token*4/15, minHeartbeat), maxHeartbeat)
 }
 
 // desiredSilence returns the silence timeout that this node wants. Ideally the server considers a dead node lost after

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/leftrunning"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/cluster/qnetd/wire"
@@ -14,8 +15,8 @@ import (
 // A half of the cluster that is in standby reports failed heuristics, so that ffsplit prefers the half that can run
 // resources. See "A half in standby" in ../DESIGN.md.
 
-// AllInStandby reports whether all of the given nodes are in standby. A node in maintenance does not count, because it
-// keeps its resources.
+// AllInStandby reports whether all of the given nodes are in standby. A node does not count if it is in maintenance,
+// or still has active resources.
 func AllInStandby(doc *cib.Document, ids []uint32) bool {
 	count := 0
 	for _, node := range cib.Nodes(doc) {
@@ -32,7 +33,7 @@ func AllInStandby(doc *cib.Document, ids []uint32) bool {
 			}
 			return value.True(attributes.Get(name))
 		}
-		if isSet("standby") && !isSet("maintenance") {
+		if isSet("standby") && !isSet("maintenance") && len(leftrunning.InHistory(cib.NodeState(doc, cib.ID(node)))) == 0 {
 			count++
 		}
 	}

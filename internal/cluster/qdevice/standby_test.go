@@ -69,3 +69,18 @@ func TestAllInStandby(t *testing.T) {
 		}
 	}
 }
+
+func TestAllInStandby_NotWithActiveResource(t *testing.T) {
+	for operation, want := range map[string]bool{"start": false, "stop": true} {
+		doc, err := cib.Parse([]byte(`<cib><configuration><nodes><node id="1" uname="a"><instance_attributes id="p">
+			<nvpair id="p1" name="standby" value="on"/></instance_attributes></node></nodes></configuration><status><node_state id="1">
+			<lrm><lrm_resources><lrm_resource id="db"><lrm_rsc_op id="db_last_0" operation="` + operation + `" rc-code="0" op-status="0"/>
+			</lrm_resource></lrm_resources></lrm></node_state></status></cib>`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := AllInStandby(doc, []uint32{1}); got != want {
+			t.Errorf("after a %s: AllInStandby = %v, want %v", operation, got, want)
+		}
+	}
+}
