@@ -189,7 +189,7 @@ var _ = declare(plain, func(r *ApplyLostChanges) Descriptor {
 
 // Run implements Change.
 func (r ApplyLostChanges) Run(ctx context.Context, env Env) error {
-	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
+	apply := func(doc *cib.Document) report.List {
 		next := doc
 		for _, entry := range r.Entries {
 			var err error
@@ -201,7 +201,8 @@ func (r ApplyLostChanges) Run(ctx context.Context, env Env) error {
 			}
 		}
 		return cibpush.Section(doc, next.Root(), "configuration")
-	})
+	}
+	return stopBeforeDelete(ctx, env, deletingEdit{edit: apply, deletesUnmanaged: true, remedy: "The lost changes were not applied"})
 }
 
 // RevertChanges reverts recorded changes, in order. It is the edit of Undo.

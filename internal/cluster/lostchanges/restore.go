@@ -35,6 +35,11 @@ func Restore(l replica.Lost, current *cib.Document) ([]cib.Op, error) {
 	if err != nil {
 		return nil, err
 	}
+	for _, p := range cib.Resources(l.Rival.Doc) {
+		if cib.FindResource(merged, cib.ID(p)) == nil {
+			return nil, fmt.Errorf("the changes delete the resource %s, which may have to be stopped first", cib.ID(p))
+		}
+	}
 	agentState := pairNames(slices.Concat(ours, theirs))
 	for _, name := range changedPairs(l.Rival.Doc, merged) {
 		if agentState[name] || postgresql.IsRecordName(name) ||

@@ -31,3 +31,13 @@ func TestRestore_HeedsLaterChangesAndTheDatabaseRecord(t *testing.T) {
 		}
 	}
 }
+
+func TestRestore_DeletesNoResource(t *testing.T) {
+	base, edited := cib.New("pacemaker-3.9", "3.16.2"), cib.New("pacemaker-3.9", "3.16.2")
+	base.Section("resources").AddChild(cib.NewElement("primitive", "id", "fs"))
+	lost := replica.Lost{Doc: edited, Rival: &replica.Rival{Doc: base},
+		Changes: replica.Unshared{{Diff: string(cib.Print(cib.Diff(base, edited)))}}}
+	if ops, err := Restore(lost, base); err == nil {
+		t.Errorf("Restore() = %v, want an error", ops)
+	}
+}
