@@ -170,6 +170,9 @@ func (p *planner) noteTimes(after *cib.Document) {
 	if fast < slow {
 		price = fmt.Sprintf("%v without quorum reset a node, instead of %v, and %s", fast, slow, price)
 	}
+	if p.corosync.Device() != nil || p.Witness.Name != "" {
+		price += fmt.Sprintf(". While quorum depends on the witness, a stall or its outage of %v restarts the resources", fastDeviceTimeout)
+	}
 	p.note("The price of --fast: %s.", price)
 	if !skipsFencing(after) {
 		return

@@ -93,7 +93,19 @@ drill_fencing() {
     recovered
 }
 
+# change_timeouts shortens the timeout of the armed watchdogs, and restores it.
+change_timeouts() {
+    step "pcs cluster protect --fast and --no-fast"; mark
+    check "--fast succeeds" on node1 'pcs cluster protect --fast --yes'
+    check "both watchdogs have 8 s" on_both 'grep -qx 8 /sys/class/watchdog/watchdog0/timeout'
+    sleep 10 # longer than that timeout
+    check "--no-fast succeeds" on node1 'pcs cluster protect --no-fast --yes'
+    check "both watchdogs have 15 s" on_both 'grep -qx 15 /sys/class/watchdog/watchdog0/timeout'
+    check "no node is reset and nothing moves" undisturbed
+}
+
 inject_faults() {
+    change_timeouts
     drill_fencing
     stop_in_maintenance "$(writing_node)"
     lose_witness
