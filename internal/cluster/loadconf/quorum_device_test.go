@@ -80,7 +80,7 @@ func TestDeviceConfig_ReadsAllOptions(t *testing.T) {
     }
   }`)
 	want = &cluster.Device{Commands: conn.Commands{"exec_ping": "/bin/ping -c 1 gateway"}, Config: qdevice.Config{Host: "[fd00::1]:5404", IPVersion: 6,
-		TieBreaker: wire.TieBreaker{Mode: wire.ByID, Node: 3}, Algorithm: wire.LMS, TLS: wire.TLSRequired,
+		TieBreaker: wire.TieBreaker{Mode: wire.ByID, Node: 3}, TieBreakerSet: true, Algorithm: wire.LMS, TLS: wire.TLSRequired,
 		Timeout: 2 * time.Second, Sync: 8 * time.Second, Connect: 1500 * time.Millisecond,
 		Heuristics: qdevice.Heuristics{Mode: qdevice.Always, Timeout: 1200 * time.Millisecond, Sync: 4 * time.Second, Interval: 6 * time.Second}}}
 	if diff := cmp.Diff(want, cfg.Device); diff != "" || cfg.DeviceVotes != 3 || cfg.TwoNode || cfg.Window != 0 {
