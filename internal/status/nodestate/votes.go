@@ -30,7 +30,7 @@ func Votes(state api.State, now time.Time) status.Votes {
 		}
 		lowest = min(lowest, m.ID)
 		v.Members = append(v.Members, status.Voter{ID: m.ID, Name: m.Name, Votes: m.Votes,
-				LacksDeviceVote: m.LacksDeviceVote})
+			LacksDeviceVote: m.LacksDeviceVote})
 	}
 	v.RingID = fmt.Sprintf("%d.%x", lowest, state.View.Counter)
 	return v
