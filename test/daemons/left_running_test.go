@@ -149,3 +149,12 @@ func TestLeftRunning_LossWithUnmanagedResourceWarns(t *testing.T) {
 		s.expectOmits("node1", "cibadmin --query", "left_running")
 	})
 }
+
+func TestLeftRunning_UniqueCloneOfKeptResourceDoesNotStart(t *testing.T) {
+	runScenario(t, layout{members: 3}, func(s *scenario) {
+		s.createOn("node3", "a", "ocf:sim:service")
+		s.must("node1", "pcs node maintenance node3", "pcs cluster stop node3", "pcs status wait 60",
+			"pcs resource clone a meta globally-unique=true clone-max=1", "pcs status wait 60")
+		s.expectCalls()
+	})
+}

@@ -134,6 +134,11 @@ func (u *unpacker) canFenceWhileStopped(n *Node) bool {
 func (u *unpacker) holdLeftRunning(r *Resource, n *Node) {
 	if n.KeepsResources {
 		r.Managed = false
+		if r.Removed { // the history no longer matches if the resource has become a globally unique clone, or the reverse
+			for _, other := range u.All {
+				other.Managed = other.Managed && (BaseName(other.ID) != BaseName(r.ID) || other.Number >= 0 && !other.Unique)
+			}
+		}
 	} else if n.LeftRunning {
 		r.Requires = max(r.Requires, RequiresFencing)
 	}
