@@ -37,12 +37,15 @@ type Record struct {
 	Asynchronous bool
 	// Final is the position of Primary's last WAL record if Primary has shut down cleanly, and 0 otherwise.
 	Final wal.LSN
+	// Confirmed is a position in the history of Timeline up to which all commits must survive. The primary raises it
+	// periodically, within the same Generation.
+	Confirmed wal.LSN
 }
 
 func (r *Record) fields() []field {
 	return []field{{"primary", &r.Primary}, {"standbys", &r.Standbys}, {"asynchronous", &r.Asynchronous},
 		{"timeline", &r.Timeline}, {"parent", &r.Parent}, {"final", &r.Final}, {"system", &r.System}, {"port", &r.Port},
-		{"overrides", &r.Overrides}, {"generation", &r.Generation}, {"id", &r.ID}}
+		{"overrides", &r.Overrides}, {"generation", &r.Generation}, {"id", &r.ID}, {"confirmed", &r.Confirmed}}
 }
 
 // NewRecordID returns a value for Record.ID. random is the result of crypto/rand.Text.
@@ -55,6 +58,12 @@ func ParseRecord(text string) (r Record, err error) {
 }
 
 func (r Record) String() string { return formatFields(r.fields()) }
+
+// Decision returns the text of the record without Confirmed. It is the same throughout a generation.
+func (r Record) Decision() string {
+	r.Confirmed = 0
+	return r.String()
+}
 
 // HasPrimary reports whether any node has been promoted yet.
 func (r Record) HasPrimary() bool { return r.Primary != "" }
