@@ -28,7 +28,22 @@ func newFastPair(t *testing.T) fastPair {
 	sh(t, p.Cluster, "node1", fmt.Sprintf(`set -e; pcs resource defaults update resource-stickiness=100
 pcs resource create data ocf:pacemaker:Dummy meta requires=fencing; pcs constraint location data prefers %s
 %s --fast; pcs status wait 60`, p.active, protectWithWitness))
+	eventually(t, func() error { // each node announces its services without data after the change
+		_, err := p.Sh(p.other, `cibadmin --query --xpath "//node_state[@uname='`+p.active+`'][contains(@releases, 'virtual_ip')]"`)
+		return err
+	})
 	return p
+}
+
+func (p fastPair) awaitVotes() {
+	for _, node := range p.Nodes() {
+		eventually(p.t, func() error {
+			if s, err := p.State(node); err != nil || s.Device == nil || !s.Device.Votes {
+				return fmt.Errorf("%s has no vote: %v", node, err)
+			}
+			return nil
+		})
+	}
 }
 
 func (p fastPair) isFenced() bool {
@@ -81,13 +96,6 @@ func (p fastPair) running(script string) func(string) (time.Time, error) {
 
 func TestProtectFast_ToleratesOutagesAndSurvivesPowerLoss(t *testing.T) {
 	p := newFastPair(t)
-	if err := p.Pause(p.active); err != nil {
-		t.Fatal(err)
-	}
-	time.Sleep(5 * time.Second)
-	if err := p.Resume(p.active); err != nil {
-		t.Fatal(err)
-	}
 	site := watchSite(p.Client)
 	if _, err := p.Kill("node3"); err != nil {
 		t.Fatal(err)
@@ -96,14 +104,20 @@ func TestProtectFast_ToleratesOutagesAndSurvivesPowerLoss(t *testing.T) {
 	if err := p.Boot("node3"); err != nil {
 		t.Fatal(err)
 	}
-	for _, node := range p.Nodes() {
-		eventually(t, func() error {
-			if s, err := p.State(node); err != nil || s.Device == nil || !s.Device.Votes {
-				return fmt.Errorf("%s has no vote: %v", node, err)
-			}
-			return nil
-		})
+	p.awaitVotes()
+	checkNoRequestLost(t, site)
+
+	// The stall must not come first. Fencing raises the tolerance, and the lease grows only with the next two heartbeats.
+	if err := p.Pause(p.active); err != nil {
+		t.Fatal(err)
 	}
+	time.Sleep(5 * time.Second)
+	if err := p.Resume(p.active); err != nil {
+		t.Fatal(err)
+	}
+	site = watchSite(p.Client)
+	time.Sleep(8 * time.Second) // the watchdog timeout
+	p.awaitVotes()
 	checkNoRequestLost(t, site)
 	p.takeOver(true, p.Kill)
 }
