@@ -20,6 +20,8 @@ func replicationObstacle(target *instance, m *model.Resource) string {
 		return ""
 	case status.State != postgresql.Streaming:
 		return fmt.Sprintf("the standby is %s, and does not stream from the primary. See 'pcs postgresql status'", status.State)
+	case !status.IsSound():
+		return "the standby is not ready to be the primary. 'pcs postgresql status' shows why"
 	case score <= 0:
 		return "the standby is not in the synchronous set yet. Try again in a few seconds"
 	}
@@ -37,8 +39,6 @@ func (s *service) drawback(node string) string {
 		switch status, ok := replicationStatus(target, m); {
 		case ok && score == postgresql.LaggingScore:
 			return fmt.Sprintf("the standby has at least %s of WAL left to replay, and the outage would last until it has done so", status.Lag)
-		case ok && score == postgresql.UnsoundScore && status.HasConfigError:
-			return "the standby's configuration has an error"
 		case ok && score == postgresql.UnsoundScore:
 			return "the standby's disk is almost full"
 		}

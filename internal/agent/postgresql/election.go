@@ -18,6 +18,8 @@ type Election struct {
 	Binding bool
 	// WroteRecord is true if the candidate has written the record, and has seen the cluster acknowledge that.
 	WroteRecord bool
+	// HasFailed is true if a promotion of the candidate has failed under this record.
+	HasFailed bool
 	// From is the parameter of that name; see FirstPrimary.
 	From string
 }
@@ -79,6 +81,9 @@ func (e Election) Decide() Verdict {
 	if !own.IsDatabase() || e.Record.HasPrimary() && own.System != e.Record.System {
 		return refuse("%s has no complete copy of the database", e.Candidate)
 	}
+	if s := e.Node(e.Candidate).Status; s.IsBroken {
+		return refuse("%s", s.Note)
+	}
 	var verdict Verdict
 	if e.Record.HasPrimary() {
 		verdict = e.succeedPrimary(own)
@@ -117,27 +122,32 @@ func (e Election) succeedPrimary(own Data) Verdict {
 	if nodes := e.MayHaveLaterRecord(e.Quorum); len(nodes) > 0 && !wasAlone && !e.Node(e.Candidate).Status.HasCurrentRecord {
 		return e.lacking(nodes, "%s may have accepted commits while %s was down", list(nodes), e.Candidate)
 	}
-	var best Data
-	var source string
 	for _, n := range e.Nodes {
 		d := e.report(n.Name)
 		if r.isOwn(d) && d.Timeline.ID > r.Timeline.ID {
 			return refuse("%s is on timeline %d, but the cluster has recorded timeline %d, so it was promoted outside the cluster",
 				n.Name, d.Timeline.ID, r.Timeline.ID)
 		}
-		if r.isOnTimeline(d) && (d.End > best.End || d.End == best.End && d.IsServed) {
-			best, source = d, n.Name
-		}
 	}
+	best, source := e.latest(func(Node) bool { return true })
 	if !r.isOnTimeline(own) {
-		if r.Primary == e.Candidate && source == "" && r.isOwn(own) && own.Timeline == r.Parent && own.End >= r.Timeline.Begin {
-			return Verdict{Outcome: Allowed} // its promotion was recorded, but then interrupted
+		if r.IsPending && source == "" && r.isOwn(own) && own.Timeline == r.Parent && own.End >= r.Timeline.Begin {
+			if r.Primary == e.Candidate {
+				return Verdict{Outcome: Allowed} // its promotion was recorded, but then interrupted
+			}
+			return refuse("%s has all commits, but the unfinished promotion of %s may have begun timeline %d", e.Candidate, r.Primary, r.Timeline.ID)
 		}
 		return refuse("%s lacks the commits of the last primary %s, because it has not reached timeline %d",
 			e.Candidate, r.Primary, r.Timeline.ID)
 	}
 	if verdict, ok := e.coversAllCommits(best.End); !ok {
 		return verdict
+	}
+	// The WAL of a broken server is needed only if it may have acknowledged commits that no other node has.
+	if working, name := e.latest(func(n Node) bool { return !n.Status.IsBroken }); working.End < best.End {
+		if _, ok := e.coversAllCommits(working.End); ok {
+			best, source = working, name
+		}
 	}
 	switch {
 	case own.End == best.End:
@@ -148,12 +158,38 @@ func (e Election) succeedPrimary(own Data) Verdict {
 	return refuse("%s has later commits than %s, and its server is not running", source, e.Candidate)
 }
 
-// coversAllCommits reports whether every acknowledged commit lies before end, the highest position that any node reports
-// on the recorded timeline. If not, it returns the verdict.
+// latest returns the report with the most WAL on the recorded timeline among some nodes, and the name of its node.
+func (e Election) latest(among func(Node) bool) (best Data, source string) {
+	r := e.Record
+	for _, n := range e.Nodes {
+		d := e.report(n.Name)
+		if r.isOnTimeline(d) && (d.End > best.End || d.End == best.End && d.IsServed) && among(n) {
+			best, source = d, n.Name
+		}
+	}
+	return best, source
+}
+
+// coversAllCommits reports whether every acknowledged commit lies before end, a position on the recorded timeline. If not,
+// it returns the verdict.
 func (e Election) coversAllCommits(end wal.LSN) (Verdict, bool) {
+	verdict, ok := e.hasEnoughReports(end)
+	if r := e.Record; ok && end < r.Lowest() {
+		verdict, ok = refuse("the WAL of the running nodes ends at %s, but the last primary %s had commits up to %s",
+			end, r.Primary, max(r.Confirmed, r.Final)), false
+		if slices.ContainsFunc(e.Nodes, func(n Node) bool { return e.willReport(n.Name) }) {
+			verdict.Outcome = Undecided
+		}
+	}
+	return verdict, ok
+}
+
+// hasEnoughReports is like coversAllCommits, but assumes that no node's data has gone back in time.
+func (e Election) hasEnoughReports(end wal.LSN) (Verdict, bool) {
 	r := e.Record
 	// If a standby is ahead of the primary, the primary has lost data, and proves nothing.
-	if primary := e.report(r.Primary); r.isOnTimeline(primary) && primary.End == end || r.Final != 0 && end > r.Final {
+	best, _ := e.latest(func(Node) bool { return true })
+	if primary := e.report(r.Primary); r.isOnTimeline(primary) && primary.End == end && best.End == end || r.Final != 0 && end > r.Final {
 		return Verdict{}, true
 	}
 	var missing []string
@@ -163,7 +199,7 @@ func (e Election) coversAllCommits(end wal.LSN) (Verdict, bool) {
 		}
 	}
 	for _, name := range r.Standbys {
-		if !r.isOwn(e.report(name)) {
+		if d := e.report(name); !r.isOwn(d) || r.isOnTimeline(d) && d.End > end {
 			missing = append(missing, name)
 		}
 	}
@@ -214,7 +250,8 @@ func (e Election) chooseFirstPrimary() Verdict {
 func (e Election) Promotion(verdict Verdict, mode Mode, timeline uint32) Record {
 	own, old := e.report(e.Candidate), e.Record
 	r := Record{ID: old.ID, Generation: old.Generation, Overrides: old.Overrides, Port: old.Port, System: own.System,
-		Primary: e.Candidate, Timeline: wal.Timeline{ID: timeline, Begin: own.End}, Parent: own.Timeline, Asynchronous: mode == Never}
+		Primary: e.Candidate, Timeline: wal.Timeline{ID: timeline, Begin: own.End}, Parent: own.Timeline, IsPending: true,
+		Asynchronous: mode == Never}
 	if verdict.Outcome == Forced {
 		r.Overrides++
 	}
@@ -222,7 +259,7 @@ func (e Election) Promotion(verdict Verdict, mode Mode, timeline uint32) Record 
 		return r
 	}
 	for _, n := range e.Nodes {
-		if d := e.report(n.Name); n.Name != e.Candidate && r.CanFollowAtOnce(d) {
+		if d := e.report(n.Name); n.Name != e.Candidate && r.CanFollowAtOnce(d) && !n.Status.IsBroken {
 			r.Standbys = append(r.Standbys, n.Name)
 		}
 	}

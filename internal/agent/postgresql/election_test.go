@@ -90,7 +90,7 @@ func TestElection_AfterLossOfPrimary(t *testing.T) {
 		{"the candidate was left behind by a forced promotion", func(e *Election) { e.Record.Overrides = 1 }, Refused, ""},
 		{"the candidate has another database", func(e *Election) { e.Nodes[b].Status.Data.System = "8" }, Refused, "no complete copy"},
 		{"its own promotion was interrupted", func(e *Election) {
-			e.Record.Primary = "b"
+			e.Record.Primary, e.Record.IsPending = "b", true
 			e.set(sealed("b", standbyAt(parent, 100)), sealed("c", standbyAt(parent, 100)))
 		}, Allowed, ""},
 		{"another node's promotion was interrupted", func(e *Election) {
@@ -103,6 +103,47 @@ func TestElection_AfterLossOfPrimary(t *testing.T) {
 		{"forced in an earlier outage", func(e *Election) { e.Record.Standbys, e.Nodes[b].Request = nil, ForcePromotion(Record{Generation: 4}) }, Refused, ""},
 		{"forced without need", func(e *Election) { e.Nodes[b].Request = ForcePromotion(e.Record) }, Allowed, ""},
 		{"forced without fencing", func(e *Election) { e.Fencing, e.Nodes[b].Request = false, ForcePromotion(e.Record) }, Refused, ""},
+	})
+}
+
+func TestElection_AfterRestoredSnapshot(t *testing.T) {
+	never := func(e *Election) { e.Record.Standbys, e.Record.Asynchronous = nil, true }
+	checkElections(t, failover, []electionCase{
+		{"at the confirmed position", func(e *Election) { e.Record.Confirmed = 200 }, Allowed, ""},
+		{"below it", func(e *Election) { e.Record.Confirmed = 201 }, Refused, "had commits up to 0/C9"},
+		{"another standby has it", func(e *Election) { e.Record.Confirmed, e.Nodes[2].Status.Data.End = 250, 250 }, Behind, "c"},
+		{"the primary lacks it too", func(e *Election) {
+			e.set(sealed("a", standbyAt(current, 200)))
+			e.Record.Confirmed, e.Candidate = 250, "a"
+		}, Refused, "had commits"},
+		{"the primary is about to report", func(e *Election) {
+			e.Record.Confirmed, e.Nodes[0].Online, e.Nodes[0].Started = 250, true, true
+		}, Undecided, ""},
+		{"without the record of the shutdown", func(e *Election) { e.Record.Final = 200 }, Refused, "had commits"},
+		{"the same, asynchronous", func(e *Election) { never(e); e.Record.Final = 200 }, Refused, "had commits"},
+		{"forced", func(e *Election) { e.Record.Final, e.Nodes[1].Request = 200, ForcePromotion(e.Record) }, Forced, ""},
+		{"the primary is back before its promotion", func(e *Election) {
+			e.Record.Primary = "b"
+			e.set(sealed("b", standbyAt(parent, 100)), sealed("c", standbyAt(parent, 100)))
+		}, Refused, "timeline 3"},
+	})
+}
+
+func TestElection_WithBrokenServer(t *testing.T) {
+	broken := func(name string, end wal.LSN, standbys ...string) func(*Election) {
+		return func(e *Election) {
+			n := sealed(name, standbyAt(current, end))
+			n.Status.IsBroken, n.Status.Note, n.Status.Data.IsServed, e.Record.Standbys = true, "no start", false, standbys
+			e.set(n)
+		}
+	}
+	checkElections(t, failover, []electionCase{
+		{"the candidate", broken("b", 200, "b", "c"), Refused, "no start"},
+		{"a synchronous standby", broken("c", 200, "b", "c"), Allowed, ""},
+		{"a synchronous standby that is ahead", broken("c", 250, "b", "c"), Refused, "c has later commits"},
+		{"another standby that is ahead", broken("c", 250, "b"), Allowed, ""},
+		{"the primary", broken("a", 250, "b", "c"), Allowed, ""},
+		{"a primary that ran alone", broken("a", 250), Refused, "a has later commits"},
 	})
 }
 
@@ -202,6 +243,8 @@ func TestElection_Score(t *testing.T) {
 	}{
 		{"current", func(*Election) {}, CurrentScore},
 		{"behind", func(e *Election) { e.Nodes[2].Status.Data.End = 250 }, BehindScore},
+		{"after a failed promotion", func(e *Election) { e.HasFailed = true }, FailedScore},
+		{"after a failed fetch", func(e *Election) { e.HasFailed, e.Nodes[2].Status.Data.End = true, 250 }, FailedScore - 5},
 		{"lagging", func(e *Election) { e.Nodes[1].Status.Lag = 16 }, LaggingScore},
 		{"refused", func(e *Election) { e.Nodes[1].Score, e.Record.Standbys = CurrentScore, nil }, IneligibleScore},
 		{"undecided", func(e *Election) { e.Nodes[1].Score, e.Nodes[0].Unclean = CurrentScore, true }, CurrentScore},

@@ -61,9 +61,16 @@ only if no other standby can be.</longdesc>
     </parameter>
     <parameter name="max_wal_keep" reloadable="1">
       <longdesc lang="en">The most WAL that the primary keeps for an absent standby. A standby that needs more gets a new
-copy. Every node also keeps a quarter of this amount, for use after a failover.</longdesc>
+copy. Every node also keeps a quarter of this amount, for use after a failover. If this parameter is not set, your own
+values of max_slot_wal_keep_size and wal_keep_size replace the default.</longdesc>
       <shortdesc lang="en">WAL to keep for absent standbys</shortdesc>
       <content type="string" default="` + defaultMaxWALKeep + `"/>
+    </parameter>
+    <parameter name="max_loss" reloadable="1">
+      <longdesc lang="en">With synchronous=never, a standby is not promoted if it lacks more than this amount of WAL, such as
+1MB. The WAL of the last 35 seconds can be lost in addition. By default, there is no limit.</longdesc>
+      <shortdesc lang="en">WAL that an asynchronous failover may lose</shortdesc>
+      <content type="string"/>
     </parameter>
   </parameters>
   <actions>

@@ -39,6 +39,12 @@ const (
 	defaultMaxWALKeep = "4GB"
 )
 
+// DefaultMaxWALKeep returns the limit that applies unless max_wal_keep or PostgreSQL's own settings give another.
+func DefaultMaxWALKeep() Size {
+	size, _ := ParseSize(defaultMaxWALKeep) // the default is valid
+	return size
+}
+
 // Params holds the parsed parameters of a resource; see Metadata.
 type Params struct {
 	PGData, BinDir string // "" if the agent is to find them
@@ -47,7 +53,8 @@ type Params struct {
 	From           string
 	Mode           Mode
 	MaxLag         Size
-	MaxWALKeep     Size
+	MaxWALKeep     Size // 0 if it is not set; see DefaultMaxWALKeep
+	MaxLoss        Size // 0 for no limit
 }
 
 // ParseParams parses and validates the parameters that get returns. After an error, the fields that locate the server
@@ -68,13 +75,14 @@ func ParseParams(get func(name string) string) (p Params, err error) {
 	}
 	size := func(name, fallback string) Size {
 		s, err := ParseSize(cmp.Or(get(name), fallback))
-		if err != nil {
+		if err != nil && get(name) != "" {
 			problems = append(problems, fmt.Errorf("%s: %w", name, err))
-			s, _ = ParseSize(fallback) // the defaults are valid
+			s, _ = ParseSize(fallback) // 0 for an empty fallback
 		}
 		return s
 	}
-	if p.MaxLag, p.MaxWALKeep = size("max_lag", defaultMaxLag), size("max_wal_keep", defaultMaxWALKeep); problems != nil {
+	p.MaxLag, p.MaxWALKeep, p.MaxLoss = size("max_lag", defaultMaxLag), size("max_wal_keep", ""), size("max_loss", "")
+	if problems != nil {
 		return p, DefaultUsedError{errors.Join(problems...)}
 	}
 	return p, nil

@@ -59,12 +59,7 @@ func (c Cluster) MayHaveLaterRecord(rule QuorumRule) []string {
 // SettledMembership returns a text that identifies the membership in the output of "corosync-quorumtool -s". It returns ""
 // unless that membership has quorum, the CIB reflects it, and all lost nodes have been fenced.
 func (c Cluster) SettledMembership(output string) string {
-	values := map[string]string{}
-	for line := range strings.Lines(output) {
-		label, value, _ := strings.Cut(line, ":")
-		values[label] = strings.TrimSpace(value)
-	}
-	online := 0
+	values, online := quorumValues(output), 0
 	for _, n := range c.Nodes {
 		if n.Unclean {
 			return ""
@@ -76,4 +71,27 @@ func (c Cluster) SettledMembership(output string) string {
 		return ""
 	}
 	return c.Record.ID + " " + values["Ring ID"] // a new cluster reuses the ring IDs
+}
+
+// LacksDeviceVote reports whether the output of "corosync-quorumtool -s" shows that this node gets no vote from the quorum
+// device, and would need it after the loss of one node.
+func LacksDeviceVote(output string) bool {
+	values := quorumValues(output)
+	nodes, _ := strconv.Atoi(values["Nodes"])
+	needed, _ := strconv.Atoi(values["Quorum"]) // 0 if it is unknown
+	for line := range strings.Lines(output) {
+		if strings.Contains(line, "(local)") {
+			return !strings.Contains(line, "A,V,") && nodes-1 < needed
+		}
+	}
+	return false
+}
+
+func quorumValues(output string) map[string]string {
+	values := map[string]string{}
+	for line := range strings.Lines(output) {
+		label, value, _ := strings.Cut(line, ":")
+		values[label] = strings.TrimSpace(value)
+	}
+	return values
 }

@@ -21,3 +21,17 @@ func TestCluster_SettledMembership(t *testing.T) {
 		}
 	}
 }
+
+func TestLacksDeviceVote(t *testing.T) {
+	for output, want := range map[string]bool{
+		"Nodes: 2\nQuorum: 2  \n 1 1 A,NV,NMW a\n 2 1 A,V,NMW b (local)\n": false,
+		"Nodes: 2\nQuorum: 2  \n 1 1 A,V,NMW a\n 2 1 A,NV,NMW b (local)\n": true,
+		"Nodes: 2\nQuorum: 2  \n 2 1 NR b (local)\n":                       true,
+		"Nodes: 4\nQuorum: 3  \n 2 1 A,NV,NMW b (local)\n":                 false,
+		"": false,
+	} {
+		if LacksDeviceVote(output) != want {
+			t.Errorf("LacksDeviceVote(%q) = %t", output, !want)
+		}
+	}
+}

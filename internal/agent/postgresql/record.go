@@ -29,6 +29,8 @@ type Record struct {
 	Primary  string
 	Timeline wal.Timeline // on which Primary writes
 	Parent   wal.Timeline // on which Primary was before its promotion
+	// IsPending is true until Primary has created Timeline. It acknowledges no commit, and has no follower, before that.
+	IsPending bool
 
 	// Standbys is the synchronous set. Every acknowledged commit is on at least one of these nodes. If there are none, only
 	// Primary is known to have them.
@@ -45,7 +47,8 @@ type Record struct {
 func (r *Record) fields() []field {
 	return []field{{"primary", &r.Primary}, {"standbys", &r.Standbys}, {"asynchronous", &r.Asynchronous},
 		{"timeline", &r.Timeline}, {"parent", &r.Parent}, {"final", &r.Final}, {"system", &r.System}, {"port", &r.Port},
-		{"overrides", &r.Overrides}, {"generation", &r.Generation}, {"id", &r.ID}, {"confirmed", &r.Confirmed}}
+		{"overrides", &r.Overrides}, {"generation", &r.Generation}, {"id", &r.ID}, {"pending", &r.IsPending},
+		{"confirmed", &r.Confirmed}}
 }
 
 // NewRecordID returns a value for Record.ID. random is the result of crypto/rand.Text.
@@ -77,7 +80,8 @@ func (r Record) Names(node string) bool {
 // been replaced by an older one.
 func (r Record) Supersedes(inCIB Record) bool {
 	return (inCIB.ID == "" || r.ID == inCIB.ID) && cmp.Or(cmp.Compare(r.Overrides, inCIB.Overrides),
-		cmp.Compare(r.Timeline.ID, inCIB.Timeline.ID), cmp.Compare(r.Generation, inCIB.Generation)) > 0
+		cmp.Compare(r.Timeline.ID, inCIB.Timeline.ID), cmp.Compare(r.Generation, inCIB.Generation),
+		cmp.Compare(r.Confirmed, inCIB.Confirmed)) > 0
 }
 
 // isOnTimeline reports whether data ends on the primary's timeline. It then contains all commits of earlier primaries.

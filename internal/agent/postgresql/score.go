@@ -12,7 +12,8 @@ const (
 	CurrentScore    = 900 // a standby that can take over at once
 	BehindScore     = 800 // it must first fetch WAL from another node
 	LaggingScore    = 100 // it must first replay at least max_lag of WAL
-	UnsoundScore    = 50  // its disk is almost full, or its configuration has an error
+	UnsoundScore    = 50  // its disk is almost full, or it is not sound
+	FailedScore     = 10  // its last promotion has failed
 	IneligibleScore = -model.Infinity
 )
 
@@ -21,7 +22,9 @@ func StandbyScore(r Record, node string, s Status, maxLag Size) int {
 	switch {
 	case !r.Asynchronous && !slices.Contains(r.Standbys, node), s.State != Streaming && s.State != Connecting:
 		return IneligibleScore
-	case s.IsLowOnSpace || s.HasConfigError:
+	case !s.IsSound(): // this prevents a switchover; the election gives it a score once the primary is gone
+		return IneligibleScore
+	case s.IsLowOnSpace:
 		return UnsoundScore
 	case s.IsCurrent(maxLag):
 		return CurrentScore
@@ -36,6 +39,10 @@ func (e Election) Score(verdict Verdict, maxLag Size) int {
 	if unchanged <= 0 {
 		unchanged = IneligibleScore
 	}
+	fetchPenalty := 0 // among poor candidates, the one that needs no connection is best
+	if verdict.Outcome == Behind {
+		fetchPenalty = 5
+	}
 	switch {
 	case verdict.Outcome == Refused:
 		return IneligibleScore
@@ -43,8 +50,10 @@ func (e Election) Score(verdict Verdict, maxLag Size) int {
 		return unchanged
 	case verdict.Outcome == Forced:
 		return PrimaryScore
-	case node.Status.IsLowOnSpace || node.Status.HasConfigError:
-		return UnsoundScore
+	case e.HasFailed:
+		return FailedScore - fetchPenalty
+	case node.Status.IsLowOnSpace || !node.Status.IsSound():
+		return UnsoundScore - fetchPenalty
 	case e.Candidate == e.Record.Primary:
 		return PrimaryScore
 	case e.yieldsToLastPrimary():

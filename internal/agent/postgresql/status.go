@@ -41,6 +41,15 @@ type Status struct {
 	IsLowOnSpace bool
 	// HasConfigError is true if the configuration files have an error. The server then ignores the agent's changes too.
 	HasConfigError bool
+	// IsUnready is true if the standby would be a poor primary; see Inspection. IsBroken is true if its server cannot start,
+	// or opens no session. Note says why.
+	IsUnready, IsBroken bool
+	// LacksVote is true if the standby would have no quorum after the loss of another node.
+	LacksVote bool
+	// IsOpen is true if the primary lets clients on other hosts connect.
+	IsOpen bool
+	// Unreachable lists the standbys to whose port the primary cannot connect, separated by spaces.
+	Unreachable string
 	// Busy is true while the instance executes a Request.
 	Busy bool
 	// Note says why the instance waits or is stuck. On a primary, it names a setting that endangers commits.
@@ -90,6 +99,8 @@ func (s *Status) fields() []field {
 	return []field{{"state", (*string)(&s.State)}, {"lag-mb", (*int64)(&s.Lag)}, {"progress", &s.Progress},
 		{"needs-restart", &s.NeedsRestart}, {"low-space", &s.IsLowOnSpace}, {"config-error", &s.HasConfigError},
 		{"busy", &s.Busy}, {"advice", &s.IsAdvice}, {"current", &s.HasCurrentRecord},
+		{"unready", &s.IsUnready}, {"broken", &s.IsBroken}, {"lacks-vote", &s.LacksVote}, {"open", &s.IsOpen},
+		{"unreachable", &s.Unreachable},
 		{"sealed", &s.Sealed}, {"sealed-at", &s.SealedAt}, {"data", (*string)(&s.Data.Kind)}, {"system", &s.Data.System},
 		{"timeline", &s.Data.Timeline}, {"end", &s.Data.End}, {"overrides", &s.Data.Overrides}, {"served", &s.Data.IsServed},
 		{"ancestors", (*string)(&s.Data.Ancestors)}}

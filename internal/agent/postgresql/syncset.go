@@ -59,6 +59,11 @@ func (c Cluster) WantedStandbys(mode Mode, senders []Sender, alone time.Duration
 	if len(wanted) == 0 && (mode == Always || mayReconnect) {
 		return c.Record.Standbys
 	}
+	// A failover would have to wait for a commit that only a fragile standby has confirmed.
+	isFragile := func(name string) bool { return !c.Node(name).Status.SurvivesFailover() }
+	if slices.ContainsFunc(wanted, func(name string) bool { return !isFragile(name) && c.Node(name).Status.State == Streaming }) {
+		wanted = slices.DeleteFunc(wanted, isFragile)
+	}
 	slices.Sort(wanted)
 	return wanted
 }

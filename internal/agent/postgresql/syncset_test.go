@@ -16,7 +16,8 @@ func TestWantedStandbys(t *testing.T) {
 		return Node{Name: name, Online: true, Started: true, Status: Status{State: Streaming}}
 	}
 	connecting := Node{Name: "b", Online: true, Started: true, Status: Status{State: Connecting}}
-	rebuilding := streaming("b")
+	rebuilding, fragile := streaming("b"), streaming("b")
+	fragile.Status.HasConfigError = true
 	rebuilding.Request = Rebuild
 	for _, tt := range []struct {
 		name                string
@@ -31,6 +32,8 @@ func TestWantedStandbys(t *testing.T) {
 		{"its connection has not timed out yet", Always, Node{Name: "b"}, "b c", "b c", 0, "c"},
 		{"one is not consistent yet", Always, connecting, "c", "b c", 0, "c"},
 		{"one is to be rebuilt", Always, rebuilding, "b c", "b c", 0, "c"},
+		{"one would not survive a failover", Always, fragile, "b c", "b c", 0, "c"},
+		{"but it is the only one", IfPossible, fragile, "b c", "b", time.Hour, "b"},
 		{"the last one has gone", Always, Node{Name: "b"}, "b", "", time.Hour, "b"},
 		{"the same, if possible", IfPossible, Node{Name: "b"}, "b", "", 0, ""},
 		{"it is not fenced yet", IfPossible, Node{Name: "b", Unclean: true}, "b", "", time.Hour, "b"},

@@ -229,6 +229,8 @@ const (
 	ReplicaStuck Code = "replica-stuck"
 	// ReplicaLagging (warning): A standby has at least `max_lag` of WAL left to replay.
 	ReplicaLagging Code = "replica-lagging"
+	// ReplicaUnready (warning): A standby would be a poor primary, for example because of an invalid setting or a closed port.
+	ReplicaUnready Code = "replica-unready"
 	// DatabaseUnsafe (warning, error): The primary has a setting that can lose commits, or cannot manage its standbys.
 	// The finding is an error if the cluster's record of the database is damaged.
 	DatabaseUnsafe Code = "database-unsafe"
@@ -247,7 +249,8 @@ var Codes = []Code{
 	Maintenance, MonitorMissing, MTUTooLarge, NameLoopback, NameMismatch, NameUnresolved, NoFailoverTarget, NoQuorum,
 	NoRoute, NodeInCluster, NodeNotAuthenticated, NodeRunsCorosync, NodeStandby, NodeStopped, NodeTooOld, NodeUnclean,
 	NodeUnfenceable, NodeUnknown, NodeUnreachable, NodeWarning, OptionIgnored, OrderCycle, PacketLoss, PartlyReachable, ProgramMissing,
-	QuorumAtRisk, QuorumDeviceDependent, QuorumIgnored, RecoveryLimited, RecoveryUnsafe, ReplicaLagging, ReplicaStuck, ReplicaUnpromotable, ResourceFailed,
+	QuorumAtRisk, QuorumDeviceDependent, QuorumIgnored, RecoveryLimited, RecoveryUnsafe, ReplicaLagging, ReplicaStuck, ReplicaUnpromotable,
+	ReplicaUnready, ResourceFailed,
 	ResourceNotPromoted, ResourceStopped, ResourceWaiting, RestartPending, RuleIneffective, RunningOutside, SecretMissing,
 	SELinuxDenial, ServiceDuplicated, StandbyMissing, TCPBlocked, TimeoutUnsafe, UDPBlocked, UnitEnabled, UnitUnusable, ValidationFailed, VersionDiffers,
 	VirtualIPConflict, VirtualIPNoInterface, VotesMismatch,

@@ -13,6 +13,7 @@ var replicationCodes = map[replication.ProblemKind]Code{
 	replication.NoPrimary: ResourceNotPromoted, replication.CommitsBlocked: CommitsBlocked, replication.DamagedRecord: DatabaseUnsafe,
 	replication.NoStandby: StandbyMissing, replication.PrimaryWarning: DatabaseUnsafe, replication.ReplicaStuck: ReplicaStuck,
 	replication.ReplicaLagging: ReplicaLagging, replication.RestartPending: RestartPending, replication.LowSpace: DatabaseDiskLow,
+	replication.ReplicaUnready: ReplicaUnready,
 }
 
 var replicationSeverities = map[replication.Severity]Severity{replication.Critical: Error, replication.Warning: Warning, replication.Info: Note}

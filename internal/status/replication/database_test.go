@@ -21,6 +21,8 @@ type (
 
 var (
 	offline = node{Offline: true}
+	unready = node{Score: postgresql.IneligibleScore,
+		Status: postgresql.Status{State: postgresql.Streaming, IsUnready: true, Note: "PostgreSQL would not start again"}}
 	waiting = replicationtest.Waiting
 )
 
@@ -52,6 +54,15 @@ var situations = []struct {
 	}},
 	{"asynchronous", func(c *cluster) { c.Record.Standbys, c.Record.Asynchronous = nil, true }},
 	{"standby has no score yet", func(c *cluster) { c.Nodes[2].Score = postgresql.IneligibleScore }},
+	{"one standby is not ready", func(c *cluster) { c.Nodes[1] = unready }},
+	{"no standby is ready", func(c *cluster) { c.Nodes[1], c.Nodes[2] = unready, unready }},
+	{"a synchronous standby ignores its configuration", func(c *cluster) {
+		c.Nodes[1] = unready
+		c.Nodes[1].Status.HasConfigError = true
+	}},
+	{"the witness is down", func(c *cluster) {
+		c.Record.Standbys, c.Nodes, c.Nodes[1].Status.LacksVote = []string{"n2"}, c.Nodes[:2], true
+	}},
 	{"unmanaged", func(c *cluster) { c.Meta = append(c.Meta, "maintenance=true") }},
 	{"record is hidden", func(c *cluster) { c.Record = postgresql.Record{} }},
 	{"stopped", func(c *cluster) { c.Nodes = make([]node, 3) }},

@@ -17,9 +17,12 @@ func (r *reader) assessFailover() {
 	}
 	isStreaming := func(i Instance) bool { return i.State == postgresql.Streaming }
 	candidates := r.nodesWhere(func(i Instance) bool { return isStreaming(i) && (i.Synchronous || record.Asynchronous) })
+	status := func(node string) postgresql.Status { return r.cluster.Node(node).Status }
+	ready := r.nodesWhere(func(i Instance) bool { return slices.Contains(candidates, i.Node) && status(i.Node).IsSound() })
 	// An election compares all synchronous standbys, because any one of them may have confirmed the last commit.
 	missing := r.nodesWhere(func(i Instance) bool {
-		return i.Synchronous && (i.Role == RoleNone || i.State == postgresql.Copying || i.State == postgresql.Rewinding)
+		return i.Synchronous && (i.Role == RoleNone || i.State == postgresql.Copying || i.State == postgresql.Rewinding ||
+			!status(i.Node).SurvivesFailover())
 	})
 	db.CommitsBlocked = len(record.Standbys) > 0 && len(candidates) == 0 &&
 		r.nodesWhere(func(i Instance) bool { return i.Synchronous && i.State == Unknown }) == nil
@@ -38,6 +41,11 @@ func (r *reader) assessFailover() {
 			r.report(Problem{Kind: NoStandby, Summary: db.ID + " has no streaming standby",
 				Detail: "a failover would lose all commits since a standby last received WAL", Steps: r.standbySteps()})
 		}
+	case len(ready) == 0:
+		db.Summary += "; no standby is ready for a failover"
+		return
+	case slices.ContainsFunc(ready, func(node string) bool { return status(node).LacksVote }):
+		obstacle = "the quorum device does not vote"
 	case len(missing) > 0:
 		obstacle = "the latest commits may be on " + list(missing) + ", which cannot be compared"
 	default:
@@ -49,11 +57,14 @@ func (r *reader) assessFailover() {
 	}
 	db.CanFailOver = true
 	for at, i := range db.Instances {
-		db.Instances[at].CanTakeOver = slices.Contains(candidates, i.Node)
+		db.Instances[at].CanTakeOver = slices.Contains(ready, i.Node)
 	}
-	db.Summary += "; " + strings.Join(candidates, " or ") + " could take over"
+	db.Summary += "; " + strings.Join(ready, " or ") + " could take over"
+	followers := r.nodesWhere(func(i Instance) bool { return isStreaming(i) && status(i.Node).SurvivesFailover() })
 	if record.Asynchronous {
 		db.Summary += ", but may lack the latest commits"
+	} else if db.Mode == postgresql.Always && len(followers) < 2 {
+		db.Summary += ", but commits would wait for a second server"
 	}
 }
 

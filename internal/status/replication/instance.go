@@ -74,7 +74,7 @@ func (r *reader) readInstance(n postgresql.Node) Instance {
 		_, maxLag := postgresql.ReplicationSettings(r.model, r.resource, node)
 		i.applyStatus(n.Status, maxLag)
 	}
-	isJoining := i.Synchronous && i.State == postgresql.Streaming && n.Score <= 0 && r.cluster.HasRunningPrimary()
+	isJoining := i.Synchronous && i.State == postgresql.Streaming && n.Score <= 0 && n.Status.IsSound() && r.cluster.HasRunningPrimary()
 	i.Summary = i.describe(r.cluster.Record.HasPrimary(), isJoining)
 	return i
 }

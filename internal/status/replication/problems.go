@@ -19,6 +19,7 @@ const (
 	PrimaryWarning ProblemKind = "primary-warning" // the primary has a note, for example about an unsafe setting
 	ReplicaStuck   ProblemKind = "replica-stuck"
 	ReplicaLagging ProblemKind = "replica-lagging"
+	ReplicaUnready ProblemKind = "replica-unready" // the standby streams, but would be a poor primary
 	LowSpace       ProblemKind = "low-space"
 	RestartPending ProblemKind = "restart-pending"
 )
@@ -79,6 +80,9 @@ func (r *reader) checkInstances() {
 			r.report(Problem{Kind: ReplicaStuck, Node: i.Node, Summary: fmt.Sprintf("%s does not replicate to %s", id, i.Node), Detail: i.Note,
 				Steps: []string{"correct the cause, and the standby tries again by itself",
 					fmt.Sprintf("move its data aside and copy the primary's: pcs postgresql rebuild %s %s", id, i.Node)}})
+		case i.State == postgresql.Streaming && !r.cluster.Node(i.Node).Status.IsSound():
+			r.report(Problem{Kind: ReplicaUnready, Node: i.Node, Summary: fmt.Sprintf("%s is not ready for a failover to %s", id, i.Node),
+				Detail: i.Note, Steps: []string{"correct that on " + i.Node}})
 		case i.Lagging:
 			r.report(Problem{Kind: ReplicaLagging, Node: i.Node, Summary: fmt.Sprintf("%s is lagging on %s", id, i.Node),
 				Detail: fmt.Sprintf("the standby has at least %s of WAL left to replay, so its data is outdated and its promotion would be slow",

@@ -85,16 +85,22 @@ func (i *instance) syncCluster(ctx context.Context) (*view, error) {
 	}
 	if stored, _ := postgresql.ParseRecord(v.stored); stored.String() != v.Record.String() {
 		i.logf("the CIB has an outdated record; restoring this node's copy")
-		return v, i.replaceRecord(ctx, v, v.Record.String())
+		err := i.replaceRecord(ctx, v, v.Record.String())
+		if err != nil { // another node may have been faster
+			if again, _ := i.readCluster(ctx); again != nil && again.stored == again.Record.String() {
+				return again, nil
+			}
+		}
+		return v, err
 	}
 	if v.Record.HasPrimary() && i.recordCopy().Record != v.Record.String() {
-		i.keepCopy(recordCopy{Record: v.Record.String()})
+		i.keepCopy(v.Record, false)
 	}
 	return v, nil
 }
 
-func (i *instance) keepCopy(c recordCopy) {
-	if err := i.storeFile(recordFile, c); err != nil {
+func (i *instance) keepCopy(r postgresql.Record, isWritten bool) {
+	if err := i.storeFile(recordFile, i.recordCopy().with(r, isWritten)); err != nil {
 		i.logf("cannot keep a copy of the record: %v", err)
 	}
 }
@@ -128,11 +134,10 @@ func (i *instance) writeRecord(ctx context.Context, v *view, r postgresql.Record
 	if err := i.updateSession(func(s *session) { s.Written = "" }); err != nil {
 		return err
 	}
-	if c := i.recordCopy(); c.Written && (len(r.Standbys) > 0 || r.Asynchronous) {
-		if old, _ := postgresql.ParseRecord(c.Record); len(old.Standbys) == 0 {
-			if err := i.storeFile(recordFile, recordCopy{Record: c.Record}); err != nil {
-				return err
-			}
+	if c := i.recordCopy(); c.Written && (len(r.Standbys) > 0 || r.Asynchronous) && len(c.record().Standbys) == 0 {
+		c.Written = false
+		if err := i.storeFile(recordFile, c); err != nil {
+			return err
 		}
 	}
 	if err := i.replaceRecord(ctx, v, r.String()); err != nil {
@@ -140,8 +145,8 @@ func (i *instance) writeRecord(ctx context.Context, v *view, r postgresql.Record
 	}
 	i.logf("recorded %s", r)
 	v.Record = r
-	i.keepCopy(recordCopy{Record: r.String(), Written: true})
-	return i.updateSession(func(s *session) { s.Written = r.String() })
+	i.keepCopy(r, true)
+	return i.updateSession(func(s *session) { s.Written = r.Decision() })
 }
 
 // setAttribute sets a transient attribute of this node, or deletes it if value is empty.
@@ -202,5 +207,6 @@ func (i *instance) report(ctx context.Context, v *view, s postgresql.Status, sco
 func (i *instance) election(v *view, binding bool) postgresql.Election {
 	c := i.recordCopy()
 	return postgresql.Election{Cluster: v.Cluster, Candidate: i.node(), Quorum: i.quorumRule(), Binding: binding,
-		WroteRecord: c.Written && c.Record == v.Record.String(), From: i.params.From}
+		WroteRecord: c.Written && c.record().Decision() == v.Record.Decision(), HasFailed: i.hasFailedPromotion(v.Record),
+		From: i.params.From}
 }

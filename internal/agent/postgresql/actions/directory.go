@@ -1,6 +1,7 @@
 package actions
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,7 +12,35 @@ import (
 	"gpcs/internal/agent/postgresql/server"
 )
 
-// This file keeps two resources from using one data directory.
+// This file finds the data directory, and keeps two resources from using the same one.
+
+// layoutFile returns the file that has the layout of a resource's last start. It belongs to root.
+func (c Call) layoutFile(resource string) string {
+	return filepath.Join(c.Root.StateDir(), "postgresql", resource+".json")
+}
+
+func (c Call) lastLayout(resource string) (l server.Layout) {
+	_ = server.AsRoot(func() error { return loadJSON(c.layoutFile(resource), &l) }) // there is none before the first start
+	return l
+}
+
+func (c Call) locate(ctx context.Context, owner server.Owner, resource string, p postgresql.Params) (server.Layout, error) {
+	locator := server.Locator{Root: c.Root, Owner: owner, PGData: p.PGData, BinDir: p.BinDir}
+	if !c.isPreparation() || resource != c.primitive() { // a new resource inherits nothing from a deleted one
+		locator.Last = c.lastLayout(resource)
+	}
+	return locator.Find(ctx)
+}
+
+// keepLayout stores the layout of a started instance.
+func (i *instance) keepLayout() {
+	if i.session == nil || i.lastLayout(i.primitive()) == i.session.Layout {
+		return
+	}
+	if err := server.AsRoot(func() error { return storeJSON(i.layoutFile(i.primitive()), i.session.Layout) }); err != nil {
+		i.logf("cannot store the location of the database: %v", err)
+	}
+}
 
 // startedRival returns another resource whose started instance uses this data directory, or "".
 func (i *instance) startedRival() string {
@@ -34,21 +63,22 @@ func (i *instance) startedRival() string {
 }
 
 // configuredRival returns another resource that has the better claim to this data directory, or "".
-func (i *instance) configuredRival(v *view, data postgresql.Data) string {
+func (i *instance) configuredRival(ctx context.Context, v *view, data postgresql.Data) string {
 	resources := postgresql.Resources(v.model)
 	own := postgresql.DirectoryClaim{Position: len(resources)}
 	var others []postgresql.DirectoryClaim
 	for position, r := range resources {
 		id := r.ConfiguredID()
-		// The directory is set despite other errors, and a damaged record claims nothing.
-		layout, _ := server.FindLayout(i.Root, v.model.Params(r, v.model.Node(i.node())).Get("pgdata"), "")
-		cluster, _ := postgresql.ReadCluster(v.model, id)
+		cluster, _ := postgresql.ReadCluster(v.model, id) // a damaged record claims nothing
 		origin, _ := (&instance{server: server.New(i.server.Layout, i.server.Owner, id)}).origin()
 		claim := postgresql.DirectoryClaim{Cluster: cluster, Position: position, HoldsData: data.IsUsed() &&
 			data.System == cluster.Record.System && (origin.RecordID == cluster.Record.ID || cluster.Record.Names(i.node()))}
 		if id == i.primitive() {
 			own = claim
-		} else if server.IsSameDir(layout.DataDir, i.server.DataDir) {
+			continue
+		}
+		params, _ := postgresql.ParseParams(v.model.Params(r, v.model.Node(i.node())).Get) // the paths are set despite errors
+		if layout, _ := i.locate(ctx, i.server.Owner, id, params); server.IsSameDir(layout.DataDir, i.server.DataDir) {
 			others = append(others, claim)
 		}
 	}

@@ -1,6 +1,7 @@
 package actions
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/agent/postgresql/server"
+	"gpcs/internal/agent/postgresql/wal"
 	"gpcs/internal/base/atomicfile"
 )
 
@@ -34,22 +36,29 @@ type session struct {
 	// ExpectsServer is true if it is a failure that the server is not running.
 	ExpectsServer bool
 	IsPrimary     bool
-	// Written is the last record whose storage the cluster has acknowledged to this instance.
+	// Written is the Decision of the last record whose storage the cluster has acknowledged to this instance.
 	Written string
 	// Sealed and SealedAt are as in postgresql.Status.
 	Sealed   bool
 	SealedAt int64
 	// DisconnectedSince is when a standby last began to wait for its primary, or a primary for its first standby.
 	DisconnectedSince time.Time
-	// AllowedPeers lists the addresses in pg_hba.conf.
-	AllowedPeers string
+	// PeerAddresses is the result of resolving PeerHosts, separated by spaces.
+	PeerHosts, PeerAddresses string
+	// ProbedAt is when the primary last tried to connect to its standbys.
+	ProbedAt time.Time
+	// Sample is the position that the primary will record as confirmed once it is stored, or 0.
+	Sample    wal.LSN
+	SampledAt time.Time
+	// Refusal measures for how long logins have failed, and Replay for how long the replay has not advanced.
+	Refusal, Replay observation
 }
 
 var errUnreachable = errors.New("the instance is started, but the agent cannot manage it")
 
 // openInstance locates the server. It returns an instance together with an error if the server can be stopped, but not
 // started. It returns no instance if another resource has started one in the same directory.
-func openInstance(c Call, params postgresql.Params) (*instance, error) {
+func openInstance(ctx context.Context, c Call, params postgresql.Params) (*instance, error) {
 	if c.primitive() == "" {
 		return nil, errors.New("OCF_RESOURCE_INSTANCE is not set")
 	}
@@ -64,7 +73,7 @@ func openInstance(c Call, params postgresql.Params) (*instance, error) {
 	var layout server.Layout
 	if i.session != nil {
 		layout = i.session.Layout
-	} else if layout, err = server.FindLayout(c.Root, params.PGData, params.BinDir); layout.DataDir == "" {
+	} else if layout, err = c.locate(ctx, owner, c.primitive(), params); layout.DataDir == "" {
 		return nil, err
 	}
 	i.server = server.New(layout, owner, c.primitive())

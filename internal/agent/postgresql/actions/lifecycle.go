@@ -30,7 +30,7 @@ func (i *instance) start(ctx context.Context) error {
 		return err
 	}
 	data, _ := i.identify(ctx)
-	if err := i.refuseRival(i.configuredRival(v, data)); err != nil {
+	if err := i.refuseRival(i.configuredRival(ctx, v, data)); err != nil {
 		return err
 	}
 	if err := i.checkOwnership(v, data); err != nil {
@@ -41,7 +41,8 @@ func (i *instance) start(ctx context.Context) error {
 	}
 	i.adoptService(ctx, v.Record)
 	// Before the first promotion, it is unknown which directories hold the database, so none is touched.
-	if v.Record.HasPrimary() && v.me.Request != postgresql.Rebuild && data.IsUsed() && !i.currentJob().isActive {
+	// While no primary runs, awaitPrimary starts the server, and reports the position even if that fails.
+	if v.HasRunningPrimary() && v.me.Request != postgresql.Rebuild && data.IsUsed() && !i.currentJob().isActive {
 		if err := i.startStandby(ctx); err != nil {
 			return err
 		}
@@ -70,8 +71,8 @@ func (i *instance) tolerate(err error) error {
 // startTime is how long an action waits for the server to accept connections.
 const startTime = 2 * time.Second
 
-// launch configures and starts the stopped server in the role that its data directory has.
-func (i *instance) launch(ctx context.Context) error {
+// launch configures and starts the stopped server in the role that its data directory has. settings are as for Start.
+func (i *instance) launch(ctx context.Context, settings ...string) error {
 	if err := i.server.Stop(ctx, 0); err != nil { // a killed server can leave processes
 		return err
 	}
@@ -86,7 +87,7 @@ func (i *instance) launch(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return i.server.Start(ctx, startTime, enforced...)
+	return i.server.Start(ctx, startTime, append(enforced, settings...)...)
 }
 
 // launchStandby starts the stopped server as a standby without an upstream.
@@ -100,12 +101,14 @@ func (i *instance) launchStandby(ctx context.Context) error {
 // startStandby makes sure that the server runs as a standby, and that a later exit counts as a failure.
 func (i *instance) startStandby(ctx context.Context) error {
 	if !i.server.IsRunning() {
-		if err := errors.Join(i.updateSession(func(s *session) { s.AllowedPeers = "" }), i.launchStandby(ctx)); err != nil {
+		if err := errors.Join(i.updateSession(func(s *session) { s.PeerHosts, s.ExpectsServer = "", false }), i.launchStandby(ctx)); err != nil {
 			return err
 		}
 	}
-	if err := i.allowPeers(ctx); err != nil {
-		i.logf("%v", err) // the addresses that were allowed before remain
+	if !i.session.ExpectsServer {
+		if err := i.allowPeers(ctx, ""); err != nil {
+			i.logf("%v", err) // each monitor tries again, and the status has the error
+		}
 	}
 	return i.updateSession(func(s *session) { s.ExpectsServer = true })
 }
@@ -138,6 +141,7 @@ func (i *instance) stop(ctx context.Context) error {
 
 // monitor checks the server, and then does the next step towards full redundancy. A probe leaves the server alone.
 func (i *instance) monitor(ctx context.Context) error {
+	i.keepLayout()
 	job := i.currentJob()
 	isRunning := i.server.IsRunning()
 	wasPrimary := i.session != nil && i.session.IsPrimary
@@ -190,13 +194,15 @@ func (i *instance) notify(ctx context.Context) error {
 	if i.session.IsPrimary {
 		return i.notifyPrimary(ctx, event)
 	}
-	if event == "pre-demote" || i.server.IsRunning() && !i.server.IsStandby() {
+	if i.server.IsRunning() && !i.server.IsStandby() {
 		return nil
 	}
 	v, err := i.syncCluster(ctx)
 	switch {
 	case err != nil:
 		return err
+	case event == "pre-demote":
+		return i.reassess(ctx, v)
 	case event == "pre-promote":
 		err = i.seal(ctx, v)
 	default:

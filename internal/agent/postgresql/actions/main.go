@@ -101,7 +101,7 @@ func (c Call) run(ctx context.Context) (int, error) {
 	case c.Action == "meta-data":
 		_, err := io.WriteString(c.Stdout, postgresql.Metadata)
 		return success, err
-	case c.Action == postgresql.ActionInspect || c.Action == postgresql.ActionPrepare || c.Action == postgresql.ActionMoveAside:
+	case c.isPreparation():
 		return success, c.runPreparation(ctx, params)
 	case !ok && c.Action != "validate-all":
 		return 0, failure{errUnimplemented, fmt.Errorf("the agent has no action %q", c.Action)}
@@ -119,7 +119,7 @@ func (c Call) run(ctx context.Context) (int, error) {
 		ctx, cancel = context.WithTimeout(ctx, c.timeout())
 		defer cancel()
 	}
-	i, err := openInstance(c, params)
+	i, err := openInstance(ctx, c, params)
 	switch { // without a data directory of its own, there is no server
 	case errors.Is(err, errUnreachable):
 		return 0, err

@@ -8,9 +8,9 @@ import (
 // This file carries Status.HasCurrentRecord from a stop to the next start. A stopped instance cannot notice that its node
 // is partitioned, so the flag survives only within one membership.
 
-// membershipFile returns a file that outlives the instance's own runDir.
-func (i *instance) membershipFile() (dir runDir, name string) {
-	return runDir(filepath.Dir(string(i.runDir))), "postgresql.membership-" + i.primitive()
+// lastingFile returns a file that outlives the instance's own runDir.
+func (i *instance) lastingFile(kind string) (dir runDir, name string) {
+	return runDir(filepath.Dir(string(i.runDir))), "postgresql." + kind + "-" + i.primitive()
 }
 
 func (i *instance) membership(ctx context.Context, v *view) string {
@@ -24,14 +24,14 @@ func (i *instance) saveMembership(ctx context.Context) error {
 	if err != nil || !v.me.Status.HasCurrentRecord {
 		return err
 	}
-	dir, name := i.membershipFile()
+	dir, name := i.lastingFile("membership")
 	return dir.store(name, i.membership(ctx, v))
 }
 
 // hasSavedMembership reports whether the node is still in the membership that saveMembership has noted.
 func (i *instance) hasSavedMembership(ctx context.Context, v *view) bool {
 	var saved string
-	dir, name := i.membershipFile()
+	dir, name := i.lastingFile("membership")
 	dir.load(name, &saved)
 	return saved != "" && saved == i.membership(ctx, v)
 }

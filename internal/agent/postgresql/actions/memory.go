@@ -24,6 +24,36 @@ type recordCopy struct {
 	Record string `json:"record"`
 	// Written is true if this node wrote it, and the cluster acknowledged that.
 	Written bool `json:"written,omitempty"`
+	// Earlier has the last records that this node has seen of earlier timelines; see postgresql.Record.CheckRewind.
+	Earlier []string `json:"earlier,omitempty"`
+}
+
+func (c recordCopy) record() postgresql.Record {
+	r, _ := postgresql.ParseRecord(c.Record) // the agent has written it
+	return r
+}
+
+// with returns the copy that replaces c when the node sees a record.
+func (c recordCopy) with(r postgresql.Record, isWritten bool) recordCopy {
+	const limit = 16
+	old := c.record()
+	if old.Timeline != r.Timeline && old.Lowest() != 0 {
+		c.Earlier = append(c.Earlier[max(len(c.Earlier)-limit+1, 0):], c.Record)
+	}
+	c.Record, c.Written = r.String(), isWritten || c.Written && old.Decision() == r.Decision()
+	return c
+}
+
+// checkRewind returns an error if a rewind would undo commits that the cluster has promised to keep.
+func (i *instance) checkRewind(r postgresql.Record, data postgresql.Data, fork wal.LSN) error {
+	var earlier []postgresql.Record
+	for _, text := range i.recordCopy().with(r, false).Earlier {
+		earlier = append(earlier, recordCopy{Record: text}.record())
+	}
+	if err := r.CheckRewind(data, fork, earlier); err != nil {
+		return fmt.Errorf("%w. Export what you need from it, and then run 'pcs postgresql rebuild %s %s'", err, i.primitive(), i.node())
+	}
+	return nil
 }
 
 func (i *instance) recordCopy() (c recordCopy) {

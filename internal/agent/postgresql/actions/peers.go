@@ -2,11 +2,13 @@ package actions
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/netip"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"gpcs/internal/agent/postgresql"
@@ -48,9 +50,26 @@ func (i *instance) peer(r postgresql.Record, node string) (server.Peer, error) {
 	return server.Peer{}, fmt.Errorf("%s has no address in %s", node, i.Root.CorosyncConf())
 }
 
-// allowPeers lets the cluster nodes replicate from this server. It resolves their names once for each start of the server,
-// and when the nodes have changed.
-func (i *instance) allowPeers(ctx context.Context) error {
+// allowPeers lets the cluster nodes replicate from this server. file is as for AllowReplication.
+func (i *instance) allowPeers(ctx context.Context, file string) error {
+	err := i.resolvePeers(ctx) // the addresses that were resolved before remain
+	var addresses []netip.Addr
+	for text := range strings.FieldsSeq(i.session.PeerAddresses) {
+		if address, err := netip.ParseAddr(text); err == nil {
+			addresses = append(addresses, address)
+		}
+	}
+	if len(addresses) > 0 {
+		err = errors.Join(err, i.server.AllowReplication(ctx, file, addresses))
+	}
+	if err != nil {
+		return fmt.Errorf("cannot add the lines for replication to pg_hba.conf: %w", err)
+	}
+	return nil
+}
+
+// resolvePeers resolves the names of the nodes once for each start of the server, and when the nodes have changed.
+func (i *instance) resolvePeers(ctx context.Context) error {
 	c, err := i.corosync()
 	if err != nil {
 		return err
@@ -61,7 +80,7 @@ func (i *instance) allowPeers(ctx context.Context) error {
 			hosts = append(hosts, a.Addr)
 		}
 	}
-	if i.session.AllowedPeers == fmt.Sprint(hosts) {
+	if i.session.PeerHosts == fmt.Sprint(hosts) {
 		return nil
 	}
 	lookup, cancel := context.WithTimeout(ctx, 2*time.Second)
@@ -70,15 +89,14 @@ func (i *instance) allowPeers(ctx context.Context) error {
 	for _, host := range hosts {
 		found, err := net.DefaultResolver.LookupNetIP(lookup, "ip", host)
 		if err != nil {
-			return fmt.Errorf("update pg_hba.conf: %w", err)
+			return err
 		}
 		for _, address := range found {
 			addresses = append(addresses, address.Unmap().WithZone(""))
 		}
 	}
 	slices.SortFunc(addresses, netip.Addr.Compare)
-	if err := i.server.AllowReplication(ctx, slices.Compact(addresses)); err != nil {
-		return fmt.Errorf("update pg_hba.conf: %w", err)
-	}
-	return i.updateSession(func(s *session) { s.AllowedPeers = fmt.Sprint(hosts) })
+	return i.updateSession(func(s *session) {
+		s.PeerHosts, s.PeerAddresses = fmt.Sprint(hosts), strings.Trim(fmt.Sprint(slices.Compact(addresses)), "[]")
+	})
 }

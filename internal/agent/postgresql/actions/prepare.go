@@ -14,10 +14,14 @@ import (
 
 func (i *instance) service() server.Service { return server.Service{Server: i.server, Root: i.Root} }
 
+func (c Call) isPreparation() bool {
+	return c.Action == postgresql.ActionInspect || c.Action == postgresql.ActionPrepare || c.Action == postgresql.ActionMoveAside
+}
+
 // runPreparation runs one of the actions that print a postgresql.Installation.
 func (c Call) runPreparation(ctx context.Context, params postgresql.Params) error {
 	var found postgresql.Installation
-	i, err := openInstance(c, params)
+	i, err := openInstance(ctx, c, params)
 	if err == nil {
 		err = i.server.Owner.Assume()
 	}
@@ -46,7 +50,7 @@ func (i *instance) inspect(ctx context.Context) (found postgresql.Installation, 
 	}
 	v, err := i.readCluster(ctx)
 	if err == nil {
-		err = i.refuseRival(i.configuredRival(v, data))
+		err = i.refuseRival(i.configuredRival(ctx, v, data))
 	}
 	if err != nil {
 		return found, err

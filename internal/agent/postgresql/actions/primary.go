@@ -1,6 +1,7 @@
 package actions
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -48,16 +49,20 @@ func (i *instance) notifyPrimary(ctx context.Context, event string) error {
 	return nil
 }
 
-// tendPrimary adapts the synchronous set and the slots to the standbys. Only a server that does not respond, or that has
+// tendPrimary adapts the synchronous set and the slots to the standbys. Only a server that opens no session, or that has
 // been replaced, is a failure: a primary whose standbys cannot be managed still serves its clients.
 func (i *instance) tendPrimary(ctx context.Context) error {
 	state, queryErr := i.server.ReadPrimary(ctx)
 	if queryErr != nil && i.server.Ping(ctx) == server.Silent {
 		return errors.Join(i.server.CheckAlive(), fmt.Errorf("PostgreSQL does not respond: %w", queryErr))
 	}
+	refusal, lasted := i.refusal(ctx, queryErr)
 	v, err := i.syncCluster(ctx)
 	if err != nil {
 		return err
+	}
+	if v.HasPrimaryFailed(refusal, lasted) {
+		return fmt.Errorf("PostgreSQL has opened no session for %v: %w", lasted.Round(time.Second), queryErr)
 	}
 	if !v.Record.HasPrimary() { // someone has replaced the record by a new one
 		return errors.New("the record has been reset, so the cluster chooses its primary again")
@@ -67,25 +72,38 @@ func (i *instance) tendPrimary(ctx context.Context) error {
 	if taken, err := i.takeRequest(ctx, v); taken || err != nil {
 		return err
 	}
-	problem := queryErr
+	return i.manageStandbys(ctx, v, state, queryErr)
+}
+
+// manageStandbys does the primary's periodic work, and publishes its status. problem is the error in reading state.
+func (i *instance) manageStandbys(ctx context.Context, v *view, state server.PrimaryState, problem error) error {
 	if slices.ContainsFunc(v.Nodes, func(n postgresql.Node) bool { return n.Status.State == postgresql.Stuck }) {
-		i.session.AllowedPeers = "" // pg_hba.conf may have been replaced
+		i.session.PeerHosts = "" // a name may have a new address
 	}
+	status := postgresql.Status{State: postgresql.Primary, NeedsRestart: state.NeedsRestart, IsOpen: v.me.Status.IsOpen}
+	var in postgresql.Inspection
 	if problem == nil {
-		problem = errors.Join(i.adaptStandbys(ctx, v, state), i.server.Reassert(state.Live), i.allowPeers(ctx), i.dropSlots(ctx, v, state.IdleSlots))
+		in = i.inspectRunning(ctx, v, state.Live)
+		problem = errors.Join(i.adaptStandbys(ctx, v, state), i.server.Reassert(state.Live), i.dropSlots(ctx, v, state.IdleSlots))
+		if err := i.confirmPosition(ctx, v, state); err != nil {
+			i.logf("cannot record the confirmed position: %v", err)
+		}
+		status.IsOpen, status.Unreachable = in.ClientProblem() == "", i.unreachableStandbys(ctx, v, state.Senders)
 	}
-	status := postgresql.Status{State: postgresql.Primary, NeedsRestart: state.NeedsRestart}
+	advice := cmp.Or(in.FileError, in.PeerError, in.AddressProblem())
 	switch job := i.currentJob(); {
 	case errors.Is(problem, errNoCluster):
 		return problem
 	case state.ConfigError != "":
-		status.HasConfigError, status.Note = true, configErrorNote(state.Live)
+		status.HasConfigError, status.Note = true, in.FileError
 	case problem != nil:
 		status.Note = problem.Error()
 	case job.Task == taskRestart && job.Error != "":
 		status.Note = job.Error
 	case len(state.Unsafe) > 0 && i.params.Mode != postgresql.Never:
 		status.IsAdvice, status.Note = true, "acknowledged commits can be lost with "+strings.Join(state.Unsafe, " and ")
+	case advice != "":
+		status.IsAdvice, status.Note = true, advice
 	case i.paramsProblem != nil:
 		status.IsAdvice, status.Note = true, i.paramsProblem.Error()
 	}
@@ -111,12 +129,17 @@ func (i *instance) adaptStandbys(ctx context.Context, v *view, state server.Prim
 		return err
 	}
 	v.Record.Port, v.Record.Asynchronous = port, v.WantsAsynchronous(i.params.Mode) // a difference is recorded below
+	limit := v.Record.ConfirmLimit(state.Flushed, i.params.MaxLoss)
+	permitsMoreLoss := v.Record.Asynchronous && v.Record.Confirmed > limit
+	if permitsMoreLoss {
+		v.Record.Confirmed = limit
+	}
 	wanted := v.WantedStandbys(i.params.Mode, state.Senders, alone)
 	change := postgresql.PlanSyncChange(v.Record.Standbys, wanted)
 	// A record that was only read may yet be discarded. A new generation also releases the standbys that have sealed
 	// themselves for a promotion that did not happen.
 	hasSealed := slices.ContainsFunc(v.Nodes, func(n postgresql.Node) bool { return n.Status.Sealed && n.Status.SealedAt == v.Record.Generation })
-	if hasSealed || i.session.Written != v.Record.String() || !slices.Equal(change.Before, v.Record.Standbys) {
+	if hasSealed || permitsMoreLoss || i.session.Written != v.Record.Decision() || !slices.Equal(change.Before, v.Record.Standbys) {
 		if err := i.recordStandbys(ctx, v, change.Before); err != nil {
 			return err
 		}
@@ -138,8 +161,33 @@ func (i *instance) adaptStandbys(ctx context.Context, v *view, state server.Prim
 
 func (i *instance) recordStandbys(ctx context.Context, v *view, nodes []string) error {
 	next := v.Record
-	next.Standbys, next.Final = nodes, 0
+	next.Standbys, next.Final, next.IsPending = nodes, 0, false
 	return i.writeRecord(ctx, v, next)
+}
+
+// confirmPosition periodically raises the position below which no node is promoted.
+func (i *instance) confirmPosition(ctx context.Context, v *view, state server.PrimaryState) error {
+	if !v.Quorate || i.session.Written != v.Record.Decision() {
+		return nil
+	}
+	err := i.updateSession(func(s *session) {
+		if s.Sample == 0 && isDue(s.SampledAt, postgresql.ConfirmInterval) {
+			s.Sample, s.SampledAt = state.Inserted, time.Now()
+		}
+	})
+	position, isStored := v.Record.Confirmable(i.session.Sample, state.Flushed, state.Senders, i.params.MaxLoss)
+	if err != nil || i.session.Sample == 0 || !isStored {
+		return err
+	}
+	if next := v.Record; position > next.Confirmed {
+		next.Confirmed = position
+		if err := i.replaceRecord(ctx, v, next.String()); err != nil {
+			return err
+		}
+		v.Record = next
+		i.keepCopy(next, false)
+	}
+	return i.updateSession(func(s *session) { s.Sample = 0 })
 }
 
 func (i *instance) endBarrier() error {

@@ -14,12 +14,8 @@ import (
 	"gpcs/internal/agent/postgresql/wal"
 )
 
-const (
-	// reportTime is how long a promotion waits for the sealed reports of the other instances.
-	reportTime = 10 * time.Second
-	// stallTime is how long it waits for a fetch or a replay that makes no progress.
-	stallTime = 5 * time.Second
-)
+// reportTime is how long a promotion waits for the sealed reports of the other instances.
+const reportTime = 10 * time.Second
 
 // promote holds the election, records its result, and then promotes the server. All that can fail without harm comes before
 // the record, because afterwards no other node can take over until it has followed this one.
@@ -34,24 +30,8 @@ func (i *instance) promote(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if !v.Record.HasPrimary() { // once marked as a standby, such data would not start outside the cluster either
-		if control, err := i.server.ReadControl(ctx); err == nil && control.HasMinimalWAL() {
-			return postgresql.ErrMinimalWAL
-		}
-	}
-	if err := errors.Join(i.cancelJob(ctx), i.startStandby(ctx)); err != nil {
-		return err
-	}
-	if err := i.server.CheckConfiguration(ctx); err != nil { // the server would ignore the synchronous set
-		return err
-	}
-	if verdict.Source != "" {
-		if err := i.catchUp(ctx, v, verdict); err != nil && verdict.Outcome != postgresql.Forced {
-			return err
-		}
-	}
-	if err := i.awaitReplay(ctx, v.me.Status.Data.End); err != nil {
-		return err
+	if err := i.prepareCandidate(ctx, v, verdict); err != nil {
+		return errors.Join(err, i.noteFailedPromotion(v.Record))
 	}
 	if v.Record.HasPrimary() { // the first primary's server has changed its report by starting
 		if v, verdict, err = i.elect(ctx); err != nil {
@@ -69,6 +49,24 @@ func (i *instance) promote(ctx context.Context) error {
 		return err
 	}
 	return i.openForWrites(ctx, v, former)
+}
+
+// prepareCandidate makes the server replay all of the elected WAL.
+func (i *instance) prepareCandidate(ctx context.Context, v *view, verdict postgresql.Verdict) error {
+	if !v.Record.HasPrimary() { // once marked as a standby, such data would not start outside the cluster either
+		if control, err := i.server.ReadControl(ctx); err == nil && control.HasMinimalWAL() {
+			return postgresql.ErrMinimalWAL
+		}
+	}
+	if err := errors.Join(i.cancelJob(ctx), i.startStandby(ctx)); err != nil {
+		return err
+	}
+	if verdict.Source != "" {
+		if err := i.catchUp(ctx, v, verdict); err != nil && verdict.Outcome != postgresql.Forced {
+			return err
+		}
+	}
+	return i.awaitReplay(ctx, v.me.Status.Data.End)
 }
 
 // elect seals this instance and waits for a verdict. It returns an error unless the promotion may continue.
@@ -89,70 +87,6 @@ func (i *instance) elect(ctx context.Context) (v *view, verdict postgresql.Verdi
 		err = errors.Join(fmt.Errorf("not promoting, because %s", verdict.Reason), i.setScore(ctx, v, postgresql.IneligibleScore))
 	}
 	return v, verdict, err
-}
-
-// awaitProgress waits until read returns the target. It returns false if the position has stalled.
-func (i *instance) awaitProgress(ctx context.Context, target wal.LSN, read func() (wal.LSN, error)) (bool, error) {
-	var reached wal.LSN
-	advanced := time.Now()
-	err := server.Poll(ctx, func() (bool, error) {
-		position, err := read()
-		if position > reached {
-			reached, advanced = position, time.Now()
-		}
-		return reached >= target || time.Since(advanced) > stallTime, errors.Join(err, i.server.CheckAlive())
-	})
-	return reached >= target, err
-}
-
-// catchUp fetches the WAL that another standby has and this one lacks, and seals the instance again.
-func (i *instance) catchUp(ctx context.Context, v *view, verdict postgresql.Verdict) error {
-	i.logf("fetching the WAL up to %s from %s", verdict.Target, verdict.Source)
-	source, err := i.peer(v.Record, verdict.Source)
-	if err == nil {
-		err = i.awaitReplay(ctx, v.me.Status.Data.End) // a standby connects only when it has replayed its own WAL
-	}
-	if err == nil {
-		err = i.server.FetchFrom(source)
-	}
-	if err != nil {
-		return err
-	}
-	isDone, err := i.awaitProgress(ctx, verdict.Target, func() (wal.LSN, error) {
-		data, _, _ := i.describe(ctx, v.Record) // an error counts as no progress
-		return data.End, nil
-	})
-	if err == nil && !isDone {
-		err = fmt.Errorf("cannot fetch the latest commits from %s: %s", verdict.Source, i.server.ConnectionProblem())
-	}
-	return errors.Join(err, i.seal(ctx, v))
-}
-
-// awaitReplay waits until the server can be promoted, and as long as it makes progress in replaying the WAL up to end. The
-// promotion itself finishes a replay that is paused.
-func (i *instance) awaitReplay(ctx context.Context, end wal.LSN) error {
-	err := server.Poll(ctx, func() (bool, error) {
-		control, err := i.server.ReadControl(ctx)
-		return control.IsRecovering(), errors.Join(err, i.server.CheckAlive())
-	})
-	if err != nil {
-		return err
-	}
-	_, err = i.awaitProgress(ctx, end, i.replayed(ctx))
-	return err
-}
-
-// replayed returns a function that reads the replay position. That is 0 while the server accepts no connections.
-func (i *instance) replayed(ctx context.Context) func() (wal.LSN, error) {
-	return func() (wal.LSN, error) {
-		state, err := i.server.ReadStandby(ctx)
-		if err != nil && i.server.Ping(ctx) == server.Accepting {
-			if state, err = i.server.ReadStandby(ctx); err != nil {
-				return 0, fmt.Errorf("the user %s cannot query PostgreSQL: %w", i.params.User, err)
-			}
-		}
-		return state.Replayed, nil
-	}
 }
 
 // timelines returns the local WAL and the ID of its highest timeline.
@@ -204,11 +138,13 @@ func (i *instance) openForWrites(ctx context.Context, v *view, former postgresql
 	if err != nil {
 		return err
 	}
-	if actual := v.Record; actual.Timeline != history.Last() && len(history) > 1 { // restore_command can supply more than is local
-		actual.Timeline, actual.Parent = history.Last(), history[len(history)-2]
-		if err := i.writeRecord(ctx, v, actual); err != nil {
-			return err
-		}
+	if err := v.Record.CheckFork(history); err != nil {
+		return errors.Join(err, i.server.Stop(ctx, 0))
+	}
+	completed := v.Record
+	completed.Timeline, completed.IsPending = history.Last(), false
+	if err := i.writeRecord(ctx, v, completed); err != nil {
+		return err
 	}
 	var followers []string
 	for _, n := range v.Nodes {
@@ -222,7 +158,9 @@ func (i *instance) openForWrites(ctx context.Context, v *view, former postgresql
 	if err := i.server.WaitFor(v.Record.Standbys); err != nil {
 		return err
 	}
-	err = i.updateSession(func(s *session) { s.IsPrimary, s.Sealed, s.DisconnectedSince = true, false, time.Time{} })
+	err = i.updateSession(func(s *session) {
+		s.IsPrimary, s.Sealed, s.DisconnectedSince, s.Sample, s.Refusal = true, false, time.Time{}, 0, observation{}
+	})
 	if err != nil {
 		return err
 	}
@@ -252,13 +190,13 @@ func (i *instance) demote(ctx context.Context) error {
 	if err != nil {
 		return i.tolerate(err)
 	}
-	if final := v.Record; controlErr == nil && control.IsShutDown() && v.Quorate && final.Primary == i.node() && i.session.Written == final.String() {
+	if final := v.Record; controlErr == nil && control.IsShutDown() && v.Quorate && final.Primary == i.node() && i.session.Written == final.Decision() {
 		final.Final = control.Checkpoint()
 		err = i.writeRecord(ctx, v, final)
 	}
 	if wasHealthy && !i.isAboutToStop() {
 		if err := i.startStandby(ctx); err != nil {
-			return err
+			i.logf("%v", err) // the next notification or monitor tries again, and reports the result
 		}
 	} else if err := i.updateSession(func(s *session) { s.ExpectsServer = false }); err != nil {
 		return err
@@ -267,9 +205,11 @@ func (i *instance) demote(ctx context.Context) error {
 	return i.tolerate(errors.Join(err, i.publish(ctx, v, postgresql.Status{State: postgresql.Waiting, Data: data})))
 }
 
-// isAboutToStop reports whether the current transition stops this instance.
+// isAboutToStop reports whether the current transition has yet to stop this instance. In a restart, the later
+// actions have the same list of nodes.
 func (i *instance) isAboutToStop() bool {
-	return slices.Contains(strings.Fields(i.meta("notify_stop_uname")), i.node())
+	isBeforeStop := i.Action == "demote" || i.meta("notify_operation") == "demote"
+	return isBeforeStop && slices.Contains(strings.Fields(i.meta("notify_stop_uname")), i.node())
 }
 
 // disconnectAbsentStandbys ends the connections for which a shutdown would wait in vain.

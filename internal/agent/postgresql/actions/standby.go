@@ -54,20 +54,25 @@ func (i *instance) awaitPrimary(ctx context.Context, v *view) error {
 			i.logf("%v", err)
 		}
 	}
+	var fault error
 	if data, _ := i.identify(ctx); v.Record.HasPrimary() && !i.session.ExpectsServer && data.IsUsed() &&
 		!v.Record.IsForeign(data) && !i.currentJob().isActive && !i.isAboutToStop() {
-		if err := i.startStandby(ctx); err != nil {
-			return err
-		}
+		fault = i.startStandby(ctx)
+	}
+	if fault == nil && i.session.ExpectsServer {
+		fault = i.checkSessions(ctx)
 	}
 	data, lag, err := i.describe(ctx, v.Record)
 	if err != nil {
 		i.logf("%v", err)
 	}
 	status := postgresql.Status{State: postgresql.Waiting, Data: data, Lag: postgresql.RoundLag(lag, i.params.MaxLag), Note: v.me.Status.Note}
-	if v.me.Status.State != postgresql.Waiting {
+	if status.IsBroken = fault != nil; status.IsBroken {
+		status.Note = fmt.Sprintf("on %s, %v", i.node(), fault)
+	} else if v.me.Status.State != postgresql.Waiting || v.me.Status.IsBroken {
 		status.Note = ""
 	}
+	status.IsUnready = v.me.Status.IsUnready
 	status.HasConfigError = v.me.Status.HasConfigError && i.server.CheckConfiguration(ctx) != nil
 	if err := i.publish(ctx, v, status); err != nil {
 		return err
@@ -80,7 +85,7 @@ func (i *instance) awaitPrimary(ctx context.Context, v *view) error {
 func (i *instance) forecast(ctx context.Context, v *view) (postgresql.Verdict, error) {
 	election, status := i.election(v, false), v.me.Status
 	verdict := election.Decide()
-	if verdict.Outcome != postgresql.Undecided {
+	if verdict.Outcome != postgresql.Undecided && !status.IsBroken {
 		status.Note = verdict.Reason
 	}
 	return verdict, i.report(ctx, v, status, election.Score(verdict, i.params.MaxLag))
@@ -117,6 +122,9 @@ func (i *instance) seal(ctx context.Context, v *view) error {
 	if err := i.disconnect(ctx); err != nil {
 		return errors.Join(err, i.updateSession(func(s *session) { s.Sealed = false }))
 	}
+	if i.session.ExpectsServer && i.session.PeerHosts != "" {
+		_ = i.allowPeers(ctx, "") // the candidate may fetch WAL from this node, and reports a refusal
+	}
 	return i.awaitPrimary(ctx, v)
 }
 
@@ -145,7 +153,10 @@ func (i *instance) disconnect(ctx context.Context) error {
 		}
 	}
 	i.logf("stopping PostgreSQL, because it does not disconnect: %v", err)
-	return i.server.Stop(ctx, 0)
+	if err := i.server.Stop(ctx, 0); err != nil {
+		return err
+	}
+	return i.updateSession(func(s *session) { s.ExpectsServer = false })
 }
 
 const (
@@ -240,23 +251,24 @@ func (i *instance) readStandby(ctx context.Context, v *view) (postgresql.Status,
 		}
 	}
 	state, err := i.server.ReadStandby(ctx)
+	refusal, lasted := i.refusal(ctx, err)
 	if err != nil {
 		switch availability := i.server.Ping(ctx); {
+		case refusal == postgresql.Stopping && lasted > postgresql.RefusalTime && i.session.ExpectsServer:
+			return postgresql.Status{}, errors.New("PostgreSQL was told to stop outside the cluster")
 		case availability == server.Silent && i.session.ExpectsServer:
 			return postgresql.Status{}, fmt.Errorf("PostgreSQL does not respond: %w", err)
 		case availability != server.Accepting: // it is still recovering
 			return postgresql.Status{State: postgresql.Connecting}, nil
 		}
 	}
-	status := postgresql.Status{State: postgresql.Connecting, NeedsRestart: state.NeedsRestart, HasConfigError: state.ConfigError != ""}
-	if err == nil {
-		err = i.server.Reassert(state.Live)
-	}
-	if state.IsPaused {
+	status := postgresql.Status{State: postgresql.Connecting, NeedsRestart: state.NeedsRestart, IsBroken: refusal == postgresql.Damaged}
+	if state.IsPaused && !state.HasTarget && !state.IsOutgrown {
 		status.Note = "the replay is paused; pg_wal_replay_resume() continues it"
 	}
-	if status.HasConfigError {
-		status.Note = configErrorNote(state.Live)
+	if err == nil {
+		err = i.server.Reassert(state.Live)
+		i.assessStandby(ctx, v, state, &status)
 	}
 	switch {
 	case err != nil && !state.Streaming:
@@ -264,14 +276,13 @@ func (i *instance) readStandby(ctx context.Context, v *view) (postgresql.Status,
 	case state.IsOutgrown && !i.currentJob().isActive:
 		return postgresql.Status{State: postgresql.Restarting, Note: "the primary has raised a limit that must not be lower on a standby"},
 			i.startJob(v, taskRestart, postgresql.Restarting)
+	case state.HasTarget && status.IsSound() && !i.currentJob().isActive:
+		return postgresql.Status{State: postgresql.Restarting, Note: "a recovery target would end the replay"},
+			i.startJob(v, taskRestart, postgresql.Restarting)
 	case state.Streaming:
 		status.State, status.Lag = postgresql.Streaming, postgresql.RoundLag(int64(state.Known-state.Replayed), i.params.MaxLag)
 	}
 	return status, nil
-}
-
-func configErrorNote(live server.Live) string {
-	return "PostgreSQL ignores all changes of its configuration, and would not start again: " + live.ConfigError
 }
 
 // takeRequest starts the job that an administrator has requested. It reports whether it has done so.

@@ -79,6 +79,9 @@ func (w *worker) rejoin(ctx context.Context) error {
 	}
 	plan := record.PlanRejoin(data, upstream.Upstream)
 	if plan.Method == postgresql.Rewind {
+		if err := w.checkRewind(record, data, plan.Fork); err != nil {
+			return err
+		}
 		err := w.rewind(ctx, primary, plan)
 		if err == nil || !errors.Is(err, server.ErrWALMissing) && w.checkFinished() == nil {
 			return err

@@ -22,7 +22,10 @@ type Control map[string]string
 func (s *Server) ReadControl(ctx context.Context) (Control, error) {
 	const attempts = 3 // the server rewrites the file in place
 	for range attempts {
-		text, err := run(s.command(ctx, "pg_controldata", "--pgdata="+s.DataDir))
+		var warnings strings.Builder // before PostgreSQL 17, they are part of the standard output
+		cmd := s.command(ctx, "pg_controldata", "--pgdata="+s.DataDir)
+		cmd.Stderr = &warnings
+		text, err := run(cmd)
 		if err != nil {
 			return nil, err
 		}
@@ -31,7 +34,8 @@ func (s *Server) ReadControl(ctx context.Context) (Control, error) {
 			label, value, _ := strings.Cut(line, ":")
 			control[label] = strings.TrimSpace(value)
 		}
-		if _, isDamaged := control["WARNING"]; !isDamaged && control.number("Bytes per WAL segment") > 0 {
+		isDamaged := control["WARNING"] != "" || strings.Contains(warnings.String(), "pg_controldata: warning:")
+		if !isDamaged && control.number("Bytes per WAL segment") > 0 {
 			return control, nil
 		}
 	}

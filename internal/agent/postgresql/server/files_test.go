@@ -22,7 +22,8 @@ func writeFiles(t *testing.T, dir string, files map[string]string) {
 	}
 }
 
-func TestFindLayout(t *testing.T) {
+// The programs are empty files, so PostgreSQL cannot be asked. TestLocator_AsksPostgreSQL covers that.
+func TestLocator_Find(t *testing.T) {
 	const debian = "etc/postgresql/17/main/postgresql.conf"
 	for _, tt := range []struct {
 		name     string
@@ -30,14 +31,14 @@ func TestFindLayout(t *testing.T) {
 		programs []string
 		want     string // the data directory and the programs, or part of the error
 	}{
-		{"Debian", map[string]string{debian: "#data_directory = '/no'\ndata_directory = 'ROOT/srv/db' # comment"},
+		{"Debian, after a package has added a database", map[string]string{debian: "", "etc/postgresql/18/main/postgresql.conf": ""},
 			[]string{"usr/lib/postgresql/15/bin", "usr/lib/postgresql/17/bin"}, "/srv/db /usr/lib/postgresql/17/bin"},
 		{"RHEL", map[string]string{"var/lib/pgsql/data/postgresql.conf": "", "var/lib/pgsql/data/PG_VERSION": "16\n",
 			"var/lib/pgsql/data.replaced-1/postgresql.conf": ""}, []string{"usr/bin"}, "/var/lib/pgsql/data /usr/bin"},
 		{"an empty RHEL node", map[string]string{"var/lib/pgsql/data/.keep": ""}, []string{"usr/bin"}, "/var/lib/pgsql/data /usr/bin"},
 		{"the project's packages", map[string]string{"var/lib/pgsql/18/data/.keep": ""}, []string{"usr/pgsql-17/bin", "usr/pgsql-18/bin"},
 			"/var/lib/pgsql/18/data /usr/pgsql-18/bin"},
-		{"two databases", map[string]string{debian: "", "etc/postgresql/17/other/postgresql.conf": ""}, nil, "Set pgdata"},
+		{"two databases", map[string]string{"etc/postgresql/17/one/postgresql.conf": "", "etc/postgresql/17/other/postgresql.conf": ""}, nil, "Set pgdata"},
 		{"too old", map[string]string{"var/lib/pgsql/data/PG_VERSION": "9.6\n"}, []string{"usr/bin"}, "needs 15 or later"},
 		{"no programs", map[string]string{debian: ""}, nil, "postgres is missing"},
 		{"nothing", nil, nil, "no PostgreSQL was found"},
@@ -49,7 +50,8 @@ func TestFindLayout(t *testing.T) {
 				writeFiles(t, root, map[string]string{dir + "/" + program: ""})
 			}
 		}
-		layout, err := FindLayout(paths.Root(root), "", "")
+		last := Layout{ConfigDir: root + "/etc/postgresql/17/main", DataDir: root + "/srv/db"}
+		layout, err := Locator{Root: paths.Root(root), Last: last}.Find(t.Context())
 		got := strings.ReplaceAll(layout.DataDir+" "+layout.BinDir, root, "")
 		if err != nil && !strings.Contains(err.Error(), tt.want) || err == nil && got != tt.want {
 			t.Errorf("%s: %q, %v; want %q", tt.name, got, err, tt.want)

@@ -5,13 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"gpcs/internal/base/paths"
 )
@@ -31,42 +31,97 @@ type Layout struct {
 	LogFile                    string // Debian's log file, or "" for other layouts
 }
 
-// FindLayout locates a database. pgdata and bindir are the resource's parameters, and may be empty. After an error, DataDir
-// is still set if it is known.
-func FindLayout(root paths.Root, pgdata, bindir string) (l Layout, err error) {
-	if l.ConfigDir = filepath.Clean(pgdata); pgdata == "" {
-		if l.ConfigDir, err = findConfigDir(root); err != nil {
+// Locator finds a database.
+type Locator struct {
+	Root           paths.Root
+	Owner          Owner
+	PGData, BinDir string // the resource's parameters, which may be empty
+	// Last is the layout of the last start, if that is known. It applies if a package has added a second database, or if the
+	// configuration has an error.
+	Last Layout
+}
+
+// Find returns the layout. After an error, DataDir is still set if it is known.
+func (f Locator) Find(ctx context.Context) (l Layout, err error) {
+	if l.ConfigDir = filepath.Clean(f.PGData); f.PGData == "" {
+		if l.ConfigDir, err = findConfigDir(f.Root, f.Last.ConfigDir); err != nil {
 			return Layout{}, err
 		}
 	}
-	config, err := os.ReadFile(l.configFile())
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	var version string
+	if m := regexp.MustCompile(debianConfigDir).FindStringSubmatch(l.ConfigDir); m != nil {
+		version, l.LogFile = m[1], f.Root.Join("/var/log/postgresql/postgresql-"+m[1]+"-"+m[2]+".log")
+	} else if m := regexp.MustCompile(`/var/lib/pgsql/(\d+)/`).FindStringSubmatch(l.ConfigDir); m != nil {
+		version = m[1]
+	}
+	if l.DataDir, err = f.dataDir(ctx, l, cmp.Or(versionIn(l.ConfigDir), version)); err != nil {
 		return Layout{}, err
 	}
-	l.DataDir = l.ConfigDir
-	if found := regexp.MustCompile(`(?m)^\s*data_directory\s*=?\s*'([^']+)'`).FindAllSubmatch(config, -1); found != nil {
-		l.DataDir = filepath.Clean(string(found[len(found)-1][1]))
-	}
 	if resolved, err := filepath.EvalSymlinks(l.DataDir); err == nil {
-		if l.DataDir == l.ConfigDir {
+		if IsSameDir(l.DataDir, l.ConfigDir) {
 			l.ConfigDir = resolved
 		}
 		l.DataDir = resolved
 	}
-	var version string
-	if m := regexp.MustCompile(debianConfigDir).FindStringSubmatch(l.ConfigDir); m != nil {
-		version, l.LogFile = m[1], root.Join("/var/log/postgresql/postgresql-"+m[1]+"-"+m[2]+".log")
-	} else if m := regexp.MustCompile(`/var/lib/pgsql/(\d+)/`).FindStringSubmatch(l.ConfigDir); m != nil {
-		version = m[1]
-	}
-	if text, err := os.ReadFile(filepath.Join(l.DataDir, "PG_VERSION")); err == nil && len(text) > 0 {
-		version = strings.TrimSpace(string(text))
-	}
+	version = cmp.Or(versionIn(l.DataDir), version)
 	if major, err := strconv.ParseFloat(version, 64); err == nil && major < oldestVersion {
 		return l, fmt.Errorf("%s belongs to PostgreSQL %s, and the agent needs %d or later", l.ConfigDir, version, oldestVersion)
 	}
-	l.BinDir, err = findBinDir(root, bindir, version)
+	l.BinDir, err = findBinDir(f.Root, f.BinDir, version)
 	return l, err
+}
+
+func versionIn(dir string) string {
+	text, _ := os.ReadFile(filepath.Join(dir, "PG_VERSION")) // an empty node has no version
+	return strings.TrimSpace(string(text))
+}
+
+// dataDir returns the data directory that belongs to l.ConfigDir. It may be set in any included file, so PostgreSQL is asked.
+func (f Locator) dataDir(ctx context.Context, l Layout, version string) (dir string, err error) {
+	if !exists(l.configFile()) {
+		return l.ConfigDir, nil
+	}
+	if dir := f.runningDataDir(l); dir != "" { // the files may have changed since its start
+		return dir, nil
+	}
+	for _, program := range serverPrograms(f.Root, f.BinDir, version) {
+		s := Server{Layout: Layout{ConfigDir: l.ConfigDir, DataDir: l.ConfigDir, BinDir: filepath.Dir(program)}, Owner: f.Owner}
+		if dir, err = s.configured(ctx, "data_directory"); err == nil {
+			return dir, nil
+		}
+	}
+	switch {
+	case IsSameDir(f.Last.ConfigDir, l.ConfigDir):
+		return f.Last.DataDir, nil
+	case versionIn(l.ConfigDir) != "":
+		return l.ConfigDir, nil
+	}
+	_, missing := findBinDir(f.Root, f.BinDir, version)
+	return "", cmp.Or(missing, fmt.Errorf("PostgreSQL would not start: %w", err))
+}
+
+// runningDataDir returns the working directory of a server whose command line names the configuration, or "".
+func (f Locator) runningDataDir(l Layout) (found string) {
+	_ = AsRoot(func() error { // only a process that runs as root can fail to become root
+		dirs, _ := filepath.Glob("/proc/[0-9]*")
+		for _, dir := range dirs {
+			line, _ := os.ReadFile(dir + "/cmdline") // fails for a process that has exited
+			args := strings.Split(string(line), "\x00")
+			if !slices.Contains(args, "config_file="+l.configFile()) && !slices.Contains(args, l.ConfigDir) {
+				continue
+			}
+			var info syscall.Stat_t
+			if syscall.Stat(dir, &info) != nil || info.Uid != f.Owner.credential.Uid { // any user can choose a command line
+				continue
+			}
+			cwd, _ := os.Readlink(dir + "/cwd")
+			if s := (Server{Layout: Layout{DataDir: cwd}}); strconv.Itoa(s.postmaster()) == filepath.Base(dir) {
+				found = cwd
+			}
+		}
+		return nil
+	})
+	return found
 }
 
 func (l Layout) configFile() string { return filepath.Join(l.ConfigDir, "postgresql.conf") }
@@ -78,16 +133,25 @@ func IsSameDir(a, b string) bool {
 	return a == b || errA == nil && errB == nil && os.SameFile(x, y)
 }
 
-// CheckLayout returns an error if the configuration files would prevent a start, or select another data directory.
+// CheckLayout is like CheckConfiguration, with an error that can stand alone.
 func (s *Server) CheckLayout(ctx context.Context) error {
-	dir, err := s.configured(ctx, "data_directory")
-	if err != nil {
+	if err := s.CheckConfiguration(ctx); err != nil {
 		return fmt.Errorf("PostgreSQL would not start: %w", err)
 	}
-	if !IsSameDir(dir, s.DataDir) {
-		return fmt.Errorf("PostgreSQL uses %s instead of %s. Set data_directory in %s itself", dir, s.DataDir, s.configFile())
-	}
 	return nil
+}
+
+// environment returns the variables that Debian's file "environment" sets for the server.
+func (l Layout) environment() (pairs []string) {
+	if !regexp.MustCompile(debianConfigDir).MatchString(l.ConfigDir) {
+		return nil
+	}
+	text, _ := os.ReadFile(filepath.Join(l.ConfigDir, "environment")) // the file is optional
+	line := regexp.MustCompile(`(?m)^[ \t]*(\w+)[ \t=]+(?:'((?:[^'\\\n]|''|\\.)*)'|([^\s#]+))`)
+	for _, m := range line.FindAllStringSubmatch(string(text), -1) {
+		pairs = append(pairs, m[1]+"="+regexp.MustCompile(`['\\](.)`).ReplaceAllString(m[2], "$1")+m[3])
+	}
+	return pairs
 }
 
 // Version returns the major version of the programs.
@@ -105,8 +169,8 @@ func glob(root paths.Root, patterns ...string) (found []string) {
 }
 
 // findConfigDir returns the only standard location that has a configuration. On RHEL, an empty node has none, and then
-// the directory that the package has created counts.
-func findConfigDir(root paths.Root) (string, error) {
+// the directory that the package has created counts. Among several, last counts.
+func findConfigDir(root paths.Root, last string) (string, error) {
 	redHat := []string{"/var/lib/pgsql/data", "/var/lib/pgsql/[0-9]*/data"}
 	dirs := slices.DeleteFunc(glob(root, append(redHat, "/etc/postgresql/*/*")...), func(dir string) bool {
 		_, err := os.Stat(Layout{ConfigDir: dir}.configFile())
@@ -121,17 +185,28 @@ func findConfigDir(root paths.Root) (string, error) {
 	case 1:
 		return dirs[0], nil
 	}
+	if at := slices.IndexFunc(dirs, func(dir string) bool { return IsSameDir(dir, last) }); at >= 0 {
+		return dirs[at], nil
+	}
 	return "", fmt.Errorf("there are several databases (%s). Set pgdata to one of them", strings.Join(dirs, ", "))
 }
 
+// serverPrograms returns at least one path at which the program postgres may be. version is "" if it is unknown.
+func serverPrograms(root paths.Root, bindir, version string) []string {
+	if bindir != "" {
+		return []string{filepath.Join(bindir, "postgres")}
+	}
+	version = cmp.Or(version, "*")
+	if found := glob(root, "/usr/lib/postgresql/"+version+"/bin/postgres", "/usr/pgsql-"+version+"/bin/postgres"); found != nil {
+		return found
+	}
+	return []string{root.Join("/usr/bin/postgres")}
+}
+
 func findBinDir(root paths.Root, bindir, version string) (string, error) {
-	candidates := []string{filepath.Join(bindir, "postgres")}
-	if bindir == "" {
-		version = cmp.Or(version, "*")
-		if candidates = glob(root, "/usr/lib/postgresql/"+version+"/bin/postgres", "/usr/pgsql-"+version+"/bin/postgres"); len(candidates) > 1 {
-			return "", fmt.Errorf("several versions of PostgreSQL are installed (%s). Set bindir", strings.Join(candidates, ", "))
-		}
-		candidates = append(candidates, root.Join("/usr/bin/postgres"))
+	candidates := serverPrograms(root, bindir, version)
+	if len(candidates) > 1 {
+		return "", fmt.Errorf("several versions of PostgreSQL are installed (%s). Set bindir", strings.Join(candidates, ", "))
 	}
 	dir := filepath.Dir(candidates[0])
 	for _, program := range programs {

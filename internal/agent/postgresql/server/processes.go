@@ -89,10 +89,12 @@ func (s *Server) IsStandby() bool { return exists(s.inData("standby.signal")) }
 
 // MarkStandby makes the stopped server start as a standby.
 func (s *Server) MarkStandby() error {
-	if s.IsStandby() {
-		return nil
+	if !s.IsStandby() {
+		if err := atomicfile.Write(s.inData("standby.signal"), nil, 0o600); err != nil {
+			return err
+		}
 	}
-	return atomicfile.Write(s.inData("standby.signal"), nil, 0o600)
+	return os.RemoveAll(s.inData("recovery.signal")) // a promotion would leave it, and the primary could not restart
 }
 
 // Start starts the server. It waits until the server accepts connections, or limit has passed. A recovery that takes
@@ -109,6 +111,7 @@ func (s *Server) Start(ctx context.Context, limit time.Duration, settings ...str
 		cmd.Args = append(cmd.Args, "-c", setting)
 	}
 	cmd.Env = slices.DeleteFunc(cmd.Env, func(pair string) bool { return pair == untranslated })
+	cmd.Env = append(cmd.Env, s.environment()...)
 	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr.Setsid = log, log, true
 	if err := AsRoot(cmd.Start); err != nil {
 		return err
@@ -130,6 +133,9 @@ func (s *Server) Stop(ctx context.Context, limit time.Duration) error {
 	const abortTime = 7 * time.Second // after SIGQUIT, the server waits 5 s before it kills its children
 	isGone := func() (bool, error) { return !s.HasProcesses(), nil }
 	if pid := s.postmaster(); pid != 0 {
+		if s.isStopping() { // an earlier shutdown has not ended, and this one may not either
+			limit = min(limit, stuckShutdownTime)
+		}
 		_ = syscall.Kill(pid, syscall.SIGINT) // isGone shows the result of each signal
 		if ok, _ := PollFor(ctx, limit, func() (bool, error) { return !s.IsRunning(), nil }); !ok && s.postmaster() == pid {
 			_ = syscall.Kill(pid, syscall.SIGQUIT)

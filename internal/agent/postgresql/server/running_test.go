@@ -80,7 +80,7 @@ func TestStart_KeepsSettingsWhenConfigurationIsReplaced(t *testing.T) {
 			value, err := s.query(ctx, "show work_mem")
 			return value == "7MB", err
 		})
-		if state, err := s.ReadPrimary(ctx); errors.Join(reloadErr, err) != nil || state.Live != (Live{StandbyNames: "ANY 1 (gpcs_b)"}) {
+		if state, err := s.ReadPrimary(ctx); errors.Join(reloadErr, err) != nil || state.StandbyNames != "ANY 1 (gpcs_b)" || state.ConfigError != "" {
 			t.Errorf("the server uses %+v, with the error %v", state.Live, errors.Join(reloadErr, err))
 		}
 	})
@@ -121,9 +121,18 @@ func checkRecoveries(t *testing.T, s *Server) {
 	} {
 		_, err := s.query(ctx, step.statements)
 		must(err)
+		state, err := s.ReadPrimary(ctx)
+		must(err)
+		must(Poll(ctx, func() (bool, error) {
+			later, err := s.ReadPrimary(ctx)
+			return later.Flushed >= state.Inserted, err
+		}))
 		must(syscall.Kill(s.postmaster(), syscall.SIGQUIT))
 		must(Poll(ctx, func() (bool, error) { return !s.HasProcesses(), nil }))
 		crashed := describe()
+		if crashed.End < state.Inserted {
+			t.Errorf("%s: the WAL ends at %s, before the confirmed position %s", step.name, crashed.End, state.Inserted)
+		}
 		control, err := s.ReadControl(ctx)
 		must(err)
 		log := s.Log(control)

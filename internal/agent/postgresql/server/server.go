@@ -63,6 +63,8 @@ func run(cmd *exec.Cmd) (string, error) {
 	var stdout, stderr bytes.Buffer
 	if cmd.Stdout = &stdout; cmd.Stderr == nil {
 		cmd.Stderr = &stderr
+	} else {
+		cmd.Stderr = io.MultiWriter(cmd.Stderr, &stderr)
 	}
 	err := AsRoot(cmd.Start)
 	if err == nil {

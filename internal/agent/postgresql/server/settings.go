@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/base/atomicfile"
@@ -77,20 +77,31 @@ func editFile(name string, edit func(string) string) (changed bool, err error) {
 	if text == string(old) {
 		return false, nil
 	}
-	return true, atomicfile.Write(name, []byte(text), mode)
+	var cause syscall.Errno
+	if err = atomicfile.Write(name, []byte(text), mode); errors.As(err, &cause) { // the temporary name would change the status
+		err = &fs.PathError{Op: "write", Path: name, Err: cause}
+	}
+	return true, err
+}
+
+// mayBeOpen reports whether another program may still be writing a file. A periodic edit waits, or it could drop the rest.
+func mayBeOpen(name string) bool { return time.Since(modified(name)).Abs() < time.Second }
+
+func formatSettings(values map[string]string) (text string) {
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		text += name + " = " + quote(values[name]) + "\n"
+	}
+	return text
 }
 
 // writeSettings replaces the agent's file, makes sure that nothing overrides it, and reloads the server if necessary.
 //
-// The server's config_file is rootFile, which includes postgresql.conf and then the agent's file. The last value of a setting
-// applies, so commits keep waiting if a tool replaces postgresql.conf and reloads the server.
+// The server's config_file is rootFile, which has defaults, and includes postgresql.conf and then the agent's file. The last
+// value of a setting applies, so commits keep waiting if a tool replaces postgresql.conf and reloads the server.
 func (s *Server) writeSettings(values map[string]string) error {
 	header := "# The agent ocf:gpcs:postgresql writes this file. Put your settings into " + quote(s.configFile()) + ".\n"
-	root := header + "include = " + quote(s.configFile()) + "\ninclude = " + quote(s.settingsFile()) + "\n"
-	text := header
-	for _, name := range slices.Sorted(maps.Keys(values)) {
-		text += name + " = " + quote(values[name]) + "\n"
-	}
+	root := header + formatSettings(retention(postgresql.DefaultMaxWALKeep())) + "include = " + quote(s.configFile()) + "\ninclude = " + quote(s.settingsFile()) + "\n"
+	text := header + formatSettings(values)
 	if err := os.MkdirAll(s.Dir, 0o700); err != nil {
 		return err
 	}
@@ -101,7 +112,6 @@ func (s *Server) writeSettings(values map[string]string) error {
 	}{
 		{s.settingsFile(), func(string) string { return text }},
 		{s.rootFile(), func(string) string { return root }},
-		{s.configFile(), func(old string) string { return withInclude(old, s.settingsFile()) }},
 		{s.inData("postgresql.auto.conf"), withoutReplicationSettings},
 	} {
 		changed, err := editFile(file.name, file.edit)
@@ -109,6 +119,10 @@ func (s *Server) writeSettings(values map[string]string) error {
 			return fmt.Errorf("update the settings: %w", err)
 		}
 		anyChanged = anyChanged || changed
+	}
+	// Only a server that is started outside the cluster needs this line, and the administrator's file may be read-only.
+	if !mayBeOpen(s.configFile()) || !s.IsRunning() {
+		_, _ = editFile(s.configFile(), func(old string) string { return withInclude(old, s.settingsFile()) })
 	}
 	if !anyChanged {
 		return nil
@@ -128,6 +142,11 @@ type Live struct {
 	StandbyNames, Upstream string
 	// ConfigError is the first error for which the server ignores its configuration files, or "".
 	ConfigError string
+	// HasUnappliedValue is true if a value in those files is invalid, or needs a restart.
+	HasUnappliedValue bool
+	Addresses         string // listen_addresses
+	RulesFile         string
+	Rules             *Rules // nil if RulesFile is unreadable
 }
 
 // Reassert undoes the edits of other files that would override the agent's settings. It also repeats a reload that the
@@ -185,23 +204,43 @@ func withoutReplicationSettings(text string) string {
 
 // configured returns the value of a setting according to the configuration files. It fails if they have an error.
 func (s *Server) configured(ctx context.Context, name string) (string, error) {
-	return run(s.command(ctx, "postgres", "-C", name, "-D", s.DataDir, "-c", "config_file="+s.configFile()))
+	// Without a prefix, the messages have no time, and the status that quotes them stays the same.
+	args := []string{"-C", name, "-D", s.DataDir, "-c", "config_file=" + s.configFile(), "-c", "log_line_prefix="}
+	for _, setting := range recoverySettings {
+		args = append(args, "-c", setting)
+	}
+	return run(s.command(ctx, "postgres", args...))
 }
+
+// recoverySettings make a standby replay all of its WAL, and no other. A restore leaves a target in the configuration. With
+// restore_command, a sealed node could still advance, and a diverged one would fetch WAL that it cannot replay.
+var recoverySettings = []string{"recovery_target=", "recovery_target_lsn=", "recovery_target_name=", "recovery_target_time=",
+	"recovery_target_xid=", "recovery_target_timeline=latest", "restore_command="}
+
+// NoDelay is the setting for Start that makes a delayed standby replay at once.
+const NoDelay = "recovery_min_apply_delay=0"
 
 // CheckConfiguration returns an error if the configuration files would prevent a start.
 func (s *Server) CheckConfiguration(ctx context.Context) error {
-	_, err := s.configured(ctx, "port")
+	dir, err := s.configured(ctx, "data_directory")
+	if err == nil && !IsSameDir(dir, s.DataDir) {
+		err = fmt.Errorf("data_directory is %s instead of %s. Stop the instance before you move its data", dir, s.DataDir)
+	}
 	return err
 }
 
-func retention(p postgresql.Params) map[string]string {
-	return map[string]string{"max_slot_wal_keep_size": p.MaxWALKeep.String(), "wal_keep_size": (p.MaxWALKeep / 4).String()}
+// retention returns the settings for a value of max_wal_keep. There are none for 0.
+func retention(size postgresql.Size) map[string]string {
+	if size == 0 {
+		return map[string]string{}
+	}
+	return map[string]string{"max_slot_wal_keep_size": size.String(), "wal_keep_size": (size / 4).String()}
 }
 
 // Configure writes the settings for the next start of the stopped server. A standby starts without an upstream. Configure
 // returns the settings for the command line, which ALTER SYSTEM cannot override.
 func (s *Server) Configure(ctx context.Context, p postgresql.Params, control Control) (enforced []string, err error) {
-	values := retention(p)
+	values := retention(p.MaxWALKeep)
 	maps.Copy(values, map[string]string{settingRetry: retryDetached, settingUpstream: "", settingSlot: "", settingStandbys: placeholderStandby})
 	limits := control.sharedLimits()
 	if !s.IsStandby() {
@@ -211,14 +250,16 @@ func (s *Server) Configure(ctx context.Context, p postgresql.Params, control Con
 	if err := s.writeSettings(values); err != nil {
 		return nil, err
 	}
+	if err := s.CheckLayout(ctx); err != nil {
+		return nil, err
+	}
 	configured := map[string]string{}
 	for _, name := range slices.AppendSeq([]string{"listen_addresses", "wal_level", "unix_socket_directories"}, maps.Keys(limits)) {
 		if configured[name], err = s.configured(ctx, name); err != nil {
 			return nil, err
 		}
 	}
-	// With restore_command, a sealed node could still advance, and a diverged one would fetch WAL that it cannot replay.
-	enforced = []string{"hot_standby=on", "wal_log_hints=on", "recovery_target_timeline=latest", "restore_command="}
+	enforced = append([]string{"hot_standby=on", "wal_log_hints=on"}, recoverySettings...)
 	if configured["wal_level"] == "minimal" {
 		enforced = append(enforced, "wal_level=replica")
 	}
@@ -252,7 +293,12 @@ func (s *Server) makeSocketDir() error {
 
 // ApplyParams applies the parameters that can change while the server runs.
 func (s *Server) ApplyParams(p postgresql.Params) error {
-	return errors.Join(s.SavePassword(p.Password), s.change(retention(p)))
+	values := s.settings()
+	for name := range retention(postgresql.DefaultMaxWALKeep()) {
+		delete(values, name)
+	}
+	maps.Copy(values, retention(p.MaxWALKeep))
+	return errors.Join(s.SavePassword(p.Password), s.writeSettings(values))
 }
 
 // SavePassword stores the password with which this node connects to others.
@@ -263,23 +309,6 @@ func (s *Server) SavePassword(password string) error {
 	line := "*:*:*:" + Role + ":" + strings.NewReplacer(`\`, `\\`, ":", `\:`).Replace(password) + "\n"
 	_, err := editFile(s.passwordFile(), func(string) string { return line })
 	return err
-}
-
-// AllowReplication lets Role log in from the given addresses. pg_hba.conf cannot include a file before PostgreSQL 16.
-func (s *Server) AllowReplication(ctx context.Context, from []netip.Addr) error {
-	file, err := s.configured(ctx, "hba_file")
-	if err != nil {
-		return err
-	}
-	var lines string
-	for _, address := range from {
-		lines += fmt.Sprintf("host replication,postgres %s %s scram-sha-256%s", Role, netip.PrefixFrom(address, address.BitLen()), marker)
-	}
-	changed, err := editFile(file, func(old string) string { return lines + withoutMarkedLines(old) })
-	if err != nil || !changed {
-		return err
-	}
-	return s.reload()
 }
 
 // StandbyNames returns the value of synchronous_standby_names for a synchronous set.

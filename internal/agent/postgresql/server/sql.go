@@ -41,7 +41,11 @@ func (s *Server) queryJSON(ctx context.Context, conninfo, statements string, int
 	if err != nil {
 		return err
 	}
-	return json.Unmarshal([]byte(text), into)
+	for results := json.NewDecoder(strings.NewReader(text)); ; { // each statement fills some fields
+		if err := results.Decode(into); err != nil || !results.More() {
+			return err
+		}
+	}
 }
 
 // Availability is the result of pg_isready.
@@ -67,7 +71,9 @@ func (s *Server) Ping(ctx context.Context) Availability {
 func literal(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
 
 // commonColumns fill Live and NeedsRestart. An invalid value, or one that needs a restart, does not block the other settings.
-const commonColumns = `exists (select from pg_settings where pending_restart) as "NeedsRestart",
+const commonColumns = `exists (select from pg_settings where pending_restart and name not like 'recovery_target%') as "NeedsRestart",
+	current_setting('listen_addresses') as "Addresses", current_setting('hba_file') as "RulesFile",
+	exists (select from pg_file_settings where error is not null) as "HasUnappliedValue",
 	current_setting('synchronous_standby_names') as "StandbyNames", current_setting('primary_conninfo') as "Upstream",
 	(select concat_ws(' ', error, 'in', sourcefile, 'line', sourceline) from pg_file_settings
 		where error <> 'setting could not be applied' and error not like '%cannot be changed without restarting%' limit 1) as "ConfigError"`
@@ -76,6 +82,7 @@ const commonColumns = `exists (select from pg_settings where pending_restart) as
 type PrimaryState struct {
 	Live
 	Flushed      wal.LSN
+	Inserted     wal.LSN // the end of the last record, without a page header that follows it
 	Senders      []postgresql.Sender
 	IdleSlots    []string // the agent's slots that no standby uses
 	NeedsRestart bool
@@ -88,13 +95,16 @@ func (s *Server) ReadPrimary(ctx context.Context) (state PrimaryState, err error
 	err = s.queryJSON(ctx, s.localConninfo(), `select to_json(t) from (select
 	(select json_agg(r) from (select application_name as "Name", state in ('streaming', 'stopping') as "Streaming",
 		sync_priority > 0 as "Counts", flush_lsn - '0/0' as "Flushed" from pg_stat_replication) r) as "Senders",
+	(select p - case when p % pg_size_bytes(current_setting('wal_segment_size')) = 40 then 40
+		when p % current_setting('wal_block_size')::int = 24 then 24 else 0 end
+		from pg_wal_lsn_diff(pg_current_wal_insert_lsn(), '0/0') p) as "Inserted",
 	pg_current_wal_flush_lsn() - '0/0' as "Flushed",
 	array(select slot_name from pg_replication_slots where not active and slot_type = 'physical'
 		and starts_with(slot_name, `+literal(postgresql.NamePrefix)+`)) as "IdleSlots",
 	array(select name || '=' || setting from (select distinct on (name) name, setting from pg_file_settings order by name, seqno desc) f
 		where name = 'fsync' and lower(setting) in ('off', 'false', 'no', '0')
 		or name = 'synchronous_commit' and lower(setting) not in ('on', 'true', 'yes', '1', 'remote_apply')) as "Unsafe",
-	`+commonColumns+`) t`, &state)
+	`+commonColumns+`) t`+rulesQuery, &state)
 	return state, err
 }
 
@@ -108,6 +118,10 @@ type StandbyState struct {
 	NeedsRestart bool
 	// IsOutgrown is true if the primary has raised a setting that must not be lower here. That pauses the replay.
 	IsOutgrown bool
+	// HasTarget is true if the replay would end early. Release 0.4.0 started servers with the configured recovery target.
+	HasTarget bool
+	// IsDelayed is true if the replay waits for recovery_min_apply_delay, and IsBlocked if it waits for a query.
+	IsDelayed, IsBlocked bool
 }
 
 // ReadStandby queries a standby.
@@ -120,7 +134,11 @@ func (s *Server) ReadStandby(ctx context.Context) (StandbyState, error) {
 	exists (select from pg_stat_wal_receiver where status = 'streaming') as "Streaming",
 	pg_last_wal_replay_lsn() - '0/0' as "Replayed", pg_is_wal_replay_paused() as "IsPaused",
 	greatest(pg_last_wal_receive_lsn(), (select latest_end_lsn from pg_stat_wal_receiver)) - '0/0' as "Known",
-	(select json_object_agg(name, setting) from pg_settings where name like 'max%') as "Settings", `+commonColumns+`) t`, &state)
+	exists (select from pg_settings where name ~ '^recovery_target(_lsn|_name|_time|_xid)?$' and setting <> '') as "HasTarget",
+	exists (select from pg_stat_activity where wait_event = 'RecoveryApplyDelay') as "IsDelayed",
+	exists (select from pg_stat_activity where backend_type = 'startup'
+		and (wait_event_type in ('Lock', 'BufferPin') or wait_event like 'RecoveryConflict%')) as "IsBlocked",
+	(select json_object_agg(name, setting) from pg_settings where name like 'max%') as "Settings", `+commonColumns+`) t`+rulesQuery, &state)
 	if err == nil && state.IsPaused {
 		control, _ := s.ReadControl(ctx) // without it, no limit is known
 		for name, least := range control.sharedLimits() {
@@ -129,6 +147,14 @@ func (s *Server) ReadStandby(ctx context.Context) (StandbyState, error) {
 		}
 	}
 	return state.StandbyState, err
+}
+
+// ReleaseReplay ends the transactions on a standby, and a pause. The standby must have no recovery target, at which the end
+// of a pause would promote it.
+func (s *Server) ReleaseReplay(ctx context.Context) error {
+	_, err := s.query(ctx, `select pg_terminate_backend(pid) from pg_stat_activity
+	where backend_type = 'client backend' and state <> 'idle' and pid <> pg_backend_pid(); select pg_wal_replay_resume()`)
+	return err
 }
 
 // DescribeUpstream returns a phrase for the server from which this one receives WAL, or "" if there is none.

@@ -1,0 +1,142 @@
+package actions
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"gpcs/internal/agent/postgresql"
+	"gpcs/internal/agent/postgresql/server"
+)
+
+// This file gathers the facts on whether a running server is of use as a primary.
+
+// observation is a condition, and the time at which it was first seen.
+type observation struct {
+	Condition string
+	Since     time.Time
+}
+
+// observe returns for how long the condition has been the same. The condition "" never lasts.
+func (o *observation) observe(condition string) time.Duration {
+	if condition == "" {
+		*o = observation{}
+		return 0
+	}
+	if condition != o.Condition || o.Since.After(time.Now()) {
+		*o = observation{condition, time.Now()}
+	}
+	return time.Since(o.Since)
+}
+
+// refusal classifies the result of a query, and returns for how long the server has refused sessions without progress.
+func (i *instance) refusal(ctx context.Context, queryErr error) (refusal postgresql.Refusal, lasted time.Duration) {
+	var condition string
+	if queryErr != nil {
+		refusal, condition = i.server.Refusal(ctx)
+		condition = fmt.Sprint(refusal, " ", condition)
+	}
+	if i.updateSession(func(s *session) { lasted = s.Refusal.observe(condition) }) != nil {
+		return refusal, 0
+	}
+	return refusal, lasted
+}
+
+// inspectRunning inspects a server that has answered a query. It first restores the lines for replication.
+func (i *instance) inspectRunning(ctx context.Context, v *view, live server.Live) postgresql.Inspection {
+	in := i.server.Inspect(ctx, live)
+	in.VirtualIPs = postgresql.VirtualIPs(v.model, i.primitive())
+	// A name that does not resolve says nothing about a standby, whose earlier lines remain.
+	if err := i.allowPeers(ctx, live.RulesFile); err != nil && (i.session.IsPrimary || i.session.PeerHosts != "") {
+		in.PeerError = err.Error()
+	}
+	return in
+}
+
+// assessStandby adds to a status whether the standby could take over.
+func (i *instance) assessStandby(ctx context.Context, v *view, state server.StandbyState, status *postgresql.Status) {
+	in := i.inspectRunning(ctx, v, state.Live)
+	var position string
+	if state.Streaming && state.Known > state.Replayed && !state.IsPaused && !state.IsDelayed && !state.IsBlocked {
+		position = state.Replayed.String()
+	}
+	if err := i.updateSession(func(s *session) { in.IsStalled = s.Replay.observe(position) > postgresql.ReplayStallTime }); err != nil {
+		i.logf("%v", err)
+	}
+	status.HasConfigError = state.ConfigError != ""
+	if obstacle := v.Obstacle(i.node(), in); obstacle != "" {
+		status.IsUnready, status.IsAdvice, status.Note = true, true, obstacle
+	}
+	if c, err := i.corosync(); err == nil && c.Device() != nil {
+		output, _ := i.tool(ctx, "corosync-quorumtool", "-s") // after an error, the output shows no missing vote
+		status.LacksVote = postgresql.LacksDeviceVote(output)
+	}
+}
+
+// reassess repeats the check before a demotion. A lower score makes the scheduler drop a switchover to this node.
+func (i *instance) reassess(ctx context.Context, v *view) error {
+	short, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	status := v.me.Status
+	if state, err := i.server.ReadStandby(short); err == nil && status.State == postgresql.Streaming {
+		if i.assessStandby(ctx, v, state, &status); !status.IsSound() {
+			return i.report(ctx, v, status, postgresql.IneligibleScore)
+		}
+	}
+	return nil
+}
+
+// unreachableStandbys returns the value of Status.Unreachable for the primary.
+func (i *instance) unreachableStandbys(ctx context.Context, v *view, senders []postgresql.Sender) string {
+	const interval = 10 * time.Second
+	if !isDue(i.session.ProbedAt, interval) {
+		return v.me.Status.Unreachable
+	}
+	var nodes []string
+	for _, n := range v.Nodes {
+		isConnected := slices.ContainsFunc(senders, func(s postgresql.Sender) bool { return s.Name == postgresql.StandbyName(n.Name) })
+		peer, err := i.peer(v.Record, n.Name)
+		if err == nil && isConnected && n.Status.State == postgresql.Streaming && !i.server.CanReach(ctx, peer) {
+			nodes = append(nodes, n.Name)
+		}
+	}
+	if nodes == nil { // otherwise the next monitor tries again
+		_ = i.updateSession(func(s *session) { s.ProbedAt = time.Now() }) // so it does after an error
+	}
+	return strings.Join(nodes, " ")
+}
+
+// isDue reports whether an interval has passed, or the clock has been set back.
+func isDue(last time.Time, interval time.Duration) bool {
+	return time.Since(last) >= interval || time.Since(last) < 0
+}
+
+// checkSessions returns an error if a running standby, which has no primary, opens no session because it is damaged.
+func (i *instance) checkSessions(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	if refusal, _ := i.server.Refusal(ctx); refusal != postgresql.Damaged {
+		return nil
+	}
+	if _, err := i.server.ReadStandby(ctx); err != nil && !errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return fmt.Errorf("PostgreSQL opens no session: %w", err)
+	}
+	return nil
+}
+
+// noteFailedPromotion makes this node the last choice until the record changes. The cluster restarts the instance after the
+// failure, and could otherwise choose it again and again.
+func (i *instance) noteFailedPromotion(r postgresql.Record) error {
+	dir, name := i.lastingFile("failure")
+	return dir.store(name, r.Decision())
+}
+
+func (i *instance) hasFailedPromotion(r postgresql.Record) bool {
+	var decision string
+	dir, name := i.lastingFile("failure")
+	dir.load(name, &decision)
+	return r.HasPrimary() && decision == r.Decision()
+}

@@ -1,0 +1,117 @@
+package actions
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"gpcs/internal/agent/postgresql"
+	"gpcs/internal/agent/postgresql/server"
+	"gpcs/internal/agent/postgresql/wal"
+)
+
+// This file makes a standby receive and replay the WAL up to a position.
+
+// stallTime is how long to wait for a fetch that makes no progress, or for a server that accepts no connections.
+const stallTime = 5 * time.Second
+
+// awaitProgress waits until read returns the target. It returns false if the position has stalled.
+func (i *instance) awaitProgress(ctx context.Context, target wal.LSN, read func() (wal.LSN, error)) (bool, error) {
+	var reached wal.LSN
+	advanced := time.Now()
+	err := server.Poll(ctx, func() (bool, error) {
+		position, err := read()
+		if position > reached {
+			reached, advanced = position, time.Now()
+		}
+		return reached >= target || time.Since(advanced) > stallTime, errors.Join(err, i.server.CheckAlive())
+	})
+	return reached >= target, err
+}
+
+// catchUp fetches the WAL that another standby has and this one lacks, and seals the instance again.
+func (i *instance) catchUp(ctx context.Context, v *view, verdict postgresql.Verdict) error {
+	i.logf("fetching the WAL up to %s from %s", verdict.Target, verdict.Source)
+	source, err := i.peer(v.Record, verdict.Source)
+	if err == nil {
+		err = i.awaitReplay(ctx, v.me.Status.Data.End) // a standby connects only when it has replayed its own WAL
+	}
+	if err == nil {
+		err = i.server.FetchFrom(source)
+	}
+	if err != nil {
+		return err
+	}
+	isDone, err := i.awaitProgress(ctx, verdict.Target, func() (wal.LSN, error) {
+		data, _, _ := i.describe(ctx, v.Record) // an error counts as no progress
+		return data.End, nil
+	})
+	if err == nil && !isDone {
+		err = fmt.Errorf("cannot fetch the latest commits from %s: %s", verdict.Source, i.server.ConnectionProblem())
+	}
+	return errors.Join(err, i.seal(ctx, v))
+}
+
+// awaitReplay waits until the server has replayed the WAL up to end, and removes whatever holds the replay up. A standby can
+// lack the snapshot that it needs to accept connections. Only the check after the promotion applies then.
+func (i *instance) awaitReplay(ctx context.Context, end wal.LSN) error {
+	err := server.Poll(ctx, func() (bool, error) {
+		control, err := i.server.ReadControl(ctx)
+		return control.IsRecovering(), errors.Join(err, i.server.CheckAlive())
+	})
+	if err != nil {
+		return err
+	}
+	var replay observation
+	return server.Poll(ctx, func() (bool, error) {
+		state, err := i.replayState(ctx)
+		stalled := replay.observe(state.Replayed.String())
+		switch err = errors.Join(err, i.server.CheckAlive()); {
+		case err != nil:
+			return false, err
+		case state.Replayed == 0 && stalled > stallTime:
+			return true, i.server.CheckConfiguration(ctx)
+		case state.ConfigError != "": // the server would ignore the synchronous set
+			return false, errors.New(state.ConfigError)
+		case state.HasTarget || state.IsOutgrown || state.IsDelayed:
+			if problem := i.server.Inspect(ctx, state.Live).FileError; problem != "" && (state.HasTarget || state.IsOutgrown) {
+				return false, errors.New(problem)
+			} else if problem != "" {
+				return true, nil // the promotion itself ends a delay
+			}
+			i.logf("restarting PostgreSQL, because its settings hold up the replay")
+			if err := i.server.Stop(ctx, i.timeout()/2); err != nil {
+				return false, err
+			}
+			replay = observation{}
+			return false, i.launch(ctx, server.NoDelay)
+		case state.Replayed >= end && !state.IsPaused:
+			return true, nil
+		case stalled > 2*postgresql.ReplayStallTime:
+			return false, fmt.Errorf("the replay has stopped at %s, before the last commits at %s", state.Replayed, end)
+		case state.IsPaused || state.IsBlocked:
+			return false, i.server.ReleaseReplay(ctx)
+		}
+		return false, nil
+	})
+}
+
+// replayState queries the standby. The state is empty while the server accepts no connections.
+func (i *instance) replayState(ctx context.Context) (server.StandbyState, error) {
+	state, err := i.server.ReadStandby(ctx)
+	if err != nil && i.server.Ping(ctx) == server.Accepting {
+		if state, err = i.server.ReadStandby(ctx); err != nil {
+			return state, fmt.Errorf("the user %s cannot query PostgreSQL: %w", i.params.User, err)
+		}
+	}
+	return state, nil
+}
+
+// replayed returns a function that reads the replay position. That is 0 while the server accepts no connections.
+func (i *instance) replayed(ctx context.Context) func() (wal.LSN, error) {
+	return func() (wal.LSN, error) {
+		state, err := i.replayState(ctx)
+		return state.Replayed, err
+	}
+}

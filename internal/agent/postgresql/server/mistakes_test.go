@@ -1,0 +1,164 @@
+package server
+
+import (
+	"context"
+	"net"
+	"net/netip"
+	"os"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"gpcs/internal/agent/postgresql"
+)
+
+func noError(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// appendLine adds a line to a file, and returns a function that removes it again.
+func appendLine(t *testing.T, name, line string) (undo func()) {
+	old, err := os.ReadFile(name)
+	noError(t, err)
+	noError(t, os.WriteFile(name, []byte(string(old)+line+"\n"), 0o600))
+	return func() { noError(t, os.WriteFile(name, old, 0o600)) }
+}
+
+func TestLocator_AsksPostgreSQL(t *testing.T) {
+	forEachVersion(t, func(t *testing.T, s *Server) {
+		dir := s.Owner.Home
+		noError(t, os.WriteFile(dir+"/postgresql.conf", []byte("data_directory = '/old'\ninclude 'more.conf'\n"), 0o644))
+		noError(t, os.WriteFile(dir+"/more.conf", []byte("data_directory '"+s.DataDir+"'\n"), 0o644))
+		locator := Locator{Owner: s.Owner, PGData: dir, BinDir: s.BinDir}
+		if l, err := locator.Find(t.Context()); err != nil || l.DataDir != s.DataDir {
+			t.Errorf("layout %+v, error %v; want the data in %s", l, err, s.DataDir)
+		}
+		appendLine(t, dir+"/more.conf", "wrk_mem = 1")
+		if l, err := locator.Find(t.Context()); l.DataDir != "" || err == nil || !strings.Contains(err.Error(), "wrk_mem") {
+			t.Errorf("layout %+v, error %v; want no guess", l, err)
+		}
+	})
+}
+
+func TestInspect_NamesErrorsInFiles(t *testing.T) {
+	forEachVersion(t, func(t *testing.T, s *Server) {
+		appendLine(t, s.configFile(), "max_slot_wal_keep_size = 200GB")
+		noError(t, s.Start(t.Context(), time.Minute))
+		if got, err := s.query(t.Context(), "show max_slot_wal_keep_size; show wal_keep_size"); got != "200GB\n1GB" {
+			t.Errorf("the limits are %q, with the error %v", got, err)
+		}
+		check := func(change, want string, hasClientRule bool) {
+			state, err := s.ReadPrimary(t.Context())
+			noError(t, err)
+			in := s.Inspect(t.Context(), state.Live)
+			if !strings.Contains(in.FileError, want) || want == "" && in.FileError != "" || in.HasClientRule != hasClientRule {
+				t.Errorf("%s: inspection %+v, want the error %q", change, in, want)
+			}
+		}
+		for _, tt := range []struct {
+			file, line, want string
+			hasClientRule    bool
+		}{
+			{"postgresql.conf", "work_mem = 64mb", "work_mem", false},
+			{"postgresql.conf", "wrk_mem = 64MB", "ignores all changes", false},
+			{"postgresql.conf", "shared_buffers = 9MB", "", false},
+			{"postgresql.conf", "recovery_target_name = 'a'\nrecovery_target_xid = '9'", "", false},
+			{"pg_hba.conf", "host all all samenet scram-sha-256", "", true},
+			{"pg_hba.conf", "host replication,postgres " + Role + " 192.0.2.1/32 scram-sha-256", "", false},
+			{"pg_hba.conf", "host all all samenet scram", "pg_hba.conf", false},
+		} {
+			undo := appendLine(t, s.inData(tt.file), tt.line)
+			check(tt.line, tt.want, tt.hasClientRule)
+			undo()
+		}
+		noError(t, os.Remove(s.inData("pg_hba.conf")))
+		check("no pg_hba.conf", "cannot read", false)
+	})
+}
+
+func TestRefusal_ClassifiesLogins(t *testing.T) {
+	forEachVersion(t, func(t *testing.T, s *Server) {
+		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+		defer cancel()
+		await := func(want postgresql.Refusal) {
+			t.Helper()
+			noError(t, Poll(ctx, func() (bool, error) {
+				got, _ := s.Refusal(ctx)
+				return got == want, nil
+			}))
+		}
+		noError(t, s.Start(ctx, time.Minute))
+		stranger := *s
+		if stranger.Owner.Name = "stranger"; stranger.loginError(ctx, "postgres") != "28000" || s.loginError(ctx, "postgres") != "" {
+			t.Errorf("the logins fail with %q and %q", stranger.loginError(ctx, "postgres"), s.loginError(ctx, "postgres"))
+		}
+		catalog := s.inData("base", "5", "pg_filenode.map")
+		noError(t, os.Rename(catalog, catalog+".away"))
+		await(postgresql.Damaged)
+		noError(t, os.Rename(catalog+".away", catalog))
+		await(postgresql.Harmless)
+
+		processes := s.processes()
+		checkpointer := processes[slices.IndexFunc(processes, func(p process) bool { return strings.Contains(p.title, "checkpointer") })].pid
+		noError(t, syscall.Kill(checkpointer, syscall.SIGSTOP))
+		noError(t, Poll(ctx, func() (bool, error) {
+			before := s.recoveryProgress()
+			return before == s.recoveryProgress(), nil
+		}))
+		stalled := s.recoveryProgress()
+		noError(t, syscall.Kill(s.postmaster(), syscall.SIGTERM))
+		await(postgresql.Stopping)
+		noError(t, syscall.Kill(checkpointer, syscall.SIGCONT))
+		if s.recoveryProgress() == stalled {
+			t.Errorf("the progress is still %q", stalled)
+		}
+	})
+}
+
+func TestReadControl_RejectsBadChecksum(t *testing.T) {
+	forEachVersion(t, func(t *testing.T, s *Server) {
+		name := s.inData("global", "pg_control")
+		data, err := os.ReadFile(name)
+		noError(t, err)
+		data[0]++
+		noError(t, os.WriteFile(name, data, 0o600))
+		if _, err := s.ReadControl(t.Context()); err == nil {
+			t.Error("a damaged control file is accepted")
+		}
+	})
+}
+
+func TestListeners(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.2:0")
+	noError(t, err)
+	defer listener.Close()
+	at := netip.MustParseAddrPort(listener.Addr().String())
+	if got := listeners("127.0.0.2,192.0.2.1", int64(at.Port())); !slices.Contains(got, at.Addr()) {
+		t.Errorf("listeners = %v, want %v", got, at.Addr())
+	}
+}
+
+func TestWithReplicationRules(t *testing.T) {
+	const rule, local = "host replication,postgres gpcs_replication 192.0.2.1/32 scram-sha-256", "local all all peer\n"
+	for text, want := range map[string]string{
+		"": "", local: rule + marker + local, local + "removed node" + marker: rule + marker + local,
+		local + "  " + rule + "\n": local + "  " + rule + "\n",
+	} {
+		if got := withReplicationRules(text, []netip.Addr{netip.MustParseAddr("192.0.2.1")}); got != want {
+			t.Errorf("%q becomes %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestLayout_Environment(t *testing.T) {
+	dir := t.TempDir() + "/etc/postgresql/17/main"
+	writeFiles(t, dir, map[string]string{"environment": "# A = 'no'\nB = 'it''s # here' # comment\n C=/path\n"})
+	if got, want := (Layout{ConfigDir: dir}).environment(), []string{"B=it's # here", "C=/path"}; !slices.Equal(got, want) {
+		t.Errorf("environment = %q, want %q", got, want)
+	}
+}

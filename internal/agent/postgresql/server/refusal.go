@@ -1,0 +1,83 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"os"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgproto3"
+
+	"gpcs/internal/agent/postgresql"
+)
+
+// This file finds out why a running server opens no session.
+
+// stuckShutdownTime limits the wait for a shutdown that had begun before the agent requested one.
+const stuckShutdownTime = 20 * time.Second
+
+func (s *Server) isStopping() bool { return s.readPIDFile().status == "stopping" }
+
+// Refusal classifies the server's response to a login. progress is a text that changes while a recovery works.
+func (s *Server) Refusal(ctx context.Context) (refusal postgresql.Refusal, progress string) {
+	if s.isStopping() {
+		return postgresql.Stopping, ""
+	}
+	const unknownDatabase, closedDatabase = "3D000", "55000"
+	code := s.loginError(ctx, "postgres")
+	if code == unknownDatabase || code == closedDatabase { // an administrator may have done that to this one database
+		code = s.loginError(ctx, "template1")
+	}
+	if refusal = postgresql.RefusalOf(code); refusal == postgresql.Recovering {
+		progress = s.recoveryProgress()
+	}
+	return refusal, progress
+}
+
+// loginError returns the SQLSTATE with which a login fails, or "". psql prints only a message, in the server's language.
+func (s *Server) loginError(ctx context.Context, database string) string {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	f := s.readPIDFile()
+	conn, err := new(net.Dialer).DialContext(ctx, "unix", f.socketDir+"/.s.PGSQL."+f.port)
+	if err != nil {
+		return ""
+	}
+	defer conn.Close()
+	deadline, _ := ctx.Deadline()
+	_ = conn.SetDeadline(deadline) // fails only for a closed connection
+	client := pgproto3.NewFrontend(conn, conn)
+	client.SetMaxBodyLen(1 << 16) // a server that cannot fork responds in an older protocol
+	client.Send(&pgproto3.StartupMessage{ProtocolVersion: pgproto3.ProtocolVersionNumber,
+		Parameters: map[string]string{"user": s.Owner.Name, "database": database, "application_name": "gpcs"}})
+	for client.Flush() == nil {
+		message, _ := client.Receive() // nil after an error
+		switch m := message.(type) {
+		case *pgproto3.ErrorResponse:
+			return m.Code
+		case *pgproto3.AuthenticationOk, *pgproto3.ParameterStatus, *pgproto3.NoticeResponse, *pgproto3.BackendKeyData:
+		default:
+			return ""
+		}
+	}
+	return ""
+}
+
+// recoveryProgress returns the context switches of the processes that perform a recovery. A process that is running, or
+// that waits for the disk, counts as making progress.
+func (s *Server) recoveryProgress() (progress string) {
+	for _, p := range s.processes() {
+		if !strings.Contains(p.title, " startup") && !strings.Contains(p.title, " checkpointer") {
+			continue
+		}
+		status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.pid)) // an unknown state counts as progress too
+		if !regexp.MustCompile(`(?m)^State:\s+[STt]`).Match(status) {
+			return time.Now().String()
+		}
+		progress += fmt.Sprint(p.pid, regexp.MustCompile(`ctxt_switches:.*`).FindAllString(string(status), -1))
+	}
+	return progress
+}
