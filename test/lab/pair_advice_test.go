@@ -44,7 +44,7 @@ func TestCommandsIn(t *testing.T) {
 }
 
 // readAdvice returns the commands that the status and the doctor suggest on a node. For the services that are not
-// available, it adds those of "pcs why".
+// available, it adds the commands from "pcs why".
 func (p *pair) readAdvice(node string, available service) (list []advice) {
 	queries := "pcs status; pcs postgresql status"
 	if available&site == 0 {

@@ -226,7 +226,7 @@ func (r ApplyConfig) Run(ctx context.Context, env Env) error {
 	return r.store(ctx, env, before, after)
 }
 
-// store changes the configuration from that of before to that of after.
+// store applies the difference between the configurations before and after.
 func (r ApplyConfig) store(ctx context.Context, env Env, before, after *cib.Document) error {
 	changed := report.List{report.Stop("CONFIG_CHANGED", "The configuration was changed after the file was compared with it. "+
 		"Nothing was applied. Run the command again")}

@@ -10,7 +10,7 @@ import (
 	"gpcs/internal/conf"
 )
 
-// protectedWorld returns a protected pair whose watchdogs have the given timeout, and whose quorum device has that of a speed.
+// protectedWorld returns a protected pair whose watchdogs have the given timeout, and whose quorum device is set for a speed.
 func protectedWorld(timeoutS int, device Speed) *world {
 	w := newWorld(2)
 	w.vote()

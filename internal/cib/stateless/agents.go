@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// agentAddresses lists the virtual IPs that only their agent can remove, unlike those of IPaddr2.
+// agentAddresses lists the virtual IPs that only their agent can remove. gpcsd itself removes IPaddr2 addresses.
 var agentAddresses = []string{
 	"IPaddr", "IPv6addr", "VIPArip",
 	"aliyun-vpc-move-ip", "aws-vpc-move-ip", "awseip", "awsvip", "gcp-vpc-move-ip", "gcp-vpc-move-route", "gcp-vpc-move-vip",

@@ -16,7 +16,7 @@ type PatchOrigin struct {
 	// ByAgents is true if all edits store the state of resources: agents made them, or the DC revoked a promotion score.
 	ByAgents bool `json:"by_agents,omitempty"`
 	// Quorate is true if the edits were made in a quorate view for which isSharedView is false. Such a view keeps the
-	// edits of agents and those of administrators in separate patches.
+	// agents' and administrators' edits in separate patches.
 	Quorate bool `json:"quorate,omitempty"`
 	// After is the request id of the CIB's last edit before the patch, or "" if none is remembered.
 	After string `json:"after,omitempty"`

@@ -196,7 +196,7 @@ func (a *Announcer) Run(ctx context.Context) error {
 	}
 }
 
-// update corrects the record of a leaving node, and removes that of a node that has rejoined. isPending is true if the
+// update corrects the record of a leaving node, and removes it once the node has rejoined. isPending is true if the
 // removal has to wait until a lease has put the watchdog in effect, and until probes have replaced the record.
 func (a *Announcer) update(ctx context.Context) (isPending bool, err error) {
 	a.lock <- struct{}{}

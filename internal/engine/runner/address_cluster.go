@@ -10,7 +10,7 @@ import (
 // withdrawal calls it.
 type LinkOwner func(netip.Addr) string
 
-// ProtectLinks keeps the built-in IPaddr2 from removing this node's link addresses, and from adding those of other nodes.
+// ProtectLinks keeps the built-in IPaddr2 from removing this node's link addresses, and from adding another node's.
 func (r *Runner) ProtectLinks(owner LinkOwner) { r.addresses.linkOwner.Store(&owner) }
 
 // ownerOf returns the node that uses the address of cfg for a cluster link, or "".

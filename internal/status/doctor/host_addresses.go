@@ -15,7 +15,7 @@ type HostAddress struct {
 	IP       netip.Addr
 }
 
-// HostAddresses returns the virtual IPs of a configuration, including those of bundles. It returns nil for an invalid CIB.
+// HostAddresses returns the virtual IPs of a configuration, including bundle addresses. It returns nil for an invalid CIB.
 func HostAddresses(doc *cib.Document, now time.Time) (list []HostAddress) {
 	c, err := model.UnpackConfiguration(doc, now.Unix())
 	if err != nil {

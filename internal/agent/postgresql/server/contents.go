@@ -57,7 +57,7 @@ func (s *Server) hasNoUserObjects(c Control) bool {
 }
 
 // hasUserRows reports whether a system catalog has a live or deleted row about a user's object. The first column of every
-// catalog is an OID. The offsets are those of the chapter "Database Page Layout" in PostgreSQL's manual.
+// catalog is an OID. The offsets come from the chapter "Database Page Layout" in PostgreSQL's manual.
 func hasUserRows(name string, pageSize int) bool {
 	const (
 		lowerAt, specialAt, itemsAt = 12, 16, 24 // in a page
@@ -131,7 +131,7 @@ func (s *Server) Sizes() (totalBytes, unloggedBytes int64) {
 		for _, name := range names {
 			size := fileSize(s.inData(name))
 			totalBytes += size
-			// Only an unlogged relation has an initialization fork, and only that of a table is empty.
+			// Only an unlogged relation has an initialization fork, and only a table's fork is empty.
 			fork, err := os.Stat(s.inData(strings.TrimSuffix(name, filepath.Ext(name)) + "_init"))
 			if err == nil && fork.Size() == 0 {
 				unloggedBytes += size
