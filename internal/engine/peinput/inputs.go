@@ -121,10 +121,11 @@ func (s *Store) ensureDir() error {
 	return os.Chown(s.dir, s.uid, s.gid)
 }
 
-// write replaces a file atomically. It does not sync, because the files are only diagnostic.
+// write replaces a file atomically. It does not sync the directory, so a power loss can lose the new file, but cannot
+// leave an empty one.
 func (s *Store) write(name string, text []byte) error {
 	tmp := name + ".part"
-	if err := os.WriteFile(tmp, text, 0o600); err != nil {
+	if err := writeAndSync(tmp, text); err != nil {
 		return errors.Join(err, removeIfExists(tmp))
 	}
 	if s.uid >= 0 {
@@ -133,6 +134,25 @@ func (s *Store) write(name string, text []byte) error {
 		}
 	}
 	return os.Rename(tmp, name)
+}
+
+func writeAndSync(name string, text []byte) error {
+	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(text)
+	return errors.Join(err, f.Sync(), f.Close())
+}
+
+// removeEmpty deletes the empty files that release 0.4 can leave after a power loss.
+func (s *Store) removeEmpty() {
+	names, _ := filepath.Glob(filepath.Join(s.dir, "pe-*")) // the pattern is valid
+	for _, name := range names {
+		if info, err := os.Stat(name); err == nil && info.Size() == 0 {
+			_ = os.Remove(name) // the next start retries
+		}
+	}
 }
 
 func removeIfExists(name string) error {

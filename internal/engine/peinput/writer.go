@@ -77,6 +77,7 @@ func (w *Writer) enqueue(series Series, number int, doc *cib.Document, now time.
 func (w *Writer) Run(ctx context.Context) error {
 	archive := Open(w.root, w.uid, w.gid)
 	w.archive.Store(archive)
+	archive.removeEmpty()
 	for {
 		select {
 		case <-ctx.Done():

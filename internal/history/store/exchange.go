@@ -158,9 +158,13 @@ func (b *Writer) FreeBytes(day string) int64 {
 // ImportCIBs queues the CIBs from another member that are not stored yet, as SaveCIB does, and returns them.
 func (b *Writer) ImportCIBs(list []CIBCopy) (added []CIBCopy, err error) {
 	held := map[string][]string{}
+	var damage error
 	for _, c := range list {
 		text, err := decompress(bytes.NewReader(c.Text))
-		if err != nil {
+		if isDamaged(err) { // the sender has lost power; its other CIBs are still useful
+			damage = fmt.Errorf("skipped a damaged file: %w", err)
+			continue
+		} else if err != nil {
 			return added, err
 		}
 		doc, err := cib.Parse(text)
@@ -180,5 +184,5 @@ func (b *Writer) ImportCIBs(list []CIBCopy) (added []CIBCopy, err error) {
 			b.enqueueCIB(e)
 		}
 	}
-	return added, nil
+	return added, damage
 }

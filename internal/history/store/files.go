@@ -65,7 +65,7 @@ func (b *Writer) appendToFile(name string, data []byte) error {
 	if _, err := f.Write(data); err != nil {
 		return errors.Join(err, f.Truncate(info.Size()))
 	}
-	b.dirty[name] = true
+	b.markDirty(name)
 	return nil
 }
 
@@ -76,18 +76,6 @@ func (b *Writer) makeDir(name string) error {
 		return err
 	}
 	return os.MkdirAll(filepath.Join(b.dir, name), 0o700)
-}
-
-// sync flushes the modified files to disk. Once per second is sufficient, because the other members also have the
-// records.
-func (b *Writer) sync() {
-	for name := range b.dirty {
-		if f, err := os.Open(name); err == nil {
-			_ = f.Sync() // the other members also have the records
-			_ = f.Close()
-		}
-		delete(b.dirty, name)
-	}
 }
 
 // writeCIBs writes the CIBs of the entries. It ignores errors, so a CIB that cannot be written is simply missing from
@@ -128,6 +116,7 @@ func (b *Writer) writeCIBFile(list ...encodedCIB) {
 	if err := os.WriteFile(name+".new", data, 0o600); err != nil || os.Rename(name+".new", name) != nil {
 		_ = os.Remove(name + ".new")
 	}
+	b.markDirty(name)
 	b.written += max(int64(len(data)), diskBlock)
 }
 

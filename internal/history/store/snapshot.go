@@ -68,31 +68,34 @@ func (s Archive) Document(m Snapshot) (*cib.Document, error) {
 	return cib.Parse(data)
 }
 
-// At returns the last snapshot that is not newer than the given time.
+// At returns the last intact snapshot that is not newer than the given time.
 func (s Archive) At(at time.Time) (Snapshot, error) {
 	list, err := s.Snapshots()
 	if err != nil {
 		return Snapshot{}, err
 	}
 	for _, m := range slices.Backward(list) {
-		if !m.At.After(at) {
+		if m.At.After(at) {
+			continue
+		}
+		if _, err := s.text(m); !isDamaged(err) {
 			return m, nil
 		}
 	}
-	if len(list) == 0 {
+	if len(list) == 0 || !list[0].At.After(at) {
 		return Snapshot{}, errors.New("no earlier configuration is stored on this node")
 	}
 	return Snapshot{}, fmt.Errorf("the oldest configuration stored on this node is from %s", list[0].At.In(at.Location()).Format(time.DateTime))
 }
 
-// CIBsAround returns the CIBs before and after a change. A result is nil if that CIB is not stored.
+// CIBsAround returns the CIBs before and after a change. A result is nil if that CIB is not stored, or is damaged.
 func (s Archive) CIBsAround(change *history.Record) (before, after *cib.Document, err error) {
 	list, err := s.Snapshots()
 	if err != nil || change.Edit == nil {
 		return nil, nil, err
 	}
 	// The old configuration may have been saved several times. Use the last snapshot before the change.
-	for _, m := range list {
+	for _, m := range slices.Backward(list) {
 		var doc **cib.Document
 		switch {
 		case m.Digest == change.After && m.Version == change.Version:
@@ -102,7 +105,10 @@ func (s Archive) CIBsAround(change *history.Record) (before, after *cib.Document
 		default:
 			continue
 		}
-		if *doc, err = s.Document(m); err != nil {
+		if *doc != nil {
+			continue
+		}
+		if *doc, err = s.Document(m); err != nil && !isDamaged(err) {
 			return nil, nil, err
 		}
 	}

@@ -37,6 +37,8 @@ type Writer struct {
 	queue *queue.Queue[entry]
 	write func(name string, data []byte) error // appends to a file; replaced in tests
 	space func(dir string) (size, free int64)  // returns the disk's size and free space; replaced in tests
+	fsync func(name string)                    // flushes a file to disk; replaced in tests
+	syncs *queue.Queue[string]                 // files that wait for runSyncs
 
 	mu            sync.Mutex  // guards the fields in this block
 	queuedRecords int         // number of queued records
@@ -52,6 +54,7 @@ type Writer struct {
 	written        int64           // bytes written since the last cleanUp
 	lastLimitBytes int64           // the size limit that the disk allowed at the last cleanUp
 	dirty          map[string]bool // files that need an fsync
+	isUrgent       bool            // a user's change or command was written in the current second
 	examined       map[string]bool // record files that thinRecords has read
 	unchecked      []string        // record files that may lack an index; see addIndexes
 	// compressor is reused, because it takes more than 1 MiB. The pointer is weak, so that an idle daemon does not keep it.
@@ -82,7 +85,7 @@ func (e entry) snapshot() Snapshot {
 // Open returns the Writer for a node's history. It does not access the disk; Run does.
 func Open(root paths.Root, limit history.Limit) *Writer {
 	b := &Writer{Archive: OpenArchive(root), limit: limit, queue: queue.New[entry](), dirty: map[string]bool{},
-		examined: map[string]bool{}}
+		examined: map[string]bool{}, fsync: syncFile, syncs: queue.New[string]()}
 	b.write, b.space = b.appendToFile, measureDisk
 	return b
 }
@@ -196,7 +199,15 @@ const (
 )
 
 // Run writes queued entries until ctx ends. It then writes the remaining entries and returns.
+//
+// Files are synced once per second. A user's change and its CIBs are synced at once, because an undo needs them.
 func (b *Writer) Run(ctx context.Context) {
+	syncCtx, stopSyncs := context.WithCancel(context.WithoutCancel(ctx))
+	var syncer sync.WaitGroup
+	syncer.Go(func() { b.runSyncs(syncCtx) })
+	defer syncer.Wait()
+	defer stopSyncs()
+	b.removeDamagedCIBs()
 	second := time.After(time.Second) // nil while no periodic work is pending, so that an idle daemon does not wake up
 	b.cleanUp(time.Now())
 	ready, next := b.queue.Ready(), (<-chan time.Time)(nil)
@@ -206,12 +217,15 @@ func (b *Writer) Run(ctx context.Context) {
 			b.stream.end()
 			b.writeQueued()
 			b.flushLatestCIB()
-			b.sync()
+			b.requestSync()
 			return
 		case <-ready:
 			pause := batchDelay
 			if b.writeQueued() > largeBatch {
 				pause = busyBatchDelay
+			}
+			if b.isUrgent {
+				b.requestSync()
 			}
 			ready, next = nil, time.After(pause)
 			if second == nil {
@@ -221,7 +235,8 @@ func (b *Writer) Run(ctx context.Context) {
 			ready, next = b.queue.Ready(), nil
 		case <-second:
 			b.flushLatestCIB()
-			b.sync()
+			b.requestSync()
+			b.isUrgent = false
 			b.addIndexes()
 			if b.written > min(maxFileBytes, b.limit.Bytes, b.lastLimitBytes)/4 {
 				b.cleanUp(time.Now())
@@ -238,6 +253,7 @@ func (b *Writer) writeBatch(list []entry) {
 	days := map[string][]history.Record{}
 	for _, e := range list {
 		if e.record != nil {
+			b.isUrgent = b.isUrgent || e.record.Kind == history.Command || e.record.Edit != nil && e.record.Undoable()
 			day := dayOf(e.record.At)
 			days[day] = append(days[day], *e.record)
 		}
