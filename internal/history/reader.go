@@ -3,6 +3,7 @@ package history
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"gpcs/internal/base/lazyregexp"
 	"gpcs/internal/cib"
@@ -11,15 +12,21 @@ import (
 
 // VisibleTo returns the form of the record that a user who is restricted by ACLs may see. canSee reports whether the
 // user may see a resource. The second result is false if the record concerns only resources that are hidden from the
-// user.
+// user, or if its kind has no rule here: an incident, or a kind of a later release, may name any resource.
 func (r Record) VisibleTo(canSee func(resource string) bool) (Record, bool) {
 	r = r.WithoutDetails()
+	r.Cause = slices.DeleteFunc(slices.Clone(r.Cause), namesResource)
 	switch {
-	case r.Kind == Incident: // its text may name any resource
-		return r, false
-	case r.Result != nil:
+	case r.Kind == Change || r.Kind == Command:
+		return r, r.Edit != nil
+	case r.Kind == View || r.Kind == Silence: // they name only nodes
+		return r, true
+	case r.Kind == Replication && r.ReplicationDetails != nil:
+		r.Text = r.ReplicationDetails.describe(r.Node) // the rest can quote the server's log
+		return r, canSee(r.Database)
+	case (r.Kind == Action || r.Kind == Tolerated) && r.Result != nil:
 		return r, r.Resource == "" || canSee(instanceSuffix().ReplaceAllString(r.Resource, ""))
-	case r.Decision != nil:
+	case r.Kind == Transition && r.Decision != nil:
 		d := *r.Decision
 		d.Trigger, d.TriggerKind, d.TriggerNode, d.Moves = "", "", "", nil // these fields may name any resource
 		for _, m := range r.Moves {
@@ -30,18 +37,22 @@ func (r Record) VisibleTo(canSee func(resource string) bool) (Record, bool) {
 		seen := len(d.Moves) > 0 || len(r.Moves) == 0
 		r.Decision, r.Text = &d, d.summary()
 		return r, seen
-	case r.Fence != nil:
+	case r.Kind == Fencing && r.Fence != nil:
 		f := *r.Fence
-		if f.Because != nil && f.Because.Resource != "" && !canSee(f.Because.Resource) {
+		if c := f.Because; c != nil && (c.Resource != "" && !canSee(c.Resource) || c.Resource == "" && namesResource(c.Event)) {
 			f.Because = nil
 		}
 		if f.Device != "" { // it may list several devices, and any of them may be hidden
 			f.Device, f.Failure = "", ""
 		}
 		r.Fence, r.Text = &f, f.summary()
+		return r, true
 	}
-	return r, true
+	return r, false
 }
+
+// namesResource reports whether a record ID contains a resource ID, as that of an action outside a transition does.
+func namesResource(id string) bool { return strings.HasPrefix(id, "x") }
 
 // instanceSuffix matches the instance number at the end of a clone instance's ID.
 var instanceSuffix = lazyregexp.Of(`:\d+$`)

@@ -3,6 +3,8 @@ package history
 import (
 	"strings"
 	"testing"
+
+	"gpcs/internal/agent/postgresql"
 )
 
 // A change counts as reverted after an undo, and no longer does once that undo is undone.
@@ -44,9 +46,19 @@ func TestVisibleTo_HidesResources(t *testing.T) {
 		{"decisions about a hidden resource",
 			Record{Kind: Transition, Text: "stop db on n1",
 				Decision: &Decision{Moves: []Move{{Resource: "db", Change: "stop", From: "n1"}}}}, ""},
+		{"replication of a hidden database", Record{Kind: Replication, ReplicationDetails: &ReplicationDetails{Database: "db"}}, ""},
+		{"replication with a log line", Record{Kind: Replication, Node: "n1", Text: "FATAL: secret",
+			ReplicationDetails: &ReplicationDetails{Database: "web", InstanceState: postgresql.Stuck}}, "web on n1 " + postgresql.Stuck.Phrase()},
+		{"incident", Record{Kind: Incident, Text: "db failed"}, ""},
+		{"kind of a later release", Record{Kind: "backup", Text: "db was saved", Result: &Result{}}, ""},
+		{"view", Record{Kind: View, Text: "n1 joined", Members: &Members{}}, "n1 joined"},
 		{"fencing", Record{Kind: Fencing, Text: "x", Fence: &Fence{Target: "n1", Act: "off", State: "success", Device: "bmc"}}, "n1 was fenced (off)"},
 	} {
+		c.r.Cause = []string{"xn1.db_asyncmon_0.17"}
 		got, ok := c.r.VisibleTo(sees)
+		if ok && strings.Contains(string(got.Line()), "db") {
+			t.Errorf("%s: the record names the hidden resource: %s", c.name, got.Line())
+		}
 		if ok != (c.text != "") || ok && got.Text != c.text {
 			t.Errorf("%s: visible = %v with text %q, want text %q", c.name, ok, got.Text, c.text)
 		}

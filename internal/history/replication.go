@@ -16,6 +16,10 @@ type ReplicationDetails struct {
 	InstanceState postgresql.State `json:"instance_state,omitempty"`
 }
 
+func (d *ReplicationDetails) describe(node string) string {
+	return d.Database + " on " + node + " " + d.InstanceState.Phrase()
+}
+
 // replicationLog holds what has been recorded about an instance since it last was healthy, so that retries add no records.
 type replicationLog struct {
 	follows  string // the primary in the last record, if that record says that the instance is streaming
@@ -42,12 +46,13 @@ func (r *Recorder) replications(before, after *cib.Document, diff *cib.Element, 
 			}
 			node := cib.NodeName(state)
 			sum := sha256.Sum256(fmt.Append(nil, by.View, " ", after.Version(), " ", node, " ", id))
-			text := id + " on " + node + " " + is.State.Phrase()
+			details := &ReplicationDetails{Database: id, InstanceState: is.State}
+			text := details.describe(node)
 			if is.Note != "" {
 				text += ": " + cib.OneLine(r.mask(is.Note))
 			}
 			list = append(list, by.stamped(Record{ID: fmt.Sprintf("r%x", sum[:4]), Kind: Replication, Node: node, Text: text,
-				ReplicationDetails: &ReplicationDetails{Database: id, InstanceState: is.State}}))
+				ReplicationDetails: details}))
 		}
 	}
 	return list
