@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/dbrecord"
 )
 
 // The agent ocf:gpcs:postgresql stores the record of each database in a cluster property, and changes it several times
@@ -13,7 +13,7 @@ import (
 
 // isDatabaseRecord reports whether the part is in the set that holds the records.
 func (p Part) isDatabaseRecord() bool {
-	return strings.Contains(p.Path, "/"+cib.PropertySet+"[@id='"+postgresql.RecordSet+"']")
+	return strings.Contains(p.Path, "/"+cib.PropertySet+"[@id='"+dbrecord.SetID+"']")
 }
 
 // withoutDatabaseRecords removes the differences of the records, unless there are no others.
@@ -40,6 +40,6 @@ func (r *Record) attributeToCluster() {
 // withoutRecordSet returns a copy of doc without the records.
 func withoutRecordSet(doc *cib.Document) *cib.Document {
 	doc = doc.Copy()
-	postgresql.RemoveRecords(doc)
+	dbrecord.RemoveSet(doc)
 	return doc
 }

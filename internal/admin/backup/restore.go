@@ -13,6 +13,7 @@ import (
 	"gpcs/internal/base/atomicfile"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/dbrecord"
 	"gpcs/internal/cib/leftrunning"
 	"gpcs/internal/cib/store"
 )
@@ -58,11 +59,12 @@ func (a Archive) Restore(root paths.Root) error {
 	return nil
 }
 
-// withCurrentRecords returns an archive's CIB with the records of package leftrunning that this node has now. A restore
-// does not change what runs on the nodes.
+// withCurrentRecords returns an archive's CIB with the records of packages leftrunning and dbrecord that this node has
+// now. A restore changes neither what runs on the nodes nor their databases.
 func withCurrentRecords(root paths.Root, archived []byte) []byte {
 	saved, _ := store.Newest(root.CIBDir()) // a missing or damaged CIB has no records
-	if tag := []byte("<" + leftrunning.Tag); !bytes.Contains(saved, tag) && !bytes.Contains(archived, tag) {
+	tag := []byte("<" + leftrunning.Tag)
+	if !bytes.Contains(saved, tag) && !bytes.Contains(archived, tag) && !bytes.Contains(saved, []byte(dbrecord.SetID)) {
 		return archived
 	}
 	doc, err := cib.Parse(archived)
@@ -74,6 +76,7 @@ func withCurrentRecords(root paths.Root, archived []byte) []byte {
 		current = cib.New("", "")
 	}
 	leftrunning.Guard(doc, current)
+	dbrecord.CarryOver(doc, current)
 	return doc.Bytes()
 }
 

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/dbrecord"
 )
 
 // form specifies how the child elements of a field are represented in YAML.
@@ -137,7 +137,7 @@ var maintainedProperties = []string{
 
 // IsMaintained reports whether the cluster sets a property itself.
 func IsMaintained(property string) bool {
-	return slices.Contains(maintainedProperties, property) || postgresql.IsRecordName(property)
+	return slices.Contains(maintainedProperties, property) || dbrecord.IsName(property)
 }
 
 func isMaintainedPair(e *cib.Element) bool {

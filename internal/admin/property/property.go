@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"gpcs/internal/admin/nvset"
-	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/base/lazyregexp"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/dbrecord"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/rule/syntax"
@@ -34,7 +34,7 @@ type Options struct {
 // there too, unless values has both names.
 func Set(doc *cib.Document, values edit.Pairs, o Options) report.List {
 	for _, p := range values {
-		if postgresql.IsRecordName(p.Name) {
+		if dbrecord.IsName(p.Name) {
 			return report.Fatalf("'%s' is the record of a PostgreSQL database, which only its agent may change", p.Name)
 		}
 	}

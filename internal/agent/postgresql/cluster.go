@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/dbrecord"
 	"gpcs/internal/cib/model"
 )
 
@@ -78,16 +79,9 @@ func ReadCluster(c *model.Cluster, primitive string) (Cluster, error) {
 	return out, nil
 }
 
-// RecordText returns the record of a primitive as it is stored, or "" if there is none.
+// RecordText returns the record of a primitive with its latest confirmed position, or "" if there is none.
 func RecordText(doc *cib.Document, primitive string) string {
-	for _, set := range cib.PropertySets(doc) {
-		for _, pair := range cib.Pairs(set) {
-			if cib.ID(pair) == RecordName(primitive) {
-				return cib.PairValue(pair)
-			}
-		}
-	}
-	return ""
+	return dbrecord.Text(doc, RecordName(primitive))
 }
 
 // Node returns the named node. A node that is not in the cluster is offline.

@@ -6,13 +6,14 @@ import (
 	"strings"
 
 	"gpcs/internal/agent/postgresql/wal"
+	"gpcs/internal/cib/dbrecord"
 )
 
 // RecordSet is the ID of the cluster_property_set that holds the records.
-const RecordSet = "gpcs-postgresql"
+const RecordSet = dbrecord.SetID
 
 // RecordName returns the name of the cluster property that holds the record of a primitive. It is also the nvpair's ID.
-func RecordName(primitive string) string { return RecordSet + "-" + primitive }
+func RecordName(primitive string) string { return dbrecord.Name(primitive) }
 
 // Record says where the acknowledged commits of a database are. Each change is stored in the CIB before it takes effect.
 type Record struct {

@@ -31,7 +31,8 @@ type Store struct {
 	journal   journal
 	base      string // digest of the current cib.xml; valid if baseKnown is true
 	baseKnown bool
-	current   *checkpointed // nil unless cib.xml holds the last CIB that this Store saved
+	current   *checkpointed // nil unless this Store has written cib.xml
+	isSettled bool          // nothing was written to the journal since the last checkpoint
 	chowned   bool          // the existing files have been assigned to owner
 	// stale is true if another Store was in the middle of a write when this one read the directory. That happens
 	// if cluster services are restarted while the disk hangs.
@@ -229,7 +230,7 @@ func (s *Store) save(doc *cib.Document, lineage []byte) error {
 			return err
 		}
 	}
-	s.current = nil
+	s.isSettled = false
 	if !s.baseKnown {
 		data, err := os.ReadFile(s.path("cib.xml"))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -267,8 +268,10 @@ func (s *Store) checkpoint() error {
 			return fmt.Errorf("parse the CIB in cib.journal: %w", err)
 		}
 	}
-	if err := s.archive(); err != nil {
-		return err
+	if !s.differsOnlyInPositions(doc) { // periodic updates must not displace the earlier configurations
+		if err := s.archive(); err != nil {
+			return err
+		}
 	}
 	// Remove the old digest first and write the new one last. A crash in between then leaves a CIB without a digest,
 	// never one with a wrong digest.

@@ -7,7 +7,9 @@ import (
 	"slices"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/dbrecord"
 	"gpcs/internal/cib/drilljob"
+	"gpcs/internal/cib/jobrecord"
 	"gpcs/internal/cib/leftrunning"
 	"gpcs/internal/cib/override"
 	"gpcs/internal/cib/rebootjob"
@@ -21,7 +23,7 @@ import (
 // is not saved when it changes, so no reader may rely on it being current.
 func SurvivesRestart(tag string) bool {
 	return tag == unconfirmed.Tag || tag == override.Tag || tag == rebootjob.Tag || tag == drilljob.Tag ||
-		tag == cib.NewNodesTag || tag == leftrunning.Tag
+		tag == cib.NewNodesTag || tag == leftrunning.Tag || tag == dbrecord.PositionsTag
 }
 
 // volatileAttributes are the attributes of the root element that change with the status.
@@ -29,12 +31,14 @@ var volatileAttributes = []string{"num_updates", "cib-last-written", "update-ori
 
 // checkpointed describes the cib.xml that this Store wrote last.
 type checkpointed struct {
-	version cib.Version
-	digest  [sha256.Size]byte // see durableDigest
-	file    os.FileInfo
+	version   cib.Version
+	digest    [sha256.Size]byte // see durableDigest
+	file      os.FileInfo
+	positions *cib.Element // see dbrecord.PositionsTag
 }
 
-// durableDigest returns a digest of all parts of a CIB that matter after a restart.
+// durableDigest returns a digest of all parts of a CIB that matter after a restart, except for the confirmed
+// positions of databases.
 func durableDigest(doc *cib.Document) (digest [sha256.Size]byte) {
 	h := sha256.New()
 	for _, a := range doc.Root().Attr {
@@ -48,7 +52,7 @@ func durableDigest(doc *cib.Document) (digest [sha256.Size]byte) {
 			continue
 		}
 		for _, e := range section.ChildElements() {
-			if SurvivesRestart(e.Tag) {
+			if SurvivesRestart(e.Tag) && e.Tag != dbrecord.PositionsTag {
 				h.Write(cib.Print(e))
 			}
 			// A daemon that cannot start cluster services consults this attribute before it stops resources.
@@ -63,15 +67,22 @@ func durableDigest(doc *cib.Document) (digest [sha256.Size]byte) {
 
 // rememberCheckpoint records that cib.xml now holds doc. doc is nil if this Store did not save it.
 func (s *Store) rememberCheckpoint(doc *cib.Document) {
-	s.current = nil
+	s.current, s.isSettled = nil, true
 	if file, err := os.Stat(s.path("cib.xml")); err == nil && doc != nil {
-		s.current = &checkpointed{doc.Version(), durableDigest(doc), file}
+		s.current = &checkpointed{doc.Version(), durableDigest(doc), file, positionsOf(doc)}
 	}
 }
 
 // isCurrent reports whether cib.xml already holds everything in doc that matters after a restart. The num_updates of
 // cib.xml must not exceed that of doc, or a restarted node would take precedence over nodes that still have the status.
 func (s *Store) isCurrent(doc *cib.Document) bool {
+	return s.isSettled && s.differsOnlyInPositions(doc) && cib.SameTree(s.current.positions, positionsOf(doc))
+}
+
+func positionsOf(doc *cib.Document) *cib.Element { return jobrecord.Find(doc, dbrecord.PositionsTag) }
+
+// differsOnlyInPositions is like isCurrent, but ignores the journal and the confirmed positions of databases.
+func (s *Store) differsOnlyInPositions(doc *cib.Document) bool {
 	c, v := s.current, doc.Version()
 	if c == nil || v.AdminEpoch != c.version.AdminEpoch || v.Epoch != c.version.Epoch || v.NumUpdates < c.version.NumUpdates {
 		return false

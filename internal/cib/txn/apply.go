@@ -1,5 +1,6 @@
 // Package txn defines the request that changes the CIB atomically, and applies it. It detects conflicting changes,
-// enforces the ACLs, and protects the status records that make the cluster act. The package does no I/O.
+// enforces the ACLs, and protects the records of databases and the status records that make the cluster act. The
+// package does no I/O.
 package txn
 
 import (
@@ -8,6 +9,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/cibacl"
+	"gpcs/internal/cib/dbrecord"
 	"gpcs/internal/cib/drilljob"
 	"gpcs/internal/cib/leftrunning"
 	"gpcs/internal/cib/rebootjob"
@@ -27,6 +29,7 @@ func Apply(doc *cib.Document, r Request, now string) (*cib.Document, error) {
 				return err
 			}
 		}
+		dbrecord.Guard(next, doc, r.Ops, r.ID+now)
 		unconfirmed.Guard(next, doc, r.As != nil)
 		rebootjob.Guard(next, doc, r.Reboot)
 		drilljob.Guard(next, doc, r.Drill)
@@ -45,5 +48,6 @@ func Apply(doc *cib.Document, r Request, now string) (*cib.Document, error) {
 // namesProtectedRecord reports whether op may write a record that the guards have to reset.
 func namesProtectedRecord(op cib.Op) bool {
 	return strings.Contains(op.XML, rebootjob.Tag) || strings.Contains(op.XML, drilljob.Tag) ||
-		strings.Contains(op.XML, unconfirmed.Tag) || strings.Contains(op.XML, leftrunning.Tag)
+		strings.Contains(op.XML, unconfirmed.Tag) || strings.Contains(op.XML, leftrunning.Tag) ||
+		strings.Contains(op.XML, dbrecord.PositionsTag)
 }

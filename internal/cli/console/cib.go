@@ -9,11 +9,11 @@ import (
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/verify"
 	"gpcs/internal/admin/warning"
-	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/base/bounded"
 	"gpcs/internal/base/report"
 	"gpcs/internal/base/version"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/dbrecord"
 )
 
 // ReadCIB returns the CIB that the command works on: a copy of the dry run's CIB, the -f file, or the live CIB.
@@ -90,7 +90,7 @@ func (c *Call) EditCIB(ctx context.Context, edit func(*cib.Document) report.List
 }
 
 func (c *Call) editCIB(ctx context.Context, edit func(*cib.Document) report.List) error {
-	edit = c.withValidation(c.protectingLinks(ctx, keepingRecords(edit)))
+	edit = c.withValidation(c.protectingLinks(ctx, edit))
 	if c.Plan != nil {
 		return c.Plan.edit(c, edit)
 	}
@@ -113,19 +113,11 @@ func (c *Call) editCIB(ctx context.Context, edit func(*cib.Document) report.List
 	return editLiveCIB(ctx, c, edit)
 }
 
-// keepingRecords wraps edit so that it cannot replace the record of a PostgreSQL database with an older one.
-func keepingRecords(edit func(*cib.Document) report.List) func(*cib.Document) report.List {
-	return func(doc *cib.Document) report.List {
-		before := postgresql.ReadRecords(doc)
-		out := edit(doc)
-		before.Keep(doc, rand.Text)
-		return out
-	}
-}
-
 // withValidation wraps edit so that it fails if it turns a schema-valid CIB into an invalid one. This applies even with
 // --force, because the cluster could not load the result. The edit also fails if it adds a value that cannot be stored
 // unchanged or cannot be passed to an agent.
+//
+// The result follows the DC's rule for database records, because a file, a plan and a DC of release 0.4 do not apply it.
 func (c *Call) withValidation(edit func(*cib.Document) report.List) func(*cib.Document) report.List {
 	return func(doc *cib.Document) report.List {
 		original := doc.Copy()
@@ -133,6 +125,7 @@ func (c *Call) withValidation(edit func(*cib.Document) report.List) func(*cib.Do
 		if out.Failed() {
 			return out
 		}
+		dbrecord.Guard(doc, original, nil, rand.Text())
 		if err := cib.CheckChange(original, doc); err != nil {
 			return append(out, report.Stop("CIB_PUSH_ERROR", "Unable to update cib\n"+err.Error()+"\n"+c.edits.summary()))
 		}

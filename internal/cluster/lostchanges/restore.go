@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/dbrecord"
 	"gpcs/internal/cib/promotionclaim"
 	"gpcs/internal/cib/store"
 	"gpcs/internal/cluster/replica"
@@ -42,7 +42,7 @@ func Restore(l replica.Lost, current *cib.Document) ([]cib.Op, error) {
 	}
 	agentState := pairNames(slices.Concat(ours, theirs))
 	for _, name := range changedPairs(l.Rival.Doc, merged) {
-		if agentState[name] || postgresql.IsRecordName(name) ||
+		if agentState[name] || dbrecord.IsName(name) ||
 			strings.HasPrefix(strings.TrimPrefix(name, promotionclaim.ReplacedPrefix), "master-") {
 			return nil, fmt.Errorf("the changes include %s, which an agent maintains", name)
 		}
@@ -70,7 +70,7 @@ func Restore(l replica.Lost, current *cib.Document) ([]cib.Op, error) {
 func temporaryRecords(doc *cib.Document) string {
 	var records []string
 	for _, e := range doc.Root().FindElements("status/*") {
-		if store.SurvivesRestart(e.Tag) && len(e.Attr)+len(e.ChildElements()) > 0 {
+		if store.SurvivesRestart(e.Tag) && e.Tag != dbrecord.PositionsTag && len(e.Attr)+len(e.ChildElements()) > 0 {
 			records = append(records, string(cib.Print(e)))
 		}
 	}

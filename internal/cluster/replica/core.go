@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/dbrecord"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/quorum"
@@ -277,6 +278,7 @@ func (c *Core) loadSnapshot(data []byte) bool {
 	if err != nil {
 		return false
 	}
+	c.resubmitPositions(doc)
 	c.unshared = c.discardFor(doc, s.Recent, s.Unshared)
 	c.lineage, c.fallback, c.recent, c.recentByID = s.Lineage, s.Fallback, s.Recent, nil
 	c.unsharedBase, c.unsharedIDs, c.unsharedSeq, c.ballotDeferred = nil, nil, s.UnsharedSeq, false
@@ -292,8 +294,8 @@ func (c *Core) setCIB(to Changed) {
 	c.emit(to)
 }
 
-// advance replaces this node's CIB with the result of a change. It stores the CIB if its configuration or its ballot
-// has changed.
+// advance replaces this node's CIB with the result of a change. It stores the CIB if its configuration, its ballot
+// or the confirmed position of a database has changed.
 func (c *Core) advance(id string, to Changed) {
 	config, edit := configChanged(c.doc, to.Doc), isEdit(c.doc, to.Doc, to.By)
 	if edit {
@@ -301,8 +303,9 @@ func (c *Core) advance(id string, to Changed) {
 	}
 	c.addRecent(Applied{ID: id, Version: to.Doc.Version(), Automatic: config && !edit})
 	raises := edit || !to.By.Automatic && ticketsChanged(c.doc, to.Doc)
+	needsDisk := config || dbrecord.PositionsChanged(c.doc, to.Doc)
 	c.setCIB(to)
-	if c.raiseOnChange(raises) || config {
+	if c.raiseOnChange(raises) || needsDisk {
 		c.store()
 	}
 }

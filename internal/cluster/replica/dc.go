@@ -9,6 +9,7 @@ import (
 
 	"gpcs/internal/base/invariant"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/dbrecord"
 	"gpcs/internal/cib/override"
 	"gpcs/internal/cib/remotenode"
 	"gpcs/internal/cib/txn"
@@ -46,6 +47,7 @@ type entry struct {
 	id            string
 	seq           int64 // sequence number that members must acknowledge
 	needsDisk     bool  // an acknowledgement counts only if the member has the change on disk
+	isRecord      bool  // the change is the decision in a database record; see isRecordDurable
 	minDurableSeq int64 // for a read: the sequence number up to which the configuration must be on disk
 	version       cib.Version
 	read          *cib.Document // the result of a read; nil for a change
@@ -130,21 +132,35 @@ func (c *Core) serve(from uint32, id string, change *txn.Request, now time.Time)
 		return
 	}
 	if v, done := c.appliedVersion(id); done {
-		c.confirm(from, id, v, v.NumUpdates == 0 && change.Client != controllerClient && !change.Automatic)
+		e := &entry{id: id, needsDisk: true, isRecord: dbrecord.IsWrite(change.Ops), version: v, waiters: []uint32{from}}
+		c.confirm(e, v.NumUpdates == 0 && change.Client != controllerClient && !change.Automatic)
 		return
 	}
+	c.serveChange(from, id, change, now)
+}
+
+// serveChange applies a new request on the DC, unless it fails or has to wait.
+func (c *Core) serveChange(from uint32, id string, change *txn.Request, now time.Time) {
 	next, err := c.doc, error(txn.ErrViewChanged)
 	if change.AppliesInView(c.view.Ballot.String(), c.view.DC) {
 		next, err = applyChange(c.doc, change.Stamped(now), now)
 	}
+	isRecord := err == nil && configChanged(c.doc, next) && dbrecord.IsWrite(change.Ops)
+	if isRecord && c.view.Level >= dbrecord.PositionsLevel {
+		next, err = dbrecord.AsStatusChange(c.doc, next)
+		isRecord = err == nil && configChanged(c.doc, next)
+	}
 	if err == nil && configChanged(c.doc, next) {
 		err = c.checkStorable()
 	}
-	if err != nil {
-		c.sendResult(from, Message{ID: id, Error: err.Error(), Code: codeOf(err)})
+	if err == nil && c.holdForReservation(heldRequest{from, id, change}, next) {
 		return
 	}
-	if c.holdForReservation(heldRequest{from, id, change}, next) {
+	if err == nil && isRecord {
+		err = c.checkRecordStorable()
+	}
+	if err != nil {
+		c.sendResult(from, Message{ID: id, Error: err.Error(), Code: codeOf(err)})
 		return
 	}
 	if next == c.doc && change.View != "" {
@@ -158,15 +174,15 @@ func (c *Core) serve(from uint32, id string, change *txn.Request, now time.Time)
 		c.queue(&entry{id: id, version: c.doc.Version(), waiters: []uint32{from}})
 		return
 	}
-	c.commit(from, id, next, By{At: now.UnixMilli(), User: change.User, Client: change.Client, Origin: change.Origin,
+	e := &entry{id: id, isRecord: isRecord, version: next.Version(), waiters: []uint32{from}}
+	c.commit(e, next, By{At: now.UnixMilli(), User: change.User, Client: change.Client, Origin: change.Origin,
 		Command: change.Command, Reason: change.Reason, Undoes: change.Undoes, Invocation: change.Invocation,
 		Automatic: change.Automatic})
 }
 
 // confirm responds to a request that was applied in an earlier view, once enough members of the current view have its
 // result. An edit is durable only under the current view's ballot, so it is treated as the view's first change.
-func (c *Core) confirm(from uint32, id string, version cib.Version, edit bool) {
-	e := &entry{id: id, needsDisk: true, version: version, waiters: []uint32{from}}
+func (c *Core) confirm(e *entry, edit bool) {
 	if !edit || !c.raiseOnChange(true) {
 		c.queue(e)
 		return
@@ -175,7 +191,7 @@ func (c *Core) confirm(from uint32, id string, version cib.Version, edit bool) {
 	c.seq++
 	c.configSeq = c.seq
 	c.queue(e)
-	c.broadcast(Message{ID: id, Version: c.doc.Version(), Raise: true})
+	c.broadcast(Message{ID: e.id, Version: c.doc.Version(), Raise: true})
 }
 
 func configChanged(old, next *cib.Document) bool {
@@ -184,17 +200,18 @@ func configChanged(old, next *cib.Document) bool {
 }
 
 // commit replaces the DC's CIB with next and sends the patch to the members.
-func (c *Core) commit(from uint32, id string, next *cib.Document, by By) {
+func (c *Core) commit(e *entry, next *cib.Document, by By) {
 	invariant.Require(c.isDC() && c.opened, "only the DC of an open view changes the CIB")
 	diff := cib.Diff(c.doc, next)
-	m := Message{ID: id, Version: next.Version(), Diff: string(cib.PrintPatch(diff)), By: by}
+	m := Message{ID: e.id, Version: next.Version(), Diff: string(cib.PrintPatch(diff)), By: by}
 	config := configChanged(c.doc, next)
+	e.needsDisk = config || dbrecord.PositionsChanged(c.doc, next)
 	c.seq++
-	c.advance(id, Changed{Doc: next, Diff: diff, By: by, Seq: c.seq})
+	c.advance(e.id, Changed{Doc: next, Diff: diff, By: by, Seq: c.seq})
 	if config {
 		m.Digest, c.configSeq = c.Stamp().Digest, c.seq
 	}
-	c.queue(&entry{id: id, needsDisk: config, version: m.Version, waiters: []uint32{from}})
+	c.queue(e)
 	c.broadcast(m)
 }
 
@@ -285,7 +302,8 @@ func (c *Core) isAcknowledged(e *entry) bool {
 	}
 	switch {
 	case e.needsDisk:
-		return c.isStoredEnough(func(id uint32) bool { return c.dc.progress[id].durable >= e.seq })
+		stored := func(id uint32) bool { return c.dc.progress[id].durable >= e.seq }
+		return c.isStoredEnough(stored) && (!e.isRecord || c.isRecordDurable(stored))
 	case e.read != nil && c.checkStorable() == nil:
 		return c.isStoredEnough(func(id uint32) bool { return applied(id) && c.dc.progress[id].durable >= e.minDurableSeq })
 	}
@@ -311,7 +329,8 @@ func (c *Core) completePending() {
 	var left, done []*entry
 	unapplied := false // true from the first entry that too few members have applied, because the entries are in order
 	for _, e := range c.dc.pending {
-		if !unapplied && c.isAcknowledged(e) || (e.needsDisk && c.checkStorable() != nil) {
+		if !unapplied && c.isAcknowledged(e) || e.needsDisk && c.checkStorable() != nil ||
+			e.isRecord && c.checkRecordStorable() != nil {
 			done = append(done, e)
 		} else {
 			left, unapplied = append(left, e), unapplied || !e.needsDisk && e.read == nil

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/dbrecord"
 )
 
 // settings is the part of a CIB's configuration that administrators write, without the cluster's own
@@ -34,7 +34,7 @@ func settingsOf(doc *cib.Document) settings {
 // add adds an element and its descendants. It reports whether any of them is a setting.
 func (s settings) add(path string, e *cib.Element) bool {
 	if e.Tag == "nvpair" && strings.HasPrefix(path, configurationPath+"/crm_config/") &&
-		(slices.Contains(automaticProperties, cib.Name(e)) || postgresql.IsRecordName(cib.Name(e))) {
+		(slices.Contains(automaticProperties, cib.Name(e)) || dbrecord.IsName(cib.Name(e))) {
 		return false
 	}
 	var children []string

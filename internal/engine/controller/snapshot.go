@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/dbrecord"
 	"gpcs/internal/cib/drilljob"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/notification"
@@ -72,7 +73,8 @@ func snapshotOf(doc *cib.Document, last snapshot) snapshot {
 	for _, state := range status.ChildElements() {
 		switch state.Tag {
 		case "node_state":
-		case fence.HistoryTag, unconfirmed.Tag, rebootjob.Tag, drilljob.Tag, cib.NewNodesTag, notification.Tag: // irrelevant to scheduling
+		case fence.HistoryTag, unconfirmed.Tag, rebootjob.Tag, drilljob.Tag, cib.NewNodesTag, notification.Tag,
+			dbrecord.PositionsTag: // irrelevant to scheduling
 			continue
 		default:
 			s.otherStatus += string(cib.Print(state))

@@ -1,14 +1,12 @@
 package recorder
 
 import (
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"slices"
 	"sync/atomic"
 	"time"
 
-	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/unconfirmed"
 	"gpcs/internal/history"
@@ -85,6 +83,5 @@ func (r *Recorder) Revert(doc *cib.Document, u *unconfirmed.Record) (*cib.Docume
 			return nil, err
 		}
 	}
-	postgresql.ReadRecords(doc).Keep(reverted, rand.Text)
 	return reverted, nil
 }

@@ -7,11 +7,11 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/constraint"
-	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/cibacl"
+	"gpcs/internal/cib/dbrecord"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/redact"
 	"gpcs/internal/cib/rule/syntax"
@@ -58,7 +58,7 @@ func (s *Server) config(doc *cib.Document) (*api.Config, error) {
 	c.ruleMatches = c.At(c.now)
 	out := &api.Config{Version: doc.Version().Configuration(), Resources: []api.ConfigResource{}, Constraints: []api.ConfigConstraint{}, Nodes: []api.ConfigNode{},
 		Levels: []api.ConfigFenceLevel{}, Tags: map[string][]string{}, Properties: c.pairs(doc.Find("crm_config"), cib.PropertySet)}
-	out.Properties = slices.DeleteFunc(out.Properties, func(p api.ConfigValue) bool { return postgresql.IsRecordName(p.Name) })
+	out.Properties = slices.DeleteFunc(out.Properties, func(p api.ConfigValue) bool { return dbrecord.IsName(p.Name) })
 	for _, e := range cib.Nodes(doc) {
 		out.Nodes = append(out.Nodes, api.ConfigNode{Name: cib.NodeName(e), Attributes: c.pairs(e, cib.InstanceAttributes), Utilization: c.pairs(e, cib.Utilization)})
 	}

@@ -12,6 +12,7 @@ import (
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/agent/postgresql/server"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/dbrecord"
 	"gpcs/internal/cib/model"
 )
 
@@ -118,7 +119,7 @@ func (i *instance) replaceRecord(ctx context.Context, v *view, text string) erro
 			_, err = i.tool(ctx, "cibadmin", "--create", "--xml-text="+pair, fmt.Sprintf("--xpath=%s[@id='%s']", sets, postgresql.RecordSet))
 		}
 	} else {
-		_, err = i.tool(ctx, "cibadmin", "--replace", "--xml-text="+pair, fmt.Sprintf("--xpath=%s/nvpair[@id='%s'][@value='%s']", sets, name, v.stored))
+		_, err = i.tool(ctx, "cibadmin", "--replace", "--xml-text="+pair, "--xpath="+sets+"/"+dbrecord.Selector(name, v.stored))
 	}
 	if err != nil {
 		return fmt.Errorf("%w: store the record in the CIB: %w", errNoCluster, err)

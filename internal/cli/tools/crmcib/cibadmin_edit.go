@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/base/version"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/dbrecord"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/cib/upgrade"
 	"gpcs/internal/cli/console"
@@ -117,6 +118,9 @@ func cibEdit(ctx context.Context, t *tool.Invocation, e crmtools.Edit) int {
 	r := txn.Request{Ops: ops}
 	if e.Action == "patch" {
 		r.Base = crmtools.PatchBase(e.Data)
+		if dbrecord.PatchesOnlyRecords(e.Data) {
+			fmt.Fprintln(t.Stderr, "Warning: the patch is skipped, because it changes only records of the PostgreSQL agent")
+		}
 	}
 	return cibChange(ctx, t, doc, r)
 }

@@ -3,9 +3,9 @@ package viewmodel
 import (
 	"strings"
 
-	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/cibacl"
+	"gpcs/internal/cib/dbrecord"
 	"gpcs/internal/cib/rule/syntax"
 )
 
@@ -53,7 +53,7 @@ func (r *reader) settings(doc *cib.Document) map[string]string {
 	found := map[string]string{}
 	for _, set := range cib.PropertySets(doc) {
 		for _, pair := range r.pairsOf(set) {
-			if !postgresql.IsRecordName(pair.Name) {
+			if !dbrecord.IsName(pair.Name) {
 				found[pair.Name] = pair.Value
 			}
 		}

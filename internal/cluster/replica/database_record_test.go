@@ -1,0 +1,117 @@
+package replica
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/datadriven"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/dbrecord"
+	"gpcs/internal/cib/txn"
+)
+
+// command parses one line of a script.
+func command(t *testing.T, line string) *datadriven.TestData {
+	name, args, err := datadriven.ParseLine(line)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &datadriven.TestData{Cmd: name, CmdArgs: args}
+}
+
+// settle delivers all messages and completes all writes. The writes of the nodes in full fail.
+func (s *testCluster) settle(full ...uint32) {
+	s.deliver(nil)
+	for _, id := range s.view.IDs() {
+		ev := Stored{N: s.stores[id].N}
+		if slices.Contains(full, id) {
+			ev.Err = "disk full"
+		}
+		s.step(id, ev)
+	}
+	s.deliver(nil)
+}
+
+func (s *testCluster) writeRecord(node uint32, text string) {
+	s.step(node, Submit{txn.Request{ID: text, Ops: []cib.Op{{Kind: cib.Modify, XML: fmt.Sprintf(
+		`<crm_config><cluster_property_set id=%q><nvpair id=%q name=%[2]q value=%q/></cluster_property_set></crm_config>`,
+		dbrecord.SetID, dbrecord.Name("db"), text)}}}})
+}
+
+func (s *testCluster) expectAnswer(id string, wantOK bool) {
+	s.t.Helper()
+	_, answer, found := strings.Cut(s.log.String(), " answers "+id+": ")
+	if !found || strings.HasPrefix(answer, "error") == wantOK {
+		s.t.Errorf("request %q: want an answer with success=%t, got:\n%s", id, wantOK, &s.log)
+	}
+}
+
+func TestRecord_NeedsDisksOfHalfOfAllNodes(t *testing.T) {
+	for _, c := range []struct {
+		cluster, view string
+		full          []uint32
+		wantOK        bool
+	}{
+		{"nodes=3", "1 2 3", []uint32{3}, true},
+		{"nodes=3", "1 3", nil, true},
+		{"nodes=3", "1 3", []uint32{3}, false},
+		{"nodes=3", "3 1", []uint32{3}, false},
+		{"nodes=4", "1 2 3", []uint32{3}, true},
+		{"nodes=5", "1 2 3", []uint32{3}, false},
+		{"nodes=5", "1 2 3 4", []uint32{3, 4}, false},
+		{"nodes=2 device_votes=1", "1", nil, true},
+		{"nodes=2 device_votes=1", "1 2", []uint32{2}, true},
+		{"nodes=2 two_node", "1 2", []uint32{2}, true},
+		{"nodes=4 device_votes=1", "1 2", []uint32{2}, false},
+	} {
+		t.Run(fmt.Sprint(c), func(t *testing.T) {
+			s := newTestCluster(t, command(t, "cluster "+c.cluster))
+			s.run(command(t, "view "+c.view))
+			s.settle()
+			// The first write reveals the failure. The third is a repetition, as after a change of the DC.
+			for _, text := range []string{"generation=1", "generation=2", "generation=1"} {
+				s.log.Reset()
+				s.writeRecord(1, text)
+				s.settle(c.full...)
+				s.expectAnswer(text, c.wantOK)
+			}
+			s.step(1, Submit{txn.Request{ID: "edit", Ops: []cib.Op{cib.NewEpoch()}}})
+			s.settle(c.full...)
+			s.expectAnswer("edit", true)
+		})
+	}
+}
+
+func TestRecord_PositionSurvivesReplacementOfCIB(t *testing.T) {
+	const latest = "generation=1 confirmed=0/20"
+	for _, level := range []int{dbrecord.PositionsLevel - 1, dbrecord.PositionsLevel} {
+		s := newTestCluster(t, command(t, "cluster nodes=2 device_votes=1"))
+		enter := func(members string) {
+			s.run(command(t, "view "+members))
+			s.view.Level = level
+			s.settle()
+		}
+		enter("1 2")
+		s.writeRecord(1, "generation=1 confirmed=0/10")
+		s.settle()
+		before := s.cores[1].doc
+		enter("1")
+		s.writeRecord(1, latest)
+		s.settle()
+		enter("2 1") // with the CIB of node 2
+		for id, disk := range s.stores {
+			if got := dbrecord.Text(disk.Doc, dbrecord.Name("db")); got != latest {
+				t.Errorf("level %d: node %d has stored %q, want %q", level, id, got, latest)
+			}
+			if got, want := configChanged(before, disk.Doc), level < dbrecord.PositionsLevel; got != want {
+				t.Errorf("level %d: node %d has a new epoch: %t, want %t", level, id, got, want)
+			}
+		}
+		if strings.Contains(s.log.String(), " gives ") {
+			t.Errorf("level %d: a lost change is reported:\n%s", level, &s.log)
+		}
+	}
+}
