@@ -15,6 +15,7 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/cibacl"
+	"gpcs/internal/cib/dbrecord"
 	"gpcs/internal/cib/strict"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/server/core"
@@ -41,7 +42,9 @@ func (s *Server) changeCIB(r *http.Request, user auth.User, request txn.Request)
 		before = doc.Version()
 	}
 	version, err := s.Submit(r.Context(), user, request)
-	if err == nil && version.Compare(before) > 0 { // do not log no-op changes, which agents send at every monitor
+	// Do not log what agents send periodically: no-op changes, and the confirmed position of a database.
+	isPosition := version.NumUpdates > 0 && dbrecord.IsWrite(request.Ops)
+	if err == nil && version.Compare(before) > 0 && !isPosition {
 		author := user.Name
 		if user.Super() {
 			author = cmp.Or(request.User, author)
