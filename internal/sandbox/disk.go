@@ -3,6 +3,7 @@ package sandbox
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 
@@ -214,8 +215,12 @@ func pivot(root string) error {
 // stateDisk is the mount point of the state disk in a node. Its subdirectories are bind-mounted on stateDirs.
 const stateDisk = "/run/gpcs-sandbox-state"
 
-// stateDirs lists the directories that are stored on the state disk.
-var stateDirs = []string{"/var/lib/pacemaker", "/var/lib/gpcs"}
+// stateDirs maps the directories of the state disk to their paths in a node.
+func (o Options) stateDirs() map[string]string {
+	dirs := map[string]string{"pacemaker": "/var/lib/pacemaker", "gpcs": "/var/lib/gpcs"}
+	maps.Copy(dirs, o.StateMounts)
+	return dirs
+}
 
 // StatePath returns the host path of a node's state disk, whether or not the node is running. Files written there
 // reduce the node's free space.
@@ -230,8 +235,8 @@ func (s *Sandbox) makeStateDisk(node string) error {
 	if err := unix.Mount("tmpfs", dir, "tmpfs", unix.MS_NOSUID|unix.MS_NODEV, fmt.Sprintf("size=%d,mode=755", s.conf.StateDisk)); err != nil {
 		return fmt.Errorf("cannot create the state disk of %s: %w", node, err)
 	}
-	for _, name := range stateDirs {
-		if err := os.MkdirAll(filepath.Join(dir, filepath.Base(name)), 0o755); err != nil {
+	for name := range s.conf.stateDirs() {
+		if err := os.MkdirAll(filepath.Join(dir, name), 0o755); err != nil {
 			return err
 		}
 	}
@@ -240,7 +245,8 @@ func (s *Sandbox) makeStateDisk(node string) error {
 
 func removeStateDisks(dir string) error {
 	disks, err := filepath.Glob(filepath.Join(dir, "*", "state"))
-	for _, disk := range disks {
+	images, _ := filepath.Glob(filepath.Join(dir, "*", imageDir)) // it fails only if the first pattern does
+	for _, disk := range append(disks, images...) {
 		if e := unix.Unmount(disk, unix.MNT_DETACH); e != nil && !errors.Is(e, unix.EINVAL) { // EINVAL: not mounted
 			err = errors.Join(err, fmt.Errorf("cannot unmount %s: %w", disk, e))
 		}
@@ -260,15 +266,18 @@ func bindStateDisk(b childConfig, root string) error {
 	return unix.Mount(filepath.Join(b.Dir, b.Node, "state"), target, "", unix.MS_BIND, "")
 }
 
-// mountState bind-mounts the directories of the state disk on stateDirs. It must run inside the node, after stateDirs
-// have been created.
+// mountState bind-mounts the directories of the state disk on stateDirs. It must run inside the node, after
+// provision.
 func mountState(b childConfig) error {
 	if b.StateDisk == 0 {
 		return nil
 	}
-	for _, name := range stateDirs {
-		if err := unix.Mount(filepath.Join(stateDisk, filepath.Base(name)), name, "", unix.MS_BIND, ""); err != nil {
-			return fmt.Errorf("cannot mount %s: %w", name, err)
+	for name, path := range b.stateDirs() {
+		if err := os.MkdirAll(path, 0o755); err != nil {
+			return err
+		}
+		if err := unix.Mount(filepath.Join(stateDisk, name), path, "", unix.MS_BIND, ""); err != nil {
+			return fmt.Errorf("cannot mount %s: %w", path, err)
 		}
 	}
 	return nil

@@ -51,6 +51,9 @@ func (s *Sandbox) boot(node string) error {
 	if err != nil {
 		return err
 	}
+	if err := s.prepareStateImage(node); err != nil {
+		return err
+	}
 	wiring := func(pid int) error {
 		if err := plug(hub, pid, cable{bridgeName, portName(node), nodeLink, Address(number), 0, byte(number)}); err != nil || !s.conf.BMC {
 			return err
@@ -183,7 +186,7 @@ func (s *Sandbox) reapChild(pid int) {
 }
 
 // Kill powers a node off. It first disconnects the node's network atomically, and then kills all its processes. It
-// returns the time of the disconnection.
+// returns the time of the disconnection. After UseStateImage, the node also loses its unflushed writes.
 func (s *Sandbox) Kill(node string) (time.Time, error) {
 	unlock, err := s.lock()
 	if err != nil {
@@ -213,7 +216,7 @@ func (s *Sandbox) Kill(node string) (time.Time, error) {
 		return at, fmt.Errorf("cannot kill %s: %w", node, err)
 	}
 	s.reapChild(leader)
-	return at, errors.Join(unplug(h, portName(node)), removeCgroup(s.name, node))
+	return at, errors.Join(unplug(h, portName(node)), removeCgroup(s.name, node), s.dropUnflushedWrites(node))
 }
 
 // Cut drops all frames from and to the node while its link stays up. It returns the time at which the cut took effect.

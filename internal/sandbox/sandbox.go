@@ -38,6 +38,9 @@ type Options struct {
 	// power cycles. Tests can fill it through StatePath.
 	StateDisk int64 `json:"state_disk,omitempty"`
 
+	// StateMounts puts more directories on the state disk. It maps a name on the disk to a path in the node.
+	StateMounts map[string]string `json:"state_mounts,omitempty"`
+
 	// OwnClocks sets each node's monotonic and boot clocks hours ahead of the host's, with a new random offset at each
 	// boot. The wall clock is shared, because time namespaces do not cover it. OwnClocks requires unshare(1).
 	OwnClocks bool `json:"own_clocks,omitempty"`
@@ -225,8 +228,10 @@ func (s *Sandbox) number(node string) (int, error) {
 }
 
 // lock acquires the sandbox's lock file, and returns the function that releases it.
-func (s *Sandbox) lock() (func(), error) {
-	f, err := os.OpenFile(filepath.Join(s.dir, "lock"), os.O_CREATE|os.O_RDWR|unix.O_CLOEXEC, 0o600)
+func (s *Sandbox) lock() (func(), error) { return s.lockFile("lock") }
+
+func (s *Sandbox) lockFile(name string) (func(), error) {
+	f, err := os.OpenFile(filepath.Join(s.dir, name), os.O_CREATE|os.O_RDWR|unix.O_CLOEXEC, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %q", ErrNotFound, s.name)
 	}
