@@ -17,6 +17,8 @@ import (
 	"github.com/hanwen/go-fuse/v2/fs"
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
+
+	"gpcs/internal/sandbox"
 )
 
 // A node's state disk is an ext4 file system on a loop device. The device's image is a file that a child process serves
@@ -27,7 +29,7 @@ const (
 	stateDiskBytes = 32 << 20 // small enough to fill quickly
 	// serveDiskArg is the first argument of the child process.
 	serveDiskArg = "serve-disk"
-	imageName    = "image"
+	imageName    = "image" // as in Sandbox.StateImagePath
 )
 
 // disk controls the process that serves the image of one state disk.
@@ -36,10 +38,10 @@ type disk struct {
 	latencies io.WriteCloser
 }
 
-// replaceStateDisk mounts a new disk in place of the sandbox's state disk at path, with the same top-level directories.
-// The node must be off. Removing the sandbox unmounts the disk.
-func replaceStateDisk(path string) (*disk, error) {
-	mountPoint := path + "-image"
+// replaceStateDisk moves a node's state disk to an image that a new server provides. The node must be off. Removing the
+// sandbox unmounts the disk.
+func replaceStateDisk(s *sandbox.Sandbox, node string) (*disk, error) {
+	mountPoint := filepath.Dir(s.StateImagePath(node))
 	if err := os.Mkdir(mountPoint, 0o700); err != nil {
 		return nil, err
 	}
@@ -47,14 +49,7 @@ func replaceStateDisk(path string) (*disk, error) {
 	if err != nil {
 		return nil, err
 	}
-	const script = `mkfs.ext4 -q -F -m 0 -b 4096 -E lazy_itable_init=0,lazy_journal_init=0 -d "$2" "$1" &&
-		umount --lazy "$2" && mount -o loop,noatime "$1" "$2"`
-	out, err := exec.Command("sh", "-c", script, "sh", filepath.Join(mountPoint, imageName), path).CombinedOutput()
-	if err != nil {
-		err = fmt.Errorf("%w: %s", err, out)
-	}
-	// The loop device keeps the image open, and releases it when the disk is unmounted.
-	if err = errors.Join(err, unix.Unmount(mountPoint, unix.MNT_DETACH)); err != nil {
+	if err := s.UseStateImage(node); err != nil {
 		return nil, errors.Join(err, d.close())
 	}
 	return d, nil

@@ -74,6 +74,9 @@ func runSetup(ctx context.Context, s setup, o options) error {
 	if err = r.createCluster(name); err == nil {
 		err = r.injectFaults(ctx)
 	}
+	if err == nil && ctx.Err() == nil {
+		err = r.undoAfterBlackout()
+	}
 	violations, judgeErr := r.judge(err == nil)
 	if err = errors.Join(err, judgeErr, r.tearDown()); err != nil || violations > 0 {
 		return errors.Join(err, fmt.Errorf("%d violations; the history and the logs are in %s", violations, dir))
@@ -151,7 +154,7 @@ func (r *run) addNode(ctx context.Context, name string) error {
 	if _, err := r.cluster.Kill(name); err != nil {
 		return err
 	}
-	if n.disk, err = replaceStateDisk(r.cluster.StatePath(name)); err != nil {
+	if n.disk, err = replaceStateDisk(r.cluster.Sandbox, name); err != nil {
 		return fmt.Errorf("create the disk of %s: %w", name, err)
 	}
 	if err := r.cluster.Boot(name); err != nil {
