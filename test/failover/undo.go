@@ -26,15 +26,14 @@ func (c *Cluster) ChangeForUndo(node, name string) error {
 	return err
 }
 
-// CheckUndo checks that a node's history is intact, and that the node can revert a change of ChangeForUndo.
+// CheckUndo checks that a node's history is readable, and that the node can revert a change of ChangeForUndo.
 func (c *Cluster) CheckUndo(node, name string) error {
 	err := wait.Poll(historyExchangeTimeout, 2*time.Second, func() error {
 		id, err := c.findChange(node, name)
 		if err = errors.Join(err, c.checkSavedCIBs(node)); err != nil {
 			return err
 		}
-		_, err = c.Sh(node, "pcs history && pcs history --verify >&2 && pcs node attribute | grep "+name+"=1 && "+
-			"pcs undo --yes "+id)
+		_, err = c.Sh(node, "pcs history && pcs node attribute | grep "+name+"=1 && pcs undo --yes "+id)
 		return err
 	})
 	if err == nil {
@@ -44,6 +43,14 @@ func (c *Cluster) CheckUndo(node, name string) error {
 		return fmt.Errorf("check the history and undo on %s: %w", node, err)
 	}
 	return nil
+}
+
+// VerifyHistory checks that a node does not take its history for altered.
+func (c *Cluster) VerifyHistory(node string) error {
+	return wait.Poll(historyExchangeTimeout/4, 2*time.Second, func() error {
+		_, err := c.Sh(node, "pcs history --verify")
+		return err
+	})
 }
 
 func (c *Cluster) findChange(node, name string) (id string, err error) {

@@ -171,6 +171,11 @@ func (r *run) judge(healthy bool) (violations int, err error) {
 	if healthy {
 		r.clients.Lock()
 		found = r.checkNodeHistories()
+		for _, n := range r.nodes {
+			if err := r.cluster.VerifyHistory(n.name); err != nil {
+				found = append(found, err.Error())
+			}
+		}
 		r.clients.Unlock()
 	}
 	r.stopBackground()

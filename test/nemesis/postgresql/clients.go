@@ -1,14 +1,20 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"net"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"gpcs/internal/agent/postgresql/wal"
 )
+
+const defaultPace = 30 * time.Millisecond
 
 // clients write to every node through its local socket, which works during a partition too.
 type clients struct {
@@ -20,9 +26,13 @@ type clients struct {
 	commits []commit
 }
 
-// connect logs in to a node's server.
+// connect logs in to a node's server as a superuser.
 func (c *cluster) connect(ctx context.Context, node string) (*pgconn.PgConn, error) {
-	config, err := pgconn.ParseConfig("host=/tmp port=5432 user=postgres dbname=postgres sslmode=disable")
+	return c.connectAs(ctx, node, "postgres")
+}
+
+func (c *cluster) connectAs(ctx context.Context, node, user string) (*pgconn.PgConn, error) {
+	config, err := pgconn.ParseConfig("host=/tmp port=5432 dbname=postgres sslmode=disable user=" + user)
 	if err != nil {
 		return nil, err
 	}
@@ -66,7 +76,8 @@ func startClients(ctx context.Context, c *cluster) *clients {
 // write commits one number after another. It never gives up on a commit, because PostgreSQL reports success for a commit
 // whose wait for a standby is cancelled.
 func (w *clients) write(ctx context.Context, node string) {
-	const pace, retryPace = 30 * time.Millisecond, 100 * time.Millisecond
+	pace := cmp.Or(w.pace, defaultPace)
+	retryPace := 3 * pace
 	var conn *pgconn.PgConn
 	for ; ctx.Err() == nil; time.Sleep(pace) {
 		if conn == nil || conn.IsClosed() {
@@ -85,12 +96,13 @@ func (w *clients) write(ctx context.Context, node string) {
 		c := commit{number: w.next, node: node, began: time.Now()}
 		w.mu.Unlock()
 		results, err := conn.Exec(ctx, "insert into numbers values ("+strconv.FormatInt(c.number, 10)+
-			") returning left(pg_walfile_name(pg_current_wal_lsn()), 8)").ReadAll()
+			") returning left(pg_walfile_name(pg_current_wal_lsn()), 8), pg_current_wal_insert_lsn()").ReadAll()
 		if err != nil {
 			time.Sleep(retryPace)
 			continue
 		}
 		c.timeline = string(results[0].Rows[0][0])
+		c.position, _ = wal.ParseLSN(string(results[0].Rows[0][1])) // 0 excuses no loss
 		w.mu.Lock()
 		c.ended = time.Now()
 		w.commits = append(w.commits, c)
@@ -103,6 +115,13 @@ func (w *clients) log() []commit {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.commits[:len(w.commits):len(w.commits)]
+}
+
+// forget removes commits from the log.
+func (w *clients) forget(lost []commit) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.commits = slices.DeleteFunc(slices.Clone(w.commits), func(c commit) bool { return slices.Contains(lost, c) })
 }
 
 // writerSince returns the node that has acknowledged the latest commit, if that began after the given time.

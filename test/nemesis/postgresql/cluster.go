@@ -1,12 +1,10 @@
 package main
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"gpcs/internal/agent/postgresql"
@@ -21,8 +19,8 @@ const (
 	// disk is where a node sees the small disk that holds the database, the agent's files and the cluster's state.
 	disk      = "/run/gpcs-sandbox-state"
 	diskBytes = 600 << 20
-	dataDir   = "pg/data"
-	agentDir  = "pg/agent/" + resource
+	dataDir   = "pg/data" // except in Debian's layout
+	agentDir  = "pg/gpcs/" + resource
 
 	startQnetd = "setsid gpcsd qnetd >>/var/log/qnetd.log 2>&1 </dev/null &"
 )
@@ -30,68 +28,10 @@ const (
 // cluster is the sandbox with its database.
 type cluster struct {
 	*failover.Cluster
+	options
+	layout
 	programs string // the directory of PostgreSQL's programs
-}
-
-// createDatabase takes the directory of the programs. Small WAL files keep the disk small.
-const createDatabase = `set -e; cd /
-su postgres -c '%[1]s/initdb --no-sync --auth=trust --wal-segsize=1 ` + disk + `/` + dataDir + `' >/dev/null
-cat >>` + disk + `/` + dataDir + `/postgresql.conf <<END
-unix_socket_directories = '/tmp'
-shared_buffers = 8MB
-min_wal_size = 4MB
-max_wal_size = 16MB
-END
-su postgres -c '%[1]s/postgres --single -D ` + disk + `/` + dataDir + ` postgres' >/dev/null <<END
-create table numbers (n bigint primary key); create table filler (t text)
-END`
-
-func installedVersions() []string {
-	dirs, _ := filepath.Glob("/usr/lib/postgresql/*/bin") // the pattern is valid
-	return dirs
-}
-
-// newCluster returns a cluster, even together with an error, if there is a sandbox to remove.
-func newCluster(o options) (*cluster, error) {
-	installed := installedVersions()
-	if len(installed) == 0 {
-		return nil, errors.New("PostgreSQL is not installed; 'scripts/setup pg_ctlcluster' installs it")
-	}
-	programs := cmp.Or(o.postgres, installed[len(installed)-1])
-	up, err := failover.UpWith(o.binDir, sandbox.Options{Name: fmt.Sprint("nemesis-pg-", os.Getpid()), Nodes: 3, BMC: true, StateDisk: diskBytes})
-	if err != nil {
-		return nil, err
-	}
-	c, mode, device := &cluster{up, programs}, postgresql.Always, ""
-	if o.hasWitness {
-		c.QnetdNode, mode, device = "node3", postgresql.IfPossible, "pcs quorum device add model net algorithm=ffsplit host=node3"
-		if _, err := c.Sh(c.QnetdNode, "pcs qdevice setup model net && { "+startQnetd+" }"); err != nil {
-			return c, err
-		}
-	}
-	for _, node := range c.Nodes() {
-		if _, err := c.Sh(node, "install -d -o postgres "+disk+"/pg "+disk+"/pg/agent && ln -s "+disk+"/pg/agent ~postgres/gpcs"); err != nil {
-			return c, err
-		}
-	}
-	for _, line := range []string{
-		fmt.Sprintf(createDatabase, programs),
-		"pcs host auth node1 node2 node3 -u hacluster -p " + sandbox.Password,
-		"pcs cluster setup nemesis " + strings.Join(c.Nodes(), " ") + " totem token=1500 --enable", device,
-		"pcs cluster start --all --wait=60",
-	} {
-		if _, err := c.Sh("node1", line); err != nil {
-			return c, err
-		}
-	}
-	if err := c.FenceByBMC("", ""); err != nil {
-		return c, err
-	}
-	// Fenced nodes stay off, so that the scenario decides in which order they return.
-	_, err = c.Sh("node1", fmt.Sprintf(`pcs property set stonith-action=off && pcs resource create %s ocf:gpcs:postgresql pgdata=%s/%s bindir=%s \
-		replication_password=secret synchronous=%s max_wal_keep=64MB promotable meta notify=true failure-timeout=10s --future`,
-		resource, disk, dataDir, programs, mode))
-	return c, err
+	shared   string // the host's path of sandbox.SharedMount
 }
 
 // hostPath returns the path of a file on a node's disk, whether or not the node is running.
@@ -109,7 +49,7 @@ func (c *cluster) boot(node string) error {
 		return nil
 	}
 	err := c.Boot(node)
-	if err == nil && node == c.QnetdNode {
+	if err == nil && node == c.QnetdNode && c.hasWitness {
 		_, err = c.Sh(node, startQnetd)
 	}
 	return err
@@ -153,11 +93,11 @@ func (c *cluster) checkRedundancy() (primary string, err error) {
 // removeLeftovers deletes what the agent has kept for an administrator, and returns the numbers of copies and rewinds.
 func (c *cluster) removeLeftovers() (copies, rewinds int, err error) {
 	for _, node := range c.Nodes() {
-		replaced, _ := filepath.Glob(c.hostPath(node, dataDir+".replaced-*")) // the patterns are valid
+		replaced, _ := filepath.Glob(c.hostPath(node, c.data+".replaced-*")) // the patterns are valid
 		diverged, _ := filepath.Glob(c.hostPath(node, agentDir, "wal.diverged-*"))
 		copies, rewinds = copies+len(replaced), rewinds+len(diverged)
 		for _, dir := range append(replaced, diverged...) {
-			err = errors.Join(err, os.RemoveAll(dir))
+			err = errors.Join(err, os.RemoveAll(dir), failover.Flush(filepath.Dir(dir)))
 		}
 	}
 	return copies, rewinds, err
@@ -168,8 +108,15 @@ func (c *cluster) saveLogs() error {
 	if err != nil {
 		return err
 	}
+	if text, readErr := os.ReadFile(filepath.Join(c.shared, "archive.log")); readErr == nil {
+		err = os.WriteFile(filepath.Join(dir, "archive.log"), text, 0o600)
+	}
 	for _, node := range c.Nodes() {
-		for _, file := range []string{c.DiskPath(node, "/var/log/gpcsd.log"), c.hostPath(node, agentDir, "postgresql.log")} {
+		status, _ := c.Sh(node, "timeout 10 pcs status --full; timeout 10 pcs history") // the node may be off
+		err = errors.Join(err, os.WriteFile(filepath.Join(dir, node+"-status.txt"), []byte(status), 0o600))
+		files, _ := filepath.Glob(c.hostPath(node, c.logs)) // the pattern is valid
+		files = append(files, c.DiskPath(node, "/var/log/gpcsd.log"), c.hostPath(node, agentDir, "postgresql.log"))
+		for _, file := range files {
 			if text, readErr := os.ReadFile(file); readErr == nil {
 				err = errors.Join(err, os.WriteFile(filepath.Join(dir, node+"-"+filepath.Base(file)), text, 0o600))
 			}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"gpcs/test/failover"
 	"gpcs/test/wait"
 )
 
@@ -23,46 +25,112 @@ type run struct {
 	clients *clients
 	counts  map[string]int
 	faults  int
+	actions int // of the administrator
+	rounds  int
 
-	primary string         // at the beginning of the round
-	repairs []func() error // remove the round's faults
-	err     error          // of the round's steps
+	failures   []scenario // the selected singleFailures
+	savedCIBs  []string
+	snapshots  map[string]time.Time // when each node's snapshot was taken
+	violations []error              // those after which the run could continue
+
+	primary     string         // at the beginning of the round
+	repairs     []func() error // remove the round's faults
+	lateRepairs []func() error // remove what must not keep a node from rejoining
+	permitted   permittedLoss
+	change      string // for the round's undo, or ""
+	lastOff     string // the last cluster node whose power the round has cut, or ""
+	err         error  // of the round's steps
 }
 
-func (r *run) inject(scenarios []scenario, faults int) error {
-	ctx, cancel := context.WithCancel(r.ctx)
-	r.clients = startClients(ctx, r.cluster)
-	defer r.clients.running.Wait()
-	defer cancel()
-	if err := r.recover(); err != nil {
-		return err
+// inject plays rounds until it has reached the number of steps, and has played each scenario.
+func (r *run) inject(scenarios []scenario) error {
+	if r.isTuned() {
+		if err := r.takeBaseBackup(); err != nil {
+			return err
+		}
 	}
 	var times []time.Duration
 	var order []int
-	for (r.faults < faults || len(times) < len(scenarios)) && r.ctx.Err() == nil {
+	for began := time.Now(); r.stepsDone() < r.steps || len(times) < len(scenarios); {
 		if len(order) == 0 {
 			order = r.random.Perm(len(scenarios))
 		}
 		s := scenarios[order[0]]
 		order = order[1:]
-		r.logf("== %s, with the primary %s, after %d faults", s.name, r.primary, r.faults)
-		s.play(r)
-		began := time.Now()
-		if err := errors.Join(r.err, r.recover()); err != nil {
-			return fmt.Errorf("%s: %w", s.name, err)
+		recovery, err := r.playRound(s)
+		if err != nil {
+			return fmt.Errorf("%s, after %d steps: %w", s.name, r.stepsDone(), err)
 		}
-		times = append(times, time.Since(began).Round(100*time.Millisecond))
+		times = append(times, recovery.Round(100*time.Millisecond))
+		if r.timeLimit > 0 && time.Since(began) > r.timeLimit {
+			break
+		}
 	}
-	if r.ctx.Err() != nil {
-		return fmt.Errorf("interrupted after %d faults without a violation", r.faults)
+	if r.isTuned() {
+		r.report(r.checkRestore())
+	}
+	if r.dropsWrites {
+		for _, node := range r.Nodes() {
+			r.report(r.VerifyHistory(node))
+		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.counts)) {
 		fmt.Printf("%5d %s\n", r.counts[name], name)
 	}
 	slices.Sort(times)
-	fmt.Printf("no violation in %d faults, %d rounds and %d commits; full redundancy after %v (median), %v at most\n",
-		r.faults, len(times), len(r.clients.log()), times[len(times)/2], times[len(times)-1])
+	fmt.Printf("%d violations in %d steps (%d faults, %d actions of the administrator), %d rounds and %d commits\n",
+		len(r.violations), r.stepsDone(), r.faults, r.actions, len(times), len(r.clients.log()))
+	fmt.Printf("full redundancy after %v (median), %v at most; the nodes used %v of CPU time\n",
+		times[len(times)/2], times[len(times)-1], r.CPUTime().Round(time.Second))
 	return nil
+}
+
+// stepsDone counts the faults. With an administrator, it counts the actions, and the faults of a round as one step.
+func (r *run) stepsDone() int {
+	if r.hasAdmin {
+		return r.actions + r.rounds
+	}
+	return r.faults
+}
+
+// playRound returns the time that the cluster took to recover from the scenario.
+func (r *run) playRound(s scenario) (time.Duration, error) {
+	r.logf("== %s, with the primary %s, after %d steps", s.name, r.primary, r.stepsDone())
+	r.change, r.lastOff, r.permitted = "", "", permittedLoss{}
+	if r.hasAdmin {
+		r.check(r.saveCIB())
+	} else if r.dropsWrites {
+		r.changeForUndo()
+		time.Sleep(failover.HistoryFlushTime)
+	}
+	s.play(r)
+	r.rounds++
+	began := time.Now()
+	if err := errors.Join(r.err, r.recover(), r.ctx.Err()); err != nil {
+		return 0, err
+	}
+	recovery := time.Since(began)
+	if r.isTuned() {
+		r.report(r.awaitPromise())
+	}
+	if r.change != "" {
+		r.report(r.CheckUndo(cmp.Or(r.lastOff, r.primary), r.change))
+		r.counts["(checks of the history and undo)"]++
+	}
+	return recovery, nil
+}
+
+func (r *run) changeForUndo() {
+	r.change = fmt.Sprint("undo-", time.Now().UnixMilli())
+	r.check(r.ChangeForUndo(r.primary, r.change))
+}
+
+// report records a violation, if there is one. The run continues, and fails at its end.
+func (r *run) report(violation error) {
+	if violation != nil {
+		r.logf("VIOLATION: %v", violation)
+		r.violations = append(r.violations, errors.Join(violation, r.saveLogs()))
+	}
 }
 
 func (r *run) logf(format string, args ...any) {
@@ -71,25 +139,25 @@ func (r *run) logf(format string, args ...any) {
 
 // recover removes the faults, waits for full redundancy, and checks the clients' log against every node.
 func (r *run) recover() error {
-	for _, repair := range r.repairs {
-		if err := repair(); err != nil {
+	if err := runRepairs(&r.repairs); err != nil {
+		return err
+	}
+	if r.hasAdmin {
+		if err := r.takeSnapshots(); err != nil {
 			return err
 		}
 	}
-	r.repairs = nil
 	began := time.Now()
 	var violation error
-	err := wait.Poll(recoveryTime, 500*time.Millisecond, func() (err error) {
-		for _, node := range r.Sandbox.Nodes() { // a fencing can still follow
-			if err := r.boot(node); err != nil {
-				return err
-			}
+	err := wait.Poll(recoveryTime, max(500*time.Millisecond, 5*r.pace), func() (err error) {
+		if err := r.repairNodes(); err != nil { // a fencing can still follow
+			return err
 		}
 		log := r.clients.log()
 		writer := r.clients.writerSince(began)
 		if writer != "" { // a loss shows even if the standbys cannot follow
 			if stored, err := r.query(r.ctx, writer, "select n from numbers where not pg_is_in_recovery()"); err == nil && len(stored) > 0 {
-				violation = checkStored(log, stored)
+				violation = r.checkPrimary(log, stored)
 			}
 		}
 		if violation = errors.Join(violation, checkOneWriter(log)); violation != nil || r.ctx.Err() != nil {
@@ -109,7 +177,40 @@ func (r *run) recover() error {
 	copies, rewinds, err := r.removeLeftovers()
 	r.counts["(directories moved aside)"] += copies
 	r.counts["(rewinds)"] += rewinds
-	return errors.Join(violation, err)
+	return errors.Join(violation, err, runRepairs(&r.lateRepairs))
+}
+
+// runRepairs runs a list of repairs, and empties it.
+func runRepairs(repairs *[]func() error) (err error) {
+	for _, repair := range *repairs {
+		err = errors.Join(err, repair())
+	}
+	*repairs = nil
+	return err
+}
+
+// repairNodes corrects the administrator's mistakes, and boots the nodes that are off.
+func (r *run) repairNodes() (err error) {
+	for _, node := range r.Sandbox.Nodes() {
+		if r.hasAdmin {
+			err = errors.Join(err, r.correctMistakes(node))
+		}
+		err = errors.Join(err, r.boot(node))
+	}
+	return err
+}
+
+// checkPrimary is like checkStored, but counts a permitted loss, and removes those commits from the clients' log.
+func (r *run) checkPrimary(log []commit, stored []string) error {
+	lost := missing(log, stored)
+	if len(lost) == 0 || !r.permitted.covers(lost) {
+		return checkStored(log, stored)
+	}
+	r.logf("%d commits above %s are lost, from the last %v before the crash", len(lost), r.permitted.above,
+		r.permitted.crash.Sub(lost[0].ended).Round(100*time.Millisecond))
+	r.counts["(commits lost above the confirmed position, after a snapshot and a crash)"] += len(lost)
+	r.clients.forget(lost)
+	return nil
 }
 
 // checkAllNodes checks that each node has the commits, and that its table and index agree.

@@ -24,7 +24,7 @@ var scenarios = []scenario{
 			r.pause(2 * time.Second)
 		}
 		r.powerOn(r.pick(r.Nodes()...))
-		r.awaitWriter(takeoverTime / 2)
+		r.awaitWriter(r.takeoverTime() / 2)
 	}},
 	{"blackout", func(r *run) {
 		for _, node := range r.shuffled() {
@@ -34,27 +34,27 @@ var scenarios = []scenario{
 		for _, node := range r.shuffled()[1:] {
 			r.powerOn(node)
 		}
-		r.awaitWriter(coldStartTime)
+		r.awaitWriter(r.coldStartTime())
 	}},
 	// The old primary has the highest position, on the wrong timeline, and returns instead of its successor.
 	{"staggered", func(r *run) {
 		r.diverge()
-		r.powerOff("power loss of a new primary", r.awaitWriter(takeoverTime))
+		r.powerOff("power loss of a new primary", r.awaitWriter(r.takeoverTime()))
 		r.powerOn(r.primary)
-		r.awaitWriter(takeoverTime)
+		r.awaitWriter(r.takeoverTime())
 	}},
 	// The standby that has missed commits returns, and the nodes that have them do not.
 	{"outdated-returns", func(r *run) {
 		outdated := r.standby()
 		r.powerOff("power loss", outdated)
-		r.awaitWriter(takeoverTime)
+		r.awaitWriter(r.takeoverTime())
 		r.pause(4 * time.Second)
 		for _, node := range r.others(outdated) {
 			r.powerOff("power loss", node)
 		}
 		r.powerOn(outdated)
 		r.powerOn(r.pick(r.others(r.primary)...))
-		r.awaitWriter(coldStartTime)
+		r.awaitWriter(r.coldStartTime())
 	}},
 	{"lagging-standby", func(r *run) {
 		lagging := r.others(r.primary)[0] // the scheduler prefers the first node
@@ -63,15 +63,15 @@ var scenarios = []scenario{
 		r.pause(time.Second)
 		r.powerOff("power loss", r.primary)
 		r.unblockReplication(lagging)
-		r.awaitWriter(takeoverTime)
+		r.awaitWriter(r.takeoverTime())
 	}},
 	{"during-promotion", func(r *run) {
 		r.powerOff("power loss", r.primary)
 		var promoted string
-		r.await(takeoverTime, func() bool {
+		r.await(r.takeoverTime(), func() bool {
 			for _, node := range r.others(r.primary) {
-				_, requestErr := os.Stat(r.hostPath(node, dataDir, "promote"))
-				if _, err := os.Stat(r.hostPath(node, dataDir, "standby.signal")); err != nil || requestErr == nil {
+				_, requestErr := os.Stat(r.hostPath(node, r.data, "promote"))
+				if _, err := os.Stat(r.hostPath(node, r.data, "standby.signal")); err != nil || requestErr == nil {
 					promoted = node
 				}
 			}
@@ -80,11 +80,11 @@ var scenarios = []scenario{
 		r.pause(300 * time.Millisecond)
 		r.powerOff("power loss during a promotion", promoted)
 		r.powerOn(r.primary)
-		r.awaitWriter(takeoverTime / 2)
+		r.awaitWriter(r.takeoverTime() / 2)
 	}},
 	{"during-rewind", func(r *run) {
 		r.diverge()
-		successor := r.awaitWriter(takeoverTime)
+		successor := r.awaitWriter(r.takeoverTime())
 		if r.powerOn(r.primary); r.awaitUnfinished(r.primary, postgresql.Rewinding) {
 			r.disturb("rewind", successor, r.primary)
 		}
@@ -117,12 +117,12 @@ var scenarios = []scenario{
 		r.writeWAL(r.primary, 24)
 		if r.pause(6 * time.Second); r.random.IntN(2) == 0 {
 			r.powerOff("power loss", r.primary)
-			r.awaitWriter(takeoverTime / 2)
+			r.awaitWriter(r.takeoverTime() / 2)
 		}
 	}},
 	{"crashes", func(r *run) {
 		for range 3 {
-			kill := r.pick("kill -9 $(head -1 "+disk+"/"+dataDir+"/postmaster.pid)", "pkill -9 -f '^postgres: checkpointer'")
+			kill := r.pick("kill -9 $(head -1 "+disk+"/"+r.data+"/postmaster.pid)", "pkill -9 -f '^postgres: checkpointer'")
 			if node := r.pick(r.primary, r.standby()); r.try(node, kill) {
 				r.note("crash of PostgreSQL", node)
 			}
@@ -139,7 +139,7 @@ var scenarios = []scenario{
 		}
 		if r.random.IntN(2) == 0 {
 			r.powerOff("power loss", r.primary)
-			r.awaitWriter(takeoverTime)
+			r.awaitWriter(r.takeoverTime())
 		}
 	}},
 	{"pause", func(r *run) {
@@ -158,6 +158,6 @@ var scenarios = []scenario{
 		r.try(r.standby(), "setsid timeout 30 pcs resource switchover "+resource+"-clone >/dev/null 2>&1 </dev/null &")
 		r.pause(2 * time.Second)
 		r.powerOff("power loss during a switchover", r.pick(r.Nodes()...))
-		r.awaitWriter(takeoverTime / 2)
+		r.awaitWriter(r.takeoverTime() / 2)
 	}},
 }

@@ -6,10 +6,10 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"gpcs/internal/agent/postgresql"
+	"gpcs/internal/sandbox"
 	"gpcs/test/wait"
 )
 
@@ -75,15 +75,36 @@ func (r *run) awaitWriter(limit time.Duration) (node string) {
 // takeoverTime is how long a scenario waits for a takeover that may be refused.
 const takeoverTime = 15 * time.Second
 
-// coldStartTime is the same after all nodes were off. The cluster waits 20 seconds before it fences those that are missing.
-const coldStartTime = 20*time.Second + takeoverTime
+// watchdogTime is how much longer the protected pair waits after the loss of a node, and after a boot.
+const watchdogTime = 30 * time.Second
+
+func (r *run) takeoverTime() time.Duration {
+	if r.isProtected {
+		return watchdogTime + takeoverTime
+	}
+	return takeoverTime
+}
+
+// coldStartTime is the takeoverTime after all nodes were off. The cluster waits 20 seconds before it fences those that
+// are missing.
+func (r *run) coldStartTime() time.Duration {
+	const startupWait = 20 * time.Second
+	if r.isProtected {
+		return watchdogTime + startupWait + r.takeoverTime()
+	}
+	return startupWait + takeoverTime
+}
 
 func (r *run) powerOff(fault, node string) {
 	if node == "" || !r.isOn(node) {
 		return
 	}
-	if _, err := r.Kill(node); err == nil { // a fencing may have been faster
+	if _, err := r.Kill(node); !errors.Is(err, sandbox.ErrNotRunning) { // a fencing may have been faster
+		r.check(err)
 		r.note(fault, node)
+	}
+	if node != r.QnetdNode {
+		r.lastOff = node
 	}
 }
 
@@ -108,6 +129,9 @@ func (r *run) partition(node string) {
 func (r *run) freeze(node string) {
 	if r.Pause(node) == nil {
 		r.note("pause", node)
+		if r.isProtected {
+			r.try(node, "kill -CONT 1") // init emulates the watchdog
+		}
 		r.repairs = append(r.repairs, func() error {
 			_ = r.Resume(node) // it may have been fenced
 			return nil
@@ -150,29 +174,16 @@ func (r *run) diverge() {
 }
 
 func (r *run) fillDisk(node string) {
-	name := r.hostPath(node, "filler")
-	file, err := os.Create(name)
-	if r.check(err); err != nil {
-		return
-	}
-	var size int64
-	for step := int64(diskBytes); step >= 4096; {
-		if syscall.Fallocate(int(file.Fd()), 0, size, step) == nil {
-			size += step
-		} else {
-			step /= 2
-		}
-	}
-	r.check(file.Close())
+	r.check(r.FillDisk(node))
 	r.note("full disk", node)
-	r.repairs = append(r.repairs, func() error { return os.Remove(name) })
+	r.repairs = append(r.repairs, func() error { return r.FreeDisk(node) })
 }
 
 // awaitUnfinished waits until a node is in the middle of a rewind or copy.
 func (r *run) awaitUnfinished(node string, state postgresql.State) bool {
-	return r.await(2*takeoverTime, func() bool {
+	return r.await(2*r.takeoverTime(), func() bool {
 		text, _ := os.ReadFile(r.hostPath(node, agentDir, "origin.json")) // a new node has none
-		_, err := os.Stat(r.hostPath(node, dataDir, "gpcs-partial-copy"))
+		_, err := os.Stat(r.hostPath(node, r.data, "gpcs-partial-copy"))
 		return strings.Contains(string(text), string(state)) || state == postgresql.Copying && err == nil
 	})
 }
@@ -185,7 +196,7 @@ func (r *run) disturb(transfer, primary, node string) {
 		r.powerOff("power loss during its "+transfer, node)
 	case 2, 3:
 		r.powerOff("power loss of the source of a "+transfer, primary)
-		r.awaitWriter(takeoverTime / 2)
+		r.awaitWriter(r.takeoverTime() / 2)
 	default:
 		r.counts["(full disks during a "+transfer+")"]++
 		r.fillDisk(node)
