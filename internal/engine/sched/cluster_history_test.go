@@ -27,6 +27,7 @@ type event struct {
 //
 //	db on n1 n2                started on these nodes; add port=1 to record that parameter
 //	db promoted on n1
+//	db demoted on n1           the entry of the demotion has replaced that of the start
 //	db unknown on n1           never probed
 //	db pending start on n1     the start has not finished
 //	db locked on n1            stopped by a node shutdown with shutdown-lock
@@ -76,6 +77,8 @@ func (s *testCluster) events(id string, n *testNode, what []string, pairs []pair
 		return []event{start}, nil
 	case what[0] == "promoted":
 		return []event{start, {task: "promote", params: pairs}}, nil
+	case what[0] == "demoted":
+		return []event{{task: "demote", params: pairs}}, nil
 	case what[0] == "unknown":
 		return []event{}, nil
 	case what[0] == "did" && len(what) == 2:

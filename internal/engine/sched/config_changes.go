@@ -109,6 +109,12 @@ func (cb *constraintBuilder) checkEntry(r *resource, n *node, h *cib.HistoryEntr
 		cb.scheduleCancel(r, n, h)
 	case h.Task == ophistory.Demote && ophistory.PrecedesRestart(h):
 		cb.forceRestart(r, &cib.HistoryEntry{Task: ophistory.Start}, n)
+	case h.Task == ophistory.Demote && r.IsBuiltinPostgreSQL() && cb.nativeRules():
+		// This entry has replaced that of the start, and Pacemaker compares no parameters with it. The agent's demotion
+		// restarts the server, so it counts as a start.
+		start := *h
+		start.Task = ophistory.Start
+		cb.applyDefinition(r, n, &start)
 	case h.IntervalMS == 0 && restartTask(h) != ophistory.Start:
 	case cb.UsesHostAddress(r.Resource):
 		cb.addressChecks = append(cb.addressChecks, func() { cb.applyDefinition(r, n, h) })
