@@ -46,7 +46,7 @@ func (r RebuildStandby) Run(ctx context.Context, env Env) error {
 	if err := t.carryOut(ctx, r.Node, postgresql.Rebuild, cleanUp); err != nil {
 		return err
 	}
-	if err := t.awaitStandby(ctx, r.Node, noCheck); err != nil {
+	if err := t.awaitStandby(ctx, r.Node, func() error { return t.JobError(r.Node) }); err != nil {
 		return err
 	}
 	t.progress("The standby on %s is rebuilt. Any old data is next to its data directory, with '.replaced-' in the name. "+

@@ -160,9 +160,9 @@ func (t *databaseTask) checkAlive(node string) error {
 	return nil
 }
 
-// carryOut sends a request to restart or rebuild an instance, and waits until the instance has finished it. afterSend may
-// be nil.
+// carryOut sends a request to restart or rebuild an instance, and returns the result of its job. afterSend may be nil.
 func (t *databaseTask) carryOut(ctx context.Context, node string, request postgresql.Request, afterSend func() error) error {
+	earlier := t.Node(node).Status.Result.Serial
 	if err := t.send(ctx, node, request); err != nil {
 		return err
 	}
@@ -178,7 +178,7 @@ func (t *databaseTask) carryOut(ctx context.Context, node string, request postgr
 			t.progress("%s: %s (%d%%)", node, n.Status.State, n.Status.Progress)
 			reported = n.Status.Progress
 		}
-		wasBusy, wasStarted = wasBusy || n.Status.Busy, wasStarted || n.Started
+		wasBusy, wasStarted = wasBusy || n.Status.Busy || n.Status.Result.Serial > earlier, wasStarted || n.Started
 		switch {
 		case wasStarted && !n.Started:
 			return false, fmt.Errorf("the cluster has stopped the instance. See 'pcs why %s'", t.Top)
@@ -189,6 +189,9 @@ func (t *databaseTask) carryOut(ctx context.Context, node string, request postgr
 	})
 	if err != nil {
 		return t.abandon(ctx, node, err)
+	}
+	if err := t.JobError(node); err != nil {
+		return t.failure(node, err)
 	}
 	return nil
 }

@@ -53,11 +53,9 @@ func (t *databaseTask) restart(ctx context.Context, node string) error {
 		return err
 	}
 	if !isPrimary {
-		if err := t.awaitStandby(ctx, node, func() error { return t.RestartError(node) }); err != nil {
+		if err := t.awaitStandby(ctx, node, func() error { return t.JobError(node) }); err != nil {
 			return err
 		}
-	} else if err := t.RestartError(node); err != nil {
-		return t.failure(node, err)
 	} else if t.Primary() != node {
 		return t.failure(node, fmt.Errorf("the instance is %s", t.Describe(node)))
 	}

@@ -113,6 +113,18 @@ func TestDatabaseCommands(t *testing.T) {
 		"rebuild that gets stuck": {RebuildStandby{ID: "db", Node: "n2", Force: true}, func(_ *testing.T, c *databaseCluster) {
 			c.react("n2", "-INFINITY", "state=copying busy=true", "state=stuck note=disk full")
 		}, "n2:rebuild", "stuck: disk full"},
+		"rebuild that fails": {RebuildStandby{ID: "db", Node: "n2", Force: true}, func(_ *testing.T, c *databaseCluster) {
+			c.react("n2", "900", "state=copying busy=true request=1", "state=streaming request=1 request-error=has+tablespaces")
+		}, "n2:rebuild", "has tablespaces"},
+		"rebuild that fails on 0.4.0": {RebuildStandby{ID: "db", Node: "n2", Force: true}, func(_ *testing.T, c *databaseCluster) {
+			c.react("n2", "900", "state=copying busy=true", "state=connecting", "state=streaming note=has tablespaces")
+		}, "n2:rebuild", "has tablespaces"},
+		"rebuild that is killed": {RebuildStandby{ID: "db", Node: "n2", Force: true}, func(_ *testing.T, c *databaseCluster) {
+			c.react("n2", "900", "state=copying busy=true request=1", "state=streaming request=1")
+		}, "n2:rebuild", "was interrupted"},
+		"restart between two polls": {RestartDatabase{ID: "db", Node: "n1"}, func(_ *testing.T, c *databaseCluster) {
+			c.react("n1", "1000", "state=primary request=1 request-done=true note=unrelated")
+		}, "n1:restart", "ok: has restarted"},
 		"promotion next to a primary": {ForcePromotion{ID: "db", Node: "n2", AcceptDataLoss: true}, nil, "", "n1 is the primary"},
 		"promotion without consent":   {ForcePromotion{ID: "db", Node: "n2"}, withoutPrimary, "", "only n1 has them"},
 		"promotion that is not taken": {ForcePromotion{ID: "db", Node: "n2", AcceptDataLoss: true, Timeout: time.Second},

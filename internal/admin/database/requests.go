@@ -79,10 +79,17 @@ func (d *Database) CheckRollingRestart() error {
 	return nil
 }
 
-// RestartError returns the reason why the restart that a node has just finished did not take place, or nil.
-func (d *Database) RestartError(node string) error {
-	if s := d.Node(node).Status; s.Note != "" && s.State != postgresql.Connecting && !s.IsAdvice {
-		return errors.New(s.Note)
+// JobError returns the reason why the restart or rebuild that a node has just finished has failed, or nil. The agent of
+// gpcs 0.4.0 publishes no result. It has the error in its note, but only once the standby is no longer connecting.
+func (d *Database) JobError(node string) error {
+	switch s := d.Node(node).Status; {
+	case s.Result.IsDone:
+	case s.Result.Error != "":
+		return errors.New(s.Result.Error)
+	case s.Result.Serial != 0:
+		return fmt.Errorf("the job was interrupted. The instance is %s", d.Describe(node))
+	case s.Note != "" && s.State != postgresql.Connecting && !s.IsAdvice:
+		return fmt.Errorf("the instance is %s", d.Describe(node))
 	}
 	return nil
 }

@@ -12,6 +12,12 @@ func (r Record) IsForeign(d Data) bool {
 	return r.HasPrimary() && d.System != "" && d.System != r.System && d.Kind != Unused
 }
 
+// KeepsConfiguration reports whether the configuration files in a data directory survive its replacement. Those of a new
+// package or of another database would not admit this database's clients.
+func (r Record) KeepsConfiguration(d Data) bool {
+	return d.Kind != Empty && d.Kind != Unused && !r.IsForeign(d)
+}
+
 // CanFollowAtOnce reports whether the record alone shows that data is a prefix of the primary's.
 func (r Record) CanFollowAtOnce(d Data) bool {
 	return r.isOnTimeline(d) || r.isOwn(d) && d.Timeline == r.Parent && d.End <= r.Timeline.Begin

@@ -18,3 +18,12 @@ const (
 func ForcePromotion(r Record) Request {
 	return Request("promote-" + strconv.FormatInt(r.Generation, 10))
 }
+
+// Result is the result of the last Restart or Rebuild that an instance has taken. gpcs 0.4.0 publishes none.
+type Result struct {
+	// Serial counts the requests since the start of the instance.
+	Serial int64
+	IsDone bool
+	// Error is empty if the job has succeeded, is still running, or was interrupted.
+	Error string
+}

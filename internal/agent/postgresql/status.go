@@ -52,6 +52,10 @@ type Status struct {
 	Unreachable string
 	// Busy is true while the instance executes a Request.
 	Busy bool
+	// Result is final once Busy is false.
+	Result Result
+	// HasBacklog is true if the instance stores a Backlog, and would therefore archive what the primary leaves.
+	HasBacklog bool
 	// Note says why the instance waits or is stuck. On a primary, it names a setting that endangers commits.
 	Note string
 	// IsAdvice is true if the note concerns a setting, and not a step that has failed.
@@ -101,6 +105,8 @@ func (s *Status) fields() []field {
 		{"busy", &s.Busy}, {"advice", &s.IsAdvice}, {"current", &s.HasCurrentRecord},
 		{"unready", &s.IsUnready}, {"broken", &s.IsBroken}, {"lacks-vote", &s.LacksVote}, {"open", &s.IsOpen},
 		{"unreachable", &s.Unreachable},
+		{"request", &s.Result.Serial}, {"request-done", &s.Result.IsDone}, {"request-error", &s.Result.Error},
+		{"backlog", &s.HasBacklog},
 		{"sealed", &s.Sealed}, {"sealed-at", &s.SealedAt}, {"data", (*string)(&s.Data.Kind)}, {"system", &s.Data.System},
 		{"timeline", &s.Data.Timeline}, {"end", &s.Data.End}, {"overrides", &s.Data.Overrides}, {"served", &s.Data.IsServed},
 		{"ancestors", (*string)(&s.Data.Ancestors)}}

@@ -5,23 +5,19 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"syscall"
 	"time"
 
 	"gpcs/internal/agent/postgresql"
-	"gpcs/internal/agent/postgresql/server"
 )
 
 // jobAction is the action with which the agent starts itself to run a job.
 const jobAction = "run-job"
 
-// The files of a job in the run directory. Its processes hold the lock, which is the first file that they inherit.
+// The files in the run directory that hold the job, and the postgresql.Result of the last requested one.
 const (
-	jobFile        = "job"
-	jobPIDFile     = "job.pid"
-	jobLockFile    = "job.lock"
-	jobLockInherit = 3
+	jobFile    = "job"
+	resultFile = "result"
 )
 
 type task string
@@ -38,6 +34,8 @@ const (
 type job struct {
 	Task   task
 	Record postgresql.Record // when it started
+	// Request is the postgresql.Result.Serial of the request, or 0 if the agent has started the job by itself.
+	Request int64
 	// State is what the instance is doing. The data and the server are untouched while it is Connecting.
 	State    postgresql.State
 	Progress int64
@@ -66,27 +64,30 @@ func (j job) isDue(r postgresql.Record) bool {
 	return !j.isActive && (!j.isFor(r) || elapsed < 0 || elapsed > min(shortest<<min(j.Failures, 10), longest))
 }
 
-func (i *instance) openJobLock() (lock *os.File, err error) {
-	err = server.AsRoot(func() error {
-		lock, err = os.OpenFile(i.runDir.file(jobLockFile), os.O_RDONLY|os.O_CREATE, 0o600)
-		return err
-	})
-	if err == nil {
-		if err = syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
-			_ = lock.Close() // nothing was written
-		}
-	}
-	return lock, err
+func (i *instance) currentJob() (j job) {
+	j.isActive = i.isActive(jobProcess)
+	i.runDir.load(jobFile, &j)
+	return j
 }
 
-func (i *instance) currentJob() (j job) {
-	lock, err := i.openJobLock()
-	if err == nil {
-		_ = lock.Close() // nothing was written
+func (i *instance) lastResult() (r postgresql.Result) {
+	i.runDir.load(resultFile, &r)
+	return r
+}
+
+// startRequestedJob replaces any job with the one that an administrator has requested, and removes the request.
+func (i *instance) startRequestedJob(ctx context.Context, v *view, t task, state postgresql.State) error {
+	serial := i.lastResult().Serial + 1
+	if err := errors.Join(i.cancelJob(ctx), i.runDir.store(resultFile, postgresql.Result{Serial: serial})); err != nil {
+		return err
 	}
-	i.runDir.load(jobFile, &j)
-	j.isActive = errors.Is(err, syscall.EWOULDBLOCK)
-	return j
+	if err := i.publish(ctx, v, postgresql.Status{State: state, Busy: true}); err != nil {
+		return err
+	}
+	if err := i.setAttribute(ctx, postgresql.RequestAttribute(i.primitive()), ""); err != nil {
+		return err
+	}
+	return i.spawnJob(job{Task: t, Record: v.Record, State: state, Request: serial})
 }
 
 // useJob notes that the result of a finished job has been used.
@@ -101,48 +102,29 @@ func (i *instance) startJob(v *view, t task, state postgresql.State) error {
 	if last := i.currentJob(); t == taskRejoin && last.Task != taskRestart && last.isFor(v.Record) {
 		next.Error, next.Failures = last.Error, last.Failures
 	}
-	lock, err := i.openJobLock()
-	if err != nil {
-		return err
-	}
-	defer lock.Close()
-	if err := errors.Join(i.runDir.store(jobFile, next), i.updateSession(func(s *session) { s.ExpectsServer = s.IsPrimary })); err != nil {
-		return err
-	}
-	cmd := exec.Command("/proc/self/exe", jobAction)
-	cmd.Args[0], cmd.Dir, cmd.ExtraFiles, cmd.SysProcAttr = i.Program, "/", []*os.File{lock}, &syscall.SysProcAttr{Setsid: true}
-	if log, err := i.server.OpenLog(); err == nil {
-		defer log.Close()
-		cmd.Stderr = log
-	}
-	if err := server.AsRoot(cmd.Start); err != nil {
-		return fmt.Errorf("start the job %s: %w", t, err)
-	}
-	return i.runDir.store(jobPIDFile, cmd.Process.Pid)
+	return i.spawnJob(next)
 }
 
-// cancelJob kills the job, and forgets it. The file origin.json tells what it has left unfinished.
-func (i *instance) cancelJob(ctx context.Context) error {
-	err := server.Poll(ctx, func() (bool, error) {
-		if !i.currentJob().isActive {
-			return true, nil
-		}
-		var pid int
-		if i.runDir.load(jobPIDFile, &pid); pid > 1 {
-			_ = syscall.Kill(-pid, syscall.SIGKILL) // the lock shows the result
-		}
-		return false, nil
-	})
-	if err != nil {
-		return errors.New("the agent's background job is still running after SIGKILL")
+func (i *instance) spawnJob(j job) error {
+	if err := i.updateSession(func(s *session) { s.ExpectsServer = s.IsPrimary }); err != nil {
+		return err
 	}
-	return i.runDir.remove(jobFile)
+	return i.spawn(jobProcess, j)
+}
+
+// cancelJob kills all background work, and forgets it. The file origin.json tells what the job has left unfinished.
+func (i *instance) cancelJob(ctx context.Context) error {
+	err := i.kill(ctx, jobProcess)
+	if i.isActive(archiveProcess) {
+		err = errors.Join(err, i.kill(ctx, archiveProcess))
+	}
+	return err
 }
 
 // runJob is the main function of a job's process.
 func (i *instance) runJob(ctx context.Context) error {
-	syscall.CloseOnExec(jobLockInherit) // a server that the job starts must not keep the lock
-	i.server.Lock = os.NewFile(jobLockInherit, jobLockFile)
+	syscall.CloseOnExec(inheritedLock) // a server that the job starts must not keep the lock
+	i.server.Lock = os.NewFile(inheritedLock, "lock")
 	w := &worker{instance: i}
 	if i.runDir.load(jobFile, &w.job); i.session == nil || w.job.Task == "" {
 		return fmt.Errorf("the action %s is only for the agent's own use", jobAction)
@@ -163,6 +145,12 @@ func (i *instance) runJob(ctx context.Context) error {
 	}
 	if err != nil && w.job.Progress > 0 {
 		w.job.Failures++
+	}
+	if w.job.Request != 0 {
+		result := postgresql.Result{Serial: w.job.Request, IsDone: w.job.IsDone, Error: fmt.Sprintf("%.600s", w.job.Error)}
+		if err := i.runDir.store(resultFile, result); err != nil {
+			return err
+		}
 	}
 	return i.runDir.store(jobFile, w.job)
 }

@@ -92,9 +92,10 @@ func (i *instance) launch(ctx context.Context, settings ...string) error {
 
 // launchStandby starts the stopped server as a standby without an upstream.
 func (i *instance) launchStandby(ctx context.Context) error {
-	if err := errors.Join(i.server.Stop(ctx, 0), i.server.MarkStandby(), i.server.DropSlots()); err != nil {
+	if err := errors.Join(i.server.Stop(ctx, 0), i.server.MarkStandby(), i.server.DropSlots(), i.server.RestoreOwnFiles()); err != nil {
 		return err
 	}
+	i.closeArchive(ctx)
 	return i.launch(ctx)
 }
 

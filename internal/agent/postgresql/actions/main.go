@@ -91,6 +91,7 @@ func (c Call) run(ctx context.Context) (int, error) {
 	action, ok := map[string]func(*instance, context.Context) error{
 		"start": (*instance).start, "stop": (*instance).stop, "monitor": (*instance).monitor, "notify": (*instance).notify,
 		"promote": (*instance).promote, "demote": (*instance).demote, "reload-agent": (*instance).reload, jobAction: (*instance).runJob,
+		archiveProcess.action: (*instance).runArchiveRound,
 	}[c.Action]
 	var paramsProblem error
 	if errors.As(paramsErr, new(postgresql.DefaultUsedError)) && c.Action != "validate-all" {
@@ -114,7 +115,7 @@ func (c Call) run(ctx context.Context) (int, error) {
 			return 0, failure{errConfigured, err}
 		}
 	}
-	if c.Action != jobAction {
+	if c.Action != jobAction && c.Action != archiveProcess.action {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, c.timeout())
 		defer cancel()

@@ -90,6 +90,9 @@ func (i *instance) prepare(ctx context.Context, found postgresql.Installation) (
 	if err := i.service().Stop(ctx, shutdownTime); err != nil || !movesAside {
 		return "", err
 	}
+	if err := i.server.StashOwnFiles(ctx, server.Keep{}); err != nil {
+		return "", err
+	}
 	movedTo, _, err = i.moveAside()
 	return movedTo, err
 }

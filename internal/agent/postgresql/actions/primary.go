@@ -72,6 +72,7 @@ func (i *instance) tendPrimary(ctx context.Context) error {
 	if taken, err := i.takeRequest(ctx, v); taken || err != nil {
 		return err
 	}
+	i.tendArchive(v)
 	return i.manageStandbys(ctx, v, state, queryErr)
 }
 

@@ -164,6 +164,7 @@ func (i *instance) openForWrites(ctx context.Context, v *view, former postgresql
 	if err != nil {
 		return err
 	}
+	defer i.tendArchive(v)
 	return i.tolerate(i.report(ctx, v, postgresql.Status{State: postgresql.Primary}, postgresql.PrimaryScore))
 }
 
@@ -223,6 +224,7 @@ func (i *instance) disconnectAbsentStandbys(ctx context.Context) {
 				present = append(present, n.Name)
 			}
 		}
+		i.leaveBacklog(v)
 		_ = i.server.DisconnectAllBut(ctx, present) // the shutdown then takes longer
 	}
 }

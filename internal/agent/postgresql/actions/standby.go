@@ -205,6 +205,9 @@ func (i *instance) follow(ctx context.Context, v *view) error {
 	} else if !job.isActive && job.Task != "" {
 		err = i.runDir.remove(jobFile)
 	}
+	if status.State == postgresql.Streaming && !job.isActive {
+		i.tendArchive(v)
+	}
 	if err := errors.Join(err, i.publish(ctx, v, status)); err != nil {
 		return err
 	}
@@ -302,16 +305,7 @@ func (i *instance) takeRequest(ctx context.Context, v *view) (bool, error) {
 		i.logf("ignoring the request %q, which does not apply now", request)
 		return false, i.setAttribute(ctx, postgresql.RequestAttribute(i.primitive()), "")
 	}
-	if err := i.publish(ctx, v, postgresql.Status{State: state, Busy: true}); err != nil {
-		return false, err
-	}
-	if err := i.setAttribute(ctx, postgresql.RequestAttribute(i.primitive()), ""); err != nil {
-		return false, err
-	}
-	if err := i.cancelJob(ctx); err != nil {
-		return false, err
-	}
-	if err := i.startJob(v, task, state); err != nil || i.session.IsPrimary {
+	if err := i.startRequestedJob(ctx, v, task, state); err != nil || i.session.IsPrimary {
 		return true, err
 	}
 	return true, i.setScore(ctx, v, postgresql.IneligibleScore)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"gpcs/internal/agent/postgresql"
@@ -17,6 +18,8 @@ const shutdownTime = 5 * time.Minute
 type worker struct {
 	*instance
 	job job
+	// keep is what survives a copy or rewind.
+	keep server.Keep
 }
 
 // begin announces the step that is about to stop the server.
@@ -44,7 +47,7 @@ func (w *worker) restart(ctx context.Context) error {
 	if err := w.server.Stop(ctx, shutdownTime); err != nil {
 		return err
 	}
-	if err := w.launch(ctx); err != nil {
+	if err := errors.Join(w.kill(ctx, archiveProcess), w.launch(ctx)); err != nil {
 		return err
 	}
 	_, err := server.PollFor(ctx, shutdownTime, func() (bool, error) {
@@ -69,6 +72,9 @@ func (w *worker) rejoin(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if w.keep, err = w.findKeep(ctx, data); err != nil {
+		return err
+	}
 	if w.job.Task == taskRebuild {
 		return w.copy(ctx, primary, "an administrator has requested it")
 	}
@@ -83,7 +89,11 @@ func (w *worker) rejoin(ctx context.Context) error {
 			return err
 		}
 		err := w.rewind(ctx, primary, plan)
-		if err == nil || !errors.Is(err, server.ErrWALMissing) && w.checkFinished() == nil {
+		if errors.Is(err, server.ErrNoSession) { // a copy needs only replication connections
+			if obstacle := w.server.CheckRoomForCopy(); obstacle != nil {
+				return fmt.Errorf("%w. End a session there. The node cannot get a new copy instead, because %w", err, obstacle)
+			}
+		} else if err == nil || !errors.Is(err, server.ErrWALMissing) && w.checkFinished() == nil {
 			return err
 		}
 		if _, lost := w.register(ctx, primary); lost != nil {
@@ -95,6 +105,28 @@ func (w *worker) rejoin(ctx context.Context) error {
 		return w.copy(ctx, primary, plan.Reason)
 	}
 	return nil
+}
+
+// findKeep returns what a copy or rewind must keep of the given data. That includes the unarchived WAL that the primary
+// lacks. The node fetches the rest again afterwards.
+func (w *worker) findKeep(ctx context.Context, data postgresql.Data) (server.Keep, error) {
+	record := w.job.Record
+	keep := server.Keep{Configuration: record.KeepsConfiguration(data)}
+	if data.System != record.System || !w.server.HasBacklogFile() {
+		return keep, nil
+	}
+	primary, err := w.readPeerArchive(ctx, record, record.Primary)
+	if err != nil {
+		return keep, fmt.Errorf("cannot query the primary %s: %w", record.Primary, err)
+	}
+	keep.WAL = w.server.CompleteWAL(ctx, slices.DeleteFunc(primary.Backlog().Pending, primary.HasComplete))
+	return keep, nil
+}
+
+// stopServer stops the server before its data is replaced.
+func (w *worker) stopServer(ctx context.Context) error {
+	w.server.LeaveBacklog()
+	return errors.Join(w.kill(ctx, archiveProcess), w.server.Stop(ctx, shutdownTime))
 }
 
 // readSettledData describes the data once the server has finished its crash recovery, which pg_rewind needs.
@@ -127,6 +159,9 @@ func (w *worker) rewind(ctx context.Context, primary server.Peer, plan postgresq
 		return state.IsRewindSource, err
 	})
 	if err == nil {
+		err = w.server.AwaitSession(ctx, primary)
+	}
+	if err == nil {
 		err = w.begin(postgresql.Rewinding, plan.Reason)
 	}
 	if err != nil {
@@ -137,7 +172,7 @@ func (w *worker) rewind(ctx context.Context, primary server.Peer, plan postgresq
 	if _, err := w.awaitProgress(ctx, data.End, w.replayed(ctx)); err != nil {
 		return err
 	}
-	if err := w.server.Stop(ctx, shutdownTime); err != nil {
+	if err := w.stopServer(ctx); err != nil {
 		return err
 	}
 	control, err := w.server.ReadControl(ctx)
@@ -149,13 +184,23 @@ func (w *worker) rewind(ctx context.Context, primary server.Peer, plan postgresq
 		return err
 	}
 	w.logf("gpcs: saved the WAL from %s to %s in %s", plan.Fork, data.End, saved)
+	return w.undoChanges(ctx, primary)
+}
+
+// undoChanges runs pg_rewind on the stopped server, and starts the server.
+func (w *worker) undoChanges(ctx context.Context, primary server.Peer) error {
+	if err := w.server.StashOwnFiles(ctx, w.keep); err != nil {
+		return err
+	}
 	finished := origin{RecordID: w.job.Record.ID, Overrides: w.job.Record.Overrides}
 	unfinished := finished
 	unfinished.IsRewinding = true
 	if err := w.storeFile(originFile, unfinished); err != nil {
 		return err
 	}
-	if err := w.server.Rewind(ctx, primary, w.progress); err != nil {
+	if err := w.server.Rewind(ctx, primary, w.progress); errors.Is(err, server.ErrNoSession) {
+		return errors.Join(err, w.storeFile(originFile, finished))
+	} else if err != nil {
 		return err
 	}
 	// Only the first start shows whether the WAL that the rewound data needs is there.
@@ -173,10 +218,16 @@ func (w *worker) copy(ctx context.Context, primary server.Peer, reason string) e
 	if err := w.server.CheckMovable(); err != nil {
 		return err
 	}
+	if err := w.server.CheckRenamable(); err != nil {
+		return fmt.Errorf("the node needs a new copy, but %w. Stop its instance, and move its data and WAL aside", err)
+	}
 	if err := w.begin(postgresql.Copying, reason); err != nil {
 		return err
 	}
-	if err := w.server.Stop(ctx, shutdownTime); err != nil {
+	if err := w.stopServer(ctx); err != nil {
+		return err
+	}
+	if err := w.server.StashOwnFiles(ctx, w.keep); err != nil {
 		return err
 	}
 	_, walDir, err := w.moveAside()

@@ -137,7 +137,7 @@ func (s *Server) Stop(ctx context.Context, limit time.Duration) error {
 			limit = min(limit, stuckShutdownTime)
 		}
 		_ = syscall.Kill(pid, syscall.SIGINT) // isGone shows the result of each signal
-		if ok, _ := PollFor(ctx, limit, func() (bool, error) { return !s.IsRunning(), nil }); !ok && s.postmaster() == pid {
+		if !s.awaitShutdown(ctx, limit) && s.postmaster() == pid {
 			_ = syscall.Kill(pid, syscall.SIGQUIT)
 			_, _ = PollFor(ctx, abortTime, isGone)
 		}

@@ -88,16 +88,29 @@ func copyFile(from, to string) error {
 	return errors.Join(err, target.Sync(), target.Close())
 }
 
-// Rewind runs pg_rewind on the stopped server. If it fails, the data directory may be unusable.
+// Rewind runs pg_rewind on the stopped server. After any error but ErrNoSession, the data directory may be unusable.
 func (s *Server) Rewind(ctx context.Context, primary Peer, progress func(percent int64)) error {
-	return s.transfer(s.command(ctx, "pg_rewind", "--progress", "--no-ensure-shutdown", "--target-pgdata="+s.DataDir,
-		"--source-server="+s.conninfo(primary)), func(percent, _ int64) error {
-		progress(percent)
-		return nil
+	if err := s.removeStashed(); err != nil {
+		return err
+	}
+	err := retrySession(ctx, func() error {
+		err := s.transfer(s.command(ctx, "pg_rewind", "--progress", "--no-ensure-shutdown", "--target-pgdata="+s.DataDir,
+			"--source-server="+s.conninfo(primary)), func(percent, _ int64) error {
+			progress(percent)
+			return nil
+		})
+		if err != nil && strings.HasPrefix(err.Error(), "pg_rewind: error: connection to server ") {
+			return fmt.Errorf("%w: %w", ErrNoSession, err)
+		}
+		return err
 	})
+	if err != nil && !errors.Is(err, ErrNoSession) {
+		return err
+	}
+	return errors.Join(err, s.RestoreOwnFiles())
 }
 
-// partialCopy is the subdirectory in which a copy grows. It is the only thing that the agent ever deletes.
+// partialCopy is the subdirectory in which a copy grows. It is the only data that the agent ever deletes.
 const partialCopy = "gpcs-partial-copy"
 
 // HasPartialCopy reports whether a copy has begun, and has neither ended nor been discarded.
@@ -147,7 +160,7 @@ func (s *Server) Copy(ctx context.Context, primary Peer, node, walDir string, pr
 	if err != nil {
 		return errors.Join(err, discard())
 	}
-	return nil
+	return s.RestoreOwnFiles()
 }
 
 // completeCopy moves a finished copy up into its directory. The control file comes last, so that no part can be started.
@@ -206,13 +219,49 @@ func (s *Server) transfer(cmd *exec.Cmd, progress func(percent, total int64) err
 	return err
 }
 
-// WALDir returns the target of pg_wal if that is a symbolic link, and "" otherwise.
+func (s *Server) walDirFile() string { return filepath.Join(s.Dir, "wal-directory") }
+
+// WALDir returns the target of pg_wal if that is a symbolic link, and "" otherwise. If the data directory has been emptied,
+// it returns the result of the last start.
 func (s *Server) WALDir() string {
-	if _, err := os.Readlink(s.inData("pg_wal")); err != nil {
+	link := s.inData("pg_wal")
+	if !exists(link) {
+		text, _ := os.ReadFile(s.walDirFile()) // it exists only if there was a link
+		dataDir, dir, _ := strings.Cut(string(text), "\n")
+		if dataDir != s.DataDir {
+			return ""
+		}
+		return dir
+	}
+	target, err := os.Readlink(link)
+	if err != nil {
 		return ""
 	}
-	dir, _ := filepath.EvalSymlinks(s.inData("pg_wal")) // a dead link is replaced by a directory
-	return dir
+	if dir, err := filepath.EvalSymlinks(link); err == nil {
+		return dir
+	}
+	if !filepath.IsAbs(target) {
+		return s.inData(target)
+	}
+	return target
+}
+
+// rememberWALDir stores the result of WALDir outside the data directory.
+func (s *Server) rememberWALDir() {
+	text := s.WALDir()
+	if text != "" {
+		text = s.DataDir + "\n" + text
+	}
+	_, _ = editFile(s.walDirFile(), func(string) string { return text }) // a full disk must not prevent a start
+}
+
+// CheckRoomForCopy returns an error unless the data can be moved aside, and the disk can hold it a second time.
+func (s *Server) CheckRoomForCopy() error {
+	size, _ := s.Sizes()
+	if free, err := freeSpace(s.DataDir); err == nil && free < size {
+		return fmt.Errorf("the database has %d MB, and %s has %d MB free", size>>20, s.DataDir, free>>20)
+	}
+	return s.CheckRenamable()
 }
 
 // CheckMovable returns an error if MoveAside would leave a part of the database behind.
@@ -230,8 +279,8 @@ func (s *Server) CheckRenamable() error {
 	}
 	for _, dir := range []string{s.DataDir, s.WALDir()} {
 		var info unix.Statx_t
-		switch {
-		case unix.Statx(unix.AT_FDCWD, dir, 0, 0, &info) != nil: // there is nothing to move
+		switch isEmpty, _ := isEmptyDir(dir); {
+		case isEmpty || unix.Statx(unix.AT_FDCWD, dir, 0, 0, &info) != nil: // there is nothing to move
 		case info.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0:
 			return fmt.Errorf("%s is a mount point", dir)
 		case unix.Faccessat(unix.AT_FDCWD, filepath.Dir(dir), unix.W_OK, unix.AT_EACCESS) != nil:
@@ -257,13 +306,28 @@ func (s *Server) MoveAside(walDir string) (name string, err error) {
 	return name, err
 }
 
+// moveAside replaces a directory with an empty one that has the same SELinux label. That one is created first, so that
+// the label survives a crash.
 func moveAside(dir string) (string, error) {
+	successor := dir + ".gpcs-new"
+	if !exists(dir) && exists(successor) {
+		return "", os.Rename(successor, dir)
+	}
 	if isEmpty, err := isEmptyDir(dir); isEmpty || err != nil {
 		return "", err
 	}
 	name := sibling(dir, "replaced")
-	if err := os.Rename(dir, name); err != nil {
-		return "", fmt.Errorf("the node needs a new copy. Move the contents of %s aside, because the agent cannot: %w", dir, errors.Unwrap(err))
+	err := os.MkdirAll(successor, 0o700)
+	if err == nil {
+		copyAttributes(dir, successor)
+		err = atomicfile.SyncDir(successor)
 	}
-	return name, errors.Join(os.Mkdir(dir, 0o700), atomicfile.SyncDir(filepath.Dir(dir)))
+	if err == nil {
+		err = os.Rename(dir, name)
+	}
+	if err != nil {
+		_ = os.Remove(successor) // it may not exist
+		return "", fmt.Errorf("the node needs a new copy. Move the contents of %s aside, because the agent cannot: %w", dir, err)
+	}
+	return name, errors.Join(os.Rename(successor, dir), atomicfile.SyncDir(filepath.Dir(dir)))
 }

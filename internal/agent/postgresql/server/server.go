@@ -28,6 +28,8 @@ type Server struct {
 	Dir string
 	// Lock is inherited by pg_rewind and pg_basebackup, so that it is held until they have exited. It may be nil.
 	Lock *os.File
+
+	leavesBacklog bool // see LeaveBacklog
 }
 
 // New returns the server of the resource with the given ID.

@@ -253,6 +253,9 @@ func (s *Server) Configure(ctx context.Context, p postgresql.Params, control Con
 	if err := s.CheckLayout(ctx); err != nil {
 		return nil, err
 	}
+	if err := s.keepUnarchivedAtStart(ctx, p); err != nil {
+		return nil, err
+	}
 	configured := map[string]string{}
 	for _, name := range slices.AppendSeq([]string{"listen_addresses", "wal_level", "unix_socket_directories"}, maps.Keys(limits)) {
 		if configured[name], err = s.configured(ctx, name); err != nil {
@@ -298,6 +301,9 @@ func (s *Server) ApplyParams(p postgresql.Params) error {
 		delete(values, name)
 	}
 	maps.Copy(values, retention(p.MaxWALKeep))
+	if size := s.settings()[settingWALKeep]; size != "" && s.HasBacklogFile() { // KeepUnarchived adapts it
+		values[settingWALKeep] = size
+	}
 	return errors.Join(s.SavePassword(p.Password), s.writeSettings(values))
 }
 

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -186,6 +185,7 @@ select set_config('pg_stat_statements.track_utility', 'off', false);
 \set VERBOSITY terse
 select 'create role ` + Role + `' where to_regrole('` + Role + `') is null \gexec
 alter role ` + Role + ` login replication password ` + literal(password) + `;
+select 'grant pg_use_reserved_connections to ` + Role + `' where to_regrole('pg_use_reserved_connections') is not null \gexec
 grant connect on database postgres to ` + Role + `;
 grant execute on function pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean), pg_read_binary_file(text),
 	pg_read_binary_file(text, bigint, bigint, boolean) to ` + Role + ";\n"
@@ -247,7 +247,7 @@ func (s *Server) Register(ctx context.Context, primary Peer, node string) (PeerS
 		End                       wal.LSN
 		Files                     []string
 	}
-	err := s.queryJSON(ctx, s.conninfo(primary), `select left(pg_walfile_name(pg_current_wal_lsn()), 8) as timeline \gset
+	err := s.queryJSON(ctx, s.senderConninfo(primary), `select left(pg_walfile_name(pg_current_wal_lsn()), 8) as timeline \gset
 `+createSlot(node)+`select to_json(t) from (select (select system_identifier::text from pg_control_system()) as "System",
 	:'timeline' as "Timeline", (select timeline_id from pg_control_checkpoint()) as "CheckpointTimeline",
 	encode(pg_read_binary_file('pg_wal/' || :'timeline' || '.history', 0, 100000000, true), 'escape') as "History",
@@ -262,12 +262,7 @@ func (s *Server) Register(ctx context.Context, primary Peer, node string) (PeerS
 	}
 	system, _ := strconv.ParseInt(row.System, 10, 64) // SQL shows the unsigned number as signed
 	state := PeerState{System: strconv.FormatUint(uint64(system), 10), IsRewindSource: row.CheckpointTimeline == uint32(timeline)}
-	state.End, state.Oldest = row.End, row.End
-	for _, name := range slices.DeleteFunc(row.Files, func(name string) bool { return strings.HasSuffix(name, ".partial") }) {
-		if start, ok := row.SegmentSize.Start(name); ok {
-			state.Oldest = min(state.Oldest, start)
-		}
-	}
+	state.End, state.Oldest = row.End, row.SegmentSize.Oldest(row.Files, row.End)
 	state.History, err = wal.ParseHistory(uint32(timeline), row.History)
 	return state, err
 }

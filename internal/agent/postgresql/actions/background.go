@@ -1,0 +1,87 @@
+package actions
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"syscall"
+
+	"gpcs/internal/agent/postgresql/server"
+)
+
+// background is a kind of process that outlasts the action that starts it. An instance has at most one of each kind.
+type background struct {
+	action string // with which the agent starts itself
+	file   string // in the run directory; it holds the input and the result
+}
+
+var (
+	jobProcess     = background{jobAction, jobFile}
+	archiveProcess = background{"run-archive-round", "archive"}
+)
+
+// inheritedLock is the file descriptor of the lock that a background process and its children hold.
+const inheritedLock = 3
+
+func (i *instance) openLock(b background) (lock *os.File, err error) {
+	err = server.AsRoot(func() error {
+		lock, err = os.OpenFile(i.runDir.file(b.file+".lock"), os.O_RDONLY|os.O_CREATE, 0o600)
+		return err
+	})
+	if err == nil {
+		if err = syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
+			_ = lock.Close() // nothing was written
+		}
+	}
+	return lock, err
+}
+
+func (i *instance) isActive(b background) bool {
+	lock, err := i.openLock(b)
+	if err == nil {
+		_ = lock.Close() // nothing was written
+	}
+	return errors.Is(err, syscall.EWOULDBLOCK)
+}
+
+// spawn stores the input of a process, and starts the process in its own session.
+func (i *instance) spawn(b background, input any) error {
+	lock, err := i.openLock(b)
+	if err != nil {
+		return err
+	}
+	defer lock.Close()
+	if err := errors.Join(i.runDir.remove(b.file+".pid"), i.runDir.store(b.file, input)); err != nil {
+		return err
+	}
+	cmd := exec.Command("/proc/self/exe", b.action)
+	cmd.Args[0], cmd.Dir, cmd.ExtraFiles, cmd.SysProcAttr = i.Program, "/", []*os.File{lock}, &syscall.SysProcAttr{Setsid: true}
+	if log, err := i.server.OpenLog(); err == nil {
+		defer log.Close()
+		cmd.Stderr = log
+	}
+	if err := server.AsRoot(cmd.Start); err != nil {
+		return fmt.Errorf("start the agent's action %s: %w", b.action, err)
+	}
+	return i.runDir.store(b.file+".pid", cmd.Process.Pid)
+}
+
+// kill kills a process with its children, and removes its file.
+func (i *instance) kill(ctx context.Context, b background) error {
+	err := server.Poll(ctx, func() (bool, error) {
+		if !i.isActive(b) {
+			return true, nil
+		}
+		var pid int
+		if i.runDir.load(b.file+".pid", &pid); pid > 1 {
+			_ = syscall.Kill(-pid, syscall.SIGKILL) // the lock shows the result
+		}
+		return false, nil
+	})
+	if err != nil {
+		return errors.New("the agent's background job is still running after SIGKILL")
+	}
+	return i.runDir.remove(b.file)
+}

@@ -1,0 +1,316 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"gpcs/internal/agent/postgresql"
+	"gpcs/internal/agent/postgresql/wal"
+	"gpcs/internal/base/atomicfile"
+)
+
+// This file reads and changes the queue of PostgreSQL's archiver, which is the directory pg_wal/archive_status.
+
+// backlogFile holds the postgresql.Backlog. It is in the data directory, so that other nodes can read it, and so that it
+// comes with a copy, a rewind or a snapshot.
+const backlogFile = "gpcs-archive.json"
+
+const (
+	markDir   = "pg_wal/archive_status"
+	markReady = ".ready"
+	markDone  = ".done"
+)
+
+// HasBacklogFile reports whether this node keeps track of the archive.
+func (s *Server) HasBacklogFile() bool { return exists(s.inData(backlogFile)) }
+
+// listDir returns no names if the directory is unreadable.
+func listDir(dir string) (names []string) {
+	entries, _ := os.ReadDir(dir)
+	for _, entry := range entries {
+		names = append(names, entry.Name())
+	}
+	return names
+}
+
+func removeIfExists(name string) error {
+	if err := os.Remove(name); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+// fileMode returns the mode of files in the data directory, which a backup tool may read through its group.
+func (s *Server) fileMode() fs.FileMode {
+	if info, err := os.Stat(s.DataDir); err == nil {
+		return info.Mode() & 0o640
+	}
+	return 0o600
+}
+
+func parseArchive(backlog []byte, files, marks []string) (state postgresql.ArchiveState) {
+	withSuffix := func(names []string, suffix string) map[string]bool {
+		set := map[string]bool{}
+		for _, name := range names {
+			if name, ok := strings.CutSuffix(name, suffix); ok {
+				set[name] = true
+			}
+		}
+		return set
+	}
+	if json.Unmarshal(backlog, &state.Stored) != nil {
+		state.Stored = postgresql.Backlog{}
+	}
+	state.Files, state.Ready, state.Done = withSuffix(files, ""), withSuffix(marks, markReady), withSuffix(marks, markDone)
+	return state
+}
+
+// ListArchive returns the fields Stored, Files, Ready, Done and Size of the local state. It runs no program.
+func (s *Server) ListArchive() postgresql.ArchiveState {
+	backlog, _ := os.ReadFile(s.inData(backlogFile)) // without it, nothing is known
+	files := listDir(s.inData("pg_wal"))
+	state := parseArchive(backlog, files, listDir(s.inData(markDir)))
+	for _, name := range files {
+		if _, isSegment := state.Size.Start(name); isSegment && state.Size == 0 {
+			state.Size = wal.SegmentSize(fileSize(s.inData("pg_wal", name)))
+		}
+	}
+	return state
+}
+
+// archiveQuery reads the backlog before the marks, because the backlog says whether they can be believed. It reads the
+// marks before the files, because a checkpoint removes a file before its mark.
+const archiveQuery = `select case when not pg_is_in_recovery() then left(pg_walfile_name(pg_current_wal_lsn()), 8)
+	else '' end as timeline \gset
+select to_json(t) from (select current_setting('archive_mode') as "Mode", :'timeline' as "Timeline",
+	encode(pg_read_binary_file('pg_wal/' || :'timeline' || '.history', 0, 100000000, true), 'escape') as "History",
+	pg_size_bytes(current_setting('wal_segment_size')) as "Size",
+	case when :'timeline' = '' then pg_last_wal_replay_lsn() else pg_current_wal_flush_lsn() end - '0/0' as "End",
+	encode(pg_read_binary_file('` + backlogFile + `', 0, 100000000, true), 'escape') as "Backlog",
+	array(select pg_ls_dir('` + markDir + `', true, false)) as "Marks",
+	array(select pg_ls_dir('pg_wal', true, false)) as "Files",
+	last_archived_wal as "LastArchived", last_failed_wal as "LastFailed", failed_count as "Failures",
+	last_archived_time > coalesce(last_failed_time, '-infinity') as "IsWorking" from pg_stat_archiver) t`
+
+// walKeepQuery returns the megabytes of wal_keep_size that would apply without the given file.
+const walKeepQuery = `;
+select json_build_object('WALKeep', pg_size_bytes(regexp_replace(setting, '(\d)$', '\1MB')) >> 20) from pg_file_settings
+	where lower(name) = 'wal_keep_size' and sourcefile <> %s and setting ~ '^\d+(\.\d+)?( *[kMGT]B)?$'
+	order by seqno desc limit 1`
+
+// ReadArchive queries the server of a peer, or the local one if peer is the zero Peer.
+func (s *Server) ReadArchive(ctx context.Context, peer Peer) (postgresql.ArchiveState, error) {
+	var row struct {
+		postgresql.Archiver
+		Mode, Timeline, History, Backlog string
+		Size                             wal.SegmentSize
+		End                              wal.LSN
+		WALKeep                          postgresql.Size
+		Marks, Files                     []string
+	}
+	conninfo, statements := s.localConninfo(), archiveQuery+fmt.Sprintf(walKeepQuery, literal(s.settingsFile()))
+	if peer != (Peer{}) {
+		conninfo, statements = s.senderConninfo(peer), archiveQuery
+	}
+	if err := s.queryJSON(ctx, conninfo, statements, &row); err != nil {
+		return postgresql.ArchiveState{}, err
+	}
+	state := parseArchive([]byte(row.Backlog), row.Files, row.Marks)
+	state.Mode, state.Size, state.End, state.Archiver = row.Mode, row.Size, row.End, row.Archiver
+	state.ConfiguredWALKeep = row.WALKeep
+	if state.IsPrimary = row.Timeline != ""; !state.IsPrimary {
+		return state, nil
+	}
+	timeline, err := strconv.ParseUint(row.Timeline, 16, 32)
+	if err == nil {
+		state.History, err = wal.ParseHistory(uint32(timeline), row.History)
+	}
+	return state, err
+}
+
+// FetchWAL copies a complete file from the pg_wal of a peer. size is that of a segment.
+func (s *Server) FetchWAL(ctx context.Context, peer Peer, name string, size wal.SegmentSize) error {
+	const chunk = 1 << 20
+	var statements strings.Builder
+	file := literal("pg_wal/" + name)
+	// The last read is beyond the end. It fails if the file has been recycled in the meantime.
+	for at := wal.SegmentSize(0); at <= size; at += chunk {
+		fmt.Fprintf(&statements, "select encode(pg_read_binary_file(%s, %d, %d, false), 'hex');\n", file, at, chunk)
+	}
+	text, err := s.psql(ctx, s.senderConninfo(peer), statements.String())
+	if err != nil {
+		return err
+	}
+	content, err := hex.DecodeString(strings.ReplaceAll(text, "\n", ""))
+	if err != nil {
+		return err
+	}
+	if _, isSegment := size.Start(name); isSegment && len(content) != int(size) {
+		return fmt.Errorf("the file has %d bytes instead of %d", len(content), size)
+	}
+	return atomicfile.Write(s.inData("pg_wal", name), content, s.fileMode())
+}
+
+// RefusedDir returns the directory for the copies of postgresql.ArchivePlan.Refused.
+func (s *Server) RefusedDir() string { return filepath.Join(s.Dir, "wal.refused") }
+
+// ApplyArchivePlan executes a plan. With the zero plan, the node stops keeping track of the archive.
+func (s *Server) ApplyArchivePlan(ctx context.Context, p postgresql.ArchivePlan) (err error) {
+	for _, name := range p.Refused {
+		saved := filepath.Join(s.RefusedDir(), name)
+		err = errors.Join(err, os.MkdirAll(s.RefusedDir(), 0o700), removeIfExists(saved),
+			copyFile(s.inData("pg_wal", name), saved), atomicfile.SyncDir(s.RefusedDir()))
+	}
+	for _, name := range p.Unmark {
+		err = errors.Join(err, s.unmark(name, markDone), s.unmark(name, markReady))
+	}
+	if err == nil && len(p.Unmark) > 0 {
+		err = atomicfile.SyncDir(s.inData(markDir))
+	}
+	if err == nil {
+		err = s.storeBacklog(p.Backlog)
+	}
+	if err != nil {
+		return err
+	}
+	for _, name := range p.MarkDone {
+		err = errors.Join(err, s.mark(name, markDone), s.unmark(name, markReady))
+	}
+	for _, name := range p.MarkReady {
+		// The plan may have missed a mark that the archiver was renaming.
+		if !exists(s.inData(markDir, name+markReady)) && !exists(s.inData(markDir, name+markDone)) {
+			err = errors.Join(err, s.mark(name, markReady))
+		}
+	}
+	if len(p.MarkReady) > 0 || len(p.MarkDone) > 0 || len(p.Backlog.Refusals) > 0 {
+		s.wakeArchiver()
+	}
+	if err == nil && p.NeedsProbe { // an empty segment would not be switched
+		_, err = s.query(ctx, "select pg_current_xact_id(); select pg_switch_wal()")
+	}
+	return err
+}
+
+func (s *Server) mark(name, suffix string) error {
+	return os.WriteFile(s.inData(markDir, name+suffix), nil, s.fileMode())
+}
+
+func (s *Server) unmark(name, suffix string) error {
+	return removeIfExists(s.inData(markDir, name+suffix))
+}
+
+func (s *Server) storeBacklog(b postgresql.Backlog) error {
+	if b.Through == "" {
+		return removeIfExists(s.inData(backlogFile))
+	}
+	text, err := json.Marshal(b)
+	if old, _ := os.ReadFile(s.inData(backlogFile)); err != nil || slices.Equal(old, text) {
+		return err
+	}
+	return atomicfile.Write(s.inData(backlogFile), text, s.fileMode())
+}
+
+// wakeArchiver makes the archiver read its queue. It would do so within a minute anyway.
+func (s *Server) wakeArchiver() {
+	for _, p := range s.processes() {
+		if strings.Contains(p.title, ": archiver") {
+			_ = syscall.Kill(p.pid, syscall.SIGUSR1) // it may have exited
+		}
+	}
+}
+
+// emptyQueue removes all .ready marks. The files still count as unarchived, because they have no .done mark either.
+// The file in the archiver's process title keeps its mark, without which the archiver could not record its success.
+func (s *Server) emptyQueue() (err error) {
+	processes := s.processes()
+	for name := range s.ListArchive().Ready {
+		if !slices.ContainsFunc(processes, func(p process) bool { return strings.Contains(p.title, name) }) {
+			err = errors.Join(err, s.unmark(name, markReady))
+		}
+	}
+	return err
+}
+
+// CloseArchive prepares the stopped server for a start as a standby. A former primary stores its final backlog. The queue
+// is emptied, because another primary may have archived those files by the time at which this server is promoted.
+func (s *Server) CloseArchive(ctx context.Context) error {
+	state := s.ListArchive()
+	if state.Stored.Through == "" && len(state.Ready) == 0 {
+		return nil
+	}
+	control, err := s.ReadControl(ctx)
+	if err == nil {
+		state.Mode, err = s.configured(ctx, "archive_mode")
+	}
+	if err != nil {
+		return err
+	}
+	if s.kind(control) != postgresql.OfStandby && !s.AwaitsFirstStart() {
+		if state.History, state.End, err = s.Log(control).End(0); err != nil {
+			return err
+		}
+		if err := s.storeBacklog(state.Backlog()); err != nil {
+			return err
+		}
+	}
+	if state.Mode != "on" || !s.HasBacklogFile() {
+		return nil
+	}
+	return s.emptyQueue()
+}
+
+// HasRoomForBacklog reports whether the disk can take more unarchived WAL. A failing archive must not fill it on all nodes.
+func (s *Server) HasRoomForBacklog(p postgresql.Params) bool {
+	free, err := freeSpace(s.inData("pg_wal"))
+	return err == nil && free > usualWALKeep(p).Bytes()
+}
+
+const settingWALKeep = "wal_keep_size"
+
+func usualWALKeep(p postgresql.Params) postgresql.Size {
+	return cmp.Or(p.MaxWALKeep, postgresql.DefaultMaxWALKeep()) / 4
+}
+
+// KeepUnarchived makes wal_keep_size cover the backlog, because a standby ignores the marks when it removes WAL. While the
+// server runs, the setting grows only if the disk has room. configured is the administrator's value.
+func (s *Server) KeepUnarchived(p postgresql.Params, configured postgresql.Size) error {
+	wanted := postgresql.WALKeepSize(usualWALKeep(p), s.ListArchive().UnarchivedSpan())
+	current, _ := postgresql.ParseSize(s.settings()[settingWALKeep]) // 0 if it is missing
+	if !s.HasRoomForBacklog(p) && s.IsRunning() {
+		wanted = min(wanted, max(current, usualWALKeep(p)))
+	}
+	if p.MaxWALKeep == 0 {
+		wanted = max(wanted, configured)
+	}
+	if wanted == current {
+		return nil
+	}
+	return s.change(map[string]string{settingWALKeep: wanted.String()})
+}
+
+// keepUnarchivedAtStart calls KeepUnarchived after the agent's settings have been reset.
+func (s *Server) keepUnarchivedAtStart(ctx context.Context, p postgresql.Params) error {
+	if !s.HasBacklogFile() {
+		return nil
+	}
+	if mode, err := s.configured(ctx, "archive_mode"); err != nil || mode == "off" {
+		return err
+	}
+	megabytes, err := s.configured(ctx, settingWALKeep)
+	if err != nil {
+		return err
+	}
+	configured, _ := postgresql.ParseSize(megabytes + "MB") // fails only for 0
+	return s.KeepUnarchived(p, configured)
+}

@@ -1,0 +1,87 @@
+package server
+
+import (
+	"errors"
+	"os"
+	"strings"
+	"testing"
+
+	"golang.org/x/sys/unix"
+)
+
+func check(t *testing.T, errs ...error) {
+	t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// activeLines returns the lines of a file that are not comments.
+func activeLines(name string) (active string) {
+	text, _ := os.ReadFile(name)
+	for line := range strings.Lines(string(text)) {
+		if !strings.HasPrefix(line, "#") {
+			active += line
+		}
+	}
+	return strings.TrimSpace(active)
+}
+
+func TestRestoreOwnFiles(t *testing.T) {
+	filesOf := func(node string) map[string]string {
+		return map[string]string{"postgresql.conf": "include_dir 'more'", "more/a.conf": "Listen_Addresses='" + node + "'",
+			"postgresql.auto.conf": "work_mem = " + node, "pg_hba.conf": node, "server.key": node, "log/today": node,
+			"extension/data": node, "pg_wal/" + node: node}
+	}
+	for name, tt := range map[string]struct {
+		own  map[string]string
+		keep Keep
+		want map[string]string
+	}{
+		"a standby": {filesOf("own"), Keep{Configuration: true, WAL: []string{"own"}}, map[string]string{
+			"more/a.conf": "Listen_Addresses='own'", "postgresql.auto.conf": "work_mem = own", "pg_hba.conf": "own",
+			"server.key": "own", "log/today": "own", "pg_wal/own": "own", "extension/data": "primary"}},
+		"an unused database": {filesOf("own"), Keep{}, map[string]string{"more/a.conf": "", "pg_hba.conf": "primary",
+			"postgresql.conf": "include_dir 'more'\nListen_Addresses='own'", "server.key": "own"}},
+		"an empty node": {nil, Keep{}, map[string]string{"more/a.conf": "", "server.key": "primary"}},
+	} {
+		s, _ := fileServer(t, nil)
+		s.BinDir = "/nonexistent"
+		writeFiles(t, s.DataDir, tt.own)
+		for _, keep := range []Keep{tt.keep, {Configuration: true}} { // the first attempt is interrupted
+			check(t, s.StashOwnFiles(t.Context(), keep))
+			_, err := s.MoveAside("")
+			check(t, err)
+			writeFiles(t, s.DataDir, filesOf("primary"))
+		}
+		check(t, s.RestoreOwnFiles(), s.RestoreOwnFiles())
+		for file, want := range tt.want {
+			if got := activeLines(s.inData(file)); got != want {
+				t.Errorf("%s: %s has %q, want %q", name, file, got, want)
+			}
+		}
+		if exists(s.stashDirs()[0]) {
+			t.Errorf("%s: the stash remains", name)
+		}
+	}
+}
+
+func TestMoveAside_KeepsExtendedAttributes(t *testing.T) {
+	s, _ := fileServer(t, map[string]string{"data/PG_VERSION": "15"})
+	if err := unix.Setxattr(s.DataDir, "user.label", []byte("db"), 0); err != nil {
+		t.Skipf("NOT RUN: the file system has no extended attributes: %v", err)
+	}
+	_, err := s.MoveAside("")
+	label := make([]byte, 2)
+	if _, readErr := unix.Getxattr(s.DataDir, "user.label", label); err != nil || string(label) != "db" {
+		t.Errorf("the new directory has the label %q, want db. Errors: %v", label, errors.Join(err, readErr))
+	}
+}
+
+func TestWALDir_OutlastsTheDataDirectory(t *testing.T) {
+	s, root := fileServer(t, map[string]string{"data/PG_VERSION": "15", "wal/segment": ""})
+	check(t, os.Symlink(root+"/wal", s.inData("pg_wal")), s.RestoreOwnFiles(), os.RemoveAll(s.DataDir))
+	if got := s.WALDir(); got != root+"/wal" {
+		t.Errorf("WALDir() = %q, want %s/wal", got, root)
+	}
+}

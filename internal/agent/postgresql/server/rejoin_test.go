@@ -1,0 +1,141 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"syscall"
+	"testing"
+	"time"
+
+	"gpcs/internal/agent/postgresql"
+)
+
+// serverPair is a primary and its streaming standby, which connect through their sockets.
+type serverPair struct {
+	t    *testing.T
+	ctx  context.Context
+	a, b *Server
+}
+
+func newServerPair(t *testing.T, a *Server, settings string) serverPair {
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	t.Cleanup(cancel)
+	p := serverPair{t, ctx, a, newDatabase(t, a.BinDir)}
+	if os.Getuid() == 0 {
+		check(t, syscall.Seteuid(int(a.Owner.credential.Uid)))
+		t.Cleanup(func() { check(t, syscall.Seteuid(0)) })
+	}
+	for _, s := range []*Server{p.a, p.b} {
+		_, err := editFile(s.configFile(), func(old string) string {
+			return old + "wal_log_hints = on\nwal_keep_size = 64MB\n" + settings
+		})
+		check(t, err)
+	}
+	check(t, a.Start(ctx, time.Minute), a.PrepareForStandbys(ctx, "secret", []string{"b"}))
+	check(t, p.b.StashOwnFiles(ctx, Keep{Configuration: true}))
+	_, err := p.b.MoveAside("")
+	check(t, err, p.b.Copy(ctx, socketOf(a), "b", "", func(int64) {}))
+	check(t, p.b.Follow(socketOf(a), "b"), p.b.Start(ctx, time.Minute))
+	p.await(p.b, "select count(*) = 1 from pg_stat_wal_receiver where status = 'streaming'")
+	return p
+}
+
+func socketOf(s *Server) Peer { return Peer{Host: s.Owner.Home, Port: 5432} }
+
+func (p serverPair) sql(s *Server, statements string) string {
+	p.t.Helper()
+	text, err := s.query(p.ctx, statements)
+	check(p.t, err)
+	return text
+}
+
+func (p serverPair) await(s *Server, condition string) {
+	p.t.Helper()
+	check(p.t, Poll(p.ctx, func() (bool, error) { return p.sql(s, condition) == "t", nil }))
+}
+
+func (p serverPair) archiveOf(peer Peer) postgresql.ArchiveState {
+	p.t.Helper()
+	state, err := p.b.ReadArchive(p.ctx, peer)
+	check(p.t, err)
+	return state
+}
+
+// The new primary does not know that the first file is archived, and lacks the last one.
+func TestApplyArchivePlan_ArchivesInheritedFiles(t *testing.T) {
+	forEachVersion(t, func(t *testing.T, a *Server) {
+		dir := a.Owner.Home
+		p := newServerPair(t, a, fmt.Sprintf("archive_mode = on\n"+
+			"archive_command = 'test ! -e down && test ! -f %[1]s/%%f && cp %%p %[1]s/%%f'\n", dir))
+		closeFile := func() string {
+			return p.sql(a, "select pg_current_xact_id() \\g /dev/null\nselect pg_walfile_name(pg_switch_wal())")
+		}
+		const isIdle = "select count(*) = 0 from pg_ls_archive_statusdir() where name like '%.ready'"
+		p.await(a, isIdle)
+		check(t, p.b.ApplyArchivePlan(p.ctx, postgresql.ArchivePlan{Backlog: p.archiveOf(socketOf(a)).Backlog()}))
+		duplicate := closeFile()
+		p.await(a, isIdle)
+		check(t, os.WriteFile(a.inData("down"), nil, 0o600))
+		waiting := []string{closeFile(), closeFile()}
+		check(t, a.Stop(p.ctx, time.Minute), a.MarkStandby(), a.CloseArchive(p.ctx), a.Start(p.ctx, time.Minute))
+		old := p.archiveOf(socketOf(a))
+		if !old.Stored.IsArchived(duplicate) || old.Stored.IsArchived(waiting[0]) || len(old.Ready) > 0 {
+			t.Errorf("the old primary has %+v and the queue %v, want %v pending and no queue", old.Stored, old.Ready, waiting)
+		}
+		check(t, p.b.Promote(p.ctx), os.Remove(p.b.inData("pg_wal", waiting[1])))
+		check(t, p.b.FetchWAL(p.ctx, socketOf(a), waiting[1], old.Size))
+		check(t, Poll(p.ctx, func() (bool, error) {
+			plan := p.archiveOf(Peer{}).PlanArchive(nil, false)
+			return len(plan.Backlog.Pending) == 0, p.b.ApplyArchivePlan(p.ctx, plan)
+		}))
+		for _, name := range waiting {
+			got, err := os.ReadFile(dir + "/" + name)
+			if want, _ := os.ReadFile(a.inData("pg_wal", name)); err != nil || !slices.Equal(got, want) {
+				t.Errorf("the archive lacks the old primary's %s: %v", name, err)
+			}
+		}
+		check(t, p.b.KeepUnarchived(postgresql.Params{}, 5000))
+		if got := p.archiveOf(Peer{}).ConfiguredWALKeep; got != 64 || p.b.settings()[settingWALKeep] != "5000MB" {
+			t.Errorf("ConfiguredWALKeep = %s with the agent's settings %v, want 64MB and 5000MB", got, p.b.settings())
+		}
+		if got := listDir(p.b.RefusedDir()); !slices.Equal(got, []string{duplicate}) {
+			t.Errorf("the refused files are %v, want %s", got, duplicate)
+		}
+	})
+}
+
+func TestRewind_WaitsForConnectionAndKeepsOwnFiles(t *testing.T) {
+	forEachVersion(t, func(t *testing.T, a *Server) {
+		p := newServerPair(t, a, "max_connections = 6\nsuperuser_reserved_connections = 5\nlog_directory = 'journal'\n")
+		check(t, p.b.Promote(p.ctx), p.b.Checkpoint(p.ctx))
+		p.sql(a, "create table public.diverged ()")
+		writeFiles(t, a.DataDir, map[string]string{"journal/today": "a", "server.key": "a"})
+		writeFiles(t, p.b.DataDir, map[string]string{"server.key": "b"})
+		config := activeLines(a.configFile())
+		client := p.b.command(p.ctx, "psql", "--dbname="+p.b.localConninfo())
+		input, err := client.StdinPipe()
+		check(t, err, AsRoot(client.Start), a.Stop(p.ctx, time.Minute))
+		p.await(p.b, "select count(*) = 1 from pg_stat_activity where application_name = 'psql'")
+
+		_, err = a.Register(p.ctx, socketOf(p.b), "a")
+		check(t, err)
+		rewind := func() error {
+			return errors.Join(a.StashOwnFiles(p.ctx, Keep{Configuration: true}), a.Rewind(p.ctx, socketOf(p.b), func(int64) {}))
+		}
+		defer func(usual time.Duration) { sessionTime = usual }(sessionTime)
+		sessionTime = 0
+		if err := rewind(); !errors.Is(err, ErrNoSession) {
+			t.Errorf("with a full primary, Rewind() = %v, want ErrNoSession", err)
+		}
+		sessionTime = time.Minute
+		check(t, input.Close(), client.Wait(), rewind())
+		for file, want := range map[string]string{"journal/today": "a", "server.key": "a", "postgresql.conf": config} {
+			if got := activeLines(a.inData(file)); got != want || !a.AwaitsFirstStart() {
+				t.Errorf("%s has %q, want %q in a rewound directory", file, got, want)
+			}
+		}
+	})
+}
