@@ -21,6 +21,7 @@ type Inspection struct {
 	Port      int64
 	// HasClientRule is true if pg_hba.conf has a rule for a client on another host.
 	HasClientRule bool
+	IsReadOnly    bool // default_transaction_read_only
 	// VirtualIPs has the addresses that move with the primary.
 	VirtualIPs []netip.Addr
 	// IsStalled is true if the replay has not advanced for ReplayStallTime, for a reason that a promotion cannot remove.
@@ -37,10 +38,13 @@ func (in Inspection) AddressProblem() string {
 	return ""
 }
 
-// ClientProblem says why no client on another host could connect, or returns "".
+// ClientProblem says why no client on another host could write, or returns "".
 func (in Inspection) ClientProblem() string {
 	if !in.HasClientRule {
 		return "pg_hba.conf admits no client from another host, unlike the primary's file"
+	}
+	if in.IsReadOnly {
+		return "default_transaction_read_only is on, unlike on the primary"
 	}
 	return in.AddressProblem()
 }

@@ -23,6 +23,7 @@ func TestCluster_Obstacle(t *testing.T) {
 		{"only its own address", func(in *Inspection, _ *Status) { in.Listening = addresses("192.0.2.2") }, "listen_addresses"},
 		{"only IPv6", func(in *Inspection, _ *Status) { in.Listening = addresses("::") }, "listen_addresses"},
 		{"no rule for clients", func(in *Inspection, _ *Status) { in.HasClientRule = false }, "pg_hba.conf"},
+		{"read-only", func(in *Inspection, _ *Status) { in.IsReadOnly = true }, "read_only"},
 		{"like the primary", func(in *Inspection, p *Status) { in.HasClientRule, p.IsOpen = false, false }, ""},
 	} {
 		c := Cluster{Record: Record{Primary: "a", Port: 5432}, Nodes: []Node{{Name: "a", Status: Status{IsOpen: true}}}}

@@ -46,7 +46,7 @@ type Status struct {
 	IsUnready, IsBroken bool
 	// LacksVote is true if the standby would have no quorum after the loss of another node.
 	LacksVote bool
-	// IsOpen is true if the primary lets clients on other hosts connect.
+	// IsOpen is true if the primary lets clients on other hosts write.
 	IsOpen bool
 	// Unreachable lists the standbys to whose port the primary cannot connect, separated by spaces.
 	Unreachable string

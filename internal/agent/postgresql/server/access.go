@@ -72,6 +72,7 @@ select json_build_object('Rules', t) from (select
 func (s *Server) Inspect(ctx context.Context, live Live) (in postgresql.Inspection) {
 	in.Port, _ = s.Port() // a server that has answered has a port
 	in.Listening, in.HasClientRule = listeners(live.Addresses, in.Port), live.Rules != nil && live.Rules.HasClientRule
+	in.IsReadOnly = live.IsReadOnly
 	const prefix = "PostgreSQL would not start again: "
 	switch {
 	case live.ConfigError != "":

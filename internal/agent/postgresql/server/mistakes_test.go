@@ -76,6 +76,10 @@ func TestInspect_NamesErrorsInFiles(t *testing.T) {
 			check(tt.line, tt.want, tt.hasClientRule)
 			undo()
 		}
+		appendLine(t, s.configFile(), "default_transaction_read_only = True")
+		if state, err := s.ReadPrimary(t.Context()); !s.Inspect(t.Context(), state.Live).IsReadOnly {
+			t.Errorf("the server does not count as read-only, with the error %v", err)
+		}
 		noError(t, os.Remove(s.inData("pg_hba.conf")))
 		check("no pg_hba.conf", "cannot read", false)
 	})

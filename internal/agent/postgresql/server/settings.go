@@ -145,6 +145,7 @@ type Live struct {
 	// HasUnappliedValue is true if a value in those files is invalid, or needs a restart.
 	HasUnappliedValue bool
 	Addresses         string // listen_addresses
+	IsReadOnly        bool   // the files set default_transaction_read_only
 	RulesFile         string
 	Rules             *Rules // nil if RulesFile is unreadable
 }

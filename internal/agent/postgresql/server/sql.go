@@ -73,6 +73,8 @@ func literal(text string) string { return "'" + strings.ReplaceAll(text, "'", "'
 const commonColumns = `exists (select from pg_settings where pending_restart and name not like 'recovery_target%') as "NeedsRestart",
 	current_setting('listen_addresses') as "Addresses", current_setting('hba_file') as "RulesFile",
 	exists (select from pg_file_settings where error is not null) as "HasUnappliedValue",
+	(select setting ~* '^(on|t|y|1)' from pg_file_settings where lower(name) = 'default_transaction_read_only'
+		order by seqno desc limit 1) as "IsReadOnly",
 	current_setting('synchronous_standby_names') as "StandbyNames", current_setting('primary_conninfo') as "Upstream",
 	(select concat_ws(' ', error, 'in', sourcefile, 'line', sourceline) from pg_file_settings
 		where error <> 'setting could not be applied' and error not like '%cannot be changed without restarting%' limit 1) as "ConfigError"`
