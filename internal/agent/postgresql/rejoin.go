@@ -28,6 +28,9 @@ type Upstream struct {
 	History wal.History
 	Oldest  wal.LSN // the start of its oldest WAL file
 	End     wal.LSN
+	// Partial has the timelines whose first WAL file a later promotion has renamed to NAME.partial. A sender reads the end
+	// of the preceding timeline from that file, and fails without it.
+	Partial []wal.Timeline
 }
 
 // RejoinMethod is the way in which a node becomes a standby.
@@ -71,7 +74,8 @@ func (r Record) PlanRejoin(d Data, up Upstream) Rejoin {
 		needed = up.History[index+1].Begin
 		plan = Rejoin{Method: Rewind, Fork: needed, Reason: fmt.Sprintf("the node has WAL after %s that the primary lacks", needed)}
 	}
-	if needed < up.Oldest {
+	isBlocked := slices.ContainsFunc(up.Partial, func(t wal.Timeline) bool { return needed < t.Begin })
+	if needed < up.Oldest || isBlocked && plan.Method == Follow {
 		return copyBecause("the primary no longer has the WAL from %s on", needed)
 	}
 	return plan

@@ -39,6 +39,18 @@ func TestPlanRejoin(t *testing.T) {
 	}
 }
 
+func TestPlanRejoin_AfterTwoPromotionsInOneFile(t *testing.T) {
+	first := wal.Timeline{ID: 1}
+	primary := Upstream{History: wal.History{first, parent, current}, End: 500, Partial: []wal.Timeline{parent}}
+	for data, want := range map[Data]RejoinMethod{
+		standbyAt(first, 40): Copy, standbyAt(first, 60): Rewind, standbyAt(parent, 60): Follow,
+	} {
+		if got := failover().Record.PlanRejoin(data, primary); got.Method != want {
+			t.Errorf("%+v: plan %+v, want method %d", data, got, want)
+		}
+	}
+}
+
 func TestIsForeign(t *testing.T) {
 	for data, want := range map[Data]bool{
 		{Kind: OfPrimary, System: "8"}: true, {Kind: Incomplete, System: "8"}: true,

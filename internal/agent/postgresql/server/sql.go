@@ -266,5 +266,10 @@ func (s *Server) Register(ctx context.Context, primary Peer, node string) (PeerS
 	state := PeerState{System: strconv.FormatUint(uint64(system), 10), IsRewindSource: row.CheckpointTimeline == uint32(timeline)}
 	state.End, state.Oldest = row.End, row.SegmentSize.Oldest(row.Files, row.End)
 	state.History, err = wal.ParseHistory(uint32(timeline), row.History)
+	for _, t := range state.History {
+		if name := row.SegmentSize.File(t.ID, t.Begin); slices.Contains(row.Files, name+".partial") && !slices.Contains(row.Files, name) {
+			state.Partial = append(state.Partial, t)
+		}
+	}
 	return state, err
 }
