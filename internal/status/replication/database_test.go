@@ -60,6 +60,10 @@ var situations = []struct {
 		c.Nodes[1] = unready
 		c.Nodes[1].Status.HasConfigError = true
 	}},
+	{"the primary of a pair ignores its configuration", func(c *cluster) {
+		c.Record.Standbys, c.Nodes, c.Params = []string{"n2"}, c.Nodes[:2], append(c.Params, "synchronous=if-possible")
+		c.Nodes[0].Status.HasConfigError = true
+	}},
 	{"the witness is down", func(c *cluster) {
 		c.Record.Standbys, c.Nodes, c.Nodes[1].Status.LacksVote = []string{"n2"}, c.Nodes[:2], true
 	}},

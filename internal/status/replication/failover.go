@@ -63,7 +63,8 @@ func (r *reader) assessFailover() {
 	followers := r.nodesWhere(func(i Instance) bool { return isStreaming(i) && status(i.Node).SurvivesFailover() })
 	if record.Asynchronous {
 		db.Summary += ", but may lack the latest commits"
-	} else if db.Mode == postgresql.Always && len(followers) < 2 {
+	} else if len(followers) < 2 && (db.Mode == postgresql.Always || status(db.Primary).HasConfigError) {
+		// A primary that ignores its configuration cannot be told to continue alone.
 		db.Summary += ", but commits would wait for a second server"
 	}
 }
