@@ -13,9 +13,9 @@ func VirtualIPs(c *model.Cluster, primitive string) (addresses []netip.Addr) {
 	var dependents []string
 	for _, db := range Resources(c) {
 		for _, e := range cib.SectionEntries(c.Document(), "constraints", "rsc_colocation") {
-			if role := cib.Value(e, "with-rsc-role"); db.ConfiguredID() == primitive && cib.Value(e, "with-rsc") == db.Top().ID &&
-				(role == "Promoted" || role == "Master") && model.ParseScore(cib.Value(e, "score")) == model.Infinity {
-				dependents = append(dependents, cib.Value(e, "rsc"))
+			if k := cib.ReadConstraint(e); db.ConfiguredID() == primitive && k.With == db.Top().ID &&
+				(k.WithRole == "Promoted" || k.WithRole == "Master") && model.ParseScore(k.Score) == model.Infinity {
+				dependents = append(dependents, k.Resource)
 			}
 		}
 	}
