@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"errors"
 	"net"
 	"net/netip"
 	"os"
@@ -10,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"gpcs/internal/agent/postgresql"
 )
@@ -121,6 +124,22 @@ func TestRefusal_ClassifiesLogins(t *testing.T) {
 		if s.recoveryProgress() == stalled {
 			t.Errorf("the progress is still %q", stalled)
 		}
+	})
+}
+
+func TestReadPrimary_WithoutFreeConnection(t *testing.T) {
+	forEachVersion(t, func(t *testing.T, s *Server) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		noError(t, s.Start(ctx, time.Minute, "max_connections=1", "superuser_reserved_connections=0"))
+		client, err := pgconn.Connect(ctx, s.localConninfo()+" user="+s.Owner.Name)
+		noError(t, err)
+		defer client.Close(ctx)
+		if refusal, _ := s.Refusal(ctx); refusal != postgresql.Harmless {
+			t.Errorf("refusal %d, want a harmless one", refusal)
+		}
+		_, err = s.ReadPrimary(ctx)
+		noError(t, errors.Join(err, s.PrepareForStandbys(ctx, "secret", []string{"b"}), s.Checkpoint(ctx)))
 	})
 }
 

@@ -19,6 +19,17 @@ const sessionOptions = "-c synchronous_commit=local -c search_path=pg_catalog -c
 
 // psql runs statements, which it passes on standard input, so that the process list does not show them.
 func (s *Server) psql(ctx context.Context, conninfo, statements string, args ...string) (string, error) {
+	const connectionFailed, tooManyConnections = 2, "53300"
+	output, err := s.runPSQL(ctx, conninfo, statements, args)
+	if exit := new(exec.ExitError); errors.As(err, &exit) && exit.ExitCode() == connectionFailed &&
+		conninfo == s.localConninfo() && s.loginError(ctx, "postgres") == tooManyConnections {
+		// Superusers have taken the reserved connections too. This session counts towards max_wal_senders instead.
+		return s.runPSQL(ctx, conninfo+" replication=database", statements, args)
+	}
+	return output, err
+}
+
+func (s *Server) runPSQL(ctx context.Context, conninfo, statements string, args []string) (string, error) {
 	cmd := s.command(ctx, "psql", append([]string{"--no-psqlrc", "--no-password", "--quiet", "--no-align", "--tuples-only",
 		"--set=ON_ERROR_STOP=1", "--dbname=" + conninfo}, args...)...)
 	cmd.Env = append(cmd.Env, "PGOPTIONS="+sessionOptions, "PGAPPNAME=gpcs")
