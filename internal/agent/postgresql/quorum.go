@@ -1,6 +1,7 @@
 package postgresql
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -54,6 +55,16 @@ func (c Cluster) MayHaveLaterRecord(rule QuorumRule) []string {
 		return silent
 	}
 	return nil
+}
+
+// PermitsSuccessor reports whether another node could be promoted under a record without a report from its primary.
+func (c Cluster) PermitsSuccessor(r Record) bool {
+	return len(r.Standbys) > 0 || r.Asynchronous || r.Final != 0 && c.HasOtherCopy(r.Primary)
+}
+
+// HasOtherCopy reports whether an instance runs on another node, and may have or get the latest WAL.
+func (c Cluster) HasOtherCopy(node string) bool {
+	return slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Name != node && (n.Started || n.Unclean || n.KeepsInstance) })
 }
 
 // SettledMembership returns a text that identifies the membership in the output of "corosync-quorumtool -s". It returns ""

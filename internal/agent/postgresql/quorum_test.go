@@ -35,3 +35,14 @@ func TestLacksDeviceVote(t *testing.T) {
 		}
 	}
 }
+
+func TestCluster_PermitsSuccessor(t *testing.T) {
+	alone, stopped := Record{Primary: "a"}, Record{Primary: "a", Final: 100}
+	c := Cluster{Nodes: []Node{{Name: "a", Started: true}, {Name: "b"}}}
+	if c.PermitsSuccessor(alone) || c.PermitsSuccessor(stopped) {
+		t.Error("a node that is down counts as a successor")
+	}
+	if c.Nodes[1].Started = true; c.PermitsSuccessor(alone) || !c.PermitsSuccessor(stopped) {
+		t.Error("want a successor exactly after the shutdown")
+	}
+}

@@ -135,9 +135,9 @@ func (i *instance) writeRecord(ctx context.Context, v *view, r postgresql.Record
 	if err := i.updateSession(func(s *session) { s.Written = "" }); err != nil {
 		return err
 	}
-	if c := i.recordCopy(); c.Written && (len(r.Standbys) > 0 || r.Asynchronous) && len(c.record().Standbys) == 0 {
-		c.Written = false
-		if err := i.storeFile(recordFile, c); err != nil {
+	isShared := v.PermitsSuccessor(r)
+	if isShared {
+		if err := i.withdrawSoleClaim(); err != nil {
 			return err
 		}
 	}
@@ -146,8 +146,19 @@ func (i *instance) writeRecord(ctx context.Context, v *view, r postgresql.Record
 	}
 	i.logf("recorded %s", r)
 	v.Record = r
-	i.keepCopy(r, true)
+	i.keepCopy(r, !isShared)
 	return i.updateSession(func(s *session) { s.Written = r.Decision() })
+}
+
+// withdrawSoleClaim must succeed before a primary that ran alone makes the promotion of another node possible. It could
+// otherwise start alone later, and trust its outdated copy of the record.
+func (i *instance) withdrawSoleClaim() error {
+	c := i.recordCopy()
+	if r := c.record(); !c.Written || len(r.Standbys) > 0 || r.Asynchronous { // 0.4.0 has set Written for those too
+		return nil
+	}
+	c.Written = false
+	return i.storeFile(recordFile, c)
 }
 
 // setAttribute sets a transient attribute of this node, or deletes it if value is empty.

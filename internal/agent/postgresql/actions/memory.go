@@ -22,7 +22,7 @@ const (
 // recordCopy is the last record that this node has seen. It replaces an older one in the CIB.
 type recordCopy struct {
 	Record string `json:"record"`
-	// Written is true if this node wrote it, and the cluster acknowledged that.
+	// Written is true if this node wrote it, the cluster acknowledged that, and no other node can be promoted under it.
 	Written bool `json:"written,omitempty"`
 	// Earlier has the last records that this node has seen of earlier timelines; see postgresql.Record.CheckRewind.
 	Earlier []string `json:"earlier,omitempty"`

@@ -109,6 +109,11 @@ func (i *instance) awaitForecast(ctx context.Context, v *view) error {
 
 // seal disconnects the standby, and publishes its final position under the current record.
 func (i *instance) seal(ctx context.Context, v *view) error {
+	if v.HasOtherCopy(i.node()) {
+		if err := i.withdrawSoleClaim(); err != nil {
+			return err
+		}
+	}
 	if err := i.updateSession(func(s *session) { s.Sealed, s.SealedAt = true, v.Record.Generation }); err != nil {
 		return err
 	}
