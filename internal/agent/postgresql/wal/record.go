@@ -107,7 +107,7 @@ type record struct {
 
 // read reads the record that follows a position, and verifies its checksum.
 func (r *reader) read(at LSN) (record, error) {
-	index, table := r.history.indexAt(at), crc32.MakeTable(crc32.Castagnoli)
+	from, index, table := at, r.history.indexAt(at), crc32.MakeTable(crc32.Castagnoli)
 	var (
 		start    LSN
 		header   = make([]byte, 0, recordHeader)
@@ -146,9 +146,13 @@ func (r *reader) read(at LSN) (record, error) {
 	if crc32.Update(checksum, table, header[:checksumOffset]) != order.Uint32(header[checksumOffset:]) {
 		return record{}, errEnd
 	}
+	previous := LSN(order.Uint64(header[8:]))
+	if previous >= from { // a damaged length has led past complete records to an overwriting page
+		return record{}, errEnd
+	}
 	end := (at + alignment - 1) &^ (alignment - 1)
 	if header[17] == xlogResourceManager && header[16]&0xF0 == xlogSwitch {
 		end = r.SegmentSize.Floor(end + LSN(r.SegmentSize) - 1)
 	}
-	return record{start: start, previous: LSN(order.Uint64(header[8:])), end: end}, nil
+	return record{start: start, previous: previous, end: end}, nil
 }
