@@ -63,7 +63,7 @@ func (i *instance) tendArchive(v *view) {
 		}
 	}
 	if !i.isActive(archiveProcess) {
-		if err := i.spawn(archiveProcess, next); err != nil {
+		if err := i.host.spawn(i, archiveProcess, next); err != nil {
 			i.logf("%v", err)
 		}
 	}

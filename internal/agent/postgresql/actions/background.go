@@ -25,9 +25,9 @@ var (
 // inheritedLock is the file descriptor of the lock that a background process and its children hold.
 const inheritedLock = 3
 
-func (i *instance) openLock(b background) (lock *os.File, err error) {
+func (d runDir) openLock(b background) (lock *os.File, err error) {
 	err = server.AsRoot(func() error {
-		lock, err = os.OpenFile(i.runDir.file(b.file+".lock"), os.O_RDONLY|os.O_CREATE, 0o600)
+		lock, err = os.OpenFile(d.file(b.file+".lock"), os.O_RDONLY|os.O_CREATE, 0o600)
 		return err
 	})
 	if err == nil {
@@ -38,8 +38,10 @@ func (i *instance) openLock(b background) (lock *os.File, err error) {
 	return lock, err
 }
 
-func (i *instance) isActive(b background) bool {
-	lock, err := i.openLock(b)
+func (i *instance) isActive(b background) bool { return i.host.isActive(i.runDir, b) }
+
+func (linuxHost) isActive(d runDir, b background) bool {
+	lock, err := d.openLock(b)
 	if err == nil {
 		_ = lock.Close() // nothing was written
 	}
@@ -47,8 +49,8 @@ func (i *instance) isActive(b background) bool {
 }
 
 // spawn stores the input of a process, and starts the process in its own session.
-func (i *instance) spawn(b background, input any) error {
-	lock, err := i.openLock(b)
+func (linuxHost) spawn(i *instance, b background, input any) error {
+	lock, err := i.runDir.openLock(b)
 	if err != nil {
 		return err
 	}
@@ -68,16 +70,20 @@ func (i *instance) spawn(b background, input any) error {
 	return i.runDir.store(b.file+".pid", cmd.Process.Pid)
 }
 
+func (linuxHost) sendKill(d runDir, b background) {
+	var pid int
+	if d.load(b.file+".pid", &pid); pid > 1 {
+		_ = syscall.Kill(-pid, syscall.SIGKILL) // the lock shows the result
+	}
+}
+
 // kill kills a process with its children, and removes its file.
 func (i *instance) kill(ctx context.Context, b background) error {
 	err := server.Poll(ctx, func() (bool, error) {
 		if !i.isActive(b) {
 			return true, nil
 		}
-		var pid int
-		if i.runDir.load(b.file+".pid", &pid); pid > 1 {
-			_ = syscall.Kill(-pid, syscall.SIGKILL) // the lock shows the result
-		}
+		i.host.sendKill(i.runDir, b)
 		return false, nil
 	})
 	if err != nil {

@@ -20,7 +20,7 @@ func (c Call) layoutFile(resource string) string {
 }
 
 func (c Call) lastLayout(resource string) (l server.Layout) {
-	_ = server.AsRoot(func() error { return loadJSON(c.layoutFile(resource), &l) }) // there is none before the first start
+	_ = server.AsRoot(func() error { return loadJSON(c.host, c.layoutFile(resource), &l) }) // there is none before the first start
 	return l
 }
 
@@ -37,14 +37,15 @@ func (i *instance) keepLayout() {
 	if i.session == nil || i.lastLayout(i.primitive()) == i.session.Layout {
 		return
 	}
-	if err := server.AsRoot(func() error { return storeJSON(i.layoutFile(i.primitive()), i.session.Layout) }); err != nil {
+	err := server.AsRoot(func() error { return storeJSON(i.host, i.layoutFile(i.primitive()), i.session.Layout) })
+	if err != nil {
 		i.logf("cannot store the location of the database: %v", err)
 	}
 }
 
 // startedRival returns another resource whose started instance uses this data directory, or "".
 func (i *instance) startedRival() string {
-	parent := filepath.Dir(string(i.runDir))
+	parent := filepath.Dir(i.runDir.path)
 	var entries []os.DirEntry
 	_ = server.AsRoot(func() (err error) { // without the directory, no instance is started
 		entries, err = os.ReadDir(parent)
@@ -53,7 +54,7 @@ func (i *instance) startedRival() string {
 	for _, entry := range entries {
 		if id, ok := strings.CutPrefix(entry.Name(), runDirPrefix); ok && id != i.primitive() {
 			var other session
-			runDir(filepath.Join(parent, entry.Name())).load("session", &other)
+			runDir{i.host, filepath.Join(parent, entry.Name())}.load("session", &other)
 			if server.IsSameDir(other.Layout.DataDir, i.server.DataDir) {
 				return id
 			}
@@ -70,7 +71,7 @@ func (i *instance) configuredRival(ctx context.Context, v *view, data postgresql
 	for position, r := range resources {
 		id := r.ConfiguredID()
 		cluster, _ := postgresql.ReadCluster(v.model, id) // a damaged record claims nothing
-		origin, _ := (&instance{server: server.New(i.server.Layout, i.server.Owner, id)}).origin()
+		origin, _ := i.originIn(server.New(i.server.Layout, i.server.Owner, id).Dir)
 		claim := postgresql.DirectoryClaim{Cluster: cluster, Position: position, HoldsData: data.IsUsed() &&
 			data.System == cluster.Record.System && (origin.RecordID == cluster.Record.ID || cluster.Record.Names(i.node()))}
 		if id == i.primitive() {
@@ -103,7 +104,7 @@ func (i *instance) refuseRival(rival string) error {
 func (i *instance) claimDirectory() error {
 	var lock *os.File
 	err := server.AsRoot(func() (err error) {
-		parent := filepath.Dir(string(i.runDir))
+		parent := filepath.Dir(i.runDir.path)
 		if err = os.MkdirAll(parent, 0o755); err == nil {
 			lock, err = os.OpenFile(filepath.Join(parent, "postgresql.lock"), os.O_RDONLY|os.O_CREATE, 0o600)
 		}

@@ -4,8 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
-	"os"
 	"path/filepath"
 	"time"
 
@@ -13,7 +11,6 @@ import (
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/agent/postgresql/server"
 	"gpcs/internal/agent/postgresql/wal"
-	"gpcs/internal/base/atomicfile"
 )
 
 // instance is this node's instance of the resource, during one action.
@@ -22,7 +19,7 @@ type instance struct {
 	params postgresql.Params
 	// paramsProblem names the invalid parameters that have been replaced by their defaults.
 	paramsProblem error
-	server        *server.Server
+	server        *localServer
 	runDir        runDir
 	// session is nil while the instance is stopped.
 	session  *session
@@ -62,21 +59,13 @@ func openInstance(ctx context.Context, c Call, params postgresql.Params) (*insta
 	if c.primitive() == "" {
 		return nil, errors.New("OCF_RESOURCE_INSTANCE is not set")
 	}
-	i := &instance{Call: c, params: params, runDir: runDir(filepath.Join(c.Root.Join(catalog.StateDir), runDirPrefix+c.primitive()))}
+	i := &instance{Call: c, params: params}
+	i.runDir = runDir{c.host, filepath.Join(c.Root.Join(catalog.StateDir), runDirPrefix+c.primitive())}
 	i.runDir.load("session", &i.session)
-	owner, err := server.LookupOwner(params.User)
-	if err != nil && i.session != nil {
-		return nil, fmt.Errorf("%w: %w", errUnreachable, err)
-	} else if err != nil {
+	var err error
+	if i.server, err = c.host.findServer(ctx, c, params, i.session); i.server == nil {
 		return nil, err
 	}
-	var layout server.Layout
-	if i.session != nil {
-		layout = i.session.Layout
-	} else if layout, err = c.locate(ctx, owner, c.primitive(), params); layout.DataDir == "" {
-		return nil, err
-	}
-	i.server = server.New(layout, owner, c.primitive())
 	if i.session == nil {
 		if err := i.refuseRival(i.startedRival()); err != nil {
 			return nil, err
@@ -116,38 +105,41 @@ func (i *instance) disconnectedFor(isDisconnected bool) (time.Duration, error) {
 }
 
 // runDir is a directory that belongs to root and lasts until the next boot.
-type runDir string
+type runDir struct {
+	host host
+	path string
+}
 
 // runDirPrefix precedes the resource's ID in the name of its runDir.
 const runDirPrefix = "postgresql-"
 
-func (d runDir) file(name string) string { return filepath.Join(string(d), name) }
+func (d runDir) file(name string) string { return filepath.Join(d.path, name) }
 
 // load reads a file. It leaves the value unchanged if there is none.
 func (d runDir) load(name string, into any) {
-	_ = server.AsRoot(func() error { return loadJSON(d.file(name), into) })
+	_ = server.AsRoot(func() error { return loadJSON(d.host, d.file(name), into) })
 }
 
 func (d runDir) store(name string, value any) error {
-	return server.AsRoot(func() error { return storeJSON(d.file(name), value) })
+	return server.AsRoot(func() error { return storeJSON(d.host, d.file(name), value) })
 }
 
 func (d runDir) remove(name string) error {
-	return server.AsRoot(func() error { return os.RemoveAll(d.file(name)) })
+	return server.AsRoot(func() error { return d.host.removeAll(d.file(name)) })
 }
 
-func loadJSON(file string, into any) error {
-	text, err := os.ReadFile(file)
+func loadJSON(h host, file string, into any) error {
+	text, err := h.readFile(file)
 	if err != nil {
 		return err
 	}
 	return json.Unmarshal(text, into)
 }
 
-func storeJSON(file string, value any) error {
+func storeJSON(h host, file string, value any) error {
 	text, err := json.Marshal(value)
 	if err != nil {
 		return err
 	}
-	return atomicfile.Write(file, append(text, '\n'), 0o600)
+	return h.writeFile(file, append(text, '\n'))
 }

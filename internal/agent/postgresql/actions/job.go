@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"syscall"
 	"time"
 
 	"gpcs/internal/agent/postgresql"
@@ -109,7 +107,7 @@ func (i *instance) spawnJob(j job) error {
 	if err := i.updateSession(func(s *session) { s.ExpectsServer = s.IsPrimary }); err != nil {
 		return err
 	}
-	return i.spawn(jobProcess, j)
+	return i.host.spawn(i, jobProcess, j)
 }
 
 // cancelJob kills all background work, and forgets it. The file origin.json tells what the job has left unfinished.
@@ -123,8 +121,6 @@ func (i *instance) cancelJob(ctx context.Context) error {
 
 // runJob is the main function of a job's process.
 func (i *instance) runJob(ctx context.Context) error {
-	syscall.CloseOnExec(inheritedLock) // a server that the job starts must not keep the lock
-	i.server.Lock = os.NewFile(inheritedLock, "lock")
 	w := &worker{instance: i}
 	if i.runDir.load(jobFile, &w.job); i.session == nil || w.job.Task == "" {
 		return fmt.Errorf("the action %s is only for the agent's own use", jobAction)

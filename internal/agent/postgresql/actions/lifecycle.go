@@ -116,7 +116,7 @@ func (i *instance) startStandby(ctx context.Context) error {
 
 // shutDown ends any job and stops the server. A clean shutdown may take two thirds of the action's timeout.
 func (i *instance) shutDown(ctx context.Context) error {
-	return errors.Join(i.cancelJob(ctx), i.service().Stop(ctx, i.timeout()*2/3))
+	return errors.Join(i.cancelJob(ctx), i.server.StopService(ctx, i.timeout()*2/3))
 }
 
 // stop succeeds as soon as no process is left, whatever the state of the data or of the cluster.

@@ -46,6 +46,8 @@ type Call struct {
 	Root           paths.Root
 	Stdout, Stderr io.Writer
 	Tool           ocf.Program // runs Pacemaker tools
+
+	host host // nil for linuxHost
 }
 
 // IsProgram reports whether argv[0] selects this agent.
@@ -73,6 +75,9 @@ func (c Call) timeout() time.Duration {
 
 // Run runs the action and returns the exit code.
 func (c Call) Run(ctx context.Context) int {
+	if c.host == nil {
+		c.host = linuxHost{}
+	}
 	code, err := c.run(ctx)
 	if err == nil {
 		return code
@@ -132,7 +137,7 @@ func (c Call) run(ctx context.Context) (int, error) {
 		return 0, failure{errInstalled, err}
 	}
 	i.paramsProblem = paramsProblem
-	if err := i.server.Owner.Assume(); err != nil {
+	if err := i.server.AssumeOwner(); err != nil {
 		return 0, err
 	}
 	if err := action(i, ctx); err != nil {

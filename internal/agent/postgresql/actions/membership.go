@@ -10,7 +10,7 @@ import (
 
 // lastingFile returns a file that outlives the instance's own runDir.
 func (i *instance) lastingFile(kind string) (dir runDir, name string) {
-	return runDir(filepath.Dir(string(i.runDir))), "postgresql." + kind + "-" + i.primitive()
+	return runDir{i.host, filepath.Dir(i.runDir.path)}, "postgresql." + kind + "-" + i.primitive()
 }
 
 func (i *instance) membership(ctx context.Context, v *view) string {

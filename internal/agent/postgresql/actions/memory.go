@@ -57,7 +57,7 @@ func (i *instance) checkRewind(r postgresql.Record, data postgresql.Data, fork w
 }
 
 func (i *instance) recordCopy() (c recordCopy) {
-	_ = loadJSON(filepath.Join(i.server.Dir, recordFile), &c) // a node without a copy relies on the CIB
+	_ = loadJSON(i.host, filepath.Join(i.server.Dir, recordFile), &c) // a node without a copy relies on the CIB
 	return c
 }
 
@@ -65,7 +65,7 @@ func (i *instance) storeFile(name string, value any) error {
 	if err := os.MkdirAll(i.server.Dir, 0o700); err != nil {
 		return err
 	}
-	return storeJSON(filepath.Join(i.server.Dir, name), value)
+	return storeJSON(i.host, filepath.Join(i.server.Dir, name), value)
 }
 
 // origin says how the data directory came to be.
@@ -79,9 +79,11 @@ type origin struct {
 	WALDir string `json:"wal_dir,omitempty"`
 }
 
-func (i *instance) origin() (o origin, err error) {
-	file := filepath.Join(i.server.Dir, originFile)
-	if err := loadJSON(file, &o); err != nil && !errors.Is(err, fs.ErrNotExist) {
+func (i *instance) origin() (origin, error) { return i.originIn(i.server.Dir) }
+
+func (i *instance) originIn(dir string) (o origin, err error) {
+	file := filepath.Join(dir, originFile)
+	if err := loadJSON(i.host, file, &o); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return o, fmt.Errorf("read %s: %w", file, err)
 	}
 	return o, nil

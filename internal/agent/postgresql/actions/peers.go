@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -18,7 +17,7 @@ import (
 
 func (i *instance) corosync() (c *conf.Corosync, err error) {
 	err = server.AsRoot(func() error {
-		text, err := os.ReadFile(i.Root.CorosyncConf())
+		text, err := i.host.readFile(i.Root.CorosyncConf())
 		if err == nil {
 			c, err = conf.ParseCorosync(text)
 		}

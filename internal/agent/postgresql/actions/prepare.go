@@ -12,7 +12,9 @@ import (
 
 // This file inspects and takes over a server that the cluster does not manage yet.
 
-func (i *instance) service() server.Service { return server.Service{Server: i.server, Root: i.Root} }
+func (i *instance) service() server.Service {
+	return server.Service{Server: server.New(i.server.Layout, i.server.Owner, i.primitive()), Root: i.Root}
+}
 
 func (c Call) isPreparation() bool {
 	return c.Action == postgresql.ActionInspect || c.Action == postgresql.ActionPrepare || c.Action == postgresql.ActionMoveAside
@@ -23,7 +25,7 @@ func (c Call) runPreparation(ctx context.Context, params postgresql.Params) erro
 	var found postgresql.Installation
 	i, err := openInstance(ctx, c, params)
 	if err == nil {
-		err = i.server.Owner.Assume()
+		err = i.server.AssumeOwner()
 	}
 	if err == nil {
 		found, err = i.inspect(ctx)
@@ -39,7 +41,7 @@ func (c Call) runPreparation(ctx context.Context, params postgresql.Params) erro
 
 // inspect describes the server. The error says why the agent could not take it over.
 func (i *instance) inspect(ctx context.Context) (found postgresql.Installation, err error) {
-	s := i.server
+	s := i.service()
 	if i.session != nil {
 		return found, i.refuseRival(i.primitive())
 	}
@@ -58,7 +60,7 @@ func (i *instance) inspect(ctx context.Context) (found postgresql.Installation, 
 	found = postgresql.Installation{ConfigDir: s.ConfigDir, DataDir: s.DataDir, Kind: data.Kind, System: data.System,
 		Timeline: data.Timeline.ID, TimelineBegin: uint64(data.Timeline.Begin), Ancestors: data.Ancestors,
 		End: uint64(data.End), IsRunning: s.IsRunning(), Upstream: s.DescribeUpstream(ctx),
-		Unit: i.service().ActiveUnit(), StartedBy: i.service().StartedBy(ctx)}
+		Unit: s.ActiveUnit(), StartedBy: s.StartedBy(ctx)}
 	found.SizeBytes, found.UnloggedBytes = s.Sizes()
 	if control, err := s.ReadControl(ctx); err == nil {
 		found.Checkpoint, found.HasMinimalWAL = control["Time of latest checkpoint"], control.HasMinimalWAL()
@@ -87,7 +89,7 @@ func (i *instance) prepare(ctx context.Context, found postgresql.Installation) (
 	if err := i.service().Disable(ctx); err != nil {
 		return "", err
 	}
-	if err := i.service().Stop(ctx, shutdownTime); err != nil || !movesAside {
+	if err := i.server.StopService(ctx, shutdownTime); err != nil || !movesAside {
 		return "", err
 	}
 	if err := i.server.StashOwnFiles(ctx, server.Keep{}); err != nil {
