@@ -1,0 +1,171 @@
+package actions
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"gpcs/internal/agent/postgresql"
+)
+
+// runOnThree runs a script on three nodes with synchronous=always. a is the primary.
+func runOnThree(t *testing.T, script func(w *world, a, b, c *node)) {
+	t.Helper()
+	run(t, t.TempDir(), setup{seed: *firstSeed, size: 3, mode: postgresql.Always}, func(w *world) {
+		script(w, w.nodes[0], w.nodes[1], w.nodes[2])
+	})
+}
+
+// runOnAll runs a script with each size and mode.
+func runOnAll(t *testing.T, script func(w *world, a, b *node)) {
+	t.Helper()
+	dir := t.TempDir()
+	for i := range uint64(6) {
+		run(t, dir, setupFor(*firstSeed+i), func(w *world) { script(w, w.nodes[0], w.nodes[1]) })
+	}
+}
+
+func (w *world) requireNoFailure() {
+	if w.failures > 0 {
+		w.failf("%d actions have failed", w.failures)
+	}
+}
+
+// requireConfirmation waits until the record covers a new commit.
+func (w *world) requireConfirmation() {
+	const monitors = 6 * time.Second
+	w.wait(time.Second)
+	last := positionOf(w.owed[len(w.owed)-1].index)
+	w.require("a confirmed position", postgresql.ConfirmInterval+monitors, func() bool { return w.recorded.Confirmed > last })
+}
+
+func (w *world) takeSnapshots() {
+	for _, n := range w.nodes {
+		n.snapshot = n.volume.clone()
+	}
+}
+
+func TestUpgrade_LeavesHealthyClusterAlone(t *testing.T) {
+	runOnAll(t, func(w *world, _, _ *node) {
+		before := w.recorded.Decision()
+		w.wait(time.Second)
+		if w.await(10*time.Second, func() bool { return !w.isHealthy() || w.recorded.Decision() != before }) {
+			w.failf("the cluster has changed without a fault")
+		}
+	})
+}
+
+func TestFailover_NeedsNoOldPrimary(t *testing.T) {
+	runOnAll(t, func(w *world, a, b *node) {
+		w.wait(5 * time.Second)
+		if w.powerOff(a, forever); w.size == 2 && w.mode == postgresql.Always { // commits wait for a standby
+			w.require("a primary", time.Minute, func() bool { return b.role == promoted })
+		} else {
+			w.requireCommit()
+		}
+		w.requireNoFailure()
+	})
+}
+
+func TestFailover_SkipsServerThatCannotStart(t *testing.T) {
+	runOnThree(t, func(w *world, a, _, _ *node) {
+		a.isCut = true
+		w.wait(time.Second)
+		a.server, a.cannotStart = nil, true
+		if w.requireCommit(); w.failures > 3 { // its monitor, its promotion and its start
+			w.failf("the broken server was chosen again")
+		}
+	})
+}
+
+func TestFailover_FetchesFromRecoveredPrimary(t *testing.T) {
+	runOnThree(t, func(w *world, a, b, _ *node) {
+		a.isCut = true
+		w.wait(time.Second)
+		a.server, a.isCut, a.hasFailed, w.preferred = nil, false, true, b
+		w.requireCommit()
+		w.requireNoFailure()
+	})
+}
+
+func TestPromote_ReplaysAllWAL(t *testing.T) {
+	for _, h := range holds {
+		t.Run(string(h), func(t *testing.T) {
+			runOnThree(t, func(w *world, a, b, _ *node) {
+				b.server.hold = h
+				w.wait(time.Second)
+				w.preferred = b
+				w.require("the demotion", time.Minute, func() bool { return a.role != promoted })
+				if w.requireCommit(); h != stuck {
+					w.requireNoFailure()
+				}
+			})
+		})
+	}
+}
+
+func TestPromote_RejectsEarlyFork(t *testing.T) {
+	runOnAll(t, func(w *world, _, b *node) {
+		w.wait(2 * time.Second)
+		b.forksEarly, w.preferred = true, b
+		w.require("a failed promotion", time.Minute, func() bool { return w.failures > 0 })
+	})
+}
+
+func TestRestore_AfterCleanStopLosesNothing(t *testing.T) {
+	runOnAll(t, func(w *world, a, _ *node) {
+		w.wait(5 * time.Second)
+		w.takeSnapshots()
+		w.wait(time.Second)
+		w.stopInstances(w.nodes...)
+		for _, n := range w.nodes[1:] {
+			w.restore(n, 0)
+		}
+		w.wait(10 * time.Second)
+	})
+}
+
+func TestRestore_AfterCrashKeepsConfirmedCommits(t *testing.T) {
+	runOnThree(t, func(w *world, a, b, c *node) {
+		w.takeSnapshots()
+		w.requireConfirmation()
+		w.requireConfirmation()
+		w.powerOff(a, forever)
+		w.restore(b, 0)
+		w.restore(c, 0)
+		w.wait(15 * time.Second)
+	})
+}
+
+func TestRestore_CreatesNoTimelineTwice(t *testing.T) {
+	runOnThree(t, func(w *world, a, b, c *node) {
+		w.stopInstances(a, b, c)
+		w.takeSnapshots()
+		a.bannedUntil, b.bannedUntil, w.preferred = time.Now(), time.Now(), a
+		w.requireCommit()
+		w.powerOff(b, forever)
+		w.restore(a, 0)
+		w.wait(15 * time.Second)
+	})
+}
+
+// If a majority goes back in time together with its CIBs, nothing can prevent its promotion.
+func TestRestore_OfMajorityRewindsNoIntactNode(t *testing.T) {
+	runOnThree(t, func(w *world, a, b, c *node) {
+		w.takeSnapshots()
+		oldCIB, oldJudge := a.stored, w.judge
+		w.requireConfirmation()
+		w.wait(4 * time.Second) // c copies the record
+		w.powerOff(c, forever)
+		last := c.data.last()
+		w.restore(a, 0)
+		w.restore(b, 0)
+		a.stored, b.stored, w.judge = oldCIB, oldCIB, oldJudge
+		w.requireCommit()
+		c.bootAt = time.Now()
+		w.require("a refused rewind", time.Minute, func() bool {
+			return strings.Contains(c.status().Note, "pcs postgresql rebuild") && c.data.holds(last)
+		})
+		w.request(c, postgresql.Rebuild)
+	})
+}
