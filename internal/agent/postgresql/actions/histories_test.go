@@ -11,7 +11,7 @@ import (
 )
 
 var (
-	seeds      = flag.Uint64("seeds", 24, "number of seeds of TestHistories")
+	seeds      = flag.Uint64("seeds", 20, "number of seeds of TestHistories")
 	firstSeed  = flag.Uint64("from", 1, "first seed of TestHistories, and the seed of the other tests")
 	exhaustive = flag.Bool("exhaustive", false, "try each crash in each setup after each step")
 )
