@@ -59,14 +59,23 @@ func (r *reader) assessFailover() {
 	for at, i := range db.Instances {
 		db.Instances[at].CanTakeOver = slices.Contains(ready, i.Node)
 	}
-	db.Summary += "; " + strings.Join(ready, " or ") + " could take over"
-	followers := r.nodesWhere(func(i Instance) bool { return isStreaming(i) && status(i.Node).SurvivesFailover() })
-	if record.Asynchronous {
-		db.Summary += ", but may lack the latest commits"
-	} else if len(followers) < 2 && (db.Mode == postgresql.Always || status(db.Primary).HasConfigError) {
-		// A primary that ignores its configuration cannot be told to continue alone.
-		db.Summary += ", but commits would wait for a second server"
+	db.Summary += "; " + r.promise(strings.Join(ready, " or "))
+}
+
+// promise says what clients can expect after the next failure, given the standbys that are ready.
+func (r *reader) promise(ready string) string {
+	followers := r.nodesWhere(func(i Instance) bool {
+		return i.State == postgresql.Streaming && r.cluster.Node(i.Node).Status.SurvivesFailover()
+	})
+	switch {
+	case r.cluster.Record.Asynchronous:
+		return ready + " could take over, but may lack the latest commits"
+	case len(followers) < 2 && r.db.Mode == postgresql.Always:
+		return ready + " could take over, but commits would wait for a second server"
+	case len(r.cluster.Record.Standbys) < 2 && r.cluster.Node(r.db.Primary).Status.HasConfigError:
+		return "commits would wait without " + ready + ", because the primary ignores its configuration"
 	}
+	return ready + " could take over"
 }
 
 // clusterObstacle returns what would prevent a failover although the standbys are ready, or "".
