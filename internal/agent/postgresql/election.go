@@ -137,6 +137,9 @@ func (e Election) succeedPrimary(own Data) Verdict {
 			}
 			return refuse("%s has all commits, but the unfinished promotion of %s may have begun timeline %d", e.Candidate, r.Primary, r.Timeline.ID)
 		}
+		if r.Primary == e.Candidate {
+			return refuse("%s was the primary on timeline %d, but its data is no longer on that timeline", e.Candidate, r.Timeline.ID)
+		}
 		return refuse("%s lacks the commits of the last primary %s, because it has not reached timeline %d",
 			e.Candidate, r.Primary, r.Timeline.ID)
 	}
