@@ -112,10 +112,8 @@ func (cb *constraintBuilder) checkEntry(r *resource, n *node, h *cib.HistoryEntr
 	case h.Task == ophistory.Demote && r.IsBuiltinPostgreSQL() && cb.nativeRules():
 		// This entry has replaced that of the start, and Pacemaker compares no parameters with it. The agent's demotion
 		// restarts the server, so it counts as a start.
-		start := *h
-		start.Task = ophistory.Start
-		cb.applyDefinition(r, n, &start)
-	case h.IntervalMS == 0 && restartTask(h) != ophistory.Start:
+		cb.applyDefinition(r, n, h)
+	case h.IntervalMS == 0 && (h.Task == ophistory.Demote || restartTask(h) != ophistory.Start):
 	case cb.UsesHostAddress(r.Resource):
 		cb.addressChecks = append(cb.addressChecks, func() { cb.applyDefinition(r, n, h) })
 	default:
@@ -197,11 +195,11 @@ func (cb *constraintBuilder) checkDefinition(r *resource, n *node, h *cib.Histor
 	return true
 }
 
-// restartTask returns the operation to repeat when the parameters of h have changed. For a probe, promote or
+// restartTask returns the operation to repeat when the parameters of h have changed. For a probe, promote, demote or
 // migrate_from, that is a start.
 func restartTask(h *cib.HistoryEntry) string {
 	switch h.Task {
-	case ophistory.Monitor, ophistory.MigrateFrom, ophistory.Promote:
+	case ophistory.Monitor, ophistory.MigrateFrom, ophistory.Promote, ophistory.Demote:
 		if h.IntervalMS == 0 {
 			return ophistory.Start
 		}
