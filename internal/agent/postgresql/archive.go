@@ -91,9 +91,9 @@ func (s ArchiveState) isInherited(name string) bool {
 	return id != 0 && id < s.History.Last().ID
 }
 
-// HasInherited reports whether the backlog of a primary has files of its predecessors.
+// HasInherited reports whether the backlog of a primary may have files of its predecessors.
 func (s ArchiveState) HasInherited() bool {
-	return slices.ContainsFunc(s.Backlog().Pending, s.isInherited)
+	return !s.knows(s.Stored) || slices.ContainsFunc(s.Backlog().Pending, s.isInherited)
 }
 
 // knows reports whether a Backlog concerns the primary's history.
@@ -110,8 +110,9 @@ func (s ArchiveState) Backlog(others ...Backlog) Backlog {
 		return b
 	}
 	var inherited []string
-	if s.knows(s.Stored) {
-		inherited = append(s.History.AncestorFiles(s.Size, s.Stored.Through), s.Stored.Pending...)
+	known := append([]Backlog{s.Stored}, others...) // a node can be promoted before it has stored its first backlog
+	if at := slices.IndexFunc(known, s.knows); at >= 0 {
+		inherited = append(s.History.AncestorFiles(s.Size, known[at].Through), known[at].Pending...)
 	} else {
 		inherited = slices.Sorted(maps.Keys(s.Ready))
 	}

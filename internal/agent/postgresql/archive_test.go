@@ -143,6 +143,14 @@ func TestPlanArchive_GivesUpOnlyFilesThatNoNodeHas(t *testing.T) {
 	}
 }
 
+func TestBacklog_ComesFromStandbyIfPrimaryHasNone(t *testing.T) {
+	primary := emptyNode()
+	primary.History, primary.End = wal.History{{ID: 1}, {ID: 2, Begin: 3 * modelSegment}}, 3*modelSegment+100
+	if b := primary.Backlog(Backlog{Through: "000000010000000000000001"}); b.IsArchived("000000010000000000000002") || !primary.HasInherited() {
+		t.Errorf("the backlog %+v lacks the standby's file", b)
+	}
+}
+
 func TestWALKeepSize_CoversTheBacklog(t *testing.T) {
 	s := emptyNode()
 	for n := range wal.LSN(100) {

@@ -69,6 +69,15 @@ func (i *instance) tendArchive(v *view) {
 	}
 }
 
+// archiveAdvice returns a note for the status if the agent has only assumed that the archive has some files.
+func (i *instance) archiveAdvice() string {
+	if !i.server.HasRefusedFiles() {
+		return ""
+	}
+	return fmt.Sprintf("the archive has refused the WAL files in %s. Delete them once you have verified that it has them in full",
+		i.server.RefusedDir())
+}
+
 // closeArchive ends any round, and prepares the stopped server for a start as a standby.
 func (i *instance) closeArchive(ctx context.Context) {
 	if err := errors.Join(i.kill(ctx, archiveProcess), i.server.CloseArchive(ctx)); err != nil {

@@ -91,6 +91,7 @@ type database interface {
 	ReadArchive(ctx context.Context, peer server.Peer) (postgresql.ArchiveState, error)
 	FetchWAL(ctx context.Context, peer server.Peer, name string, size wal.SegmentSize) error
 	RefusedDir() string
+	HasRefusedFiles() bool
 	ApplyArchivePlan(ctx context.Context, p postgresql.ArchivePlan) error
 	CloseArchive(ctx context.Context) error
 	HasRoomForBacklog(p postgresql.Params) bool

@@ -91,7 +91,7 @@ func (i *instance) manageStandbys(ctx context.Context, v *view, state server.Pri
 		}
 		status.IsOpen, status.Unreachable = in.ClientProblem() == "", i.unreachableStandbys(ctx, v, state.Senders)
 	}
-	advice := cmp.Or(in.FileError, in.PeerError, in.AddressProblem())
+	advice := cmp.Or(in.FileError, in.PeerError, in.AddressProblem(), i.archiveAdvice())
 	switch job := i.currentJob(); {
 	case errors.Is(problem, errNoCluster):
 		return problem

@@ -165,6 +165,9 @@ func (s *Server) FetchWAL(ctx context.Context, peer Peer, name string, size wal.
 // RefusedDir returns the directory for the copies of postgresql.ArchivePlan.Refused.
 func (s *Server) RefusedDir() string { return filepath.Join(s.Dir, "wal.refused") }
 
+// HasRefusedFiles reports whether RefusedDir has a file.
+func (s *Server) HasRefusedFiles() bool { return len(listDir(s.RefusedDir())) > 0 }
+
 // ApplyArchivePlan executes a plan. With the zero plan, the node stops keeping track of the archive.
 func (s *Server) ApplyArchivePlan(ctx context.Context, p postgresql.ArchivePlan) (err error) {
 	for _, name := range p.Refused {
@@ -292,6 +295,15 @@ func (s *Server) KeepUnarchived(p postgresql.Params, configured postgresql.Size)
 	}
 	if p.MaxWALKeep == 0 {
 		wanted = max(wanted, configured)
+	}
+	if wanted > configured {
+		changed, err := editFile(s.inData("postgresql.auto.conf"), func(text string) string { return withoutSettings(text, settingWALKeep) })
+		if changed && err == nil {
+			err = s.reload()
+		}
+		if err != nil {
+			return err
+		}
 	}
 	if wanted == current {
 		return nil

@@ -7,13 +7,9 @@ import (
 	"time"
 )
 
-// How long a shutdown waits for the archiver after LeaveBacklog, once nothing else is left to do.
-const (
-	// archiveQueueTime is the time in which the archiver may begin further files.
-	archiveQueueTime = time.Second
-	// archiveFileTime is the time for its last file. A command that is killed can leave a part of that in the archive.
-	archiveFileTime = 10 * time.Second
-)
+// archiveQueueTime is how long the archiver may begin further files after LeaveBacklog, once nothing else is left to do. Its
+// last file gets the shutdown's whole timeout, because a command that is killed can leave a part of that in the archive.
+const archiveQueueTime = time.Second
 
 // LeaveBacklog makes Stop leave unarchived files to the next primary. PostgreSQL would first archive them all.
 func (s *Server) LeaveBacklog() { s.leavesBacklog = s.HasBacklogFile() }
@@ -29,11 +25,10 @@ func (s *Server) awaitShutdown(ctx context.Context, limit time.Duration) bool {
 			if s.leavesBacklog && s.awaitsOnlyArchiver(ctx) {
 				idleSince = time.Now()
 			}
-			return false, nil
 		case time.Since(idleSince) > archiveQueueTime:
-			_ = s.emptyQueue() // the next timeout ends the archiver anyway
+			_ = s.emptyQueue() // the timeout ends the archiver anyway
 		}
-		return time.Since(idleSince) > archiveQueueTime+archiveFileTime, nil
+		return false, nil
 	})
 	return !s.IsRunning()
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/base/paths"
 )
 
@@ -149,6 +150,16 @@ func TestExitCause_IgnoresUnrelatedMessages(t *testing.T) {
 	} {
 		if s, _ := fileServer(t, map[string]string{"gpcs/db/postgresql.log": log}); !strings.HasPrefix(s.exitCause(), want) {
 			t.Errorf("the cause is %q, want %q", s.exitCause(), want)
+		}
+	}
+}
+
+func TestKeepUnarchived_DisablesLowerValue(t *testing.T) {
+	for configured, want := range map[postgresql.Size]string{64: "", 9000: "wal_keep_size = 9000MB"} {
+		s, _ := fileServer(t, map[string]string{"data/postgresql.auto.conf": "wal_keep_size = " + configured.String()})
+		check(t, s.KeepUnarchived(postgresql.Params{}, configured))
+		if got := activeLines(s.inData("postgresql.auto.conf")); got != want {
+			t.Errorf("postgresql.auto.conf has %q, want %q", got, want)
 		}
 	}
 }

@@ -192,10 +192,14 @@ func withInclude(config, file string) string {
 // withoutReplicationSettings disables the lines of postgresql.auto.conf that would override the agent's decisions. ALTER
 // SYSTEM and 'pg_basebackup -R' write them.
 func withoutReplicationSettings(text string) string {
+	return withoutSettings(text, settingStandbys, settingUpstream, settingSlot)
+}
+
+func withoutSettings(text string, names ...string) string {
 	var out strings.Builder
 	for line := range strings.Lines(text) {
 		name, _, _ := strings.Cut(line, "=")
-		if slices.Contains([]string{settingStandbys, settingUpstream, settingSlot}, strings.ToLower(strings.TrimSpace(name))) {
+		if slices.Contains(names, strings.ToLower(strings.TrimSpace(name))) {
 			out.WriteString("# disabled by ocf:gpcs:postgresql: ")
 		}
 		out.WriteString(line)
