@@ -179,6 +179,9 @@ func (w *worker) rewind(ctx context.Context, primary server.Peer, plan postgresq
 	if err != nil {
 		return err
 	}
+	if err := w.server.StashOwnFiles(ctx, w.keep); err != nil {
+		return err
+	}
 	saved, err := w.server.SaveWAL(control, plan.Fork, data.End)
 	if err != nil {
 		return err
@@ -189,9 +192,6 @@ func (w *worker) rewind(ctx context.Context, primary server.Peer, plan postgresq
 
 // undoChanges runs pg_rewind on the stopped server, and starts the server.
 func (w *worker) undoChanges(ctx context.Context, primary server.Peer) error {
-	if err := w.server.StashOwnFiles(ctx, w.keep); err != nil {
-		return err
-	}
 	finished := origin{RecordID: w.job.Record.ID, Overrides: w.job.Record.Overrides}
 	unfinished := finished
 	unfinished.IsRewinding = true

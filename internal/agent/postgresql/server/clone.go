@@ -46,6 +46,19 @@ func clone(from, to string) error {
 	return os.Chmod(to, mode)
 }
 
+// cloneSize returns the space that a clone needs in the directory dir.
+func cloneSize(from, dir string) (size int64) {
+	var target, file unix.Stat_t
+	_ = unix.Stat(dir, &target)                                                  // after an error, all files count
+	_ = filepath.WalkDir(from, func(name string, _ fs.DirEntry, _ error) error { // unreadable files are not cloned
+		if unix.Lstat(name, &file) == nil && file.Dev != target.Dev {
+			size += file.Size
+		}
+		return nil
+	})
+	return size
+}
+
 func cloneDir(from, to string) error {
 	entries, err := os.ReadDir(from)
 	if err = errors.Join(err, os.MkdirAll(to, 0o700)); err != nil {

@@ -17,26 +17,19 @@ import (
 	"gpcs/internal/agent/postgresql"
 )
 
-func noError(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // appendLine adds a line to a file, and returns a function that removes it again.
 func appendLine(t *testing.T, name, line string) (undo func()) {
 	old, err := os.ReadFile(name)
-	noError(t, err)
-	noError(t, os.WriteFile(name, []byte(string(old)+line+"\n"), 0o600))
-	return func() { noError(t, os.WriteFile(name, old, 0o600)) }
+	check(t, err)
+	check(t, os.WriteFile(name, []byte(string(old)+line+"\n"), 0o600))
+	return func() { check(t, os.WriteFile(name, old, 0o600)) }
 }
 
 func TestLocator_AsksPostgreSQL(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, s *Server) {
 		dir := s.Owner.Home
-		noError(t, os.WriteFile(dir+"/postgresql.conf", []byte("data_directory = '/old'\ninclude 'more.conf'\n"), 0o644))
-		noError(t, os.WriteFile(dir+"/more.conf", []byte("data_directory '"+s.DataDir+"'\n"), 0o644))
+		check(t, os.WriteFile(dir+"/postgresql.conf", []byte("data_directory = '/old'\ninclude 'more.conf'\n"), 0o644))
+		check(t, os.WriteFile(dir+"/more.conf", []byte("data_directory '"+s.DataDir+"'\n"), 0o644))
 		locator := Locator{Owner: s.Owner, PGData: dir, BinDir: s.BinDir}
 		if l, err := locator.Find(t.Context()); err != nil || l.DataDir != s.DataDir {
 			t.Errorf("layout %+v, error %v; want the data in %s", l, err, s.DataDir)
@@ -51,13 +44,13 @@ func TestLocator_AsksPostgreSQL(t *testing.T) {
 func TestInspect_NamesErrorsInFiles(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, s *Server) {
 		appendLine(t, s.configFile(), "max_slot_wal_keep_size = 200GB")
-		noError(t, s.Start(t.Context(), time.Minute))
+		check(t, s.Start(t.Context(), time.Minute))
 		if got, err := s.query(t.Context(), "show max_slot_wal_keep_size; show wal_keep_size"); got != "200GB\n1GB" {
 			t.Errorf("the limits are %q, with the error %v", got, err)
 		}
-		check := func(change, want string, hasClientRule bool) {
+		expect := func(change, want string, hasClientRule bool) {
 			state, err := s.ReadPrimary(t.Context())
-			noError(t, err)
+			check(t, err)
 			in := s.Inspect(t.Context(), state.Live)
 			if !strings.Contains(in.FileError, want) || want == "" && in.FileError != "" || in.HasClientRule != hasClientRule {
 				t.Errorf("%s: inspection %+v, want the error %q", change, in, want)
@@ -76,15 +69,15 @@ func TestInspect_NamesErrorsInFiles(t *testing.T) {
 			{"pg_hba.conf", "host all all samenet scram", "pg_hba.conf", false},
 		} {
 			undo := appendLine(t, s.inData(tt.file), tt.line)
-			check(tt.line, tt.want, tt.hasClientRule)
+			expect(tt.line, tt.want, tt.hasClientRule)
 			undo()
 		}
 		appendLine(t, s.configFile(), "default_transaction_read_only = True")
 		if state, err := s.ReadPrimary(t.Context()); !s.Inspect(t.Context(), state.Live).IsReadOnly {
 			t.Errorf("the server does not count as read-only, with the error %v", err)
 		}
-		noError(t, os.Remove(s.inData("pg_hba.conf")))
-		check("no pg_hba.conf", "cannot read", false)
+		check(t, os.Remove(s.inData("pg_hba.conf")))
+		expect("no pg_hba.conf", "cannot read", false)
 	})
 }
 
@@ -94,33 +87,33 @@ func TestRefusal_ClassifiesLogins(t *testing.T) {
 		defer cancel()
 		await := func(want postgresql.Refusal) {
 			t.Helper()
-			noError(t, Poll(ctx, func() (bool, error) {
+			check(t, Poll(ctx, func() (bool, error) {
 				got, _ := s.Refusal(ctx)
 				return got == want, nil
 			}))
 		}
-		noError(t, s.Start(ctx, time.Minute))
+		check(t, s.Start(ctx, time.Minute))
 		stranger := *s
 		if stranger.Owner.Name = "stranger"; stranger.loginError(ctx, "postgres") != "28000" || s.loginError(ctx, "postgres") != "" {
 			t.Errorf("the logins fail with %q and %q", stranger.loginError(ctx, "postgres"), s.loginError(ctx, "postgres"))
 		}
 		catalog := s.inData("base", "5", "pg_filenode.map")
-		noError(t, os.Rename(catalog, catalog+".away"))
+		check(t, os.Rename(catalog, catalog+".away"))
 		await(postgresql.Damaged)
-		noError(t, os.Rename(catalog+".away", catalog))
+		check(t, os.Rename(catalog+".away", catalog))
 		await(postgresql.Harmless)
 
 		processes := s.processes()
 		checkpointer := processes[slices.IndexFunc(processes, func(p process) bool { return strings.Contains(p.title, "checkpointer") })].pid
-		noError(t, syscall.Kill(checkpointer, syscall.SIGSTOP))
-		noError(t, Poll(ctx, func() (bool, error) {
+		check(t, syscall.Kill(checkpointer, syscall.SIGSTOP))
+		check(t, Poll(ctx, func() (bool, error) {
 			before := s.recoveryProgress()
 			return before == s.recoveryProgress(), nil
 		}))
 		stalled := s.recoveryProgress()
-		noError(t, syscall.Kill(s.postmaster(), syscall.SIGTERM))
+		check(t, syscall.Kill(s.postmaster(), syscall.SIGTERM))
 		await(postgresql.Stopping)
-		noError(t, syscall.Kill(checkpointer, syscall.SIGCONT))
+		check(t, syscall.Kill(checkpointer, syscall.SIGCONT))
 		if s.recoveryProgress() == stalled {
 			t.Errorf("the progress is still %q", stalled)
 		}
@@ -131,15 +124,15 @@ func TestReadPrimary_WithoutFreeConnection(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, s *Server) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		noError(t, s.Start(ctx, time.Minute, "max_connections=1", "superuser_reserved_connections=0"))
+		check(t, s.Start(ctx, time.Minute, "max_connections=1", "superuser_reserved_connections=0"))
 		client, err := pgconn.Connect(ctx, s.localConninfo()+" user="+s.Owner.Name)
-		noError(t, err)
+		check(t, err)
 		defer client.Close(ctx)
 		if refusal, _ := s.Refusal(ctx); refusal != postgresql.Harmless {
 			t.Errorf("refusal %d, want a harmless one", refusal)
 		}
 		_, err = s.ReadPrimary(ctx)
-		noError(t, errors.Join(err, s.PrepareForStandbys(ctx, "secret", []string{"b"}), s.Checkpoint(ctx)))
+		check(t, errors.Join(err, s.PrepareForStandbys(ctx, "secret", []string{"b"}), s.Checkpoint(ctx)))
 	})
 }
 
@@ -147,9 +140,9 @@ func TestReadControl_RejectsBadChecksum(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, s *Server) {
 		name := s.inData("global", "pg_control")
 		data, err := os.ReadFile(name)
-		noError(t, err)
+		check(t, err)
 		data[0]++
-		noError(t, os.WriteFile(name, data, 0o600))
+		check(t, os.WriteFile(name, data, 0o600))
 		if _, err := s.ReadControl(t.Context()); err == nil {
 			t.Error("a damaged control file is accepted")
 		}
@@ -158,7 +151,7 @@ func TestReadControl_RejectsBadChecksum(t *testing.T) {
 
 func TestListeners(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.2:0")
-	noError(t, err)
+	check(t, err)
 	defer listener.Close()
 	at := netip.MustParseAddrPort(listener.Addr().String())
 	if got := listeners("127.0.0.2,192.0.2.1", int64(at.Port())); !slices.Contains(got, at.Addr()) {

@@ -89,6 +89,9 @@ func (s *Server) StashOwnFiles(ctx context.Context, keep Keep) error {
 		}
 	}
 	m := s.findOwnFiles(ctx, keep.Configuration)
+	if lack := s.checkRoomForStash(dir, m.Entries, keep.WAL); lack != nil {
+		return errors.Join(lack, os.RemoveAll(dir))
+	}
 	for _, name := range m.Entries {
 		err = errors.Join(err, clone(s.inData(name), filepath.Join(dir, name)))
 	}
@@ -102,6 +105,23 @@ func (s *Server) StashOwnFiles(ctx context.Context, keep Keep) error {
 		return errors.Join(fmt.Errorf("save the node's own files in %s: %w", dir, err), os.RemoveAll(dir))
 	}
 	return atomicfile.Write(filepath.Join(dir, manifestFile), text, 0o600)
+}
+
+// checkRoomForStash returns an error if the stash would take more than half of the free space. If the data directory is a
+// mount point, its files cannot be linked, and the stash is usually on the root file system.
+func (s *Server) checkRoomForStash(dir string, entries, walFiles []string) error {
+	var needed int64
+	for _, name := range entries {
+		needed += cloneSize(s.inData(name), dir)
+	}
+	for _, name := range walFiles {
+		needed += fileSize(s.inData("pg_wal", name))
+	}
+	if free, err := freeSpace(dir); err == nil && needed > free/2 {
+		return fmt.Errorf("the node's log and unarchived WAL need %d MB in %s, which is over half of the free space. "+
+			"Delete old logs, or enlarge that disk", needed>>20, dir)
+	}
+	return nil
 }
 
 // findOwnFiles lists what belongs to the node. Any other file may belong to an extension, and must match the data.
@@ -217,8 +237,29 @@ func removeTree(name string) error {
 }
 
 // RestoreOwnFiles moves any stash into the data directory, which must be complete. Copy and Rewind do that too, but they
-// can be interrupted, so it must precede each start.
+// can be interrupted, so it must precede each start. An administrator may have replaced the directory since, so the files
+// that the stash displaces are saved, and no WAL is overwritten.
 func (s *Server) RestoreOwnFiles() error {
+	dir, m, err := s.findStash()
+	if dir != "" && len(m.Entries) > 0 {
+		saved := sibling(dir, "replaced")
+		if err = s.checkRoomForStash(dir, m.Entries, nil); err == nil {
+			err = os.Mkdir(saved, 0o700)
+		}
+		for _, name := range m.Entries {
+			if err == nil && exists(s.inData(name)) {
+				err = errors.Join(clone(s.inData(name), filepath.Join(saved, name)), atomicfile.SyncDir(saved))
+			}
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return s.unstash(false)
+}
+
+// unstash moves any stash into the data directory. isAfterTransfer is true if the directory has just come from the primary.
+func (s *Server) unstash(isAfterTransfer bool) error {
 	s.rememberWALDir()
 	dir, m, err := s.findStash()
 	if dir == "" {
@@ -230,8 +271,9 @@ func (s *Server) RestoreOwnFiles() error {
 		}
 	}
 	for _, name := range m.WAL {
-		target := s.inData("pg_wal", name)
-		err = errors.Join(err, removeIfExists(target), clone(filepath.Join(dir, name), target))
+		if target := s.inData("pg_wal", name); isAfterTransfer || !exists(target) {
+			err = errors.Join(err, removeIfExists(target), clone(filepath.Join(dir, name), target))
+		}
 	}
 	if err == nil {
 		err = errors.Join(s.restoreSettings(m), atomicfile.SyncDir(s.inData("pg_wal")), atomicfile.SyncDir(s.DataDir))

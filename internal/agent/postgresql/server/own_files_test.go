@@ -3,6 +3,7 @@ package server
 import (
 	"errors"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -59,6 +60,9 @@ func TestRestoreOwnFiles(t *testing.T) {
 			if got := activeLines(s.inData(file)); got != want {
 				t.Errorf("%s: %s has %q, want %q", name, file, got, want)
 			}
+		}
+		if saved, _ := filepath.Glob(s.stashDirs()[0] + ".replaced-*/server.key"); (len(saved) == 1) != (tt.own != nil) {
+			t.Errorf("%s: the displaced keys are %v", name, saved)
 		}
 		if exists(s.stashDirs()[0]) {
 			t.Errorf("%s: the stash remains", name)

@@ -107,7 +107,7 @@ func (s *Server) Rewind(ctx context.Context, primary Peer, progress func(percent
 	if err != nil && !errors.Is(err, ErrNoSession) {
 		return err
 	}
-	return errors.Join(err, s.RestoreOwnFiles())
+	return errors.Join(err, s.unstash(true))
 }
 
 // partialCopy is the subdirectory in which a copy grows. It is the only data that the agent ever deletes.
@@ -160,7 +160,7 @@ func (s *Server) Copy(ctx context.Context, primary Peer, node, walDir string, pr
 	if err != nil {
 		return errors.Join(err, discard())
 	}
-	return s.RestoreOwnFiles()
+	return s.unstash(true)
 }
 
 // completeCopy moves a finished copy up into its directory. The control file comes last, so that no part can be started.
