@@ -51,7 +51,7 @@ func (r Record) VisibleTo(canSee func(resource string) bool) (Record, bool) {
 	return r, false
 }
 
-// namesResource reports whether a record ID contains a resource ID, as that of an action outside a transition does.
+// namesResource reports whether a record ID contains a resource ID, as the ID of an action outside a transition does.
 func namesResource(id string) bool { return strings.HasPrefix(id, "x") }
 
 // instanceSuffix matches the instance number at the end of a clone instance's ID.

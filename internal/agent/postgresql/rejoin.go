@@ -12,7 +12,7 @@ func (r Record) IsForeign(d Data) bool {
 	return r.HasPrimary() && d.System != "" && d.System != r.System && d.Kind != Unused
 }
 
-// KeepsConfiguration reports whether the configuration files in a data directory survive its replacement. Those of a new
+// KeepsConfiguration reports whether the configuration files in a data directory survive its replacement. The files of a new
 // package or of another database would not admit this database's clients.
 func (r Record) KeepsConfiguration(d Data) bool {
 	return d.Kind != Empty && d.Kind != Unused && !r.IsForeign(d)

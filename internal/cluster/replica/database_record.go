@@ -17,7 +17,7 @@ import (
 // Exactly half is sufficient, which lets a pair fail over from a node whose disk is full.
 func (c *Core) isRecordDurable(stored func(id uint32) bool) bool {
 	if c.awaitsReservation && len(c.view.Members) < len(c.cfg.Quorum.Votes) {
-		return false // the CIB has kept its old ballot, so that of an absent node could replace it
+		return false // the CIB has kept its old ballot, so an absent node's CIB could replace it
 	}
 	members, all := c.filterMembers(stored), slices.Collect(maps.Keys(c.cfg.Quorum.Votes))
 	return c.isAckQuorum(members) || 2*c.cfg.Quorum.Total(members) >= c.cfg.Quorum.Total(all)

@@ -110,7 +110,7 @@ func (cb *constraintBuilder) checkEntry(r *resource, n *node, h *cib.HistoryEntr
 	case h.Task == ophistory.Demote && ophistory.PrecedesRestart(h):
 		cb.forceRestart(r, &cib.HistoryEntry{Task: ophistory.Start}, n)
 	case h.Task == ophistory.Demote && r.IsBuiltinPostgreSQL() && cb.nativeRules():
-		// This entry has replaced that of the start, and Pacemaker compares no parameters with it. The agent's demotion
+		// This entry has replaced the start's entry, and Pacemaker compares no parameters with it. The agent's demotion
 		// restarts the server, so it counts as a start.
 		cb.applyDefinition(r, n, h)
 	case h.IntervalMS == 0 && (h.Task == ophistory.Demote || restartTask(h) != ophistory.Start):

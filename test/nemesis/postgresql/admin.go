@@ -203,8 +203,8 @@ func (r *run) tryQuery(node, statement string) {
 	}
 }
 
-// fillConnections opens sessions until the servers refuse more. Those of the application stay until all nodes have
-// rejoined. Those of a superuser also take the slots that the judge needs, so they are the first thing to be repaired.
+// fillConnections opens sessions until the servers refuse more. The application's stay until all nodes have
+// rejoined. A superuser's also take the slots that the judge needs, so they are the first thing to be repaired.
 func (r *run) fillConnections() {
 	nodes, user := r.oneOrAll(r.Nodes()), r.pick("app", "app", "postgres")
 	var conns []*pgconn.PgConn

@@ -26,7 +26,7 @@ const (
 // archiveRound is the current or last round since the start of the server.
 type archiveRound struct {
 	Record postgresql.Record
-	// Peers lists the nodes to query, and Sources those of them whose WAL is known to be on the primary's history.
+	// Peers lists the nodes to query, and Sources the peers whose WAL is known to be on the primary's history.
 	Peers, Sources []string
 	Instances      int
 
@@ -144,7 +144,7 @@ func (i *instance) readPeerArchive(ctx context.Context, r postgresql.Record, nod
 	return a, err
 }
 
-// copyBacklog gives a standby the primary's backlog, and those of its files that the standby lacks.
+// copyBacklog gives a standby the primary's backlog, and the listed files that the standby lacks.
 func (i *instance) copyBacklog(ctx context.Context, r postgresql.Record, local postgresql.ArchiveState) error {
 	primary, err := i.readPeerArchive(ctx, r, r.Primary)
 	if err != nil {

@@ -57,7 +57,7 @@ func (d *dataDir) write(t *timeline) *walRecord {
 	return d.last()
 }
 
-// settings are those of the agent's file.
+// settings holds the values in the agent's file.
 type settings struct {
 	standbyNames    string
 	upstream        *node
@@ -68,7 +68,7 @@ func (s settings) counts(name string) bool {
 	return strings.Contains(s.standbyNames, name+",") || strings.Contains(s.standbyNames, name+")")
 }
 
-// hold is a reason for which the replay stands still. A restart ends it.
+// hold is a reason for which the replay stalls. A restart ends it.
 type hold string
 
 const (

@@ -139,7 +139,7 @@ func (s *Server) ReadArchive(ctx context.Context, peer Peer) (postgresql.Archive
 	return state, err
 }
 
-// FetchWAL copies a complete file from the pg_wal of a peer. size is that of a segment.
+// FetchWAL copies a complete file from the pg_wal of a peer. size is the segment size.
 func (s *Server) FetchWAL(ctx context.Context, peer Peer, name string, size wal.SegmentSize) error {
 	const chunk = 1 << 20
 	var statements strings.Builder

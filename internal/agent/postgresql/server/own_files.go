@@ -63,7 +63,7 @@ func (s *Server) findStash() (dir string, m manifest, err error) {
 	return "", m, nil
 }
 
-// CompleteWAL returns those of the named files that the node has in full, on its own history.
+// CompleteWAL returns the named files that the node has in full, on its own history.
 func (s *Server) CompleteWAL(ctx context.Context, names []string) []string {
 	control, err := s.ReadControl(ctx)
 	if err != nil || len(names) == 0 {

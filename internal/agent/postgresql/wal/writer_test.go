@@ -28,7 +28,7 @@ type writer struct {
 type writtenRecord struct {
 	start, end LSN
 	timeline   uint32
-	// places has the position of each byte of the record, and pages that of each page header that was written for it.
+	// places has the position of each byte of the record, and pages the position of each page header that was written for it.
 	places, pages []LSN
 }
 
