@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"slices"
 	"strings"
@@ -19,8 +20,7 @@ const (
 	RequestInterval = 10 * time.Millisecond
 	// requestTimeout is how long a request may take before it counts as lost.
 	requestTimeout = 250 * time.Millisecond
-	// LongRequestTimeout tolerates a busy machine. A request whose SYN is dropped still counts as lost, because TCP
-	// repeats a SYN only after one second.
+	// LongRequestTimeout tolerates a busy machine. A request whose SYN is dropped still counts as lost.
 	LongRequestTimeout = 900 * time.Millisecond
 )
 
@@ -103,17 +103,16 @@ func timedGet(network *sandbox.Network, address string, timeout time.Duration) R
 }
 
 func get(network *sandbox.Network, address string, timeout time.Duration) (string, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	ctx, cancel := withRunningTimeout(timeout, time.Sleep)
 	defer cancel()
 	conn, err := network.Dial(ctx, "tcp", address+":80")
 	if err != nil {
 		return "", err
 	}
 	defer conn.Close()
-	if deadline, ok := ctx.Deadline(); ok {
-		if err := conn.SetDeadline(deadline); err != nil {
-			return "", err
-		}
+	context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Now()) }) // fails once the connection is closed
+	if err := checkFirstAttempt(conn.(*net.TCPConn)); err != nil {
+		return "", err
 	}
 	if _, err := fmt.Fprintf(conn, "GET / HTTP/1.0\r\nHost: %s\r\n\r\n", address); err != nil {
 		return "", err
