@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"gpcs/internal/base/paths"
+	"gpcs/internal/base/queue"
 	"gpcs/internal/history"
 )
 
@@ -18,8 +19,8 @@ func TestWriter_SyncsUserChangeAtOnceAndOthersLater(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			b := Open(paths.Root(t.TempDir()), history.DefaultLimit)
 			disk := make(chan struct{})
-			var synced []string
-			b.fsync = func(name string) { <-disk; synced = append(synced, name) }
+			names := queue.New[string]()
+			b.fsync = func(name string) { <-disk; names.Put(name) }
 			go b.Run(t.Context())
 			r := record(1, time.Now())
 			if command != "" {
@@ -32,11 +33,14 @@ func TestWriter_SyncsUserChangeAtOnceAndOthersLater(t *testing.T) {
 				t.Fatal(err)
 			}
 			close(disk)
-			if synctest.Wait(); command == "" && len(synced) > 0 {
+			synctest.Wait()
+			synced := names.Take()
+			if command == "" && len(synced) > 0 {
 				t.Errorf("an event of the cluster has synced %q at once", synced)
 			}
 			time.Sleep(delay)
 			synctest.Wait()
+			synced = append(synced, names.Take()...)
 			records, _ := b.RecordFiles()
 			for _, want := range []string{records[0], b.DocumentFiles()[0], b.dir, filepath.Join(b.dir, cibDir)} {
 				if !slices.Contains(synced, want) {
