@@ -227,13 +227,14 @@ start_writers() {
     for node; do must "$node has a writer" start_writer "$node" /data; done
 }
 
-# stop_in_maintenance NODE stops cluster services under the writing node's file system, which disarms its watchdog. The
+# stop_in_maintenance NODE [OPTION] stops cluster services under the writing node's file system, which disarms its watchdog. The
 # peer must not mount the file system, even after its own reboot and the end of the maintenance.
 stop_in_maintenance() {
     local peer
     peer=$(peer_of "$1")
     step "$1 stops in maintenance, and $peer reboots"; mark
-    must "cluster services stop" on "$1" "pcs node maintenance $1 --wait=120; pcs cluster stop"
+    must "cluster services stop" on "$1" "pcs node maintenance $1 --wait=120
+        set -o pipefail; pcs cluster stop ${2:-} 2>&1 | tee /tmp/stop; ! grep -q 'other nodes do not know' /tmp/stop"
     check "the watchdog of $1 is disarmed" watchdog_is "$1" inactive
     vmlab kill "$peer"; vmlab boot "$peer"
     must "$peer has quorum" within 300 status_matches "$peer" 'partition with quorum'
