@@ -1,7 +1,9 @@
 package server
 
 import (
+	"crypto/sha256"
 	"errors"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -44,6 +46,49 @@ func clone(from, to string) error {
 	}
 	copyAttributes(from, to)
 	return os.Chmod(to, mode)
+}
+
+// isCloned reports whether to has every file and link of from, with the same content. Like clone, it skips files that the
+// owner may not read.
+func isCloned(from, to string) bool {
+	return filepath.WalkDir(from, func(name string, e fs.DirEntry, err error) error {
+		if isForbidden(name) {
+			return nil
+		}
+		if err == nil && !e.IsDir() && !hasSameContent(name, to+strings.TrimPrefix(name, from)) {
+			return errors.New("the files differ")
+		}
+		return err
+	}) == nil
+}
+
+func hasSameContent(a, b string) bool {
+	x, errA := os.Lstat(a)
+	y, errB := os.Lstat(b)
+	if errA != nil || errB != nil || x.Mode().Type() != y.Mode().Type() || x.Size() != y.Size() {
+		return false
+	}
+	if os.SameFile(x, y) {
+		return true
+	}
+	read := os.Readlink
+	if x.Mode().IsRegular() {
+		read = fileDigest
+	}
+	contentA, errA := read(a)
+	contentB, errB := read(b)
+	return errA == nil && errB == nil && contentA == contentB
+}
+
+func fileDigest(name string) (string, error) {
+	file, err := os.Open(name)
+	if err != nil {
+		return "", err
+	}
+	defer file.Close()
+	hash := sha256.New()
+	_, err = io.Copy(hash, file)
+	return string(hash.Sum(nil)), err
 }
 
 // cloneSize returns the space that a clone needs in the directory dir.

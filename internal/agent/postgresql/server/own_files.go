@@ -241,13 +241,16 @@ func removeTree(name string) error {
 // that the stash displaces are saved, and no WAL is overwritten.
 func (s *Server) RestoreOwnFiles() error {
 	dir, m, err := s.findStash()
-	if dir != "" && len(m.Entries) > 0 {
+	displaced := slices.DeleteFunc(m.Entries, func(name string) bool {
+		return !exists(s.inData(name)) || isCloned(s.inData(name), filepath.Join(dir, name))
+	})
+	if dir != "" && len(displaced) > 0 {
 		saved := sibling(dir, "replaced")
-		if err = s.checkRoomForStash(dir, m.Entries, nil); err == nil {
+		if err = s.checkRoomForStash(dir, displaced, nil); err == nil {
 			err = os.Mkdir(saved, 0o700)
 		}
-		for _, name := range m.Entries {
-			if err == nil && exists(s.inData(name)) {
+		for _, name := range displaced {
+			if err == nil {
 				err = errors.Join(clone(s.inData(name), filepath.Join(saved, name)), atomicfile.SyncDir(saved))
 			}
 		}

@@ -89,3 +89,30 @@ func TestWALDir_OutlastsTheDataDirectory(t *testing.T) {
 		t.Errorf("WALDir() = %q, want %s/wal", got, root)
 	}
 }
+
+// A rejoin that fails before it has changed the data is repeated every few seconds.
+func TestRestoreOwnFiles_SavesNoUnchangedFiles(t *testing.T) {
+	s, _ := fileServer(t, map[string]string{"data/postgresql.conf": "port = 1", "data/log/today": "text", "data/pg_wal/a": ""})
+	s.BinDir = "/nonexistent"
+	check(t, os.Symlink("/missing", s.inData("server.key")), s.StashOwnFiles(t.Context(), Keep{Configuration: true}))
+	check(t, os.Remove(s.inData("log", "today"))) // on another file system, the stash has a copy instead of a link
+	writeFiles(t, s.DataDir, map[string]string{"log/today": "text"})
+	check(t, s.RestoreOwnFiles())
+	if saved, _ := filepath.Glob(s.stashDirs()[0] + "*"); saved != nil || activeLines(s.inData("log", "today")) != "text" {
+		t.Errorf("want the log, and no directories; found %v", saved)
+	}
+}
+
+func TestCheckRoomForStash(t *testing.T) {
+	s, _ := fileServer(t, map[string]string{"data/pg_wal/a": ""})
+	s.BinDir = "/nonexistent"
+	free, err := freeSpace(s.DataDir)
+	if err = errors.Join(err, os.Truncate(s.inData("pg_wal", "a"), free)); err != nil {
+		t.Skipf("NOT RUN: cannot create a large sparse file: %v", err)
+	}
+	// StashOwnFiles itself would fill the disk if the check were broken.
+	if s.checkRoomForStash(s.DataDir, nil, []string{"a"}) == nil {
+		t.Error("a copy of the size of the free space is accepted")
+	}
+	check(t, s.checkRoomForStash(s.DataDir, []string{"pg_wal"}, nil)) // links need no space
+}
