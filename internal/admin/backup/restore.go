@@ -60,7 +60,7 @@ func (a Archive) Restore(root paths.Root) error {
 }
 
 // withCurrentRecords returns an archive's CIB with the records of packages leftrunning and dbrecord that this node has
-// now. A restore changes neither what runs on the nodes nor their databases.
+// now. A restore changes neither the running resources nor the databases.
 func withCurrentRecords(root paths.Root, archived []byte) []byte {
 	saved, _ := store.Newest(root.CIBDir()) // a missing or damaged CIB has no records
 	tag := []byte("<" + leftrunning.Tag)

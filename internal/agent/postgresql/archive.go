@@ -11,7 +11,7 @@ import (
 // This file decides which WAL files have yet to be archived. PostgreSQL leaves each file to the primary that wrote it. The
 // agent makes the next primary inherit the files that its predecessors have not archived.
 
-// Backlog is what a node knows about the archive: it has all files up to Through, except for Pending. An outdated
+// Backlog lists a node's unarchived files. The archive has all files up to Through, except for Pending. An outdated
 // Backlog is still true, and only causes files to be archived twice. The zero Backlog means that nothing is known.
 type Backlog struct {
 	Through string   `json:"through"`

@@ -33,7 +33,7 @@ func (c *Core) checkRecordStorable() error {
 }
 
 // resubmitPositions queues a request for each confirmed position that is higher in this node's CIB than in the CIB that
-// is about to replace it. Like a client's request, it is sent once there is a DC. Nobody waits for the response.
+// is about to replace it. Like a client's request, it is sent once there is a DC. The response is ignored.
 func (c *Core) resubmitPositions(winner *cib.Document) {
 	for _, op := range dbrecord.RaiseOps(c.doc, winner) {
 		id := cib.DigestBytes([]byte(winner.FinalDigest() + op.XML))

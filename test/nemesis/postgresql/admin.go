@@ -17,7 +17,7 @@ import (
 	"gpcs/test/failover"
 )
 
-// adminActions are what an administrator does to a running database. None of them justifies a restart of the primary.
+// adminActions are an administrator's changes to a running database. None of them justifies a restart of the primary.
 var adminActions = []scenario{
 	{"replace-files", (*run).replaceFiles},
 	{"break-file", (*run).breakFile},
@@ -175,7 +175,7 @@ func (r *run) runLongQuery() {
 			r.logf("  %v", err)
 			continue
 		}
-		conn.Exec(context.Background(), "select pg_sleep(3600) from report") // nobody reads the result
+		conn.Exec(context.Background(), "select pg_sleep(3600) from report") // the result is ignored
 		if conflict == "" {
 			r.tryQuery(node, "select pg_wal_replay_pause()")
 		}

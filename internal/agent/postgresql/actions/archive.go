@@ -195,7 +195,7 @@ func (i *instance) fetchPending(ctx context.Context, b postgresql.Backlog, local
 		if local.Files[name] || !local.HasPassed(name) {
 			continue
 		}
-		// A primary with little room still fetches one file at a time.
+		// A primary with little free space still fetches one file at a time.
 		hasRoom := i.server.HasRoomForBacklog(i.params) || isArchiverIdle && !i.server.IsLowOnSpace()
 		if time.Since(began) > fetchTime || !hasRoom {
 			break

@@ -18,7 +18,7 @@ const shutdownTime = 5 * time.Minute
 type worker struct {
 	*instance
 	job job
-	// keep is what survives a copy or rewind.
+	// keep selects the files that survive a copy or rewind.
 	keep server.Keep
 }
 

@@ -286,7 +286,7 @@ func usualWALKeep(p postgresql.Params) postgresql.Size {
 }
 
 // KeepUnarchived makes wal_keep_size cover the backlog, because a standby ignores the marks when it removes WAL. While the
-// server runs, the setting grows only if the disk has room. configured is the administrator's value.
+// server runs, the setting grows only if the disk has enough space. configured is the administrator's value.
 func (s *Server) KeepUnarchived(p postgresql.Params, configured postgresql.Size) error {
 	wanted := postgresql.WALKeepSize(usualWALKeep(p), s.ListArchive().UnarchivedSpan())
 	current, _ := postgresql.ParseSize(s.settings()[settingWALKeep]) // 0 if it is missing
