@@ -227,16 +227,22 @@ start_writers() {
     for node; do must "$node has a writer" start_writer "$node" /data; done
 }
 
-# stop_in_maintenance NODE [OPTION] stops cluster services under the writing node's file system, which disarms its watchdog. The
-# peer must not mount the file system, even after its own reboot and the end of the maintenance.
+# stop_in_maintenance NODE [tie-breaker] stops cluster services under the writing node's file system, which disarms its
+# watchdog. The peer must not mount the file system, even after its own reboot and the end of the maintenance.
+# With a tie breaker, the stop needs --force, because its check counts only votes. A node that has booted alone wins no tie,
+# as in Corosync, so the peer gets quorum from the administrator.
 stop_in_maintenance() {
-    local peer
+    local peer tie_breaker=${2:-}
     peer=$(peer_of "$1")
     step "$1 stops in maintenance, and $peer reboots"; mark
     must "cluster services stop" on "$1" "pcs node maintenance $1 --wait=120
-        set -o pipefail; pcs cluster stop ${2:-} 2>&1 | tee /tmp/stop; ! grep -q 'other nodes do not know' /tmp/stop"
+        set -o pipefail; pcs cluster stop ${tie_breaker:+--force} 2>&1 | tee /tmp/stop; ! grep -q 'other nodes do not know' /tmp/stop"
     check "the watchdog of $1 is disarmed" watchdog_is "$1" inactive
     vmlab kill "$peer"; vmlab boot "$peer"
+    if [ -n "$tie_breaker" ]; then
+        must "$peer has no quorum alone" within 300 status_matches "$peer" 'partition WITHOUT quorum'
+        must "the expected votes are lowered" on "$peer" 'pcs quorum expected-votes 1'
+    fi
     must "$peer has quorum" within 300 status_matches "$peer" 'partition with quorum'
     must "the maintenance ends" on "$peer" "pcs node unmaintenance $1 --wait=300"
     check "the status says what still runs" on "$peer" 'pcs status | grep "may still be running there"'
