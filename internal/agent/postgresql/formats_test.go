@@ -6,6 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"gpcs/internal/agent/metadata"
+	"gpcs/internal/agent/postgresql/wal"
 	"gpcs/internal/conf"
 )
 
@@ -33,6 +34,8 @@ func TestRecord_Supersedes(t *testing.T) {
 		{Record{}, true},
 		{Record{ID: "x", Generation: 8, Timeline: current}, true},
 		{Record{ID: "x", Generation: 12, Timeline: parent}, true},
+		{Record{ID: "x", Generation: 8, Timeline: wal.Timeline{ID: current.ID + 1}, Parent: parent, IsPending: true}, true},
+		{Record{ID: "x", Generation: 10, Timeline: wal.Timeline{ID: current.ID + 1}, Parent: current, IsPending: true}, false},
 		{own, false},
 		{Record{ID: "x", Generation: 3, Timeline: parent, Overrides: 1}, false},
 		{Record{ID: "new"}, false},

@@ -81,8 +81,17 @@ func (r Record) Names(node string) bool {
 // been replaced by an older one.
 func (r Record) Supersedes(inCIB Record) bool {
 	return (inCIB.ID == "" || r.ID == inCIB.ID) && cmp.Or(cmp.Compare(r.Overrides, inCIB.Overrides),
-		cmp.Compare(r.Timeline.ID, inCIB.Timeline.ID), cmp.Compare(r.Generation, inCIB.Generation),
+		cmp.Compare(r.establishedTimeline(), inCIB.establishedTimeline()), cmp.Compare(r.Generation, inCIB.Generation),
 		cmp.Compare(r.Confirmed, inCIB.Confirmed)) > 0
+}
+
+// establishedTimeline returns the ID of the last timeline that is known to exist. Only a forced promotion lowers it. The ID
+// of a pending timeline depends on the history files on one disk, so a repeated promotion can record a lower one.
+func (r Record) establishedTimeline() uint32 {
+	if r.IsPending {
+		return r.Parent.ID
+	}
+	return r.Timeline.ID
 }
 
 // isOnTimeline reports whether data ends on the primary's timeline. It then contains all commits of earlier primaries.
