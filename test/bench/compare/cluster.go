@@ -31,6 +31,8 @@ const (
 	stackPatroni    = "patroni"
 	stackRelease    = "release" // an earlier release of gpcs
 
+	stackPatroniShortest = "patroni-shortest" // Patroni with the shortest timeouts that it permits
+
 	tokenDefault = "default"
 	tokenLong    = "long" // the 30 s that cloud providers recommend
 

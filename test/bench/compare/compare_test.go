@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"gpcs/test/dbclient"
 	"gpcs/test/failover"
 )
 
@@ -81,5 +82,86 @@ func TestPrintTables_MarksFailedAndMissingCells(t *testing.T) {
 	}
 	if b.results.err() == nil {
 		t.Error("results.err() = nil, want the errors of the failed cells")
+	}
+}
+
+func TestPrintTables_ShowsPatroniConfigurationsSeparately(t *testing.T) {
+	var b benchmark
+	for key, sample := range map[string]float64{
+		"postgresql/gpcs/builtin/power":              2,
+		"postgresql/patroni/unfenced/power":          30,
+		"postgresql/patroni-shortest/unfenced/power": 20,
+		"pgbench/gpcs/outage":                        3,
+		"pgbench/patroni/outage":                     31,
+		"pgbench/patroni-shortest/outage":            21,
+	} {
+		b.results.add(key, sample)
+	}
+	b.results.fail("pgbench/patroni", errors.New("lost write"))
+	var output strings.Builder
+	b.printTables(&output)
+	for _, want := range []string{
+		"| Power loss | 2.00 s (2.00) | not run | not run | 30.00 s (30.00) | 20.00 s (20.00) | n/a | 15.00 | 10.00 |\n",
+		"| Time without writes | 3.00 s (3.00) | **failed** | 21.00 s (21.00) |\n",
+	} {
+		if !strings.Contains(output.String(), want) {
+			t.Errorf("printTables() wrote:\n%s\nwant the row:\n%s", output.String(), want)
+		}
+	}
+}
+
+func TestPatroniConfiguration_SetsTimeoutsOnlyIfShortest(t *testing.T) {
+	for p, want := range map[patroni]string{
+		{}:               "  dcs:\n    synchronous_mode:",
+		{shortest: true}: "  dcs:\n    ttl: 20\n    loop_wait: 1\n    retry_timeout: 3\n    synchronous_mode:",
+	} {
+		if got := p.configuration("node1", "192.168.1.10", []string{"192.168.1.10"}); !strings.Contains(got, want) {
+			t.Errorf("%+v.configuration() = %q, want it to contain %q", p, got, want)
+		}
+	}
+}
+
+func TestCheckRate(t *testing.T) {
+	for commits, wantOK := range map[int]bool{0: false, 799: false, 800: true, 1100: true} {
+		if rate, err := checkRate(commits, 200); (err == nil) != wantOK || rate != float64(commits)/5 {
+			t.Errorf("checkRate(%d, 200) = %v, %v, want %v and success: %t", commits, rate, err, float64(commits)/5, wantOK)
+		}
+	}
+}
+
+func TestPgbenchRun_Acknowledged(t *testing.T) {
+	for output, want := range map[string]int{ // -1 for an error
+		"duration: 86400 s\nnumber of transactions actually processed: 1234\nnumber of failed transactions: 0 (0.000%)\n": 1234,
+		"pgbench: error: could not create connection for setup\n":                                                         -1,
+	} {
+		if got, err := (pgbenchRun{output: output}).acknowledged(); (err != nil) != (want < 0) || err == nil && got != want {
+			t.Errorf("acknowledged() of %q = %d, %v, want %d", output, got, err, want)
+		}
+	}
+}
+
+func TestLongestPause_IgnoresTakeover(t *testing.T) {
+	// The times are in seconds. The fault is at 20, and the takeover ends at 51.
+	tests := []struct {
+		writes    []int64
+		end, want int64
+	}{
+		{[]int64{1, 15, 16, 18, 20, 50, 51, 52}, 52, 2}, // the first gap ends before the window
+		{[]int64{12, 18, 20, 50, 51, 52}, 52, 6},
+		{[]int64{19, 20, 50, 51, 54}, 54, 3},
+		{[]int64{19, 20, 50, 51, 52}, 59, 7}, // the writes have stalled
+	}
+	for _, tt := range tests {
+		var writes []dbclient.Write
+		change := takeover{begin: time.Unix(20, 0)}
+		for i, at := range tt.writes {
+			writes = append(writes, dbclient.Write{Number: i, At: time.Unix(at, 0)})
+			if at >= 20 && at <= 51 {
+				change.writes = append(change.writes, writes[i])
+			}
+		}
+		if got := longestPause(writes, change, time.Unix(tt.end, 0)); got != time.Duration(tt.want)*time.Second {
+			t.Errorf("longestPause(%v, end %d) = %v, want %d s", tt.writes, tt.end, got, tt.want)
+		}
 	}
 }

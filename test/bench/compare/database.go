@@ -47,7 +47,12 @@ type databaseStack interface {
 	period() time.Duration
 }
 
-var databaseStacks = map[string]databaseStack{stackGPCS: postgresqlAgent{}, stackPacemaker: paf{pacemaker{}}, stackPatroni: patroni{}}
+var databaseStacks = map[string]databaseStack{
+	stackGPCS:            postgresqlAgent{},
+	stackPacemaker:       paf{pacemaker{}},
+	stackPatroni:         patroni{},
+	stackPatroniShortest: patroni{shortest: true},
+}
 
 // databaseSetups are the columns of the table.
 var databaseSetups = []setup{
@@ -55,6 +60,7 @@ var databaseSetups = []setup{
 	{stackGPCS, tokenDefault, fencingAgent},
 	{stackPacemaker, tokenDefault, fencingAgent},
 	{stackPatroni, tokenDefault, unfenced},
+	{stackPatroniShortest, tokenDefault, unfenced},
 }
 
 func databaseCell(s setup, fault string) string {
@@ -80,21 +86,24 @@ func (b *benchmark) measureDatabases() {
 	runJobs(jobs, b.serial)
 }
 
-func (b *benchmark) measureDatabase(s setup, fault string) error {
+// withDatabase boots the nodes for a cluster that is to run PostgreSQL, calls use, and removes them.
+func (b *benchmark) withDatabase(s setup, use func(*database) error) error {
 	if _, err := os.Stat(filepath.Join(b.root, "usr/bin/patroni")); err != nil && !s.isPair() {
 		return fmt.Errorf("%w. Remove %s, so that 'make bench-compare' creates it with Patroni and PostgreSQL", err, b.root)
 	}
-	return b.withNodes(s, b.bin, func(c *cluster) error {
-		d := &database{c, databaseStacks[s.stack]}
+	return b.withNodes(s, b.bin, func(c *cluster) error { return use(&database{c, databaseStacks[s.stack]}) })
+}
+
+func (b *benchmark) measureDatabase(s setup, fault string) error {
+	return b.withDatabase(s, func(d *database) error {
 		primary, err := d.create()
 		if err != nil {
 			return fmt.Errorf("create the database: %w", err)
 		}
-		w := dbclient.Start(c.Client.Dial, dbclient.PostgreSQL(d.manager.addresses(c)...))
+		w := d.startWriter()
 		defer w.Stop()
 		for round := range b.rounds {
-			// Spread the faults over the period, so that they hit different phases of the timer.
-			time.Sleep(time.Duration(round) * d.manager.period() / time.Duration(b.rounds))
+			d.shiftPhase(round, b.rounds)
 			var outage, rejoin time.Duration
 			if outage, rejoin, primary, err = d.measureRound(w, fault, primary); err != nil {
 				return fmt.Errorf("round %d: %w", round+1, err)
@@ -128,6 +137,16 @@ func (d *database) create() (primary string, err error) {
 	return primary, err
 }
 
+// startWriter starts the client whose writes are measured.
+func (d *database) startWriter() *dbclient.Writer {
+	return dbclient.Start(d.Client.Dial, dbclient.PostgreSQL(d.manager.addresses(d.cluster)...))
+}
+
+// shiftPhase sleeps for a part of the product's period, so that the faults hit different phases of its timer.
+func (d *database) shiftPhase(round, rounds int) {
+	time.Sleep(time.Duration(round) * d.manager.period() / time.Duration(rounds))
+}
+
 func (c *cluster) query(node, statement string) (string, error) {
 	return c.Sh(node, `cd / && runuser -u postgres -- /usr/lib/postgresql/*/bin/psql --no-align --tuples-only --command="`+statement+`"`)
 }
@@ -152,22 +171,39 @@ func (d *database) awaitPrimary() (primary string, err error) {
 // measureRound applies a fault to the primary. It returns the longest time without a write, the time that the old primary
 // takes to rejoin, and the new primary. A lost acknowledged write is an error.
 func (d *database) measureRound(w *dbclient.Writer, fault, old string) (outage, rejoin time.Duration, primary string, err error) {
-	before, err := awaitSteadyWrites(w, len(w.Acknowledged()), 0)
+	t, err := d.failOver(w, fault, old)
 	if err != nil {
 		return 0, 0, "", err
+	}
+	rejoin, err = d.restore(fault, old, t.primary, t.begin)
+	return dbclient.LongestGap(t.writes), rejoin, t.primary, err
+}
+
+// takeover describes a change of the primary.
+type takeover struct {
+	begin   time.Time // just before the fault was injected
+	primary string    // the new primary
+	// writes holds the acknowledged writes from the last one before begin until they were steady again.
+	writes []dbclient.Write
+}
+
+// failOver applies a fault to the primary, and waits until another node accepts writes. A lost acknowledged write is an
+// error.
+func (d *database) failOver(w *dbclient.Writer, fault, old string) (takeover, error) {
+	before, err := awaitSteadyWrites(w, len(w.Acknowledged()), 0)
+	if err != nil {
+		return takeover{}, err
 	}
 	begin := time.Now()
 	if err := d.inject(fault, old); err != nil {
-		return 0, 0, "", err
+		return takeover{}, err
 	}
 	writes, err := awaitSteadyWrites(w, len(before)-1, 1)
 	if err != nil {
-		return 0, 0, "", err
+		return takeover{}, err
 	}
-	if primary, err = d.checkTakeover(old, writes); err == nil {
-		rejoin, err = d.restore(fault, old, primary, begin)
-	}
-	return dbclient.LongestGap(writes[len(before)-1:]), rejoin, primary, err
+	primary, err := d.checkTakeover(old, writes)
+	return takeover{begin, primary, writes[len(before)-1:]}, err
 }
 
 func (d *database) inject(fault, primary string) (err error) {
@@ -240,9 +276,10 @@ func (d *database) restore(fault, old, primary string, since time.Time) (time.Du
 
 func (b *benchmark) databaseTable() *table {
 	t := &table{results: &b.results, header: []string{
-		"Event", "gpcs, built-in IPMI", "gpcs, `fence_ipmilan`", "Pacemaker, `fence_ipmilan`", "Patroni", "Pacemaker / gpcs", "Patroni / gpcs",
+		"Event", "gpcs, built-in IPMI", "gpcs, `fence_ipmilan`", "Pacemaker, `fence_ipmilan`", "Patroni", "Patroni, shortest timeouts",
+		"Pacemaker / gpcs", "Patroni / gpcs", "Patroni, shortest / gpcs",
 	}}
-	names := map[string]string{plannedMove: "Switchover", redundancy: "From the old primary's boot to full redundancy"}
+	names := map[string]string{plannedMove: "Switchover"}
 	for _, fault := range append(slices.Clone(faults), redundancy) {
 		t.text(cmp.Or(names[fault], labels[fault]))
 		for _, s := range databaseSetups {

@@ -10,6 +10,7 @@
 //
 //	failover/STACK/TOKEN/FENCING/FAULT
 //	postgresql/STACK/FENCING/FAULT
+//	pgbench/STACK
 //	pair/MODE/SERVICE
 //	check/STACK/INTERVAL
 //	crash/STACK/KIND
@@ -17,9 +18,16 @@
 //	commands/STACK
 //	starts/STACK
 //
-// STACK is gpcs, pacemaker, keepalived, patroni or release. TOKEN is default or long. FENCING is unfenced, agent or
-// builtin. FAULT is power, partition or move. INTERVAL is 1s or 200ms. KIND is ocf or unit. A unit needs systemd, so
-// those cells run in the containers of test/lab, with the package in dist/.
+// STACK is gpcs, pacemaker, keepalived, patroni, patroni-shortest or release. TOKEN is default or long. FENCING is
+// unfenced, agent or builtin. FAULT is power, partition or move. INTERVAL is 1s or 200ms. KIND is ocf or unit. A unit
+// needs systemd, so those cells run in the containers of test/lab, with the package in dist/.
+//
+// patroni-shortest is Patroni with the shortest timeouts that it permits. The pattern postgresql/patroni selects it too,
+// and postgresql/patroni/ does not.
+//
+// The pgbench cells measure a power loss of the primary while pgbench writes to a database of 2 GB. Their STACK is gpcs,
+// patroni or patroni-shortest. They need 16 GiB of free space in /run/gpcs-sandbox. The options -scale and -rate change
+// the size and the load.
 //
 // The pair cells are two gpcs nodes and a witness after "pcs cluster protect". MODE is protect or fast, and SERVICE is
 // site or postgresql. If their pattern begins with "pair", they also run without GPCS_STACK_ROOT,
@@ -47,6 +55,7 @@ const stackEnv = "GPCS_STACK_ROOT"
 // benchmark holds the settings and the results of one run.
 type benchmark struct {
 	rounds, nodes int
+	scale, rate   int // pgbench's scale factor, and its transactions per second
 	serial        bool
 	release       string         // commit of the earlier release that is the baseline for the idle cost
 	selection     *regexp.Regexp // matches the names of the cells to measure
@@ -72,11 +81,13 @@ func parseArguments() (*benchmark, error) {
 	b := &benchmark{}
 	flag.IntVar(&b.rounds, "rounds", 5, "number of measurements for each cell")
 	flag.IntVar(&b.nodes, "nodes", 3, "number of nodes in each cluster")
+	flag.IntVar(&b.scale, "scale", fullScale, "pgbench's scale factor; the default gives a database of 2 GB")
+	flag.IntVar(&b.rate, "rate", 200, "pgbench's transactions per second")
 	flag.BoolVar(&b.serial, "serial", true, "measure the failovers of one cluster at a time; false is quicker, but lengthens them")
 	flag.StringVar(&b.release, "release", "6dd004ad", "commit of the gpcs release to use as the baseline for idle CPU and memory use")
 	flag.Parse()
-	if b.rounds < 1 || b.nodes < 2 {
-		return nil, errors.New("-rounds must be at least 1, and -nodes at least 2")
+	if b.rounds < 1 || b.scale < 1 || b.rate < 1 || b.nodes < 2 {
+		return nil, errors.New("-rounds, -scale and -rate must be at least 1, and -nodes at least 2")
 	}
 	var err error
 	if b.selection, err = regexp.Compile(strings.Join(flag.Args(), "|")); err != nil {
@@ -107,6 +118,7 @@ func (b *benchmark) run() error {
 	}
 	b.measureFailovers()
 	b.measureDatabases()
+	b.measureLoadedDatabases()
 	b.measurePairs()
 	b.measureChecks()
 	b.measureCrashes()

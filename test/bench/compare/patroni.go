@@ -9,21 +9,32 @@ import (
 	"gpcs/internal/sandbox"
 )
 
-// patroni implements databaseStack for Patroni, with an etcd member on each node. Neither has a timeout configured.
-type patroni struct{}
+// patroni implements databaseStack for Patroni, with an etcd member on each node. etcd has its default timeouts.
+type patroni struct {
+	// shortest selects shortestTimeouts instead of Patroni's defaults.
+	shortest bool
+}
+
+// shortestTimeouts are the minimums in Config._validate_and_adjust_timeouts of Patroni's config.py. Patroni raises any
+// lower value to its minimum.
+const shortestTimeouts = `
+    ttl: 20
+    loop_wait: 1
+    retry_timeout: 3`
 
 const (
 	patroniFile    = "/etc/patroni/compare.yml"
 	patroniDataDir = "/var/lib/postgresql/patroni"
 )
 
-// patroniConf takes the node's name and address, the clients' endpoints of etcd, and the settings of PostgreSQL.
+// patroniConf takes the node's name and address, the clients' endpoints of etcd, the settings of PostgreSQL, and
+// Patroni's timeouts.
 const patroniConf = `scope: compare
 name: %[1]s
 restapi: {listen: "0.0.0.0:8008", connect_address: "%[2]s:8008"}
 etcd3: {hosts: "%[3]s"}
 bootstrap:
-  dcs:
+  dcs:%[5]s
     synchronous_mode: quorum
     postgresql: {use_pg_rewind: true, parameters: {%[4]s}}
 postgresql:
@@ -43,10 +54,8 @@ postgresql:
 `
 
 func (p patroni) create(c *cluster) error {
-	endpoints := strings.Join(p.addresses(c), ":2379,") + ":2379"
-	settings := strings.ReplaceAll(strings.Join(replicationSettings, ", "), "=", ": ")
 	for i, node := range c.Nodes() {
-		conf := fmt.Sprintf(patroniConf, node, sandbox.Address(i+1), endpoints, settings)
+		conf := p.configuration(node, sandbox.Address(i+1), p.addresses(c))
 		if err := c.run(node, "echo '"+conf+"' >"+patroniFile); err != nil {
 			return err
 		}
@@ -55,6 +64,17 @@ func (p patroni) create(c *cluster) error {
 		}
 	}
 	return nil
+}
+
+// configuration returns the content of patroniFile for a node. members holds the addresses of all nodes.
+func (p patroni) configuration(node, address string, members []string) string {
+	endpoints := strings.Join(members, ":2379,") + ":2379"
+	settings := strings.ReplaceAll(strings.Join(replicationSettings, ", "), "=", ": ")
+	var timeouts string
+	if p.shortest {
+		timeouts = shortestTimeouts
+	}
+	return fmt.Sprintf(patroniConf, node, address, endpoints, settings, timeouts)
 }
 
 func (p patroni) rejoin(c *cluster, node string) error {
@@ -88,5 +108,10 @@ func (patroni) addresses(c *cluster) (addresses []string) {
 	return addresses
 }
 
-// period returns Patroni's default loop_wait.
-func (patroni) period() time.Duration { return 10 * time.Second }
+// period returns Patroni's loop_wait.
+func (p patroni) period() time.Duration {
+	if p.shortest {
+		return time.Second
+	}
+	return 10 * time.Second
+}

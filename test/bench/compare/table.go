@@ -12,6 +12,7 @@ var labels = map[string]string{
 	tokenDefault: "default", tokenLong: "30 s",
 	unfenced: "none", fencingAgent: "`fence_ipmilan`", fencingBuiltin: "built-in IPMI",
 	protected: "`pcs cluster protect`", protectedFast: "`pcs cluster protect --fast`",
+	redundancy: "From the old primary's boot to full redundancy",
 }
 
 // Format strings for a table cell, which shows a median and a maximum.
@@ -79,6 +80,7 @@ func (t *table) print(w io.Writer, heading string) {
 func (b *benchmark) printTables(w io.Writer) {
 	b.failoverTable().print(w, "Failover time")
 	b.databaseTable().print(w, "Time without writes to PostgreSQL")
+	b.pgbenchTable().print(w, "Power loss of a PostgreSQL primary under pgbench")
 	b.pairTable().print(w, "Power loss in a pair with a witness and watchdogs")
 	b.checkTable().print(w, "Time to follow a failed check")
 	b.crashTable().print(w, "Time to recover a killed nginx")

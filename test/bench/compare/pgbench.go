@@ -1,0 +1,121 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"gpcs/internal/sandbox"
+	"gpcs/test/dbclient"
+)
+
+const (
+	pgbenchClients = 4
+
+	// pgbenchConninfo takes an IP address. Its timeouts make pgbench exit 2 s after its server has lost power.
+	pgbenchConninfo = "host=%s user=app password=app dbname=postgres sslmode=disable connect_timeout=2 " +
+		"tcp_user_timeout=2000 keepalives_idle=1 keepalives_interval=1"
+
+	// primarySearchInterval is the timeout for a login while pgbench has no server, and the pause in a search of all nodes.
+	primarySearchInterval = 250 * time.Millisecond
+)
+
+// pgbench keeps the program pgbench running against the primary. The program cannot reconnect, so it is restarted
+// whenever it exits. It runs on the client's network, and therefore survives the power loss of any node.
+type pgbench struct {
+	cancel  context.CancelFunc
+	running sync.WaitGroup
+
+	mu   sync.Mutex
+	runs []pgbenchRun
+}
+
+// pgbenchRun describes a pgbench process that has exited.
+type pgbenchRun struct {
+	start, end time.Time
+	output     string
+}
+
+// startPgbench starts rate transactions per second with the pgbench in the directory root. They run until stop is called.
+func startPgbench(d *database, root string, rate int) *pgbench {
+	ctx, cancel := context.WithCancel(context.Background())
+	p := &pgbench{cancel: cancel}
+	p.running.Go(func() {
+		// libpq would wait for its connect_timeout at a lost node, once for each client. Find the primary first.
+		addresses := d.manager.addresses(d.cluster)
+		for i := 0; ctx.Err() == nil; i++ {
+			if address := addresses[i%len(addresses)]; acceptsWrites(ctx, d.Client, address) {
+				p.run(ctx, d.Sandbox, "chroot", root, postgresqlBin+"/pgbench", "--no-vacuum", fmt.Sprint("--client=", pgbenchClients),
+					fmt.Sprint("--rate=", rate), "--time=86400", fmt.Sprintf(pgbenchConninfo, address))
+			}
+			time.Sleep(primarySearchInterval / time.Duration(len(addresses)))
+		}
+	})
+	return p
+}
+
+// acceptsWrites reports whether a primary accepts a login at an IP address.
+func acceptsWrites(ctx context.Context, client *sandbox.Network, address string) bool {
+	ctx, cancel := context.WithTimeout(ctx, primarySearchInterval)
+	defer cancel()
+	session, err := dbclient.PostgreSQL(address)(ctx, client.Dial)
+	return err == nil && session.Close() == nil
+}
+
+// run runs a command on the client until it exits or ctx is canceled, and records the run.
+func (p *pgbench) run(ctx context.Context, s *sandbox.Sandbox, argv ...string) {
+	var output strings.Builder
+	cmd := s.Command(sandbox.Client, argv...)
+	cmd.Env, cmd.Stdout, cmd.Stderr = []string{"LC_ALL=C"}, &output, &output
+	start := time.Now()
+	err := s.Start(sandbox.Client, cmd)
+	if err == nil {
+		defer context.AfterFunc(ctx, func() { _ = cmd.Process.Kill() })() // Kill fails only if the process has exited
+		err = cmd.Wait()
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.runs = append(p.runs, pgbenchRun{start, time.Now(), fmt.Sprint(output.String(), err)})
+}
+
+// lastRun returns the process that exited last, or the zero value if none has exited.
+func (p *pgbench) lastRun() pgbenchRun {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.runs) == 0 {
+		return pgbenchRun{}
+	}
+	return p.runs[len(p.runs)-1]
+}
+
+// runAt returns the process that was running at the given time. ok is false unless there was one and it has exited.
+func (p *pgbench) runAt(at time.Time) (run pgbenchRun, ok bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, run := range p.runs {
+		if run.start.Before(at) && run.end.After(at) {
+			return run, true
+		}
+	}
+	return pgbenchRun{}, false
+}
+
+func (p *pgbench) stop() {
+	p.cancel()
+	p.running.Wait()
+}
+
+var processedPattern = regexp.MustCompile(`(?m)^number of transactions actually processed: (\d+)`)
+
+// acknowledged returns the number of commits that the server has acknowledged to the process.
+func (r pgbenchRun) acknowledged() (int, error) {
+	match := processedPattern.FindStringSubmatch(r.output)
+	if match == nil {
+		return 0, fmt.Errorf("pgbench did not report its transactions: %s", r.output)
+	}
+	return strconv.Atoi(match[1])
+}
