@@ -2,6 +2,7 @@ package wal
 
 import (
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"testing/fstest"
 
@@ -102,5 +103,22 @@ func FuzzEnd_ArbitraryFiles(f *testing.F) {
 				t.Fatalf("End = %v, %s; want a position after %s and up to %s", found, end, log.Checkpoint, limit)
 			}
 		})
+	})
+}
+
+// A standby overwrites only the used part of a page. The rest can hold valid records from another page, as in a file that
+// was recycled, or that pg_rewind has copied. PostgreSQL stops there, because such a record links to another predecessor.
+func FuzzEnd_IgnoresLeftoverRecord(f *testing.F) {
+	addScripts(func(script []byte, random *rand.Rand) { f.Add(script, random.Uint()) })
+	f.Fuzz(func(t *testing.T, script []byte, predecessor uint) {
+		w := generate(append([]byte{1}, script...))
+		records, want := w.records, w.at
+		w.records = slices.Clone(records[:1+predecessor%uint(len(records)-1)])
+		w.addRecord(16, 0)
+		for _, r := range append(records, writtenRecord{}) {
+			if _, end, err := w.log().End(r.end); err != nil || end != want {
+				t.Fatalf("End(%s) = %s, %v; want %s", r.end, end, err, want)
+			}
+		}
 	})
 }

@@ -33,13 +33,24 @@ func (l Log) End(replayed LSN) (History, LSN, error) {
 	if err != nil {
 		return nil, 0, fmt.Errorf("read the checkpoint at %s: %w", l.Checkpoint, err)
 	}
+	endingAt := func(end LSN) (History, LSN, error) { return history[:history.indexAt(end-1)+1], end, nil }
 	if replayed > last.end {
-		last = record{end: replayed}
+		next, err := r.read(replayed)
+		if errors.Is(err, errEnd) {
+			return endingAt(replayed)
+		}
+		// The rest of a page can hold a leftover record with a valid checksum, which only its link to the predecessor
+		// gives away. Unless that link is right, the search begins at the checkpoint.
+		if err == nil {
+			if previous, err := r.read(next.previous); err == nil && previous.end == replayed {
+				last = previous
+			}
+		}
 	}
 	for {
 		next, err := r.read(last.end)
-		if errors.Is(err, errEnd) || err == nil && last.start != 0 && next.previous != last.start {
-			return history[:history.indexAt(last.end-1)+1], last.end, nil
+		if errors.Is(err, errEnd) || err == nil && next.previous != last.start {
+			return endingAt(max(last.end, replayed))
 		}
 		if err != nil {
 			return nil, 0, fmt.Errorf("read the WAL at %s: %w", last.end, err)
