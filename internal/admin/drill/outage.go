@@ -2,17 +2,12 @@ package drill
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"gpcs/internal/cib/drilljob"
 )
 
 const (
-	// ProbeInterval is the time between the starts of two attempts of a probe. Attempts overlap.
-	ProbeInterval = 10 * time.Millisecond
-	// programInterval replaces ProbeInterval for a program, which costs more than a connection.
-	programInterval = 100 * time.Millisecond
 	// AttemptTimeout is how long an attempt may take. It is below one second, after which TCP would repeat a lost SYN.
 	AttemptTimeout = 900 * time.Millisecond
 
@@ -112,12 +107,4 @@ func (t *Tracker) Measurement(now time.Time) *Measurement {
 		last.DurationMS, last.Ongoing = ms(g.to)-last.StartMS, i == len(t.gaps)
 	}
 	return m
-}
-
-// IntervalOf returns the time between the starts of two attempts of a probe.
-func IntervalOf(probe string) time.Duration {
-	if strings.HasPrefix(probe, "exec:") {
-		return programInterval
-	}
-	return ProbeInterval
 }

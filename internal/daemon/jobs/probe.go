@@ -15,6 +15,7 @@ import (
 	"net/netip"
 	"net/url"
 	"sync"
+	"syscall"
 	"time"
 
 	"gpcs/internal/admin/drill"
@@ -43,12 +44,19 @@ func (p *probe) run(ctx context.Context, target string) {
 		p.add(time.Now(), err)
 		return
 	}
-	ticker := time.NewTicker(drill.IntervalOf(target))
+	interval, meter := drill.IntervalOf(target), startCPUMeter()
+	ticker, pacing := time.NewTicker(interval), time.NewTicker(drill.PacingPeriod)
 	defer ticker.Stop()
+	defer pacing.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
+		case <-pacing.C:
+			if next := drill.NextInterval(target, interval, meter.share()); next != interval {
+				interval = next
+				ticker.Reset(interval)
+			}
 		case <-ticker.C:
 			go func() {
 				began := time.Now()
@@ -68,6 +76,25 @@ func (p *probe) measurement() *drill.Measurement {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.tracker.Measurement(time.Now())
+}
+
+// cpuMeter measures the CPU use of this process.
+type cpuMeter struct {
+	since time.Time
+	used  time.Duration // at since
+}
+
+func startCPUMeter() *cpuMeter {
+	var usage syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &usage) // fails only for invalid arguments
+	return &cpuMeter{time.Now(), time.Duration(usage.Utime.Nano() + usage.Stime.Nano())}
+}
+
+// share returns the share of one processor that was used since the previous call.
+func (m *cpuMeter) share() float64 {
+	previous := *m
+	*m = *startCPUMeter()
+	return (m.used - previous.used).Seconds() / m.since.Sub(previous.since).Seconds()
 }
 
 // resolveProbe resolves the target's host once, so that the probe neither floods nor measures the name server.
