@@ -283,6 +283,9 @@ func (m modelServer) Checkpoint(ctx context.Context) error {
 }
 
 func (m modelServer) PrepareForStandbys(ctx context.Context, _ string, _ []string) error {
+	if m.w.rejectsPassword {
+		return errors.New("password is too short")
+	}
 	return m.query(ctx, func(*postmaster) { m.node.data.write(m.node.data.last().timeline) })
 }
 

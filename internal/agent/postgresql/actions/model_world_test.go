@@ -36,6 +36,9 @@ type world struct {
 	steps, crashAt int
 	crash          func(*process)
 
+	// rejectsPassword makes each change of the replication role fail, as the module passwordcheck can.
+	rejectsPassword bool
+
 	trace     []string
 	violation string
 }

@@ -153,7 +153,13 @@ func (i *instance) openForWrites(ctx context.Context, v *view, former postgresql
 		}
 	}
 	if err := i.server.PrepareForStandbys(ctx, i.params.Password, followers); err != nil {
-		return fmt.Errorf("create the role %s and the replication slots: %s", server.Role, strings.ReplaceAll(err.Error(), i.params.Password, "***"))
+		err = fmt.Errorf("create the role %s and the replication slots: %s", server.Role, strings.ReplaceAll(err.Error(), i.params.Password, "***"))
+		if !former.HasPrimary() || !i.server.IsRunning() {
+			return err
+		}
+		// No other node can take over now, and another promotion would fail in the same way. The role normally exists
+		// already, and a standby creates its own slot.
+		i.logf("%v", err)
 	}
 	if err := i.server.WaitFor(v.Record.Standbys); err != nil {
 		return err

@@ -112,6 +112,16 @@ func TestPromote_RejectsEarlyFork(t *testing.T) {
 	})
 }
 
+func TestPromote_ToleratesRejectedRoleChange(t *testing.T) {
+	runOnThree(t, func(w *world, a, _, _ *node) {
+		w.wait(time.Second)
+		w.rejectsPassword = true
+		w.powerOff(a, forever)
+		w.requireCommit()
+		w.requireNoFailure()
+	})
+}
+
 func TestRestore_AfterCleanStopLosesNothing(t *testing.T) {
 	runOnAll(t, func(w *world, a, _ *node) {
 		w.wait(5 * time.Second)

@@ -157,3 +157,13 @@ func checkRecoveries(t *testing.T, s *Server) {
 		}
 	}
 }
+
+func TestPrepareForStandbys_FiresNoEventTrigger(t *testing.T) {
+	forEachVersion(t, func(t *testing.T, s *Server) {
+		check(t, s.Start(t.Context(), time.Minute))
+		_, err := s.query(t.Context(), `create function public.forbid() returns event_trigger language plpgsql
+			as $$begin raise 'the schema is frozen'; end$$;
+			create event trigger forbid on ddl_command_start execute function public.forbid()`)
+		check(t, err, s.PrepareForStandbys(t.Context(), "secret", []string{"b"}))
+	})
+}

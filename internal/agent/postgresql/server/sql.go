@@ -192,9 +192,11 @@ select pg_create_physical_replication_slot(NAME, true)
 }
 
 // PrepareForStandbys creates or updates Role on the primary, with the rights that pg_rewind needs, and slots for the nodes.
+// GRANT would fire the administrator's event triggers, which may forbid it or rely on the usual search_path.
 func (s *Server) PrepareForStandbys(ctx context.Context, password string, nodes []string) error {
 	statements := `set log_statement = none; set log_min_error_statement = panic; set log_min_duration_statement = -1;
 set log_min_duration_sample = -1; set log_transaction_sample_rate = 0; set password_encryption = 'scram-sha-256';
+set session_replication_role = replica;
 select set_config('pg_stat_statements.track_utility', 'off', false);
 \set VERBOSITY terse
 select 'create role ` + Role + `' where to_regrole('` + Role + `') is null \gexec
