@@ -163,3 +163,15 @@ func TestKeepUnarchived_DisablesLowerValue(t *testing.T) {
 		}
 	}
 }
+
+func TestReassert_KeepsUpstreamOfRelease040(t *testing.T) {
+	s, _ := fileServer(t, map[string]string{"data/postgresql.conf": "port = 1",
+		"gpcs/db/postgresql.conf": "primary_conninfo = 'host=a'\nprimary_slot_name = 'gpcs_b'\n"})
+	check(t, s.Reassert(Live{}))
+	if got := s.settings(); got[settingUpstream] != "host=a" || got[settingSlot] != "gpcs_b" {
+		t.Errorf("the settings are %v, want the upstream a and the slot gpcs_b", got)
+	}
+	if text, _ := os.ReadFile(s.settingsFile()); strings.Contains(string(text), "host=a") {
+		t.Errorf("the file that postgresql.conf includes still has the upstream:\n%s", text)
+	}
+}

@@ -139,3 +139,19 @@ func TestRewind_WaitsForConnectionAndKeepsOwnFiles(t *testing.T) {
 		}
 	})
 }
+
+// A copy of the standby has the same postgresql.conf. If it streamed, it would confirm commits in the standby's name.
+func TestFollow_AppliesOnlyToServerOfAgent(t *testing.T) {
+	forEachVersion(t, func(t *testing.T, a *Server) {
+		p := newServerPair(t, a, "")
+		if state, err := p.b.ReadStandby(p.ctx); err != nil || state.IsStartedByHand {
+			t.Errorf("after Start, ReadStandby() = %+v, %v", state, err)
+		}
+		check(t, p.b.Stop(p.ctx, time.Minute))
+		_, err := run(p.b.command(p.ctx, "pg_ctl", "start", "--pgdata="+p.b.DataDir, "--log=/dev/null"))
+		check(t, err)
+		if state, err := p.b.ReadStandby(p.ctx); err != nil || state.Upstream != "" || !state.IsStartedByHand {
+			t.Errorf("after pg_ctl start, ReadStandby() = %+v, %v, want no upstream", state, err)
+		}
+	})
+}

@@ -40,6 +40,7 @@ const (
 const placeholderStandby = "ANY 1 (" + postgresql.NamePrefix + ")"
 
 func (s *Server) settingsFile() string { return filepath.Join(s.Dir, "postgresql.conf") }
+func (s *Server) upstreamFile() string { return filepath.Join(s.Dir, "upstream.conf") }
 func (s *Server) rootFile() string     { return filepath.Join(s.Dir, "includes.conf") }
 func (s *Server) passwordFile() string { return filepath.Join(s.Dir, "pgpass") }
 
@@ -48,11 +49,12 @@ func quote(text string) string {
 	return "'" + strings.NewReplacer(`\`, `\\`, `'`, `\'`).Replace(text) + "'"
 }
 
-// settings reads the agent's file. If that is missing, commits are to wait.
+// settings reads the agent's files. If they are missing, commits are to wait.
 func (s *Server) settings() map[string]string {
 	text, _ := os.ReadFile(s.settingsFile()) // the next change writes it again
+	upstream, _ := os.ReadFile(s.upstreamFile())
 	values := map[string]string{settingStandbys: placeholderStandby}
-	for line := range strings.Lines(string(text)) {
+	for line := range strings.Lines(string(text) + string(upstream)) {
 		if name, value, ok := strings.Cut(strings.TrimSuffix(line, "'\n"), " = '"); ok {
 			values[name] = strings.NewReplacer(`\\`, `\`, `\'`, `'`).Replace(value)
 		}
@@ -94,14 +96,23 @@ func formatSettings(values map[string]string) (text string) {
 	return text
 }
 
-// writeSettings replaces the agent's file, makes sure that nothing overrides it, and reloads the server if necessary.
+// writeSettings replaces the agent's files, makes sure that nothing overrides them, and reloads the server if necessary.
 //
 // The server's config_file is rootFile, which has defaults, and includes postgresql.conf and then the agent's file. The last
 // value of a setting applies, so commits keep waiting if a tool replaces postgresql.conf and reloads the server.
+//
+// Only rootFile includes upstreamFile. A copy of the database that is started on this node, as in the test of a backup, would
+// otherwise stream under the node's name, and confirm commits that the node lacks.
 func (s *Server) writeSettings(values map[string]string) error {
 	header := "# The agent ocf:gpcs:postgresql writes this file. Put your settings into " + quote(s.configFile()) + ".\n"
-	root := header + formatSettings(retention(postgresql.DefaultMaxWALKeep())) + "include = " + quote(s.configFile()) + "\ninclude = " + quote(s.settingsFile()) + "\n"
-	text := header + formatSettings(values)
+	root := header + formatSettings(retention(postgresql.DefaultMaxWALKeep()))
+	for _, name := range []string{s.configFile(), s.settingsFile(), s.upstreamFile()} {
+		root += "include = " + quote(name) + "\n"
+	}
+	shared, upstream := maps.Clone(values), map[string]string{}
+	for _, name := range []string{settingUpstream, settingSlot} {
+		shared[name], upstream[name] = "", values[name]
+	}
 	if err := os.MkdirAll(s.Dir, 0o700); err != nil {
 		return err
 	}
@@ -110,8 +121,10 @@ func (s *Server) writeSettings(values map[string]string) error {
 		name string
 		edit func(string) string
 	}{
-		{s.settingsFile(), func(string) string { return text }},
+		// In this order, a standby keeps its upstream while the files of release 0.4.0 are converted.
+		{s.upstreamFile(), func(string) string { return header + formatSettings(upstream) }},
 		{s.rootFile(), func(string) string { return root }},
+		{s.settingsFile(), func(string) string { return header + formatSettings(shared) }},
 		{s.inData("postgresql.auto.conf"), withoutReplicationSettings},
 	} {
 		changed, err := editFile(file.name, file.edit)

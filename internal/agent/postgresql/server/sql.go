@@ -133,6 +133,8 @@ type StandbyState struct {
 	IsOutgrown bool
 	// HasTarget is true if the replay would end early. Release 0.4.0 started servers with the configured recovery target.
 	HasTarget bool
+	// IsStartedByHand is true if the server does not read the file that names its upstream.
+	IsStartedByHand bool
 	// IsDelayed is true if the replay waits for recovery_min_apply_delay, and IsBlocked if it waits for a query.
 	IsDelayed, IsBlocked bool
 }
@@ -148,6 +150,7 @@ func (s *Server) ReadStandby(ctx context.Context) (StandbyState, error) {
 	pg_last_wal_replay_lsn() - '0/0' as "Replayed", pg_is_wal_replay_paused() as "IsPaused",
 	greatest(pg_last_wal_receive_lsn(), (select latest_end_lsn from pg_stat_wal_receiver)) - '0/0' as "Known",
 	exists (select from pg_settings where name ~ '^recovery_target(_lsn|_name|_time|_xid)?$' and setting <> '') as "HasTarget",
+	current_setting('config_file') <> `+literal(s.rootFile())+` as "IsStartedByHand",
 	exists (select from pg_stat_activity where wait_event = 'RecoveryApplyDelay') as "IsDelayed",
 	exists (select from pg_stat_activity where backend_type = 'startup'
 		and (wait_event_type in ('Lock', 'BufferPin') or wait_event like 'RecoveryConflict%')) as "IsBlocked",
