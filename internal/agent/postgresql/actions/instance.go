@@ -33,6 +33,8 @@ type session struct {
 	// ExpectsServer is true if it is a failure that the server is not running.
 	ExpectsServer bool
 	IsPrimary     bool
+	// HasFailed is true if the primary's last monitor has failed.
+	HasFailed bool
 	// Written is the Decision of the last record whose storage the cluster has acknowledged to this instance.
 	Written string
 	// Sealed and SealedAt are as in postgresql.Status.

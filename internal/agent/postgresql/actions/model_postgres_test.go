@@ -88,6 +88,8 @@ type postmaster struct {
 	isReady, isPrimary, isStopping    bool
 	isPromotionRequested, isPromoting bool
 	forksEarly                        bool
+	// isHung makes each login of the agent wait, as behind a lock on a catalog.
+	isHung bool
 
 	// commitsWait is the checkpointer's view of live.standbyNames. waiting has the commits without an acknowledgement.
 	commitsWait bool

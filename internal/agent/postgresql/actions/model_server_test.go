@@ -212,9 +212,9 @@ func (m modelServer) Describe(ctx context.Context, _ wal.LSN) (postgresql.Data, 
 	return found, err
 }
 
-func (m modelServer) Ping(context.Context) server.Availability {
+func (m modelServer) Ping(ctx context.Context) server.Availability {
 	switch s := m.local().server; {
-	case s == nil:
+	case s == nil || s.isHung && ctx.Err() != nil:
 		return server.Silent
 	case !s.isAccepting():
 		return server.Rejecting
@@ -234,7 +234,9 @@ func (m modelServer) Refusal(ctx context.Context) (postgresql.Refusal, string) {
 
 // query calls run if the server opens a session.
 func (m modelServer) query(ctx context.Context, run func(*postmaster)) error {
-	if s := m.local().server; s.isAccepting() && ctx.Err() == nil {
+	if s := m.local().server; s != nil && s.isHung {
+		m.await(forever, func() bool { return ctx.Err() != nil })
+	} else if s.isAccepting() && ctx.Err() == nil {
 		run(s)
 		return nil
 	}

@@ -26,14 +26,16 @@ func (i *instance) monitorPrimary(ctx context.Context) error {
 		return nil
 	}
 	err := i.tolerate(i.tendPrimary(ctx))
+	_ = i.updateSession(func(s *session) { s.HasFailed = err != nil }) // without it, the recovery only takes longer
 	if err != nil {
 		return failure{failedPromoted, err}
 	}
 	return nil
 }
 
+// notifyPrimary does not query a server that has failed. If that hangs, the failure can expire before its recovery begins.
 func (i *instance) notifyPrimary(ctx context.Context, event string) error {
-	if job := i.currentJob(); job.isActive && job.Task == taskRestart || !i.server.IsRunning() {
+	if job := i.currentJob(); job.isActive && job.Task == taskRestart || i.session.HasFailed || !i.server.IsRunning() {
 		return nil
 	}
 	switch {

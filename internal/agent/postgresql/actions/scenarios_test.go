@@ -88,6 +88,15 @@ func TestFailover_FetchesFromRecoveredPrimary(t *testing.T) {
 	})
 }
 
+func TestNotify_DoesNotDelayRecoveryOfHungPrimary(t *testing.T) {
+	runOnThree(t, func(w *world, a, _, _ *node) {
+		hung := a.server
+		hung.isHung = true
+		w.require("a failed monitor", 2*time.Minute, func() bool { return w.failures > 0 })
+		w.require("the shutdown", 10*time.Second, func() bool { return hung.isStopping })
+	})
+}
+
 func TestPromote_ReplaysAllWAL(t *testing.T) {
 	for _, h := range holds {
 		t.Run(string(h), func(t *testing.T) {
