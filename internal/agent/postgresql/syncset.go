@@ -82,6 +82,13 @@ func (c Cluster) IsLeavingSyncSet(node string) bool {
 	})
 }
 
+// CommitsWaitFor reports whether a disconnected standby is in the synchronous set, and no other member is streaming.
+func (c Cluster) CommitsWaitFor(node string) bool {
+	return slices.Contains(c.Record.Standbys, node) && !slices.ContainsFunc(c.Record.Standbys, func(member string) bool {
+		return member != node && c.Node(member).Status.State == Streaming
+	})
+}
+
 // SyncChange lists the steps from the recorded synchronous set to the wanted one, in the order in which they must happen.
 // At every moment, each acknowledged commit is on a node of the recorded set, or that set is empty.
 type SyncChange struct {

@@ -57,6 +57,19 @@ var mistakes = []scenario{
 			r.sh(node, "sed -i /wrk_mem/d postgresql.conf")
 		}
 	}},
+	{"a delayed standby loses its connection", func(r *run) {
+		delayed, other := r.others(r.primary)[0], r.others(r.primary)[1]
+		r.blockReplication(other) // the delayed standby is then the only one that can confirm commits
+		r.alterSystem(delayed, "set recovery_min_apply_delay = '1h'")
+		r.awaitWriter(takeoverTime)
+		time.Sleep(time.Second) // for commits to be delayed
+		r.sh(delayed, "pkill -f '^postgres: .*walreceiver'")
+		time.Sleep(time.Second) // for the last confirmed commit to be logged
+		if r.awaitWriter(3*takeoverTime) == "" {
+			r.check(errors.New("commits still wait for the delayed standby"))
+		}
+		r.alterSystem(delayed, "reset recovery_min_apply_delay")
+	}},
 	{"max_connections", func(r *run) {
 		for _, node := range r.others(r.primary) {
 			r.alterSystem(node, "set max_connections = 50")

@@ -38,6 +38,8 @@ type job struct {
 	State    postgresql.State
 	Progress int64
 	Reason   string
+	// SkipsDelay is true if a restart overrides recovery_min_apply_delay.
+	SkipsDelay bool
 
 	Ended  time.Time
 	IsDone bool

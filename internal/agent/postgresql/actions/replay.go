@@ -97,6 +97,33 @@ func (i *instance) awaitReplay(ctx context.Context, end wal.LSN) error {
 	})
 }
 
+// holdTime is how long a disconnected standby may hold up its replay while commits wait. Another member can reconnect in that
+// time.
+const holdTime = 5 * time.Second
+
+// releaseForReconnect returns the status of a disconnected standby whose replay is held up by a query, a pause or a delay.
+// PostgreSQL reconnects only after it has replayed all of its WAL, so the hold is ended if commits wait for this standby.
+func (i *instance) releaseForReconnect(ctx context.Context, v *view, state server.StandbyState,
+	status postgresql.Status) (postgresql.Status, error) {
+	waited, err := i.disconnectedFor(true)
+	if status.Note == "" {
+		status.Note = "it reconnects only after its replay has caught up, which waits for a query or for recovery_min_apply_delay"
+	}
+	switch {
+	case err != nil || waited < holdTime || v.me.IsUnmanaged || !v.CommitsWaitFor(i.node()):
+		return status, err
+	case state.IsPaused || state.IsBlocked:
+		i.logf("ending the queries and any pause that hold up the replay, because commits wait for this standby")
+		if err := i.server.ReleaseReplay(ctx); err != nil {
+			status.Note = err.Error()
+		}
+	case status.IsSound() && !i.currentJob().isActive:
+		return postgresql.Status{State: postgresql.Restarting, Note: "commits wait for this standby, which delays its replay"},
+			i.spawnJob(job{Task: taskRestart, Record: v.Record, State: postgresql.Restarting, SkipsDelay: true})
+	}
+	return status, nil
+}
+
 // replayState queries the standby. The state is empty while the server accepts no connections.
 func (i *instance) replayState(ctx context.Context) (server.StandbyState, error) {
 	state, err := i.server.ReadStandby(ctx)

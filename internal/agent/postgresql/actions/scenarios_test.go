@@ -113,6 +113,34 @@ func TestPromote_ReplaysAllWAL(t *testing.T) {
 	}
 }
 
+// PostgreSQL reconnects only after it has replayed all of its WAL.
+func TestReconnect_ReleasesReplayOnlyForWaitingCommits(t *testing.T) {
+	for _, h := range []hold{paused, blocked, delayed} {
+		t.Run(string(h)+" on all standbys", func(t *testing.T) {
+			runOnThree(t, func(w *world, _, b, c *node) {
+				b.server.hold, c.server.hold = h, h
+				w.wait(time.Second)
+				b.server.source, c.server.source = nil, nil
+				w.wait(time.Second)
+				w.requireCommit()
+				w.requireNoFailure()
+			})
+		})
+		t.Run(string(h)+" on one standby", func(t *testing.T) {
+			runOnThree(t, func(w *world, _, b, _ *node) {
+				b.server.hold = h
+				w.wait(time.Second)
+				b.server.source = nil
+				if w.wait(30 * time.Second); b.server.hold != h {
+					w.failf("the agent has ended %s, although no commit waited", h)
+				} else if note := b.status().Note; !strings.Contains(note, "replay") {
+					w.failf("the note of %s is %q, want the reason for which it does not reconnect", b.name, note)
+				}
+			})
+		})
+	}
+}
+
 func TestPromote_RejectsEarlyFork(t *testing.T) {
 	runOnAll(t, func(w *world, _, b *node) {
 		w.wait(2 * time.Second)

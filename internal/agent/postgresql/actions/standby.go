@@ -265,7 +265,7 @@ func (i *instance) readStandby(ctx context.Context, v *view) (postgresql.Status,
 		case refusal == postgresql.Stopping && lasted > postgresql.RefusalTime && i.session.ExpectsServer:
 			return postgresql.Status{}, errors.New("PostgreSQL was told to stop outside the cluster")
 		case availability == server.Silent && i.session.ExpectsServer:
-			return postgresql.Status{}, fmt.Errorf("PostgreSQL does not respond: %w", err)
+			return postgresql.Status{}, errors.Join(i.server.CheckAlive(), fmt.Errorf("PostgreSQL does not respond: %w", err))
 		case availability != server.Accepting: // it is still recovering
 			return postgresql.Status{State: postgresql.Connecting}, nil
 		}
@@ -292,6 +292,8 @@ func (i *instance) readStandby(ctx context.Context, v *view) (postgresql.Status,
 			i.startJob(v, taskRestart, postgresql.Restarting)
 	case state.Streaming:
 		status.State, status.Lag = postgresql.Streaming, postgresql.RoundLag(int64(state.Known-state.Replayed), i.params.MaxLag)
+	case (state.IsPaused || state.IsBlocked || state.IsDelayed) && !state.HasTarget && !state.IsOutgrown:
+		return i.releaseForReconnect(ctx, v, state, status)
 	}
 	return status, nil
 }

@@ -47,7 +47,11 @@ func (w *worker) restart(ctx context.Context) error {
 	if err := w.server.Stop(ctx, shutdownTime); err != nil {
 		return err
 	}
-	if err := errors.Join(w.kill(ctx, archiveProcess), w.launch(ctx)); err != nil {
+	var settings []string
+	if w.job.SkipsDelay {
+		settings = append(settings, server.NoDelay)
+	}
+	if err := errors.Join(w.kill(ctx, archiveProcess), w.launch(ctx, settings...)); err != nil {
 		return err
 	}
 	_, err := server.PollFor(ctx, shutdownTime, func() (bool, error) {
