@@ -15,7 +15,11 @@ var snapshotScenarios = []scenario{
 		r.powerOff("power loss", node)
 		r.restoreSnapshot(node)
 		r.powerOn(node)
-		r.await(recoveryTime, func() bool { time.Sleep(time.Second); return r.Online(r.Nodes()...) })
+		r.await(recoveryTime, func() bool {
+			time.Sleep(time.Second)
+			r.check(r.boot(node)) // the fencing for the power loss can follow the boot
+			return r.Online(r.Nodes()...)
+		})
 		r.testPromise(r.settledStatus())
 	}},
 	// The restored node returns first.
