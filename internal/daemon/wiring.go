@@ -158,7 +158,7 @@ func (i *instance) addServices(d *Daemon, events *queue.Queue[any], wasDownBrief
 	i.fencing.requests = request.New(ctx, request.Options{Log: n.logAs(logging.Fenced), NodeName: n.name,
 		Cluster: i.cluster, Fencer: i.fencing.service, Devices: i.fencing.service.Devices})
 	i.reporting.recorder = recorder.New(ctx, recorder.Options{Root: n.root, Log: i.log, NodeID: n.id, NodeName: n.name,
-		UUID: n.uuid, Limit: d.opts.History, Cluster: i.cluster, Inbox: events, Group: group,
+		UUID: n.uuid, Limit: d.opts.History, Cluster: i.cluster, Loaded: i.cluster.Document(), Inbox: events, Group: group,
 		Recorded: func(doc *cib.Document, live bool) { i.undo.Observe(doc, live) },
 		Added:    func(records []history.Record) { i.reporting.incidents.Observe(records) }})
 	i.reporting.incidents = incidentd.New(incidentd.Options{Log: i.log, Machine: n.machine, ClusterName: n.clusterName, NodeName: n.name,

@@ -123,10 +123,12 @@ func (h *History) CommandOf(id string) UserCommand {
 }
 
 // LastCommand returns the last command with which a user changed something. ok is false if there is none.
-// It skips commands that start cluster services, because an undo requires a running cluster.
+// It skips commands that start cluster services, because an undo requires a running cluster. A recovered change counts,
+// because a user may have made it.
 func (h *History) LastCommand() (c UserCommand, ok bool) {
 	for i := range slices.Backward(h.Records) {
-		if r := &h.Records[i]; r.Undoable() || r.Kind == Command && r.isUserAction() && len(r.Starts) == 0 {
+		r := &h.Records[i]
+		if r.Undoable() || r.IsRecovered() && r.byUser() && r.Lost == "" || r.Kind == Command && r.isUserAction() && len(r.Starts) == 0 {
 			return h.CommandOf(r.ID), true
 		}
 	}

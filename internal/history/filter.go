@@ -76,7 +76,8 @@ func (r *Record) Touches(id string) bool {
 func (r Record) WithoutDetails() Record {
 	if r.Edit != nil {
 		r.Edit = &Edit{User: r.User, Client: r.Client, Origin: r.Origin, Before: r.Before, After: r.After, Lost: r.Lost,
-			Invocation: r.Invocation, Stops: r.Stops, Starts: r.Starts, IsOrderly: r.IsOrderly, Failed: r.Failed}
+			Invocation: r.Invocation, Stops: r.Stops, Starts: r.Starts, IsOrderly: r.IsOrderly, Failed: r.Failed,
+			RecoveredAfter: r.RecoveredAfter}
 		r.Text = r.Edit.summary()
 	}
 	if r.Result != nil && r.Output != nil {

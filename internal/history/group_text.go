@@ -212,7 +212,7 @@ func (s *EventGroup) Outcome(now time.Time) []string {
 		list = append(list, o.Resource+" "+o.Text())
 	}
 	if s.Root.Kind == Change && s.Root.byUser() && len(moved) == 0 && s.Root.Lost == "" && (s.all == nil || !s.all.IsPartial) &&
-		!s.Has(func(r *Record) bool { return r.Kind == Command }) {
+		!s.Root.IsRecovered() && !s.Has(func(r *Record) bool { return r.Kind == Command }) {
 		list = append(list, "nothing was restarted")
 	}
 	return list

@@ -327,7 +327,7 @@ func (r *Record) mayCauseTransition() bool {
 	case View, Fencing:
 		return true
 	case Change:
-		return r.byUser()
+		return r.byUser() && !r.IsRecovered()
 	case Command:
 		return r.Client == cleanupClient || len(r.Stops)+len(r.Starts) > 0
 	case Action:

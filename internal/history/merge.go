@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -63,6 +64,15 @@ func (r *Record) completeness() int {
 	if r.Edit != nil && r.Failed {
 		weight++
 	}
+	// A recovered change has no view, so its original outweighs it in every release. Of two recovered copies, the one that
+	// covers fewer changes is better, unless it lacks the differences.
+	if r.IsRecovered() {
+		var after int64
+		_, _ = fmt.Sscanf(r.RecoveredAfter, "c%d", &after)
+		const maxCovered = 1 << 10
+		covered := min(max(parseVersion(r.Version).Epoch-after, 0), maxCovered)
+		weight += 1 + maxCovered - int(covered) + b2i(len(r.Parts) > 0)*2*maxCovered
+	}
 	if r.Result != nil {
 		weight += len(strings.Join(r.Output, "\n")) // the output only grows, and has a maximum of a few KiB
 	}
@@ -100,8 +110,15 @@ func sortRecords(all []Record) []Record {
 			when[i] = max(when[i], when[i-1])
 		}
 	}
-	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(when[a], when[b]) })
 	known := newIndex(all)
+	for i := range all {
+		if r := &all[i]; r.IsRecovered() { // it has no view, so the correction of the clock does not apply to it
+			if previous, ok := known.ids[r.RecoveredAfter]; ok {
+				when[i] = max(when[i], when[previous]+1)
+			}
+		}
+	}
+	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(when[a], when[b]) })
 	done := make([]bool, len(all))
 	sorted := make([]Record, 0, len(all))
 	var put func(i int)

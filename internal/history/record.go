@@ -83,6 +83,9 @@ type Edit struct {
 	// Lost is set if the change was discarded because the CIB of other nodes replaced this node's CIB. It is the name
 	// of the entry in "pcs cluster lost-changes".
 	Lost string `json:"lost,omitempty"`
+	// RecoveredAfter is set if the record was derived from the stored CIB after a power loss or a crash. It is the ID of the
+	// last change whose record survived. The record covers all changes since that one, and their authors are unknown.
+	RecoveredAfter string `json:"recovered_after,omitempty"`
 }
 
 // Part is one difference that a change made, with secrets masked.

@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/auth"
+	"gpcs/internal/base/printable"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/history"
@@ -170,6 +171,13 @@ func verify(c *console.Call) error {
 	if err != nil {
 		return err
 	}
+	verdict := "none is missing from the sequence"
+	for i := range h.Records {
+		if r := &h.Records[i]; r.IsRecovered() {
+			verdict = "the recovered changes complete the sequence"
+			fmt.Fprintf(c.Stderr, "Warning: %s is not an original record: %s\n", h.Name(r.ID), printable.Line(r.Text))
+		}
+	}
 	problems := h.ChainErrors()
 	for _, f := range problems {
 		fmt.Fprintln(c.Stderr, "Error: "+f)
@@ -177,6 +185,6 @@ func verify(c *console.Call) error {
 	if len(problems) > 0 {
 		return console.ExitError{Code: 1}
 	}
-	fmt.Fprintf(c.Stdout, "%d changes are recorded. None was altered, and none is missing from the sequence\n", len(h.Records))
+	fmt.Fprintf(c.Stdout, "%d changes are recorded. None was altered, and %s\n", len(h.Records), verdict)
 	return nil
 }

@@ -103,6 +103,9 @@ func commandToUndo(h *history.History, id string) (history.UserCommand, error) {
 	switch {
 	case len(cmd.Changes) == 0:
 		return cmd, console.Fail("%s, '%s', cannot be undone, because it did not change the CIB configuration. %s", subject, line, remedy)
+	case cmd.First.IsRecovered() && id == "":
+		return cmd, console.Fail("cannot determine the last command, because its record was lost in a power loss or crash. "+
+			"To revert the recovered changes, run 'pcs undo %s'. Nothing was changed", h.Name(cmd.First.ID))
 	case cmd.LeavesNothing():
 		return cmd, console.Fail("%s, '%s', made no lasting configuration change to undo. %s", subject, line, remedy)
 	case cmd.ActsOutsideCIB && id == "":

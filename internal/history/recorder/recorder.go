@@ -48,6 +48,8 @@ type Options struct {
 	UUID    string
 	Limit   history.Limit
 	Cluster Cluster
+	// Loaded is the CIB with which cluster services start. It may be nil.
+	Loaded *cib.Document
 	// Inbox receives the values of cluster.Options.OnEvent. The recorder also queues its own events there, so that all
 	// events are recorded in order.
 	Inbox *queue.Queue[any]
@@ -99,8 +101,9 @@ type Recorder struct {
 // New returns a recorder. ctx must end when cluster services stop.
 func New(ctx context.Context, opts Options) *Recorder {
 	writer := store.Open(opts.Root, opts.Limit)
-	writer.Added = opts.Added
-	return &Recorder{ctx: ctx, opts: opts, builder: history.Recorder{Private: catalog.Finder{Root: opts.Root}.PrivateParameters},
+	private := catalog.Finder{Root: opts.Root}.PrivateParameters
+	writer.Added, writer.Loaded, writer.Private = opts.Added, opts.Loaded, private
+	return &Recorder{ctx: ctx, opts: opts, builder: history.Recorder{Private: private},
 		store: writer, views: queue.New[*membership.View](),
 		silences: history.Silences{Self: opts.NodeName}}
 }
@@ -276,6 +279,10 @@ func (r *Recorder) recordChange(c replica.Changed) {
 	by.Order, by.Diff, by.Replaced = c.Seq, c.Diff, c.Diff == nil
 	by.User, by.Client, by.Origin, by.Command, by.Reason = c.By.User, c.By.Client, c.By.Origin, c.By.Command, c.By.Reason
 	by.Undoes, by.Invocation = c.By.Undoes, c.By.Invocation
+	// A request that has waited for the first view can change the configuration before anything changes the status.
+	if loaded := r.opts.Loaded; r.doc == nil && c.Diff != nil && loaded != nil && configVersion(loaded) != configVersion(c.Doc) {
+		r.doc, r.docTimeMS = loaded, by.At
+	}
 	records := r.builder.Document(r.doc, c.Doc, by)
 	r.store.Add(records...)
 	r.unconfirmed.update(r.doc, c.Doc, records)

@@ -20,8 +20,10 @@ func TestWriter_SyncsUserChangeAtOnceAndOthersLater(t *testing.T) {
 			b := Open(paths.Root(t.TempDir()), history.DefaultLimit)
 			disk := make(chan struct{})
 			names := queue.New[string]()
-			b.fsync = func(name string) { <-disk; names.Put(name) }
+			b.fsync = func(string) {}
 			go b.Run(t.Context())
+			synctest.Wait() // for the flush of the marker
+			b.fsync = func(name string) { <-disk; names.Put(name) }
 			r := record(1, time.Now())
 			if command != "" {
 				r.Kind, r.Edit = history.Change, &history.Edit{User: "amy", Command: command, More: 1}

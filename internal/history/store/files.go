@@ -193,7 +193,7 @@ func (b *Writer) storedFiles() []history.StoredFile {
 		entries, _ := os.ReadDir(filepath.Join(b.dir, dir))
 		for _, e := range entries {
 			info, err := e.Info()
-			if err != nil || e.IsDir() {
+			if err != nil || e.IsDir() || e.Name() == openMarker {
 				continue
 			}
 			k := history.StoredFile{Name: filepath.Join(dir, e.Name()), Bytes: info.Size(), Document: dir != "", Day: info.ModTime()}

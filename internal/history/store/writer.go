@@ -16,6 +16,7 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/queue"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/redact"
 	"gpcs/internal/history"
 )
 
@@ -33,6 +34,11 @@ type Writer struct {
 	Archive
 	// Added, if set before the first use, is called with the records that are passed to Add. It must not block.
 	Added func([]history.Record)
+	// Loaded, if set before Run, is the CIB with which cluster services have started. After a power loss or a crash, Run records
+	// the changes by which it is ahead of the history. Private helps to mask their secrets, and may be nil.
+	Loaded  *cib.Document
+	Private redact.PrivateParameters
+
 	limit history.Limit
 	queue *queue.Queue[entry]
 	write func(name string, data []byte) error // appends to a file; replaced in tests
@@ -205,11 +211,13 @@ func (b *Writer) Run(ctx context.Context) {
 	syncCtx, stopSyncs := context.WithCancel(context.WithoutCancel(ctx))
 	var syncer sync.WaitGroup
 	syncer.Go(func() { b.runSyncs(syncCtx) })
+	defer b.markClosed()
 	defer syncer.Wait()
 	defer stopSyncs()
 	b.removeDamagedCIBs()
 	second := time.After(time.Second) // nil while no periodic work is pending, so that an idle daemon does not wake up
 	b.cleanUp(time.Now())
+	b.markOpen()
 	ready, next := b.queue.Ready(), (<-chan time.Time)(nil)
 	for {
 		select {
