@@ -17,7 +17,7 @@ type Outage struct {
 	From     int64  `json:"from"` // Unix ms: the last evidence that the resource was running
 	To       int64  `json:"to"`   // Unix ms: when it was running again; 0 if it is still down
 	// AtMost is true if the length is an upper bound. The resource failed at an unknown time between From and the
-	// monitor in Cause.
+	// record in Cause.
 	AtMost bool   `json:"at-most,omitempty"`
 	Node   string `json:"node"`          // the node on which it was running
 	On     string `json:"on,omitempty"`  // the node on which it was recovered
@@ -59,6 +59,9 @@ type resourceState struct {
 	// leftOn holds the nodes that have left cleanly without stopping it, and on which no monitor has found it since. It counts as
 	// running there unless it has to be started again.
 	leftOn map[string]loss
+	// unobserved holds the nodes on which it was running before all members restarted, and on which it has had no action since.
+	// See blackout.go.
+	unobserved map[string]loss
 }
 
 // outageTracker replays a history and collects the outages.
@@ -70,6 +73,10 @@ type outageTracker struct {
 	acted      map[string]bool // the resource IDs that occur in actions
 	anonymous  map[string]bool // the primitives of anonymous clones
 	remote     map[string]bool // the remote and guest nodes
+
+	views       map[string]*Record // the views so far, by ID
+	lastQuorate string             // ID of the last quorate view
+	lastSeen    int64              // Unix ms: the time of the last event that a member of a view has recorded
 }
 
 // loss holds the last time at which a departed node was heard, and the ID of the view that removed it.
@@ -80,7 +87,7 @@ type loss struct {
 
 func (h *History) trackOutages() *outageTracker {
 	f := &outageTracker{successors: map[string][]*Record{}, resources: map[string]*resourceState{}, departed: map[string]loss{},
-		acted: map[string]bool{}, anonymous: map[string]bool{}, remote: map[string]bool{}}
+		acted: map[string]bool{}, anonymous: map[string]bool{}, remote: map[string]bool{}, views: map[string]*Record{}}
 	for i := range h.Records {
 		if r := &h.Records[i]; r.Kind == View && r.Members != nil && r.Previous != "" {
 			f.successors[r.Previous] = append(f.successors[r.Previous], r)
@@ -104,6 +111,9 @@ func (h *History) trackOutages() *outageTracker {
 		case r.Kind == Change && r.Edit != nil:
 			f.applyChange(r)
 		}
+		if r := &h.Records[i]; r.View != "" {
+			f.lastSeen = r.At
+		}
 	}
 	for _, o := range f.outages {
 		o.cloned = f.anonymous[o.Resource] && !f.resources[o.Resource].promoted
@@ -114,13 +124,19 @@ func (h *History) trackOutages() *outageTracker {
 func (f *outageTracker) resource(id string) *resourceState {
 	s := f.resources[id]
 	if s == nil {
-		s = &resourceState{on: map[string]int64{}, leftOn: map[string]loss{}}
+		s = &resourceState{on: map[string]int64{}, leftOn: map[string]loss{}, unobserved: map[string]loss{}}
 		f.resources[id] = s
 	}
 	return s
 }
 
 func (f *outageTracker) applyView(r *Record) {
+	if f.followsBlackout(r) {
+		f.markUnobserved(r)
+	}
+	if f.views[r.ID] = r; r.Quorate {
+		f.lastQuorate = r.ID
+	}
 	for _, n := range r.Members.Members {
 		delete(f.departed, n)
 	}
@@ -204,6 +220,9 @@ func (f *outageTracker) nodeFenced(node string, r *Record) {
 		lost = *connection.outage
 	}
 	for _, id := range slices.Sorted(maps.Keys(f.resources)) {
+		if f.neverReturned(node, r) {
+			f.markLostInBlackout(id, node)
+		}
 		f.markStopped(id, f.resources[id], node, lost.From, lost.AtMost, lost.Cause)
 	}
 }
@@ -211,6 +230,7 @@ func (f *outageTracker) nodeFenced(node string, r *Record) {
 func (f *outageTracker) applyAction(r *Record) {
 	s := f.resource(r.Resource)
 	s.fences = r.Fences
+	f.resolveUnobserved(s, r)
 	switch r.Operation {
 	case ophistory.Start, ophistory.MigrateFrom:
 		if r.OK && !s.promoted {
@@ -290,6 +310,7 @@ func (f *outageTracker) markStopped(id string, s *resourceState, node string, at
 	}
 	delete(s.on, node)
 	delete(s.leftOn, node)
+	delete(s.unobserved, node)
 	if len(s.on) == 0 && s.outage == nil {
 		s.outage = &Outage{Resource: id, From: at, AtMost: atMost, Node: node, Cause: cause, fences: s.fences}
 		f.outages = append(f.outages, s.outage)
