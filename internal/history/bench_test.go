@@ -92,3 +92,16 @@ func BenchmarkEventGroups(b *testing.B) {
 		}
 	}
 }
+
+// An undo reverses its change between reading the CIB and submitting the result, so a slow reversal never succeeds in a cluster
+// whose configuration keeps changing.
+func BenchmarkLaterChanges(b *testing.B) {
+	var h History
+	for i := range 1500 {
+		h.Records = append(h.Records, Record{ID: fmt.Sprintf("c%d.0000", i), Kind: Change,
+			Edit: &Edit{Client: "cibadmin", Parts: []Part{{Path: "/cib", Name: "n", Old: fmt.Sprint(i), New: fmt.Sprint(i + 1)}}}})
+	}
+	for b.Loop() {
+		h.laterChanges(&h.Records[0], true)
+	}
+}

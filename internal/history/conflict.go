@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"hash/maphash"
 	"slices"
 	"strings"
 
@@ -70,6 +71,7 @@ func (h *History) laterChanges(change *Record, inverse bool) (later []*Record, u
 		undid  []*state // the changes that this change reverted
 	}
 	list := []*state{{record: change, holds: true}}
+	byInverse := map[uint64][]*state{partsHash(change.Parts, true): {list[0]}}
 	found := false
 	var last *Record // the most recent change by a user
 	for i := range h.Records {
@@ -82,8 +84,11 @@ func (h *History) laterChanges(change *Record, inverse bool) (later []*Record, u
 			continue
 		}
 		s := &state{record: r, holds: true}
-		matched := 0
-		for _, other := range slices.Backward(list) {
+		matched, candidates := 0, list
+		if !r.isUndo() { // comparing all pairs would take seconds, during which a concurrent change restarts the undo
+			candidates = byInverse[partsHash(r.Parts, false)]
+		}
+		for _, other := range slices.Backward(candidates) {
 			if matched == r.undoCount() || !other.holds || !r.undoes(other.record, last, inverse) {
 				continue
 			}
@@ -96,7 +101,8 @@ func (h *History) laterChanges(change *Record, inverse bool) (later []*Record, u
 			}
 		}
 		s.holds = matched == 0 || s.undid != nil
-		list = append(list, s)
+		key := partsHash(r.Parts, true)
+		list, byInverse[key] = append(list, s), append(byInverse[key], s)
 	}
 	for _, s := range list[1:] {
 		switch {
@@ -138,6 +144,19 @@ func (r *Record) undoes(other, last *Record, inverse bool) bool {
 		return false // masked secrets cannot be compared
 	}
 	return slices.Equal(sortedParts(r.Parts, false), sortedParts(other.Parts, true))
+}
+
+var partsSeed = maphash.MakeSeed()
+
+// partsHash returns a hash of the differences, or of their inverse, that does not depend on their order.
+func partsHash(list []Part, inverse bool) (sum uint64) {
+	for _, p := range list {
+		if inverse {
+			p.Old, p.New = p.New, p.Old
+		}
+		sum += maphash.Comparable(partsSeed, p)
+	}
+	return sum
 }
 
 func sortedParts(list []Part, inverse bool) []Part {
