@@ -72,5 +72,5 @@ func (c Cluster) Obstacle(node string, in Inspection) string {
 func (s Status) IsSound() bool { return !s.IsUnready && s.SurvivesFailover() }
 
 // SurvivesFailover reports whether a standby would keep running through a failover, so that it could pass on its WAL and
-// follow the next primary. A server that ignores its configuration must be stopped to disconnect it.
+// follow the next primary.
 func (s Status) SurvivesFailover() bool { return !s.HasConfigError && !s.IsBroken }

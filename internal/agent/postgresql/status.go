@@ -39,7 +39,8 @@ type Status struct {
 	NeedsRestart bool
 	// IsLowOnSpace is true if the disk of the data or of the WAL is almost full.
 	IsLowOnSpace bool
-	// HasConfigError is true if the configuration files have an error. The server then ignores the agent's changes too.
+	// HasConfigError is true if the configuration files have an error, and only a stop would disconnect the server. Either it
+	// ignores the agent's changes too, or its replay is held up.
 	HasConfigError bool
 	// IsUnready is true if the standby would be a poor primary; see Inspection. IsBroken is true if its server cannot start,
 	// or opens no session. Note says why.

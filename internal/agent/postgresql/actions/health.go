@@ -60,15 +60,17 @@ func (i *instance) inspectRunning(ctx context.Context, v *view, live server.Live
 func (i *instance) assessStandby(ctx context.Context, v *view, state server.StandbyState, status *postgresql.Status) {
 	in := i.inspectRunning(ctx, v, state.Live)
 	var position string
-	if state.Streaming && state.Known > state.Replayed && !state.IsPaused && !state.IsDelayed && !state.IsBlocked {
+	if state.Streaming && state.Known > state.Replayed && !state.IsHeld() {
 		position = state.Replayed.String()
 	}
 	if err := i.updateSession(func(s *session) { in.IsStalled = s.Replay.observe(position) > postgresql.ReplayStallTime }); err != nil {
 		i.logf("%v", err)
 	}
-	status.HasConfigError = state.ConfigError != ""
+	status.HasConfigError = state.ConfigError != "" || in.FileError != "" && state.IsHeld()
 	if obstacle := v.Obstacle(i.node(), in); obstacle != "" {
 		status.IsUnready, status.IsAdvice, status.Note = true, true, obstacle
+	} else if advice := i.archiveAdvice(); advice != "" && state.Streaming && status.Note == "" { // from its time as the primary
+		status.IsAdvice, status.Note = true, advice
 	}
 	if c, err := i.corosync(); err == nil && c.Device() != nil {
 		output, _ := i.tool(ctx, "corosync-quorumtool", "-s") // after an error, the output shows no missing vote

@@ -36,6 +36,8 @@ type node struct {
 	snapshot *volume
 	// The faults of the node's server. A slow one receives WAL rarely, and a cut one not at all.
 	cannotStart, forksEarly, isSlow, isCut bool
+	// hasRefusedFiles is true if the node has kept WAL files that the archive has refused.
+	hasRefusedFiles bool
 }
 
 // volume is the home directory of the database's owner.

@@ -389,7 +389,8 @@ func (modelServer) SaveWAL(server.Control, wal.LSN, wal.LSN) (string, error)    
 func (modelServer) StashOwnFiles(context.Context, server.Keep) error             { return nil }
 func (modelServer) RestoreOwnFiles() error                                       { return nil }
 func (modelServer) HasBacklogFile() bool                                         { return false }
-func (modelServer) HasRefusedFiles() bool                                        { return false }
+func (m modelServer) HasRefusedFiles() bool                                      { return m.local().hasRefusedFiles }
+func (modelServer) RefusedDir() string                                           { return "wal.refused" }
 func (modelServer) LeaveBacklog()                                                {}
 func (modelServer) CloseArchive(context.Context) error                           { return nil }
 func (modelServer) KeepUnarchived(postgresql.Params, postgresql.Size) error      { return nil }

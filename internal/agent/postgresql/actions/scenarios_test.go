@@ -1,6 +1,7 @@
 package actions
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -139,6 +140,31 @@ func TestReconnect_ReleasesReplayOnlyForWaitingCommits(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A seal stops a server whose replay is held up. If it would not start again, no commit may depend on it.
+func TestStandby_WithHeldReplayAndInvalidFileLeavesSet(t *testing.T) {
+	for _, h := range []hold{paused, blocked, delayed} {
+		runOnThree(t, func(w *world, _, b, _ *node) {
+			b.cannotStart = true
+			if w.wait(10 * time.Second); !b.status().SurvivesFailover() {
+				w.failf("%s counts as fragile, although it would keep running", b.name)
+			}
+			b.server.hold = h
+			w.require("a set without "+b.name, time.Minute, func() bool {
+				return !b.status().SurvivesFailover() && !slices.Contains(w.recorded.Standbys, b.name)
+			})
+		})
+	}
+}
+
+func TestSwitchover_KeepsWarningAboutRefusedFiles(t *testing.T) {
+	runOnThree(t, func(w *world, a, b, _ *node) {
+		a.hasRefusedFiles, w.preferred = true, b
+		w.require("the warning on the former primary", time.Minute, func() bool {
+			return a.status().State == postgresql.Streaming && strings.Contains(a.status().Note, "the archive has refused")
+		})
+	})
 }
 
 func TestPromote_RejectsEarlyFork(t *testing.T) {

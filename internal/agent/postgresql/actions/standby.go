@@ -292,7 +292,7 @@ func (i *instance) readStandby(ctx context.Context, v *view) (postgresql.Status,
 			i.startJob(v, taskRestart, postgresql.Restarting)
 	case state.Streaming:
 		status.State, status.Lag = postgresql.Streaming, postgresql.RoundLag(int64(state.Known-state.Replayed), i.params.MaxLag)
-	case (state.IsPaused || state.IsBlocked || state.IsDelayed) && !state.HasTarget && !state.IsOutgrown:
+	case state.IsHeld() && !state.HasTarget && !state.IsOutgrown:
 		return i.releaseForReconnect(ctx, v, state, status)
 	}
 	return status, nil

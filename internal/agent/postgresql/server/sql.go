@@ -139,6 +139,10 @@ type StandbyState struct {
 	IsDelayed, IsBlocked bool
 }
 
+// IsHeld reports whether the replay waits for a query, a delay or the end of a pause. The server then neither ends its
+// connection to the primary nor begins another.
+func (s StandbyState) IsHeld() bool { return s.IsPaused || s.IsBlocked || s.IsDelayed }
+
 // ReadStandby queries a standby.
 func (s *Server) ReadStandby(ctx context.Context) (StandbyState, error) {
 	var state struct {
