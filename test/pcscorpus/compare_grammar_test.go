@@ -19,6 +19,7 @@ import (
 	"strings"
 	"testing"
 
+	"gpcs/internal/base/paths"
 	"gpcs/internal/cli"
 	"gpcs/internal/cli/console"
 )
@@ -108,9 +109,12 @@ func slurp(t *testing.T, name string) string {
 	return string(data)
 }
 
-func runGPCS(argv []string) callResult {
+func runGPCS(argv []string) callResult { return runGPCSBelow("", argv) }
+
+// runGPCSBelow is like runGPCS, but root replaces the host's root directory.
+func runGPCSBelow(root paths.Root, argv []string) callResult {
 	var out, errs bytes.Buffer
-	status := cli.Main(context.Background(), console.Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &errs}, argv)
+	status := cli.Main(context.Background(), console.Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &errs, Root: root}, argv)
 	return callResult{status: status, out: out.String(), errs: errs.String()}
 }
 

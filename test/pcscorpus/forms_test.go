@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"gpcs/internal/base/paths"
 )
 
 // withValue maps each option that takes a value to a harmless value.
@@ -30,6 +32,7 @@ func TestCommands_HaveHelpAndAcceptPCSOptions(t *testing.T) {
 	if err := json.Unmarshal(data, &commands); err != nil {
 		t.Fatal(err)
 	}
+	root := paths.Root(t.TempDir()) // on a host that has Pacemaker, the CLI is read-only
 	for _, c := range commands {
 		args := strings.Fields(strings.ReplaceAll(strings.TrimSuffix(c.Cmd, "*"), "<id>", "x"))
 		// add-outside, which adds a node to another cluster, is not documented in any pcs usage text.
@@ -52,7 +55,7 @@ func TestCommands_HaveHelpAndAcceptPCSOptions(t *testing.T) {
 				args = append(args, v)
 			}
 		}
-		if got, want := runGPCS(args).errs, fmt.Sprintf("Error: Specified option '%s' is not supported in this command\n", stray); !strings.HasSuffix(got, want) {
+		if got, want := runGPCSBelow(root, args).errs, fmt.Sprintf("Error: Specified option '%s' is not supported in this command\n", stray); !strings.HasSuffix(got, want) {
 			t.Errorf("%q: stderr = %q, want suffix %q", args, got, want)
 		}
 	}
