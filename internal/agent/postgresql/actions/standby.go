@@ -287,7 +287,7 @@ func (i *instance) readStandby(ctx context.Context, v *view) (postgresql.Status,
 	case state.HasTarget && status.IsSound() && !i.currentJob().isActive:
 		return postgresql.Status{State: postgresql.Restarting, Note: "a recovery target would end the replay"},
 			i.startJob(v, taskRestart, postgresql.Restarting)
-	case state.IsStartedByHand && !state.Streaming && status.IsSound() && !i.currentJob().isActive:
+	case state.IsStartedByHand && !state.Streaming && !v.me.IsUnmanaged && status.IsSound() && !i.currentJob().isActive:
 		return postgresql.Status{State: postgresql.Restarting, Note: "PostgreSQL was started outside the cluster"},
 			i.startJob(v, taskRestart, postgresql.Restarting)
 	case state.Streaming:
