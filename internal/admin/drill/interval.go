@@ -27,6 +27,9 @@ func IntervalOf(probe string) time.Duration {
 	return ProbeInterval
 }
 
+// MaySlowDown reports whether NextInterval can exceed IntervalOf.
+func MaySlowDown(probe string) bool { return IntervalOf(probe) < maxProbeInterval }
+
 // NextInterval returns a probe's interval for the next PacingPeriod. cpuShare is the share of one processor that gpcsd
 // has used in the last period.
 //

@@ -76,6 +76,9 @@ func (out drillOutput) review(ctx context.Context, plan *drilljob.Report) error 
 	}
 	if plan.Probe != "" {
 		fmt.Fprintf(out.progress, "Another node probes %s every %s.\n", printable.Line(plan.Probe), drill.IntervalOf(plan.Probe))
+		if drill.MaySlowDown(plan.Probe) {
+			fmt.Fprintln(out.progress, "The probe slows down while that node is busy.")
+		}
 	}
 	return confirmPlan(ctx, out.Call, "these faults will interrupt services")
 }
