@@ -102,6 +102,19 @@ func (p *pair) maintainCluster() {
 	p.follow("node1", "maintenance.md", "maintenance-mode=false")
 }
 
+// restartStandbyByHand starts the only synchronous standby through its unit. The agent must later stop that unit, or the
+// unit's stop command could hit the agent's own server.
+func (p *pair) restartStandbyByHand() {
+	const unit = " postgresql@$(ls /etc/postgresql)-main"
+	standby := p.other(p.holder(databaseIP))
+	p.follow("node1", "maintenance.md", "maintenance-mode=true")
+	p.run(standby, "pcs status wait 60 && pg_ctlcluster $(ls /etc/postgresql) main stop && systemctl start"+unit)
+	p.awaitServices(commits)
+	p.follow("node1", "maintenance.md", "maintenance-mode=false")
+	p.awaitOutput(standby, `su - postgres -c "psql -Atc 'SHOW config_file'"`, "includes.conf")
+	p.wantOutput(standby, "systemctl is-active"+unit, "inactive")
+}
+
 // stopInMaintenance leaves the site and the primary running on a node that has no cluster services, and so no armed
 // watchdog. Its peer must remember that after a reboot and a refresh, even if the maintenance ends too early.
 func (p *pair) stopInMaintenance() {

@@ -38,6 +38,7 @@ var year = []step{
 	{"upgrade of gpcs", always, (*pair).upgradeGpcs, site | commits},
 	{"undo of a new group", always, (*pair).undoNewGroup, site | commits},
 	{"maintenance mode", always, (*pair).maintainCluster, site | commits},
+	{"standby restarted by hand", always, (*pair).restartStandbyByHand, site | primary},
 	{"power loss of the witness", always, (*pair).loseWitness, site | commits},
 	{"upgrade of services in standby", always, (*pair).upgradeServicesInStandby, 0},
 	{"rolling reboot", always, (*pair).rebootRolling, 0},

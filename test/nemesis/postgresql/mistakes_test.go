@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -40,6 +41,17 @@ func (r *run) expectNote(node, text string) {
 	r.expect(text+" in the note of "+node, node, func(v postgresql.Cluster) bool { return strings.Contains(v.Node(node).Status.Note, text) })
 }
 
+// awaitQuery waits until a query on a node returns true.
+func (r *run) awaitQuery(node, query string) {
+	r.check(wait.Poll(time.Minute, 200*time.Millisecond, func() error {
+		answer, err := r.query(r.ctx, node, query)
+		if err == nil && !slices.Equal(answer, []string{"t"}) {
+			err = fmt.Errorf("on %s, %q returns %q", node, query, answer)
+		}
+		return err
+	}))
+}
+
 func (r *run) restart(node string) {
 	r.request(node, postgresql.Restart)
 	r.expect("the end of the restart", node, func(v postgresql.Cluster) bool { return v.Node(node).Request == "" && !v.Node(node).Status.Busy })
@@ -62,7 +74,7 @@ var mistakes = []scenario{
 		r.blockReplication(other) // the delayed standby is then the only one that can confirm commits
 		r.alterSystem(delayed, "set recovery_min_apply_delay = '1h'")
 		r.awaitWriter(takeoverTime)
-		time.Sleep(time.Second) // for commits to be delayed
+		r.awaitQuery(delayed, "select count(*) = 1 from pg_stat_activity where wait_event = 'RecoveryApplyDelay'")
 		r.sh(delayed, "pkill -f '^postgres: .*walreceiver'")
 		time.Sleep(time.Second) // for the last confirmed commit to be logged
 		if r.awaitWriter(3*takeoverTime) == "" {
@@ -108,6 +120,21 @@ var mistakes = []scenario{
 			_, err := r.Sh(node, "pgrep -f '^[^ ]*postgres .*includes.conf'")
 			return err
 		}))
+	}},
+	{"the standbys are restarted by hand in maintenance mode", func(r *run) {
+		control := `su postgres -c "` + r.programs + `/pg_ctl -D . -l /dev/null %s"`
+		r.sh(r.primary, "pcs property set maintenance-mode=true && pcs status wait 60")
+		for _, node := range r.others(r.primary) {
+			r.sh(node, fmt.Sprintf(control+" && "+control, "stop", "start"))
+			r.awaitQuery(node, "select count(*) = 1 from pg_stat_wal_receiver where status = 'streaming'")
+		}
+		if r.awaitWriter(takeoverTime) == "" {
+			r.check(errors.New("commits wait for the standbys that were started by hand"))
+		}
+		r.sh(r.primary, "pcs property set maintenance-mode=false")
+		for _, node := range r.others(r.primary) {
+			r.awaitQuery(node, "select current_setting('config_file') like '%/includes.conf'")
+		}
 	}},
 	{"new port", func(r *run) {
 		r.sh(r.primary, "echo 'port = 5433' >>postgresql.conf")

@@ -23,6 +23,8 @@ type cluster struct {
 	isLossy bool
 	// keepsRunningCIB lets the CIB of a running node win against the later CIB of a joining one.
 	keepsRunningCIB bool
+	// isUnmanaged is shown in the CIB. The model of the scheduler ignores it.
+	isUnmanaged bool
 	scheduler
 }
 
@@ -115,8 +117,9 @@ func (w *world) renderCIB(viewer *node) string {
 	return fmt.Sprintf(`<cib have-quorum="%d"><configuration><crm_config><cluster_property_set id="gpcs-postgresql">`+
 		`<nvpair id="gpcs-postgresql-db" name="gpcs-postgresql-db" value="%s"/></cluster_property_set></crm_config>`+
 		`<nodes>%s</nodes><resources><primitive id="fence" class="stonith" type="fence_ipmilan"/>`+
-		`<master id="db-clone"><primitive %s/></master></resources></configuration><status>%s</status></cib>`,
-		quorum, viewer.stored.text, &nodes, primitiveAttributes, &states)
+		`<master id="db-clone"><meta_attributes id="m"><nvpair id="m-1" name="is-managed" value="%t"/></meta_attributes>`+
+		`<primitive %s/></master></resources></configuration><status>%s</status></cib>`,
+		quorum, viewer.stored.text, &nodes, !w.isUnmanaged, primitiveAttributes, &states)
 }
 
 const primitiveAttributes = `id="db" class="ocf" provider="gpcs" type="postgresql"`

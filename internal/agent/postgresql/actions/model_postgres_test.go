@@ -91,6 +91,8 @@ type postmaster struct {
 	// isHung makes each login of the agent wait, as behind a lock on a catalog.
 	isHung bool
 
+	isStartedByHand bool
+
 	// commitsWait is the checkpointer's view of live.standbyNames. waiting has the commits without an acknowledgement.
 	commitsWait bool
 	waiting     []*walRecord

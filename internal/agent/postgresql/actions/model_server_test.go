@@ -260,7 +260,7 @@ func (m modelServer) ReadStandby(ctx context.Context) (state server.StandbyState
 		isBehind := s.replayed < len(m.node.data.log)
 		state = server.StandbyState{Live: s.live.asLive(), Streaming: s.source != nil, Replayed: positionOf(s.replayed),
 			Known: m.node.data.end(), IsPaused: s.hold == paused || s.hold == atTarget, HasTarget: s.hold == atTarget,
-			IsDelayed: s.hold == delayed && isBehind, IsBlocked: s.hold == blocked && isBehind}
+			IsDelayed: s.hold == delayed && isBehind, IsBlocked: s.hold == blocked && isBehind, IsStartedByHand: s.isStartedByHand}
 	})
 	return state, err
 }

@@ -81,7 +81,7 @@ func (i *instance) awaitReplay(ctx context.Context, end wal.LSN) error {
 				return true, nil // the promotion itself ends a delay
 			}
 			i.logf("restarting PostgreSQL, because its settings hold up the replay")
-			if err := i.server.Stop(ctx, i.timeout()/2); err != nil {
+			if err := i.server.StopService(ctx, i.timeout()/2); err != nil {
 				return false, err
 			}
 			replay = observation{}
@@ -106,8 +106,11 @@ const holdTime = 5 * time.Second
 func (i *instance) releaseForReconnect(ctx context.Context, v *view, state server.StandbyState,
 	status postgresql.Status) (postgresql.Status, error) {
 	waited, err := i.disconnectedFor(true)
-	if status.Note == "" {
-		status.Note = "it reconnects only after its replay has caught up, which waits for a query or for recovery_min_apply_delay"
+	if cause := "a query"; status.Note == "" { // a pause has its own note
+		if state.IsDelayed {
+			cause = "recovery_min_apply_delay"
+		}
+		status.Note = "it reconnects only after its replay has caught up, which waits for " + cause
 	}
 	switch {
 	case err != nil || waited < holdTime || v.me.IsUnmanaged || !v.CommitsWaitFor(i.node()):

@@ -158,6 +158,26 @@ func TestStandby_WithHeldReplayAndInvalidFileLeavesSet(t *testing.T) {
 	}
 }
 
+func TestStandby_RestartsOnlyIfManaged(t *testing.T) {
+	for name, change := range map[string]func(*postmaster){
+		"started by hand":   func(s *postmaster) { s.isStartedByHand = true },
+		"a recovery target": func(s *postmaster) { s.hold = atTarget },
+	} {
+		t.Run(name, func(t *testing.T) {
+			runOnThree(t, func(w *world, _, b, _ *node) {
+				original := b.server
+				w.isUnmanaged = true
+				change(original)
+				if w.wait(15 * time.Second); b.server != original {
+					w.failf("the agent has restarted an unmanaged server")
+				}
+				w.isUnmanaged = false
+				w.require("a restart", 15*time.Second, func() bool { return b.server != nil && b.server != original })
+			})
+		})
+	}
+}
+
 func TestSwitchover_KeepsWarningAboutRefusedFiles(t *testing.T) {
 	runOnThree(t, func(w *world, a, b, _ *node) {
 		a.hasRefusedFiles, w.preferred = true, b

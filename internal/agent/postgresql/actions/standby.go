@@ -278,24 +278,30 @@ func (i *instance) readStandby(ctx context.Context, v *view) (postgresql.Status,
 		err = i.server.Reassert(state.Live)
 		i.assessStandby(ctx, v, state, &status)
 	}
-	switch {
+	switch reason := restartReason(state, status); {
 	case err != nil && !state.Streaming:
 		status.Note = err.Error()
-	case state.IsOutgrown && !i.currentJob().isActive:
-		return postgresql.Status{State: postgresql.Restarting, Note: "the primary has raised a limit that must not be lower on a standby"},
-			i.startJob(v, taskRestart, postgresql.Restarting)
-	case state.HasTarget && status.IsSound() && !i.currentJob().isActive:
-		return postgresql.Status{State: postgresql.Restarting, Note: "a recovery target would end the replay"},
-			i.startJob(v, taskRestart, postgresql.Restarting)
-	case state.IsStartedByHand && !state.Streaming && !v.me.IsUnmanaged && status.IsSound() && !i.currentJob().isActive:
-		return postgresql.Status{State: postgresql.Restarting, Note: "PostgreSQL was started outside the cluster"},
-			i.startJob(v, taskRestart, postgresql.Restarting)
+	case reason != "" && !v.me.IsUnmanaged && !i.currentJob().isActive:
+		return postgresql.Status{State: postgresql.Restarting, Note: reason}, i.startJob(v, taskRestart, postgresql.Restarting)
 	case state.Streaming:
 		status.State, status.Lag = postgresql.Streaming, postgresql.RoundLag(int64(state.Known-state.Replayed), i.params.MaxLag)
 	case state.IsHeld() && !state.HasTarget && !state.IsOutgrown:
 		return i.releaseForReconnect(ctx, v, state, status)
 	}
 	return status, nil
+}
+
+// restartReason returns why a standby must restart, or "".
+func restartReason(state server.StandbyState, status postgresql.Status) string {
+	switch {
+	case state.IsOutgrown:
+		return "the primary has raised a limit that must not be lower on a standby"
+	case state.HasTarget && status.IsSound():
+		return "a recovery target would end the replay"
+	case state.IsStartedByHand && status.IsSound():
+		return "PostgreSQL was started outside the cluster"
+	}
+	return ""
 }
 
 // takeRequest starts the job that an administrator has requested. It reports whether it has done so.

@@ -44,7 +44,7 @@ func (w *worker) restart(ctx context.Context) error {
 		return fmt.Errorf("the restart was refused: %w", err)
 	}
 	_ = w.server.Checkpoint(ctx) // it only shortens the shutdown
-	if err := w.server.Stop(ctx, shutdownTime); err != nil {
+	if err := w.server.StopService(ctx, shutdownTime); err != nil {
 		return err
 	}
 	var settings []string
@@ -130,7 +130,7 @@ func (w *worker) findKeep(ctx context.Context, data postgresql.Data) (server.Kee
 // stopServer stops the server before its data is replaced.
 func (w *worker) stopServer(ctx context.Context) error {
 	w.server.LeaveBacklog()
-	return errors.Join(w.kill(ctx, archiveProcess), w.server.Stop(ctx, shutdownTime))
+	return errors.Join(w.kill(ctx, archiveProcess), w.server.StopService(ctx, shutdownTime))
 }
 
 // readSettledData describes the data once the server has finished its crash recovery, which pg_rewind needs.

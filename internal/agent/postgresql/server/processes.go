@@ -61,14 +61,19 @@ func (s *Server) readPIDFile() (f pidFile) {
 	return f
 }
 
-// postmaster returns the ID of the server's main process, or 0 if it is not running.
-func (s *Server) postmaster() int {
+// mainProcess returns the zero process if the server is not running.
+func (s *Server) mainProcess() process {
 	pid := s.readPIDFile().pid
-	if slices.ContainsFunc(s.processes(), func(p process) bool { return p.pid == pid }) {
-		return pid
+	for _, p := range s.processes() {
+		if p.pid == pid {
+			return p
+		}
 	}
-	return 0
+	return process{}
 }
+
+// postmaster returns the ID of the server's main process, or 0 if it is not running.
+func (s *Server) postmaster() int { return s.mainProcess().pid }
 
 // IsRunning reports whether the server's main process is running.
 func (s *Server) IsRunning() bool { return s.postmaster() != 0 }
@@ -132,6 +137,7 @@ func (s *Server) Start(ctx context.Context, limit time.Duration, settings ...str
 func (s *Server) Stop(ctx context.Context, limit time.Duration) error {
 	const abortTime = 7 * time.Second // after SIGQUIT, the server waits 5 s before it kills its children
 	isGone := func() (bool, error) { return !s.HasProcesses(), nil }
+	s.withdrawManualUpstream()
 	if pid := s.postmaster(); pid != 0 {
 		if s.isStopping() { // an earlier shutdown has not ended, and this one may not either
 			limit = min(limit, stuckShutdownTime)

@@ -39,7 +39,7 @@ func newServerPair(t *testing.T, a *Server, settings string) serverPair {
 	_, err := p.b.MoveAside("")
 	check(t, err, p.b.Copy(ctx, socketOf(a), "b", "", func(int64) {}))
 	check(t, p.b.Follow(socketOf(a), "b"), p.b.Start(ctx, time.Minute))
-	p.await(p.b, "select count(*) = 1 from pg_stat_wal_receiver where status = 'streaming'")
+	p.await(p.b, isStreaming)
 	return p
 }
 
@@ -136,22 +136,6 @@ func TestRewind_WaitsForConnectionAndKeepsOwnFiles(t *testing.T) {
 			if got := activeLines(a.inData(file)); got != want || !a.AwaitsFirstStart() {
 				t.Errorf("%s has %q, want %q in a rewound directory", file, got, want)
 			}
-		}
-	})
-}
-
-// A copy of the standby has the same postgresql.conf. If it streamed, it would confirm commits in the standby's name.
-func TestFollow_AppliesOnlyToServerOfAgent(t *testing.T) {
-	forEachVersion(t, func(t *testing.T, a *Server) {
-		p := newServerPair(t, a, "")
-		if state, err := p.b.ReadStandby(p.ctx); err != nil || state.IsStartedByHand {
-			t.Errorf("after Start, ReadStandby() = %+v, %v", state, err)
-		}
-		check(t, p.b.Stop(p.ctx, time.Minute))
-		_, err := run(p.b.command(p.ctx, "pg_ctl", "start", "--pgdata="+p.b.DataDir, "--log=/dev/null"))
-		check(t, err)
-		if state, err := p.b.ReadStandby(p.ctx); err != nil || state.Upstream != "" || !state.IsStartedByHand {
-			t.Errorf("after pg_ctl start, ReadStandby() = %+v, %v, want no upstream", state, err)
 		}
 	})
 }

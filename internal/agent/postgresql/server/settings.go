@@ -40,7 +40,6 @@ const (
 const placeholderStandby = "ANY 1 (" + postgresql.NamePrefix + ")"
 
 func (s *Server) settingsFile() string { return filepath.Join(s.Dir, "postgresql.conf") }
-func (s *Server) upstreamFile() string { return filepath.Join(s.Dir, "upstream.conf") }
 func (s *Server) rootFile() string     { return filepath.Join(s.Dir, "includes.conf") }
 func (s *Server) passwordFile() string { return filepath.Join(s.Dir, "pgpass") }
 
@@ -55,7 +54,7 @@ func (s *Server) settings() map[string]string {
 	upstream, _ := os.ReadFile(s.upstreamFile())
 	values := map[string]string{settingStandbys: placeholderStandby}
 	for line := range strings.Lines(string(text) + string(upstream)) {
-		if name, value, ok := strings.Cut(strings.TrimSuffix(line, "'\n"), " = '"); ok {
+		if name, value, ok := strings.Cut(strings.TrimSuffix(line, "'\n"), " = '"); ok && name != includeIfExists {
 			values[name] = strings.NewReplacer(`\\`, `\`, `\'`, `'`).Replace(value)
 		}
 	}
@@ -96,22 +95,25 @@ func formatSettings(values map[string]string) (text string) {
 	return text
 }
 
+const includeIfExists = "include_if_exists"
+
+func optionalInclude(file string) string {
+	return formatSettings(map[string]string{includeIfExists: file})
+}
+
 // writeSettings replaces the agent's files, makes sure that nothing overrides them, and reloads the server if necessary.
 //
 // The server's config_file is rootFile, which has defaults, and includes postgresql.conf and then the agent's file. The last
 // value of a setting applies, so commits keep waiting if a tool replaces postgresql.conf and reloads the server.
-//
-// Only rootFile includes upstreamFile. A copy of the database that is started on this node, as in the test of a backup, would
-// otherwise stream under the node's name, and confirm commits that the node lacks.
 func (s *Server) writeSettings(values map[string]string) error {
 	header := "# The agent ocf:gpcs:postgresql writes this file. Put your settings into " + quote(s.configFile()) + ".\n"
 	root := header + formatSettings(retention(postgresql.DefaultMaxWALKeep()))
 	for _, name := range []string{s.configFile(), s.settingsFile(), s.upstreamFile()} {
 		root += "include = " + quote(name) + "\n"
 	}
-	shared, upstream := maps.Clone(values), map[string]string{}
+	shared, upstream, noUpstream := maps.Clone(values), map[string]string{}, map[string]string{}
 	for _, name := range []string{settingUpstream, settingSlot} {
-		shared[name], upstream[name] = "", values[name]
+		shared[name], upstream[name], noUpstream[name] = "", values[name], ""
 	}
 	if err := os.MkdirAll(s.Dir, 0o700); err != nil {
 		return err
@@ -124,7 +126,9 @@ func (s *Server) writeSettings(values map[string]string) error {
 		// In this order, a standby keeps its upstream while the files of release 0.4.0 are converted.
 		{s.upstreamFile(), func(string) string { return header + formatSettings(upstream) }},
 		{s.rootFile(), func(string) string { return root }},
-		{s.settingsFile(), func(string) string { return header + formatSettings(shared) }},
+		{s.noUpstreamFile(), func(string) string { return header + formatSettings(noUpstream) }},
+		{s.manualFile(), func(string) string { return header + s.manualSettings(upstream) }},
+		{s.settingsFile(), func(string) string { return header + formatSettings(shared) + optionalInclude(s.manualFile()) }},
 		{s.inData("postgresql.auto.conf"), withoutReplicationSettings},
 	} {
 		changed, err := editFile(file.name, file.edit)
@@ -355,44 +359,4 @@ func (s *Server) WaitsFor(nodes []string) bool {
 // WaitFor makes each commit wait for one of the nodes, or for none if there are none.
 func (s *Server) WaitFor(nodes []string) error {
 	return s.change(map[string]string{settingStandbys: StandbyNames(nodes)})
-}
-
-// Peer is the server of another node.
-type Peer struct {
-	Host string
-	Port int64
-}
-
-// conninfo returns the string with which this node connects to a peer. A dead peer is noticed after about ten seconds.
-func (s *Server) conninfo(peer Peer) string {
-	return fmt.Sprintf("host=%s port=%d user=%s dbname=postgres passfile=%s connect_timeout=5 keepalives_idle=4 keepalives_interval=2 "+
-		"keepalives_count=3", quote(peer.Host), peer.Port, Role, quote(s.passwordFile()))
-}
-
-// upstream returns the value of primary_conninfo. Without its own timeout, the peer's sender could block on a dead connection,
-// and hold up checkpoints and the shutdown.
-func (s *Server) upstream(peer Peer, name string) string {
-	return s.conninfo(peer) + " tcp_user_timeout=10000 options='-c tcp_user_timeout=10s -c wal_sender_timeout=20s' application_name=" + name
-}
-
-// Follow makes the standby stream from the primary, as the given node.
-func (s *Server) Follow(primary Peer, node string) error {
-	name := postgresql.StandbyName(node)
-	return s.change(map[string]string{settingUpstream: s.upstream(primary, name), settingSlot: name, settingRetry: retryAttached,
-		settingStandbys: placeholderStandby})
-}
-
-// Follows reports whether Follow is in effect.
-func (s *Server) Follows(primary Peer, node string) bool {
-	return s.settings()[settingUpstream] == s.upstream(primary, postgresql.StandbyName(node))
-}
-
-// FetchFrom makes the standby stream from another standby. It uses a name that confirms no commit.
-func (s *Server) FetchFrom(peer Peer) error {
-	return s.change(map[string]string{settingUpstream: s.upstream(peer, "gpcs-catch-up"), settingSlot: "", settingRetry: retryAttached})
-}
-
-// Detach makes the standby stream from no server. It does not wait for the connection to end.
-func (s *Server) Detach() error {
-	return s.change(map[string]string{settingUpstream: "", settingSlot: "", settingRetry: retryDetached, settingStandbys: placeholderStandby})
 }

@@ -133,7 +133,7 @@ type StandbyState struct {
 	IsOutgrown bool
 	// HasTarget is true if the replay would end early. Release 0.4.0 started servers with the configured recovery target.
 	HasTarget bool
-	// IsStartedByHand is true if the server does not read the file that names its upstream.
+	// IsStartedByHand is true if the server lacks the settings that Start enforces.
 	IsStartedByHand bool
 	// IsDelayed is true if the replay waits for recovery_min_apply_delay, and IsBlocked if it waits for a query.
 	IsDelayed, IsBlocked bool
@@ -198,6 +198,15 @@ select pg_create_physical_replication_slot(NAME, true)
 `, "NAME", literal(postgresql.StandbyName(node)))
 }
 
+// freeSlot returns the statement that disconnects whoever uses a node's slot. That can be a copy of the database, which would
+// confirm commits in the node's name. A newer connection may be the node's own.
+func freeSlot(node string) string {
+	return `select pg_terminate_backend(pid) from pg_replication_slots join pg_stat_replication on pid = active_pid
+	where slot_name = ` + literal(postgresql.StandbyName(node)) + ` and usename = '` + Role + `'
+	and backend_start < now() - interval '1 s' \g /dev/null
+`
+}
+
 // PrepareForStandbys creates or updates Role on the primary, with the rights that pg_rewind needs, and slots for the nodes.
 // GRANT would fire the administrator's event triggers, which may forbid it or rely on the usual search_path.
 func (s *Server) PrepareForStandbys(ctx context.Context, password string, nodes []string) error {
@@ -212,10 +221,14 @@ select 'grant pg_use_reserved_connections to ` + Role + `' where to_regrole('pg_
 grant connect on database postgres to ` + Role + `;
 grant execute on function pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean), pg_read_binary_file(text),
 	pg_read_binary_file(text, bigint, bigint, boolean) to ` + Role + ";\n"
+	var slots string
 	for _, node := range nodes {
-		statements += createSlot(node)
+		slots += createSlot(node)
 	}
-	_, err := s.query(ctx, statements)
+	_, err := s.query(ctx, statements+slots)
+	if err != nil && slots != "" { // without its slot, a standby may need a new copy
+		_, _ = s.query(ctx, slots)
+	}
 	return err
 }
 
@@ -270,8 +283,12 @@ func (s *Server) Register(ctx context.Context, primary Peer, node string) (PeerS
 		End                       wal.LSN
 		Files                     []string
 	}
+	prepareSlot := createSlot(node)
+	if !s.IsReceiving() {
+		prepareSlot = freeSlot(node) + prepareSlot
+	}
 	err := s.queryJSON(ctx, s.senderConninfo(primary), `select left(pg_walfile_name(pg_current_wal_lsn()), 8) as timeline \gset
-`+createSlot(node)+`select to_json(t) from (select (select system_identifier::text from pg_control_system()) as "System",
+`+prepareSlot+`select to_json(t) from (select (select system_identifier::text from pg_control_system()) as "System",
 	:'timeline' as "Timeline", (select timeline_id from pg_control_checkpoint()) as "CheckpointTimeline",
 	encode(pg_read_binary_file('pg_wal/' || :'timeline' || '.history', 0, 100000000, true), 'escape') as "History",
 	pg_size_bytes(current_setting('wal_segment_size')) as "SegmentSize", pg_current_wal_flush_lsn() - '0/0' as "End",

@@ -1,0 +1,104 @@
+package server
+
+import (
+	"context"
+	"os"
+	"strings"
+	"testing"
+	"time"
+)
+
+const isStreaming = "select count(*) = 1 from pg_stat_wal_receiver where status = 'streaming'"
+
+// newFollowingPair returns a pair whose standby needs its password, and has been told to follow while it ran.
+func newFollowingPair(t *testing.T, a *Server) serverPair {
+	p := newServerPair(t, a, "")
+	_, err := editFile(a.inData("pg_hba.conf"), func(old string) string { return "local replication all scram-sha-256\n" + old })
+	check(t, err, a.reload(), p.b.SavePassword("secret"), p.b.Follow(socketOf(a), "b"))
+	return p
+}
+
+func (p serverPair) byHand(s *Server, args ...string) {
+	p.t.Helper()
+	_, err := run(s.command(p.ctx, "pg_ctl", append(args, "--pgdata="+s.DataDir, "--log="+s.DataDir+".log")...))
+	check(p.t, err)
+}
+
+// copyStandby stops the standby by hand, and copies its files.
+func (p serverPair) copyStandby() *Server {
+	p.byHand(p.b, "stop")
+	dir := p.b.DataDir + ".test"
+	c := New(Layout{ConfigDir: dir, DataDir: dir, BinDir: p.b.BinDir}, p.b.Owner, "copy")
+	p.t.Cleanup(func() { check(p.t, c.Stop(context.Background(), 0)) })
+	check(p.t, os.CopyFS(dir, os.DirFS(p.b.DataDir)), os.Chmod(dir, 0o700))
+	return c
+}
+
+func (p serverPair) requireNoUpstream(s *Server) {
+	p.t.Helper()
+	if upstream := p.sql(s, "show primary_conninfo"); upstream != "" {
+		p.t.Errorf("%s would stream from %s", s.DataDir, upstream)
+	}
+}
+
+// Release 0.4.0 let such a standby stream, and commits may wait for it.
+func TestFollow_AppliesToStandbyStartedByHand(t *testing.T) {
+	forEachVersion(t, func(t *testing.T, a *Server) {
+		p := newFollowingPair(t, a)
+		if state, err := p.b.ReadStandby(p.ctx); err != nil || state.IsStartedByHand {
+			t.Errorf("after Start, ReadStandby() = %+v, %v", state, err)
+		}
+		p.byHand(p.b, "stop")
+		p.byHand(p.b, "start")
+		p.sql(a, "set synchronous_commit = on; create table public.confirmed ()")
+		state, err := p.b.ReadStandby(p.ctx)
+		if err != nil || !state.IsStartedByHand {
+			t.Errorf("after pg_ctl start, ReadStandby() = %+v, %v", state, err)
+		}
+		const receiver = "select pid from pg_stat_wal_receiver"
+		before := p.sql(p.b, receiver)
+		check(t, p.b.Reassert(state.Live))
+		if p.sql(a, "set synchronous_commit = on; drop table public.confirmed"); p.sql(p.b, receiver) != before {
+			t.Error("a monitor has ended the connection")
+		}
+		check(t, p.b.Detach())
+		p.await(p.b, "select count(*) = 0 from pg_stat_wal_receiver")
+	})
+}
+
+// A copy of the standby has the same postgresql.conf. If it streamed, it would confirm commits in the standby's name.
+func TestFollow_DoesNotApplyToCopy(t *testing.T) {
+	forEachVersion(t, func(t *testing.T, a *Server) {
+		p := newFollowingPair(t, a)
+		c := p.copyStandby()
+		check(t, p.b.Start(p.ctx, time.Minute), p.b.Follow(socketOf(a), "b"))
+		p.byHand(c, "start", "--options=-p 5555")
+		p.requireNoUpstream(c)
+
+		check(t, p.b.Stop(p.ctx, time.Minute))
+		p.byHand(c, "restart")
+		p.requireNoUpstream(c)
+	})
+}
+
+// A copy that is started in place of the standby cannot be told from it, until the agent starts the standby again.
+func TestRegister_TakesSlotFromCopy(t *testing.T) {
+	forEachVersion(t, func(t *testing.T, a *Server) {
+		p := newFollowingPair(t, a)
+		c := p.copyStandby()
+		p.byHand(c, "start", "--options=-p 5555")
+		p.await(c, isStreaming)
+
+		check(t, p.b.Stop(p.ctx, 0), p.b.Detach(), p.b.Start(p.ctx, time.Minute))
+		check(t, Poll(p.ctx, func() (bool, error) {
+			_, err := p.b.Register(p.ctx, socketOf(a), "b")
+			return isRefused(c), err
+		}))
+		check(t, p.b.Follow(socketOf(a), "b"))
+		p.await(p.b, isStreaming)
+	})
+}
+
+func isRefused(s *Server) bool {
+	return strings.Contains(lastRun(s.DataDir+".log"), "no password supplied")
+}
