@@ -150,7 +150,8 @@ sim: ## Simulate SEEDS clusters with random faults, or with those of KIND=fencin
 
 # MUTANTS selects mutants by name or pattern, as in MUTANTS='view-* fencer-no-delays'. Without it, the simulator's own
 # switches are checked too.
-sim-mutants: ## Break one safety rule at a time and check that a test fails
+sim-mutants: ## Break one safety rule at a time and check that a test fails (root for all of them)
+	[ "$$(id -u)" != 0 ] || scripts/setup pg_ctlcluster
 	set -f; $(GO) run ./test/mutants $(MUTANTS)
 	$(if $(MUTANTS),,$(GO) run ./test/sim -mutants -seeds 5000)
 

@@ -25,7 +25,13 @@ jobs:
         with:
           go-version: 1.26.x
           check-latest: true
-      - run: make ${{ matrix.target }}
+      - if: startsWith(matrix.target, 'explore')
+        run: make ${{ matrix.target }}
+      # Some mutants are caught only on whole nodes, which need root.
+      - if: matrix.target == 'sim-mutants'
+        run: |
+          sudo git config --system --add safe.directory "$PWD"
+          sudo env PATH="$PATH" make sim-mutants
       - name: Keep the traces
         if: failure() && startsWith(matrix.target, 'explore')
         uses: actions/upload-artifact@v4

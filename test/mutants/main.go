@@ -170,6 +170,8 @@ func (m mutant) writeOverlay(dir string) (string, error) {
 
 var (
 	violationLines = regexp.MustCompile(`(?m)^(seed \d+: .*)\n(?:.*\n)*?  replay: go (run .*) -trace$`)
+	notRunLine     = regexp.MustCompile(`NOT RUN: (.*)`)
+	passedTestLine = regexp.MustCompile(`(?m)^--- PASS: `)
 	failedTestLine = regexp.MustCompile(`(?m)^--- FAIL: (\S+)`)
 )
 
@@ -194,12 +196,12 @@ func catchWithTest(overlay string, args []string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("read GOFLAGS: %w\n%s", err, flags)
 	}
-	cmd := exec.Command("go", append([]string{"test", "-count=1", "-vet=off", "-failfast"}, args...)...)
+	cmd := exec.Command("go", append([]string{"test", "-count=1", "-vet=off", "-failfast", "-v"}, args...)...)
 	cmd.Env = append(os.Environ(), "GOFLAGS="+strings.TrimSpace(flags)+" "+overlay)
 	text, err := cmd.CombinedOutput()
 	output := string(text)
 	if err == nil {
-		return "", errors.New("survived: the tests still pass with the mutant applied")
+		return "", explainPass(output)
 	}
 	found := failedTestLine.FindStringSubmatch(output)
 	if found == nil {
@@ -209,6 +211,17 @@ func catchWithTest(overlay string, args []string) (string, error) {
 		return "", fmt.Errorf("the tests also fail without the mutant: %w\n%s", err, output)
 	}
 	return found[1] + " fails", nil
+}
+
+// explainPass returns the error for a verbose run of tests in which none has failed. A skipped test proves nothing.
+func explainPass(output string) error {
+	if found := notRunLine.FindStringSubmatch(output); found != nil {
+		return errors.New("not checked, because a test was skipped: " + found[1])
+	}
+	if !passedTestLine.MatchString(output) {
+		return errors.New("not checked, because no test has run")
+	}
+	return errors.New("survived: the tests still pass with the mutant applied")
 }
 
 func runGo(args ...[]string) (string, error) {

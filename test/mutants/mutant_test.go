@@ -41,3 +41,17 @@ func TestMutants_NameExistingKindOfHistory(t *testing.T) {
 		}
 	}
 }
+
+func TestExplainPass(t *testing.T) {
+	const passed = "=== RUN   TestA\n--- PASS: TestA (0.00s)\n"
+	const skipped = "=== RUN   TestB\n    b_test.go:16: NOT RUN: needs root\n--- SKIP: TestB (0.00s)\n"
+	for output, want := range map[string]string{
+		passed:           "survived: the tests still pass with the mutant applied",
+		passed + skipped: "not checked, because a test was skipped: needs root",
+		"testing: warning: no tests to run\nPASS\n": "not checked, because no test has run",
+	} {
+		if got := explainPass(output).Error(); got != want {
+			t.Errorf("explainPass(%q) = %q, want %q", output, got, want)
+		}
+	}
+}
