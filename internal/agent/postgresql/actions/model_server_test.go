@@ -243,14 +243,14 @@ func (m modelServer) query(ctx context.Context, run func(*postmaster)) error {
 	return errNoConnection
 }
 
-func (s settings) asLive() server.Live {
-	return server.Live{StandbyNames: s.standbyNames, Upstream: s.applicationName}
+func (s *postmaster) asLive() server.Live {
+	return server.Live{StandbyNames: s.live.standbyNames, Upstream: s.live.applicationName, IsStartedByHand: s.isStartedByHand}
 }
 
 func (m modelServer) ReadPrimary(ctx context.Context) (state server.PrimaryState, err error) {
 	err = m.query(ctx, func(s *postmaster) {
 		end := m.node.data.end()
-		state = server.PrimaryState{Live: s.live.asLive(), Flushed: end, Inserted: end, Senders: m.w.senders(m.node)}
+		state = server.PrimaryState{Live: s.asLive(), Flushed: end, Inserted: end, Senders: m.w.senders(m.node)}
 	})
 	return state, err
 }
@@ -258,9 +258,9 @@ func (m modelServer) ReadPrimary(ctx context.Context) (state server.PrimaryState
 func (m modelServer) ReadStandby(ctx context.Context) (state server.StandbyState, err error) {
 	err = m.query(ctx, func(s *postmaster) {
 		isBehind := s.replayed < len(m.node.data.log)
-		state = server.StandbyState{Live: s.live.asLive(), Streaming: s.source != nil, Replayed: positionOf(s.replayed),
+		state = server.StandbyState{Live: s.asLive(), Streaming: s.source != nil, Replayed: positionOf(s.replayed),
 			Known: m.node.data.end(), IsPaused: s.hold == paused || s.hold == atTarget, HasTarget: s.hold == atTarget,
-			IsDelayed: s.hold == delayed && isBehind, IsBlocked: s.hold == blocked && isBehind, IsStartedByHand: s.isStartedByHand}
+			IsDelayed: s.hold == delayed && isBehind, IsBlocked: s.hold == blocked && isBehind}
 	})
 	return state, err
 }

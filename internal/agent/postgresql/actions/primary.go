@@ -105,6 +105,9 @@ func (i *instance) manageStandbys(ctx context.Context, v *view, state server.Pri
 		status.Note = job.Error
 	case len(state.Unsafe) > 0 && i.params.Mode != postgresql.Never:
 		status.IsAdvice, status.Note = true, "acknowledged commits can be lost with "+strings.Join(state.Unsafe, " and ")
+	case state.IsStartedByHand:
+		status.IsAdvice, status.Note = true, fmt.Sprintf("PostgreSQL was started outside the cluster, and lacks some of the agent's "+
+			"settings. 'pcs postgresql restart %s %s' applies them", i.primitive(), i.node())
 	case advice != "":
 		status.IsAdvice, status.Note = true, advice
 	case i.paramsProblem != nil:

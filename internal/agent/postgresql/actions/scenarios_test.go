@@ -178,6 +178,16 @@ func TestStandby_RestartsOnlyIfManaged(t *testing.T) {
 	}
 }
 
+func TestPrimary_StartedByHandIsOnlyReported(t *testing.T) {
+	runOnThree(t, func(w *world, a, _, _ *node) {
+		original := a.server
+		original.isStartedByHand = true
+		if w.wait(10 * time.Second); a.server != original || !strings.Contains(a.status().Note, "pcs postgresql restart db a") {
+			w.failf("the note is %q, want advice to restart the server, and no restart", a.status().Note)
+		}
+	})
+}
+
 func TestSwitchover_KeepsWarningAboutRefusedFiles(t *testing.T) {
 	runOnThree(t, func(w *world, a, b, _ *node) {
 		a.hasRefusedFiles, w.preferred = true, b

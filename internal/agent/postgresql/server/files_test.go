@@ -63,7 +63,9 @@ func TestLocator_Find(t *testing.T) {
 func fileServer(t *testing.T, files map[string]string) (*Server, string) {
 	root := t.TempDir()
 	writeFiles(t, root, files)
-	return New(Layout{ConfigDir: root + "/data", DataDir: root + "/data"}, Owner{Home: root}, "db"), root
+	s := New(Layout{ConfigDir: root + "/data", DataDir: root + "/data"}, Owner{Home: root}, "db")
+	s.manualDir = root + "/run"
+	return s, root
 }
 
 func TestWaitFor_OverridesOtherFiles(t *testing.T) {

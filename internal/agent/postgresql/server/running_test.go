@@ -33,6 +33,7 @@ func newDatabase(t *testing.T, bin string) *Server {
 		t.Fatal(err)
 	}
 	s := New(Layout{ConfigDir: owner.Home + "/data", DataDir: owner.Home + "/data", BinDir: bin}, owner, "db")
+	s.manualDir = owner.Home + "/run"
 	t.Cleanup(func() {
 		if err := s.Stop(context.Background(), 0); err != nil {
 			t.Error(err)

@@ -29,12 +29,14 @@ type Server struct {
 	// Lock is inherited by pg_rewind and pg_basebackup, so that it is held until they have exited. It may be nil.
 	Lock *os.File
 
-	leavesBacklog bool // see LeaveBacklog
+	manualDir     string // holds manualFile, and is lost at a reboot
+	leavesBacklog bool   // see LeaveBacklog
 }
 
 // New returns the server of the resource with the given ID.
 func New(layout Layout, owner Owner, resource string) *Server {
 	s := &Server{Layout: layout, Owner: owner, Dir: filepath.Join(owner.Home, "gpcs", resource)}
+	s.manualDir = filepath.Join(socketDir, "gpcs-"+resource)
 	if strings.HasPrefix(s.Dir, s.DataDir+"/") {
 		s.Dir = s.DataDir + ".gpcs"
 	}

@@ -116,6 +116,7 @@ func (s Service) Disable(ctx context.Context) (err error) {
 // unit's stop command on the next one.
 func (s Service) Stop(ctx context.Context, limit time.Duration) error {
 	if unit := s.ActiveUnit(); unit != "" {
+		s.withdrawManualUpstream()
 		began := time.Now()
 		limited, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()

@@ -118,7 +118,10 @@ func (s *Server) writeSettings(values map[string]string) error {
 	if err := os.MkdirAll(s.Dir, 0o700); err != nil {
 		return err
 	}
-	var anyChanged bool
+	if _, err := editFile(s.noUpstreamFile(), func(string) string { return header + formatSettings(noUpstream) }); err != nil {
+		return fmt.Errorf("update the settings: %w", err)
+	}
+	manualInclude, anyChanged := s.setManualUpstream(upstream)
 	for _, file := range []struct {
 		name string
 		edit func(string) string
@@ -126,9 +129,7 @@ func (s *Server) writeSettings(values map[string]string) error {
 		// In this order, a standby keeps its upstream while the files of release 0.4.0 are converted.
 		{s.upstreamFile(), func(string) string { return header + formatSettings(upstream) }},
 		{s.rootFile(), func(string) string { return root }},
-		{s.noUpstreamFile(), func(string) string { return header + formatSettings(noUpstream) }},
-		{s.manualFile(), func(string) string { return header + s.manualSettings(upstream) }},
-		{s.settingsFile(), func(string) string { return header + formatSettings(shared) + optionalInclude(s.manualFile()) }},
+		{s.settingsFile(), func(string) string { return header + formatSettings(shared) + manualInclude }},
 		{s.inData("postgresql.auto.conf"), withoutReplicationSettings},
 	} {
 		changed, err := editFile(file.name, file.edit)
@@ -161,10 +162,12 @@ type Live struct {
 	ConfigError string
 	// HasUnappliedValue is true if a value in those files is invalid, or needs a restart.
 	HasUnappliedValue bool
-	Addresses         string // listen_addresses
-	IsReadOnly        bool   // the files set default_transaction_read_only
-	RulesFile         string
-	Rules             *Rules // nil if RulesFile is unreadable
+	// IsStartedByHand is true if the server lacks the settings that Start enforces.
+	IsStartedByHand bool
+	Addresses       string // listen_addresses
+	IsReadOnly      bool   // the files set default_transaction_read_only
+	RulesFile       string
+	Rules           *Rules // nil if RulesFile is unreadable
 }
 
 // Reassert undoes the edits of other files that would override the agent's settings. It also repeats a reload that the
@@ -173,7 +176,7 @@ func (s *Server) Reassert(live Live) error {
 	if err := s.change(nil); err != nil || live.ConfigError != "" {
 		return err
 	}
-	if wanted := s.settings(); live.StandbyNames != wanted[settingStandbys] || live.Upstream != wanted[settingUpstream] {
+	if wanted := s.settings(); live.StandbyNames != wanted[settingStandbys] || !live.hasUpstream(wanted[settingUpstream]) {
 		return s.reload()
 	}
 	return nil

@@ -82,14 +82,17 @@ func (s *Server) Ping(ctx context.Context) Availability {
 func literal(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
 
 // commonColumns fill Live and NeedsRestart. An invalid value, or one that needs a restart, does not block the other settings.
-const commonColumns = `exists (select from pg_settings where pending_restart and name not like 'recovery_target%') as "NeedsRestart",
+func (s *Server) commonColumns() string {
+	return `exists (select from pg_settings where pending_restart and name not like 'recovery_target%') as "NeedsRestart",
 	current_setting('listen_addresses') as "Addresses", current_setting('hba_file') as "RulesFile",
 	exists (select from pg_file_settings where error is not null) as "HasUnappliedValue",
 	(select setting ~* '^(on|t|y|1)' from pg_file_settings where lower(name) = 'default_transaction_read_only'
 		order by seqno desc limit 1) as "IsReadOnly",
 	current_setting('synchronous_standby_names') as "StandbyNames", current_setting('primary_conninfo') as "Upstream",
 	(select concat_ws(' ', error, 'in', sourcefile, 'line', sourceline) from pg_file_settings
-		where error <> 'setting could not be applied' and error not like '%cannot be changed without restarting%' limit 1) as "ConfigError"`
+		where error <> 'setting could not be applied' and error not like '%cannot be changed without restarting%' limit 1) as "ConfigError",
+	current_setting('config_file') <> ` + literal(s.rootFile()) + ` as "IsStartedByHand"`
+}
 
 // PrimaryState is the result of querying the local primary.
 type PrimaryState struct {
@@ -117,7 +120,7 @@ func (s *Server) ReadPrimary(ctx context.Context) (state PrimaryState, err error
 	array(select name || '=' || setting from (select distinct on (name) name, setting from pg_file_settings order by name, seqno desc) f
 		where name = 'fsync' and lower(setting) in ('off', 'false', 'no', '0')
 		or name = 'synchronous_commit' and lower(setting) not in ('on', 'true', 'yes', '1', 'remote_apply')) as "Unsafe",
-	`+commonColumns+`) t`+rulesQuery, &state)
+	`+s.commonColumns()+`) t`+rulesQuery, &state)
 	return state, err
 }
 
@@ -133,8 +136,6 @@ type StandbyState struct {
 	IsOutgrown bool
 	// HasTarget is true if the replay would end early. Release 0.4.0 started servers with the configured recovery target.
 	HasTarget bool
-	// IsStartedByHand is true if the server lacks the settings that Start enforces.
-	IsStartedByHand bool
 	// IsDelayed is true if the replay waits for recovery_min_apply_delay, and IsBlocked if it waits for a query.
 	IsDelayed, IsBlocked bool
 }
@@ -154,11 +155,10 @@ func (s *Server) ReadStandby(ctx context.Context) (StandbyState, error) {
 	pg_last_wal_replay_lsn() - '0/0' as "Replayed", pg_is_wal_replay_paused() as "IsPaused",
 	greatest(pg_last_wal_receive_lsn(), (select latest_end_lsn from pg_stat_wal_receiver)) - '0/0' as "Known",
 	exists (select from pg_settings where name ~ '^recovery_target(_lsn|_name|_time|_xid)?$' and setting <> '') as "HasTarget",
-	current_setting('config_file') <> `+literal(s.rootFile())+` as "IsStartedByHand",
 	exists (select from pg_stat_activity where wait_event = 'RecoveryApplyDelay') as "IsDelayed",
 	exists (select from pg_stat_activity where backend_type = 'startup'
 		and (wait_event_type in ('Lock', 'BufferPin') or wait_event like 'RecoveryConflict%')) as "IsBlocked",
-	(select json_object_agg(name, setting) from pg_settings where name like 'max%') as "Settings", `+commonColumns+`) t`+rulesQuery, &state)
+	(select json_object_agg(name, setting) from pg_settings where name like 'max%') as "Settings", `+s.commonColumns()+`) t`+rulesQuery, &state)
 	if err == nil && state.IsPaused {
 		control, _ := s.ReadControl(ctx) // without it, no limit is known
 		for name, least := range control.sharedLimits() {

@@ -1,10 +1,11 @@
 package server
 
 import (
-	"crypto/rand"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"gpcs/internal/agent/postgresql"
@@ -20,56 +21,62 @@ import (
 func (s *Server) upstreamFile() string { return filepath.Join(s.Dir, "upstream.conf") }
 
 // manualFile has the upstream for a server that is started by hand. noUpstreamFile overrides that.
-func (s *Server) manualFile() string     { return filepath.Join(s.Dir, "manual-start.conf") }
+func (s *Server) manualFile() string     { return filepath.Join(s.manualDir, "upstream.conf") }
 func (s *Server) noUpstreamFile() string { return filepath.Join(s.Dir, "no-upstream.conf") }
 
-// manualSettings returns the content of manualFile. It includes noUpstreamFile through a path that exists only as long as the
-// agent's server runs.
-func (s *Server) manualSettings(upstream map[string]string) string {
-	if upstream[settingUpstream] == "" {
-		return ""
-	}
+// withdrawManualUpstream keeps all servers that are started by hand from connecting. One that has already read manualFile
+// loses its password. A reboot has the same effect.
+func (s *Server) withdrawManualUpstream() { _ = os.RemoveAll(s.manualDir) } // a stop must not fail
+
+// offerManualUpstream writes manualFile. That includes noUpstreamFile through a path that exists only as long as the agent's
+// server runs.
+func (s *Server) offerManualUpstream(upstream map[string]string) (changed bool, err error) {
 	running := s.mainProcess()
 	if running.pid == 0 {
-		return ""
+		return false, os.ErrProcessDone
 	}
-	link, err := s.manualPasswordFile()
-	if err != nil { // the agent's own server does not need it
-		return ""
-	}
-	text := formatSettings(map[string]string{settingSlot: upstream[settingSlot],
-		settingUpstream: upstream[settingUpstream] + " passfile=" + quote(link)})
+	password, guard := filepath.Join(s.manualDir, fmt.Sprint("pgpass.", running.pid)), ""
+	earlier, _ := filepath.Glob(filepath.Join(s.manualDir, "pgpass.*")) // an ID has no special characters
 	if strings.Contains(running.title, "config_file="+s.rootFile()) {
-		text += optionalInclude(fmt.Sprint("/proc/", running.pid, "/root", s.noUpstreamFile()))
+		guard = optionalInclude(fmt.Sprint("/proc/", running.pid, "/root", s.noUpstreamFile()))
+	} else if len(earlier) > 0 { // the running server uses it
+		password = earlier[0]
 	}
-	return text
+	if len(earlier) > 0 && !slices.Contains(earlier, password) { // 'pg_ctl restart' has left the upstream unguarded
+		s.withdrawManualUpstream()
+	}
+	if filepath.Dir(s.manualDir) == socketDir && !exists(socketDir) {
+		_ = s.makeSocketDir() // MkdirAll reports a failure
+	}
+	secret, _ := os.ReadFile(s.passwordFile()) // without it, no server can connect
+	if err := os.MkdirAll(s.manualDir, 0o700); err != nil {
+		return false, err
+	}
+	if _, err := editFile(password, func(string) string { return string(secret) }); err != nil {
+		return false, err
+	}
+	values := maps.Clone(upstream)
+	values[settingUpstream] += manualPassword + quote(password)
+	return editFile(s.manualFile(), func(string) string { return formatSettings(values) + guard })
 }
 
-// manualPasswordFile returns a link to the password that lasts until withdrawManualUpstream.
-func (s *Server) manualPasswordFile() (string, error) {
-	if links := s.passwordLinks(); len(links) > 0 {
-		return links[0], nil
-	}
-	link := s.passwordFile() + "." + rand.Text()
-	return link, os.Symlink(s.passwordFile(), link)
-}
+// manualPassword follows the agent's connection string in manualFile, and overrides its password file.
+const manualPassword = " passfile="
 
-func (s *Server) passwordLinks() (links []string) {
-	entries, _ := os.ReadDir(s.Dir) // it is missing before the first start
-	for _, entry := range entries {
-		if name := filepath.Join(s.Dir, entry.Name()); entry.Type() == os.ModeSymlink && strings.HasPrefix(name, s.passwordFile()+".") {
-			links = append(links, name)
+// setManualUpstream offers or withdraws the upstream. It returns the line that includes it, and whether a reload is needed.
+func (s *Server) setManualUpstream(upstream map[string]string) (include string, changed bool) {
+	if upstream[settingUpstream] != "" {
+		if changed, err := s.offerManualUpstream(upstream); err == nil { // the agent's own server does not need it
+			return optionalInclude(s.manualFile()), changed
 		}
 	}
-	return links
+	s.withdrawManualUpstream()
+	return "", false
 }
 
-// withdrawManualUpstream keeps all servers that are started by hand from connecting. One that has already read manualFile
-// loses its password.
-func (s *Server) withdrawManualUpstream() {
-	for _, name := range append(s.passwordLinks(), s.manualFile()) {
-		_ = os.Remove(name) // a failed disk must not fail the stop
-	}
+// hasUpstream reports whether a server uses the given value of primary_conninfo, or its variant in manualFile.
+func (l Live) hasUpstream(conninfo string) bool {
+	return l.Upstream == conninfo || strings.HasPrefix(l.Upstream, conninfo+manualPassword)
 }
 
 // Peer is the server of another node.

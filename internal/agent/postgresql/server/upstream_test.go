@@ -29,6 +29,7 @@ func (p serverPair) copyStandby() *Server {
 	p.byHand(p.b, "stop")
 	dir := p.b.DataDir + ".test"
 	c := New(Layout{ConfigDir: dir, DataDir: dir, BinDir: p.b.BinDir}, p.b.Owner, "copy")
+	c.manualDir = dir + ".run"
 	p.t.Cleanup(func() { check(p.t, c.Stop(context.Background(), 0)) })
 	check(p.t, os.CopyFS(dir, os.DirFS(p.b.DataDir)), os.Chmod(dir, 0o700))
 	return c
@@ -60,6 +61,9 @@ func TestFollow_AppliesToStandbyStartedByHand(t *testing.T) {
 		check(t, p.b.Reassert(state.Live))
 		if p.sql(a, "set synchronous_commit = on; drop table public.confirmed"); p.sql(p.b, receiver) != before {
 			t.Error("a monitor has ended the connection")
+		}
+		if !state.hasUpstream(p.b.settings()[settingUpstream]) {
+			t.Errorf("each monitor would reload the server, whose upstream is %q", state.Upstream)
 		}
 		check(t, p.b.Detach())
 		p.await(p.b, "select count(*) = 0 from pg_stat_wal_receiver")
@@ -96,6 +100,20 @@ func TestRegister_TakesSlotFromCopy(t *testing.T) {
 		}))
 		check(t, p.b.Follow(socketOf(a), "b"))
 		p.await(p.b, isStreaming)
+	})
+}
+
+// 'pg_ctl restart' keeps the agent's command line, so the agent has no reason to restart that server.
+func TestReassert_LocksOutCopyAfterRestartByHand(t *testing.T) {
+	forEachVersion(t, func(t *testing.T, a *Server) {
+		p := newFollowingPair(t, a)
+		c := p.copyStandby()
+		p.byHand(p.b, "restart")
+		p.await(p.b, isStreaming)
+		p.byHand(c, "start", "--options=-p 5555")
+		state, err := p.b.ReadStandby(p.ctx)
+		check(t, err, p.b.Reassert(state.Live))
+		check(t, Poll(p.ctx, func() (bool, error) { return isRefused(c), nil }))
 	})
 }
 
