@@ -1,6 +1,7 @@
 package daemons
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -75,14 +76,22 @@ func runHistory(t *testing.T, seed uint64, isSlow bool) (tally causes.Tally) {
 	return tally
 }
 
-// checkRestarts runs steps with and without their restarts, and compares the outcomes.
+// checkRestarts reports the violation that compareRestarts finds.
 func checkRestarts(t *testing.T, l layout, seed uint64, steps ...step) {
+	if violation := compareRestarts(t, l, seed, steps...); violation != "" {
+		t.Error(violation)
+	}
+}
+
+// compareRestarts runs steps with and without their restarts, and compares the outcomes. It returns the first violation.
+func compareRestarts(t *testing.T, l layout, seed uint64, steps ...step) string {
 	tr := newTrace(t)
 	var reference []outcome
-	if simulate(t, tr, l, seed, func(c *cluster) { reference = c.runSteps(steps, nil) }); !t.Failed() {
-		tr.add("\n==== The same steps with restarts\n")
-		simulate(t, tr, l, seed, func(c *cluster) { c.runSteps(steps, reference) })
+	if violation := findViolation(t, tr, l, seed, func(c *cluster) { reference = c.runSteps(steps, nil) }); violation != "" {
+		return violation
 	}
+	tr.add("\n==== The same steps with restarts\n")
+	return findViolation(t, tr, l, seed, func(c *cluster) { c.runSteps(steps, reference) })
 }
 
 // newTrace returns a trace that is saved if the test fails.
@@ -102,8 +111,15 @@ func newTrace(t *testing.T) *trace {
 // stallLimit is how long a history may take in real time. The virtual clock stops while a goroutine spins or waits for a mutex.
 var stallLimit = flag.Duration("stall", 5*time.Minute, "real time after which a history counts as stalled")
 
-// simulate boots a cluster, passes it to script, and reports the violations.
+// simulate reports the violation that findViolation finds.
 func simulate(t *testing.T, tr *trace, l layout, seed uint64, script func(*cluster)) {
+	if violation := findViolation(t, tr, l, seed, script); violation != "" {
+		t.Error(violation)
+	}
+}
+
+// findViolation boots a cluster and passes it to script. It returns the first violation, or "".
+func findViolation(t *testing.T, tr *trace, l layout, seed uint64, script func(*cluster)) string {
 	if l.isSlow {
 		tier.Slow(t)
 	} else {
@@ -126,7 +142,5 @@ func simulate(t *testing.T, tr *trace, l layout, seed uint64, script func(*clust
 		c.end()
 		violations = c.violations
 	})
-	if len(violations) > 0 {
-		t.Error(violations[0])
-	}
+	return cmp.Or(violations...)
 }
