@@ -28,3 +28,26 @@ func TestKnownIssues_StillOccur(t *testing.T) {
 		})
 	}
 }
+
+// A node fetches the records that it has missed only a few seconds after it has joined.
+func TestKnownIssue_HistoryHasGapIfPeerIsLostAfterJoin(t *testing.T) {
+	simulate(t, newTrace(t), layout{members: 2}, 1, func(c *cluster) {
+		first, second := c.nodes[0], c.nodes[1]
+		s := &session{cluster: c, on: first}
+		c.settle()
+		setMode("solo", "m1")(s)
+		c.settle()
+		stopServices(second.Name, "")(s)
+		setMode("solo", "m2")(s)
+		c.settle()
+		startServices(second.Name)(s)
+		time.Sleep(time.Second)
+		setMode("solo", "m3")(s)
+		time.Sleep(500 * time.Millisecond)
+		c.powerOff(first)
+		time.Sleep(time.Second)
+		if output, ok := c.pcs(second, "history --verify"); ok || !strings.Contains(output, "does not match any earlier") {
+			c.violate("pcs history --verify prints %q, want the gap", output)
+		}
+	})
+}
