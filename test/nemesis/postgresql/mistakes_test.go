@@ -122,7 +122,8 @@ var mistakes = []scenario{
 		}))
 	}},
 	{"the standbys are restarted by hand in maintenance mode", func(r *run) {
-		control := `su postgres -c "` + r.programs + `/pg_ctl -D . -l /dev/null %s"`
+		// An earlier scenario may have raised the primary's limit.
+		control := `su postgres -c "` + r.programs + `/pg_ctl -D . -o '-c max_connections=200' -l /dev/null %s"`
 		r.sh(r.primary, "pcs property set maintenance-mode=true && pcs status wait 60")
 		for _, node := range r.others(r.primary) {
 			r.sh(node, fmt.Sprintf(control+" && "+control, "stop", "start"))
