@@ -198,7 +198,7 @@ select pg_create_physical_replication_slot(NAME, true)
 `, "NAME", literal(postgresql.StandbyName(node)))
 }
 
-// freeSlot returns the statement that disconnects whoever uses a node's slot. That can be a copy of the database, which would
+// freeSlot returns the statement that ends the connection to a node's slot. It may belong to a copy of the database, which would
 // confirm commits in the node's name. A newer connection may be the node's own.
 func freeSlot(node string) string {
 	return `select pg_terminate_backend(pid) from pg_replication_slots join pg_stat_replication on pid = active_pid
