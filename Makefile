@@ -42,7 +42,7 @@ setup: ## Install nginx and the resource agents for the demo and the tests (root
 	scripts/setup
 
 demo: setup build ## Show a failover on three sandbox nodes (root)
-	$(GO) run ./test/demo
+	$(GO) run ./test/e2e/demo
 
 man: build ## Generate the manual pages in bin/man
 	$(GO) run ./packaging/man bin/man
@@ -100,7 +100,7 @@ lint: ## Run gofmt, go vet, staticcheck, actionlint, tsc and ESLint
 	scripts/lint-web
 
 # packaging/verify-units also prints each unit's exposure score, from 0 (best) to 10.
-# SELINUX_POLICIES lists built SELinux policies to test with; see test/vmlab/README.md.
+# SELINUX_POLICIES lists built SELinux policies to test with; see test/lab/vmlab/README.md.
 lint-packages: ## Check the packages in dist/repo with lintian, rpmlint and systemd-analyze
 	lintian --allow-root --fail-on error dist/repo/apt/*.deb
 	rpmlint -r packaging/rpm/rpmlintrc dist/repo/dnf/*.rpm
@@ -122,18 +122,18 @@ lab: ## Test the packages on containers that run systemd (root, Debian)
 	packaging/build $(VERSION) $(shell $(GO) env GOARCH)
 	$(GO) test -v -count=1 -timeout 4h ./test/lab -args -lab
 
-# CHECKOUT is a checkout of ha_cluster, ansible.ha-cluster-pacemaker or puppet-corosync. test/roles/run lists the steps
+# CHECKOUT is a checkout of ha_cluster, ansible.ha-cluster-pacemaker or puppet-corosync. test/lab/roles/run lists the steps
 # for ONLY.
 roles: ## Run the automation in CHECKOUT and its own tests in the lab (root, Debian)
 	scripts/setup packaging
 	packaging/build $(VERSION) $(shell $(GO) env GOARCH)
-	test/roles/run '$(CHECKOUT)' $(ONLY)
+	test/lab/roles/run '$(CHECKOUT)' $(ONLY)
 
-# SELINUX_POLICIES lists built SELinux policies to test with; see test/vmlab/README.md.
+# SELINUX_POLICIES lists built SELinux policies to test with; see test/lab/vmlab/README.md.
 vmlab: ## Test the deb on virtual machines, with all or some SCENARIOS (root, Debian 12)
 	scripts/setup packaging
 	packaging/build $(VERSION) amd64 arm64
-	VMLAB_DEB='$(CURDIR)/dist/gpcs_$(VERSION)-1_amd64.deb' test/vmlab/run $(SCENARIOS)
+	VMLAB_DEB='$(CURDIR)/dist/gpcs_$(VERSION)-1_amd64.deb' test/lab/vmlab/run $(SCENARIOS)
 
 ##@ Simulate, inject faults and fuzz
 
@@ -146,18 +146,18 @@ vmlab: ## Test the deb on virtual machines, with all or some SCENARIOS (root, De
 SEEDS ?= 1000
 sim: ## Simulate SEEDS clusters with random faults, or with those of KIND=fencing
 	$(if $(call one-of,KIND,fencing),,$(GO) test -count=1 -timeout 1h -run '^TestOrder$$' ./internal/cluster/cpg -args -seeds $(SEEDS) -from $(FROM))
-	$(GO) run ./test/sim $(KIND:%=-%) -seeds $(SEEDS) -from $(FROM) $(if $(MIX),-mix $(MIX))
+	$(GO) run ./test/safety/sim $(KIND:%=-%) -seeds $(SEEDS) -from $(FROM) $(if $(MIX),-mix $(MIX))
 
 # MUTANTS selects mutants by name or pattern, as in MUTANTS='view-* fencer-no-delays'. Without it, the simulator's own
 # switches are checked too.
 sim-mutants: ## Break one safety rule at a time and check that a test fails (root for all of them)
 	[ "$$(id -u)" != 0 ] || scripts/setup pg_ctlcluster
-	set -f; $(GO) run ./test/mutants $(MUTANTS)
-	$(if $(MUTANTS),,$(GO) run ./test/sim -mutants -seeds 5000)
+	set -f; $(GO) run ./test/safety/mutants $(MUTANTS)
+	$(if $(MUTANTS),,$(GO) run ./test/safety/sim -mutants -seeds 5000)
 
 models: ## Check the Promela models of the membership lease and CIB precedence with spin
 	scripts/setup spin gcc
-	test/models/check
+	test/safety/models/check
 
 # SETUP is all, or a comma-separated list of set-ups that run in parallel: bmc, disk, qdevice, qdevice-watchdog,
 # watchdog, tie-breaker, token, unfenced. NODES overrides the size of watchdog and unfenced. The history of a failed
@@ -166,13 +166,13 @@ SETUP ?= unfenced
 MINUTES ?= 5
 nemesis: build ## Inject faults into sandbox clusters for MINUTES and check the history (root)
 	scripts/setup tc
-	$(GO) run ./test/nemesis -setup $(SETUP) -minutes $(MINUTES) $(if $(filter file,$(origin NODES)),,-nodes $(NODES))
+	$(GO) run ./test/safety/nemesis -setup $(SETUP) -minutes $(MINUTES) $(if $(filter file,$(origin NODES)),,-nodes $(NODES))
 
 # ARGS=-witness selects two nodes with a quorum device.
 FAULTS ?= 30
 nemesis-postgresql: build ## Inject FAULTS into a PostgreSQL cluster and check the clients' commits (root)
 	scripts/setup pg_ctlcluster
-	$(GO) run ./test/nemesis/postgresql -faults $(FAULTS) $(ARGS)
+	$(GO) run ./test/safety/nemesis/postgresql -faults $(FAULTS) $(ARGS)
 
 explore: ## Run the simulator and whole daemons on fresh seeds for MINUTES, and keep the traces of failures
 	GO='$(GO)' scripts/explore $(MINUTES) dist/explore
@@ -197,31 +197,31 @@ fuzz: ## Fuzz each network and file parser for FUZZTIME
 CHANGES ?= 100
 soak-web: ## Keep the web UI open during CHANGES random changes and node failures (root)
 	scripts/setup chromium
-	$(GO) test -count=1 -v -timeout 1h -run '^TestSoak_OpenTabStaysCurrent$$' ./test/web -args -changes $(CHANGES) -seed $(SEED)
+	$(GO) test -count=1 -v -timeout 1h -run '^TestSoak_OpenTabStaysCurrent$$' ./test/e2e/web -args -changes $(CHANGES) -seed $(SEED)
 
 ##@ Compare with recordings of the real stack (in ../shared or GPCS_RECORDINGS)
 
 parity: ## Compare the scheduler with Pacemaker's recorded decisions
-	$(GO) test -count=1 -v -run '^TestParity$$' ./test/parity -args -list
+	$(GO) test -count=1 -v -run '^TestParity$$' ./test/compare/parity -args -list
 
 parity-cli: ## Replay the recorded calls of pcs and the Pacemaker tools
-	$(GO) test -count=1 -v -run '^TestRecordedCalls$$' ./test/pcscorpus ./test/clicorpus
+	$(GO) test -count=1 -v -run '^TestRecordedCalls$$' ./test/compare/pcscorpus ./test/compare/clicorpus
 
 # FILES lists files with calls and configurations to record. RERECORD is a pattern for existing recordings to repeat.
 # Set GPCS_RECORDINGS to OUT to use the new recordings in parity and parity-cli.
 record: ## Record the installed pcs and Pacemaker in the directory OUT
-	$(GO) run ./test/record -out '$(OUT)' $(if $(RERECORD),-rerecord '$(RERECORD)') $(FILES)
+	$(GO) run ./test/compare/record -out '$(OUT)' $(if $(RERECORD),-rerecord '$(RERECORD)') $(FILES)
 
 ##@ Compare with the installed real stack
 
 # The inputs are modified recordings and generated clusters.
 INPUTS ?= 300
 compare-scheduler: ## Compare the scheduler with that in GPCS_STACK_ROOT on INPUTS new inputs (root)
-	$(GO) run ./test/schedcompare -n $(INPUTS) -seed $(FROM)
-	$(GO) run ./test/schedcompare -n $(INPUTS) -seed $(FROM) -generate
+	$(GO) run ./test/compare/schedcompare -n $(INPUTS) -seed $(FROM)
+	$(GO) run ./test/compare/schedcompare -n $(INPUTS) -seed $(FROM) -generate
 
 compare-tools: build ## Compare the options of the Pacemaker tools with those in GPCS_STACK_ROOT (root)
-	$(GO) run ./test/toolcompare $(ARGS)
+	$(GO) run ./test/compare/toolcompare $(ARGS)
 
 # KIND=grammar, the default, generates the commands. KIND=variants changes one or two arguments of recorded commands. Both
 # compare the exit status, the output and the CIB. KIND=shuffled shuffles arguments and compares the exit status.
@@ -235,7 +235,7 @@ pcs-test-shuffled = ScrambledArguments
 pcs-test-speed = Speed
 pcs-test = TestComparePCS_$(pcs-test-$(or $(call one-of,KIND,grammar variants shuffled speed),grammar))
 compare-cli: ## Compare gpcs with PCS on CALLS commands of KIND=grammar, variants, shuffled or speed
-	$(GO) test -count=1 -v -timeout 1h -run '^$(pcs-test)$$' ./test/pcscorpus \
+	$(GO) test -count=1 -v -timeout 1h -run '^$(pcs-test)$$' ./test/compare/pcscorpus \
 		-args -pcs $(PCS) -python '$(PYTHON)' -calls $(CALLS) -seed $(SEED)
 
 # KIND=timed checks that gpcs stops and fences no more than Pacemaker after timed faults. KIND=fencing compares
@@ -247,7 +247,7 @@ ifeq ($(KIND),)
 twin: FROM = 200
 endif
 twin: build ## Run SEQUENCES of faults on gpcs and the stack in GPCS_STACK_ROOT; also KIND=timed or fencing (root)
-	$(GO) run ./test/twin $(twin-flags-$(call one-of,KIND,timed fencing)) -from $(FROM) -seeds $(SEQUENCES)
+	$(GO) run ./test/compare/twin $(twin-flags-$(call one-of,KIND,timed fencing)) -from $(FROM) -seeds $(SEQUENCES)
 
 # The scripts are generated configurations, joins and node losses.
 SCRIPTS ?= 660
@@ -274,7 +274,7 @@ bench-compare: build ## Compare gpcs with Pacemaker, keepalived and the last rel
 # CPU use while the web UI is idle.
 bench-web: ## Measure the load time and cost of the web UI (root)
 	scripts/setup chromium
-	$(GO) run ./test/web/cost
+	$(GO) run ./test/e2e/web/cost
 
 ##@ Documentation
 
@@ -282,7 +282,7 @@ bench-web: ## Measure the load time and cost of the web UI (root)
 RESOURCES ?= 9
 screenshots: ## Capture the web UI with NODES nodes and RESOURCES resources in shots/, or for KIND=readme (root)
 	scripts/setup chromium
-	$(GO) run ./test/web/shots $(if $(call one-of,KIND,readme),-card docs/web-ui.webp,-nodes $(NODES) -resources $(RESOURCES))
+	$(GO) run ./test/e2e/web/shots $(if $(call one-of,KIND,readme),-card docs/web-ui.webp,-nodes $(NODES) -resources $(RESOURCES))
 
 # Earlier names of the targets above. Each runs make again, so that one command line can have several of them.
 remake = @$(MAKE) --no-print-directory

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"gpcs/internal/base/paths"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 func TestReadSettings_AcceptsEditorEncodings(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"gpcs/internal/base/paths"
-	"gpcs/test/fuzztest"
+	"gpcs/test/testutil/fuzztest"
 )
 
 // overwrite writes a file without the cost of a temporary file or a sync.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"gpcs/internal/base/paths"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 func must[T any](value T, err error) T {

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"gpcs/internal/base/paths"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 // directoryTools are fake getent and id commands for a host with a directory server. The directory puts dora in

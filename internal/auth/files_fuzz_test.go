@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"testing"
 
-	"gpcs/test/fuzztest"
+	"gpcs/test/testutil/fuzztest"
 )
 
 // FuzzSyncedFiles checks that known-hosts and pcs_settings.conf, which nodes send to each other, keep

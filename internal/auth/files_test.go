@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 // Files must parse the same regardless of the editor that saved them. If a file is invalid, the error must name the

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 // The test root has no gpcs-pam, so the test also fails if PAM is called.

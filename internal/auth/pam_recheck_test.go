@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 // In the test's user namespace, only root can own pam_faillock's file, so the user is root.

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"gpcs/internal/base/paths"
-	"gpcs/test/filetest"
-	"gpcs/test/testbin"
+	"gpcs/test/testutil/filetest"
+	"gpcs/test/testutil/testbin"
 )
 
 // testClient is the address from which the tests log in.

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"gpcs/internal/base/paths"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 // storeCertificate writes a self-signed certificate that expires one year after today.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 const saved = `<?xml version="1.0"?>

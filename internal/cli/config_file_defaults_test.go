@@ -9,7 +9,7 @@ import (
 
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cli/console"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 // unfencingAgent is a fence agent that requires unfencing, as fence_scsi does.

@@ -22,7 +22,7 @@ import (
 	"gpcs/internal/cli/console"
 	"gpcs/internal/daemon"
 	"gpcs/internal/history"
-	"gpcs/test/testnode"
+	"gpcs/test/testutil/testnode"
 )
 
 // TestLive runs scripts against a real daemon, in a cluster that consists of the node "alone". The daemon runs in the

@@ -14,7 +14,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/tools"
-	"gpcs/test/testnode"
+	"gpcs/test/testutil/testnode"
 )
 
 func TestMain(m *testing.M) {

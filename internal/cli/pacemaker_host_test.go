@@ -20,7 +20,7 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 const (

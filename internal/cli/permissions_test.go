@@ -28,8 +28,8 @@ import (
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/server"
 	"gpcs/internal/server/core"
-	"gpcs/test/filetest"
-	"gpcs/test/testnode"
+	"gpcs/test/testutil/filetest"
+	"gpcs/test/testutil/testnode"
 )
 
 // permissionNode is a real server in front of a fake cluster that only applies CIB changes. It plays the part of every

@@ -24,7 +24,7 @@ import (
 	"gpcs/internal/cli/subcommand"
 	eventhistory "gpcs/internal/history"
 	"gpcs/internal/status/explain"
-	"gpcs/test/testnode"
+	"gpcs/test/testutil/testnode"
 )
 
 const planScripts = "testdata/plan"

@@ -12,7 +12,7 @@ import (
 
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cli/console"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 // timestamps matches the dates and times in the output, which differ between runs.

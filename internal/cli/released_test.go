@@ -11,7 +11,7 @@ import (
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/cli/tools"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 // Every pcs command and every Pacemaker tool of a released version must still exist, with all of its options.

@@ -18,7 +18,7 @@ import (
 	"gpcs/internal/admin/configfile"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 const valuesCIB = `<cib validate-with="pacemaker-3.9" crm_feature_set="3.19.0" admin_epoch="0" epoch="5" num_updates="0">

@@ -17,7 +17,7 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/wrap"
 	"gpcs/internal/cli/console"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 // onTerminal returns what run writes to a pseudo-terminal of the given width.

@@ -15,7 +15,7 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
 	"gpcs/internal/cluster/lostchanges"
-	"gpcs/test/wait"
+	"gpcs/test/testutil/wait"
 )
 
 // noLeaks checks for leaked goroutines at the end of the test. Call it before newLab, so that the check runs after the

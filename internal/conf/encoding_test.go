@@ -7,7 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 // A file is parsed the same way regardless of its encoding and line endings.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/test/fuzztest"
+	"gpcs/test/testutil/fuzztest"
 )
 
 // FuzzBooth checks that a configuration round-trips through printing and parsing, before and after a valid ticket is

@@ -17,7 +17,7 @@ import (
 	"gpcs/internal/api/client"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/daemon/crashloop"
-	"gpcs/test/wait"
+	"gpcs/test/testutil/wait"
 )
 
 // A restarted daemon listens before it has resumed cluster services. It must not report them as stopped in between,

@@ -10,7 +10,7 @@ import (
 
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cluster/qnetd/certs"
-	"gpcs/test/wait"
+	"gpcs/test/testutil/wait"
 )
 
 // An upgrade restarts the daemon, which makes the PEM files of an earlier release visible to certutil.

@@ -16,7 +16,7 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/server"
-	"gpcs/test/testnode"
+	"gpcs/test/testutil/testnode"
 )
 
 // dial opens a TLS connection to the node's TCP port.

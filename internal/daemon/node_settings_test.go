@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"gpcs/internal/cib"
-	"gpcs/test/wait"
+	"gpcs/test/testutil/wait"
 )
 
 func TestDaemon_AppliesStartState(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"gpcs/internal/daemon/crashloop"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/executor"
-	"gpcs/test/wait"
+	"gpcs/test/testutil/wait"
 )
 
 func TestDaemon_AdoptsStopAfterRestart(t *testing.T) {

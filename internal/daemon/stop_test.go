@@ -17,7 +17,7 @@ import (
 	"gpcs/internal/daemon/evacuation"
 	"gpcs/internal/engine/attr"
 	"gpcs/internal/engine/executor"
-	"gpcs/test/wait"
+	"gpcs/test/testutil/wait"
 )
 
 // newBusyNode starts a node with a resource whose stop blocks until allow is called. stopping waits until the stop has

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"gpcs/test/fuzztest"
+	"gpcs/test/testutil/fuzztest"
 )
 
 // FuzzLedger checks that a ledger round-trips through PrintLedger and ParseLedger, and that Verify rejects altered

@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"gpcs/test/wait"
+	"gpcs/test/testutil/wait"
 )
 
 // TestMain also lets the test binary act as the hub, as init, as the nodes' service, and as a process that is killed

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"gpcs/test/tier"
+	"gpcs/test/testutil/tier"
 )
 
 func upWithImages(t *testing.T, name string, nodes int) *Sandbox {

@@ -28,7 +28,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/history/store"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 // fakeCluster is a Cluster that records the requests it receives.

@@ -15,7 +15,7 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/server/core"
-	"gpcs/test/testnode"
+	"gpcs/test/testutil/testnode"
 )
 
 // task is the status of a task as API v2 reports it.

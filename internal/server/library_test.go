@@ -15,7 +15,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/server/library"
 	"gpcs/internal/server/pcsd"
-	"gpcs/test/wait"
+	"gpcs/test/testutil/wait"
 )
 
 func (n *node) v2(name, params string) library.TaskStatus {

@@ -8,7 +8,7 @@ import (
 	"github.com/go-chi/chi/v5"
 
 	"gpcs/internal/server/library"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 // Every route, command and parameter of a released version must still exist.

@@ -15,7 +15,7 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/history"
 	"gpcs/internal/history/store"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 // statusCode sends a request and returns only its status code, so it also works for an endless event stream.

@@ -10,8 +10,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"gpcs/internal/cib"
-	"gpcs/test/parity"
-	"gpcs/test/recordings"
+	"gpcs/test/compare/parity"
+	"gpcs/test/testutil/recordings"
 )
 
 var failures = flag.Int("failures", 0, "print the first n cases of the scheduler corpus that differ")

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/test/filetest"
-	"gpcs/test/testbin"
+	"gpcs/test/testutil/filetest"
+	"gpcs/test/testutil/testbin"
 )
 
 const testCIB = `<cib validate-with="pacemaker-3.8"><configuration><crm_config/><nodes><node id="1" uname="alpha"/></nodes><resources>

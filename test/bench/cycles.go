@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
-	"gpcs/test/wait"
+	"gpcs/test/internal/failover"
+	"gpcs/test/testutil/wait"
 )
 
 // cycles repeatedly starts a large cluster with default timeouts, powers off its DC and stops it, with BMC fencing and

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // This file runs agents without a cluster, as the baseline for the benchmarks in starts.go.

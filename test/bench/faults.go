@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 func kills(c *failover.Cluster) error { return killTimes(c, rounds) }

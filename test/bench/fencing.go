@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"gpcs/test/failover"
-	"gpcs/test/wait"
+	"gpcs/test/internal/failover"
+	"gpcs/test/testutil/wait"
 )
 
 // survivor is the node that the fencing delay protects.

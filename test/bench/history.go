@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // These scripts restart a node's daemon with its history store disabled or enabled.

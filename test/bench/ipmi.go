@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"gpcs/test/ipmisim"
+	"gpcs/test/testutil/ipmisim"
 )
 
 // ipmi runs ipmiInside in a new network namespace, so that the BMC simulated by OpenIPMI's ipmi_sim is not reachable

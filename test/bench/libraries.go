@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"gpcs/internal/cluster/libcorosync/ipc"
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // libraryClients is the number of clients connected on each node. Each sends one request per requestInterval.

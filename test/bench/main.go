@@ -55,7 +55,7 @@ import (
 	"slices"
 	"time"
 
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 const (

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
-	"gpcs/test/failover"
-	"gpcs/test/wait"
+	"gpcs/test/internal/failover"
+	"gpcs/test/testutil/wait"
 )
 
 // moveMethod is a planned way to move resources off a node.

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
-	"gpcs/test/wait"
+	"gpcs/test/internal/failover"
+	"gpcs/test/testutil/wait"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"os"
 	"time"
 
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // shortPause is the duration of a pause that is within the default tolerance.

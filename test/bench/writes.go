@@ -12,7 +12,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/txn"
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // needAgents skips the test if one of the agents or programs is not installed.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // sampleAlerts is the directory of the sample alert agents in Debian's pacemaker-cli-utils.

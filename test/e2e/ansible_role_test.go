@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // These scripts run the commands of the Ansible role ha_cluster, in the role's order, for its documented examples. Each

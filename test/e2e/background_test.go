@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // backgroundServer is a server that a test runs on a node, because the sandbox's init does not start it.

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
-	"gpcs/test/wait"
+	"gpcs/test/internal/failover"
+	"gpcs/test/testutil/wait"
 )
 
 // boothRoot is like stackRoot, but requires Debian's booth and booth-pacemaker packages.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/test/failover"
-	"gpcs/test/tier"
+	"gpcs/test/internal/failover"
+	"gpcs/test/testutil/tier"
 )
 
 // witnessAgent is a promotable agent that logs what it sees in its container.

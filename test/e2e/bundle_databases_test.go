@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"gpcs/test/dbclient"
-	"gpcs/test/failover"
-	"gpcs/test/tier"
-	"gpcs/test/wait"
+	"gpcs/test/internal/dbclient"
+	"gpcs/test/internal/failover"
+	"gpcs/test/testutil/tier"
+	"gpcs/test/testutil/wait"
 )
 
 // recoveryTimeout is the maximum time until all database servers are back after a fault.

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/dbclient"
-	"gpcs/test/failover"
+	"gpcs/test/internal/dbclient"
+	"gpcs/test/internal/failover"
 )
 
 // databaseServer describes how to run a database server with its ocf:heartbeat agent, and how to use it. The server

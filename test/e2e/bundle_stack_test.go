@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/test/tier"
+	"gpcs/test/testutil/tier"
 )
 
 // stackBundle is a bundle for a Pacemaker cluster. Storage mappings put gpcsd into its containers.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // needPodman skips the test if containers cannot be run.

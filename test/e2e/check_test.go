@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // checkCluster is a cluster whose virtual IP follows the check "web". The check requests a file from the node's nginx.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // changeCIB makes a CIB change that can be recognized by its value.

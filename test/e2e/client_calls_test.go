@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // agentCalls are commands that resource agents, fence agents and monitoring checks run, in the forms that they use. The

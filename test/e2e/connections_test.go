@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 var idleConnections = flag.Int("idle-connections", 600, "connections to each listener in TestDaemon_SurvivesIdleConnections")

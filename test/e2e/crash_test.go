@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // The monitor interval is an hour, so only crash detection can cause a recovery in this test.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // prepareCrmsh mounts a node's gpcs programs and state into the root directory $1, where crmsh is installed. crmsh

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/dbclient"
-	"gpcs/test/failover"
+	"gpcs/test/internal/dbclient"
+	"gpcs/test/internal/failover"
 )
 
 // database is a replicated database behind a virtual IP. It tracks the rows of the table app.numbers whose writes were

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // lockKernel creates the kernel interfaces that dlm_controld expects. testdata/kernel.c simulates the rest of the kernel.

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/docs"
-	"gpcs/test/failover"
+	"gpcs/test/checks/docs"
+	"gpcs/test/internal/failover"
 )
 
 // The commands in README.md and docs/ behave as documented. test/lab runs those that need a real host.

@@ -9,7 +9,7 @@ import (
 
 	"gpcs/internal/sandbox"
 	"gpcs/internal/status/doctor"
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // mistake is a deliberate misconfiguration: a shell command that introduces it, the pcs doctor finding that it must

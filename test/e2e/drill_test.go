@@ -12,9 +12,9 @@ import (
 
 	"gpcs/internal/cib/drilljob"
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
-	"gpcs/test/tier"
-	"gpcs/test/wait"
+	"gpcs/test/internal/failover"
+	"gpcs/test/testutil/tier"
+	"gpcs/test/testutil/wait"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // expectRefusal runs a command that must exit with status 1, print an error that contains the given texts, and not

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
-	"gpcs/test/tier"
+	"gpcs/test/internal/failover"
+	"gpcs/test/testutil/tier"
 )
 
 // The active node loses power several times. The web site recovers each time, and the node rejoins without moving any

@@ -11,7 +11,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // The tests in this file run the distribution's fence agents. Only the hypervisor and the BMC are mocks.

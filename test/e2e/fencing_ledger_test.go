@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // The fencing ledger survives a cluster stop, but the fencing history does not. A ledger record that was modified on

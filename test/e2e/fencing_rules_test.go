@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // lateAgent is a fence agent whose reboot returns only when the file in its parameter "release" exists. Its status is

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // install writes an executable file on a node.

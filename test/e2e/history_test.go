@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"gpcs/internal/history"
-	"gpcs/test/failover"
-	"gpcs/test/tier"
+	"gpcs/test/internal/failover"
+	"gpcs/test/testutil/tier"
 )
 
 // Any node can show the history: who changed what and why, which node was lost, which resources moved as a result, and

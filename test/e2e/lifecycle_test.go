@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // Two administrators on different nodes each add a node at the same time. Either both commands succeed, or one reports

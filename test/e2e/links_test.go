@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // One of a node's two links fails and recovers, in both link modes. No new view forms, CIB changes are still

@@ -15,10 +15,10 @@ import (
 	"time"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/docs"
-	"gpcs/test/failover"
-	"gpcs/test/tier"
-	"gpcs/test/wait"
+	"gpcs/test/checks/docs"
+	"gpcs/test/internal/failover"
+	"gpcs/test/testutil/tier"
+	"gpcs/test/testutil/wait"
 )
 
 func needHAProxy(t *testing.T) {

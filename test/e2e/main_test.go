@@ -14,9 +14,9 @@ import (
 
 	"gpcs/internal/base/invariant"
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
-	"gpcs/test/testbin"
-	"gpcs/test/wait"
+	"gpcs/test/internal/failover"
+	"gpcs/test/testutil/testbin"
+	"gpcs/test/testutil/wait"
 )
 
 // stepTimeout is the maximum duration of any one step of a test.

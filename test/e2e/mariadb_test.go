@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/test/failover"
-	"gpcs/test/tier"
+	"gpcs/test/internal/failover"
+	"gpcs/test/testutil/tier"
 )
 
 // The MariaDB instances coordinate through their agent. Each publishes its GTID before a promotion, the promoted one

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // parseMetrics parses the Prometheus text format and returns the values, keyed by metric name and labels.

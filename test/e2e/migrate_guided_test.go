@@ -9,8 +9,8 @@ import (
 	"gpcs/internal/admin/migration"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
-	"gpcs/test/tier"
+	"gpcs/test/internal/failover"
+	"gpcs/test/testutil/tier"
 )
 
 // These scripts manage a node that runs the root directory with the real stack, and has the gpcs programs in /srv/shared.

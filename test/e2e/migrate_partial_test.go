@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // runCorosync starts the Corosync of the root directory $1 with the node's own corosync.conf and key, and waits until it

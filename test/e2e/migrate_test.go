@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/test/tier"
+	"gpcs/test/testutil/tier"
 )
 
 // startDebianRemoted starts Debian's pacemaker-remoted in the root directory $1.

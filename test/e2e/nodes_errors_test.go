@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"gpcs/internal/api"
-	"gpcs/test/failover"
-	"gpcs/test/wait"
+	"gpcs/test/internal/failover"
+	"gpcs/test/testutil/wait"
 )
 
 // killOnLog powers off the victim node the next time that gpcsd on the witness node logs the given text.

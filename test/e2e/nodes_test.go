@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // A node is removed from a running cluster and added again. No request is lost, no resource restarts, and the CIB has

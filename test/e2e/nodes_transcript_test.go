@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // lastNodeCommand is the last command of the transcript that concerns adding and removing nodes.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // expectOutput runs a command on node1 and checks that it succeeds and prints the text.

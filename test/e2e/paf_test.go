@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/test/failover"
-	"gpcs/test/tier"
+	"gpcs/test/internal/failover"
+	"gpcs/test/testutil/tier"
 )
 
 // pafStandby configures a node as a standby of the virtual IP's owner. It starts and stops the server once, because the

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"gpcs/internal/base/version"
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // A non-root member of haclient can run commands that need other nodes' tokens, because the daemon runs them. This

@@ -17,8 +17,8 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/cib/drilljob"
 	"gpcs/internal/status/explain"
-	"gpcs/test/failover"
-	"gpcs/test/wait"
+	"gpcs/test/internal/failover"
+	"gpcs/test/testutil/wait"
 )
 
 var (

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/test/tier"
+	"gpcs/test/testutil/tier"
 )
 
 // Of two used databases, one is replaced only with a choice and with consent. Until then, all servers keep running.

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"gpcs/internal/daemon/crashloop"
-	"gpcs/test/failover"
-	"gpcs/test/tier"
-	"gpcs/test/wait"
+	"gpcs/test/internal/failover"
+	"gpcs/test/testutil/tier"
+	"gpcs/test/testutil/wait"
 )
 
 // After a failed promotion, the pgsql agent either elects the target again or leaves no instance that may be promoted.

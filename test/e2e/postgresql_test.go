@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/test/failover"
-	"gpcs/test/tier"
+	"gpcs/test/internal/failover"
+	"gpcs/test/testutil/tier"
 )
 
 // The pgsql agent publishes each node's data state in private and permanent attributes. It makes the primary wait for

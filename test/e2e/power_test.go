@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // powerAgent is a fence agent that forwards each action to the test, over a socket in the shared program directory.

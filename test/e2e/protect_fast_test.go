@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"gpcs/test/failover"
-	"gpcs/test/wait"
+	"gpcs/test/internal/failover"
+	"gpcs/test/testutil/wait"
 )
 
 const protectWithWitness = "pcs cluster protect --witness node3 -u hacluster -p hacluster --yes"

@@ -7,7 +7,7 @@ import (
 
 	"gpcs/internal/admin/protect"
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 const protectCommand = "pcs cluster protect --witness node3 -u hacluster -p hacluster --watchdog-timeout 2s --yes"

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // startCorosync starts Corosync and pcsd for one node of a two-node cluster, in the root directory $1. Corosync spins

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // startPcsd starts Debian's corosync-qnetd, and Debian's pcsd on port 2225, in the root directory $1.

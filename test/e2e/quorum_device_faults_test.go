@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 var (

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // gpcsQnetd is the shell command that starts the gpcs qnetd server.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // realPCS returns the command that runs the real pcs on a node. It calls the Python module, because /usr/sbin/pcs is

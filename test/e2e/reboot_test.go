@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // poweredOff waits until a node powers itself off, which is how a sandbox node reboots. It fails if two nodes are off.

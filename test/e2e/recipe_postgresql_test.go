@@ -10,8 +10,8 @@ import (
 
 	"gpcs/internal/cib/drilljob"
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
-	"gpcs/test/tier"
+	"gpcs/test/internal/failover"
+	"gpcs/test/testutil/tier"
 )
 
 var postgresqlPrefix = flag.String("postgresql-prefix", "",

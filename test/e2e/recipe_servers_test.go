@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/test/dbclient"
-	"gpcs/test/failover"
+	"gpcs/test/internal/dbclient"
+	"gpcs/test/internal/failover"
 )
 
 // recipe describes how to use the database that a page of the manual sets up.

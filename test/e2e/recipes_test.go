@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/dbclient"
-	"gpcs/test/docs"
-	"gpcs/test/tier"
+	"gpcs/test/checks/docs"
+	"gpcs/test/internal/dbclient"
+	"gpcs/test/testutil/tier"
 )
 
 var (

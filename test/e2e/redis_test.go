@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // redisCLI runs a command on a node's Redis server. From the client host, it uses the virtual IP.

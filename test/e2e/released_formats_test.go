@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"gpcs/internal/api"
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // storedMembers are the members of the cluster from format 2 on. node4 is its qnetd server and node5 a remote node.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // upgradePostgreSQL upgrades a cluster with the built-in PostgreSQL agent node by node, while a client commits. No server

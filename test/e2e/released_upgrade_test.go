@@ -12,8 +12,8 @@ import (
 
 	"gpcs/internal/cluster"
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
-	"gpcs/test/tier"
+	"gpcs/test/internal/failover"
+	"gpcs/test/testutil/tier"
 )
 
 var releases = flag.String("releases", "", "comma-separated commits of the releases to upgrade from, oldest first")

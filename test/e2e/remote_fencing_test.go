@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // Without fencing, the member that hosts a remote node's connection is isolated, and another member connects. When the

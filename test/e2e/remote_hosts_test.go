@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // newClusterWithHosts creates a cluster of node1 to node3, and additional hosts that are not part of it.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // A connection is moved to a member that cannot reach the remote node. The remote node is never fenced for that, and

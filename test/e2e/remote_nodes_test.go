@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 var remoteRounds = flag.Int("remote-rounds", 3, "number of faults in TestRemoteNode_SurvivesRandomFaults")

@@ -16,7 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // sharedDisk attaches one disk to all nodes as /dev/shared. Each node has its own loop device; the result maps nodes to

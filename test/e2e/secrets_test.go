@@ -24,7 +24,7 @@ import (
 	"gpcs/internal/base/version"
 	"gpcs/internal/sandbox"
 	"gpcs/internal/server"
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // plantedSecret matches the secrets of this test. The two that end in "Stashed" are moved out of the CIB by cibsecret.

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"gpcs/test/failover"
-	"gpcs/test/tier"
-	"gpcs/test/wait"
+	"gpcs/test/internal/failover"
+	"gpcs/test/testutil/tier"
+	"gpcs/test/testutil/wait"
 )
 
 // switchoverResult is the JSON output of "pcs resource switchover".

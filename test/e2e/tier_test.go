@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"gpcs/test/tier"
+	"gpcs/test/testutil/tier"
 )
 
 var seed = flag.Uint64("seed", 1, "seed for the choice of random faults")

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/test/recordings"
+	"gpcs/test/testutil/recordings"
 )
 
 // recordedCommand is one command in a transcript of the real stack.

@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // The tutorial works when it is pasted into a shell. Every command exits with status 0, and the web site responds.

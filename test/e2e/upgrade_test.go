@@ -12,7 +12,7 @@ import (
 
 	"gpcs/internal/base/version"
 	"gpcs/internal/cluster"
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // The nodes are upgraded one at a time. The cluster stays at the old feature level until the last node has the new

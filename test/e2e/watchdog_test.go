@@ -9,7 +9,7 @@ import (
 
 	"gpcs/internal/conf"
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // Three nodes have watchdogs and no fence device. A node that is isolated, or that cannot stop a resource, resets

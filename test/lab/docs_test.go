@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"gpcs/test/docs"
+	"gpcs/test/checks/docs"
 )
 
 // This test runs the documented commands that need a real host. All pages share the tutorial's cluster, and run in the

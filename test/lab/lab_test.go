@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"gpcs/test/wait"
+	"gpcs/test/testutil/wait"
 )
 
 // timeout limits every wait. No test asserts a shorter duration.

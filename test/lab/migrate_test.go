@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"gpcs/test/docs"
+	"gpcs/test/checks/docs"
 )
 
 // stackPackages lists the Debian packages that the migration back installs.

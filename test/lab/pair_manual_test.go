@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/test/docs"
+	"gpcs/test/checks/docs"
 )
 
 const aptInstall = "DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends -o Dpkg::Use-Pty=0 "

@@ -11,7 +11,7 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/store"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 func write(t *testing.T, name, text string) {

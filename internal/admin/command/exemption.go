@@ -1,7 +1,7 @@
 package command
 
 // Exemptions gives the reasons why a command that changes something has no plan, no API request or no entry in the
-// history. Each reason is a clause that can follow "because". test/arch requires one for everything that is missing.
+// history. Each reason is a clause that can follow "because". test/checks/arch requires one for everything that is missing.
 type Exemptions struct {
 	Plan    string // "pcs plan" prints it
 	API     string

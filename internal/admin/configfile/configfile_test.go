@@ -12,7 +12,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"gpcs/internal/cib"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 // complete is a configuration file that uses every form in the vocabulary, formatted exactly as Export writes it.

@@ -14,7 +14,7 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/store"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 var noon = time.Date(2026, 11, 23, 12, 0, 0, 0, time.UTC)

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"gpcs/internal/base/paths"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 // fakeSimulator logs the root element of each input. It writes an empty graph, unless the input asks for a fault.

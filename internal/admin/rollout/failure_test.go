@@ -30,8 +30,8 @@ import (
 	"gpcs/internal/cluster/qnetd/certs"
 	"gpcs/internal/conf"
 	"gpcs/internal/fence/watchdog"
-	"gpcs/test/testnode"
-	"gpcs/test/tier"
+	"gpcs/test/testutil/testnode"
+	"gpcs/test/testutil/tier"
 )
 
 // lab is a set of test nodes that are authenticated to each other. Operations run on the first node.

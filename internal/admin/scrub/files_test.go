@@ -18,7 +18,7 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib/redact"
 	"gpcs/internal/history/store"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 func TestPass_CompressedSchedulerInput(t *testing.T) {

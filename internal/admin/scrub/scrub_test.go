@@ -18,7 +18,7 @@ import (
 	"gpcs/internal/cib/store"
 	"gpcs/internal/history"
 	historystore "gpcs/internal/history/store"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 func check(t *testing.T, err error) {

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"gpcs/internal/base/paths"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 func TestAPIStarted(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/base/paths"
-	"gpcs/test/wait"
+	"gpcs/test/testutil/wait"
 )
 
 func remoteNode(s *fakeSystemd) *Service {

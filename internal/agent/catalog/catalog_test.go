@@ -15,7 +15,7 @@ import (
 	"gpcs/internal/agent/builtin"
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/base/paths"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 // newFinder writes files under a temporary root directory and returns a Finder for it.

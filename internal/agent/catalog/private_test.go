@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gpcs/internal/base/paths"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 func TestPrivateParametersWithin_DoesNotWaitForBlockedAgent(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"gpcs/internal/base/paths"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 func TestSecret(t *testing.T) {

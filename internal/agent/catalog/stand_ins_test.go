@@ -5,7 +5,7 @@ import (
 
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/base/paths"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 func TestCheck_StandInsHideOnlyTheFalseRejection(t *testing.T) {

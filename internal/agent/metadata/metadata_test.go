@@ -7,7 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 func TestParseName(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"gpcs/internal/base/paths"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 // harness runs agents under a temporary root directory and records the commands that they run.

@@ -17,8 +17,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"gpcs/test/filetest"
-	"gpcs/test/wait"
+	"gpcs/test/testutil/filetest"
+	"gpcs/test/testutil/wait"
 )
 
 // inEachMode runs a test for each way in which a child can be started. The test passes its commands through prepare.

@@ -15,8 +15,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"gpcs/test/filetest"
-	"gpcs/test/wait"
+	"gpcs/test/testutil/filetest"
+	"gpcs/test/testutil/wait"
 )
 
 // blockedCommands is more than any limit on the starts in flight.

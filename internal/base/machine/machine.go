@@ -1,7 +1,7 @@
 // Package machine is the daemon's interface to the operating system: the clock, sockets, addresses and processes. Files
 // are reached through paths.Root instead.
 //
-// Local is the real machine. The tests in test/daemons run several daemons in one process, each on a simulated machine.
+// Local is the real machine. The tests in test/safety/daemons run several daemons in one process, each on a simulated machine.
 package machine
 
 import (

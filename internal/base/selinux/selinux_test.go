@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"gpcs/internal/base/paths"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 func TestRestoreLabels(t *testing.T) {

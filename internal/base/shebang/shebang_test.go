@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"gpcs/internal/base/launch"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 func TestDiagnose_ExplainsScriptsThatCannotRun(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/cib/value"
-	"gpcs/test/recordings"
+	"gpcs/test/testutil/recordings"
 )
 
 func attrs(pairs ...string) []value.Attr {

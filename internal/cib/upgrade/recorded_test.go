@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"gpcs/internal/cib"
-	"gpcs/test/recordings"
+	"gpcs/test/testutil/recordings"
 )
 
 // upgrades lists Pacemaker's regression cases for each upgrade, with the number of cases whose result must match the

@@ -8,7 +8,7 @@
 // A node stops granting to a peer when it installs a view without that peer, and reports to the DC when its last grant
 // ends. Any two quorums share a node. So after the latest reported end, the excluded peer has no lease, unless a member
 // has joined it in a later view. The DC rules that out by confirming its view with a quorum before it recovers anything.
-// test/models/lease.pml checks this argument.
+// test/safety/models/lease.pml checks this argument.
 //
 // Every wait uses the duration that was granted, so the nodes need not agree on the tolerance. A heartbeat also
 // announces its sender's tolerance, and promises that the sender's lease ends no later than that after the heartbeat.

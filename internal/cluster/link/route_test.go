@@ -18,7 +18,7 @@ import (
 
 	"gpcs/internal/base/machine"
 	"gpcs/internal/cluster/membership"
-	"gpcs/test/wait"
+	"gpcs/test/testutil/wait"
 )
 
 // pair is two running meshes on loopback addresses. Node 1 dials. Datagrams pass through relays.

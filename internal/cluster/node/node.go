@@ -4,7 +4,7 @@
 // nodes.
 //
 // The package performs no I/O. Package cluster runs a Core on real sockets, disks and clocks. The simulator in
-// test/simulator runs several on a virtual clock.
+// test/safety/simulator runs several on a virtual clock.
 package node
 
 import (

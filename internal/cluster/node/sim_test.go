@@ -3,10 +3,10 @@ package node_test
 import (
 	"testing"
 
-	"gpcs/test/simulator"
+	"gpcs/test/safety/simulator"
 )
 
-// The invariants of test/simulator hold under random faults of networks, disks and daemons. The seeds differ from those
+// The invariants of test/safety/simulator hold under random faults of networks, disks and daemons. The seeds differ from those
 // of the simulator's own tests.
 func TestCore_SurvivesRandomFaults(t *testing.T) {
 	for seed := uint64(1000); seed < 1020; seed++ {

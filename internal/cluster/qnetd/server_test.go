@@ -22,7 +22,7 @@ import (
 	"gpcs/internal/base/connlimit"
 	"gpcs/internal/cluster/qnetd/certs"
 	"gpcs/internal/cluster/qnetd/wire"
-	"gpcs/test/wait"
+	"gpcs/test/testutil/wait"
 )
 
 // testServer is a running qnetd server.

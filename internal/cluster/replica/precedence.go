@@ -13,7 +13,7 @@ import (
 
 // This file decides when a CIB's lineage is raised, and therefore which CIB wins when nodes with different CIBs form a
 // view. The order of stamps is the same in all releases. See "Which CIB takes precedence" in ../DESIGN.md, and
-// test/models/precedence.pml.
+// test/safety/models/precedence.pml.
 
 // controllerClient is the client name under which the DC's controller writes to the CIB.
 const controllerClient = "crmd"

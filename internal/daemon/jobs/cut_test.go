@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"gpcs/test/wait"
+	"gpcs/test/testutil/wait"
 )
 
 // No process is left to end the cut, so only the kernel can do it.

@@ -16,7 +16,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
-	"gpcs/test/wait"
+	"gpcs/test/testutil/wait"
 )
 
 const testVIP = "10.9.0.100"

@@ -19,7 +19,7 @@ import (
 	"gpcs/internal/base/machine"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
-	"gpcs/test/wait"
+	"gpcs/test/testutil/wait"
 )
 
 func checkRequest(action string, attrs ...string) Request {

@@ -16,7 +16,7 @@ import (
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/value"
-	"gpcs/test/wait"
+	"gpcs/test/testutil/wait"
 )
 
 func TestNewLogLines(t *testing.T) {

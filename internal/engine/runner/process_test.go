@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib/ophistory"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 // An agent whose interpreter is on a hung disk has its timeout, and delays neither other agents nor the daemon.

@@ -16,8 +16,8 @@ import (
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/value"
-	"gpcs/test/filetest"
-	"gpcs/test/wait"
+	"gpcs/test/testutil/filetest"
+	"gpcs/test/testutil/wait"
 )
 
 // node is a Runner under a temporary root directory, with helpers to install test agents.

@@ -35,7 +35,7 @@ func option(name, value string) string {
 }
 
 // Each case is a minimal input on which this scheduler once differed from Pacemaker's. The inputs were found by the
-// comparison in test/schedcompare and are not among the recorded cases.
+// comparison in test/compare/schedcompare and are not among the recorded cases.
 func TestSchedule_MatchesPacemakerOnEdgeCases(t *testing.T) {
 	const ticket = `<rsc_ticket id="t" rsc="a" ticket="T" loss-policy="POLICY"/>`
 	byPolicy := func(policy string) string { return strings.Replace(ticket, "POLICY", policy, 1) }

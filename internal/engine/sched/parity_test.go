@@ -16,8 +16,8 @@ import (
 	"gpcs/internal/cib/graphdiff"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/engine/sched"
-	"gpcs/test/parity"
-	"gpcs/test/recordings"
+	"gpcs/test/compare/parity"
+	"gpcs/test/testutil/recordings"
 )
 
 // The recorded cases are stored outside the repository. Each case listed in testdata/parity.txt must keep passing at

@@ -11,7 +11,7 @@ import (
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/fence"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 // fakeAgent logs its arguments and its input. Files in its directory control its behavior, and the file "on" represents

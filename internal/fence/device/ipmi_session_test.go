@@ -11,7 +11,7 @@ import (
 
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/device/ipmi"
-	"gpcs/test/wait"
+	"gpcs/test/testutil/wait"
 )
 
 const fastRetries = "ipmitool_timeout=300ms"

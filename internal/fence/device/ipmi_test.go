@@ -7,7 +7,7 @@ import (
 
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/device/ipmi"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 func TestParseIPMI_Parameters(t *testing.T) {

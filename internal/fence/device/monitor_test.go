@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"gpcs/internal/fence"
-	"gpcs/test/filetest"
-	"gpcs/test/wait"
+	"gpcs/test/testutil/filetest"
+	"gpcs/test/testutil/wait"
 )
 
 var usualTest = fence.TestRequest{TimeoutMS: 60_000, WindowMS: 60_000}

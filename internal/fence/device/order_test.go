@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"gpcs/internal/fence"
-	"gpcs/test/wait"
+	"gpcs/test/testutil/wait"
 )
 
 // A job is retried according to pcmk_off_retries, but only while it is valid.

@@ -10,7 +10,7 @@ import (
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/sbd"
 	"gpcs/internal/fence/sbd/volume"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 // rootWithDisks returns a root directory with SBD disks that have slots for node1 and node2.

@@ -9,7 +9,7 @@ import (
 
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/fence"
-	"gpcs/test/wait"
+	"gpcs/test/testutil/wait"
 )
 
 func TestFence_RebootDoesNotUnfence(t *testing.T) {

@@ -19,7 +19,7 @@ import (
 	"gpcs/internal/fence/sbd"
 	"gpcs/internal/fence/sbd/volume"
 	"gpcs/internal/fence/watchdog"
-	"gpcs/test/wait"
+	"gpcs/test/testutil/wait"
 )
 
 // All nodes of these tests are directories, so watchdog.Machine never touches the kernel.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"gpcs/internal/base/paths"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 // machineWith returns a root with the given files. Its modprobe knows only the listed modules, and logs its arguments.

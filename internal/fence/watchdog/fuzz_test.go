@@ -6,7 +6,7 @@ import (
 
 	"gpcs/internal/base/paths"
 	"gpcs/internal/conf"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 // FuzzLoad checks that the SBD settings that Load accepts are usable. It opens no device.

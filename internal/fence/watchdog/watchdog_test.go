@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gpcs/internal/base/paths"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 func TestLoad_AfterSaveAndEnable(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/history"
 	"gpcs/internal/history/downtime"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 const fuzzRecords = `{"id":"v1.1","at":1000,"view":"v1.1","kind":"view","dc":"a","members":["a"],"gone":["b"],"previous":"v0.1"}

@@ -18,8 +18,8 @@ import (
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/remote/psktls"
 	"gpcs/internal/remote/wire"
-	"gpcs/test/testbin"
-	"gpcs/test/wait"
+	"gpcs/test/testutil/testbin"
+	"gpcs/test/testutil/wait"
 )
 
 // stackRoot is the environment variable that names a Debian root directory with pacemaker-remoted and the Pacemaker

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"testing"
 
-	"gpcs/test/fuzztest"
+	"gpcs/test/testutil/fuzztest"
 )
 
 const sessionData = "application data"

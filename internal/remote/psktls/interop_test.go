@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 const interopTimeout = time.Minute

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 // runHandshake connects a client and a server through a pipe, and returns the handshake error of each.

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gpcs/internal/base/paths"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 // The expected values are those that pacemaker-remoted reads from these lines.

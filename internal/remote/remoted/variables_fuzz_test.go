@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/test/fuzztest"
+	"gpcs/test/testutil/fuzztest"
 )
 
 // FuzzInitEnvironment checks that each variable of a pcmk-init.env file has a valid name, and parses to the same value

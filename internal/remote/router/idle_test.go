@@ -15,7 +15,7 @@ import (
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/remote/psktls"
 	"gpcs/internal/remote/wire"
-	"gpcs/test/wait"
+	"gpcs/test/testutil/wait"
 )
 
 // TestServe is a helper process that simulates many remote nodes for TestRouter_IdleConnectionsAreCheap.

@@ -13,7 +13,7 @@ import (
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/value"
-	"gpcs/test/fuzztest"
+	"gpcs/test/testutil/fuzztest"
 )
 
 func frame(text string) []byte {

@@ -11,7 +11,7 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 func TestProtect_LocalSocketChecksTheAccount(t *testing.T) {

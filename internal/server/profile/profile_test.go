@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/test/wait"
+	"gpcs/test/testutil/wait"
 )
 
 func get(ctx context.Context, h *Handler, path string) *httptest.ResponseRecorder {

@@ -6,8 +6,8 @@ import (
 	"path"
 	"time"
 
-	"gpcs/test/failover"
-	"gpcs/test/wait"
+	"gpcs/test/internal/failover"
+	"gpcs/test/testutil/wait"
 )
 
 // The counts of the check that both stacks run.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // cibStack implements the stack operations for which gpcs and Pacemaker use the same commands.

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"gpcs/test/dbclient"
-	"gpcs/test/failover"
+	"gpcs/test/internal/dbclient"
+	"gpcs/test/internal/failover"
 )
 
 func TestDowntime(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"gpcs/test/dbclient"
-	"gpcs/test/wait"
+	"gpcs/test/internal/dbclient"
+	"gpcs/test/testutil/wait"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // gpcs implements stack for gpcs, built from this source tree or from an earlier release.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // keepalived implements stack for keepalived, which moves only the virtual IP, so nginx runs on all nodes.

@@ -12,8 +12,8 @@ import (
 
 	release "gpcs/internal/base/version"
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
-	"gpcs/test/wait"
+	"gpcs/test/internal/failover"
+	"gpcs/test/testutil/wait"
 )
 
 // labNamespace is the network namespace of the benchmark's lab, in which the client runs.

@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/dbclient"
-	"gpcs/test/wait"
+	"gpcs/test/internal/dbclient"
+	"gpcs/test/testutil/wait"
 )
 
 const (

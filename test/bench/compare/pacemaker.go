@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"gpcs/test/wait"
+	"gpcs/test/testutil/wait"
 )
 
 // pacemaker operates Corosync and Pacemaker. The nodes have no systemd, so the daemons are started directly, and pcsd

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // resourceManager is a stack that runs OCF agents.

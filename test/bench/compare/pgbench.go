@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/dbclient"
+	"gpcs/test/internal/dbclient"
 )
 
 const (

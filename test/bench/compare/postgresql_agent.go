@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"gpcs/internal/agent/postgresql"
-	"gpcs/test/failover"
+	"gpcs/test/internal/failover"
 )
 
 // postgresqlAgent implements databaseStack with gpcs and ocf:gpcs:postgresql, as docs/postgresql.md sets it up.

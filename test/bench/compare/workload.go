@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"gpcs/test/wait"
+	"gpcs/test/testutil/wait"
 )
 
 // resourceCount is the number of resources that the cell "starts" creates.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"gpcs/test/fuzztest"
+	"gpcs/test/testutil/fuzztest"
 )
 
 // addScripts calls add with scripts for generate.

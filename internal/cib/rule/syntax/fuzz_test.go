@@ -7,7 +7,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
-	"gpcs/test/fuzztest"
+	"gpcs/test/testutil/fuzztest"
 )
 
 // FuzzParse checks that a valid rule expression can be stored in the CIB, read back and evaluated.

@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"gpcs/test/wait"
+	"gpcs/test/testutil/wait"
 )
 
 type testServer struct {

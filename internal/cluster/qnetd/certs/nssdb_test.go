@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"gpcs/test/tier"
+	"gpcs/test/testutil/tier"
 )
 
 // needNSSTools marks a test that runs the NSS tools. They are optional, and take seconds to export a key.

@@ -14,7 +14,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/engine/alert"
-	"gpcs/test/wait"
+	"gpcs/test/testutil/wait"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

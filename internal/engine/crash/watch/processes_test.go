@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gpcs/internal/engine/crash"
-	"gpcs/test/wait"
+	"gpcs/test/testutil/wait"
 )
 
 // testWatcher is a Watcher that collects the crashes.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"gpcs/internal/fence/sbd"
-	"gpcs/test/wait"
+	"gpcs/test/testutil/wait"
 )
 
 // quick has short timeouts for tests. Allocating a slot does not wait.

@@ -16,7 +16,7 @@ import (
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster"
 	"gpcs/internal/fence/watchdog"
-	"gpcs/test/filetest"
+	"gpcs/test/testutil/filetest"
 )
 
 // fakeCluster records the changes that are submitted to a fixed CIB.

@@ -12,8 +12,8 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
-	"gpcs/test/parity"
-	"gpcs/test/recordings"
+	"gpcs/test/compare/parity"
+	"gpcs/test/testutil/recordings"
 )
 
 // shapes are the schemas against which pcs-web-ui validates a response, field by field. The types s, n and b are a

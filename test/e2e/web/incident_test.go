@@ -1,0 +1,32 @@
+package web
+
+import (
+	"strings"
+	"testing"
+
+	"gpcs/test/testutil/tier"
+)
+
+// The failure of a change appears in its dialog. It stays on the overview after a cleanup, until it is acknowledged.
+func TestIncident_StaysUntilAcknowledged(t *testing.T) {
+	tier.Slow(t)
+	s := adminSession(t, "node1")
+	sh(t, "node1", "pcs resource create doomed ocf:pacemaker:Dummy state=/missing/state --disabled --force")
+	s.navigate("#/resource/doomed")
+	s.press("button", "^Enable$")
+	s.press("button", "^Apply$")
+	s.awaitText(`But afterwards, start of doomed on node\d failed`)
+	s.press("button", "^Close$")
+	sh(t, "node1", "pcs resource delete doomed --force && pcs resource disable mail && pcs resource cleanup mail")
+	s.navigate("#/")
+	s.awaitText(`Incident: `)
+	s.press("", "^Warning Incident: ")
+	s.awaitText(`(?s)Began at .*Show each step`)
+	s.press("button", "^Acknowledge$")
+	s.apply()
+	sh(t, "node1", "pcs incident acknowledge --all")
+	s.awaitNoText(`Incident: `)
+	if got := sh(t, "node2", "pcs why"); !strings.Contains(got, "Seen by: hacluster") {
+		t.Errorf("pcs why = %s, want the last incident as seen by hacluster", got)
+	}
+}

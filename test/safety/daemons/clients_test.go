@@ -1,0 +1,53 @@
+package daemons
+
+import (
+	"net"
+	"strings"
+	"sync"
+
+	"gpcs/internal/cli"
+	"gpcs/internal/cli/console"
+	"gpcs/test/internal/simhost"
+)
+
+// runCLI runs pcs or a Pacemaker tool in the process p, and returns its output and exit status.
+func runCLI(p *simhost.Process, program string, args ...string) (string, int) {
+	var output lockedBuilder
+	env := console.Env{Stdin: strings.NewReader(""), Stdout: &output, Stderr: &output, Root: p.Host.Root(), Machine: p}
+	code, isTool := cli.RunTool(p.Context(), env, program, args)
+	if !isTool {
+		code = cli.Main(p.Context(), env, args)
+	}
+	return strings.TrimSpace(output.text.String()), code
+}
+
+type lockedBuilder struct {
+	mu   sync.Mutex
+	text strings.Builder
+}
+
+func (b *lockedBuilder) Write(text []byte) (int, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.text.Write(text)
+}
+
+// pcs runs a command line on a node. A command that loses its power fails.
+func (c *cluster) pcs(n *node, line string) (output string, ok bool) {
+	code := 0
+	var text string
+	p := n.Go(func(p *simhost.Process) { text, code = runCLI(p, "pcs", strings.Fields(line)...) })
+	if <-p.Done(); p.Killed() {
+		return "the node lost its power", false
+	}
+	return text, code == 0
+}
+
+// openIdleConnection connects to a node's API and sends nothing, as a browser or a port check does.
+func openIdleConnection(from, to *node) {
+	from.Go(func(p *simhost.Process) {
+		if conn, err := p.Dial(p.Context(), &net.Dialer{}, "tcp", to.Name+":2224"); err == nil {
+			_, _ = conn.Read(make([]byte, 1)) // returns when the daemon closes the connection
+		}
+	})
+}

@@ -1,0 +1,65 @@
+package main
+
+import (
+	"context"
+	"os"
+	"time"
+
+	"gpcs/internal/fence/sbd"
+	"gpcs/test/safety/nemesis/history"
+)
+
+// This file collects the cluster's actions from the agent and from the fence devices. It does not ask the daemons.
+
+// addAgentActions records the stops, demotions and failures that the writer's agent has logged.
+func (r *run) addAgentActions() error {
+	log, err := os.ReadFile(r.sharedPath(actionsFile))
+	if err != nil {
+		return err
+	}
+	events, err := history.ParseAgentLog(string(log), r.At)
+	for _, e := range events {
+		r.Add(e)
+	}
+	return err
+}
+
+// addBMCFencings records the commands to power a node off that the BMCs have received.
+func (r *run) addBMCFencings() error {
+	if r.setup.fencing != bmcFencing {
+		return nil
+	}
+	commands, err := r.cluster.PowerEvents()
+	for _, c := range commands {
+		if !c.On {
+			r.Add(history.Event{Kind: history.Action, Name: history.Fencing, Node: c.Node, Begun: r.At(c.At)})
+		}
+	}
+	return err
+}
+
+// watchSlots records each fence message that appears on the SBD disk, until ctx is done.
+func (r *run) watchSlots(ctx context.Context) {
+	const sectorSize = 512
+	disk, err := os.Open(r.sharedPath(sbdDiskFile))
+	if err != nil {
+		r.Note("%v", err)
+		return
+	}
+	defer disk.Close()
+	data := make([]byte, sbd.SlotSector(r.setup.nodes)*sectorSize)
+	sector := func(n int64) []byte { return data[n*sectorSize:][:sectorSize] }
+	fenced := make([]bool, r.setup.nodes)
+	for ; ctx.Err() == nil; time.Sleep(sampleInterval) {
+		if _, err := disk.ReadAt(data, 0); err != nil {
+			r.Note("read the SBD disk: %v", err)
+			return
+		}
+		for slot, was := range fenced {
+			if fenced[slot] = sbd.ParseMail(sector(sbd.MailSector(slot))).Message.Fatal(); fenced[slot] && !was {
+				owner := sbd.Owner(sector(sbd.SlotSector(slot)))
+				r.Add(history.Event{Kind: history.Action, Name: history.Fencing, Node: owner, Begun: r.Now()})
+			}
+		}
+	}
+}

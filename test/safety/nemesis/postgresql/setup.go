@@ -1,0 +1,109 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"gpcs/internal/agent/postgresql"
+	"gpcs/internal/sandbox"
+	"gpcs/test/internal/failover"
+)
+
+func installedVersions() []string {
+	dirs, _ := filepath.Glob("/usr/lib/postgresql/*/bin") // the pattern is valid
+	return dirs
+}
+
+// newCluster returns a cluster, even together with an error, if there is a sandbox to remove.
+func newCluster(o options) (_ *cluster, err error) {
+	installed := installedVersions()
+	if len(installed) == 0 {
+		return nil, errors.New("PostgreSQL is not installed; 'scripts/setup pg_ctlcluster' installs it")
+	}
+	c := &cluster{options: o, programs: cmp.Or(o.postgres, installed[len(installed)-1])}
+	if c.layout, err = newLayout(cmp.Or(o.layoutName, plainLayout), c.programs); err != nil {
+		return nil, err
+	}
+	if c.shared, err = os.MkdirTemp("", "nemesis-shared-"); err != nil {
+		return nil, err
+	}
+	c.Cluster, err = failover.UpWith(o.binDir, sandbox.Options{
+		Name: fmt.Sprint("nemesis-pg-", os.Getpid()), Nodes: 3, BMC: !o.isProtected, Watchdog: o.isProtected,
+		StateDisk: diskBytes, StateMounts: c.mounts, SharedDir: c.shared,
+	})
+	if err != nil {
+		return nil, errors.Join(err, os.RemoveAll(c.shared))
+	}
+	mode := postgresql.Always
+	if o.hasWitness || o.isProtected {
+		c.QnetdNode, mode = "node3", postgresql.IfPossible
+	}
+	c.mode = cmp.Or(c.mode, mode)
+	for _, step := range []func() error{c.createArchive, c.installNodes, c.createCluster, c.createResource} {
+		if err := step(); err != nil {
+			return c, err
+		}
+	}
+	return c, nil
+}
+
+func (c *cluster) remove() error { return errors.Join(c.Down(), os.RemoveAll(c.shared)) }
+
+func (c *cluster) installNodes() error {
+	for _, node := range c.Nodes() {
+		if _, err := c.Sh(node, c.install); err != nil {
+			return err
+		}
+		if c.dropsWrites {
+			_, err := c.Kill(node)
+			if err = errors.Join(err, c.UseStateImage(node), c.Boot(node)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (c *cluster) configure(lines ...string) error {
+	_, err := c.Sh("node1", strings.Join(lines, " && "))
+	return err
+}
+
+func (c *cluster) createCluster() error {
+	const login = " -u hacluster -p " + sandbox.Password
+	setup := "pcs cluster setup nemesis " + strings.Join(c.Nodes(), " ") + " --enable"
+	if !c.isTuned() && !c.isProtected {
+		setup += " totem token=1500"
+	}
+	if c.hasWitness {
+		if _, err := c.Sh(c.QnetdNode, "pcs qdevice setup model net && { "+startQnetd+" }"); err != nil {
+			return err
+		}
+		setup += " && pcs quorum device add model net algorithm=ffsplit host=" + c.QnetdNode
+	}
+	if err := c.configure("pcs host auth node1 node2 node3"+login, setup, "pcs cluster start --all --wait=60"); err != nil {
+		return err
+	}
+	if c.isProtected {
+		return c.configure("pcs cluster protect --fast --yes --witness " + c.QnetdNode + login)
+	}
+	if err := c.FenceByBMC("", ""); err != nil {
+		return err
+	}
+	// Fenced nodes stay off, so that the scenario decides in which order they return.
+	return c.configure("pcs property set stonith-action=off")
+}
+
+func (c *cluster) createResource() error {
+	params := fmt.Sprintf(" bindir=%s replication_password=secret synchronous=%s max_wal_keep=64MB", c.programs, c.mode)
+	if c.isTuned() {
+		return c.configure("pcs postgresql create "+resource+" ip="+failover.VIP+params,
+			"pcs resource meta "+resource+"-clone failure-timeout=10s")
+	}
+	return c.configure("pcs resource create " + resource + " ocf:gpcs:postgresql pgdata=" + disk + "/" + dataDir + params +
+		" promotable meta notify=true failure-timeout=10s --future")
+}

@@ -1,0 +1,275 @@
+// Command sim runs simulated cluster histories with package test/safety/simulator and reports any violations.
+package main
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"flag"
+	"fmt"
+	"maps"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"runtime"
+	"runtime/debug"
+	"runtime/pprof"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"gpcs/internal/cib"
+	"gpcs/test/safety/simulator"
+)
+
+func main() { os.Exit(run()) }
+
+func run() int {
+	seeds := flag.Uint64("seeds", 1000, "number of histories to run")
+	from := flag.Uint64("from", 0, "first seed to run for each kind of history")
+	mixText := flag.String("mix", "default", `weights of the kinds, such as "core=8,engine=1,remote=1", or "default" or "release"`)
+	selected := make([]bool, len(simulator.Kinds))
+	for i, k := range simulator.Kinds {
+		flag.BoolVar(&selected[i], k.Name, false, "run only this kind: "+k.Description)
+	}
+	one := flag.Int64("seed", -1, "run only this seed")
+	trace := flag.Bool("trace", false, "with -seed: print every event")
+	inputDir := flag.String("save-inputs", "", "with -seed: write each scheduler input to this directory, for crm_simulate -x")
+	stressor := flag.String("scenario", "", "with -stress: run only the named scenario")
+	limit := flag.Duration("for", 24*time.Hour, "stop starting new histories after this duration")
+	failFast := flag.Bool("failfast", false, "stop starting new histories after the first violation")
+	mutants := flag.Bool("mutants", false, "disable each rule of the simulator's own code in turn, and print the seed that detects it")
+	only := flag.String("mutant", "", "with -mutants or -seed: disable only this rule")
+	workers := flag.Int("j", runtime.NumCPU(), "number of histories to run in parallel")
+	profile := flag.String("cpuprofile", "", "write a CPU profile to this file")
+	flag.Parse()
+	// Most allocations are short-lived, so collect garbage rarely. The memory limit protects small machines.
+	debug.SetGCPercent(800)
+	debug.SetMemoryLimit(2 << 30)
+	if *profile != "" {
+		file, err := os.Create(*profile)
+		if err == nil {
+			defer file.Close()
+			err = pprof.StartCPUProfile(file)
+		}
+		if err != nil {
+			fmt.Fprintln(os.Stderr, "start CPU profile:", err)
+			return 2
+		}
+		defer pprof.StopCPUProfile()
+	}
+	base := simulator.Options{Seed: *from, Stressor: *stressor}
+	for i, k := range simulator.Kinds {
+		if selected[i] {
+			base, *mixText = k.Select(base), k.Name+"=1"
+		}
+	}
+	switch {
+	case *mutants:
+		return runMutants(*seeds, *workers, *only)
+	case *one >= 0:
+		base.Seed, base.Mutant = uint64(*one), simulator.Mutant(*only)
+		return replay(base, *trace, *inputDir)
+	}
+	mix, err := parseMix(*mixText)
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		return 2
+	}
+	return runAll(histories(mix, base), *seeds, *workers, *limit, *failFast)
+}
+
+func replay(opt simulator.Options, trace bool, inputDir string) int {
+	if inputDir != "" {
+		n := 0
+		opt.OnSchedule = func(at time.Duration, doc *cib.Document) {
+			n++
+			name := filepath.Join(inputDir, fmt.Sprintf("%04d-%.3f.xml", n, at.Seconds()))
+			if err := os.WriteFile(name, cib.Print(doc.Root()), 0o644); err != nil {
+				fmt.Fprintln(os.Stderr, err)
+			}
+		}
+	}
+	if trace {
+		out := bufio.NewWriter(os.Stdout)
+		defer out.Flush()
+		opt.Trace = out
+	}
+	stats, err := simulator.Run(opt)
+	if err != nil {
+		fmt.Fprintf(os.Stderr, "seed %d: %v\n", opt.Seed, err)
+		return 1
+	}
+	fmt.Fprintf(os.Stderr, "seed %d: no violation; %s\n", opt.Seed, describe(stats))
+	return 0
+}
+
+// tally holds the totals for all histories of one kind.
+type tally struct {
+	histories, violations int
+	elapsed               time.Duration
+}
+
+// runAll runs count histories in parallel, until it is interrupted. It returns the exit status.
+func runAll(next func() simulator.Options, count uint64, workers int, limit time.Duration, failFast bool) int {
+	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer cancel()
+	ctx, stop := context.WithTimeout(ctx, limit)
+	defer stop()
+	queue := make(chan simulator.Options)
+	var mu sync.Mutex
+	var total simulator.Stats
+	byKind, failed, ran, start := map[string]tally{}, 0, 0, time.Now()
+	var group sync.WaitGroup
+	for range workers {
+		group.Go(func() {
+			for opt := range queue {
+				began := time.Now()
+				stats, err := simulator.Run(opt)
+				elapsed := time.Since(began)
+				mu.Lock()
+				total.Add(stats)
+				ran++
+				t := byKind[opt.Kind()]
+				t.histories++
+				t.elapsed += elapsed
+				if err != nil {
+					t.violations++
+					fmt.Printf("seed %d: %v\n  replay: %s\n", opt.Seed, err, opt.Replay())
+					if failed++; failFast {
+						stop()
+					} else if failed == 1 {
+						printTraceTail(opt)
+					}
+				}
+				byKind[opt.Kind()] = t
+				mu.Unlock()
+			}
+		})
+	}
+	for ; count > 0 && ctx.Err() == nil; count-- {
+		queue <- next()
+	}
+	close(queue)
+	group.Wait()
+	fmt.Printf("%d histories, %d with engines, %d with remote nodes, in %.1f s (%d in parallel, %.1f s of CPU time), %d violations\n",
+		ran, ran-byKind[simulator.CoreKind].histories, byKind["remote"].histories, time.Since(start).Seconds(), workers, cpuSeconds(), failed)
+	for _, kind := range slices.Sorted(maps.Keys(byKind)) {
+		t := byKind[kind]
+		fmt.Printf("  %-10s %6d histories, %4d ms each, %d violations\n", kind, t.histories, t.elapsed.Milliseconds()/int64(t.histories), t.violations)
+	}
+	fmt.Println(describe(total))
+	if failed > 0 {
+		return 1
+	}
+	return 0
+}
+
+// traceTailLines is the number of trace lines to print before a violation.
+const traceTailLines = 60
+
+// printTraceTail runs a failed history again with tracing and prints the end of the trace.
+func printTraceTail(opt simulator.Options) {
+	var all bytes.Buffer
+	opt.Trace = &all
+	_, _ = simulator.Run(opt) // the violation has already been reported
+	lines := strings.Split(strings.TrimSpace(all.String()), "\n")
+	fmt.Printf("  end of the trace (%d lines in total):\n%s\n", len(lines), strings.Join(lines[max(0, len(lines)-traceTailLines):], "\n"))
+}
+
+// cpuSeconds returns the CPU time that this process has used.
+func cpuSeconds() float64 {
+	var u syscall.Rusage
+	if syscall.Getrusage(syscall.RUSAGE_SELF, &u) != nil {
+		return 0
+	}
+	return time.Duration(u.Utime.Nano() + u.Stime.Nano()).Seconds()
+}
+
+func describe(s simulator.Stats) string {
+	text := fmt.Sprintf("%d nodes, %d faults, %d views entered, %d responses with quorum (%d reads), %d requests with unknown outcome, "+
+		"%d histories undecided, settled within %.1f s", s.Nodes, s.Faults, s.Views, s.Acked, s.Reads, s.Unknown, s.Undecided, s.MaxSettleTime.Seconds())
+	if s.Starts > 0 {
+		text += fmt.Sprintf("\nagents: %d starts, %d stops, %d failures, %d nodes fenced; duplicate virtual IPs: %d during a stall, %d while a daemon was down",
+			s.Starts, s.Stops, s.Failures, s.Fenced, s.DuplicateIPsInStall, s.DuplicateIPsWithoutDaemon)
+	}
+	if s.Promotions > 0 {
+		text += fmt.Sprintf("\nworkloads: %d promotions, %d live migrations", s.Promotions, s.Migrations)
+	}
+	if s.Fenced > 0 {
+		text += fmt.Sprintf("\nfencing: %d recoveries based on a proof, %d two-node races with a survivor, %d false successes "+
+			"reported by devices, %d manual confirmations",
+			s.Proofs, s.Races, s.Lies, s.Confirmed)
+	}
+	if s.MaxTakeoverTime > 0 {
+		text += fmt.Sprintf("\nquorum device: the winning partition ran all resources within %.1f s", s.MaxTakeoverTime.Seconds())
+	}
+	if s.MaxRecoveryTime > 0 {
+		text += fmt.Sprintf("\nstressors: independent resources recovered within %.1f s, all runnable resources within %.1f s, %d transitions",
+			s.MaxRecoveryTime.Seconds(), s.MaxSettleTime.Seconds(), s.Transitions)
+	}
+	text += "\nfaults:"
+	for _, kind := range slices.Sorted(maps.Keys(s.ByKind)) {
+		text += fmt.Sprintf(" %s %d,", kind, s.ByKind[kind])
+	}
+	return text
+}
+
+// runMutants disables each safety rule in turn and prints the first seed that detects it. It returns the exit status.
+func runMutants(maxSeeds uint64, workers int, only string) int {
+	survived, caught := 0, 0
+	for _, m := range simulator.Mutants() {
+		if only != "" && only != string(m.Rule) {
+			continue
+		}
+		start := time.Now()
+		seed, err := firstCaught(m, maxSeeds, workers)
+		if err == nil {
+			survived++
+			fmt.Printf("SURVIVED %5d seeds  %s\n", maxSeeds, m.Rule)
+			continue
+		}
+		caught++
+		fmt.Printf("caught by seed %4d (%s), %.1f s: %s\n    %v\n", seed, m.Options(seed).Kind(), time.Since(start).Seconds(), m.Rule, err)
+	}
+	fmt.Printf("%d rules disabled, %d detected, %d not detected\n", caught+survived, caught, survived)
+	if survived > 0 || caught == 0 {
+		return 1
+	}
+	return 0
+}
+
+// firstCaught returns the lowest seed that causes a violation with the mutation and none without it. The violation is
+// nil if there is no such seed below maxSeeds.
+func firstCaught(m simulator.Mutation, maxSeeds uint64, workers int) (seed uint64, violation error) {
+	var mu sync.Mutex
+	var next, bound atomic.Uint64
+	bound.Store(maxSeeds)
+	var group sync.WaitGroup
+	for range workers {
+		group.Go(func() {
+			for s := next.Add(1) - 1; s < bound.Load(); s = next.Add(1) - 1 {
+				opt := m.Options(s)
+				_, err := simulator.Run(opt)
+				if err == nil {
+					continue
+				}
+				opt.Mutant = ""
+				if _, baselineErr := simulator.Run(opt); baselineErr != nil {
+					continue // the seed also fails without the mutation
+				}
+				mu.Lock()
+				if violation == nil || s < seed {
+					seed, violation = s, err
+				}
+				bound.Store(min(bound.Load(), s))
+				mu.Unlock()
+			}
+		})
+	}
+	group.Wait()
+	return seed, violation
+}
