@@ -42,7 +42,7 @@ func feedWatchdog(ctx context.Context, d *gpcsd.Daemon, root paths.Root) {
 
 // loopRanWithin reports whether the membership loop has run within the given period.
 func loopRanWithin(root paths.Root, period time.Duration) bool {
-	lease, err := leasefile.Open(root)
+	lease, err := leasefile.Open(machine.Local, root)
 	if err != nil {
 		return false
 	}

@@ -11,7 +11,7 @@ import (
 
 func TestLoopRanWithin(t *testing.T) {
 	root := paths.Root(t.TempDir())
-	lease, err := leasefile.Open(root)
+	lease, err := leasefile.Open(machine.Local, root)
 	if err != nil {
 		t.Fatal(err)
 	}

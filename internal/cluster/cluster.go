@@ -116,7 +116,7 @@ func New(opt Options) (*Cluster, error) {
 	for _, e := range opt.Status {
 		doc.Section("status").AddChild(e.Copy())
 	}
-	if c.leaseFile, err = leasefile.Open(opt.Root); err != nil {
+	if c.leaseFile, err = leasefile.Open(c.opt.Machine, opt.Root); err != nil {
 		return nil, err
 	}
 	if c.mesh, err = link.New(c.meshOptions()); err != nil {

@@ -36,7 +36,7 @@ type device struct {
 
 // openDevice starts the quorum device client and returns a function that stops it.
 func (c *Cluster) openDevice(ctx context.Context) func() {
-	c.device.client = conn.New(ctx, c.opt.Root, c.opt.Log, func(n conn.Event) {
+	c.device.client = conn.New(ctx, c.opt.Machine, c.opt.Root, c.opt.Log, func(n conn.Event) {
 		c.inbox.Put(func() {
 			if core := c.device.core; core != nil {
 				c.stepDevice(func(now time.Duration) []qdevice.Effect { return n(core, now) })

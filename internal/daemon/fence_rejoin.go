@@ -57,7 +57,7 @@ func (f *ownFencingDetector) handle(doc *cib.Document) bool {
 		f.log.Error("this node was fenced from its storage or network; stopping its resources before it rejoins the cluster")
 	case coordinator.MissedReset:
 		f.log.Error("the cluster has relied on this node's watchdog, which has not fired; resetting the machine")
-		if err := watchdog.OpenMachine(f.node.root).Reset(f.watchdog.LateAction(), nil); err != nil {
+		if err := watchdog.OpenMachine(f.node.machine, f.node.root).Reset(f.watchdog.LateAction(), nil); err != nil {
 			f.log.Error("failed to reset the machine; rejoining the cluster instead", "err", err)
 		}
 	case coordinator.Survived:
@@ -69,7 +69,7 @@ func (f *ownFencingDetector) handle(doc *cib.Document) bool {
 	if reaction == controller.Panic {
 		action := cmp.Or(os.Getenv("PCMK_panic_action"), "reboot")
 		f.log.Error("fencing-reaction is panic: running the panic action on this machine", "action", action)
-		if err := watchdog.OpenMachine(f.node.root).Reset(watchdog.PanicAction(action), nil); err != nil {
+		if err := watchdog.OpenMachine(f.node.machine, f.node.root).Reset(watchdog.PanicAction(action), nil); err != nil {
 			f.log.Error("failed to run the panic action; leaving the cluster instead", "err", err)
 		}
 	}

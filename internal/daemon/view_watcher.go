@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster"
@@ -24,7 +25,7 @@ import (
 // viewWatcher passes membership changes to the components that depend on them.
 type viewWatcher struct {
 	nodeName      string
-	hasKernel     bool // see machine.Machine
+	network       machine.Network
 	log, fenceLog *slog.Logger
 	group         *errgroup.Group // tracks the goroutines that submit the fencing ledger
 
@@ -59,7 +60,7 @@ func (w *viewWatcher) run(ctx context.Context) error {
 				w.router.MemberLost()
 			}
 			if a.View != nil {
-				if a.View.LinksDown = w.hasKernel && runner.Disconnected(s.Addresses); a.View.LinksDown && a.MemberLost {
+				if a.View.LinksDown = runner.Disconnected(w.network, s.Addresses); a.View.LinksDown && a.MemberLost {
 					w.log.Warn("no cluster link has a carrier", "addresses", s.Addresses)
 				}
 				w.enterView(ctx, *a.View)

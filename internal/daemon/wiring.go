@@ -114,7 +114,7 @@ func (i *instance) newCluster(d *Daemon, in startInput, events *queue.Queue[any]
 // addSelfFencing creates the self-fencing component without arming the watchdog.
 func (i *instance) addSelfFencing(d *Daemon) {
 	n := i.node
-	i.fencing.watchdog = member.New(member.Options{Root: n.root, Log: i.log, FenceLog: n.logAs(logging.Fenced),
+	i.fencing.watchdog = member.New(member.Options{Root: n.root, Machine: n.machine, Log: i.log, FenceLog: n.logAs(logging.Fenced),
 		NodeID: n.inCIB().ID, NodeName: n.name, Cluster: i.cluster, Config: i.config.active.cfg, Group: i.life.group,
 		Warn: i.warn, Waiting: d.reportStartWait, Depart: d.depart,
 		Idle:            func() bool { return i.resources.evacuator.Evacuated() },
@@ -246,7 +246,7 @@ func (i *instance) newViewWatcher() *viewWatcher {
 	return &viewWatcher{nodeName: i.node.name, log: i.log, fenceLog: i.node.logAs(logging.Fenced), group: i.life.group,
 		cluster: i.cluster, executor: i.resources.executor, router: i.remote.router, fencing: i.fencing.service,
 		attributes: i.attributes.service, alerts: i.reporting.alerts, driver: i.control.driver,
-		hasKernel: i.node.machine.HasKernel()}
+		network: i.node.machine}
 }
 
 // newCIBWatcher creates the component that acts on CIB changes.

@@ -16,6 +16,7 @@ import (
 	"gpcs/internal/agent/builtin"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/conf"
 	"gpcs/internal/engine/runner"
 )
@@ -196,7 +197,7 @@ func (n Node) probeVirtualIPs(ctx context.Context) ([]api.VirtualIPFact, error) 
 	for _, ip := range ips {
 		addresses = append(addresses, ip.Address)
 	}
-	uses, err := runner.SurveyAddresses(ctx, addresses, arpWindow)
+	uses, err := runner.SurveyAddresses(ctx, machine.Local, addresses, arpWindow)
 	var facts []api.VirtualIPFact
 	for i, use := range uses {
 		fact := api.VirtualIPFact{Resource: ips[i].Resource, Address: ips[i].IP.String(), Held: use.Held, Responders: use.Responders,

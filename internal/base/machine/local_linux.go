@@ -24,6 +24,12 @@ func (local) SinceBoot() time.Duration {
 	return time.Duration(now.Nano())
 }
 
+func (local) Nanosleep(d time.Duration) {
+	left := unix.NsecToTimespec(int64(d))
+	for unix.Nanosleep(&left, &left) == unix.EINTR {
+	}
+}
+
 func (local) Listen(network, address string) (net.Listener, error) {
 	return net.Listen(network, address)
 }

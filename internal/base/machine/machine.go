@@ -1,5 +1,5 @@
-// Package machine is the daemon's interface to the operating system: the clock, sockets, addresses and processes. Files
-// are reached through paths.Root instead.
+// Package machine is the daemon's interface to the operating system: the clock, sockets, addresses, processes, shared
+// memory and the watchdog. Files are reached through paths.Root instead.
 //
 // Local is the real machine. The tests in test/safety/daemons run several daemons in one process, each on a simulated machine.
 package machine
@@ -18,10 +18,14 @@ import (
 type Machine interface {
 	Network
 	Processes
+	Memory
+	Hardware
 	// SinceBoot returns the time since boot. This clock cannot be set, and it keeps running while the machine is
 	// suspended, as the clocks of the other nodes do. The call neither blocks nor allocates.
 	SinceBoot() time.Duration
-	// HasKernel reports whether the caller may also use Linux directly, for netlink, cgroups and scheduling priorities.
+	// Nanosleep blocks the calling thread. Unlike time.Sleep, it needs no other thread to wake it. It does not allocate.
+	Nanosleep(time.Duration)
+	// HasKernel reports whether the caller may also use Linux directly, for cgroups, systemd and scheduling priorities.
 	// It is false on a simulated machine.
 	HasKernel() bool
 }
@@ -51,6 +55,8 @@ type Network interface {
 	// RouteMTU returns the MTU of the route between two addresses. It fails if there is no route or if this machine does
 	// not have the local address. It sends nothing.
 	RouteMTU(local netip.Addr, remote netip.AddrPort) (int, error)
+	// Interfaces gives access to the interfaces, for virtual IPs.
+	Interfaces() Interfaces
 }
 
 // Datagrams is a UDP socket that never blocks. Receive, LastSource and Send do not allocate.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/cli/cluster"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/fence/watchdog"
@@ -61,7 +62,7 @@ func sbdWatchdogTest(ctx context.Context, c *console.Call) error {
 	default:
 		device = found[0]
 	}
-	wd, err := watchdog.Open(c.Root, watchdog.Settings{Device: device, Timeout: testTimeout})
+	wd, err := watchdog.Open(machine.Or(c.Machine), c.Root, watchdog.Settings{Device: device, Timeout: testTimeout})
 	if err != nil {
 		return console.Fail("Unable to initialize test of the watchdog: %v", err)
 	}

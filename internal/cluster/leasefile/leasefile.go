@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 )
 
@@ -30,12 +31,13 @@ const size = int(unsafe.Sizeof(record{}))
 
 // File is an open lease file. Its methods are safe for concurrent use.
 type File struct {
+	memory  machine.Memory
 	mapping []byte
 	record  *record
 }
 
 // Open maps the lease file. If the file does not exist, Open creates it without a lease.
-func Open(root paths.Root) (*File, error) {
+func Open(memory machine.Memory, root paths.Root) (*File, error) {
 	name := filepath.Join(root.RunDir(), "lease")
 	if err := os.MkdirAll(root.RunDir(), 0o755); err != nil {
 		return nil, fmt.Errorf("create lease file: %w", err)
@@ -49,11 +51,11 @@ func Open(root paths.Root) (*File, error) {
 	if err := unix.Fallocate(int(f.Fd()), 0, 0, int64(size)); err != nil {
 		return nil, fmt.Errorf("allocate lease file %s: %w", name, err)
 	}
-	mapping, err := unix.Mmap(int(f.Fd()), 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED|unix.MAP_POPULATE)
+	mapping, err := memory.Map(f, size)
 	if err != nil {
 		return nil, fmt.Errorf("map lease file %s: %w", name, err)
 	}
-	return &File{mapping: mapping, record: (*record)(unsafe.Pointer(&mapping[0]))}, nil
+	return &File{memory: memory, mapping: mapping, record: (*record)(unsafe.Pointer(&mapping[0]))}, nil
 }
 
 // Expiry returns the time, measured from boot, at which the lease ends or ended.
@@ -70,4 +72,4 @@ func (f *File) LoopTime() time.Duration { return time.Duration(f.record.loopTime
 func (f *File) SetLoopTime(t time.Duration) { f.record.loopTime.Store(int64(t)) }
 
 // Close unmaps the file. The File must not be used afterwards.
-func (f *File) Close() error { return unix.Munmap(f.mapping) }
+func (f *File) Close() error { return f.memory.Unmap(f.mapping) }

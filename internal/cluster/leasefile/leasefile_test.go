@@ -4,13 +4,14 @@ import (
 	"testing"
 	"time"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 )
 
 func TestFile_SharesLeaseAndOutlivesWriter(t *testing.T) {
 	root := paths.Root(t.TempDir())
 	open := func() *File {
-		f, err := Open(root)
+		f, err := Open(machine.Local, root)
 		if err != nil {
 			t.Fatal(err)
 		}

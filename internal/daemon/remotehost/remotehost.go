@@ -66,7 +66,7 @@ func Run(ctx context.Context, o Options) error {
 // serve handles connections from cluster nodes until ctx is done. It also starts SBD if SBD is enabled.
 func serve(ctx context.Context, o Options, l net.Listener, runner *agentrunner.Runner, options remoted.Options) error {
 	log := o.Log
-	session, err := selffence.Start(ctx, selffence.Options{Root: o.Root, Node: o.Host, Remote: true, Log: log,
+	session, err := selffence.Start(ctx, selffence.Options{Root: o.Root, Machine: o.Machine, Node: o.Host, Remote: true, Log: log,
 		Warn: func(text string) { log.Warn(text) }, Waiting: func(what string) { log.Info("waiting " + what) }})
 	if err != nil {
 		return fmt.Errorf("start SBD: %w; fix it, or run 'systemctl disable sbd sbd_remote'", err)

@@ -19,6 +19,7 @@ import (
 // withdrawn at once and restored if another program removes them.
 type addresses struct {
 	log      *slog.Logger
+	network  network
 	node     string // this node's name
 	dir      string // directory of the state files for the next daemon
 	state    string // the agents' run state directory
@@ -78,8 +79,8 @@ const (
 	negotiationTimeout = 10 * time.Second
 )
 
-func newAddresses(dir, state string, log *slog.Logger) *addresses {
-	a := &addresses{log: log, dir: dir, state: state, announce: newAnnouncer(log), grace: faultGrace,
+func newAddresses(n network, dir, state string, log *slog.Logger) *addresses {
+	a := &addresses{log: log, network: n, dir: dir, state: state, announce: newAnnouncer(log), grace: faultGrace,
 		byRsc: map[string]*virtualIP{}, wake: make(chan struct{}, 1)}
 	a.loadRecords()
 	return a
@@ -152,7 +153,7 @@ func (a *addresses) start(ctx context.Context, req Request, h *virtualIP, cfg bu
 	if node := a.ownerOf(cfg); node != "" && node != a.node {
 		return failed("%s is the address of node %s on a cluster link. Give the resource an unused address", cfg.IP, node)
 	}
-	iface, err := prepare(ctx, cfg, min(negotiationTimeout, req.Timeout/2))
+	iface, err := a.network.prepare(ctx, cfg, min(negotiationTimeout, req.Timeout/2))
 	if err == nil {
 		err = a.bringUp(req, h, iface, cfg)
 	}
@@ -186,8 +187,8 @@ func (a *addresses) start(ctx context.Context, req Request, h *virtualIP, cfg bu
 
 // prepare finds the interface, brings it up and checks that it can serve the address. It may wait, so it runs without
 // the lock that a withdrawal needs.
-func prepare(ctx context.Context, cfg builtin.Address, carrierTimeout time.Duration) (*placement, error) {
-	iface, err := locate(cfg)
+func (n network) prepare(ctx context.Context, cfg builtin.Address, carrierTimeout time.Duration) (*placement, error) {
+	iface, err := n.locate(cfg)
 	if err != nil {
 		return nil, err
 	}
@@ -234,7 +235,7 @@ func (a *addresses) add(iface *placement, cfg builtin.Address) error {
 			return err
 		}
 	}
-	if err := addAddressLabel(cfg); err != nil {
+	if err := a.network.addAddressLabel(cfg); err != nil {
 		a.log.Warn("failed to add IPv6 address label; the virtual IP may be used as a source address",
 			"address", cfg.IP.String(), "err", err)
 	}
@@ -276,10 +277,10 @@ func (a *addresses) removeLocked(h *virtualIP, cfg builtin.Address) error {
 // remove deletes the address and its IPv6 address label, and restores the LVS loopback address.
 func (a *addresses) remove(cfg builtin.Address) error {
 	if cfg.IP.IsValid() {
-		if err := removeAddress(cfg); err != nil {
+		if err := a.network.removeAddress(cfg); err != nil {
 			return err
 		}
-		removeAddressLabel(cfg)
+		a.network.removeAddressLabel(cfg)
 	}
 	if cfg.LVS {
 		return a.restoreLoopback(cfg)
@@ -303,7 +304,7 @@ func (a *addresses) monitor(req Request, h *virtualIP, cfg builtin.Address) ophi
 	}
 	h.mu.Lock()
 	defer a.unlock(h)
-	s := inspect(h, cfg, listLinkAddrs)
+	s := a.network.inspect(h, cfg, a.network.listLinkAddrs)
 	fault := s.fault()
 	if s.found != nil {
 		a.markUp(req, h, cfg, s.iface.site(s.found))

@@ -100,7 +100,7 @@ func (a *addresses) markUpByAgent(req Request, h *virtualIP, cfg builtin.Address
 	// With an empty site, a withdrawal searches all interfaces except the loopback for the address.
 	var at site
 	_ = inNetworkNamespace(cfg.Namespace, func() error {
-		if iface, err := locate(cfg); err == nil && iface.loopback() {
+		if iface, err := a.network.locate(cfg); err == nil && iface.loopback() {
 			at = iface.site(nil)
 		}
 		return nil

@@ -30,7 +30,7 @@ func TestAddress_LeavesClusterLinksAlone(t *testing.T) {
 	n.want(vip("stop", "ip", "10.9.0.100"), 0)
 	expectOwn("a change of the parameter")
 	n.want(vip("start", "ip", own), 0)
-	if _, err := newAddresses(n.addresses.dir, n.addresses.state, n.log).withdraw(); err != nil {
+	if _, err := newAddresses(n.addresses.network, n.addresses.dir, n.addresses.state, n.log).withdraw(); err != nil {
 		t.Fatal(err)
 	}
 	expectOwn("a withdrawal by the next daemon")

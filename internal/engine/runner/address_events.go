@@ -3,10 +3,8 @@ package runner
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"log/slog"
-	"os"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -14,9 +12,9 @@ import (
 
 // followNetlink calls changed whenever an interface or an address may have changed, until ctx ends. The content of
 // the events is not used, so after events are lost it is enough to call changed once.
-func followNetlink(ctx context.Context, log *slog.Logger, changed func()) {
+func (n network) followNetlink(ctx context.Context, log *slog.Logger, changed func()) {
 	for logged := false; ; {
-		socket, err := subscribeNetlink()
+		socket, err := n.Subscribe()
 		changed() // events may have been missed while there was no subscription
 		if err == nil {
 			stop := context.AfterFunc(ctx, func() { _ = socket.Close() })
@@ -34,19 +32,6 @@ func followNetlink(ctx context.Context, log *slog.Logger, changed func()) {
 		case <-time.After(pollInterval):
 		}
 	}
-}
-
-func subscribeNetlink() (*os.File, error) {
-	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, unix.NETLINK_ROUTE)
-	if err != nil {
-		return nil, fmt.Errorf("open netlink socket: %w", err)
-	}
-	const groups = unix.RTMGRP_LINK | unix.RTMGRP_IPV4_IFADDR | unix.RTMGRP_IPV6_IFADDR
-	if err := unix.Bind(fd, &unix.SockaddrNetlink{Family: unix.AF_NETLINK, Groups: groups}); err != nil {
-		_ = unix.Close(fd)
-		return nil, fmt.Errorf("bind netlink socket: %w", err)
-	}
-	return os.NewFile(uintptr(fd), "netlink"), nil
 }
 
 // readEvents calls changed for each event, and when the kernel reports that it has dropped events.

@@ -87,12 +87,12 @@ func (f *linkFailures) recovered() (resources []string) {
 
 // check tests whether the interface of each failed address would now allow a start. It reports whether any interface
 // has not yet recovered.
-func (f *linkFailures) check(grace time.Duration) (pending bool) {
+func (f *linkFailures) check(n network, grace time.Duration) (pending bool) {
 	f.mu.Lock()
 	failures := slices.Collect(maps.Values(f.byRsc))
 	f.mu.Unlock()
 	for _, failure := range failures {
-		iface, err := locate(failure.cfg)
+		iface, err := n.locate(failure.cfg)
 		working := err == nil && iface.checkLink(failure.cfg) == nil
 		f.mu.Lock()
 		if !working {

@@ -58,18 +58,18 @@ func (s inspection) fault() error {
 // addrLister lists the addresses of an interface.
 type addrLister func(link netlink.Link) ([]netlink.Addr, error)
 
-func listLinkAddrs(link netlink.Link) ([]netlink.Addr, error) {
-	return listAddrs(link, netlink.FAMILY_ALL)
+func (n network) listLinkAddrs(link netlink.Link) ([]netlink.Addr, error) {
+	return n.listAddrs(link, netlink.FAMILY_ALL)
 }
 
 // cachedAddrs returns an addrLister that reads each interface only once.
-func cachedAddrs() addrLister {
+func (n network) cachedAddrs() addrLister {
 	byIndex := map[int][]netlink.Addr{}
 	return func(link netlink.Link) ([]netlink.Addr, error) {
 		if addrs, ok := byIndex[link.Attrs().Index]; ok {
 			return addrs, nil
 		}
-		addrs, err := listLinkAddrs(link)
+		addrs, err := n.listLinkAddrs(link)
 		if err == nil {
 			byIndex[link.Attrs().Index] = addrs
 		}
@@ -78,8 +78,8 @@ func cachedAddrs() addrLister {
 }
 
 // inspect reads the state of the address that cfg describes. The caller must hold h.mu.
-func inspect(h *virtualIP, cfg builtin.Address, list addrLister) (s inspection) {
-	if s.iface, s.err = h.locate(cfg); s.err != nil {
+func (n network) inspect(h *virtualIP, cfg builtin.Address, list addrLister) (s inspection) {
+	if s.iface, s.err = h.locate(n, cfg); s.err != nil {
 		return s
 	}
 	name := s.iface.link.Attrs().Name
@@ -99,15 +99,16 @@ func inspect(h *virtualIP, cfg builtin.Address, list addrLister) (s inspection) 
 }
 
 // locate returns the current placement of the address if it is up, and otherwise the placement that a start would use.
-func (h *virtualIP) locate(cfg builtin.Address) (*placement, error) {
+func (h *virtualIP) locate(n network, cfg builtin.Address) (*placement, error) {
 	if !h.up || h.site.NIC == "" || h.cfg.IP != cfg.IP || h.cfg.NIC != cfg.NIC || h.cfg.Prefix != cfg.Prefix {
-		return locate(cfg)
+		return n.locate(cfg)
 	}
-	link, err := linkByName(h.site.NIC)
+	link, err := n.linkByName(h.site.NIC)
 	if err != nil {
 		return nil, err
 	}
-	return &placement{link: link, prefix: h.site.Prefix, metric: h.site.Metric, broadcast: h.site.Broadcast.AsSlice()}, nil
+	return &placement{network: n, link: link, prefix: h.site.Prefix, metric: h.site.Metric,
+		broadcast: h.site.Broadcast.AsSlice()}, nil
 }
 
 // hasPrimary reports whether the interface has an address in the network of ip, with the same prefix length.

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gpcs/internal/agent/builtin"
+	"gpcs/internal/base/machine"
 )
 
 // Network errors that clear when the interface or its configuration is restored.
@@ -34,8 +35,8 @@ func networkErrorf(kind error, format string, args ...any) error {
 	return networkError{kind, fmt.Sprintf(format, args...)}
 }
 
-func linkByName(name string) (netlink.Link, error) {
-	link, err := netlink.LinkByName(name)
+func (n network) linkByName(name string) (netlink.Link, error) {
+	link, err := n.LinkByName(name)
 	if errors.As(err, &netlink.LinkNotFoundError{}) {
 		return nil, networkErrorf(errLinkDown, "interface %s does not exist", name)
 	}
@@ -54,7 +55,7 @@ func (p *placement) checkLink(cfg builtin.Address) error {
 	if at.Flags&net.FlagUp == 0 {
 		return networkErrorf(errLinkDown, "interface %s is down", at.Name)
 	}
-	if !hasCarrier(p.link, maxLinkDepth) {
+	if !p.network.hasCarrier(p.link, maxLinkDepth) {
 		return networkErrorf(errLinkDown, "interface %s has no carrier", at.Name)
 	}
 	return nil
@@ -63,7 +64,7 @@ func (p *placement) checkLink(cfg builtin.Address) error {
 // Disconnected reports whether none of the given addresses of this host is on an interface that is up and has a
 // carrier. A missing address counts as disconnected, because network managers remove the addresses of such an
 // interface. Entries that are not IP addresses are ignored. The result is false if the state cannot be determined.
-func Disconnected(addresses []string) bool {
+func Disconnected(m machine.Network, addresses []string) bool {
 	var own []netip.Addr
 	for _, text := range addresses {
 		if ip, err := netip.ParseAddr(text); err == nil {
@@ -73,13 +74,14 @@ func Disconnected(addresses []string) bool {
 	if len(own) == 0 || slices.ContainsFunc(own, netip.Addr.IsLoopback) {
 		return false
 	}
-	present, err := listAddrs(nil, netlink.FAMILY_ALL)
+	n := network{m.Interfaces()}
+	present, err := n.listAddrs(nil, netlink.FAMILY_ALL)
 	return err == nil && !slices.ContainsFunc(present, func(a netlink.Addr) bool {
 		if !slices.ContainsFunc(own, func(ip netip.Addr) bool { return sameIP(a.IP, ip) }) {
 			return false
 		}
-		link, err := netlink.LinkByIndex(a.LinkIndex)
-		return err != nil || hasCarrier(link, maxLinkDepth)
+		link, err := n.LinkByIndex(a.LinkIndex)
+		return err != nil || n.hasCarrier(link, maxLinkDepth)
 	})
 }
 
@@ -88,7 +90,7 @@ const maxLinkDepth = 8
 
 // hasCarrier reports whether an interface is connected to a network. The kernel derives the carrier of a bond from its
 // members, and that of a VLAN from its parent. The parent is checked as well, because it may be a bridge.
-func hasCarrier(link netlink.Link, depth int) bool {
+func (n network) hasCarrier(link netlink.Link, depth int) bool {
 	at := link.Attrs()
 	carrier := at.RawFlags&unix.IFF_LOWER_UP != 0
 	if depth == 0 || at.Flags&net.FlagUp == 0 {
@@ -96,13 +98,13 @@ func hasCarrier(link netlink.Link, depth int) bool {
 	}
 	switch link.Type() {
 	case "bridge":
-		return bridgeHasCarrier(link, carrier, depth)
+		return n.bridgeHasCarrier(link, carrier, depth)
 	case "vlan", "macvlan", "ipvlan":
 		if at.NetNsID >= 0 { // the parent is in another namespace
 			break
 		}
-		if parent, err := netlink.LinkByIndex(at.ParentIndex); err == nil {
-			return hasCarrier(parent, depth-1)
+		if parent, err := n.LinkByIndex(at.ParentIndex); err == nil {
+			return n.hasCarrier(parent, depth-1)
 		}
 	}
 	return carrier
@@ -111,8 +113,8 @@ func hasCarrier(link netlink.Link, depth int) bool {
 // bridgeHasCarrier reports whether a bridge is connected to a network. The kernel's carrier flag is unreliable for a
 // bridge, because it is set if any port forwards. The ports of virtual machines keep it set when all uplinks have
 // failed. A bridge that exists only for virtual machines has no carrier until the first machine starts.
-func bridgeHasCarrier(bridge netlink.Link, carrier bool, depth int) bool {
-	links, err := retryInterruptedDump(netlink.LinkList)
+func (n network) bridgeHasCarrier(bridge netlink.Link, carrier bool, depth int) bool {
+	links, err := retryInterruptedDump(n.LinkList)
 	if err != nil {
 		return carrier
 	}
@@ -133,7 +135,7 @@ func bridgeHasCarrier(bridge netlink.Link, carrier bool, depth int) bool {
 	if len(uplinks) == 0 {
 		return carrier || !hasVeth
 	}
-	return carrier && slices.ContainsFunc(uplinks, func(port netlink.Link) bool { return hasCarrier(port, depth-1) })
+	return carrier && slices.ContainsFunc(uplinks, func(port netlink.Link) bool { return n.hasCarrier(port, depth-1) })
 }
 
 // activate brings the interface up and returns the result of checkLink. If the interface was down, activate waits for
@@ -143,13 +145,13 @@ func (p *placement) activate(ctx context.Context, cfg builtin.Address, timeout t
 	if p.link.Attrs().Flags&net.FlagUp != 0 {
 		return p.checkLink(cfg)
 	}
-	if err := netlink.LinkSetUp(p.link); err != nil {
+	if err := p.network.LinkSetUp(p.link); err != nil {
 		return networkErrorf(errLinkDown, "bring up interface %s: %v", name, err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	for {
-		link, err := linkByName(name)
+		link, err := p.network.linkByName(name)
 		if err != nil {
 			return err
 		}

@@ -1,6 +1,10 @@
 package runner
 
-import "testing"
+import (
+	"testing"
+
+	"gpcs/internal/base/machine"
+)
 
 func TestDisconnected(t *testing.T) {
 	if !inNamespace(t) {
@@ -24,7 +28,7 @@ func TestDisconnected(t *testing.T) {
 		{"", []string{"unresolved.example"}, false},
 	} {
 		ipBatch(t, step.change)
-		if got := Disconnected(step.addresses); got != step.want {
+		if got := Disconnected(machine.Local, step.addresses); got != step.want {
 			t.Errorf("after %q: Disconnected(%q) = %v, want %v", step.change, step.addresses, got, step.want)
 		}
 	}

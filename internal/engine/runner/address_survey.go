@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gpcs/internal/agent/builtin"
+	"gpcs/internal/base/machine"
 )
 
 // AddressUse describes which hosts hold a virtual IP.
@@ -23,20 +24,21 @@ type AddressUse struct {
 
 // SurveyAddresses sends ARP probes, waits for replies, and returns which hosts hold each address. It changes nothing:
 // hosts do not update their caches from an ARP probe (RFC 5227).
-func SurveyAddresses(ctx context.Context, list []builtin.Address, wait time.Duration) ([]AddressUse, error) {
+func SurveyAddresses(ctx context.Context, m machine.Network, list []builtin.Address, wait time.Duration) ([]AddressUse, error) {
 	if len(list) == 0 {
 		return nil, nil
 	}
-	own, err := netlink.AddrList(nil, netlink.FAMILY_ALL)
+	n := network{m.Interfaces()}
+	own, err := n.AddrList(nil, netlink.FAMILY_ALL)
 	if err != nil {
 		return nil, fmt.Errorf("list addresses: %w", err)
 	}
-	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, int(networkOrder(unix.ETH_P_ARP)))
+	fd, err := n.OpenARPSocket()
 	if err != nil {
 		return nil, fmt.Errorf("open ARP socket: %w", err)
 	}
 	defer unix.Close(fd)
-	out, err := openSender()
+	out, err := n.openSender()
 	if err != nil {
 		return nil, fmt.Errorf("open ARP socket: %w", err)
 	}
@@ -44,7 +46,7 @@ func SurveyAddresses(ctx context.Context, list []builtin.Address, wait time.Dura
 	uses, probed, controls := make([]AddressUse, len(list)), make([]linkLayer, len(list)), make([][][4]byte, len(list))
 	for i, cfg := range list {
 		uses[i].Held = slices.ContainsFunc(own, func(a netlink.Addr) bool { return a.IP.Equal(cfg.IP.AsSlice()) })
-		p, err := locate(cfg)
+		p, err := n.locate(cfg)
 		if uses[i].Unplaceable = err; err != nil || cfg.IPv6() || p.loopback() {
 			continue
 		}

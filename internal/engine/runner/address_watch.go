@@ -37,15 +37,12 @@ const (
 // WatchAddresses follows the kernel's interface and address events until ctx ends. It restores virtual IPs that
 // another program has removed, and runs the monitors of those that it cannot restore or whose interface has failed.
 func (r *Runner) WatchAddresses(ctx context.Context, s AddressSupervisor) {
-	if !r.opts.Machine.HasKernel() {
-		return
-	}
 	a := r.addresses
 	a.supervisor.Store(&s)
 	defer a.supervisor.Store(nil)
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	wg.Go(func() { followNetlink(ctx, a.log, a.wakeWatcher) })
+	wg.Go(func() { a.network.followNetlink(ctx, a.log, a.wakeWatcher) })
 	for {
 		var recheck <-chan time.Time
 		if delay := a.checkAll(s); delay > 0 {
@@ -75,7 +72,7 @@ func (a *addresses) wakeWatcher() {
 // checkAll compares all addresses with the kernel's state. It returns the time after which to check again without an
 // event, or 0.
 func (a *addresses) checkAll(s AddressSupervisor) (delay time.Duration) {
-	if a.failures.check(a.grace) {
+	if a.failures.check(a.network, a.grace) {
 		delay = pollInterval
 	}
 	for _, h := range a.supervise(slices.Collect(maps.Values(a.all()))) {
@@ -113,10 +110,10 @@ func (a *addresses) supervise(list []*virtualIP) (faulty []*virtualIP) {
 	}
 	var suspects []*virtualIP
 	var ids []string
-	addrs := cachedAddrs()
+	addrs := a.network.cachedAddrs()
 	for _, h := range list {
 		h.mu.Lock()
-		if h.started && (!h.faultSince.IsZero() || inspect(h, h.cfg, addrs).fault() != nil) {
+		if h.started && (!h.faultSince.IsZero() || a.network.inspect(h, h.cfg, addrs).fault() != nil) {
 			suspects, ids = append(suspects, h), append(ids, h.rsc)
 		}
 		a.unlock(h)
@@ -147,7 +144,7 @@ func (a *addresses) repair(h *virtualIP, permitted func() bool) bool {
 	if !h.started {
 		return true
 	}
-	s := inspect(h, h.cfg, listLinkAddrs)
+	s := a.network.inspect(h, h.cfg, a.network.listLinkAddrs)
 	fault := s.fault()
 	if s.found == nil && !s.unreadable && !permitted() {
 		// Clear started so that the address is not restored later, when it may be on another node.
@@ -178,7 +175,7 @@ func (a *addresses) restore(h *virtualIP, iface *placement, permitted func() boo
 	}
 	if !permitted() { // the process may have stalled since the previous check
 		h.started = false
-		return errors.Join(errMissing, removeAddress(cfg))
+		return errors.Join(errMissing, a.network.removeAddress(cfg))
 	}
 	if count := h.restores.count(time.Now()); count > 0 {
 		a.log.Warn("restored virtual IP that another program removed", "rsc", h.rsc, "address", cfg.IP.String(),

@@ -206,7 +206,7 @@ func TestWatcher_RestoreNeverUndoesStop(t *testing.T) {
 		start := vip("start", "ip", testVIP, "arp_count", "1")
 		start.Epoch = n.Epoch()
 		n.want(start, 0)
-		if err := removeAddress(n.addresses.entry("vip").cfg); err != nil {
+		if err := n.addresses.network.removeAddress(n.addresses.entry("vip").cfg); err != nil {
 			t.Fatal(err)
 		}
 		var wg sync.WaitGroup
@@ -242,7 +242,7 @@ func TestWatcher_ReportsLostCarrierAndRecovery(t *testing.T) {
 		{"10.8.0.1", "mv0", "link del mv0", "link add link eth0 name mv0 up type macvlan", "mv0 does not exist"},
 	} {
 		params := []string{"ip", tc.ip, "nic", tc.nic, "cidr_netmask", "24", "nodad", "true"}
-		wait.Until(t, "the carrier of "+tc.nic, func() bool { return hasCarrier(link(t, tc.nic), maxLinkDepth) })
+		wait.Until(t, "the carrier of "+tc.nic, func() bool { return n.addresses.network.hasCarrier(link(t, tc.nic), maxLinkDepth) })
 		n.want(vip("start", params...), 0)
 		ipBatch(t, tc.breakage)
 		c.awaitMonitor(t)

@@ -110,7 +110,7 @@ func (r *Runner) adopt(ctx context.Context, req Request) ophistory.Outcome {
 	if errors.Is(err, fs.ErrNotExist) || err == nil && s.callID != req.CallID {
 		return cancelled()
 	}
-	if r.hasBuiltin(req.Rsc) {
+	if hasBuiltin(req.Rsc) {
 		return r.trackInstalled(ctx, req, r.awaitAdopted)
 	}
 	return r.awaitAdopted(ctx, req)

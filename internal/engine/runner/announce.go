@@ -11,10 +11,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
 	"gpcs/internal/agent/builtin"
+	"gpcs/internal/base/machine"
 )
 
 // announcer announces virtual IPs to the local network with gratuitous ARP (RFC 5227) and unsolicited neighbour
@@ -26,7 +26,7 @@ type announcer struct {
 	wg     sync.WaitGroup
 
 	mu     sync.Mutex
-	socket sender // -1 if not open; guarded by mu
+	socket *sender // nil if not open; guarded by mu
 }
 
 // announcement is a series of announcements for one address. done is closed when the series ends.
@@ -43,7 +43,7 @@ func (n *announcement) wait(ctx context.Context) {
 }
 
 func newAnnouncer(log *slog.Logger) *announcer {
-	a := &announcer{log: log, socket: -1}
+	a := &announcer{log: log}
 	a.ctx, a.cancel = context.WithCancel(context.Background())
 	return a
 }
@@ -53,9 +53,9 @@ func (a *announcer) close() {
 	a.wg.Wait()
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.socket >= 0 {
+	if a.socket != nil {
 		a.socket.close()
-		a.socket = -1
+		a.socket = nil
 	}
 }
 
@@ -63,7 +63,7 @@ func (a *announcer) close() {
 func (a *announcer) begin(p *placement, cfg builtin.Address, count int) *announcement {
 	ctx, cancel := context.WithCancel(a.ctx)
 	n := &announcement{stop: cancel, done: make(chan struct{})}
-	if err := a.send(p.link, cfg); err != nil {
+	if err := a.send(p, cfg); err != nil {
 		a.log.Warn("failed to announce virtual IP; other hosts will reach it after their neighbour caches expire",
 			"address", cfg.IP.String(), "interface", p.link.Attrs().Name, "err", err)
 	}
@@ -82,7 +82,7 @@ func (a *announcer) begin(p *placement, cfg builtin.Address, count int) *announc
 			case <-ctx.Done():
 				return
 			case <-tick.C:
-				_ = a.send(p.link, cfg)
+				_ = a.send(p, cfg)
 			}
 		}
 	})
@@ -90,15 +90,15 @@ func (a *announcer) begin(p *placement, cfg builtin.Address, count int) *announc
 }
 
 // send sends one announcement: gratuitous ARP for IPv4, or a neighbour advertisement for IPv6.
-func (a *announcer) send(link netlink.Link, cfg builtin.Address) error {
-	w, ok := linkLayerOf(link)
+func (a *announcer) send(p *placement, cfg builtin.Address) error {
+	w, ok := linkLayerOf(p.link)
 	if !ok {
 		return nil // the link type has no neighbour discovery
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.socket < 0 {
-		s, err := openSender()
+	if a.socket == nil {
+		s, err := p.network.openSender()
 		if err != nil {
 			return err
 		}
@@ -153,16 +153,15 @@ func (p *placement) detectConflict(ctx context.Context, cfg builtin.Address) err
 	if !ok {
 		return nil // the link type does not use ARP
 	}
-	arp := networkOrder(unix.ETH_P_ARP)
-	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, int(arp))
+	fd, err := p.network.OpenARPSocket()
 	if err != nil {
 		return fmt.Errorf("open ARP socket for the collision check of %s: %w", cfg.IP, err)
 	}
 	defer unix.Close(fd)
-	if err := unix.Bind(fd, &unix.SockaddrLinklayer{Protocol: arp, Ifindex: at.Index}); err != nil {
+	if err := unix.Bind(fd, &unix.SockaddrLinklayer{Protocol: machine.NetworkOrder(unix.ETH_P_ARP), Ifindex: at.Index}); err != nil {
 		return fmt.Errorf("bind ARP socket for the collision check of %s: %w", cfg.IP, err)
 	}
-	probeSocket, err := openSender()
+	probeSocket, err := p.network.openSender()
 	if err != nil {
 		return fmt.Errorf("open ARP socket for the collision check of %s: %w", cfg.IP, err)
 	}

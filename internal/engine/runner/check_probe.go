@@ -14,6 +14,7 @@ import (
 
 	"gpcs/internal/agent/builtin"
 	"gpcs/internal/agent/catalog"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
@@ -29,9 +30,9 @@ type checkProbe func(context.Context) error
 func (r *Runner) newProbe(rsc string, cfg builtin.Check) checkProbe {
 	switch {
 	case cfg.URL != "":
-		return withTimeout(cfg.Timeout, httpProbe(cfg))
+		return withTimeout(cfg.Timeout, httpProbe(r.opts.Machine, cfg))
 	case cfg.TCP != "":
-		return withTimeout(cfg.Timeout, tcpProbe(cfg.TCP))
+		return withTimeout(cfg.Timeout, tcpProbe(r.opts.Machine, cfg.TCP))
 	}
 	return func(ctx context.Context) error { return r.runCheckCommand(ctx, rsc, cfg) }
 }
@@ -54,9 +55,9 @@ func withTimeout(timeout time.Duration, probe checkProbe) checkProbe {
 	}
 }
 
-func tcpProbe(address string) checkProbe {
+func tcpProbe(m machine.Network, address string) checkProbe {
 	return func(ctx context.Context) error {
-		conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+		conn, err := m.Dial(ctx, &net.Dialer{}, "tcp", address)
 		if err == nil {
 			_ = conn.Close() // the server has accepted the connection
 		}
@@ -66,12 +67,12 @@ func tcpProbe(address string) checkProbe {
 
 // httpProbe returns a probe that opens a new connection for each run, because a server that accepts no connections may
 // still serve an old one.
-func httpProbe(cfg builtin.Check) checkProbe {
+func httpProbe(m machine.Network, cfg builtin.Check) checkProbe {
 	tlsConfig := &tls.Config{InsecureSkipVerify: !cfg.VerifyTLS}
 	return func(ctx context.Context) error {
 		// A Transport lets a connection attempt outlive its request. With a server that hangs, attempts would pile up.
 		dial := func(_ context.Context, network, address string) (net.Conn, error) {
-			conn, err := new(net.Dialer).DialContext(ctx, network, address)
+			conn, err := m.Dial(ctx, &net.Dialer{}, network, address)
 			if err == nil {
 				context.AfterFunc(ctx, func() { _ = conn.Close() })
 			}

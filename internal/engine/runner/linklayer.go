@@ -7,6 +7,8 @@ import (
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
+
+	"gpcs/internal/base/machine"
 )
 
 // linkLayer builds frames, ARP packets and neighbour discovery options for an Ethernet or InfiniBand (RFC 4391)
@@ -87,33 +89,29 @@ func (w linkLayer) linkLayerOption() []byte {
 	return append([]byte{2, 1}, w.hwAddr...)
 }
 
-// sender is a send-only packet socket. It receives nothing because it is not bound to a protocol.
-type sender int
+// sender sends ARP and neighbour discovery packets.
+type sender struct{ socket machine.FrameSender }
 
-func openSender() (sender, error) {
-	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_RAW|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
-	return sender(fd), err
+func (n network) openSender() (*sender, error) {
+	socket, err := n.OpenFrameSender()
+	if err != nil {
+		return nil, err
+	}
+	return &sender{socket}, nil
 }
 
-func (s sender) close() { unix.Close(int(s)) }
+func (s *sender) close() { _ = s.socket.Close() }
 
-func (s sender) send(w linkLayer, protocol uint16, to net.HardwareAddr, payload []byte) error {
-	return unix.Sendto(int(s), w.frame(protocol, to, payload), 0, &unix.SockaddrLinklayer{Protocol: networkOrder(protocol), Ifindex: w.index})
+func (s *sender) send(w linkLayer, protocol uint16, to net.HardwareAddr, payload []byte) error {
+	return s.socket.Send(w.index, protocol, w.frame(protocol, to, payload))
 }
 
 // announce broadcasts gratuitous ARP for ip. It sends a request and, if withReply is true, a reply, because some hosts
 // update their ARP cache only from requests, and others only from replies.
-func (s sender) announce(w linkLayer, ip [4]byte, withReply bool) error {
+func (s *sender) announce(w linkLayer, ip [4]byte, withReply bool) error {
 	err := s.send(w, unix.ETH_P_ARP, w.broadcast(), w.arp(1, ip, w.broadcast(), ip))
 	if withReply {
 		err = errors.Join(err, s.send(w, unix.ETH_P_ARP, w.broadcast(), w.arp(2, ip, w.broadcast(), ip)))
 	}
 	return err
-}
-
-// networkOrder converts n to network byte order, like htons(3). packet(7) expects protocol numbers in network byte order.
-func networkOrder(n uint16) uint16 {
-	var b [2]byte
-	binary.BigEndian.PutUint16(b[:], n)
-	return binary.NativeEndian.Uint16(b[:])
 }

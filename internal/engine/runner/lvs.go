@@ -23,11 +23,11 @@ func (a *addresses) lvsFile(cfg builtin.Address) string {
 
 // hideLoopback removes the address from the loopback interface before a start.
 func (a *addresses) hideLoopback(cfg builtin.Address) error {
-	lo, addr, err := loopbackAddr(cfg)
+	lo, addr, err := a.network.loopbackAddr(cfg)
 	if err != nil {
 		return err
 	}
-	switch err := netlink.AddrDel(lo, addr); {
+	switch err := a.network.AddrDel(lo, addr); {
 	case errors.Is(err, unix.EADDRNOTAVAIL):
 		return nil
 	case err != nil:
@@ -45,19 +45,19 @@ func (a *addresses) restoreLoopback(cfg builtin.Address) error {
 	if st, err := os.Stat(a.lvsFile(cfg)); err != nil || st.Size() == 0 {
 		return nil
 	}
-	lo, addr, err := loopbackAddr(cfg)
+	lo, addr, err := a.network.loopbackAddr(cfg)
 	if err != nil {
 		return err
 	}
 	addr.Broadcast = net.IPv4bcast.To4()
-	if err := netlink.AddrAdd(lo, addr); err != nil && !errors.Is(err, unix.EEXIST) {
+	if err := a.network.AddrAdd(lo, addr); err != nil && !errors.Is(err, unix.EEXIST) {
 		return fmt.Errorf("restore %s on %s: %w", cfg.IP, lo.Attrs().Name, err)
 	}
 	return os.Remove(a.lvsFile(cfg))
 }
 
-func loopbackAddr(cfg builtin.Address) (netlink.Link, *netlink.Addr, error) {
-	lo, err := netlink.LinkByName("lo")
+func (n network) loopbackAddr(cfg builtin.Address) (netlink.Link, *netlink.Addr, error) {
+	lo, err := n.LinkByName("lo")
 	if err != nil {
 		return nil, nil, fmt.Errorf("get loopback interface: %w", err)
 	}

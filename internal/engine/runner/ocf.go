@@ -23,14 +23,14 @@ func (r *Runner) runOCF(ctx context.Context, req Request) ophistory.Outcome {
 	if option.IsCheckAgent(req.Rsc.Class, req.Rsc.Provider, req.Rsc.Type) {
 		return r.runCheckAction(ctx, req)
 	}
-	if r.hasBuiltin(req.Rsc) {
+	if hasBuiltin(req.Rsc) {
 		return r.runAddress(ctx, req)
 	}
 	return r.runInstalledOCF(ctx, req)
 }
 
-func (r *Runner) hasBuiltin(rsc graph.Resource) bool {
-	return builtin.Has(rsc.Class, rsc.Provider, rsc.Type) && !r.opts.NoBuiltin
+func hasBuiltin(rsc graph.Resource) bool {
+	return builtin.Has(rsc.Class, rsc.Provider, rsc.Type)
 }
 
 // runInstalledOCF runs the installed executable of an OCF agent.

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"os"
 	"slices"
 	"time"
 
@@ -15,10 +14,15 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gpcs/internal/agent/builtin"
+	"gpcs/internal/base/machine"
 )
+
+// network finds and changes the interfaces and addresses of a machine.
+type network struct{ machine.Interfaces }
 
 // placement describes the interface that has or will get an address, and the settings derived from its routes.
 type placement struct {
+	network   network
 	link      netlink.Link
 	prefix    int
 	broadcast net.IP // broadcast of the interface's own address in the network; may be nil
@@ -33,8 +37,8 @@ func family(a builtin.Address) int {
 }
 
 // listAddrs returns the addresses of link, or of all interfaces if link is nil.
-func listAddrs(link netlink.Link, family int) ([]netlink.Addr, error) {
-	return retryInterruptedDump(func() ([]netlink.Addr, error) { return netlink.AddrList(link, family) })
+func (n network) listAddrs(link netlink.Link, family int) ([]netlink.Addr, error) {
+	return retryInterruptedDump(func() ([]netlink.Addr, error) { return n.AddrList(link, family) })
 }
 
 // retryInterruptedDump repeats a netlink dump that a concurrent change has interrupted. An incomplete dump could miss
@@ -51,27 +55,27 @@ func retryInterruptedDump[T any](read func() ([]T, error)) ([]T, error) {
 // locate selects the interface as findif in resource-agents does. It uses the nic parameter if set. Otherwise it uses
 // the most specific link-scope route that covers the address, or its whole network if a netmask is given. The default
 // route is never used.
-func locate(cfg builtin.Address) (*placement, error) {
-	route, link, err := coveringRoute(cfg)
+func (n network) locate(cfg builtin.Address) (*placement, error) {
+	route, link, err := n.coveringRoute(cfg)
 	if err != nil {
 		return nil, err
 	}
-	p := &placement{link: link, prefix: cfg.Prefix}
+	p := &placement{network: n, link: link, prefix: cfg.Prefix}
 	if cfg.NIC != "" {
-		if p.link, err = linkByName(cfg.NIC); err != nil {
+		if p.link, err = n.linkByName(cfg.NIC); err != nil {
 			return nil, err
 		}
 	}
 	switch {
 	case p.link == nil:
-		return nil, noInterfaceError(cfg)
+		return nil, n.noInterfaceError(cfg)
 	case p.prefix < 0 && route == nil:
 		return nil, networkErrorf(errNoRoute, "cannot derive the netmask of %s from the routes on %s. Set the cidr_netmask parameter", cfg.IP, cfg.NIC)
 	case p.prefix < 0:
 		p.prefix, _ = route.Dst.Mask.Size()
 	}
 	if route != nil && !cfg.IPv6() {
-		p.broadcast = broadcastOf(p.link, route.Src)
+		p.broadcast = n.broadcastOf(p.link, route.Src)
 	} else if route != nil {
 		p.metric = route.Priority
 	}
@@ -83,10 +87,10 @@ func locate(cfg builtin.Address) (*placement, error) {
 
 // noInterfaceError explains why no route covers the address. If a route would match without the configured netmask, the
 // error names the netmask as the cause.
-func noInterfaceError(cfg builtin.Address) error {
+func (n network) noInterfaceError(cfg builtin.Address) error {
 	unmasked := cfg
 	unmasked.Prefix = -1
-	if route, link, err := coveringRoute(unmasked); err == nil && route != nil {
+	if route, link, err := n.coveringRoute(unmasked); err == nil && route != nil {
 		length, _ := route.Dst.Mask.Size()
 		return networkErrorf(errNoRoute, "the netmask /%d of %s is wider than the network %s on %s. Set cidr_netmask=%d",
 			cfg.Prefix, cfg.IP, route.Dst, link.Attrs().Name, length)
@@ -97,7 +101,7 @@ func noInterfaceError(cfg builtin.Address) error {
 
 // coveringRoute returns the longest route that covers the address, and its interface. The lowest metric breaks a tie.
 // Both results are nil if there is no such route.
-func coveringRoute(cfg builtin.Address) (*netlink.Route, netlink.Link, error) {
+func (n network) coveringRoute(cfg builtin.Address) (*netlink.Route, netlink.Link, error) {
 	filter, mask := &netlink.Route{Table: unix.RT_TABLE_MAIN}, uint64(netlink.RT_FILTER_TABLE)
 	if cfg.IP.IsLoopback() {
 		filter.Table = unix.RT_TABLE_LOCAL
@@ -105,22 +109,22 @@ func coveringRoute(cfg builtin.Address) (*netlink.Route, netlink.Link, error) {
 	if cfg.RouteProtocol != 0 {
 		filter.Protocol, mask = netlink.RouteProtocol(cfg.RouteProtocol), mask|netlink.RT_FILTER_PROTOCOL
 	}
-	routes, err := retryInterruptedDump(func() ([]netlink.Route, error) { return netlink.RouteListFiltered(family(cfg), filter, mask) })
+	routes, err := retryInterruptedDump(func() ([]netlink.Route, error) { return n.RouteListFiltered(family(cfg), filter, mask) })
 	if err != nil {
 		return nil, nil, fmt.Errorf("list routes: %w", err)
 	}
 	best, bestLen := -1, 0
 	var link netlink.Link
 	for i, rt := range routes {
-		n, ok := covers(rt, cfg)
-		if !ok || n == 0 || n < bestLen || n == bestLen && rt.Priority >= routes[best].Priority {
+		length, ok := covers(rt, cfg)
+		if !ok || length == 0 || length < bestLen || length == bestLen && rt.Priority >= routes[best].Priority {
 			continue
 		}
-		l, err := netlink.LinkByIndex(rt.LinkIndex)
+		l, err := n.LinkByIndex(rt.LinkIndex)
 		if err != nil || (cfg.NIC != "" && l.Attrs().Name != cfg.NIC) {
 			continue
 		}
-		best, bestLen, link = i, n, l
+		best, bestLen, link = i, length, l
 	}
 	if best < 0 {
 		return nil, nil, nil
@@ -144,8 +148,8 @@ func covers(rt netlink.Route, cfg builtin.Address) (n int, ok bool) {
 	return n, size == cfg.IP.BitLen() && rt.Dst.Contains(cfg.IP.AsSlice())
 }
 
-func broadcastOf(link netlink.Link, src net.IP) net.IP {
-	addrs, err := listAddrs(link, netlink.FAMILY_V4)
+func (n network) broadcastOf(link netlink.Link, src net.IP) net.IP {
+	addrs, err := n.listAddrs(link, netlink.FAMILY_V4)
 	if err != nil {
 		return nil
 	}
@@ -168,7 +172,7 @@ func (p *placement) label(cfg builtin.Address) string {
 
 // find returns the address if it is on the interface with the configured netmask, and otherwise nil.
 func (p *placement) find(cfg builtin.Address) (*netlink.Addr, error) {
-	addrs, err := listAddrs(p.link, family(cfg))
+	addrs, err := p.network.listAddrs(p.link, family(cfg))
 	if err != nil {
 		return nil, fmt.Errorf("list addresses of %s: %w", p.link.Attrs().Name, err)
 	}
@@ -204,7 +208,7 @@ func (p *placement) add(cfg builtin.Address) error {
 		err = p.addIPv6(cfg, uint32(addr.Flags))
 	} else {
 		addr.Label, addr.Broadcast = p.label(cfg), p.broadcastFor(cfg)
-		err = netlink.AddrAdd(p.link, addr)
+		err = p.network.AddrAdd(p.link, addr)
 	}
 	if err != nil && !errors.Is(err, unix.EEXIST) {
 		return fmt.Errorf("failed to add %s to %s: %w", cfg.IP, p.link.Attrs().Name, err)
@@ -227,8 +231,7 @@ func (p *placement) addIPv6(cfg builtin.Address, flags uint32) error {
 	req.AddData(nl.NewRtAttr(unix.IFA_FLAGS, nl.Uint32Attr(flags)))
 	req.AddData(nl.NewRtAttr(unix.IFA_CACHEINFO, lifetimes.Serialize()))
 	req.AddData(nl.NewRtAttr(unix.IFA_RT_PRIORITY, nl.Uint32Attr(uint32(p.metric))))
-	_, err := req.Execute(unix.NETLINK_ROUTE, 0)
-	return err
+	return p.network.Execute(req)
 }
 
 // checkLabel returns an error if an IPv4 address lacks the configured label, which other resources may rely on.
@@ -296,8 +299,8 @@ func (p *placement) awaitUsable(ctx context.Context, cfg builtin.Address) error 
 
 // removeAddress removes the address from cfg.NIC or, if that is empty, from any interface that has it. In the latter
 // case it skips the loopback interface, on which LVS keeps addresses.
-func removeAddress(cfg builtin.Address) error {
-	addrs, err := listAddrs(nil, family(cfg))
+func (n network) removeAddress(cfg builtin.Address) error {
+	addrs, err := n.listAddrs(nil, family(cfg))
 	if err != nil {
 		return fmt.Errorf("list addresses: %w", err)
 	}
@@ -305,7 +308,7 @@ func removeAddress(cfg builtin.Address) error {
 		if !sameIP(a.IP, cfg.IP) {
 			continue
 		}
-		link, err := netlink.LinkByIndex(a.LinkIndex)
+		link, err := n.LinkByIndex(a.LinkIndex)
 		if err != nil {
 			continue // the interface was just deleted, together with the address
 		}
@@ -314,13 +317,13 @@ func removeAddress(cfg builtin.Address) error {
 		if cfg.NIC != "" && !named || cfg.NIC == "" && at.Flags&net.FlagLoopback != 0 && !cfg.IP.IsLoopback() {
 			continue
 		}
-		err = netlink.AddrDel(link, &netlink.Addr{IPNet: a.IPNet})
+		err = n.AddrDel(link, &netlink.Addr{IPNet: a.IPNet})
 		if err != nil && !errors.Is(err, unix.EADDRNOTAVAIL) && !errors.Is(err, unix.ENODEV) {
 			return fmt.Errorf("unable to remove IP %s from interface %s: %w", cfg.IP, at.Name, err)
 		}
 	}
 	if cfg.FlushRoutes {
-		_ = os.WriteFile("/proc/sys/net/ipv4/route/flush", []byte("1"), 0)
+		_ = n.FlushRoutes()
 	}
 	return nil
 }

@@ -31,7 +31,7 @@ type Options struct {
 	Root paths.Root
 	Node string // this node's name
 	Log  *slog.Logger
-	// Machine runs the agents. Without a kernel, it implies NoBuiltin and NoCgroups.
+	// Machine runs the agents. Without a kernel, it implies NoCgroups.
 	Machine machine.Machine
 	// Devices runs fence device actions. If it is nil, New creates a runner for them.
 	Devices *device.Runner
@@ -43,8 +43,6 @@ type Options struct {
 	// Publish sets a transient attribute of this node, or removes it if value is empty. A check calls it after every
 	// run, so it must do nothing if the attribute has the value. If it is nil, checks cannot start.
 	Publish func(ctx context.Context, name, value string, dampen time.Duration) error
-	// NoBuiltin disables the built-in IPaddr2, so that the installed agent always runs.
-	NoBuiltin bool
 	// Waiting is called with the number of running agents that are idle, whenever that number changes. It must not
 	// block.
 	Waiting func(count int)
@@ -110,7 +108,7 @@ func New(opts Options) (*Runner, error) {
 		opts.Log = slog.New(slog.DiscardHandler)
 	}
 	if opts.Machine = machine.Or(opts.Machine); !opts.Machine.HasKernel() {
-		opts.NoBuiltin, opts.NoCgroups = true, true
+		opts.NoCgroups = true
 	}
 	r := &Runner{opts: opts, log: opts.Log, devices: opts.Devices}
 	r.idle.onChange, r.idle.busy = opts.Waiting, overloaded
@@ -132,7 +130,7 @@ func New(opts Options) (*Runner, error) {
 		}
 	}
 	r.overrides = newOverrides(r.opts.Root.Join("/run/systemd/system"), connectSystemd, r.log)
-	r.addresses = newAddresses(r.outputDir(), r.opts.Root.Join(stateDir), r.log)
+	r.addresses = newAddresses(network{opts.Machine.Interfaces()}, r.outputDir(), r.opts.Root.Join(stateDir), r.log)
 	r.addresses.node = opts.Node
 	if opts.Crashed != nil && opts.Machine.HasKernel() {
 		r.crashes = watch.New(r.log, opts.Root.Join("/run"), opts.Crashed)

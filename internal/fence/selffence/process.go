@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gpcs/internal/base/launch"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/priority"
 )
@@ -38,7 +39,8 @@ func (r role) processName() string {
 }
 
 // spawn starts the process for a role, and returns its PID. It returns 0 if the process is already running.
-func spawn(root paths.Root, r role) (int, error) {
+func (s *Session) spawn(r role) (int, error) {
+	root := s.opts.Root
 	f, err := os.OpenFile(statePath(root), os.O_RDWR, 0)
 	if err != nil {
 		return 0, fmt.Errorf("start %s: %w", r.processName(), err)
@@ -53,15 +55,21 @@ func spawn(root paths.Root, r role) (int, error) {
 	}
 	cmd := &launch.Cmd{Path: "/proc/self/exe", Args: []string{r.processName(), Command, strconv.Itoa(int(r))}, Dir: "/",
 		Env: []string{paths.Env + "=" + string(root)}, ExtraFiles: []*os.File{f}, Setsid: true}
-	if err := cmd.Start(context.Background()); err != nil {
+	child, err := s.opts.Machine.Start(context.Background(), cmd)
+	if err != nil {
 		return 0, fmt.Errorf("start %s: %w", r.processName(), err)
 	}
-	go func() { _ = cmd.Wait(context.Background()) }() // failures are reported in the state file
-	return cmd.PID(), nil
+	go func() { _ = child.Wait(context.Background()) }() // failures are reported in the state file
+	return child.PID(), nil
 }
 
 // Main runs a self-fencing process. args are the arguments after Command.
 func Main(root paths.Root, args []string) error {
+	return MainOn(machine.Local, root, os.NewFile(stateFD, statePath(root)), args)
+}
+
+// MainOn is like Main, on any machine. f is the inherited state file. A simulated machine has no SBD disks.
+func MainOn(m machine.Machine, root paths.Root, f *os.File, args []string) error {
 	errUsage := errors.New("this command is internal to gpcsd; enable self-fencing with 'pcs stonith sbd enable'")
 	if len(args) != 1 {
 		return errUsage
@@ -71,26 +79,32 @@ func Main(root paths.Root, args []string) error {
 		return errUsage
 	}
 	// The memory mapping keeps the file open, so the lock is held until the process exits.
-	f := os.NewFile(stateFD, statePath(root))
-	s, err := mapState(f)
+	s, err := mapState(m, f)
 	if err != nil {
 		return errUsage
 	}
 	defer f.Close()
 	r := role(n)
-	if r != watchdogRole && (n < 0 || n >= len(s.Disks)) {
+	if r != watchdogRole && (n < 0 || n >= len(s.Disks) || !m.HasKernel()) {
 		return errUsage
 	}
+	if m.HasKernel() {
+		protectProcess(r)
+	}
+	if r == watchdogRole {
+		return runWatchdog(m, root, s)
+	}
+	runDisk(root, s, n)
+	return nil
+}
+
+// protectProcess names this process, and shields it from signals, the OOM killer and paging.
+func protectProcess(r role) {
 	signal.Ignore(unix.SIGTERM, unix.SIGINT, unix.SIGHUP)
 	// These calls are best effort. The process also works without the privileges that they need.
 	_ = os.WriteFile("/proc/self/comm", []byte(r.processName()), 0)
 	_ = os.WriteFile("/proc/self/oom_score_adj", []byte("-1000"), 0)
 	lockMemory()
-	if r == watchdogRole {
-		return runWatchdog(root, s)
-	}
-	runDisk(root, s, n)
-	return nil
 }
 
 // lockMemory loads the whole program and keeps it in memory, so that the process does not

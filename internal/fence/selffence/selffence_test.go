@@ -219,18 +219,18 @@ func (m *fakeMachine) Reset(how watchdog.ResetAction, _ *watchdog.Timer) error {
 }
 
 func newTestFeeder(t *testing.T, root paths.Root, s *state) (*feeder, *fakeMachine) {
-	lease, err := leasefile.Open(root)
+	lease, err := leasefile.Open(machine.Local, root)
 	must(t, err)
 	m := &fakeMachine{}
 	f := newFeeder(s, lease, m)
-	f.openDevice(root)
+	f.openDevice(machine.Local, root)
 	t.Cleanup(func() { _, _ = f.device.Abandon(), lease.Close() })
 	return f, m
 }
 
 func TestFeeder_RestartDoesNotPostponeReset(t *testing.T) {
 	root := newNode(t, "")
-	s, err := createState(root, config{Device: watchdog.Default, Timeout: 5 * time.Second})
+	s, err := createState(machine.Local, root, config{Device: watchdog.Default, Timeout: 5 * time.Second})
 	must(t, err)
 	s.mayRun.Store(true)
 	s.lastFeed.store(time.Minute)
@@ -245,7 +245,7 @@ func TestFeeder_RestartDoesNotPostponeReset(t *testing.T) {
 
 func TestFeeder_DoesNotAllocate(t *testing.T) {
 	root := newNode(t, "")
-	s, err := createState(root, config{Device: watchdog.Default, Disks: []string{"a", "b", "c"}})
+	s, err := createState(machine.Local, root, config{Device: watchdog.Default, Disks: []string{"a", "b", "c"}})
 	must(t, err)
 	s.publishTimeouts(sbd.DefaultTimeouts)
 	f, m := newTestFeeder(t, root, s)

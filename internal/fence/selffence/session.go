@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"gpcs/internal/base/atomicfile"
-	"gpcs/internal/base/machine"
 	"gpcs/internal/cluster/leasefile"
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/sbd"
@@ -105,7 +104,7 @@ func (s *Session) RequireLease() { s.state.mayRun.Store(true) }
 // RenewLease renews the lease of a remote node, which has no membership loop. If confirm returns true, the lease
 // expires at the start time of the call plus length.
 func (s *Session) RenewLease(confirm func() bool, length time.Duration) {
-	requestedAt := machine.Local.SinceBoot()
+	requestedAt := s.opts.Machine.SinceBoot()
 	if confirm() {
 		s.lease.SetExpiry(requestedAt + length)
 	}
@@ -160,7 +159,7 @@ func (s *Session) disarm() error {
 	var spawnErr error
 	if !await(context.Background(), processTimeout, func() bool {
 		if !st.ended.Load() {
-			_, spawnErr = spawn(s.opts.Root, watchdogRole) // restart the watchdog process if it has died
+			_, spawnErr = s.spawn(watchdogRole) // restart the watchdog process if it has died
 		}
 		return st.ended.Load()
 	}) {
@@ -176,7 +175,7 @@ func (s *Session) disarm() error {
 func (s *Session) startProcesses() error {
 	var errs []error
 	if s.state.armed.Load() {
-		pid, err := spawn(s.opts.Root, watchdogRole)
+		pid, err := s.spawn(watchdogRole)
 		if pid != 0 && len(s.state.Disks) > 0 {
 			if err := atomicfile.Write(s.opts.Root.Join(pidFile), []byte(strconv.Itoa(pid)+"\n"), 0o644); err != nil {
 				s.opts.Log.Warn("failed to write PID file; fence_sbd needs the devices parameter on this node", "err", err)
@@ -185,7 +184,7 @@ func (s *Session) startProcesses() error {
 		errs = append(errs, err)
 	}
 	for n := range s.state.Disks {
-		_, err := spawn(s.opts.Root, role(n))
+		_, err := s.spawn(role(n))
 		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
@@ -202,7 +201,7 @@ func (s *Session) superviseProcesses() {
 }
 
 func (s *Session) publish(node Node) {
-	now := machine.Local.SinceBoot() // read the clock first, so that a stall cannot make the observation look newer
+	now := s.opts.Machine.SinceBoot() // read the clock first, so that a stall cannot make the observation look newer
 	o := node.Observe()
 	if evidence := s.state.evidence(s.lease.Expiry()); evidence.HeldLease() {
 		s.heldLease.Store(true)
@@ -279,7 +278,7 @@ func (s *Session) Warnings() []string {
 	var failures [fence.MaxDisks]string
 	usable := 0
 	for n := range st.Disks {
-		if failures[n] = st.diskFailure(n); failures[n] == "" {
+		if failures[n] = s.diskFailure(n); failures[n] == "" {
 			usable++
 		}
 	}
@@ -299,18 +298,19 @@ func (s *Session) Warnings() []string {
 }
 
 // diskFailure returns why disk n cannot be used, or "".
-func (s *state) diskFailure(n int) string {
-	read := s.disks[n].read.load()
-	if reason := s.disks[n].failure.load(); reason != "" {
+func (s *Session) diskFailure(n int) string {
+	st := s.state
+	read := st.disks[n].read.load()
+	if reason := st.disks[n].failure.load(); reason != "" {
 		return reason
 	}
-	if other := s.duplicateOf(n); other >= 0 {
-		return fmt.Sprintf("it is the same disk as %s, or a copy of it", s.Disks[other])
+	if other := st.duplicateOf(n); other >= 0 {
+		return fmt.Sprintf("it is the same disk as %s, or a copy of it", st.Disks[other])
 	}
 	if read == 0 {
 		return "it has not responded yet"
 	}
-	if machine.Local.SinceBoot()-read > 2*s.wantedTimeouts().MaxReadAge() {
+	if s.opts.Machine.SinceBoot()-read > 2*st.wantedTimeouts().MaxReadAge() {
 		return "it has not been read recently"
 	}
 	return ""

@@ -32,8 +32,9 @@ const (
 
 // Options configure a Session.
 type Options struct {
-	Root paths.Root
-	Node string // the node's name
+	Root    paths.Root
+	Machine machine.Machine
+	Node    string // the node's name
 	// Remote is true on a remote node. Peers cannot order its reset over the network,
 	// so a remote node that loses its SBD disks must reset itself even if it holds a lease.
 	Remote bool
@@ -52,12 +53,13 @@ type Options struct {
 // Start arms the watchdog, or attaches to the processes that an earlier daemon has left.
 // It returns nil if SBD is not in use. The caller must call Run or Close on the result.
 func Start(ctx context.Context, o Options) (*Session, error) {
+	o.Machine = machine.Or(o.Machine)
 	if err := watchdog.Adopt(o.Root); err != nil {
 		o.Log.Warn("failed to enable sbd.service", "err", err)
 	}
 	settings, loadErr := watchdog.Load(o.Root)
 	settings.Enabled = settings.Enabled || o.IsLive || o.Remote && watchdog.EnabledForRemote(o.Root)
-	earlier, err := openState(o.Root)
+	earlier, err := openState(o.Machine, o.Root)
 	if err != nil {
 		return nil, err
 	}
@@ -69,7 +71,7 @@ func Start(ctx context.Context, o Options) (*Session, error) {
 		return nil, nil
 	}
 	s := &Session{opts: o, state: earlier}
-	if s.lease, err = leasefile.Open(o.Root); err != nil {
+	if s.lease, err = leasefile.Open(o.Machine, o.Root); err != nil {
 		return nil, err
 	}
 	if settings.Enabled {
@@ -114,14 +116,15 @@ func (s *Session) warnWithoutWatchdog() {
 // begin creates the state file for a new session and arms the watchdog.
 func (s *Session) begin(ctx context.Context, settings watchdog.Settings) (err error) {
 	c := config{Device: settings.Device, Timeout: settings.Timeout, Disks: settings.Disks, Node: settings.Node, Clean: settings.Clean,
-		DisksOnly: settings.DisksOnly || s.opts.Remote, TimeoutEnd: settings.TimeoutAction, PriorExpiry: max(s.lease.Expiry(), machine.Local.SinceBoot())}
+		DisksOnly: settings.DisksOnly || s.opts.Remote, TimeoutEnd: settings.TimeoutAction,
+		PriorExpiry: max(s.lease.Expiry(), s.opts.Machine.SinceBoot())}
 	if err := watchdog.LoadModule(ctx, s.opts.Root); err != nil {
 		s.opts.Log.Warn("failed to load the watchdog's module", "err", err)
 	}
 	if c.Node == "" { // sbd defaults to the host name
 		c.Node, c.Older = s.opts.Node, volume.Host()
 	}
-	s.state, err = createState(s.opts.Root, c)
+	s.state, err = createState(s.opts.Machine, s.opts.Root, c)
 	if err != nil {
 		return err
 	}
@@ -147,13 +150,13 @@ func (s *Session) arm(ctx context.Context, settings watchdog.Settings) error {
 		timeout := diskTimeout
 		if settings.Wait != nil {
 			timeout = *settings.Wait
-		} else if uptime() < 2*bootDiskTimeout {
+		} else if uptime(s.opts.Machine) < 2*bootDiskTimeout {
 			timeout = bootDiskTimeout
 		}
 		if err := s.awaitDisks(ctx, 0, timeout); err != nil {
 			return err
 		}
-		st.lastFeed.store(machine.Local.SinceBoot())
+		st.lastFeed.store(s.opts.Machine.SinceBoot())
 		st.armed.Store(true)
 		if err := s.startProcesses(); err != nil {
 			return err
@@ -186,7 +189,7 @@ func (s *Session) arm(ctx context.Context, settings watchdog.Settings) error {
 // delayStart waits until the machine has been up for delay, so that the node does not
 // rejoin while it is still being fenced. Then it reads the mailboxes again. setting names the cause of the delay.
 func (s *Session) delayStart(ctx context.Context, delay time.Duration, setting string) error {
-	left := delay - uptime()
+	left := delay - uptime(s.opts.Machine)
 	if left <= 0 || s.inherited || s.opts.IsLive {
 		return nil
 	}
@@ -197,7 +200,7 @@ func (s *Session) delayStart(ctx context.Context, delay time.Duration, setting s
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	return s.awaitDisks(ctx, machine.Local.SinceBoot(), diskTimeout)
+	return s.awaitDisks(ctx, s.opts.Machine.SinceBoot(), diskTimeout)
 }
 
 // awaitDisks waits until enough disks have been read successfully after the given time.
@@ -227,7 +230,7 @@ func (s *Session) awaitDisks(ctx context.Context, since, timeout time.Duration) 
 	}
 	var reasons []error
 	for n, path := range st.Disks {
-		if reason := st.diskFailure(n); reason != "" {
+		if reason := s.diskFailure(n); reason != "" {
 			reasons = append(reasons, fmt.Errorf("disk %s: %s", path, reason))
 		}
 	}
@@ -245,7 +248,10 @@ func await(ctx context.Context, timeout time.Duration, done func() bool) bool {
 }
 
 // uptime returns how long this machine or container has been running, or an hour if that is unknown.
-func uptime() time.Duration {
+func uptime(m machine.Machine) time.Duration {
+	if !m.HasKernel() {
+		return m.SinceBoot()
+	}
 	const tick = 10 * time.Millisecond // clock tick of /proc/PID/stat; see proc(5)
 	stat, err := os.ReadFile("/proc/1/stat")
 	_, after, _ := strings.Cut(string(stat), ") ") // init's name may contain spaces
@@ -257,5 +263,5 @@ func uptime() time.Duration {
 	if err != nil {
 		return time.Hour
 	}
-	return machine.Local.SinceBoot() - time.Duration(began)*tick
+	return m.SinceBoot() - time.Duration(began)*tick
 }

@@ -11,8 +11,7 @@ import (
 	"time"
 	"unsafe"
 
-	"golang.org/x/sys/unix"
-
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/sbd"
@@ -115,7 +114,7 @@ type state struct {
 }
 
 // createState replaces the state file. Processes of an earlier session keep the old file.
-func createState(root paths.Root, c config) (*state, error) {
+func createState(memory machine.Memory, root paths.Root, c config) (*state, error) {
 	data, err := json.Marshal(c)
 	if err != nil {
 		return nil, err
@@ -130,7 +129,7 @@ func createState(root paths.Root, c config) (*state, error) {
 	if _, err := f.Write(append(make([]byte, configOffset), data...)); err != nil {
 		return nil, fmt.Errorf("write self-fencing state: %w", err)
 	}
-	s, err := mapState(f)
+	s, err := mapState(memory, f)
 	if err != nil {
 		return nil, err
 	}
@@ -138,7 +137,7 @@ func createState(root paths.Root, c config) (*state, error) {
 }
 
 // openState maps the state file. It returns nil if there is none.
-func openState(root paths.Root) (*state, error) {
+func openState(memory machine.Memory, root paths.Root) (*state, error) {
 	f, err := os.OpenFile(statePath(root), os.O_RDWR, 0)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
@@ -147,15 +146,15 @@ func openState(root paths.Root) (*state, error) {
 		return nil, fmt.Errorf("open self-fencing state: %w", err)
 	}
 	defer f.Close()
-	return mapState(f)
+	return mapState(memory, f)
 }
 
-func mapState(f *os.File) (*state, error) {
+func mapState(memory machine.Memory, f *os.File) (*state, error) {
 	s := &state{}
 	if err := json.NewDecoder(io.NewSectionReader(f, configOffset, 1<<20)).Decode(&s.config); err != nil {
 		return nil, fmt.Errorf("read self-fencing state %s: %w", f.Name(), err)
 	}
-	mapping, err := unix.Mmap(int(f.Fd()), 0, configOffset, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED|unix.MAP_POPULATE)
+	mapping, err := memory.Map(f, configOffset)
 	if err != nil {
 		return nil, fmt.Errorf("map self-fencing state %s: %w", f.Name(), err)
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/cluster/leasefile"
 )
 
@@ -20,13 +21,13 @@ func TestSetTimeout_KeepsWatchdogArmed(t *testing.T) {
 // A new timeout restarts the device's timer, which would postpone the reset.
 func TestSetTimeout_NeedsLease(t *testing.T) {
 	root := newNode(t, "")
-	s, err := createState(root, config{Device: "/dev/watchdog", Timeout: 8 * time.Second})
+	s, err := createState(machine.Local, root, config{Device: "/dev/watchdog", Timeout: 8 * time.Second})
 	must(t, err)
-	lease, err := leasefile.Open(root)
+	lease, err := leasefile.Open(machine.Local, root)
 	must(t, err)
 	defer lease.Close()
 	f := newFeeder(s, lease, nil)
-	f.openDevice(root)
+	f.openDevice(machine.Local, root)
 	s.mayRun.Store(true)
 	s.newTimeout.store(15 * time.Second)
 	if f.step(2 * time.Second); deviceContent(t, root) != "timeout=8\n" {

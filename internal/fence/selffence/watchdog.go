@@ -40,35 +40,37 @@ func newFeeder(s *state, lease *leasefile.File, m resetter) *feeder {
 	return f
 }
 
-func runWatchdog(root paths.Root, s *state) error {
-	lease, err := leasefile.Open(root)
+func runWatchdog(m machine.Machine, root paths.Root, s *state) error {
+	lease, err := leasefile.Open(m, root)
 	if err != nil {
 		s.deviceError.store(err.Error())
 		return err
 	}
-	f := newFeeder(s, lease, watchdog.OpenMachine(root))
-	debug.SetGCPercent(-1)
-	takeRealTimePriority()
+	f := newFeeder(s, lease, watchdog.OpenMachine(m, root))
+	if m.HasKernel() {
+		debug.SetGCPercent(-1)
+		takeRealTimePriority()
+	}
 	for {
 		if f.device == nil {
-			f.openDevice(root)
+			f.openDevice(m, root)
 		}
-		if f.step(machine.Local.SinceBoot()); s.ended.Load() {
+		if f.step(m.SinceBoot()); s.ended.Load() {
 			return nil
 		}
-		watchdog.Sleep(fence.SelfFenceTick)
+		m.Nanosleep(fence.SelfFenceTick)
 	}
 }
 
 // openDevice opens the watchdog, which restarts its timer. That does not postpone the timeout action,
 // which depends only on lastFeed.
-func (f *feeder) openDevice(root paths.Root) {
+func (f *feeder) openDevice(m machine.Hardware, root paths.Root) {
 	open := watchdog.Open
 	if f.timeout.load() > 0 { // an earlier process has armed the device
 		open = watchdog.Reopen
 	}
 	wanted := f.requestedTimeout()
-	device, err := open(root, watchdog.Settings{Device: f.Device, Timeout: wanted})
+	device, err := open(m, root, watchdog.Settings{Device: f.Device, Timeout: wanted})
 	if err != nil {
 		f.deviceError.store(err.Error())
 		return

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 )
 
@@ -66,7 +67,10 @@ type kernel interface {
 }
 
 // linux is the running kernel. trigger is /proc/sysrq-trigger, or -1.
-type linux struct{ trigger int }
+type linux struct {
+	host    machine.Machine
+	trigger int
+}
 
 // ownsKernel reports whether the process runs in the initial PID namespace, and so not in a container.
 func ownsKernel() bool {
@@ -76,15 +80,15 @@ func ownsKernel() bool {
 
 // openKernel opens /proc/sysrq-trigger only in the initial PID namespace. In a container
 // that file resets the host, whereas reboot(2) only terminates the container's init.
-func openKernel() linux {
-	if !ownsKernel() {
-		return linux{trigger: -1}
+func openKernel(host machine.Machine) linux {
+	if !host.HasKernel() || !ownsKernel() {
+		return linux{host: host, trigger: -1}
 	}
 	fd, err := unix.Open("/proc/sysrq-trigger", unix.O_WRONLY|unix.O_CLOEXEC, 0)
 	if err != nil {
-		return linux{trigger: -1}
+		return linux{host: host, trigger: -1}
 	}
-	return linux{trigger: fd}
+	return linux{host: host, trigger: fd}
 }
 
 func (k linux) sysrq(command byte) bool {
@@ -101,8 +105,8 @@ func (k linux) stopProcesses() {
 	}
 }
 
-func (linux) sleep(d time.Duration)    { Sleep(d) }
-func (linux) reboot(command int) error { return unix.Reboot(command) }
+func (k linux) sleep(d time.Duration)    { k.host.Nanosleep(d) }
+func (k linux) reboot(command int) error { return k.host.Reboot(command) }
 
 // Machine brings this machine down. It acquires its resources in advance, so that its
 // methods need no file system.
@@ -114,13 +118,16 @@ type Machine struct {
 }
 
 // OpenMachine prepares to bring the machine down. The result lasts as long as the process.
-func OpenMachine(root paths.Root) *Machine {
+func OpenMachine(host machine.Machine, root paths.Root) *Machine {
 	m := &Machine{flush: make(chan struct{}, 1)}
-	if root.Join("/") != "/" {
+	if host.HasKernel() && root.Join("/") != "/" {
 		return m
 	}
-	k := openKernel()
+	k := openKernel(host)
 	m.kernel, m.canDump = k, k.trigger >= 0
+	if !host.HasKernel() {
+		return m // a flush never ends, as with a hung disk
+	}
 	go func() {
 		for range m.flush {
 			unix.Sync()
@@ -156,13 +163,6 @@ func (m *Machine) Reset(e ResetAction, dog *Timer) error {
 		_ = dog.Disarm() // otherwise the watchdog would interrupt kdump
 	}
 	return e.run(m.kernel)
-}
-
-// Sleep blocks the calling thread. Unlike time.Sleep, it needs no other thread to wake it.
-func Sleep(d time.Duration) {
-	left := unix.NsecToTimespec(int64(d))
-	for unix.Nanosleep(&left, &left) == unix.EINTR {
-	}
 }
 
 // run uses SysRq before reboot(2), because reboot(2) first stops the watchdog and then

@@ -14,9 +14,8 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"gpcs/internal/base/atomicfile"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/conf"
@@ -198,31 +197,29 @@ type Timer struct {
 	// Timeout is the timeout that the device reports. It can differ from the requested one, because some devices
 	// support only certain values.
 	Timeout  time.Duration
-	file     *os.File
-	isDevice bool // false for the simulated watchdog of a sandbox
+	device   machine.Watchdog
+	isAbsent bool // true for conf.NoWatchdog
 }
 
-// Open opens and starts a watchdog. If the watchdog is not a character device, as in a sandbox, Open writes the timeout
-// to it as text. If the timeout can be neither set nor read, Open stops the watchdog again and returns an error.
-func Open(root paths.Root, s Settings) (*Timer, error) { return open(root, s, (*Timer).Disarm) }
+// Open opens and starts a watchdog. If the timeout can be neither set nor read, Open stops the watchdog again and returns
+// an error.
+func Open(m machine.Hardware, root paths.Root, s Settings) (*Timer, error) {
+	return open(m, root, s, (*Timer).Disarm)
+}
 
 // Reopen is like Open, for a watchdog that an earlier process has left running. It never stops the watchdog, because
 // other nodes may rely on it.
-func Reopen(root paths.Root, s Settings) (*Timer, error) { return open(root, s, (*Timer).Abandon) }
+func Reopen(m machine.Hardware, root paths.Root, s Settings) (*Timer, error) {
+	return open(m, root, s, (*Timer).Abandon)
+}
 
-func open(root paths.Root, s Settings, closeOnError func(*Timer) error) (*Timer, error) {
-	name := root.Join(s.Device)
-	f, err := os.OpenFile(name, os.O_WRONLY|unix.O_NONBLOCK, 0)
+func open(m machine.Hardware, root paths.Root, s Settings, closeOnError func(*Timer) error) (*Timer, error) {
+	device, err := m.OpenWatchdog(root.Join(s.Device))
 	if err != nil {
 		return nil, fmt.Errorf("open watchdog %s: %w", s.Device, err)
 	}
-	t := &Timer{Timeout: s.Timeout, file: f}
-	info, err := f.Stat()
-	if err == nil && s.Device != conf.NoWatchdog {
-		t.isDevice = info.Mode()&fs.ModeCharDevice != 0
-		err = t.SetTimeout(s.Timeout)
-	}
-	if err != nil {
+	t := &Timer{device: device, isAbsent: s.Device == conf.NoWatchdog}
+	if err := t.SetTimeout(s.Timeout); err != nil {
 		return nil, errors.Join(fmt.Errorf("set timeout of watchdog %s to %v: %w", s.Device, s.Timeout, err), closeOnError(t))
 	}
 	return t, nil
@@ -230,10 +227,8 @@ func open(root paths.Root, s Settings, closeOnError func(*Timer) error) (*Timer,
 
 // SetTimeout requests a timeout, and updates d.Timeout. It also restarts the countdown.
 func (d *Timer) SetTimeout(timeout time.Duration) (err error) {
-	if d.isDevice {
-		timeout, err = setTimeout(int(d.file.Fd()), timeout)
-	} else {
-		_, err = fmt.Fprintf(d.file, "timeout=%d\n", timeout/time.Second)
+	if !d.isAbsent {
+		timeout, err = d.device.SetTimeout(timeout)
 	}
 	if err == nil {
 		d.Timeout = timeout
@@ -241,29 +236,12 @@ func (d *Timer) SetTimeout(timeout time.Duration) (err error) {
 	return err
 }
 
-// setTimeout sets a device's timeout and returns the timeout in effect. Some devices have a fixed timeout, which is not
-// an error.
-func setTimeout(fd int, timeout time.Duration) (time.Duration, error) {
-	setErr := unix.IoctlSetPointerInt(fd, unix.WDIOC_SETTIMEOUT, int(timeout/time.Second))
-	seconds, err := unix.IoctlGetUint32(fd, unix.WDIOC_GETTIMEOUT)
-	if err == nil && seconds > 0 {
-		return time.Duration(seconds) * time.Second, nil
-	}
-	return timeout, setErr // the timeout cannot be read back, so rely on the result of setting it
-}
-
 // Feed restarts the watchdog's countdown.
-func (d *Timer) Feed() error {
-	_, err := d.file.Write([]byte{'\n'})
-	return err
-}
+func (d *Timer) Feed() error { return d.device.WriteByte('\n') }
 
 // Disarm stops the watchdog (the "magic close" of Linux's watchdog API).
-func (d *Timer) Disarm() error {
-	_, err := d.file.Write([]byte{'V'})
-	return errors.Join(err, d.file.Close())
-}
+func (d *Timer) Disarm() error { return errors.Join(d.device.WriteByte('V'), d.device.Close()) }
 
 // Abandon closes the watchdog and leaves it running. It resets the machine unless another process opens and feeds it in
 // time.
-func (d *Timer) Abandon() error { return d.file.Close() }
+func (d *Timer) Abandon() error { return d.device.Close() }

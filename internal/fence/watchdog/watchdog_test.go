@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/test/testutil/filetest"
 )
@@ -97,7 +98,7 @@ func TestTimer_WritesToSandboxWatchdog(t *testing.T) {
 	if len(List(root)) != 0 {
 		t.Error("List() found a watchdog in an empty root")
 	}
-	if _, err := Open(root, Settings{Device: Default}); err == nil {
+	if _, err := Open(machine.Local, root, Settings{Device: Default}); err == nil {
 		t.Error("Open() of a missing watchdog succeeded")
 	}
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
@@ -106,7 +107,7 @@ func TestTimer_WritesToSandboxWatchdog(t *testing.T) {
 	if got := List(root); len(got) != 1 || got[0] != Default {
 		t.Errorf("List() = %v, want only %s", got, Default)
 	}
-	dog, err := Open(root, Settings{Device: Default, Timeout: 3 * time.Second})
+	dog, err := Open(machine.Local, root, Settings{Device: Default, Timeout: 3 * time.Second})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -126,7 +127,7 @@ func TestTimer_WritesToSandboxWatchdog(t *testing.T) {
 func TestOpen_UnusableTimeout(t *testing.T) {
 	for _, c := range []struct {
 		name string
-		open func(paths.Root, Settings) (*Timer, error)
+		open func(machine.Hardware, paths.Root, Settings) (*Timer, error)
 		want string
 	}{{"Open", Open, "V"}, {"Reopen", Reopen, ""}} {
 		master, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
@@ -138,7 +139,7 @@ func TestOpen_UnusableTimeout(t *testing.T) {
 		if err = errors.Join(err, unix.IoctlSetPointerInt(int(master.Fd()), unix.TIOCSPTLCK, 0)); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := c.open("/", Settings{Device: fmt.Sprintf("/dev/pts/%d", number), Timeout: DefaultTimeout}); !errors.Is(err, unix.ENOTTY) {
+		if _, err := c.open(machine.Local, "/", Settings{Device: fmt.Sprintf("/dev/pts/%d", number), Timeout: DefaultTimeout}); !errors.Is(err, unix.ENOTTY) {
 			t.Fatalf("%s() = %v, want ENOTTY", c.name, err)
 		}
 		if got, _ := io.ReadAll(master); string(got) != c.want { // ends with EIO, because the other side is closed

@@ -23,10 +23,14 @@ func (p *Process) LookupIP(_ context.Context, _, host string) ([]netip.Addr, err
 }
 
 // Addresses implements machine.Machine.
-func (p *Process) Addresses() ([]netip.Addr, error) { return []netip.Addr{p.Host.Address}, nil }
+func (p *Process) Addresses() ([]netip.Addr, error) {
+	return append([]netip.Addr{p.Host.Address}, p.Host.VirtualIPs()...), nil
+}
 
 // HasAddress implements machine.Machine.
-func (p *Process) HasAddress(a netip.Addr) bool { return a == p.Host.Address }
+func (p *Process) HasAddress(a netip.Addr) bool {
+	return a == p.Host.Address || slices.Contains(p.Host.VirtualIPs(), a)
+}
 
 // RouteMTU implements machine.Machine.
 func (p *Process) RouteMTU(netip.Addr, netip.AddrPort) (int, error) { return 1500, nil }

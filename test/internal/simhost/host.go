@@ -26,6 +26,9 @@ type Host struct {
 	processes map[int]*Process
 	listeners map[string]*listener // by listenerKey
 	sockets   map[uint16]*socket
+	watchdog  watchdog
+	nic       nic
+	onReset   func() // may be nil
 }
 
 // AddHost adds a host that is switched on and has no files. programs runs all commands that its processes start.
@@ -63,14 +66,18 @@ func (h *Host) PowerOn() {
 	}
 }
 
-// PowerOff kills all processes and empties /run. Peers get no notice. It must be called through World.Quietly.
+// PowerOff kills all processes, empties /run and removes the virtual IPs. Peers get no notice. It must be called through World.Quietly.
 func (h *Host) PowerOff() {
 	h.w.mu.Lock()
 	defer h.w.mu.Unlock()
-	h.moveFiles(false)
+	h.moveFiles(false, nil)
 	h.on = false
 	for _, p := range h.processes {
 		p.exit(syscall.WaitStatus(syscall.SIGKILL))
+	}
+	h.watchdog.stopLocked()
+	for len(h.nic.added) > 0 {
+		h.removeAddressLocked(h.nic.added[0].Addr())
 	}
 	h.w.changed.raise()
 }
@@ -79,17 +86,21 @@ func (h *Host) PowerOff() {
 func (h *Host) Crash(p *Process) {
 	h.w.mu.Lock()
 	defer h.w.mu.Unlock()
-	h.moveFiles(true)
+	h.moveFiles(true, p)
 	p.exit(syscall.WaitStatus(syscall.SIGKILL))
 }
 
 // moveFiles gives the host a copy of its directory. The goroutines of a killed process cannot be stopped, and keep writing to
-// the old one. The records of running processes are linked instead, because their exit status is still to be added.
-func (h *Host) moveFiles(keepRun bool) {
-	var records []fs.FileInfo
+// the old one. The records of running processes are linked instead, because their exit status is still to be added. So are the
+// files that a process other than victim has mapped, which keeps their locks too.
+func (h *Host) moveFiles(keepRun bool, victim *Process) {
+	var shared []fs.FileInfo
 	for _, p := range h.processes {
 		if p.record != nil {
-			records = append(records, must(p.record.Stat()))
+			shared = append(shared, must(p.record.Stat()))
+		}
+		if p != victim {
+			shared = append(shared, p.mappedFilesLocked()...)
 		}
 	}
 	old := h.dir
@@ -105,7 +116,7 @@ func (h *Host) moveFiles(keepRun bool) {
 			return os.MkdirAll(h.dir+relative, 0o755)
 		case info.Mode()&fs.ModeSymlink != 0:
 			return os.Symlink(must(os.Readlink(name)), h.dir+relative)
-		case slices.ContainsFunc(records, func(r fs.FileInfo) bool { return os.SameFile(r, info) }):
+		case slices.ContainsFunc(shared, func(r fs.FileInfo) bool { return os.SameFile(r, info) }):
 			return os.Link(name, h.dir+relative)
 		}
 		return os.WriteFile(h.dir+relative, must(os.ReadFile(name)), info.Mode())

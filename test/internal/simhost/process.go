@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"runtime"
 	"strconv"
 	"strings"
 	"syscall"
@@ -22,6 +23,8 @@ type Command struct {
 	Input string
 	// Stderr is the standard error. Like the standard output, it is delivered when the program returns.
 	Stderr io.Writer
+
+	files []*os.File // the inherited launch.Cmd.ExtraFiles
 }
 
 // Program runs a command in the process p, and returns its standard output and exit code. It must have no more effect once
@@ -45,7 +48,7 @@ type Process struct {
 	open     map[closer]bool
 }
 
-// closer is a socket. The caller of closeLocked holds World.mu.
+// closer is a socket, a mapping or a device. The caller of closeLocked holds World.mu.
 type closer interface{ closeLocked() }
 
 var _ machine.Machine = (*Process)(nil)
@@ -141,6 +144,16 @@ func (p *Process) SinceBoot() time.Duration {
 	return bootTime + time.Since(p.bootedAt)
 }
 
+// Nanosleep implements machine.Machine. It ends the calling goroutine if the process ends first.
+func (p *Process) Nanosleep(d time.Duration) {
+	time.Sleep(d)
+	select {
+	case <-p.done:
+		runtime.Goexit()
+	default:
+	}
+}
+
 // Start implements machine.Machine. Like the launcher, it keeps the command's record up to date after p has ended.
 func (p *Process) Start(ctx context.Context, cmd *launch.Cmd) (_ machine.Child, err error) {
 	if _, err := os.Stat(cmd.Path); err != nil {
@@ -156,12 +169,13 @@ func (p *Process) Start(ctx context.Context, cmd *launch.Cmd) (_ machine.Child, 
 		started.record = must(cmd.CreateRecord())
 		fmt.Fprintf(started.record, "launch\npid %d %s\n", started.info.PID, started.info.StartTime)
 	}
+	files := started.inheritLocked(cmd.ExtraFiles)
 	p.w.mu.Unlock()
 	if cmd.BeforeExec != nil {
 		cmd.BeforeExec(started.info.PID)
 	}
 	c := &child{parent: p, process: started, stdout: cmd.Stdout, stderr: cmd.Stderr}
-	go c.run(Command{Path: cmd.Path, Args: cmd.Args[1:], Env: environment(cmd.Env)}, inherit(cmd.Stdin))
+	go c.run(Command{Path: cmd.Path, Args: cmd.Args[1:], Env: environment(cmd.Env), files: files}, inherit(cmd.Stdin))
 	return c, nil
 }
 
@@ -180,10 +194,27 @@ func inherit(stdin io.Reader) io.ReadCloser {
 	case nil:
 		return io.NopCloser(strings.NewReader(""))
 	case *os.File:
-		return os.NewFile(uintptr(must(syscall.Dup(int(stdin.Fd())))), "stdin")
+		return duplicate(stdin)
 	}
 	return io.NopCloser(stdin)
 }
+
+func duplicate(f *os.File) *os.File {
+	return os.NewFile(uintptr(must(syscall.Dup(int(f.Fd())))), f.Name())
+}
+
+// inheritLocked returns duplicates of files, which are closed when p exits.
+func (p *Process) inheritLocked(files []*os.File) (inherited []*os.File) {
+	for _, f := range files {
+		own := duplicate(f)
+		inherited, p.open[inheritedFile{own}] = append(inherited, own), true
+	}
+	return inherited
+}
+
+type inheritedFile struct{ *os.File }
+
+func (f inheritedFile) closeLocked() { _ = f.Close() } // the program may have closed it
 
 // child implements machine.Child.
 type child struct {
@@ -197,7 +228,7 @@ func (c *child) run(command Command, stdin io.ReadCloser) {
 	check(stdin.Close())
 	var errorOutput strings.Builder
 	command.Stderr = &errorOutput
-	output, code := p.Host.programs(p, command)
+	output, code := p.Host.program(command)(p, command)
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()
 	if !p.info.Exited && c.stdout != nil {

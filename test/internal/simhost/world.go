@@ -1,5 +1,6 @@
 // Package simhost simulates machines for programs that run as goroutines under testing/synctest. It implements
-// machine.Machine: the clock, datagrams, streams, local sockets and processes.
+// machine.Machine: the clock, datagrams, streams, local sockets, processes, shared memory, a network interface
+// and a watchdog.
 //
 // Each host has a real directory for its files. A write is never lost, and a crash happens only while all goroutines
 // are blocked. The simulator in test/safety/simulator covers slow, failing and unsynchronized disks.
@@ -7,6 +8,7 @@ package simhost
 
 import (
 	"net/netip"
+	"runtime"
 	"sync"
 	"testing/synctest"
 	"time"
@@ -25,13 +27,19 @@ type World struct {
 	cuts     map[[2]*Host]bool
 	lastPID  int
 	lastPort uint16
-	changed  signal // raised when the reachability of a host changes
+	changed  signal             // raised when the reachability of a host changes
+	mappings map[*byte]*mapping // by their first byte
+
+	onAddress     func(h *Host, a netip.Addr, isPresent bool) // may be nil
+	addressEvents []func()                                    // calls of onAddress; the first is in progress
 }
 
 // NewWorld returns a world that keeps the files of its hosts under dir.
 func NewWorld(dir string) *World {
 	const aboveRealPIDs = 1 << 23
-	return &World{dir: dir, quiet: make(chan struct{}, 1), cuts: map[[2]*Host]bool{}, lastPID: aboveRealPIDs}
+	w := &World{dir: dir, quiet: make(chan struct{}, 1), cuts: map[[2]*Host]bool{}, lastPID: aboveRealPIDs, mappings: map[*byte]*mapping{}}
+	runtime.AddCleanup(w, unmapAll, w.mappings)
+	return w
 }
 
 // Quietly calls f while all other goroutines are blocked.
@@ -51,7 +59,8 @@ func (w *World) SetCut(a, b *Host, cut bool) {
 }
 
 func (w *World) reachable(a, b *Host) bool {
-	return a != nil && b != nil && a.on && b.on && !w.cuts[[2]*Host{a, b}]
+	return a != nil && b != nil && a.on && b.on && !w.cuts[[2]*Host{a, b}] &&
+		(a == b || !a.nic.isUnplugged && !b.nic.isUnplugged)
 }
 
 // find returns the host with a name or an address, or nil.

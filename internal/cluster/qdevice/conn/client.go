@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cluster/qdevice"
 	"gpcs/internal/cluster/qnetd/wire"
@@ -27,12 +28,13 @@ type Event func(core Core, now time.Duration) []qdevice.Effect
 type Client struct {
 	Commands Commands // changes take effect at the next heuristics run
 
-	root   paths.Root // locates the certificates
-	log    *slog.Logger
-	post   func(Event)
-	ctx    context.Context
-	cancel context.CancelFunc
-	work   sync.WaitGroup
+	machine machine.Machine
+	root    paths.Root // locates the certificates
+	log     *slog.Logger
+	post    func(Event)
+	ctx     context.Context
+	cancel  context.CancelFunc
+	work    sync.WaitGroup
 
 	current     *connection        // the current connection, or nil
 	cancelCheck context.CancelFunc // cancels the latest heuristics run; nil before the first run
@@ -40,8 +42,8 @@ type Client struct {
 
 // New returns a client that runs until ctx is done. The client calls post from arbitrary goroutines, and post must not
 // block.
-func New(ctx context.Context, root paths.Root, log *slog.Logger, post func(Event)) *Client {
-	c := &Client{root: root, log: log, post: post}
+func New(ctx context.Context, m machine.Machine, root paths.Root, log *slog.Logger, post func(Event)) *Client {
+	c := &Client{machine: m, root: root, log: log, post: post}
 	c.ctx, c.cancel = context.WithCancel(ctx)
 	return c
 }

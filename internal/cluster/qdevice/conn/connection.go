@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/queue"
 	"gpcs/internal/base/sourceaddr"
@@ -45,7 +46,7 @@ func (c *Client) dial(e qdevice.Dial) {
 	c.current = l
 	c.work.Go(func() {
 		defer cancel()
-		conn, err := connect(ctx, e)
+		conn, err := connect(ctx, c.machine, e)
 		l.postIfActive(func(core Core, now time.Duration) []qdevice.Effect { return core.Dialed(now, l.number, err) })
 		if err != nil {
 			return
@@ -68,12 +69,12 @@ func (c *Client) hangUp() {
 	}
 }
 
-func connect(ctx context.Context, e qdevice.Dial) (net.Conn, error) {
+func connect(ctx context.Context, m machine.Network, e qdevice.Dial) (net.Conn, error) {
 	network := "tcp"
 	if e.IPVersion != 0 {
 		network += strconv.Itoa(e.IPVersion)
 	}
-	conn, err := (&net.Dialer{Timeout: e.Timeout, Control: sourceaddr.Bind}).DialContext(ctx, network, e.Host)
+	conn, err := m.Dial(ctx, &net.Dialer{Timeout: e.Timeout, Control: sourceaddr.Bind}, network, e.Host)
 	return conn, stableError(err)
 }
 

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cluster/qdevice"
 	"gpcs/internal/cluster/qnetd/certs"
@@ -98,7 +99,7 @@ type node struct {
 
 func newNode(t *testing.T, root paths.Root) *node {
 	n := &node{coreCall: &coreCall{reported: make(chan coreCall, 100)}, t: t}
-	n.Client = New(t.Context(), root, slog.New(slog.DiscardHandler), func(event Event) { event(n.coreCall, 0) })
+	n.Client = New(t.Context(), machine.Local, root, slog.New(slog.DiscardHandler), func(event Event) { event(n.coreCall, 0) })
 	t.Cleanup(n.Client.Close)
 	return n
 }

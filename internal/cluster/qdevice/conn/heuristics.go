@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"gpcs/internal/base/launch"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/cluster/qdevice"
 )
 
@@ -40,7 +41,7 @@ func (c *Client) check(e qdevice.Check) {
 	results := make(chan error, len(c.Commands))
 	for name, line := range c.Commands {
 		c.work.Go(func() {
-			err := run(ctx, line)
+			err := run(ctx, c.machine, line)
 			if err != nil {
 				err = fmt.Errorf("%s: %w", name, err)
 			}
@@ -71,14 +72,14 @@ func (c *Client) check(e qdevice.Check) {
 }
 
 // run runs one command without a shell. Its input and output are connected to /dev/null.
-func run(ctx context.Context, line string) error {
+func run(ctx context.Context, m machine.Processes, line string) error {
 	argv, err := splitCommand(line)
 	if err != nil {
 		return err
 	}
 	cmd := launch.Command(argv[0], argv[1:]...)
 	cmd.StopSignal, cmd.Grace = syscall.SIGTERM, killGrace
-	return cmd.Run(ctx)
+	return machine.Run(ctx, m, cmd)
 }
 
 // splitCommand splits a command line into arguments. It supports double quotes and backslash escapes.

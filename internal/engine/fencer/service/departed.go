@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"gpcs/internal/base/atomicfile"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
 	"gpcs/internal/cluster/leasefile"
@@ -62,7 +63,7 @@ func ForgetDeparted(root paths.Root) error {
 // cleanly or been fenced. It returns nil if they may be stale. doc is the CIB from the disk, or nil.
 // The caller must not have started the membership loop yet.
 func (s *Service) RestoreDeparted(doc *cib.Document) []*cib.Element {
-	states, err := loadDeparted(s.opt.Root, doc, s.opt.Machine.SinceBoot)
+	states, err := loadDeparted(s.opt.Root, doc, s.opt.Machine)
 	if states == nil {
 		// Remove a stale file now. Once the membership loop runs, the daemon's downtime is unknown, so the file could
 		// no longer be recognized as stale.
@@ -74,7 +75,7 @@ func (s *Service) RestoreDeparted(doc *cib.Document) []*cib.Element {
 	return states
 }
 
-func loadDeparted(root paths.Root, doc *cib.Document, sinceBoot func() time.Duration) ([]*cib.Element, error) {
+func loadDeparted(root paths.Root, doc *cib.Document, m machine.Machine) ([]*cib.Element, error) {
 	text, err := os.ReadFile(departedPath(root))
 	if doc == nil || errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -86,7 +87,7 @@ func loadDeparted(root paths.Root, doc *cib.Document, sinceBoot func() time.Dura
 	if err != nil || len(status.SelectElements("node_state")) == 0 {
 		return nil, err
 	}
-	if !wasDownBriefly(root, doc, sinceBoot) {
+	if !wasDownBriefly(root, doc, m) {
 		return nil, errors.New("gpcsd was down for longer than dc-deadtime")
 	}
 	return status.SelectElements("node_state"), nil
@@ -95,15 +96,15 @@ func loadDeparted(root paths.Root, doc *cib.Document, sinceBoot func() time.Dura
 // WasDownBriefly reports whether the other nodes still count on the previous daemon; see controller.DepartedStillValid. doc is
 // the CIB from the disk, or nil. The caller must not have started the membership loop yet.
 func (s *Service) WasDownBriefly(doc *cib.Document) bool {
-	return doc != nil && wasDownBriefly(s.opt.Root, doc, s.opt.Machine.SinceBoot)
+	return doc != nil && wasDownBriefly(s.opt.Root, doc, s.opt.Machine)
 }
 
-func wasDownBriefly(root paths.Root, doc *cib.Document, sinceBoot func() time.Duration) bool {
-	lease, err := leasefile.Open(root)
+func wasDownBriefly(root paths.Root, doc *cib.Document, m machine.Machine) bool {
+	lease, err := leasefile.Open(m, root)
 	if err != nil {
 		return false // the start of cluster services fails for the same reason
 	}
 	defer lease.Close()
 	last := lease.LoopTime()
-	return last != 0 && controller.DepartedStillValid(doc, time.Now(), sinceBoot()-last)
+	return last != 0 && controller.DepartedStillValid(doc, time.Now(), m.SinceBoot()-last)
 }

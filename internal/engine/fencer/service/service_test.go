@@ -102,7 +102,7 @@ func TestService_RestoreDeparted(t *testing.T) {
 			root, doc := newRoot(t), document(t, `<node_state id="2" uname="n2" in_ccm="false" expected="down"/>`)
 			doc.Find("crm_config").SelectElement("cluster_property_set").
 				AddChild(cib.NewElement("nvpair", "id", "d", "name", "dc-deadtime", "value", tc.deadtime))
-			lease, err := leasefile.Open(root)
+			lease, err := leasefile.Open(machine.Local, root)
 			if err != nil {
 				t.Fatal(err)
 			}

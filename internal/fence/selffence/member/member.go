@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/txn"
@@ -30,7 +31,8 @@ type Cluster interface {
 
 // Options configures a Service.
 type Options struct {
-	Root paths.Root
+	Root    paths.Root
+	Machine machine.Machine
 	// Log receives failures to update the CIB. FenceLog receives all other messages.
 	Log, FenceLog    *slog.Logger
 	NodeID, NodeName string
@@ -70,7 +72,8 @@ func (f *Service) Start(ctx context.Context) error { return f.start(ctx, false) 
 
 func (f *Service) start(ctx context.Context, isLive bool) error {
 	o := f.opts
-	session, err := selffence.Start(ctx, selffence.Options{Root: o.Root, Node: o.NodeName, Log: o.FenceLog, Warn: o.Warn, Waiting: o.Waiting, IsLive: isLive,
+	session, err := selffence.Start(ctx, selffence.Options{Root: o.Root, Machine: o.Machine, Node: o.NodeName, Log: o.FenceLog,
+		Warn: o.Warn, Waiting: o.Waiting, IsLive: isLive,
 		BrakedDelay: func(selfFencing time.Duration) time.Duration {
 			tolerance := watchdog.WithLocalCorosync(o.Root, fence.Timeouts{}).Tolerance
 			return fence.BrakedStartDelay(o.Cluster.Document(), o.NodeID, selfFencing, tolerance, time.Now().Unix())
