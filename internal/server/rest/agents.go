@@ -35,7 +35,7 @@ func (s *Server) getAgent(w http.ResponseWriter, r *http.Request, _ auth.User) e
 		return &api.Error{Code: api.CodeInvalid, Message: "invalid agent name '" + text + "'"}
 	}
 	var m metadata.Agent
-	err = metadataSlots.run(r.Context(), func() (err error) {
+	err = s.metadataSlots.run(r.Context(), func() (err error) {
 		m, err = catalog.Finder{Root: s.Root}.Metadata(r.Context(), name)
 		return err
 	})

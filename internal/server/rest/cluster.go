@@ -196,7 +196,7 @@ func (s *Server) getReport(w http.ResponseWriter, r *http.Request, user auth.Use
 		}
 	}
 	var files diagnostics.Files
-	if err := reportSlots.run(r.Context(), func() error { files = diagnostics.Node(r.Context(), o); return nil }); err != nil {
+	if err := s.reportSlots.run(r.Context(), func() error { files = diagnostics.Node(r.Context(), o); return nil }); err != nil {
 		return err
 	}
 	if len(files.Missing) > 0 {

@@ -32,7 +32,7 @@ func (s *Server) DoctorRoutes() []core.Route {
 // localNode returns this node with its current or saved CIB. It refuses users to whom ACLs apply, because the results
 // name resources and their parameters.
 func (s *Server) localNode(ctx context.Context, user auth.User, withCIB bool) (nodefacts.Node, error) {
-	node := nodefacts.Node{Root: s.Root, Name: s.Cluster.State().Node, Now: s.Now(), FenceDevice: s.FenceDevice}
+	node := nodefacts.Node{Root: s.Root, Machine: s.Machine, Name: s.Cluster.State().Node, Now: s.Now(), FenceDevice: s.FenceDevice}
 	err := s.RequireWholeCIB(ctx, user)
 	if err != nil || !withCIB {
 		return node, err
@@ -54,7 +54,7 @@ func (s *Server) getFacts(w http.ResponseWriter, r *http.Request, user auth.User
 	ctx, cancel := context.WithTimeout(r.Context(), fileFactsTimeout)
 	defer cancel()
 	gathered := make(chan api.NodeFacts, 1)
-	go func() { _ = factsSlots.run(ctx, func() error { gathered <- node.Facts(); return nil }) }()
+	go func() { _ = s.factsSlots.run(ctx, func() error { gathered <- node.Facts(); return nil }) }()
 	var facts api.NodeFacts
 	select {
 	case facts = <-gathered:
@@ -79,7 +79,7 @@ func (s *Server) probeNetwork(r *http.Request, user auth.User, request api.Probe
 		return nil, err
 	}
 	var result api.ProbeResult
-	err = probeSlots.run(r.Context(), func() (err error) {
+	err = s.probeSlots.run(r.Context(), func() (err error) {
 		result, err = node.Probe(r.Context(), request)
 		return err
 	})
@@ -107,7 +107,7 @@ func (s *Server) testResources(w http.ResponseWriter, r *http.Request, user auth
 		return err
 	}
 	var result api.Readiness
-	if err := readinessSlots.run(r.Context(), func() error { result = node.Readiness(r.Context(), s.Cluster, timeout); return nil }); err != nil {
+	if err := s.readinessSlots.run(r.Context(), func() error { result = node.Readiness(r.Context(), s.Cluster, timeout); return nil }); err != nil {
 		return err
 	}
 	if len(result.Problems) > 0 && node.CIB != nil { // an agent can print the secrets of another resource

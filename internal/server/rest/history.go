@@ -26,6 +26,7 @@ import (
 // historyView gives access to this node's history as one user may see it, for the duration of one request.
 type historyView struct {
 	store.Archive
+	slots   slots           // limits the concurrent queries
 	ctx     context.Context // the request's context
 	now     time.Time
 	private redact.PrivateParameters
@@ -40,7 +41,8 @@ type historyView struct {
 
 // historyFor returns the history as user may see it.
 func (s *Server) historyFor(ctx context.Context, user auth.User) (*historyView, error) {
-	p := &historyView{Archive: store.OpenArchive(s.Root), ctx: ctx, now: s.Now(), private: catalog.Finder{Root: s.Root}.PrivateParameters}
+	p := &historyView{Archive: store.OpenArchive(s.Root), slots: s.historySlots, ctx: ctx, now: s.Now(),
+		private: catalog.Finder{Root: s.Root}.PrivateParameters}
 	doc, err := s.Cluster.Document(ctx, true)
 	if core.NotRunning(err) {
 		if user.Super() {
@@ -95,7 +97,7 @@ func (p *historyView) open(from, to time.Time) *store.Query {
 
 // query calls fn with a query for the records of a time range that the user may see, and returns the query's error.
 func (p *historyView) query(from, to time.Time, fn func(*store.Query)) error {
-	return historySlots.run(p.ctx, func() error {
+	return p.slots.run(p.ctx, func() error {
 		q := p.open(from, to)
 		fn(q)
 		return q.Err()

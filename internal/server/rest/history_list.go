@@ -64,7 +64,7 @@ func (s *Server) getHistory(w http.ResponseWriter, r *http.Request, user auth.Us
 		return err
 	}
 	if !complete {
-		return historyStreamSlots.run(r.Context(), func() error {
+		return s.historyStreamSlots.run(r.Context(), func() error {
 			query.stream(w, p.open(from.Add(-store.CauseLookback), to), wantsLegacyNames(r))
 			return nil
 		})

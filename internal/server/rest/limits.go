@@ -25,21 +25,31 @@ func checkFields(request any) error {
 	return nil
 }
 
-// slots bounds how many requests of one kind run at the same time in this process. Further requests wait.
+// slots bounds how many requests of one kind run at the same time. Further requests wait.
 type slots chan struct{}
 
-// Concurrency limits for the expensive requests that any user with the read permission may send.
-var (
-	historySlots   = make(slots, 2)
-	metadataSlots  = make(slots, 4)
-	reportSlots    = make(slots, 1) // a report can take 100 MB of memory
-	factsSlots     = make(slots, 8)
-	readinessSlots = make(slots, 1)  // an agent must not run twice for one resource
-	probeSlots     = make(slots, 32) // enough for one check from each node at the same time
+// limits holds the concurrency limits for the expensive requests that any user with the read permission may send.
+type limits struct {
+	historySlots, metadataSlots, reportSlots, factsSlots, readinessSlots, probeSlots slots
 	// A streamed history response holds this slot while the client reads, subject to a write timeout. A slow client
 	// delays only other streamed history responses.
-	historyStreamSlots = make(slots, 1)
-)
+	historyStreamSlots slots
+	// databaseSlots keeps an inspection from seeing half of a preparation.
+	databaseSlots slots
+}
+
+func newLimits() limits {
+	return limits{
+		historySlots:       make(slots, 2),
+		metadataSlots:      make(slots, 4),
+		reportSlots:        make(slots, 1), // a report can take 100 MB of memory
+		factsSlots:         make(slots, 8),
+		readinessSlots:     make(slots, 1),  // an agent must not run twice for one resource
+		probeSlots:         make(slots, 32), // enough for one check from each node at the same time
+		historyStreamSlots: make(slots, 1),
+		databaseSlots:      make(slots, 1),
+	}
+}
 
 // run calls work when a slot is free. work must not wait for the client, which could hold the slot forever.
 func (s slots) run(ctx context.Context, work func() error) error {

@@ -50,7 +50,7 @@ func (s *Server) runDoctorChecks(ctx context.Context, _ *metrics.DoctorRun) *met
 }
 
 func (s *Server) searchFailover(ctx context.Context, search core.FailoverSearch) core.FailoverSearch {
-	p := &historyView{Archive: store.OpenArchive(s.Root), ctx: ctx}
+	p := &historyView{Archive: store.OpenArchive(s.Root), slots: s.historySlots, ctx: ctx}
 	now := s.Now()
 	from := now.Add(-failoverLookback)
 	if resumeAt := search.Until.Add(-failoverOverlap); resumeAt.After(from) && resumeAt.Before(now) {

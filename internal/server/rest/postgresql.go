@@ -16,9 +16,6 @@ import (
 	"gpcs/internal/server/core"
 )
 
-// databaseSlots keeps an inspection from seeing half of a preparation.
-var databaseSlots = make(slots, 1)
-
 // DatabaseRoutes returns the routes that "pcs postgresql create" calls on each node. Both run programs that the request
 // selects, so they need the same rights as the creation of any resource.
 func (s *Server) DatabaseRoutes() []core.Route {
@@ -69,7 +66,7 @@ func (s *Server) runDatabaseAction(ctx context.Context, user auth.User, r api.Da
 	instance := catalog.Instance{ID: r.Resource, Node: s.Cluster.State().Node, Agent: database.AgentName,
 		Params: []value.Attr{{Name: "pgdata", Value: r.PGData}, {Name: "bindir", Value: r.BinDir},
 			{Name: "system_user", Value: r.User}, {Name: postgresql.SystemParameter, Value: r.System}}}
-	err = databaseSlots.run(ctx, func() error {
+	err = s.databaseSlots.run(ctx, func() error {
 		out, err := catalog.Finder{Root: s.Root}.Output(ctx, instance, action)
 		if err != nil {
 			return err

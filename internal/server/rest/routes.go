@@ -16,6 +16,7 @@ import (
 // Server serves the native API and the gpcs web UI.
 type Server struct {
 	*core.Backend
+	limits
 	started      time.Time
 	streams      streams
 	stateVersion stateVersion
@@ -24,7 +25,9 @@ type Server struct {
 }
 
 // New returns the native API of a node.
-func New(backend *core.Backend) *Server { return &Server{Backend: backend, started: backend.Now()} }
+func New(backend *core.Backend) *Server {
+	return &Server{Backend: backend, limits: newLimits(), started: backend.Now()}
+}
 
 // EndStreams ends all event streams and refuses new ones.
 func (s *Server) EndStreams() { s.streams.closeAll() }

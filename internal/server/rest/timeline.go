@@ -62,7 +62,7 @@ func (s *Server) getTimeline(w http.ResponseWriter, r *http.Request, user auth.U
 func (p *historyView) spans(out *api.Timeline) (spans []history.Span, err error) {
 	replayFrom := time.UnixMilli(out.FromMS)
 	var initial map[history.Placement]history.SpanState
-	err = historySlots.run(p.ctx, func() error {
+	err = p.slots.run(p.ctx, func() error {
 		snapshot, missing := p.At(replayFrom)
 		if missing != nil { // the history begins after the requested start
 			return nil
