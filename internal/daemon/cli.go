@@ -12,6 +12,7 @@ import (
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/api/client"
 	"gpcs/internal/base/launch"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/server"
 )
 
@@ -31,7 +32,7 @@ func (d *Daemon) runCLI(ctx context.Context, run server.Invocation) (server.Outp
 	var out, errs bytes.Buffer
 	cmd.Dir, cmd.Stdin, cmd.Stdout, cmd.Stderr = "/", strings.NewReader(run.Stdin), &out, &errs
 	cmd.StopSignal, cmd.Grace = syscall.SIGTERM, cliExitTimeout
-	err = cmd.Run(ctx)
+	err = machine.Run(ctx, d.opts.Machine, cmd)
 	code, _ := launch.ExitCode(err)
 	if code >= 0 {
 		err = nil

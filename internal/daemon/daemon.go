@@ -132,7 +132,7 @@ func New(opts Options) (*Daemon, error) {
 	d.life = &lifeStore{root: opts.Root, log: opts.Log}
 	d.variables = nodesettings.ProcessVariables(opts.Root)
 	d.units = systemd.New(systemd.Options{Root: opts.Root, Log: opts.Log, Want: d.unitState})
-	d.jobHost = jobs.NewHost(opts.Root, d.enabled)
+	d.jobHost = jobs.NewHost(opts.Machine, opts.Root, d.enabled)
 	return d, nil
 }
 
@@ -184,7 +184,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 	if err := d.remote.Boot(); err != nil {
 		d.log.Error("failed to start pacemaker_remote", "err", err)
 	}
-	if err := systemd.NewQnetd(d.opts.Root).Boot(); err != nil {
+	if err := systemd.NewQnetd(d.opts.Machine, d.opts.Root).Boot(); err != nil {
 		d.log.Error("failed to start the qnetd server", "err", err)
 	}
 	d.takeOverClients()

@@ -75,7 +75,7 @@ func (d *Daemon) rebootFor(i *instance, job *rebootjob.Job) {
 	left, err := d.leaveFor(i, job)
 	if err == nil {
 		d.log.Warn("rebooting the host for a rolling reboot", "user", job.User)
-		err = systemd.Reboot(d.ctx, d.opts.Root)
+		err = systemd.Reboot(d.ctx, d.opts.Machine, d.opts.Root)
 	}
 	if err == nil || d.ctx.Err() != nil {
 		return

@@ -23,7 +23,7 @@ func (d *Daemon) SetUpWitness(r api.WitnessRequest) error {
 		return fmt.Errorf("this host is a node of a cluster named '%s', so it cannot be its witness. Use a third host", own)
 	}
 	// The server would mix up the nodes of two clusters with one name, and could deny a survivor its vote.
-	clients, err := qnetd.Query(d.ctx, d.opts.Root.QnetdSocket(), "list cluster "+qnetd.Quote(r.Cluster))
+	clients, err := qnetd.Query(d.ctx, d.opts.Machine, d.opts.Root.QnetdSocket(), "list cluster "+qnetd.Quote(r.Cluster))
 	if err == nil && !r.MayBeConnected && strings.Contains(clients, "Node ID") {
 		return fmt.Errorf("this host is already the witness of another cluster named '%s'. Use another host, or give one of the clusters "+
 			"another name with 'pcs cluster rename'", r.Cluster)
@@ -37,8 +37,11 @@ func (d *Daemon) startQnetd(ctx context.Context) error {
 	if err := certs.Store(d.opts.Root.QnetdStore()).Ensure(ctx, time.Now()); err != nil {
 		return fmt.Errorf("create the certificates of the qnetd server: %w", err)
 	}
-	responds := func() error { _, err := qnetd.Query(ctx, d.opts.Root.QnetdSocket(), "status"); return err }
-	service := systemd.NewQnetd(d.opts.Root)
+	responds := func() error {
+		_, err := qnetd.Query(ctx, d.opts.Machine, d.opts.Root.QnetdSocket(), "status")
+		return err
+	}
+	service := systemd.NewQnetd(d.opts.Machine, d.opts.Root)
 	if err := service.Do(ctx, "enable"); err != nil || responds() == nil {
 		return err
 	}
@@ -60,5 +63,5 @@ func (d *Daemon) TestWitness(ctx context.Context, r api.WitnessTest) error {
 	if r.Host == "" {
 		return errors.New("the request names no host")
 	}
-	return rollout.ProbeQnetd(ctx, map[string]string{"host": r.Host}, d.State().ClusterName)
+	return rollout.ProbeQnetd(ctx, d.opts.Machine, map[string]string{"host": r.Host}, d.State().ClusterName)
 }

@@ -30,7 +30,8 @@ func (r AddLink) Run(ctx context.Context, env Env) error {
 	nodes.Force, nodes.SkipOffline = r.Force, r.SkipOffline
 	others, missing := nodes.OtherNodes(ctx)
 	reports := append(cluster.MissingNames(), missing...)
-	if err := env.Conclude(append(reports, cluster.ValidateAddLink(r.Link, others, rollout.Resolves(ctx), r.Force)...)); err != nil {
+	resolves := rollout.Resolves(ctx, nodes.Peers.Machine)
+	if err := env.Conclude(append(reports, cluster.ValidateAddLink(r.Link, others, resolves, r.Force)...)); err != nil {
 		return err
 	}
 	cluster.AddLink(r.Link)
@@ -99,7 +100,11 @@ func (r UpdateLink) Run(ctx context.Context, env Env) error {
 	if err != nil {
 		return err
 	}
-	if err := env.Conclude(cluster.ValidateUpdateLink(r.Link, rollout.Resolves(ctx), r.Force)); err != nil {
+	nodes, err := env.Rollout()
+	if err != nil {
+		return err
+	}
+	if err := env.Conclude(cluster.ValidateUpdateLink(r.Link, rollout.Resolves(ctx, nodes.Peers.Machine), r.Force)); err != nil {
 		return err
 	}
 	cluster.UpdateLink(r.Link)

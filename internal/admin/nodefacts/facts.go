@@ -18,6 +18,7 @@ import (
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/api"
 	"gpcs/internal/base/bounded"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
@@ -30,10 +31,11 @@ import (
 
 // Node is the local node.
 type Node struct {
-	Root paths.Root
-	Name string
-	CIB  *cib.Document // nil if the node has none
-	Now  time.Time
+	Root    paths.Root
+	Machine machine.Machine
+	Name    string
+	CIB     *cib.Document // nil if the node has none
+	Now     time.Time
 	// FenceDevice runs an action of a fence device other than fencing. It may be nil.
 	FenceDevice func(context.Context, api.FenceDeviceRequest) (api.FenceDeviceResult, error)
 }

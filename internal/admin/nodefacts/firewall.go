@@ -13,6 +13,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/base/launch"
+	"gpcs/internal/base/machine"
 )
 
 // firewalldNotRunning is the exit status of firewall-cmd if firewalld is stopped.
@@ -168,7 +169,7 @@ func (n Node) openFirewall(ctx context.Context, zone string) error {
 	if err != nil {
 		return refusal("cannot read corosync.conf: " + err.Error())
 	}
-	paths := n.pathsTo(c.NodeNames(), c, resolveAll(ctx, c, nil))
+	paths := n.pathsTo(c.NodeNames(), c, resolveAll(ctx, machine.Or(n.Machine), c, nil))
 	if err := n.findZones(ctx, paths); errors.Is(err, errNoFirewalld) {
 		return refusal(err.Error())
 	} else if err != nil {

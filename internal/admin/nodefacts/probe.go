@@ -50,7 +50,8 @@ func (n Node) Probe(ctx context.Context, r api.ProbeRequest) (api.ProbeResult, e
 			result.Skipped = append(result.Skipped, fmt.Sprintf("%q is not in this node's corosync.conf", name))
 		}
 	}
-	endpoints := resolveAll(ctx, c, r.Only)
+	host := machine.Or(n.Machine)
+	endpoints := resolveAll(ctx, host, c, r.Only)
 	for _, e := range endpoints {
 		if e.timedOut {
 			result.Skipped = append(result.Skipped, fmt.Sprintf("resolving %s takes more than %v", e.Host, lookupTimeout))
@@ -72,6 +73,8 @@ func (n Node) Probe(ctx context.Context, r api.ProbeRequest) (api.ProbeResult, e
 			result.Skipped = append(result.Skipped, "the firewalld zones are unknown: "+err.Error())
 		}
 		n.markOpenZones(ctx, paths)
+	} else if !host.HasKernel() {
+		result.Skipped, paths = append(result.Skipped, "the links were not tested: this machine has no raw sockets"), nil
 	} else if err := probePaths(ctx, r.Round, paths); err != nil {
 		result.Skipped, paths = append(result.Skipped, "the links were not tested: "+err.Error()), nil
 	}
@@ -81,7 +84,7 @@ func (n Node) Probe(ctx context.Context, r api.ProbeRequest) (api.ProbeResult, e
 	if arp.Wait(); arpErr != nil {
 		result.Skipped = append(result.Skipped, "the virtual IPs were not tested: "+arpErr.Error())
 	}
-	if r.VirtualIPs {
+	if r.VirtualIPs && host.HasKernel() {
 		result.HardwareAddresses = hardwareAddresses(endpoints)
 	}
 	return result, nil
@@ -112,7 +115,7 @@ func (n Node) clusterToProbe(r api.ProbeRequest) (*conf.Corosync, error) {
 }
 
 // resolveAll resolves node addresses. If the list only is not empty, other nodes are skipped.
-func resolveAll(ctx context.Context, c *conf.Corosync, only []string) []*endpoint {
+func resolveAll(ctx context.Context, host machine.Network, c *conf.Corosync, only []string) []*endpoint {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	network := "ip"
@@ -131,7 +134,7 @@ func resolveAll(ctx context.Context, c *conf.Corosync, only []string) []*endpoin
 		for _, a := range node.Addrs {
 			e := &endpoint{NameFact: api.NameFact{Node: node.Name, Link: a.Link, Host: a.Addr}, id: node.ID}
 			endpoints = append(endpoints, e)
-			lookups.Go(func() { e.resolve(ctx, network) })
+			lookups.Go(func() { e.resolve(ctx, host, network) })
 		}
 	}
 	lookups.Wait()
@@ -140,11 +143,11 @@ func resolveAll(ctx context.Context, c *conf.Corosync, only []string) []*endpoin
 
 // resolve looks up the endpoint's address as package cluster/link does. A literal IP is used as is. A name never yields a
 // loopback address.
-func (e *endpoint) resolve(ctx context.Context, network string) {
+func (e *endpoint) resolve(ctx context.Context, host machine.Network, network string) {
 	literal, err := netip.ParseAddr(e.Host)
 	found := []netip.Addr{literal}
 	if err != nil {
-		found, err = net.DefaultResolver.LookupNetIP(ctx, network, e.Host)
+		found, err = host.LookupIP(ctx, network, e.Host)
 		var dns *net.DNSError
 		e.timedOut = errors.As(err, &dns) && dns.IsTimeout
 	}
@@ -154,8 +157,7 @@ func (e *endpoint) resolve(ctx context.Context, network string) {
 			continue
 		}
 		e.addresses, e.Addresses = append(e.addresses, a), append(e.Addresses, a.String())
-		if conn, err := net.ListenUDP("udp", net.UDPAddrFromAddrPort(netip.AddrPortFrom(a, 0))); err == nil {
-			_ = conn.Close()
+		if host.HasAddress(a) {
 			e.local, e.Local = append(e.local, a), append(e.Local, a.String())
 		}
 	}
@@ -197,7 +199,7 @@ func (n Node) probeVirtualIPs(ctx context.Context) ([]api.VirtualIPFact, error) 
 	for _, ip := range ips {
 		addresses = append(addresses, ip.Address)
 	}
-	uses, err := runner.SurveyAddresses(ctx, machine.Local, addresses, arpWindow)
+	uses, err := runner.SurveyAddresses(ctx, machine.Or(n.Machine), addresses, arpWindow)
 	var facts []api.VirtualIPFact
 	for i, use := range uses {
 		fact := api.VirtualIPFact{Resource: ips[i].Resource, Address: ips[i].IP.String(), Held: use.Held, Responders: use.Responders,

@@ -5,13 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
 	"strings"
 	"time"
 
 	"gpcs/internal/api/client"
 	"gpcs/internal/auth"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
@@ -155,11 +155,11 @@ func (e *Env) DefaultAddresses(nodes []conf.NewNode, toName bool) []conf.NewNode
 const resolveTimeout = 10 * time.Second
 
 // Resolves returns a function that reports whether a host name can be resolved.
-func Resolves(ctx context.Context) func(string) bool {
+func Resolves(ctx context.Context, m machine.Network) func(string) bool {
 	return func(name string) bool {
 		ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
 		defer cancel()
-		_, err := net.DefaultResolver.LookupHost(ctx, name)
+		_, err := m.LookupIP(ctx, "ip", name)
 		return err == nil
 	}
 }

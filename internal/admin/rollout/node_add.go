@@ -90,7 +90,7 @@ func (e *Env) AddNode(ctx context.Context, base []byte, cluster *conf.Corosync, 
 
 // checkCanGrow refuses to add a host to a cluster whose sole node is identified only by a loopback address. That node
 // would not find itself in the longer nodelist, and could no longer start.
-func checkCanGrow(cluster *conf.Corosync, host string, added []string) report.List {
+func checkCanGrow(m machine.Network, cluster *conf.Corosync, host string, added []string) report.List {
 	nodes := cluster.Nodes()
 	if len(nodes) != 1 || nodes[0].ClusterName() == host {
 		return nil
@@ -100,7 +100,7 @@ func checkCanGrow(cluster *conf.Corosync, host string, added []string) report.Li
 		own = append(own, a.Addr)
 	}
 	isLoopbackOnly := func(addresses []string) bool {
-		return client.IsLocal(machine.Local, addresses, true) && !client.IsLocal(machine.Local, addresses, false)
+		return client.IsLocal(m, addresses, true) && !client.IsLocal(m, addresses, false)
 	}
 	if !isLoopbackOnly(own) || isLoopbackOnly(added) {
 		return nil
@@ -126,9 +126,9 @@ func (a *nodeAdd) check(ctx context.Context, e *Env) error {
 	a.node.Addrs = e.DefaultAddresses([]conf.NewNode{a.node.NewNode}, false)[0].Addrs
 	others, reports := e.OtherNodes(ctx)
 	deliver(reports)
-	deliver(a.cluster.ValidateAddNodes([]conf.NewNode{a.node.NewNode}, others, Resolves(ctx), e.Force))
+	deliver(a.cluster.ValidateAddNodes([]conf.NewNode{a.node.NewNode}, others, Resolves(ctx, e.Peers.Machine), e.Force))
 	host, _ := os.Hostname() // without a name, only the addresses identify this host
-	deliver(checkCanGrow(a.cluster, host, a.node.Addrs))
+	deliver(checkCanGrow(e.Peers.Machine, a.cluster, host, a.node.Addrs))
 	deliver(a.checkSBDOptions())
 	deliver(a.node.check())
 	if len(members) > 0 {

@@ -3,6 +3,7 @@ package rollout
 import (
 	"testing"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/conf"
 )
 
@@ -18,7 +19,7 @@ func TestCheckCanGrow(t *testing.T) {
 		{"other", "198.51.100.221", remote, false},
 	} {
 		cluster := conf.Setup{Name: "c", Nodes: []conf.NewNode{{Name: test.name, Addrs: []string{test.address}}}}.Create()
-		if got := checkCanGrow(cluster, "this-host", []string{test.added}).Failed(); got != test.refused {
+		if got := checkCanGrow(machine.Local, cluster, "this-host", []string{test.added}).Failed(); got != test.refused {
 			t.Errorf("%+v: refused = %v", test, got)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"gpcs/internal/api"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cluster/qnetd/wire"
 	"gpcs/internal/conf"
@@ -30,11 +31,11 @@ func (e *Env) checkDeviceChange(ctx context.Context, base []byte, next *conf.Cor
 	if at < 0 {
 		return nil
 	}
-	return checkDeviceVote(ctx, states[at], before.Device(), next, e.Force)
+	return checkDeviceVote(ctx, e.Peers.Machine, states[at], before.Device(), next, e.Force)
 }
 
 // checkDeviceVote implements checkDeviceChange for the state of a quorate node.
-func checkDeviceVote(ctx context.Context, state api.State, old *conf.Device, next *conf.Corosync, force bool) report.List {
+func checkDeviceVote(ctx context.Context, m machine.Network, state api.State, old *conf.Device, next *conf.Corosync, force bool) report.List {
 	var online, all int
 	for _, m := range state.View.Members {
 		if all += m.Votes; m.Online {
@@ -65,7 +66,7 @@ func checkDeviceVote(ctx context.Context, state api.State, old *conf.Device, nex
 		}
 	}
 	if slices.ContainsFunc([]string{"host", "port", "tls", "force_ip_version"}, changed) {
-		if err := ProbeQnetd(ctx, d.ModelOpts, next.ClusterName()); err != nil {
+		if err := ProbeQnetd(ctx, m, d.ModelOpts, next.ClusterName()); err != nil {
 			return loss(fmt.Sprintf("the qnetd server cannot be used with the new settings (%v)", err))
 		}
 	}
@@ -77,11 +78,10 @@ func checkDeviceVote(ctx context.Context, state api.State, old *conf.Device, nex
 
 // ProbeQnetd checks that a qnetd server responds at the address in the model options, and that its TLS setting is
 // compatible with theirs. It does not register as a client, so it has no effect on the vote.
-func ProbeQnetd(ctx context.Context, options map[string]string, cluster string) error {
+func ProbeQnetd(ctx context.Context, m machine.Network, options map[string]string, cluster string) error {
 	network := "tcp" + strings.TrimPrefix(options["force_ip_version"], "0")
 	address := net.JoinHostPort(strings.Trim(options["host"], "[]"), cmp.Or(options["port"], "5403"))
-	dialer := net.Dialer{Timeout: stateTimeout}
-	conn, err := dialer.DialContext(ctx, network, address)
+	conn, err := m.Dial(ctx, &net.Dialer{Timeout: stateTimeout}, network, address)
 	if err != nil {
 		return err
 	}

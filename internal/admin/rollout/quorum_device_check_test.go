@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"gpcs/internal/api"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/cluster/qnetd/wire"
 	"gpcs/internal/conf"
 )
@@ -72,7 +73,7 @@ func TestCheckDeviceVote(t *testing.T) {
 			next.UpdateDevice(conf.DeviceChange{ModelOpts: c.change})
 		}
 		for _, force := range []bool{false, true} {
-			reports, got := checkDeviceVote(t.Context(), state, old, next, force), ""
+			reports, got := checkDeviceVote(t.Context(), machine.Local, state, old, next, force), ""
 			if len(reports) > 0 {
 				got = reports[0].Code
 			}

@@ -51,7 +51,7 @@ func (e *Env) Setup(ctx context.Context, s Setup) (*Plan, error) {
 	targets, reports := e.Members(names, false)
 	e.Report(reports...)
 	s.Nodes = e.DefaultAddresses(s.Nodes, false)
-	valid := append(s.Validate(Resolves(ctx), e.Force), s.check()...)
+	valid := append(s.Validate(Resolves(ctx, e.Peers.Machine), e.Force), s.check()...)
 	e.Report(valid...)
 	hosts, inCluster := e.checkHosts(ctx, targets)
 	e.Report(hosts...)

@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 )
 
@@ -21,9 +22,12 @@ func inSandbox(root paths.Root) bool {
 	return err == nil && info.Mode().Type() == fs.ModeNamedPipe
 }
 
+// simulatedHost is a machine.Machine that simulates its own shutdown and reboot.
+type simulatedHost interface{ SimulateReboot() }
+
 // CheckReboot returns an error if Reboot cannot work on this host.
-func CheckReboot(root paths.Root) error {
-	if !inSandbox(root) && !managed(root) {
+func CheckReboot(m machine.Machine, root paths.Root) error {
+	if _, isSimulated := m.(simulatedHost); !isSimulated && !inSandbox(root) && !managed(root) {
 		return errors.New("the host does not run systemd")
 	}
 	return nil
@@ -31,9 +35,13 @@ func CheckReboot(root paths.Root) error {
 
 // Reboot tells systemd to reboot the host, and returns once the shutdown has begun. A sandbox node is powered off instead.
 // Reboot never calls reboot(2) itself. Under an alternate root directory, it never contacts systemd.
-func Reboot(ctx context.Context, root paths.Root) error {
-	if err := CheckReboot(root); err != nil {
+func Reboot(ctx context.Context, m machine.Machine, root paths.Root) error {
+	if err := CheckReboot(m, root); err != nil {
 		return err
+	}
+	if host, ok := m.(simulatedHost); ok {
+		host.SimulateReboot()
+		return nil
 	}
 	if inSandbox(root) {
 		button, err := os.OpenFile(root.Join(paths.SandboxPowerButton), os.O_WRONLY|syscall.O_NONBLOCK, 0)

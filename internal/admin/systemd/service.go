@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"gpcs/internal/api"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 )
 
@@ -39,19 +40,19 @@ type Service struct {
 	server
 	connect func(context.Context) (manager, error)
 	present func() bool     // reports whether systemd manages this host
-	process *serviceProcess // fallback without systemd; nil if the root is not "/"
+	process *serviceProcess // fallback without systemd; nil under an alternate root of a real machine
 }
 
 // NewRemoteNode returns the Service that makes the host a remote node. The unit may come from gpcs or from Pacemaker.
-func NewRemoteNode(root paths.Root) *Service { return newService(root, remoteServer) }
+func NewRemoteNode(root paths.Root) *Service { return newService(machine.Local, root, remoteServer) }
 
 // NewQnetd returns the Service of the qnetd server.
-func NewQnetd(root paths.Root) *Service { return newService(root, qnetdServer) }
+func NewQnetd(m machine.Machine, root paths.Root) *Service { return newService(m, root, qnetdServer) }
 
-func newService(root paths.Root, s server) *Service {
+func newService(m machine.Machine, root paths.Root, s server) *Service {
 	r := &Service{server: s, connect: connect, present: func() bool { return managed(root) }}
-	if program, err := os.Executable(); err == nil && root.Join("/") == "/" {
-		r.process = &serviceProcess{s, root, program}
+	if program, err := os.Executable(); err == nil && (root.Join("/") == "/" || !m.HasKernel()) {
+		r.process = &serviceProcess{s, m, root, program}
 	}
 	return r
 }

@@ -15,6 +15,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/base/atomicfile"
 	"gpcs/internal/base/launch"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 )
 
@@ -22,6 +23,7 @@ import (
 // as a detached process, which keeps running if gpcsd exits.
 type serviceProcess struct {
 	server
+	machine machine.Machine
 	root    paths.Root
 	program string // path of gpcsd
 }
@@ -44,6 +46,10 @@ func (p serviceProcess) pid() int {
 	pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
 	if err != nil {
 		return 0
+	}
+	if !p.machine.HasKernel() { // a simulated machine has no /proc, and never reuses an ID
+		process, _ := p.machine.Process(pid)
+		return process.PID
 	}
 	line, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
 	if err != nil || !bytes.HasSuffix(line, []byte("\x00"+p.command+"\x00")) {
@@ -86,13 +92,14 @@ func (p serviceProcess) start() error {
 	cmd := launch.Command(p.program, p.command)
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.Setsid = true
-	if err := cmd.Start(context.Background()); err != nil {
+	child, err := p.machine.Start(context.Background(), cmd)
+	if err != nil {
 		return fmt.Errorf("start %s: %w", p.what, err)
 	}
 	exited := make(chan error, 1)
-	go func() { exited <- cmd.Wait(context.Background()) }()
-	if err := atomicfile.Write(p.pidFile(), []byte(strconv.Itoa(cmd.PID())), 0o600); err != nil {
-		cmd.Signal(syscall.SIGKILL)
+	go func() { exited <- child.Wait(context.Background()) }()
+	if err := atomicfile.Write(p.pidFile(), []byte(strconv.Itoa(child.PID())), 0o600); err != nil {
+		_ = p.machine.Kill(-child.PID(), syscall.SIGKILL) // the daemon may have exited
 		return err
 	}
 	select {
@@ -109,7 +116,7 @@ func (p serviceProcess) start() error {
 			// The daemon has crashed. Restart it, because its resources are still running and the cluster must monitor
 			// them.
 			time.Sleep(restartPause)
-			if last, err := os.ReadFile(p.pidFile()); err == nil && string(last) == strconv.Itoa(cmd.PID()) { // stop has not been called
+			if last, err := os.ReadFile(p.pidFile()); err == nil && string(last) == strconv.Itoa(child.PID()) { // stop has not been called
 				_ = p.start() // the reason for a failure is in its log
 			}
 		}()
@@ -131,7 +138,7 @@ func (p serviceProcess) stop(ctx context.Context) error {
 	if pid == 0 {
 		return p.removePIDFile()
 	}
-	if err := syscall.Kill(pid, syscall.SIGTERM); err != nil {
+	if err := p.machine.Kill(pid, syscall.SIGTERM); err != nil {
 		return err
 	}
 	ticker := time.NewTicker(50 * time.Millisecond)

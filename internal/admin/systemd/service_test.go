@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"gpcs/internal/api"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/test/testutil/wait"
 )
@@ -89,7 +90,7 @@ func TestRemoteNode_WithoutSystemd(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	r := &Service{server: remoteServer, present: func() bool { return false }, process: &serviceProcess{remoteServer, root, program}}
+	r := &Service{server: remoteServer, present: func() bool { return false }, process: &serviceProcess{remoteServer, machine.Local, root, program}}
 	if err := r.Boot(); err != nil {
 		t.Error(err)
 	}

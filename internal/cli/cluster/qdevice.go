@@ -126,7 +126,7 @@ func checkQdeviceModel(c *console.Call, maxArgs int) error {
 // manageQnetd tells systemd to start, stop, kill, enable or disable the qnetd server.
 func manageQnetd(ctx context.Context, c *console.Call, action string) error {
 	if action == "stop" || action == "kill" {
-		if _, err := qnetd.Query(ctx, c.Root.QnetdSocket(), "status"); err == nil && !c.UnitIs(ctx, "is-active", qnetdUnit) {
+		if _, err := qnetd.Query(ctx, c.Machine, c.Root.QnetdSocket(), "status"); err == nil && !c.UnitIs(ctx, "is-active", qnetdUnit) {
 			return console.Fail("Unable to %s quorum device: it was not started by systemd. Terminate the process 'gpcsd qnetd'", action)
 		}
 	}
@@ -193,7 +193,7 @@ func QdeviceStatus(ctx context.Context, c *console.Call) error {
 	}
 	var text string
 	for _, request := range []string{summary, list} {
-		out, err := qnetd.Query(ctx, c.Root.QnetdSocket(), request)
+		out, err := qnetd.Query(ctx, c.Machine, c.Root.QnetdSocket(), request)
 		switch {
 		case errors.Is(err, qnetd.ErrNotRunning):
 			return console.Fail("Quorum device 'net' is not running")
@@ -208,7 +208,7 @@ func QdeviceStatus(ctx context.Context, c *console.Call) error {
 
 // checkQdeviceUnused returns an error if clusters are connected to the qnetd server. With --force, it only warns.
 func checkQdeviceUnused(ctx context.Context, c *console.Call) error {
-	text, err := qnetd.Query(ctx, c.Root.QnetdSocket(), "list")
+	text, err := qnetd.Query(ctx, c.Machine, c.Root.QnetdSocket(), "list")
 	if err != nil {
 		return nil // a server that is stopped or does not respond serves no cluster
 	}

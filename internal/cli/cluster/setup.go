@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/rollout"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/conf"
@@ -34,7 +35,7 @@ func writeSetup(ctx context.Context, c *console.Call, s conf.Setup, force bool) 
 	known, _ := c.KnownHosts() // a user who cannot read known-hosts can specify the addresses
 	offlineEnv := rollout.Env{Known: known, Report: c.Report}
 	s.Nodes = offlineEnv.DefaultAddresses(s.Nodes, true)
-	if err := c.Conclude(s.Validate(rollout.Resolves(ctx), force)); err != nil {
+	if err := c.Conclude(s.Validate(rollout.Resolves(ctx, machine.Or(c.Machine)), force)); err != nil {
 		return err
 	}
 	name, _ := c.Value("--corosync_conf")

@@ -10,6 +10,7 @@ import (
 
 	"gpcs/internal/admin/command"
 	"gpcs/internal/api"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/status/doctor"
@@ -37,7 +38,7 @@ func (c *Call) protectingLinks(ctx context.Context, edit command.Edit) command.E
 		if err != nil {
 			return out // the built-in agent still protects the links
 		}
-		device := quorumDeviceAddresses(ctx, state.Device)
+		device := quorumDeviceAddresses(ctx, machine.Or(c.Machine), state.Device)
 		for _, a := range added {
 			var owner string
 			switch node := state.LinkOwner(a.IP); {
@@ -60,7 +61,7 @@ func (c *Call) protectingLinks(ctx context.Context, edit command.Edit) command.E
 }
 
 // quorumDeviceAddresses returns the addresses of the qnetd server. device may be nil.
-func quorumDeviceAddresses(ctx context.Context, device *api.QuorumDevice) []netip.Addr {
+func quorumDeviceAddresses(ctx context.Context, m machine.Network, device *api.QuorumDevice) []netip.Addr {
 	if device == nil {
 		return nil
 	}
@@ -69,7 +70,7 @@ func quorumDeviceAddresses(ctx context.Context, device *api.QuorumDevice) []neti
 	defer cancel()
 	// A host that is invalid or does not resolve has no address to protect.
 	host, _, _ := net.SplitHostPort(device.Config.Host)
-	addresses, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
+	addresses, _ := m.LookupIP(ctx, "ip", host)
 	for i, address := range addresses {
 		addresses[i] = address.WithZone("").Unmap()
 	}

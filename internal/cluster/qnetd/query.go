@@ -8,6 +8,8 @@ import (
 	"net"
 	"strings"
 	"time"
+
+	"gpcs/internal/base/machine"
 )
 
 // Errors returned by Query.
@@ -23,8 +25,8 @@ func Quote(name string) string {
 
 // Query sends a corosync-qnetd-tool command, such as "status verbose", "list cluster NAME" or "shutdown", to the local
 // server and returns the output. The server may be gpcs or corosync-qnetd.
-func Query(ctx context.Context, socket, command string) (string, error) {
-	c, err := (&net.Dialer{}).DialContext(ctx, "unix", socket)
+func Query(ctx context.Context, m machine.Machine, socket, command string) (string, error) {
+	c, err := machine.Or(m).Dial(ctx, &net.Dialer{}, "unix", socket)
 	if err != nil {
 		return "", fmt.Errorf("%w: %w", ErrNotRunning, err)
 	}

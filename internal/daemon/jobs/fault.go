@@ -9,7 +9,6 @@ import (
 
 	"gpcs/internal/admin/drill"
 	"gpcs/internal/api"
-	"gpcs/internal/base/machine"
 	"gpcs/internal/cib/drilljob"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/model"
@@ -96,11 +95,11 @@ func (s *Service) injectIfDue(ctx context.Context, c drill.Cluster, state cluste
 	case !permits.has(job.ID):
 		return fail(errors.New("the node has no permit for this drill"))
 	}
-	checked := machine.Local.SinceBoot()
+	checked := s.opts.Host.machine.SinceBoot()
 	c.Now, c.State.Fencing = time.Now(), s.opts.Faults.FenceTests()
 	update := drill.Inject(c, s.opts.NodeName, bootID)
 	if !s.submitAutomatic(ctx, update, state) || update.Request.Drill.IsStopping() ||
-		machine.Local.SinceBoot()-checked > maxInjectionDelay {
+		s.opts.Host.machine.SinceBoot()-checked > maxInjectionDelay {
 		return update != nil
 	}
 	if permitted, err := permits.use(job.ID); !permitted {

@@ -9,12 +9,14 @@ import (
 	"sync"
 
 	"gpcs/internal/admin/systemd"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 )
 
 // Host holds this host's state for rolling reboots and drills. It outlives cluster services, which are stopped when the host
 // departs (leaves the cluster to reboot).
 type Host struct {
+	machine machine.Machine
 	root    paths.Root
 	enabled func() bool
 
@@ -26,8 +28,8 @@ type Host struct {
 }
 
 // NewHost returns the host whose files are under root. enabled reports whether cluster services start at boot.
-func NewHost(root paths.Root, enabled func() bool) *Host {
-	return &Host{root: root, enabled: enabled,
+func NewHost(m machine.Machine, root paths.Root, enabled func() bool) *Host {
+	return &Host{machine: m, root: root, enabled: enabled,
 		rebootPermits: permits{file: filepath.Join(root.RunDir(), "reboot-permit")},
 		drillPermits:  permits{file: filepath.Join(root.RunDir(), "drill-permit")}}
 }
@@ -49,7 +51,7 @@ func (h *Host) check() error {
 	if !h.enabled() {
 		return errors.New("cluster services do not start at boot on that node. Run 'pcs cluster enable --all'")
 	}
-	return systemd.CheckReboot(h.root)
+	return systemd.CheckReboot(h.machine, h.root)
 }
 
 // usePermit removes all permits and returns true if one of them is for the job. It returns true only once for each job.

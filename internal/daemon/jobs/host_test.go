@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 )
 
@@ -14,7 +15,7 @@ func TestHost_PermitIsUsedOnce(t *testing.T) {
 	if err := os.MkdirAll(root.RunDir(), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	host := NewHost(root, nil)
+	host := NewHost(machine.Local, root, nil)
 	expect := func(h *Host, job string, wantBegin, wantErr bool) {
 		t.Helper()
 		if begin, err := h.usePermit(job); begin != wantBegin || (err != nil) != wantErr {
@@ -30,7 +31,7 @@ func TestHost_PermitIsUsedOnce(t *testing.T) {
 	expect(host, "job", true, false)
 	expect(host, "job", false, false)
 	expect(host, "concurrent", false, true)
-	expect(NewHost(root, nil), "job", false, true) // gpcsd has restarted
+	expect(NewHost(machine.Local, root, nil), "job", false, true) // gpcsd has restarted
 	host.Failed("job", errors.New("no reboot"))
 	expect(host, "job", false, true)
 }
@@ -41,7 +42,7 @@ func TestHost_RefusesAlternateRoot(t *testing.T) {
 	if err := os.MkdirAll(root.Join("/run/systemd/system"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	if err := NewHost(root, func() bool { return true }).check(); err == nil || !strings.Contains(err.Error(), "does not run systemd") {
+	if err := NewHost(machine.Local, root, func() bool { return true }).check(); err == nil || !strings.Contains(err.Error(), "does not run systemd") {
 		t.Errorf("check = %v, want a refusal", err)
 	}
 }

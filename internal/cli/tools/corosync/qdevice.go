@@ -39,7 +39,7 @@ func qdeviceTool(ctx context.Context, t *tool.Invocation) int {
 		if t.HasOption("verbose") {
 			command += " verbose"
 		}
-		text, err := qnetd.Query(ctx, socket, command)
+		text, err := qnetd.Query(ctx, t.Machine, socket, command)
 		switch {
 		case errors.Is(err, qnetd.ErrRefused):
 			return t.Errorf(exitCommandFailed, "%v", err)

@@ -54,7 +54,7 @@ func qnetdTool(ctx context.Context, t *tool.Invocation) int {
 	if path, ok := t.Option("socket"); ok {
 		socket = path
 	}
-	text, err := qnetd.Query(ctx, socket, request)
+	text, err := qnetd.Query(ctx, t.Machine, socket, request)
 	switch {
 	case errors.Is(err, qnetd.ErrNotRunning):
 		return t.Errorf(exitCannotConnect, "Can't connect to QNetd socket (is QNetd running?): %v", err)
