@@ -1,6 +1,7 @@
 package simhost
 
 import (
+	"fmt"
 	"io/fs"
 	"net/netip"
 	"os"
@@ -28,7 +29,10 @@ type Host struct {
 	sockets   map[uint16]*socket
 	watchdog  watchdog
 	nic       nic
-	onReset   func() // may be nil
+	isHung    bool
+	boots     int
+
+	onReset, onReboot func() // may be nil
 }
 
 // AddHost adds a host that is switched on and has no files. programs runs all commands that its processes start.
@@ -38,6 +42,8 @@ func (w *World) AddHost(name string, programs Program) *Host {
 	h := &Host{Name: name, Address: netip.AddrFrom4([4]byte{192, 0, 2, byte(len(w.hosts) + 1)}), w: w, programs: programs,
 		on: true, bootedAt: time.Now(), processes: map[int]*Process{}, listeners: map[string]*listener{}, sockets: map[uint16]*socket{}}
 	h.dir = must(os.MkdirTemp(w.dir, name))
+	check(os.MkdirAll(filepath.Join(h.dir, "var/log"), 0o755))
+	h.newBootIDLocked()
 	w.hosts = append(w.hosts, h)
 	return h
 }
@@ -62,16 +68,27 @@ func (h *Host) PowerOn() {
 	defer h.w.mu.Unlock()
 	if !h.on {
 		h.on, h.bootedAt = true, time.Now()
+		h.newBootIDLocked()
 		h.w.changed.raise()
 	}
 }
+
+func (h *Host) newBootIDLocked() {
+	h.boots++
+	name := filepath.Join(h.dir, paths.BootID)
+	check(os.MkdirAll(filepath.Dir(name), 0o755))
+	check(os.WriteFile(name, fmt.Appendf(nil, "%s-boot-%d\n", h.Name, h.boots), 0o644))
+}
+
+// isRunning reports whether the host's kernel works.
+func (h *Host) isRunning() bool { return h.on && !h.isHung }
 
 // PowerOff kills all processes, empties /run and removes the virtual IPs. Peers get no notice. It must be called through World.Quietly.
 func (h *Host) PowerOff() {
 	h.w.mu.Lock()
 	defer h.w.mu.Unlock()
 	h.moveFiles(false, nil)
-	h.on = false
+	h.on, h.isHung = false, false
 	for _, p := range h.processes {
 		p.exit(syscall.WaitStatus(syscall.SIGKILL))
 	}

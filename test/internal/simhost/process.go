@@ -53,12 +53,12 @@ type closer interface{ closeLocked() }
 
 var _ machine.Machine = (*Process)(nil)
 
-// Go runs main as a process that handles SIGTERM, which ends its context. If the host is off, the process is dead at once.
+// Go runs main as a process that handles SIGTERM, which ends its context. If the host is off or hung, the process is dead at once.
 func (h *Host) Go(main func(p *Process)) *Process {
 	h.w.mu.Lock()
 	defer h.w.mu.Unlock()
 	p := h.newProcess()
-	if p.handles = true; !h.on {
+	if p.handles = true; !h.isRunning() {
 		p.exit(syscall.WaitStatus(syscall.SIGKILL))
 		return p
 	}

@@ -92,7 +92,7 @@ func (s *stream) Close() error {
 func (s *stream) closeLocked() {
 	switch {
 	case s.closed:
-	case s.owner.Host.on:
+	case s.owner.Host.isRunning():
 		s.peer.deliver(segment{err: io.EOF})
 	default: // the data that a cut has delayed is lost with the power
 		s.peer.incoming = nil

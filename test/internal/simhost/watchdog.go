@@ -51,33 +51,6 @@ func (h *Host) KillWatchdogProcess() {
 	}
 }
 
-// OnReset sets the function that is called when the watchdog fires or a process resets the host. It runs in its own goroutine,
-// and must call PowerOff before the clock advances. Without such a function, the host is switched off and stays off.
-func (h *Host) OnReset(f func()) {
-	h.w.mu.Lock()
-	defer h.w.mu.Unlock()
-	h.onReset = f
-}
-
-func (h *Host) resetLocked() {
-	if h.onReset != nil {
-		go h.onReset()
-	} else {
-		go h.w.Quietly(h.PowerOff)
-	}
-}
-
-// Reboot implements machine.Machine. All commands reset the host. It returns when the process has ended.
-func (p *Process) Reboot(int) error {
-	p.w.mu.Lock()
-	if !p.info.Exited {
-		p.Host.resetLocked()
-	}
-	p.w.mu.Unlock()
-	<-p.done
-	return syscall.ESRCH
-}
-
 // OpenWatchdog implements machine.Machine.
 func (p *Process) OpenWatchdog(name string) (machine.Watchdog, error) {
 	if _, err := os.Stat(name); err != nil {
@@ -159,9 +132,9 @@ func (w *watchdogHandle) closeLocked() {
 		return
 	}
 	delete(w.owner.open, w)
-	if h.watchdog.handle = nil; w.lastByte == 'V' {
+	if h.watchdog.handle = nil; w.lastByte == 'V' && !h.isHung {
 		h.watchdog.stopLocked()
-	} else {
+	} else if !h.isHung {
 		h.restartCountdownLocked()
 	}
 }

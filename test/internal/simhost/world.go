@@ -3,7 +3,10 @@
 // and a watchdog.
 //
 // Each host has a real directory for its files. A write is never lost, and a crash happens only while all goroutines
-// are blocked. The simulator in test/safety/simulator covers slow, failing and unsynchronized disks.
+// are blocked. The simulator in test/safety/simulator covers slow, full and unsynchronized disks.
+//
+// A host cannot pause and then resume. Its timers would keep firing, and a goroutine that waits for a mutex of a paused
+// goroutine would stop the virtual clock. Host.Hang simulates a pause that only a reset or a fencing ends.
 package simhost
 
 import (
@@ -34,9 +37,11 @@ type World struct {
 	addressEvents []func()                                    // calls of onAddress; the first is in progress
 }
 
-// NewWorld returns a world that keeps the files of its hosts under dir.
+// NewWorld returns a world that keeps the files of its hosts under dir. From the first call on, the real process and its
+// children can neither open a socket nor reboot the real machine.
 func NewWorld(dir string) *World {
 	const aboveRealPIDs = 1 << 23
+	confine()
 	w := &World{dir: dir, quiet: make(chan struct{}, 1), cuts: map[[2]*Host]bool{}, lastPID: aboveRealPIDs, mappings: map[*byte]*mapping{}}
 	runtime.AddCleanup(w, unmapAll, w.mappings)
 	return w
@@ -59,7 +64,7 @@ func (w *World) SetCut(a, b *Host, cut bool) {
 }
 
 func (w *World) reachable(a, b *Host) bool {
-	return a != nil && b != nil && a.on && b.on && !w.cuts[[2]*Host{a, b}] &&
+	return a != nil && b != nil && a.isRunning() && b.isRunning() && !w.cuts[[2]*Host{a, b}] &&
 		(a == b || !a.nic.isUnplugged && !b.nic.isUnplugged)
 }
 

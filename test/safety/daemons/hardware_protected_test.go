@@ -11,12 +11,9 @@ import (
 	"time"
 
 	"gpcs/internal/base/paths"
-	"gpcs/internal/cluster/qnetd"
 	"gpcs/internal/cluster/qnetd/certs"
-	"gpcs/internal/cluster/qnetd/wire"
 	"gpcs/internal/conf"
 	"gpcs/internal/fence/watchdog"
-	"gpcs/internal/server"
 	"gpcs/test/internal/simhost"
 )
 
@@ -53,24 +50,7 @@ func installWitness(h *simhost.Host) {
 }
 
 // runWitness runs the qnetd server as "gpcsd qnetd" does without options, until the context of p ends.
-func runWitness(p *simhost.Process, log *slog.Logger) error {
-	root := p.Host.Root()
-	secure, err := certs.Store(root.QnetdStore()).Server(true)
-	if err != nil {
-		return err
-	}
-	nodes, err := p.Listen("tcp", ":5403")
-	if err != nil {
-		return err
-	}
-	check(os.MkdirAll(filepath.Dir(root.QnetdSocket()), 0o750))
-	local, err := server.ListenLocal(p, root.QnetdSocket())
-	if err != nil {
-		return err
-	}
-	options := qnetd.Options{Log: log, TLS: wire.TLSAvailable, Secure: secure, Holders: root.QnetdHolders(), Address: "*:5403"}
-	return qnetd.New(options).Serve(p.Context(), nodes, local)
-}
+func runWitness(p *simhost.Process, log *slog.Logger) error { return simhost.RunQnetd(p, log) }
 
 // directory holds the content of files by their names.
 type directory map[string][]byte

@@ -30,16 +30,16 @@ const rigTolerance = 6600 * time.Millisecond
 
 var rigAddress = netip.MustParseAddr("192.0.2.100")
 
-// rig is a pair with a virtual IP, for the tests of the simulated hardware. It restarts nothing by itself.
+// rig is a pair with a virtual IP, for the tests of the simulated hardware. It restarts nothing after a fault.
 type rig struct {
 	t     *testing.T
 	world *simhost.World
 	// a has the virtual IP at first.
 	a, b, witness *simhost.Host
 	began         time.Time
-	daemons       map[*simhost.Host]*simhost.Process
 
 	mu      sync.Mutex // guards the following
+	daemons map[*simhost.Host]*simhost.Process
 	log     strings.Builder
 	holders []string // the hosts that have the virtual IP
 	resetAt map[*simhost.Host]time.Time
@@ -73,6 +73,12 @@ func runRig(t *testing.T, isProtected bool, script func(*rig)) {
 
 func (r *rig) addHost(name string) *simhost.Host {
 	h := r.world.AddHost(name, func(*simhost.Process, simhost.Command) (string, int) { return "", 1 })
+	h.AddWatchdog()
+	h.OnReboot(func() {
+		r.world.Quietly(h.PowerOff)
+		time.Sleep(10 * time.Second)
+		r.boot(h)
+	})
 	h.OnReset(func() {
 		r.mu.Lock()
 		r.resetAt[h] = time.Now()
@@ -130,6 +136,8 @@ func (r *rig) startWitness() {
 func (r *rig) startDaemon(h *simhost.Host) {
 	root := h.Root()
 	check(os.MkdirAll(filepath.Dir(root.Socket()), 0o755))
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	r.daemons[h] = h.Go(func(p *simhost.Process) {
 		d, err := daemon.New(daemon.Options{Root: root, Log: r.logOf(h), Machine: p, Host: h.Name, History: history.DefaultLimit})
 		if err == nil {
@@ -145,7 +153,17 @@ func (r *rig) checkExit(p *simhost.Process, err error) {
 	}
 }
 
-func (r *rig) crashDaemon(h *simhost.Host) { r.world.Quietly(func() { h.Crash(r.daemons[h]) }) }
+func (r *rig) boot(h *simhost.Host) {
+	h.PowerOn()
+	r.startDaemon(h)
+}
+
+func (r *rig) crashDaemon(h *simhost.Host) {
+	r.mu.Lock()
+	p := r.daemons[h]
+	r.mu.Unlock()
+	r.world.Quietly(func() { h.Crash(p) })
+}
 
 func (r *rig) isolate(h *simhost.Host) {
 	for _, other := range []*simhost.Host{r.a, r.b, r.witness} {
@@ -156,6 +174,11 @@ func (r *rig) isolate(h *simhost.Host) {
 // pcs runs a command and returns its output. It ends the test if the command fails.
 func (r *rig) pcs(h *simhost.Host, line string) string {
 	r.t.Helper()
+	return r.pcsWithStatus(h, line, 0)
+}
+
+func (r *rig) pcsWithStatus(h *simhost.Host, line string, want int) string {
+	r.t.Helper()
 	var output strings.Builder
 	code := -1
 	<-h.Go(func(p *simhost.Process) {
@@ -164,8 +187,8 @@ func (r *rig) pcs(h *simhost.Host, line string) string {
 		env := console.Env{Stdin: strings.NewReader(""), Stdout: &output, Stderr: &output, Root: h.Root(), Machine: p}
 		code = cli.Main(ctx, env, strings.Fields(line))
 	}).Done()
-	if r.t.Logf("pcs %s on %s:\n%s", line, h.Name, &output); code != 0 {
-		r.t.Fatalf("pcs %s on %s: status %d, want 0", line, h.Name, code)
+	if r.t.Logf("pcs %s on %s:\n%s", line, h.Name, &output); code != want {
+		r.t.Fatalf("pcs %s on %s: status %d, want %d", line, h.Name, code, want)
 	}
 	return output.String()
 }
