@@ -123,6 +123,8 @@ func TestJudge(t *testing.T) {
 		"second fencing":                 {fenced, longCut + "21 fence n2; 22 fence n2; 30 rest", NeedlessFencing},
 		"fencing of a bystander":         {fenced, longCut + "21 fence n3; 30 rest", NeedlessFencing},
 		"overlapping faults":             {fenced, longCut + "20 fault loss n2; 21 fence n3; 22 fault-end n2; 30 rest", ""},
+		"postponed fencing":              {fenced, "1 power-off n3; 2 rest; 3 fence n3; 4 rest", ""},
+		"fencing is repeated later":      {fenced, "1 cause fence n3; 1 power-off n3; 1 fence n3; 2 rest; 3 fence n3; 4 rest", NeedlessFencing},
 		"requested fencing":              {fenced, "1 cause fence n2; 2 fence n2; 3 rest", ""},
 		"fencing after a clean stop":     {fenced, "1 leave n3; 2 fence n3; 3 rest", NeedlessFencing},
 		"fencing of running resources":   {fenced, "1 leave n2; 2 fence n2; 3 rest", ""},

@@ -36,6 +36,11 @@ func (p *period) next(s *state) period {
 	for _, r := range s.resources {
 		n.links = append(n.links, r)
 	}
+	for name, node := range s.nodes {
+		if node.awaitsFencing { // maintenance-mode postpones a fencing
+			n.causes.Fenced = append(n.causes.Fenced, name)
+		}
+	}
 	return n
 }
 
@@ -172,9 +177,12 @@ func countOf(list []string, s string) (n int) {
 // period has removed, and a node that the cluster has lost.
 func (p *period) judgeOrders(s *state, victims []string) (found []Violation) {
 	for _, o := range p.orders {
-		wasRemoved := slices.ContainsFunc(p.links, func(r Resource) bool {
-			return r.Name == o.dependent.resource && !slices.Contains(r.After, o.stop.Resource)
-		})
+		wasInEffect, wasRemoved := false, false
+		for _, r := range p.links {
+			if hasOrder := slices.Contains(r.After, o.stop.Resource); r.Name == o.dependent.resource {
+				wasInEffect, wasRemoved = wasInEffect || hasOrder, wasRemoved || wasInEffect && !hasOrder
+			}
+		}
 		wasStopped := slices.ContainsFunc(p.stops, func(e Event) bool { return instance{e.Resource, e.Node} == o.dependent })
 		if !wasRemoved && wasStopped && !(s.resources[o.stop.Resource].IsAddress && slices.Contains(victims, o.stop.Node)) {
 			found = append(found, Violation{StopOrder, o.stop.At, fmt.Sprintf("the %s of %s on %s began while %s was still active", o.stop.Name,

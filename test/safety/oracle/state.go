@@ -19,6 +19,9 @@ type state struct {
 
 type nodeState struct {
 	isOff, isCutOff, isDaemonDown, hasLeft bool
+	// awaitsFencing is true from the loss of a member's power until its fencing or its boot.
+	awaitsFencing bool
+	wasFenced     bool // since its boot
 	// leftAt and joinedAt are when cluster services were last stopped and started. daemonUpAt is when gpcsd last resumed.
 	leftAt, joinedAt, daemonUpAt time.Duration
 }
@@ -47,10 +50,20 @@ func (s *state) add(e Event) {
 	case Inactive:
 		s.active = slices.DeleteFunc(s.active, func(i instance) bool { return i == instance{e.Resource, e.Node} })
 	case PowerOff:
-		s.node(e.Node).isOff = true
+		n := s.node(e.Node)
+		if !n.hasLeft {
+			n.leftAt = e.At
+		}
+		n.isOff, n.awaitsFencing = true, !n.wasFenced && (!n.hasLeft || s.runsResource(e.Node))
 		s.active = slices.DeleteFunc(s.active, func(i instance) bool { return i.node == e.Node })
+	case Fence:
+		n := s.node(e.Node)
+		n.wasFenced, n.awaitsFencing = e.Name != Reset, false
 	case PowerOn, Join:
 		n := s.node(e.Node)
+		if e.Kind == PowerOn {
+			n.wasFenced, n.awaitsFencing = false, false
+		}
 		if n.isOff || n.hasLeft {
 			n.joinedAt = e.At
 		}
@@ -78,14 +91,17 @@ func (s *state) lacksMember() bool {
 	})
 }
 
-// mayBeUnclean reports whether the cluster may fence a node that has left. It may if the node still runs a resource, or if no
+// mayBeUnclean reports whether the cluster may fence a node that has left or is off. It may if the node still runs a resource, or if no
 // member has kept its cluster services running since then, which is startup fencing.
 func (s *state) mayBeUnclean(name string) bool {
 	n := s.node(name)
 	sawDeparture := func(member string) bool {
 		m := s.node(member)
-		return !m.isOff && !m.hasLeft && m.joinedAt < n.leftAt
+		return !m.isOff && !m.hasLeft && m.joinedAt <= n.leftAt
 	}
-	runsResource := slices.ContainsFunc(s.active, func(i instance) bool { return i.node == name })
-	return n.hasLeft && (runsResource || !slices.ContainsFunc(s.cluster.Members, sawDeparture))
+	return (n.hasLeft || n.isOff) && (s.runsResource(name) || !slices.ContainsFunc(s.cluster.Members, sawDeparture))
+}
+
+func (s *state) runsResource(node string) bool {
+	return slices.ContainsFunc(s.active, func(i instance) bool { return i.node == node })
 }
