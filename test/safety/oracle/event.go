@@ -118,6 +118,8 @@ type Cluster struct {
 	Recovery time.Duration `json:"recovery"`
 	// Reaction is the time that a new or resumed daemon may take to remove a virtual IP.
 	Reaction time.Duration `json:"reaction,omitempty"`
+	// StopTime, if not 0, is how long any other resource may stay on two nodes without fencing, while both daemons run.
+	StopTime time.Duration `json:"stop_time,omitempty"`
 }
 
 // Resource describes a resource, or the promoted role of one.

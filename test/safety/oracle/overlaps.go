@@ -1,7 +1,9 @@
 package oracle
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 )
@@ -13,14 +15,15 @@ type overlaps struct {
 	// hasFault is true if a fault has been in effect since the last Rest.
 	hasFault bool
 	lasting  int // the number of faults in effect
-	// due holds, for each virtual IP on two nodes, the time at which both daemons have had their time to react.
-	due map[string]time.Duration
+	// due holds, for each resource on two nodes, the time at which both daemons have had their time to react. began holds
+	// the beginning of the overlap, except for a virtual IP.
+	due, began map[string]time.Duration
 }
 
 func (o *overlaps) add(s *state, e Event) (found []Violation) {
 	switch e.Kind {
 	case Setup:
-		o.reported, o.due = map[string]bool{}, map[string]time.Duration{}
+		o.reported, o.due, o.began = map[string]bool{}, map[string]time.Duration{}, map[string]time.Duration{}
 	case Waiver:
 		o.waived = append(o.waived, e.Resource)
 	case Fault:
@@ -58,11 +61,8 @@ func (o *overlaps) forgetEnded(twice [][2]instance, now time.Duration) (found []
 			}
 		}
 	}
-	for resource := range o.reported {
-		if hasEnded(resource) {
-			delete(o.reported, resource)
-		}
-	}
+	maps.DeleteFunc(o.reported, func(resource string, _ bool) bool { return hasEnded(resource) })
+	maps.DeleteFunc(o.began, func(resource string, _ time.Duration) bool { return hasEnded(resource) })
 	return found
 }
 
@@ -87,13 +87,17 @@ func (o *overlaps) isPermitted(s *state, pair [2]instance, now time.Duration) bo
 		return true
 	case s.cluster.Fencing || !o.hasFault:
 		return false
-	case s.cluster.MaySplit || !s.resources[resource].IsAddress:
+	case s.cluster.MaySplit || !s.resources[resource].IsAddress && s.cluster.StopTime == 0:
 		return true
+	}
+	allowance := s.cluster.Reaction
+	if !s.resources[resource].IsAddress {
+		allowance, o.began[resource] = s.cluster.StopTime, cmp.Or(o.began[resource], now)
 	}
 	a, b := s.node(pair[0].node), s.node(pair[1].node)
 	if delete(o.due, resource); a.isDaemonDown || b.isDaemonDown {
 		return true
 	}
-	o.due[resource] = max(a.daemonUpAt, b.daemonUpAt) + s.cluster.Reaction
+	o.due[resource] = max(a.daemonUpAt, b.daemonUpAt, o.began[resource]) + allowance
 	return now <= o.due[resource]
 }
