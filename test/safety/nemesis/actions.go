@@ -7,20 +7,19 @@ import (
 
 	"gpcs/internal/fence/sbd"
 	"gpcs/test/safety/nemesis/history"
+	"gpcs/test/safety/oracle"
 )
 
 // This file collects the cluster's actions from the agent and from the fence devices. It does not ask the daemons.
 
-// addAgentActions records the stops, demotions and failures that the writer's agent has logged.
+// addAgentActions records what the agents of the writer and of the fabric have logged.
 func (r *run) addAgentActions() error {
 	log, err := os.ReadFile(r.sharedPath(actionsFile))
 	if err != nil {
 		return err
 	}
 	events, err := history.ParseAgentLog(string(log), r.At)
-	for _, e := range events {
-		r.Add(e)
-	}
+	r.Add(events...)
 	return err
 }
 
@@ -32,7 +31,7 @@ func (r *run) addBMCFencings() error {
 	commands, err := r.cluster.PowerEvents()
 	for _, c := range commands {
 		if !c.On {
-			r.Add(history.Event{Kind: history.Action, Name: history.Fencing, Node: c.Node, Begun: r.At(c.At)})
+			r.Add(oracle.Event{At: r.At(c.At), Kind: oracle.Fence, Node: c.Node, Name: "power-off"})
 		}
 	}
 	return err
@@ -58,7 +57,7 @@ func (r *run) watchSlots(ctx context.Context) {
 		for slot, was := range fenced {
 			if fenced[slot] = sbd.ParseMail(sector(sbd.MailSector(slot))).Message.Fatal(); fenced[slot] && !was {
 				owner := sbd.Owner(sector(sbd.SlotSector(slot)))
-				r.Add(history.Event{Kind: history.Action, Name: history.Fencing, Node: owner, Begun: r.Now()})
+				r.Add(oracle.Event{At: r.Now(), Kind: oracle.Fence, Node: owner, Name: "fence message"})
 			}
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"gpcs/test/safety/nemesis/history"
+	"gpcs/test/safety/oracle"
 	"gpcs/test/testutil/wait"
 )
 
@@ -19,6 +19,8 @@ type repair struct {
 	// needsAllNodes is true if the command changes the CIB. A change in one partition of a split cluster is
 	// acknowledged, but may be replaced when the partitions merge.
 	needsAllNodes bool
+	// joins is true if the command starts cluster services, and endsMaintenance if it ends a maintenance.
+	joins, endsMaintenance bool
 }
 
 // administer runs a command on a node and schedules the commands that revert it. They also run if the command
@@ -35,13 +37,46 @@ func (r *run) administer(n *node, line string, revert ...string) (healFunc, erro
 
 // leave stops the cluster services of a node. They are restarted first, because other repairs may need the node.
 func leave(r *run, victims []*node) (healFunc, error) {
-	r.repairs = slices.Insert(r.repairs, 0, repair{node: victims[0], line: "pcs cluster start"})
+	r.repairs = slices.Insert(r.repairs, 0, repair{node: victims[0], line: "pcs cluster start", joins: true})
+	r.Add(oracle.Event{At: r.Now(), Kind: oracle.Leave, Node: victims[0].name})
+	if r.isInMaintenance() { // no guarantee covers the resources that a forced stop leaves running
+		return r.administer(victims[0], "pcs cluster stop")
+	}
 	return r.administer(victims[0], "pcs cluster stop --force")
+}
+
+// beginMaintenance runs a command that begins a maintenance. Neither that command nor the one that ends it explains an action.
+func (r *run) beginMaintenance(n *node, line, end string) (healFunc, error) {
+	r.repairs = append(r.repairs, repair{node: n, line: end, needsAllNodes: true, endsMaintenance: true})
+	return r.administer(n, line)
+}
+
+func (r *run) isInMaintenance() bool {
+	return slices.ContainsFunc(r.repairs, func(p repair) bool { return p.endsMaintenance })
+}
+
+func maintainCluster(r *run, victims []*node) (healFunc, error) {
+	return r.beginMaintenance(victims[0], "pcs property set maintenance-mode=true", "pcs property set maintenance-mode=false")
+}
+
+func maintainNode(r *run, victims []*node) (healFunc, error) {
+	n := victims[0]
+	return r.beginMaintenance(n, "pcs node maintenance "+n.name, "pcs node unmaintenance "+n.name)
+}
+
+// leaveInMaintenance stops the cluster services of a node under its running resources.
+func leaveInMaintenance(r *run, victims []*node) (healFunc, error) {
+	maintain := []func(*run, []*node) (healFunc, error){maintainCluster, maintainNode}[r.random.IntN(2)]
+	if _, err := maintain(r, victims); err != nil {
+		return nil, err
+	}
+	return leave(r, victims)
 }
 
 func standby(r *run, victims []*node) (healFunc, error) {
 	n := victims[0]
 	r.repairs = append(r.repairs, repair{node: n, line: "pcs node unstandby " + n.name, needsAllNodes: true})
+	r.recordCause("standby", oracle.Scope{Nodes: []string{n.name}})
 	return r.administer(n, "pcs node standby "+n.name)
 }
 
@@ -49,7 +84,8 @@ func standby(r *run, victims []*node) (healFunc, error) {
 // with the repairs, so it is configured but absent for a while.
 func removeAndAdd(r *run, victims []*node) (healFunc, error) {
 	name, admin := victims[0].name, r.nodes[0]
-	r.repairs = append(r.repairs, repair{node: victims[0], line: "pcs cluster start"})
+	r.repairs = append(r.repairs, repair{node: victims[0], line: "pcs cluster start", joins: true})
+	r.Add(oracle.Event{At: r.Now(), Kind: oracle.Leave, Node: name})
 	// A healthy cluster must accept the command, so a failure ends the run instead of skipping the fault.
 	removeErr := admin.shell(recoveryTimeout, "pcs cluster node remove "+name)
 	return func() error {
@@ -63,7 +99,7 @@ func removeAndAdd(r *run, victims []*node) (healFunc, error) {
 // otherToken returns a totem.token that is shorter or much longer than that of the set-up, and records its tolerance.
 func (r *run) otherToken() time.Duration {
 	token := []time.Duration{r.setup.baseToken() * 2 / 3, r.setup.baseToken() * 3}[r.random.IntN(2)]
-	r.Add(history.Event{Kind: history.NewToken, Begun: r.Now(), Tolerance: r.setup.toleranceWith(token)})
+	r.Add(oracle.Event{At: r.Now(), Kind: oracle.Setup, Cluster: r.setup.describe(r.setup.toleranceWith(token))})
 	return token
 }
 
@@ -101,6 +137,10 @@ func (r *run) runRepairs() error {
 		if err := wait.Poll(recoveryTimeout, time.Second, try); err != nil {
 			return fmt.Errorf("repair still fails %v after the faults were healed: %w", recoveryTimeout, err)
 		}
+		if p.joins {
+			r.Add(oracle.Event{At: r.Now(), Kind: oracle.Join, Node: p.node.name})
+		}
+		r.recordCause(p.line, oracle.Scope{}) // the time for the recovery counts from here
 	}
 	r.repairs = nil
 	return nil

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"gpcs/test/internal/failover"
-	"gpcs/test/safety/nemesis/history"
+	"gpcs/test/safety/oracle"
 )
 
 // undoAfterBlackout is the last round. It makes a change on each node, cuts the power of all nodes, and reverts the
@@ -17,7 +17,7 @@ func (r *run) undoAfterBlackout() error {
 	}
 	time.Sleep(failover.HistoryFlushTime)
 	// cutPower always applies.
-	blackout, _ := r.inject(fault{name: "power-all", victims: all, inject: cutPower, effect: history.CutsPower}, nil)
+	blackout, _ := r.inject(fault{name: "power-all", victims: all, inject: cutPower, effect: oracle.Loss}, nil)
 	time.Sleep(quietTime)
 	if err := r.healAll([]injection{blackout}); err != nil {
 		return err

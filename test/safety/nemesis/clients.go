@@ -12,6 +12,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/txn"
 	"gpcs/test/safety/nemesis/history"
+	"gpcs/test/safety/oracle"
 )
 
 // The clients use a key-value map and a set. Both are stored as node attributes of node1.
@@ -32,13 +33,13 @@ func (r *run) startClients(ctx context.Context) {
 			for n := 1; sleepRandomly(ctx, random, r.pace); n++ {
 				r.clients.RLock()
 				target := r.nodes[random.IntN(len(r.nodes))]
-				switch {
+				switch value := fmt.Sprintf("%d-%d", i+1, n); {
 				case i < writers:
-					r.write(target, i+1, []string{fmt.Sprint(i), fmt.Sprintf("shared-%d", i/2)}[random.IntN(2)], n)
+					r.write(target, []string{fmt.Sprint(i), fmt.Sprintf("shared-%d", i/2)}[random.IntN(2)], value)
 				case i < writers+adders:
-					r.add(target, i+1, n)
+					r.add(target, value)
 				default:
-					r.read(target, i+1)
+					r.read(target)
 				}
 				r.clients.RUnlock()
 			}
@@ -67,42 +68,50 @@ func attribute(name, value string) txn.Request {
 	return txn.Request{Client: "nemesis", Ops: []cib.Op{{Kind: cib.Modify, XML: string(cib.Print(nodes))}}}
 }
 
-// record runs an operation and records its start and end times, its outcome, and the quorum state of the node.
-func (r *run) record(target *node, e history.Event, operation func(e *history.Event)) {
+// record runs an operation and records its start and end times, its outcome, and the quorum state of the node. A read that
+// returns no values is not recorded.
+func (r *run) record(target *node, request oracle.Event, operation func(e *history.Event)) {
 	before, err := target.state()
-	e.Node, e.Begun = target.name, r.Now()
+	e := history.Event{Event: request}
+	e.Node, e.Began = target.name, r.Now()
 	operation(&e)
-	e.Ended = r.Now()
+	e.At = r.Now()
 	after, afterErr := target.state()
 	switch {
+	case e.Kind == history.MinorityRead && e.Values == nil:
+		return
 	case err != nil || afterErr != nil || before.View.Counter != after.View.Counter:
-		e.Quorate = history.ViewChanged
+		e.Quorum = history.ViewChanged
 	case !before.View.Quorate || !after.View.Quorate:
-		e.Quorate = history.Inquorate
+		e.Quorum = history.Inquorate
 	case r.setup.nodes == 2 && slices.ContainsFunc(after.View.Members, func(m api.Member) bool { return !m.Online }):
-		e.Quorate = history.Alone
+		e.Quorum = history.Alone
 	default:
-		e.Quorate = history.Quorate
+		e.Quorum = history.Majority
+		if e.Kind == history.MinorityRead {
+			e.Kind = oracle.Read
+		} else if e.Outcome == oracle.Replaceable {
+			e.Outcome = oracle.Kept
+		}
 	}
-	r.Add(e)
+	r.Record(e)
 }
 
-func (r *run) write(target *node, client int, key string, n int) {
-	r.record(target, history.Event{Kind: history.Write, Client: client, Key: key, Value: fmt.Sprintf("%d-%d", client, n)}, func(e *history.Event) {
-		e.Outcome, e.Version = target.changeCIB(attribute(keyPrefix+key, e.Value))
+func (r *run) write(target *node, key, value string) {
+	r.record(target, oracle.Event{Kind: oracle.Write, ID: value, Values: map[string]string{key: value}}, func(e *history.Event) {
+		e.Outcome, e.Version = target.changeCIB(attribute(keyPrefix+key, value))
 	})
 }
 
-func (r *run) add(target *node, client, n int) {
-	r.record(target, history.Event{Kind: history.Add, Client: client, Value: fmt.Sprintf("%d-%d", client, n)}, func(e *history.Event) {
-		e.Outcome, e.Version = target.changeCIB(attribute(setPrefix+e.Value, "1"))
+func (r *run) add(target *node, item string) {
+	r.record(target, oracle.Event{Kind: oracle.Change, ID: item}, func(e *history.Event) {
+		e.Outcome, e.Version = target.changeCIB(attribute(setPrefix+item, "1"))
 	})
 }
 
-func (r *run) read(target *node, client int) {
-	r.record(target, history.Event{Kind: history.Read, Client: client, Outcome: history.Unknown}, func(e *history.Event) {
+func (r *run) read(target *node) {
+	r.record(target, oracle.Event{Kind: history.MinorityRead}, func(e *history.Event) {
 		if doc, err := target.readCIB(false); err == nil {
-			e.Outcome = history.Acked
 			e.Values, _ = contents(doc)
 		}
 	})
@@ -140,12 +149,13 @@ func (r *run) runCLIClient(ctx context.Context) {
 	for n := 1; sleepRandomly(ctx, random, 4*r.pace); n++ {
 		r.clients.RLock()
 		target := r.nodes[random.IntN(len(r.nodes))]
-		write := history.Event{Kind: history.Write, Client: 100, Key: cliKey, Value: fmt.Sprint(n), Outcome: history.Unknown}
+		value := fmt.Sprint(n)
+		write := oracle.Event{Kind: oracle.Write, Values: map[string]string{cliKey: value}, Outcome: oracle.Unknown}
 		r.record(target, write, func(e *history.Event) {
 			r.spawning.Lock()
 			defer r.spawning.Unlock()
-			if target.shell(requestTimeout, "exec crm_attribute --node node1 --name "+keyPrefix+cliKey+" --update "+e.Value) == nil {
-				e.Outcome = history.Acked
+			if target.shell(requestTimeout, "exec crm_attribute --node node1 --name "+keyPrefix+cliKey+" --update "+value) == nil {
+				e.Outcome = oracle.Replaceable
 			}
 		})
 		r.clients.RUnlock()

@@ -17,6 +17,7 @@ import (
 	"gpcs/internal/daemon/crashloop"
 	"gpcs/test/internal/failover"
 	"gpcs/test/safety/nemesis/history"
+	"gpcs/test/safety/oracle"
 	"gpcs/test/testutil/wait"
 )
 
@@ -31,7 +32,7 @@ const (
 // activeNodes returns the nodes that hold the virtual IP and the nodes that are writing to the shared file.
 func (r *run) activeNodes() (holders, writers []string, err error) {
 	for _, n := range r.nodes {
-		if n.holdsIP.Load() {
+		if n.address.isActive.Load() {
 			holders = append(holders, n.name)
 		}
 	}
@@ -48,11 +49,10 @@ func (r *run) isPaused(name string) bool {
 	})
 }
 
-// awaitService records whether the cluster provides both resources while a fault is still in effect. If
+// awaitService reports a violation unless the cluster provides both resources while a fault is still in effect. If
 // elsewhere is set, resources on the fault's victims do not count.
 func (r *run) awaitService(i injection, elsewhere bool) {
-	isVictim := func(name string) bool { return elsewhere && slices.Contains(i.event.Nodes, name) }
-	e := history.Event{Kind: history.Service, Name: i.event.Name, Nodes: i.event.Nodes, Begun: i.event.Begun, Outcome: history.Acked}
+	isVictim := func(name string) bool { return elsewhere && slices.Contains(i.nodes, name) }
 	if err := wait.Poll(recoveryTimeout, pollInterval, func() error {
 		holders, writers, err := r.activeNodes()
 		holders = slices.DeleteFunc(slices.DeleteFunc(holders, r.isPaused), isVictim)
@@ -62,45 +62,58 @@ func (r *run) awaitService(i injection, elsewhere bool) {
 		}
 		return err
 	}); err != nil {
-		e.Outcome, e.Text = history.Unknown, err.Error()
+		r.Report(history.NoService, "%v", err)
 		r.saveStatus()
 	}
-	e.Ended = r.Now()
-	r.Add(e)
 }
 
 // converge pauses the clients and waits until the cluster is healthy. It records the CIB and then empties the set.
 func (r *run) converge() error {
 	r.clients.Lock()
 	defer r.clients.Unlock()
-	e := history.Event{Kind: history.Converge, Begun: r.Now()}
+	began := r.Now()
 	var doc *cib.Document
 	err := wait.Poll(recoveryTimeout, pollInterval, func() (err error) {
 		if err := errors.Join(r.checkMembership(), r.checkResources()); err != nil {
 			return err
 		}
-		if doc, e.Holds, err = r.commonCIB(); err != nil {
+		if doc, err = r.commonCIB(); err != nil {
 			return err
 		}
 		return r.checkIdle()
 	})
-	e.Ended = r.Now()
 	if err != nil {
-		e.Outcome, e.Text = history.Unknown, err.Error()
-		r.Add(e)
+		r.Add(oracle.Event{At: r.Now(), Kind: oracle.Unrest, Name: err.Error()})
 		r.saveStatus()
 		return fmt.Errorf("the cluster did not recover within %v: %w", recoveryTimeout, err)
 	}
-	e.Outcome = history.Acked
-	e.Values, e.Set = contents(doc)
-	if e.Saved, err = r.saved(); err != nil {
+	values, set := contents(doc)
+	saved, err := r.saved()
+	if err != nil {
 		return err
 	}
-	r.Add(e)
-	return errors.Join(r.clear(e.Set), wait.Poll(recoveryTimeout, pollInterval, r.checkDaemonsStable))
+	now := r.Now()
+	r.Add(oracle.Event{At: now, Began: began, Kind: oracle.Read, Values: values},
+		oracle.Event{At: now, Kind: oracle.Stored, Present: set, Saved: saved},
+		oracle.Event{At: now, Kind: oracle.Setup, Cluster: r.setup.describe(r.setup.tolerance())}, // the repairs restore the token
+		oracle.Event{At: now, Kind: oracle.Rest})
+	r.beginRound(now)
+	r.clear(set)
+	return wait.Poll(recoveryTimeout, pollInterval, r.checkDaemonsStable)
 }
 
-// checkDaemonsStable returns an error while a daemon still counts earlier crashes. The checker counts them per round.
+// beginRound resets what nemesis counts per round.
+func (r *run) beginRound(now time.Duration) {
+	for i := r.roundStart; i < len(r.injections); i++ {
+		r.injections[i].recovered = now
+	}
+	r.roundStart = len(r.injections)
+	for _, n := range r.nodes {
+		n.crashes.Store(0)
+	}
+}
+
+// checkDaemonsStable returns an error while a daemon still counts earlier crashes. Nemesis counts them per round.
 func (r *run) checkDaemonsStable() error {
 	for _, n := range r.nodes {
 		if b := n.current.Load(); b != nil && crashloop.NewCounter(b.root).Count() > 0 {
@@ -203,21 +216,21 @@ func (r *run) checkIdle() error {
 	return err
 }
 
-// commonCIB returns the CIB that all nodes hold, and its version and digest by node.
-func (r *run) commonCIB() (*cib.Document, map[string]string, error) {
+// commonCIB returns the CIB that all nodes hold, or an error if they differ.
+func (r *run) commonCIB() (*cib.Document, error) {
 	var doc *cib.Document
 	digests := map[string]string{}
 	for _, n := range r.nodes {
 		var err error
 		if doc, err = n.readCIB(true); err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 		digests[n.name] = doc.Version().String() + " " + doc.Digest()
 		if digests[n.name] != digests[r.nodes[0].name] {
-			return nil, digests, fmt.Errorf("the nodes hold different CIBs: %v", digests)
+			return nil, fmt.Errorf("the nodes hold different CIBs: %v", digests)
 		}
 	}
-	return doc, digests, nil
+	return doc, nil
 }
 
 // saved returns the items in the patches and CIBs that the nodes have stored as lost changes, and removes the files.
@@ -261,20 +274,15 @@ func itemsIn(e *cib.Element) []string {
 }
 
 // clear deletes the verified set items from the CIB, so that the CIB does not grow without bound.
-func (r *run) clear(set []string) error {
+func (r *run) clear(set []string) {
 	if len(set) == 0 {
-		return nil
+		return
 	}
-	e := history.Event{Kind: history.Remove, Set: set, Begun: r.Now()}
 	var ops []cib.Op
 	for _, item := range set {
 		ops = append(ops, cib.Op{Kind: cib.Delete, Path: attributes + "/nvpair[@id='nodes-1-" + setPrefix + item + "']"})
 	}
-	e.Outcome, e.Version = r.nodes[0].changeCIB(txn.Request{Client: "nemesis", Ops: ops})
-	e.Ended = r.Now()
-	r.Add(e)
-	if e.Outcome != history.Acked {
-		r.Note("failed to delete the node attributes that the clients added: %s", e.Outcome)
+	if outcome, _ := r.nodes[0].changeCIB(txn.Request{Client: "nemesis", Ops: ops}); outcome != oracle.Replaceable {
+		r.Note("failed to delete the node attributes that the clients added: %s", outcome)
 	}
-	return nil
 }

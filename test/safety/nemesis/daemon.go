@@ -13,7 +13,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/sandbox"
-	"gpcs/test/safety/nemesis/history"
+	"gpcs/test/safety/oracle"
 )
 
 const requestTimeout = 3 * time.Second
@@ -31,34 +31,35 @@ func (n *node) daemon() (*client.Target, error) {
 	return b.daemon.Local(), nil
 }
 
-// changeCIB requests a change and returns its outcome, and the CIB version if the change was acknowledged.
-func (n *node) changeCIB(r txn.Request) (outcome, version string) {
+// changeCIB requests a change and returns its outcome, and the CIB version if the change was acknowledged. The caller
+// decides whether an acknowledged change must be kept.
+func (n *node) changeCIB(r txn.Request) (outcome oracle.Outcome, version string) {
 	daemon, err := n.daemon()
 	if err != nil {
-		return history.Refused, ""
+		return oracle.Refused, ""
 	}
 	result, err := daemon.Change(context.Background(), r)
 	if err == nil {
-		return history.Acked, result.Version
+		return oracle.Replaceable, result.Version
 	}
 	return failureOutcome(err), ""
 }
 
-// failureOutcome returns history.Refused if an error proves that the change was not applied, and otherwise
-// history.Unknown.
-func failureOutcome(err error) string {
+// failureOutcome returns oracle.Refused if an error proves that the change was not applied, and otherwise
+// oracle.Unknown.
+func failureOutcome(err error) oracle.Outcome {
 	var dial *net.OpError
 	if errors.As(err, &dial) && dial.Op == "dial" {
-		return history.Refused // the request was never sent
+		return oracle.Refused // the request was never sent
 	}
 	var f *client.Failure
 	if !errors.As(err, &f) || f.Code == "" || errors.Is(f.Err, txn.ErrMayBeApplied) {
-		return history.Unknown
+		return oracle.Unknown
 	}
 	if f.Code == api.CodeConflict || f.Code == api.CodeNotRunning || strings.Contains(f.Reason, refusedByDisk) {
-		return history.Refused
+		return oracle.Refused
 	}
-	return history.Unknown
+	return oracle.Unknown
 }
 
 // readCIB returns the DC's CIB, or the node's own copy if local is set.

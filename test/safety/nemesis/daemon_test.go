@@ -10,19 +10,19 @@ import (
 	"gpcs/internal/api/client"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/txn"
-	"gpcs/test/safety/nemesis/history"
+	"gpcs/test/safety/oracle"
 )
 
 func TestFailureOutcome(t *testing.T) {
 	for _, c := range []struct {
 		failure *client.Failure
-		want    string
+		want    oracle.Outcome
 	}{
-		{&client.Failure{Code: api.CodeConflict, Err: cib.ErrConflict}, history.Refused},
-		{&client.Failure{Code: api.CodeConflict, Err: errors.Join(cib.ErrConflict, txn.ErrMayBeApplied)}, history.Unknown},
-		{&client.Failure{Code: api.CodeInvalid, Reason: "the change " + refusedByDisk}, history.Refused},
-		{&client.Failure{Code: api.CodeInvalid, Reason: "the change could not be stored: it is in force"}, history.Unknown},
-		{&client.Failure{Reason: "timed out"}, history.Unknown},
+		{&client.Failure{Code: api.CodeConflict, Err: cib.ErrConflict}, oracle.Refused},
+		{&client.Failure{Code: api.CodeConflict, Err: errors.Join(cib.ErrConflict, txn.ErrMayBeApplied)}, oracle.Unknown},
+		{&client.Failure{Code: api.CodeInvalid, Reason: "the change " + refusedByDisk}, oracle.Refused},
+		{&client.Failure{Code: api.CodeInvalid, Reason: "the change could not be stored: it is in force"}, oracle.Unknown},
+		{&client.Failure{Reason: "timed out"}, oracle.Unknown},
 	} {
 		if got := failureOutcome(c.failure); got != c.want {
 			t.Errorf("failureOutcome(%#v) = %q, want %q", c.failure, got, c.want)

@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"gpcs/test/safety/nemesis/history"
+	"gpcs/test/safety/oracle"
 )
 
 // healFunc ends a fault.
@@ -15,13 +15,41 @@ type healFunc func() error
 
 func nothingToHeal() error { return nil }
 
+// cut is the extent of a network fault.
+type cut int
+
+const (
+	noCut    cut = iota
+	cutAll       // the victims reach neither the other members nor the quorum device
+	cutPeers     // the victims do not reach the other members
+	cutLink      // the victims do not reach each other
+)
+
+// suspects returns a list for each member that the cluster may exclude because of the fault. The list holds the nodes that
+// this member can be.
+func (f fault) suspects(s setup, victims []string) (lists [][]string) {
+	switch {
+	case f.effect == "":
+		return nil
+	case f.effect == oracle.Impairment || f.cut == cutLink:
+		return [][]string{victims}
+	case s.nodes == 2 && (f.cut == cutPeers || f.cut == cutAll && !s.quorumDevice):
+		return [][]string{s.members()}
+	}
+	for _, victim := range victims {
+		lists = append(lists, []string{victim})
+	}
+	return lists
+}
+
 // severity states whether a fault can justify the loss of a node, and decides how long the fault lasts.
 type severity int
 
 const (
 	// A severe fault lasts clearly longer than the tolerance.
 	severe severity = iota
-	// A brief fault silences nodes for clearly less than the tolerance. It ends before the next fault begins.
+	// A brief fault silences nodes for less than the tolerance, or for about that long in a round of its own. It ends
+	// before the next fault begins.
 	brief
 	// A mild fault silences no node, or only for as long as a daemon needs to restart.
 	mild
@@ -34,11 +62,16 @@ type fault struct {
 	// applies reports whether the fault can be injected in a set-up. If it is nil, the fault applies to all set-ups.
 	applies  func(setup) bool
 	severity severity
-	// effect tells the check for needless actions what the fault does to its victims.
-	effect history.Effect
+	// effect is the class of the fault. It is empty if inject records the fault's events itself.
+	effect oracle.Effect
+	// cut says which connections the fault breaks.
+	cut cut
+	// pauses is set if the fault stops all processes of its victim, cutsDevice if it takes away the quorum device, and
+	// stopsServices if it stops the cluster services of its victim.
+	pauses, cutsDevice, stopsServices bool
 	// survivable is set if the cluster must provide its resources while this is the only fault.
 	survivable bool
-	// orderly is set for administrative actions, during which no resource may overlap even without fencing.
+	// orderly is set for an administrator's commands. They explain the loss of no node.
 	orderly bool
 	// changesNodes is set if the fault changes the list of nodes, which requires that all nodes are online. Such a
 	// fault spares the first node, because the clients store their data in its attributes.
@@ -54,44 +87,48 @@ const (
 )
 
 var allFaults = []fault{
-	{name: "power", victims: one, inject: cutPower, effect: history.CutsPower, survivable: true},
-	{name: "power-two", victims: two, inject: cutPower, effect: history.CutsPower},
-	{name: "partition", victims: minority, inject: partition, effect: history.Partitions, survivable: true},
-	{name: "split", victims: half, inject: partition, effect: history.Partitions, applies: hasTieBreaker,
+	{name: "power", victims: one, inject: cutPower, effect: oracle.Loss, survivable: true},
+	{name: "power-two", victims: two, inject: cutPower, effect: oracle.Loss},
+	{name: "partition", victims: minority, inject: partition, effect: oracle.Silence, cut: cutPeers, survivable: true},
+	{name: "split", victims: half, inject: partition, effect: oracle.Silence, cut: cutPeers, applies: hasTieBreaker,
 		survivable: true},
-	{name: cutFault, victims: one, inject: isolate, effect: history.Isolates, survivable: true},
-	{name: "one-way", victims: two, inject: dropOneWay, effect: history.Separates, survivable: true},
-	{name: "deaf", victims: one, inject: dropInbound, effect: history.Isolates, survivable: true},
-	{name: "pair", victims: two, inject: dropBothWays, effect: history.Separates, survivable: true},
-	{name: "loss", victims: one, inject: dropRandomly, effect: history.Degrades},
-	{name: "slow", victims: one, inject: throttle, effect: history.Degrades},
-	{name: "block-2224", victims: one, inject: blockPort, survivable: true},
-	{name: pauseFault, victims: one, inject: pauseNode, effect: history.Pauses, survivable: true},
-	{name: "stop-daemon", victims: one, inject: stopDaemon, effect: history.StopsDaemon, survivable: true},
+	{name: cutFault, victims: one, inject: isolate, effect: oracle.Silence, cut: cutAll, survivable: true},
+	{name: "one-way", victims: two, inject: dropOneWay, effect: oracle.Silence, cut: cutLink, survivable: true},
+	{name: "deaf", victims: one, inject: dropInbound, effect: oracle.Silence, cut: cutAll, survivable: true},
+	{name: "pair", victims: two, inject: dropBothWays, effect: oracle.Silence, cut: cutLink, survivable: true},
+	{name: "loss", victims: one, inject: dropRandomly, effect: oracle.Instability},
+	{name: "slow", victims: one, inject: throttle, effect: oracle.Instability},
+	{name: "block-2224", victims: one, inject: blockPort, effect: oracle.Impairment, survivable: true},
+	{name: pauseFault, victims: one, inject: pauseNode, effect: oracle.Silence, pauses: true, survivable: true},
+	{name: "stop-daemon", victims: one, inject: stopDaemon, effect: oracle.Silence, survivable: true},
 	{name: "crash-loop", victims: one, inject: crashLoop, survivable: true},
-	{name: "qnetd-link", victims: one, inject: dropQnetdLink, effect: history.CutsDevice, applies: hasQuorumDevice,
+	{name: "qnetd-link", victims: one, inject: dropQnetdLink, effect: oracle.Impairment, cutsDevice: true, applies: hasQuorumDevice,
 		survivable: true},
-	{name: "qnetd-power", victims: none, inject: cutQnetdPower, effect: history.CutsDevice, applies: hasQuorumDevice,
+	{name: "qnetd-power", victims: none, inject: cutQnetdPower, effect: oracle.Impairment, cutsDevice: true, applies: hasQuorumDevice,
 		survivable: true},
 
-	{name: "short-cut", severity: brief, victims: one, inject: isolate, effect: history.Isolates},
-	{name: "short-cut-all", severity: brief, victims: all, inject: isolate, effect: history.Isolates},
-	{name: "short-one-way", severity: brief, victims: two, inject: dropOneWay, effect: history.Separates},
-	{name: "short-pause", severity: brief, victims: one, inject: pauseNode, effect: history.Pauses},
+	{name: "short-cut", severity: brief, victims: one, inject: isolate, effect: oracle.Silence, cut: cutAll},
+	{name: "short-cut-all", severity: brief, victims: all, inject: isolate, effect: oracle.Silence, cut: cutAll},
+	{name: "short-one-way", severity: brief, victims: two, inject: dropOneWay, effect: oracle.Silence, cut: cutLink},
+	{name: "short-pause", severity: brief, victims: one, inject: pauseNode, effect: oracle.Silence, pauses: true},
 	{name: "short-restart", severity: brief, victims: one, inject: delayRestart},
 
 	{name: "kill-daemon", severity: mild, victims: one, inject: restartDaemons(unix.SIGKILL), survivable: true},
 	{name: "kill-all-daemons", severity: mild, victims: all, inject: restartDaemons(unix.SIGKILL)},
 	{name: "restart-daemon", severity: mild, victims: one, inject: restartDaemons(unix.SIGTERM), survivable: true},
-	{name: "hung-log", severity: mild, victims: one, inject: hangLog, survivable: true},
-	{name: "disk-full", severity: mild, victims: minority, inject: fillDisks, survivable: true},
-	{name: slowDiskFault, severity: mild, victims: all, inject: slowDisks, survivable: true},
+	{name: "hung-log", severity: mild, victims: one, inject: hangLog, effect: oracle.Impairment, survivable: true},
+	{name: "disk-full", severity: mild, victims: minority, inject: fillDisks, effect: oracle.Impairment, survivable: true},
+	{name: slowDiskFault, severity: mild, victims: all, inject: slowDisks, effect: oracle.Impairment, survivable: true},
 	{name: failMonitorFault, severity: mild, victims: one, inject: failMonitor},
-	{name: "leave", severity: mild, victims: one, inject: leave, effect: history.Removes, survivable: true,
+	{name: "leave", severity: mild, victims: one, inject: leave, stopsServices: true, survivable: true,
 		orderly: true},
-	{name: "standby", severity: mild, victims: one, inject: standby, effect: history.Evacuates, survivable: true,
+	{name: "standby", severity: mild, victims: one, inject: standby, survivable: true,
 		orderly: true},
-	{name: "remove-add", severity: mild, victims: one, inject: removeAndAdd, effect: history.Removes,
+	{name: "maintenance", severity: mild, victims: one, inject: maintainCluster, survivable: true, orderly: true},
+	{name: "node-maintenance", severity: mild, victims: one, inject: maintainNode, survivable: true, orderly: true},
+	{name: "leave-in-maintenance", severity: mild, victims: one, inject: leaveInMaintenance, stopsServices: true,
+		survivable: true, orderly: true},
+	{name: "remove-add", severity: mild, victims: one, inject: removeAndAdd,
 		applies: canShrink, survivable: true, orderly: true, changesNodes: true},
 	{name: "token", severity: mild, victims: one, inject: changeToken, orderly: true},
 	{name: "token-one", severity: mild, victims: one, inject: changeTokenOnOneNode, survivable: true, orderly: true},

@@ -7,8 +7,6 @@ import (
 	"net/http"
 	"slices"
 	"time"
-
-	"gpcs/test/safety/nemesis/history"
 )
 
 const (
@@ -17,26 +15,15 @@ const (
 	healthInterval = 20 * time.Millisecond
 )
 
-// watchHealth records when the node's health endpoint reports the writer as promoted, until ctx is done. Like a Hold,
-// a Healthy event lasts from the end of the first successful request to the start of the last one. The requests come
+// watchHealth records when the node's health endpoint reports the writer as promoted, until ctx is done. The requests come
 // from the node's own network namespace, so that a partition does not hide a response.
 func (n *node) watchHealth(ctx context.Context, b *boot) {
-	healthy := history.Event{Kind: history.Healthy, Node: n.name}
-	end := func() {
-		if n.isHealthy.Swap(false) {
-			n.recorder.Add(healthy)
-		}
-	}
-	defer end()
+	defer n.health.end()
 	for ; ctx.Err() == nil; time.Sleep(healthInterval) {
-		switch before := n.recorder.Now(); {
-		case !b.reportsPromoted(ctx):
-			end()
-		case n.isHealthy.Swap(true):
-			healthy.Ended = before
-		default:
-			healthy.Begun = n.recorder.Now()
-			healthy.Ended = healthy.Begun
+		if before := n.recorder.Now(); b.reportsPromoted(ctx) {
+			n.health.markSeen(before)
+		} else {
+			n.health.end()
 		}
 	}
 }
@@ -65,7 +52,7 @@ func (b *boot) reportsPromoted(ctx context.Context) bool {
 func (r *run) checkHealth(writers []string) error {
 	var healthy []string
 	for _, n := range r.nodes {
-		if n.isHealthy.Load() {
+		if n.health.isActive.Load() {
 			healthy = append(healthy, n.name)
 		}
 	}

@@ -1,9 +1,8 @@
 // Command nemesis injects faults into real nodes in a sandbox and then checks the recorded history.
 //
 // Each cluster runs a virtual IP and a promotable resource that appends to a file shared by all nodes, while
-// clients change the CIB. A run passes if no resource was active on two nodes in violation of the guarantees,
-// no acknowledged change was lost, the cluster recovered from every fault, and each stop, reset and fencing had a
-// cause. README.md describes the set-ups.
+// clients change the CIB. The package oracle judges what the agents, the devices and the clients have seen.
+// README.md describes the set-ups and the checks.
 //
 // Nemesis needs root, bash, nft, tc, mkfs.ext4, FUSE and loop devices.
 // "nemesis -check FILE" checks a recorded history again.
@@ -16,7 +15,6 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
-	"strings"
 	"sync"
 	"time"
 
@@ -93,10 +91,13 @@ func checkFile(path string) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
-	found := history.Check(events)
-	fmt.Print(history.Summary(events))
-	if len(found) > 0 {
-		return errors.New("violations:\n" + strings.Join(found, "\n"))
+	verdict := history.Check(events)
+	fmt.Print(verdict.Summary)
+	for _, v := range verdict.Violations {
+		fmt.Println("VIOLATION:", v)
+	}
+	if len(verdict.Violations) > 0 {
+		return fmt.Errorf("%d violations", len(verdict.Violations))
 	}
 	fmt.Println("verdict: no violation")
 	return nil

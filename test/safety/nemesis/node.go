@@ -21,6 +21,7 @@ import (
 	"gpcs/internal/sandbox"
 	"gpcs/test/internal/failover"
 	"gpcs/test/safety/nemesis/history"
+	"gpcs/test/safety/oracle"
 )
 
 const (
@@ -42,10 +43,11 @@ type node struct {
 	lastOff  time.Duration // the time of the last PowerOff event; only watch uses this
 
 	current atomic.Pointer[boot] // nil while the node is off
-	holdsIP atomic.Bool
-	// isHealthy is true while the health endpoint reports the writer as promoted.
-	isHealthy atomic.Bool
-	keepOff   atomic.Bool // set during a power fault, so that watch does not boot the node
+	// address is active while the node has the virtual IP, and health while its endpoint reports the writer as promoted.
+	address, health *activity
+	keepOff         atomic.Bool  // set during a power fault, so that watch does not boot the node
+	crashes         atomic.Int32 // how often nemesis has killed the daemon in this round
+	halts           atomic.Int32 // the number of faults that keep the daemon from running
 }
 
 // boot holds the handles for accessing a node between one power-on and the next power-off.
@@ -140,19 +142,11 @@ func (n *node) powerOn() {
 	}
 }
 
-// follow samples the node's addresses until boot b ends or ctx is done. It records a Hold event only for the time in
-// which the node certainly had the virtual IP: from the end of the first sample that found it to the start of the last
-// one.
+// follow samples the node's addresses until boot b ends or ctx is done.
 func (n *node) follow(ctx context.Context, b *boot) {
 	n.current.Store(b)
 	// A fencing can reach the node before nemesis has attached to it, so the event has the time of the boot itself.
-	n.recorder.Add(history.Event{Kind: history.PowerOn, Node: n.name, Begun: max(n.recorder.At(b.begun), n.lastOff+1)})
-	hold := history.Event{Kind: history.Hold, Node: n.name}
-	endHold := func() {
-		if n.holdsIP.Swap(false) {
-			n.recorder.Add(hold)
-		}
-	}
+	n.recorder.Add(oracle.Event{At: max(n.recorder.At(b.begun), n.lastOff+1), Kind: oracle.PowerOn, Node: n.name})
 	healthCtx, stopHealth := context.WithCancel(ctx)
 	var health sync.WaitGroup
 	health.Go(func() { n.watchHealth(healthCtx, b) })
@@ -160,34 +154,30 @@ func (n *node) follow(ctx context.Context, b *boot) {
 	for ip := net.ParseIP(failover.VIP); ctx.Err() == nil; time.Sleep(sampleInterval) {
 		before := n.recorder.Now()
 		if before-previous > stallThreshold {
-			n.recorder.Add(history.Event{Kind: history.Stall, Node: n.name, Begun: previous, Ended: before})
+			n.recorder.Add(oracle.Event{At: before, Began: previous, Kind: history.Stall, Node: n.name})
 		}
 		previous = before
 		has, err := b.addresses.Has(ip)
 		if !b.powered() { // the network namespace, with its addresses, outlives the node
 			n.lastOff = n.recorder.Now()
-			n.recorder.Add(history.Event{Kind: history.PowerOff, Node: n.name, Begun: n.lastOff})
+			off := oracle.Event{At: n.lastOff, Kind: oracle.PowerOff, Node: n.name}
+			if n.keepOff.Load() {
+				off.Name = history.PowerLoss
+			}
+			n.recorder.Add(off)
 			n.log.setHung(false)
 			break
 		}
 		switch {
 		case err != nil:
 			n.recorder.Note("list the addresses of %s: %v", n.name, err)
-		case !has:
-			if n.holdsIP.Load() {
-				n.recorder.Add(history.Event{
-					Kind: history.Action, Name: history.Withdrawal, Node: n.name, Begun: n.recorder.Now(),
-				})
-			}
-			endHold()
-		case n.holdsIP.Swap(true):
-			hold.Ended = before
+		case has:
+			n.address.markSeen(before)
 		default:
-			hold.Begun = n.recorder.Now()
-			hold.Ended = hold.Begun
+			n.address.withdraw()
 		}
 	}
-	endHold()
+	n.address.end()
 	stopHealth()
 	health.Wait()
 	n.current.Store(nil)

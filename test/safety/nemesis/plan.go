@@ -4,8 +4,6 @@ import (
 	"math/rand/v2"
 	"slices"
 	"time"
-
-	"gpcs/test/safety/nemesis/history"
 )
 
 // plan describes one round of faults.
@@ -13,6 +11,8 @@ type plan struct {
 	steps []step
 	// duration is the time between the last step and the healing of the faults that are still in effect.
 	duration time.Duration
+	// isTolerable is true if the round has no fault that can cost a node its membership.
+	isTolerable bool
 	// aimsAtWriter is true if each fault hits the writer's node, where it is most dangerous.
 	aimsAtWriter bool
 	// slowStop is true if the writer cannot stop. Otherwise, its prompt stop could hide ineffective fencing.
@@ -36,8 +36,9 @@ type planner struct {
 	setup  setup
 	random *rand.Rand
 	rounds int
-	// all, severe and tolerable are the selected faults: all of them, the severe ones, and the others.
-	all, severe, tolerable deck
+	// all, severe and tolerable are the selected faults: all of them, the severe ones, and the others. brief is a part of
+	// tolerable.
+	all, severe, tolerable, brief deck
 }
 
 func newPlanner(s setup, faults []fault, random *rand.Rand) *planner {
@@ -47,6 +48,9 @@ func newPlanner(s setup, faults []fault, random *rand.Rand) *planner {
 			p.severe.faults = append(p.severe.faults, f)
 		} else {
 			p.tolerable.faults = append(p.tolerable.faults, f)
+		}
+		if f.severity == brief {
+			p.brief.faults = append(p.brief.faults, f)
 		}
 	}
 	return p
@@ -73,13 +77,17 @@ func (d *deck) named(name string) []fault {
 	return nil
 }
 
-// next returns the next round. The first round forces a takeover. Half of the other rounds have no severe fault.
+// next returns the next round. The first round forces a takeover. A sixth of the other rounds have one fault near the
+// tolerance. Half of the rest have no severe fault.
 func (p *planner) next() plan {
 	p.rounds++
 	if faults := p.takeoverFaults(); faults != nil && p.rounds%takeoverInterval == 1 {
 		round := p.planFor(faults)
 		round.aimsAtWriter, round.awaitsService, round.awaitsTakeover = true, true, true
 		return round
+	}
+	if len(p.brief.faults) > 0 && p.random.IntN(6) == 0 {
+		return p.planNearTolerance(p.brief.deal(p.random))
 	}
 	if len(p.severe.faults) == 0 || len(p.tolerable.faults) > 0 && p.random.IntN(2) == 0 {
 		return p.planFor(p.dealTolerable())
@@ -145,25 +153,34 @@ func (p *planner) planFor(faults []fault) plan {
 			round.duration += p.between(0, 2*p.setup.takeoverTime())
 		}
 	}
+	round.isTolerable = !isSevere
 	round.awaitsService = long && len(faults) == 1 && faults[0].survivable
+	return round
+}
+
+// planNearTolerance returns a round with one fault that ends at about the time at which the cluster begins to act.
+func (p *planner) planNearTolerance(f fault) plan {
+	round, limit := p.planFor([]fault{f}), p.tolerated(f)
+	round.steps[0].duration, round.isTolerable = p.between(limit*9/10, limit+2*heartbeatAge), false
 	return round
 }
 
 // injectionTime is the time that it usually takes to start and to heal a fault.
 const injectionTime = 150 * time.Millisecond
 
-// briefDuration returns a duration between 20% and 80% of the tolerance that is too short to be a cause, or 0 if the
-// fault is not brief.
+// briefDuration returns a duration that the cluster must tolerate, or 0 if the fault is not brief.
 func (p *planner) briefDuration(f fault) time.Duration {
 	if f.severity != brief {
 		return 0
 	}
-	tolerance := p.setup.tolerance()
-	longest := min(tolerance*8/10, history.LongSilence(tolerance)-injectionTime)
-	if f.effect == history.Pauses && p.setup.hasWatchdog() {
-		longest = min(longest, history.LongPause(watchdogTimeout)-injectionTime)
+	return p.between(p.setup.tolerance()/5, p.tolerated(f)-injectionTime)
+}
+
+func (p *planner) tolerated(f fault) time.Duration {
+	if f.pauses {
+		return p.setup.toleratedPause()
 	}
-	return p.between(tolerance/5, longest)
+	return toleratedSilence(p.setup.tolerance())
 }
 
 func (p *planner) between(least, most time.Duration) time.Duration {

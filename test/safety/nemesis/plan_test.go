@@ -4,15 +4,12 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
-	"time"
-
-	"gpcs/test/safety/nemesis/history"
 )
 
 func TestSetup_Tolerance(t *testing.T) {
 	wantMS := map[string]int64{
 		"bmc": 6600, "disk": 6600, "qdevice": 1000, "qdevice-watchdog": 6600, "watchdog": 8030, "tie-breaker": 9460,
-		"token": 12430, "unfenced": 1000,
+		"token": 12430, "fabric": 8030, "unfenced": 1000,
 	}
 	for _, s := range setups {
 		if got := s.tolerance().Milliseconds(); got != wantMS[s.name] {
@@ -35,23 +32,28 @@ func planRounds(t *testing.T, s setup, only string) ([]fault, []plan) {
 	return faults, rounds
 }
 
-func TestPlanner_DurationsAreFarFromTheTolerance(t *testing.T) {
+// The oracle looks for needless actions only in calm rounds and in those with a single fault.
+func TestPlanner_MostRoundsCanBeJudged(t *testing.T) {
 	for _, s := range setups {
 		_, rounds := planRounds(t, s, "")
+		judged, near := 0, 0
 		for _, round := range rounds {
-			for _, step := range round.steps {
-				shortest, longest := s.tolerance()/5, s.tolerance()*4/5
-				if step.effect == history.Pauses && s.hasWatchdog() {
-					longest = watchdogTimeout - time.Second
-				}
-				if step.severity == brief && (step.duration < shortest || step.duration > longest) {
-					t.Errorf("%s: %s lasts %v, want %v to %v", s.name, step.name, step.duration, shortest, longest)
-				}
-				if step.severity == severe && round.duration < s.tolerance()*11/10 {
-					t.Errorf("%s: %s lasts %v, want at least 110%% of %v",
-						s.name, step.name, round.duration, s.tolerance())
-				}
+			first := round.steps[0]
+			if round.isTolerable || len(round.steps) == 1 {
+				judged++
 			}
+			if !round.isTolerable && len(round.steps) == 1 && first.severity == brief {
+				near++
+			}
+			if round.isTolerable && first.duration > toleratedSilence(s.tolerance()) {
+				t.Errorf("%s: %s lasts %v in a calm round", s.name, first.name, first.duration)
+			}
+			if first.severity == severe && round.duration < s.tolerance()*11/10 {
+				t.Errorf("%s: %s lasts %v, want at least 110%% of %v", s.name, first.name, round.duration, s.tolerance())
+			}
+		}
+		if judged < 60 || near < 5 {
+			t.Errorf("%s: %d rounds can be judged and %d are near the tolerance, want at least 60 and 5", s.name, judged, near)
 		}
 	}
 }

@@ -10,15 +10,23 @@ import (
 
 	"gpcs/internal/sandbox"
 	"gpcs/test/safety/nemesis/history"
+	"gpcs/test/safety/oracle"
 	"gpcs/test/testutil/wait"
 )
 
 // reactionTime is how long a resumed or restarted daemon may take to release a virtual IP.
 const reactionTime = 500 * time.Millisecond
 
-// recordDaemonDown records that a node's daemon did not run from the given time until now.
-func (r *run) recordDaemonDown(n *node, since time.Duration) {
-	r.Add(history.Event{Kind: history.DaemonDown, Node: n.name, Begun: since, Ended: r.Now() + reactionTime})
+// recordDaemonDown records that a node's daemon has not run since the given time, and returns a function that records the
+// end of this fault. The daemon is up when all such faults have ended.
+func (r *run) recordDaemonDown(n *node, since time.Duration) (end func()) {
+	n.halts.Add(1)
+	r.Add(oracle.Event{At: since, Kind: oracle.DaemonDown, Node: n.name})
+	return func() {
+		if now := r.Now(); n.halts.Add(-1) == 0 {
+			r.Add(oracle.Event{At: now, Kind: oracle.DaemonUp, Node: n.name})
+		}
+	}
 }
 
 func cutPower(r *run, victims []*node) (healFunc, error) {
@@ -64,6 +72,7 @@ func pauseNode(r *run, victims []*node) (healFunc, error) {
 		return nil, err
 	}
 	boot.paused = true
+	recordUp := r.recordDaemonDown(n, since)
 	if r.setup.hasWatchdog() {
 		// The node's init emulates the watchdog. If this fails, the node has been reset already.
 		_ = n.shell(commandTimeout, "kill -CONT 1")
@@ -71,7 +80,7 @@ func pauseNode(r *run, victims []*node) (healFunc, error) {
 	return func() error {
 		boot.paused = false
 		err := r.cluster.Resume(n.name)
-		r.recordDaemonDown(n, since)
+		recordUp()
 		if errors.Is(err, sandbox.ErrNotRunning) || errors.Is(err, os.ErrNotExist) {
 			return nil // the node has been fenced
 		}
@@ -94,9 +103,10 @@ func stopDaemon(r *run, victims []*node) (healFunc, error) {
 	if err != nil {
 		return nil, err
 	}
+	recordUp := r.recordDaemonDown(n, since)
 	return func() error {
 		_ = process.Signal(unix.SIGCONT) // it may have been killed meanwhile
-		r.recordDaemonDown(n, since)
+		recordUp()
 		return process.Release()
 	}, nil
 }
@@ -130,12 +140,15 @@ func (r *run) restartDaemon(n *node, signal unix.Signal) error {
 	return err
 }
 
-// maxRestartTime limits the time that a daemon's own exit and start count as an injected silence. It is below every
-// tolerance with fencing, so that a slow restart cannot justify itself.
+// maxRestartTime limits a daemon's own exit and start. It is below every tolerance with fencing, so that a slow restart cannot
+// justify itself.
 const maxRestartTime = 4 * time.Second
 
-// terminateDaemon sends a signal to a daemon, and returns a function that waits for the new daemon and records the
-// restart. That function gives up after commandTimeout, since another fault may keep the new daemon from responding.
+// crashLoopLength is the number of crashes in a row after which a node counts as failed; see docs/daemon-restarts.md.
+const crashLoopLength = 5
+
+// terminateDaemon sends a signal to a daemon, and returns a function that waits for the new daemon. The silence lasts
+// until then. That function gives up after commandTimeout, since another fault may keep the new daemon from responding.
 func (r *run) terminateDaemon(n *node, signal unix.Signal) (awaitRestart func(), err error) {
 	before, err := n.state()
 	if err != nil {
@@ -146,6 +159,12 @@ func (r *run) terminateDaemon(n *node, signal unix.Signal) (awaitRestart func(),
 	if err != nil {
 		return nil, err
 	}
+	victim := []string{n.name}
+	if signal == unix.SIGKILL && n.crashes.Add(1) == crashLoopLength {
+		r.recordCause("crash loop", oracle.Scope{Fenced: victim})
+	}
+	recordUp := r.recordDaemonDown(n, since)
+	endSilence := r.recordFault(oracle.Event{At: since, Name: unix.SignalName(signal), Effect: oracle.Silence, Scope: oracle.Scope{Nodes: victim}})
 	return func() {
 		limit := r.Now() + maxRestartTime
 		if err := wait.Poll(commandTimeout, 20*time.Millisecond, func() error {
@@ -160,11 +179,11 @@ func (r *run) terminateDaemon(n *node, signal unix.Signal) (awaitRestart func(),
 		}); err != nil {
 			r.Note("gpcsd on %s has not restarted: %v", n.name, err)
 		}
-		r.Add(history.Event{
-			Kind: history.Restart, Node: n.name, Name: unix.SignalName(signal),
-			Begun: since, Ended: min(r.Now(), limit),
-		})
-		r.recordDaemonDown(n, since)
+		if r.Now() >= limit && r.isTolerable.Load() {
+			r.Report(history.SlowRestart, "gpcsd on %s took more than %v to restart", n.name, maxRestartTime)
+		}
+		endSilence()
+		recordUp()
 	}, nil
 }
 

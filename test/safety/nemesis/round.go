@@ -3,13 +3,8 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
-	"slices"
-	"strings"
 	"time"
-
-	"gpcs/test/safety/nemesis/history"
 )
 
 // quietTime is the time without faults after a brief fault and after a round. It keeps two silences from adding up, and
@@ -41,6 +36,7 @@ func (r *run) randomDuration(limit time.Duration) time.Duration {
 
 // runRound injects the faults of a plan, so that they overlap, and heals them in random order.
 func (r *run) runRound(p plan) error {
+	r.isTolerable.Store(p.isTolerable)
 	if p.slowStop {
 		if err := os.WriteFile(r.sharedPath(slowStopFile), nil, 0o644); err != nil {
 			return err
@@ -76,54 +72,4 @@ func (r *run) runRound(p plan) error {
 		r.awaitService(active[0], p.awaitsTakeover)
 	}
 	return r.healAll(active)
-}
-
-func (r *run) healAll(active []injection) error {
-	r.random.Shuffle(len(active), func(i, j int) { active[i], active[j] = active[j], active[i] })
-	var errs []error
-	for _, i := range active {
-		if err := i.heal(); err != nil {
-			errs = append(errs, fmt.Errorf("heal %s of %v: %w", i.event.Name, i.event.Nodes, err))
-		}
-		i.event.Ended = r.Now()
-		r.Add(i.event)
-	}
-	return errors.Join(errs...)
-}
-
-// injection is a fault that is in effect.
-type injection struct {
-	event history.Event
-	heal  healFunc
-}
-
-// inject starts a fault on random nodes. If targets is not empty, the first victim is chosen from it. inject reports
-// false if the fault does not apply, for example to a node that is off.
-func (r *run) inject(f fault, targets []string) (injection, bool) {
-	if f.effect == history.Pauses {
-		r.spawning.Lock()
-		defer r.spawning.Unlock()
-	}
-	i := injection{event: history.Event{
-		Kind: history.Fault, Name: f.name, Begun: r.Now(), Orderly: f.orderly, Effect: f.effect,
-	}}
-	victims := slices.Clone(r.nodes)
-	if f.changesNodes {
-		victims = victims[1:]
-	}
-	r.random.Shuffle(len(victims), func(i, j int) { victims[i], victims[j] = victims[j], victims[i] })
-	if t := slices.IndexFunc(victims, func(n *node) bool { return slices.Contains(targets, n.name) }); t > 0 {
-		victims[0], victims[t] = victims[t], victims[0]
-	}
-	victims = victims[:f.victims(len(victims))]
-	for _, n := range victims {
-		i.event.Nodes = append(i.event.Nodes, n.name)
-	}
-	var err error
-	if i.heal, err = f.inject(r, victims); err != nil {
-		r.Note("skipped %s of %v: %v", f.name, i.event.Nodes, err)
-		return i, false
-	}
-	r.printf("%7.1f s %s %s", i.event.Begun.Seconds(), f.name, strings.Join(i.event.Nodes, " "))
-	return i, true
 }

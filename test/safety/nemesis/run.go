@@ -10,10 +10,12 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"gpcs/test/internal/failover"
 	"gpcs/test/safety/nemesis/history"
+	"gpcs/test/safety/oracle"
 	"gpcs/test/testutil/wait"
 )
 
@@ -32,6 +34,12 @@ type run struct {
 	writesFile *os.File
 	writes     *history.WriteLog
 
+	// injections holds the faults so far. Those of the current round begin at the index roundStart.
+	injections []injection
+	roundStart int
+	faultCount atomic.Int64 // numbers the Fault events
+	// isTolerable is true if the current round has no fault that can cost a node its membership.
+	isTolerable atomic.Bool
 	// repairs are the commands that an administrator runs once all faults of a round are healed.
 	repairs []repair
 
@@ -66,10 +74,12 @@ func runSetup(ctx context.Context, s setup, o options) error {
 		planner: newPlanner(s, faults, rand.New(rand.NewPCG(o.seed, stream))),
 		random:  rand.New(rand.NewPCG(o.seed, stream+1)),
 	}
-	r.Add(history.Event{
-		Kind: history.Setup, Name: s.name, Fencing: s.fencing != noFencing, QuorumDevice: s.quorumDevice,
-		Cluster: s.cluster(), RequiresTakeover: o.only == "", Text: time.Now().Format(time.RFC3339Nano),
+	r.Record(history.Event{
+		Event:           oracle.Event{Kind: oracle.Setup, Name: s.name, Detail: time.Now().Format(time.RFC3339Nano), Cluster: s.describe(s.tolerance())},
+		HasQuorumDevice: s.quorumDevice, RequiresTakeover: o.only == "",
 	})
+	r.Add(oracle.Event{Kind: oracle.Config, Resources: history.Resources})
+	r.recordCause("set-up", oracle.Scope{Everything: true})
 	r.printf("%d nodes, tolerance %v, %v, seed %d, files in %s", s.nodes, s.tolerance(), o.duration, o.seed, dir)
 	if err = r.createCluster(name); err == nil {
 		err = r.injectFaults(ctx)
@@ -137,7 +147,7 @@ func (r *run) createCluster(name string) (err error) {
 	return nil
 }
 
-// addNode installs the agent and the daemon's wrapper on a node, and reboots the node with a pipe as its log and with a
+// addNode installs the agents and the daemon's wrapper on a node, and reboots the node with a pipe as its log and with a
 // disk whose latency can be changed. It then starts to watch the node.
 func (r *run) addNode(ctx context.Context, name string) error {
 	log, err := openLogPipe(r.sharedPath(name+".pipe"), filepath.Join(r.dir, name+".log"))
@@ -145,10 +155,12 @@ func (r *run) addNode(ctx context.Context, name string) error {
 		return err
 	}
 	n := &node{name: name, cluster: r.cluster, recorder: r.Recorder, log: log}
+	n.address = &activity{recorder: r.Recorder, node: name, resource: history.Address}
+	n.health = &activity{recorder: r.Recorder, node: name, resource: history.Health}
 	r.nodes = append(r.nodes, n)
 	if _, err := r.cluster.Sh(name, fmt.Sprintf("cd %s && install -D %s /usr/lib/ocf/resource.d/nemesis/writer && "+
-		"install -D %s /usr/local/sbin/gpcsd && ln -sf %[1]s/%[4]s.pipe /var/log/gpcsd.log",
-		sharedDir, agentFile, wrapperFile, name)); err != nil {
+		"install -D %s /usr/local/sbin/gpcsd && install %s /usr/sbin && ln -sf %[1]s/%[5]s.pipe /var/log/gpcsd.log",
+		sharedDir, agentFile, wrapperFile, fabricFile, name)); err != nil {
 		return err
 	}
 	if _, err := r.cluster.Kill(name); err != nil {
@@ -182,15 +194,16 @@ func (r *run) judge(healthy bool) (violations int, err error) {
 	r.background.Wait()
 	if r.cluster != nil {
 		err = errors.Join(r.readWrites(), r.addAgentActions(), r.addBMCFencings())
-		for _, tenure := range r.writes.Tenures() {
-			r.Add(tenure)
-		}
+		r.Add(r.writes.Events()...)
 	}
 	if r.cluster != nil && r.setup.quorumDevice {
 		err = errors.Join(err, r.addLoneEdits())
 	}
-	found = append(found, history.Check(r.Events())...)
-	r.printf("%s", history.Summary(r.Events()))
+	verdict := history.Check(r.Events())
+	for _, v := range verdict.Violations {
+		found = append(found, v.String())
+	}
+	r.printf("%s", verdict.Summary)
 	for _, v := range found {
 		r.printf("VIOLATION: %s", v)
 	}
@@ -223,9 +236,7 @@ func (r *run) addLoneEdits() error {
 		if err != nil {
 			return err
 		}
-		for _, e := range history.LoneEdits(name, string(log), start) {
-			r.Add(e)
-		}
+		r.Add(history.LoneEdits(name, string(log), start)...)
 	}
 	return nil
 }

@@ -11,7 +11,7 @@ import (
 
 	"gpcs/internal/sandbox"
 	"gpcs/test/internal/failover"
-	"gpcs/test/safety/nemesis/history"
+	"gpcs/test/safety/oracle"
 )
 
 // fencing is the way in which a cluster fences its nodes.
@@ -22,6 +22,7 @@ const (
 	bmcFencing
 	diskFencing
 	watchdogFencing
+	fabricFencing
 )
 
 // setup describes one kind of cluster.
@@ -45,6 +46,7 @@ var setups = []setup{
 	{name: "watchdog", nodes: 3, fencing: watchdogFencing, resizable: true},
 	{name: "tie-breaker", nodes: 4, fencing: watchdogFencing, tieBreaker: true},
 	{name: "token", nodes: 3, fencing: bmcFencing, token: 5 * time.Second},
+	{name: "fabric", nodes: 3, fencing: fabricFencing},
 	{name: "unfenced", nodes: 3, resizable: true},
 }
 
@@ -127,16 +129,54 @@ func (s setup) takeoverTime() time.Duration {
 	return 3 * time.Second
 }
 
-// cluster returns the settings that the check for needless actions uses.
-func (s setup) cluster() *history.Cluster {
-	c := &history.Cluster{Tolerance: s.tolerance(), TieBreaker: s.tieBreaker}
-	for i := range s.nodes {
-		c.Members = append(c.Members, fmt.Sprintf("node%d", i+1))
-	}
+// heartbeatAge is what a node adds to the length of a fault. It measures a silence from the last heartbeat before the fault to
+// the first one after it.
+const heartbeatAge = 750 * time.Millisecond
+
+// toleratedSilence returns the longest silence that must cause no action.
+func toleratedSilence(tolerance time.Duration) time.Duration {
+	return tolerance - min(tolerance*4/10, heartbeatAge)
+}
+
+// toleratedPause returns the longest pause of a node that must cause no action. A node feeds its watchdog once a second.
+func (s setup) toleratedPause() time.Duration {
 	if s.hasWatchdog() {
-		c.Watchdog = watchdogTimeout
+		return min(toleratedSilence(s.tolerance()), watchdogTimeout-time.Second-injectionTime)
 	}
-	return c
+	return toleratedSilence(s.tolerance())
+}
+
+func (s setup) members() (names []string) {
+	for i := range s.nodes {
+		names = append(names, fmt.Sprintf("node%d", i+1))
+	}
+	return names
+}
+
+// hasQuorum reports whether the running members have quorum after the others have left.
+func (s setup) hasQuorum(running []string, reachesDevice bool) bool {
+	if s.nodes == 2 && (reachesDevice || !s.quorumDevice) {
+		return true
+	}
+	return 2*len(running) > s.nodes || 2*len(running) == s.nodes && s.tieBreaker && running[0] == s.members()[0]
+}
+
+// stopTime returns how long two writers may overlap without fencing. It covers the detection of the fault, and a demotion that
+// takes up to a second. A partitioned node that is connecting to a quorum device first waits for its connect_timeout.
+func (s setup) stopTime() time.Duration {
+	const detectAndDemote, connectTimeout = 10 * time.Second, 8 * time.Second
+	if s.quorumDevice {
+		return detectAndDemote + connectTimeout
+	}
+	return detectAndDemote
+}
+
+// describe returns the set-up in the oracle's terms, for a tolerance that a command may have changed.
+func (s setup) describe(tolerance time.Duration) *oracle.Cluster {
+	return &oracle.Cluster{
+		Members: s.members(), Fencing: s.fencing != noFencing, Tolerated: toleratedSilence(tolerance),
+		Recovery: recoveryTimeout, Reaction: reactionTime, StopTime: s.stopTime(),
+	}
 }
 
 // rebootDelay returns how long a node stays off before nemesis boots it. The sandbox powers off a node that resets
@@ -215,6 +255,8 @@ func (s setup) fencingCommands(nodes []string) []string {
 	case diskFencing:
 		// The agent can need longer to write its message than the default delay of a fence race.
 		lines = append(lines, "pcs stonith create sbd fence_sbd devices="+sbdDisk+" pcmk_delay_base=node1:5s")
+	case fabricFencing:
+		lines = append(lines, "pcs stonith create fabric fence_fabric pcmk_host_list="+strings.Join(nodes, ",")+" meta provides=unfencing")
 	case watchdogFencing:
 		lines = append(lines, fmt.Sprintf("pcs property set stonith-watchdog-timeout=%v", 2*watchdogTimeout))
 	}

@@ -22,8 +22,9 @@ const (
 	writesFile   = "writes"
 	slowStopFile = writesFile + ".slow-stop" // while this file exists, a demote does not complete
 	sbdDiskFile  = "sbd-disk"
-	actionsFile  = writesFile + ".actions" // the agent's log of stops, demotions and failures
+	actionsFile  = writesFile + ".actions" // the agents' log
 	agentFile    = "writer"
+	fabricFile   = "fence_fabric"
 	wrapperFile  = "gpcsd-wrapper"
 )
 
@@ -39,6 +40,9 @@ const daemonWrapper = "#!/bin/sh\nwhile [ -e " + holdMarker + " ]; do sleep 0.02
 //go:embed writer.sh
 var writerAgent []byte
 
+//go:embed fence_fabric.sh
+var fabricAgent []byte
+
 // createSharedDir fills dir with the programs from binDir and the files that the nodes share.
 func createSharedDir(dir, binDir string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
@@ -46,7 +50,7 @@ func createSharedDir(dir, binDir string) error {
 	}
 	files := map[string][]byte{
 		writesFile: nil, actionsFile: nil, sbdDiskFile: make([]byte, 1<<20), agentFile: writerAgent,
-		wrapperFile: []byte(daemonWrapper),
+		fabricFile: fabricAgent, wrapperFile: []byte(daemonWrapper),
 	}
 	for _, program := range []string{"gpcs", "gpcsd"} {
 		data, err := os.ReadFile(filepath.Join(binDir, program))

@@ -1,33 +1,30 @@
 package main
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
 
 	"gpcs/test/internal/causes"
-	"gpcs/test/safety/nemesis/history"
+	"gpcs/test/safety/oracle"
 )
 
 // truth returns the faults of the run, in the form in which they are compared with the causes that the nodes have recorded.
 func (r *run) truth() causes.Truth {
-	start, events := time.Now().Add(-r.Now()), r.Events()
+	start := time.Now().Add(-r.Now())
 	t := causes.Truth{MayStop: mayStop}
-	for i, e := range events {
-		if e.Kind != history.Fault || e.Orderly {
-			continue
-		}
-		f := causes.Fault{Begun: start.Add(e.Begun), Recovered: time.Now()}
-		if at := slices.IndexFunc(events[i:], func(e history.Event) bool { return e.Kind == history.Converge }); at >= 0 {
-			f.Recovered = start.Add(events[i+at].Ended)
-		}
+	for _, i := range r.injections {
+		f := causes.Fault{Begun: start.Add(i.began), Recovered: start.Add(cmp.Or(i.recovered, r.Now()))}
 		switch {
-		case e.Name == failMonitorFault:
-			f.Resource, f.Operation, f.Node = "writer", "monitor", e.Nodes[0]
-		case e.Effect == history.CutsPower:
-			f.Nodes = e.Nodes
+		case i.orderly:
+			continue
+		case i.name == failMonitorFault:
+			f.Resource, f.Operation, f.Node = "writer", "monitor", i.nodes[0]
+		case i.effect == oracle.Loss:
+			f.Nodes = i.nodes
 		default: // a node that was cut off or paused may lose the others
-			f.Nodes, f.Peers = e.Nodes, r.cluster.Nodes()
+			f.Nodes, f.Peers = i.nodes, r.cluster.Nodes()
 		}
 		t.Faults = append(t.Faults, f)
 	}

@@ -1,7 +1,7 @@
 #!/bin/bash
 # OCF agent for nemesis. While an instance is promoted, a background process appends
 # "NODE TENURE TIME" to a file that all nodes share. TENURE is unique to each promotion.
-# Stops, demotions and failures are appended to a second file as "NODE NAME TIME".
+# Changes of the role and failures are appended to a second file as "NODE NAME TIME".
 started=/run/nemesis-writer.started
 promoted=/run/nemesis-writer.promoted
 lock=/run/nemesis-writer.lock
@@ -34,14 +34,17 @@ metadata() {
 XML
 }
 
-# The loop forks nothing: it waits by reading from a pipe that stays empty.
+# The loop forks nothing: it waits by reading from a pipe that stays empty. The last write follows the demote call.
 write() {
     local tenure=$EPOCHREALTIME
     exec 3<> <(:)
-    while [ -e $promoted ]; do
+    {
+        while [ -e $promoted ]; do
+            echo "$HOSTNAME $tenure $EPOCHREALTIME"
+            read -r -t 0.02 -u 3
+        done
         echo "$HOSTNAME $tenure $EPOCHREALTIME"
-        read -r -t 0.02 -u 3
-    done >>"$OCF_RESKEY_file"
+    } >>"$OCF_RESKEY_file"
 }
 
 # Like a database, the writer keeps writing for a moment after it is told to stop. Nemesis can prolong that.
@@ -60,24 +63,28 @@ set_score() { timeout 5 crm_attribute --promotion --update 10 >/dev/null 2>&1 ||
 
 case $1 in
     meta-data) metadata ;;
-    start) touch $started && set_score ;;
+    start)
+        record start
+        touch $started && set_score
+        ;;
     stop)
         [ ! -e $started ] || record stop
         demote && rm -f $started
         ;;
     promote)
         [ -e $started ] || exit 7
+        record promote
         touch $promoted
         setsid flock -n $lock "$0" write </dev/null >/dev/null 2>&1 &
         ;;
     demote)
-        [ ! -e $promoted ] || record demotion
+        [ ! -e $promoted ] || record demote
         demote
         ;;
     monitor)
         [ -e $started ] || exit 7
         if [ -e $fail ] && rm $fail; then
-            record failure
+            if [ -e $promoted ]; then record promoted-failure; else record failure; fi
             exit 1
         fi
         set_score

@@ -2,205 +2,168 @@ package history
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"gpcs/test/safety/oracle"
 )
 
 const s = time.Second
 
-// validHistory returns a history without violations.
-func validHistory() []Event {
-	both := map[string]string{"node1": "0.9.0 abc", "node2": "0.9.0 abc"}
-	return []Event{
-		{Kind: Hold, Node: "node1", Begun: 0, Ended: 4 * s},
-		{Kind: Write, Key: "k", Value: "1", Outcome: Acked, Quorate: Quorate, Version: "0.5.0", Begun: 1 * s, Ended: 2 * s},
-		{Kind: Add, Value: "x", Outcome: Acked, Quorate: Quorate, Version: "0.6.0", Begun: 2500 * time.Millisecond, Ended: 3 * s},
-		{Kind: Fault, Name: "cut", Nodes: []string{"node1"}, Begun: 3 * s, Ended: 6 * s},
-		{Kind: Add, Value: "y", Outcome: Refused, Begun: 3 * s, Ended: 4 * s},
-		{Kind: Write, Key: "k", Value: "2", Outcome: Unknown, Begun: 3 * s, Ended: 6 * s},
-		{Kind: Hold, Node: "node2", Begun: 5 * s, Ended: 9 * s},
-		{Kind: Read, Values: map[string]string{"k": "1"}, Outcome: Acked, Quorate: Quorate, Begun: 6 * s, Ended: 7 * s},
-		{Kind: Converge, Outcome: Acked, Begun: 7 * s, Ended: 8 * s, Values: map[string]string{"k": "2"}, Set: []string{"x"}, Holds: both},
-		{Kind: Remove, Set: []string{"x"}, Outcome: Acked, Begun: 8 * s, Ended: 9 * s},
-		{Kind: Converge, Outcome: Acked, Begun: 10 * s, Ended: 11 * s, Values: map[string]string{"k": "2"}, Holds: both},
+// newHistory returns a history of the fenced nodes a and b. setup holds the fields that nemesis adds to the first event.
+func newHistory(setup Event, parts ...[]Event) []Event {
+	setup.Event = oracle.Event{Kind: oracle.Setup, Cluster: &oracle.Cluster{Members: []string{"a", "b"}, Fencing: true, Tolerated: 5 * s}}
+	return slices.Concat([]Event{setup}, plain(oracle.Event{Kind: oracle.Config, Resources: Resources}), slices.Concat(parts...))
+}
+
+func plain(events ...oracle.Event) (result []Event) {
+	for _, e := range events {
+		result = append(result, Event{Event: e})
+	}
+	return result
+}
+
+func checkFinds(t *testing.T, events []Event, want oracle.Rule) {
+	t.Helper()
+	found := Check(events).Violations
+	if want == "" && len(found) > 0 || want != "" && (len(found) != 1 || found[0].Rule != want) {
+		t.Errorf("Check() = %v, want %q", found, want)
 	}
 }
 
-func TestCheck_ValidHistory(t *testing.T) {
-	if found := Check(validHistory()); len(found) > 0 {
-		t.Errorf("Check() = %q, want no violations", found)
-	}
+var rest = plain(oracle.Event{At: 100 * s, Kind: oracle.Rest})
+
+func powerOff(node, name string, at time.Duration) []Event {
+	return plain(oracle.Event{At: at, Kind: oracle.PowerOff, Node: node, Name: name})
 }
 
-// nthEvent returns the event of the given kind with index n, counting from 0.
-func nthEvent(events []Event, kind string, n int) *Event {
-	for i := range events {
-		if events[i].Kind == kind {
-			if n--; n < 0 {
-				return &events[i]
+func TestCheck_AgentLog(t *testing.T) {
+	const start = "a start 1.000000\nb start 1.000000\n"
+	running := plain(oracle.Event{At: s, Kind: oracle.Cause, Scope: oracle.Scope{Everything: true}},
+		oracle.Event{At: s, Kind: oracle.Active, Node: "a", Resource: Writer}, oracle.Event{At: 2 * s, Kind: oracle.Rest})
+	for log, want := range map[string]oracle.Rule{
+		"b stop 4.000000\n": oracle.NeedlessStop,
+		"b failure 3.000000\nb stop 4.000000\nb start 5.000000\n":           "",
+		"b failure 3.000000\na stop 4.000000\n":                             oracle.NeedlessStop,
+		"b failure 3.000000\na demote 4.000000\n":                           oracle.NeedlessStop,
+		"a promoted-failure 3.000000\na demote 4.000000\na stop 5.000000\n": "",
+		"b off 3.000000\n": oracle.NeedlessFencing,
+	} {
+		t.Run(log, func(t *testing.T) {
+			events, err := ParseAgentLog(start+log, sinceEpoch)
+			if err != nil {
+				t.Fatal(err)
 			}
+			checkFinds(t, newHistory(Event{}, running, rest, plain(events...)), want)
+		})
+	}
+	for _, log := range []string{"a stop\n", "a dance 1.000000\n"} {
+		if _, err := ParseAgentLog(log, sinceEpoch); err == nil {
+			t.Errorf("ParseAgentLog(%q) returned no error", log)
 		}
 	}
-	panic("no such event")
 }
 
-// Each case introduces one violation into the valid history.
-func TestCheck_FindsViolations(t *testing.T) {
-	for _, c := range []struct {
-		name, want string
-		harm       func(h []Event) []Event
+func TestCheck_UnexplainedPowerOffIsReset(t *testing.T) {
+	fencing := plain(oracle.Event{At: s, Kind: oracle.Cause, Scope: oracle.Scope{Fenced: []string{"b"}}}, oracle.Event{At: s, Kind: oracle.Fence, Node: "b"})
+	checkFinds(t, newHistory(Event{}, powerOff("a", "", 2*s), rest), oracle.NeedlessFencing)
+	checkFinds(t, newHistory(Event{}, powerOff("a", PowerLoss, 2*s), rest), "")
+	if got := Check(newHistory(Event{}, powerOff("b", "", 2*s), fencing, rest)).Summary; strings.Contains(got, oracle.Reset) {
+		t.Errorf("the summary counts a fencing as a reset:\n%s", got)
+	}
+}
+
+func TestCheck_Versions(t *testing.T) {
+	change := func(version string, outcome oracle.Outcome, began time.Duration) Event {
+		return Event{Event: oracle.Event{Kind: oracle.Change, Began: began, At: began + 2*s, Outcome: outcome}, Version: version}
+	}
+	for name, c := range map[string]struct {
+		second Event
+		want   oracle.Rule
 	}{
-		{"address held twice", "node1 and node2 both had the virtual IP, 4.999", func(h []Event) []Event {
-			nthEvent(h, Hold, 1).Begun = 3*s + 999*time.Millisecond
-			nthEvent(h, Hold, 0).Ended = 5 * s
-			return append(h, Event{Kind: DaemonDown, Node: "node1", Begun: 3 * s, Ended: 4*s + 999*time.Millisecond})
-		}},
-		{"acknowledged addition lost", "LOST: x was acknowledged", func(h []Event) []Event {
-			nthEvent(h, Converge, 0).Set = nil
-			return h
-		}},
-		{"lost without a quorum", "LOST: x was acknowledged", func(h []Event) []Event {
-			nthEvent(h, Add, 0).Quorate = Inquorate
-			nthEvent(h, Converge, 0).Set = nil
-			return h
-		}},
-		{"saved but acknowledged by a quorum", "LOST: x was acknowledged", func(h []Event) []Event {
-			nthEvent(h, Converge, 0).Set, nthEvent(h, Converge, 0).Saved = nil, []string{"x"}
-			return h
-		}},
-		{"refused addition applied", "y was refused by", func(h []Event) []Event {
-			nthEvent(h, Converge, 0).Set = []string{"x", "y"}
-			return h
-		}},
-		{"acknowledged write lost", "writes and reads of k are not linearizable", func(h []Event) []Event {
-			nthEvent(h, Read, 0).Values = map[string]string{"k": ""}
-			return h
-		}},
-		{"lost after a heal only", "writes and reads of k are not linearizable", func(h []Event) []Event {
-			nthEvent(h, Converge, 1).Values = map[string]string{"k": "1"}
-			return h
-		}},
-		{"one version for two changes", "both acknowledged as version 0.5.0", func(h []Event) []Event {
-			nthEvent(h, Add, 0).Version = "0.5.0"
-			return h
-		}},
-		{"version rolled back", "x was acknowledged as version 0.4.0 after 1 was acknowledged as 0.5.0", func(h []Event) []Event {
-			nthEvent(h, Add, 0).Version = "0.4.0"
-			return h
-		}},
-		{"two CIBs", "the nodes hold different CIBs", func(h []Event) []Event {
-			nthEvent(h, Converge, 1).Holds = map[string]string{"node1": "0.9.0 abc", "node2": "0.9.0 abd"}
-			return h
-		}},
-		{"no convergence", "the cluster did not converge, 10.000 s to 11.000 s: node2 is not online", func(h []Event) []Event {
-			*nthEvent(h, Converge, 1) = Event{Kind: Converge, Outcome: Unknown, Text: "node2 is not online", Begun: 10 * s, Ended: 11 * s}
-			return h
-		}},
+		"higher":               {change("0.10.0", oracle.Kept, 4*s), ""},
+		"lower":                {change("0.8.0", oracle.Kept, 4*s), VersionOrder},
+		"lower and concurrent": {change("0.8.0", oracle.Kept, 2*s), ""},
+		"equal and concurrent": {change("0.9.0", oracle.Kept, 2*s), VersionOrder},
+		"lower in a minority":  {change("0.8.0", oracle.Replaceable, 4*s), ""},
 	} {
-		found := Check(c.harm(validHistory()))
-		if len(found) != 1 && c.name != "one version for two changes" || !strings.Contains(strings.Join(found, "\n"), c.want) {
-			t.Errorf("%s: found %q, want %q", c.name, found, c.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			checkFinds(t, newHistory(Event{}, []Event{change("0.9.0", oracle.Kept, s), c.second}), c.want)
+		})
 	}
 }
 
-// A change that was acknowledged without quorum may be discarded if it is saved as a lost change.
-func TestCheck_InquorateChangeMayBeDiscardedIfSaved(t *testing.T) {
-	h := validHistory()
-	for i := range h {
-		switch e := &h[i]; {
-		case e.Kind == Add && e.Outcome == Acked:
-			e.Quorate, e.Version = Inquorate, "0.4.0"
-		case e.Kind == Converge:
-			e.Set, e.Saved = nil, []string{"x"}
-		case e.Kind == Read:
-			e.Quorate, e.Values = ViewChanged, map[string]string{"k": "another"}
-		}
+func TestCheck_ChangeOfLoneNode(t *testing.T) {
+	change := func(node string, quorum Quorum, began time.Duration) []Event {
+		return []Event{{Event: oracle.Event{Kind: oracle.Change, Node: node, ID: node, Began: began, At: began + s, Outcome: oracle.Replaceable}, Quorum: quorum}}
 	}
-	if found := Check(h); len(found) > 0 {
-		t.Errorf("Check() = %q, want no violations", found)
+	read := func(kind oracle.Kind, quorum Quorum, at time.Duration) []Event {
+		return []Event{{Event: oracle.Event{Kind: kind, Node: "b", At: at}, Quorum: quorum}}
 	}
-}
-
-// Without fencing, the virtual IP may overlap while the daemon of one of the two nodes is down.
-func TestCheck_OverlapWhileDaemonIsDown(t *testing.T) {
-	holds := []Event{
-		{Kind: Hold, Node: "node1", Begun: 0, Ended: 10 * s},
-		{Kind: Hold, Node: "node2", Begun: 4 * s, Ended: 12 * s},
-	}
-	daemonDown := func(node string, begun, ended time.Duration) Event {
-		return Event{Kind: DaemonDown, Node: node, Begun: begun, Ended: ended}
-	}
-	for _, c := range []struct {
-		name    string
-		excuses []Event
-		want    int
+	off := powerOff("b", PowerLoss, 2*s)
+	for name, c := range map[string]struct {
+		hasDevice bool
+		events    []Event
+		want      oracle.Rule
 	}{
-		{"none", nil, 1},
-		{"all of it", []Event{daemonDown("node1", 1*s, 11*s)}, 0},
-		{"both, in turn", []Event{daemonDown("node1", 1*s, 7*s), daemonDown("node2", 6*s, 11*s)}, 0},
-		{"ends too soon", []Event{daemonDown("node1", 1*s, 9*s)}, 1},
-		{"a gap between two", []Event{daemonDown("node1", 1*s, 6*s), daemonDown("node1", 7*s, 11*s)}, 1},
-		{"another node", []Event{daemonDown("node3", 1*s, 11*s)}, 1},
+		"the peer runs":                           {false, nil, ""},
+		"the peer is off":                         {false, off, oracle.LostChange},
+		"the peer had rejoined":                   {false, slices.Concat(off, read(oracle.Read, Majority, 4*s)), ""},
+		"the fenced peer is changed":              {false, slices.Concat(off, change("b", Alone, 7*s)), oracle.LostChange},
+		"the peer gets the vote and is changed":   {true, slices.Concat(off, change("b", Alone, 7*s)), ""},
+		"only the peer's log shows the change":    {true, slices.Concat(off, read(LoneEdit, "", 7*s)), ""},
+		"the peer's change spans the rejoin":      {true, slices.Concat(off, change("b", ViewChanged, 7*s)), oracle.LostChange},
+		"the peer gets the vote and is only read": {true, slices.Concat(off, read(MinorityRead, Alone, 7*s)), oracle.LostChange},
+		"the peer is changed after a rejoin":      {true, slices.Concat(off, read(oracle.Read, Majority, 6*s), change("b", Alone, 7*s)), oracle.LostChange},
+		"the survivor loses power at once":        {false, slices.Concat(off, powerOff("a", PowerLoss, 2*s+minConfirmTime/2)), ""},
+		"the survivor loses power later":          {false, slices.Concat(off, powerOff("a", PowerLoss, 7*s)), oracle.LostChange},
 	} {
-		if found := Check(append(c.excuses, holds...)); len(found) != c.want {
-			t.Errorf("%s: Check() = %q, want %d violations", c.name, found, c.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			replaced := plain(oracle.Event{At: 20 * s, Kind: oracle.Stored, Saved: []string{"a", "b"}})
+			checkFinds(t, newHistory(Event{HasQuorumDevice: c.hasDevice}, c.events, change("a", Alone, 5*s), replaced), c.want)
+		})
 	}
 }
 
-func TestOlder(t *testing.T) {
-	for _, c := range []struct {
-		a, b string
-		want bool
-	}{{"", "0.1.0", true}, {"0.1.0", "", false}, {"0.9.0", "0.10.0", true}, {"1.0.0", "0.9.9", false}, {"0.1.0", "0.1.0", false}} {
-		if got := older(c.a, c.b); got != c.want {
-			t.Errorf("older(%q, %q) = %v, want %v", c.a, c.b, got, c.want)
-		}
+func TestCheck_RequiresTakeover(t *testing.T) {
+	tenure := func(node string, at time.Duration) []Event {
+		return plain(oracle.Event{At: at, Kind: oracle.Active, Node: node, Resource: Writer}, oracle.Event{At: at + s, Kind: oracle.Inactive, Node: node, Resource: Writer})
+	}
+	cut, reset := plain(oracle.Event{At: 3 * s, Kind: oracle.Fault, Effect: oracle.Silence}), powerOff("a", "", 9*s)
+	for name, c := range map[string]struct {
+		events []Event
+		want   oracle.Rule
+	}{
+		"reset and taken over":       {slices.Concat(cut, reset, tenure("b", 10*s)), ""},
+		"only a power loss":          {slices.Concat(cut, powerOff("a", PowerLoss, 9*s), tenure("b", 10*s)), NoCoverage},
+		"restarted on the same node": {slices.Concat(cut, reset, tenure("a", 10*s)), NoCoverage},
+		"moved by a command":         {slices.Concat(reset, tenure("b", 10*s)), NoCoverage},
+	} {
+		t.Run(name, func(t *testing.T) {
+			checkFinds(t, newHistory(Event{RequiresTakeover: true}, tenure("a", s), c.events), c.want)
+		})
 	}
 }
 
 func TestLoad_ReturnsRecordedEvents(t *testing.T) {
 	var file bytes.Buffer
 	r := NewRecorder(&file)
-	for _, e := range validHistory() {
-		r.Add(e)
+	for _, e := range newHistory(Event{HasQuorumDevice: true}) {
+		r.Record(e)
 	}
+	r.Report(NoService, "the writer is on no node")
 	got, err := Load(&file)
-	if err != nil {
-		t.Fatal(err)
+	if diff := cmp.Diff(r.Events(), got); diff != "" || err != nil {
+		t.Fatalf("Load() returned error %v and a different result (-recorded +loaded):\n%s", err, diff)
 	}
-	if diff := cmp.Diff(r.Events(), got); diff != "" {
-		t.Errorf("Load() mismatch (-recorded +loaded):\n%s", diff)
-	}
-}
-
-func TestMarkSurvivors(t *testing.T) {
-	byPeer := Event{Kind: Add, Node: "node2", Outcome: Acked, Quorate: Alone}
-	readByPeer := Event{Kind: Read, Node: "node2", Outcome: Acked, Quorate: Alone}
-	for _, tc := range []struct {
-		name   string
-		device bool
-		later  []Event
-		want   string
-	}{
-		{"the peer stays off", true, nil, Quorate},
-		{"the peer gets the vote and is changed", true, []Event{byPeer}, Alone},
-		{"only the peer's log shows the change", true, []Event{{Kind: LoneEdit, Node: "node2"}}, Alone},
-		{"the peer's change spans the rejoin", true, []Event{{Kind: Add, Node: "node2", Outcome: Acked, Quorate: ViewChanged}}, Quorate},
-		{"the peer gets the vote and is only read", true, []Event{readByPeer}, Quorate},
-		{"the peer is changed after a rejoin", true, []Event{{Kind: Converge}, byPeer}, Quorate},
-		{"the fenced peer is changed", false, []Event{byPeer}, Quorate},
-		{"the survivor loses power at once", false, []Event{{Kind: PowerOff, Node: "node1", Begun: minConfirmTime / 2}}, Alone},
-		{"the survivor loses power later", false, []Event{{Kind: PowerOff, Node: "node1", Begun: minConfirmTime}}, Quorate},
-	} {
-		events := append([]Event{{Kind: Setup, QuorumDevice: tc.device, Fencing: true}, {Kind: PowerOff, Node: "node2"},
-			{Kind: Add, Node: "node1", Outcome: Acked, Quorate: Alone}}, tc.later...)
-		if got := markSurvivors(events)[2].Quorate; got != tc.want {
-			t.Errorf("%s: the survivor's change counts as %q, want %q", tc.name, got, tc.want)
+	checkFinds(t, got, NoService)
+	for _, text := range []string{"", `{"kind":"rest"}`, `{"kind":"setup"}`} {
+		if _, err := Load(strings.NewReader(text)); err == nil {
+			t.Errorf("Load(%q) returned no error", text)
 		}
 	}
 }

@@ -1,7 +1,5 @@
-// Package history records and checks the events of a test/safety/nemesis run: the responses that clients received, the state
-// of the nodes after each recovery, the times at which each node held a resource, and the actions that the cluster
-// took. Each event is stored as one line of JSON. The checks are independent of the programs under test and can be
-// repeated from the file.
+// Package history records the events of a nemesis run, and has the oracle judge them. It adds the checks that only nemesis
+// makes. Each event is stored as one line of JSON, so the verdict can be repeated from the file.
 package history
 
 import (
@@ -9,135 +7,76 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"maps"
-	"slices"
 	"strings"
 	"sync"
 	"time"
+
+	"gpcs/test/safety/oracle"
 )
 
-// The kinds of events.
+// The kinds of events that nemesis adds. The oracle ignores them.
 const (
-	Setup      = "setup"    // the run tests the set-up Name; Text is the time at which it started
-	Fault      = "fault"    // the fault Name affected Nodes from Begun to Ended
-	Write      = "write"    // a client set Key to Value
-	Add        = "add"      // a client added Value to the set
-	Remove     = "remove"   // the items listed in Set were removed from the set
-	Read       = "read"     // a client read all keys
-	Hold       = "hold"     // Node held the virtual IP at least from Begun to Ended
-	Tenure     = "tenure"   // a promoted instance on Node wrote to the shared file from Begun to Ended
-	Healthy    = "healthy"  // the health endpoint on Node reported the writer as promoted from Begun to Ended
-	DaemonDown = "down"     // the daemon on Node was paused or dead
-	PowerOff   = "off"      // Node lost power, was fenced or reset itself
-	PowerOn    = "on"       // Node booted
-	Restart    = "restart"  // the daemon on Node got the signal Name at Begun, and was excused until Ended
-	Action     = "action"   // the cluster began the action Name against Node
-	Failure    = "failure"  // an operation of the writer failed on Node
-	NewToken   = "token"    // an administrator configured another Tolerance until the next Converge
-	LoneEdit   = "lone"     // the log of Node shows that it applied a change while it was quorate alone
-	Service    = "service"  // the Outcome of waiting for the resources while the fault Name was in effect
-	Converge   = "converge" // the state of the nodes after the faults of a round were healed
-	Stall      = "stall"    // Node was not sampled because the machine was overloaded; informational only
-	Note       = "note"     // a free-form note for human readers
+	Injection    oracle.Kind = "injection"     // the fault or command Name was applied to Scope.Nodes from Began to At
+	MinorityRead oracle.Kind = "minority-read" // like oracle.Read, but the node may have lacked a majority
+	LoneEdit     oracle.Kind = "lone-edit"     // the log of Node shows that it applied a change while it was quorate alone
+	Finding      oracle.Kind = "finding"       // the cluster has broken the rule Name during the run; Detail says how
+	Stall        oracle.Kind = "stall"         // Node was not sampled from Began to At, because the machine was overloaded
+	Note         oracle.Kind = "note"          // Name is a remark for people
 )
 
-// The names of Action events.
+// The rules that nemesis adds to those of the oracle.
 const (
-	Stop       = "stop"       // the agent was told to stop a started instance of the writer
-	Demotion   = "demotion"   // the agent was told to demote a promoted instance of the writer
-	Withdrawal = "withdrawal" // the virtual IP disappeared from a running node
-	Fencing    = "fencing"    // a BMC was told to power the node off, or a fence message appeared in its slot
-	// Reset is not recorded. It is derived from a PowerOff event that neither nemesis nor a fencing has caused.
-	Reset = "reset"
+	NoService    oracle.Rule = "no-service"
+	SlowRestart  oracle.Rule = "slow-restart"
+	VersionOrder oracle.Rule = "version-order"
+	NoCoverage   oracle.Rule = "no-coverage"
 )
 
-// Crash is the Name of a Restart event if the daemon was killed.
-const Crash = "SIGKILL"
-
-// Effect describes what a fault does to its Nodes. A fault without an effect justifies no action by itself.
-type Effect string
-
-// The effects of faults.
+// The exclusive resources of a run.
 const (
-	CutsPower   Effect = "power"     // the nodes lose power
-	Isolates    Effect = "isolate"   // the nodes reach neither the other members nor the quorum device
-	Partitions  Effect = "partition" // the nodes do not reach the other members
-	Separates   Effect = "separate"  // the nodes do not reach each other
-	Degrades    Effect = "degrade"   // each connection of the nodes can fail and recover at any time
-	Pauses      Effect = "pause"     // no process runs on the nodes, but their watchdogs do
-	StopsDaemon Effect = "stop"      // the daemons of the nodes do not run
-	CutsDevice  Effect = "device"    // the nodes do not reach the quorum device; without Nodes, no node does
-	Evacuates   Effect = "evacuate"  // an administrator moves all resources off the nodes
-	Removes     Effect = "remove"    // like Evacuates, and the nodes leave the cluster
+	Address = "virtual_ip"
+	Health  = "status-200" // the health endpoint reports the writer as promoted
 )
 
-// Cluster holds the settings of a set-up from which the causes of actions are derived.
-type Cluster struct {
-	// Members are ordered by node ID.
-	Members []string `json:"members"`
-	// Tolerance is how long a silent member must stay a member.
-	Tolerance time.Duration `json:"tolerance"`
-	// Watchdog is the watchdog timeout, or 0 if the nodes have no watchdogs.
-	Watchdog time.Duration `json:"watchdog,omitempty"`
-	// TieBreaker is true if half of the nodes have quorum provided that they include the first member.
-	TieBreaker bool `json:"tie_breaker,omitempty"`
+// Writer is the promoted role of the writer. It is active from its first line in the shared file to its last.
+var Writer = oracle.Promoted("writer")
+
+// Instance returns the name of the writer's instance on a node. Each instance is a resource of its own, so that the failure
+// of one explains no stop of another.
+func Instance(node string) string { return "writer@" + node }
+
+// Resources describes the resources of a run to the oracle.
+var Resources = []oracle.Resource{
+	{Name: Address, IsExclusive: true, IsAddress: true}, {Name: Writer, IsExclusive: true}, {Name: Health, IsExclusive: true},
 }
 
-// Outcomes of a client operation.
+// PowerLoss is the Name of a PowerOff event if nemesis has cut the power.
+const PowerLoss = "power loss"
+
+// Quorum is the state of the view in which a client's operation ran.
+type Quorum string
+
+// The states of a view.
 const (
-	Acked   = "acked"   // the change was applied
-	Refused = "refused" // the change was not applied and never will be
-	Unknown = "unknown" // the change may or may not have been applied
+	Majority    Quorum = "majority"
+	Inquorate   Quorum = "inquorate"
+	Alone       Quorum = "alone" // the node was quorate alone in a two-node cluster; only its disk has the change
+	ViewChanged Quorum = "changed"
 )
 
-// Quorum states of the view in which an operation completed. A change that a partition acknowledges without quorum may
-// be overwritten by the quorate partition's CIB. The node then saves it in a lost-changes file.
-const (
-	Quorate     = "yes"
-	Inquorate   = "no"
-	Alone       = "alone" // the node was quorate alone in a two-node cluster; only its disk has the change
-	ViewChanged = "maybe" // the view changed during the operation
-)
-
-// Event is one line of a history. Fields that do not apply to its Kind are empty.
+// Event is one line of a history.
 type Event struct {
-	Kind    string        `json:"kind"`
-	Begun   time.Duration `json:"begun"`           // ns since the start of the run
-	Ended   time.Duration `json:"ended,omitempty"` // ns since the start of the run
-	Name    string        `json:"name,omitempty"`  // name of the fault, set-up, action or signal
-	Node    string        `json:"node,omitempty"`
-	Nodes   []string      `json:"nodes,omitempty"`
-	Client  int           `json:"client,omitempty"`
-	Key     string        `json:"key,omitempty"`
-	Value   string        `json:"value,omitempty"`
-	Outcome string        `json:"outcome,omitempty"`
-	Version string        `json:"version,omitempty"` // admin_epoch.epoch.num_updates of an acknowledged change
-	Quorate string        `json:"quorate,omitempty"` // quorum state during the operation
-	// Values holds the keys that a Read returned, or that the CIB contained at a Converge.
-	Values map[string]string `json:"values,omitempty"`
-	Set    []string          `json:"set,omitempty"`
-	// Saved holds the set items that nodes have saved as lost changes since the previous Converge.
-	Saved []string `json:"saved,omitempty"`
-	// Holds maps each node to the version and digest of its CIB. It is set in a Converge event.
-	Holds map[string]string `json:"holds,omitempty"`
-	Text  string            `json:"text,omitempty"`
-	// Fencing is set in a Setup event if the cluster has fencing.
-	Fencing bool `json:"fencing,omitempty"`
-	// QuorumDevice is set in a Setup event if the cluster has a quorum device.
-	QuorumDevice bool `json:"quorum_device,omitempty"`
-	// Orderly is set in a Fault event if it is an administrative action rather than a failure.
-	Orderly bool `json:"orderly,omitempty"`
-	// Effect is set in a Fault event.
-	Effect Effect `json:"effect,omitempty"`
-	// Tolerance is set in a NewToken event.
-	Tolerance time.Duration `json:"tolerance,omitempty"`
-	// Cluster is set in a Setup event.
-	Cluster *Cluster `json:"cluster,omitempty"`
-	// RequiresTakeover is set in a Setup event if the run injects faults that must lead to a takeover.
+	oracle.Event
+	// Quorum is set for a client's operation. Version is the admin_epoch.epoch.num_updates of an acknowledged change.
+	Quorum  Quorum `json:"quorum,omitempty"`
+	Version string `json:"version,omitempty"`
+	// HasQuorumDevice and RequiresTakeover are set in the first Setup event. The latter is true if the run injects faults
+	// that must lead to a takeover.
+	HasQuorumDevice  bool `json:"quorum_device,omitempty"`
 	RequiresTakeover bool `json:"requires_takeover,omitempty"`
 }
 
-// Recorder collects events and writes each to a file immediately. It is safe for concurrent use.
+// Recorder collects events in any order, and writes each to a file immediately. It is safe for concurrent use.
 type Recorder struct {
 	start  time.Time
 	mu     sync.Mutex
@@ -154,17 +93,29 @@ func (r *Recorder) Now() time.Duration { return time.Since(r.start) }
 // At converts a wall clock time to the recorder's clock.
 func (r *Recorder) At(t time.Time) time.Duration { return t.Sub(r.start) }
 
-// Add records an event.
-func (r *Recorder) Add(e Event) {
+// Record records an event.
+func (r *Recorder) Record(e Event) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.events = append(r.events, e)
 	_ = r.out.Encode(e) // if the disk is full, the run fails elsewhere
 }
 
-// Note records a remark for human readers.
+// Add records events that have only the oracle's fields.
+func (r *Recorder) Add(events ...oracle.Event) {
+	for _, e := range events {
+		r.Record(Event{Event: e})
+	}
+}
+
+// Note records a remark for people.
 func (r *Recorder) Note(format string, args ...any) {
-	r.Add(Event{Kind: Note, Begun: r.Now(), Text: fmt.Sprintf(format, args...)})
+	r.Add(oracle.Event{At: r.Now(), Kind: Note, Name: fmt.Sprintf(format, args...)})
+}
+
+// Report records that the cluster has broken a rule.
+func (r *Recorder) Report(rule oracle.Rule, format string, args ...any) {
+	r.Add(oracle.Event{At: r.Now(), Kind: Finding, Name: string(rule), Detail: fmt.Sprintf(format, args...)})
 }
 
 // Events returns the events recorded so far.
@@ -187,51 +138,13 @@ func Load(r io.Reader) ([]Event, error) {
 		if err := json.Unmarshal(lines.Bytes(), &e); err != nil {
 			return nil, fmt.Errorf("line %d: %w", len(events)+1, err)
 		}
+		if (len(events) == 0 || e.Kind == oracle.Setup) && (e.Kind != oracle.Setup || e.Cluster == nil) {
+			return nil, fmt.Errorf("line %d: expected a setup event that describes the cluster", len(events)+1)
+		}
 		events = append(events, e)
 	}
-	return events, lines.Err()
-}
-
-// Summary returns the statistics of a history in a few lines.
-func Summary(events []Event) string {
-	faults, kinds, changes := map[string]int{}, map[string]int{}, map[string]int{}
-	var end, slowestRecovery, longestStall time.Duration
-	for _, e := range events {
-		end = max(end, e.Ended)
-		kinds[e.Kind]++
-		switch e.Kind {
-		case Fault:
-			faults[e.Name]++
-		case Write, Add:
-			changes[e.Outcome]++
-			if e.Outcome == Acked && e.Quorate != Quorate {
-				changes[Inquorate]++
-			}
-		case Stall:
-			longestStall = max(longestStall, e.Ended-e.Begun)
-		case Converge:
-			slowestRecovery = max(slowestRecovery, e.Ended-e.Begun)
-		}
+	if err := lines.Err(); err != nil || len(events) > 0 {
+		return events, err
 	}
-	var counts []string
-	for _, name := range slices.Sorted(maps.Keys(faults)) {
-		counts = append(counts, fmt.Sprintf("%s %d", name, faults[name]))
-	}
-	_, discarded := checkSet(markSurvivors(sortedByBegin(events)))
-	var b strings.Builder
-	fmt.Fprintf(&b, "%d faults in %v: %s\n", kinds[Fault], end.Round(time.Second), strings.Join(counts, ", "))
-	fmt.Fprintf(&b, "recovery: %d checks during a fault, %d after one (slowest %.1f s); %d power-offs and resets\n",
-		kinds[Service], kinds[Converge], slowestRecovery.Seconds(), kinds[PowerOff])
-	fmt.Fprintf(&b, "changes: %d acknowledged (%d without a known majority, of which %d additions were moved to "+
-		"lost-changes), %d refused, %d unknown; %d reads\n",
-		changes[Acked], changes[Inquorate], discarded, changes[Refused], changes[Unknown], kinds[Read])
-	for _, kind := range activities {
-		fmt.Fprintf(&b, "%s: %d activations, %d overlaps, longest outage %.1f s\n",
-			resourceNames[kind], kinds[kind], len(findOverlaps(events, kind)), longestOutage(events, kind).Seconds())
-	}
-	b.WriteString(summarizeActions(events))
-	if kinds[Stall] > 0 {
-		fmt.Fprintf(&b, "the machine was overloaded: sampling stalled %d times, for up to %.1f s\n", kinds[Stall], longestStall.Seconds())
-	}
-	return b.String()
+	return nil, io.ErrUnexpectedEOF
 }

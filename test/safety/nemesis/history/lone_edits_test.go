@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"gpcs/test/safety/oracle"
 )
 
 func TestLoneEdits(t *testing.T) {
@@ -18,7 +20,7 @@ time=2026-01-01T00:00:07.000Z level=INFO msg="view installed" view="view 3.2 dc=
 time=2026-01-01T00:00:08.000Z level=INFO msg="CIB changed" client=nemesis version=0.5.0
 `
 	got := LoneEdits("node2", log, time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
-	if diff := cmp.Diff([]Event{{Kind: LoneEdit, Node: "node2", Begun: 5 * time.Second}}, got); diff != "" {
+	if diff := cmp.Diff([]oracle.Event{{Kind: LoneEdit, Node: "node2", At: 5 * time.Second}}, got); diff != "" {
 		t.Errorf("LoneEdits() mismatch (-want +got):\n%s", diff)
 	}
 }
