@@ -29,7 +29,7 @@ type event struct {
 //	db promoted on n1
 //	db demoted on n1           the entry of the demotion has replaced that of the start
 //	db unknown on n1           never probed
-//	db pending start on n1     the start has not finished
+//	db pending start on n1     the start has not finished; option: ago=600
 //	db locked on n1            stopped by a node shutdown with shutdown-lock
 //	db failed monitor on n1    also start, stop, promote or demote; options: count=3 rc=5 ago=600
 //	db did start on n1         any single operation, without monitors; options: rc=0 and entry attributes
@@ -85,7 +85,8 @@ func (s *testCluster) events(id string, n *testNode, what []string, pairs []pair
 		rc, _ := strconv.Atoi(get(pairs, "rc", "0"))
 		return []event{{task: what[1], rc: rc, noMonitors: true, extraAttrs: slices.DeleteFunc(pairs, func(p pair) bool { return p.name == "rc" })}}, nil
 	case what[0] == "pending" && len(what) == 2:
-		return []event{{task: what[1], rc: 193, status: -1}}, nil
+		ago, err := strconv.ParseInt(get(pairs, "ago", "0"), 10, 64)
+		return []event{{task: what[1], rc: 193, status: -1, ago: ago}}, err
 	case what[0] == "locked":
 		return []event{start, {task: "stop", noMonitors: true}}, nil
 	case what[0] == "failed" && len(what) == 2:
