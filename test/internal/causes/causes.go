@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/cib/cause"
 	"gpcs/internal/fence"
 	"gpcs/internal/history"
+	"gpcs/internal/cib/ophistory"
 )
 
 // Fault is an injected fault. It can explain events from Begun until the cluster has recovered.
@@ -24,7 +25,7 @@ type Fault struct {
 // Truth describes the injected faults and the configuration of a test.
 type Truth struct {
 	Faults []Fault
-	// Connections lists the resources that connect to remote and guest nodes. Any fault of a node can break them.
+	// Connections lists the resources that connect to remote and guest nodes.
 	Connections []string
 	// Dependents lists, by resource, the other resources that its recovery stops.
 	Dependents map[string][]string
@@ -47,10 +48,10 @@ func (t *Tally) Add(other Tally) {
 	t.Right, t.Unknown, t.Wrong = t.Right+other.Right, t.Unknown+other.Unknown, append(t.Wrong, other.Wrong...)
 }
 
-// HasTooManyUnknown reports whether 5% or more of the causes are unknown. A small sample proves nothing.
+// HasTooManyUnknown reports whether 5% or more of the causes are unknown.
 func (t Tally) HasTooManyUnknown() bool {
 	total := t.Right + t.Unknown + len(t.Wrong)
-	return total >= 200 && t.Unknown*20 >= total
+	return t.Unknown > 0 && t.Unknown*20 >= total
 }
 
 type verdict int
@@ -137,11 +138,45 @@ func (t Truth) explainsLoss(view *history.Record, node string) bool {
 	})
 }
 
-func (t Truth) explainsFailure(r *history.Record, resource, operation, node string) bool {
+func (t Truth) explainsFailure(h *history.History, r *history.Record, resource, operation, node string) bool {
 	if slices.Contains(t.Connections, resource) {
-		return t.injected(r, func(f Fault) bool { return len(f.Nodes) > 0 })
+		return t.explainsBrokenConnection(h, r, resource)
 	}
 	return t.injected(r, func(f Fault) bool { return f.Resource == resource && f.Operation == operation && f.Node == node })
+}
+
+// explainsBrokenConnection reports whether a fault hit a remote or guest node, or a member that held its connection.
+func (t Truth) explainsBrokenConnection(h *history.History, r *history.Record, connection string) bool {
+	return t.injected(r, func(f Fault) bool {
+		holders := findHolders(h, connection, f.Begun.UnixMilli(), r.At)
+		isHolder := func(node string) bool { return slices.Contains(holders, node) }
+		isMember := func(node string) bool { return !slices.Contains(t.Connections, node) }
+		return slices.Contains(f.Nodes, connection) || slices.ContainsFunc(f.Nodes, isHolder) ||
+			slices.ContainsFunc(f.Nodes, isMember) && slices.ContainsFunc(f.Peers, isHolder) // either side of a cut may be excluded
+	})
+}
+
+// findHolders returns the nodes that held a connection, or tried to open it, between two times in Unix milliseconds.
+func findHolders(h *history.History, connection string, from, to int64) (nodes []string) {
+	for _, r := range h.Records {
+		if r.Kind != history.Action || r.Resource != connection || r.At > to ||
+			r.Operation != ophistory.Start && r.Operation != ophistory.MigrateFrom {
+			continue
+		}
+		if r.OK && r.At < from {
+			nodes = nil
+		}
+		nodes = append(nodes, r.Node)
+	}
+	return nodes
+}
+
+// dependsOnNode reports whether the loss of a remote or guest node stops a resource: it ran there, it runs the guest, or it
+// depends on such a resource.
+func (t Truth) dependsOnNode(group *history.EventGroup, o history.Outage, node string) bool {
+	return o.Node == node || slices.Contains(t.Dependents[o.Resource], node) || group.Has(func(r *history.Record) bool {
+		return r.Kind == history.Action && r.Node == node && slices.Contains(t.Dependents[r.Resource], o.Resource)
+	})
 }
 
 func (t Truth) judgeFencing(h *history.History, r *history.Record) verdict {
@@ -152,9 +187,9 @@ func (t Truth) judgeFencing(h *history.History, r *history.Record) verdict {
 	case c.Node != r.Target:
 		return wrong
 	case c.Is(cause.OperationFailed):
-		return rightIf(t.explainsFailure(r, c.Resource, c.Operation, c.Node))
+		return rightIf(t.explainsFailure(h, r, c.Resource, c.Operation, c.Node))
 	case c.Is(cause.ConnectionLost), c.Is(cause.NodeUnseen) && slices.Contains(t.Connections, c.Node): // also after all members have restarted
-		return rightIf(slices.Contains(t.Connections, c.Node) && t.explainsFailure(r, c.Node, "", ""))
+		return rightIf(slices.Contains(t.Connections, c.Node) && t.explainsBrokenConnection(h, r, c.Node))
 	case !c.Is(cause.NodeLost) && !c.Is(cause.NodeUnseen) && !c.Is(cause.NotJoined):
 		return wrong
 	}
@@ -184,11 +219,12 @@ func (t Truth) judgeOutage(h *history.History, group *history.EventGroup, began 
 		if cib.ExecStatus(root.Status) == cib.ExecNotConnected && root.Via != "" {
 			failed = root.Node
 		}
-		isAffected := o.Resource == failed || slices.Contains(t.Dependents[failed], o.Resource) || slices.Contains(t.Connections, failed) ||
+		isAffected := o.Resource == failed || slices.Contains(t.Dependents[failed], o.Resource) ||
+			slices.Contains(t.Connections, failed) && t.dependsOnNode(group, o, failed) ||
 			group.Has(func(r *history.Record) bool {
 				return r.Kind == history.Fencing && r.Because.Is(cause.OperationFailed) && r.Because.Resource == failed
 			})
-		return rightIf(isAffected && t.explainsFailure(root, failed, root.Operation, root.Node))
+		return rightIf(isAffected && t.explainsFailure(h, root, failed, root.Operation, root.Node))
 	}
 	return unknown
 }

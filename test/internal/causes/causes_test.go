@@ -46,3 +46,38 @@ func TestJudge(t *testing.T) {
 		}
 	}
 }
+
+func TestJudge_BrokenConnection(t *testing.T) {
+	action := func(id string, at int64, resource, operation, node string, ok bool, causes ...string) history.Record {
+		return history.Record{ID: id, At: at, Kind: history.Action, Node: node, Cause: causes,
+			Result: &history.Result{Resource: resource, Operation: operation, OK: ok, RC: map[bool]int{false: 1}[ok]}}
+	}
+	for name, c := range map[string]struct {
+		silenced, dbNode string
+		isRight          bool
+	}{
+		"the remote node":            {"r1", "r1", true},
+		"the holder":                 {"n2", "r1", true},
+		"an earlier holder":          {"n1", "r1", false},
+		"a resource on another node": {"r1", "n3", false},
+	} {
+		h := &history.History{Records: []history.Record{
+			action("a1", 1000, "r1", "start", "n1", true), action("a2", 2000, "r1", "stop", "n1", true),
+			action("a3", 3000, "r1", "start", "n2", true), action("a4", 4000, "db", "start", c.dbNode, true),
+			action("a5", 100_000, "r1", "monitor", "n2", false), action("a6", 100_100, "db", "stop", c.dbNode, true, "a5"),
+		}}
+		h.Records[4].Interval = 10
+		fault := Fault{Begun: time.UnixMilli(90_000), Recovered: time.UnixMilli(200_000), Nodes: []string{c.silenced}}
+		if got := (Truth{Faults: []Fault{fault}, Connections: []string{"r1"}}).Judge(h); (len(got.Wrong) == 0) != c.isRight {
+			t.Errorf("%s: Judge() = %v, want right = %t", name, got, c.isRight)
+		}
+	}
+}
+
+func TestTally_HasTooManyUnknown(t *testing.T) {
+	for tally, want := range map[*Tally]bool{{}: false, {Right: 3, Unknown: 1}: true, {Right: 20, Unknown: 1}: false} {
+		if got := tally.HasTooManyUnknown(); got != want {
+			t.Errorf("HasTooManyUnknown() of %v = %t, want %t", tally, got, want)
+		}
+	}
+}
