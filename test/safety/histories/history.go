@@ -9,7 +9,8 @@
 //	settle
 //
 // Each line consists of words, which single quotes can join. The line "expect" is optional. It marks a known issue, and names the
-// rule that the history breaks, followed by a part of the violation's text. The program that runs a history defines its layouts
+// rule that the history breaks, followed by a part of the violation's text. Commas add rules that it may break too.
+// The program that runs a history defines its layouts
 // and steps. Any selection of the steps must be a valid history too, so that Shrink can remove them.
 package histories
 
@@ -140,5 +141,5 @@ func (h History) String() string {
 
 // Expects reports whether a violation is the one that the line "expect" describes.
 func (h History) Expects(v oracle.Violation) bool {
-	return len(h.Expect) > 0 && h.Expect[0] == string(v.Rule) && strings.Contains(v.Text, strings.Join(h.Expect[1:], " "))
+	return len(h.Expect) > 0 && strings.Split(h.Expect[0], ",")[0] == string(v.Rule) && strings.Contains(v.Text, strings.Join(h.Expect[1:], " "))
 }

@@ -9,15 +9,15 @@ import (
 
 // Compare checks that tolerated faults have changed nothing. reference is a run of the same history without them. Each agent
 // must get the same calls in the same order, and the cluster must make the same reports, period by period. The comparison
-// ends at the first period that differs or is not calm.
-func Compare(reference, events []Event) []Violation {
+// ends at the first period whose calls differ, or that is not calm.
+func Compare(reference, events []Event) (found []Violation) {
 	want, got := outcomes(reference), outcomes(events)
 	for i := range min(len(want), len(got)) {
-		if found := got[i].compare(want[i]); len(found) > 0 {
-			return found
+		if found = append(found, got[i].compare(want[i])...); len(found) > 0 && found[len(found)-1].Rule == ChangedCalls {
+			break
 		}
 	}
-	return nil
+	return found
 }
 
 // outcome is what agents and clients see of one period.
