@@ -8,9 +8,9 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/cause"
+	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/fence"
 	"gpcs/internal/history"
-	"gpcs/internal/cib/ophistory"
 )
 
 // Fault is an injected fault. It can explain events from Begun until the cluster has recovered.
@@ -18,8 +18,12 @@ type Fault struct {
 	Begun, Recovered time.Time
 	// Nodes were silenced. They may lose their Peers, from which they were cut.
 	Nodes, Peers []string
+	// IsRequested is true if a command has fenced or killed the nodes.
+	IsRequested bool
 	// Operation of Resource was made to fail on Node.
 	Resource, Operation, Node string
+	// Evacuates is true if the failure puts Node into standby, or restarts a guest node.
+	Evacuates bool
 }
 
 // Truth describes the injected faults and the configuration of a test.
@@ -184,6 +188,8 @@ func (t Truth) judgeFencing(h *history.History, r *history.Record) verdict {
 	switch {
 	case c == nil:
 		return unknown
+	case c.Is(cause.Requested):
+		return rightIf(t.injected(r, func(f Fault) bool { return f.IsRequested && slices.Contains(f.Nodes, r.Target) }))
 	case c.Node != r.Target:
 		return wrong
 	case c.Is(cause.OperationFailed):
@@ -207,7 +213,8 @@ func (t Truth) judgeOutage(h *history.History, group *history.EventGroup, began 
 	case began.Kind == history.Action && began.Vanished:
 		return rightIf(t.injected(began, func(f Fault) bool { return slices.Contains(f.Nodes, began.Node) }))
 	case root.Edit != nil: // a command explains only the stops that it has asked for
-		return rightIf(t.MayStop(root.Command, o.Resource) && !isByNodeFault)
+		isKilled := t.injected(began, func(f Fault) bool { return f.IsRequested && slices.Contains(f.Nodes, o.Node) })
+		return rightIf(t.MayStop(root.Command, o.Resource) && (!isByNodeFault || isKilled))
 	case isFencing(root):
 		return t.judgeFencing(h, root)
 	case root.Kind == history.View && len(lost) > 0:
@@ -220,6 +227,7 @@ func (t Truth) judgeOutage(h *history.History, group *history.EventGroup, began 
 			failed = root.Node
 		}
 		isAffected := o.Resource == failed || slices.Contains(t.Dependents[failed], o.Resource) ||
+			t.injected(root, func(f Fault) bool { return f.Evacuates && f.Resource == failed && f.Node == root.Node }) ||
 			slices.Contains(t.Connections, failed) && t.dependsOnNode(group, o, failed) ||
 			group.Has(func(r *history.Record) bool {
 				return r.Kind == history.Fencing && r.Because.Is(cause.OperationFailed) && r.Because.Resource == failed
