@@ -10,6 +10,7 @@ import (
 
 	"gpcs/internal/cib/ophistory"
 	"gpcs/test/internal/simhost"
+	"gpcs/test/safety/oracle"
 )
 
 const (
@@ -17,16 +18,21 @@ const (
 	databaseAgent = "database"
 	machineAgent  = "machine" // runs the guest node
 	firstMode     = "m0"
+	metaPrefix    = "OCF_RESKEY_CRM_meta_"
 )
 
 const resourceMetadata = `<resource-agent name="sim"><version>1.1</version><parameters><parameter name="mode"><content type="string"/></parameter>
 </parameters><actions><action name="start" timeout="20s"/><action name="stop" timeout="20s"/><action name="promote" timeout="20s"/>
-<action name="demote" timeout="20s"/><action name="notify" timeout="20s"/><action name="monitor" timeout="20s"/></actions></resource-agent>`
+<action name="demote" timeout="20s"/><action name="notify" timeout="20s"/><action name="monitor" timeout="20s"/>
+<action name="migrate_to" timeout="20s"/><action name="migrate_from" timeout="20s"/></actions></resource-agent>`
 
 // instance is a running service. It reads its parameter only when it starts.
 type instance struct {
-	mode        string
-	isExclusive bool // it writes to the shared data: a promoted database, or any other service
+	mode       string
+	isPromoted bool
+	// mayBeOutdated is true if the cluster may have lost the instance's history. As in Pacemaker, the next probe then assumes that it
+	// has the configured parameter.
+	mayBeOutdated bool
 }
 
 // call is a run of an agent, other than a monitor.
@@ -36,8 +42,6 @@ type call struct {
 }
 
 func (c call) String() string { return c.node + " " + c.rsc + " " + c.action }
-
-func (c call) isUnfencing() bool { return c.rsc == "fence" && c.action == "on" }
 
 // agentRun is one run of a resource agent.
 type agentRun struct {
@@ -70,47 +74,44 @@ func (c *cluster) runAgent(n *node, p *simhost.Process, cmd simhost.Command) (st
 	case ophistory.Monitor:
 		return "", r.monitor()
 	}
+	r.update(r.reportCallLocked)
 	defer c.record(call{n.Name, rsc, r.describe()})()
-	return "", r.change()
-}
-
-// record notes that a call has begun, and returns the function that notes its end.
-func (c *cluster) record(what call) (end func()) {
-	step := func(by int, verb string) {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.note("%s %s", what, verb)
-		if c.running, c.lastChange = c.running+by, time.Now(); by > 0 {
-			c.calls = append(c.calls, what)
-		}
-		if c.onCall != nil {
-			c.onCall(what, by < 0)
-		}
+	code := r.change()
+	if code != ophistory.RCOK {
+		r.update(r.reportFailureLocked)
 	}
-	step(1, "begins")
-	return func() { step(-1, "ends") }
+	return "", code
 }
 
 func (r agentRun) describe() string {
 	if r.action != ophistory.Notify {
 		return r.action + " mode=" + r.env["OCF_RESKEY_mode"]
 	}
-	const meta = "OCF_RESKEY_CRM_meta_notify_"
+	const meta = metaPrefix + "notify_"
 	operation := r.env[meta+"operation"]
 	nodes := strings.Fields(r.env[meta+operation+"_uname"])
 	slices.Sort(nodes)
 	return fmt.Sprintf("%s-%s of %s", r.env[meta+"type"], operation, strings.Join(nodes, ","))
 }
 
-// duration returns how long an action takes. It depends only on the seed and the action, so that two runs of a history agree.
+// duration returns how long an action takes. It depends only on the layout and the action, so that two runs of a history agree.
 func (c *cluster) duration(longest time.Duration, action ...string) time.Duration {
 	h := fnv.New64a()
-	fmt.Fprint(h, c.seed, action)
+	fmt.Fprint(h, c.timing+1, action)
 	return 20*time.Millisecond + time.Duration(h.Sum64()>>8)%longest
 }
 
 func (r agentRun) monitor() int {
 	r.p.Sleep(r.c.duration(200*time.Millisecond, r.n.Name, r.rsc, r.action))
+	r.update(func() {
+		if r.n.vanished[r.rsc] != nil {
+			delete(r.n.vanished, r.rsc)
+			r.reportFailureLocked()
+		}
+		if i := r.n.instances[r.rsc]; i != nil && i.mayBeOutdated && r.env[metaPrefix+"interval"] == "0" {
+			i.mode, i.mayBeOutdated = r.env["OCF_RESKEY_mode"], false
+		}
+	})
 	code := r.state()
 	if r.c.scoringMonitor && r.agent == databaseAgent && code != ophistory.RCNotRunning {
 		r.setScore(code)
@@ -125,7 +126,7 @@ func (r agentRun) state() int {
 	switch i := r.n.instances[r.rsc]; {
 	case i == nil:
 		return ophistory.RCNotRunning
-	case i.isExclusive && r.agent == databaseAgent:
+	case i.isPromoted:
 		return ophistory.RCPromoted
 	}
 	return ophistory.RCOK
@@ -137,21 +138,7 @@ func (r agentRun) change() int {
 	if r.action == ophistory.Notify {
 		longest /= 5
 	}
-	r.update(func() {
-		fails = r.n.failNext[r.rsc+" "+r.action]
-		delete(r.n.failNext, r.rsc+" "+r.action)
-		if ophistory.Activates(r.action) {
-			r.c.checkActivationLocked(r.n, r.rsc)
-		}
-		switch i := r.n.instances[r.rsc]; {
-		case r.action == ophistory.Start && i == nil:
-			r.n.instances[r.rsc] = &instance{mode: r.env["OCF_RESKEY_mode"], isExclusive: r.agent != databaseAgent}
-		case r.action == ophistory.Promote && i != nil:
-			i.isExclusive = true
-		case r.action == ophistory.Promote:
-			fails = true
-		}
-	})
+	r.update(func() { fails = r.beginLocked() })
 	if !r.p.Sleep(r.c.duration(longest, r.n.Name, r.rsc, r.action)) || fails {
 		return ophistory.RCError
 	}
@@ -162,16 +149,46 @@ func (r agentRun) change() int {
 	case r.agent == machineAgent && r.action == ophistory.Start:
 		r.c.boot(r.c.node(guestNode))
 	case r.agent == machineAgent && r.action == ophistory.Stop && r.state() == ophistory.RCOK:
-		r.c.powerOff(r.c.node(guestNode))
+		r.c.switchOff(r.c.node(guestNode))
 	}
-	r.update(func() {
-		if i := r.n.instances[r.rsc]; r.action == ophistory.Demote && i != nil {
-			i.isExclusive = false
-		} else if r.action == ophistory.Stop {
-			delete(r.n.instances, r.rsc)
-		}
-	})
+	if r.update(func() { fails = r.finishLocked() }); fails {
+		return ophistory.RCError
+	}
 	return ophistory.RCOK
+}
+
+func (r agentRun) beginLocked() (fails bool) {
+	fails = r.c.takeFailureLocked(r.n, r.rsc, r.action)
+	if ophistory.Activates(r.action) {
+		r.c.checkActivationLocked(r.n, r.rsc)
+	}
+	switch i := r.n.instances[r.rsc]; {
+	case r.action == ophistory.Start && i == nil:
+		r.c.setInstanceLocked(r.n, r.rsc, &instance{mode: r.env["OCF_RESKEY_mode"]})
+	case r.action == ophistory.Promote && i != nil:
+		r.c.setInstanceLocked(r.n, r.rsc, &instance{i.mode, true, i.mayBeOutdated})
+	case r.action == ophistory.Promote, (r.action == oracle.Migrate || r.action == "migrate_from") && i == nil:
+		return true
+	}
+	return fails
+}
+
+// finishLocked ends an action. A live migration hands the service over at the end of migrate_to, as a hypervisor does.
+func (r agentRun) finishLocked() (fails bool) {
+	switch i := r.n.instances[r.rsc]; {
+	case r.action == ophistory.Demote && i != nil:
+		r.c.setInstanceLocked(r.n, r.rsc, &instance{i.mode, false, i.mayBeOutdated})
+	case r.action == ophistory.Stop:
+		r.c.setInstanceLocked(r.n, r.rsc, nil)
+	case r.action == oracle.Migrate:
+		target := r.c.node(r.env[metaPrefix+"migrate_target"])
+		if i == nil || !target.IsOn() || r.c.faults.cuts[link(r.n, target)] > 0 {
+			return true
+		}
+		r.c.setInstanceLocked(r.n, r.rsc, nil)
+		r.c.setInstanceLocked(target, r.rsc, i)
+	}
+	return false
 }
 
 // update changes the state of the node's services, unless the agent has been killed.
@@ -180,6 +197,5 @@ func (r agentRun) update(f func()) {
 	defer r.c.mu.Unlock()
 	if !r.p.Killed() {
 		f()
-		r.c.checkExclusiveLocked()
 	}
 }

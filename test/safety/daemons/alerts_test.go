@@ -5,11 +5,10 @@ import (
 	"slices"
 
 	"gpcs/internal/cib/ophistory"
+	"gpcs/test/safety/oracle"
 )
 
 const alertAgent = "alert_sim"
-
-func nodeAlert(name, description string) string { return "node " + name + " " + description }
 
 // recordAlert notes an alert. It omits those that a restart may change: about monitors that find nothing wrong, and about
 // resources without an agent of their own, which are fence devices and connections.
@@ -18,7 +17,7 @@ func (c *cluster) recordAlert(env map[string]string) {
 	text := fmt.Sprint(get("node"), " ", get("rsc"), " ", get("task"), " rc=", get("rc"))
 	switch get("kind") {
 	case "node":
-		text = nodeAlert(get("node"), get("desc"))
+		text = "node " + get("node") + " " + get("desc")
 	case "fencing":
 		text = fmt.Sprint("fencing ", get("node"), " rc=", get("rc"))
 	}
@@ -28,12 +27,10 @@ func (c *cluster) recordAlert(env map[string]string) {
 	case get("rsc") == "fence" || get("rsc") == remoteNode || get("rsc") == guestNode:
 	default:
 		c.locked(func() {
-			if c.want.isDetached && (get("node") == remoteNode || get("node") == guestNode) {
-				return
-			}
 			// Every member sends the alerts about nodes, so their number depends on when a member leaves.
-			if get("kind") == "resource" || !slices.Contains(c.alerts, text) && !slices.Contains(c.optionalAlerts, text) {
-				c.alerts = append(c.alerts, text)
+			if get("kind") == "resource" || !slices.Contains(c.schedule.alerts, text) {
+				c.schedule.alerts = append(c.schedule.alerts, text)
+				c.emitLocked(oracle.Event{Kind: oracle.Report, Name: oracle.AlertPrefix + text})
 			}
 		})
 	}

@@ -28,7 +28,7 @@ func TestAttributes_SurvivePartitionAndCrash(t *testing.T) {
 		values := map[string]string{"line": "good", "alone": "yes", "master-db": "7", "place": "2"}
 		awaitValues(values)
 
-		s.restart(s.node("node3"), true)
+		s.restart(s.node("node3"), true, 0)
 		s.awaitSettled()
 		awaitValues(values)
 		s.expectOmits("node1", "cibadmin --query", "place")

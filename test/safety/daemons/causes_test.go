@@ -3,60 +3,86 @@ package daemons
 import (
 	"encoding/json"
 	"slices"
-	"strings"
 	"time"
 
 	"gpcs/internal/history"
 	"gpcs/test/internal/causes"
+	"gpcs/test/safety/oracle"
 )
-
-// dependents lists the resources that stop with a resource of the layout.
-var dependents = map[string][]string{"db": {"fs", "web"}, "fs": {"web"}, "vm": {guestNode, "solo"}}
 
 // injectLocked notes a fault that begins now.
 func (c *cluster) injectLocked(f causes.Fault) {
 	f.Begun = time.Now()
-	c.faults = append(c.faults, f)
+	c.faults.injected = append(c.faults.injected, f)
 }
 
-// noteRecovery notes that the faults so far explain no later event.
-func (c *cluster) noteRecovery() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for i, f := range c.faults {
-		if f.Recovered.IsZero() {
-			c.faults[i].Recovered = time.Now()
+func (c *cluster) injectLossLocked(n *node) { c.injectLocked(causes.Fault{Nodes: []string{n.Name}}) }
+
+// injectRequestLocked notes that a command fences or kills a node.
+func (c *cluster) injectRequestLocked(name string, n *node) {
+	c.endFaultLocked(c.beginFaultLocked(oracle.Loss, "pcs "+name+" hits "+n.Name, 0, n))
+	c.injectLocked(causes.Fault{Nodes: []string{n.Name}, IsRequested: true})
+}
+
+// injectAbsencesLocked notes the members that a starting node cannot see. They are subject to startup fencing.
+func (c *cluster) injectAbsencesLocked() {
+	for _, n := range c.nodes[:c.members] {
+		if !c.isAvailableLocked(n) {
+			c.injectLossLocked(n)
 		}
 	}
 }
 
-// mayStop reports whether a command of randomEpisode can stop or move a resource.
-func mayStop(command, rsc string) bool {
-	words := strings.Fields(command)
-	verb := slices.IndexFunc(words, func(w string) bool {
-		return slices.Contains([]string{"update", "disable", "enable", "restart", "ban", "clear", "run"}, w)
-	})
-	if verb < 0 || verb+1 == len(words) { // the command is about a node or the whole cluster
-		return !strings.Contains(command, "cluster reload") && !strings.Contains(command, "maintenance-mode=true")
+func (c *cluster) injectFailureLocked(f failure) {
+	c.injectLocked(causes.Fault{Resource: f.rsc, Operation: f.action, Node: f.node.Name,
+		Evacuates: f.node.Name == guestNode && len(f.scope(f.onFail).Resources) > 1 || f.onFail == "standby" || slices.Contains(c.admin.config.responses(f.rsc), "standby")})
+}
+
+// noteRecoveryLocked notes that the faults so far explain no later event.
+func (c *cluster) noteRecoveryLocked() {
+	for i, f := range c.faults.injected {
+		if f.Recovered.IsZero() {
+			c.faults.injected[i].Recovered = time.Now()
+		}
 	}
-	subject := strings.TrimSuffix(words[verb+1], "-clone")
-	return rsc == subject || slices.Contains(dependents[subject], rsc)
+}
+
+// dependentsLocked lists, by resource, the resources that have been linked to it at any time.
+func (c *cluster) dependentsLocked() map[string][]string {
+	var resources []oracle.Resource
+	for _, e := range c.events {
+		resources = append(resources, e.Resources...)
+	}
+	dependents := map[string][]string{}
+	for name := range c.agents.resources {
+		dependents[name] = linked(resources, name)
+	}
+	if c.guest {
+		dependents["vm"] = append(dependents["vm"], append(dependents["solo"], guestNode)...)
+	}
+	return dependents
 }
 
 // judgeCauses compares the causes in the cluster's history with the injected faults.
 func (c *cluster) judgeCauses() causes.Tally {
-	text, _ := c.pcs(c.liveMember(0), "history --output-format=json")
+	text, _ := c.pcs(c.liveMember(), "history --output-format=json")
 	var h history.History
 	if err := json.Unmarshal([]byte(text), &h); err != nil {
 		c.violate("no history: %s", text)
 	}
-	tally := causes.Truth{Faults: c.faults, Connections: []string{remoteNode, guestNode}, Dependents: dependents, MayStop: mayStop}.Judge(&h)
-	if len(tally.Wrong) > 0 {
-		events, _ := c.pcs(c.liveMember(0), "history --full")
-		c.note("* pcs history --full\n%s\n%s", events, text)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.noteRecoveryLocked()
+	dependents := c.dependentsLocked()
+	mayStop := func(_, rsc string) bool {
+		return slices.ContainsFunc(c.admin.scopes, func(s oracle.Scope) bool {
+			return s.Everything || len(s.Nodes) > 0 || slices.ContainsFunc(s.Resources, func(r string) bool { return slices.Contains(dependents[r], rsc) })
+		})
 	}
-	for _, text := range tally.Wrong {
-		c.violate("%s", text)
+	tally := causes.Truth{Faults: c.faults.injected, Connections: []string{remoteNode, guestNode}, Dependents: dependents, MayStop: mayStop}.Judge(&h)
+	if len(tally.Wrong) > 0 {
+		c.note("* pcs history\n%s", text)
+		c.breachLocked(wrongCause, "%s", tally.Wrong[0])
 	}
 	return tally
 }

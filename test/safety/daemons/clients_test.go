@@ -1,10 +1,15 @@
 package daemons
 
 import (
+	"context"
+	"fmt"
 	"net"
 	"strings"
 	"sync"
+	"time"
 
+	"gpcs/internal/api"
+	"gpcs/internal/api/client"
 	"gpcs/internal/cli"
 	"gpcs/internal/cli/console"
 	"gpcs/test/internal/simhost"
@@ -32,11 +37,17 @@ func (b *lockedBuilder) Write(text []byte) (int, error) {
 	return b.text.Write(text)
 }
 
-// pcs runs a command line on a node. A command that loses its power fails.
+// pcs runs a command line that the oracle need not know of; see administer.
 func (c *cluster) pcs(n *node, line string) (output string, ok bool) {
+	return c.runPCS(n, strings.Fields(line))
+}
+
+// runPCS runs pcs on a node. A command that loses its power fails. One that does not end gets SIGTERM.
+func (c *cluster) runPCS(n *node, args []string) (output string, ok bool) {
 	code := 0
 	var text string
-	p := n.Go(func(p *simhost.Process) { text, code = runCLI(p, "pcs", strings.Fields(line)...) })
+	p := n.Go(func(p *simhost.Process) { text, code = runCLI(p, "pcs", args...) })
+	defer time.AfterFunc(commandTimeout, p.Terminate).Stop()
 	if <-p.Done(); p.Killed() {
 		return "the node lost its power", false
 	}
@@ -50,4 +61,15 @@ func openIdleConnection(from, to *node) {
 			_, _ = conn.Read(make([]byte, 1)) // returns when the daemon closes the connection
 		}
 	})
+}
+
+// state returns the state that a node's daemon reports.
+func (c *cluster) state(name string) (state api.State, err error) {
+	err = fmt.Errorf("%s has no power", name)
+	<-c.node(name).Go(func(p *simhost.Process) {
+		daemon := client.New(client.Options{Root: p.Host.Root(), Machine: p, Timeout: time.Second})
+		defer daemon.Close()
+		state, err = daemon.Local().State(context.Background())
+	}).Done()
+	return state, err
 }

@@ -2,10 +2,14 @@ package daemons
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
+	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -15,8 +19,8 @@ import (
 	"gpcs/internal/daemon"
 	"gpcs/internal/daemon/remotehost"
 	"gpcs/internal/history"
-	"gpcs/test/internal/causes"
 	"gpcs/test/internal/simhost"
+	"gpcs/test/safety/oracle"
 )
 
 // restartDelay is how long systemd waits before it restarts gpcsd.
@@ -27,35 +31,30 @@ var clusterKey = strings.Repeat("k", 256)
 // cluster is a running layout. It lives in one synctest bubble.
 type cluster struct {
 	layout
-	seed      uint64 // selects the durations of the agents
 	dir       string // holds the files of all hosts, and the alert agent
 	world     *simhost.World
 	nodes     []*node         // the members come first
-	outsiders []*simhost.Host // hosts without gpcs
-	began     time.Time
-	trace     *trace
-
-	faults []causes.Fault // the injected faults
+	witness   *node           // nil unless the layout has one
+	outsiders []*simhost.Host // other hosts
 
 	overrides sync.Map // an agentOverride by the agent's name
 
-	mu         sync.Mutex // guards the following, and the nodes; never held during a wait
-	want       intent
-	calls      []call
-	alerts     []string
-	isHarmless bool // the current step must cause no agent call
-	// optionalAlerts lists the alerts that the current step may or may not cause, even without a restart.
-	optionalAlerts []string
-	nodeIDs        []int                    // of the members in corosync.conf
-	onCall         func(c call, ended bool) // may be nil
-	lastChange     time.Time                // when an agent last did something other than a monitor
-	running        int                      // such agents
-	violations     []string
-	ended          bool
-
-	highestEpoch      int64 // after an acknowledged change; see session.configure
-	mayHaveUsedOldCIB bool
+	mu sync.Mutex // guards the following, and the nodes; never held during a wait
+	observer
+	agents   agentState
+	admin    adminState
+	faults   faultState
+	schedule stepState
 }
+
+// services is the state of a node's cluster services that the administrator has asked for.
+type services int
+
+const (
+	running   services = iota
+	stopped            // by an acknowledged command
+	uncertain          // a command is in progress, or has failed
+)
 
 // node is a host with its daemon and its services.
 type node struct {
@@ -63,11 +62,19 @@ type node struct {
 	isMember bool
 	daemon   *simhost.Process // nil while gpcsd is down
 	// downtime replaces restartDelay for the next restart, if it is longer.
-	downtime  time.Duration
-	instances map[string]*instance // the running services, by resource
-	isCutOff  bool                 // from its storage
-	failNext  map[string]bool      // the actions that fail once, as "RESOURCE ACTION"
-	score     string               // the promotion score that the agent has set, or "" if it has none or does not know
+	downtime time.Duration
+	services services
+	// hasSeenAll is true if the cluster has been at rest with all members since this node's cluster services started.
+	hasSeenAll bool
+	instances  map[string]*instance // the running services, by resource
+	// vanished holds the instances that have ended without a stop, until an agent has reported that.
+	vanished map[string]*instance
+	// leftRunning lists the resources that were active when cluster services stopped, until they start again.
+	leftRunning []string
+	isHung      bool
+	diskFaults  int    // the number of faults that its disk has now
+	isCutOff    bool   // from its storage
+	score       string // the promotion score that the agent has set, or "" if it has none or does not know
 	// isolatedAt is when the node lost its contact with all other members. It is zero while it has some.
 	isolatedAt time.Time
 }
@@ -80,12 +87,14 @@ var certificate = sync.OnceValue(func() [2][]byte {
 })
 
 // newCluster boots a cluster whose files are in dir.
-func newCluster(dir string, l layout, seed uint64, t *trace) *cluster {
-	c := &cluster{layout: l, seed: seed, dir: dir, world: simhost.NewWorld(dir), began: time.Now(), trace: t, want: newIntent(),
-		nodeIDs: l.memberIDs()}
+func newCluster(dir string, l layout, t *trace) *cluster {
+	c := &cluster{layout: l, dir: dir, world: simhost.NewWorld(dir), observer: observer{began: time.Now(), trace: t}}
 	c.note("layout %+v", l)
-	for i := range l.members {
-		c.addNode(memberName(i), true)
+	c.setMembersLocked(l.memberNames())
+	c.observeConfigLocked(parseConfiguration([]byte(l.cib(alertAgent))))
+	c.explainLocked("the boot", oracle.Scope{Everything: true})
+	for _, name := range l.memberNames() {
+		c.addNode(name, true)
 	}
 	if l.remote {
 		c.addNode(remoteNode, false)
@@ -94,6 +103,19 @@ func newCluster(dir string, l layout, seed uint64, t *trace) *cluster {
 		guest := c.addNode(guestNode, false)
 		c.world.Quietly(guest.PowerOff)
 	}
+	if l.isProtected {
+		c.witness = &node{Host: c.world.AddHost(witnessHost, nil)}
+		installWitness(c.witness.Host)
+		c.startDaemon(c.witness)
+	}
+	c.world.OnAddress(func(h *simhost.Host, _ netip.Addr, _ bool) {
+		c.locked(func() { c.observeAddressLocked(c.node(h.Name)) })
+	})
+	var members []*simhost.Host
+	for _, n := range c.nodes[:l.members] {
+		members = append(members, n.Host)
+	}
+	authenticateHosts(members...)
 	for _, n := range c.nodes {
 		c.startDaemon(n)
 	}
@@ -101,7 +123,7 @@ func newCluster(dir string, l layout, seed uint64, t *trace) *cluster {
 }
 
 func (c *cluster) addNode(name string, isMember bool) *node {
-	n := &node{isMember: isMember, instances: map[string]*instance{}, failNext: map[string]bool{}}
+	n := &node{isMember: isMember, instances: map[string]*instance{}, vanished: map[string]*instance{}}
 	n.Host = c.world.AddHost(name, func(p *simhost.Process, cmd simhost.Command) (string, int) { return c.runAgent(n, p, cmd) })
 	root := n.Root()
 	files := map[string]string{root.PacemakerAuthkey(): strings.Repeat("r", 256), root.Join("/usr/sbin/" + fenceAgent): "", filepath.Join(c.dir, alertAgent): "",
@@ -119,12 +141,33 @@ func (c *cluster) addNode(name string, isMember bool) *node {
 		check(os.MkdirAll(filepath.Dir(name), 0o755))
 		check(os.WriteFile(name, []byte(text), 0o700))
 	}
+	if c.isProtected && isMember {
+		installProtectedMember(n.Host, c.tolerance())
+		n.OnReset(func() {
+			c.note("* %s resets itself", n.Name)
+			c.emit(oracle.Event{Kind: oracle.Fence, Node: n.Name, Name: oracle.Reset})
+			c.switchOff(n)
+			time.AfterFunc(bootTime, func() { c.boot(n) })
+		})
+	}
+	n.OnReboot(func() {
+		c.switchOff(n)
+		time.AfterFunc(bootTime, func() { c.boot(n) })
+	})
 	c.nodes = append(c.nodes, n)
 	return n
 }
 
+// hosts returns the nodes and the witness.
+func (c *cluster) hosts() []*node {
+	if c.witness != nil {
+		return append(slices.Clip(c.nodes), c.witness)
+	}
+	return c.nodes
+}
+
 func (c *cluster) node(name string) *node {
-	for _, n := range c.nodes {
+	for _, n := range c.hosts() {
 		if n.Name == name {
 			return n
 		}
@@ -136,7 +179,7 @@ func (c *cluster) node(name string) *node {
 func (c *cluster) startDaemon(n *node) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if n.daemon != nil || c.ended || !n.IsOn() {
+	if n.daemon != nil || c.ended || !n.IsOn() || n.isHung {
 		return
 	}
 	p := n.Go(func(p *simhost.Process) {
@@ -145,6 +188,7 @@ func (c *cluster) startDaemon(n *node) {
 		}
 	})
 	n.daemon = p
+	c.emitLocked(oracle.Event{Kind: oracle.DaemonUp, Node: n.Name})
 	go func() {
 		<-p.Done()
 		c.mu.Lock()
@@ -160,6 +204,9 @@ func (c *cluster) startDaemon(n *node) {
 
 func (c *cluster) runDaemon(n *node, p *simhost.Process) error {
 	root, log := n.Root(), slog.New(slog.NewTextHandler(logWriter{c, p}, &slog.HandlerOptions{ReplaceAttr: withoutTime}))
+	if n == c.witness {
+		return runWitness(p, log)
+	}
 	check(os.MkdirAll(filepath.Dir(root.Socket()), 0o755))
 	if !n.isMember {
 		return remotehost.Run(p.Context(), remotehost.Options{Root: root, Log: log, Machine: p, Host: n.Name, Address: ":3121"})
@@ -171,64 +218,64 @@ func (c *cluster) runDaemon(n *node, p *simhost.Process) error {
 	return d.Run(p.Context())
 }
 
-// restart sends SIGTERM or SIGKILL to gpcsd, if it runs.
-func (c *cluster) restart(n *node, kill bool) {
-	c.world.Quietly(func() {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		switch {
-		case n.daemon == nil:
-		case kill:
-			c.note("* SIGKILL for gpcsd on %s", n.Name)
-			n.Crash(n.daemon)
-		default:
-			c.note("* SIGTERM for gpcsd on %s", n.Name)
-			n.daemon.Terminate()
-		}
-	})
-}
-
-// powerOff switches off a node, and the guest node if it runs there.
-func (c *cluster) powerOff(n *node) {
+// switchOff switches off a node, and the guest node if it runs there. It is not a fault by itself; see powerOff.
+func (c *cluster) switchOff(n *node) {
 	c.world.Quietly(func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		if n.instances["vm"] != nil {
-			c.powerOffLocked(c.node(guestNode))
+			c.switchOffLocked(c.node(guestNode))
 		}
-		c.powerOffLocked(n)
+		c.switchOffLocked(n)
 	})
 }
 
-func (c *cluster) powerOffLocked(n *node) {
-	if n.IsOn() {
-		c.note("* %s is off", n.Name)
-		n.PowerOff()
-		n.daemon, n.score, c.lastChange = nil, "", time.Now()
-		clear(n.instances)
-		delete(c.want.stopped, n.Name) // cluster services are enabled
+func (c *cluster) switchOffLocked(n *node) {
+	if !n.IsOn() {
+		return
 	}
+	c.note("* %s is off", n.Name)
+	n.PowerOff()
+	c.emitLocked(oracle.Event{Kind: oracle.PowerOff, Node: n.Name})
+	n.daemon, n.score, n.hasSeenAll, n.isHung, c.agents.lastChange = nil, "", false, false, time.Now()
+	for rsc, i := range n.instances {
+		n.vanished[rsc] = i
+	}
+	clear(n.instances)
+	c.agents.failures = slices.DeleteFunc(c.agents.failures, func(f failure) bool { return f.node == n && n.isMember && f.action == "stop" })
 }
 
 func (c *cluster) boot(n *node) {
-	if !n.IsOn() && !c.hasEnded() {
+	isOff := false
+	c.locked(func() {
+		if isOff = !n.IsOn() && !c.ended; !isOff {
+			return
+		}
 		c.note("* %s boots", n.Name)
 		n.PowerOn()
+		c.emitLocked(oracle.Event{Kind: oracle.PowerOn, Node: n.Name})
+		c.agents.lastChange = time.Now()
+		if _, err := os.Stat(systemd.EnabledMarker(n.Root())); !errors.Is(err, fs.ErrNotExist) || !n.isMember {
+			if n.services, n.leftRunning = running, nil; err != nil && n.isMember { // its disk has failed
+				n.services = uncertain
+			}
+			c.injectAbsencesLocked()
+			c.explainLocked("the boot of "+n.Name, oracle.Scope{Nodes: []string{n.Name}})
+		} else {
+			n.services = stopped
+			c.emitLocked(oracle.Event{Kind: oracle.Leave, Node: n.Name})
+		}
+	})
+	if isOff {
 		c.startDaemon(n)
 	}
 }
 
-func (c *cluster) hasEnded() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.ended
-}
-
 // end switches all nodes off, and lets the goroutines of their processes return.
 func (c *cluster) end() {
-	c.locked(func() { c.ended, c.onCall = true, nil })
-	for _, n := range c.nodes {
-		c.powerOff(n)
+	c.locked(func() { c.ended, c.schedule.armed = true, nil })
+	for _, n := range c.hosts() {
+		c.switchOff(n)
 	}
 	for _, host := range c.outsiders {
 		c.world.Quietly(host.PowerOff)
@@ -240,34 +287,6 @@ func (c *cluster) locked(f func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	f()
-}
-
-// violate records a failed check. The caller must not hold c.mu.
-func (c *cluster) violate(format string, args ...any) {
-	c.locked(func() { c.violateLocked(format, args...) })
-}
-
-func (c *cluster) violateLocked(format string, args ...any) {
-	if !c.ended {
-		c.note("VIOLATION: "+format, args...)
-		c.violations = append(c.violations, fmt.Sprintf(format, args...))
-	}
-}
-
-func (c *cluster) note(format string, args ...any) {
-	c.trace.add(fmt.Sprintf("%8.3f %s\n", time.Since(c.began).Seconds(), fmt.Sprintf(format, args...)))
-}
-
-// trace collects the events of a history and the logs of its daemons.
-type trace struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (t *trace) add(line string) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.text.WriteString(line)
 }
 
 // logWriter adds the log of a daemon to the trace, until the daemon is killed.

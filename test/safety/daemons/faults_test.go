@@ -1,196 +1,277 @@
 package daemons
 
 import (
-	"math/rand/v2"
+	"fmt"
 	"os"
+	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"gpcs/internal/cib/ophistory"
 	"gpcs/test/internal/causes"
+	"gpcs/test/safety/oracle"
 )
 
-// runFaults lets an administrator work while faults overlap. It then checks that the cluster recovers, and that
-// its history states the right causes.
-func (c *cluster) runFaults(r *rand.Rand) causes.Tally {
-	const rounds = 3
-	for round := 0; round < rounds && c.settle(); round++ {
-		c.note("== round %d", round+1)
-		var work sync.WaitGroup
-		subject := c.nodes[r.IntN(c.members)]
-		episode, shell := randomEpisode(r, c.layout, subject.Name, round, false), c.liveMember(r.IntN(c.members))
-		pause := monitorInterval * time.Duration([]int{1, 1, 5}[r.IntN(3)])
-		afterFirst := func() {}
-		administer := func() {
-			for _, e := range episode {
-				e(&session{cluster: c, on: shell, isPatient: true})
-				work.Go(afterFirst)
-				afterFirst = func() {}
-				time.Sleep(pause)
-			}
-		}
-		switch fault := c.randomFault(r, subject); r.IntN(3) {
-		case 0: // the administrator works on a node that is in trouble already
-			work.Go(fault)
-			time.Sleep(time.Duration(r.IntN(2000)) * time.Millisecond)
-		case 1:
-			afterFirst = fault
-		}
-		work.Go(administer)
-		for range 1 + r.IntN(2) {
-			target := c.awaitCall(r)
-			work.Go(c.randomFault(r, []*node{target, target, subject}[r.IntN(3)]))
-		}
-		work.Wait()
-		c.repair()
-		if c.clearLostChanges() || c.mayHaveUsedOldCIB {
-			administer()
-			c.mayHaveUsedOldCIB = false
-		}
-		if c.settle() {
-			c.checkStatus()
-		}
-		c.noteRecovery()
-	}
-	return c.judgeCauses()
+// faultState holds the injected faults. cluster.mu guards it.
+type faultState struct {
+	injected []causes.Fault
+	serial   int
+	cuts     map[[2]*node]int // the number of cuts in effect, by link
+	// touched holds, for each node that a fault of this period has hit, the total length of those faults.
+	touched map[*node]time.Duration
+	// failNext lists the actions that fail once. The node of an entry is "" if it applies to any node.
+	failNext []call
 }
 
-// awaitCall waits until an agent call begins or ends, or for a few seconds. It returns the node of the call, or a random one.
-func (c *cluster) awaitCall(r *rand.Rand) *node {
-	called, skip := make(chan string, 1), r.IntN(8)
-	c.locked(func() {
-		c.onCall = func(what call, _ bool) {
-			if skip--; skip == -1 {
-				called <- what.node
-			}
+// forever is the length of a power loss in faultState.touched.
+const forever = time.Hour
+
+// link returns the key of the link between two nodes.
+func link(a, b *node) [2]*node {
+	if a.Name > b.Name {
+		return [2]*node{b, a}
+	}
+	return [2]*node{a, b}
+}
+
+// beginFaultLocked tells the oracle about a fault for which the cluster may exclude one of the nodes, and returns its ID.
+func (c *cluster) beginFaultLocked(effect oracle.Effect, name string, length time.Duration, nodes ...*node) string {
+	c.faults.serial++
+	e := oracle.Event{Kind: oracle.Fault, ID: fmt.Sprint(c.faults.serial), Name: name, Effect: effect}
+	if c.faults.touched == nil {
+		c.faults.touched = map[*node]time.Duration{}
+	}
+	if effect == oracle.Loss {
+		length = forever
+	}
+	for _, n := range nodes {
+		if n == c.witness {
+			continue
+		}
+		e.Scope.Nodes = append(e.Scope.Nodes, n.Name)
+		if c.faults.touched[n] += length; c.faults.touched[n] > c.tolerated() {
+			c.forgetParametersLocked(n)
+			c.forgetParametersLocked(c.nodes[c.members:]...)
+		}
+		if !n.isMember { // its connection fails after the timeout of a monitor
+			e.Tolerated = 5 * time.Second
+		}
+	}
+	if len(e.Scope.Nodes) == 0 {
+		e.Effect = oracle.Impairment
+	}
+	c.note("* %s", name)
+	c.emitLocked(e)
+	return e.ID
+}
+
+func (c *cluster) endFaultLocked(id string) {
+	c.emitLocked(oracle.Event{Kind: oracle.FaultEnd, ID: id})
+	c.agents.lastChange = time.Now()
+}
+
+// restart sends SIGTERM or SIGKILL to gpcsd, if it runs. The next daemon starts after downtime, or as soon as systemd would start
+// it. The time that the daemon takes to exit is not part of the fault.
+func (c *cluster) restart(n *node, kill bool, downtime time.Duration) {
+	id, downtime := "", max(downtime, restartDelay)
+	c.world.Quietly(func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if n.daemon == nil || n.isHung {
+			return
+		}
+		signal := map[bool]string{true: "SIGKILL", false: "SIGTERM"}[kill]
+		id, n.downtime = c.beginFaultLocked(oracle.Silence, signal+" for the daemon on "+n.Name, downtime, n), downtime
+		if !n.isMember && n != c.witness { // the cluster cannot tell this from the loss of the node
+			c.endFaultLocked(id)
+			id = c.beginFaultLocked(oracle.Loss, "the connection to "+n.Name+" ends", 0, n)
+		}
+		c.injectLossLocked(n)
+		c.emitLocked(oracle.Event{Kind: oracle.DaemonDown, Node: n.Name, Name: map[bool]string{true: oracle.Crash}[kill]})
+		if kill {
+			n.Crash(n.daemon)
+		} else {
+			n.daemon.Terminate()
 		}
 	})
-	defer c.locked(func() { c.onCall = nil })
-	target, keepsTarget := c.nodes[r.IntN(len(c.nodes))], r.IntN(2) == 0
-	select {
-	case name := <-called:
-		if !keepsTarget {
-			target = c.node(name)
-		}
-	case <-time.After(time.Duration(r.IntN(6000)) * time.Millisecond):
+	if id != "" {
+		c.inBackground(func() {
+			time.Sleep(downtime)
+			c.locked(func() { c.endFaultLocked(id) })
+		})
 	}
-	if target.Name == guestNode {
-		return c.nodes[0]
-	}
-	return target
 }
 
-// randomFault returns a function that injects a fault, and returns when the fault has ended.
-func (c *cluster) randomFault(r *rand.Rand, n *node) func() {
-	length, kind := time.Duration(r.IntN(15000))*time.Millisecond, r.IntN(7)
-	if !n.isMember {
-		kind = 3 + kind%2
+// powerOff cuts the power of a node. The cluster must recover without that node, so the fault ends at once.
+func (c *cluster) powerOff(n *node) { c.powerCycle(n, 0) }
+
+// powerCycle cuts the power of a node, and boots it after length, unless that is zero.
+func (c *cluster) powerCycle(n *node, length time.Duration) {
+	var id string
+	c.locked(func() {
+		id = c.beginFaultLocked(oracle.Loss, n.Name+" loses its power", 0, n)
+		if c.injectLossLocked(n); n == c.witness && len(c.runningMembersLocked()) < len(c.admin.members) {
+			c.explainLocked("the loss of the witness", c.quorumLossLocked())
+		}
+	})
+	if c.switchOff(n); length > 0 {
+		time.Sleep(length)
+		c.boot(n)
 	}
-	silence := func(peers ...*node) {
-		f := causes.Fault{Nodes: []string{n.Name}}
-		for _, peer := range peers {
-			f.Peers = append(f.Peers, peer.Name)
-		}
-		c.locked(func() { c.injectLocked(f) })
-	}
-	switch kind {
-	case 0, 1:
-		return func() {
-			silence()
-			c.restart(n, kind == 1)
-		}
-	case 2:
-		return func() {
-			silence()
-			c.locked(func() { n.downtime = length })
-			c.restart(n, true)
-			time.Sleep(length)
-		}
-	case 3:
-		from := [][]*node{c.nodes, c.nodes, c.nodes[:c.members], {c.nodes[r.IntN(len(c.nodes))]}}[r.IntN(4)]
-		return func() {
-			silence(from...)
-			c.cut(n, from, length)
-		}
-	case 4:
-		return func() {
-			silence()
-			c.powerOff(n)
-			time.Sleep(bootTime + length)
-			c.boot(n)
-		}
-	case 5:
-		return func() { // cluster services fail to start until the key is back
-			silence()
-			check(os.WriteFile(n.Root().CorosyncAuthkey(), nil, 0o600))
-			c.restart(n, false)
-			time.Sleep(length)
-			check(os.WriteFile(n.Root().CorosyncAuthkey(), []byte(clusterKey), 0o600))
-		}
-	}
-	return func() { // the failed stop gets the node fenced
-		c.locked(func() {
-			n.failNext["solo stop"] = true
-			c.injectLocked(causes.Fault{Resource: "solo", Operation: ophistory.Stop, Node: n.Name})
-		})
-		crashService("solo", false)(&session{cluster: c})
-		time.Sleep(2 * monitorInterval)
-		c.locked(func() { clear(n.failNext) })
-	}
+	c.locked(func() { c.endFaultLocked(id) })
 }
 
 // cut drops the traffic between a node and others, and returns when it has restored it.
 func (c *cluster) cut(n *node, others []*node, length time.Duration) {
-	set := func(isCut bool) {
-		c.mu.Lock()
-		defer c.mu.Unlock()
+	others = slices.DeleteFunc(slices.Clone(others), func(other *node) bool { return other == n })
+	set := func(by int) {
 		for _, other := range others {
-			if other != n {
-				c.note("* %s is cut from %s: %t", n.Name, other.Name, isCut)
-				c.world.SetCut(n.Host, other.Host, isCut)
-				other.isolatedAt = time.Time{}
+			c.faults.cuts[link(n, other)] += by
+			c.world.SetCut(n.Host, other.Host, c.faults.cuts[link(n, other)] > 0)
+		}
+		for _, m := range c.nodes[:c.members] {
+			hasPeer := slices.ContainsFunc(c.hosts(), func(peer *node) bool {
+				return peer != m && (peer.isMember || peer == c.witness) && c.faults.cuts[link(m, peer)] == 0
+			})
+			if hasPeer {
+				m.isolatedAt = time.Time{}
+			} else if m.isolatedAt.IsZero() {
+				m.isolatedAt = time.Now()
 			}
 		}
-		if n.isolatedAt = (time.Time{}); isCut && n.isMember && len(others) >= c.members {
-			n.isolatedAt = time.Now()
-		}
 	}
-	set(true)
+	var id string
+	c.locked(func() {
+		if c.faults.cuts == nil {
+			c.faults.cuts = map[[2]*node]int{}
+		}
+		f := causes.Fault{Nodes: []string{n.Name}}
+		for _, other := range others {
+			f.Peers = append(f.Peers, other.Name)
+		}
+		c.injectLocked(f)
+		id = c.beginFaultLocked(oracle.Silence, n.Name+" is cut from "+strings.Join(f.Peers, ", "), length, c.victimsLocked(n, others)...)
+		set(1)
+	})
 	time.Sleep(length)
-	set(false)
+	c.locked(func() {
+		c.note("* the cut of %s ends", n.Name)
+		set(-1)
+		c.endFaultLocked(id)
+	})
 }
 
-// repair does what an administrator does after an incident: it switches on the nodes that are still off, restarts those
-// that ask for it, and clears the failures that keep a resource from a node.
-func (c *cluster) repair() {
-	time.Sleep(2 * bootTime)
-	for _, n := range c.nodes {
-		if c.locked(func() { clear(n.failNext) }); n.isMember {
-			c.rebootIfAsked(n)
-		}
-		if n.Name != guestNode {
-			c.boot(n)
+// victimsLocked returns the nodes of which the cluster may exclude one after a cut. If the other members keep a majority without
+// n, it must be n.
+func (c *cluster) victimsLocked(n *node, others []*node) (victims []*node) {
+	isCutFromAll := !slices.ContainsFunc(c.hosts(), func(peer *node) bool {
+		return peer != n && (peer.isMember || peer == c.witness) && !slices.Contains(others, peer)
+	})
+	hasMajority := isCutFromAll && (len(c.admin.members) > 2 || c.isProtected)
+	needsWitness := len(c.runningMembersLocked()) < len(c.admin.members)
+	for _, other := range others {
+		switch {
+		case (n == c.witness || other == c.witness) && !needsWitness:
+		case !n.isMember && n != c.witness:
+			victims = append(victims, n)
+		case !other.isMember && other != c.witness:
+			victims = append(victims, other)
+		case hasMajority && n.isMember:
+			victims = append(victims, n)
+		default:
+			victims = append(victims, n, other)
 		}
 	}
-	command("resource cleanup")(&session{cluster: c, on: c.liveMember(0), isPatient: true})
+	slices.SortFunc(victims, func(a, b *node) int { return strings.Compare(a.Name, b.Name) })
+	return slices.Compact(victims)
 }
 
-func (c *cluster) rebootIfAsked(n *node) {
-	if status, _ := c.pcs(n, "status"); strings.Contains(status, "Restart this machine") {
-		c.powerOff(n)
+// breakKey restarts gpcsd without the cluster's key, so that its cluster services fail to start until the key is back.
+func (c *cluster) breakKey(n *node, length time.Duration) {
+	var id string
+	c.locked(func() { id = c.beginFaultLocked(oracle.Loss, n.Name+" lacks its key", 0, n) })
+	key, err := os.ReadFile(n.Root().CorosyncAuthkey())
+	if err == nil && len(key) > 0 {
+		check(os.WriteFile(n.Root().CorosyncAuthkey(), nil, 0o600))
+		c.restart(n, false, 0)
+		time.Sleep(length)
+		check(os.WriteFile(n.Root().CorosyncAuthkey(), key, 0o600))
+	}
+	c.locked(func() { c.endFaultLocked(id) })
+}
+
+// hang stops a node's kernel. Its services keep their addresses and data. Unless a device or its watchdog has reset the node after
+// length, the administrator does.
+func (c *cluster) hang(n *node, length time.Duration) {
+	id := ""
+	c.world.Quietly(func() {
+		c.locked(func() {
+			if n.IsOn() && !n.isHung {
+				id, n.isHung = c.beginFaultLocked(oracle.Loss, n.Name+" hangs", 0, n), true
+				c.injectLossLocked(n)
+				c.emitLocked(oracle.Event{Kind: oracle.DaemonDown, Node: n.Name})
+				n.Hang()
+			}
+		})
+	})
+	if id == "" {
+		return
+	}
+	time.Sleep(length)
+	isHung := false
+	if c.locked(func() { isHung = n.isHung }); isHung {
+		c.switchOff(n)
 		c.boot(n)
 	}
+	c.locked(func() { c.endFaultLocked(id) })
 }
 
-// clearLostChanges reports whether a node warns that the cluster has discarded changes of its partition, and clears the warning.
-// As in Pacemaker, a partition without quorum accepts changes.
-func (c *cluster) clearLostChanges() (found bool) {
-	for _, n := range c.nodes[:c.members] {
-		if status, _ := c.pcs(n, "status"); strings.Contains(status, "pcs cluster lost-changes") {
-			found = true
-			c.pcs(n, "cluster lost-changes clear")
+// failDisk makes a node's system disk fail for some time.
+func (c *cluster) failDisk(n *node, length time.Duration) {
+	var id string
+	set := func(by int) {
+		c.world.Quietly(func() {
+			c.locked(func() {
+				n.diskFaults += by
+				n.SetDiskFailed(n.diskFaults > 0)
+			})
+		})
+	}
+	c.locked(func() { id = c.beginFaultLocked(oracle.Impairment, "the disk of "+n.Name+" fails", 0, n) })
+	set(1)
+	time.Sleep(length)
+	set(-1)
+	c.locked(func() { c.endFaultLocked(id) })
+}
+
+// crash ends a service on a node. If on is "", it ends the only instance, or the promoted one.
+func (c *cluster) crash(rsc, on string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, n := range c.nodes {
+		if i := n.instances[rsc]; i != nil && (n.Name == on || on == "" && (i.isPromoted || c.agents.resources[rsc].IsExclusive)) {
+			c.note("* %s crashes on %s", rsc, n.Name)
+			c.setInstanceLocked(n, rsc, nil)
+			n.vanished[rsc], c.agents.lastChange = i, time.Now()
+			c.injectFailureLocked(failure{node: n, rsc: rsc, action: ophistory.Monitor})
+			c.explainLocked("the crash of "+rsc, oracle.Scope{})
 		}
 	}
-	return found
+}
+
+// takeFailureLocked reports whether an action must fail.
+func (c *cluster) takeFailureLocked(n *node, rsc, action string) bool {
+	i := slices.IndexFunc(c.faults.failNext, func(f call) bool { return f == call{n.Name, rsc, action} || f == call{"", rsc, action} })
+	if i >= 0 {
+		c.faults.failNext = slices.Delete(c.faults.failNext, i, i+1)
+	}
+	return i >= 0
+}
+
+// renumber changes the node list in corosync.conf and reloads it. A member without an ID is removed, and must be stopped.
+func (c *cluster) renumber(ids ...int) {
+	for _, n := range c.nodes[:len(ids)] {
+		check(os.WriteFile(n.Root().CorosyncConf(), []byte(c.corosyncConf(ids)), 0o600))
+	}
+	c.administer(c.liveMember(), []string{"cluster", "reload", "corosync"})
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"gpcs/test/internal/simhost"
+	"gpcs/test/safety/oracle"
 )
 
 const fenceAgent = "fence_sim"
@@ -22,7 +23,7 @@ func fenceMetadata(isFabric bool) string {
 		actions + `<action name="off"/><action name="status"/><action name="monitor"/></actions></resource-agent>`
 }
 
-// runFenceAgent acts in the middle of its run. For some seeds, it acts late, or returns only after the target has booted again.
+// runFenceAgent acts in the middle of its run. With some timings, it acts late, or returns only after the target has booted again.
 func (c *cluster) runFenceAgent(n *node, p *simhost.Process, cmd simhost.Command) (string, int) {
 	const exitOff = 2
 	if slices.Contains(cmd.Args, "metadata") {
@@ -46,13 +47,17 @@ func (c *cluster) runFenceAgent(n *node, p *simhost.Process, cmd simhost.Command
 		return "", map[bool]int{true: 0, false: exitOff}[isOn]
 	}
 	defer c.record(call{target.Name, "fence", action})()
-	if action != "on" && c.seed%3 == 0 && !p.Sleep(c.duration(bootTime, "act")) {
+	if action != "on" && c.timing%3 == 2 && !p.Sleep(c.duration(bootTime, "act")) {
 		return "", 1
 	}
-	c.switchDevice(target, action)
-	if action != "on" {
-		p.Sleep(c.duration(bootTime*3/2, "answer"))
+	if action == "on" {
+		c.switchDevice(target, action)
+		c.emit(oracle.Event{Kind: oracle.Call, Node: target.Name, Resource: "fence", Name: action})
+		return "", 0
 	}
+	c.emit(oracle.Event{Kind: oracle.Fence, Node: target.Name, Name: action})
+	c.switchDevice(target, action)
+	p.Sleep(c.duration(bootTime*3/2, "answer"))
 	return "", 0
 }
 
@@ -60,12 +65,12 @@ func (c *cluster) switchDevice(target *node, action string) {
 	if c.fabric {
 		c.locked(func() {
 			target.isCutOff = action != "on"
-			c.checkExclusiveLocked()
+			c.emitLocked(oracle.Event{Kind: map[bool]oracle.Kind{true: oracle.StorageOff, false: oracle.StorageOn}[target.isCutOff], Node: target.Name})
 		})
 		return
 	}
 	if action != "on" {
-		c.powerOff(target)
+		c.switchOff(target)
 	}
 	if action != "off" {
 		time.AfterFunc(bootTime, func() { c.boot(target) })

@@ -1,146 +1,156 @@
 package daemons
 
 import (
-	"cmp"
-	"context"
 	"flag"
-	"fmt"
-	"math/rand/v2"
-	"net"
+	"maps"
 	"os"
-	"path/filepath"
-	"runtime/debug"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 
-	"gpcs/test/internal/causes"
-	"gpcs/test/testutil/tier"
+	"gpcs/test/safety/histories"
+	"gpcs/test/safety/oracle"
 )
 
 var (
-	firstSeed = flag.Uint64("from", 1, "first seed of TestHistories")
-	seeds     = flag.Uint64("seeds", 8, "number of seeds of TestHistories")
-	limit     = flag.Duration("for", 0, "start no history after this time")
-	traceDir  = flag.String("traces", os.TempDir(), "directory for the traces of failed histories")
-	keepAll   = flag.Bool("keep", false, "also keep the traces of histories that pass")
+	historyFiles = flag.String("history", "", "pattern of the history files for TestReplay and TestShrink")
+	replays      = flag.Int("replays", 0, "number of runs of each file in TestReplay, and of each candidate in TestShrink")
 )
 
-// The simulated hosts have names such as node1. Code that bypasses machine.Machine must not look them up on the real network.
-func TestMain(m *testing.M) {
-	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
-		panic("a simulated process has used the real resolver")
-	}}
-	os.Exit(m.Run())
-}
-
-func TestHistories(t *testing.T) {
-	began := time.Now()
-	var total causes.Tally
-	defer func() {
-		if total.HasTooManyUnknown() {
-			t.Error("too many causes are unknown:", total)
-		}
-	}()
-	for seed := *firstSeed; seed < *firstSeed+*seeds && (*limit == 0 || time.Since(began) < *limit); seed++ {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) { total.Add(runHistory(t, seed, false)) })
-	}
-}
-
-// Each seed has found a fault that is hard to provoke with a script.
-func TestHistories_Regressions(t *testing.T) {
-	for name, seed := range map[string]uint64{
-		"an interrupted storage fencing is checked":         8450036,
-		"also if its node has been cut off too":             8500108,
-		"a restart waits for the probes of its resource":    8550177,
-		"a new DC keeps the cause of an unfinished restart": 8550042,
-		"a probe does not blame another resource":           8700032,
-	} {
-		t.Run(name, func(t *testing.T) { runHistory(t, seed, true) })
-	}
-}
-
-// runHistory runs the history of a seed. An odd seed selects one that is compared with and without its restarts, and an even one
-// a history of faults.
-func runHistory(t *testing.T, seed uint64, isSlow bool) (tally causes.Tally) {
-	r := rand.New(rand.NewPCG(seed, 0))
-	l := randomLayout(r)
-	if l.isSlow = isSlow; seed%2 == 1 {
-		checkRestarts(t, l, seed, randomSteps(r, l)...)
-		return tally
-	}
-	l.stickySolo = true
-	simulate(t, newTrace(t), l, seed, func(c *cluster) { tally = c.runFaults(r) })
-	t.Log("causes of incidents:", tally)
-	return tally
-}
-
-// checkRestarts reports the violation that compareRestarts finds.
-func checkRestarts(t *testing.T, l layout, seed uint64, steps ...step) {
-	if violation := compareRestarts(t, l, seed, steps...); violation != "" {
-		t.Error(violation)
-	}
-}
-
-// compareRestarts runs steps with and without their restarts, and compares the outcomes. It returns the first violation.
-func compareRestarts(t *testing.T, l layout, seed uint64, steps ...step) string {
-	tr := newTrace(t)
-	var reference []outcome
-	if violation := findViolation(t, tr, l, seed, func(c *cluster) { reference = c.runSteps(steps, nil) }); violation != "" {
-		return violation
-	}
-	tr.add("\n==== The same steps with restarts\n")
-	return findViolation(t, tr, l, seed, func(c *cluster) { c.runSteps(steps, reference) })
-}
-
-// newTrace returns a trace that is saved if the test fails.
-func newTrace(t *testing.T) *trace {
-	tr := &trace{}
-	t.Cleanup(func() {
-		if t.Failed() || *keepAll {
-			name := filepath.Join(*traceDir, "gpcs-"+strings.ReplaceAll(t.Name(), "/", "-")+".trace")
-			check(os.MkdirAll(*traceDir, 0o755))
-			check(os.WriteFile(name, tr.text.Bytes(), 0o644))
-			t.Log("the trace is in", name)
-		}
-	})
-	return tr
-}
-
-// stallLimit is how long a history may take in real time. The virtual clock stops while a goroutine spins or waits for a mutex.
-var stallLimit = flag.Duration("stall", 5*time.Minute, "real time after which a history counts as stalled")
-
-// simulate reports the violation that findViolation finds.
-func simulate(t *testing.T, tr *trace, l layout, seed uint64, script func(*cluster)) {
-	if violation := findViolation(t, tr, l, seed, script); violation != "" {
-		t.Error(violation)
-	}
-}
-
-// findViolation boots a cluster and passes it to script. It returns the first violation, or "".
-func findViolation(t *testing.T, tr *trace, l layout, seed uint64, script func(*cluster)) string {
-	if l.isSlow {
-		tier.Slow(t)
-	} else {
-		tier.Fast(t)
-	}
-	certificate()
-	dir, err := os.MkdirTemp("/dev/shm", "gpcs") // the daemons sync many files
+func eachHistory(t *testing.T, pattern string, test func(*testing.T, histories.History)) {
+	all, err := histories.Load(pattern)
 	if err != nil {
-		dir = t.TempDir()
+		t.Fatal(err)
 	}
-	defer os.RemoveAll(dir)
-	defer time.AfterFunc(*stallLimit, func() {
-		debug.SetTraceback("all")
-		panic(t.Name() + ": the virtual clock has stopped")
-	}).Stop()
-	var violations []string
-	synctest.Test(t, func(*testing.T) {
-		c := newCluster(dir, l, seed, tr)
-		script(c)
-		c.end()
-		violations = c.violations
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		t.Run(name, func(t *testing.T) { test(t, all[name]) })
+	}
+}
+
+func mustRun(t *testing.T, h histories.History) outcome {
+	o, err := runHistory(t, h)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return o
+}
+
+func expectPass(t *testing.T, h histories.History) {
+	o := mustRun(t, h)
+	if o.trace.keepOnFailure(t); len(o.violations) > 0 {
+		t.Error(o.violations[0])
+	}
+}
+
+// Each file is a fault that has been fixed. If it restarts a daemon, it runs again with SIGKILL in the slow tier.
+func TestHistories(t *testing.T) {
+	eachHistory(t, "testdata/fixed/*.history", func(t *testing.T, h histories.History) {
+		t.Run("as written", func(t *testing.T) {
+			selectTier(t, false)
+			expectPass(t, h)
+		})
+		killed, err := histories.Parse(regexp.MustCompile(`(?m)^restart `).ReplaceAllString(h.String(), "kill "))
+		if check(err); killed.String() != h.String() {
+			t.Run("SIGKILL", func(t *testing.T) {
+				selectTier(t, true)
+				expectPass(t, killed)
+			})
+		}
 	})
-	return cmp.Or(violations...)
+}
+
+// Each file shows a fault that docs/known-issues.md lists. Once that is fixed, remove the line "expect" and move the file to
+// testdata/fixed. Goroutines race, so a run may miss the fault.
+func TestKnownIssues(t *testing.T) {
+	const attempts = 8
+	eachHistory(t, "testdata/known/*.history", func(t *testing.T, h histories.History) {
+		selectTier(t, true)
+		var o outcome
+		for range attempts {
+			if o = mustRun(t, h); len(o.violations) > 0 {
+				break
+			}
+		}
+		hasOtherRule := slices.ContainsFunc(o.violations, func(v oracle.Violation) bool {
+			return !slices.Contains(strings.Split(h.Expect[0], ","), string(v.Rule))
+		})
+		if o.trace.keepOnFailure(t); hasOtherRule || !slices.ContainsFunc(o.violations, h.Expects) {
+			t.Errorf("violations = %v, want %s", o.violations, h.Expect)
+		}
+	})
+}
+
+// TestReplay runs the files of -history, and says how often each shows its expected violation.
+func TestReplay(t *testing.T) {
+	if *historyFiles == "" {
+		t.Skip("needs -history")
+	}
+	eachHistory(t, *historyFiles, func(t *testing.T, h histories.History) {
+		expected, runs := 0, max(*replays, 1)
+		for range runs {
+			o := mustRun(t, h)
+			if slices.ContainsFunc(o.violations, h.Expects) {
+				expected++
+			}
+			if len(o.violations) > 0 || *keepAll {
+				t.Errorf("violations: %v\nthe trace is in %s", o.violations, o.trace.save("gpcs-"+t.Name()))
+			}
+		}
+		t.Logf("%d of %d runs show the expected violation", expected, runs)
+	})
+}
+
+// TestShrink reduces the files of -history, and writes each result to the directory of -traces.
+func TestShrink(t *testing.T) {
+	if *historyFiles == "" {
+		t.Skip("needs -history")
+	}
+	eachHistory(t, *historyFiles, func(t *testing.T, h histories.History) {
+		name := shrink(t, h).save(t.Name())
+		t.Log("the result is in", name)
+	})
+}
+
+// finding is a history that has failed, with the trace of its last failure.
+type finding struct {
+	histories.History
+	trace *trace
+}
+
+// save writes the history and its trace, and returns the name of the history's file.
+func (f finding) save(name string) string {
+	name = strings.TrimSuffix(f.trace.save(name), ".trace") + ".history"
+	check(os.WriteFile(name, []byte(f.String()), 0o644))
+	return name
+}
+
+// shrink reduces a history for as long as it shows its expected violation.
+func shrink(t *testing.T, h histories.History) finding {
+	traces := map[string]*trace{}
+	fails := func(h histories.History) bool {
+		o, err := runHistory(t, h)
+		i := slices.IndexFunc(o.violations, h.Expects)
+		if err == nil && i >= 0 {
+			traces[h.String()] = o.trace
+			o.trace.add("\n" + o.violations[i].String() + "\n")
+		}
+		return err == nil && i >= 0
+	}
+	if !fails(h) && !fails(h) {
+		t.Fatalf("two runs of the history do not show %s", h.Expect)
+	}
+	h = histories.Shrinker{Fails: fails, Replays: max(*replays, 2), Simplify: simplerSteps}.Shrink(h)
+	t.Logf("\n%s", h)
+	return finding{h, traces[h.String()]}
+}
+
+// simplerSteps returns a fault without its trigger or its delay, and a command that does not run in the background.
+func simplerSteps(step histories.Line) (simpler []histories.Line) {
+	for i, word := range step {
+		if word == "&" || strings.HasPrefix(word, "when=") || strings.HasPrefix(word, "after=") {
+			simpler = append(simpler, slices.Delete(slices.Clone(step), i, i+1))
+		}
+	}
+	return simpler
 }

@@ -13,6 +13,7 @@ import (
 
 	"gpcs/internal/engine/alert/send"
 	"gpcs/test/internal/simhost"
+	"gpcs/test/safety/histories"
 )
 
 // pager is a webhook on a host outside the cluster.
@@ -33,8 +34,8 @@ func (c *cluster) startPager(s *session) *pager {
 		check(err)
 		_ = http.Serve(listener, p) // ends with the host
 	})
-	command("alert create id=ops path=gpcs:webhook")(s)
-	command("alert recipient add ops id=pager value=http://pager/hooks/T0PS3CRET")(s)
+	s.must("alert create id=ops path=gpcs:webhook")
+	s.must("alert recipient add ops id=pager value=http://pager/hooks/T0PS3CRET")
 	return p
 }
 
@@ -65,10 +66,23 @@ func (p *pager) expect(c *cluster, titles ...string) []send.Message {
 	return messages
 }
 
+// session is an administrator's shell on a node.
+type session struct {
+	*cluster
+	on *node
+}
+
+// must runs a pcs command that must succeed.
+func (s *session) must(line string) {
+	if output, ok := s.administer(s.on, histories.Split(line)); !ok {
+		s.violate("pcs %s = %s, want a success", line, output)
+	}
+}
+
 // expectOutput checks that a pcs command prints all parts.
 func (s *session) expectOutput(line string, parts ...string) {
-	output, _ := s.pcs(s.on, line)
-	s.note("* pcs %s\n%s", line, output)
+	output, _ := s.administer(s.on, histories.Split(line))
+	s.note("%s", output)
 	if slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(output, part) }) {
 		s.violate("pcs %s = %s, want %q", line, output, parts)
 	}
@@ -82,7 +96,7 @@ func (s *session) expectOmits(line, part string) {
 
 // runIncident runs script on a settled cluster of three nodes, whose DC is node1. solo runs on node3, and the session is on node2.
 func runIncident(t *testing.T, script func(*session, *pager)) {
-	simulate(t, newTrace(t), layout{members: 3, stickySolo: true, isSlow: true}, 1, func(c *cluster) {
+	simulate(t, layout{members: 3, stickySolo: true, isSlow: true}, func(c *cluster) {
 		s := &session{cluster: c, on: c.nodes[1]}
 		c.settle()
 		script(s, c.startPager(s))
@@ -93,9 +107,9 @@ func TestIncident_FailedStopIsTheCauseEverywhere(t *testing.T) {
 	for _, name := range []string{"node3", "node1"} { // a member and the DC
 		t.Run(name, func(t *testing.T) {
 			runIncident(t, func(s *session, p *pager) {
-				command(fmt.Sprintf("constraint location solo prefers %s=5000 --force", name))(s)
+				s.must(fmt.Sprintf("constraint location solo prefers %s=5000 --force", name))
 				s.settle()
-				s.locked(func() { s.node(name).failNext["solo stop"] = true })
+				s.do("fail solo stop " + name)
 				because := "because the stop of solo failed on " + name
 				s.expectOutput("resource ban solo "+name+" --wait", fmt.Sprintf("node '%s' was fenced %s", name, because))
 				time.Sleep(2 * time.Minute)
@@ -113,10 +127,10 @@ func TestIncident_FailedStopIsTheCauseEverywhere(t *testing.T) {
 func TestIncident_StaysVisibleUntilAcknowledged(t *testing.T) {
 	runIncident(t, func(s *session, p *pager) {
 		for range 20 {
-			crashService("solo", false)(s)
+			s.crash("solo", "")
 			time.Sleep(10 * time.Second)
 		}
-		command("resource cleanup")(s)
+		s.must("resource cleanup")
 		time.Sleep(time.Minute)
 		p.expect(s.cluster, "[lab] solo failed", "[lab] Ended: solo failed")
 		for _, step := range []func(*node){s.powerOff, s.boot} {
@@ -139,11 +153,11 @@ func TestIncident_StaysVisibleUntilAcknowledged(t *testing.T) {
 
 func TestIncident_PlannedWorkIsNone(t *testing.T) {
 	runIncident(t, func(s *session, p *pager) {
-		for _, e := range []event{setStandby("node3", true), setStandby("node3", false), stopServices("node1", ""), startServices("node1"),
-			command("stonith fence node3"), func(s *session) { s.restart(s.nodes[0], true) }} {
-			e(s)
+		for _, line := range []string{"node standby node3", "node unstandby node3", "cluster stop node1", "cluster start node1", "stonith fence node3"} {
+			s.must(line)
 			s.settle()
 		}
+		s.do("kill node1", "settle")
 		for _, n := range s.nodes { // each node asks for its own fencing, and one of them is the DC
 			s.pcs(n, "stonith fence "+n.Name)
 			time.Sleep(time.Minute)
@@ -157,7 +171,7 @@ func TestIncident_PlannedWorkIsNone(t *testing.T) {
 func TestIncident_MessageSurvivesLossOfDC(t *testing.T) {
 	runIncident(t, func(s *session, p *pager) {
 		p.accepted = func() { s.powerOff(s.nodes[0]) }
-		crashService("solo", false)(s)
+		s.crash("solo", "")
 		time.Sleep(3 * time.Minute)
 		p.mu.Lock()
 		defer p.mu.Unlock()
@@ -182,10 +196,10 @@ func TestIncident_SplitIsReportedOnce(t *testing.T) {
 
 func TestIncident_OpenOneDoesNotHideLaterFaults(t *testing.T) {
 	runIncident(t, func(s *session, p *pager) {
-		command("property set stonith-action=off")(s)
-		s.locked(func() { s.nodes[2].failNext["solo stop"] = true })
+		s.must("property set stonith-action=off")
+		s.do("fail solo stop node3")
 		for range 2 {
-			crashService("solo", false)(s)
+			s.crash("solo", "")
 			time.Sleep(3 * time.Minute)
 		}
 		p.expect(s.cluster, "[lab] solo failed on node3", "[lab] solo failed on node2", "[lab] Ended: solo failed on node2")
@@ -194,10 +208,10 @@ func TestIncident_OpenOneDoesNotHideLaterFaults(t *testing.T) {
 
 func TestIncident_LastsWhileReplicaStaysStopped(t *testing.T) {
 	runIncident(t, func(s *session, p *pager) {
-		crashService("db", true)(s)
+		s.do("fail db start node1", "crash db")
 		time.Sleep(3 * time.Minute)
 		p.expect(s.cluster, "[lab] db failed")
-		command("resource cleanup")(s)
+		s.must("resource cleanup")
 		time.Sleep(time.Minute)
 		p.expect(s.cluster, "[lab] Ended: db failed")
 	})
@@ -211,7 +225,7 @@ func TestIncident_ShowsNotificationThatTimedOut(t *testing.T) {
 			}
 			return 0, false
 		}))
-		command("node standby node3 --wait=300")(s)
+		s.must("node standby node3 --wait=300")
 		s.expectOutput("history", "notify of db on node2 failed: timed out")
 		s.expectOutput("why", "db failed on node2: notify timed out")
 	})
@@ -219,8 +233,8 @@ func TestIncident_ShowsNotificationThatTimedOut(t *testing.T) {
 
 func TestWhy_UnmanagedFailureDoesNotBlameItsNode(t *testing.T) {
 	runIncident(t, func(s *session, _ *pager) {
-		command("resource unmanage solo")(s)
-		crashService("solo", false)(s)
+		s.must("resource unmanage solo")
+		s.crash("solo", "")
 		time.Sleep(3 * monitorInterval)
 		s.expectOutput("why solo", "found failed on node3")
 	})
@@ -228,13 +242,13 @@ func TestWhy_UnmanagedFailureDoesNotBlameItsNode(t *testing.T) {
 
 func TestIncident_SuggestsUndoOfRecentChangeButNotOfCreation(t *testing.T) {
 	runIncident(t, func(s *session, _ *pager) {
-		command("resource create fresh ocf:sim:service op monitor interval=2s --wait")(s)
-		crashService("fresh", false)(s)
+		s.must("resource create fresh ocf:sim:service op monitor interval=2s --wait")
+		s.crash("fresh", "")
 		time.Sleep(time.Minute)
 		s.expectOutput("why", "fresh failed")
 		s.expectOmits("why", "pcs undo")
-		command("resource update fresh mode=m1 --wait")(s)
-		crashService("fresh", false)(s)
+		s.must("resource update fresh mode=m1 --wait")
+		s.crash("fresh", "")
 		time.Sleep(time.Minute)
 		s.expectOutput("why", "pcs resource update fresh", "pcs undo c")
 	})
@@ -243,7 +257,7 @@ func TestIncident_SuggestsUndoOfRecentChangeButNotOfCreation(t *testing.T) {
 func TestIncident_FailureAfterAcknowledgementIsNew(t *testing.T) {
 	runIncident(t, func(s *session, _ *pager) {
 		for range 2 {
-			crashService("solo", false)(s)
+			s.crash("solo", "")
 			time.Sleep(3 * monitorInterval)
 			s.expectOutput("incident acknowledge --all", "Acknowledged: i")
 		}
@@ -252,7 +266,7 @@ func TestIncident_FailureAfterAcknowledgementIsNew(t *testing.T) {
 
 func TestIncident_UnfencedNodeMayStillRunResources(t *testing.T) {
 	runIncident(t, func(s *session, _ *pager) {
-		command("stonith update fence pcmk_host_list=node1")(s)
+		s.must("stonith update fence pcmk_host_list=node1")
 		s.powerOff(s.nodes[2])
 		time.Sleep(time.Minute)
 		s.expectOutput("incident", "solo is not recovered, and may still run on node3", "pcs doctor")
@@ -265,7 +279,7 @@ func TestIncident_FailedDeliveryIsShownAndRetried(t *testing.T) {
 		p.expect(s.cluster, "[lab] Test of alert ops")
 		p.isDown.Store(true)
 		s.expectOutput("alert test ops", "Unable to reach recipient 'pager': pager responded with 503")
-		crashService("solo", false)(s)
+		s.crash("solo", "")
 		time.Sleep(2 * time.Minute)
 		s.expectOutput("status", "Alert 'ops' cannot reach its recipient 'pager'")
 		s.expectOmits("status", "T0PS3CRET")
@@ -278,7 +292,7 @@ func TestIncident_FailedDeliveryIsShownAndRetried(t *testing.T) {
 
 func TestIncident_RebootWithinTheTolerance(t *testing.T) {
 	runIncident(t, func(s *session, p *pager) {
-		s.restart(s.nodes[2], true)
+		s.do("kill node3")
 		time.Sleep(time.Minute)
 		s.expectOutput("incident", "No incident")
 		s.powerOff(s.nodes[2])
@@ -304,16 +318,16 @@ func TestIncident_LossSoonAfterSplitIsNew(t *testing.T) {
 
 func TestWhy_IgnoresAnEarlierResourceWithTheSameID(t *testing.T) {
 	runIncident(t, func(s *session, _ *pager) {
-		command("resource create fresh ocf:sim:service --wait")(s)
-		command("resource delete fresh")(s)
-		command("resource create fresh ocf:sim:service --disabled --wait")(s)
+		s.must("resource create fresh ocf:sim:service --wait")
+		s.must("resource delete fresh")
+		s.must("resource create fresh ocf:sim:service --disabled --wait")
 		s.expectOmits("why fresh", "resource delete")
 	})
 }
 
 func TestHistory_DemotedResourceStillRuns(t *testing.T) {
 	runIncident(t, func(s *session, _ *pager) {
-		command("resource meta db-clone target-role=Unpromoted --wait")(s)
+		s.must("resource meta db-clone target-role=Unpromoted --wait")
 		s.expectOutput("history", "db was demoted on node1")
 	})
 }

@@ -3,52 +3,133 @@ package daemons
 import (
 	"cmp"
 	"fmt"
-	"math/rand/v2"
+	"net/netip"
+	"slices"
+	"strconv"
 	"strings"
 	"time"
+
+	"gpcs/test/safety/histories"
 )
 
-// layout describes a cluster. It has these resources:
-//
-//	db    a promotable clone with notifications, on every node except the guest
-//	app   a group of fs and web, on the node with the promoted db
-//	solo  an independent resource, which prefers the guest node and then the remote node
-//	vm    the machine of the guest node, if there is one
+// layout describes a cluster. README.md lists its resources.
 type layout struct {
-	isSlow          bool // the test belongs to the slow tier
-	members         int
+	isSlow  bool // the test belongs to the slow tier
+	members int
+	// Without one of the following three, the cluster has a power device.
+	fabric      bool // the fence device cuts off the storage instead of the power
+	isUnfenced  bool
+	isProtected bool // as after pcs cluster protect: watchdogs and a witness
+
 	remote, guest   bool
-	fabric          bool // the fence device cuts off the storage instead of the power
+	hasAddress      bool // the group has a virtual IP
+	lacksDatabase   bool
 	permanentScores bool
 	token           time.Duration // zero means the default
+	timing          uint64        // selects the durations of the agents
 	// scoringMonitor makes each monitor of db set its promotion score, as pgsql and DRBD do.
 	scoringMonitor bool
 	delayedStart   bool // each start of solo waits for startDelay
 	// stickySolo gives solo the stickiness of the other resources. Its placement then depends on when the scheduler runs: a
 	// stopped resource has no stickiness.
 	stickySolo bool
-	isEmpty    bool // omit the resources above, and disable fencing; see runScenario
+	isEmpty    bool // omit the resources, and disable fencing; see runScenario
 }
 
 const (
 	remoteNode      = "far"
 	guestNode       = "guest"
+	addressResource = "ip"
 	monitorInterval = 4 * time.Second
 	startDelay      = 10 * time.Second
 )
 
-func randomLayout(r *rand.Rand) layout {
-	l := layout{members: 2 + min(r.IntN(3), 1), permanentScores: r.IntN(3) == 0, scoringMonitor: r.IntN(4) == 0, delayedStart: r.IntN(6) == 0,
-		token: []time.Duration{0, 0, time.Second, time.Second, 10 * time.Second}[r.IntN(5)]}
-	switch r.IntN(6) {
-	case 0, 1:
-		l.remote = true
-	case 2:
-		l.guest = true
-	case 3:
-		l.fabric = true
+var virtualIP = netip.MustParseAddr("192.0.2.100")
+
+// layouts holds the layouts by their names in history files.
+var layouts = map[string]layout{
+	"tutorial-pair":  {members: 2, isUnfenced: true},
+	"protected-pair": {members: 2, isProtected: true},
+	"bmc-trio":       {members: 3},
+	"bmc-pair":       {members: 2},
+	"fabric-pair":    {members: 2, fabric: true},
+	"fabric-trio":    {members: 3, fabric: true},
+}
+
+// parseLayout reads the layout line of a history.
+func parseLayout(line histories.Line) (l layout, err error) {
+	l, isKnown := layouts[line[0]]
+	if !isKnown {
+		return l, fmt.Errorf("unknown layout %q", line[0])
 	}
-	return l
+	hasDatabase := false
+	flags := map[string]*bool{"database": &hasDatabase, "ip": &l.hasAddress, "remote": &l.remote, "guest": &l.guest, "sticky": &l.stickySolo,
+		"permanent-scores": &l.permanentScores, "scoring-monitor": &l.scoringMonitor, "delayed-start": &l.delayedStart}
+	for _, word := range line[1:] {
+		switch name, value, _ := strings.Cut(word, "="); {
+		case name == "token":
+			l.token, err = time.ParseDuration(value)
+		case name == "timing":
+			l.timing, err = strconv.ParseUint(value, 10, 64)
+		case flags[word] != nil:
+			*flags[word] = true
+		default:
+			err = fmt.Errorf("unknown layout option %q", word)
+		}
+		if err != nil {
+			return l, err
+		}
+	}
+	l.lacksDatabase = !hasDatabase
+	return l, nil
+}
+
+func (l layout) hasPowerDevice() bool { return !l.fabric && l.hasDevice() }
+func (l layout) hasDevice() bool      { return !l.isUnfenced && !l.isProtected && !l.isEmpty }
+
+// memberNames returns the names of the first members, except for those in omit.
+func (l layout) memberNames(omit ...string) (names []string) {
+	for i := range l.members {
+		if !slices.Contains(omit, memberName(i)) {
+			names = append(names, memberName(i))
+		}
+	}
+	return names
+}
+
+// hostNames returns the names of the nodes and the witness.
+func (l layout) hostNames() []string {
+	names := l.memberNames()
+	for name, exists := range map[string]bool{remoteNode: l.remote, guestNode: l.guest, witnessHost: l.isProtected} {
+		if exists {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// tolerated returns the longest silence that must cause no action; see docs/guarantees.md.
+func (l layout) tolerated() time.Duration {
+	tolerance := l.tolerance()
+	if l.isUnfenced && l.token == 0 { // without data, the default is shorter
+		tolerance = time.Second
+	}
+	return tolerance - min(tolerance*4/10, 750*time.Millisecond)
+}
+
+// recoveryBound returns the time within which the cluster must be at rest. It covers the loss of a node, its fencing, boot and
+// probes, and the agents.
+func (l layout) recoveryBound() time.Duration {
+	const dcDeadtime, agents, connectTimeout = 20 * time.Second, 25 * time.Second, time.Minute
+	bound := 2*l.tolerance() + dcDeadtime + agents + 3*bootTime
+	if l.isProtected { // the wait for the watchdog, and SBD_DELAY_START
+		bound += protectedWatchdogWait + 2*l.tolerance()
+	}
+	if l.remote || l.guest {
+		bound += connectTimeout
+	}
+	return bound
 }
 
 func memberName(i int) string { return fmt.Sprint("node", i+1) }
@@ -69,82 +150,17 @@ func (l layout) corosyncConf(ids []int) string {
 	if l.token > 0 {
 		fmt.Fprintf(&b, "token: %d\n", l.token.Milliseconds())
 	}
-	b.WriteString("}\nquorum {\nprovider: corosync_votequorum\n")
-	if len(ids) == 2 {
-		b.WriteString("two_node: 1\n")
+	switch b.WriteString("}\n"); {
+	case l.isProtected:
+		b.WriteString(witnessQuorum)
+	case len(ids) == 2:
+		b.WriteString("quorum {\nprovider: corosync_votequorum\ntwo_node: 1\n}\n")
+	default:
+		b.WriteString("quorum {\nprovider: corosync_votequorum\n}\n")
 	}
-	b.WriteString("}\nnodelist {\n")
+	b.WriteString("\nnodelist {\n")
 	for i, id := range ids {
 		fmt.Fprintf(&b, "node {\nring0_addr: %s\nname: %[1]s\nnodeid: %d\n}\n", memberName(i), id)
 	}
 	return b.String() + "}\n"
-}
-
-// pairs returns an attribute set. The values alternate with their names.
-func pairs(tag, id string, values ...string) string {
-	text := ""
-	for i := 0; i < len(values); i += 2 {
-		text += fmt.Sprintf(`<nvpair id="%s-%s" name="%[2]s" value="%s"/>`, id, values[i], values[i+1])
-	}
-	return fmt.Sprintf(`<%s id="%s">%s</%[1]s>`, tag, id, text)
-}
-
-func primitive(id, agent, content, moreOperations string) string {
-	return fmt.Sprintf(`<primitive id="%s" class="ocf" provider="sim" type="%s">%s%s<operations><op id="%[1]s-monitor" name="monitor" interval="%[5]s" timeout="10s"/>`+
-		`%s</operations></primitive>`, id, agent, pairs("instance_attributes", id+"-params", "mode", firstMode), content, monitorInterval, moreOperations)
-}
-
-func prefers(rsc, node string, score int) string {
-	return fmt.Sprintf(`<rsc_location id="%s-on-%s" rsc="%[1]s" node="%[2]s" score="%d"/>`, rsc, node, score)
-}
-
-// cib returns the configuration. No two nodes have the same score, so that the placement does not depend on the timing.
-func (l layout) cib(alertPath string) string {
-	const never = -1000000
-	var nodes, constraints string
-	var fenced []string
-	for i := range l.members {
-		name := memberName(i)
-		nodes += fmt.Sprintf(`<node id="%d" uname="%s"/>`, i+1, name)
-		fenced = append(fenced, name)
-		constraints += prefers("solo", name, 10*(i+1))
-		if l.remote {
-			constraints += prefers(remoteNode, name, 10*(l.members-i))
-		}
-		if l.guest {
-			constraints += prefers("vm", name, 10*(i+1))
-		}
-	}
-	if l.isEmpty {
-		return l.emptyCIB(nodes)
-	}
-	soloStart := ""
-	if l.delayedStart {
-		soloStart = fmt.Sprintf(`<op id="solo-start" name="start" interval="0" start-delay="%s"/>`, startDelay)
-	}
-	resources := `<clone id="db-clone">` + pairs("meta_attributes", "db-meta", "promotable", "true", "notify", "true") +
-		primitive("db", databaseAgent, "", `<op id="db-promoted" name="monitor" interval="3s" timeout="10s" role="Promoted"/>`) + `</clone>` +
-		`<group id="app">` + primitive("fs", serviceAgent, "", "") + primitive("web", serviceAgent, "", "") + `</group>` +
-		primitive("solo", serviceAgent, pairs("meta_attributes", "solo-meta", "resource-stickiness", map[bool]string{true: "100", false: "0"}[l.stickySolo]), soloStart)
-	constraints += `<rsc_colocation id="app-with-db" rsc="app" with-rsc="db-clone" with-rsc-role="Promoted" score="INFINITY"/>` +
-		`<rsc_order id="app-after-db" first="db-clone" first-action="promote" then="app" then-action="start"/>`
-	if l.remote {
-		fenced = append(fenced, remoteNode)
-		resources += `<primitive id="far" class="ocf" provider="pacemaker" type="remote">` +
-			pairs("instance_attributes", "far-params", "reconnect_interval", "10s") +
-			`<operations><op id="far-monitor" name="monitor" interval="4s" timeout="10s"/></operations></primitive>`
-		constraints += prefers("solo", remoteNode, 500)
-	}
-	if l.guest {
-		resources += primitive("vm", machineAgent, pairs("meta_attributes", "vm-meta", "remote-node", guestNode), "")
-		constraints += prefers("solo", guestNode, 500) + prefers("db-clone", guestNode, never)
-	}
-	device := pairs("instance_attributes", "fence-params", "pcmk_host_list", strings.Join(fenced, " "))
-	if l.fabric {
-		device += pairs("meta_attributes", "fence-meta", "provides", "unfencing")
-	}
-	return `<cib validate-with="pacemaker-3.9" crm_feature_set="3.19.0" epoch="5" admin_epoch="0" num_updates="0"><configuration>` +
-		`<crm_config/><nodes>` + nodes + `</nodes><resources><primitive id="fence" class="stonith" type="` + fenceAgent + `">` + device +
-		`</primitive>` + resources + `</resources><constraints>` + constraints + `</constraints><rsc_defaults>` +
-		pairs("meta_attributes", "defaults", "resource-stickiness", "100") + `</rsc_defaults><alerts><alert id="log" path="` + alertPath + `"/></alerts></configuration><status/></cib>`
 }

@@ -1,9 +1,9 @@
 package daemons
 
 import (
+	"fmt"
 	"os"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -37,7 +37,7 @@ func TestClusterStop_EndsRetriesWithEitherComponent(t *testing.T) {
 		runScenario(t, layout{members: 3}, func(s *scenario) {
 			n := s.node("node3")
 			check(os.WriteFile(n.Root().CorosyncAuthkey(), nil, 0o600))
-			s.restart(n, false)
+			s.restart(n, false, 0)
 			time.Sleep(time.Second)
 			s.must("node3", "pcs cluster stop --force "+flag)
 			check(os.WriteFile(n.Root().CorosyncAuthkey(), []byte(clusterKey), 0o600))
@@ -50,13 +50,9 @@ func TestClusterStop_EndsRetriesWithEitherComponent(t *testing.T) {
 // The outage begins when the DC has withdrawn the node's shutdown request. The longer one outlasts the wait of the command.
 func TestClusterStart_CancelsStopDuringOutage(t *testing.T) {
 	for outage, token := range map[time.Duration]time.Duration{15 * time.Second: 10 * time.Second, 70 * time.Second: 50 * time.Second} {
-		simulate(t, newTrace(t), layout{members: 3, token: token, isSlow: true}, 1, func(c *cluster) {
-			c.settle()
-			stopServices("node2", "--pacemaker")(&session{cluster: c})
-			c.settle()
-			begin := sync.OnceFunc(func() { go c.cut(c.nodes[0], c.nodes[:c.members], outage) })
-			c.locked(func() { c.onCall, c.want.stopped["node2"] = func(call, bool) { begin() }, false })
-			if output, ok := c.pcs(c.nodes[1], "cluster start"); !ok && outage < time.Minute {
+		simulate(t, layout{members: 3, token: token, isSlow: true}, func(c *cluster) {
+			c.do("settle", "node2: pcs cluster stop --pacemaker", "settle", fmt.Sprint("cut node1 when=1 for=", outage))
+			if output, ok := c.administer(c.nodes[1], []string{"cluster", "start"}); !ok && outage < time.Minute {
 				c.violate("pcs cluster start = %s, want a success", output)
 			}
 			c.settle()
@@ -123,7 +119,7 @@ func TestNodes_RenumberRunningNode(t *testing.T) {
 	runScenario(t, layout{members: 3}, func(s *scenario) {
 		s.must("node1", "pcs node attribute node3 rack=3")
 		s.createOn("node3", "a", "ocf:sim:service")
-		setNodeIDs(1, 2, 7)(&session{cluster: s.cluster, on: s.node("node1")})
+		s.renumber(1, 2, 7)
 		s.awaitOutput("node1", "pcs status --full", "Node node3 (7): online")
 		s.awaitSettled()
 		if nodes := s.must("node1", "cibadmin --query --scope nodes"); strings.Count(nodes, `uname="node3"`) != 1 || !strings.Contains(nodes, "rack") {

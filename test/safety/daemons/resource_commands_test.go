@@ -20,7 +20,8 @@ func (s *scenario) createSite() string {
 // siteNode waits until the cluster is idle, and returns the node that runs fs and web. It checks the status against the agents.
 func (s *scenario) siteNode() string {
 	s.t.Helper()
-	s.checkStatus()
+	s.must("node1", "pcs status wait 120")
+	s.checkStatus(s.node("node1"))
 	fs, web := s.activeOn("fs"), s.activeOn("web")
 	if len(web) != 1 || !slices.Equal(fs, web) {
 		s.fatalf("fs runs on %v and web on %v, want both on one node", fs, web)

@@ -1,11 +1,8 @@
 package daemons
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"os/user"
 	"path/filepath"
@@ -18,9 +15,6 @@ import (
 	"time"
 
 	"gpcs/internal/api"
-	"gpcs/internal/api/client"
-	"gpcs/internal/auth"
-	"gpcs/internal/base/paths"
 	"gpcs/internal/cli"
 	"gpcs/internal/cli/console"
 	"gpcs/test/internal/simhost"
@@ -32,8 +26,6 @@ const (
 	commandTimeout = 90 * time.Second
 	// pollTimeout is the time within which a scenario must reach an awaited state.
 	pollTimeout = 30 * time.Second
-	// nodeToken authenticates pcs to all members.
-	nodeToken = "00000000-0000-4000-8000-000000000000"
 )
 
 // scenario is a test that creates its own resources, runs commands and checks their output. Its methods identify nodes by name.
@@ -45,12 +37,11 @@ type scenario struct {
 // runScenario boots a cluster without resources and without fencing, waits until it is idle, and runs script.
 func runScenario(t *testing.T, l layout, script func(*scenario)) {
 	l.isEmpty = true
-	simulate(t, newTrace(t), l, 1, func(c *cluster) {
+	simulate(t, l, func(c *cluster) {
 		done := make(chan struct{})
 		go func() {
 			defer close(done)
 			s := &scenario{c, t}
-			s.authenticate()
 			s.awaitSettled()
 			script(s)
 		}()
@@ -67,37 +58,6 @@ func (l layout) emptyCIB(nodes string) string {
 	return `<cib validate-with="pacemaker-3.9" crm_feature_set="3.19.0" epoch="5" admin_epoch="0" num_updates="0"><configuration>` +
 		`<crm_config>` + pairs("cluster_property_set", "cib-bootstrap-options", "stonith-enabled", "false") + `</crm_config>` +
 		`<nodes>` + nodes + `</nodes><resources>` + resources + `</resources><constraints/></configuration><status/></cib>`
-}
-
-// authenticate makes all members accept the token that shellRoot provides.
-func (s *scenario) authenticate() {
-	for _, n := range s.nodes[:s.members] {
-		check(auth.NewTokens(n.Root().PcsUsers()).Add(auth.Superuser, nodeToken, time.Now()))
-	}
-}
-
-// shellRoot returns a directory that links to the current files of a node, and adds a known-hosts file for the members.
-// The node itself lacks that file; see startServicesOn.
-func (s *scenario) shellRoot(n *node) paths.Root {
-	dir, err := os.MkdirTemp(s.dir, "shell")
-	check(err)
-	host, shell := n.Root(), paths.Root(dir)
-	check(os.MkdirAll(shell.PcsdDir(), 0o755))
-	for _, parent := range []string{"/", "/var", "/var/lib", "/var/lib/pcsd"} {
-		entries, _ := os.ReadDir(host.Join(parent)) // a remote node lacks some of the directories
-		for _, entry := range entries {
-			name := filepath.Join(parent, entry.Name())
-			if err := os.Symlink(host.Join(name), shell.Join(name)); !errors.Is(err, fs.ErrExist) {
-				check(err)
-			}
-		}
-	}
-	hosts := map[string]auth.Host{}
-	for _, name := range s.memberNames() {
-		hosts[name] = auth.Host{Token: nodeToken, Dests: []auth.Dest{{Addr: name, Port: auth.DefaultPort}}}
-	}
-	check(auth.KnownHosts{FormatVersion: 1, DataVersion: 1, Hosts: hosts}.Save(shell.KnownHosts()))
-	return shell
 }
 
 // fatalf fails the test and ends the calling goroutine.
@@ -135,9 +95,6 @@ func (s *scenario) launch(name, line string, stdout, stderr io.Writer) (p *simho
 		argv[i] = strings.Trim(argv[i], "'")
 	}
 	root := s.node(name).Root()
-	if !strings.HasPrefix(line, "pcs cluster start") { // see startServicesOn
-		root = s.shellRoot(s.node(name))
-	}
 	code = new(int)
 	return s.node(name).Go(func(p *simhost.Process) {
 		env := console.Env{Stdin: strings.NewReader(""), Stdout: stdout, Stderr: stderr, Root: root, Machine: p}
@@ -237,16 +194,6 @@ func (s *scenario) awaitOmits(name, line string, parts ...string) {
 	s.eventually(func() error { return s.checkOmits(name, line, parts...) })
 }
 
-// memberNames returns the names of the members, except for those in omit.
-func (s *scenario) memberNames(omit ...string) (names []string) {
-	for _, n := range s.nodes[:s.members] {
-		if !slices.Contains(omit, n.Name) {
-			names = append(names, n.Name)
-		}
-	}
-	return names
-}
-
 // awaitState waits until the state that a node's daemon reports satisfies a condition, which want describes.
 func (s *scenario) awaitState(name, want string, holds func(api.State) bool) {
 	s.t.Helper()
@@ -256,16 +203,6 @@ func (s *scenario) awaitState(name, want string, holds func(api.State) bool) {
 		}
 		return nil
 	})
-}
-
-func (s *scenario) state(name string) (state api.State, err error) {
-	err = fmt.Errorf("%s has no power", name)
-	<-s.node(name).Go(func(p *simhost.Process) {
-		daemon := client.New(client.Options{Root: p.Host.Root(), Machine: p, Timeout: time.Second})
-		defer daemon.Close()
-		state, err = daemon.Local().State(context.Background())
-	}).Done()
-	return state, err
 }
 
 // awaitPartition waits until each of the nodes has a DC and a view of exactly these nodes, with or without quorum.
@@ -296,8 +233,7 @@ func (s *scenario) awaitSettled() {
 	s.must("node1", "pcs status wait 60")
 }
 
-// startServicesOn starts cluster services on the nodes at the same time, and waits until they have joined. Each node runs its
-// own command, without a known-hosts file. With that file, pcs would request a network check, which bypasses machine.Machine.
+// startServicesOn starts cluster services on the nodes at the same time, and waits until they have joined.
 func (s *scenario) startServicesOn(names ...string) {
 	var starts sync.WaitGroup
 	for _, name := range names {
@@ -323,13 +259,7 @@ func (s *scenario) setIsolated(name string, isIsolated bool) {
 
 // activeOn returns the nodes on which the simulated agents run a resource.
 func (s *scenario) activeOn(rsc string) (names []string) {
-	s.locked(func() {
-		for _, n := range s.nodes {
-			if n.instances[rsc] != nil {
-				names = append(names, n.Name)
-			}
-		}
-	})
+	s.locked(func() { names = s.activeOnLocked(rsc) })
 	return names
 }
 
@@ -346,7 +276,7 @@ func (s *scenario) awaitActive(rsc string, want ...string) {
 
 // takeCalls returns the agent calls since its last call, without the monitors.
 func (s *scenario) takeCalls() (calls []call) {
-	s.locked(func() { calls, s.calls = s.calls, nil })
+	s.locked(func() { calls, s.agents.calls = s.agents.calls, nil })
 	return calls
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/cib/ophistory"
 	"gpcs/test/internal/simhost"
+	"gpcs/test/safety/oracle"
 )
 
 // setScore sets the promotion score for a state, as database agents do: the primary has the highest, and a stopped instance
@@ -44,6 +45,7 @@ func (r agentRun) checkScore() {
 	isWrong := code == exitNoSuchObject || code == 0 && got != want
 	if r.c.locked(func() { isWrong = isWrong && r.n.score == want }); isWrong {
 		r.c.record(call{r.n.Name, r.rsc, "misses its score"})()
+		r.c.emit(oracle.Event{Kind: oracle.Call, Node: r.n.Name, Resource: r.rsc, Name: "misses its score"})
 	}
 }
 

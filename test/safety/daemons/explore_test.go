@@ -1,0 +1,51 @@
+package daemons
+
+import (
+	"flag"
+	"fmt"
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	"gpcs/test/internal/causes"
+	"gpcs/test/safety/histories"
+	"gpcs/test/safety/oracle"
+)
+
+var (
+	firstSeed = flag.Uint64("from", 1, "first seed of TestExplore")
+	limit     = flag.Duration("for", 0, "time after which TestExplore starts no history")
+	untilRule = flag.String("until", "", "rule whose first violation ends TestExplore")
+)
+
+// TestExplore runs generated histories. It saves each one that fails, once for each rule that it breaks.
+func TestExplore(t *testing.T) {
+	if *limit == 0 {
+		t.Skip("needs -for")
+	}
+	var counts oracle.Counts
+	var tally causes.Tally
+	found, seed := map[oracle.Rule]int{}, *firstSeed
+	for began := time.Now(); time.Since(began) < *limit && found[oracle.Rule(*untilRule)] == 0; seed++ {
+		h := generate(seed)
+		o := mustRun(t, h)
+		counts.Add(o.counts)
+		tally.Add(o.causes)
+		for i, v := range o.violations {
+			if !slices.ContainsFunc(o.violations[:i], func(earlier oracle.Violation) bool { return earlier.Rule == v.Rule }) {
+				found[v.Rule]++
+				h.Comment, h.Expect = v.String(), histories.Line{string(v.Rule)}
+				t.Errorf("%s: %s: %v", finding{h, o.trace}.save(fmt.Sprint(v.Rule, "-", seed)), h.Layout[0], v)
+			}
+		}
+	}
+	t.Logf("summary: %d whole-daemon histories with %v", seed-*firstSeed, counts)
+	t.Logf("summary: the causes in pcs history were %v", tally)
+	for _, rule := range slices.Sorted(maps.Keys(found)) {
+		t.Logf("summary: %d histories break %s", found[rule], rule)
+	}
+	if tally.HasTooManyUnknown() {
+		t.Error("too many causes are unknown")
+	}
+}
