@@ -119,6 +119,7 @@ func (c *Cluster) receive(f link.Frame) {
 
 // applyEffects executes the core's effects in order.
 func (c *Cluster) applyEffects(effects []node.Effect) {
+	c.beforeUnconfirmed.Store(c.core.BeforeUnconfirmed())
 	var entered *membership.View
 	for _, e := range effects {
 		switch e := e.(type) {

@@ -7,7 +7,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"gpcs/internal/base/machine"
-	"gpcs/internal/cib"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster"
 	"gpcs/internal/daemon/driver"
@@ -96,8 +95,8 @@ func (w *viewWatcher) submitLedger(ctx context.Context) {
 
 // releaseVirtualIPs removes this node's virtual IPs. It runs in the heartbeat thread, and leaves the slower cleanup to
 // withdraw.
-func releaseVirtualIPs(doc *cib.Document, nodeName string, agents *runner.Runner) {
-	if controller.DropsWhenIsolated(doc, nodeName) {
+func releaseVirtualIPs(c *cluster.Cluster, nodeName string, agents *runner.Runner) {
+	if coordinator.MustWithdraw(c, nodeName) {
 		agents.ReleaseAddresses()
 	}
 }
@@ -106,7 +105,7 @@ func releaseVirtualIPs(doc *cib.Document, nodeName string, agents *runner.Runner
 // Resources on remote nodes keep running, because another member connects to them.
 func (w *viewWatcher) withdraw(s cluster.State) {
 	var gone []string
-	if controller.DropsWhenIsolated(w.cluster.Document(), w.nodeName) {
+	if coordinator.MustWithdraw(w.cluster, w.nodeName) {
 		gone = w.executor.Withdraw() // first, because LeaseLost can wait for a write to the operation record
 	}
 	w.executor.LeaseLost()

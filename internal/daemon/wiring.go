@@ -108,7 +108,7 @@ func (i *instance) newCluster(d *Daemon, in startInput, events *queue.Queue[any]
 		Schema: version.Schema, FeatureSet: version.Features, Machine: n.machine,
 		Dial: d.dial, Receive: i.receive, OnConfigMismatch: d.reloadInBackground, OnEvent: events.Put,
 		BeforeStop:        func() { i.reporting.alerts.Drain() },
-		ReleaseVirtualIPs: func() { releaseVirtualIPs(i.cluster.Document(), i.node.name, i.resources.runner) }})
+		ReleaseVirtualIPs: func() { releaseVirtualIPs(i.cluster, i.node.name, i.resources.runner) }})
 }
 
 // addSelfFencing creates the self-fencing component without arming the watchdog.

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -73,6 +74,9 @@ type Core struct {
 	unsharedOrigin PatchOrigin
 	// unsharedStored is true if all unshared edits have been included in a Store effect. recordUnshared clears it.
 	unsharedStored bool
+	// beforeUnconfirmed is the CIB before the oldest edit that this node does not know to be acknowledged with quorum, or nil.
+	// recordUnshared and loadSnapshot set it. clearUnshared clears it, and so does a snapshot without unshared edits.
+	beforeUnconfirmed *cib.Document
 
 	// view is the current view. Enter sets it, and Close resets it to nil.
 	view *membership.View
@@ -159,6 +163,10 @@ func New(cfg Config, doc *cib.Document, lineage membership.Lineage) *Core {
 
 // Document returns this node's current CIB. The caller must not modify it.
 func (c *Core) Document() *cib.Document { return c.doc }
+
+// BeforeUnconfirmed returns the CIB as it was before the edits that a partition with quorum may lack, or nil if there are none.
+// It does not cover the edits of an earlier daemon. The caller must not modify the result.
+func (c *Core) BeforeUnconfirmed() *cib.Document { return c.beforeUnconfirmed }
 
 // Stamp returns the stamp that identifies this node's CIB.
 func (c *Core) Stamp() membership.Stamp {
@@ -282,6 +290,9 @@ func (c *Core) loadSnapshot(data []byte) bool {
 	c.unshared = c.discardFor(doc, s.Recent, s.Unshared)
 	c.lineage, c.fallback, c.recent, c.recentByID = s.Lineage, s.Fallback, s.Recent, nil
 	c.unsharedBase, c.unsharedIDs, c.unsharedSeq, c.ballotDeferred = nil, nil, s.UnsharedSeq, false
+	if c.beforeUnconfirmed = cmp.Or(c.beforeUnconfirmed, c.doc); len(c.unshared) == 0 {
+		c.beforeUnconfirmed = nil
+	}
 	c.setCIB(Changed{Doc: doc})
 	c.store()
 	return true

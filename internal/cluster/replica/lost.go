@@ -58,6 +58,7 @@ func (c *Core) isSharedView() bool {
 // replaces c.doc.
 func (c *Core) recordUnshared(id string, seq int64, by By) {
 	c.recordOrigin(by)
+	c.beforeUnconfirmed = cmp.Or(c.beforeUnconfirmed, c.doc)
 	if c.unsharedBase == nil {
 		c.unsharedBase = c.doc
 	}
@@ -70,6 +71,9 @@ func (c *Core) recordUnshared(id string, seq int64, by By) {
 // clearUnshared clears the list of unshared edits if isSharedView is true and the members have acknowledged the edits.
 // seq is the sequence number up to which all changes are acknowledged.
 func (c *Core) clearUnshared(seq int64) {
+	if seq >= c.unsharedSeq && (c.view.Quorum.Quorate || c.isSharedView()) {
+		c.beforeUnconfirmed = nil
+	}
 	if seq >= c.unsharedSeq && c.isSharedView() {
 		c.unshared, c.unsharedBase, c.unsharedIDs, c.unsharedSeq = nil, nil, nil, 0
 	}
