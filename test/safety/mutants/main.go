@@ -16,8 +16,9 @@
 //	-- becomes --
 //	its replacement
 //
-// "sim:" gives arguments for test/safety/sim. "test:" gives arguments for "go test" instead. A mutant may have several pairs
-// of sections. The last newline of a section is not part of its text.
+// "sim:" gives arguments for test/safety/sim: a kind of history, or -file with a history that shows the fault at once. "test:"
+// gives arguments for "go test" instead. A mutant may have several pairs of sections.
+// The last newline of a section is not part of its text.
 //
 // A mutant counts as caught only if it compiles, and if the failing history or test passes without the mutant.
 //
@@ -169,7 +170,7 @@ func (m mutant) writeOverlay(dir string) (string, error) {
 }
 
 var (
-	violationLines = regexp.MustCompile(`(?m)^(seed \d+: .*)\n(?:.*\n)*?  replay: go (run .*) -trace$`)
+	violationLines = regexp.MustCompile(`(?m)^((?:seed \d+|\S+\.history): .*)\n(?:.*\n)*?  replay: go (run .*) -trace$`)
 	notRunLine     = regexp.MustCompile(`NOT RUN: (.*)`)
 	passedTestLine = regexp.MustCompile(`(?m)^--- PASS: `)
 	failedTestLine = regexp.MustCompile(`(?m)^--- FAIL: (\S+)`)

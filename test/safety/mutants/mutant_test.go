@@ -3,6 +3,7 @@ package main
 import (
 	"go/parser"
 	"go/token"
+	"os"
 	"slices"
 	"testing"
 
@@ -29,14 +30,18 @@ func TestMutants_ApplyToCurrentSource(t *testing.T) {
 	}
 }
 
-// The mutants run rarely, so a renamed kind of history would otherwise go unnoticed.
+// The mutants run rarely, so a renamed history or kind of history would otherwise go unnoticed.
 func TestMutants_NameExistingKindOfHistory(t *testing.T) {
 	mutants, err := loadMutants("../../..")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, m := range mutants {
-		if m.simArgs != nil && !slices.ContainsFunc(simulator.Kinds, func(k simulator.Kind) bool { return m.simArgs[0] == "-"+k.Name }) {
+		if len(m.simArgs) == 2 && m.simArgs[0] == "-file" {
+			if _, err := os.Stat("../../../" + m.simArgs[1]); err != nil {
+				t.Errorf("%s: %v", m.name, err)
+			}
+		} else if m.simArgs != nil && !slices.ContainsFunc(simulator.Kinds, func(k simulator.Kind) bool { return m.simArgs[0] == "-"+k.Name }) {
 			t.Errorf("%s: sim arguments = %q, want a kind of history first", m.name, m.simArgs)
 		}
 	}

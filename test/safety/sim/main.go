@@ -1,9 +1,9 @@
-// Command sim runs simulated cluster histories with package test/safety/simulator and reports any violations.
+// Command sim runs simulated cluster histories with package test/safety/simulator and reports any violations. It draws random
+// histories from seeds, or replays a history file.
 package main
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"flag"
 	"fmt"
@@ -15,7 +15,6 @@ import (
 	"runtime/debug"
 	"runtime/pprof"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -36,13 +35,18 @@ func run() int {
 		flag.BoolVar(&selected[i], k.Name, false, "run only this kind: "+k.Description)
 	}
 	one := flag.Int64("seed", -1, "run only this seed")
-	trace := flag.Bool("trace", false, "with -seed: print every event")
-	inputDir := flag.String("save-inputs", "", "with -seed: write each scheduler input to this directory, for crm_simulate -x")
+	file := flag.String("file", "", "replay this history file")
+	shrink := flag.Bool("shrink", false, "with -file: print a smaller history that has the same violation")
+	printHistory := flag.Bool("print", false, "with -seed: print the history")
+	saveDir := flag.String("save", "", "write each failing history to this directory, in full and shrunk")
+	steps := flag.Bool("steps", false, "list the layout options and the steps of history files")
+	trace := flag.Bool("trace", false, "with -seed or -file: print every event")
+	inputDir := flag.String("save-inputs", "", "with -seed or -file: write each scheduler input to this directory, for crm_simulate -x")
 	stressor := flag.String("scenario", "", "with -stress: run only the named scenario")
 	limit := flag.Duration("for", 24*time.Hour, "stop starting new histories after this duration")
 	failFast := flag.Bool("failfast", false, "stop starting new histories after the first violation")
 	mutants := flag.Bool("mutants", false, "disable each rule of the simulator's own code in turn, and print the seed that detects it")
-	only := flag.String("mutant", "", "with -mutants or -seed: disable only this rule")
+	only := flag.String("mutant", "", "disable only this rule")
 	workers := flag.Int("j", runtime.NumCPU(), "number of histories to run in parallel")
 	profile := flag.String("cpuprofile", "", "write a CPU profile to this file")
 	flag.Parse()
@@ -61,7 +65,7 @@ func run() int {
 		}
 		defer pprof.StopCPUProfile()
 	}
-	base := simulator.Options{Seed: *from, Stressor: *stressor}
+	base := simulator.Options{Seed: *from, Stressor: *stressor, Mutant: simulator.Mutant(*only)}
 	for i, k := range simulator.Kinds {
 		if selected[i] {
 			base, *mixText = k.Select(base), k.Name+"=1"
@@ -70,19 +74,27 @@ func run() int {
 	switch {
 	case *mutants:
 		return runMutants(*seeds, *workers, *only)
+	case *steps:
+		fmt.Print(simulator.Help())
+		return 0
+	case *file != "":
+		defer observe(&base, *trace, *inputDir)()
+		return runFile(*file, base, *shrink)
 	case *one >= 0:
-		base.Seed, base.Mutant = uint64(*one), simulator.Mutant(*only)
-		return replay(base, *trace, *inputDir)
+		defer observe(&base, *trace, *inputDir)()
+		base.Seed = uint64(*one)
+		return runSeed(base, *printHistory, *saveDir)
 	}
 	mix, err := parseMix(*mixText)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 2
 	}
-	return runAll(histories(mix, base), *seeds, *workers, *limit, *failFast)
+	return runAll(interleave(mix, base), *seeds, *workers, *limit, *failFast, *saveDir)
 }
 
-func replay(opt simulator.Options, trace bool, inputDir string) int {
+// observe makes opt print a trace and save the scheduler inputs, as requested. The caller must call flush at the end.
+func observe(opt *simulator.Options, trace bool, inputDir string) (flush func() error) {
 	if inputDir != "" {
 		n := 0
 		opt.OnSchedule = func(at time.Duration, doc *cib.Document) {
@@ -93,14 +105,23 @@ func replay(opt simulator.Options, trace bool, inputDir string) int {
 			}
 		}
 	}
+	out := bufio.NewWriter(os.Stdout)
 	if trace {
-		out := bufio.NewWriter(os.Stdout)
-		defer out.Flush()
 		opt.Trace = out
 	}
-	stats, err := simulator.Run(opt)
+	return out.Flush
+}
+
+func runSeed(opt simulator.Options, printHistory bool, saveDir string) int {
+	h, stats, err := simulator.Generate(opt)
+	if printHistory {
+		fmt.Print(h)
+	}
 	if err != nil {
 		fmt.Fprintf(os.Stderr, "seed %d: %v\n", opt.Seed, err)
+		if saveDir != "" {
+			save(saveDir, opt, h)
+		}
 		return 1
 	}
 	fmt.Fprintf(os.Stderr, "seed %d: no violation; %s\n", opt.Seed, describe(stats))
@@ -114,7 +135,7 @@ type tally struct {
 }
 
 // runAll runs count histories in parallel, until it is interrupted. It returns the exit status.
-func runAll(next func() simulator.Options, count uint64, workers int, limit time.Duration, failFast bool) int {
+func runAll(next func() simulator.Options, count uint64, workers int, limit time.Duration, failFast bool, saveDir string) int {
 	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer cancel()
 	ctx, stop := context.WithTimeout(ctx, limit)
@@ -123,12 +144,13 @@ func runAll(next func() simulator.Options, count uint64, workers int, limit time
 	var mu sync.Mutex
 	var total simulator.Stats
 	byKind, failed, ran, start := map[string]tally{}, 0, 0, time.Now()
+	byCause := map[string]int{}
 	var group sync.WaitGroup
 	for range workers {
 		group.Go(func() {
 			for opt := range queue {
 				began := time.Now()
-				stats, err := simulator.Run(opt)
+				h, stats, err := simulator.Generate(opt)
 				elapsed := time.Since(began)
 				mu.Lock()
 				total.Add(stats)
@@ -139,19 +161,24 @@ func runAll(next func() simulator.Options, count uint64, workers int, limit time
 				if err != nil {
 					t.violations++
 					fmt.Printf("seed %d: %v\n  replay: %s\n", opt.Seed, err, opt.Replay())
+					byCause[simulator.Cause(err)]++
 					if failed++; failFast {
 						stop()
-					} else if failed == 1 {
-						printTraceTail(opt)
 					}
 				}
 				byKind[opt.Kind()] = t
 				mu.Unlock()
+				if err != nil && saveDir != "" {
+					save(saveDir, opt, h)
+				}
 			}
 		})
 	}
 	for ; count > 0 && ctx.Err() == nil; count-- {
-		queue <- next()
+		select {
+		case queue <- next():
+		case <-ctx.Done():
+		}
 	}
 	close(queue)
 	group.Wait()
@@ -161,23 +188,14 @@ func runAll(next func() simulator.Options, count uint64, workers int, limit time
 		t := byKind[kind]
 		fmt.Printf("  %-10s %6d histories, %4d ms each, %d violations\n", kind, t.histories, t.elapsed.Milliseconds()/int64(t.histories), t.violations)
 	}
+	for _, cause := range slices.Sorted(maps.Keys(byCause)) {
+		fmt.Printf("  %6d x %s\n", byCause[cause], cause)
+	}
 	fmt.Println(describe(total))
 	if failed > 0 {
 		return 1
 	}
 	return 0
-}
-
-// traceTailLines is the number of trace lines to print before a violation.
-const traceTailLines = 60
-
-// printTraceTail runs a failed history again with tracing and prints the end of the trace.
-func printTraceTail(opt simulator.Options) {
-	var all bytes.Buffer
-	opt.Trace = &all
-	_, _ = simulator.Run(opt) // the violation has already been reported
-	lines := strings.Split(strings.TrimSpace(all.String()), "\n")
-	fmt.Printf("  end of the trace (%d lines in total):\n%s\n", len(lines), strings.Join(lines[max(0, len(lines)-traceTailLines):], "\n"))
 }
 
 // cpuSeconds returns the CPU time that this process has used.
@@ -193,16 +211,16 @@ func describe(s simulator.Stats) string {
 	text := fmt.Sprintf("%d nodes, %d faults, %d views entered, %d responses with quorum (%d reads), %d requests with unknown outcome, "+
 		"%d histories undecided, settled within %.1f s", s.Nodes, s.Faults, s.Views, s.Acked, s.Reads, s.Unknown, s.Undecided, s.MaxSettleTime.Seconds())
 	if s.Starts > 0 {
-		text += fmt.Sprintf("\nagents: %d starts, %d stops, %d failures, %d nodes fenced; duplicate virtual IPs: %d during a stall, %d while a daemon was down",
-			s.Starts, s.Stops, s.Failures, s.Fenced, s.DuplicateIPsInStall, s.DuplicateIPsWithoutDaemon)
+		text += fmt.Sprintf("\nagents: %d starts, %d stops, %d failures, %d nodes fenced\noracle: %v",
+			s.Starts, s.Stops, s.Failures, s.Fenced, s.Periods)
 	}
 	if s.Promotions > 0 {
 		text += fmt.Sprintf("\nworkloads: %d promotions, %d live migrations", s.Promotions, s.Migrations)
 	}
 	if s.Fenced > 0 {
-		text += fmt.Sprintf("\nfencing: %d recoveries based on a proof, %d two-node races with a survivor, %d false successes "+
+		text += fmt.Sprintf("\nfencing: %d recoveries based on a proof, %d false successes "+
 			"reported by devices, %d manual confirmations",
-			s.Proofs, s.Races, s.Lies, s.Confirmed)
+			s.Proofs, s.Lies, s.Confirmed)
 	}
 	if s.MaxTakeoverTime > 0 {
 		text += fmt.Sprintf("\nquorum device: the winning partition ran all resources within %.1f s", s.MaxTakeoverTime.Seconds())

@@ -45,10 +45,10 @@ func parseMix(text string) ([]share, error) {
 	return mix, nil
 }
 
-// histories returns a function that yields the options of one history per call. The kinds are interleaved, so an
+// interleave returns a function that yields the options of one history per call. The kinds are interleaved, so an
 // interrupted run still has the proportions of the mix. Each kind gets consecutive seeds starting at base.Seed, because
 // the simulator selects parts of the configuration by the seed modulo small numbers.
-func histories(mix []share, base simulator.Options) func() simulator.Options {
+func interleave(mix []share, base simulator.Options) func() simulator.Options {
 	counts := make([]uint64, len(mix))
 	return func() simulator.Options {
 		next := 0

@@ -6,13 +6,13 @@ import (
 	"gpcs/test/safety/simulator"
 )
 
-func TestHistories_ReleaseMixHasConsecutiveSeedsPerKind(t *testing.T) {
+func TestInterleave_ReleaseMixHasConsecutiveSeedsPerKind(t *testing.T) {
 	mix, err := parseMix("release")
 	if err != nil {
 		t.Fatal(err)
 	}
 	const first, total = 500, 20000
-	next, counts := histories(mix, simulator.Options{Seed: first}), map[string]uint64{}
+	next, counts := interleave(mix, simulator.Options{Seed: first}), map[string]uint64{}
 	for range total {
 		opt := next()
 		if want := first + counts[opt.Kind()]; opt.Seed != want {

@@ -8,6 +8,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/fencingstandby"
 	"gpcs/internal/fence"
+	"gpcs/test/safety/oracle"
 )
 
 // newStandbyCluster returns a settled cluster of three nodes, in which a node rejoins in standby after one fencing.
@@ -51,6 +52,7 @@ func TestFencingStandby_SurvivesChangeOfDC(t *testing.T) {
 			victim := c.hosts[(c.quorateDC().h.index+2)%len(c.hosts)]
 			c.preferForDB(victim, "1000")
 			c.settle("the preference")
+			c.fault(oracle.Loss, untilRest, c.lossOf(victim))
 			victim.chassis = false // the fencing powers the node on again
 			victim.applyPower()
 			c.await("the node is lost", func() bool { d := c.quorateDC(); return d != nil && !d.h.hasMember(victim) })
@@ -85,7 +87,7 @@ func TestFencingStandby_IgnoresRequestedFencing(t *testing.T) {
 		c.settle("the property")
 		victim := c.hosts[(c.quorateDC().h.index+offset)%len(c.hosts)]
 		boots := victim.boots
-		c.requestFencing(victim)
+		c.requestFencingVia(c.hosts[c.rnd.IntN(len(c.hosts))].d, victim)
 		c.await("the node was fenced", func() bool { return victim.boots > boots })
 		c.settle("the fencing")
 		if c.inFencingStandby(victim) {

@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/quorum"
 	"gpcs/internal/cluster/replica"
+	"gpcs/test/safety/oracle"
 )
 
 // term is a ballot together with the disk generation of the node that proposed it. A node that has lost its
@@ -119,13 +120,14 @@ func (w *world) checkFailureDetector(d *daemon) {
 // checkWaitForAll checks wait_for_all: after a boot, a node must not be quorate until all nodes have been seen. It is
 // enough that one member of the view has seen them, even if that member has died while the view was on its way.
 func (w *world) checkWaitForAll(h *host, v *membership.View) {
-	votes := w.conf.votes
-	if votes.WaitForAll == nil || w.reconfigures {
-		return // if the votes can change, "all nodes" is not well defined
+	if w.conf.votes.WaitForAll == nil {
+		return
 	}
-	seen := votes.Total(v.IDs()) >= votes.Total(w.conf.nodes)
-	for _, m := range v.Members {
-		seen = seen || w.hosts[m.ID-1].seenAll || w.hosts[m.ID-1].lastToSeeAll == m.Incarnation
+	hasAll := func(c *configuration) bool { return c != nil && c.votes.Total(v.IDs()) >= c.votes.Total(c.nodes) }
+	seen := false
+	for _, m := range v.Members { // during a change of the nodes or the votes, the members have different files
+		member := w.hosts[m.ID-1]
+		seen = seen || hasAll(member.conf) || member.d != nil && hasAll(member.d.conf) || member.seenAll || member.lastToSeeAll == m.Incarnation
 	}
 	if v.Quorum.Quorate && !seen {
 		w.fail("%s entered %s, but no member has seen all nodes since it booted (wait_for_all)", h.name, v)
@@ -189,43 +191,29 @@ func (w *world) checkFinalState() {
 	if w.violation != nil {
 		return
 	}
-	w.checkNoLostChanges()
+	w.reportStored()
+	w.dropCallsWithoutEffect()
 	w.appendFinalRead()
-	w.checkStaysIdle()
-	// The model does not include the changes with which a DC adds nodes to the CIB, or those of promotion scores.
-	if w.violation == nil && (w.plan == nil || !w.reconfigures && (w.plan.workloads == nil || !w.plan.workloads.scoresChanged)) {
+	if w.checkStaysIdle(); w.violation == nil {
 		w.checkLinearizable()
 	}
+	w.rest()
 }
 
-// checkNoLostChanges checks every request against the final CIB. A change acknowledged with quorum must be present, and
-// a rejected change must be absent. A change accepted without quorum must be present or saved as a lost change. The
-// method also removes the requests that had no effect from w.history.
-func (w *world) checkNoLostChanges() {
+// reportStored tells the oracle which changes are in the CIB, and which ones the nodes have saved as lost changes.
+func (w *world) reportStored() {
+	saved := slices.DeleteFunc(sortedKeys(w.saved), func(id string) bool { return !w.saved[id] })
+	w.report(oracle.Event{Kind: oracle.Stored, Present: sortedKeys(changeMarkers(w.first().d.core.Document())), Saved: saved})
+}
+
+// dropCallsWithoutEffect removes the requests that reveal nothing about the CIB from w.history. It gives the other changes their
+// position.
+func (w *world) dropCallsWithoutEffect() {
 	applied := changeMarkers(w.first().d.core.Document())
-	history := w.history[:0]
-	for _, k := range w.history {
-		epoch, write := applied[k.id], k.kind != kindRead
-		switch {
-		case k.bySurvivor && epoch == 0:
-			w.fail("change %s, acknowledged by the surviving node of two, is lost", k.id)
-		case k.withoutQuorum && epoch == 0 && !w.saved[k.id] && !w.disksLost():
-			w.fail("change %s, made without quorum, is lost and no node has saved it", k.id)
-		case write && k.ok && epoch == 0:
-			w.fail("acknowledged change %s is lost", k.id)
-		case write && k.ended != 0 && !k.ok:
-			if epoch != 0 {
-				w.fail("change %s is in the CIB although it was rejected", k.id)
-			}
-			continue // a rejected request reveals nothing about the CIB, so omit it from the history
-		case k.ended == 0 && epoch == 0, k.showedDiscardedEdit(applied):
-			continue
-		case k.ended == 0:
-			k.epoch = epoch
-		}
-		history = append(history, k)
-	}
-	w.history = history
+	w.history = slices.DeleteFunc(w.history, func(k *call) bool {
+		k.position = applied[k.id]
+		return k.position == 0 && (k.ended == 0 || !k.ok) || k.showedDiscardedEdit(applied)
+	})
 }
 
 // recordDiscarded records the changes that h saves when its CIB is discarded in favor of another.
@@ -244,11 +232,6 @@ func (w *world) recordDiscarded(h *host, l replica.Lost) {
 	}
 }
 
-// disksLost reports whether any node has lost its disk, and with it any changes that only that node had.
-func (w *world) disksLost() bool {
-	return slices.ContainsFunc(w.hosts, func(h *host) bool { return h.diskGeneration > 0 })
-}
-
 func (w *world) stopClients() {
 	for _, c := range w.clients {
 		c.stopped = true
@@ -265,27 +248,6 @@ func (w *world) appendFinalRead() {
 	w.logicalTime += 2
 	w.history = append(w.history, &call{id: "final", kind: kindRead, begun: w.logicalTime - 1, ended: w.logicalTime, ok: true,
 		epoch: doc.Version().Epoch, keys: keysOf(doc)})
-}
-
-// checkDaemonRestart briefly restarts the daemons of the DC and of a random node. A restart must not start or stop any
-// resource.
-func (w *world) checkDaemonRestart() {
-	if w.plan == nil || w.violation != nil {
-		return
-	}
-	v := w.first().d.core.View()
-	for _, id := range []uint32{v.DC, w.conf.nodes[w.rnd.IntN(len(w.conf.nodes))]} {
-		before := w.stats
-		w.restart(w.hosts[id-1], w.between(0, w.longSilence()-reconnectTime/4)) // short enough to rejoin before the lease expires
-		w.runUntil(w.now+2*w.conf.tolerance, nil)
-		if !w.runUntilOK(w.now+settleLimit, w.now, token/4, w.unsettled) && w.violation == nil {
-			w.fail("cluster did not settle after the daemon on n%d restarted: %s", id, w.unsettled())
-		}
-		if w.stats.Starts != before.Starts || w.stats.Stops != before.Stops {
-			w.fail("a restart of the daemon of n%d led to %d starts and %d stops", id,
-				w.stats.Starts-before.Starts, w.stats.Stops-before.Stops)
-		}
-	}
 }
 
 // checkStaysIdle checks that a settled cluster without faults or requests changes neither its CIB nor its view.

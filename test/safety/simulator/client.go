@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/replica"
+	"gpcs/test/safety/oracle"
 )
 
 type callKind string
@@ -36,12 +37,11 @@ type call struct {
 	base     int64       // for kindCAS: the expected epoch
 	baseRead *readResult // for kindCAS: the expected configuration, or nil to compare only the epoch
 
-	begun, ended  int64 // logical times; ended is 0 if the outcome is unknown
-	ok            bool  // false with ended != 0 means rejected because of a conflict
-	withoutQuorum bool  // the change was applied without quorum
-	bySurvivor    bool  // the change was acknowledged by the survivor of a two-node cluster after its peer was fenced
-	epoch         int64 // the epoch after the call
-	keys          string
+	begun, ended int64 // logical times; ended is 0 if the outcome is unknown
+	ok           bool  // false with ended != 0 means rejected because of a conflict
+	epoch        int64 // the epoch after the call
+	position     int64 // of a change among those in the final CIB, starting at 1
+	keys         string
 
 	// shown is the CIB that a read returned in a quorate view without a majority. It may contain an edit that was
 	// never acknowledged and is discarded later, see "Which CIB takes precedence" in cluster/DESIGN.md.
@@ -169,8 +169,7 @@ func (k *call) markerOp() cib.Op {
 		XML: fmt.Sprintf(`<nvpair id="sim-%s" name="%s" value="1"/>`, k.id, k.id)}
 }
 
-// changeMarkers returns the IDs of the changes in doc, each with the epoch that it produced. The epoch follows from a
-// marker's position, because markers are appended in order and only clients change the configuration.
+// changeMarkers returns the IDs of the changes in doc, each with its position. Markers are appended in order.
 func changeMarkers(doc *cib.Document) map[string]int64 {
 	ids := map[string]int64{}
 	for _, nv := range simSet(doc) {
@@ -220,17 +219,31 @@ func (k *call) handleReply(r replica.Reply, quorate bool) {
 			k.client.epoch, k.client.seen = k.epoch, nil
 		}
 	}
-	k.withoutQuorum = !quorate && r.Err == nil && k.kind != kindRead && k.kind != kindStatus
-	k.bySurvivor = k.withoutQuorum && k.d.isSurvivor()
-	k.d.h.hasLoneEdit = k.d.h.hasLoneEdit || k.withoutQuorum
+	if k.kind != kindRead && k.kind != kindStatus {
+		w.report(oracle.Event{Kind: oracle.Change, ID: k.id, Node: k.d.h.name, Outcome: k.outcome(r.Err == nil, refused, quorate)})
+		k.d.h.hasLoneEdit = k.d.h.hasLoneEdit || !quorate && r.Err == nil
+	}
 	k.d.noteLoneEdit()
 	if errors.Is(r.Err, cib.ErrExists) {
 		w.fail("request %s was applied twice", k.id)
 	}
 	k.client.finishCall()
-	if quorate && !w.faultsEnded && !w.opt.Fencing && w.chance(10) {
-		w.killDC(k.d)
+	if v := k.d.core.View(); quorate && v != nil {
+		w.trigger(onResponse, w.hosts[v.DC-1])
 	}
+}
+
+// outcome returns what docs/lost-changes.md promises for a response.
+func (k *call) outcome(isAcknowledged, isRefused, quorate bool) oracle.Outcome {
+	switch {
+	case isAcknowledged && (quorate || k.d.isSurvivor()) && !k.client.w.isFinished: // checkDiskLoss replaces the disks of a majority
+		return oracle.Kept
+	case isAcknowledged:
+		return oracle.Replaceable
+	case isRefused && quorate:
+		return oracle.Refused
+	}
+	return oracle.Unknown
 }
 
 // recentDiskFailure reports whether a disk write has recently failed on any node. Reads succeed in that state but may

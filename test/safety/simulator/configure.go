@@ -42,13 +42,6 @@ func (c *configuration) has(id uint32) bool { return c != nil && slices.Contains
 
 func (c *configuration) id() uint64 { return uint64(c.version) + 1 }
 
-// reconfigures reports whether a history changes nodes and votes while the cluster runs. This applies to 2 of every 11
-// seeds that run without an engine. The remainders 2 and 5 are chosen so that the seeds of the regression tests are not
-// affected.
-func reconfigures(opt Options) bool {
-	return !opt.Engine && (opt.Seed%11 == 2 || opt.Seed%11 == 5)
-}
-
 // configure picks a random configuration for n nodes.
 func (w *world) configure(n int) {
 	c := w.conf
@@ -61,14 +54,19 @@ func (w *world) configure(n int) {
 		c.nodes = append(c.nodes, id)
 		c.votes.Votes[id] = 1
 	}
+	o, seed, weighted, weight := &w.settings, w.opt.Seed, 0, 1
 	if w.chance(6) && !c.votes.TwoNode && !w.opt.Fencing && !w.opt.Stress && w.qnetd == nil {
-		c.votes.Votes[1+w.rnd.Uint32N(uint32(n))] = w.rnd.IntN(4)
+		weighted, weight = 1+int(w.rnd.Uint32N(uint32(n))), w.rnd.IntN(4)
 	}
-	if !w.opt.Harmless && (w.opt.Seed%8 == 5 || w.opt.Seed%8 == 7) && !c.votes.TwoNode && w.qnetd == nil {
+	if id := o.number("weighted", weighted, 0, 0, n); id > 0 {
+		c.votes.Votes[uint32(id)] = o.number("weight", weight, 1, 0, 16)
+	}
+	breaksTies := !w.opt.Harmless && (seed%8 == 5 || seed%8 == 7) && !c.votes.TwoNode && w.qnetd == nil
+	if o.flag("tie-breaker", breaksTies) || w.opt.Harmless && w.opt.Watchdogs {
 		c.votes.TieBreaker = &quorum.TieBreaker{}
 	}
-	c.votes.LastManStanding = w.opt.Seed%8 >= 6 && !w.opt.Fencing && w.qnetd == nil
-	if w.chance(6) {
+	c.votes.LastManStanding = o.flag("last-man-standing", seed%8 >= 6 && !w.opt.Fencing && w.qnetd == nil)
+	if o.flag("wait-for-all", w.chance(6)) {
 		yes := true
 		c.votes.WaitForAll = &yes
 	}
@@ -97,29 +95,22 @@ func (w *world) first() *host { return w.hosts[w.conf.nodes[0]-1] }
 
 // reconfigure adds or removes a node, changes a node's votes, or changes the token. It does so only while all nodes are
 // reachable. It makes one change at a time, so every new quorum overlaps every old quorum.
-func (w *world) reconfigure(*host) {
-	by := w.members()[w.rnd.IntN(len(w.conf.nodes))]
-	if !w.reconfigures || w.removing != nil || !w.allInOneView(by, nil) {
+func (w *world) reconfigure(s *step) {
+	h, by := s.h, s.node("via")
+	if w.removing != nil || !w.conf.has(by.id) || !w.allInOneView(by, nil) {
 		return
 	}
 	next := w.conf.clone()
-	h := w.hosts[w.rnd.IntN(len(w.hosts))]
-	switch {
-	case !w.conf.has(h.id):
-		w.logf("FAULT %s is added", h.name)
-		next.nodes = append(next.nodes, h.id)
-		slices.Sort(next.nodes)
-		next.votes.Votes[h.id] = 1
-		delay := 2 * token
-		if h.stopped = true; w.plan != nil && w.chance(2) {
-			delay = 30 * time.Second // longer than dc-deadtime
-		}
-		w.after(w.between(0, delay), h.boot)
-	case h != by && h.id != 1 && len(w.conf.nodes) > 3 && w.chance(2):
+	if !w.conf.has(h.id) {
+		w.addNode(s, next, by)
+		return
+	}
+	switch change := s.oneOf("change", "token", "remove", "remove", "votes", "votes"); {
+	case change == "remove" && h != by && h.id != 1 && len(w.conf.nodes) > 3:
 		w.removeAfterLeave(h, by)
 		return
-	case w.chance(3) || w.plan != nil:
-		next.tolerance = w.otherTolerance()
+	case change == "token" || w.plan != nil:
+		next.tolerance = w.otherTolerance(s)
 		w.logf("FAULT the tolerance changes to %v", next.tolerance)
 	default:
 		votes := next.votes.Votes
@@ -129,6 +120,23 @@ func (w *world) reconfigure(*host) {
 		w.logf("FAULT %s has %d votes", h.name, votes[h.id])
 	}
 	w.distribute(next, by)
+}
+
+// addNode adds the node of a step to the configuration next, distributes that, and starts the node later.
+func (w *world) addNode(s *step, next *configuration, by *host) {
+	h, latest := s.h, 2*token
+	w.logf("FAULT %s is added", h.name)
+	next.nodes = append(next.nodes, h.id)
+	slices.Sort(next.nodes)
+	next.votes.Votes[h.id], h.stopped = 1, true
+	if w.plan != nil && w.choices.IntN(2) == 0 {
+		latest = 30 * time.Second // longer than dc-deadtime
+	}
+	delay := s.duration("start", w.drawDuration(0, latest), 0)
+	w.lastsFor(delay)
+	w.unlessHealed(delay, h.boot)
+	w.distribute(next, by)
+	w.causeLeave(h)
 }
 
 // allInOneView reports whether by reaches all nodes other than except, and these nodes form an open view.
@@ -162,16 +170,18 @@ func (w *world) distribute(next *configuration, by *host) {
 
 // changeTokenOnOneNode edits the token in one node's corosync.conf and reloads it there. The other nodes' file is
 // copied back later.
-func (w *world) changeTokenOnOneNode(h *host) {
-	if h.conf != w.conf || w.opt.Stress || w.qnetd != nil {
+func (w *world) changeTokenOnOneNode(s *step) {
+	h, d := s.h, s.between("for", token, 20*token)
+	if h.conf != w.conf {
 		return
 	}
 	own := w.conf.clone()
-	own.version, own.tolerance = w.conf.version+1, w.otherTolerance()
+	own.version, own.tolerance = w.conf.version+1, w.otherTolerance(s)
 	w.logf("FAULT the tolerance changes to %v, only on %s", own.tolerance, h.name)
 	h.setConf(own)
 	h.reloadConf()
-	w.after(w.between(token, 20*token), h.syncConf)
+	w.lastsFor(min(d, 2*token))
+	w.unlessHealed(d, h.syncConf)
 }
 
 // syncConf gives a node the configuration of the other nodes, if its own differs.
@@ -186,6 +196,7 @@ func (h *host) syncConf() {
 func (h *host) setConf(c *configuration) {
 	h.conf = c
 	h.w.tolerances = append(h.w.tolerances, usedTolerance{c.tolerance, h.w.now})
+	h.w.reportSetup()
 }
 
 func (h *host) reloadConf() {
@@ -196,12 +207,12 @@ func (h *host) reloadConf() {
 
 // otherTolerance returns a tolerance between half and ten times the initial one. Only histories that are long enough
 // get the highest value.
-func (w *world) otherTolerance() time.Duration {
-	factors := []time.Duration{1, 2, 4}
+func (w *world) otherTolerance(s *step) time.Duration {
+	values := []int{50, 100, 200}
 	if w.opt.Harmless {
-		factors = []time.Duration{1, 2, 4, 20}
+		values = append(values, 1000)
 	}
-	return w.firstConf.tolerance * factors[w.rnd.IntN(len(factors))] / 2
+	return w.firstConf.tolerance * time.Duration(s.number("percent", values[w.choices.IntN(len(values))], 100, 50, 1000)) / 100
 }
 
 // usedTolerance is a tolerance that was in a node's configuration or in its daemon at a certain time.
@@ -244,6 +255,7 @@ func (w *world) removeAfterLeave(h, by *host) {
 	w.removing = h
 	h.d.engine.leave(h.d)
 	deadline := w.now + 5*token
+	w.lastsFor(5 * token)
 	var finish func()
 	finish = func() {
 		switch {

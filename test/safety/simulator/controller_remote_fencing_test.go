@@ -286,8 +286,8 @@ func TestRemote_UnreachableNodeStaysUnknownAfterStatusLoss(t *testing.T) {
 		{"an attribute is set", nil, breakDevice, func(c *customCluster) { c.setAttribute("far", "site", "a") }, false},
 		{"maintenance begins and ends", nil, breakDevice, toggleMaintenance, false},
 		{"the node is confirmed to be off", nil, breakDevice, func(c *customCluster) { c.confirmOff("far") }, true},
-		// Without fencing, the cluster cannot know better. The machine is off, so that the start is not a violation.
-		{"fencing is disabled", []string{noFencing}, func(c *customCluster) { c.hostNamed("far").machine.off() },
+		// Without fencing, the cluster cannot know better. The resource has died, so that the start is not a violation.
+		{"fencing is disabled", []string{noFencing}, func(c *customCluster) { c.hostNamed("far").machine.crash("web") },
 			nothing, true},
 	} {
 		t.Run(test.name, func(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/node"
 	"gpcs/internal/cluster/replica"
+	"gpcs/test/safety/oracle"
 )
 
 // daemon is one incarnation of gpcsd.
@@ -79,7 +80,7 @@ func newDaemon(h *host) *daemon {
 	d.core = node.New(node.Config{Self: d.self, Nodes: d.conf.nodes, Quorum: d.conf.votes, Memory: h.memory, Floor: floor,
 		Heartbeats: heartbeats{d}, Features: membership.Features{Level: node.DataLevel}, Timing: w.timing(d.conf), LongestGrant: longestGrant,
 		BallotDeferred: h.ballotDeferred, Fallback: h.fallback, InheritedLease: h.leaseExpiry - w.now,
-		Window: lastManStandingTicks, Recent: h.recent, Unshared: h.unshared, LargeCluster: w.largeCluster(), FileID: d.conf.id(),
+		Window: lastManStandingTicks, Recent: h.recent, Unshared: h.unshared, LargeCluster: w.largeCluster, FileID: d.conf.id(),
 		Name: func(id uint32) string { return w.hosts[id-1].name }}, doc, h.lineage)
 	if w.plan != nil {
 		d.engine = newEngine(d, doc)
@@ -98,7 +99,8 @@ func (d *daemon) start() {
 func (d *daemon) exit() {
 	d.h.w.fences.daemonEnded(d)
 	d.h.d, d.dead = nil, true
-	if w := d.h.w; w.extendedFaults && d.saving && !d.h.diskFull && w.chance(2) {
+	d.h.report(oracle.DaemonDown)
+	if w := d.h.w; d.saving && !d.h.diskFull && w.chance(2) {
 		d.h.persist(d.write) // the write reached the disk but was never acknowledged
 	}
 	for _, c := range d.h.w.clients {
@@ -271,7 +273,6 @@ func (d *daemon) applyEffects(effects []node.Effect) {
 		case node.Remember:
 			d.remember(e)
 		case membership.Entered:
-			d.h.lastView = e.View
 			if len(e.View.Members) > 1 {
 				d.h.hasLoneEdit, d.h.editedAlone = false, false
 			}
@@ -326,17 +327,13 @@ func (d *daemon) sendMessage(e node.Send) {
 
 func (d *daemon) entered(v *membership.View) {
 	d.h.w.checkViewEntered(d.h, v)
-	if v.Quorum.Quorate && !d.h.causes.hasQuorum {
-		d.h.causes.membership++
-	}
-	d.h.causes.hasQuorum = v.Quorum.Quorate
 	for _, p := range d.peers {
 		if p != nil && !v.Has(p.host.id) && !v.AwaitsDevice {
 			p.outbox.waiting = nil
 		}
 	}
 	d.engine.stateChanged()
-	d.h.w.maybeCrashOnViewEntry(d.h)
+	d.h.w.trigger(onViewEntry, d.h)
 }
 
 // remember writes the membership state to /run at once, and to the disk after a delay.

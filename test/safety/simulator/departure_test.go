@@ -4,7 +4,7 @@ import "testing"
 
 // A short outage begins just as a node announces its departure.
 func TestLeave_DuringShortOutageFencesNobody(t *testing.T) {
-	opt := withHarmlessFencing(Options{Harmless: true})
+	opt := Options{Harmless: true}
 	for w := newWorld(opt); len(w.hosts) < 3 || len(w.conf.nodes) < 3; w = newWorld(opt) {
 		opt.Seed += 6 // without SBD
 	}

@@ -18,25 +18,13 @@ type fenceState struct {
 
 	unattended bool // if true, only the cluster powers machines on
 
-	// networkFaultUntil is when the current network faults end. Until then, a node may be fenced repeatedly.
-	networkFaultUntil time.Duration
-	// degradedUntil is when the devices will have recovered from their faults. Until then, a two-node cluster is not
-	// guaranteed a survivor.
-	degradedUntil time.Duration
-	// lastFault is when the most recent fault occurred.
-	lastFault         time.Duration
-	owners            map[string]ownership
-	requestedAt       map[string]time.Duration // when the administrator last requested fencing, by target
-	verifiedOff       map[string]verifiedOff   // the last verified power-off, by target
-	targetIncarnation map[*host]uint64         // incarnation of each target when a device was last ordered to fence it
-	executedBy        map[*host]*host          // the node that ran the device for that order
-	targetWasMember   map[*host]bool           // true if the target was in that node's view, or was connected
-	orderedInMinority map[*host]bool           // true if that node was inquorate while another partition had quorum
-	dcAtOrder         map[*host]*daemon        // the quorate DC at the time of that order, or nil
-	departed          map[*host]departedFile
-	bmcTriedAt        map[*host]time.Duration // when the fencing of each target with its BMC was last ordered
-	flights           []*flight
-	jobs              []string // the device of each job that was to take a machine down
+	owners      map[string]ownership
+	isRequested map[string]bool       // by target: the administrator has requested a fencing
+	actions     map[*host][]time.Time // by target: when a device has executed an off or a reboot
+	departed    map[*host]departedFile
+	bmcTriedAt  map[*host]time.Duration // when the fencing of each target with its BMC was last ordered
+	flights     []*flight
+	jobs        []string // the device of each job that was to take a machine down
 }
 
 // device is a fence device. It controls the BMCs of machines, one of their two power feeds, or their access to storage.
@@ -96,7 +84,7 @@ func (f *fenceState) setPower(d *device, target *host, on bool) {
 	f.w.logf("%s: %s on=%v", d.id, target.name, on)
 	switch {
 	case was && !target.shouldRun():
-		f.checkSwitchOff(target)
+		f.w.stats.Fenced++
 		target.applyPower()
 	case !was && target.shouldRun():
 		f.w.after(f.w.between(token/2, 3*token), target.applyPower)
@@ -153,8 +141,5 @@ func (h *host) setMains(in bool) {
 func (h *host) resetPowerSwitches() {
 	h.mains, h.chassis, h.feeds = true, true, [2]bool{true, true}
 }
-
-// offByDevice reports whether the machine is off because a fence device turned it off.
-func (h *host) offByDevice() bool { return !h.power && (!h.chassis || !h.feeds[0] && !h.feeds[1]) }
 
 func (h *host) idText() string { return fmt.Sprint(h.id) }

@@ -1,6 +1,6 @@
 // Package simulator runs a whole cluster on one event queue with a virtual clock and a virtual network. It injects
-// faults and checks safety and liveness invariants. All randomness comes from one seed, so a seed always produces the
-// same sequence of events, called a history.
+// faults, reports what agents, devices and clients see to package oracle, and checks the invariants of the protocols.
+// A run is deterministic.
 //
 // The nodes run the daemon's deterministic code: cluster/node (membership, quorum, replica and lease), the failure
 // detector of cluster/link, engine/coordinator, engine/controller with the scheduler, engine/fencer, engine/lrm,
@@ -8,12 +8,13 @@
 // simulated, and so is the code that performs those packages' effects. test/safety/nemesis and the whole-node tests cover the
 // real I/O code.
 //
-// A history normally has three phases. First, random faults occur. Then all faults are repaired, and the cluster must
-// settle: reach one view, one CIB and the configured resource placement. Finally, single faults are applied to the
-// settled cluster to check specific guarantees. The first violation of an invariant ends the history.
+// A history is a layout and a list of steps, in the format of package histories. [Help] lists both. [Generate] draws a
+// history from a seed, [Replay] runs one from a file, and [Shrink] reduces one that fails. The cluster boots and comes to
+// rest before the first step. After the last step, all faults end, and it must settle again: reach one view, one CIB and
+// the configured resource placement. The first violation ends the history.
 //
-// Besides safety and recovery, every history checks for needless actions: each stop, demotion, withdrawal of an address,
-// reset and fencing needs a cause among the injected faults; see causes.go.
+// The step "settle" ends a period. The oracle judges needless actions only in periods that are calm or have a single
+// fault, so a random history has such periods after its storm of overlapping faults. scopes.go says what each fault explains.
 //
 // [Kinds] lists the kinds of history. They range from membership and CIB replication alone to clusters with resources,
 // fence devices, SBD, a quorum device (cluster/qdevice and cluster/qnetd/vote), or remote nodes (remote/connection and

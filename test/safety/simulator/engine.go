@@ -20,6 +20,7 @@ import (
 	"gpcs/internal/engine/lrm"
 	"gpcs/internal/fence"
 	"gpcs/internal/remote/connection"
+	"gpcs/test/safety/oracle"
 )
 
 // engine connects the controller, the executor and the cluster core, as package daemon does. The methods that the
@@ -140,9 +141,6 @@ func (e *engine) send(f controller.Execute) {
 func (e *engine) submit(r txn.Request, done func(error)) {
 	d := e.d
 	r.Origin = d.h.name
-	if l := d.h.w.plan.workloads; l != nil && r.Client == "crmd" && !r.Automatic {
-		l.scoresChanged = true
-	}
 	switch d.h.w.opt.Mutant {
 	case recoverWithoutRecord:
 		r = withoutRecords(r)
@@ -197,7 +195,7 @@ func (e *engine) closeConnections() {
 
 // withdraw releases the virtual IPs and the connections to remote nodes.
 func (e *engine) withdraw() {
-	if e != nil && controller.DropsWhenIsolated(e.d.core.Document(), e.d.h.name) && e.d.h.w.opt.Mutant != keepVirtualIPs {
+	if e != nil && coordinator.MustWithdraw(e.d.core, e.d.h.name) && e.d.h.w.opt.Mutant != keepVirtualIPs {
 		e.executor.withdraw()
 	}
 }
@@ -242,11 +240,10 @@ func (e *engine) syncCIB() bool {
 	if doc == e.seenCIB {
 		return true
 	}
-	if e.seenCIB == nil || e.seenCIB.Section("nodes") != doc.Section("nodes") {
-		e.d.h.w.noteStandby(doc)
-	}
 	e.seenCIB = doc
-	e.d.h.ledger.merge(doc)
+	if e.d.h.ledger.merge(doc) {
+		e.d.h.w.fences.checkRecords(e.d.h.ledger.list)
+	}
 	e.fencing.step((*fencer.Core).Tick)
 	if e.restartIfFenced(doc) {
 		return false
@@ -409,7 +406,7 @@ func (e *engine) leave(d *daemon) {
 		return
 	}
 	e.leaving = true
-	d.h.addCause(causeCommand)
+	d.h.w.causeLeave(d.h)
 	e.setShutdown(fmt.Sprint(d.h.w.wall().Unix()))
 }
 
@@ -419,6 +416,7 @@ func (e *engine) cancelLeave() {
 		return
 	}
 	e.leaving = false
+	e.d.h.report(oracle.Join)
 	e.setShutdown("")
 }
 

@@ -1,12 +1,14 @@
 package simulator
 
 import (
+	"slices"
 	"time"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/engine/lrm"
 	"gpcs/internal/remote/connection"
+	"gpcs/test/safety/oracle"
 )
 
 // executor runs the resource operations of one daemon on a simulated machine. It models package engine/executor.
@@ -19,6 +21,9 @@ type executor struct {
 	results func(ophistory.Result)
 	router  *router // nil on remote nodes
 
+	running  []lrm.Run // the operations that the core has begun, and whose end it has not been told
+	reported []int     // the call IDs of the one-time operations whose results it has reported
+
 	persistent bool // the operation record outlives the daemon
 
 	withdrawing int  // number of withdrawals in progress
@@ -30,6 +35,7 @@ func (e *executor) step(ev func(c *lrm.Core, now lrm.Now) []lrm.Effect) {
 	for _, f := range ev(e.core, lrm.Now{Time: w.wall(), Epoch: e.epoch, NoLease: !h.mayActivate()}) {
 		switch f := f.(type) {
 		case lrm.Run:
+			e.checkRun(f)
 			w.script.runAgent(e, f)
 		case lrm.Save:
 			e.save(f.Entry)
@@ -40,8 +46,6 @@ func (e *executor) step(ev func(c *lrm.Core, now lrm.Now) []lrm.Effect) {
 			}
 			e.after(0, timer, func() { e.ended(f.ID, ophistory.Outcome{Status: cib.ExecCancelled}) })
 		case lrm.Ran:
-			h.machine.recordStop(f.Result)
-			h.noteResult(f.Result)
 			h.noteDeviceMonitor(f.Result)
 			if r := f.Result; r.Failed() && !r.Op.Probe() {
 				w.stats.Failures++
@@ -51,6 +55,7 @@ func (e *executor) step(ev func(c *lrm.Core, now lrm.Now) []lrm.Effect) {
 			}
 		case lrm.Report:
 			r := f.Result
+			e.checkReport(r)
 			r.RunAt += int64(h.clockOffset.Seconds()) // convert to the node's own clock
 			r.RCChange += int64(h.clockOffset.Seconds())
 			e.results(r)
@@ -77,6 +82,7 @@ func (e *executor) cancel(rsc, operation string, intervalMS int64) (found bool) 
 }
 
 func (e *executor) ended(id int, out ophistory.Outcome) {
+	e.running = slices.DeleteFunc(e.running, func(r lrm.Run) bool { return r.ID == id })
 	e.step(func(c *lrm.Core, now lrm.Now) []lrm.Effect { return c.Ended(now, id, out) })
 }
 
@@ -161,8 +167,8 @@ func (e *executor) withdraw() {
 		for _, rsc := range w.plan.virtualIPs {
 			if m.active[rsc] {
 				gone = append(gone, rsc)
+				e.h.reportResource(oracle.Call, rsc, oracle.Withdraw)
 			}
-			e.h.checkStopNeeded(rsc, "withdrawal")
 			m.setActive(rsc, false)
 		}
 		e.core.Withdrawn(append(gone, connections...))

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"gpcs/internal/fence"
+	"gpcs/test/safety/oracle"
 )
 
 // runAgent calls the function do after a delay, on behalf of a fence agent on h. The agent dies and stalls with the
@@ -33,7 +34,6 @@ func (h *host) resumeAgents() {
 	paused := h.paused
 	h.paused = nil
 	for _, next := range paused {
-		h.w.fences.recordFault() // a delayed agent may fence a node that has rejoined
 		next()
 	}
 }
@@ -61,10 +61,6 @@ func (f *fenceState) runJob(by *daemon, r fence.Job, stillValid func() bool, don
 		return
 	}
 	if takesDown(r) {
-		f.targetIncarnation[target], f.executedBy[target] = target.incarnation, by.h
-		f.targetWasMember[target] = by.h.hasMember(target) || target.router() != nil
-		f.orderedInMinority[target] = !by.core.View().Quorum.Quorate && f.w.quorateDC() != nil
-		f.dcAtOrder[target] = f.w.quorateDC()
 		f.jobs = append(f.jobs, r.Device.ID)
 		f.noteJob(r)
 	}
@@ -105,9 +101,6 @@ func (u *deviceRun) invokeAgent(act func() bool, then func(ok bool)) {
 			return // the restarted daemon has killed the agent
 		}
 		ok := u.device.reachable(u.by.h, u.target) && (!late || w.chance(2))
-		if ok && late {
-			f.recordFault() // the device executes the order after the caller has timed out
-		}
 		if ok = ok && act(); late {
 			return
 		}
@@ -146,8 +139,7 @@ func (u *deviceRun) try() {
 		return
 	}
 	u.tries++
-	boots, wasOff := u.target.boots, !u.target.power
-	u.invokeAgent(func() bool { return u.act(boots, wasOff) }, func(ok bool) {
+	u.invokeAgent(u.act, func(ok bool) {
 		switch {
 		case ok && (u.job.Action != fence.Off || !u.device.verifies() || u.f.w.opt.Mutant == skipStatusCheck):
 			u.done(fence.Reply{OK: true, RanReboot: u.job.MayReboot && u.job.Action == fence.Reboot})
@@ -161,9 +153,8 @@ func (u *deviceRun) try() {
 	})
 }
 
-// act runs the job's off, on or reboot on the device, and reports whether the agent succeeds. boots and wasOff describe
-// the target when the agent was started.
-func (u *deviceRun) act(boots int, wasOff bool) bool {
+// act runs the job's off, on or reboot on the device, and reports whether the agent succeeds.
+func (u *deviceRun) act() bool {
 	f, w, d, target := u.f, u.f.w, u.device, u.target
 	switch {
 	case d.failsFor(target):
@@ -178,11 +169,11 @@ func (u *deviceRun) act(boots int, wasOff bool) bool {
 		w.logf("%s: skips the power-off of %s, which it regards as off", d.id, target.name)
 		return true
 	}
+	f.actions[target] = append(f.actions[target], w.wall())
 	switchOff := func() {
-		if target.boots != boots || wasOff && target.power {
-			f.recordFault() // the machine restarted while the fencing job was delayed
+		if f.setPower(d, target, false); d.feed < 0 || !target.feeds[1-d.feed] { // two feeds make one fencing
+			target.reportFencing(u.actionName())
 		}
-		f.setPower(d, target, false)
 	}
 	switch {
 	case u.job.Action == fence.Reboot:
@@ -194,6 +185,14 @@ func (u *deviceRun) act(boots int, wasOff bool) bool {
 		switchOff()
 	}
 	return true
+}
+
+// actionName returns the name of the fencing for the oracle. If a node runs a device against itself, no peer learns the result.
+func (u *deviceRun) actionName() string {
+	if u.by.h == u.target {
+		return oracle.Reset
+	}
+	return fence.Off
 }
 
 // afterInDevice schedules a step that a device performs by itself.

@@ -1,77 +1,71 @@
 package simulator
 
 import (
-	"fmt"
-	"time"
-
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/fence"
+	"gpcs/test/safety/oracle"
 )
 
 // fenceDeviceFault injects a fault into one fence device or into fencing as a whole.
-func (w *world) fenceDeviceFault(h *host) {
-	f := w.fences
-	if f != nil && f.sbd != nil {
-		w.diskFails(h)
-		return
+func (w *world) fenceDeviceFault(s *step) {
+	f, h, d := w.fences, s.h, s.between("for", 2*token, 12*token)
+	var ids []string
+	for _, dev := range f.devices {
+		ids = append(ids, dev.id)
 	}
-	if f == nil || (w.conf.votes.TwoNode && w.opt.Fencing && w.opt.Seed%4 < 2) { // test fencing races with working devices
-		return
-	}
-	d := w.between(2*token, 12*token)
-	f.degradedUntil = max(f.degradedUntil, w.now+d+25*token)
-	dev := f.devices[w.rnd.IntN(len(f.devices))]
-	restore := func(what string, back func()) {
-		w.logf("FAULT %s for %v", what, d)
-		w.after(d, back)
-	}
-	switch w.rnd.IntN(7) {
-	case 6:
-		f.misleadDevices(h, d)
-	case 5:
-		if !h.power || f.inProgress(h) {
-			return
-		}
-		w.logf("FAULT %s is switched off, and its BMC stays powered", h.name)
-		h.chassis, h.stoppingUntil = false, w.now+w.between(0, 3*token)
-		h.applyPower()
-		w.after(d, func() { f.switchOnByHand(h) })
-	case 0:
+	dev, fault := f.device(s.oneOf("device", ids...)), s.oneOf("fault", "refuses", "lies", "slow", "no-reply", "refuses-silently", "unreachable")
+	w.logf("FAULT %s for %v: %s", dev.id, d, fault)
+	w.impairDevices(d)
+	switch fault {
+	case "refuses":
 		dev.refuses = true
-		restore(dev.id+" refuses", func() { dev.refuses = false })
-	case 1:
-		if dev.verifies() { // otherwise no status check could detect a false success
-			dev.lies = true
-			restore(dev.id+" lies", func() { dev.lies = false })
-		}
-	case 2:
+		w.unlessHealed(d, func() { dev.refuses = false })
+	case "lies":
+		dev.lies = dev.verifies() // otherwise no status check could detect a false success
+		w.unlessHealed(d, func() { dev.lies = false })
+	case "slow":
 		dev.slow = 12 * token
-		restore(dev.id+" is slow", func() { dev.slow = 0 })
-	case 3:
-		f.dropReplies, dev.refuses = true, w.chance(2) // exposes code that treats a missing response as success
-		restore("fencing responses are dropped", func() { f.dropReplies, dev.refuses = false, false })
-	default:
+		w.unlessHealed(d, func() { dev.slow = 0 })
+	case "unreachable":
 		dev.unreachableFrom[h] = true
-		restore(fmt.Sprintf("%s cannot be reached from %s", dev.id, h.name), func() { delete(dev.unreachableFrom, h) })
+		w.unlessHealed(d, func() { delete(dev.unreachableFrom, h) })
+	default: // exposes code that treats a missing response as success
+		f.dropReplies, dev.refuses = true, fault == "refuses-silently"
+		w.unlessHealed(d, func() { f.dropReplies, dev.refuses = false, false })
 	}
 }
 
+// switchOff switches a machine off. Its BMC stays powered.
+func (w *world) switchOff(s *step) {
+	h, d := s.h, s.between("for", 2*token, 12*token)
+	if !h.power || w.fences.inProgress(h) {
+		return
+	}
+	w.fault(oracle.Loss, d, w.lossOf(h))
+	h.chassis, h.stoppingUntil = false, w.now+w.between(0, 3*token)
+	h.applyPower()
+	w.after(d, func() { w.fences.switchOnByHand(h) })
+}
+
 // misleadDevices pauses a healthy machine while a device reports it as off: during a live migration, or while one of its
-// two power feeds is off for the duration d.
-func (f *fenceState) misleadDevices(h *host, d time.Duration) {
-	w := f.w
+// two power feeds is off.
+func (w *world) misleadDevices(s *step) {
+	f, h, d := w.fences, s.h, s.between("for", w.longestHarmless("pause")/3, w.longestHarmless("pause"))
 	switch {
 	case !h.power || f.inProgress(h):
 		return
 	case f.layout == twoHypervisors:
 		w.logf("FAULT %s migrates to the other hypervisor", h.name)
+		w.period.hasDeviceFault = true
 		h.migrateTo(1 - h.hypervisor)
 	case f.layout == feedsOnly && h.feeds[1]:
-		w.logf("FAULT a power feed of %s is off for %v", h.name, d)
+		w.logf("FAULT a power feed of %s is off", h.name)
+		w.impairDevices(d + 2*token)
 		h.feeds[0] = false
-		w.after(d, func() { f.restorePower(f.devices[0], h) })
+		w.after(d+2*token, func() { f.restorePower(f.devices[0], h) })
 	}
-	w.shortPause(h)
+	w.pause(h, d)
+	w.lastsFor(w.conf.tolerance)
 }
 
 // migrateTo moves the machine to a hypervisor. If it has just been expelled because a device did not know it, it may arrive in
@@ -82,21 +76,22 @@ func (h *host) migrateTo(hypervisor int) {
 	}
 	h.hypervisor, h.hasMigrated = hypervisor, true
 	if h.misreportedAt != 0 && h.w.now-h.misreportedAt < token {
-		h.addCause(causeSilence)
+		h.w.causeFencing(h)
 	}
 }
 
-// noteExpulsion records the causes that arise if the administrator has vouched for a device that reports a migrated
+// noteExpulsion tells the oracle what follows if the administrator has vouched for a device that reports a migrated
 // machine as off. The target may then be expelled, but not fenced. If it has quorum alone, it may fence the node that
 // expelled it, as after any other split of two nodes.
 func (f *fenceState) noteExpulsion(by, target *host) {
 	if f.layout != twoHypervisors || !f.devices[0].vouched || !target.hasMigrated || !target.power {
 		return
 	}
-	target.addCause(causeFailure)
+	f.w.cause(oracle.Scope{Nodes: []string{target.name}})
+	f.w.causeAbsence(target)
 	target.misreportedAt = f.w.now
 	if len(f.w.hosts) == 2 {
-		by.addCause(causeSilence)
+		f.w.causeFencing(by)
 	}
 }
 
@@ -124,52 +119,18 @@ func (f *fenceState) heal() {
 		d.refuses, d.lies, d.slow = false, false, 0
 		clear(d.unreachableFrom)
 	}
-	f.recordFault() // fencing that failed before may succeed now
 }
 
-// maybeCrashDuringFencing occasionally crashes or stalls the DC, or the node that runs the device, while a fencing
-// operation is in progress.
-func (f *fenceState) maybeCrashDuringFencing(dc *daemon, by *host) {
-	w := f.w
-	if !w.opt.Fencing || w.opt.Harmless || w.faultsEnded || !w.chance(5) {
-		return
+func (w *world) fenceStep(s *step) {
+	if by := s.node("via").d; by != nil && w.conf.has(s.h.id) {
+		w.requestFencingVia(by, s.h)
 	}
-	h, how := dc.h, w.rnd.IntN(3)
-	if w.chance(3) {
-		h = by
-	}
-	w.stats.Faults++
-	w.stats.ByKind["while fencing"]++
-	w.after(w.between(0, 1500*time.Millisecond), func() {
-		if w.faultsEnded || !h.power {
-			return
-		}
-		f.recordFault()
-		f.degradedUntil = max(f.degradedUntil, w.now+25*token) // both nodes of a two-node cluster may end up off
-		w.logf("FAULT %s dies during fencing", h.name)
-		switch how {
-		case 0:
-			w.powerCycle(h)
-		case 1:
-			w.restart(h, w.between(0, 2*grace))
-		default:
-			h.stall(w.between(token, 4*token))
-		}
-	})
 }
 
-func (w *world) requestFencing(h *host) {
-	if w.fences == nil {
-		return
-	}
-	by := w.hosts[w.rnd.IntN(len(w.hosts))].d
-	if by == nil {
-		return
-	}
+func (w *world) requestFencingVia(by *daemon, h *host) {
 	w.logf("FAULT the administrator requests the fencing of %s on %s", h.name, by.h.name)
-	w.fences.degradedUntil = max(w.fences.degradedUntil, w.now+25*token)
-	w.fences.requestedAt[h.name] = w.now
-	h.addCause(causeFencing)
+	w.fences.isRequested[h.name] = true
+	w.causeFencing(h)
 	by.runOrDefer(arrival, func() { by.engine.fencing.request(controller.FenceRequest{Target: h.name, Action: fence.Reboot}) })
 }
 
@@ -183,27 +144,15 @@ func (w *world) quorateDC() *daemon {
 	return nil
 }
 
-// maybeConfirmManually is called after fencing has failed. It sometimes simulates an administrator who unplugs the
-// target, if necessary, and confirms that it is off.
-func (f *fenceState) maybeConfirmManually(target string) {
-	w := f.w
-	if !w.opt.Fencing || !w.chance(3) {
+// confirmManually simulates an administrator who unplugs a lost node, if necessary, and confirms that it is off.
+func (w *world) confirmManually(s *step) {
+	h, dc := s.h, w.quorateDC()
+	if dc == nil || dc.core.View().Has(h.id) {
 		return
 	}
-	h := w.hostNamed(target)
-	w.after(w.between(2*token, 6*token), func() {
-		dc := w.quorateDC()
-		if dc == nil || w.faultsEnded || dc.core.View().Has(h.id) {
-			return
-		}
-		w.logf("FAULT the administrator confirms that %s is off (on %s)", h.name, dc.h.name)
-		f.recordFault()
-		f.degradedUntil = max(f.degradedUntil, w.now+25*token)
-		if h.power {
-			h.setMains(false)
-			w.after(w.between(2*token, 8*token), func() { h.setMains(true) })
-		}
-		w.stats.Confirmed++
-		dc.runOrDefer(arrival, func() { dc.engine.fencing.request(controller.FenceRequest{Target: h.name, Confirm: true}) })
-	})
+	if h.power {
+		w.powerCycle(h, s.between("for", 2*token, 8*token))
+	}
+	w.stats.Confirmed++
+	dc.runOrDefer(arrival, func() { dc.engine.fencing.request(controller.FenceRequest{Target: h.name, Confirm: true}) })
 }

@@ -7,6 +7,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/fence"
+	"gpcs/test/safety/oracle"
 )
 
 // departedFile is the file in /run in which a daemon saves the result of controller.Departed.
@@ -43,49 +44,20 @@ func (f *fenceState) restoreDeparted(h *host, doc *cib.Document) {
 	}
 }
 
-// checkFencingGuarantees applies one fault to a settled cluster and checks the documented guarantee for that fault.
-// While w.forbidFencing is true, any fencing is a violation.
-func (w *world) checkFencingGuarantees() {
-	if !w.opt.Fencing || w.violation != nil {
-		return
-	}
-	order := w.rnd.Perm(len(w.conf.nodes))
-	a, b := w.members()[order[0]], w.members()[order[1]]
-	switch w.rnd.IntN(5) {
-	case 4:
-		w.checkLevelOrder(a)
-	case 0:
-		w.checkPauseFencesNobody(a)
-	case 1:
-		w.checkPoweredOffNodeFencedAtOnce(a)
-	case 2:
-		w.checkMutualFencingLeavesSurvivor(a, b)
-	default:
-		w.checkRestartSparesDepartedNode(a)
-	}
-}
-
-// checkPauseFencesNobody checks that a stall shorter than the tolerance has no consequences, even if a device misreads it.
-func (w *world) checkPauseFencesNobody(h *host) {
-	w.stats.ByKind["short pause"]++
-	w.fences.misleadDevices(h, w.conf.tolerance)
-	w.runUntil(w.now+15*token+w.conf.tolerance, nil)
-	if why := w.unsettled(); why != "" {
-		w.fail("cluster did not settle after a short pause of %s: %s", h.name, why)
-	}
-}
+func (w *world) anyMember() *host { return w.members()[w.rnd.IntN(len(w.conf.nodes))] }
 
 // checkPoweredOffNodeFencedAtOnce checks that fencing does not wait for the tolerance if the device reports that
 // the node is off. If the action is reboot, the node must also be powered on again.
-func (w *world) checkPoweredOffNodeFencedAtOnce(h *host) {
+func (w *world) checkPoweredOffNodeFencedAtOnce() {
+	h := w.anyMember()
 	if w.conf.tolerance < 3*token || w.conf.votes.TieBreaker != nil && len(w.conf.nodes) == 2 || !w.fences.reportsPowerOff(h) {
 		return
 	}
-	w.stats.ByKind["power button"]++
 	w.runUntil(w.now+30*time.Second, nil) // until the back-off of earlier status queries has ended
 	w.logf("FAULT %s is switched off", h.name)
 	offAt := w.wall().UnixMilli()
 	w.fences.unattended = true
+	w.fault(oracle.Loss, untilRest, w.lossOf(h))
 	h.chassis = false
 	h.applyPower()
 	fenced := func(r fence.Record) bool {
@@ -101,18 +73,16 @@ func (w *world) checkPoweredOffNodeFencedAtOnce(h *host) {
 	if !w.fences.off && !w.runUntil(w.now+10*token, func() bool { return h.power }) {
 		w.fail("%s was already off when it was fenced, and the reboot did not power it on", h.name)
 	}
+	w.rest()
 }
 
 // checkLevelOrder checks the fencing of a hung node whose BMC does not work. The first level must run first, and on
 // only one member before the second level.
-func (w *world) checkLevelOrder(h *host) {
-	f := w.fences
+func (w *world) checkLevelOrder() {
+	f, h := w.fences, w.anyMember()
 	if f.layout != bmcsThenFeeds {
 		return
 	}
-	w.stats.ByKind["failing first level"]++
-	w.forbidFencing = false
-	f.recordFault()
 	f.device("board-"+h.name).refuses, f.jobs = true, nil
 	h.stall(time.Hour)
 	w.runUntil(w.now+fencingAllowance+w.conf.tolerance, func() bool { return !h.power })
@@ -123,23 +93,20 @@ func (w *world) checkLevelOrder(h *host) {
 
 // checkMutualFencingLeavesSurvivor checks two nodes that request each other's fencing at the same time. At least one of
 // them must be fenced, and at least one cluster node must survive.
-func (w *world) checkMutualFencingLeavesSurvivor(a, b *host) {
+func (w *world) checkMutualFencingLeavesSurvivor() {
+	order := w.rnd.Perm(len(w.conf.nodes))
+	a, b := w.members()[order[0]], w.members()[order[1]]
 	if w.fences.layout == storageFabric {
 		return
 	}
-	w.stats.ByKind["mutual fencing"]++
 	w.logf("FAULT %s and %s request each other's fencing", a.name, b.name)
-	w.forbidFencing = false
-	w.fences.recordFault()
 	boots := map[*host]int{}
 	for _, h := range w.members() {
 		boots[h] = h.boots
 	}
 	for _, pair := range [][2]*host{{a, b}, {b, a}} {
-		d, target := pair[0].d, pair[1].name
-		w.fences.requestedAt[target] = w.now
-		pair[1].addCause(causeFencing)
-		d.after(w.between(0, 10*time.Millisecond), arrival, func() { d.engine.fencing.request(controller.FenceRequest{Target: target, Action: fence.Reboot}) })
+		by := pair[0].d
+		by.after(w.between(0, 10*time.Millisecond), arrival, func() { w.requestFencingVia(by, pair[1]) })
 	}
 	w.runUntil(w.now+25*token+3*w.conf.tolerance, nil)
 	untouched := func(h *host) bool { return h.boots == boots[h] }
@@ -155,11 +122,11 @@ func (w *world) checkMutualFencingLeavesSurvivor(a, b *host) {
 
 // checkRestartSparesDepartedNode checks that the DC neither waits for nor fences a node that left cleanly, even after
 // all remaining daemons have restarted.
-func (w *world) checkRestartSparesDepartedNode(leaver *host) {
+func (w *world) checkRestartSparesDepartedNode() {
+	leaver := w.anyMember()
 	if len(w.conf.nodes) == 2 && w.conf.votes.TieBreaker != nil {
 		leaver = w.members()[1] // the other node must keep quorum
 	}
-	w.stats.ByKind["restart after departure"]++
 	w.logf("FAULT %s is told to leave", leaver.name)
 	d := leaver.d
 	d.runOrDefer(arrival, func() { d.engine.leave(d) })
@@ -170,7 +137,7 @@ func (w *world) checkRestartSparesDepartedNode(leaver *host) {
 	w.runUntil(w.now+3*token, nil)
 	for _, h := range w.members() {
 		if h != leaver {
-			w.restart(h, w.between(0, token/4))
+			w.restart(h, w.between(0, min(token/4, w.longestHarmless("restart"))))
 		}
 	}
 	w.runUntil(w.now+10*token, nil) // less than dc-deadtime
@@ -178,4 +145,5 @@ func (w *world) checkRestartSparesDepartedNode(leaver *host) {
 		w.fail("after a restart of all running daemons, the DC waits for %s, which left cleanly", leaver.name)
 	}
 	w.runUntil(w.now+20*token, nil)
+	w.rest()
 }

@@ -14,6 +14,7 @@ import (
 	"gpcs/internal/engine/coordinator"
 	"gpcs/internal/engine/fencer"
 	"gpcs/internal/fence"
+	"gpcs/test/safety/oracle"
 )
 
 // Mutants that disable fencing rules.
@@ -132,7 +133,9 @@ func (f *fencerDriver) report(r fencer.Report) {
 	if e, ok := r.Event.(fence.Ended); ok {
 		w.logf("%s: plan %d ended: %v %q", d.h.name, r.Seq, e.OK, e.Failures)
 		if !e.OK && !e.Spared {
-			w.fences.maybeConfirmManually(f.targets[r.Seq])
+			if target := w.hostNamed(f.targets[r.Seq]); target != nil && !target.isRemote() {
+				w.trigger(onFailedFencing, target)
+			}
 		}
 		delete(f.targets, r.Seq)
 	}
@@ -160,12 +163,9 @@ func (f *fencerDriver) handleControllerEffect(e controller.Effect) {
 			}
 			f.e.step(f.e.ctl.Proven(w.wall(), plan.Seq, fence.Proven{Proof: "none"}))
 		}
-		w.fences.maybeCrashDuringFencing(f.e.d, f.e.d.h)
+		w.trigger(onFencing, f.e.d.h)
 		if plan.Request.Action == fence.On {
 			w.fences.checkNotBeingFenced(f.e.d, "unfencing", plan.Request.Target)
-		}
-		if plan.Request.Action != fence.On && len(plan.Request.SwitchOn) == 0 {
-			w.fences.checkFencingNeeded(f.e.d, plan.Request.Target)
 		}
 		e = plan
 	}
@@ -193,21 +193,17 @@ func withoutRecords(r txn.Request) txn.Request {
 func (f *fencerDriver) runDevice(e fencer.RunDevice) {
 	d, w := f.e.d, f.e.d.h.w
 	w.logf("%s: %s of %s with %s", d.h.name, e.Job.Action, e.Job.Target, e.Job.Device.ID)
-	if dc := w.quorateDC(); dc != nil && e.Job.Action != fence.Status {
-		w.fences.maybeCrashDuringFencing(dc, d.h)
+	if e.Job.Action != fence.Status {
+		w.trigger(onFenceAgent, d.h)
 	}
 	w.fences.beginFlight(d, e)
-	targetIncarnation := uint64(0) // the target's incarnation in this node's view, or 0 if it is not a member
 	w.fences.runJob(d, e.Job, func() (inForce bool) {
 		f.step(func(c *fencer.Core, _ time.Time) []fencer.Effect { inForce = c.InForce(e.ID); return nil })
 		// A partition without quorum may fence one of its own members, for example after a failed stop. That does not
 		// affect the resources of other partitions.
 		target := w.hostNamed(e.Job.Target)
-		if !target.isRemote() {
-			targetIncarnation = viewNode(f.e.currentView(), target).Incarnation
-		}
-		if _, asked := w.fences.requestedAt[target.name]; inForce && !f.e.currentView().Quorate && e.Job.Action != fence.On &&
-			!asked && targetIncarnation == 0 &&
+		isMember := !target.isRemote() && viewNode(f.e.currentView(), target).Incarnation != 0
+		if inForce && !f.e.currentView().Quorate && e.Job.Action != fence.On && !w.fences.isRequested[target.name] && !isMember &&
 			w.plan.workloads.noQuorumPolicy() != "ignore" {
 			w.fail("%s fences %s without a quorum", d.h.name, target.name)
 		}
@@ -217,10 +213,6 @@ func (f *fencerDriver) runDevice(e fencer.RunDevice) {
 		return inForce
 	}, func(r fence.Reply) {
 		w.fences.endFlight(e.ID)
-		// turning off one of two power feeds does not prove that the machine is off
-		if target := w.hostNamed(e.Job.Target); r.OK && r.Verified && targetIncarnation == target.incarnation && !target.isRemote() && !target.chassis {
-			w.fences.verifiedOff[target.name] = verifiedOff{d, w.now, target.boots}
-		}
 		f.step(func(c *fencer.Core, now time.Time) []fencer.Effect { return c.DeviceFinished(now, e.ID, r) })
 	})
 }
@@ -258,6 +250,7 @@ func (e *engine) restartIfFenced(doc *cib.Document) bool {
 	}
 	h.w.logf("%s: recorded as fenced but still running (verdict %d); restarting", h.name, verdict)
 	for _, rsc := range h.w.plan.virtualIPs {
+		h.reportResource(oracle.Call, rsc, oracle.Withdraw)
 		h.machine.setActive(rsc, false)
 	}
 	downtime := 10 * time.Millisecond
@@ -265,6 +258,6 @@ func (e *engine) restartIfFenced(doc *cib.Document) bool {
 		downtime += h.machine.stopRecorded()
 	}
 	delete(h.w.fences.departed, h)
-	h.w.restart(h, downtime)
+	h.restartDaemon(downtime)
 	return true
 }

@@ -44,7 +44,7 @@ func (f *fenceState) pollFlight(fl *flight) {
 	for _, h := range w.hosts {
 		switch d := h.d; {
 		case d == nil || fl.contacts[d] == minContacts:
-		case d == fl.by || !fl.by.dead && !w.silences.isImpaired(h, fl.by.h) && d.core.Open() && fl.by.core.Open() &&
+		case d == fl.by || !fl.by.dead && w.communicate(h, fl.by.h) && d.core.Open() && fl.by.core.Open() &&
 			d.core.View().Ballot == fl.by.core.View().Ballot:
 			fl.contacts[d]++
 		default:
@@ -64,4 +64,11 @@ func (f *fenceState) checkNotBeingFenced(dc *daemon, action string, nodes ...str
 			f.w.fail("%s orders %s on %s while %s is fencing that node", dc.h.name, action, fl.target, fl.by.h.name)
 		}
 	}
+}
+
+// communicate reports whether no fault affects the traffic between the daemons of two nodes.
+func (w *world) communicate(a, b *host) bool {
+	runs := func(h *host) bool { return h.d != nil && !h.stalled && !h.d.loopStalled }
+	return runs(a) && runs(b) && w.bothWays(a, b) && w.streamsPass(a, b) && w.net.loss == 0 && w.net.jitter == 0 &&
+		w.net.filtered[a.index*w.net.n+b.index] == 0 && w.net.filtered[b.index*w.net.n+a.index] == 0
 }

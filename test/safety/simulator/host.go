@@ -8,6 +8,7 @@ import (
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/quorum"
 	"gpcs/internal/cluster/replica"
+	"gpcs/test/safety/oracle"
 )
 
 // host is one simulated machine, with its power state, disk, resources and daemon.
@@ -24,16 +25,14 @@ type host struct {
 	cutOff        bool // a fence device has revoked the machine's access to the storage and the service network
 	boots         int  // incremented each time the machine goes down
 	stalled       bool
-	hypervisor    int              // index of the hypervisor on which the machine runs
-	hasMigrated   bool             // true if the machine has ever changed its hypervisor
-	misreportedAt time.Duration    // when the machine was last expelled because of a false status, or 0
-	hasLoneEdit   bool             // true if the node has accepted a change without quorum, and has not been in a view with another node since
-	editedAlone   bool             // true if its status has also shown its peer as down
-	lostWrites    bool             // true if the last daemon was killed during a disk fault, and no other has started
-	lastView      *membership.View // the last view that a daemon of this boot has entered, or nil
-	stoppingUntil time.Duration    // until when a cloud reports the machine as neither running nor stopped
-	backlog       []deferredEvent  // events that were due during the current stall
-	paused        []func()         // fence agents and disk requests that the stall has paused
+	hypervisor    int             // index of the hypervisor on which the machine runs
+	hasMigrated   bool            // true if the machine has ever changed its hypervisor
+	misreportedAt time.Duration   // when the machine was last expelled because of a false status, or 0
+	hasLoneEdit   bool            // true if the node has accepted a change without quorum, and has not been in a view with another node since
+	editedAlone   bool            // true if its status has also shown its peer as down
+	stoppingUntil time.Duration   // until when a cloud reports the machine as neither running nor stopped
+	backlog       []deferredEvent // events that were due during the current stall
+	paused        []func()        // fence agents and disk requests that the stall has paused
 
 	// State on disk.
 	conf                          *configuration // nil if the host is not a cluster node
@@ -74,7 +73,6 @@ type host struct {
 	leaseExpiry                        time.Duration
 	streamsBlockedUntil, diskHungUntil time.Duration
 	watchdog                           watchdog
-	causes                             causeList
 	// preparing is true while the daemon's start waits for the SBD disks. prepared is true once they have been read.
 	preparing, prepared bool
 	watcher             *mailboxWatcher
@@ -116,28 +114,37 @@ func (h *host) boot() {
 		return
 	}
 	h.incarnation++
-	h.causes.membership++
-	h.causes.offByFencing = false
-	if h.w.extendedFaults { // like package cluster, derive the incarnation from the wall clock, which may have been set back
-		h.incarnation = max(h.incarnation, uint64((h.w.now + h.clockOffset).Milliseconds()))
-	}
+	// Like package cluster, derive the incarnation from the wall clock, which may have been set back.
+	h.incarnation = max(h.incarnation, uint64((h.w.now + h.clockOffset).Milliseconds()))
 	if h.w.fences != nil && !h.w.fences.sbd.ready(h) {
 		return
 	}
+	if h.stopped {
+		h.report(oracle.Join)
+	}
 	h.stopped, h.prepared = false, false
-	if p := h.watchdog.process; p != nil && p.evidence.Ordered { // the reset is imminent, so each new daemon withdraws
-		h.addCause(causeFenced)
-	}
-	if h.lostWrites || h.hasDiskFault() { // without its last CIB on disk, the daemon cannot rely on an earlier quorum
-		h.addCause(causeQuorum)
-	}
-	h.lostWrites = false
+	h.report(oracle.DaemonUp)
 	h.d = newDaemon(h)
 	h.w.logf("%s starts with CIB version %s, lineage %s", h.name, h.doc.Version(), h.lineage)
 	h.d.start()
 }
 
-func (h *host) hasDiskFault() bool { return h.diskDelay() > 0 || h.diskFull }
+func (h *host) powerOn() {
+	if h.power {
+		return
+	}
+	h.power = true
+	if h.report(oracle.PowerOn); !h.isRemote() || h.remote.launcher != "" {
+		h.boot()
+		return
+	}
+	boots := h.boots
+	h.w.after(h.w.between(token/2, 4*token), func() {
+		if h.boots == boots {
+			h.boot()
+		}
+	})
+}
 
 // kill terminates the daemon immediately. The operating system closes its connections.
 func (h *host) kill() {
@@ -150,10 +157,6 @@ func (h *host) kill() {
 		return
 	}
 	h.w.logf("%s: the daemon dies", h.name)
-	h.lostWrites = h.hasDiskFault()
-	if !h.stopped && h.conf != nil {
-		h.w.silences.extendAll(h)
-	}
 	d.exit()
 	d.engine.closeConnections()
 	d.qdevice.hangUp()
@@ -185,20 +188,20 @@ func (h *host) powerOff() {
 		h.forgottenBallots++
 	}
 	h.seenAll, h.leaseExpiry, h.watchdog, h.preparing, h.prepared, h.watcher = false, 0, watchdog{}, false, false, nil
-	h.lastView = nil
 	h.boots++
-	h.holdOff()
+	h.report(oracle.PowerOff)
 	h.resumeAgents()
 }
 
 func (h *host) loseDisk() {
 	h.w.logf("%s has a new, empty disk", h.name)
+	for id := range changeMarkers(h.doc) { // the node cannot save the changes that only this disk had
+		h.w.saved[id] = true
+	}
 	h.doc, h.lineage, h.fallback, h.recent, h.ballots = h.initialCIB, membership.Lineage{}, membership.Lineage{}, nil, 0
 	h.lastBallot, h.memory, h.savedMemory, h.ledger = membership.Ballot{}, quorum.Memory{}, quorum.Memory{}, ledger{}
 	h.diskGeneration++
-	if h.w.extendedFaults {
-		h.incarnation = 0
-	}
+	h.incarnation = 0
 }
 
 func (h *host) stall(d time.Duration) {
@@ -212,9 +215,8 @@ func (h *host) stall(d time.Duration) {
 			inside.stall(d)
 		}
 	}
-	h.w.fences.recordStall(d)
-	if f := h.w.fences; f != nil && f.sbd != nil && d > f.sbd.longestPause() {
-		h.addCause(causeFencing)
+	if d > maxCoveredStall {
+		h.report(oracle.DaemonDown)
 	}
 	end := h.stallEnd
 	h.w.after(d, func() {
@@ -228,8 +230,8 @@ func (h *host) stall(d time.Duration) {
 // first, or the original order.
 func (h *host) resume() {
 	h.w.logf("%s resumes", h.name)
-	if f := h.w.fences; f != nil && f.sbd != nil && f.sbd.isUnreachable(h) {
-		h.addCause(causeFencing) // it has missed a feeding, and may not be allowed another one
+	if h.stallDuration > maxCoveredStall && h.d != nil {
+		h.report(oracle.DaemonUp)
 	}
 	h.stalled, h.resumed = false, h.w.now
 	h.resumeAgents()

@@ -45,12 +45,6 @@ func (h heartbeats) Tolerance() time.Duration { return h.d.judge.Tolerance() }
 
 func (h heartbeats) LongestGrant() time.Duration { return h.d.judge.Lease().LongestGrant(h.d.h.w.now) }
 
-// largeCluster returns the value for node.Config.LargeCluster. For most seeds, it is so low that small clusters run the
-// code for large clusters.
-func (w *world) largeCluster() int {
-	return int(w.opt.Seed % 4)
-}
-
 // beatSoon checks the lease and sends heartbeats ahead of the next interval.
 func (d *daemon) beatSoon() {
 	d.after(d.h.w.between(10*time.Microsecond, 200*time.Microsecond), timer, func() {
@@ -94,8 +88,6 @@ func (d *daemon) leaseChanged(e link.Lease) {
 	d.h.w.logf("%s: lease held: %v", d.h.name, e.Held)
 	if !e.Held {
 		d.engine.withdraw()
-	} else {
-		d.h.causes.membership++
 	}
 	d.stepView(membership.Lease{Held: e.Held})
 }

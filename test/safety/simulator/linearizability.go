@@ -8,36 +8,39 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// register is the configuration as the clients see it: the epoch and the values of all keys.
+// register is the configuration as the clients see it: the epoch, the number of their changes, and the values of all keys.
 type register struct {
-	epoch int64
-	keys  string
+	epoch, changes int64
+	keys           string
 }
 
-// model is the sequential specification of the clients' calls. Only those calls change the configuration, so each epoch
-// is produced by one call. A change that got no response but is in the final CIB took effect at some time after its
-// submission. Its position in the CIB gives the epoch that it produced.
-var model = porcupine.Model{
-	Init: func() any { return register{keys: "  "} },
-	Step: func(state, input, _ any) (bool, any) {
-		return step(state.(register), input.(*call))
-	},
-	Equal: func(a, b any) bool { return a.(register) == b.(register) },
-}
-
-func step(r register, k *call) (bool, register) {
-	switch k.kind {
-	case kindRead:
-		return r.epoch == k.epoch && r.keys == k.keys, r
-	case kindCAS:
-		if r.epoch != k.base || (k.baseRead != nil && r.keys != k.baseRead.keys) {
-			return false, r
-		}
+// model returns the sequential specification of the clients' calls. A change that got no response but is in the final CIB took
+// effect at some time after its submission. If hasGaps is false, only the calls change the configuration, so each epoch is
+// produced by one of them. Otherwise the cluster may produce further epochs, and register.epoch is a lower bound.
+func model(hasGaps bool) porcupine.Model {
+	return porcupine.Model{
+		Init:  func() any { return register{keys: "  "} },
+		Step:  func(state, input, _ any) (bool, any) { return state.(register).apply(input.(*call), hasGaps) },
+		Equal: func(a, b any) bool { return a.(register) == b.(register) },
 	}
-	if k.epoch != r.epoch+1 {
+}
+
+func (r register) apply(k *call, hasGaps bool) (bool, register) {
+	advanceTo := func(epoch int64) bool {
+		isValid := epoch == r.epoch || hasGaps && epoch > r.epoch
+		r.epoch = epoch
+		return isValid
+	}
+	switch {
+	case k.kind == kindRead:
+		isValid := advanceTo(k.epoch)
+		return isValid && r.keys == k.keys, r
+	case k.position != r.changes+1, k.ended != 0 && !advanceTo(k.epoch-1):
+		return false, r
+	case k.kind == kindCAS && (k.ended != 0 && r.epoch != k.base || !advanceTo(k.base) || k.baseRead != nil && r.keys != k.baseRead.keys):
 		return false, r
 	}
-	r.epoch++
+	r.epoch, r.changes = r.epoch+1, k.position
 	if k.kind != kindCreate && k.kind != kindAdmin {
 		r.keys = withValue(r.keys, k.key, k.value)
 	}
@@ -61,7 +64,8 @@ func (w *world) checkLinearizable() {
 		}
 		ops = append(ops, op)
 	}
-	switch porcupine.CheckOperationsTimeout(model, ops, 5*time.Second) {
+	hasGaps := w.plan != nil && (w.reconfigures || w.plan.workloads != nil) // the DC adds nodes, and changes promotion scores
+	switch porcupine.CheckOperationsTimeout(model(hasGaps), ops, 5*time.Second) {
 	case porcupine.Illegal:
 		for _, k := range w.history {
 			w.logf("  %s %s %s=%s base %d: begun %d ended %d ok %v epoch %d [%s]",
@@ -71,75 +75,4 @@ func (w *world) checkLinearizable() {
 	case porcupine.Unknown:
 		w.stats.Undecided++
 	}
-}
-
-// Access is one read or write of a register, as observed by a client of a real cluster. All values written to one
-// register must be distinct.
-type Access struct {
-	Client   int
-	Register string
-	Write    bool
-	Value    string // the value written or read; registers are initially ""
-	Begun    int64  // ns
-	Ended    int64  // ns; 0 for a write whose outcome is unknown
-}
-
-// registers is the sequential specification of a single register.
-var registers = porcupine.Model{
-	Init: func() any { return "" },
-	Step: func(state, input, _ any) (bool, any) {
-		a := input.(Access)
-		if a.Write {
-			return true, a.Value
-		}
-		return state == a.Value, state
-	},
-}
-
-// Linearizable checks the history of each register. It returns the registers whose history is not linearizable, and
-// those for which the check did not finish. The timeout applies to each register separately.
-func Linearizable(history []Access, timeout time.Duration) (bad, undecided []string) {
-	ops := map[string][]porcupine.Operation{}
-	for _, a := range boundUnknownWrites(history) {
-		ops[a.Register] = append(ops[a.Register], porcupine.Operation{ClientId: a.Client, Input: a, Call: a.Begun, Return: a.Ended})
-	}
-	for register, list := range ops {
-		switch porcupine.CheckOperationsTimeout(registers, list, timeout) {
-		case porcupine.Illegal:
-			bad = append(bad, register)
-		case porcupine.Unknown:
-			undecided = append(undecided, register)
-		}
-	}
-	return bad, undecided
-}
-
-// boundUnknownWrites assigns an end time to writes with an unknown outcome, which keeps the search tractable. If the
-// value was read, the write finished before the first such read ended. If the value was never read, the write is
-// irrelevant and is dropped.
-func boundUnknownWrites(history []Access) []Access {
-	type value struct{ register, value string }
-	read := map[value]int64{}
-	for _, a := range history {
-		if v := (value{a.Register, a.Value}); !a.Write {
-			if at, known := read[v]; !known || a.Ended < at {
-				read[v] = a.Ended
-			}
-		}
-	}
-	var out []Access
-	for _, a := range history {
-		if a.Write && a.Ended == 0 {
-			at, known := read[value{a.Register, a.Value}]
-			if !known {
-				continue
-			}
-			a.Ended = at
-		}
-		if a.Ended < a.Begun {
-			a.Ended = math.MaxInt64 // the value was read before it was written, which is illegal for any end time
-		}
-		out = append(out, a)
-	}
-	return out
 }

@@ -1,12 +1,15 @@
 package simulator
 
 import (
-	"cmp"
+	"maps"
+	"slices"
+	"strings"
 	"time"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/engine/lrm"
+	"gpcs/test/safety/oracle"
 )
 
 // machine is the state of the resources on a host. It outlives the daemon.
@@ -14,17 +17,12 @@ type machine struct {
 	h          *host
 	active     map[string]bool
 	ended      map[string]bool          // resources that were active and have stopped
-	died       map[string]bool          // resources that have died, and have not been active since
 	busyUntil  map[string]time.Duration // when the running agent exits, by resource; agents outlive the daemon
 	faults     map[string]agentFault
 	record     map[string]lrm.Entry // the operation record in /run
 	runs       map[string]agentRun
 	hangsUntil time.Duration // when the last hanging agent ends
 
-	// failedStops holds the resources whose most recent stop since the boot failed and requires fencing.
-	failedStops map[string]bool
-	// awaitsMigrateFrom is true between the arrival of the migratable resource and the next migrate_from or stop.
-	awaitsMigrateFrom bool
 	// crashed names a resource whose monitors and stops fail, also after a boot.
 	crashed string
 }
@@ -39,10 +37,12 @@ const (
 	startUnkillable
 )
 
+var agentFaultNames = []string{"crash", "start-fails", "start-hangs", "stop-fails", "monitor-hangs", "start-unkillable"}
+
 func newMachine(h *host) *machine {
-	return &machine{h: h, active: map[string]bool{}, ended: map[string]bool{}, died: map[string]bool{},
+	return &machine{h: h, active: map[string]bool{}, ended: map[string]bool{},
 		busyUntil: map[string]time.Duration{}, faults: map[string]agentFault{},
-		failedStops: map[string]bool{}, record: map[string]lrm.Entry{}, runs: map[string]agentRun{}}
+		record: map[string]lrm.Entry{}, runs: map[string]agentRun{}}
 }
 
 func (m *machine) off() {
@@ -75,57 +75,28 @@ func (m *machine) hasVirtualIP() bool {
 	return false
 }
 
-// setActive starts or stops a resource. When the resource starts, it checks the mutual exclusion invariants.
+// setActive starts or stops a resource.
 func (m *machine) setActive(rsc string, on bool) {
 	if on && !m.active[rsc] {
-		m.active[rsc], m.died[rsc] = true, false
+		m.active[rsc] = true
 		m.h.w.logf("%s: %s is active", m.h.name, rsc)
-		m.h.w.checkVirtualIPUnique(m.h, rsc)
-		m.h.w.checkExclusive(m.h, rsc)
+		m.h.reportResource(oracle.Active, rsc, "")
+		m.h.w.fences.recordStarted(m.h, rsc)
 		m.h.w.setGuestPower(m.h, rsc, true)
 	}
 	if !on && m.active[rsc] {
 		delete(m.active, rsc)
-		m.awaitsMigrateFrom = m.awaitsMigrateFrom && rsc != migratable
 		m.ended[rsc] = true
 		m.h.w.logf("%s: %s is no longer active", m.h.name, rsc)
+		m.h.reportResource(oracle.Inactive, rsc, "")
 		m.h.w.setGuestPower(m.h, rsc, false)
 	}
 }
 
-// cannotRelease returns why a node is unable to release its virtual IPs in time, or "".
-// These are the two limits that docs/guarantees.md states for clusters without fencing:
-// the node stalls for longer than the guard time, or its daemon is not running.
-func (h *host) cannotRelease() (why string) {
-	switch w := h.w; {
-	case h.stallDuration > maxCoveredStall && (h.stalled || w.now < h.resumed+releaseTime):
-		return "stall"
-	case !h.isRemote() && (h.d == nil || w.now < max(h.d.began, h.resumed)+releaseTime):
-		return "dead daemon"
-	}
-	return ""
-}
-
-// checkVirtualIPUnique checks that a virtual IP that starts on a host is not active on any other host. Without fencing,
-// this cannot be guaranteed if a node is stalled or its daemon is down. Those cases are counted in the statistics and
-// are not violations.
-func (w *world) checkVirtualIPUnique(on *host, rsc string) {
-	if !w.plan.isVirtualIP[rsc] {
-		return
-	}
-	for _, h := range w.machines() {
-		if h == on || !h.power || h.cutOff || on.cutOff || !h.machine.active[rsc] {
-			continue
-		}
-		switch cmp.Or(h.cannotRelease(), on.cannotRelease()) {
-		case "":
-			w.fail("%s is active on %s and %s", rsc, h.name, on.name)
-		case "dead daemon":
-			w.stats.DuplicateIPsWithoutDaemon++
-		default:
-			w.stats.DuplicateIPsInStall++
-		}
-	}
+// canRelease reports whether a node can release its virtual IPs in time. As docs/guarantees.md states, it cannot if it stalls for
+// longer than the guard time, or if its daemon is not running.
+func (h *host) canRelease() bool {
+	return h.d != nil && !(h.stalled && h.stallDuration > maxCoveredStall) && h.w.now >= max(h.d.began, h.resumed)+releaseTime
 }
 
 // run simulates an agent. It returns the outcome and the duration of op. If then is not nil, the caller must call it
@@ -138,17 +109,11 @@ func (m *machine) run(op ophistory.Op) (out ophistory.Outcome, after time.Durati
 	}
 	hang := func() (ophistory.Outcome, time.Duration, func()) {
 		after := timeoutOf(op)
+		m.causeRecovery(op)
 		m.hangsUntil = max(m.hangsUntil, w.now+after)
 		return ophistory.Outcome{RC: ophistory.RCError, Status: cib.ExecTimeout, Reason: "agent hangs"}, after, nil
 	}
-	switch op.Operation {
-	case ophistory.Stop, ophistory.MigrateTo:
-		if !w.plan.isVirtualIP[rsc] { // a virtual IP is checked when it is removed, because a withdrawal may come first
-			m.h.checkStopNeeded(rsc, op.Operation)
-		}
-	case ophistory.Demote:
-		m.h.checkStopNeeded(promotedRole, op.Operation)
-	}
+	m.h.reportCall(op)
 	if out, after, ok := m.stressorOutcome(op); ok {
 		return out, after, nil
 	}
@@ -161,6 +126,7 @@ func (m *machine) run(op ophistory.Op) (out ophistory.Outcome, after time.Durati
 	after += m.extraDuration(op)
 	failed := ophistory.Outcome{RC: ophistory.RCError, Reason: "agent fails"}
 	if rsc == m.crashed && op.Operation != ophistory.Start {
+		m.causeRecovery(op)
 		return failed, after, nil
 	}
 	injected := m.faults[rsc]
@@ -170,6 +136,7 @@ func (m *machine) run(op ophistory.Op) (out ophistory.Outcome, after time.Durati
 		switch injected {
 		case startFails:
 			delete(m.faults, rsc)
+			m.causeRecovery(op)
 			return failed, after, nil
 		case startHangs:
 			delete(m.faults, rsc)
@@ -180,12 +147,10 @@ func (m *machine) run(op ophistory.Op) (out ophistory.Outcome, after time.Durati
 		w.stats.Stops++
 		if injected == stopFails && m.active[rsc] {
 			delete(m.faults, rsc)
+			m.causeRecovery(op)
 			return failed, after, nil
 		}
 		return ophistory.Outcome{}, after, func() {
-			if w.plan.isVirtualIP[rsc] {
-				m.h.checkStopNeeded(rsc, op.Operation)
-			}
 			m.setActive(rsc, false)
 			w.fences.recordStopped(m.h, rsc)
 		}
@@ -202,14 +167,38 @@ func (m *machine) run(op ophistory.Op) (out ophistory.Outcome, after time.Durati
 	return out, after / 4, nil
 }
 
-// recordStop updates failedStops if r is the result of a stop.
-func (m *machine) recordStop(r ophistory.Result) {
-	if r.Op.Operation != ophistory.Stop {
+// causeRecovery tells the oracle about an operation that an injected fault makes fail.
+func (m *machine) causeRecovery(op ophistory.Op) {
+	w := m.h.w
+	if w.causeFor(op.Rsc.ID); op.Operation == ophistory.Stop && w.fences != nil {
+		w.causeFencing(m.h)
+	}
+}
+
+// isBusyBeyond reports whether an agent will still be running after d.
+func (m *machine) isBusyBeyond(d time.Duration) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(m.busyUntil)), func(until time.Duration) bool { return until > m.h.w.now+d })
+}
+
+// crash kills a resource.
+func (m *machine) crash(rsc string) {
+	if m.active[rsc] {
+		m.h.w.causeFor(rsc, strings.TrimSuffix(rsc, oracle.Promoted(""))) // an instance that loses its role is restarted
+		m.setActive(rsc, false)
+	}
+}
+
+// agentFails kills a resource or makes its next action fail.
+func (w *world) agentFails(s *step) {
+	const armedFor = 5 * token
+	m, rsc := s.h.machine, s.oneOf("resource", slices.Concat(w.plan.single, w.plan.clones)...)
+	kind := s.choice("fault", w.choices.IntN(len(agentFaultNames)), agentFaultNames...)
+	w.logf("FAULT %s on %s: %s", rsc, s.h.name, agentFaultNames[kind])
+	if kind == 0 {
+		m.crash(rsc)
 		return
 	}
-	if r.Failed() && r.Op.Attr("CRM_meta_on_fail") != "block" {
-		m.failedStops[r.Op.Rsc.ID] = true
-	} else {
-		delete(m.failedStops, r.Op.Rsc.ID)
-	}
+	m.faults[rsc] = agentFault(kind)
+	w.lastsFor(armedFor)
+	w.unlessHealed(armedFor, func() { delete(m.faults, rsc) })
 }

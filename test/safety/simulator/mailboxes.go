@@ -31,9 +31,6 @@ func (t *mailboxWatcher) obey(m sbd.Message) {
 	if p := t.h.watchdog.process; p != nil {
 		p.evidence.Ordered = true
 	}
-	if t.h.d == nil {
-		t.s.w.fences.recordFault() // the sender could not know that the node was restarting
-	}
 	t.h.obey(m)
 }
 

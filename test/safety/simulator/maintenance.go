@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"gpcs/internal/cib"
+	"gpcs/test/safety/oracle"
 )
 
 func maintenanceModeXML(on bool) string {
@@ -22,25 +23,32 @@ func maintenanceInEffect(doc *cib.Document) []*cib.Element {
 		doc.Section("nodes").FindElements("*/*/nvpair[@name='maintenance']")...)
 }
 
-// administerMaintenance puts the cluster or a node into and out of maintenance while faults are being injected.
-// Afterwards, it ends any remaining maintenance. It skips clusters without fencing, because a node in maintenance keeps
-// its virtual IPs without quorum.
-func (w *world) administerMaintenance() {
-	if w.plan == nil || w.plan.workloads == nil || w.fences == nil || w.forbidFencing {
-		return
-	}
-	w.after(w.between(token, 6*token), w.administerMaintenance)
-	d := w.hosts[w.rnd.IntN(len(w.hosts))].d
+// beginMaintenance puts the cluster or a node into maintenance for a while.
+func (w *world) beginMaintenance(s *step) {
+	d, length := s.node("via").d, s.between("for", token, 6*token)
 	switch {
 	case d == nil:
-	case len(maintenanceInEffect(d.core.Document())) > 0:
-		w.fences.recordFault() // fencing that was suspended during maintenance may happen now
-		w.administer(d, "the maintenance ends", cib.Op{Kind: cib.Delete, Path: maintenancePath})
-	case w.faultsEnded || !w.chance(3):
-	case w.chance(2):
+		return
+	case s.oneIn("cluster", 2):
 		w.administer(d, "maintenance-mode begins", cib.Op{Kind: cib.Modify, XML: maintenanceModeXML(true)})
 	default:
-		h := w.hosts[w.rnd.IntN(len(w.hosts))]
-		w.administer(d, "maintenance of "+h.name+" begins", cib.Op{Kind: cib.Modify, XML: nodeMaintenanceXML(h)})
+		w.administer(d, "maintenance of "+s.h.name+" begins", cib.Op{Kind: cib.Modify, XML: nodeMaintenanceXML(s.h)})
 	}
+	w.lastsFor(length)
+	w.unlessHealed(length, func() {
+		if d := w.hosts[w.rnd.IntN(len(w.hosts))].d; d != nil {
+			w.endMaintenance(d)
+		}
+	})
+}
+
+// endMaintenance ends all maintenance that d knows of. Without fencing, a partitioned node keeps its resources if it misses that.
+func (w *world) endMaintenance(d *daemon) {
+	if len(maintenanceInEffect(d.core.Document())) == 0 {
+		return
+	}
+	if w.fences == nil && w.period.hasFault {
+		w.report(oracle.Event{Kind: oracle.Waiver, Assumption: oracle.StopsIfPartition})
+	}
+	w.administer(d, "the maintenance ends", cib.Op{Kind: cib.Delete, Path: maintenancePath})
 }

@@ -162,11 +162,3 @@ func TestWorkloads_FailedMigrationIsRecoveredOnceAndStaysVisible(t *testing.T) {
 		}
 	}
 }
-
-// In this history without fencing, the source was lost after migrate_to, and the resource was started on a third node.
-func TestRun_MigrationSourceIsLostWithoutFencing(t *testing.T) {
-	opt := Options{Seed: 14201009, Workloads: true}
-	if _, err := Run(opt); err != nil {
-		t.Errorf("%v\nreplay: %s", err, opt.Replay())
-	}
-}

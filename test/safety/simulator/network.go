@@ -91,14 +91,14 @@ func (w *world) deliverPacket(to *host, p packet) {
 
 // replay resends captured packets from all other nodes to one node for a while. They arrive even if the path is
 // blocked.
-func (w *world) replay(to *host) {
-	d := w.between(token, 6*token)
+func (w *world) replay(s *step) {
+	to, d := s.h, s.between("for", token, 6*token)
 	w.logf("FAULT heartbeats to %s are replayed for %v", to.name, d)
-	w.fences.recordNetworkFault(d)
+	w.impair(d)
 	end := w.now + d
 	var again func()
 	again = func() {
-		if w.now > end || w.faultsEnded {
+		if w.now > end {
 			return
 		}
 		for _, from := range w.hosts {
@@ -106,7 +106,7 @@ func (w *world) replay(to *host) {
 				w.deliverPacket(to, t.packets[w.rnd.IntN(min(t.n, len(t.packets)))])
 			}
 		}
-		w.after(beat, again)
+		w.unlessHealed(beat, again)
 	}
 	again()
 }

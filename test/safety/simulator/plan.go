@@ -9,8 +9,6 @@ import (
 	"gpcs/internal/base/version"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
-	"gpcs/internal/cib/txn"
-	"gpcs/internal/engine/controller"
 )
 
 const clusterName = "sim"
@@ -32,23 +30,25 @@ func newPlan(w *world) *plan {
 	if w.opt.Workloads {
 		return newWorkloadPlan(w)
 	}
-	fences := w.opt.Fencing || w.opt.Seed/2%2 == 1 && !w.opt.QuorumDevice // half of the seeds
-	out := newRemoteSetup(w.opt)
-	fences = fences || out != nil
+	out := newRemoteSetup(w)
+	fences := w.opt.Fencing || out != nil || w.settings.flag("fencing", w.opt.Seed/2%2 == 1 && !w.opt.QuorumDevice)
 	if fences {
 		w.fences = newFenceState(w, out.machines())
 	}
 	if w.opt.Fencing || w.opt.QuorumDevice { // a minimal configuration, so that many seeds can be run
 		// As in Pacemaker, an unfencing restarts the resources that are known to be active, and each join causes an unfencing.
-		withUnprobed := w.hasUnprobed() && out == nil && (!fences || w.fences.layout != storageFabric)
+		withUnprobed := (!fences || w.fences.layout != storageFabric) && w.hasUnprobed()
 		return &plan{unprobed: withUnprobed, fences: fences, virtualIPs: []string{"vip"},
 			isVirtualIP: map[string]bool{"vip": true}, single: []string{"vip", "db"}}
 	}
 	var b *stressors
 	if w.opt.Stress {
 		b = newStressors(w.opt, len(w.conf.nodes))
+		if len(b.list) == 0 {
+			w.settings.reject("unknown stressor")
+		}
 	}
-	return &plan{unprobed: w.hasUnprobed() && out == nil && b == nil, stressors: b, remotes: out, fences: fences,
+	return &plan{unprobed: out == nil && b == nil && w.hasUnprobed(), stressors: b, remotes: out, fences: fences,
 		virtualIPs: []string{"vip", "ip"}, isVirtualIP: map[string]bool{"vip": true, "ip": true},
 		single: []string{"vip", "db", "ip", "app"}, clones: []string{"ping"}}
 }
@@ -155,8 +155,8 @@ func (p *plan) unsettled(w *world) string {
 		return ""
 	}
 	doc := w.hosts[0].d.core.Document()
-	if _, ops, err := controller.Forget(doc, w.wall().Unix(), controller.Refresh{Failed: true}); p.stressors == nil && (err != nil || len(ops) > 0) {
-		return "there are failures in the history"
+	if p.stressors == nil && len(needingCleanup(doc)) > 0 {
+		return "a start or a stop has failed"
 	}
 	for _, rsc := range p.single {
 		if n := w.countActive(rsc); n != 1 {
@@ -178,6 +178,9 @@ func (p *plan) unsettled(w *world) string {
 		if h.power && w.now <= h.machine.hangsUntil {
 			return "an agent hangs on " + h.name
 		}
+		if h.cutOff {
+			return h.name + " has no access to its storage"
+		}
 		if inStandby(doc, h) {
 			return h.name + " is in standby"
 		}
@@ -198,7 +201,7 @@ func (w *world) countActive(rsc string) int {
 	return n
 }
 
-// heal ends all agent and fence device faults and cancels requests to leave. It also starts the periodic cleanup.
+// heal ends all agent and fence device faults and cancels requests to leave.
 func (p *plan) heal(w *world) {
 	if p == nil {
 		return
@@ -210,79 +213,4 @@ func (p *plan) heal(w *world) {
 			d.runOrDefer(arrival, func() { d.engine.cancelLeave() })
 		}
 	}
-	w.after(2*token, func() { p.cleanup(w) })
-}
-
-// cleanup simulates an administrator who periodically clears failures and takes nodes out of standby.
-func (p *plan) cleanup(w *world) {
-	d := w.hosts[0].d
-	if d == nil || !d.core.Open() || len(d.core.View().Members) < len(w.conf.nodes) {
-		w.after(token, func() { p.cleanup(w) })
-		return
-	}
-	w.after(5*token, func() { p.cleanup(w) })
-	doc := d.core.Document()
-	if _, ops, err := controller.Forget(doc, w.wall().Unix(), controller.Refresh{Failed: true}); err == nil && len(ops) > 0 {
-		w.logf("the administrator cleans up failures")
-		w.noteCommand()
-		w.requestSeq++
-		d.engine.submit(txn.Request{ID: fmt.Sprintf("cleanup-%d", w.requestSeq), Ops: ops}, func(error) {})
-	}
-	for _, h := range w.hosts {
-		if inStandby(doc, h) {
-			w.setStandby(d, h, "off")
-		}
-	}
-}
-
-func inStandby(doc *cib.Document, h *host) bool {
-	return doc.Section("nodes").FindElement("node[@uname='"+h.name+"']/instance_attributes/nvpair[@value='on']") != nil
-}
-
-func (w *world) setStandby(d *daemon, h *host, value string) {
-	w.administer(d, fmt.Sprintf("standby=%s for %s", value, h.name), standbyOp(h, value))
-}
-
-// administer submits an administrator's change to d and adds it to the history, like a client's change.
-func (w *world) administer(d *daemon, description string, op cib.Op) {
-	w.requestSeq++
-	w.logicalTime++
-	k := &call{id: fmt.Sprintf("c%d", w.requestSeq), d: d, kind: kindAdmin, op: op, begun: w.logicalTime,
-		client: &client{w: w, n: 100 + w.requestSeq, stopped: true}}
-	k.client.current = k
-	w.history = append(w.history, k)
-	w.logf("the administrator sends to %s: %s (%s)", d.h.name, description, k.id)
-	k.submit()
-}
-
-func standbyOp(h *host, value string) cib.Op {
-	return cib.Op{Kind: cib.Modify, XML: fmt.Sprintf(`<nodes><node id="%d"><instance_attributes id="nodes-%d">`+
-		`<nvpair id="nodes-%d-standby" name="standby" value="%s"/></instance_attributes></node></nodes>`, h.id, h.id, h.id, value)}
-}
-
-func (w *world) toggleStandby(h *host) {
-	by := w.hosts[w.rnd.IntN(len(w.hosts))]
-	if by.d == nil {
-		return
-	}
-	value := "on"
-	if inStandby(by.d.core.Document(), h) {
-		value = "off"
-	}
-	w.setStandby(by.d, h, value)
-}
-
-// agentFails kills a resource or makes its next action fail.
-func (w *world) agentFails(h *host) {
-	all := append(append([]string{}, w.plan.single...), w.plan.clones...)
-	rsc := all[w.rnd.IntN(len(all))]
-	kind := agentFault(w.rnd.IntN(int(startUnkillable) + 1))
-	w.logf("FAULT the agent of %s on %s misbehaves (fault kind %d)", rsc, h.name, kind)
-	if kind == 0 {
-		h.machine.died[rsc] = h.machine.died[rsc] || h.machine.active[rsc]
-		h.machine.setActive(rsc, false)
-		return
-	}
-	h.machine.faults[rsc] = kind
-	w.after(5*token, func() { delete(h.machine.faults, rsc) })
 }

@@ -8,6 +8,7 @@ import (
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/quorum"
 	"gpcs/internal/cluster/replica"
+	"gpcs/test/safety/oracle"
 )
 
 // isSurvivor reports whether this node is alone in a two-node cluster and its status shows its peer as fenced or shut
@@ -70,9 +71,6 @@ func (h *host) replaceDisk(image diskImage) {
 // them before the others. An empty CIB must not replace the configured one. A non-empty CIB may replace it, but
 // then the replaced CIB must be saved. These faults break linearizability, so they come after the history has been checked.
 func (w *world) checkDiskLoss() {
-	if w.violation != nil || w.plan != nil || w.opt.Seed%3 != 0 {
-		return
-	}
 	hosts, restore := w.members(), w.chance(2)
 	images := map[*host]diskImage{}
 	for _, h := range hosts {
@@ -86,6 +84,7 @@ func (w *world) checkDiskLoss() {
 	for _, h := range hosts {
 		h.setMains(false)
 	}
+	w.destabilize(untilRest)
 	w.opened, w.saved = nil, map[string]bool{} // ballot numbers will be reused
 	fault := "empty disk"
 	if restore {
@@ -99,27 +98,23 @@ func (w *world) checkDiskLoss() {
 		hosts[at].setMains(true)
 	}
 	w.runUntil(w.now+3*token, nil)
-	edited, losses := w.chance(2), w.stats.Lost
+	edited, losses, outcome := w.chance(2), w.stats.Lost, oracle.Kept
+	if restore || edited {
+		outcome = oracle.Replaceable
+	}
+	for _, id := range sortedKeys(before) {
+		w.report(oracle.Event{Kind: oracle.Change, ID: id, Node: "any node", Outcome: outcome})
+	}
 	if edited {
 		w.runClients()
 	}
 	for _, h := range hosts {
 		h.setMains(true)
 	}
-	w.awaitSettled("the fault " + fault)
-	if w.violation != nil {
+	if w.awaitRest(); w.violation != nil {
 		return
 	}
-	after := changeMarkers(w.first().d.core.Document())
-	for _, id := range sortedKeys(before) {
-		switch {
-		case after[id] != 0:
-		case !restore && !edited:
-			w.fail("an empty CIB has replaced the configured one: change %s is lost", id)
-		case !w.saved[id]:
-			w.fail("change %s is lost after the fault %s, and no node has saved it", id, fault)
-		}
-	}
+	w.reportStored()
 	if !restore && !edited && w.stats.Lost != losses {
 		w.fail("a node reports lost changes, although nothing was lost")
 	}

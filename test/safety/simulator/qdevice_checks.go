@@ -5,28 +5,18 @@ import (
 
 	"gpcs/internal/cluster/qnetd/wire"
 	"gpcs/internal/cluster/quorum"
+	"gpcs/test/safety/oracle"
 )
 
 // takeoverLimit is the time within which the partition with the quorum device's vote must run all resources.
 const takeoverLimit = 6 * token
-
-// checkQuorumDevice checks the quorum device guarantees on a settled cluster. Losing only qnetd must have no effect.
-// After a partition or a power loss, exactly the nodes that the algorithm selects must stay quorate.
-func (w *world) checkQuorumDevice() {
-	if w.qnetd == nil {
-		return
-	}
-	w.checkQnetdLossIsHarmless()
-	w.checkPartitionWinner()
-	w.checkSurvivorsKeepQuorum()
-}
 
 // checkReleasedBeforeReply checks that a node that has lost quorum with the vote has removed its virtual IPs by the
 // time qnetd receives its reply. qnetd then gives the vote to the other partition. It ignores the reply to an earlier
 // VoteInfo, which may still be in flight.
 func (l *qnetdConn) checkReleasedBeforeReply(seq uint32) {
 	h := l.p.d.h
-	if seq != l.revokedBy || l.p.d.dead || h.w.plan == nil || h.holdsLease() || h.cannotRelease() != "" {
+	if seq != l.revokedBy || l.p.d.dead || h.w.plan == nil || h.holdsLease() || !h.canRelease() {
 		return
 	}
 	if h.machine.hasVirtualIP() {
@@ -34,14 +24,10 @@ func (l *qnetdConn) checkReleasedBeforeReply(seq uint32) {
 	}
 }
 
-// checkQnetdLossIsHarmless makes qnetd unavailable for longer than any timeout. No node may lose quorum, and no
-// resource may start or stop.
+// checkQnetdLossIsHarmless makes qnetd unavailable for longer than any timeout. No node may lose quorum.
 func (w *world) checkQnetdLossIsHarmless() {
-	if w.violation != nil {
-		return
-	}
 	downtime := 2*w.conf.device.timeout + 4*token
-	before := w.stats
+	w.impairQnetd(downtime)
 	switch w.rnd.IntN(3) {
 	case 0:
 		w.crashQnetd(true, downtime)
@@ -53,10 +39,7 @@ func (w *world) checkQnetdLossIsHarmless() {
 		w.after(downtime, func() { clear(w.net.blocked) })
 	}
 	w.runUntil(w.now+downtime, w.failOnQuorumLoss(w.conf.nodes, "only qnetd was lost"))
-	w.awaitSettled("the loss of qnetd")
-	if w.stats.Starts != before.Starts || w.stats.Stops != before.Stops {
-		w.fail("the loss of qnetd led to %d starts and %d stops", w.stats.Starts-before.Starts, w.stats.Stops-before.Stops)
-	}
+	w.awaitRest()
 }
 
 // limitQnetdTo blocks the traffic between qnetd and all nodes except the given ones.
@@ -82,19 +65,9 @@ func (w *world) failOnQuorumLoss(nodes []uint32, circumstance string) func() boo
 	}
 }
 
-// awaitSettled runs until the cluster has settled, and reports a violation if that takes too long.
-func (w *world) awaitSettled(after string) {
-	if w.violation == nil && !w.runUntilOK(w.now+settleLimit, w.now+2*token, token/4, w.unsettled) && w.violation == nil {
-		w.fail("cluster did not settle within %v after %s: %s", settleLimit, after, w.unsettled())
-	}
-}
-
 // checkPartitionWinner splits the nodes into two partitions, of which one or both can reach qnetd. It checks that the
 // expected partition wins.
 func (w *world) checkPartitionWinner() {
-	if w.violation != nil {
-		return
-	}
 	var parts [2][]uint32
 	for _, at := range w.rnd.Perm(len(w.hosts)) {
 		part := w.rnd.IntN(2)
@@ -115,10 +88,11 @@ func (w *world) checkPartitionWinner() {
 		}
 	}
 	w.limitQnetdTo(reach)
+	w.fault(oracle.Loss, untilRest, w.lossOfAllExcept(winner))
 	w.checkTakeover(winner)
 	w.logf("the partition ends")
 	clear(w.net.blocked)
-	w.awaitSettled("the end of the partition")
+	w.awaitRest()
 }
 
 // winner returns the partition that is quorate on its own or with the quorum device's vote, according to
@@ -145,14 +119,13 @@ func (w *world) winner(parts [2][]uint32, reach []uint32) []uint32 {
 	return best
 }
 
-// checkTakeover checks that the given nodes stop none of their resources and run all resources within takeoverLimit.
+func (w *world) lossOfAllExcept(ids []uint32) oracle.Scope {
+	return w.lossOfAll(slices.DeleteFunc(slices.Clone(w.hosts), func(h *host) bool { return slices.Contains(ids, h.id) }))
+}
+
+// checkTakeover checks that the given nodes run all resources within takeoverLimit.
 // These nodes must be quorate, and all other nodes must not be.
 func (w *world) checkTakeover(nodes []uint32) {
-	before := map[*host][]string{}
-	for _, h := range w.hosts {
-		clear(h.machine.ended)
-		before[h] = sortedKeys(h.machine.active)
-	}
 	missing := func() string {
 		for _, rsc := range w.plan.single {
 			if !slices.ContainsFunc(nodes, func(id uint32) bool { return w.hosts[id-1].machine.active[rsc] }) {
@@ -172,8 +145,6 @@ func (w *world) checkTakeover(nodes []uint32) {
 		switch {
 		case w.violation != nil:
 			return
-		case in && len(h.machine.ended) > 0:
-			w.fail("%s is in the winning partition but stopped %v (it was running %v)", h.name, sortedKeys(h.machine.ended), before[h])
 		case in != (h.d != nil && h.d.core.View().Quorum.Quorate && !h.d.core.Isolated()):
 			w.fail("%s is in %s, but exactly the nodes %v should be quorate", h.name, h.d.core.View(), nodes)
 		}
@@ -183,9 +154,6 @@ func (w *world) checkTakeover(nodes []uint32) {
 // checkSurvivorsKeepQuorum powers off as many nodes as the quorum device can compensate for. The remaining nodes must
 // stay quorate, even if qnetd is briefly unreachable afterwards.
 func (w *world) checkSurvivorsKeepQuorum() {
-	if w.violation != nil {
-		return
-	}
 	n := len(w.hosts)
 	lost := n / 2
 	if w.conf.device.algorithm == wire.LMS {
@@ -201,6 +169,7 @@ func (w *world) checkSurvivorsKeepQuorum() {
 	}
 	slices.Sort(left)
 	w.logf("FAULT all nodes except %v lose power", left)
+	w.fault(oracle.Loss, untilRest, w.lossOfAllExcept(left))
 	w.checkTakeover(left)
 	w.runUntil(w.now+3*w.conf.device.timeout, nil)
 	if !w.conf.votes.IsQuorum(left, quorum.Memory{}, false) && w.violation == nil {
@@ -217,5 +186,5 @@ func (w *world) checkSurvivorsKeepQuorum() {
 	for _, h := range w.hosts {
 		h.setMains(true)
 	}
-	w.awaitSettled("the return of all nodes")
+	w.awaitRest()
 }

@@ -18,21 +18,26 @@ type qdeviceSettings struct {
 	heuristics qdevice.Mode
 }
 
-// setUpQuorumDevice creates the qnetd host, picks random quorum device settings, and returns the number of nodes.
-func (w *world) setUpQuorumDevice() int {
-	n := []int{2, 2, 2, 4, 4, 3}[w.rnd.IntN(6)]
-	d := qdeviceSettings{algorithm: wire.FFSplit, keepActive: w.chance(2), timeout: []time.Duration{2 * token, 4 * token, 10 * token}[w.rnd.IntN(3)]}
-	d.tie = []wire.TieBreaker{{Mode: wire.Lowest}, {Mode: wire.Highest}, {Mode: wire.ByID, Node: 1 + w.rnd.Uint32N(uint32(n))}}[w.rnd.IntN(3)]
-	if w.chance(2) {
+// setUpQuorumDevice creates the qnetd host for n nodes, and picks the quorum device settings.
+func (w *world) setUpQuorumDevice(n int) {
+	o := &w.settings
+	d := qdeviceSettings{algorithm: wire.FFSplit, keepActive: o.flag("keep-active", w.chance(2)),
+		timeout: max(o.duration("timeout", []time.Duration{2 * token, 4 * token, 10 * token}[w.rnd.IntN(3)], 10*token), token)}
+	ties, names := []wire.TieBreaker{{Mode: wire.Lowest}, {Mode: wire.Highest}}, []string{"lowest", "highest"}
+	for id := range uint32(n) {
+		ties, names = append(ties, wire.TieBreaker{Mode: wire.ByID, Node: id + 1}), append(names, hostName(id+1))
+	}
+	d.tie = ties[o.choice("tie", []int{0, 1, 2 + w.rnd.IntN(n)}[w.rnd.IntN(3)], names...)]
+	if o.flag("heuristics", w.chance(2)) {
 		d.heuristics = qdevice.Always
 	}
 	w.conf.votes.DeviceVotes = 1
-	if w.chance(4) {
+	if o.choice("algorithm", w.rnd.IntN(4)/3, "ffsplit", "lms") == 1 {
 		d.algorithm, w.conf.votes.DeviceVotes = wire.LMS, n-1
 	}
 	w.conf.device = d
-	w.qnetd = &qnetdHost{upstream: w.chance(2), tls: []wire.TLS{wire.TLSUnsupported, wire.TLSAvailable, wire.TLSRequired}[w.rnd.IntN(3)]}
-	return n
+	w.qnetd = &qnetdHost{upstream: o.flag("upstream", w.chance(2)),
+		tls: []wire.TLS{wire.TLSUnsupported, wire.TLSAvailable, wire.TLSRequired}[o.choice("tls", w.rnd.IntN(3), "off", "on", "required")]}
 }
 
 // qdevice returns the configuration of a node's quorum device client, as package daemon would build it.

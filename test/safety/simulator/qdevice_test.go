@@ -11,11 +11,7 @@ func TestRun_QuorumDeviceHistories(t *testing.T) {
 	if total.Starts == 0 || total.MaxTakeoverTime == 0 {
 		t.Errorf("stats = %+v, want resource starts and a takeover", total)
 	}
-	for _, f := range qnetdFaults {
-		if total.ByKind[f.name] == 0 {
-			t.Errorf("fault %q was never injected", f.name)
-		}
-	}
+	wantInjected(t, total, qnetdFaults)
 }
 
 // The checks must detect the quorum device and SBD mutants. `make sim-mutants` also covers the slow ones.
@@ -32,13 +28,5 @@ func TestRun_DetectsQuorumDeviceAndSBDMutants(t *testing.T) {
 		if !detected {
 			t.Errorf("mutant not detected in 100 seeds: %s", m.Rule)
 		}
-	}
-}
-
-// In this history, a DC resumed after a stall and opened a quorate view with a vote that had passed to the other node.
-func TestRun_QuorumDeviceVoteExpiresDuringStall(t *testing.T) {
-	opt := Options{Seed: 13714008, QuorumDevice: true}
-	if _, err := Run(opt); err != nil {
-		t.Errorf("%v\nreplay: %s", err, opt.Replay())
 	}
 }

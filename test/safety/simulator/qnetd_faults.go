@@ -2,52 +2,48 @@ package simulator
 
 import "time"
 
-// qnetdFaults are the faults of the qnetd server and of the network path to it. They occur in addition to the general
-// faults.
-var qnetdFaults = []fault{
-	{"qnetd unreachable", 8, 0, (*world).blockQnetd},
-	{"partition with qnetd", 8, 0, (*world).partitionWithQnetd},
-	{"qnetd daemon", 4, 0, func(w *world, _ *host) { w.crashQnetd(true, w.between(0, 6*token)) }},
-	{"qnetd power", 3, 0, func(w *world, _ *host) { w.crashQnetd(false, w.between(token/2, 12*token)) }},
-	{"qnetd stall", 3, 0, func(w *world, _ *host) { w.qnetd.h.stall(w.between(token/4, 14*token)) }},
-	{"qnetd slow", 3, 0, (*world).slowQnetd},
-	{"qnetd reset", 3, 0, (*world).resetQnetdConns},
-	{"qnetd restart in partition", 4, 0, (*world).restartQnetdDuringPartition},
-	{"heuristics", 8, 0, (*world).failHeuristics},
-}
-
-// blockQnetd blocks traffic between qnetd and some or all nodes, in one or both directions.
-func (w *world) blockQnetd(*host) {
-	d, all, directions := w.between(token/10, 16*token), w.chance(2), w.rnd.IntN(3)
-	w.logf("FAULT qnetd is unreachable for %v (from all nodes: %v, directions: %d)", d, all, directions)
-	for _, h := range w.hosts {
-		if !all && w.chance(2) {
-			continue
-		}
-		if directions != 1 {
-			w.block(w.qnetd.h, h, d)
-		}
-		if directions != 2 {
-			w.block(h, w.qnetd.h, d)
-		}
-	}
+// blockQnetd blocks traffic between qnetd and some nodes, or all by default.
+func (w *world) blockQnetd(s *step) {
+	d, nodes := s.between("for", token/10, 16*token), s.nodesOrAll("nodes", 2)
+	w.logf("FAULT qnetd is unreachable from %v for %v", namesOf(nodes), d)
+	w.impairQnetd(d)
+	w.blockBetween(s, w.qnetd.h, nodes, d)
 }
 
 // partitionWithQnetd splits the nodes into two partitions. Either one or both partitions can reach qnetd.
-func (w *world) partitionWithQnetd(*host) {
-	d, with := w.between(token/10, 16*token), w.rnd.IntN(3)
-	parts := make([]int, len(w.hosts))
-	for i := range parts {
-		parts[i] = w.rnd.IntN(2)
+func (w *world) partitionWithQnetd(s *step) {
+	groups, d := w.groupsOf(s.someNodes("nodes", 2)), s.between("for", token/10, 16*token)
+	blocked := s.choice("reached-by", w.choices.IntN(3), "both", "nodes", "rest") - 1
+	w.pauseBeforeLeaseExpiry(s, groups)
+	if w.blockPartitions(groups, d); blocked >= 0 {
+		w.impairQnetd(d)
 	}
-	w.logf("FAULT partition %v for %v, qnetd reachable from partition %d (2 means both)", parts, d, with)
-	w.stallBeforeLeaseExpiry(parts)
-	w.blockPartitions(parts, d)
-	for _, a := range w.hosts {
-		if with != 2 && parts[a.index] != with {
-			w.block(a, w.qnetd.h, d)
-			w.block(w.qnetd.h, a, d)
+	for _, h := range w.hosts {
+		if groups[h.index] == blocked {
+			w.block(h, w.qnetd.h, d)
+			w.block(w.qnetd.h, h, d)
 		}
+	}
+}
+
+// qnetdFails injects a fault into qnetd or its host.
+func (w *world) qnetdFails(s *step) {
+	fault := s.oneOf("fault", "daemon", "power", "pause", "slow", "reset")
+	if fault == "reset" {
+		w.impairQnetd(0)
+		w.resetQnetdConns()
+		return
+	}
+	d := s.between("for", 0, 12*token)
+	w.logf("FAULT qnetd for %v: %s", d, fault)
+	switch w.impairQnetd(d); fault {
+	case "pause":
+		w.qnetd.h.stall(d)
+	case "slow":
+		w.qnetd.messageDelay = w.between(10*time.Millisecond, token)
+		w.unlessHealed(d, func() { w.qnetd.messageDelay = 0 })
+	default:
+		w.crashQnetd(fault == "daemon", d)
 	}
 }
 
@@ -67,18 +63,16 @@ func (w *world) crashQnetd(closeConns bool, downtime time.Duration) {
 
 // restartQnetdDuringPartition partitions the cluster, blocks the vote holders from reaching qnetd, and restarts qnetd.
 // The holders keep using the vote for a while, and the other partition is the first to request it again.
-func (w *world) restartQnetdDuringPartition(*host) {
-	d, parts := w.between(12*token, 16*token), make([]int, len(w.hosts))
-	for n, i := range w.rnd.Perm(len(parts)) {
-		parts[i] = n % 2
+func (w *world) restartQnetdDuringPartition(s *step) {
+	var half []*host
+	for _, i := range w.choices.Perm(len(w.hosts))[:len(w.hosts)/2] {
+		half = append(half, w.hosts[i])
 	}
-	w.logf("FAULT partition %v for %v, qnetd restarts while the vote holders cannot reach it", parts, d)
-	w.blockPartitions(parts, d)
-	after := w.between(3*token, 6*token)
-	w.after(after, func() {
-		if w.faultsEnded {
-			return
-		}
+	groups, d := w.groupsOf(s.nodes("nodes", half)), s.between("for", 12*token, 16*token)
+	w.blockPartitions(groups, d)
+	w.impairQnetd(d)
+	after := min(w.between(3*token, 6*token), d)
+	w.unlessHealed(after, func() {
 		for _, h := range w.hosts {
 			if h.d != nil && h.d.qdevice.deviceState.Votes {
 				w.block(h, w.qnetd.h, d-after)
@@ -89,13 +83,7 @@ func (w *world) restartQnetdDuringPartition(*host) {
 	})
 }
 
-func (w *world) slowQnetd(*host) {
-	w.qnetd.messageDelay = w.between(10*time.Millisecond, token)
-	w.logf("FAULT qnetd takes %v for each message", w.qnetd.messageDelay)
-	w.after(w.between(token, 10*token), func() { w.qnetd.messageDelay = 0 })
-}
-
-func (w *world) resetQnetdConns(*host) {
+func (w *world) resetQnetdConns() {
 	w.logf("FAULT connections to qnetd are reset")
 	for _, h := range w.hosts {
 		if h.d == nil || h.d.qdevice.conn == nil || h.d.qdevice.conn.conn == nil || w.chance(2) {
@@ -109,10 +97,11 @@ func (w *world) resetQnetdConns(*host) {
 }
 
 // failHeuristics makes a node's quorum device heuristics fail for a while.
-func (w *world) failHeuristics(h *host) {
-	w.logf("FAULT the heuristics of %s fail", h.name)
+func (w *world) failHeuristics(s *step) {
+	h, d := s.h, s.between("for", token, 12*token)
+	w.impairQnetd(d)
 	h.heuristicsFail = true
-	w.after(w.between(token, 12*token), func() { h.heuristicsFail = false })
+	w.unlessHealed(d, func() { h.heuristicsFail = false })
 }
 
 // heal ends all faults of the qnetd host and of the nodes' heuristics.

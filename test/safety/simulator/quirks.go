@@ -6,6 +6,7 @@ import (
 
 	"gpcs/internal/engine/fencer"
 	"gpcs/internal/fence"
+	"gpcs/test/safety/oracle"
 )
 
 // quirk is a way in which a real device or its agent misreports the power of a machine. Pacemaker is safe with each
@@ -52,14 +53,11 @@ func (d *device) status(target *host) (off, ok bool) {
 // skipsPowerOff reports whether the agent succeeds without switching a running machine off. The agents' common library
 // does that if the status is "off".
 //
-// No cluster manager survives that in a fencing that is necessary. The device therefore works whenever Pacemaker might
-// use it: if there is a cause for fencing and, for a second level, the first level was tried.
+// No cluster manager survives that in a fencing that is necessary, and the oracle reports a needless one. A device therefore skips
+// the power-off only if it is a second level, and the first level was not tried.
 func (f *fenceState) skipsPowerOff(d *device, target *host) bool {
-	if off, _ := d.status(target); !off || !d.isOn(target) {
-		return false
-	}
 	at, tried := f.bmcTriedAt[target]
-	return !target.hasFencingCause() || d.quirk == namesUnusedOutlet && (!tried || f.w.now-at > 2*fencingAllowance)
+	return d.quirk == namesUnusedOutlet && d.isOn(target) && (!tried || f.w.now-at > 2*fencingAllowance)
 }
 
 // noteJob records an attempt to fence a machine with its BMC.
@@ -88,41 +86,16 @@ func (f *fenceState) reportsPowerOff(h *host) bool {
 	return false
 }
 
-// setStorageAccess cuts a machine off from its storage, or unfences it. No resource may still be running on a machine
-// when it regains its access.
+// setStorageAccess cuts a machine off from its storage, or unfences it.
 func (f *fenceState) setStorageAccess(h *host, on bool) {
-	w := f.w
 	if on != h.cutOff {
 		return
 	}
-	w.logf("fabric: %s on=%v", h.name, on)
+	f.w.logf("fabric: %s on=%v", h.name, on)
 	if h.cutOff = !on; on {
-		for _, rsc := range w.plan.single {
-			if h.machine.active[rsc] && w.countActive(rsc) > 1 {
-				w.fail("%s is unfenced while %s is active there and on another node", h.name, rsc)
-			}
-		}
+		h.report(oracle.StorageOn)
 		return
 	}
-	w.stats.Fenced++
-	if w.forbidFencing {
-		w.fail("%s was fenced although no fault required fencing", h.name)
-	}
-	h.checkFencingHasCause("fencing")
-}
-
-// checkRestartRestoresAccess applies the manual's remedy to each member that is still cut off from its storage, because
-// the result of that fencing was lost.
-func (w *world) checkRestartRestoresAccess() {
-	for _, h := range w.members() {
-		if !h.cutOff || w.violation != nil {
-			continue
-		}
-		w.stats.ByKind["unrecorded cut-off"]++
-		w.restart(h, 0)
-		w.runUntil(w.now+2*w.conf.tolerance, nil)
-		if !w.runUntilOK(w.now+settleLimit, w.now, token/4, w.unsettled) || h.cutOff {
-			w.fail("%s has not regained its storage after a restart of its daemon: %s", h.name, w.unsettled())
-		}
-	}
+	f.w.stats.Fenced++
+	h.report(oracle.StorageOff)
 }

@@ -90,6 +90,9 @@ func (m *machine) hangInKernel(op ophistory.Op) time.Duration {
 		return 0
 	}
 	m.faults[rsc] = startHangs
+	if w.fences != nil { // the stop that follows times out
+		w.causeFencing(m.h)
+	}
 	extra := w.between(token, 3*timeoutOf(op))
 	m.hangsUntil = max(m.hangsUntil, w.now+timeoutOf(op)+extra)
 	w.logf("%s: the start of %s cannot be killed for %v", m.h.name, rsc, extra)
@@ -112,9 +115,8 @@ func (e *engine) syncRecord() {
 // where it runs.
 const unprobed = "unprobed"
 
-// hasUnprobed reports whether a history may include the "unprobed" resource. Rolling upgrades exclude it, because the DC
-// does not wait for operation records then.
-func (w *world) hasUnprobed() bool { return w.opt.Seed%3 == 0 }
+// hasUnprobed reports whether a layout has the resource "unprobed".
+func (w *world) hasUnprobed() bool { return w.settings.flag("unprobed", w.opt.Seed%3 == 0) }
 
 func configureUnprobed(doc *cib.Document) {
 	addTo(doc, "resources", []string{strings.Replace(primitive(unprobed, "Dummy"), `name="start"`, `name="start" start-delay="700ms"`, 1)})

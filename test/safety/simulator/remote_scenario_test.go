@@ -3,6 +3,7 @@ package simulator
 import (
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/override"
 	"gpcs/internal/cib/txn"
+	"gpcs/test/safety/oracle"
 )
 
 // scriptedCluster is a simulated cluster without random faults or clients. A test injects its own faults.
@@ -43,10 +45,11 @@ func startScripted(t *testing.T, w *world) scriptedCluster {
 	}
 	c := scriptedCluster{w, t}
 	t.Cleanup(func() { // a violation ends the history, so the test's own checks may have passed for that reason
-		if w.violation != nil && strings.Contains(fmt.Sprint(w.violation), "needless action") {
+		if w.violation != nil && strings.HasPrefix(fmt.Sprint(w.violation), "needless-") {
 			t.Error(w.violation)
 		}
 	})
+	w.cause(oracle.Scope{Everything: true})
 	c.modify(maintenanceModeXML(false)) // a controller sees the CIB only after a change
 	c.settle("the start")
 	w.forbidFencing = true
@@ -60,12 +63,17 @@ func (c scriptedCluster) settle(after string) {
 	if !c.runUntilOK(c.now+settleLimit, c.now+2*token, token/4, c.unsettled) && c.violation == nil {
 		c.fail("not settled: %s", c.unsettled())
 	}
-	if c.violation != nil {
+	if c.rest(); c.violation != nil {
 		c.t.Fatalf("after %s: %v", after, c.violation)
 	}
 }
 
+var locationPattern = regexp.MustCompile(`<rsc_location [^>]*rsc="([^"]*)"`)
+
 func (c scriptedCluster) modify(xml string) {
+	for _, match := range locationPattern.FindAllStringSubmatch(xml, -1) {
+		c.causeFor(match[1])
+	}
 	c.submitChange("the CIB changes", cib.Op{Kind: cib.Modify, XML: xml})
 }
 
@@ -173,6 +181,7 @@ func TestRemote_InterruptedConnectionMoveFencesNobody(t *testing.T) {
 				c.modify(fmt.Sprintf(`<constraints><rsc_location id="ban-source" rsc="r1" node="%s" score="-INFINITY"/>`+
 					`<rsc_location id="ban-others" rsc="r1" node="%s" score="1000"/></constraints>`, source.name, target.name))
 				c.wait(delay)
+				c.cause(oracle.Scope{Nodes: []string{"r1"}}) // each second change moves resources off r1
 				c.modify("<constraints>" + second(c, target) + "</constraints>")
 				c.wait(5 * token)
 				c.submitChange("the bans are removed", cib.Op{Kind: cib.Delete, Path: "/cib/configuration/constraints/rsc_location[starts-with(@id,'ban-')]"})
@@ -190,6 +199,7 @@ func TestRemote_RebootDuringConnectionMoveIsNoticed(t *testing.T) {
 	r1 := c.hostNamed("r1")
 	for _, named := range []bool{true, false, false} {
 		source := r1.router()
+		c.fault(oracle.Loss, untilRest, c.lossOf(r1))
 		r1.setMains(false)
 		c.modify(fmt.Sprintf(`<constraints><rsc_location id="ban" rsc="r1" node="%s" score="-INFINITY"/></constraints>`, source.name))
 		c.wait(token / 2)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/test/safety/oracle"
 )
 
 // remoteSpec is the configuration of a remote node, which is a physical machine, a guest or a container.
@@ -25,20 +26,20 @@ type remoteSetup struct {
 	routers     map[string]uint32 // first connection host of each remote node; used by the mutant staleRouter
 }
 
-func newRemoteSetup(opt Options) *remoteSetup {
-	if !opt.Remote {
+func newRemoteSetup(w *world) *remoteSetup {
+	if !w.opt.Remote {
 		return nil
 	}
-	rnd := rand.New(rand.NewPCG(opt.Seed, 0x72656d6f7465))
+	rnd := rand.New(rand.NewPCG(w.opt.Seed, 0x72656d6f7465))
 	o := &remoteSetup{pinned: map[string]string{}, routers: map[string]uint32{}}
-	for i := range 1 + rnd.IntN(2) {
+	for i := range w.settings.number("remotes", 1+rnd.IntN(2), 1, 1, 8) {
 		o.addMachine(rnd, fmt.Sprintf("r%d", i+1), fmt.Sprintf("192.0.2.%d", i+1))
 	}
 	o.constraints = append(o.constraints, `<rsc_location id="web-on-r1" rsc="web" node="r1" score="100"/>`)
-	if rnd.IntN(2) == 0 {
+	if w.settings.flag("guest", rnd.IntN(2) == 0) {
 		o.addGuest()
 	}
-	if rnd.IntN(2) == 0 {
+	if w.settings.flag("bundle", rnd.IntN(2) == 0) {
 		o.addBundle()
 	}
 	return o
@@ -95,6 +96,23 @@ func (o *remoteSetup) configure(doc *cib.Document) {
 // node and for those that launch one.
 func (o *remoteSetup) isSingle(rsc string) bool {
 	return o != nil && (o.pinned[rsc] != "" || slices.ContainsFunc(o.list, func(p remoteSpec) bool { return p.launcher == rsc }))
+}
+
+// describe adds to r what it launches, and the link between a container and its address.
+func (o *remoteSetup) describe(r *oracle.Resource) {
+	if o == nil {
+		return
+	}
+	for _, p := range o.list {
+		switch r.Name {
+		case p.launcher:
+			if r.Guest = p.name; p.name != p.address {
+				r.With = []string{"box-ip-" + p.address}
+			}
+		case "box-ip-" + p.address:
+			r.With = []string{p.launcher}
+		}
+	}
 }
 
 func (o *remoteSetup) firstRouter(node string, router uint32) uint32 {

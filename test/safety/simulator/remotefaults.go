@@ -1,51 +1,54 @@
 package simulator
 
-import "strings"
+import (
+	"slices"
+	"strings"
 
-// remoteFaults are the faults of remote nodes. They occur in addition to the general faults.
-var remoteFaults = []fault{
-	{"remote power", 8, 0, (*world).remoteDies},
-	{"remote daemon", 8, 0, func(w *world, h *host) {
-		if strings.HasPrefix(h.name, "box") { // the daemon is the container's main process
-			w.remoteDies(h)
-			return
+	"gpcs/test/safety/oracle"
+)
+
+// remoteFails injects a fault into a remote node, or into the cluster node that holds its connection.
+func (w *world) remoteFails(s *step) {
+	h, router := s.h, s.h.router()
+	switch fault := s.oneOf("fault", "power", "power", "daemon", "daemon", "pause", "reset", "router-power", "router-daemon"); {
+	case fault == "power" && h.remote.launcher == "":
+		w.powerCycle(h, s.between("for", token/2, 8*token))
+	case fault == "power", fault == "daemon" && strings.HasPrefix(h.name, "box"): // the daemon is a container's main process
+		if h.parent != nil {
+			w.fault(oracle.Loss, 0, w.lossOf(h))
+			h.parent.machine.setActive(h.remote.launcher, false)
 		}
-		w.restart(h, w.between(0, 2*grace))
-	}},
-	{"remote cut", 10, 0, (*world).partitionRemote},
-	{"remote stall", 3, 0, func(w *world, h *host) { h.stall(w.between(token/4, 12*token)) }},
-	{"remote reset", 5, 0, (*world).resetRemoteConns},
-	{"remote agent", 4, 0, (*world).agentFails},
-	{"router", 8, 0, (*world).routerDies},
-}
-
-// remoteDies power-cycles a physical remote node, or kills a guest or container.
-func (w *world) remoteDies(h *host) {
-	switch {
-	case h.remote.launcher == "":
-		w.powerCycle(h)
-	case h.parent != nil:
-		w.logf("FAULT %s dies", h.name)
-		h.parent.machine.setActive(h.remote.launcher, false)
+	case fault == "daemon":
+		d := s.between("for", 0, 2*grace)
+		w.fault(oracle.Loss, d, w.lossOf(h))
+		h.restartDaemon(d)
+	case fault == "pause":
+		w.pause(h, s.between("for", token/4, 12*token))
+	case fault == "reset":
+		w.resetRemoteConns(h)
+	case router == nil:
+	case fault == "router-power":
+		w.powerCycle(router, s.between("for", token/2, 8*token))
+	default:
+		w.restart(router, s.between("for", 0, 2*grace))
 	}
 }
 
-// partitionRemote blocks the traffic between a remote node and some or all cluster nodes, in one or both directions.
-func (w *world) partitionRemote(h *host) {
-	d, all, directions := w.between(token, 16*token), !w.chance(3), w.rnd.IntN(3)
-	w.logf("FAULT %s is unreachable for %v (from all nodes: %v, directions: %d)", h.name, d, all, directions)
-	at := w.machines()[h.networkIndex()]
-	for _, member := range w.hosts {
-		if !all && w.chance(2) {
-			continue
-		}
-		if directions != 1 {
-			w.block(at, member, d)
-		}
-		if directions != 2 {
-			w.block(member, at, d)
+// partitionRemote blocks the traffic between a remote node and some cluster nodes, or all by default. A guest shares the network
+// of its host.
+func (w *world) partitionRemote(s *step) {
+	d, peers := s.between("for", token, 16*token), s.nodesOrAll("nodes", 3)
+	at := w.machines()[s.h.networkIndex()]
+	w.logf("FAULT %s is unreachable from %v for %v", at.name, namesOf(peers), d)
+	switch others := slices.DeleteFunc(slices.Clone(peers), func(h *host) bool { return h == at }); {
+	case at.isRemote() && len(others) == len(w.hosts), !at.isRemote() && len(others) == len(w.hosts)-1:
+		w.silence(d, w.silenceOf(at))
+	default:
+		for _, peer := range others {
+			w.silence(d, w.silenceOf(at, peer))
 		}
 	}
+	w.blockBetween(s, at, peers, d)
 }
 
 // resetRemoteConns resets the connections to a remote node.
@@ -54,23 +57,10 @@ func (w *world) resetRemoteConns(h *host) {
 		return
 	}
 	w.logf("FAULT connections to %s are reset", h.name)
+	w.fault(oracle.Loss, 0, w.lossOf(h))
 	for _, c := range h.remoted.clients {
 		for e := range c.conn.pipes {
 			c.conn.push(e, frame{kind: frameEnd})
 		}
-	}
-}
-
-// routerDies power-cycles the cluster node that holds the connection to a remote node, or restarts its daemon.
-func (w *world) routerDies(h *host) {
-	router := h.router()
-	if router == nil {
-		return
-	}
-	w.logf("FAULT %s dies while it holds the connection to %s", router.name, h.name)
-	if w.chance(2) {
-		w.powerCycle(router)
-	} else {
-		w.restart(router, w.between(0, 2*grace))
 	}
 }

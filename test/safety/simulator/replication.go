@@ -2,7 +2,6 @@ package simulator
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"gpcs/internal/cib"
@@ -32,8 +31,7 @@ func (m *machine) replicate() {
 	if !h.hasScore(h.d.core.Document()) && h.d.core.Open() && h.d.engine.currentView().Quorate {
 		node := cib.NewElement("node", "id", h.idText())
 		node.AddChild(scoreOf(h.index))
-		w.plan.workloads.scoresChanged = true
-		h.addCause(causeCommand) // the promoted role may move here
+		w.causeFor(promotedRole) // the promoted role may move here
 		w.submitChangeVia(h.d, "", cib.Op{Kind: cib.Modify, XML: "<nodes>" + string(cib.Print(node)) + "</nodes>"})
 	}
 }
@@ -41,19 +39,17 @@ func (m *machine) replicate() {
 // checkReplacedPrimary checks that a primary which was fenced and replaced is not promoted when all nodes start together.
 func (w *world) checkReplacedPrimary() {
 	l, old := w.plan.workloads, w.hostOf(promotedRole)
-	if w.fences == nil || !w.surelyQuorate(slices.DeleteFunc(slices.Clone(w.conf.nodes), func(id uint32) bool { return id == old.id })) {
+	if w.fences == nil || !w.isQuorum(w.membersExcept(old), false) {
 		return
 	}
-	w.stats.ByKind["replaced primary"]++
 	w.logf("FAULT the primary %s hangs", old.name)
-	w.forbidFencing, l.outdated = false, old
-	w.fences.recordFault()
+	l.outdated = old
+	w.destabilize(untilRest)
 	old.stall(time.Hour)
 	if !w.runUntil(w.now+2*fencingAllowance, func() bool { return w.hostOf(promotedRole) != nil && w.hostOf(promotedRole) != old }) {
 		w.fail("no instance was promoted after the loss of %s", old.name)
 	}
 	w.runUntil(w.now+maxPowerOnDelay, nil)
-	w.fences.recordFault()
 	for _, h := range w.hosts {
 		h.setMains(false)
 		w.after(token, func() { h.resetPowerSwitches(); h.applyPower() })
@@ -62,6 +58,5 @@ func (w *world) checkReplacedPrimary() {
 		w.fail("%s is promoted again, although it was replaced and has not replicated since", old.name)
 	}
 	l.outdated = nil
-	w.mustSettle("the start of all nodes")
-	w.forbidFencing = true
+	w.awaitRest()
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"gpcs/test/safety/oracle"
 )
 
 // Histories with stressors run in rounds. Each round applies one fault and allows enough time for recovery. Resources
@@ -24,6 +26,7 @@ var nodeFaults = []struct {
 	do   func(w *world, h *host) (repair func())
 }{
 	{"crash", func(w *world, h *host) func() { // the BMC stays reachable
+		w.fault(oracle.Loss, untilRest, w.lossOf(h))
 		h.powerOff()
 		return h.applyPower
 	}},
@@ -32,6 +35,7 @@ var nodeFaults = []struct {
 		return func() {}
 	}},
 	{"cable", func(w *world, h *host) func() {
+		w.silence(untilRest, w.silenceOf(h))
 		for _, other := range w.hosts {
 			if other != h {
 				*w.net.blockCount(h.index, other.index)++
@@ -53,51 +57,60 @@ var nodeFaults = []struct {
 		}
 	}},
 	{"standby", func(w *world, h *host) func() {
-		w.submitChange(h.name+" goes into standby", standbyOp(h, "on"))
-		return func() { w.submitChange(h.name+" comes out of standby", standbyOp(h, "off")) }
+		w.submitStandby(h, "on")
+		return func() { w.submitStandby(h, "off") }
 	}},
 	{"resource", func(w *world, h *host) func() {
 		for _, rsc := range w.plan.single {
-			h.machine.setActive(rsc, false)
+			h.machine.crash(rsc)
 		}
 		return func() {}
 	}},
 }
 
-// runStress runs a history with stressors.
-func (w *world) runStress() {
-	for _, h := range w.hosts {
-		w.after(w.between(0, token/2), h.boot)
-	}
-	w.checkRecovery("the start", nil)
-	for range rounds {
-		for _, b := range w.plan.stressors.list {
-			if b.disturb != nil && w.chance(2) {
-				b.disturb(w)
-			}
-		}
-		w.runUntil(w.now+w.between(0, 10*token), nil)
-		h, f := w.hosts[w.rnd.IntN(len(w.hosts))], nodeFaults[w.rnd.IntN(len(nodeFaults))]
-		w.logf("FAULT %s on %s", f.name, h.name)
-		w.stats.Faults++
-		w.stats.ByKind[f.name]++
-		w.fences.recordFault()
-		repair := f.do(w, h)
-		w.checkRecovery(f.name+" of "+h.name, h)
-		w.logf("fault %s on %s is repaired", f.name, h.name)
-		w.fences.recordFault()
-		repair()
-		if w.fences != nil && w.fences.off { // the time that the administrator takes to power the node on is not recovery time
-			w.runUntil(w.now+maxPowerOnDelay, h.shouldRun)
-		}
-		w.checkRecovery("the end of "+f.name+" of "+h.name, nil)
-	}
+func (w *world) disturb(*step) {
 	for _, b := range w.plan.stressors.list {
-		if b.resolve != nil {
-			b.resolve(w)
+		if b.disturb != nil && w.chance(2) {
+			b.disturb(w)
 		}
 	}
-	w.checkSettlesAndIdles()
+}
+
+// runRound applies one fault and repairs it.
+func (w *world) runRound(s *step) {
+	var names []string
+	for _, f := range nodeFaults {
+		names = append(names, f.name)
+	}
+	h, f := s.h, nodeFaults[s.choice("fault", w.choices.IntN(len(names)), names...)]
+	w.logf("FAULT %s on %s", f.name, h.name)
+	repair := f.do(w, h)
+	w.checkRecovery(f.name+" of "+h.name, h)
+	w.logf("fault %s on %s is repaired", f.name, h.name)
+	repair()
+	if w.fences != nil && w.fences.off { // the time that the administrator takes to power the node on is not recovery time
+		w.runUntil(w.now+maxPowerOnDelay, h.shouldRun)
+	}
+	w.checkRecovery("the end of "+f.name+" of "+h.name, nil)
+	w.endRound(h)
+}
+
+// endRound ends the period of a round. The resources of the stressors may still be busy, so the oracle judges only the others.
+func (w *world) endRound(faulty *host) {
+	w.runUntilOK(w.now+settleLimit, w.now, token/4, func() string {
+		if faulty.d == nil || !faulty.holdsLease() {
+			return "the node has not rejoined"
+		}
+		return faulty.d.engine.fencing.unsettled()
+	})
+	if w.fences == nil && slices.ContainsFunc(w.hosts, func(h *host) bool { return h.machine.isBusyBeyond(token) }) {
+		w.endFaults()
+		return // a slow start on the node that was lost may still take effect
+	}
+	w.causeFor(slices.DeleteFunc(sortedKeys(w.described), func(rsc string) bool {
+		return slices.Contains(w.plan.single, rsc) || slices.Contains(w.plan.clones, rsc)
+	})...)
+	w.rest()
 }
 
 // checkRecovery checks that all resources that do not depend on a stressor are running within the time bound. If faulty
@@ -113,7 +126,7 @@ func (w *world) checkRecovery(from string, faulty *host) {
 	w.runUntil(w.now+detectionTime, nil)
 	problem := func() string { return w.plan.missingIndependent(w, faulty) }
 	if !w.runUntilOK(start+bound, w.now, token/4, problem) && w.violation == nil {
-		w.fail("%v after %s: %s", bound, from, problem())
+		w.violate(oracle.NoRecovery, fmt.Sprintf("%s, %v after %s", problem(), bound, from))
 	}
 	w.stats.MaxRecoveryTime = max(w.stats.MaxRecoveryTime, w.now-start)
 }
@@ -158,8 +171,10 @@ func (p *plan) missingIndependent(w *world, faulty *host) string {
 // checkSettlesAndIdles checks the end of a history with stressors. Every runnable resource must be active, and the DC
 // must stay idle even if node attributes keep changing.
 func (w *world) checkSettlesAndIdles() {
-	if w.violation != nil {
-		return
+	for _, b := range w.plan.stressors.list {
+		if b.resolve != nil {
+			b.resolve(w)
+		}
 	}
 	start := w.now
 	problem := func() string {
@@ -169,7 +184,7 @@ func (w *world) checkSettlesAndIdles() {
 		return w.plan.stressors.unsettled(w)
 	}
 	if !w.runUntilOK(w.now+finalSettleLimit, w.now+detectionTime, token, problem) && w.violation == nil {
-		w.fail("%v after the last fault: %s", finalSettleLimit, problem())
+		w.violate(oracle.NoRecovery, fmt.Sprintf("%s, %v after the last fault", problem(), finalSettleLimit))
 	}
 	w.stats.MaxSettleTime = w.now - start
 	w.forbidFencing = true

@@ -77,7 +77,6 @@ func (r *router) step(ev func(c *connection.Core, now time.Time) []connection.Ef
 func (r *router) report(res ophistory.Result) {
 	w := r.e.d.h.w
 	if res.Op.IntervalMS == 0 || res.RC != 0 {
-		w.noteFailedProbe(res)
 		w.logf("%s: %s on %s returned %d status %d", r.e.d.h.name, res.Op.Key(), res.Op.Node, res.RC, res.Status)
 	}
 	if res.Status == cib.ExecNotConnected && w.opt.Mutant == dropDisconnectResults {

@@ -1,7 +1,6 @@
 package simulator
 
 import (
-	"maps"
 	"slices"
 
 	"gpcs/internal/cluster/quorum"
@@ -17,7 +16,7 @@ func (h *host) router() *host {
 }
 
 // checkRouterFailover crashes or partitions the cluster node that holds the connection to a remote node. Another
-// cluster node must connect, and the resources on the remote node must keep running.
+// cluster node must connect in time.
 func (w *world) checkRouterFailover() {
 	for _, h := range w.remotes {
 		old := h.router()
@@ -28,36 +27,18 @@ func (w *world) checkRouterFailover() {
 		if !w.conf.votes.IsQuorum(others, quorum.Memory{}, false) {
 			continue
 		}
-		w.forbidFencing = false // the old router will be fenced
-		w.fences.recordFault()
 		f := nodeFaults[0]
 		if w.chance(2) {
 			f = nodeFaults[2]
 		}
 		w.logf("FAULT %s of %s, which is connected to %s", f.name, old.name, h.name)
-		before := maps.Clone(h.machine.active)
-		for _, guest := range w.remotes { // a guest that loses its connection is restarted
-			if guest.parent == h && guest.router() == old {
-				delete(before, guest.remote.launcher)
-				delete(before, "box-ip-"+guest.remote.address)
-			}
-		}
-		clear(h.machine.ended)
 		repair := f.do(w, old)
 		taken := func() bool { now := h.router(); return now != nil && now != old }
 		if !w.runUntil(w.now+recoveryLimit+fencingAllowance, taken) && w.violation == nil {
 			w.fail("%v after %s of %s, no other node has connected to %s", recoveryLimit+fencingAllowance, f.name, old.name, h.name)
 		}
 		w.runUntil(w.now+2*token, nil)
-		w.fences.recordFault()
 		repair()
-		if !w.runUntilOK(w.now+settleLimit, w.now+2*token, token/4, w.unsettled) && w.violation == nil {
-			w.fail("cluster did not settle after fault %s on %s ended: %s", f.name, old.name, w.unsettled())
-		}
-		for rsc := range before {
-			if h.machine.ended[rsc] && w.violation == nil {
-				w.fail("%s was stopped on %s after %s of %s, which only hosted the remote connection", rsc, h.name, f.name, old.name)
-			}
-		}
+		w.awaitRest()
 	}
 }

@@ -2,12 +2,12 @@ package simulator
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/sbd"
+	"gpcs/test/safety/oracle"
 )
 
 // Mutants that disable SBD rules.
@@ -48,14 +48,14 @@ type sharedDisk struct {
 }
 
 func newSBD(w *world) *sbdSetup {
-	s := &sbdSetup{w: w, Timeouts: sbd.Timeouts{Watchdog: 2 * token, Allocate: token, Loop: token, MsgWait: 4 * token}, delayed: w.chance(2)}
+	s := &sbdSetup{w: w, Timeouts: sbd.Timeouts{Watchdog: 2 * token, Allocate: token, Loop: token, MsgWait: 4 * token}, delayed: w.settings.flag("delay-start", w.chance(2))}
 	if w.opt.Harmless { // the defaults of sbd
 		s.Watchdog, s.MsgWait = 5*time.Second, 10*time.Second
 	}
 	if w.opt.Watchdogs {
 		return s
 	}
-	for i := range []int{1, 2, 2, 3}[w.rnd.IntN(4)] {
+	for i := range w.settings.number("disks", []int{1, 2, 2, 3}[w.rnd.IntN(4)], 1, 1, 3) {
 		s.disks = append(s.disks, &sharedDisk{s: s, id: i + 1, mail: map[*host]sbd.Message{}, lost: map[*host]bool{}})
 	}
 	if err := s.Validate(); err != nil {
@@ -66,12 +66,6 @@ func newSBD(w *world) *sbdSetup {
 
 // longestPause returns the longest stall of a machine that certainly does not trigger its watchdog.
 func (s *sbdSetup) longestPause() time.Duration { return s.Watchdog*4/5 - 400*time.Millisecond }
-
-// isUnreachable reports whether h has lost the majority of the disks, and its connections to all peers.
-func (s *sbdSetup) isUnreachable(h *host) bool {
-	return len(s.disks) > 0 && !s.readable(h) &&
-		!slices.ContainsFunc(s.w.hosts, func(peer *host) bool { return peer != h && s.w.passes(h, peer) && s.w.passes(peer, h) })
-}
 
 // diskTimeout is how long a disk request may take before it fails. It models the timeout in package fence/sbd/volume.
 const diskTimeout = 3 * token
@@ -128,15 +122,10 @@ func (h *host) feedWatchdog() {
 	})
 }
 
-// reset reboots a machine that has fenced itself. A healthy cluster must never do this.
+// reset reboots a machine that has fenced itself.
 func (h *host) reset() {
 	w := h.w
-	if w.forbidFencing {
-		w.fail("%s reset itself although no fault required fencing", h.name)
-	}
-	h.checkFencingHasCause("reset")
-	w.fences.recordFault()
-	w.fences.degradedUntil = max(w.fences.degradedUntil, w.now+25*token)
+	h.reportFencing(oracle.Reset)
 	h.powerOff()
 	w.after(w.between(token/2, 3*token), h.applyPower)
 }
@@ -244,11 +233,10 @@ func (f *selfFenceClient) announce() {
 }
 
 // partitionWithCrashLoop partitions a node from all others and restarts its daemon faster than its watchdog fires.
-func (w *world) partitionWithCrashLoop(h *host) {
-	d := w.between(token, 14*token)
+func (w *world) partitionWithCrashLoop(s *step) {
+	h, d := s.h, s.between("for", token, 14*token)
 	w.logf("FAULT %s is partitioned for %v, and its daemon keeps crashing", h.name, d)
-	w.fences.degradedUntil = max(w.fences.degradedUntil, w.now+d+25*token)
-	w.fences.recordNetworkFault(d)
+	w.silence(d, w.silenceOf(h))
 	for _, other := range w.hosts {
 		if other != h {
 			w.block(h, other, d)
@@ -256,8 +244,8 @@ func (w *world) partitionWithCrashLoop(h *host) {
 		}
 	}
 	for at := w.between(0, token); at < d; at += w.between(token/2, 3*token/2) {
-		w.after(at, func() {
-			if !w.faultsEnded && h.d != nil && !h.stalled {
+		w.unlessHealed(at, func() {
+			if h.d != nil && !h.stalled {
 				w.restart(h, 100*time.Millisecond)
 			}
 		})
@@ -284,7 +272,7 @@ func (f *selfFenceClient) unsettled() string {
 	if f == nil {
 		return ""
 	}
-	if f.process.evidence.Ordered {
+	if f.process.evidence.Ordered || f.process.last == fence.Starve {
 		return "is about to reset itself"
 	}
 	if f.s.w.now < f.s.inFlightUntil {
@@ -324,6 +312,7 @@ type sbdDelivery struct {
 	tries      int
 	deadline   time.Duration
 	replied    bool
+	isWritten  bool // the message has reached a disk
 }
 
 func (s *sbdSetup) deliver(by *daemon, r fence.Job, stillValid func() bool, done func(fence.Reply)) {
@@ -348,7 +337,7 @@ func (l *sbdDelivery) try() {
 		return
 	}
 	l.tries++
-	delivered, failed, all, boots, off := 0, 0, len(l.s.disks), l.to.boots, !l.to.power
+	delivered, failed, all := 0, 0, len(l.s.disks)
 	fail := func() {
 		if failed++; sbd.Delivered(all-failed, all) || !sbd.Delivered(all-failed+1, all) {
 			return // the remaining disks may suffice, or the failure has already been handled
@@ -376,12 +365,11 @@ func (l *sbdDelivery) try() {
 		for _, d := range l.s.disks {
 			l.s.inFlightUntil = max(l.s.inFlightUntil, w.now+d.slow+20*time.Millisecond)
 			d.request(l.by.h, func() {
-				if l.to.boots != boots || off && l.to.power || l.replied {
-					f.recordFault() // the write is so late that it may fence a node that has since restarted
-					l.to.addCause(causeFencing)
-				}
 				w.logf("disk %d: %s for %s", d.id, l.message, l.to.name)
-				d.mail[l.to] = l.message
+				if d.mail[l.to] = l.message; takesDown(l.job) && !l.isWritten {
+					l.isWritten = true
+					l.to.reportFencing(l.job.Action)
+				}
 			}, func(ok bool) {
 				if ok || w.opt.Mutant == ignoreWriteErrors {
 					written()
@@ -429,72 +417,45 @@ func (s *sbdSetup) readable(h *host) bool {
 	return sbd.Delivered(n, len(s.disks))
 }
 
-// diskFails injects a fault into an SBD disk, or into a node's access to one or all disks. Some variants also partition
-// the node. Without disks, it injects a crash loop instead.
-func (w *world) diskFails(h *host) {
-	if w.opt.Watchdogs {
-		w.partitionWithCrashLoop(h)
-		return
+// diskFails injects a fault into an SBD disk, or into a node's access to one or all disks. Some variants also partition the node.
+func (w *world) diskFails(st *step) {
+	s, h := w.fences.sbd, st.h
+	fault := st.oneOf("fault", "lost", "unreachable", "all-unreachable", "isolated", "isolated", "split", "split", "slow")
+	least, most := token, 14*token
+	if fault == "split" {
+		least, most = 16*token, 20*token // long enough for a buggy fencer to treat an undelivered message as proof
 	}
-	f, s, kind := w.fences, w.fences.sbd, w.rnd.IntN(8)
-	d := w.between(token, 14*token)
-	if kind == 5 || kind == 6 {
-		d = w.between(16*token, 20*token) // long enough for a buggy fencer to treat an undelivered message as proof
-	}
-	f.degradedUntil = max(f.degradedUntil, w.now+d+25*token)
-	f.recordNetworkFault(d)
-	lose := func(disks []*sharedDisk, nodes []*host) {
-		for _, one := range disks {
-			for _, n := range nodes {
-				one.lost[n] = true
-			}
-		}
-		w.after(d, func() {
-			for _, one := range disks {
-				for _, n := range nodes {
-					delete(one.lost, n)
-				}
-			}
-			f.recordFault()
-		})
-	}
-	others := slices.DeleteFunc(slices.Clone(w.hosts), func(other *host) bool { return other == h })
-	partition := func() {
-		for _, other := range others {
-			w.block(h, other, d)
-			w.block(other, h, d)
-		}
-	}
-	at := w.rnd.IntN(len(s.disks))
+	d, at := st.between("for", least, most), st.number("disk", 1+w.choices.IntN(len(s.disks)), 1, 1, len(s.disks))-1
+	w.logf("FAULT disk %d and %s for %v: %s", at+1, h.name, d, fault)
+	w.impairDevices(d)
 	one := s.disks[at : at+1]
-	switch kind {
-	case 0:
-		w.logf("FAULT disk %d is lost for %v", at+1, d)
-		lose(one, w.hosts)
-	case 1:
-		w.logf("FAULT %s loses disk %d for %v", h.name, at+1, d)
-		lose(one, []*host{h})
-	case 2:
-		w.logf("FAULT %s loses all disks for %v", h.name, d)
-		lose(s.disks, []*host{h})
-	case 3, 4:
-		w.logf("FAULT %s loses all disks and is partitioned for %v", h.name, d)
-		lose(s.disks, []*host{h})
-		partition()
-	case 5, 6:
-		w.logf("FAULT %s is partitioned for %v, and each disk is accessible from only one partition", h.name, d)
+	switch fault {
+	case "lost":
+		s.lose(one, w.hosts, d)
+	case "unreachable":
+		s.lose(one, []*host{h}, d)
+	case "all-unreachable", "isolated":
+		s.lose(s.disks, []*host{h}, d)
+	case "split": // no disk is accessible from both partitions
 		for n := range s.disks {
-			if (at+n)%2 == 0 { // no disk is accessible from both partitions
-				lose(s.disks[n:n+1], others)
-			} else {
-				lose(s.disks[n:n+1], []*host{h})
-			}
+			s.lose(s.disks[n:n+1], [][]*host{w.membersExcept(h), {h}}[(at+n)%2], d)
 		}
-		partition()
 	default:
 		one[0].slow = w.between(100*time.Millisecond, 5*token)
-		w.logf("FAULT disk %d has a latency of up to %v for %v", at+1, one[0].slow, d)
-		w.after(d, func() { one[0].slow = 0 })
+		w.unlessHealed(d, func() { one[0].slow = 0 })
+	}
+	if fault == "isolated" || fault == "split" {
+		w.blockPartitions(w.groupsOf([]*host{h}), d)
+	}
+}
+
+// lose makes some disks inaccessible to some nodes for the duration d.
+func (s *sbdSetup) lose(disks []*sharedDisk, nodes []*host, d time.Duration) {
+	for _, disk := range disks {
+		for _, h := range nodes {
+			disk.lost[h] = true
+			s.w.unlessHealed(d, func() { delete(disk.lost, h) })
+		}
 	}
 }
 

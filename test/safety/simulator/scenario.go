@@ -33,6 +33,9 @@ const (
 	layoutCount
 )
 
+var layoutNames = []string{"shared-bmcs", "bmcs", "bmcs-then-feeds", "feeds", "cloud", "bmcs-then-wrong-outlet", "wrong-bmc", "lpar",
+	"hypervisors", "fabric"}
+
 // delayMode selects the delay that decides a fencing race.
 type delayMode int
 
@@ -50,10 +53,8 @@ const headStart = 5 * time.Second
 
 // newFenceState creates fence devices for the cluster nodes and for the named remote machines.
 func newFenceState(w *world, remotes []string) *fenceState {
-	f := &fenceState{w: w, owners: map[string]ownership{}, requestedAt: map[string]time.Duration{}, verifiedOff: map[string]verifiedOff{},
-		departed: map[*host]departedFile{}, targetIncarnation: map[*host]uint64{}, executedBy: map[*host]*host{},
-		targetWasMember: map[*host]bool{}, orderedInMinority: map[*host]bool{},
-		dcAtOrder: map[*host]*daemon{}, bmcTriedAt: map[*host]time.Duration{}}
+	f := &fenceState{w: w, owners: map[string]ownership{}, isRequested: map[string]bool{}, departed: map[*host]departedFile{},
+		bmcTriedAt: map[*host]time.Duration{}, actions: map[*host][]time.Time{}}
 	for _, id := range w.conf.nodes {
 		f.hosts = append(f.hosts, hostName(id))
 	}
@@ -61,8 +62,10 @@ func newFenceState(w *world, remotes []string) *fenceState {
 	if w.opt.Kind() != "fencing" {
 		layouts = storageFabric
 	}
-	f.layout, f.delay = layout(w.rnd.IntN(int(layouts))), delayMode(w.rnd.IntN(int(delayModeCount)))
-	f.protectedNode, f.off = 1+w.rnd.Uint32N(uint32(len(f.hosts))), w.chance(4)
+	o, drawn := &w.settings, w.rnd.IntN(int(layouts))
+	f.delay = delayMode(o.choice("delay", w.rnd.IntN(int(delayModeCount)), "none", "base", "map", "priority", "random"))
+	f.protectedNode = uint32(o.number("protected", 1+int(w.rnd.Uint32N(uint32(len(f.hosts)))), 1, 1, len(f.hosts)))
+	f.off = o.flag("action-off", w.chance(4))
 	for i := range w.spareHosts {
 		f.hosts = append(f.hosts, hostName(uint32(len(w.conf.nodes)+i+1)))
 	}
@@ -76,14 +79,14 @@ func newFenceState(w *world, remotes []string) *fenceState {
 		f.devices = []*device{{id: "sbd", agent: "fence_sbd", feed: bmcFeed, unreachableFrom: map[*host]bool{}}}
 		return f
 	}
+	f.layout = layout(o.choice("devices", drawn, layoutNames...))
 	f.addDevices()
-	w.logf("fence devices: layout %d, delay mode %d", f.layout, f.delay)
 	return f
 }
 
 // addDevices creates the devices of the layout.
 func (f *fenceState) addDevices() {
-	vouched := f.w.opt.Seed/4%2 == 0
+	vouched := f.w.settings.flag("trusted", f.w.opt.Seed/4%2 == 0)
 	add := func(d device) {
 		d.unreachableFrom = map[*host]bool{}
 		f.devices = append(f.devices, &d)
@@ -192,10 +195,4 @@ func (f *fenceState) topology(doc *cib.Document) {
 				"index", fmt.Sprint(n+1), "devices", strings.Replace(devices, "%s", host, 1)))
 		}
 	}
-}
-
-// oneSurvives reports whether this is a two-node cluster whose configuration guarantees that one node survives a split
-// brain.
-func (f *fenceState) oneSurvives() bool {
-	return f.w.conf.votes.TwoNode && f.delay != delayRandom
 }

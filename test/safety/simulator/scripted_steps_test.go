@@ -181,11 +181,8 @@ func (c *customCluster) refresh(r controller.Refresh) {
 func (c *customCluster) requestFencing(r controller.FenceRequest) string {
 	c.t.Helper()
 	c.answers = nil
-	if h := c.hostNamed(r.Target); h != nil {
-		h.addCause(causeFencing)
-	}
 	if e := c.dc().engine; e.fencing != nil {
-		c.fences.requestedAt[r.Target] = c.now
+		c.fences.isRequested[r.Target] = true
 		e.fencing.request(r)
 	} else { // a simulated cluster without fencing has no fencer
 		r.ID, r.Origin, r.Client = "request", e.d.h.name, "stonith_admin"
@@ -261,7 +258,6 @@ func (c *customCluster) setBlocked(node string, blocked bool) {
 	h, count := c.hostNamed(node), 0
 	if blocked {
 		count = 1
-		h.addCause(causeSilence)
 	}
 	for _, other := range c.machines() {
 		if other != h {
@@ -323,7 +319,6 @@ func (c *customCluster) rejoin(node string) {
 func (c *customCluster) replaceDC() {
 	c.t.Helper()
 	old := c.dc()
-	c.fences.recordFault()
 	c.restart(old.h, 0)
 	c.waitUntil("the DC has rejoined", func() bool {
 		dc := c.quorateDC()

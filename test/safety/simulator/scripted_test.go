@@ -32,8 +32,8 @@ type clusterSpec struct {
 const noFencing = "stonith-enabled=false"
 
 // customCluster is a scriptedCluster with the configuration of a clusterSpec. It records what the DCs order, and can
-// hold back agents. All invariants of the random histories apply, except that stops need no cause, and the cause of a
-// fencing does not expire.
+// hold back agents. All invariants of the random histories apply, but no period ends, so the oracle judges no action
+// as needless.
 //
 // A fenced node stays off, unless the test sets stonith-action=reboot. Set SIM_TRACE=1 to print all events.
 type customCluster struct {
@@ -89,8 +89,9 @@ func newCustomCluster(t *testing.T, spec clusterSpec) *customCluster {
 func (s clusterSpec) newWorld() *world {
 	conf := &configuration{tolerance: token, votes: quorum.Config{Votes: map[uint32]int{}}}
 	w := &world{opt: Options{Engine: true}, conf: conf, firstConf: conf, rnd: rand.New(rand.NewPCG(1, 0)),
-		now: time.Second, faultsEnded: true, extendedFaults: true, stats: Stats{ByKind: map[string]int{}},
+		now: time.Second, faultsEnded: true, described: map[string]bool{}, stats: Stats{ByKind: map[string]int{}},
 		views: map[term]string{}, storedCIBs: map[storedVersion][]byte{}, saved: map[string]bool{}}
+	w.settings.w = w
 	if os.Getenv("SIM_TRACE") != "" {
 		w.opt.Trace = os.Stdout
 	}
@@ -114,7 +115,8 @@ func (s clusterSpec) newWorld() *world {
 		h.conf, w.hosts = conf, append(w.hosts, h)
 	}
 	w.plan.remotes.build(w)
-	w.net, w.silences = newNetwork(len(w.machines())+1), silences{w, map[[2]*host]*silence{}}
+	w.net = newNetwork(len(w.machines()) + 1)
+	w.reportSetup()
 	return w
 }
 

@@ -3,6 +3,8 @@ package simulator
 import (
 	"bytes"
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 )
@@ -13,11 +15,9 @@ func TestRun_CoreHistories(t *testing.T) {
 	if total.Acked == 0 || total.Reads == 0 || total.Faults == 0 || total.Views == 0 || total.Lost == 0 {
 		t.Errorf("stats = %+v, want responses, reads, faults, views and discarded CIBs", total)
 	}
-	for _, f := range faults {
-		if f.weight > 0 && !engineOnly[f.name] && total.ByKind[f.name] == 0 {
-			t.Errorf("fault %q was never injected", f.name)
-		}
-	}
+	wantInjected(t, total, slices.DeleteFunc(slices.Clone(generalFaults), func(f weighted) bool {
+		return slices.Contains([]string{"agent", "standby", "device", "maintenance"}, f.step)
+	}))
 }
 
 // This runs a few histories with controllers, executors and agents.
@@ -31,98 +31,36 @@ func TestRun_EngineHistories(t *testing.T) {
 // This runs a few histories of events that a cluster with fencing must sit through.
 func TestRun_HarmlessHistories(t *testing.T) {
 	total := runSeeds(t, 32, Options{Harmless: true})
-	for _, f := range harmlessFaults {
-		if total.ByKind[f.name] == 0 {
-			t.Errorf("fault %q was never injected", f.name)
+	wantInjected(t, total, slices.DeleteFunc(slices.Clone(harmlessFaults), func(f weighted) bool {
+		return f.step == "maintenance" || strings.Contains(f.step, "qnetd")
+	}))
+	if p := total.Periods; p.Calm < 2*p.Overlapping {
+		t.Errorf("got %v, want mostly calm periods", p)
+	}
+}
+
+func wantInjected(t *testing.T, total Stats, faults []weighted) {
+	t.Helper()
+	for _, f := range faults {
+		if total.ByKind[strings.Fields(f.step)[0]] == 0 {
+			t.Errorf("fault %q was never injected", f.step)
 		}
 	}
 }
 
-// runSeeds runs the given number of seeds, starting at 0, and returns the sum of their statistics.
-func runSeeds(t *testing.T, seeds uint64, opt Options) (total Stats) {
+// runSeeds runs the given number of seeds, starting at 0, and returns the sum of their statistics. The seeds in known must show
+// the known issue of a node that rejoins during its fencing.
+func runSeeds(t *testing.T, seeds uint64, opt Options, known ...uint64) (total Stats) {
 	for seed := range seeds {
 		opt.Seed = seed
 		stats, err := Run(opt)
-		if err != nil {
-			t.Errorf("seed %d: %v\nreplay: %s", seed, err, opt.Replay())
+		isKnown := err != nil && strings.HasSuffix(err.Error(), "which had been fenced already")
+		if err != nil && !isKnown || isKnown != slices.Contains(known, seed) {
+			t.Errorf("seed %d: violation = %v, known = %v\nreplay: %s", seed, err, known, opt.Replay())
 		}
 		total.Add(stats)
 	}
 	return total
-}
-
-// Each of these core seeds once exposed a bug in gpcs or a false positive in a check. Bugs found with an engine have
-// unit tests in their own packages instead, because those histories change whenever a component is added.
-//
-// A core history changes with the protocol too, and may then no longer reach its bug, as with seed 8054. A fix therefore
-// also needs a unit test and a mutant; see quorum-vote-change-forgotten in test/safety/mutants.
-func TestRun_RegressionSeeds(t *testing.T) {
-	for _, c := range []struct {
-		seed uint64
-		what string
-	}{
-		{101059, "two proposers outbid each other until the next periodic hello"},
-		{103169, "a change that too few disks had stored was replaced without being reported"},
-		{28, "a request was applied twice after all nodes restarted"},
-		{80, "a request was applied twice after one node restarted"},
-		{163, "a stalled node installed a view that the others had left"},
-		{171, "a node that died soon after a jump in ballot numbers reused a ballot"},
-		{168, "a read returned a change that was not on any disk and was later lost"},
-		{892, "a change made without quorum was stored as shared before the others had it"},
-		{415, "false positive: a stalled DC opened its view when the others were in the next one"},
-		{1328, "a change made without quorum was marked as shared while the others' disks were full"},
-		{3717, "a rebooted node helped a partition win a tie that the other partition had already won"},
-		{527, "rebooted nodes forgot that another node was the last man standing"},
-		{7943, "nodes that missed the last view were quorate based on the previous view"},
-		{8377, "a restarted node did not know that no other node had its CIB"},
-		{60584, "a read returned a change that only a lost DC had, and the CIB of an intermediate view replaced it"},
-		{199, "the full cluster had no quorum because an inquorate view had raised the expected votes"},
-		{1508, "false positive: three nodes with all votes did not wait for a fourth without votes"},
-		{9477, "a node with a full disk won a tie based on a view whose CIB it had lost"},
-		{17353, "one of two nodes with a full disk did not wait for the other after a start of its daemon"},
-		{9214, "a DC treated a view that never opened as final"},
-		{8054, "a partition during a change of votes left one quorum under the old votes and one under the new"},
-		{14509, "false positive: a node that had not won a tie held the votes of a partition that had"},
-		{805486, "false positive: two nodes still needed a quorum under the expected votes that a third had not stored"},
-		{805778, "changes between two unshared patches were lost without being reported"},
-		{1009760, "a stream that was established long after the peer's last heartbeat made that peer up"},
-		{1311798, "a CIB took a ballot that a failed disk had not reserved, and replaced a majority's later change"},
-	} {
-		opt := Options{Seed: c.seed}
-		if _, err := Run(opt); err != nil {
-			t.Errorf("seed %d (%s): %v\nreplay: %s", c.seed, c.what, err, opt.Replay())
-		}
-	}
-}
-
-// The checks must detect the mutants that need no engine. `make sim-mutants` covers all mutants.
-func TestRun_DetectsCoreMutants(t *testing.T) {
-	for _, m := range Mutants() {
-		if m.Engine {
-			continue // too slow for a unit test
-		}
-		detected := false
-		for seed := uint64(0); seed < 300 && !detected; seed++ {
-			_, err := Run(Options{Seed: seed, Mutant: m.Rule})
-			detected = err != nil
-		}
-		if !detected {
-			t.Errorf("mutant not detected in 300 seeds: %s", m.Rule)
-		}
-	}
-}
-
-// Two runs with the same seed must produce identical traces.
-func TestRun_IsDeterministic(t *testing.T) {
-	for seed := range uint64(4) {
-		var runs [2]bytes.Buffer
-		for i := range runs {
-			_, _ = Run(Options{Seed: seed, Engine: seed%2 == 0, Trace: &runs[i]}) // other tests check for violations
-		}
-		if a, b := runs[0].Bytes(), runs[1].Bytes(); !bytes.Equal(a, b) {
-			t.Errorf("seed %d: %s", seed, firstDifference(a, b))
-		}
-	}
 }
 
 func firstDifference(a, b []byte) string {

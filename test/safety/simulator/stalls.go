@@ -22,17 +22,14 @@ func (d *daemon) stepView(ev membership.Event) {
 }
 
 // stallLoop blocks a daemon's membership loop. Its heartbeat thread keeps running.
-func (w *world) stallLoop(h *host) {
-	d := h.d
-	if d == nil || d.loopStalled || w.qnetd != nil { // the simulated quorum device client runs outside the loop
+// The simulated quorum device client runs outside the loop, so the step does not apply to a cluster with one.
+func (w *world) stallLoop(s *step) {
+	h, d, length := s.h, s.h.d, s.between("for", token/4, 2*loopLimit)
+	if d == nil || d.loopStalled {
 		return
 	}
-	length := w.between(token/4, 2*loopLimit)
 	w.logf("FAULT the membership loop of %s stalls for %v", h.name, length)
-	w.fences.recordNetworkFault(length)
-	if w.fences != nil && w.fences.oneSurvives() {
-		w.fences.recordStall(length)
-	}
+	w.silence(length, w.silenceOf(h))
 	d.loopStalled = true
 	if limit := max(loopLimit, w.timing(&configuration{tolerance: w.longestTolerance()}).Fenced) + token/2; length > limit {
 		w.after(limit, func() {
@@ -53,24 +50,22 @@ func (w *world) stallLoop(h *host) {
 }
 
 // blockStreams drops the TCP traffic of a node. Its datagrams are still delivered.
-func (w *world) blockStreams(h *host) {
-	length := w.between(token/2, 12*token)
+func (w *world) blockStreams(s *step) {
+	h, length := s.h, s.between("for", token/2, 12*token)
 	w.logf("FAULT TCP traffic of %s is blocked for %v", h.name, length)
-	w.fences.recordNetworkFault(length)
+	w.silence(length, w.silenceOf(h))
 	h.streamsBlockedUntil = max(h.streamsBlockedUntil, w.now+length)
-	if w.chance(2) { // the node is excluded only if the membership changes, so restart a daemon
-		w.restart(w.hosts[w.rnd.IntN(len(w.hosts))], w.between(0, token/4))
-	}
 }
 
 // streamsPass reports whether a stream between two cluster nodes can carry data.
 func (w *world) streamsPass(a, b *host) bool {
-	return w.faultsEnded || w.now >= max(a.streamsBlockedUntil, b.streamsBlockedUntil)
+	return w.now >= max(a.streamsBlockedUntil, b.streamsBlockedUntil)
 }
 
 // hangDisk makes writes to a node's disk block for a while.
-func (w *world) hangDisk(h *host) {
-	length := w.between(token, 10*token)
+func (w *world) hangDisk(s *step) {
+	h, length := s.h, s.between("for", token, 10*token)
+	w.impair(length)
 	w.logf("FAULT the disk of %s hangs for %v", h.name, length)
 	h.diskHungUntil = max(h.diskHungUntil, w.now+length)
 }
@@ -79,18 +74,19 @@ func (w *world) hangDisk(h *host) {
 func (h *host) diskDelay() time.Duration { return max(h.diskHungUntil-h.w.now, 0) }
 
 // crashLoop kills a daemon repeatedly, each time soon after it has started.
-func (w *world) crashLoop(h *host) {
-	left := 3 + w.rnd.IntN(6)
+func (w *world) crashLoop(s *step) {
+	h, left := s.h, s.number("times", 3+w.choices.IntN(6), 3, 1, 100)
 	w.logf("FAULT the daemon of %s crashes %d times", h.name, left)
 	var crash func()
 	crash = func() {
-		if left--; left < 0 || w.faultsEnded {
+		if left--; left < 0 {
 			return
 		}
-		w.fences.recordFault()
 		down := w.between(0, token/4)
 		w.restart(h, down)
-		w.after(down+w.between(token/20, token), crash)
+		next := down + w.between(token/20, token)
+		w.lastsFor(next)
+		w.unlessHealed(next, crash)
 	}
 	crash()
 }

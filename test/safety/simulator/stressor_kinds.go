@@ -274,9 +274,6 @@ func (w *world) submitChangeVia(d *daemon, description string, ops ...cib.Op) {
 	if description != "" {
 		w.logf("%s (submitted to %s)", description, d.h.name)
 	}
-	if slices.ContainsFunc(ops, func(op cib.Op) bool { return strings.Contains(op.XML+op.Path, "rsc_location") }) {
-		w.noteCommand()
-	}
 	w.requestSeq++
 	d.engine.submit(txn.Request{ID: fmt.Sprintf("change-%d", w.requestSeq), Ops: ops}, func(err error) {
 		if err != nil && description != "" {

@@ -59,7 +59,7 @@ func TestNewDC_WaitsForQueuedResultsOfFormerDC(t *testing.T) {
 // In a large cluster, the DC delays its hellos. That must not delay the view that admits a restarted daemon, whose lease is running.
 func TestRestartedDaemon_RejoinsWithoutWaitingForHello(t *testing.T) {
 	opt := Options{Engine: true}
-	for w := newWorld(opt); len(w.hosts) != 3 || w.largeCluster() != 1; w = newWorld(opt) {
+	for w := newWorld(opt); len(w.hosts) != 3 || w.largeCluster != 1; w = newWorld(opt) {
 		opt.Seed++
 	}
 	c := startScripted(t, newWorld(opt))

@@ -35,7 +35,7 @@ func TestTieBreaker_DCAwaitsLeaseFromAbandonedView(t *testing.T) {
 
 	n1 := c.hosts[0]
 	c.separate(n1, c.hosts[1], c.hosts[2])
-	c.faultsEnded, n1.streamsBlockedUntil = false, c.now+time.Hour
+	n1.streamsBlockedUntil = c.now + time.Hour
 	c.awaitQuorum(2, 3, 4)
 	c.hosts[3].d.leave()
 	c.awaitQuorum(2, 3)

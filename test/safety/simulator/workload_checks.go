@@ -8,24 +8,6 @@ import (
 	"gpcs/internal/cluster/quorum"
 )
 
-// checkWorkloads runs the workload checks in sequence on a cluster that has recovered from its random faults.
-func (w *world) checkWorkloads() {
-	if w.plan == nil || w.plan.workloads == nil {
-		return
-	}
-	for _, check := range []func(){w.checkLiveMigration, w.checkMaintenanceMode, w.checkReplacedPrimary, w.checkNoQuorumPolicy} {
-		if w.violation == nil {
-			check()
-		}
-	}
-}
-
-func (w *world) mustSettle(after string) {
-	if !w.runUntilOK(w.now+settleLimit, w.now+2*token, token/4, w.unsettled) && w.violation == nil {
-		w.fail("cluster did not settle after %s: %s", after, w.unsettled())
-	}
-}
-
 // hostOf returns the first node on which a resource is active, or nil.
 func (w *world) hostOf(rsc string) *host {
 	if i := slices.IndexFunc(w.hosts, func(h *host) bool { return h.machine.active[rsc] }); i >= 0 {
@@ -37,13 +19,13 @@ func (w *world) hostOf(rsc string) *host {
 // checkLiveMigration checks that standby moves the migratable resource without a restart.
 func (w *world) checkLiveMigration() {
 	source, before := w.hostOf(migratable), w.stats.Migrations
-	w.submitChange(source.name+" goes into standby", standbyOp(source, "on"))
+	w.submitStandby(source, "on")
 	w.runUntil(w.now+3*token, nil)
 	if target := w.hostOf(migratable); target == nil || target == source || w.stats.Migrations != before+1 {
 		w.fail("standby of %s led to %d live migrations of %s, want 1", source.name, w.stats.Migrations-before, migratable)
 	}
-	w.submitChange(source.name+" leaves standby", standbyOp(source, "off"))
-	w.mustSettle("standby of " + source.name)
+	w.submitStandby(source, "off")
+	w.awaitRest()
 }
 
 // checkMaintenanceMode checks that neither failures nor a daemon restart change any resource in maintenance-mode, and
@@ -51,14 +33,14 @@ func (w *world) checkLiveMigration() {
 func (w *world) checkMaintenanceMode() {
 	w.submitChange("maintenance-mode begins", cib.Op{Kind: cib.Modify, XML: maintenanceModeXML(true)})
 	w.runUntil(w.now+token, nil)
-	w.hostOf("db").machine.setActive("db", false)
-	w.hostOf(promotedRole).machine.setActive(promotedRole, false)
+	w.hostOf("db").machine.crash("db")
+	w.hostOf(promotedRole).machine.crash(promotedRole)
 	before := w.activeResources()
 	w.restart(w.hosts[w.rnd.IntN(len(w.hosts))], w.between(0, token/4))
 	w.runUntil(w.now+5*token, nil)
 	w.expectActive("in maintenance-mode", before)
 	w.submitChange("maintenance-mode ends", cib.Op{Kind: cib.Delete, Path: maintenancePath})
-	w.mustSettle("maintenance-mode")
+	w.awaitRest()
 }
 
 // activeResources returns the sorted names of the active resources of each node, without fence devices.
@@ -101,7 +83,7 @@ func (w *world) checkNoQuorumPolicy() {
 	w.logf("FAULT every node is partitioned, with no-quorum-policy=%s", policy)
 	fences := policy == "fence" || policy == "ignore"
 	w.forbidFencing = !fences
-	w.fences.recordFault()
+	w.destabilize(untilRest)
 	for _, a := range w.hosts {
 		for _, b := range w.hosts {
 			if a != b {
@@ -111,8 +93,6 @@ func (w *world) checkNoQuorumPolicy() {
 	}
 	if fences {
 		// With "ignore", the nodes fence each other until one is left or the partition ends.
-		w.fences.recordNetworkFault(2 * fencingAllowance)
-		w.fences.degradedUntil = w.now + 2*fencingAllowance
 		unfenced := func() int {
 			return len(slices.DeleteFunc(slices.Clone(w.hosts), func(h *host) bool { return h.boots != boots[h] }))
 		}
@@ -125,7 +105,6 @@ func (w *world) checkNoQuorumPolicy() {
 		w.expectActive("without quorum and with no-quorum-policy="+policy, want)
 	}
 	w.forbidFencing = false // the first nodes to regain quorum may fence those that are still missing
-	w.fences.recordFault()
 	clear(w.net.blocked)
-	w.mustSettle("the loss of quorum")
+	w.awaitRest()
 }

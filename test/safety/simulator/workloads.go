@@ -14,9 +14,9 @@ import (
 const (
 	replicated = "sql" // a promotable clone
 	migratable = "domain"
-	// promotedRole is a key of machine.active. It is set while the machine's clone instance is promoted, so
-	// the checks for resources that must run only once apply to the role too.
-	promotedRole = replicated + " (promoted)"
+	// promotedRole is oracle.Promoted(replicated), and a key of machine.active. It is set while the machine's clone
+	// instance is promoted, so the checks for resources that must run only once apply to the role too.
+	promotedRole = replicated + "/promoted"
 )
 
 // workloads is the part of a plan that adds a promotable clone, a resource that migrates live, maintenance, and a
@@ -31,21 +31,19 @@ type workloads struct {
 	migrateFromFails bool
 	// outdated is a former primary that cannot replicate, or nil.
 	outdated *host
-	// scoresChanged is true once an agent or the DC has submitted a change of a promotion score.
-	scoresChanged bool
 }
 
 // newWorkloadPlan returns a plan with workloads. Three in four plans have fencing. The others use only the
 // no-quorum-policy values that are safe without fencing.
 func newWorkloadPlan(w *world) *plan {
-	p := &plan{fences: !w.chance(4), virtualIPs: []string{"vip"}, isVirtualIP: map[string]bool{"vip": true},
+	p := &plan{fences: w.settings.flag("fencing", !w.chance(4)), virtualIPs: []string{"vip"}, isVirtualIP: map[string]bool{"vip": true},
 		single: []string{"vip", "db", migratable, promotedRole}}
 	policies := []string{"stop", "demote"}
 	if p.fences {
 		w.fences = newFenceState(w, nil)
 		policies = append(policies, "freeze", "ignore", "fence")
 	}
-	p.workloads = &workloads{policy: policies[w.rnd.IntN(len(policies))]}
+	p.workloads = &workloads{policy: policies[w.settings.choice("policy", w.rnd.IntN(len(policies)), policies...)]}
 	return p
 }
 
@@ -107,7 +105,6 @@ func (m *machine) runWorkload(op ophistory.Op) (out ophistory.Outcome, finish fu
 	case ophistory.MigrateTo:
 		return m.migrate(w.hostNamed(op.Attr("CRM_meta_migrate_target")))
 	case ophistory.MigrateFrom:
-		m.awaitsMigrateFrom = false
 		if l := w.plan.workloads; l.migrateFromFails {
 			l.migrateFromFails, out = false, ophistory.Outcome{RC: ophistory.RCError, Reason: "the migration failed"}
 		}
@@ -121,6 +118,7 @@ func (m *machine) migrate(target *host) (out ophistory.Outcome, finish func(), h
 	w, boots := m.h.w, target.boots
 	reachable := w.plan.workloads.migrationNetwork || w.bothWays(m.h, target)
 	if !target.power || target.stalled || !reachable || m.faults[migratable] == startFails {
+		w.causeFor(migratable)
 		return ophistory.Outcome{RC: ophistory.RCError, Reason: "the migration failed"}, nil, true
 	}
 	return out, func() {
@@ -131,7 +129,6 @@ func (m *machine) migrate(target *host) (out ophistory.Outcome, finish func(), h
 		if target.boots == boots {
 			w.stats.Migrations++
 			target.machine.setActive(migratable, true)
-			target.machine.awaitsMigrateFrom = true
 		}
 	}, true
 }

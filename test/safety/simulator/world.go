@@ -4,13 +4,12 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
-	"slices"
-	"strings"
 	"time"
 
-	"gpcs/internal/base/version"
 	"gpcs/internal/cib"
 	"gpcs/internal/cluster/membership"
+	"gpcs/test/safety/histories"
+	"gpcs/test/safety/oracle"
 )
 
 // Timing of the simulated cluster. The proportions match package cluster.
@@ -19,7 +18,6 @@ const (
 	tick        = membership.TickLength
 	beat        = token / 10
 	grace       = 3 * token
-	faultPhase  = 30 * token // duration of the fault phase
 	settleLimit = 60 * token // time within which the cluster must settle after the last fault
 )
 
@@ -52,6 +50,9 @@ type Options struct {
 	Trace io.Writer
 	// OnSchedule, if not nil, is called with the virtual time and the input CIB of each scheduler run.
 	OnSchedule func(at time.Duration, doc *cib.Document)
+
+	// layout is the layout line of a history file. If it is nil, the seed selects the layout.
+	layout histories.Line
 }
 
 // Stats holds the counters of one or more histories.
@@ -62,12 +63,11 @@ type Stats struct {
 	Promotions, Migrations                            int // agent operations
 	Transitions                                       int // transitions that contained actions
 	Fenced                                            int // nodes powered off by a fence device
-	Proofs, Races, Lies, Confirmed                    int // recoveries based on a proof, two-node races, false successes, manual confirmations
-	DuplicateIPsInStall                               int // duplicate virtual IPs while a node was stalled
-	DuplicateIPsWithoutDaemon                         int // duplicate virtual IPs while a daemon was down
+	Proofs, Lies, Confirmed                           int // recoveries based on a proof, false successes, manual confirmations
 	MaxSettleTime                                     time.Duration
 	MaxTakeoverTime                                   time.Duration  // longest time until the winning partition ran all resources
 	MaxRecoveryTime                                   time.Duration  // longest recovery of the resources that depend on no stressor
+	Periods                                           oracle.Counts  // of the histories with an engine
 	ByKind                                            map[string]int // number of faults of each kind
 }
 
@@ -89,11 +89,9 @@ func (s *Stats) Add(o Stats) {
 	s.Transitions += o.Transitions
 	s.Fenced += o.Fenced
 	s.Proofs += o.Proofs
-	s.Races += o.Races
+	s.Periods.Add(o.Periods)
 	s.Lies += o.Lies
 	s.Confirmed += o.Confirmed
-	s.DuplicateIPsInStall += o.DuplicateIPsInStall
-	s.DuplicateIPsWithoutDaemon += o.DuplicateIPsWithoutDaemon
 	s.MaxSettleTime = max(s.MaxSettleTime, o.MaxSettleTime)
 	s.MaxTakeoverTime = max(s.MaxTakeoverTime, o.MaxTakeoverTime)
 	s.MaxRecoveryTime = max(s.MaxRecoveryTime, o.MaxRecoveryTime)
@@ -105,51 +103,39 @@ func (s *Stats) Add(o Stats) {
 	}
 }
 
-// Run simulates one history. The error, if any, describes the first violation and its virtual time.
-func Run(opt Options) (Stats, error) {
-	w := newWorld(opt)
-	w.runCatchingInvariants()
-	return w.stats, w.violation
-}
-
-// runCatchingInvariants runs the history. It turns the panic of package invariant into a violation, so that a search reports
-// the seed and continues.
-func (w *world) runCatchingInvariants() {
-	defer func() {
-		cause := recover()
-		if text, _ := cause.(string); strings.HasPrefix(text, "invariant violated") {
-			w.fail("%s", text)
-		} else if cause != nil {
-			panic(cause)
-		}
-	}()
-	if w.opt.Stress {
-		w.runStress()
-	} else {
-		w.run()
-	}
-}
-
 // world is the complete state of one simulation: the hosts, the network, the clients and the checks.
 type world struct {
-	opt            Options
-	rnd            *rand.Rand
-	now            time.Duration
-	events         eventQueue
-	hosts          []*host        // indexed by node ID - 1; includes spare hosts that are not cluster nodes
-	remotes        []*host        // remote nodes
-	conf           *configuration // the configuration that the administrator wrote last
-	firstConf      *configuration // the configuration with which the history began
-	net            network
-	silences       silences
-	tolerances     []usedTolerance
-	removing       *host // the node that is leaving in order to be removed, or nil
-	faultsEnded    bool  // true once the fault phase has ended
-	extendedFaults bool  // enables additional faults; false for some seeds, so that their regression tests stay valid
-	reconfigures   bool  // nodes and votes change while the cluster runs
-	spareHosts     int   // number of hosts that are not cluster nodes at first
-	violation      error
-	stats          Stats
+	opt          Options
+	settings     options    // of the layout
+	rnd          *rand.Rand // for the layout, and then for the timing
+	choices      *rand.Rand // for the steps
+	now          time.Duration
+	events       eventQueue
+	hosts        []*host        // indexed by node ID - 1; includes spare hosts that are not cluster nodes
+	remotes      []*host        // remote nodes
+	conf         *configuration // the configuration that the administrator wrote last
+	firstConf    *configuration // the configuration with which the history began
+	net          network
+	tolerances   []usedTolerance
+	removing     *host // the node that is leaving in order to be removed, or nil
+	faultsEnded  bool  // true from healAll until the next step
+	reconfigures bool  // nodes and votes change while the cluster runs
+	spareHosts   int   // number of hosts that are not cluster nodes at first
+	// largeCluster is node.Config.LargeCluster. It is mostly so low that small clusters run the code for large clusters.
+	largeCluster int
+	violation    error
+	stats        Stats
+
+	generator    *generator // nil unless the steps are random
+	armed        []*armedStep
+	period       period
+	faultSeq     int
+	emptyPeriods int // the number of periods without a step, which Stats omits
+	healings     int // the number of calls of healAll
+	// isFinished is true once the final state has been checked. isUnsettled is true if a later check has left the cluster so.
+	isFinished, isUnsettled bool
+	oracle                  oracle.Oracle
+	described               map[string]bool // for each resource that the oracle knows, whether it is exclusive
 
 	clients     []*client
 	history     []*call
@@ -164,93 +150,9 @@ type world struct {
 	plan          *plan       // nil without an engine
 	fences        *fenceState // nil without fencing
 	qnetd         *qnetdHost
-	forbidFencing bool // set once the cluster has settled; any fencing is then a violation
+	forbidFencing bool // a scripted test sets it to make any fencing a violation at once
 	transitions   transitionCounter
 	script        *script // nil in random histories
-}
-
-func newWorld(opt Options) *world {
-	if opt.Harmless {
-		opt = withHarmlessFencing(opt)
-	}
-	opt.Fencing = opt.Fencing || opt.Disks || opt.Watchdogs
-	opt.Engine = opt.Engine || opt.Fencing || opt.Stress || opt.Remote || opt.QuorumDevice || opt.Workloads
-	w := &world{opt: opt, conf: &configuration{}, reconfigures: reconfigures(opt), rnd: rand.New(rand.NewPCG(opt.Seed, 0x67706373)), now: time.Second,
-		views: map[term]string{}, storedCIBs: map[storedVersion][]byte{}, saved: map[string]bool{}, stats: Stats{ByKind: map[string]int{}}}
-	n := 3 + w.rnd.IntN(3)
-	if w.chance(5) {
-		n = 6 + w.rnd.IntN(2)
-	}
-	w.extendedFaults = opt.Engine || opt.Seed%5 != 4
-	if w.extendedFaults && !opt.Engine && !w.reconfigures && opt.Seed%8 == 1 {
-		n, w.conf.votes.TwoNode = 2, true
-	}
-	switch {
-	case opt.Harmless:
-		n = w.setUpHarmless()
-	case opt.Fencing:
-		n = w.pickFencingClusterSize()
-	case opt.QuorumDevice:
-		n = w.setUpQuorumDevice()
-	case opt.Remote || opt.Workloads: // keep the cluster small: more members would only add replication work
-		n = 3 + w.rnd.IntN(4)/3
-	}
-	w.stats.Nodes = n
-	w.configure(n)
-	if w.reconfigures {
-		w.spareHosts = 1 + w.rnd.IntN(2)
-	}
-	doc := w.initialCIB()
-	if w.fences != nil && !opt.Harmless && opt.Seed%3 != 2 {
-		w.conf.tolerance = 3 * token
-	}
-	for id := range uint32(n + w.spareHosts) {
-		w.hosts = append(w.hosts, newHost(w, id+1, doc))
-	}
-	if w.plan != nil {
-		w.plan.remotes.build(w)
-	}
-	if w.qnetd != nil {
-		w.qnetd.h = newHost(w, uint32(len(w.hosts)+len(w.remotes)+1), nil)
-		w.qnetd.h.name = "qnetd"
-	}
-	w.net = newNetwork(len(w.machines()) + 1)
-	for _, h := range w.members() {
-		h.conf = w.conf
-	}
-	w.firstConf, w.silences = w.conf, silences{w, map[[2]*host]*silence{}}
-	if w.plan != nil {
-		w.watchCauses()
-	}
-	clients := 2 + w.rnd.IntN(3)
-	if opt.Fencing || opt.QuorumDevice || opt.Remote || opt.Workloads { // use one client, because each change makes every engine read the CIB again
-		clients = 1
-	}
-	for i := range clients {
-		w.clients = append(w.clients, &client{w: w, n: i})
-	}
-	return w
-}
-
-// pickFencingClusterSize returns the number of nodes for a fencing history. Half of the clusters have two nodes, for
-// which it enables two_node.
-func (w *world) pickFencingClusterSize() int {
-	if w.opt.Seed%2 == 0 && !w.opt.Watchdogs {
-		w.conf.votes.TwoNode = true
-		return 2
-	}
-	return 3 + w.rnd.IntN(4)/3
-}
-
-// initialCIB returns the CIB that all nodes start with.
-func (w *world) initialCIB() *cib.Document {
-	doc := cib.New(version.Schema, version.Features)
-	if w.opt.Engine {
-		w.plan = newPlan(w)
-		w.plan.configure(doc, len(w.conf.nodes), w.fences)
-	}
-	doc.Section("crm_config").AddChild(cib.NewElement("cluster_property_set", "id", "sim"))
-	return doc
 }
 
 // chance returns true with probability 1/n.
@@ -265,15 +167,25 @@ func (w *world) after(d time.Duration, do func()) { w.events.add(event{at: w.now
 
 func (w *world) logf(format string, args ...any) {
 	if w.opt.Trace != nil {
-		fmt.Fprintf(w.opt.Trace, "%9.3f  "+format+"\n", append([]any{w.now.Seconds() - 1}, args...)...)
+		fmt.Fprintf(w.opt.Trace, "%9.3f  "+format+"\n", append([]any{w.elapsed().Seconds()}, args...)...)
 	}
 }
 
-// fail records a violation. Only the first violation is kept.
-func (w *world) fail(format string, args ...any) {
+// elapsed returns the time since the start of the history.
+func (w *world) elapsed() time.Duration { return w.now - time.Second }
+
+// fail records the violation of an invariant.
+func (w *world) fail(format string, args ...any) { w.violate(Invariant, fmt.Sprintf(format, args...)) }
+
+func (w *world) violate(rule oracle.Rule, text string) {
+	w.end(oracle.Violation{Rule: rule, At: w.elapsed(), Text: text})
+}
+
+// end ends the history with a violation. Only the first violation is kept.
+func (w *world) end(v oracle.Violation) {
 	if w.violation == nil {
-		w.violation = fmt.Errorf("at %.3f s: "+format, append([]any{w.now.Seconds() - 1}, args...)...)
-		w.logf("VIOLATION: %v", w.violation)
+		w.violation = Violation{v}
+		w.logf("VIOLATION: %v", v)
 	}
 }
 
@@ -315,43 +227,4 @@ func (w *world) runUntilOK(end, next, every time.Duration, problem func() string
 		next = w.now + every
 		return problem() == ""
 	})
-}
-
-func (w *world) run() {
-	for _, h := range slices.Concat(w.members(), w.remotes) {
-		w.after(w.between(0, token/2), h.boot)
-	}
-	if w.qnetd != nil {
-		w.after(w.between(0, token), w.qnetd.start)
-	}
-	for _, c := range w.clients {
-		w.after(w.between(2*token, 4*token), c.next)
-	}
-	w.after(3*token, w.injectFault)
-	w.administerMaintenance()
-	if w.opt.Harmless {
-		w.runUntil(w.now+harmlessPhase*w.conf.tolerance, nil)
-	} else {
-		w.runUntil(w.now+faultPhase, nil)
-	}
-	w.logf("fault injection has ended")
-	w.faultsEnded = true
-	w.healAll()
-	start, first := w.now, w.now
-	if w.fences != nil {
-		first += 2 * token // the last partition may not have been detected yet
-	}
-	if !w.runUntilOK(w.now+settleLimit, first, token/4, w.unsettled) && w.violation == nil {
-		w.fail("cluster did not settle within %v after the last fault: %s", settleLimit, w.unsettled())
-	}
-	w.stats.MaxSettleTime = w.now - start
-	w.checkRestartRestoresAccess()
-	w.forbidFencing = true
-	w.checkFinalState()
-	w.checkDiskLoss()
-	w.checkDaemonRestart()
-	w.checkQuorumDevice()
-	w.checkRouterFailover()
-	w.checkWorkloads()
-	w.checkFencingGuarantees()
 }

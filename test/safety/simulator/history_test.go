@@ -1,0 +1,70 @@
+package simulator
+
+import (
+	"bytes"
+	"errors"
+	"testing"
+
+	"gpcs/test/safety/histories"
+)
+
+// Each file in testdata passes, and most of them catch the mutant with the same name. Each file in testdata/known shows a fault
+// of docs/known-issues.md.
+func TestReplay_Files(t *testing.T) {
+	for _, pattern := range []string{"testdata/*.history", "testdata/known/*.history"} {
+		files, err := histories.Load(pattern)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, name := range sortedKeys(files) {
+			t.Run(name, func(t *testing.T) {
+				h := files[name]
+				_, err := Replay(h, Options{})
+				if v, failed := errors.AsType[Violation](err); failed && !h.Expects(v.Violation) || !failed && h.Expect != nil {
+					t.Errorf("violation = %v, want %q", err, h.Expect)
+				}
+			})
+		}
+	}
+}
+
+// The text of a generated history must repeat the history exactly. That also shows that the simulator is deterministic.
+func TestReplay_RepeatsGeneratedHistory(t *testing.T) {
+	for i, opt := range []Options{{}, {Fencing: true}, {Harmless: true}, {QuorumDevice: true}, {Disks: true}} {
+		var generated, replayed bytes.Buffer
+		opt.Seed, opt.Trace = uint64(i), &generated
+		h, _, _ := Generate(opt) // other tests check for violations
+		parsed, err := histories.Parse(h.String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, _ = Replay(parsed, Options{Trace: &replayed}); !bytes.Equal(generated.Bytes(), replayed.Bytes()) {
+			t.Errorf("%s: %s", h.Layout, firstDifference(generated.Bytes(), replayed.Bytes()))
+		}
+	}
+}
+
+func TestReplay_RejectsInvalidHistory(t *testing.T) {
+	for _, text := range []string{
+		"layout unknown", "layout core seed=x", "layout core nodes=1", "layout core colour=red", "layout stress stressor=none",
+		"layout core\njump", "layout core\nrestart", "layout core\nrestart n4", "layout core\nrestart it", "layout core\nrestart n1 until=1s",
+		"layout core\nrestart n1 for=-1s", "layout core\nrestart n1 when=never", "layout core\nfence n1", "layout core\nwait soon",
+		"layout core\npartition nodes=n1,n9", "layout core\ncheck level-order", "layout core\ncheck disk-loss\nwait 1s",
+	} {
+		h, err := histories.Parse(text)
+		if err == nil {
+			_, err = Replay(h, Options{})
+		}
+		if v, _ := errors.AsType[Violation](err); v.Rule != InvalidHistory {
+			t.Errorf("Replay(%q) = %v, want %s", text, err, InvalidHistory)
+		}
+	}
+}
+
+func TestShrink_KeepsOnlyWhatTheViolationNeeds(t *testing.T) {
+	h, _ := histories.Parse("layout core nodes=4\nslow-disk n2\nwait 1s\nreplay n1 for=5.96s\nisolate n1 for=6s\nset-clock n3")
+	got := Shrink(h, Options{Mutant: noReplayWindow})
+	if want := "layout core\n\nreplay n1 for=6s\nisolate n1 for=6s\n"; got.String() != want {
+		t.Errorf("Shrink() = %q, want %q", got, want)
+	}
+}
