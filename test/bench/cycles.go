@@ -24,7 +24,7 @@ func cycles() error {
 	var failures error
 	for _, fenced := range []bool{true, false} {
 		fmt.Printf("cycles, %d nodes, fencing: %t\n", nodes, fenced)
-		c, err := failover.UpWithBMC(fmt.Sprintf("bench-%d-cycles", os.Getpid()), "bin", nodes)
+		c, err := failover.Up(sandbox.Options{Name: fmt.Sprintf("bench-%d-cycles", os.Getpid()), BinDir: "bin", Nodes: nodes, BMC: true})
 		if err != nil {
 			return err
 		}
@@ -38,7 +38,7 @@ func cycles() error {
 }
 
 func runCycles(c *failover.Cluster, fenced bool) error {
-	err := c.Setup()
+	err := c.Form(failover.Layout{})
 	if err == nil && fenced {
 		err = c.FenceByBMC("", "")
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"gpcs/internal/sandbox"
 	"gpcs/test/internal/failover"
 	"gpcs/test/testutil/wait"
 )
@@ -17,7 +18,7 @@ const survivor = "node2"
 // fencing repeatedly partitions a two-node cluster with BMC fencing, disconnecting each node in turn. Because of the
 // fencing delay, node2 must always survive.
 func fencing(times int, agent []string) error {
-	c, err := failover.UpWithBMC(fmt.Sprintf("bench-%d-fence", os.Getpid()), "bin", 2)
+	c, err := failover.Up(sandbox.Options{Name: fmt.Sprintf("bench-%d-fence", os.Getpid()), BinDir: "bin", Nodes: 2, BMC: true})
 	if err != nil {
 		return err
 	}

@@ -19,7 +19,7 @@ chmod 755 /usr/sbin/gpcsd.new; mv /usr/sbin/gpcsd.new /usr/sbin/gpcsd; kill $(pg
 // disks full or failed.
 func histories() error {
 	return onNodes("history", 3, func(c *failover.Cluster) error {
-		if err := c.Setup(); err != nil {
+		if err := c.Form(failover.Layout{}); err != nil {
 			return err
 		}
 		for _, state := range []struct{ what, do string }{

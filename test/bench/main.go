@@ -55,6 +55,7 @@ import (
 	"slices"
 	"time"
 
+	"gpcs/internal/sandbox"
 	"gpcs/test/internal/failover"
 )
 
@@ -154,7 +155,7 @@ func measure(m measurement, nodes int) error {
 }
 
 func onNodes(name string, nodes int, run func(c *failover.Cluster) error) error {
-	c, err := failover.Up(fmt.Sprintf("bench-%s-%d", name, time.Now().Unix()%1e6), "bin", nodes)
+	c, err := failover.Up(sandbox.Options{Name: fmt.Sprintf("bench-%s-%d", name, time.Now().Unix()%1e6), BinDir: "bin", Nodes: nodes})
 	if err != nil {
 		return err
 	}

@@ -51,12 +51,11 @@ func scale() error {
 }
 
 func measureScale(c *failover.Cluster, starts int) error {
-	all := strings.Join(c.Nodes(), " ")
-	setup, token := "pcs cluster setup my_cluster "+all, time.Second
+	layout, token := failover.Layout{}, time.Second
 	if n, err := strconv.Atoi(os.Getenv("TOKEN")); err == nil {
-		setup, token = fmt.Sprint(setup, " totem token_coefficient=0 token=", n), time.Duration(n)*time.Millisecond
+		layout.Options, token = fmt.Sprint("totem token_coefficient=0 token=", n), time.Duration(n)*time.Millisecond
 	}
-	if _, err := c.Sh("node1", "pcs host auth "+all+" -u hacluster -p "+sandbox.Password+" && "+setup); err != nil {
+	if err := c.Configure(layout); err != nil {
 		return err
 	}
 	var times []time.Duration

@@ -6,6 +6,7 @@ import (
 	"os"
 	"time"
 
+	"gpcs/internal/sandbox"
 	"gpcs/test/internal/failover"
 )
 
@@ -18,7 +19,7 @@ func silence() error {
 	var all error
 	for _, nodes := range []int{2, 3} {
 		fmt.Printf("silence, %d nodes\n", nodes)
-		c, err := failover.UpWithBMC(fmt.Sprintf("bench-%d-silence", os.Getpid()), "bin", nodes)
+		c, err := failover.Up(sandbox.Options{Name: fmt.Sprintf("bench-%d-silence", os.Getpid()), BinDir: "bin", Nodes: nodes, BMC: true})
 		if err != nil {
 			return err
 		}

@@ -40,7 +40,7 @@ func againstAgents(name string, measure func(*failover.Cluster, dummyCalls) (clu
 	var clusterS, directS, ratios []float64
 	for range countFromEnv("ROUNDS", 1) {
 		err := onNodes(name, 3, func(c *failover.Cluster) error {
-			if err := c.Setup(); err != nil {
+			if err := c.Form(failover.Layout{}); err != nil {
 				return err
 			}
 			// Without a configured limit, a node halves its concurrency under load.

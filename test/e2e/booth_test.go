@@ -182,9 +182,7 @@ pcs constraint ticket add all promoted db-clone loss-policy=demote`)
 func TestTicket_LossFencesOnlyNode(t *testing.T) {
 	slowTier(t)
 	c := newNodesWith(t, sandbox.Options{Nodes: 1, BMC: true})
-	if err := c.Setup(); err != nil {
-		t.Fatal(err)
-	}
+	form(t, c, failover.Layout{})
 	sh(t, c, "node1", `crm_ticket -t deadman -g --force
 pcs stonith create bmc fence_ipmilan ip=`+sandbox.BMCAddress(1)+` lanplus=1 username=`+sandbox.BMCUser+` password=`+sandbox.BMCPassword+` pcmk_host_list=node1
 pcs resource create app ocf:pacemaker:Dummy

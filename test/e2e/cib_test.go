@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/internal/sandbox"
 	"gpcs/test/internal/failover"
 )
 
@@ -45,8 +44,9 @@ func checkSameCIB(c *failover.Cluster) error {
 func TestCIB_FullDiskIsReported(t *testing.T) {
 	slowTier(t)
 	c := newNodes(t, 3)
-	sh(t, c, "node1", "pcs host auth node1 node2 node3 -u hacluster -p "+sandbox.Password+
-		" && pcs cluster setup my_cluster node1 node2 node3")
+	if err := c.Configure(failover.Layout{}); err != nil {
+		t.Fatal(err)
+	}
 	sh(t, c, "node3", "mount -t tmpfs -o size=128k tmpfs /var/lib/pacemaker; mkdir -p /var/lib/pacemaker/cib;"+
 		" dd if=/dev/zero of=/var/lib/pacemaker/filler bs=1k 2>/dev/null; true")
 	r := runOn(t, c, "node1", "pcs", "cluster", "start", "--all")

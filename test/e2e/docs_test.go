@@ -119,7 +119,7 @@ func startPage(c *failover.Cluster, start string) error {
 	case "nothing":
 		return nil
 	case "members":
-		return c.Setup()
+		return c.Form(failover.Layout{})
 	case "tutorial":
 		return c.Tutorial()
 	}

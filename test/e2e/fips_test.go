@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"gpcs/test/internal/failover"
 )
 
 // Hosts with and without FIPS mode can form one cluster.
@@ -21,9 +23,7 @@ func TestFIPS_MixedCluster(t *testing.T) {
 			return nil
 		})
 	}
-	if err := c.Setup(); err != nil {
-		t.Fatal(err)
-	}
+	form(t, c, failover.Layout{})
 	must(t, c, "node1", "pcs", "property", "set", "stonith-enabled=false")
 	must(t, c, "node3", "pcs", "resource", "create", "app", "ocf:pacemaker:Dummy")
 	must(t, c, "node2", "pcs", "status", "wait", "30")

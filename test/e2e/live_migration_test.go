@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"gpcs/internal/sandbox"
+	"gpcs/test/internal/failover"
 )
 
 // migratingAgent imitates a virtual machine, which is active on a node if the shared directory has the file
@@ -45,9 +46,7 @@ func TestLiveMigration_PartitionedDCLeavesOneInstance(t *testing.T) {
 	for _, node := range c.Nodes() {
 		install(t, c, node, "/usr/lib/ocf/resource.d/heartbeat/migrating", migratingAgent)
 	}
-	if err := c.Setup(); err != nil {
-		t.Fatal(err)
-	}
+	form(t, c, failover.Layout{})
 	if err := c.FenceByBMC("", "", "pcmk_reboot_action=off"); err != nil {
 		t.Fatal(err)
 	}

@@ -106,8 +106,8 @@ func needWholeNodes(t *testing.T) {
 func newPristineNodes(t *testing.T, o sandbox.Options) *failover.Cluster {
 	t.Helper()
 	needWholeNodes(t)
-	o.Name = sandboxName()
-	c, err := failover.UpWith(cmp.Or(o.BinDir, binDir), o)
+	o.Name, o.BinDir = sandboxName(), cmp.Or(o.BinDir, binDir)
+	c, err := failover.Up(o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -128,10 +128,16 @@ func newPristineNodes(t *testing.T, o sandbox.Options) *failover.Cluster {
 func newCluster(t *testing.T, n int) *failover.Cluster {
 	t.Helper()
 	c := newNodes(t, n)
-	if err := c.Setup(); err != nil {
+	form(t, c, failover.Layout{})
+	return c
+}
+
+// form creates and starts a cluster on existing nodes.
+func form(t *testing.T, c *failover.Cluster, l failover.Layout) {
+	t.Helper()
+	if err := c.Form(l); err != nil {
 		t.Fatal(err)
 	}
-	return c
 }
 
 // newTutorialCluster creates the tutorial's cluster and waits until its web site responds.

@@ -132,9 +132,7 @@ func TestMetrics_ExporterOnBusyCluster(t *testing.T) {
 	slowTier(t)
 	root := stackRoot(t)
 	c := newNodesWith(t, sandbox.Options{Nodes: 2, Watchdog: true})
-	if err := c.Setup(); err != nil {
-		t.Fatal(err)
-	}
+	form(t, c, failover.Layout{})
 	sharedDisk(t, c)
 	sh(t, c, "node1", `set -e
 pcs stonith sbd device setup device=/dev/shared watchdog-timeout=2 allocate-timeout=1 msgwait-timeout=4 --yes

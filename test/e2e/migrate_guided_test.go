@@ -97,17 +97,17 @@ type guidedCluster struct {
 
 func newGuidedCluster(t *testing.T) guidedCluster {
 	needWholeNodes(t)
-	s, err := sandbox.Up(sandbox.Options{Name: sandboxName(), Nodes: 2, Root: stackRoot(t), SharedDir: binDir,
+	nodes, err := failover.Up(sandbox.Options{Name: sandboxName(), Nodes: 2, Root: stackRoot(t), SharedDir: binDir,
 		Executable: filepath.Join(binDir, "gpcs"), Files: certificateFiles(t, 2)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := guidedCluster{&failover.Cluster{Sandbox: s}, t}
+	c := guidedCluster{nodes, t}
 	t.Cleanup(func() {
 		if t.Failed() {
 			showLogs(t, c.Cluster)
 		}
-		if err := sandbox.Down(s.Name()); err != nil {
+		if err := c.Down(); err != nil {
 			t.Error(err)
 		}
 	})

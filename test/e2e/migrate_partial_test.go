@@ -67,9 +67,7 @@ func TestPartialMigration_LoneNodeWaitsForItsPeer(t *testing.T) {
 	slowTier(t)
 	root := stackRoot(t)
 	c := newNodesWith(t, sandbox.Options{Nodes: 2, BMC: true})
-	if err := c.Setup(); err != nil {
-		t.Fatal(err)
-	}
+	form(t, c, failover.Layout{})
 	if err := c.FenceByBMC("node1", "0"); err != nil {
 		t.Fatal(err)
 	}
@@ -107,9 +105,7 @@ func TestPartialMigration_MajorityKeepsItsResources(t *testing.T) {
 	slowTier(t)
 	root := stackRoot(t)
 	c := newNodesWith(t, sandbox.Options{Nodes: 3, Watchdog: true})
-	if err := c.Setup(); err != nil {
-		t.Fatal(err)
-	}
+	form(t, c, failover.Layout{})
 	must(t, c, "node1", "pcs", "cluster", "config", "update", "totem", "token=1000")
 	enableWatchdogs(t, c)
 	sh(t, c, "node1", "pcs cluster stop node2 && pcs resource create kept ocf:pacemaker:Stateful promotable --wait=60")

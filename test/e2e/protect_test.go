@@ -47,9 +47,7 @@ func checkNoRequestLost(t *testing.T, site *failover.Site) {
 func TestProtect_EnablesFencingWithTestedDevices(t *testing.T) {
 	slowTier(t)
 	c := newNodesWith(t, sandbox.Options{Nodes: 2, BMC: true})
-	if err := c.Setup(); err != nil {
-		t.Fatal(err)
-	}
+	form(t, c, failover.Layout{})
 	sh(t, c, "node1", `set -e; pcs property set stonith-enabled=false
 for i in 1 2; do
 	pcs stonith create fence$i fence_ipmilan ip=192.168.2.$((9+i)) lanplus=1 username=admin password=secret pcmk_host_list=node$i

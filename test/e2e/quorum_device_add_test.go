@@ -81,9 +81,7 @@ func TestQuorumDevice_RefusesUpdateThatLosesQuorum(t *testing.T) {
 	c.QnetdNode = "node3"
 	sh(t, c.Cluster, "node3", "pcs qdevice setup model net")
 	c.startQnetd()
-	if err := c.Setup(); err != nil {
-		t.Fatal(err)
-	}
+	form(t, c.Cluster, failover.Layout{})
 	sh(t, c.Cluster, "node1", "pcs host auth node3 -u hacluster -p hacluster && pcs quorum device add model net host=node3 algorithm=ffsplit")
 	sh(t, c.Cluster, "node1", "pcs cluster stop node2")
 	c.awaitQuorumStatus("node1", "Quorate:          Yes", "Total votes:      2")

@@ -40,9 +40,7 @@ func newQdeviceCluster(t *testing.T, program, algorithm string) *qdeviceCluster 
 		must(t, c.Cluster, "node3", "pcs", "qdevice", "setup", "model", "net")
 	}
 	c.startQnetd()
-	if err := c.Setup(); err != nil {
-		t.Fatal(err)
-	}
+	form(t, c.Cluster, failover.Layout{})
 	must(t, c.Cluster, "node1", "pcs", "host", "auth", "node3", "-u", "hacluster", "-p", sandbox.Password)
 	c.useDevice(true)
 	c.awaitVote()

@@ -16,6 +16,7 @@ import (
 	"gpcs/internal/sandbox"
 	"gpcs/test/checks/docs"
 	"gpcs/test/internal/dbclient"
+	"gpcs/test/internal/failover"
 	"gpcs/test/testutil/tier"
 )
 
@@ -139,9 +140,7 @@ func newRecipeRun(t *testing.T, page *docs.Page) *recipeRun {
 		}
 	}
 	c := newNodesWith(t, sandbox.Options{Nodes: page.Nodes, BMC: true})
-	if err := c.Setup(); err != nil {
-		t.Fatal(err)
-	}
+	form(t, c, failover.Layout{})
 	if err := c.FenceByBMC("", ""); err != nil {
 		t.Fatal(err)
 	}

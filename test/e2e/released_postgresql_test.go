@@ -54,9 +54,7 @@ func newReleasedPostgreSQL(t *testing.T, programs string) *recipeRun {
 		t.Skipf("NOT RUN: %v; install the Debian package postgresql", err)
 	}
 	c := newPristineNodes(t, sandbox.Options{Nodes: 3, BMC: true, BinDir: programs})
-	if err := c.Setup(); err != nil {
-		t.Fatal(err)
-	}
+	form(t, c, failover.Layout{})
 	if err := c.FenceByBMC("", ""); err != nil {
 		t.Fatal(err)
 	}

@@ -139,9 +139,7 @@ func upgradeWithWatchdogs(t *testing.T, old string) {
 // first time, and /etc/hosts does not have its name.
 func upgradeWithoutNames(t *testing.T, old string) {
 	c := newPristineNodes(t, sandbox.Options{Nodes: 3, BinDir: old})
-	if err := c.Setup(); err != nil {
-		t.Fatal(err)
-	}
+	form(t, c, failover.Layout{})
 	removeNodeNames(t, c, `192.168.1.10 node1\n192.168.1.11 node2\n`)
 	must(t, c, "node2", "pcs", "cluster", "start")
 	sh(t, c, "node1", "pcs cluster start --wait=60 && pcs property set stonith-enabled=false && "+

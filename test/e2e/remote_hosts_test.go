@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/internal/sandbox"
 	"gpcs/test/internal/failover"
 )
 
@@ -14,8 +13,7 @@ import (
 func newClusterWithHosts(t *testing.T, hosts int) *failover.Cluster {
 	t.Helper()
 	c := newNodes(t, 3+hosts)
-	sh(t, c, "node1", "pcs host auth "+strings.Join(c.Nodes(), " ")+" -u hacluster -p "+sandbox.Password)
-	sh(t, c, "node1", "pcs cluster setup c node1 node2 node3 --start --wait=60 && pcs property set stonith-enabled=false")
+	form(t, c, failover.Layout{Members: c.Nodes()[:3]})
 	return c
 }
 

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"gpcs/internal/sandbox"
 	"gpcs/test/internal/failover"
 )
 
@@ -34,18 +33,14 @@ func newRemoteCluster(t *testing.T, remote int) *remoteCluster {
 	t.Helper()
 	c := newNodes(t, 3+remote)
 	f := &remoteCluster{c, t, newPowerSwitch(t, c), c.Nodes()[3:]}
-	members := strings.Join(f.members(), " ")
-	sh(t, c, "node1", "pcs host auth "+strings.Join(c.Nodes(), " ")+" -u hacluster -p "+sandbox.Password)
-	sh(t, c, "node1", "pcs cluster setup my_cluster "+members+" && pcs cluster enable --all && pcs cluster start --all")
-	if err := c.AwaitOnline(stepTimeout, f.members()...); err != nil {
-		t.Fatal(err)
-	}
+	form(t, c, failover.Layout{Members: f.members()})
 	for _, node := range c.Nodes() {
 		install(t, c, node, "/usr/sbin/fence_power", powerAgent)
 	}
 	for _, node := range c.Nodes() {
 		must(t, c, "node1", "pcs", "stonith", "create", "fence-"+node, "fence_power", f.power.socket(), "pcmk_host_list="+node)
 	}
+	must(t, c, "node1", "pcs", "property", "set", "stonith-enabled=true")
 	for _, node := range f.remote {
 		must(t, c, "node1", "pcs", "cluster", "node", "add-remote", node, "reconnect_interval=2s", "op", "monitor", "interval=10s")
 	}

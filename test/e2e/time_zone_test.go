@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"gpcs/test/internal/failover"
 )
 
 // fixedZoneFile returns a tzfile(5) of version 1 with one offset and no transitions.
@@ -32,9 +34,7 @@ func TestRules_UseLocalTime(t *testing.T) {
 		sh(t, c, node, "rm -f /etc/localtime && echo "+zone+" | base64 -d > /etc/localtime")
 		restartDaemon(t, c, node)
 	}
-	if err := c.Setup(); err != nil {
-		t.Fatal(err)
-	}
+	form(t, c, failover.Layout{})
 	must(t, c, "node1", "pcs", "property", "set", "stonith-enabled=false", "symmetric-cluster=false")
 	must(t, c, "node1", "pcs", "resource", "create", "job", "ocf:pacemaker:Dummy")
 	must(t, c, "node1", "pcs", "constraint", "location", "job", "rule", "id=now",

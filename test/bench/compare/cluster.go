@@ -94,18 +94,18 @@ func (b *benchmark) withNodes(s setup, bin string, use func(*cluster) error) (er
 	options := sandbox.Options{
 		Name: b.sandboxes.newName(), Nodes: b.nodes, Root: b.root, BMC: s.hasBMC(), Executable: filepath.Join(b.bin, "gpcs"),
 	}
-	c := &cluster{Cluster: &failover.Cluster{}, setup: s, product: stacks[s.stack]}
+	c := &cluster{setup: s, product: stacks[s.stack]}
 	if s.isPair() {
-		options.Nodes, options.Watchdog, c.QnetdNode = 3, true, witness
+		options.Nodes, options.Watchdog = 3, true
 	}
 	if c.product == (gpcs{}) {
-		options.BinDir, options.Command = bin, []string{"gpcsd"}
+		options.BinDir = bin
 	}
-	if c.Sandbox, err = sandbox.Up(options); err != nil {
+	if c.Cluster, err = failover.Up(options); err != nil {
 		return err
 	}
-	if c.Client, err = c.Network(sandbox.Client); err != nil {
-		return errors.Join(err, sandbox.Down(options.Name))
+	if s.isPair() {
+		c.QnetdNode = witness
 	}
 	defer func() { err = errors.Join(err, c.Down()) }()
 	if err := c.onAllNodes(disableSBD + " && " + prepareNode); err != nil {

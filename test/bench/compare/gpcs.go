@@ -3,9 +3,7 @@ package main
 import (
 	"fmt"
 	"os/exec"
-	"strings"
 
-	"gpcs/internal/sandbox"
 	"gpcs/test/internal/failover"
 )
 
@@ -26,7 +24,7 @@ func (g gpcs) create(c *cluster) error {
 }
 
 func (g gpcs) form(c *cluster) error {
-	auth := "pcs host auth " + strings.Join(c.Nodes(), " ") + " -u hacluster -p " + sandbox.Password
+	auth := failover.AuthCommand(c.Nodes()...)
 	if err := c.run(c.Nodes()[0], auth+" && "+g.setupCommand(c)+" && pcs cluster start --all"); err != nil {
 		return err
 	}

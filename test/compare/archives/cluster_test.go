@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gpcs/internal/sandbox"
+	"gpcs/test/internal/failover"
 	"gpcs/test/testutil/wait"
 )
 
@@ -27,7 +28,7 @@ func TestMain(m *testing.M) {
 
 // cluster is a sandbox that runs the real stack. node1 is its first DC.
 type cluster struct {
-	*sandbox.Sandbox
+	*failover.Cluster
 	t      *testing.T
 	shared string // the host's path of sandbox.SharedMount
 }
@@ -42,9 +43,9 @@ func startCluster(t *testing.T, root string, members int, hasRemote bool) *clust
 		options.Nodes++
 	}
 	var err error
-	c.Sandbox, err = sandbox.Up(options)
+	c.Cluster, err = failover.Up(options)
 	c.check(err)
-	t.Cleanup(func() { c.check(sandbox.Down(options.Name)) })
+	t.Cleanup(func() { c.check(c.Down()) })
 	c.serveFencing()
 	for i, node := range c.Nodes() {
 		c.sh(node, "/srv/shared/node install")

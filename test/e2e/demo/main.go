@@ -38,7 +38,7 @@ func main() {
 func run(name string) error {
 	start := time.Now()
 	printStep("Creating three nodes, each with its own network, processes and disk. The host is not modified.")
-	c, err := failover.Up(name, "bin", 3)
+	c, err := failover.Up(sandbox.Options{Name: name, BinDir: "bin", Nodes: 3})
 	if err != nil {
 		return err
 	}

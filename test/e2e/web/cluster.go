@@ -16,7 +16,7 @@ func WithCluster(name string, nodes, resources int, fencing bool, f func(*failov
 		return err
 	}
 	defer func() { err = errors.Join(err, sandbox.Down(name), os.RemoveAll(binDir)) }()
-	c, err := failover.UpWith(binDir, sandbox.Options{Name: name, Nodes: nodes, BMC: fencing})
+	c, err := failover.Up(sandbox.Options{BinDir: binDir, Name: name, Nodes: nodes, BMC: fencing})
 	if err != nil {
 		return err
 	}

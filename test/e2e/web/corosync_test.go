@@ -10,10 +10,11 @@ import (
 func TestSettings_LinksQuorumDeviceAndSBD(t *testing.T) {
 	tier.Slow(t)
 	c, s := startSpareHost(t)
-	for node, line := range map[string]string{"node1": addAddress(1), "node2": addAddress(2), "node3": startQnetd} {
+	for node, line := range map[string]string{"node1": addAddress(1), "node2": addAddress(2)} {
 		_, err := c.Sh(node, line)
 		s.must(err)
 	}
+	s.must(c.SetUpQnetd("node3"))
 	const corosync, sbd, nodes = "cat /etc/corosync/corosync.conf", "pcs stonith sbd status", "pcs status nodes || true"
 	s.runSettingsSteps(c, "#/settings/links", settingsStep{"Add link ...", []string{"node1=10.9.0.1", "node2=10.9.0.2"}, corosync, "ring1_addr: 10.9.0.2"})
 	s.awaitText(`Link 1\s+Up from node1`)
@@ -45,6 +46,3 @@ func TestSettings_LinksQuorumDeviceAndSBD(t *testing.T) {
 
 // addAddress returns the command that gives a node an address for a second link.
 func addAddress(node int) string { return fmt.Sprintf("ip address add 10.9.0.%d/24 dev eth0", node) }
-
-const startQnetd = `pcs qdevice setup model net || exit
-setsid gpcsd qnetd >/var/log/qnetd.log 2>&1 </dev/null & until corosync-qnetd-tool -s >/dev/null 2>&1; do sleep 0.1; done`

@@ -48,7 +48,7 @@ func startJourney(t *testing.T) journey {
 		}
 		t.Cleanup(func() { _ = os.RemoveAll(programs) })
 	}
-	c, err := failover.UpWith(programs, sandbox.Options{Name: fmt.Sprintf("web-%d-new", os.Getpid()), Nodes: 2, BMC: true, Journal: true})
+	c, err := failover.Up(sandbox.Options{BinDir: programs, Name: fmt.Sprintf("web-%d-new", os.Getpid()), Nodes: 2, BMC: true, Journal: true})
 	if err != nil {
 		t.Fatal(err)
 	}

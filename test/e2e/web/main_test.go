@@ -130,7 +130,7 @@ func setUpFixture(n int) (err error) {
 	if fixture.programs, err = BuildBinaries(); err != nil {
 		return err
 	}
-	if fixture.Cluster, err = failover.UpWithBMC(fmt.Sprintf("web-%d", os.Getpid()), fixture.programs, n); err != nil {
+	if fixture.Cluster, err = failover.Up(sandbox.Options{Name: fmt.Sprintf("web-%d", os.Getpid()), BinDir: fixture.programs, Nodes: n, BMC: true}); err != nil {
 		return err
 	}
 	if err = CreateSample(fixture.Cluster, 0, true); err != nil {

@@ -67,7 +67,7 @@ func startSpareHost(t *testing.T) (*failover.Cluster, session) {
 			t.Error(err)
 		}
 	})
-	if c, err = failover.UpWithWatchdog(fmt.Sprintf("web-%d-nodes", os.Getpid()), programs, 3); err != nil {
+	if c, err = failover.Up(sandbox.Options{Name: fmt.Sprintf("web-%d-nodes", os.Getpid()), BinDir: programs, Nodes: 3, Watchdog: true}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := c.Sh("node1", "set -e; pcs host auth node1 node2 -u hacluster -p "+Password+

@@ -14,7 +14,7 @@ import (
 // failed resource and a disabled resource. It adds Dummy resources until the total reaches resources. If fencing is
 // true, BMCs fence the nodes, and a fenced node stays off.
 func CreateSample(c *failover.Cluster, resources int, fencing bool) error {
-	if err := c.Setup(); err != nil {
+	if err := c.Form(failover.Layout{}); err != nil {
 		return err
 	}
 	if fencing {

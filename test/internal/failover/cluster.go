@@ -1,10 +1,13 @@
-// Package failover observes a cluster from the outside. It polls a web site, checks which node has the virtual IP, and
-// queries the daemons' membership. The demo, the benchmark and the end-to-end tests use it to build a cluster on
-// sandbox nodes, inject failures, and measure the result.
+// Package failover creates clusters on sandbox nodes, and observes them from the outside. It polls a web site, checks which node
+// has the virtual IP, and queries the daemons' membership.
+//
+// All tests, benchmarks and demonstrations create their nodes with [Up]. Unless the set-up itself is their subject, they then call
+// [Cluster.Form] or [Cluster.Tutorial].
 package failover
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -22,7 +25,7 @@ import (
 // VIP is the virtual IP of the tutorial.
 const VIP = "192.168.1.100"
 
-// Cluster is a sandbox whose nodes run gpcsd, plus a client network.
+// Cluster is a sandbox plus a client network.
 type Cluster struct {
 	*sandbox.Sandbox
 	Client *sandbox.Network
@@ -35,33 +38,20 @@ func (c *Cluster) Nodes() []string {
 	return slices.DeleteFunc(slices.Clone(c.Sandbox.Nodes()), func(node string) bool { return node == c.QnetdNode })
 }
 
-// Up creates a sandbox with the executables in the directory bin, and starts gpcsd on each node.
-func Up(name, bin string, nodes int) (*Cluster, error) {
-	return UpWith(bin, sandbox.Options{Name: name, Nodes: nodes})
-}
-
-// UpWithBMC is like Up, but gives each node a BMC.
-func UpWithBMC(name, bin string, nodes int) (*Cluster, error) {
-	return UpWith(bin, sandbox.Options{Name: name, Nodes: nodes, BMC: true})
-}
-
-// UpWithWatchdog is like Up, but gives each node a watchdog.
-func UpWithWatchdog(name, bin string, nodes int) (*Cluster, error) {
-	return UpWith(bin, sandbox.Options{Name: name, Nodes: nodes, Watchdog: true})
-}
-
-// UpWith is like Up, but accepts any sandbox options.
-func UpWith(bin string, o sandbox.Options) (*Cluster, error) {
-	bin, err := filepath.Abs(bin)
-	if err != nil {
-		return nil, err
-	}
-	for _, program := range []string{"gpcs", "gpcsd"} {
-		if _, err := os.Stat(filepath.Join(bin, program)); err != nil {
-			return nil, fmt.Errorf("%w; run 'make build'", err)
+// Up creates the nodes of a sandbox. If o.BinDir is set and o.Command is not, each node runs the gpcsd from that directory.
+// Form makes a cluster of such nodes.
+func Up(o sandbox.Options) (_ *Cluster, err error) {
+	if o.BinDir != "" && o.Command == nil {
+		if o.BinDir, err = filepath.Abs(o.BinDir); err != nil {
+			return nil, err
 		}
+		for _, program := range []string{"gpcs", "gpcsd"} {
+			if _, err := os.Stat(filepath.Join(o.BinDir, program)); err != nil {
+				return nil, fmt.Errorf("%w; run 'make build'", err)
+			}
+		}
+		o.Command, o.Executable = []string{"gpcsd"}, cmp.Or(o.Executable, filepath.Join(o.BinDir, "gpcs"))
 	}
-	o.BinDir, o.Command, o.Executable = bin, []string{"gpcsd"}, filepath.Join(bin, "gpcs")
 	s, err := sandbox.Up(o)
 	if err != nil {
 		return nil, err
@@ -151,62 +141,4 @@ func (c *Cluster) AwaitSite(timeout time.Duration) (r Request, err error) {
 		return nil
 	})
 	return r, err
-}
-
-// setupTimeout is how long a cluster may take to form, and the tutorial's web site to respond.
-const setupTimeout = time.Minute
-
-// Setup creates a cluster of all nodes, without printing anything, and waits until they are online.
-func (c *Cluster) Setup() error {
-	all := strings.Join(c.Nodes(), " ")
-	err := c.runQuietly(
-		"pcs host auth "+all+" -u hacluster -p "+sandbox.Password,
-		"pcs cluster setup my_cluster "+all,
-		"pcs cluster start --all",
-		"pcs cluster enable --all",
-		"pcs property set stonith-enabled=false",
-	)
-	if err != nil {
-		return err
-	}
-	return c.AwaitOnline(setupTimeout, c.Nodes()...)
-}
-
-// Tutorial calls Setup and then Resources.
-func (c *Cluster) Tutorial() error {
-	if err := c.Setup(); err != nil {
-		return err
-	}
-	return c.Resources()
-}
-
-// Resources creates the tutorial's resources and waits until the web site responds.
-func (c *Cluster) Resources() error {
-	lines := []string{
-		"pcs resource create virtual_ip ocf:heartbeat:IPaddr2 ip=" + VIP + " cidr_netmask=24 op monitor interval=30s",
-		"pcs resource create web_server ocf:heartbeat:nginx configfile=/etc/nginx/nginx.conf op monitor timeout=20s interval=10s",
-		"pcs constraint colocation add web_server with virtual_ip INFINITY",
-		"pcs constraint order virtual_ip then web_server",
-	}
-	if len(c.Nodes()) == 2 && c.QnetdNode == "" {
-		lines = append(lines, "pcs property set no-quorum-policy=ignore")
-	}
-	if err := c.runQuietly(lines...); err != nil {
-		return err
-	}
-	if _, err := c.AwaitSite(setupTimeout); err != nil {
-		return err
-	}
-	return c.AwaitSettled(setupTimeout)
-}
-
-// runQuietly runs commands on node1. If one fails, the error includes its output.
-func (c *Cluster) runQuietly(lines ...string) error {
-	for _, line := range lines {
-		var output bytes.Buffer
-		if err := c.Type(&output, "node1", line); err != nil {
-			return fmt.Errorf("%w\n%s", err, output.String())
-		}
-	}
-	return nil
 }

@@ -4,31 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"gpcs/internal/sandbox"
 	"gpcs/test/testutil/wait"
 )
-
-// FenceByBMC creates a fence_ipmilan device for each node of a sandbox with BMCs, and enables fencing. Fencing of the
-// preferred node is postponed by delay. more holds additional device parameters.
-func (c *Cluster) FenceByBMC(preferred, delay string, more ...string) error {
-	var lines []string
-	for i, node := range c.Nodes() {
-		params := append([]string{"ip=" + sandbox.BMCAddress(i+1), "lanplus=1", "username=" + sandbox.BMCUser,
-			"password=" + sandbox.BMCPassword, "pcmk_host_list=" + node}, more...)
-		if node == preferred {
-			params = append(params, "pcmk_delay_base="+delay)
-		}
-		lines = append(lines, "pcs stonith create fence-"+node+" fence_ipmilan "+strings.Join(params, " "),
-			"pcs constraint location fence-"+node+" avoids "+node)
-	}
-	if err := c.runQuietly(append(lines, "pcs property set stonith-enabled=true no-quorum-policy=stop")...); err != nil {
-		return err
-	}
-	return c.AwaitSettled(setupTimeout)
-}
 
 // Split is the timeline of a partition of a two-node cluster with fencing.
 type Split struct {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"gpcs/test/internal/failover"
 	"gpcs/test/safety/oracle"
 	"gpcs/test/testutil/wait"
 )
@@ -92,7 +93,7 @@ func removeAndAdd(r *run, victims []*node) (healFunc, error) {
 		if removeErr != nil {
 			return removeErr
 		}
-		return admin.shell(recoveryTimeout, authCommand(name)+" && pcs cluster node add "+name+" --enable")
+		return admin.shell(recoveryTimeout, failover.AuthCommand(name)+" && pcs cluster node add "+name+" --enable")
 	}, nil
 }
 

@@ -54,8 +54,7 @@ func cutQnetdPower(r *run, _ []*node) (healFunc, error) {
 		if err := r.cluster.Boot(host); err != nil {
 			return err
 		}
-		_, err := r.cluster.Sh(host, startQnetd)
-		return err
+		return r.cluster.StartQnetd(host)
 	}, nil
 }
 

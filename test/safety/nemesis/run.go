@@ -115,15 +115,14 @@ func (r *run) createCluster(name string) (err error) {
 		return err
 	}
 	r.writes = history.NewWriteLog(r.At)
-	if r.cluster, err = failover.UpWith(r.sharedPath(""), r.setup.sandboxOptions(name)); err != nil {
+	nodes := r.setup.sandboxOptions(name)
+	nodes.BinDir = r.sharedPath("")
+	if r.cluster, err = failover.Up(nodes); err != nil {
 		return err
 	}
 	r.rules.hub = r.cluster
 	if r.setup.quorumDevice {
 		r.cluster.QnetdNode = r.cluster.Nodes()[r.setup.nodes]
-		if _, err := r.cluster.Sh(r.cluster.QnetdNode, "pcs qdevice setup model net || exit; "+startQnetd); err != nil {
-			return err
-		}
 	}
 	var ctx context.Context
 	ctx, r.stopBackground = context.WithCancel(context.Background())
@@ -135,7 +134,10 @@ func (r *run) createCluster(name string) (err error) {
 	if r.setup.fencing == diskFencing {
 		r.background.Go(func() { r.watchSlots(ctx) })
 	}
-	for _, line := range r.setup.commands(r.cluster.Nodes(), r.cluster.QnetdNode) {
+	if err := r.cluster.Form(r.setup.layout()); err != nil {
+		return err
+	}
+	for _, line := range append(r.setup.fencingCommands(r.cluster), resourceCommands...) {
 		if err := r.nodes[0].shell(recoveryTimeout, line); err != nil {
 			return err
 		}

@@ -204,59 +204,43 @@ func (s setup) sandboxOptions(name string) sandbox.Options {
 	return o
 }
 
-// startQnetd starts the qnetd server, which the sandbox's init does not do.
-const startQnetd = "setsid gpcsd qnetd >>" + sharedDir + "/qnetd.log 2>&1 </dev/null &"
-
-func authCommand(hosts string) string {
-	return "pcs host auth " + hosts + " -u hacluster -p " + sandbox.Password
-}
-
-// commands returns the commands that create the cluster and its resources when run on the first node.
-func (s setup) commands(nodes []string, qnetdHost string) []string {
-	members := strings.Join(nodes, " ")
-	create := "pcs cluster setup my_cluster " + members
+func (s setup) layout() failover.Layout {
+	l, watchdog := failover.Layout{HasQuorumDevice: s.quorumDevice}, int(watchdogTimeout.Seconds())
 	if s.token > 0 {
-		create += " totem token=" + tokenValue(s.token)
-	}
-	lines := []string{authCommand(members + " " + qnetdHost), create}
-	watchdog := int(watchdogTimeout.Seconds())
-	if s.quorumDevice {
-		lines = append(lines, "pcs quorum device add model net algorithm=ffsplit host="+qnetdHost)
+		l.Options = "totem token=" + tokenValue(s.token)
 	}
 	switch s.fencing {
 	case diskFencing:
-		lines = append(lines,
+		l.BeforeStart = []string{
 			fmt.Sprintf("pcs stonith sbd device setup device=%s watchdog-timeout=%d msgwait-timeout=%d --yes",
 				sbdDisk, watchdog, 2*watchdog),
 			// The disk is a regular file. The nodes boot in less than msgwait-timeout; see docs/sbd.md.
-			"pcs stonith sbd enable device="+sbdDisk+" SBD_DELAY_START=yes --force")
+			"pcs stonith sbd enable device=" + sbdDisk + " SBD_DELAY_START=yes --force",
+		}
 	case watchdogFencing:
-		lines = append(lines, fmt.Sprintf("pcs stonith sbd enable SBD_WATCHDOG_TIMEOUT=%d", watchdog))
+		l.BeforeStart = []string{fmt.Sprintf("pcs stonith sbd enable SBD_WATCHDOG_TIMEOUT=%d", watchdog)}
 	}
-	lines = append(lines, "pcs cluster start --all --wait=60", "pcs cluster enable --all")
-	return slices.Concat(lines, s.fencingCommands(nodes), resourceCommands)
+	return l
 }
 
 // sbdDisk is the path of the shared disk on the nodes.
 const sbdDisk = sharedDir + "/" + sbdDiskFile
 
-func (s setup) fencingCommands(nodes []string) []string {
+func (s setup) fencingCommands(c *failover.Cluster) []string {
 	var lines []string
 	switch s.fencing {
 	case noFencing:
 		// The writer counts as having data, but this set-up tests the short tolerance.
-		return []string{"pcs property set stonith-enabled=false corosync-timeouts=false"}
+		return []string{"pcs property set corosync-timeouts=false"}
 	case bmcFencing:
-		for i, node := range nodes {
-			lines = append(lines, fmt.Sprintf(
-				"pcs stonith create fence-%s fence_ipmilan ip=%s lanplus=1 username=%s password=%s pcmk_host_list=%[1]s",
-				node, sandbox.BMCAddress(i+1), sandbox.BMCUser, sandbox.BMCPassword))
+		for _, node := range c.Nodes() {
+			lines = append(lines, c.BMCCommand(node))
 		}
 	case diskFencing:
 		// The agent can need longer to write its message than the default delay of a fence race.
 		lines = append(lines, "pcs stonith create sbd fence_sbd devices="+sbdDisk+" pcmk_delay_base=node1:5s")
 	case fabricFencing:
-		lines = append(lines, "pcs stonith create fabric fence_fabric pcmk_host_list="+strings.Join(nodes, ",")+" meta provides=unfencing")
+		lines = append(lines, "pcs stonith create fabric fence_fabric pcmk_host_list="+strings.Join(c.Nodes(), ",")+" meta provides=unfencing")
 	case watchdogFencing:
 		lines = append(lines, fmt.Sprintf("pcs property set stonith-watchdog-timeout=%v", 2*watchdogTimeout))
 	}

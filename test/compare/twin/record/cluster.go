@@ -18,6 +18,7 @@ import (
 	"gpcs/internal/sandbox"
 	"gpcs/test/compare/twin/sequence"
 	"gpcs/test/compare/twin/slowsync"
+	"gpcs/test/internal/failover"
 )
 
 type nodeState int
@@ -32,7 +33,7 @@ const (
 type cluster struct {
 	stack   Stack
 	seq     sequence.Sequence
-	sandbox *sandbox.Sandbox
+	sandbox *failover.Cluster
 	shared  string // the host's path of sandbox.SharedMount
 
 	// members are the current cluster nodes. stoppedMember is the one that a step of a timed sequence has stopped.
@@ -77,7 +78,7 @@ func newCluster(stack Stack, seq sequence.Sequence) (*cluster, error) {
 		c.fencePipe, err = os.OpenFile(c.path("fence"), os.O_RDWR, 0)
 	}
 	if err == nil {
-		c.sandbox, err = sandbox.Up(options)
+		c.sandbox, err = failover.Up(options)
 	}
 	if err != nil {
 		_ = c.fencePipe.Close() // fencePipe may be nil, in which case Close only returns an error
@@ -93,7 +94,7 @@ func (c *cluster) close() error {
 	for _, node := range c.seq.Hosts() {
 		err = errors.Join(err, c.powerOff(node))
 	}
-	return errors.Join(err, c.fenceErr, sandbox.Down(c.sandbox.Name()), os.RemoveAll(c.shared))
+	return errors.Join(err, c.fenceErr, c.sandbox.Down(), os.RemoveAll(c.shared))
 }
 
 func (c *cluster) path(elements ...string) string {

@@ -21,8 +21,6 @@ const (
 	diskBytes = 600 << 20
 	dataDir   = "pg/data" // except in Debian's layout
 	agentDir  = "pg/gpcs/" + resource
-
-	startQnetd = "setsid gpcsd qnetd >>/var/log/qnetd.log 2>&1 </dev/null &"
 )
 
 // cluster is the sandbox with its database.
@@ -50,7 +48,7 @@ func (c *cluster) boot(node string) error {
 	}
 	err := c.Boot(node)
 	if err == nil && node == c.QnetdNode && c.hasWitness {
-		_, err = c.Sh(node, startQnetd)
+		err = c.StartQnetd(node)
 	}
 	return err
 }

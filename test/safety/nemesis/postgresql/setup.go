@@ -31,8 +31,8 @@ func newCluster(o options) (_ *cluster, err error) {
 	if c.shared, err = os.MkdirTemp("", "nemesis-shared-"); err != nil {
 		return nil, err
 	}
-	c.Cluster, err = failover.UpWith(o.binDir, sandbox.Options{
-		Name: fmt.Sprint("nemesis-pg-", os.Getpid()), Nodes: 3, BMC: !o.isProtected, Watchdog: o.isProtected,
+	c.Cluster, err = failover.Up(sandbox.Options{
+		BinDir: o.binDir, Name: fmt.Sprint("nemesis-pg-", os.Getpid()), Nodes: 3, BMC: !o.isProtected, Watchdog: o.isProtected,
 		StateDisk: diskBytes, StateMounts: c.mounts, SharedDir: c.shared,
 	})
 	if err != nil {
@@ -74,22 +74,15 @@ func (c *cluster) configure(lines ...string) error {
 }
 
 func (c *cluster) createCluster() error {
-	const login = " -u hacluster -p " + sandbox.Password
-	setup := "pcs cluster setup nemesis " + strings.Join(c.Nodes(), " ") + " --enable"
+	l := failover.Layout{HasQuorumDevice: c.hasWitness}
 	if !c.isTuned() && !c.isProtected {
-		setup += " totem token=1500"
+		l.Options = "totem token=1500"
 	}
-	if c.hasWitness {
-		if _, err := c.Sh(c.QnetdNode, "pcs qdevice setup model net && { "+startQnetd+" }"); err != nil {
-			return err
-		}
-		setup += " && pcs quorum device add model net algorithm=ffsplit host=" + c.QnetdNode
-	}
-	if err := c.configure("pcs host auth node1 node2 node3"+login, setup, "pcs cluster start --all --wait=60"); err != nil {
+	if err := c.Form(l); err != nil {
 		return err
 	}
 	if c.isProtected {
-		return c.configure("pcs cluster protect --fast --yes --witness " + c.QnetdNode + login)
+		return c.configure("pcs cluster protect --fast --yes --witness " + c.QnetdNode + " -u hacluster -p " + sandbox.Password)
 	}
 	if err := c.FenceByBMC("", ""); err != nil {
 		return err
