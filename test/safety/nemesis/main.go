@@ -32,6 +32,8 @@ type options struct {
 	binDir   string
 	outDir   string
 	keep     bool
+	// script, if not nil, replaces the random rounds.
+	script func(*run) error
 }
 
 func main() {

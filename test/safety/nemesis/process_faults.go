@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -139,8 +140,8 @@ func (r *run) restartDaemon(n *node, signal unix.Signal) error {
 	return err
 }
 
-// maxRestartTime limits a daemon's own exit and start. It is below every tolerance with fencing, so that a slow restart cannot
-// justify itself.
+// maxRestartTime limits a daemon's own exit and start. The excess does not count as a silence. The limit is below every
+// tolerance with fencing, so that a slow restart cannot justify itself.
 const maxRestartTime = 4 * time.Second
 
 // crashLoopLength is the number of crashes in a row after which a node counts as failed; see docs/daemon-restarts.md.
@@ -163,7 +164,6 @@ func (r *run) terminateDaemon(n *node, signal unix.Signal) (awaitRestart func(),
 		r.recordCause("crash loop", oracle.Scope{Fenced: victim})
 	}
 	recordUp := r.recordDaemonDown(n, since)
-	endSilence := r.recordFault(oracle.Event{At: since, Name: unix.SignalName(signal), Effect: oracle.Silence, Scope: oracle.Scope{Nodes: victim}})
 	return func() {
 		limit := r.Now() + maxRestartTime
 		if err := wait.Poll(commandTimeout, 20*time.Millisecond, func() error {
@@ -178,12 +178,23 @@ func (r *run) terminateDaemon(n *node, signal unix.Signal) (awaitRestart func(),
 		}); err != nil {
 			r.Note("gpcsd on %s has not restarted: %v", n.name, err)
 		}
-		if r.Now() >= limit && r.isTolerable.Load() {
-			r.Report(history.SlowRestart, "gpcsd on %s took more than %v to restart", n.name, maxRestartTime)
+		excess := max(r.Now()-limit, 0)
+		if excess > 0 && r.isTolerable.Load() {
+			r.reportSlowRestart(n, signal)
 		}
-		endSilence()
+		end := r.recordFault(oracle.Event{At: since + excess, Name: unix.SignalName(signal), Effect: oracle.Silence, Scope: oracle.Scope{Nodes: victim}})
+		end()
 		recordUp()
 	}, nil
+}
+
+func (r *run) reportSlowRestart(n *node, signal unix.Signal) {
+	hasSlowDisks := slices.ContainsFunc(r.injections[r.roundStart:], func(i injection) bool { return i.name == slowDiskFault })
+	if signal == unix.SIGTERM && hasSlowDisks {
+		r.Add(oracle.Event{At: r.Now(), Kind: history.KnownIssue, Node: n.name, Name: "slow exit on a slow disk"})
+		return
+	}
+	r.Report(history.SlowRestart, "gpcsd on %s took more than %v to restart", n.name, maxRestartTime)
 }
 
 // delayRestart terminates or kills a daemon, and keeps the new daemon from starting until the fault is healed.

@@ -14,20 +14,28 @@ const quietTime = 1500 * time.Millisecond
 // injectFaults runs rounds of faults until the run's duration has elapsed or ctx is done. The cluster must recover
 // after each round.
 func (r *run) injectFaults(ctx context.Context) error {
+	if r.script != nil {
+		return r.script(r)
+	}
 	for end := time.Now().Add(r.duration); time.Now().Before(end) && ctx.Err() == nil; {
 		if err := r.runRound(r.planner.next()); err != nil {
 			return err
 		}
-		time.Sleep(quietTime)
-		if err := r.runRepairs(); err != nil {
-			return err
-		}
-		if err := r.converge(); err != nil {
+		if err := r.endRound(); err != nil {
 			return err
 		}
 		time.Sleep(r.randomDuration(2 * time.Second))
 	}
 	return nil
+}
+
+// endRound reverts the round's commands, and waits until the cluster has recovered.
+func (r *run) endRound() error {
+	time.Sleep(quietTime)
+	if err := r.runRepairs(); err != nil {
+		return err
+	}
+	return r.converge()
 }
 
 func (r *run) randomDuration(limit time.Duration) time.Duration {

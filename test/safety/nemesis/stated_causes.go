@@ -31,7 +31,9 @@ func (r *run) truth() causes.Truth {
 	return t
 }
 
-// mayStop reports whether a command of the run can stop a resource. The changes of the clients cannot.
+// mayStop reports whether a command of the run can stop a resource. The changes of the clients cannot. The end of a
+// maintenance releases the stops that the maintenance has deferred.
 func mayStop(command, _ string) bool {
-	return slices.ContainsFunc([]string{"cluster stop", "node standby", "node remove"}, func(s string) bool { return strings.Contains(command, s) })
+	stopping := []string{"cluster stop", "node standby", "node remove", "node unmaintenance", "maintenance-mode=false"}
+	return slices.ContainsFunc(stopping, func(s string) bool { return strings.Contains(command, s) })
 }

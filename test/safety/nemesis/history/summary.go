@@ -13,13 +13,15 @@ import (
 // summarize returns the statistics of a history. The events must be sorted by At.
 func summarize(events []Event, periods oracle.Counts) string {
 	kinds, outcomes := map[oracle.Kind]int{}, map[oracle.Outcome]int{}
-	faults, actions, longestStall := map[string]int{}, map[string]int{}, time.Duration(0)
+	faults, actions, issues, longestStall := map[string]int{}, map[string]int{}, map[string]int{}, time.Duration(0)
 	for _, e := range events {
 		kinds[e.Kind]++
 		outcomes[e.Outcome]++
 		switch e.Kind {
 		case Stall:
 			longestStall = max(longestStall, e.At-e.Began)
+		case KnownIssue:
+			issues[e.Name]++
 		case Injection:
 			faults[e.Name]++
 		case oracle.Call, oracle.Fence:
@@ -27,6 +29,9 @@ func summarize(events []Event, periods oracle.Counts) string {
 		}
 	}
 	var b strings.Builder
+	if len(issues) > 0 {
+		fmt.Fprintf(&b, "known issues: %s\n", listCounts(issues))
+	}
 	fmt.Fprintf(&b, "%d faults in %v: %s\n", kinds[Injection], events[len(events)-1].At.Round(time.Second), listCounts(faults))
 	fmt.Fprintf(&b, "rounds: %v\n", periods)
 	fmt.Fprintf(&b, "actions: %s; %d takeovers\n", listCounts(actions), countTakeovers(events))
