@@ -8,14 +8,23 @@ import (
 // A timeout of 0 means that the other nodes must not rely on the node's watchdog.
 type Watchdogs map[string]int64
 
-// AnnouncedWatchdogs returns the watchdog timeouts that the nodes have announced in the status section.
+// AnnouncedWatchdogs returns the watchdog timeouts that the nodes have announced in the status section. A member
+// that announces nothing has the timeout 0. A node that has not been a member since the cluster started is omitted,
+// even if its fencing or an attribute has created a node_state.
 func AnnouncedWatchdogs(doc *cib.Document) Watchdogs {
 	announced := Watchdogs{}
 	for _, state := range cib.NodeStates(doc) {
-		ms := cib.WatchdogTimeoutMS(state)
-		announced[cib.NodeName(state)] = ms
+		if ms := cib.WatchdogTimeoutMS(state); ms > 0 || hasBeenMember(state) {
+			announced[cib.NodeName(state)] = ms
+		}
 	}
 	return announced
+}
+
+// hasBeenMember reports whether a node_state has anything that only a membership leaves there. Pacemaker writes no
+// incarnation.
+func hasBeenMember(state *cib.Element) bool {
+	return cib.Incarnation(state) != "" || state.SelectAttr("watchdog") != nil || len(cib.Histories(state)) > 0
 }
 
 // UnseenWatchdogMS is WatchdogMS for a cluster node that has not joined since the cluster started.

@@ -127,8 +127,9 @@ func TestService_RestoreDeparted(t *testing.T) {
 func TestService_WatchdogTimeoutsSurviveColdStart(t *testing.T) {
 	root := newRoot(t)
 	for _, status := range []string{
-		`<node_state id="1" uname="n1" watchdog="5000"/><node_state id="2" uname="n2"/>`,
+		`<node_state id="1" uname="n1" watchdog="5000"/><node_state id="2" uname="n2" incarnation="7-1"/>`,
 		`<node_state id="1" uname="n1" watchdog="4000"/>`,
+		`<node_state id="1" uname="n1" in_ccm="false" expected="down" fenced=""/>`,
 	} {
 		doc := document(t, status)
 		s, _ := newService(root, doc)
