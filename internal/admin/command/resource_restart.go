@@ -208,7 +208,7 @@ func awaitsProbe(affected instances, now *snapshot) bool {
 		state := cib.NodeStateByName(now.doc, i.node)
 		isOfInstance := func(history *cib.Element) bool {
 			primitive, _, _ := strings.Cut(cib.ID(history), ":")
-			return primitive == i.primitive
+			return primitive == i.primitive && len(cib.Operations(history)) > 0
 		}
 		return state != nil && cib.RecordedUp(state) && !slices.ContainsFunc(cib.Histories(state), isOfInstance)
 	})

@@ -115,8 +115,8 @@ func (u *unpacker) unpackHistory(n *Node, state *cib.Element) {
 
 func (u *unpacker) unpackResourceHistory(n *Node, e *cib.Element) {
 	id := cib.Value(e, "id")
-	ops := u.OldestFirst(e)
-	if id == "" || len(ops) == 0 && !u.Config.ShutdownLock {
+	ops, assumed := u.OldestFirst(e), u.assumedRole(n, e)
+	if id == "" || len(ops) == 0 && assumed == RoleUnknown && !u.Config.ShutdownLock {
 		return
 	}
 	r := u.findForHistory(n, id)
@@ -134,10 +134,10 @@ func (u *unpacker) unpackResourceHistory(n *Node, e *cib.Element) {
 			u.recordFailure(r, n, h)
 		}
 	}
-	u.applyHistory(r, n, ops)
+	u.applyHistory(r, n, ops, assumed)
 }
 
-func (u *unpacker) applyHistory(r *Resource, n *Node, ops []*cib.HistoryEntry) {
+func (u *unpacker) applyHistory(r *Resource, n *Node, ops []*cib.HistoryEntry, assumed Role) {
 	saved := r.Role
 	r.Role = RoleUnknown
 	s := &stateReader{u: u, rsc: r, node: n, trusted: u.trustsFencing(n, ops)}
@@ -145,6 +145,7 @@ func (u *unpacker) applyHistory(r *Resource, n *Node, ops []*cib.HistoryEntry) {
 		s.later = ops[i+1:]
 		s.read(h)
 	}
+	s.assume(assumed)
 	if s.containerAwaitsRecovery(ops) {
 		r.containerLost = true
 		if u.forExecution {

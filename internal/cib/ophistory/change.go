@@ -87,6 +87,10 @@ func remoteNodeChanges(doc *cib.Document, r Result) []cib.Op {
 		} else {
 			incarnation := remotenode.NextIncarnation(doc, node, r.RunAt)
 			ops = remotenode.Joined(node, r.ConnectionChange == Rejoined, incarnation, r.RemoteProgress.Daemon)
+			state := cib.NodeState(doc, node)
+			for _, history := range cib.Histories(state) {
+				ops = append(ops, MarkIfActive(doc, r.RunAt, state, history)...)
+			}
 		}
 		if r.Op.Attr("CRM_meta_container") == "" {
 			ops = append(ops, remotenode.RegisterOps(doc, r.Op.Rsc.ID)...)

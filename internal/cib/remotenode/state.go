@@ -62,7 +62,7 @@ func NextIncarnation(doc *cib.Document, node string, now int64) int64 {
 
 // Left returns the operations that record that the cluster disconnected from a node at the Unix time now. If the node
 // had not yet reported any probe results, its state is still unknown, so its node_state is
-// deleted. Resources that it may be running then wait until it is reconnected or fenced.
+// deleted, except for the marks. Resources that it may be running then wait until it is reconnected or fenced.
 //
 // For the same reason, nothing is recorded if a registered node has no recorded state. The status was lost then,
 // and stopping a connection that failed to start says nothing about the node.
@@ -71,7 +71,7 @@ func Left(doc *cib.Document, node string, now int64) []cib.Op {
 		return nil
 	}
 	if awaitsProbes(doc, node, now) {
-		return []cib.Op{{Kind: cib.Delete, Path: cib.NodeStatePath(node)}}
+		return forgetAllButMarks(cib.NodeState(doc, node))
 	}
 	return disconnectOps(node)
 }
@@ -149,5 +149,9 @@ func deleteOp(node, part string) cib.Op {
 }
 
 func modifyStateOp(node string, attrs ...string) cib.Op {
-	return cib.ModifyStatus(cib.NewElement("node_state", append([]string{"remote_node", "true", "id", node, "uname", node}, attrs...)...))
+	return cib.ModifyStatus(newState(node, attrs...))
+}
+
+func newState(node string, attrs ...string) *cib.Element {
+	return cib.NewElement("node_state", append([]string{"remote_node", "true", "id", node, "uname", node}, attrs...)...)
 }

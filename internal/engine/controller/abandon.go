@@ -10,6 +10,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
+	"gpcs/internal/cib/ophistory"
 )
 
 // An action is in flight until its result appears in the CIB. The functions in this file stop waiting for results that
@@ -69,12 +70,13 @@ func (c *Controller) abandonCleanedUp(rsc string) {
 // deleteStaleResult removes the successful result of an action that was in flight when the history was cleaned up. On
 // its own that result is misleading. For example, a successful demote without the failed start before it makes the
 // resource look active. The caller keeps failed results, which are meaningful on their own.
-func (c *Controller) deleteStaleResult(resultPath string, result opResult) {
+func (c *Controller) deleteStaleResult(doc *cib.Document, resultPath string, result opResult) {
 	rsc, id := path.Split(resultPath)
 	node, name, _ := strings.Cut(path.Clean(rsc), "/")
 	c.abortTransition("result at " + resultPath + " predates the history cleanup")
-	c.submit(step{}, cib.Op{Kind: cib.Delete,
-		Path: cib.HistoryPath(node, name) + fmt.Sprintf("/lrm_rsc_op[@id='%s' and @transition-key='%s']", id, result.key)})
+	ops := []cib.Op{{Kind: cib.Delete,
+		Path: cib.HistoryPath(node, name) + fmt.Sprintf("/lrm_rsc_op[@id='%s' and @transition-key='%s']", id, result.key)}}
+	c.submit(step{}, append(ops, ophistory.MarkIfActive(doc, 0, cib.NodeState(doc, node), cib.History(doc, node, name))...)...)
 }
 
 // abandonOnNode stops waiting for all actions on a node after a late write of a former DC has overwritten its

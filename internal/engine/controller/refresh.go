@@ -8,6 +8,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/leftrunning"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/fence"
 )
 
@@ -33,6 +34,8 @@ type Forgotten struct {
 //   - A resource that may be active on a disconnected remote node is skipped. Naming that node is an error.
 //   - An active resource that is never probed keeps its last result; see mustKeepLastResult.
 //   - A resource that may be active on an offline cluster node is skipped.
+//
+// A remote node can also be lost before its probes; see ophistory.MarkIfActive.
 func Forget(doc *cib.Document, now int64, r Refresh) ([]Forgotten, []cib.Op, error) {
 	wanted, err := primitives(doc, r.Resource)
 	if err != nil {
@@ -70,10 +73,10 @@ func Forget(doc *cib.Document, now int64, r Refresh) ([]Forgotten, []cib.Op, err
 					"Run 'pcs why %[1]s'", node, name)
 			}
 			gone = append(gone, Forgotten{Resource: name, Node: node})
-			if mustKeepLastResult(doc, now, node, rsc) {
+			if mustKeepLastResult(doc, now, state, rsc) {
 				ops = append(ops, forgetAllButLastResult(id, rsc)...)
 			} else {
-				ops = append(ops, cib.Op{Kind: cib.Delete, Path: cib.HistoryPath(id, name)})
+				ops = append(ops, ophistory.Erase(doc, now, state, rsc)...)
 			}
 			ops = append(ops, r.forgetFailures(id, base, failCounts(state, base))...)
 		}

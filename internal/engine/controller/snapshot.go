@@ -312,7 +312,7 @@ func (c *Controller) compare(doc *cib.Document, now snapshot) {
 	}
 	for _, resultPath := range now.diff(c.snapshot) {
 		if result, _ := now.lookup(resultPath); !result.pending {
-			c.handleResult(resultPath, result)
+			c.handleResult(doc, resultPath, result)
 		}
 	}
 	for _, resultPath := range c.snapshot.diff(now) {
@@ -342,9 +342,9 @@ func (c *Controller) probesNode(node string) bool {
 	return c.tr != nil && c.tr.Has(func(a *graph.Action) bool { return a.NodeID == node && a.Kind == graph.RscOp && isProbe(a) })
 }
 
-// handleResult processes one new history entry. The same result can appear in two entries (last and last_failure), in
+// handleResult processes one new history entry in doc. The same result can appear in two entries (last and last_failure), in
 // which case the second one no longer matches an action in flight.
-func (c *Controller) handleResult(resultPath string, result opResult) {
+func (c *Controller) handleResult(doc *cib.Document, resultPath string, result opResult) {
 	if f := c.inFlight[result.key]; f != nil {
 		ok := result.ok || f.act.Operation == "notify" // the exit status of a notification is ignored
 		if !ok {
@@ -357,7 +357,7 @@ func (c *Controller) handleResult(resultPath string, result opResult) {
 		return
 	}
 	if c.cleanedUp[result.key] && result.ok {
-		c.deleteStaleResult(resultPath, result)
+		c.deleteStaleResult(doc, resultPath, result)
 		return
 	}
 	if c.tr != nil {

@@ -47,8 +47,8 @@ func (l *link) followExpiry(now time.Time, doc *cib.Document) {
 	for _, f := range l.failing {
 		rsc, before := f.order.op.Rsc.ID, f.inHistory
 		f.inHistory = cib.FindEntry(doc, l.node, rsc, ophistory.OpKey(rsc, "last_failure", 0)) != nil
-		switch {
-		case cib.History(doc, l.node, rsc) == nil:
+		switch history := cib.History(doc, l.node, rsc); {
+		case history == nil || len(cib.Operations(history)) == 0:
 			f.repeatAt = time.Time{}
 		case before && !f.inHistory:
 			f.repeatAt = now.Add(time.Duration(f.order.op.IntervalMS) * time.Millisecond)

@@ -1,0 +1,52 @@
+package remotenode
+
+import (
+	"slices"
+
+	"gpcs/internal/cib"
+)
+
+// A lost member is unclean regardless of its history. A lost remote or guest node is unclean only if a resource is
+// active there. If the history of such a resource is erased, a mark therefore takes its place until the next probe:
+//
+//	<lrm_resource id="db" class="ocf" provider="heartbeat" type="pgsql">
+//	  <possibly_active role="Promoted"/>
+//
+// A mark has no effect once the history shows the resource's state, and it is deleted with the history. Pacemaker and
+// release 0.4.0 ignore it.
+
+const markTag = "possibly_active"
+
+// MarkedRole returns the role in the mark of a resource history, or "" if the history has no mark.
+func MarkedRole(history *cib.Element) string {
+	if mark := history.SelectElement(markTag); mark != nil {
+		return cib.Value(mark, "role")
+	}
+	return ""
+}
+
+// Mark returns the operation that marks the resource of history as possibly active on a node, in the given role.
+func Mark(node string, history *cib.Element, role string) cib.Op {
+	marked := cib.NewElement("lrm_resource")
+	marked.Attr = slices.Clone(history.Attr)
+	marked.AddChild(cib.NewElement(markTag, "role", role))
+	state := newState(node)
+	state.AddChild(cib.NewHistories(node, marked))
+	return cib.ModifyStatus(state)
+}
+
+// forgetAllButMarks returns the operations that delete a node_state, except for its marks and the attributes that the
+// model needs to read them.
+func forgetAllButMarks(state *cib.Element) []cib.Op {
+	node := cib.ID(state)
+	ops := []cib.Op{{Kind: cib.Delete, Path: cib.NodeStatePath(node)}}
+	for _, history := range cib.Histories(state) {
+		if role := MarkedRole(history); role != "" {
+			ops = append(ops, Mark(node, history, role))
+		}
+	}
+	if len(ops) > 1 {
+		ops = append(ops, modifyStateOp(node, "node_fenced", "0", "incarnation", cib.Incarnation(state)))
+	}
+	return ops
+}
