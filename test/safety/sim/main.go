@@ -270,14 +270,9 @@ func firstCaught(m simulator.Mutation, maxSeeds uint64, workers int) (seed uint6
 	for range workers {
 		group.Go(func() {
 			for s := next.Add(1) - 1; s < bound.Load(); s = next.Add(1) - 1 {
-				opt := m.Options(s)
-				_, err := simulator.Run(opt)
+				err := m.Detect(s)
 				if err == nil {
 					continue
-				}
-				opt.Mutant = ""
-				if _, baselineErr := simulator.Run(opt); baselineErr != nil {
-					continue // the seed also fails without the mutation
 				}
 				mu.Lock()
 				if violation == nil || s < seed {

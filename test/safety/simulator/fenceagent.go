@@ -171,9 +171,10 @@ func (u *deviceRun) act() bool {
 	}
 	f.actions[target] = append(f.actions[target], w.wall())
 	switchOff := func() {
-		if f.setPower(d, target, false); d.feed < 0 || !target.feeds[1-d.feed] { // two feeds make one fencing
+		if d.feed < 0 || !target.feeds[1-d.feed] { // two feeds make one fencing
 			target.reportFencing(u.actionName())
 		}
+		f.setPower(d, target, false)
 	}
 	switch {
 	case u.job.Action == fence.Reboot:

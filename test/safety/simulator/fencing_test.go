@@ -20,8 +20,7 @@ func TestRun_DetectsFencingMutants(t *testing.T) {
 		}
 		detected := false
 		for seed := uint64(0); seed < 100 && !detected; seed++ {
-			_, err := Run(Options{Seed: seed, Fencing: true, Mutant: m.Rule})
-			detected = err != nil
+			detected = m.Detect(seed) != nil
 		}
 		if !detected {
 			t.Errorf("mutant not detected in 100 seeds: %s", m.Rule)

@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/sched"
+	"gpcs/test/safety/oracle"
 )
 
 // Mutant names a rule of the simulator's own code that a run disables, to show that the checks detect the fault.
@@ -106,6 +107,21 @@ func Mutants() []Mutation {
 func (m Mutation) Options(seed uint64) Options {
 	return Options{Seed: seed, Engine: m.Engine, Fencing: m.Fencing, Stress: m.Stress, Remote: m.Remote,
 		QuorumDevice: m.QuorumDevice, Disks: m.Disks, Stressor: m.Stressor, Mutant: m.Rule}
+}
+
+// Detect returns the violation that the mutation causes in one history, or nil if there is none or if the history also fails
+// without it. A needless fencing does not count, because any change of the timing can lead to one of the known issues.
+func (m Mutation) Detect(seed uint64) error {
+	opt := m.Options(seed)
+	_, err := Run(opt)
+	if err == nil || err.(Violation).Rule == oracle.NeedlessFencing {
+		return nil
+	}
+	opt.Mutant = ""
+	if _, baseline := Run(opt); baseline != nil {
+		return nil
+	}
+	return err
 }
 
 // schedule runs the scheduler and applies the mutants that concern stressors.

@@ -71,6 +71,7 @@ func (h *host) replaceDisk(image diskImage) {
 // them before the others. An empty CIB must not replace the configured one. A non-empty CIB may replace it, but
 // then the replaced CIB must be saved. These faults break linearizability, so they come after the history has been checked.
 func (w *world) checkDiskLoss() {
+	w.mayLoseDisks = true
 	hosts, restore := w.members(), w.chance(2)
 	images := map[*host]diskImage{}
 	for _, h := range hosts {

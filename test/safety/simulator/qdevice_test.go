@@ -22,8 +22,7 @@ func TestRun_DetectsQuorumDeviceAndSBDMutants(t *testing.T) {
 		}
 		detected := false
 		for seed := uint64(0); seed < 100 && !detected; seed++ {
-			_, err := Run(m.Options(seed))
-			detected = err != nil
+			detected = m.Detect(seed) != nil
 		}
 		if !detected {
 			t.Errorf("mutant not detected in 100 seeds: %s", m.Rule)

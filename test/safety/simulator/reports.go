@@ -13,8 +13,11 @@ func (w *world) report(e oracle.Event) {
 	if w.violation != nil {
 		return
 	}
-	if e.At = w.elapsed(); e.Kind == oracle.Fault || e.Kind == oracle.Cause {
+	switch e.At = w.elapsed(); e.Kind {
+	case oracle.Fault, oracle.Cause:
 		w.logf("ORACLE %s %s %+v", e.Kind, e.Effect, e.Scope)
+	case oracle.Change:
+		w.logf("ORACLE change %s %s", e.ID, e.Outcome)
 	}
 	w.oracle.Add(e)
 	if found := w.oracle.Violations(); len(found) > 0 {

@@ -17,10 +17,7 @@ func TestRun_DetectsStressorMutants(t *testing.T) {
 		}
 		t.Run(string(m.Rule), func(t *testing.T) {
 			for seed := range uint64(10) {
-				opt := m.Options(seed)
-				_, err := Run(opt)
-				opt.Mutant = ""
-				if _, without := Run(opt); err != nil && without == nil {
+				if m.Detect(seed) != nil {
 					return
 				}
 			}

@@ -134,6 +134,7 @@ type world struct {
 	healings     int // the number of calls of healAll
 	// isFinished is true once the final state has been checked. isUnsettled is true if a later check has left the cluster so.
 	isFinished, isUnsettled bool
+	mayLoseDisks            bool // set by checkDiskLoss, which may replace the disks of a majority
 	oracle                  oracle.Oracle
 	described               map[string]bool // for each resource that the oracle knows, whether it is exclusive
 
