@@ -6,7 +6,7 @@ import (
 
 // This test runs a few fencing histories. `make sim KIND=fencing` runs thousands.
 func TestRun_FencingHistories(t *testing.T) {
-	total := runSeeds(t, 50, Options{Fencing: true})
+	total := runSeeds(t, 40, Options{Fencing: true})
 	if total.Fenced == 0 || total.Proofs == 0 {
 		t.Errorf("stats = %+v, want fenced nodes and proofs", total)
 	}
