@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/sched"
+	"gpcs/test/safety/histories"
 	"gpcs/test/safety/oracle"
 )
 
@@ -109,16 +110,28 @@ func (m Mutation) Options(seed uint64) Options {
 		QuorumDevice: m.QuorumDevice, Disks: m.Disks, Stressor: m.Stressor, Mutant: m.Rule}
 }
 
+// mutantHistories holds a history for each mutant that random histories detect only rarely, or only by a needless fencing.
+var mutantHistories = map[Mutant]string{
+	keepHistory:           "layout remote clients=1\nremote r1 fault=power for=3.4s",
+	noRemotePendingRecord: "layout remote\nstandby n1 via=n1\nstandby n2 via=n1\nwait 20ms\nremote r1 fault=router-daemon for=100ms",
+}
+
 // Detect returns the violation that the mutation causes in one history, or nil if there is none or if the history also fails
-// without it. A needless fencing does not count, because any change of the timing can lead to one of the known issues.
+// without it. Seed 0 selects the mutant's entry in mutantHistories, if it has one. In a random history, a needless fencing does
+// not count, because any change of the timing can lead to one of the known issues.
 func (m Mutation) Detect(seed uint64) error {
-	opt := m.Options(seed)
-	_, err := Run(opt)
-	if err == nil || err.(Violation).Rule == oracle.NeedlessFencing {
+	run, opt := Run, m.Options(seed)
+	h, parseErr := histories.Parse(mutantHistories[m.Rule])
+	isRandom := seed > 0 || parseErr != nil
+	if !isRandom {
+		run = func(opt Options) (Stats, error) { return Replay(h, opt) }
+	}
+	_, err := run(opt)
+	if err == nil || isRandom && err.(Violation).Rule == oracle.NeedlessFencing {
 		return nil
 	}
 	opt.Mutant = ""
-	if _, baseline := Run(opt); baseline != nil {
+	if _, baseline := run(opt); baseline != nil {
 		return nil
 	}
 	return err

@@ -9,3 +9,11 @@ func TestRun_RemoteHistories(t *testing.T) {
 		t.Errorf("stats = %+v, want resource starts, fenced nodes and remote faults", total)
 	}
 }
+
+func TestDetect_MutantHistories(t *testing.T) {
+	for rule := range mutantHistories {
+		if (Mutation{Rule: rule, Remote: true}).Detect(0) == nil {
+			t.Errorf("mutant not detected by its history: %s", rule)
+		}
+	}
+}
