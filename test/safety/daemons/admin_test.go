@@ -25,7 +25,7 @@ type adminState struct {
 	members []string
 	// config is the configuration that was read last.
 	config *configuration
-	// deadline is when the last temporary change ends.
+	// deadline is when the last delayed effect of a command is due, such as the end of a temporary change.
 	deadline time.Time
 	changes  changeLog
 	// scopes holds what each command so far has explained.
@@ -60,16 +60,13 @@ func (r request) deadline() time.Duration {
 
 // administer runs a command of pcs, and tells the oracle what it explains.
 func (c *cluster) administer(n *node, line histories.Line) (output string, ok bool) {
-	line = slices.Clone(line)
-	for i, word := range line {
-		if strings.HasSuffix(word, ".xml") {
-			line[i] = filepath.Join(c.dir, word)
-		}
-	}
 	cmd, args := subcommand.Resolve(commandTree(), slices.Clone(line))
 	d := subcommand.DescriptorOf(cmd)
-	r := request{n, line, d.Name, args}
 	c.note("* on %s: pcs %s", n.Name, line)
+	if line, ok = c.withFilePath(line, d.Name == "cluster cib"); !ok {
+		return "the CIB has not been saved in that file", false
+	}
+	r := request{n, line, d.Name, args}
 	if isReadOnly(d) || r.has("-f") {
 		return c.runPCS(n, line)
 	}
@@ -95,6 +92,21 @@ func (c *cluster) administer(n *node, line histories.Line) (output string, ok bo
 		c.agents.lastChange = time.Now()
 	})
 	return output, ok
+}
+
+// withFilePath replaces the name of a CIB file with its path. It returns false if the line needs a file that no command has saved,
+// because pcs would start from an empty configuration.
+func (c *cluster) withFilePath(line histories.Line, savesFile bool) (histories.Line, bool) {
+	i := slices.IndexFunc(line, func(word string) bool { return strings.HasSuffix(word, ".xml") })
+	if i < 0 {
+		return line, true
+	}
+	line = slices.Clone(line)
+	if line[i] = filepath.Join(c.dir, line[i]); savesFile {
+		check(os.RemoveAll(line[i]))
+	}
+	_, err := os.Stat(line[i])
+	return line, savesFile || err == nil
 }
 
 // targetsLocked returns the nodes that a command names. Without any, it acts on the node on which it runs.
@@ -177,6 +189,9 @@ func (c *cluster) beginStopLocked(n *node, r request) {
 	if r.name == "cluster kill" {
 		c.injectRequestLocked(r.name, n)
 	}
+	if r.name == "cluster kill" && c.isProtected { // the watchdog stays armed
+		c.postponeRestLocked(c.tolerance() + protectedWatchdogWait)
+	}
 }
 
 // quorumLossLocked returns what the loss of quorum explains.
@@ -195,10 +210,14 @@ func (c *cluster) forgetParametersLocked(nodes ...*node) {
 
 func (c *cluster) endRequestLocked(r request, ok bool) {
 	if d := r.deadline(); d > 0 {
-		c.admin.deadline = time.Now().Add(d + time.Second)
+		c.postponeRestLocked(d + time.Second)
 	}
 	targets := c.targetsLocked(r)
 	switch {
+	case !ok && r.name == "cluster stop":
+		for _, n := range targets {
+			n.mayStop = true
+		}
 	case !ok:
 	case r.name == "cluster stop" || r.name == "cluster kill":
 		for _, n := range targets {
@@ -213,13 +232,19 @@ func (c *cluster) endRequestLocked(r request, ok bool) {
 		}
 	case r.name == "cluster start":
 		for _, n := range targets {
-			n.services, n.leftRunning = running, nil
+			n.services, n.leftRunning, n.mayStop = running, nil, false
 		}
 	case (r.name == "resource cleanup" || r.name == "resource refresh") && !slices.ContainsFunc(r.args, func(s string) bool { return strings.Contains(s, "=") }):
 		c.agents.failures = slices.DeleteFunc(c.agents.failures, func(f failure) bool {
 			isNamed := len(r.args) == 0 || slices.Contains(c.admin.config.primitives(r.args[0]), f.rsc)
 			return isNamed && f.node.services == running && f.node.IsOn() && len(c.faults.touched) == 0 && time.Since(f.at) > time.Second
 		})
+	}
+}
+
+func (c *cluster) postponeRestLocked(d time.Duration) {
+	if deadline := time.Now().Add(d); deadline.After(c.admin.deadline) {
+		c.admin.deadline = deadline
 	}
 }
 

@@ -64,6 +64,8 @@ type node struct {
 	// downtime replaces restartDelay for the next restart, if it is longer.
 	downtime time.Duration
 	services services
+	// mayStop is true from a failed stop until the next start. The node may still complete it.
+	mayStop bool
 	// hasSeenAll is true if the cluster has been at rest with all members since this node's cluster services started.
 	hasSeenAll bool
 	instances  map[string]*instance // the running services, by resource

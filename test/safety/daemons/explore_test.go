@@ -19,6 +19,22 @@ var (
 	untilRule = flag.String("until", "", "rule whose first violation ends TestExplore")
 )
 
+// A generated history can show a known issue, so this test checks only the rule that has none.
+func TestGenerate_NothingIsActiveTwice(t *testing.T) {
+	for seed := range uint64(8) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			selectTier(t, false)
+			o := mustRun(t, generate(seed))
+			o.trace.keepOnFailure(t)
+			for _, v := range o.violations {
+				if v.Rule == oracle.ActiveTwice {
+					t.Error(v)
+				}
+			}
+		})
+	}
+}
+
 // TestExplore runs generated histories. It saves each one that fails, once for each rule that it breaks.
 func TestExplore(t *testing.T) {
 	if *limit == 0 {

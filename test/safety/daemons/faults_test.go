@@ -195,7 +195,9 @@ func (c *cluster) breakKey(n *node, length time.Duration) {
 		check(os.WriteFile(n.Root().CorosyncAuthkey(), nil, 0o600))
 		c.restart(n, false, 0)
 		time.Sleep(length)
-		check(os.WriteFile(n.Root().CorosyncAuthkey(), key, 0o600))
+		if now, err := os.ReadFile(n.Root().CorosyncAuthkey()); err == nil && len(now) == 0 { // a command may have replaced it
+			check(os.WriteFile(n.Root().CorosyncAuthkey(), key, 0o600))
+		}
 	}
 	c.locked(func() { c.endFaultLocked(id) })
 }

@@ -31,6 +31,7 @@ type generator struct {
 	layout
 	style
 	activities []activity
+	deck       []int             // the activities that are still to be drawn before any is repeated
 	faults     []string          // the kinds of severe fault
 	favorites  map[string]string // the value that a placeholder usually has
 	steps      []string
@@ -38,13 +39,10 @@ type generator struct {
 	serial     int
 }
 
-var allActivities = sync.OnceValue(func() []activity {
-	commands := commandActivities()
-	list := slices.Clone(otherActivities)
-	for _, name := range slices.Sorted(maps.Keys(commands)) {
-		list = append(list, commands[name])
-	}
-	return list
+var allActivities = sync.OnceValue(func() map[string]activity {
+	all := commandActivities()
+	maps.Copy(all, otherActivities)
+	return all
 })
 
 // generate returns the history of a seed.
@@ -55,9 +53,7 @@ func generate(seed uint64) histories.History {
 	var err error
 	g.layout, err = parseLayout(h.Layout)
 	check(err)
-	for range 3 + g.IntN(4) {
-		g.activities = append(g.activities, g.randomActivity())
-	}
+	g.selectActivities()
 	for range 1 + g.IntN(2) {
 		g.faults = append(g.faults, pick(g, "cut", "cut", "cut", "poweroff", "poweroff", "kill", "breakkey", "hang"))
 	}
@@ -100,13 +96,25 @@ func (g *generator) randomLayout() histories.Line {
 	return append(line, fmt.Sprint("timing=", g.IntN(1000)))
 }
 
-func (g *generator) randomActivity() activity {
+// selectActivities selects the activities of some themes, and one or two of any kind.
+func (g *generator) selectActivities() {
+	for _, theme := range themes {
+		for i, isSelected := 0, g.IntN(5) < 2; isSelected && i < len(theme); i++ {
+			g.activities = append(g.activities, g.randomActivity(theme[i]))
+		}
+	}
+	for range 1 + g.IntN(2) {
+		g.activities = append(g.activities, g.randomActivity(slices.Sorted(maps.Keys(allActivities()))))
+	}
+}
+
+func (g *generator) randomActivity(names []string) activity {
 	total := 0
-	for _, a := range allActivities() {
-		total += a.weight
+	for _, name := range names {
+		total += allActivities()[name].weight
 	}
 	n := g.IntN(total)
-	return allActivities()[slices.IndexFunc(allActivities(), func(a activity) bool { n -= a.weight; return n < 0 })]
+	return allActivities()[names[slices.IndexFunc(names, func(name string) bool { n -= allActivities()[name].weight; return n < 0 })]]
 }
 
 // add adds steps that ";" separates.
@@ -117,7 +125,7 @@ func (g *generator) add(steps string) {
 			shell, after, _ := strings.Cut(rest, " ")
 			line = shell + ": " + before + after
 		} else if strings.HasPrefix(line, "pcs ") {
-			line = pick(g, "any", "any", pick(g, g.memberNames()...)) + ": " + line
+			line = pick(g, "any", "any", "any", pick(g, g.memberNames()...)) + ": " + line
 		}
 		if line != "settle" || len(g.steps) > 0 && g.steps[len(g.steps)-1] != line {
 			g.steps = append(g.steps, line)
@@ -134,12 +142,20 @@ func (g *generator) takeRevert() string {
 
 // addActivity adds an activity, or reverts an earlier one.
 func (g *generator) addActivity() {
-	if g.IntN(len(g.reverts)+4) >= 4 {
+	if g.IntN(len(g.reverts)+6) >= 6 {
 		g.add(g.takeRevert())
 		return
 	}
-	form := pick(g, pick(g, g.activities...).forms...)
-	form = strings.Replace(form, "pcs cluster cib-push {batch}", g.randomBatch(), 1)
+	if len(g.deck) == 0 {
+		g.deck = g.Perm(len(g.activities))
+	}
+	forms := g.activities[g.deck[0]].forms
+	g.deck = g.deck[1:]
+	usable := slices.DeleteFunc(slices.Clone(forms), func(form string) bool { return g.lacksDatabase && strings.Contains(form, " db") })
+	if len(usable) > 0 {
+		forms = usable
+	}
+	form := strings.Replace(pick(g, forms...), "pcs cluster cib-push {batch}", g.randomBatch(), 1)
 	steps, revert, _ := strings.Cut(g.fill(form), " / ")
 	if g.add(steps); revert != "" && !slices.Contains(g.reverts, revert) {
 		g.reverts = append(g.reverts, revert)

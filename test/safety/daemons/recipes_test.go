@@ -25,7 +25,7 @@ var recipes = map[string]activity{
 	"resource unmanage":     {[]string{"{resource} / pcs resource manage {resource}", "{resource} --monitor / pcs resource manage {resource} --monitor"}, 15},
 	"resource refresh":      {[]string{"", "", "{resource}", "node={node}"}, 30},
 	"resource cleanup":      {[]string{"", "{resource}", "node={node}"}, 10},
-	"cluster stop":          {[]string{"{member} / pcs cluster start {member}", "{member} / pcs cluster start {member}", "{member} --force / pcs cluster start {member}", "--all / pcs cluster start {member}; pcs cluster start --all", "{local} --pacemaker / pcs cluster start {member}"}, 50},
+	"cluster stop":          {[]string{"{member} / pcs cluster start {member}", "{member} / pcs cluster start {member}", "{local} / pcs cluster start {member}", "{member} --force / pcs cluster start {member}", "--all / pcs cluster start {member}; pcs cluster start --all", "{local} --pacemaker / pcs cluster start {member}"}, 50},
 	"cluster kill":          {[]string{"{local} / pcs cluster start {member}"}, 3},
 	"cluster disable":       {[]string{"{member} / pcs cluster enable {member}; pcs cluster start {member}"}, 2},
 	"cluster node remove":   {[]string{"node3 / pcs cluster node add node3 --start --enable"}, 5},
@@ -39,7 +39,7 @@ var recipes = map[string]activity{
 	"resource restart":      {[]string{"{resource}", "{resource} {member}"}, 6},
 	"resource relocate run": {[]string{"{top}"}, 2},
 	"resource update":       {[]string{"{primitive} mode={mode}", "{primitive} op monitor interval=4s on-fail={on-fail}", "{primitive} op monitor interval=4s on-fail={on-fail}", "{primitive} op {start-or-stop} interval=0s on-fail={on-fail}"}, 30},
-	"resource meta":         {[]string{"{primitive} allow-migrate=true", "solo allow-migrate=true", "{primitive} migration-threshold=1", "{resource} resource-stickiness={score}"}, 12},
+	"resource meta":         {[]string{"{primitive} allow-migrate=true", "solo allow-migrate=true", "solo allow-migrate=true", "{primitive} migration-threshold=1", "{resource} resource-stickiness={score}"}, 12},
 	"resource create":       {[]string{"{creation} / pcs resource delete {new}"}, 8},
 	"resource delete":       {[]string{"{primitive}"}, 2},
 	"resource clone":        {[]string{"solo / pcs resource unclone solo"}, 1},
@@ -52,11 +52,24 @@ var recipes = map[string]activity{
 	"apply":                 {[]string{"--confirm-within 20s -- {change}", "--confirm-within 20s -- {change} / pcs apply --confirm"}, 8},
 }
 
-// otherActivities lists what is not a command of pcs.
-var otherActivities = []activity{
-	{[]string{"crash {primitive}", "crash {primitive}", "crash db {member}", "fail {primitive} start; crash {primitive}"}, 40},
-	{[]string{"fail {primitive} stop", "fail {primitive} stop; crash {primitive}", "fail db promote", "fail db demote", "fail {primitive} migrate_to", "fail {primitive} migrate_from"}, 12},
-	{[]string{"renumber {new-ids} / renumber {ids}"}, 3},
+// otherActivities holds what is not a command of pcs.
+var otherActivities = map[string]activity{
+	"crash":    {[]string{"crash {primitive}", "crash {primitive}", "crash db {member}", "fail {primitive} start; crash {primitive}"}, 40},
+	"fail":     {[]string{"fail {primitive} stop", "fail {primitive} stop; crash {primitive}", "fail db promote", "fail db demote", "fail {primitive} migrate_to", "fail {primitive} migrate_from"}, 12},
+	"renumber": {[]string{"renumber {new-ids} / renumber {ids}"}, 3},
+}
+
+// themes lists the work that most often meets faults in practice. A history gets each theme with a chance of 2 in 5, and then one
+// activity from each of its lists.
+var themes = [][][]string{
+	{{"property set", "node maintenance"}},
+	{{"resource unmanage", "node maintenance", "node standby", "resource disable"}},
+	{{"resource refresh", "resource cleanup"}},
+	{{"cluster stop"}},
+	{{"cluster stop", "cluster kill", "cluster node remove", "cluster reboot", "renumber", "stonith fence"}},
+	{{"undo", "apply", "cluster cib-push"}},
+	{{"resource update"}, {"crash", "fail"}},
+	{{"resource meta"}, {"node standby", "resource ban", "resource move"}},
 }
 
 // omitted holds the reasons why commands are not drawn, by the beginning of their names. A command that is not recorded in the

@@ -43,6 +43,9 @@ func (c *cluster) settle() bool {
 	if !isQuorate { // any recovery may be pending
 		c.explainLocked("the lack of quorum", c.quorumLossLocked())
 	}
+	if c.isProtected && !c.witness.IsOn() { // any further fault overlaps with this one
+		c.endFaultLocked(c.beginFaultLocked(oracle.Impairment, "the witness is still off", 0))
+	}
 	for _, n := range members {
 		n.hasSeenAll = n.hasSeenAll || isComplete
 	}
@@ -140,7 +143,11 @@ func (c *cluster) unrest() (problem string) {
 func (c *cluster) resolveServices(n *node) (problem string) {
 	var intent services
 	var isCutOff bool
-	if c.locked(func() { intent, isCutOff = n.services, n.isCutOff }); !n.IsOn() || intent == stopped || intent == running && !isCutOff {
+	if c.locked(func() {
+		if intent, isCutOff = n.services, n.isCutOff; n.mayStop && intent == running {
+			intent = uncertain
+		}
+	}); !n.IsOn() || intent == stopped || intent == running && !isCutOff {
 		return ""
 	}
 	state, err := c.state(n.Name)
@@ -153,10 +160,10 @@ func (c *cluster) resolveServices(n *node) (problem string) {
 	case strings.Contains(status, "Restart this machine"), intent == uncertain && !state.Running:
 		c.markStoppedLocked(n)
 		c.emitLocked(oracle.Event{Kind: oracle.Leave, Node: n.Name})
-	case intent == uncertain:
+	case n.services == uncertain:
 		n.services = running
 		c.emitLocked(oracle.Event{Kind: oracle.Join, Node: n.Name})
-	case c.isSurelyQuorateLocked() && !c.admin.config.isInMaintenance(n) && !c.admin.config.isInStandby(n):
+	case isCutOff && c.isSurelyQuorateLocked() && !c.admin.config.isInMaintenance(n) && !c.admin.config.isInStandby(n):
 		return n.Name + " is a member without storage"
 	}
 	return ""

@@ -108,7 +108,11 @@ func (c *cluster) truthLocked(config *configuration, configured *model.Cluster) 
 		}
 	}
 	for _, f := range c.agents.failures {
-		t.addFailure(f, append(config.responses(f.rsc), f.onFail), configured)
+		responses := append(config.responses(f.rsc), f.onFail)
+		if c.isUnfenced && slices.Contains(responses, "fence") {
+			responses = append(responses, "stop")
+		}
+		t.addFailure(f, responses, configured)
 	}
 	return t, true
 }
