@@ -57,7 +57,7 @@ func (c *cluster) beginFaultLocked(effect oracle.Effect, name string, length tim
 			e.Tolerated = 5 * time.Second
 		}
 	}
-	if len(e.Scope.Nodes) == 0 {
+	if len(e.Scope.Nodes) == 0 && len(c.runningMembersLocked()) == len(c.admin.members) { // the witness is not needed
 		e.Effect = oracle.Impairment
 	}
 	c.note("* %s", name)
@@ -110,9 +110,7 @@ func (c *cluster) powerCycle(n *node, length time.Duration) {
 	var id string
 	c.locked(func() {
 		id = c.beginFaultLocked(oracle.Loss, n.Name+" loses its power", 0, n)
-		if c.injectLossLocked(n); n == c.witness && len(c.runningMembersLocked()) < len(c.admin.members) {
-			c.explainLocked("the loss of the witness", c.quorumLossLocked())
-		}
+		c.injectLossLocked(n)
 	})
 	if c.switchOff(n); length > 0 {
 		time.Sleep(length)

@@ -239,7 +239,7 @@ func (g *generator) severeFault(isAimed bool) string {
 	kind, options := pick(g, g.faults...), " for="+g.randomTime(length)
 	switch {
 	case kind == "cut" && g.oneIn(3):
-		options += " from=" + pick(g, "all", pick(g, hosts...))
+		options += " from=" + pick(g, "all", pick(g, slices.DeleteFunc(hosts, func(name string) bool { return name == target })...))
 	case kind == "poweroff" && g.oneIn(3):
 		options, g.reverts = "", append(g.reverts, "poweron "+target)
 	case (kind == "breakkey" || kind == "hang") && !slices.Contains(g.memberNames(), target):

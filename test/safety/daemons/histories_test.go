@@ -41,6 +41,9 @@ func expectPass(t *testing.T, h histories.History) {
 	if o.trace.keepOnFailure(t); len(o.violations) > 0 {
 		t.Error(o.violations[0])
 	}
+	for _, step := range o.failedSteps {
+		t.Errorf("a command has failed. If that is expected, add ' ?' to it:\n%s", step)
+	}
 }
 
 // Each file is a fault that has been fixed. If it restarts a daemon, it runs again with SIGKILL in the slow tier.
@@ -93,11 +96,17 @@ func TestReplay(t *testing.T) {
 			if slices.ContainsFunc(o.violations, h.Expects) {
 				expected++
 			}
-			if len(o.violations) > 0 || *keepAll {
-				t.Errorf("violations: %v\nthe trace is in %s", o.violations, o.trace.save("gpcs-"+t.Name()))
+			t.Logf("violations: %v\nfailed commands: %q\nthe trace is in %s", o.violations, o.failedSteps, o.trace.save("gpcs-"+t.Name()))
+			if len(h.Expect) == 0 && len(o.violations) > 0 {
+				t.Fail()
 			}
 		}
-		t.Logf("%d of %d runs show the expected violation", expected, runs)
+		if len(h.Expect) > 0 {
+			t.Logf("%d of %d runs show %s", expected, runs, h.Expect)
+		}
+		if len(h.Expect) > 0 && expected == 0 {
+			t.Fail()
+		}
 	})
 }
 

@@ -2,6 +2,7 @@ package daemons
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -50,6 +51,7 @@ var virtualIP = netip.MustParseAddr("192.0.2.100")
 var layouts = map[string]layout{
 	"tutorial-pair":  {members: 2, isUnfenced: true},
 	"protected-pair": {members: 2, isProtected: true},
+	"unfenced-trio":  {members: 3, isUnfenced: true},
 	"bmc-trio":       {members: 3},
 	"bmc-pair":       {members: 2},
 	"fabric-pair":    {members: 2, fabric: true},
@@ -80,7 +82,9 @@ func parseLayout(line histories.Line) (l layout, err error) {
 			return l, err
 		}
 	}
-	l.lacksDatabase = !hasDatabase
+	if l.lacksDatabase = !hasDatabase; l.remote && !l.hasPowerDevice() {
+		return l, errors.New("a remote node needs a layout with BMCs")
+	}
 	return l, nil
 }
 

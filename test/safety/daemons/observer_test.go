@@ -22,6 +22,8 @@ type verdict struct {
 	violations []oracle.Violation
 	counts     oracle.Counts
 	events     []oracle.Event
+	// failedSteps lists the commands that have failed without being marked with "?".
+	failedSteps []string
 }
 
 // observer passes events to the oracle, and keeps the trace. cluster.mu guards it, except for note.

@@ -85,7 +85,8 @@ func (c *cluster) isPromotedLocked(rsc string) bool {
 
 // isAvailableLocked reports whether a node can run resources, whatever the configuration says.
 func (c *cluster) isAvailableLocked(n *node) bool {
-	return n.IsOn() && n.services == running && (!n.isMember || slices.Contains(c.admin.members, n.Name))
+	isDisconnected := c.admin.config.settings[setting{"resources", n.Name, "target-role"}] == "Stopped"
+	return n.IsOn() && !isDisconnected && n.services == running && (!n.isMember || slices.Contains(c.admin.members, n.Name))
 }
 
 // truthLocked returns a CIB in which remote and guest nodes are ordinary members. isKnown is false if no member can be expected

@@ -132,8 +132,9 @@ func (p *stepParser) optionalNode(i int) string {
 }
 
 func (p *stepParser) command(shell string) step {
-	line, isBackground := p.line[1:], p.line[len(p.line)-1] == "&"
-	if isBackground {
+	line, mark := p.line[1:], p.line[len(p.line)-1]
+	isBackground, mayFail := mark == "&", mark == "?"
+	if isBackground || mayFail {
 		line = line[:len(line)-1]
 	}
 	if len(line) < 2 || line[0] != "pcs" {
@@ -144,10 +145,12 @@ func (p *stepParser) command(shell string) step {
 		p.nodes(shell)
 	}
 	run := func(c *cluster) {
-		if shell == "any" {
-			c.administer(c.liveMember(), line[1:])
-		} else {
-			c.administer(c.node(shell), line[1:])
+		n := c.liveMember()
+		if shell != "any" {
+			n = c.node(shell)
+		}
+		if output, ok := c.administer(n, line[1:]); !ok && !mayFail {
+			c.locked(func() { c.failedSteps = append(c.failedSteps, p.line.String()+": "+output) })
 		}
 	}
 	if isBackground {

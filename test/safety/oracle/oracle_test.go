@@ -9,14 +9,14 @@ import (
 	"time"
 )
 
-// parse returns the events of a cluster of n1 to n3, on which db is promoted on n1, with ip and web. solo runs on n2. Each line of
+// parse returns the events of a cluster of n1 to n3, on which db is promoted on n1, with ip and web. solo runs a guest on n2. Each line of
 // script is "SECONDS KIND ARGUMENT...".
 func parse(t *testing.T, c Cluster, script string) []Event {
 	c.Members, c.Tolerated, c.Recovery, c.Reaction = []string{"n1", "n2", "n3"}, 5*time.Second, time.Minute, time.Second
 	role := Promoted("db")
 	events := []Event{{Kind: Setup, Cluster: &c}, {Kind: Config, Resources: []Resource{{Name: "db"}, {Name: role, IsExclusive: true},
 		{Name: "ip", IsExclusive: true, IsAddress: true, After: []string{role}, With: []string{role}},
-		{Name: "web", IsExclusive: true, After: []string{"ip"}, With: []string{"ip"}}, {Name: "solo", IsExclusive: true}}}}
+		{Name: "web", IsExclusive: true, After: []string{"ip"}, With: []string{"ip"}}, {Name: "solo", IsExclusive: true, Guest: "guest"}}}}
 	const start = "0 active n1 db; 0 active n2 db; 0 active n1 db/promoted; 0 active n1 ip; 0 active n1 web; 0 active n2 solo; 0 rest;"
 	for line := range strings.SplitSeq(start+script, ";") {
 		words := append(strings.Fields(line), "", "")
@@ -127,6 +127,8 @@ func TestJudge(t *testing.T) {
 		"overlapping faults":             {fenced, longCut + "20 fault loss n2; 21 fence n3; 22 fault-end n2; 30 rest", ""},
 		"postponed fencing":              {fenced, "1 power-off n3; 2 rest; 3 fence n3; 4 rest", ""},
 		"fencing is repeated later":      {fenced, "1 cause fence n3; 1 power-off n3; 1 fence n3; 2 rest; 3 fence n3; 4 rest", NeedlessFencing},
+		"restart of a lost guest":        {fenced, "1 fault loss guest; 2 stop n2 solo; 3 fault-end guest; 4 rest", ""},
+		"restart of a guest in standby":  {fenced, "1 cause node guest; 2 stop n2 solo; 4 rest", NeedlessStop},
 		"requested fencing":              {fenced, "1 cause fence n2; 2 fence n2; 3 rest", ""},
 		"fencing after a clean stop":     {fenced, "1 leave n3; 2 fence n3; 3 rest", NeedlessFencing},
 		"fencing of running resources":   {fenced, "1 leave n2; 2 fence n2; 3 rest", ""},

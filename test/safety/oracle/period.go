@@ -119,6 +119,11 @@ func (p *period) judge(s *state, now time.Duration, counts *Counts) []Violation 
 		counts.Calm++
 	}
 	scope.Nodes = append(scope.Nodes, scope.Fenced...)
+	for _, r := range p.links { // a guest node is fenced by a restart of its resource
+		if slices.Contains(victims, r.Guest) || slices.Contains(scope.Fenced, r.Guest) {
+			scope.Resources = append(scope.Resources, r.Name)
+		}
+	}
 	a := p.affectedBy(s, scope)
 	found := slices.Concat(p.judgeFencings(s, scope.Fenced, victims, a), p.judgeOrders(s, victims))
 	for _, e := range p.stops {
