@@ -24,7 +24,7 @@ func AnnouncedWatchdogs(doc *cib.Document) Watchdogs {
 // hasBeenMember reports whether a node_state has anything that only a membership leaves there. Pacemaker writes no
 // incarnation.
 func hasBeenMember(state *cib.Element) bool {
-	return cib.Incarnation(state) != "" || state.SelectAttr("watchdog") != nil || len(cib.Histories(state)) > 0
+	return cib.Incarnation(state) != "" || cib.OptionalAttr(state, "watchdog").Or("") != "" || len(cib.Histories(state)) > 0
 }
 
 // UnseenWatchdogMS is WatchdogMS for a cluster node that has not joined since the cluster started.
