@@ -105,13 +105,14 @@ func (c *cluster) setInstanceLocked(n *node, rsc string, i *instance) {
 	c.emitLocked(oracle.Event{Kind: kinds[i != nil && i.isPromoted], Node: n.Name, Resource: oracle.Promoted(rsc)})
 }
 
-// observeAddressLocked reports a change of the virtual IP as a call, because the daemon runs no agent for it.
+// observeAddressLocked reports a change of the virtual IP as a call, because the daemon runs no agent for it. A stop
+// looks the same as a withdrawal.
 func (c *cluster) observeAddressLocked(n *node) {
 	has := slices.Contains(n.VirtualIPs(), virtualIP)
 	if has == (n.instances[addressResource] != nil) {
 		return
 	}
-	action, i := oracle.Stop, (*instance)(nil)
+	action, i := oracle.Withdraw, (*instance)(nil)
 	if has {
 		action, i = oracle.Start, &instance{}
 	}

@@ -173,7 +173,8 @@ func (r agentRun) beginLocked() (fails bool) {
 	return fails
 }
 
-// finishLocked ends an action. A live migration hands the service over at the end of migrate_to, as a hypervisor does.
+// finishLocked ends an action. A live migration hands the service over at the end of migrate_to, as a hypervisor does. As in
+// Pacemaker, it takes the place of a restart for changed parameters.
 func (r agentRun) finishLocked() (fails bool) {
 	switch i := r.n.instances[r.rsc]; {
 	case r.action == ophistory.Demote && i != nil:
@@ -186,7 +187,7 @@ func (r agentRun) finishLocked() (fails bool) {
 			return true
 		}
 		r.c.setInstanceLocked(r.n, r.rsc, nil)
-		r.c.setInstanceLocked(target, r.rsc, i)
+		r.c.setInstanceLocked(target, r.rsc, &instance{mode: r.env["OCF_RESKEY_mode"]})
 	}
 	return false
 }

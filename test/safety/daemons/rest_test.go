@@ -198,9 +198,12 @@ func (c *cluster) checkStatus(n *node) (summary []string) {
 }
 
 // isVisibleLocked reports whether the cluster can know the state of a resource on a node. It cannot if the node is absent or
-// fenced, if no agent has seen the resource end, or if an operation of it has failed there.
+// fenced, if no agent has seen the resource end, or if an operation of it has failed there. A failed migration
+// concerns both nodes.
 func (c *cluster) isVisibleLocked(n *node, rsc string) bool {
-	hasFailed := slices.ContainsFunc(c.agents.failures, func(f failure) bool { return f.node == n && f.rsc == rsc })
+	hasFailed := slices.ContainsFunc(c.agents.failures, func(f failure) bool {
+		return f.rsc == rsc && (f.node == n || strings.HasPrefix(f.action, "migrate"))
+	})
 	return c.isAvailableLocked(n) && n.vanished[rsc] == nil && !hasFailed
 }
 

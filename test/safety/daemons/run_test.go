@@ -60,6 +60,9 @@ func runHistory(t *testing.T, h histories.History) (o outcome, err error) {
 	if o.verdict = run(steps); isCompared {
 		o.trace.add("\n==== The same steps without the faults\n")
 		reference := run(slices.DeleteFunc(steps, func(s step) bool { return s.isTolerable }))
+		for i := range reference.violations {
+			reference.violations[i].Text += " (in the run without the faults)"
+		}
 		o.violations = slices.Concat(o.violations, reference.violations, oracle.Compare(reference.events, o.events))
 	}
 	return o, nil
