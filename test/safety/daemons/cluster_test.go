@@ -66,6 +66,8 @@ type node struct {
 	services services
 	// mayStop is true from a failed stop until the next start. The node may still complete it.
 	mayStop bool
+	// mayStart is true if the node could not tell at its boot whether cluster services are enabled. Its next daemon can.
+	mayStart bool
 	// hasSeenAll is true if the cluster has been at rest with all members since this node's cluster services started.
 	hasSeenAll bool
 	instances  map[string]*instance // the running services, by resource
@@ -189,7 +191,10 @@ func (c *cluster) startDaemon(n *node) {
 			c.violate("gpcsd on %s failed: %v", n.Name, err)
 		}
 	})
-	n.daemon = p
+	if n.daemon = p; n.mayStart && n.services == stopped {
+		n.services = uncertain
+		c.emitLocked(oracle.Event{Kind: oracle.Join, Node: n.Name})
+	}
 	c.emitLocked(oracle.Event{Kind: oracle.DaemonUp, Node: n.Name})
 	go func() {
 		<-p.Done()
@@ -259,7 +264,7 @@ func (c *cluster) boot(n *node) {
 		c.agents.lastChange = time.Now()
 		if _, err := os.Stat(systemd.EnabledMarker(n.Root())); !errors.Is(err, fs.ErrNotExist) || !n.isMember {
 			if n.services, n.leftRunning = running, nil; err != nil && n.isMember { // its disk has failed
-				n.services = uncertain
+				n.services, n.mayStart = uncertain, true
 			}
 			c.injectAbsencesLocked()
 			c.explainLocked("the boot of "+n.Name, oracle.Scope{Nodes: []string{n.Name}})
