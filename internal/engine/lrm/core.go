@@ -57,6 +57,9 @@ type Core struct {
 	// reader is the cached result of config, for the configuration with the version readerVersion. It may be nil.
 	reader        *option.Reader
 	readerVersion string
+	// probesVersion is the version of the configuration under which the DC probes the resources with awaitsDCProbe, or "" if
+	// there are none.
+	probesVersion string
 }
 
 // delayedJob is a job that will be queued at a later time.

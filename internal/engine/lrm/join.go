@@ -39,6 +39,7 @@ func (c *Core) Document(now Now, doc *cib.Document, nodeID, membershipID string)
 		c.submitUpdate(now)
 	default:
 		c.followCleanups(doc, state)
+		c.probeAbandoned(now)
 	}
 	return c.advance(now)
 }
@@ -165,7 +166,10 @@ func (c *Core) submit(now Now, dcProbes func(rsc string) bool) {
 		e := r.entry
 		record.Results = append(record.Results, e.unrecovered()...)
 		j := c.nextChange(r)
-		if j == nil && e.Failure == nil && e.MayBeActive() && !dcProbes(r.rsc.ID) {
+		needsProbe := j == nil && e.Failure == nil && e.MayBeActive()
+		if r.awaitsDCProbe = needsProbe && dcProbes(r.rsc.ID); r.awaitsDCProbe {
+			c.probesVersion = c.doc.Version().Configuration()
+		} else if needsProbe {
 			j = c.probe(now, r, delay)
 			delay += probeSpacing
 		}
@@ -175,6 +179,29 @@ func (c *Core) submit(now Now, dcProbes func(rsc string) bool) {
 	}
 	c.submitting = true
 	c.report(ophistory.Result{Record: record})
+}
+
+// probeAbandoned probes the active resources that submit has left to the DC, if the DC no longer probes them. The CIB shows them
+// as stopped, so a resource that is deleted before its probe would otherwise keep running.
+func (c *Core) probeAbandoned(now Now) {
+	if c.probesVersion == "" || c.probesVersion == c.doc.Version().Configuration() {
+		return
+	}
+	c.probesVersion = ""
+	dcProbes := probedByDC(c.doc, now.Unix())
+	var delay time.Duration
+	for _, r := range c.sorted() {
+		switch {
+		case !r.awaitsDCProbe || !r.hasRejoined || !r.entry.MayBeActive() || c.nextChange(r) != nil:
+			r.awaitsDCProbe = false
+		case dcProbes(r.rsc.ID):
+			c.probesVersion = c.doc.Version().Configuration()
+		default:
+			r.awaitsDCProbe = false
+			c.probe(now, r, delay)
+			delay += probeSpacing
+		}
+	}
 }
 
 // config returns a reader for the latest CIB. It is shared, because its first use indexes the whole configuration.

@@ -39,6 +39,9 @@ type resource struct {
 	isConnected bool
 	// hasRejoined is true from when the record is submitted until the next result; see restoreHistory.
 	hasRejoined bool
+	// awaitsDCProbe is true if the submission of the record has left the probe of an active resource to the DC. probeAbandoned
+	// clears it. It has no effect unless hasRejoined is true.
+	awaitsDCProbe bool
 	// interruptedMonitor is the Entry.Monitor of the previous daemon or connection, until the next result or the loss of
 	// the lease.
 	interruptedMonitor *ophistory.Op
