@@ -49,8 +49,8 @@ type Cluster struct {
 	doc   *watched[*cib.Document]
 	// withoutDeviceVote is set by the loop. It is not part of state, because no watcher acts on it.
 	withoutDeviceVote atomic.Pointer[[]uint32]
-	// beforeUnconfirmed is set by the loop, before it publishes a CIB in doc.
-	beforeUnconfirmed atomic.Pointer[cib.Document]
+	// edits holds what Options.OnEdit was last called for. Only the loop uses it.
+	edits editState
 
 	restorations *queue.Queue[restoration] // input of restoreLostEdits
 
@@ -245,10 +245,6 @@ func (c *Cluster) Watch() (<-chan State, func()) { return c.state.watch() }
 
 // Document returns this node's copy of the CIB. The caller must not modify it.
 func (c *Cluster) Document() *cib.Document { return c.doc.get() }
-
-// BeforeUnconfirmed returns this node's CIB as it was before the edits that a partition with quorum may lack, or nil if there are
-// none. Call it after Document, so that it covers the edits in that result.
-func (c *Cluster) BeforeUnconfirmed() *cib.Document { return c.beforeUnconfirmed.Load() }
 
 // WatchDocument is like Watch, but for the CIB.
 func (c *Cluster) WatchDocument() (<-chan *cib.Document, func()) { return c.doc.watch() }

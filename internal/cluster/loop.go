@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"gpcs/internal/cluster/link"
@@ -119,7 +120,7 @@ func (c *Cluster) receive(f link.Frame) {
 
 // applyEffects executes the core's effects in order.
 func (c *Cluster) applyEffects(effects []node.Effect) {
-	c.beforeUnconfirmed.Store(c.core.BeforeUnconfirmed())
+	c.reportEdits(effects)
 	var entered *membership.View
 	for _, e := range effects {
 		switch e := e.(type) {
@@ -161,6 +162,26 @@ func (c *Cluster) applyEffects(effects []node.Effect) {
 		c.withoutDeviceVote.Store(new(ids))
 	} else {
 		c.withoutDeviceVote.Store(nil)
+	}
+}
+
+// editState identifies a configuration, and tells whether it is confirmed.
+type editState struct {
+	adminEpoch, epoch int64
+	isConfirmed       bool
+}
+
+// reportEdits calls Options.OnEdit if the configuration or its confirmation has changed, or if the CIB is being replaced.
+func (c *Cluster) reportEdits(effects []node.Effect) {
+	v, isConfirmed := c.core.Document().Version(), c.core.BeforeUnconfirmed() == nil
+	now := editState{v.AdminEpoch, v.Epoch, isConfirmed}
+	isReplaced := slices.ContainsFunc(effects, func(e node.Effect) bool { // another partition's CIB may have the same epoch
+		changed, ok := e.(replica.Changed)
+		return ok && changed.Diff == nil
+	})
+	if c.opt.OnEdit != nil && (now != c.edits || isReplaced) {
+		c.edits = now
+		c.opt.OnEdit(c.core.Document(), isConfirmed)
 	}
 }
 

@@ -112,6 +112,9 @@ type Options struct {
 	// ReleaseVirtualIPs is called by the heartbeat thread when this node loses its lease. It must remove the virtual
 	// IPs without blocking on anything else. State reports the loss shortly afterwards. It may be nil.
 	ReleaseVirtualIPs func()
+	// OnEdit is called when the configuration has changed, before it is published or stored, and again when it is confirmed; see
+	// replica.Core.BeforeUnconfirmed. It runs in the loop. It may be nil.
+	OnEdit func(doc *cib.Document, isConfirmed bool)
 	// BeforeStop is called when Run is about to end. The node stays a member until it has returned. It may be nil.
 	BeforeStop func()
 	// OnConfigMismatch is called repeatedly while another node uses a different configuration, because this node may

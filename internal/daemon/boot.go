@@ -10,7 +10,7 @@ import (
 	"gpcs/internal/cluster/loadconf"
 	"gpcs/internal/daemon/crashloop"
 	"gpcs/internal/daemon/lifecycle"
-	"gpcs/internal/engine/controller"
+	"gpcs/internal/daemon/release"
 	"gpcs/internal/engine/executor"
 	"gpcs/internal/engine/runner"
 )
@@ -150,8 +150,7 @@ func (d *Daemon) stopRecorded() error {
 	}
 	defer runner.Close()
 	e := executor.New(executor.Options{Runner: runner, Log: log, Store: executor.NewStore(d.opts.Root)})
-	if loaded.Doc != nil && controller.DropsWhenIsolated(loaded.Doc, name) {
-		runner.SetUnmanaged(controller.UnmanagedResources(loaded.Doc))
+	if loaded.Doc != nil && release.NewPolicy(d.opts.Root, d.log, name, loaded.Doc, runner.SetUnmanaged).MustWithdraw() {
 		_, _ = runner.Withdraw() // if a virtual IP cannot be removed, StopAll below reports it
 	}
 	active := e.Active()

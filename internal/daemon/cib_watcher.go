@@ -8,9 +8,7 @@ import (
 	"gpcs/internal/cluster"
 	"gpcs/internal/daemon/driver"
 	"gpcs/internal/engine/alert/dispatch"
-	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/fencer/service"
-	"gpcs/internal/engine/runner"
 	"gpcs/internal/fence/selffence/member"
 	"gpcs/internal/remote/router"
 	"gpcs/internal/status/warnings"
@@ -19,7 +17,6 @@ import (
 // cibWatcher passes each new CIB to the components that depend on it.
 type cibWatcher struct {
 	cluster    *cluster.Cluster
-	runner     *runner.Runner
 	router     *router.Router
 	fencing    *service.Service
 	watchdog   *member.Service
@@ -45,7 +42,6 @@ func (w *cibWatcher) run(ctx context.Context) error {
 		case doc := <-docs:
 			if v := doc.Version(); v.AdminEpoch != known.AdminEpoch || v.Epoch != known.Epoch {
 				known = v
-				w.runner.SetUnmanaged(controller.UnmanagedResources(doc))
 				w.warnings.SetAlerts(w.alerts.Warnings()) // a failing alert may have been removed
 			}
 			w.watchdog.Announce(ctx, doc)

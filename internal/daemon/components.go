@@ -47,6 +47,7 @@ type resourceComponents struct {
 	runner     *runner.Runner
 	metadata   *runner.MetadataCache
 	executor   *executor.Executor
+	policy     *release.Policy
 	record     *recordKeeper
 	refresher  *refresh.Service
 	virtualIPs *virtualip.Supervisor

@@ -20,8 +20,8 @@ import (
 	"gpcs/internal/cluster/libcorosync/ipcserver"
 	"gpcs/internal/daemon/jobs"
 	"gpcs/internal/daemon/nodesettings"
+	"gpcs/internal/daemon/release"
 	"gpcs/internal/daemon/undo"
-	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/executor"
 )
 
@@ -122,6 +122,7 @@ func newInstance(d *Daemon, resumed bool) (_ *instance, err error) {
 		i.resources.runner.Close()
 		return nil, err
 	}
+	i.resources.policy = release.NewPolicy(i.node.root, i.log, i.node.name, i.cluster.Document(), i.resources.runner.SetUnmanaged)
 	i.addSelfFencing(d)
 	i.addWarnings(d.hostWarnings)
 	i.addStartWarnings(in)
@@ -144,8 +145,6 @@ func newInstance(d *Daemon, resumed bool) (_ *instance, err error) {
 	i.addServices(d, events, wasDownBriefly)
 	i.addHealth(resumed)
 	i.addControl(resumed, in.settings.ActionLimit)
-	// Set this now, because the lease inherited from the previous daemon may already have expired.
-	i.resources.runner.SetUnmanaged(controller.UnmanagedResources(i.cluster.Document()))
 	i.handlers = i.messageHandlers(d)
 	return i, nil
 }

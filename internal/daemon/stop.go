@@ -15,7 +15,6 @@ import (
 	"gpcs/internal/cib/option"
 	"gpcs/internal/daemon/evacuation"
 	"gpcs/internal/daemon/lifecycle"
-	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/executor"
 	"gpcs/internal/engine/health"
 	"gpcs/internal/server"
@@ -164,7 +163,7 @@ func (d *Daemon) leave() error {
 	case i == nil:
 	case !i.resources.guard.mayLeave():
 		d.log.Warn("not announcing a clean departure; the other nodes will treat this node as lost", "active", i.resources.guard.activeManaged())
-		if controller.DropsWhenIsolated(i.cluster.Document(), i.node.name) {
+		if i.resources.policy.MustWithdraw() {
 			i.resources.executor.Withdraw()
 		}
 	default:

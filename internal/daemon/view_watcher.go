@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster"
 	"gpcs/internal/daemon/driver"
+	"gpcs/internal/daemon/release"
 	"gpcs/internal/engine/alert/dispatch"
 	"gpcs/internal/engine/attr/attrd"
 	"gpcs/internal/engine/controller"
@@ -29,6 +30,7 @@ type viewWatcher struct {
 	group         *errgroup.Group // tracks the goroutines that submit the fencing ledger
 
 	cluster    *cluster.Cluster
+	policy     *release.Policy
 	executor   *executor.Executor
 	router     *router.Router
 	fencing    *service.Service
@@ -95,8 +97,8 @@ func (w *viewWatcher) submitLedger(ctx context.Context) {
 
 // releaseVirtualIPs removes this node's virtual IPs. It runs in the heartbeat thread, and leaves the slower cleanup to
 // withdraw.
-func releaseVirtualIPs(c *cluster.Cluster, nodeName string, agents *runner.Runner) {
-	if coordinator.MustWithdraw(c, nodeName) {
+func releaseVirtualIPs(policy *release.Policy, agents *runner.Runner) {
+	if policy.MustWithdraw() {
 		agents.ReleaseAddresses()
 	}
 }
@@ -105,7 +107,7 @@ func releaseVirtualIPs(c *cluster.Cluster, nodeName string, agents *runner.Runne
 // Resources on remote nodes keep running, because another member connects to them.
 func (w *viewWatcher) withdraw(s cluster.State) {
 	var gone []string
-	if coordinator.MustWithdraw(w.cluster, w.nodeName) {
+	if w.policy.MustWithdraw() {
 		gone = w.executor.Withdraw() // first, because LeaseLost can wait for a write to the operation record
 	}
 	w.executor.LeaseLost()

@@ -107,8 +107,9 @@ func (i *instance) newCluster(d *Daemon, in startInput, events *queue.Queue[any]
 		Status: runstatus.Load(n.root, i.log), Departed: i.fencing.service.RestoreDeparted(in.cib.Doc),
 		Schema: version.Schema, FeatureSet: version.Features, Machine: n.machine,
 		Dial: d.dial, Receive: i.receive, OnConfigMismatch: d.reloadInBackground, OnEvent: events.Put,
+		OnEdit:            func(doc *cib.Document, isConfirmed bool) { i.resources.policy.Update(doc, isConfirmed) },
 		BeforeStop:        func() { i.reporting.alerts.Drain() },
-		ReleaseVirtualIPs: func() { releaseVirtualIPs(i.cluster, i.node.name, i.resources.runner) }})
+		ReleaseVirtualIPs: func() { releaseVirtualIPs(i.resources.policy, i.resources.runner) }})
 }
 
 // addSelfFencing creates the self-fencing component without arming the watchdog.
@@ -185,6 +186,7 @@ func (i *instance) addHealth(resumed bool) {
 	record, _ := executor.NewStore(n.root).Load() // the executor has logged the error
 	i.resources.health = healthd.New(healthd.Options{Log: i.log, NodeID: n.inCIB().ID, NodeName: n.name,
 		Cluster: i.cluster, View: i.views.of, Record: record, Resumed: resumed, Machine: n.machine,
+		NeedsLease: i.resources.policy.MustWithdraw,
 		WaitSettled: func(ctx context.Context, primitives []string) ([]string, error) {
 			return i.control.dc.WaitSettled(ctx, primitives)
 		},
@@ -246,12 +248,12 @@ func (i *instance) newViewWatcher() *viewWatcher {
 	return &viewWatcher{nodeName: i.node.name, log: i.log, fenceLog: i.node.logAs(logging.Fenced), group: i.life.group,
 		cluster: i.cluster, executor: i.resources.executor, router: i.remote.router, fencing: i.fencing.service,
 		attributes: i.attributes.service, alerts: i.reporting.alerts, driver: i.control.driver,
-		network: i.node.machine}
+		network: i.node.machine, policy: i.resources.policy}
 }
 
 // newCIBWatcher creates the component that acts on CIB changes.
 func (i *instance) newCIBWatcher(d *Daemon) *cibWatcher {
-	return &cibWatcher{cluster: i.cluster, runner: i.resources.runner, router: i.remote.router, fencing: i.fencing.service,
+	return &cibWatcher{cluster: i.cluster, router: i.remote.router, fencing: i.fencing.service,
 		watchdog: i.fencing.watchdog, alerts: i.reporting.alerts, warnings: i.reporting.warnings, driver: i.control.driver,
 		ownFencing: &ownFencingDetector{node: i.node, log: i.log, cluster: i.cluster, views: &i.views,
 			executor: i.resources.executor, watchdog: i.fencing.watchdog, restart: func(f ownFencing) { d.restartAfterFencing(i, f) }}}

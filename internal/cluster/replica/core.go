@@ -75,7 +75,8 @@ type Core struct {
 	// unsharedStored is true if all unshared edits have been included in a Store effect. recordUnshared clears it.
 	unsharedStored bool
 	// beforeUnconfirmed is the CIB before the oldest edit that this node does not know to be acknowledged with quorum, or nil.
-	// recordUnshared and loadSnapshot set it. clearUnshared clears it, and so does a snapshot without unshared edits.
+	// New, recordUnshared and loadSnapshot set it. clearUnshared clears it, and so does a snapshot without unshared edits in a
+	// view with quorum.
 	beforeUnconfirmed *cib.Document
 
 	// view is the current view. Enter sets it, and Close resets it to nil.
@@ -150,7 +151,7 @@ func (c *Core) retryTimeout(bytes int) int { return c.cfg.Retry + c.cfg.Retry*(b
 // New returns a core that starts with the given CIB. The caller must not modify doc afterwards.
 func New(cfg Config, doc *cib.Document, lineage membership.Lineage) *Core {
 	c := &Core{cfg: cfg, doc: doc, lineage: lineage, recent: cfg.Recent, unshared: cfg.Unshared, unsharedStored: true}
-	c.fallback = cfg.Fallback
+	c.fallback, c.beforeUnconfirmed = cfg.Fallback, doc
 	c.restoreLineage()
 	c.ballotDeferred = cfg.BallotDeferred && cfg.Restarted && !c.isBlank()
 	c.staleMetadata = cfg.BallotDeferred && !c.ballotDeferred
@@ -165,7 +166,7 @@ func New(cfg Config, doc *cib.Document, lineage membership.Lineage) *Core {
 func (c *Core) Document() *cib.Document { return c.doc }
 
 // BeforeUnconfirmed returns the CIB as it was before the edits that a partition with quorum may lack, or nil if there are none.
-// It does not cover the edits of an earlier daemon. The caller must not modify the result.
+// The initial CIB counts as unconfirmed, because it may have such edits of an earlier daemon. The caller must not modify the result.
 func (c *Core) BeforeUnconfirmed() *cib.Document { return c.beforeUnconfirmed }
 
 // Stamp returns the stamp that identifies this node's CIB.
@@ -290,7 +291,7 @@ func (c *Core) loadSnapshot(data []byte) bool {
 	c.unshared = c.discardFor(doc, s.Recent, s.Unshared)
 	c.lineage, c.fallback, c.recent, c.recentByID = s.Lineage, s.Fallback, s.Recent, nil
 	c.unsharedBase, c.unsharedIDs, c.unsharedSeq, c.ballotDeferred = nil, nil, s.UnsharedSeq, false
-	if c.beforeUnconfirmed = cmp.Or(c.beforeUnconfirmed, c.doc); len(c.unshared) == 0 {
+	if c.beforeUnconfirmed = cmp.Or(c.beforeUnconfirmed, c.doc); len(c.unshared) == 0 && c.view != nil && c.view.Quorum.Quorate {
 		c.beforeUnconfirmed = nil
 	}
 	c.setCIB(Changed{Doc: doc})

@@ -388,15 +388,18 @@ func (c *Core) updateSafeSeq() {
 	}
 	if !c.awaitsReservation && c.isAckQuorum(c.filterMembers(func(id uint32) bool { return c.dc.progress[id].durable >= c.configSeq })) {
 		c.dc.safeSeq = c.configSeq
+		if c.unsharedSeq > 0 { // a member that is lost just after the response must know that the edit is confirmed
+			c.announceSettled()
+		}
 		c.clearUnshared(c.seq)
 		c.confirmBallot()
 	}
 }
 
-// announceSettled sends safeSeq to the members if it has advanced. It runs once per tick, so one message covers several
-// changes.
+// announceSettled sends safeSeq to the members if it has advanced. It runs when an edit is confirmed. Otherwise it runs once per
+// tick, so one message covers several changes.
 func (c *Core) announceSettled() {
-	if !c.opened || c.dc.announcedSeq >= c.dc.safeSeq || !c.isSharedView() {
+	if !c.opened || c.dc.announcedSeq >= c.dc.safeSeq || !c.isSharedView() && !c.view.Quorum.Quorate {
 		return
 	}
 	c.dc.announcedSeq = c.dc.safeSeq

@@ -1,4 +1,5 @@
-// Package release keeps a member's announcement of its releasable resources current; see stateless.Releasable.
+// Package release tracks what a member gives up with its lease. It keeps the announcement of the releasable resources current
+// (see stateless.Releasable), and determines which virtual IPs the member removes.
 package release
 
 import (

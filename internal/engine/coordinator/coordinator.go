@@ -9,7 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/stateless"
@@ -27,7 +26,7 @@ type Node struct {
 
 // Actions describes what to do after a membership change. The caller performs the steps in field order.
 type Actions struct {
-	// Withdraw means that the lease was lost. If MustWithdraw is true, the node
+	// Withdraw means that the lease was lost. Unless Retention.KeepsAll is true, the node
 	// removes its virtual IPs and disconnects from remote nodes.
 	Withdraw bool
 	// Recheck means that this node has regained its lease. It then checks the resources whose virtual IPs it had
@@ -37,22 +36,6 @@ type Actions struct {
 	MemberLost bool
 	// View is the controller's next view, or nil if the view is unchanged.
 	View *controller.View
-}
-
-// CIBSource provides a node's CIB; see replica.Core.
-type CIBSource interface {
-	Document() *cib.Document
-	BeforeUnconfirmed() *cib.Document
-}
-
-// MustWithdraw reports whether a node without a lease must remove its virtual IPs. An edit that lets it keep them, such as the
-// beginning of maintenance, applies only once it is confirmed. Otherwise the other partition may lack the edit, and add them too.
-func MustWithdraw(source CIBSource, nodeName string) bool {
-	if controller.DropsWhenIsolated(source.Document(), nodeName) {
-		return true
-	}
-	before := source.BeforeUnconfirmed()
-	return before != nil && controller.DropsWhenIsolated(before, nodeName)
 }
 
 // Tracker turns membership snapshots into Actions. The zero value is ready for use.

@@ -195,7 +195,7 @@ func (e *engine) closeConnections() {
 
 // withdraw releases the virtual IPs and the connections to remote nodes.
 func (e *engine) withdraw() {
-	if e != nil && coordinator.MustWithdraw(e.d.core, e.d.h.name) && e.d.h.w.opt.Mutant != keepVirtualIPs {
+	if e != nil && !coordinator.RetentionOf(e.d.core, e.d.h.name).KeepsAll && e.d.h.w.opt.Mutant != keepVirtualIPs {
 		e.executor.withdraw()
 	}
 }

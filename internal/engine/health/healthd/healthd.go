@@ -50,6 +50,8 @@ type Options struct {
 	Cluster  Cluster
 	// View converts a cluster state to the controller's view.
 	View func(cluster.State) controller.View
+	// NeedsLease reports whether this node gives up its resources when its lease ends. It must not block.
+	NeedsLease func() bool
 	// Record is the operation record that an earlier daemon saved.
 	Record []lrm.Entry
 	// Resumed is true if that daemon exited while cluster services were running.
@@ -68,11 +70,10 @@ type Service struct {
 	opts       Options
 	configured chan struct{} // wakes Confirm when the endpoints may have changed
 
-	mu         sync.Mutex // guards the following fields; never held during I/O
-	state      health.State
-	endpoints  map[string]health.Endpoint // by resource ID
-	databases  health.Databases
-	needsLease bool
+	mu        sync.Mutex // guards the following fields; never held during I/O
+	state     health.State
+	endpoints map[string]health.Endpoint // by resource ID
+	databases health.Databases
 }
 
 // New returns a Service. The caller must run Run and Confirm.
@@ -149,7 +150,7 @@ func (s *Service) check(port int, probe health.Probe) health.Verdict {
 	if !found || e.Port != port || probe.NeedsCurrentData && !s.databases.HasCurrentData(e, nodeState) {
 		return health.Down
 	}
-	m := health.Membership{NeedsLease: s.needsLease, HoldsLease: s.opts.Cluster.HoldsLease()}
+	m := health.Membership{NeedsLease: s.opts.NeedsLease(), HoldsLease: s.opts.Cluster.HoldsLease()}
 	state := s.opts.Cluster.CachedState()
 	m.Term, m.HoldsLease = termOf(state), m.HoldsLease && !state.Isolated
 	if state.View != nil {
@@ -207,10 +208,9 @@ func (s *Service) configure(doc *cib.Document) map[int]string {
 			}
 		}
 	}
-	needsLease := len(endpoints) > 0 && controller.DropsWhenIsolated(doc, s.opts.NodeName)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.endpoints, s.databases, s.needsLease = endpoints, databases, needsLease
+	s.endpoints, s.databases = endpoints, databases
 	select {
 	case s.configured <- struct{}{}:
 	default:

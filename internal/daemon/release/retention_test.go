@@ -1,0 +1,67 @@
+package release
+
+import (
+	"fmt"
+	"log/slog"
+	"testing"
+
+	"gpcs/internal/base/paths"
+	"gpcs/internal/cib"
+)
+
+func TestPolicy_AppliesOnlyConfirmedRetention(t *testing.T) {
+	parse := func(inMaintenance, isManaged bool) *cib.Document {
+		doc, err := cib.Parse(fmt.Appendf(nil, `<cib><configuration><crm_config><cluster_property_set id="o">
+			<nvpair id="m" name="maintenance-mode" value="%t"/></cluster_property_set></crm_config>
+			<resources><primitive id="vip" class="ocf" provider="heartbeat" type="IPaddr2"><meta_attributes id="a">
+			<nvpair id="i" name="is-managed" value="%t"/></meta_attributes></primitive></resources></configuration><status/></cib>`,
+			inMaintenance, isManaged))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return doc
+	}
+	normal, maintenance, unmanaged := parse(false, true), parse(true, true), parse(false, false)
+	for name, tc := range map[string]struct {
+		confirmed   *cib.Document
+		unconfirmed []*cib.Document
+		keeps       bool
+	}{
+		"maintenance begins":              {normal, []*cib.Document{maintenance}, false},
+		"resource becomes unmanaged":      {normal, []*cib.Document{unmanaged}, false},
+		"maintenance ends and begins":     {maintenance, []*cib.Document{normal, maintenance}, false},
+		"other edit in maintenance":       {maintenance, []*cib.Document{maintenance}, true},
+		"maintenance replaces unmanaging": {unmanaged, []*cib.Document{maintenance}, true},
+		"unmanaging replaces maintenance": {maintenance, []*cib.Document{unmanaged}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			root, doc := paths.Root(t.TempDir()), tc.confirmed
+			var p *Policy
+			var spared map[string]bool
+			start := func() {
+				p = NewPolicy(root, slog.New(slog.DiscardHandler), "n1", doc, func(ids map[string]bool) { spared = ids })
+				p.Update(doc, false)
+			}
+			expect := func(when string, want bool) {
+				t.Helper()
+				if got := !p.MustWithdraw() || spared["vip"]; got != want {
+					t.Errorf("%s: keeps the address = %v, want %v", when, got, want)
+				}
+			}
+			start()
+			p.Update(doc, true)
+			for _, doc = range tc.unconfirmed {
+				p.Update(doc, false)
+			}
+			expect("before the confirmation", tc.keeps)
+			for range 2 {
+				start()
+				expect("after a restart", tc.keeps)
+			}
+			p.Update(doc, true)
+			expect("after the confirmation", true)
+			start()
+			expect("after the confirmation and a restart", true)
+		})
+	}
+}
