@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/cib/cause"
 	"gpcs/internal/cib/fencingstandby"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/related"
 	"gpcs/internal/cib/rule"
 	"gpcs/internal/cib/value"
 )
@@ -352,6 +353,9 @@ func (c *Cluster) Find(id string) *Resource {
 // ConfiguredID returns the ID of r in the configuration. For a clone instance, that is the ID without the instance
 // number.
 func (r *Resource) ConfiguredID() string { return r.XML.SelectAttrValue("id", r.ID) }
+
+// RelatedSets returns the sets of resources that the configuration ties to each other.
+func (c *Cluster) RelatedSets() related.Sets { return related.Of(c.doc) }
 
 // LacksDevice reports whether fencing is enabled without a fence device or watchdog. No resources are started in that
 // case.

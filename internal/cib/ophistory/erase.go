@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/remotenode"
 )
@@ -48,30 +49,58 @@ func mayLeavePromoted(op *cib.RawEntry) bool {
 }
 
 // Erase returns the operations that delete the history of a resource from a node_state, so that the resource is probed
-// again. now is in seconds since 1970.
-func Erase(doc *cib.Document, now int64, state, history *cib.Element) []cib.Op {
+// again.
+func Erase(doc *cib.Document, state, history *cib.Element) []cib.Op {
 	erase := cib.Op{Kind: cib.Delete, Path: cib.HistoryPath(cib.ID(state), cib.ID(history))}
 	if cib.IsRemoteState(state) && cib.Stopped(history) { // a start may be recorded before the operation is applied
 		last := OpKey(cib.ID(history), "last", 0)
 		key := cib.ReadRawEntry(cib.FindEntry(doc, cib.ID(state), cib.ID(history), last)).TransitionKey
 		erase.Path += fmt.Sprintf("[not(lrm_rsc_op[@id='%s' and @transition-key!='%s'])]", last, key)
 	}
-	return append([]cib.Op{erase}, MarkIfActive(doc, now, state, history)...)
+	return append([]cib.Op{erase}, MarkIfActive(doc, state, history)...)
 }
 
 // MarkIfActive returns the operations that must follow the deletion of entries from history, a resource's history in
 // state. On a remote or guest node, they mark a resource that may be active; see remotenode.Mark.
 //
-// A resource that is removed or never probed gets no mark, because no result would replace it.
-func MarkIfActive(doc *cib.Document, now int64, state, history *cib.Element) []cib.Op {
+// A removed resource gets no mark, because no result would replace it.
+func MarkIfActive(doc *cib.Document, state, history *cib.Element) []cib.Op {
 	if !cib.IsRemoteState(state) {
 		return nil
 	}
 	role := PossibleRole(history)
-	if role == "" || configuredAs(doc, history) == nil || MayNeverBeProbed(doc, now, state, history) {
+	if role == "" || configuredAs(doc, history) == nil {
 		return nil
 	}
 	return []cib.Op{remotenode.Mark(cib.ID(state), history, role)}
+}
+
+// markReported returns the operations that mark the resources that a connecting remote daemon has reported as active. The
+// cluster has no other record of them if the daemons of all members have restarted.
+func markReported(doc *cib.Document, node, reported string) (ops []cib.Op) {
+	for item := range strings.FieldsSeq(reported) {
+		fields := strings.Split(item, ",")
+		if len(fields) != 4 || doc == nil {
+			continue
+		}
+		history := cib.NewElement("lrm_resource", "id", fields[0], "class", fields[1], "type", fields[3])
+		if fields[2] != "" {
+			history.CreateAttr("provider", fields[2])
+		}
+		if configuredAs(doc, history) != nil {
+			ops = append(ops, remotenode.Mark(node, history, PossiblyStarted))
+		}
+	}
+	return ops
+}
+
+// FormatRemoteActive returns the value of Outcome.RemoteActive for a list of resources.
+func FormatRemoteActive(resources []graph.Resource) string {
+	items := make([]string, len(resources))
+	for i, r := range resources {
+		items[i] = strings.Join([]string{r.ID, r.Class, r.Provider, r.Type}, ",")
+	}
+	return strings.Join(items, " ")
 }
 
 // configuredAs returns the IDs of the resource of a history and of its parents, or nil if the resource has been removed.

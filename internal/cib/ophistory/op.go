@@ -110,6 +110,8 @@ type Outcome struct {
 	// state.
 	StartState     string
 	RemoteProgress RemoteProgress `json:"Past"` // reported by the remote node when it connects
+	// RemoteActive lists the resources that may be active according to a connecting remote node; see FormatRemoteActive.
+	RemoteActive string `json:",omitempty"`
 }
 
 // Active reports whether the agent has found or left the resource running, in any role.

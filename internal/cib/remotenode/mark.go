@@ -12,6 +12,8 @@ import (
 //	<lrm_resource id="db" class="ocf" provider="heartbeat" type="pgsql">
 //	  <possibly_active role="Promoted"/>
 //
+// The scheduler probes a marked resource even if discovery is turned off for it.
+//
 // A mark has no effect once the history shows the resource's state, and it is deleted with the history. Pacemaker and
 // release 0.4.0 ignore it.
 

@@ -76,7 +76,7 @@ func (c *Controller) deleteStaleResult(doc *cib.Document, resultPath string, res
 	c.abortTransition("result at " + resultPath + " predates the history cleanup")
 	ops := []cib.Op{{Kind: cib.Delete,
 		Path: cib.HistoryPath(node, name) + fmt.Sprintf("/lrm_rsc_op[@id='%s' and @transition-key='%s']", id, result.key)}}
-	c.submit(step{}, append(ops, ophistory.MarkIfActive(doc, 0, cib.NodeState(doc, node), cib.History(doc, node, name))...)...)
+	c.submit(step{}, append(ops, ophistory.MarkIfActive(doc, cib.NodeState(doc, node), cib.History(doc, node, name))...)...)
 }
 
 // abandonOnNode stops waiting for all actions on a node after a late write of a former DC has overwritten its

@@ -76,7 +76,7 @@ func Forget(doc *cib.Document, now int64, r Refresh) ([]Forgotten, []cib.Op, err
 			if mustKeepLastResult(doc, now, state, rsc) {
 				ops = append(ops, forgetAllButLastResult(id, rsc)...)
 			} else {
-				ops = append(ops, ophistory.Erase(doc, now, state, rsc)...)
+				ops = append(ops, ophistory.Erase(doc, state, rsc)...)
 			}
 			ops = append(ops, r.forgetFailures(id, base, failCounts(state, base))...)
 		}

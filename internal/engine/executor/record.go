@@ -2,6 +2,7 @@ package executor
 
 import (
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/graph"
 	"gpcs/internal/engine/lrm"
 )
 
@@ -47,6 +48,13 @@ func (e *Executor) Active() []string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.core.Active()
+}
+
+// ActiveResources is like Active, but also returns the agents.
+func (e *Executor) ActiveResources() []graph.Resource {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.core.ActiveResources()
 }
 
 // Unprobed returns the active resources that the CIB shows as stopped; see lrm.Core.Unprobed.

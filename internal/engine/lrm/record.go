@@ -133,12 +133,20 @@ func (c *Core) Restore(now Now, entries []Entry) {
 
 // Active returns the ids of the resources that may be active according to the record, sorted.
 func (c *Core) Active() (ids []string) {
-	for _, r := range c.sorted() {
-		if r.entry.MayBeActive() || c.nextChange(r) != nil {
-			ids = append(ids, r.rsc.ID)
-		}
+	for _, rsc := range c.ActiveResources() {
+		ids = append(ids, rsc.ID)
 	}
 	return ids
+}
+
+// ActiveResources is like Active, but also returns the agents.
+func (c *Core) ActiveResources() (list []graph.Resource) {
+	for _, r := range c.sorted() {
+		if r.entry.MayBeActive() || c.nextChange(r) != nil {
+			list = append(list, r.rsc)
+		}
+	}
+	return list
 }
 
 // Left tells the core that the node has left the cluster cleanly. Unmanaged resources stay in the record. Their

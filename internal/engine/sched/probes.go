@@ -4,23 +4,25 @@ import (
 	"cmp"
 	"slices"
 
+	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/remotenode"
 )
 
 // This file schedules probes, which check whether a resource is active on a node where its state is unknown.
 
 // probeAll creates the probes for all resources, node by node.
 func (ab *actionBuilder) probeAll() {
-	if !ab.Config.Flag("enable-startup-probes") {
-		return
-	}
+	isEnabled := ab.Config.Flag("enable-startup-probes")
 	for _, n := range ab.Nodes {
-		if !n.Online && n.Kind == model.RemoteNode && n.Connection != nil && ab.connectionState(n) == connFailed && !(ab.nativeRules() && isReleased(n)) {
+		if isEnabled && !n.Online && n.Kind == model.RemoteNode && n.Connection != nil && ab.connectionState(n) == connFailed &&
+			!(ab.nativeRules() && isReleased(n)) {
 			ab.markFence(n, n.LossCause(), "the connection is unrecoverable")
 		}
-		if (!n.Online || n.Unclean) && !ab.mayHideResources(n) || ab.discoveryDisabled(n) {
+		n.skipsDiscovery, n.marked = !isEnabled || ab.discoveryDisabled(n), ab.markedOn(n)
+		if (!n.Online || n.Unclean) && !ab.mayHideResources(n) || n.skipsDiscovery && len(n.marked) == 0 && !ab.mayReportActive(n) {
 			continue
 		}
 		for _, r := range ab.Resources {
@@ -29,6 +31,26 @@ func (ab *actionBuilder) probeAll() {
 			}
 		}
 	}
+}
+
+// markedOn returns the IDs of the primitives that have a mark on n; see remotenode.Mark.
+func (ab *actionBuilder) markedOn(n *node) (ids []string) {
+	if !ab.nativeRules() || n.Kind == model.Member || n.State == nil {
+		return nil
+	}
+	for _, history := range cib.Histories(n.State) {
+		if remotenode.MarkedRole(history) != "" {
+			ids = append(ids, model.BaseName(cib.ID(history)))
+		}
+	}
+	return ids
+}
+
+// mayReportActive reports whether n is a remote node whose status was lost in a restart of all members. It reports its active
+// resources when it is connected.
+func (ab *actionBuilder) mayReportActive(n *node) bool {
+	return ab.nativeRules() && n.Kind == model.RemoteNode && n.XML != nil && n.Connection != nil && !connected(n) &&
+		(n.State == nil || len(cib.Histories(n.State)) == 0 && !cib.RecordedDown(n.State))
 }
 
 // discoveryDisabled reports whether a remote or guest node has resource-discovery-enabled=false. On a remote node, the
@@ -102,15 +124,56 @@ func (ab *actionBuilder) needsProbe(r *resource, n *node) bool {
 	if ab.nativeRules() && awaitsReconnect(n) && r.plannedNode() != n {
 		return false
 	}
-	c := r.Allowed[n.Index]
-	if (r.ExclusiveDiscovery || r.top.ExclusiveDiscovery) && (!c.In || c.Discovery != model.DiscoverExclusive) {
-		return false
-	}
-	if c.Discovery == model.DiscoverNever || !c.In && n.BundleOnly {
+	if !isDiscovered(r, n) && !slices.Contains(n.marked, r.ConfiguredID()) {
+		if ab.mayReportActive(n) {
+			ab.orderAfterReport(r, n)
+		}
 		return false
 	}
 	guest := n.launcher()
 	return guest == nil || ab.guestNeedsProbe(r, n, guest)
+}
+
+// isDiscovered reports whether the configuration allows a probe of r on n.
+func isDiscovered(r *resource, n *node) bool {
+	c := r.Allowed[n.Index]
+	if (r.ExclusiveDiscovery || r.top.ExclusiveDiscovery) && (!c.In || c.Discovery != model.DiscoverExclusive) {
+		return false
+	}
+	return !n.skipsDiscovery && c.Discovery != model.DiscoverNever && (c.In || !n.BundleOnly)
+}
+
+// orderAfterReport delays the start and the promotion of r, which is not probed on n, until n has had the chance to report it.
+// They wait for the probes of the connection, which may reopen it. If r may run on n, they also wait briefly for its start.
+func (ab *actionBuilder) orderAfterReport(r *resource, n *node) {
+	top, tasks := r, []string{ophistory.Monitor}
+	if r.top.Kind == model.Clone {
+		top = r.top
+	}
+	if c := r.Allowed[n.Index]; c.In && c.Score >= 0 && !ab.mayPrecedeConnection(r) && !ab.connectFailedOrOverdue(n) {
+		tasks = append(tasks, ophistory.Start)
+	}
+	for _, task := range tasks {
+		ab.orderTasks(n.Connection, task, top, ophistory.Start, ordered)
+		ab.beforePromotions(ordering{first: n.Connection, firstKey: n.Connection.key(task)}, r)
+	}
+}
+
+// mayPrecedeConnection reports whether the start of any connection may have to wait for r, even through a guest or an unfencing.
+func (ab *actionBuilder) mayPrecedeConnection(r *resource) bool {
+	if ab.beforeConnections == nil {
+		sets, isTied := ab.RelatedSets(), map[string]bool{}
+		for _, k := range ab.All {
+			if k.IsRemoteConnection || k.IsFenceDevice || len(k.Fillers) > 0 || k.Kind == model.Bundle {
+				isTied[sets.Root(k.ID)] = true
+			}
+		}
+		ab.beforeConnections = make([]bool, len(ab.All))
+		for _, k := range ab.All {
+			ab.beforeConnections[k.Index] = isTied[sets.Root(k.ID)]
+		}
+	}
+	return ab.beforeConnections[r.Index]
 }
 
 // guestNeedsProbe reports whether r must be probed on the guest node n, whose launcher is guest. The start of r is

@@ -68,13 +68,16 @@ func placeResources(in constrained) placed {
 }
 
 // actionBuilder creates the actions that lead from the current state to the chosen one, including probes and fencing.
-type actionBuilder struct{ placed }
+type actionBuilder struct {
+	placed
+	beforeConnections []bool // by resource index: cache for mayPrecedeConnection; nil until first use
+}
 
 // unordered holds all actions and orderings. The orderings have not affected the actions yet.
 type unordered struct{ *actionSet }
 
 func buildActions(in placed) unordered {
-	ab := &actionBuilder{in}
+	ab := &actionBuilder{placed: in}
 	ab.checkHostAddresses()
 	ab.probeAll()
 	ab.orderAfterLauncherProbes()

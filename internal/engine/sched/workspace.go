@@ -30,6 +30,9 @@ type node struct {
 	assigned         int   // number of resources assigned so far
 	reconnecting     int   // assigned connections to remote nodes that were shut down or fenced; see resourceCount
 	free             []int // remaining capacity, parallel to Utilization; see freeCapacity
+	// probeAll sets these fields before it creates the probes on the node.
+	skipsDiscovery bool     // discovery is turned off for all resources
+	marked         []string // see markedOn
 }
 
 // resource is the working state for a resource.

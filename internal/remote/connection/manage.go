@@ -211,6 +211,7 @@ func (c *Core) registered(now time.Time, l *link, m *cib.Element) {
 	t := l.starting
 	out := ophistory.Outcome{ConnectionChange: c.connectionChange(now, l, time.Duration(wire.Int(m, wire.Uptime))*time.Second)}
 	out.RemoteProgress = ophistory.ParseRemoteProgress(wire.Attr(m, wire.RemoteProgress))
+	out.RemoteActive = wire.Attr(m, wire.RemoteActive)
 	mayRestore := c.mayRestoreHistory(now, l)
 	l.up, l.starting, l.broken, l.lostAt = true, nil, nil, time.Time{}
 	if t.op.Operation == ophistory.MigrateFrom {

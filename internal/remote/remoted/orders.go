@@ -60,6 +60,9 @@ func (h *Host) register(c *client, m *cib.Element) {
 	c.registered, c.provider = true, wire.Attr(m, "lrmd_is_ipc_provider") == "true"
 	attrs := []string{"lrmd_clientid", c.id, wire.Version, wire.Protocol, wire.Uptime, strconv.Itoa(int(time.Since(h.startedAt).Seconds()))}
 	attrs = append(attrs, wire.RemoteProgress, ophistory.RemoteProgress{Daemon: h.id, Call: h.orders.LastCall()}.String())
+	if active := h.exec.ActiveResources(); len(active) > 0 {
+		attrs = append(attrs, wire.RemoteActive, ophistory.FormatRemoteActive(active))
+	}
 	if h.opts.StartState != "" {
 		attrs = append(attrs, wire.StartState, h.opts.StartState)
 	}

@@ -15,6 +15,8 @@ const (
 	// RemoteProgress identifies the daemon instance and its last call ID. Only gpcs sends it. Package cib/ophistory
 	// defines the format.
 	RemoteProgress = "gpcs_past"
+	// RemoteActive lists the resources that may be active. Only gpcs sends it. Package cib/ophistory defines the format.
+	RemoteActive = "gpcs_active"
 	// RepeatFailures in a GetRecurring request asks "gpcsd remote" to repeat the failures of those operations after its reply.
 	RepeatFailures = "gpcs_repeat_failures"
 )
