@@ -342,11 +342,12 @@ func (c *Core) storeWith(lineage membership.Lineage) {
 	})
 }
 
-// configChanges returns the newest configuration changes in a list of requests, at most maxStoredRecent.
+// configChanges returns the newest configuration changes in a list of requests, at most maxStoredRecent. It also returns the
+// very first change of the CIB; see hasOtherOrigin.
 func configChanges(requests []Applied) []Applied {
-	out := make([]Applied, 0, min(len(requests), maxStoredRecent))
-	for i := len(requests) - 1; i >= 0 && len(out) < maxStoredRecent; i-- {
-		if a := requests[i]; a.Version.NumUpdates == 0 {
+	out := make([]Applied, 0, min(len(requests), maxStoredRecent+1))
+	for _, a := range slices.Backward(requests) {
+		if a.Version.NumUpdates == 0 && len(out) < maxStoredRecent || a.Version == firstChange {
 			out = append(out, a)
 		}
 	}

@@ -205,11 +205,21 @@ func (c *Core) lacksOlderEdits(winner cib.Version, recent []Applied, missing Uns
 		if containsRequest(recent, last.ID) {
 			return false
 		}
-		if slices.ContainsFunc(recent, func(a Applied) bool { return a.Version == last.Version }) {
+		if slices.ContainsFunc(recent, func(a Applied) bool { return a.Version == last.Version }) || c.hasOtherOrigin(recent) {
 			return true // the winner reached that epoch through a different request
 		}
 	}
 	return winner.Compare(last.Version) < 0
+}
+
+// firstChange is the version of an empty CIB after one change.
+var firstChange = cib.Version{Epoch: 1}
+
+// hasOtherOrigin reports whether this CIB began with a change that the winner never had. That happens if nodes with new disks
+// are configured again while the nodes with the old CIB are down.
+func (c *Core) hasOtherOrigin(winnerRecent []Applied) bool {
+	i := slices.IndexFunc(c.recent, func(a Applied) bool { return a.Version == firstChange })
+	return i >= 0 && !containsRequest(winnerRecent, c.recent[i].ID)
 }
 
 // versions returns the CIB's versions before and after the patch. They are zero if the patch is damaged.
