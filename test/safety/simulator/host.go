@@ -123,7 +123,9 @@ func (h *host) boot() {
 		h.report(oracle.Join)
 	}
 	h.stopped, h.prepared = false, false
-	h.report(oracle.DaemonUp)
+	if !h.stalled { // a paused machine runs its new daemon only when it resumes
+		h.report(oracle.DaemonUp)
+	}
 	h.d = newDaemon(h)
 	h.w.logf("%s starts with CIB version %s, lineage %s", h.name, h.doc.Version(), h.lineage)
 	h.d.start()
@@ -230,7 +232,7 @@ func (h *host) stall(d time.Duration) {
 // first, or the original order.
 func (h *host) resume() {
 	h.w.logf("%s resumes", h.name)
-	if h.stallDuration > maxCoveredStall && h.d != nil {
+	if h.d != nil && (h.stallDuration > maxCoveredStall || h.d.began >= h.stallEnd-h.stallDuration) {
 		h.report(oracle.DaemonUp)
 	}
 	h.stalled, h.resumed = false, h.w.now
