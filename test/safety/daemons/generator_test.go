@@ -96,12 +96,19 @@ func (g *generator) randomLayout() histories.Line {
 	return append(line, fmt.Sprint("timing=", g.IntN(1000)))
 }
 
-// selectActivities selects the activities of some themes, and one or two of any kind.
+// selectActivities selects the activities of some themes, and one or two of any kind. It adds the steps for the themes' settings.
 func (g *generator) selectActivities() {
-	for _, theme := range themes {
-		for i, isSelected := 0, g.IntN(5) < 2; isSelected && i < len(theme); i++ {
-			g.activities = append(g.activities, g.randomActivity(theme[i]))
+	for _, t := range themes {
+		if g.IntN(5) >= 2 {
+			continue
 		}
+		if t.settings != nil {
+			setting := g.randomActivity(t.settings)
+			g.activities = append(g.activities, setting)
+			g.addForm(setting.forms)
+			g.add("settle")
+		}
+		g.activities = append(g.activities, g.randomActivity(t.work))
 	}
 	for range 1 + g.IntN(2) {
 		g.activities = append(g.activities, g.randomActivity(slices.Sorted(maps.Keys(allActivities()))))
@@ -151,6 +158,11 @@ func (g *generator) addActivity() {
 	}
 	forms := g.activities[g.deck[0]].forms
 	g.deck = g.deck[1:]
+	g.addForm(forms)
+}
+
+// addForm adds one of an activity's forms.
+func (g *generator) addForm(forms []string) {
 	usable := slices.DeleteFunc(slices.Clone(forms), func(form string) bool { return g.lacksDatabase && strings.Contains(form, " db") })
 	if len(usable) > 0 {
 		forms = usable

@@ -60,16 +60,16 @@ var otherActivities = map[string]activity{
 }
 
 // themes lists the work that most often meets faults in practice. A history gets each theme with a chance of 2 in 5, and then one
-// activity from each of its lists.
-var themes = [][][]string{
-	{{"property set", "node maintenance"}},
-	{{"resource unmanage", "node maintenance", "node standby", "resource disable"}},
-	{{"resource refresh", "resource cleanup"}},
-	{{"cluster stop"}},
-	{{"cluster stop", "cluster kill", "cluster node remove", "cluster reboot", "renumber", "stonith fence"}},
-	{{"undo", "apply", "cluster cib-push"}},
-	{{"resource update"}, {"crash", "fail"}},
-	{{"resource meta"}, {"node standby", "resource ban", "resource move"}},
+// activity from each of its lists. Settings affect only later work, so a history begins with them.
+var themes = []struct{ settings, work []string }{
+	{work: []string{"property set", "node maintenance"}},
+	{work: []string{"resource unmanage", "node maintenance", "node standby", "resource disable"}},
+	{work: []string{"resource refresh", "resource cleanup"}},
+	{work: []string{"cluster stop"}},
+	{work: []string{"cluster stop", "cluster kill", "cluster node remove", "cluster reboot", "renumber", "stonith fence"}},
+	{work: []string{"undo", "apply", "cluster cib-push"}},
+	{settings: []string{"resource update"}, work: []string{"crash", "fail"}},
+	{settings: []string{"resource meta"}, work: []string{"node standby", "resource ban", "resource move"}},
 }
 
 // omitted holds the reasons why commands are not drawn, by the beginning of their names. A command that is not recorded in the
