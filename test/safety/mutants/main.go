@@ -16,7 +16,7 @@
 //	-- becomes --
 //	its replacement
 //
-// "sim:" gives arguments for test/safety/sim: a kind of history, or -file with a history that shows the fault at once. "test:"
+// "sim:" gives arguments for test/safety/sim: a kind of history, or -file with a history that shows the fault. "test:"
 // gives arguments for "go test" instead. A mutant may have several pairs of sections.
 // The last newline of a section is not part of its text.
 //
@@ -44,6 +44,9 @@ import (
 // maxSeeds is the number of simulated histories after which a mutant is reported as undetected, unless its file sets
 // -seeds.
 const maxSeeds = "5000"
+
+// maxTimings is the corresponding number of replays for a history file.
+const maxTimings = "300"
 
 func main() {
 	compileOnly := flag.Bool("compile", false, "only check that the mutants compile")
@@ -177,7 +180,7 @@ var (
 )
 
 func catchWithSimulator(overlay string, args []string) (string, error) {
-	output, err := runGo([]string{"run", overlay, "./test/safety/sim", "-failfast", "-seeds", maxSeeds}, args)
+	output, err := runGo([]string{"run", overlay, "./test/safety/sim", "-failfast", "-seeds", maxSeeds, "-timings", maxTimings}, args)
 	if err == nil {
 		return "", errors.New("survived: the simulator found no violation")
 	}

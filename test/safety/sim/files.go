@@ -12,7 +12,7 @@ import (
 
 // runFile replays a history file, and prints it in shrunk form if that is requested. It returns the exit status, which is 1 for
 // any violation, even an expected one.
-func runFile(name string, opt simulator.Options, shrink bool) int {
+func runFile(name string, opt simulator.Options, timings uint64, shrink bool) int {
 	text, err := os.ReadFile(name)
 	var h histories.History
 	if err == nil {
@@ -22,7 +22,8 @@ func runFile(name string, opt simulator.Options, shrink bool) int {
 		fmt.Fprintf(os.Stderr, "read %s: %v\n", name, err)
 		return 2
 	}
-	stats, err := simulator.Replay(h, opt)
+	var stats simulator.Stats
+	opt.Timing, stats, err = simulator.ReplayUntilViolation(h, opt, timings)
 	if v, _ := errors.AsType[simulator.Violation](err); v.Rule == simulator.InvalidHistory {
 		fmt.Fprintf(os.Stderr, "%s: %s\nRun with -steps for the layouts and steps.\n", name, v.Text)
 		return 2
@@ -31,7 +32,7 @@ func runFile(name string, opt simulator.Options, shrink bool) int {
 		fmt.Fprintf(os.Stderr, "%s: no violation; %s\n", name, describe(stats))
 		return 0
 	}
-	fmt.Fprintf(os.Stderr, "%s: %v\n  replay: go run ./test/safety/sim -file %[1]s -trace\n", name, err)
+	fmt.Fprintf(os.Stderr, "%s: %v\n  replay: go run ./test/safety/sim -file %[1]s -timing %[3]d -trace\n", name, err, opt.Timing)
 	if shrink {
 		fmt.Print(simulator.Shrink(h, opt))
 	}

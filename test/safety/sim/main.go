@@ -36,6 +36,8 @@ func run() int {
 	}
 	one := flag.Int64("seed", -1, "run only this seed")
 	file := flag.String("file", "", "replay this history file")
+	timing := flag.Uint64("timing", 0, "with -file: select other delays of messages and agents")
+	timings := flag.Uint64("timings", 1, "with -file: try this many timings until one has a violation")
 	shrink := flag.Bool("shrink", false, "with -file: print a smaller history that has the same violation")
 	printHistory := flag.Bool("print", false, "with -seed: print the history")
 	saveDir := flag.String("save", "", "write each failing history to this directory, in full and shrunk")
@@ -79,7 +81,8 @@ func run() int {
 		return 0
 	case *file != "":
 		defer observe(&base, *trace, *inputDir)()
-		return runFile(*file, base, *shrink)
+		base.Timing = *timing
+		return runFile(*file, base, *timings, *shrink)
 	case *one >= 0:
 		defer observe(&base, *trace, *inputDir)()
 		base.Seed = uint64(*one)

@@ -34,7 +34,7 @@ func Generate(opt Options) (histories.History, Stats, error) {
 
 // Replay simulates a history. It ignores the line "expect", and the fields of opt that select a layout.
 func Replay(h histories.History, opt Options) (Stats, error) {
-	opt = Options{Mutant: opt.Mutant, Trace: opt.Trace, OnSchedule: opt.OnSchedule, Stressor: h.Layout.Option("stressor"), layout: h.Layout}
+	opt = Options{Timing: opt.Timing, Mutant: opt.Mutant, Trace: opt.Trace, OnSchedule: opt.OnSchedule, Stressor: h.Layout.Option("stressor"), layout: h.Layout}
 	kind := slices.IndexFunc(Kinds, func(k Kind) bool { return k.Name == h.Layout[0] })
 	if kind < 0 {
 		return Stats{}, Violation{oracle.Violation{Rule: InvalidHistory, Text: "unknown layout " + h.Layout[0]}}
@@ -55,6 +55,16 @@ func Replay(h histories.History, opt Options) (Stats, error) {
 	return w.stats, w.violation
 }
 
+// ReplayUntilViolation replays a history with up to count timings, starting at opt.Timing, and returns the last one that it used.
+// One more message in a protocol changes all later delays, so a single timing does not show a race for long.
+func ReplayUntilViolation(h histories.History, opt Options, count uint64) (timing uint64, stats Stats, err error) {
+	for first := opt.Timing; ; opt.Timing++ {
+		if stats, err = Replay(h, opt); err != nil || opt.Timing+1 >= first+count {
+			return opt.Timing, stats, err
+		}
+	}
+}
+
 // play boots the cluster, runs the steps, and checks the final state. It turns the panic of package invariant into a violation,
 // so that a search reports the history and continues.
 func (w *world) play(runSteps func()) {
@@ -66,7 +76,7 @@ func (w *world) play(runSteps func()) {
 			panic(cause)
 		}
 	}()
-	w.rnd, w.choices = rand.New(rand.NewPCG(w.opt.Seed, timingStream)), rand.New(rand.NewPCG(w.opt.Seed, stepStream))
+	w.rnd, w.choices = rand.New(rand.NewPCG(w.opt.Seed, timingStream+w.opt.Timing<<8)), rand.New(rand.NewPCG(w.opt.Seed, stepStream))
 	if w.violation == nil {
 		w.start()
 		runSteps()
@@ -117,7 +127,7 @@ func (w *world) finish() {
 
 // Shrink returns a small history that has the same kind of violation as h, or h itself if it has none.
 func Shrink(h histories.History, opt Options) histories.History {
-	opt = Options{Mutant: opt.Mutant}
+	opt = Options{Timing: opt.Timing, Mutant: opt.Mutant}
 	_, want := Replay(h, opt)
 	if want == nil {
 		return h

@@ -18,8 +18,11 @@ func TestReplay_Files(t *testing.T) {
 		}
 		for _, name := range sortedKeys(files) {
 			t.Run(name, func(t *testing.T) {
-				h := files[name]
-				_, err := Replay(h, Options{})
+				h, timings := files[name], uint64(1)
+				if h.Expect != nil {
+					timings = 50
+				}
+				_, _, err := ReplayUntilViolation(h, Options{}, timings)
 				if v, failed := errors.AsType[Violation](err); failed && !h.Expects(v.Violation) || !failed && h.Expect != nil {
 					t.Errorf("violation = %v, want %q", err, h.Expect)
 				}

@@ -6,7 +6,7 @@ import (
 
 // This test runs a few SBD histories. `make sim` runs thousands.
 func TestRun_SBDDiskHistories(t *testing.T) {
-	total := runSeeds(t, 40, Options{Disks: true}, 15, 38)
+	total := runSeeds(t, 40, Options{Disks: true}, 31, 38)
 	if total.Fenced == 0 || total.Proofs == 0 {
 		t.Errorf("stats = %+v, want fenced nodes and proofs", total)
 	}

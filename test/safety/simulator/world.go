@@ -24,6 +24,8 @@ const (
 // Options select what to simulate.
 type Options struct {
 	Seed uint64
+	// Timing selects other delays for the same layout and steps.
+	Timing uint64
 	// Engine adds controllers, executors and agents to the nodes.
 	Engine bool
 	// Fencing simulates small clusters with fence devices and mostly fencing-related faults. It implies Engine.
