@@ -13,6 +13,9 @@
 // rest before the first step. After the last step, all faults end, and it must settle again: reach one view, one CIB and
 // the configured resource placement. The first violation ends the history.
 //
+// A file that must fail, because it shows a known issue or detects a mutant, is replayed with several timings until it does; see
+// [ReplayUntilViolation].
+//
 // The step "settle" ends a period. The oracle judges needless actions only in periods that are calm or have a single
 // fault, so a random history has such periods after its storm of overlapping faults. scopes.go says what each fault explains.
 //
