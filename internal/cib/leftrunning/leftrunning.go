@@ -3,7 +3,8 @@
 //
 // The operation history says the same, but a restart of cluster services discards it. These records are saved with the
 // configuration, and only gpcsd can change them. A node writes its own record before it disarms its watchdog, and removes
-// it once it has rejoined and the watchdog is in effect again. The DC removes the record of a node that has been fenced.
+// it once it has rejoined and the watchdog is in effect again. It keeps the part about a guest node until that guest has been
+// probed. The DC removes the record of a node that has been fenced.
 package leftrunning
 
 import (
@@ -108,6 +109,14 @@ func Absent(doc *cib.Document) []Record {
 	return slices.DeleteFunc(Stored(doc), func(r Record) bool {
 		state := cib.NodeState(doc, r.NodeID)
 		return state != nil && cib.RecordedOnline(state) || r.IsFenced(doc) || !r.IsConfigured(doc)
+	})
+}
+
+// Rejoined returns the records of the nodes that are online again.
+func Rejoined(doc *cib.Document) []Record {
+	return slices.DeleteFunc(Stored(doc), func(r Record) bool {
+		state := cib.NodeState(doc, r.NodeID)
+		return state == nil || !cib.RecordedOnline(state)
 	})
 }
 

@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/leftrunning"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/remotenode"
 )
 
 // This file applies the records of package leftrunning. They take the place of any operation history that has been lost.
@@ -36,30 +37,60 @@ func (c *Cluster) KeptOn(node string, ids []string) (kept []leftrunning.Resource
 	return kept
 }
 
+// UnprobedLaunchers returns the IDs in a record whose guest nodes have recorded resources that have not been probed since.
+// The cluster does not connect to a guest node while its launcher is unmanaged.
+func (c *Cluster) UnprobedLaunchers(record leftrunning.Record) (ids []string) {
+	for _, guest := range c.Nodes {
+		if len(c.unprobedIn(guest, record)) > 0 {
+			launcher := guest.Connection.ContainedBy
+			ids = append(ids, cmp.Or(launcher.HistoryName, launcher.ID))
+		}
+	}
+	return ids
+}
+
+// unprobedIn returns the configured resources that a record lists for a guest node, and that have no history there.
+func (c *Cluster) unprobedIn(guest *Node, record leftrunning.Record) []leftrunning.Resource {
+	if guest.Kind != GuestNode || guest.Connection == nil || guest.Connection.ContainedBy == nil {
+		return nil
+	}
+	return slices.DeleteFunc(record.In(guest.Name), func(rsc leftrunning.Resource) bool {
+		return c.Find(BaseName(rsc.ID)) == nil || cib.History(c.doc, guest.ID, rsc.ID) != nil
+	})
+}
+
 // withLeftRunning returns the children of the status section, in which the state of each absent node and of its guests shows
 // the resources that the node has left running. It also sets NodeStatus.LeftRunning and NodeStatus.KeepsResources.
+// After the node has rejoined, the resources in its guests have a mark until they are probed; see remotenode.Mark.
 func (u *unpacker) withLeftRunning(states []*cib.Element) []*cib.Element {
-	show := func(n *Node, kept []leftrunning.Resource) {
+	show := func(n *Node, kept []leftrunning.Resource, historyOf func(*Node, leftrunning.Resource) *cib.Element) {
 		states = slices.Clone(states)
 		at := slices.IndexFunc(states, func(e *cib.Element) bool { return e.Tag == "node_state" && u.nodeOfState(e) == n })
 		if at < 0 {
 			at, states = len(states), append(states, u.unseenState(n))
 		}
-		states[at] = u.withKept(n, states[at], kept)
+		states[at] = u.withKept(n, states[at], kept, historyOf)
 	}
 	for _, record := range leftrunning.Absent(u.doc) {
 		n := u.nodeByID[record.NodeID]
 		if n == nil || n.Kind != Member {
 			continue
 		}
-		show(n, record.In(""))
+		show(n, record.In(""), activeHistory)
 		if !record.IsLost {
 			n.LeftRunning, n.KeepsResources = true, !u.canFenceWhileStopped(n)
 		}
 		for _, guest := range u.Nodes {
 			if kept := record.In(guest.Name); guest.Kind == GuestNode && len(kept) > 0 {
-				show(guest, kept)
+				show(guest, kept, activeHistory)
 				guest.KeepsResources = true
+			}
+		}
+	}
+	for _, record := range leftrunning.Rejoined(u.doc) {
+		for _, guest := range u.Nodes {
+			if kept := u.unprobedIn(guest, record); len(kept) > 0 {
+				show(guest, kept, markedHistory)
 			}
 		}
 	}
@@ -77,7 +108,8 @@ func (u *unpacker) unseenState(n *Node) *cib.Element {
 }
 
 // withKept returns a copy of the node_state of n in which each resource of kept may be active.
-func (u *unpacker) withKept(n *Node, state *cib.Element, kept []leftrunning.Resource) *cib.Element {
+func (u *unpacker) withKept(n *Node, state *cib.Element, kept []leftrunning.Resource,
+	historyOf func(*Node, leftrunning.Resource) *cib.Element) *cib.Element {
 	state = state.Copy()
 	state.CreateAttr("id", n.ID)
 	histories := map[string]*cib.Element{}
@@ -92,7 +124,7 @@ func (u *unpacker) withKept(n *Node, state *cib.Element, kept []leftrunning.Reso
 		case history != nil:
 			history.Parent().RemoveChild(history)
 		}
-		added = append(added, activeHistory(n, rsc))
+		added = append(added, historyOf(n, rsc))
 	}
 	state.AddChild(cib.NewHistories(n.ID, added...))
 	return state
@@ -113,6 +145,14 @@ func activeHistory(n *Node, rsc leftrunning.Resource) *cib.Element {
 		"transition-key", cib.TransitionKey{TargetRC: ophistory.RCNotRunning, UUID: cib.NoTransition}.String(),
 		"on_node", n.Name, "call-id", "1", "rc-code", strconv.Itoa(rc), "op-status", "0", "interval", "0"))
 	return history
+}
+
+// markedHistory returns the history of a resource that may be active, and must be probed.
+func markedHistory(n *Node, rsc leftrunning.Resource) *cib.Element {
+	if rsc.IsPromoted {
+		return remotenode.Marked(activeHistory(n, rsc), ophistory.PossiblyPromoted)
+	}
+	return remotenode.Marked(activeHistory(n, rsc), ophistory.PossiblyStarted)
 }
 
 // canFenceWhileStopped reports whether n has a fence device that works without the node's cluster services. A device without

@@ -29,12 +29,17 @@ func MarkedRole(history *cib.Element) string {
 
 // Mark returns the operation that marks the resource of history as possibly active on a node, in the given role.
 func Mark(node string, history *cib.Element, role string) cib.Op {
+	state := newState(node)
+	state.AddChild(cib.NewHistories(node, Marked(history, role)))
+	return cib.ModifyStatus(state)
+}
+
+// Marked returns a history for the same resource as history, which has only a mark.
+func Marked(history *cib.Element, role string) *cib.Element {
 	marked := cib.NewElement("lrm_resource")
 	marked.Attr = slices.Clone(history.Attr)
 	marked.AddChild(cib.NewElement(markTag, "role", role))
-	state := newState(node)
-	state.AddChild(cib.NewHistories(node, marked))
-	return cib.ModifyStatus(state)
+	return marked
 }
 
 // forgetAllButMarks returns the operations that delete a node_state, except for its marks and the attributes that the

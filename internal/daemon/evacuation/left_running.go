@@ -215,7 +215,25 @@ func (a *Announcer) update(ctx context.Context) (isPending bool, err error) {
 		return false, nil
 	case !a.opts.Cluster.HoldsLease() || !operations.Joined() || len(operations.Unprobed()) > 0:
 		return true, nil
+	default:
+		if kept, err = a.unprobedLaunchers(records); err != nil || len(kept) > 0 && slices.Equal(kept, recorded) {
+			return false, err
+		}
 	}
 	_, err = a.store(ctx, kept)
 	return false, err
+}
+
+// unprobedLaunchers returns the active resources whose guest nodes still need the records. Nothing else shows what runs in
+// those guests after a stop of all nodes.
+func (a *Announcer) unprobedLaunchers(records []leftrunning.Record) ([]string, error) {
+	c, err := model.UnpackForExecution(a.opts.Cluster.Document(), time.Now().Unix())
+	if err != nil {
+		return nil, err
+	}
+	var unprobed []string
+	for _, r := range records {
+		unprobed = append(unprobed, c.UnprobedLaunchers(r)...)
+	}
+	return slices.DeleteFunc(a.opts.Operations.Active(), func(id string) bool { return !slices.Contains(unprobed, id) }), nil
 }
