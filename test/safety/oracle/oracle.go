@@ -76,7 +76,7 @@ func Judge(events []Event) ([]Violation, Counts) {
 func (o *Oracle) Add(e Event) {
 	o.period.add(&o.state, e)
 	o.state.add(e)
-	o.report(o.overlaps.add(&o.state, e)...)
+	o.report(o.overlaps.add(&o.state, &o.period, e)...)
 	o.report(o.changes.add(e)...)
 	switch e.Kind {
 	case FaultEnd, Cause, Leave, Join:

@@ -87,6 +87,8 @@ func TestJudge(t *testing.T) {
 		"waiver lasts while a node is out": {fenced, "1 waiver solo; 1 leave n2; 2 rest; 3 active n1 solo", ""},
 		"unfenced overlap without a fault": {unfenced, "2 active n1 solo", ActiveTwice},
 		"unfenced overlap after a fault":   {unfenced, "1 fault silence n2; 9 active n1 solo", ""},
+		"unfenced overlap in a restart":    {unfenced, "1 fault silence n2; 2 fault-end n2; 3 active n1 solo", ActiveTwice},
+		"pair with a failed disk":          {Cluster{MaySplit: true}, "1 fault impairment n1; 9 active n2 ip", ActiveTwice},
 		"unfenced stop in time":            {Cluster{StopTime: 10 * time.Second}, "1 fault silence n2; 9 active n1 solo; 18 inactive n2 solo", ""},
 		"late unfenced stop":               {Cluster{StopTime: 10 * time.Second}, "1 fault silence n2; 9 active n1 solo; 20 inactive n2 solo", ActiveTwice},
 		"unfenced address":                 {unfenced, "1 fault silence n1; 9 active n2 ip", ActiveTwice},

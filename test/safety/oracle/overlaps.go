@@ -12,37 +12,34 @@ import (
 type overlaps struct {
 	waived   []string        // resources; "" stands for all
 	reported map[string]bool // the resources that are active twice now, and have been reported
-	// hasFault is true if a fault has been in effect since the last Rest.
-	hasFault bool
-	lasting  int // the number of faults in effect
+	// hasSevereFault is true if an overlap has occurred in a period that is not calm. A Rest without an overlap clears it.
+	hasSevereFault bool
 	// due holds, for each resource on two nodes, the time at which both daemons have had their time to react. began holds
 	// the beginning of the overlap, except for a virtual IP.
 	due, began map[string]time.Duration
 }
 
-func (o *overlaps) add(s *state, e Event) (found []Violation) {
+func (o *overlaps) add(s *state, p *period, e Event) (found []Violation) {
 	switch e.Kind {
 	case Setup:
 		o.reported, o.due, o.began = map[string]bool{}, map[string]time.Duration{}, map[string]time.Duration{}
 	case Waiver:
 		o.waived = append(o.waived, e.Resource)
-	case Fault:
-		o.hasFault, o.lasting = true, o.lasting+1
-	case FaultEnd:
-		o.lasting--
 	}
-	isAnyTwice := false
 	twice := findTwice(s)
+	if len(twice) > 0 && classify(p.faults, p.tolerated, e.At, p.lackedMember) != calm {
+		o.hasSevereFault = true
+	}
 	for _, pair := range twice {
 		resource := pair[0].resource
-		if isAnyTwice = true; !o.reported[resource] && !o.isPermitted(s, pair, e.At) {
+		if !o.reported[resource] && !o.isPermitted(s, pair, e.At) {
 			o.reported[resource] = true
 			found = append(found, Violation{ActiveTwice, e.At, fmt.Sprintf("%s is active on %s and on %s", resource, pair[0].node, pair[1].node)})
 		}
 	}
 	found = append(found, o.forgetEnded(twice, e.At)...)
-	if e.Kind == Rest && !isAnyTwice {
-		if o.hasFault = o.lasting > 0; !s.lacksMember() {
+	if e.Kind == Rest && len(twice) == 0 {
+		if o.hasSevereFault = false; !s.lacksMember() {
 			o.waived = nil
 		}
 	}
@@ -85,7 +82,7 @@ func (o *overlaps) isPermitted(s *state, pair [2]instance, now time.Duration) bo
 	switch {
 	case slices.Contains(o.waived, "") || slices.Contains(o.waived, resource):
 		return true
-	case s.cluster.Fencing || !o.hasFault:
+	case s.cluster.Fencing || !o.hasSevereFault:
 		return false
 	case s.cluster.MaySplit || !s.resources[resource].IsAddress && s.cluster.StopTime == 0:
 		return true
