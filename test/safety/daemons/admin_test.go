@@ -226,8 +226,8 @@ func (c *cluster) endRequestLocked(r request, ok bool) {
 			} else if n.services == running { // it has booted during the command
 				n.services = uncertain
 			}
-			if len(n.instances) > 0 && r.has("--force") && !c.hasDevice() {
-				c.emitLocked(oracle.Event{Kind: oracle.Waiver, Assumption: oracle.NoForcedStop})
+			if r.has("--force") && !c.hasDevice() {
+				c.waiveLeftRunningLocked(n)
 			}
 		}
 	case r.name == "cluster start":
@@ -239,6 +239,16 @@ func (c *cluster) endRequestLocked(r request, ok bool) {
 			isNamed := len(r.args) == 0 || slices.Contains(c.admin.config.primitives(r.args[0]), f.rsc)
 			return isNamed && f.node.services == running && f.node.IsOn() && len(c.faults.touched) == 0 && time.Since(f.at) > time.Second
 		})
+	}
+}
+
+// waiveLeftRunningLocked tells the oracle which resources and roles a forced stop has left running on a node.
+func (c *cluster) waiveLeftRunningLocked(n *node) {
+	for rsc, i := range n.instances {
+		c.emitLocked(oracle.Event{Kind: oracle.Waiver, Assumption: oracle.NoForcedStop, Resource: rsc})
+		if i.isPromoted {
+			c.emitLocked(oracle.Event{Kind: oracle.Waiver, Assumption: oracle.NoForcedStop, Resource: oracle.Promoted(rsc)})
+		}
 	}
 }
 
