@@ -248,14 +248,19 @@ func (c *cluster) failDisk(n *node, length time.Duration) {
 func (c *cluster) crash(rsc, on string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	hasCrashed := false
 	for _, n := range c.nodes {
 		if i := n.instances[rsc]; i != nil && (n.Name == on || on == "" && (i.isPromoted || c.agents.resources[rsc].IsExclusive)) {
+			hasCrashed = true
 			c.note("* %s crashes on %s", rsc, n.Name)
 			c.setInstanceLocked(n, rsc, nil)
 			n.vanished[rsc], c.agents.lastChange = i, time.Now()
 			c.injectFailureLocked(failure{node: n, rsc: rsc, action: ophistory.Monitor})
 			c.explainLocked("the crash of "+rsc, oracle.Scope{})
 		}
+	}
+	if !hasCrashed {
+		c.failedSteps = append(c.failedSteps, "no instance of "+rsc+" can crash")
 	}
 }
 

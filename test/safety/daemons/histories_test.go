@@ -42,7 +42,7 @@ func expectPass(t *testing.T, h histories.History) {
 		t.Error(o.violations[0])
 	}
 	for _, step := range o.failedSteps {
-		t.Errorf("a command has failed. If that is expected, add ' ?' to it:\n%s", step)
+		t.Errorf("a step has failed. If it is a command that may fail, add ' ?' to it:\n%s", step)
 	}
 }
 
@@ -96,7 +96,7 @@ func TestReplay(t *testing.T) {
 			if slices.ContainsFunc(o.violations, h.Expects) {
 				expected++
 			}
-			t.Logf("violations: %v\nfailed commands: %q\nthe trace is in %s", o.violations, o.failedSteps, o.trace.save("gpcs-"+t.Name()))
+			t.Logf("violations: %v\nfailed steps: %q\nthe trace is in %s", o.violations, o.failedSteps, o.trace.save("gpcs-"+t.Name()))
 			if len(h.Expect) == 0 && len(o.violations) > 0 {
 				t.Fail()
 			}
@@ -162,4 +162,30 @@ func simplerSteps(step histories.Line) (simpler []histories.Line) {
 		}
 	}
 	return simpler
+}
+
+func TestParseStep_RejectsMistakes(t *testing.T) {
+	for line, want := range map[string]string{
+		"setle":                  "unknown step",
+		"restart node1 node2":    `unexpected argument "node2"`,
+		"poweroff node1 10s":     `unexpected argument "10s"`,
+		"fail solo start when=3": `unknown option "when"`,
+		"fail solo monitor":      "the action must be one of",
+		"crash ip":               "ip has no simulated agent",
+		"all: pcs status":        `no host "all"`,
+	} {
+		if _, err := parseStep(layouts["bmc-pair"], histories.Split(line)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("parseStep(%q) = %v, want an error with %q", line, err, want)
+		}
+	}
+}
+
+func TestRunHistory_ReportsFaultsThatMiss(t *testing.T) {
+	selectTier(t, false)
+	h, err := histories.Parse("layout bmc-pair\ncrash wbe\nfail solo stop\npoweron node1 when='solo stpo'")
+	check(err)
+	want := []string{"no instance of wbe can crash", "no agent call matches when='solo stpo'", "no stop of solo has failed"}
+	if got := mustRun(t, h).failedSteps; !slices.Equal(got, want) {
+		t.Errorf("failed steps = %q, want %q", got, want)
+	}
 }

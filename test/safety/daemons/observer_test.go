@@ -22,7 +22,7 @@ type verdict struct {
 	violations []oracle.Violation
 	counts     oracle.Counts
 	events     []oracle.Event
-	// failedSteps lists the commands that have failed without being marked with "?".
+	// failedSteps lists the commands that have failed without being marked with "?", and the faults that have missed their target.
 	failedSteps []string
 }
 

@@ -3,6 +3,7 @@ package daemons
 import (
 	"context"
 	"flag"
+	"fmt"
 	"net"
 	"os"
 	"path/filepath"
@@ -99,7 +100,13 @@ func (c *cluster) runSteps(steps []step, hasClients bool) bool {
 			s.run(c)
 		}
 	}
-	return c.settle()
+	isAtRest := c.settle()
+	c.locked(func() {
+		for _, unused := range c.faults.failNext {
+			c.failedSteps = append(c.failedSteps, fmt.Sprintf("no %s of %s has failed", unused.action, unused.rsc))
+		}
+	})
+	return isAtRest
 }
 
 // runWithClients runs a step while each member has an idle connection, and then waits for the cluster on all of them.

@@ -59,12 +59,8 @@ func parseStep(l layout, line histories.Line) (step, error) {
 		s := p.command(shell)
 		return s, p.err()
 	}
-	for _, word := range line[1:] {
-		if name, _, isOption := strings.Cut(word, "="); !isOption {
-			p.args = append(p.args, word)
-		} else if !slices.Contains([]string{"when", "after", "for", "from"}, name) {
-			p.failf("unknown option %q", name)
-		}
+	if p.readArguments(); len(p.errs) > 0 {
+		return step{}, p.err()
 	}
 	var s step
 	switch line[0] {
@@ -76,13 +72,59 @@ func parseStep(l layout, line histories.Line) (step, error) {
 	case "renumber":
 		s = p.renumber()
 	case "fail":
-		failing := call{p.optionalNode(2), p.arg(0), p.arg(1)}
+		failing := call{p.optionalNode(2), p.resource(), p.arg(1)}
+		if !slices.Contains(fallibleActions, failing.action) {
+			p.failf("the action must be one of %s", strings.Join(fallibleActions, ", "))
+		}
 		s.run = func(c *cluster) { c.locked(func() { c.faults.failNext = append(c.faults.failNext, failing) }) }
 	default:
 		s = p.fault()
 		s.run = p.schedule(s.run)
 	}
 	return s, p.err()
+}
+
+// stepSyntax holds the maximum number of arguments of each step, and its options.
+var stepSyntax = map[string]struct {
+	maxArgs int
+	options string
+}{
+	"settle": {0, ""}, "wait": {1, ""}, "renumber": {1, ""}, "fail": {3, ""},
+	"crash": {2, "when after"}, "status": {1, "when after"}, "poweron": {1, "when after"},
+	"restart": {1, "when after for"}, "kill": {1, "when after for"}, "poweroff": {1, "when after for"},
+	"hang": {1, "when after for"}, "breakkey": {1, "when after for"}, "faildisk": {1, "when after for"},
+	"cut": {1, "when after for from"},
+}
+
+// fallibleActions lists the actions that the step "fail" accepts. A monitor fails only after a crash.
+var fallibleActions = []string{"start", "stop", "promote", "demote", "notify", "migrate_to", "migrate_from"}
+
+// readArguments fills p.args, and rejects the words that the step would ignore.
+func (p *stepParser) readArguments() {
+	syntax, isKnown := stepSyntax[p.line[0]]
+	if !isKnown {
+		p.failf("unknown step")
+		return
+	}
+	for _, word := range p.line[1:] {
+		if name, _, isOption := strings.Cut(word, "="); !isOption {
+			p.args = append(p.args, word)
+		} else if !slices.Contains(strings.Fields(syntax.options), name) {
+			p.failf("unknown option %q", name)
+		}
+	}
+	if len(p.args) > syntax.maxArgs {
+		p.failf("unexpected argument %q", p.args[syntax.maxArgs])
+	}
+}
+
+// resource returns the first argument, which must be a resource that a simulated agent runs.
+func (p *stepParser) resource() string {
+	name := p.arg(0)
+	if name == addressResource || name == remoteNode {
+		p.failf("%s has no simulated agent", name)
+	}
+	return name
 }
 
 func (p *stepParser) failf(format string, args ...any) {
@@ -141,8 +183,8 @@ func (p *stepParser) command(shell string) step {
 		p.failf("a command begins with pcs")
 		return step{}
 	}
-	if shell != "any" {
-		p.nodes(shell)
+	if shell != "any" && !slices.Contains(p.hostNames(), shell) {
+		p.failf("the layout has no host %q", shell)
 	}
 	run := func(c *cluster) {
 		n := c.liveMember()
@@ -174,7 +216,7 @@ func (p *stepParser) renumber() step {
 func (p *stepParser) fault() step {
 	verb, length := p.line[0], p.duration("for")
 	if verb == "crash" {
-		rsc, on := p.arg(0), p.optionalNode(1)
+		rsc, on := p.resource(), p.optionalNode(1)
 		return step{isInput: true, run: func(c *cluster) { c.crash(rsc, on) }}
 	}
 	names, peers := p.nodes(p.arg(0)), p.hostNames()
@@ -196,10 +238,8 @@ func (p *stepParser) fault() step {
 		"faildisk": {false, true, func(c *cluster, n *node) { c.failDisk(n, length) }},
 		"status":   {true, false, (*cluster).checkStatusIfUnchanged},
 	}
-	f, isKnown := faults[verb]
-	if !isKnown {
-		p.failf("unknown step")
-	} else if f.needsLength && length == 0 {
+	f := faults[verb]
+	if f.needsLength && length == 0 {
 		p.failf("the option for is missing")
 	}
 	return step{isTolerable: f.isTolerable, isSevere: !f.isTolerable, run: func(c *cluster) {
@@ -267,6 +307,9 @@ func (c *cluster) fireArmed() (hasFired bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, t := range c.schedule.armed {
+		if t.text != "" {
+			c.failedSteps = append(c.failedSteps, fmt.Sprintf("no agent call matches when='%s'", t.text))
+		}
 		c.inBackgroundLocked(t.fire)
 	}
 	hasFired, c.schedule.armed = len(c.schedule.armed) > 0, nil
