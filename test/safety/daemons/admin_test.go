@@ -30,6 +30,9 @@ type adminState struct {
 	changes  changeLog
 	// scopes holds what each command so far has explained.
 	scopes []oracle.Scope
+	// isConfirmed is true if all members are known to have config. A command on a cluster at rest with all its members sets it, and
+	// the next command clears it.
+	isConfirmed bool
 }
 
 var commandTree = sync.OnceValue(cli.Commands)
@@ -71,7 +74,11 @@ func (c *cluster) administer(n *node, line histories.Line) (output string, ok bo
 		return c.runPCS(n, line)
 	}
 	change := c.beginChange(r, d)
-	c.locked(func() { c.beginRequestLocked(r) })
+	wasIdle := false
+	c.locked(func() {
+		wasIdle, c.admin.isConfirmed = c.isUndisturbedLocked() && time.Since(c.agents.lastChange) >= quietTime, false
+		c.beginRequestLocked(r)
+	})
 	if output, ok = c.runPCS(n, line); !ok {
 		c.note("* the command failed: %s", output)
 	}
@@ -88,10 +95,17 @@ func (c *cluster) administer(n *node, line histories.Line) (output string, ok bo
 		}
 		c.observeConfigLocked(after)
 		c.observeMembersLocked(n)
+		c.admin.isConfirmed = ok && wasIdle && c.isUndisturbedLocked()
 		c.explainLocked("the end of the command", oracle.Scope{})
 		c.agents.lastChange = time.Now()
 	})
 	return output, ok
+}
+
+// isUndisturbedLocked reports whether all members run, and the period has had no fault. No other change may be pending either.
+func (c *cluster) isUndisturbedLocked() bool {
+	return len(c.runningMembersLocked()) == len(c.admin.members) && len(c.faults.touched) == 0 && c.schedule.inProgress == 0 &&
+		time.Now().After(c.admin.deadline)
 }
 
 // withFilePath replaces the name of a CIB file with its path. It returns false if the line needs a file that no command has saved,

@@ -117,6 +117,9 @@ func (c *cluster) observeAddressLocked(n *node) {
 		action, i = oracle.Start, &instance{}
 	}
 	c.note("%s %s %s", n.Name, addressResource, action)
+	if !has && c.admin.isConfirmed && n.IsOn() && !n.isCutOff && !c.admin.config.manages(addressResource, n) {
+		c.breachLocked(dropsAddress, "%s has removed the unmanaged virtual IP", n.Name)
+	}
 	c.emitLocked(oracle.Event{Kind: oracle.Call, Node: n.Name, Resource: addressResource, Name: action})
 	c.setInstanceLocked(n, addressResource, i)
 	c.agents.lastChange = time.Now()
