@@ -222,6 +222,18 @@ func (c *cluster) forgetParametersLocked(nodes ...*node) {
 	}
 }
 
+// forgetUnmonitoredParametersLocked is like forgetParametersLocked, for the remote and guest nodes that may lose their router.
+// gpcsd remote keeps the parameters of the resources that it is monitoring.
+func (c *cluster) forgetUnmonitoredParametersLocked() {
+	for _, n := range c.nodes[c.members:] {
+		for rsc, i := range n.instances {
+			if time.Since(i.monitoredAt) > quietTime || !c.admin.config.manages(rsc, n) {
+				i.mayBeOutdated = true
+			}
+		}
+	}
+}
+
 func (c *cluster) endRequestLocked(r request, ok bool) {
 	if d := r.deadline(); d > 0 {
 		c.postponeRestLocked(d + time.Second)

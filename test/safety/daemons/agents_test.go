@@ -33,6 +33,8 @@ type instance struct {
 	// mayBeOutdated is true if the cluster may have lost the instance's history. As in Pacemaker, the next probe then assumes that it
 	// has the configured parameter.
 	mayBeOutdated bool
+	// monitoredAt is when a recurring monitor has last run. Any other action except a notification resets it.
+	monitoredAt time.Time
 }
 
 // call is a run of an agent, other than a monitor.
@@ -110,6 +112,8 @@ func (r agentRun) monitor() int {
 		}
 		if i := r.n.instances[r.rsc]; i != nil && i.mayBeOutdated && r.env[metaPrefix+"interval"] == "0" {
 			i.mode, i.mayBeOutdated = r.env["OCF_RESKEY_mode"], false
+		} else if i != nil && r.env[metaPrefix+"interval"] != "0" {
+			i.monitoredAt = time.Now()
 		}
 	})
 	code := r.state()
@@ -159,6 +163,9 @@ func (r agentRun) change() int {
 
 func (r agentRun) beginLocked() (fails bool) {
 	fails = r.c.takeFailureLocked(r.n, r.rsc, r.action)
+	if i := r.n.instances[r.rsc]; i != nil && r.action != ophistory.Notify {
+		i.monitoredAt = time.Time{}
+	}
 	if ophistory.Activates(r.action) {
 		r.c.checkActivationLocked(r.n, r.rsc)
 	}
@@ -166,7 +173,7 @@ func (r agentRun) beginLocked() (fails bool) {
 	case r.action == ophistory.Start && i == nil:
 		r.c.setInstanceLocked(r.n, r.rsc, &instance{mode: r.env["OCF_RESKEY_mode"]})
 	case r.action == ophistory.Promote && i != nil:
-		r.c.setInstanceLocked(r.n, r.rsc, &instance{i.mode, true, i.mayBeOutdated})
+		r.c.setInstanceLocked(r.n, r.rsc, &instance{mode: i.mode, isPromoted: true, mayBeOutdated: i.mayBeOutdated})
 	case r.action == ophistory.Promote, (r.action == oracle.Migrate || r.action == "migrate_from") && i == nil:
 		return true
 	}
@@ -178,7 +185,7 @@ func (r agentRun) beginLocked() (fails bool) {
 func (r agentRun) finishLocked() (fails bool) {
 	switch i := r.n.instances[r.rsc]; {
 	case r.action == ophistory.Demote && i != nil:
-		r.c.setInstanceLocked(r.n, r.rsc, &instance{i.mode, false, i.mayBeOutdated})
+		r.c.setInstanceLocked(r.n, r.rsc, &instance{mode: i.mode, mayBeOutdated: i.mayBeOutdated})
 	case r.action == ophistory.Stop:
 		r.c.setInstanceLocked(r.n, r.rsc, nil)
 	case r.action == oracle.Migrate:
