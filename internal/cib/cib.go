@@ -221,6 +221,14 @@ func (d *Document) Copy() *Document {
 	return &Document{tree: tree, size: d.size, attached: d.attached}
 }
 
+// CopyElement returns a deep copy of e that may be edited. In the result of e.Copy, no child can be removed if e belongs to a
+// shared Document.
+func CopyElement(e *Element) *Element {
+	e = e.Copy()
+	detachCopy(e)
+	return e
+}
+
 // detachCopy prepares a copied tree for independent use. It clears the pointers from attributes to their original
 // elements, which would keep every earlier CIB from being garbage collected. It also resets the child indexes, which
 // are not valid in a shared Document.

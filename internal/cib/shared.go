@@ -58,9 +58,7 @@ func (d *Document) shallowCopy() *Document {
 // writableCopy returns a copy of e that may be modified. The copy of a shared container is shallow.
 func writableCopy(e *Element) *Element {
 	if !sharedContainerTags[e.Tag] {
-		e = e.Copy()
-		detachCopy(e)
-		return e
+		return CopyElement(e)
 	}
 	c := &Element{Space: e.Space, Tag: e.Tag, Attr: slices.Clone(e.Attr), Child: slices.Clone(e.Child)}
 	detachAttrs(c)

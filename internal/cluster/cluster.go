@@ -113,7 +113,7 @@ func New(opt Options) (*Cluster, error) {
 	doc := opt.Document.Copy()
 	clearStatus(doc)
 	for _, state := range opt.Departed {
-		doc.Section("status").AddChild(state.Copy())
+		doc.Section("status").AddChild(cib.CopyElement(state))
 	}
 	for _, e := range opt.Status {
 		doc.Section("status").AddChild(e.Copy())

@@ -110,7 +110,7 @@ func (u *unpacker) unseenState(n *Node) *cib.Element {
 // withKept returns a copy of the node_state of n in which each resource of kept may be active.
 func (u *unpacker) withKept(n *Node, state *cib.Element, kept []leftrunning.Resource,
 	historyOf func(*Node, leftrunning.Resource) *cib.Element) *cib.Element {
-	state = state.Copy()
+	state = cib.CopyElement(state)
 	state.CreateAttr("id", n.ID)
 	histories := map[string]*cib.Element{}
 	for _, history := range cib.Histories(state) {

@@ -45,7 +45,7 @@ func Departed(doc *cib.Document, v View) []*cib.Element {
 
 // asLost returns a copy of a fenced node's node_state in which the node is unclean.
 func asLost(state *cib.Element) *cib.Element {
-	state = state.Copy()
+	state = cib.CopyElement(state)
 	state.CreateAttr("expected", "member")
 	state.RemoveAttr("fenced")
 	return state

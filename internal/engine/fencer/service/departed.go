@@ -38,7 +38,7 @@ func (f *departedFile) update(states []*cib.Element) {
 	}
 	status := cib.NewElement("status")
 	for _, state := range states {
-		status.AddChild(state.Copy())
+		status.AddChild(cib.CopyElement(state))
 	}
 	text := cib.Print(status)
 	unchanged := bytes.Equal(text, f.text)
