@@ -7,7 +7,9 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cluster"
 	"gpcs/internal/daemon/driver"
+	"gpcs/internal/daemon/release"
 	"gpcs/internal/engine/alert/dispatch"
+	"gpcs/internal/engine/executor"
 	"gpcs/internal/engine/fencer/service"
 	"gpcs/internal/fence/selffence/member"
 	"gpcs/internal/remote/router"
@@ -17,6 +19,8 @@ import (
 // cibWatcher passes each new CIB to the components that depend on it.
 type cibWatcher struct {
 	cluster    *cluster.Cluster
+	policy     *release.Policy
+	executor   *executor.Executor
 	router     *router.Router
 	fencing    *service.Service
 	watchdog   *member.Service
@@ -42,6 +46,7 @@ func (w *cibWatcher) run(ctx context.Context) error {
 		case doc := <-docs:
 			if v := doc.Version(); v.AdminEpoch != known.AdminEpoch || v.Epoch != known.Epoch {
 				known = v
+				recheckIfKept(w.policy, w.executor)
 				w.warnings.SetAlerts(w.alerts.Warnings()) // a failing alert may have been removed
 			}
 			w.watchdog.Announce(ctx, doc)

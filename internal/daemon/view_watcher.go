@@ -111,10 +111,19 @@ func (w *viewWatcher) withdraw(s cluster.State) {
 		gone = w.executor.Withdraw() // first, because LeaseLost can wait for a write to the operation record
 	}
 	w.executor.LeaseLost()
+	recheckIfKept(w.policy, w.executor) // the policy may have changed meanwhile
 	if len(gone) > 0 {
 		w.log.Warn("membership lease lost; released virtual IPs and remote node connections", "resources", gone)
 	} else if s.View != nil { // do not warn before the first view: that lease belonged to the previous daemon
 		w.log.Warn("membership lease lost; this node is isolated from the quorum")
+	}
+}
+
+// recheckIfKept probes the withdrawn virtual IPs if they no longer need a lease. The CIB shows them as started until then, so
+// they would stay down after an administrator has set no-quorum-policy=ignore.
+func recheckIfKept(policy *release.Policy, e *executor.Executor) {
+	if !policy.MustWithdraw() {
+		e.Recheck()
 	}
 }
 

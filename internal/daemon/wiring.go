@@ -253,7 +253,8 @@ func (i *instance) newViewWatcher() *viewWatcher {
 
 // newCIBWatcher creates the component that acts on CIB changes.
 func (i *instance) newCIBWatcher(d *Daemon) *cibWatcher {
-	return &cibWatcher{cluster: i.cluster, router: i.remote.router, fencing: i.fencing.service,
+	return &cibWatcher{cluster: i.cluster, policy: i.resources.policy, executor: i.resources.executor,
+		router: i.remote.router, fencing: i.fencing.service,
 		watchdog: i.fencing.watchdog, alerts: i.reporting.alerts, warnings: i.reporting.warnings, driver: i.control.driver,
 		ownFencing: &ownFencingDetector{node: i.node, log: i.log, cluster: i.cluster, views: &i.views,
 			executor: i.resources.executor, watchdog: i.fencing.watchdog, restart: func(f ownFencing) { d.restartAfterFencing(i, f) }}}

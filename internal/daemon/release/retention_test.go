@@ -65,3 +65,23 @@ func TestPolicy_AppliesOnlyConfirmedRetention(t *testing.T) {
 		})
 	}
 }
+
+func TestPolicy_IgnoresQuorumWithoutConfirmation(t *testing.T) {
+	parse := func(policy string) *cib.Document {
+		doc, err := cib.Parse([]byte(`<cib><configuration><crm_config><cluster_property_set id="o"><nvpair id="p"
+			name="no-quorum-policy" value="` + policy + `"/></cluster_property_set></crm_config></configuration><status/></cib>`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return doc
+	}
+	for policy, wantWithdrawal := range map[string]bool{"ignore": false, "freeze": true} {
+		root, log := paths.Root(t.TempDir()), slog.New(slog.DiscardHandler)
+		p := NewPolicy(root, log, "n1", parse("stop"), func(map[string]bool) {})
+		p.Update(parse(policy), false)
+		restarted := NewPolicy(root, log, "n1", parse(policy), func(map[string]bool) {})
+		if p.MustWithdraw() != wantWithdrawal || restarted.MustWithdraw() != wantWithdrawal {
+			t.Errorf("%s: MustWithdraw() = %v, and %v after a restart, want %v", policy, p.MustWithdraw(), restarted.MustWithdraw(), wantWithdrawal)
+		}
+	}
+}

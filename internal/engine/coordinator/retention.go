@@ -4,6 +4,7 @@ import (
 	"maps"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/option"
 	"gpcs/internal/engine/controller"
 )
 
@@ -13,15 +14,23 @@ type Retention struct {
 	KeepsAll bool `json:"keeps_all,omitempty"`
 	// Unmanaged is the set of unmanaged primitives. It must not be modified.
 	Unmanaged map[string]bool `json:"unmanaged,omitempty"`
+	// ignoresQuorum is true if no-quorum-policy is ignore.
+	ignoresQuorum bool
 }
 
 // RetentionIn returns the retention that one CIB gives a node.
 func RetentionIn(doc *cib.Document, nodeName string) Retention {
-	return Retention{KeepsAll: !controller.DropsWhenIsolated(doc, nodeName), Unmanaged: controller.UnmanagedResources(doc)}
+	return Retention{KeepsAll: !controller.DropsWhenIsolated(doc, nodeName), Unmanaged: controller.UnmanagedResources(doc),
+		ignoresQuorum: option.Read(doc, 0).Choice("no-quorum-policy") == "ignore"}
 }
 
-// Intersect returns the retention that keeps only the virtual IPs that both r and other keep.
+// Intersect returns the retention of an unconfirmed edit r, which keeps only the virtual IPs that both r and the earlier
+// retention other keep. The policy ignore needs no confirmation: administrators set it when there is no quorum to confirm it, and the
+// node would start the addresses again anyway.
 func (r Retention) Intersect(other Retention) Retention {
+	if r.ignoresQuorum {
+		return r
+	}
 	both := Retention{KeepsAll: r.KeepsAll && other.KeepsAll, Unmanaged: map[string]bool{}}
 	for _, set := range []map[string]bool{r.Unmanaged, other.Unmanaged} {
 		for id := range set {
