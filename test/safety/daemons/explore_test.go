@@ -1,10 +1,13 @@
 package daemons
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"maps"
+	"os"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -16,7 +19,7 @@ import (
 var (
 	firstSeed = flag.Uint64("from", 1, "first seed of TestExplore")
 	limit     = flag.Duration("for", 0, "time after which TestExplore starts no history")
-	untilRule = flag.String("until", "", "rule whose first violation ends TestExplore")
+	until     = flag.String("until", "", "end TestExplore at the first violation that this line \"expect\" would match")
 )
 
 // A generated history can show a known issue, so this test checks only the rule that has none.
@@ -43,9 +46,13 @@ func TestExplore(t *testing.T) {
 	var counts oracle.Counts
 	var tally causes.Tally
 	found, seed := map[oracle.Rule]int{}, *firstSeed
-	for began := time.Now(); time.Since(began) < *limit && found[oracle.Rule(*untilRule)] == 0; seed++ {
+	wanted, isFound := histories.History{Expect: histories.Split(*until)}, false
+	for began := time.Now(); time.Since(began) < *limit && !isFound; seed++ {
 		h := generate(seed)
+		running := finding{h, &trace{}}.save("running") // a panic in a daemon ends the process, and leaves this file
 		o := mustRun(t, h)
+		check(errors.Join(os.Remove(running), os.Remove(strings.TrimSuffix(running, ".history")+".trace")))
+		isFound = slices.ContainsFunc(o.violations, wanted.Expects)
 		counts.Add(o.counts)
 		tally.Add(o.causes)
 		for i, v := range o.violations {
