@@ -146,7 +146,7 @@ func shrink(t *testing.T, h histories.History) finding {
 		}
 		return err == nil && i >= 0
 	}
-	if !fails(h) && !fails(h) {
+	if !slices.ContainsFunc([]histories.History{h, h}, fails) {
 		t.Fatalf("two runs of the history do not show %s", h.Expect)
 	}
 	h = histories.Shrinker{Fails: fails, Replays: max(*replays, 2), Simplify: simplerSteps}.Shrink(h)
