@@ -63,8 +63,8 @@ func (s *Syncer) withCurrentOwnEntry(c cluster, known auth.KnownHosts) (auth.Kno
 // precedence even if this node has missed earlier changes. sendErr names the peers that were not updated; later
 // synchronization rounds retry them.
 func (s *Syncer) PublishSettings(ctx context.Context, change func() error) (saveErr, sendErr error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	s.lock <- struct{}{}
+	defer func() { <-s.lock }()
 	if err := change(); err != nil {
 		return err, nil
 	}
@@ -82,8 +82,8 @@ func (s *Syncer) PublishSettings(ctx context.Context, change func() error) (save
 // RequireCurrentSettings updates this node's permissions from its peers. It returns an error unless every peer has
 // confirmed that it has no newer or conflicting copy.
 func (s *Syncer) RequireCurrentSettings(ctx context.Context) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	s.lock <- struct{}{}
+	defer func() { <-s.lock }()
 	c, err := s.loadCluster()
 	if errors.Is(err, ErrNotInCluster) {
 		return nil

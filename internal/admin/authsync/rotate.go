@@ -19,8 +19,8 @@ const topicRotation = "node token"
 // Rotate replaces this node's token in known-hosts on all nodes, and revokes all its earlier node tokens.
 // It returns the peers that did not receive the new token. Later synchronization rounds retry them.
 func (s *Syncer) Rotate(ctx context.Context) (unreached []string, err error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	s.lock <- struct{}{}
+	defer func() { <-s.lock }()
 	c, err := s.loadCluster()
 	if err != nil {
 		return nil, err
@@ -47,8 +47,8 @@ func (s *Syncer) MarkNodeToken() error {
 // NodesRemoved rotates this node's token if any of the given nodes is no longer in corosync.conf. If the rotation
 // fails, later synchronization rounds retry it.
 func (s *Syncer) NodesRemoved(ctx context.Context, nodes []string) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	s.lock <- struct{}{}
+	defer func() { <-s.lock }()
 	c, err := s.loadCluster()
 	if errors.Is(err, ErrNotInCluster) {
 		return nil

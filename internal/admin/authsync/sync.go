@@ -13,7 +13,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"gpcs/internal/auth"
@@ -49,8 +48,9 @@ type Options struct {
 type Syncer struct {
 	Options
 
-	// mu serializes rounds and rotations, and guards the following fields.
-	mu sync.Mutex
+	// lock serializes rounds and rotations, and guards the following fields. It is held during requests to the peers, and
+	// waiting for a mutex would stop the virtual clock of a test.
+	lock chan struct{}
 	// rounds counts the synchronization rounds.
 	rounds int
 	// removalSeen is the time at which a round first found that a removed node still holds the node token. It is zero
@@ -59,7 +59,7 @@ type Syncer struct {
 }
 
 // New returns a Syncer.
-func New(o Options) *Syncer { return &Syncer{Options: o} }
+func New(o Options) *Syncer { return &Syncer{Options: o, lock: make(chan struct{}, 1)} }
 
 // Run synchronizes at startup, after each change to the node list, and periodically, until ctx is done.
 func (s *Syncer) Run(ctx context.Context) {
@@ -94,8 +94,8 @@ func (s *Syncer) Run(ctx context.Context) {
 // content, and sends it to the peers with outdated copies. Then it completes any pending token rotation. The error
 // names the peers that could not be synchronized.
 func (s *Syncer) Sync(ctx context.Context) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	s.lock <- struct{}{}
+	defer func() { <-s.lock }()
 	c, err := s.loadCluster()
 	if errors.Is(err, ErrNotInCluster) {
 		s.Warn(topicRotation, "")
