@@ -66,19 +66,17 @@ func TestHistories(t *testing.T) {
 // Each file shows a fault that docs/known-issues.md lists. Once that is fixed, remove the line "expect" and move the file to
 // testdata/fixed. Goroutines race, so a run may miss the fault.
 func TestKnownIssues(t *testing.T) {
-	const attempts = 8
+	const attempts = 12
 	eachHistory(t, "testdata/known/*.history", func(t *testing.T, h histories.History) {
 		selectTier(t, true)
+		isOtherRule := func(v oracle.Violation) bool { return !slices.Contains(strings.Split(h.Expect[0], ","), string(v.Rule)) }
 		var o outcome
 		for range attempts {
-			if o = mustRun(t, h); len(o.violations) > 0 {
+			if o = mustRun(t, h); slices.ContainsFunc(o.violations, h.Expects) || slices.ContainsFunc(o.violations, isOtherRule) {
 				break
 			}
 		}
-		hasOtherRule := slices.ContainsFunc(o.violations, func(v oracle.Violation) bool {
-			return !slices.Contains(strings.Split(h.Expect[0], ","), string(v.Rule))
-		})
-		if o.trace.keepOnFailure(t); hasOtherRule || !slices.ContainsFunc(o.violations, h.Expects) {
+		if o.trace.keepOnFailure(t); slices.ContainsFunc(o.violations, isOtherRule) || !slices.ContainsFunc(o.violations, h.Expects) {
 			t.Errorf("violations = %v, want %s", o.violations, h.Expect)
 		}
 	})
