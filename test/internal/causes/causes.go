@@ -227,7 +227,10 @@ func (t Truth) judgeOutage(h *history.History, group *history.EventGroup, began 
 			failed = root.Node
 		}
 		isAffected := o.Resource == failed || slices.Contains(t.Dependents[failed], o.Resource) ||
-			t.injected(root, func(f Fault) bool { return f.Evacuates && f.Resource == failed && f.Node == root.Node }) ||
+			group.Has(func(r *history.Record) bool { // the recovery from the first failure may have failed too
+				return r.Kind == history.Action && r.IsFault() &&
+					t.injected(r, func(f Fault) bool { return f.Evacuates && f.Resource == failed && f.Node == root.Node })
+			}) ||
 			slices.Contains(t.Connections, failed) && t.dependsOnNode(group, o, failed) ||
 			group.Has(func(r *history.Record) bool {
 				return r.Kind == history.Fencing && r.Because.Is(cause.OperationFailed) && r.Because.Resource == failed

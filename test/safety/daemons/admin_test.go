@@ -308,6 +308,11 @@ func (c *cluster) observeConfigLocked(next *configuration) {
 		c.admin.scopes = append(c.admin.scopes, scope)
 		c.explainLocked("the changed configuration", scope)
 		c.explainFailuresLocked(scope.Resources...)
+		for _, f := range c.agents.failures { // the response to a failure waits until the resource is managed
+			if (f.action == "stop" || f.node.instances[f.rsc] != nil) && !old.manages(f.rsc, f.node) && next.manages(f.rsc, f.node) {
+				c.explainLocked("the postponed failure of "+f.rsc, f.scope(f.onFail))
+			}
+		}
 	}
 }
 
