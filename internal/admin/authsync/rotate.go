@@ -105,7 +105,7 @@ func (s *Syncer) formerHolders(c cluster, removed []string) ([]string, error) {
 }
 
 // rotate replaces the token. The old token stays valid while the new one is sent, so that peers which rotate at the
-// same time can still reach this node. The caller must hold s.mu, and must have called formerHolders.
+// same time can still reach this node. The caller must hold s.lock, and must have called formerHolders.
 func (s *Syncer) rotate(ctx context.Context, c cluster) (unreached []string, err error) {
 	if c.self == "" && len(s.nodesWithOwnToken(c.nodes)) > 0 {
 		return nil, errors.New("cannot find this node in corosync.conf. Start cluster services, and try again")

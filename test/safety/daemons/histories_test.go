@@ -69,7 +69,9 @@ func TestKnownIssues(t *testing.T) {
 	const attempts = 12
 	eachHistory(t, "testdata/known/*.history", func(t *testing.T, h histories.History) {
 		selectTier(t, true)
-		isOtherRule := func(v oracle.Violation) bool { return !slices.Contains(strings.Split(h.Expect[0], ","), string(v.Rule)) }
+		isOtherRule := func(v oracle.Violation) bool {
+			return !slices.Contains(strings.Split(h.Expect[0], ","), string(v.Rule))
+		}
 		var o outcome
 		for range attempts {
 			if o = mustRun(t, h); slices.ContainsFunc(o.violations, h.Expects) || slices.ContainsFunc(o.violations, isOtherRule) {
