@@ -60,6 +60,8 @@ func generate(seed uint64) histories.History {
 	for range map[bool]int{true: 4, false: 8}[g.style == withRestarts] + g.IntN(8) {
 		g.addEpisode()
 	}
+	// Whatever state the history has reached, a restart must not change it. No other step in its period can explain an action.
+	g.add("settle; " + pick(g, "restart ", "kill ") + pick(g, "all", "all", g.fill("{member}")) + "; settle")
 	for len(g.reverts) > 0 {
 		g.add(g.takeRevert())
 		g.add("settle")
