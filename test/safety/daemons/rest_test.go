@@ -112,6 +112,9 @@ func (c *cluster) unrest() (problem string) {
 			if m.Online {
 				online++
 			}
+			if m.Online && c.isGone(m.Name) {
+				return fmt.Sprintf("%s has not noticed the loss of %s", n.Name, m.Name)
+			}
 		}
 		if err != nil || state.View.DC == 0 || online < len(members) || isQuorate && !state.View.Quorate {
 			return fmt.Sprintf("%s has not joined the other members with quorum", n.Name)
@@ -136,6 +139,17 @@ func (c *cluster) unrest() (problem string) {
 		return "agents keep running"
 	}
 	return ""
+}
+
+// isGone reports whether a member is off, or has no membership of its own.
+func (c *cluster) isGone(name string) bool {
+	if !slices.Contains(c.hostNames(), name) {
+		return false
+	} else if !c.node(name).IsOn() {
+		return true
+	}
+	state, err := c.state(name)
+	return err == nil && state.View.DC == 0
 }
 
 // resolveServices asks a member whether its cluster services run, if a command has failed. A node that was fenced by storage may
