@@ -70,7 +70,7 @@ func TestKnownIssues(t *testing.T) {
 	eachHistory(t, "testdata/known/*.history", func(t *testing.T, h histories.History) {
 		selectTier(t, true)
 		isOtherRule := func(v oracle.Violation) bool {
-			return !slices.Contains(strings.Split(h.Expect[0], ","), string(v.Rule))
+			return !slices.Contains(strings.Split(strings.ReplaceAll(h.Expect[0], "|", ","), ","), string(v.Rule))
 		}
 		var o outcome
 		for range attempts {

@@ -141,5 +141,9 @@ func (h History) String() string {
 
 // Expects reports whether a violation is the one that the line "expect" describes.
 func (h History) Expects(v oracle.Violation) bool {
-	return len(h.Expect) > 0 && strings.Split(h.Expect[0], ",")[0] == string(v.Rule) && strings.Contains(v.Text, strings.Join(h.Expect[1:], " "))
+	if len(h.Expect) == 0 {
+		return false
+	}
+	rules, _, _ := strings.Cut(h.Expect[0], ",")
+	return slices.Contains(strings.Split(rules, "|"), string(v.Rule)) && strings.Contains(v.Text, strings.Join(h.Expect[1:], " "))
 }
