@@ -165,7 +165,7 @@ func (c *Cluster) applyEffects(effects []node.Effect) {
 	}
 }
 
-// editState identifies a configuration, and tells whether it is confirmed.
+// editState holds the version of a configuration and its confirmation state.
 type editState struct {
 	adminEpoch, epoch int64
 	isConfirmed       bool

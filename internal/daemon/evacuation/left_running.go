@@ -224,8 +224,8 @@ func (a *Announcer) update(ctx context.Context) (isPending bool, err error) {
 	return false, err
 }
 
-// unprobedLaunchers returns the active resources whose guest nodes still need the records. Nothing else shows what runs in
-// those guests after a stop of all nodes.
+// unprobedLaunchers returns the active launchers whose guest nodes have not been probed yet. After a stop of all nodes, only
+// the records list the resources in those guests.
 func (a *Announcer) unprobedLaunchers(records []leftrunning.Record) ([]string, error) {
 	c, err := model.UnpackForExecution(a.opts.Cluster.Document(), time.Now().Unix())
 	if err != nil {

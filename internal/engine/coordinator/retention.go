@@ -24,9 +24,10 @@ func RetentionIn(doc *cib.Document, nodeName string) Retention {
 		ignoresQuorum: option.Read(doc, 0).Choice("no-quorum-policy") == "ignore"}
 }
 
-// Intersect returns the retention of an unconfirmed edit r, which keeps only the virtual IPs that both r and the earlier
-// retention other keep. The policy ignore needs no confirmation: administrators set it when there is no quorum to confirm it, and the
-// node would start the addresses again anyway.
+// Intersect returns a retention that keeps a virtual IP only if both r and other keep it. r comes from an unconfirmed edit, and
+// other was in effect before that edit.
+//
+// If r has no-quorum-policy=ignore, the result is r. Administrators set that policy after quorum is lost, so it cannot be confirmed.
 func (r Retention) Intersect(other Retention) Retention {
 	if r.ignoresQuorum {
 		return r
