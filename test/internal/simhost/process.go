@@ -138,10 +138,12 @@ func (p *Process) exit(status syscall.WaitStatus) {
 // HasKernel implements machine.Machine.
 func (p *Process) HasKernel() bool { return false }
 
+// BootTime is the uptime with which a host begins. A test must let at least this time pass between a reset and the next boot.
+const BootTime = 8 * time.Second
+
 // SinceBoot implements machine.Machine.
 func (p *Process) SinceBoot() time.Duration {
-	const bootTime = 20 * time.Second
-	return bootTime + time.Since(p.bootedAt)
+	return BootTime + time.Since(p.bootedAt)
 }
 
 // Nanosleep implements machine.Machine. It ends the calling goroutine if the process ends first.

@@ -12,7 +12,7 @@ import (
 const fenceAgent = "fence_sim"
 
 // bootTime is the time from the power-on to the start of gpcsd.
-const bootTime = 8 * time.Second
+const bootTime = simhost.BootTime
 
 func fenceMetadata(isFabric bool) string {
 	actions := `<action name="on"/><action name="reboot"/>`
