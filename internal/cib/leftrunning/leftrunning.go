@@ -33,7 +33,9 @@ type Record struct {
 	Stamp string
 	// IsLost is true if the DC of a cluster without fencing has written the record, for a node that went offline
 	// without writing one. That node may be off, so the record ends when its resources are managed again.
-	IsLost    bool
+	IsLost bool
+	// IsRearmed is true if the node has rejoined with its watchdog in effect, and keeps the record only for its guest nodes.
+	IsRearmed bool
 	Resources []Resource
 }
 
@@ -67,7 +69,7 @@ func Stored(doc *cib.Document) (records []Record) {
 	}
 	for e := range list.SelectElementsSeq(recordTag) {
 		r := Record{NodeID: cib.Value(e, "node-id"), Node: cib.Value(e, "node"), Stamp: cib.Value(e, "stamp"),
-			IsLost: cib.Value(e, "lost") == "true"}
+			IsLost: cib.Value(e, "lost") == "true", IsRearmed: cib.Value(e, "rearmed") == "true"}
 		if node := r.entry(doc); node != nil {
 			r.NodeID, r.Node = cib.ID(node), cib.NodeName(node)
 		}
@@ -128,7 +130,7 @@ func Of(doc *cib.Document, node string) []Record {
 // IsDisarmed reports whether a node may be running resources while neither its watchdog nor a message on an SBD disk would
 // reset it.
 func IsDisarmed(doc *cib.Document, node string) bool {
-	if slices.ContainsFunc(Of(doc, node), func(r Record) bool { return !r.IsLost && !r.IsFenced(doc) }) {
+	if slices.ContainsFunc(Of(doc, node), func(r Record) bool { return !r.IsLost && !r.IsRearmed && !r.IsFenced(doc) }) {
 		return true
 	}
 	state := cib.NodeStateByName(doc, node) // release 0.4.0 leaves without a record
@@ -170,6 +172,9 @@ func (r Record) element() *cib.Element {
 	e := cib.NewElement(recordTag, "id", id, "node", r.Node, "node-id", r.NodeID, "stamp", r.Stamp)
 	if r.IsLost {
 		e.CreateAttr("lost", "true")
+	}
+	if r.IsRearmed {
+		e.CreateAttr("rearmed", "true")
 	}
 	for i, rsc := range r.Resources {
 		k := cib.NewElement(resourceTag, "id", fmt.Sprint(id, ":", i), "resource", rsc.ID, "class", rsc.Class,

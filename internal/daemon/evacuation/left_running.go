@@ -92,7 +92,7 @@ func (a *Announcer) Announce(ctx context.Context) error {
 	kept, state := a.opts.Operations.Active(), a.opts.Cluster.CachedState()
 	problem := uninformed(state)
 	if len(state.OnlinePeers()) > 0 || len(kept) == 0 && state.Quorate() {
-		switch isShared, err := a.store(ctx, kept); {
+		switch isShared, err := a.store(ctx, kept, false); {
 		case err != nil:
 			problem = fmt.Errorf("the other nodes could not be told (%w)", err)
 		case !isShared && problem == nil:
@@ -148,7 +148,7 @@ func (a *Announcer) refusal(kept []string, problem error) error {
 }
 
 // store replaces this node's record with one that lists kept, or removes it if kept is empty. The caller must hold a.lock.
-func (a *Announcer) store(ctx context.Context, kept []string) (isShared bool, err error) {
+func (a *Announcer) store(ctx context.Context, kept []string, isRearmed bool) (isShared bool, err error) {
 	doc := a.opts.Cluster.Document()
 	var added []leftrunning.Record
 	if len(kept) > 0 {
@@ -157,7 +157,7 @@ func (a *Announcer) store(ctx context.Context, kept []string) (isShared bool, er
 			return false, err
 		}
 		added = append(added, leftrunning.Record{NodeID: a.opts.NodeID, Node: a.opts.NodeName, Stamp: rand.Text(),
-			Resources: c.KeptOn(a.opts.NodeName, kept)})
+			IsRearmed: isRearmed, Resources: c.KeptOn(a.opts.NodeName, kept)})
 	}
 	ops := leftrunning.Replace(a.ownRecords(doc), added...)
 	if ops == nil {
@@ -206,9 +206,14 @@ func (a *Announcer) update(ctx context.Context) (isPending bool, err error) {
 	for _, r := range records {
 		recorded = append(recorded, r.IDs()...)
 	}
+	isRearmed := !a.isLeaving.Load()
+	isCurrent := func() bool {
+		return slices.Equal(kept, recorded) &&
+			!slices.ContainsFunc(records, func(r leftrunning.Record) bool { return r.IsRearmed != isRearmed })
+	}
 	switch {
-	case a.isLeaving.Load():
-		if kept = operations.Active(); slices.Equal(kept, recorded) || len(a.opts.Cluster.CachedState().OnlinePeers()) == 0 {
+	case !isRearmed:
+		if kept = operations.Active(); isCurrent() || len(a.opts.Cluster.CachedState().OnlinePeers()) == 0 {
 			return false, nil
 		}
 	case len(records) == 0:
@@ -216,11 +221,11 @@ func (a *Announcer) update(ctx context.Context) (isPending bool, err error) {
 	case !a.opts.Cluster.HoldsLease() || !operations.Joined() || len(operations.Unprobed()) > 0:
 		return true, nil
 	default:
-		if kept, err = a.unprobedLaunchers(records); err != nil || len(kept) > 0 && slices.Equal(kept, recorded) {
+		if kept, err = a.unprobedLaunchers(records); err != nil || len(kept) > 0 && isCurrent() {
 			return false, err
 		}
 	}
-	_, err = a.store(ctx, kept)
+	_, err = a.store(ctx, kept, isRearmed)
 	return false, err
 }
 
