@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"sync/atomic"
 
-	"gpcs/internal/base/atomicfile"
 	"gpcs/internal/base/paths"
+	"gpcs/internal/base/smallfile"
 	"gpcs/internal/cib"
 	"gpcs/internal/engine/coordinator"
 )
@@ -70,12 +70,13 @@ func (p *Policy) set(r coordinator.Retention) {
 	p.keepsAll.Store(r.KeepsAll)
 }
 
-// save writes the file if it is needed, and removes it otherwise.
+// save writes the file if it is needed, and removes it otherwise. It writes in place: if /run is full, the empty file that
+// remains makes the next daemon keep no address. It does not sync, because the membership loop calls it.
 func (p *Policy) save(isNeeded bool) error {
 	if isNeeded {
 		p.isSaved = true
 		data, _ := json.Marshal(p.retention) // cannot fail for strings and flags
-		return atomicfile.Write(p.file, data, 0o600)
+		return errors.Join(os.MkdirAll(filepath.Dir(p.file), 0o755), smallfile.Write(p.file, data, 0o600))
 	}
 	if !p.isSaved {
 		return nil

@@ -3,6 +3,7 @@ package release
 import (
 	"fmt"
 	"log/slog"
+	"syscall"
 	"testing"
 
 	"gpcs/internal/base/paths"
@@ -83,5 +84,34 @@ func TestPolicy_IgnoresQuorumWithoutConfirmation(t *testing.T) {
 		if p.MustWithdraw() != wantWithdrawal || restarted.MustWithdraw() != wantWithdrawal {
 			t.Errorf("%s: MustWithdraw() = %v, and %v after a restart, want %v", policy, p.MustWithdraw(), restarted.MustWithdraw(), wantWithdrawal)
 		}
+	}
+}
+
+func TestPolicy_FailedSaveKeepsNoAddressAfterRestart(t *testing.T) {
+	maintenance, err := cib.Parse([]byte(`<cib><configuration><crm_config><cluster_property_set id="o"><nvpair id="m"
+		name="maintenance-mode" value="true"/></cluster_property_set></crm_config></configuration><status/></cib>`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	root, log := paths.Root(t.TempDir()), slog.New(slog.DiscardHandler)
+	p := NewPolicy(root, log, "n1", cib.New("pacemaker-3.9", "3.19.0"), func(map[string]bool) {})
+	withFullDisk(t, func() { p.Update(maintenance, false) })
+	if !NewPolicy(root, log, "n1", maintenance, func(map[string]bool) {}).MustWithdraw() {
+		t.Error("MustWithdraw() = false after a restart, although the maintenance is unconfirmed")
+	}
+}
+
+// withFullDisk calls f while this process can create files, but cannot write to them.
+func withFullDisk(t *testing.T, f func()) {
+	var limit syscall.Rlimit
+	if err := syscall.Getrlimit(syscall.RLIMIT_FSIZE, &limit); err != nil {
+		t.Fatal(err)
+	}
+	if err := syscall.Setrlimit(syscall.RLIMIT_FSIZE, &syscall.Rlimit{Max: limit.Max}); err != nil {
+		t.Fatal(err)
+	}
+	f()
+	if err := syscall.Setrlimit(syscall.RLIMIT_FSIZE, &limit); err != nil {
+		t.Fatal(err)
 	}
 }
