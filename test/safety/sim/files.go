@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -34,21 +35,25 @@ func runFile(name string, opt simulator.Options, timings uint64, shrink bool) in
 	}
 	fmt.Fprintf(os.Stderr, "%s: %v\n  replay: go run ./test/safety/sim -file %[1]s -timing %[3]d -trace\n", name, err, opt.Timing)
 	if shrink {
-		fmt.Print(simulator.Shrink(h, opt))
+		fmt.Print(simulator.Shrink(context.Background(), h, opt))
 	}
 	return 1
 }
 
-// save writes a failing history and its shrunk form to dir, and prints the name of the latter.
-func save(dir string, opt simulator.Options, h histories.History) {
-	base := filepath.Join(dir, fmt.Sprintf("%s-%d", opt.Kind(), opt.Seed))
-	small := simulator.Shrink(h, opt)
-	_, violation := simulator.Replay(small, simulator.Options{Mutant: opt.Mutant})
-	small.Comment = fmt.Sprintln(violation)
-	if err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(base+".full", []byte(h.String()), 0o644),
-		os.WriteFile(base+".history", []byte(small.String()), 0o644)); err != nil {
+// save writes a history with a violation to dir, and prints the file's name.
+func save(dir, extension string, opt simulator.Options, h histories.History) {
+	name := filepath.Join(dir, fmt.Sprintf("%s-%d%s", opt.Kind(), opt.Seed, extension))
+	if err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(name, []byte(h.String()), 0o644)); err != nil {
 		fmt.Fprintln(os.Stderr, "save the history:", err)
 		return
 	}
-	fmt.Printf("  shrunk from %d to %d steps: %s.history\n", len(h.Steps), len(small.Steps), base)
+	fmt.Printf("  %d steps: %s\n", len(h.Steps), name)
+}
+
+// saveShrunk is like save for the shrunk form of h.
+func saveShrunk(ctx context.Context, dir string, opt simulator.Options, h histories.History) {
+	small := simulator.Shrink(ctx, h, opt)
+	_, violation := simulator.Replay(small, simulator.Options{Mutant: opt.Mutant})
+	small.Comment = fmt.Sprintln(violation)
+	save(dir, ".history", opt, small)
 }

@@ -40,7 +40,7 @@ func run() int {
 	timings := flag.Uint64("timings", 1, "with -file: try this many timings until one has a violation")
 	shrink := flag.Bool("shrink", false, "with -file: print a smaller history that has the same violation")
 	printHistory := flag.Bool("print", false, "with -seed: print the history")
-	saveDir := flag.String("save", "", "write each failing history to this directory, in full and shrunk")
+	saveDir := flag.String("save", "", "write each failing history to this directory, and shrink the first one of each cause")
 	steps := flag.Bool("steps", false, "list the layout options and the steps of history files")
 	trace := flag.Bool("trace", false, "with -seed or -file: print every event")
 	inputDir := flag.String("save-inputs", "", "with -seed or -file: write each scheduler input to this directory, for crm_simulate -x")
@@ -123,7 +123,8 @@ func runSeed(opt simulator.Options, printHistory bool, saveDir string) int {
 	if err != nil {
 		fmt.Fprintf(os.Stderr, "seed %d: %v\n", opt.Seed, err)
 		if saveDir != "" {
-			save(saveDir, opt, h)
+			save(saveDir, ".full", opt, h)
+			saveShrunk(context.Background(), saveDir, opt, h)
 		}
 		return 1
 	}
@@ -170,9 +171,13 @@ func runAll(next func() simulator.Options, count uint64, workers int, limit time
 					}
 				}
 				byKind[opt.Kind()] = t
+				isFirstOfCause := err != nil && byCause[simulator.Cause(err)] == 1
 				mu.Unlock()
 				if err != nil && saveDir != "" {
-					save(saveDir, opt, h)
+					save(saveDir, ".full", opt, h)
+				}
+				if isFirstOfCause && saveDir != "" { // shrinking takes as long as hundreds of histories
+					saveShrunk(ctx, saveDir, opt, h)
 				}
 			}
 		})

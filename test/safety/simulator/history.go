@@ -1,6 +1,7 @@
 package simulator
 
 import (
+	"context"
 	"math/rand/v2"
 	"slices"
 	"strconv"
@@ -126,13 +127,17 @@ func (w *world) finish() {
 }
 
 // Shrink returns a small history that has the same kind of violation as h, or h itself if it has none.
-func Shrink(h histories.History, opt Options) histories.History {
+// If ctx ends, it returns the smallest one so far.
+func Shrink(ctx context.Context, h histories.History, opt Options) histories.History {
 	opt = Options{Timing: opt.Timing, Mutant: opt.Mutant}
 	_, want := Replay(h, opt)
 	if want == nil {
 		return h
 	}
 	return histories.Shrinker{Simplify: simplify, Fails: func(smaller histories.History) bool {
+		if ctx.Err() != nil {
+			return false
+		}
 		_, got := Replay(smaller, opt)
 		return got != nil && Cause(got) == Cause(want)
 	}}.Shrink(h)

@@ -66,7 +66,7 @@ func TestReplay_RejectsInvalidHistory(t *testing.T) {
 
 func TestShrink_KeepsOnlyWhatTheViolationNeeds(t *testing.T) {
 	h, _ := histories.Parse("layout core nodes=4\nslow-disk n2\nwait 1s\nreplay n1 for=5.96s\nisolate n1 for=6s\nset-clock n3")
-	got := Shrink(h, Options{Mutant: noReplayWindow})
+	got := Shrink(t.Context(), h, Options{Mutant: noReplayWindow})
 	if want := "layout core\n\nreplay n1 for=6s\nisolate n1 for=6s\n"; got.String() != want {
 		t.Errorf("Shrink() = %q, want %q", got, want)
 	}
