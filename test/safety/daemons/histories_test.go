@@ -97,7 +97,7 @@ func TestReplay(t *testing.T) {
 				expected++
 			}
 			t.Logf("violations: %v\nfailed steps: %q\nthe trace is in %s", o.violations, o.failedSteps, o.trace.save("gpcs-"+t.Name()))
-			if len(h.Expect) == 0 && len(o.violations) > 0 {
+			if len(h.Expect) == 0 && len(o.violations)+len(o.failedSteps) > 0 {
 				t.Fail()
 			}
 		}
