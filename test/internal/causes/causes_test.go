@@ -74,6 +74,44 @@ func TestJudge_BrokenConnection(t *testing.T) {
 	}
 }
 
+// The monitor of db fails, and so does its stop. The cluster then stops web, which does not depend on db.
+func TestJudge_Evacuation(t *testing.T) {
+	action := func(id string, at int64, resource, operation string, ok bool, causes ...string) history.Record {
+		return history.Record{ID: id, At: at, Kind: history.Action, Node: "n1", Cause: causes,
+			Result: &history.Result{Resource: resource, Operation: operation, OK: ok, RC: map[bool]int{false: 1}[ok]}}
+	}
+	h := &history.History{Records: []history.Record{
+		action("a1", 1000, "db", "start", true), action("a2", 2000, "web", "start", true),
+		action("a3", 100_000, "db", "monitor", false), action("a4", 102_000, "db", "stop", false, "a3"),
+		action("a5", 104_000, "web", "stop", true, "a4"),
+	}}
+	h.Records[2].Interval = 10
+	evacuation := func(resource, operation, node string, begun, recovered int64) Fault {
+		return Fault{Begun: time.UnixMilli(begun), Recovered: time.UnixMilli(recovered),
+			Resource: resource, Operation: operation, Node: node, Evacuates: true}
+	}
+	crash := Fault{Begun: time.UnixMilli(90_000), Recovered: time.UnixMilli(200_000),
+		Resource: "db", Operation: "monitor", Node: "n1"}
+	const accepted, rejected = "1 right, 0 unknown, 0 wrong", "0 right, 0 unknown, 1 wrong"
+	for name, c := range map[string]struct {
+		faults []Fault
+		want   string
+	}{
+		"the first failure evacuates":       {[]Fault{evacuation("db", "monitor", "n1", 90_000, 200_000)}, accepted},
+		"the failed recovery evacuates":     {[]Fault{crash, evacuation("db", "stop", "n1", 101_000, 200_000)}, accepted},
+		"no failure evacuates":              {[]Fault{crash}, rejected},
+		"another resource evacuates":        {[]Fault{crash, evacuation("job", "stop", "n1", 90_000, 200_000)}, rejected},
+		"another node is evacuated":         {[]Fault{crash, evacuation("db", "stop", "n2", 90_000, 200_000)}, rejected},
+		"an evacuation before the failures": {[]Fault{crash, evacuation("db", "stop", "n1", 10_000, 20_000)}, rejected},
+		"an evacuation after the failures":  {[]Fault{crash, evacuation("db", "stop", "n1", 103_000, 200_000)}, rejected},
+		"the first failure is not injected": {[]Fault{evacuation("db", "stop", "n1", 90_000, 200_000)}, rejected},
+	} {
+		if got := (Truth{Faults: c.faults}).Judge(h).String(); got != c.want {
+			t.Errorf("%s: Judge() = %s, want %s", name, got, c.want)
+		}
+	}
+}
+
 func TestTally_HasTooManyUnknown(t *testing.T) {
 	for tally, want := range map[*Tally]bool{{}: false, {Right: 3, Unknown: 1}: true, {Right: 20, Unknown: 1}: false} {
 		if got := tally.HasTooManyUnknown(); got != want {
