@@ -5,27 +5,28 @@ import (
 	"strings"
 
 	"gpcs/internal/agent/postgresql/wal"
+	"gpcs/internal/cib/dbstatus"
 )
 
 // StatusAttribute returns the name of the transient node attribute in which an instance publishes its Status.
-func StatusAttribute(primitive string) string { return "gpcs-postgresql-" + primitive }
+func StatusAttribute(primitive string) string { return dbstatus.AttributePrefix + primitive }
 
 // RequestAttribute returns the name of the transient node attribute that holds a Request for the node's instance.
 func RequestAttribute(primitive string) string { return "gpcs-request-" + primitive }
 
-// State is what an instance is doing.
-type State string
+// State is the activity of an instance. Package dbstatus describes the states.
+type State = dbstatus.State
 
 const (
-	Primary    State = "primary"
-	Promoting  State = "promoting"
-	Streaming  State = "streaming"  // receives WAL from the primary
-	Connecting State = "connecting" // there is a primary, but the instance does not receive WAL from it yet
-	Waiting    State = "waiting"    // there is no primary
-	Rewinding  State = "rewinding"
-	Copying    State = "copying"
-	Restarting State = "restarting" // a standby restarts on request; a primary that does keeps the state Primary
-	Stuck      State = "stuck"      // the last attempt to rejoin has failed, and will be repeated
+	Primary    = dbstatus.Primary
+	Promoting  = dbstatus.Promoting
+	Streaming  = dbstatus.Streaming
+	Connecting = dbstatus.Connecting
+	Waiting    = dbstatus.Waiting
+	Rewinding  = dbstatus.Rewinding
+	Copying    = dbstatus.Copying
+	Restarting = dbstatus.Restarting
+	Stuck      = dbstatus.Stuck
 )
 
 // Status is what an instance publishes about itself. It has no State if the instance is stopped.
@@ -101,7 +102,7 @@ func (d Data) IsDatabase() bool {
 }
 
 func (s *Status) fields() []field {
-	return []field{{"state", (*string)(&s.State)}, {"lag-mb", (*int64)(&s.Lag)}, {"progress", &s.Progress},
+	return []field{{dbstatus.StateField, (*string)(&s.State)}, {"lag-mb", (*int64)(&s.Lag)}, {"progress", &s.Progress},
 		{"needs-restart", &s.NeedsRestart}, {"low-space", &s.IsLowOnSpace}, {"config-error", &s.HasConfigError},
 		{"busy", &s.Busy}, {"advice", &s.IsAdvice}, {"current", &s.HasCurrentRecord},
 		{"unready", &s.IsUnready}, {"broken", &s.IsBroken}, {"lacks-vote", &s.LacksVote}, {"open", &s.IsOpen},
@@ -113,12 +114,9 @@ func (s *Status) fields() []field {
 		{"ancestors", (*string)(&s.Data.Ancestors)}}
 }
 
-// noteSeparator precedes the note, which is the rest of the text.
-const noteSeparator = " note="
-
 // ParseStatus parses the result of Status.String. It returns the zero Status if the text is invalid.
 func ParseStatus(text string) (s Status) {
-	text, s.Note, _ = strings.Cut(text, noteSeparator)
+	text, s.Note, _ = strings.Cut(text, dbstatus.NoteSeparator)
 	if parseFields(text, s.fields()) != nil {
 		return Status{}
 	}
@@ -129,7 +127,7 @@ func (s Status) String() string {
 	const maxNote = 600
 	text := formatFields(s.fields())
 	if note := []rune(strings.Join(strings.FieldsFunc(s.Note, isControl), " ")); len(note) > 0 {
-		text += noteSeparator + string(note[:min(len(note), maxNote)])
+		text += dbstatus.NoteSeparator + string(note[:min(len(note), maxNote)])
 	}
 	return text
 }

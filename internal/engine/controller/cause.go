@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/base/lazyregexp"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/dbstatus"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/redact"
 )
@@ -119,7 +119,7 @@ func (c *Controller) stateChange(id, state string) Cause {
 func attributeCause(node, attribute, value, change string) Cause {
 	cause := Cause{Text: fmt.Sprintf("attribute %s of node %s %s", attribute, node, change)}
 	check, isCheck := strings.CutPrefix(attribute, option.CheckAttributePrefix)
-	database, isDatabase := strings.CutPrefix(attribute, postgresql.StatusAttribute(""))
+	database, isDatabase := strings.CutPrefix(attribute, dbstatus.AttributePrefix)
 	switch {
 	case attribute == "shutdown" && value != "" && value != "0":
 		cause.Kind, cause.Node = CauseShutdown, node
@@ -130,7 +130,7 @@ func attributeCause(node, attribute, value, change string) Cause {
 	case strings.HasPrefix(attribute, "master-"):
 		cause.Kind = CausePromotionScore
 	case isDatabase: // like a score, it follows the start, stop or loss of an instance
-		cause.Kind, cause.Text = CausePromotionScore, fmt.Sprintf("%s on %s %s", database, node, postgresql.ParseStatus(value).State.Phrase())
+		cause.Kind, cause.Text = CausePromotionScore, fmt.Sprintf("%s on %s %s", database, node, dbstatus.StateOf(value).Phrase())
 	case isCheck && value == option.CheckFailed:
 		cause.Text = fmt.Sprintf("check %s failed on %s", check, node)
 	case isCheck && value == option.CheckPassed:

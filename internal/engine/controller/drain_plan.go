@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"gpcs/internal/agent/postgresql"
+	"gpcs/internal/cib/dbstatus"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/ophistory"
@@ -22,7 +22,7 @@ func (t *drainTracker) noteAttributes(nodeID, before, after string) {
 	maps.Copy(all, is)
 	for name := range all {
 		switch {
-		case was[name] == is[name], strings.HasPrefix(name, "master-"), strings.HasPrefix(name, postgresql.StatusAttribute("")):
+		case was[name] == is[name], strings.HasPrefix(name, "master-"), strings.HasPrefix(name, dbstatus.AttributePrefix):
 		case name == "shutdown", name == "standby":
 			t.requested = true
 		case t.attributesChanged == nil:

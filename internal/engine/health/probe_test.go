@@ -1,10 +1,8 @@
 package health
 
 import (
-	"strings"
 	"testing"
 
-	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 )
 
@@ -21,46 +19,5 @@ func TestParseProbe(t *testing.T) {
 	}
 	if got, ok := ParseProbe("/db/replicas"); ok {
 		t.Errorf("ParseProbe of an unknown path = %+v, want no probe", got)
-	}
-}
-
-func TestDatabases_HasCurrentData(t *testing.T) {
-	for _, c := range []struct{ status, want string }{
-		{"state=primary", "db-clone db"},
-		{"state=streaming", "db-clone db"},
-		{"state=streaming lag-mb=32", "db-clone db"},
-		{"state=streaming lag-mb=64", ""},
-		{"state=connecting", ""},
-		{"state=copying progress=40", ""},
-		{"state=stuck note=no space", ""},
-		{"", ""},
-	} {
-		doc, err := cib.Parse([]byte(`<cib validate-with="pacemaker-3.9"><configuration><crm_config/>
-<nodes><node id="1" uname="n1"/></nodes><resources>` + primitive("web", "health-port", "8008") +
-			`<clone id="db-clone">` + meta("db-clone", "health-port", "8008", "promotable", "true") + `
-<primitive id="db" class="ocf" provider="gpcs" type="postgresql"><instance_attributes id="p">
-<nvpair id="p1" name="max_lag" value="64MB"/></instance_attributes></primitive></clone></resources><constraints/></configuration>
-<status><node_state id="1" uname="n1"><transient_attributes id="1"><instance_attributes id="status-1">
-<nvpair id="s" name="gpcs-postgresql-db" value="` + c.status + `"/></instance_attributes></transient_attributes></node_state></status></cib>`))
-		if err != nil {
-			t.Fatal(err)
-		}
-		cluster, err := model.UnpackConfiguration(doc, 1)
-		if err != nil {
-			t.Fatal(err)
-		}
-		var current []string
-		databases := ReadDatabases(cluster, "n1")
-		for _, e := range Endpoints(cluster) {
-			if databases.HasCurrentData(e, cib.NodeState(doc, "1")) {
-				current = append(current, e.Resource)
-			}
-			if databases.HasCurrentData(e, nil) {
-				t.Errorf("%s has current data on a node without a state", e.Resource)
-			}
-		}
-		if got := strings.Join(current, " "); got != c.want {
-			t.Errorf("with the status %q, the endpoints with current data are %q, want %q", c.status, got, c.want)
-		}
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"gpcs/internal/cluster"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/health"
+	"gpcs/internal/engine/health/currentdata"
 	"gpcs/internal/engine/lrm"
 )
 
@@ -73,7 +74,7 @@ type Service struct {
 	mu        sync.Mutex // guards the following fields; never held during I/O
 	state     health.State
 	endpoints map[string]health.Endpoint // by resource ID
-	databases health.Databases
+	databases currentdata.Databases
 }
 
 // New returns a Service. The caller must run Run and Confirm.
@@ -194,14 +195,14 @@ func (s *Service) Run(ctx context.Context) error {
 // configure reads the endpoints from a CIB. It returns the ports to open, each with the ID of its first resource.
 func (s *Service) configure(doc *cib.Document) map[int]string {
 	endpoints, ports := map[string]health.Endpoint{}, map[int]string{}
-	var databases health.Databases
+	var databases currentdata.Databases
 	if health.Mentions(doc, option.HealthPort) {
 		c, err := model.UnpackConfiguration(doc, time.Now().Unix())
 		if err != nil {
 			s.opts.Log.Error("failed to read the health endpoints from the configuration", "err", err)
 			c = &model.Cluster{}
 		}
-		databases = health.ReadDatabases(c, s.opts.NodeName)
+		databases = currentdata.ReadDatabases(c, s.opts.NodeName)
 		for _, e := range health.Endpoints(c) {
 			if endpoints[e.Resource] = e; ports[e.Port] == "" {
 				ports[e.Port] = e.Resource
