@@ -1,6 +1,10 @@
 package cib
 
-import "strings"
+import (
+	"strings"
+
+	"gpcs/internal/cib/trait"
+)
 
 // This file has the accessors for the configuration section. None of them modifies the CIB. A missing section yields
 // an empty list, and a missing attribute an empty string.
@@ -76,6 +80,11 @@ func AgentProvider(e *Element) string { return Value(e, "provider") }
 
 // AgentType returns the agent name of a primitive, a template or a resource history.
 func AgentType(e *Element) string { return Value(e, "type") }
+
+// AgentOf returns the agent of a primitive, a template or a resource history.
+func AgentOf(e *Element) trait.Agent {
+	return trait.Agent{Standard: AgentClass(e), Provider: AgentProvider(e), Type: AgentType(e)}
+}
 
 // TemplateID returns the ID of the template that a primitive refers to.
 func TemplateID(primitive *Element) string { return Value(primitive, "template") }

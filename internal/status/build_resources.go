@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/trait"
 )
 
 func (b *builder) resource(r *model.Resource, parent *Resource) *Resource {
@@ -105,11 +106,11 @@ func (v *View) Resource(id string) *Resource {
 // "" for other attributes.
 func (b *builder) expectedPingValue(n *model.Node, name string) string {
 	for _, r := range n.Active {
-		if r.Type != "ping" && r.Type != "pingd" || r.XML == nil {
+		if !r.Has(trait.PingsHosts) || r.XML == nil {
 			continue
 		}
 		values := b.cluster.Params(r, n)
-		if cmp.Or(values.Get("name"), "pingd") != name {
+		if r.Agent().NodeAttribute(r.ConfiguredID(), values.Get) != name {
 			continue
 		}
 		factor, _ := strconv.Atoi(cmp.Or(values.Get("multiplier"), "1"))

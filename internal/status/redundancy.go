@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/trait"
 )
 
 // A failing check or a broken replica is not a failed operation, so the rest of the status looks healthy.
@@ -44,11 +44,6 @@ func (w Weakness) Advice() string {
 	return "Check the replication on " + w.Nodes[0]
 }
 
-// usesNegativeScores reports whether an agent gives negative scores to healthy instances, such as asynchronous standbys.
-func usesNegativeScores(r *model.Resource) bool {
-	return r.Type == "pgsql" || r.Type == "SAPHanaController" || postgresql.IsAgent(r.Class, r.Provider, r.Type)
-}
-
 // Weaknesses returns the checks that fail and the replicas that cannot be promoted, sorted by resource.
 func Weaknesses(c *model.Cluster) (list []Weakness) {
 	found, hasGoodNode := map[string]*Weakness{}, map[string]bool{}
@@ -71,7 +66,7 @@ func Weaknesses(c *model.Cluster) (list []Weakness) {
 			id := r.ConfiguredID()
 			if verdict := n.Attributes.Get(option.CheckAttributePrefix + id); verdict == option.CheckFailed || verdict == option.CheckPassed {
 				note(id, n, true, verdict == option.CheckPassed)
-			} else if score, isSet := r.PromotionScoreOn(n); isSet && r.Role != model.RolePromoted && r.Managed && !usesNegativeScores(r) {
+			} else if score, isSet := r.PromotionScoreOn(n); isSet && r.Role != model.RolePromoted && r.Managed && !r.Has(trait.NegativeScores) {
 				note(id, n, false, score >= 0)
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
+	"gpcs/internal/cib/trait"
 	"gpcs/internal/cib/value"
 )
 
@@ -24,7 +25,7 @@ func Resources(doc *cib.Document, config string) []string {
 func boothElements(doc *cib.Document, config string) []*cib.Element {
 	var found []*cib.Element
 	for _, e := range cib.Resources(doc) {
-		if cib.IsTag(e, "primitive") && e.SelectAttrValue("type", "") == "booth-site" {
+		if cib.IsTag(e, "primitive") && cib.AgentType(e) == trait.BoothSite.Type {
 			if v, _ := edit.NvsetValue(e, "instance_attributes", "config"); v == config {
 				found = append(found, e)
 			}
@@ -41,7 +42,7 @@ func boothSiblings(e *cib.Element) []*cib.Element {
 	}
 	var found []*cib.Element
 	for _, m := range group.SelectElements("primitive") {
-		if m.SelectAttrValue("type", "") == "IPaddr2" {
+		if cib.AgentType(m) == trait.IPaddr2.Type {
 			found = append(found, m)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/trait"
 	"gpcs/internal/conf"
 )
 
@@ -142,13 +143,12 @@ type CreateBoothSite struct {
 // Run implements Change.
 func (r CreateBoothSite) Run(ctx context.Context, env Env) error {
 	var reports report.List
-	load := func(provider, agentType string) metadata.Agent {
-		name := metadata.Name{Standard: "ocf", Provider: provider, Type: agentType}
-		agent, more := LoadAgent(ctx, env, name, report.Force, r.Force)
+	load := func(name trait.Agent) metadata.Agent {
+		agent, more := LoadAgent(ctx, env, metadata.Name(name), report.Force, r.Force)
 		reports = append(reports, more...)
 		return agent
 	}
-	r.Site.AddressAgent, r.Site.SiteAgent = load("heartbeat", "IPaddr2"), load("pacemaker", "booth-site")
+	r.Site.AddressAgent, r.Site.SiteAgent = load(trait.IPaddr2), load(trait.BoothSite)
 	if err := env.Conclude(reports); err != nil {
 		return err
 	}

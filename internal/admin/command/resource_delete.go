@@ -11,7 +11,6 @@ import (
 	"gpcs/internal/admin/fix"
 	"gpcs/internal/admin/resource"
 	"gpcs/internal/admin/rollout"
-	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
@@ -20,6 +19,7 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/remotenode"
 	"gpcs/internal/cib/stopmark"
+	"gpcs/internal/cib/trait"
 	"gpcs/internal/status/explain"
 )
 
@@ -94,9 +94,8 @@ var _ = declareVariants(configEdit, func(r *DeleteResources) []Descriptor {
 	}}
 })
 
-// needsConfigurationToStop reports whether a running resource with the agent pgsqlms would be deleted with ids, and could be stopped
-// first. That agent reads its meta attributes from the CIB, so its stop fails once the resource is deleted, and every node that
-// runs it is fenced. It also reports true for ocf:gpcs:postgresql, whose demotion would store the deleted record again.
+// needsConfigurationToStop reports whether a running resource with trait.StopsBeforeDeletion would be deleted with ids, and
+// could be stopped first.
 func needsConfigurationToStop(ctx context.Context, env Env, ids []string) bool {
 	now, err := observe(ctx, env)
 	if err != nil {
@@ -104,8 +103,7 @@ func needsConfigurationToStop(ctx context.Context, env Env, ids []string) bool {
 	}
 	primitives, _ := resource.PrimitivesOf(now.doc, ids)
 	if !slices.ContainsFunc(now.primitives(""), func(p *model.Resource) bool {
-		return (p.Type == "pgsqlms" || postgresql.IsAgent(p.Class, p.Provider, p.Type)) && len(p.RunningOn) > 0 &&
-			slices.Contains(primitives, p.ConfiguredID())
+		return p.Has(trait.StopsBeforeDeletion) && len(p.RunningOn) > 0 && slices.Contains(primitives, p.ConfiguredID())
 	}) {
 		return false
 	}

@@ -19,12 +19,13 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/promotionclaim"
+	"gpcs/internal/cib/trait"
 )
 
 // The agents of a database and of its virtual IP.
 var (
-	AgentName   = metadata.Name{Standard: "ocf", Provider: postgresql.Provider, Type: postgresql.Type}
-	AddressName = metadata.Name{Standard: "ocf", Provider: "heartbeat", Type: "IPaddr2"}
+	AgentName   = metadata.Name(trait.PostgreSQL)
+	AddressName = metadata.Name(trait.IPaddr2)
 )
 
 // PasswordParameter is the agent's parameter that a new database gets a random value for.

@@ -9,6 +9,7 @@ import (
 
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/trait"
 )
 
 // Plan lists what must happen on the nodes before a new database can start. Its texts have no final period.
@@ -170,7 +171,7 @@ func checkInstallations(c *model.Cluster, findings []Finding) error {
 func managesServer(c *model.Cluster, r *model.Resource, f Finding) bool {
 	if r.Class == "ocf" {
 		dir := path.Clean(cmp.Or(c.Params(r, c.Node(f.Node)).Get("pgdata"), "/var/lib/pgsql/data"))
-		return (r.Type == "pgsql" || r.Type == "pgsqlms") && (dir == f.DataDir || dir == f.ConfigDir)
+		return r.Has(trait.ManagesPGData) && (dir == f.DataDir || dir == f.ConfigDir)
 	}
 	name := strings.TrimSuffix(r.Type, ".service")
 	return f.Unit == name+".service" || strings.HasPrefix(f.Unit, name+"@")

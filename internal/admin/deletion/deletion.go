@@ -16,6 +16,7 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/stopmark"
+	"gpcs/internal/cib/trait"
 	"gpcs/internal/engine/sched"
 	"gpcs/internal/status/explain"
 )
@@ -142,12 +143,9 @@ func deletedIDs(doc, after *cib.Document) (ids []string) {
 	return ids
 }
 
-// storageAgents lists the agents whose resources cannot stop while another resource uses them.
-var storageAgents = []string{"Filesystem", "LVM", "LVM-activate", "Raid1", "ZFS", "clvm", "controld", "crypt", "drbd", "iscsi",
-	"lvmlockd", "mdraid", "mpathpersist", "rbd", "sfex", "sg_persist"}
-
+// isStorage reports whether r cannot stop while another resource uses it.
 func isStorage(r *model.Resource) bool {
-	return slices.Contains(storageAgents, r.Type) || r.Class == "systemd" && strings.HasSuffix(r.Type, ".mount")
+	return r.Has(trait.StopsAfterUsers) || r.Class == "systemd" && strings.HasSuffix(r.Type, ".mount")
 }
 
 func isActive(r *model.Resource) bool {

@@ -14,6 +14,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/cib/drilljob"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/trait"
 )
 
 // cutDuration returns the time after which a cut ends by itself. It leaves the cluster a minute to fence the node.
@@ -139,7 +140,7 @@ func (r *run) onlyPings() bool { return strings.HasPrefix(r.job.Probe, "icmp:") 
 func (r *run) virtualIPProbe() string {
 	var addresses []netip.Addr
 	for _, k := range r.Model.All {
-		if k.Kind == model.Primitive && (k.Type == "IPaddr2" || k.Type == "IPaddr") && len(k.RunningOn) > 0 {
+		if k.Kind == model.Primitive && (k.Type == trait.IPaddr2.Type || k.Type == trait.IPaddr.Type) && len(k.RunningOn) > 0 {
 			address, _ := netip.ParseAddr(r.Model.Params(k, k.RunningOn[0]).Get("ip"))
 			addresses = append(addresses, address)
 		}

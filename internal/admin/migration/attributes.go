@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/trait"
 	"gpcs/internal/cib/value"
 )
 
@@ -88,21 +89,14 @@ func describeOwner(e *cib.Element) string {
 	return "the section " + e.Tag
 }
 
-const pingAgent = "ocf:pacemaker:ping"
-
 // attributeSetters returns, by attribute name, the resources whose agents are known to set a transient attribute.
 func attributeSetters(doc *cib.Document) map[string]string {
 	setters, read := map[string]string{}, option.NewReader(doc)
 	for _, e := range cib.AllPrimitives(doc) {
 		r, _ := read.Primitive(e)
-		params := nvpairs(r, "instance_attributes")
-		defaultName, known := map[string]string{
-			pingAgent:                  "pingd",
-			"ocf:pacemaker:attribute":  "opa-" + cib.ID(e),
-			"ocf:heartbeat:ethmonitor": "ethmonitor-" + params["interface"],
-		}[agentOf(r).String()]
-		if known {
-			setters[cmp.Or(params["name"], defaultName)] = cib.ID(e)
+		if agent := cib.AgentOf(r); agent == trait.Ping || agent == trait.Attribute || agent == trait.Ethmonitor {
+			params := nvpairs(r, "instance_attributes")
+			setters[agent.NodeAttribute(cib.ID(e), func(name string) string { return params[name] })] = cib.ID(e)
 		}
 	}
 	return setters

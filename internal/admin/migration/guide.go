@@ -243,7 +243,7 @@ func (g *guide) requireLocksReleased() {
 		if r.Kind != model.Primitive || len(r.RunningOn) == 0 || r.XML == nil {
 			continue
 		}
-		if e, _ := read.Primitive(r.XML); needsLocks(e, agentOf(e)) && !slices.Contains(active, cib.ID(r.XML)) {
+		if e, _ := read.Primitive(r.XML); needsLocks(e) && !slices.Contains(active, cib.ID(r.XML)) {
 			active = append(active, cib.ID(r.XML))
 		}
 	}

@@ -11,16 +11,8 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/remotenode"
+	"gpcs/internal/cib/trait"
 )
-
-// lockManagerAgents lists the agents that run or always need the distributed lock manager (DLM).
-var lockManagerAgents = []string{"ocf:pacemaker:controld", "ocf:heartbeat:clvm", "ocf:heartbeat:lvmlockd"}
-
-// lockingParameters lists, by agent and parameter, the values that make a resource depend on the DLM.
-var lockingParameters = map[string]map[string][]string{
-	"ocf:heartbeat:Filesystem":   {"fstype": {"gfs2", "ocfs2"}},
-	"ocf:heartbeat:LVM-activate": {"vg_access_mode": {"lvmlockd", "clvmd"}},
-}
 
 const lockManagerCode = "LOCK_MANAGER"
 
@@ -31,7 +23,7 @@ func (m *Result) checkLocks(doc *cib.Document) {
 	stopped := true
 	read := option.NewReader(doc)
 	for _, r := range cib.AllPrimitives(doc) {
-		if resolved, _ := read.Primitive(r); !needsLocks(resolved, agentOf(resolved)) {
+		if resolved, _ := read.Primitive(r); !needsLocks(resolved) {
 			continue
 		}
 		for r.Parent() != nil && r.Parent().Tag != "resources" {
@@ -121,7 +113,7 @@ func (m *Result) checkPrimitive(r *cib.Element, name metadata.Name, subject stri
 	case r.SelectAttrValue("template", "") != "": // the template is checked instead
 	case !knownStandard(name):
 		lost("AGENT_CLASS", "gpcs does not support agents of class "+name.Standard, "use an agent of another class; Pacemaker 3 has also dropped upstart and nagios")
-	case name.String() == "ocf:pacemaker:o2cb":
+	case trait.Agent(name) == trait.O2CB:
 		lost("O2CB", "runs ocfs2_controld, which distributions no longer ship", "remove the resource; OCFS2 needs only ocf:pacemaker:controld")
 	case name.Standard == "stonith" && !strings.HasPrefix(name.Type, "fence_"):
 		lost("FENCE_AGENT_OLD", "uses a cluster-glue STONITH plugin, which gpcs does not support", "use the fence_* agent for the device")
@@ -129,14 +121,14 @@ func (m *Result) checkPrimitive(r *cib.Element, name metadata.Name, subject stri
 }
 
 // needsLocks reports whether a resource runs the DLM or depends on it.
-func needsLocks(r *cib.Element, name metadata.Name) bool {
-	params := nvpairs(r, "instance_attributes")
-	for parameter, values := range lockingParameters[name.String()] {
+func needsLocks(r *cib.Element) bool {
+	agent, params := cib.AgentOf(r), nvpairs(r, "instance_attributes")
+	for parameter, values := range agent.Details().DLMParameters {
 		if slices.Contains(values, params[parameter]) {
 			return true
 		}
 	}
-	return slices.Contains(lockManagerAgents, name.String())
+	return agent.Has(trait.RunsDLM | trait.NeedsDLM)
 }
 
 // nvpairs returns the names and values in all of e's attribute sets with the tag kind.

@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/graphdiff"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/trait"
 	"gpcs/internal/engine/sched"
 	"gpcs/internal/status/explain"
 )
@@ -169,13 +170,13 @@ func (g *guide) disruptions(f *explain.Forecast) (found []string) {
 func (g *guide) awaitPingAttributes() {
 	users := transientAttributeUsers(g.Live)
 	for _, r := range g.model.All {
-		if r.Kind != model.Primitive || agentOf(r.XML).String() != pingAgent {
+		if r.Kind != model.Primitive || cib.AgentOf(r.XML) != trait.Ping {
 			continue
 		}
 		for _, n := range r.RunningOn {
 			name, isNamed := g.model.Params(r, n).Lookup("name")
 			if !isNamed {
-				name = "pingd"
+				name = trait.Ping.Details().Attribute
 			}
 			if _, isSet := n.Attributes.Lookup(name); !isSet && users[name] != nil {
 				g.await(fmt.Sprintf("%s has not set the attribute %s on %s yet. It affects %s", r.ConfiguredID(), name, n.Name, list(users[name])),

@@ -15,6 +15,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/trait"
 )
 
 // This file validates the parameters of the agents that ship with gpcs, with the parsers that they use at run time. No
@@ -152,7 +153,7 @@ func parseParameters(agent metadata.Name, values map[string]string) []error {
 		return builtin.CheckErrors(values)
 	case agent.IsStonith():
 		return builtin.FenceErrors(agent.Type, values)
-	case !postgresql.IsAgent(agent.Standard, agent.Provider, agent.Type):
+	case trait.Agent(agent) != trait.PostgreSQL:
 		return nil
 	}
 	// ParseParams stops at some errors, so it gets one value at a time. The agent's metadata requires the password.

@@ -6,6 +6,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
+	"gpcs/internal/cib/trait"
 )
 
 // notSufficient returns a forceable error that tells the user to add or remove the node with "pcs cluster node".
@@ -20,7 +21,7 @@ func checkDefinesNode(doc *cib.Document, r New) report.List {
 	if r.NodeCommand {
 		return nil
 	}
-	if r.Agent.Name.String() == "ocf:pacemaker:remote" {
+	if trait.Agent(r.Agent.Name) == trait.Remote {
 		out := report.List{notSufficient("creating a remote connection", "add-remote", r.Allow.UnsuitableCommand)}
 		addr, given := r.Attributes.Get("server")
 		if !given {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/trait"
 )
 
 // The cluster cannot recover by itself from a promotion that the pgsql agent has begun. The demotion has stopped the
@@ -15,7 +16,7 @@ import (
 // RejoinAdvice returns the steps that bring back the instance of the old primary, or a primary if there is none.
 func (o *Outcome) RejoinAdvice() string {
 	source := o.plan.before.primary()
-	locking := slices.IndexFunc(source.members, func(m *model.Resource) bool { return traitsOf(m).locksOldPrimary })
+	locking := slices.IndexFunc(source.members, func(m *model.Resource) bool { return m.Has(trait.LocksOldPrimary) })
 	switch {
 	case locking < 0:
 		return fmt.Sprintf("See 'pcs why %s'. After you have fixed a failure, %s.",

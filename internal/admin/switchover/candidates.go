@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/trait"
 )
 
 // candidates returns the nodes other than the primary's host that could be the target, best first. For a promotable
@@ -50,7 +51,7 @@ func (s *service) scoredMembers(target *instance) []*model.Resource {
 
 // minimumScore returns the lowest promotion score with which a member may take over from the primary.
 func (s *service) minimumScore(m *model.Resource) int {
-	if score, _ := s.primary().score(m); traitsOf(m).scoresStaleData {
+	if score, _ := s.primary().score(m); m.Has(trait.ScoresStaleData) {
 		return max(1, score-1)
 	}
 	return 1
@@ -58,7 +59,7 @@ func (s *service) minimumScore(m *model.Resource) int {
 
 // elects reports whether the agent chooses the next primary after the demotion.
 func (s *service) elects() bool {
-	return s.clone != nil && s.primary().has(func(m *model.Resource) bool { return traitsOf(m).elects })
+	return s.clone != nil && s.primary().has(func(m *model.Resource) bool { return m.Has(trait.Elects) })
 }
 
 // obstacle returns the reason why the current state rules out a node as the target, or "".
@@ -104,7 +105,7 @@ func (s *service) scoreObstacle(target *instance) string {
 		case score < s.minimumScore(m):
 			return fmt.Sprintf("the promotion score of '%s' is %s there, and the minimum is %d. "+
 				"Check that the instance replicates and is up to date", m.ConfiguredID(), model.ScoreText(score), s.minimumScore(m))
-		case traitsOf(m).readerAttribute:
+		case m.Has(trait.ReaderAttribute):
 			name := cmp.Or(s.cluster.Params(m, target.node).Get("reader_attribute"), "readable")
 			if target.node.Attributes.Get(name) != "1" && target.host.Attributes.Get(name) != "1" {
 				return fmt.Sprintf("the %s agent has not set the node attribute %s to 1 there, so the replica is broken or "+
@@ -145,3 +146,5 @@ func (s *service) monitors() (ops []model.ConfiguredOp) {
 	}
 	return ops
 }
+
+func isUntested(primitive *model.Resource) bool { return !primitive.Has(trait.SwitchoverTested) }

@@ -9,7 +9,7 @@
 // need a ban, which Advance ends as soon as the switchover cannot succeed:
 //
 //   - The old primary must stop if its demotion is not known to end the writes, or if the agent changes its scores only
-//     then. See agentTraits. That ban ends with the promotion of the target.
+//     then. See trait.SwitchoverTested. That ban ends with the promotion of the target.
 //   - A rule cannot read the score of a bundle's instance if the agent stores it on the container's host. The promoted
 //     role is then banned from the other instances.
 //   - No preference outweighs a stickiness of INFINITY. The resource or its role is then banned from the other nodes.

@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/trait"
 	"gpcs/internal/engine/health"
 	"gpcs/internal/status/explain"
 )
@@ -150,7 +151,7 @@ func (s *service) planFor(doc *cib.Document, node string, now time.Time) (*Plan,
 	if p.Promoted {
 		p.assumedTo = target.host.Name
 		p.stopsSource = s.elects() || source.has(isUntested) || source.totalScore() > target.totalScore() &&
-			source.has(func(m *model.Resource) bool { return traitsOf(m).keepsScores })
+			source.has(func(m *model.Resource) bool { return m.Has(trait.KeepsScores) })
 	}
 	if !s.elects() {
 		p.To, p.constraints = p.assumedTo, append(p.constraints, s.targetConstraint(doc, node))
@@ -202,7 +203,7 @@ func (p *Plan) AssumeScores(doc *cib.Document, now time.Time) {
 		}
 		if high > low {
 			set(source, low)
-			if !traitsOf(m).keepsScores {
+			if !m.Has(trait.KeepsScores) {
 				set(target, high)
 			}
 		}
@@ -212,23 +213,23 @@ func (p *Plan) AssumeScores(doc *cib.Document, now time.Time) {
 // Warnings returns the side effects that the administrator should know beforehand.
 func (p *Plan) Warnings() (texts []string) {
 	for _, m := range p.before.primary().members {
-		switch traits := traitsOf(m); {
+		switch {
 		case !p.Promoted:
-		case traits.readerAttribute:
+		case m.Has(trait.ReaderAttribute):
 			texts = append(texts, fmt.Sprintf("The instance on %s stops before the promotion, and then restarts. The %s agent "+
 				"tolerates a lag of max_slave_lag seconds. Commits are lost if %s does not catch up within the timeout of "+
 				"the notify operation.", p.From, m.Type, p.To))
-		case !traits.tested:
+		case !m.Has(trait.SwitchoverTested):
 			texts = append(texts, fmt.Sprintf("The instance on %s stops before the promotion, and then restarts, because a "+
 				"demotion by the %s agent may not end the writes. Its promotion score does not prove that %s has all data.",
 				p.From, m.Type, p.To))
-		case traits.elects:
+		case m.Has(trait.Elects):
 			texts = append(texts, fmt.Sprintf("The %s agent elects the new primary at the next monitors of the other instances, "+
 				"and the outage lasts until then. The instance on %s restarts.", m.Type, p.From))
-		case traits.keepsScores && p.stopsSource:
+		case m.Has(trait.KeepsScores) && p.stopsSource:
 			texts = append(texts, fmt.Sprintf("The instance on %s restarts, because the %s agent lowers its promotion score "+
 				"only then.", p.From, m.Type))
-		case traits.locksOldPrimary:
+		case m.Has(trait.LocksOldPrimary):
 			texts = append(texts, fmt.Sprintf("The %s agent stops the server on %s and leaves a lock file. "+
 				"That instance will fail, and needs manual steps to rejoin. If the promotion on %s fails, there may be "+
 				"no primary until you unlock a node.", m.Type, p.From, p.To))

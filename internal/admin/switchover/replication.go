@@ -5,11 +5,12 @@ import (
 
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/trait"
 )
 
 // replicationStatus returns what the member of an instance publishes. ok is false if its agent publishes nothing.
 func replicationStatus(i *instance, m *model.Resource) (status postgresql.Status, ok bool) {
-	return postgresql.ParseStatus(i.node.Attributes.Get(postgresql.StatusAttribute(m.ConfiguredID()))), traitsOf(m).publishesLag
+	return postgresql.ParseStatus(i.node.Attributes.Get(postgresql.StatusAttribute(m.ConfiguredID()))), m.Has(trait.PublishesLag)
 }
 
 // replicationObstacle returns the reason why the published status of a member rules out the target, or "".

@@ -191,17 +191,12 @@ func followCheckWarnings(doc *cib.Document) (out []configWarning) {
 	return out
 }
 
-// addressOptions maps IP address agents to the parameter that holds the address.
-var addressOptions = map[string]string{
-	"IPaddr": "ip", "IPaddr2": "ip", "IPv6addr": "ipv6addr", "IPsrcaddr": "ipaddress",
-}
-
 func primitiveWarnings(r *cib.Element) (out []configWarning) {
 	add := func(code, format string, args ...any) {
 		out = append(out, configWarning{code: code, problem: fmt.Sprintf(format, args...)})
 	}
 	id := cib.ID(r)
-	if option := addressOptions[r.SelectAttrValue("type", "")]; option != "" && r.SelectAttrValue("provider", "") == "heartbeat" {
+	if option := cib.AgentOf(r).Details().AddressParameter; option != "" {
 		if v, set := edit.NvsetValue(r, "instance_attributes", option); set && v != "" {
 			if _, err := netip.ParseAddr(v); err != nil {
 				add("NOT_AN_ADDRESS", "Resource '%s': %s=%s is not an IP address, so the resource will not start", id, option, v)

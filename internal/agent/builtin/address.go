@@ -10,11 +10,13 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"gpcs/internal/cib/trait"
 )
 
 // Has reports whether gpcsd replaces the given resource agent with the built-in IPaddr2.
 func Has(class, provider, typ string) bool {
-	return class == "ocf" && provider == "heartbeat" && typ == "IPaddr2"
+	return trait.IPaddr2.Is(class, provider, typ)
 }
 
 // Forever is the kernel's value for an infinite address lifetime.

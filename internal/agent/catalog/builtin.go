@@ -15,11 +15,12 @@ import (
 	"gpcs/internal/base/launch"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/trait"
 )
 
 // builtinAgents returns the agents that ship with gpcs. They are available even if no agent package is installed.
 func builtinAgents() []metadata.Name {
-	names := []metadata.Name{{Standard: "ocf", Provider: "heartbeat", Type: "IPaddr2"},
+	names := []metadata.Name{metadata.Name(trait.IPaddr2),
 		{Standard: "ocf", Provider: option.CheckProvider, Type: option.CheckType}}
 	for provider, types := range paths.LinkedAgents() {
 		for _, typ := range types {
@@ -37,7 +38,7 @@ func (f Finder) builtinMetadata(name metadata.Name) []byte {
 	if name.IsOCF() && name.Provider == paths.OCFProvider && slices.Contains(paths.OCFAgents(), name.Type) {
 		return []byte(ocf.Metadata(f.Root, name.Type))
 	}
-	if postgresql.IsAgent(name.Standard, name.Provider, name.Type) {
+	if trait.Agent(name) == trait.PostgreSQL {
 		return []byte(postgresql.Metadata)
 	}
 	if text := builtin.Metadata(name.Standard, name.Provider, name.Type); text != "" {

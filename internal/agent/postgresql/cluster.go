@@ -7,6 +7,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/dbrecord"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/trait"
 )
 
 // Cluster is the state of one database in the CIB.
@@ -37,7 +38,7 @@ type Node struct {
 // Resources returns one instance of each resource that uses this agent.
 func Resources(c *model.Cluster) (found []*model.Resource) {
 	for _, r := range c.All {
-		if r.Kind == model.Primitive && !r.Removed && IsAgent(r.Class, r.Provider, r.Type) &&
+		if r.Kind == model.Primitive && !r.Removed && r.Agent() == trait.PostgreSQL &&
 			!slices.ContainsFunc(found, func(other *model.Resource) bool { return other.ConfiguredID() == r.ConfiguredID() }) {
 			found = append(found, r)
 		}

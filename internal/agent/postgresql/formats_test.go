@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/agent/postgresql/wal"
+	"gpcs/internal/cib/trait"
 	"gpcs/internal/conf"
 )
 
@@ -71,7 +72,7 @@ func TestRoundLag_KeepsSideOfLimit(t *testing.T) {
 }
 
 func TestParseParams(t *testing.T) {
-	agent, err := metadata.Parse(metadata.Name{Standard: "ocf", Provider: Provider, Type: Type}, []byte(Metadata))
+	agent, err := metadata.Parse(metadata.Name(trait.PostgreSQL), []byte(Metadata))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,17 +10,6 @@ import (
 	"strings"
 )
 
-// The provider and type of the agent.
-const (
-	Provider = "gpcs"
-	Type     = "postgresql"
-)
-
-// IsAgent reports whether a class, provider and type name this agent.
-func IsAgent(class, provider, typ string) bool {
-	return class == "ocf" && provider == Provider && typ == Type
-}
-
 // Mode is the value of the parameter synchronous.
 type Mode string
 

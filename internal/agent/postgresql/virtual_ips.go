@@ -6,6 +6,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/trait"
 )
 
 // VirtualIPs returns the addresses that a plain colocation ties to the primary of a database, alone or in a group.
@@ -20,7 +21,7 @@ func VirtualIPs(c *model.Cluster, primitive string) (addresses []netip.Addr) {
 		}
 	}
 	for _, r := range c.All {
-		if r.Type == "IPaddr2" && (slices.Contains(dependents, r.ID) || slices.Contains(dependents, r.Top().ID)) {
+		if r.Type == trait.IPaddr2.Type && (slices.Contains(dependents, r.ID) || slices.Contains(dependents, r.Top().ID)) {
 			if address, err := netip.ParseAddr(c.Params(r, nil).Get("ip")); err == nil {
 				addresses = append(addresses, address)
 			}

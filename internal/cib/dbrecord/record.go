@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/trait"
 )
 
 // SetID is the ID of the cluster_property_set that holds the records.
@@ -90,6 +91,4 @@ func databases(doc *cib.Document) (names []string) {
 	return names
 }
 
-func usesAgent(e *cib.Element) bool {
-	return cib.AgentType(e) == "postgresql" && cib.AgentProvider(e) == "gpcs" && cib.AgentClass(e) == "ocf"
-}
+func usesAgent(e *cib.Element) bool { return cib.AgentOf(e).Has(trait.OwnsProperties) }

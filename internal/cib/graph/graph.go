@@ -8,6 +8,7 @@ package graph
 
 import (
 	"gpcs/internal/cib/cause"
+	"gpcs/internal/cib/trait"
 	"gpcs/internal/cib/value"
 )
 
@@ -95,7 +96,7 @@ func (a *Action) Attr(name string) string { return Value(a.Attrs, name) }
 
 // RemoteConnection reports whether the resource is the connection to a remote node.
 func (r Resource) RemoteConnection() bool {
-	return r.Class == "ocf" && r.Provider == "pacemaker" && r.Type == "remote"
+	return trait.Remote.Is(r.Class, r.Provider, r.Type)
 }
 
 // NeedsCIBUpdate reports whether a is a pseudo action whose effect must be recorded in the CIB before the transition

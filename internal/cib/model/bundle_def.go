@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/trait"
 	"gpcs/internal/cib/value"
 )
 
@@ -246,7 +247,7 @@ func (d *bundleDef) ip(address string) *cib.Element {
 		params = append(params, "nic", d.iface)
 	}
 	params = append(params, "cidr_netmask", cmp.Or(d.netmask, "32"))
-	return implicitPrimitive(d.id+"-ip-"+address, "heartbeat", "IPaddr2", "60s", params)
+	return implicitPrimitive(d.id+"-ip-"+address, trait.IPaddr2.Provider, trait.IPaddr2.Type, "60s", params)
 }
 
 // connection returns the definition of the remote connection to a replica's container.

@@ -4,20 +4,16 @@ import (
 	"slices"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/trait"
 	"gpcs/internal/cib/value"
 )
-
-// IsBuiltinPostgreSQL reports whether the resource uses the agent ocf:gpcs:postgresql.
-func (r *Resource) IsBuiltinPostgreSQL() bool {
-	return r.Class == "ocf" && r.Provider == "gpcs" && r.Type == "postgresql"
-}
 
 // hasBecomeReloadable reports whether the restart digest of h differs only because of the parameter synchronous of
 // ocf:gpcs:postgresql. A node with gpcs 0.4.0 lists that parameter in op-force-restart, although its agent needs a restart
 // only for a change from or to "never". A digest does not reveal the former value, so each one is tried.
 func (c *Cluster) hasBecomeReloadable(r *Resource, params []value.Attr, h *cib.HistoryEntry) bool {
 	const name = "synchronous"
-	if !r.IsBuiltinPostgreSQL() || slices.Contains(params, value.Attr{Name: name, Value: "never"}) {
+	if r.Agent() != trait.PostgreSQL || slices.Contains(params, value.Attr{Name: name, Value: "never"}) {
 		return false
 	}
 	recorded := cib.Value(h.XML, "op-restart-digest")

@@ -1,6 +1,9 @@
 package option
 
-import "gpcs/internal/cib"
+import (
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/trait"
+)
 
 // LockManagers returns the resources that run the distributed lock manager (DLM), each merged with its template. These
 // resources require fencing, because DLM releases the locks of a lost node only after it has been fenced.
@@ -11,7 +14,7 @@ func LockManagers(doc *cib.Document) []*cib.Element {
 		if r.Tag != "primitive" {
 			continue
 		}
-		if merged, _ := reader.Primitive(r); merged.SelectAttrValue("provider", "") == "pacemaker" && merged.SelectAttrValue("type", "") == "controld" {
+		if merged, _ := reader.Primitive(r); cib.AgentOf(merged).Has(trait.RunsDLM) {
 			list = append(list, merged)
 		}
 	}

@@ -7,6 +7,7 @@ package remotenode
 import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/trait"
 )
 
 // Kind says how a resource uses Pacemaker Remote.
@@ -78,5 +79,5 @@ func mayUseRemote(e *cib.Element) bool {
 
 func isConnection(e *cib.Element) bool {
 	at := func(name string) string { return e.SelectAttrValue(name, "") }
-	return at("class") == "ocf" && at("provider") == "pacemaker" && at("type") == "remote"
+	return trait.Remote.Is(at("class"), at("provider"), at("type"))
 }

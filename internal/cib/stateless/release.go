@@ -7,6 +7,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/related"
+	"gpcs/internal/cib/trait"
 	"gpcs/internal/cib/value"
 )
 
@@ -44,12 +45,12 @@ func Releasable(doc *cib.Document, node string) (ids []string) {
 func needsFencing(read *option.Reader, p *cib.Element) bool {
 	merged, _ := read.Primitive(p)
 	meta := read.Inherited(p, cib.MetaAttributes, read.At(0))
-	switch agent := cib.AgentType(merged); {
+	switch agent := cib.AgentOf(merged); {
 	case hasData(merged), value.True(meta.Get("promotable")):
 		return true
-	case agent == "remote", meta.Get("remote-node") != "": // that node may run resources with data
+	case agent.Type == trait.Remote.Type, meta.Get("remote-node") != "": // that node may run resources with data
 		return true
-	case slices.Contains(agentAddresses, agent), !read.Managed(p): // the end of the lease does not remove these
+	case agent.Has(trait.OutlastsLease), !read.Managed(p): // the end of the lease does not remove these
 		return true
 	}
 	return slices.Contains([]string{"fencing", "unfencing"}, strings.ToLower(meta.Get("requires")))

@@ -7,6 +7,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/store"
+	"gpcs/internal/cib/trait"
 	"gpcs/internal/status/remedy"
 )
 
@@ -14,7 +15,7 @@ import (
 // CIB does not show whether another node has been promoted since.
 func (c *Call) formerPrimaryHint() string {
 	data, err := store.Newest(c.Root.CIBDir())
-	if err != nil || !strings.Contains(string(data), "pgsqlms") { // only root and the cluster's user can read it
+	if err != nil || !strings.Contains(string(data), trait.PAF.Type) { // only root and the cluster's user can read it
 		return ""
 	}
 	doc, err := cib.Parse(data)

@@ -12,6 +12,7 @@ import (
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/trait"
 	"gpcs/internal/cib/value"
 )
 
@@ -79,7 +80,7 @@ func (c *installedIPaddr2) parameters(ctx context.Context, finder catalog.Finder
 	}
 	ctx, cancel := context.WithTimeout(ctx, metadataTimeout)
 	defer cancel()
-	meta, err := finder.Metadata(ctx, metadata.Name{Standard: "ocf", Provider: "heartbeat", Type: "IPaddr2"})
+	meta, err := finder.Metadata(ctx, metadata.Name(trait.IPaddr2))
 	c.file, c.defaults, c.err, c.retryAt = file, map[string]string{}, err, time.Now().Add(metadataRetryDelay)
 	for _, p := range meta.Parameters {
 		c.defaults[p.Name] = p.Default

@@ -14,6 +14,7 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/trait"
 	"gpcs/internal/cib/value"
 )
 
@@ -37,7 +38,7 @@ const (
 
 // isContainer reports whether the resource uses the podman or docker agent.
 func (r Request) isContainer() bool {
-	return r.Rsc.Provider == "heartbeat" && (r.Rsc.Type == "podman" || r.Rsc.Type == "docker")
+	return trait.Agent{Standard: r.Rsc.Class, Provider: r.Rsc.Provider, Type: r.Rsc.Type}.Has(trait.Container)
 }
 
 // startContainer starts a container by calling run, which runs the agent. If the image lacks pacemaker-remoted, it

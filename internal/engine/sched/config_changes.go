@@ -8,6 +8,7 @@ import (
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/trait"
 )
 
 // This file schedules restarts, reloads and new monitors for resources whose configuration has changed since an
@@ -109,7 +110,7 @@ func (cb *constraintBuilder) checkEntry(r *resource, n *node, h *cib.HistoryEntr
 		cb.scheduleCancel(r, n, h)
 	case h.Task == ophistory.Demote && ophistory.PrecedesRestart(h):
 		cb.forceRestart(r, &cib.HistoryEntry{Task: ophistory.Start}, n)
-	case h.Task == ophistory.Demote && r.IsBuiltinPostgreSQL() && cb.nativeRules():
+	case h.Task == ophistory.Demote && r.Has(trait.DemotionRestarts) && cb.nativeRules():
 		// This entry has replaced the start's entry, and Pacemaker compares no parameters with it. The agent's demotion
 		// restarts the server, so it counts as a start.
 		cb.applyDefinition(r, n, h)

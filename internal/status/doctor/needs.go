@@ -7,7 +7,6 @@ import (
 
 	"gpcs/internal/agent/builtin"
 	"gpcs/internal/agent/metadata"
-	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/api"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/option"
@@ -146,10 +145,8 @@ func unitsOf(r *model.Resource) []api.UnitFact {
 		return []api.UnitFact{{Resource: r.ConfiguredID(), Unit: UnitName(r.Type), Exact: true}}
 	}
 	var units []api.UnitFact
-	if r.Provider == "heartbeat" || postgresql.IsAgent(r.Class, r.Provider, r.Type) {
-		for _, name := range usualUnits[r.Type] {
-			units = append(units, api.UnitFact{Resource: r.ConfiguredID(), Unit: UnitName(name)})
-		}
+	for _, name := range r.Agent().Details().Units {
+		units = append(units, api.UnitFact{Resource: r.ConfiguredID(), Unit: UnitName(name)})
 	}
 	return units
 }

@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/trait"
 )
 
 // ResourceTest describes how a node verifies that it can run a resource.
@@ -76,9 +77,9 @@ func TestsOf(c *model.Cluster, node string) []ResourceTest {
 		}
 		if r.Class == "ocf" && !isIntrusive(r) && !r.IsCheck() && !builtin.Has(r.Class, r.Provider, r.Type) {
 			// DRBD's agent deletes the promotion score if its validation fails, which must not hit a running instance.
-			t.Validate = !(r.Promotable && state.active[id]) && !t.AwaitsFiles && !(t.AwaitsAddress && isHeartbeat(r, networkAgents...))
+			t.Validate = !(r.Promotable && state.active[id]) && !t.AwaitsFiles && !(t.AwaitsAddress && r.Has(trait.Network))
 			// The monitors of cloned agents set promotion scores and other node attributes.
-			t.Probe = t.Stopped && !isCloned(r) && (r.Provider != "pacemaker" || r.Type == "Dummy")
+			t.Probe = t.Stopped && !isCloned(r) && (r.Provider != "pacemaker" || r.Has(trait.HarmlessProbe))
 		}
 		if t.Probe = t.Probe || t.Stopped && r.Class == "lsb"; t.Validate || t.Probe || t.Unit != "" {
 			tests = append(tests, t)
@@ -110,7 +111,7 @@ func (t *ResourceTest) addAbsent(c *model.Cluster, n *model.Node, state nodeStat
 			continue
 		}
 		t.AwaitsFiles = t.AwaitsFiles || mayProvideFiles(d.on)
-		t.AwaitsAddress = t.AwaitsAddress || isHeartbeat(d.on, networkAgents...)
+		t.AwaitsAddress = t.AwaitsAddress || d.on.Has(trait.Network)
 		if address, ok := addressOf(d.on, c.Params(d.on, n)); ok {
 			t.Addresses = appendNew(t.Addresses, address.String())
 		}

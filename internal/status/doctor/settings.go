@@ -81,11 +81,6 @@ func checkVotes(in Cluster) []Finding {
 	return nil
 }
 
-// isHeartbeat reports whether r uses one of the given agents of the provider heartbeat.
-func isHeartbeat(r *model.Resource, types ...string) bool {
-	return r.Class == "ocf" && r.Provider == "heartbeat" && slices.Contains(types, r.Type)
-}
-
 // isCloned reports whether r is part of a clone.
 func isCloned(r *model.Resource) bool { return r.Top().Kind == model.Clone }
 

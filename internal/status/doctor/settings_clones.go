@@ -1,12 +1,11 @@
 package doctor
 
 import (
-	"slices"
-
 	"gpcs/internal/agent/builtin"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/trait"
 	"gpcs/internal/status/remedy"
 )
 
@@ -23,17 +22,16 @@ func checkClones(l layout) []Finding {
 		case isCloned(r) && needsNotifications(r) && !top.Notify:
 			found = append(found, report(Warning, "notify", "The agent of %s needs notifications").
 				withEvidence("notify is not true for %s", top.ID).withFix("set the meta attribute notify of %s to true", top.ID))
-		case (isDRBD(r) || r.Type == "pgsqlms") && !r.Promotable:
+		case r.Has(trait.OnlyPromotable) && !r.Promotable:
 			found = append(found, report(Warning, "promotable", "%s is never promoted").
 				withEvidence("the agent %s works only in a promotable clone", r.Type).withFix("make %s a promotable clone with notify=true", top.ID))
 		case isMultiple && isAddress(r) && !top.Unique && params.Get("nic") != "lo" && !builtin.OCFTrue(params.Get("lvs_support")) && !l.c.ParamsVary(r):
 			found = append(found, report(Warning, "address", "The virtual IP of %s is added to several nodes at once").
 				withEvidence("it is part of the anonymous clone %s", top.ID).withFix("take %s out of the clone, and colocate it with the clone instead", id))
-		case isMultiple && isHeartbeat(r, "LVM-activate") && params.Get("activation_mode") != "shared" && params.Get("vg_access_mode") != "":
+		case isMultiple && r.Agent() == trait.LVMActivate && params.Get("activation_mode") != "shared" && params.Get("vg_access_mode") != "":
 			found = append(found, report(Warning, "exclusive", "%s is cloned, but activates its volumes exclusively").
 				withEvidence("activation_mode is not shared").withFix("take %s out of the clone, or use a shared volume group with activation_mode=shared", id))
-		case !isCloned(r) && len(l.c.Nodes) > 1 && r.Class == "ocf" &&
-			slices.Contains([]string{"controld", "ethmonitor", "lvmlockd", "ping", "pingd"}, r.Type) && !placementOf(l.c, l.deps).isPinned(l.c, r):
+		case !isCloned(r) && len(l.c.Nodes) > 1 && r.Has(trait.PerNode) && !placementOf(l.c, l.deps).isPinned(l.c, r):
 			found = append(found, report(Note, "single", "%s runs on only one node").
 				withEvidence("the agent %s serves only the node on which it runs, and the resource is not cloned", r.Type).withFix("clone %s", top.ID))
 		}

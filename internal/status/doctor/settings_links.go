@@ -6,6 +6,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/trait"
 	"gpcs/internal/status/remedy"
 )
 
@@ -201,13 +202,13 @@ func (l layout) checkStartOrder() []Finding {
 	}
 	storage := indexStorage(l.c)
 	for _, r := range l.resources {
-		if len(providers[l.stackOf(r)]) == 0 || isCloned(r) || !isService(r) && !isHeartbeat(r, "IPsrcaddr") {
+		if len(providers[l.stackOf(r)]) == 0 || isCloned(r) || !isService(r) && !r.Has(trait.UsesVirtualIP) {
 			continue
 		}
 		params, after, severity := l.c.Params(r, nil), reachable(r, l.deps.after), suspicion(l.c, r)
 		for _, p := range providers[l.stackOf(r)] {
 			isOrdered, _ := relation(after, p)
-			if isOrdered && isAddress(p) && isHeartbeat(r, "exportfs") {
+			if isOrdered && isAddress(p) && r.Has(trait.PrecedesVirtualIP) {
 				found = append(found, newFinding(Note, DependencyMissing, "NFS clients can reach %s while %s is not exported", p.ID, r.ID).forResource(r.ID).
 					about("before "+p.ID).withEvidence("the address starts before the export, so clients can get stale file handles during a move").
 					withFix("start %s after the exports", p.ID))
@@ -221,7 +222,7 @@ func (l layout) checkStartOrder() []Finding {
 			f := newFinding(severity, DependencyMissing, "%s can start before %s, which it may need", r.ID, p.ID).forResource(r.ID).about("after " + p.ID)
 			address, hasAddress := addressOf(p, l.c.Params(p, nil))
 			switch name := parameterWith(params, address.String()); {
-			case hasAddress && name != "" && r.Type != "nfsserver": // its nfs_ip is only for lock notifications
+			case hasAddress && name != "" && !r.Has(trait.OnlyNamesAddress):
 				f = f.withEvidence("its parameter %s has the address of %s", name, p.ID)
 			case hasOther || slices.Contains(storage.providersOf(r, params), p): // see checkStorageOrder
 				continue
@@ -250,7 +251,7 @@ func hasFailedToStart(c *model.Cluster, r *model.Resource) bool {
 func (l layout) checkLockManager() []Finding {
 	var found []Finding
 	managers := l.filter(func(r *model.Resource) bool {
-		return r.Type == "controld" || strings.TrimSuffix(r.Type, ".service") == "dlm"
+		return r.Type == trait.Controld.Type || strings.TrimSuffix(r.Type, ".service") == "dlm"
 	})
 	for _, r := range l.filter(func(r *model.Resource) bool { return usesDLM(l.c, r) }) {
 		id := r.ConfiguredID()

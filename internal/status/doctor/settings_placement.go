@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/trait"
 )
 
 // checkSwitches finds configuration that has no effect, because the cluster property that enables it is not set.
@@ -20,9 +21,7 @@ func checkSwitches(in Cluster, l layout) []Finding {
 		report(Warning, "placement-strategy", "the utilization of resources", "placement-strategy is default",
 			"give each node its capacity, then set placement-strategy to utilization, balanced or minimal")
 	}
-	agents := l.filter(func(r *model.Resource) bool {
-		return r.Class == "ocf" && (strings.HasPrefix(r.Type, "Health") || r.Type == "storage-mon" || r.Type == "azure-events-az")
-	})
+	agents := l.filter(func(r *model.Resource) bool { return r.Has(trait.ReportsHealth) })
 	hasHealth := len(agents) > 0
 	for _, n := range c.Nodes {
 		for _, a := range n.Attributes {

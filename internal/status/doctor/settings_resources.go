@@ -11,18 +11,16 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/trait"
 	"gpcs/internal/status/remedy"
 )
 
 // addressOf returns the virtual IP that r adds to the host. ok is false if r is not such a resource.
 func addressOf(r *model.Resource, params option.Values) (address netip.Addr, ok bool) {
-	text := params.Get("ip")
-	if isHeartbeat(r, "IPv6addr") {
-		text = params.Get("ipv6addr")
-	} else if !isHeartbeat(r, "IPaddr", "IPaddr2") {
+	if !isAddress(r) {
 		return netip.Addr{}, false
 	}
-	address, err := netip.ParseAddr(text)
+	address, err := netip.ParseAddr(params.Get(r.Agent().Details().AddressParameter))
 	return address, err == nil && params.Get("network_namespace") == ""
 }
 
@@ -92,7 +90,7 @@ func checkPromotedRoles(c *model.Cluster) []Finding {
 				return l.Rule != nil && l.Resource != nil && l.Resource.Top() == dependent.Top()
 			})
 		if !followsRole && slices.ContainsFunc(sideOf([]*model.Resource{dependent}, false), func(d dependency) bool {
-			return isHeartbeat(d.on, "IPaddr", "IPaddr2", "IPv6addr", "Filesystem", "LVM-activate")
+			return isAddress(d.on) || isFilesystem(d.on) || d.on.Agent() == trait.LVMActivate
 		}) {
 			found = append(found, newFinding(Warning, ColocationRole, "%s can run on a node on which %s is not promoted", def.Resource, clone.ID).
 				forResource(def.Resource).withEvidence("constraint %s is satisfied by any instance of the clone", def.ID).

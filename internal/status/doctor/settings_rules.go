@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/base/spelling"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/trait"
 )
 
 // checkRules finds location rules that cannot work as written, and agents whose node attribute no rule tests.
@@ -90,7 +91,7 @@ func checkUnusedAttributes(doc *cib.Document, l layout) []Finding {
 	}
 	for _, r := range l.resources {
 		id, name := r.ConfiguredID(), publishedAttribute(r, l.c.Params(r, nil))
-		if name != "" && r.Type != "attribute" && !strings.HasPrefix(name, "#health") && !slices.Contains(tested, name) {
+		if name != "" && r.Has(trait.ChecksConnectivity) && !strings.HasPrefix(name, "#health") && !slices.Contains(tested, name) {
 			found = append(found, newFinding(Note, RuleIneffective, "No resource moves if %s detects a loss of connectivity", id).forResource(id).
 				withEvidence("it sets the node attribute %s, which no rule tests", name).
 				withFix("give the services a location rule with the score -INFINITY and the expression 'not_defined %[1]s or %[1]s lt 1'", name))

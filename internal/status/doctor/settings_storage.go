@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/redact"
+	"gpcs/internal/cib/trait"
 	"gpcs/internal/status/remedy"
 )
 
@@ -26,7 +27,7 @@ func isExclusive(params option.Values) bool {
 func checkClonedFilesystems(c *model.Cluster) []Finding {
 	var found []Finding
 	for _, r := range primitives(c) {
-		if !isHeartbeat(r, "Filesystem") || !isCloned(r) || r.InBundle() {
+		if !isFilesystem(r) || !isCloned(r) || r.InBundle() {
 			continue
 		}
 		if params, id := c.Params(r, nil), r.ConfiguredID(); isExclusive(params) && !builtin.OCFTrue(params.Get("force_clones")) {
@@ -64,7 +65,7 @@ func checkDevices(l layout) []Finding {
 
 // mountPoint returns the directory on which r mounts a file system, or "" if r is not a Filesystem resource.
 func mountPoint(r *model.Resource, params option.Values) string {
-	if dir := params.Get("directory"); r.Type == "Filesystem" && path.IsAbs(dir) && path.Clean(dir) != "/" {
+	if dir := params.Get("directory"); r.Type == trait.Filesystem.Type && path.IsAbs(dir) && path.Clean(dir) != "/" {
 		return path.Clean(dir)
 	}
 	return ""
@@ -78,7 +79,7 @@ func indexStorage(c *model.Cluster) storageIndex {
 	for _, r := range primitives(c) {
 		params := c.Params(r, nil)
 		dir := mountPoint(r, params)
-		if isHeartbeat(r, "LVM-activate", "LVM") && params.Get("vgname")+params.Get("volgrpname") != "" {
+		if r.Has(trait.VolumeGroup) && params.Get("vgname")+params.Get("volgrpname") != "" {
 			dir = path.Join("/dev", params.Get("vgname")+params.Get("volgrpname"), params.Get("lvname"))
 		}
 		if dir != "" && !r.InBundle() {
@@ -104,7 +105,7 @@ func checkStorageOrder(c *model.Cluster, deps dependencies) []Finding {
 	var found []Finding
 	storage, placement := indexStorage(c), placementOf(c, deps)
 	for _, r := range primitives(c) {
-		if len(storage) == 0 || r.InBundle() || r.IsFenceDevice || r.TargetRole == model.RoleStopped || isHeartbeat(r, "symlink") {
+		if len(storage) == 0 || r.InBundle() || r.IsFenceDevice || r.TargetRole == model.RoleStopped || r.Has(trait.OnlyNamesPaths) {
 			continue
 		}
 		for _, p := range c.Params(r, nil) {

@@ -1,30 +1,28 @@
 package explain
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/trait"
 	"gpcs/internal/status/remedy"
 )
 
 // checkedAttribute returns the node attribute in which r reports the result of a check, and what it checks. name is ""
 // for a resource with another purpose.
 func (e *explainer) checkedAttribute(r *model.Resource, n *model.Node) (name, target string) {
-	if r.Kind != model.Primitive || !slices.Contains([]string{"ping", "pingd", "ethmonitor", "ifspeed"}, r.Type) {
+	if r.Kind != model.Primitive || !r.Has(trait.ChecksConnectivity) {
 		return "", ""
 	}
 	params := e.c.Params(r, n)
-	switch r.Type {
-	case "ethmonitor":
-		return cmp.Or(params.Get("name"), "ethmonitor-"+params.Get("interface")), "interface " + params.Get("interface")
-	case "ifspeed":
-		return cmp.Or(params.Get("name"), "ifspeed"), "interface " + cmp.Or(params.Get("iface"), params.Get("ip"))
+	name = r.Agent().NodeAttribute(r.ConfiguredID(), params.Get)
+	if r.Has(trait.ChecksInterface) {
+		return name, "interface " + r.Agent().CheckedInterface(params.Get)
 	}
-	return cmp.Or(params.Get("name"), "pingd"), "host_list=" + params.Get("host_list")
+	return name, "host_list=" + params.Get("host_list")
 }
 
 // addAttributeSource extends a cause that comes from a rule with the origin of the attributes that the rule tests. If a

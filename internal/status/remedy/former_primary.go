@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/promotionclaim"
+	"gpcs/internal/cib/trait"
 )
 
 // pafPrimaryScore is the permanent promotion score that pgsqlms gives only to its primary.
@@ -15,7 +16,7 @@ const pafPrimaryScore = 1001
 // isPAF reports whether r uses the agent of PostgreSQL Automatic Failover. That agent cannot stop a primary that has crashed,
 // so the cluster fences the node again when it rejoins.
 func isPAF(r *model.Resource) bool {
-	return r.Kind == model.Primitive && r.Type == "pgsqlms" && !r.Removed
+	return r.Kind == model.Primitive && r.Type == trait.PAF.Type && !r.Removed
 }
 
 // primaryByScore returns the ID of a pgsqlms resource whose primary was on n when the CIB was saved, or "".

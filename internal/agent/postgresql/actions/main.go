@@ -17,6 +17,7 @@ import (
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/trait"
 	"gpcs/internal/cib/value"
 )
 
@@ -52,7 +53,7 @@ type Call struct {
 
 // IsProgram reports whether argv[0] selects this agent.
 func IsProgram(program string) bool {
-	return strings.HasSuffix(program, "/resource.d/"+postgresql.Provider+"/"+postgresql.Type)
+	return strings.HasSuffix(program, "/resource.d/"+trait.PostgreSQL.Provider+"/"+trait.PostgreSQL.Type)
 }
 
 func (c Call) param(name string) string { return c.Getenv("OCF_RESKEY_" + name) }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/trait"
 )
 
 // nodeEntry is a node that is defined in the CIB.
@@ -41,7 +42,7 @@ func NodesByKind(doc *cib.Document, kinds string) []nodeEntry {
 		add(g.kind, g.Name, g.id)
 	}
 	for _, p := range primitives {
-		if cib.AgentProvider(p) == "pacemaker" && cib.AgentType(p) == "remote" {
+		if cib.AgentOf(p) == trait.Remote {
 			id := cib.ID(p)
 			add("remote", id, id)
 		}
