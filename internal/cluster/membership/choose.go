@@ -346,13 +346,14 @@ func (c *Core) omitsReachableMember(want []Peer) bool {
 // awaitsFirstMembers reports whether a node without a view should wait for nodes that are not in want.
 //
 // A restarted daemon waits for the members of its last quorate view for as long as its inherited lease lasts, because
-// they may be in a short outage. It stops slightly earlier if it can renew that lease without them.
+// they may be in a short outage. It stops slightly earlier if it can renew that lease without them, perhaps with the
+// vote of the quorum device.
 func (c *Core) awaitsFirstMembers(want []Peer) bool {
 	if !c.isRestarting() {
 		return c.nowTick < startTicks || c.nodesStillArriving()
 	}
 	found := ids(want)
-	if c.cfg.LeaseTicks > 0 && !c.isolated && c.nowTick >= c.cfg.LeaseTicks-helloTicks/2 && c.LeaseTerms().IsQuorum(found, false) {
+	if c.cfg.LeaseTicks > 0 && !c.isolated && c.nowTick >= c.cfg.LeaseTicks-helloTicks/2 && c.LeaseTerms().IsQuorum(found, c.deviceWillDecide(want)) {
 		return false
 	}
 	missing := slices.ContainsFunc(c.cfg.Memory.Last, func(id uint32) bool { return c.peers[id] != nil && !slices.Contains(found, id) })
