@@ -135,7 +135,7 @@ func (i *instance) components(d *Daemon) []component {
 		// Node attributes and tickets.
 		{"attribute updates", i.attributes.service.RunUpdates},
 		{"attribute dampening", i.attributes.service.RunDampening},
-		{"attribute restore", i.attributes.service.RunRestore},
+		{"attribute backup", i.attributes.service.RunBackup},
 		{"remote attribute backup", i.attributes.service.RunRemoteBackup},
 		{"promotion score restore", i.attributes.promotion.Restore},
 		{"status writer", func(ctx context.Context) error { return runstatus.Save(ctx, i.node.root, i.log, i.cluster) }},

@@ -57,7 +57,8 @@ type localNode struct {
 	id          uint32
 	name        string // this node's name in corosync.conf, or else host
 	host        string // host name when cluster services started
-	uuid        string // unique to this run; part of transition keys and request IDs
+	runID       string // see lifecycle.State.RunID
+	uuid        string // unique to this instance; part of transition keys and request IDs
 	clusterName string
 	root        paths.Root
 	machine     machine.Machine

@@ -58,8 +58,8 @@ func (d *Daemon) loadStartInput() (startInput, error) {
 	if in.disk, in.cib, err = d.loadCIB(); err != nil {
 		return startInput{}, err
 	}
-	in.node = localNode{id: id, name: name, host: host, uuid: d.newUUID(cfg, id), clusterName: cfg.Name,
-		root: root, machine: d.opts.Machine, baseLog: d.log}
+	in.node = localNode{id: id, name: name, host: host, uuid: d.newUUID(cfg, id), runID: d.life.get().RunID,
+		clusterName: cfg.Name, root: root, machine: d.opts.Machine, baseLog: d.log}
 	return in, nil
 }
 

@@ -3,6 +3,7 @@ package daemon
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -138,7 +139,7 @@ func (d *Daemon) tryStart() error {
 		return errors.New("gpcsd is exiting")
 	}
 	before := d.life.get()
-	if err := d.life.apply(lifecycle.Starting{}); err != nil {
+	if err := d.life.apply(lifecycle.Starting{RunID: rand.Text()}); err != nil {
 		d.life.applyOrLog(lifecycle.StartFailed{Before: before})
 		return err
 	}

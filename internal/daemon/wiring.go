@@ -36,6 +36,7 @@ import (
 	"gpcs/internal/engine/fencer/request"
 	"gpcs/internal/engine/fencer/service"
 	"gpcs/internal/engine/health/healthd"
+	"gpcs/internal/engine/lrm"
 	"gpcs/internal/engine/peinput"
 	"gpcs/internal/engine/refresh"
 	"gpcs/internal/engine/runner"
@@ -94,6 +95,7 @@ func (i *instance) addExecutor(doc *cib.Document, noCgroups bool) (err error) {
 	r.executor = executor.New(executor.Options{Runner: r.runner, Log: log, Store: executor.NewStore(n.root),
 		MayActivate: r.guard.mayActivate, LastCallID: ophistory.LastCallID(doc, n.inCIB().ID),
 		DisconnectRemotes: i.remote.router.HangUpManaged,
+		Services:          lrm.Services{RunID: n.runID, Agent: r.metadata.Loaded},
 		Tolerated:         func(r ophistory.Result) { i.reporting.recorder.FailureTolerated(r) },
 		Results:           i.reportResult})
 	return nil
@@ -141,7 +143,7 @@ func (i *instance) addServices(d *Daemon, events *queue.Queue[any], wasDownBrief
 	ctx, group, n, r := i.life.ctx, i.life.group, i.node, &i.resources
 	changeAttribute := attributeChanger(i.cluster, n.name)
 	i.attributes.service = attrd.New(ctx, attrd.Options{Root: n.root, Log: i.log, NodeID: n.id, NodeName: n.name,
-		Cluster: i.cluster, View: i.views.of, WasDownBriefly: wasDownBriefly})
+		RunID: n.runID, Cluster: i.cluster, View: i.views.of, WasDownBriefly: wasDownBriefly})
 	i.attributes.promotion = promotion.New(promotion.Options{Root: n.root, Log: i.log, NodeID: n.inCIB().ID,
 		NodeName: n.name, Cluster: i.cluster, Change: changeAttribute,
 		MembershipID: func() string { return i.views.of(i.cluster.CachedState()).MembershipID() }})
@@ -234,8 +236,10 @@ func (i *instance) addControl(resumed bool, actionLimit int) {
 		Outputs: outputs, Group: group, Alert: i.reporting.alerts.OperationCompleted,
 		FlushAttributes: i.attributes.service.Flush,
 		RecordSubmitted: func() { r.record.submitted(); i.reporting.notices.Refresh() },
-		JoinChanges:     func() []cib.Op { return append(r.evacuator.JoinChanges(), i.attributes.service.JoinChanges()...) },
-		RemoteChanges:   i.attributes.service.RemoteChanges})
+		JoinChanges: func(doc *cib.Document) []cib.Op {
+			return append(r.evacuator.JoinChanges(), i.attributes.service.JoinChanges(doc)...)
+		},
+		RemoteChanges: i.attributes.service.RemoteChanges})
 	c.starter = operations.NewStarter(operations.StarterOptions{Log: i.log, Node: n.inCIB(), UUID: n.uuid,
 		Cluster: i.cluster, Executor: r.executor, Router: i.remote.router, Metadata: r.metadata, Results: c.results,
 		Begin: r.health.Begin})

@@ -21,10 +21,19 @@ type historyKey struct{ node, resource string }
 // notifications and pending operations are not recorded.
 func (r *Recorder) actions(before, after *cib.Document, diff *cib.Element, by Attribution) []Record {
 	var list []Record
+	joined := joinedNodes(before, after, diff)
+	r.forgetResumed(after, joined)
 	for _, p := range changedHistories(diff, after) {
+		by := by
 		recorded := map[string]bool{}
 		oldEntries, _ := entries(before, p)
 		newEntries, device := entries(after, p)
+		if slices.Contains(joined, p.node) {
+			if len(oldEntries) == 0 {
+				list = append(list, r.survival(p, newEntries, after, by)...)
+			}
+			by.Replaced = true // the results are from the node's operation record, and may be old
+		}
 		for _, e := range oldEntries {
 			if h := cib.ReadEntry(e); h.ExecStatus != cib.ExecPending {
 				recorded[h.EventID()] = true

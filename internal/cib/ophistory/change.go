@@ -26,12 +26,9 @@ func Changes(doc *cib.Document, n Node, r Result, a Agent, nowS int64) []cib.Op 
 	if r.Op.Operation == Cancel || r.Op.Operation == Delete {
 		return nil
 	}
-	entries := Record(n.Name, r, a)
+	entries := entriesWithRecovered(n.Name, r, a)
 	if len(entries) == 0 {
 		return nil
-	}
-	if r.Recovered != nil && !r.isRealFailure() {
-		entries = append(entries, recoveredEntry(n.Name, *r.Recovered))
 	}
 	if r.Op.Node != "" {
 		n = Node{ID: r.Op.Node, Name: r.Op.Node}
@@ -108,7 +105,8 @@ func PendingOp(o Op, callID int, nowS int64) Result {
 	return Result{Op: o, Outcome: Outcome{RC: RCUnknown, Status: cib.ExecPending}, CallID: callID, RunAt: nowS, RCChange: nowS}
 }
 
-func nodeState(n Node, o Op, entries []*cib.Element) *cib.Element {
+// resourceElement returns the lrm_resource element for entries of the resource of o.
+func resourceElement(o Op, entries []*cib.Element) *cib.Element {
 	rsc := cib.NewElement("lrm_resource", "id", o.Rsc.ID, "type", o.Rsc.Type, "class", o.Rsc.Class)
 	if o.Rsc.Provider != "" {
 		rsc.CreateAttr("provider", o.Rsc.Provider)
@@ -119,11 +117,15 @@ func nodeState(n Node, o Op, entries []*cib.Element) *cib.Element {
 	for _, e := range entries {
 		rsc.AddChild(e)
 	}
+	return rsc
+}
+
+func nodeState(n Node, o Op, entries []*cib.Element) *cib.Element {
 	state := cib.NewElement("node_state", "id", n.ID, "uname", n.Name, "crm-debug-origin", origin)
 	if o.Node != "" {
 		state.CreateAttr("remote_node", "true")
 	}
-	state.AddChild(cib.NewHistories(n.ID, rsc))
+	state.AddChild(cib.NewHistories(n.ID, resourceElement(o, entries)))
 	return state
 }
 

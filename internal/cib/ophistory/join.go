@@ -7,8 +7,8 @@ import (
 )
 
 // recordAwaited is the transient attribute with which the DC requests a joining node's operation record. The DC deletes
-// the node's history and sets the attribute to the node's membership ID. The node then submits its record and removes
-// the attribute in one request.
+// the node's history, unless only the daemon has restarted, and sets the attribute to the node's membership ID. The node then
+// submits its record and removes the attribute in one request.
 const recordAwaited = "#record-awaited"
 
 // resultsAwaited is like recordAwaited, but a new DC sets it on the members that keep their history. Such a member may
@@ -27,6 +27,13 @@ const KeptResourcesAttribute = "#kept-resources"
 type NodeRecord struct {
 	Life    string   // the node's membership ID, as set in the DC's request
 	Results []Result // failures and pending operations; oldest first for each resource
+	// Run is the value for RunAttribute. It is "" unless the node is joining.
+	Run string
+	// IsPause is true if only the daemon has restarted, and the node has kept its lease. Histories then holds the resources that
+	// need no probe, and Doubtful the other resources in the operation record.
+	IsPause   bool
+	Histories []History
+	Doubtful  []string
 	// Update is true if the record responds to AwaitResults. It then holds only pending operations.
 	Update bool
 	// KeptResources makes the function KeptResources true for the node.
@@ -57,8 +64,12 @@ func KeptResources(state *cib.Element) bool {
 
 // MarkKeptResources returns the operation that makes KeptResources true for a node.
 func MarkKeptResources(nodeID string) cib.Op {
+	return setTransient(nodeID, cib.NewTransient(nodeID, cib.NewTransientPair(nodeID, KeptResourcesAttribute, "true")))
+}
+
+func setTransient(nodeID string, attrs *cib.Element) cib.Op {
 	state := cib.NewElement("node_state", "id", nodeID)
-	state.AddChild(cib.NewTransient(nodeID, cib.NewTransientPair(nodeID, KeptResourcesAttribute, "true")))
+	state.AddChild(attrs)
 	return cib.ModifyStatus(state)
 }
 
@@ -74,19 +85,28 @@ func awaited(state *cib.Element, name string) bool {
 // A probe that the node has begun by itself replaces the resource's history. It would otherwise overwrite only the last
 // action, such as a demotion, and an older monitor would then decide the role.
 func (r *NodeRecord) changes(doc *cib.Document, n Node, agent func(Op) Agent) (ops []cib.Op) {
+	if state := cib.NodeState(doc, n.ID); r.Run != "" {
+		ops = slices.Concat(r.discardChanges(state, n), r.historyChanges(state, n),
+			[]cib.Op{setTransient(n.ID, cib.NewTransient(n.ID, cib.NewTransientPair(n.ID, RunAttribute, r.Run)))})
+	}
 	for _, res := range r.Results {
 		if key, ok := cib.ParseTransitionKey(res.Op.TransitionKey); ok && key.UUID == cib.NoTransition && res.Op.Probe() && !r.Update {
 			ops = append(ops, cib.Op{Kind: cib.Delete, Path: cib.HistoryPath(n.ID, res.Op.Rsc.ID)})
 		}
 	}
-	for _, res := range r.Results {
+	results := slices.Clone(r.Results)
+	for _, res := range results {
 		if entries := Record(n.Name, res, agent(res.Op)); len(entries) > 0 {
-			state := nodeState(n, res.Op, entries)
-			if endedAt := res.RunAt + res.ExecMS/1000; isFinalFailure(doc, res, endedAt) {
-				attrs, _ := failureAttributes(doc, n, res, endedAt)
-				state.AddChild(attrs)
-			}
-			ops = append(ops, cib.ModifyStatus(state))
+			ops = append(ops, cib.ModifyStatus(nodeState(n, res.Op, entries)))
+		}
+	}
+	for _, h := range r.Histories {
+		results = append(results, h.Results...)
+	}
+	for _, res := range results {
+		if endedAt := res.RunAt + res.ExecMS/1000; isFinalFailure(doc, res, endedAt) {
+			attrs, _ := failureAttributes(doc, n, res, endedAt)
+			ops = append(ops, setTransient(n.ID, attrs))
 		}
 	}
 	if r.KeptResources {

@@ -154,8 +154,11 @@ type Result struct {
 	// failures so far, which is below FailureThreshold.
 	Tolerated, FailureThreshold int `json:"-"`
 	// Recovered, if set, is an earlier failure from which the resource has recovered. The first result after a join carries
-	// it, because the DC has erased the history.
+	// it, because the DC has erased the history. It must be a result of WithoutParameters.
 	Recovered *Result `json:"-"`
+	// RecoveredApplies is true if Recovered still affects the scheduler, for example through on-fail=stop. Otherwise it is only
+	// shown.
+	RecoveredApplies bool `json:"-"`
 	// Unrecovered is like Recovered, for a failure whose recovery has not ended. It includes the action that determines the
 	// role. Only a remote node sets it.
 	Unrecovered []Result `json:"-"`

@@ -105,12 +105,20 @@ func PrecedesRestart(h *cib.HistoryEntry) bool {
 	return h.TransitionKey != "" && cib.Value(h.XML, BeforeRestart) == h.TransitionKey
 }
 
-// recoveredEntry returns the element for cib.RecoveredFailure. failure must be a result of WithoutParameters.
-func recoveredEntry(node string, failure Result) *cib.Element {
-	e := entry(OpKey(failure.Op.Rsc.ID, "recovered_last_failure", 0), node, failure, Agent{})
-	e.Tag = cib.RecoveredTag
-	e.CreateAttr("op-digest", failure.Digest)
-	return e
+// entriesWithRecovered is like Record, but adds an entry for r.Recovered. That is the resource's last failure if it still
+// applies, and a cib.RecoveredFailure otherwise.
+func entriesWithRecovered(node string, r Result, a Agent) []*cib.Element {
+	entries := Record(node, r, a)
+	if len(entries) == 0 || r.Recovered == nil || r.isRealFailure() {
+		return entries
+	}
+	e := entry(OpKey(r.Op.Rsc.ID, "last_failure", 0), node, *r.Recovered, Agent{})
+	if !r.RecoveredApplies {
+		e.Tag = cib.RecoveredTag
+		e.CreateAttr("id", OpKey(r.Op.Rsc.ID, "recovered_last_failure", 0))
+	}
+	e.CreateAttr("op-digest", r.Recovered.Digest)
+	return append(entries, e)
 }
 
 // ForgetRecovered returns the operation that deletes the cib.RecoveredFailure of a resource on a node.

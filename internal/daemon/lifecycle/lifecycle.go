@@ -30,6 +30,9 @@ type State struct {
 	Leave bool `json:"leave,omitempty"`
 	// Reason explains the phases Killed and Fenced in the status. It is empty after an administrator's command.
 	Reason string `json:"reason,omitempty"`
+	// RunID identifies one run of cluster services, from their start until they are stopped, killed or fenced. It outlasts a
+	// restart of gpcsd.
+	RunID string `json:"run,omitempty"`
 	// Supervises is true while the other nodes expect this node to supervise its resources. A stop or a removal is refused
 	// if cluster services are down then.
 	Supervises bool `json:"-"`
@@ -39,8 +42,9 @@ type State struct {
 type Event interface{ apply(State) State }
 
 type (
-	// Starting precedes each start. If gpcsd crashes during the start, the next daemon repeats it.
-	Starting struct{}
+	// Starting precedes each start. If gpcsd crashes during the start, the next daemon repeats it. RunID applies
+	// only if a new run begins.
+	Starting struct{ RunID string }
 	// StartFailed returns to the state before Starting. If Automatic is true, the start is then repeated.
 	StartFailed struct {
 		Before    State
@@ -65,7 +69,10 @@ type (
 // After returns the state after an event.
 func (s State) After(e Event) State { return e.apply(s) }
 
-func (Starting) apply(s State) State {
+func (e Starting) apply(s State) State {
+	if !s.Supervises || s.RunID == "" {
+		s.RunID = e.RunID
+	}
 	s.Phase, s.Reason, s.Supervises = Running, "", true
 	return s
 }

@@ -46,7 +46,7 @@ type ResultOptions struct {
 	// FlushAttributes waits until the node attributes that agents have set are in the CIB.
 	FlushAttributes func(context.Context)
 	// JoinChanges returns further operations for the request with which this node joins.
-	JoinChanges func() []cib.Op
+	JoinChanges func(*cib.Document) []cib.Op
 	// RemoteChanges returns further operations for the request that records a connection to a remote node.
 	RemoteChanges func(*cib.Document, ophistory.Result) []cib.Op
 	// RecordSubmitted is called after each batch that contains this node's operation record.
@@ -112,7 +112,7 @@ func (w *ResultWriter) submitResults(ctx context.Context, id string, batch []oph
 			ophistory.Batch(doc, w.opts.Node, batch, agent, time.Now().Unix()))
 		for _, result := range batch {
 			if result.Record != nil && !result.Record.Update {
-				r.Ops = append(r.Ops, w.opts.JoinChanges()...)
+				r.Ops = append(r.Ops, w.opts.JoinChanges(doc)...)
 			} else if result.ConnectionChange != ophistory.Unchanged {
 				r.Ops = append(r.Ops, w.opts.RemoteChanges(doc, result)...)
 			}

@@ -10,19 +10,15 @@ import (
 	"gpcs/internal/cib/option"
 )
 
-// Own remembers this node's transient attributes. The DC erases the attributes of a node that it loses. A node that was
-// only partitioned restores its attributes when it rejoins, including those that were set during the partition. The
-// zero value is ready for use.
+// Own remembers this node's transient attributes. The DC erases the attributes of a node that it loses, and they are lost if all
+// daemons restart. The node's resource agents still rely on them, so the node restores them when it joins. The zero value is
+// ready for use.
 type Own struct {
-	// membershipID is the incarnation attribute of this node's node_state when the attributes were last seen, or "" if
-	// they never were. sets is the transient_attributes element at that time, or nil. Document updates both.
-	membershipID string
-	sets         *cib.Element
+	sets *cib.Element // the transient_attributes element that was last seen, or nil
 }
 
-// RestoreOwn returns an Own with the attributes that the previous daemon saw last. The cluster treats the new daemon as
-// a new member and erases the attributes, but the node's resource agents still rely on them.
-func RestoreOwn(sets *cib.Element) Own { return Own{membershipID: "previous daemon", sets: sets} }
+// RestoreOwn returns an Own with the attributes that the previous daemon saw last.
+func RestoreOwn(sets *cib.Element) Own { return Own{sets: sets} }
 
 // Sets returns the transient_attributes element that was last seen, or nil. The caller must not modify it.
 func (o *Own) Sets() *cib.Element { return o.sets }
@@ -34,26 +30,34 @@ func (o *Own) HadAccess() bool {
 	})
 }
 
-// HasSeen reports whether Document has processed a CIB in which this node has the given membership.
-func (o *Own) HasSeen(membershipID string) bool {
-	return membershipID != "" && o.membershipID == membershipID
+// Document processes the newest CIB, and reports whether it shows that this node has joined. membershipID identifies this node's
+// current membership. A CIB with a different membership ID is outdated, or comes from a DC that had lost this node.
+func (o *Own) Document(doc *cib.Document, node, membershipID string) (hasJoined bool) {
+	state := cib.NodeState(doc, node)
+	if state == nil || !cib.ControllerOnline(state) || cib.Incarnation(state) != membershipID || ophistory.RecordAwaited(state) {
+		return false
+	}
+	o.sets = cib.TransientSets(state)
+	return true
 }
 
-// Document processes the newest CIB. If the DC erased attributes when it lost this node, Document returns a status
-// section that restores them. Otherwise it returns nil. membershipID identifies this node's current membership. A CIB
-// with a different membership ID is ignored, because it is outdated or comes from a DC that had lost this node.
-func (o *Own) Document(doc *cib.Document, node, membershipID string) *cib.Element {
+// JoinChanges returns the operations that restore the attributes. They must follow the operation record in the same request, so
+// that the scheduler never sees a promoted instance without its score. runID is as in ophistory.RunAttribute.
+func (o *Own) JoinChanges(doc *cib.Document, node, runID string) []cib.Op {
 	state := cib.NodeState(doc, node)
-	if state == nil || !cib.ControllerOnline(state) || cib.Incarnation(state) != membershipID {
+	if o.sets == nil || state == nil || !ophistory.RecordAwaited(state) {
 		return nil
 	}
-	before, sets := o.sets, cib.TransientSets(state)
-	rejoined := o.membershipID != "" && o.membershipID != membershipID
-	o.membershipID, o.sets = membershipID, sets
-	if !rejoined || before == nil {
+	present := cib.TransientSets(state)
+	if kept := ophistory.RunOf(state); kept == runID {
 		return nil
+	} else if kept != "" {
+		present = nil // the record deletes them
 	}
-	return missing(before, sets, node)
+	if status := missing(o.sets, present, node); status != nil {
+		return []cib.Op{{Kind: cib.Modify, XML: string(cib.Print(status))}}
+	}
+	return nil
 }
 
 // missing returns a status section with the attributes that are in before but not in sets, or nil if there are none.

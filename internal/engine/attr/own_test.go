@@ -2,99 +2,82 @@ package attr
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/txn"
 )
 
-// A daemon restart must be invisible to agents: the promoted database keeps its promotion score and stays promoted.
+// statusWith returns a CIB in which node 3 has transient attributes with the given names, or NAME=VALUE pairs.
+func statusWith(t *testing.T, crmd, membershipID, attributes string) *cib.Document {
+	t.Helper()
+	var pairs strings.Builder
+	for item := range strings.FieldsSeq(attributes) {
+		name, value, _ := strings.Cut(item, "=")
+		fmt.Fprintf(&pairs, `<nvpair id="status-3-%s" name="%s" value="%s"/>`, cib.SafeID(name), name, value)
+	}
+	doc, err := cib.Parse([]byte(`<cib><configuration/><status><node_state id="3" crmd="` + crmd + `" incarnation="` + membershipID +
+		`"><transient_attributes id="3"><instance_attributes id="status-3">` + pairs.String() +
+		`</instance_attributes></transient_attributes></node_state></status></cib>`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return doc
+}
+
+// afterJoin returns the names of the attributes after the request with which node 3 joins in the run "r1".
+func afterJoin(t *testing.T, own *Own, doc *cib.Document) string {
+	t.Helper()
+	record := []ophistory.Result{{Record: &ophistory.NodeRecord{Life: "7-3", Run: "r1", IsPause: true}}}
+	ops := append(ophistory.Batch(doc, ophistory.Node{ID: "3", Name: "n3"}, record, nil, 0), own.JoinChanges(doc, "3", "r1")...)
+	changed, err := txn.Apply(doc, txn.Request{Ops: ops}, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var names []string
+	for _, pair := range cib.Transient(cib.NodeState(changed, "3")) {
+		names = append(names, cib.Name(pair))
+	}
+	slices.Sort(names)
+	return strings.Join(names, " ")
+}
+
 func TestOwn_RestoresAttributesAfterDaemonRestart(t *testing.T) {
-	document := func(attributes string) *cib.Document {
-		doc, err := cib.Parse([]byte(`<cib><status><node_state id="3" crmd="online" incarnation="8">` + attributes + `</node_state></status></cib>`))
-		if err != nil {
-			t.Fatal(err)
+	for name, c := range map[string]struct{ inCIB, want string }{
+		"the DC has erased them":          {"", "#run master-db old"},
+		"the DC has kept them":            {"#run=r1 master-db", "#run master-db"},
+		"the DC has those of another run": {"#run=r0 master-db foreign", "#run master-db old"},
+	} {
+		var before Own
+		before.Document(statusWith(t, "online", "6-1", "master-db old shutdown #node-unfenced"), "3", "6-1")
+		own, doc := RestoreOwn(before.Sets()), statusWith(t, "online", "7-3", "#record-awaited=7-3 "+c.inCIB)
+		if own.Document(doc, "3", "7-3") {
+			t.Errorf("%s: Document() = true before the operation record", name)
 		}
-		return doc
-	}
-	const score = `<transient_attributes id="3"><instance_attributes id="status-3"><nvpair id="s" name="master-db" ` +
-		`value="100"/></instance_attributes></transient_attributes>`
-	var before Own
-	before.Document(document(score), "3", "8")
-	after := RestoreOwn(before.Sets())
-	restored := after.Document(document(""), "3", "8")
-	if restored == nil || restored.FindElement("node_state[@id='3']//nvpair[@name='master-db'][@value='100']") == nil {
-		t.Fatalf("Document() after the restart = %v, want the promotion score restored", restored)
-	}
-	if restored := after.Document(document(""), "3", "8"); restored != nil {
-		t.Error("Document() restored an attribute that was removed after the restart")
+		if got := afterJoin(t, &own, doc); got != c.want {
+			t.Errorf("%s: attributes = %q, want %q", name, got, c.want)
+		}
 	}
 }
 
 // After a partition, a node gets back exactly the attributes that it had when the partition ended.
 func TestOwn_RestoresAttributesAfterPartition(t *testing.T) {
 	var own Own
-	step := func(crmd, life, present string, names ...string) string {
-		t.Helper()
-		var pairs strings.Builder
-		for _, n := range names {
-			fmt.Fprintf(&pairs, `<nvpair id="status-3-%s" name="%s" value="1"/>`, n, n)
-		}
-		doc, err := cib.Parse([]byte(`<cib><configuration/><status><node_state id="1" crmd="online" incarnation="9"/><node_state id="3" crmd="` + crmd +
-			`" incarnation="` + life + `"><transient_attributes id="3"><instance_attributes id="status-3">` + pairs.String() +
-			`</instance_attributes></transient_attributes></node_state></status></cib>`))
-		if err != nil {
-			t.Fatal(err)
-		}
-		restored := own.Document(doc, "3", present)
-		if restored == nil {
-			return ""
-		}
-		changed, err := txn.Apply(doc, txn.Request{Ops: []cib.Op{{Kind: cib.Modify, XML: string(cib.Print(restored))}}}, "")
-		if err != nil {
-			t.Fatal(err)
-		}
-		var now []string
-		for _, pair := range changed.Find("status").FindElements("node_state[@id='3']/transient_attributes/instance_attributes/nvpair") {
-			now = append(now, pair.SelectAttrValue("name", ""))
-		}
-		return strings.Join(now, " ")
-	}
-	for i, s := range []struct {
-		crmd, life, present, has, want string
-	}{
-		{"online", "7-1", "7-1", "#feature-set old line", ""},
-		{"online", "7-1", "7-1", "#feature-set line shutdown", ""},       // the attribute "old" was removed
-		{"online", "7-1", "7-1", "#feature-set line alone shutdown", ""}, // "alone" was set during the partition
-		{"offline", "7-1", "7-3", "", ""},                                // the CIB of the other partition
-		{"online", "7-1", "7-3", "", ""},                                 // a late write from when this node was the DC
-		{"online", "7-3", "7-3", "#feature-set line", "#feature-set line alone"},
-		{"online", "7-3", "7-3", "#feature-set", ""}, // removed after rejoining
-		{"online", "7-5", "7-5", "#feature-set", ""},
+	for _, s := range []struct{ crmd, recorded, current, attributes string }{
+		{"online", "7-1", "7-1", "old line"},
+		{"online", "7-1", "7-1", "line alone shutdown"}, // during the partition
+		{"offline", "7-1", "7-3", ""},                   // the CIB of the other partition
+		{"online", "7-1", "7-3", ""},                    // a late write from when this node was the DC
 	} {
-		if got := step(s.crmd, s.life, s.present, strings.Fields(s.has)...); got != s.want {
-			t.Errorf("step %d: attributes after restoring = %q, want %q", i, got, s.want)
-		}
+		own.Document(statusWith(t, s.crmd, s.recorded, s.attributes), "3", s.current)
 	}
-}
-
-// All members see a private attribute of a remote node. The member that currently holds the connection owns it.
-func TestPrivate_RemoteNodeOwnership(t *testing.T) {
-	one, two := "1", "2"
-	var a, b Private
-	a.SetRemote("r1", "lsn", &one)
-	b.ReplaceRemote(a.OwnedRemote())
-	if got := b.Remote()["r1"]["lsn"]; got != "1" || len(b.OwnedRemote()) > 0 {
-		t.Fatalf("second member: lsn = %q and owns %v, want 1 and nothing", got, b.OwnedRemote())
+	if got, want := afterJoin(t, &own, statusWith(t, "online", "7-3", "#record-awaited=7-3 line")), "#run alone line"; got != want {
+		t.Errorf("attributes after the join = %q, want %q", got, want)
 	}
-	b.SetRemote("r1", "lsn", &two) // the connection has moved to b
-	a.ReplaceRemote(b.OwnedRemote())
-	if got := a.Remote()["r1"]["lsn"]; got != "2" || len(a.OwnedRemote()) > 0 {
-		t.Fatalf("first member: lsn = %q and owns %v, want 2 and nothing", got, a.OwnedRemote())
-	}
-	b.ForgetRemote("r1")
-	if a.ReplaceRemote(b.OwnedRemote()); len(a.Remote()["r1"]) > 0 {
-		t.Errorf("attributes after ForgetRemote = %v, want none", a.Remote()["r1"])
+	if ops := own.JoinChanges(statusWith(t, "online", "7-3", ""), "3", "r1"); ops != nil {
+		t.Errorf("JoinChanges() for a member = %v, want none", ops)
 	}
 }

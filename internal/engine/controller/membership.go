@@ -60,14 +60,14 @@ func nodeEntry(doc *cib.Document, n Node) []cib.Op {
 	return ops
 }
 
-// WantsToLeave reports whether the CIB contains a node's shutdown request. The DC erases the request with all other
-// transient attributes when it records that the node has joined, even if the new daemon made the request.
+// WantsToLeave reports whether the CIB contains a node's shutdown request. The DC erases the request when
+// it records that the node has joined, even if the new daemon made the request.
 func WantsToLeave(doc *cib.Document, id string) bool {
 	return slices.ContainsFunc(cib.Transient(cib.NodeState(doc, id)), func(pair *cib.Element) bool { return cib.Name(pair) == "shutdown" })
 }
 
-// nodeState brings one node's entry in the status section up to date. The history of a joining node is deleted.
-// The node's operation record and probes replace it. The DC waits for that record.
+// nodeState brings one node's entry in the status section up to date. The DC then waits for the operation record of
+// a joining node.
 func nodeState(cfg Config, doc *cib.Document, n Node) []cib.Op {
 	id := idText(n.ID)
 	have := cib.NodeState(doc, id)
@@ -85,7 +85,7 @@ func nodeState(cfg Config, doc *cib.Document, n Node) []cib.Op {
 	}
 	var ops []cib.Op
 	if have != nil {
-		for _, part := range append(cib.PathsClearedOnJoin(), "transient_attributes") {
+		for _, part := range partsClearedOnJoin(have, n) {
 			ops = append(ops, deleteUnlessCurrent(want, part))
 		}
 	}
@@ -95,6 +95,21 @@ func nodeState(cfg Config, doc *cib.Document, n Node) []cib.Op {
 		ophistory.AwaitRecord(id, n.membershipID())))
 	want.AddChild(cib.NewHistories(id))
 	return append(ops, cib.ModifyStatus(want))
+}
+
+// partsClearedOnJoin returns the paths in the node_state of a joining node that are deleted. If only its daemon has restarted,
+// and no DC has recorded the node as lost, those are the parts that end with a daemon. The node deletes whatever else its
+// operation record does not confirm.
+func partsClearedOnJoin(state *cib.Element, n Node) []string {
+	if !n.Restarted || !n.ChecksStatus || !cib.ControllerOnline(state) || ophistory.RunOf(state) == "" ||
+		isOfIncarnation(cib.Incarnation(state), n.Incarnation) {
+		return append(cib.PathsClearedOnJoin(), "transient_attributes")
+	}
+	return []string{
+		"lrm/lrm_resources/lrm_resource[@class='stonith' or @provider='pacemaker' and @type='remote']",
+		fmt.Sprintf("transient_attributes/instance_attributes/nvpair[@name!='%s' and "+
+			"(starts-with(@name,'#') or starts-with(@name,'%s') or @name='shutdown')]", ophistory.RunAttribute, option.CheckAttributePrefix),
+	}
 }
 
 func deleteNodeSection(id, part string) cib.Op {

@@ -35,6 +35,8 @@ type Options struct {
 	Drain time.Duration
 	// Store keeps the operation record across daemon restarts. If it is nil, the record is kept only in memory.
 	Store *Store
+	// Services is set on a cluster node.
+	Services lrm.Services
 	// MayActivate reports whether a start or promote operation may begin. It must not block.
 	// If it is nil, these operations are always allowed.
 	MayActivate func() bool
@@ -78,6 +80,7 @@ func New(opts Options) *Executor {
 	if opts.IsRemote {
 		e.core = lrm.NewRemote()
 	}
+	e.core.SetServices(opts.Services)
 	e.ctx, e.cancel = context.WithCancel(context.Background())
 	if opts.Store != nil {
 		entries, err := opts.Store.Load()

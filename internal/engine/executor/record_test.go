@@ -1,12 +1,16 @@
 package executor
 
 import (
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
+	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/engine/lrm"
 )
 
 // A connection that outlives its node's membership must be closed, and its monitor must not report that as a failure.
@@ -36,4 +40,28 @@ func TestDocument_ClosesRemoteConnectionsAfterRejoin(t *testing.T) {
 		time.Sleep(11 * time.Second)
 		b.want("db_monitor_10000 7", "db monitor")
 	})
+}
+
+func TestStore_EntryIsOutdatedAfterFailedWrite(t *testing.T) {
+	s := NewStore(paths.Root(t.TempDir()))
+	save := func(id string) {
+		if err := s.Save(lrm.Entry{Rsc: graph.Resource{ID: id}, Active: true, Run: "r1"}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	expectRuns := func(when, want string) {
+		t.Helper()
+		entries, err := s.Load()
+		if err != nil || len(entries) != 2 || entries[0].Run+","+entries[1].Run != want {
+			t.Errorf("%s: Load() = %+v, %v, want the runs %q", when, entries, err, want)
+		}
+	}
+	save("db")
+	save("web")
+	if err := os.WriteFile(filepath.Join(s.dir, "db.new"), nil, 0o600); err != nil { // as on a full file system
+		t.Fatal(err)
+	}
+	expectRuns("after the failure", ",r1")
+	save("db")
+	expectRuns("after the next write", "r1,r1")
 }

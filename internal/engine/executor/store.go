@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/smallfile"
@@ -27,6 +28,12 @@ func (s *Store) Load() (entries []lrm.Entry, err error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
+	hasFailedWrite := map[string]bool{}
+	for _, file := range files {
+		if name, isUnfinished := strings.CutSuffix(file.Name(), ".new"); isUnfinished {
+			hasFailedWrite[name] = true
+		}
+	}
 	for _, file := range files {
 		if filepath.Ext(file.Name()) != ".json" {
 			continue
@@ -39,6 +46,9 @@ func (s *Store) Load() (entries []lrm.Entry, err error) {
 		if readErr != nil {
 			err = errors.Join(err, fmt.Errorf("read operation record %s: %w", file.Name(), readErr))
 			continue
+		}
+		if hasFailedWrite[strings.TrimSuffix(file.Name(), ".json")] {
+			e.Run = "" // the entry is outdated, so the resource must be probed
 		}
 		entries = append(entries, e)
 	}
@@ -68,7 +78,7 @@ func (s *Store) Connected() (nodes []string) {
 }
 
 // Save replaces the entry of a resource atomically. It does not sync, because the files are in /run and do not survive
-// a reboot.
+// a reboot. If /run is full, the empty temporary file that remains tells Load that the entry is outdated.
 func (s *Store) Save(e lrm.Entry) error {
 	name := filepath.Join(s.dir, url.PathEscape(e.Rsc.ID))
 	if e.Empty() {

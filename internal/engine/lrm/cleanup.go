@@ -89,8 +89,13 @@ func (c *Core) followCleanups(doc *cib.Document, state *cib.Element) {
 		r.hasRejoined = false
 		if primitive, _, _ := strings.Cut(id, ":"); tops[primitive] == "" && !r.listed {
 			c.save(r, Entry{InFlight: r.entry.InFlight, MembershipID: r.entry.MembershipID})
-		} else if !r.failureListed {
+			continue
+		}
+		if !r.failureListed {
 			c.clearFailure(r)
+		}
+		if !r.listed {
+			c.doubt(r)
 		}
 	}
 }
@@ -107,7 +112,7 @@ func (r *resource) followExpiry(history *cib.Element) {
 		return
 	}
 	for _, t := range r.recurring {
-		t.failureCleared = t.reported && ophistory.Result{Op: t.op, Outcome: t.last}.Failed()
+		t.failureCleared = t.reported && t.last.Failed()
 	}
 }
 

@@ -42,6 +42,10 @@ type Core struct {
 	out       []Effect    // effects of the current event
 	blocked   []*resource // resources whose running operation is unkillable
 
+	services Services
+	// hasLostLease is set by LeaseLost and never cleared.
+	hasLostLease bool
+
 	// membershipID identifies the membership in which the operation record was last reported. It is "" before that.
 	membershipID string
 	// cutOffBy is the result of fence.CutOffBy when this node last joined.
@@ -113,6 +117,7 @@ func (c *Core) Do(now Now, op ophistory.Op) (int, []Effect) {
 	default:
 		if ChangesState(op.Operation) {
 			c.cancelRecurring(r, nil)
+			c.saveMonitors(r) // those of an earlier daemon must not be resumed either
 		}
 		c.schedule(now, max(time.Duration(op.StartDelayMS)*time.Millisecond, c.remainingDelay(now, r)), r, j)
 	}

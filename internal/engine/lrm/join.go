@@ -19,8 +19,8 @@ const probeSpacing = 50 * time.Millisecond
 
 // Document gives the core the newest CIB, this node's ID and its current controller.View.MembershipID.
 //
-// Once the DC has written that membership to the CIB, and has thereby deleted the node's history, the core reports
-// the record as a Result with Record set. The caller must call Submitted when the cluster has applied that result.
+// Once the DC has written that membership to the CIB, the core reports the record
+// as a Result with Record set. The caller must call Submitted when the cluster has applied that result.
 // Later CIBs show which failures an administrator has cleaned up.
 func (c *Core) Document(now Now, doc *cib.Document, nodeID, membershipID string) []Effect {
 	c.doc = doc
@@ -94,7 +94,7 @@ func (s RecordState) OutlivedCutOff(doc *cib.Document, node, membershipID string
 // unaware of a resource that is active on this node.
 func (c *Core) Resubmit(now Now) []Effect {
 	if c.membershipID != "" && !c.closed {
-		c.submit(now, func(string) bool { return false })
+		c.submit(now, &ophistory.NodeRecord{}, func(string) bool { return false })
 	}
 	return c.advance(now)
 }
@@ -102,6 +102,8 @@ func (c *Core) Resubmit(now Now) []Effect {
 func (c *Core) join(now Now, doc *cib.Document, state *cib.Element, membershipID string) {
 	fenced := incarnation(cib.FencedIncarnation(state))
 	c.reader = nil // another partition's CIB may have the same version
+	record := &ophistory.NodeRecord{Run: c.services.RunID, IsPause: c.membershipID == "" && c.hasKeptLease(now)}
+	c.lastCall = max(c.lastCall, ophistory.LastCallID(doc, c.nodeID))
 	c.membershipID, c.cutOffBy = membershipID, fence.CutOffBy(doc, cib.NodeName(state))
 	for _, r := range c.sorted() {
 		if fenced != "" && fenced == incarnation(r.entry.MembershipID) {
@@ -113,7 +115,8 @@ func (c *Core) join(now Now, doc *cib.Document, state *cib.Element, membershipID
 		}
 	}
 	c.dropDelayedStarts(now)
-	c.submit(now, probedByDC(doc, now.Unix()))
+	c.resume(now, state, record)
+	c.submit(now, record, probedByDC(doc, now.Unix()))
 }
 
 // CancelConnectionMonitors cancels the monitors of all connections to remote nodes. If this node's membership ID changes,
@@ -151,13 +154,20 @@ func (c *Core) dropDelayedStarts(now Now) {
 	c.delayed, c.nextDue = kept, time.Time{}
 }
 
-// submit reports the failures and the unfinished operations. An active resource is not reported as active, because
-// it may have lost its virtual IP or have been stopped by hand. If the DC will not probe the resource, this node probes
+// submit reports record with the failures and the unfinished operations of the resources that it does not resume. Such a
+// resource is not reported as active, because it may have lost its virtual IP or have been stopped by hand. If the DC will not probe the resource, this node probes
 // it and reports the probe as pending. The DC then leaves the resource alone until the result arrives.
-func (c *Core) submit(now Now, dcProbes func(rsc string) bool) {
-	record := &ophistory.NodeRecord{Life: c.membershipID, KeptResources: c.RecordState().HasActive && fence.MayUnfence(c.doc)}
+func (c *Core) submit(now Now, record *ophistory.NodeRecord, dcProbes func(rsc string) bool) {
+	record.Life, record.KeptResources = c.membershipID, c.RecordState().HasActive && fence.MayUnfence(c.doc)
+	isResumed := map[string]bool{}
+	for _, h := range record.Histories {
+		isResumed[h.Rsc.ID] = true
+	}
 	var delay time.Duration
 	for _, r := range c.sorted() {
+		if isResumed[r.rsc.ID] {
+			continue
+		}
 		r.listed, r.failureListed, r.hasRejoined = false, false, true
 		c.cleanups.recheck(r)
 		if r.entry.Recovered != nil && !r.entry.MayBeActive() && !dcProbes(r.rsc.ID) {

@@ -1,17 +1,20 @@
 package lrm
 
 import (
+	"slices"
+
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
 )
 
-// A service can crash between its last monitor and the probe that follows a restart of gpcsd. The scheduler would take the
-// result of that probe for a cleanly stopped resource, and start it without a stop, a fail count or its on-fail action.
+// A resource is probed after a restart of gpcsd if it runs on a remote node, or if its record is from release 0.4.0. The
+// service can crash between its last monitor and that probe. The scheduler would take the result for a cleanly stopped
+// resource, and start it without a stop, a fail count or its on-fail action.
 //
 // If the probe does not find the resource, the node runs the interrupted monitor once more and uses that result. The probe
 // alone does not prove a failure, because some agents, such as dnsupdate, report "not running" to every probe.
 
-// trackMonitor updates Entry.Monitor and resource.interruptedMonitor after a job has finished.
+// trackMonitor updates Entry.Monitors and resource.interruptedMonitor after a job has finished.
 func (c *Core) trackMonitor(r *resource, j *job, res ophistory.Result) {
 	isCancelled := res.Status == cib.ExecCancelled || j.recurring != nil && j.recurring.cancelled
 	if c.closed || isCancelled || res.Op.Operation == ophistory.Notify {
@@ -20,26 +23,24 @@ func (c *Core) trackMonitor(r *resource, j *job, res ophistory.Result) {
 	if !c.isRemote || j.recurring == nil || !worksInExpectedRole(res) { // a remote node's monitors continue without a connection
 		r.interruptedMonitor = nil
 	}
-	if e := r.entry; len(r.recurring) == 0 {
-		c.forgetMonitor(r)
-	} else if j.recurring != nil && e.Active && e.Monitor == nil && worksInExpectedRole(res) {
-		e.Monitor = &j.recurring.op
-		c.save(r, e)
+	if j.recurring != nil {
+		j.recurring.hasRun = true
 	}
+	c.saveMonitors(r)
 }
 
-func (c *Core) forgetMonitor(r *resource) {
-	if e := r.entry; e.Monitor != nil {
-		e.Monitor = nil
-		c.save(r, e)
+// healthyMonitor returns a recurring operation that has found the resource active, or nil.
+func (e Entry) healthyMonitor() *ophistory.Op {
+	if i := slices.IndexFunc(e.Monitors, worksInExpectedRole); i >= 0 {
+		return &e.Monitors[i].Op
 	}
+	return e.Monitor
 }
 
 // mustBeActive reports whether the resource that a probe looks for was being monitored, and cannot have been recovered elsewhere.
 func (c *Core) mustBeActive(now Now, r *resource, probe *job) bool {
 	e := r.entry
-	hasKeptLease := !now.NoLease && now.Epoch == 0 // the virtual IPs are withdrawn before LeaseLost is called
-	return r.interruptedMonitor != nil && e.Last != nil && e.Failure == nil && !e.Released && hasKeptLease &&
+	return r.interruptedMonitor != nil && e.Last != nil && e.Failure == nil && !e.Released && c.hasKeptLease(now) &&
 		(!c.isRemote || probe.restores(RestoreMonitor))
 }
 
@@ -85,14 +86,6 @@ func (c *Core) finishRerun(now Now, r *resource, j *job, out ophistory.Outcome) 
 // replaced, before the monitors are cancelled.
 func (c *Core) SnapshotMonitors() {
 	for _, r := range c.resources {
-		r.interruptedMonitor = r.entry.Monitor
-	}
-}
-
-// LeaseLost tells the core that this node has lost its lease, possibly before this daemon started. Other nodes may have taken
-// over the resources, so one that a probe does not find has not failed.
-func (c *Core) LeaseLost() {
-	for _, r := range c.resources {
-		r.interruptedMonitor = nil
+		r.interruptedMonitor = r.entry.healthyMonitor()
 	}
 }

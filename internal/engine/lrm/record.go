@@ -38,8 +38,22 @@ type Entry struct {
 	// expiry, fencing or a clean departure. It has no parameters, because they may include secrets that are no longer in use.
 	Recovered *ophistory.Result `json:"recovered,omitempty"`
 
-	// Monitor is a recurring operation that has found the resource active, and has not been cancelled since.
+	// IsMoot is true if Recovered no longer affects the scheduler, because the resource has been active since, here or on another
+	// node. Otherwise a restart restores its effect, such as that of on-fail=stop.
+	IsMoot bool `json:"moot,omitempty"`
+	// Stop is the stop or probe that has left the resource inactive after Recovered. It has no parameters.
+	Stop *ophistory.Result `json:"stop,omitempty"`
+
+	// Monitors holds the last reported result of each recurring operation of an active resource, once it has run.
+	Monitors []ophistory.Result `json:"monitors,omitempty"`
+	// Monitor is what release 0.4.0 has stored instead: a recurring operation that has found the resource active.
 	Monitor *ophistory.Op `json:"monitor,omitempty"`
+
+	// Run is the Services.RunID under which the results above were obtained. It is "" if only a probe can tell whether they are
+	// still true, for example after a refresh.
+	Run string `json:"run,omitempty"`
+	// Agent is what the history needs from the agent's metadata, or nil if that was unknown.
+	Agent *ophistory.Agent `json:"agent,omitempty"`
 
 	// Released is true if the node has left the cluster cleanly since Last. An administrator may then have
 	// restarted the resource with other parameters.
@@ -106,15 +120,18 @@ func (c *Core) Restore(now Now, entries []Entry) {
 		if r.rsc, r.isConnected = e.Rsc, e.Connected; e.Connected {
 			continue
 		}
-		r.entry, r.interruptedMonitor = e, e.Monitor
+		r.entry, r.interruptedMonitor = e, e.healthyMonitor()
 		c.lastCall = max(c.lastCall, e.Since)
 		if e.Active {
 			r.params, r.since = append([]value.Attr{}, e.Attrs...), e.Since
 		}
-		for _, res := range []*ophistory.Result{e.Last, e.Failure, e.Recovered} {
+		for _, res := range []*ophistory.Result{e.Last, e.Failure, e.Recovered, e.Stop} {
 			if res != nil {
 				c.lastCall = max(c.lastCall, res.CallID)
 			}
+		}
+		for _, res := range e.Monitors {
+			c.lastCall = max(c.lastCall, res.CallID)
 		}
 		if f := e.InFlight; f != nil {
 			c.lastCall = max(c.lastCall, f.CallID)
@@ -160,7 +177,7 @@ func (c *Core) Left(now Now) []Effect {
 		}
 		c.clearFailure(r)
 		if e := r.entry; e.Active {
-			e.Released = true
+			e.Released, e.Run = true, ""
 			c.save(r, e)
 		}
 	}
@@ -195,7 +212,9 @@ func (c *Core) save(r *resource, e Entry) {
 	if e.Recovered == nil && e.Failure != r.entry.lastFailure() { // Recovered is always the previous failure
 		r.failureListed = false
 	}
-	e.Rsc = r.rsc
+	if e.Rsc = r.rsc; e.Active {
+		e.Agent = cmp.Or(c.services.agent(r.rsc), e.Agent)
+	}
 	r.entry = e
 	c.cleanups.recheck(r)
 	c.out = append(c.out, Save{e})
@@ -203,7 +222,7 @@ func (c *Core) save(r *resource, e Entry) {
 
 func (c *Core) clearFailure(r *resource) {
 	if e := r.entry; e.lastFailure() != nil {
-		e.Failure, e.Recovered = nil, nil
+		e.Failure, e.Recovered, e.Stop, e.IsMoot = nil, nil, nil, false
 		c.save(r, e)
 	}
 }
@@ -227,7 +246,7 @@ func (c *Core) recordResult(r *resource, j *job, res ophistory.Result) {
 		c.recordConnection(r, res)
 		return
 	}
-	res.Stdout, res.Stderr, res.Recovered, res.Unrecovered = "", "", nil, nil
+	res = stored(res)
 	e := r.entry
 	if f := e.InFlight; f != nil && f.CallID == res.CallID {
 		e.InFlight = nil
@@ -245,7 +264,11 @@ func (c *Core) recordResult(r *resource, j *job, res ophistory.Result) {
 	case res.Op.Operation == ophistory.Delete:
 		e = Entry{}
 	case res.Op.Probe():
-		e.addProbe(res)
+		if e.addProbe(res); res.Active() || !e.Active {
+			e.Run = c.services.RunID
+		} else {
+			e.Run = ""
+		}
 	case res.Op.IntervalMS > 0:
 		if !res.Failed() && (e.Failure == nil || e.Failure.Op.Key() != res.Op.Key()) {
 			return
@@ -253,14 +276,28 @@ func (c *Core) recordResult(r *resource, j *job, res ophistory.Result) {
 		e.addMonitor(res)
 	default:
 		e.addAction(res)
+		e.Run = c.services.RunID
 	}
 	if e.Recovered = nil; e.Failure == nil && res.Op.Operation != ophistory.Delete {
 		e.Recovered = r.entry.lastFailure().WithoutParameters()
+	}
+	e.IsMoot = e.Recovered != nil && (e.Active || r.entry.IsMoot)
+	if e.Stop = nil; e.Recovered != nil && !e.Active {
+		e.Stop = r.entry.Stop
+		if res.Status != cib.ExecCancelled && res.Op.IntervalMS == 0 {
+			e.Stop = res.WithoutParameters()
+		}
 	}
 	if e.Failure != r.entry.Failure {
 		e.MembershipID = cmp.Or(c.membershipID, e.MembershipID)
 	}
 	c.save(r, e)
+}
+
+// stored returns a result without the parts that the record does not keep.
+func stored(res ophistory.Result) ophistory.Result {
+	res.Stdout, res.Stderr, res.Recovered, res.RecoveredApplies, res.Unrecovered = "", "", nil, false, nil
+	return res
 }
 
 // recordConnection maintains Entry.Connected, for the next daemon only.
@@ -338,7 +375,7 @@ func (c *Core) adoptedWithoutAgent(now Now, r *resource, j *job) {
 	}
 	r.running = nil
 	e := r.entry
-	e.InFlight = nil
+	e.InFlight, e.Run = nil, ""
 	e.activate(j.op, j.callID)
 	c.save(r, e)
 	if c.membershipID != "" { // the operation was submitted as pending, and a result has to replace that entry

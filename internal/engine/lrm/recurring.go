@@ -1,6 +1,7 @@
 package lrm
 
 import (
+	"slices"
 	"time"
 
 	"gpcs/internal/cib"
@@ -14,10 +15,10 @@ type recurring struct {
 	// cancelled is set by cancelRecurring and never cleared. Jobs of a cancelled operation are skipped, and their
 	// results are not reported, except as lostBeforeStop describes.
 	cancelled bool
-	// reported is true once a result has been reported, and last is the latest reported outcome.
+	// reported is true once a result has been reported, and last is the latest reported result.
 	reported bool
-	last     ophistory.Outcome
-	rcChange int64 // Unix time of the first run that had the current outcome
+	last     ophistory.Result
+	hasRun   bool // false during the start-delay
 	// failureCleared is true if last is a failure that the CIB no longer shows, so that the next result is reported even
 	// if it is the same.
 	failureCleared bool
@@ -55,8 +56,9 @@ func (c *Core) addRecurring(now Now, r *resource, j *job) {
 // reportExpected reports the expected result for an operation whose first run is delayed by start-delay or
 // interval-origin. The delay can be hours, and the DC withholds all related actions until it has the first result.
 func (c *Core) reportExpected(now Now, t *recurring) {
-	t.reported, t.last, t.rcChange = true, ophistory.Outcome{RC: max(ophistory.RCOK, ophistory.TargetRC(t.op.TransitionKey))}, now.Unix()
-	c.report(ophistory.Result{Op: t.op, Outcome: t.last, CallID: t.callID, RunAt: now.Unix(), RCChange: now.Unix()})
+	expected := ophistory.Outcome{RC: max(ophistory.RCOK, ophistory.TargetRC(t.op.TransitionKey))}
+	t.reported, t.last = true, ophistory.Result{Op: t.op, Outcome: expected, CallID: t.callID, RunAt: now.Unix(), RCChange: now.Unix()}
+	c.report(t.last)
 }
 
 // finishRecurringRun handles the result of one run and schedules the next run. It reports whether the result must be
@@ -74,10 +76,10 @@ func (c *Core) finishRecurringRun(now Now, r *resource, t *recurring, res *ophis
 	changed := !suppress && (!t.reported || t.failureCleared || t.last.RC != res.RC || t.last.Status != res.Status)
 	if changed {
 		// The history orders results by whole seconds, so each change needs a later timestamp.
-		t.rcChange = max(res.RunAt, t.rcChange+1)
-		t.reported, t.last, t.failureCleared = true, res.Outcome, false
+		res.RCChange = max(res.RunAt, t.last.RCChange+1)
+		t.reported, t.last, t.failureCleared = true, stored(*res), false
 	}
-	res.RCChange = t.rcChange
+	res.RCChange = t.last.RCChange
 	delay := time.Duration(t.op.IntervalMS) * time.Millisecond
 	if t.outdated && !res.Failed() {
 		delay = 0
@@ -106,9 +108,6 @@ func (c *Core) cancelRecurring(r *resource, match func(*recurring) bool) int {
 			continue
 		}
 		t.cancelled, c.nextDue = true, time.Time{}
-		if m := r.entry.Monitor; m != nil && t.is(m.Operation, m.IntervalMS) && !c.closed {
-			c.forgetMonitor(r)
-		}
 		if !t.reported && !c.closed {
 			// The DC is waiting for the first result, so report the cancellation.
 			c.report(ophistory.Result{Op: t.op, Outcome: ophistory.Outcome{Status: cib.ExecCancelled}, CallID: t.callID})
@@ -118,6 +117,24 @@ func (c *Core) cancelRecurring(r *resource, match func(*recurring) bool) int {
 		}
 	}
 	n := len(r.recurring) - len(kept)
-	r.recurring = kept
+	if r.recurring = kept; n > 0 && !c.closed {
+		c.saveMonitors(r)
+	}
 	return n
+}
+
+// saveMonitors updates Entry.Monitors.
+func (c *Core) saveMonitors(r *resource) {
+	e := r.entry
+	var monitors []ophistory.Result
+	for _, t := range r.recurring {
+		if e.Active && t.hasRun && t.reported {
+			monitors = append(monitors, t.last)
+		}
+	}
+	isSame := func(a, b ophistory.Result) bool { return a.CallID == b.CallID && a.RCChange == b.RCChange }
+	if e.Monitor != nil || !slices.EqualFunc(e.Monitors, monitors, isSame) {
+		e.Monitors, e.Monitor = monitors, nil
+		c.save(r, e)
+	}
 }

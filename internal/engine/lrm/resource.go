@@ -42,8 +42,7 @@ type resource struct {
 	// awaitsDCProbe is true if the submission of the record has left the probe of an active resource to the DC. probeAbandoned
 	// clears it. It has no effect unless hasRejoined is true.
 	awaitsDCProbe bool
-	// interruptedMonitor is the Entry.Monitor of the previous daemon or connection, until the next result or the loss of
-	// the lease.
+	// interruptedMonitor is the Entry.healthyMonitor of the previous daemon or connection, until the next result.
 	interruptedMonitor *ophistory.Op
 	// historyHasFailure is true if that history has a last failure of any operation; see followExpiry.
 	historyHasFailure bool
@@ -71,6 +70,7 @@ type job struct {
 	notificationID string
 	restore        []string // the items of the RestoreAttr that has been removed from op
 
+	isSilent   bool // the outcome is discarded; see resumeMonitors
 	adopted    bool // an earlier daemon started the agent
 	unkillable bool // the result has been reported, but the agent's processes are still running
 }
@@ -158,6 +158,7 @@ func (c *Core) Ended(now Now, id int, out ophistory.Outcome) []Effect {
 	delete(c.running, id)
 	j := r.running
 	switch {
+	case j.isSilent:
 	case j.unkillable:
 		c.unblock(r)
 	case j.adopted && out.Status == cib.ExecCancelled && !c.closed:

@@ -53,6 +53,8 @@ func (c *Core) restoreHistory(r *resource, j *job, res *ophistory.Result) {
 	}
 	e := r.entry
 	r.hasRejoined, res.Recovered = false, e.Recovered
+	isInactive := notRunning(res.Outcome) && res.Op.Probe() && !e.Active
+	res.RecoveredApplies = isInactive && !e.IsMoot && !c.isRemote
 	if j.restores(RestoreFailure) { // a member reports the failure in its record
 		res.Unrecovered = e.unrecovered()
 	}

@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/value"
 )
 
@@ -106,6 +107,21 @@ func (f *MetadataCache) Cached(rsc graph.Resource) ophistory.Agent {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.entries[metadata.Name{Standard: rsc.Class, Provider: rsc.Provider, Type: rsc.Type}].agent
+}
+
+// Loaded is like Cached, but returns nil if the agent has metadata that has not been queried yet. It does not access the disk.
+func (f *MetadataCache) Loaded(rsc graph.Resource) *ophistory.Agent {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	entry, found := f.entries[metadata.Name{Standard: rsc.Class, Provider: rsc.Provider, Type: rsc.Type}]
+	if !found && hasQueriedMetadata(rsc) {
+		return nil
+	}
+	return &entry.agent
+}
+
+func hasQueriedMetadata(rsc graph.Resource) bool {
+	return rsc.Class == "ocf" && !builtin.Has(rsc.Class, rsc.Provider, rsc.Type) && !option.IsCheckAgent(rsc.Class, rsc.Provider, rsc.Type)
 }
 
 // defaultLogs returns the cached result of defaultLogFiles for a resource's agent. f may be nil.

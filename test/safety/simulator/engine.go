@@ -75,7 +75,7 @@ func newEngine(d *daemon, doc *cib.Document) *engine {
 	e.executor = &executor{process: &d.process, core: lrm.New(ophistory.LastCallID(doc, fmt.Sprint(d.h.id))), aborted: map[int]bool{}, results: e.result}
 	e.router = newRouter(e)
 	e.executor.router = e.router
-	e.executor.restore()
+	e.executor.restore(e.uuid)
 	e.documentChanged() // the daemon also passes on its initial CIB
 	return e
 }

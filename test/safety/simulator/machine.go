@@ -19,6 +19,7 @@ type machine struct {
 	ended      map[string]bool          // resources that were active and have stopped
 	busyUntil  map[string]time.Duration // when the running agent exits, by resource; agents outlive the daemon
 	faults     map[string]agentFault
+	runID      string               // identifies the run of cluster services; in /run
 	record     map[string]lrm.Entry // the operation record in /run
 	runs       map[string]agentRun
 	hangsUntil time.Duration // when the last hanging agent ends

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/engine/lrm"
 	"gpcs/internal/remote/connection"
@@ -22,9 +23,13 @@ type agentRun struct {
 	endsAt, exitsAt time.Duration
 }
 
-// restore loads the machine's operation record into the core.
-func (e *executor) restore() {
+// restore loads the machine's operation record into the core. uuid identifies the daemon.
+func (e *executor) restore(uuid string) {
 	e.persistent = true
+	if m := e.h.machine; m.runID == "" || e.h.leaseExpiry == 0 {
+		m.runID = uuid
+	}
+	e.core.SetServices(lrm.Services{RunID: e.h.machine.runID, Agent: func(graph.Resource) *ophistory.Agent { return &ophistory.Agent{} }})
 	var entries []lrm.Entry
 	for _, rsc := range slices.Sorted(maps.Keys(e.h.machine.record)) {
 		entries = append(entries, e.h.machine.record[rsc])

@@ -44,6 +44,7 @@ type Options struct {
 	Log      *slog.Logger
 	NodeID   uint32
 	NodeName string
+	RunID    string // see ophistory.RunAttribute
 	Cluster  Cluster
 	// View converts a cluster state to the controller's view.
 	View func(cluster.State) controller.View
@@ -59,7 +60,10 @@ type Service struct {
 	updates   updateQueue               // consumed by RunUpdates
 	published sync.Map                  // maps an attribute name to the value of the last call of Publish
 	restored  chan struct{}             // see Restored
-	inherited attr.Own                  // what the previous daemon has saved; never modified
+	hadAccess bool                      // attr.Own.HadAccess for the attributes that the previous daemon has saved
+
+	ownMu sync.Mutex // guards own
+	own   attr.Own
 
 	remoteMu sync.Mutex // guards remote
 	remote   attr.Remote
@@ -79,7 +83,8 @@ func New(ctx context.Context, opts Options) *Service {
 		restored: make(chan struct{})}
 	s.updates.added = make(chan struct{}, 1)
 	s.loadPrivate()
-	s.inherited = s.loadTransient()
+	s.own = s.loadTransient()
+	s.hadAccess = s.own.HadAccess()
 	s.loadRemote()
 	return s
 }

@@ -8,17 +8,15 @@ import (
 	"gpcs/internal/base/atomicfile"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
-	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/attr"
 	"gpcs/internal/fence"
 )
 
-// RunRestore saves this node's transient attributes until ctx ends. It sets them again if the other nodes have erased
-// them while this node was partitioned or its daemon was down.
-func (s *Service) RunRestore(ctx context.Context) error {
+// RunBackup saves this node's transient attributes until ctx ends.
+func (s *Service) RunBackup(ctx context.Context) error {
 	docs, stop := s.opts.Cluster.WatchDocument()
 	defer stop()
-	own, saved := s.inherited, ""
+	saved := ""
 	markRestored := sync.OnceFunc(func() { close(s.restored) })
 	for {
 		select {
@@ -26,18 +24,11 @@ func (s *Service) RunRestore(ctx context.Context) error {
 			return nil
 		case doc := <-docs:
 			membershipID := s.opts.View(s.opts.Cluster.CachedState()).MembershipID()
-			missing := own.Document(doc, s.cibNodeID(), membershipID)
-			if missing == nil {
-				if own.HasSeen(membershipID) {
-					markRestored()
-				}
-				saved = s.saveTransient(own.Sets(), saved)
-				continue
-			}
-			r := txn.Request{Origin: s.opts.NodeName, Client: "attrd", User: "hacluster",
-				Ops: []cib.Op{{Kind: cib.Modify, XML: string(cib.Print(missing))}}}
-			if _, err := s.opts.Cluster.Submit(ctx, r); err != nil && ctx.Err() == nil {
-				s.opts.Log.Warn("failed to restore transient node attributes after rejoining", "err", err)
+			s.ownMu.Lock()
+			hasJoined, sets := s.own.Document(doc, s.cibNodeID(), membershipID), s.own.Sets()
+			if s.ownMu.Unlock(); hasJoined {
+				markRestored()
+				saved = s.saveTransient(sets, saved)
 			}
 		}
 	}
@@ -47,13 +38,17 @@ func (s *Service) RunRestore(ctx context.Context) error {
 // previous daemon saved.
 func (s *Service) Restored() <-chan struct{} { return s.restored }
 
-// JoinChanges returns further operations for the request with which this node joins. If the cluster has unfenced the previous
-// daemon, they make it check the node's access instead of unfencing it again.
-func (s *Service) JoinChanges() []cib.Op {
-	if doc := s.opts.Cluster.Document(); !s.inherited.HadAccess() || !fence.MayUnfence(doc) || fence.CutOffBy(doc, s.opts.NodeName) != "" {
-		return nil
+// JoinChanges returns further operations for the request with which this node joins. doc is the CIB from which that request is
+// derived. They restore the attributes. If the cluster has unfenced the previous daemon, they also make it check the node's access
+// instead of unfencing it again.
+func (s *Service) JoinChanges(doc *cib.Document) []cib.Op {
+	s.ownMu.Lock()
+	defer s.ownMu.Unlock()
+	ops := s.own.JoinChanges(doc, s.cibNodeID(), s.opts.RunID)
+	if s.hadAccess && fence.MayUnfence(doc) && fence.CutOffBy(doc, s.opts.NodeName) == "" {
+		ops = append(ops, ophistory.MarkKeptResources(s.cibNodeID()))
 	}
-	return []cib.Op{ophistory.MarkKeptResources(s.cibNodeID())}
+	return ops
 }
 
 func (s *Service) loadTransient() attr.Own {
