@@ -97,7 +97,7 @@ type Options struct {
 	// section is discarded, because it dates from before this daemon started.
 	Document *cib.Document
 	Lineage  []byte
-	// Status holds the elements of the status section that a daemon has just left; see package runstatus.
+	// Status holds the elements of the status section that a daemon has just left; see package cib/snapshot.
 	Status []*cib.Element
 	// Departed holds the node_state elements of nodes that had left cleanly or been fenced before this daemon started.
 	Departed []*cib.Element

@@ -48,7 +48,7 @@ func (d *Daemon) boot(serving context.Context) {
 		defer cancel()
 		if i := d.current(); i != nil && resumed {
 			select {
-			case <-i.attributes.service.Restored():
+			case <-i.status.Joined():
 			case <-ctx.Done():
 			}
 		}

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"gpcs/internal/admin/scrub"
-	"gpcs/internal/cluster/runstatus"
 	"gpcs/internal/daemon/crashloop"
 	"gpcs/internal/daemon/driver"
 	"gpcs/internal/daemon/evacuation"
@@ -135,10 +134,8 @@ func (i *instance) components(d *Daemon) []component {
 		// Node attributes and tickets.
 		{"attribute updates", i.attributes.service.RunUpdates},
 		{"attribute dampening", i.attributes.service.RunDampening},
-		{"attribute backup", i.attributes.service.RunBackup},
-		{"remote attribute backup", i.attributes.service.RunRemoteBackup},
 		{"promotion score restore", i.attributes.promotion.Restore},
-		{"status writer", func(ctx context.Context) error { return runstatus.Save(ctx, i.node.root, i.log, i.cluster) }},
+		{"status writer", func(ctx context.Context) error { return i.status.Run(ctx, i.cluster, i.membershipID) }},
 
 		// Temporary changes.
 		{"undo of temporary changes", i.undo.Run},

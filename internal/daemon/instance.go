@@ -21,6 +21,7 @@ import (
 	"gpcs/internal/daemon/jobs"
 	"gpcs/internal/daemon/nodesettings"
 	"gpcs/internal/daemon/release"
+	"gpcs/internal/daemon/runstatus"
 	"gpcs/internal/daemon/undo"
 	"gpcs/internal/engine/executor"
 )
@@ -39,6 +40,7 @@ type instance struct {
 
 	cluster   *cluster.Cluster
 	views     viewCache
+	status    *runstatus.Keeper
 	handlers  map[string]messageHandler // by message kind
 	ipcServer *ipcserver.Server
 	jobs      *jobs.Service
@@ -113,6 +115,9 @@ func newInstance(d *Daemon, resumed bool) (_ *instance, err error) {
 	if err = i.addExecutor(in.cib.Doc, d.opts.NoCgroups); err != nil {
 		return nil, err
 	}
+	wasDownBriefly := resumed && i.fencing.service.WasDownBriefly(in.cib.Doc)
+	i.status = runstatus.New(runstatus.Options{Root: i.node.root, Log: i.log, Node: i.node.inCIB(), RunID: i.node.runID,
+		Resumed: resumed, WasDownBriefly: wasDownBriefly})
 	events := queue.New[any]()
 	i.cluster, err = i.newCluster(d, in, events)
 	if errors.Is(err, cluster.ErrLineage) {
@@ -138,7 +143,6 @@ func newInstance(d *Daemon, resumed bool) (_ *instance, err error) {
 		State: in.settings.StartState, Resumed: resumed, Cluster: i.cluster, Executor: i.resources.executor})
 	i.resources.record = &recordKeeper{nodeID: i.node.inCIB().ID, cluster: i.cluster, views: &i.views,
 		executor: i.resources.executor, startState: startState}
-	wasDownBriefly := resumed && i.fencing.service.WasDownBriefly(in.cib.Doc)
 	if wasDownBriefly { // the previous daemon's connections to remote nodes have just ended
 		i.remote.router.MemberLost()
 		i.remote.router.Inherit(executor.NewStore(i.node.root).Connected())
@@ -164,6 +168,9 @@ func (i *instance) addStartWarnings(in startInput) {
 		i.warn(i.node.name + ": " + text)
 	}
 }
+
+// membershipID returns this node's current controller.View.MembershipID.
+func (i *instance) membershipID() string { return i.views.of(i.cluster.CachedState()).MembershipID() }
 
 // warn logs a problem and adds it to the warnings in the cluster status.
 func (i *instance) warn(text string) {

@@ -17,7 +17,6 @@ import (
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster"
 	"gpcs/internal/cluster/libcorosync/ipcserver"
-	"gpcs/internal/cluster/runstatus"
 	"gpcs/internal/daemon/driver"
 	"gpcs/internal/daemon/evacuation"
 	"gpcs/internal/daemon/jobs"
@@ -106,7 +105,7 @@ func (i *instance) newCluster(d *Daemon, in startInput, events *queue.Queue[any]
 	n, active := i.node, i.config.active
 	return cluster.New(cluster.Options{Root: n.root, Log: n.logAs(logging.Corosync), Self: n.id, Host: n.host,
 		Config: active.cfg, Key: active.key, Document: in.cib.Doc, Lineage: in.cib.Lineage, Store: in.disk,
-		Status: runstatus.Load(n.root, i.log), Departed: i.fencing.service.RestoreDeparted(in.cib.Doc),
+		Status: i.status.Status(), Departed: i.fencing.service.RestoreDeparted(in.cib.Doc),
 		Schema: version.Schema, FeatureSet: version.Features, Machine: n.machine,
 		Dial: d.dial, Receive: i.receive, OnConfigMismatch: d.reloadInBackground, OnEvent: events.Put,
 		OnEdit:            func(doc *cib.Document, isConfirmed bool) { i.resources.policy.Update(doc, isConfirmed) },
@@ -138,15 +137,15 @@ func (i *instance) addWarnings(host *management.Warnings) {
 
 // addServices creates the components that build on the cluster and the executor. It also takes over the daemon's
 // libcorosync sessions. That is safe here, because addServices cannot fail. events receives the cluster's events for
-// the history. The last parameter is described in attrd.Options.
+// the history. The last parameter is described in runstatus.Options.
 func (i *instance) addServices(d *Daemon, events *queue.Queue[any], wasDownBriefly bool) {
 	ctx, group, n, r := i.life.ctx, i.life.group, i.node, &i.resources
 	changeAttribute := attributeChanger(i.cluster, n.name)
 	i.attributes.service = attrd.New(ctx, attrd.Options{Root: n.root, Log: i.log, NodeID: n.id, NodeName: n.name,
-		RunID: n.runID, Cluster: i.cluster, View: i.views.of, WasDownBriefly: wasDownBriefly})
+		Cluster: i.cluster, View: i.views.of})
 	i.attributes.promotion = promotion.New(promotion.Options{Root: n.root, Log: i.log, NodeID: n.inCIB().ID,
 		NodeName: n.name, Cluster: i.cluster, Change: changeAttribute,
-		MembershipID: func() string { return i.views.of(i.cluster.CachedState()).MembershipID() }})
+		MembershipID: i.membershipID})
 	r.announcer = evacuation.NewAnnouncer(evacuation.AnnouncerOptions{Log: i.log, NodeID: n.inCIB().ID, NodeName: n.name,
 		Cluster: i.cluster, Operations: r.executor, IsWatchdogReliedOn: i.fencing.watchdog.IsReliedOn})
 	r.evacuator = evacuation.New(ctx, evacuation.Options{Log: i.log, NodeID: n.inCIB().ID, NodeName: n.name, Announcement: r.announcer,
@@ -237,9 +236,9 @@ func (i *instance) addControl(resumed bool, actionLimit int) {
 		FlushAttributes: i.attributes.service.Flush,
 		RecordSubmitted: func() { r.record.submitted(); i.reporting.notices.Refresh() },
 		JoinChanges: func(doc *cib.Document) []cib.Op {
-			return append(r.evacuator.JoinChanges(), i.attributes.service.JoinChanges(doc)...)
+			return append(r.evacuator.JoinChanges(), i.status.JoinChanges(doc)...)
 		},
-		RemoteChanges: i.attributes.service.RemoteChanges})
+		RemoteChanges: i.status.RemoteChanges})
 	c.starter = operations.NewStarter(operations.StarterOptions{Log: i.log, Node: n.inCIB(), UUID: n.uuid,
 		Cluster: i.cluster, Executor: r.executor, Router: i.remote.router, Metadata: r.metadata, Results: c.results,
 		Begin: r.health.Begin})

@@ -41,7 +41,7 @@ var secretsBelong = regexp.MustCompile(`^(` + strings.Join([]string{
 	// Stored copies of the CIB, and the node attributes that survive a daemon restart.
 	`/var/lib/pacemaker/(cib|pengine)/.*`,
 	`/var/lib/gpcs/history/docs/.*`,
-	`/run/gpcs/(attributes.xml|private.json)`,
+	`/run/gpcs/(status.xml|private.json)`,
 }, "|") + `)$`)
 
 // secretsBelongOnNode matches the files that may hold any secret, even a stashed one. These are cibsecret's own files,

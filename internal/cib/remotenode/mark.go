@@ -46,14 +46,18 @@ func Marked(history *cib.Element, role string) *cib.Element {
 // model needs to read them.
 func forgetAllButMarks(state *cib.Element) []cib.Op {
 	node := cib.ID(state)
-	ops := []cib.Op{{Kind: cib.Delete, Path: cib.NodeStatePath(node)}}
-	for _, history := range cib.Histories(state) {
+	return append([]cib.Op{{Kind: cib.Delete, Path: cib.NodeStatePath(node)}}, RestoreMarks(node, cib.Incarnation(state), cib.Histories(state))...)
+}
+
+// RestoreMarks returns the operations that add the marks in histories to a node whose state is unknown.
+func RestoreMarks(node, incarnation string, histories []*cib.Element) (ops []cib.Op) {
+	for _, history := range histories {
 		if role := MarkedRole(history); role != "" {
 			ops = append(ops, Mark(node, history, role))
 		}
 	}
-	if len(ops) > 1 {
-		ops = append(ops, modifyStateOp(node, "node_fenced", "0", "incarnation", cib.Incarnation(state)))
+	if len(ops) > 0 {
+		ops = append(ops, modifyStateOp(node, "node_fenced", "0", "incarnation", incarnation))
 	}
 	return ops
 }

@@ -5,8 +5,7 @@
 // hosts, the scheduler then sees all new values at once. It does not move resources to a node whose value is about to
 // drop too. Delayed changes exist only in the DC's memory, and applied values are in the CIB.
 //
-// Own and Private hold attributes that are not in the CIB. Own remembers this node's transient attributes during a
-// partition, and Private holds the private attributes.
+// Private holds the attributes that are not in the CIB.
 package attr
 
 import (

@@ -1,6 +1,5 @@
 // Package attrd manages node attributes on a running node, as pacemaker-attrd does. It queues changes during an outage,
-// delays dampened changes, shares private attributes with the other members, and restores this node's transient attributes
-// after a partition or a daemon crash. Package attr makes the decisions.
+// delays dampened changes, and shares private attributes with the other members. Package attr makes the decisions.
 package attrd
 
 import (
@@ -44,12 +43,9 @@ type Options struct {
 	Log      *slog.Logger
 	NodeID   uint32
 	NodeName string
-	RunID    string // see ophistory.RunAttribute
 	Cluster  Cluster
 	// View converts a cluster state to the controller's view.
 	View func(cluster.State) controller.View
-	// WasDownBriefly is true if what the previous daemon knew about other nodes is still valid.
-	WasDownBriefly bool
 }
 
 // Service manages node attributes for one run of cluster services.
@@ -59,14 +55,6 @@ type Service struct {
 	dampened  *queue.Queue[txn.Request] // consumed by RunDampening
 	updates   updateQueue               // consumed by RunUpdates
 	published sync.Map                  // maps an attribute name to the value of the last call of Publish
-	restored  chan struct{}             // see Restored
-	hadAccess bool                      // attr.Own.HadAccess for the attributes that the previous daemon has saved
-
-	ownMu sync.Mutex // guards own
-	own   attr.Own
-
-	remoteMu sync.Mutex // guards remote
-	remote   attr.Remote
 
 	// mu guards the following fields. It is held while sending, so that peers receive changes in order.
 	mu      sync.Mutex
@@ -79,13 +67,9 @@ type Service struct {
 // New returns a service with the private attributes that a previous daemon has saved.
 // ctx must end when cluster services stop.
 func New(ctx context.Context, opts Options) *Service {
-	s := &Service{ctx: ctx, opts: opts, dampened: queue.New[txn.Request](), informed: controller.Audience{},
-		restored: make(chan struct{})}
+	s := &Service{ctx: ctx, opts: opts, dampened: queue.New[txn.Request](), informed: controller.Audience{}}
 	s.updates.added = make(chan struct{}, 1)
 	s.loadPrivate()
-	s.own = s.loadTransient()
-	s.hadAccess = s.own.HadAccess()
-	s.loadRemote()
 	return s
 }
 
@@ -117,18 +101,14 @@ func (s *Service) Submit(ctx context.Context, r txn.Request) (cib.Version, error
 // cibNodeID returns this node's ID as it appears in the CIB.
 func (s *Service) cibNodeID() string { return strconv.FormatUint(uint64(s.opts.NodeID), 10) }
 
-// These files hold this node's transient and private attributes while cluster services run. Like the resources that
-// the attributes describe, they survive a daemon restart, but not a cluster stop or a reboot.
-func transientFile(root paths.Root) string { return filepath.Join(root.RunDir(), "attributes.xml") }
-func privateFile(root paths.Root) string   { return filepath.Join(root.RunDir(), "private.json") }
+// privateFile holds this node's private attributes while cluster services run. Like the resources that the attributes
+// describe, it survives a daemon restart, but not a cluster stop or a reboot.
+func privateFile(root paths.Root) string { return filepath.Join(root.RunDir(), "private.json") }
 
 // RemoveSaved deletes the attributes that were saved for the next daemon.
 func RemoveSaved(root paths.Root) error {
-	var errs []error
-	for _, file := range []string{transientFile(root), privateFile(root), remoteFile(root)} {
-		if err := os.Remove(file); !errors.Is(err, fs.ErrNotExist) {
-			errs = append(errs, err)
-		}
+	if err := os.Remove(privateFile(root)); !errors.Is(err, fs.ErrNotExist) {
+		return err
 	}
-	return errors.Join(errs...)
+	return nil
 }
