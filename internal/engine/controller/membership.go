@@ -106,7 +106,7 @@ func partsClearedOnJoin(state *cib.Element, n Node) []string {
 		return append(cib.PathsClearedOnJoin(), "transient_attributes")
 	}
 	return []string{
-		"lrm/lrm_resources/lrm_resource[@class='stonith' or @provider='pacemaker' and @type='remote']",
+		"lrm/lrm_resources/lrm_resource[@provider='pacemaker' and @type='remote']",
 		fmt.Sprintf("transient_attributes/instance_attributes/nvpair[@name!='%s' and "+
 			"(starts-with(@name,'#') or starts-with(@name,'%s') or @name='shutdown')]", ophistory.RunAttribute, option.CheckAttributePrefix),
 	}

@@ -237,7 +237,7 @@ func (c *Core) submitUpdate(now Now) {
 // nextChange returns a resource's last unfinished state-changing job, or nil.
 func (c *Core) nextChange(r *resource) (last *job) {
 	consider := func(j *job) {
-		if j != nil && j.recurring == nil && j.op.RecordsPending() && !j.unkillable && recorded(r.rsc) && (last == nil || j.callID > last.callID) {
+		if j != nil && j.recurring == nil && j.op.RecordsPending() && !j.unkillable && outlivesDaemon(r.rsc) && (last == nil || j.callID > last.callID) {
 			last = j
 		}
 	}

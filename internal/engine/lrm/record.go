@@ -103,14 +103,16 @@ func (e Entry) unrecovered() []ophistory.Result {
 	}
 }
 
-// MayBeActive reports whether the resource may be running here, or may begin to run.
+// MayBeActive reports whether the resource may be running here, or may begin to run. A started fence device does not count,
+// because nothing runs between its monitors.
 func (e Entry) MayBeActive() bool {
-	return e.Active || e.InFlight != nil || e.Failure != nil && e.Failure.Op.Operation == ophistory.Stop
+	return outlivesDaemon(e.Rsc) && (e.Active || e.InFlight != nil || e.Failure != nil && e.Failure.Op.Operation == ophistory.Stop)
 }
 
-// recorded reports whether a resource is tracked in the operation record. Fence devices and connections to remote nodes
-// are not tracked, because they do not outlive the daemon.
-func recorded(rsc graph.Resource) bool { return rsc.Class != "stonith" && !rsc.RemoteConnection() }
+// outlivesDaemon reports false for fence devices and connections to remote nodes.
+func outlivesDaemon(rsc graph.Resource) bool {
+	return rsc.Class != "stonith" && !rsc.RemoteConnection()
+}
 
 // Restore loads the record that an earlier daemon saved. It must be called before any other method. The next call
 // that returns effects includes a Run with Adopt set for each operation in flight.
@@ -203,7 +205,7 @@ func isStart(operation string) bool {
 
 // save replaces the entry of a resource and tells the caller to store it.
 func (c *Core) save(r *resource, e Entry) {
-	if !recorded(r.rsc) || e.Empty() && r.entry.Empty() {
+	if r.rsc.RemoteConnection() || e.Empty() && r.entry.Empty() {
 		return
 	}
 	if e.Empty() {
@@ -229,7 +231,10 @@ func (c *Core) clearFailure(r *resource) {
 
 // recordBegin updates the operation record before a job runs.
 func (c *Core) recordBegin(r *resource, j *job) {
-	if j.recurring == nil && ChangesState(j.op.Operation) || j.notificationID != "" && r.entry.Active {
+	changesState := j.recurring == nil && ChangesState(j.op.Operation)
+	if changesState && !outlivesDaemon(r.rsc) {
+		c.doubt(r) // the next daemon cannot adopt the operation
+	} else if changesState || j.notificationID != "" && r.entry.Active {
 		e := r.entry
 		e.Notified = cmp.Or(j.notificationID, e.Notified)
 		e.InFlight, e.MembershipID = &InFlight{Op: j.op, CallID: j.callID, RunAt: j.began.Unix()}, cmp.Or(c.membershipID, e.MembershipID)

@@ -70,7 +70,9 @@ func (c *Core) resume(now Now, state *cib.Element, record *ophistory.NodeRecord)
 		}
 		if !record.IsPause || !c.isCurrent(r.entry) || kept != nil && !r.entry.covers(history) {
 			record.Doubtful = append(record.Doubtful, r.rsc.ID)
-			c.doubt(r)
+			if c.doubt(r); !outlivesDaemon(r.rsc) {
+				c.save(r, Entry{})
+			}
 			if e := r.entry; kept == nil && e.Recovered != nil && !e.IsMoot && c.isActiveElsewhere(r.rsc.ID) {
 				e.IsMoot = true // restoring on-fail=stop would stop a healthy service
 				c.save(r, e)

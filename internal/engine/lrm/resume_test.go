@@ -299,3 +299,25 @@ func TestCore_CallIDsExceedKeptHistory(t *testing.T) {
 		t.Errorf("call ID = %d, want more than %d", id, ophistory.LastCallID(m.doc, "1"))
 	}
 }
+
+func TestCore_RestartKeepsFenceDeviceStarted(t *testing.T) {
+	for _, hasLostLease := range []bool{false, true} {
+		m, start := newMember(t), dbOp(ophistory.Start)
+		start.Rsc.Class = "stonith"
+		m.request(start)
+		m.end(ophistory.Outcome{})
+		m.flush()
+		m.restart()
+		if ids := m.core.Active(); len(ids) > 0 || m.core.RecordState().HasActive {
+			t.Errorf("Active() = %v, want no fence device", ids)
+		}
+		want := "last_0=start:0"
+		if hasLostLease {
+			want = ""
+			m.core.LeaseLost()
+		}
+		if m.rejoin(); m.history() != want || m.saved.Empty() != hasLostLease {
+			t.Errorf("lease lost = %t: history = %q and entry = %+v, want %q", hasLostLease, m.history(), m.saved, want)
+		}
+	}
+}
