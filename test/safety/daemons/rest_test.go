@@ -222,6 +222,9 @@ func (c *cluster) isVisibleLocked(n *node, rsc string) bool {
 }
 
 func (c *cluster) shownInstancesLocked(resources *cib.Element) (shown []string) {
+	if resources == nil { // the cluster has none
+		return nil
+	}
 	walk(resources, func(e *cib.Element) {
 		agent := e.SelectAttrValue("resource_agent", "")
 		if e.Tag != "resource" || !strings.HasPrefix(agent, "ocf:sim:") && cib.ID(e) != addressResource {
