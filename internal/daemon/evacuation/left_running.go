@@ -75,13 +75,15 @@ func (a *Announcer) Force() { a.isForced.Store(true) }
 
 func (a *Announcer) mustInformAll() bool { return !a.isForced.Load() && a.opts.IsWatchdogReliedOn() }
 
-// Check returns the error with which Announce is certain to fail once the resources in managed have stopped.
+// Check returns the error with which Announce is certain to fail once the resources in managed have stopped. Nothing is
+// certain before the first view, as when a new daemon resumes a stop.
 func (a *Announcer) Check(managed []string) error {
 	kept := slices.DeleteFunc(a.opts.Operations.Active(), func(id string) bool { return slices.Contains(managed, id) })
-	if len(kept) == 0 || !a.mustInformAll() {
+	state := a.opts.Cluster.CachedState()
+	if len(kept) == 0 || !a.mustInformAll() || state.View == nil {
 		return nil
 	}
-	return a.refusal(kept, uninformed(a.opts.Cluster.CachedState()))
+	return a.refusal(kept, uninformed(state))
 }
 
 // Announce records the resources that are still active on this node. If it fails, the node must not disarm its watchdog.
