@@ -61,7 +61,7 @@ type primitiveState struct {
 // Restore loads the operation record that an earlier daemon saved.
 func (s *State) Restore(record []lrm.Entry) {
 	for _, e := range record {
-		if e.Last == nil || e.InFlight != nil {
+		if e.Last == nil || e.InFlight != nil && lrm.ChangesState(e.InFlight.Op.Operation) {
 			continue
 		}
 		s.Finish(*e.Last)

@@ -218,6 +218,7 @@ func TestState_Restore(t *testing.T) {
 	}{
 		"promoted": {lrm.Entry{Active: true, Last: &promote}, "Started Promoted"},
 		"failed":   {lrm.Entry{Active: true, Last: &promote, Failure: &failure}, ""},
+		"notified": {lrm.Entry{Active: true, Last: &promote, InFlight: &lrm.InFlight{Op: result("db notify").Op}}, "Started Promoted"},
 		"demoting": {lrm.Entry{Active: true, Last: &promote, InFlight: &lrm.InFlight{Op: result("db demote").Op}}, ""},
 	} {
 		s := &State{}
