@@ -40,7 +40,8 @@ func (r *Recorder) actions(before, after *cib.Document, diff *cib.Element, by At
 			}
 		}
 		for _, e := range newEntries {
-			h := cib.ReadEntry(e)
+			h, by := cib.ReadEntry(e), by
+			by.Replaced = by.Replaced || len(oldEntries) == 0 && precedesProbe(h, newEntries)
 			id := h.EventID()
 			if !recorded[id] {
 				if view := r.vanishedIn(p, h); view != "" {

@@ -53,6 +53,14 @@ func (r *Recorder) survival(p historyKey, restored []*cib.Element, doc *cib.Docu
 	return []Record{r.action(last.EventID()+"."+by.View, p, &probe, doc, by)}
 }
 
+// precedesProbe reports whether h is older than a probe in the same history. If both are new, the probe has restored h.
+func precedesProbe(h *cib.HistoryEntry, entries []*cib.Element) bool {
+	return !h.Probe() && slices.ContainsFunc(entries, func(e *cib.Element) bool {
+		probe := cib.ReadEntry(e)
+		return probe.Probe() && probe.CallID > h.CallID
+	})
+}
+
 // lastIfWorking returns the last one-time operation in the entries of a history, if it has left the resource running and no
 // operation has failed since. Otherwise it returns nil.
 func lastIfWorking(entries []*cib.Element) (last *cib.HistoryEntry) {
