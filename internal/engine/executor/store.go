@@ -19,6 +19,10 @@ import (
 // and are readable only by their owner.
 type Store struct{ dir string }
 
+// The suffixes of the files. Release 0.4.0 reads only the first, and would take a started fence device for a resource that it
+// cannot stop.
+const resourceSuffix, deviceSuffix = ".json", ".device"
+
 // NewStore returns the store of the node at root.
 func NewStore(root paths.Root) *Store { return &Store{filepath.Join(root.RunDir(), "operations")} }
 
@@ -35,7 +39,8 @@ func (s *Store) Load() (entries []lrm.Entry, err error) {
 		}
 	}
 	for _, file := range files {
-		if filepath.Ext(file.Name()) != ".json" {
+		suffix := filepath.Ext(file.Name())
+		if suffix != resourceSuffix && suffix != deviceSuffix {
 			continue
 		}
 		var e lrm.Entry
@@ -47,7 +52,7 @@ func (s *Store) Load() (entries []lrm.Entry, err error) {
 			err = errors.Join(err, fmt.Errorf("read operation record %s: %w", file.Name(), readErr))
 			continue
 		}
-		if hasFailedWrite[strings.TrimSuffix(file.Name(), ".json")] {
+		if hasFailedWrite[strings.TrimSuffix(file.Name(), suffix)] {
 			e.Run = "" // the entry is outdated, so the resource must be probed
 		}
 		entries = append(entries, e)
@@ -81,8 +86,12 @@ func (s *Store) Connected() (nodes []string) {
 // a reboot. If /run is full, the empty temporary file that remains tells Load that the entry is outdated.
 func (s *Store) Save(e lrm.Entry) error {
 	name := filepath.Join(s.dir, url.PathEscape(e.Rsc.ID))
+	suffix := resourceSuffix
+	if e.Rsc.Class == "stonith" {
+		suffix = deviceSuffix
+	}
 	if e.Empty() {
-		if err := os.Remove(name + ".json"); !errors.Is(err, fs.ErrNotExist) {
+		if err := os.Remove(name + suffix); !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 		return nil
@@ -99,7 +108,7 @@ func (s *Store) Save(e lrm.Entry) error {
 	if err != nil {
 		return err
 	}
-	return os.Rename(name+".new", name+".json")
+	return os.Rename(name+".new", name+suffix)
 }
 
 // Remove deletes the whole record.
