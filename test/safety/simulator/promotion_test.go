@@ -2,7 +2,7 @@ package simulator
 
 import "testing"
 
-// A promotion must wait for the probe of a restarted node, whose operation history is erased. The node is in
+// A promotion must wait for the probe of a node whose cluster services have begun a new run. The node is in
 // maintenance, so no instance starts there and only an explicit ordering can make the promotion wait.
 func TestWorkloads_PromotionWaitsForProbeOfRestartedNode(t *testing.T) {
 	c := newWorkloadCluster(t)
@@ -10,6 +10,7 @@ func TestWorkloads_PromotionWaitsForProbeOfRestartedNode(t *testing.T) {
 	c.modify(nodeMaintenanceXML(promoted))
 	c.wait(token)
 	before := c.stats.Promotions
+	promoted.machine.runID = ""
 	c.restart(promoted, token/10)
 	c.wait(5 * token)
 	if c.violation != nil || c.stats.Promotions != before {
