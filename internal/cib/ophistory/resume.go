@@ -2,6 +2,7 @@ package ophistory
 
 import (
 	"slices"
+	"strings"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
@@ -14,6 +15,15 @@ const RunAttribute = "#run"
 
 // RunFeatureLevel is the lowest feature level at which a node checks RunAttribute.
 const RunFeatureLevel = 8
+
+// IsInternalAttribute reports whether the cluster itself maintains a transient attribute. Agents and administrators set the
+// node health attributes, although their names begin with "#" too.
+func IsInternalAttribute(name string) bool {
+	return strings.HasPrefix(name, "#") && !strings.HasPrefix(name, "#health")
+}
+
+// InternalAttributeTest is IsInternalAttribute as an XPath condition on an nvpair.
+const InternalAttributeTest = "(starts-with(@name,'#') and not(starts-with(@name,'#health')))"
 
 // RunOf returns the RunAttribute in a node_state, or "". state may be nil.
 func RunOf(state *cib.Element) string {
@@ -43,7 +53,7 @@ func (r *NodeRecord) discardChanges(state *cib.Element, n Node) (ops []cib.Op) {
 		return nil
 	}
 	if kept != r.Run {
-		remove(cib.TransientPath(n.ID) + "[not(starts-with(@name,'#'))]")
+		remove(cib.TransientPath(n.ID) + "[not" + InternalAttributeTest + "]")
 	}
 	if kept != r.Run || !r.IsPause {
 		for _, part := range cib.PathsClearedOnJoin() {

@@ -123,7 +123,7 @@ func restoreAttributes(saved, present *cib.Element, node string) []cib.Op {
 		for _, pair := range cib.Pairs(set) {
 			// A saved verdict may be outdated, and a running check publishes its verdict again by itself.
 			name := cib.Name(pair)
-			if !isPresent[name] && !strings.HasPrefix(name, "#") && !strings.HasPrefix(name, option.CheckAttributePrefix) {
+			if !isPresent[name] && !ophistory.IsInternalAttribute(name) && !strings.HasPrefix(name, option.CheckAttributePrefix) {
 				kept.AddChild(pair.Copy())
 			}
 		}

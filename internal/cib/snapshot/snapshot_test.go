@@ -46,12 +46,12 @@ func afterJoin(t *testing.T, own *Snapshot, doc *cib.Document) string {
 
 func TestSnapshot_RestoresAttributesAfterDaemonRestart(t *testing.T) {
 	for name, c := range map[string]struct{ inCIB, want string }{
-		"the DC has erased them":          {"", "#run master-db old"},
+		"the DC has erased them":          {"", "#health-disk #run master-db old"},
 		"the DC has kept them":            {"#run=r1 master-db", "#run master-db"},
-		"the DC has those of another run": {"#run=r0 master-db foreign", "#run master-db old"},
+		"the DC has those of another run": {"#run=r0 master-db foreign #health-foreign", "#health-disk #run master-db old"},
 	} {
 		before := empty()
-		before.Update(statusWith(t, "online", "6-1", "master-db old shutdown #node-unfenced"), "3", "6-1")
+		before.Update(statusWith(t, "online", "6-1", "master-db old shutdown #node-unfenced #health-disk"), "3", "6-1")
 		own, doc := Parse(before.XML()), statusWith(t, "online", "7-3", "#record-awaited=7-3 "+c.inCIB)
 		if own.Update(doc, "3", "7-3") {
 			t.Errorf("%s: Update() = true before the operation record", name)

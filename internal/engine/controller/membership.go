@@ -107,8 +107,8 @@ func partsClearedOnJoin(state *cib.Element, n Node) []string {
 	}
 	return []string{
 		"lrm/lrm_resources/lrm_resource[@provider='pacemaker' and @type='remote']",
-		fmt.Sprintf("transient_attributes/instance_attributes/nvpair[@name!='%s' and "+
-			"(starts-with(@name,'#') or starts-with(@name,'%s') or @name='shutdown')]", ophistory.RunAttribute, option.CheckAttributePrefix),
+		fmt.Sprintf("transient_attributes/instance_attributes/nvpair[@name!='%s' and (%s or starts-with(@name,'%s') or @name='shutdown')]",
+			ophistory.RunAttribute, ophistory.InternalAttributeTest, option.CheckAttributePrefix),
 	}
 }
 

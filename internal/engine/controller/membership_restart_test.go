@@ -11,7 +11,8 @@ import (
 func TestNodeState_KeepsStatusOnlyAcrossRestart(t *testing.T) {
 	const status = `<cib><configuration/><status><node_state id="1" in_ccm="true" crmd="online" incarnation="7-1">
 		<transient_attributes id="1"><instance_attributes id="status-1"><nvpair id="a" name="#run" value="r1"/>
-		<nvpair id="b" name="master-db"/><nvpair id="c" name="#node-unfenced"/><nvpair id="d" name="shutdown"/></instance_attributes>
+		<nvpair id="b" name="master-db"/><nvpair id="c" name="#node-unfenced"/><nvpair id="d" name="shutdown"/>
+		<nvpair id="e" name="#health-disk"/></instance_attributes>
 		</transient_attributes><lrm id="1"><lrm_resources><lrm_resource id="db" class="ocf" provider="pacemaker" type="Stateful"/>
 		<lrm_resource id="far" class="ocf" provider="pacemaker" type="remote"/></lrm_resources></lrm></node_state></status></cib>`
 	const erased = "#feature-set #record-awaited"
@@ -20,7 +21,7 @@ func TestNodeState_KeepsStatusOnlyAcrossRestart(t *testing.T) {
 		change   func(*Node)
 		want     string
 	}{
-		"restart":            {change: func(*Node) {}, want: "#run master-db " + erased + " db"},
+		"restart":            {change: func(*Node) {}, want: "#run master-db #health-disk " + erased + " db"},
 		"reboot":             {change: func(n *Node) { n.Restarted = false }, want: erased},
 		"older release":      {change: func(n *Node) { n.ChecksStatus = false }, want: erased},
 		"same daemon":        {change: func(n *Node) { n.Incarnation = 7 }, want: erased},

@@ -18,8 +18,8 @@ import (
 )
 
 // This file implements the actions of ocf:gpcs:check. A started check is a goroutine and a marker file. The goroutine
-// ends with the daemon. The next daemon's probe finds the marker and resumes the check, which then has no verdict until
-// it has reached its rise or fall count.
+// ends with the daemon. The next daemon's first monitor or probe finds the marker and resumes the check, which then has no
+// verdict until it has reached its rise or fall count.
 
 // publishTimeout limits how long a check waits to hand its verdict to the cluster.
 const publishTimeout = 5 * time.Second
