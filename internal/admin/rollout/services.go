@@ -182,7 +182,13 @@ func (s services) leave(ctx context.Context, failed map[string]string) error {
 		}
 		reachable = append(reachable, n)
 	}
-	err := s.all(ctx, reachable, "unable to stop all nodes", stopRequest("corosync"))
+	err := s.all(ctx, reachable, "unable to stop all nodes", func(ctx context.Context, t *client.Target) (text string, err error) {
+		err = client.AwaitDaemon(ctx, func() (err error) {
+			text, err = stopRequest("corosync")(ctx, t)
+			return err
+		})
+		return text, err
+	})
 	if err == nil && len(failed) > 0 {
 		err = errors.New("unable to stop all nodes")
 	}

@@ -23,21 +23,32 @@ func AcrossRestarts(ctx context.Context, send func() error) error {
 			break
 		}
 		broken := err
-		for deadline := time.Now().Add(restartTimeout); ; {
-			select {
-			case <-ctx.Done():
-				return broken
-			case <-time.After(redialInterval):
-			}
-			if err = send(); !isRefused(err) {
-				break
-			}
-			if time.Now().After(deadline) {
-				return broken
-			}
+		select {
+		case <-ctx.Done():
+			return broken
+		case <-time.After(redialInterval): // an exiting daemon may still accept a connection
+		}
+		if err = AwaitDaemon(ctx, send); isRefused(err) {
+			return broken
 		}
 	}
 	return err
+}
+
+// AwaitDaemon calls send until a daemon accepts the request, for a maximum of restartTimeout. Use it for a node that has just
+// responded, because its daemon is then probably restarting.
+func AwaitDaemon(ctx context.Context, send func() error) error {
+	for deadline := time.Now().Add(restartTimeout); ; {
+		err := send()
+		if !isRefused(err) || time.Now().After(deadline) {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return err
+		case <-time.After(redialInterval):
+		}
+	}
 }
 
 // isBroken reports whether the connection ended after the request may have been sent.
