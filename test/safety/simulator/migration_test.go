@@ -37,6 +37,10 @@ func TestWorkloads_InterruptedMigrationLeavesOneCopy(t *testing.T) {
 	faults := map[string]func(c scriptedCluster, source, target *host){
 		"none":                   func(scriptedCluster, *host, *host) {},
 		"source daemon restarts": func(c scriptedCluster, source, _ *host) { c.restart(source, token/10) },
+		"source services restart": func(c scriptedCluster, source, _ *host) {
+			source.machine.runID = "" // its history is replaced by probes
+			c.restart(source, token/10)
+		},
 		"source daemon dies":     func(c scriptedCluster, source, _ *host) { c.restart(source, long) },
 		"source is partitioned":  func(c scriptedCluster, source, _ *host) { isolate(c, source) },
 		"target daemon restarts": func(c scriptedCluster, _, target *host) { c.restart(target, token/10) },
