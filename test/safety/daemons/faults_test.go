@@ -3,6 +3,7 @@ package daemons
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -100,6 +101,13 @@ func (c *cluster) restart(n *node, kill bool, downtime time.Duration) {
 			c.locked(func() { c.endFaultLocked(id) })
 		})
 	}
+}
+
+// upgrade is like restart, but the next daemon finds no ID for its run of cluster services. It is therefore probed, as after an
+// upgrade from release 0.4.0.
+func (c *cluster) upgrade(n *node, downtime time.Duration) {
+	check(os.RemoveAll(filepath.Join(n.Root().RunDir(), "services.json")))
+	c.restart(n, false, downtime)
 }
 
 // powerOff cuts the power of a node. The cluster must recover without that node, so the fault ends at once.

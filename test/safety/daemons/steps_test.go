@@ -93,7 +93,7 @@ var stepSyntax = map[string]struct {
 	"crash": {2, "when after"}, "status": {1, "when after"}, "poweron": {1, "when after"},
 	"restart": {1, "when after for"}, "kill": {1, "when after for"}, "poweroff": {1, "when after for"},
 	"hang": {1, "when after for"}, "breakkey": {1, "when after for"}, "faildisk": {1, "when after for"},
-	"cut": {1, "when after for from"},
+	"cut": {1, "when after for from"}, "upgrade": {1, "when after for"},
 }
 
 // fallibleActions lists the actions that the step "fail" accepts. A monitor fails only after a crash.
@@ -230,6 +230,7 @@ func (p *stepParser) fault() step {
 	}{
 		"restart":  {isBrief, false, func(c *cluster, n *node) { c.restart(n, false, length); c.queryDuringRestart(n) }},
 		"kill":     {isBrief, false, func(c *cluster, n *node) { c.restart(n, true, length); c.queryDuringRestart(n) }},
+		"upgrade":  {isBrief, false, func(c *cluster, n *node) { c.upgrade(n, length); c.queryDuringRestart(n) }},
 		"cut":      {isBrief && length < 5*time.Second, true, func(c *cluster, n *node) { c.cut(n, c.named(peers), length) }},
 		"poweroff": {false, false, func(c *cluster, n *node) { c.powerCycle(n, length) }},
 		"poweron":  {false, false, func(c *cluster, n *node) { c.boot(n) }},
