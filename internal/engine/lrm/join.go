@@ -19,8 +19,8 @@ const probeSpacing = 50 * time.Millisecond
 
 // Document gives the core the newest CIB, this node's ID and its current controller.View.MembershipID.
 //
-// Once the DC has written that membership to the CIB, the core reports the record
-// as a Result with Record set. The caller must call Submitted when the cluster has applied that result.
+// Once the DC has written that membership to the CIB, the core reports the record as a Result with Record set. The
+// caller must call Submitted when the cluster has applied that result.
 // Later CIBs show which failures an administrator has cleaned up.
 func (c *Core) Document(now Now, doc *cib.Document, nodeID, membershipID string) []Effect {
 	c.doc = doc
@@ -155,8 +155,9 @@ func (c *Core) dropDelayedStarts(now Now) {
 }
 
 // submit reports record with the failures and the unfinished operations of the resources that it does not resume. Such a
-// resource is not reported as active, because it may have lost its virtual IP or have been stopped by hand. If the DC will not probe the resource, this node probes
-// it and reports the probe as pending. The DC then leaves the resource alone until the result arrives.
+// resource is not reported as active, because it may have lost its virtual IP or have been stopped by hand. If the DC will
+// not probe the resource, this node probes it and reports the probe as pending. The DC then leaves the resource alone until
+// the result arrives.
 func (c *Core) submit(now Now, record *ophistory.NodeRecord, dcProbes func(rsc string) bool) {
 	record.Life, record.KeptResources = c.membershipID, c.RecordState().HasActive && fence.MayUnfence(c.doc)
 	isResumed := map[string]bool{}

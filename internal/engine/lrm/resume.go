@@ -5,11 +5,11 @@ import (
 	"slices"
 	"time"
 
-	"gpcs/internal/agent/builtin"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/trait"
 )
 
 // A restart of gpcsd is a pause if the node keeps its lease, because no other node can then have taken over. The new daemon
@@ -166,5 +166,5 @@ func mayContinue(op ophistory.Op, state *cib.Element) bool {
 
 // runsInDaemon reports whether gpcsd itself watches or runs a resource. A new daemon does so after the first monitor or probe.
 func runsInDaemon(rsc graph.Resource) bool {
-	return builtin.Has(rsc.Class, rsc.Provider, rsc.Type) || option.IsCheckAgent(rsc.Class, rsc.Provider, rsc.Type)
+	return trait.IPaddr2.Is(rsc.Class, rsc.Provider, rsc.Type) || option.IsCheckAgent(rsc.Class, rsc.Provider, rsc.Type)
 }
