@@ -1,4 +1,4 @@
-# .ci/run defines the checks, so that they are the same here and on a developer's machine.
+# .ci/run and the Makefile define the checks, so that they are the same here and on a developer's machine.
 name: CI
 
 on:
@@ -17,6 +17,10 @@ jobs:
   ci:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        command: [".ci/run", "make race"]
     steps:
       - uses: actions/checkout@v4
         with:
@@ -30,7 +34,7 @@ jobs:
       - name: Run the checks
         run: |
           sudo git config --system --add safe.directory "$PWD"
-          sudo env PATH="$PATH" GOCACHE="$(go env GOCACHE)" GOMODCACHE="$(go env GOMODCACHE)" .ci/run
+          sudo env PATH="$PATH" GOCACHE="$(go env GOCACHE)" GOMODCACHE="$(go env GOMODCACHE)" ${{ matrix.command }}
       - name: Return the Go caches to the runner's user, so that they can be saved
         if: always()
         run: sudo chown -R "$(id -u)" "$(go env GOCACHE)" "$(go env GOMODCACHE)"
