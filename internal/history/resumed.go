@@ -38,7 +38,7 @@ func (r *Recorder) forgetResumed(doc *cib.Document, joined []string) {
 	})
 }
 
-// survival returns a record like that of a probe if an operation record has restored the history of a running resource. It shows
+// survival returns the record of a successful probe if an operation record has restored the history of a running resource. It shows
 // that all daemons have restarted, and not all machines; see blackout.go.
 func (r *Recorder) survival(p historyKey, restored []*cib.Element, doc *cib.Document, by Attribution) []Record {
 	last := lastIfWorking(restored)

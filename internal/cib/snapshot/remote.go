@@ -9,7 +9,7 @@ import (
 	"gpcs/internal/cib/remotenode"
 )
 
-// remote is what a snapshot holds about a remote or guest node.
+// remote holds the saved state of a remote or guest node.
 type remote struct {
 	daemon string       // see remotenode.Daemon
 	sets   *cib.Element // the transient_attributes element, or nil

@@ -117,7 +117,7 @@ func (c *Core) Do(now Now, op ophistory.Op) (int, []Effect) {
 	default:
 		if ChangesState(op.Operation) {
 			c.cancelRecurring(r, nil)
-			c.saveMonitors(r) // those of an earlier daemon must not be resumed either
+			c.saveMonitors(r) // also drops the monitors of an earlier daemon
 		}
 		c.schedule(now, max(time.Duration(op.StartDelayMS)*time.Millisecond, c.remainingDelay(now, r)), r, j)
 	}

@@ -39,20 +39,20 @@ type Entry struct {
 	Recovered *ophistory.Result `json:"recovered,omitempty"`
 
 	// IsMoot is true if Recovered no longer affects the scheduler, because the resource has been active since, here or on another
-	// node. Otherwise a restart restores its effect, such as that of on-fail=stop.
+	// node. Otherwise a restart restores its effect, for example on-fail=stop.
 	IsMoot bool `json:"moot,omitempty"`
 	// Stop is the stop or probe that has left the resource inactive after Recovered. It has no parameters.
 	Stop *ophistory.Result `json:"stop,omitempty"`
 
 	// Monitors holds the last reported result of each recurring operation of an active resource, once it has run.
 	Monitors []ophistory.Result `json:"monitors,omitempty"`
-	// Monitor is what release 0.4.0 has stored instead: a recurring operation that has found the resource active.
+	// Monitor replaces Monitors in the records of release 0.4.0. It is a recurring operation that has found the resource active.
 	Monitor *ophistory.Op `json:"monitor,omitempty"`
 
 	// Run is the Services.RunID under which the results above were obtained. It is "" if only a probe can tell whether they are
 	// still true, for example after a refresh.
 	Run string `json:"run,omitempty"`
-	// Agent is what the history needs from the agent's metadata, or nil if that was unknown.
+	// Agent holds the agent's metadata for the history. It is nil if the metadata was not loaded yet.
 	Agent *ophistory.Agent `json:"agent,omitempty"`
 
 	// Released is true if the node has left the cluster cleanly since Last. An administrator may then have

@@ -231,7 +231,7 @@ func TestCore_RestartCorrectsKeptHistory(t *testing.T) {
 	}
 }
 
-// The failure must keep its effect, such as that of on-fail=stop, unless that would harm a service that runs elsewhere.
+// The failure must keep its effect, for example on-fail=stop, unless that would harm a service that runs elsewhere.
 func TestCore_ColdJoinRestoresFailureOfStoppedResource(t *testing.T) {
 	const applies, shown = "last_0=monitor:7 last_failure_0=monitor:1", "last_0=monitor:7 recovered_last_failure_0=monitor:1"
 	startElsewhere := func(m *member) {
