@@ -19,7 +19,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -52,7 +51,10 @@ type Roster struct {
 	transport atomic.Pointer[transport]
 	list      atomic.Pointer[memberlist.Memberlist] // nil before and after Run
 	wake      chan struct{}
-	leaveMu   sync.Mutex // serializes Leave and close, because memberlist panics if Leave follows Shutdown
+
+	// leaveLock serializes Leave and close, because memberlist panics if Leave follows Shutdown. It is a channel
+	// because Leave holds it while it waits, and a wait for a mutex stops the virtual clock of testing/synctest.
+	leaveLock chan struct{}
 
 	reports       *reports
 	reportChanged chan struct{} // makes Run gossip this node's report
@@ -74,7 +76,8 @@ const (
 // New returns a roster that is empty until Run is called.
 func New(opt Options) *Roster {
 	r := &Roster{opt: opt, wake: make(chan struct{}, 1), reportChanged: make(chan struct{}, 1),
-		reports: &reports{changed: opt.Changed, unreachable: map[uint32][]uint32{}}}
+		leaveLock: make(chan struct{}, 1),
+		reports:   &reports{changed: opt.Changed, unreachable: map[uint32][]uint32{}}}
 	r.transport.Store(newTransport(opt))
 	opt.Network.UseRoster(link.RosterHooks{
 		Packet: func(from uint32, body []byte, at time.Time) { r.transport.Load().packet(from, body, at) },
@@ -195,8 +198,8 @@ func (r *Roster) Seen() map[uint32]bool {
 
 // Leave announces that this daemon is leaving. It waits at most d.
 func (r *Roster) Leave(d time.Duration) {
-	r.leaveMu.Lock()
-	defer r.leaveMu.Unlock()
+	r.leaveLock <- struct{}{}
+	defer func() { <-r.leaveLock }()
 	list := r.list.Load()
 	if list == nil {
 		return
@@ -207,8 +210,8 @@ func (r *Roster) Leave(d time.Duration) {
 }
 
 func (r *Roster) close(list *memberlist.Memberlist) {
-	r.leaveMu.Lock()
-	defer r.leaveMu.Unlock()
+	r.leaveLock <- struct{}{}
+	defer func() { <-r.leaveLock }()
 	r.list.Store(nil)
 	if err := list.Shutdown(); err != nil {
 		r.opt.Log.Debug("failed to shut down gossip", "err", err)
