@@ -158,9 +158,9 @@ func (c *Core) Ended(now Now, id int, out ophistory.Outcome) []Effect {
 	delete(c.running, id)
 	j := r.running
 	switch {
-	case j.isSilent:
 	case j.unkillable:
 		c.unblock(r)
+	case j.isSilent:
 	case j.adopted && out.Status == cib.ExecCancelled && !c.closed:
 		c.adoptedWithoutAgent(now, r, j)
 		return c.advance(now)

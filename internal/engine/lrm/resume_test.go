@@ -321,3 +321,26 @@ func TestCore_RestartKeepsFenceDeviceStarted(t *testing.T) {
 		}
 	}
 }
+
+func TestCore_StopFailsBehindUnkillableProbeOfResumedVirtualIP(t *testing.T) {
+	m, start, stop := newMember(t), dbOp(ophistory.Start), dbOp(ophistory.Stop)
+	start.Rsc.Provider, start.Rsc.Type = "heartbeat", "IPaddr2"
+	stop.Rsc, stop.TimeoutMS = start.Rsc, 20000
+	m.request(start)
+	m.end(ophistory.Outcome{})
+	m.flush()
+	m.restart()
+	m.rejoin()
+	timedOut := ophistory.Outcome{RC: ophistory.RCError, Status: cib.ExecTimeout}
+	m.apply(m.core.Unkillable(m.now, m.runs[0].ID, timedOut))
+	m.request(stop)
+	m.wait(20 * time.Second)
+	m.end(timedOut)
+	finished := slices.DeleteFunc(m.results, func(r ophistory.Result) bool { return r.Status == cib.ExecPending })
+	if len(finished) != 1 || finished[0].Op.Operation != ophistory.Stop || finished[0].Status != cib.ExecTimeout {
+		t.Errorf("results = %+v, want only the timeout of the stop", finished)
+	}
+	if len(m.core.blocked) > 0 {
+		t.Error("the resource is still blocked after the probe has exited")
+	}
+}

@@ -14,9 +14,11 @@ import (
 // outcome is reported now, but the operation stays in flight until Ended. Until then no other operation of the
 // resource runs, and each one fails when its timeout expires.
 func (c *Core) Unkillable(now Now, id int, out ophistory.Outcome) []Effect {
-	if r := c.running[id]; r != nil && !r.running.unkillable && !r.running.isSilent {
+	if r := c.running[id]; r != nil && !r.running.unkillable {
 		c.block(now, r)
-		c.finish(now, r, r.running, out)
+		if !r.running.isSilent {
+			c.finish(now, r, r.running, out)
+		}
 	}
 	return c.advance(now)
 }
