@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/trait"
 	"gpcs/internal/cib/value"
@@ -43,8 +44,7 @@ func (m *Result) checkTransientAttributes(doc *cib.Document) {
 func transientAttributeUsers(doc *cib.Document) map[string][]string {
 	users := map[string][]string{}
 	use := func(name string, e *cib.Element) {
-		isBuiltIn := strings.HasPrefix(name, "#") && !strings.HasPrefix(name, "#health")
-		if user := describeOwner(e); name != "" && !isBuiltIn && !slices.Contains(users[name], user) {
+		if user := describeOwner(e); name != "" && !ophistory.IsInternalAttribute(name) && !slices.Contains(users[name], user) {
 			users[name] = append(users[name], user)
 		}
 	}

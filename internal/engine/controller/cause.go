@@ -13,6 +13,7 @@ import (
 	"gpcs/internal/base/lazyregexp"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/dbstatus"
+	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/redact"
 )
@@ -125,7 +126,7 @@ func attributeCause(node, attribute, value, change string) Cause {
 		cause.Kind, cause.Node = CauseShutdown, node
 	case strings.HasPrefix(attribute, "fail-count-"), strings.HasPrefix(attribute, "last-failure-"):
 		cause.Kind = CauseFailure
-	case strings.HasPrefix(attribute, "#"): // only the cluster sets these, when a node joins
+	case ophistory.IsInternalAttribute(attribute): // only the cluster sets these, when a node joins
 		cause.Kind, cause.Node = CauseNodeState, node
 	case strings.HasPrefix(attribute, "master-"):
 		cause.Kind = CausePromotionScore

@@ -75,6 +75,7 @@ func TestAttributeCause_Kind(t *testing.T) {
 		{"fail-count-db#monitor_10000", "1", CauseFailure, ""},
 		{"last-failure-db#monitor_10000", "", CauseFailure, ""},
 		{"#feature-set", "", CauseNodeState, "n1"},
+		{"#health-disk", "red", CauseOther, ""},
 		{"master-db", "5", CausePromotionScore, ""},
 		{"gpcs-postgresql-db", "state=waiting", CausePromotionScore, ""},
 		{"pingd", "this node is the DC", CauseOther, ""},

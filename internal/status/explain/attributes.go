@@ -3,10 +3,10 @@ package explain
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/trait"
 	"gpcs/internal/status/remedy"
 )
@@ -32,7 +32,7 @@ func (e *explainer) addAttributeSource(cause *Cause, rule *cib.Element, n *model
 		return
 	}
 	for _, name := range cib.TestedAttributes(rule) {
-		if strings.HasPrefix(name, "#") {
+		if ophistory.IsInternalAttribute(name) {
 			continue
 		}
 		i := slices.IndexFunc(e.c.All, func(r *model.Resource) bool { own, _ := e.checkedAttribute(r, n); return own == name })

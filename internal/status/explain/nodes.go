@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cib/fencingstandby"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/fence"
 	"gpcs/internal/status/remedy"
@@ -56,7 +57,7 @@ func (e *explainer) neverOn(r *model.Resource, n *model.Node) *Cause {
 	if reachable(n) && e.unavailable(n) == nil {
 		return nil
 	}
-	isVariable := func(name string) bool { return !strings.HasPrefix(name, "#") }
+	isVariable := func(name string) bool { return !ophistory.IsInternalAttribute(name) }
 	for _, l := range e.c.Locations() {
 		if l.Resource != nil && l.Resource.Top() == r.Top() && l.Rule != nil && slices.ContainsFunc(cib.TestedAttributes(l.Rule), isVariable) {
 			return nil

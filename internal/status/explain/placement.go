@@ -6,6 +6,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/rule/syntax"
 )
 
@@ -127,7 +128,7 @@ func (e *explainer) describeRule(p preference, r *model.Resource, n *model.Node)
 	}
 	var found []string
 	for _, name := range cib.TestedAttributes(p.Rule) {
-		if strings.HasPrefix(name, "#") {
+		if ophistory.IsInternalAttribute(name) {
 			continue
 		}
 		if v, ok := e.c.NodeAttribute(n, name); ok {

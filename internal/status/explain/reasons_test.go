@@ -131,6 +131,9 @@ func TestWhy_Causes(t *testing.T) {
 			situation: situation{resources: dummy("db"), states: [3]string{transient("1", "pingd", "0"), transient("2", "pingd", "1000")},
 				constraints: ruleConstraint("connected", "db", "-INFINITY", `<expression id="x" attribute="pingd" operation="lt" value="1" type="number"/>`) +
 					ruleConstraint("ssd", "db", "-INFINITY", `<expression id="y" attribute="disk" operation="ne" value="ssd"/>`)}},
+		{name: "rule-health", ask: "db",
+			situation: situation{resources: dummy("db"), states: [3]string{transient("1", "#health-disk", "red")},
+				constraints: ruleConstraint("healthy", "db", "-INFINITY", `<expression id="x" attribute="#health-disk" operation="ne" value="green"/>`)}},
 		{name: "order-starting", ask: "web", situation: situation{resources: dummy("db") + dummy("web"), states: all(opHistory("x", "db monitor 7", "web monitor 7")),
 			constraints: `<rsc_order id="db-then-web" first="db" then="web"/>`}},
 		{name: "order-banned", ask: "web", situation: situation{resources: dummy("db") + dummy("web"),
