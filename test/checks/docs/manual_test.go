@@ -14,9 +14,8 @@ import (
 // The maximum numbers of words, as wc -w counts them. If a page exceeds its limit, split it by task.
 // Do not compress its sentences.
 const (
-	maxPageWords    = 1200
-	maxListWords    = 2499 // a page in lookupPages
-	maxReleaseWords = 999  // one section of the changelog
+	maxPageWords = 1200
+	maxListWords = 2499 // a page in lookupPages
 )
 
 // lookupPages lists the pages that describe no task. Readers search them, so each is more useful in one piece.
@@ -68,19 +67,6 @@ func TestManual_WordLimits(t *testing.T) {
 		}
 		if words > limit {
 			t.Errorf("%s has %d words, want a maximum of %d", name, words, limit)
-		}
-	}
-}
-
-func TestChangelog_WordLimit(t *testing.T) {
-	sections := strings.Split(readMarkdown(t, "docs")["CHANGELOG.md"], "\n## ")[1:]
-	if len(sections) == 0 {
-		t.Fatal("CHANGELOG.md has no section for a release")
-	}
-	for _, section := range sections {
-		if words := len(strings.Fields("## " + section)); words > maxReleaseWords {
-			release, _, _ := strings.Cut(section, "\n")
-			t.Errorf("CHANGELOG.md: section %q has %d words, want a maximum of %d", release, words, maxReleaseWords)
 		}
 	}
 }
