@@ -25,8 +25,7 @@ func (p *Plan) nextRun(d Device) (Run, bool) {
 	p.seq++
 	r := Run{Seq: p.seq, Node: m, Job: Job{Device: d, Action: p.req.Action, Target: p.req.Target,
 		NeedsHostCheck: d.CanFence(p.req.Target) == Ask && !p.poweringOn}}
-	r.OnlyIfAutomatic, r.OnlyIfOn = onlyIfAutomatic, d.Unfences && slices.Contains(p.req.ExpectOn, d.ID)
-	r.CheckOnly = r.OnlyIfOn && p.req.IsRepeated
+	r.OnlyIfAutomatic, r.CheckOnly, r.OnlyIfOn = onlyIfAutomatic, p.req.CheckOnly, p.req.CheckOnly && d.Unfences
 	p.chooseAction(&r)
 	if r.NeedsHostCheck && !a.fullTimeout && d.hasDefaultHostCheckTimeout() {
 		r.HostCheckTimeoutMS = hostCheckTimeout.Milliseconds()

@@ -35,12 +35,11 @@ type Job struct {
 	// OnlyIfAutomatic is true if the DC could not read the agent's metadata for an unfencing. The executor acts only if
 	// the agent's on action has automatic="1", and replies Unfit if it does not.
 	OnlyIfAutomatic bool `json:"only_if_automatic,omitempty"`
-	// OnlyIfOn is true if an unfencing is repeated under running resources. If the device reports the target as off, the
-	// executor does not act, and replies CutOff.
+	// OnlyIfOn makes the executor read the target's status first. If the device reports the target as off, the executor does
+	// not act, and replies CutOff.
 	OnlyIfOn bool `json:"only_if_on,omitempty"`
-	// CheckOnly is true if the device has not changed since that earlier unfencing. Unless the target is off, or a SCSI agent
-	// has lost its files in a reboot, the executor then does not act, and replies OK and Unchanged. An agent that is paused with
-	// its machine could otherwise undo a later fencing.
+	// CheckOnly is true if resources may be active on the target of an unfencing. The executor then never acts, and replies
+	// OK and Unchanged unless OnlyIfOn fails. An agent that is paused with its machine could otherwise undo a later fencing.
 	CheckOnly bool `json:"check_only,omitempty"`
 }
 
@@ -69,6 +68,8 @@ type Proven struct {
 	TargetIncarnation uint64 `json:"Struck"`
 	// Unchanged is true if no device has acted; see Reply.Unchanged.
 	Unchanged bool `json:",omitempty"`
+	// IsUnprepared is true if any device has replied IsUnprepared.
+	IsUnprepared bool `json:",omitempty"`
 }
 
 // Ended reports that the plan has finished. Failures lists all failed attempts, even if the target was then fenced in
@@ -142,6 +143,8 @@ type Reply struct {
 	CutOff bool `json:"cut_off,omitempty"`
 	// Unchanged is true if Job.CheckOnly made an unfencing unnecessary.
 	Unchanged bool `json:"unchanged,omitempty"`
+	// IsUnprepared is true if the target has access, but cannot use the device for fencing until it is unfenced again.
+	IsUnprepared bool `json:"unprepared,omitempty"`
 	// Slow is true if the host check (whether the device can fence the target) exceeded Job.HostCheckTimeoutMS.
 	Slow bool `json:"slow,omitempty"`
 	// TimedOut is true if the job failed because its timeout expired.

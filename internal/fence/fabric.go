@@ -1,6 +1,7 @@
 package fence
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -65,38 +66,44 @@ func LastUnfencing(doc *cib.Document, node string) string {
 		return ""
 	}
 	for _, r := range slices.Backward(Records(doc)) {
-		if r.Target == node && r.Action == On && r.State == Success {
+		if r.isUnfencingOf(node) {
 			return r.ID
 		}
 	}
 	return ""
 }
 
-// UnfencedBy returns the devices that have unfenced the node since it got its position in the node list. By default,
-// fence_scsi derives a node's key from that position, and reports the node as off if it has changed.
-func UnfencedBy(doc *cib.Document, node string, position int) (devices []string) {
-	for _, r := range Records(doc) {
-		switch {
-		case r.Target != node || r.Action != On || r.State != Success:
-		case r.Position == position && position > 0:
-			devices = append(devices, strings.Split(r.Device, ",")...)
-		default:
-			devices = nil
+// IsUnfencingOutdated reports whether the node's devices have changed since its latest unfencing, or have never unfenced it. digest
+// is the Record.Digest that an unfencing would have now, and position is as in HasOutdatedKey. A record without a digest, such as
+// that of an administrator's request, shows nothing about the parameters.
+func IsUnfencingOutdated(doc *cib.Document, node, digest string, position int) bool {
+	records := Records(doc)
+	isKnown, recorded := MayLackOlder(records), digest
+	for _, r := range records {
+		if r.isUnfencingOf(node) {
+			isKnown, recorded = true, cmp.Or(r.Digest, recorded)
 		}
 	}
-	slices.Sort(devices)
-	return slices.Compact(devices)
+	return !isKnown || HasOutdatedKey(doc, node, position) ||
+		slices.ContainsFunc(strings.SplitAfter(digest, ","), func(device string) bool { return !strings.Contains(","+recorded, ","+device) })
 }
 
-// WasUnfencedWith reports whether the latest unfencing that the scheduler requested for the node has the given Record.Digest.
-// One that an administrator requested has no digest, and shows nothing about the configured parameters.
-func WasUnfencedWith(doc *cib.Document, node, digest string) bool {
-	for _, r := range slices.Backward(Records(doc)) {
-		if r.Target == node && r.Action == On && r.State == Success && r.Digest != "" {
-			return r.Digest == digest
+// HasOutdatedKey reports whether the node was last unfenced with a reservation key other than the one that a fencing would now
+// remove. By default, fence_scsi derives the key from the node's position in the node list, which starts at 1.
+func HasOutdatedKey(doc *cib.Document, node string, position int) bool {
+	recorded := position
+	for _, r := range Records(doc) {
+		if r.isUnfencingOf(node) && r.Position > 0 {
+			recorded = r.Position
 		}
 	}
-	return false
+	return recorded != position && slices.ContainsFunc(DevicesOf(doc, 0).On(node), func(d Device) bool {
+		return d.Unfences && d.KeyFollowsPosition() && d.CanFence(node) != No
+	})
+}
+
+func (r Record) isUnfencingOf(node string) bool {
+	return r.Target == node && r.Action == On && r.State == Success
 }
 
 // CarryOverDigests updates the records in after to match model.CarryOverUnfencing, which has changed the nodes' digests. A node's

@@ -83,15 +83,33 @@ func TestCutOffBy_IgnoresClockThatStepsBack(t *testing.T) {
 	}
 }
 
-func TestWasUnfencedWith_IgnoresRecordsWithoutDigest(t *testing.T) {
-	doc := parseConfig(t, "device san provides=unfencing")
-	for i, c := range []struct{ recorded, want string }{{"", ""}, {"one-disk", "one-disk"}, {"", "one-disk"}, {"two-disks", "two-disks"}} {
-		r := Record{ID: fmt.Sprint(i), Target: "n1", Action: On, State: Success, Device: "san", Digest: c.recorded}
-		doc = mustApply(t, doc, Append(doc, Chain(r, LastHash(Records(doc)))))
-		for _, digest := range []string{"", "one-disk", "two-disks"} {
-			if got, want := WasUnfencedWith(doc, "n1", digest), digest != "" && digest == c.want; got != want {
-				t.Errorf("after record %d: WasUnfencedWith(%q) = %t, want %t", i, digest, got, want)
-			}
+func TestIsUnfencingOutdated(t *testing.T) {
+	const scsi = "device fence_scsi provides=unfencing pcmk_host_list=n1"
+	for _, c := range []struct {
+		name, device string
+		records      []Record
+		want         bool
+	}{
+		{"never unfenced", scsi, nil, true},
+		{"unchanged", scsi, []Record{{Digest: "a:1,b:1,", Position: 2}}, false},
+		{"a device was deleted", scsi, []Record{{Digest: "a:1,c:1,b:1,", Position: 2}}, false},
+		{"a device was added", scsi, []Record{{Digest: "a:1,", Position: 2}}, true},
+		{"a device has changed", scsi, []Record{{Digest: "a:1,b:1,", Position: 2}, {Digest: "a:1,b:0,", Position: 2}}, true},
+		{"similar device name", scsi, []Record{{Digest: "a:1,ab:1,", Position: 2}}, true},
+		{"an administrator's request", scsi, []Record{{Digest: "a:1,b:0,", Position: 2}, {Position: 2}}, true},
+		{"release 0.3.0", scsi, []Record{{}}, false},
+		{"another position", scsi, []Record{{Digest: "a:1,b:1,", Position: 3}}, true},
+		{"new key from an administrator", scsi, []Record{{Digest: "a:1,b:1,", Position: 3}, {Position: 2}}, false},
+		{"key from the name", scsi + " key_value=hash", []Record{{Digest: "a:1,b:1,", Position: 3}}, false},
+		{"another agent", "device san provides=unfencing", []Record{{Digest: "a:1,b:1,", Position: 3}}, false},
+	} {
+		doc := parseConfig(t, c.device)
+		for i, r := range c.records {
+			r.ID, r.Target, r.Action, r.State, r.Device = fmt.Sprint(i), "n1", On, Success, "san"
+			doc = mustApply(t, doc, Append(doc, Chain(r, LastHash(Records(doc)))))
+		}
+		if got := IsUnfencingOutdated(doc, "n1", "a:1,b:1,", 2); got != c.want {
+			t.Errorf("%s: IsUnfencingOutdated() = %t, want %t", c.name, got, c.want)
 		}
 	}
 }
@@ -110,25 +128,23 @@ func TestCarryOverDigests_FollowsEachNodesAttribute(t *testing.T) {
 	}
 	after := withAttributes("new", "old")
 	CarryOverDigests(withAttributes("old", "old"), after)
-	if !WasUnfencedWith(after, "n1", "new") || !WasUnfencedWith(after, "n2", "old") {
+	if IsUnfencingOutdated(after, "n1", "new", 1) || IsUnfencingOutdated(after, "n2", "old", 2) {
 		t.Errorf("records = %+v, want the new digest for n1 only", Records(after))
 	}
 }
 
-func TestPlan_RepeatedUnfencingOnlyChecks(t *testing.T) {
-	doc := parseConfig(t, "device san provides=unfencing pcmk_host_list=n1 devices=/dev/sda,/dev/sdb")
-	for _, c := range []struct {
-		name             string
-		expectOn         []string
-		isRepeated, want bool
-	}{
-		{"kept resources", []string{"san"}, true, true},
-		{"no resources", nil, true, false},
-		{"changed device", []string{"san"}, false, false},
-	} {
-		req := Request{Target: "n1", Action: On, TimeoutMS: 1000, Members: []Member{{1, "n1"}}, ExpectOn: c.expectOn, IsRepeated: c.isRepeated}
-		if effects := NewPlan(doc, req).Begin(time.Time{}); len(effects) != 1 || effects[0].(Run).CheckOnly != c.want {
-			t.Errorf("%s: effects = %+v, want one job with CheckOnly = %t", c.name, effects, c.want)
+func TestPlan_CheckReportsUnpreparedDevice(t *testing.T) {
+	doc := parseConfig(t, "device a provides=unfencing pcmk_host_list=n1\ndevice b provides=unfencing pcmk_host_list=n1")
+	plan := NewPlan(doc, Request{Target: "n1", Action: On, TimeoutMS: 1000, Members: []Member{{1, "n1"}}, CheckOnly: true})
+	effects := plan.Begin(time.Time{})
+	for _, isUnprepared := range []bool{true, false} {
+		run := effects[0].(Run)
+		if !run.CheckOnly || !run.OnlyIfOn {
+			t.Errorf("job = %+v, want CheckOnly and OnlyIfOn", run.Job)
 		}
+		effects = plan.HandleReply(time.Time{}, run.Seq, Reply{OK: true, Unchanged: true, IsUnprepared: isUnprepared})
+	}
+	if p, _ := effects[0].(Proven); !p.Unchanged || !p.IsUnprepared {
+		t.Errorf("effects = %+v, want a result with Unchanged and IsUnprepared", effects)
 	}
 }

@@ -65,10 +65,8 @@ type Request struct {
 	External bool
 	// Device limits an unfencing to one SCSI device. Disks is a comma-separated list that replaces that device's disks.
 	Device, Disks string
-	// ExpectOn lists the devices that must not unfence the target if they report it as off; see Job.OnlyIfOn.
-	ExpectOn []string
-	// IsRepeated is true if the target's latest unfencing used the same devices and parameters; see Job.CheckOnly.
-	IsRepeated bool
+	// CheckOnly is true if the target of an unfencing has kept its resources; see Job.CheckOnly.
+	CheckOnly bool
 }
 
 // OutdatedReason is the Reply.Reason of a job that was valid when it arrived, but no longer when it was due.
@@ -145,6 +143,8 @@ type Plan struct {
 	verified bool
 	// hasActed is true once a job has succeeded without Reply.Unchanged.
 	hasActed bool
+	// isUnprepared is true once a job has replied IsUnprepared.
+	isUnprepared bool
 	// targetIncarnation is Reply.TargetIncarnation of the last successful reply.
 	targetIncarnation uint64
 	// done lists the IDs of the devices of the current level that have succeeded. It does not change once poweringOn is
@@ -282,6 +282,7 @@ func (p *Plan) HandleReply(now time.Time, seq int, r Reply) []Effect {
 	if r.OK {
 		p.targetIncarnation = r.TargetIncarnation
 		p.verified, p.hasActed = p.verified && r.Verified, p.hasActed || !r.Unchanged
+		p.isUnprepared = p.isUnprepared || r.IsUnprepared
 		if !p.poweringOn {
 			p.done = append(p.done, run.Device.ID)
 			p.staysOff[run.Device.ID] = r.StaysOff || run.Device.staysOff()
@@ -353,6 +354,7 @@ func (p *Plan) completeLevel(now time.Time) []Effect {
 	}
 	proven := p.claim(p.done, p.running)
 	proven.TargetIncarnation, proven.Unchanged = p.targetIncarnation, !p.hasActed && len(p.done) > 0 && len(p.failures) == 0
+	proven.IsUnprepared = p.isUnprepared
 	if len(proven.SwitchOn) == 0 {
 		return append([]Effect{proven}, p.end(true)...)
 	}

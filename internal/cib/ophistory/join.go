@@ -23,6 +23,17 @@ const UnfencedAttribute = "#node-unfenced"
 // has joined with active resources. It is set only if the cluster may unfence nodes.
 const KeptResourcesAttribute = "#kept-resources"
 
+// UnfencingDueAttribute is the transient attribute of a node that may have active resources, and must be unfenced again. The
+// scheduler does that only while no resource that requires unfencing is active there. Its value is one of the constants below.
+const UnfencingDueAttribute = "#unfencing-due"
+
+const (
+	// DueNow makes the scheduler stop those resources first, because the node's access is outdated.
+	DueNow = "now"
+	// DueWhenIdle lets them run, because the device has confirmed the node's access.
+	DueWhenIdle = "idle"
+)
+
 // NodeRecord holds the entries of a node's operation record that the DC could not discover with probes.
 type NodeRecord struct {
 	Life    string   // the node's membership ID, as set in the DC's request

@@ -96,7 +96,9 @@ func (c *fenceCoordinator) fence(now time.Time, current step, a *graph.Action) {
 	f := &fencing{step: current, targetID: a.NodeID, cause: c.causeOf(a),
 		request: FenceRequest{Target: a.Node, Action: op, Origin: c.selfName(), Client: controllerClient}}
 	f.digests = [2]string{a.Attr("CRM_meta_digests_all"), a.Attr("CRM_meta_digests_secure")}
-	c.begin(now, f, delay*1000+c.tieDelayMS(now))
+	if !c.defersOutdated(now, f) {
+		c.begin(now, f, delay*1000+c.tieDelayMS(now))
+	}
 }
 
 // begin registers an operation, passes it to the fencer, and records it as pending in the CIB.
@@ -111,8 +113,7 @@ func (c *fenceCoordinator) begin(now time.Time, f *fencing, delayMS int64) {
 	if f.request.Action != fence.On {
 		f.params.NotBefore, f.params.LeaseEnd = c.view.node(f.targetID).FenceAfter, c.view.node(f.targetID).LeaseEnd
 	} else if !f.recordOnly {
-		f.params.ExpectOn = expectedAccess(c.doc, c.view, f.targetID)
-		f.params.IsRepeated = fence.WasUnfencedWith(c.doc, f.request.Target, f.digests[1])
+		f.params.CheckOnly = hasUncheckedAccess(c.doc, f.targetID)
 	}
 	c.fencings[f.seq], f.recordedID = f, c.storedMembershipID(f.targetID)
 	f.lastMembershipID, f.lostAfter = c.lastMembershipID(f.targetID), c.view.node(f.targetID).LastView

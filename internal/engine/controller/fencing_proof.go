@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/promotionclaim"
 	"gpcs/internal/cib/remotenode"
 	"gpcs/internal/fence"
@@ -56,9 +57,7 @@ func (c *fenceCoordinator) recordProof(now time.Time, f *fencing, p fence.Proven
 		return
 	}
 	if p.Unchanged {
-		c.log(c.transitionNum, f.request.Target+" is not unfenced again: its devices are unchanged, and none reports it as off")
-		f.submitSeq = c.submit(f.step, append(fence.ClearPending(c.doc, c.newRecord(now, f)), markUnfenced(f.targetID, now, f.digests))...)
-		c.submitWaiters[f.submitSeq] = f.waiters
+		c.recordAccess(now, f, p)
 		return
 	}
 	c.log(c.transitionNum, fmt.Sprintf("%s of %s succeeded: %s (%s by %s)", f.request.Action, f.request.Target, p.Proof, strings.Join(p.Devices, ","), p.Delegate))
@@ -68,6 +67,9 @@ func (c *fenceCoordinator) recordProof(now time.Time, f *fencing, p fence.Proven
 		r.Position, r.Digest = c.view.position(r.Target), f.digests[1]
 	}
 	ops := append(c.addRecords(r), fence.ClearPending(c.doc, r)...)
+	if r.Action == fence.On && f.request.Device == "" && !f.external {
+		ops = append(ops, deleteTransient(f.targetID, ophistory.UnfencingDueAttribute))
+	}
 	switch {
 	case f.recordOnly:
 	case f.request.Action == fence.On:

@@ -47,15 +47,55 @@ func (c *Controller) hasUncleanAbsentee(now time.Time) bool {
 	return err != nil || slices.ContainsFunc(cluster.Nodes, func(n *model.Node) bool { return n.Kind == model.Member && n.Unclean && !n.Online })
 }
 
-// expectedAccess returns the devices through which a member that has kept its resources should still have access. The ledger
-// can lack the fencing of such a member: the only node that knows of it may be down, or the agent may have failed after acting.
-// Once the member has been unfenced in this membership, a further unfencing means that a device has changed.
-func expectedAccess(doc *cib.Document, v View, id string) []string {
-	state, name := cib.NodeState(doc, id), v.node(id).Name
-	if !ophistory.KeptResources(state) || unfencedAt(state) != "" {
-		return nil
+// hasUncheckedAccess reports whether a member has kept its resources, and has not been unfenced or checked since. Its unfencing
+// then only reads the devices' status. The ledger can lack the fencing of such a member: the only node that knows of it may be
+// down, or the agent may have failed after acting.
+func hasUncheckedAccess(doc *cib.Document, id string) bool {
+	state := cib.NodeState(doc, id)
+	return ophistory.KeptResources(state) && unfencedAt(state) == ""
+}
+
+// recordAccess records that the devices have confirmed a member's access.
+func (c *fenceCoordinator) recordAccess(now time.Time, f *fencing, p fence.Proven) {
+	ops := fence.ClearPending(c.doc, c.newRecord(now, f))
+	if p.IsUnprepared {
+		c.log(c.transitionNum, f.request.Target+" has access to its storage, but the monitor of its fence agent fails. "+
+			"It is unfenced again once no resource that requires unfencing is active there")
+		ops = append(ops, c.deferUnfencing(f, ophistory.DueWhenIdle))
+	} else {
+		c.log(c.transitionNum, f.request.Target+" is not unfenced again: its devices are unchanged, and none reports it as off")
 	}
-	return fence.UnfencedBy(doc, name, v.position(name))
+	f.submitSeq = c.submit(f.step, append(ops, markUnfenced(f.targetID, now, f.digests))...)
+	c.submitWaiters[f.submitSeq] = f.waiters
+}
+
+// defersOutdated reports whether f is an unfencing under kept resources with changed devices, and defers it if so. The devices'
+// status would show nothing about the access that the member has.
+func (c *fenceCoordinator) defersOutdated(now time.Time, f *fencing) bool {
+	target := f.request.Target
+	if f.request.Action != fence.On || !hasUncheckedAccess(c.doc, f.targetID) ||
+		!fence.IsUnfencingOutdated(c.doc, target, f.digests[1], c.view.position(target)) {
+		return false
+	}
+	c.log(c.transitionNum, target+" must be unfenced again, because its devices or its key have changed. "+
+		"The resources that require unfencing stop first")
+	c.submit(step{}, c.deferUnfencing(f, ophistory.DueNow), markUnfenced(f.targetID, now, f.digests))
+	return true
+}
+
+// deferUnfencing ends the transition that waits for f, and returns the operation that leaves the unfencing to a later one. when
+// is a value of ophistory.UnfencingDueAttribute.
+func (c *fenceCoordinator) deferUnfencing(f *fencing, when string) cib.Op {
+	f.step.confirm(false)
+	f.step = step{}
+	c.decider.decideAgain()
+	state := cib.NewElement("node_state", "id", f.targetID)
+	state.AddChild(cib.NewTransient(f.targetID, cib.NewTransientPair(f.targetID, ophistory.UnfencingDueAttribute, when)))
+	return cib.ModifyStatus(state)
+}
+
+func deleteTransient(id, name string) cib.Op {
+	return cib.Op{Kind: cib.Delete, Path: cib.TransientPath(id) + "[@name='" + name + "']"}
 }
 
 // position returns the place of a node in the node list, starting at 1, or 0 if it is not a cluster node.
@@ -86,8 +126,7 @@ func (c *fenceCoordinator) accessChecks() (ops []cib.Op) {
 		if !n.Online || c.isJoining(n) || !fence.MayUnfence(c.doc) || u.unfencedAt == "" || u.unfencedAt != unfencedAt(cib.NodeState(c.doc, id)) {
 			return true
 		}
-		ops = append(ops, ophistory.MarkKeptResources(id),
-			cib.Op{Kind: cib.Delete, Path: cib.TransientPath(id) + "[@name='" + ophistory.UnfencedAttribute + "']"})
+		ops = append(ops, ophistory.MarkKeptResources(id), deleteTransient(id, ophistory.UnfencedAttribute))
 		return false // until the CIB shows the change
 	})
 	return ops

@@ -8,6 +8,7 @@ import (
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/value"
 	"gpcs/internal/fence"
 )
 
@@ -102,28 +103,48 @@ func TestController_PartitionThatMayBeCutOffUnfencesNobody(t *testing.T) {
 		})
 	}
 }
-
-func TestExpectedAccess_OnlyForKeptResources(t *testing.T) {
-	b := newTestBed(t)
-	v := view(1, node(1), node(2))
-	b.do(b.c.View(b.now, v))
-	want := func(when, want string) {
-		t.Helper()
-		if got := strings.Join(expectedAccess(b.doc, v, "1"), ","); got != want {
-			t.Errorf("%s: expectedAccess() = %q, want %q", when, got, want)
-		}
+func TestController_OnlyChecksNodeThatKeptItsResources(t *testing.T) {
+	for _, c := range []struct {
+		name, recordedDigest string
+		isKept, isUnprepared bool
+		wantJob, wantDue     string
+	}{
+		{name: "no resources", recordedDigest: "san:old,", wantJob: "on"},
+		{name: "unchanged", recordedDigest: "san:new,", isKept: true, wantJob: "check"},
+		{name: "failed monitor", recordedDigest: "san:new,", isKept: true, isUnprepared: true, wantJob: "check", wantDue: ophistory.DueWhenIdle},
+		{name: "changed device", recordedDigest: "san:old,", isKept: true, wantDue: ophistory.DueNow},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			b := newTestBed(t)
+			b.do(b.c.View(b.now, view(1, node(1), node(2))))
+			r := fence.Record{ID: "r", Target: "n2", Action: fence.On, State: fence.Success, Device: "san", Digest: c.recordedDigest}
+			if b.change(fence.Append(b.doc, fence.Chain(r, ""))...); c.isKept {
+				b.keepResources("2")
+			}
+			due := func() string {
+				pair := cib.NodeState(b.doc, "2").FindElement(".//nvpair[@name='" + ophistory.UnfencingDueAttribute + "']")
+				if pair == nil {
+					return ""
+				}
+				return cib.PairValue(pair)
+			}
+			g := fenceThenStart()
+			g.Synapses[0].Actions[0].Attrs = []value.Attr{{Name: "CRM_meta_stonith_action", Value: fence.On}, {Name: "CRM_meta_digests_secure", Value: "san:new,"}}
+			b.graphs = append(b.graphs, g)
+			b.change(cib.Op{Kind: cib.Modify, XML: fabricDevice})
+			job := ""
+			for _, f := range b.fenced {
+				job = map[bool]string{true: "check", false: "on"}[f.Request.CheckOnly]
+				b.do(b.c.Proven(b.now, f.Seq, fence.Proven{Devices: []string{"san"}, Unchanged: f.Request.CheckOnly, IsUnprepared: c.isUnprepared}))
+				b.do(b.c.Ended(b.now, f.Seq, fence.Ended{OK: true}))
+			}
+			if job != c.wantJob || due() != c.wantDue {
+				t.Errorf("job = %q and due = %q, want %q and %q", job, due(), c.wantJob, c.wantDue)
+			}
+			b.succeeds(b.begins(FenceRequest{ID: "a", Target: "n2", Action: fence.On}))
+			if due() != "" {
+				t.Errorf("due = %q after an administrator's unfencing, want none", due())
+			}
+		})
 	}
-	for _, name := range []string{"n1", "n2"} {
-		r := fence.Record{ID: name, Target: name, Action: fence.On, State: fence.Success, Device: "san-" + name, Position: v.position(name)}
-		b.change(fence.Append(b.doc, fence.Chain(r, ""))...)
-	}
-	want("without active resources", "")
-	b.keepResources("1")
-	want("with kept resources", "san-n1")
-	v = view(2, node(2), node(1))
-	want("at another position in the node list", "")
-	v = view(3, node(1), node(2), node(3))
-	want("after the addition of a node", "san-n1")
-	b.change(markUnfenced("1", b.now, [2]string{}))
-	want("after the unfencing", "")
 }

@@ -43,13 +43,18 @@ func (as *actionSet) fenceAction(n *node, op string, isOptional bool, reason str
 		a.meta.Set("on_node", n.Name)
 		a.meta.Set("on_node_uuid", n.ID)
 		a.meta.Set("stonith_action", op)
-		isOptional = !as.deviceDigests(a) && isOptional
+		isChanged := as.deviceDigests(a)
+		if op == "on" {
+			n.keepsAccessAsIs = n.UnfencingWithheld() || as.postponesUnfencing(n, isChanged)
+			isChanged = isChanged || n.unfencingDue() != ""
+		}
+		isOptional = isOptional && !isChanged
 	}
 	_, has := a.meta.Lookup("priority-fencing-delay")
 	if as.Config.PriorityFencingDelay > 0 && (delay || has) {
 		a.meta.Set("priority-fencing-delay", strconv.FormatInt(as.priorityDelay(n), 10))
 	}
-	if !isOptional && as.canFence(n) && !(op == "on" && n.UnfencingWithheld()) {
+	if !isOptional && as.canFence(n) && !(op == "on" && n.keepsAccessAsIs) {
 		a.clear(optional)
 	}
 	a.setReason(reason, false)

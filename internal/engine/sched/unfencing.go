@@ -22,10 +22,14 @@ func (ab *actionBuilder) orderVsUnfence(r *resource, n *node, a *action, flags o
 	if n == nil || !ab.needsUnfencing(r) && !(ab.Unfencing && r.IsFenceDevice) {
 		return
 	}
-	if n.keptAccess() {
-		flags = ordered
+	switch on := ab.fenceAction(n, "on", true, "", false); {
+	case n.keptAccess():
+		ab.link(on, a, ordered)
+	case n.unfencingDue() != "" && a.task == ophistory.Monitor: // the probe may find a resource that must stop first
+		ab.link(a, on, ordered)
+	default:
+		ab.link(on, a, flags)
 	}
-	ab.link(ab.fenceAction(n, "on", true, "", false), a, flags)
 	if !n.unfenced() {
 		ab.unfenceNode(n, "required by "+r.ID+" "+a.task)
 	}
@@ -96,8 +100,32 @@ func (cb *constraintBuilder) avoidWithheldNodes(top *resource) {
 	}
 }
 
-// keptAccess reports whether n has only lost the record of its unfencing, which therefore restarts nothing. A node that
-// was cut off stops its resources and joins again before it is unfenced.
+// unfencingDue returns the ophistory.UnfencingDueAttribute of n, or "" if its access has yet to be checked.
+func (n *node) unfencingDue() string {
+	if !n.unfenced() {
+		return ""
+	}
+	return n.Attributes.Get(ophistory.UnfencingDueAttribute)
+}
+
+// postponesUnfencing reports whether the unfencing that is due on n waits for an active resource that will not stop for it.
+// isChanged is true if a device has changed since the check of the node's access.
+func (ws *workspace) postponesUnfencing(n *node, isChanged bool) (postpones bool) {
+	due := n.unfencingDue()
+	if due == "" {
+		return false
+	}
+	for _, top := range ws.Resources {
+		top.eachLeaf(func(r *resource) {
+			stops := r.Managed && !r.Blocked && (isChanged || due == ophistory.DueNow)
+			postpones = postpones || ws.needsUnfencing(r) && slices.Contains(r.RunningOn, n) && !stops
+		})
+	}
+	return postpones
+}
+
+// keptAccess reports whether n has only lost the record of its unfencing. Its unfencing then only checks its access, and restarts
+// nothing. A node that was cut off stops its resources and joins again before it is unfenced.
 func (n *node) keptAccess() bool {
 	return !n.unfenced() && n.Attributes.Get(ophistory.KeptResourcesAttribute) != ""
 }

@@ -42,6 +42,43 @@ func TestSchedule_UnfencingRestartsNothingOnNodeThatKeptItsResources(t *testing.
 	}
 }
 
+func TestSchedule_DueUnfencingNeverRunsUnderDependents(t *testing.T) {
+	const (
+		cluster = "nodes n1; fencing provides=unfencing; node n1 #kept-resources=true #node-unfenced=1 #unfencing-due="
+		restart = "start db@n1 start fence@n1 stonith-n1-on stop db@n1 stop fence@n1"
+	)
+	for _, c := range []struct{ name, lines, want string }{
+		{"outdated", "now; primitive db; db on n1", restart},
+		{"outdated and unmanaged", "now; primitive db; db on n1; primitive fs is-managed=false; fs on n1", ""},
+		{"outdated in maintenance", "now; primitive db; db on n1; option maintenance-mode=true", ""},
+		{"confirmed", "idle; primitive db; db on n1", ""},
+		{"confirmed, and changed since", "idle #digests-all=old; primitive db; db on n1", restart},
+		{"confirmed, without dependents", "idle; primitive web requires=quorum; web on n1", "start fence@n1 stonith-n1-on stop fence@n1"},
+	} {
+		if got := changesIn(t, clusterOf(t, cluster+c.lines)); got != c.want {
+			t.Errorf("%s: actions = %q, want %q", c.name, got, c.want)
+		}
+	}
+}
+
+func TestSchedule_DueUnfencingWaitsForProbes(t *testing.T) {
+	doc := clusterOf(t, "nodes n1; fencing provides=unfencing; primitive db; node n1 #node-unfenced=1 #unfencing-due=now")
+	for _, history := range doc.Root().FindElements("//lrm_resource[@id='db']") {
+		history.Parent().RemoveChild(history)
+	}
+	result, err := sched.Schedule(doc, sched.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	ids, inputs := map[string]int{}, map[string][]int{}
+	for _, s := range result.Graph.Synapses {
+		ids[s.Actions[0].Key], inputs[s.Actions[0].Key] = s.Actions[0].ID, s.Inputs
+	}
+	if probe := "db_monitor_0"; !slices.Contains(inputs["stonith-n1-on"], ids[probe]) || len(inputs[probe]) > 0 {
+		t.Errorf("inputs = %v of the actions %v, want the unfencing after the probe", inputs, ids)
+	}
+}
+
 // changesIn lists the scheduled fencings, and the resource actions other than monitors.
 func changesIn(t *testing.T, doc *cib.Document) string {
 	t.Helper()

@@ -30,6 +30,7 @@ type node struct {
 	assigned         int   // number of resources assigned so far
 	reconnecting     int   // assigned connections to remote nodes that were shut down or fenced; see resourceCount
 	free             []int // remaining capacity, parallel to Utilization; see freeCapacity
+	keepsAccessAsIs  bool  // its unfencing must not run; fenceAction sets it when it creates that action
 	// probeAll sets these fields before it creates the probes on the node.
 	skipsDiscovery bool     // discovery is turned off for all resources
 	marked         []string // see markedOn

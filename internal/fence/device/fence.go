@@ -72,15 +72,13 @@ func (r *Runner) Fence(ctx context.Context, j Job) fence.Reply {
 			return refusal
 		}
 	}
-	if j.OnlyIfOn {
-		switch {
-		case u.isCutOff(ctx, j.Target), j.CheckOnly && u.lacksDisk(ctx, j.Target):
-			return fence.Reply{CutOff: true, Reason: "the device reports the node as off although the node has kept its resources, so the node stops them first"}
-		case errors.Is(ctx.Err(), context.Canceled):
-			return fence.Reply{NotRun: true, Reason: "the check of the node's access was interrupted"}
-		case j.CheckOnly && u.hasLocalState(ctx):
-			return fence.Reply{OK: true, Unchanged: true}
-		}
+	switch {
+	case j.OnlyIfOn && (u.isCutOff(ctx, j.Target) || j.CheckOnly && u.lacksDisk(ctx, j.Target)):
+		return fence.Reply{CutOff: true, Reason: "the device reports the node as off although the node has kept its resources, so the node stops them first"}
+	case j.OnlyIfOn && errors.Is(ctx.Err(), context.Canceled):
+		return fence.Reply{NotRun: true, Reason: "the check of the node's access was interrupted"}
+	case j.CheckOnly:
+		return fence.Reply{OK: true, Unchanged: true, IsUnprepared: !u.hasLocalState(ctx)}
 	}
 	start := time.Now()
 	reply := u.execute(ctx, j)

@@ -165,8 +165,8 @@ on) touch unfenced;;
 esac
 `
 	for _, c := range []struct {
-		name, files              string
-		wantCutOff, wantUnfenced bool
+		name, files                string
+		wantCutOff, wantUnprepared bool
 	}{
 		{"all disks", "a b key", false, false},
 		{"an interrupted fencing", "b key", true, false},
@@ -183,8 +183,9 @@ esac
 		j.Device.Agent, j.Action, j.OnlyIfOn, j.CheckOnly = "fence_scsi", fence.On, true, true
 		reply := r.Fence(t.Context(), j)
 		_, err := os.Stat(filepath.Join(dir, "unfenced"))
-		if reply.CutOff != c.wantCutOff || reply.OK == c.wantCutOff || (err == nil) != c.wantUnfenced {
-			t.Errorf("%s: Fence() = %+v and unfenced = %t, want CutOff = %t and %t", c.name, reply, err == nil, c.wantCutOff, c.wantUnfenced)
+		if reply.CutOff != c.wantCutOff || reply.OK == c.wantCutOff || reply.IsUnprepared != c.wantUnprepared || err == nil {
+			t.Errorf("%s: Fence() = %+v and unfenced = %t, want CutOff = %t, IsUnprepared = %t and no unfencing", c.name, reply, err == nil,
+				c.wantCutOff, c.wantUnprepared)
 		}
 	}
 }
