@@ -79,7 +79,7 @@ func remoteNodeChanges(doc *cib.Document, r Result) []cib.Op {
 	switch r.ConnectionChange {
 	case Joined, Rejoined:
 		var ops []cib.Op
-		if node := r.Op.Rsc.ID; r.RemoteProgress.IsRecorded(doc, node) {
+		if node := r.Op.Rsc.ID; ResumesHistory(doc, r.Op, r.RemoteProgress) {
 			ops = remotenode.Resumed(node)
 		} else {
 			incarnation := remotenode.NextIncarnation(doc, node, r.RunAt)

@@ -17,8 +17,8 @@ func TestRemoteNodeChanges_ResumedConnectionRegistersNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := Result{Outcome: Outcome{ConnectionChange: Rejoined, RemoteProgress: RemoteProgress{Daemon: "d"}}}
-	r.Op.Rsc.ID = "r"
-	if !r.RemoteProgress.IsRecorded(doc, "r") {
+	r.Op.Rsc.ID, r.Op.Operation = "r", Monitor
+	if !ResumesHistory(doc, r.Op, r.RemoteProgress) {
 		t.Fatal("the connection does not count as resumed")
 	}
 	next, err := txn.Apply(doc, txn.Request{Ops: remoteNodeChanges(doc, r)}, "")

@@ -30,15 +30,16 @@ func ParseRemoteProgress(text string) RemoteProgress {
 	return RemoteProgress{daemon, n}
 }
 
-// IsRecorded reports whether the CIB has the result of every operation that the remote daemon has run. If so, the state
-// of the node's resources is known without probes. It returns false after an orderly disconnect (see isReleased),
-// because no monitor would detect a resource that was started manually in the meantime.
-func (p RemoteProgress) IsRecorded(doc *cib.Document, node string) bool {
-	if doc == nil || p.Daemon == "" || remotenode.Daemon(doc, node) != p.Daemon || LastCallID(doc, node) != p.Call {
+// ResumesHistory reports whether a remote node keeps its history when op has connected to it, and its daemon has reported p.
+// A probe connects only after a restart of gpcsd on the router. Even then, the CIB must have the result of every operation
+// that the daemon has run. After any other reconnection, the node is probed.
+func ResumesHistory(doc *cib.Document, op Op, p RemoteProgress) bool {
+	node := op.Rsc.ID
+	if !op.Probe() || doc == nil || p.Daemon == "" || remotenode.Daemon(doc, node) != p.Daemon || LastCallID(doc, node) != p.Call {
 		return false
 	}
 	state := cib.NodeState(doc, node)
-	if isReleased(state) {
+	if !cib.RecordedUp(state) {
 		return false
 	}
 	return !slices.ContainsFunc(cib.Histories(state), func(rsc *cib.Element) bool {
@@ -46,10 +47,4 @@ func (p RemoteProgress) IsRecorded(doc *cib.Document, node string) bool {
 			return op.SelectAttrValue("op-status", "") == strconv.Itoa(int(cib.ExecPending))
 		})
 	})
-}
-
-// isReleased reports whether the cluster has closed the connection to a remote node after stopping all its resources.
-func isReleased(state *cib.Element) bool {
-	return cib.Value(state, "in_ccm") == "false" &&
-		!slices.ContainsFunc(cib.Histories(state), func(rsc *cib.Element) bool { return !cib.Stopped(rsc) })
 }

@@ -77,8 +77,7 @@ func TestChanges_RemoteIncarnationsIncrease(t *testing.T) {
 	}
 }
 
-// If nothing happened on a remote node while it was disconnected, its history is kept and it is not probed again. If
-// that is uncertain, the history is erased.
+// A remote node keeps its history only across a restart of its router, and only if that history is complete.
 func TestBatch_KeepsCompleteRemoteHistory(t *testing.T) {
 	const status = `<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0"><configuration><crm_config/><nodes/><resources/>
 <constraints/></configuration><status><node_state id="r1" uname="r1" remote_node="true" in_ccm="true" daemon="ab"><lrm id="r1"><lrm_resources>
@@ -87,20 +86,21 @@ func TestBatch_KeepsCompleteRemoteHistory(t *testing.T) {
 <lrm_rsc_op id="web_monitor_10000" operation="monitor" call-id="6" op-status="0" interval="10000"/></lrm_resource>
 <lrm_resource id="vip"><lrm_rsc_op id="vip_last_0" call-id="4" op-status="%s" interval="0"/></lrm_resource></lrm_resources></lrm></node_state></status></cib>`
 	for _, c := range []struct {
-		name, progress, vip string
-		kept                bool
+		name, operation, progress, vip string
+		kept                           bool
 	}{
-		{"history is complete", "ab-6", "0", true},
-		{"another daemon", "cd-6", "0", false},
-		{"unrecorded operation", "ab-7", "0", false},
-		{"pending operation", "ab-6", "-1", false},
-		{"Pacemaker's daemon", "", "0", false},
+		{"history is complete", Monitor, "ab-6", "0", true},
+		{"reconnection after a loss", Start, "ab-6", "0", false},
+		{"another daemon", Monitor, "cd-6", "0", false},
+		{"unrecorded operation", Monitor, "ab-7", "0", false},
+		{"pending operation", Monitor, "ab-6", "-1", false},
+		{"Pacemaker's daemon", Monitor, "", "0", false},
 	} {
 		doc, err := cib.Parse(fmt.Appendf(nil, status, c.vip))
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := Result{Op: Op{Rsc: graph.Resource{ID: "r1", Class: "ocf", Provider: "pacemaker", Type: "remote"}, Operation: Start, TransitionKey: "1:1:0:x"},
+		r := Result{Op: Op{Rsc: graph.Resource{ID: "r1", Class: "ocf", Provider: "pacemaker", Type: "remote"}, Operation: c.operation, TransitionKey: "1:1:0:x"},
 			Outcome: Outcome{ConnectionChange: Rejoined, RemoteProgress: ParseRemoteProgress(c.progress)}, CallID: 4}
 		doc, err = txn.Apply(doc, txn.Request{Ops: Batch(doc, Node{ID: "2", Name: "node2"}, []Result{r}, func(Op) Agent { return Agent{} }, 7)}, "")
 		if err != nil {
@@ -131,12 +131,12 @@ func TestBatch_ErasesHistoryOfReleasedRemoteNode(t *testing.T) {
 	for _, c := range []struct {
 		connected, lastOperation string
 		kept                     bool
-	}{{"false", Stop, false}, {"false", Start, true}, {"true", Stop, true}} {
+	}{{"false", Stop, false}, {"false", Start, false}, {"true", Stop, true}} {
 		doc, err := cib.Parse(fmt.Appendf(nil, status, c.connected, c.lastOperation))
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := Result{Op: Op{Rsc: graph.Resource{ID: "r1", Class: "ocf", Provider: "pacemaker", Type: "remote"}, Operation: Start, TransitionKey: "1:1:0:x"},
+		r := Result{Op: Op{Rsc: graph.Resource{ID: "r1", Class: "ocf", Provider: "pacemaker", Type: "remote"}, Operation: Monitor, TransitionKey: "1:1:0:x"},
 			Outcome: Outcome{ConnectionChange: Joined, RemoteProgress: ParseRemoteProgress("ab-5")}, CallID: 4}
 		doc, err = txn.Apply(doc, txn.Request{Ops: Batch(doc, Node{ID: "2", Name: "node2"}, []Result{r}, func(Op) Agent { return Agent{} }, 7)}, "")
 		if err != nil {

@@ -14,7 +14,7 @@ const RestoreAttr = "CRM_meta_gpcs_restore"
 
 // The value of RestoreAttr is a comma-separated list of these items.
 const (
-	// RestoreFailure requests the last failure. It implies that the interruption was brief.
+	// RestoreFailure requests the last failure. It implies that only gpcsd on the router has restarted.
 	RestoreFailure = "failure"
 	// RestoreParameters requests the parameters with which the resource runs. Without RestoreFailure, it applies only to a
 	// resource that was being monitored when the connection ended. An administrator may have restarted any other.
@@ -24,7 +24,7 @@ const (
 )
 
 // takeRestoreRequest removes RestoreAttr from a job. A probe on a remote node that does not request the failure follows a
-// cleanup, a fencing or a long absence, and clears it.
+// cleanup or a reconnection, and clears it.
 func (c *Core) takeRestoreRequest(r *resource, j *job) {
 	if !c.isRemote || !j.op.Probe() {
 		return

@@ -72,10 +72,8 @@ type link struct {
 	joined bool
 	// lostHistory is true if this connection has made the cluster erase the history of a node that runs "gpcsd remote".
 	lostHistory bool
-	// keptRunning is true if that daemon is known to have run through a brief interruption without a fencing.
-	keptRunning bool
-	// isReopened is true if a probe has opened this connection; see Inherit. The node has then never counted as lost.
-	isReopened bool
+	// endsPause is true if a probe has opened this connection, and the remote daemon has kept running; see Inherit.
+	endsPause bool
 	// erased is the node_state before the history was erased, or nil if the CIB had none.
 	erased *cib.Element
 	// broken is the error with which the connection was lost, or nil. Recurring monitors fail with it until a start,

@@ -212,13 +212,14 @@ func (c *Core) registered(now time.Time, l *link, m *cib.Element) {
 	out := ophistory.Outcome{ConnectionChange: c.connectionChange(now, l, time.Duration(wire.Int(m, wire.Uptime))*time.Second)}
 	out.RemoteProgress = ophistory.ParseRemoteProgress(wire.Attr(m, wire.RemoteProgress))
 	out.RemoteActive = wire.Attr(m, wire.RemoteActive)
-	mayRestore := c.mayRestoreHistory(now, l)
 	l.up, l.starting, l.broken, l.lostAt = true, nil, nil, time.Time{}
 	if t.op.Operation == ophistory.MigrateFrom {
 		out.ConnectionChange = c.connectionChangeAfterMove(l.node, m, now.Sub(t.began))
 	}
-	l.lostHistory = out.ConnectionChange != ophistory.Unchanged && out.RemoteProgress.Daemon != "" && !out.RemoteProgress.IsRecorded(c.doc, l.node)
-	l.keptRunning, l.isReopened = mayRestore && out.ConnectionChange == ophistory.Rejoined, t.op.Probe()
+	l.lostHistory = out.ConnectionChange != ophistory.Unchanged && out.RemoteProgress.Daemon != "" &&
+		!ophistory.ResumesHistory(c.doc, t.op, out.RemoteProgress)
+	// After a fencing that the remote daemon has survived, a failed stop would get the node fenced again.
+	l.endsPause = t.op.Probe() && out.ConnectionChange == ophistory.Rejoined && !remotenode.WasFenced(c.doc, l.node)
 	if l.erased = nil; l.lostHistory && c.doc != nil {
 		l.erased = cib.NodeState(c.doc, l.node)
 	}

@@ -13,19 +13,11 @@ import (
 	"gpcs/internal/engine/lrm"
 )
 
-// If a remote node has run operations that the CIB lacks, its history is erased when it is connected again. The first probe
-// of each resource then asks "gpcsd remote" for what no probe can find: the parameters with which the resource runs and,
-// after a brief interruption such as a restart of gpcsd on the router, its last failure.
-
-// briefInterruption is the longest interruption after which the history is restored. After a longer one, an administrator may
-// have repaired or restarted the resources.
-const briefInterruption = 5 * time.Minute
-
-// mayRestoreHistory reports whether a node's failures and parameters are still valid for a new connection. They are not after
-// a fencing that the remote daemon has survived. A failed stop would otherwise get the node fenced again.
-func (c *Core) mayRestoreHistory(now time.Time, l *link) bool {
-	return now.Sub(c.lostAt(l)) <= briefInterruption && (c.doc == nil || !remotenode.WasFenced(c.doc, l.node))
-}
+// A remote node is probed after each reconnection, as in Pacemaker. The first probe of each resource also asks "gpcsd remote"
+// for the parameters with which the resource runs, so that a pending change is still applied.
+//
+// A restart of gpcsd on the router is a pause instead: the node has never counted as lost, so it keeps its history. If the CIB
+// lacks some of its operations, as after a restart on all members, the node is probed too, and also reports its failures.
 
 // withRestoreRequest returns op with lrm.RestoreAttr, if it needs that.
 func (c *Core) withRestoreRequest(l *link, op ophistory.Op) ophistory.Op {
@@ -33,11 +25,8 @@ func (c *Core) withRestoreRequest(l *link, op ophistory.Op) ophistory.Op {
 		return op
 	}
 	var items []string
-	if l.keptRunning {
-		items = append(items, lrm.RestoreFailure)
-	}
-	if l.keptRunning && l.isReopened {
-		items = append(items, lrm.RestoreMonitor)
+	if l.endsPause {
+		items = append(items, lrm.RestoreFailure, lrm.RestoreMonitor)
 	}
 	if primitive, _, _ := strings.Cut(op.Rsc.ID, ":"); c.doc != nil && !option.NewReader(c.doc).HasActionParameters(primitive) {
 		items = append(items, lrm.RestoreParameters)

@@ -2,30 +2,32 @@ package connection
 
 import (
 	"testing"
-	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/engine/lrm"
+	"gpcs/internal/remote/wire"
 )
 
-func TestMayRestoreHistory_OnlyAfterBriefInterruption(t *testing.T) {
-	for _, c := range []struct {
-		name, fenced string
-		absence      time.Duration
-		want         bool
-	}{
-		{"a restart of the router", "0", time.Second, true},
-		{"a fencing that the daemon has survived", "1000", time.Second, false},
-		{"a long absence", "0", time.Hour, false},
+func TestRestoreRequest_AsksForFailuresOnlyAfterPause(t *testing.T) {
+	for _, c := range []struct{ name, operation, fenced, want string }{
+		{"a restart of the router", ophistory.Monitor, "0", "failure,monitor,parameters"},
+		{"a fencing that the daemon has survived", ophistory.Monitor, "1000", "parameters"},
+		{"a reconnection after a loss", ophistory.Start, "0", "parameters"},
 	} {
-		doc, err := cib.Parse([]byte(`<cib><status><node_state id="r1" remote_node="true" node_fenced="` + c.fenced + `"/></status></cib>`))
+		doc, err := cib.Parse([]byte(`<cib have-quorum="1"><status><node_state id="r1" remote_node="true" node_fenced="` + c.fenced + `"/></status></cib>`))
 		if err != nil {
 			t.Fatal(err)
 		}
-		core := New()
-		core.Document(begin, doc)
-		core.MemberLost(begin)
-		if got := core.mayRestoreHistory(begin.Add(c.absence), &link{node: "r1"}); got != c.want {
-			t.Errorf("%s: mayRestoreHistory() = %t, want %t", c.name, got, c.want)
+		k := newFixture(t)
+		k.core.Document(begin, doc)
+		k.core.MemberLost(begin)
+		k.core.Inherit([]string{"r1"})
+		k.manage(c.operation)
+		k.expect(k.core.Dialed(begin, 1, nil), "send 1 register")
+		k.reply(1, 0, wire.Uptime, "3600", wire.RemoteProgress, "ab-6")
+		if got := k.core.withRestoreRequest(k.core.links["r1"], op(ophistory.Monitor, 0)).Attr(lrm.RestoreAttr); got != c.want {
+			t.Errorf("%s: the probe requests %q, want %q", c.name, got, c.want)
 		}
 	}
 }
