@@ -151,6 +151,10 @@ const (
 	FenceWrongMachine Code = "fence-wrong-machine"
 	// FenceDeviceFailing (error): The last test of a device failed on all nodes, or on all except its target.
 	FenceDeviceFailing Code = "fence-device-failing"
+	// FenceKeyOutdated (error, warning): A node's position in the node list has changed, and a `fence_scsi` device without
+	// `key_value=hash` derives the node's key from it. The finding is a warning if the node is stopped, or has been unfenced
+	// since.
+	FenceKeyOutdated Code = "fence-key-outdated"
 	// FencingFailed (warning): The last attempt to fence a node has failed.
 	FencingFailed Code = "fencing-failed"
 	// FenceUnreliable (warning, note): A device can report success too early, lacks unfencing, depends on the cluster,
@@ -244,7 +248,7 @@ const (
 var Codes = []Code{
 	AddressNotLocal, AgentDiffers, AgentMismatch, AgentMissing, BanForgotten, BootDisabled, CertificateExpiring, CheckFailing, CheckIncomplete,
 	ClockSkew, CloneMisconfigured, ClusterSplit, ColocationConflict, ColocationRole, CommitsBlocked, CorosyncConfDiffers, DatabaseDiskLow, DatabaseUnsafe,
-	DependencyMissing, DiskFull, Failback, FenceDeviceFailing, FenceRace, FenceUnreliable, FenceUntested, FenceWrongMachine,
+	DependencyMissing, DiskFull, Failback, FenceDeviceFailing, FenceKeyOutdated, FenceRace, FenceUnreliable, FenceUntested, FenceWrongMachine,
 	FencingDisabled, FencingFailed, FileDiffers, FileMissing, FilesystemUnsafe, KeyDiffers, LocationConflict,
 	Maintenance, MonitorMissing, MTUTooLarge, NameLoopback, NameMismatch, NameUnresolved, NoFailoverTarget, NoQuorum,
 	NoRoute, NodeInCluster, NodeNotAuthenticated, NodeRunsCorosync, NodeStandby, NodeStopped, NodeTooOld, NodeUnclean,

@@ -46,7 +46,7 @@ func analyze(in Cluster) *analysis {
 	if in.State == nil {
 		return a
 	}
-	a.findings = append(a.findings, checkUnusedDevices(in, c)...)
+	a.findings = slices.Concat(a.findings, checkUnusedDevices(in, c), checkReservationKeys(in, c))
 	if a.status, err = explain.Assess(in.CIB, in.Now); err != nil {
 		a.findings = append(a.findings, Incomplete("the scheduler failed: "+err.Error()))
 	} else {

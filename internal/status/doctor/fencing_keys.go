@@ -1,0 +1,60 @@
+package doctor
+
+import (
+	"slices"
+	"strconv"
+
+	"gpcs/internal/cib/model"
+	"gpcs/internal/fence"
+)
+
+// checkReservationKeys finds the nodes that a fencing by fence_scsi can miss, because their position in the node list has
+// changed.
+//
+// A later unfencing leaves a warning. The agent reports success without registering a node if the disk is reserved under
+// the node's new key, so the record of that unfencing proves nothing.
+func checkReservationKeys(in Cluster, c *model.Cluster) []Finding {
+	devices := slices.DeleteFunc(slices.Clone(fence.DevicesOf(in.CIB, in.Now.Unix()).On("")), func(d fence.Device) bool {
+		return !d.Unfences || !d.KeyFollowsPosition()
+	})
+	if len(devices) == 0 || !c.Config.Fencing {
+		return nil
+	}
+	var found []Finding
+	records := fence.Records(in.CIB)
+	for i, listed := range in.Corosync.Nodes() {
+		at := slices.IndexFunc(c.Nodes, func(n *model.Node) bool { return n.Kind == model.Member && n.ID == strconv.Itoa(int(listed.ID)) })
+		if at < 0 {
+			continue
+		}
+		n, position := c.Nodes[at], i+1
+		former := formerPosition(records, n.Name, position)
+		for _, d := range devices {
+			if former == 0 || d.CanFence(n.Name) == fence.No {
+				continue
+			}
+			f := newFinding(Warning, FenceKeyOutdated, "The fence device %s may use the wrong reservation key for a node", d.ID).
+				withEvidence("%s has moved from position %d to %d in the node list, and an unfencing can succeed without registering its new key",
+					n.Name, former, position)
+			if (n.Online || n.Unclean) && fence.HasOutdatedKey(in.CIB, n.Name, position) {
+				f = newFinding(Error, FenceKeyOutdated, "The fence device %s can report success while its target still writes to the disks", d.ID).
+					withEvidence("%s registered the key for position %d in the node list, but a fencing removes the key for position %d",
+						n.Name, former, position)
+			}
+			found = append(found, f.forResource(d.ID).onNodes(n.Name).withFix("while all nodes are online, run 'pcs stonith update %s key_value=hash', "+
+				"which restarts the resources that require unfencing. Set key_value=hash on new devices too", shellWord(d.ID)))
+		}
+	}
+	return found
+}
+
+// formerPosition returns the latest position, other than the current one, at which a node was unfenced. It returns 0 if
+// there is none.
+func formerPosition(records []fence.Record, node string, current int) int {
+	for _, r := range slices.Backward(records) {
+		if r.Target == node && r.Action == fence.On && r.State == fence.Success && r.Position > 0 && r.Position != current {
+			return r.Position
+		}
+	}
+	return 0
+}
