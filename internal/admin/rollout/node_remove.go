@@ -47,7 +47,8 @@ func (e *Env) RemoveNodes(ctx context.Context, base []byte, cluster *conf.Corosy
 	r.apply(next)
 	r.change = &confChange{Env: e, base: base, next: next, targets: r.staying}
 	stay := namesOf(r.staying)
-	return &Plan{deliver: e.Report, Stops: r.leaving, Then: []Step{
+	keyWarnings := r.checkReservationKeys(ctx, cluster.NodeNames(), next.NodeNames())
+	return &Plan{deliver: e.Report, Stops: r.leaving, Done: keyWarnings, Then: []Step{
 		{Description: "stop cluster services, remove all cluster configuration", Nodes: r.leaving, do: r.destroy},
 		{Description: "store corosync.conf", Nodes: stay, uninterruptible: true, do: r.store},
 		e.reloadStep(r.staying, &r.staying),
