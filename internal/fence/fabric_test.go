@@ -3,6 +3,7 @@ package fence
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -146,5 +147,28 @@ func TestPlan_CheckReportsUnpreparedDevice(t *testing.T) {
 	}
 	if p, _ := effects[0].(Proven); !p.Unchanged || !p.IsUnprepared {
 		t.Errorf("effects = %+v, want a result with Unchanged and IsUnprepared", effects)
+	}
+}
+
+func TestPlan_SkipsDeviceWithOutdatedKey(t *testing.T) {
+	const scsi = "device fence_scsi provides=unfencing pcmk_host_list=n1"
+	for _, c := range []struct{ name, config, want string }{
+		{"only device", scsi, ""},
+		{"second level", scsi + "\ndevice bmc pcmk_host_list=n1\nlevel 1 target=n1 fence_scsi\nlevel 2 target=n1 bmc", "bmc"},
+		{"key from the name", scsi + " key_value=hash", "fence_scsi"},
+	} {
+		req := Request{Target: "n1", Action: Off, TimeoutMS: 1000, Members: []Member{{2, "n2"}}, HasOutdatedKey: true}
+		switch e := NewPlan(parseConfig(t, c.config), req).Begin(time.Time{})[0].(type) {
+		case Run:
+			if e.Device.ID != c.want {
+				t.Errorf("%s: the plan runs %s, want %q", c.name, e.Device.ID, c.want)
+			}
+		case Ended:
+			if c.want != "" || e.OK || !strings.Contains(e.Failures[len(e.Failures)-1], "position in the node list") {
+				t.Errorf("%s: the plan ends with %+v, want the device %q, or a failure that names the cause", c.name, e, c.want)
+			}
+		default:
+			t.Errorf("%s: effect = %+v, want a job or the end", c.name, e)
+		}
 	}
 }

@@ -1,6 +1,7 @@
 package fence
 
 import (
+	"fmt"
 	"slices"
 	"time"
 )
@@ -68,7 +69,10 @@ func (p *Plan) next(now time.Time) []Effect {
 			p.leaveLevel(now)
 			continue
 		}
-		if run, ok := p.nextRun(level[p.device]); ok {
+		if d := level[p.device]; p.req.HasOutdatedKey && d.KeyFollowsPosition() { // it would cut off another node, or none
+			p.failures = append(p.failures, fmt.Sprintf("device %s cannot cut off %s, because the node's position in the node list has changed "+
+				"since it registered its key. See 'pcs doctor'", d.ID, p.req.Target))
+		} else if run, ok := p.nextRun(d); ok {
 			return p.hold(now, run)
 		}
 		switch a := p.attempts(); {

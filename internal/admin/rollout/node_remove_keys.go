@@ -38,8 +38,8 @@ func (r *nodeRemoval) checkReservationKeys(ctx context.Context, before, after []
 			continue
 		}
 		reports = append(reports, report.NewWarning("SCSI_KEYS_OUTDATED", fmt.Sprintf("This removal changes the position of %s in the "+
-			"node list, from which fence device '%s' derives the reservation keys. A fencing can then report success while its target "+
-			"still writes to the disks. Unfencing the nodes again does not reliably fix that. Run 'pcs stonith update %s key_value=hash' "+
+			"node list, from which fence device '%s' derives the reservation keys. The device then cannot fence those nodes reliably, "+
+			"so their resources may not fail over. Unfencing the nodes again does not reliably fix that. Run 'pcs stonith update %s key_value=hash' "+
 			"while all remaining nodes are online. That command restarts the resources that require unfencing",
 			report.Quote(nodes), d.ID, edit.ShellQuote(d.ID))).With(report.Payload{"resource_id": d.ID, "node_list": nodes}))
 	}

@@ -112,6 +112,7 @@ func (c *fenceCoordinator) begin(now time.Time, f *fencing, delayMS int64) {
 		Device: f.request.Device, Disks: f.request.Disks, IsDisarmed: c.refusesSelfFencing(f)}
 	if f.request.Action != fence.On {
 		f.params.NotBefore, f.params.LeaseEnd = c.view.node(f.targetID).FenceAfter, c.view.node(f.targetID).LeaseEnd
+		f.params.HasOutdatedKey = fence.MayUnfence(c.doc) && fence.HasOutdatedKey(c.doc, f.request.Target, c.view.position(f.request.Target))
 	} else if !f.recordOnly {
 		f.params.CheckOnly = hasUncheckedAccess(c.doc, f.targetID)
 	}

@@ -37,7 +37,7 @@ func checkReservationKeys(in Cluster, c *model.Cluster) []Finding {
 				withEvidence("%s has moved from position %d to %d in the node list, and an unfencing can succeed without registering its new key",
 					n.Name, former, position)
 			if (n.Online || n.Unclean) && fence.HasOutdatedKey(in.CIB, n.Name, position) {
-				f = newFinding(Error, FenceKeyOutdated, "The fence device %s can report success while its target still writes to the disks", d.ID).
+				f = newFinding(Error, FenceKeyOutdated, "The fence device %s cannot fence a node, because it would remove the wrong reservation key", d.ID).
 					withEvidence("%s registered the key for position %d in the node list, but a fencing removes the key for position %d",
 						n.Name, former, position)
 			}
