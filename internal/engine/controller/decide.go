@@ -31,6 +31,10 @@ func (c *Controller) decide(now time.Time) {
 		tr.WithholdFunc((*graph.Action).NeedsCIBUpdate)
 	}
 	g, err := c.nextGraph(now)
+	if err == nil && !c.confirmRemoteFencings(now, g) {
+		c.dirty = true
+		return
+	}
 	c.latest, c.schedulerFailed = nil, err != nil
 	drainGates := c.planDrains(now, g)
 	if err != nil {

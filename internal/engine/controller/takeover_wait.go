@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -23,6 +24,8 @@ type viewConfirmation struct {
 	submittedAt time.Time
 	// dueAt is when the starts that awaitRelease has delayed need a confirmation. It is zero if there are none.
 	dueAt time.Time
+	// remoteFencings holds the time since which the scheduler has been requesting the fencing of each remote node, by name.
+	remoteFencings map[string]time.Time
 }
 
 // recordResult handles the result of a CIB request. If that is the last confirmation request and it succeeded, the view
@@ -55,6 +58,28 @@ func (c *Controller) confirmView(now time.Time) bool {
 		due = at
 	}
 	if !c.view.Quorate || !due.After(c.confirmation.confirmedAt) {
+		return true
+	}
+	c.confirmation.seq, c.confirmation.submittedAt = c.submitInView(), now
+	return false
+}
+
+// confirmRemoteFencings reports whether the view has been confirmed since the scheduler first requested each fencing of a
+// remote node in g. If it has not, confirmRemoteFencings submits a request to confirm it. When a new DC connects to a remote
+// node, a partitioned DC loses its connection, and cannot tell that from a failure of the remote node.
+func (c *Controller) confirmRemoteFencings(now time.Time, g *graph.Graph) bool {
+	before, isConfirmed := c.confirmation.remoteFencings, true
+	c.confirmation.remoteFencings = map[string]time.Time{}
+	for _, s := range g.Synapses {
+		a := s.Actions[0]
+		if a.Kind != graph.Cluster || a.Operation != graph.Fence || a.Attr("CRM_meta_stonith_action") == fence.On || c.view.named(a.Node).ID != 0 {
+			continue
+		}
+		since := cmp.Or(before[a.Node], now)
+		c.confirmation.remoteFencings[a.Node] = since
+		isConfirmed = isConfirmed && !since.After(c.confirmation.confirmedAt)
+	}
+	if isConfirmed || !c.view.Quorate {
 		return true
 	}
 	c.confirmation.seq, c.confirmation.submittedAt = c.submitInView(), now
