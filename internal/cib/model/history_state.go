@@ -223,6 +223,10 @@ func (s *stateReader) pending(h *cib.HistoryEntry) {
 	case h.Task == ophistory.Start:
 		r.StartPending = true
 		s.setActive()
+		// The entry has replaced that of the stop which recovered an earlier failure. Pacemaker's scheduler seldom sees it.
+		if s.u.forExecution || s.node.recordedByGPCS() {
+			s.clearFailure()
+		}
 	case h.Task == ophistory.Promote:
 		r.Role = RolePromoted
 	case h.Task == ophistory.MigrateTo && s.node.Unclean:

@@ -3,6 +3,8 @@ package sched_test
 import (
 	"strings"
 	"testing"
+
+	"gpcs/internal/cib"
 )
 
 // The start of mail is pending, and job is ordered after the resource that contains mail.
@@ -23,5 +25,15 @@ func TestSchedule_DependentWaitsForPendingStart(t *testing.T) {
 		if steps := formatSteps(schedule(t, doc).Graph); !strings.Contains(steps, "start job on n2, after start mail on n1") {
 			t.Errorf("%s: want the start of job to wait for the start of mail:\n%s", name, steps)
 		}
+	}
+}
+
+// The pending start has replaced the entry of the stop that recovered the failure.
+func TestSchedule_PendingStartEndsEarlierFailure(t *testing.T) {
+	doc := document(t, "RESOURCES", `<primitive id="mail" class="ocf" provider="heartbeat" type="Dummy"/>`, "CONSTRAINTS", "",
+		"HISTORY1", history("mail", "monitor 10000 2 7 0 0", "start 0 4 193 -1 0"), "HISTORY2", history("mail", probedStopped))
+	cib.NodeState(doc, "1").CreateAttr("incarnation", "1")
+	if steps := formatSteps(schedule(t, doc).Graph); strings.Contains(steps, "stop mail") {
+		t.Errorf("want no stop of mail:\n%s", steps)
 	}
 }
