@@ -34,6 +34,7 @@ func (oa *orderApplier) applyOrderings() {
 	}
 	oa.updateAfterBlockedChildren()
 	oa.dropInvalidOrderings()
+	oa.waitForBlockedStops()
 }
 
 // updateAfterBlockedChildren updates the actions that follow a blocked action of a group member or clone instance. An

@@ -20,6 +20,7 @@ type workspace struct {
 
 	expectPromotable bool // see variant
 	sparesDependents bool // see spareDependents
+	hasTickets       bool // the configuration has a ticket constraint; valid once the constraints are read
 }
 
 // node is the working state for a node.
