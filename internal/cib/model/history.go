@@ -116,12 +116,16 @@ func (u *unpacker) unpackHistory(n *Node, state *cib.Element) {
 func (u *unpacker) unpackResourceHistory(n *Node, e *cib.Element) {
 	id := cib.Value(e, "id")
 	ops, assumed := u.OldestFirst(e), u.assumedRole(n, e)
+	isUnprobedOrphan := len(ops) == 0 && n.Kind != Member && u.isMarkedAndRemoved(e)
+	if isUnprobedOrphan {
+		assumed = RoleStarted
+	}
 	if id == "" || len(ops) == 0 && assumed == RoleUnknown && !u.Config.ShutdownLock {
 		return
 	}
 	r := u.findForHistory(n, id)
 	if r == nil {
-		if len(ops) == 0 {
+		if len(ops) == 0 && !isUnprobedOrphan {
 			return
 		}
 		r = u.removedResource(e)

@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"slices"
 
 	"gpcs/internal/cib"
@@ -24,6 +25,13 @@ func (u *unpacker) assumedRole(n *Node, history *cib.Element) Role {
 		return RolePromoted
 	}
 	return RoleUnknown
+}
+
+// isMarkedAndRemoved reports whether a resource that is no longer configured may be active. No probe will tell, so it is stopped.
+func (u *unpacker) isMarkedAndRemoved(history *cib.Element) bool {
+	base := BaseName(cib.ID(history))
+	r := cmp.Or(u.rscByID[cib.ID(history)], u.rscByID[base], u.rscByID[base+":0"])
+	return (r == nil || r.Removed) && ophistory.PossibleRole(history) != ""
 }
 
 // canBeProbed reports whether the remote or guest node n is clean, and connected to a node that is online and clean.

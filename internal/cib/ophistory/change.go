@@ -84,7 +84,7 @@ func remoteNodeChanges(doc *cib.Document, r Result) []cib.Op {
 		} else {
 			incarnation := remotenode.NextIncarnation(doc, node, r.RunAt)
 			ops = remotenode.Joined(node, r.ConnectionChange == Rejoined, incarnation, r.RemoteProgress.Daemon)
-			ops = append(ops, markReported(doc, node, r.RemoteActive)...) // first, because a history may show a higher role
+			ops = append(ops, markReported(doc, node, r.RemoteActive, r.Op.Probe())...) // first, because a history may show a higher role
 			state := cib.NodeState(doc, node)
 			for _, history := range cib.Histories(state) {
 				ops = append(ops, MarkIfActive(doc, state, history)...)

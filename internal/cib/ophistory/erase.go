@@ -1,6 +1,7 @@
 package ophistory
 
 import (
+	"regexp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -76,8 +77,9 @@ func MarkIfActive(doc *cib.Document, state, history *cib.Element) []cib.Op {
 }
 
 // markReported returns the operations that mark the resources that a connecting remote daemon has reported as active. The
-// cluster has no other record of them if the daemons of all members have restarted.
-func markReported(doc *cib.Document, node, reported string) (ops []cib.Op) {
+// cluster has no other record of them if the daemons of all members have restarted. If isPause is true, that includes the
+// resources that have been removed during the restart, which the cluster must still stop.
+func markReported(doc *cib.Document, node, reported string, isPause bool) (ops []cib.Op) {
 	for item := range strings.FieldsSeq(reported) {
 		fields := strings.Split(item, ",")
 		if len(fields) != 4 || doc == nil {
@@ -87,12 +89,20 @@ func markReported(doc *cib.Document, node, reported string) (ops []cib.Op) {
 		if fields[2] != "" {
 			history.CreateAttr("provider", fields[2])
 		}
-		if configuredAs(doc, history) != nil {
+		if configuredAs(doc, history) != nil || isPause && isOrdinaryResource(history) {
 			ops = append(ops, remotenode.Mark(node, history, PossiblyStarted))
 		}
 	}
 	return ops
 }
+
+// isOrdinaryResource reports whether a history has a valid ID, and an agent that a remote node can run.
+func isOrdinaryResource(history *cib.Element) bool {
+	rsc := graph.Resource{Class: cib.Value(history, "class"), Provider: cib.Value(history, "provider"), Type: cib.Value(history, "type")}
+	return historyID.MatchString(cib.ID(history)) && rsc.Class != "stonith" && !rsc.RemoteConnection()
+}
+
+var historyID = regexp.MustCompile(`^[A-Za-z_][\w.-]*(:\d+)?$`)
 
 // FormatRemoteActive returns the value of Outcome.RemoteActive for a list of resources.
 func FormatRemoteActive(resources []graph.Resource) string {

@@ -179,3 +179,25 @@ func TestChanges_RemoteNodeLeavesBeforeProbes(t *testing.T) {
 		}
 	}
 }
+
+func TestMarkReported_RemovedResources(t *testing.T) {
+	doc, err := cib.Parse([]byte(remoteStatus))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		reported      string
+		isPause, want bool
+	}{
+		{"web,ocf,heartbeat,nginx", true, true},
+		{"db:1,ocf,heartbeat,pgsql", true, true},
+		{"web,ocf,heartbeat,nginx", false, false},
+		{"a'b,ocf,heartbeat,nginx", true, false},
+		{"r2,ocf,pacemaker,remote", true, false},
+		{"bmc,stonith,,fence_ipmilan", true, false},
+	} {
+		if got := len(markReported(doc, "r1", c.reported, c.isPause)) > 0; got != c.want {
+			t.Errorf("markReported(%q, isPause=%t) marks = %t, want %t", c.reported, c.isPause, got, c.want)
+		}
+	}
+}
