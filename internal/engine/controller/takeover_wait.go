@@ -99,7 +99,9 @@ func (c *Controller) awaitRelease(now time.Time, g *graph.Graph) {
 		switch n := c.view.node(a.NodeID); {
 		case c.fencing.isJoining(n): // the CIB shows the node as lost, but it has a lease again
 			c.orderAfterFencing(now, g, a)
-		case !n.Online && n.ReleasedBy.After(c.confirmation.confirmedAt):
+		case n.Online:
+			c.orderConnectionsAfterFencing(g, a)
+		case n.ReleasedBy.After(c.confirmation.confirmedAt):
 			if c.orderAfterFencing(now, g, a) && n.ReleasedBy.After(c.confirmation.dueAt) {
 				c.confirmation.dueAt = n.ReleasedBy
 			}
@@ -130,4 +132,18 @@ func (c *Controller) orderAfterFencing(now time.Time, g *graph.Graph, fencing *g
 		}
 	}
 	return isChanged
+}
+
+// orderConnectionsAfterFencing makes the starts of the remote connections that a member holds wait for its fencing. The member would
+// report a displaced connection as failed, and the healthy remote node would be fenced too.
+func (c *Controller) orderConnectionsAfterFencing(g *graph.Graph, fencing *graph.Action) {
+	for _, s := range g.Synapses {
+		a := s.Actions[0]
+		if a.Kind != graph.RscOp || a.Operation != ophistory.Start || !a.Rsc.RemoteConnection() || slices.Contains(s.Inputs, fencing.ID) {
+			continue
+		}
+		if history := cib.History(c.doc, fencing.NodeID, a.Rsc.ID); history != nil && cib.MayBeActive(history) {
+			s.Inputs = append(s.Inputs, fencing.ID)
+		}
+	}
 }
