@@ -73,7 +73,7 @@ func (c *Core) resume(now Now, state *cib.Element, record *ophistory.NodeRecord)
 			if c.doubt(r); !outlivesDaemon(r.rsc) {
 				c.save(r, Entry{})
 			}
-			if e := r.entry; kept == nil && e.Recovered != nil && !e.IsMoot && c.isActiveElsewhere(r.rsc.ID) {
+			if e := r.entry; kept == nil && e.Recovered != nil && !e.IsMoot && IsActiveElsewhere(c.doc, c.nodeID, r.rsc.ID) {
 				e.IsMoot = true // restoring on-fail=stop would stop a healthy service
 				c.save(r, e)
 			}
@@ -109,10 +109,11 @@ func (e Entry) covers(history *cib.Element) bool {
 	})
 }
 
-func (c *Core) isActiveElsewhere(rsc string) bool {
-	return slices.ContainsFunc(cib.NodeStates(c.doc), func(state *cib.Element) bool {
-		history := cib.History(c.doc, cib.ID(state), rsc)
-		return cib.ID(state) != c.nodeID && history != nil && cib.MayBeActive(history)
+// IsActiveElsewhere reports whether a resource may be active on a node other than the one with the given ID.
+func IsActiveElsewhere(doc *cib.Document, nodeID, rsc string) bool {
+	return slices.ContainsFunc(cib.NodeStates(doc), func(state *cib.Element) bool {
+		history := cib.History(doc, cib.ID(state), rsc)
+		return cib.ID(state) != nodeID && history != nil && cib.MayBeActive(history)
 	})
 }
 

@@ -35,6 +35,13 @@ func (c *Core) withRestoreRequest(l *link, op ophistory.Op) ophistory.Op {
 	return op
 }
 
+// staysStopped reports whether the recovered failure in the result of a probe keeps its effect, such as that of on-fail=stop. It
+// does not if the resource runs on any node, because an earlier release may have forgotten the failure and started it.
+func (c *Core) staysStopped(l *link, probe ophistory.Result) bool {
+	return l.endsPause && probe.Status == cib.ExecDone && probe.RC == ophistory.RCNotRunning && len(probe.Unrecovered) == 0 &&
+		!lrm.IsActiveElsewhere(c.doc, l.node, probe.Op.Rsc.ID)
+}
+
 // reportUnrecovered reports the failed action that a remote node has returned with the result of a probe, and cancels that
 // probe, whose entry would replace the failure. It returns false if there is no such action.
 func (c *Core) reportUnrecovered(now time.Time, l *link, probe ophistory.Op, received ophistory.Result) bool {
