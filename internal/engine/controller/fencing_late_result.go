@@ -1,7 +1,6 @@
 package controller
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -13,25 +12,26 @@ import (
 // If an administrator reboots the DC, the DC can rejoin before the device reports its success, for example during SBD's
 // msgwait. The new DC then waits for that report, stores it in the history, and responds with success.
 
+// resultWait is how long a request waits for a result while no agent is known to run for its target. A member sends its
+// results and its running agents when it learns of the new DC.
+const resultWait = 5 * time.Second
+
 // awaitedRequest is a resent request whose target has rejoined.
 type awaitedRequest struct {
 	FenceRequest
+	// deadline is the end of resultWait. expireAwaited sets it, and clears it while an agent runs for the target.
 	deadline time.Time
 }
 
 // awaitResult handles a resent request whose target is a member. Unless the target has restarted since the request was
 // made, it responds at once that the outcome is unknown.
-func (c *fenceCoordinator) awaitResult(now time.Time, req FenceRequest) {
+func (c *fenceCoordinator) awaitResult(req FenceRequest) {
 	n := c.view.named(req.Target)
 	if req.Action != fence.Reboot || req.TargetIncarnation == 0 || n.Online && n.Incarnation == req.TargetIncarnation {
 		c.out = append(c.out, FenceAnswer{ID: req.ID, Error: outcomeUnknown})
 		return
 	}
-	timeoutMS := cmp.Or(req.TimeoutMS, c.options(now).fenceTimeoutMS)
-	for _, d := range fence.DevicesOf(c.doc, now.Unix()).On("") {
-		timeoutMS = max(timeoutMS, d.TimeoutMS(0, fence.Reboot))
-	}
-	c.awaited = append(c.awaited, awaitedRequest{req, now.Add(time.Duration(timeoutMS) * time.Millisecond)})
+	c.awaited = append(c.awaited, awaitedRequest{FenceRequest: req})
 }
 
 // takeAwaited removes and returns the requests that wait for a result.
@@ -46,10 +46,18 @@ func (c *fenceCoordinator) takeAwaited(r FencingResult) (requests []FenceRequest
 	return requests
 }
 
-// expireAwaited fails the requests whose result has not arrived within the fencing timeout.
+// expireAwaited fails the requests for which no result can arrive any more. Members report only successes, and the wait
+// for a watchdog has no agent.
 func (c *fenceCoordinator) expireAwaited(now time.Time) {
+	for i, a := range c.awaited {
+		if c.hasAgent(a.Target) {
+			c.awaited[i].deadline = time.Time{}
+		} else if a.deadline.IsZero() {
+			c.awaited[i].deadline = now.Add(resultWait)
+		}
+	}
 	c.awaited = slices.DeleteFunc(c.awaited, func(a awaitedRequest) bool {
-		expired := !now.Before(a.deadline)
+		expired := !a.deadline.IsZero() && !now.Before(a.deadline)
 		if expired {
 			c.out = append(c.out, FenceAnswer{ID: a.ID, Error: outcomeUnknown})
 		}

@@ -48,3 +48,24 @@ func TestRequestFencing_WaitsForResultAfterTargetRejoined(t *testing.T) {
 		}
 	}
 }
+
+func TestRequestFencing_WaitsForResultOnlyWhileAgentRuns(t *testing.T) {
+	for _, agentTime := range []time.Duration{0, 10 * time.Minute} {
+		b := newTestBed(t)
+		b.do(b.c.View(b.now, view(2, node(1), Node{ID: 2, Name: "n2", Online: true, Incarnation: 11})))
+		b.do(b.c.RequestFencing(b.now, FenceRequest{ID: "a", Target: "n2", Action: fence.Reboot, Repeated: true, TargetIncarnation: 10}))
+		if agentTime > 0 {
+			b.do(b.c.AgentsChanged(b.now, []RunningAgent{{Target: "n2", Action: fence.Reboot, Node: "n1"}}))
+			b.now = b.now.Add(agentTime)
+			b.do(b.c.Tick(b.now))
+			b.do(b.c.AgentsChanged(b.now, nil))
+		}
+		if answer, answered := b.answers["a"]; answered {
+			t.Errorf("agent ran for %v: response before resultWait = %q, want none", agentTime, answer)
+		}
+		b.now = b.now.Add(resultWait)
+		if b.do(b.c.Tick(b.now)); b.answers["a"] != outcomeUnknown {
+			t.Errorf("agent ran for %v: response after resultWait = %q, want %q", agentTime, b.answers["a"], outcomeUnknown)
+		}
+	}
+}

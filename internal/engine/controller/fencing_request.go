@@ -206,7 +206,7 @@ func (c *fenceCoordinator) dispatchRequest(now time.Time, f *fencing) {
 	case !c.isUnclean(c.view.node(f.targetID)) && fence.DoneWithin(c.doc, req.Target, req.Action, tolerance, now):
 		c.log(c.transitionNum, fmt.Sprintf("%s of %s skipped: the same fencing action succeeded within the last %v", req.Action, req.Target, tolerance))
 		c.out = append(c.out, FenceAnswer{ID: req.ID})
-	case req.Repeated && req.Action != fence.On && c.answerRepeated(now, f):
+	case req.Repeated && req.Action != fence.On && c.answerRepeated(f):
 	default:
 		c.begin(now, f, 0)
 	}
@@ -214,7 +214,7 @@ func (c *fenceCoordinator) dispatchRequest(now time.Time, f *fencing) {
 
 // answerRepeated responds to a request that an earlier DC may have executed. It reports false if the request has to be
 // executed now.
-func (c *fenceCoordinator) answerRepeated(now time.Time, f *fencing) bool {
+func (c *fenceCoordinator) answerRepeated(f *fencing) bool {
 	if seq, known := c.proofSubmits[f.targetID]; known && f.request.Action != fence.Off {
 		c.submitWaiters[seq] = append(c.submitWaiters[seq], f.waiters...)
 		return true
@@ -229,7 +229,7 @@ func (c *fenceCoordinator) answerRepeated(now time.Time, f *fencing) bool {
 	case f.request.Action == fence.Off && !c.view.node(f.targetID).Online: // powering off an offline node again is harmless
 		return false
 	case f.external || c.view.node(f.targetID).Online:
-		c.awaitResult(now, f.request)
+		c.awaitResult(f.request)
 	default:
 		return false
 	}

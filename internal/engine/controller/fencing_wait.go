@@ -90,7 +90,7 @@ func (c *fenceCoordinator) planSpared(now time.Time, f *fencing) {
 		case f.isFulfilled && req.ID == f.request.ID: // a later request may be meant for the new boot
 			c.out = append(c.out, FenceAnswer{ID: req.ID})
 		case req.Repeated:
-			c.awaitResult(now, req)
+			c.awaitResult(req)
 		default:
 			c.dispatchRequest(now, &fencing{request: req, waiters: []FenceRequest{req}, targetID: f.targetID})
 		}
