@@ -19,9 +19,9 @@ type proof struct {
 	controller.FencingResult
 	// sentTo is the term of the last DC that was sent the result. It is cleared if sending fails.
 	sentTo term
-	// sentBy is the node ID of the DC that gave the job.
-	sentBy   uint32
-	provenAt time.Time
+	// orderedIn is the term in which the job arrived.
+	orderedIn term
+	provenAt  time.Time
 }
 
 // result returns the fencing result that the message's reply proves. The boolean is false if it proves nothing.
@@ -40,7 +40,7 @@ func (c *Core) keepProof(now time.Time, m jobMessage, j *job) {
 	if j.from != c.cfg.Self {
 		c.out = append(c.out, Report{Event: r}) // this node may become the next DC
 	}
-	c.proofs = append(c.proofs, &proof{FencingResult: r, sentTo: j.dc, sentBy: j.from, provenAt: now})
+	c.proofs = append(c.proofs, &proof{FencingResult: r, sentTo: j.dc, orderedIn: j.dc, provenAt: now})
 	c.sendProofsToNewDC(now)
 }
 
@@ -89,7 +89,8 @@ const (
 )
 
 // awaitsFormerJob reports whether a job must not start because this node is fencing the same target for a former
-// DC, or has just done so. That result may make the job unnecessary, and the target may already be booting.
+// DC, or has just done so. That result may make the job unnecessary, and the target may already be booting. A DC that has
+// restarted or rejoined counts as another DC, because it has forgotten its jobs.
 //
 // Only a job that uses the same device is waited for, so a hanging device does not delay other devices. A job for a
 // target that was already lost is not waited for, because its result is not sent to the next DC.
@@ -98,11 +99,11 @@ func (c *Core) awaitsFormerJob(now time.Time, j *job) bool {
 		return false
 	}
 	running := slices.ContainsFunc(c.jobs, func(former *job) bool {
-		return former.from != j.from && former.attempting && former.takesDown() && former.fencedIncarnation != 0 &&
+		return former.dc != j.dc && former.attempting && former.takesDown() && former.fencedIncarnation != 0 &&
 			former.Job.Target == j.Job.Target && former.Job.Device.ID == j.Job.Device.ID
 	})
 	return running || slices.ContainsFunc(c.proofs, func(p *proof) bool {
-		return p.sentBy != j.from && p.Target == j.Job.Target && p.Action != fence.On && now.Before(p.provenAt.Add(proofDeliveryTime))
+		return p.orderedIn != j.dc && p.Target == j.Job.Target && p.Action != fence.On && now.Before(p.provenAt.Add(proofDeliveryTime))
 	})
 }
 

@@ -48,6 +48,19 @@ func TestCore_JobAwaitsFormerDCsJob(t *testing.T) {
 		c.pass(formerJobPollInterval)
 		c.wantLog("n2 off n1 with board")
 	})
+	t.Run("the DC has restarted", func(t *testing.T) {
+		c := newTestCluster(t, 3, board, bannedOnN1)
+		c.fence("n3", 0)
+		c.inForce(2)
+		c.alive[0], c.cores[0] = 20, New(Config{Self: 1, Name: "n1", ID: "restart"})
+		c.tickAll()
+		c.fence("n3", 0)
+		c.finishDevice(2, true)
+		c.pass(proofDeliveryTime / 2)
+		if len(c.running) != 0 {
+			t.Errorf("%d devices run, log %q; want none", len(c.running), c.log)
+		}
+	})
 	t.Run("the former job has not reached its device", func(t *testing.T) {
 		c := newTestCluster(t, 3, board, bannedOnN1)
 		c.fence("n1", 0)
