@@ -257,6 +257,7 @@ func (c *Controller) advance(now time.Time) []Effect {
 	if !c.view.DC || c.doc == nil {
 		return c.flushEffects()
 	}
+	c.fencing.applyResults(now)
 	if c.tr != nil && !now.Before(c.recheckAt) { // a long transition must not postpone the recheck
 		c.recheckAt = now.Add(c.options(now).recheck)
 		c.abortWithCause("the recheck timer expired")

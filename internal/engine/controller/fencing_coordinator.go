@@ -29,11 +29,11 @@ type fenceCoordinator struct {
 	decider decider
 
 	// These fields survive a change of the DC.
-	failures     map[string]int       // consecutive failures, by target
-	retryAt      map[string]time.Time // earliest retry, by target
-	takeOverAt   time.Time            // earliest next check for fencing that another DC left unfinished
-	earlyResults []FencingResult      // results that arrived before this node was the DC
-	agents       []RunningAgent       // as last reported by the fencer
+	failures   map[string]int       // consecutive failures, by target
+	retryAt    map[string]time.Time // earliest retry, by target
+	takeOverAt time.Time            // earliest next check for fencing that another DC left unfinished
+	results    []FencingResult      // results of other plans that applyResults has not applied yet
+	agents     []RunningAgent       // as last reported by the fencer
 	// unchecked lists the targets of agents that have ended; see accessChecks. It survives a change of the DC.
 	unchecked []uncheckedAccess
 
@@ -123,6 +123,6 @@ func (c *Controller) Ended(now time.Time, seq int, e fence.Ended) []Effect {
 // Fenced handles the result of fencing that another DC ordered. It ignores a result that is
 // already known, or that concerns a daemon which has since been replaced.
 func (c *Controller) Fenced(now time.Time, r FencingResult) []Effect {
-	c.fencing.handleResult(now, r)
+	c.fencing.queueResult(r)
 	return c.advance(now)
 }

@@ -218,3 +218,16 @@ func TestFencing_OfMemberIsCancelledWhenQuorumReturns(t *testing.T) {
 		}
 	}
 }
+
+// The DC was fenced before it had recorded its own join. Its result counts once the next DC has recorded that daemon as lost.
+func TestFenced_ResultWaitsForUnrecordedMembership(t *testing.T) {
+	b := newTestBed(t)
+	b.change(markFenced(b.doc, "2", "n2", "10-5", "", nil)...)
+	b.do(b.c.Fenced(b.now, FencingResult{Target: "n2", Action: fence.Off, Proven: fence.Proven{Proof: "p", Devices: []string{"d"}, TargetIncarnation: 11}}))
+	n := lost(2)
+	n.Unrecorded = Membership{11, 7}
+	b.do(b.c.View(b.now, view(8, node(1), n)))
+	if !WasFenced(b.doc, "2", 11) {
+		t.Errorf("state = %s, want that daemon 11 is fenced", cib.Print(cib.NodeState(b.doc, "2")))
+	}
+}

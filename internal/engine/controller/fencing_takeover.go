@@ -147,28 +147,28 @@ func (r FencingResult) mayBeUndone(doc *cib.Document) bool {
 	return r.LastUnfencing != fence.LastUnfencing(doc, r.Target) && fence.UsedFabric(doc, fence.Record{Device: strings.Join(r.Proven.Devices, ",")})
 }
 
-// maxEarlyResults is the maximum number of results that a node keeps while it is not the DC. A sender may install the
+// maxQueuedResults is the maximum number of results that a node keeps while it is not the DC. A sender may install the
 // new view before the new DC does.
-const maxEarlyResults = 16
+const maxQueuedResults = 16
 
-// handleResult records a fencing result, or queues it until this node is the DC.
-func (c *fenceCoordinator) handleResult(now time.Time, r FencingResult) {
-	if !c.view.DC || c.doc == nil {
-		c.earlyResults = append(c.earlyResults[max(0, len(c.earlyResults)+1-maxEarlyResults):], r)
-		return
-	}
-	c.applyResult(now, r)
+// queueResult keeps a fencing result for applyResults.
+func (c *fenceCoordinator) queueResult(r FencingResult) {
+	c.results = append(c.results[max(0, len(c.results)+1-maxQueuedResults):], r)
 }
 
-// applyEarlyResults applies the results that arrived before this node became the DC.
-func (c *fenceCoordinator) applyEarlyResults(now time.Time) {
-	if c.doc == nil {
-		return
-	}
-	for _, r := range c.earlyResults {
+// applyResults applies the queued results on the DC. A result stays queued while the CIB lacks the daemon that it concerns,
+// if the DC is about to record that daemon as lost.
+func (c *fenceCoordinator) applyResults(now time.Time) {
+	c.results = slices.DeleteFunc(c.results, func(r FencingResult) bool {
+		n := c.view.named(r.Target)
+		state := cib.NodeState(c.doc, idText(n.ID))
+		if !n.Online && mayHaveBeenAdmitted(state, n) && n.Unrecorded.Incarnation == r.Proven.TargetIncarnation &&
+			recordedMembership(state).Incarnation != r.Proven.TargetIncarnation {
+			return false
+		}
 		c.applyResult(now, r)
-	}
-	c.earlyResults = nil
+		return true
+	})
 }
 
 // applyResult records the result of another DC's order, unless it is already recorded. If the CIB has a newer membership

@@ -75,7 +75,6 @@ func (c *Controller) View(now time.Time, v View) []Effect {
 	c.fencing.viewChanged(now, before)
 	c.dirty = true
 	c.addReason(reason{Cause: Cause{View: v.Number}})
-	c.fencing.applyEarlyResults(now)
 	return c.advance(now)
 }
 
