@@ -62,8 +62,7 @@ type Proven struct {
 	// SwitchOn lists the devices that still have to power the target on. It is empty if nothing remains to be done.
 	SwitchOn []string
 	// Rebooted is true if the device rebooted the target natively, so the target may already be running again.
-	// TargetIncarnation is the incarnation of the target that was a member when the last device started, or 0 if the
-	// target was not a member.
+	// TargetIncarnation is Reply.TargetIncarnation of the last device.
 	Rebooted          bool   `json:"Back"`
 	TargetIncarnation uint64 `json:"Struck"`
 	// Unchanged is true if no device has acted; see Reply.Unchanged.
@@ -163,7 +162,8 @@ type Reply struct {
 	Stale  bool   `json:"stale,omitempty"`
 	Reason string `json:"reason"`
 	// TargetIncarnation is the incarnation of the target that was in the executing member's view when the device
-	// started, or 0 if the target was not a member.
+	// started. For a target that was not a member, it is the incarnation in the CIB if a power device is alone in its
+	// level, and 0 otherwise.
 	TargetIncarnation uint64 `json:"struck,omitempty"`
 	// LastUnfencing is the result of the function LastUnfencing on the executing member when the device started.
 	LastUnfencing string `json:"last_unfencing,omitempty"`

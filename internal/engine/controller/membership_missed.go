@@ -26,6 +26,11 @@ func recordedMembership(state *cib.Element) (m Membership) {
 	return m
 }
 
+// RecordedIncarnation returns the incarnation of a cluster node's last membership in the CIB, or 0.
+func RecordedIncarnation(doc *cib.Document, id uint32) uint64 {
+	return recordedMembership(cib.NodeState(doc, idText(id))).Incarnation
+}
+
 // mayHaveBeenAdmitted reports whether an absent node has had a later membership than the one in its node_state, which may
 // be nil. The record of its join may have been lost with the DC, so the node is unclean.
 func mayHaveBeenAdmitted(state *cib.Element, n Node) bool {

@@ -32,8 +32,8 @@ type job struct {
 	// cancelled is true once the DC has cancelled the job. It prevents further attempts, but does not interrupt a
 	// running agent.
 	cancelled bool
-	// fencedIncarnation is the target's incarnation when the latest attempt began, or 0 if the target was not a member
-	// or connected. InForce sets it.
+	// fencedIncarnation is the target's incarnation when the latest attempt began. If the target was not a member or
+	// connected, it is the result of lostIncarnation. InForce sets it.
 	fencedIncarnation uint64
 	// attemptTarget is the target's state when the latest attempt began. InForce sets it. It is zero before the first
 	// attempt, and if the target is not a cluster node.
@@ -177,6 +177,8 @@ func (c *Core) InForce(id string) bool {
 	j.lastUnfencing = fence.LastUnfencing(c.cluster.Doc, j.Job.Target)
 	if j.attemptTarget.Online {
 		j.fencedIncarnation = j.attemptTarget.Incarnation
+	} else if j.attemptTarget.ID != 0 {
+		j.fencedIncarnation = c.lostIncarnation(j)
 	}
 	j.attempting = c.isValid(j) && !c.awaitsLease(j)
 	return j.attempting

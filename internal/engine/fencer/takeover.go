@@ -30,6 +30,16 @@ func (m jobMessage) result() (controller.FencingResult, bool) {
 	return controller.FencingResult{Target: m.Job.Target, Action: m.Goal, Proven: p, LastUnfencing: m.Reply.LastUnfencing, Cause: m.Cause}, ok
 }
 
+// lostIncarnation returns the daemon that a job ends on an offline cluster node, or 0 if that is not certain. The daemon in the
+// CIB has started before the attempt, so a power device ends it even if it rejoins. A target that rejoins can undo the effect of
+// an SBD disk, a fabric device or a level of several devices. Only the DC that gave the job tracks that.
+func (c *Core) lostIncarnation(j *job) uint64 {
+	if !j.takesDown() || !j.Job.Device.MayControlPower() || len(j.Claim.Devices) != 1 {
+		return 0
+	}
+	return controller.RecordedIncarnation(c.cluster.Doc, j.attemptTarget.ID)
+}
+
 // keepProof keeps a successful result until the CIB contains it or proofRetention has passed. Without the result, the
 // next DC would fence the target a second time if the DC is lost, for example because the DC was the target.
 func (c *Core) keepProof(now time.Time, m jobMessage, j *job) {
@@ -92,8 +102,8 @@ const (
 // DC, or has just done so. That result may make the job unnecessary, and the target may already be booting. A DC that has
 // restarted or rejoined counts as another DC, because it has forgotten its jobs.
 //
-// Only a job that uses the same device is waited for, so a hanging device does not delay other devices. A job for a
-// target that was already lost is not waited for, because its result is not sent to the next DC.
+// Only a job that uses the same device is waited for, so a hanging device does not delay other devices. A job
+// without a fencedIncarnation is not waited for, because its result is not sent to the next DC.
 func (c *Core) awaitsFormerJob(now time.Time, j *job) bool {
 	if !j.takesDown() {
 		return false

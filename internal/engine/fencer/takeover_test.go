@@ -1,6 +1,8 @@
 package fencer
 
 import (
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -21,6 +23,39 @@ func repeatJob(t *testing.T, target string) *testCluster {
 	c.dc = 2
 	c.fence(target, 0)
 	return c
+}
+
+// fenceLostNode returns a cluster in which n2 is fencing n5 for n1. The CIB has the last membership of n5, which is lost.
+func fenceLostNode(t *testing.T, device string) *testCluster {
+	t.Helper()
+	c := newTestCluster(t, 5, device, bannedOnN1)
+	c.doc = c.modifiedCIB(`<status><node_state id="5" uname="n5" incarnation="14-1"/></status>`)
+	c.lose(5)
+	c.fence("n5", 0)
+	c.inForce(2)
+	c.wantLog("n2 off n5 with board")
+	return c
+}
+
+func TestCore_ReportsFencingOfLostNodeToNextDC(t *testing.T) {
+	fabric := strings.Replace(board, "</primitive>",
+		`<meta_attributes id="m"><nvpair id="mp" name="provides" value="unfencing"/></meta_attributes></primitive>`, 1)
+	for _, tc := range []struct {
+		name, device string
+		want         bool
+	}{
+		{"power device", board, true},
+		{"SBD disk", strings.Replace(board, "fence_x", "fence_sbd", 1), false},
+		{"fabric device", fabric, false},
+	} {
+		c := fenceLostNode(t, tc.device)
+		c.finishDevice(2, true)
+		c.dc = 3
+		c.lose(1)
+		if got := slices.Contains(c.log, "n3 result: n5 14"); got != tc.want {
+			t.Errorf("%s: the next DC got the result = %t, want %t", tc.name, got, tc.want)
+		}
+	}
 }
 
 func TestCore_JobAwaitsFormerDCsJob(t *testing.T) {
@@ -69,7 +104,7 @@ func TestCore_JobAwaitsFormerDCsJob(t *testing.T) {
 		c.fence("n1", 0)
 		c.wantLog("n2 off n1 with board", "n2 off n1 with board")
 	})
-	t.Run("the target was lost before the former job", func(t *testing.T) {
+	t.Run("the CIB lacks the membership of the lost target", func(t *testing.T) {
 		c := newTestCluster(t, 5, board, bannedOnN1)
 		c.lose(5)
 		c.fence("n5", 0)
@@ -78,6 +113,13 @@ func TestCore_JobAwaitsFormerDCsJob(t *testing.T) {
 		c.dc = 2
 		c.fence("n5", 0)
 		c.wantLog("n2 off n5 with board", "n2 off n5 with board")
+	})
+	t.Run("the CIB has the membership of the lost target", func(t *testing.T) {
+		c := fenceLostNode(t, board)
+		c.lose(1)
+		c.dc = 2
+		c.fence("n5", 0)
+		c.wantLog()
 	})
 	t.Run("the wait counts towards the timeout", func(t *testing.T) {
 		c := repeatJob(t, "n1")
