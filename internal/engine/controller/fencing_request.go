@@ -169,6 +169,7 @@ func (c *fenceCoordinator) inProgress(target string, match func(*fencing) bool) 
 
 func isAny(*fencing) bool                  { return true }
 func isRequestedUnfencing(f *fencing) bool { return f.recordOnly && f.request.Action == fence.On }
+func isRequestedOff(f *fencing) bool       { return len(f.waiters) > 0 && f.request.Action == fence.Off }
 
 // mustQueue reports whether a request has to wait for a fencing or unfencing in progress, because the two would leave
 // the target in different states.

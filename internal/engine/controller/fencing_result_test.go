@@ -231,3 +231,16 @@ func TestFenced_ResultWaitsForUnrecordedMembership(t *testing.T) {
 		t.Errorf("state = %s, want that daemon 11 is fenced", cib.Print(cib.NodeState(b.doc, "2")))
 	}
 }
+
+// An earlier DC's reboot powers the node on again, so it does not fulfil a request to power the node off.
+func TestFenced_RebootDoesNotEndRequestedPowerOff(t *testing.T) {
+	b := newTestBed(t)
+	b.do(b.c.View(b.now, view(1, node(1), node(2), node(3))))
+	b.do(b.c.View(b.now, view(2, node(1), lost(2), node(3))))
+	b.do(b.c.RequestFencing(b.now, FenceRequest{ID: "a", Target: "n2", Action: fence.Off}))
+	b.do(b.c.Fenced(b.now, FencingResult{Target: "n2", Action: fence.Reboot,
+		Proven: fence.Proven{Proof: "p", Devices: []string{"d"}, SwitchOn: []string{"d"}, TargetIncarnation: node(2).Incarnation}}))
+	if _, answered := b.answers["a"]; answered || len(b.fenced) != 1 {
+		t.Errorf("answered = %t with %d plans, want no response, and only the plan of the request", answered, len(b.fenced))
+	}
+}

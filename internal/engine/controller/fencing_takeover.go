@@ -172,7 +172,8 @@ func (c *fenceCoordinator) applyResults(now time.Time) {
 }
 
 // applyResult records the result of another DC's order, unless it is already recorded. If the CIB has a newer membership
-// or unfencing of the target, the result only responds to the requests that wait for it.
+// or unfencing of the target, the result only responds to the requests that wait for it. So does a reboot while
+// a requested power-off is in progress.
 func (c *fenceCoordinator) applyResult(now time.Time, r FencingResult) {
 	f := &fencing{targetID: r.Target, request: FenceRequest{Target: r.Target, Action: r.Action, Origin: c.selfName(), Client: controllerClient}}
 	f.cause = r.Cause
@@ -186,7 +187,7 @@ func (c *fenceCoordinator) applyResult(now time.Time, r FencingResult) {
 		f.request = f.waiters[0]
 	}
 	switch _, isStoring := c.proofSubmits[f.targetID]; {
-	case isCurrent && !isStoring && !r.mayBeUndone(c.doc):
+	case isCurrent && !isStoring && !r.mayBeUndone(c.doc) && (r.Action != fence.Reboot || !c.inProgress(r.Target, isRequestedOff)):
 		c.applyExternalProof(now, f, r.Proven)
 	case len(f.waiters) > 0:
 		c.seq++
