@@ -98,9 +98,9 @@ const (
 	proofDeliveryTime = time.Second
 )
 
-// awaitsFormerJob reports whether a job must not start because this node is fencing the same target for a former
-// DC, or has just done so. That result may make the job unnecessary, and the target may already be booting. A DC that has
-// restarted or rejoined counts as another DC, because it has forgotten its jobs.
+// awaitsFormerJob reports whether a job must not start because this node is fencing the same target for an earlier
+// plan, or has just done so for a former DC. That result may make the job unnecessary, and the target may already be
+// booting. A DC that has restarted or rejoined counts as another DC, because it has forgotten its jobs.
 //
 // Only a job that uses the same device is waited for, so a hanging device does not delay other devices. A job
 // without a fencedIncarnation is not waited for, because its result is not sent to the next DC.
@@ -109,7 +109,7 @@ func (c *Core) awaitsFormerJob(now time.Time, j *job) bool {
 		return false
 	}
 	running := slices.ContainsFunc(c.jobs, func(former *job) bool {
-		return former.dc != j.dc && former.attempting && former.takesDown() && former.fencedIncarnation != 0 &&
+		return former.attempting && former.takesDown() && former.fencedIncarnation != 0 &&
 			former.Job.Target == j.Job.Target && former.Job.Device.ID == j.Job.Device.ID
 	})
 	return running || slices.ContainsFunc(c.proofs, func(p *proof) bool {
