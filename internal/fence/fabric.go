@@ -74,9 +74,9 @@ func LastUnfencing(doc *cib.Document, node string) string {
 }
 
 // IsUnfencingOutdated reports whether the node's devices have changed since its latest unfencing, or have never unfenced it. digest
-// is the Record.Digest that an unfencing would have now, and position is as in HasOutdatedKey. A record without a digest, such as
-// that of an administrator's request, shows nothing about the parameters.
-func IsUnfencingOutdated(doc *cib.Document, node, digest string, position int) bool {
+// is the Record.Digest that an unfencing would have now. A record without a digest, such as that of an administrator's request,
+// shows nothing about the parameters.
+func IsUnfencingOutdated(doc *cib.Document, node, digest string) bool {
 	records := Records(doc)
 	isKnown, recorded := MayLackOlder(records), digest
 	for _, r := range records {
@@ -84,22 +84,8 @@ func IsUnfencingOutdated(doc *cib.Document, node, digest string, position int) b
 			isKnown, recorded = true, cmp.Or(r.Digest, recorded)
 		}
 	}
-	return !isKnown || HasOutdatedKey(doc, node, position) ||
+	return !isKnown ||
 		slices.ContainsFunc(strings.SplitAfter(digest, ","), func(device string) bool { return !strings.Contains(","+recorded, ","+device) })
-}
-
-// HasOutdatedKey reports whether the node was last unfenced with a reservation key other than the one that a fencing would now
-// remove. By default, fence_scsi derives the key from the node's position in the node list, which starts at 1.
-func HasOutdatedKey(doc *cib.Document, node string, position int) bool {
-	recorded := position
-	for _, r := range Records(doc) {
-		if r.isUnfencingOf(node) && r.Position > 0 {
-			recorded = r.Position
-		}
-	}
-	return recorded != position && slices.ContainsFunc(DevicesOf(doc, 0).On(node), func(d Device) bool {
-		return d.Unfences && d.KeyFollowsPosition() && d.CanFence(node) != No
-	})
 }
 
 func (r Record) isUnfencingOf(node string) bool {
@@ -118,8 +104,11 @@ func CarryOverDigests(before, after *cib.Document) {
 		return ""
 	}
 	for _, state := range cib.NodeStates(after) {
-		if was := digestOf(before, cib.ID(state)); was != "" {
-			replaceDigest(after, cib.NodeName(state), was, digestOf(after, cib.ID(state)))
+		is := strings.SplitAfter(digestOf(after, cib.ID(state)), ",")
+		for i, was := range strings.SplitAfter(digestOf(before, cib.ID(state)), ",") {
+			if was != "" && i < len(is) && was != is[i] {
+				replaceDigest(after, cib.NodeName(state), was, is[i])
+			}
 		}
 	}
 }

@@ -92,24 +92,20 @@ func TestIsUnfencingOutdated(t *testing.T) {
 		want         bool
 	}{
 		{"never unfenced", scsi, nil, true},
-		{"unchanged", scsi, []Record{{Digest: "a:1,b:1,", Position: 2}}, false},
-		{"a device was deleted", scsi, []Record{{Digest: "a:1,c:1,b:1,", Position: 2}}, false},
-		{"a device was added", scsi, []Record{{Digest: "a:1,", Position: 2}}, true},
-		{"a device has changed", scsi, []Record{{Digest: "a:1,b:1,", Position: 2}, {Digest: "a:1,b:0,", Position: 2}}, true},
-		{"similar device name", scsi, []Record{{Digest: "a:1,ab:1,", Position: 2}}, true},
-		{"an administrator's request", scsi, []Record{{Digest: "a:1,b:0,", Position: 2}, {Position: 2}}, true},
+		{"unchanged", scsi, []Record{{Digest: "a:1,b:1,"}}, false},
+		{"a device was deleted", scsi, []Record{{Digest: "a:1,c:1,b:1,"}}, false},
+		{"a device was added", scsi, []Record{{Digest: "a:1,"}}, true},
+		{"a device has changed", scsi, []Record{{Digest: "a:1,b:1,"}, {Digest: "a:1,b:0,"}}, true},
+		{"similar device name", scsi, []Record{{Digest: "a:1,ab:1,"}}, true},
+		{"an administrator's request", scsi, []Record{{Digest: "a:1,b:0,"}, {}}, true},
 		{"release 0.3.0", scsi, []Record{{}}, false},
-		{"another position", scsi, []Record{{Digest: "a:1,b:1,", Position: 3}}, true},
-		{"new key from an administrator", scsi, []Record{{Digest: "a:1,b:1,", Position: 3}, {Position: 2}}, false},
-		{"key from the name", scsi + " key_value=hash", []Record{{Digest: "a:1,b:1,", Position: 3}}, false},
-		{"another agent", "device san provides=unfencing", []Record{{Digest: "a:1,b:1,", Position: 3}}, false},
 	} {
 		doc := parseConfig(t, c.device)
 		for i, r := range c.records {
 			r.ID, r.Target, r.Action, r.State, r.Device = fmt.Sprint(i), "n1", On, Success, "san"
 			doc = mustApply(t, doc, Append(doc, Chain(r, LastHash(Records(doc)))))
 		}
-		if got := IsUnfencingOutdated(doc, "n1", "a:1,b:1,", 2); got != c.want {
+		if got := IsUnfencingOutdated(doc, "n1", "a:1,b:1,"); got != c.want {
 			t.Errorf("%s: IsUnfencingOutdated() = %t, want %t", c.name, got, c.want)
 		}
 	}
@@ -120,16 +116,16 @@ func TestCarryOverDigests_FollowsEachNodesAttribute(t *testing.T) {
 		doc := parseConfig(t, "device san provides=unfencing")
 		for i, digest := range digests {
 			id := fmt.Sprint(i + 1)
-			r := Record{ID: id, Target: "n" + id, Action: On, State: Success, Device: "san", Digest: "old"}
+			r := Record{ID: id, Target: "n" + id, Action: On, State: Success, Device: "san", Digest: "deleted,old,"}
 			state := cib.NewElement("node_state", "id", id, "uname", r.Target)
 			state.AddChild(cib.NewTransient(id, cib.NewTransientPair(id, model.SecureDigestsAttribute, digest)))
 			doc = mustApply(t, doc, append(Append(doc, Chain(r, LastHash(Records(doc)))), cib.ModifyStatus(state)))
 		}
 		return doc
 	}
-	after := withAttributes("new", "old")
-	CarryOverDigests(withAttributes("old", "old"), after)
-	if IsUnfencingOutdated(after, "n1", "new", 1) || IsUnfencingOutdated(after, "n2", "old", 2) {
+	after := withAttributes("new,", "old,")
+	CarryOverDigests(withAttributes("old,", "old,"), after)
+	if IsUnfencingOutdated(after, "n1", "new,") || IsUnfencingOutdated(after, "n2", "old,") {
 		t.Errorf("records = %+v, want the new digest for n1 only", Records(after))
 	}
 }
@@ -155,9 +151,8 @@ func TestPlan_SkipsDeviceWithOutdatedKey(t *testing.T) {
 	for _, c := range []struct{ name, config, want string }{
 		{"only device", scsi, ""},
 		{"second level", scsi + "\ndevice bmc pcmk_host_list=n1\nlevel 1 target=n1 fence_scsi\nlevel 2 target=n1 bmc", "bmc"},
-		{"key from the name", scsi + " key_value=hash", "fence_scsi"},
 	} {
-		req := Request{Target: "n1", Action: Off, TimeoutMS: 1000, Members: []Member{{2, "n2"}}, HasOutdatedKey: true}
+		req := Request{Target: "n1", Action: Off, TimeoutMS: 1000, Members: []Member{{2, "n2"}}, OutdatedKeys: []string{"fence_scsi"}}
 		switch e := NewPlan(parseConfig(t, c.config), req).Begin(time.Time{})[0].(type) {
 		case Run:
 			if e.Device.ID != c.want {
@@ -170,5 +165,35 @@ func TestPlan_SkipsDeviceWithOutdatedKey(t *testing.T) {
 		default:
 			t.Errorf("%s: effect = %+v, want a job or the end", c.name, e)
 		}
+	}
+}
+
+func TestOutdatedKeys(t *testing.T) {
+	const scsi = "device fence_scsi provides=unfencing pcmk_host_list=n1"
+	for _, c := range []struct {
+		name, device string
+		record       Record
+		want         bool // at position 2
+		wantUnfenced bool // likewise, after another unfencing
+	}{
+		{"unchanged", scsi, Record{Position: 2, Keys: "position=2"}, false, false},
+		{"another position", scsi, Record{Position: 3, Keys: "position=3"}, true, true},
+		{"another position than in 0.4.0", scsi, Record{Position: 3}, true, true},
+		{"changed to a hash", scsi + " key_value=hash", Record{Position: 3, Keys: "position=3"}, true, false},
+		{"a hash in 0.4.0", scsi + " key_value=hash", Record{Position: 3}, false, false},
+		{"another explicit key", scsi + " key=b", Record{Position: 2, Keys: "key=a"}, true, false},
+		{"release 0.3.0", scsi, Record{}, false, false},
+		{"another agent", "device san provides=unfencing", Record{Position: 3}, false, false},
+	} {
+		doc := parseConfig(t, c.device)
+		check := func(r Record, id string, want bool) {
+			r.ID, r.Target, r.Action, r.State = id, "n1", On, Success
+			doc = mustApply(t, doc, Append(doc, Chain(r, LastHash(Records(doc)))))
+			if got := OutdatedKeys(doc, "n1", 2); len(got) > 0 != want {
+				t.Errorf("%s, %s unfencing: OutdatedKeys() = %q, want any = %t", c.name, id, got, want)
+			}
+		}
+		check(c.record, "first", c.want)
+		check(Record{Position: 2, Keys: UnfencedKeys(doc, "n1", 2)}, "second", c.wantUnfenced)
 	}
 }

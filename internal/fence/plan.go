@@ -65,8 +65,8 @@ type Request struct {
 	External bool
 	// Device limits an unfencing to one SCSI device. Disks is a comma-separated list that replaces that device's disks.
 	Device, Disks string
-	// HasOutdatedKey is the result of the function HasOutdatedKey for the target.
-	HasOutdatedKey bool
+	// OutdatedKeys is the result of the function OutdatedKeys for the target.
+	OutdatedKeys []string
 	// CheckOnly is true if the target of an unfencing has kept its resources; see Job.CheckOnly.
 	CheckOnly bool
 }

@@ -69,9 +69,9 @@ func (p *Plan) next(now time.Time) []Effect {
 			p.leaveLevel(now)
 			continue
 		}
-		if d := level[p.device]; p.req.HasOutdatedKey && d.KeyFollowsPosition() { // it would cut off another node, or none
-			p.failures = append(p.failures, fmt.Sprintf("device %s cannot cut off %s, because the node's position in the node list has changed "+
-				"since it registered its key. See 'pcs doctor'", d.ID, p.req.Target))
+		if d := level[p.device]; p.req.Action != On && slices.Contains(p.req.OutdatedKeys, d.ID) { // it would cut off another node, or none
+			p.failures = append(p.failures, fmt.Sprintf("device %s cannot cut off %s, because that node has registered another key. "+
+				"Its position in the node list or the device's key parameters have changed", d.ID, p.req.Target))
 		} else if run, ok := p.nextRun(d); ok {
 			return p.hold(now, run)
 		}

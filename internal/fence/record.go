@@ -48,6 +48,8 @@ type Record struct {
 	Fabric bool `json:"fabric,omitempty"`
 	// Position is the place of an unfenced cluster node in the node list, starting at 1. The hash does not cover this field.
 	Position int `json:"position,omitempty"`
+	// Keys says how fence_scsi has derived the keys of an unfenced node; see UnfencedKeys. It is not hashed either.
+	Keys string `json:"keys,omitempty"`
 	// Digest identifies the devices of an unfencing and their parameters, except the private ones. It is not hashed either.
 	Digest string `json:"digest,omitempty"`
 	// Cause is the reason for the fencing. It is nil in the records of earlier releases, and is not hashed either.
@@ -120,6 +122,7 @@ func Records(doc *cib.Document) []Record {
 			r.Hash, r.Archived = e.SelectAttrValue("hash", ""), e.SelectAttrValue("past", "") != ""
 			r.Fabric = e.SelectAttrValue("fabric", "") != ""
 			r.Position, _ = strconv.Atoi(e.SelectAttrValue("position", ""))
+			r.Keys = e.SelectAttrValue("keys", "")
 			r.Digest, r.Cause = e.SelectAttrValue("digest", ""), cause.Decode(e.SelectAttrValue("cause", ""))
 			r.CompletedMS, _ = strconv.ParseInt(e.SelectAttrValue("completed", ""), 10, 64)
 			list = append(list, r)
@@ -129,11 +132,11 @@ func Records(doc *cib.Document) []Record {
 	return list
 }
 
-// replaceDigest changes Record.Digest in the records of a target.
+// replaceDigest changes one device's entry in Record.Digest, in the records of a target.
 func replaceDigest(doc *cib.Document, target, from, to string) {
 	for _, e := range doc.Root().FindElements("./status/" + HistoryTag + "/" + eventTag) {
-		if cib.Value(e, "target") == target && cib.Value(e, "digest") == from {
-			e.CreateAttr("digest", to)
+		if digest := "," + cib.Value(e, "digest"); cib.Value(e, "target") == target && strings.Contains(digest, ","+from) {
+			e.CreateAttr("digest", strings.Replace(digest, ","+from, ","+to, 1)[1:])
 		}
 	}
 }
@@ -203,6 +206,9 @@ func (r Record) element() *cib.Element {
 	}
 	if r.Position > 0 {
 		e.CreateAttr("position", strconv.Itoa(r.Position))
+	}
+	if r.Keys != "" {
+		e.CreateAttr("keys", r.Keys)
 	}
 	if r.Digest != "" {
 		e.CreateAttr("digest", r.Digest)

@@ -13,11 +13,6 @@ const DisksParameter = "devices"
 // SCSIAgents are the fence agents that use SCSI persistent reservations.
 var SCSIAgents = []string{"fence_mpath", "fence_scsi"}
 
-// KeyFollowsPosition reports whether the agent derives a node's reservation key from its position in the node list.
-func (d Device) KeyFollowsPosition() bool {
-	return d.Agent == "fence_scsi" && d.Params["key"] == "" && d.Params["key_value"] != "hash"
-}
-
 // UnfencedMembers returns the online cluster nodes that have access to the disks of a device, with the incarnation of
 // each node. The result is empty if the device is disabled. now is in seconds since 1970.
 func UnfencedMembers(doc *cib.Document, id string, now int64) map[string]string {

@@ -110,9 +110,9 @@ func (c *fenceCoordinator) begin(now time.Time, f *fencing, delayMS int64) {
 		TimeoutMS:  cmp.Or(f.request.TimeoutMS, c.options(now).fenceTimeoutMS),
 		WatchdogMS: c.watchdogWaitMS(now, f.request.Target), NoDelay: f.request.NoDelay, External: f.external,
 		Device: f.request.Device, Disks: f.request.Disks, IsDisarmed: c.refusesSelfFencing(f)}
+	f.params.OutdatedKeys = fence.OutdatedKeys(c.doc, f.request.Target, c.view.position(f.request.Target))
 	if f.request.Action != fence.On {
 		f.params.NotBefore, f.params.LeaseEnd = c.view.node(f.targetID).FenceAfter, c.view.node(f.targetID).LeaseEnd
-		f.params.HasOutdatedKey = fence.MayUnfence(c.doc) && fence.HasOutdatedKey(c.doc, f.request.Target, c.view.position(f.request.Target))
 	} else if !f.recordOnly {
 		f.params.CheckOnly = hasUncheckedAccess(c.doc, f.targetID)
 	}

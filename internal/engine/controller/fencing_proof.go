@@ -63,8 +63,9 @@ func (c *fenceCoordinator) recordProof(now time.Time, f *fencing, p fence.Proven
 	c.log(c.transitionNum, fmt.Sprintf("%s of %s succeeded: %s (%s by %s)", f.request.Action, f.request.Target, p.Proof, strings.Join(p.Devices, ","), p.Delegate))
 	r := c.withInheritedRequester(c.newRecord(now, f))
 	r.State, r.Delegate, r.Device, r.Proof = fence.Success, p.Delegate, strings.Join(p.Devices, ","), p.Proof
-	if r.Fabric = fence.UsedFabric(c.doc, r); r.Fabric && r.Action == fence.On {
+	if r.Fabric = fence.UsedFabric(c.doc, r); r.Fabric && r.Action == fence.On && f.request.Device == "" {
 		r.Position, r.Digest = c.view.position(r.Target), f.digests[1]
+		r.Keys = fence.UnfencedKeys(c.doc, r.Target, r.Position)
 	}
 	ops := append(c.addRecords(r), fence.ClearPending(c.doc, r)...)
 	if r.Action == fence.On && f.request.Device == "" && !f.external {

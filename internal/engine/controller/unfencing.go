@@ -73,11 +73,10 @@ func (c *fenceCoordinator) recordAccess(now time.Time, f *fencing, p fence.Prove
 // status would show nothing about the access that the member has.
 func (c *fenceCoordinator) defersOutdated(now time.Time, f *fencing) bool {
 	target := f.request.Target
-	if f.request.Action != fence.On || !hasUncheckedAccess(c.doc, f.targetID) ||
-		!fence.IsUnfencingOutdated(c.doc, target, f.digests[1], c.view.position(target)) {
+	if f.request.Action != fence.On || !hasUncheckedAccess(c.doc, f.targetID) || !fence.IsUnfencingOutdated(c.doc, target, f.digests[1]) {
 		return false
 	}
-	c.log(c.transitionNum, target+" must be unfenced again, because its devices or its key have changed. "+
+	c.log(c.transitionNum, target+" must be unfenced again, because its devices have changed. "+
 		"The resources that require unfencing stop first")
 	c.submit(step{}, c.deferUnfencing(f, ophistory.DueNow), markUnfenced(f.targetID, now, f.digests))
 	return true

@@ -152,8 +152,8 @@ const (
 	// FenceDeviceFailing (error): The last test of a device failed on all nodes, or on all except its target.
 	FenceDeviceFailing Code = "fence-device-failing"
 	// FenceKeyOutdated (error, warning): A node's position in the node list has changed, and a `fence_scsi` device without
-	// `key_value=hash` derives the node's key from it. The finding is a warning if the node is stopped, or has been unfenced
-	// since.
+	// `key_value=hash` derives the node's key from it. The finding is a warning if the node is stopped, or if release 0.4.0 has
+	// unfenced it since.
 	FenceKeyOutdated Code = "fence-key-outdated"
 	// FencingFailed (warning): The last attempt to fence a node has failed.
 	FencingFailed Code = "fencing-failed"

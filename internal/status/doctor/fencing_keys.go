@@ -11,7 +11,7 @@ import (
 // checkReservationKeys finds the nodes that a fencing by fence_scsi can miss, because their position in the node list has
 // changed.
 //
-// A later unfencing leaves a warning. The agent reports success without registering a node if the disk is reserved under
+// A later unfencing by release 0.4.0 leaves a warning. The agent reports success without registering a node if the disk is reserved under
 // the node's new key, so the record of that unfencing proves nothing.
 func checkReservationKeys(in Cluster, c *model.Cluster) []Finding {
 	devices := slices.DeleteFunc(slices.Clone(fence.DevicesOf(in.CIB, in.Now.Unix()).On("")), func(d fence.Device) bool {
@@ -36,7 +36,7 @@ func checkReservationKeys(in Cluster, c *model.Cluster) []Finding {
 			f := newFinding(Warning, FenceKeyOutdated, "The fence device %s may use the wrong reservation key for a node", d.ID).
 				withEvidence("%s has moved from position %d to %d in the node list, and an unfencing can succeed without registering its new key",
 					n.Name, former, position)
-			if (n.Online || n.Unclean) && fence.HasOutdatedKey(in.CIB, n.Name, position) {
+			if (n.Online || n.Unclean) && slices.Contains(fence.OutdatedKeys(in.CIB, n.Name, position), d.ID) {
 				f = newFinding(Error, FenceKeyOutdated, "The fence device %s cannot fence a node, because it would remove the wrong reservation key", d.ID).
 					withEvidence("%s registered the key for position %d in the node list, but a fencing removes the key for position %d",
 						n.Name, former, position)
