@@ -79,12 +79,12 @@ func remoteNodeChanges(doc *cib.Document, r Result) []cib.Op {
 	switch r.ConnectionChange {
 	case Joined, Rejoined:
 		var ops []cib.Op
-		if node := r.Op.Rsc.ID; ResumesHistory(doc, r.Op, r.RemoteProgress) {
+		if node := r.Op.Rsc.ID; ResumesHistory(doc, node, r.Outcome) {
 			ops = remotenode.Resumed(node)
 		} else {
 			incarnation := remotenode.NextIncarnation(doc, node, r.RunAt)
 			ops = remotenode.Joined(node, r.ConnectionChange == Rejoined, incarnation, r.RemoteProgress.Daemon)
-			ops = append(ops, markReported(doc, node, r.RemoteActive, r.Op.Probe())...) // first, because a history may show a higher role
+			ops = append(ops, markReported(doc, node, r.RemoteActive, r.EndsPause)...) // first, because a history may show a higher role
 			state := cib.NodeState(doc, node)
 			for _, history := range cib.Histories(state) {
 				ops = append(ops, MarkIfActive(doc, state, history)...)

@@ -1,8 +1,8 @@
 package ophistory
 
 import (
-	"regexp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"

@@ -110,6 +110,8 @@ type Outcome struct {
 	// state.
 	StartState     string
 	RemoteProgress RemoteProgress `json:"Past"` // reported by the remote node when it connects
+	// EndsPause is true if the remote node was disconnected only by a restart of gpcsd on this node.
+	EndsPause bool `json:",omitempty"`
 	// RemoteActive lists the resources that may be active according to a connecting remote node; see FormatRemoteActive.
 	RemoteActive string `json:",omitempty"`
 }

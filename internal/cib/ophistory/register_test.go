@@ -17,8 +17,8 @@ func TestRemoteNodeChanges_ResumedConnectionRegistersNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := Result{Outcome: Outcome{ConnectionChange: Rejoined, RemoteProgress: RemoteProgress{Daemon: "d"}}}
-	r.Op.Rsc.ID, r.Op.Operation = "r", Monitor
-	if !ResumesHistory(doc, r.Op, r.RemoteProgress) {
+	r.Op.Rsc.ID, r.EndsPause = "r", true
+	if !ResumesHistory(doc, "r", r.Outcome) {
 		t.Fatal("the connection does not count as resumed")
 	}
 	next, err := txn.Apply(doc, txn.Request{Ops: remoteNodeChanges(doc, r)}, "")

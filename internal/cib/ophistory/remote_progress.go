@@ -30,12 +30,11 @@ func ParseRemoteProgress(text string) RemoteProgress {
 	return RemoteProgress{daemon, n}
 }
 
-// ResumesHistory reports whether a remote node keeps its history when op has connected to it, and its daemon has reported p.
-// A probe connects only after a restart of gpcsd on the router. Even then, the CIB must have the result of every operation
-// that the daemon has run. After any other reconnection, the node is probed.
-func ResumesHistory(doc *cib.Document, op Op, p RemoteProgress) bool {
-	node := op.Rsc.ID
-	if !op.Probe() || doc == nil || p.Daemon == "" || remotenode.Daemon(doc, node) != p.Daemon || LastCallID(doc, node) != p.Call {
+// ResumesHistory reports whether a remote node keeps its history after a connection with the given outcome. That must end a pause,
+// and the CIB must have the result of every operation that the remote daemon has run. Otherwise the node is probed.
+func ResumesHistory(doc *cib.Document, node string, out Outcome) bool {
+	p := out.RemoteProgress
+	if !out.EndsPause || doc == nil || p.Daemon == "" || remotenode.Daemon(doc, node) != p.Daemon || LastCallID(doc, node) != p.Call {
 		return false
 	}
 	state := cib.NodeState(doc, node)

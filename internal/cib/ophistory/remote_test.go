@@ -101,7 +101,7 @@ func TestBatch_KeepsCompleteRemoteHistory(t *testing.T) {
 			t.Fatal(err)
 		}
 		r := Result{Op: Op{Rsc: graph.Resource{ID: "r1", Class: "ocf", Provider: "pacemaker", Type: "remote"}, Operation: c.operation, TransitionKey: "1:1:0:x"},
-			Outcome: Outcome{ConnectionChange: Rejoined, RemoteProgress: ParseRemoteProgress(c.progress)}, CallID: 4}
+			Outcome: Outcome{ConnectionChange: Rejoined, EndsPause: c.operation == Monitor, RemoteProgress: ParseRemoteProgress(c.progress)}, CallID: 4}
 		doc, err = txn.Apply(doc, txn.Request{Ops: Batch(doc, Node{ID: "2", Name: "node2"}, []Result{r}, func(Op) Agent { return Agent{} }, 7)}, "")
 		if err != nil {
 			t.Fatal(err)
@@ -137,7 +137,7 @@ func TestBatch_ErasesHistoryOfReleasedRemoteNode(t *testing.T) {
 			t.Fatal(err)
 		}
 		r := Result{Op: Op{Rsc: graph.Resource{ID: "r1", Class: "ocf", Provider: "pacemaker", Type: "remote"}, Operation: Monitor, TransitionKey: "1:1:0:x"},
-			Outcome: Outcome{ConnectionChange: Joined, RemoteProgress: ParseRemoteProgress("ab-5")}, CallID: 4}
+			Outcome: Outcome{ConnectionChange: Rejoined, EndsPause: true, RemoteProgress: ParseRemoteProgress("ab-5")}, CallID: 4}
 		doc, err = txn.Apply(doc, txn.Request{Ops: Batch(doc, Node{ID: "2", Name: "node2"}, []Result{r}, func(Op) Agent { return Agent{} }, 7)}, "")
 		if err != nil {
 			t.Fatal(err)

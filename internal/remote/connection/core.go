@@ -72,7 +72,7 @@ type link struct {
 	joined bool
 	// lostHistory is true if this connection has made the cluster erase the history of a node that runs "gpcsd remote".
 	lostHistory bool
-	// endsPause is true if a probe has opened this connection, and the remote daemon has kept running; see Inherit.
+	// endsPause is true if this connection replaces one of the previous daemon, and the remote daemon has kept running; see Inherit.
 	endsPause bool
 	// erased is the node_state before the history was erased, or nil if the CIB had none.
 	erased *cib.Element
@@ -109,6 +109,8 @@ type task struct {
 	op    ophistory.Op
 	began time.Time
 	until time.Time // when the action times out
+	// isInherited is true for the first action of a connection that the previous daemon had.
+	isInherited bool
 	// The remaining fields apply only to a start or migrate_from.
 
 	// attemptAt is the deadline of the current attempt or, if link.dial is 0, the time of the next attempt.

@@ -42,9 +42,8 @@ func (c *Core) Manage(now time.Time, id int, op ophistory.Op) []Effect {
 	if timeout <= 0 {
 		timeout = option.DefaultTimeout
 	}
-	t := &task{id: id, op: op, began: now, until: now.Add(timeout)}
+	t := &task{id: id, op: op, began: now, until: now.Add(timeout), isInherited: c.isInherited(op)}
 	done := func(out ophistory.Outcome) { c.emit(Managed{id, out}) }
-	reopens := c.reopens(op)
 	switch op.Operation {
 	case ophistory.Start, ophistory.MigrateFrom:
 		c.start(now, l, t)
@@ -56,7 +55,7 @@ func (c *Core) Manage(now time.Time, id int, op ophistory.Op) []Effect {
 			}
 			l.polls = append(l.polls, t)
 			c.request(now, l, wire.Poke, resourceRef(l.node), nil)
-		case reopens:
+		case t.isInherited && c.reopens(op):
 			c.start(now, l, t)
 		case l.released && op.IntervalMS > 0: // the requested stop cancels this monitor
 		case l.broken != nil && op.IntervalMS > 0:
@@ -216,10 +215,10 @@ func (c *Core) registered(now time.Time, l *link, m *cib.Element) {
 	if t.op.Operation == ophistory.MigrateFrom {
 		out.ConnectionChange = c.connectionChangeAfterMove(l.node, m, now.Sub(t.began))
 	}
-	l.lostHistory = out.ConnectionChange != ophistory.Unchanged && out.RemoteProgress.Daemon != "" &&
-		!ophistory.ResumesHistory(c.doc, t.op, out.RemoteProgress)
 	// After a fencing that the remote daemon has survived, a failed stop would get the node fenced again.
-	l.endsPause = t.op.Probe() && out.ConnectionChange == ophistory.Rejoined && !remotenode.WasFenced(c.doc, l.node)
+	l.endsPause = t.isInherited && out.ConnectionChange == ophistory.Rejoined && c.doc != nil && !remotenode.WasFenced(c.doc, l.node)
+	out.EndsPause = l.endsPause
+	l.lostHistory = out.ConnectionChange != ophistory.Unchanged && out.RemoteProgress.Daemon != "" && !ophistory.ResumesHistory(c.doc, l.node, out)
 	if l.erased = nil; l.lostHistory && c.doc != nil {
 		l.erased = cib.NodeState(c.doc, l.node)
 	}

@@ -64,13 +64,16 @@ func (c *Core) reportUnrecovered(now time.Time, l *link, probe ophistory.Op, rec
 // standby or during a shutdown.
 func (c *Core) Inherit(nodes []string) { c.inherited = nodes }
 
-// reopens reports whether an action of a connection has to open it; see Inherit. It must be called for each action.
+// isInherited reports whether op is the first action of a connection that the previous daemon had; see Inherit. It must be called
+// for each action.
+func (c *Core) isInherited(op ophistory.Op) bool {
+	count := len(c.inherited)
+	c.inherited = slices.DeleteFunc(c.inherited, func(node string) bool { return node == op.Rsc.ID })
+	return len(c.inherited) < count
+}
+
+// reopens reports whether the first action of an inherited connection is a probe that has to open it.
 func (c *Core) reopens(op ophistory.Op) bool {
-	node := op.Rsc.ID
-	if !slices.Contains(c.inherited, node) {
-		return false
-	}
-	c.inherited = slices.DeleteFunc(c.inherited, func(other string) bool { return other == node })
 	return op.Probe() && c.doc != nil && cib.HasQuorum(c.doc) &&
-		!remotenode.HasOtherRouter(c.doc, node, op.Attr("CRM_meta_on_node_uuid")) // a second connection would displace the first
+		!remotenode.HasOtherRouter(c.doc, op.Rsc.ID, op.Attr("CRM_meta_on_node_uuid")) // a second connection would displace the first
 }

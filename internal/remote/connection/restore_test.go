@@ -10,10 +10,13 @@ import (
 )
 
 func TestRestoreRequest_AsksForFailuresOnlyAfterPause(t *testing.T) {
-	for _, c := range []struct{ name, operation, fenced, want string }{
-		{"a restart of the router", ophistory.Monitor, "0", "failure,monitor,parameters"},
-		{"a fencing that the daemon has survived", ophistory.Monitor, "1000", "parameters"},
-		{"a reconnection after a loss", ophistory.Start, "0", "parameters"},
+	for _, c := range []struct {
+		name, operation, inherited, fenced, want string
+	}{
+		{"a restart of the router", ophistory.Monitor, "r1", "0", "failure,monitor,parameters"},
+		{"likewise, without a probe", ophistory.Start, "r1", "0", "failure,monitor,parameters"},
+		{"a fencing that the daemon has survived", ophistory.Monitor, "r1", "1000", "parameters"},
+		{"a reconnection after a loss", ophistory.Start, "r2", "0", "parameters"},
 	} {
 		doc, err := cib.Parse([]byte(`<cib have-quorum="1"><status><node_state id="r1" remote_node="true" node_fenced="` + c.fenced + `"/></status></cib>`))
 		if err != nil {
@@ -22,7 +25,7 @@ func TestRestoreRequest_AsksForFailuresOnlyAfterPause(t *testing.T) {
 		k := newFixture(t)
 		k.core.Document(begin, doc)
 		k.core.MemberLost(begin)
-		k.core.Inherit([]string{"r1"})
+		k.core.Inherit([]string{c.inherited})
 		k.manage(c.operation)
 		k.expect(k.core.Dialed(begin, 1, nil), "send 1 register")
 		k.reply(1, 0, wire.Uptime, "3600", wire.RemoteProgress, "ab-6")
