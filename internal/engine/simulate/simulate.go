@@ -12,6 +12,7 @@ import (
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/leftrunning"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/ophistory"
 )
 
 // Report describes a simulated transition.
@@ -152,11 +153,12 @@ func (r *runner) resourceAction(a *graph.Action) {
 	r.write(state, done)
 }
 
-// fence marks a node as down and erases its history and transient attributes. Unfencing changes nothing.
+// fence marks a node as down and erases its history and transient attributes. For an unfencing, see recordUnfencing.
 func (r *runner) fence(a *graph.Action) {
 	action := a.Attr("CRM_meta_stonith_action")
 	r.addStep(cib.NewElement("fencing_action", "target", a.Node, "op", action), "Fencing %s (%s)", a.Node, action)
 	if action == "on" {
+		recordUnfencing(r.nodeState(a), a)
 		return
 	}
 	e := r.nodeState(a)
@@ -263,4 +265,22 @@ func nextCall(rsc *cib.Element) int {
 		}
 	}
 	return top + 1
+}
+
+// recordUnfencing updates the attributes that would make the scheduler repeat the unfencing a. As in Pacemaker, the status that
+// Pacemaker has written stays as it is.
+func recordUnfencing(state *cib.Element, a *graph.Action) {
+	if cib.Incarnation(state) == "" {
+		return
+	}
+	for _, pair := range cib.Transient(state) {
+		switch cib.Name(pair) {
+		case ophistory.UnfencingDueAttribute:
+			pair.Parent().RemoveChild(pair)
+		case model.AllDigestsAttribute:
+			pair.CreateAttr("value", a.Attr("CRM_meta_digests_all"))
+		case model.SecureDigestsAttribute:
+			pair.CreateAttr("value", a.Attr("CRM_meta_digests_secure"))
+		}
+	}
 }
