@@ -8,6 +8,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cib/leftrunning"
+	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/fence"
 	"gpcs/internal/status/remedy"
@@ -84,6 +85,25 @@ func Warnings(doc *cib.Document, stonith, watchdog bool) []Warning {
 	}
 	for _, r := range leftrunning.Absent(doc) {
 		found = append(found, Warning{Text: LeftRunningText(r)})
+	}
+	return append(found, unfencingWarnings(doc)...)
+}
+
+// unfencingWarnings returns a warning for each node whose unfencing waits for its resources.
+func unfencingWarnings(doc *cib.Document) (found []Warning) {
+	for _, state := range cib.NodeStates(doc) {
+		for _, pair := range cib.Transient(state) {
+			if cib.Name(pair) != ophistory.UnfencingDueAttribute {
+				continue
+			}
+			text := "Node '%s' has missed a change of a fence device, and may lack access to its storage.\n" +
+				"It is unfenced once the resources that require unfencing have stopped there. Check whether one is unmanaged or blocked"
+			if cib.PairValue(pair) == ophistory.DueWhenIdle {
+				text = "The monitor of a SCSI fence agent has failed on node '%s', which may be unable to fence other nodes.\n" +
+					"The node is unfenced again once the resources that require unfencing have moved away"
+			}
+			found = append(found, Warning{Text: fmt.Sprintf(text, cib.NodeName(state))})
+		}
 	}
 	return found
 }
