@@ -22,7 +22,7 @@ func (cb *constraintBuilder) unpackConstraints() {
 			cb.unpackOrder(cib.ReadConstraint(e))
 		case "rsc_ticket":
 			for _, tc := range cb.ReadTicketConstraint(e) {
-				cb.tickets, cb.hasTickets = append(cb.tickets, tc), true
+				cb.tickets = append(cb.tickets, tc)
 				cb.resource(tc.Resource).eachLeaf(func(r *resource) { cb.applyTicket(r, tc) })
 			}
 		}

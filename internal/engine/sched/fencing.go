@@ -45,7 +45,8 @@ func (as *actionSet) fenceAction(n *node, op string, isOptional bool, reason str
 		a.meta.Set("stonith_action", op)
 		isChanged := as.deviceDigests(a)
 		if op == "on" {
-			n.keepsAccessAsIs = n.UnfencingWithheld() || as.postponesUnfencing(n, isChanged)
+			waitsUntilIdle := n.unfencingDue() == ophistory.DueWhenIdle && !isChanged && len(as.activeDependents(n)) > 0
+			n.keepsAccessAsIs = n.UnfencingWithheld() || n.isPostponed || waitsUntilIdle
 			isChanged = isChanged || n.unfencingDue() != ""
 		}
 		isOptional = isOptional && !isChanged

@@ -54,6 +54,8 @@ type variant struct {
 	// expectPromotable makes an instance promotable if it has yet to start. Agents set a promotion score only for a
 	// running instance.
 	expectPromotable bool
+	// postponed lists the nodes that are not unfenced again; see unfencedUnderDependents.
+	postponed []*model.Node
 }
 
 // service is something that must run at least once: a primitive, any instance of it, or its promoted role.
@@ -98,7 +100,7 @@ func neededNodes(c *model.Cluster, opts Options) []*model.Node {
 // servicesWith returns the services that would run if the given nodes were released. Fence devices are omitted, because
 // they can be used while they are stopped.
 func servicesWith(c *model.Cluster, opts Options, released []*model.Node) map[service]bool {
-	ws := newVariantWorkspace(c, Options{Now: opts.Now, Sanitized: opts.Sanitized}, variant{released, true})
+	ws := newVariantWorkspace(c, Options{Now: opts.Now, Sanitized: opts.Sanitized}, variant{released: released, expectPromotable: true})
 	orderActions(buildActions(placeResources(buildConstraints(ws))))
 	services := map[service]bool{}
 	for _, r := range ws.All {
@@ -125,6 +127,9 @@ func newVariantWorkspace(c *model.Cluster, opts Options, v variant) *workspace {
 	ws.expectPromotable = v.expectPromotable
 	for _, n := range v.released {
 		ws.node(n).Standby = false
+	}
+	for _, n := range v.postponed {
+		ws.node(n).isPostponed = true
 	}
 	return ws
 }

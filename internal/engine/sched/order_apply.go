@@ -34,7 +34,7 @@ func (oa *orderApplier) applyOrderings() {
 	}
 	oa.updateAfterBlockedChildren()
 	oa.dropInvalidOrderings()
-	oa.waitForBlockedStops()
+	oa.orderAfterPartialStops()
 }
 
 // updateAfterBlockedChildren updates the actions that follow a blocked action of a group member or clone instance. An

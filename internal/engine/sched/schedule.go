@@ -41,6 +41,17 @@ func unpack(doc *cib.Document, opts Options) (*model.Cluster, error) {
 
 func schedule(c *model.Cluster, opts Options) *Result {
 	v := variant{released: neededNodes(c, opts)}
+	for {
+		result, final := scheduleVariant(c, opts, v)
+		postponed := final.unfencedUnderDependents()
+		if len(postponed) == 0 {
+			return result
+		}
+		v.postponed = append(v.postponed, postponed...)
+	}
+}
+
+func scheduleVariant(c *model.Cluster, opts Options, v variant) (*Result, decided) {
 	constraints := spareDependents(buildConstraints(newVariantWorkspace(c, opts, v)), v)
 	ws := constraints.workspace
 	placement := placeResources(constraints)
@@ -49,5 +60,5 @@ func schedule(c *model.Cluster, opts Options) *Result {
 	g, summary := exportGraph(final)
 	return &Result{
 		Cluster: c, Graph: g, Summary: summary, Scores: ws.scores, Colocations: Colocations{ws}, actions: final.actions,
-	}
+	}, final
 }

@@ -90,7 +90,7 @@ func (cb *constraintBuilder) avoidWithheldNodes(top *resource) {
 		return
 	}
 	for _, n := range cb.Nodes {
-		if n.UnfencingWithheld() && !n.unfenced() && !slices.Contains(top.activeNodes, n) {
+		if (n.isPostponed || n.UnfencingWithheld() && !n.unfenced()) && !slices.Contains(top.activeNodes, n) {
 			top.eachLeaf(func(r *resource) {
 				if r.IsFenceDevice || cb.needsUnfencing(r) {
 					cb.banFrom(r, n)
@@ -108,20 +108,35 @@ func (n *node) unfencingDue() string {
 	return n.Attributes.Get(ophistory.UnfencingDueAttribute)
 }
 
-// postponesUnfencing reports whether the unfencing that is due on n waits for an active resource that will not stop for it.
-// isChanged is true if a device has changed since the check of the node's access.
-func (ws *workspace) postponesUnfencing(n *node, isChanged bool) (postpones bool) {
-	due := n.unfencingDue()
-	if due == "" {
-		return false
-	}
+// activeDependents returns the resources that require unfencing and are active on n.
+func (ws *workspace) activeDependents(n *node) (active []*resource) {
 	for _, top := range ws.Resources {
 		top.eachLeaf(func(r *resource) {
-			stops := r.Managed && !r.Blocked && (isChanged || due == ophistory.DueNow)
-			postpones = postpones || ws.needsUnfencing(r) && slices.Contains(r.RunningOn, n) && !stops
+			if ws.needsUnfencing(r) && slices.Contains(r.RunningOn, n) {
+				active = append(active, r)
+			}
 		})
 	}
-	return postpones
+	return active
+}
+
+// unfencedUnderDependents returns the nodes that the graph unfences again although a dependent resource does not stop first. The
+// scheduler must run again without those unfencings, because each also restarts the other dependents. As in Pacemaker, an unmanaged
+// resource does not delay an unfencing that an administrator's change has just caused.
+func (d decided) unfencedUnderDependents() (nodes []*model.Node) {
+	for _, n := range d.Nodes {
+		if !d.Unfencing || !d.nativeRules() || !n.unfenced() || n.isPostponed {
+			continue
+		}
+		on := d.globalActions["stonith-"+n.Name+"-on"]
+		if on != nil && belongsInGraph(on) && slices.ContainsFunc(d.activeDependents(n), func(r *resource) bool {
+			stop := r.find("", ophistory.Stop, n)
+			return (r.Managed || n.unfencingDue() != "") && (stop == nil || !belongsInGraph(stop))
+		}) {
+			nodes = append(nodes, n.Node)
+		}
+	}
+	return nodes
 }
 
 // keptAccess reports whether n has only lost the record of its unfencing. Its unfencing then only checks its access, and restarts

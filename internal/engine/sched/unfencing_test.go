@@ -51,6 +51,7 @@ func TestSchedule_DueUnfencingNeverRunsUnderDependents(t *testing.T) {
 		{"outdated", "now; primitive db; db on n1", restart},
 		{"outdated and unmanaged", "now; primitive db; db on n1; primitive fs is-managed=false; fs on n1", ""},
 		{"outdated in maintenance", "now; primitive db; db on n1; option maintenance-mode=true", ""},
+		{"no start while postponed", "now; primitive db is-managed=false; db on n1; primitive app", ""},
 		{"confirmed", "idle; primitive db; db on n1", ""},
 		{"confirmed, and changed since", "idle #digests-all=old; primitive db; db on n1", restart},
 		{"confirmed, without dependents", "idle; primitive web requires=quorum; web on n1", "start fence@n1 stonith-n1-on stop fence@n1"},

@@ -20,7 +20,6 @@ type workspace struct {
 
 	expectPromotable bool // see variant
 	sparesDependents bool // see spareDependents
-	hasTickets       bool // the configuration has a ticket constraint; valid once the constraints are read
 }
 
 // node is the working state for a node.
@@ -32,6 +31,7 @@ type node struct {
 	reconnecting     int   // assigned connections to remote nodes that were shut down or fenced; see resourceCount
 	free             []int // remaining capacity, parallel to Utilization; see freeCapacity
 	keepsAccessAsIs  bool  // its unfencing must not run; fenceAction sets it when it creates that action
+	isPostponed      bool  // see variant.postponed
 	// probeAll sets these fields before it creates the probes on the node.
 	skipsDiscovery bool     // discovery is turned off for all resources
 	marked         []string // see markedOn
