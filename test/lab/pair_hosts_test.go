@@ -12,11 +12,13 @@ import (
 	"time"
 )
 
-// prepareDisk links /dev/watchdog to the host's simulated watchdog. On a cluster node, it also replaces nginx and
-// PostgreSQL with the package files of the oldest and the newest version on the mirror. The node installs them after it
-// has booted, so that the packages enable and start their units, and each node has a database of its own.
-const prepareDisk = `echo "L /dev/watchdog - - - - /mnt/watchdogs/$1" >/etc/tmpfiles.d/watchdog.conf
-services="nginx nginx-common postgresql-$(ls /usr/lib/postgresql)"
+// linkWatchdog links /dev/watchdog to the host's simulated watchdog.
+const linkWatchdog = `echo "L /dev/watchdog - - - - /mnt/watchdogs/$1" >/etc/tmpfiles.d/watchdog.conf`
+
+// prepareDisk removes nginx and PostgreSQL. A cluster node gets the package files of the oldest and the newest version on
+// the mirror instead. The node installs them after it has booted, so that the packages enable and start their units, and
+// each node has a database of its own.
+const prepareDisk = `services="nginx nginx-common postgresql-$(ls /usr/lib/postgresql)"
 dpkg --purge nginx-light libnginx-mod-http-echo postgresql $services
 if [ $1 != ` + witness + ` ]; then
 	apt-get install -y kmod # the Filesystem agent checks for modprobe
@@ -34,12 +36,12 @@ type host struct {
 	mayReset atomic.Bool
 }
 
-// bootPair boots the three hosts, without cluster software.
-func bootPair(t *testing.T) *pair {
+// bootPair boots hosts with watchdogs, but without cluster software. The script prepare runs on each disk first.
+func bootPair(t *testing.T, count int, prepare string) *pair {
 	watchdogs := t.TempDir()
 	t.Setenv("LAB_BIND", watchdogs+":/mnt/watchdogs")
-	beforeBoot(t, prepareDisk)
-	p := &pair{testLab: bootPairProfile(t, 3), hosts: map[string]*host{}, clients: map[service]*client{}}
+	beforeBoot(t, linkWatchdog+"\n"+prepare)
+	p := &pair{testLab: bootPairProfile(t, count), hosts: map[string]*host{}, clients: map[service]*client{}}
 	for _, n := range p.names {
 		p.hosts[n] = &host{}
 		p.startWatchdog(n, filepath.Join(watchdogs, n))

@@ -65,7 +65,7 @@ type pair struct {
 // The test builds README's cluster as the manual says, and then does a year's work in it while clients use it. No
 // acknowledged commit may be lost, no host may be reset unasked, nothing may run twice, and no advice may do harm.
 func TestPair(t *testing.T) {
-	p := bootPair(t)
+	p := bootPair(t, 3, prepareDisk)
 	p.installHosts(p.names...)
 	p.startClient(site, requestSite)
 	p.followTutorial()
