@@ -173,7 +173,10 @@ func (s *stateReader) classifyExit(h *cib.HistoryEntry, exit int, expired bool) 
 	case ophistory.RCNotRunning:
 		if h.Probe() || h.Expected == exit || !s.rsc.Managed {
 			s.rsc.Role = RoleStopped
-			s.onFail = onFailIgnore
+			// gpcs restores a recovered failure together with a probe. Like the stop that it replaces, that ends no standby.
+			if s.onFail != onFailStandby || !h.Probe() || !s.node.recordedByGPCS() {
+				s.onFail = onFailIgnore
+			}
 			s.rsc.NextRole = RoleUnknown
 			return cib.ExecDone
 		}

@@ -247,7 +247,7 @@ func (c *Core) handleResult(now time.Time, l *link, m *cib.Element) {
 	}
 	if o.op.Attr(lrm.RestoreAttr) != "" {
 		wire.ReadFailures(m, o.op.Rsc, &received)
-		received.RecoveredApplies = received.Recovered != nil && c.staysStopped(l, received)
+		received.RecoveredApplies = c.keepsEffect(now, l, o.op.Rsc.ID, received)
 	}
 	if c.withhold(now, o, received) || c.reportUnrecovered(now, l, o.op, received) {
 		return

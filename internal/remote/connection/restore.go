@@ -35,11 +35,15 @@ func (c *Core) withRestoreRequest(l *link, op ophistory.Op) ophistory.Op {
 	return op
 }
 
-// staysStopped reports whether the recovered failure in the result of a probe keeps its effect, such as that of on-fail=stop. It
-// does not if the resource runs on any node, because an earlier release may have forgotten the failure and started it.
-func (c *Core) staysStopped(l *link, probe ophistory.Result) bool {
-	return l.endsPause && probe.Status == cib.ExecDone && probe.RC == ophistory.RCNotRunning && len(probe.Unrecovered) == 0 &&
-		!lrm.IsActiveElsewhere(c.doc, l.node, probe.Op.Rsc.ID)
+// keepsEffect reports whether the recovered failure in the result of a probe for rsc keeps its on-fail response. Except for standby,
+// it does not if the resource runs on any node. An earlier release may have forgotten on-fail=stop, and started it.
+func (c *Core) keepsEffect(now time.Time, l *link, rsc string, probe ophistory.Result) bool {
+	if probe.Recovered == nil || !l.endsPause || probe.Status != cib.ExecDone || probe.RC != ophistory.RCNotRunning || len(probe.Unrecovered) > 0 {
+		return false
+	}
+	primitive, _, _ := strings.Cut(rsc, ":")
+	onFail := option.NewReader(c.doc).Operation(primitive, probe.Recovered.Op.Operation, now.Unix()).Get("on-fail")
+	return strings.EqualFold(onFail, "standby") || !lrm.IsActiveElsewhere(c.doc, l.node, rsc)
 }
 
 // reportUnrecovered reports the failed action that a remote node has returned with the result of a probe, and cancels that
