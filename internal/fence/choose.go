@@ -26,7 +26,8 @@ func (p *Plan) nextRun(d Device) (Run, bool) {
 	r := Run{Seq: p.seq, Node: m, Job: Job{Device: d, Action: p.req.Action, Target: p.req.Target,
 		NeedsHostCheck: d.CanFence(p.req.Target) == Ask && !p.poweringOn}}
 	r.OnlyIfAutomatic, r.CheckOnly = onlyIfAutomatic, p.req.CheckOnly
-	r.OnlyIfOn = r.CheckOnly && d.Unfences && !slices.Contains(p.req.OutdatedKeys, d.ID) // the status would be that of another key
+	// With an outdated key, the agent would report the status of the wrong key.
+	r.OnlyIfOn = r.CheckOnly && d.Unfences && !slices.Contains(p.req.OutdatedKeys, d.ID)
 	p.chooseAction(&r)
 	if r.NeedsHostCheck && !a.fullTimeout && d.hasDefaultHostCheckTimeout() {
 		r.HostCheckTimeoutMS = hostCheckTimeout.Milliseconds()

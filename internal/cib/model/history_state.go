@@ -173,7 +173,7 @@ func (s *stateReader) classifyExit(h *cib.HistoryEntry, exit int, expired bool) 
 	case ophistory.RCNotRunning:
 		if h.Probe() || h.Expected == exit || !s.rsc.Managed {
 			s.rsc.Role = RoleStopped
-			// gpcs restores a recovered failure together with a probe. Like the stop that it replaces, that ends no standby.
+			// After a restart, gpcs restores an earlier failure together with a probe. That probe must not end on-fail=standby.
 			if s.onFail != onFailStandby || !h.Probe() || !s.node.recordedByGPCS() {
 				s.onFail = onFailIgnore
 			}
@@ -226,7 +226,8 @@ func (s *stateReader) pending(h *cib.HistoryEntry) {
 	case h.Task == ophistory.Start:
 		r.StartPending = true
 		s.setActive()
-		// The entry has replaced that of the stop which recovered an earlier failure. Pacemaker's scheduler seldom sees it.
+		// A pending start overwrites the entry of the preceding stop, so it must end an earlier failure as that stop did.
+		// Pacemaker's scheduler rarely runs while a start is pending.
 		if s.u.forExecution || s.node.recordedByGPCS() {
 			s.clearFailure()
 		}
