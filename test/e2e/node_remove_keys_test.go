@@ -55,7 +55,7 @@ pcs resource enable db --wait`)
 	}
 	awaitShellOutput(t, c, "node1", "pcs doctor | grep ^ERROR", code)
 	sh(t, c, "node1", "stonith_admin --unfence node3")
-	if out := sh(t, c, "node1", "pcs stonith fence node3 2>&1 || true"); !strings.Contains(out, "has registered another key") {
+	if out := sh(t, c, "node1", "pcs stonith fence node3 2>&1 || true"); !strings.Contains(out, "may have registered another key") {
 		t.Fatalf("fencing of node3 after its unfencing at the new position, want a refusal:\n%s", out)
 	}
 
