@@ -169,6 +169,7 @@ func TestPlan_SkipsDeviceWithOutdatedKey(t *testing.T) {
 }
 
 func TestOutdatedKeys(t *testing.T) {
+	const mpath = "device fence_mpath provides=unfencing pcmk_host_map="
 	const scsi = "device fence_scsi provides=unfencing pcmk_host_list=n1"
 	for _, c := range []struct {
 		name, device string
@@ -182,6 +183,10 @@ func TestOutdatedKeys(t *testing.T) {
 		{"changed to a hash", scsi + " key_value=hash", Record{Position: 3, Keys: "position=3"}, true, false},
 		{"a hash in 0.4.0", scsi + " key_value=hash", Record{Position: 3}, false, false},
 		{"another explicit key", scsi + " key=b", Record{Position: 2, Keys: "key=a"}, true, false},
+		{"hash of another name", scsi + " key_value=hash pcmk_host_map=n1:other", Record{Position: 2, Keys: "hash"}, true, false},
+		{"same multipath key", mpath + "n1:1;n2:2", Record{Position: 3, Keys: "key=1"}, false, false},
+		{"another multipath key", mpath + "n1:2;n2:1", Record{Position: 2, Keys: "key=1"}, true, false},
+		{"multipath in 0.4.0", mpath + "n1:1", Record{Position: 3}, false, false},
 		{"release 0.3.0", scsi, Record{}, false, false},
 		{"another agent", "device san provides=unfencing", Record{Position: 3}, false, false},
 	} {

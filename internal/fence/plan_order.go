@@ -71,7 +71,7 @@ func (p *Plan) next(now time.Time) []Effect {
 		}
 		if d := level[p.device]; p.req.Action != On && slices.Contains(p.req.OutdatedKeys, d.ID) { // it would cut off another node, or none
 			p.failures = append(p.failures, fmt.Sprintf("device %s cannot cut off %s, because that node may have registered another key. "+
-				"Its position in the node list or the device's key parameters have changed", d.ID, p.req.Target))
+				"Its position in the node list, its entry in pcmk_host_map or the device's key parameters have changed", d.ID, p.req.Target))
 		} else if run, ok := p.nextRun(d); ok {
 			return p.hold(now, run)
 		}

@@ -8,28 +8,33 @@ import (
 	"gpcs/internal/cib"
 )
 
-// fence_scsi removes the reservation key that it derives for its target now, and reports success even if the target has
-// registered another one. Each unfencing therefore records where its keys came from, in Record.Keys.
+// fence_scsi and fence_mpath remove the reservation key that they derive for their target now, and report success even if the
+// target has registered another one. Each unfencing therefore records where its keys came from, in Record.Keys.
 
 // positionalKey begins the source of a key that depends on a node's position in the node list.
 const positionalKey = "position="
 
 // keySource returns what determines the reservation key of a node at a position in the node list, which starts at 1. It returns ""
-// for other agents than fence_scsi.
-func (d Device) keySource(position int) string {
+// if the agent has no keys.
+func (d Device) keySource(node string, position int) string {
+	word := func(text string) string { return strings.Join(strings.Fields(text), "") }
 	switch {
-	case d.Agent != "fence_scsi":
+	case d.Agent != "fence_scsi" && d.Agent != "fence_mpath":
 		return ""
 	case d.Params["key"] != "":
-		return "key=" + strings.Join(strings.Fields(d.Params["key"]), "")
-	case d.Params["key_value"] == "hash":
-		return "hash"
+		return "key=" + word(d.Params["key"])
+	case d.Agent == "fence_mpath":
+		return "key=" + word(d.Plug(node))
+	case d.Params["key_value"] != "hash":
+		return positionalKey + strconv.Itoa(position)
+	case d.Plug(node) != node:
+		return "hash=" + word(d.Plug(node))
 	}
-	return positionalKey + strconv.Itoa(position)
+	return "hash"
 }
 
 // KeyFollowsPosition reports whether the agent derives a node's reservation key from its position in the node list.
-func (d Device) KeyFollowsPosition() bool { return strings.HasPrefix(d.keySource(0), positionalKey) }
+func (d Device) KeyFollowsPosition() bool { return strings.HasPrefix(d.keySource("", 0), positionalKey) }
 
 // keyedDevices returns the devices that register a key for a node when they unfence it, with the parameters that they have there.
 func keyedDevices(doc *cib.Document, node string) []Device {
@@ -37,7 +42,7 @@ func keyedDevices(doc *cib.Document, node string) []Device {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(DevicesOf(doc, 0).On(node)), func(d Device) bool {
-		return !d.Unfences || d.keySource(0) == "" || d.CanFence(node) == No
+		return !d.Unfences || d.keySource(node, 0) == "" || d.CanFence(node) == No
 	})
 }
 
@@ -64,7 +69,7 @@ func OutdatedKeys(doc *cib.Document, node string, position int) (ids []string) {
 	}
 	sources, isComplete := registeredKeys(doc, node)
 	for _, d := range devices {
-		if len(sources) > 0 && (isComplete || d.KeyFollowsPosition()) && !slices.Contains(sources, d.keySource(position)) {
+		if len(sources) > 0 && (isComplete || d.KeyFollowsPosition()) && !slices.Contains(sources, d.keySource(node, position)) {
 			ids = append(ids, d.ID)
 		}
 	}
@@ -76,7 +81,7 @@ func OutdatedKeys(doc *cib.Document, node string, position int) (ids []string) {
 func UnfencedKeys(doc *cib.Document, node string, position int) string {
 	var sources []string
 	for _, d := range keyedDevices(doc, node) {
-		source := d.keySource(position)
+		source := d.keySource(node, position)
 		earlier, _ := registeredKeys(doc, node)
 		if i := slices.IndexFunc(earlier, func(s string) bool { return strings.HasPrefix(s, positionalKey) }); i >= 0 && d.KeyFollowsPosition() {
 			source = earlier[i]

@@ -153,7 +153,7 @@ const (
 	FenceDeviceFailing Code = "fence-device-failing"
 	// FenceKeyOutdated (error, warning): A node's position in the node list has changed, and a `fence_scsi` device without
 	// `key_value=hash` derives the node's key from it. The finding is a warning if the node is stopped, or if release 0.4.0 has
-	// unfenced it since.
+	// unfenced it since. It also reports a key of `fence_scsi` or `fence_mpath` that a parameter has changed since the unfencing.
 	FenceKeyOutdated Code = "fence-key-outdated"
 	// FencingFailed (warning): The last attempt to fence a node has failed.
 	FencingFailed Code = "fencing-failed"

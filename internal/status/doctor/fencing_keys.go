@@ -8,15 +8,15 @@ import (
 	"gpcs/internal/fence"
 )
 
-// checkReservationKeys finds the nodes that a fencing by fence_scsi can miss, because their position in the node list has
-// changed.
+const refusedKeySummary = "The fence device %s cannot fence a node, because it may remove the wrong reservation key"
+
+// checkReservationKeys finds the nodes that a fencing by SCSI reservations can miss, because their position in the node list or
+// the device's parameters have changed.
 //
 // A later unfencing by release 0.4.0 leaves a warning. The agent reports success without registering a node if the disk is reserved under
 // the node's new key, so the record of that unfencing proves nothing.
 func checkReservationKeys(in Cluster, c *model.Cluster) []Finding {
-	devices := slices.DeleteFunc(slices.Clone(fence.DevicesOf(in.CIB, in.Now.Unix()).On("")), func(d fence.Device) bool {
-		return !d.Unfences || !d.KeyFollowsPosition()
-	})
+	devices := slices.DeleteFunc(slices.Clone(fence.DevicesOf(in.CIB, in.Now.Unix()).On("")), func(d fence.Device) bool { return !d.Unfences })
 	if len(devices) == 0 || !c.Config.Fencing {
 		return nil
 	}
@@ -30,15 +30,19 @@ func checkReservationKeys(in Cluster, c *model.Cluster) []Finding {
 		n, position := c.Nodes[at], i+1
 		former := formerPosition(records, n.Name, position)
 		for _, d := range devices {
-			if former == 0 || d.CanFence(n.Name) == fence.No {
+			isRefused := (n.Online || n.Unclean) && slices.Contains(fence.OutdatedKeys(in.CIB, n.Name, position), d.ID)
+			if former == 0 || !d.KeyFollowsPosition() || d.CanFence(n.Name) == fence.No {
+				if isRefused {
+					found = append(found, changedKey(d.ID, n.Name))
+				}
 				continue
 			}
 			f := newFinding(Warning, FenceKeyOutdated, "The fence device %s may use the wrong reservation key for a node", d.ID).
 				withEvidence("%s has moved from position %d to %d in the node list, and an unfencing can succeed without registering its new key",
 					n.Name, former, position)
-			if (n.Online || n.Unclean) && slices.Contains(fence.OutdatedKeys(in.CIB, n.Name, position), d.ID) {
-				f = newFinding(Error, FenceKeyOutdated, "The fence device %s cannot fence a node, because it would remove the wrong reservation key", d.ID).
-					withEvidence("%s registered the key for position %d in the node list, but a fencing removes the key for position %d",
+			if isRefused {
+				f = newFinding(Error, FenceKeyOutdated, refusedKeySummary, d.ID).
+					withEvidence("%s was unfenced at position %d in the node list, but a fencing removes the key for position %d",
 						n.Name, former, position)
 			}
 			found = append(found, f.forResource(d.ID).onNodes(n.Name).withFix("while all nodes are online, run 'pcs stonith update %s key_value=hash', "+
@@ -46,6 +50,13 @@ func checkReservationKeys(in Cluster, c *model.Cluster) []Finding {
 		}
 	}
 	return found
+}
+
+// changedKey returns the finding for a node whose key the device's parameters have changed.
+func changedKey(device, node string) Finding {
+	return newFinding(Error, FenceKeyOutdated, refusedKeySummary, device).forResource(device).onNodes(node).
+		withEvidence("pcmk_host_map, key or key_value now selects another key for %s than at its last unfencing", node).
+		withFix("restore the parameter. To use the new key instead, reboot %s, so that it is unfenced again", node)
 }
 
 // formerPosition returns the latest position, other than the current one, at which a node was unfenced. It returns 0 if

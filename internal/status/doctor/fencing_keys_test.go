@@ -66,3 +66,24 @@ func TestCheckReservationKeys(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckReservationKeys_ChangedHostMap(t *testing.T) {
+	for hostMap, want := range map[string]string{"a:1;b:2;c:3": "", "a:2;b:1": "error a"} {
+		in := setup{devices: strings.Replace(fenceAgent("mpath", "fence_mpath", "pcmk_host_map="+hostMap), "</primitive>",
+			pairs("meta_attributes", "mpath", "provides=unfencing")+"</primitive>", 1)}.cluster(t)
+		in.State = &api.State{}
+		status := in.CIB.Find("status")
+		status.AddChild(cib.NewElement("node_state", "id", "1", "uname", "a", "in_ccm", "true", "crmd", "online", "join", "member", "expected", "member"))
+		status.CreateElement(fence.HistoryTag).AddChild(cib.NewElement("fence_event", "target", "a", "position", "1", "keys", "key=1",
+			"action", fence.On, "state", fence.Success, "device", "mpath", "completed", fmt.Sprint(testNow.UnixMilli())))
+		var got []string
+		for _, f := range CheckConfiguration(in) {
+			if f.Code == FenceKeyOutdated {
+				got = append(got, fmt.Sprintf("%s %s", f.Severity, joinNames(f.Nodes)))
+			}
+		}
+		if joinNames(got) != want {
+			t.Errorf("%s: findings = %q, want %q", hostMap, got, want)
+		}
+	}
+}
