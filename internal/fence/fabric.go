@@ -74,8 +74,8 @@ func LastUnfencing(doc *cib.Document, node string) string {
 }
 
 // IsUnfencingOutdated reports whether the node's devices have changed since its latest unfencing, or have never unfenced it. digest
-// is the Record.Digest that an unfencing would have now. A record from an administrator's request or from release
-// 0.3.0 has no digest, and shows nothing about the parameters.
+// is the Record.Digest that an unfencing would have now. A record without a digest, such as one from
+// release 0.3.0, shows nothing about the parameters.
 func IsUnfencingOutdated(doc *cib.Document, node, digest string) bool {
 	records := Records(doc)
 	isKnown, recorded := MayLackOlder(records), digest

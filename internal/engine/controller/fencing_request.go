@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/remotenode"
 	"gpcs/internal/fence"
@@ -74,6 +75,9 @@ func (c *fenceCoordinator) handleRequest(now time.Time, req FenceRequest) []Effe
 			reason := fmt.Sprintf("there is no node '%s', and no fence device lists that name", req.Target)
 			return []Effect{FenceAnswer{ID: req.ID, Error: reason, Cause: fence.NoDevice}}
 		}
+	}
+	if req.Action == fence.On { // the scheduler unfences the node again if its devices differ from these digests
+		f.digests[1] = transientValue(cib.NodeState(c.doc, f.targetID), model.SecureDigestsAttribute)
 	}
 	if f.request = req; req.ID != "" {
 		f.waiters = []FenceRequest{req}

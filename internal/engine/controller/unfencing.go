@@ -132,9 +132,11 @@ func (c *fenceCoordinator) accessChecks() (ops []cib.Op) {
 }
 
 // unfencedAt returns the time of a node's unfencing in its current membership, or "".
-func unfencedAt(state *cib.Element) string {
+func unfencedAt(state *cib.Element) string { return transientValue(state, ophistory.UnfencedAttribute) }
+
+func transientValue(state *cib.Element, name string) string {
 	for _, pair := range cib.Transient(state) {
-		if cib.Name(pair) == ophistory.UnfencedAttribute {
+		if cib.Name(pair) == name {
 			return cib.PairValue(pair)
 		}
 	}

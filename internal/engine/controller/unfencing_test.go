@@ -141,9 +141,9 @@ func TestController_OnlyChecksNodeThatKeptItsResources(t *testing.T) {
 			if job != c.wantJob || due() != c.wantDue {
 				t.Errorf("job = %q and due = %q, want %q and %q", job, due(), c.wantJob, c.wantDue)
 			}
-			b.succeeds(b.begins(FenceRequest{ID: "a", Target: "n2", Action: fence.On}))
-			if due() != "" {
-				t.Errorf("due = %q after an administrator's unfencing, want none", due())
+			b.do(b.c.Proven(b.now, b.begins(FenceRequest{ID: "a", Target: "n2", Action: fence.On}).Seq, fence.Proven{Devices: []string{"san"}}))
+			if isOutdated := fence.IsUnfencingOutdated(b.doc, "n2", "san:new,"); due() != "" || isOutdated {
+				t.Errorf("due = %q and outdated = %t after an administrator's unfencing, want neither", due(), isOutdated)
 			}
 		})
 	}
