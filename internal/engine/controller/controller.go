@@ -248,7 +248,7 @@ func (c *Controller) resetDCState() {
 	c.pending, c.inFlight, c.timedOut, c.cleanedUp = map[int]step{}, map[string]*sentAction{}, map[string]bool{}, map[string]bool{}
 	c.lostNodes, c.reasons = map[string]lostNode{}, nil
 	c.deferredScores = map[string]Cause{}
-	c.drains, c.series = drainTracker{}, openSeries{}
+	c.drains, c.series, c.confirmation.remoteFencings = drainTracker{}, openSeries{}, nil
 	c.fencing.reset()
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
@@ -102,5 +103,26 @@ func TestController_InheritedRemoteActionEndsWithConnection(t *testing.T) {
 	b.change(connection("monitor", 7))
 	if !b.c.Idle() {
 		t.Error("Idle() = false after the connection was closed, want true")
+	}
+}
+
+// The confirmation of an earlier view shows nothing about a DC that has been replaced since.
+func TestRemote_ReturningDCConfirmsFencingAgain(t *testing.T) {
+	b := newTestBed(t)
+	b.c.cfg.Schedule = func(*cib.Document, int64) (*graph.Graph, error) {
+		g := fenceThenStart()
+		a := g.Synapses[0].Actions[0]
+		a.Node, a.NodeID = "r1", "r1"
+		return g, nil
+	}
+	for _, number := range []uint64{1, 3} {
+		b.now, b.fenced = b.now.Add(time.Second), nil
+		b.do(b.c.View(b.now, view(number, node(1), node(2))))
+		if at := b.c.confirmation.confirmedAt; len(b.fenced) != 1 || !at.Equal(b.now) {
+			t.Errorf("view %d: %d fencings after a confirmation that is %v old, want one after a new confirmation", number, len(b.fenced), b.now.Sub(at))
+		}
+		replaced := view(number+1, node(1), node(2))
+		replaced.DC = false
+		b.do(b.c.View(b.now, replaced))
 	}
 }
