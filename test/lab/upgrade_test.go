@@ -20,15 +20,14 @@ var packageFormats = []struct{ name, pattern, install string }{
 // releasePackages returns the directory with the packages of a release, which it builds on first use.
 func releasePackages(t *testing.T, r release) string {
 	t.Helper()
-	dir := filepath.Join("../../dist/releases", r.commit)
-	if newest(filepath.Join(dir, "gpcs-[0-9]*.rpm")) == "" {
-		const build = `git -C ../.. archive "$1" | tar -x -C "$2" && "$2/packaging/build" "$4" "$(go env GOARCH)" &&
-			mkdir -p "$3" && cp "$2"/dist/*.deb "$2"/dist/*.rpm "$3"`
-		if out, err := exec.Command("sh", "-c", build, "sh", r.commit, t.TempDir(), dir, r.version).CombinedOutput(); err != nil {
-			t.Fatalf("build the packages of %s: %v\n%s", r.commit, err, out)
-		}
+	var log strings.Builder
+	build := exec.Command("../../scripts/release-packages", r.commit, r.version)
+	build.Stderr = &log
+	dir, err := build.Output()
+	if err != nil {
+		t.Fatalf("build the packages of %s: %v\n%s", r.commit, err, &log)
 	}
-	return dir
+	return strings.TrimSpace(string(dir))
 }
 
 // releases lists the earlier releases. Only the last one can share a cluster with this version.
