@@ -50,9 +50,9 @@ type undo struct {
 	warning string
 }
 
-// list returns the changes in doc that have a deadline.
-func list(doc *cib.Document) []Change {
-	return slices.Concat(overrides(doc), rollbacks(doc), staleMarks(doc), switchovers(doc))
+// list returns the changes in doc that have a deadline. marked holds the resources of doc that have a stop mark.
+func list(doc *cib.Document, marked []string) []Change {
+	return slices.Concat(overrides(doc), rollbacks(doc), staleMarks(doc, marked), switchovers(doc))
 }
 
 // End returns the request that ends a change whose deadline has passed, or nil if it has to wait. warning is a text for the

@@ -41,7 +41,7 @@ func rollback(doc *cib.Document, u *unconfirmed.Record, now time.Time, h History
 	if err != nil {
 		return failedRollback(u, err.Error()), nil
 	}
-	stopmark.Clear(reverted, unownedMarks(doc))
+	stopmark.Clear(reverted, unownedMarks(doc, stopmark.IDs(doc)))
 	if condition := override.Hold(doc, reverted, now); condition != "" { // stop nothing for a rollback that has to wait
 		return undo{warning: waiting(condition)}, nil
 	}
@@ -71,12 +71,12 @@ func failedRollback(u *unconfirmed.Record, reason string) undo {
 		Command: "change " + u.Numbers(", ") + " was not confirmed and could not be rolled back"}}
 }
 
-// unownedMarks returns the resources with a stop mark that does not belong to a running command.
-func unownedMarks(doc *cib.Document) []string {
-	ids := stopmark.IDs(doc)
-	if len(ids) == 0 {
+// unownedMarks returns those of the marked resources whose stop mark does not belong to a running command.
+func unownedMarks(doc *cib.Document, marked []string) []string {
+	if len(marked) == 0 {
 		return nil
 	}
+	ids := slices.Clone(marked)
 	for _, r := range override.Records(doc) {
 		if r.IsOwned() && r.Kind == override.Disable {
 			ids = slices.DeleteFunc(ids, func(id string) bool { return id == r.Target })
@@ -87,8 +87,8 @@ func unownedMarks(doc *cib.Document) []string {
 
 // staleMarks returns a change for the stop marks that no deletion is waiting for. They remain after a rollback has
 // failed or was confirmed late, and they can be part of a restored CIB.
-func staleMarks(doc *cib.Document) []Change {
-	ids := unownedMarks(doc)
+func staleMarks(doc *cib.Document, marked []string) []Change {
+	ids := unownedMarks(doc, marked)
 	if len(ids) == 0 || len(rollbacks(doc)) > 0 {
 		return nil
 	}

@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/override"
+	"gpcs/internal/cib/stopmark"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/cib/unconfirmed"
 )
@@ -113,10 +114,23 @@ func TestChange_Ends(t *testing.T) {
 			if doc, err = override.Apply(doc, *request, start); err != nil {
 				t.Fatal(err)
 			}
-			if len(list(doc)) > 0 || strings.Contains(string(doc.Bytes()), "Stopped") {
+			if len(new(Timer).changes(doc)) > 0 || strings.Contains(string(doc.Bytes()), "Stopped") {
 				t.Errorf("the change or its record remains:\n%s", doc.Bytes())
 			}
 		})
+	}
+}
+
+func TestTimer_FollowsStopMarksThroughVersions(t *testing.T) {
+	plain := apply(t)
+	marked := plain.Copy()
+	stopmark.Set(marked, []string{"db"}, stopmark.StopsDependents)
+	var timer Timer
+	for i, doc := range []*cib.Document{plain, marked, marked, plain} {
+		timer.Observe(doc, true, start, 0)
+		if due := len(timer.Due(doc, 0)) > 0; due != (doc == marked) {
+			t.Errorf("version %d: a change is due = %t, want %t", i, due, doc == marked)
+		}
 	}
 }
 
@@ -127,7 +141,7 @@ func TestChange_WaitsForNodeThatMayRunUnmanagedResources(t *testing.T) {
 	} {
 		for state, waits := range map[string]bool{online: false, left: true} {
 			doc := apply(t, ops, n1Is(state))
-			request, warning, err := list(doc)[0].End(doc, start, removePairs)
+			request, warning, err := new(Timer).changes(doc)[0].End(doc, start, removePairs)
 			if err != nil || (request == nil) != waits {
 				t.Errorf("%s with n1 %s: End() = %v, %v, want it to wait: %t", name, state, request, err, waits)
 			}
@@ -140,16 +154,16 @@ func TestChange_WaitsForNodeThatMayRunUnmanagedResources(t *testing.T) {
 
 func TestChange_RecordsFailedRollback(t *testing.T) {
 	doc := apply(t, []cib.Op{disable, unconfirmedC2})
-	request, _, _ := list(doc)[0].End(doc, start, revertFunc(func(*cib.Document) (*cib.Document, error) { return nil, errors.New("conflict") }))
+	request, _, _ := new(Timer).changes(doc)[0].End(doc, start, revertFunc(func(*cib.Document) (*cib.Document, error) { return nil, errors.New("conflict") }))
 	doc, err := override.Apply(doc, *request, start)
-	if err != nil || len(list(doc)) > 0 || !strings.Contains(RollbackWarning(doc, nil), "could not roll it back: conflict") {
-		t.Errorf("after the failure (%v), %d changes are left, and the warning is %q", err, len(list(doc)), RollbackWarning(doc, nil))
+	if err != nil || len(new(Timer).changes(doc)) > 0 || !strings.Contains(RollbackWarning(doc, nil), "could not roll it back: conflict") {
+		t.Errorf("after the failure (%v), %d changes are left, and the warning is %q", err, len(new(Timer).changes(doc)), RollbackWarning(doc, nil))
 	}
 }
 
 func TestChange_RollbackWaitsForHistory(t *testing.T) {
 	doc := apply(t, []cib.Op{disable, unconfirmedC2})
-	request, warning, err := list(doc)[0].End(doc, start, revertFunc(func(*cib.Document) (*cib.Document, error) { return nil, unconfirmed.ErrNotInHistory }))
+	request, warning, err := new(Timer).changes(doc)[0].End(doc, start, revertFunc(func(*cib.Document) (*cib.Document, error) { return nil, unconfirmed.ErrNotInHistory }))
 	if request != nil || err != nil || !strings.Contains(warning, "until a node that has recorded it is online") {
 		t.Errorf("End() = %v, %q, %v, want only a warning", request, warning, err)
 	}
@@ -181,7 +195,7 @@ func TestTimer_Clocks(t *testing.T) {
 			timer.Observe(doc, tc.live, start.Add(tc.offset), 0)
 			timer.Observe(doc, true, start.AddDate(1, 0, 0), time.Second) // the wall clock jumps
 			if got, _ := timer.Next(); got != tc.want {
-				t.Errorf("%s, %s: Next() = %v, want %v", list(doc)[0].key, tc.name, got, tc.want)
+				t.Errorf("%s, %s: Next() = %v, want %v", new(Timer).changes(doc)[0].key, tc.name, got, tc.want)
 			}
 		}
 	}
