@@ -24,10 +24,20 @@ func RegisterOps(doc *cib.Document, node string) []cib.Op {
 // removed, although their connections are still configured. A pushed or restored configuration often lacks them.
 // Without its entry, an unreachable node would count as never connected, and its resources would start elsewhere.
 func KeepOps(before, after *cib.Document) (ops []cib.Op) {
+	removed := map[string]bool{}
+	for _, e := range cib.Nodes(before) {
+		if cib.IsRemoteEntry(e) {
+			removed[cib.ID(e)] = true
+		}
+	}
+	for _, e := range cib.Nodes(after) {
+		delete(removed, cib.ID(e))
+	}
+	if len(removed) == 0 {
+		return nil
+	}
 	for _, use := range Find(after) {
-		if use.Kind == Link && slices.ContainsFunc(cib.Nodes(before), func(e *cib.Element) bool {
-			return cib.ID(e) == use.Resource && cib.IsRemoteEntry(e)
-		}) {
+		if use.Kind == Link && removed[use.Resource] {
 			ops = append(ops, RegisterOps(after, use.Resource)...)
 		}
 	}
