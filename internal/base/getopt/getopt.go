@@ -6,6 +6,7 @@
 package getopt
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 )
@@ -50,6 +51,8 @@ type Dialect struct {
 	// Reserved, if set, selects arguments that start with a dash but are not parsed
 	// as options. They are returned as tokens with Reserved set.
 	Reserved func(word string) bool
+	// Skip, if set, is called with an argument that has an unknown option. The rest of that argument is then ignored.
+	Skip func(word string)
 }
 
 // Token is one option or one argument of a command line.
@@ -110,7 +113,9 @@ func (d Dialect) Parse(options []Option, argv []string) ([]Token, error) {
 		default:
 			err = p.parseShort(word)
 		}
-		if err != nil {
+		if syntax, ok := errors.AsType[*Error](err); ok && syntax.Problem == Unknown && d.Skip != nil {
+			d.Skip(syntax.Word)
+		} else if err != nil {
 			return p.tokens, err
 		}
 	}

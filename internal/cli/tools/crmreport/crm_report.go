@@ -49,7 +49,7 @@ features              Same as --version.
 // crmReport implements crm_report(8). It collects the same diagnostic data as "pcs cluster report", for callers that
 // use the Pacemaker tool, such as the pacemaker plugin of sos.
 func crmReport(ctx context.Context, t *tool.Invocation) int {
-	if err := t.Parse(crmReportOptions); err != nil {
+	if err := t.ParseLeniently(crmReportOptions); err != nil {
 		return t.UsageError(err)
 	}
 	if t.HasOption("version") || t.HasOption("features") {

@@ -98,13 +98,22 @@ func toolDialect(options []getopt.Option) getopt.Dialect {
 
 // Parse parses the command line into t.Options and t.Operands. See optionsOf for the
 // format of table. It returns ErrHelp if it printed help instead.
-func (t *Invocation) Parse(table string) error {
+func (t *Invocation) Parse(table string) error { return t.parse(table, nil) }
+
+// ParseLeniently is like Parse, but only warns about an unknown option, as Pacemaker's shell scripts do.
+func (t *Invocation) ParseLeniently(table string) error {
+	return t.parse(table, func(word string) { t.Errorf(ExitOK, "Ignoring the unknown option in '%s'", word) })
+}
+
+func (t *Invocation) parse(table string, skip func(word string)) error {
 	options := optionsOf(table)
 	syntax := make([]getopt.Option, len(options))
 	for i, o := range options {
 		syntax[i] = o.Option
 	}
-	tokens, err := toolDialect(syntax).Parse(syntax, t.Argv)
+	dialect := toolDialect(syntax)
+	dialect.Skip = skip
+	tokens, err := dialect.Parse(syntax, t.Argv)
 	for _, token := range attachOptionalValues(tokens) {
 		switch {
 		case token.Reserved:
