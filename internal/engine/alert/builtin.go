@@ -36,7 +36,7 @@ func (t Target) Option(name string) string {
 var builtinOptions = map[string]map[string]func(string) error{
 	WebhookPath: {"format": oneOf("json", "alertmanager"), "token": isOneLine, "ca_file": isAbsolute},
 	MailPath: {"server": isHostAndPort, "from": isAddress, "username": isOneLine, "password": isOneLine, "ca_file": isAbsolute,
-		"tls": oneOf("starttls", "implicit", "none")},
+		"tls": oneOf("starttls", "implicit", "none"), "helo": isHostName},
 }
 
 // Check returns an error if a built-in target cannot work. The error quotes no value, which may be a secret.
@@ -68,6 +68,10 @@ func oneOf(values ...string) func(string) error {
 
 func isOneLine(v string) error {
 	return unless(!strings.ContainsAny(v, "\r\n"), "must not contain a line break")
+}
+
+func isHostName(v string) error {
+	return unless(v != "" && !strings.ContainsFunc(v, func(r rune) bool { return r <= ' ' || r > '~' }), "must be a host name, such as cluster.example.com")
 }
 
 func isAbsolute(v string) error { return unless(filepath.IsAbs(v), "must be an absolute path") }

@@ -69,7 +69,12 @@ func startMailServer(t *testing.T, mode string, box mailbox) (server, caFile str
 	if err := errors.Join(err, os.WriteFile(caFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: web.Certificate().Raw}), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	s := smtp.NewServer(smtp.BackendFunc(func(*smtp.Conn) (smtp.Session, error) { return box, nil }))
+	s := smtp.NewServer(smtp.BackendFunc(func(c *smtp.Conn) (smtp.Session, error) {
+		if name := c.Hostname(); name != "[127.0.0.1]" && name != "ha.example.com" {
+			return nil, errors.New("unknown host " + name)
+		}
+		return box, nil
+	}))
 	switch config := (&tls.Config{Certificates: web.TLS.Certificates}); mode {
 	case "implicit":
 		listener = tls.NewListener(listener, config)
@@ -95,6 +100,8 @@ func TestTo_Mail(t *testing.T) {
 		"STARTTLS with a login":      {"starttls", []string{"tls=starttls", "username=u", "password=s3cret"}, true, ""},
 		"implicit TLS with a login":  {"implicit", []string{"tls=implicit", "username=u", "password=s3cret"}, true, ""},
 		"a server without STARTTLS":  {"none", []string{"tls=starttls"}, true, "STARTTLS"},
+		"a name for the greeting":    {"starttls", []string{"tls=starttls", "helo=ha.example.com"}, true, ""},
+		"a refused greeting":         {"starttls", []string{"tls=starttls", "helo=localhost"}, true, "unknown host localhost"},
 		"an unknown certificate":     {"starttls", []string{"tls=starttls"}, false, "certificate"},
 		"a wrong password":           {"starttls", []string{"tls=starttls", "username=u", "password=hunter2x"}, true, "wrong password"},
 	} {
@@ -120,6 +127,17 @@ func TestTo_Mail(t *testing.T) {
 				t.Errorf("mail = %v %q, want the title, the ID and the whole text of %+v", m.Header, body, began)
 			}
 		})
+	}
+}
+
+func TestGreetingName(t *testing.T) {
+	for _, c := range []struct{ node, address, want string }{
+		{"n1.example.com", "192.0.2.1", "n1.example.com"}, {"n1", "192.0.2.1", "[192.0.2.1]"}, {"n1", "2001:db8::1", "[IPv6:2001:db8::1]"},
+		{"192.0.2.9", "192.0.2.1", "[192.0.2.1]"}, {"localhost.localdomain", "192.0.2.1", "[192.0.2.1]"},
+	} {
+		if got := greetingName(c.node, &net.TCPAddr{IP: net.ParseIP(c.address), Port: 1}); got != c.want {
+			t.Errorf("greetingName(%s, %s) = %s, want %s", c.node, c.address, got, c.want)
+		}
 	}
 }
 
