@@ -34,7 +34,7 @@ type Message struct {
 	Cluster string `json:"cluster"`
 	Node    string `json:"node"` // the sender
 	Title   string `json:"title"`
-	// Text is the complete message for people. Slack and Mattermost show this field.
+	// Text is the complete message for people.
 	Text     string        `json:"text"`
 	Incident *api.Incident `json:"incident,omitempty"` // nil in a test
 }

@@ -155,6 +155,32 @@ func TestTo_WebhookErrorsOmitTheURL(t *testing.T) {
 	}
 }
 
+func TestTo_ChatTextStaysText(t *testing.T) {
+	m := began
+	m.Text = "a&b <!channel> @all\n```\n[x](http://y)"
+	for format, want := range map[string]string{
+		"json": m.Text, "slack": "a&amp;b &lt;!channel&gt; @all\n```\n[x](http://y)", "mattermost": "``````\n" + m.Text + "\n``````",
+	} {
+		var got struct{ Text string }
+		server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { _ = json.NewDecoder(r.Body).Decode(&got) }))
+		err := To(t.Context(), machine.Or(nil), target(alert.WebhookPath, server.URL, "format="+format), m)
+		if server.Close(); err != nil || got.Text != want {
+			t.Errorf("To() with format=%s = %v and the text %q, want %q", format, err, got.Text, want)
+		}
+	}
+}
+
+func TestFormatOf_RecognizesSlack(t *testing.T) {
+	for _, c := range []struct{ url, option, want string }{
+		{"https://hooks.slack.com/services/T/B/x", "token=", "slack"}, {"https://hooks.slack.com/services/T/B/x", "format=json", "json"},
+		{"https://hooks.slack.com/triggers/x", "token=", ""}, {"https://example.com/services/x", "token=", ""},
+	} {
+		if got := formatOf(target(alert.WebhookPath, c.url, c.option)); got != c.want {
+			t.Errorf("formatOf(%s, %s) = %q, want %q", c.url, c.option, got, c.want)
+		}
+	}
+}
+
 func TestTo_SilentServerTimesOut(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

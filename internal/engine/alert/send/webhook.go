@@ -16,8 +16,13 @@ import (
 
 func postWebhook(ctx context.Context, dial dialFunc, config *tls.Config, t alert.Target, m Message) error {
 	var content any = m
-	if t.Option("format") == "alertmanager" {
+	switch formatOf(t) {
+	case "alertmanager":
 		content = alertmanagerAlerts(m, time.Now())
+	case "slack":
+		content = slackPost(m)
+	case "mattermost":
+		content = mattermostPost(m)
 	}
 	body, err := json.Marshal(content)
 	if err != nil {
