@@ -24,7 +24,9 @@ type Outage struct {
 	Cause  string `json:"cause"`         // ID of the record that shows that it stopped running
 	End    string `json:"end,omitempty"` // ID of the start or promote action that ended the outage
 	fences bool
-	cloned bool // the resource is an anonymous clone, and the history may not know all of its instances
+	// triedOn holds the nodes on which an action has failed during the outage. They stop the resource without having run it.
+	triedOn []string
+	cloned  bool // the resource is an anonymous clone, and the history may not know all of its instances
 }
 
 // Length returns the length of the outage in milliseconds. If the outage has not ended, it is measured until now.
@@ -77,6 +79,7 @@ type outageTracker struct {
 	views       map[string]*Record // the views so far, by ID
 	lastQuorate string             // ID of the last quorate view
 	lastSeen    int64              // Unix ms: the time of the last event that a member of a view has recorded
+	isPartial   bool               // see History.IsPartial and partial.go
 }
 
 // loss holds the last time at which a departed node was heard, and the ID of the view that removed it.
@@ -87,7 +90,7 @@ type loss struct {
 
 func (h *History) trackOutages() *outageTracker {
 	f := &outageTracker{successors: map[string][]*Record{}, resources: map[string]*resourceState{}, departed: map[string]loss{},
-		acted: map[string]bool{}, anonymous: map[string]bool{}, remote: map[string]bool{}, views: map[string]*Record{}}
+		acted: map[string]bool{}, anonymous: map[string]bool{}, remote: map[string]bool{}, views: map[string]*Record{}, isPartial: h.IsPartial}
 	for i := range h.Records {
 		if r := &h.Records[i]; r.Kind == View && r.Members != nil && r.Previous != "" {
 			f.successors[r.Previous] = append(f.successors[r.Previous], r)
@@ -200,6 +203,9 @@ func (f *outageTracker) applyTransition(r *Record) {
 			continue
 		}
 		s := f.resource(m.Resource)
+		if m.From != "" && m.Change != "start" && m.Change != "promote" && !s.promoted {
+			f.foundOn(s, m.From)
+		}
 		if m.From == "" || m.Change == "start" || m.Change == "promote" || len(s.on) > 0 || s.outage != nil || s.promoted {
 			continue
 		}
@@ -231,6 +237,7 @@ func (f *outageTracker) applyAction(r *Record) {
 	s := f.resource(r.Resource)
 	s.fences = r.Fences
 	f.resolveUnobserved(s, r)
+	f.allowForGaps(s, r)
 	switch r.Operation {
 	case ophistory.Start, ophistory.MigrateFrom:
 		if r.OK && !s.promoted {

@@ -182,6 +182,8 @@ type Result struct {
 	Output []string `json:"output,omitempty"`
 	// Vanished is true for a probe that has not found a resource which was running before its node rejoined.
 	Vanished bool `json:"vanished,omitempty"`
+	// FollowsGap is true in a partial history if earlier actions of the resource on other nodes may be missing.
+	FollowsGap bool `json:"-"`
 	// Disconnected is true for the stop that records the loss of a connection to a remote or guest node, if the connection
 	// was unmanaged or the node was in maintenance. The cluster records no failure in that case.
 	Disconnected bool `json:"disconnected,omitempty"`
