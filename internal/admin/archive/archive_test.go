@@ -199,10 +199,37 @@ func TestExplain_SaysWhatItLeftOut(t *testing.T) {
 	e, err := newReader(t.Context(), small).explain(write(t, t.TempDir(), "report.tar", whole[:len(whole)-2000]), time.Now())
 	check(t, err)
 	got := strings.Join(e.NotExamined, "\n")
-	for _, want := range []string{"the 1 oldest scheduler inputs", "messages: only 1 log lines", "report.tar: the file is truncated", "corosync.conf: ",
+	for _, want := range []string{"the 1 oldest scheduler inputs", "messages: the oldest 1 of", "report.tar: the file is truncated", "corosync.conf: ",
 		"the logs of n2", "need the running cluster"} {
 		if !strings.Contains(got, want) || e.FindingsOf != "pe-input-2" {
 			t.Errorf("NotExamined of %s =\n%s\nwant %q, and the findings of pe-input-2", e.FindingsOf, got, want)
+		}
+	}
+}
+
+func TestExplain_RecognizesLogsByContent(t *testing.T) {
+	const other = "Dec 31 11:00:00 n1 sshd[5]: Server listening\n"
+	log := strings.Repeat(other, 1000) + "Dec 31 12:00:00 n1 pacemaker-controld[7]: error: Result of start operation for db on n1: error\n"
+	utf16, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(log)
+	check(t, err)
+	for name, content := range map[string]string{"dir/node1.log": log, "dir/n1": "-- Journal begins --\n" + log, "dir/n1.log.2.gz": compress(t, "gz", log),
+		"dir/saved.txt": utf16, "outage.txt": log, "case.tar": tarOf(t, entry{name: "node1.log", content: log})} {
+		dir := t.TempDir()
+		write(t, dir, name, content)
+		write(t, dir, "dir/secure", other)
+		write(t, dir, "dir/notes.zip", "PK\x03\x04....")
+		if e, text := explain(t, filepath.Join(dir, strings.Split(name, "/")[0])); len(e.Incidents) != 1 || e.Logs != 1 || strings.Contains(text, "unzip") {
+			t.Errorf("Explain(%s) =\n%s\nwant one log and one incident", name, text)
+		}
+	}
+}
+
+func TestExplain_GivesNoAllClearForUnknownErrors(t *testing.T) {
+	for severity, want := range map[string]bool{"error": false, "notice": true} {
+		_, text := explain(t, write(t, t.TempDir(), "messages", "Dec 31 11:00:00 n1 crmd[7]: notice: Node n2 state is now member\n"+
+			"Dec 31 12:00:00 n1 crmd[7]: "+severity+": a message of another version\n"))
+		if strings.Contains(text, "The files show no incident") != want || strings.Contains(text, "another version") == want {
+			t.Errorf("Explain with an unknown %s =\n%s\nwant an all-clear = %t, and otherwise the line", severity, text, want)
 		}
 	}
 }

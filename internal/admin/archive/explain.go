@@ -45,6 +45,8 @@ type Explanation struct {
 	zone    *time.Location
 	history *history.History
 	status  string
+
+	hasUnexplained bool // see reconstruct.Result
 }
 
 // Event is a cause with its effects.
@@ -70,19 +72,19 @@ func (r *reader) explain(name string, now time.Time) (*Explanation, error) {
 	secrets := new(redact.Secrets)
 	state := newestState(snapshots, secrets)
 	recorded := diagnostics.MergedHistory(r.texts)
-	if state == nil && len(r.log)+len(recorded.Records) == 0 {
+	if state == nil && len(r.log.Entries)+len(recorded.Records) == 0 {
 		return nil, r.nothingFound(name, snapshots)
 	}
 	var gaps []string
 	if len(recorded.Records) > 0 {
 		e.useRecorded(recorded, secrets)
 	} else {
-		result, err := reconstruct.Build(reconstruct.Files{Snapshots: snapshots, Log: r.log, Now: now, Zone: e.zone}, secrets)
+		result, err := reconstruct.Build(reconstruct.Files{Snapshots: snapshots, Log: r.log.Entries, Now: now, Zone: e.zone}, secrets)
 		if err != nil {
 			return nil, fmt.Errorf("cannot explain %s: %w", name, err)
 		}
 		e.history, e.Incidents, gaps = result.History, append(e.Incidents, result.Incidents...), result.Gaps
-		e.FromMS, e.ToMS = result.From.UnixMilli(), result.To.UnixMilli()
+		e.FromMS, e.ToMS, e.hasUnexplained = result.From.UnixMilli(), result.To.UnixMilli(), result.HasUnexplained
 	}
 	e.addEvents()
 	e.NotExamined = slices.Concat(e.examine(r, state, secrets), gaps, shorten(r.skipped))
@@ -167,7 +169,9 @@ func (e *Explanation) Lines() []string {
 		}
 		return max(0, total-limit)
 	}
-	if section("Incidents"); len(e.Incidents) == 0 {
+	if section("Incidents"); len(e.Incidents) == 0 && e.hasUnexplained {
+		lines = append(lines, "No incident was recognized, but the logs report trouble. See 'Not examined'.")
+	} else if len(e.Incidents) == 0 {
 		lines = append(lines, "The files show no incident.")
 	}
 	for n, i := range e.Incidents[newest(len(e.Incidents), maxIncidents):] {

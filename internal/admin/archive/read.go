@@ -2,16 +2,13 @@ package archive
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"path"
-
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 
 	"gpcs/internal/admin/diagnostics"
 	"gpcs/internal/base/lazyregexp"
@@ -39,12 +36,13 @@ type reader struct {
 	inputs       []reconstruct.Snapshot // filled from storedInputs once all files are known
 	cibs         []reconstruct.Snapshot
 	texts        map[string][]byte // the files for which isText is true, by path
-	log          []reconstruct.LogEntry
+	log          reconstruct.Log
 	logFiles     int
 }
 
 func newReader(ctx context.Context, l limits) *reader {
-	r := &reader{walker: walker{limits: l, ctx: ctx}, texts: map[string][]byte{}}
+	r := &reader{walker: walker{limits: l, ctx: ctx}, texts: map[string][]byte{}, log: reconstruct.Log{Limit: l.logLines}}
+	r.visitOther = r.addIfLog
 	r.visit, r.wants = r.add, func(name string) bool {
 		base := path.Base(name)
 		return isInput(name) || isText(base) || cibName().MatchString(base) || logName().MatchString(base) && !tarName().MatchString(base)
@@ -59,6 +57,7 @@ func isText(base string) bool {
 func (r *reader) readAll(name string) error {
 	err := r.walk(name)
 	if err == nil {
+		r.skipped = append(r.skipped, r.log.Dropped()...)
 		err = r.unpackInputs()
 	}
 	var pathError *fs.PathError
@@ -92,11 +91,16 @@ func (r *reader) add(f file, content io.Reader) error {
 		r.texts[f.name] = data
 		return r.countKept(data)
 	case logName().MatchString(base):
-		return r.addLog(f, content)
+		r.logFiles++
+		return r.addLog(r.log.NewFile(f.name), content, math.MaxInt)
 	}
-	s, err := r.snapshot(f, content)
+	stream := bufio.NewReaderSize(content, headSize)
+	if f.isNamed && isLog(stream) {
+		return r.addIfLog(f, stream)
+	}
+	s, err := r.snapshot(f, stream)
 	if f.isNamed && errors.Is(err, reconstruct.ErrNotCIB) {
-		return errors.New("it is not a tar archive, a CIB or a scheduler input. " + whatToPass)
+		return errors.New("it is not a tar archive, a CIB or a scheduler input, and not a log. " + whatToPass)
 	} else if err != nil {
 		return err
 	}
@@ -112,30 +116,4 @@ func (r *reader) countKept(data []byte) error {
 		return limitError("the CIBs, scheduler inputs and histories have more than %d MiB", r.keptBytes>>20)
 	}
 	return nil
-}
-
-// addLog keeps the lines that describe an event. It ignores what follows the first 4 KiB of a line.
-func (r *reader) addLog(f file, content io.Reader) error {
-	stream, err := r.decompress(content)
-	if err != nil {
-		return err
-	}
-	if head, _ := stream.Peek(2); bytes.Equal(head, []byte("\xff\xfe")) || bytes.Equal(head, []byte("\xfe\xff")) {
-		stream = bufio.NewReader(transform.NewReader(stream, unicode.UTF16(unicode.LittleEndian, unicode.ExpectBOM).NewDecoder()))
-	}
-	r.logFiles++
-	for isRest := false; ; {
-		line, err := stream.ReadSlice('\n')
-		if entry, ok := reconstruct.ParseLogLine(line[:min(len(line), 4<<10)]); ok && !isRest {
-			if len(r.log) == r.logLines {
-				return fmt.Errorf("only %d log lines about events are examined", r.logLines)
-			}
-			r.log = append(r.log, entry)
-		}
-		if isRest = err == bufio.ErrBufferFull; err == io.EOF {
-			return nil
-		} else if err != nil && !isRest {
-			return err
-		}
-	}
 }

@@ -59,6 +59,8 @@ type walker struct {
 	// wants reports whether visit needs a file. An error from visit skips that file, unless it wraps errLimit.
 	wants func(name string) bool
 	visit func(f file, content io.Reader) error
+	// visitOther gets the remaining files that are not archives.
+	visitOther func(f file, content io.Reader) error
 
 	seenEntries         int
 	produced, announced int64    // the bytes that were read, and the sum of the sizes in the tar headers
@@ -103,11 +105,13 @@ func (w *walker) walkDirectory(dir string) error {
 		if err != nil {
 			return w.skipOnError(name, err)
 		}
-		if err := w.count(name); err != nil || !entry.Type().IsRegular() || !w.wants(name) && !tarName().MatchString(name) {
+		if err := w.count(name); err != nil || !entry.Type().IsRegular() {
 			return err
 		}
 		f, err := root.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0) // the file may have become a pipe
-		if err != nil {
+		if err != nil && !w.wants(name) && !tarName().MatchString(name) {
+			return nil
+		} else if err != nil {
 			return w.skipOnError(name, err)
 		}
 		defer f.Close()
@@ -160,7 +164,7 @@ func (w *walker) read(f file, content io.Reader, nesting int) error {
 	case w.wants(f.name):
 		return w.visit(f, content)
 	case !tarName().MatchString(f.name):
-		return nil
+		return w.visitOther(f, content)
 	case nesting == w.nesting:
 		return limitError("%s is inside %d other archives, and the maximum is %d", f.name, nesting, w.nesting-1)
 	}

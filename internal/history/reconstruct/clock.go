@@ -63,10 +63,19 @@ func (b *builder) nodesOfHosts(entries []LogEntry) map[string]string {
 		byShortName[short(name)] = name
 	}
 	for _, e := range entries {
+		if len(b.isMember) > 0 {
+			break
+		} else if name := e.namedNode(); name != "" {
+			byShortName[short(name)] = name
+		}
+	}
+	for _, e := range entries {
 		_, isNode := b.isMember[e.host]
 		switch {
-		case isNode, len(b.isMember) == 0:
+		case isNode:
 			nodeOf[e.host] = e.host
+		case len(b.isMember) == 0:
+			nodeOf[e.host] = cmp.Or(byShortName[short(e.host)], e.host)
 		case e.kind == logResult && b.isMember[e.groups[2]]: // a controller logs only its own node's results
 			nodeOf[e.host] = e.groups[2]
 		case nodeOf[e.host] == "":
@@ -157,9 +166,13 @@ func mostFrequent(counts map[int64]int) (best int64) {
 // withoutCopies keeps one of the entries that a host has logged with the same text at the same time, preferably one with milliseconds.
 func withoutCopies(sorted []LogEntry) (list []LogEntry) {
 	const toleranceMS = 1100 // syslog omits the fraction
-	last := map[[2]string]int{}
+	type message struct {
+		kind       logKind
+		host, text string
+	}
+	last := map[message]int{}
 	for _, e := range sorted {
-		key := [2]string{e.host, e.text}
+		key := message{e.kind, e.host, e.text}
 		if i, isKnown := last[key]; !isKnown || e.at-list[i].at > toleranceMS {
 			last[key], list = len(list), append(list, e)
 		} else if e.isPrecise && !list[i].isPrecise {
@@ -209,3 +222,11 @@ func (b *builder) reports(kind logKind, subject func(LogEntry) string) (list []*
 }
 
 func abs(n int64) int64 { return max(n, -n) }
+
+// elapsedMS returns the time between two readings of one host's clock, which may lack the year.
+func elapsedMS(earlier, later time.Time) int64 {
+	if later.Year() == 0 && later.Month() < earlier.Month() {
+		later = later.AddDate(1, 0, 0)
+	}
+	return max(0, later.Sub(earlier).Milliseconds())
+}

@@ -17,9 +17,10 @@ var noon = time.Date(2026, 12, 31, 12, 0, 0, 0, time.UTC)
 
 // cluster writes the CIBs and the logs of a pretended Pacemaker cluster. It has three nodes, and the resource db starts on node2.
 type cluster struct {
-	t     *testing.T
-	files Files
-	now   time.Time
+	t        *testing.T
+	files    Files
+	now      time.Time
+	messages *LogFile
 
 	dc                     string
 	epoch, updates, callID int
@@ -39,6 +40,7 @@ const (
 func newCluster(t *testing.T) *cluster {
 	c := &cluster{t: t, files: Files{Zone: time.UTC}, now: noon.Add(-time.Hour), dc: "node1", epoch: 10, port: 80,
 		states: map[string]string{}, attributes: map[string]map[string]string{}, operations: map[string]map[string]string{}}
+	c.messages = (&Log{Limit: 1000}).NewFile("messages")
 	for _, node := range []string{"node1", "node2", "node3"} {
 		c.states[node], c.attributes[node], c.operations[node] = online, map[string]string{}, map[string]string{}
 		c.result(node, "monitor", 0, 7, 0)
@@ -118,11 +120,11 @@ func (c *cluster) save(name string, isInput bool) {
 // log adds a syslog line. The clocks of the nodes show UTC+13.
 func (c *cluster) log(host, program, message string) {
 	line := fmt.Sprintf("%s %s.example.com %s[12]:  notice: %s\n", c.now.Add(13*time.Hour).Format(time.Stamp), host, program, message)
-	e, ok := ParseLogLine([]byte(line))
-	if !ok {
-		c.t.Fatalf("ParseLogLine(%q) found no event", line)
+	if _, ok := parseLogLine([]byte(line)); !ok {
+		c.t.Fatalf("parseLogLine(%q) found no event", line)
 	}
-	c.files.Log = append(c.files.Log, e)
+	c.messages.AddLine([]byte(line))
+	c.files.Log = c.messages.log.Entries
 }
 
 // loggedInput is like input, and also logs the transition.

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/cib"
 	"gpcs/internal/cib/cause"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/fence"
@@ -59,13 +58,13 @@ func (b *builder) addFencings() {
 func isFenceSuccess(e LogEntry) bool { return strings.HasPrefix(e.groups[5], "OK") }
 
 func (b *builder) addLoggedFencing(e LogEntry) {
-	origin, _, _ := strings.Cut(e.groups[4], ".") // Pacemaker 2.0 appends an ID
-	if _, isNode := b.isMember[e.groups[4]]; isNode {
-		origin = e.groups[4]
-	}
+	origin := e.namedNode()
 	f := fence.Record{Action: e.groups[0], Target: e.groups[1], Delegate: e.groups[2], Client: e.groups[3], State: fence.Success, CompletedMS: e.at}
 	if strings.HasPrefix(f.Delegate, "<") { // <no-one>
 		f.Delegate = ""
+	}
+	if pid, isOld := strings.CutPrefix(f.Client, oldNames[fenced]); isOld {
+		f.Client = fenced + pid
 	}
 	// A node forwards the request for its own fencing to a peer's fencer, so it was still running then.
 	requestedAt, isForwarded := e.at, strings.HasPrefix(f.Client, fenced)
@@ -109,12 +108,14 @@ func (b *builder) fenceCause(target, origin string, at int64) *cause.Cause {
 			return d.Cause
 		}
 	}
-	// Without the input, only the two causes that always lead to a fencing are certain.
+	// Without the input, only a logged reason and the two causes that always lead to a fencing are certain.
 	for _, r := range slices.Backward(b.results) {
 		if r.Node == target && r.Operation == ophistory.Stop && !r.OK && r.At <= at+1000 && at-r.At <= detectionMS {
-			return &cause.Cause{Kind: cause.OperationFailed, Node: target, Resource: r.Resource, Operation: r.Operation,
-				TimedOut: cib.ExecStatus(r.Status) == cib.ExecTimeout, Event: r.ID}
+			return r.asCause()
 		}
+	}
+	if logged := b.loggedFenceCause(target, at); logged != nil {
+		return logged
 	}
 	if d := b.lastDeparture(target, at+1000); d != nil && d.manner == lost && !b.hasReturned(d, at) {
 		return &cause.Cause{Kind: cause.NodeLost, Node: target}

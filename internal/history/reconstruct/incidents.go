@@ -180,14 +180,16 @@ func (b *builder) withEvidence(state api.Incident) Incident {
 	return i
 }
 
-func (b *builder) clockTime(ms int64) string {
-	return time.UnixMilli(ms).In(b.Zone).Format(time.TimeOnly)
+func (b *builder) clockTime(ms int64) string { return b.format(ms, time.TimeOnly) }
+
+func (b *builder) format(ms int64, layout string) string {
+	return time.UnixMilli(ms).In(b.Zone).Format(layout)
 }
 
 func (b *builder) sourceOf(r *result) string {
 	switch {
 	case r.seenIn == nil:
-		return "the log of " + cmp.Or(r.Via, r.Node)
+		return "the log of " + cmp.Or(r.reportedBy, r.Via, r.Node)
 	case r.seenIn.previous == nil && r.seenIn.at-r.At > detectionMS:
 		return "the operation history in " + r.seenIn.name + ". The failure is older than that file, so its recovery is known only in part"
 	}
@@ -199,6 +201,10 @@ func (b *builder) explainLoss(i *Incident, view *history.Record) (lines []LogEnt
 	var reasons, unobserved []string
 	for _, d := range b.departures {
 		if d.view != view || d.manner != lost {
+			continue
+		}
+		if d.restart != nil {
+			unobserved, lines = append(unobserved, d.node), append(lines, b.explainRestart(i, d)...)
 			continue
 		}
 		if d.isUnobserved {
@@ -269,7 +275,7 @@ func (b *builder) fateOf(d *departure) (reason string, lines []LogEntry) {
 	warnings = warnings[max(0, len(warnings)-2):]
 	hasLostPeers := d.hasRival || slices.ContainsFunc(rivals, func(e LogEntry) bool { return e.kind != logLinkDown })
 	switch memory := b.logged(logOutOfMemory, d.node, began, d.at); {
-	case hasLostPeers && (gone == nil || len(rivals) > 0 && rivals[0].at < gone[0].at):
+	case hasLostPeers && len(d.observers) > 0 && (gone == nil || len(rivals) > 0 && rivals[0].at < gone[0].at):
 		return "it kept running, but the network between it and " + history.JoinNames(d.observers) + " failed", rivals[:min(2, len(rivals))]
 	case gone != nil:
 		return "its Corosync exited", append(memory, gone[0])

@@ -1,9 +1,8 @@
 package reconstruct
 
 import (
-	"bytes"
 	"regexp"
-	"strings"
+	"slices"
 	"time"
 
 	"gpcs/internal/base/lazyregexp"
@@ -25,7 +24,7 @@ const (
 	logFenceRequest                 // client, target
 	logFenceDevice                  // target, device
 	logFenceResult                  // action, target, delegate, client, origin, result
-	logFenceReason                  // target
+	logFenceReason                  // target, reason
 	logFenceOutput                  //
 	logStall                        // ms
 	logCorosyncGone                 //
@@ -35,7 +34,18 @@ const (
 	logLinkDown                     //
 	logWatchdogReset                // the node that has sent a fencing message to SBD, if the line names one
 	logSBDWarning                   //
+	logFailure                      // result, exit reason, operation, resource, node, local time; each transition repeats it
+	logBoot                         //
+	logAdoption                     // Pacemaker has started, and found its daemons still running
+	logUncleanStart                 // ms since the host's previous entry; see LogFile
+	logError                        // any other error of a cluster daemon
 )
+
+// isAlarming reports whether a healthy cluster never logs such a line.
+func (k logKind) isAlarming() bool {
+	return slices.Contains([]logKind{logNoGoodbye, logTokenLost, logFenceReason, logStall, logCorosyncGone, logDaemonExit, logWatchdogReset,
+		logFailure, logError}, k)
+}
 
 // LogEntry is a log line that describes an event.
 type LogEntry struct {
@@ -43,6 +53,7 @@ type LogEntry struct {
 	groups []string
 	host   string // replaced by the node's name once that is known
 	text   string // the program and its message
+	file   *LogFile
 
 	written   time.Time // as the line states it. Without a zone it is read as UTC, and without a year the year is 0
 	hasZone   bool
@@ -50,7 +61,23 @@ type LogEntry struct {
 	at        int64 // Unix ms, once the zone is known
 }
 
-// logPattern recognizes one message of Pacemaker 2.0 to 3.0, Corosync or Linux. keyword is a quick test before the pattern.
+// namedNode returns the node whose membership, result or fencing request an entry reports, or "".
+func (e LogEntry) namedNode() string {
+	switch e.kind {
+	case logNodeJoined, logNodeLost:
+		return e.groups[0]
+	case logResult:
+		return e.groups[2]
+	case logFenceResult:
+		return fencingID().ReplaceAllString(e.groups[4], "")
+	}
+	return ""
+}
+
+// fencingID matches what Pacemaker 2.0 and older append to the name of the node that has requested a fencing.
+var fencingID = lazyregexp.Of(`\.[0-9a-f]{8}$`)
+
+// logPattern recognizes one message of Pacemaker 1.1.15 to 3.0, Corosync or Linux. keyword is a quick test before the pattern.
 type logPattern struct {
 	kind             logKind
 	program, keyword string
@@ -58,12 +85,17 @@ type logPattern struct {
 }
 
 const (
-	controld = "pacemaker-controld"
-	fenced   = "pacemaker-fenced"
+	controld   = "pacemaker-controld"
+	fenced     = "pacemaker-fenced"
+	schedulerd = "pacemaker-schedulerd"
 )
 
+// oldNames maps the daemons to their names in Pacemaker 1.1.
+var oldNames = map[string]string{controld: "crmd", fenced: "stonith-ng", schedulerd: "pengine", "pacemaker-execd": "lrmd",
+	"pacemaker-attrd": "attrd", "pacemaker-based": "cib"}
+
 var logPatterns = []logPattern{
-	{logInput, "pacemaker-schedulerd", "saving inputs", lazyregexp.Of(`^Calculated transition (\d+).*/(pe-[a-z]+-\d+)`)},
+	{logInput, schedulerd, "saving inputs", lazyregexp.Of(`^Calculated transition (\d+).*/(pe-[a-z]+-\d+)`)},
 	{logResult, controld, "Result of ", lazyregexp.Of(`^Result of (\S+) operation for (\S+) on (\S+): (.+)`)},
 	{logNodeLost, controld, "is now lost", lazyregexp.Of(`^Node (\S+) state is now lost`)},
 	{logNodeJoined, controld, "is now member", lazyregexp.Of(`^Node (\S+) state is now member`)},
@@ -73,11 +105,16 @@ var logPatterns = []logPattern{
 	{logNoQuorum, controld, "Quorum lost", lazyregexp.Of(`^Quorum lost`)},
 	{logNoGoodbye, "corosync", "leave message", lazyregexp.Of(`^Failed to receive the leave message`)},
 	{logTokenLost, "corosync", "A processor failed", lazyregexp.Of(`^A processor failed(?:.*token timed out \((\d+)ms\))?`)},
-	{logFenceRequest, fenced, "wants to fence", lazyregexp.Of(`^Client (\S+) wants to fence \(\w+\) '?([^\s']+)`)},
+	{logFenceRequest, fenced, "wants to fence", lazyregexp.Of(`^Client (\S+?)(?:\.[0-9a-f]{8})? wants to fence \(\w+\) '?([^\s']+)`)},
 	{logFenceDevice, fenced, " returned 0", lazyregexp.Of(`^Operation '(?:reboot|off)'.* targeting (\S+) using (\S+) returned 0`)},
 	{logFenceResult, fenced, " targeting ",
 		lazyregexp.Of(`^Operation '(reboot|off|on)' targeting (\S+)(?: (?:by|on) (\S+))? for (\S+)@([^\s:]+): (.+)`)},
-	{logFenceReason, "pacemaker-schedulerd", "will be fenced", lazyregexp.Of(`^(?:Cluster|Remote|Guest) node (\S+) will be fenced`)},
+	{logFenceResult, fenced, "Operation ", lazyregexp.Of(`^Operation (reboot|off|on) of (\S+) by (\S+) for (\S+)@([^\s:]+): (.+)`)},
+	{logFenceReason, schedulerd, "will be fenced", lazyregexp.Of(`^(?:(?:Cluster|Remote|Guest) n|N)ode (\S+) will be fenced[^:]*(?:: (.*))?`)},
+	{logFailure, schedulerd, "Unexpected result",
+		lazyregexp.Of(`^Unexpected result \(([^:]+?)(?:: (.*))?\) was recorded for (\S+) of ([^\s:]+)\S* on (\S+) at (\w{3} +\d+ [\d:]{8} \d{4})`)},
+	{logBoot, "kernel", "Linux version ", lazyregexp.Of(`^(?:\[[ \d.]+\] )?Linux version `)},
+	{logAdoption, "pacemakerd", "Tracking existing", lazyregexp.Of(`^Tracking existing`)},
 	{logFenceOutput, fenced, "fence_", lazyregexp.Of(`^fence_\S+\[\d+\] (?:error output|stderr:) \[ *[^ \]]`)},
 	{logStall, "corosync", "not scheduled", lazyregexp.Of(`^Corosync main process was not scheduled.* for (\d+)`)},
 	{logCorosyncGone, "pacemaker", "onnection",
@@ -91,65 +128,4 @@ var logPatterns = []logPattern{
 	{logWatchdogReset, "sbd", "Rebooting system", lazyregexp.Of(`Rebooting system()`)},
 	{logSBDWarning, "sbd", "No liveness", lazyregexp.Of(`Latency: No liveness`)},
 	{logSBDWarning, "sbd", " is outdated", lazyregexp.Of(`Servant \S+ is outdated`)},
-}
-
-var (
-	// linePrefix matches the time, the host and the program in syslog, the journal, and the files of Pacemaker and Corosync.
-	linePrefix = lazyregexp.Of(`^\x{feff}?(\w{3} +\d+ \d\d:\d\d:\d\d|\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d)(\.\d+)?(Z|[+-]\d\d:?\d\d)? +(?:\[\d+\] +)?(\S+) +([^\s\[:]+)`)
-	// messagePrefix matches what precedes the message: the process ID, the function, the severity and Corosync's subsystem.
-	messagePrefix = lazyregexp.Of(`^\s*(?:\[\d+\])?:?\s*(?:\([^)]*\))?\s*(?:(?:crit|error|warning|notice|info)\b:?)?\s*(?:\[[A-Z ]+\] )?`)
-	// agentName matches the program in a line that a resource agent logs, such as IPaddr2(vip).
-	agentName = lazyregexp.Of(`^[\w.-]+\(([^)\s]+)\)$`)
-)
-
-// ParseLogLine returns the event in a line. ok is false for all other lines.
-func ParseLogLine(line []byte) (e LogEntry, ok bool) {
-	isFromAgent := bytes.Contains(line, []byte(")[")) && (bytes.Contains(line, []byte(" ERROR: ")) || bytes.Contains(line, []byte(" CRIT: ")))
-	if !isFromAgent && !mayMatch(line) {
-		return e, false
-	}
-	m := linePrefix().FindStringSubmatch(string(line))
-	if m == nil {
-		return e, false
-	}
-	program, message := m[5], strings.TrimSpace(string(line[len(m[0]):]))
-	message, _, _ = strings.Cut(message[len(messagePrefix().FindString(message)):], " | ") // only the detail log has the rest
-	e.host, e.text = m[4], program+": "+strings.TrimSpace(message)
-	if agent := agentName().FindStringSubmatch(program); agent != nil && isFromAgent {
-		e.kind, e.groups = logAgentOutput, agent[1:]
-		return e, e.parseTime(m[1], m[2], m[3])
-	}
-	for _, p := range logPatterns {
-		if !strings.HasPrefix(program, p.program) || !strings.Contains(message, p.keyword) {
-			continue
-		}
-		if groups := p.pattern().FindStringSubmatch(strings.TrimSpace(message)); groups != nil {
-			e.kind, e.groups = p.kind, groups[1:]
-			return e, e.parseTime(m[1], m[2], m[3])
-		}
-	}
-	return e, false
-}
-
-// mayMatch rules out most lines without a regular expression.
-func mayMatch(line []byte) bool {
-	for _, p := range logPatterns {
-		if bytes.Contains(line, []byte(p.keyword)) && bytes.Contains(line, []byte(p.program)) {
-			return true
-		}
-	}
-	return false
-}
-
-func (e *LogEntry) parseTime(seconds, fraction, zone string) bool {
-	layout := "Jan 2 15:04:05"
-	if seconds[4] == '-' {
-		layout, seconds = time.DateTime, strings.Replace(seconds, "T", " ", 1)
-	}
-	if e.hasZone, e.isPrecise = zone != "", fraction != ""; e.hasZone {
-		layout += "Z0700"
-	}
-	var err error
-	e.written, err = time.Parse(layout, seconds+fraction+strings.ReplaceAll(zone, ":", ""))
-	return err == nil
 }

@@ -28,8 +28,9 @@ type departure struct {
 	isQuorate bool  // the observers kept their quorum
 	seenIn    *step // nil if only logs show it
 	isLogged  bool  // at is from a log. Otherwise it is the time of seenIn
-	// isUnobserved is true if all nodes ended together, so that only their next start shows it. at is then the last sign of life.
+	// isUnobserved is true if only the node's next start shows it, as when all nodes end together. at is then an estimate.
 	isUnobserved bool
+	restart      *restart // set if only the node's own log shows the departure
 	// hasRival is true if the node has lost one of the observers at the same time, so that both were running.
 	hasRival bool
 	view     *history.Record
@@ -221,6 +222,11 @@ func (b *builder) arrivals() (list []arrival) {
 	for _, e := range b.logByKind[logNodeJoined] {
 		if e.groups[0] != e.host {
 			list = append(list, arrival{e.groups[0], e.at})
+		}
+	}
+	for _, d := range b.departures {
+		if d.restart != nil && d.restart.joinedAt != 0 {
+			list = append(list, arrival{d.node, d.restart.joinedAt})
 		}
 	}
 	slices.SortStableFunc(list, func(x, y arrival) int { return cmp.Compare(x.at, y.at) })

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
-	"math"
 	"slices"
 	"time"
 
@@ -31,6 +29,8 @@ type Result struct {
 	From, To  time.Time  // the period that the files cover
 	// Gaps describes the files that cannot be used, and the evidence that is missing.
 	Gaps []string
+	// HasUnexplained is true if the logs report trouble that belongs to no incident. Gaps then quotes it.
+	HasUnexplained bool
 }
 
 // builder holds the state of one reconstruction. Its methods run in the order in which Build calls them.
@@ -77,11 +77,16 @@ func Build(files Files, secrets *redact.Secrets) (Result, error) {
 	b.addLoggedResults()
 	b.findDepartures()
 	b.addFencings()
+	b.addUncleanStarts()
 	b.addViews()
 	b.link()
+	b.markBlindStarts()
 	r := Result{History: b.history(), Gaps: append(b.gaps, b.missingEvidence()...)}
 	r.From, r.To = b.period()
 	r.Incidents = b.incidents(r.History, r.To)
+	if alarms := b.unexplainedAlarms(r.Incidents); len(alarms) > 0 {
+		r.HasUnexplained, r.Gaps = true, append(r.Gaps, b.describeAlarms(alarms))
+	}
 	return r, nil
 }
 
@@ -106,32 +111,6 @@ func (b *builder) period() (from, to time.Time) {
 		return b.end.In(b.Zone), b.end.In(b.Zone)
 	}
 	return time.UnixMilli(slices.Min(times)).In(b.Zone), time.UnixMilli(slices.Max(times)).In(b.Zone)
-}
-
-// missingEvidence describes what the reconstruction had to do without.
-func (b *builder) missingEvidence() (gaps []string) {
-	if !slices.ContainsFunc(b.steps, func(s *step) bool { return s.isInput }) {
-		gaps = append(gaps, "the cluster's decisions and the changes of its configuration: there are no scheduler inputs. Only a node that was the DC has them")
-	}
-	if unlinked := b.countUnlinked(); unlinked > 0 && len(gaps) == 0 {
-		gaps = append(gaps, fmt.Sprintf("the scheduler inputs for %d of the actions: they are missing. Collect the report from all nodes", unlinked))
-	}
-	if n := len(b.steps); n > 0 && len(b.steps[n-1].decisions) > 0 && len(b.logged(logResult, "", b.steps[n-1].at, math.MaxInt64)) == 0 {
-		gaps = append(gaps, "what the cluster did after "+b.steps[n-1].name+": there is no later CIB or log")
-	}
-	silent := slices.DeleteFunc(slices.Sorted(maps.Keys(b.isMember)), func(node string) bool {
-		return !b.isMember[node] || slices.ContainsFunc(b.log, func(e LogEntry) bool { return e.host == node })
-	})
-	switch {
-	case len(b.log) == 0:
-		gaps = append(gaps, "why nodes were lost, who asked for a fencing, and failed fencing: there are no logs of Pacemaker")
-	case len(silent) > 0:
-		gaps = append(gaps, "the logs of "+history.JoinNames(silent)+": the archive has none")
-	}
-	if b.isZoneGuessed {
-		gaps = append(gaps, "the time zone of the logs: no line matches an event in a CIB, so their times were read as UTC")
-	}
-	return gaps
 }
 
 // register gives a record its place in the history.

@@ -262,14 +262,22 @@ func TestParseLogLine_Formats(t *testing.T) {
 		"2026-03-04T10:20:30.456789+02:00 n1 pacemaker-controld[7]: notice: " + result:                              "2026-03-04 08:20:30.456",
 		"2026-03-04T10:20:30-0500 n1 pacemaker-controld[7]: notice: " + result:                                      "2026-03-04 15:20:30.000",
 		"Mar 04 10:20:30 n1 pacemaker-controld[7]: notice: db_stop_0 output [ " + result + " ]":                     "",
+		"Wed 2026-03-04 10:20:30 UTC n1 pacemaker-controld[7]: notice: " + result:                                   "2026-03-04 10:20:30.000",
+		"Mi 2026-03-04 10:20:30 CET n1 pacemaker-controld[7]: notice: " + result:                                    "2026-03-04 10:20:30.000",
+		"Wed 2026-03-04 10:20:30 -03 n1 pacemaker-controld[7]: notice: " + result:                                   "2026-03-04 13:20:30.000",
+		"Mär 04 10:20:30 n1 pacemaker-controld[7]: notice: " + result:                                               "0000-03-04 10:20:30.000",
+		"déc. 04 10:20:30 n1 pacemaker-controld[7]: notice: " + result:                                              "0000-12-04 10:20:30.000",
+		"11月 04 10:20:30 n1 pacemaker-controld[7]: notice: " + result:                                               "0000-11-04 10:20:30.000",
+		"Mar 04 10:20:30 [7] n1       crmd:   notice: process_lrm_event:\t" + result + " | call=3":                  "0000-03-04 10:20:30.000",
+		"Foo 04 10:20:30 n1 pacemaker-controld[7]: notice: " + result:                                               "",
 		"Mar 04 10:20:30 n1 sshd[7]: pacemaker-controld " + result:                                                  "",
 	} {
 		got := ""
-		if e, ok := ParseLogLine([]byte(line)); ok && e.host == "n1" && slices.Equal(e.groups, []string{"stop", "db", "n1", "ok"}) {
+		if e, ok := parseLogLine([]byte(line)); ok && e.host == "n1" && slices.Equal(e.groups, []string{"stop", "db", "n1", "ok"}) {
 			got = e.written.UTC().Format("2006-01-02 15:04:05.000")
 		}
 		if got != want {
-			t.Errorf("ParseLogLine(%q) has the time %q, want %q", line, got, want)
+			t.Errorf("parseLogLine(%q) has the time %q, want %q", line, got, want)
 		}
 	}
 }

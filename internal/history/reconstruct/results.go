@@ -20,6 +20,8 @@ type result struct {
 	seenIn   *step // the first step that has it; nil if only a log does
 	isLogged bool  // At is from a log. A CIB has only whole seconds
 	input    *step // the input of its transition, or nil if that is unknown
+	// reportedBy is the DC whose log is the only source of a failure on another node.
+	reportedBy string
 }
 
 func (r *result) key() string {
@@ -91,6 +93,7 @@ func (b *builder) addLoggedResults() {
 		r := &history.Record{ID: fmt.Sprint("log", i), At: e.at, Kind: history.Action, Node: e.groups[2], Result: logged, Text: logged.Summary(e.groups[2])}
 		b.results = append(b.results, &result{Record: r, isLogged: true})
 	}
+	b.addReportedFailures()
 	for _, r := range b.results {
 		if b.register(r.Record); r.IsFault() {
 			r.Output = b.agentOutput(r)
@@ -115,10 +118,12 @@ func (b *builder) connectionFailure(node string, until int64) (id string) {
 	return id
 }
 
+// maxMonitorMS is the longest time that an action is assumed to take until it fails.
+const maxMonitorMS = 15 * 60_000
+
 // counterpart returns the result from a CIB that is nearest to a logged one, or nil. The CIB may state when a failed monitor began,
 // and not when it ended.
 func counterpart(candidates []*result, logged *history.Result, at int64) (nearest *result) {
-	const maxMonitorMS = 15 * 60_000
 	for _, r := range candidates {
 		isSame := r.Status == logged.Status && (r.RC == logged.RC || cib.ExecStatus(r.Status) != cib.ExecDone) || !r.OK && !logged.OK
 		isNear := abs(at-r.At) <= sameEventMS || !r.OK && !logged.OK && r.ExecMS == 0 && at > r.At && at-r.At <= maxMonitorMS
