@@ -183,7 +183,11 @@ func TestOutdatedKeys(t *testing.T) {
 		{"changed to a hash", scsi + " key_value=hash", Record{Position: 3, Keys: "position=3"}, true, false},
 		{"a hash in 0.4.0", scsi + " key_value=hash", Record{Position: 3}, false, false},
 		{"another explicit key", scsi + " key=b", Record{Position: 2, Keys: "key=a"}, true, false},
-		{"hash of another name", scsi + " key_value=hash pcmk_host_map=n1:other", Record{Position: 2, Keys: "hash"}, true, false},
+		{"a hash ignores the map", scsi + " key_value=hash pcmk_host_map=n1:other", Record{Position: 2, Keys: "hash"}, false, false},
+		{"a key from the map", scsi + " pcmk_host_argument=key pcmk_host_map=n1:b", Record{Position: 2, Keys: "key=a"}, true, false},
+		{"a plug overrides the map", mpath + "n1:1 plug=33", Record{Position: 2, Keys: "key=1"}, true, false},
+		{"same port", mpath + "n1:1 port=33", Record{Position: 2, Keys: "key=33"}, false, false},
+		{"the key of another node", mpath + "n1:9;n2:1", Record{Position: 2, Keys: "key=1"}, true, true},
 		{"same multipath key", mpath + "n1:1;n2:2", Record{Position: 3, Keys: "key=1"}, false, false},
 		{"another multipath key", mpath + "n1:2;n2:1", Record{Position: 2, Keys: "key=1"}, true, false},
 		{"multipath in 0.4.0", mpath + "n1:1", Record{Position: 3}, false, false},
@@ -191,6 +195,7 @@ func TestOutdatedKeys(t *testing.T) {
 		{"another agent", "device san provides=unfencing", Record{Position: 3}, false, false},
 	} {
 		doc := parseConfig(t, c.device)
+		doc = mustApply(t, doc, Append(doc, Chain(Record{ID: "other", Target: "n2", Action: On, State: Success, Keys: "key=9"}, LastHash(nil))))
 		check := func(r Record, id string, want bool) {
 			r.ID, r.Target, r.Action, r.State = id, "n1", On, Success
 			doc = mustApply(t, doc, Append(doc, Chain(r, LastHash(Records(doc)))))

@@ -1,6 +1,7 @@
 package fence
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,26 +12,33 @@ import (
 // fence_scsi and fence_mpath remove the reservation key that they derive for their target now, and report success even if the
 // target has registered another one. Each unfencing therefore records where its keys came from, in Record.Keys.
 
-// positionalKey begins the source of a key that depends on a node's position in the node list.
-const positionalKey = "position="
+// The beginnings of the sources of keys.
+const (
+	positionalKey = "position=" // the key depends on the node's position in the node list
+	explicitKey   = "key="
+)
 
 // keySource returns what determines the reservation key of a node at a position in the node list, which starts at 1. It returns ""
 // if the agent has no keys.
 func (d Device) keySource(node string, position int) string {
-	word := func(text string) string { return strings.Join(strings.Fields(text), "") }
+	argument := func(name string) string { // as the agent receives it
+		value := d.Params[name]
+		if name == cmp.Or(d.Params["pcmk_host_argument"], "plug") && (value == "" || value == "dynamic") {
+			value = d.Plug(node)
+		}
+		return strings.Join(strings.Fields(value), "")
+	}
 	switch {
-	case d.Agent != "fence_scsi" && d.Agent != "fence_mpath":
-		return ""
-	case d.Params["key"] != "":
-		return "key=" + word(d.Params["key"])
 	case d.Agent == "fence_mpath":
-		return "key=" + word(d.Plug(node))
+		return explicitKey + cmp.Or(argument("key"), argument("port"), argument("plug"))
+	case d.Agent != "fence_scsi":
+		return ""
+	case argument("key") != "":
+		return explicitKey + argument("key")
 	case d.Params["key_value"] != "hash":
 		return positionalKey + strconv.Itoa(position)
-	case d.Plug(node) != node:
-		return "hash=" + word(d.Plug(node))
 	}
-	return "hash"
+	return "hash" // of the node's name, which takes precedence over the plug
 }
 
 // KeyFollowsPosition reports whether the agent derives a node's reservation key from its position in the node list.
@@ -78,18 +86,29 @@ func OutdatedKeys(doc *cib.Document, node string, position int) (ids []string) {
 	return ids
 }
 
-// UnfencedKeys returns Record.Keys for an unfencing of a node with all its devices. An earlier position is never replaced by
-// another one. The agent skips the registration if the disk is reserved under the new key, which another node has had.
+// UnfencedKeys returns Record.Keys for an unfencing of a node with all its devices. The agents can report success without a
+// registration if the disk has the new key already. A key that another node may have had therefore never replaces an earlier one.
 func UnfencedKeys(doc *cib.Document, node string, position int) string {
 	var sources []string
 	for _, d := range keyedDevices(doc, node) {
 		source := d.keySource(node, position)
-		earlier, _ := registeredKeys(doc, node)
-		if i := slices.IndexFunc(earlier, func(s string) bool { return strings.HasPrefix(s, positionalKey) }); i >= 0 && d.KeyFollowsPosition() {
-			source = earlier[i]
+		earlier, isComplete := registeredKeys(doc, node)
+		switch i := slices.IndexFunc(earlier, func(s string) bool { return strings.HasPrefix(s, positionalKey) }); {
+		case i >= 0 && d.KeyFollowsPosition():
+			sources = append(sources, earlier[i])
+		case isComplete && wasKeyOfAnother(doc, node, source):
+			sources = append(sources, earlier...)
+		default:
+			sources = append(sources, source)
 		}
-		sources = append(sources, source)
 	}
 	slices.Sort(sources)
 	return strings.Join(slices.Compact(sources), " ")
+}
+
+// wasKeyOfAnother reports whether source is an explicit key with which another node has been unfenced.
+func wasKeyOfAnother(doc *cib.Document, node, source string) bool {
+	return strings.HasPrefix(source, explicitKey) && slices.ContainsFunc(Records(doc), func(r Record) bool {
+		return r.Target != node && slices.Contains(strings.Fields(r.Keys), source)
+	})
 }

@@ -55,8 +55,8 @@ func checkReservationKeys(in Cluster, c *model.Cluster) []Finding {
 // changedKey returns the finding for a node whose key the device's parameters have changed.
 func changedKey(device, node string) Finding {
 	return newFinding(Error, FenceKeyOutdated, refusedKeySummary, device).forResource(device).onNodes(node).
-		withEvidence("pcmk_host_map, key or key_value now selects another key for %s than at its last unfencing", node).
-		withFix("restore the parameter. To use the new key instead, reboot %s, so that it is unfenced again", node)
+		withEvidence("pcmk_host_map, plug, key or key_value now selects another key for %s than at its last unfencing", node).
+		withFix("restore the parameter. To change the key instead, choose one that no node has had, and reboot %s", node)
 }
 
 // formerPosition returns the latest position, other than the current one, at which a node was unfenced. It returns 0 if
