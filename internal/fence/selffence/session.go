@@ -246,7 +246,9 @@ func (s *Session) relayMessages(node Node) {
 }
 
 func (s *Session) logChanges(node Node) {
-	if starving := s.state.starving.Load(); starving != s.logged.starving {
+	// A node that stops gives up its lease just before the feeder learns that it is idle.
+	isAtRisk := s.state.idle.load() == 0 || s.state.ordered.Load()
+	if starving := s.state.starving.Load() && isAtRisk; starving != s.logged.starving {
 		s.logged.starving = starving
 		if starving {
 			s.opts.Log.Error("watchdog is not being fed: this node has lost quorum and has no usable SBD disks, or is being fenced",
