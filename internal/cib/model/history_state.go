@@ -226,11 +226,6 @@ func (s *stateReader) pending(h *cib.HistoryEntry) {
 	case h.Task == ophistory.Start:
 		r.StartPending = true
 		s.setActive()
-		// A pending start overwrites the entry of the preceding stop, so it must end an earlier failure as that stop did.
-		// Pacemaker's scheduler rarely runs while a start is pending.
-		if s.u.forExecution || s.node.recordedByGPCS() {
-			s.clearFailure()
-		}
 	case h.Task == ophistory.Promote:
 		r.Role = RolePromoted
 	case h.Task == ophistory.MigrateTo && s.node.Unclean:
@@ -238,6 +233,11 @@ func (s *stateReader) pending(h *cib.HistoryEntry) {
 		if target := s.u.nodeByName[cib.Value(h.XML, "migrate_target")]; target != nil {
 			s.u.earlyStop(r, target)
 		}
+	}
+	// A pending start or promotion overwrites the entry of the action that has recovered an earlier failure, so it must end that
+	// failure too. Pacemaker's scheduler rarely runs while an action is pending.
+	if (h.Task == ophistory.Start || h.Task == ophistory.Promote) && (s.u.forExecution || s.node.recordedByGPCS()) {
+		s.clearFailure()
 	}
 	if r.PendingTask == "" && (h.IntervalMS > 0 || h.Task != ophistory.Monitor) {
 		r.PendingTask, r.PendingNode, r.PendingSince = h.Task, s.node, h.LastChange

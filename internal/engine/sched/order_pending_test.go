@@ -37,3 +37,13 @@ func TestSchedule_PendingStartEndsEarlierFailure(t *testing.T) {
 		t.Errorf("want no stop of mail:\n%s", steps)
 	}
 }
+
+func TestSchedule_PendingPromotionEndsEarlierFailure(t *testing.T) {
+	doc := document(t, "RESOURCES", `<clone id="db-clone"><meta_attributes id="m"><nvpair id="p" name="promotable" value="true"/></meta_attributes>
+		<primitive id="db" class="ocf" provider="heartbeat" type="Dummy"/></clone>`, "CONSTRAINTS", "",
+		"HISTORY1", history("db", "monitor 10000 2 9 0 8", "promote 0 6 193 -1 0"), "HISTORY2", history("db", probedStopped))
+	cib.NodeState(doc, "1").CreateAttr("incarnation", "1")
+	if steps := formatSteps(schedule(t, doc).Graph); strings.Contains(steps, "stop db") {
+		t.Errorf("want no stop of db:\n%s", steps)
+	}
+}
