@@ -5,14 +5,17 @@ import (
 	"slices"
 
 	"gpcs/internal/base/report"
+	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/remotenode"
 )
 
-// unprobed returns the IDs of the primitives that are shown as stopped in maintenance mode, although a node has yet to probe them.
-// Outside maintenance mode, resources rarely run while the cluster is stopped.
-func unprobed(c *model.Cluster) (ids []string) {
+// unprobed returns the IDs of the primitives that are shown as stopped, although they may run on a node that has yet to probe them.
+// Resources rarely run while the cluster is stopped, except in maintenance mode.
+func unprobed(c *model.Cluster) []string {
+	ids := unprobedOnRemoteNodes(c)
 	if !c.Config.Maintenance {
-		return nil
+		return ids
 	}
 	for _, r := range c.All {
 		if r.Kind != model.Primitive || r.IsFenceDevice || r.Removed || len(r.RunningOn) > 0 || r.InBundle() || slices.Contains(ids, r.ConfiguredID()) {
@@ -25,6 +28,24 @@ func unprobed(c *model.Cluster) (ids []string) {
 		if slices.ContainsFunc(c.Nodes, func(n *model.Node) bool { return awaitsProbe(r, n) }) &&
 			!(slices.ContainsFunc(c.Locations(), limitsProbes) && slices.ContainsFunc(c.Nodes, func(n *model.Node) bool { return isProbed(r, n) })) {
 			ids = append(ids, r.ConfiguredID())
+		}
+	}
+	return ids
+}
+
+// unprobedOnRemoteNodes returns the primitives that were active on a connected remote or guest node when their history was erased.
+func unprobedOnRemoteNodes(c *model.Cluster) (ids []string) {
+	for _, n := range c.Nodes {
+		if n.Kind == model.Member || !n.Online {
+			continue
+		}
+		for _, history := range cib.Histories(n.State) {
+			if remotenode.MarkedRole(history) == "" {
+				continue
+			}
+			if r := c.Find(cib.ID(history)); r != nil && !isProbed(r, n) && !slices.Contains(ids, r.ConfiguredID()) {
+				ids = append(ids, r.ConfiguredID())
+			}
 		}
 	}
 	return ids

@@ -26,7 +26,7 @@ type View struct {
 	Bans           []Ban
 	Overrides      []override.Record // overrides that have an expiry time
 	Weaknesses     []Weakness
-	Unprobed       []string               // IDs of the inactive primitives that await a probe in maintenance mode
+	Unprobed       []string               // IDs of the inactive primitives that may be running, and await a probe
 	Databases      []replication.Database // the resources that use ocf:gpcs:postgresql
 	Unconfirmed    *unconfirmed.Record    // the change that awaits confirmation, or nil
 }
