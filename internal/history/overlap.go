@@ -66,6 +66,7 @@ type overlapTracker struct {
 	since map[activity]map[string]int64
 	// single is true for the resources that the latest decision did not treat as an anonymous clone.
 	single map[string]bool
+	remote map[string]bool         // the remote and guest nodes
 	open   map[activity][]*Overlap // the overlaps that still need a confirmation or an end
 	all    []*Overlap
 }
@@ -73,7 +74,7 @@ type overlapTracker struct {
 // Overlaps returns the periods in which a resource ran twice, oldest first.
 func (h *History) Overlaps() []Overlap {
 	t := &overlapTracker{views: map[string]*Record{}, since: map[activity]map[string]int64{}, single: map[string]bool{},
-		open: map[activity][]*Overlap{}}
+		remote: map[string]bool{}, open: map[activity][]*Overlap{}}
 	for i := range h.Records {
 		if r := &h.Records[i]; r.Kind == View && r.Members != nil {
 			t.views[r.ID] = r
@@ -133,6 +134,7 @@ func (t *overlapTracker) nodeFenced(node string, r *Record) {
 
 func (t *overlapTracker) applyAction(r *Record) {
 	running, promoted := activity{r.Resource, false}, activity{r.Resource, true}
+	t.remote[r.Node] = r.Via != "" || t.remote[r.Node]
 	switch r.Operation {
 	case ophistory.Start, ophistory.MigrateFrom:
 		t.end(promoted, r.Node, r)
@@ -160,7 +162,8 @@ func (t *overlapTracker) applyAction(r *Record) {
 }
 
 // begin records a start or promotion. If exclusive is true, it opens an overlap with each node outside the view on
-// which the activity may continue.
+// which the activity may continue. A remote node is in no view, but the cluster starts nothing that may still run there. The stop
+// has no record if the connection was interrupted meanwhile.
 func (t *overlapTracker) begin(a activity, r *Record, exclusive bool) {
 	t.end(a, r.Node, r)
 	if !r.OK {
@@ -168,7 +171,9 @@ func (t *overlapTracker) begin(a activity, r *Record, exclusive bool) {
 	}
 	for _, node := range slices.Sorted(maps.Keys(t.since[a])) {
 		view := t.views[r.View]
-		if exclusive && view != nil && !slices.Contains(view.Members.Members, node) {
+		if exclusive && t.remote[node] {
+			t.end(a, node, r)
+		} else if exclusive && view != nil && !slices.Contains(view.Members.Members, node) {
 			t.add(a, &Overlap{First: node, Second: r.Node, From: r.At, Cause: r.ID})
 		}
 	}

@@ -100,6 +100,19 @@ func TestOverlaps(t *testing.T) {
 	}
 }
 
+// A restart of gpcsd has interrupted the connection during the stop and during the second start, so neither has a record.
+func TestOverlaps_UnrecordedStopOnRemoteNode(t *testing.T) {
+	h := History{Records: []Record{{ID: "v", Kind: View, Members: &Members{Members: []string{"node1"}}},
+		{Kind: Transition, Decision: &Decision{Moves: []Move{{Resource: "vip", Change: "start", To: "far"}}}}}}
+	for i, a := range []struct{ node, via, operation string }{{"far", "node1", "start"}, {"node1", "", "start"}, {"node1", "", "stop"}, {"far", "node1", "stop"}} {
+		h.Records = append(h.Records, Record{At: int64(i+1) * 1000, Kind: Action, Node: a.node, View: "v",
+			Result: &Result{Resource: "vip", Operation: a.operation, OK: true, Via: a.via}})
+	}
+	if got := h.Overlaps(); len(got) > 0 {
+		t.Errorf("Overlaps() = %+v, want none", got)
+	}
+}
+
 func TestEventGroups_SplitBrain(t *testing.T) {
 	p := failedOver(t, true, false)
 	rejoinActive(p)
