@@ -28,7 +28,8 @@
 //	failover-500
 //	           the same for the recovery of 500 resources after a power loss
 //	remotes    time to connect 300 remote nodes and to move their connections, their idle cost,
-//	           and failover time with and without them; ROUNDS (default 1) and REMOTES apply
+//	           and failover time with and without them; ROUNDS (default 1), REMOTES and
+//	           KILLS (power losses in each round, default 5) apply
 //	stability  view changes while 8 processes spin for 10 minutes (2 with stability-short),
 //	           and during 100 pauses of half a token
 //	busy       view changes while 4 processes spin for 30 minutes with a 250 ms token

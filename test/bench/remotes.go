@@ -158,7 +158,7 @@ func awaitListeners(c *failover.Cluster, count int) error {
 // measureFailovers powers off the site's node several times. For each failure, it returns the site's downtime and the
 // time until all resources were recovered, in seconds.
 func measureFailovers(c *failover.Cluster, remotes int) (downtimes, recoveries []float64, err error) {
-	for range remoteKillRounds {
+	for range countFromEnv("KILLS", remoteKillRounds) {
 		k, err := c.KillActive(remoteTimeout)
 		if err == nil {
 			err = c.AwaitIdle(k.Successor, remoteTimeout)
