@@ -226,11 +226,18 @@ func TestExplain_RecognizesLogsByContent(t *testing.T) {
 
 func TestExplain_GivesNoAllClearForUnknownErrors(t *testing.T) {
 	for severity, want := range map[string]bool{"error": false, "notice": true} {
-		_, text := explain(t, write(t, t.TempDir(), "messages", "Dec 31 11:00:00 n1 crmd[7]: notice: Node n2 state is now member\n"+
+		_, text := explain(t, write(t, t.TempDir(), "messages", "Dec 31 11:00:00 n1 crmd[7]: notice: Node n1 state is now member\n"+
 			"Dec 31 12:00:00 n1 crmd[7]: "+severity+": a message of another version\n"))
 		if strings.Contains(text, "The files show no incident") != want || strings.Contains(text, "another version") == want {
 			t.Errorf("Explain with an unknown %s =\n%s\nwant an all-clear = %t, and otherwise the line", severity, text, want)
 		}
+	}
+}
+
+func TestExplain_GivesNoAllClearForMissingNode(t *testing.T) {
+	_, text := explain(t, write(t, t.TempDir(), "messages", "Dec 31 11:00:00 n1 crmd[7]: notice: Node n2 state is now member\n"))
+	if want := "No incident was recognized, but the logs of n2 are missing."; !strings.Contains(text, want) {
+		t.Errorf("Explain =\n%s\nwant %q", text, want)
 	}
 }
 

@@ -46,7 +46,7 @@ type Explanation struct {
 	history *history.History
 	status  string
 
-	hasUnexplained bool // see reconstruct.Result
+	noIncident string // the sentence for an archive without incidents, if that is not an all-clear
 }
 
 // Event is a cause with its effects.
@@ -84,7 +84,7 @@ func (r *reader) explain(name string, now time.Time) (*Explanation, error) {
 			return nil, fmt.Errorf("cannot explain %s: %w", name, err)
 		}
 		e.history, e.Incidents, gaps = result.History, append(e.Incidents, result.Incidents...), result.Gaps
-		e.FromMS, e.ToMS, e.hasUnexplained = result.From.UnixMilli(), result.To.UnixMilli(), result.HasUnexplained
+		e.FromMS, e.ToMS, e.noIncident = result.From.UnixMilli(), result.To.UnixMilli(), withoutIncidents(result)
 	}
 	e.addEvents()
 	e.NotExamined = slices.Concat(e.examine(r, state, secrets), gaps, shorten(r.skipped))
@@ -92,6 +92,17 @@ func (r *reader) explain(name string, now time.Time) (*Explanation, error) {
 		e.NotExamined[i] = secrets.Text(text)
 	}
 	return e, r.ctx.Err()
+}
+
+// withoutIncidents says why the lack of incidents would not be an all-clear. It returns "" if it would be one.
+func withoutIncidents(r reconstruct.Result) string {
+	switch {
+	case r.HasUnexplained:
+		return "No incident was recognized, but the logs report trouble. See 'Not examined'."
+	case len(r.WithoutLog) > 0:
+		return "No incident was recognized, but the logs of " + history.JoinNames(r.WithoutLog) + " are missing."
+	}
+	return ""
 }
 
 func (r *reader) nothingFound(name string, snapshots []reconstruct.Snapshot) error {
@@ -169,10 +180,8 @@ func (e *Explanation) Lines() []string {
 		}
 		return max(0, total-limit)
 	}
-	if section("Incidents"); len(e.Incidents) == 0 && e.hasUnexplained {
-		lines = append(lines, "No incident was recognized, but the logs report trouble. See 'Not examined'.")
-	} else if len(e.Incidents) == 0 {
-		lines = append(lines, "The files show no incident.")
+	if section("Incidents"); len(e.Incidents) == 0 {
+		lines = append(lines, cmp.Or(e.noIncident, "The files show no incident."))
 	}
 	for n, i := range e.Incidents[newest(len(e.Incidents), maxIncidents):] {
 		if n > 0 {

@@ -111,7 +111,8 @@ func (l *Log) shrink() {
 func (l *Log) Dropped() (texts []string) {
 	for _, f := range l.files {
 		if f.dropped > 0 {
-			texts = append(texts, fmt.Sprintf("%s: the oldest %d of its most frequent lines. Only %d log lines about events are examined", f.name, f.dropped, l.Limit))
+			texts = append(texts, fmt.Sprintf("%s: the oldest %d of its most frequent lines. Only %d log lines about events are examined",
+				f.name, f.dropped, l.Limit))
 		}
 	}
 	return texts

@@ -102,7 +102,8 @@ func (b *builder) loggedFenceCause(target string, at int64) *cause.Cause {
 func (b *builder) failureCause(resource, node string, until int64) *cause.Cause {
 	var last *result
 	for _, r := range b.results {
-		if baseID(r.Resource) == resource && r.Node == node && r.IsFault() && r.At <= until+1000 && until-r.At <= maxFencingMS && (last == nil || r.At > last.At) {
+		isRecent := r.At <= until+1000 && until-r.At <= maxFencingMS
+		if baseID(r.Resource) == resource && r.Node == node && r.IsFault() && isRecent && (last == nil || r.At > last.At) {
 			last = r
 		}
 	}

@@ -31,6 +31,8 @@ type Result struct {
 	Gaps []string
 	// HasUnexplained is true if the logs report trouble that belongs to no incident. Gaps then quotes it.
 	HasUnexplained bool
+	// WithoutLog lists the known nodes of which the archive has no log.
+	WithoutLog []string
 }
 
 // builder holds the state of one reconstruction. Its methods run in the order in which Build calls them.
@@ -81,7 +83,7 @@ func Build(files Files, secrets *redact.Secrets) (Result, error) {
 	b.addViews()
 	b.link()
 	b.markBlindStarts()
-	r := Result{History: b.history(), Gaps: append(b.gaps, b.missingEvidence()...)}
+	r := Result{History: b.history(), Gaps: append(b.gaps, b.missingEvidence()...), WithoutLog: b.nodesWithoutLog()}
 	r.From, r.To = b.period()
 	r.Incidents = b.incidents(r.History, r.To)
 	if alarms := b.unexplainedAlarms(r.Incidents); len(alarms) > 0 {
