@@ -199,9 +199,13 @@ func (b *builder) sourceOf(r *result) string {
 // explainLoss adds what is known about the lost nodes of a view to an incident, and returns the log lines that show it.
 func (b *builder) explainLoss(i *Incident, view *history.Record) (lines []LogEntry) {
 	var reasons, unobserved []string
+	observers := view.Members.Members
 	for _, d := range b.departures {
 		if d.view != view || d.manner != lost {
 			continue
+		}
+		if len(observers) == 0 { // without a CIB, the members are unknown
+			observers = d.observers
 		}
 		if d.restart != nil {
 			unobserved, lines = append(unobserved, d.node), append(lines, b.explainRestart(i, d)...)
@@ -236,8 +240,8 @@ func (b *builder) explainLoss(i *Incident, view *history.Record) (lines []LogEnt
 	if len(unobserved) == 0 && view.Silent == 0 && i.OutageMS > 0 {
 		i.Evidence = append(i.Evidence, "the outages count from the detection of the loss, so they were several seconds longer")
 	}
-	if len(unobserved) == 0 && !view.Quorate && len(view.Members.Members) > 0 {
-		i.Cause += ", as seen by " + history.JoinNames(view.Members.Members)
+	if len(unobserved) == 0 && !view.Quorate && len(observers) > 0 {
+		i.Cause += ", as seen by " + history.JoinNames(observers)
 	}
 	if len(reasons) > 0 {
 		i.Cause += ": " + strings.Join(reasons, "; ")

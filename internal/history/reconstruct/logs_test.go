@@ -103,6 +103,14 @@ func TestBuild_OldFailureIsQuotedWithoutIncident(t *testing.T) {
 	c.check(0, "belong to no incident (1)", "start of db on node2 at Nov")
 }
 
+func TestBuild_LogWithoutQuorumIsOneSide(t *testing.T) {
+	c := newLogOnlyCluster(t)
+	c.log("node2", "corosync", "[TOTEM ] Failed to receive the leave message. failed: 1")
+	c.log("node2", controld, "Quorum lost")
+	c.log("node2", controld, "Node node1 state is now lost")
+	c.check(1, "node1 was lost; there is no quorum, as seen by node2")
+}
+
 func TestBuild_ReadsPacemaker1(t *testing.T) {
 	c := newLogOnlyCluster(t)
 	c.log("node1", "corosync", "[TOTEM ] Failed to receive the leave message. failed: 2")

@@ -105,8 +105,8 @@ func partsOf(t *testing.T, packed string) map[string]string {
 		}
 		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
+	if err != nil || parts["the logs of node1"] == "" {
+		t.Fatalf("the parts of %s are %v with the error %v, want the logs of node1", packed, parts, err)
 	}
 	return parts
 }
