@@ -43,7 +43,7 @@ func (d Device) keySource(node string, position int) string {
 
 // KeyFollowsPosition reports whether the agent derives a node's reservation key from its position in the node list.
 func (d Device) KeyFollowsPosition() bool {
-	return strings.HasPrefix(d.keySource("", 0), positionalKey)
+	return strings.HasPrefix(d.keySource("any-node", 0), positionalKey)
 }
 
 // keyedDevices returns the devices that register a key for a node when they unfence it, with the parameters that they have there.
