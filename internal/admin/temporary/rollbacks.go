@@ -71,7 +71,7 @@ func failedRollback(u *unconfirmed.Record, reason string) undo {
 		Command: "change " + u.Numbers(", ") + " was not confirmed and could not be rolled back"}}
 }
 
-// unownedMarks returns those of the marked resources whose stop mark does not belong to a running command.
+// unownedMarks returns the resources in marked whose stop mark does not belong to a running command.
 func unownedMarks(doc *cib.Document, marked []string) []string {
 	if len(marked) == 0 {
 		return nil

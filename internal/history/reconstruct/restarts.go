@@ -32,7 +32,7 @@ func (b *builder) addUncleanStarts() {
 	slices.SortStableFunc(b.departures, func(x, y *departure) int { return cmp.Compare(x.at, y.at) })
 }
 
-// restart is what a node's own log shows of its departure.
+// restart holds the times around a start that had no shutdown before it.
 type restart struct {
 	start              LogEntry
 	lastSign, joinedAt int64 // Unix ms; joinedAt is 0 if the node has not joined again
