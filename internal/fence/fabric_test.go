@@ -186,6 +186,8 @@ func TestOutdatedKeys(t *testing.T) {
 		{"a hash ignores the map", scsi + " key_value=hash pcmk_host_map=n1:other", Record{Position: 2, Keys: "hash"}, false, false},
 		{"a key from the map", scsi + " pcmk_host_argument=key pcmk_host_map=n1:b", Record{Position: 2, Keys: "key=a"}, true, false},
 		{"a key from the map in 0.4.0", scsi + " pcmk_host_argument=key pcmk_host_map=n1:b", Record{Position: 2}, false, false},
+		{"the key of another device", mpath + "n1:2", Record{Position: 2, Keys: "key=1 key=1@fence_mpath key=2 key=2@other"}, true, false},
+		{"a renamed device", mpath + "n1:1", Record{Position: 2, Keys: "key=1 key=1@other"}, false, false},
 		{"a plug overrides the map", mpath + "n1:1 plug=33", Record{Position: 2, Keys: "key=1"}, true, false},
 		{"same port", mpath + "n1:1 port=33", Record{Position: 2, Keys: "key=33"}, false, false},
 		{"the key of another node", mpath + "n1:9;n2:1", Record{Position: 2, Keys: "key=1"}, true, true},

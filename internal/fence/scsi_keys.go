@@ -18,6 +18,10 @@ const (
 	explicitKey   = "key="
 )
 
+// deviceMark joins an explicit key to the ID of its device, because the devices of a node can have different keys for different
+// disks. The key is also recorded alone, for a device that gets another ID.
+const deviceMark = "@"
+
 // keySource returns what determines the reservation key of a node at a position in the node list, which starts at 1. It returns ""
 // if the agent has no keys.
 func (d Device) keySource(node string, position int) string {
@@ -79,7 +83,11 @@ func OutdatedKeys(doc *cib.Document, node string, position int) (ids []string) {
 	}
 	sources, isComplete := registeredKeys(doc, node)
 	for _, d := range devices {
-		if len(sources) > 0 && (isComplete || d.KeyFollowsPosition()) && !slices.Contains(sources, d.keySource(node, position)) {
+		source := d.keySource(node, position)
+		if slices.ContainsFunc(sources, func(s string) bool { return strings.HasSuffix(s, deviceMark+d.ID) }) && strings.HasPrefix(source, explicitKey) {
+			source += deviceMark + d.ID
+		}
+		if len(sources) > 0 && (isComplete || d.KeyFollowsPosition()) && !slices.Contains(sources, source) {
 			ids = append(ids, d.ID)
 		}
 	}
@@ -98,6 +106,8 @@ func UnfencedKeys(doc *cib.Document, node string, position int) string {
 			sources = append(sources, earlier[i])
 		case isComplete && wasKeyOfAnother(doc, node, source):
 			sources = append(sources, earlier...)
+		case strings.HasPrefix(source, explicitKey):
+			sources = append(sources, source, source+deviceMark+d.ID)
 		default:
 			sources = append(sources, source)
 		}
