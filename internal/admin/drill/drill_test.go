@@ -275,8 +275,7 @@ func TestTracker_FindsOutages(t *testing.T) {
 	}
 }
 
-// A busy observer can read a response after later attempts have failed. That does not show that the service was up again.
-func TestTracker_LateResponseDoesNotSplitOutage(t *testing.T) {
+func TestTracker_BriefSuccessDoesNotSplitOutage(t *testing.T) {
 	type result struct {
 		beganMS, endMS int64
 		err            error
@@ -290,11 +289,12 @@ func TestTracker_LateResponseDoesNotSplitOutage(t *testing.T) {
 		"after the failure":  {[]result{{10, 11, refused}, {1, 30, nil}}, one},
 		"before the failure": {[]result{{1, 30, nil}, {10, 31, refused}}, one},
 		"two responses":      {[]result{{10, 11, refused}, {1, 30, nil}, {2, 35, nil}}, one},
-		"real recovery": {[]result{{10, 11, refused}, {20, 30, nil}},
-			[]drilljob.Outage{{StartMS: 0, DurationMS: 30}, {StartMS: 30, DurationMS: 470}}},
+		"last worker":        {[]result{{10, 11, refused}, {20, 30, nil}, {30, 49, nil}}, one},
+		"real recovery": {[]result{{10, 11, refused}, {20, 30, nil}, {270, 280, nil}},
+			[]drilljob.Outage{{StartMS: 0, DurationMS: 30}, {StartMS: 280, DurationMS: 220}}},
 	} {
 		tracker := NewTracker(0, time.UnixMilli(0))
-		for _, r := range append(test.results, result{40, 41, refused}, result{499, 500, nil}) {
+		for _, r := range append(test.results, result{290, 291, refused}, result{499, 500, nil}) {
 			tracker.Add(time.UnixMilli(r.beganMS), time.UnixMilli(r.endMS), r.err)
 		}
 		if got := tracker.Measurement(time.UnixMilli(500)).Outages; !slices.Equal(got, test.want) {

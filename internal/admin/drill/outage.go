@@ -14,6 +14,9 @@ const (
 	// stableAfter is how long a probe must succeed without interruption to count as up. By then, all attempts that
 	// began during an outage have ended.
 	stableAfter = AttemptTimeout + 100*time.Millisecond
+	// minRecovery is how long a probe must succeed between two outages. A shorter run of successes does not show that the service was
+	// back: the processes of a crashing service die one after another, and a busy observer reads responses late.
+	minRecovery = 250 * time.Millisecond
 	// maxOutages limits the size of the record. Further outages extend the last one.
 	maxOutages = 20
 )
@@ -31,18 +34,13 @@ type Measurement struct {
 // gap is the time between two consecutive successful attempts.
 type gap struct {
 	from, to time.Time
-	// upAt is the start of the newest attempt that had succeeded when the gap began.
-	upAt time.Time
-	// downAt is the start of the newest failed attempt that began during the gap, or zero if none has failed.
-	downAt time.Time
+	isOutage bool // an attempt that began during the gap has failed
 }
-
-func (g gap) isOutage() bool { return !g.downAt.IsZero() }
 
 // addFailure records a failed attempt, unless it began outside the gap.
 func (g *gap) addFailure(began time.Time) {
-	if !began.Before(g.from) && (g.to.IsZero() || began.Before(g.to)) && began.After(g.downAt) {
-		g.downAt = began
+	if !began.Before(g.from) && (g.to.IsZero() || began.Before(g.to)) {
+		g.isOutage = true
 	}
 }
 
@@ -72,18 +70,15 @@ func (t *Tracker) Add(began, now time.Time, err error) {
 		}
 		return
 	}
-	t.gaps = slices.DeleteFunc(t.gaps, func(g gap) bool { return !g.isOutage() && now.Sub(g.to) > 2*stableAfter })
+	t.gaps = slices.DeleteFunc(t.gaps, func(g gap) bool { return !g.isOutage && now.Sub(g.to) > 2*stableAfter })
 	t.open.to = now
-	if length := now.Sub(t.open.from); t.open.isOutage() || length > ProbeInterval*3/2 {
+	if length := now.Sub(t.open.from); t.open.isOutage || length > ProbeInterval*3/2 {
 		t.gaps = append(t.gaps, t.open)
 		if length > stableAfter/4 {
 			t.disturbed = now
 		}
 	}
-	t.open = gap{from: now, upAt: t.open.upAt}
-	if began.After(t.open.upAt) {
-		t.open.upAt = began
-	}
+	t.open = gap{from: now}
 }
 
 // Measurement returns the state of the probe at now. Durations are not affected if the clock is set.
@@ -93,16 +88,15 @@ func (t *Tracker) Measurement(now time.Time) *Measurement {
 		Up: now.Sub(t.disturbed) >= stableAfter && now.Sub(t.open.from) < stableAfter/4}
 	open := t.open
 	open.to = now
-	var downAt time.Time // of the previous outage
+	var previousEnd time.Time
 	for i, g := range append(slices.Clone(t.gaps), open) {
-		if !g.isOutage() {
+		if !g.isOutage {
 			continue
 		}
-		// A late response to an attempt from before the failure does not end an outage.
-		if len(m.Outages) == 0 || g.upAt.After(downAt) && len(m.Outages) < maxOutages {
+		if len(m.Outages) == 0 || g.from.Sub(previousEnd) >= minRecovery && len(m.Outages) < maxOutages {
 			m.Outages = append(m.Outages, drilljob.Outage{StartMS: ms(g.from)})
 		}
-		downAt = g.downAt
+		previousEnd = g.to
 		last := &m.Outages[len(m.Outages)-1]
 		last.DurationMS, last.Ongoing = ms(g.to)-last.StartMS, i == len(t.gaps)
 	}
