@@ -61,7 +61,7 @@ func (f *Finder) inHistory(doc *cib.Document) string {
 		if state == before.state || cib.RecordedDown(state) {
 			continue
 		}
-		histories := cib.Histories(state)
+		histories, _, _ := cib.UpdateHistories(before.histories, state)
 		for i, h := range histories {
 			if (i >= len(before.histories) || h != before.histories[i]) && hasData(h) {
 				return cib.ID(h)
