@@ -45,7 +45,7 @@ type ownFencingDetector struct {
 // down instead of restarting cluster services. A missed watchdog reset is the fencing itself, and so is carried out
 // whatever the reaction is.
 func (f *ownFencingDetector) handle(doc *cib.Document) bool {
-	verdict := coordinator.JudgeOwnFencing(doc, f.views.of(f.cluster.CachedState()), f.executor.RecordState())
+	verdict := coordinator.JudgeOwnFencing(doc, f.views.of(f.cluster.CachedState()), f.executor.RecordState)
 	switch verdict {
 	case coordinator.NotFenced:
 		return false

@@ -29,19 +29,25 @@ const (
 	MissedReset
 )
 
-// JudgeOwnFencing returns what the CIB says about this node, whose operation record is in the given state.
-func JudgeOwnFencing(doc *cib.Document, v controller.View, record lrm.RecordState) OwnFencing {
+// JudgeOwnFencing returns what the CIB says about this node. It calls readRecord, which visits every resource, only if the CIB
+// records a fencing.
+func JudgeOwnFencing(doc *cib.Document, v controller.View, readRecord func() lrm.RecordState) OwnFencing {
 	for _, n := range v.Nodes {
 		if n.ID != v.Self || !n.Online {
 			continue
 		}
-		switch fenced := controller.WasFenced(doc, strconv.FormatUint(uint64(n.ID), 10), n.Incarnation); {
+		fenced := controller.WasFenced(doc, strconv.FormatUint(uint64(n.ID), 10), n.Incarnation)
+		isCutOff := fence.CutOffBy(doc, n.Name) != ""
+		if !fenced && !isCutOff {
+			continue
+		}
+		switch record := readRecord(); {
 		case record.OutlivedCutOff(doc, n.Name, v.MembershipID()):
 			return CutOff
 		case !fenced:
 		case record.MembershipID == "" && !record.HasActive:
 			return BootedDuringFencing
-		case fence.CutOffBy(doc, n.Name) != "":
+		case isCutOff:
 			return CutOff
 		case record.HasActive && fence.WasFencedByWatchdog(doc, n.Name):
 			return MissedReset

@@ -39,7 +39,7 @@ func TestJudgeOwnFencing(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := JudgeOwnFencing(doc, view, tc.record); got != tc.want {
+		if got := JudgeOwnFencing(doc, view, func() lrm.RecordState { return tc.record }); got != tc.want {
 			t.Errorf("%s: JudgeOwnFencing() = %d, want %d", name, got, tc.want)
 		}
 	}

@@ -244,7 +244,7 @@ func (e *engine) restartIfFenced(doc *cib.Document) bool {
 	if e.fencing == nil {
 		return false
 	}
-	verdict := coordinator.JudgeOwnFencing(doc, e.currentView(), e.executor.core.RecordState())
+	verdict := coordinator.JudgeOwnFencing(doc, e.currentView(), e.executor.core.RecordState)
 	if verdict == coordinator.NotFenced {
 		return false
 	}
