@@ -2,26 +2,18 @@ package runner
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
-	"io"
-	"net"
-	"net/http"
-	"net/url"
 	"os"
 	"time"
 
 	"gpcs/internal/agent/builtin"
 	"gpcs/internal/agent/catalog"
-	"gpcs/internal/base/machine"
+	"gpcs/internal/base/endpoint"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
 )
-
-// maxCheckResponse limits how much of an HTTP response's header and body a check reads, in bytes.
-const maxCheckResponse = 64 << 10
 
 // checkProbe runs a check once, and returns why the run failed. The error may be logged, so it contains neither the URL
 // nor the command line nor their output.
@@ -30,9 +22,9 @@ type checkProbe func(context.Context) error
 func (r *Runner) newProbe(rsc string, cfg builtin.Check) checkProbe {
 	switch {
 	case cfg.URL != "":
-		return withTimeout(cfg.Timeout, httpProbe(r.opts.Machine, cfg))
+		return withTimeout(cfg.Timeout, func(ctx context.Context) error { return endpoint.Get(ctx, r.opts.Machine, cfg.URL, cfg.VerifyTLS) })
 	case cfg.TCP != "":
-		return withTimeout(cfg.Timeout, tcpProbe(r.opts.Machine, cfg.TCP))
+		return withTimeout(cfg.Timeout, func(ctx context.Context) error { return endpoint.Connect(ctx, r.opts.Machine, cfg.TCP) })
 	}
 	return func(ctx context.Context) error { return r.runCheckCommand(ctx, rsc, cfg) }
 }
@@ -53,60 +45,6 @@ func withTimeout(timeout time.Duration, probe checkProbe) checkProbe {
 		}
 		return err
 	}
-}
-
-func tcpProbe(m machine.Network, address string) checkProbe {
-	return func(ctx context.Context) error {
-		conn, err := m.Dial(ctx, &net.Dialer{}, "tcp", address)
-		if err == nil {
-			_ = conn.Close() // the server has accepted the connection
-		}
-		return err
-	}
-}
-
-// httpProbe returns a probe that opens a new connection for each run, because a server that accepts no connections may
-// still serve an old one.
-func httpProbe(m machine.Network, cfg builtin.Check) checkProbe {
-	tlsConfig := &tls.Config{InsecureSkipVerify: !cfg.VerifyTLS}
-	return func(ctx context.Context) error {
-		// A Transport lets a connection attempt outlive its request. With a server that hangs, attempts would pile up.
-		dial := func(_ context.Context, network, address string) (net.Conn, error) {
-			conn, err := m.Dial(ctx, &net.Dialer{}, network, address)
-			if err == nil {
-				context.AfterFunc(ctx, func() { _ = conn.Close() })
-			}
-			return conn, err
-		}
-		client := http.Client{
-			Transport: &http.Transport{DialContext: dial, TLSClientConfig: tlsConfig, DisableKeepAlives: true,
-				DisableCompression: true, MaxResponseHeaderBytes: maxCheckResponse},
-			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		}
-		err := getStatus(ctx, &client, cfg.URL)
-		if withURL := (*url.Error)(nil); errors.As(err, &withURL) {
-			return withURL.Err
-		}
-		return err
-	}
-}
-
-func getStatus(ctx context.Context, client *http.Client, target string) error {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, target, nil)
-	if err != nil {
-		return err
-	}
-	request.Header.Set("User-Agent", "gpcs-check")
-	response, err := client.Do(request)
-	if err != nil {
-		return err
-	}
-	defer response.Body.Close()
-	if response.StatusCode < http.StatusOK || response.StatusCode >= http.StatusBadRequest {
-		return fmt.Errorf("HTTP status %d", response.StatusCode)
-	}
-	_, err = io.Copy(io.Discard, io.LimitReader(response.Body, maxCheckResponse))
-	return err
 }
 
 // checkCommandAction is the action name in the process file of a check's command.

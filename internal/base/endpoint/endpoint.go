@@ -1,0 +1,75 @@
+// Package endpoint tests once whether a server responds. Its errors never quote a URL, which may contain a password.
+package endpoint
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+
+	"gpcs/internal/base/machine"
+)
+
+// maxResponse limits how much of an HTTP response's header and body is read, in bytes.
+const maxResponse = 64 << 10
+
+// StatusError is an HTTP status outside the range from 200 to 399.
+type StatusError int
+
+func (e StatusError) Error() string { return fmt.Sprintf("HTTP status %d", int(e)) }
+
+// Connect opens and closes a TCP connection.
+func Connect(ctx context.Context, m machine.Network, address string) error {
+	conn, err := m.Dial(ctx, &net.Dialer{}, "tcp", address)
+	if err == nil {
+		_ = conn.Close() // the server has accepted the connection
+	}
+	return err
+}
+
+// Get requests a URL without a proxy, and follows no redirect. It opens a new connection, because a server that accepts no
+// connections may still serve an old one.
+func Get(ctx context.Context, m machine.Network, target string, verifiesTLS bool) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	// A Transport lets a connection attempt outlive its request. With a server that hangs, attempts would pile up.
+	dial := func(_ context.Context, network, address string) (net.Conn, error) {
+		conn, err := m.Dial(ctx, &net.Dialer{}, network, address)
+		if err == nil {
+			context.AfterFunc(ctx, func() { _ = conn.Close() })
+		}
+		return conn, err
+	}
+	client := http.Client{
+		Transport: &http.Transport{DialContext: dial, TLSClientConfig: &tls.Config{InsecureSkipVerify: !verifiesTLS},
+			DisableKeepAlives: true, DisableCompression: true, MaxResponseHeaderBytes: maxResponse},
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
+	err := getStatus(ctx, &client, target)
+	if withURL := (*url.Error)(nil); errors.As(err, &withURL) {
+		return withURL.Err
+	}
+	return err
+}
+
+func getStatus(ctx context.Context, client *http.Client, target string) error {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, target, nil)
+	if err != nil {
+		return err
+	}
+	request.Header.Set("User-Agent", "gpcs-check")
+	response, err := client.Do(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	if response.StatusCode < http.StatusOK || response.StatusCode >= http.StatusBadRequest {
+		return StatusError(response.StatusCode)
+	}
+	_, err = io.Copy(io.Discard, io.LimitReader(response.Body, maxResponse))
+	return err
+}
