@@ -174,6 +174,9 @@ func (t *lineage) guess(i int) int {
 	case r.Kind == Transition:
 		return t.guessTransition(i)
 	case r.Kind == View:
+		if at := t.known.find(r.Previous, r); 0 <= at && at < i && r.bringsVoteFor(&t.list[at]) {
+			return at
+		}
 		return t.guessView(i)
 	case r.Kind == Fencing && r.Because.Is(cause.NodeLost):
 		return t.lossOfTarget(i)

@@ -149,11 +149,17 @@ func (s *EventGroup) resources() map[string]*resourceOutcome {
 		if f := all[s.outages[i].Resource]; f != nil {
 			f.outage, f.outageBeganHere = &s.outages[i], in[s.outages[i].Cause]
 			f.outages = append(f.outages, s.outages[i])
-		} else if r := s.outages[i].Resource; s.outages[i].To == 0 {
+		} else if r := s.outages[i].Resource; s.outages[i].To == 0 || s.endsLater(s.outages[i]) {
 			all[r] = &resourceOutcome{id: r, outage: &s.outages[i], last: n}
 		}
 	}
 	return all
+}
+
+// endsLater reports whether an outage of the group has been ended by an action of another group. The history may not know all instances
+// of a clone, so those do not count.
+func (s *EventGroup) endsLater(o Outage) bool {
+	return o.To != 0 && !o.fences && !o.cloned && !s.Has(func(r *Record) bool { return r.ID == o.End })
 }
 
 func (f *resourceOutcome) addAction(r *Record, root bool) {
@@ -210,6 +216,8 @@ func (s *EventGroup) outcomeText(f *resourceOutcome, now time.Time) string {
 		return "started on " + JoinNames(f.started)
 	case f.outage != nil && f.outage.To == 0 && len(f.failures)+len(f.stopped)+len(f.demoted) == 0:
 		return s.unrecoveredText(f.outage)
+	case f.outage != nil && len(f.transfers)+len(f.failures)+len(f.demoted) == 0 && s.endsLater(*f.outage):
+		return "was recovered only after a later event, on " + f.outage.On
 	case len(f.stopped) > 0:
 		return "stopped on " + JoinNames(f.stopped)
 	case len(f.demoted) > 0:

@@ -160,3 +160,12 @@ func wasOrWere(n int) string {
 	}
 	return " was"
 }
+
+// maxVoteDelayMS is the time within which a quorum device votes for the survivors of a loss.
+const maxVoteDelayMS = 30_000
+
+// bringsVoteFor reports whether r is the view in which the survivors of a loss have received the quorum device's vote.
+func (r *Record) bringsVoteFor(loss *Record) bool {
+	return r.Kind == View && loss.Kind == View && r.Previous == loss.ID && r.Quorate && !loss.Quorate && len(loss.Gone) > 0 &&
+		len(r.Joined)+len(r.Gone) == 0 && r.At-loss.At <= maxVoteDelayMS
+}
