@@ -101,6 +101,8 @@ type State struct {
 	ToleratedFailures []ToleratedFailures `json:"tolerated_failures,omitempty"`
 	// Notices describes normal conditions that explain the status for a while, such as a drain.
 	Notices []string `json:"notices,omitempty"`
+	// ClientTests holds the results of the client tests of all online members.
+	ClientTests []ClientTest `json:"client_tests,omitempty"`
 	// Incidents holds the newest incidents that await an acknowledgement, and the newest of all, in chronological order.
 	Incidents []Incident `json:"incidents,omitempty"`
 	// UnacknowledgedIncidents also counts those that Incidents omits.

@@ -6,9 +6,15 @@ type Incident struct {
 	ID      string `json:"id"`
 	BeganMS int64  `json:"began"`           // Unix ms
 	EndedMS int64  `json:"ended,omitempty"` // 0 while the incident lasts
-	// Cause describes the first fault. Event is the ID of its record in the history.
+	// Cause describes the first fault. Event is the ID of its record in the history. It is empty if only the verdict on a service
+	// has shown the fault, as for a failing client test.
 	Cause string `json:"cause"`
 	Event string `json:"event"`
+	// Summary is a short form of Cause, without what an agent has reported. It is empty if Event is, and in the records of release 0.4.
+	Summary string `json:"summary,omitempty"`
+	// Services lists the affected services, the most urgent first. OmittedServices counts those that do not fit.
+	Services        []IncidentService `json:"services,omitempty"`
+	OmittedServices int               `json:"omitted_services,omitempty"`
 	// Resources and Nodes list the failed resources and nodes. Resources that only had to move are omitted.
 	Resources []string `json:"resources,omitempty"`
 	Nodes     []string `json:"nodes,omitempty"`
@@ -31,6 +37,15 @@ type Incident struct {
 	IsDrill bool `json:"drill,omitempty"`
 	// AcknowledgedBy is the user who has acknowledged the incident, or "".
 	AcknowledgedBy string `json:"acknowledged_by,omitempty"`
+}
+
+// IncidentService is a service that an incident has affected, in its last state during the incident.
+type IncidentService struct {
+	ServiceVerdict
+	SinceMS int64 `json:"since"`             // when it entered that state, in Unix ms
+	Changes int   `json:"changes,omitempty"` // the number of recorded changes of its state
+	// DownReason is the last reason for which it was down for more than a few seconds, or "".
+	DownReason string `json:"down_reason,omitempty"`
 }
 
 // NeedsAttention reports whether the incident awaits an acknowledgement.

@@ -56,6 +56,9 @@ type StatusResponse struct {
 	// Grid holds the state of each top-level resource and each group member on each node, by resource ID and node name.
 	// There is no cell if the resource can never run on the node, such as a fence device on a remote node.
 	Grid map[string]map[string]Cell `json:"grid"`
+	// Services holds the verdict on each service, the most urgent first. It is omitted for a user who is restricted by ACLs.
+	Services []ServiceVerdict `json:"services,omitempty"`
+	Witness  *Witness         `json:"witness,omitempty"`
 	// Problems lists the conditions that need an administrator's attention, the most severe first.
 	Problems []Problem `json:"problems"`
 	// Dashboard is omitted if cluster services are stopped.

@@ -17,15 +17,18 @@ import (
 	"gpcs/internal/status"
 	"gpcs/internal/status/explain"
 	"gpcs/internal/status/nodestate"
+	"gpcs/internal/status/service"
 )
 
 // clusterExplanation is the JSON output of "pcs why" without an argument.
 type clusterExplanation struct {
-	Problems []api.Problem `json:"problems"`
-	Incident *api.Incident `json:"incident,omitempty"` // the last one
+	Services []api.ServiceVerdict `json:"services"`
+	Witness  *api.Witness         `json:"witness,omitempty"`
+	Problems []api.Problem        `json:"problems"`
+	Incident *api.Incident        `json:"incident,omitempty"` // the last one
 }
 
-// whyCluster prints the current problems and the last incident.
+// whyCluster prints the state of each service, the current problems and the last incident.
 func whyCluster(ctx context.Context, c *console.Call) error {
 	in, err := readWhyInput(ctx, c)
 	if err = cmp.Or(err, in.stateError); err != nil {
@@ -41,14 +44,24 @@ func whyCluster(ctx context.Context, c *console.Call) error {
 	if in.isPacemaker { // gpcsd reports these as incidents
 		warnings = append(warnings, status.PlainWarnings(pacemaker.FencingProblems(overview.Status)...)...)
 	}
-	answer := clusterExplanation{Problems: currentProblems(overview.Problems, warnings)}
+	answer := clusterExplanation{Witness: nodestate.Witness(state), Problems: currentProblems(overview.Problems, warnings)}
+	if answer.Services, err = service.Assess(nodestate.Services(state, doc, c.Clock())); err != nil {
+		return console.Fail("cannot compute the cluster state: %v", err)
+	}
 	if n := len(state.Incidents); n > 0 {
 		answer.Incident = &state.Incidents[n-1]
 	}
 	if in.format == "json" {
 		return history.PrintJSON(c, answer)
 	}
-	lines := problemLines(answer.Problems)
+	lines := service.Lines(answer.Services)
+	if answer.Witness != nil {
+		lines = append(lines, printable.Line(answer.Witness.Headline()))
+	}
+	if len(lines) > 0 {
+		lines = append(lines, "")
+	}
+	lines = append(lines, problemLines(answer)...)
 	if i := answer.Incident; i != nil {
 		lines = slices.Concat(lines, []string{""}, incident.Lines(*i, c.Clock().Location()))
 		if others := state.UnacknowledgedIncidents; others > 1 || others == 1 && !i.NeedsAttention() {
@@ -76,7 +89,11 @@ func currentProblems(found []explain.Problem, warnings []status.Warning) []api.P
 	return list
 }
 
-func problemLines(problems []api.Problem) (lines []string) {
+func problemLines(answer clusterExplanation) (lines []string) {
+	problems := answer.Problems
+	if len(problems) == 0 && len(answer.Services) > 0 && answer.Services[0].State.Urgency() > 0 {
+		return []string{"The cluster has detected no other problem. 'pcs doctor' also checks the configuration and the hosts"}
+	}
 	if len(problems) == 0 {
 		return []string{"The cluster has detected no problem. If a service does not work, run 'pcs doctor', which also checks the configuration and the hosts"}
 	}

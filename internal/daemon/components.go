@@ -27,6 +27,7 @@ import (
 	"gpcs/internal/remote/proxyserver"
 	"gpcs/internal/remote/reconnect"
 	"gpcs/internal/remote/router"
+	"gpcs/internal/status/service/clienttest"
 	"gpcs/internal/status/warnings"
 )
 
@@ -79,11 +80,12 @@ type attributeComponents struct {
 
 // reportingComponents report what happens in the cluster.
 type reportingComponents struct {
-	alerts    *dispatch.Dispatcher
-	warnings  *warnings.Exchange
-	notices   *warnings.Notices
-	recorder  *recorder.Recorder
-	incidents *incidentd.Service
+	alerts      *dispatch.Dispatcher
+	warnings    *warnings.Exchange
+	notices     *warnings.Notices
+	recorder    *recorder.Recorder
+	incidents   *incidentd.Service
+	clientTests *clienttest.Tester
 }
 
 // component is a goroutine of cluster services. run returns when its context ends, or earlier if it has nothing to do.
@@ -146,6 +148,7 @@ func (i *instance) components(d *Daemon) []component {
 		{"warnings", i.reporting.warnings.Run},
 		{"notices", i.reporting.notices.Run},
 		{"history", i.reporting.recorder.Run},
+		{"client tests", i.reporting.clientTests.Run},
 		{"incidents", i.reporting.incidents.Run},
 		{"scheduler input writer", i.control.inputs.Run},
 		{"secret scrubber", func(ctx context.Context) error {

@@ -338,7 +338,7 @@ func (d *Daemon) State() api.State {
 		}
 		s.Fencing = fenceTests(i.fencing.service)
 		s.ToleratedFailures = i.reporting.recorder.ToleratedFailures()
-		s.Notices = i.reporting.notices.List()
+		s.Notices, s.ClientTests = i.reporting.notices.List(), i.reporting.clientTests.Results()
 		s.Incidents, s.UnacknowledgedIncidents = i.reporting.incidents.Summary()
 		s.Warnings = append(s.Warnings, i.reporting.warnings.List()...)
 		if text := temporary.RollbackWarning(i.cluster.Document(), s.Warnings); text != "" {

@@ -7,6 +7,7 @@ import (
 	"gpcs/internal/engine/attr/attrd"
 	"gpcs/internal/engine/health/healthd"
 	"gpcs/internal/history/recorder"
+	"gpcs/internal/status/service/clienttest"
 	"gpcs/internal/status/warnings"
 )
 
@@ -31,6 +32,7 @@ func (i *instance) messageHandlers(d *Daemon) map[string]messageHandler {
 		healthd.KindDrain:         i.resources.health.HandleDrain,
 		warnings.Kind:             i.reporting.warnings.HandleMessage,
 		warnings.KindNotices:      i.reporting.notices.HandleMessage,
+		clienttest.Kind:           i.reporting.clientTests.HandleMessage,
 		attrd.KindDampen:          i.attributes.service.HandleDampen,
 		attrd.KindPrivate:         i.attributes.service.HandlePrivate,
 		ipcserver.KindCPG:         i.ipcServer.HandleCPG,

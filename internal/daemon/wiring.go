@@ -48,6 +48,7 @@ import (
 	"gpcs/internal/remote/proxyserver"
 	"gpcs/internal/remote/psktls"
 	"gpcs/internal/remote/router"
+	"gpcs/internal/status/service/clienttest"
 	"gpcs/internal/status/warnings"
 )
 
@@ -163,8 +164,9 @@ func (i *instance) addServices(d *Daemon, events *queue.Queue[any], wasDownBrief
 		UUID: n.uuid, Limit: d.opts.History, Cluster: i.cluster, Loaded: i.cluster.Document(), Inbox: events, Group: group,
 		Recorded: func(doc *cib.Document, live bool) { i.undo.Observe(doc, live) },
 		Added:    func(records []history.Record) { i.reporting.incidents.Observe(records) }})
+	i.reporting.clientTests = clienttest.New(clienttest.Options{Log: i.log, Machine: n.machine, NodeName: n.name, Cluster: i.cluster, View: i.views.of})
 	i.reporting.incidents = incidentd.New(incidentd.Options{Log: i.log, Machine: n.machine, ClusterName: n.clusterName, NodeName: n.name,
-		Cluster: i.cluster, History: i.reporting.recorder, SetWarnings: i.reporting.warnings.SetMessages})
+		Cluster: i.cluster, History: i.reporting.recorder, SetWarnings: i.reporting.warnings.SetMessages, Services: (&verdicts{instance: i}).current})
 	i.undo = undo.New(undo.Options{Log: i.log, NodeName: n.name, Cluster: i.cluster, History: i.reporting.recorder,
 		SetWarnings: i.reporting.warnings.SetTemporaryChanges})
 	i.reporting.alerts = dispatch.New(ctx, dispatch.Options{Root: n.root, Log: n.logAs(logging.Execd), NodeName: n.name,

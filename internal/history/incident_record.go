@@ -33,6 +33,8 @@ type IncidentEntry struct {
 	AcknowledgedBy string `json:"acknowledged_by,omitempty"`
 	// Delivered is the recipient that has accepted a message about the incident.
 	Delivered string `json:"delivered,omitempty"`
+	// States holds the state that the delivered message has given for each service.
+	States map[string]api.ServiceState `json:"states,omitempty"`
 }
 
 // IsPartOfIncident reports whether the record shows a fault, a resource that is active twice, or a notification that has not
@@ -89,16 +91,25 @@ const precedingChangeMS = 10 * 60_000
 // Describe fills in the cause, the command, the actions and the outage of an incident whose first fault is in the group.
 func (s *EventGroup) Describe(i *api.Incident, fault *Record, now time.Time) {
 	i.Cause, i.Actions = (&EventGroup{Root: fault, all: s.all}).Title(), s.Outcome(now)
-	if fault.Kind == Action {
-		i.Output = fault.Output
-	} else if twice := fault.multipleActive(); twice != nil {
-		i.Cause = twice.String()
+	switch twice := fault.multipleActive(); {
+	case fault.Kind == Action && !fault.Vanished && !fault.Disconnected:
+		i.Output, i.Summary = fault.Output, fault.Resource+" failed on "+fault.Node
+	case fault.Kind == View && len(fault.lost()) > 0:
+		i.Summary = abbreviate(fault.lost(), "nodes") + wasOrWere(len(fault.lost())) + " lost"
+	case fault.Kind == Fencing && fault.State == fence.Failed && fault.Act == fence.On:
+		i.Summary = "the unfencing of " + fault.Target + " failed"
+	case fault.Kind == Fencing && fault.State == fence.Failed:
+		i.Summary = "the fencing of " + fault.Target + " failed"
+	case fault.Kind == Fencing:
+		i.Summary = fault.Target + " was fenced"
+	case twice != nil:
+		i.Cause, i.Summary = twice.String(), twice.String()
+	default:
+		i.Summary = i.Cause
 	}
 	i.WasHeard = fault.Kind == View && len(fault.Heard) > 0
 	i.UnfencingFailed = fault.Kind == Fencing && fault.Act == fence.On
-	if h := s.Headline(now); h.DowntimeMS > i.OutageMS {
-		i.OutageMS, i.OutageAtMost = h.DowntimeMS, h.AtMost
-	}
+	s.RaiseOutage(i, now)
 	change := s.Root
 	if !change.byUser() {
 		change = s.all.changeBefore(fault)
@@ -108,6 +119,29 @@ func (s *EventGroup) Describe(i *api.Incident, fault *Record, now time.Time) {
 			i.Undo = s.all.Name(change.ID)
 		}
 	}
+}
+
+// RaiseOutage sets the outage of an incident to the longest one of the group, if that is longer. An outage that began in the group
+// counts even if a later event has ended it.
+func (s *EventGroup) RaiseOutage(i *api.Incident, now time.Time) {
+	if h := s.Headline(now); h.DowntimeMS > i.OutageMS {
+		i.OutageMS, i.OutageAtMost = h.DowntimeMS, h.AtMost
+	}
+	for _, o := range s.outages {
+		if s.endsLater(o) && o.Length(0) > i.OutageMS {
+			i.OutageMS, i.OutageAtMost = o.Length(0), o.AtMost
+		}
+	}
+}
+
+// Interrupted returns the primitives whose outages began or ended in the group.
+func (s *EventGroup) Interrupted() (ids []string) {
+	for _, o := range s.outages {
+		if !o.fences {
+			ids = append(ids, baseID(o.Resource))
+		}
+	}
+	return ids
 }
 
 // wasTemporary reports whether a later change has restored the configuration from before a change, as "pcs resource restart" does.

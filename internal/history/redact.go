@@ -55,6 +55,11 @@ func (r Record) Masked(s *redact.Secrets) Record {
 				(*lines)[i] = s.MaskWords(line)
 			}
 		}
+		state.Services = slices.Clone(state.Services)
+		for i := range state.Services {
+			mask(&state.Services[i].Reason, s.MaskWords)
+			mask(&state.Services[i].DownReason, s.MaskWords)
+		}
 		entry.State, r.Incident = &state, &entry
 	}
 	if r.Fence != nil {

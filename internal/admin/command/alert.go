@@ -33,7 +33,7 @@ func alertArgs(least int, a *alert.Args, names ...string) Term {
 }
 
 func asAlertPath(p param.Param) param.Param {
-	return p.Label("Agent").Help("The path of an executable file that exists on every node, or gpcs:mail or gpcs:webhook.")
+	return p.Label("Agent").Help("The path of an executable file that exists on every node, or gpcs:mail, gpcs:webhook or gpcs:heartbeat.")
 }
 
 func asRecipientValue(p param.Param) param.Param {
@@ -81,8 +81,9 @@ var _ = declare(configEdit, func(r *CreateAlert) Descriptor {
 			"[<name>=<value>]...]",
 		Summary: "Create an alert.",
 		Details: "The cluster runs the alert agent at <path> for every node event, fencing event and resource event. The " +
-			"agent receives the options as environment variables. The paths gpcs:webhook and gpcs:mail need no agent, and send one " +
-			"message for each incident and one when it ends.",
+			"agent receives the options as environment variables. The paths gpcs:webhook and gpcs:mail need no agent, and send a " +
+			"message when an incident begins, when the state of its services changes, and when it ends. The path gpcs:heartbeat " +
+			"requests a URL periodically.",
 		Examples:   []string{"path=/usr/local/bin/alert_file.sh id=log meta timeout=15s", "path=gpcs:mail id=ops options server=smtp.example.com:587"},
 		Permission: auth.Write, Plan: PlanCIB,
 		Syntax: Syntax{alertArgs(1, &r.Alert, "path", "description", "id"), accepts(opt.File, opt.IfNotExists)},

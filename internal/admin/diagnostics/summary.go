@@ -32,6 +32,7 @@ type Summary struct {
 // Page is the content of the HTML report.
 type Page struct {
 	Summary
+	Verdict   *Verdict // nil if no node has sent one
 	History   *history.History
 	Incidents [][]string // the lines of each incident, oldest first
 	Silent    []string   // the nodes that have sent nothing
@@ -59,7 +60,7 @@ type summaryEntry struct {
 // AddSummary adds the files that span all nodes to a report: summary.html, timeline.txt and doctor.txt. The names of the other
 // files begin with their node.
 func AddSummary(files map[string][]byte, s Summary) error {
-	page := Page{Summary: s, History: MergedHistory(files)}
+	page := Page{Summary: s, Verdict: bestVerdict(files, s.Nodes), History: MergedHistory(files)}
 	for _, node := range s.Nodes {
 		if !hasFiles(files, node) {
 			page.Silent = append(page.Silent, node)

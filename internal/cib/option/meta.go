@@ -62,6 +62,7 @@ func MetaAttributes() []Property {
 				"Clones, bundles and Pacemaker ignore this attribute."},
 		monitorOnCrashAttribute(),
 		trustPowerStatusAttribute(),
+		clientTestAttribute(),
 	}, HealthMetaAttributes()...)
 }
 

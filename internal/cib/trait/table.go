@@ -98,12 +98,12 @@ var table = []row{
 
 	// Web servers and load balancers.
 
-	{heartbeat, "apache", Stateless, &Details{
+	{heartbeat, "apache", Stateless | WebServer, &Details{
 		Program:          Program{"httpd", list{"apache2", "httpd", "httpd2", "apache", "/opt/IBMHTTPServer/bin/httpd"}, true},
 		Units:            list{"apache2", "httpd"},
 		PackagedInstance: values{"configfile": {"/etc/apache2/apache2.conf", "/etc/apache2/httpd.conf", "/etc/httpd/conf/httpd.conf"}},
 	}},
-	{heartbeat, "nginx", Stateless, &Details{
+	{heartbeat, "nginx", Stateless | WebServer, &Details{
 		DeepMonitors: values{"10": {"status10url"}, "20": {"test20url", "test20conffile"}, "30": {"external_monitor30_cmd"}},
 		// The agent rejects the URL that it derives itself, although only a monitor at depth 10 uses the URL. It tests
 		// nginx.conf after that.
@@ -118,13 +118,13 @@ var table = []row{
 	{heartbeat, "ldirectord", Stateless, nil},
 	{heartbeat, "pound", Stateless, nil},
 	{heartbeat, "varnish", Stateless, &Details{Program: Program{"binary", list{"varnishd"}, false}}},
-	{unit, "apache2", Stateless, nil},
-	{unit, "caddy", Stateless, nil},
+	{unit, "apache2", Stateless | WebServer, nil},
+	{unit, "caddy", Stateless | WebServer, nil},
 	{unit, "haproxy", Stateless, nil},
-	{unit, "httpd", Stateless, nil},
+	{unit, "httpd", Stateless | WebServer, nil},
 	{unit, "ldirectord", Stateless, nil},
-	{unit, "lighttpd", Stateless, nil},
-	{unit, "nginx", Stateless, nil},
+	{unit, "lighttpd", Stateless | WebServer, nil},
+	{unit, "nginx", Stateless | WebServer, nil},
 	{unit, "pound", Stateless, nil},
 	{unit, "varnish", Stateless, nil},
 

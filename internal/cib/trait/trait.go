@@ -58,6 +58,8 @@ const (
 	VirtualIP
 	// Network means that a resource provides only a network address, or the access to one.
 	Network
+	// WebServer means that a resource responds to HTTP, and that a request for its start page is harmless.
+	WebServer
 	// Storage means that a resource makes a block device or a file system available on its node.
 	Storage
 	// VolumeGroup means that a resource activates the LVM volume group in its parameter vgname or volgrpname.

@@ -208,6 +208,9 @@ func Show(ctx context.Context, c *console.Call, r command.ShowStatus) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Cluster name: %s\n", name)
 	warnings := append(status.WarningTexts(nodestate.Warnings(c.Root, s.State, s.Doc, view)), replication.Warnings(view.Databases)...)
+	if s.Live && s.State.Running {
+		warnings = append(status.WarningTexts(nodestate.ServiceWarnings(s.State, s.Doc, s.Now)), warnings...)
+	}
 	if text := ignored.Summary(console.OptionsWithoutEffect(s.Doc, cluster)); text != "" && !s.Pacemaker {
 		warnings = append(warnings, text)
 	}

@@ -10,16 +10,20 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
+
+	"gpcs/internal/cib/strict"
 )
 
-// The paths of the built-in alerts. They report incidents instead of single events.
+// The paths of the built-in alerts. The first two report incidents instead of single events. The last one shows that the cluster is alive.
 const (
-	WebhookPath = "gpcs:webhook"
-	MailPath    = "gpcs:mail"
+	WebhookPath   = "gpcs:webhook"
+	MailPath      = "gpcs:mail"
+	HeartbeatPath = "gpcs:heartbeat"
 )
 
 // IsBuiltin reports whether gpcsd sends the target's messages itself.
-func (t Target) IsBuiltin() bool { return t.Path == WebhookPath || t.Path == MailPath }
+func (t Target) IsBuiltin() bool { return builtinOptions[t.Path] != nil }
 
 // Key identifies the target without revealing the value of its recipient.
 func (t Target) Key() string { return t.Alert + "/" + t.RecipientID }
@@ -34,7 +38,8 @@ func (t Target) Option(name string) string {
 
 // builtinOptions holds the check of each option, by the path of the alert.
 var builtinOptions = map[string]map[string]func(string) error{
-	WebhookPath: {"format": oneOf("json", "alertmanager", "slack", "mattermost"), "token": isOneLine, "ca_file": isAbsolute},
+	WebhookPath:   {"format": oneOf("json", "alertmanager", "slack", "mattermost"), "token": isOneLine, "ca_file": isAbsolute},
+	HeartbeatPath: {"interval": isHeartbeatInterval, "token": isOneLine, "ca_file": isAbsolute},
 	MailPath: {"server": isHostAndPort, "from": isAddress, "username": isOneLine, "password": isOneLine, "ca_file": isAbsolute,
 		"tls": oneOf("starttls", "implicit", "none"), "helo": isHostName},
 }
@@ -58,6 +63,20 @@ func (t Target) Check() error {
 		return fmt.Errorf("the value of the recipient %w", err)
 	}
 	return nil
+}
+
+var heartbeatIntervals = strict.Duration{Min: 10 * time.Second, Max: 24 * time.Hour}
+
+// HeartbeatInterval returns the maximum time between two requests of a heartbeat.
+func (t Target) HeartbeatInterval() time.Duration {
+	if interval, isValid := heartbeatIntervals.Parse(t.Option("interval")); isValid {
+		return interval
+	}
+	return time.Minute
+}
+
+func isHeartbeatInterval(v string) error {
+	return unless(heartbeatIntervals.Valid(v), "must be "+heartbeatIntervals.Expected())
 }
 
 func oneOf(values ...string) func(string) error {

@@ -116,6 +116,9 @@ func bootstrapOptions(cfg Config, doc *cib.Document) []cib.Op {
 		}
 		if !found {
 			id := bootstrapSet + "-" + name
+			if name == "dc-version" && len(cib.TopResources(doc)) == 0 {
+				id = option.NewClusterPairID
+			}
 			for n := 1; slices.Contains(ids, id); n++ {
 				id = fmt.Sprintf("%s-%s-%d", bootstrapSet, name, n)
 			}

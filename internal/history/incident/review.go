@@ -45,6 +45,8 @@ type Observation struct {
 // Reviewer holds what a DC remembers between two reviews. The zero value is ready to use.
 type Reviewer struct {
 	progress map[string]*progress // by incident ID
+	services map[string]*watched  // by name; nil until Watch is called
+	order    []api.ServiceVerdict // the last argument of Watch
 }
 
 // progress is the DC's knowledge about an open incident.
@@ -88,10 +90,11 @@ func (v *Reviewer) Review(l *Log, o Observation) (records []history.Record) {
 			}
 		}
 	}
-	for _, r := range incidents {
+	incidents, services := v.assignServices(incidents, faults, o)
+	for n, r := range incidents {
 		if r.Incident.State.EndedMS != 0 {
 			delete(v.progress, r.ID)
-		} else if next, isDue := v.update(r, faults[r.ID], o); isDue {
+		} else if next, isDue := v.update(r, changes{faults[r.ID], services[r.ID], incidents[:n]}, o); isDue {
 			records = append(records, next)
 		}
 	}
@@ -111,6 +114,14 @@ func (f fault) isFromOtherSide(e *history.IncidentEntry, lost []string) bool {
 	return f.split != "" && f.split == e.Split && slices.Contains(lost, f.Node)
 }
 
+// explains reports whether the fault is in a resource of a service that the incident lists as down.
+func (f fault) explains(i *api.Incident) bool {
+	resources, _ := f.FaultSubjects()
+	return len(resources) > 0 && slices.ContainsFunc(i.Services, func(s api.IncidentService) bool {
+		return s.DownReason != "" && slices.Contains(s.Resources, resources[0])
+	})
+}
+
 // covers reports whether a fault belongs to an incident. earlier holds the recent faults that have added to its subjects.
 func (l *Log) covers(r history.Record, f fault, earlier []fault) bool {
 	e, i := r.Incident, r.Incident.State
@@ -119,6 +130,9 @@ func (l *Log) covers(r history.Record, f fault, earlier []fault) bool {
 	}
 	if f.At < i.BeganMS-gatherTime.Milliseconds() || i.EndedMS != 0 && f.At > i.EndedMS {
 		return false
+	}
+	if i.Event == "" && f.explains(i) { // a client test can notice a failure long before a monitor does
+		return true
 	}
 	resources, nodes := subjects(e, earlier)
 	if l.isDuplicate(r) { // a duplicate is hidden, so it must not absorb later faults
@@ -162,16 +176,28 @@ func subjects(e *history.IncidentEntry, faults []fault) (resources, nodes []stri
 // open returns the record of a new incident, without a description. Every DC derives the same ID from a fault.
 func open(f fault, o Observation) history.Record {
 	sum := sha256.Sum256(fmt.Append(nil, f.ID, f.At/time.Hour.Milliseconds())) // a new cluster repeats the IDs of views
-	id := fmt.Sprintf("i%x", sum[:4])
+	r := newRecord(fmt.Sprintf("i%x", sum[:4]), f.At, o)
+	r.Incident.Root, r.Incident.Split, r.Incident.State.Event = f.group.Root.ID, f.split, f.ID
+	return r
+}
+
+func newRecord(id string, atMS int64, o Observation) history.Record {
 	// An older release shows the text to every user, so it names no resource.
-	return history.Record{ID: id, At: f.At, Kind: history.Incident, Node: o.Node, Text: "incident " + id + " began",
-		Incident: &history.IncidentEntry{ID: id, Root: f.group.Root.ID, Split: f.split, Recipients: o.Recipients, HadQuorum: o.Cluster.Quorate,
-			State: &api.Incident{ID: id, BeganMS: f.At, Event: f.ID, IsDrill: o.IsDrill}}}
+	return history.Record{ID: id, At: atMS, Kind: history.Incident, Node: o.Node, Text: "incident " + id + " began",
+		Incident: &history.IncidentEntry{ID: id, Recipients: o.Recipients, HadQuorum: o.Cluster.Quorate,
+			State: &api.Incident{ID: id, BeganMS: atMS, IsDrill: o.IsDrill}}}
+}
+
+// changes holds what a review has found for one incident.
+type changes struct {
+	faults   []fault
+	services []string         // the names of those that it must list
+	older    []history.Record // the incidents that began before it
 }
 
 // update returns the next revision of an open incident, and whether it should be stored now.
-func (v *Reviewer) update(r history.Record, faults []fault, o Observation) (history.Record, bool) {
-	old := r.Incident
+func (v *Reviewer) update(r history.Record, c changes, o Observation) (history.Record, bool) {
+	old, faults := r.Incident, c.faults
 	entry, state := *old, *old.State
 	entry.State, r.Incident = &state, &entry
 	p := v.progress[r.ID]
@@ -182,9 +208,13 @@ func (v *Reviewer) update(r history.Record, faults []fault, o Observation) (hist
 	state.Resources, state.Nodes = subjects(&entry, faults)
 	state.Failures = p.count(faults, state.Failures)
 	describe(&entry, faults, o.Now)
-	p.trackRecovery(&entry, faults, o)
+	hasServiceChanged := v.updateServices(&state, c.services, o.Now)
+	if hasServiceChanged && len(state.Services) > 0 && state.Services[0].State == api.ServiceDown { // an incident can be older than its alert
+		entry.Recipients = slices.Compact(slices.Sorted(slices.Values(slices.Concat(entry.Recipients, o.Recipients))))
+	}
+	p.trackRecovery(&entry, c, o)
 	// A long incident is described less and less often, because each revision takes space.
-	isUrgent := o.IsPartial || old.Revision == 0 || !maps.Equal(entry.RecoveredMS, old.RecoveredMS) || state.EndedMS != 0 ||
+	isUrgent := o.IsPartial || hasServiceChanged || old.Revision == 0 || !maps.Equal(entry.RecoveredMS, old.RecoveredMS) || state.EndedMS != 0 ||
 		len(state.Resources)+len(state.Nodes) > len(old.State.Resources)+len(old.State.Nodes)
 	if !isUrgent && (reflect.DeepEqual(entry, *old) || o.Now.Sub(p.describedAt) < o.Now.Sub(time.UnixMilli(state.BeganMS))/20) {
 		return r, false
@@ -212,12 +242,14 @@ func (p *progress) count(faults []fault, stored int) int {
 	return p.failures
 }
 
-// trackRecovery notes the resources and nodes that have worked for the quiet time, and ends the incident once all of them have.
-func (p *progress) trackRecovery(e *history.IncidentEntry, faults []fault, o Observation) {
+// trackRecovery notes the resources and nodes that have worked for the quiet time, and ends the incident once all of them
+// and its services have.
+func (p *progress) trackRecovery(e *history.IncidentEntry, c changes, o Observation) {
 	i, recovered := e.State, map[string]int64{}
 	maps.Copy(recovered, e.RecoveredMS)
-	endedMS, isOver := i.BeganMS, true
-	for _, f := range faults {
+	isWaiting, servicesMS := awaitsServices(i, c.older, o.Now)
+	endedMS, isOver := max(i.BeganMS, servicesMS), !isWaiting
+	for _, f := range c.faults {
 		endedMS = max(endedMS, f.At) // the clock of an earlier DC may have been ahead
 		for _, name := range slices.Concat(f.FaultSubjects()) {
 			if f.At > recovered[name] {
@@ -251,11 +283,16 @@ func (p *progress) trackRecovery(e *history.IncidentEntry, faults []fault, o Obs
 func describe(e *history.IncidentEntry, faults []fault, now time.Time) {
 	i := e.State
 	at := slices.IndexFunc(faults, func(f fault) bool { return f.ID == i.Event })
-	if at < 0 {
+	switch {
+	case i.Event == "" && len(faults) > 0: // the incident keeps the verdict as its cause
+		at = 0
+		i.Actions = append([]string{"then: " + faults[0].group.Title()}, faults[0].group.Outcome(now)...)
+	case at < 0:
 		return
+	default:
+		faults[at].group.Describe(i, faults[at].Record, now)
 	}
 	first := faults[at].group
-	first.Describe(i, faults[at].Record, now)
 	e.HasFenced = e.HasFenced || first.HasFenced()
 	described := []*history.EventGroup{first}
 	for _, f := range faults {
@@ -271,9 +308,7 @@ func describe(e *history.IncidentEntry, faults []fault, now time.Time) {
 		i.Actions = append(append(i.Actions, "then: "+g.Title()), g.Outcome(now)...)
 	}
 	for _, g := range described[1:] {
-		if h := g.Headline(now); h.DowntimeMS > i.OutageMS {
-			i.OutageMS, i.OutageAtMost = h.DowntimeMS, h.AtMost
-		}
+		g.RaiseOutage(i, now)
 	}
 	if more := len(i.Actions) - maxActions; more > 0 {
 		i.Actions = append(i.Actions[:maxActions], fmt.Sprintf("and %d more", more))

@@ -2,6 +2,7 @@ package incident
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -44,6 +45,7 @@ func facts(i api.Incident, zone *time.Location, noEnd string) []string {
 	lines := []string{"Incident " + printable.Line(i.ID) + ": " + Title(i)}
 	add := func(label string, texts ...string) { lines = append(lines, labelled(label, texts...)...) }
 	const layout = time.DateTime + " MST"
+	add("Service:", serviceLines(i)...)
 	add("Began:", time.UnixMilli(i.BeganMS).In(zone).Format(layout))
 	if i.EndedMS == 0 {
 		add("Ended:", noEnd)
@@ -56,7 +58,9 @@ func facts(i api.Incident, zone *time.Location, noEnd string) []string {
 	if i.Failures > 1 {
 		add("Failed:", fmt.Sprintf("%d operations of %s", i.Failures, strings.Join(i.Resources, ", ")))
 	}
-	if i.OutageAtMost {
+	if len(i.Services) > 0 && i.Services[0].State == api.ServiceDown && i.EndedMS == 0 {
+		add("Outage:", "since "+time.UnixMilli(i.Services[0].SinceMS).In(zone).Format(layout))
+	} else if i.OutageAtMost {
 		add("Outage:", "at most "+history.FormatDuration(i.OutageMS))
 	} else if i.OutageMS > 0 {
 		add("Outage:", history.FormatDuration(i.OutageMS))
@@ -66,9 +70,34 @@ func facts(i api.Incident, zone *time.Location, noEnd string) []string {
 	return lines
 }
 
+// serviceLines describes the state of each service. For an incident that has ended, that is the state at its end.
+func serviceLines(i api.Incident) (lines []string) {
+	for _, s := range i.Services {
+		text := s.Headline()
+		if s.Reason != "" && s.State != api.ServiceUp {
+			text += ": " + s.Reason
+		}
+		if lines = append(lines, text); s.DownReason != "" && s.State != api.ServiceDown {
+			lines = append(lines, "  while it was down: "+s.DownReason)
+		}
+		if s.Changes > flappingChanges {
+			lines = append(lines, fmt.Sprintf("  its state has changed at least %d times", s.Changes))
+		}
+	}
+	if i.OmittedServices > 0 {
+		lines = append(lines, fmt.Sprintf("and %d more; 'pcs why' lists all services", i.OmittedServices))
+	}
+	return lines
+}
+
 // NextSteps returns advice. Only its undo changes a resource, and that command shows a plan and asks first.
 func NextSteps(i api.Incident) (steps []string) {
 	const maxSubjects = 3
+	for _, s := range i.Services[:min(len(i.Services), maxSubjects)] {
+		if i.EndedMS == 0 && s.IsFault && !slices.ContainsFunc(steps, func(step string) bool { return strings.HasSuffix(step, s.Remedy) }) {
+			steps = append(steps, "for "+s.Name+": "+s.Remedy)
+		}
+	}
 	for _, id := range i.Resources[:min(len(i.Resources), maxSubjects)] {
 		steps = append(steps, "see the state of "+id+", and how to recover it: pcs why "+id)
 	}
@@ -86,7 +115,9 @@ func NextSteps(i api.Incident) (steps []string) {
 	if i.Undo != "" {
 		steps = append(steps, "if the change was a mistake, revert it: pcs undo "+i.Undo)
 	}
-	steps = append(steps, "see each step: pcs history "+i.Event)
+	if i.Event != "" {
+		steps = append(steps, "see each step: pcs history "+i.Event)
+	}
 	if i.NeedsAttention() {
 		steps = append(steps, "once it is understood: pcs incident acknowledge "+i.ID)
 	}

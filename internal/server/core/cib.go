@@ -208,7 +208,7 @@ func (b *Backend) Secrets(ctx context.Context, doc *cib.Document) *redact.Secret
 	return secrets
 }
 
-// VisibleState returns state without the private attributes and the incidents, and without the fence tests, tolerated failures and
+// VisibleState returns state without private attributes, incidents and client tests, and without the fence tests, tolerated failures and
 // warnings that mention a hidden resource. A resource is hidden if it is in doc but not in visible, the part of doc
 // that the user may read.
 func VisibleState(state api.State, doc, visible *cib.Document) api.State {
@@ -227,7 +227,7 @@ func VisibleState(state api.State, doc, visible *cib.Document) api.State {
 		func(t api.ToleratedFailures) bool { return hidden(t.Resource) })
 	state.Warnings = slices.DeleteFunc(slices.Clone(state.Warnings), hidden)
 	state.Notices = slices.DeleteFunc(slices.Clone(state.Notices), hidden)
-	state.Incidents, state.UnacknowledgedIncidents = nil, 0
+	state.Incidents, state.UnacknowledgedIncidents, state.ClientTests = nil, 0, nil
 	if cib.FindResource(visible, state.Timing.Resource) == nil {
 		state.Timing.Resource = ""
 	}

@@ -20,6 +20,8 @@ import (
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/server/core"
 	"gpcs/internal/status"
+	"gpcs/internal/status/nodestate"
+	"gpcs/internal/status/service"
 )
 
 func (s *Server) getCIB(w http.ResponseWriter, r *http.Request, user auth.User) error {
@@ -193,6 +195,10 @@ func (s *Server) getReport(w http.ResponseWriter, r *http.Request, user auth.Use
 		o.Doc = doc
 		if view, err := status.New(doc, s.Now()); err == nil {
 			o.Extra["status.txt"] = []byte(view.Text(status.Show{Sections: status.All, Inactive: true, Detail: true}))
+		}
+		if services, err := service.Assess(nodestate.Services(state, doc, s.Now())); err == nil {
+			verdict := diagnostics.Verdict{IsQuorate: state.View.Quorate, Services: services, Witness: nodestate.Witness(state)}
+			o.Extra[diagnostics.VerdictFile], _ = json.MarshalIndent(verdict, "", "  ") // strings and numbers can always be encoded
 		}
 	}
 	var files diagnostics.Files

@@ -12,6 +12,8 @@ import (
 	"gpcs/internal/server/core"
 	"gpcs/internal/server/library"
 	"gpcs/internal/status/metrics"
+	"gpcs/internal/status/nodestate"
+	"gpcs/internal/status/service"
 )
 
 const (
@@ -24,11 +26,14 @@ const (
 	failoverOverlap  = time.Hour
 )
 
-// addBackgroundFacts adds the last failover and the doctor's findings. CIB ACLs cannot filter them, so it does nothing
+// addBackgroundFacts adds the verdicts, the last failover and the doctor's findings. CIB ACLs cannot filter them, so it does nothing
 // for a user to whom ACLs apply.
 func (s *Server) addBackgroundFacts(ctx context.Context, user auth.User, facts *metrics.Facts) {
 	if facts.State.ClusterName == "" || s.RequireWholeCIB(ctx, user) != nil {
 		return
+	}
+	if facts.Doc != nil { // the collector of Pacemaker's metrics reports a CIB that cannot be read
+		facts.Services, _ = service.Assess(nodestate.Services(facts.State, facts.Doc, facts.Now))
 	}
 	facts.Failover = s.LastFailover.Get(s.Log, s.Now, failoverInterval, s.searchFailover).Last
 	// Omit findings that have become stale during a pause in scraping.

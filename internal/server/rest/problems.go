@@ -1,6 +1,7 @@
 package rest
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -52,8 +53,7 @@ func problems(found []explain.Problem, warnings []status.Warning, state api.Stat
 func incidentProblems(state api.State) (list []api.Problem) {
 	for _, i := range slices.Backward(state.Incidents) {
 		if i.NeedsAttention() {
-			summary, _, _ := strings.Cut(i.Cause, ": ") // without the agent's result
-			list = append(list, api.Problem{Text: incident.Title(i), Summary: "Incident: " + printable.Line(summary), Severity: string(explain.Warning), Fault: i.ID, Incident: i.ID,
+			list = append(list, api.Problem{Text: incident.Title(i), Summary: "Incident: " + printable.Line(cmp.Or(i.Summary, i.Cause)), Severity: string(explain.Warning), Fault: i.ID, Incident: i.ID,
 				Fix:    []string{"pcs incident acknowledge " + i.ID},
 				Action: &api.Action{Label: "Acknowledge", Command: "incident.acknowledge", Params: map[string]any{"incident_id_list": []string{i.ID}}}})
 		}

@@ -24,6 +24,7 @@ import (
 	"gpcs/internal/status/dashboard"
 	"gpcs/internal/status/explain"
 	"gpcs/internal/status/nodestate"
+	"gpcs/internal/status/service"
 )
 
 // responseCache holds the responses that were built for one version of the CIB, so that each is built only once,
@@ -149,6 +150,11 @@ func (s *Server) buildStatus(doc *cib.Document, state api.State, user auth.User,
 		fencing = api.FencingReadiness{State: "unknown", Nodes: []api.NodeReadiness{}} // do not judge by a part of the configuration
 	}
 	g.Grid, g.Dashboard = dashboard.Grid(overview), dashboard.Summarize(overview, fencing)
+	if g.Witness = nodestate.Witness(state); visible == doc { // do not judge by a part of the configuration
+		if g.Services, err = service.Assess(nodestate.Services(state, doc, now)); err != nil {
+			return nil, err
+		}
+	}
 	g.Problems = problems(overview.Problems, nodestate.Warnings(s.Root, g.State, visible, overview.Status), g.State)
 	return g, nil
 }

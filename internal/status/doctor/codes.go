@@ -113,6 +113,11 @@ const (
 	PacketLoss Code = "packet-loss"
 	// CheckFailing (warning): A check that resources can follow fails on a node.
 	CheckFailing Code = "check-failing"
+	// ServiceUnreachable (error): The resources of a service run, but its client test fails, although it has passed before.
+	ServiceUnreachable Code = "service-unreachable"
+	// ClientTestUnconfirmed (warning): The client test of a service has never passed. A firewall blocks the port, or the service uses
+	// another one.
+	ClientTestUnconfirmed Code = "client-test-unconfirmed"
 	// ReplicaUnpromotable (warning): A running replica has a negative promotion score.
 	ReplicaUnpromotable Code = "replica-unpromotable"
 	// FileDiffers (warning): A file that a parameter names differs between nodes.
@@ -247,7 +252,7 @@ const (
 // Codes lists all codes.
 var Codes = []Code{
 	AddressNotLocal, AgentDiffers, AgentMismatch, AgentMissing, BanForgotten, BootDisabled, CertificateExpiring, CheckFailing, CheckIncomplete,
-	ClockSkew, CloneMisconfigured, ClusterSplit, ColocationConflict, ColocationRole, CommitsBlocked, CorosyncConfDiffers, DatabaseDiskLow, DatabaseUnsafe,
+	ClientTestUnconfirmed, ClockSkew, CloneMisconfigured, ClusterSplit, ColocationConflict, ColocationRole, CommitsBlocked, CorosyncConfDiffers, DatabaseDiskLow, DatabaseUnsafe,
 	DependencyMissing, DiskFull, Failback, FenceDeviceFailing, FenceKeyOutdated, FenceRace, FenceUnreliable, FenceUntested, FenceWrongMachine,
 	FencingDisabled, FencingFailed, FileDiffers, FileMissing, FilesystemUnsafe, KeyDiffers, LocationConflict,
 	Maintenance, MonitorMissing, MTUTooLarge, NameLoopback, NameMismatch, NameUnresolved, NoFailoverTarget, NoQuorum,
@@ -256,6 +261,6 @@ var Codes = []Code{
 	QuorumAtRisk, QuorumDeviceDependent, QuorumIgnored, RecoveryLimited, RecoveryUnsafe, ReplicaLagging, ReplicaStuck, ReplicaUnpromotable,
 	ReplicaUnready, ResourceFailed,
 	ResourceNotPromoted, ResourceStopped, ResourceWaiting, RestartPending, RuleIneffective, RunningOutside, SecretMissing,
-	SELinuxDenial, ServiceDuplicated, StandbyMissing, TCPBlocked, TimeoutUnsafe, UDPBlocked, UnitEnabled, UnitUnusable, ValidationFailed, VersionDiffers,
+	SELinuxDenial, ServiceDuplicated, ServiceUnreachable, StandbyMissing, TCPBlocked, TimeoutUnsafe, UDPBlocked, UnitEnabled, UnitUnusable, ValidationFailed, VersionDiffers,
 	VirtualIPConflict, VirtualIPNoInterface, VotesMismatch,
 }

@@ -46,7 +46,7 @@ func analyze(in Cluster) *analysis {
 	if in.State == nil {
 		return a
 	}
-	a.findings = slices.Concat(a.findings, checkUnusedDevices(in, c), checkReservationKeys(in, c))
+	a.findings = slices.Concat(a.findings, checkUnusedDevices(in, c), checkReservationKeys(in, c), checkClientTests(in))
 	if a.status, err = explain.Assess(in.CIB, in.Now); err != nil {
 		a.findings = append(a.findings, Incomplete("the scheduler failed: "+err.Error()))
 	} else {

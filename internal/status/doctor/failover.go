@@ -76,7 +76,7 @@ func checkLoss(in Cluster, doc *cib.Document, before *model.Cluster, node string
 				return Incomplete("the scheduler failed: " + err.Error()), true
 			}
 		}
-		causes := withoutNode(state.Causes(id), node)
+		causes := explain.WithoutNode(state.Causes(id), node)
 		if len(causes) > 0 && isReportedElsewhere(explain.RootCause(causes).Kind) {
 			continue
 		}
@@ -112,17 +112,6 @@ func checkLoss(in Cluster, doc *cib.Document, before *model.Cluster, node string
 // have their own findings, and the configuration is not at fault.
 func isReportedElsewhere(kind explain.CauseKind) bool {
 	return kind.IsChosen() || kind == explain.NodeFailed
-}
-
-// withoutNode returns the causes other than the absence of node.
-func withoutNode(causes []explain.Cause, node string) []explain.Cause {
-	causes = slices.DeleteFunc(causes, func(c explain.Cause) bool { return c.Where == node && c.Subject == node })
-	for _, cause := range causes {
-		for _, chain := range cause.From {
-			chain.Causes = withoutNode(chain.Causes, node)
-		}
-	}
-	return causes
 }
 
 func activeResources(c *model.Cluster) map[string]bool {

@@ -137,3 +137,14 @@ func mergeByNode(list []Cause) []Cause {
 	}
 	return out
 }
+
+// WithoutNode returns the causes other than the absence of node. It modifies causes.
+func WithoutNode(causes []Cause, node string) []Cause {
+	causes = slices.DeleteFunc(causes, func(c Cause) bool { return c.Where == node && c.Subject == node })
+	for _, cause := range causes {
+		for _, chain := range cause.From {
+			chain.Causes = WithoutNode(chain.Causes, node)
+		}
+	}
+	return causes
+}

@@ -60,8 +60,13 @@ func (t *Tally) quorateWithout(doc *cib.Document, leaving []string, now time.Tim
 			online = append(online, n.Name)
 		}
 	}
+	return t.IsQuorate(members, online, cib.HasQuorum(doc))
+}
+
+// IsQuorate reports whether a partition of the online nodes would have quorum. members and hasQuorum describe the cluster if t is nil.
+func (t *Tally) IsQuorate(members, online []string, hasQuorum bool) bool {
 	if t == nil {
-		t = defaultTally(members, cib.HasQuorum(doc))
+		t = defaultTally(members, hasQuorum)
 	}
 	total := t.DeviceVotesFor(online)
 	for _, name := range online {

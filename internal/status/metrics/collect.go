@@ -26,7 +26,8 @@ type Facts struct {
 	SplitBrains []string
 	SBD         []SBDDisk
 	Failover    *history.Failover // the last failover; nil if none is known
-	Doctor      *DoctorRun        // nil if there is no recent run
+	Services    []api.ServiceVerdict
+	Doctor      *DoctorRun // nil if there is no recent run
 	// Clock returns the current time. It is used to measure the duration of each collector.
 	Clock func() time.Time
 }

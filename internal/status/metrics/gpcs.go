@@ -45,7 +45,17 @@ func gpcsFamilies(f Facts) []*Family {
 	}
 	list = append(list, tolerated,
 		counter("gpcs_invariant_violations_total", "Internal checks that have failed since gpcsd started; each one is a bug").add(float64(s.InvariantViolations)))
-	return append(append(list, links(s)...), fencing(s, f.Doc)...)
+	return slices.Concat(list, links(s), fencing(s, f.Doc), services(f.Services))
+}
+
+func services(list []api.ServiceVerdict) []*Family {
+	states := gauge("gpcs_service_state", "Whether a service is up, at-risk, down, stopped or unknown; exactly one state is 1")
+	for _, s := range list {
+		for _, state := range api.ServiceStates {
+			states.flag(s.State == state, "service", s.Name, "state", string(state))
+		}
+	}
+	return []*Family{states}
 }
 
 func links(s api.State) []*Family {

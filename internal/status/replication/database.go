@@ -27,6 +27,8 @@ type Database struct {
 	CommitsBlocked bool `json:"commits_blocked"`
 	// CanFailOver is true if a standby could take over if the primary were lost now. It does not consider constraints.
 	CanFailOver bool `json:"can_fail_over"`
+	// NeedsEveryServer is true if commits would wait after the loss of either of the two servers.
+	NeedsEveryServer bool `json:"-"`
 	// Summary says where the primary is and which nodes could take over, or why there is none. It has no final period.
 	Summary   string     `json:"summary"`
 	Instances []Instance `json:"instances"` // in node order

@@ -71,8 +71,10 @@ func (r *reader) promise(ready string) string {
 	case r.cluster.Record.Asynchronous:
 		return ready + " could take over, but may lack the latest commits"
 	case len(followers) < 2 && r.db.Mode == postgresql.Always:
+		r.db.NeedsEveryServer = true
 		return ready + " could take over, but commits would wait for a second server"
 	case len(r.cluster.Record.Standbys) < 2 && r.cluster.Node(r.db.Primary).Status.HasConfigError:
+		r.db.NeedsEveryServer = true
 		return "commits would wait without " + ready + ", because the primary ignores its configuration"
 	}
 	return ready + " could take over"

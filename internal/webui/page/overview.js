@@ -1,4 +1,4 @@
-// The Overview screen: problems, the state of every resource on every node, and recent events.
+// The Overview screen: services, problems, the state of every resource on every node, and recent events.
 
 import { childByKey, findAll, h, must, setChildren, syncChildren, targetOf } from "./dom.js";
 import { live } from "./live.js";
@@ -15,6 +15,7 @@ import {
   stateLabels,
 } from "./components.js";
 import { problemList } from "./problems.js";
+import { needsAttention, serviceList } from "./services.js";
 
 export const title = () => "";
 
@@ -30,17 +31,18 @@ let filter = "",
 
 /** @param {HTMLElement} root */
 export function show(root) {
-  const summary = h("section", { class: "overview-summary", "aria-label": "Problems" }),
+  const summary = h("section", { class: "overview-summary", "aria-label": "Services and problems" }),
     description = h("span"),
     maintenanceToggle = h("div"),
     matrix = new Matrix(),
     events = recentEvents({});
   const draw = () => {
-    const { state, status, problems } = live.snapshot;
+    const { state, status, problems, services, witness } = live.snapshot;
     const empty = !state.running || status.resources.length === 0;
-    renderIfChanged(summary, [state.running, state.node, problems, empty], () => {
+    renderIfChanged(summary, [state.running, state.node, problems, services, witness, empty], () => {
       const placeholder = h("div");
-      setChildren(summary, empty && placeholder, problemList(problems) ?? (!empty && allClear()));
+      const isCalm = !empty && !services?.some(needsAttention);
+      setChildren(summary, empty ? placeholder : serviceList(services, witness), problemList(problems) ?? (isCalm && allClear()));
       if (empty)
         import("./welcome.js").then(({ welcomeCard }) => placeholder.replaceWith(welcomeCard(state)), console.error);
     });

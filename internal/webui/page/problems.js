@@ -114,7 +114,7 @@ function incidentDetails(id) {
     textList(actions),
     output && h("pre", { tabindex: 0 }, output.join("\n")),
     undo && [h("p", {}, "If the change was a mistake, revert it:"), remedy(`pcs undo ${undo}`)],
-    h("p", {}, h("a", { href: "#/events/" + encodeURIComponent(event) }, "Show each step")),
+    event && h("p", {}, h("a", { href: "#/events/" + encodeURIComponent(event) }, "Show each step")),
   ];
 }
 

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -18,8 +19,10 @@ import (
 
 // pager is a webhook on a host outside the cluster.
 type pager struct {
-	isDown   atomic.Bool
-	accepted func() // called before the response; may be nil
+	isDown     atomic.Bool
+	refused    atomic.Value // a string; a message whose title contains it gets the status 400
+	heartbeats atomic.Int32
+	accepted   func() // called before the response; may be nil
 
 	mu       sync.Mutex
 	messages []send.Message
@@ -41,8 +44,16 @@ func (c *cluster) startPager(s *session) *pager {
 
 func (p *pager) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var m send.Message
+	if r.Method == http.MethodGet && !p.isDown.Load() {
+		p.heartbeats.Add(1)
+		return
+	}
 	if p.isDown.Load() || json.NewDecoder(r.Body).Decode(&m) != nil {
 		w.WriteHeader(http.StatusServiceUnavailable)
+		return
+	}
+	if part, _ := p.refused.Load().(string); part != "" && strings.Contains(m.Title, part) {
+		w.WriteHeader(http.StatusBadRequest)
 		return
 	}
 	p.mu.Lock()
@@ -54,14 +65,21 @@ func (p *pager) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// expect checks the titles of the messages since its last call, and returns the messages.
+// expect checks the titles of the messages since its last call against regular expressions, and returns the messages.
 func (p *pager) expect(c *cluster, titles ...string) []send.Message {
 	p.mu.Lock()
 	messages := p.messages
 	p.messages = nil
 	p.mu.Unlock()
-	if !slices.EqualFunc(messages, titles, func(m send.Message, title string) bool { return strings.HasPrefix(m.Title, title) }) {
-		c.violate("messages = %+v, want the titles %q", messages, titles)
+	if !slices.EqualFunc(messages, titles, func(m send.Message, title string) bool {
+		return regexp.MustCompile(`^\[lab\] ` + title).MatchString(m.Title)
+	}) {
+		var got []string
+		for _, m := range messages {
+			got = append(got, m.Title)
+			c.note("%s", m.Text)
+		}
+		c.violate("titles of the messages = %q, want %q", got, titles)
 	}
 	return messages
 }
@@ -118,7 +136,7 @@ func TestIncident_FailedStopIsTheCauseEverywhere(t *testing.T) {
 				s.expectOutput("why solo", because)
 				s.expectOutput("why "+name, because)
 				s.expectOutput("why", "solo failed on "+name, "pcs resource ban solo", "pcs undo c", because)
-				p.expect(s.cluster, "[lab] solo failed on "+name, "[lab] Ended: solo failed on "+name)
+				p.expect(s.cluster, `\w.*\(solo failed on `+name, `Ended: .*\(solo failed on `+name)
 			})
 		})
 	}
@@ -132,7 +150,7 @@ func TestIncident_StaysVisibleUntilAcknowledged(t *testing.T) {
 		}
 		s.must("resource cleanup")
 		time.Sleep(time.Minute)
-		p.expect(s.cluster, "[lab] solo failed", "[lab] Ended: solo failed")
+		p.expect(s.cluster, `\w.*\(solo failed`, `Ended: .*\(solo failed`)
 		for _, step := range []func(*node){s.powerOff, s.boot} {
 			for _, n := range s.nodes {
 				step(n)
@@ -189,7 +207,7 @@ func TestIncident_SplitIsReportedOnce(t *testing.T) {
 	runIncident(t, func(s *session, p *pager) {
 		s.cut(s.nodes[2], s.nodes, 12*time.Second)
 		time.Sleep(3 * time.Minute)
-		p.expect(s.cluster, "[lab] node3 was lost", "[lab] Ended: node3 was lost")
+		p.expect(s.cluster, `\w.*\(node3 was lost`, `Ended: .*\(node3 was lost`)
 		s.expectOutput("status", "1 incident has")
 	})
 }
@@ -202,7 +220,7 @@ func TestIncident_OpenOneDoesNotHideLaterFaults(t *testing.T) {
 			s.crash("solo", "")
 			time.Sleep(3 * time.Minute)
 		}
-		p.expect(s.cluster, "[lab] solo failed on node3", "[lab] solo failed on node2", "[lab] Ended: solo failed on node2")
+		p.expect(s.cluster, `\w.*\(solo failed on node3`, `\w.*\(solo failed on node2`, `Ended: .*\(solo failed on node2`)
 	})
 }
 
@@ -210,10 +228,10 @@ func TestIncident_LastsWhileReplicaStaysStopped(t *testing.T) {
 	runIncident(t, func(s *session, p *pager) {
 		s.do("fail db start node1", "crash db")
 		time.Sleep(3 * time.Minute)
-		p.expect(s.cluster, "[lab] db failed")
+		p.expect(s.cluster, `db is DOWN \(db failed`, "db is up")
 		s.must("resource cleanup")
 		time.Sleep(time.Minute)
-		p.expect(s.cluster, "[lab] Ended: db failed")
+		p.expect(s.cluster, `Ended: .*\(db failed`)
 	})
 }
 
@@ -276,7 +294,7 @@ func TestIncident_UnfencedNodeMayStillRunResources(t *testing.T) {
 func TestIncident_FailedDeliveryIsShownAndRetried(t *testing.T) {
 	runIncident(t, func(s *session, p *pager) {
 		s.expectOutput("alert test ops", "Recipient 'pager' has accepted")
-		p.expect(s.cluster, "[lab] Test of alert ops")
+		p.expect(s.cluster, "Test of alert ops")
 		p.isDown.Store(true)
 		s.expectOutput("alert test ops", "Unable to reach recipient 'pager': pager responded with 503")
 		s.crash("solo", "")
@@ -285,7 +303,7 @@ func TestIncident_FailedDeliveryIsShownAndRetried(t *testing.T) {
 		s.expectOmits("status", "T0PS3CRET")
 		p.isDown.Store(false)
 		time.Sleep(3 * time.Minute)
-		p.expect(s.cluster, "[lab] solo failed", "[lab] Ended: solo failed")
+		p.expect(s.cluster, `\w.*\(solo failed`, `Ended: .*\(solo failed`)
 		s.expectOmits("status", "cannot reach")
 	})
 }
@@ -300,7 +318,7 @@ func TestIncident_RebootWithinTheTolerance(t *testing.T) {
 		time.Sleep(2 * time.Minute)
 		const cause = "node3 restarted without leaving the cluster"
 		s.expectOutput("why solo", cause, "down for")
-		p.expect(s.cluster, "[lab] "+cause, "[lab] Ended: "+cause)
+		p.expect(s.cluster, `\w.*\(`+cause, `Ended: .*\(`+cause)
 	})
 }
 

@@ -13,6 +13,7 @@ import (
 	"net/mail"
 	"net/netip"
 	"net/smtp"
+	"net/textproto"
 	"slices"
 	"strings"
 	"time"
@@ -125,6 +126,9 @@ func transmit(client *smtp.Client, from, to string, text []byte) error {
 	_, err = body.Write(text)
 	if err = errors.Join(err, body.Close()); err == nil {
 		_ = client.Quit() // the server has accepted the message, which must not be repeated
+	}
+	if response := (*textproto.Error)(nil); errors.As(err, &response) && response.Code >= 500 {
+		return failure{err.Error(), true}
 	}
 	return err
 }

@@ -21,9 +21,10 @@ type Status string
 
 // The states of messages.
 const (
-	Began Status = "began"
-	Ended Status = "ended"
-	Test  Status = "test"
+	Began   Status = "began"
+	Changed Status = "changed" // the state of a service has changed during the incident
+	Ended   Status = "ended"
+	Test    Status = "test"
 )
 
 // Message is the content of one message. Its JSON form is the body of a webhook.
@@ -39,7 +40,7 @@ type Message struct {
 	Incident *api.Incident `json:"incident,omitempty"` // nil in a test
 }
 
-// To delivers a message to a built-in target within the target's timeout. The error reveals none of the target's secrets.
+// To delivers a message to a built-in target within the target's timeout. A heartbeat has no content. The error reveals none of the target's secrets.
 func To(ctx context.Context, network machine.Network, t alert.Target, m Message) error {
 	if err := t.Check(); err != nil {
 		return err
@@ -57,9 +58,12 @@ func To(ctx context.Context, network machine.Network, t alert.Target, m Message)
 		}
 		return conn, err
 	}
-	if t.Path == alert.MailPath {
+	switch t.Path {
+	case alert.MailPath:
 		err = sendMail(ctx, dial, config, t, m)
-	} else {
+	case alert.HeartbeatPath:
+		err = requestHeartbeat(ctx, dial, config, t)
+	default:
 		err = postWebhook(ctx, dial, config, t, m)
 	}
 	switch {
@@ -68,8 +72,21 @@ func To(ctx context.Context, network machine.Network, t alert.Target, m Message)
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		return fmt.Errorf("no response within %v", t.Timeout)
 	}
-	return errors.New(printable.Line(t.Secrets().Text(err.Error())))
+	return failure{printable.Line(t.Secrets().Text(err.Error())), errors.Is(err, ErrRefused)}
 }
+
+// ErrRefused matches the error for a message whose content the server has refused. It may accept another message.
+var ErrRefused = errors.New("refused")
+
+// failure is an error that does not wrap its cause, whose text may contain a secret.
+type failure struct {
+	text      string
+	isRefusal bool
+}
+
+func (f failure) Error() string { return f.text }
+
+func (f failure) Is(target error) bool { return target == ErrRefused && f.isRefusal }
 
 type dialFunc func(ctx context.Context, network, address string) (net.Conn, error)
 

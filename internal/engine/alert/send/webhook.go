@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 
 	"gpcs/internal/engine/alert"
@@ -34,6 +35,23 @@ func postWebhook(ctx context.Context, dial dialFunc, config *tls.Config, t alert
 	}
 	request.Header.Set("Content-Type", "application/json")
 	request.Header.Set("Idempotency-Key", m.ID)
+	return perform(request, dial, config, t)
+}
+
+// requestHeartbeat uses the method GET, which all services for heartbeats accept.
+func requestHeartbeat(ctx context.Context, dial dialFunc, config *tls.Config, t alert.Target) error {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, t.Recipient, nil)
+	if err != nil {
+		return errors.New("the URL is invalid")
+	}
+	return perform(request, dial, config, t)
+}
+
+// contentErrors are the statuses with which a server refuses one message rather than its sender.
+var contentErrors = []int{http.StatusBadRequest, http.StatusForbidden, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity}
+
+// perform sends a request, and returns an error unless it succeeds.
+func perform(request *http.Request, dial dialFunc, config *tls.Config, t alert.Target) error {
 	if token := t.Option("token"); token != "" {
 		request.Header.Set("Authorization", "Bearer "+token)
 	}
@@ -50,37 +68,8 @@ func postWebhook(ctx context.Context, dial dialFunc, config *tls.Config, t alert
 	}
 	defer response.Body.Close()
 	if response.StatusCode/100 != 2 {
-		return fmt.Errorf("%s responded with %d %s", request.URL.Host, response.StatusCode, http.StatusText(response.StatusCode))
+		return failure{fmt.Sprintf("%s responded with %d %s", request.URL.Host, response.StatusCode, http.StatusText(response.StatusCode)),
+			slices.Contains(contentErrors, response.StatusCode)}
 	}
 	return nil
-}
-
-// alertmanagerAlert is an alert of Alertmanager's API v2.
-type alertmanagerAlert struct {
-	Labels      map[string]string `json:"labels"`
-	Annotations map[string]string `json:"annotations"`
-	StartsAt    time.Time         `json:"startsAt"`
-	EndsAt      time.Time         `json:"endsAt"`
-}
-
-// Alertmanager resolves an alert at its end time, or after five minutes if it has none. gpcs does not repeat a message.
-const (
-	openAlertLifetime = 365 * 24 * time.Hour
-	testAlertLifetime = 5 * time.Minute
-)
-
-// alertmanagerAlerts returns the alert for a message. Its labels identify it, so they are the same at its beginning and its end.
-func alertmanagerAlerts(m Message, now time.Time) []alertmanagerAlert {
-	a := alertmanagerAlert{Labels: map[string]string{"alertname": "GpcsTest", "cluster": m.Cluster, "incident": m.ID},
-		Annotations: map[string]string{"summary": m.Title, "description": m.Text}, StartsAt: now, EndsAt: now.Add(testAlertLifetime)}
-	if i := m.Incident; i != nil {
-		a.Labels["alertname"], a.Labels["incident"] = "GpcsIncident", i.ID
-		if a.StartsAt, a.EndsAt = time.UnixMilli(i.BeganMS), now.Add(openAlertLifetime); m.Status == Ended {
-			a.EndsAt = time.UnixMilli(i.EndedMS) // an end in the future of Alertmanager's clock would be ignored
-		}
-		if a.EndsAt.Before(a.StartsAt) { // the clock was set back, and Alertmanager would refuse the alert
-			a.StartsAt = a.EndsAt
-		}
-	}
-	return []alertmanagerAlert{a}
 }

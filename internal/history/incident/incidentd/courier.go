@@ -3,6 +3,7 @@ package incidentd
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -37,6 +38,7 @@ type recipient struct {
 	isBusy   bool
 	lastID   string // of the last message that was accepted
 	failures int    // in a row
+	refusals int    // among those failures
 	retryAt  time.Time
 	warning  string // about the last failure
 }
@@ -50,32 +52,39 @@ func builtinTargets(doc *cib.Document) []alert.Target {
 	return slices.DeleteFunc(alert.Targets(doc, time.Now()), func(t alert.Target) bool { return !t.IsBuiltin() || t.RecipientID == "" })
 }
 
-// send begins the delivery of the first unsent message of each target. It reports whether any target has a message.
-func (c *courier) send(ctx context.Context, doc *cib.Document, unsent []incident.Message) (hasWork bool) {
-	var warnings []string
-	for _, t := range builtinTargets(doc) {
-		at := slices.IndexFunc(unsent, func(m incident.Message) bool { return m.Recipient == t.Key() })
-		if at < 0 {
+// messageTargets returns those of builtinTargets that receive the messages about incidents.
+func messageTargets(doc *cib.Document) []alert.Target {
+	return slices.DeleteFunc(builtinTargets(doc), func(t alert.Target) bool { return t.Path == alert.HeartbeatPath })
+}
+
+// send begins the delivery of the next unsent message of each target. It returns the warnings about the deliveries that have failed.
+func (c *courier) send(ctx context.Context, doc *cib.Document, unsent []incident.Message) (warnings []string) {
+	if len(unsent) == 0 {
+		return nil
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, t := range messageTargets(doc) {
+		own := slices.DeleteFunc(slices.Clone(unsent), func(m incident.Message) bool { return m.Recipient != t.Key() })
+		if len(own) == 0 {
 			continue
 		}
-		hasWork = true
-		c.mu.Lock()
 		r := c.recipients[t.Key()]
 		if r == nil {
 			r = &recipient{}
 			c.recipients[t.Key()] = r
 		}
-		if !r.isBusy && r.lastID != unsent[at].ID && !time.Now().Before(r.retryAt) {
+		// A message that was refused for its content must not hold up the others.
+		next := own[r.refusals%len(own)]
+		if !r.isBusy && r.lastID != next.ID && !time.Now().Before(r.retryAt) {
 			r.isBusy = true
-			c.sending.Go(func() { c.deliver(ctx, t, r, unsent[at]) })
+			c.sending.Go(func() { c.deliver(ctx, t, r, next) })
 		}
 		if r.warning != "" {
 			warnings = append(warnings, r.warning)
 		}
-		c.mu.Unlock()
 	}
-	c.service.opts.SetWarnings(warnings)
-	return hasWork
+	return warnings
 }
 
 func (c *courier) deliver(ctx context.Context, t alert.Target, r *recipient, m incident.Message) {
@@ -91,25 +100,21 @@ func (c *courier) deliver(ctx context.Context, t alert.Target, r *recipient, m i
 	if err == nil {
 		*r = recipient{lastID: m.ID}
 	} else {
-		*r = recipient{failures: r.failures + 1, retryAt: time.Now().Add(min(firstRetry<<min(r.failures, 10), maxRetry)),
-			warning: fmt.Sprintf("Alert '%s' cannot reach its recipient '%s': %v. The message is retried. Check the alert with 'pcs alert test %[1]s'",
-				t.Alert, t.RecipientID, err)}
+		*r = recipient{failures: r.failures + 1, refusals: r.refusals, retryAt: time.Now().Add(min(firstRetry<<min(r.failures, 10), maxRetry)),
+			warning: unreachableWarning(t, err)}
+	}
+	if errors.Is(err, send.ErrRefused) {
+		r.refusals++
 	}
 	c.service.wake()
 }
 
-// reset removes the warnings, because another node is responsible for the messages.
-func (c *courier) reset() { c.service.opts.SetWarnings(nil) }
-
 func (c *courier) wait() { c.sending.Wait() }
 
 func (s *Service) compose(m incident.Message) send.Message {
-	out := send.Message{ID: m.ID, Status: send.Began, Cluster: s.opts.ClusterName, Node: s.opts.NodeName, Incident: &m.Incident}
-	out.Title = fmt.Sprintf("[%s] %s", out.Cluster, incident.Title(m.Incident))
-	if m.IsEnd {
-		out.Status, out.Title = send.Ended, fmt.Sprintf("[%s] Ended: %s", out.Cluster, incident.Title(m.Incident))
-	}
-	out.Text = out.Title + "\n\n" + strings.Join(incident.Lines(m.Incident, time.Local), "\n")
+	out := send.Message{ID: m.ID, Status: send.Status(m.Phase), Cluster: s.opts.ClusterName, Node: s.opts.NodeName, Incident: &m.Incident}
+	out.Title = fmt.Sprintf("[%s] %s", out.Cluster, m.Subject())
+	out.Text = out.Title + "\n\n" + strings.Join(m.Body(time.Local), "\n")
 	return out
 }
 

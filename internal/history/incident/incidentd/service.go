@@ -22,7 +22,7 @@ import (
 const (
 	// reviewDelay is the time between a new record and the review. It combines the records of a recovery.
 	reviewDelay = 250 * time.Millisecond
-	// reviewInterval is the time between two reviews while an incident is open or a message is unsent.
+	// reviewInterval is the time between two reviews on the DC. A verdict can change without a new record.
 	reviewInterval = 2 * time.Second
 	// joinDelay is how long after a join the members may still be exchanging their incidents and deliveries.
 	joinDelay = 5 * time.Second
@@ -55,15 +55,18 @@ type Options struct {
 	ClusterName, NodeName string
 	Cluster               Cluster
 	History               History
+	// Services returns the verdicts on the services. Only Run calls it.
+	Services func(*cib.Document) []api.ServiceVerdict
 	// SetWarnings receives the warnings about messages that cannot be delivered.
 	SetWarnings func([]string)
 }
 
 // Service tracks the incidents for one run of cluster services.
 type Service struct {
-	opts    Options
-	changed chan struct{} // wakes Run
-	courier *courier
+	opts       Options
+	changed    chan struct{} // wakes Run
+	courier    *courier
+	heartbeats *heartbeats
 
 	// Only Run uses these fields.
 	reviewer incident.Reviewer
@@ -82,7 +85,7 @@ type Service struct {
 
 // New returns a service. The caller must call Run, and pass each new record to Observe.
 func New(opts Options) *Service {
-	s := &Service{opts: opts, changed: make(chan struct{}, 1), joinedAt: time.Now()}
+	s := &Service{opts: opts, changed: make(chan struct{}, 1), joinedAt: time.Now(), heartbeats: &heartbeats{opts: opts}}
 	s.courier = newCourier(s)
 	return s
 }
@@ -163,28 +166,26 @@ func (s *Service) publish(records ...history.Record) {
 // Run loads the stored incidents, and then reviews the history whenever it changes, until ctx ends.
 func (s *Service) Run(ctx context.Context) error {
 	defer s.courier.wait()
-	var timer, reload <-chan time.Time
+	defer s.heartbeats.sending.Wait()
+	var reload <-chan time.Time
 	load := func() {
 		if reload = nil; !s.load() {
 			reload = time.After(reloadInterval)
 		}
 	}
-	for load(); ; {
+	for load(); ; s.step(ctx) {
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-reload:
 			load()
-		case <-timer:
+		case <-time.After(reviewInterval):
 		case <-s.changed:
-		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-time.After(reviewDelay):
-		}
-		if timer = nil; s.step(ctx) {
-			timer = time.After(reviewInterval - reviewDelay)
+			select {
+			case <-ctx.Done():
+				return nil
+			case <-time.After(reviewDelay):
+			}
 		}
 	}
 }
@@ -201,30 +202,33 @@ func (s *Service) load() bool {
 	return true
 }
 
-// step reviews the incidents and sends their messages, if this node is the DC. It reports whether it must be called again
-// without a new record.
-func (s *Service) step(ctx context.Context) (again bool) {
-	s.mu.Lock()
-	isDue, sinceJoin := s.hasFault || s.log.HasOpen(), time.Since(s.joinedAt)
-	unsent, hasLater := s.log.Unsent(time.Now())
-	s.mu.Unlock()
-	again = isDue || len(unsent) > 0 || hasLater
+// step reviews the incidents and sends their messages and the heartbeats, if this node is the DC.
+func (s *Service) step(ctx context.Context) {
 	state, doc := s.opts.Cluster.CachedState(), s.opts.Cluster.Document()
 	if !state.IsDC() || doc == nil {
-		s.courier.reset()
+		s.opts.SetWarnings(nil) // another node is responsible for the messages
 		s.reviewer = incident.Reviewer{}
-		return again && state.DC == 0 // the record of the next view wakes a new DC, possibly before the view is open
+		return
 	}
-	if sinceJoin < joinDelay {
-		return again
+	isDue := s.reviewer.Watch(s.opts.Services(doc), time.Now())
+	s.mu.Lock()
+	isDue = isDue || s.hasFault || s.log.HasOpen()
+	hasJustJoined := time.Since(s.joinedAt) < joinDelay
+	s.mu.Unlock()
+	if hasJustJoined {
+		return
 	}
 	if isDue {
 		s.review(doc)
 	}
 	s.mu.Lock()
-	unsent, hasLater = s.log.Unsent(time.Now())
+	unsent := s.log.Unsent(time.Now())
 	s.mu.Unlock()
-	return s.courier.send(ctx, doc, unsent) || isDue || hasLater
+	warnings := s.courier.send(ctx, doc, unsent)
+	if state.Quorate() {
+		warnings = append(warnings, s.heartbeats.send(ctx, doc)...)
+	}
+	s.opts.SetWarnings(warnings)
 }
 
 func (s *Service) review(doc *cib.Document) {
@@ -238,7 +242,7 @@ func (s *Service) review(doc *cib.Document) {
 		s.doc, s.model = doc, unpacked
 	}
 	o := incident.Observation{Now: now, Node: s.opts.NodeName, Cluster: s.model, IsDrill: drilljob.IsRunningIn(doc)}
-	for _, t := range builtinTargets(doc) {
+	for _, t := range messageTargets(doc) {
 		o.Recipients = append(o.Recipients, t.Key())
 	}
 	s.mu.Lock()

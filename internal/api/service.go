@@ -1,0 +1,106 @@
+package api
+
+import "strings"
+
+// ServiceState says whether a service works, and whether it would survive a failure.
+type ServiceState string
+
+// The states of a service.
+const (
+	ServiceUp      ServiceState = "up"
+	ServiceAtRisk  ServiceState = "at-risk" // it works, but the loss of one node would take it down
+	ServiceDown    ServiceState = "down"
+	ServiceStopped ServiceState = "stopped" // on purpose
+	ServiceUnknown ServiceState = "unknown"
+)
+
+// ServiceStates lists all states.
+var ServiceStates = []ServiceState{ServiceUp, ServiceAtRisk, ServiceDown, ServiceStopped, ServiceUnknown}
+
+// Urgency orders the states. It is 0 for a state that needs no attention, and greatest for ServiceDown.
+func (s ServiceState) Urgency() int {
+	switch s {
+	case ServiceDown:
+		return 3
+	case ServiceUnknown:
+		return 2
+	case ServiceAtRisk:
+		return 1
+	}
+	return 0
+}
+
+// Works reports whether clients can use a service in this state.
+func (s ServiceState) Works() bool { return s == ServiceUp || s == ServiceAtRisk }
+
+// Phrase returns the state as it follows the name of a service, such as "is at risk".
+func (s ServiceState) Phrase() string {
+	switch s {
+	case ServiceAtRisk:
+		return "is at risk"
+	case ServiceDown:
+		return "is DOWN"
+	case ServiceUnknown:
+		return "is in an unknown state"
+	}
+	return "is " + string(s)
+}
+
+// ServiceVerdict is the verdict on resources that clients use together, such as a database and its virtual IP. The history stores this
+// type, so fields may be added but never renamed.
+type ServiceVerdict struct {
+	Name  string       `json:"name"` // the ID of its main resource
+	State ServiceState `json:"state"`
+	// Reason explains the state, and Remedy says what to do next. Neither has a final period.
+	Reason string `json:"reason,omitempty"`
+	Remedy string `json:"remedy,omitempty"`
+	// IsFault is true if the state needs a repair. It is false if the state follows from planned work or from the cluster's design,
+	// or if the cluster is about to start the service.
+	IsFault   bool     `json:"fault,omitempty"`
+	Resources []string `json:"resources"`           // the primitives
+	Nodes     []string `json:"nodes,omitempty"`     // the nodes on which it serves clients
+	Addresses []string `json:"addresses,omitempty"` // its virtual IPs
+	// Test is the result of the client test that the verdict has considered, or nil.
+	Test *ClientTest `json:"client_test,omitempty"`
+}
+
+// ClientTest is one node's result of using a service as a client does.
+type ClientTest struct {
+	Service string `json:"service"`
+	Target  string `json:"target"` // a URL, or a host and a port
+	Node    string `json:"node"`   // the node that runs the test
+	// Placement identifies the starts and promotions of the service that the result applies to.
+	Placement string `json:"placement,omitempty"`
+	// Error is empty if the test passes. FailingSinceMS is the time of the first failed attempt, in Unix ms.
+	Error          string `json:"error,omitempty"`
+	FailingSinceMS int64  `json:"failing_since,omitempty"`
+	// HasPassed is true if the target has responded to a node other than its own since the cluster started.
+	HasPassed bool `json:"has_passed,omitempty"`
+}
+
+// Headline returns the name and the state of a service, with its nodes and addresses.
+func (s ServiceVerdict) Headline() string {
+	text := s.Name + " " + s.State.Phrase()
+	if s.State.Works() && len(s.Nodes) > 0 {
+		text += " on " + strings.Join(s.Nodes, ", ")
+	}
+	if len(s.Addresses) > 0 {
+		text += " (" + strings.Join(s.Addresses, ", ") + ")"
+	}
+	return text
+}
+
+// Witness is the state of the quorum device.
+type Witness struct {
+	Host string `json:"host"`
+	// WithoutVote lists the online nodes that do not receive its vote.
+	WithoutVote []string `json:"without_vote,omitempty"`
+}
+
+// Headline returns the host and the state of the witness.
+func (w Witness) Headline() string {
+	if len(w.WithoutVote) > 0 {
+		return "The witness " + w.Host + " does not vote for " + strings.Join(w.WithoutVote, ", ")
+	}
+	return "The witness " + w.Host + " votes"
+}

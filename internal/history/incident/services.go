@@ -1,0 +1,183 @@
+package incident
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"time"
+
+	"gpcs/internal/api"
+	"gpcs/internal/history"
+)
+
+const (
+	// maxServices is the maximum number of services that an incident lists. It keeps the most urgent ones.
+	maxServices = 20
+	// relatedWindow is the maximum time between a fault and the change of a service that belongs to the same incident.
+	relatedWindow = 30 * time.Second
+	// observationSlack is the time by which a review may see a change late. The history's figure for an outage is more exact.
+	observationSlack = 5 * time.Second
+)
+
+// holdTime returns how long a state must last before it opens an incident or causes a message. A short interruption, such as the
+// restart of the witness or a fast failover, therefore causes neither.
+func holdTime(s api.ServiceState) time.Duration {
+	switch s {
+	case api.ServiceDown, api.ServiceUnknown:
+		return gatherTime
+	case api.ServiceAtRisk:
+		return 15 * time.Second
+	}
+	return 5 * time.Second
+}
+
+// watched is the DC's knowledge about a service.
+type watched struct {
+	api.ServiceVerdict
+	since time.Time // of State and IsFault
+	// mayOpen is true from a state that works until an incident covers a fault. A service that has never worked, such as one that is
+	// being set up, opens no incident.
+	mayOpen bool
+}
+
+// Watch takes note of the verdicts on all services. It reports whether one of them may open an incident, so that a review is due.
+func (v *Reviewer) Watch(services []api.ServiceVerdict, now time.Time) (isDue bool) {
+	next := make(map[string]*watched, len(services))
+	for _, s := range services {
+		w := v.services[s.Name]
+		switch {
+		case w == nil:
+			w = &watched{since: now}
+		case w.State != s.State || w.IsFault != s.IsFault:
+			w.since, w.mayOpen = now, w.mayOpen || w.State.Works() && s.State.Urgency() > w.State.Urgency()
+		}
+		w.ServiceVerdict, next[s.Name] = s, w
+		w.mayOpen = s.State != api.ServiceStopped && (w.mayOpen || s.State.Works() && !s.IsFault)
+		isDue = isDue || w.mayOpen && s.IsFault
+	}
+	v.services, v.order = next, services
+	return isDue
+}
+
+// troubledSince returns when the present fault of a service began.
+func (w *watched) troubledSince() time.Time {
+	if t := w.Test; w.State == api.ServiceDown && t != nil && t.FailingSinceMS != 0 {
+		// The test fails a few seconds before the verdict does. A larger difference would come from the tester's clock.
+		if earlier := w.since.Sub(time.UnixMilli(t.FailingSinceMS)); 0 < earlier && earlier < 3*observationSlack {
+			return w.since.Add(-earlier)
+		}
+	}
+	return w.since
+}
+
+func listsService(i *api.Incident, name string) bool {
+	return slices.ContainsFunc(i.Services, func(s api.IncidentService) bool { return s.Name == name })
+}
+
+// assignServices returns the names of the services that each open incident has to list, by incident ID. It appends an incident for
+// the services whose fault belongs to no other.
+func (v *Reviewer) assignServices(incidents []history.Record, faults map[string][]fault, o Observation) ([]history.Record, map[string][]string) {
+	assigned, involved := map[string][]string{}, map[string]map[string]bool{}
+	for _, r := range incidents {
+		involved[r.ID] = involvedResources(r.Incident, faults[r.ID])
+	}
+	for _, s := range v.order {
+		w, isCovered := v.services[s.Name], false
+		for _, r := range incidents {
+			i := r.Incident.State
+			isNear := func(ms int64) bool { return w.since.Sub(time.UnixMilli(ms)).Abs() <= relatedWindow }
+			isRelated := s.IsFault && !isCovered && (isNear(i.BeganMS) || slices.ContainsFunc(faults[r.ID], func(f fault) bool { return isNear(f.At) }))
+			isInvolved := slices.ContainsFunc(s.Resources, func(id string) bool { return involved[r.ID][id] })
+			if i.EndedMS == 0 && (listsService(i, s.Name) || isInvolved || isRelated) {
+				assigned[r.ID], isCovered = append(assigned[r.ID], s.Name), true
+			}
+		}
+		if !isCovered && w.mayOpen && s.IsFault && o.Now.Sub(w.troubledSince()) >= holdTime(s.State) {
+			r := openForService(w, o)
+			incidents, assigned[r.ID], isCovered = append(incidents, r), []string{s.Name}, true
+		}
+		w.mayOpen = w.mayOpen && !(isCovered && s.IsFault)
+	}
+	return incidents, assigned
+}
+
+// involvedResources returns the resources that have failed in an incident, or that its faults have interrupted.
+func involvedResources(e *history.IncidentEntry, faults []fault) map[string]bool {
+	involved, seen := map[string]bool{}, map[*history.EventGroup]bool{}
+	failed, _ := subjects(e, faults)
+	for _, f := range faults {
+		if !seen[f.group] {
+			seen[f.group], failed = true, append(slices.Clip(failed), f.group.Interrupted()...)
+		}
+	}
+	for _, id := range failed {
+		involved[id] = true
+	}
+	return involved
+}
+
+// openForService returns the record of an incident that no event in the history has caused.
+func openForService(w *watched, o Observation) history.Record {
+	at := w.troubledSince().UnixMilli()
+	sum := sha256.Sum256(fmt.Append(nil, w.Name, at))
+	r := newRecord(fmt.Sprintf("i%x", sum[:4]), at, o)
+	r.Incident.State.Cause = w.Name + " " + w.State.Phrase() + ": " + w.Reason
+	return r
+}
+
+// updateServices brings the services of an incident up to date, and reports whether the change must be stored at once.
+func (v *Reviewer) updateServices(i *api.Incident, names []string, now time.Time) (isUrgent bool) {
+	if v.services == nil { // the verdicts are not known, for example in an archive
+		return false
+	}
+	known := i.Services
+	i.Services = make([]api.IncidentService, 0, len(names))
+	for _, name := range names {
+		w := v.services[name]
+		s := api.IncidentService{SinceMS: w.troubledSince().UnixMilli()}
+		if at := slices.IndexFunc(known, func(s api.IncidentService) bool { return s.Name == name }); at >= 0 {
+			s = known[at]
+		}
+		if s.Name != "" && s.State != w.State {
+			if lastedMS := w.since.UnixMilli() - s.SinceMS; s.State == api.ServiceDown && lastedMS > i.OutageMS+observationSlack.Milliseconds() {
+				i.OutageMS, i.OutageAtMost = lastedMS, false
+			}
+			s.SinceMS, s.Changes = w.troubledSince().UnixMilli(), s.Changes+1
+		}
+		// A state that may pass by itself waits for the next ordinary revision, so that a flapping service does not fill the history.
+		hasHeld := now.Sub(time.UnixMilli(s.SinceMS)) >= holdTime(w.State) || now.Sub(time.UnixMilli(i.BeganMS)) <= relatedWindow
+		isUrgent = isUrgent || (s.State != w.State || s.IsFault != w.IsFault) && (hasHeld || w.State.Urgency() < s.State.Urgency()) ||
+			s.Reason != w.Reason && hasHeld && now.Sub(time.UnixMilli(s.SinceMS)) <= relatedWindow
+		if s.ServiceVerdict = w.ServiceVerdict; w.State == api.ServiceDown && w.IsFault && now.Sub(w.troubledSince()) >= holdTime(w.State) {
+			isUrgent, s.DownReason = isUrgent || s.DownReason == "", w.Reason
+		}
+		s.Test = nil // it changes often, and Reason has its result
+		i.Services = append(i.Services, s)
+	}
+	slices.SortStableFunc(i.Services, func(a, b api.IncidentService) int {
+		return cmp.Or(b.State.Urgency()-a.State.Urgency(), len(b.DownReason)-len(a.DownReason))
+	})
+	i.OmittedServices = max(0, len(i.Services)-maxServices)
+	if i.Services = i.Services[:len(i.Services)-i.OmittedServices]; len(i.Services) == 0 {
+		i.Services = nil
+	}
+	return isUrgent && (i.OmittedServices == 0 || !slices.EqualFunc(known, i.Services, isSameState))
+}
+
+func isSameState(a, b api.IncidentService) bool { return a.Name == b.Name && a.State == b.State }
+
+// awaitsServices reports whether an incident must stay open for its services. An older incident that is open takes care of the services
+// that it lists. recoveredMS is when the last of the services became free of faults.
+func awaitsServices(i *api.Incident, older []history.Record, now time.Time) (isWaiting bool, recoveredMS int64) {
+	for _, s := range i.Services {
+		isOwner := func(r history.Record) bool {
+			return r.Incident.State.EndedMS == 0 && listsService(r.Incident.State, s.Name)
+		}
+		if !slices.ContainsFunc(older, isOwner) {
+			isWaiting = isWaiting || s.IsFault || s.State == api.ServiceDown || now.Sub(time.UnixMilli(s.SinceMS)).Abs() < QuietTime
+			recoveredMS = max(recoveredMS, s.SinceMS)
+		}
+	}
+	return isWaiting, recoveredMS
+}

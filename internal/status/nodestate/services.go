@@ -1,0 +1,58 @@
+package nodestate
+
+import (
+	"fmt"
+	"time"
+
+	"gpcs/internal/api"
+	"gpcs/internal/base/report"
+	"gpcs/internal/cib"
+	"gpcs/internal/cluster/qdevice"
+	"gpcs/internal/status"
+	"gpcs/internal/status/service"
+)
+
+// Services returns the input for the verdicts of package service.
+func Services(state api.State, doc *cib.Document, now time.Time) service.Cluster {
+	in := service.Cluster{CIB: doc, Now: now, Tally: Tally(state), FenceTests: FenceTests(state, doc, now), ClientTests: state.ClientTests}
+	if d := state.Device; d != nil {
+		in.Witness = d.Config.Host
+		if in.Tally != nil && d.State != string(qdevice.Connected) { // the vote that this node still has would end with the next view
+			in.Tally.WithoutDeviceVote = append(in.Tally.WithoutDeviceVote, state.Node)
+		}
+	}
+	return in
+}
+
+// Witness describes the quorum device, or returns nil if there is none.
+func Witness(state api.State) *api.Witness {
+	d := state.Device
+	if d == nil {
+		return nil
+	}
+	w := &api.Witness{Host: d.Config.Host}
+	for _, m := range state.View.Members {
+		if m.Online && (m.LacksDeviceVote || !state.Quorum.Device || m.Name == state.Node && d.State != string(qdevice.Connected)) {
+			w.WithoutVote = append(w.WithoutVote, m.Name)
+		}
+	}
+	return w
+}
+
+// ServiceWarnings warns about the services that are down. It omits the reasons, because scripts search the status for words such
+// as "failed".
+func ServiceWarnings(state api.State, doc *cib.Document, now time.Time) []status.Warning {
+	const maxNamed = 5
+	services, _ := service.Current(Services(state, doc, now)) // the status reports a CIB that cannot be read
+	names := service.DownNames(services)
+	text := fmt.Sprintf("Services %s are down", report.Quote(names))
+	switch {
+	case len(names) == 0:
+		return nil
+	case len(names) == 1:
+		text = fmt.Sprintf("Service '%s' is down", names[0])
+	case len(names) > maxNamed:
+		text = fmt.Sprintf("%d services are down", len(names))
+	}
+	return []status.Warning{{Text: text + ". Run 'pcs why' to see the reason"}}
+}

@@ -1,0 +1,179 @@
+// Package clienttest uses services as their clients do, and shares the results with the other members. The results only inform
+// the verdict of package service. They never reach the CIB, so they cannot cause a recovery or a run of the scheduler.
+package clienttest
+
+import (
+	"context"
+	"encoding/json"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"gpcs/internal/api"
+	"gpcs/internal/base/machine"
+	"gpcs/internal/cib"
+	"gpcs/internal/cluster"
+	"gpcs/internal/engine/controller"
+	"gpcs/internal/status/service"
+)
+
+// Kind is the type of the message that lists all results of a node.
+const Kind = "client-tests"
+
+// Cluster is the part of cluster.Cluster that a Tester uses.
+type Cluster interface {
+	CachedState() cluster.State
+	Document() *cib.Document
+	SendJSON(ctx context.Context, to uint32, kind string, message any) error
+}
+
+// Options configures a Tester.
+type Options struct {
+	Log      *slog.Logger
+	Machine  machine.Machine
+	NodeName string
+	Cluster  Cluster
+	// View converts a cluster state to the controller's view.
+	View func(cluster.State) controller.View
+}
+
+// report is the message of kind Kind.
+type report struct {
+	Results []api.ClientTest `json:"results,omitempty"`
+	// Passed holds the keys of the tests that have passed on any node. It lets a node that takes over a test judge a failure.
+	Passed []string `json:"passed,omitempty"`
+}
+
+func keyOf(t service.Test) string { return t.Service + " " + t.Target }
+
+// Tester runs this node's client tests for one run of cluster services.
+type Tester struct {
+	opts Options
+
+	// Only Run uses these fields.
+	plan     plan
+	runs     map[string]*run // by key
+	sent     report
+	informed controller.Audience
+
+	mu     sync.Mutex // guards the following
+	passed map[string]bool
+	own    []api.ClientTest
+	byPeer map[uint32][]api.ClientTest
+}
+
+// New returns a tester without results.
+func New(opts Options) *Tester {
+	return &Tester{opts: opts, informed: controller.Audience{}, passed: map[string]bool{}, byPeer: map[uint32][]api.ClientTest{}}
+}
+
+// Run runs the tests until ctx ends.
+func (t *Tester) Run(ctx context.Context) error {
+	for {
+		delay := interval
+		if state, doc := t.opts.Cluster.CachedState(), t.opts.Cluster.Document(); state.Open && doc != nil {
+			delay = t.step(ctx, t.plan.update(doc, t.opts.Log))
+			t.share(ctx)
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(delay):
+		}
+	}
+}
+
+// step makes the attempts that are due, and returns the time until the next one.
+func (t *Tester) step(ctx context.Context, tests []service.Test) (delay time.Duration) {
+	runs := map[string]*run{}
+	var attempts sync.WaitGroup
+	for _, test := range tests {
+		key := keyOf(test)
+		if !slices.Contains(test.Testers, t.opts.NodeName) {
+			continue
+		}
+		r := t.runs[key]
+		if r == nil || r.test.Placement != test.Placement {
+			r = &run{}
+		}
+		if runs[key], r.test = r, test; !time.Now().Before(r.dueAt) {
+			attempts.Go(func() { r.attempt(ctx, machine.Or(t.opts.Machine)) })
+		}
+	}
+	attempts.Wait()
+	t.runs, delay = runs, interval
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.own = nil
+	for _, key := range slices.Sorted(maps.Keys(runs)) {
+		r := runs[key]
+		if r.failures == 0 && !r.test.IsLocal {
+			t.passed[key] = true
+		}
+		if result, isDecided := r.result(t.opts.NodeName, t.passed[key]); isDecided {
+			t.own = append(t.own, result)
+		}
+		delay = min(delay, time.Until(r.dueAt))
+	}
+	return delay
+}
+
+// share sends this node's report to all peers if it has changed, and otherwise to the peers that have joined.
+func (t *Tester) share(ctx context.Context) {
+	state := t.opts.Cluster.CachedState()
+	t.mu.Lock()
+	current := report{Results: t.own, Passed: slices.Sorted(maps.Keys(t.passed))}
+	t.mu.Unlock()
+	recipients := t.informed.NewRecipients(t.opts.View(state))
+	if !slices.Equal(current.Results, t.sent.Results) || !slices.Equal(current.Passed, t.sent.Passed) {
+		t.logChanges(current.Results)
+		t.sent, recipients = current, state.OnlinePeers()
+	} else if !t.plan.mayHaveTests {
+		return
+	}
+	for _, id := range recipients {
+		if t.opts.Cluster.SendJSON(ctx, id, Kind, current) != nil {
+			t.informed.Missed(id)
+		}
+	}
+}
+
+func (t *Tester) logChanges(results []api.ClientTest) {
+	for _, r := range results {
+		wasFailing := slices.ContainsFunc(t.sent.Results, func(old api.ClientTest) bool { return old.Service == r.Service && old.Error != "" })
+		if r.Error != "" && !wasFailing {
+			t.opts.Log.Warn("client test fails", "service", r.Service, "err", r.Error)
+		} else if r.Error == "" && wasFailing {
+			t.opts.Log.Info("client test passes", "service", r.Service)
+		}
+	}
+}
+
+// HandleMessage processes a message of kind Kind. It does not block.
+func (t *Tester) HandleMessage(from uint32, payload []byte) {
+	var r report
+	if err := json.Unmarshal(payload, &r); err != nil {
+		t.opts.Log.Error("invalid message about client tests", "node", from, "err", err)
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.byPeer[from] = r.Results
+	for _, key := range r.Passed {
+		t.passed[key] = true
+	}
+}
+
+// Results returns the results of this node and of the other members.
+func (t *Tester) Results() []api.ClientTest {
+	peers := t.opts.Cluster.CachedState().OnlinePeers()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	results := slices.Clone(t.own)
+	for _, id := range peers {
+		results = append(results, t.byPeer[id]...)
+	}
+	return results
+}

@@ -1,0 +1,121 @@
+package clienttest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/url"
+	"os"
+	"strings"
+	"time"
+
+	"gpcs/internal/api"
+	"gpcs/internal/base/endpoint"
+	"gpcs/internal/base/machine"
+	"gpcs/internal/base/printable"
+	"gpcs/internal/cib"
+	"gpcs/internal/status/service"
+)
+
+const (
+	// interval is the time between two attempts.
+	interval = 5 * time.Second
+	// retryInterval replaces interval during the first fastRetries failures, so that a short outage is not overstated.
+	retryInterval = time.Second
+	fastRetries   = 30
+	timeout       = 3 * time.Second
+	// minFailures is the number of consecutive failed attempts after which a test fails.
+	minFailures = 2
+	// planningShare limits the time spent on reading a large CIB that keeps changing, to one part in this many.
+	planningShare = 100
+)
+
+// run is the state of one test on this node, for one placement of its service.
+type run struct {
+	test         service.Test
+	dueAt        time.Time
+	failures     int // in a row
+	failingSince time.Time
+	err          error
+}
+
+// attempt uses the service once.
+func (r *run) attempt(ctx context.Context, m machine.Network) {
+	began := time.Now()
+	if r.err = use(ctx, m, r.test); r.err == nil {
+		r.failures = 0
+	} else if r.failures++; r.failures == 1 {
+		r.failingSince = began
+	}
+	if r.dueAt = began.Add(interval); r.failures > 0 && r.failures <= fastRetries {
+		r.dueAt = began.Add(retryInterval)
+	}
+}
+
+// result returns the result of the test, and whether it is decided. hasPassed is true if the test has ever passed on a node other than
+// the service's own. Without that, a local test proves nothing.
+func (r *run) result(node string, hasPassed bool) (api.ClientTest, bool) {
+	result := api.ClientTest{Service: r.test.Service, Target: r.test.Target, Node: node, Placement: r.test.Placement, HasPassed: hasPassed}
+	if r.failures >= minFailures {
+		result.Error, result.FailingSinceMS = printable.Line(r.err.Error()), r.failingSince.UnixMilli()
+	}
+	return result, r.failures >= minFailures || r.failures == 0 && hasPassed
+}
+
+// use makes one request.
+func use(ctx context.Context, m machine.Network, t service.Test) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	if strings.Contains(t.Target, "://") {
+		u, _ := url.Parse(t.Target) // service.Tests has accepted it
+		// A certificate rarely lists an address.
+		err = endpoint.Get(ctx, m, t.Target, net.ParseIP(u.Hostname()) == nil)
+	} else {
+		err = endpoint.Connect(ctx, m, t.Target)
+	}
+	var status endpoint.StatusError
+	var call *os.SyscallError
+	var operation *net.OpError
+	switch {
+	case err == nil, t.IsAutomatic && errors.As(err, &status) && status < http.StatusInternalServerError:
+		return nil
+	case ctx.Err() != nil:
+		return fmt.Errorf("no response within %v", timeout)
+	case errors.As(err, &call):
+		return call.Err
+	case errors.As(err, &operation):
+		return operation.Err // without the ephemeral port, which would make each result a new one
+	}
+	return err
+}
+
+// plan caches the tests of the last CIB.
+type plan struct {
+	doc          *cib.Document
+	config       cib.Version // without num_updates
+	mayHaveTests bool
+	tests        []service.Test
+	notBefore    time.Time
+}
+
+// update returns the tests of doc, or those of an earlier CIB if reading it has been costly.
+func (p *plan) update(doc *cib.Document, log *slog.Logger) []service.Test {
+	began, v := time.Now(), doc.Version()
+	if doc == p.doc || began.Before(p.notBefore) {
+		return p.tests
+	}
+	if config := (cib.Version{AdminEpoch: v.AdminEpoch, Epoch: v.Epoch}); p.doc == nil || config != p.config {
+		p.config, p.mayHaveTests = config, service.MayHaveTests(doc.Copy())
+	}
+	if p.doc, p.tests = doc, nil; p.mayHaveTests {
+		var err error
+		if p.tests, err = service.Tests(doc, began); err != nil {
+			log.Warn("failed to plan the client tests", "err", err)
+		}
+	}
+	p.notBefore = began.Add(planningShare * time.Since(began))
+	return p.tests
+}

@@ -1,0 +1,237 @@
+package service
+
+import (
+	"cmp"
+	"slices"
+	"sync"
+
+	"gpcs/internal/agent/postgresql"
+	"gpcs/internal/api"
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/cause"
+	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/trait"
+	"gpcs/internal/fence"
+	"gpcs/internal/status/explain"
+	"gpcs/internal/status/replication"
+)
+
+// maxSimulationWork limits the simulation of losses, whose cost grows with the number of resources and the square of the number of
+// nodes. The web UI and the DC repeat it after each change.
+const maxSimulationWork = 2000
+
+// riskAnalysis finds out what the loss of each node would do to the services that work.
+type riskAnalysis struct {
+	*judge
+	losses     []*loss
+	isTooLarge bool
+}
+
+// loss is the failure of one node.
+type loss struct {
+	node        *model.Node
+	survivors   []string // the members that stay online
+	losesQuorum bool
+	unfenceable fence.TargetReadiness // set only if the fencing would fail
+	outcome     func() *outcome       // runs the simulation on its first call; returns nil if that fails
+}
+
+// outcome is the state in which the cluster settles after a loss.
+type outcome struct {
+	parts      []part
+	positions  map[string]int
+	assessment func() (*explain.Assessment, error)
+}
+
+func newRiskAnalysis(j *judge) *riskAnalysis {
+	a := &riskAnalysis{judge: j, isTooLarge: len(j.c.Nodes)*len(j.c.Nodes)*len(j.c.All) > maxSimulationWork}
+	var members, online, targets []string
+	for _, n := range j.c.Nodes {
+		if n.Kind == model.Member {
+			members = append(members, n.Name)
+		}
+		if n.Kind == model.Member && n.Online {
+			online = append(online, n.Name)
+		}
+		if n.Online && (n.Kind == model.Member || n.Kind == model.RemoteNode) {
+			targets = append(targets, n.Name)
+		}
+	}
+	facts := explain.FencingFacts{Tests: j.FenceTests, Tested: j.CIB}
+	for _, readiness := range facts.Readiness(j.CIB, j.Now.Unix(), targets...) {
+		l := &loss{node: j.c.Node(readiness.Target)}
+		l.survivors = slices.DeleteFunc(slices.Clone(online), func(name string) bool { return name == l.node.Name })
+		l.losesQuorum = !j.Tally.IsQuorate(members, l.survivors, j.c.Quorate)
+		if j.c.Config.Fencing && explain.FencingObstacle(readiness) != "" {
+			l.unfenceable = readiness
+		}
+		l.outcome = sync.OnceValue(func() *outcome { return a.simulate(l) })
+		a.losses = append(a.losses, l)
+	}
+	return a
+}
+
+// of returns the verdict on a service whose required parts all work. A risk that needs a repair takes precedence.
+func (a *riskAnalysis) of(parts []part) verdict {
+	var risks []verdict
+	for _, l := range a.losses {
+		if v, isRisk := a.effect(l, parts); isRisk && v.isFault {
+			return v
+		} else if isRisk {
+			risks = append(risks, v)
+		}
+	}
+	switch {
+	case len(risks) > 0:
+		return risks[0]
+	case a.isTooLarge:
+		return newVerdict(api.ServiceUp, false, "only 'pcs doctor' checks where it could fail over to, because the cluster is large")
+	}
+	return verdict{state: api.ServiceUp}
+}
+
+// effect returns the risk that a loss poses to a service, and whether there is one.
+func (a *riskAnalysis) effect(l *loss, parts []part) (verdict, bool) {
+	name, policy := l.node.Name, a.c.Config.NoQuorumPolicy
+	if len(l.survivors) == 0 {
+		return newVerdict(api.ServiceAtRisk, a.hasLostMember(), "%s is the only node that is online", name).withRemedy(a.membershipRemedy()), true
+	}
+	needsNode := func(p part) bool { return slices.Equal(p.servingNodes(), []string{name}) }
+	mustMove := slices.ContainsFunc(parts, needsNode)
+	if l.losesQuorum && policy != model.QuorumIgnore && (mustMove || policy != model.QuorumFreeze) {
+		return a.quorumRisk(l), true
+	}
+	needsFencing := func(p part) bool { return needsNode(p) && p.instances[0].Requires >= model.RequiresFencing }
+	if l.unfenceable.Target != "" && slices.ContainsFunc(parts, needsFencing) {
+		return newVerdict(api.ServiceAtRisk, l.unfenceable.Readiness == fence.Failing, "if %s is lost, it cannot be fenced: %s",
+			name, explain.FencingObstacle(l.unfenceable)).withRemedy("check the fence devices with 'pcs stonith status --full' and 'pcs doctor'"), true
+	}
+	for _, p := range parts {
+		if db := replication.Find(a.databases, p.id); db != nil && db.Primary == name {
+			if v, isRisk := a.databaseRisk(db); isRisk {
+				return v, true
+			}
+		}
+	}
+	if a.isTooLarge || len(l.node.Active) == 0 {
+		return verdict{}, false
+	}
+	return l.placementRisk(parts)
+}
+
+func (a *riskAnalysis) quorumRisk(l *loss) verdict {
+	if a.Witness != "" && a.Tally != nil && a.Tally.DeviceVotesFor(l.survivors) == 0 {
+		return newVerdict(api.ServiceAtRisk, true, "if %s is lost, the cluster loses quorum, because the witness %s does not vote", l.node.Name, a.Witness).
+			withRemedy("check " + a.Witness + ", and run 'pcs quorum device status' on " + joinNames(l.survivors))
+	}
+	return newVerdict(api.ServiceAtRisk, a.hasLostMember(), "if %s is lost, the cluster loses quorum", l.node.Name).withRemedy(a.membershipRemedy())
+}
+
+// hasLostMember reports whether a member is offline, although no administrator has stopped or fenced it.
+func (j *judge) hasLostMember() bool {
+	return slices.ContainsFunc(j.c.Nodes, func(n *model.Node) bool { return n.Kind == model.Member && j.isLost(n) })
+}
+
+func (j *judge) isLost(n *model.Node) bool {
+	if n.Online || explain.StoppedCleanly(n) {
+		return false
+	}
+	last, _ := fence.LastSuccess(j.CIB, n.Name)
+	return n.Unclean || n.State == nil || cib.ExpectedUp(n.State) || !last.Cause.Is(cause.Requested)
+}
+
+func (a *riskAnalysis) membershipRemedy() string {
+	var absent []string
+	for _, n := range a.c.Nodes {
+		if n.Kind == model.Member && !n.Online {
+			absent = append(absent, n.Name)
+		}
+	}
+	if absent == nil {
+		return "add a node or a witness"
+	}
+	return "bring " + joinNames(absent) + " back into the cluster"
+}
+
+// databaseRisk returns the risk that the loss of its primary poses to a database, and whether there is one.
+func (a *riskAnalysis) databaseRisk(db *replication.Database) (verdict, bool) {
+	if db.CanFailOver && !db.NeedsEveryServer {
+		return verdict{}, false
+	}
+	isBroken := func(i replication.Instance) bool {
+		return i.State == replication.Failed || i.State == postgresql.Stuck || a.isLost(a.c.Node(i.Node))
+	}
+	needsRepair := func(p replication.Problem) bool {
+		return slices.Contains([]replication.ProblemKind{replication.DamagedRecord, replication.ReplicaStuck, replication.ReplicaUnready}, p.Kind)
+	}
+	v := newVerdict(api.ServiceAtRisk, slices.ContainsFunc(db.Instances, isBroken) || slices.ContainsFunc(db.Problems, needsRepair), "%s", db.Summary)
+	return v.withRemedy("run 'pcs postgresql status " + db.ID + "'"), true
+}
+
+// placementRisk returns the risk that a part would run nowhere after the loss, and whether there is one.
+func (l *loss) placementRisk(parts []part) (verdict, bool) {
+	after := l.outcome()
+	if after == nil {
+		return newVerdict(api.ServiceAtRisk, false, "the loss of %s cannot be simulated", l.node.Name).withRemedy("run 'pcs doctor'"), true
+	}
+	var missing []part
+	for _, p := range parts {
+		moved := after.parts[after.positions[p.id]]
+		if check, node := moved.failingCheck(); check != "" {
+			return newVerdict(api.ServiceAtRisk, true, "if %s is lost, %s moves to %s, where the check %s fails", l.node.Name, p.id, node, check), true
+		}
+		if moved.servingNodes() == nil {
+			missing = append(missing, moved)
+		}
+	}
+	if missing == nil {
+		return verdict{}, false
+	}
+	v := newVerdict(api.ServiceAtRisk, false, "if %s is lost, no node can take over %s", l.node.Name, missing[0].id)
+	if assessment, err := after.assessment(); err == nil {
+		for i, p := range missing {
+			if causes := explain.WithoutNode(assessment.Causes(p.id), l.node.Name); len(causes) > 0 && (i == 0 || isDirect(causes)) {
+				v = newVerdict(api.ServiceAtRisk, explain.RootCause(causes).Kind.IsFault(), "if %s is lost, no node can take over %s: %s",
+					l.node.Name, p.id, describeCauses(causes)).withRemedy("run 'pcs why " + p.id + "'")
+				if isDirect(causes) {
+					break
+				}
+			}
+		}
+	}
+	return v, true
+}
+
+// simulate returns the outcome of a loss whose fencing succeeds, or nil.
+func (a *riskAnalysis) simulate(l *loss) *outcome {
+	doc := a.CIB.Copy()
+	if l.node.Kind == model.Member {
+		explain.NodesOff([]string{l.node.Name})(doc, a.Now)
+	} else { // a simulated cluster would connect to the node again
+		explain.NodeAttribute(l.node.Name, "standby", "on")(doc, a.Now)
+	}
+	if l.losesQuorum {
+		explain.Quorum(false)(doc, a.Now)
+	}
+	a.electReplicas(doc)
+	forecast, err := explain.Settle(doc, a.Now.Unix())
+	if err != nil {
+		return nil
+	}
+	o := &outcome{assessment: sync.OnceValues(func() (*explain.Assessment, error) { return explain.Assess(doc, a.Now) })}
+	o.parts, o.positions = partsOf(forecast.End)
+	return o
+}
+
+// electReplicas simulates the agents whose replicas get a promotion score only once the primary is gone.
+func (a *riskAnalysis) electReplicas(doc *cib.Document) {
+	for _, n := range a.c.Nodes {
+		for _, r := range n.Active {
+			db := cmp.Or(replication.Find(a.databases, r.ConfiguredID()), &replication.Database{})
+			canTakeOver := slices.ContainsFunc(db.Instances, func(i replication.Instance) bool { return i.Node == n.Name && i.CanTakeOver })
+			if score, _ := r.PromotionScoreOn(n); score <= 0 && (canTakeOver || r.Has(trait.Elects)) {
+				explain.NodeAttribute(n.Name, "master-"+r.ConfiguredID(), "1")(doc, a.Now)
+			}
+		}
+	}
+}

@@ -1,0 +1,162 @@
+package service
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"gpcs/internal/api"
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/redact"
+	"gpcs/internal/fence"
+	"gpcs/internal/status/explain"
+	"gpcs/internal/status/replication"
+)
+
+// Cluster is the input of a verdict. Only CIB and Now are required.
+type Cluster struct {
+	CIB *cib.Document
+	Now time.Time
+	// Tally holds the votes. Witness is the host of the quorum device, or "" if there is none.
+	Tally       *explain.Tally
+	Witness     string
+	FenceTests  []fence.DeviceTests
+	ClientTests []api.ClientTest
+}
+
+// Assess returns the verdict on each service, the most urgent first. It simulates the loss of each node.
+func Assess(in Cluster) ([]api.ServiceVerdict, error) { return assess(in, true) }
+
+// Current is like Assess, but does not consider further failures. It runs the scheduler only if a service does not work.
+func Current(in Cluster) ([]api.ServiceVerdict, error) { return assess(in, false) }
+
+func assess(in Cluster, includesRisks bool) ([]api.ServiceVerdict, error) {
+	c, err := model.Unpack(in.CIB.Copy(), in.Now.Unix())
+	if err != nil {
+		return nil, err
+	}
+	j := &judge{Cluster: in, c: c, databases: replication.Read(c),
+		assessment: sync.OnceValues(func() (*explain.Assessment, error) { return explain.Assess(in.CIB.Copy(), in.Now) })}
+	risks := sync.OnceValue(func() *riskAnalysis { return newRiskAnalysis(j) })
+	services := []api.ServiceVerdict{}
+	for _, d := range define(c) {
+		s, parts := j.describe(d), d.requiredParts()
+		v := j.withClientTest(j.availability(d, parts), s.Test, parts)
+		if v.state == api.ServiceUp && includesRisks {
+			v = risks().of(parts)
+		}
+		if v.state.Urgency() > 0 {
+			v.remedy = cmp.Or(v.remedy, "run 'pcs why "+d.name+"'")
+		}
+		s.State, s.Reason, s.Remedy, s.IsFault = v.state, v.reason, v.remedy, v.isFault
+		services = append(services, s)
+	}
+	slices.SortStableFunc(services, func(a, b api.ServiceVerdict) int { return b.State.Urgency() - a.State.Urgency() })
+	return redact.Sentences(redact.FromCIB(in.CIB, nil), services), nil
+}
+
+// verdict holds the fields of api.ServiceVerdict that a judge decides.
+type verdict struct {
+	state          api.ServiceState
+	reason, remedy string
+	isFault        bool
+}
+
+func newVerdict(state api.ServiceState, isFault bool, format string, args ...any) verdict {
+	return verdict{state: state, isFault: isFault, reason: fmt.Sprintf(format, args...)}
+}
+
+func (v verdict) withRemedy(text string) verdict {
+	v.remedy = text
+	return v
+}
+
+// judge decides the verdicts for one state of the cluster.
+type judge struct {
+	Cluster
+	c          *model.Cluster
+	databases  []replication.Database
+	assessment func() (*explain.Assessment, error) // runs the scheduler on its first call
+}
+
+// describe returns a service without its verdict.
+func (j *judge) describe(d definition) api.ServiceVerdict {
+	s := api.ServiceVerdict{Name: d.name, Addresses: addresses(j.c, d.parts)}
+	for _, p := range d.parts {
+		s.Resources = append(s.Resources, p.id)
+	}
+	if parts := d.requiredParts(); parts != nil && len(missingParts(parts)) == 0 {
+		s.Nodes = nodesOf(parts)
+	}
+	if test, exists := testOf(j.c, j.CIB, d); exists {
+		s.Test = test.selectResult(j.ClientTests)
+	}
+	return s
+}
+
+// availability returns what the cluster itself knows about a service with the given required parts.
+func (j *judge) availability(d definition, parts []part) verdict {
+	unmanaged := findInstance(parts, func(r *model.Resource) bool { return !r.Managed && !r.Blocked })
+	switch missing := missingParts(parts); {
+	case parts == nil:
+		return newVerdict(api.ServiceStopped, false, "%s is disabled", d.parts[slices.IndexFunc(d.parts, func(p part) bool { return !p.isEnabled() })].id)
+	case j.c.Config.Maintenance || j.isUnmonitored(parts):
+		return newVerdict(api.ServiceUnknown, false, "the cluster does not monitor or recover it during the maintenance")
+	case j.c.Config.StopAll:
+		return newVerdict(api.ServiceStopped, false, "stop-all-resources is set")
+	case len(missing) > 0:
+		return j.outage(missing)
+	}
+	for _, p := range parts {
+		if db := replication.Find(j.databases, p.id); db != nil && db.CommitsBlocked {
+			problem := db.Problems[slices.IndexFunc(db.Problems, func(p replication.Problem) bool { return p.Kind == replication.CommitsBlocked })]
+			return newVerdict(api.ServiceDown, true, "commits are blocked: %s", problem.Detail).withRemedy(problem.Advice())
+		}
+		if check, node := p.failingCheck(); check != "" {
+			return newVerdict(api.ServiceDown, true, "the check %s fails on %s, where %s runs", check, node, p.id).
+				withRemedy("repair what the check tests; the log of gpcsd on " + node + " says why it fails")
+		}
+	}
+	if unmanaged != nil && !isOnlyPartlyUnmanaged(parts, unmanaged) {
+		return newVerdict(api.ServiceAtRisk, false, "%s is unmanaged, so the cluster does not recover it", unmanaged.ConfiguredID())
+	}
+	return verdict{state: api.ServiceUp}
+}
+
+// isUnmonitored reports whether maintenance mode has paused the monitors of every active instance of a part.
+func (j *judge) isUnmonitored(parts []part) bool {
+	isPaused := func(r *model.Resource) bool {
+		return r.Maintenance || slices.ContainsFunc(r.RunningOn, func(n *model.Node) bool { return n.Maintenance || n.KeepsResources })
+	}
+	return slices.ContainsFunc(parts, func(p part) bool {
+		others := part{instances: slices.DeleteFunc(slices.Clone(p.instances), isPaused)}
+		return len(others.instances) < len(p.instances) && others.servingNodes() == nil
+	})
+}
+
+// isOnlyPartlyUnmanaged reports whether the part of the instance r also has instances that the cluster manages.
+func isOnlyPartlyUnmanaged(parts []part, r *model.Resource) bool {
+	return findInstance(parts, func(k *model.Resource) bool { return k.Managed && partID(k) == partID(r) }) != nil
+}
+
+// withClientTest corrects the cluster's own verdict with the result of a client test. test may be nil.
+func (j *judge) withClientTest(v verdict, test *api.ClientTest, parts []part) verdict {
+	switch {
+	case test == nil, v.state == api.ServiceStopped, v.state == api.ServiceDown:
+	case test.Error == "" && v.state == api.ServiceUnknown:
+		v.state = api.ServiceAtRisk
+	case test.Error == "":
+	case !test.HasPassed && v.state.Works():
+		return newVerdict(api.ServiceUnknown, false, "it runs, but %s has never reached %s: %s", test.Node, test.Target, test.Error).
+			withRemedy(UnconfirmedTestRemedy(*test))
+	case test.HasPassed && v.state.Works():
+		return newVerdict(api.ServiceDown, true, "it runs on %s, but %s cannot use %s: %s", joinNames(nodesOf(parts)), test.Node, test.Target, test.Error).
+			withRemedy("check the service, its log and the firewall on " + joinNames(nodesOf(parts)) + "; the cluster's monitors have found no failure")
+	case test.HasPassed:
+		v.state, v.reason = api.ServiceDown, fmt.Sprintf("%s cannot use %s (%s), and %s", test.Node, test.Target, test.Error, v.reason)
+	}
+	return v
+}

@@ -1,0 +1,75 @@
+// The verdict on each service, and the state of the witness.
+
+import { h } from "./dom.js";
+import { screenURL, shortNodeName } from "./components.js";
+
+/** @type {Record<api.Service["state"], {label: string, tone?: string}>} */
+const states = {
+  up: { label: "Up", tone: "good" },
+  "at-risk": { label: "At risk", tone: "warn" },
+  down: { label: "Down", tone: "bad" },
+  stopped: { label: "Stopped" },
+  unknown: { label: "Unknown", tone: "warn" },
+};
+
+// Further services are folded, so that they do not push the problems off the screen.
+const maxVisibleServices = 4;
+
+/** @param {api.Service} service @returns {boolean} */
+export const needsAttention = (service) => service.state !== "up" && service.state !== "stopped";
+
+/**
+ * serviceList returns a card with the services in the server's order, the most urgent first, or null if there is nothing to show.
+ * @param {api.Service[]} [services]
+ * @param {api.Witness} [witness]
+ */
+export function serviceList(services = [], witness = undefined) {
+  if (services.length === 0 && !witness) return null;
+  const visible = services.length <= maxVisibleServices ? services.length : maxVisibleServices - 1,
+    hidden = services.slice(visible),
+    urgent = hidden.filter(needsAttention).length;
+  return h(
+    "div",
+    { class: "card services" },
+    h("ul", { class: "alarms", "aria-label": "Services" }, services.slice(0, visible).map(serviceItem), witness && witnessItem(witness)),
+    hidden.length > 0 &&
+      h(
+        "details",
+        { class: "more-alarms", "data-key": "more-services" },
+        h("summary", {}, `${hidden.length} more services`, urgent > 0 && `, of which ${urgent} are not up`),
+        h("ul", { class: "alarms" }, hidden.map(serviceItem)),
+      ),
+  );
+}
+
+/** @param {api.Service} service */
+function serviceItem(service) {
+  const { name, state, reason, remedy, nodes = [], addresses = [], client_test: test } = service,
+    facts = [
+      addresses.join(", "),
+      (state === "up" || state === "at-risk") && nodes.length > 0 && "on " + nodes.map(shortNodeName).join(", "),
+      test && !test.error && `responds to ${shortNodeName(test.node)}`,
+    ].filter(Boolean);
+  return item(
+    states[state].label,
+    states[state].tone,
+    h("a", { href: screenURL("resource", name), "aria-label": `Service ${name}` }, name),
+    h("span", { class: "muted" }, " ", facts.join(" · ")),
+    reason && h("p", { class: needsAttention(service) ? null : "muted" }, reason, "."),
+    remedy && h("p", { class: "muted" }, "Next: ", remedy),
+  );
+}
+
+/** @param {api.Witness} witness */
+function witnessItem({ host, without_vote: nodes = [] }) {
+  if (nodes.length === 0) return item("Votes", "good", "Witness ", host);
+  return item("No vote", "warn", "Witness ", host, h("p", {}, `It does not vote for ${nodes.join(", ")}.`));
+}
+
+/** @param {string} label @param {string | undefined} tone @param {Child[]} content */
+const item = (label, tone, ...content) =>
+  h(
+    "li",
+    { class: "alarm", "data-tone": tone },
+    h("div", { class: "alarm-line" }, h("span", { class: "badge" }, label), " ", h("div", {}, content)),
+  );
