@@ -62,7 +62,9 @@ func (l *Log) Unsent(now time.Time) (due []Message) {
 	latest := l.latestServices(records)
 	for _, r := range records {
 		i := l.incident(r)
-		mayRecover := func(s api.IncidentService) bool { return s.State == api.ServiceDown && isWithin(s.SinceMS, holdTime(s.State)) }
+		mayRecover := func(s api.IncidentService) bool {
+			return s.State == api.ServiceDown && isWithin(s.SinceMS, holdTime(s.State))
+		}
 		if isWithin(i.BeganMS, gatherTime) || isWithin(i.BeganMS, 2*gatherTime) && slices.ContainsFunc(i.Services, mayRecover) {
 			continue
 		}

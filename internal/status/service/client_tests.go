@@ -3,7 +3,6 @@ package service
 import (
 	"cmp"
 	"fmt"
-	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -113,14 +112,20 @@ func (d definition) testSetting(doc *cib.Document) (keyword string) {
 // that is closed before its first byte.
 func automaticTarget(c *model.Cluster, parts []part) string {
 	ips := addresses(c, parts)
+	if ips == nil {
+		return ""
+	}
+	host := ips[0]
+	if strings.Contains(host, ":") {
+		host = "[" + host + "]"
+	}
 	for _, p := range parts {
 		switch {
-		case ips == nil:
 		case p.has(trait.WebServer):
-			return "http://" + strings.TrimSuffix(net.JoinHostPort(ips[0], "80"), ":80") + "/"
+			return "http://" + host + "/"
 		case p.instances[0].Agent() == trait.PostgreSQL:
 			if db, err := postgresql.ReadCluster(c, p.id); err == nil && db.Record.Port != 0 {
-				return net.JoinHostPort(ips[0], fmt.Sprint(db.Record.Port))
+				return fmt.Sprint(host, ":", db.Record.Port)
 			}
 		}
 	}

@@ -14,9 +14,9 @@ func (j *judge) outage(missing []part) verdict {
 	if !j.c.Quorate && j.c.Config.NoQuorumPolicy != model.QuorumIgnore {
 		return j.withoutQuorum()
 	}
-	a, err := j.assessment()
-	if err != nil {
-		return newVerdict(api.ServiceDown, true, "%s is not running, and the scheduler has failed: %v", missing[0].id, err)
+	a := j.assessment()
+	if a == nil {
+		return newVerdict(api.ServiceDown, true, "%s is not running, and the scheduler has failed", missing[0].id)
 	}
 	if r := findInstance(missing, func(r *model.Resource) bool { return uncleanNodeOf(r) != nil }); r != nil {
 		node := uncleanNodeOf(r).Name

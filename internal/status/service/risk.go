@@ -3,7 +3,6 @@ package service
 import (
 	"cmp"
 	"slices"
-	"sync"
 
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/api"
@@ -40,7 +39,7 @@ type loss struct {
 type outcome struct {
 	parts      []part
 	positions  map[string]int
-	assessment func() (*explain.Assessment, error)
+	assessment func() *explain.Assessment
 }
 
 func newRiskAnalysis(j *judge) *riskAnalysis {
@@ -65,7 +64,7 @@ func newRiskAnalysis(j *judge) *riskAnalysis {
 		if j.c.Config.Fencing && explain.FencingObstacle(readiness) != "" {
 			l.unfenceable = readiness
 		}
-		l.outcome = sync.OnceValue(func() *outcome { return a.simulate(l) })
+		l.outcome = lazy(func() *outcome { return a.simulate(l) })
 		a.losses = append(a.losses, l)
 	}
 	return a
@@ -188,7 +187,7 @@ func (l *loss) placementRisk(parts []part) (verdict, bool) {
 		return verdict{}, false
 	}
 	v := newVerdict(api.ServiceAtRisk, false, "if %s is lost, no node can take over %s", l.node.Name, missing[0].id)
-	if assessment, err := after.assessment(); err == nil {
+	if assessment := after.assessment(); assessment != nil {
 		for i, p := range missing {
 			if causes := explain.WithoutNode(assessment.Causes(p.id), l.node.Name); len(causes) > 0 && (i == 0 || isDirect(causes)) {
 				v = newVerdict(api.ServiceAtRisk, explain.RootCause(causes).Kind.IsFault(), "if %s is lost, no node can take over %s: %s",
@@ -218,7 +217,7 @@ func (a *riskAnalysis) simulate(l *loss) *outcome {
 	if err != nil {
 		return nil
 	}
-	o := &outcome{assessment: sync.OnceValues(func() (*explain.Assessment, error) { return explain.Assess(doc, a.Now) })}
+	o := &outcome{assessment: lazyAssessment(doc, a.Now)}
 	o.parts, o.positions = partsOf(forecast.End)
 	return o
 }

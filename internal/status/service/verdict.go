@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"gpcs/internal/api"
@@ -39,8 +38,8 @@ func assess(in Cluster, includesRisks bool) ([]api.ServiceVerdict, error) {
 		return nil, err
 	}
 	j := &judge{Cluster: in, c: c, databases: replication.Read(c),
-		assessment: sync.OnceValues(func() (*explain.Assessment, error) { return explain.Assess(in.CIB.Copy(), in.Now) })}
-	risks := sync.OnceValue(func() *riskAnalysis { return newRiskAnalysis(j) })
+		assessment: lazyAssessment(in.CIB, in.Now)}
+	risks := lazy(func() *riskAnalysis { return newRiskAnalysis(j) })
 	services := []api.ServiceVerdict{}
 	for _, d := range define(c) {
 		s, parts := j.describe(d), d.requiredParts()
@@ -79,7 +78,7 @@ type judge struct {
 	Cluster
 	c          *model.Cluster
 	databases  []replication.Database
-	assessment func() (*explain.Assessment, error) // runs the scheduler on its first call
+	assessment func() *explain.Assessment
 }
 
 // describe returns a service without its verdict.
@@ -159,4 +158,23 @@ func (j *judge) withClientTest(v verdict, test *api.ClientTest, parts []part) ve
 		v.state, v.reason = api.ServiceDown, fmt.Sprintf("%s cannot use %s (%s), and %s", test.Node, test.Target, test.Error, v.reason)
 	}
 	return v
+}
+
+// lazy returns a function that calls compute once, when the result is first needed.
+func lazy[T any](compute func() T) func() T {
+	var result T
+	return func() T {
+		if compute != nil {
+			result, compute = compute(), nil
+		}
+		return result
+	}
+}
+
+// lazyAssessment returns a function that runs the scheduler on its first call. Its result is nil if the scheduler fails.
+func lazyAssessment(doc *cib.Document, now time.Time) func() *explain.Assessment {
+	return lazy(func() *explain.Assessment {
+		a, _ := explain.Assess(doc.Copy(), now) // "pcs why" shows the error
+		return a
+	})
 }
