@@ -15,6 +15,7 @@ import (
 	"gpcs/internal/cli/history"
 	"gpcs/internal/history/incident"
 	"gpcs/internal/status"
+	"gpcs/internal/status/dashboard"
 	"gpcs/internal/status/explain"
 	"gpcs/internal/status/nodestate"
 	"gpcs/internal/status/service"
@@ -44,7 +45,7 @@ func whyCluster(ctx context.Context, c *console.Call) error {
 	if in.isPacemaker { // gpcsd reports these as incidents
 		warnings = append(warnings, status.PlainWarnings(pacemaker.FencingProblems(overview.Status)...)...)
 	}
-	answer := clusterExplanation{Witness: nodestate.Witness(state), Problems: currentProblems(overview.Problems, warnings)}
+	answer := clusterExplanation{Witness: nodestate.Witness(state), Problems: currentProblems(overview.Problems, warnings, state)}
 	if answer.Services, err = service.Assess(nodestate.Services(state, doc, c.Clock())); err != nil {
 		return console.Fail("cannot compute the cluster state: %v", err)
 	}
@@ -72,26 +73,18 @@ func whyCluster(ctx context.Context, c *console.Call) error {
 	return nil
 }
 
-func currentProblems(found []explain.Problem, warnings []status.Warning) []api.Problem {
-	list := []api.Problem{}
-	for _, p := range found {
-		problem := api.Problem{Resource: p.Resource, Node: p.Node, Text: p.Text, Severity: string(p.Severity)}
-		if text := p.Fix.String(); text != "" {
-			problem.Fix = []string{text}
-		}
-		list = append(list, problem)
-	}
-	for _, w := range warnings {
-		if w.Code != status.WarnIncident && w.Code != status.WarnFencingStandby { // found has the latter too
-			list = append(list, api.Problem{Text: strings.ReplaceAll(w.Text, "\n", " "), Severity: string(explain.Warning)})
-		}
+// currentProblems returns the problems without the incidents, which follow in more detail.
+func currentProblems(found []explain.Problem, warnings []status.Warning, state api.State) []api.Problem {
+	list := slices.DeleteFunc(dashboard.Problems(found, warnings, state), func(p api.Problem) bool { return p.Incident != "" })
+	for i := range list {
+		list[i].Text = strings.TrimSuffix(list[i].Text, ".")
 	}
 	return list
 }
 
 func problemLines(answer clusterExplanation) (lines []string) {
 	problems := answer.Problems
-	if len(problems) == 0 && len(answer.Services) > 0 && answer.Services[0].State.Urgency() > 0 {
+	if len(problems) == 0 && slices.ContainsFunc(answer.Services, func(s api.ServiceVerdict) bool { return s.IsFault || s.State == api.ServiceUnknown }) {
 		return []string{"The cluster has detected no other problem. 'pcs doctor' also checks the configuration and the hosts"}
 	}
 	if len(problems) == 0 {

@@ -122,7 +122,7 @@ func (s *Server) buildStatus(doc *cib.Document, state api.State, user auth.User,
 	now := s.Now()
 	g := &api.StatusResponse{AtMS: now.UnixMilli(), State: state, Grid: map[string]map[string]api.Cell{}}
 	if doc == nil {
-		g.Problems = problems(nil, nodestate.OwnWarnings(state), state)
+		g.Problems = dashboard.Problems(nil, nodestate.OwnWarnings(state), state)
 		return g, nil
 	}
 	visible, err := cibacl.Readable(doc, option.Restricted(doc, core.ACLSubject(user)))
@@ -155,14 +155,6 @@ func (s *Server) buildStatus(doc *cib.Document, state api.State, user auth.User,
 			return nil, err
 		}
 	}
-	g.Problems = problems(overview.Problems, nodestate.Warnings(s.Root, g.State, visible, overview.Status), g.State)
+	g.Problems = dashboard.Problems(overview.Problems, nodestate.Warnings(s.Root, g.State, visible, overview.Status), g.State)
 	return g, nil
-}
-
-// optionalList returns a list that contains text, or nil if text is empty.
-func optionalList(text string) []string {
-	if text == "" {
-		return nil
-	}
-	return []string{text}
 }

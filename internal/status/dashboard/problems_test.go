@@ -1,4 +1,4 @@
-package rest
+package dashboard
 
 import (
 	"testing"
@@ -34,7 +34,7 @@ func TestProblems_LinkOfDownNode(t *testing.T) {
 	for _, online := range []bool{false, true} {
 		var state api.State
 		state.View.Members = []api.Member{{Name: "n2", Online: online}}
-		got := problems([]explain.Problem{{Node: "n2", Fault: "node"}}, []status.Warning{{Code: status.WarnLink, Subject: "n2"}}, state)
+		got := Problems([]explain.Problem{{Node: "n2", Fault: "node"}}, []status.Warning{{Code: status.WarnLink, Subject: "n2"}}, state)
 		if merged := got[1].Fault == got[0].Fault; merged == online {
 			t.Errorf("problems with online=%t: same fault = %t, want %t", online, merged, !online)
 		}

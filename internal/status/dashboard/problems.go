@@ -1,20 +1,19 @@
-package rest
+package dashboard
 
 import (
 	"cmp"
 	"slices"
 	"strings"
 
-	"gpcs/internal/base/printable"
-
 	"gpcs/internal/api"
+	"gpcs/internal/base/printable"
 	"gpcs/internal/history/incident"
 	"gpcs/internal/status"
 	"gpcs/internal/status/explain"
 )
 
-// problems returns the problems of the resources and nodes, and one problem for each status warning.
-func problems(found []explain.Problem, warnings []status.Warning, state api.State) []api.Problem {
+// Problems returns the problems of the resources and nodes, and one problem for each status warning. "pcs why" shows the same list.
+func Problems(found []explain.Problem, warnings []status.Warning, state api.State) []api.Problem {
 	out := []api.Problem{}
 	for _, p := range found {
 		out = append(out, api.Problem{Resource: p.Resource, Node: p.Node, Text: p.Text + ".", Fix: optionalList(p.Fix.String()), Action: p.Fix.Action(),
@@ -96,4 +95,12 @@ func firstClause(text string) string {
 		}
 	}
 	return strings.TrimSuffix(text, ".")
+}
+
+// optionalList returns a list that contains text, or nil if text is empty.
+func optionalList(text string) []string {
+	if text == "" {
+		return nil
+	}
+	return []string{text}
 }
