@@ -6,6 +6,7 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/trait"
+	"gpcs/internal/cib/value"
 	"gpcs/internal/status/remedy"
 )
 
@@ -83,7 +84,7 @@ func checkCloneConstraints(c *model.Cluster) []Finding {
 		def := cib.ReadConstraint(e)
 		found = append(found, checkPromotable(c, def)...)
 		switch dependent, primary := c.Named(def.Resource), c.Named(def.With); {
-		case e.Tag == "rsc_order" && def.Kind.Or("Mandatory") == "Mandatory" && def.Score != "0":
+		case e.Tag == "rsc_order" && def.Kind.Or("Mandatory") == "Mandatory" && def.Score != "0" && (def.Symmetrical == "" || value.True(def.Symmetrical)):
 			if def.FirstAction.Or("start") == "start" && def.ThenAction.Or("start") == "start" {
 				checkInterleave(def.ID, c.Named(def.First), c.Named(def.Then))
 			}
