@@ -209,7 +209,7 @@ func (b *Backend) Secrets(ctx context.Context, doc *cib.Document) *redact.Secret
 }
 
 // VisibleState returns state without private attributes, incidents and client tests, and without the fence tests, tolerated failures and
-// warnings that mention a hidden resource. A resource is hidden if it is in doc but not in visible, the part of doc
+// warnings that mention a hidden resource or alert. One is hidden if it is in doc but not in visible, the part of doc
 // that the user may read.
 func VisibleState(state api.State, doc, visible *cib.Document) api.State {
 	state.Private = nil
@@ -217,6 +217,13 @@ func VisibleState(state api.State, doc, visible *cib.Document) api.State {
 	for _, e := range cib.Resources(doc) {
 		if cib.FindResource(visible, cib.ID(e)) == nil {
 			ids = append(ids, cib.ID(e))
+		}
+	}
+	readable := cib.ReadAlerts(visible)
+	for _, a := range cib.ReadAlerts(doc) { // a warning about a failed delivery names the recipient's host
+		isSame := func(other cib.Alert) bool { return other.ID == a.ID && len(other.Recipients) == len(a.Recipients) }
+		if !slices.ContainsFunc(readable, isSame) {
+			ids = append(ids, "'"+a.ID+"'")
 		}
 	}
 	hidden := func(text string) bool {
