@@ -161,10 +161,19 @@ func (h *History) changeBefore(fault *Record) *Record {
 			if r.creates(baseID(fault.Resource)) { // it has worked since, and an undo would delete it
 				return nil
 			}
-			return r
+			if r.mayAffectAgents() {
+				return r
+			}
 		}
 	}
 	return nil
+}
+
+// mayAffectAgents reports whether the change has altered anything in a resource other than its meta attributes, which only the cluster reads.
+func (e *Edit) mayAffectAgents() bool {
+	return e.More > 0 || slices.ContainsFunc(e.Parts, func(p Part) bool {
+		return strings.Contains(p.Path, "/resources/") && !strings.Contains(p.Path, "/meta_attributes")
+	})
 }
 
 // creates reports whether the change adds the given primitive.

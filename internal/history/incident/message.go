@@ -173,3 +173,17 @@ func (m Message) Delivered(node string, now time.Time) history.Record {
 	return history.Record{ID: m.ID, At: now.UnixMilli(), Kind: history.Incident, Node: node, Text: "message " + m.ID + " was sent to " + m.Recipient,
 		Incident: entry}
 }
+
+// Reminders returns the first message of each open incident that a recipient has accepted, with the services whose state the
+// recipient knows. They restore the alerts of a recipient that forgets them when it restarts.
+func (l *Log) Reminders(recipient string) (list []Message) {
+	told := l.toldStates(recipient)
+	for _, r := range l.sorted() {
+		m := newMessage(l.incident(r), recipient, Began, 0)
+		if _, hasBegun := l.delivered[m.ID]; hasBegun && m.Incident.EndedMS == 0 {
+			m.Incident.Services = slices.DeleteFunc(slices.Clone(m.Incident.Services), func(s api.IncidentService) bool { return told[s.Name] != s.State })
+			list = append(list, m)
+		}
+	}
+	return list
+}

@@ -155,6 +155,15 @@ func (v *Reviewer) updateServices(i *api.Incident, names []string, now time.Time
 		s.Test = nil // it changes often, and Reason has its result
 		i.Services = append(i.Services, s)
 	}
+	for _, s := range known {
+		if v.services[s.Name] == nil { // the recipients may still believe that it is down
+			if s.State != api.ServiceStopped {
+				s.SinceMS, isUrgent = now.UnixMilli(), true
+			}
+			s.ServiceVerdict = api.ServiceVerdict{Name: s.Name, Resources: s.Resources, State: api.ServiceStopped, Reason: "it has been deleted or renamed"}
+			i.Services = append(i.Services, s)
+		}
+	}
 	slices.SortStableFunc(i.Services, func(a, b api.IncidentService) int {
 		return cmp.Or(b.State.Urgency()-a.State.Urgency(), len(b.DownReason)-len(a.DownReason))
 	})

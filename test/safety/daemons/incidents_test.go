@@ -1,8 +1,10 @@
 package daemons
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 	"regexp"
 	"slices"
@@ -22,7 +24,8 @@ type pager struct {
 	isDown     atomic.Bool
 	refused    atomic.Value // a string; a message whose title contains it gets the status 400
 	heartbeats atomic.Int32
-	accepted   func() // called before the response; may be nil
+	posts      atomic.Int32 // in the format of Alertmanager
+	accepted   func()       // called before the response; may be nil
 
 	mu       sync.Mutex
 	messages []send.Message
@@ -48,7 +51,12 @@ func (p *pager) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		p.heartbeats.Add(1)
 		return
 	}
-	if p.isDown.Load() || json.NewDecoder(r.Body).Decode(&m) != nil {
+	body, _ := io.ReadAll(r.Body) // a part of the body is not valid JSON
+	if bytes.HasPrefix(body, []byte("[")) {
+		p.posts.Add(1)
+		return
+	}
+	if p.isDown.Load() || json.Unmarshal(body, &m) != nil {
 		w.WriteHeader(http.StatusServiceUnavailable)
 		return
 	}
@@ -261,6 +269,7 @@ func TestWhy_UnmanagedFailureDoesNotBlameItsNode(t *testing.T) {
 func TestIncident_SuggestsUndoOfRecentChangeButNotOfCreation(t *testing.T) {
 	runIncident(t, func(s *session, _ *pager) {
 		s.must("resource create fresh ocf:sim:service op monitor interval=2s --wait")
+		s.must("resource meta fresh priority=5") // the agent does not see this change
 		s.crash("fresh", "")
 		time.Sleep(time.Minute)
 		s.expectOutput("why", "fresh failed")

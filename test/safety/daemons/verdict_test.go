@@ -121,3 +121,32 @@ func TestIncident_RefusedMessageDoesNotHoldUpOthers(t *testing.T) {
 		p.expect(s.cluster, `db is up \(db failed`, "Ended: db is up")
 	})
 }
+
+func TestVerdict_DeletedServiceIsNoLongerDown(t *testing.T) {
+	runIncident(t, func(s *session, p *pager) {
+		time.Sleep(10 * time.Second)
+		s.banEverywhere()
+		time.Sleep(30 * time.Second)
+		s.must("resource delete solo")
+		time.Sleep(2 * time.Minute)
+		p.expect(s.cluster, "solo is DOWN", "solo is stopped", "Ended: solo is stopped")
+	})
+}
+
+func TestIncident_IsRepeatedToAlertmanagerWhileOpen(t *testing.T) {
+	runIncident(t, func(s *session, p *pager) {
+		s.must("alert update ops options format=alertmanager")
+		expect := func(want int32) {
+			p.posts.Store(0)
+			if time.Sleep(5 * time.Minute); p.posts.Load() != want {
+				s.violate("%d requests arrived in 5 min, want %d", p.posts.Load(), want)
+			}
+		}
+		time.Sleep(10 * time.Second)
+		undo := s.banEverywhere()
+		expect(3) // the message and two reminders
+		s.must(undo)
+		time.Sleep(2 * time.Minute)
+		expect(0)
+	})
+}

@@ -205,3 +205,14 @@ func TestAlertmanagerAlerts_EndResolvesTheSameAlert(t *testing.T) {
 		t.Errorf("alerts = %+v and %+v, want the same labels, and an end only in the second", first, last)
 	}
 }
+
+func TestAlertmanagerAlerts_ServiceFiresOnlyWhileDown(t *testing.T) {
+	now := time.Unix(5000, 0)
+	for _, state := range api.ServiceStates {
+		m := Message{Status: Changed, Incident: &api.Incident{ID: "i1", BeganMS: 1000,
+			Services: []api.IncidentService{{ServiceVerdict: api.ServiceVerdict{Name: "web", State: state}, SinceMS: 2000}}}}
+		if a := alertmanagerAlerts(m, now)[1]; a.Labels["service"] != "web" || a.EndsAt.After(now) != (state == api.ServiceDown) {
+			t.Errorf("alert of a service that is %s = %+v, want it to fire only if the service is down", state, a)
+		}
+	}
+}

@@ -24,6 +24,9 @@ const (
 	maxRetry   = 2 * time.Minute
 )
 
+// reminderInterval is the time between two repetitions of the open incidents; see remindLocked.
+const reminderInterval = 2 * time.Minute
+
 // courier sends the messages. Each recipient gets one message at a time, and does not delay the others.
 type courier struct {
 	service *Service
@@ -40,6 +43,7 @@ type recipient struct {
 	failures int    // in a row
 	refusals int    // among those failures
 	retryAt  time.Time
+	remindAt time.Time
 	warning  string // about the last failure
 }
 
@@ -59,20 +63,18 @@ func messageTargets(doc *cib.Document) []alert.Target {
 
 // send begins the delivery of the next unsent message of each target. It returns the warnings about the deliveries that have failed.
 func (c *courier) send(ctx context.Context, doc *cib.Document, unsent []incident.Message) (warnings []string) {
-	if len(unsent) == 0 {
-		return nil
-	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, t := range messageTargets(doc) {
 		own := slices.DeleteFunc(slices.Clone(unsent), func(m incident.Message) bool { return m.Recipient != t.Key() })
-		if len(own) == 0 {
-			continue
-		}
 		r := c.recipients[t.Key()]
 		if r == nil {
 			r = &recipient{}
 			c.recipients[t.Key()] = r
+		}
+		if len(own) == 0 {
+			c.remindLocked(ctx, t, r)
+			continue
 		}
 		// A message that was refused for its content must not hold up the others.
 		next := own[r.refusals%len(own)]
@@ -87,6 +89,22 @@ func (c *courier) send(ctx context.Context, doc *cib.Document, unsent []incident
 	return warnings
 }
 
+// remindLocked repeats the open incidents to Alertmanager if that is due, because it keeps its alerts only in memory.
+func (c *courier) remindLocked(ctx context.Context, t alert.Target, r *recipient) {
+	if t.Option("format") != "alertmanager" || r.isBusy || time.Now().Before(r.remindAt) {
+		return
+	}
+	r.isBusy, r.remindAt = true, time.Now().Add(reminderInterval)
+	c.sending.Go(func() {
+		for _, m := range c.service.reminders(t.Key()) {
+			_ = send.To(ctx, machine.Or(c.service.opts.Machine), t, c.service.compose(m)) // the next reminder tries again
+		}
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		r.isBusy = false
+	})
+}
+
 func (c *courier) deliver(ctx context.Context, t alert.Target, r *recipient, m incident.Message) {
 	opts := c.service.opts
 	err := send.To(ctx, machine.Or(opts.Machine), t, c.service.compose(m))
@@ -98,7 +116,7 @@ func (c *courier) deliver(ctx context.Context, t alert.Target, r *recipient, m i
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err == nil {
-		*r = recipient{lastID: m.ID}
+		*r = recipient{lastID: m.ID, remindAt: time.Now().Add(reminderInterval)}
 	} else {
 		*r = recipient{failures: r.failures + 1, refusals: r.refusals, retryAt: time.Now().Add(min(firstRetry<<min(r.failures, 10), maxRetry)),
 			warning: unreachableWarning(t, err)}

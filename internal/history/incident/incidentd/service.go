@@ -157,6 +157,12 @@ func (s *Service) Acknowledge(request api.AcknowledgeRequest) (ids []string, err
 	return ids, err
 }
 
+func (s *Service) reminders(recipient string) []incident.Message {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.log.Reminders(recipient)
+}
+
 // publish applies records at once, and passes them to the history.
 func (s *Service) publish(records ...history.Record) {
 	s.Observe(records)
