@@ -46,6 +46,9 @@ type IncidentService struct {
 	Changes int   `json:"changes,omitempty"` // the number of recorded changes of its state
 	// DownReason is the last reason for which it was down for more than a few seconds, or "".
 	DownReason string `json:"down_reason,omitempty"`
+	// FailedTest is the client test that has failed while the service was running on the nodes FailedOn. It is nil once the service works.
+	FailedTest *ClientTest `json:"failed_test,omitempty"`
+	FailedOn   []string    `json:"failed_on,omitempty"`
 }
 
 // NeedsAttention reports whether the incident awaits an acknowledgement.

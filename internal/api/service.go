@@ -64,10 +64,13 @@ type ServiceVerdict struct {
 	Test *ClientTest `json:"client_test,omitempty"`
 }
 
+// DefaultRemedy returns the remedy for a service if no better one is known.
+func DefaultRemedy(name string) string { return "run 'pcs why " + name + "'" }
+
 // ClientTest is one node's result of using a service as a client does.
 type ClientTest struct {
 	Service string `json:"service"`
-	Target  string `json:"target"` // a URL, or a host and a port
+	Target  string `json:"target"` // a URL without its query, or a host and a port
 	Node    string `json:"node"`   // the node that runs the test
 	// Placement identifies the starts and promotions of the service that the result applies to.
 	Placement string `json:"placement,omitempty"`
@@ -76,6 +79,8 @@ type ClientTest struct {
 	FailingSinceMS int64  `json:"failing_since,omitempty"`
 	// HasPassed is true if the target has responded to a node other than its own since the cluster started.
 	HasPassed bool `json:"has_passed,omitempty"`
+	// IsOutdated is true for a failure that no node could confirm or refute since.
+	IsOutdated bool `json:"outdated,omitempty"`
 }
 
 // Headline returns the name and the state of a service, with its nodes and addresses.
@@ -100,7 +105,7 @@ type Witness struct {
 // Headline returns the host and the state of the witness.
 func (w Witness) Headline() string {
 	if len(w.WithoutVote) > 0 {
-		return "The witness " + w.Host + " does not vote for " + strings.Join(w.WithoutVote, ", ")
+		return "The witness " + w.Host + " is not available to " + strings.Join(w.WithoutVote, ", ")
 	}
-	return "The witness " + w.Host + " votes"
+	return "The witness " + w.Host + " is available to all online nodes"
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
@@ -18,6 +19,7 @@ import (
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/status/explain"
 	"gpcs/internal/status/nodestate"
+	"gpcs/internal/status/service"
 )
 
 func newWhy() *subcommand.Command {
@@ -93,6 +95,7 @@ func whyResource(ctx context.Context, c *console.Call) error {
 			chain.Details = append(chain.Details, "note: "+text)
 		}
 	}
+	chain.Details = append(chain.Details, clientTestNotes(in, chain.Resource, c.Clock())...)
 	answer := api.Why{Lines: chain.Lines(), Chain: chain.Wire()}
 	if in.isLive {
 		answer.Since = history.Since(ctx, c, doc, c.Args[0])
@@ -102,4 +105,18 @@ func whyResource(ctx context.Context, c *console.Call) error {
 	}
 	c.PrintLines(slices.Concat(answer.Lines, answer.Since))
 	return nil
+}
+
+// clientTestNotes describes the service of a resource if it runs, but fails its client test.
+func clientTestNotes(in whyInput, id string, now time.Time) (notes []string) {
+	if len(in.state.ClientTests)+len(in.state.Outages) == 0 {
+		return nil
+	}
+	services, _ := service.Current(nodestate.Services(in.state, in.doc, now)) // the explanation has read the same CIB
+	for _, s := range services {
+		if s.Test != nil && s.Test.Error != "" && s.Nodes != nil && (s.Name == id || slices.Contains(s.Resources, id)) {
+			notes = append(notes, "note: "+s.Name+" "+s.State.Phrase()+": "+s.Reason)
+		}
+	}
+	return notes
 }

@@ -23,7 +23,7 @@ import (
 
 // clusterExplanation is the JSON output of "pcs why" without an argument.
 type clusterExplanation struct {
-	Services []api.ServiceVerdict `json:"services"`
+	Services []api.ServiceVerdict `json:"services,omitzero"` // nil for a user to whom ACLs apply
 	Witness  *api.Witness         `json:"witness,omitempty"`
 	Problems []api.Problem        `json:"problems"`
 	Incident *api.Incident        `json:"incident,omitempty"` // the last one
@@ -46,8 +46,10 @@ func whyCluster(ctx context.Context, c *console.Call) error {
 		warnings = append(warnings, status.PlainWarnings(pacemaker.FencingProblems(overview.Status)...)...)
 	}
 	answer := clusterExplanation{Witness: nodestate.Witness(state), Problems: currentProblems(overview.Problems, warnings, state)}
-	if answer.Services, err = service.Assess(nodestate.Services(state, doc, c.Clock())); err != nil {
-		return console.Fail("cannot compute the cluster state: %v", err)
+	if !state.IsRestricted {
+		if answer.Services, err = service.Assess(nodestate.Services(state, doc, c.Clock())); err != nil {
+			return console.Fail("cannot compute the cluster state: %v", err)
+		}
 	}
 	if n := len(state.Incidents); n > 0 {
 		answer.Incident = &state.Incidents[n-1]
@@ -56,6 +58,9 @@ func whyCluster(ctx context.Context, c *console.Call) error {
 		return history.PrintJSON(c, answer)
 	}
 	lines := service.Lines(answer.Services)
+	if state.IsRestricted {
+		lines = []string{"The state of the services is not shown, because ACLs apply to you"}
+	}
 	if answer.Witness != nil {
 		lines = append(lines, printable.Line(answer.Witness.Headline()))
 	}

@@ -339,6 +339,7 @@ func (d *Daemon) State() api.State {
 		s.Fencing = fenceTests(i.fencing.service)
 		s.ToleratedFailures = i.reporting.recorder.ToleratedFailures()
 		s.Notices, s.ClientTests = i.reporting.notices.List(), i.reporting.clientTests.Results()
+		s.Outages = i.reporting.incidents.Outages()
 		s.Incidents, s.UnacknowledgedIncidents = i.reporting.incidents.Summary()
 		s.Warnings = append(s.Warnings, i.reporting.warnings.List()...)
 		if text := temporary.RollbackWarning(i.cluster.Document(), s.Warnings); text != "" {

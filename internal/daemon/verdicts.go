@@ -1,7 +1,7 @@
 package daemon
 
 import (
-	"fmt"
+	"encoding/json"
 	"time"
 
 	"gpcs/internal/api"
@@ -33,9 +33,11 @@ func (v *verdicts) current(doc *cib.Document) []api.ServiceVerdict {
 	if began.Before(v.notBefore) {
 		return v.services
 	}
-	state := api.State{Running: true, Fencing: fenceTests(i.fencing.service), ClientTests: i.reporting.clientTests.Results()}
+	state := api.State{Running: true, Fencing: fenceTests(i.fencing.service), ClientTests: i.reporting.clientTests.Results(),
+		Outages: i.reporting.incidents.Outages()}
 	i.cluster.State().Fill(&state)
-	key := fmt.Sprint(nodestate.Tally(state), nodestate.Witness(state), state.Fencing, state.ClientTests)
+	inputs, _ := json.Marshal([]any{nodestate.Tally(state), nodestate.Witness(state), state.Fencing, state.ClientTests, state.Outages}) // plain data
+	key := string(inputs)
 	if doc == v.doc && key == v.state {
 		return v.services
 	}

@@ -107,7 +107,7 @@ func (s *EventGroup) viewText(view *Record) string {
 	if s.all.isLosingSide(view) {
 		return m.Summary() + ", as seen by " + JoinNames(m.Members)
 	}
-	m.Quorate = m.Quorate || s.Has(func(r *Record) bool { return r.bringsVoteFor(view) })
+	m.Quorate = m.Quorate || s.all != nil && slices.ContainsFunc(s.all.Records, func(r Record) bool { return r.bringsVoteFor(view) })
 	return m.Summary()
 }
 

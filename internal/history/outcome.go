@@ -217,7 +217,7 @@ func (s *EventGroup) outcomeText(f *resourceOutcome, now time.Time) string {
 	case f.outage != nil && f.outage.To == 0 && len(f.failures)+len(f.stopped)+len(f.demoted) == 0:
 		return s.unrecoveredText(f.outage)
 	case f.outage != nil && len(f.transfers)+len(f.failures)+len(f.demoted) == 0 && s.endsLater(*f.outage):
-		return "was recovered only after a later event, on " + f.outage.On
+		return "was not recovered at first, and later started on " + f.outage.On
 	case len(f.stopped) > 0:
 		return "stopped on " + JoinNames(f.stopped)
 	case len(f.demoted) > 0:

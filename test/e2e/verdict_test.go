@@ -30,7 +30,7 @@ func TestVerdict_ClientTestNoticesFirewall(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	await("pcs why", "test: http://"+failover.VIP+"/ responds")
+	await("pcs why", "can use http://"+failover.VIP+"/")
 	const queryDecisions = "cibadmin --query | head -n 1"
 	before := sh(t, c, active, queryDecisions)
 
@@ -39,11 +39,15 @@ func TestVerdict_ClientTestNoticesFirewall(t *testing.T) {
 	await("pcs status", "Service 'web_server' is down")
 	await("pcs doctor --skip-agents", "ERROR [service-unreachable]")
 	await("pcs incident", "cannot use http://"+failover.VIP+"/: no response")
-	sh(t, c, active, "nft delete table inet t")
-	await("pcs why", "web_server is up on "+active)
+	await("pcs why virtual_ip", "note: web_server is DOWN")
 	if after := sh(t, c, active, queryDecisions); after != before {
 		t.Errorf("the test changed the CIB from\n%s\nto\n%s", before, after)
 	}
+	// The nodes forget that the test has passed, but the incident remembers.
+	sh(t, c, active, "pcs constraint location virtual_ip prefers "+active+" && pcs cluster stop --all && pcs cluster start --all --wait=60")
+	await("pcs why | head -n 2", "it runs on "+active+", but")
+	sh(t, c, active, "nft delete table inet t")
+	await("pcs why | head -n 1", "web_server is up on "+active)
 
 	sh(t, c, active, "pcs resource meta web_server client-test="+failover.VIP+":81")
 	await("pcs why", "web_server is in an unknown state")

@@ -31,6 +31,26 @@ func Connect(ctx context.Context, m machine.Network, address string) error {
 	return err
 }
 
+// AwaitClose opens a TCP connection, closes its own half without sending anything, and waits until the server closes the other half.
+// Unlike Connect, it notices a server that hangs, for which the kernel still accepts connections.
+func AwaitClose(ctx context.Context, m machine.Network, address string) error {
+	conn, err := m.Dial(ctx, &net.Dialer{}, "tcp", address)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	half, canClose := conn.(interface{ CloseWrite() error })
+	if !canClose {
+		return errors.ErrUnsupported
+	}
+	if err := half.CloseWrite(); err != nil {
+		return err
+	}
+	_, err = io.Copy(io.Discard, io.LimitReader(conn, maxResponse))
+	return err
+}
+
 // Get requests a URL without a proxy, and follows no redirect. It opens a new connection, because a server that accepts no
 // connections may still serve an old one.
 func Get(ctx context.Context, m machine.Network, target string, verifiesTLS bool) error {

@@ -22,7 +22,11 @@ func (m Message) Subject() string {
 			text = "During a drill: " + text
 		}
 	}
-	if m.Phase == Ended {
+	switch {
+	case m.Phase != Ended:
+	case len(i.Services) > 0 && i.Services[0].State.Urgency() > api.ServiceAtRisk.Urgency(): // "Ended" would read as a recovery
+		text = describeStates(i) + " (only an earlier incident has ended)"
+	default:
 		text = "Ended: " + text
 	}
 	return printable.Line(text)

@@ -94,7 +94,7 @@ func (v *Reviewer) Review(l *Log, o Observation) (records []history.Record) {
 	for n, r := range incidents {
 		if r.Incident.State.EndedMS != 0 {
 			delete(v.progress, r.ID)
-		} else if next, isDue := v.update(r, changes{faults[r.ID], services[r.ID], incidents[:n]}, o); isDue {
+		} else if next, isDue := v.update(r, changes{faults[r.ID], services[r.ID], incidents[:n], incidents[n+1:]}, o); isDue {
 			records = append(records, next)
 		}
 	}
@@ -190,9 +190,9 @@ func newRecord(id string, atMS int64, o Observation) history.Record {
 
 // changes holds what a review has found for one incident.
 type changes struct {
-	faults   []fault
-	services []string         // the names of those that it must list
-	older    []history.Record // the incidents that began before it
+	faults       []fault
+	services     []string         // the names of those that it must list
+	older, newer []history.Record // the other incidents
 }
 
 // update returns the next revision of an open incident, and whether it should be stored now.
@@ -208,7 +208,7 @@ func (v *Reviewer) update(r history.Record, c changes, o Observation) (history.R
 	state.Resources, state.Nodes = subjects(&entry, faults)
 	state.Failures = p.count(faults, state.Failures)
 	describe(&entry, faults, o.Now)
-	hasServiceChanged := v.updateServices(&state, c.services, o.Now)
+	hasServiceChanged := v.updateServices(&state, c, o.Now)
 	if hasServiceChanged && len(state.Services) > 0 && state.Services[0].State == api.ServiceDown { // an incident can be older than its alert
 		entry.Recipients = slices.Compact(slices.Sorted(slices.Values(slices.Concat(entry.Recipients, o.Recipients))))
 	}

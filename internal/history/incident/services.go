@@ -35,7 +35,8 @@ func holdTime(s api.ServiceState) time.Duration {
 // watched is the DC's knowledge about a service.
 type watched struct {
 	api.ServiceVerdict
-	since time.Time // of State and IsFault
+	since       time.Time // of State and IsFault
+	reasonSince time.Time
 	// mayOpen is true from a state that works until an incident covers a fault. A service that has never worked, such as one that is
 	// being set up, opens no incident.
 	mayOpen bool
@@ -51,6 +52,9 @@ func (v *Reviewer) Watch(services []api.ServiceVerdict, now time.Time) (isDue bo
 			w = &watched{since: now}
 		case w.State != s.State || w.IsFault != s.IsFault:
 			w.since, w.mayOpen = now, w.mayOpen || w.State.Works() && s.State.Urgency() > w.State.Urgency()
+		}
+		if w.Reason != s.Reason {
+			w.reasonSince = now
 		}
 		w.ServiceVerdict, next[s.Name] = s, w
 		w.mayOpen = s.State != api.ServiceStopped && (w.mayOpen || s.State.Works() && !s.IsFault)
@@ -87,7 +91,7 @@ func (v *Reviewer) assignServices(incidents []history.Record, faults map[string]
 		for _, r := range incidents {
 			i := r.Incident.State
 			isNear := func(ms int64) bool { return w.since.Sub(time.UnixMilli(ms)).Abs() <= relatedWindow }
-			isRelated := s.IsFault && !isCovered && (isNear(i.BeganMS) || slices.ContainsFunc(faults[r.ID], func(f fault) bool { return isNear(f.At) }))
+			isRelated := s.IsFault && (!isCovered && isNear(i.BeganMS) || slices.ContainsFunc(faults[r.ID], func(f fault) bool { return isNear(f.At) }))
 			isInvolved := slices.ContainsFunc(s.Resources, func(id string) bool { return involved[r.ID][id] })
 			if i.EndedMS == 0 && (listsService(i, s.Name) || isInvolved || isRelated) {
 				assigned[r.ID], isCovered = append(assigned[r.ID], s.Name), true
@@ -122,25 +126,27 @@ func openForService(w *watched, o Observation) history.Record {
 	at := w.troubledSince().UnixMilli()
 	sum := sha256.Sum256(fmt.Append(nil, w.Name, at))
 	r := newRecord(fmt.Sprintf("i%x", sum[:4]), at, o)
-	r.Incident.State.Cause = w.Name + " " + w.State.Phrase() + ": " + w.Reason
+	change := map[api.ServiceState]string{api.ServiceDown: "went down", api.ServiceAtRisk: "was put at risk"}[w.State]
+	r.Incident.State.Cause = w.Name + " " + cmp.Or(change, "may have gone down") + ": " + w.Reason
 	return r
 }
 
 // updateServices brings the services of an incident up to date, and reports whether the change must be stored at once.
-func (v *Reviewer) updateServices(i *api.Incident, names []string, now time.Time) (isUrgent bool) {
+func (v *Reviewer) updateServices(i *api.Incident, c changes, now time.Time) (isUrgent bool) {
 	if v.services == nil { // the verdicts are not known, for example in an archive
 		return false
 	}
 	known := i.Services
-	i.Services = make([]api.IncidentService, 0, len(names))
-	for _, name := range names {
+	i.Services = make([]api.IncidentService, 0, len(c.services))
+	for _, name := range c.services {
 		w := v.services[name]
 		s := api.IncidentService{SinceMS: w.troubledSince().UnixMilli()}
 		if at := slices.IndexFunc(known, func(s api.IncidentService) bool { return s.Name == name }); at >= 0 {
 			s = known[at]
 		}
 		if s.Name != "" && s.State != w.State {
-			if lastedMS := w.since.UnixMilli() - s.SinceMS; s.State == api.ServiceDown && lastedMS > i.OutageMS+observationSlack.Milliseconds() {
+			isOwn := s.State == api.ServiceDown && !slices.ContainsFunc(c.newer, func(r history.Record) bool { return isOpenFor(r, name) })
+			if lastedMS := w.since.UnixMilli() - s.SinceMS; isOwn && lastedMS > i.OutageMS+observationSlack.Milliseconds() {
 				i.OutageMS, i.OutageAtMost = lastedMS, false
 			}
 			s.SinceMS, s.Changes = w.troubledSince().UnixMilli(), s.Changes+1
@@ -150,7 +156,14 @@ func (v *Reviewer) updateServices(i *api.Incident, names []string, now time.Time
 		isUrgent = isUrgent || (s.State != w.State || s.IsFault != w.IsFault) && (hasHeld || w.State.Urgency() < s.State.Urgency()) ||
 			s.Reason != w.Reason && hasHeld && now.Sub(time.UnixMilli(s.SinceMS)) <= relatedWindow
 		if s.ServiceVerdict = w.ServiceVerdict; w.State == api.ServiceDown && w.IsFault && now.Sub(w.troubledSince()) >= holdTime(w.State) {
-			isUrgent, s.DownReason = isUrgent || s.DownReason == "", w.Reason
+			if s.DownReason == "" || now.Sub(w.reasonSince) >= holdTime(w.State) { // the last steps of a recovery explain nothing
+				isUrgent, s.DownReason = isUrgent || s.DownReason == "", w.Reason
+			}
+			if t := w.Test; t != nil && t.Error != "" && t.Placement != "" {
+				isUrgent, s.FailedTest, s.FailedOn = isUrgent || s.FailedTest == nil || s.FailedTest.Node != t.Node, t, w.Nodes
+			}
+		} else if w.State.Works() {
+			s.FailedTest, s.FailedOn = nil, nil
 		}
 		s.Test = nil // it changes often, and Reason has its result
 		i.Services = append(i.Services, s)
@@ -160,17 +173,13 @@ func (v *Reviewer) updateServices(i *api.Incident, names []string, now time.Time
 			if s.State != api.ServiceStopped {
 				s.SinceMS, isUrgent = now.UnixMilli(), true
 			}
+			s.FailedTest, s.FailedOn = nil, nil
 			s.ServiceVerdict = api.ServiceVerdict{Name: s.Name, Resources: s.Resources, State: api.ServiceStopped, Reason: "it has been deleted or renamed"}
 			i.Services = append(i.Services, s)
 		}
 	}
-	slices.SortStableFunc(i.Services, func(a, b api.IncidentService) int {
-		return cmp.Or(b.State.Urgency()-a.State.Urgency(), len(b.DownReason)-len(a.DownReason))
-	})
 	i.OmittedServices = max(0, len(i.Services)-maxServices)
-	if i.Services = i.Services[:len(i.Services)-i.OmittedServices]; len(i.Services) == 0 {
-		i.Services = nil
-	}
+	i.Services = mostRelevant(i.Services)
 	return isUrgent && (i.OmittedServices == 0 || !slices.EqualFunc(known, i.Services, isSameState))
 }
 
@@ -180,13 +189,47 @@ func isSameState(a, b api.IncidentService) bool { return a.Name == b.Name && a.S
 // that it lists. recoveredMS is when the last of the services became free of faults.
 func awaitsServices(i *api.Incident, older []history.Record, now time.Time) (isWaiting bool, recoveredMS int64) {
 	for _, s := range i.Services {
-		isOwner := func(r history.Record) bool {
-			return r.Incident.State.EndedMS == 0 && listsService(r.Incident.State, s.Name)
-		}
-		if !slices.ContainsFunc(older, isOwner) {
+		if !slices.ContainsFunc(older, func(r history.Record) bool { return isOpenFor(r, s.Name) }) {
 			isWaiting = isWaiting || s.IsFault || s.State == api.ServiceDown || now.Sub(time.UnixMilli(s.SinceMS)).Abs() < QuietTime
 			recoveredMS = max(recoveredMS, s.SinceMS)
 		}
 	}
 	return isWaiting, recoveredMS
+}
+
+func isOpenFor(r history.Record, service string) bool {
+	return r.Incident.State.EndedMS == 0 && listsService(r.Incident.State, service)
+}
+
+// mostRelevant returns a maximum of maxServices services, the most urgent first. It prefers those that are down or have been, so that
+// their recovery is reported.
+func mostRelevant(services []api.IncidentService) []api.IncidentService {
+	if len(services) == 0 {
+		return nil
+	}
+	relevance := func(s api.IncidentService) int {
+		if s.State != api.ServiceDown && s.DownReason != "" {
+			return 2*api.ServiceDown.Urgency() - 1
+		}
+		return 2 * s.State.Urgency()
+	}
+	slices.SortStableFunc(services, func(a, b api.IncidentService) int { return relevance(b) - relevance(a) })
+	services = services[:min(len(services), maxServices)]
+	slices.SortStableFunc(services, func(a, b api.IncidentService) int { return b.State.Urgency() - a.State.Urgency() })
+	return services
+}
+
+// Outages returns the services that an open incident lists as down, or with a failed client test. The newest incident comes first.
+func (l *Log) Outages() (list []api.IncidentService) {
+	if !l.HasOpen() {
+		return nil
+	}
+	for _, r := range slices.Backward(l.sorted()) {
+		for _, s := range r.Incident.State.Services {
+			if r.Incident.State.EndedMS == 0 && (s.State == api.ServiceDown || s.FailedTest != nil) && !l.isDuplicate(r) {
+				list = append(list, s)
+			}
+		}
+	}
+	return list
 }

@@ -74,10 +74,10 @@ func facts(i api.Incident, zone *time.Location, noEnd string) []string {
 func serviceLines(i api.Incident) (lines []string) {
 	for _, s := range i.Services {
 		text := s.Headline()
-		if s.Reason != "" && s.State != api.ServiceUp {
+		if s.State != api.ServiceUp && !strings.HasSuffix(i.Cause, s.Reason) {
 			text += ": " + s.Reason
 		}
-		if lines = append(lines, text); s.DownReason != "" && s.State != api.ServiceDown {
+		if lines = append(lines, text); s.State != api.ServiceDown && !strings.HasSuffix(i.Cause, s.DownReason) {
 			lines = append(lines, "  while it was down: "+s.DownReason)
 		}
 		if s.Changes > flappingChanges {
@@ -94,7 +94,9 @@ func serviceLines(i api.Incident) (lines []string) {
 func NextSteps(i api.Incident) (steps []string) {
 	const maxSubjects = 3
 	for _, s := range i.Services[:min(len(i.Services), maxSubjects)] {
-		if i.EndedMS == 0 && s.IsFault && !slices.ContainsFunc(steps, func(step string) bool { return strings.HasSuffix(step, s.Remedy) }) {
+		isRepeated := slices.ContainsFunc(steps, func(step string) bool { return strings.HasSuffix(step, s.Remedy) }) ||
+			slices.Contains(i.Resources, s.Name) && s.Remedy == api.DefaultRemedy(s.Name)
+		if i.EndedMS == 0 && s.IsFault && !isRepeated {
 			steps = append(steps, "for "+s.Name+": "+s.Remedy)
 		}
 	}

@@ -234,7 +234,7 @@ func VisibleState(state api.State, doc, visible *cib.Document) api.State {
 		func(t api.ToleratedFailures) bool { return hidden(t.Resource) })
 	state.Warnings = slices.DeleteFunc(slices.Clone(state.Warnings), hidden)
 	state.Notices = slices.DeleteFunc(slices.Clone(state.Notices), hidden)
-	state.Incidents, state.UnacknowledgedIncidents, state.ClientTests = nil, 0, nil
+	state.Incidents, state.UnacknowledgedIncidents, state.ClientTests, state.Outages, state.IsRestricted = nil, 0, nil, nil, true
 	if cib.FindResource(visible, state.Timing.Resource) == nil {
 		state.Timing.Resource = ""
 	}

@@ -6,10 +6,10 @@ import (
 
 // checkClientTests returns a finding for each service that runs, but fails its client test. The other checks report why a service does not run.
 func checkClientTests(in Cluster) (found []Finding) {
-	if len(in.State.ClientTests) == 0 {
+	if len(in.State.ClientTests)+len(in.State.Outages) == 0 {
 		return nil
 	}
-	services, err := service.Current(service.Cluster{CIB: in.CIB, Now: in.Now, ClientTests: in.State.ClientTests})
+	services, err := service.Current(service.Cluster{CIB: in.CIB, Now: in.Now, ClientTests: in.State.ClientTests, Outages: in.State.Outages})
 	if err != nil {
 		return []Finding{Incomplete("cannot read the CIB: " + err.Error())}
 	}

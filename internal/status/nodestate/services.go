@@ -2,6 +2,7 @@ package nodestate
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"gpcs/internal/api"
@@ -14,9 +15,10 @@ import (
 
 // Services returns the input for the verdicts of package service.
 func Services(state api.State, doc *cib.Document, now time.Time) service.Cluster {
-	in := service.Cluster{CIB: doc, Now: now, Tally: Tally(state), FenceTests: FenceTests(state, doc, now), ClientTests: state.ClientTests}
+	in := service.Cluster{CIB: doc, Now: now, Tally: Tally(state), FenceTests: FenceTests(state, doc, now), ClientTests: state.ClientTests,
+		Outages: state.Outages}
 	if d := state.Device; d != nil {
-		in.Witness = d.Config.Host
+		in.Witness = hostOf(d)
 		if in.Tally != nil && d.State != string(qdevice.Connected) { // the vote that this node still has would end with the next view
 			in.Tally.WithoutDeviceVote = append(in.Tally.WithoutDeviceVote, state.Node)
 		}
@@ -24,13 +26,16 @@ func Services(state api.State, doc *cib.Document, now time.Time) service.Cluster
 	return in
 }
 
+// hostOf returns the host of a qnetd server, with the port only if it is not the default.
+func hostOf(d *api.QuorumDevice) string { return strings.TrimSuffix(d.Config.Host, ":5403") }
+
 // Witness describes the quorum device, or returns nil if there is none.
 func Witness(state api.State) *api.Witness {
 	d := state.Device
 	if d == nil {
 		return nil
 	}
-	w := &api.Witness{Host: d.Config.Host}
+	w := &api.Witness{Host: hostOf(d)}
 	for _, m := range state.View.Members {
 		if m.Online && (m.LacksDeviceVote || !state.Quorum.Device || m.Name == state.Node && d.State != string(qdevice.Connected)) {
 			w.WithoutVote = append(w.WithoutVote, m.Name)
@@ -43,6 +48,9 @@ func Witness(state api.State) *api.Witness {
 // as "failed".
 func ServiceWarnings(state api.State, doc *cib.Document, now time.Time) []status.Warning {
 	const maxNamed = 5
+	if state.IsRestricted { // do not judge by a part of the facts
+		return nil
+	}
 	services, _ := service.Current(Services(state, doc, now)) // the status reports a CIB that cannot be read
 	names := service.DownNames(services)
 	text := fmt.Sprintf("Services %s are down", report.Quote(names))

@@ -24,13 +24,16 @@ const maxTesters = 2
 type Test struct {
 	Service string
 	Target  string // a URL, or a host and a port
-	// IsAutomatic is true if Target is a guess. Any response below the HTTP status 500 then shows that the server works.
+	// IsAutomatic is true if Target is a guess. Any response below the HTTP status 500 then shows that a web server works.
+	// A database must close a connection that its client has closed.
 	IsAutomatic bool
 	// Placement changes whenever the service starts, moves or is promoted. Earlier results then no longer apply.
 	Placement string
 	Testers   []string // the nodes that run the test
 	// IsLocal is true if the tester also runs the service, because it is the only member. Its requests bypass the firewall.
 	IsLocal bool
+
+	hosts []string // the nodes on which the service runs
 }
 
 // Tests returns the client tests of the services that are meant to run.
@@ -64,22 +67,21 @@ func testOf(c *model.Cluster, doc *cib.Document, d definition) (Test, bool) {
 	if parts == nil {
 		return Test{}, false
 	}
-	t := Test{Service: d.name, Target: d.testSetting(doc)}
+	t := Test{Service: d.name, Target: d.testSetting(doc, c.Now)}
 	if t.IsAutomatic = t.Target == option.ClientTestAuto; t.IsAutomatic {
 		t.Target = automaticTarget(c, parts)
 	}
 	if !option.IsClientTestTarget(t.Target) {
 		return Test{}, false
 	}
-	var hosts []string
 	if len(missingParts(parts)) == 0 {
-		hosts, t.Placement = nodesOf(parts), placementOf(c, doc, parts)
+		t.hosts, t.Placement = nodesOf(parts), placementOf(c, doc, parts)
 	}
 	var others []string
 	for _, n := range c.Nodes {
 		switch {
 		case n.Kind != model.Member || !n.Online || n.Unclean:
-		case slices.Contains(hosts, n.Name):
+		case slices.Contains(t.hosts, n.Name):
 			t.Testers = append(t.Testers, n.Name)
 		default:
 			others = append(others, n.Name)
@@ -92,20 +94,23 @@ func testOf(c *model.Cluster, doc *cib.Document, d definition) (Test, bool) {
 	return t, true
 }
 
-// testSetting returns the value of option.ClientTest for a service. Its resources inherit the resource defaults, so a target takes
-// precedence over a keyword, and the main part over the others.
-func (d definition) testSetting(doc *cib.Document) (keyword string) {
-	for _, p := range append([]part{d.mainPart()}, d.parts...) {
-		value := p.instances[0].Meta.Get(option.ClientTest)
-		if option.IsClientTestTarget(value) {
-			return value
+// testSetting returns the value of option.ClientTest for a service. A value on one of its resources takes precedence over the resource
+// defaults. Among those values, "none" comes first, then a target.
+func (d definition) testSetting(doc *cib.Document, nowS int64) string {
+	read := option.NewReader(doc)
+	var values []string
+	for _, p := range d.parts {
+		for r := p.instances[0]; r != nil; r = r.Parent {
+			values = append(values, read.Values(r.XML, cib.MetaAttributes, read.At(nowS)).Get(option.ClientTest))
 		}
-		keyword = cmp.Or(keyword, value)
 	}
-	if keyword == "" {
-		return option.DefaultClientTest(doc)
+	if slices.Contains(values, option.ClientTestNone) {
+		return option.ClientTestNone
 	}
-	return keyword
+	if at := slices.IndexFunc(values, option.IsClientTestTarget); at >= 0 {
+		return values[at]
+	}
+	return cmp.Or(cmp.Or(values...), d.mainPart().instances[0].Meta.Get(option.ClientTest), option.DefaultClientTest(doc))
 }
 
 // automaticTarget returns a target that is harmless to test, or "". A web server only logs the request. PostgreSQL ignores a connection
@@ -147,19 +152,38 @@ func placementOf(c *model.Cluster, doc *cib.Document, parts []part) string {
 	return strings.Join(calls, ",")
 }
 
-// selectResult returns the result that decides the test, or nil if none applies. One success is enough.
-func (t Test) selectResult(results []api.ClientTest) (selected *api.ClientTest) {
+// PublicTarget returns the target without the query of a URL, which may contain a token.
+func (t Test) PublicTarget() string {
+	target, _, _ := strings.Cut(t.Target, "?")
+	return target
+}
+
+// selectResult returns the result that decides the test, or nil if none applies. One success is enough. A failure that an outage has
+// recorded stands until the service moves or a new result replaces it. A success on the service's own node does not replace the failure
+// of another node.
+func (t Test) selectResult(results []api.ClientTest, outage api.IncidentService) (selected *api.ClientTest) {
 	for _, r := range results {
-		applies := r.Service == t.Service && r.Target == t.Target && r.Placement == t.Placement && slices.Contains(t.Testers, r.Node)
+		applies := r.Service == t.Service && r.Target == t.PublicTarget() && r.Placement == t.Placement && slices.Contains(t.Testers, r.Node)
 		if applies && (selected == nil || selected.Error != "" && r.Error == "") {
 			selected = &r
 		}
+	}
+	if outage.FailedTest == nil || outage.FailedTest.Target != t.PublicTarget() {
+		return selected
+	}
+	isRefuted := selected != nil && (!t.IsLocal || slices.Contains(t.hosts, outage.FailedTest.Node))
+	switch {
+	case selected != nil && selected.Error != "":
+		selected.HasPassed = true
+	case !isRefuted && slices.Equal(outage.FailedOn, t.hosts):
+		earlier := *outage.FailedTest
+		earlier.IsOutdated, selected = true, &earlier
 	}
 	return selected
 }
 
 // UnconfirmedTestRemedy returns the advice for a test that has never passed.
 func UnconfirmedTestRemedy(t api.ClientTest) string {
-	return fmt.Sprintf("open the port in the firewall; or, if clients use another address, set it (or 'none') with: pcs resource meta %s %s=URL",
+	return fmt.Sprintf("open the port in the firewall; if clients use another address, run: pcs resource meta %s %s=URL (the value 'none' ends the test)",
 		t.Service, option.ClientTest)
 }

@@ -120,7 +120,7 @@ func (a *riskAnalysis) effect(l *loss, parts []part) (verdict, bool) {
 
 func (a *riskAnalysis) quorumRisk(l *loss) verdict {
 	if a.Witness != "" && a.Tally != nil && a.Tally.DeviceVotesFor(l.survivors) == 0 {
-		return newVerdict(api.ServiceAtRisk, true, "if %s is lost, the cluster loses quorum, because the witness %s does not vote", l.node.Name, a.Witness).
+		return newVerdict(api.ServiceAtRisk, true, "if %s is lost, the cluster loses quorum, because the witness %s is not available", l.node.Name, a.Witness).
 			withRemedy("check " + a.Witness + ", and run 'pcs quorum device status' on " + joinNames(l.survivors))
 	}
 	return newVerdict(api.ServiceAtRisk, a.hasLostMember(), "if %s is lost, the cluster loses quorum", l.node.Name).withRemedy(a.membershipRemedy())
@@ -191,7 +191,7 @@ func (l *loss) placementRisk(parts []part) (verdict, bool) {
 		for i, p := range missing {
 			if causes := explain.WithoutNode(assessment.Causes(p.id), l.node.Name); len(causes) > 0 && (i == 0 || isDirect(causes)) {
 				v = newVerdict(api.ServiceAtRisk, explain.RootCause(causes).Kind.IsFault(), "if %s is lost, no node can take over %s: %s",
-					l.node.Name, p.id, describeCauses(causes)).withRemedy("run 'pcs why " + p.id + "'")
+					l.node.Name, p.id, describeCauses(causes)).withRemedy(api.DefaultRemedy(p.id))
 				if isDirect(causes) {
 					break
 				}

@@ -32,8 +32,8 @@ func Lines(services []api.ServiceVerdict) (lines []string) {
 		if s.Remedy != "" {
 			lines = append(lines, "    next: "+s.Remedy)
 		}
-		if t := s.Test; t != nil && t.Error == "" {
-			lines = append(lines, "    test: "+t.Target+" responds to "+t.Node)
+		if t := s.Test; t != nil && t.Error == "" && s.State.Works() {
+			lines = append(lines, "    test: "+t.Node+" can use "+t.Target)
 		}
 	}
 	return printable.Lines(lines)

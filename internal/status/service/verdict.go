@@ -24,6 +24,8 @@ type Cluster struct {
 	Witness     string
 	FenceTests  []fence.DeviceTests
 	ClientTests []api.ClientTest
+	// Outages holds what the open incidents know. The CIB forgets a failure when it expires, and a node forgets its tests when it restarts.
+	Outages []api.IncidentService
 }
 
 // Assess returns the verdict on each service, the most urgent first. It simulates the loss of each node.
@@ -43,12 +45,12 @@ func assess(in Cluster, includesRisks bool) ([]api.ServiceVerdict, error) {
 	services := []api.ServiceVerdict{}
 	for _, d := range define(c) {
 		s, parts := j.describe(d), d.requiredParts()
-		v := j.withClientTest(j.availability(d, parts), s.Test, parts)
+		v := j.withOutage(j.withClientTest(j.availability(d, parts), s.Test, parts), s)
 		if v.state == api.ServiceUp && includesRisks {
 			v = risks().of(parts)
 		}
 		if v.state.Urgency() > 0 {
-			v.remedy = cmp.Or(v.remedy, "run 'pcs why "+d.name+"'")
+			v.remedy = cmp.Or(v.remedy, api.DefaultRemedy(d.name))
 		}
 		s.State, s.Reason, s.Remedy, s.IsFault = v.state, v.reason, v.remedy, v.isFault
 		services = append(services, s)
@@ -91,9 +93,25 @@ func (j *judge) describe(d definition) api.ServiceVerdict {
 		s.Nodes = nodesOf(parts)
 	}
 	if test, exists := testOf(j.c, j.CIB, d); exists {
-		s.Test = test.selectResult(j.ClientTests)
+		s.Test = test.selectResult(j.ClientTests, j.outageOf(d.name))
 	}
 	return s
+}
+
+// outageOf returns what an open incident knows about a service, or the zero value.
+func (j *judge) outageOf(name string) api.IncidentService {
+	if at := slices.IndexFunc(j.Outages, func(o api.IncidentService) bool { return o.Name == name }); at >= 0 {
+		return j.Outages[at]
+	}
+	return api.IncidentService{}
+}
+
+// withOutage keeps an outage a fault until its recovery is complete.
+func (j *judge) withOutage(v verdict, s api.ServiceVerdict) verdict {
+	if o := j.outageOf(s.Name); v.state == api.ServiceDown && o.State == api.ServiceDown && o.IsFault && !j.c.Config.Maintenance {
+		v.isFault = true
+	}
+	return v
 }
 
 // availability returns what the cluster itself knows about a service with the given required parts.
@@ -148,6 +166,10 @@ func (j *judge) withClientTest(v verdict, test *api.ClientTest, parts []part) ve
 	case test.Error == "" && v.state == api.ServiceUnknown:
 		v.state = api.ServiceAtRisk
 	case test.Error == "":
+	case test.IsOutdated && v.state.Works():
+		return newVerdict(api.ServiceUnknown, true, "%s could not use %s (%s), and no other node has repeated that test yet", test.Node, test.Target, test.Error).
+			withRemedy("check the service from a client; the test continues when a second node is online")
+	case test.IsOutdated:
 	case !test.HasPassed && v.state.Works():
 		return newVerdict(api.ServiceUnknown, false, "it runs, but %s has never reached %s: %s", test.Node, test.Target, test.Error).
 			withRemedy(UnconfirmedTestRemedy(*test))

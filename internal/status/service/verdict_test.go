@@ -204,7 +204,7 @@ func TestAssess_ConsidersWitnessAndDeviceTests(t *testing.T) {
 	failing := fence.TestsByDevice(doc, []string{"n1", "n2"}, []fence.Test{{Device: "bmc", Node: "n2", TriedMS: 1, Error: "timeout"}}, now.Unix())
 	for want, in := range map[string]Cluster{
 		"web up": {Tally: tally()},
-		"web at-risk! if n1 is lost, the cluster loses quorum, because the witness w does not vote":    {Tally: tally("n2")},
+		"web at-risk! if n1 is lost, the cluster loses quorum, because the witness w is not available": {Tally: tally("n2")},
 		"web at-risk! if n1 is lost, it cannot be fenced: the last test of bmc on n2 failed (timeout)": {Tally: tally(), FenceTests: failing},
 	} {
 		if in.CIB, in.Witness = doc, "w"; summarize(t, in) != want {
@@ -225,6 +225,7 @@ func TestTests_SelectsTargetAndTesters(t *testing.T) {
 		"upgraded":         {scenario{isUpgraded: true}, ""},
 		"upgraded, auto":   {scenario{isUpgraded: true, before: set("vip", "auto")}, "http://192.0.2.1/ [n2]"},
 		"none":             {scenario{before: set("web", "none")}, ""},
+		"none wins":        {scenario{before: append(set("vip", "example.com:80"), set("web", "none")...)}, ""},
 		"URL":              {scenario{isUpgraded: true, before: set("web", "https://example.com/x")}, "https://example.com/x [n2]"},
 		"port":             {scenario{before: set("vip", "[2001:db8::1]:443")}, "[2001:db8::1]:443 [n2]"},
 		"login in the URL": {scenario{before: set("web", "http://user:secret@example.com/")}, ""},
@@ -267,6 +268,32 @@ func TestAssess_ConsidersClientTests(t *testing.T) {
 		"no longer testing": {[]api.ClientTest{result("n1", "refused", true)}, "web up"},
 	} {
 		if got := summarize(t, Cluster{CIB: doc, ClientTests: test.results}); got != test.want {
+			t.Errorf("%s: verdict = %q, want %q", name, got, test.want)
+		}
+	}
+}
+
+func TestAssess_RecordedFailureStandsUntilRefuted(t *testing.T) {
+	const target = "http://192.0.2.1/"
+	pair, alone := scenario{}.build(t), scenario{after: events(explain.NodeLost("n2"))}.build(t)
+	for name, test := range map[string]struct {
+		doc                *cib.Document
+		failedBy, failedOn string
+		tester, problem    string // of the present result, if there is one
+		want               string
+	}{
+		"no result yet":          {pair, "n2", "n1", "", "", "web unknown! n2 could not use"},
+		"fails after a restart":  {pair, "n2", "n1", "n2", "refused", "web down! it runs on n1"},
+		"passes":                 {pair, "n2", "n1", "n2", "", "web up"},
+		"has moved":              {pair, "n1", "n2", "", "", "web up"},
+		"passes only locally":    {alone, "n2", "n1", "n1", "", "web unknown! n2 could not use"},
+		"had failed locally too": {alone, "n1", "n1", "n1", "", "web at-risk"},
+	} {
+		tests, _ := Tests(test.doc, now)
+		in := Cluster{CIB: test.doc, Outages: []api.IncidentService{{ServiceVerdict: api.ServiceVerdict{Name: "web"}, FailedOn: []string{test.failedOn},
+			FailedTest: &api.ClientTest{Target: target, Node: test.failedBy, Error: "refused", HasPassed: true}}},
+			ClientTests: []api.ClientTest{{Service: "web", Target: target, Placement: tests[0].Placement, Node: test.tester, Error: test.problem}}}
+		if got := summarize(t, in); !strings.HasPrefix(got, test.want) {
 			t.Errorf("%s: verdict = %q, want %q", name, got, test.want)
 		}
 	}

@@ -48,7 +48,7 @@ function serviceItem(service) {
     facts = [
       addresses.join(", "),
       (state === "up" || state === "at-risk") && nodes.length > 0 && "on " + nodes.map(shortNodeName).join(", "),
-      test && !test.error && `responds to ${shortNodeName(test.node)}`,
+      test && !test.error && state !== "down" && `tested from ${shortNodeName(test.node)}`,
     ].filter(Boolean);
   return item(
     states[state].label,
@@ -62,8 +62,8 @@ function serviceItem(service) {
 
 /** @param {api.Witness} witness */
 function witnessItem({ host, without_vote: nodes = [] }) {
-  if (nodes.length === 0) return item("Votes", "good", "Witness ", host);
-  return item("No vote", "warn", "Witness ", host, h("p", {}, `It does not vote for ${nodes.join(", ")}.`));
+  if (nodes.length === 0) return item("Up", "good", "Witness ", host);
+  return item("No vote", "warn", "Witness ", host, h("p", {}, `It is not available to ${nodes.join(", ")}.`));
 }
 
 /** @param {string} label @param {string | undefined} tone @param {Child[]} content */

@@ -150,3 +150,17 @@ func TestIncident_IsRepeatedToAlertmanagerWhileOpen(t *testing.T) {
 		expect(0)
 	})
 }
+
+func TestVerdict_FailoverWithWitnessIsOneEvent(t *testing.T) {
+	simulate(t, layout{members: 2, isProtected: true, isSlow: true}, func(c *cluster) {
+		s := &session{cluster: c, on: c.nodes[1]}
+		c.settle()
+		p := c.startPager(s)
+		time.Sleep(10 * time.Second)
+		s.powerOff(s.nodes[0])
+		time.Sleep(3 * time.Minute)
+		p.expect(s.cluster, `.* DOWN.* \(node1 was lost\)`, `[^;]* at risk$`)
+		s.expectOutput("incident", "moved to node2")
+		s.expectOmits("incident", "no quorum")
+	})
+}

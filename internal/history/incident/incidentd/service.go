@@ -157,6 +157,13 @@ func (s *Service) Acknowledge(request api.AcknowledgeRequest) (ids []string, err
 	return ids, err
 }
 
+// Outages returns the result of incident.Log.Outages.
+func (s *Service) Outages() []api.IncidentService {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.log.Outages()
+}
+
 func (s *Service) reminders(recipient string) []incident.Message {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -221,6 +228,10 @@ func (s *Service) step(ctx context.Context) {
 	isDue = isDue || s.hasFault || s.log.HasOpen()
 	hasJustJoined := time.Since(s.joinedAt) < joinDelay
 	s.mu.Unlock()
+	var warnings []string
+	if state.Quorate() {
+		warnings = s.heartbeats.send(ctx, doc)
+	}
 	if hasJustJoined {
 		return
 	}
@@ -230,11 +241,7 @@ func (s *Service) step(ctx context.Context) {
 	s.mu.Lock()
 	unsent := s.log.Unsent(time.Now())
 	s.mu.Unlock()
-	warnings := s.courier.send(ctx, doc, unsent)
-	if state.Quorate() {
-		warnings = append(warnings, s.heartbeats.send(ctx, doc)...)
-	}
-	s.opts.SetWarnings(warnings)
+	s.opts.SetWarnings(append(s.courier.send(ctx, doc, unsent), warnings...))
 }
 
 func (s *Service) review(doc *cib.Document) {

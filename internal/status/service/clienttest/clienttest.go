@@ -46,7 +46,7 @@ type report struct {
 	Passed []string `json:"passed,omitempty"`
 }
 
-func keyOf(t service.Test) string { return t.Service + " " + t.Target }
+func keyOf(t service.Test) string { return t.Service + " " + t.PublicTarget() }
 
 // Tester runs this node's client tests for one run of cluster services.
 type Tester struct {
@@ -95,7 +95,7 @@ func (t *Tester) step(ctx context.Context, tests []service.Test) (delay time.Dur
 			continue
 		}
 		r := t.runs[key]
-		if r == nil || r.test.Placement != test.Placement {
+		if r == nil || r.test.Placement != test.Placement || r.test.Target != test.Target {
 			r = &run{}
 		}
 		if runs[key], r.test = r, test; !time.Now().Before(r.dueAt) {

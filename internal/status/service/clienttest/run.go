@@ -56,13 +56,13 @@ func (r *run) attempt(ctx context.Context, m machine.Network) {
 }
 
 // result returns the result of the test, and whether it is decided. hasPassed is true if the test has ever passed on a node other than
-// the service's own. Without that, a local test proves nothing.
+// the service's own. A success on the service's own node does not set that.
 func (r *run) result(node string, hasPassed bool) (api.ClientTest, bool) {
-	result := api.ClientTest{Service: r.test.Service, Target: r.test.Target, Node: node, Placement: r.test.Placement, HasPassed: hasPassed}
+	result := api.ClientTest{Service: r.test.Service, Target: r.test.PublicTarget(), Node: node, Placement: r.test.Placement, HasPassed: hasPassed}
 	if r.failures >= minFailures {
 		result.Error, result.FailingSinceMS = printable.Line(r.err.Error()), r.failingSince.UnixMilli()
 	}
-	return result, r.failures >= minFailures || r.failures == 0 && hasPassed
+	return result, r.failures >= minFailures || r.failures == 0
 }
 
 // use makes one request.
@@ -73,6 +73,8 @@ func use(ctx context.Context, m machine.Network, t service.Test) (err error) {
 		u, _ := url.Parse(t.Target) // service.Tests has accepted it
 		// A certificate rarely lists an address.
 		err = endpoint.Get(ctx, m, t.Target, net.ParseIP(u.Hostname()) == nil)
+	} else if t.IsAutomatic {
+		err = endpoint.AwaitClose(ctx, m, t.Target)
 	} else {
 		err = endpoint.Connect(ctx, m, t.Target)
 	}
@@ -82,7 +84,7 @@ func use(ctx context.Context, m machine.Network, t service.Test) (err error) {
 	switch {
 	case err == nil, t.IsAutomatic && errors.As(err, &status) && status < http.StatusInternalServerError:
 		return nil
-	case ctx.Err() != nil:
+	case ctx.Err() != nil, os.IsTimeout(err):
 		return fmt.Errorf("no response within %v", timeout)
 	case errors.As(err, &call):
 		return call.Err
