@@ -113,6 +113,14 @@ groups:
           summary: "Cluster {{ $labels.cluster }} has recovered from a {{ $labels.cause }} failure."
           description: "Run 'pcs history'."
 
+      - alert: GpcsServiceOutage
+        expr: max by (cluster, service) (gpcs_service_state{state="down"}) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Service {{ $labels.service }} is down."
+          description: "Run 'pcs why'."
+
       # The checks run every 5 minutes, so an error must appear in two consecutive runs.
       - alert: GpcsDoctorError
         expr: max by (cluster, code) (gpcs_doctor_findings{severity="error"}) > 0

@@ -320,3 +320,17 @@ tests:
             exp_annotations:
               summary: "The standby of db on b is lagging."
               description: "Run 'pcs why db' to see the cause and the next step."
+
+  - interval: 1m
+    input_series:
+      - {series: 'gpcs_service_state{cluster="c",instance="n1",service="web",state="down"}', values: '0x4 1x10'}
+      - {series: 'gpcs_service_state{cluster="c",instance="n1",service="web",state="up"}', values: '1x4 0x10'}
+    alert_rule_test:
+      - {alertname: GpcsServiceOutage, eval_time: 4m}
+      - alertname: GpcsServiceOutage
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {cluster: "c", service: "web", severity: "critical"}
+            exp_annotations:
+              summary: "Service web is down."
+              description: "Run 'pcs why'."
