@@ -85,7 +85,7 @@ func (u *unpacker) nodeOfState(e *cib.Element) *Node {
 		return n
 	}
 	n := u.nodeByName[cib.Value(e, "uname")]
-	if n == nil || slices.ContainsFunc(e.Parent().SelectElements("node_state"), func(s *cib.Element) bool { return cib.ID(s) == n.ID }) {
+	if n == nil || cib.NodeState(u.doc, n.ID) != nil {
 		return nil
 	}
 	return n

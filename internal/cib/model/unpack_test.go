@@ -111,3 +111,16 @@ func TestOldestFirst_CyclicOrderEndsAsInPacemaker(t *testing.T) {
 		t.Errorf("order = %s, want %s", got, want)
 	}
 }
+
+// The elements in the status of a shared CIB have no parent.
+func TestUnpack_MatchesRenumberedNodeInSharedCIB(t *testing.T) {
+	doc, err := cib.Parse([]byte(`<cib><configuration><nodes><node id="2" uname="n"/></nodes></configuration>` +
+		`<status><node_state id="12" uname="n" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	doc.Share()
+	if c, err := model.Unpack(doc, 0); err != nil || !c.Node("n").Online {
+		t.Errorf("Unpack() = %v, want the node online", err)
+	}
+}
