@@ -22,6 +22,9 @@ import (
 // its own, so the controller abandons it and schedules again.
 func (c *Controller) Finished(now time.Time, keys []string) []Effect {
 	c.abandon("an action completed without a recorded result", func(key string, _ *graph.Action) bool { return slices.Contains(keys, key) })
+	for m := range c.migrations { // a shutdown may have been postponed
+		c.dirty = c.dirty || c.cleanedUp[m.key] && slices.Contains(keys, m.key)
+	}
 	for _, key := range keys {
 		delete(c.cleanedUp, key)
 	}

@@ -225,7 +225,7 @@ func (c *Controller) startAction(now time.Time, tr *transition.Transition, a *gr
 		c.submit(current, cib.Op{Kind: cib.Delete, Path: cib.HistoryPath(a.NodeID, a.Rsc.ID) +
 			fmt.Sprintf("/lrm_rsc_op[@operation_key='%s' and @id!='%s_last_failure_0']", a.Key, a.Rsc.ID)})
 	case graph.Shutdown:
-		if c.fencing.postponeShutdown(tr, a) {
+		if c.postponeShutdownOfTarget(tr, a) || c.fencing.postponeShutdown(tr, a) {
 			return
 		}
 		c.execute(tr, a)

@@ -2,12 +2,14 @@ package controller
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/engine/transition"
 )
 
 // A migrate_to operation runs on the source, but it makes the resource active on the target. Until migrate_from has
@@ -57,7 +59,7 @@ func (c *Controller) trackMigrations() {
 	}
 	for m, state := range c.migrations {
 		current := c.staleTarget(m) == ""
-		if current && c.hasLeftSource(m) {
+		if current && c.hasLeftSource(m) && !c.isUnseen(m) {
 			delete(c.migrations, m)
 		} else {
 			c.migrations[m] = migrationState{reprobed: c.isSourceDown(m) && (state.reprobed || current)}
@@ -117,7 +119,7 @@ func isStopped(state *cib.Element, rsc string) bool {
 func (c *Controller) reprobeTargets(now time.Time) (ops []cib.Op) {
 	for m, state := range c.migrations {
 		abandoned := !state.reprobed && c.isSourceDown(m) && !c.options(now).fencing
-		if target := c.staleTarget(m); target != "" && (c.hasLeftSource(m) || abandoned) {
+		if target := c.staleTarget(m); target != "" && (c.hasLeftSource(m) && !c.isUnseen(m) || abandoned) {
 			ops = append(ops, cib.Op{Kind: cib.Delete, Path: cib.HistoryPath(target, m.rsc) + "/lrm_rsc_op"})
 		}
 	}
@@ -126,4 +128,25 @@ func (c *Controller) reprobeTargets(now time.Time) (ops []cib.Op) {
 	}
 	slices.SortFunc(ops, func(a, b cib.Op) int { return cmp.Compare(a.Path, b.Path) })
 	return slices.CompactFunc(ops, func(a, b cib.Op) bool { return a.Path == b.Path })
+}
+
+// isUnseen reports whether migrate_to may still be running although a cleanup has erased it from the source's history. A probe of the
+// target would be too early.
+func (c *Controller) isUnseen(m migration) bool {
+	return c.cleanedUp[m.key] && !c.isSourceDown(m) && c.snapshot.node(m.source).history(m.rsc, 0) == nil
+}
+
+// postponeShutdownOfTarget keeps a node in the cluster while migrate_to may be making a resource active there, and reports whether it did.
+// The scheduler stops the resource on the target only after that operation, and a node that has left cleanly is neither probed nor fenced.
+// The end of the operation causes another transition.
+func (c *Controller) postponeShutdownOfTarget(tr *transition.Transition, a *graph.Action) bool {
+	isArriving := false
+	for m := range c.migrations {
+		isArriving = isArriving || m.target == a.Node && (c.inFlight[m.key] != nil || c.isUnseen(m))
+	}
+	if isArriving {
+		c.log(c.transitionNum, fmt.Sprintf("delaying the shutdown of %s, because it is the target of an unfinished live migration", a.Node))
+		tr.Release(a.ID)
+	}
+	return isArriving
 }
