@@ -80,9 +80,18 @@ func (r Record) WithoutDetails() Record {
 			RecoveredAfter: r.RecoveredAfter}
 		r.Text = r.Edit.summary()
 	}
+	return r.WithoutOutput()
+}
+
+// WithoutOutput returns a copy of the record without the lines that an agent or its service has logged.
+func (r Record) WithoutOutput() Record {
 	if r.Result != nil && r.Output != nil {
 		result := *r.Result
 		result.Output, r.Result = nil, &result
+	}
+	if r.Incident != nil && r.Incident.State != nil {
+		entry, state := *r.Incident, *r.Incident.State
+		state.Output, entry.State, r.Incident = nil, &state, &entry
 	}
 	return r
 }

@@ -25,6 +25,26 @@ func (b *browser) follow(query string) <-chan string {
 	if !b.outlivesTest {
 		b.n.t.Cleanup(func() { resp.Body.Close() })
 	}
+	return readFrames(resp)
+}
+
+// follow is like browser.follow, but authenticates with a token.
+func (n *node) follow(query, token string) <-chan string {
+	n.t.Helper()
+	request, err := http.NewRequestWithContext(n.t.Context(), http.MethodGet, n.url+api.PathEvents+query, nil)
+	if err != nil {
+		n.t.Fatal(err)
+	}
+	request.Header.Set("Cookie", "token="+token)
+	resp, err := n.transport.RoundTrip(request)
+	if err != nil {
+		n.t.Fatal(err)
+	}
+	n.t.Cleanup(func() { resp.Body.Close() })
+	return readFrames(resp)
+}
+
+func readFrames(resp *http.Response) <-chan string {
 	frames := make(chan string, 1000)
 	go func() {
 		defer close(frames)

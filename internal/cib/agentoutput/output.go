@@ -4,6 +4,7 @@
 package agentoutput
 
 import (
+	"slices"
 	"strings"
 
 	"gpcs/internal/cib"
@@ -45,4 +46,22 @@ func Count(state *cib.Element, skip string) (count int) {
 		}
 	}
 	return count
+}
+
+// Without returns a copy of doc without the stored outputs, or doc itself if it has none.
+func Without(doc *cib.Document) *cib.Document {
+	if !slices.ContainsFunc(cib.NodeStates(doc), func(state *cib.Element) bool { return Count(state, "") > 0 }) {
+		return doc
+	}
+	doc = doc.Copy()
+	for _, state := range cib.NodeStates(doc) {
+		for _, history := range cib.Histories(state) {
+			for _, entry := range cib.Operations(history) {
+				for _, output := range entry.SelectElements(Tag) {
+					entry.RemoveChild(output)
+				}
+			}
+		}
+	}
+	return doc
 }

@@ -35,7 +35,7 @@ func showFailures(ctx context.Context, c *console.Call, r command.ListFailures) 
 	for _, f := range failures {
 		c.PrintLines(f.Lines(c.Clock().Location()))
 		if len(f.Output) == 0 {
-			fmt.Fprintln(c.Stdout, "  no output was recorded")
+			fmt.Fprintln(c.Stdout, "  no output is available")
 		}
 	}
 	return nil

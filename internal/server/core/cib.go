@@ -15,6 +15,7 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/base/machine"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/agentoutput"
 	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/override"
@@ -36,9 +37,31 @@ func ActingAs(u auth.User) *cibacl.Caller {
 	return ACLSubject(u)
 }
 
+// MayReadOutput reports whether the user may read the output of failed operations. That output quotes the journal and
+// log files that only root can read. A user with the write permission can run any agent as root, and so gains nothing.
+func (b *Backend) MayReadOutput(user auth.User) bool { return b.Allowed(user, auth.Write) }
+
+// WithoutOutput returns state without the output of the failed operations in its incidents.
+func WithoutOutput(state api.State) api.State {
+	state.Incidents = slices.Clone(state.Incidents)
+	for i := range state.Incidents {
+		state.Incidents[i].Output = nil
+	}
+	return state
+}
+
+// documentFor returns the CIB, without the output of failed operations if the user may not read it. It applies no ACLs.
+func (b *Backend) documentFor(ctx context.Context, user auth.User, local bool) (*cib.Document, error) {
+	doc, err := b.Cluster.Document(ctx, local)
+	if err == nil && !b.MayReadOutput(user) {
+		doc = agentoutput.Without(doc)
+	}
+	return doc, err
+}
+
 // Readable returns the part of the CIB that the user may read, from this node's copy or from the DC's.
 func (b *Backend) Readable(ctx context.Context, user auth.User, local bool) (*cib.Document, error) {
-	doc, err := b.Cluster.Document(ctx, local)
+	doc, err := b.documentFor(ctx, user, local)
 	if err != nil {
 		return nil, err
 	}
@@ -47,7 +70,7 @@ func (b *Backend) Readable(ctx context.Context, user auth.User, local bool) (*ci
 
 // ReadableWhole is like Readable, but returns a *Denial if ACLs hide a part of the configuration.
 func (b *Backend) ReadableWhole(ctx context.Context, user auth.User, local bool) (*cib.Document, error) {
-	doc, err := b.Cluster.Document(ctx, local)
+	doc, err := b.documentFor(ctx, user, local)
 	if err != nil {
 		return nil, err
 	}
@@ -67,6 +90,9 @@ func (b *Backend) ReadableWhole(ctx context.Context, user auth.User, local bool)
 func (b *Backend) ReadableState(ctx context.Context, user auth.User) (api.State, *cib.Document, error) {
 	state := b.Cluster.State()
 	doc, err := b.Cluster.Document(ctx, true)
+	if !b.MayReadOutput(user) {
+		state, doc = WithoutOutput(state), agentoutput.Without(doc)
+	}
 	switch {
 	case err == nil:
 	case user.Super() || NotRunning(err) && !state.Running:

@@ -100,7 +100,7 @@ func (s *Server) streamEvents(w http.ResponseWriter, r *http.Request, user auth.
 	return nil
 }
 
-// visibleEvents returns the items of list that the CIB ACLs let the user see. It may modify list.
+// visibleEvents returns the items of list that the user may see. It may modify list.
 func (s *Server) visibleEvents(ctx context.Context, user auth.User, list []store.Notification) []store.Notification {
 	isRecord := func(n store.Notification) bool { return n.Record != nil }
 	if !slices.ContainsFunc(list, isRecord) {
@@ -110,13 +110,10 @@ func (s *Server) visibleEvents(ctx context.Context, user auth.User, list []store
 	if err != nil { // the ACLs are unknown, so hide all records
 		return slices.DeleteFunc(list, isRecord)
 	}
-	if p.restricted == nil {
-		return list
-	}
 	var visible []store.Notification
 	for _, n := range list {
 		if n.Record != nil {
-			r, ok := n.Record.VisibleTo(p.canSee)
+			r, ok := p.visible(*n.Record)
 			if !ok {
 				continue
 			}

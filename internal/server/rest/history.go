@@ -13,6 +13,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/agentoutput"
 	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/redact"
@@ -37,12 +38,14 @@ type historyView struct {
 	restricted *cibacl.Caller
 	// canSee reports whether the user may read a resource. It is set only if restricted is not nil.
 	canSee func(resource string) bool
+	// hidesOutput is true if the user may not read the output of failed operations.
+	hidesOutput bool
 }
 
 // historyFor returns the history as user may see it.
 func (s *Server) historyFor(ctx context.Context, user auth.User) (*historyView, error) {
 	p := &historyView{Archive: store.OpenArchive(s.Root), slots: s.historySlots, ctx: ctx, now: s.Now(),
-		private: catalog.Finder{Root: s.Root}.PrivateParameters}
+		private: catalog.Finder{Root: s.Root}.PrivateParameters, hidesOutput: !s.MayReadOutput(user)}
 	doc, err := s.Cluster.Document(ctx, true)
 	if core.NotRunning(err) {
 		if user.Super() {
@@ -80,6 +83,9 @@ func (s *Server) flushHistory(r *http.Request, _ auth.User, _ struct{}) (any, er
 
 // readable returns the part of an older CIB that the user may read.
 func (p *historyView) readable(doc *cib.Document) (*cib.Document, error) {
+	if p.hidesOutput {
+		doc = agentoutput.Without(doc)
+	}
 	if p.restricted == nil || doc == nil {
 		return doc, nil
 	}
@@ -89,10 +95,19 @@ func (p *historyView) readable(doc *cib.Document) (*cib.Document, error) {
 // open starts a query for the records of a time range that the user may see.
 func (p *historyView) open(from, to time.Time) *store.Query {
 	q := p.Query(from, to)
-	if p.restricted != nil {
-		q.Visible = func(r history.Record) (history.Record, bool) { return r.VisibleTo(p.canSee) }
-	}
+	q.Visible = p.visible
 	return q
+}
+
+// visible returns the form of a record that the user may see, or false if the record is hidden.
+func (p *historyView) visible(r history.Record) (history.Record, bool) {
+	switch {
+	case p.restricted != nil:
+		return r.VisibleTo(p.canSee)
+	case p.hidesOutput:
+		return r.WithoutOutput(), true
+	}
+	return r, true
 }
 
 // query calls fn with a query for the records of a time range that the user may see, and returns the query's error.

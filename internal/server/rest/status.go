@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"compress/gzip"
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 
@@ -14,6 +14,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/agentoutput"
 	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/cib/drilljob"
 	"gpcs/internal/cib/option"
@@ -74,8 +75,12 @@ func (s *Server) getStatus(w http.ResponseWriter, r *http.Request, user auth.Use
 		return err
 	}
 	state := s.Cluster.State()
-	key := strconv.FormatBool(wantsLegacyNames(r)) + " " + aclKey(doc, user)
+	withOutput := s.MayReadOutput(user)
+	key := fmt.Sprintf("%t %t %s", wantsLegacyNames(r), withOutput, aclKey(doc, user))
 	a, err := s.statusCache.get(stateKey(doc, state), key, func() (any, error) {
+		if !withOutput {
+			state, doc = core.WithoutOutput(state), agentoutput.Without(doc)
+		}
 		secrets := s.Secrets(r.Context(), doc)
 		g, err := s.buildStatus(doc, state, user, secrets)
 		if err != nil {
