@@ -38,7 +38,7 @@ func (t Target) Option(name string) string {
 
 // builtinOptions holds the check of each option, by the path of the alert.
 var builtinOptions = map[string]map[string]func(string) error{
-	WebhookPath:   {"format": oneOf("json", "alertmanager", "slack", "mattermost"), "token": isOneLine, "ca_file": isAbsolute},
+	WebhookPath:   {"format": oneOf("json", "alertmanager", "slack", "mattermost", "teams"), "token": isOneLine, "ca_file": isAbsolute},
 	HeartbeatPath: {"interval": isHeartbeatInterval, "token": isOneLine, "ca_file": isAbsolute},
 	MailPath: {"server": isHostAndPort, "from": isAddress, "username": isOneLine, "password": isOneLine, "ca_file": isAbsolute,
 		"tls": oneOf("starttls", "implicit", "none"), "helo": isHostName},

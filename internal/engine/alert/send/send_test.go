@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"encoding/pem"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -170,10 +171,33 @@ func TestTo_ChatTextStaysText(t *testing.T) {
 	}
 }
 
-func TestFormatOf_RecognizesSlack(t *testing.T) {
+func TestTo_TeamsGetsAdaptiveCard(t *testing.T) {
+	m := began
+	m.Text = "web is DOWN\n\n[x](http://y)"
+	var got struct {
+		ID, Type    string
+		Attachments []struct {
+			ContentType string
+			Content     struct {
+				Type string
+				Body []struct{ Inlines []struct{ Type, Text string } }
+			}
+		}
+	}
+	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { _ = json.NewDecoder(r.Body).Decode(&got) }))
+	err := To(t.Context(), machine.Or(nil), target(alert.WebhookPath, server.URL, "format=teams"), m)
+	want := "{" + m.ID + " message [{application/vnd.microsoft.card.adaptive {AdaptiveCard [{[{TextRun web is DOWN}]} {[{TextRun [x](http://y)}]}]}}]}"
+	if server.Close(); err != nil || fmt.Sprint(got) != want {
+		t.Errorf("To() with format=teams = %v and the body %v, want %s", err, got, want)
+	}
+}
+
+func TestFormatOf_RecognizesChats(t *testing.T) {
 	for _, c := range []struct{ url, option, want string }{
 		{"https://hooks.slack.com/services/T/B/x", "token=", "slack"}, {"https://hooks.slack.com/services/T/B/x", "format=json", "json"},
 		{"https://hooks.slack.com/triggers/x", "token=", ""}, {"https://example.com/services/x", "token=", ""},
+		{"https://prod-1.westus.logic.azure.com:443/workflows/x", "token=", "teams"},
+		{"https://default1.2.environment.api.powerplatform.com/powerautomate/x", "token=", "teams"},
 	} {
 		if got := formatOf(target(alert.WebhookPath, c.url, c.option)); got != c.want {
 			t.Errorf("formatOf(%s, %s) = %q, want %q", c.url, c.option, got, c.want)

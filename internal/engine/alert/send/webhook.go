@@ -24,6 +24,8 @@ func postWebhook(ctx context.Context, dial dialFunc, config *tls.Config, t alert
 		content = slackPost(m)
 	case "mattermost":
 		content = mattermostPost(m)
+	case "teams":
+		content = teamsPost(m)
 	}
 	body, err := json.Marshal(content)
 	if err != nil {
