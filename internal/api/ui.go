@@ -81,6 +81,7 @@ type Cell struct {
 
 // Problem describes a problem in a whole sentence and suggests how to fix it.
 type Problem struct {
+	Code     string   `json:"code,omitempty"` // listed in docs/reference/doctor-findings.md
 	Resource string   `json:"resource,omitempty"`
 	Node     string   `json:"node,omitempty"`
 	Text     string   `json:"text"`

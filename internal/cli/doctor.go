@@ -16,6 +16,7 @@ import (
 	"gpcs/internal/cli/history"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/status/doctor"
+	"gpcs/internal/status/finding"
 )
 
 // "pcs doctor" uses the same exit statuses as monitoring plugins do.
@@ -98,11 +99,11 @@ func examinePacemaker(ctx context.Context, c *console.Call) (doctor.Report, erro
 
 func exitStatus(result doctor.Report) int {
 	switch worst := result.Worst(); {
-	case worst == doctor.Error:
+	case worst == finding.Error:
 		return exitErrors
 	case result.Unfinished:
 		return exitUnknown
-	case worst == doctor.Warning:
+	case worst == finding.Warning:
 		return exitWarnings
 	}
 	return 0
@@ -122,7 +123,7 @@ func acceptFindings(ctx context.Context, c *console.Call, r command.AcceptFindin
 	return nil
 }
 
-func printAccepted(c *console.Call, accepted []doctor.Finding) {
+func printAccepted(c *console.Call, accepted []finding.Finding) {
 	if len(accepted) == 0 {
 		return
 	}
@@ -146,7 +147,7 @@ func newCheckup(c *console.Call) (*checkup.Checkup, error) {
 }
 
 // applyRepairs applies each repair once per node, and reports whether any succeeded.
-func applyRepairs(ctx context.Context, c *console.Call, e *checkup.Checkup, findings []doctor.Finding) (repaired bool) {
+func applyRepairs(ctx context.Context, c *console.Call, e *checkup.Checkup, findings []finding.Finding) (repaired bool) {
 	type job struct {
 		node string
 		api.Repair

@@ -14,9 +14,9 @@ import (
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/history"
 	"gpcs/internal/history/incident"
-	"gpcs/internal/status"
 	"gpcs/internal/status/dashboard"
 	"gpcs/internal/status/explain"
+	"gpcs/internal/status/finding"
 	"gpcs/internal/status/nodestate"
 	"gpcs/internal/status/service"
 )
@@ -43,9 +43,9 @@ func whyCluster(ctx context.Context, c *console.Call) error {
 	overview.Status.Live = in.isLive
 	warnings := nodestate.Warnings(c.Root, state, doc, overview.Status)
 	if in.isPacemaker { // gpcsd reports these as incidents
-		warnings = append(warnings, status.PlainWarnings(pacemaker.FencingProblems(overview.Status)...)...)
+		warnings = append(warnings, pacemaker.FencingProblems(overview.Status)...)
 	}
-	answer := clusterExplanation{Witness: nodestate.Witness(state), Problems: currentProblems(overview.Problems, warnings, state)}
+	answer := clusterExplanation{Witness: nodestate.Witness(state), Problems: currentProblems(overview.Findings, warnings, state)}
 	if !state.IsRestricted {
 		if answer.Services, err = service.Assess(nodestate.Services(state, doc, c.Clock())); err != nil {
 			return console.Fail("cannot compute the cluster state: %v", err)
@@ -79,7 +79,7 @@ func whyCluster(ctx context.Context, c *console.Call) error {
 }
 
 // currentProblems returns the problems without the incidents, which follow in more detail.
-func currentProblems(found []explain.Problem, warnings []status.Warning, state api.State) []api.Problem {
+func currentProblems(found, warnings []finding.Finding, state api.State) []api.Problem {
 	list := slices.DeleteFunc(dashboard.Problems(found, warnings, state), func(p api.Problem) bool { return p.Incident != "" })
 	for i := range list {
 		list[i].Text = strings.TrimSuffix(list[i].Text, ".")

@@ -171,7 +171,7 @@ func TestGetStatus_ClusterStopped(t *testing.T) {
 	n := startSampleNode(t, false)
 	n.cluster.doc, n.cluster.err = nil, &api.Error{Code: api.CodeNotRunning, Message: "cluster services are not running"}
 	g := getJSON[api.StatusResponse](n, api.PathStatus, n.token)
-	if string(g.Status) != "null" || g.State.Node != "n1" || len(g.Problems) != 1 || g.Problems[0].Text != "the disk is full" {
+	if string(g.Status) != "null" || g.State.Node != "n1" || len(g.Problems) != 1 || g.Problems[0].Summary != "the disk is full" {
 		t.Errorf("status = %+v, want only the node's state and its warning", g)
 	}
 }

@@ -63,7 +63,7 @@ func (b *builder) node(n *model.Node) {
 		Name: n.Name, ID: n.ID, Kind: Member,
 		Online: n.Online, Standby: n.Standby, StandbyOnFail: n.StandbyOnFail, Maintenance: n.Maintenance,
 		Pending: n.Pending, Unclean: n.Unclean, Shutdown: n.ShuttingDown, ExpectedUp: n.ExpectedUp, DC: n.DC,
-		Health: "green", brakeWarning: brakeWarning(n),
+		Health: "green", brake: brakeWarning(n),
 	}
 	switch strategy := b.cluster.Config.HealthStrategy; {
 	case strategy == "" || strategy == "none": // node health is not evaluated

@@ -5,25 +5,26 @@ import (
 	"slices"
 
 	"gpcs/internal/cib/model"
+	"gpcs/internal/status/finding"
 	"gpcs/internal/status/remedy"
 )
 
 // FencingStandbyWarnings returns a warning for each node that is braked because it was fenced repeatedly.
-func (v *View) FencingStandbyWarnings() (list []Warning) {
+func (v *View) FencingStandbyWarnings() (list []finding.Finding) {
 	for _, n := range v.Nodes {
-		if n.brakeWarning != "" {
-			list = append(list, Warning{Code: WarnFencingStandby, Subject: n.Name, Text: n.brakeWarning})
+		if n.brake != nil {
+			list = append(list, *n.brake)
 		}
 	}
 	return list
 }
 
-func brakeWarning(n *model.Node) string {
+func brakeWarning(n *model.Node) *finding.Finding {
 	if !n.Brake.Engaged() {
-		return ""
+		return nil
 	}
-	return fmt.Sprintf("Node %s %s. %s.\nFix the cause, then run '%s'",
-		n.Name, n.Brake.State(n.Online), BrakeEffect(n), remedy.CommandLine(BrakeRelease(n)...))
+	return new(finding.NodeStandby.Warningf("Node %s %s", n.Name, n.Brake.State(n.Online)).OnNodes(n.Name).Continued(". %s.", BrakeEffect(n)).
+		WithFix("Fix the cause, then run '%s'", remedy.CommandLine(BrakeRelease(n)...)))
 }
 
 // BrakeEffect returns the sentences that say what the brake does to n and its failed resources, without the last period.

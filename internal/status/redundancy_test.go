@@ -37,7 +37,7 @@ func TestWeaknesses(t *testing.T) {
 		}
 		got := ""
 		for _, w := range Weaknesses(cluster) {
-			got += w.Text()
+			got += w.Text
 		}
 		if !strings.HasPrefix(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("Weaknesses(%s with %v) = %q, want %q", c.agent, c.values, got, c.want)

@@ -10,18 +10,19 @@ import (
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/fence"
+	"gpcs/internal/status/finding"
 )
 
 // RemoteWarnings returns warnings about remote nodes, guest nodes and bundles that cannot be used until an
 // administrator intervenes.
-func (v *View) RemoteWarnings(doc *cib.Document) []string {
+func (v *View) RemoteWarnings(doc *cib.Document) []finding.Finding {
 	return slices.Concat(v.unfenceableRemoteWarnings(doc), v.failedConnectionWarnings(doc), v.slowConnectionWarnings(doc),
 		v.strandedResourceWarnings(), v.missingRuntimeWarnings(doc), v.unreachableBundleWarnings())
 }
 
 // unfenceableRemoteWarnings warns about remote nodes that no fence device can fence. If such a node fails, its
 // resources are not recovered.
-func (v *View) unfenceableRemoteWarnings(doc *cib.Document) []string {
+func (v *View) unfenceableRemoteWarnings(doc *cib.Document) []finding.Finding {
 	if !v.Summary.Options.Stonith || !slices.ContainsFunc(v.Nodes, func(n *Node) bool { return n.Kind == Remote }) {
 		return nil
 	}
@@ -39,19 +40,19 @@ func (v *View) unfenceableRemoteWarnings(doc *cib.Document) []string {
 	if names == nil {
 		return nil
 	}
-	return []string{fmt.Sprintf("No fence device can fence remote %s %s: if such a node fails, its resources are not recovered.\n"+
-		"Add each remote node to pcmk_host_list or pcmk_host_map of a fence device", report.Plural(len(names), "node"), quoted(names))}
+	return []finding.Finding{finding.NodeUnfenceable.Warningf("No fence device can fence remote %s %s", report.Plural(len(names), "node"), quoted(names)).
+		Continued(": if such a node fails, its resources are not recovered.").
+		WithFix("Add each remote node to pcmk_host_list or pcmk_host_map of a fence device")}
 }
 
 // failedConnectionWarnings warns about remote connections that are being retried after a failure, and about those that
 // all members have stopped retrying.
-func (v *View) failedConnectionWarnings(doc *cib.Document) []string {
-	var found []string
+func (v *View) failedConnectionWarnings(doc *cib.Document) []finding.Finding {
+	var found []finding.Finding
 	for _, n := range v.Nodes {
 		r := v.Resource(n.Name)
 		if reason := v.lastReason(n.Name); n.Kind != Member && r != nil && r.Pending == "Starting" && reason != "" && len(r.Active) > 0 {
-			found = append(found, fmt.Sprintf("%s '%s' is not connected, and %s is trying to connect; last error: %s",
-				map[NodeKind]string{Remote: "Remote node", Guest: "Guest"}[n.Kind], n.Name, r.Active[0].Name, reason))
+			found = append(found, disconnected(n, "is not connected").Continued(", and %s is trying to connect; last error: %s", r.Active[0].Name, reason))
 		}
 		if n.Kind != Remote || n.Online || r == nil || r.Role != "Stopped" || r.Disabled() || !r.Managed {
 			continue
@@ -64,22 +65,22 @@ func (v *View) failedConnectionWarnings(doc *cib.Document) []string {
 		if ms, _ := value.Milliseconds(reconnectInterval); ms == 0 {
 			reconnectInterval = ""
 		}
-		text := fmt.Sprintf("Remote node '%s' is not connected, and all nodes have stopped trying to connect", n.Name)
+		state := ", and all nodes have stopped trying to connect"
+		alternative := fmt.Sprintf(". To make the cluster retry automatically, run 'pcs resource update %s reconnect_interval=60s'", r.ID)
 		if reconnectInterval != "" {
-			text = fmt.Sprintf("Remote node '%s' is not connected; the cluster will retry after its reconnect_interval of %s", n.Name, reconnectInterval)
+			state, alternative = "; the cluster will retry after its reconnect_interval of "+reconnectInterval, ", or wait for the retry"
 		}
 		if reason := v.lastReason(r.ID); reason != "" {
-			text += ": " + reason
+			state += ": " + reason
 		}
-		text += fmt.Sprintf(".\nFix the problem, then run 'pcs resource cleanup %s'", r.ID)
-		if reconnectInterval == "" {
-			text += fmt.Sprintf(". To make the cluster retry automatically, run 'pcs resource update %s reconnect_interval=60s'", r.ID)
-		} else {
-			text += ", or wait for the retry"
-		}
-		found = append(found, text)
+		found = append(found, disconnected(n, "is not connected").Continued("%s.", state).
+			WithFix("Fix the problem, then run 'pcs resource cleanup %s'%s", r.ID, alternative))
 	}
 	return found
+}
+
+func disconnected(n *Node, state string) finding.Finding {
+	return finding.RemoteDisconnected.Warningf("%s '%s' %s", map[NodeKind]string{Remote: "Remote node", Guest: "Guest"}[n.Kind], n.Name, state)
 }
 
 // slowConnectSeconds is how long a connection attempt may be pending before the status shows a warning.
@@ -87,8 +88,8 @@ const slowConnectSeconds = 5
 
 // slowConnectionWarnings warns about nodes whose first connection attempt has been pending for a while. Such an attempt
 // does not fail until the start operation times out.
-func (v *View) slowConnectionWarnings(doc *cib.Document) []string {
-	var found []string
+func (v *View) slowConnectionWarnings(doc *cib.Document) []finding.Finding {
+	var found []finding.Finding
 	for _, n := range v.Nodes {
 		since := int64(0)
 		for _, state := range cib.NodeStates(doc) {
@@ -101,9 +102,9 @@ func (v *View) slowConnectionWarnings(doc *cib.Document) []string {
 			}
 		}
 		if pendingSeconds := v.Now.Unix() - since; since > 0 && pendingSeconds >= slowConnectSeconds && v.lastReason(n.Name) == "" {
-			found = append(found, fmt.Sprintf("%s '%s' is not accepting connections; the cluster has been trying to connect for %d s.\n"+
-				"Check that 'gpcsd remote' or pacemaker-remoted is running there and that port 3121 is open",
-				map[NodeKind]string{Remote: "Remote node", Guest: "Guest"}[n.Kind], n.Name, pendingSeconds))
+			found = append(found, disconnected(n, "is not accepting connections").
+				Continued("; the cluster has been trying to connect for %d s.", pendingSeconds).
+				WithFix("Check that 'gpcsd remote' or pacemaker-remoted is running there and that port 3121 is open"))
 		}
 	}
 	return found
@@ -111,8 +112,8 @@ func (v *View) slowConnectionWarnings(doc *cib.Document) []string {
 
 // strandedResourceWarnings warns about unreachable remote nodes that may still be running resources while fencing is
 // disabled. These resources are not recovered until an administrator confirms that the node is off.
-func (v *View) strandedResourceWarnings() []string {
-	var found []string
+func (v *View) strandedResourceWarnings() []finding.Finding {
+	var found []finding.Finding
 	for _, n := range v.Nodes {
 		if n.Kind != Remote || n.Online || len(n.Running) == 0 || v.Summary.Options.Stonith {
 			continue
@@ -121,9 +122,9 @@ func (v *View) strandedResourceWarnings() []string {
 		for _, r := range n.Running {
 			ids = appendUnique(ids, r.ID)
 		}
-		found = append(found, fmt.Sprintf("Remote node '%s' is unreachable and may still be running %s. Fencing is disabled, "+
-			"so its resources are not started elsewhere.\n"+
-			"If you are sure that the node is powered off, run 'pcs stonith confirm %s'", n.Name, quoted(ids), n.Name))
+		found = append(found, finding.LeftRunning.Warningf("Remote node '%s' is unreachable and may still be running %s", n.Name, quoted(ids)).
+			Continued(". Fencing is disabled, so its resources are not started elsewhere.").
+			WithFix("If you are sure that the node is powered off, run 'pcs stonith confirm %s'", n.Name))
 	}
 	return found
 }
@@ -164,8 +165,8 @@ func parameter(doc *cib.Document, resource, name string) string {
 }
 
 // missingRuntimeWarnings warns about bundles whose container runtime is not installed on any member.
-func (v *View) missingRuntimeWarnings(doc *cib.Document) []string {
-	var found []string
+func (v *View) missingRuntimeWarnings(doc *cib.Document) []finding.Finding {
+	var found []finding.Finding
 	for _, b := range v.Top {
 		if b.Kind != Bundle || len(b.Replicas) == 0 || b.Disabled() {
 			continue
@@ -180,8 +181,8 @@ func (v *View) missingRuntimeWarnings(doc *cib.Document) []string {
 			}
 		}
 		if tried && !able {
-			found = append(found, fmt.Sprintf("Bundle '%s' cannot run: %s is not installed on any node.\nInstall it, then run 'pcs resource refresh %s'",
-				b.ID, b.Container, b.ID))
+			found = append(found, finding.ProgramMissing.Warningf("Bundle '%s' cannot run", b.ID).Continued(": %s is not installed on any node.", b.Container).
+				WithFix("Install it, then run 'pcs resource refresh %s'", b.ID))
 		}
 	}
 	return found
@@ -189,12 +190,13 @@ func (v *View) missingRuntimeWarnings(doc *cib.Document) []string {
 
 // unreachableBundleWarnings warns about bundles that have a resource but neither an IP address nor a control port. Like
 // Pacemaker, the cluster ignores such a bundle, because it cannot connect to the containers.
-func (v *View) unreachableBundleWarnings() []string {
-	var found []string
+func (v *View) unreachableBundleWarnings() []finding.Finding {
+	var found []finding.Finding
 	for _, b := range v.Top {
 		if b.Kind == Bundle && len(b.Replicas) == 0 && (b.Container == "podman" || b.Container == "docker") {
-			found = append(found, fmt.Sprintf("Bundle '%s' cannot run: the cluster cannot reach the resource inside it without a control-port or an ip-range-start.\n"+
-				"Set one of these options, for example with 'pcs resource bundle update %s network control-port=3121'", b.ID, b.ID))
+			found = append(found, finding.RemoteDisconnected.Warningf("Bundle '%s' cannot run", b.ID).
+				Continued(": the cluster cannot reach the resource inside it without a control-port or an ip-range-start.").
+				WithFix("Set one of these options, for example with 'pcs resource bundle update %s network control-port=3121'", b.ID))
 		}
 	}
 	return found

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/status/finding"
 )
 
 // Each problem with a remote node or bundle produces a warning, which disappears when the problem is fixed.
@@ -43,7 +44,7 @@ func TestRemoteWarnings(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got := view.RemoteWarnings(now)
+		got := finding.Warnings(view.RemoteWarnings(now))
 		ok := len(got) == len(c.want)
 		for i := range got {
 			ok = ok && strings.HasPrefix(got[i], c.want[i])
@@ -81,7 +82,7 @@ func TestRemoteWarnings_UnreachableWithoutFencing(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := strings.Join(view.RemoteWarnings(doc), "\n"); got != want {
+		if got := strings.Join(finding.Warnings(view.RemoteWarnings(doc)), "\n"); got != want {
 			t.Errorf("after a %s of the connection: warnings = %q, want %q", connection, got, want)
 		}
 	}

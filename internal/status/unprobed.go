@@ -8,6 +8,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/remotenode"
+	"gpcs/internal/status/finding"
 )
 
 // unprobed returns the IDs of the primitives that are shown as stopped, although they may run on a node that has yet to probe them.
@@ -64,7 +65,7 @@ func isProbed(r *model.Resource, n *model.Node) bool {
 }
 
 // ProbeWarnings warns that resources which are shown as stopped may be running.
-func (v *View) ProbeWarnings() []Warning {
+func (v *View) ProbeWarnings() []finding.Finding {
 	if len(v.Unprobed) == 0 {
 		return nil
 	}
@@ -73,6 +74,6 @@ func (v *View) ProbeWarnings() []Warning {
 	if more := len(v.Unprobed) - shown; more > 0 {
 		names += fmt.Sprintf(" and %d more", more)
 	}
-	return []Warning{{Code: WarnNotice, Text: "Not all nodes have probed these resources yet, so they may be running " +
-		"although they are shown as stopped: " + names}}
+	return []finding.Finding{finding.Notice.Notef("Not all nodes have probed these resources yet").
+		Continued(", so they may be running although they are shown as stopped: %s", names)}
 }

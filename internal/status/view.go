@@ -6,6 +6,7 @@ import (
 	"gpcs/internal/cib/override"
 	"gpcs/internal/cib/unconfirmed"
 	"gpcs/internal/fence"
+	"gpcs/internal/status/finding"
 	"gpcs/internal/status/replication"
 )
 
@@ -25,7 +26,7 @@ type View struct {
 	Tickets        []Ticket
 	Bans           []Ban
 	Overrides      []override.Record // overrides that have an expiry time
-	Weaknesses     []Weakness
+	Weaknesses     []finding.Finding
 	Unprobed       []string               // IDs of the inactive primitives that may be running, and await a probe
 	Databases      []replication.Database // the resources that use ocf:gpcs:postgresql
 	Unconfirmed    *unconfirmed.Record    // the change that awaits confirmation, or nil
@@ -90,7 +91,7 @@ type Node struct {
 	Host          *Node       // for a guest node: the node on which its container runs
 	Container     string      // for a guest node: the ID of its container
 
-	brakeWarning string // empty unless the node was fenced repeatedly
+	brake *finding.Finding // nil unless the node was fenced repeatedly
 }
 
 // Attribute is a node attribute. Expected is set only for the attribute of a ping resource, and is its value when all

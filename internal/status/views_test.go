@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/status/finding"
 )
 
 // With a quorum device, the table has a row for the device's votes, and each member's row shows the device's state.
@@ -135,14 +136,14 @@ func TestFailcountsText(t *testing.T) {
 func TestWarnings(t *testing.T) {
 	bare := parse(t, `<cib><configuration/></cib>`)
 	if got := Warnings(bare, true, false); len(got) != 1 ||
-		got[0] != (Warning{Code: WarnNoFenceDevice, Text: "No stonith devices and stonith-enabled is not false"}) {
-		t.Errorf("without fence devices: Warnings = %q, want pcs's warning", got)
+		got[0].Cause != finding.CauseNoFenceDevice || got[0].Warning() != "No stonith devices and stonith-enabled is not false" {
+		t.Errorf("without fence devices: Warnings = %+v, want pcs's warning", got)
 	}
 	byTemplate := parse(t, `<cib><configuration><resources><template id="t" class="stonith" type="fence_x"/><primitive `+
 		`id="f" template="t"/></resources></configuration></cib>`)
-	for _, silent := range [][]Warning{Warnings(bare, false, false), Warnings(bare, true, true), Warnings(byTemplate, true, false)} {
+	for _, silent := range [][]finding.Finding{Warnings(bare, false, false), Warnings(bare, true, true), Warnings(byTemplate, true, false)} {
 		if len(silent) != 0 {
-			t.Errorf("Warnings = %q, want none", silent)
+			t.Errorf("Warnings = %+v, want none", silent)
 		}
 	}
 	locks := parse(t, `<cib><configuration><resources><clone id="c"><primitive id="dlm" class="ocf" provider="pacemaker" `+
@@ -150,7 +151,7 @@ func TestWarnings(t *testing.T) {
 	if got := Warnings(locks, false, false); len(got) != 1 ||
 		!strings.HasPrefix(got[0].Text, "Fencing is disabled, but the lock manager 'dlm' requires it: ") ||
 		len(Warnings(locks, true, true)) != 0 {
-		t.Errorf("lock manager without fencing: Warnings = %q, want one warning, and none with fencing", got)
+		t.Errorf("lock manager without fencing: Warnings = %+v, want one warning, and none with fencing", got)
 	}
 	doc := parse(t, `<cib><configuration><resources>
 	  <primitive id="f1" class="stonith" type="fence_x"><instance_attributes id="i">
@@ -164,7 +165,7 @@ func TestWarnings(t *testing.T) {
 		"Following resources have been moved and their move constraints are still in place: 'web'\n" +
 			"Run 'pcs constraint location' or 'pcs resource clear <resource id>' to view or remove the constraints, respectively",
 	}
-	if diff := cmp.Diff(want, WarningTexts(Warnings(doc, true, false))); diff != "" {
+	if diff := cmp.Diff(want, finding.Warnings(Warnings(doc, true, false))); diff != "" {
 		t.Error(diff)
 	}
 }

@@ -1,7 +1,6 @@
 package status
 
 import (
-	"fmt"
 	"sort"
 	"strings"
 
@@ -11,108 +10,73 @@ import (
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/fence"
+	"gpcs/internal/status/finding"
 	"gpcs/internal/status/remedy"
 )
 
-// Warning is a warning in the status output.
-type Warning struct {
-	Code    WarningCode // empty unless a program has to recognize the warning
-	Subject string      // the node or fence device that the code refers to
-	Text    string      // the problem, followed by the remedy on a second line
-}
-
-// WarningCode identifies a kind of warning regardless of its wording.
-type WarningCode string
-
-// The codes of warnings.
-const (
-	WarnNoFenceDevice WarningCode = "no-fence-device" // fencing is enabled, but there is no device
-	WarnFenceDevice   WarningCode = "fence-device"    // Subject names an unusable fence device
-	WarnUnfenced      WarningCode = "unfenced"        // Subject names a node that could not be fenced
-	WarnWaitForAll    WarningCode = "wait-for-all"    // wait_for_all withholds quorum
-	WarnLink          WarningCode = "link"            // Subject names a node to which a link does not work
-
-	WarnNotice         WarningCode = "notice"          // a normal condition that will pass
-	WarnIncident       WarningCode = "incident"        // incidents await an acknowledgement
-	WarnFencingStandby WarningCode = "fencing-standby" // Subject names a node in standby after repeated fencing
-)
-
-// PlainWarnings returns a warning without a code for each text.
-func PlainWarnings(texts ...string) []Warning {
-	var list []Warning
-	for _, text := range texts {
-		list = append(list, Warning{Text: text})
-	}
-	return list
-}
-
-// WarningTexts returns the text of each warning.
-func WarningTexts(list []Warning) []string {
-	var texts []string
-	for _, w := range list {
-		texts = append(texts, w.Text)
-	}
-	return texts
-}
-
 // Warnings returns the warnings about the configuration that "pcs status" prints. stonith is the effective value of
 // stonith-enabled. watchdog is true if the nodes use SBD watchdog self-fencing.
-func Warnings(doc *cib.Document, stonith, watchdog bool) []Warning {
-	var found []Warning
+func Warnings(doc *cib.Document, stonith, watchdog bool) []finding.Finding {
+	var found []finding.Finding
 	devices := fenceDevices(doc)
 	if stonith && !watchdog && len(devices) == 0 {
-		found = append(found, Warning{Code: WarnNoFenceDevice, Text: "No stonith devices and stonith-enabled is not false"})
+		found = append(found, finding.NodeUnfenceable.Warningf("Fencing is enabled, but there is no fence device").
+			WithText("No stonith devices and stonith-enabled is not false").CausedBy(finding.CauseNoFenceDevice))
 	}
 	if locks := option.LockManagers(doc); !stonith && len(locks) > 0 {
-		found = append(found, Warning{Text: fmt.Sprintf("Fencing is disabled, but the lock manager '%s' requires it: if a "+
-			"node is lost, everything that uses its locks will hang.\n"+
-			"Create fence devices if there are none, then run '%s'", cib.ID(locks[0]), remedy.CommandLine(enableFencing))})
+		found = append(found, finding.FencingDisabled.Warningf("Fencing is disabled, but the lock manager '%s' requires it", cib.ID(locks[0])).
+			Continued(": if a node is lost, everything that uses its locks will hang.").
+			WithFix("Create fence devices if there are none, then run '%s'", remedy.CommandLine(enableFencing)))
 	}
 	withAction := devicesWith(devices, func(p option.Values) bool { return p.Get("action") != "" })
 	if len(withAction) > 0 {
-		found = append(found, Warning{Text: fmt.Sprintf("Following stonith devices have the 'action' option set, it is recommended "+
-			"to set 'pcmk_off_action', 'pcmk_reboot_action' instead: %s", quoted(withAction))})
+		found = append(found, finding.FenceUnreliable.Warningf("Fence devices have the 'action' option set").
+			WithText("Following stonith devices have the 'action' option set, it is recommended "+
+				"to set 'pcmk_off_action', 'pcmk_reboot_action' instead: %s", quoted(withAction)))
 	}
 	cycling := devicesWith(devices, func(p option.Values) bool { return p.Get("method") == "cycle" })
 	if len(cycling) > 0 {
-		found = append(found, Warning{Text: fmt.Sprintf("Following stonith devices have the 'method' option set to 'cycle' which is "+
-			"potentially dangerous, please consider using 'onoff': %s", quoted(cycling))})
+		found = append(found, finding.FenceUnreliable.Warningf("Fence devices have the 'method' option set to 'cycle'").
+			WithText("Following stonith devices have the 'method' option set to 'cycle' which is "+
+				"potentially dangerous, please consider using 'onoff': %s", quoted(cycling)))
 	}
 	if moved := movedResources(doc); len(moved) > 0 {
-		found = append(found, Warning{Text: fmt.Sprintf("Following resources have been moved and their move constraints are still in "+
-			"place: %s\nRun 'pcs constraint location' or 'pcs resource clear <resource id>' to view or remove the "+
-			"constraints, respectively", quoted(moved))})
+		found = append(found, finding.BanForgotten.Warningf("Move constraints are still in place").
+			WithText("Following resources have been moved and their move constraints are still in place: %s", quoted(moved)).
+			WithFix("Run 'pcs constraint location' or 'pcs resource clear <resource id>' to view or remove the constraints, respectively"))
 	}
 	for _, r := range leftrunning.Absent(doc) {
-		found = append(found, Warning{Text: LeftRunningText(r)})
+		found = append(found, LeftRunning(r))
 	}
 	return append(found, unfencingWarnings(doc)...)
 }
 
 // unfencingWarnings returns a warning for each node whose unfencing waits for its resources.
-func unfencingWarnings(doc *cib.Document) (found []Warning) {
+func unfencingWarnings(doc *cib.Document) (found []finding.Finding) {
 	for _, state := range cib.NodeStates(doc) {
 		for _, pair := range cib.Transient(state) {
 			if cib.Name(pair) != ophistory.UnfencingDueAttribute {
 				continue
 			}
-			text := "Node '%s' has missed a change of a fence device, and may lack access to its storage.\n" +
-				"It is unfenced once the resources that require unfencing have stopped there. Check whether one is unmanaged or blocked"
+			f := finding.UnfencingDue.Warningf("Node '%s' has missed a change of a fence device", cib.NodeName(state)).
+				Continued(", and may lack access to its storage.").
+				WithFix("It is unfenced once the resources that require unfencing have stopped there. Check whether one is unmanaged or blocked")
 			if cib.PairValue(pair) == ophistory.DueWhenIdle {
-				text = "The monitor of a SCSI fence agent has failed on node '%s', which may be unable to fence other nodes.\n" +
-					"The node is unfenced again once the resources that require unfencing have moved away"
+				f = finding.UnfencingDue.Warningf("The monitor of a SCSI fence agent has failed on node '%s'", cib.NodeName(state)).
+					Continued(", which may be unable to fence other nodes.").
+					WithFix("The node is unfenced again once the resources that require unfencing have moved away")
 			}
-			found = append(found, Warning{Text: fmt.Sprintf(text, cib.NodeName(state))})
+			found = append(found, f)
 		}
 	}
 	return found
 }
 
-// LeftRunningText describes the resources that an absent node has left running, and how to return them to the cluster.
-func LeftRunningText(r leftrunning.Record) string {
-	return fmt.Sprintf("Node '%s' is offline, but %s may still be running there.\n"+
-		"Run 'pcs cluster start %s'. If that is not possible, power the node off by hand and only then run 'pcs stonith confirm %[3]s'",
-		r.Node, quoted(r.IDs()), edit.ShellQuote(r.Node))
+// LeftRunning describes the resources that an absent node has left running, and how to return them to the cluster.
+func LeftRunning(r leftrunning.Record) finding.Finding {
+	return finding.LeftRunning.Warningf("Node '%s' is offline, but %s may still be running there", r.Node, quoted(r.IDs())).Continued(".").
+		WithFix("Run 'pcs cluster start %s'. If that is not possible, power the node off by hand and only then run 'pcs stonith confirm %[1]s'",
+			edit.ShellQuote(r.Node))
 }
 
 // enableFencing is the step that enables fencing. It uses the former name of the property, as most guides do.
@@ -120,27 +84,26 @@ var enableFencing = remedy.SetProperty{Name: "stonith-enabled", Value: "true"}
 
 // DeviceWarnings returns a warning for each fence device that is unusable. It uses the results of the members' device
 // tests, or the operation history for a device that has not been tested yet.
-func (v *View) DeviceWarnings(doc *cib.Document, tests []fence.DeviceTests) []Warning {
+func (v *View) DeviceWarnings(doc *cib.Document, tests []fence.DeviceTests) []finding.Finding {
 	if !v.Summary.Options.Stonith {
 		return nil
 	}
-	var found []Warning
+	var found []finding.Finding
 	for _, d := range tests {
 		id := d.Device
 		if d.WorksNowhere() || !d.Tested() && fence.Unreachable(doc, id) {
-			found = append(found, Warning{Code: WarnFenceDevice, Subject: id,
-				Text: fmt.Sprintf("Fence device '%s' does not work on any node, so it cannot fence its targets.\n"+
-					"Check 'pcs stonith status --full' and the failed actions, fix the device, then run 'pcs stonith cleanup %s'", id, id)})
+			found = append(found, finding.FenceDeviceFailing.Warningf("Fence device '%s' does not work on any node", id).ForResource(id).
+				Continued(", so it cannot fence its targets.").
+				WithFix("Check 'pcs stonith status --full' and the failed actions, fix the device, then run 'pcs stonith cleanup %s'", id))
 		}
 		for _, node := range d.ReportsOff() {
-			found = append(found, Warning{Code: WarnFenceDevice, Subject: id,
-				Text: fmt.Sprintf("Fence device '%s' reports that node '%s' is off, although the node is running. Fencing with it "+
-					"would succeed without stopping the node.\nCheck its address and plug with 'pcs stonith config %s'", id, node, id)})
+			found = append(found, finding.FenceWrongMachine.Warningf("Fence device '%s' reports that node '%s' is off", id, node).ForResource(id).
+				Continued(", although the node is running. Fencing with it would succeed without stopping the node.").
+				WithFix("Check its address and plug with 'pcs stonith config %s'", id))
 		}
 		for _, node := range d.OnlyTargets() {
-			found = append(found, Warning{Code: WarnFenceDevice, Subject: id,
-				Text: fmt.Sprintf("Fence device '%s' works only on node '%s', which is its target: the other nodes cannot "+
-					"use it to fence '%s'.\nSee 'pcs stonith status --full'", id, node, node)})
+			found = append(found, finding.FenceDeviceFailing.Warningf("Fence device '%s' works only on node '%s'", id, node).ForResource(id).
+				Continued(", which is its target: the other nodes cannot use it to fence '%s'.", node).WithFix("See 'pcs stonith status --full'"))
 		}
 	}
 	return found
@@ -148,8 +111,8 @@ func (v *View) DeviceWarnings(doc *cib.Document, tests []fence.DeviceTests) []Wa
 
 // FencingWarnings returns a warning, with the cause and a remedy, for each unclean node whose last fencing attempt
 // failed. The resources of such a node are not recovered until it has been fenced.
-func (v *View) FencingWarnings() []Warning {
-	var found []Warning
+func (v *View) FencingWarnings() []finding.Finding {
+	var found []finding.Finding
 	for _, n := range v.Nodes {
 		var last fence.Record
 		for _, r := range v.Fencing {
@@ -160,10 +123,9 @@ func (v *View) FencingWarnings() []Warning {
 		if !n.Unclean || last.State != fence.Failed {
 			continue
 		}
-		found = append(found, Warning{Code: WarnUnfenced, Subject: n.Name,
-			Text: fmt.Sprintf("Node '%s' could not be fenced (%s): its resources are not recovered until it has been fenced.\n"+
-				"Fix the fence device, or make sure that the node is powered off and run 'pcs stonith confirm %s'",
-				n.Name, last.FailureText(), n.Name)})
+		found = append(found, finding.FencingFailed.Errorf("Node '%s' could not be fenced", n.Name).OnNodes(n.Name).CausedBy("unfenced "+n.Name).
+			Continued(" (%s): its resources are not recovered until it has been fenced.", last.FailureText()).
+			WithFix("Fix the fence device, or make sure that the node is powered off and run 'pcs stonith confirm %s'", n.Name))
 	}
 	return found
 }

@@ -19,6 +19,7 @@ import (
 	"gpcs/internal/history/incident"
 	"gpcs/internal/history/reconstruct"
 	"gpcs/internal/status/doctor"
+	"gpcs/internal/status/finding"
 )
 
 // Explanation holds the incidents and findings of an archive, with secrets masked. Its JSON form is the output of "gpcs explain".
@@ -35,8 +36,8 @@ type Explanation struct {
 
 	Incidents []reconstruct.Incident `json:"incidents"`
 	// Events lists what has stopped or moved a resource, or removed a node, outside the incidents.
-	Events   []Event          `json:"events"`
-	Findings []doctor.Finding `json:"findings"`
+	Events   []Event           `json:"events"`
+	Findings []finding.Finding `json:"findings"`
 	// FindingsOf is the file of the CIB that the findings are about, or "" if there is no CIB.
 	FindingsOf  string   `json:"findings_of"`
 	NotExamined []string `json:"not_examined"`
@@ -66,7 +67,7 @@ func (r *reader) explain(name string, now time.Time) (*Explanation, error) {
 		return nil, err
 	}
 	e := &Explanation{name: filepath.Base(name), zone: now.Location(), Inputs: len(r.inputs), CIBs: len(r.cibs), Logs: r.logFiles,
-		Nodes: []string{}, Incidents: []reconstruct.Incident{}, Events: []Event{}, Findings: []doctor.Finding{}}
+		Nodes: []string{}, Incidents: []reconstruct.Incident{}, Events: []Event{}, Findings: []finding.Finding{}}
 	snapshots := slices.Concat(r.inputs, r.cibs)
 	reconstruct.Sort(snapshots)
 	secrets := new(redact.Secrets)

@@ -19,6 +19,7 @@ import (
 	"gpcs/internal/history/reconstruct"
 	"gpcs/internal/status"
 	"gpcs/internal/status/doctor"
+	"gpcs/internal/status/finding"
 )
 
 // state is the CIB that the findings are about.
@@ -92,15 +93,15 @@ func (e *Explanation) examine(r *reader, s *state, secrets *redact.Secrets) (omi
 	} else {
 		omitted = append(omitted, "the state of the nodes and the resources: "+s.Name+" has no status, because the cluster was not running")
 	}
-	findings = slices.DeleteFunc(append(findings, r.check(in)...), func(f doctor.Finding) bool {
-		return corosync == nil && (f.Code == doctor.FenceRace || f.Code == doctor.VotesMismatch)
+	findings = slices.DeleteFunc(append(findings, r.check(in)...), func(f finding.Finding) bool {
+		return corosync == nil && (f.Code == finding.FenceRace || f.Code == finding.VotesMismatch)
 	})
 	e.Findings = redact.Sentences(secrets, doctor.NewReport(in, findings).Findings)
 	return omitted
 }
 
 // check returns the findings about the CIB, with their fixes.
-func (r *reader) check(in doctor.Cluster) []doctor.Finding {
+func (r *reader) check(in doctor.Cluster) []finding.Finding {
 	deadline := time.Now().Add(analysisTimeout)
 	isLate := func() bool { return r.ctx.Err() != nil || time.Now().After(deadline) }
 	findings := doctor.CheckConfiguration(in)
@@ -110,7 +111,7 @@ func (r *reader) check(in doctor.Cluster) []doctor.Finding {
 		}
 	}
 	if in.State != nil && !in.State.View.Quorate {
-		findings = append(findings, doctor.Finding{Code: doctor.NoQuorum, Severity: doctor.Error, Summary: "The partition of this CIB has no quorum",
+		findings = append(findings, finding.Finding{Code: finding.NoQuorum, Severity: finding.Error, Summary: "The partition of this CIB has no quorum",
 			Evidence: []string{"have-quorum is false"}, Fix: "start the missing nodes, or repair the network between them"})
 	}
 	fixer := doctor.NewFixer(in, fix.ApplyStep)
@@ -132,7 +133,7 @@ func (r *reader) clusterState(s *state, corosync *conf.Corosync) *api.State {
 
 // corosync returns the corosync.conf that is nearest to a CIB, or nil if there is none that names the nodes. It also returns a finding
 // if the copies differ, and what could not be examined.
-func (r *reader) corosync(s *state, secrets *redact.Secrets) (nearest *conf.Corosync, findings []doctor.Finding, omitted []string) {
+func (r *reader) corosync(s *state, secrets *redact.Secrets) (nearest *conf.Corosync, findings []finding.Finding, omitted []string) {
 	names, nearestName := r.textsNamed(corosyncFile), ""
 	slices.SortStableFunc(names, func(a, b string) int { return sharedPrefix(b, s.Name) - sharedPrefix(a, s.Name) })
 	for _, name := range names {
@@ -144,7 +145,8 @@ func (r *reader) corosync(s *state, secrets *redact.Secrets) (nearest *conf.Coro
 		case nearest == nil:
 			nearest, nearestName = c, name
 		case string(c.Bytes()) != string(nearest.Bytes()):
-			findings = append(findings, doctor.Finding{Code: doctor.CorosyncConfDiffers, Severity: doctor.Error, Summary: "The copies of corosync.conf differ",
+			findings = append(findings, finding.Finding{Code: finding.CorosyncConfDiffers, Severity: finding.Error,
+				Summary:  "The copies of corosync.conf differ",
 				Evidence: []string{name + " differs from " + nearestName}, Fix: "on the node that has the right file, run: pcs cluster sync"})
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib/redact"
 	"gpcs/internal/status/doctor"
+	"gpcs/internal/status/finding"
 )
 
 // analysis runs the checks of the CIB in the background. The scheduler cannot be interrupted, so it stops only between
@@ -22,7 +23,7 @@ type analysis struct {
 	secrets      *redact.Secrets
 
 	mu        sync.Mutex // guards the following
-	findings  []doctor.Finding
+	findings  []finding.Finding
 	complete  bool // all checks have run, although their fixes may not have been tried yet
 	abandoned bool
 }
@@ -38,7 +39,7 @@ func startAnalysis(root paths.Root, load func() (doctor.Cluster, error)) *analys
 		defer close(a.done)
 		in, err := load()
 		if err != nil {
-			a.findings = []doctor.Finding{doctor.Incomplete("no node runs cluster services, and no saved CIB can be read: " + err.Error())}
+			a.findings = []finding.Finding{doctor.Incomplete("no node runs cluster services, and no saved CIB can be read: " + err.Error())}
 			close(a.loaded)
 			return
 		}
@@ -60,7 +61,7 @@ func (a *analysis) run(in doctor.Cluster) {
 	}
 	a.update(func() { a.complete = true })
 	fixer := doctor.NewFixer(in, fix.ApplyStep)
-	for _, severity := range []doctor.Severity{doctor.Error, doctor.Warning, doctor.Note} { // the number of trials is limited
+	for _, severity := range []finding.Severity{finding.Error, finding.Warning, finding.Note} { // the number of trials is limited
 		for i, f := range found {
 			if f.Severity != severity {
 				continue
@@ -88,7 +89,7 @@ func (a *analysis) cluster() doctor.Cluster {
 
 // wait returns the findings once the analysis is done, or those found so far at the deadline. finished is false if a
 // check is missing.
-func (a *analysis) wait(ctx context.Context, deadline <-chan time.Time) (findings []doctor.Finding, finished bool) {
+func (a *analysis) wait(ctx context.Context, deadline <-chan time.Time) (findings []finding.Finding, finished bool) {
 	<-a.loaded
 	select {
 	case <-a.done:

@@ -17,6 +17,7 @@ import (
 	"gpcs/internal/cib/store"
 	"gpcs/internal/conf"
 	"gpcs/internal/status/doctor"
+	"gpcs/internal/status/finding"
 	"gpcs/internal/status/nodestate"
 )
 
@@ -87,14 +88,14 @@ func (e *Checkup) Run(ctx context.Context) (doctor.Report, error) {
 
 // probeNetwork sets the field Probe of the nodes that have reported their facts. It returns a note for each of those
 // nodes that did not complete the test.
-func probeNetwork(ctx context.Context, nodes []doctor.Node, targets map[string]*client.Target, request api.ProbeRequest) []doctor.Finding {
+func probeNetwork(ctx context.Context, nodes []doctor.Node, targets map[string]*client.Target, request api.ProbeRequest) []finding.Finding {
 	responding := map[string]*client.Target{}
 	for _, n := range nodes {
 		if n.Facts != nil {
 			responding[n.Name] = targets[n.Name]
 		}
 	}
-	var notes []doctor.Finding
+	var notes []finding.Finding
 	probes := rollout.ProbeNetwork(ctx, responding, request)
 	for i, n := range nodes {
 		if nodes[i].Probe = probes[n.Name]; n.Facts != nil && probes[n.Name] == nil {
@@ -119,7 +120,7 @@ func (e *Checkup) collectFacts(ctx context.Context) ([]doctor.Node, error) {
 		requests.Go(func() { nodes[i], _ = requestFacts(ctx, e.targets[name]) })
 	}
 	requests.Wait()
-	if local.Failure == doctor.NodeNotAuthenticated || localErr != nil && e.delegated {
+	if local.Failure == finding.NodeNotAuthenticated || localErr != nil && e.delegated {
 		return nil, errors.New(client.Reason(localErr))
 	}
 	if local.Facts != nil {
@@ -138,20 +139,20 @@ func requestFacts(ctx context.Context, t *client.Target) (doctor.Node, error) {
 	if err == nil {
 		return n, nil
 	}
-	n.Failure, n.Reason = doctor.NodeUnreachable, client.Reason(err)
+	n.Failure, n.Reason = finding.NodeUnreachable, client.Reason(err)
 	var failure *client.Failure
 	switch {
 	case !errors.As(err, &failure):
 	case failure.Status == http.StatusNotFound:
-		n.Failure, n.Reason = doctor.NodeTooOld, "its daemon does not support 'pcs doctor'"
+		n.Failure, n.Reason = finding.NodeTooOld, "its daemon does not support 'pcs doctor'"
 	case failure.Layer == client.LayerName:
-		n.Failure = doctor.NameUnresolved
+		n.Failure = finding.NameUnresolved
 	case failure.Layer == client.LayerToken && acceptsToken(ctx, t):
-		n.Failure, n.Reason = doctor.NodeRunsCorosync, "its daemon is pcsd, which accepts the token but lacks the API of gpcs"
+		n.Failure, n.Reason = finding.NodeRunsCorosync, "its daemon is pcsd, which accepts the token but lacks the API of gpcs"
 	case failure.Layer == client.LayerToken:
-		n.Failure, n.Reason = doctor.NodeNotAuthenticated, "the token is missing or was revoked"
+		n.Failure, n.Reason = finding.NodeNotAuthenticated, "the token is missing or was revoked"
 	case failure.Layer == client.LayerPin, failure.Layer == client.LayerPermission:
-		n.Failure = doctor.NodeNotAuthenticated
+		n.Failure = finding.NodeNotAuthenticated
 	}
 	return n, err
 }

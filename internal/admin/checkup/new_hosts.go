@@ -11,12 +11,13 @@ import (
 	"gpcs/internal/api/client"
 	"gpcs/internal/conf"
 	"gpcs/internal/status/doctor"
+	"gpcs/internal/status/finding"
 )
 
 // NewHosts returns the findings about hosts that are to form a cluster, and about the network between them. A host
 // without addresses gets the address that "pcs cluster setup" would choose. Hosts that are not in known-hosts are
 // reported, and neither this node nor the other hosts contact them.
-func NewHosts(ctx context.Context, env *rollout.Env, hosts []conf.NewNode, now func() time.Time) ([]doctor.Finding, error) {
+func NewHosts(ctx context.Context, env *rollout.Env, hosts []conf.NewNode, now func() time.Time) ([]finding.Finding, error) {
 	limited, cancel := context.WithTimeout(ctx, factsTimeout)
 	defer cancel()
 	nodes, targets := make([]doctor.Node, len(hosts)), map[string]*client.Target{}
@@ -25,7 +26,7 @@ func NewHosts(ctx context.Context, env *rollout.Env, hosts []conf.NewNode, now f
 	for i, host := range env.DefaultAddresses(hosts, false) {
 		known, isKnown := env.Known.Hosts[host.Name]
 		if !isKnown {
-			nodes[i] = doctor.Node{Name: host.Name, Failure: doctor.NodeNotAuthenticated, Reason: "this node has no token for the host"}
+			nodes[i] = doctor.Node{Name: host.Name, Failure: finding.NodeNotAuthenticated, Reason: "this node has no token for the host"}
 			continue
 		}
 		target := env.Peers.Host(host.Name, known)

@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
 	"gpcs/internal/status/doctor"
+	"gpcs/internal/status/finding"
 )
 
 // readinessTimeout is how long a checkup waits for the nodes' resource agents, in addition to doctorTimeout.
@@ -17,7 +18,7 @@ const readinessTimeout = (api.MaxReadinessS + 2) * time.Second
 
 // checkReadiness makes each node that runs cluster services test its resources. It stores the results in nodes, and
 // returns the findings.
-func (e *Checkup) checkReadiness(ctx context.Context, nodes []doctor.Node) []doctor.Finding {
+func (e *Checkup) checkReadiness(ctx context.Context, nodes []doctor.Node) []finding.Finding {
 	ctx, cancel := context.WithTimeout(ctx, readinessTimeout)
 	defer cancel()
 	var requests sync.WaitGroup

@@ -82,7 +82,7 @@ func heldWarnings(before, after *cib.Document, is *model.Cluster, now time.Time)
 			list = append(list, report.NewWarning("RESOURCES_STILL_ON_NODE", fmt.Sprintf("Node '%s' was lost with %s, and has not been "+
 				"fenced. If it is still running, the cluster starts a second instance. Power the node off", r.Node, resourceList(r.IDs()))))
 		case n.KeepsResources:
-			list = append(list, report.NewWarning("RESOURCES_STILL_ON_NODE", "Some resources stay unmanaged. "+status.LeftRunningText(r)))
+			list = append(list, report.NewWarning("RESOURCES_STILL_ON_NODE", "Some resources stay unmanaged. "+status.LeftRunning(r).Warning()))
 		}
 	}
 	return list
@@ -181,7 +181,7 @@ func CheckNodesRemovable(ctx context.Context, env Env, nodes []string, force boo
 	})
 	for _, r := range leftRunningRecords(ctx, env) {
 		if !r.IsLost && slices.Contains(nodes, r.Node) {
-			reports = append(reports, report.NewOverridable("RESOURCES_STILL_ON_NODE", status.LeftRunningText(r)+
+			reports = append(reports, report.NewOverridable("RESOURCES_STILL_ON_NODE", status.LeftRunning(r).Warning()+
 				". The cluster would otherwise start a second instance", report.Force, force))
 		}
 	}

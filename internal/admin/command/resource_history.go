@@ -77,7 +77,7 @@ func (r ForgetHistory) warnOfAbsentNodes(ctx context.Context, env Env) {
 	for _, record := range leftrunning.Absent(doc) {
 		if r.Node == "" || r.Node == record.Node {
 			env.Report(report.NewWarning("RESOURCES_STILL_ON_NODE",
-				"The history of an offline node's active resources is kept. "+status.LeftRunningText(record)))
+				"The history of an offline node's active resources is kept. "+status.LeftRunning(record).Warning()))
 		}
 	}
 }

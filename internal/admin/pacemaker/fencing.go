@@ -12,6 +12,7 @@ import (
 	"gpcs/internal/cib/cause"
 	"gpcs/internal/fence"
 	"gpcs/internal/status"
+	"gpcs/internal/status/finding"
 )
 
 // ParseFencingHistory returns the events in the XML output of "stonith_admin --history", oldest first.
@@ -49,7 +50,7 @@ func ParseFencingHistory(output string) ([]fence.Record, error) {
 
 // FencingProblems describes each node whose last fencing is in progress or has failed. It omits the unclean nodes and unfencing,
 // which the explanations cover.
-func FencingProblems(v *status.View) (texts []string) {
+func FencingProblems(v *status.View) (found []finding.Finding) {
 	isDescribed := map[string]bool{}
 	for _, n := range v.Nodes {
 		isDescribed[n.Name] = n.Unclean
@@ -58,12 +59,13 @@ func FencingProblems(v *status.View) (texts []string) {
 		switch {
 		case isDescribed[r.Target], r.Action == fence.On:
 		case r.State == fence.StatePending:
-			texts = append(texts, fmt.Sprintf("%s is being fenced, on the request of %s on %s", r.Target, r.Client, r.Origin))
+			found = append(found, finding.FencingPending.Warningf("%s is being fenced, on the request of %s on %s", r.Target, r.Client, r.Origin))
 		case r.State == fence.Failed:
-			texts = append(texts, fmt.Sprintf("The last attempt to fence %s failed at %s (%s). Fix the cause, then run 'pcs stonith history cleanup %[1]s'",
-				r.Target, time.UnixMilli(r.CompletedMS).In(v.Now.Location()).Format(time.DateTime), r.FailureText()))
+			found = append(found, finding.FencingFailed.Warningf("The last attempt to fence %s failed", r.Target).
+				Continued(" at %s (%s). Fix the cause, then run 'pcs stonith history cleanup %s'",
+					time.UnixMilli(r.CompletedMS).In(v.Now.Location()).Format(time.DateTime), r.FailureText(), r.Target))
 		}
 		isDescribed[r.Target] = true
 	}
-	return texts
+	return found
 }

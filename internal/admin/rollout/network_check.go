@@ -14,6 +14,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/conf"
 	"gpcs/internal/status/doctor"
+	"gpcs/internal/status/finding"
 )
 
 const (
@@ -120,7 +121,7 @@ func (e *Env) WarnAboutNetwork(ctx context.Context, members, involved []string) 
 		nodes = append(nodes, doctor.Node{Name: name, Probe: results[name]})
 	}
 	for _, f := range doctor.Merge(doctor.CheckNetwork(nodes)) {
-		if f.Severity != doctor.Note {
+		if f.Severity != finding.Note {
 			e.Report(report.NewWarning("NETWORK_CHECK_FAILED", f.Summary+": "+strings.Join(f.Evidence, "; ")+". Fix: "+f.Fix).
 				With(report.Payload{"finding": f.Code, "node_list": f.Nodes}))
 		}

@@ -15,6 +15,7 @@ import (
 	"gpcs/internal/conf"
 	"gpcs/internal/conf/ignored"
 	"gpcs/internal/status"
+	"gpcs/internal/status/finding"
 	"gpcs/internal/status/nodestate"
 	"gpcs/internal/status/replication"
 )
@@ -207,9 +208,9 @@ func Show(ctx context.Context, c *console.Call, r command.ShowStatus) error {
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "Cluster name: %s\n", name)
-	warnings := append(status.WarningTexts(nodestate.Warnings(c.Root, s.State, s.Doc, view)), replication.Warnings(view.Databases)...)
+	warnings := append(finding.Warnings(nodestate.Warnings(c.Root, s.State, s.Doc, view)), replication.Warnings(view.Databases)...)
 	if s.Live && s.State.Running {
-		warnings = append(status.WarningTexts(nodestate.ServiceWarnings(s.State, s.Doc, s.Now)), warnings...)
+		warnings = append(finding.Warnings(nodestate.ServiceWarnings(s.State, s.Doc, s.Now)), warnings...)
 	}
 	if text := ignored.Summary(console.OptionsWithoutEffect(s.Doc, cluster)); text != "" && !s.Pacemaker {
 		warnings = append(warnings, text)

@@ -160,6 +160,6 @@ func (s *Server) buildStatus(doc *cib.Document, state api.State, user auth.User,
 			return nil, err
 		}
 	}
-	g.Problems = dashboard.Problems(overview.Problems, nodestate.Warnings(s.Root, g.State, visible, overview.Status), g.State)
+	g.Problems = dashboard.Problems(overview.Findings, nodestate.Warnings(s.Root, g.State, visible, overview.Status), g.State)
 	return g, nil
 }

@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
+	"gpcs/internal/status/finding"
 )
 
 // AcceptedSetID is the ID of the cluster property set that records the accepted findings. The name of each pair is an
@@ -15,20 +16,21 @@ const AcceptedSetID = "gpcs-accepted-findings"
 
 // Acceptance identifies a finding for one resource or node. Object is empty for a finding about the whole cluster.
 type Acceptance struct {
-	Code   Code
+	Code   finding.Code
 	Object string
 }
 
 // ClusterWideCodes lists the codes of the findings that can be about the whole cluster, and then have no object.
-var ClusterWideCodes = []Code{
-	Failback, FenceRace, FencingDisabled, Maintenance, NodeUnknown, OptionIgnored, QuorumIgnored, RecoveryLimited,
-	RecoveryUnsafe, RuleIneffective, TimeoutUnsafe, VotesMismatch,
+var ClusterWideCodes = []finding.Code{
+	finding.Failback, finding.FenceRace, finding.FencingDisabled, finding.Maintenance, finding.NodeUnknown, finding.OptionIgnored,
+	finding.QuorumIgnored, finding.RecoveryLimited,
+	finding.RecoveryUnsafe, finding.RuleIneffective, finding.TimeoutUnsafe, finding.VotesMismatch,
 }
 
 // ParseAcceptance parses CODE or CODE:OBJECT. It returns false if the code is unknown.
 func ParseAcceptance(text string) (Acceptance, bool) {
 	code, object, _ := strings.Cut(text, ":")
-	return Acceptance{Code(code), object}, slices.Contains(Codes, Code(code))
+	return Acceptance{finding.Code(code), object}, slices.Contains(finding.DoctorCodes, finding.Code(code))
 }
 
 // String returns the form that ParseAcceptance reads.
@@ -63,8 +65,8 @@ func AcceptedSet(doc *cib.Document) *cib.Element {
 }
 
 // split returns the objects for which f is not accepted, and the reasons for the others.
-func (all acceptances) split(f Finding) (rest, reasons []string) {
-	for _, object := range f.objects() {
+func (all acceptances) split(f finding.Finding) (rest, reasons []string) {
+	for _, object := range f.Subjects() {
 		if reason := all[Acceptance{f.Code, object}.Key()]; reason != "" {
 			reasons = appendNew(reasons, reason)
 		} else {
@@ -75,22 +77,22 @@ func (all acceptances) split(f Finding) (rest, reasons []string) {
 }
 
 // unused returns a note for each acceptance that matches none of the findings.
-func (all acceptances) unused(findings []Finding) (notes []Finding) {
+func (all acceptances) unused(findings []finding.Finding) (notes []finding.Finding) {
 	for _, key := range slices.Sorted(maps.Keys(all)) {
 		a, _ := ParseAcceptance(strings.TrimPrefix(key, keyPrefix))
-		if slices.ContainsFunc(findings, func(f Finding) bool { return f.Code == a.Code && slices.Contains(f.objects(), a.Object) }) {
+		if slices.ContainsFunc(findings, func(f finding.Finding) bool { return f.Code == a.Code && slices.Contains(f.Subjects(), a.Object) }) {
 			continue
 		}
-		f := newFinding(Note, a.Code, "Not found at present, but it would not be reported").withEvidence("the CIB records that it is accepted").
-			withFix("pcs doctor --unaccept %s", shellWord(a.String()))
-		if slices.ContainsFunc(findings, func(f Finding) bool { return f.Code == a.Code && slices.Contains(f.objects(), "") }) {
-			f = newFinding(Note, a.Code, "The acceptance for %s has no effect, because the finding is about the whole cluster", a.Object).
-				withEvidence("only 'pcs doctor --accept %s' accepts that finding", a.Code).withFix("pcs doctor --unaccept %s", shellWord(a.String()))
+		f := finding.New(finding.Note, a.Code, "Not found at present, but it would not be reported").WithEvidence("the CIB records that it is accepted").
+			WithFix("pcs doctor --unaccept %s", shellWord(a.String()))
+		if slices.ContainsFunc(findings, func(f finding.Finding) bool { return f.Code == a.Code && slices.Contains(f.Subjects(), "") }) {
+			f = finding.New(finding.Note, a.Code, "The acceptance for %s has no effect, because the finding is about the whole cluster", a.Object).
+				WithEvidence("only 'pcs doctor --accept %s' accepts that finding", a.Code).WithFix("pcs doctor --unaccept %s", shellWord(a.String()))
 		}
-		if i := slices.IndexFunc(findings, func(f Finding) bool { return f.Code == a.Code && slices.Contains(f.Nodes, a.Object) }); i >= 0 {
-			f = newFinding(Note, a.Code, "The acceptance for %s has no effect, because the finding is about a resource", a.Object).
-				withEvidence("only 'pcs doctor --accept %s' accepts that finding", acceptancesOf(findings[i])).
-				withFix("pcs doctor --unaccept %s", shellWord(a.String()))
+		if i := slices.IndexFunc(findings, func(f finding.Finding) bool { return f.Code == a.Code && slices.Contains(f.Nodes, a.Object) }); i >= 0 {
+			f = finding.New(finding.Note, a.Code, "The acceptance for %s has no effect, because the finding is about a resource", a.Object).
+				WithEvidence("only 'pcs doctor --accept %s' accepts that finding", acceptancesOf(findings[i])).
+				WithFix("pcs doctor --unaccept %s", shellWord(a.String()))
 		}
 		f.Objects, f.Reason = strings.Fields(a.Object), all[key]
 		notes = append(notes, f)
@@ -99,9 +101,9 @@ func (all acceptances) unused(findings []Finding) (notes []Finding) {
 }
 
 // acceptancesOf returns the argument of --accept that accepts f.
-func acceptancesOf(f Finding) string {
+func acceptancesOf(f finding.Finding) string {
 	var list []string
-	for _, object := range f.objects() {
+	for _, object := range f.Subjects() {
 		list = append(list, Acceptance{f.Code, object}.String())
 	}
 	return shellWord(strings.Join(list, ","))

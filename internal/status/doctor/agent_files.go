@@ -1,9 +1,12 @@
 package doctor
 
-import "gpcs/internal/api"
+import (
+	"gpcs/internal/api"
+	"gpcs/internal/status/finding"
+)
 
 // checkAgentFiles finds the agents whose files differ between the nodes. All nodes must have facts.
-func checkAgentFiles(nodes []Node) (found []Finding) {
+func checkAgentFiles(nodes []Node) (found []finding.Finding) {
 	var agents []api.FileFact
 	digests, keys := map[string]*variants{}, []string{}
 	for _, n := range nodes {
@@ -17,8 +20,8 @@ func checkAgentFiles(nodes []Node) (found []Finding) {
 	}
 	for _, a := range agents {
 		if len(digests[a.Path].values) > 1 && len(keys) == 1 { // the digests depend on the cluster key
-			f := newFinding(Warning, AgentDiffers, "The agent %s differs between the nodes", a.Path).forResource(a.Resource)
-			found = append(found, digests[a.Path].describe(f, true).withFix("install the same version of the agent on all nodes"))
+			f := finding.AgentDiffers.Warningf("The agent %s differs between the nodes", a.Path).ForResource(a.Resource)
+			found = append(found, digests[a.Path].describe(f, true).WithFix("install the same version of the agent on all nodes"))
 		}
 	}
 	return found

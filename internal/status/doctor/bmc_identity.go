@@ -7,6 +7,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/fence"
+	"gpcs/internal/status/finding"
 )
 
 // A BMC reports the GUID of its machine, which Linux shows as the product UUID. Some BMCs report an unrelated GUID, and some
@@ -39,8 +40,8 @@ func guidSpellings(guid string) []string {
 
 // checkBMCIdentities finds the devices whose BMC belongs to another node than their target. A BMC that matches no
 // node is noted only if this cluster's hardware is known to report usable GUIDs.
-func checkBMCIdentities(nodes []Node) (found []Finding) {
-	var unmatched []Finding
+func checkBMCIdentities(nodes []Node) (found []finding.Finding) {
+	var unmatched []finding.Finding
 	hasMatch := false
 	for _, reporter := range nodes {
 		for _, bmc := range reporter.Readiness.BMCs {
@@ -51,13 +52,13 @@ func checkBMCIdentities(nodes []Node) (found []Finding) {
 				if !slices.ContainsFunc(nodes, func(n Node) bool { return n.Name == bmc.Target && n.Facts != nil }) {
 					continue // the target may be rebooting, and then has not said what its GUID is
 				}
-				unmatched = append(unmatched, newFinding(Note, FenceWrongMachine, "The fence device %s is not known to control %s", bmc.Device, bmc.Target).
-					forResource(bmc.Device).withEvidence("its BMC reports the system GUID %s, which identifies no node, although other BMCs identify theirs", bmc.GUID).
-					withFix("check the parameter ip; see: pcs stonith config %s", bmc.Device))
+				unmatched = append(unmatched, finding.FenceWrongMachine.Notef("The fence device %s is not known to control %s", bmc.Device, bmc.Target).
+					ForResource(bmc.Device).WithEvidence("its BMC reports the system GUID %s, which identifies no node, although other BMCs identify theirs", bmc.GUID).
+					WithFix("check the parameter ip; see: pcs stonith config %s", bmc.Device))
 			default:
-				found = append(found, newFinding(Error, FenceWrongMachine, "The fence device %s would switch off %s instead of %s", bmc.Device, owner, bmc.Target).
-					forResource(bmc.Device).onNodes(bmc.Target, owner).withEvidence("its BMC reports the system GUID of %s", owner).
-					withFix("set the parameter ip of %s to the address of the BMC of %s; see: pcs stonith config %[1]s", bmc.Device, bmc.Target))
+				found = append(found, finding.FenceWrongMachine.Errorf("The fence device %s would switch off %s instead of %s", bmc.Device, owner, bmc.Target).
+					ForResource(bmc.Device).OnNodes(bmc.Target, owner).WithEvidence("its BMC reports the system GUID of %s", owner).
+					WithFix("set the parameter ip of %s to the address of the BMC of %s; see: pcs stonith config %[1]s", bmc.Device, bmc.Target))
 			}
 		}
 	}

@@ -9,7 +9,9 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/conf"
 	"gpcs/internal/fence"
+	"gpcs/internal/status"
 	"gpcs/internal/status/explain"
+	"gpcs/internal/status/finding"
 )
 
 // Cluster is the input of the checks that concern the whole cluster.
@@ -26,12 +28,12 @@ type Cluster struct {
 
 // CheckConfiguration returns the findings about fencing, quorum, timeouts, constraints and the state of the resources.
 // Their fixes contain no commands that change the CIB until Fixer.Offer has tried them.
-func CheckConfiguration(in Cluster) []Finding { return analyze(in).findings }
+func CheckConfiguration(in Cluster) []finding.Finding { return analyze(in).findings }
 
 // analysis is the result of the checks of one CIB.
 type analysis struct {
 	in       Cluster
-	findings []Finding
+	findings []finding.Finding
 	status   *explain.Assessment // nil for a stopped cluster
 }
 
@@ -39,7 +41,7 @@ func analyze(in Cluster) *analysis {
 	a := &analysis{in: in}
 	c, err := model.Unpack(in.CIB, in.Now.Unix())
 	if err != nil {
-		a.findings = []Finding{Incomplete("cannot read the CIB: " + err.Error())}
+		a.findings = []finding.Finding{Incomplete("cannot read the CIB: " + err.Error())}
 		return a
 	}
 	a.findings = slices.Concat(checkFencing(in, c), checkQuorum(in, c), checkOperations(c), checkOverrides(in, c), checkConstraints(c), checkSettings(in, c))
@@ -50,7 +52,7 @@ func analyze(in Cluster) *analysis {
 	if a.status, err = explain.Assess(in.CIB, in.Now); err != nil {
 		a.findings = append(a.findings, Incomplete("the scheduler failed: "+err.Error()))
 	} else {
-		a.findings = slices.Concat(a.findings, checkStatus(c, a.status.Problems), checkWeaknesses(c))
+		a.findings = slices.Concat(a.findings, checkStatus(c, a.status.Diagnoses), status.Weaknesses(c))
 	}
 	a.findings = append(a.findings, checkReplication(c, a.findings)...)
 	return a

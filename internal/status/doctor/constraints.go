@@ -8,6 +8,7 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/status/explain"
+	"gpcs/internal/status/finding"
 	"gpcs/internal/status/remedy"
 )
 
@@ -119,29 +120,29 @@ func readMandatory(c *model.Cluster) *mandatory {
 	return m
 }
 
-func checkConstraints(c *model.Cluster) []Finding {
+func checkConstraints(c *model.Cluster) []finding.Finding {
 	m := readMandatory(c)
-	var found []Finding
+	var found []finding.Finding
 	var reported []string                         // constraints in cycles that have already been reported
 	for _, p := range slices.Backward(m.orders) { // the newest constraint is the most likely mistake
 		if path := m.before.findPath(p.to, p.from); path != nil && !slices.Contains(reported, p.id) {
 			reported = append(reported, sources(path)...)
-			found = append(found, newFinding(Error, OrderCycle, "The start order of %s and %s forms a cycle", p.from, p.to).forResource(p.to).
-				withEvidence("%s contradicts %s", p.id, joinNames(sources(path))).about(p.id).withRemedy(deleteIfWrong(p.id)))
+			found = append(found, finding.OrderCycle.Errorf("The start order of %s and %s forms a cycle", p.from, p.to).ForResource(p.to).
+				WithEvidence("%s contradicts %s", p.id, joinNames(sources(path))).About(p.id).WithRemedy(deleteIfWrong(p.id)))
 		}
 	}
 	for _, p := range m.apart {
 		if path := m.together.findPath(p.from, p.to); path != nil {
-			found = append(found, newFinding(Error, ColocationConflict, "%s is both colocated and anti-colocated with %s", p.from, p.to).forResource(p.from).
-				withEvidence("%s contradicts %s", p.id, joinNames(sources(path))).about(p.id).withRemedy(deleteIfWrong(p.id)))
+			found = append(found, finding.ColocationConflict.Errorf("%s is both colocated and anti-colocated with %s", p.from, p.to).ForResource(p.from).
+				WithEvidence("%s contradicts %s", p.id, joinNames(sources(path))).About(p.id).WithRemedy(deleteIfWrong(p.id)))
 		}
 	}
 	return append(found, checkLocations(c)...)
 }
 
 // checkLocations finds resources that are both pinned to and banned from a node, or that no node may run.
-func checkLocations(c *model.Cluster) []Finding {
-	var found []Finding
+func checkLocations(c *model.Cluster) []finding.Finding {
+	var found []finding.Finding
 	index := indexLocations(c)
 	for _, top := range c.Resources {
 		// Rules are omitted, because their result changes with time and with node attributes.
@@ -155,14 +156,14 @@ func checkLocations(c *model.Cluster) []Finding {
 			bans, banned = append(bans, ban.ID), appendNew(banned, node.Name)
 			for _, pin := range fixed {
 				if pin.Nodes[0].Node == node && pin.Nodes[0].Score >= model.Infinity {
-					found = append(found, newFinding(Warning, LocationConflict, "%s is both pinned to and banned from %s", top.ID, node.Name).
-						forResource(top.ID).withEvidence("%s overrides %s", ban.ID, pin.ID).about(ban.ID).withRemedy(removeMove(top.ID, ban.ID, pin.ID)))
+					found = append(found, finding.LocationConflict.Warningf("%s is both pinned to and banned from %s", top.ID, node.Name).
+						ForResource(top.ID).WithEvidence("%s overrides %s", ban.ID, pin.ID).About(ban.ID).WithRemedy(removeMove(top.ID, ban.ID, pin.ID)))
 				}
 			}
 		}
 		if len(bans) > 0 && len(banned) == len(c.Nodes) && !top.IsFenceDevice {
-			found = append(found, newFinding(Error, LocationConflict, "%s is banned from every node", top.ID).forResource(top.ID).
-				withEvidence("the bans are %s", joinNames(bans)).withRemedy(removeMove(top.ID, bans...)))
+			found = append(found, finding.LocationConflict.Errorf("%s is banned from every node", top.ID).ForResource(top.ID).
+				WithEvidence("the bans are %s", joinNames(bans)).WithRemedy(removeMove(top.ID, bans...)))
 		}
 	}
 	return found

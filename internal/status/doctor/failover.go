@@ -8,6 +8,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/status/explain"
+	"gpcs/internal/status/finding"
 	"gpcs/internal/status/remedy"
 )
 
@@ -15,14 +16,16 @@ import (
 // stopped. It assumes that quorum is kept and that fencing succeeds, which CheckConfiguration covers. For a stopped
 // cluster, it first simulates a start of all nodes. Each node takes several scheduler runs, so the findings are yielded
 // one by one and a caller with a deadline can stop early.
-func CheckFailover(in Cluster) iter.Seq[Finding] { return simulateLosses(in, in.Corosync.NodeNames()) }
+func CheckFailover(in Cluster) iter.Seq[finding.Finding] {
+	return simulateLosses(in, in.Corosync.NodeNames())
+}
 
-func checkLosses(in Cluster, nodes []string) []Finding {
+func checkLosses(in Cluster, nodes []string) []finding.Finding {
 	return slices.Collect(simulateLosses(in, nodes))
 }
 
-func simulateLosses(in Cluster, nodes []string) iter.Seq[Finding] {
-	return func(yield func(Finding) bool) {
+func simulateLosses(in Cluster, nodes []string) iter.Seq[finding.Finding] {
+	return func(yield func(finding.Finding) bool) {
 		members := in.Corosync.NodeNames()
 		if len(members) < 2 || in.State != nil && !in.State.View.Quorate {
 			return
@@ -55,7 +58,7 @@ func simulateLosses(in Cluster, nodes []string) iter.Seq[Finding] {
 }
 
 // checkLoss simulates the loss of a node. It returns a finding and true if resources would stay stopped. It modifies doc.
-func checkLoss(in Cluster, doc *cib.Document, before *model.Cluster, node string) (Finding, bool) {
+func checkLoss(in Cluster, doc *cib.Document, before *model.Cluster, node string) (finding.Finding, bool) {
 	explain.NodesOff([]string{node})(doc, in.Now)
 	after, err := explain.Settle(doc, in.Now.Unix())
 	if err != nil {
@@ -87,25 +90,25 @@ func checkLoss(in Cluster, doc *cib.Document, before *model.Cluster, node string
 		}
 	}
 	if len(lost) == 0 {
-		return Finding{}, false
+		return finding.Finding{}, false
 	}
-	f := newFinding(Warning, NoFailoverTarget, "If %s is lost, no node can run %s", node, joinNames(lost)).onNodes(node).forResource(lost[0])
-	f.resources = lost
+	f := finding.NoFailoverTarget.Warningf("If %s is lost, no node can run %s", node, joinNames(lost)).OnNodes(node).ForResource(lost[0])
+	f.Resources = lost
 	advice := remedy.Advise("if %s should fail over, allow it on another node; if not, run: pcs doctor --accept %s --reason TEXT",
 		lost[0], acceptancesOf(f))
 	if in.Pacemaker { // an acceptance is stored in the CIB
 		advice = remedy.Advise("if %s should fail over, allow it on another node; if not, use: pcs doctor --ignore %s", lost[0], acceptancesOf(f))
 	}
 	if len(first) == 0 {
-		return f.withEvidence("the scheduler finds no other node for %s", lost[0]).withRemedy(advice), true
+		return f.WithEvidence("the scheduler finds no other node for %s", lost[0]).WithRemedy(advice), true
 	}
 	// A constraint that the administrator wrote may well be meant to prevent the failover.
 	if root := explain.RootCause(first); root.Kind.IsFault() || root.Kind == explain.Capacity || strings.HasPrefix(root.Subject, "cli-") {
 		advice = root.Undo.Or(advice)
 	}
-	f = f.withCauses(lost[0]+": ", first)
+	f = withCauses(f, lost[0]+": ", first)
 	f.Evidence = append(f.Evidence, others...)
-	return f.withRemedy(advice), true
+	return f.WithRemedy(advice), true
 }
 
 // isReportedElsewhere reports whether a cause that prevents a failover is a chosen state or a node that is down. Those

@@ -12,19 +12,20 @@ import (
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/fence"
+	"gpcs/internal/status/finding"
 	"gpcs/internal/status/remedy"
 )
 
-func checkFencing(in Cluster, c *model.Cluster) []Finding {
+func checkFencing(in Cluster, c *model.Cluster) []finding.Finding {
 	members := in.Corosync.NodeNames()
 	if len(members) < 2 {
 		return nil
 	}
 	if !c.Config.Fencing {
 		name := fencingProperty(in.CIB, "enabled")
-		return []Finding{newFinding(Warning, FencingDisabled, "Fencing is disabled, so a node that stops responding can corrupt shared data").
-			withEvidence("%s is false", name).
-			withRemedy(remedy.After("test the fence devices, then run", remedy.SetProperty{Name: name, Value: "true"}).
+		return []finding.Finding{finding.FencingDisabled.Warningf("Fencing is disabled, so a node that stops responding can corrupt shared data").
+			WithEvidence("%s is false", name).
+			WithRemedy(remedy.After("test the fence devices, then run", remedy.SetProperty{Name: name, Value: "true"}).
 				Or(remedy.Advise("%s", protectionAdvice(in))))}
 	}
 	targets := slices.Clone(members)
@@ -33,7 +34,7 @@ func checkFencing(in Cluster, c *model.Cluster) []Finding {
 			targets = append(targets, n.Name)
 		}
 	}
-	var found []Finding
+	var found []finding.Finding
 	for _, r := range fence.ReadinessOf(in.CIB, members, targets, nil, in.Now.Unix()) {
 		if r.Readiness == fence.Unfenceable {
 			found = append(found, unfenceable(c, r, targets))
@@ -41,26 +42,27 @@ func checkFencing(in Cluster, c *model.Cluster) []Finding {
 	}
 	for _, d := range in.FenceTests {
 		for _, node := range d.ReportsOff() {
-			found = append(found, newFinding(Error, FenceWrongMachine, "The fence device %s reports that %s is off, so it would not stop that node", d.Device, node).
-				forResource(d.Device).onNodes(node).withEvidence("%s is a running member, and the agent skips the power-off of a machine that it regards as off", node).
-				withFix("correct the address or the plug with 'pcs stonith update %s'", d.Device))
+			found = append(found, finding.FenceWrongMachine.Errorf("The fence device %s reports that %s is off, so it would not stop that node",
+				d.Device, node).
+				ForResource(d.Device).OnNodes(node).WithEvidence("%s is a running member, and the agent skips the power-off of a machine that it regards as off", node).
+				WithFix("correct the address or the plug with 'pcs stonith update %s'", d.Device))
 		}
 		if !d.WorksNowhere() && len(d.OnlyTargets()) == 0 {
 			continue
 		}
-		f := newFinding(Error, FenceDeviceFailing, "The fence device %s fails on every node that would need to run it", d.Device).forResource(d.Device).
-			withFix("correct the device with 'pcs stonith update %s', then run: pcs stonith cleanup %s", d.Device, d.Device)
+		f := finding.FenceDeviceFailing.Errorf("The fence device %s fails on every node that would need to run it", d.Device).ForResource(d.Device).
+			WithFix("correct the device with 'pcs stonith update %s', then run: pcs stonith cleanup %s", d.Device, d.Device)
 		for _, n := range d.Nodes {
 			if n.Tested && n.Error != "" {
-				f = f.withEvidence("%s: %s%s", n.Node, n.Error, testAge(n.TriedMS, in.Now))
+				f = f.WithEvidence("%s: %s%s", n.Node, n.Error, testAge(n.TriedMS, in.Now))
 			}
 		}
 		found = append(found, f)
 	}
 	if timeout := c.Config.Duration("fencing-timeout"); timeout < minActionTimeout {
 		name := fencingProperty(in.CIB, "timeout")
-		found = append(found, newFinding(Warning, TimeoutUnsafe, "The fencing timeout is too short").about(name).withEvidence("%s is %v", name, timeout).
-			withRemedy(remedy.Run(remedy.SetProperty{Name: name, Value: "60s"}).Or(remedy.Advise("raise %s to 60s or more", name))))
+		found = append(found, finding.TimeoutUnsafe.Warningf("The fencing timeout is too short").About(name).WithEvidence("%s is %v", name, timeout).
+			WithRemedy(remedy.Run(remedy.SetProperty{Name: name, Value: "60s"}).Or(remedy.Advise("raise %s to 60s or more", name))))
 	}
 	return found
 }
@@ -96,9 +98,9 @@ func protectionAdvice(in Cluster) string {
 }
 
 // unfenceable returns the finding for a node that no device can fence. targets lists all nodes that need a device.
-func unfenceable(c *model.Cluster, r fence.TargetReadiness, targets []string) Finding {
-	f := newFinding(Error, NodeUnfenceable, "No device can fence %s, so its resources would not be recovered", r.Target).
-		onNodes(r.Target).withEvidence("%s", r.Reason)
+func unfenceable(c *model.Cluster, r fence.TargetReadiness, targets []string) finding.Finding {
+	f := finding.NodeUnfenceable.Errorf("No device can fence %s, so its resources would not be recovered", r.Target).
+		OnNodes(r.Target).WithEvidence("%s", r.Reason)
 	for _, device := range primitives(c) {
 		if !device.IsFenceDevice {
 			continue
@@ -111,8 +113,8 @@ func unfenceable(c *model.Cluster, r fence.TargetReadiness, targets []string) Fi
 					// The agent may know the machine by the listed name.
 					step.Values = step.Values.With("pcmk_host_map", r.Target+":"+listed)
 				}
-				return f.withEvidence("%s of %s has %s, but the node's name in the cluster is %s", name, id, listed, r.Target).
-					withRemedy(remedy.Run(step).Or(remedy.Advise("replace %s by %s in %s of %s", listed, r.Target, name, id)))
+				return f.WithEvidence("%s of %s has %s, but the node's name in the cluster is %s", name, id, listed, r.Target).
+					WithRemedy(remedy.Run(step).Or(remedy.Advise("replace %s by %s in %s of %s", listed, r.Target, name, id)))
 			}
 		}
 	}
@@ -122,17 +124,17 @@ func unfenceable(c *model.Cluster, r fence.TargetReadiness, targets []string) Fi
 		}
 		id, hosts := device.ConfiguredID(), strings.FieldsFunc(c.Params(device, nil).Get("pcmk_host_list"), isHostSeparator)
 		if device.TargetRole == model.RoleStopped && (len(hosts) == 0 || slices.Contains(hosts, r.Target)) {
-			return f.withEvidence("the device %s is disabled", id).
-				withRemedy(remedy.After("if it works, run", remedy.Enable{Resource: id, IsFenceDevice: true}).Or(remedy.Advise("repair and enable %s", id)))
+			return f.WithEvidence("the device %s is disabled", id).
+				WithRemedy(remedy.After("if it works, run", remedy.Enable{Resource: id, IsFenceDevice: true}).Or(remedy.Advise("repair and enable %s", id)))
 		}
 		if strangers := slices.DeleteFunc(hosts, func(name string) bool { return c.Node(name) != nil }); len(strangers) > 0 {
-			f = f.withEvidence("pcmk_host_list of %s has %s, which the cluster does not have as a node", id, joinNames(strangers))
+			f = f.WithEvidence("pcmk_host_list of %s has %s, which the cluster does not have as a node", id, joinNames(strangers))
 		}
 	}
 	if len(c.FenceDevices()) == 0 {
-		return f.withFix("create or enable a fence device for it: pcs stonith create ID AGENT pcmk_host_list=%s ...", shellWord(r.Target))
+		return f.WithFix("create or enable a fence device for it: pcs stonith create ID AGENT pcmk_host_list=%s ...", shellWord(r.Target))
 	}
-	return f.withFix("check the host lists, constraints and levels of the fence devices, or add a device: pcs stonith create ID AGENT pcmk_host_list=%s ...",
+	return f.WithFix("check the host lists, constraints and levels of the fence devices, or add a device: pcs stonith create ID AGENT pcmk_host_list=%s ...",
 		shellWord(r.Target))
 }
 

@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/fence"
+	"gpcs/internal/status/finding"
 )
 
 func TestCheckReservationKeys(t *testing.T) {
@@ -53,7 +54,7 @@ func TestCheckReservationKeys(t *testing.T) {
 		}
 		var got []string
 		for _, f := range CheckConfiguration(in) {
-			if f.Code != FenceKeyOutdated {
+			if f.Code != finding.FenceKeyOutdated {
 				continue
 			}
 			got = append(got, fmt.Sprintf("%s %s", f.Severity, joinNames(f.Nodes)))
@@ -78,7 +79,7 @@ func TestCheckReservationKeys_ChangedHostMap(t *testing.T) {
 			"action", fence.On, "state", fence.Success, "device", "mpath", "completed", fmt.Sprint(testNow.UnixMilli())))
 		var got []string
 		for _, f := range CheckConfiguration(in) {
-			if f.Code == FenceKeyOutdated {
+			if f.Code == finding.FenceKeyOutdated {
 				got = append(got, fmt.Sprintf("%s %s", f.Severity, joinNames(f.Nodes)))
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/fence"
+	"gpcs/internal/status/finding"
 )
 
 // UnlistedNodes returns the cluster nodes that cannot be fenced, because the devices that would be used do not list
@@ -40,8 +41,8 @@ func UnlistedNodes(doc *cib.Document, lists map[string][]string, now int64) []ap
 	return unlisted
 }
 
-func unlistedFinding(u api.UnlistedNode) Finding {
-	return newFinding(Error, NodeUnfenceable, "No device can fence %s, so its resources would not be recovered", u.Node).onNodes(u.Node).
-		withEvidence("%s does not list the node; it lists %s", u.Device, u.Listed).
-		withFix("set pcmk_host_map of %s, which maps each node to its name on the device: NODE:NAME;NODE:NAME", u.Device)
+func unlistedFinding(u api.UnlistedNode) finding.Finding {
+	return finding.NodeUnfenceable.Errorf("No device can fence %s, so its resources would not be recovered", u.Node).OnNodes(u.Node).
+		WithEvidence("%s does not list the node; it lists %s", u.Device, u.Listed).
+		WithFix("set pcmk_host_map of %s, which maps each node to its name on the device: NODE:NAME;NODE:NAME", u.Device)
 }

@@ -7,11 +7,12 @@ import (
 
 	"gpcs/internal/cib/model"
 	"gpcs/internal/fence"
+	"gpcs/internal/status/finding"
 )
 
 // checkUnusedDevices returns a note about the fence devices that no recorded fencing has used. A device that passes its
 // status test can still lack the permission to power off, or control the wrong machine.
-func checkUnusedDevices(in Cluster, c *model.Cluster) []Finding {
+func checkUnusedDevices(in Cluster, c *model.Cluster) []finding.Finding {
 	if in.Pacemaker || !c.Config.Fencing || len(in.Corosync.NodeNames()) < 2 {
 		return nil
 	}
@@ -28,14 +29,14 @@ func checkUnusedDevices(in Cluster, c *model.Cluster) []Finding {
 	if len(unused) == 0 {
 		return nil
 	}
-	f := newFinding(Note, FenceUntested, "There is no record that a node was fenced with %s", joinNames(unused)).
-		withEvidence("the cluster's fencing records show no successful reboot or power-off with these devices")
+	f := finding.FenceUntested.Notef("There is no record that a node was fenced with %s", joinNames(unused)).
+		WithEvidence("the cluster's fencing records show no successful reboot or power-off with these devices")
 	if fence.MayLackOlder(records) {
 		since := time.UnixMilli(records[0].CompletedMS).In(in.Now.Location()).Format(time.DateTime)
-		f = newFinding(Note, FenceUntested, "No node was fenced with %s since %s", joinNames(unused), since).
-			withEvidence("only the latest %d records were checked; 'pcs stonith ledger' lists older ones", len(records))
+		f = finding.FenceUntested.Notef("No node was fenced with %s since %s", joinNames(unused), since).
+			WithEvidence("only the latest %d records were checked; 'pcs stonith ledger' lists older ones", len(records))
 	}
-	f.resources = unused
-	return []Finding{f.withFix("when an outage is acceptable, test each device with 'pcs stonith fence NODE' " +
+	f.Resources = unused
+	return []finding.Finding{f.WithFix("when an outage is acceptable, test each device with 'pcs stonith fence NODE' " +
 		"or 'pcs cluster drill --scenarios fence'. Both reboot nodes")}
 }

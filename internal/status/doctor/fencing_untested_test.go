@@ -7,6 +7,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/fence"
+	"gpcs/internal/status/finding"
 )
 
 func TestCheckUnusedDevices(t *testing.T) {
@@ -36,7 +37,7 @@ func TestCheckUnusedDevices(t *testing.T) {
 		}
 		got := ""
 		for _, f := range checkUnusedDevices(in, c) {
-			if got += f.Summary; f.Severity != Note {
+			if got += f.Summary; f.Severity != finding.Note {
 				t.Errorf("%s: severity = %s, want a note, which does not change the exit status", test.name, f.Severity)
 			}
 		}

@@ -1,10 +1,10 @@
 package doctor
 
 import (
-	"cmp"
 	"slices"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/status/finding"
 	"gpcs/internal/status/remedy"
 )
 
@@ -32,11 +32,11 @@ func NewFixer(in Cluster, apply remedy.Applier) *Fixer {
 
 // Offer returns f with the first of its proposed commands that removes f, adds no other finding, stops no service and
 // changes nothing else. If there is none, the fix is an instruction.
-func (x *Fixer) Offer(f Finding) Finding {
-	if !f.remedy.NeedsTrial() {
+func (x *Fixer) Offer(f finding.Finding) finding.Finding {
+	if !f.Remedy.NeedsTrial() {
 		return f
 	}
-	return f.withRemedy(f.remedy.Offer(func(steps []remedy.Step) bool {
+	return f.WithRemedy(f.Remedy.Offer(func(steps []remedy.Step) bool {
 		after := x.outcome(steps)
 		return after != nil && !after.has(f)
 	}))
@@ -64,11 +64,14 @@ func (x *Fixer) outcome(steps []remedy.Step) *analysis {
 }
 
 // has reports whether the cluster of a still has the problem f.
-func (a *analysis) has(f Finding) bool {
-	if f.Code == NoFailoverTarget {
-		return slices.ContainsFunc(checkLosses(a.in, f.Nodes), func(other Finding) bool { return other.Code == CheckIncomplete || other.overlaps(f) })
+func (a *analysis) has(f finding.Finding) bool {
+	if f.Code == finding.NoFailoverTarget {
+		return slices.ContainsFunc(checkLosses(a.in, f.Nodes), func(other finding.Finding) bool {
+			return other.Code == finding.CheckIncomplete ||
+				overlaps(other, f)
+		})
 	}
-	return slices.ContainsFunc(a.findings, func(other Finding) bool { return other.overlaps(f) && other.subject == f.subject })
+	return slices.ContainsFunc(a.findings, func(other finding.Finding) bool { return overlaps(other, f) && other.Variant == f.Variant })
 }
 
 // isWorseThan reports whether a has a finding or a disruption that before does not have.
@@ -77,32 +80,24 @@ func (a *analysis) isWorseThan(before *analysis) bool {
 		return true
 	}
 	type key struct {
-		code   Code
+		code   finding.Code
 		object string
 	}
 	known := map[key]bool{}
 	for _, f := range before.findings {
-		for _, object := range f.objects() {
+		for _, object := range f.Subjects() {
 			known[key{f.Code, object}] = true
 		}
 	}
-	return slices.ContainsFunc(a.findings, func(f Finding) bool {
-		return (f.Severity != Note || f.Code == CheckIncomplete) &&
-			slices.ContainsFunc(f.objects(), func(object string) bool { return !known[key{f.Code, object}] })
+	return slices.ContainsFunc(a.findings, func(f finding.Finding) bool {
+		return (f.Severity != finding.Note || f.Code == finding.CheckIncomplete) &&
+			slices.ContainsFunc(f.Subjects(), func(object string) bool { return !known[key{f.Code, object}] })
 	})
 }
 
 // overlaps reports whether two findings have the same code and an object in common.
-func (f Finding) overlaps(other Finding) bool {
-	return f.Code == other.Code && intersect(f.objects(), other.objects())
-}
-
-// fallbackFix returns the fix of a finding for which no command is offered and no instruction exists.
-func (f Finding) fallbackFix() string {
-	if object := cmp.Or(f.objects()...); object != "" {
-		return "pcs why " + shellWord(object)
-	}
-	return "pcs status --full"
+func overlaps(f, other finding.Finding) bool {
+	return f.Code == other.Code && intersect(f.Subjects(), other.Subjects())
 }
 
 func intersect(a, b []string) bool {

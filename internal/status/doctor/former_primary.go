@@ -4,12 +4,15 @@ import (
 	"slices"
 
 	"gpcs/internal/cib/model"
+	"gpcs/internal/status/finding"
 	"gpcs/internal/status/remedy"
 )
 
 // spareReplacedPrimaries rewrites the findings whose fix would start a node that has to be rebuilt first.
-func spareReplacedPrimaries(in Cluster, findings []Finding) (out []Finding) {
-	startsNodes := func(f Finding) bool { return f.Code == NodeStopped || f.Code == NoQuorum && f.Severity == Error }
+func spareReplacedPrimaries(in Cluster, findings []finding.Finding) (out []finding.Finding) {
+	startsNodes := func(f finding.Finding) bool {
+		return f.Code == finding.NodeStopped || f.Code == finding.NoQuorum && f.Severity == finding.Error
+	}
 	if !slices.ContainsFunc(findings, startsNodes) {
 		return findings
 	}
@@ -27,19 +30,19 @@ func spareReplacedPrimaries(in Cluster, findings []Finding) (out []Finding) {
 	for _, f := range findings {
 		switch {
 		case !startsNodes(f) || replaced == nil:
-		case f.Code == NoQuorum:
-			f = f.withFix("fix the reported node and network problems, then start the missing nodes, except for %s", joinNames(replaced))
+		case f.Code == finding.NoQuorum:
+			f = f.WithFix("fix the reported node and network problems, then start the missing nodes, except for %s", joinNames(replaced))
 		default:
 			for _, node := range f.Nodes {
 				if isReplaced(node) {
-					out = append(out, f.onNodes(node).withFix("%s", remedy.Start(c, node)))
+					out = append(out, f.OnNodes(node).WithFix("%s", remedy.Start(c, node)))
 				}
 			}
 			others := slices.DeleteFunc(slices.Clone(f.Nodes), isReplaced)
 			if len(others) == 0 {
 				continue
 			}
-			f = f.onNodes(others...).withFix("pcs cluster start %s", shellWords(others))
+			f = f.OnNodes(others...).WithFix("pcs cluster start %s", shellWords(others))
 		}
 		out = append(out, f)
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/status/finding"
 )
 
 func TestNewReport_DoesNotStartReplacedPrimary(t *testing.T) {
@@ -17,7 +18,7 @@ func TestNewReport_DoesNotStartReplacedPrimary(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := NewReport(in, []Finding{newFinding(Warning, NodeStopped, "stopped").onNodes("a", "b").withFix("pcs cluster start a b")}).Findings
+	got := NewReport(in, []finding.Finding{finding.NodeStopped.Warningf("stopped").OnNodes("a", "b").WithFix("pcs cluster start a b")}).Findings
 	if len(got) != 2 || !strings.Contains(got[0].Fix, "replace its data") || got[1].Fix != "pcs cluster start b" {
 		t.Errorf("findings = %+v, want a rebuild of a and a start of b", got)
 	}

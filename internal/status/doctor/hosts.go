@@ -1,12 +1,14 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"gpcs/internal/api"
+	"gpcs/internal/status/finding"
 )
 
 // Node holds the responses of one cluster node to the requests of "pcs doctor".
@@ -14,7 +16,7 @@ type Node struct {
 	Name string
 	// Facts is nil if the request failed. Failure and Reason then say why.
 	Facts   *api.NodeFacts
-	Failure Code // NodeUnreachable, NameUnresolved, NodeNotAuthenticated or NodeTooOld
+	Failure finding.Code // NodeUnreachable, NameUnresolved, NodeNotAuthenticated or NodeTooOld
 	Reason  string
 	// Sent and Received are the local times of the request and the response. The node read its clock between the two.
 	Sent, Received time.Time
@@ -30,12 +32,12 @@ const (
 )
 
 // CheckHosts returns the findings about the nodes and the differences between them.
-func CheckHosts(nodes []Node, now time.Time) []Finding {
-	var found []Finding
+func CheckHosts(nodes []Node, now time.Time) []finding.Finding {
+	var found []finding.Finding
 	var responding []Node
 	for _, n := range nodes {
 		if listener := hearsCorosync(nodes, n.Name); listener != "" {
-			n.Facts, n.Failure, n.Reason = nil, NodeRunsCorosync, "it sends the packets of Corosync to "+listener
+			n.Facts, n.Failure, n.Reason = nil, finding.NodeRunsCorosync, "it sends the packets of Corosync to "+listener
 		}
 		if n.Facts == nil {
 			found = append(found, failedRequest(n))
@@ -50,8 +52,8 @@ func CheckHosts(nodes []Node, now time.Time) []Finding {
 }
 
 // CheckNewHosts returns the findings about hosts that are to form a new cluster.
-func CheckNewHosts(nodes []Node, now time.Time) []Finding {
-	var found []Finding
+func CheckNewHosts(nodes []Node, now time.Time) []finding.Finding {
+	var found []finding.Finding
 	var responding []Node
 	for _, n := range nodes {
 		if n.Facts == nil {
@@ -61,12 +63,12 @@ func CheckNewHosts(nodes []Node, now time.Time) []Finding {
 		responding = append(responding, n)
 		found = slices.Concat(found, checkClock(n), checkSystem(n, now))
 		if n.Facts.ConfDigest != "" {
-			found = append(found, newFinding(Error, NodeInCluster, "The host already belongs to a cluster").onNodes(n.Name).
-				withEvidence("%s has a corosync.conf", n.Name).withFix("choose another host, or remove this host from its cluster"))
+			found = append(found, finding.NodeInCluster.Errorf("The host already belongs to a cluster").OnNodes(n.Name).
+				WithEvidence("%s has a corosync.conf", n.Name).WithFix("choose another host, or remove this host from its cluster"))
 		}
 	}
 	// Setup replaces the keys and corosync.conf, so only the versions have to match.
-	return append(found, slices.DeleteFunc(compareNodes(responding), func(f Finding) bool { return f.Code != VersionDiffers })...)
+	return append(found, slices.DeleteFunc(compareNodes(responding), func(f finding.Finding) bool { return f.Code != finding.VersionDiffers })...)
 }
 
 // hearsCorosync returns the name of a node that receives the packets of Corosync from the named node, or "".
@@ -79,25 +81,25 @@ func hearsCorosync(nodes []Node, name string) string {
 	return ""
 }
 
-func failedRequest(n Node) Finding {
-	f := newFinding(Error, NodeUnreachable, "The node does not respond, so it was not checked").
-		withFix("power the node on, allow TCP port 2224 in its firewall, and run on it: systemctl start pcsd")
+func failedRequest(n Node) finding.Finding {
+	f := finding.NodeUnreachable.Errorf("The node does not respond, so it was not checked").
+		WithFix("power the node on, allow TCP port 2224 in its firewall, and run on it: systemctl start pcsd")
 	switch n.Failure {
-	case NodeNotAuthenticated:
-		f = newFinding(Error, n.Failure, "The node does not accept this node's credentials, so it was not checked").
-			withFix("pcs host auth %s", shellWord(n.Name))
-	case NameUnresolved:
-		f = f.withFix("add %s to /etc/hosts or to DNS, so that every node can resolve it", n.Name)
-	case NodeRunsCorosync:
-		f = newFinding(Error, n.Failure, "The node has not been migrated to gpcs, so it was not checked").
-			withFix("migrate the node too, or stop cluster services on the gpcs nodes and migrate them back")
-	case NodeTooOld:
-		f = newFinding(Warning, n.Failure, "The node runs an older release, so it was not checked").withFix("upgrade gpcs on the node")
+	case finding.NodeNotAuthenticated:
+		f = finding.New(finding.Error, n.Failure, "The node does not accept this node's credentials, so it was not checked").
+			WithFix("pcs host auth %s", shellWord(n.Name))
+	case finding.NameUnresolved:
+		f = f.WithFix("add %s to /etc/hosts or to DNS, so that every node can resolve it", n.Name)
+	case finding.NodeRunsCorosync:
+		f = finding.New(finding.Error, n.Failure, "The node has not been migrated to gpcs, so it was not checked").
+			WithFix("migrate the node too, or stop cluster services on the gpcs nodes and migrate them back")
+	case finding.NodeTooOld:
+		f = finding.New(finding.Warning, n.Failure, "The node runs an older release, so it was not checked").WithFix("upgrade gpcs on the node")
 	}
-	return f.onNodes(n.Name).withEvidence("%s: %s", n.Name, n.Reason)
+	return f.OnNodes(n.Name).WithEvidence("%s: %s", n.Name, n.Reason)
 }
 
-func checkClock(n Node) []Finding {
+func checkClock(n Node) []finding.Finding {
 	clock := time.UnixMilli(n.Facts.TimeMS)
 	skew, direction := clock.Sub(n.Received), "ahead of"
 	if skew < 0 {
@@ -106,39 +108,39 @@ func checkClock(n Node) []Finding {
 	if skew <= maxClockSkew {
 		return nil
 	}
-	return []Finding{newFinding(Warning, ClockSkew, "The clocks of the nodes differ").onNodes(n.Name).
-		withEvidence("%s is %v %s this node", n.Name, skew.Round(time.Second), direction).
-		withFix("on each node: timedatectl set-ntp true")}
+	return []finding.Finding{finding.ClockSkew.Warningf("The clocks of the nodes differ").OnNodes(n.Name).
+		WithEvidence("%s is %v %s this node", n.Name, skew.Round(time.Second), direction).
+		WithFix("on each node: timedatectl set-ntp true")}
 }
 
-func checkSystem(n Node, now time.Time) []Finding {
-	var found []Finding
-	add := func(f Finding) { found = append(found, f.onNodes(n.Name)) }
+func checkSystem(n Node, now time.Time) []finding.Finding {
+	var found []finding.Finding
+	add := func(f finding.Finding) { found = append(found, f.OnNodes(n.Name)) }
 	for _, d := range n.Facts.Disks {
-		f := newFinding(Error, DiskFull, "The cluster may be unable to write to %s", d.Path).withFix("free space on the file system of %s", d.Path)
+		f := finding.DiskFull.Errorf("The cluster may be unable to write to %s", d.Path).WithFix("free space on the file system of %s", d.Path)
 		switch {
 		case d.ReadOnly:
-			add(f.withEvidence("%s: the file system is read-only", n.Name).withFix("check the disk with 'dmesg', and mount it read-write"))
+			add(f.WithEvidence("%s: the file system is read-only", n.Name).WithFix("check the disk with 'dmesg', and mount it read-write"))
 		case d.NoInodes:
-			add(f.withEvidence("%s: no inodes are free", n.Name))
+			add(f.WithEvidence("%s: no inodes are free", n.Name))
 		case d.FreeBytes < lowDiskBytes:
 			if d.FreeBytes >= fullDiskBytes {
-				f.Severity = Warning
+				f.Severity = finding.Warning
 			}
-			add(f.withEvidence("%s: %d MiB are free", n.Name, d.FreeBytes>>20))
+			add(f.WithEvidence("%s: %d MiB are free", n.Name, d.FreeBytes>>20))
 		}
 	}
 	if expiry := time.Unix(n.Facts.CertificateExpiryS, 0); n.Facts.CertificateExpiryS != 0 && expiry.Sub(now) < certificateWarning {
-		f := newFinding(Warning, CertificateExpiring, "The TLS certificate expires soon")
+		f := finding.CertificateExpiring.Warningf("The TLS certificate expires soon")
 		if expiry.Before(now) {
-			f = newFinding(Error, CertificateExpiring, "The TLS certificate has expired")
+			f = finding.CertificateExpiring.Errorf("The TLS certificate has expired")
 		}
-		add(f.withEvidence("%s: valid until %s", n.Name, expiry.UTC().Format(time.DateOnly)).withFix("on the node: pcs pcsd certkey CERTIFICATE KEY"))
+		add(f.WithEvidence("%s: valid until %s", n.Name, expiry.UTC().Format(time.DateOnly)).WithFix("on the node: pcs pcsd certkey CERTIFICATE KEY"))
 	}
 	if n.Facts.SELinuxDenials > 0 {
-		add(newFinding(Warning, SELinuxDenial, "SELinux has denied access to cluster processes").
-			withEvidence("%s: %d denials in the last 24 hours, most recently %s", n.Name, n.Facts.SELinuxDenials, n.Facts.LastDenial).
-			withFix("on the node: ausearch -m avc -ts yesterday | audit2why"))
+		add(finding.SELinuxDenial.Warningf("SELinux has denied access to cluster processes").
+			WithEvidence("%s: %d denials in the last 24 hours, most recently %s", n.Name, n.Facts.SELinuxDenials, n.Facts.LastDenial).
+			WithFix("on the node: ausearch -m avc -ts yesterday | audit2why"))
 	}
 	if n.Facts.Incomplete {
 		add(Incomplete(n.Name + " could not read its files in time; check for a hung mount"))
@@ -146,22 +148,19 @@ func checkSystem(n Node, now time.Time) []Finding {
 	return found
 }
 
-// daemonWarnings returns the warnings of a node's daemon. The last sentence of a warning is its remedy.
-func daemonWarnings(n Node) []Finding {
-	var found []Finding
+// daemonWarnings returns the warnings of a node's daemon.
+func daemonWarnings(n Node) []finding.Finding {
+	var found []finding.Finding
 	for _, text := range appendNew(n.Facts.UnsafeTimeouts, n.Facts.State.Warnings...) {
 		if slices.ContainsFunc(n.Facts.State.View.Members, func(m api.Member) bool { return strings.HasPrefix(text, "On "+m.Name+": ") }) {
 			continue // that member reports the warning itself
 		}
-		code, fix := NodeWarning, "on the node: journalctl -u gpcsd"
+		f := finding.FromDaemon(finding.Warning, finding.NodeWarning, text)
 		if slices.Contains(n.Facts.UnsafeTimeouts, text) {
-			code = TimeoutUnsafe
+			f.Code = finding.TimeoutUnsafe
 		}
-		text = strings.ReplaceAll(text, "\n", " ")
-		if i := strings.LastIndex(text, ". "); i >= 0 {
-			text, fix = text[:i], text[i+2:]
-		}
-		found = append(found, newFinding(Warning, code, "%s", text).onNodes(n.Name).withEvidence("reported by gpcsd on %s", n.Name).withFix("%s", fix))
+		found = append(found, f.OnNodes(n.Name).WithEvidence("reported by gpcsd on %s", n.Name).
+			WithFix("%s", cmp.Or(f.Fix, "on the node: journalctl -u gpcsd")))
 	}
 	return found
 }
@@ -180,7 +179,7 @@ func (v *variants) add(value, node string) {
 }
 
 // describe adds the nodes and a line of evidence for each value to f. Digests are abbreviated.
-func (v *variants) describe(f Finding, areDigests bool) Finding {
+func (v *variants) describe(f finding.Finding, areDigests bool) finding.Finding {
 	for _, value := range v.values {
 		shown := value
 		if value == "" {
@@ -188,13 +187,13 @@ func (v *variants) describe(f Finding, areDigests bool) Finding {
 		} else if areDigests {
 			shown = "digest " + value[:min(8, len(value))]
 		}
-		f = f.withEvidence("%s: %s", joinNames(v.nodes[value]), shown)
+		f = f.WithEvidence("%s: %s", joinNames(v.nodes[value]), shown)
 		f.Nodes = append(f.Nodes, v.nodes[value]...)
 	}
 	return f
 }
 
-func compareNodes(nodes []Node) []Finding {
+func compareNodes(nodes []Node) []finding.Finding {
 	var builds, confs, keys variants
 	for _, n := range nodes {
 		builds.add(n.Facts.State.Build.String(), n.Name)
@@ -203,25 +202,25 @@ func compareNodes(nodes []Node) []Finding {
 			keys.add(n.Facts.KeyDigest, n.Name)
 		}
 	}
-	var found []Finding
+	var found []finding.Finding
 	if len(builds.values) > 1 {
-		found = append(found, builds.describe(newFinding(Warning, VersionDiffers, "The nodes run different versions of gpcs"), false).
-			withFix("install the same version on all nodes, and run on each: systemctl restart gpcsd"))
+		found = append(found, builds.describe(finding.VersionDiffers.Warningf("The nodes run different versions of gpcs"), false).
+			WithFix("install the same version on all nodes, and run on each: systemctl restart gpcsd"))
 	}
 	if len(confs.values) > 1 {
-		found = append(found, confs.describe(newFinding(Error, CorosyncConfDiffers, "corosync.conf differs between the nodes"), true).
-			withFix("on the node with the correct file: pcs cluster sync"))
+		found = append(found, confs.describe(finding.CorosyncConfDiffers.Errorf("corosync.conf differs between the nodes"), true).
+			WithFix("on the node with the correct file: pcs cluster sync"))
 	}
 	if len(keys.values) > 1 {
-		found = append(found, keys.describe(newFinding(Error, KeyDiffers, "The cluster key differs between the nodes"), true).
-			withFix("copy /etc/corosync/authkey from a member of the cluster, and start the other nodes again"))
+		found = append(found, keys.describe(finding.KeyDiffers.Errorf("The cluster key differs between the nodes"), true).
+			WithFix("copy /etc/corosync/authkey from a member of the cluster, and start the other nodes again"))
 	}
 	return found
 }
 
 // compareFiles reports files named in resource parameters that are missing or differ between nodes. total is the number
 // of cluster nodes.
-func compareFiles(nodes []Node, total int) []Finding {
+func compareFiles(nodes []Node, total int) []finding.Finding {
 	type copies struct {
 		missing, present []string
 		digests          variants
@@ -246,25 +245,25 @@ func compareFiles(nodes []Node, total int) []Finding {
 			}
 		}
 	}
-	var found []Finding
+	var found []finding.Finding
 	for _, file := range order {
 		c := byFile[file]
-		missing := newFinding(Error, FileMissing, "The file %s (parameter %s of resource %s) does not exist", file.Path, file.Parameter, file.Resource).
-			onNodes(c.missing...).forResource(file.Resource)
+		missing := finding.FileMissing.Errorf("The file %s (parameter %s of resource %s) does not exist", file.Path, file.Parameter, file.Resource).
+			OnNodes(c.missing...).ForResource(file.Resource)
 		switch {
 		case len(c.missing) > 0 && len(c.digests.values) > 0:
 			for _, n := range nodes {
 				if slices.Contains(c.missing, n.Name) {
-					found = append(found, n.judge(missing.withEvidence("it exists on %s", joinNames(c.present)).withFix("copy the file from %s", c.present[0])))
+					found = append(found, n.judge(missing.WithEvidence("it exists on %s", joinNames(c.present)).WithFix("copy the file from %s", c.present[0])))
 				}
 			}
 		case len(c.missing) == total && strings.Contains(file.Parameter, "conf"): // other files may be created when the resource starts
-			found = append(found, missing.withEvidence("no node has it").
-				withFix("create the file, or correct the parameter"))
+			found = append(found, missing.WithEvidence("no node has it").
+				WithFix("create the file, or correct the parameter"))
 		}
 		if len(c.digests.values) > 1 && len(c.keys) == 1 {
-			f := newFinding(Warning, FileDiffers, "The file %s (parameter %s of resource %s) differs between the nodes", file.Path, file.Parameter, file.Resource)
-			found = append(found, c.digests.describe(f, true).forResource(file.Resource).withFix("copy the correct file to the other nodes"))
+			f := finding.FileDiffers.Warningf("The file %s (parameter %s of resource %s) differs between the nodes", file.Path, file.Parameter, file.Resource)
+			found = append(found, c.digests.describe(f, true).ForResource(file.Resource).WithFix("copy the correct file to the other nodes"))
 		}
 	}
 	return found
@@ -276,8 +275,8 @@ func isSettling(state api.State) bool {
 	return !state.View.Quorate && (state.Quorum.AwaitsDevice || !slices.ContainsFunc(state.View.Members, func(m api.Member) bool { return m.Online }))
 }
 
-func checkMembership(nodes []Node) []Finding {
-	var found []Finding
+func checkMembership(nodes []Node) []finding.Finding {
+	var found []finding.Finding
 	var stopped []string
 	var views variants
 	for _, n := range nodes {
@@ -287,8 +286,8 @@ func checkMembership(nodes []Node) []Finding {
 			continue
 		}
 		if isSettling(state) {
-			found = append(found, newFinding(Warning, NoQuorum, "The membership is changing").onNodes(n.Name).
-				withEvidence("%s is joining, or waits for the quorum device's vote", n.Name).withFix("wait a few seconds, then run: pcs doctor"))
+			found = append(found, finding.NoQuorum.Warningf("The membership is changing").OnNodes(n.Name).
+				WithEvidence("%s is joining, or waits for the quorum device's vote", n.Name).WithFix("wait a few seconds, then run: pcs doctor"))
 			continue
 		}
 		var online []string
@@ -297,26 +296,26 @@ func checkMembership(nodes []Node) []Finding {
 				online = append(online, m.Name)
 			}
 			if len(m.ReachedBy) > 0 && len(m.UnreachedBy) > 0 {
-				found = append(found, newFinding(Error, PartlyReachable, "The node is running, but only some members can reach it").onNodes(m.Name).
-					withEvidence("%s is reachable from %s, but not from %s", m.Name, joinNames(m.ReachedBy), joinNames(m.UnreachedBy)).
-					withFix("repair the network between these nodes; 'corosync-cfgtool -s' on each shows its links"))
+				found = append(found, finding.PartlyReachable.Errorf("The node is running, but only some members can reach it").OnNodes(m.Name).
+					WithEvidence("%s is reachable from %s, but not from %s", m.Name, joinNames(m.ReachedBy), joinNames(m.UnreachedBy)).
+					WithFix("repair the network between these nodes; 'corosync-cfgtool -s' on each shows its links"))
 			}
 		}
 		views.add("members are ["+joinNames(online)+"]", n.Name)
 		if !state.View.Quorate {
-			f := newFinding(Error, NoQuorum, "The partition has no quorum").onNodes(n.Name).
-				withEvidence("%s: %s", n.Name, whyNoQuorum(state.Quorum)).
-				withFix("fix the reported node and network problems, then run: pcs cluster start --all")
+			f := finding.NoQuorum.Errorf("The partition has no quorum").OnNodes(n.Name).
+				WithEvidence("%s: %s", n.Name, whyNoQuorum(state.Quorum)).
+				WithFix("fix the reported node and network problems, then run: pcs cluster start --all")
 			found = append(found, f)
 		}
 	}
 	if len(stopped) > 0 {
-		found = append(found, newFinding(Warning, NodeStopped, "Cluster services are stopped").onNodes(stopped...).
-			withEvidence("gpcsd responds, but the node is not a member").withFix("pcs cluster start %s", shellWords(stopped)))
+		found = append(found, finding.NodeStopped.Warningf("Cluster services are stopped").OnNodes(stopped...).
+			WithEvidence("gpcsd responds, but the node is not a member").WithFix("pcs cluster start %s", shellWords(stopped)))
 	}
 	if len(views.values) > 1 {
-		found = append(found, views.describe(newFinding(Error, ClusterSplit, "The running nodes do not form one cluster"), false).
-			withFix("fix the reported problems with the network, the cluster key and corosync.conf"))
+		found = append(found, views.describe(finding.ClusterSplit.Errorf("The running nodes do not form one cluster"), false).
+			WithFix("fix the reported problems with the network, the cluster key and corosync.conf"))
 	}
 	return found
 }

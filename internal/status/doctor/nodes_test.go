@@ -7,16 +7,17 @@ import (
 	"time"
 
 	"gpcs/internal/api"
+	"gpcs/internal/status/finding"
 )
 
 var testNow = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
 // summarize checks that each finding is complete, and returns "severity code nodes" for each.
-func summarize(t *testing.T, findings []Finding) string {
+func summarize(t *testing.T, findings []finding.Finding) string {
 	t.Helper()
 	var lines []string
 	for _, f := range Merge(findings) {
-		if f.Summary == "" || len(f.Evidence) == 0 || f.Fix == "" || !slices.Contains(Codes, f.Code) {
+		if f.Summary == "" || len(f.Evidence) == 0 || f.Fix == "" || !slices.Contains(finding.DoctorCodes, f.Code) {
 			t.Errorf("finding %+v lacks a summary, evidence, a fix or a listed code", f)
 		}
 		line := strings.TrimSpace(string(f.Severity) + " " + string(f.Code) + " " + strings.Join(f.Nodes, ","))
@@ -54,11 +55,11 @@ func TestCheckHostsAndNetwork(t *testing.T) {
 		want   string
 	}{
 		{"healthy", func(a, b *Node) {}, ""},
-		{"unreachable", func(a, b *Node) { *b = Node{Name: "b", Failure: NodeUnreachable} }, "error node-unreachable b"},
-		{"older release", func(a, b *Node) { *b = Node{Name: "b", Failure: NodeTooOld} }, "warning node-too-old b"},
-		{"no token", func(a, b *Node) { *b = Node{Name: "b", Failure: NodeNotAuthenticated} }, "error node-not-authenticated b"},
+		{"unreachable", func(a, b *Node) { *b = Node{Name: "b", Failure: finding.NodeUnreachable} }, "error node-unreachable b"},
+		{"older release", func(a, b *Node) { *b = Node{Name: "b", Failure: finding.NodeTooOld} }, "warning node-too-old b"},
+		{"no token", func(a, b *Node) { *b = Node{Name: "b", Failure: finding.NodeNotAuthenticated} }, "error node-not-authenticated b"},
 		{"Corosync is heard", func(a, b *Node) {
-			*b = Node{Name: "b", Failure: NodeNotAuthenticated}
+			*b = Node{Name: "b", Failure: finding.NodeNotAuthenticated}
 			a.Facts.State.View.Members = []api.Member{{Name: "b", Corosync: true}}
 		}, "error node-runs-corosync b"},
 		{"slow response is not skew", func(a, b *Node) { b.Received, b.Facts.TimeMS = testNow.Add(9*time.Second), b.Facts.TimeMS+5000 }, ""},

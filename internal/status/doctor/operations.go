@@ -7,6 +7,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/status/finding"
 	"gpcs/internal/status/remedy"
 )
 
@@ -16,17 +17,17 @@ const (
 	minActionTimeout  = 5 * time.Second
 )
 
-func checkOperations(c *model.Cluster) []Finding {
-	var found []Finding
+func checkOperations(c *model.Cluster) []finding.Finding {
+	var found []finding.Finding
 	for _, r := range primitives(c) {
 		if r.InBundle() || r.IsRemoteConnection || r.IsFenceDevice {
 			continue
 		}
 		id, ops := r.ConfiguredID(), c.Ops(r)
 		if r.Managed && !slices.ContainsFunc(ops, func(op model.ConfiguredOp) bool { return op.Enabled && op.IntervalMS > 0 }) {
-			found = append(found, newFinding(Warning, MonitorMissing, "The cluster would not notice a failure of %s", id).forResource(id).
-				withEvidence("it has no enabled monitor operation").
-				withRemedy(remedy.Run(monitorSteps(r, ops)...).Or(remedy.Advise("add or enable a monitor operation; see: pcs resource config %s", id))))
+			found = append(found, finding.MonitorMissing.Warningf("The cluster would not notice a failure of %s", id).ForResource(id).
+				WithEvidence("it has no enabled monitor operation").
+				WithRemedy(remedy.Run(monitorSteps(r, ops)...).Or(remedy.Advise("add or enable a monitor operation; see: pcs resource config %s", id))))
 		}
 		for _, op := range ops {
 			ms, ok := op.TimeoutMS()
@@ -36,9 +37,9 @@ func checkOperations(c *model.Cluster) []Finding {
 			}
 			if ok && op.Enabled && timeout > 0 && timeout < minimum && slices.Contains([]string{"monitor", "start", "stop", "promote", "demote"}, op.Name) {
 				opID := cib.ID(op.Element)
-				found = append(found, newFinding(Warning, TimeoutUnsafe, "The %s timeout of %s is too short for a busy node", op.Name, id).
-					forResource(id).about(opID).withEvidence("operation %s has a timeout of %v", opID, timeout).
-					withRemedy(remedy.Run(remedy.ChangeOperation(id, false, op.Element, "timeout", "60s")).
+				found = append(found, finding.TimeoutUnsafe.Warningf("The %s timeout of %s is too short for a busy node", op.Name, id).
+					ForResource(id).About(opID).WithEvidence("operation %s has a timeout of %v", opID, timeout).
+					WithRemedy(remedy.Run(remedy.ChangeOperation(id, false, op.Element, "timeout", "60s")).
 						Or(remedy.Advise("raise the timeout of operation %s to 60s or what the agent advises, and keep its other options", opID))))
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cib/override"
+	"gpcs/internal/status/finding"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
@@ -16,8 +17,8 @@ import (
 )
 
 // checkOverrides finds the settings that administrators apply temporarily and tend to forget.
-func checkOverrides(in Cluster, c *model.Cluster) []Finding {
-	var found []Finding
+func checkOverrides(in Cluster, c *model.Cluster) []finding.Finding {
+	var found []finding.Finding
 	overrides := override.Records(in.CIB)
 	expires := func(id string) bool {
 		return slices.ContainsFunc(overrides, func(r override.Record) bool { return r.HoldsConstraint(id) })
@@ -26,52 +27,52 @@ func checkOverrides(in Cluster, c *model.Cluster) []Finding {
 		constraint := cib.ReadConstraint(e)
 		id, resource := constraint.ID, constraint.Resource
 		if (strings.HasPrefix(id, "cli-ban-") || strings.HasPrefix(id, "cli-prefer-")) && !constraint.DependsOnDate() && !expires(id) {
-			found = append(found, newFinding(Warning, BanForgotten, "A move or ban still restricts where %s runs", resource).forResource(resource).
-				about(id).withEvidence("constraint %s does not expire", id).
-				withRemedy(explain.RemoveConstraint(resource, id).Or(remedy.RunOrPreview(remedy.DeleteConstraint{ID: id}))))
+			found = append(found, finding.BanForgotten.Warningf("A move or ban still restricts where %s runs", resource).ForResource(resource).
+				About(id).WithEvidence("constraint %s does not expire", id).
+				WithRemedy(explain.RemoveConstraint(resource, id).Or(remedy.RunOrPreview(remedy.DeleteConstraint{ID: id}))))
 		}
 	}
 	found = append(found, checkNodeModes(in, c)...)
 	if c.Config.Maintenance {
-		found = append(found, newFinding(Warning, Maintenance, "The cluster does not recover any resource").withEvidence("maintenance-mode is true").
-			withRemedy(remedy.RunOrPreview(remedy.SetProperty{Name: "maintenance-mode", Value: "false"})))
+		found = append(found, finding.Maintenance.Warningf("The cluster does not recover any resource").WithEvidence("maintenance-mode is true").
+			WithRemedy(remedy.RunOrPreview(remedy.SetProperty{Name: "maintenance-mode", Value: "false"})))
 	}
 	for _, r := range primitives(c) {
 		if r.InBundle() && r.Top().Kind == model.Bundle {
 			r = r.Top() // commands do not accept the implicit resources of a bundle
 		}
 		id := r.ConfiguredID()
-		f := newFinding(Warning, Maintenance, "The cluster does not recover %s", id).forResource(id)
+		f := finding.Maintenance.Warningf("The cluster does not recover %s", id).ForResource(id)
 		switch {
-		case r.ContainedBy != nil || slices.ContainsFunc(found, f.overlaps):
+		case r.ContainedBy != nil || slices.ContainsFunc(found, func(other finding.Finding) bool { return overlaps(f, other) }):
 		case value.True(r.Meta.Get("maintenance")):
-			found = append(found, f.withEvidence("maintenance is true").withRemedy(resetMeta(c, r, "maintenance", "false")))
+			found = append(found, f.WithEvidence("maintenance is true").WithRemedy(resetMeta(c, r, "maintenance", "false")))
 		case !value.BoolOr(r.Meta.Get("is-managed"), true):
-			found = append(found, f.withEvidence("is-managed is false").withRemedy(resetMeta(c, r, "is-managed", "true")))
+			found = append(found, f.WithEvidence("is-managed is false").WithRemedy(resetMeta(c, r, "is-managed", "true")))
 		}
 	}
 	return found
 }
 
-func checkNodeModes(in Cluster, c *model.Cluster) []Finding {
-	var found []Finding
+func checkNodeModes(in Cluster, c *model.Cluster) []finding.Finding {
+	var found []finding.Finding
 	job := rebootjob.Read(in.CIB)
 	for _, n := range c.Nodes {
 		// The job ends its own standby, also if it is halted and then resumed or aborted.
 		byReboot := job.Unfinished() && slices.ContainsFunc(job.Nodes, func(step rebootjob.Node) bool { return step.Name == n.Name && step.OwnStandby })
 		if value.True(n.Attributes.Get("standby")) && !byReboot { // the model sets Standby only for a node that has a status
-			found = append(found, newFinding(Warning, NodeStandby, "%s cannot run resources", n.Name).onNodes(n.Name).
-				withEvidence("the node is in standby").withRemedy(remedy.RunOrPreview(remedy.EndNodeMode{Node: n.Name, Mode: "standby"})))
+			found = append(found, finding.NodeStandby.Warningf("%s cannot run resources", n.Name).OnNodes(n.Name).
+				WithEvidence("the node is in standby").WithRemedy(remedy.RunOrPreview(remedy.EndNodeMode{Node: n.Name, Mode: "standby"})))
 		}
 		if n.Brake.Engaged() {
-			found = append(found, newFinding(Warning, NodeStandby, "%s %s", n.Name, n.Brake.State(n.Online)).onNodes(n.Name).
-				withEvidence("%s", status.BrakeEffect(n)).
-				withRemedy(remedy.After("fix the cause of the fencing, then run", status.BrakeRelease(n)...).
+			found = append(found, finding.NodeStandby.Warningf("%s %s", n.Name, n.Brake.State(n.Online)).OnNodes(n.Name).
+				WithEvidence("%s", status.BrakeEffect(n)).
+				WithRemedy(remedy.After("fix the cause of the fencing, then run", status.BrakeRelease(n)...).
 					Or(remedy.Advise("fix the cause of the fencing, then take the node out of standby"))))
 		}
 		if value.True(n.Attributes.Get("maintenance")) {
-			found = append(found, newFinding(Warning, Maintenance, "The cluster does not recover the resources on %s", n.Name).onNodes(n.Name).
-				withEvidence("the node is in maintenance mode").withRemedy(remedy.RunOrPreview(remedy.EndNodeMode{Node: n.Name, Mode: "maintenance"})))
+			found = append(found, finding.Maintenance.Warningf("The cluster does not recover the resources on %s", n.Name).OnNodes(n.Name).
+				WithEvidence("the node is in maintenance mode").WithRemedy(remedy.RunOrPreview(remedy.EndNodeMode{Node: n.Name, Mode: "maintenance"})))
 		}
 	}
 	return found

@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/api"
+	"gpcs/internal/status/finding"
 	"gpcs/internal/status/replication/replicationtest"
 )
 
@@ -41,7 +42,8 @@ func TestCheckConfiguration_PostgreSQL(t *testing.T) {
 		in.CIB, in.State = c.CIB(), &api.State{}
 		var got []string
 		for _, f := range CheckConfiguration(in) {
-			if strings.HasPrefix(f.Resource, "db") && !slices.Contains([]Code{MonitorMissing, Failback, NoFailoverTarget}, f.Code) {
+			if strings.HasPrefix(f.Resource, "db") && !slices.Contains([]finding.Code{finding.MonitorMissing, finding.Failback,
+				finding.NoFailoverTarget}, f.Code) {
 				got = append(got, string(f.Severity)+" "+string(f.Code))
 			}
 		}

@@ -9,25 +9,26 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/conf"
+	"gpcs/internal/status/finding"
 	"gpcs/internal/status/remedy"
 )
 
-func checkQuorum(in Cluster, c *model.Cluster) []Finding {
-	var found []Finding
+func checkQuorum(in Cluster, c *model.Cluster) []finding.Finding {
+	var found []finding.Finding
 	ignored := c.Config.NoQuorumPolicy == model.QuorumIgnore
 	if nodes := len(in.Corosync.Nodes()); ignored && (nodes > 2 || in.Corosync.Device() != nil) {
-		found = append(found, newFinding(Warning, QuorumIgnored, "A partition without quorum keeps running resources").
-			withEvidence("no-quorum-policy is ignore").
-			withRemedy(remedy.Run(remedy.SetProperty{Name: "no-quorum-policy", Value: "stop"}).
+		found = append(found, finding.QuorumIgnored.Warningf("A partition without quorum keeps running resources").
+			WithEvidence("no-quorum-policy is ignore").
+			WithRemedy(remedy.Run(remedy.SetProperty{Name: "no-quorum-policy", Value: "stop"}).
 				Or(remedy.Advise("restore quorum, then set no-quorum-policy to stop"))))
 	}
 	if in.State == nil {
 		return found
 	}
 	if j, tolerance := in.State.Jitter, in.State.Timing.ToleranceMS; j != nil && tolerance > 0 && 2*j.LateMS > tolerance {
-		found = append(found, newFinding(Warning, TimeoutUnsafe, "Heartbeats are delayed so much that a healthy node may be considered lost").
-			withEvidence("the worst delay was %d ms, and the tolerance is %d ms", j.LateMS, tolerance).
-			withFix("pcs cluster config update totem token=%d", max(j.TokenMS, 3*j.LateMS)))
+		found = append(found, finding.TimeoutUnsafe.Warningf("Heartbeats are delayed so much that a healthy node may be considered lost").
+			WithEvidence("the worst delay was %d ms, and the tolerance is %d ms", j.LateMS, tolerance).
+			WithFix("pcs cluster config update totem token=%d", max(j.TokenMS, 3*j.LateMS)))
 	}
 	q, members := in.State.Quorum, in.State.View.Members
 	if ignored || q.Needed == 0 || !in.State.View.Quorate || len(members) < 2 || slices.ContainsFunc(members, func(m api.Member) bool { return in.IsRebooting(m.Name) }) {
@@ -39,9 +40,9 @@ func checkQuorum(in Cluster, c *model.Cluster) []Finding {
 		}
 		left := q.Total - m.Votes
 		if m.Online && left < q.Needed && !(2*left == q.Expected && winsTieWithout(in.Corosync.Quorum(), members, m)) {
-			found = append(found, newFinding(Warning, QuorumAtRisk, "The cluster would lose quorum if one node failed").onNodes(m.Name).
-				withEvidence("the partition has %d of %d votes, and needs %d", q.Total, q.Expected, q.Needed).
-				withFix("%s", moreVotes(in)))
+			found = append(found, finding.QuorumAtRisk.Warningf("The cluster would lose quorum if one node failed").OnNodes(m.Name).
+				WithEvidence("the partition has %d of %d votes, and needs %d", q.Total, q.Expected, q.Needed).
+				WithFix("%s", moreVotes(in)))
 		}
 	}
 	return found
@@ -84,28 +85,29 @@ func moreVotes(in Cluster) string {
 }
 
 // checkQuorumSettings finds a quorum device that fails together with a node, and a policy that does not suit GFS2.
-func checkQuorumSettings(in Cluster, l layout) []Finding {
-	var found []Finding
+func checkQuorumSettings(in Cluster, l layout) []finding.Finding {
+	var found []finding.Finding
 	if device := in.Corosync.Device(); device != nil && device.ModelOpts["host"] != "" {
 		host := device.ModelOpts["host"]
-		f := newFinding(Warning, QuorumDeviceDependent, "The quorum device fails together with a cluster node").
-			withFix("run the qnetd server on a host that does not depend on the cluster")
+		f := finding.QuorumDeviceDependent.Warningf("The quorum device fails together with a cluster node").
+			WithFix("run the qnetd server on a host that does not depend on the cluster")
 		for _, node := range in.Corosync.NodeNames() {
 			if strings.EqualFold(node, host) || hasLinkAddress(in.Corosync, node, host) {
-				found = append(found, f.onNodes(node).withEvidence("its host %s is the node %s", host, node))
+				found = append(found, f.OnNodes(node).WithEvidence("its host %s is the node %s", host, node))
 			}
 		}
 		if address, err := netip.ParseAddr(host); err == nil && l.resourceWith(address) != nil {
 			id := l.resourceWith(address).ConfiguredID()
-			found = append(found, f.forResource(id).withEvidence("its host %s is the virtual IP of %s", host, id))
+			found = append(found, f.ForResource(id).WithEvidence("its host %s is the virtual IP of %s", host, id))
 		}
 	}
 	if l.c.Config.Get("no-quorum-policy") != "stop" || in.Corosync.Quorum().TwoNode || len(in.Corosync.Nodes()) < 2 {
 		return found
 	}
 	for _, r := range l.filter(func(r *model.Resource) bool { return isFilesystem(r) && usesDLM(l.c, r) }) {
-		found = append(found, newFinding(Note, RecoveryLimited, "A loss of quorum makes the stop of %s fail", r.ConfiguredID()).forResource(r.ConfiguredID()).
-			about("no-quorum-policy").withEvidence("no-quorum-policy is stop, but GFS2 cannot be unmounted without quorum").withFix("set no-quorum-policy to freeze"))
+		found = append(found, finding.RecoveryLimited.Notef("A loss of quorum makes the stop of %s fail", r.ConfiguredID()).ForResource(r.ConfiguredID()).
+			About("no-quorum-policy").WithEvidence("no-quorum-policy is stop, but GFS2 cannot be unmounted without quorum").
+			WithFix("set no-quorum-policy to freeze"))
 	}
 	return found
 }

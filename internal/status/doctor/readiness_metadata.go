@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/value"
+	"gpcs/internal/status/finding"
 )
 
 // AgentsOf returns the OCF and fence agents of the enabled resources.
@@ -38,7 +39,7 @@ func CompareWithMetadata(c *model.Cluster, agents map[metadata.Name]metadata.Age
 			continue
 		}
 		for _, m := range slices.Concat(parameterMismatches(c, r, &agent), actionMismatches(c, r, &agent)) {
-			m.Resource, m.Certain = r.ConfiguredID(), m.Certain || suspicion(c, r) == Warning
+			m.Resource, m.Certain = r.ConfiguredID(), m.Certain || suspicion(c, r) == finding.Warning
 			list = append(list, m)
 		}
 	}
@@ -115,7 +116,7 @@ func actionMismatches(c *model.Cluster, r *model.Resource, agent *metadata.Agent
 		}
 		// A monitor that is added without a timeout gets the default, which is slightly below the advice of many agents.
 		advisedMS := advisedTimeoutMS(agent, op.Name)
-		if timeoutMS < advisedMS && (op.Name != "monitor" || 2*timeoutMS < advisedMS || suspicion(c, r) == Warning) {
+		if timeoutMS < advisedMS && (op.Name != "monitor" || 2*timeoutMS < advisedMS || suspicion(c, r) == finding.Warning) {
 			list = append(list, api.Mismatch{Advice: "raise the timeouts to the advised values",
 				Detail: fmt.Sprintf("the %s timeout is %gs, and the agent advises %gs", op.Name, float64(timeoutMS)/1000, float64(advisedMS)/1000)})
 		}
@@ -133,11 +134,11 @@ func advisedTimeoutMS(agent *metadata.Agent, action string) (shortest int64) {
 	return shortest
 }
 
-func mismatchFinding(m api.Mismatch) Finding {
-	severity := Note
+func mismatchFinding(m api.Mismatch) finding.Finding {
+	severity := finding.Note
 	if m.Certain {
-		severity = Warning
+		severity = finding.Warning
 	}
-	return newFinding(severity, AgentMismatch, "The configuration of %s does not match its agent's metadata", m.Resource).forResource(m.Resource).
-		withEvidence("%s", m.Detail).withFix("%s", m.Advice)
+	return finding.New(severity, finding.AgentMismatch, "The configuration of %s does not match its agent's metadata", m.Resource).ForResource(m.Resource).
+		WithEvidence("%s", m.Detail).WithFix("%s", m.Advice)
 }

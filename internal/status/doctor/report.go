@@ -9,35 +9,36 @@ import (
 	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/status/explain"
+	"gpcs/internal/status/finding"
 )
 
 // Report is the result of all checks.
 type Report struct {
-	Findings []Finding `json:"findings"`
+	Findings []finding.Finding `json:"findings"`
 	// Accepted holds the findings that an administrator has accepted. They are not in Findings. It also has a note for
 	// each acceptance that matches no finding, because that record would hide a future one.
-	Accepted []Finding `json:"accepted,omitempty"`
+	Accepted []finding.Finding `json:"accepted,omitempty"`
 	// Unfinished is true if the configuration could not be analyzed completely, or if resources were not tested.
 	Unfinished bool `json:"unfinished,omitempty"`
 }
 
 // NewReport merges and sorts the findings, in the light of what the administrator has recorded in the CIB. in.CIB may
 // be nil.
-func NewReport(in Cluster, findings []Finding) Report {
+func NewReport(in Cluster, findings []finding.Finding) Report {
 	if in.CIB == nil {
 		return Report{Findings: Merge(findings)}
 	}
 	findings = spareReplacedPrimaries(in, findings)
-	var open, accepted []Finding
+	var open, accepted []finding.Finding
 	acceptances, absent := readAcceptances(in.CIB), plannedAbsences(in)
 	for _, f := range findings {
-		if f.Code == NodeUnreachable && slices.Contains(absent, f.Nodes[0]) {
-			f.Severity = Warning
-			f = f.withEvidence("%s left the cluster cleanly, and is in standby or maintenance mode", f.Nodes[0]).
-				withFix("when the work is done, power the node on")
+		if f.Code == finding.NodeUnreachable && slices.Contains(absent, f.Nodes[0]) {
+			f.Severity = finding.Warning
+			f = f.WithEvidence("%s left the cluster cleanly, and is in standby or maintenance mode", f.Nodes[0]).
+				WithFix("when the work is done, power the node on")
 		}
-		if f.Code == NodeUnreachable && in.State != nil && cib.NodeStateByName(in.CIB, f.Nodes[0]) == nil {
-			f = f.withEvidence("%s has not joined since the cluster started; if it no longer exists, 'pcs cluster node remove' drops its vote", f.Nodes[0])
+		if f.Code == finding.NodeUnreachable && in.State != nil && cib.NodeStateByName(in.CIB, f.Nodes[0]) == nil {
+			f = f.WithEvidence("%s has not joined since the cluster started; if it no longer exists, 'pcs cluster node remove' drops its vote", f.Nodes[0])
 		}
 		rest, reasons := acceptances.split(f)
 		if len(rest) == 0 {
@@ -46,7 +47,7 @@ func NewReport(in Cluster, findings []Finding) Report {
 			continue
 		}
 		if len(reasons) > 0 {
-			f = f.withEvidence("the finding is accepted, except for %s (%s)", joinNames(rest), strings.Join(reasons, "; "))
+			f = f.WithEvidence("the finding is accepted, except for %s (%s)", joinNames(rest), strings.Join(reasons, "; "))
 		}
 		open = append(open, f)
 	}
@@ -55,20 +56,20 @@ func NewReport(in Cluster, findings []Finding) Report {
 
 // Without returns r without the findings that are ignored. An entry without an object ignores its whole code.
 func (r Report) Without(ignored []Acceptance) Report {
-	r.Unfinished = r.Unfinished && !slices.Contains(ignored, Acceptance{Code: CheckIncomplete})
-	r.Findings = slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool {
+	r.Unfinished = r.Unfinished && !slices.Contains(ignored, Acceptance{Code: finding.CheckIncomplete})
+	r.Findings = slices.DeleteFunc(slices.Clone(r.Findings), func(f finding.Finding) bool {
 		return slices.Contains(ignored, Acceptance{Code: f.Code}) ||
-			!slices.ContainsFunc(f.objects(), func(object string) bool { return !slices.Contains(ignored, Acceptance{f.Code, object}) })
+			!slices.ContainsFunc(f.Subjects(), func(object string) bool { return !slices.Contains(ignored, Acceptance{f.Code, object}) })
 	})
 	return r
 }
 
 // Worst returns the highest severity of the findings, or "" if there are none.
-func (r Report) Worst() Severity {
+func (r Report) Worst() finding.Severity {
 	if len(r.Findings) == 0 {
 		return ""
 	}
-	return slices.MinFunc(r.Findings, func(a, b Finding) int { return a.Severity.rank() - b.Severity.rank() }).Severity
+	return slices.MinFunc(r.Findings, func(a, b finding.Finding) int { return a.Severity.Rank() - b.Severity.Rank() }).Severity
 }
 
 // plannedAbsences returns the nodes that were put in standby or maintenance mode and then stopped.

@@ -9,15 +9,17 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/status/finding"
 )
 
 func TestMerge_PutsCausesBeforeEffects(t *testing.T) {
-	finding := func(severity Severity, code Code, resource string) Finding {
-		return newFinding(severity, code, "summary").forResource(resource).withEvidence("evidence").withFix("fix")
+	about := func(severity finding.Severity, code finding.Code, resource string) finding.Finding {
+		return finding.New(severity, code, "summary").ForResource(resource).WithEvidence("evidence").WithFix("fix")
 	}
-	got := summarize(t, []Finding{
-		finding(Warning, NoFailoverTarget, "db"), finding(Error, ResourceStopped, "web"), finding(Warning, BanForgotten, "db"),
-		finding(Error, NoQuorum, ""), finding(Warning, BanForgotten, "web"), finding(Error, UDPBlocked, ""), finding(Note, CheckIncomplete, ""),
+	got := summarize(t, []finding.Finding{
+		about(finding.Warning, finding.NoFailoverTarget, "db"), about(finding.Error, finding.ResourceStopped, "web"),
+		about(finding.Warning, finding.BanForgotten, "db"), about(finding.Error, finding.NoQuorum, ""), about(finding.Warning, finding.BanForgotten, "web"),
+		about(finding.Error, finding.UDPBlocked, ""), about(finding.Note, finding.CheckIncomplete, ""),
 	})
 	want := "error udp-blocked; warning ban-forgotten; error no-quorum; error resource-stopped; warning ban-forgotten; " +
 		"warning no-failover-target; note check-incomplete"
@@ -29,11 +31,11 @@ func TestMerge_PutsCausesBeforeEffects(t *testing.T) {
 func TestNewReport_AcceptsOneObject(t *testing.T) {
 	in := setup{}.cluster(t)
 	set := cib.NewElement(cib.PropertySet, "id", AcceptedSetID)
-	set.AddChild(cib.NewElement("nvpair", "id", "a", "name", Acceptance{FileDiffers, "x"}.Key(), "value", "per site"))
+	set.AddChild(cib.NewElement("nvpair", "id", "a", "name", Acceptance{finding.FileDiffers, "x"}.Key(), "value", "per site"))
 	in.CIB.Section("crm_config").AddChild(set)
-	report := NewReport(in, []Finding{
-		newFinding(Warning, FileDiffers, "differs").forResource("x"), newFinding(Warning, FileDiffers, "differs").forResource("y"),
-		newFinding(Error, FileMissing, "missing").forResource("x"),
+	report := NewReport(in, []finding.Finding{
+		finding.FileDiffers.Warningf("differs").ForResource("x"), finding.FileDiffers.Warningf("differs").ForResource("y"),
+		finding.FileMissing.Errorf("missing").ForResource("x"),
 	})
 	if len(report.Accepted) != 1 || report.Accepted[0].Resource != "x" || report.Accepted[0].Reason != "per site" || len(report.Findings) != 2 {
 		t.Errorf("report = %+v, want only file-differs of x accepted", report)
@@ -41,26 +43,27 @@ func TestNewReport_AcceptsOneObject(t *testing.T) {
 	if idle := NewReport(in, nil).Accepted; len(idle) != 1 || idle[0].Fix != "pcs doctor --unaccept file-differs:x" {
 		t.Errorf("accepted without a finding = %+v, want a note about the record", idle)
 	}
-	if rest := report.Without([]Acceptance{{FileMissing, "x"}, {FileDiffers, "z"}}); rest.Worst() != Warning || len(rest.Findings) != 1 {
+	if rest := report.Without([]Acceptance{{finding.FileMissing, "x"}, {finding.FileDiffers, "z"}}); rest.Worst() != finding.Warning ||
+		len(rest.Findings) != 1 {
 		t.Errorf("findings after ignoring one = %+v, want file-differs of y", rest.Findings)
 	}
 }
 
 func TestNewReport_NamesAcceptanceWithoutEffect(t *testing.T) {
-	missing := newFinding(Error, FileMissing, "missing").forResource("web")
+	missing := finding.FileMissing.Errorf("missing").ForResource("web")
 	missing.Nodes = []string{"n2"}
 	for accepted, c := range map[Acceptance]struct {
-		finding Finding
+		finding finding.Finding
 		want    string
 	}{
-		{FileMissing, "n2"}: {missing, "--accept file-missing:web'"},
-		{Failback, "web"}:   {newFinding(Warning, Failback, "moves back"), "--accept failback'"},
+		{finding.FileMissing, "n2"}: {missing, "--accept file-missing:web'"},
+		{finding.Failback, "web"}:   {finding.Failback.Warningf("moves back"), "--accept failback'"},
 	} {
 		in := setup{}.cluster(t)
 		set := cib.NewElement(cib.PropertySet, "id", AcceptedSetID)
 		set.AddChild(cib.NewElement("nvpair", "id", "a", "name", accepted.Key(), "value", "known"))
 		in.CIB.Section("crm_config").AddChild(set)
-		report := NewReport(in, []Finding{c.finding})
+		report := NewReport(in, []finding.Finding{c.finding})
 		if text := fmt.Sprint(report.Accepted); len(report.Findings) != 1 || !strings.Contains(text, "has no effect") || !strings.Contains(text, c.want) {
 			t.Errorf("%s: report = %+v, want the finding and a note with %q", accepted, report, c.want)
 		}
@@ -75,7 +78,7 @@ func TestCheckFencing_NamesAHostListWithADomain(t *testing.T) {
 	}
 	found := checkFencing(in, c)
 	want := "pcs stonith update fence 'pcmk_host_list=a b c' pcmk_host_map=c:c.example.com"
-	if len(found) != 1 || found[0].remedy.Key() != want || strings.Contains(found[0].Fix, "create") {
+	if len(found) != 1 || found[0].Remedy.Key() != want || strings.Contains(found[0].Fix, "create") {
 		t.Errorf("findings = %+v, want one that proposes %s", found, want)
 	}
 }
@@ -84,8 +87,8 @@ func TestCheckFencing_NamesADisabledDeviceOrAStrangeHost(t *testing.T) {
 	disabled := strings.Replace(device("fence", "a b c"), "</primitive>", pairs("meta_attributes", "fence", "target-role=Stopped")+"</primitive>", 1)
 	for devices, want := range map[string]string{disabled: "the device fence is disabled", device("fence", "a b host3"): "has host3, which"} {
 		found := CheckConfiguration(setup{devices: devices}.cluster(t))
-		if !slices.ContainsFunc(found, func(f Finding) bool {
-			return f.Code == NodeUnfenceable && strings.Contains(strings.Join(f.Evidence, "\n"), want)
+		if !slices.ContainsFunc(found, func(f finding.Finding) bool {
+			return f.Code == finding.NodeUnfenceable && strings.Contains(strings.Join(f.Evidence, "\n"), want)
 		}) {
 			t.Errorf("findings = %+v, want node-unfenceable with %q", found, want)
 		}

@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/status/finding"
 )
 
 // IgnoredFollowCheck is a follow-check meta attribute that has no effect.
@@ -74,13 +75,13 @@ func isInCloneOrBundle(e *cib.Element) bool {
 }
 
 // checkFollowers reports the result of IgnoredFollowChecks.
-func checkFollowers(doc *cib.Document) (found []Finding) {
+func checkFollowers(doc *cib.Document) (found []finding.Finding) {
 	for _, f := range IgnoredFollowChecks(doc) {
 		owner := optionOwner{resource: f.Resource, kind: "meta attribute"}
 		if f.Resource == "" {
 			owner.kind = "resource default"
 		}
-		found = append(found, owner.ignored(option.FollowCheck).withEvidence("%s", f.Reason).withFix("%s", f.Fix))
+		found = append(found, owner.ignored(option.FollowCheck).WithEvidence("%s", f.Reason).WithFix("%s", f.Fix))
 	}
 	return found
 }

@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/cib/value"
 	"gpcs/internal/conf"
 	"gpcs/internal/fence"
+	"gpcs/internal/status/finding"
 )
 
 // bmcAgents lists the fence agents, other than those for IPMI, whose device controls exactly one machine.
@@ -60,7 +61,7 @@ func machineOf(d fence.Device, target string) (machine, string) {
 
 // checkFenceTargets finds fence devices that would switch off another machine than the one to be fenced. The cluster
 // would take that as proof, and start the target's resources a second time.
-func checkFenceTargets(in Cluster, c *model.Cluster) []Finding {
+func checkFenceTargets(in Cluster, c *model.Cluster) []finding.Finding {
 	members := in.Corosync.NodeNames()
 	targets := slices.Clone(members)
 	for _, n := range c.Nodes {
@@ -72,7 +73,7 @@ func checkFenceTargets(in Cluster, c *model.Cluster) []Finding {
 		return nil
 	}
 	type use struct{ device, target string }
-	var found []Finding
+	var found []finding.Finding
 	users := map[machine]use{}
 	for _, d := range fence.DevicesOf(in.CIB, in.Now.Unix()).On("") {
 		if r := c.Find(d.ID); r == nil || c.ParamsVary(r) {
@@ -80,9 +81,9 @@ func checkFenceTargets(in Cluster, c *model.Cluster) []Finding {
 		}
 		if d.HostCheck() != fence.CheckStatic {
 			if controlsOneMachine(d) {
-				found = append(found, newFinding(Error, FenceWrongMachine, "The fence device %s may be used for the wrong node", d.ID).
-					forResource(d.ID).withEvidence("the BMC at %s controls one machine, but the device is not limited to a host list", deviceHost(d)).
-					withFix("set pcmk_host_list of %s to the node that this BMC controls%s", d.ID, clearHostCheck(d)))
+				found = append(found, finding.FenceWrongMachine.Errorf("The fence device %s may be used for the wrong node", d.ID).
+					ForResource(d.ID).WithEvidence("the BMC at %s controls one machine, but the device is not limited to a host list", deviceHost(d)).
+					WithFix("set pcmk_host_list of %s to the node that this BMC controls%s", d.ID, clearHostCheck(d)))
 			}
 			continue
 		}
@@ -95,18 +96,19 @@ func checkFenceTargets(in Cluster, c *model.Cluster) []Finding {
 			if first, isUsed := users[m]; !isUsed {
 				users[m] = use{d.ID, target}
 			} else if first.target != target && first.device == d.ID {
-				found = append(found, newFinding(Error, FenceWrongMachine, "The fence device %s switches off one machine for several nodes", d.ID).
-					forResource(d.ID).onNodes(first.target, target).withEvidence("it uses %s for %s and for %s", description, first.target, target).
-					withFix("give each node its own device, or its own plug in pcmk_host_map; see: pcs stonith config %s", d.ID))
+				found = append(found, finding.FenceWrongMachine.Errorf("The fence device %s switches off one machine for several nodes", d.ID).
+					ForResource(d.ID).OnNodes(first.target, target).WithEvidence("it uses %s for %s and for %s", description, first.target, target).
+					WithFix("give each node its own device, or its own plug in pcmk_host_map; see: pcs stonith config %s", d.ID))
 			} else if first.target != target {
-				found = append(found, newFinding(Error, FenceWrongMachine, "The fence devices %s and %s switch off the same machine", first.device, d.ID).
-					forResource(d.ID).onNodes(first.target, target).withEvidence("both %s and %s are fenced through %s", first.target, target, description).
-					withFix("correct the address or the plug of one device; see: pcs stonith config %s %s", first.device, d.ID))
+				found = append(found, finding.FenceWrongMachine.Errorf("The fence devices %s and %s switch off the same machine", first.device, d.ID).
+					ForResource(d.ID).OnNodes(first.target, target).WithEvidence("both %s and %s are fenced through %s", first.target, target, description).
+					WithFix("correct the address or the plug of one device; see: pcs stonith config %s %s", first.device, d.ID))
 			}
 			if controlsOneMachine(d) && hasLinkAddress(in.Corosync, target, deviceHost(d)) {
-				found = append(found, newFinding(Error, FenceWrongMachine, "The fence device %s has the address of %s, not of its BMC", d.ID, target).
-					forResource(d.ID).onNodes(target).withEvidence("%s is a cluster address of %s, which does not respond if the node hangs", deviceHost(d), target).
-					withFix("set the parameter ip of %s to the address of the BMC", d.ID))
+				found = append(found, finding.FenceWrongMachine.Errorf("The fence device %s has the address of %s, not of its BMC", d.ID, target).
+					ForResource(d.ID).OnNodes(target).WithEvidence("%s is a cluster address of %s, which does not respond if the node hangs",
+					deviceHost(d), target).
+					WithFix("set the parameter ip of %s to the address of the BMC", d.ID))
 			}
 		}
 	}

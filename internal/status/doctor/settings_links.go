@@ -7,6 +7,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/trait"
+	"gpcs/internal/status/finding"
 	"gpcs/internal/status/remedy"
 )
 
@@ -72,24 +73,24 @@ func (l layout) startsAfter(r, first *model.Resource) bool {
 }
 
 // suspicion returns the severity of a setting that can be intended: a note, or a warning once r has failed.
-func suspicion(c *model.Cluster, r *model.Resource) Severity {
+func suspicion(c *model.Cluster, r *model.Resource) finding.Severity {
 	if slices.ContainsFunc(c.FailedOps, func(op model.FailedOp) bool {
 		return op.Resource != nil && op.Resource.ConfiguredID() == r.ConfiguredID()
 	}) {
-		return Warning
+		return finding.Warning
 	}
-	return Note
+	return finding.Note
 }
 
 // checkLinks finds resources that belong together, but lack a colocation or an ordering, or have the wrong one.
-func checkLinks(l layout) []Finding {
+func checkLinks(l layout) []finding.Finding {
 	return slices.Concat(l.checkPromotion(), l.checkLooseResources(), l.checkStartOrder(), l.checkLockManager(), l.checkWeakConstraints(),
 		checkCloneConstraints(l.c))
 }
 
 // checkPromotion finds resources that follow the promoted instance of a clone only in time or only in place.
-func (l layout) checkPromotion() []Finding {
-	var found []Finding
+func (l layout) checkPromotion() []finding.Finding {
+	var found []finding.Finding
 	clones := l.filter(func(r *model.Resource) bool { return r.Promotable && r.Top().PromotedMax < r.Top().CloneMax })
 	replicators := l.filter(isDRBD)
 	for _, r := range l.resources {
@@ -104,39 +105,39 @@ func (l layout) checkPromotion() []Finding {
 			isOnDevice := len(replicators) == 1 && isDRBD(primary) && strings.HasPrefix(l.c.Params(r, nil).Get("device"), "/dev/drbd")
 			severity := suspicion(l.c, r)
 			if isOnDevice || isStorage(r) && isDRBD(primary) {
-				severity = Warning
+				severity = finding.Warning
 			}
 			if (isWithPromoted || isOnDevice) && !followsPromotion && (isOrdered || isStorage(r) || !isAddress(r) && isDRBD(primary)) {
-				f := newFinding(severity, DependencyMissing, "%s can start before %s is promoted", id, clone).forResource(id).about("after " + clone)
+				f := finding.New(severity, finding.DependencyMissing, "%s can start before %s is promoted", id, clone).ForResource(id).About("after " + clone)
 				if isOrdered {
-					f = f.withEvidence("it is ordered after the start of the clone, not after its promotion")
+					f = f.WithEvidence("it is ordered after the start of the clone, not after its promotion")
 				} else {
-					f = f.withEvidence("it needs the promoted instance, but is not ordered after it")
+					f = f.WithEvidence("it needs the promoted instance, but is not ordered after it")
 				}
-				found = append(found, f.withFix("add an ordering with first action promote for %s and then action start for %s", clone, top))
+				found = append(found, f.WithFix("add an ordering with first action promote for %s and then action start for %s", clone, top))
 			}
 			if (isOnDevice || followsPromotion && (isStorage(r) || isAddress(r))) && !isColocated && l.stackOf(r) != l.stackOf(primary) && !l.hasRule[r.Top()] {
-				found = append(found, notWithPromoted(severity, r, primary).withEvidence("it needs the promoted instance, but is not colocated with it"))
+				found = append(found, notWithPromoted(severity, r, primary).WithEvidence("it needs the promoted instance, but is not colocated with it"))
 			}
 		}
 	}
 	return found
 }
 
-func notWithPromoted(severity Severity, r, primary *model.Resource) Finding {
+func notWithPromoted(severity finding.Severity, r, primary *model.Resource) finding.Finding {
 	top, clone := r.Top().ID, primary.Top().ID
 	fix := remedy.Advise("if they belong together, colocate %s with the role Promoted of %s, and order it after the promotion", top, clone)
-	if severity != Note {
+	if severity != finding.Note {
 		fix = remedy.Run(remedy.Colocate{Resource: top, With: clone, WithRole: "Promoted"}).Or(fix)
 	}
-	return newFinding(severity, ColocationRole, "%s can run on a node on which %s is not promoted", r.ConfiguredID(), clone).
-		forResource(r.ConfiguredID()).withRemedy(fix)
+	return finding.New(severity, finding.ColocationRole, "%s can run on a node on which %s is not promoted", r.ConfiguredID(), clone).
+		ForResource(r.ConfiguredID()).WithRemedy(fix)
 }
 
 // checkLooseResources finds a virtual IP or a file system that no service is colocated with, if it is evident which
 // service is meant: one that is ordered with it, or the only service that has none.
-func (l layout) checkLooseResources() []Finding {
-	var found []Finding
+func (l layout) checkLooseResources() []finding.Finding {
+	var found []finding.Finding
 	services, storage := l.filter(isService), indexStorage(l.c)
 	hasService := map[int]bool{}
 	for _, r := range primitives(l.c) { // including disabled and bundled services
@@ -162,11 +163,11 @@ func (l layout) checkLooseResources() []Finding {
 			}
 			const evidence = "no colocation or group ties it to any service"
 			if _, isOrdered := relation(reachable(r, l.deps.after), service); service.Promotable && !isOrdered { // else see checkPromotion
-				found = append(found, notWithPromoted(Note, r, service).withEvidence(evidence))
+				found = append(found, notWithPromoted(finding.Note, r, service).WithEvidence(evidence))
 			} else if !service.Promotable {
-				found = append(found, newFinding(Note, DependencyMissing, "%s can run on a node without %s", r.ID, service.Top().ID).
-					forResource(r.ID).about("loose").withEvidence(evidence).
-					withFix("if they belong together, colocate them, or put them in one group"))
+				found = append(found, finding.DependencyMissing.Notef("%s can run on a node without %s", r.ID, service.Top().ID).
+					ForResource(r.ID).About("loose").WithEvidence(evidence).
+					WithFix("if they belong together, colocate them, or put them in one group"))
 			}
 		}
 	}
@@ -194,8 +195,8 @@ func (l layout) intendedUser(r *model.Resource, candidates []*model.Resource) *m
 
 // checkStartOrder finds services that do not wait for the virtual IP or the file system that they are colocated with.
 // Many services do not need their address to start, so an address counts only if the service names it or has failed.
-func (l layout) checkStartOrder() []Finding {
-	var found []Finding
+func (l layout) checkStartOrder() []finding.Finding {
+	var found []finding.Finding
 	providers := map[int][]*model.Resource{}
 	for _, r := range l.filter(func(r *model.Resource) bool { return !isCloned(r) && (isAddress(r) || isFilesystem(r)) }) {
 		providers[l.stackOf(r)] = append(providers[l.stackOf(r)], r)
@@ -209,9 +210,9 @@ func (l layout) checkStartOrder() []Finding {
 		for _, p := range providers[l.stackOf(r)] {
 			isOrdered, _ := relation(after, p)
 			if isOrdered && isAddress(p) && r.Has(trait.PrecedesVirtualIP) {
-				found = append(found, newFinding(Note, DependencyMissing, "NFS clients can reach %s while %s is not exported", p.ID, r.ID).forResource(r.ID).
-					about("before "+p.ID).withEvidence("the address starts before the export, so clients can get stale file handles during a move").
-					withFix("start %s after the exports", p.ID))
+				found = append(found, finding.DependencyMissing.Notef("NFS clients can reach %s while %s is not exported", p.ID, r.ID).ForResource(r.ID).
+					About("before "+p.ID).WithEvidence("the address starts before the export, so clients can get stale file handles during a move").
+					WithFix("start %s after the exports", p.ID))
 			}
 			isWith, _ := relation(l.deps.with[r.ID], p)
 			isFollowed, _ := relation(l.deps.with[p.ID], r)
@@ -219,24 +220,25 @@ func (l layout) checkStartOrder() []Finding {
 				continue
 			}
 			hasOther := slices.ContainsFunc(after, func(d dependency) bool { return d.on.Type == p.Type })
-			f := newFinding(severity, DependencyMissing, "%s can start before %s, which it may need", r.ID, p.ID).forResource(r.ID).about("after " + p.ID)
+			f := finding.New(severity, finding.DependencyMissing, "%s can start before %s, which it may need", r.ID, p.ID).ForResource(r.ID).
+				About("after " + p.ID)
 			address, hasAddress := addressOf(p, l.c.Params(p, nil))
 			switch name := parameterWith(params, address.String()); {
 			case hasAddress && name != "" && !r.Has(trait.OnlyNamesAddress):
-				f = f.withEvidence("its parameter %s has the address of %s", name, p.ID)
+				f = f.WithEvidence("its parameter %s has the address of %s", name, p.ID)
 			case hasOther || slices.Contains(storage.providersOf(r, params), p): // see checkStorageOrder
 				continue
 			case hasAddress && hasFailedToStart(l.c, r):
-				f = f.withEvidence("its start has failed, and a service cannot listen on %s before the node has that address", address)
+				f = f.WithEvidence("its start has failed, and a service cannot listen on %s before the node has that address", address)
 			case isFilesystem(p):
-				f = f.withEvidence("%s mounts %s on the same node, but is not ordered first", p.ID, l.c.Params(p, nil).Get("directory"))
+				f = f.WithEvidence("%s mounts %s on the same node, but is not ordered first", p.ID, l.c.Params(p, nil).Get("directory"))
 			default:
 				continue
 			}
 			if p.Top() == r.Top() {
-				found = append(found, f.withFix("if it does, move %s before %s in the group %s", p.ID, r.ID, r.Top().ID))
+				found = append(found, f.WithFix("if it does, move %s before %s in the group %s", p.ID, r.ID, r.Top().ID))
 			} else {
-				found = append(found, f.withFix("if it does, order %s after %s, and delete any opposite ordering", r.Top().ID, p.Top().ID))
+				found = append(found, f.WithFix("if it does, order %s after %s, and delete any opposite ordering", r.Top().ID, p.Top().ID))
 			}
 		}
 	}
@@ -248,29 +250,29 @@ func hasFailedToStart(c *model.Cluster, r *model.Resource) bool {
 }
 
 // checkLockManager finds users of DLM that do not wait for it.
-func (l layout) checkLockManager() []Finding {
-	var found []Finding
+func (l layout) checkLockManager() []finding.Finding {
+	var found []finding.Finding
 	managers := l.filter(func(r *model.Resource) bool {
 		return r.Type == trait.Controld.Type || strings.TrimSuffix(r.Type, ".service") == "dlm"
 	})
 	for _, r := range l.filter(func(r *model.Resource) bool { return usesDLM(l.c, r) }) {
 		id := r.ConfiguredID()
 		if len(managers) == 0 {
-			found = append(found, newFinding(suspicion(l.c, r), DependencyMissing, "%s needs DLM, which the cluster does not run", id).forResource(id).
-				about("DLM").withEvidence("there is no enabled ocf:pacemaker:controld resource").
-				withFix("unless DLM is started in another way, create a clone of ocf:pacemaker:controld, and order %s after it", r.Top().ID))
+			found = append(found, finding.New(suspicion(l.c, r), finding.DependencyMissing, "%s needs DLM, which the cluster does not run", id).ForResource(id).
+				About("DLM").WithEvidence("there is no enabled ocf:pacemaker:controld resource").
+				WithFix("unless DLM is started in another way, create a clone of ocf:pacemaker:controld, and order %s after it", r.Top().ID))
 		} else if !slices.ContainsFunc(managers, func(m *model.Resource) bool { return l.startsAfter(r, m) }) {
-			found = append(found, newFinding(Warning, DependencyMissing, "%s can start before %s, which provides its locks", id, managers[0].ConfiguredID()).
-				forResource(id).about("DLM").withEvidence("no ordering or group puts the lock manager first").
-				withFix("order %s after %s, and colocate them", id, managers[0].ConfiguredID()))
+			found = append(found, finding.DependencyMissing.Warningf("%s can start before %s, which provides its locks", id, managers[0].ConfiguredID()).
+				ForResource(id).About("DLM").WithEvidence("no ordering or group puts the lock manager first").
+				WithFix("order %s after %s, and colocate them", id, managers[0].ConfiguredID()))
 		}
 	}
 	return found
 }
 
 // checkWeakConstraints finds optional constraints that are all that ties a service to its storage or its address.
-func (l layout) checkWeakConstraints() []Finding {
-	var found []Finding
+func (l layout) checkWeakConstraints() []finding.Finding {
+	var found []finding.Finding
 	isSingle := func(r *model.Resource, kinds ...func(*model.Resource) bool) bool {
 		return r != nil && r.Kind == model.Primitive && !isCloned(r) && slices.ContainsFunc(kinds, func(is func(*model.Resource) bool) bool { return is(r) })
 	}
@@ -280,14 +282,15 @@ func (l layout) checkWeakConstraints() []Finding {
 		if e.Tag == "rsc_colocation" && score > 0 && score < model.Infinity && dependent != nil && primary != nil &&
 			(isSingle(primary, isStorage, isAddress) || isSingle(dependent, isStorage, isAddress)) && !l.hasRule[dependent.Top()] &&
 			len(l.deps.requires[def.Resource]) == 0 {
-			found = append(found, newFinding(Note, DependencyMissing, "%s can run on another node than %s", def.Resource, def.With).forResource(def.Resource).
-				about(def.ID).withEvidence("%s has the score %d, which stickiness and location constraints can outweigh", def.ID, score).
-				withFix("if they must run together, use the score INFINITY"))
+			found = append(found, finding.DependencyMissing.Notef("%s can run on another node than %s", def.Resource, def.With).ForResource(def.Resource).
+				About(def.ID).WithEvidence("%s has the score %d, which stickiness and location constraints can outweigh", def.ID, score).
+				WithFix("if they must run together, use the score INFINITY"))
 		}
 		if first, then := l.c.Named(def.First), l.c.Named(def.Then); e.Tag == "rsc_order" && def.Kind.Or("") == "Optional" && isSingle(first, isStorage) &&
 			then != nil && then.Top() != first.Top() {
-			found = append(found, newFinding(Note, DependencyMissing, "%s keeps running while %s is stopped or restarted", def.Then, def.First).forResource(def.Then).
-				about(def.ID).withEvidence("the ordering %s is optional", def.ID).withFix("if it uses that storage, make the ordering mandatory"))
+			found = append(found, finding.DependencyMissing.Notef("%s keeps running while %s is stopped or restarted", def.Then, def.First).
+				ForResource(def.Then).
+				About(def.ID).WithEvidence("the ordering %s is optional", def.ID).WithFix("if it uses that storage, make the ordering mandatory"))
 		}
 	}
 	return found

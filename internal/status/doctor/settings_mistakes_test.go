@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/conf"
 	"gpcs/internal/fence"
+	"gpcs/internal/status/finding"
 )
 
 func cloneOf(id, child string, meta ...string) string {
@@ -35,7 +36,7 @@ func ruleOn(resource, operator string, expressions ...string) string {
 
 // checkReports checks that one finding contains want in its severity, code, summary and evidence. If want is empty, it
 // checks that there is no finding.
-func checkReports(t *testing.T, findings []Finding, want string) {
+func checkReports(t *testing.T, findings []finding.Finding, want string) {
 	t.Helper()
 	summarize(t, findings)
 	got := ""

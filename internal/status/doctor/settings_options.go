@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/upgrade"
+	"gpcs/internal/status/finding"
 	"gpcs/internal/status/remedy"
 )
 
@@ -34,7 +35,7 @@ type optionOwner struct {
 // checkOptions finds meta attributes and cluster properties that the cluster ignores because they are misspelled or
 // misplaced. Any name is valid, because agents and rules can read it. A name is therefore reported only if it resembles
 // a known option.
-func checkOptions(doc *cib.Document) []Finding {
+func checkOptions(doc *cib.Document) []finding.Finding {
 	doc = upgrade.Readable(doc)
 	read := option.NewReader(doc)
 	pairsOf := func(parent *cib.Element, kind string) (pairs edit.Pairs) {
@@ -50,7 +51,7 @@ func checkOptions(doc *cib.Document) []Finding {
 		}
 		return pairs
 	}
-	var found []Finding
+	var found []finding.Finding
 	for _, r := range cib.Resources(doc) {
 		id, isFenceDevice := cib.ID(r), cib.IsFenceDevice(r)
 		o := optionOwner{id, "meta attribute", metaOptions, pairsOf(r, cib.MetaAttributes),
@@ -60,15 +61,15 @@ func checkOptions(doc *cib.Document) []Finding {
 			for _, p := range slices.Concat(pairsOf(op, cib.MetaAttributes), pairsOf(op, cib.InstanceAttributes)) {
 				if isOnlyMeta(p.Name) && p.Name != "allow-migrate" && !o.pairs.Has(p.Name) {
 					found = append(found, optionOwner{resource: id, kind: "operation option"}.ignored(p.Name).
-						withEvidence("%s is set on the operation %s", p.Name, cib.ID(op)).withFix("set it as a meta attribute of %s instead", id))
+						WithEvidence("%s is set on the operation %s", p.Name, cib.ID(op)).WithFix("set it as a meta attribute of %s instead", id))
 				}
 			}
 		}
 		for _, p := range pairsOf(r, cib.InstanceAttributes) {
 			if isOnlyMeta(p.Name) {
 				remove := remedy.SetParameters{Resource: id, IsFenceDevice: isFenceDevice, Values: edit.Pairs{{Name: p.Name}}}
-				found = append(found, newFinding(Warning, OptionIgnored, "The parameter %s of %s has no effect", p.Name, id).forResource(id).about(p.Name).
-					withEvidence("%s is a meta attribute, not a parameter of the agent", p.Name).withRemedy(o.replace(remove, p.Name, p.Value)))
+				found = append(found, finding.OptionIgnored.Warningf("The parameter %s of %s has no effect", p.Name, id).ForResource(id).About(p.Name).
+					WithEvidence("%s is a meta attribute, not a parameter of the agent", p.Name).WithRemedy(o.replace(remove, p.Name, p.Value)))
 			}
 		}
 	}
@@ -79,14 +80,14 @@ func checkOptions(doc *cib.Document) []Finding {
 	cluster.pairs = slices.DeleteFunc(cluster.pairs, func(p edit.Pair) bool { return upgrade.Property(doc, p.Name) != p.Name })
 	for _, p := range cluster.pairs {
 		if isOnlyMeta(p.Name) {
-			found = append(found, cluster.ignored(p.Name).withEvidence("%s is a meta attribute of resources", p.Name).
-				withRemedy(defaults.replace(cluster.set(p.Name, ""), p.Name, p.Value)))
+			found = append(found, cluster.ignored(p.Name).WithEvidence("%s is a meta attribute of resources", p.Name).
+				WithRemedy(defaults.replace(cluster.set(p.Name, ""), p.Name, p.Value)))
 		}
 	}
 	for _, p := range pairsOf(doc.Find("op_defaults"), cib.MetaAttributes) {
 		if isOnlyMeta(p.Name) {
-			found = append(found, optionOwner{kind: "operation default"}.ignored(p.Name).withEvidence("%s is a meta attribute of resources", p.Name).
-				withFix("remove it, and set the resource default %s if you still need it", p.Name))
+			found = append(found, optionOwner{kind: "operation default"}.ignored(p.Name).WithEvidence("%s is a meta attribute of resources", p.Name).
+				WithFix("remove it, and set the resource default %s if you still need it", p.Name))
 		}
 	}
 	return slices.Concat(found, defaults.check(), cluster.check())
@@ -99,29 +100,31 @@ func isOnlyMeta(name string) bool {
 	return isMeta && strings.Contains(name, "-")
 }
 
-func (o optionOwner) ignored(name string) Finding {
+func (o optionOwner) ignored(name string) finding.Finding {
 	subject := o.kind + " " + name
 	if o.resource != "" {
 		subject += " of " + o.resource
 	}
-	return newFinding(Warning, OptionIgnored, "The %s has no effect", subject).forResource(o.resource).about(subject)
+	return finding.OptionIgnored.Warningf("The %s has no effect", subject).ForResource(o.resource).About(subject)
 }
 
 // check returns a finding for each name that resembles a known option, and for each invalid value.
-func (o optionOwner) check() []Finding {
-	var found []Finding
+func (o optionOwner) check() []finding.Finding {
+	var found []finding.Finding
 	for _, p := range o.pairs {
 		if known, isKnown := option.Lookup(o.table, p.Name); isKnown {
 			if expected := known.Expected(p.Value); expected != "" {
-				found = append(found, o.ignored(p.Name).withEvidence("the value '%s' is invalid", p.Value).withFix("set %s to %s", p.Name, expected))
+				found = append(found, o.ignored(p.Name).WithEvidence("the value '%s' is invalid", p.Value).WithFix("set %s to %s", p.Name, expected))
 			}
 		} else if slices.Contains([]string{"interval", "on-fail", "timeout", option.FailureThreshold}, p.Name) {
-			found = append(found, o.ignored(p.Name).withEvidence("%s is an option of operations", p.Name).withFix("set it on an operation, or as an operation default"))
+			found = append(found, o.ignored(p.Name).WithEvidence("%s is an option of operations", p.Name).
+				WithFix("set it on an operation, or as an operation default"))
 		} else if _, isProperty := option.Lookup(clusterOptions, p.Name); isProperty {
-			found = append(found, o.ignored(p.Name).withEvidence("%s is a cluster property", p.Name).withFix("remove it, and set the property if you still need it"))
+			found = append(found, o.ignored(p.Name).WithEvidence("%s is a cluster property", p.Name).
+				WithFix("remove it, and set the property if you still need it"))
 		} else if similar := spelling.Closest(p.Name, option.Names(o.table)); len(similar) > 0 {
-			found = append(found, o.ignored(p.Name).withEvidence("the name is unknown, but resembles %s", strings.Join(similar, " and ")).
-				withRemedy(o.replace(o.set(p.Name, ""), similar[0], p.Value)))
+			found = append(found, o.ignored(p.Name).WithEvidence("the name is unknown, but resembles %s", strings.Join(similar, " and ")).
+				WithRemedy(o.replace(o.set(p.Name, ""), similar[0], p.Value)))
 		}
 	}
 	return found

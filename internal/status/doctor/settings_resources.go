@@ -12,6 +12,7 @@ import (
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/trait"
+	"gpcs/internal/status/finding"
 	"gpcs/internal/status/remedy"
 )
 
@@ -25,8 +26,8 @@ func addressOf(r *model.Resource, params option.Values) (address netip.Addr, ok 
 }
 
 // checkAddresses finds virtual IPs that are the address of a node in corosync.conf, or that two resources manage.
-func checkAddresses(in Cluster, c *model.Cluster) []Finding {
-	var found []Finding
+func checkAddresses(in Cluster, c *model.Cluster) []finding.Finding {
+	var found []finding.Finding
 	nodes, resources := map[netip.Addr]string{}, map[netip.Addr]string{}
 	for _, n := range in.Corosync.Nodes() {
 		for _, a := range n.Addrs {
@@ -49,8 +50,8 @@ func checkAddresses(in Cluster, c *model.Cluster) []Finding {
 			continue
 		}
 		if other := resources[address]; other != "" {
-			found = append(found, newFinding(Warning, VirtualIPConflict, "Two resources manage the virtual IP %s", address).forResource(id).
-				withEvidence("%s and %s have the same address", other, id).withFix("delete one of the resources, or change its address"))
+			found = append(found, finding.VirtualIPConflict.Warningf("Two resources manage the virtual IP %s", address).ForResource(id).
+				WithEvidence("%s and %s have the same address", other, id).WithFix("delete one of the resources, or change its address"))
 		}
 		resources[address] = id
 	}
@@ -59,16 +60,16 @@ func checkAddresses(in Cluster, c *model.Cluster) []Finding {
 
 // ownAddress returns the finding about a virtual IP that is a node's cluster address. No command is safe to offer,
 // because an installed agent removes that address from the node when the resource stops.
-func ownAddress(resource, address, node string) Finding {
-	return newFinding(Error, VirtualIPConflict, "The virtual IP %s is the address of %s", address, node).forResource(resource).onNodes(node).
-		withEvidence("%s uses the address for a cluster link, so %s cannot fail over", node, resource).
-		withFix("give %s an unused address. The built-in IPaddr2 of release 0.5.0 or later leaves the node's address in place. "+
+func ownAddress(resource, address, node string) finding.Finding {
+	return finding.VirtualIPConflict.Errorf("The virtual IP %s is the address of %s", address, node).ForResource(resource).OnNodes(node).
+		WithEvidence("%s uses the address for a cluster link, so %s cannot fail over", node, resource).
+		WithFix("give %s an unused address. The built-in IPaddr2 of release 0.5.0 or later leaves the node's address in place. "+
 			"Any other agent removes it, so have the console of %s ready", resource, node)
 }
 
 // checkPromotedRoles finds promotable clones whose promoted role is missing from a colocation or from the monitors.
-func checkPromotedRoles(c *model.Cluster) []Finding {
-	var found []Finding
+func checkPromotedRoles(c *model.Cluster) []finding.Finding {
+	var found []finding.Finding
 	var withoutRole []cib.Constraint
 	hasRole := map[[2]*model.Resource]bool{} // by the dependent's top-level resource and the clone
 	for _, e := range c.Section("constraints") {
@@ -92,9 +93,9 @@ func checkPromotedRoles(c *model.Cluster) []Finding {
 		if !followsRole && slices.ContainsFunc(sideOf([]*model.Resource{dependent}, false), func(d dependency) bool {
 			return isAddress(d.on) || isFilesystem(d.on) || d.on.Agent() == trait.LVMActivate
 		}) {
-			found = append(found, newFinding(Warning, ColocationRole, "%s can run on a node on which %s is not promoted", def.Resource, clone.ID).
-				forResource(def.Resource).withEvidence("constraint %s is satisfied by any instance of the clone", def.ID).
-				withRemedy(remedy.Run(remedy.Colocate{Resource: def.Resource, With: clone.ID, WithRole: "Promoted"}).
+			found = append(found, finding.ColocationRole.Warningf("%s can run on a node on which %s is not promoted", def.Resource, clone.ID).
+				ForResource(def.Resource).WithEvidence("constraint %s is satisfied by any instance of the clone", def.ID).
+				WithRemedy(remedy.Run(remedy.Colocate{Resource: def.Resource, With: clone.ID, WithRole: "Promoted"}).
 					Or(remedy.Advise("colocate %s with the role Promoted of %s", def.Resource, clone.ID))))
 		}
 	}
@@ -103,8 +104,8 @@ func checkPromotedRoles(c *model.Cluster) []Finding {
 
 // checkRoleMonitors finds resources that have monitors, but none for one of their roles. A monitor without a role
 // covers all roles except Promoted.
-func checkRoleMonitors(c *model.Cluster) []Finding {
-	var found []Finding
+func checkRoleMonitors(c *model.Cluster) []finding.Finding {
+	var found []finding.Finding
 	for _, r := range primitives(c) {
 		covered := map[bool]bool{} // by whether the role is Promoted
 		for _, op := range c.Ops(r) {
@@ -123,9 +124,9 @@ func checkRoleMonitors(c *model.Cluster) []Finding {
 			role = "Started"
 		}
 		if role != "" {
-			found = append(found, newFinding(Warning, MonitorMissing, "The cluster would not notice a failure of %s in the role %s", id, role).
-				forResource(id).about(role).withEvidence("it has no enabled monitor for the role %s", role).
-				withRemedy(remedy.Run(remedy.AddOperation(id, r.IsFenceDevice, "monitor", edit.Pair{Name: "interval", Value: unusedInterval(c.Ops(r))},
+			found = append(found, finding.MonitorMissing.Warningf("The cluster would not notice a failure of %s in the role %s", id, role).
+				ForResource(id).About(role).WithEvidence("it has no enabled monitor for the role %s", role).
+				WithRemedy(remedy.Run(remedy.AddOperation(id, r.IsFenceDevice, "monitor", edit.Pair{Name: "interval", Value: unusedInterval(c.Ops(r))},
 					edit.Pair{Name: "role", Value: role})).Or(remedy.Advise("add a monitor with role=%s and an interval of its own", role))))
 		}
 	}
@@ -143,8 +144,8 @@ func unusedInterval(ops []model.ConfiguredOp) string {
 
 // checkRemoteProbes finds remote and guest nodes whose last probe of a resource found the software missing. The doctor
 // does not contact these nodes. A resource with dependencies is skipped, because they may provide the software.
-func checkRemoteProbes(doc *cib.Document, c *model.Cluster, deps dependencies) []Finding {
-	var found []Finding
+func checkRemoteProbes(doc *cib.Document, c *model.Cluster, deps dependencies) []finding.Finding {
+	var found []finding.Finding
 	placement, resources := placementOf(c, deps), primitives(c)
 	for _, n := range c.Nodes {
 		if n.Kind == model.Member || n.InBundle || n.State == nil || !n.Available() {
@@ -161,9 +162,9 @@ func checkRemoteProbes(doc *cib.Document, c *model.Cluster, deps dependencies) [
 				continue
 			}
 			if placement.allows(r, n) && !slices.ContainsFunc(reachable(r, deps.after, deps.with), func(d dependency) bool { return mayProvideFiles(d.on) }) {
-				found = append(found, newFinding(Warning, ProgramMissing, "The software of %s is not installed on a remote node", id).
-					forResource(id).onNodes(n.Name).withEvidence("the last probe on %s returned 'not installed'", n.Name).
-					withFix("install the software, or ban %[1]s from the node, then run: pcs resource refresh %[1]s", id))
+				found = append(found, finding.ProgramMissing.Warningf("The software of %s is not installed on a remote node", id).
+					ForResource(id).OnNodes(n.Name).WithEvidence("the last probe on %s returned 'not installed'", n.Name).
+					WithFix("install the software, or ban %[1]s from the node, then run: pcs resource refresh %[1]s", id))
 			}
 		}
 	}

@@ -9,11 +9,12 @@ import (
 	"gpcs/internal/base/spelling"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/trait"
+	"gpcs/internal/status/finding"
 )
 
 // checkRules finds location rules that cannot work as written, and agents whose node attribute no rule tests.
-func checkRules(in Cluster, l layout) []Finding {
-	var found []Finding
+func checkRules(in Cluster, l layout) []finding.Finding {
+	var found []finding.Finding
 	attributes, nodes := map[string]bool{}, in.Corosync.NodeNames()
 	for _, n := range l.c.Nodes {
 		nodes = append(nodes, n.Name)
@@ -29,12 +30,13 @@ func checkRules(in Cluster, l layout) []Finding {
 	known := append(slices.Sorted(maps.Keys(attributes)), "#uname", "#id", "#kind", "#is_dc", "#cluster-name", "#site-name")
 	for _, e := range l.c.Section("constraints") {
 		def := cib.ReadConstraint(e)
-		report := func(severity Severity) Finding {
-			return newFinding(severity, RuleIneffective, "The rule of the constraint %s may not work as intended", def.ID).forResource(def.Resource).about(def.ID)
+		report := func(severity finding.Severity) finding.Finding {
+			return finding.New(severity, finding.RuleIneffective, "The rule of the constraint %s may not work as intended", def.ID).
+				ForResource(def.Resource).About(def.ID)
 		}
 		for _, rule := range cib.AttributeRules(e) {
 			if reason := constantResult(rule); reason != "" {
-				found = append(found, report(Warning).withEvidence("%s", reason).withFix("exchange 'and' and 'or' in the rule"))
+				found = append(found, report(finding.Warning).WithEvidence("%s", reason).WithFix("exchange 'and' and 'or' in the rule"))
 			}
 			for _, x := range rule.Expressions {
 				name, op, text := x.Attribute, x.Operation, x.Value
@@ -42,18 +44,18 @@ func checkRules(in Cluster, l layout) []Finding {
 				switch similar := spelling.Closest(name, known); {
 				case name == "#uname" && x.IsLiteral && (op == "eq" || op == "ne") &&
 					!slices.ContainsFunc(nodes, func(n string) bool { return strings.EqualFold(n, text) }):
-					found = append(found, report(Warning).withEvidence("the cluster has no node %s", text).withFix("correct the node name in the rule"))
+					found = append(found, report(finding.Warning).WithEvidence("the cluster has no node %s", text).WithFix("correct the node name in the rule"))
 				case x.Type == "string" && notNumber == nil && slices.Contains([]string{"lt", "lte", "gt", "gte"}, op):
-					found = append(found, report(Warning).withEvidence("it compares %s with %s as a string, so 10 is less than 9", name, text).
-						withFix("use the type integer or number in the rule"))
+					found = append(found, report(finding.Warning).WithEvidence("it compares %s with %s as a string, so 10 is less than 9", name, text).
+						WithFix("use the type integer or number in the rule"))
 				case slices.Contains(known, name) || strings.Contains(name, "%") || in.State == nil: // a stopped cluster has no transient attributes
 				case strings.HasPrefix(name, "fail-count-"): // exists only after a failure; a switchover tests it
 				case len(similar) > 0:
-					found = append(found, report(Note).withEvidence("no node has the attribute %s, but %s exists", name, similar[0]).
-						withFix("if the name is misspelled, correct it in the rule"))
+					found = append(found, report(finding.Note).WithEvidence("no node has the attribute %s, but %s exists", name, similar[0]).
+						WithFix("if the name is misspelled, correct it in the rule"))
 				default:
-					found = append(found, report(Note).withEvidence("no node has the attribute %s", name).
-						withFix("unless an agent sets the attribute later, set it on the nodes or correct the rule"))
+					found = append(found, report(finding.Note).WithEvidence("no node has the attribute %s", name).
+						WithFix("unless an agent sets the attribute later, set it on the nodes or correct the rule"))
 				}
 			}
 		}
@@ -83,8 +85,8 @@ func constantResult(rule cib.AttributeRule) string {
 }
 
 // checkUnusedAttributes finds connectivity checks whose result has no effect on the placement of resources.
-func checkUnusedAttributes(doc *cib.Document, l layout) []Finding {
-	var found []Finding
+func checkUnusedAttributes(doc *cib.Document, l layout) []finding.Finding {
+	var found []finding.Finding
 	tested := cib.TestedAttributes(doc.Configuration())
 	for _, rule := range cib.AttributeRules(doc.Configuration()) {
 		tested = append(tested, rule.ScoreAttribute)
@@ -92,9 +94,9 @@ func checkUnusedAttributes(doc *cib.Document, l layout) []Finding {
 	for _, r := range l.resources {
 		id, name := r.ConfiguredID(), publishedAttribute(r, l.c.Params(r, nil))
 		if name != "" && r.Has(trait.ChecksConnectivity) && !strings.HasPrefix(name, "#health") && !slices.Contains(tested, name) {
-			found = append(found, newFinding(Note, RuleIneffective, "No resource moves if %s detects a loss of connectivity", id).forResource(id).
-				withEvidence("it sets the node attribute %s, which no rule tests", name).
-				withFix("give the services a location rule with the score -INFINITY and the expression 'not_defined %[1]s or %[1]s lt 1'", name))
+			found = append(found, finding.RuleIneffective.Notef("No resource moves if %s detects a loss of connectivity", id).ForResource(id).
+				WithEvidence("it sets the node attribute %s, which no rule tests", name).
+				WithFix("give the services a location rule with the score -INFINITY and the expression 'not_defined %[1]s or %[1]s lt 1'", name))
 		}
 	}
 	return found

@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/redact"
 	"gpcs/internal/cib/trait"
+	"gpcs/internal/status/finding"
 	"gpcs/internal/status/remedy"
 )
 
@@ -24,39 +25,40 @@ func isExclusive(params option.Values) bool {
 
 // checkClonedFilesystems finds clones of a file system that is not cluster-aware. force_clones declares that each node
 // has its own device.
-func checkClonedFilesystems(c *model.Cluster) []Finding {
-	var found []Finding
+func checkClonedFilesystems(c *model.Cluster) []finding.Finding {
+	var found []finding.Finding
 	for _, r := range primitives(c) {
 		if !isFilesystem(r) || !isCloned(r) || r.InBundle() {
 			continue
 		}
 		if params, id := c.Params(r, nil), r.ConfiguredID(); isExclusive(params) && !builtin.OCFTrue(params.Get("force_clones")) {
-			found = append(found, newFinding(Error, FilesystemUnsafe, "%s is cloned, but %s is not a cluster file system", id, params.Get("fstype")).
-				forResource(id).withEvidence("%s would be corrupted if several nodes mounted it, so the agent refuses to start", params.Get("device")).
-				withFix("take %s out of the clone %s, or use a cluster file system such as GFS2", id, r.Top().ID))
+			found = append(found, finding.FilesystemUnsafe.Errorf("%s is cloned, but %s is not a cluster file system", id, params.Get("fstype")).
+				ForResource(id).WithEvidence("%s would be corrupted if several nodes mounted it, so the agent refuses to start", params.Get("device")).
+				WithFix("take %s out of the clone %s, or use a cluster file system such as GFS2", id, r.Top().ID))
 		}
 	}
 	return found
 }
 
 // checkDevices finds file systems whose device can be another disk after a reboot, or belongs to two resources.
-func checkDevices(l layout) []Finding {
-	var found []Finding
+func checkDevices(l layout) []finding.Finding {
+	var found []finding.Finding
 	users := map[string]*model.Resource{}
 	for _, r := range l.filter(func(r *model.Resource) bool { return isFilesystem(r) && !l.c.ParamsVary(r) }) {
 		params, id := l.c.Params(r, nil), r.ConfiguredID()
 		device := params.Get("device")
 		if strings.HasPrefix(device, "/dev/sd") || strings.HasPrefix(device, "/dev/dm-") || strings.HasPrefix(device, "/dev/nvme") {
-			found = append(found, newFinding(Note, FilesystemUnsafe, "The device of %s can be another disk on another node or after a reboot", id).forResource(id).
-				about("name").withEvidence("the kernel assigns names such as %s in the order of discovery", device).
-				withFix("at the next planned restart of %s, change its device to a path in /dev/disk/by-id", id))
+			found = append(found, finding.FilesystemUnsafe.Notef("The device of %s can be another disk on another node or after a reboot", id).ForResource(id).
+				About("name").WithEvidence("the kernel assigns names such as %s in the order of discovery", device).
+				WithFix("at the next planned restart of %s, change its device to a path in /dev/disk/by-id", id))
 		}
 		if !isExclusive(params) || device == "" {
 			continue
 		}
 		if other := users[device]; other != nil && l.stackOf(other) != l.stackOf(r) && !placementOf(l.c, l.deps).isPinned(l.c, r) {
-			found = append(found, newFinding(Warning, FilesystemUnsafe, "Two nodes can mount %s at the same time", device).forResource(id).about("device").
-				withEvidence("%s and %s have the same device, and are not colocated", other.ConfiguredID(), id).withFix("correct the device of one of the resources"))
+			found = append(found, finding.FilesystemUnsafe.Warningf("Two nodes can mount %s at the same time", device).ForResource(id).About("device").
+				WithEvidence("%s and %s have the same device, and are not colocated", other.ConfiguredID(), id).
+				WithFix("correct the device of one of the resources"))
 		}
 		users[device] = r
 	}
@@ -101,8 +103,8 @@ func (x storageIndex) providers(file string, user *model.Resource) []*model.Reso
 
 // checkStorageOrder finds resources that use a file system or a volume group of the cluster without being ordered after
 // it, or without being placed with it.
-func checkStorageOrder(c *model.Cluster, deps dependencies) []Finding {
-	var found []Finding
+func checkStorageOrder(c *model.Cluster, deps dependencies) []finding.Finding {
+	var found []finding.Finding
 	storage, placement := indexStorage(c), placementOf(c, deps)
 	for _, r := range primitives(c) {
 		if len(storage) == 0 || r.InBundle() || r.IsFenceDevice || r.TargetRole == model.RoleStopped || r.Has(trait.OnlyNamesPaths) {
@@ -114,7 +116,7 @@ func checkStorageOrder(c *model.Cluster, deps dependencies) []Finding {
 				continue
 			}
 			for _, f := range missingConstraints(c, placement, r, providers[0]) {
-				found = append(found, f.forResource(r.ConfiguredID()).withEvidence("its parameter %s is %s", p.Name, p.Value))
+				found = append(found, f.ForResource(r.ConfiguredID()).WithEvidence("its parameter %s is %s", p.Name, p.Value))
 			}
 		}
 	}
@@ -122,20 +124,20 @@ func checkStorageOrder(c *model.Cluster, deps dependencies) []Finding {
 }
 
 // missingConstraints returns a finding for the ordering and for the colocation, if r lacks them for its storage.
-func missingConstraints(c *model.Cluster, p placement, r, storage *model.Resource) []Finding {
-	var found []Finding
+func missingConstraints(c *model.Cluster, p placement, r, storage *model.Resource) []finding.Finding {
+	var found []finding.Finding
 	id, storageID, first, then := r.ConfiguredID(), storage.ConfiguredID(), storage.Top().ID, r.Top().ID
 	if !slices.ContainsFunc(reachable(r, p.deps.after), func(d dependency) bool { return d.on.ConfiguredID() == storageID }) {
 		fix := remedy.Run(remedy.Order{First: first, Then: then}).Or(remedy.Advise("order %s after %s", then, first))
 		if first == then {
 			fix = remedy.Advise("move %s after %s in their group", id, storageID)
 		}
-		found = append(found, newFinding(Warning, DependencyMissing, "%s can start before %s, which provides its files", id, storageID).
-			about("after "+storageID).withRemedy(fix))
+		found = append(found, finding.DependencyMissing.Warningf("%s can start before %s, which provides its files", id, storageID).
+			About("after "+storageID).WithRemedy(fix))
 	}
 	if !isCloned(storage) && !p.deps.placedTogether(r, storage) && !p.isPinned(c, r) {
-		found = append(found, newFinding(Warning, DependencyMissing, "%s can run on another node than %s, which provides its files", id, storageID).
-			about("with "+storageID).withRemedy(remedy.Run(remedy.Colocate{Resource: then, With: first}).Or(remedy.Advise("colocate %s with %s", then, first))))
+		found = append(found, finding.DependencyMissing.Warningf("%s can run on another node than %s, which provides its files", id, storageID).
+			About("with "+storageID).WithRemedy(remedy.Run(remedy.Colocate{Resource: then, With: first}).Or(remedy.Advise("colocate %s with %s", then, first))))
 	}
 	return found
 }

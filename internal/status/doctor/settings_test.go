@@ -124,7 +124,7 @@ func TestCheckOptions_FixEnablesOnlyHarmlessOptions(t *testing.T) {
 		"resource-stickyness=100": "pcs resource meta r resource-stickiness=100 && pcs resource meta r resource-stickyness=",
 		"target-rol=Stopped":      "remove it, and set the meta attribute target-role if you still need it",
 	} {
-		if got := checkOptions(setup{resources: withMeta("r", meta)}.cluster(t).CIB)[0].remedy.Key(); got != want {
+		if got := checkOptions(setup{resources: withMeta("r", meta)}.cluster(t).CIB)[0].Remedy.Key(); got != want {
 			t.Errorf("fix for %s = %q, want %q", meta, got, want)
 		}
 	}

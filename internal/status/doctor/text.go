@@ -6,12 +6,13 @@ import (
 	"strings"
 
 	"gpcs/internal/base/printable"
+	"gpcs/internal/status/finding"
 )
 
 // Text returns the output of "pcs doctor" for findings.
-func Text(findings []Finding) string {
+func Text(findings []finding.Finding) string {
 	var out strings.Builder
-	isProblem := func(f Finding) bool { return f.Severity != Note || f.Code == CheckIncomplete }
+	isProblem := func(f finding.Finding) bool { return f.Severity != finding.Note || f.Code == finding.CheckIncomplete }
 	isHealthy := !slices.ContainsFunc(findings, isProblem)
 	if isHealthy {
 		fmt.Fprintln(&out, "No problems found.")

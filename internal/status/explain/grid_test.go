@@ -53,8 +53,8 @@ func BenchmarkInspect(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		if g.Grid["r0"]["n1"].State != explain.Runs || g.Grid["r0"]["n2"].State != explain.CanRun || len(g.Problems) > 0 {
-			b.Fatalf("row r0 = %v, problems = %v, want r0 running on n1, allowed on n2, and no problems", g.Grid["r0"], g.Problems)
+		if g.Grid["r0"]["n1"].State != explain.Runs || g.Grid["r0"]["n2"].State != explain.CanRun || len(g.Findings) > 0 {
+			b.Fatalf("row r0 = %v, problems = %v, want r0 running on n1, allowed on n2, and no problems", g.Grid["r0"], g.Findings)
 		}
 	}
 }
@@ -99,8 +99,8 @@ func TestInspect(t *testing.T) {
 					text += strings.TrimSuffix(fmt.Sprintf("%s on %s: %s (%s)", id, node, cell.State, cell.Why), " ()") + "\n"
 				}
 			}
-			for _, p := range overview.Problems {
-				text += fmt.Sprintf("! %s\n  %s\n  %s: %s\n", p.Text, p.Fix, p.Severity, p.Summary)
+			for _, p := range overview.Findings {
+				text += fmt.Sprintf("! %s\n  %s\n  %s: %s\n", p.Statement(), p.Fix, p.Severity.ProblemName(), p.Summary)
 			}
 			golden(t, "look-"+c.name, text)
 		})

@@ -2,49 +2,48 @@ package explain
 
 import (
 	"slices"
-	"strings"
 
 	"gpcs/internal/cib/model"
 	"gpcs/internal/status"
+	"gpcs/internal/status/finding"
 	"gpcs/internal/status/remedy"
 )
 
 // This file reports settings that suspend failover. They are deliberate, but easy to leave in place by mistake.
 
 // clusterModeProblems returns a problem for each cluster property that suspends the management of all resources.
-func (e *explainer) clusterModeProblems() []Problem {
-	var out []Problem
+func (e *explainer) clusterModeProblems() []Diagnosis {
+	var out []Diagnosis
 	if e.c.Config.Maintenance {
-		out = append(out, Problem{Text: "The cluster is in maintenance mode and does not start, stop or recover resources",
-			Kind: ModeProblem, Fix: turnOff("maintenance-mode"), Summary: "The cluster is in maintenance mode"})
+		out = append(out, diagnose(finding.Maintenance.Warningf("The cluster is in maintenance mode").
+			Continued(" and does not start, stop or recover resources"), turnOff("maintenance-mode")))
 	}
 	if e.c.Config.StopAll {
-		out = append(out, Problem{Text: "The cluster is set to stop all resources (stop-all-resources=true)",
-			Kind: ModeProblem, Fix: turnOff("stop-all-resources"), Summary: "The cluster is set to stop all resources"})
+		out = append(out, diagnose(finding.ResourceWaiting.Warningf("The cluster is set to stop all resources").
+			Continued(" (stop-all-resources=true)"), turnOff("stop-all-resources")))
 	}
 	return out
 }
 
 // nodeModeProblems returns a problem for each braked node, and for each online node that is in maintenance mode or
 // standby, except for on-fail.
-func (e *explainer) nodeModeProblems() []Problem {
-	var out []Problem
+func (e *explainer) nodeModeProblems() []Diagnosis {
+	var out []Diagnosis
 	for _, n := range e.c.Nodes {
 		if n.Brake.Engaged() {
-			summary := n.Name + " " + n.Brake.State(n.Online)
-			out = append(out, Problem{Node: n.Name, Text: summary + ". " + status.BrakeEffect(n),
-				Kind: ModeProblem, Fix: e.releaseBrake(n), Summary: summary})
+			out = append(out, diagnose(finding.NodeStandby.Warningf("%s %s", n.Name, n.Brake.State(n.Online)).OnNodes(n.Name).
+				Continued(". %s", status.BrakeEffect(n)), e.releaseBrake(n)))
 		}
 		if !n.Online || n.Unclean || n.Pending {
 			continue
 		}
 		if n.Maintenance {
-			out = append(out, Problem{Node: n.Name, Text: n.Name + " is in maintenance mode, so its resources are not recovered",
-				Kind: ModeProblem, Fix: e.endNodeMode(n, "maintenance"), Summary: n.Name + " is in maintenance mode"})
+			out = append(out, diagnose(finding.Maintenance.Warningf("%s is in maintenance mode", n.Name).OnNodes(n.Name).
+				Continued(", so its resources are not recovered"), e.endNodeMode(n, "maintenance")))
 		}
 		if n.Standby && !n.StandbyOnFail && !n.StandbyByBrake {
-			out = append(out, Problem{Node: n.Name, Text: n.Name + " is in standby and cannot run resources",
-				Kind: ModeProblem, Fix: e.endNodeMode(n, "standby"), Summary: n.Name + " is in standby", Severity: Info})
+			out = append(out, diagnose(finding.NodeStandby.Notef("%s is in standby", n.Name).OnNodes(n.Name).
+				Continued(" and cannot run resources"), e.endNodeMode(n, "standby")))
 		}
 	}
 	return out
@@ -65,24 +64,24 @@ func (e *explainer) releaseBrake(n *model.Node) remedy.Remedy {
 
 // unmanagedProblems returns a problem for each setting that makes resources unmanaged. It omits cluster and node
 // maintenance mode, and any setting that is already covered by a problem in reported.
-func (e *explainer) unmanagedProblems(reported []Problem) []Problem {
+func (e *explainer) unmanagedProblems(reported []Diagnosis) []Diagnosis {
 	if e.c.Config.Maintenance {
 		return nil
 	}
-	var out []Problem
+	var out []Diagnosis
 	for _, r := range e.c.All {
 		if r.Kind != model.Primitive || r.Managed || r.Blocked || r.Removed ||
 			slices.ContainsFunc(r.RunningOn, func(n *model.Node) bool { return n.Maintenance && !n.LeftRunning }) {
 			continue
 		}
 		fix := e.notManaged(r).Undo
-		sameFix := func(p Problem) bool { return p.Fix.Key() == fix.Key() }
+		sameFix := func(p Diagnosis) bool { return p.Remedy.Key() == fix.Key() }
 		if slices.ContainsFunc(reported, sameFix) {
 			continue
 		}
 		i := slices.IndexFunc(out, sameFix)
 		if i < 0 {
-			i, out = len(out), append(out, Problem{Kind: ModeProblem, Fix: fix})
+			i, out = len(out), append(out, diagnose(finding.Finding{Code: finding.Maintenance, Severity: finding.Warning}, fix))
 		}
 		if !slices.Contains(out[i].Resources, r.ConfiguredID()) {
 			out[i].Resources = append(out[i].Resources, r.ConfiguredID())
@@ -90,12 +89,12 @@ func (e *explainer) unmanagedProblems(reported []Problem) []Problem {
 	}
 	for i := range out {
 		p := &out[i]
-		p.Text = joinNames(p.Resources) + " are unmanaged, so the cluster does not recover them"
+		p.Summary = joinNames(p.Resources) + " are unmanaged"
+		p.Text = p.Summary + ", so the cluster does not recover them"
 		if len(p.Resources) == 1 {
-			p.Resource = p.Resources[0]
-			p.Text = p.Resource + " is unmanaged, so the cluster does not recover it"
+			p.Resource, p.Summary = p.Resources[0], p.Resources[0]+" is unmanaged"
+			p.Text = p.Summary + ", so the cluster does not recover it"
 		}
-		p.Summary, _, _ = strings.Cut(p.Text, ", so ")
 	}
 	return out
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"gpcs/internal/status/explain"
+	"gpcs/internal/status/finding"
 )
 
 // Each setting that suspends failover is reported exactly once, even though no resource has failed.
@@ -32,8 +33,8 @@ func TestInspect_ReportsSuspendedFailover(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !slices.EqualFunc(overview.Problems, []string{c.fix}, func(p explain.Problem, fix string) bool { return p.Fix.String() == fix }) {
-			t.Errorf("problems with %s=%s in %s = %+v, want one with the fix %q", c.name, c.value, c.parent, overview.Problems, c.fix)
+		if !slices.EqualFunc(overview.Findings, []string{c.fix}, func(f finding.Finding, fix string) bool { return f.Fix == fix }) {
+			t.Errorf("problems with %s=%s in %s = %+v, want one with the fix %q", c.name, c.value, c.parent, overview.Findings, c.fix)
 		}
 	}
 }

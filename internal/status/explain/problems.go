@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/fence"
 	"gpcs/internal/status"
+	"gpcs/internal/status/finding"
 	"gpcs/internal/status/remedy"
 )
 
@@ -16,52 +17,22 @@ import (
 type Overview struct {
 	Status   *status.View
 	Grid     map[string]map[string]Cell // keyed by resource ID, then by node name
-	Problems []Problem                  // most severe first
+	Findings []finding.Finding          // most severe first
 }
 
-// Problem is a condition that needs the administrator's attention.
-type Problem struct {
-	Kind           ProblemKind
-	Resource, Node string   // each is empty unless the problem concerns exactly one
-	Resources      []string // all resources that are stopped, not promoted or unmanaged
-	Text           string   // description without a final period
-	Summary        string   // one short line without the cause
-	Severity       Severity
-	Causes         []Cause // most relevant first; only for a resource that is stopped, not promoted or failed
-	Fix            remedy.Remedy
-	// Fault identifies the root cause, so that problems with the same cause can be grouped. Its value is FaultQuorum,
-	// FaultNoFenceDevice or derived from Fix. It is empty if the problem has no fix.
-	Fault string
+// Diagnosis is a finding together with the causes from which it was derived. Its remedy has not been tried.
+type Diagnosis struct {
+	finding.Finding
+	// MissingRole is set if the resources of the finding are enabled, but stopped or not promoted.
+	MissingRole model.Role
+	Causes      []Cause // most relevant first; only for a missing role or a failure
 }
 
-// ProblemKind says what a problem is about.
-type ProblemKind int
-
-// The kinds of problems.
-const (
-	NodeProblem        ProblemKind = iota // a node is offline, unclean or in standby after a failure
-	ModeProblem                           // standby, maintenance mode or a similar setting
-	StoppedProblem                        // a resource is enabled, but does not run
-	PromotionProblem                      // a promotable clone runs, but has no promoted instance
-	FailureProblem                        // an operation has failed
-	ReplicationProblem                    // a problem of package replication
-)
-
-// Severity is the urgency of a problem.
-type Severity string
-
-// The severities of problems.
-const (
-	Critical Severity = "critical" // a resource is down, or its recovery is blocked
-	Warning  Severity = "warning"  // resources run, but something has failed or failover is suspended
-	Info     Severity = "info"     // a state that the administrator chose
-)
-
-// Values of Problem.Fault for root causes whose problems do not share one Fix.
-const (
-	FaultQuorum        = "quorum"
-	FaultNoFenceDevice = "no-fence-device"
-)
+// diagnose returns the diagnosis for a finding that has a remedy, but no causes.
+func diagnose(f finding.Finding, r remedy.Remedy) Diagnosis {
+	f.Remedy = r
+	return Diagnosis{Finding: f}
+}
 
 // Inspect returns an overview of a running cluster. It runs the scheduler once, and once for each fix that it tries.
 func Inspect(doc *cib.Document, with Context, now time.Time) (*Overview, error) {
@@ -70,19 +41,25 @@ func Inspect(doc *cib.Document, with Context, now time.Time) (*Overview, error) 
 		return nil, err
 	}
 	e.votes = with.Votes
-	problems, j := e.problems(), e.newJudge(with.Apply, overviewTrialWork)
-	for i, p := range problems {
-		problems[i].Fix = j.offer(p.Fix, func(after *explainer) bool {
-			return !slices.ContainsFunc(after.problems(), func(other Problem) bool { return other.Text == p.Text })
+	j := e.newJudge(with.Apply, overviewTrialWork)
+	var findings []finding.Finding
+	for _, d := range e.problems() {
+		d.Remedy = j.offer(d.Remedy, func(after *explainer) bool {
+			return !slices.ContainsFunc(after.problems(), func(other Diagnosis) bool { return other.Statement() == d.Statement() })
 		})
+		d.Fix, d.Action = d.Remedy.String(), d.Remedy.Action()
+		if d.MissingRole == model.RoleStarted && d.Causes[0].Kind == Failure { // these views show the causes only on request
+			d.Summary += " after a failure"
+		}
+		findings = append(findings, d.Finding)
 	}
-	return &Overview{Status: status.FromModel(e.c, doc, now), Grid: e.grid(), Problems: problems}, nil
+	return &Overview{Status: status.FromModel(e.c, doc, now), Grid: e.grid(), Findings: findings}, nil
 }
 
 // Assessment holds the problems of a cluster, with fixes that have not been tried.
 type Assessment struct {
-	Problems []Problem
-	e        *explainer
+	Diagnoses []Diagnosis
+	e         *explainer
 }
 
 // Assess returns the problems of a running cluster, for a caller that tries the fixes itself.
@@ -105,37 +82,35 @@ func (a *Assessment) Causes(id string) []Cause {
 // IsDisruptedBy reports whether the cluster would fence a node or stop a service in the state after, but not in a.
 func (a *Assessment) IsDisruptedBy(after *Assessment) bool { return disrupts(a.e, after.e) }
 
-func (e *explainer) problems() []Problem {
+func (e *explainer) problems() []Diagnosis {
 	stopped, unpromoted := e.stoppedProblems(), e.promotionProblems()
 	all := slices.Concat(e.clusterModeProblems(), e.nodeProblems(), e.unfencingProblems(), stopped, unpromoted, e.replicationProblems(unpromoted),
 		e.failureProblems(stopped), e.nodeModeProblems(), e.unmanagedProblems(stopped))
 	for i := range all {
-		p := &all[i]
-		p.Summary, p.Severity, p.Fault = cmp.Or(p.Summary, p.Text), cmp.Or(p.Severity, Warning), cmp.Or(p.Fault, p.Fix.Key())
+		all[i].Cause = cmp.Or(all[i].Cause, all[i].Remedy.Key())
 	}
 	return all
 }
 
 // unfencingProblems returns a problem for each node whose unfencing has failed and is still due.
-func (e *explainer) unfencingProblems() (out []Problem) {
+func (e *explainer) unfencingProblems() (out []Diagnosis) {
 	last := map[string]fence.Record{}
 	for _, r := range fence.History(e.doc) {
 		last[r.Target] = r
 	}
 	for _, d := range e.result.Summary {
 		if r := last[d.Resource]; d.FenceAction == fence.On && r.Action == fence.On && r.State == fence.Failed {
-			summary := d.Resource + " cannot be unfenced"
-			out = append(out, Problem{Node: d.Resource, Summary: summary, Severity: Critical,
-				Text: summary + ", so resources that need its storage do not start there: " + r.FailureText(),
-				Fix:  remedy.Advise("correct the fence device or its storage; see: pcs stonith config")})
+			out = append(out, diagnose(finding.UnfencingDue.Errorf("%s cannot be unfenced", d.Resource).OnNodes(d.Resource).
+				Continued(", so resources that need its storage do not start there: %s", r.FailureText()),
+				remedy.Advise("correct the fence device or its storage; see: pcs stonith config")))
 		}
 	}
 	return out
 }
 
 // nodeProblems returns a problem for each cluster node that is offline, unclean or in standby after a failure.
-func (e *explainer) nodeProblems() []Problem {
-	var out []Problem
+func (e *explainer) nodeProblems() []Diagnosis {
+	var out []Diagnosis
 	for _, n := range e.c.Nodes {
 		if n.Kind != model.Member || !n.Unclean && n.Online && !n.StandbyOnFail {
 			continue
@@ -147,18 +122,18 @@ func (e *explainer) nodeProblems() []Problem {
 		if cause == nil {
 			continue
 		}
-		p := Problem{Node: n.Name, Text: n.Name + ": " + cause.Text, Fix: cause.Undo}
+		var f finding.Finding
 		switch {
 		case !n.Online && e.noQuorum("") != nil:
-			p.Summary, p.Severity, p.Fault = "The cluster has no quorum", Critical, FaultQuorum
+			f = finding.NoQuorum.Errorf("The cluster has no quorum").CausedBy(finding.CauseNoQuorum)
 		case n.Unclean:
-			p.Summary, p.Severity = n.Name+" is unclean and must be fenced", Critical
+			f = finding.NodeUnclean.Errorf("%s is unclean and must be fenced", n.Name)
 		case !n.Online:
-			p.Summary = n.Name + " is offline"
+			f = finding.NodeOffline.Warningf("%s is offline", n.Name)
 		default:
-			p.Summary = n.Name + " is in standby after a failure"
+			f = finding.NodeStandby.Warningf("%s is in standby after a failure", n.Name)
 		}
-		out = append(out, p)
+		out = append(out, diagnose(f.OnNodes(n.Name).WithText("%s: %s", n.Name, cause.Text), cause.Undo))
 	}
 	return out
 }

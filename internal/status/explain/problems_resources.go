@@ -6,13 +6,14 @@ import (
 	"strings"
 
 	"gpcs/internal/cib/model"
+	"gpcs/internal/status/finding"
 	"gpcs/internal/status/remedy"
 )
 
 // stoppedProblems returns the problems for resources that are enabled but stopped. Resources with the same causes share
 // one problem.
-func (e *explainer) stoppedProblems() []Problem {
-	var out []Problem
+func (e *explainer) stoppedProblems() []Diagnosis {
+	var out []Diagnosis
 	positions := map[[2]string]int{} // by text and fix
 	for _, top := range e.c.Resources {
 		r := e.firstStopped(top)
@@ -24,8 +25,8 @@ func (e *explainer) stoppedProblems() []Problem {
 		if len(causes) == 0 {
 			continue
 		}
-		p := newResourceProblem(StoppedProblem, r, causes)
-		key := [2]string{p.Text, p.Fix.Key()}
+		p := newResourceProblem(model.RoleStarted, r, causes)
+		key := [2]string{p.Text, p.Remedy.Key()}
 		if _, seen := positions[key]; !seen {
 			positions[key], out = len(out), append(out, p)
 		}
@@ -37,17 +38,15 @@ func (e *explainer) stoppedProblems() []Problem {
 			p.Resource, state = p.Resources[0], " is stopped"
 		}
 		p.Summary = joinNames(p.Resources) + state
-		if p.Text = p.Summary + ": " + p.Text; p.Causes[0].Kind == Failure {
-			p.Summary += " after a failure"
-		}
+		p.Text = p.Summary + ": " + p.Text
 	}
 	return out
 }
 
 // promotionProblems returns a problem for each promotable clone that runs, but has no promoted instance and is not
 // about to get one.
-func (e *explainer) promotionProblems() []Problem {
-	var out []Problem
+func (e *explainer) promotionProblems() []Diagnosis {
+	var out []Diagnosis
 	for _, top := range e.c.Resources {
 		clone := cmp.Or(top.InnerClone, top)
 		if !clone.Promotable || !active(clone) || isPromoted(clone) {
@@ -59,7 +58,7 @@ func (e *explainer) promotionProblems() []Problem {
 		}
 		e.explained = map[string]bool{clone.ID: true}
 		if causes := mergeByNode(e.promotion(list)); len(causes) > 0 {
-			p := newResourceProblem(PromotionProblem, list[0], causes)
+			p := newResourceProblem(model.RolePromoted, list[0], causes)
 			p.Resource, p.Resources, p.Summary = top.ID, []string{top.ID}, top.ID+" is not promoted"
 			p.Text = p.Summary + ": " + p.Text
 			out = append(out, p)
@@ -69,28 +68,32 @@ func (e *explainer) promotionProblems() []Problem {
 }
 
 // newResourceProblem returns the problem for a resource that is not in the role that it should have. Its Text lists
-// only the causes. The problem is critical unless it follows from a state that the administrator chose.
-func newResourceProblem(kind ProblemKind, r *model.Resource, causes []Cause) Problem {
+// only the causes. The problem is an error unless it follows from a state that the administrator chose.
+func newResourceProblem(missing model.Role, r *model.Resource, causes []Cause) Diagnosis {
 	root := RootCause(causes)
-	p := Problem{Kind: kind, Severity: Critical, Causes: mostRelevant(causes, root), Fix: root.Undo}
+	p := Diagnosis{MissingRole: missing, Causes: mostRelevant(causes, root)}
+	p.Code, p.Severity, p.Remedy = finding.ResourceStopped, finding.Error, root.Undo
+	if missing == model.RolePromoted {
+		p.Code = finding.ResourceNotPromoted
+	}
 	switch {
 	case root.Kind == NoQuorum:
-		p.Fault = FaultQuorum
+		p.Cause = finding.CauseNoQuorum
 	case root.Kind == NoFenceDevice:
-		p.Fault = FaultNoFenceDevice
+		p.Cause = finding.CauseNoFenceDevice
 	case root.Kind.IsChosen():
-		p.Severity = Info
+		p.Code, p.Severity = finding.ResourceWaiting, finding.Note
 		if root.Kind == TimeWindow || root.Kind == InstanceLimit || root.Kind == TicketMissing {
-			p.Fix = remedy.Remedy{} // the configuration works as designed
+			p.Remedy = remedy.Remedy{} // the configuration works as designed
 		}
 	case root.Kind == OptIn:
-		p.Fix = remedy.Advise("allow it on each node that should run it: pcs constraint location %s prefers NODE=SCORE ...", r.Top().ConfiguredID())
+		p.Remedy = remedy.Advise("allow it on each node that should run it: pcs constraint location %s prefers NODE=SCORE ...", r.Top().ConfiguredID())
 	case (root.Kind == Location || root.Kind == Colocation) && !isMoveConstraint(root.Subject) && !strings.HasPrefix(root.Subject, "#"):
 		// The constraint may be right, and what it tests or refers to may be wrong.
-		p.Fix = remedy.Advise("check constraint '%s' and what it refers to; see: pcs why %s", root.Subject, r.ConfiguredID())
+		p.Remedy = remedy.Advise("check constraint '%s' and what it refers to; see: pcs why %s", root.Subject, r.ConfiguredID())
 	}
 	var texts []string
-	for _, cause := range p.Causes[:min(len(p.Causes), maxCauses)] {
+	for _, cause := range p.statedCauses() {
 		texts = append(texts, cause.Sentence())
 	}
 	if len(p.Causes) > maxCauses {
@@ -99,6 +102,9 @@ func newResourceProblem(kind ProblemKind, r *model.Resource, causes []Cause) Pro
 	p.Text = strings.Join(texts, "; ")
 	return p
 }
+
+// statedCauses returns the causes that the text of d lists.
+func (d Diagnosis) statedCauses() []Cause { return d.Causes[:min(len(d.Causes), maxCauses)] }
 
 // mostRelevant sorts the causes so that those which lead to the same kind as root come first. It drops the causes that
 // only state a score or a chosen state of a node, unless they are among those.
@@ -151,22 +157,23 @@ func (e *explainer) blocked(r *model.Resource) bool {
 }
 
 // failureProblems returns a problem for each failed operation that is not already covered by a problem in reported.
-func (e *explainer) failureProblems(reported []Problem) []Problem {
-	var out []Problem
+func (e *explainer) failureProblems(reported []Diagnosis) []Diagnosis {
+	var out []Diagnosis
 	for i := range e.c.FailedOps {
 		f := &e.c.FailedOps[i]
 		id := f.Resource.ConfiguredID()
 		cause := Cause{Kind: Failure, Subject: id, Text: e.describeFailure(f), Undo: e.retryFailure(f.Resource, f)}
-		if slices.ContainsFunc(reported, func(p Problem) bool { return strings.Contains(p.Text, cause.Text) && p.Resource == id }) {
+		isFailure := func(c Cause) bool { return c.Kind == Failure && strings.HasPrefix(c.Text, cause.Text) }
+		if slices.ContainsFunc(reported, func(p Diagnosis) bool { return p.Resource == id && slices.ContainsFunc(p.statedCauses(), isFailure) }) {
 			continue
 		}
-		p := Problem{Kind: FailureProblem, Resource: id, Node: f.Node.Name, Summary: id + " failed on " + f.Node.Name}
+		p := Diagnosis{Finding: finding.ResourceFailed.Warningf("%s failed on %s", id, f.Node.Name).ForResource(id).OnNodes(f.Node.Name)}
 		if blocked := e.notManaged(f.Resource); f.Resource.Blocked && blocked != nil {
 			cause = *blocked
-			p.Summary, p.Severity = p.Summary+" and is blocked", Critical
+			p.Summary, p.Severity = p.Summary+" and is blocked", finding.Error
 		}
-		p.Text, p.Fix, p.Causes = id+" on "+f.Node.Name+": "+cause.Text, cause.Undo, []Cause{cause}
-		if !slices.ContainsFunc(out, func(other Problem) bool { return other.Text == p.Text }) {
+		p.Text, p.Remedy, p.Causes = id+" on "+f.Node.Name+": "+cause.Text, cause.Undo, []Cause{cause}
+		if !slices.ContainsFunc(out, func(other Diagnosis) bool { return other.Text == p.Text }) {
 			out = append(out, p)
 		}
 	}

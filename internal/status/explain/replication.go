@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"gpcs/internal/cib/model"
+	"gpcs/internal/status/finding"
 	"gpcs/internal/status/remedy"
 	"gpcs/internal/status/replication"
 )
@@ -44,12 +45,12 @@ func (e *explainer) addReplication(chain *Chain, list []*model.Resource) {
 }
 
 // replicationProblems returns the problems of the databases, except for a missing primary that is in reported.
-func (e *explainer) replicationProblems(reported []Problem) (out []Problem) {
+func (e *explainer) replicationProblems(reported []Diagnosis) (out []Diagnosis) {
 	for _, d := range e.databases {
-		for _, p := range d.Problems {
-			if p.Kind != replication.NoPrimary || !slices.ContainsFunc(reported, func(other Problem) bool { return other.Resource == d.Clone }) {
-				out = append(out, Problem{Kind: ReplicationProblem, Resource: d.Clone, Node: p.Node, Text: p.Text(), Summary: p.Summary,
-					Severity: Severity(p.Severity), Fix: remedy.Advise("%s", p.Advice()), Fault: d.ID + " " + string(p.Kind) + " " + p.Node})
+		isReported := slices.ContainsFunc(reported, func(other Diagnosis) bool { return other.Resource == d.Clone })
+		for _, f := range d.Findings() {
+			if f.Code != finding.ResourceNotPromoted || !isReported {
+				out = append(out, Diagnosis{Finding: f.ForResource(d.Clone)})
 			}
 		}
 	}

@@ -23,8 +23,8 @@ func explanations(t *testing.T, doc *cib.Document, id string) (why, problems str
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, p := range overview.Problems {
-		problems += p.Text + " -> " + p.Fix.String() + "\n"
+	for _, p := range overview.Findings {
+		problems += p.Statement() + " -> " + p.Fix + "\n"
 	}
 	return strings.Join(chain.Lines(), "\n"), problems
 }

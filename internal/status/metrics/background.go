@@ -4,14 +4,14 @@ import (
 	"time"
 
 	"gpcs/internal/history"
-	"gpcs/internal/status/doctor"
+	"gpcs/internal/status/finding"
 )
 
 // DoctorRun is the outcome of one run of the checks of "pcs doctor".
 type DoctorRun struct {
 	Ended     time.Time
 	Succeeded bool
-	Findings  []doctor.Finding
+	Findings  []finding.Finding
 }
 
 // doctorFamilies returns the metrics for "pcs doctor". It exports only the codes and severities of the findings,

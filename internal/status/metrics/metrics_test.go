@@ -14,7 +14,7 @@ import (
 	"gpcs/internal/cluster/qdevice"
 	"gpcs/internal/fence/sbd"
 	"gpcs/internal/history"
-	"gpcs/internal/status/doctor"
+	"gpcs/internal/status/finding"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden file")
@@ -32,9 +32,9 @@ func facts(t *testing.T, cibFile string) Facts {
 	now := time.Date(2026, 11, 23, 14, 11, 30, 0, time.UTC)
 	return Facts{Doc: doc, Now: now, Clock: func() time.Time { return now }, CertificateExpiry: now.AddDate(10, 0, 0),
 		Failover: &history.Failover{NodeLost: true, Ended: 1795442200500, Detection: 1000, Fencing: 2100, Scheduling: 5, Start: 700},
-		Doctor: &DoctorRun{Ended: now, Succeeded: true, Findings: []doctor.Finding{
-			{Code: doctor.FileMissing, Severity: doctor.Error, Resource: "hidden", Summary: "hidden"},
-			{Code: doctor.FileMissing, Severity: doctor.Error}, {Code: doctor.NodeStandby, Severity: doctor.Warning}}},
+		Doctor: &DoctorRun{Ended: now, Succeeded: true, Findings: []finding.Finding{
+			{Code: finding.FileMissing, Severity: finding.Error, Resource: "hidden", Summary: "hidden"},
+			{Code: finding.FileMissing, Severity: finding.Error}, {Code: finding.NodeStandby, Severity: finding.Warning}}},
 		Process: Process{CPUSeconds: 1.25, ResidentBytes: 2e7, OpenFiles: 30, StartedSeconds: 1795442200},
 		State: api.State{Node: "node1", NodeID: 1, Running: true, Enabled: true, Daemon: "0.12.3", Build: version.Build{Version: "0.1.0", Commit: "9283d34397b8"},
 			View: api.View{Counter: 9, DC: 1, Quorate: true, Members: []api.Member{{ID: 1, Name: "node1", Online: true, Votes: 1},

@@ -9,7 +9,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cluster/qdevice"
-	"gpcs/internal/status"
+	"gpcs/internal/status/finding"
 	"gpcs/internal/status/service"
 )
 
@@ -46,7 +46,7 @@ func Witness(state api.State) *api.Witness {
 
 // ServiceWarnings warns about the services that are down. It omits the reasons, because scripts search the status for words such
 // as "failed".
-func ServiceWarnings(state api.State, doc *cib.Document, now time.Time) []status.Warning {
+func ServiceWarnings(state api.State, doc *cib.Document, now time.Time) []finding.Finding {
 	const maxNamed = 5
 	if state.IsRestricted { // do not judge by a part of the facts
 		return nil
@@ -62,5 +62,5 @@ func ServiceWarnings(state api.State, doc *cib.Document, now time.Time) []status
 	case len(names) > maxNamed:
 		text = fmt.Sprintf("%d services are down", len(names))
 	}
-	return []status.Warning{{Text: text + ". Run 'pcs why' to see the reason"}}
+	return []finding.Finding{finding.ServiceDown.Errorf("%s", text).Continued(". Run 'pcs why' to see the reason")}
 }

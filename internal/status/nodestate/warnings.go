@@ -17,33 +17,31 @@ import (
 	"gpcs/internal/cib/remotenode"
 	"gpcs/internal/fence"
 	"gpcs/internal/status"
+	"gpcs/internal/status/finding"
 )
 
 // Warnings returns all warnings for the status output of a node with the given state. Configuration warnings come
 // first, followed by the node's own warnings and those about quorum, fencing and remote nodes.
-func Warnings(root paths.Root, state api.State, doc *cib.Document, view *status.View) []status.Warning {
+func Warnings(root paths.Root, state api.State, doc *cib.Document, view *status.View) []finding.Finding {
 	found := slices.Concat(status.Warnings(doc, view.Summary.Options.Stonith, fence.ByWatchdogs(doc, view.Now.Unix())),
 		OwnWarnings(state), silenceWarnings(state), waitForAllWarnings(state), view.FencingWarnings(), heldNodeWarnings(state, view),
 		view.FencingStandbyWarnings(), view.DeviceWarnings(doc, FenceTests(state, doc, view.Now)))
 	if view.Live {
-		found = append(found, status.PlainWarnings(remotePrerequisiteWarnings(root, doc)...)...)
-		for _, w := range view.Weaknesses {
-			found = append(found, status.Warning{Text: w.Text() + ".\n" + w.Advice()})
-		}
+		found = slices.Concat(found, remotePrerequisiteWarnings(root, doc), view.Weaknesses)
 	}
-	found = append(found, status.PlainWarnings(view.RemoteWarnings(doc)...)...)
+	found = append(found, view.RemoteWarnings(doc)...)
 	if state.Running {
 		found = append(found, view.ProbeWarnings()...)
 	}
 	for _, text := range state.Notices {
-		found = append(found, status.Warning{Code: status.WarnNotice, Text: text})
+		found = append(found, finding.FromDaemon(finding.Note, finding.Notice, text))
 	}
 	return append(found, incidentWarnings(state)...)
 }
 
 // incidentWarnings counts the incidents that await an acknowledgement. It omits their causes, because scripts search the status
 // for words such as "failed".
-func incidentWarnings(state api.State) []status.Warning {
+func incidentWarnings(state api.State) []finding.Finding {
 	text := fmt.Sprintf("%d incidents have not been acknowledged. Run 'pcs incident' to see them", state.UnacknowledgedIncidents)
 	switch state.UnacknowledgedIncidents {
 	case 0:
@@ -51,11 +49,11 @@ func incidentWarnings(state api.State) []status.Warning {
 	case 1:
 		text = "1 incident has not been acknowledged. Run 'pcs incident' to see it"
 	}
-	return []status.Warning{{Code: status.WarnIncident, Text: text}}
+	return []finding.Finding{finding.IncidentUnacknowledged.Warningf("%s", text)}
 }
 
 // heldNodeWarnings returns a warning for each member that waits for the end of its fencing before it joins.
-func heldNodeWarnings(state api.State, view *status.View) (found []status.Warning) {
+func heldNodeWarnings(state api.State, view *status.View) (found []finding.Finding) {
 	if !view.Live { // only gpcsd holds a node back
 		return nil
 	}
@@ -63,8 +61,8 @@ func heldNodeWarnings(state api.State, view *status.View) (found []status.Warnin
 		isMember := slices.ContainsFunc(state.View.Members, func(m api.Member) bool { return m.Online && m.Name == n.Name })
 		isPending := slices.ContainsFunc(view.PendingFencing, func(r fence.Record) bool { return r.Target == n.Name && r.Action != fence.On })
 		if isMember && isPending && !n.Online {
-			found = append(found, status.PlainWarnings(fmt.Sprintf("Node '%s' is back, but its fence agent has not returned yet. "+
-				"Nothing starts on the node until the agent returns or times out.", n.Name))...)
+			found = append(found, finding.FencingPending.Warningf("Node '%s' is back, but its fence agent has not returned yet", n.Name).
+				Continued(". Nothing starts on the node until the agent returns or times out."))
 		}
 	}
 	return found
@@ -72,13 +70,15 @@ func heldNodeWarnings(state api.State, view *status.View) (found []status.Warnin
 
 // OwnWarnings returns the warnings of the node's daemon, which sends them as text. A warning that contains a link's
 // address and diagnosis is tagged as a warning about that link.
-func OwnWarnings(state api.State) []status.Warning {
-	list := status.PlainWarnings(state.Warnings...)
+func OwnWarnings(state api.State) (list []finding.Finding) {
+	for _, text := range state.Warnings {
+		list = append(list, finding.FromDaemon(finding.Warning, finding.NodeWarning, text))
+	}
 	for _, l := range state.Links {
 		peer := slices.IndexFunc(state.View.Members, func(m api.Member) bool { return m.ID == l.Peer })
-		for i, w := range list {
-			if peer >= 0 && l.Detail != "" && strings.Contains(w.Text, "("+l.Address+")") && strings.HasSuffix(w.Text, l.Detail) {
-				list[i].Code, list[i].Subject = status.WarnLink, state.View.Members[peer].Name
+		for i, text := range state.Warnings {
+			if peer >= 0 && l.Detail != "" && strings.Contains(text, "("+l.Address+")") && strings.HasSuffix(text, l.Detail) {
+				list[i].Code, list[i].Nodes = finding.LinkDown, []string{state.View.Members[peer].Name}
 			}
 		}
 	}
@@ -98,26 +98,27 @@ func SilentMembers(s api.State) (names []string) {
 }
 
 // silenceWarnings warns that the status may be out of date, if members are silent.
-func silenceWarnings(state api.State) []status.Warning {
+func silenceWarnings(state api.State) []finding.Finding {
 	silent := SilentMembers(state)
 	if len(silent) == 0 {
 		return nil
 	}
-	return status.PlainWarnings(fmt.Sprintf("This node does not hear from %s, so this status may be out of date and changes may have to wait.\n"+
-		"A silent node stays a member for up to %v", report.Quote(silent), time.Duration(state.Timing.ToleranceMS)*time.Millisecond))
+	return []finding.Finding{finding.NodeSilent.Warningf("This node does not hear from %s", report.Quote(silent)).
+		Continued(", so this status may be out of date and changes may have to wait.").
+		WithFix("A silent node stays a member for up to %v", time.Duration(state.Timing.ToleranceMS)*time.Millisecond)}
 }
 
 // remotePrerequisiteWarnings warns if this node lacks a prerequisite for the configured remote nodes,
 // guest nodes and bundles.
-func remotePrerequisiteWarnings(root paths.Root, doc *cib.Document) []string {
+func remotePrerequisiteWarnings(root paths.Root, doc *cib.Document) []finding.Finding {
 	if len(remotenode.Find(doc)) == 0 {
 		return nil
 	}
 	if _, err := os.Stat(root.PacemakerAuthkey()); !errors.Is(err, fs.ErrNotExist) || hasCustomRemoteAuth(root) {
 		return nil
 	}
-	return []string{fmt.Sprintf("This node has no key for remote nodes, guest nodes and bundles, so it cannot connect to them.\n"+
-		"Copy %s from another node, preserving its owner and mode", root.PacemakerAuthkey())}
+	return []finding.Finding{finding.RemoteDisconnected.Warningf("This node has no key for remote nodes, guest nodes and bundles").
+		Continued(", so it cannot connect to them.").WithFix("Copy %s from another node, preserving its owner and mode", root.PacemakerAuthkey())}
 }
 
 // hasCustomRemoteAuth reports whether the daemon is configured to use certificates or a key in a non-default location.
@@ -133,7 +134,7 @@ func hasCustomRemoteAuth(root paths.Root) bool {
 // not show why no resources run. A node that is not in a view yet returns no warning, because it does not know which
 // nodes are online. The warning does not suggest "pcs quorum unblock": a node that is powered off looks the same as
 // one behind a firewall, and unblocking both partitions would run every resource twice.
-func waitForAllWarnings(state api.State) []status.Warning {
+func waitForAllWarnings(state api.State) []finding.Finding {
 	var missing []string
 	started := false
 	for _, m := range state.View.Members {
@@ -145,9 +146,9 @@ func waitForAllWarnings(state api.State) []status.Warning {
 	if !state.Quorum.WaitsForAll || !started || len(missing) == 0 {
 		return nil
 	}
-	text := fmt.Sprintf("No resources are started until all nodes have been seen once since the cluster started (wait_for_all); missing: %s.\n"+
-		"Start the missing nodes. If they are running, run 'pcs doctor' to find out why they cannot join", report.Quote(missing))
-	return []status.Warning{{Code: status.WarnWaitForAll, Text: text}}
+	return []finding.Finding{finding.NoQuorum.Errorf("The cluster is waiting for all nodes").CausedBy(finding.CauseNoQuorum).
+		WithText("No resources are started until all nodes have been seen once since the cluster started (wait_for_all); missing: %s.", report.Quote(missing)).
+		WithFix("Start the missing nodes. If they are running, run 'pcs doctor' to find out why they cannot join")}
 }
 
 // FenceTests returns the results of the members' fence device tests, grouped by device.

@@ -12,6 +12,7 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
 	"gpcs/internal/status"
+	"gpcs/internal/status/finding"
 )
 
 // The node's own warnings are listed after the configuration warnings.
@@ -29,7 +30,7 @@ func TestWarnings_NodeWarningsFollowConfigurationWarnings(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := status.WarningTexts(Warnings(paths.Root(t.TempDir()), api.State{Warnings: []string{warning}}, doc, view))
+	got := finding.Warnings(Warnings(paths.Root(t.TempDir()), api.State{Warnings: []string{warning}}, doc, view))
 	if len(got) != 3 || got[0] != "No stonith devices and stonith-enabled is not false" || got[2] != warning {
 		t.Errorf("Warnings = %q, want two configuration warnings followed by the node's warning", got)
 	}
@@ -63,7 +64,8 @@ func TestRemotePrerequisiteWarnings(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if got := strings.Join(remotePrerequisiteWarnings(root, parse(c.resources)), "\n"); !strings.HasPrefix(got, c.want) || (got == "") != (c.want == "") {
+		if got := strings.Join(finding.Warnings(remotePrerequisiteWarnings(root, parse(c.resources))), "\n"); !strings.HasPrefix(got, c.want) ||
+			(got == "") != (c.want == "") {
 			t.Errorf("%s: warnings = %q, want the prefix %q", c.name, got, c.want)
 		}
 	}
@@ -74,20 +76,19 @@ func TestWaitForAllWarnings_NamesMissingNodes(t *testing.T) {
 	state := api.State{View: api.View{Members: []api.Member{{ID: 1, Name: "n1", Online: true}, {ID: 2, Name: "n2", Online: true},
 		{ID: 3, Name: "n3", Seen: true}}}}
 	if got := waitForAllWarnings(state); got != nil {
-		t.Errorf("without wait_for_all: warnings = %q, want none", got)
+		t.Errorf("without wait_for_all: warnings = %+v, want none", got)
 	}
 	state.Quorum.WaitsForAll = true
-	want := []status.Warning{{Code: status.WarnWaitForAll,
-		Text: "No resources are started until all nodes have been seen once since the cluster started (wait_for_all); missing: 'n3'.\n" +
-			"Start the missing nodes. If they are running, run 'pcs doctor' to find out why they cannot join"}}
-	if got := waitForAllWarnings(state); !slices.Equal(got, want) {
+	want := []string{"No resources are started until all nodes have been seen once since the cluster started (wait_for_all); missing: 'n3'.\n" +
+		"Start the missing nodes. If they are running, run 'pcs doctor' to find out why they cannot join"}
+	if got := finding.Warnings(waitForAllWarnings(state)); !slices.Equal(got, want) {
 		t.Errorf("warnings = %q, want %q", got, want)
 	}
 	for i := range state.View.Members {
 		state.View.Members[i].Online = false
 	}
 	if got := waitForAllWarnings(state); got != nil {
-		t.Errorf("before the first view: warnings = %q, want none", got)
+		t.Errorf("before the first view: warnings = %+v, want none", got)
 	}
 }
 
@@ -95,8 +96,8 @@ func TestOwnWarnings_IdentifiesLink(t *testing.T) {
 	state := api.State{Warnings: []string{"Node n2 is unreachable on link 0 (10.0.0.2): no response", "the disk is full"},
 		View:  api.View{Members: []api.Member{{ID: 2, Name: "n2"}, {ID: 3, Name: "n3"}}},
 		Links: []api.Link{{Peer: 2, Address: "10.0.0.2", Detail: "no response"}, {Peer: 3, Address: "10.0.0.3", Detail: "no response"}}}
-	want := []status.Warning{{Code: status.WarnLink, Subject: "n2", Text: state.Warnings[0]}, {Text: state.Warnings[1]}}
-	if got := OwnWarnings(state); !slices.Equal(got, want) {
-		t.Errorf("OwnWarnings() = %q, want %q", got, want)
+	got := OwnWarnings(state)
+	if !slices.Equal(finding.Warnings(got), state.Warnings) || got[0].Code != finding.LinkDown || got[0].Node() != "n2" || got[1].Code != finding.NodeWarning {
+		t.Errorf("OwnWarnings() = %+v, want the daemon's texts, and only the first as link-down on n2", got)
 	}
 }

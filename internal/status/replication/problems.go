@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"gpcs/internal/agent/postgresql"
+	"gpcs/internal/status/finding"
+	"gpcs/internal/status/remedy"
 )
 
 // ProblemKind classifies a problem. The JSON output has the values.
@@ -24,30 +26,24 @@ const (
 	RestartPending ProblemKind = "restart-pending"
 )
 
-// Severity is the urgency of a problem.
-type Severity string
-
-// The severities, which are those of the other problems in the API.
-const (
-	Critical Severity = "critical"
-	Warning  Severity = "warning"
-	Info     Severity = "info"
-)
-
-func (k ProblemKind) severity() Severity {
-	switch k {
-	case NoPrimary, CommitsBlocked, DamagedRecord:
-		return Critical
-	case RestartPending:
-		return Info
-	}
-	return Warning
+// findings holds the code and the severity of each kind.
+var findings = map[ProblemKind]finding.Finding{
+	NoPrimary:      {Code: finding.ResourceNotPromoted, Severity: finding.Error},
+	CommitsBlocked: {Code: finding.CommitsBlocked, Severity: finding.Error},
+	DamagedRecord:  {Code: finding.DatabaseUnsafe, Severity: finding.Error},
+	NoStandby:      {Code: finding.StandbyMissing, Severity: finding.Warning},
+	PrimaryWarning: {Code: finding.DatabaseUnsafe, Severity: finding.Warning},
+	ReplicaStuck:   {Code: finding.ReplicaStuck, Severity: finding.Warning},
+	ReplicaLagging: {Code: finding.ReplicaLagging, Severity: finding.Warning},
+	ReplicaUnready: {Code: finding.ReplicaUnready, Severity: finding.Warning},
+	LowSpace:       {Code: finding.DatabaseDiskLow, Severity: finding.Warning},
+	RestartPending: {Code: finding.RestartPending, Severity: finding.Note},
 }
 
-// Problem is a condition of a database that needs the administrator's attention. Its texts have no final period.
+// Problem is a finding about a database, in the form of the JSON output of "pcs postgresql status". Its texts have no final period.
 type Problem struct {
 	Kind     ProblemKind `json:"kind"`
-	Severity Severity    `json:"severity"`
+	Severity string      `json:"severity"`
 	Node     string      `json:"node,omitempty"` // empty unless the problem concerns one instance
 	Summary  string      `json:"summary"`
 	Detail   string      `json:"detail"`
@@ -61,8 +57,20 @@ func (p Problem) Text() string { return p.Summary + ": " + p.Detail }
 // Advice returns the steps as one text.
 func (p Problem) Advice() string { return strings.Join(p.Steps, "; or ") }
 
+// Findings returns the problems of the database.
+func (d Database) Findings() (list []finding.Finding) {
+	for _, p := range d.Problems {
+		f := findings[p.Kind]
+		if f.Summary, f.Text, f.Resource, f.Variant = p.Summary, p.Text(), d.ID, p.Node; p.Node != "" {
+			f.Nodes = []string{p.Node}
+		}
+		list = append(list, f.WithEvidence("%s", p.Detail).WithRemedy(remedy.Advise("%s", p.Advice())).CausedBy(d.ID+" "+string(p.Kind)+" "+p.Node))
+	}
+	return list
+}
+
 func (r *reader) report(p Problem) {
-	if p.Severity = p.Kind.severity(); p.Steps == nil {
+	if p.Severity = findings[p.Kind].Severity.ProblemName(); p.Steps == nil {
 		p.Steps = []string{"run 'pcs doctor' to find the cause"}
 	}
 	r.db.Problems = append(r.db.Problems, p)

@@ -3,6 +3,8 @@ package replication
 import (
 	"fmt"
 	"strings"
+
+	"gpcs/internal/status/finding"
 )
 
 // InstanceLines returns one line for each instance.
@@ -52,7 +54,7 @@ func Section(databases []Database) string {
 func Warnings(databases []Database) (warnings []string) {
 	for _, d := range databases {
 		for _, p := range d.Problems {
-			if p.Severity != Info { // the section shows it
+			if findings[p.Kind].Severity != finding.Note { // the section shows it
 				warnings = append(warnings, p.Warning())
 			}
 		}

@@ -29,7 +29,7 @@ func (j *judge) outage(missing []part) verdict {
 		}
 		return newVerdict(api.ServiceDown, true, "%s has failed on %s, and is being recovered", r.ConfiguredID(), r.RunningOn[0].Name)
 	}
-	if p, found := ownProblem(a.Problems, missing); found {
+	if p, found := ownProblem(a.Diagnoses, missing); found {
 		return verdictOf(p)
 	}
 	if r := findInstance(missing, j.awaitsProbe); r != nil {
@@ -69,12 +69,12 @@ func (j *judge) awaitsProbe(r *model.Resource) bool {
 
 // ownProblem returns the problem that keeps one of the missing parts from running. It prefers a problem whose cause is not in
 // another resource.
-func ownProblem(problems []explain.Problem, missing []part) (best explain.Problem, found bool) {
+func ownProblem(problems []explain.Diagnosis, missing []part) (best explain.Diagnosis, found bool) {
 	for _, p := range problems {
 		at := slices.IndexFunc(missing, func(m part) bool {
 			return slices.Contains(p.Resources, m.id) || slices.Contains(p.Resources, outermost(m.instances[0]).ID)
 		})
-		if at < 0 || p.Kind != explain.StoppedProblem && p.Kind != explain.PromotionProblem {
+		if at < 0 || p.MissingRole == model.RoleUnknown {
 			continue
 		}
 		if p.Resource = missing[at].id; isDirect(p.Causes) {
@@ -93,12 +93,12 @@ func isDirect(causes []explain.Cause) bool {
 }
 
 // verdictOf returns the verdict on a service whose part p.Resource is stopped or not promoted.
-func verdictOf(p explain.Problem) verdict {
+func verdictOf(p explain.Diagnosis) verdict {
 	state := "is stopped"
-	if p.Kind == explain.PromotionProblem {
+	if p.MissingRole == model.RolePromoted {
 		state = "is not promoted"
 	}
-	v := newVerdict(api.ServiceDown, true, "%s %s: %s", p.Resource, state, describeCauses(p.Causes)).withRemedy(p.Fix.String())
+	v := newVerdict(api.ServiceDown, true, "%s %s: %s", p.Resource, state, describeCauses(p.Causes)).withRemedy(p.Remedy.String())
 	// A standby explains nothing if the other nodes are ruled out by mistake.
 	isMistake := func(c explain.Cause) bool { return !explain.RootCause([]explain.Cause{c}).Kind.IsChosen() }
 	if root := explain.RootCause(p.Causes); root.Kind.IsChosen() && (root.Where == "" || !slices.ContainsFunc(p.Causes, isMistake)) {

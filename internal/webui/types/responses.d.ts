@@ -103,7 +103,7 @@ interface Difference {
   new?: string;
 }
 
-/** Finding mirrors doctor.Finding. */
+/** Finding mirrors finding.Finding. */
 interface Finding {
   code: string;
   severity: "error" | "warning" | "note";

@@ -18,6 +18,7 @@ import (
 	"gpcs/internal/cli/console"
 	"gpcs/internal/conf"
 	"gpcs/internal/status/doctor"
+	"gpcs/internal/status/finding"
 	"gpcs/test/testutil/recordings"
 )
 
@@ -57,7 +58,7 @@ func doctorInput(doc *cib.Document, quorumDevice bool) doctor.Cluster {
 }
 
 // examine returns the doctor's findings about the CIB, with the fixes that it offers.
-func examine(in doctor.Cluster) []doctor.Finding {
+func examine(in doctor.Cluster) []finding.Finding {
 	findings, fixer := slices.AppendSeq(doctor.CheckConfiguration(in), doctor.CheckFailover(in)), doctor.NewFixer(in, fix.ApplyStep)
 	for i, f := range findings {
 		findings[i] = fixer.Offer(f)

@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/upgrade"
 	"gpcs/internal/status/doctor"
+	"gpcs/internal/status/finding"
 	"gpcs/test/compare/parity"
 	"gpcs/test/testutil/recordings"
 	"gpcs/test/testutil/tier"
@@ -142,9 +143,9 @@ func runFix(t *testing.T, w workspace, doc *cib.Document, script string) *cib.Do
 }
 
 // problems returns the code and the object for each object of each warning and error.
-func problems(findings []doctor.Finding) (list [][2]string) {
+func problems(findings []finding.Finding) (list [][2]string) {
 	for _, f := range findings {
-		if f.Severity == doctor.Note {
+		if f.Severity == finding.Note {
 			continue
 		}
 		for _, object := range f.Objects {
@@ -162,7 +163,7 @@ func TestDoctor_FixesHaveThePromisedEffect(t *testing.T) {
 		w, in := newWorkspace(t, doc), doctorInput(doc, false)
 		known := problems(doctor.Merge(doctor.CheckConfiguration(in)))
 		for _, f := range examine(in) {
-			if len(f.Objects) == 0 && f.Severity != doctor.Note && !slices.Contains(doctor.ClusterWideCodes, f.Code) {
+			if len(f.Objects) == 0 && f.Severity != finding.Note && !slices.Contains(doctor.ClusterWideCodes, f.Code) {
 				t.Errorf("%s has no object, so it cannot be accepted", f.Code)
 			}
 			match := offeredCommand.FindStringSubmatch(f.Fix)
@@ -181,7 +182,7 @@ func TestDoctor_FixesHaveThePromisedEffect(t *testing.T) {
 					t.Errorf("%s adds the finding %v", f.Fix, p)
 				}
 			}
-			if f.Code == doctor.NoFailoverTarget {
+			if f.Code == finding.NoFailoverTarget {
 				remaining = slices.Collect(doctor.CheckFailover(changed))
 			}
 			for _, other := range remaining {

@@ -9,8 +9,8 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/rebootjob"
-	"gpcs/internal/status/doctor"
 	"gpcs/internal/status/explain"
+	"gpcs/internal/status/finding"
 )
 
 // helpers are shell functions for the scripts of the shapes.
@@ -175,22 +175,22 @@ func TestDoctor_LeavesHealthyClustersAlone(t *testing.T) {
 			t.Parallel()
 			healthy := s.build(t)
 			// check allows one warning, with the command that ends the chosen state.
-			check := func(state string, doc *cib.Document, code doctor.Code, fix string) {
+			check := func(state string, doc *cib.Document, code finding.Code, fix string) {
 				settle(doc)
 				for _, f := range examine(doctorInput(doc, s.quorumDevice)) {
-					isNote := f.Severity == doctor.Note && f.Code != doctor.CheckIncomplete && !offeredCommand.MatchString(f.Fix)
-					isChosen := f.Severity == doctor.Warning && f.Code == code && (f.Fix == fix || fix == "" && f.Action == nil)
-					isPinned := s.pinned && f.Code == doctor.NoFailoverTarget && !offeredCommand.MatchString(f.Fix)
+					isNote := f.Severity == finding.Note && f.Code != finding.CheckIncomplete && !offeredCommand.MatchString(f.Fix)
+					isChosen := f.Severity == finding.Warning && f.Code == code && (f.Fix == fix || fix == "" && f.Action == nil)
+					isPinned := s.pinned && f.Code == finding.NoFailoverTarget && !offeredCommand.MatchString(f.Fix)
 					if !isNote && !isChosen && !isPinned {
 						t.Errorf("%s: %s %s: %s %q; fix: %s", state, f.Severity, f.Code, f.Summary, f.Evidence, f.Fix)
 					}
 				}
 			}
 			check("running", healthy.Copy(), "", "")
-			check("maintenance", edit(t, healthy, "pcs property set maintenance-mode=true"), doctor.Maintenance, "pcs property set maintenance-mode=false")
+			check("maintenance", edit(t, healthy, "pcs property set maintenance-mode=true"), finding.Maintenance, "pcs property set maintenance-mode=false")
 			for _, n := range slices.Compact([]string{"n1", s.names()[s.nodes-1]}) {
-				check(n+" in standby", edit(t, healthy, "pcs node standby "+n), doctor.NodeStandby, "pcs node unstandby "+n)
-				check(n+" in maintenance", edit(t, healthy, "pcs node maintenance "+n), doctor.Maintenance, "pcs node unmaintenance "+n)
+				check(n+" in standby", edit(t, healthy, "pcs node standby "+n), finding.NodeStandby, "pcs node unstandby "+n)
+				check(n+" in maintenance", edit(t, healthy, "pcs node maintenance "+n), finding.Maintenance, "pcs node unmaintenance "+n)
 				if s.nodes == 1 {
 					continue
 				}
@@ -198,7 +198,7 @@ func TestDoctor_LeavesHealthyClustersAlone(t *testing.T) {
 				check(n+" rebooting", rebooting(t, healthy, n, rebootjob.PhaseRebooting), "", "")
 				stopped := healthy.Copy()
 				stop(stopped, n)
-				check(n+" stopped", stopped, doctor.QuorumAtRisk, "")
+				check(n+" stopped", stopped, finding.QuorumAtRisk, "")
 			}
 		})
 	}

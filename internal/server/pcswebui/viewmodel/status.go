@@ -135,10 +135,10 @@ func (s *Status) addIssues(f Facts, view *status.View) {
 	}
 	if view != nil {
 		for _, w := range view.FencingWarnings() {
-			s.Errors = append(s.Errors, Issue{Message: w.Text})
+			s.Errors = append(s.Errors, Issue{Message: w.Warning()})
 		}
 		for _, w := range status.Warnings(f.Doc, view.Summary.Options.Stonith, fence.ByWatchdogs(f.Doc, f.Now.Unix())) {
-			s.Warnings = append(s.Warnings, Issue{Message: w.Text})
+			s.Warnings = append(s.Warnings, Issue{Message: w.Warning()})
 		}
 	}
 	if len(f.UnauthorizedNodes) > 0 {

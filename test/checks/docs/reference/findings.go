@@ -11,22 +11,22 @@ import (
 	"strconv"
 	"strings"
 
-	"gpcs/internal/status/doctor"
+	"gpcs/internal/status/finding"
 )
 
-// findingComment matches the comment of a doctor.Code constant, and captures the severities and the cause.
+// findingComment matches the comment of a finding.Code constant, and captures the severities and the cause.
 var findingComment = regexp.MustCompile(`(?s)^\w+ \(([a-z, ]+)\): (.+)\n$`)
 
-// findingSections returns a heading and a table for each block of doctor.Code constants. It fails if a code in
-// doctor.Codes is not described.
+// findingSections returns a heading and a table for each block of finding.Code constants. It fails if a code in
+// finding.DoctorCodes is not described.
 func findingSections(root string) (string, error) {
-	path := filepath.Join(root, "internal/status/doctor/codes.go")
+	path := filepath.Join(root, "internal/status/finding/codes.go")
 	file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.ParseComments)
 	if err != nil {
 		return "", err
 	}
 	var sections []string
-	missing := slices.Clone(doctor.Codes)
+	missing := slices.Clone(finding.DoctorCodes)
 	for _, decl := range file.Decls {
 		block, ok := decl.(*ast.GenDecl)
 		if !ok || block.Tok != token.CONST {
@@ -44,7 +44,7 @@ func findingSections(root string) (string, error) {
 			if err != nil {
 				return "", err
 			}
-			missing = slices.DeleteFunc(missing, func(c doctor.Code) bool { return string(c) == name })
+			missing = slices.DeleteFunc(missing, func(c finding.Code) bool { return string(c) == name })
 			rows = append(rows, []string{code(name), match[1], match[2]})
 		}
 		heading := strings.TrimSuffix(block.Doc.Text(), ".\n")

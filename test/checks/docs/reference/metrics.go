@@ -14,7 +14,7 @@ import (
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/sbd"
 	"gpcs/internal/history"
-	"gpcs/internal/status/doctor"
+	"gpcs/internal/status/finding"
 	"gpcs/internal/status/metrics"
 	"gpcs/internal/status/replication/replicationtest"
 )
@@ -32,7 +32,7 @@ func exampleFacts(root string) (metrics.Facts, error) {
 	doc.Find("status").CreateElement(fence.HistoryTag).CreateElement("fence_event")
 	now := time.Date(2026, 11, 23, 0, 0, 0, 0, time.UTC)
 	return metrics.Facts{Doc: doc, Now: now, Clock: func() time.Time { return now }, CertificateExpiry: now,
-		Services: []api.ServiceVerdict{{}}, Failover: &history.Failover{}, Doctor: &metrics.DoctorRun{Findings: []doctor.Finding{{}}},
+		Services: []api.ServiceVerdict{{}}, Failover: &history.Failover{}, Doctor: &metrics.DoctorRun{Findings: []finding.Finding{{}}},
 		Process: metrics.Process{CPUSeconds: 1, ResidentBytes: 1, OpenFiles: 1, StartedSeconds: 1},
 		State: api.State{Running: true, View: api.View{Members: []api.Member{{ID: 1, Online: true}}}, Device: &api.QuorumDevice{},
 			Addresses: []string{"192.0.2.1"}, Links: []api.Link{{RTTus: 1}}, Fencing: []api.FenceTest{{GoodMS: 1}},

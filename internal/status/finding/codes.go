@@ -1,4 +1,4 @@
-package doctor
+package finding
 
 // Code identifies a kind of finding. Scripts depend on the values.
 //
@@ -249,8 +249,32 @@ const (
 	RestartPending Code = "restart-pending"
 )
 
-// Codes lists all codes.
-var Codes = []Code{
+// Findings that only the status, `pcs why` and the web UI show.
+const (
+	// ServiceDown (error): A service is down, and that is neither planned nor about to end.
+	ServiceDown Code = "service-down"
+	// NodeOffline (warning): A node is not a member of the cluster.
+	NodeOffline Code = "node-offline"
+	// NodeSilent (warning): No heartbeat arrives from a member, but the tolerance has not passed yet.
+	NodeSilent Code = "node-silent"
+	// LinkDown (warning): A link to a node does not work.
+	LinkDown Code = "link-down"
+	// LeftRunning (warning): A node is offline, but resources may still run there.
+	LeftRunning Code = "left-running"
+	// FencingPending (warning): A fence agent has not returned yet.
+	FencingPending Code = "fencing-pending"
+	// UnfencingDue (warning, error): A node has to be unfenced. The finding is an error if that has failed.
+	UnfencingDue Code = "unfencing-due"
+	// RemoteDisconnected (warning): The cluster cannot connect to a remote node, a guest or a bundle.
+	RemoteDisconnected Code = "remote-disconnected"
+	// IncidentUnacknowledged (warning): An incident awaits an acknowledgement.
+	IncidentUnacknowledged Code = "incident-unacknowledged"
+	// Notice (note): A normal condition that will pass, such as a drain or a probe.
+	Notice Code = "notice"
+)
+
+// DoctorCodes lists the codes that "pcs doctor" reports, and that an administrator can therefore accept.
+var DoctorCodes = []Code{
 	AddressNotLocal, AgentDiffers, AgentMismatch, AgentMissing, BanForgotten, BootDisabled, CertificateExpiring, CheckFailing, CheckIncomplete,
 	ClientTestUnconfirmed, ClockSkew, CloneMisconfigured, ClusterSplit, ColocationConflict, ColocationRole, CommitsBlocked, CorosyncConfDiffers, DatabaseDiskLow, DatabaseUnsafe,
 	DependencyMissing, DiskFull, Failback, FenceDeviceFailing, FenceKeyOutdated, FenceRace, FenceUnreliable, FenceUntested, FenceWrongMachine,
