@@ -174,6 +174,10 @@ nemesis-postgresql: build ## Inject FAULTS into a PostgreSQL cluster and check t
 	scripts/setup pg_ctlcluster
 	$(GO) run ./test/safety/nemesis/postgresql -faults $(FAULTS) $(ARGS)
 
+nemesis-verdict: build ## Inject FAULTS, and compare the verdicts and messages with real clients (root)
+	scripts/setup nginx pg_ctlcluster
+	$(GO) run ./test/safety/nemesis/verdict -faults $(FAULTS) $(ARGS)
+
 explore: ## Run the simulator and whole daemons on fresh seeds for MINUTES, and keep the traces of failures
 	GO='$(GO)' scripts/explore $(MINUTES) dist/explore
 

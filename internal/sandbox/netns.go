@@ -54,6 +54,15 @@ func (n *Network) Dial(ctx context.Context, network, address string) (conn net.C
 	return conn, err
 }
 
+// Listen listens inside the network namespace. address must contain an IP address, not a host name.
+func (n *Network) Listen(network, address string) (listener net.Listener, err error) {
+	err = n.do(func() error {
+		listener, err = net.Listen(network, address)
+		return err
+	})
+	return listener, err
+}
+
 // do calls f on a thread that is temporarily in the network namespace.
 func (n *Network) do(f func() error) error {
 	runtime.LockOSThread()
