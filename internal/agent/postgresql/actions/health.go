@@ -45,6 +45,19 @@ func (i *instance) refusal(ctx context.Context, queryErr error) (refusal postgre
 	return refusal, lasted
 }
 
+// stalledSince returns the value of Status.StalledSinceMS after a reading of the primary.
+func (i *instance) stalledSince(state server.PrimaryState) int64 {
+	var stall postgresql.Stall
+	now := time.Now()
+	if state.StandbyNames != "" {
+		stall = i.session.Stall.Next(state.Flushed, state.Senders, now)
+	}
+	if i.updateSession(func(s *session) { s.Stall = stall }) != nil {
+		return 0
+	}
+	return stall.ReportedSinceMS(now)
+}
+
 // inspectRunning inspects a server that has answered a query. It first restores the lines for replication.
 func (i *instance) inspectRunning(ctx context.Context, v *view, live server.Live) postgresql.Inspection {
 	in := i.server.Inspect(ctx, live)

@@ -51,6 +51,8 @@ type session struct {
 	SampledAt time.Time
 	// Refusal measures for how long logins have failed, and Replay for how long the replay has not advanced.
 	Refusal, Replay observation
+	// Stall is updated by the primary's monitor, and cleared by a promotion.
+	Stall postgresql.Stall
 }
 
 var errUnreachable = errors.New("the instance is started, but the agent cannot manage it")

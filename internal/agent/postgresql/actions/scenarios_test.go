@@ -89,6 +89,20 @@ func TestFailover_FetchesFromRecoveredPrimary(t *testing.T) {
 	})
 }
 
+func TestPrimary_ReportsCommitsThatWait(t *testing.T) {
+	runOnThree(t, func(w *world, a, _, _ *node) {
+		isStalled := func() bool { return a.status().StalledSinceMS != 0 }
+		if w.await(20*time.Second, isStalled) {
+			w.failf("a healthy primary reports a stall")
+		}
+		a.isCut = true
+		w.require("a reported stall", 10*time.Second, isStalled)
+		a.isCut = false
+		w.requireCommit()
+		w.require("the end of the stall", 10*time.Second, func() bool { return !isStalled() })
+	})
+}
+
 func TestNotify_DoesNotDelayRecoveryOfHungPrimary(t *testing.T) {
 	runOnThree(t, func(w *world, a, _, _ *node) {
 		hung := a.server
