@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/txn"
+	"gpcs/internal/engine/transition"
 	"gpcs/internal/fence"
 )
 
@@ -55,6 +56,26 @@ func TestEnded_AdmitsNodeThatRejoinedMeanwhile(t *testing.T) {
 	b.do(b.c.Ended(b.now, f.Seq, fence.Ended{Spared: true}))
 	if !b.isRecordedUp("2") || !b.c.Idle() {
 		t.Errorf("n2 is up = %t, idle = %t, want both", b.isRecordedUp("2"), b.c.Idle())
+	}
+}
+
+// The post-notification of the first graph can never be sent. If it counted as outstanding, the second graph would withhold the start, and
+// no result would make the scheduler run again.
+func TestEnded_FailedFencingLeavesNoResourceBusy(t *testing.T) {
+	other := func() *graph.Synapse {
+		s := starts("1").Synapses[0]
+		s.Actions[0].ID, s.Actions[0].Key, s.Actions[0].Rsc = 7, "other_start_0", &graph.Resource{ID: "other"}
+		return s
+	}
+	first, second := fenceThenStart(), starts("1")
+	notify := first.Synapses[1]
+	notify.Actions[0].Operation, notify.Actions[0].Key, notify.Inputs, notify.Priority = "notify", "r_notify_0", []int{3}, transition.Infinity
+	impliedStop := &graph.Synapse{Inputs: []int{1}, Actions: []*graph.Action{{ID: 3, Kind: graph.Pseudo, Operation: "stop", Key: "r_stop_0"}}}
+	first.Synapses, second.Synapses = append(first.Synapses, impliedStop, other()), append(second.Synapses, other())
+	b, f := newFenceBed(t, first, second)
+	b.do(b.c.Ended(b.now, f.Seq, fence.Ended{Spared: true}))
+	if len(b.sent) != 2 || b.sent[1].Act.Key != "r_start_0" {
+		t.Errorf("after %d scheduler runs: sent %v, want the starts of other and r", b.schedulerRuns, b.sent)
 	}
 }
 

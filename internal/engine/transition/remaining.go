@@ -49,6 +49,10 @@ func (t *Transition) willRun(s *graph.Synapse, memo map[*graph.Synapse]bool) boo
 		switch t.states[in] {
 		case withheld:
 			return false
+		case failed:
+			if s.Priority < Infinity { // see finish
+				return false
+			}
 		case waiting:
 			if !t.willRun(t.synapseOf[in], memo) {
 				return false
