@@ -55,8 +55,8 @@ type Options struct {
 	ClusterName, NodeName string
 	Cluster               Cluster
 	History               History
-	// Services returns the verdicts on the services. Only Run calls it.
-	Services func(*cib.Document) []api.ServiceVerdict
+	// Services returns the verdicts on the services. isCurrent is false if they may belong to an earlier state. Only Run calls it.
+	Services func(*cib.Document) (verdicts []api.ServiceVerdict, isCurrent bool)
 	// SetWarnings receives the warnings about messages that cannot be delivered.
 	SetWarnings func([]string)
 }
@@ -223,7 +223,8 @@ func (s *Service) step(ctx context.Context) {
 		s.reviewer = incident.Reviewer{}
 		return
 	}
-	isDue := s.reviewer.Watch(s.opts.Services(doc), time.Now())
+	verdicts, isCurrent := s.opts.Services(doc)
+	isDue := s.reviewer.Watch(verdicts, time.Now())
 	s.mu.Lock()
 	isDue = isDue || s.hasFault || s.log.HasOpen()
 	hasJustJoined := time.Since(s.joinedAt) < joinDelay
@@ -237,6 +238,9 @@ func (s *Service) step(ctx context.Context) {
 	}
 	if isDue {
 		s.review(doc)
+	}
+	if !isCurrent { // a message could call a service up that has gone down since
+		return
 	}
 	s.mu.Lock()
 	unsent := s.log.Unsent(time.Now())

@@ -115,7 +115,9 @@ func (t *Tester) step(ctx context.Context, tests []service.Test) (delay time.Dur
 		if result, isDecided := r.result(t.opts.NodeName, t.passed[key]); isDecided {
 			t.own = append(t.own, result)
 		}
-		delay = min(delay, time.Until(r.dueAt))
+		if delay = min(delay, time.Until(r.dueAt)); r.failures > 0 { // a recovery is tested at once
+			delay = min(delay, retryInterval)
+		}
 	}
 	return delay
 }

@@ -29,8 +29,6 @@ const (
 	timeout       = 3 * time.Second
 	// minFailures is the number of consecutive failed attempts after which a test fails.
 	minFailures = 2
-	// planningShare limits the time spent on reading a large CIB that keeps changing, to one part in this many.
-	planningShare = 100
 )
 
 // run is the state of one test on this node, for one placement of its service.
@@ -118,6 +116,6 @@ func (p *plan) update(doc *cib.Document, log *slog.Logger) []service.Test {
 			log.Warn("failed to plan the client tests", "err", err)
 		}
 	}
-	p.notBefore = began.Add(planningShare * time.Since(began))
+	p.notBefore = began.Add(service.Pause(doc, time.Since(began)))
 	return p.tests
 }
