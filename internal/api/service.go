@@ -62,6 +62,13 @@ type ServiceVerdict struct {
 	Addresses []string `json:"addresses,omitempty"` // its virtual IPs
 	// Test is the result of the client test that the verdict has considered, or nil.
 	Test *ClientTest `json:"client_test,omitempty"`
+
+	// Only the DC's incidents need the remaining fields.
+
+	// BlockedSinceMS is when the commits of a database that is down began to wait, in Unix ms, or 0.
+	BlockedSinceMS int64 `json:"-"`
+	// IsRecovering is true for a risk that the cluster is ending by itself, such as a standby that is copying its data.
+	IsRecovering bool `json:"-"`
 }
 
 // DefaultRemedy returns the remedy for a service if no better one is known.

@@ -66,13 +66,29 @@ func (v *Reviewer) Watch(services []api.ServiceVerdict, now time.Time) (isDue bo
 
 // troubledSince returns when the present fault of a service began.
 func (w *watched) troubledSince() time.Time {
-	if t := w.Test; w.State == api.ServiceDown && t != nil && t.FailingSinceMS != 0 {
-		// The test fails a few seconds before the verdict does. A larger difference would come from the tester's clock.
-		if earlier := w.since.Sub(time.UnixMilli(t.FailingSinceMS)); 0 < earlier && earlier < 3*observationSlack {
-			return w.since.Add(-earlier)
-		}
+	if w.State != api.ServiceDown {
+		return w.since
+	}
+	evidenceMS := w.BlockedSinceMS
+	if w.Test != nil {
+		evidenceMS = cmp.Or(evidenceMS, w.Test.FailingSinceMS)
+	}
+	// Clients fail a few seconds before the verdict does. A larger difference would come from the other node's clock.
+	if earlier := w.since.Sub(time.UnixMilli(evidenceMS)); evidenceMS != 0 && 0 < earlier && earlier < 3*observationSlack {
+		return w.since.Add(-earlier)
 	}
 	return w.since
+}
+
+// sinceMS returns when a service entered its state. If the loss of a node has taken it down, that is when the node fell silent.
+func (w *watched) sinceMS(faults []fault) int64 {
+	since := w.troubledSince().UnixMilli()
+	for _, f := range faults {
+		if w.State == api.ServiceDown && f.Kind == history.View && w.since.Sub(time.UnixMilli(f.At)).Abs() <= observationSlack {
+			since = min(since, f.At-f.Silent)
+		}
+	}
+	return since
 }
 
 func listsService(i *api.Incident, name string) bool {
@@ -140,7 +156,7 @@ func (v *Reviewer) updateServices(i *api.Incident, c changes, now time.Time) (is
 	i.Services = make([]api.IncidentService, 0, len(c.services))
 	for _, name := range c.services {
 		w := v.services[name]
-		s := api.IncidentService{SinceMS: w.troubledSince().UnixMilli()}
+		s := api.IncidentService{SinceMS: w.sinceMS(c.faults)}
 		if at := slices.IndexFunc(known, func(s api.IncidentService) bool { return s.Name == name }); at >= 0 {
 			s = known[at]
 		}
@@ -149,7 +165,7 @@ func (v *Reviewer) updateServices(i *api.Incident, c changes, now time.Time) (is
 			if lastedMS := w.since.UnixMilli() - s.SinceMS; isOwn && lastedMS > i.OutageMS+observationSlack.Milliseconds() {
 				i.OutageMS, i.OutageAtMost = lastedMS, false
 			}
-			s.SinceMS, s.Changes = w.troubledSince().UnixMilli(), s.Changes+1
+			s.SinceMS, s.Changes = w.sinceMS(c.faults), s.Changes+1
 		}
 		// A state that may pass by itself waits for the next ordinary revision, so that a flapping service does not fill the history.
 		hasHeld := now.Sub(time.UnixMilli(s.SinceMS)) >= holdTime(w.State) || now.Sub(time.UnixMilli(i.BeganMS)) <= relatedWindow
@@ -165,7 +181,7 @@ func (v *Reviewer) updateServices(i *api.Incident, c changes, now time.Time) (is
 		} else if w.State.Works() {
 			s.FailedTest, s.FailedOn = nil, nil
 		}
-		s.Test = nil // it changes often, and Reason has its result
+		s.Test, s.BlockedSinceMS = nil, 0 // they change often, and Reason and SinceMS have their results
 		i.Services = append(i.Services, s)
 	}
 	for _, s := range known {
@@ -190,7 +206,7 @@ func isSameState(a, b api.IncidentService) bool { return a.Name == b.Name && a.S
 func awaitsServices(i *api.Incident, older []history.Record, now time.Time) (isWaiting bool, recoveredMS int64) {
 	for _, s := range i.Services {
 		if !slices.ContainsFunc(older, func(r history.Record) bool { return isOpenFor(r, s.Name) }) {
-			isWaiting = isWaiting || s.IsFault || s.State == api.ServiceDown || now.Sub(time.UnixMilli(s.SinceMS)).Abs() < QuietTime
+			isWaiting = isWaiting || s.IsFault || s.IsRecovering || s.State == api.ServiceDown || now.Sub(time.UnixMilli(s.SinceMS)).Abs() < QuietTime
 			recoveredMS = max(recoveredMS, s.SinceMS)
 		}
 	}

@@ -56,7 +56,7 @@ func newRiskAnalysis(j *judge) *riskAnalysis {
 			targets = append(targets, n.Name)
 		}
 	}
-	facts := explain.FencingFacts{Tests: j.FenceTests, Tested: j.CIB}
+	facts := explain.FencingFacts{Tests: withoutOutdatedPasses(j.CIB, j.FenceTests), Tested: j.CIB}
 	for _, readiness := range facts.Readiness(j.CIB, j.Now.Unix(), targets...) {
 		l := &loss{node: j.c.Node(readiness.Target)}
 		l.survivors = slices.DeleteFunc(slices.Clone(online), func(name string) bool { return name == l.node.Name })
@@ -100,7 +100,9 @@ func (a *riskAnalysis) effect(l *loss, parts []part) (verdict, bool) {
 	if l.losesQuorum && policy != model.QuorumIgnore && (mustMove || policy != model.QuorumFreeze) {
 		return a.quorumRisk(l), true
 	}
-	needsFencing := func(p part) bool { return needsNode(p) && p.instances[0].Requires >= model.RequiresFencing }
+	needsFencing := func(p part) bool {
+		return p.instances[0].Requires >= model.RequiresFencing && (needsNode(p) || !a.isTooLarge && l.moves(p))
+	}
 	if l.unfenceable.Target != "" && slices.ContainsFunc(parts, needsFencing) {
 		return newVerdict(api.ServiceAtRisk, l.unfenceable.Readiness == fence.Failing, "if %s is lost, it cannot be fenced: %s",
 			name, explain.FencingObstacle(l.unfenceable)).withRemedy("check the fence devices with 'pcs stonith status --full' and 'pcs doctor'"), true
@@ -164,6 +166,7 @@ func (a *riskAnalysis) databaseRisk(db *replication.Database) (verdict, bool) {
 		return slices.Contains([]replication.ProblemKind{replication.DamagedRecord, replication.ReplicaStuck, replication.ReplicaUnready}, p.Kind)
 	}
 	v := newVerdict(api.ServiceAtRisk, slices.ContainsFunc(db.Instances, isBroken) || slices.ContainsFunc(db.Problems, needsRepair), "%s", db.Summary)
+	v.isRecovering = hasRejoiningStandby(db)
 	return v.withRemedy("run 'pcs postgresql status " + db.ID + "'"), true
 }
 

@@ -53,6 +53,7 @@ func assess(in Cluster, includesRisks bool) ([]api.ServiceVerdict, error) {
 			v.remedy = cmp.Or(v.remedy, api.DefaultRemedy(d.name))
 		}
 		s.State, s.Reason, s.Remedy, s.IsFault = v.state, v.reason, v.remedy, v.isFault
+		s.BlockedSinceMS, s.IsRecovering = v.blockedSinceMS, v.isRecovering
 		services = append(services, s)
 	}
 	slices.SortStableFunc(services, func(a, b api.ServiceVerdict) int { return b.State.Urgency() - a.State.Urgency() })
@@ -64,6 +65,8 @@ type verdict struct {
 	state          api.ServiceState
 	reason, remedy string
 	isFault        bool
+	isRecovering   bool
+	blockedSinceMS int64
 }
 
 func newVerdict(state api.ServiceState, isFault bool, format string, args ...any) verdict {
@@ -128,9 +131,8 @@ func (j *judge) availability(d definition, parts []part) verdict {
 		return j.outage(missing)
 	}
 	for _, p := range parts {
-		if db := replication.Find(j.databases, p.id); db != nil && db.CommitsBlocked {
-			problem := db.Problems[slices.IndexFunc(db.Problems, func(p replication.Problem) bool { return p.Kind == replication.CommitsBlocked })]
-			return newVerdict(api.ServiceDown, true, "commits are blocked: %s", problem.Detail).withRemedy(problem.Advice())
+		if v, isBlocked := j.blockedCommits(replication.Find(j.databases, p.id)); isBlocked {
+			return v
 		}
 		if check, node := p.failingCheck(); check != "" {
 			return newVerdict(api.ServiceDown, true, "the check %s fails on %s, where %s runs", check, node, p.id).

@@ -1,0 +1,110 @@
+package service
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"gpcs/internal/agent/postgresql"
+	"gpcs/internal/api"
+	"gpcs/internal/cib"
+	"gpcs/internal/fence"
+	"gpcs/internal/status/explain"
+	"gpcs/internal/status/replication/replicationtest"
+)
+
+func assessDatabase(t *testing.T, change func(*replicationtest.Cluster)) api.ServiceVerdict {
+	t.Helper()
+	c := replicationtest.Healthy()
+	change(&c)
+	services, err := Assess(Cluster{CIB: c.CIB(), Now: now})
+	if err != nil || len(services) != 1 {
+		t.Fatalf("Assess() = %+v, %v, want one service", services, err)
+	}
+	return services[0]
+}
+
+func TestAssess_StalledCommitsAreAnOutage(t *testing.T) {
+	type cluster = replicationtest.Cluster
+	for want, change := range map[string]func(*cluster){
+		"down 7 commits are blocked: the primary on n1 gets no confirmation from n2, n3": func(*cluster) {},
+		"down 7 commits are blocked: the primary waits for n2": func(c *cluster) {
+			c.Record.Standbys, c.Nodes[1] = []string{"n2"}, replicationtest.Node{Offline: true}
+		},
+		"at-risk 0": func(c *cluster) { c.Record.Standbys = nil }, // the primary has just continued alone
+	} {
+		v := assessDatabase(t, func(c *cluster) { c.Nodes[0].Status.StalledSinceMS = 7; change(c) })
+		if got := fmt.Sprint(v.State, " ", v.BlockedSinceMS, " ", v.Reason); !strings.HasPrefix(got, want) {
+			t.Errorf("verdict = %q, want %q", got, want)
+		}
+	}
+}
+
+func TestAssess_RejoiningStandbyIsARecovery(t *testing.T) {
+	for state, want := range map[postgresql.State]bool{postgresql.Copying: true, "": false} {
+		v := assessDatabase(t, func(c *replicationtest.Cluster) { c.Record.Standbys, c.Nodes[2].Status.State = []string{"n2"}, state })
+		if v.State != api.ServiceAtRisk || v.IsRecovering != want {
+			t.Errorf("with n3 in the state %q: verdict = %+v, want at-risk and IsRecovering = %t", state, v, want)
+		}
+	}
+}
+
+const bmc = `<primitive id="bmc" class="stonith" type="fence_ipmilan"><instance_attributes id="bmc-a">` +
+	`<nvpair id="bmc-hosts" name="pcmk_host_list" value="n1"/></instance_attributes></primitive>`
+
+func prefer(id, node string, score int) string {
+	return fmt.Sprintf(`<rsc_location id="prefer-%s-%s" rsc="%[1]s" node="%[2]s" score="%d"/>`, id, node, score)
+}
+
+func TestAssess_FailedDeviceOutweighsEarlierTests(t *testing.T) {
+	tests := []fence.Test{{Device: "bmc", Node: "n3", TriedMS: 1, GoodMS: 1}, {Device: "bmc", Node: "n2", TriedMS: 2, Error: "timeout"}}
+	for want, constraints := range map[string]string{
+		"web up": ban("bmc", "n2"), // it runs on n3
+		"web at-risk! if n1 is lost, it cannot be fenced: the last test of bmc on n2 failed (timeout)": "",
+	} {
+		s := scenario{nodes: 3, properties: []string{"stonith-enabled", "true"}, resources: web() + bmc,
+			constraints: ban("bmc", "n1") + prefer("web", "n1", 10) + constraints}
+		if constraints == "" {
+			s.before = events(explain.NodeAttribute("n2", "fail-count-bmc#start_0", "INFINITY"), explain.NodeAttribute("n3", "fail-count-bmc#start_0", "INFINITY"))
+		}
+		doc := s.build(t)
+		if got := summarize(t, Cluster{CIB: doc, FenceTests: fence.TestsByDevice(doc, []string{"n1", "n2", "n3"}, tests, now.Unix())}); got != want {
+			t.Errorf("verdict = %q, want %q", got, want)
+		}
+	}
+}
+
+// web avoids the node of other, which moves from n1 to n2.
+func TestAssess_MoveBetweenHealthyNodesNeedsTheFencing(t *testing.T) {
+	const other = `<primitive id="other" class="ocf" provider="pacemaker" type="Dummy"/>`
+	const apart = `<rsc_colocation id="apart" rsc="web" with-rsc="other" score="-INFINITY"/>`
+	s := scenario{nodes: 3, properties: []string{"stonith-enabled", "true"}, resources: other + web() + strings.Replace(bmc, `"n1"`, `"n2 n3"`, 1),
+		constraints: apart + prefer("other", "n1", 2000) + prefer("other", "n2", 1000) + prefer("web", "n2", 10)}
+	const risk = "web at-risk if n1 is lost, it cannot be fenced"
+	if got := summarize(t, Cluster{CIB: s.build(t)}); !strings.Contains(got, risk) {
+		t.Errorf("verdicts = %q, want %q", got, risk)
+	}
+	s.constraints = ban("web", "n1")
+	s.before, s.after = events(standby("n2"), standby("n3")), events(explain.NodeAttribute("n3", "standby", "off"), explain.NodeLost("n1"))
+	const outage = "web down! its recovery waits for the fencing of n1"
+	if got := summarize(t, Cluster{CIB: s.build(t)}); !strings.Contains(got, outage) {
+		t.Errorf("verdicts = %q, want %q", got, outage)
+	}
+}
+
+func TestPause_OnlyInLargeCluster(t *testing.T) {
+	var many string
+	for n := range 100 {
+		many += primitive(fmt.Sprint("r", n), "pacemaker:Dummy")
+	}
+	small, large := scenario{}.build(t), scenario{resources: many}.build(t)
+	for _, test := range []struct {
+		doc        *cib.Document
+		took, want time.Duration
+	}{{small, time.Second, 0}, {large, time.Millisecond, 0}, {large, 100 * time.Millisecond, 10 * time.Second}, {large, time.Second, maxPause}} {
+		if got := Pause(test.doc, test.took); got != test.want {
+			t.Errorf("Pause(large: %t, %v) = %v, want %v", test.doc == large, test.took, got, test.want)
+		}
+	}
+}
