@@ -16,9 +16,9 @@ const (
 	// minMessageGap is the minimum time between the first and the last message of an incident. By default, Alertmanager waits for 30 s,
 	// and tells nobody about an alert that has been resolved by then.
 	minMessageGap = time.Minute
-	// flappingChanges is the number of messages about changes after which an incident counts as flapping.
+	// flappingChanges is the number of messages about its changes after which a service counts as flapping.
 	flappingChanges = 4
-	// calmTime is how long an improvement must last if it is not urgent. The end of the incident usually reports it before then.
+	// calmTime is how long a change must last if it is not urgent. The end of the incident usually reports it before then.
 	calmTime = 90 * time.Second
 )
 
@@ -39,8 +39,10 @@ type Message struct {
 	Incident  api.Incident
 	Phase     Phase
 	Recipient string
-	// IsFlapping is true if further improvements are reported only once they have lasted.
-	IsFlapping bool
+	// Flapping lists the services whose further improvements are reported only once they have lasted.
+	Flapping []string
+	// Told holds the states that the recipient knows from earlier messages, by service. It is set only for the phase Changed.
+	Told map[string]api.ServiceState
 }
 
 func newMessage(i api.Incident, recipient string, phase Phase, number int) Message {
@@ -121,31 +123,54 @@ func withLatestStates(services []api.IncidentService, latest map[string]listing)
 	return services
 }
 
-// change returns the next message about the changes of an open incident's services, and whether it is due.
+// change returns the next message about the changes of an open incident's services, and whether it is due. The recipient must have
+// accepted the incident's first message.
 func (l *Log) change(i api.Incident, recipient string, latest map[string]listing, now time.Time) (m Message, isDue bool) {
-	for number := 1; m.ID == "" || l.delivered[m.ID].ID != ""; number++ {
-		m = newMessage(i, recipient, Changed, number)
-		m.IsFlapping = number > flappingChanges
-	}
-	told := l.toldStates(recipient)
+	number, changes := l.countChanges(i, recipient)
+	m = newMessage(i, recipient, Changed, number+1)
+	m.Told = l.toldStates(recipient)
 	for _, s := range i.Services {
-		known, wasTold := told[s.Name]
-		if latest[s.Name].incident != i.ID || known == s.State || !wasTold && s.State.Urgency() == 0 {
-			continue
+		isFlapping := changes[s.Name] >= flappingChanges
+		known, wasTold := m.Told[s.Name]
+		if isFlapping || changes[s.Name] == flappingChanges-1 && known != s.State { // the last prompt message announces the delay
+			m.Flapping = append(m.Flapping, s.Name)
 		}
-		wait := holdTime(s.State)
-		switch isWorse := s.State.Urgency() > known.Urgency(); {
-		case isWorse && !s.IsFault: // planned work that goes well is over by then
-			wait = calmTime
-		case isWorse:
-		case m.IsFlapping || known.Works():
-			wait = calmTime
-		default:
-			wait = holdTime(api.ServiceUp)
+		if latest[s.Name].incident == i.ID && known != s.State && (wasTold || s.State.Urgency() > 0) {
+			isDue = isDue || now.Sub(time.UnixMilli(s.SinceMS)).Abs() >= changeDelay(known, s.ServiceVerdict, isFlapping)
 		}
-		isDue = isDue || now.Sub(time.UnixMilli(s.SinceMS)).Abs() >= wait
 	}
 	return m, isDue
+}
+
+// changeDelay returns how long the state of a service must last before a recipient who knows another state is told.
+func changeDelay(known api.ServiceState, s api.ServiceVerdict, isFlapping bool) time.Duration {
+	switch isWorse := s.State.Urgency() > known.Urgency(); {
+	case isWorse && s.IsFault:
+		return holdTime(s.State)
+	case isWorse, isFlapping, known.Works() && !s.State.Works(): // planned work that goes well is over by then
+		return calmTime
+	case known == api.ServiceAtRisk:
+		return holdTime(known)
+	}
+	return holdTime(api.ServiceUp)
+}
+
+// countChanges returns how many messages about the changes in an incident a recipient has accepted, and how many of them have
+// changed the state of each service.
+func (l *Log) countChanges(i api.Incident, recipient string) (messages int, byService map[string]int) {
+	byService = map[string]int{}
+	for last := l.delivered[newMessage(i, recipient, Began, 0).ID]; ; messages++ {
+		next, isDelivered := l.delivered[newMessage(i, recipient, Changed, messages+1).ID]
+		if !isDelivered {
+			return messages, byService
+		}
+		for name, state := range next.Incident.States {
+			if state != last.Incident.States[name] {
+				byService[name]++
+			}
+		}
+		last = next
+	}
 }
 
 // toldStates returns the state of each service according to the last message about it that a recipient has accepted.

@@ -21,7 +21,11 @@ func Title(i api.Incident) string {
 
 // Lines describes an incident for people, with times in the given zone.
 func Lines(i api.Incident, zone *time.Location) []string {
-	lines := append(facts(i, zone, "not yet"), labelled("Next:", NextSteps(i)...)...)
+	return append(facts(i, serviceLines(i), zone, "not yet"), advice(i, NextSteps(i))...)
+}
+
+func advice(i api.Incident, steps []string) []string {
+	lines := labelled("Next:", steps...)
 	if i.AcknowledgedBy != "" {
 		lines = append(lines, labelled("Seen by:", i.AcknowledgedBy)...)
 	}
@@ -30,7 +34,7 @@ func Lines(i api.Incident, zone *time.Location) []string {
 
 // ArchivedLines is like Lines for an incident in an archive. It gives evidence instead of the commands that need the cluster.
 func ArchivedLines(i api.Incident, evidence []string, zone *time.Location) []string {
-	return append(facts(i, zone, "not within the archive's period"), labelled("Source:", evidence...)...)
+	return append(facts(i, serviceLines(i), zone, "not within the archive's period"), labelled("Source:", evidence...)...)
 }
 
 func labelled(label string, texts ...string) (lines []string) {
@@ -41,11 +45,11 @@ func labelled(label string, texts ...string) (lines []string) {
 }
 
 // facts returns the lines that say what has happened. noEnd is the text for an incident that has not ended.
-func facts(i api.Incident, zone *time.Location, noEnd string) []string {
+func facts(i api.Incident, services []string, zone *time.Location, noEnd string) []string {
 	lines := []string{"Incident " + printable.Line(i.ID) + ": " + Title(i)}
 	add := func(label string, texts ...string) { lines = append(lines, labelled(label, texts...)...) }
 	const layout = time.DateTime + " MST"
-	add("Service:", serviceLines(i)...)
+	add("Service:", services...)
 	add("Began:", time.UnixMilli(i.BeganMS).In(zone).Format(layout))
 	if i.EndedMS == 0 {
 		add("Ended:", noEnd)
@@ -81,18 +85,28 @@ func serviceLines(i api.Incident) (lines []string) {
 			lines = append(lines, "  while it was down: "+s.DownReason)
 		}
 		if s.Changes > flappingChanges {
-			lines = append(lines, fmt.Sprintf("  its state has changed at least %d times", s.Changes))
+			lines = append(lines, "  "+changesText(s))
 		}
 	}
-	if i.OmittedServices > 0 {
-		lines = append(lines, fmt.Sprintf("and %d more; 'pcs why' lists all services", i.OmittedServices))
-	}
-	return lines
+	return append(lines, omittedLines(i)...)
 }
+
+func changesText(s api.IncidentService) string {
+	return fmt.Sprintf("its state has changed at least %d times", s.Changes)
+}
+
+func omittedLines(i api.Incident) []string {
+	if i.OmittedServices == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("and %d more; 'pcs why' lists all services", i.OmittedServices)}
+}
+
+// maxSubjects is the maximum number of services, of resources and of nodes that get a step of advice.
+const maxSubjects = 3
 
 // NextSteps returns advice. Only its undo changes a resource, and that command shows a plan and asks first.
 func NextSteps(i api.Incident) (steps []string) {
-	const maxSubjects = 3
 	for _, s := range i.Services[:min(len(i.Services), maxSubjects)] {
 		isRepeated := slices.ContainsFunc(steps, func(step string) bool { return strings.HasSuffix(step, s.Remedy) }) ||
 			slices.Contains(i.Resources, s.Name) && s.Remedy == api.DefaultRemedy(s.Name)
@@ -100,6 +114,11 @@ func NextSteps(i api.Incident) (steps []string) {
 			steps = append(steps, "for "+s.Name+": "+s.Remedy)
 		}
 	}
+	return append(steps, incidentSteps(i)...)
+}
+
+// incidentSteps returns the advice that does not come from the verdict on a service.
+func incidentSteps(i api.Incident) (steps []string) {
 	for _, id := range i.Resources[:min(len(i.Resources), maxSubjects)] {
 		steps = append(steps, "see the state of "+id+", and how to recover it: pcs why "+id)
 	}

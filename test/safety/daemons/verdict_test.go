@@ -45,7 +45,7 @@ func TestVerdict_OutageWithoutFailureIsAnIncident(t *testing.T) {
 		time.Sleep(time.Minute)
 		s.must(undo)
 		time.Sleep(2 * time.Minute)
-		p.expect(s.cluster, "solo is at risk$", "Ended: solo is at risk")
+		p.expect(s.cluster, "solo is back, but at risk$", "Ended: solo is at risk")
 		s.expectOutput("status", "1 incident has")
 	})
 }
@@ -159,7 +159,7 @@ func TestVerdict_FailoverWithWitnessIsOneEvent(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		s.powerOff(s.nodes[0])
 		time.Sleep(3 * time.Minute)
-		p.expect(s.cluster, `.* DOWN.* \(node1 was lost\)`, `[^;]* at risk$`)
+		p.expect(s.cluster, `.* DOWN.* \(node1 was lost\)`, `db is back, but at risk; solo is at risk$`)
 		s.expectOutput("incident", "moved to node2")
 		s.expectOmits("incident", "no quorum")
 	})
