@@ -68,10 +68,12 @@ func startClient(ctx context.Context, name string, use func(context.Context) err
 	c := &client{timeline: timeline{lastSuccess: time.Now()}}
 	go func() {
 		for ticks := time.Tick(attemptInterval); ctx.Err() == nil; <-ticks {
+			began := time.Now()
 			attempt, cancel := context.WithTimeout(ctx, attemptTimeout)
 			err := use(attempt)
 			cancel()
 			c.mu.Lock()
+			c.lastAttempt = began
 			if hasChanged := c.record(time.Now(), err == nil); hasChanged && ctx.Err() == nil {
 				logf("  client of %s: error %.150v", name, err)
 			}

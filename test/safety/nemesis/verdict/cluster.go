@@ -30,7 +30,8 @@ const (
 	hbaFile     = "/etc/postgresql/*/main/pg_hba.conf"
 	allowClient = "sed -i '$a host all app samenet trust' " + hbaFile
 	// createSchema may be repeated until it succeeds.
-	createSchema = `runuser -u postgres -- psql -c "create table numbers (n bigint); create user app in role pg_monitor; grant all on numbers to app"`
+	createSchema = `runuser -u postgres -- psql -c "create table numbers as select generate_series(1, 200000)::bigint as n; ` +
+		`create user app in role pg_monitor; grant all on numbers to app"`
 )
 
 // cluster is a sandbox with a web site and a database.

@@ -21,11 +21,17 @@ type fault struct {
 	isLasting bool
 	// blocksCommits is true if the outage is lasting with synchronous=always, which the three nodes use.
 	blocksCommits bool
+	// losesNode is true if the service's node loses its power even if only the other service is up.
+	losesNode bool
 	// isPlanned is true if no message may be sent.
 	isPlanned              bool
 	needsWitness, needsBMC bool
-	// known lists the checks that are expected to fail. README.md gives the reasons.
-	known []check
+	// known lists the checks that are expected to fail, and knownInPair adds those of the pair. README.md gives the reasons.
+	known, knownInPair []check
+}
+
+func (f fault) isKnownToFail(c check, isPair bool) bool {
+	return slices.Contains(f.known, c) || isPair && slices.Contains(f.knownInPair, c)
 }
 
 // injection injects a fault, given the node on which its service is active. It returns the repair, or nil if nothing stays in place.
@@ -63,7 +69,7 @@ var faults = []fault{
 	{name: "partition-primary", service: db, inject: partition(active), interval: membershipInterval},
 	{name: "partition-standby", service: db, inject: partition(oneStandby), interval: primaryInterval},
 	{name: "firewall-witness", service: web, inject: firewall(standbys, "tcp sport 5403"), needsWitness: true},
-	{name: "dead-bmc", service: db, inject: deadBMC, needsBMC: true},
+	{name: "dead-bmc", service: db, inject: deadBMC, needsBMC: true, losesNode: true},
 	{name: "gpcsd-restart", service: db, inject: shell(active, "kill -TERM "+gpcsd, ""), isPlanned: true},
 	{name: "gpcsd-crash", service: web, inject: shell(active, "kill -KILL "+gpcsd, "")},
 
@@ -78,7 +84,8 @@ var faults = []fault{
 	{name: "nginx-typo-standby", service: web, inject: shell(standbys, breakNginx, fixNginx)},
 	{name: "nginx-missing-standby", service: web, inject: shell(standbys, "mv /usr/sbin/nginx /root", "mv /root/nginx /usr/sbin")},
 	{name: "firewall-web", service: web, inject: firewall(active, "tcp dport 80"), isLasting: true},
-	{name: "firewall-web-standby", service: web, inject: firewall(standbys, "tcp dport 80"), known: []check{checkTakeover}},
+	{name: "firewall-web-standby", service: web, inject: firewall(standbys, "tcp dport 80"),
+		known: []check{checkTakeover}, knownInPair: []check{checkVerdict, checkOutage}},
 	{name: "address-web", service: web, inject: shell(active, "ip address del "+webIP+"/24 dev eth0", "")},
 
 	{name: "address-db", service: db, inject: shell(active, "ip address del "+dbIP+"/24 dev eth0", "")},

@@ -32,7 +32,8 @@ type outage struct{ from, to time.Time }
 type timeline struct {
 	isFailing   bool
 	lastSuccess time.Time
-	outages     []outage // those that have ended
+	lastAttempt time.Time // when the last attempt that has ended began
+	outages     []outage  // those that have ended
 }
 
 // record adds the result of an attempt that ended at the given time, and reports whether the client's state has changed.
@@ -76,6 +77,9 @@ type observation struct {
 	verdict    api.ServiceVerdict
 	verdictFor time.Duration // the time since the verdict's state changed
 	message    api.ServiceState
+	// isUntested is true if the client has not yet completed an attempt that began after the verdict's state changed.
+	isUntested bool
+	isPlanned  bool // the round is planned work
 }
 
 // mismatch returns the check that the observation does not pass, or "". isLate is true if the time to agree has run out.
@@ -86,11 +90,11 @@ func (o observation) mismatch() (c check, isLate bool) {
 	}
 	switch {
 	case !agrees(state):
-		return checkVerdict, isLate
+		return checkVerdict, isLate && !o.isUntested
 	case state == api.ServiceStopped && o.message.Works(): // planned work sends nothing
 	case !agrees(o.message):
 		return checkMessage, isLate
-	case state == api.ServiceUp && o.message != state, state == api.ServiceAtRisk && o.verdict.IsFault && o.message != state:
+	case state == api.ServiceUp && o.message != state, state == api.ServiceAtRisk && (o.verdict.IsFault || !o.isPlanned) && o.message != state:
 		return checkMessage, o.verdictFor > agreementTime // a client cannot see a risk
 	}
 	return "", false

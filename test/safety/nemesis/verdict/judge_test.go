@@ -35,7 +35,8 @@ func TestObservation_Mismatch(t *testing.T) {
 		{true, false, up, atRisk, early, late, checkMessage, true},
 		{true, true, atRisk, up, late, late, checkMessage, true},
 	} {
-		o := observation{test.works, test.settledFor, api.ServiceVerdict{State: test.verdict, IsFault: test.isFault}, test.verdictFor, test.message}
+		o := observation{works: test.works, settledFor: test.settledFor, verdictFor: test.verdictFor, message: test.message,
+			verdict: api.ServiceVerdict{State: test.verdict, IsFault: test.isFault}, isPlanned: !test.isFault}
 		if got, isLate := o.mismatch(); got != test.want || isLate != test.wantLate {
 			t.Errorf("mismatch(%+v) = %q, %t, want %q, %t", o, got, isLate, test.want, test.wantLate)
 		}

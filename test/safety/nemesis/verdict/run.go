@@ -37,11 +37,12 @@ type run struct {
 	verdictAt map[string]time.Time
 	actedAt   time.Time // of the last fault or repair
 	failed    []check   // in this round
+	isPlanned bool      // this round has had no fault so far
 }
 
 // newRun starts the clients and the webhook, which end with ctx, and waits until the services are up.
 func newRun(ctx context.Context, c *cluster) (r *run, err error) {
-	r = &run{cluster: c, ctx: ctx, seen: map[string]observation{}, verdictAt: map[string]time.Time{},
+	r = &run{cluster: c, ctx: ctx, seen: map[string]observation{}, verdictAt: map[string]time.Time{}, isPlanned: true,
 		clients: map[string]*client{web: startClient(ctx, web, c.getPage), db: startClient(ctx, db, c.commit)}}
 	if r.inbox, err = startInbox(ctx, c); err != nil {
 		return nil, err
@@ -63,7 +64,7 @@ func (r *run) inject(list []fault) (err error) {
 		}
 		result := "agreed"
 		switch {
-		case err != nil || slices.ContainsFunc(r.failed, func(c check) bool { return !slices.Contains(f.known, c) }):
+		case err != nil || slices.ContainsFunc(r.failed, func(c check) bool { return !f.isKnownToFail(c, r.isPair) }):
 			unexpected, result = unexpected+1, fmt.Sprint("DISAGREED ", r.failed)
 		case r.failed != nil:
 			expected, result = expected+1, fmt.Sprint("failed as expected ", r.failed)
@@ -87,16 +88,16 @@ func (r *run) inject(list []fault) (err error) {
 func (r *run) play(f fault) error {
 	node, began := r.seen[f.service].verdict.Nodes[0], time.Now()
 	logf("== %s, with %s on %s", f.name, f.service, node)
-	r.failed, r.observer = nil, r.Nodes()[rand.IntN(len(r.Nodes()))]
+	r.failed, r.isPlanned, r.observer = nil, f.isPlanned, r.Nodes()[rand.IntN(len(r.Nodes()))]
 	repair, err := f.inject(r, node)
 	if err != nil {
 		return fmt.Errorf("inject %s: %w", f.name, err)
 	}
 	r.awaitEffect(f, began)
 	var lostAt time.Time
-	if o := r.seen[f.service]; repair != nil && o.works && o.verdict.State == api.ServiceUp {
+	if o := r.seen[f.service]; repair != nil && o.works && (o.verdict.State == api.ServiceUp || f.losesNode) {
 		r.checkSilence(f, began)
-		lostAt = time.Now()
+		lostAt, r.isPlanned = time.Now(), false
 		if err := r.loseNode(o.verdict.Nodes[0]); err != nil {
 			return err
 		}
@@ -151,7 +152,8 @@ func (r *run) observe() bool {
 			logf("  verdict on %s: %s (fault: %t) %s", r.observer, v.Headline(), v.IsFault, v.Reason)
 		}
 		r.seen[name] = observation{works: !line.isFailing, settledFor: min(time.Since(line.changedAt()), time.Since(r.actedAt)),
-			verdict: v, verdictFor: time.Since(r.verdictAt[name]), message: r.inbox.lastState(name)}
+			verdict: v, verdictFor: time.Since(r.verdictAt[name]), message: r.inbox.lastState(name),
+			isUntested: line.lastAttempt.Before(r.verdictAt[name]), isPlanned: r.isPlanned}
 	}
 	return true
 }
@@ -202,8 +204,8 @@ func (r *run) awaitEffect(f fault, began time.Time) {
 
 // loseNode tests the promise of the verdict "up".
 func (r *run) loseNode(node string) error {
-	logf("power loss of %s, because the verdict is up", node)
 	promised := slices.DeleteFunc(slices.Clone(services), func(name string) bool { return r.seen[name].verdict.State != api.ServiceUp })
+	logf("power loss of %s, which %v must survive", node, promised)
 	if _, err := r.Kill(node); err != nil {
 		return err
 	}
