@@ -42,7 +42,7 @@ func (c *Cluster) FenceDevices() []FenceDevice {
 		d := FenceDevice{ID: r.ConfiguredID(), Agent: r.Type, Priority: r.Priority, Unfences: r.Unfences(), HasRuleParams: c.ParamsVary(r), c: c, rsc: r}
 		d.Managed, d.TrustPowerStatus = r.Meta.Flag("is-managed") && !r.Maintenance, r.Meta.Get(option.TrustPowerStatus)
 		d.HasSoleMonitor = d.Managed && r.Top().Kind != Clone && c.countMonitors(r) == 1
-		table := c.allowedNodes(r)
+		table := c.AllowedNodes(r)
 		for _, n := range c.Nodes {
 			if cell := &table[n.Index]; !cell.In || cell.Score < 0 {
 				d.Banned = append(d.Banned, n.Name)
@@ -62,9 +62,9 @@ func (c *Cluster) countMonitors(r *Resource) (n int) {
 	return n
 }
 
-// allowedNodes returns the node table of a primitive after applying the location constraints on the primitive and its
+// AllowedNodes returns the node table of a primitive after applying the location constraints on the primitive and its
 // ancestors. If a required ticket is missing, all nodes are banned.
-func (c *Cluster) allowedNodes(r *Resource) NodeTable {
+func (c *Cluster) AllowedNodes(r *Resource) NodeTable {
 	table, exclusive := r.Allowed.Clone(), r.ExclusiveDiscovery
 	for _, l := range c.Locations() {
 		exclusive = exclusive || l.Discovery == DiscoverExclusive && (l.Resource == r || l.Resource == r.Top())

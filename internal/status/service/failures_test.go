@@ -93,6 +93,32 @@ func TestAssess_MoveBetweenHealthyNodesNeedsTheFencing(t *testing.T) {
 	}
 }
 
+func TestAssess_RebalancingNeedsTheFencing(t *testing.T) {
+	const sticky = `<meta_attributes id="web-m"><nvpair id="web-s" name="resource-stickiness" value="1"/></meta_attributes></primitive>`
+	for _, test := range []struct{ resources, constraints, want string }{
+		{web(), "", "web at-risk if n1 is lost, it cannot be fenced"},
+		{web(), prefer("web", "n2", 10), "web up"},
+		{strings.Replace(web(), "</primitive>", sticky, 1), "", "web up"},
+	} {
+		s := scenario{nodes: 3, properties: []string{"stonith-enabled", "true"}, resources: test.resources + strings.Replace(bmc, `"n1"`, `"n2 n3"`, 1),
+			constraints: ban("web", "n1") + prefer("bmc", "n3", 10) + test.constraints}
+		if got := summarize(t, Cluster{CIB: s.build(t)}); !strings.HasPrefix(got, test.want) {
+			t.Errorf("with %s%s: verdict = %q, want %q", test.resources, test.constraints, got, test.want)
+		}
+	}
+}
+
+func TestAssess_RemedyDependsOnWhetherFencingCanSucceed(t *testing.T) {
+	const wait, confirm = "wait for the automatic recovery", "only then run 'pcs stonith confirm n1'"
+	for _, test := range []struct{ hosts, watchdog, want string }{{`"n1"`, "false", wait}, {`"n2"`, "true", wait}, {`"n2"`, "false", confirm}} {
+		s := scenario{nodes: 3, properties: []string{"stonith-enabled", "true", "have-watchdog", test.watchdog, "stonith-watchdog-timeout", "10"},
+			resources: web() + strings.Replace(bmc, `"n1"`, test.hosts, 1), constraints: prefer("web", "n1", 10), after: events(explain.NodeLost("n1"))}
+		if services, err := Assess(Cluster{CIB: s.build(t), Now: now}); err != nil || !strings.Contains(services[0].Remedy, test.want) {
+			t.Errorf("with %+v: Assess() = %+v, %v", test, services, err)
+		}
+	}
+}
+
 func TestPause_OnlyInLargeCluster(t *testing.T) {
 	var many string
 	for n := range 100 {

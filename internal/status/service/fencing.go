@@ -3,9 +3,40 @@ package service
 import (
 	"slices"
 
+	"gpcs/internal/api"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/model"
 	"gpcs/internal/fence"
+	"gpcs/internal/status/explain"
 )
+
+// fencingObstacle returns a clause that says why the fencing of an unclean node is expected to fail, or "".
+func (j *judge) fencingObstacle(target *model.Node) string {
+	obstacle, isKnown := j.obstacles[target.Name]
+	if isKnown || target.Kind != model.Member && target.Kind != model.RemoteNode {
+		return obstacle
+	}
+	var members []string
+	for _, n := range j.c.Nodes {
+		if n.Kind == model.Member && (n.Online || n == target) { // the target's own watchdog counts only for a member
+			members = append(members, n.Name)
+		}
+	}
+	readiness := fence.ReadinessOf(j.CIB, members, []string{target.Name}, withoutOutdatedPasses(j.CIB, j.FenceTests), j.Now.Unix())
+	j.obstacles[target.Name] = explain.FencingObstacle(readiness[0])
+	return j.obstacles[target.Name]
+}
+
+// awaitingFencing returns the verdict on a service that cannot be recovered before the unclean node n has been fenced.
+func (j *judge) awaitingFencing(n *model.Node) verdict {
+	obstacle := j.fencingObstacle(n)
+	v := newVerdict(api.ServiceDown, true, "its recovery waits for the fencing of %s", n.Name)
+	if obstacle == "" {
+		return v.withRemedy("wait for the automatic recovery; if it takes more than a minute, run 'pcs why " + n.Name + "'")
+	}
+	v.reason += ", but " + obstacle
+	return v.withRemedy("repair the fencing, or power " + n.Name + " off by hand and only then run 'pcs stonith confirm " + n.Name + "'")
+}
 
 // withoutOutdatedPasses returns a copy of tests in which a failure replaces the earlier successes of a device that works on no node. Members
 // test a device only after a successful monitor, so a success would otherwise stand until the device has failed to start on each of them.
@@ -40,4 +71,27 @@ func (l *loss) moves(p part) bool {
 	}
 	stays := func(node string) bool { return slices.Contains(p.servingNodes(), node) }
 	return !slices.ContainsFunc(after.parts[after.positions[p.id]].servingNodes(), stays)
+}
+
+// mayRebalance reports whether only the balance of the load keeps a service on its node, which survives the loss. The simulation cannot
+// predict where such a service goes, because that depends on the moment at which the broken fence device stops.
+func (a *riskAnalysis) mayRebalance(parts []part, l *loss) bool {
+	scores := map[string]int{}
+	for _, p := range parts {
+		r := p.instances[0]
+		if len(p.instances) > 1 || needsPromotion(r) || r.Stickiness > 0 {
+			return false
+		}
+		table := a.c.AllowedNodes(r)
+		for _, name := range l.survivors {
+			n := a.c.Node(name)
+			if cell := table[n.Index]; !cell.In || cell.Score < 0 || n.Standby || n.Maintenance {
+				scores[name] = -model.Infinity
+			} else if scores[name] >= 0 {
+				scores[name] += cell.Score
+			}
+		}
+	}
+	current := parts[0].servingNodes()[0]
+	return slices.ContainsFunc(l.survivors, func(name string) bool { return name != current && scores[name] >= max(scores[current], 0) })
 }

@@ -19,7 +19,7 @@ func (j *judge) outage(missing []part) verdict {
 		return newVerdict(api.ServiceDown, true, "%s is not running, and the scheduler has failed", missing[0].id)
 	}
 	if r := findInstance(missing, func(r *model.Resource) bool { return uncleanNodeOf(r) != nil }); r != nil {
-		return awaitingFencing(uncleanNodeOf(r))
+		return j.awaitingFencing(uncleanNodeOf(r))
 	}
 	if r := findInstance(missing, func(r *model.Resource) bool { return r.Failed && len(r.RunningOn) > 0 }); r != nil {
 		if r.Blocked || !r.Managed {
@@ -31,17 +31,12 @@ func (j *judge) outage(missing []part) verdict {
 		return verdictOf(p)
 	}
 	if at := slices.IndexFunc(j.c.Nodes, func(n *model.Node) bool { return n.Unclean }); at >= 0 && j.c.Config.Fencing {
-		return awaitingFencing(j.c.Nodes[at])
+		return j.awaitingFencing(j.c.Nodes[at])
 	}
 	if r := findInstance(missing, j.awaitsProbe); r != nil {
 		return newVerdict(api.ServiceUnknown, false, "the cluster is still probing %s", r.ConfiguredID()).withRemedy("wait for the cluster")
 	}
 	return newVerdict(api.ServiceDown, false, "the cluster is starting, moving or promoting %s", missing[0].id).withRemedy("wait for the cluster")
-}
-
-func awaitingFencing(n *model.Node) verdict {
-	return newVerdict(api.ServiceDown, true, "its recovery waits for the fencing of %s", n.Name).
-		withRemedy("wait for the automatic recovery; if it takes more than a minute, run 'pcs why " + n.Name + "'")
 }
 
 // withoutQuorum returns the verdict of a partition that cannot know what the absent nodes run.

@@ -101,7 +101,7 @@ func (a *riskAnalysis) effect(l *loss, parts []part) (verdict, bool) {
 		return a.quorumRisk(l), true
 	}
 	needsFencing := func(p part) bool {
-		return p.instances[0].Requires >= model.RequiresFencing && (needsNode(p) || !a.isTooLarge && l.moves(p))
+		return p.instances[0].Requires >= model.RequiresFencing && (needsNode(p) || !a.isTooLarge && (l.moves(p) || a.mayRebalance(parts, l)))
 	}
 	if l.unfenceable.Target != "" && slices.ContainsFunc(parts, needsFencing) {
 		return newVerdict(api.ServiceAtRisk, l.unfenceable.Readiness == fence.Failing, "if %s is lost, it cannot be fenced: %s",

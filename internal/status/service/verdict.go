@@ -39,7 +39,7 @@ func assess(in Cluster, includesRisks bool) ([]api.ServiceVerdict, error) {
 	if err != nil {
 		return nil, err
 	}
-	j := &judge{Cluster: in, c: c, databases: replication.Read(c),
+	j := &judge{Cluster: in, obstacles: map[string]string{}, c: c, databases: replication.Read(c),
 		assessment: lazyAssessment(in.CIB, in.Now)}
 	risks := lazy(func() *riskAnalysis { return newRiskAnalysis(j) })
 	services := []api.ServiceVerdict{}
@@ -84,6 +84,7 @@ type judge struct {
 	c          *model.Cluster
 	databases  []replication.Database
 	assessment func() *explain.Assessment
+	obstacles  map[string]string // caches why each unclean node cannot be fenced
 }
 
 // describe returns a service without its verdict.
