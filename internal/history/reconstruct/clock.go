@@ -26,9 +26,11 @@ type zoneClue struct{ localMS, offsetMS int64 }
 // Most logs state neither the year nor the time zone. Both follow from the events that the CIBs show too.
 func (b *builder) prepareLog(entries []LogEntry) {
 	nodeOf := b.nodesOfHosts(entries)
+	end, isGuess := b.logEnd()
 	for _, e := range entries {
 		if e.host = nodeOf[e.host]; e.host != "" {
-			e.at = withYear(e.written, b.end).UnixMilli()
+			e.at = withYear(e.written, end).UnixMilli()
+			b.isYearGuessed = b.isYearGuessed || isGuess
 			b.log = append(b.log, e)
 		}
 	}

@@ -32,6 +32,9 @@ func (b *builder) missingEvidence() (gaps []string) {
 	if b.isZoneGuessed {
 		gaps = append(gaps, "the time zone of the logs: no line matches an event in a CIB, so their times were read as UTC")
 	}
+	if b.isYearGuessed {
+		gaps = append(gaps, "the year of the logs: no file states it, so they were taken to be from the last twelve months")
+	}
 	return gaps
 }
 

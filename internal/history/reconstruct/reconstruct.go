@@ -54,6 +54,8 @@ type builder struct {
 	log           []LogEntry
 	logByKind     map[logKind][]LogEntry
 	isZoneGuessed bool
+	isYearGuessed bool
+	yearClue      time.Time // a time within the logs, if fixFileTimes has needed one
 
 	results    []*result
 	fencings   []*fencing
@@ -66,7 +68,8 @@ type builder struct {
 func Build(files Files, secrets *redact.Secrets) (Result, error) {
 	b := &builder{Files: files, end: files.Now, secrets: secrets, latest: map[string]*step{}, isMember: map[string]bool{}, learned: map[string]bool{},
 		isSeen: map[string]bool{}, hasFailed: map[string]bool{}, logByKind: map[logKind][]LogEntry{}, byID: map[string]*history.Record{}}
-	for _, s := range files.Snapshots {
+	b.fixFileTimes()
+	for _, s := range b.Snapshots {
 		if err := b.addSnapshot(s); errors.As(err, &errSeveralClusters{}) {
 			return Result{}, err
 		} else if err != nil {

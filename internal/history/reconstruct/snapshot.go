@@ -20,7 +20,8 @@ type Snapshot struct {
 	// IsInput is true if the scheduler ran on this CIB.
 	IsInput bool
 
-	version cib.Version
+	version     cib.Version
+	hasFileTime bool // At is the time of the file
 }
 
 // ErrNotCIB is returned for a file that has no cib element.
@@ -39,7 +40,7 @@ func NewSnapshot(name string, modified time.Time, xml []byte) (Snapshot, error) 
 	for _, m := range numericAttribute().FindAllSubmatch(tag, -1) {
 		numbers[string(m[1])], _ = strconv.ParseInt(string(m[2]), 10, 64) // the pattern limits the digits
 	}
-	s := Snapshot{Name: name, At: modified, XML: xml,
+	s := Snapshot{Name: name, At: modified, XML: xml, hasFileTime: numbers["execution-date"] == 0,
 		version: cib.Version{AdminEpoch: numbers["admin_epoch"], Epoch: numbers["epoch"], NumUpdates: numbers["num_updates"]}}
 	if seconds := numbers["execution-date"]; seconds > 0 {
 		s.At = time.Unix(seconds, 0)
