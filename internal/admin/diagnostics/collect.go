@@ -37,7 +37,7 @@ type Options struct {
 	From, To time.Time
 	// OnlyLog limits the result to LogFile, which has the end of the log of gpcsd and its agents.
 	OnlyLog bool
-	// Extra holds additional files to include, by name.
+	// Extra holds additional files to include, by name. Node may overwrite their contents.
 	Extra map[string][]byte
 }
 
@@ -85,7 +85,7 @@ func Node(ctx context.Context, o Options) Files {
 			masked, _ := json.MarshalIndent(hideInJSON(content, false, &secrets), "", "  ") // it has just been decoded
 			c.files.Text[name] = append(masked, '\n')
 		} else {
-			c.files.Text[name] = secrets.Hide(text)
+			c.files.Text[name] = hideInPlace(&secrets, text)
 		}
 	}
 	if text := c.historyText(&secrets); len(text) > 0 {
@@ -105,7 +105,9 @@ func (c *collector) learnSecrets(secrets *redact.Secrets) {
 		if content, isJSON := decodeJSON(name, text); isJSON {
 			addTokens(secrets, content, false)
 		} else {
-			secrets.Learn(text)
+			for part := range logParts(text) {
+				secrets.Learn(part)
+			}
 		}
 	}
 }
@@ -151,7 +153,7 @@ func (c *collector) addLog(name string) {
 		c.recordMissing(name, err)
 		return
 	}
-	if data = Within(data, c.From, c.To); len(data) > 0 {
+	if data = appendWithin(data[:0], data, c.From, c.To); len(data) > 0 {
 		inside := strings.TrimPrefix(name, strings.TrimSuffix(c.Root.Join("/"), "/"))
 		c.files.Text[strings.TrimPrefix(inside, "/")] = data
 	}
@@ -168,27 +170,34 @@ func readTail(name string, limit int64) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := f.Seek(max(0, info.Size()-limit), io.SeekStart); err != nil {
-		return nil, err
+	data := make([]byte, min(info.Size(), limit))
+	n, err := f.ReadAt(data, info.Size()-int64(len(data)))
+	if errors.Is(err, io.EOF) { // the log has just been truncated
+		err = nil
 	}
-	return io.ReadAll(io.LimitReader(f, limit))
+	return data[:n], err
 }
 
 // Pack returns a tar archive that contains files below the directory dir, sorted by name.
 func Pack(dir string, files map[string][]byte, now time.Time) ([]byte, error) {
 	var out bytes.Buffer
-	w := tar.NewWriter(&out)
+	err := WriteArchive(&out, dir, files, now)
+	return out.Bytes(), err
+}
+
+// WriteArchive is like Pack, but does not hold the archive in memory.
+func WriteArchive(out io.Writer, dir string, files map[string][]byte, now time.Time) error {
+	w := tar.NewWriter(out)
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		h := &tar.Header{Name: filepath.Join(dir, name), Mode: 0o600, Size: int64(len(files[name])), ModTime: now}
 		if err := w.WriteHeader(h); err != nil {
-			return nil, err
+			return err
 		}
 		if _, err := w.Write(files[name]); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	err := w.Close()
-	return out.Bytes(), err
+	return w.Close()
 }
 
 // MissingListFile is the name of the archive entry that lists the items that could not be collected.
@@ -199,8 +208,10 @@ var timestampPattern = lazyregexp.Of(`^(?:time=|\[)?(\d{4}-\d\d-\d\d[T ]\d\d:\d\
 
 // Within returns the lines of a log whose timestamps are between from and to. A line without a timestamp belongs to the
 // previous line. Lines before the first timestamp are always included.
-func Within(log []byte, from, to time.Time) []byte {
-	var out bytes.Buffer
+func Within(log []byte, from, to time.Time) []byte { return appendWithin(nil, log, from, to) }
+
+// appendWithin appends the result of Within to out, which may be log[:0].
+func appendWithin(out, log []byte, from, to time.Time) []byte {
 	keep := true
 	for line := range bytes.Lines(log) {
 		if m := timestampPattern().FindSubmatch(line); m != nil {
@@ -209,10 +220,10 @@ func Within(log []byte, from, to time.Time) []byte {
 			}
 		}
 		if keep {
-			out.Write(line)
+			out = append(out, line...)
 		}
 	}
-	return out.Bytes()
+	return out
 }
 
 func parseTimestamp(text string) (time.Time, bool) {

@@ -29,12 +29,12 @@ func (c *collector) addCommandOutput(ctx context.Context) {
 		"kernel.txt": c.journalctl("_TRANSPORT=kernel"), "journal.txt": c.journalctl(c.clusterUnits()...),
 	} {
 		if out := c.output(ctx, argv); len(out) > 0 {
-			c.files.Text[name] = out[max(0, len(out)-maxLog):]
+			c.files.Text[name] = out
 		}
 	}
 }
 
-// output runs a command. It skips one that is not installed.
+// output runs a command, and returns the end of its output. It skips one that is not installed.
 func (c *collector) output(ctx context.Context, argv []string) []byte {
 	program, err := launch.LookPath(argv[0])
 	if err != nil {
@@ -42,11 +42,12 @@ func (c *collector) output(ctx context.Context, argv []string) []byte {
 	}
 	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()
-	out, err := launch.Command(program, argv[1:]...).Output(ctx)
-	if err != nil {
+	cmd, out := launch.Command(program, argv[1:]...), &tailWriter{limit: maxLog}
+	cmd.Stdout = out
+	if err := cmd.Run(ctx); err != nil {
 		c.recordMissing(strings.Join(argv, " "), err)
 	}
-	return out
+	return out.lines()
 }
 
 func (c *collector) journalctl(args ...string) []string {

@@ -208,12 +208,8 @@ func (s *Server) getReport(w http.ResponseWriter, r *http.Request, user auth.Use
 	if len(files.Missing) > 0 {
 		files.Text[diagnostics.MissingListFile] = []byte(strings.Join(files.Missing, "\n") + "\n")
 	}
-	data, err := diagnostics.Pack("", files.Text, s.Now())
-	if err != nil {
-		return err
-	}
 	w.Header().Set("Content-Type", core.ArchiveType)
-	_, _ = w.Write(data) // the client may have disconnected
+	_ = diagnostics.WriteArchive(w, "", files.Text, s.Now()) // the client may have disconnected
 	return nil
 }
 
