@@ -36,7 +36,7 @@ type Status struct {
 	Lag Size
 	// Progress is the completed percentage of a copy.
 	Progress int64
-	// NeedsRestart is true if a changed setting takes effect only after a restart.
+	// NeedsRestart is true if a changed setting or an upgraded package takes effect only after a restart.
 	NeedsRestart bool
 	// IsLowOnSpace is true if the disk of the data or of the WAL is almost full.
 	IsLowOnSpace bool

@@ -78,6 +78,16 @@ func (s *Server) postmaster() int { return s.mainProcess().pid }
 // IsRunning reports whether the server's main process is running.
 func (s *Server) IsRunning() bool { return s.postmaster() != 0 }
 
+// runsReplacedProgram reports whether the executable of the running server has been replaced, as a package upgrade does.
+func (s *Server) runsReplacedProgram() bool {
+	var program string
+	_ = AsRoot(func() (err error) { // without the link, no upgrade is known
+		program, err = os.Readlink(filepath.Join("/proc", strconv.Itoa(s.readPIDFile().pid), "exe"))
+		return err
+	})
+	return strings.HasSuffix(program, " (deleted)")
+}
+
 // HasProcesses reports whether any process of the server is left.
 func (s *Server) HasProcesses() bool { return len(s.processes()) > 0 }
 

@@ -87,6 +87,31 @@ func TestStart_KeepsSettingsWhenConfigurationIsReplaced(t *testing.T) {
 	})
 }
 
+func TestReadPrimary_NeedsRestartAfterUpgrade(t *testing.T) {
+	forEachVersion(t, func(t *testing.T, s *Server) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		// The server finds its other files relative to its executable, or else where they were installed.
+		installed, own := s.BinDir, filepath.Join(s.Owner.Home, "bin")
+		program, err := os.ReadFile(filepath.Join(installed, "postgres"))
+		s.BinDir = own
+		err = errors.Join(err, os.Mkdir(own, 0o755), os.WriteFile(own+"/postgres", program, 0o755),
+			os.Symlink(filepath.Join(installed, "../lib"), filepath.Join(own, "../lib")))
+		for _, name := range []string{"psql", "pg_isready", "pg_controldata", "pg_ctl"} {
+			err = errors.Join(err, os.Symlink(filepath.Join(installed, name), filepath.Join(own, name)))
+		}
+		if err := errors.Join(err, s.Start(ctx, time.Minute)); err != nil {
+			t.Fatal(err)
+		}
+		before, beforeErr := s.ReadPrimary(ctx)
+		upgradeErr := errors.Join(os.WriteFile(own+"/new", program, 0o755), os.Rename(own+"/new", own+"/postgres"))
+		after, afterErr := s.ReadPrimary(ctx)
+		if err := errors.Join(beforeErr, upgradeErr, afterErr); err != nil || before.NeedsRestart || !after.NeedsRestart {
+			t.Errorf("NeedsRestart = %t before the upgrade and %t after it, with the error %v", before.NeedsRestart, after.NeedsRestart, err)
+		}
+	})
+}
+
 // After a crash, the end of the WAL must be where PostgreSQL's own recovery ends, which is where it begins the next timeline.
 func TestDescribe_AgreesWithRecovery(t *testing.T) { forEachVersion(t, checkRecoveries) }
 

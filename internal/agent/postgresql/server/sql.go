@@ -121,6 +121,7 @@ func (s *Server) ReadPrimary(ctx context.Context) (state PrimaryState, err error
 		where name = 'fsync' and lower(setting) in ('off', 'false', 'no', '0')
 		or name = 'synchronous_commit' and lower(setting) not in ('on', 'true', 'yes', '1', 'remote_apply')) as "Unsafe",
 	`+s.commonColumns()+`) t`+rulesQuery, &state)
+	state.NeedsRestart = state.NeedsRestart || s.runsReplacedProgram()
 	return state, err
 }
 
@@ -159,6 +160,7 @@ func (s *Server) ReadStandby(ctx context.Context) (StandbyState, error) {
 	exists (select from pg_stat_activity where backend_type = 'startup'
 		and (wait_event_type in ('Lock', 'BufferPin') or wait_event like 'RecoveryConflict%')) as "IsBlocked",
 	(select json_object_agg(name, setting) from pg_settings where name like 'max%') as "Settings", `+s.commonColumns()+`) t`+rulesQuery, &state)
+	state.NeedsRestart = state.NeedsRestart || s.runsReplacedProgram()
 	if err == nil && state.IsPaused {
 		control, _ := s.ReadControl(ctx) // without it, no limit is known
 		for name, least := range control.sharedLimits() {
