@@ -40,3 +40,11 @@ func TestExplain_WritesPageOnce(t *testing.T) {
 		t.Errorf("explain --output-format json = %d, %q, %v; want one incident", status, out, err)
 	}
 }
+
+func TestDoctor_NamesExplainForFile(t *testing.T) {
+	var out bytes.Buffer
+	env := console.Env{Stdout: &out, Stderr: &out, Root: paths.Root(t.TempDir())}
+	if status := Main(t.Context(), env, []string{"doctor", "-f", "cib.xml"}); status == 0 || !strings.Contains(out.String(), "'gpcs explain FILE'") {
+		t.Errorf("doctor -f = %d, %q; want a refusal that names explain", status, out.String())
+	}
+}

@@ -63,6 +63,8 @@ type Descriptor struct {
 	WrapsCommand bool
 	// DeniedStatus is the exit status if gpcsd refuses to run the command for the caller. The default is 1.
 	DeniedStatus int
+	// InsteadOfFile is a sentence that says what to do instead of using the option -f, if the command does not accept it.
+	InsteadOfFile string
 
 	// Fixed holds the field values that distinguish this command from the others of the same request type.
 	Fixed []Setting

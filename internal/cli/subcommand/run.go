@@ -23,7 +23,9 @@ func Run(ctx context.Context, c *console.Call, cmd *Command, args []string) erro
 		return console.UnknownCommand(args[0])
 	}
 	if !d.WrapsCommand {
-		if err := CheckOptions(c, Options(cmd).Names()); err != nil {
+		if err := CheckOptions(c, Options(cmd).Names()); err != nil && d.InsteadOfFile != "" && c.Has("-f") {
+			return console.Fail("%v. %s", err, d.InsteadOfFile)
+		} else if err != nil {
 			return err
 		}
 	}
