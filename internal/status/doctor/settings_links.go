@@ -270,6 +270,12 @@ func (l layout) checkLockManager() []finding.Finding {
 	return found
 }
 
+// followsRole reports whether a finite score makes an address follow a role of a promotable clone. The address then stays up during a
+// takeover, which is why SUSE's template for SAP HANA has the score 2000.
+func followsRole(dependent, primary *model.Resource, score int) bool {
+	return isAddress(dependent) && primary.Top().Promotable && score > dependent.Stickiness
+}
+
 // checkWeakConstraints finds optional constraints that are all that ties a service to its storage or its address.
 func (l layout) checkWeakConstraints() []finding.Finding {
 	var found []finding.Finding
@@ -281,7 +287,7 @@ func (l layout) checkWeakConstraints() []finding.Finding {
 		dependent, primary, score := l.c.Named(def.Resource), l.c.Named(def.With), model.ParseScore(def.Score)
 		if e.Tag == "rsc_colocation" && score > 0 && score < model.Infinity && dependent != nil && primary != nil &&
 			(isSingle(primary, isStorage, isAddress) || isSingle(dependent, isStorage, isAddress)) && !l.hasRule[dependent.Top()] &&
-			len(l.deps.requires[def.Resource]) == 0 {
+			len(l.deps.requires[def.Resource]) == 0 && !followsRole(dependent, primary, score) {
 			found = append(found, finding.DependencyMissing.Notef("%s can run on another node than %s", def.Resource, def.With).ForResource(def.Resource).
 				About(def.ID).WithEvidence("%s has the score %d, which stickiness and location constraints can outweigh", def.ID, score).
 				WithFix("if they must run together, use the score INFINITY"))

@@ -93,6 +93,8 @@ func TestCheckSettings_CommonMistakes(t *testing.T) {
 		{"no interleave", setup{resources: clones(), constraints: order("k1", "k2", "Mandatory")}, "All instances of k2 restart"},
 		{"interleave", setup{resources: clones("interleave=true"), constraints: order("k1", "k2", "Mandatory")}, ""},
 		{"asymmetrical ordering", setup{resources: clones(), constraints: `<rsc_order id="o" first="k1" then="k2" symmetrical="false"/>`}, ""},
+		{"address follows a role", setup{resources: replicas("SAPHana") + vip,
+			constraints: `<rsc_colocation id="c" rsc="vip" with-rsc="k" with-rsc-role="Promoted" score="2000"/>`}, ""},
 		{"clone follows a primitive", setup{resources: clones(), constraints: colocation("k1", "x", "INFINITY")}, "Only one instance of k1"},
 		{"no notify", setup{resources: replicas("drbd")}, "needs notifications"},
 		{"cloned address", setup{resources: cloneOf("k", vip)}, "added to several nodes"},
