@@ -213,16 +213,24 @@ func (e *Explanation) Lines() []string {
 
 func (e *Explanation) findingsText() string {
 	if e.FindingsOf == "" {
-		return "There is no CIB to check.\n"
+		return e.findingsNote() + "\n"
 	}
-	return "The CIB in " + printable.Line(e.FindingsOf) + " was checked.\n\n" + doctor.Text(e.Findings)
+	return e.findingsNote() + "\n\n" + doctor.Text(e.Findings)
+}
+
+func (e *Explanation) findingsNote() string {
+	if e.FindingsOf == "" {
+		return "There is no CIB to check."
+	}
+	return "The CIB in " + printable.Line(e.FindingsOf) + " was checked."
 }
 
 // HTML returns the page that "pcs cluster report" also writes.
 func (e *Explanation) HTML() ([]byte, error) {
 	page := diagnostics.Page{History: e.history, Archive: printable.Line(e.name), NotExamined: printable.Lines(slices.Clone(e.NotExamined)),
-		Status: printable.Text(e.status), StatusOf: printable.Line(e.FindingsOf),
-		Summary: diagnostics.Summary{Cluster: printable.Line(e.Cluster), From: e.time(e.FromMS), To: e.time(e.ToMS), Findings: e.findingsText()}}
+		Status: printable.Text(e.status), StatusOf: printable.Line(e.FindingsOf), NoIncident: printable.Line(e.noIncident),
+		Summary: diagnostics.Summary{Cluster: printable.Line(e.Cluster), From: e.time(e.FromMS), To: e.time(e.ToMS),
+			Findings: e.Findings, FindingsNote: e.findingsNote()}}
 	for _, i := range e.Incidents {
 		page.Incidents = append(page.Incidents, incident.ArchivedLines(i.Incident, i.Evidence, e.zone))
 	}

@@ -17,6 +17,7 @@ import (
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/conf"
 	"gpcs/internal/status/doctor"
+	"gpcs/internal/status/finding"
 )
 
 // ErrNoData means that no node has sent its part of a report.
@@ -100,12 +101,12 @@ func (c Cluster) Report(ctx context.Context, from, to time.Time) (map[string][]b
 	if err != nil {
 		return nil, err
 	}
-	summary.Findings = c.findings(ctx)
+	summary.Findings, summary.FindingsNote = c.findings(ctx)
 	return files, AddSummary(files, summary)
 }
 
-// findings returns the output of "pcs doctor". It runs no agent, because the cluster may be in trouble.
-func (c Cluster) findings(ctx context.Context) string {
+// findings returns the findings of "pcs doctor", and a note on them. It runs no agent, because the cluster may be in trouble.
+func (c Cluster) findings(ctx context.Context) (list []finding.Finding, note string) {
 	var result doctor.Report
 	e, err := checkup.New(c.Nodes, c.Corosync, c.Clock)
 	if err == nil {
@@ -113,7 +114,10 @@ func (c Cluster) findings(ctx context.Context) string {
 		result, err = e.Run(ctx)
 	}
 	if err != nil {
-		return "The doctor did not run: " + err.Error()
+		return nil, "The doctor did not run: " + err.Error()
 	}
-	return doctor.Text(result.Findings) + "\nThe agents of the resources were not tested.\n"
+	if note = "The agents of the resources were not tested."; len(result.Findings) == 0 {
+		note = "No problems found. " + note
+	}
+	return result.Findings, note
 }
