@@ -46,6 +46,8 @@ type Error struct {
 	MayBeApplied bool `json:"may_be_applied,omitempty"`
 	// Cause classifies a fencing failure; Code is always CodeInvalid in that case. It is a fence.Cause, or empty.
 	Cause string `json:"cause,omitempty"`
+	// Refusal describes the error if the parameters of a plan are invalid.
+	Refusal *Refusal `json:"refusal,omitempty"`
 }
 
 // Error returns the message.

@@ -235,18 +235,16 @@ type PlanStage struct {
 	Changes      []string `json:"changes"`
 	Steps        []string `json:"steps"`
 	NeverSettles bool     `json:"never_settles,omitempty" legacy:"endless"`
-}
-
-// Refusal is one reason why a command is rejected.
-type Refusal struct {
-	Text  string `json:"text"`
-	Force string `json:"force,omitempty"` // the option that overrides the error, if any
+	// Disruptive holds those of Changes that stop, restart or demote a resource, or fence a node.
+	Disruptive []string `json:"disruptive,omitempty"`
 }
 
 // CommandResult is the result of a CommandRequest.
 type CommandResult struct {
 	OK    bool     `json:"ok"`
 	Lines []string `json:"lines"` // the output of the command
+	// Errors describes the errors among Lines.
+	Errors []Refusal `json:"errors,omitempty"`
 	// Result is the value that a query returns, as in API v2.
 	Result any `json:"result,omitempty"`
 }

@@ -81,7 +81,7 @@ func (h *planCollector) plan(p *console.Planned) api.Plan {
 	for _, r := range h.reports {
 		switch r.Severity {
 		case report.Error:
-			out.Errors = append(out.Errors, api.Refusal{Text: r.Text, Force: string(r.Override)})
+			out.Errors = append(out.Errors, api.RefusalOf(r))
 		default:
 			out.Warnings = append(out.Warnings, r.Text)
 		}
@@ -94,7 +94,7 @@ func (h *planCollector) plan(p *console.Planned) api.Plan {
 		if i == 0 {
 			out.AlreadyPending = o.AlreadyPlanned
 		}
-		out.Stages = append(out.Stages, api.PlanStage{Changes: o.Changes, Steps: o.Steps, NeverSettles: o.Endless})
+		out.Stages = append(out.Stages, api.PlanStage{Changes: o.Changes, Disruptive: o.Disruptive, Steps: o.Steps, NeverSettles: o.Endless})
 	}
 	if p.Work != nil {
 		for _, step := range slices.Concat(p.Work.Steps, p.Work.Then) {

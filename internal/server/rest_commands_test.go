@@ -44,6 +44,24 @@ func TestPlan_PreviewsCommand(t *testing.T) {
 	}
 }
 
+func TestPlanAndDo_DescribeErrorsWithFields(t *testing.T) {
+	n := startSampleNode(t, false)
+	n.program.result = command.Result{Reports: report.List{
+		report.NewError("X", "'web' is odd, use --force to override").With(report.Payload{"id": "web"}).At("Step 2: ", "batch_step", 2),
+		report.NewError("X", "it is invalid").With(report.Payload{"option_names": []string{"passwd"}, "option_value": "hunter2"}).At("f: ", "line", 4)}}
+	for _, c := range []struct{ path, params, want string }{
+		{api.PathDo, `["web"]`, `"force":"--force","message":"'web' is odd","step":2,"value":"web"}`},
+		{api.PathDo, `["web"]`, `{"text":"f: it is invalid","message":"it is invalid","line":4,"name":"passwd"}`},
+		{api.PathDo, `[]`, `"message":"Enter a value for 'Resources'","name":"resource_or_tag_ids"}`},
+		{api.PathPlan, `true`, `"message":"The value of 'Resources' is not valid","name":"resource_or_tag_ids"}`},
+	} {
+		_, text := n.postJSON(c.path, `{"command":"resource.disable","params":{"resource_or_tag_ids":`+c.params+`}}`, n.token)
+		if !strings.Contains(text, c.want) {
+			t.Errorf("POST %s with %s = %s, want %s", c.path, c.params, text, c.want)
+		}
+	}
+}
+
 func TestDo_RunsCommand(t *testing.T) {
 	n := startSampleNode(t, false)
 	n.program.result = command.Result{Reports: report.List{report.NewInfo("X", "web was disabled")}}
@@ -63,7 +81,7 @@ func TestDo_RunsCommand(t *testing.T) {
 		t.Errorf("response to a conflict at the write = %d %s, want 409", code, text)
 	}
 	n.program.result = command.Result{Reports: report.List{report.NewError("", "no quorum")}}
-	if code, text := n.postJSON(api.PathDo, request, n.token); code != http.StatusOK || text != `{"ok":false,"lines":["no quorum"]}` {
+	if code, text := n.postJSON(api.PathDo, request, n.token); code != http.StatusOK || text != `{"ok":false,"lines":["no quorum"],"errors":[{"text":"no quorum"}]}` {
 		t.Errorf("failing command = %d %s, want 200 with ok false", code, text)
 	}
 	n.program.runs = nil

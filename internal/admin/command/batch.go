@@ -53,10 +53,7 @@ func (r Batch) Run(ctx context.Context, env Env) error {
 		d := &draft{outer: env, doc: doc}
 		for i, step := range r.Steps {
 			for _, stepReport := range r.runStep(ctx, d, markContinued(step.Change, r.Steps[i+1:])) {
-				payload := stepReport.Payload()
-				payload["batch_step"] = i + 1
-				stepReport.Text = StepLabel(i, step.Name) + stepReport.Text
-				reports = append(reports, stepReport.With(payload))
+				reports = append(reports, stepReport.At(StepLabel(i, step.Name), "batch_step", i+1))
 			}
 			if reports.Failed() { // info reports describe changes, but a failed batch changes nothing
 				return slices.DeleteFunc(reports, func(r report.Report) bool { return r.Severity == report.Info })

@@ -97,6 +97,7 @@ func (f ConfigFile) invalid(err error) report.Report {
 	r := report.Stop("CONFIG_FILE_INVALID", fmt.Sprintf("%s: %v", f.Name, err))
 	if located, ok := errors.AsType[*configfile.Error](err); ok {
 		r = r.With(report.Payload{"line": located.Line})
+		r.Unprefixed = located.Text
 	}
 	return r
 }
@@ -279,7 +280,7 @@ func (r ApplyConfig) check(ctx context.Context, env Env, before, after *cib.Docu
 	at := func(e *cib.Element, reports report.List) {
 		for _, one := range reports {
 			if line := merged.Lines[e]; line != 0 {
-				one.Text = fmt.Sprintf("%s: line %d: %s", r.File.Name, line, one.Text)
+				one = one.At(fmt.Sprintf("%s: line %d: ", r.File.Name, line), "line", line)
 			}
 			out = append(out, one)
 		}

@@ -6,6 +6,7 @@
 package report
 
 import (
+	"cmp"
 	"encoding/json"
 	"strings"
 )
@@ -42,6 +43,8 @@ type Report struct {
 	Fatal    bool         `json:"Alone"` // the error aborts the operation immediately, and no summary line follows it
 	// PayloadJSON is the encoded Payload, or empty. It is a string so that reports stay comparable.
 	PayloadJSON string
+	// Unprefixed is Text without the positions that At has put before it, or empty if there are none.
+	Unprefixed string `json:",omitempty"`
 }
 
 // Payload holds the machine-readable details of a report, under the keys that pcs uses for the report's code.
@@ -53,6 +56,14 @@ func (r Report) With(p Payload) Report {
 		r.PayloadJSON = string(data)
 	}
 	return r
+}
+
+// At returns the report with its position in a file or a batch. prefix states the position for people, and the payload gets it under key.
+func (r Report) At(prefix, key string, position int) Report {
+	payload := r.Payload()
+	payload[key] = position
+	r.Text, r.Unprefixed = prefix+r.Text, cmp.Or(r.Unprefixed, r.Text)
+	return r.With(payload)
 }
 
 // Payload returns the payload of the report. It is never nil.

@@ -2,9 +2,12 @@ package library
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/param"
+	"gpcs/internal/api"
 	"gpcs/internal/base/report"
 )
 
@@ -44,6 +47,8 @@ type Report struct {
 	Severity Severity          `json:"severity"`
 	Message  Message           `json:"message"`
 	Context  map[string]string `json:"context"`
+
+	source report.Report
 }
 
 // Severity is the level of a report and the force flag that overrides it.
@@ -69,7 +74,7 @@ var (
 func convertReports(reports report.List) []Report {
 	converted := []Report{}
 	for _, r := range reports {
-		c := Report{Severity: Severity{Level: levels[r.Severity]}, Message: Message{cmp.Or(r.Code, codeGeneric), r.Text, r.Payload()}}
+		c := Report{source: r, Severity: Severity{Level: levels[r.Severity]}, Message: Message{cmp.Or(r.Code, codeGeneric), r.Text, r.Payload()}}
 		if flag, ok := forceFlags[r.Override]; ok {
 			c.Severity.ForceCode = &flag
 		}
@@ -92,6 +97,37 @@ func UnknownCommand(name string) Outcome {
 	return failure(report.NewError("COMMAND_UNKNOWN", "Unknown command '"+name+"'").With(report.Payload{"command": name}))
 }
 
-func invalidPayload(err error) Outcome {
-	return failure(report.NewError("COMMAND_INVALID_PAYLOAD", "Invalid command payload: "+err.Error()).With(report.Payload{"reason": err.Error()}))
+func invalidPayload(c Command, err error) Outcome {
+	r := payloadReport(c, err)
+	out := failure(r.With(report.Payload{"reason": err.Error()})) // the payload of pcs
+	out.Reports[0].source = r
+	return out
+}
+
+// payloadReport returns the report for invalid parameters. Its unprefixed text names a parameter by its label in a form.
+func payloadReport(c Command, err error) report.Report {
+	r := report.NewError("COMMAND_INVALID_PAYLOAD", "Invalid command payload: "+err.Error())
+	r.Unprefixed = err.Error()
+	invalid, ok := errors.AsType[*param.Error](err)
+	if !ok {
+		return r
+	}
+	label := invalid.Name
+	if i := slices.IndexFunc(c.Parameters, func(p api.CommandParameter) bool { return p.Name == invalid.Name }); i >= 0 {
+		label = c.Parameters[i].Label
+	}
+	if r.Unprefixed = "The value of '" + label + "' is not valid"; invalid.IsMissing {
+		r.Unprefixed = "Enter a value for '" + label + "'"
+	}
+	return r.With(report.Payload{"option_name": invalid.Name})
+}
+
+// Refusals returns the errors of the outcome.
+func (o Outcome) Refusals() (list []api.Refusal) {
+	for _, r := range o.Reports {
+		if r.source.Severity == report.Error {
+			list = append(list, api.RefusalOf(r.source))
+		}
+	}
+	return list
 }

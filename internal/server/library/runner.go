@@ -80,7 +80,7 @@ func (r *Runner) Run(ctx context.Context, caller Caller, c Command, call Call) O
 	}
 	p, request, err := decode(c, withCurrentCloneIDs(ctx, caller, c, call), func() bool { return !caller.Restricted(ctx) })
 	if err != nil {
-		return invalidPayload(err)
+		return invalidPayload(c, err)
 	}
 	if p.ValidationDenied {
 		return failure(report.NewError(CodeNotAuthorized, "Access control lists apply to user "+caller.User.Name+
@@ -136,7 +136,7 @@ func (r *Runner) Preview(ctx context.Context, caller Caller, c Command, call Cal
 	mayRunAgents := func() bool { return caller.Allowed(c.Need) && !caller.Restricted(ctx) }
 	_, request, err := decode(c, withCurrentCloneIDs(ctx, caller, c, call), mayRunAgents)
 	if err != nil {
-		return nil, &api.Error{Code: api.CodeInvalid, Message: err.Error()}
+		return nil, &api.Error{Code: api.CodeInvalid, Message: err.Error(), Refusal: new(api.RefusalOf(payloadReport(c, err)))}
 	}
 	if _, ok := command.LineOf(request); !ok {
 		return nil, unplannable

@@ -1,16 +1,17 @@
 package rest
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"strings"
 	"time"
 
 	"gpcs/internal/admin/command"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
+	"gpcs/internal/base/lazyregexp"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/history/store"
@@ -57,12 +58,21 @@ func (s *Server) plan(r *http.Request, user auth.User, request api.CommandReques
 	if err != nil {
 		return nil, err
 	}
-	for i, refusal := range plan.Errors { // some messages must match pcs, so they name the option only in their text
-		if refusal.Force == "" && strings.Contains(strings.ToLower(refusal.Text), "use --force to override") {
-			plan.Errors[i].Force = string(report.Force)
+	plan.Errors = withOverrides(plan.Errors)
+	return plan, nil
+}
+
+// forceHint matches the end of a message that has to equal that of pcs, which names the overriding option only in its text.
+var forceHint = lazyregexp.Of(`[,.] [Uu]se --force to override| \(use --force to override\)`)
+
+// withOverrides moves each forceHint from the message to the field Force, in place.
+func withOverrides(list []api.Refusal) []api.Refusal {
+	for i, r := range list {
+		if forceHint().MatchString(r.Text) {
+			list[i].Force, list[i].Message = string(report.Force), forceHint().ReplaceAllString(cmp.Or(r.Message, r.Text), "")
 		}
 	}
-	return plan, nil
+	return list
 }
 
 // runCommand serves "do". If the request names a configuration version, the command's first write must be based on that
@@ -108,7 +118,7 @@ func commandResponse(outcome library.Outcome) (any, error) {
 	if message, found := outcome.Error(library.CodeBusy); found {
 		return nil, &api.Error{Code: api.CodeBusy, Message: message}
 	}
-	done := api.CommandResult{OK: outcome.Finish == library.Success, Lines: []string{}}
+	done := api.CommandResult{OK: outcome.Finish == library.Success, Lines: []string{}, Errors: withOverrides(outcome.Refusals())}
 	for _, r := range outcome.Reports {
 		done.Lines = append(done.Lines, r.Message.Message)
 	}
@@ -152,5 +162,5 @@ func (s *Server) whatIf(r *http.Request, user auth.User, request api.WhatIf) (an
 		_ = p.query(now.Add(-historyLookback), now, func(q *store.Query) { downtimes = q.EstimateDowntimes(outlook.Outages) })
 	}
 	return api.Plan{Downtimes: downtimes, Version: doc.Version().Configuration(), Diff: []string{}, AlreadyPending: outlook.AlreadyPlanned, Stopped: stopped,
-		Stages: []api.PlanStage{{Changes: outlook.Changes, Steps: outlook.Steps, NeverSettles: outlook.Endless}}}, nil
+		Stages: []api.PlanStage{{Changes: outlook.Changes, Disruptive: outlook.Disruptive, Steps: outlook.Steps, NeverSettles: outlook.Endless}}}, nil
 }

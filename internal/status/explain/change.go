@@ -19,6 +19,7 @@ import (
 // Outlook describes the predicted effects of a CIB change.
 type Outlook struct {
 	Changes        []string // one sentence per effect, in execution order
+	Disruptive     []string // those of Changes that stop, restart or demote a resource, or fence a node
 	Steps          []string // actions in execution order, such as "stop web on node1"
 	AlreadyPlanned []string // what the cluster would do even without the change
 	Endless        bool     // the cluster would not reach a stable state, although no fencing fails
@@ -67,7 +68,11 @@ func (p Forecaster) Change(before, after *cib.Document) (*Outlook, error) {
 		if d.IsAboutNode() {
 			affected[d.Resource] = true
 		}
-		out.Changes = append(out.Changes, w.sentences(d)...)
+		sentences := w.sentences(d)
+		out.Changes = append(out.Changes, sentences...)
+		if !d.Blocked && (interrupts(d, demoted) || d.Change == "Stop" || d.Change == "Demote" || d.Fences()) {
+			out.Disruptive = append(out.Disruptive, sentences[0])
+		}
 		if id := baseID(d.Resource); !d.Blocked && interrupts(d, demoted) && !interrupted[id] {
 			interrupted[id], out.Interrupted = true, append(out.Interrupted, id)
 		}

@@ -269,6 +269,8 @@ const (
 	RemoteDisconnected Code = "remote-disconnected"
 	// IncidentUnacknowledged (warning): An incident awaits an acknowledgement.
 	IncidentUnacknowledged Code = "incident-unacknowledged"
+	// ChangeUnconfirmed (warning): A change will be rolled back unless it is confirmed, or its rollback has failed.
+	ChangeUnconfirmed Code = "change-unconfirmed"
 	// Notice (note): A normal condition that will pass, such as a drain or a probe.
 	Notice Code = "notice"
 )

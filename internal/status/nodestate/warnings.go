@@ -15,6 +15,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/remotenode"
+	"gpcs/internal/cib/unconfirmed"
 	"gpcs/internal/fence"
 	"gpcs/internal/status"
 	"gpcs/internal/status/finding"
@@ -24,7 +25,7 @@ import (
 // first, followed by the node's own warnings and those about quorum, fencing and remote nodes.
 func Warnings(root paths.Root, state api.State, doc *cib.Document, view *status.View) []finding.Finding {
 	found := slices.Concat(status.Warnings(doc, view.Summary.Options.Stonith, fence.ByWatchdogs(doc, view.Now.Unix())),
-		OwnWarnings(state), silenceWarnings(state), waitForAllWarnings(state), view.FencingWarnings(), heldNodeWarnings(state, view),
+		withRollbackCode(OwnWarnings(state), doc), silenceWarnings(state), waitForAllWarnings(state), view.FencingWarnings(), heldNodeWarnings(state, view),
 		view.FencingStandbyWarnings(), view.DeviceWarnings(doc, FenceTests(state, doc, view.Now)))
 	if view.Live {
 		found = slices.Concat(found, remotePrerequisiteWarnings(root, doc), view.Weaknesses)
@@ -37,6 +38,17 @@ func Warnings(root paths.Root, state api.State, doc *cib.Document, view *status.
 		found = append(found, finding.FromDaemon(finding.Note, finding.Notice, text))
 	}
 	return append(found, incidentWarnings(state)...)
+}
+
+// withRollbackCode gives the daemon's warning about an unconfirmed change its code. Nodes of every release send it as plain text.
+func withRollbackCode(own []finding.Finding, doc *cib.Document) []finding.Finding {
+	change := unconfirmed.Read(doc)
+	for i, f := range own {
+		if change != nil && strings.HasPrefix(f.Text, change.String()) {
+			own[i].Code = finding.ChangeUnconfirmed
+		}
+	}
+	return own
 }
 
 // incidentWarnings counts the incidents that await an acknowledgement. It omits their causes, because scripts search the status

@@ -1,7 +1,6 @@
 // HTTP client for the REST API of the node that serves the web UI.
 
 import { messageOf } from "./dom.js";
-import { adaptMessages, forWeb } from "./wording.js";
 
 const apiRoot = "/api/gpcs/v1/";
 
@@ -11,8 +10,9 @@ export class RequestError extends Error {
    * @param {number} status the HTTP status, or 0 if the node did not respond
    * @param {Partial<api.Error> & {message: string}} details
    */
-  constructor(status, { code, message, wait = 0 }) {
-    super(forWeb(message));
+  constructor(status, { code, message, wait = 0, refusal }) {
+    super(refusal ? refusalText(refusal) : message);
+    this.refusal = refusal;
     this.status = status;
     this.code = code;
     /** The number of milliseconds to wait before a retry. */
@@ -23,17 +23,36 @@ export class RequestError extends Error {
 /** @param {unknown} error @returns {number} the HTTP status of a failed request, or 0 if there was no response */
 export const statusOf = (error) => (error instanceof RequestError ? error.status : 0);
 
-/** MessagesError is a failure with several messages, which a form shows separately. */
-export class MessagesError extends Error {
-  /** @param {string[]} messages */
-  constructor(messages) {
-    super(messages.join(" "));
-    this.messages = messages;
+/**
+ * refusalText returns the text of a command's error. It does not name the overriding option, for which a plan has a
+ * button.
+ * @param {api.Refusal} refusal
+ * @returns {string}
+ */
+export const refusalText = ({ text, message = text, step, line }) =>
+  (step ? `Edit ${step}: ` : "") + (line ? `Line ${line}: ` : "") + message;
+
+/** RefusalsError is a failure with several errors, which a form shows separately. */
+export class RefusalsError extends Error {
+  /** @param {api.Refusal[]} refusals */
+  constructor(refusals) {
+    super(refusals.map(refusalText).join(" "));
+    this.refusals = refusals;
   }
 }
 
-/** @param {unknown} error a caught value */
-export const messagesOf = (error) => (error instanceof MessagesError ? error.messages : [messageOf(error)]);
+/** @param {unknown} error a caught value @returns {api.Refusal[]} */
+export const refusalsOf = (error) =>
+  error instanceof RefusalsError
+    ? error.refusals
+    : [(error instanceof RequestError && error.refusal) || { text: messageOf(error) }];
+
+/**
+ * commandError returns the error for a command that has failed.
+ * @param {api.CommandResult} result
+ */
+export const commandError = ({ errors, lines }) =>
+  new RefusalsError(lines.map((text) => errors?.find((e) => e.text === text) ?? { text }));
 
 /** statusPath requests the status without the names that only older clients read. */
 export const statusPath = "status?legacy=0";
@@ -151,13 +170,12 @@ export async function get(route, parameters) {
 }
 
 /**
- * post is for the routes that plan and run commands. It adapts their messages, but not the result of a query.
+ * post is for the routes that plan and run commands.
  * @template {Route} R
  * @param {R} route
  * @param {RequestBody<R>} body
  * @returns {Promise<ResponseBody<R, "post">>}
  */
 export async function post(route, body) {
-  const response = await (await request("POST", route, { body })).json();
-  return route === "do" ? { ...response, lines: response.lines.map(forWeb) } : adaptMessages(response);
+  return (await request("POST", route, { body })).json();
 }

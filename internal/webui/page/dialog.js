@@ -69,14 +69,6 @@ export const commandBlock = (text) =>
   );
 
 /**
- * remedy renders the server's advice for a problem. Only a complete command gets a Copy button. Advice that has
- * conditions, alternatives, placeholders or a description of the command's output is shown as text.
- * @param {string} text
- */
-export const remedy = (text) =>
-  /^pcs /.test(text) && !/, | \(|\.\.\.| shows /.test(text) ? commandBlock(text) : h("p", null, text);
-
-/**
  * textList returns a list with one item per line, or false if there are no lines.
  * @param {string[]} [lines]
  * @param {Attributes | null} [attributes]

@@ -3,9 +3,6 @@
 import { h, hasItems } from "./dom.js";
 import { commandBlock, diffView, textList } from "./dialog.js";
 
-// disruptivePattern matches the lines of a plan that need to be highlighted.
-const disruptivePattern = /(^|\s)(stop|stopped|fence|fenced|restart|restarted|demoted)([\s.,:;]|$)/;
-
 /** @param {api.Plan} plan */
 const effectLines = (plan) => [
   ...(plan.stages ?? []).flatMap((stage) => stage.changes ?? []),
@@ -35,7 +32,8 @@ export const callout = (tone, texts, attributes) =>
  */
 export function planEffects(plan, old) {
   const oldLines = old && effectLines(old),
-    newLines = effectLines(plan);
+    newLines = effectLines(plan),
+    disruptive = new Set(plan.stages?.flatMap((stage) => stage.disruptive ?? []));
   /** @param {string} text */
   const marked = (text) => [oldLines && !oldLines.includes(text) && h("strong", { class: "changed" }, "new: "), text];
   /** @param {string[] | null} [texts] @param {"ul" | "ol"} [tag] */
@@ -44,7 +42,7 @@ export function planEffects(plan, old) {
     h(
       tag,
       null,
-      texts.map((text) => h("li", { class: disruptivePattern.test(text) && "disruptive" }, marked(text))),
+      texts.map((text) => h("li", { class: disruptive.has(text) && "disruptive" }, marked(text))),
     );
   return [
     newLines.length === 0 && callout("good", ["No resource would be started, stopped or moved."]),

@@ -2,8 +2,6 @@
 
 import { h, hasItems, messageOf, must, setChildren } from "./dom.js";
 import { live } from "./live.js";
-import { adaptMessages } from "./wording.js";
-import { remedy } from "./dialog.js";
 import { screenURL } from "./components.js";
 import { alarm, alarmList } from "./problems.js";
 import { formButton } from "./form.js";
@@ -17,7 +15,7 @@ import { runQuery } from "./operations.js";
  * those authenticated hosts as the members of a future cluster instead.
  * @param {PlannedNode[]} [nodes]
  */
-const runDoctor = async (nodes) => adaptMessages((await runQuery("doctor.check", { nodes })).result);
+const runDoctor = async (nodes) => (await runQuery("doctor.check", { nodes })).result;
 
 /**
  * findingList renders one line per finding, which unfolds to the evidence and the fix.
@@ -30,11 +28,7 @@ const findingList = (findings, buttons) =>
     findings.map((f) =>
       alarm({
         severity: f.reason ? "info" : alarmSeverities[f.severity],
-        text: [
-          f.summary,
-          f.nodes?.some((n) => !f.summary.split(" ").includes(n)) &&
-            h("span", { class: "muted" }, ` · ${nodeSummary(f.nodes)}`),
-        ],
+        text: [f.summary, hasItems(f.nodes) && [" ", h("span", { class: "tag" }, nodeSummary(f.nodes))]],
         details: findingDetails(f),
         action: buttons(f),
       }),
@@ -61,7 +55,7 @@ const findingDetails = (f) =>
       ),
     ],
     f.reason && [h("dt", {}, "Accepted because"), h("dd", {}, f.reason)],
-    f.fix && (!f.action || f.reason) ? [h("dt", {}, "Fix"), h("dd", {}, remedy(f.fix))] : null,
+    f.fix && (!f.action || f.reason) ? [h("dt", {}, "Fix"), h("dd", {}, f.fix)] : null,
     f.nodes && f.nodes.length > 3 && [h("dt", {}, "Nodes"), h("dd", {}, f.nodes.join(", "))],
     f.resource && [
       h("dt", {}, "Resource"),

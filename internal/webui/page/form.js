@@ -10,7 +10,7 @@
 // error here, and also in TestFiles_NameOnlyExistingCommands.
 
 import { findAll, h, must, setChildren, targetOf } from "./dom.js";
-import { MessagesError, messagesOf, post } from "./api.js";
+import { RefusalsError, post, refusalText, refusalsOf } from "./api.js";
 import { live, hasPermission } from "./live.js";
 import { dialog } from "./dialog.js";
 import { configWithBatch, dependentPlan } from "./batch.js";
@@ -113,7 +113,7 @@ const completeParams = (descriptor, params) =>
 export async function checkAndPreview(command, params, title) {
   const plan = await post("plan", { command, params }),
     { errors = [] } = (await dependentPlan({ command, params }, plan)) ?? plan;
-  if (errors.some((e) => !e.force)) throw new MessagesError(errors.map((e) => e.text));
+  if (errors.some((e) => !e.force)) throw new RefusalsError(errors);
   return previewCommand(command, params, { title });
 }
 
@@ -135,19 +135,20 @@ export function onSubmit(form, message, submit) {
     try {
       await submit();
     } catch (error) {
-      showErrors(form, message, messagesOf(error));
+      showErrors(form, message, refusalsOf(error));
     } finally {
       form.ariaBusy = null;
     }
   });
 }
 
-/** @param {HTMLFormElement} form @param {HTMLElement} message @param {string[]} texts */
-function showErrors(form, message, texts) {
+/** @param {HTMLFormElement} form @param {HTMLElement} message @param {api.Refusal[]} refusals */
+function showErrors(form, message, refusals) {
   const inputs = findAll(form, ".field > :is(input, select)[name]");
   const unplaced = [];
-  for (const text of texts) {
-    const input = inputNamedBy(text, inputs);
+  for (const refusal of refusals) {
+    const text = refusalText(refusal),
+      input = rejectedInput(refusal, inputs);
     if (input) showError(input, text);
     else unplaced.push(h("p", null, text));
   }
@@ -159,19 +160,14 @@ function showErrors(form, message, texts) {
 }
 
 /**
- * inputNamedBy returns the input that an error message is about, or undefined if that is ambiguous. Messages quote the
- * rejected value, the option's name, or both.
- * @param {string} text
+ * rejectedInput returns the input that an error is about, or undefined if that is unknown or ambiguous.
+ * @param {api.Refusal} refusal
  * @param {Input[]} inputs
  */
-function inputNamedBy(text, inputs) {
-  /** @param {string} s */
-  const quoted = (s) => s && [`'${s}'`, `"${s}"`].some((q) => text.includes(q));
-  const byValue = inputs.filter((i) => quoted(i.value) || quoted(`${i.name}=${i.value}`)),
-    words = text.split(/[\s,:'"]+/);
-  return [byValue.filter((i) => words.includes(i.name)), byValue, inputs.filter((i) => quoted(i.name))].find(
-    (found) => found.length === 1,
-  )?.[0];
+function rejectedInput({ name, value }, inputs) {
+  const byValue = inputs.filter((i) => i.value === value),
+    byName = inputs.filter((i) => i.name === name);
+  return [byValue.filter((i) => byName.includes(i)), byName, byValue].find((found) => found.length === 1)?.[0];
 }
 
 /** @param {Input} input @param {string} text */

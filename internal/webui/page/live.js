@@ -5,7 +5,6 @@
 
 import { messageOf, must } from "./dom.js";
 import { get, isRenewingSession, request, statusOf, statusPath } from "./api.js";
-import { adaptMessages } from "./wording.js";
 
 // The node sends a heartbeat every second. After this much silence, the connection is considered lost.
 const contactTimeoutMS = 3000;
@@ -122,7 +121,6 @@ export function refresh() {
         snapshot = { ...body, status: body.status ?? { nodes: [], resources: [], summary: {} } };
         showDetails(snapshot.grid);
         omitBannerWarnings(snapshot);
-        adaptMessages([snapshot.problems, snapshot.grid]);
         emit("snapshot", snapshot);
       }
     } finally {
@@ -144,9 +142,7 @@ function showDetails(grid) {
  * @param {Snapshot} snapshot
  */
 function omitBannerWarnings(snapshot) {
-  const { unconfirmed } = snapshot.status;
-  if (!unconfirmed) return;
-  snapshot.problems = snapshot.problems.filter((p) => !p.text.startsWith(unconfirmed.description));
+  snapshot.problems = snapshot.problems.filter((p) => p.code !== "change-unconfirmed");
 }
 
 /**

@@ -1,7 +1,7 @@
 // Helpers that the screens and banners of the operations features share.
 
 import { h } from "./dom.js";
-import { MessagesError, post } from "./api.js";
+import { commandError, post } from "./api.js";
 
 /** @type {Promise<Event> | undefined} */
 let styles;
@@ -14,13 +14,13 @@ export const loadStyles = () =>
 
 /**
  * runQuery runs an API command that changes nothing, and returns its result and its messages. If the command fails, it
- * throws a MessagesError.
+ * throws a RefusalsError.
  * @template {keyof QueryResults} Query
  * @param {Query} command
  * @param {Params} [params]
  */
 export async function runQuery(command, params = {}) {
-  const { ok, lines, result } = await post("do", { command, params });
-  if (!ok) throw new MessagesError(lines);
-  return { result: /** @type {QueryResults[Query]} */ (result), lines };
+  const response = await post("do", { command, params });
+  if (!response.ok) throw commandError(response);
+  return { result: /** @type {QueryResults[Query]} */ (response.result), lines: response.lines };
 }

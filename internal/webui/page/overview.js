@@ -329,7 +329,7 @@ function updateCell(td, cell = { state: "not-allowed" }) {
  */
 const updateNodeHeader = (element, n) => {
   const isDC = n.name === live.snapshot.status.summary.dc;
-  renderIfChanged(element, n.state + isDC, () =>
+  renderIfChanged(element, n.state + nodeState(n) + isDC, () =>
     setChildren(
       element,
       h(
@@ -341,7 +341,7 @@ const updateNodeHeader = (element, n) => {
         h(
           "span",
           { class: "state", "data-state": nodeState(n), title: n.state },
-          capitalize(n.state.replace(/ \(.*/, "")),
+          n.unclean ? "Unclean" : capitalize(nodeState(n)),
         ),
       isDC && h("abbr", { title: "Designated Controller: the node that schedules all resources" }, "DC"),
     ),

@@ -2,7 +2,7 @@
 
 import { durationField } from "./duration.js";
 import { find, h, hasItems, messageOf, must, setChildren } from "./dom.js";
-import { post, statusOf } from "./api.js";
+import { commandError, post, refusalText, statusOf } from "./api.js";
 import { live, hasPermission } from "./live.js";
 import { dialog } from "./dialog.js";
 import { choiceDialog } from "./components.js";
@@ -199,10 +199,7 @@ class PlanDialog {
       this.loadPlan();
     };
     return [
-      callout(
-        "bad",
-        errors.map((e) => e.text),
-      ),
+      callout("bad", errors.map(refusalText)),
       options.every(Boolean) &&
         this.request.command !== "batch" &&
         h(
@@ -234,7 +231,7 @@ class PlanDialog {
     this.busy = false;
     this.updateButtons();
     if (errors.length > 0)
-      return this.showAlert(["The edit was not added, because the batch would fail:", ...errors.map((e) => e.text)]);
+      return this.showAlert(["The edit was not added, because the batch would fail:", ...errors.map(refusalText)]);
     this.outcome = "batched";
     this.dialog.close();
   }
@@ -267,7 +264,8 @@ class PlanDialog {
     if (result.ok) this.onBatchApplied?.();
     this.message.textContent = result.ok ? "Done." : "The command failed.";
     this.message.className = "status-message " + (result.ok ? "good" : "bad");
-    setChildren(this.body, callout(result.ok ? null : "bad", result.lines), planCommands(plan));
+    const output = result.ok ? callout(null, result.lines) : callout("bad", commandError(result).refusals.map(refusalText));
+    setChildren(this.body, output, planCommands(plan));
     this.options.element.hidden = this.apply.hidden = this.add.hidden = true;
     this.consent?.remove();
     this.cancel.textContent = "Close";

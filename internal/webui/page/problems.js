@@ -1,7 +1,7 @@
 // Alarms: the cluster's problems, grouped by the fault that causes them.
 
 import { find, flatten, h, must, setChildren } from "./dom.js";
-import { remedy, textList } from "./dialog.js";
+import { commandBlock, textList } from "./dialog.js";
 import { hasPermission, live } from "./live.js";
 import { capitalize, screenURL } from "./components.js";
 
@@ -81,7 +81,7 @@ function faultAlarm({ problems, severity }) {
     text: first.summary,
     details: [
       problems.map((p) => p.text !== first.summary && h("p", {}, p.text, " ", subjectLink(p, "Details"))),
-      [...texts].map(remedy),
+      [...texts].map((text) => h("p", {}, text)),
       first.incident && incidentDetails(first.incident),
     ],
     action: action || h("span"),
@@ -113,7 +113,7 @@ function incidentDetails(id) {
     command && h("p", {}, `It followed ${command}`),
     textList(actions),
     output && h("pre", { tabindex: 0 }, output.join("\n")),
-    undo && [h("p", {}, "If the change was a mistake, revert it:"), remedy(`pcs undo ${undo}`)],
+    undo && [h("p", {}, "If the change was a mistake, revert it:"), commandBlock(`pcs undo ${undo}`)],
     event && h("p", {}, h("a", { href: "#/events/" + encodeURIComponent(event) }, "Show each step")),
   ];
 }

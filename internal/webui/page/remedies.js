@@ -1,6 +1,6 @@
 // Renders the fix that the server suggests for a problem, a cause or a finding.
 
-import { remedy } from "./dialog.js";
+import { h } from "./dom.js";
 import { hasPermission } from "./live.js";
 import { commandButton } from "./plan.js";
 
@@ -17,4 +17,4 @@ export const actionButton = ({ label, command, params }) => commandButton(label,
  * @param {api.Action} [action]
  * @returns {HTMLElement | null}
  */
-export const fixView = (text, action) => (action && hasPermission("write") ? actionButton(action) : remedy(text));
+export const fixView = (text, action) => (action && hasPermission("write") ? actionButton(action) : h("p", null, text));

@@ -3,7 +3,6 @@
 import { h, hasItems, setChildren } from "./dom.js";
 import { get } from "./api.js";
 import { fetchHistory, isGroup, live } from "./live.js";
-import { adaptMessages } from "./wording.js";
 import { fixView } from "./remedies.js";
 import { failureCard } from "./failures.js";
 import { timelineChart } from "./timeline.js";
@@ -147,12 +146,12 @@ async function showResource(root, id, tab) {
   };
   const explain = async () => {
     if (tab !== "status") return;
-    const why = adaptMessages(await get("why/{id}", { id }));
+    const why = await get("why/{id}", { id });
     renderIfChanged(explanation, why, () =>
       setChildren(
         explanation,
         why.since?.map((l) => h("p", { class: "muted since" }, l)),
-        why.chain ? h("ul", { class: "cause-chain" }, causeChain(why.chain, id)) : why.lines?.map((l) => h("p", {}, l)),
+        why.chain ? h("ul", { class: "cause-chain" }, causeChain(why.chain)) : why.lines?.map((l) => h("p", {}, l)),
       ),
     );
   };
@@ -193,12 +192,10 @@ async function showResource(root, id, tab) {
 
 /**
  * causeChain renders one resource in a chain of causes, with the resources that it depends on nested below it.
- * shownID is the resource of the screen, whose exit reasons are already in the card of failed operations.
  * @param {api.Chain} r
- * @param {string} shownID
  * @returns {HTMLElement}
  */
-const causeChain = (r, shownID) =>
+const causeChain = (r) =>
   h(
     "li",
     {},
@@ -215,24 +212,13 @@ const causeChain = (r, shownID) =>
             "li",
             {},
             c.node && [h("b", {}, c.node), ": "],
-            r.resource === shownID ? withoutExitReason(c.text, shownID) : c.text,
+            c.text,
             c.undo && h("div", {}, fixView(c.undo, c.action)),
-            hasItems(c.from) &&
-              h(
-                "ul",
-                {},
-                c.from.map((other) => causeChain(other, shownID)),
-              ),
+            hasItems(c.from) && h("ul", {}, c.from.map(causeChain)),
           ),
         ),
       ),
   );
-
-/** @param {string} text @param {string} id */
-const withoutExitReason = (text, id) =>
-  (live.snapshot.status.failures ?? [])
-    .filter((f) => f.resource === id && f.reason)
-    .reduce((rest, f) => rest.replace(": " + f.reason, ""), text);
 
 /**
  * showMissing reports that a resource does not exist, and links to the last change that affected it.

@@ -1,7 +1,7 @@
 // The page that exports the configuration as a YAML file, compares a file with the cluster, and applies it.
 
 import { download, h, setChildren, syncChildren } from "./dom.js";
-import { messagesOf, post } from "./api.js";
+import { post, refusalText, refusalsOf } from "./api.js";
 import { live, hasPermission } from "./live.js";
 import { diffView, textList } from "./dialog.js";
 import { previewCommand } from "./plan.js";
@@ -131,22 +131,21 @@ class FileEditor {
     try {
       await action();
     } catch (error) {
-      this.showResult(messagesOf(error).map((message) => this.errorView(message)));
+      this.showResult(refusalsOf(error).map((refusal) => this.errorView(refusal)));
     }
   }
 
   /**
-   * errorView renders a message. If it names a line, the view quotes that line and has a button that selects it.
-   * @param {string} message
+   * errorView renders an error. If it has a line, the view quotes that line and has a button that selects it.
+   * @param {api.Refusal} refusal
    */
-  errorView(message) {
-    message = message.replace(/^config: /, "");
-    const number = Number(/^line (\d+): /.exec(message)?.[1]),
+  errorView(refusal) {
+    const number = refusal.line ?? 0,
       line = this.text.value.split("\n")[number - 1];
     return h(
       "div",
       { class: "callout stack", "data-tone": "bad" },
-      h("p", {}, message.replace(/^line/, "Line")),
+      h("p", {}, refusalText(refusal)),
       line !== undefined && [
         h("pre", {}, line),
         h("p", {}, h("button", { type: "button", onclick: () => this.selectLine(number) }, `Go to line ${number}`)),
@@ -184,7 +183,7 @@ class FileEditor {
     const params = { ...this.params(), prune: this.prune.checked };
     this.showResult(h("p", { class: "muted" }, "Checking ..."));
     const { errors = [] } = await post("plan", { command: "config.apply", params });
-    if (errors.some((e) => !e.force)) return this.showResult(errors.map((e) => this.errorView(e.text)));
+    if (errors.some((e) => !e.force)) return this.showResult(errors.map((e) => this.errorView(e)));
     this.showResult();
     if (await previewCommand("config.apply", params, { title: "Apply the file" }))
       this.showResult(h("p", { class: "good" }, "The file was applied."));

@@ -1,7 +1,7 @@
 // The Setup screen: creates a cluster in steps, on a node that does not belong to one.
 
 import { find, h, setChildren } from "./dom.js";
-import { MessagesError, messagesOf, post } from "./api.js";
+import { RefusalsError, commandError, post, refusalsOf } from "./api.js";
 import { live, hasPermission, refresh } from "./live.js";
 import { commandLine } from "./command-lines.js";
 import { pageHeader } from "./components.js";
@@ -108,9 +108,9 @@ const valueOf = (element) => find(element, "input").value.trim();
  * @param {Params} params
  */
 async function run(command, params) {
-  const { ok, lines } = await post("do", { command, params });
-  if (!ok) throw new MessagesError(lines);
-  return lines;
+  const result = await post("do", { command, params });
+  if (!result.ok) throw commandError(result);
+  return result.lines;
 }
 
 /** @param {Draft} cluster @returns {Step} */
@@ -197,7 +197,7 @@ function authenticationStep({ nodes, authenticated }) {
     content: [h("p", { class: "muted" }, intro), list, password],
     action: "Authenticate",
     async submit() {
-      /** @type {string[]} */
+      /** @type {api.Refusal[]} */
       const errors = [];
       for (const node of remaining()) {
         await run("host.auth", {
@@ -206,11 +206,11 @@ function authenticationStep({ nodes, authenticated }) {
           password: input.value,
         }).then(
           () => authenticated.add(hostKey(node)),
-          (error) => errors.push(...messagesOf(error)),
+          (error) => errors.push(...refusalsOf(error)),
         );
         draw();
       }
-      if (errors.length > 0) throw new MessagesError(errors);
+      if (errors.length > 0) throw new RefusalsError(errors);
     },
   };
 }

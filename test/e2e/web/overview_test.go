@@ -53,25 +53,6 @@ func TestOverview_MoveShowsAllOutcomes(t *testing.T) {
 	}
 }
 
-func TestRemedy_OnlyCommandsCanBeCopied(t *testing.T) {
-	tier.Fast(t)
-	s := adminSession(t, "node1")
-	for text, want := range map[string]bool{
-		"pcs resource cleanup web":                                              true,
-		"pcs resource meta web target-role=":                                    true,
-		"pcs stonith confirm n1 (only if the node is definitely powered off)":   false,
-		"pcs cluster start n1, or, to run it elsewhere: pcs resource refresh a": false,
-		"pcs quorum status shows which votes are missing":                       false,
-		"pcs resource update web ...":                                           false,
-		"stop it, then run: pcs resource cleanup web":                           false,
-	} {
-		script := fmt.Sprintf(`import("./dialog.js").then((m) => m.remedy(%q).querySelector("button") !== null)`, text)
-		if got := evaluate[bool](s, script); got != want {
-			t.Errorf("remedy(%q) has a Copy button = %t, want %t", text, got, want)
-		}
-	}
-}
-
 // The label of an anti-colocation is not covered by a box, even if the two boxes differ in height.
 func TestDiagram_LabelIsNotCovered(t *testing.T) {
 	tier.Fast(t)
@@ -90,7 +71,7 @@ func TestDiagram_LabelIsNotCovered(t *testing.T) {
 	}
 }
 
-// The timeline shows both nodes of a move, and screen readers get the same information.
+// The timeline shows both nodes of a move and the downtime, and screen readers get the same information.
 func TestEvents_TimelineShowsMove(t *testing.T) {
 	tier.Slow(t)
 	s := adminSession(t, "node1")
@@ -101,7 +82,7 @@ func TestEvents_TimelineShowsMove(t *testing.T) {
 	after, err := statusOn("node1")
 	s.must(err)
 	s.navigate("#/events?resource=virtual_ip")
-	s.find("image", fmt.Sprintf(`^virtual_ip: .*Started on %s from [^;]*; Started on %s from [^;]*$`,
+	s.find("image", fmt.Sprintf(`^virtual_ip: .*Started on %s from [^;]*; Started on %s from [^;]*; (.*; )?Down from [^;]*$`,
 		strings.Join(before.runsOn("virtual_ip"), ""), strings.Join(after.runsOn("virtual_ip"), "")))
 }
 

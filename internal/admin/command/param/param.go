@@ -190,7 +190,7 @@ func Parse(declared []api.CommandParameter, raw map[string]json.RawMessage) (*Va
 	}
 	for _, d := range declared {
 		if _, given := raw[d.Name]; !given && !d.Optional {
-			first = cmp.Or(first, fmt.Errorf("missing value for field %q", d.Name))
+			first = cmp.Or[error](first, &Error{Name: d.Name, IsMissing: true, text: fmt.Sprintf("missing value for field %q", d.Name)})
 		}
 	}
 	return p, first

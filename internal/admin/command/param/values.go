@@ -64,7 +64,7 @@ func (p *Values) Fail(err error) {
 
 // WrongType records that a parameter is not of the expected kind.
 func (p *Values) WrongType(name, kind string) {
-	p.Fail(fmt.Errorf("wrong value type for field %q - should be %q", name, kind))
+	p.Fail(&Error{Name: name, text: fmt.Sprintf("wrong value type for field %q - should be %q", name, kind)})
 }
 
 // Require records an error if a parameter is empty.
@@ -75,7 +75,18 @@ func (p *Values) Require(name string, length int) {
 }
 
 // FailEmpty records that a parameter is empty.
-func (p *Values) FailEmpty(name string) { p.Fail(fmt.Errorf("field %q is empty", name)) }
+func (p *Values) FailEmpty(name string) {
+	p.Fail(&Error{Name: name, IsMissing: true, text: fmt.Sprintf("field %q is empty", name)})
+}
+
+// Error is an error in the value of one parameter.
+type Error struct {
+	Name      string
+	IsMissing bool // the value is absent or empty
+	text      string
+}
+
+func (e *Error) Error() string { return e.text }
 
 // AsText converts a string without NUL characters, or a number, to a string. It reports false for any other value.
 func AsText(v any) (string, bool) {
