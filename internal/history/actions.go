@@ -176,6 +176,9 @@ func (e *Result) statusText() string {
 		return strings.ToLower(what.String())
 	}
 	text := `"` + ophistory.ExitText(e.RC) + `"`
+	if cib.ExecStatus(e.Status) == cib.ExecDone {
+		text = `"` + ophistory.FailureText(e.RC) + `"`
+	}
 	if e.Why != "" {
 		text += " (" + e.Why + ")"
 	}

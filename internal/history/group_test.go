@@ -65,7 +65,7 @@ func TestSince(t *testing.T) {
 	h, now := p.history(), time.UnixMilli(p.now).UTC()
 	for _, c := range []struct{ resource, node, want string }{
 		{"web_server", "node2", "since 08:14:05: moved from node1, which was lost (v214); down for 4.9 s"},
-		{"db", "node3", `since 08:40:11: restarted because db failed on node3: monitor returned "not running" (t5b1e.3.7); down for at most 2.0 s`},
+		{"db", "node3", `since 08:40:11: restarted because db failed on node3: monitor returned "not running"; down for at most 2.0 s`},
 		{"web_server", "node1", "since 08:00:01: started because the members are node1, node2 and node3 (v213)"},
 		{"web_server", "node3", ""}, {"other", "node1", ""}, {"new", "node2", "since 08:50:00: started by root: pcs resource create new (c42)"},
 	} {

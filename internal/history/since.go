@@ -115,7 +115,10 @@ func (s *EventGroup) arrivalText(f *resourceOutcome, node string) string {
 
 // Line returns the last line of the output of "pcs why".
 func (s *Since) Line(h *History, now time.Time) string {
-	id := " (" + h.Name(s.Cause) + ")"
+	var id string
+	if !strings.HasPrefix(s.Cause, "t") { // the ID of an action or a transition is too long for a sentence
+		id = " (" + h.Name(s.Cause) + ")"
+	}
 	text := "since " + formatTime(s.At, now) + ": " + s.How
 	root, err := h.Find(s.Cause)
 	switch {

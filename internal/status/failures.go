@@ -22,7 +22,8 @@ type Failure struct {
 	IntervalMS int64    `json:"interval_ms"`
 	Time       int64    `json:"time"` // Unix time; 0 if unknown
 	ExitStatus int      `json:"exit_status"`
-	Result     string   `json:"result"` // such as "not installed" or "timed out"
+	Result     string   `json:"result"`            // such as "not installed" or "timed out"
+	Meaning    string   `json:"meaning,omitempty"` // replaces Result in a sentence, if Result could mislead
 	ExitReason string   `json:"exit_reason,omitempty"`
 	Output     []string `json:"output,omitempty"` // the last lines that the agent or unit printed or logged
 
@@ -69,6 +70,8 @@ func newFailure(history *cib.Element, node string, h *cib.HistoryEntry) Failure 
 	}
 	if h.ExecStatus == cib.ExecTimeout {
 		f.Result = "timed out"
+	} else if text := ophistory.FailureText(h.ExitStatus); h.ExecStatus == cib.ExecDone && text != f.Result {
+		f.Meaning = text
 	}
 	return f
 }
@@ -79,7 +82,7 @@ func (f Failure) Lines(zone *time.Location) []string {
 	if f.Time > 0 {
 		summary += " at " + time.Unix(f.Time, 0).In(zone).Format(time.DateTime)
 	}
-	summary += ": " + f.Result
+	summary += ": " + cmp.Or(f.Meaning, f.Result)
 	if f.ExitReason != "" {
 		summary += " (" + f.ExitReason + ")"
 	}
@@ -106,14 +109,14 @@ func (f Failure) OutputHint(stopped, inBundle bool) string {
 		return fmt.Sprintf("another process is using a port that %s needs; to find that process, run on %s: ss -ltunp", f.Resource, f.Node)
 	case f.ExitReason != "":
 	case inBundle && len(f.Output) == 0:
-		return "no output was recorded; check the log of its container"
+		return "no output is available; check the log of its container"
 	case inBundle:
 	case f.isOCF && stopped && f.Operation == ophistory.Start:
 		return fmt.Sprintf(intro+"disable the resource and run on %s: pcs resource debug-start %s", f.Node, f.Resource)
 	case f.isOCF && f.Operation == "probe":
 		return fmt.Sprintf(intro+"run on %s: pcs resource debug-monitor %s", f.Node, f.Resource)
 	case len(f.Output) == 0:
-		return "no output was recorded; check the system log of " + f.Node
+		return "no output is available; check the system log of " + f.Node
 	}
 	return ""
 }

@@ -22,3 +22,12 @@ func ExitText(rc int) string { return cmp.Or(exitTexts2[rc], "unknown") }
 
 // ExitText3 returns Pacemaker 3's description of an agent's exit status.
 func ExitText3(rc int) string { return cmp.Or(exitTexts3[rc], "Unknown exit status") }
+
+// FailureText is like ExitText, for the sentences of gpcs about an agent that has run. Agents also return "not installed" for a typo
+// in the configuration of their service.
+func FailureText(rc int) string {
+	if rc == RCInstalled {
+		return "missing software or invalid configuration"
+	}
+	return ExitText(rc)
+}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"gpcs/internal/base/report"
+	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/status/remedy"
@@ -107,6 +108,8 @@ func (e *explainer) failCountCause(r *model.Resource, n *model.Node) *Cause {
 	}
 	text := fmt.Sprintf("it failed %d %s and migration-threshold is %d", count, report.Plural(count, "time"), limit)
 	switch until := e.c.FailuresExpire(r, n); {
+	case until > 0 && count >= model.Infinity: // one failed start or stop sets that count
+		text = fmt.Sprintf("it cannot run there until %s (failure-timeout=%s)", e.formatTime(until), r.Meta.Get("failure-timeout"))
 	case until > 0:
 		text += fmt.Sprintf("; it cannot run there until %s (failure-timeout=%s)", e.formatTime(until), r.Meta.Get("failure-timeout"))
 	case count >= model.Infinity:
@@ -140,7 +143,10 @@ func (e *explainer) formatTime(s int64) string {
 func (e *explainer) describeFailure(f *model.FailedOp) string {
 	h := f.Entry
 	what := ophistory.ExitText(h.ExitStatus)
-	if h.ExecStatus == 2 {
+	switch h.ExecStatus {
+	case cib.ExecDone:
+		what = ophistory.FailureText(h.ExitStatus)
+	case cib.ExecTimeout:
 		what = "timed out"
 	}
 	text := fmt.Sprintf("its %s failed", h.Task)

@@ -72,6 +72,23 @@ func TestInspect_FatalFailureBansGroupMemberEverywhere(t *testing.T) {
 	}
 }
 
+func TestInspect_FailedStartIsNotCountedAsMillion(t *testing.T) {
+	doc := failedCluster(t, `<primitive id="web" class="ocf" provider="heartbeat" type="apache"><meta_attributes id="m">`+
+		`<nvpair id="t" name="failure-timeout" value="720h"/></meta_attributes></primitive>`, "5", "")
+	last := doc.Root().FindElement("//transient_attributes/instance_attributes").CreateElement("nvpair")
+	for name, value := range map[string]string{"id": "last", "name": "last-failure-web#start_0", "value": "1699999000"} {
+		last.CreateAttr(name, value)
+	}
+	overview, err := explain.Inspect(doc, withTrials, now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const want = "missing software or invalid configuration; it cannot run there until 2023-12-14"
+	if why := overview.Grid["web"]["n1"].Why; !strings.Contains(why, want) {
+		t.Errorf("the cell of web on n1 has %q, want %q", why, want)
+	}
+}
+
 func TestWhy_MonitorIsNotConfigured(t *testing.T) {
 	const (
 		basic = `<op id="basic" name="monitor" interval="10s"/>`

@@ -87,11 +87,11 @@ func (e *explainer) hardErrorCause(r *model.Resource, n *model.Node) *Cause {
 	case h.ExecStatus == cib.ExecErrorHard:
 		return failure("its agent "+agent+" cannot run there", "fix the problem on that node")
 	case h.ExitStatus == notInstalled:
-		repair := "install the software on that node"
+		repair := "install the software on that node or correct its configuration"
 		if h.ExitReason != "" { // agents also use this status for settings that they cannot work with
 			repair = "provide what the agent's message asks for"
 		}
-		return failure("software required by its agent "+agent+" is not installed there", repair)
+		return failure("its agent "+agent+" reports "+ophistory.FailureText(h.ExitStatus)+" there", repair)
 	case h.ExitStatus == badArguments && h.ExitReason == "":
 		return failure(fmt.Sprintf("its agent %s exited with status 2, which means an invalid parameter or an error in its script", agent),
 			"correct what the agent's output names (pcs resource failure show "+r.ConfiguredID()+")")

@@ -1,12 +1,18 @@
 // The output of failed operations, as "pcs resource failure show" prints it.
 
 import { h, hasItems, messageOf, must, setChildren, timestamp } from "./dom.js";
-import { live } from "./live.js";
+import { hasPermission, live } from "./live.js";
 import { renderIfChanged } from "./components.js";
 import { loadStyles, runQuery } from "./operations.js";
 
 /** A node adds the lines from its journal up to five seconds after a failure, and that does not change the status. */
 const LATE_OUTPUT_MS = [1000, 6000];
+
+/** @param {string} node @returns {string} */
+const withoutOutput = (node) =>
+  hasPermission("write")
+    ? `No output was recorded. Check the system log of ${node}.`
+    : "The output of a failed operation needs the write permission.";
 
 /** @param {Failure} f */
 function failureView(f) {
@@ -18,7 +24,7 @@ function failureView(f) {
       "p",
       {},
       h("b", {}, subject),
-      `: ${f.result}`,
+      `: ${f.meaning ?? f.result}`,
       f.exit_reason && !f.output?.some((line) => line.includes(must(f.exit_reason))) && ` (${f.exit_reason})`,
       f.time > 0 && h("span", { class: "muted" }, " · ", timestamp(f.time * 1000)),
     ),
@@ -28,7 +34,7 @@ function failureView(f) {
           { class: "code", tabindex: 0, role: "group", "aria-label": `Output of ${subject}` },
           f.output.join("\n"),
         )
-      : h("p", { class: "muted" }, `No output was recorded. Check the system log of ${f.node}.`),
+      : h("p", { class: "muted" }, withoutOutput(f.node)),
   );
 }
 

@@ -127,6 +127,7 @@ interface Failure {
   /** Unix time in seconds, or 0 if unknown. */
   time: number;
   result: string;
+  meaning?: string;
   exit_reason?: string;
   output?: string[];
 }

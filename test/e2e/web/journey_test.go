@@ -167,7 +167,7 @@ func (j journey) repairSite() {
 	if _, err := exec.LookPath("journalctl"); err != nil {
 		output = "No output was recorded"
 	}
-	j.awaitText(`Failed operations\s+start of web_server on node\d: not installed(?s).*` + output)
+	j.awaitText(`Failed operations\s+start of web_server on node\d: missing software or invalid configuration(?s).*` + output)
 	j.settle()
 	j.onAllNodes("cp /root/nginx.conf /etc/nginx")
 	j.press("button", "^Clean up$")
