@@ -13,6 +13,8 @@ type ResourceCounts struct {
 	Total    int `json:"total"`
 	Started  int `json:"started"`
 	Disabled int `json:"disabled"`
+	// WithoutPrimary counts those of Started that are promotable, but have no promoted instance.
+	WithoutPrimary int `json:"without_primary,omitempty"`
 }
 
 // NodeState summarizes the status of a node.

@@ -76,7 +76,10 @@ type Cell struct {
 	State string `json:"state"`
 	Why   string `json:"why,omitempty"` // why the resource is not allowed, has failed or is incomplete
 	// Detail refines "started" and "promoted". It is "partial" for a group with stopped members, and "unpromoted".
+	// "follows" refines "not-allowed": the resource would follow its partners, which can run on the node.
 	Detail string `json:"detail,omitempty"`
+	// LacksPrimary is true for an unpromoted instance of a resource that should be promoted somewhere, and is not.
+	LacksPrimary bool `json:"lacks_primary,omitempty"`
 }
 
 // Problem describes a problem in a whole sentence and suggests how to fix it.

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"gpcs/internal/api"
+	"gpcs/internal/cib/model"
 	"gpcs/internal/status"
 	"gpcs/internal/status/explain"
 	"gpcs/internal/status/replication"
@@ -24,16 +25,18 @@ func Grid(overview *explain.Overview) map[string]map[string]api.Cell {
 			promotable[r.Defined] = true
 		}
 	})
-	grid := map[string]map[string]api.Cell{}
+	grid, leaderless := map[string]map[string]api.Cell{}, withoutPrimary(overview)
 	for id, row := range overview.Grid {
 		grid[id] = map[string]api.Cell{}
 		for node, c := range row {
 			cell := api.Cell{State: string(c.State), Why: c.Why}
 			switch {
+			case c.State == explain.Follows:
+				cell.State, cell.Detail = string(explain.CannotRun), string(explain.Follows)
 			case isActive(c) && c.Why != "":
 				cell.Detail = "partial"
 			case c.State == explain.Runs && promotable[id]:
-				cell.Detail = "unpromoted"
+				cell.Detail, cell.LacksPrimary = "unpromoted", leaderless[id]
 			}
 			grid[id][node] = cell
 		}
@@ -47,6 +50,21 @@ func Grid(overview *explain.Overview) map[string]map[string]api.Cell {
 		}
 	}
 	return grid
+}
+
+// withoutPrimary returns the promotable clones that should have a promoted instance and have none, and the resources inside them.
+func withoutPrimary(overview *explain.Overview) map[string]bool {
+	ids := map[string]bool{}
+	for _, top := range overview.Status.Top {
+		isFine := !top.Promotable
+		walk([]*status.Resource{top}, func(r *status.Resource) {
+			isFine = isFine || r.Role == "Promoted" || r.Disabled() || model.ParseRole(r.TargetRole) == model.RoleUnpromoted
+		})
+		if !isFine {
+			walk([]*status.Resource{top}, func(r *status.Resource) { ids[r.Defined] = true })
+		}
+	}
+	return ids
 }
 
 func isPromotable(r status.Replica) bool {
@@ -92,7 +110,7 @@ func nodeState(n *status.Node) string {
 
 // countResources counts the rows of the grid. It skips groups and cloned groups, because each member has its own row.
 func countResources(overview *explain.Overview) (counts api.ResourceCounts) {
-	groups, disabled := map[string]bool{}, map[string]bool{}
+	groups, disabled, leaderless := map[string]bool{}, map[string]bool{}, withoutPrimary(overview)
 	walk(overview.Status.Top, func(r *status.Resource) {
 		disabled[r.Defined] = disabled[r.Defined] || r.Disabled()
 		for outer := r; r.Kind == status.Group && outer != nil; outer = outer.Parent {
@@ -109,7 +127,9 @@ func countResources(overview *explain.Overview) (counts api.ResourceCounts) {
 		}
 		for _, c := range row {
 			if isActive(c) {
-				counts.Started++
+				if counts.Started++; leaderless[id] {
+					counts.WithoutPrimary++
+				}
 				break
 			}
 		}

@@ -48,7 +48,7 @@ func TestSummarize_CountsMembersInsteadOfGroups(t *testing.T) {
 		`<clone id="db-clone">`+primitive("db", "")+meta("promotable", "y")+`</clone>`+
 		`<clone id="cg-clone"><group id="cg">`+primitive("c", "")+primitive("d", "")+`</group></clone>`, "a", "db", "c", "d")
 	d := Summarize(overview, api.FencingReadiness{})
-	if want := (api.ResourceCounts{Total: 5, Started: 4, Disabled: 1}); d.Resources != want || !d.Maintenance {
+	if want := (api.ResourceCounts{Total: 5, Started: 4, Disabled: 1, WithoutPrimary: 1}); d.Resources != want || !d.Maintenance {
 		t.Errorf("Summarize() = %+v, want maintenance mode and %+v", d, want)
 	}
 	if n := d.Nodes["n2"]; n.Available {
@@ -56,8 +56,31 @@ func TestSummarize_CountsMembersInsteadOfGroups(t *testing.T) {
 	}
 	grid := Grid(overview)
 	for id, want := range map[string]string{"g": "partial", "a": "", "db-clone": "unpromoted", "cg-clone": ""} {
-		if got := grid[id]["n1"]; got.State != "started" || got.Detail != want {
+		if got := grid[id]["n1"]; got.State != "started" || got.Detail != want || got.LacksPrimary != (id == "db-clone") {
 			t.Errorf("cell of %s = %+v, want runs with the detail %q", id, got, want)
+		}
+	}
+}
+
+func TestGrid_FailoverNodeFollows(t *testing.T) {
+	const resources = `<primitive id="ip" class="ocf" provider="p" type="T"/><primitive id="web" class="ocf" provider="p" type="T"/>`
+	for banned, want := range map[string]string{"": "follows", "ip": "", "web": ""} {
+		doc, _ := inspect(t, "stonith-enabled=false", resources, "ip", "web")
+		constraints := `<rsc_location id="l" rsc="ip" node="n1" score="9"/><rsc_colocation id="c" rsc="web" with-rsc="ip" score="INFINITY"/>`
+		if banned != "" {
+			constraints += `<rsc_location id="b" rsc="` + banned + `" node="n2" score="-INFINITY"/>`
+		}
+		edit := strings.NewReplacer(`value="on"`, `value="off"`, "<constraints/>", "<constraints>"+constraints+"</constraints>")
+		doc, err := cib.Parse([]byte(edit.Replace(string(doc.Bytes()))))
+		if err != nil {
+			t.Fatal(err)
+		}
+		overview, err := explain.Inspect(doc, explain.Context{}, time.Unix(1, 0))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := Grid(overview)["web"]["n2"]; got.State != "not-allowed" || got.Detail != want {
+			t.Errorf("cell of web on n2 with a ban of %q = %+v, want not-allowed with the detail %q", banned, got, want)
 		}
 	}
 }

@@ -21,6 +21,7 @@ const (
 	Lost      CellState = "lost"        // was active when the node was lost, and may still be running
 	CanRun    CellState = "allowed"     // not active on the node, but allowed to run there
 	CannotRun CellState = "not-allowed" // not allowed to run on the node
+	Follows   CellState = "follows"     // not allowed now, but it would follow its partners, which can run on the node
 )
 
 // Cell describes one resource on one node.
@@ -171,8 +172,8 @@ func (e *explainer) inactiveCell(r *model.Resource, n *model.Node, clusterWide *
 			return Cell{Failed, cause.Text}
 		}
 	}
-	if group, known := groupRow[n.Name]; known && slices.Contains([]CellState{CanRun, CannotRun, Failed}, group.State) {
-		if group.State != CanRun && e.memberBefore(r) != nil { // the group's cell describes its first member
+	if group, known := groupRow[n.Name]; known && slices.Contains([]CellState{CanRun, CannotRun, Follows, Failed}, group.State) {
+		if group.State != CanRun && group.State != Follows && e.memberBefore(r) != nil { // the group's cell describes its first member
 			group = Cell{CannotRun, "group " + r.Parent.ConfiguredID() + ": " + group.Why}
 		}
 		return group
@@ -180,10 +181,48 @@ func (e *explainer) inactiveCell(r *model.Resource, n *model.Node, clusterWide *
 	if clusterWide != nil {
 		return Cell{CannotRun, clusterWide.Text}
 	}
-	if cause := e.whyNotOn(r, n); cause != nil {
+	switch cause := e.whyNotOn(r, n); {
+	case cause == nil:
+		return Cell{State: CanRun}
+	case active(r) && e.couldTakeOver(r, n, map[*model.Resource]bool{}):
+		return Cell{Follows, cause.Text}
+	default:
 		return Cell{CannotRun, cause.Text}
 	}
-	return Cell{State: CanRun}
+}
+
+// couldTakeOver reports whether the primitive r could run on n, once the resources that it must run with have moved there or have
+// been promoted there. It adds the resources that it has examined to seen.
+func (e *explainer) couldTakeOver(r *model.Resource, n *model.Node, seen map[*model.Resource]bool) bool {
+	if seen[r] {
+		return true
+	}
+	seen[r] = true
+	if cause := e.whyNotOn(r, n); cause == nil {
+		return true
+	} else if cause.Kind != Colocation || e.unhealthy(r, n) != nil || e.insufficientCapacity(r, n) != nil || e.avoided(r, n) != nil {
+		return false
+	}
+	isPromotable := func(instance *model.Resource) bool {
+		isBan := func(p preference) bool { return p.score <= -model.Infinity }
+		return slices.Contains(instance.RunningOn, n) && !instance.Failed &&
+			!slices.ContainsFunc(e.preferencesAs(instance, n, model.RolePromoted), isBan)
+	}
+	follows := false
+	for _, p := range e.partners(r) {
+		there, _ := e.placementOf(p, n)
+		switch primaries := e.primitives(p.Primary.ID); {
+		case p.Score <= -model.Infinity && there:
+			return false
+		case p.Score < model.Infinity || there:
+		case p.PrimaryRole == model.RolePromoted && slices.ContainsFunc(primaries, isPromotable),
+			p.Primary.Top().Kind < model.Clone && len(primaries) > 0 && e.couldTakeOver(primaries[0], n, seen):
+			follows = true
+		default:
+			return false
+		}
+	}
+	return follows
 }
 
 // joinNames joins names as an English list, abbreviating a long list with "and N others". names must not be empty.

@@ -12,6 +12,7 @@ export const stateLabels = {
   started: "Started",
   promoted: "Promoted",
   unpromoted: "Unpromoted",
+  "no-primary": "No primary",
   partial: "Partial",
   starting: "Starting",
   stopping: "Stopping",
@@ -37,7 +38,7 @@ export function shortNodeName(name) {
 }
 
 /** @type {Cell["state"][]} */
-const placementStates = ["promoted", "started", "unpromoted", "partial", "starting", "stopping", "lost", "failed"];
+const placementStates = ["promoted", "started", "unpromoted", "no-primary", "partial", "starting", "stopping", "lost", "failed"];
 
 /**
  * placementParts describes where a resource is active or has failed, with one part per state. The active states come
@@ -51,7 +52,7 @@ export function placementParts(cells = {}) {
     const nodes = byState[state];
     if (!nodes) return [];
     const names = nodes.length > 3 ? `${nodes.length} nodes` : nodes.map(shortNodeName).join(", ");
-    return { state, text: `${stateLabels[state]} on ${names}` };
+    return { state, text: state === "no-primary" ? `No primary; unpromoted on ${names}` : `${stateLabels[state]} on ${names}` };
   });
   return parts.length > 0 ? parts : [{ state: "stopped", text: "Stopped" }];
 }

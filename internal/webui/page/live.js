@@ -131,10 +131,13 @@ export function refresh() {
 
 /**
  * showDetails replaces the state of each cell with its detail, such as "unpromoted", if the server has sent one.
+ * A node to which a resource would follow its partners counts as allowed.
  * @param {Snapshot["grid"]} grid
  */
 function showDetails(grid) {
-  for (const cell of Object.values(grid).flatMap((row) => Object.values(row))) cell.state = cell.detail ?? cell.state;
+  for (const cell of Object.values(grid).flatMap((row) => Object.values(row)))
+    if (cell.lacks_primary) cell.state = "no-primary";
+    else cell.state = cell.detail === "follows" ? "allowed" : (cell.detail ?? cell.state);
 }
 
 /**

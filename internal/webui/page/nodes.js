@@ -1,4 +1,4 @@
-// The Nodes screen: lists, adds and removes cluster nodes and remote nodes.
+// The Nodes screen: lists, adds and removes cluster nodes and remote nodes. Its other tabs are modules of their own.
 
 import { findAll, h, setChildren } from "./dom.js";
 import { live } from "./live.js";
@@ -9,8 +9,11 @@ import { rowButton, section, table } from "./sections.js";
 
 const permission = "full";
 
-/** @returns {string} */
-export const title = () => "Nodes";
+/** @type {Record<string, string>} */
+const pages = { "": "List", reboot: "Rolling reboot", drill: "Drill" };
+
+/** @param {RouteParams} params @returns {string} */
+export const title = ({ id = "" }) => (id && Object.hasOwn(pages, id) ? `${pages[id]} · Nodes` : "Nodes");
 
 /**
  * @typedef {object} Row
@@ -18,14 +21,25 @@ export const title = () => "Nodes";
  * @property {string} address
  * @property {[string, string]} state the icon and the label
  * @property {boolean} isDC
+ * @property {boolean} isOnline
+ * @property {boolean} isInStandby
  * @property {number} resources the number of active resources
  * @property {api.NodeReadiness["state"]} [fencing] the fencing readiness
  */
 
-/** @param {HTMLElement} root @returns {Promise<() => void>} a function that stops the updates */
-export async function show(root) {
-  const header = pageHeader("Nodes"),
-    lists = h("div", { class: "stack" });
+/** @param {HTMLElement} root @param {RouteParams} params @returns {Promise<Stop>} */
+export async function show(root, { id = "" }) {
+  if (!Object.hasOwn(pages, id)) throw new Error("Page not found.");
+  const body = h("div", { class: "stack" }),
+    tabs = Object.entries(pages).map(([name, label]) =>
+      h("a", { href: name ? "#/nodes/" + name : "#/nodes", "aria-current": name === id ? "page" : null }, label),
+    );
+  setChildren(root, pageHeader("Nodes"), h("nav", { class: "tabs", "aria-label": "Nodes" }, tabs), body);
+  return id ? (await import(`./nodes-${id}.js`)).show(body) : showLists(body);
+}
+
+/** @param {HTMLElement} lists @returns {Promise<Stop>} */
+async function showLists(lists) {
   const draw = async () => {
     const config = await live.config().catch(() => null), // nodes can be added while cluster services are stopped
       { state, status } = live.snapshot;
@@ -50,7 +64,6 @@ export async function show(root) {
     );
   };
   await draw();
-  setChildren(root, header, lists);
   return live.on("snapshot", draw);
 }
 
@@ -63,17 +76,31 @@ function rowOf(name, address) {
     address,
     state: node ? [nodeState(node), capitalize(node.state)] : ["stopped", "Stopped"],
     isDC: name === summary.dc,
+    isOnline: Boolean(node?.online),
+    isInStandby: Boolean(node?.standby),
     resources: node?.resources_running ?? 0,
     fencing: readinessOf(name)?.state,
   };
 }
 
-/** @param {string} caption @param {Row[]} nodes @param {(name: string) => Child} removeButton */
-function nodeTable(caption, nodes, removeButton) {
+/** @param {Row} node @returns {Child} */
+function standbyButton({ name, isOnline, isInStandby }) {
+  const [label, title] = isInStandby ? ["Leave standby", `Leave standby on ${name}`] : ["Standby", `Standby of ${name}`];
+  return isOnline && rowButton(label, title, "node.standby_unstandby_list", { standby: !isInStandby, node_names: [name] });
+}
+
+/** @param {Row} node @returns {Child} */
+const servicesButton = ({ name, isOnline }) =>
+  isOnline
+    ? rowButton("Stop", `Stop cluster services on ${name}`, "cluster.stop", { nodes: [name] })
+    : rowButton("Start", `Start cluster services on ${name}`, "cluster.start", { nodes: [name] });
+
+/** @param {string} caption @param {Row[]} nodes @param {(node: Row) => Child} otherButtons */
+function nodeTable(caption, nodes, otherButtons) {
   /** @param {[string, string]} label @param {Child} [prefix] */
   const stateLabel = ([state, text], prefix) => h("span", { class: "state", "data-state": state }, prefix, text);
   /** @param {Row} node */
-  const row = ({ name, address, state, isDC, resources, fencing }) => [
+  const cells = ({ name, address, state, isDC, resources, fencing }) => [
     [
       h("a", { href: screenURL("node", name) }, name),
       h(
@@ -89,9 +116,9 @@ function nodeTable(caption, nodes, removeButton) {
     fencing
       ? stateLabel(readinessLabels[fencing], h("span", { class: "narrow-only" }, "Fencing: "))
       : h("span", { class: "muted" }, "Unknown"),
-    removeButton(name),
   ];
-  return table(caption, ["Node", "State", "Running", "Fencing"], nodes.map(row));
+  const rows = nodes.map((node) => [...cells(node), [standbyButton(node), otherButtons(node)]]);
+  return table(caption, ["Node", "State", "Running", "Fencing"], rows);
 }
 
 /** @type {ButtonOptions} */
@@ -119,9 +146,10 @@ const membersCard = (members) =>
     ],
     members.length === 0
       ? emptyState("No nodes", "This node is not in a cluster, or cluster services are stopped.")
-      : nodeTable("Cluster nodes", members, (name) =>
-          rowButton("Remove", `Remove node ${name}`, "cluster.node_remove", { node_names: [name] }, removal),
-        ),
+      : nodeTable("Cluster nodes", members, (node) => [
+          servicesButton(node),
+          rowButton("Remove", `Remove node ${node.name}`, "cluster.node_remove", { node_names: [node.name] }, removal),
+        ]),
   );
 
 /** @param {Row[]} remotes */
@@ -137,7 +165,7 @@ const remotesCard = (remotes) =>
     }),
     remotes.length === 0
       ? emptyState("No remote nodes")
-      : nodeTable("Remote nodes", remotes, (name) =>
+      : nodeTable("Remote nodes", remotes, ({ name }) =>
           rowButton("Remove", `Remove remote node ${name}`, "cluster.node_remove_remote", { node_name: name }, removal),
         ),
   );

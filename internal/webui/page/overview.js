@@ -81,13 +81,14 @@ export function show(root) {
  * @param {Snapshot} snapshot
  */
 function describeCluster(snapshot) {
-  const { total, started, disabled } = must(snapshot.dashboard).resources,
+  const { total, started, disabled, without_primary: leaderless = 0 } = must(snapshot.dashboard).resources,
     { nodes } = snapshot.status;
   /** @param {number} count @param {number} of @param {string} noun */
   const share = (count, of, noun) => `${count} of ${of} ${noun}${of === 1 ? "" : "s"}`;
   return [
     `${share(nodes.filter((n) => n.online).length, nodes.length, "node")} online`,
-    total > 0 && ` · ${share(started, total, "resource")} started`,
+    total > 0 && ` · ${share(started - leaderless, total, "resource")} started`,
+    leaderless > 0 && `, ${leaderless} without a primary`,
     disabled > 0 && `, ${disabled} disabled`,
   ];
 }

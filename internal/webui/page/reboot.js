@@ -3,7 +3,7 @@
 import { h } from "./dom.js";
 import { commandButton } from "./plan.js";
 
-const pageURL = "#/settings/reboot";
+const pageURL = "#/nodes/reboot";
 
 // phases has the label and the tone of each phase of a node.
 /** @type {Record<api.RebootNode["phase"], [label: string, tone?: string]>} */

@@ -38,7 +38,7 @@ export function actionButtons(definition, r, config) {
         fixed: { resource_or_tag_ids: [id] },
         fields: [{ name: "with_monitor", value: true, description: "Enables the monitors that are disabled." }],
       }),
-    isActive && commandButton("Restart", "resource.restart", { resource_id: id }),
+    isActive && restartButton(id),
     switchoverButtons(id),
     isActive &&
       definition.kind !== "clone" &&
@@ -115,6 +115,18 @@ const rareActions = (definition, r, config) => {
     ],
   ];
 };
+
+/**
+ * restartButton returns the button that restarts a resource. A database restarts one server at a time, because
+ * resource.restart would stop all of them together.
+ * @param {string} id
+ */
+function restartButton(id) {
+  const database = live.snapshot.status.postgresql?.find((d) => d.id === id || d.clone === id);
+  if (!database) return commandButton("Restart", "resource.restart", { resource_id: id });
+  const title = `Restart the servers of ${database.id} one at a time`;
+  return commandButton("Rolling restart", "postgresql.restart", { resource_id: database.id }, { title });
+}
 
 /** @param {string} node @returns {MenuItem} */
 const simulationItem = (node) => [

@@ -50,14 +50,20 @@ function serviceItem(service) {
       (state === "up" || state === "at-risk") && nodes.length > 0 && "on " + nodes.map(shortNodeName).join(", "),
       test && !test.error && state !== "down" && `tested from ${shortNodeName(test.node)}`,
     ].filter(Boolean);
-  return item(
+  const isUrgent = needsAttention(service),
+    href = screenURL("resource", name);
+  const li = item(
     states[state].label,
     states[state].tone,
-    h("a", { href: screenURL("resource", name), "aria-label": `Service ${name}` }, name),
+    h("a", { href, "aria-label": `Service ${name}` }, name),
     h("span", { class: "muted" }, " ", facts.join(" · ")),
-    reason && h("p", { class: needsAttention(service) ? null : "muted" }, reason, "."),
-    remedy && h("p", { class: "muted" }, "Next: ", remedy),
+    reason && h("p", { class: isUrgent ? "service-reason" : "muted", title: isUrgent && reason }, reason, "."),
+    remedy && h("p", {}, h("b", {}, "Next: "), remedy),
   );
+  if (!isUrgent) return li;
+  const link = { class: state === "down" ? "button primary" : "button", href, "aria-label": `Show the cause for ${name}` };
+  li.append(h("div", { class: "alarm-actions row" }, h("a", link, "Show the cause")));
+  return li;
 }
 
 /** @param {api.Witness} witness */

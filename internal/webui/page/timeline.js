@@ -3,7 +3,7 @@
 import { h, hasItems, setChildren, svg, timestamp } from "./dom.js";
 import { get } from "./api.js";
 import { live, reloadOnEvents } from "./live.js";
-import { emptyState, screenURL, shortNodeName } from "./components.js";
+import { emptyState, findResource, screenURL, shortNodeName } from "./components.js";
 
 const ranges = {
   "1h": "Last hour",
@@ -126,6 +126,29 @@ const formatTime = (ms) => timestamp(ms).textContent;
 const describe = (span) => `${span.state} on ${span.node} from ${formatTime(span.from)} to ${formatTime(span.to)}`;
 
 /**
+ * downtimes returns the periods after a resource's first span in which it did not serve. A resource that has been
+ * promoted serves only while it is promoted. The time since it was disabled or deleted does not count.
+ * @param {{id: string, spans: api.Span[]}} row
+ * @param {api.Timeline} timeline
+ * @returns {api.Gap[]}
+ */
+function downtimes({ id, spans }, timeline) {
+  const role = spans.some((span) => span.state === "Promoted") ? "Promoted" : "Started",
+    serving = spans.filter((span) => span.state === role).toSorted((a, b) => a.from - b.from),
+    resource = findResource(live.snapshot.status.resources, id.split(":")[0]),
+    isWanted = resource && !resource.disabled;
+  /** @type {api.Gap[]} */
+  const list = [];
+  let since = (serving[0] ?? spans[0]).from;
+  for (const { from, to } of isWanted ? [...serving, { from: timeline.to, to: timeline.to }] : serving) {
+    const text = `${role === "Promoted" ? "Not promoted" : "Down"} from ${formatTime(since)} to ${formatTime(from)}`;
+    if (from > since) list.push({ from: since, to: from, text });
+    since = Math.max(since, to);
+  }
+  return list;
+}
+
+/**
  * chartRow returns a resource's name and its bars. A resource that ran on several nodes at once has one lane per node.
  * Screen readers get the latest spans as text.
  * @param {{id: string, spans: api.Span[]}} row
@@ -154,16 +177,19 @@ function chartRow({ id, spans }, timeline) {
     );
   /** @param {api.Span} span */
   const isFailed = (span) => span.state === "Failed";
+  const down = downtimes({ id, spans }, timeline);
   return [
     h("a", { href: screenURL("resource", id.split(":")[0]) }, id),
     svg(
       "svg",
       {
         role: "img",
-        "aria-label": `${id}: ${spans.slice(-20).map(describe).join("; ")}`,
+        "aria-label": `${id}: ${[...spans.slice(-20).map(describe), ...down.slice(-5).map((d) => d.text)].join("; ")}`,
         height: lanes.length * (laneHeight + laneGap) - laneGap,
       },
-      spans.toSorted((a, b) => Number(isFailed(a)) - Number(isFailed(b))).map(bar), // failures are drawn on top
+      spans.filter((span) => !isFailed(span)).map(bar),
+      down.map((d) => svg("rect", { ...extent(d, timeline), height: "100%", class: "down" }, svg("title", {}, d.text))),
+      spans.filter(isFailed).map(bar), // failures are drawn on top
       timeline.gaps?.map((gap) =>
         svg("rect", { ...extent(gap, timeline), height: "100%", class: "unknown" }, svg("title", {}, gap.text)),
       ),
@@ -209,7 +235,8 @@ function legend({ spans, gaps }) {
       .map((n) => item(shortNodeName(n), { class: `span ${nodeClass(n)}` })),
     has("Promoted") && item("Promoted", { class: "span", "data-state": "Promoted" }),
     has("Failed") && item("Failed", { class: "span", "data-state": "Failed" }),
-    item("Stopped, or node lost"),
+    item("Down", { class: "down" }),
+    item("Not in use"),
     hasItems(gaps) && item("Not recorded", { class: "unknown" }),
   );
 }

@@ -34,7 +34,7 @@ type ClusterStatus = NonNullable<api.ClusterStatus>;
 
 /** Cell is the state of a resource on a node. If the server sent a detail, the detail has replaced the state. */
 interface Cell extends Omit<api.Cell, "state"> {
-  state: api.Cell["state"] | NonNullable<api.Cell["detail"]>;
+  state: api.Cell["state"] | "partial" | "unpromoted" | "no-primary";
 }
 
 /** Cells holds the cells of one resource, by node name. */

@@ -34,6 +34,12 @@ func TestNodeScreen_Actions(t *testing.T) {
 		settingsStep{"Start cluster services", nil, nodes, "Online: node1 node2 node3"},
 	)
 	s.awaitText(`cpu\s+4`)
+	s.runSettingsSteps(fixture.Cluster, "#/nodes",
+		settingsStep{"Standby of node3", nil, attributes, "standby=on"},
+		settingsStep{"Leave standby on node3", nil, attributes, "!standby=on"},
+		settingsStep{"Stop cluster services on node3", nil, nodes, "Offline: node3"},
+		settingsStep{"Start cluster services on node3", nil, nodes, "Online: node1 node2 node3"},
+	)
 }
 
 func TestFencingScreen_LevelsAndDeviceTest(t *testing.T) {

@@ -29,7 +29,7 @@ func TestRollingReboot_StartAbortResume(t *testing.T) {
 	const status = "pcs cluster reboot --status 2>&1 || true"
 	cleanUp(t, "pcs cluster reboot --abort 2>&1; pcs node unstandby --all")
 	t.Cleanup(func() { powerOn(t, "node3") })
-	s.navigate("#/settings/reboot")
+	s.navigate("#/nodes/reboot")
 	s.press("checkbox", "^node1$")
 	s.press("checkbox", "^node2$")
 	s.press("button", "^Preview the reboot$")

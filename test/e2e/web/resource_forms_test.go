@@ -152,6 +152,16 @@ func TestCreate_PostgreSQL(t *testing.T) {
 	sh(t, "node1", "pcs property set maintenance-mode=true") // the nodes have no database
 	runFormCases(t, []formCase{{"create", "#/create?kind=postgresql", "resource_id=pg|ip=192.168.1.203|synchronous=if-possible|plan",
 		"pcs resource config pg-clone; pcs resource config pg-ip", `notify=true.*replication_password=.*synchronous=if-possible.*ip=192.168.1.203`}})
+
+	s := adminSession(t, "node1")
+	s.navigate("#/resource/pg-clone")
+	s.awaitText("Replication")
+	const buttons = `Promise.all([import("./resource-actions.js"), import("./live.js")]).then(async ([actions, {live}]) =>
+		actions.actionButtons({id: "pg-clone", kind: "clone"}, {nodes: ["node1"], managed: true}, await live.config())
+			.flat().map((b) => b?.textContent).join())`
+	if labels := evaluate[string](s, buttons); !strings.Contains(labels, ",Rolling restart,") || strings.Contains(labels, ",Restart,") {
+		t.Errorf("the buttons of a running database are %s, want only a rolling restart", labels)
+	}
 }
 
 func TestResource_Switchover(t *testing.T) {

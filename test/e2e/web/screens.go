@@ -66,7 +66,7 @@ var Screens = []Screen{
 	{Name: "changes", Hash: "#/changes"},
 
 	{Name: "settings-file", Hash: "#/settings/file", Press: []string{"^Edit here$"}, Ready: "Secrets"},
-	{Name: "settings-reboot", Hash: "#/settings/reboot"},
+	{Name: "nodes-reboot", Hash: "#/nodes/reboot"},
 	{Name: "doctor", Hash: "#/doctor", Ready: `\d+ findings?|No problems found`},
 }
 
