@@ -105,9 +105,11 @@ type State struct {
 	Notices []string `json:"notices,omitempty"`
 	// ClientTests holds the results of the client tests of all online members.
 	ClientTests []ClientTest `json:"client_tests,omitempty"`
+	// StartObstacles holds the obstacles that all online members know of.
+	StartObstacles []StartObstacle `json:"start_obstacles,omitempty"`
 	// Outages holds the services that an open incident lists as down, or whose client test it has not seen pass again.
 	Outages []IncidentService `json:"outages,omitempty"`
-	// IsRestricted is true if ACLs apply to the caller, so that ClientTests, Outages and Incidents are omitted.
+	// IsRestricted is true if ACLs apply to the caller, so that ClientTests, StartObstacles, Outages and Incidents are omitted.
 	IsRestricted bool `json:"restricted,omitempty"`
 	// Incidents holds the newest incidents that await an acknowledgement, and the newest of all, in chronological order.
 	Incidents []Incident `json:"incidents,omitempty"`

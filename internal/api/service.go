@@ -116,3 +116,17 @@ func (w Witness) Headline() string {
 	}
 	return "The witness " + w.Host + " is available to all online nodes"
 }
+
+// StartObstacle says that a test on a node has found that a resource cannot start there. It omits the agent's output, which can quote
+// files that only root may read.
+type StartObstacle struct {
+	Resource string `json:"resource"`
+	Node     string `json:"node"`
+	Kind     string `json:"kind"` // ProblemInvalid, ProblemProgram or ProblemUnit
+	// IsGeneric is true if the agent's exit code says neither "not installed" nor "not configured". IsActive is true if the resource
+	// nevertheless runs on the node.
+	IsGeneric bool `json:"generic,omitempty"`
+	IsActive  bool `json:"active,omitempty"`
+	// IsWatched is true if the node repeats the test by itself. Otherwise the result is from the last run of "pcs doctor".
+	IsWatched bool `json:"watched,omitempty"`
+}

@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/daemon/evacuation"
 	"gpcs/internal/daemon/operations"
 	"gpcs/internal/daemon/release"
+	"gpcs/internal/daemon/startcheck"
 	"gpcs/internal/daemon/tuning"
 	"gpcs/internal/engine/alert/dispatch"
 	"gpcs/internal/engine/attr/attrd"
@@ -86,6 +87,7 @@ type reportingComponents struct {
 	recorder    *recorder.Recorder
 	incidents   *incidentd.Service
 	clientTests *clienttest.Tester
+	startChecks *startcheck.Watcher
 }
 
 // component is a goroutine of cluster services. run returns when its context ends, or earlier if it has nothing to do.
@@ -149,6 +151,7 @@ func (i *instance) components(d *Daemon) []component {
 		{"notices", i.reporting.notices.Run},
 		{"history", i.reporting.recorder.Run},
 		{"client tests", i.reporting.clientTests.Run},
+		{"start checks", i.reporting.startChecks.Run},
 		{"incidents", i.reporting.incidents.Run},
 		{"scheduler input writer", i.control.inputs.Run},
 		{"secret scrubber", func(ctx context.Context) error {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"time"
 
+	"gpcs/internal/admin/nodefacts"
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/status/nodestate"
@@ -24,9 +25,10 @@ type verdicts struct {
 func (v *verdicts) current(doc *cib.Document) (_ []api.ServiceVerdict, isCurrent bool) {
 	i, began := v.instance, time.Now()
 	state := api.State{Running: true, Fencing: fenceTests(i.fencing.service), ClientTests: i.reporting.clientTests.Results(),
-		Outages: i.reporting.incidents.Outages()}
+		StartObstacles: i.reporting.clientTests.Obstacles(), Outages: i.reporting.incidents.Outages()}
 	i.cluster.State().Fill(&state)
-	inputs, _ := json.Marshal([]any{nodestate.Tally(state), nodestate.Witness(state), state.Fencing, state.ClientTests, state.Outages}) // plain data
+	inputs, _ := json.Marshal([]any{nodestate.Tally(state), nodestate.Witness(state), state.Fencing, state.ClientTests,
+		state.StartObstacles, state.Outages}) // plain data
 	key := string(inputs)
 	if isCurrent = doc == v.doc && key == v.state; isCurrent || began.Before(v.notBefore) {
 		return v.services, isCurrent
@@ -39,4 +41,11 @@ func (v *verdicts) current(doc *cib.Document) (_ []api.ServiceVerdict, isCurrent
 	}
 	v.notBefore = began.Add(service.Pause(doc, time.Since(began)))
 	return v.services, true
+}
+
+// rememberTests keeps what the doctor has found on this node, so that commands can warn about it.
+func (d *Daemon) rememberTests(node nodefacts.Node, result api.Readiness) {
+	if i := d.current(); i != nil {
+		i.reporting.startChecks.Remember(node, result)
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"time"
 
+	"gpcs/internal/admin/nodefacts"
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/base/logging"
 	"gpcs/internal/base/queue"
@@ -24,6 +25,7 @@ import (
 	"gpcs/internal/daemon/management"
 	"gpcs/internal/daemon/operations"
 	"gpcs/internal/daemon/release"
+	"gpcs/internal/daemon/startcheck"
 	"gpcs/internal/daemon/undo"
 	"gpcs/internal/engine/alert/dispatch"
 	"gpcs/internal/engine/attr/attrd"
@@ -165,6 +167,8 @@ func (i *instance) addServices(d *Daemon, events *queue.Queue[any], wasDownBrief
 		Recorded: func(doc *cib.Document, live bool) { i.undo.Observe(doc, live) },
 		Added:    func(records []history.Record) { i.reporting.incidents.Observe(records) }})
 	i.reporting.clientTests = clienttest.New(clienttest.Options{Log: i.log, Machine: n.machine, NodeName: n.name, Cluster: i.cluster, View: i.views.of})
+	i.reporting.startChecks = startcheck.New(startcheck.Options{Log: i.log, Node: nodefacts.Node{Root: n.root, Machine: n.machine, Name: n.name},
+		Cluster: d, Document: i.cluster.Document, Publish: i.reporting.clientTests.SetObstacles})
 	i.reporting.incidents = incidentd.New(incidentd.Options{Log: i.log, Machine: n.machine, ClusterName: n.clusterName, NodeName: n.name,
 		Cluster: i.cluster, History: i.reporting.recorder, SetWarnings: i.reporting.warnings.SetMessages, Services: (&verdicts{instance: i}).current})
 	i.undo = undo.New(undo.Options{Log: i.log, NodeName: n.name, Cluster: i.cluster, History: i.reporting.recorder,

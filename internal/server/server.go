@@ -18,6 +18,7 @@ import (
 	"github.com/go-chi/chi/v5"
 	"golang.org/x/sync/errgroup"
 
+	"gpcs/internal/admin/nodefacts"
 	"gpcs/internal/admin/systemd"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
@@ -52,6 +53,8 @@ type Options struct {
 	Program core.Program
 	// FenceDevice is nil on a host that runs no fence devices.
 	FenceDevice core.FenceDevice
+	// Tested receives the result of the doctor's resource tests on this node. It may be nil.
+	Tested func(nodefacts.Node, api.Readiness)
 	// RemoteNode controls this host's pacemaker_remote service. If it is nil, the server uses systemd.
 	RemoteNode pcsd.RemoteNode
 	// Streams takes over the connections that negotiate StreamProtocol. It may return before the connection is closed.
@@ -103,7 +106,7 @@ func New(o Options) *Server {
 		o.RemoteNode = systemd.NewRemoteNode(o.Root)
 	}
 	backend := &core.Backend{Root: o.Root, Machine: o.Machine, Cluster: o.Cluster, Passwords: o.Passwords, Program: o.Program, Log: o.Log,
-		Now: o.Now, FenceDevice: o.FenceDevice}
+		Now: o.Now, FenceDevice: o.FenceDevice, Tested: o.Tested}
 	backend.Init(cmp.Or(o.SessionIdle, auth.SessionIdle), o.Warn)
 	s := &Server{Options: o, backend: backend, rest: rest.New(backend)}
 	backend.Certificate.Store(&s.Certificate)

@@ -1,14 +1,11 @@
 package e2e
 
 import (
-	"fmt"
 	"os/exec"
 	"strings"
 	"testing"
-	"time"
 
 	"gpcs/test/internal/failover"
-	"gpcs/test/testutil/wait"
 )
 
 // A closed port is invisible to the monitors.
@@ -21,14 +18,7 @@ func TestVerdict_ClientTestNoticesFirewall(t *testing.T) {
 	active := activeNode(t, c)
 	await := func(command, want string) {
 		t.Helper()
-		if err := wait.Poll(2*stepTimeout, time.Second, func() error {
-			if r := runOn(t, c, active, "sh", "-c", command); !strings.Contains(r.Stdout, want) {
-				return fmt.Errorf("%s = %s%s, want %q", command, r.Stdout, r.Stderr, want)
-			}
-			return nil
-		}); err != nil {
-			t.Fatal(err)
-		}
+		awaitOutput(t, c, active, command, want)
 	}
 	await("pcs why", "can use http://"+failover.VIP+"/")
 	const queryDecisions = "cibadmin --query | head -n 1"
@@ -54,4 +44,34 @@ func TestVerdict_ClientTestNoticesFirewall(t *testing.T) {
 	await("pcs doctor --skip-agents", "WARNING [client-test-unconfirmed]")
 	sh(t, c, active, "pcs resource meta web_server client-test=none")
 	await("pcs why | head -n 1", "web_server is up on "+active)
+}
+
+func TestVerdict_TypoOnOtherNodeIsRisk(t *testing.T) {
+	slowTier(t)
+	c := newTutorialCluster(t, 2)
+	active := activeNode(t, c)
+	other := map[string]string{"node1": "node2", "node2": "node1"}[active]
+	obstacle := "web_server cannot start on " + other
+	sh(t, c, other, "echo typo >>/etc/nginx/nginx.conf")
+	awaitOutput(t, c, active, "pcs why", "if "+active+" is lost, "+obstacle)
+	for command, want := range map[string]string{
+		"pcs plan node standby " + active: "'web_server' will probably be down after this change: " + obstacle,
+		"pcs plan cluster stop " + active: "'web_server' will probably be down after this change: " + obstacle,
+		"pcs plan node standby " + other:  "",
+		"pcs resource restart web_server": "",
+	} {
+		if got := sh(t, c, active, command+" 2>&1"); !strings.Contains(got, want) || want == "" && strings.Contains(got, "probably") {
+			t.Errorf("%s = %s, want the warning %q", command, got, want)
+		}
+	}
+	sh(t, c, other, "sed -i '$d' /etc/nginx/nginx.conf")
+	awaitOutput(t, c, active, "pcs why | head -n 1", "web_server is up on "+active)
+
+	sh(t, c, active, "echo typo >>/etc/nginx/nginx.conf")
+	awaitOutput(t, c, active, "pcs plan resource restart web_server 2>&1", "web_server cannot start on "+active)
+	sh(t, c, other, "echo typo >>/etc/nginx/nginx.conf")
+	awaitOutput(t, c, active, "pcs why", obstacle)
+	if got := sh(t, c, active, "pcs node standby "+active+" 2>&1"); !strings.Contains(got, obstacle) {
+		t.Errorf("pcs node standby = %s, want a warning that %s", got, obstacle)
+	}
 }

@@ -149,6 +149,8 @@ func (r StopCluster) Run(ctx context.Context, env Env) error {
 		if err := AssumeStop(ctx, env, nodes); err != nil {
 			return err
 		}
+	} else {
+		warnAboutEvent(ctx, env, explain.NodesStop(nodes))
 	}
 	return NodeOverrides{Force: r.AllowQuorumLoss}.rollOut(ctx, env, func(e *rollout.Env) (*rollout.Plan, error) {
 		p, err := e.Stop(ctx, members, nodes, func(ctx context.Context) {

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"gpcs/internal/api"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/cibacl"
@@ -65,9 +66,14 @@ func newSimulatedCluster(t *testing.T, resources, constraints string) *simulated
 func (c *simulatedCluster) Clock() time.Time      { return time.Unix(1_790_000_000, 0) }
 func (c *simulatedCluster) Offline() bool         { return false }
 func (c *simulatedCluster) DryRun() bool          { return false }
+func (c *simulatedCluster) DryRunOnFile() bool    { return false }
 func (c *simulatedCluster) ChangeSummary() string { return fmt.Sprintf("%d writes.", c.writes) }
 
 func (c *simulatedCluster) ReadCIB(context.Context) (*cib.Document, error) { return c.doc.Copy(), nil }
+
+func (c *simulatedCluster) LocalState(context.Context) (api.State, error) {
+	return api.State{}, nil
+}
 
 func (c *simulatedCluster) Report(reports ...report.Report) {
 	for _, r := range reports {

@@ -3,6 +3,7 @@ package command
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -56,7 +57,7 @@ func (r RollingReboot) Run(ctx context.Context, env Env) error {
 		}
 	}
 	if r.Do == api.RebootStart {
-		warnAboutWaitingCommits(ctx, env, request.Nodes)
+		warnAboutReboot(ctx, env, request.Nodes)
 	}
 	if r.Review != nil {
 		if err := r.Review(plans); err != nil {
@@ -66,12 +67,13 @@ func (r RollingReboot) Run(ctx context.Context, env Env) error {
 	return env.ControlReboot(ctx, request, plans)
 }
 
-// warnAboutWaitingCommits names the databases that accept no commit while one of the nodes is down.
-func warnAboutWaitingCommits(ctx context.Context, env Env, nodes []string) {
+// warnAboutReboot names the resources that could not start again, and the databases that accept no commit while one of the nodes is down.
+func warnAboutReboot(ctx context.Context, env Env, nodes []string) {
 	now, err := observe(ctx, env)
 	if err != nil {
 		return // the request reports the error
 	}
+	warnAboutObstacles(ctx, env, now.running("").where(func(i instance) bool { return slices.Contains(nodes, i.node) }), true)
 	for _, id := range database.WaitingCommits(now.cluster, nodes) {
 		env.Report(report.NewWarning("POSTGRESQL_COMMITS_WAIT", fmt.Sprintf(
 			"Commits to '%s' wait while one of its two nodes reboots, because it has synchronous=always", id)))

@@ -69,6 +69,7 @@ func (r RestartResource) Run(ctx context.Context, env Env) error {
 	if err != nil {
 		return err
 	}
+	warnAboutObstacles(ctx, env, affected, false)
 	var stopped *snapshot
 	var stopErr error
 	isStopped := func(now *snapshot) bool {

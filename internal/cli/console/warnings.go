@@ -18,8 +18,11 @@ func (c *Call) WarnAboutChange(old, edited *cib.Document) {
 	if !c.DryRunOnFile() || c.DryRunOnPacemaker() {
 		target.Corosync, _ = c.CorosyncConf() // a remote node has no corosync.conf
 	}
-	warnings := slices.Concat(warning.AboutChange(old, edited, target), command.ResumeWarnings(old, edited, target.Now),
-		c.enabledUnitWarnings(old, edited))
+	c.adviseOnce(slices.Concat(warning.AboutChange(old, edited, target), command.ResumeWarnings(old, edited, target.Now),
+		c.enabledUnitWarnings(old, edited)))
+}
+
+func (c *Call) adviseOnce(warnings report.List) {
 	for _, w := range warnings {
 		if !slices.Contains(c.warned, w.Text) {
 			c.warned = append(c.warned, w.Text)

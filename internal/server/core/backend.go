@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"gpcs/internal/admin/authsync"
+	"gpcs/internal/admin/nodefacts"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/machine"
@@ -69,6 +70,8 @@ type Backend struct {
 	Now       func() time.Time
 	// FenceDevice is nil on a host that runs no fence devices.
 	FenceDevice FenceDevice
+	// Tested receives the result of the doctor's resource tests on this node. It may be nil.
+	Tested func(nodefacts.Node, api.Readiness)
 	// Certificate is the node's TLS certificate or its latest renewal.
 	Certificate atomic.Pointer[tls.Certificate]
 

@@ -260,7 +260,8 @@ func VisibleState(state api.State, doc, visible *cib.Document) api.State {
 		func(t api.ToleratedFailures) bool { return hidden(t.Resource) })
 	state.Warnings = slices.DeleteFunc(slices.Clone(state.Warnings), hidden)
 	state.Notices = slices.DeleteFunc(slices.Clone(state.Notices), hidden)
-	state.Incidents, state.UnacknowledgedIncidents, state.ClientTests, state.Outages, state.IsRestricted = nil, 0, nil, nil, true
+	state.Incidents, state.UnacknowledgedIncidents, state.IsRestricted = nil, 0, true
+	state.ClientTests, state.StartObstacles, state.Outages = nil, nil, nil
 	if cib.FindResource(visible, state.Timing.Resource) == nil {
 		state.Timing.Resource = ""
 	}

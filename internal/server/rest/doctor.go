@@ -107,7 +107,13 @@ func (s *Server) testResources(w http.ResponseWriter, r *http.Request, user auth
 		return err
 	}
 	var result api.Readiness
-	if err := s.readinessSlots.run(r.Context(), func() error { result = node.Readiness(r.Context(), s.Cluster, timeout); return nil }); err != nil {
+	err = s.readinessSlots.run(r.Context(), func() error {
+		if result = node.Readiness(r.Context(), s.Cluster, timeout); s.Tested != nil {
+			s.Tested(node, result)
+		}
+		return nil
+	})
+	if err != nil {
 		return err
 	}
 	if len(result.Problems) > 0 && node.CIB != nil { // an agent can print the secrets of another resource

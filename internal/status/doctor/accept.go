@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/status/finding"
@@ -107,4 +108,12 @@ func acceptancesOf(f finding.Finding) string {
 		list = append(list, Acceptance{f.Code, object}.String())
 	}
 	return shellWord(strings.Join(list, ","))
+}
+
+// IsAccepted reports whether the administrator has accepted the finding that corresponds to o.
+func IsAccepted(doc *cib.Document, o api.StartObstacle) bool {
+	all := readAcceptances(doc)
+	codes := map[string][]finding.Code{api.ProblemInvalid: {finding.ValidationFailed}, api.ProblemUnit: {finding.UnitUnusable},
+		api.ProblemProgram: {finding.ProgramMissing, finding.AgentMissing}}
+	return slices.ContainsFunc(codes[o.Kind], func(code finding.Code) bool { return all[Acceptance{code, o.Resource}.Key()] != "" })
 }

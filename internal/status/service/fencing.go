@@ -12,7 +12,7 @@ import (
 
 // fencingObstacle returns a clause that says why the fencing of an unclean node is expected to fail, or "".
 func (j *judge) fencingObstacle(target *model.Node) string {
-	obstacle, isKnown := j.obstacles[target.Name]
+	obstacle, isKnown := j.fencingObstacles[target.Name]
 	if isKnown || target.Kind != model.Member && target.Kind != model.RemoteNode {
 		return obstacle
 	}
@@ -23,8 +23,8 @@ func (j *judge) fencingObstacle(target *model.Node) string {
 		}
 	}
 	readiness := fence.ReadinessOf(j.CIB, members, []string{target.Name}, withoutOutdatedPasses(j.CIB, j.FenceTests), j.Now.Unix())
-	j.obstacles[target.Name] = explain.FencingObstacle(readiness[0])
-	return j.obstacles[target.Name]
+	j.fencingObstacles[target.Name] = explain.FencingObstacle(readiness[0])
+	return j.fencingObstacles[target.Name]
 }
 
 // awaitingFencing returns the verdict on a service that cannot be recovered before the unclean node n has been fenced.

@@ -1,7 +1,6 @@
 package service
 
 import (
-	"cmp"
 	"slices"
 
 	"gpcs/internal/agent/postgresql"
@@ -9,7 +8,6 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/cause"
 	"gpcs/internal/cib/model"
-	"gpcs/internal/cib/trait"
 	"gpcs/internal/fence"
 	"gpcs/internal/status/explain"
 	"gpcs/internal/status/replication"
@@ -33,13 +31,6 @@ type loss struct {
 	losesQuorum bool
 	unfenceable fence.TargetReadiness // set only if the fencing would fail
 	outcome     func() *outcome       // runs the simulation on its first call; returns nil if that fails
-}
-
-// outcome is the state in which the cluster settles after a loss.
-type outcome struct {
-	parts      []part
-	positions  map[string]int
-	assessment func() *explain.Assessment
 }
 
 func newRiskAnalysis(j *judge) *riskAnalysis {
@@ -117,7 +108,13 @@ func (a *riskAnalysis) effect(l *loss, parts []part) (verdict, bool) {
 	if a.isTooLarge || len(l.node.Active) == 0 {
 		return verdict{}, false
 	}
-	return l.placementRisk(parts)
+	after := l.outcome()
+	if after == nil {
+		return newVerdict(api.ServiceAtRisk, false, "the loss of %s cannot be simulated", name).withRemedy("run 'pcs doctor'"), true
+	}
+	v, isRisk := after.risk(parts, name, a.obstacles().watched())
+	v.reason = "if " + name + " is lost, " + v.reason
+	return v, isRisk
 }
 
 func (a *riskAnalysis) quorumRisk(l *loss) verdict {
@@ -162,46 +159,12 @@ func (a *riskAnalysis) databaseRisk(db *replication.Database) (verdict, bool) {
 	isBroken := func(i replication.Instance) bool {
 		return i.State == replication.Failed || i.State == postgresql.Stuck || a.isLost(a.c.Node(i.Node))
 	}
-	needsRepair := func(p replication.Problem) bool {
+	isDamage := func(p replication.Problem) bool {
 		return slices.Contains([]replication.ProblemKind{replication.DamagedRecord, replication.ReplicaStuck, replication.ReplicaUnready}, p.Kind)
 	}
-	v := newVerdict(api.ServiceAtRisk, slices.ContainsFunc(db.Instances, isBroken) || slices.ContainsFunc(db.Problems, needsRepair), "%s", db.Summary)
+	v := newVerdict(api.ServiceAtRisk, slices.ContainsFunc(db.Instances, isBroken) || slices.ContainsFunc(db.Problems, isDamage), "%s", db.Summary)
 	v.isRecovering = hasRejoiningStandby(db)
 	return v.withRemedy("run 'pcs postgresql status " + db.ID + "'"), true
-}
-
-// placementRisk returns the risk that a part would run nowhere after the loss, and whether there is one.
-func (l *loss) placementRisk(parts []part) (verdict, bool) {
-	after := l.outcome()
-	if after == nil {
-		return newVerdict(api.ServiceAtRisk, false, "the loss of %s cannot be simulated", l.node.Name).withRemedy("run 'pcs doctor'"), true
-	}
-	var missing []part
-	for _, p := range parts {
-		moved := after.parts[after.positions[p.id]]
-		if check, node := moved.failingCheck(); check != "" {
-			return newVerdict(api.ServiceAtRisk, true, "if %s is lost, %s moves to %s, where the check %s fails", l.node.Name, p.id, node, check), true
-		}
-		if moved.servingNodes() == nil {
-			missing = append(missing, moved)
-		}
-	}
-	if missing == nil {
-		return verdict{}, false
-	}
-	v := newVerdict(api.ServiceAtRisk, false, "if %s is lost, no node can take over %s", l.node.Name, missing[0].id)
-	if assessment := after.assessment(); assessment != nil {
-		for i, p := range missing {
-			if causes := explain.WithoutNode(assessment.Causes(p.id), l.node.Name); len(causes) > 0 && (i == 0 || isDirect(causes)) {
-				v = newVerdict(api.ServiceAtRisk, explain.RootCause(causes).Kind.IsFault(), "if %s is lost, no node can take over %s: %s",
-					l.node.Name, p.id, describeCauses(causes)).withRemedy(api.DefaultRemedy(p.id))
-				if isDirect(causes) {
-					break
-				}
-			}
-		}
-	}
-	return v, true
 }
 
 // simulate returns the outcome of a loss whose fencing succeeds, or nil.
@@ -215,25 +178,5 @@ func (a *riskAnalysis) simulate(l *loss) *outcome {
 	if l.losesQuorum {
 		explain.Quorum(false)(doc, a.Now)
 	}
-	a.electReplicas(doc)
-	forecast, err := explain.Settle(doc, a.Now.Unix())
-	if err != nil {
-		return nil
-	}
-	o := &outcome{assessment: lazyAssessment(doc, a.Now)}
-	o.parts, o.positions = partsOf(forecast.End)
-	return o
-}
-
-// electReplicas simulates the agents whose replicas get a promotion score only once the primary is gone.
-func (a *riskAnalysis) electReplicas(doc *cib.Document) {
-	for _, n := range a.c.Nodes {
-		for _, r := range n.Active {
-			db := cmp.Or(replication.Find(a.databases, r.ConfiguredID()), &replication.Database{})
-			canTakeOver := slices.ContainsFunc(db.Instances, func(i replication.Instance) bool { return i.Node == n.Name && i.CanTakeOver })
-			if score, _ := r.PromotionScoreOn(n); score <= 0 && (canTakeOver || r.Has(trait.Elects)) {
-				explain.NodeAttribute(n.Name, "master-"+r.ConfiguredID(), "1")(doc, a.Now)
-			}
-		}
-	}
+	return a.settle(doc)
 }

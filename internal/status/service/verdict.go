@@ -20,10 +20,11 @@ type Cluster struct {
 	CIB *cib.Document
 	Now time.Time
 	// Tally holds the votes. Witness is the host of the quorum device, or "" if there is none.
-	Tally       *explain.Tally
-	Witness     string
-	FenceTests  []fence.DeviceTests
-	ClientTests []api.ClientTest
+	Tally          *explain.Tally
+	Witness        string
+	FenceTests     []fence.DeviceTests
+	ClientTests    []api.ClientTest
+	StartObstacles []api.StartObstacle
 	// Outages holds what the open incidents know. The CIB forgets a failure when it expires, and a node forgets its tests when it restarts.
 	Outages []api.IncidentService
 }
@@ -39,7 +40,7 @@ func assess(in Cluster, includesRisks bool) ([]api.ServiceVerdict, error) {
 	if err != nil {
 		return nil, err
 	}
-	j := &judge{Cluster: in, obstacles: map[string]string{}, c: c, databases: replication.Read(c),
+	j := &judge{Cluster: in, fencingObstacles: map[string]string{}, c: c, databases: replication.Read(c),
 		assessment: lazyAssessment(in.CIB, in.Now)}
 	risks := lazy(func() *riskAnalysis { return newRiskAnalysis(j) })
 	services := []api.ServiceVerdict{}
@@ -81,10 +82,10 @@ func (v verdict) withRemedy(text string) verdict {
 // judge decides the verdicts for one state of the cluster.
 type judge struct {
 	Cluster
-	c          *model.Cluster
-	databases  []replication.Database
-	assessment func() *explain.Assessment
-	obstacles  map[string]string // caches why each unclean node cannot be fenced
+	c                *model.Cluster
+	databases        []replication.Database
+	assessment       func() *explain.Assessment
+	fencingObstacles map[string]string // caches why each unclean node cannot be fenced
 }
 
 // describe returns a service without its verdict.

@@ -1,5 +1,6 @@
-// Package clienttest uses services as their clients do, and shares the results with the other members. The results only inform
-// the verdict of package service. They never reach the CIB, so they cannot cause a recovery or a run of the scheduler.
+// Package clienttest uses services as their clients do, and shares the results with the other members, together with this node's start
+// obstacles. Both only inform the verdict of package service. They never reach the CIB, so they cannot cause a recovery or a run of the
+// scheduler.
 package clienttest
 
 import (
@@ -43,7 +44,8 @@ type Options struct {
 type report struct {
 	Results []api.ClientTest `json:"results,omitempty"`
 	// Passed holds the keys of the tests that have passed on any node. It lets a node that takes over a test judge a failure.
-	Passed []string `json:"passed,omitempty"`
+	Passed    []string            `json:"passed,omitempty"`
+	Obstacles []api.StartObstacle `json:"obstacles,omitempty"`
 }
 
 func keyOf(t service.Test) string { return t.Service + " " + t.PublicTarget() }
@@ -57,16 +59,20 @@ type Tester struct {
 	runs     map[string]*run // by key
 	sent     report
 	informed controller.Audience
+	wake     chan struct{}
 
-	mu     sync.Mutex // guards the following
-	passed map[string]bool
-	own    []api.ClientTest
-	byPeer map[uint32][]api.ClientTest
+	mu        sync.Mutex // guards the following
+	passed    map[string]bool
+	own       []api.ClientTest
+	obstacles []api.StartObstacle
+	isUnsent  bool // obstacles has been set since the last report
+	byPeer    map[uint32]report
 }
 
 // New returns a tester without results.
 func New(opts Options) *Tester {
-	return &Tester{opts: opts, informed: controller.Audience{}, passed: map[string]bool{}, byPeer: map[uint32][]api.ClientTest{}}
+	return &Tester{opts: opts, informed: controller.Audience{}, passed: map[string]bool{}, byPeer: map[uint32]report{},
+		wake: make(chan struct{}, 1)}
 }
 
 // Run runs the tests until ctx ends.
@@ -81,6 +87,7 @@ func (t *Tester) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-time.After(delay):
+		case <-t.wake:
 		}
 	}
 }
@@ -126,13 +133,15 @@ func (t *Tester) step(ctx context.Context, tests []service.Test) (delay time.Dur
 func (t *Tester) share(ctx context.Context) {
 	state := t.opts.Cluster.CachedState()
 	t.mu.Lock()
-	current := report{Results: t.own, Passed: slices.Sorted(maps.Keys(t.passed))}
+	current := report{Results: t.own, Passed: slices.Sorted(maps.Keys(t.passed)), Obstacles: t.obstacles}
+	isUnsent := t.isUnsent
+	t.isUnsent = false
 	t.mu.Unlock()
 	recipients := t.informed.NewRecipients(t.opts.View(state))
-	if !slices.Equal(current.Results, t.sent.Results) || !slices.Equal(current.Passed, t.sent.Passed) {
+	if !slices.Equal(current.Results, t.sent.Results) || !slices.Equal(current.Passed, t.sent.Passed) || isUnsent {
 		t.logChanges(current.Results)
 		t.sent, recipients = current, state.OnlinePeers()
-	} else if !t.plan.mayHaveTests {
+	} else if !t.plan.mayHaveTests && current.Obstacles == nil {
 		return
 	}
 	for _, id := range recipients {
@@ -162,7 +171,7 @@ func (t *Tester) HandleMessage(from uint32, payload []byte) {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.byPeer[from] = r.Results
+	t.byPeer[from] = r
 	for _, key := range r.Passed {
 		t.passed[key] = true
 	}
@@ -175,7 +184,30 @@ func (t *Tester) Results() []api.ClientTest {
 	defer t.mu.Unlock()
 	results := slices.Clone(t.own)
 	for _, id := range peers {
-		results = append(results, t.byPeer[id]...)
+		results = append(results, t.byPeer[id].Results...)
 	}
 	return results
+}
+
+// SetObstacles replaces this node's start obstacles. The caller must not change the list afterwards.
+func (t *Tester) SetObstacles(list []api.StartObstacle) {
+	t.mu.Lock()
+	t.obstacles, t.isUnsent = list, true
+	t.mu.Unlock()
+	select {
+	case t.wake <- struct{}{}:
+	default:
+	}
+}
+
+// Obstacles returns the start obstacles of this node and of the other members.
+func (t *Tester) Obstacles() []api.StartObstacle {
+	peers := t.opts.Cluster.CachedState().OnlinePeers()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	list := slices.Clone(t.obstacles)
+	for _, id := range peers {
+		list = append(list, t.byPeer[id].Obstacles...)
+	}
+	return list
 }

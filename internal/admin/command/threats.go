@@ -1,0 +1,56 @@
+package command
+
+import (
+	"context"
+	"slices"
+
+	"gpcs/internal/api"
+	"gpcs/internal/base/report"
+	"gpcs/internal/cib"
+	"gpcs/internal/status/explain"
+	"gpcs/internal/status/service"
+)
+
+const codeOutageLikely = "OUTAGE_LIKELY"
+
+// ThreatWarnings warns about each working service that a known fault would take down after a change from before to after.
+func ThreatWarnings(ctx context.Context, env Env, before, after *cib.Document) (warnings report.List) {
+	if !service.CanHaveThreats(before) {
+		return nil
+	}
+	for _, f := range service.Threats(service.Cluster{CIB: before, Now: env.Clock(), StartObstacles: knownObstacles(ctx, env)}, after) {
+		warnings = append(warnings, report.NewWarning(codeOutageLikely, f.Statement()+". To fix that, "+f.Fix).With(report.Payload{"service": f.Resource}))
+	}
+	return warnings
+}
+
+func knownObstacles(ctx context.Context, env Env) []api.StartObstacle {
+	if env.DryRunOnFile() {
+		return nil
+	}
+	state, _ := env.LocalState(ctx) // a warning must not make a command fail
+	return state.StartObstacles
+}
+
+// warnAboutEvent warns about the services that a known fault would take down after an event. A plan warns when it simulates the event.
+func warnAboutEvent(ctx context.Context, env Env, event explain.Event) {
+	if env.DryRun() {
+		return
+	}
+	if before, err := env.LiveCIB(ctx); err == nil && service.CanHaveThreats(before) { // otherwise cluster services do not run here
+		after := before.Copy()
+		event(after, env.Clock())
+		env.Advise(ThreatWarnings(ctx, env, before, after)...)
+	}
+}
+
+// warnAboutObstacles warns about each of the running instances that could not start again. If mayMove is true, that includes the
+// starts on other nodes.
+func warnAboutObstacles(ctx context.Context, env Env, running instances, mayMove bool) {
+	for _, o := range service.Obstacles(knownObstacles(ctx, env)) {
+		if slices.ContainsFunc(running, func(i instance) bool { return i.primitive == o.Resource && (mayMove || i.node == o.Node) }) {
+			env.Advise(report.NewWarning(codeOutageLikely, "This will probably cause an outage: "+service.DescribeObstacle(o)+
+				". To fix that, "+service.ObstacleRemedy(o)).With(report.Payload{"resource_id": o.Resource, "node": o.Node}))
+		}
+	}
+}

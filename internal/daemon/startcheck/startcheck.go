@@ -1,0 +1,230 @@
+// Package startcheck knows which resources could not start on this node. It remembers what "pcs doctor" has found, and repeats the test
+// of a web server by itself. The results only inform verdicts and warnings.
+//
+// Pacemaker never runs validate-all unasked. Doing so assumes that the action is harmless at any time. That holds for the agent of nginx,
+// which runs "nginx -t", and for that of Apache, which validates before every action anyway. No other agent is run in the background.
+package startcheck
+
+import (
+	"context"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"gpcs/internal/admin/nodefacts"
+	"gpcs/internal/api"
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/model"
+	"gpcs/internal/status/doctor"
+	"gpcs/internal/status/service"
+)
+
+const (
+	// interval is the time between two looks at the files. idleInterval replaces it while nothing is watched or remembered.
+	interval     = 2 * time.Second
+	idleInterval = 10 * time.Second
+	// A test is repeated after one of these times even if no watched file has changed, because a configuration can name other files.
+	retestFailing = 20 * time.Second
+	retestPassing = 10 * time.Minute
+	// minPause limits the tests of a resource whose files keep changing.
+	minPause = 5 * time.Second
+	// maxAge is how long a result of the doctor is remembered.
+	maxAge = 24 * time.Hour
+	// planningShare limits the time spent on reading a large CIB that keeps changing, to one part in this many.
+	planningShare = 100
+)
+
+// Options configures a Watcher.
+type Options struct {
+	Log      *slog.Logger
+	Node     nodefacts.Node // without a CIB
+	Cluster  nodefacts.Cluster
+	Document func() *cib.Document // returns nil before the node has a CIB
+	// Publish receives all obstacles of this node whenever they change, and after each run of the doctor.
+	Publish func([]api.StartObstacle)
+}
+
+// result is the outcome of the last test of a resource.
+type result struct {
+	obstacle     api.StartObstacle // the zero value if the test has passed
+	isIncomplete bool              // the agent has not answered, so obstacle is from an earlier test
+	inputs       string
+	fingerprint  uint64
+	at           time.Time
+}
+
+func (r result) isFailure() bool { return r.obstacle.Resource != "" }
+
+// Watcher holds the results for one run of cluster services.
+type Watcher struct {
+	opts Options
+
+	// Only step uses these fields.
+	plan       plan
+	nextPlanAt time.Time
+	config     cib.Version // without num_updates
+	hasServers bool
+
+	mu        sync.Mutex // guards the following
+	results   map[string]result
+	published []api.StartObstacle
+}
+
+// New returns a watcher without results.
+func New(opts Options) *Watcher { return &Watcher{opts: opts, results: map[string]result{}} }
+
+// plan holds what the watcher needs from one CIB.
+type plan struct {
+	nodefacts.StartPlan
+	source  *cib.Document
+	doc     *cib.Document // a copy of source
+	watched []string
+}
+
+func newPlan(node nodefacts.Node, source *cib.Document) (plan, error) {
+	node.CIB, node.Now = source.Copy(), time.Now()
+	c, err := model.Unpack(node.CIB, node.Now.Unix())
+	if err != nil {
+		return plan{}, err
+	}
+	return plan{StartPlan: node.PlanStartTests(c), source: source, doc: node.CIB, watched: service.Watched(c, node.CIB)}, nil
+}
+
+// Run watches until ctx ends.
+func (w *Watcher) Run(ctx context.Context) error {
+	for delay := interval; ; {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(delay):
+		}
+		next := make(chan time.Duration, 1)
+		go func() { next <- w.step(ctx) }() // a file system that hangs must not delay a shutdown
+		select {
+		case <-ctx.Done():
+			return nil
+		case delay = <-next:
+		}
+	}
+}
+
+// step runs the tests that are due, and returns the time until its next call.
+func (w *Watcher) step(ctx context.Context) time.Duration {
+	doc := w.opts.Document()
+	if doc == nil || !w.hasWork(doc) {
+		return idleInterval
+	}
+	if began := time.Now(); doc != w.plan.source {
+		if began.Before(w.nextPlanAt) {
+			return interval
+		}
+		p, err := newPlan(w.opts.Node, doc)
+		if w.nextPlanAt = began.Add(planningShare * time.Since(began)); err != nil {
+			return idleInterval // the scheduler reports the error
+		}
+		w.plan = p
+	}
+	for _, id := range w.plan.watched {
+		w.retest(ctx, id)
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	maps.DeleteFunc(w.results, func(id string, r result) bool {
+		return !slices.Contains(w.plan.watched, id) && (!r.isFailure() || r.inputs != w.plan.Inputs(id) || time.Since(r.at) > maxAge)
+	})
+	if list := w.obstacles(w.plan); !slices.Equal(list, w.published) {
+		w.publish(list)
+	}
+	return interval
+}
+
+// hasWork is a quick check of whether anything may be watched, or is remembered.
+func (w *Watcher) hasWork(doc *cib.Document) bool {
+	v := doc.Version()
+	if v = (cib.Version{AdminEpoch: v.AdminEpoch, Epoch: v.Epoch}); v != w.config {
+		w.config, w.hasServers = v, service.MayWatch(doc.Copy())
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.hasServers || len(w.results) > 0
+}
+
+// retest tests a watched resource if that is due. The last result stands until a test is complete.
+func (w *Watcher) retest(ctx context.Context, id string) {
+	current := result{inputs: w.plan.Inputs(id), fingerprint: w.plan.Fingerprint(id), at: time.Now()}
+	w.mu.Lock()
+	last, period := w.results[id], retestPassing
+	w.mu.Unlock()
+	if last.isFailure() || last.isIncomplete {
+		period = retestFailing
+	}
+	if last.inputs != current.inputs || last.fingerprint != current.fingerprint {
+		period = minPause
+	}
+	if current.at.Sub(last.at) < period {
+		return
+	}
+	tested, isIdle := w.plan.Validate(ctx, w.opts.Cluster, id)
+	if !isIdle || ctx.Err() != nil {
+		return
+	}
+	if current.obstacle, current.isIncomplete = last.obstacle, len(tested.Skipped) > 0; !current.isIncomplete {
+		current.obstacle = obstacleOf(w.plan.Obstacles(tested), id)
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.results[id] = current
+}
+
+func obstacleOf(list []api.StartObstacle, id string) api.StartObstacle {
+	if at := slices.IndexFunc(list, func(o api.StartObstacle) bool { return o.Resource == id }); at >= 0 {
+		return list[at]
+	}
+	return api.StartObstacle{}
+}
+
+// Remember replaces the results with those of the doctor, which has tested node.
+func (w *Watcher) Remember(node nodefacts.Node, tested api.Readiness) {
+	if node.CIB == nil {
+		return
+	}
+	p, err := newPlan(node, node.CIB)
+	if err != nil {
+		return // the doctor reports the error
+	}
+	found := p.Obstacles(tested)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	maps.DeleteFunc(w.results, func(id string, r result) bool {
+		mayBeUntested := len(tested.Skipped) > 0 && r.obstacle.Kind == api.ProblemInvalid && !slices.Contains(tested.Valid, id)
+		return r.isFailure() && !mayBeUntested
+	})
+	for _, o := range found {
+		w.results[o.Resource] = result{obstacle: o, inputs: p.Inputs(o.Resource), at: time.Now()}
+	}
+	w.publish(w.obstacles(p)) // even without a change, because a peer may have a list from before this node's restart
+}
+
+// obstacles returns the obstacles that the administrator has not accepted. The caller holds w.mu.
+func (w *Watcher) obstacles(p plan) (list []api.StartObstacle) {
+	for _, id := range slices.Sorted(maps.Keys(w.results)) {
+		if r := w.results[id]; r.isFailure() && !doctor.IsAccepted(p.doc, r.obstacle) {
+			r.obstacle.IsWatched = slices.Contains(p.watched, id)
+			list = append(list, r.obstacle)
+		}
+	}
+	return list
+}
+
+// publish passes the obstacles on, and logs the new ones. The caller holds w.mu.
+func (w *Watcher) publish(list []api.StartObstacle) {
+	for _, o := range list {
+		if o.IsWatched && obstacleOf(w.published, o.Resource).Resource == "" {
+			w.opts.Log.Warn("resource could not start on this node; run 'pcs doctor'", "resource", o.Resource, "kind", o.Kind)
+		}
+	}
+	w.published = list
+	w.opts.Publish(list)
+}

@@ -1,0 +1,84 @@
+package service
+
+import (
+	"fmt"
+	"slices"
+
+	"gpcs/internal/api"
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/trait"
+)
+
+// obstacles lists the reasons why resources would fail to start.
+type obstacles []api.StartObstacle
+
+func (in Cluster) obstacles() obstacles { return Obstacles(in.StartObstacles) }
+
+// Obstacles returns those of list that would make a start fail. If an agent also gives a generic error where its resource runs, then its
+// validation is stricter than its service.
+func Obstacles(list []api.StartObstacle) []api.StartObstacle {
+	return slices.DeleteFunc(slices.Clone(list), func(o api.StartObstacle) bool {
+		return o.IsGeneric && slices.ContainsFunc(list, func(other api.StartObstacle) bool {
+			return other.Resource == o.Resource && other.IsGeneric && other.IsActive
+		})
+	})
+}
+
+// watched returns the obstacles that end by themselves after a repair. Only those may change a verdict.
+func (list obstacles) watched() obstacles {
+	return slices.DeleteFunc(slices.Clone(list), func(o api.StartObstacle) bool { return !o.IsWatched })
+}
+
+func (list obstacles) find(resource, node string) (api.StartObstacle, bool) {
+	if at := slices.IndexFunc(list, func(o api.StartObstacle) bool { return o.Resource == resource && o.Node == node }); at >= 0 {
+		return list[at], true
+	}
+	return api.StartObstacle{}, false
+}
+
+var obstacleReasons = map[string]string{
+	api.ProblemInvalid: "its agent rejects its configuration there",
+	api.ProblemProgram: "its software is missing there",
+	api.ProblemUnit:    "systemd cannot load its unit there",
+}
+
+// DescribeObstacle returns o as a clause.
+func DescribeObstacle(o api.StartObstacle) string {
+	text := fmt.Sprintf("%s cannot start on %s", o.Resource, o.Node)
+	if reason, isKnown := obstacleReasons[o.Kind]; isKnown {
+		text += ", because " + reason
+	}
+	if !o.IsWatched {
+		text += " (as of the last run of 'pcs doctor')"
+	}
+	return text
+}
+
+// ObstacleRemedy returns the advice for o.
+func ObstacleRemedy(o api.StartObstacle) string {
+	return fmt.Sprintf("run 'pcs doctor' to see the error, and correct it on %s", o.Node)
+}
+
+// Watched returns the IDs of the resources whose configuration each node tests by itself: the web servers of the services whose
+// client test is not turned off.
+func Watched(c *model.Cluster, doc *cib.Document) (ids []string) {
+	for _, d := range define(c) {
+		for _, p := range d.parts {
+			if p.has(trait.WebServer) && d.testSetting(doc, c.Now) != option.ClientTestNone {
+				ids = append(ids, p.id)
+			}
+		}
+	}
+	return ids
+}
+
+// MayWatch is a quick check of the configuration. If it returns false, Watched returns nothing.
+func MayWatch(doc *cib.Document) bool {
+	read := option.NewReader(doc)
+	return MayHaveTests(doc) && slices.ContainsFunc(cib.AllPrimitives(doc), func(p *cib.Element) bool {
+		merged, _ := read.Primitive(p)
+		return cib.AgentOf(merged).Has(trait.WebServer)
+	})
+}

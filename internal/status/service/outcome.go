@@ -1,0 +1,108 @@
+package service
+
+import (
+	"cmp"
+	"slices"
+
+	"gpcs/internal/api"
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/graph"
+	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/trait"
+	"gpcs/internal/status/explain"
+	"gpcs/internal/status/replication"
+)
+
+// outcome is the state in which the cluster settles after the loss of a node or a change.
+type outcome struct {
+	forecast   *explain.Forecast
+	parts      []part
+	positions  map[string]int
+	assessment func() *explain.Assessment
+}
+
+// settle returns the outcome of doc, or nil if the simulation fails. It changes doc.
+func (j *judge) settle(doc *cib.Document) *outcome {
+	j.electReplicas(doc)
+	forecast, err := explain.Settle(doc, j.Now.Unix())
+	if err != nil {
+		return nil
+	}
+	o := &outcome{forecast: forecast, assessment: lazyAssessment(doc, j.Now)}
+	o.parts, o.positions = partsOf(forecast.End)
+	return o
+}
+
+// electReplicas simulates the agents whose replicas get a promotion score only once the primary is gone.
+func (j *judge) electReplicas(doc *cib.Document) {
+	for _, n := range j.c.Nodes {
+		for _, r := range n.Active {
+			db := cmp.Or(replication.Find(j.databases, r.ConfiguredID()), &replication.Database{})
+			canTakeOver := slices.ContainsFunc(db.Instances, func(i replication.Instance) bool { return i.Node == n.Name && i.CanTakeOver })
+			if score, _ := r.PromotionScoreOn(n); score <= 0 && (canTakeOver || r.Has(trait.Elects)) {
+				explain.NodeAttribute(n.Name, "master-"+r.ConfiguredID(), "1")(doc, j.Now)
+			}
+		}
+	}
+}
+
+// risk returns why one of parts would not serve clients in o, and whether there is a reason. It omits the causes that concern the
+// node lost, which may be empty.
+func (o *outcome) risk(parts []part, lost string, known obstacles) (verdict, bool) {
+	var missing []part
+	for _, p := range parts {
+		moved := o.parts[o.positions[p.id]]
+		if check, node := moved.failingCheck(); check != "" {
+			return newVerdict(api.ServiceAtRisk, true, "%s moves to %s, where the check %s fails", p.id, node, check), true
+		}
+		if obstacle, exists := o.obstructedStart(moved, known); exists {
+			return newVerdict(api.ServiceAtRisk, true, "%s", DescribeObstacle(obstacle)).withRemedy(ObstacleRemedy(obstacle)), true
+		}
+		if moved.servingNodes() == nil {
+			missing = append(missing, moved)
+		}
+	}
+	if missing == nil {
+		return verdict{}, false
+	}
+	v := newVerdict(api.ServiceAtRisk, false, "no node can take over %s", missing[0].id)
+	if assessment := o.assessment(); assessment != nil {
+		for i, p := range missing {
+			causes := assessment.Causes(p.id)
+			if lost != "" {
+				causes = explain.WithoutNode(causes, lost)
+			}
+			if len(causes) > 0 && (i == 0 || isDirect(causes)) {
+				v = newVerdict(api.ServiceAtRisk, slices.ContainsFunc(causes, needsRepair), "no node can take over %s: %s", p.id, describeCauses(causes)).
+					withRemedy(api.DefaultRemedy(p.id))
+				if isDirect(causes) {
+					break
+				}
+			}
+		}
+	}
+	return v, true
+}
+
+func needsRepair(c explain.Cause) bool { return explain.RootCause([]explain.Cause{c}).Kind.IsFault() }
+
+// obstructedStart returns an obstacle that the part meets on its way to o, and whether there is one. The failure of one more instance
+// of a clone does not count while another instance serves.
+func (o *outcome) obstructedStart(p part, known obstacles) (found api.StartObstacle, exists bool) {
+	for _, node := range p.servingNodes() {
+		obstacle, isObstructed := known.find(p.id, node)
+		if !isObstructed || !o.starts(p.id, node) {
+			return api.StartObstacle{}, false
+		}
+		found, exists = cmp.Or(found, obstacle), true
+	}
+	return found, exists
+}
+
+// starts reports whether the cluster starts a resource on a node on its way to o.
+func (o *outcome) starts(id, node string) bool {
+	return slices.ContainsFunc(o.forecast.Actions, func(a *graph.Action) bool {
+		return a.Operation == ophistory.Start && a.Node == node && a.Rsc != nil && model.BaseName(a.Rsc.ID) == id
+	})
+}
