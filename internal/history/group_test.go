@@ -248,6 +248,16 @@ func TestEventGroups_Scenarios(t *testing.T) {
 			p.result(2, "db", "stop", 0, 100, 0)
 			return p
 		}},
+		{"causes are missing shortly after an unrelated change", func(t *testing.T) *fakeCluster {
+			p := start(t, "db")
+			p.edit("ann", "pcs resource update web description=1", "", modify(`<resources><primitive id="web" description="1"/></resources>`))
+			p.at("09:00:05").decide("", []string{"t5b1e.99.1"}, "Move db node1 node2")
+			p.result(1, "db", "stop", 0, 100, 0)
+			p.result(2, "db", "start", 0, 100, 0)
+			p.at("09:00:10").number++
+			p.result(2, "db", "stop", 0, 100, 0)
+			return p
+		}},
 		{"the only node left has no quorum", func(t *testing.T) *fakeCluster {
 			p := start(t, "db")
 			v := p.members(1000, 1)

@@ -168,7 +168,7 @@ func (t *lineage) guess(i int) int {
 			return first
 		}
 		t.orphans[r.Cause[0]] = i
-		return t.recentCause(i, (*Record).mayCauseTransition)
+		return t.recentCause(i, func(c *Record) bool { return c.mayCauseAction(r) })
 	case r.Kind == Action && r.Result != nil && r.Disconnected: // the user may have fenced the node
 		return t.recentCause(i, func(c *Record) bool { return c.changesMembership(r.Resource) })
 	case r.Kind == Transition:
@@ -191,7 +191,7 @@ func (t *lineage) guess(i int) int {
 	case r.Kind == Fencing:
 		return t.guessFencing(i)
 	case r.Kind == Change && !r.byUser():
-		return t.recentCause(i, (*Record).mayCauseTransition)
+		return t.recentCause(i, func(c *Record) bool { return c.Kind == Fencing || c.Kind == View && (r.View == "" || c.ID == r.View) })
 	case r.isUserAction():
 		return t.firstRecordOfCommand(i)
 	}
@@ -203,8 +203,10 @@ func (t *lineage) guessTransition(i int) int {
 	switch r := &t.list[i]; {
 	case slices.ContainsFunc(r.Cause, func(id string) bool { at := t.known.find(id, r); return at >= 0 && t.list[at].cameWithMerge(r) }):
 		return t.causeWithin(commandGapMS, i, func(c *Record) bool { return c.ID == r.View })
-	case r.Trigger == "" || r.TriggerKind.isConsequence():
-		return t.recentCause(i, (*Record).mayCauseTransition)
+	case r.TriggerKind == TriggerElection:
+		return t.causeWithin(commandGapMS, i, func(c *Record) bool { return c.Kind == View && (r.View == "" || c.ID == r.View) })
+	case r.TriggerKind == TriggerFailure:
+		return t.recentCause(i, (*Record).changesFailCount)
 	case r.TriggerKind == TriggerShutdown:
 		return t.recentCause(i, func(c *Record) bool { return c.stops(r.TriggerNode) })
 	case r.TriggerKind == TriggerNodeState:
@@ -324,19 +326,22 @@ func (t *lineage) causeWithin(ms int64, i int, match func(*Record) bool) int {
 	return -1
 }
 
-// mayCauseTransition reports whether the event r can trigger a transition.
-func (r *Record) mayCauseTransition() bool {
+// mayCauseAction reports whether the event r concerns the resource of an action, or the view in which it ran.
+func (r *Record) mayCauseAction(action *Record) bool {
 	switch r.Kind {
-	case View, Fencing:
-		return true
+	case View:
+		return action.View == "" || r.ID == action.View
+	case Fencing:
+		return action.View == "" || r.View == action.View
 	case Change:
-		return r.byUser() && !r.IsRecovered()
-	case Command:
-		return r.Client == cleanupClient || len(r.Stops)+len(r.Starts) > 0
-	case Action:
-		return !r.OK && r.Operation != ophistory.Notify
+		return r.byUser() && !r.IsRecovered() && r.Touches(baseID(action.Resource))
 	}
-	return false
+	return r.stops(action.Node) || r.changesFailCount() && r.Touches(baseID(action.Resource))
+}
+
+// changesFailCount reports whether r is a failed action or a cleanup.
+func (r *Record) changesFailCount() bool {
+	return r.Kind == Command && r.Client == cleanupClient || r.Kind == Action && !r.OK && r.Operation != ophistory.Notify
 }
 
 func (r *Record) leadsToFencing(node string) bool {

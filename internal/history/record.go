@@ -149,9 +149,6 @@ const (
 	TriggerPromotionScore TriggerKind = "promotion-score" // an agent changed a promotion score
 )
 
-// isConsequence reports whether the trigger results from an earlier event: a new view or a failed action.
-func (k TriggerKind) isConsequence() bool { return k == TriggerElection || k == TriggerFailure }
-
 // Move is the scheduler's decision for one resource or node.
 type Move struct {
 	Resource string `json:"resource"`
