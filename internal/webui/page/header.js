@@ -87,6 +87,7 @@ export function header(screens) {
             `${live.streamError ? "" : "to "}${state.node}`,
             "connection",
           ),
+      outageCount(),
       alarmCount(),
     );
   }
@@ -167,6 +168,19 @@ function urlOnNode({ name, address }) {
   const url = new URL(location.href);
   url.hostname = host.includes(":") ? `[${host}]` : host;
   return url;
+}
+
+// outageCount returns a link to the overview with the number of services that a fault keeps down, or false if there are none.
+function outageCount() {
+  const count = live.snapshot.services?.filter((s) => s.state === "down" && s.fault).length ?? 0;
+  return (
+    count > 0 &&
+    h(
+      "a",
+      { class: "indicator alarm-count", "data-state": "bad", href: "#/" },
+      h("b", {}, count === 1 ? "1 service down" : `${count} services down`),
+    )
+  );
 }
 
 // alarmCount returns a link to the overview with the number of alarms, or false if there are none.

@@ -20,6 +20,7 @@ import {
 } from "./resource-config.js";
 import { card } from "./resource-forms.js";
 import { replicationCard } from "./replication.js";
+import { needsAttention, serviceNotice } from "./services.js";
 
 // tabs maps the value of the URL parameter "tab" to a label, and to a function that returns the tab's cards. The Status
 // tab shows its cards next to the placement and the events.
@@ -95,13 +96,13 @@ async function showResource(root, id, tab) {
     timeline = events && timelineChart({ resource: id }),
     failures = failureCard(id);
   const head = h("div", { class: "title" }),
-    problemArea = h("div"),
+    problemArea = h("div", { class: "stack" }),
     actions = h("div", { class: "row" }),
     explanation = h("div"),
     replicationArea = h("div"),
     settingsArea = h("div", { class: "stack" });
   const draw = async () => {
-    const { grid, status, problems } = live.snapshot,
+    const { grid, status, problems, services } = live.snapshot,
       config = await live.config();
     const r = findResource(status.resources, id),
       definition = config.resources.find((r) => r.id === id);
@@ -130,9 +131,14 @@ async function showResource(root, id, tab) {
         ),
       ),
     );
-    const database = status.postgresql?.find((d) => d.id === id || d.clone === id);
-    renderIfChanged(problemArea, problems, () =>
-      setChildren(problemArea, problemList(problems?.filter((p) => [id, database?.clone ?? id].includes(p.resource ?? "")))),
+    const database = status.postgresql?.find((d) => d.id === id || d.clone === id),
+      service = services?.find((s) => needsAttention(s) && (s.name === id || s.resources.includes(database?.id ?? id)));
+    renderIfChanged(problemArea, [problems, service], () =>
+      setChildren(
+        problemArea,
+        service && serviceNotice(service),
+        problemList(problems?.filter((p) => [id, database?.clone ?? id].includes(p.resource ?? ""))),
+      ),
     );
     renderIfChanged(replicationArea, database ?? null, () =>
       setChildren(replicationArea, database && replicationCard(database)),

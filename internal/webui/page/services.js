@@ -58,13 +58,31 @@ function serviceItem(service) {
     h("a", { href, "aria-label": `Service ${name}` }, name),
     h("span", { class: "muted" }, " ", facts.join(" · ")),
     reason && h("p", { class: isUrgent ? "service-reason" : "muted", title: isUrgent && reason }, reason, "."),
-    remedy && h("p", {}, h("b", {}, "Next: "), remedy),
+    nextStep(remedy),
   );
   if (!isUrgent) return li;
   const link = { class: state === "down" ? "button primary" : "button", href, "aria-label": `Show the cause for ${name}` };
   li.append(h("div", { class: "alarm-actions row" }, h("a", link, "Show the cause")));
   return li;
 }
+
+/**
+ * serviceNotice returns a card with the whole verdict on a service, for the screens of its resources.
+ * @param {api.Service} service
+ */
+export const serviceNotice = ({ name, state, reason, remedy }) =>
+  h(
+    "div",
+    { class: "card services" },
+    h(
+      "ul",
+      { class: "alarms", "aria-label": "State of the service" },
+      item(states[state].label, states[state].tone, h("b", {}, `Service ${name}`), reason && h("p", {}, reason, "."), nextStep(remedy)),
+    ),
+  );
+
+/** @param {string} [remedy] */
+const nextStep = (remedy) => remedy && h("p", {}, h("b", {}, "Next: "), remedy);
 
 /** @param {api.Witness} witness */
 function witnessItem({ host, without_vote: nodes = [] }) {

@@ -14,7 +14,10 @@ func TestOverview_ShowsStateOfServices(t *testing.T) {
 	s.navigate("#/")
 	sh(t, "node1", "pcs resource enable ledger")
 	s.awaitText(`(?s)Down\s+ledger.*bans it`)
-	s.find("link", "^Show the cause for ledger$")
+	s.followLink("^Show the cause for ledger$")
+	s.awaitText(`(?s)Down\s+Service ledger.*bans it`)
+	s.find("link", `^\d+ services? down$`)
+	s.navigate("#/")
 	sh(t, "node1", "pcs constraint delete location-ledger-node3--INFINITY")
 	s.awaitText(`(?s)At risk\s+ledger on node3.*if node3 is lost`)
 }
