@@ -84,7 +84,7 @@ func (a *Assessment) IsDisruptedBy(after *Assessment) bool { return disrupts(a.e
 
 func (e *explainer) problems() []Diagnosis {
 	stopped, unpromoted := e.stoppedProblems(), e.promotionProblems()
-	all := slices.Concat(e.clusterModeProblems(), e.nodeProblems(), e.unfencingProblems(), stopped, unpromoted, e.replicationProblems(unpromoted),
+	all := slices.Concat(e.clusterModeProblems(), e.nodeProblems(), e.unfencingProblems(), unpromoted, stopped, e.replicationProblems(unpromoted),
 		e.failureProblems(stopped), e.nodeModeProblems(), e.unmanagedProblems(stopped))
 	for i := range all {
 		all[i].Cause = cmp.Or(all[i].Cause, all[i].Remedy.Key())
