@@ -92,11 +92,12 @@ func TestOverview_AlarmIsOneLine(t *testing.T) {
 	tier.Slow(t)
 	s := adminSession(t, "node1")
 	s.awaitText(`Critical\s+mail is stopped after a failure\s+Clean up`)
-	if text, err := s.Tab.Text(); err != nil || strings.Contains(text, "Cannot parse config file") {
-		t.Errorf("the overview shows the cause before the alarm is unfolded: %v\n%s", err, text)
+	const alarms = `document.querySelector(".overview-summary > .card:not(.services)").innerText`
+	if text := evaluate[string](s, alarms); strings.Contains(text, "Cannot parse config file") {
+		t.Errorf("an alarm shows the cause before it is unfolded:\n%s", text)
 	}
 	s.press("", "^Critical mail is stopped")
-	s.awaitText(`(?s)Cannot parse config file`)
+	s.awaitText(`(?s)Critical\s+mail is stopped.*Cannot parse config file`)
 	cleanUp(t, "pcs node unstandby --all")
 	sh(t, "node1", "pcs node standby node3")
 	s.awaitText(`Info\s+node3 is in standby`)

@@ -62,7 +62,7 @@ var Screens = []Screen{
 	{Name: "wizard-filesystem", Hash: "#/wizard/filesystem"},
 	{Name: "wizard-fencing", Hash: "#/wizard/fencing"},
 
-	{Name: "events", Hash: "#/events", Ready: "Stopped"},
+	{Name: "events", Hash: "#/events", Ready: "Not in use"},
 	{Name: "changes", Hash: "#/changes"},
 
 	{Name: "settings-file", Hash: "#/settings/file", Press: []string{"^Edit here$"}, Ready: "Secrets"},

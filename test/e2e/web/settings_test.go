@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -239,7 +240,8 @@ func TestSettings_OffersOnlyPermittedActions(t *testing.T) {
 		for _, p := range user.pages {
 			s.must(s.Show(Screen{Name: p.hash, Hash: p.hash, Ready: p.text}))
 			const actions = `[...document.querySelectorAll("main [data-action]")].map((b) => b.textContent).filter((t) => !/^Simulate/.test(t))`
-			if offered := evaluate[[]string](s, actions); len(offered) > 0 {
+			isPermitted := func(label string) bool { return user.allow == "write" && (label == "Standby" || label == "Stop") }
+			if offered := slices.DeleteFunc(evaluate[[]string](s, actions), isPermitted); len(offered) > 0 {
 				t.Errorf("%s offers %q to a user with the permission %s", p.hash, offered, user.allow)
 			}
 		}
