@@ -65,7 +65,7 @@ type ServiceVerdict struct {
 
 	// Only the DC's incidents need the remaining fields.
 
-	// BlockedSinceMS is when the commits of a database that is down began to wait, in Unix ms, or 0.
+	// BlockedSinceMS is when a database that is down began to block commits or to refuse clients, in Unix ms, or 0.
 	BlockedSinceMS int64 `json:"-"`
 	// IsRecovering is true for a risk that the cluster is ending by itself, such as a standby that is copying its data.
 	IsRecovering bool `json:"-"`

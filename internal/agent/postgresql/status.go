@@ -54,6 +54,8 @@ type Status struct {
 	Unreachable string
 	// StalledSinceMS is the beginning of the primary's Stall in Unix ms, or 0. Only the verdict on the service uses it.
 	StalledSinceMS int64
+	// FullSinceMS is since when the primary has had no free connection for ordinary users, in Unix ms, or 0. Only the verdict uses it.
+	FullSinceMS int64
 	// Busy is true while the instance executes a Request.
 	Busy bool
 	// Result is final once Busy is false.
@@ -108,7 +110,7 @@ func (s *Status) fields() []field {
 		{"needs-restart", &s.NeedsRestart}, {"low-space", &s.IsLowOnSpace}, {"config-error", &s.HasConfigError},
 		{"busy", &s.Busy}, {"advice", &s.IsAdvice}, {"current", &s.HasCurrentRecord},
 		{"unready", &s.IsUnready}, {"broken", &s.IsBroken}, {"lacks-vote", &s.LacksVote}, {"open", &s.IsOpen},
-		{"unreachable", &s.Unreachable}, {"stalled-since", &s.StalledSinceMS},
+		{"unreachable", &s.Unreachable}, {"stalled-since", &s.StalledSinceMS}, {"full-since", &s.FullSinceMS},
 		{"request", &s.Result.Serial}, {"request-done", &s.Result.IsDone}, {"request-error", &s.Result.Error},
 		{"backlog", &s.HasBacklog},
 		{"sealed", &s.Sealed}, {"sealed-at", &s.SealedAt}, {"data", (*string)(&s.Data.Kind)}, {"system", &s.Data.System},

@@ -5,6 +5,7 @@ import (
 
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/api"
+	"gpcs/internal/cib/option"
 	"gpcs/internal/status/replication"
 )
 
@@ -34,6 +35,22 @@ func (j *judge) blockedCommits(db *replication.Database) (v verdict, isBlocked b
 		return verdict{}, false
 	}
 	v.blockedSinceMS = sinceMS
+	return v, true
+}
+
+// exhaustedConnections returns the verdict on a database that refuses new clients, and whether it does. db may be nil. The client test
+// cannot see that, because it does not log in. A service without a client test is exempt, because a pool may use all connections by design.
+func (j *judge) exhaustedConnections(d definition, db *replication.Database) (v verdict, isExhausted bool) {
+	if db == nil || db.Primary == "" {
+		return verdict{}, false
+	}
+	c, err := postgresql.ReadCluster(j.c, db.ID)
+	if err != nil || c.Node(db.Primary).Status.FullSinceMS == 0 || d.testSetting(j.CIB, j.c.Now) == option.ClientTestNone {
+		return verdict{}, false
+	}
+	v = newVerdict(api.ServiceDown, true, "the primary on %s refuses new clients, because all its connections are in use", db.Primary).
+		withRemedy("end the idle sessions that pg_stat_activity lists on " + db.Primary + ", and then limit the clients' pools or raise max_connections")
+	v.blockedSinceMS = c.Node(db.Primary).Status.FullSinceMS
 	return v, true
 }
 

@@ -41,6 +41,17 @@ func TestAssess_StalledCommitsAreAnOutage(t *testing.T) {
 	}
 }
 
+func TestAssess_ExhaustedConnectionsAreAnOutageIfTested(t *testing.T) {
+	for setting, want := range map[string]string{"auto": "down 7 the primary on n1 refuses new clients", "none": "up 0"} {
+		v := assessDatabase(t, func(c *replicationtest.Cluster) {
+			c.Nodes[0].Status.FullSinceMS, c.Meta = 7, append(c.Meta, "client-test="+setting)
+		})
+		if got := fmt.Sprint(v.State, " ", v.BlockedSinceMS, " ", v.Reason); !strings.HasPrefix(got, want) {
+			t.Errorf("with client-test=%s: verdict = %q, want %q", setting, got, want)
+		}
+	}
+}
+
 func TestAssess_RejoiningStandbyIsARecovery(t *testing.T) {
 	for state, want := range map[postgresql.State]bool{postgresql.Copying: true, "": false} {
 		v := assessDatabase(t, func(c *replicationtest.Cluster) { c.Record.Standbys, c.Nodes[2].Status.State = []string{"n2"}, state })

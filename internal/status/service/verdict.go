@@ -133,7 +133,11 @@ func (j *judge) availability(d definition, parts []part) verdict {
 		return j.outage(missing)
 	}
 	for _, p := range parts {
-		if v, isBlocked := j.blockedCommits(replication.Find(j.databases, p.id)); isBlocked {
+		db := replication.Find(j.databases, p.id)
+		if v, isBlocked := j.blockedCommits(db); isBlocked { // sessions that wait for a commit can use up the connections
+			return v
+		}
+		if v, isExhausted := j.exhaustedConnections(d, db); isExhausted {
 			return v
 		}
 		if check, node := p.failingCheck(); check != "" {

@@ -58,6 +58,20 @@ func (i *instance) stalledSince(state server.PrimaryState) int64 {
 	return stall.ReportedSinceMS(now)
 }
 
+// fullSince returns the value of Status.FullSinceMS after a reading of the primary. It ignores a short peak.
+func (i *instance) fullSince(state server.PrimaryState) (sinceMS int64) {
+	const minDuration = 3 * time.Second
+	var condition string
+	if state.IsFull {
+		condition = "full"
+	}
+	var lasted time.Duration
+	if i.updateSession(func(s *session) { lasted = s.Full.observe(condition) }) != nil || lasted < minDuration {
+		return 0
+	}
+	return i.session.Full.Since.UnixMilli()
+}
+
 // inspectRunning inspects a server that has answered a query. It first restores the lines for replication.
 func (i *instance) inspectRunning(ctx context.Context, v *view, live server.Live) postgresql.Inspection {
 	in := i.server.Inspect(ctx, live)

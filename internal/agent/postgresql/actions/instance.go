@@ -53,6 +53,8 @@ type session struct {
 	Refusal, Replay observation
 	// Stall is updated by the primary's monitor, and cleared by a promotion.
 	Stall postgresql.Stall
+	// Full measures for how long the primary has had no free connection. A promotion clears it.
+	Full observation
 }
 
 var errUnreachable = errors.New("the instance is started, but the agent cannot manage it")

@@ -90,6 +90,7 @@ type postmaster struct {
 	forksEarly                        bool
 	// isHung makes each login of the agent wait, as behind a lock on a catalog.
 	isHung bool
+	isFull bool // only the reserved connections are free
 
 	isStartedByHand bool
 

@@ -250,7 +250,7 @@ func (s *postmaster) asLive() server.Live {
 func (m modelServer) ReadPrimary(ctx context.Context) (state server.PrimaryState, err error) {
 	err = m.query(ctx, func(s *postmaster) {
 		end := m.node.data.end()
-		state = server.PrimaryState{Live: s.asLive(), Flushed: end, Inserted: end, Senders: m.w.senders(m.node)}
+		state = server.PrimaryState{Live: s.asLive(), Flushed: end, Inserted: end, Senders: m.w.senders(m.node), IsFull: s.isFull}
 	})
 	return state, err
 }

@@ -86,7 +86,7 @@ func (i *instance) manageStandbys(ctx context.Context, v *view, state server.Pri
 	status := postgresql.Status{State: postgresql.Primary, NeedsRestart: state.NeedsRestart, IsOpen: v.me.Status.IsOpen}
 	var in postgresql.Inspection
 	if problem == nil {
-		status.StalledSinceMS = i.stalledSince(state)
+		status.StalledSinceMS, status.FullSinceMS = i.stalledSince(state), i.fullSince(state)
 		in = i.inspectRunning(ctx, v, state.Live)
 		problem = errors.Join(i.adaptStandbys(ctx, v, state), i.server.Reassert(state.Live), i.dropSlots(ctx, v, state.IdleSlots))
 		if err := i.confirmPosition(ctx, v, state); err != nil {

@@ -166,7 +166,7 @@ func (i *instance) openForWrites(ctx context.Context, v *view, former postgresql
 	}
 	err = i.updateSession(func(s *session) {
 		s.IsPrimary, s.Sealed, s.DisconnectedSince, s.Sample, s.Refusal = true, false, time.Time{}, 0, observation{}
-		s.HasFailed, s.Stall = false, postgresql.Stall{}
+		s.HasFailed, s.Stall, s.Full = false, postgresql.Stall{}, observation{}
 	})
 	if err != nil {
 		return err

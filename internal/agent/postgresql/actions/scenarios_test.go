@@ -103,6 +103,21 @@ func TestPrimary_ReportsCommitsThatWait(t *testing.T) {
 	})
 }
 
+func TestPrimary_ReportsExhaustedConnectionsWithoutRecovery(t *testing.T) {
+	runOnThree(t, func(w *world, a, _, _ *node) {
+		full, isReported := a.server, func() bool { return a.status().FullSinceMS != 0 }
+		if full.isFull = true; w.await(2*time.Second, isReported) {
+			w.failf("a short peak is reported")
+		}
+		w.require("a report", 10*time.Second, isReported)
+		if w.await(time.Minute, func() bool { return a.server != full || !isReported() }) {
+			w.failf("the server was restarted, or the report has ended")
+		}
+		full.isFull = false
+		w.require("the end of the report", 10*time.Second, func() bool { return !isReported() })
+	})
+}
+
 func TestNotify_DoesNotDelayRecoveryOfHungPrimary(t *testing.T) {
 	runOnThree(t, func(w *world, a, _, _ *node) {
 		hung := a.server

@@ -125,14 +125,23 @@ func TestReadPrimary_WithoutFreeConnection(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		check(t, s.Start(ctx, time.Minute, "max_connections=1", "superuser_reserved_connections=0"))
-		client, err := pgconn.Connect(ctx, s.localConninfo()+" user="+s.Owner.Name)
-		check(t, err)
+		if state, err := s.ReadPrimary(ctx); err != nil || state.IsFull {
+			t.Errorf("without a client: IsFull = %t (%v), want false", state.IsFull, err)
+		}
+		var client *pgconn.PgConn
+		for err := errors.New("no attempt"); err != nil; { // the backend of the query may still be exiting
+			check(t, ctx.Err())
+			client, err = pgconn.Connect(ctx, s.localConninfo()+" user="+s.Owner.Name)
+		}
 		defer client.Close(ctx)
 		if refusal, _ := s.Refusal(ctx); refusal != postgresql.Harmless {
 			t.Errorf("refusal %d, want a harmless one", refusal)
 		}
-		_, err = s.ReadPrimary(ctx)
+		state, err := s.ReadPrimary(ctx)
 		check(t, errors.Join(err, s.PrepareForStandbys(ctx, "secret", []string{"b"}), s.Checkpoint(ctx)))
+		if !state.IsFull {
+			t.Error("with a client: IsFull = false, want true")
+		}
 	})
 }
 

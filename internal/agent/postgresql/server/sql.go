@@ -104,6 +104,8 @@ type PrimaryState struct {
 	NeedsRestart bool
 	// Unsafe lists the settings, as NAME=VALUE, with which an acknowledged commit can be lost.
 	Unsafe []string
+	// IsFull is true if only the reserved connections are left, so that an ordinary user cannot log in.
+	IsFull bool
 }
 
 // ReadPrimary queries a primary. It reads the position after the senders.
@@ -120,6 +122,9 @@ func (s *Server) ReadPrimary(ctx context.Context) (state PrimaryState, err error
 	array(select name || '=' || setting from (select distinct on (name) name, setting from pg_file_settings order by name, seqno desc) f
 		where name = 'fsync' and lower(setting) in ('off', 'false', 'no', '0')
 		or name = 'synchronous_commit' and lower(setting) not in ('on', 'true', 'yes', '1', 'remote_apply')) as "Unsafe",
+	(select count(*) from pg_stat_activity where backend_type = 'client backend' and pid <> pg_backend_pid())
+		>= current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
+		- coalesce(current_setting('reserved_connections', true)::int, 0) as "IsFull",
 	`+s.commonColumns()+`) t`+rulesQuery, &state)
 	state.NeedsRestart = state.NeedsRestart || s.runsReplacedProgram()
 	return state, err

@@ -95,7 +95,7 @@ var faults = []fault{
 	{name: "replication-dropped", service: db, inject: firewall(standbys, "tcp sport 5432 ip saddr != "+dbIP), blocksCommits: true},
 	{name: "firewall-db", service: db, inject: firewall(active, "tcp dport 5432 ip daddr "+dbIP), isLasting: true},
 	{name: "firewall-db-standby", service: db, inject: firewall(standbys, "tcp dport 5432")},
-	{name: "connections-exhausted", service: db, inject: exhaustConnections, isLasting: true, known: []check{checkVerdict, checkOutage}},
+	{name: "connections-exhausted", service: db, inject: exhaustConnections, isLasting: true},
 	{name: "hba-primary", service: db, inject: shell(active, denyClient, allowClient+reloadPostgres), isLasting: true,
 		known: []check{checkVerdict, checkOutage}},
 	{name: "hba-standby", service: db, inject: shell(standbys, denyClient, allowClient+reloadPostgres)},
