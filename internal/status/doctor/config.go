@@ -55,5 +55,6 @@ func analyze(in Cluster) *analysis {
 		a.findings = slices.Concat(a.findings, checkStatus(c, a.status.Diagnoses), status.Weaknesses(c))
 	}
 	a.findings = append(a.findings, checkReplication(c, a.findings)...)
+	a.findings = append(a.findings, checkBlockedDatabases(in, c, a.findings)...)
 	return a
 }

@@ -22,10 +22,12 @@ func TestCheckConfiguration_PostgreSQL(t *testing.T) {
 		{func(c *cluster) { c.Nodes[2].Status.NeedsRestart = true }, "note restart-pending"},
 		{func(c *cluster) { c.Nodes[2].Status.IsLowOnSpace = true }, "warning database-disk-low"},
 		{func(c *cluster) { c.Nodes[0].Status.Note = "fsync=off" }, "warning database-unsafe"},
+		{func(c *cluster) { c.Nodes[0].Status.StalledSinceMS = 7 }, "error service-unreachable"},
+		{func(c *cluster) { c.Nodes[0].Status.FullSinceMS, c.Meta = 7, append(c.Meta, "client-test=auto") }, "error service-unreachable"},
 		{func(c *cluster) { c.Record.Standbys = nil }, "warning standby-missing"},
 		{func(c *cluster) {
 			c.Record.Standbys, c.Nodes[2].Score = []string{"n3"}, postgresql.IneligibleScore
-			c.Nodes[2].Status = postgresql.Status{State: postgresql.Stuck, Note: "the disk is full"}
+			c.Nodes[2].Status, c.Nodes[0].Status.StalledSinceMS = postgresql.Status{State: postgresql.Stuck, Note: "the disk is full"}, 7
 		}, "error commits-blocked; warning replica-stuck"},
 		{func(c *cluster) {
 			c.Nodes = []replicationtest.Node{{Offline: true}, replicationtest.Waiting(0x2000, "n3 is missing"), {Offline: true}}

@@ -114,6 +114,7 @@ const (
 	// CheckFailing (warning): A check that resources can follow fails on a node.
 	CheckFailing Code = "check-failing"
 	// ServiceUnreachable (error): The resources of a service run, but its client test fails, although it has passed before.
+	// A database also gets this finding if its commits stall or all its connections are in use.
 	ServiceUnreachable Code = "service-unreachable"
 	// ClientTestUnconfirmed (warning): The client test of a service has never passed. A firewall blocks the port, or the service uses
 	// another one.
@@ -245,7 +246,7 @@ const (
 	DatabaseUnsafe Code = "database-unsafe"
 	// DatabaseDiskLow (warning): The disk of an instance's data or WAL is almost full.
 	DatabaseDiskLow Code = "database-disk-low"
-	// RestartPending (note): A changed setting takes effect only after a restart.
+	// RestartPending (note): A changed setting or an upgraded package takes effect only after a restart.
 	RestartPending Code = "restart-pending"
 )
 

@@ -105,6 +105,6 @@ func (r *reader) checkInstances() {
 	}
 	if nodes := r.nodesWhere(func(i Instance) bool { return i.NeedsRestart }); nodes != nil {
 		r.report(Problem{Kind: RestartPending, Summary: id + " needs a restart on " + list(nodes),
-			Detail: "a changed setting takes effect only after a restart", Steps: []string{"pcs postgresql restart " + id}})
+			Detail: "a changed setting or an upgraded package takes effect only after a restart", Steps: []string{"pcs postgresql restart " + id}})
 	}
 }
