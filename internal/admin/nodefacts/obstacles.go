@@ -39,10 +39,13 @@ func (p StartPlan) Inputs(id string) string {
 	return fmt.Sprint(mayRun, t.Agent, t.Params.Map(), t.Validate, t.Active)
 }
 
-// Fingerprint returns a number that changes with the files in the directory of a web server's configuration file. It reads no file, and
-// stays out of the file systems that the cluster mounts.
+// Fingerprint returns a number that changes with the files in the directory of a web server's configuration file, and if its program
+// appears or disappears. It reads no file, and stays out of the file systems that the cluster mounts.
 func (p StartPlan) Fingerprint(id string) uint64 {
 	t, sum, count := testOf(p.tests, id), fnv.New64a(), 0
+	own := p.needs
+	own.Programs = slices.DeleteFunc(slices.Clone(own.Programs), func(need doctor.ProgramNeed) bool { return need.Resource != id })
+	fmt.Fprint(sum, p.node.missingPrograms(own))
 	agent := trait.Agent{Standard: t.Agent.Standard, Provider: t.Agent.Provider, Type: t.Agent.Type}
 	for name, files := range agent.Details().PackagedInstance {
 		if file := t.Params.Get(name); file != "" {

@@ -118,6 +118,18 @@ func TestWatcher_TestsWebServerWhenItsFilesChange(t *testing.T) {
 	f.expect("maintenance", minPause, "")
 }
 
+func TestWatcher_NoticesRemovedProgram(t *testing.T) {
+	const validates = "web validate-all"
+	f := newFixture(t)
+	f.expect("first step", 0, validates)
+	if err := os.Remove(f.root.Join("/usr/sbin/nginx")); err != nil {
+		t.Fatal(err)
+	}
+	f.expect("removed", minPause, "", "web watched=true")
+	f.write("/usr/sbin/nginx", "")
+	f.expect("installed", minPause, validates)
+}
+
 func TestWatcher_RemembersDoctorWithoutRunningAgent(t *testing.T) {
 	const fails = "app watched=false"
 	f := newFixture(t)
