@@ -9,13 +9,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sergi/go-diff/diffmatchpatch"
-
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/listing"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/lazyregexp"
+	"gpcs/internal/base/linediff"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
@@ -146,25 +145,8 @@ func checkpointDiff(ctx context.Context, c *console.Call) error {
 		return console.Fail("%s", strings.Join(errs, "\n"))
 	}
 	fmt.Fprintf(c.Stdout, "Differences between %s (-) and %s (+):\n", names[0], names[1])
-	c.PrintLines(diffLines(texts[0], texts[1]))
+	c.PrintLines(linediff.Compare(texts[0], texts[1]))
 	return nil
-}
-
-// diffLines compares two texts line by line. It prefixes removed lines with "- ", added lines with "+ " and unchanged
-// lines with two spaces.
-func diffLines(a, b []string) []string {
-	text := func(lines []string) string { return strings.Join(append(slices.Clip(lines), ""), "\n") }
-	differ := diffmatchpatch.New()
-	differ.DiffTimeout = 0 // the result must not depend on the machine's speed
-	runesA, runesB, lines := differ.DiffLinesToRunes(text(a), text(b))
-	marks := map[diffmatchpatch.Operation]string{diffmatchpatch.DiffDelete: "- ", diffmatchpatch.DiffInsert: "+ ", diffmatchpatch.DiffEqual: "  "}
-	var out []string
-	for _, d := range differ.DiffCharsToLines(differ.DiffMainRunes(runesA, runesB, false), lines) {
-		for line := range strings.Lines(d.Text) {
-			out = append(out, strings.TrimRight(marks[d.Type]+line, " \n"))
-		}
-	}
-	return out
 }
 
 var _ = subcommand.FrontEnd(checkpointRestore)

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"gpcs/internal/base/linediff"
 )
 
 func TestDiffLines(t *testing.T) {
@@ -17,8 +19,8 @@ func TestDiffLines(t *testing.T) {
 		{"a", "a", []string{"  a"}},
 		{"", "", nil},
 	} {
-		if got := diffLines(strings.Fields(test.a), strings.Fields(test.b)); !slices.Equal(got, test.want) {
-			t.Errorf("diffLines(%q, %q) = %q, want %q", test.a, test.b, got, test.want)
+		if got := linediff.Compare(strings.Fields(test.a), strings.Fields(test.b)); !slices.Equal(got, test.want) {
+			t.Errorf("linediff.Compare(%q, %q) = %q, want %q", test.a, test.b, got, test.want)
 		}
 	}
 }
