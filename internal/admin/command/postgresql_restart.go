@@ -3,6 +3,7 @@ package command
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"gpcs/internal/admin/command/grammar"
@@ -69,6 +70,9 @@ func (t *databaseTask) restartAll(ctx context.Context) error {
 		return t.refusal(err)
 	}
 	primary := t.Primary()
+	if t.Node(primary).Status.LowersLimit {
+		return t.restartForLowerLimit(ctx, primary)
+	}
 	inPlace := fmt.Sprintf("'pcs postgresql restart %s %s' restarts the primary in place", t.Primitive, primary)
 	if _, err := switchover.Prepare(t.now.doc, t.Top, "", t.env.Clock()); err != nil {
 		return t.refusal(fmt.Errorf("the switchover at its end would be refused: %w\nRestart the nodes one by one. %s", err, inPlace))
@@ -91,6 +95,33 @@ func (t *databaseTask) restartAll(ctx context.Context) error {
 		return err
 	}
 	t.progress("All instances of '%s' have restarted. The primary is on %s", t.Primitive, t.Primary())
+	return nil
+}
+
+// restartForLowerLimit restarts the primary in place before the standbys. A standby cannot start with a lower max_connections than its
+// primary has, so a switchover would keep the old value. If another limit is raised, the standbys must also restart before the primary.
+func (t *databaseTask) restartForLowerLimit(ctx context.Context, primary string) error {
+	t.progress("A limit such as max_connections was lowered, so the primary must restart before the standbys")
+	standbys := t.Standbys()
+	order := slices.Concat([]string{primary}, standbys)
+	if t.Node(primary).Status.RaisesLimit {
+		order = slices.Concat(standbys, order)
+	}
+	for _, node := range order {
+		if err := t.restart(ctx, node); err != nil {
+			return err
+		}
+		if node == primary && !t.env.DryRun() {
+			for _, standby := range standbys {
+				if err := t.awaitStandby(ctx, standby, noCheck); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	if !t.env.DryRun() {
+		t.progress("All instances of '%s' have restarted. The primary is on %s", t.Primitive, t.Primary())
+	}
 	return nil
 }
 
@@ -128,7 +159,8 @@ var _ = declare(plain, func(r *RestartDatabase) Descriptor {
 		Usage:   "<resource id> [node] [--wait=n]",
 		Summary: "Restart PostgreSQL on one node in place, or on all nodes with a single switchover.",
 		Details: "With a node, the server keeps its role, and there is no failover. Without one, the standbys restart one " +
-			"at a time, and each is synchronous again before the next. A switchover then restarts the primary. A restart " +
+			"at a time, and each is synchronous again before the next. A switchover then restarts the primary. If a limit " +
+			"such as max_connections was lowered, the primary restarts in place first instead. A restart " +
 			"in place leaves a server running if its configuration files have an error, and the command then fails.",
 		Examples:   []string{"db", "db node2"},
 		Permission: auth.Write, Plan: PlanEffects, Prose: true,

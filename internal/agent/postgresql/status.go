@@ -38,6 +38,8 @@ type Status struct {
 	Progress int64
 	// NeedsRestart is true if a changed setting or an upgraded package takes effect only after a restart.
 	NeedsRestart bool
+	// LowersLimit and RaisesLimit are true if a restart of the primary would change a setting that must not be lower on a standby.
+	LowersLimit, RaisesLimit bool
 	// IsLowOnSpace is true if the disk of the data or of the WAL is almost full.
 	IsLowOnSpace bool
 	// HasConfigError is true if the configuration files have an error, and only a stop would disconnect the server. Either it
@@ -108,6 +110,7 @@ func (d Data) IsDatabase() bool {
 func (s *Status) fields() []field {
 	return []field{{dbstatus.StateField, (*string)(&s.State)}, {"lag-mb", (*int64)(&s.Lag)}, {"progress", &s.Progress},
 		{"needs-restart", &s.NeedsRestart}, {"low-space", &s.IsLowOnSpace}, {"config-error", &s.HasConfigError},
+		{"lowers-limit", &s.LowersLimit}, {"raises-limit", &s.RaisesLimit},
 		{"busy", &s.Busy}, {"advice", &s.IsAdvice}, {"current", &s.HasCurrentRecord},
 		{"unready", &s.IsUnready}, {"broken", &s.IsBroken}, {"lacks-vote", &s.LacksVote}, {"open", &s.IsOpen},
 		{"unreachable", &s.Unreachable}, {"stalled-since", &s.StalledSinceMS}, {"full-since", &s.FullSinceMS},

@@ -83,7 +83,8 @@ func (i *instance) manageStandbys(ctx context.Context, v *view, state server.Pri
 	if slices.ContainsFunc(v.Nodes, func(n postgresql.Node) bool { return n.Status.State == postgresql.Stuck }) {
 		i.session.PeerHosts = "" // a name may have a new address
 	}
-	status := postgresql.Status{State: postgresql.Primary, NeedsRestart: state.NeedsRestart, IsOpen: v.me.Status.IsOpen}
+	status := postgresql.Status{State: postgresql.Primary, NeedsRestart: state.NeedsRestart, IsOpen: v.me.Status.IsOpen,
+		LowersLimit: slices.Contains(state.LimitChanges, -1), RaisesLimit: slices.Contains(state.LimitChanges, 1)}
 	var in postgresql.Inspection
 	if problem == nil {
 		status.StalledSinceMS, status.FullSinceMS = i.stalledSince(state), i.fullSince(state)

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os/exec"
 	"slices"
 	"strconv"
@@ -102,6 +103,8 @@ type PrimaryState struct {
 	Senders      []postgresql.Sender
 	IdleSlots    []string // the agent's slots that no standby uses
 	NeedsRestart bool
+	// LimitChanges has -1 or 1 for each of Control.sharedLimits that a restart would lower or raise, and otherwise 0.
+	LimitChanges []int
 	// Unsafe lists the settings, as NAME=VALUE, with which an acknowledged commit can be lost.
 	Unsafe []string
 	// IsFull is true if only the reserved connections are left, so that an ordinary user cannot log in.
@@ -125,6 +128,10 @@ func (s *Server) ReadPrimary(ctx context.Context) (state PrimaryState, err error
 	(select count(*) from pg_stat_activity where backend_type = 'client backend' and pid <> pg_backend_pid())
 		>= current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
 		- coalesce(current_setting('reserved_connections', true)::int, 0) as "IsFull",
+	array(select sign(greatest(case when next ~ '^[0-9]{1,9}$' then next else setting end::int, case name when 'max_wal_senders' then 10 end)
+		- setting::int)::int from pg_settings s, coalesce((select f.setting from pg_file_settings f where lower(f.name) = s.name
+		order by seqno desc limit 1), boot_val) next
+		where pending_restart and name in ('`+strings.Join(slices.Sorted(maps.Keys(Control{}.sharedLimits())), "', '")+`')) as "LimitChanges",
 	`+s.commonColumns()+`) t`+rulesQuery, &state)
 	state.NeedsRestart = state.NeedsRestart || s.runsReplacedProgram()
 	return state, err
