@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"time"
 
+	"gpcs/internal/admin/files/runner"
+	"gpcs/internal/admin/files/worker"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/agent/ocf"
 	"gpcs/internal/agent/postgresql/actions"
@@ -37,6 +39,9 @@ func main() {
 	if actions.IsProgram(os.Args[0]) && len(os.Args) > 1 {
 		os.Exit(actions.Call{Program: os.Args[0], Action: os.Args[1], Getenv: os.Getenv, Root: paths.FromEnv(),
 			Stdout: os.Stdout, Stderr: os.Stderr, Tool: runToolForAgent}.Run(ctx))
+	}
+	if len(os.Args) == 2 && os.Args[1] == runner.WorkerFlag {
+		os.Exit(worker.Main(ctx, paths.FromEnv(), os.Stdin, os.Stdout, os.Stderr))
 	}
 	env := console.Env{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Root: paths.FromEnv()}
 	_, isTool := tools.Tools()[filepath.Base(os.Args[0])]

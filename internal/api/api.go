@@ -107,9 +107,12 @@ type State struct {
 	ClientTests []ClientTest `json:"client_tests,omitempty"`
 	// StartObstacles holds the obstacles that all online members know of.
 	StartObstacles []StartObstacle `json:"start_obstacles,omitempty"`
+	// FileDifferences holds the differences between the files of the online members.
+	FileDifferences []FileDifference `json:"file_differences,omitempty"`
 	// Outages holds the services that an open incident lists as down, or whose client test it has not seen pass again.
 	Outages []IncidentService `json:"outages,omitempty"`
-	// IsRestricted is true if ACLs apply to the caller, so that ClientTests, StartObstacles, Outages and Incidents are omitted.
+	// IsRestricted is true if ACLs apply to the caller, so that ClientTests, StartObstacles, FileDifferences, Outages and Incidents
+	// are omitted.
 	IsRestricted bool `json:"restricted,omitempty"`
 	// Incidents holds the newest incidents that await an acknowledgement, and the newest of all, in chronological order.
 	Incidents []Incident `json:"incidents,omitempty"`

@@ -7,6 +7,7 @@ import (
 	"gpcs/internal/daemon/crashloop"
 	"gpcs/internal/daemon/driver"
 	"gpcs/internal/daemon/evacuation"
+	"gpcs/internal/daemon/filewatch"
 	"gpcs/internal/daemon/operations"
 	"gpcs/internal/daemon/release"
 	"gpcs/internal/daemon/startcheck"
@@ -88,6 +89,7 @@ type reportingComponents struct {
 	incidents   *incidentd.Service
 	clientTests *clienttest.Tester
 	startChecks *startcheck.Watcher
+	files       *filewatch.Watcher
 }
 
 // component is a goroutine of cluster services. run returns when its context ends, or earlier if it has nothing to do.
@@ -152,6 +154,7 @@ func (i *instance) components(d *Daemon) []component {
 		{"history", i.reporting.recorder.Run},
 		{"client tests", i.reporting.clientTests.Run},
 		{"start checks", i.reporting.startChecks.Run},
+		{"file watcher", i.reporting.files.Run},
 		{"incidents", i.reporting.incidents.Run},
 		{"scheduler input writer", i.control.inputs.Run},
 		{"secret scrubber", func(ctx context.Context) error {

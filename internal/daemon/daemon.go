@@ -278,7 +278,7 @@ func (d *Daemon) newServer() (*server.Server, error) {
 	return server.New(server.Options{Root: d.opts.Root, Machine: d.opts.Machine, Cluster: d, Passwords: passwords, Profiles: true,
 		Program: d.runCLI, FenceDevice: d.useFenceDevice, Streams: d.handleStream, RemoteNode: d.remote, DisableWebUI: d.opts.DisableWebUI,
 		SessionIdle: d.opts.SessionIdle, Log: d.log, Now: time.Now, Warn: d.hostWarnings.Set, Started: d.started,
-		Drained: d.endServices, Tested: d.rememberTests}), nil
+		Drained: d.endServices, Tested: d.rememberTests, FilesChanged: d.rescanFiles}), nil
 }
 
 func (d *Daemon) current() *instance {
@@ -340,6 +340,7 @@ func (d *Daemon) State() api.State {
 		s.ToleratedFailures = i.reporting.recorder.ToleratedFailures()
 		s.Notices, s.ClientTests = i.reporting.notices.List(), i.reporting.clientTests.Results()
 		s.StartObstacles, s.Outages = i.reporting.clientTests.Obstacles(), i.reporting.incidents.Outages()
+		s.FileDifferences = i.reporting.files.Differences()
 		s.Incidents, s.UnacknowledgedIncidents = i.reporting.incidents.Summary()
 		s.Warnings = append(s.Warnings, i.reporting.warnings.List()...)
 		if text := temporary.RollbackWarning(i.cluster.Document(), s.Warnings); text != "" {

@@ -3,6 +3,7 @@ package daemon
 import (
 	"gpcs/internal/cluster/libcorosync/ipcserver"
 	"gpcs/internal/daemon/driver"
+	"gpcs/internal/daemon/filewatch"
 	"gpcs/internal/daemon/jobs"
 	"gpcs/internal/engine/attr/attrd"
 	"gpcs/internal/engine/health/healthd"
@@ -33,6 +34,7 @@ func (i *instance) messageHandlers(d *Daemon) map[string]messageHandler {
 		warnings.Kind:             i.reporting.warnings.HandleMessage,
 		warnings.KindNotices:      i.reporting.notices.HandleMessage,
 		clienttest.Kind:           i.reporting.clientTests.HandleMessage,
+		filewatch.Kind:            i.reporting.files.HandleMessage,
 		attrd.KindDampen:          i.attributes.service.HandleDampen,
 		attrd.KindPrivate:         i.attributes.service.HandlePrivate,
 		ipcserver.KindCPG:         i.ipcServer.HandleCPG,

@@ -25,10 +25,10 @@ type verdicts struct {
 func (v *verdicts) current(doc *cib.Document) (_ []api.ServiceVerdict, isCurrent bool) {
 	i, began := v.instance, time.Now()
 	state := api.State{Running: true, Fencing: fenceTests(i.fencing.service), ClientTests: i.reporting.clientTests.Results(),
-		StartObstacles: i.reporting.clientTests.Obstacles(), Outages: i.reporting.incidents.Outages()}
+		StartObstacles: i.reporting.clientTests.Obstacles(), FileDifferences: i.reporting.files.Differences(), Outages: i.reporting.incidents.Outages()}
 	i.cluster.State().Fill(&state)
 	inputs, _ := json.Marshal([]any{nodestate.Tally(state), nodestate.Witness(state), state.Fencing, state.ClientTests,
-		state.StartObstacles, state.Outages}) // plain data
+		state.StartObstacles, state.FileDifferences, state.Outages}) // plain data
 	key := string(inputs)
 	if isCurrent = doc == v.doc && key == v.state; isCurrent || began.Before(v.notBefore) {
 		return v.services, isCurrent
@@ -47,5 +47,12 @@ func (v *verdicts) current(doc *cib.Document) (_ []api.ServiceVerdict, isCurrent
 func (d *Daemon) rememberTests(node nodefacts.Node, result api.Readiness) {
 	if i := d.current(); i != nil {
 		i.reporting.startChecks.Remember(node, result)
+	}
+}
+
+// rescanFiles ends a difference as soon as a command has copied the files.
+func (d *Daemon) rescanFiles() {
+	if i := d.current(); i != nil {
+		i.reporting.files.Rescan()
 	}
 }

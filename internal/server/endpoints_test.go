@@ -46,6 +46,7 @@ func commandPermission(command string) auth.Level {
 		strings.HasPrefix(verb, "node_add"), strings.HasPrefix(verb, "node_remove"), strings.HasPrefix(verb, "reboot_"),
 		strings.HasPrefix(verb, "drill_"), command == "cluster.protect", command == "cluster.get_report", command == "node.get_log",
 		strings.Contains(verb, "_link"), area == "quorum" && strings.Contains(verb, "_device"),
+		strings.HasPrefix(command, "resource.files_"),
 		strings.HasPrefix(command, "cluster.rename"), slices.Contains([]string{"cluster.config_update", "cluster.replace_authkey",
 			"cluster.sync_corosync_conf", "quorum.set_options", "quorum.unblock", "booth.config_sync"}, command):
 		return auth.Full

@@ -17,9 +17,11 @@ import (
 	"github.com/getkin/kin-openapi/openapi3filter"
 	"github.com/getkin/kin-openapi/routers"
 
+	"gpcs/internal/admin/files"
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/api"
 	"gpcs/internal/base/paths"
+	"gpcs/internal/cib/filepaths"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/history"
 	"gpcs/internal/history/store"
@@ -88,6 +90,7 @@ func TestOpenAPI_SchemasMatchWireTypes(t *testing.T) {
 		"Error": api.Error{}, "Login": api.Login{}, "Session": api.Session{}, "ChangeRequest": txn.Request{},
 		"ChangeResult": api.ChangeResult{}, "ClusterCommand": api.ClusterCommand{}, "RefreshRequest": api.RefreshRequest{},
 		"DatabaseRequest": api.DatabaseRequest{}, "DatabaseInstallation": postgresql.Installation{},
+		"FileRequest": api.FileRequest{}, "FileResponse": api.FileResponse{},
 		"NodeFacts": api.NodeFacts{}, "ProbeRequest": api.ProbeRequest{}, "ProbeResult": api.ProbeResult{}, "Repair": api.Repair{},
 		"Readiness": api.Readiness{}, "RebootRequest": api.RebootRequest{}, "RebootHost": api.RebootHost{},
 		"DrillRequest":       api.DrillRequest{},
@@ -119,7 +122,7 @@ func compareSchema(t *testing.T, at string, schema *openapi3.Schema, goType refl
 	want := map[reflect.Kind]string{reflect.String: "string", reflect.Bool: "boolean", reflect.Slice: "array",
 		reflect.Array: "array", reflect.Map: "object", reflect.Struct: "object"}[goType.Kind()]
 	switch {
-	case goType == reflect.TypeFor[time.Time]():
+	case goType == reflect.TypeFor[time.Time](), goType == reflect.TypeFor[[]byte]():
 		want = "string"
 	case goType.Kind() == reflect.Interface && schema.Type == nil:
 		return // any JSON value
@@ -181,6 +184,8 @@ var openAPIExamples = map[string]struct{ path, body string }{
 	"repairNode":           {body: `{"do":"open-firewall"}`},
 	"inspectDatabase":      {body: `{"resource":"db"}`},
 	"prepareDatabase":      {body: `{"resource":"db","move_aside":true,"system":"7"}`},
+	"readFiles":            {body: `{"resource":"web","action":"list"}`},
+	"changeFiles":          {body: `{"resource":"web","action":"release","run":"1"}`},
 	"planCommand":          {body: `{"command":"resource.disable","params":{"resource_or_tag_ids":["web"]}}`},
 	"runCommand":           {body: `{"command":"resource.disable","params":{"resource_or_tag_ids":["web"]},"force":["--force"]}`},
 	"getCommandLines":      {body: `{"commands":[{"command":"resource.delete","params":{"resource_id":"web"}}]}`},
@@ -218,6 +223,8 @@ func TestOpenAPI_ResponsesMatch(t *testing.T) {
 		t.Fatal(err)
 	}
 	addDrillRecord(n.cluster.doc)
+	write(t, n.root.Join("/srv/web/index.html"), "hello")
+	files.AddRules(n.cluster.doc, "web", filepaths.Include, []string{"/srv/web"})
 	doc := n.loadOpenAPI()
 	for _, schema := range doc.Components.Schemas { // unlike a client, this test rejects unknown properties
 		schema.Value.AdditionalProperties.Has = new(false)

@@ -80,7 +80,7 @@ func (s *Server) routeTable() []core.Route {
 	compatible := pcsd.New(s.backend, s.RemoteNode)
 	ui := pcswebui.New(compatible)
 	table := slices.Concat(s.rest.Routes(), s.rest.DoctorRoutes(), s.rest.RebootRoutes(), s.rest.DrillRoutes(), s.rest.ProtectionRoutes(),
-		s.rest.DatabaseRoutes(),
+		s.rest.DatabaseRoutes(), s.rest.FileRoutes(),
 		compatible.Routes(), ui.RemoteRoutes())
 	if !s.DisableWebUI {
 		table = slices.Concat(table, s.rest.WebUIRoutes(), ui.Routes())

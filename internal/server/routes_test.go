@@ -15,6 +15,8 @@ import (
 
 	"github.com/go-chi/chi/v5"
 
+	"gpcs/internal/admin/files/runner"
+	"gpcs/internal/admin/files/worker"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
@@ -41,6 +43,7 @@ GET      full  session /api/gpcs/v1/report
 GET      full  -       /api/gpcs/v1/doctor/facts
 POST     full  -       /api/gpcs/v1/doctor/probe readiness repair
 POST     write -       /api/gpcs/v1/postgresql/inspect prepare
+POST     full  -       /api/gpcs/v1/files/read change
 GET      read  -       /api/gpcs/v1/reboot/hosts
 POST     full  -       /api/gpcs/v1/reboot
 GET      read  -       /api/gpcs/v1/watchdog
@@ -182,6 +185,9 @@ func newAccessNode(t *testing.T) *accessNode {
 	options.Cluster = recordingCluster{n.cluster, n}
 	options.FenceDevice = func(context.Context, api.FenceDeviceRequest) (api.FenceDeviceResult, error) {
 		return api.FenceDeviceResult{Targets: []string{"plug1"}}, nil
+	}
+	options.FileWorker = func(ctx context.Context, job runner.Job) (runner.Result, error) {
+		return worker.Run(ctx, n.root, job), nil
 	}
 	n.options, n.handler = options, New(options).Handler()
 	n.cluster.state = api.State{Node: "n1", NodeID: 1, ClusterName: "c", Running: true}
@@ -511,6 +517,7 @@ var wantCommandAccess = map[string]string{
 	"full": `cluster.add_nodes remove_nodes node_add node_remove node_add_remote node_remove_remote
 		cluster.add_link update_link remove_links quorum.add_device update_device remove_device
 		cluster.config_update sync_corosync_conf rename rename_node_corosync replace_authkey
+		resource.files_add files_exclude files_remove files_show files_diff files_sync files_restore
 		quorum.set_options unblock remove_device_heuristics booth.config_sync host.deauth
 		cluster.reboot_start reboot_resume reboot_abort drill_start drill_abort protect get_report node.get_log
 		doctor.check repair accept unaccept qdevice.client_net_import_certificate stonith.fence confirm history_cleanup host.auth`,

@@ -18,6 +18,7 @@ import (
 	"github.com/go-chi/chi/v5"
 	"golang.org/x/sync/errgroup"
 
+	"gpcs/internal/admin/files/runner"
 	"gpcs/internal/admin/nodefacts"
 	"gpcs/internal/admin/systemd"
 	"gpcs/internal/api"
@@ -55,6 +56,10 @@ type Options struct {
 	FenceDevice core.FenceDevice
 	// Tested receives the result of the doctor's resource tests on this node. It may be nil.
 	Tested func(nodefacts.Node, api.Readiness)
+	// FilesChanged is called after the files of a resource may have changed. It may be nil.
+	FilesChanged func()
+	// FileWorker accesses the files of resources. The default starts a process for each job.
+	FileWorker runner.Worker
 	// RemoteNode controls this host's pacemaker_remote service. If it is nil, the server uses systemd.
 	RemoteNode pcsd.RemoteNode
 	// Streams takes over the connections that negotiate StreamProtocol. It may return before the connection is closed.
@@ -106,7 +111,10 @@ func New(o Options) *Server {
 		o.RemoteNode = systemd.NewRemoteNode(o.Root)
 	}
 	backend := &core.Backend{Root: o.Root, Machine: o.Machine, Cluster: o.Cluster, Passwords: o.Passwords, Program: o.Program, Log: o.Log,
-		Now: o.Now, FenceDevice: o.FenceDevice, Tested: o.Tested}
+		Now: o.Now, FenceDevice: o.FenceDevice, Tested: o.Tested, FilesChanged: o.FilesChanged, FileWorker: o.FileWorker}
+	if o.FileWorker == nil {
+		backend.FileWorker = runner.Process(o.Root, o.Machine)
+	}
 	backend.Init(cmp.Or(o.SessionIdle, auth.SessionIdle), o.Warn)
 	s := &Server{Options: o, backend: backend, rest: rest.New(backend)}
 	backend.Certificate.Store(&s.Certificate)

@@ -79,7 +79,9 @@ func (e *Checkup) Run(ctx context.Context) (doctor.Report, error) {
 	}
 	nodes = slices.DeleteFunc(nodes, func(n doctor.Node) bool { return in.IsRebooting(n.Name) })
 	findings := probeNetwork(ctx, nodes, e.targets, api.ProbeRequest{VirtualIPs: true})
-	findings = slices.Concat(findings, doctor.CheckHosts(nodes, e.now()), doctor.CheckNetwork(nodes), e.checkReadiness(ctx, nodes))
+	now := e.now()
+	tested := e.checkReadiness(ctx, nodes) // the other checks use the results too
+	findings = slices.Concat(findings, doctor.CheckHosts(nodes, now), doctor.CheckNetwork(nodes), tested, doctor.CheckFiles(nodes, now))
 	analyzed, finished := analysis.wait(ctx, deadline)
 	report := doctor.NewReport(in, append(findings, analyzed...))
 	report.Unfinished = !finished || slices.ContainsFunc(nodes, func(n doctor.Node) bool { return len(n.Readiness.Skipped) > 0 })

@@ -40,6 +40,9 @@ type Plan struct {
 	deliver func(...report.Report)
 }
 
+// NewPlan returns an empty plan for steps that the caller implements.
+func (e *Env) NewPlan() *Plan { return &Plan{deliver: e.Report} }
+
 // Step is an action that runs concurrently on a set of nodes.
 type Step struct {
 	Description string // an imperative phrase, such as "store corosync.conf"

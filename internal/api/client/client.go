@@ -80,7 +80,7 @@ func isReadOnly(r request) bool {
 	}
 	// A flush only waits for the history to be written.
 	return r.method == http.MethodGet || r.path == api.PathFlush || r.path == api.PathDrillPlan ||
-		r.path == api.PathDatabaseInspect
+		r.path == api.PathDatabaseInspect || r.path == api.PathFilesRead
 }
 
 // Close closes the idle connections of all targets.

@@ -7,19 +7,26 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/cibacl"
+	"gpcs/internal/cib/filepaths"
 	"gpcs/internal/cib/txn"
 )
 
 // ErrNeedsGrant is returned for a request with KeepACLs that would change the ACLs. It wraps cibacl.ErrDenied.
 var ErrNeedsGrant = fmt.Errorf("%w: changing the ACLs or enable-acl requires the 'grant' permission", cibacl.ErrDenied)
 
+// ErrNeedsFull is returned for a request with KeepFilePaths that would change those paths. It wraps cibacl.ErrDenied.
+var ErrNeedsFull = fmt.Errorf("%w: changing which files belong to a resource requires the 'full' permission", cibacl.ErrDenied)
+
 // Apply is like txn.Apply, but adds the access rules that depend on cluster options. It applies the ACLs to r.As only
-// if enable-acl is true, and it enforces r.KeepACLs.
+// if enable-acl is true, and it enforces r.KeepACLs and r.KeepFilePaths.
 func Apply(doc *cib.Document, r txn.Request, now string) (*cib.Document, error) {
 	r.As = Restricted(doc, r.As)
 	next, err := txn.Apply(doc, r, now)
 	if err == nil && r.KeepACLs && changesACLs(doc, next) {
 		return nil, ErrNeedsGrant
+	}
+	if err == nil && r.KeepFilePaths && !slices.Equal(filepaths.Read(doc), filepaths.Read(next)) {
+		return nil, ErrNeedsFull
 	}
 	return next, err
 }

@@ -24,6 +24,11 @@ var (
 	packagedMySQL = values{"config": {"/etc/my.cnf", "/etc/mysql/my.cnf"}, "datadir": {"/var/lib/mysql"}}
 	// postgresqlUnits includes the units of the PostgreSQL project's packages, such as postgresql-17.
 	postgresqlUnits = list{"postgresql", "postgresql-[0-9]*"}
+	apacheFiles     = Files{ServerApache, list{"/etc/apache2", "/etc/httpd"}, "configfile",
+		list{"/etc/apache2/httpd.conf", "/etc/apache2/apache2.conf", "/etc/httpd/conf/httpd.conf"},
+		list{"httpd", "apache2", "httpd2", "apache", "httpd-prefork", "httpd-worker", "httpd-event"}}
+	haproxyFiles = Files{ServerHAProxy, list{"/etc/haproxy"}, "conffile", list{"/etc/haproxy/haproxy.cfg"}, list{"haproxy"}}
+	nginxFiles   = Files{ServerNginx, list{"/etc/nginx"}, "configfile", list{"/etc/nginx/nginx.conf"}, list{"nginx"}}
 )
 
 // table lists the agents. An agent has the traits of its own row and of the families that it belongs to.
@@ -32,7 +37,7 @@ var table = []row{
 
 	// A demotion after the deletion would store the deleted record again.
 	{gpcs, "postgresql", OwnsProperties | StopsBeforeDeletion | DemotionRestarts | SwitchoverTested | PublishesLag | NegativeScores,
-		&Details{Units: postgresqlUnits}},
+		&Details{Units: postgresqlUnits, Files: Files{Server: ServerPostgreSQL}}},
 	// The agent reads its meta attributes from the CIB. Its stop fails after the deletion, and each node that runs it is fenced.
 	{heartbeat, "pgsqlms", StopsBeforeDeletion | SwitchoverTested | ManagesPGData | OnlyPromotable | NeedsNotifyIfPromotable,
 		&Details{Units: postgresqlUnits}},
@@ -102,6 +107,7 @@ var table = []row{
 		Program:          Program{"httpd", list{"apache2", "httpd", "httpd2", "apache", "/opt/IBMHTTPServer/bin/httpd"}, true},
 		Units:            list{"apache2", "httpd"},
 		PackagedInstance: values{"configfile": {"/etc/apache2/apache2.conf", "/etc/apache2/httpd.conf", "/etc/httpd/conf/httpd.conf"}},
+		Files:            apacheFiles,
 	}},
 	{heartbeat, "nginx", Stateless | WebServer, &Details{
 		DeepMonitors: values{"10": {"status10url"}, "20": {"test20url", "test20conffile"}, "30": {"external_monitor30_cmd"}},
@@ -111,20 +117,21 @@ var table = []row{
 		Program:          Program{"httpd", list{"nginx"}, true},
 		Units:            list{"nginx"},
 		PackagedInstance: values{"configfile": {"/etc/nginx/nginx.conf"}},
+		Files:            nginxFiles,
 	}},
 	{heartbeat, "azure-lb", Stateless | Network, nil},
 	{heartbeat, "gcp-ilb", Stateless | Network, nil},
-	{heartbeat, "haproxy", Stateless, nil},
+	{heartbeat, "haproxy", Stateless, &Details{Files: haproxyFiles}},
 	{heartbeat, "ldirectord", Stateless, nil},
 	{heartbeat, "pound", Stateless, nil},
 	{heartbeat, "varnish", Stateless, &Details{Program: Program{"binary", list{"varnishd"}, false}}},
-	{unit, "apache2", Stateless | WebServer, nil},
+	{unit, "apache2", Stateless | WebServer, &Details{Files: apacheFiles}},
 	{unit, "caddy", Stateless | WebServer, nil},
-	{unit, "haproxy", Stateless, nil},
-	{unit, "httpd", Stateless | WebServer, nil},
+	{unit, "haproxy", Stateless, &Details{Files: haproxyFiles}},
+	{unit, "httpd", Stateless | WebServer, &Details{Files: apacheFiles}},
 	{unit, "ldirectord", Stateless, nil},
 	{unit, "lighttpd", Stateless | WebServer, nil},
-	{unit, "nginx", Stateless | WebServer, nil},
+	{unit, "nginx", Stateless | WebServer, &Details{Files: nginxFiles}},
 	{unit, "pound", Stateless, nil},
 	{unit, "varnish", Stateless, nil},
 

@@ -146,6 +146,30 @@ type Details struct {
 	// PackagedInstance maps the parameters that select an instance of the service to their values for the instance that
 	// Units start. It is nil if one unit can start several instances, and empty if there is only one instance.
 	PackagedInstance map[string][]string
+	// Files describes the configuration that must be equal on all nodes.
+	Files Files
+}
+
+// Server is a program whose configuration gpcs can test and reload.
+type Server string
+
+// The known servers.
+const (
+	ServerApache     Server = "Apache"
+	ServerHAProxy    Server = "HAProxy"
+	ServerNginx      Server = "nginx"
+	ServerPostgreSQL Server = "PostgreSQL"
+)
+
+// Files describes the configuration of a service.
+type Files struct {
+	Server Server
+	// Paths are the directories in which distributions keep it. Each node locates that of PostgreSQL by itself.
+	Paths []string
+	// ConfigParameter is the parameter that names the main file, or "". Paths do not apply if that file is elsewhere.
+	ConfigParameter string
+	// Configs are the usual paths of the main file, and Programs the usual names of the server, both in order of precedence.
+	Configs, Programs []string
 }
 
 // Program describes how an agent finds the program of its service.

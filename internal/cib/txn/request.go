@@ -34,6 +34,8 @@ type Request struct {
 	// KeepACLs is set if the author lacks the grant permission. The DC then refuses
 	// the request if it changes the ACLs or enable-acl.
 	KeepACLs bool `json:"keep_acls,omitempty"`
+	// KeepFilePaths is like KeepACLs, for an author who lacks the permission "full", and for the rules of package filepaths.
+	KeepFilePaths bool `json:"keep_file_paths,omitempty"`
 	// Base, if set, identifies the configuration that the change is based on. If the current configuration differs, the
 	// request fails with ErrConflict.
 	Base *cib.Base `json:"base,omitempty"`

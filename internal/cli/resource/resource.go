@@ -11,7 +11,7 @@ func New() *subcommand.Command {
 	commands := append(debugCommands(),
 		newConfig(),
 		newStatus(),
-		NewFailcount("resource"), newFailure(),
+		NewFailcount("resource"), newFailure(), newFiles(),
 		newOp(),
 		newGroup(),
 		newRelocate(),

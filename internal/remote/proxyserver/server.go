@@ -118,6 +118,7 @@ func (s *Server) Run(ctx context.Context) error {
 func (s *Server) submit(ctx context.Context, change proxy.Submit) {
 	ctx, cancel := context.WithTimeout(ctx, submitTimeout)
 	defer cancel()
+	change.Request.KeepFilePaths = true // a remote node has no permission on the members
 	_, err := s.opts.Attributes.Submit(ctx, change.Request)
 	var doc *cib.Document
 	if change.Request.Dampen == nil {

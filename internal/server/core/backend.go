@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"gpcs/internal/admin/authsync"
+	"gpcs/internal/admin/files/runner"
 	"gpcs/internal/admin/nodefacts"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
@@ -72,6 +73,10 @@ type Backend struct {
 	FenceDevice FenceDevice
 	// Tested receives the result of the doctor's resource tests on this node. It may be nil.
 	Tested func(nodefacts.Node, api.Readiness)
+	// FileWorker accesses the files of resources.
+	FileWorker runner.Worker
+	// FilesChanged is called after the files of a resource may have changed. It may be nil.
+	FilesChanged func()
 	// Certificate is the node's TLS certificate or its latest renewal.
 	Certificate atomic.Pointer[tls.Certificate]
 

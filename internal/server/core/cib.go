@@ -141,15 +141,16 @@ func (b *Backend) Submit(ctx context.Context, user auth.User, request txn.Reques
 	if request.Ops, err = override.WithOwner(request.Ops, func() override.Owner { return b.owner(ctx) }); err != nil {
 		return cib.Version{}, err
 	}
-	if request.KeepACLs = request.KeepACLs || !b.Allowed(user, auth.Grant); request.KeepACLs {
-		// The DC enforces KeepACLs. This check covers remote nodes. A change of a transient attribute
+	request.KeepFilePaths = request.KeepFilePaths || !b.Allowed(user, auth.Full)
+	if request.KeepACLs = request.KeepACLs || !b.Allowed(user, auth.Grant); request.KeepACLs || request.KeepFilePaths {
+		// The DC enforces both. This check covers remote nodes. A change of a transient attribute
 		// must not wait for the DC.
 		doc, err := b.Cluster.Document(ctx, request.Dampen != nil)
 		if err != nil {
 			return cib.Version{}, err
 		}
 		// Let the DC report any other error, because only the DC knows whether this request was already applied.
-		if _, err := option.Apply(doc, request, ""); errors.Is(err, option.ErrNeedsGrant) {
+		if _, err := option.Apply(doc, request, ""); errors.Is(err, option.ErrNeedsGrant) || errors.Is(err, option.ErrNeedsFull) {
 			return cib.Version{}, err
 		}
 	}
@@ -261,7 +262,7 @@ func VisibleState(state api.State, doc, visible *cib.Document) api.State {
 	state.Warnings = slices.DeleteFunc(slices.Clone(state.Warnings), hidden)
 	state.Notices = slices.DeleteFunc(slices.Clone(state.Notices), hidden)
 	state.Incidents, state.UnacknowledgedIncidents, state.IsRestricted = nil, 0, true
-	state.ClientTests, state.StartObstacles, state.Outages = nil, nil, nil
+	state.ClientTests, state.StartObstacles, state.FileDifferences, state.Outages = nil, nil, nil, nil
 	if cib.FindResource(visible, state.Timing.Resource) == nil {
 		state.Timing.Resource = ""
 	}

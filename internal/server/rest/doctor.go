@@ -108,9 +108,11 @@ func (s *Server) testResources(w http.ResponseWriter, r *http.Request, user auth
 	}
 	var result api.Readiness
 	err = s.readinessSlots.run(r.Context(), func() error {
+		summaries := s.summarizeFiles(r.Context(), node)
 		if result = node.Readiness(r.Context(), s.Cluster, timeout); s.Tested != nil {
 			s.Tested(node, result)
 		}
+		result.Files = summaries()
 		return nil
 	})
 	if err != nil {

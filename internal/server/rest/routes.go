@@ -7,6 +7,7 @@ import (
 
 	"github.com/go-chi/chi/v5"
 
+	"gpcs/internal/admin/files/runner"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/server/core"
@@ -20,6 +21,7 @@ type Server struct {
 	started      time.Time
 	streams      streams
 	stateVersion stateVersion
+	fileLease    runner.Lease
 
 	statusCache, configCache responseCache // cached responses of getStatus and getConfig
 }

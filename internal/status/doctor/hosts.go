@@ -261,9 +261,11 @@ func compareFiles(nodes []Node, total int) []finding.Finding {
 			found = append(found, missing.WithEvidence("no node has it").
 				WithFix("create the file, or correct the parameter"))
 		}
-		if len(c.digests.values) > 1 && len(c.keys) == 1 {
+		if len(c.digests.values) > 1 && len(c.keys) == 1 && !belongsToFiles(nodes, file) {
 			f := finding.FileDiffers.Warningf("The file %s (parameter %s of resource %s) differs between the nodes", file.Path, file.Parameter, file.Resource)
-			found = append(found, c.digests.describe(f, true).ForResource(file.Resource).WithFix("copy the correct file to the other nodes"))
+			found = append(found, c.digests.describe(f, true).ForResource(file.Resource).
+				WithFix("run 'pcs resource files add %[1]s %[2]s', and then 'pcs resource files sync %[1]s' on the node that has the right file",
+					shellWord(file.Resource), shellWord(file.Path)))
 		}
 	}
 	return found

@@ -128,6 +128,9 @@ func (n Needs) IsVolatile(file string) bool {
 	return slices.ContainsFunc(volatileDirs, contains) || slices.ContainsFunc(n.mountPoints, contains)
 }
 
+// MountPoints returns the directories on which the cluster mounts file systems.
+func (n Needs) MountPoints() []string { return n.mountPoints }
+
 // MentionsMount reports whether a text contains the mount point of a file system that the cluster mounts.
 func (n Needs) MentionsMount(text string) bool {
 	return slices.ContainsFunc(n.mountPoints, func(dir string) bool { return strings.Contains(text, dir) })

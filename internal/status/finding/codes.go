@@ -121,7 +121,7 @@ const (
 	ClientTestUnconfirmed Code = "client-test-unconfirmed"
 	// ReplicaUnpromotable (warning): A running replica has a negative promotion score.
 	ReplicaUnpromotable Code = "replica-unpromotable"
-	// FileDiffers (warning): A file that a parameter names differs between nodes.
+	// FileDiffers (warning, note): The files of a resource, or a file that a parameter names, differ between nodes, or cannot be compared.
 	FileDiffers Code = "file-differs"
 	// UnitEnabled (error, warning): systemd starts a service that the cluster manages. The finding is only a warning
 	// if the unit may run another instance, as when an OCF resource has a configuration file of its own.

@@ -12,6 +12,7 @@ import (
 	"gpcs/internal/cib/redact"
 	"gpcs/internal/fence"
 	"gpcs/internal/status/explain"
+	"gpcs/internal/status/filediff"
 	"gpcs/internal/status/replication"
 )
 
@@ -25,6 +26,8 @@ type Cluster struct {
 	FenceTests     []fence.DeviceTests
 	ClientTests    []api.ClientTest
 	StartObstacles []api.StartObstacle
+	// FileDifferences omits those that the administrator has accepted.
+	FileDifferences []api.FileDifference
 	// Outages holds what the open incidents know. The CIB forgets a failure when it expires, and a node forgets its tests when it restarts.
 	Outages []api.IncidentService
 }
@@ -48,7 +51,7 @@ func assess(in Cluster, includesRisks bool) ([]api.ServiceVerdict, error) {
 		s, parts := j.describe(d), d.requiredParts()
 		v := j.withOutage(j.withClientTest(j.availability(d, parts), s.Test, parts), s)
 		if v.state == api.ServiceUp && includesRisks {
-			v = risks().of(parts)
+			v = j.withFiles(risks().of(parts), parts)
 		}
 		if v.state.Urgency() > 0 {
 			v.remedy = cmp.Or(v.remedy, api.DefaultRemedy(d.name))
@@ -186,6 +189,23 @@ func (j *judge) withClientTest(v verdict, test *api.ClientTest, parts []part) ve
 			withRemedy("check the service, its log and the firewall on " + joinNames(nodesOf(parts)) + "; the cluster's monitors have found no failure")
 	case test.HasPassed:
 		v.state, v.reason = api.ServiceDown, fmt.Sprintf("%s cannot use %s (%s), and %s", test.Node, test.Target, test.Error, v.reason)
+	}
+	return v
+}
+
+// withFiles adds the risk that another node would run a service with other files. They may also be the cause of the risk in v.
+func (j *judge) withFiles(v verdict, parts []part) verdict {
+	for _, d := range j.FileDifferences {
+		if !slices.ContainsFunc(parts, func(p part) bool { return p.id == d.Resource }) {
+			continue
+		}
+		reason := fmt.Sprintf("the files of %s differ: %s", d.Resource, filediff.Describe(d, 2))
+		if v.state == api.ServiceUp {
+			v = verdict{state: api.ServiceAtRisk, reason: reason, remedy: filediff.Remedy(d.Resource)}
+		} else {
+			v.reason += "; also, " + reason
+		}
+		v.isFault = v.isFault || d.IsLasting
 	}
 	return v
 }

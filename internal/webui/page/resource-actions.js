@@ -107,6 +107,7 @@ const rareActions = (definition, r, config) => {
       commandButton("Refresh", "resource.refresh", { resource_id: id }),
       "Delete its operation history and probe it on all nodes.",
     ],
+    ...(definition.kind === "primitive" ? fileActions(id) : []),
     ...structureActions(definition, config),
     ...(r?.nodes ?? []).slice(0, 2).map(simulationItem),
     [
@@ -115,6 +116,30 @@ const rareActions = (definition, r, config) => {
     ],
   ];
 };
+
+/**
+ * fileActions returns the actions for the files that must be the same on all nodes.
+ * @param {string} id
+ * @returns {MenuItem[]}
+ */
+const fileActions = (id) => [
+  [
+    formButton("Copy files ...", "resource.files_sync", {
+      title: `Copy the files of ${id}`,
+      fixed: { resource_id: id },
+      fields: [{ name: "from", required: true, description: "The node that has the right files." }],
+    }),
+    "Copy its configuration from one node to the others, test it, and reload the service.",
+  ],
+  [
+    formButton("Restore files ...", "resource.files_restore", {
+      title: `Restore the files of ${id}`,
+      fixed: { resource_id: id },
+      fields: ["node", "version"],
+    }),
+    "Put back the files that a copy has replaced.",
+  ],
+];
 
 /**
  * restartButton returns the button that restarts a resource. A database restarts one server at a time, because

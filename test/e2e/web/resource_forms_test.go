@@ -122,6 +122,19 @@ func TestResource_ConfigurationForms(t *testing.T) {
 	})
 }
 
+func TestResource_FileForms(t *testing.T) {
+	tier.Slow(t)
+	createStopped(t, "ocf:heartbeat:Dummy", "a")
+	sh(t, "node1", "pcs resource files add a /opt/a.conf && echo first >/opt/a.conf")
+	defer sh(t, "node1", "pcs resource files remove a /opt/a.conf")
+	const compare = "pcs resource files diff a"
+	runFormCases(t, []formCase{
+		{"copy", "#/resource/a", "^More|^Copy files|from=node1|plan", compare, `node2 have the same files`},
+		{"restore", "#/resource/a", "^More|^Restore files|plan", compare, `a.conf is missing on node2`},
+		{"delete", "#/resource/a", "^More|^Delete$", "pcs resource config", `!Resource: a `},
+	})
+}
+
 func TestResource_GroupAndCloneForms(t *testing.T) {
 	tier.Slow(t)
 	createStopped(t, "ocf:heartbeat:Stateful", "a b c")

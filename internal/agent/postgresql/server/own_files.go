@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/base/atomicfile"
 )
 
@@ -25,16 +26,9 @@ type manifest struct {
 	Entries []string `json:"entries"`
 	// WAL has the names of files in pg_wal.
 	WAL []string `json:"wal"`
-	// Lines has the node's own values of nodeSettings, from configuration files that are not kept.
+	// Lines has the node's own values of postgresql.NodeSettings, from configuration files that are not kept.
 	Lines []string `json:"lines"`
 }
-
-var (
-	// pathSettings name files that belong to the node. The first copy keeps them too.
-	pathSettings = []string{"ssl_cert_file", "ssl_key_file", "ssl_ca_file", "ssl_crl_file", "ssl_crl_dir",
-		"ssl_dh_params_file", "krb_server_keyfile", "log_directory"}
-	nodeSettings = append([]string{"listen_addresses"}, pathSettings...)
-)
 
 // Keep says what survives a copy or rewind, in addition to the node's addresses, certificates and log.
 type Keep struct {
@@ -126,7 +120,7 @@ func (s *Server) checkRoomForStash(dir string, entries, walFiles []string) error
 
 // findOwnFiles lists what belongs to the node. Any other file may belong to an extension, and must match the data.
 func (s *Server) findOwnFiles(ctx context.Context, withConfiguration bool) (m manifest) {
-	paths, settings, suffixes := []string{"log"}, pathSettings, []string{".crt", ".key", ".pem", ".crl"}
+	paths, settings, suffixes := []string{"log"}, postgresql.PathSettings, []string{".crt", ".key", ".pem", ".crl"}
 	if withConfiguration {
 		settings, suffixes = append([]string{"hba_file", "ident_file"}, settings...), append(suffixes, ".conf")
 	}
@@ -137,7 +131,7 @@ func (s *Server) findOwnFiles(ctx context.Context, withConfiguration bool) (m ma
 	}
 	for _, setting := range settings {
 		path, _ := s.configured(ctx, setting) // after an error, only the usual names are known
-		if paths = append(paths, path); path != "" && !slices.Contains(pathSettings, setting) {
+		if paths = append(paths, path); path != "" && !slices.Contains(postgresql.PathSettings, setting) {
 			paths = append(paths, withIncludes(path)...)
 		}
 	}
@@ -147,7 +141,7 @@ func (s *Server) findOwnFiles(ctx context.Context, withConfiguration bool) (m ma
 		} else if s.topEntry(file) != "" {
 			text, _ := os.ReadFile(file) // it may be a directory
 			for line := range strings.Lines(string(text)) {
-				if slices.Contains(nodeSettings, settingIn(line)) {
+				if slices.Contains(postgresql.NodeSettings, postgresql.SettingIn(line)) {
 					m.Lines = append(m.Lines, strings.TrimSpace(line)+"\n")
 				}
 			}
@@ -210,12 +204,6 @@ func withIncludes(file string) []string {
 		}
 	}
 	return files
-}
-
-// settingIn returns the name of the setting that a line of a configuration file sets, if it sets one.
-func settingIn(line string) string {
-	line = strings.TrimSpace(line)
-	return strings.ToLower(line[:max(strings.IndexAny(line, " \t='"), 0)])
 }
 
 // removeStashed removes the stashed entries from the data directory. pg_rewind would write through their links.
@@ -295,7 +283,7 @@ func (s *Server) unstash(isAfterTransfer bool) error {
 func (s *Server) restoreSettings(m manifest) error {
 	var disabled []string
 	for _, line := range m.Lines {
-		disabled = append(disabled, settingIn(line))
+		disabled = append(disabled, postgresql.SettingIn(line))
 	}
 	own := strings.Join(m.Lines, "")
 	for _, file := range s.settingFiles() {
@@ -307,8 +295,8 @@ func (s *Server) restoreSettings(m manifest) error {
 			var out strings.Builder
 			for line := range strings.Lines(old) {
 				setting, _, _ := strings.Cut(line, "#")
-				hasAddresses := settingIn(line) == "listen_addresses" && !strings.Contains(setting, "'*'")
-				if hasAddresses || slices.Contains(disabled, settingIn(line)) {
+				hasAddresses := postgresql.SettingIn(line) == "listen_addresses" && !strings.Contains(setting, "'*'")
+				if hasAddresses || slices.Contains(disabled, postgresql.SettingIn(line)) {
 					out.WriteString("# disabled by ocf:gpcs:postgresql, because it came from another node: ")
 				}
 				out.WriteString(strings.TrimSuffix(line, "\n") + "\n")

@@ -38,6 +38,11 @@ func LookupOwner(name string) (Owner, error) {
 	return o, nil
 }
 
+// Own makes a file the owner's.
+func (o Owner) Own(name string) error {
+	return os.Lchown(name, int(o.credential.Uid), int(o.credential.Gid))
+}
+
 // Assume makes the owner the effective user of this process, which must run as root. The agent writes in directories in
 // which the owner can create links, and root would follow those to any file.
 func (o Owner) Assume() error {

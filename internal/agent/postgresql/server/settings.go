@@ -191,7 +191,7 @@ func (l Live) WaitsOnlyFor(nodes []string) bool {
 	return ok || l.StandbyNames == placeholderStandby
 }
 
-const marker = " # added by ocf:gpcs:postgresql\n"
+const marker = postgresql.Marker
 
 // withoutMarkedLines removes the lines that the agent has added to a file.
 func withoutMarkedLines(text string) string {

@@ -1,0 +1,185 @@
+package filesync
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"gpcs/internal/admin/files"
+	"gpcs/internal/admin/rollout"
+	"gpcs/internal/api"
+	"gpcs/internal/base/printable"
+	"gpcs/internal/base/report"
+)
+
+// PlanSync returns the plan that makes the files on all nodes equal to those on one, tests them, and reloads the service.
+func (g *Group) PlanSync(ctx context.Context, from string) (*rollout.Plan, error) {
+	if err := g.listRequired(ctx, from); err != nil {
+		return nil, err
+	}
+	source, plan := g.node(from), g.Env.NewPlan()
+	var reports report.List
+	for _, note := range source.manifest.Notes {
+		reports = append(reports, report.NewWarning(codeNote, from+": "+printable.Line(note)))
+	}
+	plan.Steps = []rollout.Step{g.testStep(source, true)}
+	for _, target := range g.passiveFirst() {
+		if target == source {
+			continue
+		}
+		for _, root := range source.manifest.Roots {
+			if !slices.Contains(target.manifest.Roots, root) {
+				reports = append(reports, report.NewWarning(codeNote, fmt.Sprintf("%s: %s is left out, because that node uses another path", target.Name, root)))
+			}
+		}
+		changes := files.Changes(source.manifest, target.manifest)
+		if reports = append(reports, g.review(target, changes)...); changes == nil {
+			plan.Steps = append(plan.Steps, g.testStep(target, false))
+			continue
+		}
+		plan.Steps = append(plan.Steps, g.changeStep(target, changes, func(ctx context.Context) error {
+			if err := g.transfer(ctx, source, target, changes); err != nil {
+				return g.fail(ctx, fmt.Errorf("%w\nNo file on %s was changed. The command can be repeated", err, target.Name))
+			}
+			_, err := g.do(ctx, target, api.FileRequest{Action: api.FilesInstall})
+			return err
+		}))
+	}
+	plan.Then = []rollout.Step{g.reloadStep(g.passiveFirst())}
+	return plan, g.Env.Conclude(reports)
+}
+
+// PlanRestore returns the plan that puts a kept version back on each node that has it. An empty version selects the newest.
+func (g *Group) PlanRestore(ctx context.Context, version string) (*rollout.Plan, error) {
+	if err := g.listRequired(ctx, ""); err != nil {
+		return nil, err
+	}
+	if version == "" {
+		for _, n := range g.Nodes {
+			for _, v := range n.versions {
+				version = max(version, v.Name)
+			}
+		}
+	}
+	g.Nodes = slices.DeleteFunc(g.Nodes, func(n *Node) bool {
+		return !slices.ContainsFunc(n.versions, func(v api.FileVersion) bool { return v.Name == version })
+	})
+	if len(g.Nodes) == 0 {
+		return nil, g.Env.Conclude(report.List{report.Stop(codeFailed,
+			fmt.Sprintf("no such version of the files is kept. 'pcs resource files show %s' lists the versions", g.Resource))})
+	}
+	plan := g.Env.NewPlan()
+	plan.Steps = []rollout.Step{rollout.NewStep("reserve the files", names(g.Nodes), g.reserve, nil)}
+	var reports report.List
+	for _, n := range g.passiveFirst() {
+		preview, err := g.do(ctx, n, api.FileRequest{Action: api.FilesPreview, Version: version})
+		if err != nil {
+			return nil, err
+		}
+		// Deleting what the run has added is the purpose of the command.
+		reports = append(reports, g.review(n, slices.DeleteFunc(slices.Clone(preview.Changes), func(c api.FileChange) bool { return !c.IsNewer }))...)
+		if preview.Changes == nil {
+			reports = append(reports, report.NewInfo(codeProgress, n.Name+": the files are already as in the version "+version))
+			continue
+		}
+		plan.Steps = append(plan.Steps, g.changeStep(n, preview.Changes, func(ctx context.Context) error {
+			_, err := g.do(ctx, n, api.FileRequest{Action: api.FilesRestore, Version: version})
+			return err
+		}))
+	}
+	plan.Then = []rollout.Step{g.reloadStep(g.passiveFirst())}
+	return plan, g.Env.Conclude(reports)
+}
+
+func names(nodes []*Node) (list []string) {
+	for _, n := range nodes {
+		list = append(list, n.Name)
+	}
+	return list
+}
+
+// passiveFirst returns the nodes, with those on which the resource runs at the end.
+func (g *Group) passiveFirst() (nodes []*Node) {
+	for _, isActive := range []bool{false, true} {
+		for _, n := range g.Nodes {
+			if n.IsActive == isActive {
+				nodes = append(nodes, n)
+			}
+		}
+	}
+	return nodes
+}
+
+// review returns the errors for the changes that are impossible, or that lack consent.
+func (g *Group) review(n *Node, changes []api.FileChange) (reports report.List) {
+	if at := slices.IndexFunc(changes, files.ReplacesDirectory); at >= 0 {
+		c := changes[at]
+		reports = append(reports, report.NewError(codeFailed,
+			fmt.Sprintf("%s: %s is a %s, and would become a %s. Move it away first, or exclude it", n.Name, c.Path, c.Old.Kind, c.New.Kind)))
+	}
+	if risky := slices.DeleteFunc(slices.Clone(changes), func(c api.FileChange) bool { return !files.NeedsConsent(c) }); len(risky) > 0 {
+		reports = append(reports, report.NewOverridable(codeConsent, n.Name+": this would "+files.DescribeAll(risky), report.Force, g.Env.Force))
+	}
+	return reports
+}
+
+// testStep tests the present files. The first step of a plan also reserves all nodes.
+func (g *Group) testStep(n *Node, isFirst bool) rollout.Step {
+	return rollout.NewStep("test the files", []string{n.Name}, func(ctx context.Context) error {
+		if !isFirst {
+			g.progress("%s: the files are already the same", n.Name)
+		} else if err := g.reserve(ctx); err != nil {
+			return err
+		}
+		_, err := g.do(ctx, n, api.FileRequest{Action: api.FilesTest})
+		if err != nil && isFirst {
+			g.progress("Nothing was copied or reloaded")
+		}
+		return err
+	}, nil)
+}
+
+// changeStep returns a step that calls install, and that is rolled back if it or a later step fails.
+func (g *Group) changeStep(n *Node, changes []api.FileChange, install func(context.Context) error) rollout.Step {
+	description, isInstalled := files.DescribeAll(changes), false
+	return rollout.NewStep(description+"; then test the files", []string{n.Name}, func(ctx context.Context) error {
+		g.progress("%s: %s", n.Name, description)
+		err := install(ctx)
+		if isInstalled = err == nil; isInstalled {
+			g.progress("%s: done. The former state is kept as the version %s", n.Name, g.Run)
+		}
+		return err
+	}, func(ctx context.Context) {
+		switch _, err := g.call(ctx, n, api.FileRequest{Action: api.FilesRollBack}); {
+		case err != nil:
+			g.Env.Report(report.NewError(codeFailed, fmt.Sprintf("%v. The node may have some of the new files. When it is back, run the command "+
+				"again, or run 'pcs resource files restore %s version=%s'", err, g.Resource, g.Run)))
+		case isInstalled:
+			g.progress("%s: the files were put back", n.Name)
+		}
+	})
+}
+
+// reloadStep reloads one node after the other, and stops at the first failure.
+func (g *Group) reloadStep(nodes []*Node) rollout.Step {
+	return rollout.NewStep("reload the service if it runs there", names(nodes), func(ctx context.Context) error {
+		for _, n := range nodes {
+			response, err := g.do(ctx, n, api.FileRequest{Action: api.FilesReload})
+			if err != nil {
+				g.Env.Report(report.NewError(codeFailed, "The files have been copied, but are not in effect on "+n.Name+". Correct the problem, and run the command again. "+
+					"To go back instead, run 'pcs resource files restore "+g.Resource+"'"))
+				return err
+			}
+			if response.NeedsRestart {
+				g.RestartDue = append(g.RestartDue, n.Name)
+			}
+			if response.Result != "" {
+				g.progress("%s: %s", n.Name, response.Result)
+			}
+		}
+		if g.RestartDue != nil {
+			g.Env.Report(report.NewWarning(CodeRestartDue, "To apply the files, run '"+g.RestartCommand+"'"))
+		}
+		return nil
+	}, nil)
+}

@@ -1,0 +1,144 @@
+// Package worker is the process in which a node reads, replaces, tests and reloads the files of a resource. Package runner starts it.
+package worker
+
+import (
+	"context"
+	"encoding/gob"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"syscall"
+
+	"gpcs/internal/admin/files"
+	"gpcs/internal/admin/files/runner"
+	"gpcs/internal/api"
+	"gpcs/internal/base/paths"
+	"gpcs/internal/status/filediff"
+)
+
+// Main runs the job in stdin, and returns the exit status.
+func Main(ctx context.Context, root paths.Root, stdin io.Reader, stdout, stderr io.Writer) int {
+	var job runner.Job
+	err := gob.NewDecoder(stdin).Decode(&job)
+	if err == nil {
+		err = gob.NewEncoder(stdout).Encode(Run(ctx, root, job))
+	}
+	if err != nil {
+		fmt.Fprintln(stderr, "only gpcsd uses", runner.WorkerFlag+":", err)
+		return 1
+	}
+	return 0
+}
+
+// Run runs a job. For a database, the process keeps the identity of its user afterwards.
+func Run(ctx context.Context, root paths.Root, job runner.Job) (result runner.Result) {
+	mounts := sharedMounts()
+	if job.Request == nil {
+		for _, set := range job.Sets {
+			result.Summaries = append(result.Summaries, summarize(ctx, root, set, mounts, job.Stamps[set.Resource]))
+		}
+		return result
+	}
+	r, err := openResource(ctx, root, job.Sets[0], mounts, true)
+	if err == nil {
+		defer r.close()
+		result.Response, err = r.serve(ctx, *job.Request)
+	}
+	if err != nil {
+		result.Error = err.Error()
+	}
+	return result
+}
+
+func summarize(ctx context.Context, root paths.Root, set files.Set, mounts map[string]string, knownStamp string) (s runner.Summary) {
+	s.Resource = set.Resource
+	r, err := openResource(ctx, root, set, mounts, false)
+	if errors.As(err, new(unavailableError)) { // the doctor has other findings for that
+		return s
+	} else if err != nil {
+		s.Problem = err.Error()
+		return s
+	}
+	defer r.close()
+	listing, err := r.tree.List()
+	if err == nil && knownStamp != "" && listing.Stamp() == knownStamp {
+		return runner.Summary{Stamp: knownStamp, IsUnchanged: true}
+	}
+	var manifest *api.FileManifest
+	if err == nil {
+		manifest, err = listing.Manifest()
+	}
+	if err != nil {
+		s.Problem = err.Error()
+		return s
+	}
+	s.Roots, s.ChangedMS, s.Stamp = filediff.Summarize(manifest), listing.ChangedMS, listing.Stamp()
+	return s
+}
+
+func (r *resource) serve(ctx context.Context, request api.FileRequest) (response api.FileResponse, err error) {
+	if !request.Action.IsReadOnly() {
+		lock, err := r.lock()
+		if err != nil {
+			return response, err
+		}
+		defer lock.Close()
+	}
+	var warnings []string
+	switch request.Action {
+	case api.FilesList:
+		response.Manifest, err = r.manifest(ctx)
+		response.Versions = r.tree.Versions()
+	case api.FilesRead:
+		response.Data, err = r.tree.Read(request.Pieces)
+	case api.FilesPreview:
+		response.Changes, err = r.tree.Preview(request.Version)
+	case api.FilesTest:
+		r.tree.RemoveLeftovers()
+		err = r.tester(ctx, &response, false)()
+	case api.FilesBegin:
+		r.tree.RemoveLeftovers()
+		err = r.tree.Begin(request.Run, request.Size)
+	case api.FilesStage:
+		err = r.tree.Stage(request.Run, request.Changes, request.Data)
+	case api.FilesInstall:
+		warnings, err = r.tree.Install(request.Run, r.tester(ctx, &response, true))
+	case api.FilesRestore:
+		r.tree.RemoveLeftovers()
+		warnings, err = r.tree.Restore(request.Version, request.Run, r.tester(ctx, &response, true))
+	case api.FilesRollBack:
+		warnings, err = r.tree.RollBack(request.Run)
+		err = errors.Join(err, r.tree.DiscardStaged())
+	case api.FilesReload:
+		response, err = r.reload(ctx)
+	default:
+		err = fmt.Errorf("the action %q is unknown", request.Action)
+	}
+	response.Warnings = append(response.Warnings, warnings...)
+	return response, err
+}
+
+// lock waits for any earlier worker, which may have outlived its gpcsd.
+func (r *resource) lock() (*os.File, error) {
+	f, err := r.tree.State.Open(".")
+	if err != nil {
+		return nil, err
+	}
+	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return f, nil
+}
+
+func (r *resource) manifest(ctx context.Context) (*api.FileManifest, error) {
+	listing, err := r.tree.List()
+	if err != nil {
+		return nil, err
+	}
+	m, err := listing.Manifest()
+	if err == nil {
+		m.Notes = r.notes(ctx, m)
+	}
+	return m, err
+}

@@ -1,0 +1,210 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"gpcs/internal/agent/postgresql"
+)
+
+// This file lets "pcs resource files" find, test and reload the configuration.
+
+// IsSharedFile reports whether an entry of the configuration directory or of the data directory can hold shared configuration. name is
+// relative to that directory. The result must not depend on the node's present configuration, which a copy may be about to extend.
+func IsSharedFile(name string, isDirectory bool) bool {
+	dir, base := filepath.Split(name)
+	if isDirectory {
+		return dir == "" && !slices.Contains([]string{"base", "global", "log", "lost+found"}, base) && !strings.HasPrefix(base, "gpcs-") &&
+			(!strings.HasPrefix(base, "pg_") || strings.HasSuffix(base, ".d"))
+	}
+	return name == "environment" || filepath.Ext(base) == ".conf" && name != "start.conf"
+}
+
+// DatabaseDirs returns the directories with the data itself.
+func (s *Server) DatabaseDirs() (dirs []string) {
+	for _, name := range databaseDirs {
+		dirs = append(dirs, s.inData(name))
+	}
+	return dirs
+}
+
+// HasSettledData reports whether the data directory has a database, and is not being copied or rewound.
+func (s *Server) HasSettledData() bool {
+	stash, _, err := s.findStash()
+	return stash == "" && err == nil && versionIn(s.DataDir) != "" && !exists(s.inData(partialCopy))
+}
+
+// IncludedFiles returns the files and directories that postgresql.conf and pg_hba.conf include, other than the agent's.
+func (s *Server) IncludedFiles(ctx context.Context) []string {
+	files := withIncludes(s.configFile())
+	for _, setting := range []string{"hba_file", "ident_file"} {
+		if name, err := s.configured(ctx, setting); err == nil { // the test reports an error
+			files = slices.Concat(files, withIncludes(name), nameLists(name))
+		}
+	}
+	return slices.DeleteFunc(files, func(name string) bool {
+		return strings.HasPrefix(name, s.Dir+"/") || strings.HasPrefix(name, s.manualDir+"/") || !exists(name)
+	})
+}
+
+// nameLists returns the files that pg_hba.conf names with "@".
+func nameLists(rulesFile string) (files []string) {
+	text, _ := os.ReadFile(rulesFile) // the test reports an error
+	for line := range strings.Lines(string(text)) {
+		line, _, _ = strings.Cut(line, "#")
+		for _, word := range strings.Fields(strings.ReplaceAll(line, ",", " ")) {
+			if name, isFile := strings.CutPrefix(word, "@"); isFile && filepath.IsAbs(name) {
+				files = append(files, name)
+			} else if isFile {
+				files = append(files, filepath.Join(filepath.Dir(rulesFile), name))
+			}
+		}
+	}
+	return files
+}
+
+// OwnValues returns the effective values of the settings that belong to the node, or nil if the configuration has an error.
+func (s *Server) OwnValues(ctx context.Context) map[string]string {
+	values := map[string]string{}
+	for _, name := range slices.Concat(postgresql.NodeSettings, []string{"hba_file", "ident_file"}) {
+		value, err := s.configured(ctx, name)
+		if err != nil {
+			return nil
+		}
+		values[name] = value
+	}
+	return values
+}
+
+// TestFiles returns an error for the known reasons why the server would not start with its configuration files. Only a running server can
+// test pg_hba.conf and the libraries, and isComplete is false without one.
+func (s *Server) TestFiles(ctx context.Context) (isComplete bool, err error) {
+	if err := s.CheckConfiguration(ctx); err != nil {
+		return false, err
+	}
+	if ssl, _ := s.configured(ctx, "ssl"); ssl == "on" { // "postgres -C" opens no certificate
+		for _, setting := range []string{"ssl_cert_file", "ssl_key_file"} {
+			name, _ := s.configured(ctx, setting) // the configuration has just been read
+			if !filepath.IsAbs(name) {
+				name = s.inData(name)
+			}
+			f, err := os.Open(name)
+			if err != nil {
+				return false, fmt.Errorf("ssl is on, but the %s of this node is unusable: %w", setting, err)
+			}
+			_ = f.Close()
+		}
+	}
+	for _, dir := range s.configuredList(ctx, "unix_socket_directories") {
+		if filepath.IsAbs(dir) && !strings.Contains(dir, socketDir) && !exists(dir) { // the agent creates the usual one
+			return false, fmt.Errorf("unix_socket_directories names %s, which does not exist", dir)
+		}
+	}
+	if !s.IsRunning() || s.Ping(ctx) != Accepting {
+		return false, nil
+	}
+	if err := s.checkLibraries(ctx); err != nil {
+		return false, err
+	}
+	problem, err := s.query(ctx, `select * from (select format('line %s of %s: %s', line_number, current_setting('hba_file'), error)
+		from pg_hba_file_rules where error is not null union all select format('line %s of %s: %s', line_number, current_setting('ident_file'), error)
+		from pg_ident_file_mappings where error is not null) problems limit 1`)
+	if err != nil || problem != "" {
+		return false, errors.Join(err, errorOrNil(problem))
+	}
+	return true, s.checkLocalLogin(ctx)
+}
+
+// configuredList returns the items of a setting that is a list. The configuration must be free of errors.
+func (s *Server) configuredList(ctx context.Context, name string) (items []string) {
+	value, _ := s.configured(ctx, name)
+	for item := range strings.SplitSeq(value, ",") {
+		if item = strings.Trim(item, ` "`); item != "" {
+			items = append(items, item)
+		}
+	}
+	return items
+}
+
+// checkLibraries returns an error for a preloaded library that is missing. It would prevent a start, or every new session.
+func (s *Server) checkLibraries(ctx context.Context) error {
+	libraries := slices.Concat(s.configuredList(ctx, "shared_preload_libraries"), s.configuredList(ctx, "session_preload_libraries"))
+	if libraries == nil {
+		return nil
+	}
+	libdir, err := s.query(ctx, "select setting from pg_config where name = 'PKGLIBDIR'")
+	if err != nil {
+		return err
+	}
+	searchPath, _ := s.configured(ctx, "dynamic_library_path") // the configuration has just been read
+	for _, library := range libraries {
+		dirs := filepath.SplitList(searchPath)
+		if strings.Contains(library, "/") {
+			dirs = []string{""}
+		}
+		if !slices.ContainsFunc(dirs, func(dir string) bool {
+			name := strings.Replace(filepath.Join(dir, library), "$libdir", libdir, 1)
+			if !filepath.IsAbs(name) {
+				name = s.inData(name)
+			}
+			return exists(name) || exists(name+".so")
+		}) {
+			return fmt.Errorf("the library %s is to be preloaded, but is not installed on this node", library)
+		}
+	}
+	return nil
+}
+
+func errorOrNil(text string) error {
+	if text == "" {
+		return nil
+	}
+	return errors.New(text)
+}
+
+// checkLocalLogin returns an error if pg_hba.conf on the disk would lock the agent out. It judges only rules that name users and
+// databases literally.
+func (s *Server) checkLocalLogin(ctx context.Context) error {
+	method, err := s.query(ctx, `with rules as (select *, row_number() over () as ordinality from pg_hba_file_rules where type = 'local')
+		select case when exists (select from rules, unnest(database || user_name) name where name ~ '^([+/]|same)') then 'unknown'
+		else coalesce((select auth_method from rules where database && '{all,postgres}' and user_name && array['all', session_user::text]
+		order by ordinality limit 1), 'reject') end`)
+	if err != nil {
+		return err
+	}
+	hasPassword := exists(filepath.Join(s.Owner.Home, ".pgpass"))
+	if method == "reject" || !hasPassword && !slices.Contains([]string{"peer", "trust", "unknown"}, method) {
+		return fmt.Errorf("pg_hba.conf would lock the cluster out. Begin it with the rule 'local all %s peer'", s.Owner.Name)
+	}
+	return nil
+}
+
+// ReloadFiles makes a running server read its configuration, and returns the settings that need a restart.
+func (s *Server) ReloadFiles(ctx context.Context) (pending []string, err error) {
+	const loadTime, limit = "select pg_conf_load_time()", 20 * time.Second
+	if !s.IsRunning() || s.Ping(ctx) != Accepting { // it is starting or is being rebuilt
+		return nil, s.reload()
+	}
+	before, err := s.query(ctx, loadTime)
+	if err = errors.Join(err, s.reload()); err != nil {
+		return nil, err
+	}
+	isLoaded, err := PollFor(ctx, limit, func() (bool, error) {
+		after, err := s.query(ctx, loadTime)
+		return after != before, err
+	})
+	if err == nil && !isLoaded {
+		err = errors.New("PostgreSQL has not read its configuration. See its log")
+	}
+	if err != nil {
+		return nil, err
+	}
+	names, err := s.query(ctx, "select name from pg_settings where pending_restart and name not like 'recovery_target%' order by name")
+	return strings.Fields(names), err
+}

@@ -1,0 +1,259 @@
+// Package filewatch notices when the files of a resource differ between the members. Each node summarizes its own files, and sends the
+// summaries to the others. They only inform verdicts: they never reach the CIB, and nothing is ever copied.
+package filewatch
+
+import (
+	"context"
+	"encoding/json"
+	"log/slog"
+	"maps"
+	"reflect"
+	"slices"
+	"sync"
+	"time"
+
+	"gpcs/internal/admin/files"
+	"gpcs/internal/admin/files/runner"
+	"gpcs/internal/api"
+	"gpcs/internal/cib"
+	"gpcs/internal/cluster"
+	"gpcs/internal/engine/controller"
+	"gpcs/internal/status/filediff"
+)
+
+// Kind is the type of the message that lists all summaries of a node.
+const Kind = "file-summaries"
+
+const (
+	// tick is the time between two checks for a new configuration or a new member.
+	tick = 5 * time.Second
+	// The pause between two scans of a resource is costShare times the duration of the last one, within these limits.
+	minPause, maxPause = 30 * time.Second, 90 * time.Second
+	costShare          = 400
+	// stallTime is how long a scan may take before its resource counts as unreadable.
+	stallTime = 2 * time.Minute
+)
+
+// Cluster is the part of cluster.Cluster that a Watcher uses.
+type Cluster interface {
+	CachedState() cluster.State
+	Document() *cib.Document
+	SendJSON(ctx context.Context, to uint32, kind string, message any) error
+}
+
+// Options configures a Watcher.
+type Options struct {
+	Log      *slog.Logger
+	NodeName string
+	Cluster  Cluster
+	// View converts a cluster state to the controller's view.
+	View func(cluster.State) controller.View
+	Scan runner.Worker
+}
+
+// scan is the state of one resource.
+type scan struct {
+	set     files.Set
+	summary runner.Summary
+	dueAt   time.Time
+	// runningSince is not zero while a worker runs. A worker that hangs is not replaced, because its successor would hang too.
+	runningSince time.Time
+	isRepeated   bool // the next scan is due as soon as the worker ends
+}
+
+// Watcher watches the files for one run of cluster services.
+type Watcher struct {
+	opts Options
+	wake chan struct{}
+
+	// Only Run uses these fields.
+	config     cib.Version // without num_updates
+	nextPlanAt time.Time
+	sent       []api.FileSummary
+	informed   controller.Audience
+
+	mu     sync.Mutex // guards the following
+	scans  map[string]*scan
+	byPeer map[uint32][]api.FileSummary
+	// differences caches the result of Differences for the peers in comparedPeers. comparedAt is zero after a change.
+	differences   []api.FileDifference
+	comparedPeers []uint32
+	comparedAt    time.Time
+}
+
+// New returns a watcher without summaries.
+func New(opts Options) *Watcher {
+	return &Watcher{opts: opts, wake: make(chan struct{}, 1), informed: controller.Audience{}, scans: map[string]*scan{},
+		byPeer: map[uint32][]api.FileSummary{}}
+}
+
+// Run watches until ctx ends.
+func (w *Watcher) Run(ctx context.Context) error {
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(tick):
+		case <-w.wake:
+		}
+		if state, doc := w.opts.Cluster.CachedState(), w.opts.Cluster.Document(); state.Open && doc != nil {
+			w.plan(doc)
+			w.startScans(ctx)
+			w.share(ctx, w.opts.Cluster.CachedState())
+		}
+	}
+}
+
+// Rescan makes all scans due. It does not block.
+func (w *Watcher) Rescan() {
+	w.mu.Lock()
+	for _, s := range w.scans {
+		s.dueAt, s.isRepeated = time.Time{}, !s.runningSince.IsZero()
+	}
+	w.mu.Unlock()
+	w.signal()
+}
+
+func (w *Watcher) signal() {
+	select {
+	case w.wake <- struct{}{}:
+	default:
+	}
+}
+
+// plan updates the sets after a change of the configuration.
+func (w *Watcher) plan(doc *cib.Document) {
+	const planningShare = 100 // limits the time spent on a large CIB that keeps changing
+	v, began := doc.Version(), time.Now()
+	if v = (cib.Version{AdminEpoch: v.AdminEpoch, Epoch: v.Epoch}); v == w.config || began.Before(w.nextPlanAt) {
+		return
+	}
+	sets, _ := runner.Sets(doc, w.opts.NodeName) // the scheduler reports the error
+	w.config, w.nextPlanAt = v, began.Add(planningShare*time.Since(began))
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	scans := map[string]*scan{}
+	for _, set := range sets {
+		set.IsActive = false // a scan does not depend on it
+		s := w.scans[set.Resource]
+		if s == nil {
+			s = &scan{set: set}
+		} else if !reflect.DeepEqual(s.set, set) {
+			s.set, s.dueAt, s.isRepeated = set, time.Time{}, !s.runningSince.IsZero()
+		}
+		scans[set.Resource] = s
+	}
+	w.scans, w.comparedAt = scans, time.Time{}
+}
+
+// startScans starts the workers that are due, one after the other unless one is slow.
+func (w *Watcher) startScans(ctx context.Context) {
+	var due []files.Set
+	w.mu.Lock()
+	for _, id := range slices.Sorted(maps.Keys(w.scans)) {
+		if s := w.scans[id]; s.runningSince.IsZero() && !time.Now().Before(s.dueAt) {
+			due = append(due, s.set)
+		}
+	}
+	w.mu.Unlock()
+	for _, batch := range runner.Batches(due) {
+		job, scans, began := runner.Job{Sets: batch, Stamps: map[string]string{}}, []*scan{}, time.Now()
+		w.mu.Lock()
+		for _, set := range batch {
+			s := w.scans[set.Resource]
+			scans, job.Stamps[set.Resource], s.runningSince = append(scans, s), s.summary.Stamp, began
+		}
+		w.mu.Unlock()
+		done := make(chan struct{})
+		go func() {
+			defer close(done)
+			result, err := w.opts.Scan(ctx, job)
+			w.finish(scans, result, err)
+		}()
+		select {
+		case <-ctx.Done():
+			return
+		case <-done:
+		case <-time.After(runner.Patience):
+		}
+	}
+}
+
+func (w *Watcher) finish(scans []*scan, result runner.Result, err error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for i, s := range scans {
+		if err != nil || len(result.Summaries) != len(scans) {
+			w.opts.Log.Debug("failed to read the files of a resource", "resource", s.set.Resource, "err", err)
+			s.summary = runner.Summary{}
+		} else if !result.Summaries[i].IsUnchanged {
+			s.summary = result.Summaries[i]
+		}
+		if s.dueAt = time.Now().Add(min(max(costShare*time.Since(s.runningSince), minPause), maxPause)); s.isRepeated {
+			s.dueAt = time.Time{}
+		}
+		s.runningSince, s.isRepeated = time.Time{}, false
+	}
+	w.comparedAt = time.Time{}
+	w.signal()
+}
+
+// own returns this node's summaries. The caller holds w.mu.
+func (w *Watcher) own() (summaries []api.FileSummary) {
+	for _, id := range slices.Sorted(maps.Keys(w.scans)) {
+		switch s := w.scans[id]; {
+		case !s.runningSince.IsZero() && time.Since(s.runningSince) > stallTime:
+			summaries = append(summaries, api.FileSummary{Resource: id, Problem: "reading the files takes too long; a disk may hang"})
+		case s.summary.Resource != "":
+			summaries = append(summaries, s.summary.FileSummary)
+		}
+	}
+	return summaries
+}
+
+// share sends this node's summaries to all peers if they have changed, and otherwise to the peers that have joined.
+func (w *Watcher) share(ctx context.Context, state cluster.State) {
+	w.mu.Lock()
+	current := w.own()
+	w.mu.Unlock()
+	recipients := w.informed.NewRecipients(w.opts.View(state))
+	if !reflect.DeepEqual(current, w.sent) {
+		w.sent, recipients = current, state.OnlinePeers()
+	} else if current == nil {
+		return
+	}
+	for _, id := range recipients {
+		if w.opts.Cluster.SendJSON(ctx, id, Kind, current) != nil {
+			w.informed.Missed(id)
+		}
+	}
+}
+
+// HandleMessage processes a message of kind Kind. It does not block.
+func (w *Watcher) HandleMessage(from uint32, payload []byte) {
+	var summaries []api.FileSummary
+	if err := json.Unmarshal(payload, &summaries); err != nil {
+		w.opts.Log.Error("invalid message about files", "node", from, "err", err)
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.byPeer[from], w.comparedAt = summaries, time.Time{}
+}
+
+// Differences returns the differences between the online members. The caller must not change the result.
+func (w *Watcher) Differences() []api.FileDifference {
+	state := w.opts.Cluster.CachedState()
+	peers := state.OnlinePeers()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if time.Since(w.comparedAt) < tick && slices.Equal(peers, w.comparedPeers) {
+		return w.differences
+	}
+	byNode := map[string][]api.FileSummary{w.opts.NodeName: w.own()}
+	for _, id := range peers {
+		byNode[state.Name(id)] = w.byPeer[id]
+	}
+	w.differences, w.comparedPeers, w.comparedAt = filediff.Compare(byNode, time.Now()), peers, time.Now()
+	return w.differences
+}
