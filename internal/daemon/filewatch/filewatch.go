@@ -30,6 +30,8 @@ const (
 	// The pause between two scans of a resource is costShare times the duration of the last one, within these limits.
 	minPause, maxPause = 30 * time.Second, 90 * time.Second
 	costShare          = 400
+	// While a difference is new, somebody is probably about to correct it. The pause is then shorter by this factor.
+	haste = 6
 	// stallTime is how long a scan may take before its resource counts as unreadable.
 	stallTime = 2 * time.Minute
 )
@@ -55,7 +57,9 @@ type Options struct {
 type scan struct {
 	set     files.Set
 	summary runner.Summary
-	dueAt   time.Time
+	// The next scan is due when pause has passed since endedAt.
+	endedAt time.Time
+	pause   time.Duration
 	// runningSince is not zero while a worker runs. A worker that hangs is not replaced, because its successor would hang too.
 	runningSince time.Time
 	isRepeated   bool // the next scan is due as soon as the worker ends
@@ -108,7 +112,7 @@ func (w *Watcher) Run(ctx context.Context) error {
 func (w *Watcher) Rescan() {
 	w.mu.Lock()
 	for _, s := range w.scans {
-		s.dueAt, s.isRepeated = time.Time{}, !s.runningSince.IsZero()
+		s.pause, s.isRepeated = 0, !s.runningSince.IsZero()
 	}
 	w.mu.Unlock()
 	w.signal()
@@ -139,7 +143,7 @@ func (w *Watcher) plan(doc *cib.Document) {
 		if s == nil {
 			s = &scan{set: set}
 		} else if !reflect.DeepEqual(s.set, set) {
-			s.set, s.dueAt, s.isRepeated = set, time.Time{}, !s.runningSince.IsZero()
+			s.set, s.pause, s.isRepeated = set, 0, !s.runningSince.IsZero()
 		}
 		scans[set.Resource] = s
 	}
@@ -149,9 +153,14 @@ func (w *Watcher) plan(doc *cib.Document) {
 // startScans starts the workers that are due, one after the other unless one is slow.
 func (w *Watcher) startScans(ctx context.Context) {
 	var due []files.Set
+	isNew := map[string]bool{}
+	for _, d := range w.Differences() {
+		isNew[d.Resource] = d.Count > 0 && !d.IsLasting
+	}
 	w.mu.Lock()
 	for _, id := range slices.Sorted(maps.Keys(w.scans)) {
-		if s := w.scans[id]; s.runningSince.IsZero() && !time.Now().Before(s.dueAt) {
+		s := w.scans[id]
+		if waited := time.Since(s.endedAt); s.runningSince.IsZero() && (waited >= s.pause || isNew[id] && waited >= s.pause/haste) {
 			due = append(due, s.set)
 		}
 	}
@@ -189,8 +198,8 @@ func (w *Watcher) finish(scans []*scan, result runner.Result, err error) {
 		} else if !result.Summaries[i].IsUnchanged {
 			s.summary = result.Summaries[i]
 		}
-		if s.dueAt = time.Now().Add(min(max(costShare*time.Since(s.runningSince), minPause), maxPause)); s.isRepeated {
-			s.dueAt = time.Time{}
+		if s.endedAt, s.pause = time.Now(), min(max(costShare*time.Since(s.runningSince), minPause), maxPause); s.isRepeated {
+			s.pause = 0
 		}
 		s.runningSince, s.isRepeated = time.Time{}, false
 	}
