@@ -183,7 +183,7 @@ func (w *Watcher) startScans(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-done:
-		case <-time.After(runner.Patience):
+		case <-time.After(runner.MaxWait):
 		}
 	}
 }

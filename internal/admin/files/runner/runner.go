@@ -84,8 +84,8 @@ func Batches(sets []files.Set) (batches [][]files.Set) {
 	return batches
 }
 
-// Patience is how long a caller waits for one worker before it starts the next one too.
-const Patience = time.Second
+// MaxWait is how long a caller waits for one worker before it starts the next one too.
+const MaxWait = time.Second
 
 // Summarize returns the summaries that are complete before ctx ends.
 func (w Worker) Summarize(ctx context.Context, sets []files.Set) (summaries []api.FileSummary) {
@@ -107,7 +107,7 @@ func (w Worker) Summarize(ctx context.Context, sets []files.Set) (summaries []ap
 		})
 		select {
 		case <-done:
-		case <-time.After(Patience):
+		case <-time.After(MaxWait):
 		}
 	}
 	workers.Wait()

@@ -87,8 +87,8 @@ func (t *Tree) RollBack(run string) (warnings []string, err error) {
 	}
 	defer w.data.Close()
 	if slices.ContainsFunc(w.changes, func(c storedChange) bool { return c.IsNewer }) { // keep that edit
-		warnings, err = w.install(run+"-edited", func() error { return nil })
-		return append(warnings, "files that were edited in the meantime are kept as the version "+run+"-edited"), err
+		warnings, err = w.install(run+editedSuffix, func() error { return nil })
+		return append(warnings, "files that were edited in the meantime are kept as the version "+run+editedSuffix), err
 	}
 	if err := w.apply(); err != nil {
 		return nil, err
@@ -157,8 +157,11 @@ func (w *write) install(version string, test func() error) (warnings []string, e
 		err = test()
 	}
 	if err != nil {
-		if undoErr := w.undo(version); undoErr != nil {
+		switch isEdited, undoErr := w.undo(version); {
+		case undoErr != nil:
 			return nil, fmt.Errorf("%w\nThe old files could not be put back: %v. They are kept as the version %s", err, undoErr, version)
+		case isEdited:
+			return nil, fmt.Errorf("%w\nThe files on this node are as before. Edits in the meantime are kept as the version %s", err, version+editedSuffix)
 		}
 		return nil, fmt.Errorf("%w\nThe files on this node are as before", err)
 	}
@@ -167,16 +170,25 @@ func (w *write) install(version string, test func() error) (warnings []string, e
 	return w.warnings, nil
 }
 
-// undo puts back the files that w has touched, exactly as they were.
-func (w *write) undo(version string) error {
+// editedSuffix ends the name of a version with the files that somebody has edited between an installation and its rollback.
+const editedSuffix = "-edited"
+
+// undo puts back the files that w has touched, exactly as they were. If one was edited since, it first keeps them as another version.
+func (w *write) undo(version string) (isEdited bool, err error) {
 	b, err := w.openBundle(path.Join(keptDir, version))
 	if err != nil {
-		return err
+		return false, err
 	}
 	defer b.data.Close()
 	b.changes = slices.DeleteFunc(b.changes, func(c storedChange) bool { return !w.touched[c.Path] })
-	if err := (&write{Tree: w.Tree, bundle: b, isExact: true, touched: map[string]bool{}}).apply(); err != nil {
-		return err
+	if present, edited, _ := w.newWrite(b); edited != nil { // apply reports a path that cannot be read
+		if err := w.keep(version+editedSuffix, present.changes); err != nil {
+			return true, err
+		}
+		isEdited = true
 	}
-	return w.discard(version)
+	if err := (&write{Tree: w.Tree, bundle: b, isExact: true, touched: map[string]bool{}}).apply(); err != nil {
+		return isEdited, err
+	}
+	return isEdited, w.discard(version)
 }

@@ -256,6 +256,20 @@ func TestInstall_FailedTestPutsFilesBack(t *testing.T) {
 	wantContent(t, "after the test", target, before)
 }
 
+func TestInstall_KeepsEditDuringFailedTest(t *testing.T) {
+	source, target := newTree(t, newSite), newTree(t, oldSite)
+	before := contentOf(t, target)
+	stage(t, source, target, "r1")
+	_, err := target.Install("r1", func() error {
+		return errors.Join(errors.New("typo"), os.WriteFile(target.Base.Join(site+"/a"), []byte("edited"), 0o644))
+	})
+	wantContent(t, fmt.Sprint("after the error ", err), target, before)
+	_, err = target.Restore("r1"+editedSuffix, "r2", pass)
+	if got := contentOf(t, target)[site+"/a"]; err != nil || got != "edited" {
+		t.Errorf("Restore = %v, and the file is %q, want the edit", err, got)
+	}
+}
+
 func TestInstall_RefusesInvalidChanges(t *testing.T) {
 	target := newTree(t, content{site + "/cache/a": "a", site + "/data/PG_VERSION": "15", site + "/out": "-> /srv", site + "/dir/a": "a", "/srv/x": "x"})
 	target.Excludes = []string{site + "/cach?"}
