@@ -107,10 +107,11 @@ func TestSwitchover_SurvivesInterruptionsAndFailures(t *testing.T) {
 	onAll(lateScoresAgent)
 	sh(t, c, "node1", `set -e
 pcs property set stonith-enabled=false
-pcs resource create db ocf:test:Late op monitor interval=1s role=Promoted op monitor interval=2s role=Unpromoted promotable
+pcs resource create db ocf:test:Late op monitor interval=1s role=Promoted op monitor interval=2s role=Unpromoted promotable --disabled
 pcs constraint location db-clone rule id=first role=Promoted score=-INFINITY '#uname ne node1'
 pcs resource create ip ocf:pacemaker:Dummy --group clients meta resource-stickiness=1
-pcs constraint colocation add clients with Promoted db-clone`)
+pcs constraint colocation add clients with Promoted db-clone
+pcs resource enable db-clone`) // only now, or another node could be promoted and demoted first
 	awaitScores("node1")
 	sh(t, c, "node1", "pcs constraint delete first")
 
