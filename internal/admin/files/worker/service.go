@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"gpcs/internal/agent/postgresql/server"
 	"gpcs/internal/api"
 	"gpcs/internal/base/launch"
 	"gpcs/internal/cib/trait"
@@ -152,6 +153,9 @@ func (r *resource) reload(ctx context.Context) (response api.FileResponse, err e
 	case !r.IsActive:
 	case r.database != nil && !r.database.IsRunning():
 		return response, nil
+	case r.database != nil && r.database.Ping(ctx) != server.Accepting:
+		_, err = r.database.ReloadFiles(ctx)
+		return api.FileResponse{Warnings: []string{"the reload is not confirmed, because PostgreSQL accepts no connections. Run the command again later"}}, err
 	case r.database != nil:
 		var pending []string
 		if pending, err = r.database.ReloadFiles(ctx); len(pending) > 0 {
