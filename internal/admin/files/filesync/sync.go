@@ -27,11 +27,7 @@ func (g *Group) PlanSync(ctx context.Context, from string) (*rollout.Plan, error
 		if target == source {
 			continue
 		}
-		for _, root := range source.manifest.Roots {
-			if !slices.Contains(target.manifest.Roots, root) {
-				reports = append(reports, report.NewWarning(codeNote, fmt.Sprintf("%s: %s is left out, because that node uses another path", target.Name, root)))
-			}
-		}
+		reports = append(reports, unmatchedRoots(source, target)...)
 		changes := files.Changes(source.manifest, target.manifest)
 		if reports = append(reports, g.review(target, changes)...); changes == nil {
 			plan.Steps = append(plan.Steps, g.testStep(target, false))
@@ -182,4 +178,14 @@ func (g *Group) reloadStep(nodes []*Node) rollout.Step {
 		}
 		return nil
 	}, nil)
+}
+
+// unmatchedRoots warns about the paths of the source that are neither compared with the target nor copied to it.
+func unmatchedRoots(source, target *Node) (warnings report.List) {
+	for _, root := range source.manifest.Roots {
+		if !slices.Contains(target.manifest.Roots, root) {
+			warnings = append(warnings, report.NewWarning(codeNote, fmt.Sprintf("%s: %s is left out, because that node uses another path", target.Name, root)))
+		}
+	}
+	return warnings
 }

@@ -111,6 +111,7 @@ func (g *Group) Compare(ctx context.Context, from string) (Comparison, error) {
 			continue
 		}
 		c.Nodes = append(c.Nodes, target.Name)
+		g.Env.Report(unmatchedRoots(source, target)...)
 		for _, change := range files.Changes(source.manifest, target.manifest) {
 			if change.Old.Identity() == change.New.Identity() {
 				continue
