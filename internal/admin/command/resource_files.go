@@ -104,7 +104,7 @@ var _ = declare(plain, func(r *ShowFiles) Descriptor {
 		Name:       "resource files show",
 		Usage:      "<resource id> [--output-format text|json]",
 		Summary:    "Show which files must be the same on all nodes, and which versions are kept.",
-		Details:    "The output also names what is left out, and the links and includes that lead to other files.",
+		Details:    "The output also lists the omitted paths, and the links and includes that point to other files.",
 		Examples:   []string{"web"},
 		Permission: auth.Full, Delegate: ToDaemon, ReadOnly: true, NotInPcs: true,
 		Syntax: Syntax{arg(&r.ID), accepts(opt.TextOrJSON)},

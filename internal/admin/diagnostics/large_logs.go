@@ -12,7 +12,7 @@ import (
 // partSize is the minimum size of the parts in which a log is masked. Masking makes several copies of its input.
 const partSize = 256 << 10
 
-// entryStart matches the line break before a line that begins with a time, in the ISO format or in that of syslog.
+// entryStart matches the line break before a line that begins with an ISO or syslog time stamp.
 var entryStart = lazyregexp.Of(`\n(?:time=|\[)?(?:\d{4}-\d\d-\d\d[T ]|[A-Z][a-z]{2} [ \d]\d )\d\d:\d\d:\d\d`)
 
 // logParts splits a large log between its entries, so that a secret of several lines stays in one part.

@@ -29,7 +29,7 @@ type Summary struct {
 	From, To time.Time // the summary uses their time zone
 	// Nodes lists the nodes from which the report was requested.
 	Nodes []string
-	// Findings are those of "pcs doctor". FindingsNote says what was checked, or why nothing was.
+	// Findings come from "pcs doctor". FindingsNote gives the scope of the checks, or the reason why none ran.
 	Findings     []finding.Finding
 	FindingsNote string
 }

@@ -1,4 +1,4 @@
-// Package files decides which files belong to a resource, and what has to change to make them equal on two nodes. It does no I/O.
+// Package files decides which files belong to a resource, and which changes make them equal on two nodes. It does no I/O.
 // DESIGN.md describes how its subpackages work together.
 package files
 

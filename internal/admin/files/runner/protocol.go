@@ -28,7 +28,7 @@ type Result struct {
 // Summary is the summary of one set.
 type Summary struct {
 	api.FileSummary
-	// Stamp changes with the files. If IsUnchanged is true, it equals that of the job, and FileSummary is empty.
+	// Stamp changes with the files. If IsUnchanged is true, it equals the stamp in Job.Stamps, and FileSummary is empty.
 	Stamp       string
 	IsUnchanged bool
 }
