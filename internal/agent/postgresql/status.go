@@ -64,6 +64,8 @@ type Status struct {
 	Result Result
 	// HasBacklog is true if the instance stores a Backlog, and would therefore archive what the primary leaves.
 	HasBacklog bool
+	// IsArchiveFailing is true if the primary has archived none of its waiting files for ArchiveFailureTime.
+	IsArchiveFailing bool
 	// Note says why the instance waits or is stuck. On a primary, it names a setting that endangers commits.
 	Note string
 	// IsAdvice is true if the note concerns a setting, and not a step that has failed.
@@ -115,7 +117,7 @@ func (s *Status) fields() []field {
 		{"unready", &s.IsUnready}, {"broken", &s.IsBroken}, {"lacks-vote", &s.LacksVote}, {"open", &s.IsOpen},
 		{"unreachable", &s.Unreachable}, {"stalled-since", &s.StalledSinceMS}, {"full-since", &s.FullSinceMS},
 		{"request", &s.Result.Serial}, {"request-done", &s.Result.IsDone}, {"request-error", &s.Result.Error},
-		{"backlog", &s.HasBacklog},
+		{"backlog", &s.HasBacklog}, {"archive-failing", &s.IsArchiveFailing},
 		{"sealed", &s.Sealed}, {"sealed-at", &s.SealedAt}, {"data", (*string)(&s.Data.Kind)}, {"system", &s.Data.System},
 		{"timeline", &s.Data.Timeline}, {"end", &s.Data.End}, {"overrides", &s.Data.Overrides}, {"served", &s.Data.IsServed},
 		{"ancestors", (*string)(&s.Data.Ancestors)}}

@@ -21,6 +21,7 @@ func TestCheckConfiguration_PostgreSQL(t *testing.T) {
 		{func(c *cluster) { c.Nodes[2].Status.Lag = 16 }, "warning replica-lagging"},
 		{func(c *cluster) { c.Nodes[2].Status.NeedsRestart = true }, "note restart-pending"},
 		{func(c *cluster) { c.Nodes[2].Status.IsLowOnSpace = true }, "warning database-disk-low"},
+		{func(c *cluster) { c.Nodes[0].Status.IsArchiveFailing = true }, "warning archive-failing"},
 		{func(c *cluster) { c.Nodes[0].Status.Note = "fsync=off" }, "warning database-unsafe"},
 		{func(c *cluster) { c.Nodes[0].Status.StalledSinceMS = 7 }, "error service-unreachable"},
 		{func(c *cluster) { c.Nodes[0].Status.FullSinceMS, c.Meta = 7, append(c.Meta, "client-test=auto") }, "error service-unreachable"},

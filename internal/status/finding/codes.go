@@ -246,6 +246,8 @@ const (
 	DatabaseUnsafe Code = "database-unsafe"
 	// DatabaseDiskLow (warning): The disk of an instance's data or WAL is almost full.
 	DatabaseDiskLow Code = "database-disk-low"
+	// ArchiveFailing (warning): The primary has archived none of its waiting WAL files for a minute.
+	ArchiveFailing Code = "archive-failing"
 	// RestartPending (note): A changed setting or an upgraded package takes effect only after a restart.
 	RestartPending Code = "restart-pending"
 )
@@ -278,7 +280,7 @@ const (
 
 // DoctorCodes lists the codes that "pcs doctor" reports, and that an administrator can therefore accept.
 var DoctorCodes = []Code{
-	AddressNotLocal, AgentDiffers, AgentMismatch, AgentMissing, BanForgotten, BootDisabled, CertificateExpiring, CheckFailing, CheckIncomplete,
+	AddressNotLocal, AgentDiffers, AgentMismatch, AgentMissing, ArchiveFailing, BanForgotten, BootDisabled, CertificateExpiring, CheckFailing, CheckIncomplete,
 	ClientTestUnconfirmed, ClockSkew, CloneMisconfigured, ClusterSplit, ColocationConflict, ColocationRole, CommitsBlocked, CorosyncConfDiffers, DatabaseDiskLow, DatabaseUnsafe,
 	DependencyMissing, DiskFull, Failback, FenceDeviceFailing, FenceKeyOutdated, FenceRace, FenceUnreliable, FenceUntested, FenceWrongMachine,
 	FencingDisabled, FencingFailed, FileDiffers, FileMissing, FilesystemUnsafe, KeyDiffers, LocationConflict,

@@ -43,6 +43,7 @@ var situations = []struct {
 		c.Nodes[2].Status = postgresql.Status{State: postgresql.Stuck, Note: "cannot log in with hunter2x"}
 	}},
 	{"unsafe setting", func(c *cluster) { c.Nodes[0].Status.Note = "acknowledged commits can be lost with fsync=off" }},
+	{"failing archive", func(c *cluster) { c.Nodes[0].Status.IsArchiveFailing = true }},
 	{"synchronous standby is lost", func(c *cluster) { c.Nodes[2].Unclean = true }},
 	{"two of three nodes", func(c *cluster) { c.Record.Standbys, c.Nodes[2] = []string{"n2"}, offline }},
 	{"witness without an instance", func(c *cluster) {

@@ -23,6 +23,7 @@ const (
 	ReplicaLagging ProblemKind = "replica-lagging"
 	ReplicaUnready ProblemKind = "replica-unready" // the standby streams, but would be a poor primary
 	LowSpace       ProblemKind = "low-space"
+	ArchiveFailing ProblemKind = "archive-failing"
 	RestartPending ProblemKind = "restart-pending"
 )
 
@@ -37,6 +38,7 @@ var findings = map[ProblemKind]finding.Finding{
 	ReplicaLagging: {Code: finding.ReplicaLagging, Severity: finding.Warning},
 	ReplicaUnready: {Code: finding.ReplicaUnready, Severity: finding.Warning},
 	LowSpace:       {Code: finding.DatabaseDiskLow, Severity: finding.Warning},
+	ArchiveFailing: {Code: finding.ArchiveFailing, Severity: finding.Warning},
 	RestartPending: {Code: finding.RestartPending, Severity: finding.Note},
 }
 
@@ -102,6 +104,11 @@ func (r *reader) checkInstances() {
 		r.report(Problem{Kind: LowSpace, Node: node, Summary: fmt.Sprintf("The disk of %s on %s is almost full", id, node),
 			Detail: "the server stops when it cannot write its WAL, so this node is promoted only if no other can be",
 			Steps:  []string{"enlarge the disk of the data or of the WAL, or free space on it without deleting anything in the data directory"}})
+	}
+	if node := r.db.Primary; node != "" && r.cluster.Node(node).Status.IsArchiveFailing {
+		r.report(Problem{Kind: ArchiveFailing, Node: node, Summary: fmt.Sprintf("The WAL archive of %s is failing on %s", id, node),
+			Detail: "no waiting WAL file has been archived for over a minute, so a restore would lack the latest commits, and the WAL fills the disks",
+			Steps:  []string{"find out from the server's log on " + node + " why the archive command fails or hangs, and correct that. Do not delete WAL files"}})
 	}
 	if nodes := r.nodesWhere(func(i Instance) bool { return i.NeedsRestart }); nodes != nil {
 		r.report(Problem{Kind: RestartPending, Summary: id + " needs a restart on " + list(nodes),

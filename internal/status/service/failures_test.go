@@ -52,6 +52,13 @@ func TestAssess_ExhaustedConnectionsAreAnOutageIfTested(t *testing.T) {
 	}
 }
 
+func TestAssess_FailingArchiveIsARisk(t *testing.T) {
+	v := assessDatabase(t, func(c *replicationtest.Cluster) { c.Nodes[0].Status.IsArchiveFailing = true })
+	if v.State != api.ServiceAtRisk || !v.IsFault || v.Reason != "the WAL archive of db is failing on n1" {
+		t.Errorf("verdict = %+v, want a risk that names the archive", v)
+	}
+}
+
 func TestAssess_RejoiningStandbyIsARecovery(t *testing.T) {
 	for state, want := range map[postgresql.State]bool{postgresql.Copying: true, "": false} {
 		v := assessDatabase(t, func(c *replicationtest.Cluster) { c.Record.Standbys, c.Nodes[2].Status.State = []string{"n2"}, state })

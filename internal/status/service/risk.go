@@ -71,6 +71,9 @@ func (a *riskAnalysis) of(parts []part) verdict {
 			risks = append(risks, v)
 		}
 	}
+	if v, isRisk := a.archiveRisk(parts); isRisk {
+		return v
+	}
 	switch {
 	case len(risks) > 0:
 		return risks[0]
@@ -165,6 +168,18 @@ func (a *riskAnalysis) databaseRisk(db *replication.Database) (verdict, bool) {
 	v := newVerdict(api.ServiceAtRisk, slices.ContainsFunc(db.Instances, isBroken) || slices.ContainsFunc(db.Problems, isDamage), "%s", db.Summary)
 	v.isRecovering = hasRejoiningStandby(db)
 	return v.withRemedy("run 'pcs postgresql status " + db.ID + "'"), true
+}
+
+// archiveRisk returns the risk that a failing WAL archive poses to a service, and whether there is one.
+func (a *riskAnalysis) archiveRisk(parts []part) (verdict, bool) {
+	for _, p := range parts {
+		db := replication.Find(a.databases, p.id)
+		if db != nil && slices.ContainsFunc(db.Problems, func(p replication.Problem) bool { return p.Kind == replication.ArchiveFailing }) {
+			return newVerdict(api.ServiceAtRisk, true, "the WAL archive of %s is failing on %s", db.ID, db.Primary).
+				withRemedy("run 'pcs postgresql status " + db.ID + "'"), true
+		}
+	}
+	return verdict{}, false
 }
 
 // simulate returns the outcome of a loss whose fencing succeeds, or nil.
