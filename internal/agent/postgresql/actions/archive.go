@@ -49,7 +49,7 @@ func (i *instance) tendArchive(v *view) {
 		}
 	}
 	state := i.server.ListArchive()
-	isIdle := state.IsSettled() && (!i.session.IsPrimary || len(state.Ready) == 0)
+	isIdle := state.IsSettled() && (!i.session.IsPrimary || len(state.Ready) == 0) && !i.isLookupDue()
 	if isIdle && last.Record.Timeline == v.Record.Timeline && last.Error == "" {
 		return
 	}
@@ -69,10 +69,33 @@ func (i *instance) tendArchive(v *view) {
 	}
 }
 
-// archiveAdvice returns a note for the status if the agent has only assumed that the archive has some files.
+// watchFile is in the run directory, and holds the postgresql.ArchiveWatch of the primary.
+const watchFile = "archive-watch"
+
+// isArchiveFailing returns the value of Status.IsArchiveFailing for the primary.
+func (i *instance) isArchiveFailing() bool {
+	var round archiveRound
+	var last, next postgresql.ArchiveWatch
+	i.runDir.load(archiveProcess.file, &round)
+	i.runDir.load(watchFile, &last)
+	if !round.IsOff { // the marks from the time before have no meaning
+		next = last.Next(i.server.ListArchive(), time.Now())
+	}
+	if next.HasRetried && !last.HasRetried {
+		i.server.WakeArchiver()
+	}
+	if next != last {
+		if err := i.runDir.store(watchFile, next); err != nil {
+			i.logf("%v", err)
+		}
+	}
+	return next.IsFailing(time.Now())
+}
+
+// archiveAdvice returns a note for the status if the agent has only assumed what the archive has.
 func (i *instance) archiveAdvice() string {
 	if !i.server.HasRefusedFiles() {
-		return ""
+		return i.timelineAdvice()
 	}
 	return fmt.Sprintf("the archive has refused the WAL files in %s. Delete them once you have verified that it has them in full",
 		i.server.RefusedDir())
@@ -80,7 +103,7 @@ func (i *instance) archiveAdvice() string {
 
 // closeArchive ends any round, and prepares the stopped server for a start as a standby.
 func (i *instance) closeArchive(ctx context.Context) {
-	if err := errors.Join(i.kill(ctx, archiveProcess), i.server.CloseArchive(ctx)); err != nil {
+	if err := errors.Join(i.kill(ctx, archiveProcess), i.runDir.remove(watchFile), i.server.CloseArchive(ctx)); err != nil {
 		i.logf("cannot update the backlog of the archive: %v", err) // the stored one is still true
 	}
 }
@@ -115,7 +138,9 @@ func (i *instance) runArchiveRound(ctx context.Context) error {
 	case local.IsPrimary:
 		err = i.archiveBacklog(ctx, r, local)
 	default:
-		err = i.copyBacklog(ctx, r.Record, local)
+		if err = i.copyBacklog(ctx, r.Record, local); i.isLookupDue() {
+			i.lookUpTimelines(ctx, r.Record.Timeline.ID, postgresql.LookupTimeout)
+		}
 	}
 	if err == nil {
 		r.Error = ""

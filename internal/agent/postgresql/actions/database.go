@@ -97,4 +97,8 @@ type database interface {
 	HasRoomForBacklog(p postgresql.Params) bool
 	KeepUnarchived(p postgresql.Params, configured postgresql.Size) error
 	LeaveBacklog()
+	WakeArchiver()
+	MayReadArchive(ctx context.Context) bool
+	FindArchivedTimelines(ctx context.Context, current uint32) (highest uint32, err error)
+	SkipTimelines(current, next uint32) error
 }

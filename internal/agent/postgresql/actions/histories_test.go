@@ -141,6 +141,9 @@ var procedures = map[string]func(*world){
 		w.powerOff(w.named("a"), 6*time.Second)
 		w.named("a").isCut, w.named("b").isCut, w.preferred = false, false, w.named("b")
 	},
+	"switchover past archived timelines": func(w *world) {
+		w.archive, w.preferred = modelArchive{isOn: true, highest: 4}, w.named("b")
+	},
 	"lost standby": func(w *world) { w.powerOff(w.named("b"), 6*time.Second) },
 }
 

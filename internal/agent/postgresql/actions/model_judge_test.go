@@ -119,6 +119,9 @@ func (w *world) judgeTimeline(n *node, t *timeline) {
 	if w.newest = t; w.used[t.id()] != nil {
 		w.failf("%s creates timeline %d again, although that has had a commit or a follower", n.name, t.id())
 	}
+	if t.id() <= w.archive.highest && n.agentFiles[n.agentDir()+"/"+uncheckedFile] == nil {
+		w.failf("%s creates timeline %d without a warning, although the archive has it", n.name, t.id())
+	}
 }
 
 func (w *world) judgeStream(n, from *node) {

@@ -200,7 +200,7 @@ func (w *world) stream(n *node, s *postmaster) {
 // connect starts a stream. Like PostgreSQL, it compares only the IDs of timelines and the positions.
 func (w *world) connect(n, from *node) {
 	for _, t := range from.data.histories {
-		if !slices.ContainsFunc(n.data.histories, func(own *timeline) bool { return own.id() == t.id() }) {
+		if !n.data.hasHistory(t.id()) {
 			n.data.histories = append(n.data.histories, t)
 		}
 	}
@@ -230,8 +230,8 @@ func (w *world) advancePromotion(n *node, s *postmaster) {
 		s.replayed = max(s.replayed-1-w.random.IntN(12), 1)
 	}
 	next := wal.Timeline{ID: d.last().timeline.id() + 1, Begin: positionOf(s.replayed)}
-	for _, t := range d.histories {
-		next.ID = max(next.ID, t.id()+1)
+	for d.hasHistory(next.ID) {
+		next.ID++
 	}
 	d.histories = append(d.histories, &timeline{append(slices.Clone(d.log[s.replayed-1].timeline.history), next)})
 	s.isPromoting, s.source, d.isStandby = true, nil, false

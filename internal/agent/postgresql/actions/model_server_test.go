@@ -74,6 +74,7 @@ func (m modelServer) Start(ctx context.Context, limit time.Duration, _ ...string
 	if n.data.isTorn {
 		m.w.failf("%s starts after an interrupted rewind", n.name)
 	}
+	n.data.releaseTimelines()
 	n.server = &postmaster{live: n.settings, isPrimary: !n.data.isStandby, commitsWait: n.settings.standbyNames != "",
 		replayed: n.data.checkpoint + 1}
 	m.endStep("start the server")
@@ -370,7 +371,7 @@ func (m modelServer) MoveAside(string) (string, error) {
 	return "", nil
 }
 
-// The model has no users, access rules, slots, disk limits or archive. The tests of package server cover those.
+// The model has no users, access rules, slots, disk limits or backlog. The tests of package server cover those.
 
 func (modelServer) AssumeOwner() error                                           { return nil }
 func (modelServer) RunsUnused(context.Context) bool                              { return false }
@@ -394,10 +395,5 @@ func (modelServer) RefusedDir() string                                          
 func (modelServer) LeaveBacklog()                                                {}
 func (modelServer) CloseArchive(context.Context) error                           { return nil }
 func (modelServer) KeepUnarchived(postgresql.Params, postgresql.Size) error      { return nil }
-func (modelServer) ListArchive() postgresql.ArchiveState                         { return postgresql.ArchiveState{} }
 
 func (modelServer) ApplyArchivePlan(context.Context, postgresql.ArchivePlan) error { return nil }
-
-func (modelServer) ReadArchive(context.Context, server.Peer) (postgresql.ArchiveState, error) {
-	return postgresql.ArchiveState{Mode: "off"}, nil
-}

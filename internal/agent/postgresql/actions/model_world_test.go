@@ -39,6 +39,8 @@ type world struct {
 	// rejectsPassword makes each change of the replication role fail, as the module passwordcheck can.
 	rejectsPassword bool
 
+	archive modelArchive
+
 	trace     []string
 	violation string
 }

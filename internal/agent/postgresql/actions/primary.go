@@ -85,6 +85,7 @@ func (i *instance) manageStandbys(ctx context.Context, v *view, state server.Pri
 	}
 	status := postgresql.Status{State: postgresql.Primary, NeedsRestart: state.NeedsRestart, IsOpen: v.me.Status.IsOpen,
 		LowersLimit: slices.Contains(state.LimitChanges, -1), RaisesLimit: slices.Contains(state.LimitChanges, 1)}
+	status.IsArchiveFailing = i.isArchiveFailing()
 	var in postgresql.Inspection
 	if problem == nil {
 		status.StalledSinceMS, status.FullSinceMS = i.stalledSince(state), i.fullSince(state)

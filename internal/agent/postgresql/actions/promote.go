@@ -45,6 +45,10 @@ func (i *instance) promote(ctx context.Context) error {
 	if err := i.recordPromotion(ctx, v, verdict); err != nil {
 		return err
 	}
+	// Only now is it certain that this server follows no other primary, whose timeline could have one of the skipped IDs.
+	if err := i.server.SkipTimelines(v.Record.Parent.ID, v.Record.Timeline.ID); err != nil {
+		return err
+	}
 	if err := i.server.Promote(ctx); err != nil {
 		return err
 	}
@@ -106,7 +110,7 @@ func (i *instance) recordPromotion(ctx context.Context, v *view, verdict postgre
 	if err != nil {
 		return err
 	}
-	next := i.election(v, true).Promotion(verdict, i.params.Mode, highest+1)
+	next := i.election(v, true).Promotion(verdict, i.params.Mode, i.chooseTimeline(ctx, v.Record, verdict, highest))
 	if next.Port, err = i.server.Port(); err != nil {
 		return err
 	}

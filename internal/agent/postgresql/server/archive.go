@@ -197,7 +197,7 @@ func (s *Server) ApplyArchivePlan(ctx context.Context, p postgresql.ArchivePlan)
 		}
 	}
 	if len(p.MarkReady) > 0 || len(p.MarkDone) > 0 || len(p.Backlog.Refusals) > 0 {
-		s.wakeArchiver()
+		s.WakeArchiver()
 	}
 	if err == nil && p.NeedsProbe { // an empty segment would not be switched
 		_, err = s.query(ctx, "select pg_current_xact_id(); select pg_switch_wal()")
@@ -224,8 +224,8 @@ func (s *Server) storeBacklog(b postgresql.Backlog) error {
 	return atomicfile.Write(s.inData(backlogFile), text, s.fileMode())
 }
 
-// wakeArchiver makes the archiver read its queue. It would do so within a minute anyway.
-func (s *Server) wakeArchiver() {
+// WakeArchiver makes the archiver read its queue. It would do so within a minute anyway.
+func (s *Server) WakeArchiver() {
 	for _, p := range s.processes() {
 		if strings.Contains(p.title, ": archiver") {
 			_ = syscall.Kill(p.pid, syscall.SIGUSR1) // it may have exited

@@ -115,6 +115,9 @@ func (s *Server) MarkStandby() error {
 // Start starts the server. It waits until the server accepts connections, or limit has passed. A recovery that takes
 // longer is not an error. settings have the form NAME=VALUE.
 func (s *Server) Start(ctx context.Context, limit time.Duration, settings ...string) error {
+	if err := s.releaseTimelines(); err != nil {
+		return err
+	}
 	log, err := s.OpenLog()
 	if err != nil {
 		return err

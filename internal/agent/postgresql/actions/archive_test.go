@@ -1,0 +1,62 @@
+package actions
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"gpcs/internal/agent/postgresql"
+)
+
+func TestPrimary_ReportsFailingArchive(t *testing.T) {
+	runOnThree(t, func(w *world, a, _, _ *node) {
+		isReported := func() bool { return a.status().IsArchiveFailing }
+		if w.archive = (modelArchive{isOn: true, isHung: true}); w.await(postgresql.ArchiveFailureTime-time.Second, isReported) {
+			w.failf("a short outage is reported")
+		}
+		w.require("a report", 10*time.Second, isReported)
+		status := a.status()
+		if w.await(time.Minute, func() bool { return a.status() != status }) || w.archive.wakeups != 1 {
+			w.failf("the status has changed to %s, or the archiver was woken %d times instead of once", a.status(), w.archive.wakeups)
+		}
+		w.archive.isHung = false
+		w.require("the end of the report", 10*time.Second, func() bool { return !isReported() })
+		w.requireNoFailure()
+	})
+}
+
+func TestPromote_SkipsArchivedTimelines(t *testing.T) {
+	const warning = "may already have had a timeline"
+	for name, tt := range map[string]struct {
+		readable, hung time.Duration // before the failover
+		want           uint32
+	}{
+		"a timeline that has just been archived": {want: 6},
+		"an archive that has just failed":        {readable: 10 * time.Second, hung: time.Second, want: 6},
+		"an archive that has never responded":    {hung: 3 * time.Minute, want: 3},
+	} {
+		t.Run(name, func(t *testing.T) {
+			runOnThree(t, func(w *world, a, b, _ *node) {
+				w.archive = modelArchive{isOn: true, isHung: tt.readable == 0 && tt.hung > 0}
+				if tt.readable == 0 {
+					w.wait(5 * time.Second)
+				}
+				w.archive.highest = 5
+				w.wait(tt.readable)
+				w.archive.isHung = tt.hung > 0
+				w.wait(tt.hung)
+				if got := strings.Contains(b.status().Note, "could reuse a timeline"); got != (tt.want == 3) {
+					w.failf("before the failover, the standby has the note %q", b.status().Note)
+				}
+				w.preferred = b
+				w.require("the demotion", time.Minute, func() bool { return a.role != promoted })
+				w.require("the promotion", postgresql.LookupTimeout/2, func() bool { return b.role == promoted })
+				w.wait(5 * time.Second)
+				if note := b.status().Note; w.recorded.Timeline.ID != tt.want || strings.Contains(note, warning) != (tt.want == 3) {
+					w.failf("the record is %s and the note is %q, want timeline %d", w.recorded, note, tt.want)
+				}
+				w.requireNoFailure()
+			})
+		})
+	}
+}

@@ -1,0 +1,80 @@
+package actions
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"gpcs/internal/agent/postgresql"
+	"gpcs/internal/agent/postgresql/server"
+	"gpcs/internal/agent/postgresql/wal"
+)
+
+// This file models the archive's timelines, and the queue of the archiver.
+
+// modelArchive is the archive of all nodes. With the zero value, archiving is off.
+type modelArchive struct {
+	isOn bool
+	// highest is the last timeline that a test restore has archived.
+	highest uint32
+	// isHung makes each command wait forever.
+	isHung bool
+	// wakeups counts the signals to the archiver.
+	wakeups int
+}
+
+func (d *dataDir) hasHistory(id uint32) bool {
+	return slices.ContainsFunc(d.histories, func(t *timeline) bool { return t.id() == id })
+}
+
+// releaseTimelines removes the placeholders after the last real history file.
+func (d *dataDir) releaseTimelines() {
+	for len(d.histories) > 0 && len(d.histories[len(d.histories)-1].history) == 1 {
+		d.histories = d.histories[:len(d.histories)-1]
+	}
+}
+
+func (m modelServer) SkipTimelines(current, next uint32) error {
+	for id := current + 1; id < next; id++ {
+		if d := &m.local().data; !d.hasHistory(id) {
+			d.histories = append(d.histories, &timeline{wal.History{{ID: id}}})
+			m.endStep("skip a timeline")
+		}
+	}
+	return nil
+}
+
+func (m modelServer) MayReadArchive(context.Context) bool { return m.w.archive.isOn }
+func (m modelServer) WakeArchiver()                       { m.w.archive.wakeups++ }
+
+func (m modelServer) FindArchivedTimelines(ctx context.Context, current uint32) (uint32, error) {
+	if m.yield(); m.w.archive.isHung {
+		m.await(forever, func() bool { return ctx.Err() != nil })
+		return 0, errors.New("restore_command has timed out")
+	}
+	if m.w.archive.highest <= current {
+		return 0, nil
+	}
+	return m.w.archive.highest, nil
+}
+
+func (m modelServer) ListArchive() postgresql.ArchiveState {
+	if !m.w.archive.isHung {
+		return postgresql.ArchiveState{}
+	}
+	waiting := map[string]bool{"000000020000000000000001": true}
+	return postgresql.ArchiveState{Files: waiting, Ready: waiting}
+}
+
+func (m modelServer) ReadArchive(_ context.Context, peer server.Peer) (postgresql.ArchiveState, error) {
+	n := m.node
+	if !m.w.archive.isOn {
+		return postgresql.ArchiveState{Mode: "off"}, nil
+	} else if m.yield(); peer.Host != "" {
+		n = m.nodeAt(peer)
+	}
+	if !n.server.isAccepting() {
+		return postgresql.ArchiveState{}, errNoConnection
+	}
+	return postgresql.ArchiveState{Mode: "on", IsPrimary: n.server.isPrimary, History: n.data.history(), Size: 16 << 20, End: n.data.end()}, nil
+}

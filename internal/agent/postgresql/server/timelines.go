@@ -1,0 +1,150 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"gpcs/internal/agent/postgresql"
+	"gpcs/internal/agent/postgresql/wal"
+	"gpcs/internal/base/atomicfile"
+)
+
+// This file makes a promotion skip the timeline IDs that the archive has. It relies on these facts about PostgreSQL:
+//
+//   - A promotion takes the first ID after its own for which pg_wal has no history file. It does not read those files.
+//   - A running standby switches only to a timeline whose history file names its own timeline.
+//   - A starting standby takes the last of those IDs as its target, and fails unless that history has its checkpoint.
+//   - A standby fetches the history file of each ID up to the primary's, and fails if the primary lacks one.
+//
+// The archive's own files therefore never enter pg_wal. Each skipped ID gets a placeholder that names no ancestor. It stays
+// once a later timeline has a real history file, and is otherwise removed before the next start.
+
+// placeholderHistory is the content of the history file of a skipped timeline.
+const placeholderHistory = "# ocf:gpcs:postgresql has skipped this timeline, which is not an ancestor of this database.\n"
+
+// SkipTimelines makes the standby's promotion take the ID next, if pg_wal has no higher one. current is its timeline.
+func (s *Server) SkipTimelines(current, next uint32) error {
+	for id := current + 1; id < next; id++ {
+		if name := s.inData("pg_wal", wal.HistoryFile(id)); !exists(name) {
+			if err := atomicfile.Write(name, []byte(placeholderHistory), s.fileMode()); err != nil {
+				return fmt.Errorf("skip timeline %d: %w", id, err)
+			}
+		}
+	}
+	return nil
+}
+
+// releaseTimelines removes the placeholders that an interrupted promotion or connection has left after the last real history file.
+func (s *Server) releaseTimelines() error {
+	ids, _ := wal.Log{Dir: os.DirFS(s.inData("pg_wal"))}.Timelines() // the server reports an unreadable directory
+	for _, id := range slices.Backward(ids) {
+		name := s.inData("pg_wal", wal.HistoryFile(id))
+		if text, _ := os.ReadFile(name); string(text) != placeholderHistory {
+			break
+		}
+		if err := os.Remove(name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// restoreCommand returns the administrator's restore_command, which the agent's server does not use.
+func (s *Server) restoreCommand(ctx context.Context) (string, error) {
+	return run(s.command(ctx, "postgres", "-C", "restore_command", "-D", s.DataDir, "-c", "config_file="+s.configFile(), "-c", "log_line_prefix="))
+}
+
+// MayReadArchive reports whether the server archives its WAL, and has a restore_command.
+func (s *Server) MayReadArchive(ctx context.Context) bool {
+	command, _ := s.restoreCommand(ctx) // the server would not start after an error
+	mode, _ := s.configured(ctx, "archive_mode")
+	return command != "" && mode != "off"
+}
+
+// FindArchivedTimelines returns the last of the consecutive IDs after current whose history files are in the archive. It
+// returns 0 if there is none, if the server archives nothing, or if it has no restore_command. After an error, the result is
+// what it has found so far.
+func (s *Server) FindArchivedTimelines(ctx context.Context, current uint32) (highest uint32, err error) {
+	command, err := s.restoreCommand(ctx)
+	if err != nil || command == "" {
+		return 0, err
+	}
+	mode, err := s.configured(ctx, "archive_mode")
+	if err != nil || mode == "off" {
+		return 0, err
+	}
+	const notFound, firstFatal = 1, 126 // PostgreSQL also gives up if the shell cannot run the command
+	for id := current + 1; ; id++ {
+		status, err := s.fetchHistory(ctx, command, id)
+		switch {
+		case err != nil:
+			return highest, err
+		case status == 0 && mode == "always": // the standbys would archive the placeholders
+			return 0, fmt.Errorf("the archive has timeline %d, which the agent cannot skip with archive_mode=always", id)
+		case status == 0:
+			highest = id
+			continue
+		case status == notFound:
+			return highest, nil
+		case status > 0 && status < firstFatal: // some tools use such a status for a missing file, and others for an outage
+			if control, err := s.fetchHistory(ctx, command, current); err == nil && control == 0 {
+				return highest, nil
+			}
+		}
+		return highest, fmt.Errorf("restore_command has exited with status %d (see %s)", status, s.fetchLog())
+	}
+}
+
+func (s *Server) fetchDir() string { return filepath.Join(s.Dir, "history.fetched") }
+func (s *Server) fetchLog() string { return filepath.Join(s.fetchDir(), "log") }
+
+// fetchHistory runs restore_command for a history file, and returns its exit status. The file goes to the agent's directory.
+func (s *Server) fetchHistory(ctx context.Context, command string, id uint32) (status int, err error) {
+	target := filepath.Join(s.fetchDir(), wal.HistoryFile(id))
+	if err := errors.Join(os.MkdirAll(s.fetchDir(), 0o700), removeIfExists(target)); err != nil {
+		return 0, err
+	}
+	log, err := os.OpenFile(s.fetchLog(), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return 0, err
+	}
+	defer log.Close()
+	command = strings.NewReplacer("%%", "%", "%f", wal.HistoryFile(id), "%p", target, "%r", strings.Repeat("0", 24)).Replace(command)
+	// The command has its own process group, so that all its processes can be killed. timeout(1) does that if the agent
+	// is killed first.
+	limit := fmt.Sprint(int(2 * postgresql.LookupTimeout / time.Second))
+	cmd := s.shell(context.WithoutCancel(ctx), "-c", `exec timeout -s KILL "$0" /bin/sh -c "$1"`, limit, command)
+	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.SysProcAttr.Setpgid = s.DataDir, log, log, true
+	if err := AsRoot(cmd.Start); err != nil {
+		return 0, err
+	}
+	exited := make(chan error, 1)
+	go func() { exited <- cmd.Wait() }()
+	select {
+	case <-ctx.Done(): // a process that waits for a dead file server may not exit even now
+		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // it may have exited
+		return 0, errors.New("restore_command has timed out")
+	case <-exited:
+	}
+	if status = cmd.ProcessState.ExitCode(); status == 0 && !exists(target) {
+		return 1, nil // PostgreSQL takes that for a missing file too
+	}
+	return status, nil
+}
+
+// shell returns a command that runs the shell as the owner, in the server's environment. It does not inherit the lock of a
+// background process, because a daemon that it starts would hold that lock, and keep the instance from stopping.
+func (s *Server) shell(ctx context.Context, args ...string) *exec.Cmd {
+	like := s.command(ctx, "sh")
+	cmd := exec.CommandContext(ctx, "/bin/sh", args...)
+	cmd.Dir, cmd.Env, cmd.SysProcAttr, cmd.ExtraFiles = like.Dir, append(like.Env, s.environment()...), like.SysProcAttr, []*os.File{nil}
+	return cmd
+}

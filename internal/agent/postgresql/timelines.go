@@ -1,0 +1,60 @@
+package postgresql
+
+import "time"
+
+// This file decides how a promotion learns which timeline IDs the archive already has. A test restore, a point-in-time
+// recovery or a lost promotion can have left timelines there that no node knows.
+
+const (
+	// LookupInterval is the time between two lookups of a standby.
+	LookupInterval = time.Minute
+	// LookupTimeout limits a lookup that no client waits for, and FailoverLookupTimeout one that delays a failover.
+	LookupTimeout         = 10 * time.Second
+	FailoverLookupTimeout = 500 * time.Millisecond
+	// lookupValidity is how long a lookup can stand in for the one at a promotion.
+	lookupValidity = 3 * LookupInterval
+)
+
+// TimelineLookup is what a node has learned from its restore_command.
+type TimelineLookup struct {
+	// Highest is the highest ID that has been found in the archive, or 0.
+	Highest uint32
+	// Tried is the end of the last lookup, and Succeeded that of the last one without an error.
+	Tried, Succeeded time.Time
+	// Took and Error describe the last lookup. Failures counts the errors since the last success.
+	Took     time.Duration
+	Error    string
+	Failures int
+}
+
+// After returns the state after another lookup. A complete one replaces Highest: a skipped ID that the archive no longer has
+// would hide the later timelines from a restore.
+func (l TimelineLookup) After(highest uint32, err error, began, ended time.Time) TimelineLookup {
+	l.Tried, l.Took = ended, ended.Sub(began)
+	if err != nil {
+		l.Highest, l.Error, l.Failures = max(l.Highest, highest), err.Error(), l.Failures+1
+	} else {
+		l.Highest, l.Error, l.Failures, l.Succeeded = highest, "", 0, ended
+	}
+	return l
+}
+
+// IsValid reports whether a promotion may rely on Highest.
+func (l TimelineLookup) IsValid(now time.Time) bool {
+	return !l.Succeeded.IsZero() && now.Sub(l.Succeeded).Abs() < lookupValidity
+}
+
+// IsFailing reports whether more than a single lookup has failed.
+func (l TimelineLookup) IsFailing() bool { return l.Failures > 1 }
+
+// PromotionTimeout returns how long a promotion may look at the archive. It is 0 if the archive has just been too slow for
+// that. A first or forced promotion waits longer, because it is the most likely one to follow a restore.
+func (l TimelineLookup) PromotionTimeout(r Record, verdict Verdict, now time.Time) time.Duration {
+	switch {
+	case !r.HasPrimary() || verdict.Outcome == Forced:
+		return LookupTimeout
+	case l.Took > FailoverLookupTimeout && now.Sub(l.Tried).Abs() < lookupValidity:
+		return 0
+	}
+	return FailoverLookupTimeout
+}
