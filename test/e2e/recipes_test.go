@@ -41,6 +41,7 @@ func TestRecipe_KeepsAcknowledgedWrites(t *testing.T) {
 // Each database page is a recipe, the sequel of one, or has its own test.
 func TestRecipe_EveryPageIsRun(t *testing.T) {
 	run := []string{readmePage, postgresqlFailuresPage, postgresqlTwoNodesPage}
+	run = append(run, postgresqlBackupsPage)
 	for file, recipe := range recipes {
 		run = append(append(run, file), recipe.sequels...)
 	}
@@ -139,7 +140,7 @@ func newRecipeRun(t *testing.T, page *docs.Page) *recipeRun {
 			t.Skipf("NOT RUN: %v; install the Debian packages that %s lists", err, page.File)
 		}
 	}
-	c := newNodesWith(t, sandbox.Options{Nodes: page.Nodes, BMC: true})
+	c := newNodesWith(t, sandbox.Options{Nodes: page.Nodes, BMC: true, SharedDir: sharedDirectory(t)})
 	form(t, c, failover.Layout{})
 	if err := c.FenceByBMC("", ""); err != nil {
 		t.Fatal(err)
