@@ -23,16 +23,17 @@ func TestSkipTimelines_SurvivesRestartAndIsFollowed(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, a *Server) {
 		archive := a.Owner.Home + "/archive"
 		p := newServerPair(t, a, fmt.Sprintf("archive_mode = on\nrestore_command = 'cp %s/%%f %%p'\n", archive))
-		const foreign = "1\t1/0\ttest restore\n"
-		writeFiles(t, archive, map[string]string{wal.HistoryFile(2): foreign, wal.HistoryFile(3): foreign})
-		if highest, err := p.b.FindArchivedTimelines(p.ctx, 1); highest != 3 || err != nil || exists(p.b.inData("pg_wal", wal.HistoryFile(2))) {
-			t.Fatalf("FindArchivedTimelines() = %d, %v, want 3 and no new file in pg_wal", highest, err)
-		}
 		restart := func(s *Server, limit time.Duration) {
 			check(t, s.Stop(p.ctx, limit), s.MarkStandby(), s.Start(p.ctx, time.Minute, recoverySettings...))
 		}
 		check(t, a.Stop(p.ctx, time.Minute), p.b.Detach())
 		restart(a, 0)
+		restart(p.b, 0)
+		const foreign = "1\t1/0\ttest restore\n"
+		writeFiles(t, archive, map[string]string{wal.HistoryFile(2): foreign, wal.HistoryFile(3): foreign})
+		if highest, err := p.b.FindArchivedTimelines(p.ctx, 1); highest != 3 || err != nil || exists(p.b.inData("pg_wal", wal.HistoryFile(2))) {
+			t.Fatalf("FindArchivedTimelines() = %d, %v, want 3 and no new file in pg_wal", highest, err)
+		}
 		check(t, p.b.SkipTimelines(1, 4))
 		restart(p.b, 0) // a crash before the promotion
 		check(t, p.b.SkipTimelines(1, 4), p.b.change(map[string]string{settingRetry: retryAttached}))
