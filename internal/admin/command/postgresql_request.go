@@ -202,7 +202,7 @@ func (t *databaseTask) awaitStandby(ctx context.Context, node string, check func
 		if n := t.Node(node); !n.Started || n.Status.State == postgresql.Stuck || t.Primary() == "" || t.Primary() == node {
 			return false, fmt.Errorf("the instance is %s", t.Describe(node))
 		}
-		return t.CanTakeOver(node), check()
+		return t.IsReady(node), check()
 	})
 	if err != nil {
 		return t.failure(node, err)

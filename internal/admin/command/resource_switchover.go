@@ -3,12 +3,14 @@ package command
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/switchover"
+	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
@@ -41,7 +43,7 @@ const (
 
 // Run implements Change.
 func (r SwitchOver) Run(ctx context.Context, env Env) error {
-	plan, doc, err := r.prepare(ctx, env)
+	plan, doc, err := r.prepareWithSlots(ctx, env)
 	if err != nil {
 		return err
 	}
@@ -75,6 +77,25 @@ func (r SwitchOver) Run(ctx context.Context, env Env) error {
 			"still busy when the command stopped waiting. See 'pcs status'%s", plan.Resource, PendingActions(ctx, env))
 	}
 	return concludeSwitchover(ctx, env, plan, began)
+}
+
+// prepareWithSlots is like prepare, but first waits for the replication slots that the target is about to get.
+func (r SwitchOver) prepareWithSlots(ctx context.Context, env Env) (*switchover.Plan, *cib.Document, error) {
+	deadline := time.Now().Add(min(postgresql.SlotCopyTime, cmp.Or(r.Timeout, DefaultWaitTimeout)))
+	plan, doc, err := r.prepare(ctx, env)
+	if err != nil || env.DryRun() || plan.PendingSlots() == "" {
+		return plan, doc, err
+	}
+	env.Report(report.NewInfo(codeSwitchoverProgress, fmt.Sprintf("Waiting for %s to copy %s", plan.To, plan.PendingSlots())))
+	for (err != nil || plan.PendingSlots() != "") && time.Now().Before(deadline) { // a new score makes the cluster busy for a moment
+		select {
+		case <-ctx.Done():
+			return nil, nil, r.refusal(env, errors.New("interrupted"))
+		case <-time.After(switchoverPollInterval):
+		}
+		plan, doc, err = r.prepare(ctx, env)
+	}
+	return plan, doc, err
 }
 
 // prepare returns the plan and the CIB on which it is based.

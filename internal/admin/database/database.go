@@ -66,6 +66,15 @@ func (d *Database) CanTakeOver(node string) bool {
 		(d.Record.Asynchronous || slices.Contains(d.Record.Standbys, node))
 }
 
+// IsReady reports whether a standby has settled. It can then take over, and is not about to get a slot, or it is a reporting standby.
+func (d *Database) IsReady(node string) bool {
+	n := d.Node(node)
+	if s := n.Status; n.IsReporting {
+		return !s.Busy && (s.State == postgresql.Streaming || s.State == postgresql.Connecting && s.DelaysReplay)
+	}
+	return d.CanTakeOver(node) && !n.Status.Slots.IsCatchingUp
+}
+
 // HoldsUpCommits reports whether commits would wait while the standby on a node is down.
 func (d *Database) HoldsUpCommits(node string) bool {
 	return slices.Contains(d.Record.Standbys, node) && d.NeedsStandbyOn(node)
@@ -75,7 +84,7 @@ func (d *Database) HoldsUpCommits(node string) bool {
 func (d *Database) NeedsStandbyOn(node string) bool {
 	return d.Mode == postgresql.Always && d.Primary() != "" && len(d.Record.Standbys) > 0 &&
 		!slices.ContainsFunc(d.Standbys(), func(other string) bool {
-			return other != node && d.Node(other).Status.State == postgresql.Streaming
+			return other != node && d.Node(other).Status.State == postgresql.Streaming && !d.Node(other).IsReporting
 		})
 }
 
@@ -88,7 +97,9 @@ func (d *Database) Describe(node string) string {
 		return "not running"
 	case s.Progress > 0:
 		text += fmt.Sprintf(" (%d%%)", s.Progress)
-	case s.State == postgresql.Streaming && !d.CanTakeOver(node):
+	case s.State == postgresql.Streaming && s.Slots.IsCatchingUp:
+		text += ", and copying the primary's replication slots"
+	case s.State == postgresql.Streaming && !d.IsReady(node):
 		text += ", but cannot take over yet"
 	}
 	if s.Note != "" {
@@ -106,7 +117,7 @@ func Awaited(c *model.Cluster, counts func(node string) bool) string {
 			continue
 		}
 		for _, node := range d.Standbys() {
-			if counts(node) && !d.CanTakeOver(node) {
+			if counts(node) && !d.IsReady(node) {
 				return fmt.Sprintf("the standby of %s on %s to be able to take over. It is %s", d.Primitive, node, d.Describe(node))
 			}
 		}
@@ -118,10 +129,11 @@ func Awaited(c *model.Cluster, counts func(node string) bool) string {
 func WaitingCommits(c *model.Cluster, nodes []string) (ids []string) {
 	for _, r := range postgresql.Resources(c) {
 		d, err := read(c, r)
-		if err != nil || len(d.Standbys()) != 1 || !d.HoldsUpCommits(d.Standbys()[0]) {
+		if err != nil {
 			continue
 		}
-		if slices.Contains(nodes, d.Primary()) || slices.Contains(nodes, d.Standbys()[0]) {
+		standbys := slices.DeleteFunc(d.Standbys(), func(node string) bool { return d.Node(node).IsReporting })
+		if len(standbys) == 1 && d.HoldsUpCommits(standbys[0]) && (slices.Contains(nodes, d.Primary()) || slices.Contains(nodes, standbys[0])) {
 			ids = append(ids, d.Primitive)
 		}
 	}
@@ -153,11 +165,12 @@ func CommitWarnings(before, after *cib.Document, nowS int64) (warnings report.Li
 	return warnings
 }
 
-// isPrimaryAlone reports whether the only active instance is promoted.
+// isPrimaryAlone reports whether the only active instance, apart from reporting standbys, is promoted.
 func (d *Database) isPrimaryAlone() bool {
 	var roles []model.Role
 	for _, r := range d.model.All {
-		if r.Kind == model.Primitive && r.ConfiguredID() == d.Primitive && len(r.RunningOn) > 0 {
+		if r.Kind == model.Primitive && r.ConfiguredID() == d.Primitive && len(r.RunningOn) > 0 &&
+			(r.Role == model.RolePromoted || !d.Node(r.RunningOn[0].Name).IsReporting) {
 			roles = append(roles, r.Role)
 		}
 	}

@@ -72,7 +72,7 @@ func (d *Database) CheckRollingRestart() error {
 		if err := d.CheckRestart(node); err != nil {
 			return err
 		}
-		if !d.CanTakeOver(node) {
+		if !d.CanTakeOver(node) && !d.Node(node).IsReporting {
 			return fmt.Errorf("the instance on %s is %s", node, d.Describe(node))
 		}
 	}

@@ -9,7 +9,7 @@ import (
 // IsRedundant reports whether one of the nodes is the primary, and all others can take over.
 func (d *Database) IsRedundant(nodes []string) bool {
 	return d.Primary() != "" &&
-		!slices.ContainsFunc(nodes, func(node string) bool { return node != d.Primary() && !d.CanTakeOver(node) })
+		!slices.ContainsFunc(nodes, func(node string) bool { return node != d.Primary() && !d.IsReady(node) })
 }
 
 // IsAdvancing reports whether an instance is doing work whose duration depends on the size of the database.
@@ -21,7 +21,7 @@ func (d *Database) IsAdvancing() bool {
 		case postgresql.Waiting: // a sealed candidate replays its WAL
 			return n.Score > 0 && n.Status.Sealed
 		case postgresql.Connecting, postgresql.Streaming:
-			return n.Status.Note == "" && !d.CanTakeOver(n.Name)
+			return n.Status.Note == "" && !d.IsReady(n.Name)
 		}
 		return false
 	})

@@ -96,7 +96,7 @@ func (s *service) scoreObstacle(target *instance) string {
 		return "the agent has set no promotion score"
 	}
 	for _, m := range members {
-		if reason := replicationObstacle(target, m); reason != "" {
+		if reason := s.replicationObstacle(target, m); reason != "" {
 			return reason
 		}
 		switch score, set := target.score(m); {

@@ -2,10 +2,12 @@ package switchover
 
 import (
 	"fmt"
+	"slices"
 
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/trait"
+	"gpcs/internal/status/replication"
 )
 
 // replicationStatus returns what the member of an instance publishes. ok is false if its agent publishes nothing.
@@ -14,11 +16,13 @@ func replicationStatus(i *instance, m *model.Resource) (status postgresql.Status
 }
 
 // replicationObstacle returns the reason why the published status of a member rules out the target, or "".
-func replicationObstacle(target *instance, m *model.Resource) string {
+func (s *service) replicationObstacle(target *instance, m *model.Resource) string {
 	status, ok := replicationStatus(target, m)
 	switch score, _ := target.score(m); {
 	case !ok || status.State == "":
 		return ""
+	case slices.Contains(postgresql.ReportingNodes(s.cluster.Params(m, nil).Get("reporting_nodes")), target.node.Name):
+		return "it is a reporting standby"
 	case status.State != postgresql.Streaming:
 		return fmt.Sprintf("the standby is %s, and does not stream from the primary. See 'pcs postgresql status'", status.State)
 	case !status.IsSound():
@@ -38,11 +42,45 @@ func (s *service) drawback(node string) string {
 	for _, m := range target.members {
 		score, _ := target.score(m)
 		switch status, ok := replicationStatus(target, m); {
-		case ok && score == postgresql.LaggingScore:
+		case ok && (score == postgresql.LaggingScore || score == postgresql.SlotlessLaggingScore):
 			return fmt.Sprintf("the standby has at least %s of WAL left to replay, and the outage would last until it has done so", status.Lag)
 		case ok && score == postgresql.UnsoundScore:
 			return "the standby's disk is almost full"
 		}
 	}
 	return ""
+}
+
+// slotsOf calls visit with the slots of the primary and of the target, for each database.
+func (p *Plan) slotsOf(visit func(primary, target postgresql.SlotStatus)) {
+	target := p.before.on(p.To)
+	if target == nil {
+		return
+	}
+	for _, m := range target.members {
+		if status, ok := replicationStatus(target, m); ok {
+			primary, _ := replicationStatus(p.before.primary(), m)
+			visit(primary.Slots, status.Slots)
+		}
+	}
+}
+
+// PendingSlots names the replication slots that the target is about to get, or returns "".
+func (p *Plan) PendingSlots() (text string) {
+	p.slotsOf(func(primary, target postgresql.SlotStatus) {
+		if missing := primary.Following.Without(target.Following); missing != "" && (target.IsCatchingUp || !target.IsIncomplete) {
+			text = replication.SlotText(missing)
+		}
+	})
+	return text
+}
+
+func (p *Plan) slotWarnings() (texts []string) {
+	p.slotsOf(func(primary, target postgresql.SlotStatus) {
+		if lost := postgresql.NamesOf(append(primary.Following.Without(target.Following).List(), primary.Bound.List()...)); lost != "" {
+			texts = append(texts, fmt.Sprintf("%s lacks a usable copy of %s. A consumer without its slot cannot continue, and may miss "+
+				"changes. See 'pcs postgresql status'.", p.To, replication.SlotText(lost)))
+		}
+	})
+	return texts
 }

@@ -30,6 +30,8 @@ type Node struct {
 	Started       bool // the cluster considers the instance active
 	// IsUnmanaged is true if the cluster has been told to leave the instance alone.
 	IsUnmanaged bool
+	// IsReporting is true if the parameter reporting_nodes names the node.
+	IsReporting bool
 	Status      Status
 	Request     Request
 	Score       int
@@ -71,6 +73,10 @@ func ReadCluster(c *model.Cluster, primitive string) (Cluster, error) {
 	for _, r := range Resources(c) {
 		if r.ConfiguredID() == primitive {
 			out.Instances = min(r.Top().CloneMax, len(out.Nodes))
+			reporting := ReportingNodes(c.Params(r, nil).Get("reporting_nodes"))
+			for at, n := range out.Nodes {
+				out.Nodes[at].IsReporting = slices.Contains(reporting, n.Name)
+			}
 		}
 	}
 	var err error

@@ -117,6 +117,9 @@ func (e Election) willReport(name string) bool {
 // succeedPrimary decides for a database that has had a primary.
 func (e Election) succeedPrimary(own Data) Verdict {
 	r := e.Record
+	if e.Node(e.Candidate).IsReporting && r.Primary != e.Candidate {
+		return refuse("%s is a reporting standby", e.Candidate)
+	}
 	// No other node can be promoted without a node that runs alone, so its record cannot be outdated.
 	wasAlone := e.WroteRecord && r.Primary == e.Candidate && len(r.Standbys) == 0 && !r.Asynchronous
 	if nodes := e.MayHaveLaterRecord(e.Quorum); len(nodes) > 0 && !wasAlone && !e.Node(e.Candidate).Status.HasCurrentRecord {
@@ -146,8 +149,8 @@ func (e Election) succeedPrimary(own Data) Verdict {
 	if verdict, ok := e.coversAllCommits(best.End); !ok {
 		return verdict
 	}
-	// The WAL of a broken server is needed only if it may have acknowledged commits that no other node has.
-	if working, name := e.latest(func(n Node) bool { return !n.Status.IsBroken }); working.End < best.End {
+	// The WAL of a broken or reporting server is needed only if it may have acknowledged commits that no other node has.
+	if working, name := e.latest(func(n Node) bool { return !n.Status.IsBroken && !n.IsReporting }); working.End < best.End {
 		if _, ok := e.coversAllCommits(working.End); ok {
 			best, source = working, name
 		}
@@ -262,7 +265,7 @@ func (e Election) Promotion(verdict Verdict, mode Mode, timeline uint32) Record 
 		return r
 	}
 	for _, n := range e.Nodes {
-		if d := e.report(n.Name); n.Name != e.Candidate && r.CanFollowAtOnce(d) && !n.Status.IsBroken {
+		if d := e.report(n.Name); n.Name != e.Candidate && r.CanFollowAtOnce(d) && !n.Status.IsBroken && !n.IsReporting {
 			r.Standbys = append(r.Standbys, n.Name)
 		}
 	}

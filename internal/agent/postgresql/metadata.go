@@ -72,6 +72,29 @@ values of max_slot_wal_keep_size and wal_keep_size replace the default.</longdes
       <shortdesc lang="en">WAL that an asynchronous failover may lose</shortdesc>
       <content type="string"/>
     </parameter>
+    <parameter name="reporting_nodes" reloadable="1">
+      <longdesc lang="en">The nodes, separated by commas, whose standbys serve reports or delay their replay. They are never
+synchronous, and are promoted only by force.</longdesc>
+      <shortdesc lang="en">Standbys that never take over</shortdesc>
+      <content type="string"/>
+    </parameter>
+    <parameter name="sslmode" reloadable="1">
+      <longdesc lang="en">How a node secures its connections to the others, as in libpq. With any value but prefer, the servers
+refuse replication without TLS. With verify-full, each certificate must name the node's address on the first cluster link.</longdesc>
+      <shortdesc lang="en">TLS for replication</shortdesc>
+      <content type="select" default="prefer">
+        <option value="prefer"/>
+        <option value="require"/>
+        <option value="verify-ca"/>
+        <option value="verify-full"/>
+      </content>
+    </parameter>
+    <parameter name="sslrootcert" reloadable="1">
+      <longdesc lang="en">The file with the certificate authorities for sslmode. The default is .postgresql/root.crt in the home
+directory of system_user.</longdesc>
+      <shortdesc lang="en">Certificate authorities for replication</shortdesc>
+      <content type="string"/>
+    </parameter>
   </parameters>
   <actions>
     <action name="start" timeout="60s"/>

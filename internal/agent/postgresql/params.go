@@ -44,6 +44,7 @@ type Params struct {
 	MaxLag         Size
 	MaxWALKeep     Size // 0 if it is not set; see DefaultMaxWALKeep
 	MaxLoss        Size // 0 for no limit
+	TLS            TLS
 }
 
 // ParseParams parses and validates the parameters that get returns. After an error, the fields that locate the server
@@ -71,6 +72,9 @@ func ParseParams(get func(name string) string) (p Params, err error) {
 		return s
 	}
 	p.MaxLag, p.MaxWALKeep, p.MaxLoss = size("max_lag", defaultMaxLag), size("max_wal_keep", ""), size("max_loss", "")
+	if p.TLS, err = parseTLS(get); err != nil {
+		problems = append(problems, err)
+	}
 	if problems != nil {
 		return p, DefaultUsedError{errors.Join(problems...)}
 	}
@@ -80,11 +84,21 @@ func ParseParams(get func(name string) string) (p Params, err error) {
 // CheckPaths validates pgdata and bindir.
 func (p Params) CheckPaths() error {
 	for _, param := range []struct{ name, dir string }{{"pgdata", p.PGData}, {"bindir", p.BinDir}} {
-		if param.dir != "" && (!path.IsAbs(param.dir) || strings.ContainsFunc(param.dir, isControl)) {
+		if param.dir != "" && !isPlainPath(param.dir) {
 			return fmt.Errorf("%s must be an absolute path, not %q", param.name, param.dir)
 		}
 	}
 	return nil
+}
+
+func isPlainPath(text string) bool { return path.IsAbs(text) && !strings.ContainsFunc(text, isControl) }
+
+// UsualWALKeep returns the WAL that every node keeps, whatever its slots need.
+func (p Params) UsualWALKeep() Size { return cmp.Or(p.MaxWALKeep, DefaultMaxWALKeep()) / 4 }
+
+// ReportingNodes returns the names in the parameter reporting_nodes.
+func ReportingNodes(value string) []string {
+	return strings.Fields(strings.ReplaceAll(value, ",", " "))
 }
 
 // DefaultUsedError means that ParseParams has replaced invalid values by their defaults. That is no reason to stop a

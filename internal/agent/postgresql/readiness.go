@@ -22,6 +22,7 @@ type Inspection struct {
 	// HasClientRule is true if pg_hba.conf has a rule for a client on another host.
 	HasClientRule bool
 	IsReadOnly    bool // default_transaction_read_only
+	NeedsTLS      bool // see TLS.IsRequired
 	// VirtualIPs has the addresses that move with the primary.
 	VirtualIPs []netip.Addr
 	// IsStalled is true if the replay has not advanced for ReplayStallTime, for a reason that a promotion cannot remove.
@@ -53,13 +54,17 @@ func (in Inspection) ClientProblem() string {
 // refused, and it is the last choice in a failover.
 func (c Cluster) Obstacle(node string, in Inspection) string {
 	primary := c.Node(c.Record.Primary).Status
+	suspects := "listen_addresses and the firewall"
+	if in.NeedsTLS {
+		suspects = "listen_addresses, the firewall and the certificate"
+	}
 	switch {
 	case in.FileError != "" || in.PeerError != "":
 		return cmp.Or(in.FileError, in.PeerError)
 	case in.IsStalled:
 		return fmt.Sprintf("the replay has not advanced for %v", ReplayStallTime)
 	case slices.Contains(strings.Fields(primary.Unreachable), node) && in.Port == c.Record.Port:
-		return fmt.Sprintf("%s cannot connect to port %d of this node. Check listen_addresses and the firewall", c.Record.Primary, in.Port)
+		return fmt.Sprintf("%s cannot connect to port %d of this node. Check %s", c.Record.Primary, in.Port, suspects)
 	case !primary.IsOpen: // clients may use a local connection pool
 		return ""
 	case in.Port != c.Record.Port && len(in.VirtualIPs) > 0:

@@ -38,7 +38,7 @@ func TestCluster_Obstacle(t *testing.T) {
 // An obstacle prevents a switchover, but not the only safe failover.
 func TestScore_OfUnreadyStandby(t *testing.T) {
 	e := failover()
-	if got := StandbyScore(e.Record, "b", Status{State: Streaming, IsUnready: true}, 16); got != IneligibleScore {
+	if got := StandbyScore(e.Record, Node{Name: "b", Status: Status{State: Streaming, IsUnready: true}}, 16); got != IneligibleScore {
 		t.Errorf("with a primary, the score is %d", got)
 	}
 	if e.Nodes[1].Status.IsUnready = true; e.Score(e.Decide(), 16) != UnsoundScore {

@@ -8,24 +8,31 @@ import (
 
 // The promotion scores. They only guide the scheduler, because each promotion holds its own Election.
 const (
-	PrimaryScore    = 1000
-	CurrentScore    = 900 // a standby that can take over at once
-	BehindScore     = 800 // it must first fetch WAL from another node
-	LaggingScore    = 100 // it must first replay at least max_lag of WAL
-	UnsoundScore    = 50  // its disk is almost full, or it is not sound
-	FailedScore     = 10  // its last promotion has failed
-	IneligibleScore = -model.Infinity
+	PrimaryScore  = 1000
+	CurrentScore  = 900 // a standby that can take over at once
+	BehindScore   = 800 // it must first fetch WAL from another node
+	LaggingScore  = 100 // it must first replay at least max_lag of WAL
+	SlotlessScore = 80  // it lacks a slot of a consumer
+	// SlotlessLaggingScore is for a standby that has both drawbacks.
+	SlotlessLaggingScore = 70
+	UnsoundScore         = 50 // its disk is almost full, or it is not sound
+	FailedScore          = 10 // its last promotion has failed
+	IneligibleScore      = -model.Infinity
 )
 
 // StandbyScore returns the score of a standby that follows a running primary.
-func StandbyScore(r Record, node string, s Status, maxLag Size) int {
-	switch {
-	case !r.Asynchronous && !slices.Contains(r.Standbys, node), s.State != Streaming && s.State != Connecting:
+func StandbyScore(r Record, n Node, maxLag Size) int {
+	switch s := n.Status; {
+	case n.IsReporting, !r.Asynchronous && !slices.Contains(r.Standbys, n.Name), s.State != Streaming && s.State != Connecting:
 		return IneligibleScore
 	case !s.IsSound(): // this prevents a switchover; the election gives it a score once the primary is gone
 		return IneligibleScore
 	case s.IsLowOnSpace:
 		return UnsoundScore
+	case s.Slots.IsIncomplete && s.IsCurrent(maxLag):
+		return SlotlessScore
+	case s.Slots.IsIncomplete:
+		return SlotlessLaggingScore
 	case s.IsCurrent(maxLag):
 		return CurrentScore
 	}
@@ -58,6 +65,8 @@ func (e Election) Score(verdict Verdict, maxLag Size) int {
 		return PrimaryScore
 	case e.yieldsToLastPrimary():
 		return unchanged
+	case node.Status.Slots.IsIncomplete:
+		return SlotlessScore - fetchPenalty
 	case node.Status.Lag >= maxLag:
 		return LaggingScore
 	case verdict.Outcome == Behind:

@@ -58,6 +58,9 @@ type Status struct {
 	StalledSinceMS int64
 	// FullSinceMS is since when the primary has had no free connection for ordinary users, in Unix ms, or 0. Only the verdict uses it.
 	FullSinceMS int64
+	// DelaysReplay is true if the standby has a recovery_min_apply_delay.
+	DelaysReplay bool
+	Slots        SlotStatus
 	// Busy is true while the instance executes a Request.
 	Busy bool
 	// Result is final once Busy is false.
@@ -110,7 +113,7 @@ func (d Data) IsDatabase() bool {
 }
 
 func (s *Status) fields() []field {
-	return []field{{dbstatus.StateField, (*string)(&s.State)}, {"lag-mb", (*int64)(&s.Lag)}, {"progress", &s.Progress},
+	return append([]field{{dbstatus.StateField, (*string)(&s.State)}, {"lag-mb", (*int64)(&s.Lag)}, {"progress", &s.Progress},
 		{"needs-restart", &s.NeedsRestart}, {"low-space", &s.IsLowOnSpace}, {"config-error", &s.HasConfigError},
 		{"lowers-limit", &s.LowersLimit}, {"raises-limit", &s.RaisesLimit},
 		{"busy", &s.Busy}, {"advice", &s.IsAdvice}, {"current", &s.HasCurrentRecord},
@@ -120,7 +123,7 @@ func (s *Status) fields() []field {
 		{"backlog", &s.HasBacklog}, {"archive-failing", &s.IsArchiveFailing},
 		{"sealed", &s.Sealed}, {"sealed-at", &s.SealedAt}, {"data", (*string)(&s.Data.Kind)}, {"system", &s.Data.System},
 		{"timeline", &s.Data.Timeline}, {"end", &s.Data.End}, {"overrides", &s.Data.Overrides}, {"served", &s.Data.IsServed},
-		{"ancestors", (*string)(&s.Data.Ancestors)}}
+		{"ancestors", (*string)(&s.Data.Ancestors)}, {"delayed", &s.DelaysReplay}}, s.Slots.fields()...)
 }
 
 // ParseStatus parses the result of Status.String. It returns the zero Status if the text is invalid.

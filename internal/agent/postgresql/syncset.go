@@ -49,7 +49,8 @@ func (c Cluster) WantedStandbys(mode Mode, senders []Sender, alone time.Duration
 	mayReconnect := false
 	for _, n := range c.Nodes {
 		isMember := slices.Contains(c.Record.Standbys, n.Name)
-		isConnected := slices.ContainsFunc(senders, func(s Sender) bool { return s.Name == StandbyName(n.Name) && s.Streaming })
+		isConnected := !n.IsReporting &&
+			slices.ContainsFunc(senders, func(s Sender) bool { return s.Name == StandbyName(n.Name) && s.Streaming })
 		// Until it is fenced, a lost node could regain quorum with the old record.
 		if isMember && n.Unclean || isConnected && n.Request != Rebuild && (n.Status.State == Streaming || isMember && n.Started) {
 			wanted = append(wanted, n.Name)
@@ -78,7 +79,7 @@ func (c Cluster) WantsAsynchronous(mode Mode) bool {
 // synchronous set. No failover is possible while a member of that set has no data.
 func (c Cluster) IsLeavingSyncSet(node string) bool {
 	return slices.Contains(c.Record.Standbys, node) && slices.ContainsFunc(c.Nodes, func(n Node) bool {
-		return n.Name != node && n.Status.State == Streaming && n.Request != Rebuild
+		return n.Name != node && n.Status.State == Streaming && n.Request != Rebuild && !n.IsReporting
 	})
 }
 

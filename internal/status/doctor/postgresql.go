@@ -38,7 +38,8 @@ func checkDatabaseSettings(c *model.Cluster) (found []finding.Finding) {
 				WithRemedy(setMeta(top.ID, "failure-timeout", "30s")))
 		}
 		cluster, _ := postgresql.ReadCluster(c, id) // checkReplication reports a damaged record
-		if mode, _ := postgresql.ReplicationSettings(c, r, nil); mode == postgresql.Always && cluster.Instances == 2 {
+		reporting := slices.DeleteFunc(slices.Clone(cluster.Nodes), func(n postgresql.Node) bool { return !n.IsReporting })
+		if mode, _ := postgresql.ReplicationSettings(c, r, nil); mode == postgresql.Always && cluster.Instances-len(reporting) == 2 {
 			found = append(found, finding.RecoveryLimited.Warningf("Commits of %s block while either of its two instances is down", id).
 				ForResource(id).About("synchronous").WithEvidence("with synchronous=%s, each commit waits for the only standby", mode).
 				WithFix("add a third instance; or, to let one node accept commits that only it stores, run: pcs resource update %s synchronous=%s",

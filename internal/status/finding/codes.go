@@ -248,6 +248,12 @@ const (
 	DatabaseDiskLow Code = "database-disk-low"
 	// ArchiveFailing (warning): The primary has archived none of its waiting WAL files for a minute.
 	ArchiveFailing Code = "archive-failing"
+	// SlotAtRisk (note, warning): A failover would lose a replication slot. The finding is a note while a standby copies the slot.
+	SlotAtRisk Code = "slot-at-risk"
+	// SlotUnused (warning): A replication slot keeps WAL, or holds back vacuum, for no consumer.
+	SlotUnused Code = "slot-unused"
+	// ConsumerStalled (warning): The consumer of a physical slot has not continued on the new primary, and may be beyond the fork.
+	ConsumerStalled Code = "consumer-stalled"
 	// RestartPending (note): A changed setting or an upgraded package takes effect only after a restart.
 	RestartPending Code = "restart-pending"
 )
@@ -288,7 +294,7 @@ var DoctorCodes = []Code{
 	NoRoute, NodeInCluster, NodeNotAuthenticated, NodeRunsCorosync, NodeStandby, NodeStopped, NodeTooOld, NodeUnclean,
 	NodeUnfenceable, NodeUnknown, NodeUnreachable, NodeWarning, OptionIgnored, OrderCycle, PacketLoss, PartlyReachable, ProgramMissing,
 	QuorumAtRisk, QuorumDeviceDependent, QuorumIgnored, RecoveryLimited, RecoveryUnsafe, ReplicaLagging, ReplicaStuck, ReplicaUnpromotable,
-	ReplicaUnready, ResourceFailed,
+	ReplicaUnready, ResourceFailed, ConsumerStalled, SlotAtRisk, SlotUnused,
 	ResourceNotPromoted, ResourceStopped, ResourceWaiting, RestartPending, RuleIneffective, RunningOutside, SecretMissing,
 	SELinuxDenial, ServiceDuplicated, ServiceUnreachable, StandbyMissing, TCPBlocked, TimeoutUnsafe, UDPBlocked, UnitEnabled, UnitUnusable, ValidationFailed, VersionDiffers,
 	VirtualIPConflict, VirtualIPNoInterface, VotesMismatch,

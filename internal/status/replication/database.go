@@ -74,6 +74,8 @@ func newReader(c *model.Cluster, r *model.Resource) *reader {
 			}
 			*note = printable.Line(secrets.Text(*note))
 		}
+		slots := &cluster.Nodes[i].Status.Slots
+		slots.Error = printable.Line(slots.Error)
 	}
 	return &reader{model: c, resource: r, cluster: cluster, damage: damage, db: Database{ID: r.ConfiguredID(), Clone: r.Top().ID,
 		Mode: mode, MaxLagBytes: maxLag.Bytes(), LastPrimary: cluster.Record.Primary, Instances: []Instance{}, Problems: []Problem{}}}
@@ -98,6 +100,8 @@ func (r *reader) read() Database {
 		r.assessFailover()
 	}
 	r.checkInstances()
+	r.checkReportingNodes()
+	r.checkSlots()
 	if !r.isManaged() {
 		r.db.Summary += ". These states may be outdated while the database is unmanaged"
 	}

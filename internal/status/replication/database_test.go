@@ -68,6 +68,27 @@ var situations = []struct {
 	{"the witness is down", func(c *cluster) {
 		c.Record.Standbys, c.Nodes, c.Nodes[1].Status.LacksVote = []string{"n2"}, c.Nodes[:2], true
 	}},
+	{"slots that follow, and one that cannot", func(c *cluster) {
+		c.Nodes[0].Status.Slots = postgresql.SlotStatus{Following: "barman feed", Bound: "warehouse"}
+		c.Nodes[1].Status.Slots = postgresql.SlotStatus{Following: "barman feed"}
+		c.Nodes[2].Status.Slots = postgresql.SlotStatus{Following: "barman", IsIncomplete: true, IsCatchingUp: true}
+	}},
+	{"slots that do not arrive", func(c *cluster) {
+		c.Nodes[0].Status.Slots = postgresql.SlotStatus{Following: "barman feed"}
+		c.Nodes[1].Status.Slots = postgresql.SlotStatus{IsIncomplete: true, Error: "slot barman: all replication slots are in use"}
+		c.Nodes[2].Status.Slots = postgresql.SlotStatus{Following: "barman", IsIncomplete: true}
+	}},
+	{"slots without a consumer", func(c *cluster) {
+		c.Nodes[0].Status.Slots = postgresql.SlotStatus{Stalled: "replica", Unused: "old"}
+		c.Nodes[1].Status.Slots = postgresql.SlotStatus{Unused: "warehouse"}
+	}},
+	{"delayed reporting standby", func(c *cluster) {
+		c.Record.Standbys, c.Params = []string{"n2"}, append(c.Params, "reporting_nodes=n3")
+		c.Nodes[2] = node{Score: postgresql.IneligibleScore, Status: postgresql.Status{State: postgresql.Streaming, Lag: 64, DelaysReplay: true}}
+	}},
+	{"reporting_nodes without effect", func(c *cluster) {
+		c.Record.Standbys, c.Nodes, c.Params = []string{"n2"}, c.Nodes[:2], append(c.Params, "reporting_nodes=n1,n2,n9")
+	}},
 	{"unmanaged", func(c *cluster) { c.Meta = append(c.Meta, "maintenance=true") }},
 	{"record is hidden", func(c *cluster) { c.Record = postgresql.Record{} }},
 	{"stopped", func(c *cluster) { c.Nodes = make([]node, 3) }},

@@ -16,9 +16,11 @@ func (r *reader) assessFailover() {
 		return
 	}
 	isStreaming := func(i Instance) bool { return i.State == postgresql.Streaming }
-	candidates := r.nodesWhere(func(i Instance) bool { return isStreaming(i) && (i.Synchronous || record.Asynchronous) })
+	candidates := r.nodesWhere(func(i Instance) bool { return isStreaming(i) && (i.Synchronous || record.Asynchronous && !i.Reporting) })
 	status := func(node string) postgresql.Status { return r.cluster.Node(node).Status }
-	ready := r.nodesWhere(func(i Instance) bool { return slices.Contains(candidates, i.Node) && status(i.Node).IsSound() })
+	ready := r.nodesWhere(func(i Instance) bool {
+		return slices.Contains(candidates, i.Node) && status(i.Node).IsSound() && !i.Reporting
+	})
 	// An election compares all synchronous standbys, because any one of them may have confirmed the last commit.
 	missing := r.nodesWhere(func(i Instance) bool {
 		return i.Synchronous && (i.Role == RoleNone || i.State == postgresql.Copying || i.State == postgresql.Rewinding ||
@@ -65,7 +67,7 @@ func (r *reader) assessFailover() {
 // promise says what clients can expect after the next failure, given the standbys that are ready.
 func (r *reader) promise(ready string) string {
 	followers := r.nodesWhere(func(i Instance) bool {
-		return i.State == postgresql.Streaming && r.cluster.Node(i.Node).Status.SurvivesFailover()
+		return i.State == postgresql.Streaming && !i.Reporting && r.cluster.Node(i.Node).Status.SurvivesFailover()
 	})
 	switch {
 	case r.cluster.Record.Asynchronous:
@@ -113,12 +115,15 @@ func (r *reader) reportBlockedCommits() {
 
 // standbySteps returns the steps that give the primary a streaming standby.
 func (r *reader) standbySteps() []string {
-	steps := r.startSteps(r.nodesWhere(func(i Instance) bool { return i.Role == RoleNone }))
+	steps := r.startSteps(r.nodesWhere(func(i Instance) bool { return i.Role == RoleNone && !i.Reporting }))
 	if stuck := r.nodesWhere(func(i Instance) bool { return i.State == postgresql.Stuck }); stuck != nil {
 		steps = append(steps, "correct what keeps "+list(stuck)+" from rejoining")
 	}
-	if busy := r.nodesWhere(func(i Instance) bool { return i.Role == RoleStandby && i.State != postgresql.Stuck }); busy != nil {
+	if busy := r.nodesWhere(func(i Instance) bool { return i.Role == RoleStandby && i.State != postgresql.Stuck && !i.Reporting }); busy != nil {
 		steps = slices.Insert(steps, 0, "wait for "+list(busy)+" to catch up")
+	}
+	if reporting := r.nodesWhere(func(i Instance) bool { return i.Reporting && i.Role == RoleStandby }); reporting != nil {
+		steps = append(steps, "remove "+strings.Join(reporting, " or ")+" from reporting_nodes of "+r.db.ID)
 	}
 	if len(steps) == 0 {
 		return []string{"add a node, or raise clone-max of " + r.db.Clone}

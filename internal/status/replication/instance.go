@@ -40,6 +40,8 @@ type Instance struct {
 	State postgresql.State `json:"state"`
 	// Synchronous is true if the node is in the recorded synchronous set, even if it is down.
 	Synchronous bool `json:"synchronous"`
+	// Reporting is true if reporting_nodes names the node.
+	Reporting bool `json:"reporting,omitempty"`
 	// LagBytes is the WAL that a streaming standby has yet to replay, rounded down as in postgresql.RoundLag.
 	LagBytes *int64 `json:"lag_bytes,omitempty"`
 	Lagging  bool   `json:"lagging"` // the lag is at least max_lag
@@ -54,7 +56,7 @@ type Instance struct {
 
 func (r *reader) readInstance(n postgresql.Node) Instance {
 	node := r.model.Node(n.Name)
-	i := Instance{Node: n.Name, Role: RoleNone, Synchronous: slices.Contains(r.cluster.Record.Standbys, n.Name)}
+	i := Instance{Node: n.Name, Role: RoleNone, Synchronous: slices.Contains(r.cluster.Record.Standbys, n.Name), Reporting: n.IsReporting}
 	at := slices.IndexFunc(node.Active, func(k *model.Resource) bool { return k.ConfiguredID() == r.db.ID })
 	switch {
 	case n.Unclean:
@@ -74,8 +76,11 @@ func (r *reader) readInstance(n postgresql.Node) Instance {
 		_, maxLag := postgresql.ReplicationSettings(r.model, r.resource, node)
 		i.applyStatus(n.Status, maxLag)
 	}
-	isJoining := i.Synchronous && i.State == postgresql.Streaming && n.Score <= 0 && n.Status.IsSound() && r.cluster.HasRunningPrimary()
+	isJoining := i.Synchronous && !i.Reporting && i.State == postgresql.Streaming && n.Score <= 0 && n.Status.IsSound() && r.cluster.HasRunningPrimary()
 	i.Summary = i.describe(r.cluster.Record.HasPrimary(), isJoining)
+	if i.Role == RoleStandby && n.Status.DelaysReplay {
+		i.Summary += ", delayed"
+	}
 	return i
 }
 
@@ -109,9 +114,10 @@ func (i Instance) describe(hasRecord, isJoining bool) string {
 	add(isJoining, "joining the synchronous set")
 	add(i.Synchronous && i.Role != RoleNone && !isJoining, "synchronous")
 	add(i.Synchronous && i.Role == RoleNone, "still in the synchronous set")
-	add(!i.Synchronous && i.State == postgresql.Streaming && hasRecord, "asynchronous")
+	add(i.Reporting && i.Role == RoleStandby, "reporting")
+	add(!i.Synchronous && !i.Reporting && i.State == postgresql.Streaming && hasRecord, "asynchronous")
 	add(i.LagBytes != nil, "lag "+i.lagText())
-	add(i.Lagging, "lagging")
+	add(i.Lagging && !i.Reporting, "lagging")
 	add(i.NeedsRestart, "needs a restart")
 	return strings.Join(parts, ", ")
 }

@@ -25,6 +25,13 @@ const (
 	LowSpace       ProblemKind = "low-space"
 	ArchiveFailing ProblemKind = "archive-failing"
 	RestartPending ProblemKind = "restart-pending"
+
+	SlotAtRisk      ProblemKind = "slot-at-risk"
+	SlotPending     ProblemKind = "slot-pending" // a standby is about to get a copy of a slot
+	SlotUnused      ProblemKind = "slot-unused"
+	ConsumerStalled ProblemKind = "consumer-stalled"
+	// ReportingConflict means that reporting_nodes names the primary, the only synchronous standby, or an unknown node.
+	ReportingConflict ProblemKind = "reporting-conflict"
 )
 
 // findings holds the code and the severity of each kind.
@@ -40,6 +47,12 @@ var findings = map[ProblemKind]finding.Finding{
 	LowSpace:       {Code: finding.DatabaseDiskLow, Severity: finding.Warning},
 	ArchiveFailing: {Code: finding.ArchiveFailing, Severity: finding.Warning},
 	RestartPending: {Code: finding.RestartPending, Severity: finding.Note},
+
+	SlotAtRisk:        {Code: finding.SlotAtRisk, Severity: finding.Warning},
+	SlotPending:       {Code: finding.SlotAtRisk, Severity: finding.Note},
+	SlotUnused:        {Code: finding.SlotUnused, Severity: finding.Warning},
+	ConsumerStalled:   {Code: finding.ConsumerStalled, Severity: finding.Warning},
+	ReportingConflict: {Code: finding.OptionIgnored, Severity: finding.Warning},
 }
 
 // Problem is a finding about a database, in the form of the JSON output of "pcs postgresql status". Its texts have no final period.
@@ -90,10 +103,10 @@ func (r *reader) checkInstances() {
 			r.report(Problem{Kind: ReplicaStuck, Node: i.Node, Summary: fmt.Sprintf("%s does not replicate to %s", id, i.Node), Detail: i.Note,
 				Steps: []string{"correct the cause, and the standby tries again by itself",
 					fmt.Sprintf("move its data aside and copy the primary's: pcs postgresql rebuild %s %s", id, i.Node)}})
-		case i.State == postgresql.Streaming && !r.cluster.Node(i.Node).Status.IsSound():
+		case i.State == postgresql.Streaming && !r.cluster.Node(i.Node).Status.IsSound() && !i.Reporting:
 			r.report(Problem{Kind: ReplicaUnready, Node: i.Node, Summary: fmt.Sprintf("%s is not ready for a failover to %s", id, i.Node),
 				Detail: i.Note, Steps: []string{"correct that on " + i.Node}})
-		case i.Lagging:
+		case i.Lagging && !i.Reporting:
 			r.report(Problem{Kind: ReplicaLagging, Node: i.Node, Summary: fmt.Sprintf("%s is lagging on %s", id, i.Node),
 				Detail: fmt.Sprintf("the standby has at least %s of WAL left to replay, so its data is outdated and its promotion would be slow",
 					sizeText(*i.LagBytes)),

@@ -57,7 +57,7 @@ func (j *judge) exhaustedConnections(d definition, db *replication.Database) (v 
 // hasRejoiningStandby reports whether an instance is on its way to becoming a standby that could take over.
 func hasRejoiningStandby(db *replication.Database) bool {
 	return slices.ContainsFunc(db.Instances, func(i replication.Instance) bool {
-		return i.State == postgresql.Connecting || i.State == postgresql.Rewinding || i.State == postgresql.Copying ||
-			i.State == postgresql.Streaming && !i.Synchronous && db.Mode != postgresql.Never
+		return !i.Reporting && (i.State == postgresql.Connecting || i.State == postgresql.Rewinding || i.State == postgresql.Copying ||
+			i.State == postgresql.Streaming && !i.Synchronous && db.Mode != postgresql.Never)
 	})
 }

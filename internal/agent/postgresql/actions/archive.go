@@ -108,13 +108,18 @@ func (i *instance) closeArchive(ctx context.Context) {
 	}
 }
 
-// leaveBacklog shortens the shutdown of the primary if every standby would archive the remaining files.
-func (i *instance) leaveBacklog(v *view) {
+// leaveWorkToSuccessor shortens the shutdown of the primary if a standby can serve the consumers, and if every standby would archive
+// the remaining files.
+func (i *instance) leaveWorkToSuccessor(v *view) {
 	stopping := strings.Fields(i.meta("notify_stop_uname"))
 	standbys := slices.DeleteFunc(slices.Clone(v.Nodes), func(n postgresql.Node) bool {
-		return n.Status.State != postgresql.Streaming || slices.Contains(stopping, n.Name)
+		return n.Status.State != postgresql.Streaming || slices.Contains(stopping, n.Name) || n.IsReporting
 	})
-	if len(standbys) > 0 && !slices.ContainsFunc(standbys, func(n postgresql.Node) bool { return !n.Status.HasBacklog }) {
+	if len(standbys) == 0 {
+		return
+	}
+	i.server.LeaveConsumers()
+	if !slices.ContainsFunc(standbys, func(n postgresql.Node) bool { return !n.Status.HasBacklog }) {
 		i.server.LeaveBacklog()
 	}
 }

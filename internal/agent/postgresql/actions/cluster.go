@@ -186,12 +186,15 @@ func (i *instance) publish(ctx context.Context, v *view, s postgresql.Status) er
 	s.HasCurrentRecord = before.HasCurrentRecord || v.Quorate && len(v.MayHaveLaterRecord(i.quorumRule())) == 0 ||
 		i.hasSavedMembership(ctx, v)
 	if v.me.Status = postgresql.ParseStatus(s.String()); v.me.Status == before {
-		return nil
+		return i.publishReadScore(ctx, v)
 	}
 	if s.State != before.State || s.Note != before.Note {
 		i.logf("%s", strings.TrimSuffix(string(s.State)+": "+s.Note, ": "))
 	}
-	return i.setAttribute(ctx, postgresql.StatusAttribute(i.primitive()), s.String())
+	if err := i.setAttribute(ctx, postgresql.StatusAttribute(i.primitive()), s.String()); err != nil {
+		return err
+	}
+	return i.publishReadScore(ctx, v)
 }
 
 // isSealed reports whether this instance must not follow a primary under the current record.

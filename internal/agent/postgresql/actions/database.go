@@ -17,6 +17,8 @@ type database interface {
 	AssumeOwner() error
 	StopService(ctx context.Context, limit time.Duration) error
 
+	slotKeeper
+
 	// Processes.
 	IsRunning() bool
 	HasProcesses() bool
@@ -52,8 +54,11 @@ type database interface {
 	Follow(primary server.Peer, node string) error
 	Follows(primary server.Peer, node string) bool
 	FetchFrom(peer server.Peer) error
+	FollowsWithOtherTLS(primary server.Peer, node string) bool
+	CheckConnection(ctx context.Context, peer server.Peer) error
 	Detach() error
-	AllowReplication(ctx context.Context, file string, from []netip.Addr) error
+	EndReceiver()
+	AllowReplication(ctx context.Context, live server.Live, from []netip.Addr) error
 	Inspect(ctx context.Context, live server.Live) (in postgresql.Inspection)
 	CanReach(ctx context.Context, peer server.Peer) bool
 

@@ -77,7 +77,7 @@ func (i *instance) inspectRunning(ctx context.Context, v *view, live server.Live
 	in := i.server.Inspect(ctx, live)
 	in.VirtualIPs = postgresql.VirtualIPs(v.model, i.primitive())
 	// A name that does not resolve says nothing about a standby, whose earlier lines remain.
-	if err := i.allowPeers(ctx, live.RulesFile); err != nil && (i.session.IsPrimary || i.session.PeerHosts != "") {
+	if err := i.allowPeers(ctx, live); err != nil && (i.session.IsPrimary || i.session.PeerHosts != "") {
 		in.PeerError = err.Error()
 	}
 	return in

@@ -58,7 +58,7 @@ func (linuxHost) findServer(ctx context.Context, c Call, params postgresql.Param
 		return nil, err
 	}
 	found := server.New(layout, owner, c.primitive())
-	if c.Action == jobAction {
+	if found.TLS = params.TLS; c.Action == jobAction {
 		syscall.CloseOnExec(inheritedLock) // a server that the job starts must not keep the lock
 		found.Lock = os.NewFile(inheritedLock, "lock")
 	}

@@ -55,6 +55,13 @@ type session struct {
 	Stall postgresql.Stall
 	// Full measures for how long the primary has had no free connection. A promotion clears it.
 	Full observation
+	// AwaitedSlots has the slots whose consumers have not continued since PromotedAt.
+	AwaitedSlots postgresql.Names
+	PromotedAt   time.Time
+	// MissingSlots measures for how long a streaming standby has lacked slots.
+	MissingSlots observation
+	// HasReadScore is true once the instance has set its postgresql.ReadAttribute.
+	HasReadScore bool
 }
 
 var errUnreachable = errors.New("the instance is started, but the agent cannot manage it")

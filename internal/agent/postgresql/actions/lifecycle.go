@@ -107,7 +107,7 @@ func (i *instance) startStandby(ctx context.Context) error {
 		}
 	}
 	if !i.session.ExpectsServer {
-		if err := i.allowPeers(ctx, ""); err != nil {
+		if err := i.allowPeers(ctx, server.Live{}); err != nil {
 			i.logf("%v", err) // each monitor tries again, and the status has the error
 		}
 	}
@@ -131,6 +131,9 @@ func (i *instance) stop(ctx context.Context) error {
 		return err
 	}
 	err := i.setAttribute(ctx, i.scoreAttribute(), "")
+	if err == nil && i.session.HasReadScore {
+		err = i.setAttribute(ctx, postgresql.ReadAttribute(i.primitive()), "")
+	}
 	if err == nil {
 		if err := i.saveMembership(ctx); err != nil {
 			i.logf("%v", err) // the next start may then wait for absent nodes

@@ -97,7 +97,7 @@ func (c Call) run(ctx context.Context) (int, error) {
 	action, ok := map[string]func(*instance, context.Context) error{
 		"start": (*instance).start, "stop": (*instance).stop, "monitor": (*instance).monitor, "notify": (*instance).notify,
 		"promote": (*instance).promote, "demote": (*instance).demote, "reload-agent": (*instance).reload, jobAction: (*instance).runJob,
-		archiveProcess.action: (*instance).runArchiveRound,
+		archiveProcess.action: (*instance).runArchiveRound, slotProcess.action: (*instance).runSlotRound,
 	}[c.Action]
 	var paramsProblem error
 	if errors.As(paramsErr, new(postgresql.DefaultUsedError)) && c.Action != "validate-all" {
@@ -121,7 +121,7 @@ func (c Call) run(ctx context.Context) (int, error) {
 			return 0, failure{errConfigured, err}
 		}
 	}
-	if c.Action != jobAction && c.Action != archiveProcess.action {
+	if c.Action != jobAction && c.Action != archiveProcess.action && c.Action != slotProcess.action {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, c.timeout())
 		defer cancel()

@@ -118,8 +118,9 @@ func (w *world) renderCIB(viewer *node) string {
 		`<nvpair id="gpcs-postgresql-db" name="gpcs-postgresql-db" value="%s"/></cluster_property_set></crm_config>`+
 		`<nodes>%s</nodes><resources><primitive id="fence" class="stonith" type="fence_ipmilan"/>`+
 		`<master id="db-clone"><meta_attributes id="m"><nvpair id="m-1" name="is-managed" value="%t"/></meta_attributes>`+
-		`<primitive %s/></master></resources></configuration><status>%s</status></cib>`,
-		quorum, viewer.stored.text, &nodes, !w.isUnmanaged, primitiveAttributes, &states)
+		`<primitive %s><instance_attributes id="p"><nvpair id="p-1" name="reporting_nodes" value="%s"/></instance_attributes>`+
+		`</primitive></master></resources></configuration><status>%s</status></cib>`,
+		quorum, viewer.stored.text, &nodes, !w.isUnmanaged, primitiveAttributes, w.reporting, &states)
 }
 
 const primitiveAttributes = `id="db" class="ocf" provider="gpcs" type="postgresql"`

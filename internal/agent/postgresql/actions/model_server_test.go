@@ -373,27 +373,27 @@ func (m modelServer) MoveAside(string) (string, error) {
 
 // The model has no users, access rules, slots, disk limits or backlog. The tests of package server cover those.
 
-func (modelServer) AssumeOwner() error                                           { return nil }
-func (modelServer) RunsUnused(context.Context) bool                              { return false }
-func (modelServer) ConnectionProblem() string                                    { return errNoConnection.Error() }
-func (modelServer) SavePassword(string) error                                    { return nil }
-func (modelServer) Reassert(server.Live) error                                   { return nil }
-func (modelServer) AllowReplication(context.Context, string, []netip.Addr) error { return nil }
-func (modelServer) CheckAccessRules(context.Context) error                       { return nil }
-func (modelServer) AwaitSession(context.Context, server.Peer) error              { return nil }
-func (modelServer) DropSlots() error                                             { return nil }
-func (modelServer) IsLowOnSpace() bool                                           { return false }
-func (modelServer) CheckMovable() error                                          { return nil }
-func (modelServer) CheckRenamable() error                                        { return nil }
-func (modelServer) WALDir() string                                               { return "" }
-func (modelServer) SaveWAL(server.Control, wal.LSN, wal.LSN) (string, error)     { return "saved", nil }
-func (modelServer) StashOwnFiles(context.Context, server.Keep) error             { return nil }
-func (modelServer) RestoreOwnFiles() error                                       { return nil }
-func (modelServer) HasBacklogFile() bool                                         { return false }
-func (m modelServer) HasRefusedFiles() bool                                      { return m.local().hasRefusedFiles }
-func (modelServer) RefusedDir() string                                           { return "wal.refused" }
-func (modelServer) LeaveBacklog()                                                {}
-func (modelServer) CloseArchive(context.Context) error                           { return nil }
-func (modelServer) KeepUnarchived(postgresql.Params, postgresql.Size) error      { return nil }
+func (modelServer) AssumeOwner() error                                                { return nil }
+func (modelServer) RunsUnused(context.Context) bool                                   { return false }
+func (modelServer) ConnectionProblem() string                                         { return errNoConnection.Error() }
+func (modelServer) SavePassword(string) error                                         { return nil }
+func (modelServer) Reassert(server.Live) error                                        { return nil }
+func (modelServer) AllowReplication(context.Context, server.Live, []netip.Addr) error { return nil }
+func (modelServer) CheckAccessRules(context.Context) error                            { return nil }
+func (modelServer) AwaitSession(context.Context, server.Peer) error                   { return nil }
+func (modelServer) DropSlots() error                                                  { return nil }
+func (modelServer) IsLowOnSpace() bool                                                { return false }
+func (modelServer) CheckMovable() error                                               { return nil }
+func (modelServer) CheckRenamable() error                                             { return nil }
+func (modelServer) WALDir() string                                                    { return "" }
+func (modelServer) SaveWAL(server.Control, wal.LSN, wal.LSN) (string, error)          { return "saved", nil }
+func (modelServer) StashOwnFiles(context.Context, server.Keep) error                  { return nil }
+func (modelServer) RestoreOwnFiles() error                                            { return nil }
+func (modelServer) HasBacklogFile() bool                                              { return false }
+func (m modelServer) HasRefusedFiles() bool                                           { return m.local().hasRefusedFiles }
+func (modelServer) RefusedDir() string                                                { return "wal.refused" }
+func (modelServer) LeaveBacklog()                                                     {}
+func (modelServer) CloseArchive(context.Context) error                                { return nil }
+func (modelServer) KeepUnarchived(postgresql.Params, postgresql.Size) error           { return nil }
 
 func (modelServer) ApplyArchivePlan(context.Context, postgresql.ArchivePlan) error { return nil }

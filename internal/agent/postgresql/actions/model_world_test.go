@@ -51,6 +51,8 @@ type setup struct {
 	size    int // two nodes have a quorum device
 	mode    postgresql.Mode
 	maxLoss string
+	// reporting is the parameter reporting_nodes.
+	reporting string
 	// isNew is true for a resource that has never been started. Otherwise the run begins as release 0.4.0 has left it.
 	isNew bool
 }

@@ -49,8 +49,8 @@ func (i *instance) peer(r postgresql.Record, node string) (server.Peer, error) {
 	return server.Peer{}, fmt.Errorf("%s has no address in %s", node, i.Root.CorosyncConf())
 }
 
-// allowPeers lets the cluster nodes replicate from this server. file is as for AllowReplication.
-func (i *instance) allowPeers(ctx context.Context, file string) error {
+// allowPeers lets the cluster nodes replicate from this server. live is as for AllowReplication.
+func (i *instance) allowPeers(ctx context.Context, live server.Live) error {
 	err := i.resolvePeers(ctx) // the addresses that were resolved before remain
 	var addresses []netip.Addr
 	for text := range strings.FieldsSeq(i.session.PeerAddresses) {
@@ -59,7 +59,7 @@ func (i *instance) allowPeers(ctx context.Context, file string) error {
 		}
 	}
 	if len(addresses) > 0 {
-		err = errors.Join(err, i.server.AllowReplication(ctx, file, addresses))
+		err = errors.Join(err, i.server.AllowReplication(ctx, live, addresses))
 	}
 	if err != nil {
 		return fmt.Errorf("cannot add the lines for replication to pg_hba.conf: %w", err)

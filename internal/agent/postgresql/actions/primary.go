@@ -83,14 +83,15 @@ func (i *instance) manageStandbys(ctx context.Context, v *view, state server.Pri
 	if slices.ContainsFunc(v.Nodes, func(n postgresql.Node) bool { return n.Status.State == postgresql.Stuck }) {
 		i.session.PeerHosts = "" // a name may have a new address
 	}
-	status := postgresql.Status{State: postgresql.Primary, NeedsRestart: state.NeedsRestart, IsOpen: v.me.Status.IsOpen,
+	status := postgresql.Status{State: postgresql.Primary, NeedsRestart: state.NeedsRestart, IsOpen: v.me.Status.IsOpen, Slots: v.me.Status.Slots,
 		LowersLimit: slices.Contains(state.LimitChanges, -1), RaisesLimit: slices.Contains(state.LimitChanges, 1)}
 	status.IsArchiveFailing = i.isArchiveFailing()
 	var in postgresql.Inspection
 	if problem == nil {
 		status.StalledSinceMS, status.FullSinceMS = i.stalledSince(state), i.fullSince(state)
 		in = i.inspectRunning(ctx, v, state.Live)
-		problem = errors.Join(i.adaptStandbys(ctx, v, state), i.server.Reassert(state.Live), i.dropSlots(ctx, v, state.IdleSlots))
+		status.Slots, problem = i.tendPrimarySlots(ctx, v, state)
+		problem = errors.Join(problem, i.adaptStandbys(ctx, v, state), i.server.Reassert(state.Live), i.dropSlots(ctx, v, state.IdleSlots))
 		if err := i.confirmPosition(ctx, v, state); err != nil {
 			i.logf("cannot record the confirmed position: %v", err)
 		}

@@ -171,6 +171,7 @@ func (i *instance) openForWrites(ctx context.Context, v *view, former postgresql
 	err = i.updateSession(func(s *session) {
 		s.IsPrimary, s.Sealed, s.DisconnectedSince, s.Sample, s.Refusal = true, false, time.Time{}, 0, observation{}
 		s.HasFailed, s.Stall, s.Full = false, postgresql.Stall{}, observation{}
+		s.AwaitedSlots, s.PromotedAt = postgresql.NamesOf(i.server.ConsumerSlots()), time.Now()
 	})
 	if err != nil {
 		return err
@@ -235,7 +236,7 @@ func (i *instance) disconnectAbsentStandbys(ctx context.Context) {
 				present = append(present, n.Name)
 			}
 		}
-		i.leaveBacklog(v)
+		i.leaveWorkToSuccessor(v)
 		_ = i.server.DisconnectAllBut(ctx, present) // the shutdown then takes longer
 	}
 }

@@ -72,7 +72,7 @@ func (i *instance) awaitPrimary(ctx context.Context, v *view) error {
 	} else if v.me.Status.State != postgresql.Waiting || v.me.Status.IsBroken {
 		status.Note = ""
 	}
-	status.IsUnready = v.me.Status.IsUnready
+	status.IsUnready, status.Slots.IsIncomplete, status.DelaysReplay = v.me.Status.IsUnready, v.me.Status.Slots.IsIncomplete, v.me.Status.DelaysReplay
 	status.HasConfigError = v.me.Status.HasConfigError && i.server.CheckConfiguration(ctx) != nil
 	if err := i.publish(ctx, v, status); err != nil {
 		return err
@@ -124,17 +124,17 @@ func (i *instance) seal(ctx context.Context, v *view) error {
 	} else if job.isActive {
 		return i.reportJob(ctx, v, job)
 	}
-	if err := i.disconnect(ctx); err != nil {
+	if err := i.disconnect(ctx, v); err != nil {
 		return errors.Join(err, i.updateSession(func(s *session) { s.Sealed = false }))
 	}
 	if i.session.ExpectsServer && i.session.PeerHosts != "" {
-		_ = i.allowPeers(ctx, "") // the candidate may fetch WAL from this node, and reports a refusal
+		_ = i.allowPeers(ctx, server.Live{}) // the candidate may fetch WAL from this node, and reports a refusal
 	}
 	return i.awaitPrimary(ctx, v)
 }
 
 // disconnect makes sure that the server receives no WAL. It stops the server if nothing else works, as with a full disk.
-func (i *instance) disconnect(ctx context.Context) error {
+func (i *instance) disconnect(ctx context.Context, v *view) error {
 	if !i.server.IsRunning() {
 		return nil
 	}
@@ -150,6 +150,10 @@ func (i *instance) disconnect(ctx context.Context) error {
 			}
 			if state.Upstream != "" && state.ConfigError != "" {
 				return false, errors.New(state.ConfigError)
+			}
+			// A standby that confirms no commit may connect once more, so its reports and its delay need not end.
+			if state.Upstream == "" && state.IsHeld() && v.me.IsReporting && !v.Record.Names(i.node()) {
+				i.server.EndReceiver()
 			}
 			return state.Upstream == "" && !i.server.IsReceiving(), nil
 		})
@@ -178,6 +182,11 @@ func (i *instance) follow(ctx context.Context, v *view) error {
 		return i.report(ctx, v, postgresql.Status{State: postgresql.Stuck, Note: err.Error()}, postgresql.IneligibleScore)
 	}
 	isAttached := i.server.IsRunning() && i.server.Follows(primary, i.node())
+	var tlsProblem error
+	if !isAttached && i.server.IsReceiving() && i.server.FollowsWithOtherTLS(primary, i.node()) {
+		tlsProblem = i.checkConnection(ctx, primary)
+		isAttached = tlsProblem != nil // commits may wait for this standby
+	}
 	if !isAttached && !i.currentJob().isActive {
 		if isAttached, err = i.attach(ctx, v, primary); err != nil {
 			return err
@@ -189,12 +198,17 @@ func (i *instance) follow(ctx context.Context, v *view) error {
 			return err
 		}
 	}
+	if tlsProblem != nil && status.IsSound() {
+		status.IsUnready, status.IsAdvice, status.Note = true, true, "it keeps its old connection, because sslmode or sslrootcert does not work: "+tlsProblem.Error()
+	}
 	waited, err := i.disconnectedFor(status.State == postgresql.Connecting)
 	if err != nil {
 		return err
 	}
 	job := i.currentJob()
-	if status.State == postgresql.Connecting {
+	if status.State == postgresql.Connecting && i.awaitsDelay(ctx, v) {
+		status.DelaysReplay, status.Note = true, ""
+	} else if status.State == postgresql.Connecting {
 		if (!isAttached || waited > connectTime) && job.isDue(v.Record) && !v.me.IsUnmanaged {
 			if err := i.startJob(v, taskRejoin, postgresql.Connecting); err != nil {
 				return err
@@ -213,10 +227,28 @@ func (i *instance) follow(ctx context.Context, v *view) error {
 	if status.State == postgresql.Streaming && !job.isActive {
 		i.tendArchive(v)
 	}
+	status.Slots = i.tendStandbySlots(v, status.State == postgresql.Streaming && !job.isActive)
 	if err := errors.Join(err, i.publish(ctx, v, status)); err != nil {
 		return err
 	}
-	return i.setScore(ctx, v, postgresql.StandbyScore(v.Record, i.node(), v.me.Status, i.params.MaxLag))
+	return i.setScore(ctx, v, postgresql.StandbyScore(v.Record, *v.me, i.params.MaxLag))
+}
+
+// checkConnection tries the current values of sslmode and sslrootcert.
+func (i *instance) checkConnection(ctx context.Context, primary server.Peer) error {
+	ctx, cancel := context.WithTimeout(ctx, connectTime)
+	defer cancel()
+	return i.server.CheckConnection(ctx, primary)
+}
+
+// awaitsDelay reports whether a reporting standby still has delayed WAL to replay. It cannot connect before that, and a rewind would
+// end the delay.
+func (i *instance) awaitsDelay(ctx context.Context, v *view) bool {
+	if !v.me.IsReporting || v.Record.Names(i.node()) || !i.server.IsRunning() {
+		return false
+	}
+	state, err := i.server.ReadStandby(ctx)
+	return err == nil && state.IsDelayed
 }
 
 // attach connects the server to the primary if its data is known to be a prefix of the primary's.
@@ -232,13 +264,13 @@ func (i *instance) attach(ctx context.Context, v *view, primary server.Peer) (is
 	}
 	if !isApproved {
 		if data, _, _ = i.describe(ctx, v.Record); !v.Record.CanFollowAtOnce(data) {
-			return false, i.disconnect(ctx)
+			return false, i.disconnect(ctx, v)
 		}
 	} else if err := i.useJob(job); err != nil {
 		return false, err
 	}
 	// Other nodes must not count on the sealed report once this one can confirm commits.
-	if err := i.publish(ctx, v, postgresql.Status{State: postgresql.Connecting}); err != nil {
+	if err := i.publish(ctx, v, postgresql.Status{State: postgresql.Connecting, Slots: v.me.Status.Slots}); err != nil {
 		return false, err
 	}
 	if err := errors.Join(i.server.Follow(primary, i.node()), i.updateSession(func(s *session) { s.DisconnectedSince = time.Time{} })); err != nil {
@@ -270,7 +302,8 @@ func (i *instance) readStandby(ctx context.Context, v *view) (postgresql.Status,
 			return postgresql.Status{State: postgresql.Connecting}, nil
 		}
 	}
-	status := postgresql.Status{State: postgresql.Connecting, NeedsRestart: state.NeedsRestart, IsBroken: refusal == postgresql.Damaged}
+	status := postgresql.Status{State: postgresql.Connecting, NeedsRestart: state.NeedsRestart, IsBroken: refusal == postgresql.Damaged,
+		DelaysReplay: state.HasDelay}
 	if state.IsPaused && !state.HasTarget && !state.IsOutgrown {
 		status.Note = "the replay is paused; pg_wal_replay_resume() continues it"
 	}

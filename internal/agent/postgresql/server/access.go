@@ -16,17 +16,25 @@ import (
 
 // This file deals with the access of other nodes and of clients to the server.
 
-// AllowReplication lets Role log in from the given addresses. file is the server's pg_hba.conf, or "" if the server cannot
-// be asked for it. pg_hba.conf cannot include a file before PostgreSQL 16.
-func (s *Server) AllowReplication(ctx context.Context, file string, from []netip.Addr) (err error) {
+// AllowReplication lets Role log in from the given addresses. live is the zero Live if the server cannot be
+// asked. pg_hba.conf cannot include a file before PostgreSQL 16.
+func (s *Server) AllowReplication(ctx context.Context, live Live, from []netip.Addr) (err error) {
+	file, kind := live.RulesFile, "host"
 	if file == "" {
 		if file, err = s.configured(ctx, "hba_file"); err != nil {
 			return err
 		}
+		if s.TLS.IsRequired() {
+			value, _ := s.configured(ctx, "ssl") // the same files have just been read
+			live.HasTLS = value == "on"
+		}
 	} else if mayBeOpen(file) {
 		return nil
 	}
-	changed, err := editFile(file, func(old string) string { return withReplicationRules(old, from) })
+	if s.TLS.IsRequired() && live.HasTLS { // otherwise the line would be an error; Inspect reports that case
+		kind = "hostssl"
+	}
+	changed, err := editFile(file, func(old string) string { return withReplicationRules(old, kind, from) })
 	if err != nil || !changed {
 		return err
 	}
@@ -34,7 +42,7 @@ func (s *Server) AllowReplication(ctx context.Context, file string, from []netip
 }
 
 // withReplicationRules begins pg_hba.conf with a line for each address, unless the administrator has written the same line.
-func withReplicationRules(text string, from []netip.Addr) string {
+func withReplicationRules(text, kind string, from []netip.Addr) string {
 	if text == "" { // the agent's lines alone would lock all clients out
 		return ""
 	}
@@ -45,7 +53,7 @@ func withReplicationRules(text string, from []netip.Addr) string {
 	}
 	var lines string
 	for _, address := range from {
-		line := fmt.Sprintf("host replication,postgres %s %s scram-sha-256", Role, netip.PrefixFrom(address, address.BitLen()))
+		line := fmt.Sprintf("%s replication,postgres %s %s scram-sha-256", kind, Role, netip.PrefixFrom(address, address.BitLen()))
 		if !present[line] {
 			lines += line + marker
 		}
@@ -72,7 +80,9 @@ select json_build_object('Rules', t) from (select
 func (s *Server) Inspect(ctx context.Context, live Live) (in postgresql.Inspection) {
 	in.Port, _ = s.Port() // a server that has answered has a port
 	in.Listening, in.HasClientRule = listeners(live.Addresses, in.Port), live.Rules != nil && live.Rules.HasClientRule
-	in.IsReadOnly = live.IsReadOnly
+	if in.IsReadOnly, in.NeedsTLS = live.IsReadOnly, s.TLS.IsRequired(); in.NeedsTLS && !live.HasTLS {
+		in.PeerError = "sslmode=" + s.TLS.Mode + " needs ssl = on in PostgreSQL, so no standby can connect to this node"
+	}
 	const prefix = "PostgreSQL would not start again: "
 	switch {
 	case live.ConfigError != "":
@@ -116,9 +126,12 @@ func listeners(setting string, port int64) (addresses []netip.Addr) {
 	return addresses
 }
 
-// CanReach reports whether the port of a peer accepts a connection. PostgreSQL does not log one without data.
-func (*Server) CanReach(ctx context.Context, peer Peer) bool {
+// CanReach reports whether the port of a peer accepts a connection, with TLS if that is required. PostgreSQL does not log
+// a connection without data.
+func (s *Server) CanReach(ctx context.Context, peer Peer) bool {
 	const timeout = 1500 * time.Millisecond // enough to repeat one lost packet
-	conn, err := (&net.Dialer{Timeout: timeout}).DialContext(ctx, "tcp", net.JoinHostPort(peer.Host, strconv.FormatInt(peer.Port, 10)))
-	return err == nil && conn.Close() == nil
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", net.JoinHostPort(peer.Host, strconv.FormatInt(peer.Port, 10)))
+	return err == nil && conn.Close() == nil && !s.hasTLSProblem(ctx, peer)
 }

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"cmp"
 	"context"
 	"encoding/hex"
 	"encoding/json"
@@ -234,13 +233,9 @@ func (s *Server) WakeArchiver() {
 }
 
 // emptyQueue removes all .ready marks. The files still count as unarchived, because they have no .done mark either.
-// The file in the archiver's process title keeps its mark, without which the archiver could not record its success.
 func (s *Server) emptyQueue() (err error) {
-	processes := s.processes()
 	for name := range s.ListArchive().Ready {
-		if !slices.ContainsFunc(processes, func(p process) bool { return strings.Contains(p.title, name) }) {
-			err = errors.Join(err, s.unmark(name, markReady))
-		}
+		err = errors.Join(err, s.unmark(name, markReady))
 	}
 	return err
 }
@@ -276,22 +271,18 @@ func (s *Server) CloseArchive(ctx context.Context) error {
 // HasRoomForBacklog reports whether the disk can take more unarchived WAL. A failing archive must not fill it on all nodes.
 func (s *Server) HasRoomForBacklog(p postgresql.Params) bool {
 	free, err := freeSpace(s.inData("pg_wal"))
-	return err == nil && free > usualWALKeep(p).Bytes()
+	return err == nil && free > p.UsualWALKeep().Bytes()
 }
 
 const settingWALKeep = "wal_keep_size"
 
-func usualWALKeep(p postgresql.Params) postgresql.Size {
-	return cmp.Or(p.MaxWALKeep, postgresql.DefaultMaxWALKeep()) / 4
-}
-
 // KeepUnarchived makes wal_keep_size cover the backlog, because a standby ignores the marks when it removes WAL. While the
 // server runs, the setting grows only if the disk has enough space. configured is the administrator's value.
 func (s *Server) KeepUnarchived(p postgresql.Params, configured postgresql.Size) error {
-	wanted := postgresql.WALKeepSize(usualWALKeep(p), s.ListArchive().UnarchivedSpan())
+	wanted := postgresql.WALKeepSize(p.UsualWALKeep(), s.ListArchive().UnarchivedSpan())
 	current, _ := postgresql.ParseSize(s.settings()[settingWALKeep]) // 0 if it is missing
 	if !s.HasRoomForBacklog(p) && s.IsRunning() {
-		wanted = min(wanted, max(current, usualWALKeep(p)))
+		wanted = min(wanted, max(current, p.UsualWALKeep()))
 	}
 	if p.MaxWALKeep == 0 {
 		wanted = max(wanted, configured)

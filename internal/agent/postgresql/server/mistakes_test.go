@@ -174,7 +174,7 @@ func TestWithReplicationRules(t *testing.T) {
 		"": "", local: rule + marker + local, local + "removed node" + marker: rule + marker + local,
 		local + "  " + rule + "\n": local + "  " + rule + "\n",
 	} {
-		if got := withReplicationRules(text, []netip.Addr{netip.MustParseAddr("192.0.2.1")}); got != want {
+		if got := withReplicationRules(text, "host", []netip.Addr{netip.MustParseAddr("192.0.2.1")}); got != want {
 			t.Errorf("%q becomes %q, want %q", text, got, want)
 		}
 	}

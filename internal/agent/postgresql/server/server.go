@@ -18,6 +18,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"gpcs/internal/agent/postgresql"
 )
 
 // Server is one database on this node. The process must have called Owner.Assume.
@@ -28,9 +30,12 @@ type Server struct {
 	Dir string
 	// Lock is inherited by pg_rewind and pg_basebackup, so that it is held until they have exited. It may be nil.
 	Lock *os.File
+	// TLS applies to the connections between the nodes.
+	TLS postgresql.TLS
 
-	manualDir     string // holds manualFile, and is lost at a reboot
-	leavesBacklog bool   // see LeaveBacklog
+	manualDir       string // holds manualFile, and is lost at a reboot
+	leavesBacklog   bool   // see LeaveBacklog
+	leavesConsumers bool   // see LeaveConsumers
 }
 
 // New returns the server of the resource with the given ID.

@@ -111,6 +111,10 @@ func (s *Server) writeSettings(values map[string]string) error {
 	for _, name := range []string{s.configFile(), s.settingsFile(), s.upstreamFile()} {
 		root += "include = " + quote(name) + "\n"
 	}
+	slotSettings := s.slotSettings(values)
+	if slotSettings != nil {
+		root += optionalInclude(s.slotSettingsFile())
+	}
 	shared, upstream, noUpstream := maps.Clone(values), map[string]string{}, map[string]string{}
 	for _, name := range []string{settingUpstream, settingSlot} {
 		shared[name], upstream[name], noUpstream[name] = "", values[name], ""
@@ -122,16 +126,23 @@ func (s *Server) writeSettings(values map[string]string) error {
 		return fmt.Errorf("update the settings: %w", err)
 	}
 	manualInclude, anyChanged := s.setManualUpstream(upstream)
-	for _, file := range []struct {
+	type fileEdit struct {
 		name string
 		edit func(string) string
-	}{
+	}
+	var edits []fileEdit
+	if slotSettings != nil { // subscribers wait for a new standby no later than commits do
+		edits = []fileEdit{{s.slotSettingsFile(), func(string) string { return header + formatSettings(slotSettings) }}}
+	}
+	for _, file := range append(edits, []fileEdit{
 		// In this order, a standby keeps its upstream while the files of release 0.4.0 are converted.
 		{s.upstreamFile(), func(string) string { return header + formatSettings(upstream) }},
 		{s.rootFile(), func(string) string { return root }},
 		{s.settingsFile(), func(string) string { return header + formatSettings(shared) + manualInclude }},
-		{s.inData("postgresql.auto.conf"), withoutReplicationSettings},
-	} {
+		{s.inData("postgresql.auto.conf"), func(old string) string {
+			return withoutSettings(withoutReplicationSettings(old), slices.Collect(maps.Keys(slotSettings))...)
+		}},
+	}...) {
 		changed, err := editFile(file.name, file.edit)
 		if err != nil {
 			return fmt.Errorf("update the settings: %w", err)
@@ -166,6 +177,7 @@ type Live struct {
 	IsStartedByHand bool
 	Addresses       string // listen_addresses
 	IsReadOnly      bool   // the files set default_transaction_read_only
+	HasTLS          bool   // ssl
 	RulesFile       string
 	Rules           *Rules // nil if RulesFile is unreadable
 }
@@ -173,6 +185,7 @@ type Live struct {
 // Reassert undoes the edits of other files that would override the agent's settings. It also repeats a reload that the
 // server has ignored, once the error is gone.
 func (s *Server) Reassert(live Live) error {
+	s.endArchiveCommand(archiveCommandTime)
 	if err := s.change(nil); err != nil || live.ConfigError != "" {
 		return err
 	}

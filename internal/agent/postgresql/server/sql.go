@@ -85,7 +85,7 @@ func literal(text string) string { return "'" + strings.ReplaceAll(text, "'", "'
 // commonColumns fill Live and NeedsRestart. An invalid value, or one that needs a restart, does not block the other settings.
 func (s *Server) commonColumns() string {
 	return `exists (select from pg_settings where pending_restart and name not like 'recovery_target%') as "NeedsRestart",
-	current_setting('listen_addresses') as "Addresses", current_setting('hba_file') as "RulesFile",
+	current_setting('listen_addresses') as "Addresses", current_setting('hba_file') as "RulesFile", current_setting('ssl')::bool as "HasTLS",
 	exists (select from pg_file_settings where error is not null) as "HasUnappliedValue",
 	(select setting ~* '^(on|t|y|1)' from pg_file_settings where lower(name) = 'default_transaction_read_only'
 		order by seqno desc limit 1) as "IsReadOnly",
@@ -101,6 +101,7 @@ type PrimaryState struct {
 	Flushed      wal.LSN
 	Inserted     wal.LSN // the end of the last record, without a page header that follows it
 	Senders      []postgresql.Sender
+	Slots        []postgresql.Slot
 	IdleSlots    []string // the agent's slots that no standby uses
 	NeedsRestart bool
 	// LimitChanges has -1 or 1 for each of Control.sharedLimits that a restart would lower or raise, and otherwise 0.
@@ -132,7 +133,7 @@ func (s *Server) ReadPrimary(ctx context.Context) (state PrimaryState, err error
 		- setting::int)::int from pg_settings s, coalesce((select f.setting from pg_file_settings f where lower(f.name) = s.name
 		order by seqno desc limit 1), boot_val) next
 		where pending_restart and name in ('`+strings.Join(slices.Sorted(maps.Keys(Control{}.sharedLimits())), "', '")+`')) as "LimitChanges",
-	`+s.commonColumns()+`) t`+rulesQuery, &state)
+	`+slotsColumn+", "+s.commonColumns()+`) t`+rulesQuery, &state)
 	state.NeedsRestart = state.NeedsRestart || s.runsReplacedProgram()
 	return state, err
 }
@@ -151,6 +152,8 @@ type StandbyState struct {
 	HasTarget bool
 	// IsDelayed is true if the replay waits for recovery_min_apply_delay, and IsBlocked if it waits for a query.
 	IsDelayed, IsBlocked bool
+	// HasDelay is true if recovery_min_apply_delay is set.
+	HasDelay bool
 }
 
 // IsHeld reports whether the replay waits for a query, a delay or the end of a pause. The server then neither ends its
@@ -169,6 +172,7 @@ func (s *Server) ReadStandby(ctx context.Context) (StandbyState, error) {
 	greatest(pg_last_wal_receive_lsn(), (select latest_end_lsn from pg_stat_wal_receiver)) - '0/0' as "Known",
 	exists (select from pg_settings where name ~ '^recovery_target(_lsn|_name|_time|_xid)?$' and setting <> '') as "HasTarget",
 	exists (select from pg_stat_activity where wait_event = 'RecoveryApplyDelay') as "IsDelayed",
+	current_setting('recovery_min_apply_delay') <> '0' as "HasDelay",
 	exists (select from pg_stat_activity where backend_type = 'startup'
 		and (wait_event_type in ('Lock', 'BufferPin') or wait_event like 'RecoveryConflict%')) as "IsBlocked",
 	(select json_object_agg(name, setting) from pg_settings where name like 'max%') as "Settings", `+s.commonColumns()+`) t`+rulesQuery, &state)

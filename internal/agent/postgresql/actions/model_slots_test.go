@@ -1,0 +1,16 @@
+package actions
+
+import "gpcs/internal/agent/postgresql/server"
+
+// The model has no consumers and no TLS. The tests of package server cover those.
+
+func (modelServer) ConsumerSlots() []string                      { return nil }
+func (modelServer) SynchronizeSlots(bool) error                  { return nil }
+func (modelServer) LeaveConsumers()                              {}
+func (modelServer) FollowsWithOtherTLS(server.Peer, string) bool { return false }
+
+func (m modelServer) EndReceiver() {
+	if s := m.local().server; s != nil {
+		s.source = nil
+	}
+}

@@ -1,0 +1,161 @@
+package actions
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"time"
+
+	"gpcs/internal/agent/postgresql"
+	"gpcs/internal/agent/postgresql/server"
+)
+
+// This file makes the slots of consumers follow the primary. A standby compares its slots with the primary's in rounds, which run
+// in the background like those of the archive.
+
+// slotKeeper has the methods of server.Server that concern the slots of consumers.
+type slotKeeper interface {
+	ConsumerSlots() []string
+	ReadSlots(ctx context.Context, peer server.Peer) (server.SlotState, error)
+	ApplySlotPlan(ctx context.Context, p postgresql.SlotPlan) error
+	SynchronizeSlots(isOn bool) error
+	LogSnapshot(ctx context.Context) error
+	LeaveConsumers()
+}
+
+var slotProcess = background{"run-slot-round", "slots"}
+
+// slotOriginsFile holds the postgresql.SlotOrigins. It outlives a reboot.
+const slotOriginsFile = "slots.json"
+
+// slotInterval is the time between two rounds while the standby has all slots.
+const slotInterval = 10 * time.Second
+
+// slotRound is the current or last round. A round that cannot query the primary keeps the result of the previous one.
+type slotRound struct {
+	Record      postgresql.Record
+	IsReporting bool
+	Began       time.Time
+
+	Status postgresql.SlotStatus
+	// Synchronizes is nil until a round has compared the slots.
+	Synchronizes *bool
+}
+
+// tendPrimarySlots returns the status of the primary's slots.
+func (i *instance) tendPrimarySlots(ctx context.Context, v *view, state server.PrimaryState) (postgresql.SlotStatus, error) {
+	status := postgresql.DescribeSlots(state.Slots, state.Flushed, i.params.UsualWALKeep())
+	err := i.updateSession(func(s *session) {
+		s.AwaitedSlots = postgresql.AwaitedConsumers(s.AwaitedSlots, state.Slots, v.Record.Timeline.Begin)
+	})
+	if err != nil {
+		return status, err
+	}
+	if isDue(i.session.PromotedAt, postgresql.ConsumerTime) {
+		status.Stalled = i.session.AwaitedSlots
+	}
+	if v.NeedsSnapshot(state.Slots) {
+		_ = i.server.LogSnapshot(ctx) // it only shortens the wait
+	}
+	return status, i.server.SynchronizeSlots(postgresql.HasFailoverSlot(state.Slots))
+}
+
+// tendStandbySlots applies the result of the last round, starts the next one if it is due, and returns the status of the copies.
+// isStreaming is false if no round may start.
+func (i *instance) tendStandbySlots(v *view, isStreaming bool) postgresql.SlotStatus {
+	wanted := v.Node(v.Record.Primary).Status.Slots.Following
+	var r slotRound
+	if i.runDir.load(slotProcess.file, &r); r.Record.Timeline != v.Record.Timeline {
+		r = slotRound{}
+	}
+	local := postgresql.NamesOf(i.server.ConsumerSlots())
+	r.Status.Following = r.Status.Following.Without(r.Status.Following.Without(local)) // a copy or rewind removes them
+	hasWork := wanted != "" || local != ""
+	if !hasWork {
+		r = slotRound{Synchronizes: new(false)}
+	}
+	var missing postgresql.Names
+	if !v.me.IsReporting {
+		missing = wanted.Without(r.Status.Following)
+	}
+	r.Status.IsIncomplete = missing != ""
+	if !isStreaming || v.me.IsUnmanaged {
+		_ = i.updateSession(func(s *session) { s.MissingSlots = observation{} }) // after an error, a switchover only waits less
+		return r.Status
+	}
+	_ = i.updateSession(func(s *session) { // the same applies
+		r.Status.IsCatchingUp = s.MissingSlots.observe(string(missing)) < postgresql.SlotCopyTime && missing != ""
+	})
+	// Only an action may change the settings, because a round could undo a seal.
+	if r.Synchronizes != nil {
+		if err := i.server.SynchronizeSlots(*r.Synchronizes); err != nil {
+			r.Status.Error = err.Error()
+		}
+	}
+	isUrgent := r.Status.IsIncomplete || r.Status.Following.Without(wanted) != ""
+	if hasWork && (isUrgent || isDue(r.Began, slotInterval)) && !i.isActive(slotProcess) {
+		r.Record, r.IsReporting, r.Began = v.Record, v.me.IsReporting, time.Now()
+		if err := i.host.spawn(i, slotProcess, r); err != nil {
+			i.logf("%v", err)
+		}
+	}
+	return r.Status
+}
+
+// runSlotRound is the main function of a round's process.
+func (i *instance) runSlotRound(ctx context.Context) error {
+	var r slotRound
+	if i.runDir.load(slotProcess.file, &r); i.session == nil || !r.Record.HasPrimary() {
+		return fmt.Errorf("the action %s is only for the agent's own use", slotProcess.action)
+	}
+	ctx, cancel := context.WithTimeout(ctx, roundTimeout)
+	defer cancel()
+	c, err := i.compareSlots(ctx, r.Record)
+	if err != nil { // the status reports a server that does not respond
+		return nil
+	}
+	plan := c.Plan()
+	if !maps.Equal(plan.Origins, c.Origins) {
+		err = i.storeFile(slotOriginsFile, plan.Origins)
+	}
+	if err == nil {
+		err = i.server.ApplySlotPlan(ctx, plan)
+	}
+	if len(plan.Drop)+len(plan.Create) > 0 {
+		if local, readErr := i.server.ReadSlots(ctx, server.Peer{}); readErr == nil {
+			c.Local, c.Origins = local.Slots, plan.Origins
+			plan = c.Plan()
+		}
+	}
+	r.Status = postgresql.SlotStatus{Following: postgresql.NamesOf(plan.Ready), Unused: postgresql.NamesOf(plan.Unused)}
+	if r.Synchronizes = new(c.NeedsSynchronization(r.IsReporting)); err != nil {
+		r.Status.Error = fmt.Sprintf("%.300s", err)
+	}
+	return i.runDir.store(slotProcess.file, r)
+}
+
+// compareSlots reads the local slots before the primary's, so that a slot that both have just got does not look like a leftover.
+func (i *instance) compareSlots(ctx context.Context, r postgresql.Record) (c postgresql.SlotComparison, err error) {
+	local, err := i.server.ReadSlots(ctx, server.Peer{})
+	if err != nil {
+		return c, err
+	}
+	peer, err := i.peer(r, r.Primary)
+	if err != nil {
+		return c, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	defer cancel()
+	primary, err := i.server.ReadSlots(ctx, peer)
+	if err != nil {
+		return c, err
+	}
+	if primary.Timeline != r.Timeline.ID {
+		return c, fmt.Errorf("%s is no longer the primary", r.Primary)
+	}
+	c = postgresql.SlotComparison{Local: local.Slots, Primary: primary.Slots, Timeline: r.Timeline, Oldest: local.Oldest,
+		Replayed: local.Replayed, HasRoom: i.server.HasRoomForBacklog(i.params), UnusedLimit: i.params.UsualWALKeep()}
+	_ = loadJSON(i.host, filepath.Join(i.server.Dir, slotOriginsFile), &c.Origins) // a new node has none
+	return c, nil
+}

@@ -1,0 +1,42 @@
+package server
+
+import (
+	"context"
+	"regexp"
+	"strings"
+)
+
+// This file applies the parameters sslmode and sslrootcert.
+
+// tlsOptions returns the part of a connection string that selects TLS.
+func (s *Server) tlsOptions() (options string) {
+	if s.TLS.Mode != "" {
+		options += " sslmode=" + s.TLS.Mode
+	}
+	if s.TLS.RootCert != "" {
+		options += " sslrootcert=" + quote(s.TLS.RootCert)
+	}
+	return options
+}
+
+// FollowsWithOtherTLS reports whether Follow was called with the same arguments, but with other values of TLS.
+func (s *Server) FollowsWithOtherTLS(primary Peer, node string) bool {
+	options := regexp.MustCompile(` sslmode=\S+| sslrootcert='(?:[^'\\]|\\.)*'`)
+	current, wanted := s.settings()[settingUpstream], s.standbyUpstream(primary, node)
+	return current != wanted && options.ReplaceAllString(current, "") == options.ReplaceAllString(wanted, "")
+}
+
+// CheckConnection returns an error unless this node can log in to a peer.
+func (s *Server) CheckConnection(ctx context.Context, peer Peer) error {
+	_, err := s.runPSQL(ctx, s.senderConninfo(peer), "", nil)
+	return err
+}
+
+// hasTLSProblem reports whether TLS is required, and keeps this node from connecting to a peer.
+func (s *Server) hasTLSProblem(ctx context.Context, peer Peer) bool {
+	if !s.TLS.IsRequired() {
+		return false
+	}
+	err := s.CheckConnection(ctx, peer)
+	return err != nil && (strings.Contains(err.Error(), "SSL") || strings.Contains(err.Error(), "certificate"))
+}

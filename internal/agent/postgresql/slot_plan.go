@@ -1,0 +1,118 @@
+package postgresql
+
+import (
+	"slices"
+
+	"gpcs/internal/agent/postgresql/wal"
+)
+
+// SlotOrigins says where the slots of a standby come from. It maps a name to the ID of the timeline whose primary was last seen
+// with that slot, or to ownSlot.
+type SlotOrigins map[string]uint32
+
+// ownSlot is the origin of a slot that a consumer has used on the standby itself. The agent never changes it.
+const ownSlot = 0
+
+// SlotComparison holds the slots of a standby and of its primary.
+type SlotComparison struct {
+	Local, Primary []Slot
+	Origins        SlotOrigins
+	Timeline       wal.Timeline // of the primary
+	// Oldest and Replayed are the first and the last position of the standby's WAL.
+	Oldest, Replayed wal.LSN
+	// HasRoom is false if the standby must not keep more WAL than it would without the copies.
+	HasRoom bool
+	// UnusedLimit is the WAL that an own slot may keep while no consumer uses it.
+	UnusedLimit Size
+}
+
+// SlotPlan is the next step for a standby. The first three fields are in the order in which they must take effect.
+type SlotPlan struct {
+	Drop []string
+	// Create has physical slots. They reserve WAL unless Restart is 0.
+	Create []Slot
+	// Advance has physical slots with their new Restart.
+	Advance []Slot
+	Origins SlotOrigins
+	// Ready and Unused describe the slots before the step; see SlotStatus.Following and SlotStatus.Unused.
+	Ready, Unused []string
+}
+
+// Plan returns the next step. It drops a slot only if the primary has a successor, or has dropped the original.
+func (c SlotComparison) Plan() SlotPlan {
+	p := SlotPlan{Origins: SlotOrigins{}}
+	for _, local := range c.Local {
+		original, hasOriginal := findSlot(c.Primary, local.Name)
+		hasOriginal = hasOriginal && original.IsLogical == local.IsLogical
+		origin, isKnown := c.Origins[local.Name]
+		isOwn := local.IsActive && !local.IsSynced || isKnown && origin == ownSlot
+		if hasOriginal && c.canContinue(local, original) {
+			p.Ready = append(p.Ready, local.Name)
+		}
+		switch {
+		case local.IsSynced: // PostgreSQL advances and drops it
+		case isOwn:
+			if p.Origins[local.Name] = ownSlot; local.isAbandoned(c.Replayed, c.UnusedLimit) {
+				p.Unused = append(p.Unused, local.Name)
+			}
+		case hasOriginal && !local.IsLogical:
+			c.updateCopy(&p, local, original)
+		case hasOriginal && !original.IsInvalid && (original.HasFailover || local.Restart <= c.Timeline.Begin):
+			p.Drop = append(p.Drop, local.Name) // it is from this node's time as the primary, and would block the synchronization
+		case origin == c.Timeline.ID:
+			p.Drop, p.Origins[local.Name] = append(p.Drop, local.Name), origin
+		default:
+			p.Unused = append(p.Unused, local.Name)
+		}
+	}
+	for _, original := range c.Primary {
+		if _, isTaken := findSlot(c.Local, original.Name); !isTaken && !original.IsLogical {
+			c.createCopy(&p, original)
+		}
+	}
+	return p
+}
+
+func findSlot(slots []Slot, name string) (Slot, bool) {
+	if at := slices.IndexFunc(slots, func(s Slot) bool { return s.Name == name }); at >= 0 {
+		return slots[at], true
+	}
+	return Slot{}, false
+}
+
+// canContinue reports whether the consumer of original could continue with local after a promotion of the standby.
+func (c SlotComparison) canContinue(local, original Slot) bool {
+	if local.IsLogical {
+		return local.IsSynced && original.HasFailover && !local.IsInvalid
+	}
+	return !original.keepsWAL() || original.Restart >= c.Oldest
+}
+
+func (c SlotComparison) createCopy(p *SlotPlan, original Slot) {
+	if !original.keepsWAL() {
+		original.Restart = 0
+	}
+	p.Create, p.Origins[original.Name] = append(p.Create, original), c.Timeline.ID
+}
+
+// updateCopy makes a physical slot keep what the original keeps. No function clears the rows that a former primary's slot holds.
+func (c SlotComparison) updateCopy(p *SlotPlan, local, original Slot) {
+	if local.HoldsRows || local.IsInvalid || local.keepsWAL() != original.keepsWAL() {
+		p.Drop = append(p.Drop, local.Name)
+		c.createCopy(p, original)
+		return
+	}
+	p.Origins[local.Name] = c.Timeline.ID
+	target := c.Replayed
+	if c.HasRoom {
+		target = min(target, original.Restart)
+	}
+	if local.keepsWAL() && target > local.Restart {
+		p.Advance = append(p.Advance, Slot{Name: local.Name, Restart: target})
+	}
+}
+
+// NeedsSynchronization reports whether PostgreSQL must synchronize the logical slots. Only it can drop a copy that it has made.
+func (c SlotComparison) NeedsSynchronization(isReporting bool) bool {
+	return HasFailoverSlot(c.Primary) && !isReporting || slices.ContainsFunc(c.Local, func(s Slot) bool { return s.IsSynced })
+}
