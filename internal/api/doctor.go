@@ -83,7 +83,7 @@ type Readiness struct {
 	Valid    []string          `json:"valid,omitempty"`   // the resources whose validation has succeeded
 	Skipped  []string          `json:"skipped,omitempty"` // the tests that were not completed, with the reasons
 	BMCs     []BMCFact         `json:"bmcs,omitempty"`    // of the fence devices that run on the node
-	// Files has the summaries that were complete in time.
+	// Files has a summary for each resource with files. One that was not complete in time has only a problem.
 	Files []FileSummary `json:"files,omitempty"`
 	// Only the DC reports Mismatches and Unlisted.
 	Mismatches []Mismatch     `json:"mismatches,omitempty"`

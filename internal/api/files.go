@@ -162,8 +162,10 @@ type FileSummary struct {
 	Roots    []FileNode `json:"roots,omitempty"`
 	// ChangedMS is the time of the last change of any file, in Unix ms.
 	ChangedMS int64 `json:"changed_ms,omitempty"`
-	// Problem says why the files could not be read.
+	// Problem says why the files could not be read. Roots and ChangedMS are then from the last scan that has succeeded, if any.
 	Problem string `json:"problem,omitempty"`
+	// IsProblemLasting is true if no scan has succeeded for so long that an alert is due.
+	IsProblemLasting bool `json:"problem_lasting,omitempty"`
 }
 
 // FileNode is a node of a hash tree.
@@ -185,8 +187,15 @@ type FileDifference struct {
 	// Details has a clause for each of the first differences, such as "/etc/nginx/a.conf is missing on node2". Count counts all.
 	Details []string `json:"details,omitempty"`
 	Count   int      `json:"count,omitempty"`
-	// Problems says why the files of some nodes could not be compared.
-	Problems []string `json:"problems,omitempty"`
+	// Problems lists the nodes whose present files are not compared. Details uses what was last read there.
+	Problems []FileProblem `json:"problems,omitempty"`
 	// IsLasting is true if no file has changed for a while, so that nobody seems to be about to copy them.
 	IsLasting bool `json:"lasting,omitempty"`
+}
+
+// FileProblem says why a node cannot read the files of a resource.
+type FileProblem struct {
+	Node      string `json:"node"`
+	Reason    string `json:"reason"`
+	IsLasting bool   `json:"lasting,omitempty"` // see FileSummary.IsProblemLasting
 }

@@ -172,7 +172,7 @@ func (i *instance) addServices(d *Daemon, events *queue.Queue[any], wasDownBrief
 	i.reporting.startChecks = startcheck.New(startcheck.Options{Log: i.log, Node: nodefacts.Node{Root: n.root, Machine: n.machine, Name: n.name},
 		Cluster: d, Document: i.cluster.Document, Publish: i.reporting.clientTests.SetObstacles})
 	i.reporting.files = filewatch.New(filewatch.Options{Log: i.log, NodeName: n.name, Cluster: i.cluster, View: i.views.of,
-		Scan: filerunner.Process(n.root, n.machine)})
+		Worker: filerunner.Process(n.root, n.machine)})
 	i.reporting.incidents = incidentd.New(incidentd.Options{Log: i.log, Machine: n.machine, ClusterName: n.clusterName, NodeName: n.name,
 		Cluster: i.cluster, History: i.reporting.recorder, SetWarnings: i.reporting.warnings.SetMessages, Services: (&verdicts{instance: i}).current})
 	i.undo = undo.New(undo.Options{Log: i.log, NodeName: n.name, Cluster: i.cluster, History: i.reporting.recorder,

@@ -34,6 +34,9 @@ const (
 	haste = 6
 	// stallTime is how long a scan may take before its resource counts as unreadable.
 	stallTime = 2 * time.Minute
+	// A scan that fails is repeated after retryPause. Only the second failure in a row is reported, because a file that is replaced or
+	// an upgrade of gpcs can cause one.
+	retryPause, minFailures = 10 * time.Second, 2
 )
 
 // Cluster is the part of cluster.Cluster that a Watcher uses.
@@ -49,14 +52,19 @@ type Options struct {
 	NodeName string
 	Cluster  Cluster
 	// View converts a cluster state to the controller's view.
-	View func(cluster.State) controller.View
-	Scan runner.Worker
+	View   func(cluster.State) controller.View
+	Worker runner.Worker
 }
 
 // scan is the state of one resource.
 type scan struct {
-	set     files.Set
+	set files.Set
+	// summary is the result of the last scan that has succeeded.
 	summary runner.Summary
+	// failures counts the scans since then. The first began at failingSince, and problem is the reason for the last.
+	failures     int
+	failingSince time.Time
+	problem      string
 	// The next scan is due when pause has passed since endedAt.
 	endedAt time.Time
 	pause   time.Duration
@@ -155,7 +163,7 @@ func (w *Watcher) startScans(ctx context.Context) {
 	var due []files.Set
 	isNew := map[string]bool{}
 	for _, d := range w.Differences() {
-		isNew[d.Resource] = d.Count > 0 && !d.IsLasting
+		isNew[d.Resource] = d.Count > 0 && !d.IsLasting && d.Problems == nil
 	}
 	w.mu.Lock()
 	for _, id := range slices.Sorted(maps.Keys(w.scans)) {
@@ -176,8 +184,9 @@ func (w *Watcher) startScans(ctx context.Context) {
 		done := make(chan struct{})
 		go func() {
 			defer close(done)
-			result, err := w.opts.Scan(ctx, job)
-			w.finish(scans, result, err)
+			for _, s := range w.finish(scans, w.opts.Worker.Scan(ctx, job)) {
+				w.opts.Log.Warn("failed to read the files of a resource; they are not compared", "resource", s.Resource, "err", s.Problem)
+			}
 		}()
 		select {
 		case <-ctx.Done():
@@ -188,33 +197,59 @@ func (w *Watcher) startScans(ctx context.Context) {
 	}
 }
 
-func (w *Watcher) finish(scans []*scan, result runner.Result, err error) {
+// finish stores the results of scans. It returns those whose failure is reported from now on, which the caller logs without the lock.
+func (w *Watcher) finish(scans []*scan, results []runner.Summary) (failed []runner.Summary) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for i, s := range scans {
-		if err != nil || len(result.Summaries) != len(scans) {
-			w.opts.Log.Debug("failed to read the files of a resource", "resource", s.set.Resource, "err", err)
-			s.summary = runner.Summary{}
-		} else if !result.Summaries[i].IsUnchanged {
-			s.summary = result.Summaries[i]
+		if s.record(results[i]); s.failures == minFailures {
+			failed = append(failed, results[i])
 		}
-		if s.endedAt, s.pause = time.Now(), min(max(costShare*time.Since(s.runningSince), minPause), maxPause); s.isRepeated {
-			s.pause = 0
-		}
-		s.runningSince, s.isRepeated = time.Time{}, false
 	}
 	w.comparedAt = time.Time{}
 	w.signal()
+	return failed
+}
+
+// record stores the result of the running scan, and schedules the next one.
+func (s *scan) record(result runner.Summary) {
+	s.endedAt, s.pause = time.Now(), min(max(costShare*time.Since(s.runningSince), minPause), maxPause)
+	if s.problem = result.Problem; s.problem == "" {
+		if s.failures = 0; !result.IsUnchanged {
+			s.summary = result
+		}
+	} else if s.failures++; s.failures == 1 {
+		s.failingSince, s.pause = s.runningSince, retryPause
+	}
+	if s.isRepeated {
+		s.pause = 0
+	}
+	s.runningSince, s.isRepeated = time.Time{}, false
+}
+
+// report returns what is known about the files. It returns false before the first result.
+func (s *scan) report() (summary api.FileSummary, isKnown bool) {
+	summary, since := s.summary.FileSummary, s.runningSince
+	if s.failures > 0 {
+		since = s.failingSince
+	}
+	switch {
+	case !s.runningSince.IsZero() && time.Since(s.runningSince) > stallTime:
+		summary.Problem = runner.TooSlow
+	case s.failures >= minFailures:
+		summary.Problem = s.problem
+	default:
+		return summary, summary.Resource != ""
+	}
+	summary.Resource, summary.IsProblemLasting = s.set.Resource, time.Since(since) > filediff.GracePeriod
+	return summary, true
 }
 
 // own returns this node's summaries. The caller holds w.mu.
 func (w *Watcher) own() (summaries []api.FileSummary) {
 	for _, id := range slices.Sorted(maps.Keys(w.scans)) {
-		switch s := w.scans[id]; {
-		case !s.runningSince.IsZero() && time.Since(s.runningSince) > stallTime:
-			summaries = append(summaries, api.FileSummary{Resource: id, Problem: "reading the files takes too long; a disk may hang"})
-		case s.summary.Resource != "":
-			summaries = append(summaries, s.summary.FileSummary)
+		if summary, isKnown := w.scans[id].report(); isKnown {
+			summaries = append(summaries, summary)
 		}
 	}
 	return summaries

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -12,42 +13,74 @@ import (
 )
 
 // CheckFiles returns the findings about the files of resources. It uses the summaries that the nodes have just made. For a resource that
-// lacks one, it uses what the nodes have found in the background.
+// lacks one, it also uses what the nodes have found in the background.
 func CheckFiles(nodes []Node, now time.Time) (found []finding.Finding) {
-	byNode, counts := map[string][]api.FileSummary{}, map[string]int{}
+	byNode, readOn := map[string][]api.FileSummary{}, map[string][]string{}
 	var background []api.FileDifference
 	for _, n := range nodes {
 		byNode[n.Name] = n.Readiness.Files
 		for _, s := range n.Readiness.Files {
-			counts[s.Resource]++
+			if s.Problem == "" {
+				readOn[s.Resource] = append(readOn[s.Resource], n.Name)
+			}
 		}
 		if n.Facts != nil && background == nil {
 			background = n.Facts.State.FileDifferences
 		}
 	}
-	differences := filediff.Compare(byNode, now)
-	for _, d := range background {
-		if counts[d.Resource] < max(len(d.Nodes), 2) && !slices.ContainsFunc(differences, func(f api.FileDifference) bool { return f.Resource == d.Resource }) {
-			differences = append(differences, d)
-		}
+	differences, isRepeated := map[string]api.FileDifference{}, map[string]bool{}
+	for _, d := range filediff.Compare(byNode, now) {
+		differences[d.Resource] = d
 	}
-	for _, d := range differences {
-		if d.Count > 0 {
-			f := finding.FileDiffers.Warningf("The files of %s differ between the nodes", d.Resource).ForResource(d.Resource).OnNodes(d.Nodes...)
-			for _, detail := range d.Details {
-				f = f.WithEvidence("%s", detail)
-			}
-			if rest := d.Count - len(d.Details); rest > 0 {
-				f = f.WithEvidence("and %d more", rest)
-			}
-			found = append(found, f.WithFix("%s", filediff.Remedy(d.Resource)))
+	for _, known := range background {
+		isUnread := func(node string) bool { return !slices.Contains(readOn[known.Resource], node) }
+		d := differences[known.Resource]
+		if d.Count == 0 && slices.ContainsFunc(known.Nodes, isUnread) {
+			d.Nodes, d.Details, d.Count = known.Nodes, known.Details, known.Count
 		}
-		if d.Problems != nil {
-			found = append(found, finding.FileDiffers.Notef("The files of %s cannot be compared", d.Resource).ForResource(d.Resource).About("unreadable").
-				WithEvidence("%s", strings.Join(d.Problems, "; ")).WithFix("pcs resource files show %s", shellWord(d.Resource)))
+		for _, p := range known.Problems {
+			if isUnread(p.Node) {
+				d.Problems = append(slices.DeleteFunc(d.Problems, func(other api.FileProblem) bool { return other.Node == p.Node }), p)
+				isRepeated[known.Resource] = true
+			}
+		}
+		d.Resource = known.Resource
+		differences[d.Resource] = d
+	}
+	for _, id := range slices.Sorted(maps.Keys(differences)) {
+		if d := differences[id]; d.Count > 0 {
+			found = append(found, filesDiffer(d))
+		}
+		if problems := differences[id].Problems; problems != nil {
+			found = append(found, filesNotCompared(id, problems, isRepeated[id]))
 		}
 	}
 	return found
+}
+
+func filesDiffer(d api.FileDifference) finding.Finding {
+	f := finding.FileDiffers.Warningf("The files of %s differ between the nodes", d.Resource).ForResource(d.Resource).OnNodes(d.Nodes...)
+	for _, detail := range d.Details {
+		f = f.WithEvidence("%s", detail)
+	}
+	if rest := d.Count - len(d.Details); rest > 0 {
+		f = f.WithEvidence("and %d more", rest)
+	}
+	return f.WithFix("%s", filediff.Remedy(d.Resource))
+}
+
+// filesNotCompared returns a warning if the scans in the background fail too. One failure is only a note.
+func filesNotCompared(resource string, problems []api.FileProblem, isRepeated bool) finding.Finding {
+	f := finding.FileDiffers.Notef("The files of %s could not be compared in this run", resource)
+	if isRepeated {
+		f = finding.FileDiffers.Warningf("The files of %s are not compared, so a new difference would not be noticed", resource)
+	}
+	var nodes []string
+	for _, p := range problems {
+		f, nodes = f.WithEvidence("%s: %s", p.Node, p.Reason), append(nodes, p.Node)
+	}
+	slices.Sort(nodes)
+	return f.ForResource(resource).About("unreadable").OnNodes(nodes...).WithFix("%s", filediff.ProblemRemedy(resource))
 }
 
 // belongsToFiles reports whether CheckFiles covers a file that a parameter names.
@@ -68,6 +101,6 @@ func WithoutAcceptedFiles(doc *cib.Document, differences []api.FileDifference) [
 	}
 	all := readAcceptances(doc)
 	return slices.DeleteFunc(slices.Clone(differences), func(d api.FileDifference) bool {
-		return d.Count == 0 || all[Acceptance{finding.FileDiffers, d.Resource}.Key()] != ""
+		return all[Acceptance{finding.FileDiffers, d.Resource}.Key()] != ""
 	})
 }

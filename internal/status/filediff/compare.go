@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	// GracePeriod is the time after the last change of a file in which a difference raises no alert.
+	// GracePeriod is the time after the last change of a file in which a difference raises no alert. It also applies to
+	// scans that fail.
 	GracePeriod = 10 * time.Minute
 	maxDetails  = 10
 )
@@ -33,8 +34,8 @@ func Compare(byNode map[string][]api.FileSummary, now time.Time) (found []api.Fi
 		d, roots, changedMS := api.FileDifference{Resource: id}, map[string][]copyOnNode{}, int64(0)
 		for _, node := range slices.Sorted(maps.Keys(byResource[id])) {
 			s := byResource[id][node]
-			if changedMS = max(changedMS, s.ChangedMS); s.Problem != "" {
-				d.Problems = append(d.Problems, node+": "+s.Problem)
+			if changedMS = max(changedMS, s.ChangedMS); s.Problem != "" && len(byResource[id]) > 1 { // one node has nothing to compare
+				d.Problems = append(d.Problems, api.FileProblem{Node: node, Reason: printable.Line(s.Problem), IsLasting: s.IsProblemLasting})
 			}
 			for _, root := range s.Roots {
 				roots[root.Name] = append(roots[root.Name], copyOnNode{node, root})
@@ -133,6 +134,32 @@ func Describe(d api.FileDifference, limit int) string {
 		text += fmt.Sprintf("; and %d more", rest)
 	}
 	return text
+}
+
+// DescribeProblems returns a phrase such as "on node1 (REASON)" for the nodes whose files are not compared.
+func DescribeProblems(problems []api.FileProblem) string {
+	var reasons []string
+	nodes := map[string][]string{}
+	for _, p := range problems {
+		if nodes[p.Reason] == nil {
+			reasons = append(reasons, p.Reason)
+		}
+		nodes[p.Reason] = append(nodes[p.Reason], p.Node)
+	}
+	for i, reason := range reasons {
+		reasons[i] = fmt.Sprintf("on %s (%s)", strings.Join(nodes[reason], ", "), reason)
+	}
+	return strings.Join(reasons, " and ")
+}
+
+// NeedsAlert reports whether a difference, or a failure to compare, has outlasted GracePeriod.
+func NeedsAlert(d api.FileDifference) bool {
+	return d.IsLasting || slices.ContainsFunc(d.Problems, func(p api.FileProblem) bool { return p.IsLasting })
+}
+
+// ProblemRemedy returns the advice for a resource whose files are not compared.
+func ProblemRemedy(resource string) string {
+	return fmt.Sprintf("remove the cause on that node, or exclude the path; 'pcs resource files show %s' repeats the attempt", resource)
 }
 
 // Remedy returns the advice for a resource whose files differ.

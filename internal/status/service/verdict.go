@@ -199,13 +199,21 @@ func (j *judge) withFiles(v verdict, parts []part) verdict {
 		if !slices.ContainsFunc(parts, func(p part) bool { return p.id == d.Resource }) {
 			continue
 		}
-		reason := fmt.Sprintf("the files of %s differ: %s", d.Resource, filediff.Describe(d, 2))
-		if v.state == api.ServiceUp {
-			v = verdict{state: api.ServiceAtRisk, reason: reason, remedy: filediff.Remedy(d.Resource)}
+		var reason, remedy string
+		switch differences, problems := filediff.Describe(d, 2), filediff.DescribeProblems(d.Problems); {
+		case problems == "":
+			reason, remedy = "differ: "+differences, filediff.Remedy(d.Resource)
+		case d.Count == 0:
+			reason, remedy = "are not compared "+problems, filediff.ProblemRemedy(d.Resource)
+		default:
+			reason, remedy = "are not compared "+problems+", and differed when they were last read: "+differences, filediff.ProblemRemedy(d.Resource)
+		}
+		if reason = "the files of " + d.Resource + " " + reason; v.state == api.ServiceUp {
+			v = verdict{state: api.ServiceAtRisk, reason: reason, remedy: remedy}
 		} else {
 			v.reason += "; also, " + reason
 		}
-		v.isFault = v.isFault || d.IsLasting
+		v.isFault = v.isFault || filediff.NeedsAlert(d)
 	}
 	return v
 }

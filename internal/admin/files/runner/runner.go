@@ -87,21 +87,18 @@ func Batches(sets []files.Set) (batches [][]files.Set) {
 // MaxWait is how long a caller waits for one worker before it starts the next one too.
 const MaxWait = time.Second
 
-// Summarize returns the summaries that are complete before ctx ends.
+// Summarize returns a summary for each set. If a worker fails or has not finished when ctx ends, its summaries have only a problem.
 func (w Worker) Summarize(ctx context.Context, sets []files.Set) (summaries []api.FileSummary) {
 	var workers sync.WaitGroup
 	var mu sync.Mutex
 	for _, batch := range Batches(sets) {
-		if ctx.Err() != nil {
-			break
-		}
 		done := make(chan struct{})
 		workers.Go(func() {
 			defer close(done)
-			result, _ := w(ctx, Job{Sets: batch}) // the caller falls back to the background comparison
+			results := w.Scan(ctx, Job{Sets: batch})
 			mu.Lock()
 			defer mu.Unlock()
-			for _, s := range result.Summaries {
+			for _, s := range results {
 				summaries = append(summaries, s.FileSummary)
 			}
 		})
@@ -111,5 +108,29 @@ func (w Worker) Summarize(ctx context.Context, sets []files.Set) (summaries []ap
 		}
 	}
 	workers.Wait()
+	return summaries
+}
+
+// TooSlow is the problem of a scan that has not finished in time.
+const TooSlow = "reading the files takes too long; the disk may be slow or hung"
+
+// Scan runs a job without a request, and returns a summary for each of its sets. A failure of the worker becomes their problem.
+func (w Worker) Scan(ctx context.Context, job Job) (summaries []Summary) {
+	result, err := Result{}, ctx.Err()
+	if err == nil {
+		result, err = w(ctx, job)
+	}
+	problem := TooSlow
+	switch {
+	case err == nil && len(result.Summaries) == len(job.Sets):
+		return result.Summaries
+	case err == nil:
+		problem = "the process that accesses the files has returned an incomplete result"
+	case ctx.Err() == nil:
+		problem = strings.TrimSpace(err.Error())
+	}
+	for _, set := range job.Sets {
+		summaries = append(summaries, Summary{FileSummary: api.FileSummary{Resource: set.Resource, Problem: problem}})
+	}
 	return summaries
 }
