@@ -27,6 +27,23 @@ import (
 // the tokens for other nodes, as pcs does. If done is false, the command must run
 // in this process.
 func delegate(ctx context.Context, c *console.Call) (status int, done bool) {
+	return delegateWithPrefix(ctx, c, nil)
+}
+
+// delegatePlan is like delegate, for the plan of the command in cmdline. c is the call of "pcs plan".
+func delegatePlan(ctx context.Context, c *console.Call, cmdline *console.CommandLine) (status int, done bool) {
+	root := c.Cmd.Root()
+	if cmd, _ := subcommand.Resolve(root, cmdline.Args); !hasDelegablePlan(subcommand.DescriptorOf(cmd)) {
+		return 0, false
+	}
+	values := maps.Clone(cmdline.Values)
+	maps.Copy(values, c.Values) // options may be on either side of "--"
+	inner := &console.Call{Env: c.Env, Cmd: root, CommandLine: &console.CommandLine{Args: cmdline.Args, Values: values}}
+	defer inner.CloseConnections()
+	return delegateWithPrefix(ctx, inner, []string{planPrefix})
+}
+
+func delegateWithPrefix(ctx context.Context, c *console.Call, prefix []string) (status int, done bool) {
 	cmd, args := subcommand.Resolve(c.Cmd, c.Args)
 	if subcommand.DescriptorOf(cmd).Delegate == 0 {
 		return 0, false
@@ -53,12 +70,12 @@ func delegate(ctx context.Context, c *console.Call) (status int, done bool) {
 			return 1, true
 		}
 	}
-	if len(c.Args) == 2 && c.Args[0] == "cluster" && c.Args[1] == "destroy" { // gpcsd has no terminal, so prompt here
+	if prefix == nil && len(c.Args) == 2 && c.Args[0] == "cluster" && c.Args[1] == "destroy" { // gpcsd has no terminal, so prompt here
 		if yes, err := cluster.MayDestroy(ctx, c); err != nil || !yes {
 			return finish(c, err), true
 		}
 	}
-	command, _ := json.Marshal(c.Args) // marshaling strings cannot fail
+	command, _ := json.Marshal(slices.Concat(prefix, c.Args)) // marshaling strings cannot fail
 	given, _ := json.Marshal(optionArgs(options, cmdline))
 	form := url.Values{"command": {string(command)}, "options": {string(given)}}
 	if readsStdin(c) {
@@ -70,6 +87,8 @@ func delegate(ctx context.Context, c *console.Call) (status int, done bool) {
 	switch {
 	case err != nil || out.Status == api.RunPCSBadCommand || out.Status == api.RunPCSError:
 		return 0, false // run the command in this process, which reports the actual problem
+	case out.Status == api.RunPCSAccessDenied && prefix != nil:
+		return 0, false // some plans need neither the tokens nor the command's permission
 	case out.Status == api.RunPCSAccessDenied:
 		fmt.Fprintln(c.Stderr, strings.TrimSuffix("Error: Access denied: "+out.Data.Stderr, ": "))
 		return cmp.Or(subcommand.DescriptorOf(cmd).DeniedStatus, 1), true

@@ -47,6 +47,11 @@ func plan(ctx context.Context, c *console.Call) error {
 		return unplannableError(cmd)
 	}
 	if mode == command.PlanNodes {
+		if status, done := delegatePlan(ctx, c, cmdline); done && status != 0 {
+			return console.ExitError{Code: status}
+		} else if done {
+			return nil
+		}
 		return planOnNodes(ctx, c, cmdline, root, collector)
 	}
 	maps.Copy(c.Values, cmdline.Values) // -f may be on either side of "--"

@@ -5,9 +5,11 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/api"
 	"gpcs/internal/base/getopt"
@@ -37,12 +39,13 @@ func runDelegated(ctx context.Context, env console.Env, root *subcommand.Command
 	if parseErr != nil {
 		return api.RunPCSResponse{Status: api.RunPCSOK, Stderr: fmt.Sprintf("Error: %v\n", parseErr), Code: 1}
 	}
-	cmdline.Args = request.Command
+	var isPlan bool
+	cmdline.Args, isPlan = cutPlan(request.Command)
 	modernize(options, cmdline, "")
 	cmd, args := subcommand.Resolve(root, cmdline.Args)
 	d, name := subcommand.DescriptorOf(cmd), cmd.CommandPath()
 	switch {
-	case !delegable(options, cmdline, cmd, args):
+	case !delegable(options, cmdline, cmd, args), isPlan && !hasDelegablePlan(d):
 		return api.RunPCSResponse{Status: api.RunPCSBadCommand, Name: name}
 	case !slices.Contains(request.Granted, string(d.LocalPermission(args))):
 		return api.RunPCSResponse{Status: api.RunPCSAccessDenied, Name: name}
@@ -52,11 +55,42 @@ func runDelegated(ctx context.Context, env console.Env, root *subcommand.Command
 	c := &console.Call{Env: env.WithCommandLine("pcs", slices.Concat(cmdline.Args, displayOptions(options, cmdline))), CommandLine: cmdline}
 	defer c.CloseConnections()
 	printNotes(c)
-	code := finish(c, subcommand.Run(ctx, c, cmd, args))
+	var code int
+	if isPlan {
+		code = finish(c, planDelegated(ctx, c, root))
+	} else {
+		code = finish(c, subcommand.Run(ctx, c, cmd, args))
+	}
 	if code == 0 {
 		c.WarnUnusedReason()
 	}
 	return api.RunPCSResponse{Status: api.RunPCSOK, Name: name, Stdout: stdout.String(), Stderr: stderr.String(), Code: code}
+}
+
+// planPrefix precedes the command in a request for its plan. A daemon of an earlier release refuses such a request.
+const planPrefix = "plan"
+
+func cutPlan(command []string) (rest []string, isPlan bool) {
+	if len(command) > 0 && command[0] == planPrefix {
+		return command[1:], true
+	}
+	return command, false
+}
+
+// hasDelegablePlan reports whether gpcsd plans a command for a user who may run it. A plan of changes to the CIB needs no tokens.
+func hasDelegablePlan(d *command.Descriptor) bool {
+	return d.Delegate == command.ToDaemon && d.Plan == command.PlanNodes
+}
+
+// planDelegated prints the plan of the command in c. Unlike "pcs plan", it does not parse the arguments again, because they must not become
+// options.
+func planDelegated(ctx context.Context, c *console.Call, root *subcommand.Command) error {
+	cmdline := &console.CommandLine{Args: c.Args, Values: maps.Clone(c.Values)}
+	collector, err := jsonCollector(c, cmdline)
+	if err != nil {
+		return err
+	}
+	return planOnNodes(ctx, c, cmdline, root, collector)
 }
 
 // delegable reports whether gpcsd may run the command with these options and arguments.

@@ -85,6 +85,13 @@ func TestRunDelegated_AuthorizesWhatRuns(t *testing.T) {
 		{all, "status nosuch", "", api.RunPCSBadCommand},
 		{all, "sandbox up", "", api.RunPCSBadCommand},
 		{all, "plan cluster stop", "", api.RunPCSBadCommand},
+		// A plan needs the permission of its command, and its arguments do not become options either.
+		{all, "plan resource files sync web -f /x", "--force -f /y",
+			"pcs resource files sync [web -f /x] map[--force:[]]The command would do nothing.\nNothing was changed.\n"},
+		{"none read write", "plan resource files sync web", "", api.RunPCSAccessDenied},
+		{all, "plan plan resource files sync web", "", api.RunPCSBadCommand},
+		{all, "plan status", "", api.RunPCSBadCommand},
+		{all, "plan", "", api.RunPCSBadCommand},
 	} {
 		request := api.RunPCSRequest{Command: strings.Fields(c.command), Options: strings.Fields(c.options), Granted: strings.Fields(c.granted)}
 		response := runDelegated(context.Background(), console.Env{}, root, request)
