@@ -161,6 +161,13 @@ type keyword struct {
 
 func keywordArgs(keywords ...keyword) Term {
 	return irregular(0, func(_ context.Context, in *Input) error {
+		if at := slices.IndexFunc(in.Args, func(arg string) bool { return !strings.Contains(arg, "=") }); at >= 0 {
+			var forms []string
+			for _, k := range keywords {
+				forms = append(forms, k.name+"="+in.Args[at])
+			}
+			return grammar.Fail("'%s' is not a valid argument. Did you mean %s?", in.Args[at], strings.Join(forms, " or "))
+		}
 		pairs, err := grammar.ParsePairs(in.Args)
 		for _, p := range pairs {
 			at := slices.IndexFunc(keywords, func(k keyword) bool { return k.name == p.Name })
