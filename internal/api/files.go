@@ -29,6 +29,7 @@ const (
 	FilesList    FileAction = "list"    // returns Manifest and Versions
 	FilesRead    FileAction = "read"    // returns the Data of the Pieces
 	FilesPreview FileAction = "preview" // returns the Changes that FilesRestore would make
+	FilesCheck   FileAction = "check"   // returns the Obstacles to the Changes
 )
 
 // These actions belong to PathFilesChange, and reserve the node for Run.
@@ -45,7 +46,9 @@ const (
 )
 
 // IsReadOnly reports whether the action belongs to PathFilesRead.
-func (a FileAction) IsReadOnly() bool { return a == FilesList || a == FilesRead || a == FilesPreview }
+func (a FileAction) IsReadOnly() bool {
+	return a == FilesList || a == FilesRead || a == FilesPreview || a == FilesCheck
+}
 
 // FileRequest asks a node for one action. The node takes the permitted paths from its own CIB.
 type FileRequest struct {
@@ -67,6 +70,8 @@ type FileResponse struct {
 	Versions []FileVersion `json:"versions,omitempty"` // the oldest first
 	Changes  []FileChange  `json:"changes,omitempty"`
 	Data     []byte        `json:"data,omitempty"`
+	// Obstacles says why some of the changes cannot be made.
+	Obstacles []string `json:"obstacles,omitempty"`
 	// Result describes a reload. Warnings lists what the action has left undone.
 	Result   string   `json:"result,omitempty"`
 	Warnings []string `json:"warnings,omitempty"`

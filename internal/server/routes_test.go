@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/base64"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -187,7 +188,7 @@ func newAccessNode(t *testing.T) *accessNode {
 		return api.FenceDeviceResult{Targets: []string{"plug1"}}, nil
 	}
 	options.FileWorker = func(ctx context.Context, job runner.Job) (runner.Result, error) {
-		return worker.Run(ctx, n.root, job), nil
+		return worker.Run(ctx, n.root, job, io.Discard), nil
 	}
 	n.options, n.handler = options, New(options).Handler()
 	n.cluster.state = api.State{Node: "n1", NodeID: 1, ClusterName: "c", Running: true}

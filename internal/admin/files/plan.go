@@ -1,6 +1,7 @@
 package files
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"path"
@@ -62,6 +63,25 @@ func NeedsConsent(c api.FileChange) bool { return c.New == nil || c.IsNewer }
 // it cannot be made in one step.
 func ReplacesDirectory(c api.FileChange) bool {
 	return c.Old != nil && c.New != nil && (c.Old.Kind == api.KindDirectory) != (c.New.Kind == api.KindDirectory)
+}
+
+// Samples returns the changes that a target must check before a transfer: those of the roots, the first for each owner and group, and
+// the first for each directory in which the service's user writes. The others need nothing more from the target.
+func Samples(roots []string, changes []api.FileChange) (samples []api.FileChange) {
+	type need struct{ owner, group, dir string }
+	seen := map[need]bool{}
+	for _, c := range changes {
+		var n need
+		if cmp.Or(c.New, c.Old).Owner == "" {
+			n.dir = path.Dir(c.Path)
+		} else if c.New != nil {
+			n.owner, n.group = c.New.Owner, c.New.Group
+		}
+		if !ReplacesDirectory(c) && (!seen[n] || slices.Contains(roots, c.Path)) {
+			seen[n], samples = true, append(samples, c)
+		}
+	}
+	return samples
 }
 
 // Describe returns an imperative phrase for a change.

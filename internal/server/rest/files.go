@@ -55,6 +55,9 @@ func (s *Server) changeFiles(r *http.Request, user auth.User, request api.FileRe
 			defer s.FilesChanged()
 		}
 	}
+	// A rollback waits for the installation that the user has interrupted. runner.StallTimeout ends one that hangs.
+	s.fileChange.Lock()
+	defer s.fileChange.Unlock()
 	return s.runFileRequest(context.WithoutCancel(r.Context()), user, request)
 }
 

@@ -3,6 +3,7 @@ package rest
 import (
 	"net/http"
 	"net/url"
+	"sync"
 	"time"
 
 	"github.com/go-chi/chi/v5"
@@ -22,6 +23,7 @@ type Server struct {
 	streams      streams
 	stateVersion stateVersion
 	fileLease    runner.Lease
+	fileChange   sync.Mutex // held while a worker changes files
 
 	statusCache, configCache responseCache // cached responses of getStatus and getConfig
 }

@@ -51,6 +51,7 @@ type Group struct {
 
 	// RestartDue lists the nodes on which the reload was not enough.
 	RestartDue []string
+	changed    []string // the nodes on which this run has replaced files
 	release    func()
 }
 

@@ -29,7 +29,7 @@ func (g *Group) PlanSync(ctx context.Context, from string) (*rollout.Plan, error
 		}
 		reports = append(reports, unmatchedRoots(source, target)...)
 		changes := files.Changes(source.manifest, target.manifest)
-		if reports = append(reports, g.review(target, changes)...); changes == nil {
+		if reports = slices.Concat(reports, g.review(target, changes), g.obstacles(ctx, target, changes)); changes == nil {
 			plan.Steps = append(plan.Steps, g.testStep(target, false))
 			continue
 		}
@@ -41,7 +41,7 @@ func (g *Group) PlanSync(ctx context.Context, from string) (*rollout.Plan, error
 			return err
 		}))
 	}
-	plan.Then = []rollout.Step{g.reloadStep(g.passiveFirst())}
+	plan.Then = []rollout.Step{g.reloadStep(g.passiveFirst(), from)}
 	return plan, g.Env.Conclude(reports)
 }
 
@@ -83,7 +83,7 @@ func (g *Group) PlanRestore(ctx context.Context, version string) (*rollout.Plan,
 			return err
 		}))
 	}
-	plan.Then = []rollout.Step{g.reloadStep(g.passiveFirst())}
+	plan.Then = []rollout.Step{g.reloadStep(g.passiveFirst(), "")}
 	return plan, g.Env.Conclude(reports)
 }
 
@@ -119,6 +119,25 @@ func (g *Group) review(n *Node, changes []api.FileChange) (reports report.List) 
 	return reports
 }
 
+// obstacles returns the errors for the changes that a node could not make, for example because it lacks an owner.
+func (g *Group) obstacles(ctx context.Context, n *Node, changes []api.FileChange) (reports report.List) {
+	const maxSamples = 100 // for one request
+	samples := files.Samples(n.manifest.Roots, changes)
+	for chunk := range slices.Chunk(samples, maxSamples) {
+		response, err := g.call(ctx, n, api.FileRequest{Action: api.FilesCheck, Changes: chunk})
+		if err != nil {
+			return report.List{report.NewError(codeFailed, err.Error())}
+		}
+		for _, text := range response.Obstacles {
+			reports = append(reports, report.NewError(codeFailed, n.Name+": "+printable.Line(text)))
+		}
+		if reports != nil {
+			break
+		}
+	}
+	return reports
+}
+
 // testStep tests the present files. The first step of a plan also reserves all nodes.
 func (g *Group) testStep(n *Node, isFirst bool) rollout.Step {
 	return rollout.NewStep("test the files", []string{n.Name}, func(ctx context.Context) error {
@@ -142,6 +161,7 @@ func (g *Group) changeStep(n *Node, changes []api.FileChange, install func(conte
 		g.progress("%s: %s", n.Name, description)
 		err := install(ctx)
 		if isInstalled = err == nil; isInstalled {
+			g.changed = append(g.changed, n.Name)
 			g.progress("%s: done. The former state is kept as the version %s", n.Name, g.Run)
 		}
 		return err
@@ -156,14 +176,14 @@ func (g *Group) changeStep(n *Node, changes []api.FileChange, install func(conte
 	})
 }
 
-// reloadStep reloads one node after the other, and stops at the first failure.
-func (g *Group) reloadStep(nodes []*Node) rollout.Step {
+// reloadStep reloads one node after the other, and stops at the first failure. source is empty for a restoration.
+func (g *Group) reloadStep(nodes []*Node, source string) rollout.Step {
 	return rollout.NewStep("reload the service if it runs there", names(nodes), func(ctx context.Context) error {
 		for _, n := range nodes {
 			response, err := g.do(ctx, n, api.FileRequest{Action: api.FilesReload})
 			if err != nil {
-				g.Env.Report(report.NewError(codeFailed, "The files have been copied, but are not in effect on "+n.Name+". Correct the problem, and run the command again. "+
-					"To go back instead, run 'pcs resource files restore "+g.Resource+"'"))
+				g.Env.Report(report.NewError(codeFailed, "The files are in place, but not in effect on "+n.Name+". Correct the problem, and run the command again"+
+					g.wayBack(source)))
 				return err
 			}
 			if response.NeedsRestart {
@@ -178,6 +198,19 @@ func (g *Group) reloadStep(nodes []*Node) rollout.Step {
 		}
 		return nil
 	}, nil)
+}
+
+// wayBack returns a sentence with the commands that revert this run, or "" if it has replaced nothing. The source keeps no version, so
+// it gets its old files from another node.
+func (g *Group) wayBack(source string) string {
+	if g.changed == nil {
+		return ""
+	}
+	text := fmt.Sprintf(". To go back instead, run 'pcs resource files restore %s version=%s'", g.Resource, g.Run)
+	if source != "" {
+		text += fmt.Sprintf(", and then, to revert %s too, 'pcs resource files sync %s from=%s --force'", source, g.Resource, g.changed[0])
+	}
+	return text
 }
 
 // unmatchedRoots warns about the paths of the source that are neither compared with the target nor copied to it.

@@ -49,7 +49,14 @@ func (p process) run(ctx context.Context, job Job) (result Result, err error) {
 		return result, err
 	}
 	var in, out bytes.Buffer
-	var messages strings.Builder
+	var messages progressFilter
+	if job.Request != nil { // the caller of a scan decides how long it waits
+		var cancel context.CancelCauseFunc
+		ctx, cancel = context.WithCancelCause(ctx)
+		defer cancel(nil)
+		messages.timer = time.AfterFunc(StallTimeout, func() { cancel(errStalled) })
+		defer messages.timer.Stop()
+	}
 	if err := gob.NewEncoder(&in).Encode(job); err != nil {
 		return result, err
 	}
@@ -60,12 +67,44 @@ func (p process) run(ctx context.Context, job Job) (result Result, err error) {
 		err = gob.NewDecoder(&out).Decode(&result)
 	}
 	switch {
+	case err != nil && context.Cause(ctx) == errStalled:
+		return result, errStalled
 	case err != nil:
 		return result, fmt.Errorf("the process that accesses the files has failed: %w %.500s", err, messages.String())
 	case result.Error != "":
 		return result, errors.New(result.Error)
 	}
 	return result, nil
+}
+
+// StallTimeout is how long the worker for a request may make no progress before it is killed. That has the effect of a crash: each file is
+// old or new. The value exceeds the timeouts of a service's test and reload.
+const StallTimeout = 150 * time.Second
+
+var errStalled = fmt.Errorf("the process that accesses the files has made no progress for %d seconds, and was killed. A disk may hang",
+	StallTimeout/time.Second)
+
+// progressFilter collects a worker's standard error. Each Progress byte restarts the timer instead.
+type progressFilter struct {
+	timer *time.Timer // may be nil
+	mu    sync.Mutex
+	text  []byte
+}
+
+func (f *progressFilter) Write(p []byte) (int, error) {
+	if f.timer != nil && bytes.Contains(p, []byte(Progress)) {
+		f.timer.Reset(StallTimeout)
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.text = append(f.text, bytes.ReplaceAll(p, []byte(Progress), nil)...)
+	return len(p), nil
+}
+
+func (f *progressFilter) String() string {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return string(f.text)
 }
 
 // Batches divides sets among workers. Only the sets that have nothing but unit files share one, because they are on one disk.

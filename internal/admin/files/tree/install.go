@@ -1,12 +1,15 @@
 package tree
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
 	"path"
 	"slices"
 	"strings"
+
+	"golang.org/x/sys/unix"
 
 	"gpcs/internal/admin/files"
 	"gpcs/internal/api"
@@ -119,6 +122,33 @@ func (t *Tree) newWrite(b bundle) (w *write, modified []string, err error) {
 		w.changes = append(w.changes, c)
 	}
 	return w, modified, nil
+}
+
+// Obstacles says why changes cannot be made, with one change for each reason. It needs no data, and writes nothing.
+func (t *Tree) Obstacles(changes []api.FileChange) (obstacles []string) {
+	seen := map[string]bool{}
+	for _, c := range changes {
+		_, err := t.rootOf(c.Path)
+		if err == nil {
+			err = cmp.Or(t.check(c), t.checkWritable(c.Path))
+		}
+		if err != nil && !seen[err.Error()] {
+			seen[err.Error()], obstacles = true, append(obstacles, fmt.Sprintf("cannot %s: %v", files.Describe(c), err))
+		}
+	}
+	return obstacles
+}
+
+// checkWritable returns an error if the service's user may not write in the directory of a file.
+func (t *Tree) checkWritable(name string) error {
+	if t.IsUnprivileged && unix.Access(t.Base.Join(path.Dir(name)), unix.W_OK) == unix.EACCES {
+		return notWritable(name)
+	}
+	return nil
+}
+
+func notWritable(name string) error {
+	return fmt.Errorf("the service's user may not write in %s. Make that user its owner", path.Dir(name))
 }
 
 // check returns an error for a change that cannot be made.

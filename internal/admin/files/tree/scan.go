@@ -116,6 +116,7 @@ func (l *Listing) leaveOut(name, reason string) error {
 }
 
 func (l *Listing) add(e api.FileEntry, v version) error {
+	l.tree.noteProgress()
 	l.entries, l.versions = append(l.entries, e), append(l.versions, v)
 	l.bytes, l.ChangedMS = l.bytes+e.Size, max(l.ChangedMS, v.ChangedNS/1e6)
 	record := append(make([]byte, 0, 256), e.Path...)
@@ -231,16 +232,26 @@ func (t *Tree) digest(name string, content io.Reader) (digest string, isBlank bo
 		shared := t.Editor.Shared(name, string(text))
 		content, isBlank = strings.NewReader(shared), shared == ""
 	}
-	err = copyData(sum, content)
+	err = t.copyData(sum, content)
 	return hex.EncodeToString(sum.Sum(nil)[:20]), isBlank, err
 }
 
 // buffer is shared by all copies, because the package uses no goroutines.
 var buffer = make([]byte, 128<<10)
 
-func copyData(to io.Writer, from io.Reader) error {
-	_, err := io.CopyBuffer(struct{ io.Writer }{to}, struct{ io.Reader }{from}, buffer) // ReadFrom and WriteTo would allocate their own
+func (t *Tree) copyData(to io.Writer, from io.Reader) error {
+	_, err := io.CopyBuffer(progressWriter{to, t}, struct{ io.Reader }{from}, buffer) // ReadFrom and WriteTo would allocate their own
 	return err
+}
+
+type progressWriter struct {
+	io.Writer
+	tree *Tree
+}
+
+func (w progressWriter) Write(p []byte) (int, error) {
+	w.tree.noteProgress()
+	return w.Writer.Write(p)
 }
 
 // complete adds the digest and the label to the entry of a file or directory.

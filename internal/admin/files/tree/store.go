@@ -254,7 +254,7 @@ func (t *Tree) writeArchive(to io.Writer, changes []storedChange) error {
 		if changes[i].Offset = position.count; e.Kind == api.KindFile {
 			f, _, err := t.open(e.Path)
 			if err == nil {
-				err = errors.Join(copyData(archive, f), f.Close(), archive.Flush())
+				err = errors.Join(t.copyData(archive, f), f.Close(), archive.Flush())
 			}
 			if err != nil {
 				return fmt.Errorf("%s: %w", e.Path, cause(err))

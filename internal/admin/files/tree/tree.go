@@ -31,6 +31,8 @@ type Tree struct {
 	State *os.Root
 	// AtStep, if set, is called before each step that changes a disk. Tests use it to inject faults.
 	AtStep func() error
+	// OnProgress, if set, is called for each file and each block that is accessed.
+	OnProgress func()
 
 	accounts accounts
 	lastDir  *os.Root // the result of the last call of parent
@@ -84,8 +86,14 @@ func (t *Tree) Close() {
 	t.lastDir, t.lastPath = nil, ""
 }
 
+func (t *Tree) noteProgress() {
+	if t.OnProgress != nil {
+		t.OnProgress()
+	}
+}
+
 func (t *Tree) step() error {
-	if t.AtStep == nil {
+	if t.noteProgress(); t.AtStep == nil {
 		return nil
 	}
 	return t.AtStep()
@@ -243,6 +251,7 @@ const reasonDatabase = "it holds a database"
 // parent returns the directory of one of the resource's files. The result is valid until the next call. If creates is true, it creates
 // the directories that the root does not list.
 func (t *Tree) parent(name string, creates bool) (*os.Root, error) {
+	t.noteProgress()
 	r, err := t.rootOf(name)
 	if err != nil {
 		return nil, err

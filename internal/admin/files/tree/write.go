@@ -69,7 +69,7 @@ func (w *write) apply() (err error) {
 		w.Close() // a directory may have been replaced
 		for _, c := range phase.changes {
 			if err := phase.do(c); w.IsUnprivileged && errors.Is(err, fs.ErrPermission) {
-				return fmt.Errorf("cannot %s: the service's user may not write in %s. Make that user its owner", files.Describe(c.FileChange), path.Dir(c.Path))
+				return fmt.Errorf("cannot %s: %w", files.Describe(c.FileChange), notWritable(c.Path))
 			} else if err != nil {
 				return fmt.Errorf("cannot %s: %w", files.Describe(c.FileChange), cause(err))
 			}
@@ -172,7 +172,7 @@ func (w *write) writeFile(dir *os.Root, name string, e *api.FileEntry, content i
 	defer f.Close()
 	digest := e.Content
 	if w.isEdited(e.Path) || w.isExact {
-		err = copyData(f, content)
+		err = w.copyData(f, content)
 	} else {
 		digest, _, err = w.digest(e.Path, io.TeeReader(content, f))
 	}

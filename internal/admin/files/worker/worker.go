@@ -8,7 +8,9 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/signal"
 	"syscall"
+	"time"
 
 	"gpcs/internal/admin/files"
 	"gpcs/internal/admin/files/runner"
@@ -19,10 +21,12 @@ import (
 
 // Main runs the job in stdin, and returns the exit status.
 func Main(ctx context.Context, root paths.Root, stdin io.Reader, stdout, stderr io.Writer) int {
+	// Go exits at a write to a broken standard error, unless the program handles the signal. Child processes would inherit signal.Ignore.
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	var job runner.Job
 	err := gob.NewDecoder(stdin).Decode(&job)
 	if err == nil {
-		err = gob.NewEncoder(stdout).Encode(Run(ctx, root, job))
+		err = gob.NewEncoder(stdout).Encode(Run(ctx, root, job, stderr))
 	}
 	if err != nil {
 		fmt.Fprintln(stderr, "only gpcsd uses", runner.WorkerFlag+":", err)
@@ -31,8 +35,8 @@ func Main(ctx context.Context, root paths.Root, stdin io.Reader, stdout, stderr 
 	return 0
 }
 
-// Run runs a job. For a database, the process keeps the identity of its user afterwards.
-func Run(ctx context.Context, root paths.Root, job runner.Job) (result runner.Result) {
+// Run runs a job, and writes runner.Progress to progress. For a database, the process keeps the identity of its user afterwards.
+func Run(ctx context.Context, root paths.Root, job runner.Job, progress io.Writer) (result runner.Result) {
 	mounts := sharedMounts()
 	if job.Request == nil {
 		for _, set := range job.Sets {
@@ -43,12 +47,24 @@ func Run(ctx context.Context, root paths.Root, job runner.Job) (result runner.Re
 	r, err := openResource(ctx, root, job.Sets[0], mounts, true)
 	if err == nil {
 		defer r.close()
+		r.tree.OnProgress = reportProgress(progress)
 		result.Response, err = r.serve(ctx, *job.Request)
 	}
 	if err != nil {
 		result.Error = err.Error()
 	}
 	return result
+}
+
+// reportProgress returns a function that writes runner.Progress, with a minimum interval of one second.
+func reportProgress(to io.Writer) func() {
+	var last time.Time
+	return func() {
+		if time.Since(last) >= time.Second {
+			last = time.Now()
+			_, _ = io.WriteString(to, runner.Progress) // the work continues if gpcsd has exited
+		}
+	}
 }
 
 func summarize(ctx context.Context, root paths.Root, set files.Set, mounts map[string]string, knownStamp string) (s runner.Summary) {
@@ -94,6 +110,8 @@ func (r *resource) serve(ctx context.Context, request api.FileRequest) (response
 		response.Data, err = r.tree.Read(request.Pieces)
 	case api.FilesPreview:
 		response.Changes, err = r.tree.Preview(request.Version)
+	case api.FilesCheck:
+		response.Obstacles = r.tree.Obstacles(request.Changes)
 	case api.FilesTest:
 		r.tree.RemoveLeftovers()
 		err = r.tester(ctx, &response, false)()
@@ -119,17 +137,26 @@ func (r *resource) serve(ctx context.Context, request api.FileRequest) (response
 	return response, err
 }
 
-// lock waits for any earlier worker, which may have outlived its gpcsd.
+// lock waits for an earlier worker that has outlived its gpcsd, or that a hung disk keeps from exiting.
 func (r *resource) lock() (*os.File, error) {
+	const timeout, interval = 20 * time.Second, 50 * time.Millisecond
 	f, err := r.tree.State.Open(".")
 	if err != nil {
 		return nil, err
 	}
-	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX); err != nil {
-		return nil, errors.Join(err, f.Close())
+	for deadline := time.Now().Add(timeout); ; time.Sleep(interval) {
+		switch err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); {
+		case err == nil:
+			return f, nil
+		case err != syscall.EWOULDBLOCK:
+			return nil, errors.Join(err, f.Close())
+		case time.Now().After(deadline):
+			return nil, errors.Join(errLocked, f.Close())
+		}
 	}
-	return f, nil
 }
+
+var errLocked = errors.New("an earlier process is still changing the files of this resource, or waits for a hung disk. Try again later")
 
 func (r *resource) manifest(ctx context.Context) (*api.FileManifest, error) {
 	listing, err := r.tree.List()
