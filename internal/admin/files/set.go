@@ -42,8 +42,11 @@ const unitDirectory = "/etc/systemd/system"
 
 // HasOnlyUnitFiles reports whether all paths are in systemd's directory.
 func (s Set) HasOnlyUnitFiles() bool {
-	return s.Server == "" && !slices.ContainsFunc(s.Paths, func(p string) bool { return !Contains(unitDirectory, p) })
+	return s.Server == "" && !slices.ContainsFunc(s.Paths, func(p string) bool { return !IsUnitFile(p) })
 }
+
+// IsUnitFile reports whether a path is in the directory of the units that an administrator writes.
+func IsUnitFile(name string) bool { return Contains(unitDirectory, name) }
 
 // Contains reports whether name is dir or is below it. Both must be clean.
 func Contains(dir, name string) bool {

@@ -3,7 +3,6 @@ package worker
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -144,51 +143,49 @@ func runProgram(ctx context.Context, args ...string) (string, error) {
 }
 
 // reload applies the files to the service, if it runs on this node.
-func (r *resource) reload(ctx context.Context) (response api.FileResponse, err error) {
+func (r *resource) reload(ctx context.Context) (api.FileResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, reloadTimeout)
 	defer cancel()
 	switch {
 	case r.Unit != "":
-		response.NeedsRestart, err = r.reloadUnit(ctx)
+		return r.reloadUnit(ctx)
 	case !r.IsActive:
-	case r.database != nil && !r.database.IsRunning():
-		return response, nil
-	case r.database != nil && r.database.Ping(ctx) != server.Accepting:
-		_, err = r.database.ReloadFiles(ctx)
-		return api.FileResponse{Warnings: []string{"the reload is not confirmed, because PostgreSQL accepts no connections. Run the command again later"}}, err
+		return api.FileResponse{}, nil
 	case r.database != nil:
-		var pending []string
-		if pending, err = r.database.ReloadFiles(ctx); len(pending) > 0 {
-			return api.FileResponse{NeedsRestart: true, Result: "reloaded, but a restart is due for " + strings.Join(pending, ", ")}, err
-		}
+		return reloadDatabase(ctx, r.database)
 	case r.Server == trait.ServerNginx || r.Server == trait.ServerApache:
-		err = r.signalServer(ctx)
-	default:
-		response.NeedsRestart = true
+		return reloaded, r.signalServer(ctx)
 	}
-	if response.NeedsRestart {
-		response.Result = "not reloaded, because gpcs knows no way to reload this service"
-	} else if r.IsActive {
-		response.Result = "reloaded"
-	}
-	return response, err
+	return notReloadable, nil
 }
 
-// reloadUnit makes systemd read changed unit files, and reloads the unit if it is active. "systemctl reload" starts no unit.
-func (r *resource) reloadUnit(ctx context.Context) (needsRestart bool, err error) {
-	systemctl := r.root.Join("/usr/bin/systemctl")
-	state, err := runProgram(ctx, systemctl, "show", "--property=NeedDaemonReload,CanReload", "--", r.Unit)
-	if err == nil && strings.Contains(state, "NeedDaemonReload=yes") {
-		_, err = runProgram(ctx, systemctl, "daemon-reload")
-		state, _ = runProgram(ctx, systemctl, "show", "--property=CanReload", "--", r.Unit) // after an error, a restart is due
+var (
+	reloaded      = api.FileResponse{Result: "reloaded"}
+	notReloadable = api.FileResponse{NeedsRestart: true, Result: "not reloaded, because gpcs knows no way to reload this service"}
+)
+
+// database is the part of server.Server that a reload uses.
+type database interface {
+	IsRunning() bool
+	Ping(context.Context) server.Availability
+	ReloadFiles(context.Context) (server.Pending, error)
+}
+
+func reloadDatabase(ctx context.Context, db database) (api.FileResponse, error) {
+	if !db.IsRunning() {
+		return api.FileResponse{}, nil
 	}
-	if err != nil || !r.IsActive {
-		return false, err
-	} else if !strings.Contains(state, "CanReload=yes") {
-		return true, nil
+	isAccepting := db.Ping(ctx) == server.Accepting
+	pending, err := db.ReloadFiles(ctx)
+	response := reloaded
+	if !isAccepting {
+		response = api.FileResponse{Warnings: []string{"the reload is not confirmed, because PostgreSQL accepts no connections. Run the command again later"}}
+	} else if len(pending.Changed) > 0 {
+		response = api.FileResponse{NeedsRestart: true, Result: "reloaded, but a restart is due for " + strings.Join(pending.Changed, ", ")}
 	}
-	if _, err = runProgram(ctx, systemctl, "reload", "--", r.Unit); err != nil {
-		err = errors.Join(err, fmt.Errorf("see 'journalctl -u %s'", r.Unit))
+	if len(pending.Withdrawn) > 0 {
+		response.Result += ". No restart is needed for " + strings.Join(pending.Withdrawn, ", ") +
+			", whose change was removed, but PostgreSQL shows pending_restart until its next start"
 	}
-	return false, err
+	return response, err
 }

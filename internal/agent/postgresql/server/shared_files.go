@@ -185,15 +185,22 @@ func (s *Server) checkLocalLogin(ctx context.Context) error {
 	return nil
 }
 
-// ReloadFiles makes a running server read its configuration, and returns the settings that need a restart.
-func (s *Server) ReloadFiles(ctx context.Context) (pending []string, err error) {
+// Pending lists the settings that PostgreSQL marks with pending_restart.
+type Pending struct {
+	Changed []string // a restart would change them
+	// Withdrawn has those that were added to the files and removed again. PostgreSQL clears the mark only for a setting that is in a file.
+	Withdrawn []string
+}
+
+// ReloadFiles makes a running server read its configuration.
+func (s *Server) ReloadFiles(ctx context.Context) (pending Pending, err error) {
 	const loadTime, limit = "select pg_conf_load_time()", 20 * time.Second
 	if !s.IsRunning() || s.Ping(ctx) != Accepting { // it is starting or is being rebuilt
-		return nil, s.reload()
+		return pending, s.reload()
 	}
 	before, err := s.query(ctx, loadTime)
 	if err = errors.Join(err, s.reload()); err != nil {
-		return nil, err
+		return pending, err
 	}
 	isLoaded, err := PollFor(ctx, limit, func() (bool, error) {
 		after, err := s.query(ctx, loadTime)
@@ -203,8 +210,11 @@ func (s *Server) ReloadFiles(ctx context.Context) (pending []string, err error) 
 		err = errors.New("PostgreSQL has not read its configuration. See its log")
 	}
 	if err != nil {
-		return nil, err
+		return pending, err
 	}
-	names, err := s.query(ctx, "select name from pg_settings where pending_restart and name not like 'recovery_target%' order by name")
-	return strings.Fields(names), err
+	err = s.queryJSON(ctx, s.localConninfo(), `select json_build_object('Changed', array_agg(name order by name) filter (where is_changed),
+		'Withdrawn', array_agg(name order by name) filter (where not is_changed))
+		from (select name, source = 'configuration file' or lower(name) in (select lower(f.name) from pg_file_settings f where f.name is not null)
+		as is_changed from pg_settings where pending_restart and name not like 'recovery_target%') marked`, &pending)
+	return pending, err
 }
