@@ -45,6 +45,7 @@ var year = []step{
 	{"power loss of node1", always, func(p *pair) { p.losePrimary("node1") }, 0},
 	{"fast takeover", ifPossible, (*pair).protectFast, site | commits},
 	{"power loss of node2", ifPossible, func(p *pair) { p.losePrimary("node2") }, 0},
+	{"files edited on one node", ifPossible, (*pair).changeFiles, 0},
 	{"unattended upgrade of services", ifPossible, (*pair).upgradeServicesInPlace, 0},
 	{"reboot of the primary", ifPossible, (*pair).rebootPrimary, 0},
 	{"stop in maintenance and reboot of the peer", ifPossible, (*pair).stopInMaintenance, 0},
