@@ -208,7 +208,7 @@ func (g *Group) wayBack(source string) string {
 	}
 	text := fmt.Sprintf(". To go back instead, run 'pcs resource files restore %s version=%s'", g.Resource, g.Run)
 	if source != "" {
-		text += fmt.Sprintf(", and then, to revert %s too, 'pcs resource files sync %s from=%s --force'", source, g.Resource, g.changed[0])
+		text += fmt.Sprintf(", and then, to remove the changes from %s too, 'pcs resource files sync %s from=%s --force'", source, g.Resource, g.changed[0])
 	}
 	return text
 }

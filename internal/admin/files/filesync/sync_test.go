@@ -119,7 +119,7 @@ func TestPlanSync_FindsObstaclesBeforeTransfer(t *testing.T) {
 
 func TestPlanSync_FailedReloadNamesOnlyItsOwnVersion(t *testing.T) {
 	for text, want := range map[string][]string{
-		"new": {"'pcs resource files restore app version=run'", "to revert n1 too, 'pcs resource files sync app from=n2 --force'"},
+		"new": {"'pcs resource files restore app version=run'", "to remove the changes from n1 too, 'pcs resource files sync app from=n2 --force'"},
 		"old": {"not in effect on n1", "!restore"}, // the newest version would be that of an unrelated run
 	} {
 		f := newFixture(t, "/srv/app")

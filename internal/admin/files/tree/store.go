@@ -300,8 +300,9 @@ func (t *Tree) discard(version string) error {
 	return t.State.RemoveAll(dir + partialSuffix)
 }
 
-// RemoveLeftovers removes the temporary files of interrupted runs.
+// RemoveLeftovers removes the staged and temporary files of interrupted runs.
 func (t *Tree) RemoveLeftovers() {
+	_ = t.DiscardStaged() // the next run tries again
 	for _, name := range t.stateNames(keptDir) {
 		dir := path.Join(keptDir, name)
 		if strings.HasSuffix(name, partialSuffix) {

@@ -348,3 +348,11 @@ func TestList_RefusesTooMuchData(t *testing.T) {
 		t.Errorf("List = %v, want %v", err, ErrTooLarge)
 	}
 }
+
+func TestRemoveLeftovers_DiscardsStagedFiles(t *testing.T) {
+	target := newTree(t, nil)
+	stage(t, newTree(t, content{site + "/a": "1"}), target, "interrupted")
+	if target.RemoveLeftovers(); target.stateNames(".") != nil {
+		t.Errorf("the state directory has %v, want nothing", target.stateNames("."))
+	}
+}

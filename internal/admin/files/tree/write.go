@@ -237,7 +237,10 @@ func (w *write) setDirectoryAttributes(e *api.FileEntry) error {
 		return err
 	}
 	defer f.Close()
-	return w.setAttributes(f, e)
+	if err := w.setAttributes(f, e); err != nil {
+		return err
+	}
+	return f.Sync() // a flush of the parent need not cover the attributes
 }
 
 // requireUnchanged fails if a file has changed since its copy was kept.
