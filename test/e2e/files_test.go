@@ -3,6 +3,7 @@ package e2e
 import (
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -111,6 +112,67 @@ echo 'server { listen 80; server_name shop; root /srv/shop; }' >/etc/nginx/conf.
 	awaitVerdict(t, c, other, "/srv/shop/index.html differs")
 	sh(t, c, other, "pcs doctor --accept file-differs:web_server --reason test")
 	awaitOutput(t, c, other, "pcs why | head -n 1", "web_server is up")
+}
+
+func TestFiles_FailedComparisonIsReported(t *testing.T) {
+	slowTier(t)
+	c := newTutorialCluster(t, 2)
+	active := activeNode(t, c)
+	other := map[string]string{"node1": "node2", "node2": "node1"}[active]
+	const known = "/etc/nginx/conf.d/shop.conf is missing on "
+	sh(t, c, active, "echo '# shop' >/etc/nginx/conf.d/shop.conf")
+	awaitVerdict(t, c, active, "at risk", known+other)
+
+	sh(t, c, other, "mount --bind /bin/false /usr/lib/gpcs/gpcs")
+	wantResult(t, c, active, "pcs doctor", 1, known+other, other+": the process that accesses the files has failed")
+	awaitVerdict(t, c, active, "at risk", "are not compared on "+other+" (the process", known+other)
+	wantResult(t, c, active, "pcs doctor", 1, known+other, "are not compared")
+
+	sh(t, c, other, "umount /usr/lib/gpcs/gpcs && truncate -s 3G /etc/nginx/large")
+	wantResult(t, c, active, "pcs resource files show web_server", 0, other+": the resource has more than")
+	sh(t, c, other, "rm /etc/nginx/large")
+	wantResult(t, c, active, "pcs resource files sync web_server && pcs doctor; true", 0, active+": reloaded", "!file-differs")
+	awaitOutput(t, c, active, "pcs why | head -n 1", "web_server is up")
+}
+
+func TestFiles_MistakesGetUsableAdvice(t *testing.T) {
+	slowTier(t)
+	c := newTutorialCluster(t, 2)
+	active := activeNode(t, c)
+	other := map[string]string{"node1": "node2", "node2": "node1"}[active]
+	wantResult(t, c, active, "pcs resource files sync web_server "+other, 1, "Did you mean from="+other+"?")
+
+	sh(t, c, active, "useradd -m -G haclient joe && mkdir -p /opt/shop/app && chown joe /opt/shop/app && pcs resource files add web_server /opt/shop/app")
+	const plan = "pcs plan resource files sync web_server"
+	wantResult(t, c, active, plan, 1, other+": cannot add /opt/shop/app: /opt/shop does not exist")
+	sh(t, c, other, "mkdir /opt/shop")
+	wantResult(t, c, active, plan, 1, other+": cannot add /opt/shop/app: this node has no user named 'joe'")
+	sh(t, c, other, "useradd -m -G haclient joe")
+
+	const asJoe = "su joe -c '/usr/sbin/" + plan
+	wantResult(t, c, active, asJoe+"'", 1, "!/opt/shop")
+	for _, node := range c.Nodes() {
+		sh(t, c, node, `echo '{"format_version": 2, "data_version": 9, "clusters": [],
+"permissions": {"local_cluster": [{"type": "user", "name": "joe", "allow": ["full"]}]}}' >/var/lib/pcsd/pcs_settings.conf`)
+	}
+	wantResult(t, c, active, asJoe+"'", 0, other+": add /opt/shop/app", "Nothing was changed")
+	wantResult(t, c, active, asJoe+" --output-format json'", 0, `"line"`, "add /opt/shop/app")
+	sh(t, c, other, "test ! -e /opt/shop/app")
+
+	// nginx -t accepts a port that is in use, but the reload fails. The advice must revert both nodes.
+	sh(t, c, active, "echo 'server { listen 2224; }' >/etc/nginx/conf.d/busy.conf")
+	r := runOn(t, c, active, "pcs", "resource", "files", "sync", "web_server")
+	advice := regexp.MustCompile(`'(pcs resource files [^']+)'`).FindAllStringSubmatch(r.Stderr, -1)
+	if r.Code != 1 || !strings.Contains(r.Stderr, "has not accepted the new configuration") || len(advice) != 2 {
+		t.Fatalf("sync = %+v, want a failed reload and two commands", r)
+	}
+	for _, command := range advice {
+		wantResult(t, c, active, command[1], 0)
+	}
+	for _, node := range c.Nodes() {
+		sh(t, c, node, "test ! -e /etc/nginx/conf.d/busy.conf && curl -sf http://"+failover.VIP)
+	}
+	wantResult(t, c, active, "pcs resource files diff web_server; pcs resource failcount show", 0, "have the same files", "No failcounts")
 }
 
 func TestFiles_ApacheIsReloaded(t *testing.T) {
