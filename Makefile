@@ -178,6 +178,9 @@ nemesis-verdict: build ## Inject FAULTS, and compare the verdicts and messages w
 	scripts/setup nginx pg_ctlcluster
 	$(GO) run ./test/safety/nemesis/verdict -faults $(FAULTS) $(ARGS)
 
+nemesis-files: build ## Cut the power after each step of a copy of files, and check the files (root)
+	$(GO) run ./test/safety/nemesis/files
+
 explore: ## Run the simulator and whole daemons on fresh seeds for MINUTES, and keep the traces of failures
 	GO='$(GO)' scripts/explore $(MINUTES) dist/explore
 
