@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 
@@ -48,7 +49,8 @@ func (r backupRun) timeline(primary string) string {
 	return r.asPostgres(primary, "psql -Atc 'select left(pg_walfile_name(pg_current_wal_lsn()), 8)'")
 }
 
-// Backups follow the primary, a promotion skips the timeline of a test restore, and a failing archive is reported.
+// Backups follow the primary, a promotion skips the timeline of a test restore, a standby is built from the repository, and a
+// failing archive is reported.
 func TestRecipe_PostgreSQLBackups(t *testing.T) {
 	tier.Full(t) // runs alone, because three database servers need all the CPU time
 	if _, err := exec.LookPath("pgbackrest"); err != nil || *postgresqlPrefix != "" {
@@ -79,9 +81,39 @@ pgbackrest --stanza=db archive-push /tmp/00000004.history`)
 	}
 	r.runSchedule()
 	r.observe("power loss", r.powerCycle)
-	// SCRIPT
+	r.checkRebuild()
 	r.runSchedule()
+	if old := sh(t, r.Cluster, "node1", "find /srv/shared/pgbackrest -path '*.replaced-*'"); old != "" {
+		t.Errorf("the repository has data that was moved aside:\n%s", old)
+	}
 	r.checkFailingArchive()
+}
+
+// checkRebuild builds a standby from a backup of an earlier timeline, and then makes it the primary, whose next backup must
+// omit the old data. A second standby has a script that fails.
+func (r backupRun) checkRebuild() {
+	primary := r.awaitReady()
+	standbys := slices.DeleteFunc(slices.Clone(r.Nodes()), func(node string) bool { return node == primary })
+	rebuild := func(node string) (status string) {
+		if _, _, outages := r.measure("rebuild", func(string) { sh(r.t, r.Cluster, node, "pcs postgresql rebuild db "+node) }); len(outages) > 0 {
+			r.t.Errorf("the rebuild of %s has caused the outages %q", node, outages)
+		}
+		return sh(r.t, r.Cluster, node, "pcs postgresql status")
+	}
+	r.asPostgres(primary, "pgbackrest --stanza=db check") // it archives a file of the current timeline
+	if status := rebuild(standbys[0]); strings.Contains(status, "copy.sh") {
+		r.t.Fatalf("the script has failed:\n%s\n%s", status, r.asPostgres(standbys[0], "cat gpcs/db/copy.log"))
+	}
+	r.asPostgres(standbys[0], "grep 'restored log file \""+r.timeline(primary)+"' /var/log/postgresql/*.log; ls /srv/space/gpcs-replaced/*/PG_*")
+
+	r.asPostgres(standbys[1], "echo 'echo user: $(id -un); rm -r \"$PGDATA/global\"' >>gpcs/db/copy.sh")
+	if status := rebuild(standbys[1]); !strings.Contains(status, "copy.sh has failed") {
+		r.t.Errorf("the status does not report the failed script:\n%s", status)
+	}
+	r.asPostgres(standbys[1], "grep -x 'user: postgres' gpcs/db/copy.log")
+	r.observe("switchover", func(string) { sh(r.t, r.Cluster, primary, "pcs resource switchover db-clone "+standbys[0]) })
+	// The same directory as if the data directory were a mount point.
+	r.asPostgres(standbys[0], "cp -a /srv/space/gpcs-replaced 15/main")
 }
 
 func (r backupRun) checkFailingArchive() {

@@ -80,3 +80,12 @@ func (r Record) PlanRejoin(d Data, up Upstream) Rejoin {
 	}
 	return plan
 }
+
+// CheckRestored returns an error unless data that was restored from a backup is a prefix of the primary's.
+func (r Record) CheckRestored(d Data, up Upstream) error {
+	d.Overrides = r.Overrides // a backup has no origin, so only its history counts
+	if plan := r.PlanRejoin(d, up); plan.Method != Follow {
+		return fmt.Errorf("the restored data cannot follow the primary: %s", plan.Reason)
+	}
+	return nil
+}

@@ -1,6 +1,7 @@
 package actions
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -92,10 +93,10 @@ func (i *instance) isArchiveFailing() bool {
 	return next.IsFailing(time.Now())
 }
 
-// archiveAdvice returns a note for the status if the agent has only assumed what the archive has.
+// archiveAdvice returns a note for the status about the archive or the backups, or "".
 func (i *instance) archiveAdvice() string {
 	if !i.server.HasRefusedFiles() {
-		return i.timelineAdvice()
+		return cmp.Or(i.timelineAdvice(), i.scriptAdvice())
 	}
 	return fmt.Sprintf("the archive has refused the WAL files in %s. Delete them once you have verified that it has them in full",
 		i.server.RefusedDir())

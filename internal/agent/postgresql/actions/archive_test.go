@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"gpcs/internal/agent/postgresql"
+	"gpcs/internal/agent/postgresql/wal"
 )
 
 func TestPrimary_ReportsFailingArchive(t *testing.T) {
@@ -57,6 +58,46 @@ func TestPromote_SkipsArchivedTimelines(t *testing.T) {
 				}
 				w.requireNoFailure()
 			})
+		})
+	}
+}
+
+// The only synchronous standby has confirmed commits that the backup lacks.
+func TestCopyScript_LosesNoConfirmedCommit(t *testing.T) {
+	run(t, t.TempDir(), setup{seed: *firstSeed, size: 2, mode: postgresql.Always}, func(w *world) {
+		a, b := w.nodes[0], w.nodes[1]
+		w.takeBackup()
+		w.wait(5 * time.Second)
+		w.request(b, postgresql.Rebuild)
+		w.requireAtOnce("the restore", func() bool { return w.archive.restores > 0 })
+		b.isSlow = true
+		w.requireAtOnce("the end of the job", func() bool { return !b.jobs[jobProcess].isAlive() })
+		w.powerOff(a, forever)
+		w.require("a primary", time.Minute, func() bool { return b.role == promoted })
+	})
+}
+
+func TestCopyScript_FailureIsReportedAndNodeRejoins(t *testing.T) {
+	for want, spoil := range map[string]func(backup *dataDir){
+		"exit status 1": func(backup *dataDir) { backup.log = nil },
+		"cannot follow the primary": func(backup *dataDir) { // a test restore has written more WAL than the primary
+			other := &timeline{append(backup.history()[:2:2], wal.Timeline{ID: 3, Begin: backup.end()})}
+			for range 5000 {
+				backup.write(other)
+			}
+			backup.checkpoint = len(backup.log) - 1
+		},
+	} {
+		runOnThree(t, func(w *world, _, b, _ *node) {
+			w.takeBackup()
+			spoil(w.archive.backup)
+			w.request(b, postgresql.Rebuild)
+			w.require("a report from a streaming standby", recoveryTime, func() bool {
+				return w.isHealthy() && b.status().State == postgresql.Streaming && strings.Contains(b.status().Note, want)
+			})
+			if w.requireNoFailure(); w.archive.restores != 1 {
+				w.failf("the script has run %d times, want once", w.archive.restores)
+			}
 		})
 	}
 }

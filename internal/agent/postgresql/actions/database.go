@@ -81,9 +81,12 @@ type database interface {
 	Rewind(ctx context.Context, primary server.Peer, progress func(percent int64)) error
 	HasPartialCopy() bool
 	Copy(ctx context.Context, primary server.Peer, node, walDir string, progress func(percent int64)) error
+	CopyScript() string
+	HasCopyScript() bool
+	CopyByScript(ctx context.Context, primary server.Peer, up server.PeerState, walDir string) error
+	CatchUpSettings(ctx context.Context, timeline uint32) ([]string, error)
 	WALDir() string
 	CheckRoomForCopy() error
-	CheckMovable() error
 	CheckRenamable() error
 	MoveAside(walDir string) (name string, err error)
 	CompleteWAL(ctx context.Context, names []string) []string

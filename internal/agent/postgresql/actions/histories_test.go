@@ -144,6 +144,12 @@ var procedures = map[string]func(*world){
 	"switchover past archived timelines": func(w *world) {
 		w.archive, w.preferred = modelArchive{isOn: true, highest: 4}, w.named("b")
 	},
+	"rebuild from a backup": func(w *world) {
+		w.takeBackup()
+		w.wait(time.Second)
+		w.request(w.named("b"), postgresql.Rebuild)
+		w.require("the restore", recoveryTime, func() bool { return w.archive.restores > 0 || w.steps >= w.crashAt })
+	},
 	"lost standby": func(w *world) { w.powerOff(w.named("b"), 6*time.Second) },
 }
 

@@ -4,13 +4,14 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/agent/postgresql/server"
 	"gpcs/internal/agent/postgresql/wal"
 )
 
-// This file models the archive's timelines, and the queue of the archiver.
+// This file models the archive's timelines, a backup, and the queue of the archiver.
 
 // modelArchive is the archive of all nodes. With the zero value, archiving is off.
 type modelArchive struct {
@@ -21,6 +22,9 @@ type modelArchive struct {
 	isHung bool
 	// wakeups counts the signals to the archiver.
 	wakeups int
+	// backup is what the administrator's script restores, or nil if there is no script. restores counts its runs.
+	backup   *dataDir
+	restores int
 }
 
 func (d *dataDir) hasHistory(id uint32) bool {
@@ -78,3 +82,25 @@ func (m modelServer) ReadArchive(_ context.Context, peer server.Peer) (postgresq
 	}
 	return postgresql.ArchiveState{Mode: "on", IsPrimary: n.server.isPrimary, History: n.data.history(), Size: 16 << 20, End: n.data.end()}, nil
 }
+
+func (m modelServer) CopyScript() string  { return "copy.sh" }
+func (m modelServer) HasCopyScript() bool { return m.w.archive.backup != nil }
+
+func (modelServer) CatchUpSettings(context.Context, uint32) ([]string, error) { return nil, nil }
+
+// CopyByScript fails if the backup is empty.
+func (m modelServer) CopyByScript(context.Context, server.Peer, server.PeerState, string) error {
+	m.local().data.hasPartialCopy = true
+	m.w.archive.restores++
+	m.endStep("begin the restore")
+	if m.sleep(m.w.upTo(2 * time.Second)); len(m.w.archive.backup.log) == 0 {
+		return errors.New("exit status 1")
+	}
+	m.node.data = m.w.archive.backup.clone()
+	m.node.data.hasBackupLabel, m.node.data.isStandby = true, true
+	m.endStep("finish the restore")
+	return nil
+}
+
+// takeBackup makes all further copies begin with the primary's current data.
+func (w *world) takeBackup() { w.archive.backup = new(w.named(w.recorded.Primary).data.clone()) }

@@ -136,6 +136,9 @@ func (w *worker) stopServer(ctx context.Context) error {
 // readSettledData describes the data once the server has finished its crash recovery, which pg_rewind needs.
 func (w *worker) readSettledData(ctx context.Context) (postgresql.Data, error) {
 	err := server.Poll(ctx, func() (bool, error) {
+		if w.checkFinished() != nil { // the server of an interrupted job may never settle
+			return true, nil
+		}
 		control, err := w.server.ReadControl(ctx)
 		return w.job.Task == taskRebuild || !w.server.IsRunning() || control.IsRecovering() && !w.server.AwaitsFirstStart(), err
 	})
@@ -217,34 +220,41 @@ func (w *worker) undoChanges(ctx context.Context, primary server.Peer) error {
 	return w.storeFile(originFile, finished)
 }
 
-// copy moves the data aside and copies the primary's.
+// copy moves the data aside, and replaces it with the result of the administrator's script or with a copy of the primary's.
 func (w *worker) copy(ctx context.Context, primary server.Peer, reason string) error {
-	if err := w.server.CheckMovable(); err != nil {
-		return err
-	}
 	if err := w.server.CheckRenamable(); err != nil {
-		return fmt.Errorf("the node needs a new copy, but %w. Stop its instance, and move its data and WAL aside", err)
+		return fmt.Errorf("the node needs a new copy, but %w. Stop its instance, and move its data, WAL and tablespaces aside", err)
 	}
 	if err := w.begin(postgresql.Copying, reason); err != nil {
 		return err
 	}
-	if err := w.stopServer(ctx); err != nil {
-		return err
+	walDir, err := w.vacate(ctx)
+	isDone := false
+	if err == nil && w.job.Failures == 0 && w.server.HasCopyScript() {
+		isDone, err = w.tryScript(ctx, primary, walDir)
 	}
-	if err := w.server.StashOwnFiles(ctx, w.keep); err != nil {
-		return err
+	if err == nil && !isDone {
+		err = w.server.Copy(ctx, primary, w.node(), walDir, w.progress)
 	}
-	_, walDir, err := w.moveAside()
 	if err != nil {
-		return err
-	}
-	if err := w.server.Copy(ctx, primary, w.node(), walDir, w.progress); err != nil {
 		return err
 	}
 	return w.storeFile(originFile, origin{RecordID: w.job.Record.ID, Overrides: w.job.Record.Overrides})
 }
 
-// moveAside renames the data directory of the stopped server. It returns the new name, or "" if the directory was empty,
+// vacate stops the server and moves its data aside. walDir is as for moveAside.
+func (w *worker) vacate(ctx context.Context) (walDir string, err error) {
+	if err := w.stopServer(ctx); err != nil {
+		return "", err
+	}
+	if err := w.server.StashOwnFiles(ctx, w.keep); err != nil {
+		return "", err
+	}
+	_, walDir, err = w.moveAside()
+	return walDir, err
+}
+
+// moveAside moves the data of the stopped server aside. It returns the new name, or "" if the directory was empty,
 // and the separate directory into which the next copy must put the WAL, if there is one.
 func (i *instance) moveAside() (moved, walDir string, err error) {
 	o, err := i.origin()

@@ -2,9 +2,7 @@ package server
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"slices"
 	"strconv"
@@ -92,17 +90,6 @@ func (s *Server) Log(c Control) wal.Log {
 	return wal.Log{Dir: os.DirFS(s.inData("pg_wal")), SegmentSize: wal.SegmentSize(c.number("Bytes per WAL segment")),
 		PageSize: int(c.number("WAL block size")), Checkpoint: c.Checkpoint(),
 		CheckpointTimeline: uint32(c.number("Latest checkpoint's TimeLineID"))}
-}
-
-// lostAndFound is in the root directory of an empty file system.
-const lostAndFound = "lost+found"
-
-func isEmptyDir(dir string) (bool, error) {
-	entries, err := os.ReadDir(dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return true, nil
-	}
-	return err == nil && !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != lostAndFound && e.Name() != partialCopy }), err
 }
 
 // Identify returns the kind and the system identifier of the data directory. It does not read the WAL.

@@ -114,13 +114,6 @@ func TestMoveAside_KeepsDataAndWAL(t *testing.T) {
 	}
 }
 
-func TestMoveAside_RefusesTablespaces(t *testing.T) {
-	s, _ := fileServer(t, map[string]string{"data/pg_tblspc/16400": ""})
-	if _, err := s.MoveAside(""); err == nil || !exists(s.inData("pg_tblspc", "16400")) {
-		t.Errorf("error %v, want a refusal that moves nothing", err)
-	}
-}
-
 // A copy that fails must not take along what an administrator has put into the data directory.
 func TestCopy_DeletesOnlyItsOwnFiles(t *testing.T) {
 	s, _ := fileServer(t, map[string]string{"data/restored/base": "commits", "data/" + partialCopy + "/base": "part"})

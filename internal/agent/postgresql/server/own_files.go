@@ -28,6 +28,8 @@ type manifest struct {
 	WAL []string `json:"wal"`
 	// Lines has the node's own values of postgresql.NodeSettings, from configuration files that are not kept.
 	Lines []string `json:"lines"`
+	// Tablespaces has the node's own locations, which may differ from the primary's.
+	Tablespaces tablespaces `json:"tablespaces,omitempty"`
 }
 
 // Keep says what survives a copy or rewind, in addition to the node's addresses, certificates and log.
@@ -122,6 +124,7 @@ func (s *Server) checkRoomForStash(dir string, entries, walFiles []string) error
 func (s *Server) findOwnFiles(ctx context.Context, withConfiguration bool) (m manifest) {
 	paths, settings, suffixes := []string{"log"}, postgresql.PathSettings, []string{".crt", ".key", ".pem", ".crl"}
 	if withConfiguration {
+		m.Tablespaces = tablespacesIn(s.DataDir)
 		settings, suffixes = append([]string{"hba_file", "ident_file"}, settings...), append(suffixes, ".conf")
 	}
 	for _, name := range listDir(s.DataDir) {
@@ -252,6 +255,9 @@ func (s *Server) RestoreOwnFiles() error {
 // unstash moves any stash into the data directory. isAfterTransfer is true if the directory has just come from the primary.
 func (s *Server) unstash(isAfterTransfer bool) error {
 	s.rememberWALDir()
+	if err := s.endReplacement(); err != nil {
+		return err
+	}
 	dir, m, err := s.findStash()
 	if dir == "" {
 		return err

@@ -58,6 +58,20 @@ func ParseHistory(id uint32, text string) (History, error) {
 	return append(history, Timeline{id, begin}), nil
 }
 
+// AncestorHistories returns the history files of a timeline's ancestors, by their IDs. text is the timeline's own file, which
+// begins with its parent's.
+func AncestorHistories(text string) map[uint32]string {
+	files := map[uint32]string{}
+	var before string
+	for line := range strings.Lines(text) {
+		if ancestors, err := ParseHistory(0, line); err == nil && len(ancestors) == 2 && ancestors[0].ID > 1 {
+			files[ancestors[0].ID] = strings.TrimRight(before, "\n") + "\n"
+		}
+		before += line
+	}
+	return files
+}
+
 // Last returns the timeline to which the history belongs.
 func (h History) Last() Timeline { return h[len(h)-1] }
 

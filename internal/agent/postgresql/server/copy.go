@@ -1,0 +1,161 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"gpcs/internal/agent/postgresql"
+	"gpcs/internal/base/atomicfile"
+)
+
+// This file fills an empty data directory. Each part of the copy grows in a partialCopy on its own file system.
+
+// HasPartialCopy reports whether a copy, or the move before it, has begun, and has neither ended nor been discarded.
+func (s *Server) HasPartialCopy() bool {
+	return exists(s.inData(partialCopy)) || exists(s.replacementFile())
+}
+
+// copyTarget says where a copy goes.
+type copyTarget struct {
+	dataDir string
+	walDir  string // "" if the WAL is an ordinary subdirectory
+	// primary has the primary's tablespaces, and local their locations on this node.
+	primary, local tablespaces
+}
+
+// dirs returns the directories in the order in which their copies are completed.
+func (t copyTarget) dirs() []string {
+	dirs := slices.Sorted(maps.Values(t.local))
+	if t.walDir != "" {
+		dirs = append(dirs, t.walDir)
+	}
+	return append(dirs, t.dataDir)
+}
+
+func (t copyTarget) inPartial(name ...string) string {
+	return filepath.Join(append([]string{t.dataDir, partialCopy}, name...)...)
+}
+
+func (t copyTarget) discard() (err error) {
+	for _, dir := range t.dirs() {
+		err = errors.Join(err, os.RemoveAll(filepath.Join(dir, partialCopy)))
+	}
+	return err
+}
+
+// beginCopy discards any earlier attempt, and claims the locations of the primary's tablespaces. A node keeps its own
+// location of a tablespace.
+func (s *Server) beginCopy(ctx context.Context, primary Peer, walDir string) (t copyTarget, err error) {
+	t = copyTarget{dataDir: s.DataDir, walDir: s.walVolume(walDir), local: tablespaces{}}
+	if err := errors.Join(t.discard(), os.MkdirAll(s.DataDir, 0o700), os.Chmod(s.DataDir, 0o700)); err != nil {
+		return t, err
+	}
+	err = s.queryJSON(ctx, s.senderConninfo(primary), `select coalesce(json_object_agg(oid, location), '{}')
+		from pg_tablespace, pg_tablespace_location(oid) location where starts_with(location, '/')`, &t.primary)
+	if err != nil || len(t.primary) == 0 {
+		return t, err
+	}
+	_, own, stashErr := s.findStash()
+	r, journalErr := s.loadReplacement()
+	version, err := s.Version(ctx)
+	if err := errors.Join(stashErr, journalErr, err); err != nil {
+		return t, err
+	}
+	for oid, location := range t.primary {
+		location = cmp.Or(own.Tablespaces[oid], filepath.Clean(location))
+		if err := s.checkLocation(location, version); err != nil {
+			return t, err
+		}
+		t.local[oid], r.Owned[location] = location, version
+	}
+	return t, errors.Join(t.discard(), s.storeReplacement(r))
+}
+
+// checkLocation returns an error unless a copy can put a tablespace into a directory.
+func (s *Server) checkLocation(location, version string) error {
+	if s.isInData(location) {
+		return fmt.Errorf("the primary's tablespace %s is inside the data directory. Move it to another directory there", location)
+	}
+	if err := os.MkdirAll(location, 0o700); err != nil || !isWritable(location) {
+		return fmt.Errorf("the primary has a tablespace in %s. Create that directory on this node, with the owner %s", location, s.Owner.Name)
+	}
+	if names := versionEntries(location, version); len(names) > 0 {
+		return fmt.Errorf("the copy needs %s, which has the tablespace of an unknown database. If no server uses that, move it away",
+			filepath.Join(location, names[0]))
+	}
+	return nil
+}
+
+// Copy fills the empty data directory with pg_basebackup. walDir is the empty directory for the WAL, or "" for pg_wal.
+func (s *Server) Copy(ctx context.Context, primary Peer, node, walDir string, progress func(percent int64)) error {
+	t, err := s.beginCopy(ctx, primary, walDir)
+	if err != nil {
+		return err
+	}
+	// The node's own slot keeps the WAL from the end of the copy until the server connects.
+	cmd := s.command(ctx, "pg_basebackup", "--progress", "--checkpoint=fast", "--no-password", "--no-manifest",
+		"--slot="+postgresql.StandbyName(node), "--pgdata="+t.inPartial(), "--dbname="+s.conninfo(primary))
+	if t.walDir != "" {
+		cmd.Args = append(cmd.Args, "--waldir="+filepath.Join(t.walDir, partialCopy))
+	}
+	escape := strings.NewReplacer("=", `\=`).Replace
+	for oid, location := range t.local {
+		cmd.Args = append(cmd.Args, "--tablespace-mapping="+escape(t.primary[oid])+"="+escape(filepath.Join(location, partialCopy)))
+	}
+	free, err := freeSpace(s.DataDir)
+	if err != nil {
+		return err
+	}
+	err = s.transfer(cmd, func(percent, total int64) error {
+		if total > free {
+			return fmt.Errorf("the database has %d MB, and %s has %d MB free", total>>20, s.DataDir, free>>20)
+		}
+		progress(percent)
+		return nil
+	})
+	for oid, location := range t.local {
+		if link := t.inPartial("pg_tblspc", oid); err == nil && exists(link) {
+			err = relink(link, location)
+		}
+	}
+	if err != nil {
+		return errors.Join(err, t.discard())
+	}
+	return s.endCopy(t)
+}
+
+// endCopy moves a finished copy into its directories, and restores the node's own files.
+func (s *Server) endCopy(t copyTarget) error {
+	err := atomicfile.Write(t.inPartial("standby.signal"), nil, 0o600)
+	if err == nil && t.walDir != "" {
+		err = relink(t.inPartial("pg_wal"), t.walDir)
+	}
+	for _, dir := range t.dirs() {
+		switch {
+		case err != nil:
+		case dir == t.dataDir || dir == t.walDir:
+			err = completeCopy(dir)
+		case exists(filepath.Join(dir, partialCopy)):
+			err = moveUp(dir, partialCopy)
+		}
+	}
+	if err != nil {
+		return errors.Join(err, t.discard())
+	}
+	return s.unstash(true)
+}
+
+// completeCopy moves a finished copy up into its directory.
+func completeCopy(dir string) error {
+	if len(movableEntries(dir)) > 0 {
+		return fmt.Errorf("files have been added to %s during the copy", dir)
+	}
+	return moveUp(dir, partialCopy)
+}

@@ -1,0 +1,145 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"gpcs/internal/agent/postgresql/wal"
+	"gpcs/internal/base/atomicfile"
+)
+
+// This file fills an empty data directory with a script of the administrator's. The script is a file of the database's
+// owner, and not a parameter, so that the right to change the CIB does not include running commands as that user.
+
+// CopyScript returns the name of the script.
+func (s *Server) CopyScript() string { return filepath.Join(s.Dir, "copy.sh") }
+
+// HasCopyScript reports whether the administrator has written the script.
+func (s *Server) HasCopyScript() bool { return exists(s.CopyScript()) }
+
+// CopyByScript is like Copy, but runs the script. up describes the primary. The result needs CatchUpSettings for its first start.
+func (s *Server) CopyByScript(ctx context.Context, primary Peer, up PeerState, walDir string) error {
+	t, err := s.beginCopy(ctx, primary, walDir)
+	if err != nil {
+		return err
+	}
+	restored := *s
+	restored.DataDir = t.inPartial()
+	if err = s.runCopyScript(ctx, restored.DataDir); err == nil {
+		err = restored.adaptBackup(ctx, primary, up)
+	}
+	if err == nil && t.walDir != "" {
+		err = t.moveWAL()
+	}
+	for _, dir := range append(t.dirs(), t.inPartial()) { // the script may have flushed nothing
+		if err == nil {
+			err = syncFileSystem(dir)
+		}
+	}
+	if err != nil {
+		return errors.Join(err, t.discard())
+	}
+	return s.endCopy(t)
+}
+
+func (s *Server) runCopyScript(ctx context.Context, dir string) error {
+	log, err := os.OpenFile(filepath.Join(s.Dir, "copy.log"), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	defer log.Close()
+	cmd := s.shell(ctx, "-e", s.CopyScript())
+	cmd.Env, cmd.Stdout, cmd.Stderr = append(cmd.Env, "PGDATA="+dir), log, log
+	if err := errors.Join(os.Mkdir(dir, 0o700), AsRoot(cmd.Start)); err != nil {
+		return err
+	}
+	if err := cmd.Wait(); err != nil {
+		return fmt.Errorf("%w (see %s)", err, log.Name())
+	}
+	return nil
+}
+
+func syncFileSystem(dir string) error {
+	file, err := os.Open(dir)
+	if err != nil {
+		return err
+	}
+	return errors.Join(unix.Syncfs(int(file.Fd())), file.Close())
+}
+
+// adaptBackup checks that the data directory has a backup of the primary's database, and removes what the script has added.
+func (s *Server) adaptBackup(ctx context.Context, primary Peer, up PeerState) error {
+	data, control, err := s.Identify(ctx)
+	switch {
+	case err != nil:
+		return err
+	case data.System == "":
+		return errors.New("it has put no database into $PGDATA")
+	case data.System != up.System:
+		return fmt.Errorf("it has restored another database (system %s instead of %s)", data.System, up.System)
+	}
+	// A tool's own restore_command names the directory into which it has restored.
+	_, err = editFile(s.inData("postgresql.auto.conf"), func(old string) (text string) {
+		for line := range strings.Lines(old) {
+			if !strings.Contains(line, partialCopy) {
+				text += line
+			}
+		}
+		return text
+	})
+	err = errors.Join(err, removeIfExists(s.inData("recovery.signal")), removeIfExists(s.inData("postmaster.pid")),
+		os.MkdirAll(s.inData(markDir), 0o700))
+	if err != nil {
+		return err
+	}
+	return s.copyHistory(ctx, primary, up.History, s.Log(control).SegmentSize)
+}
+
+// copyHistory replaces the history files with the primary's. The archive also has those of other databases' timelines.
+func (s *Server) copyHistory(ctx context.Context, primary Peer, history wal.History, size wal.SegmentSize) (err error) {
+	for _, name := range listDir(s.inData("pg_wal")) {
+		if id := wal.FileTimeline(name); strings.HasSuffix(name, ".history") || id != 0 && !history.Has(id) {
+			err = errors.Join(err, os.Remove(s.inData("pg_wal", name)))
+		}
+	}
+	last := history.Last().ID
+	if err != nil || len(history) == 1 {
+		return err
+	}
+	if err := s.FetchWAL(ctx, primary, wal.HistoryFile(last), size); err != nil {
+		return fmt.Errorf("fetch the primary's history: %w", err)
+	}
+	text, err := os.ReadFile(s.inData("pg_wal", wal.HistoryFile(last)))
+	for id, content := range wal.AncestorHistories(string(text)) { // the primary may lack these files
+		err = errors.Join(err, atomicfile.Write(s.inData("pg_wal", wal.HistoryFile(id)), []byte(content), s.fileMode()))
+	}
+	return errors.Join(err, s.SkipTimelines(history[0].ID, last))
+}
+
+// moveWAL moves the restored pg_wal to the node's separate WAL directory.
+func (t copyTarget) moveWAL() error {
+	from, to := t.inPartial("pg_wal"), filepath.Join(t.walDir, partialCopy)
+	if target, err := os.Readlink(from); err == nil {
+		return fmt.Errorf("it has made pg_wal a link to %s. Restore it as a directory, which the agent moves to %s", target, t.walDir)
+	}
+	if err := clone(from, to); err != nil {
+		return err
+	}
+	return os.RemoveAll(from)
+}
+
+// CatchUpSettings returns the settings with which a restored backup replays the archive, up to the primary's timeline. They
+// hide the archive's history files.
+func (s *Server) CatchUpSettings(ctx context.Context, timeline uint32) ([]string, error) {
+	command, err := s.restoreCommand(ctx)
+	if command != "" {
+		command = "case %f in *.history) exit 1;; esac; " + command
+	}
+	return []string{"restore_command=" + command, fmt.Sprint("recovery_target_timeline=", timeline), NoDelay}, err
+}

@@ -1,0 +1,97 @@
+package server
+
+import (
+	"errors"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+)
+
+// This file hides files from pg_rewind. That program deletes whatever the primary lacks in the data directory, the WAL
+// directory and the tablespaces, and fails on an unreadable lost+found. If one of them has such files, the database moves into
+// its rewindDir for the duration of the rewind.
+
+func hasOtherFiles(dir string) bool {
+	return len(listDir(filepath.Join(dir, asideDir))) > 0 || exists(filepath.Join(dir, lostAndFound))
+}
+
+// beginRewind returns the directory on which pg_rewind must run. Each link changes before its files move, so that endRewind
+// finds them after a crash.
+func (s *Server) beginRewind() (dataDir string, err error) {
+	s.rememberWALDir()
+	walDir := s.walVolume(s.WALDir())
+	isWALMounted := walDir == s.inData("pg_wal")
+	hidesData := hasOtherFiles(s.DataDir) || isWALMounted && hasOtherFiles(walDir)
+	hide := func(dir, link string, names []string, isNeeded bool) {
+		target := dir
+		if isNeeded {
+			target = filepath.Join(dir, rewindDir)
+		}
+		if err == nil {
+			err = os.MkdirAll(target, 0o700)
+		}
+		if err == nil && link != "" && (isNeeded || hidesData) { // a relative link would break
+			err = relink(link, target)
+		}
+		if err == nil && isNeeded {
+			err = moveEntries(dir, target, names, false)
+		}
+	}
+	for oid, location := range tablespacesIn(s.DataDir) {
+		names := versionEntries(location, versionIn(s.DataDir))
+		hide(location, s.inData("pg_tblspc", oid), names, len(listDir(location)) > len(names))
+	}
+	if walDir != "" && !isWALMounted {
+		hide(walDir, s.inData("pg_wal"), movableEntries(walDir), hasOtherFiles(walDir))
+	}
+	if !hidesData {
+		return s.DataDir, err
+	}
+	if hide(s.DataDir, "", movableEntries(s.DataDir), true); isWALMounted {
+		hide(walDir, s.inData(rewindDir, "pg_wal"), movableEntries(walDir), true)
+	}
+	return s.inData(rewindDir), err
+}
+
+// endRewind undoes beginRewind, also after an interruption. before has the tablespaces that pg_rewind may have dropped.
+func (s *Server) endRewind(before tablespaces) error {
+	if err := reveal(s.DataDir); err != nil {
+		return err
+	}
+	links := map[string]string{s.inData("pg_wal"): s.walVolume(s.WALDir())}
+	locations := tablespacesIn(s.DataDir)
+	maps.Copy(locations, before)
+	for oid, location := range locations {
+		links[s.inData("pg_tblspc", oid)] = location
+	}
+	for link, dir := range links {
+		if dir == "" {
+			continue
+		}
+		err := reveal(dir)
+		if target, _ := os.Readlink(link); err == nil && filepath.Base(target) == rewindDir {
+			err = relink(link, dir)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// reveal moves the content of a directory's rewindDir back. An entry whose name is taken is moved aside.
+func reveal(dir string) error {
+	hidden := filepath.Join(dir, rewindDir)
+	if !exists(hidden) {
+		return nil
+	}
+	taken := slices.DeleteFunc(listDir(hidden), func(name string) bool { return staysInPlace(dir, name) || !exists(filepath.Join(dir, name)) })
+	if len(taken) > 0 {
+		_, aside := asideNames(dir, newStamp(dir))
+		if err := errors.Join(os.MkdirAll(aside, 0o700), moveEntries(hidden, aside, taken, false)); err != nil {
+			return err
+		}
+	}
+	return moveUp(dir, rewindDir)
+}
