@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// The routes that "pcs postgresql create" calls on each node: POST DatabaseRequest -> postgresql.Installation.
+// The routes that "pcs postgresql create" and "adopt" call on each node: POST DatabaseRequest -> postgresql.Installation.
 const (
 	PathDatabaseInspect = "/api/gpcs/v1/postgresql/inspect"
 	PathDatabasePrepare = "/api/gpcs/v1/postgresql/prepare"
@@ -23,4 +23,12 @@ type DatabaseRequest struct {
 	// MoveAside makes a preparation rename the data directory, provided that it still has the identifier System.
 	MoveAside bool   `json:"move_aside,omitempty"`
 	System    string `json:"system,omitempty"`
+
+	// Existing is true if the resource exists and is stopped. A preparation then first stores the node's copy of the record.
+	Existing bool `json:"existing,omitempty"`
+	// Step is postgresql.ActionRecover or ActionAdopt, and replaces the preparation. It needs Existing. Timeline and Generation
+	// are its parameters.
+	Step       string `json:"step,omitempty"`
+	Timeline   uint32 `json:"timeline,omitempty"`
+	Generation int64  `json:"generation,omitempty"`
 }

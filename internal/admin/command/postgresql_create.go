@@ -3,7 +3,6 @@ package command
 import (
 	"context"
 	"crypto/rand"
-	"slices"
 	"strings"
 
 	"gpcs/internal/admin/command/grammar"
@@ -78,7 +77,7 @@ func (r *CreateDatabase) runLive(ctx context.Context, env Env, create Edit) erro
 	if err != nil || !waits || env.DryRun() {
 		return err
 	}
-	return awaitStartup(ctx, env, r.Database, before, r.Wait.Timeout)
+	return awaitStartup(ctx, env, r.Database, before, r.Wait.Timeout, "was created")
 }
 
 // mustOnlyEditCIB reports whether the request is a step of a batch, or a change that the cluster may roll back.
@@ -99,27 +98,12 @@ func (r *CreateDatabase) plan(ctx context.Context, env Env, c *model.Cluster) (d
 	if ctx.Err() != nil {
 		return database.Plan{}, r.refusal("interrupted")
 	}
-	finding := report.NewInfo
-	if env.DryRun() { // a preview omits info reports
-		finding = report.NewWarning
-	}
-	for _, f := range findings {
-		if f.Skipped == "" && f.Problem == "" {
-			env.Report(finding("POSTGRESQL_FOUND", f.String()).
-				With(report.Payload{"node": f.Node, "installation": f.Installation}))
-		}
-	}
+	reportFindings(env, findings)
 	plan, err := r.Database.Plan(c, findings, mustOnlyEditCIB(env))
 	if err != nil {
 		return plan, r.refusal(err.Error())
 	}
-	if plan.Node != "" {
-		env.Report(finding("POSTGRESQL_SOURCE", "The data on "+plan.Node+" becomes the database").
-			With(report.Payload{"node": plan.Node}))
-	}
-	for _, text := range slices.Concat(plan.Warnings, plan.Losses) {
-		env.Advise(report.NewWarning("POSTGRESQL_NOTE", text))
-	}
+	reportPlan(env, plan)
 	return plan, nil
 }
 

@@ -1,13 +1,16 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"sync"
 
 	"gpcs/internal/admin/database"
+	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
 	"gpcs/internal/base/report"
@@ -59,7 +62,10 @@ func (s databaseServers) inspect(ctx context.Context, c *model.Cluster, nodes []
 			requests.Go(func() {
 				f.Installation, err = target.InspectDatabase(ctx, s.request)
 				if failure := (*client.Failure)(nil); errors.As(err, &failure) && failure.Status == http.StatusNotFound {
-					f.Skipped = "it runs an earlier release of gpcs, which ignores from= and may take an unused database for data"
+					f.Skipped = "it runs an earlier release of gpcs"
+					if !s.request.Existing {
+						f.Skipped += ", which ignores from= and may take an unused database for data"
+					}
 				} else if err != nil {
 					f.Skipped = client.Reason(err)
 				}
@@ -70,17 +76,49 @@ func (s databaseServers) inspect(ctx context.Context, c *model.Cluster, nodes []
 	return findings
 }
 
+func newFinding(env Env, code, text string) report.Report {
+	if env.DryRun() { // a preview omits info reports
+		return report.NewWarning(code, text)
+	}
+	return report.NewInfo(code, text)
+}
+
+// reportFindings describes the servers that were inspected.
+func reportFindings(env Env, findings []database.Finding) {
+	for _, f := range findings {
+		if f.Skipped == "" && f.Problem == "" {
+			env.Report(newFinding(env, "POSTGRESQL_FOUND", f.String()).With(report.Payload{"node": f.Node, "installation": f.Installation}))
+		}
+	}
+}
+
+// reportPlan says what would happen to their data.
+func reportPlan(env Env, plan database.Plan) {
+	if plan.Node != "" {
+		env.Report(newFinding(env, "POSTGRESQL_SOURCE", "The data on "+plan.Node+" becomes the database").With(report.Payload{"node": plan.Node}))
+	}
+	for _, text := range slices.Concat(plan.Warnings, plan.Losses) {
+		env.Advise(report.NewWarning("POSTGRESQL_NOTE", text))
+	}
+}
+
+// send runs an action that changes the server on a node.
+func (s databaseServers) send(ctx context.Context, node string, request api.DatabaseRequest) (postgresql.Installation, error) {
+	target, err := s.target(node)
+	if err != nil {
+		return postgresql.Installation{}, err
+	}
+	return target.PrepareDatabase(ctx, request)
+}
+
 // prepare runs one step of a plan.
 func (s databaseServers) prepare(ctx context.Context, step database.Step) error {
-	return s.env.RunStep(ctx, step.Description(), []string{step.Node}, func() error {
-		s.env.Report(report.NewInfo(codeDatabaseProgress, "Preparing "+step.Node+": "+step.Description()))
-		target, err := s.target(step.Node)
-		if err != nil {
-			return err
-		}
+	description := cmp.Or(step.Description(), "store the new record")
+	return s.env.RunStep(ctx, description, []string{step.Node}, func() error {
+		s.env.Report(report.NewInfo(codeDatabaseProgress, "Preparing "+step.Node+": "+description))
 		request := s.request
 		request.MoveAside, request.System = step.MovesAside, step.System
-		result, err := target.PrepareDatabase(ctx, request)
+		result, err := s.send(ctx, step.Node, request)
 		if err != nil {
 			return Errorf(codeDatabaseFailed, report.Payload{"resource_id": request.Resource, "node": step.Node},
 				"cannot prepare %s: %s", step.Node, client.Reason(err))

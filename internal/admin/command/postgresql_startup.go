@@ -16,8 +16,8 @@ import (
 const databaseStallTimeout = time.Minute
 
 // awaitStartup waits until a new database has a primary with its virtual IP, and standbys that can take over. before is the
-// state before its creation.
-func awaitStartup(ctx context.Context, env Env, n database.New, before *snapshot, timeout time.Duration) error {
+// state before the command, and outcome says what the command has done, such as "was created".
+func awaitStartup(ctx context.Context, env Env, n database.New, before *snapshot, timeout time.Duration, outcome string) error {
 	t, err := beginDatabaseTask(ctx, env, "start", n.ID, timeout)
 	if err != nil {
 		return err
@@ -48,7 +48,7 @@ func awaitStartup(ctx context.Context, env Env, n database.New, before *snapshot
 			states += fmt.Sprintf("\n  %s: %s", node, t.Describe(node))
 		}
 		return Errorf(codeDatabaseFailed, report.Payload{"resource_id": n.ID},
-			"'%s' was created, but is not ready: %v%s\nSee 'pcs postgresql status' and 'pcs why'", n.ID, err, states)
+			"'%s' %s, but is not ready: %v%s\nSee 'pcs postgresql status' and 'pcs why'", n.ID, outcome, err, states)
 	}
 	t.progress("'%s' is ready. The primary is on %s", n.ID, t.Primary())
 	return nil

@@ -67,7 +67,7 @@ func (n New) Plan(c *model.Cluster, findings []Finding, isCIBOnly bool) (p Plan,
 			findings[i] = Finding{Node: f.Node, Skipped: f.Problem}
 		}
 	}
-	if err := checkInstallations(c, findings); err != nil {
+	if err := checkInstallations(c, findings, "Install the same major version, or select the nodes with nodes="); err != nil {
 		return p, err
 	}
 	if p.Source, err = ChooseSource(findings, n.From); err != nil {
@@ -146,16 +146,16 @@ func whyNoStart(c *model.Cluster, name string) string {
 	return ""
 }
 
-// checkInstallations returns an error unless the agent can run all inspected servers as one database.
-func checkInstallations(c *model.Cluster, findings []Finding) error {
+// checkInstallations returns an error unless the agent can run all inspected servers as one database. versionAdvice is the
+// remedy for different versions.
+func checkInstallations(c *model.Cluster, findings []Finding, versionAdvice string) error {
 	inspected := slices.DeleteFunc(slices.Clone(findings), func(f Finding) bool { return f.Skipped != "" })
 	for _, f := range inspected {
 		if f.Problem != "" {
 			return fmt.Errorf("on %s, %s", f.Node, f.Problem)
 		}
 		if first := inspected[0]; f.Version != first.Version {
-			return fmt.Errorf("%s has PostgreSQL %s, but %s has %s. Install the same major version, or select the nodes "+
-				"with nodes=", first.Node, first.Version, f.Node, f.Version)
+			return fmt.Errorf("%s has PostgreSQL %s, but %s has %s. %s", first.Node, first.Version, f.Node, f.Version, versionAdvice)
 		}
 		for _, r := range c.Node(f.Node).Active {
 			if !r.Removed && managesServer(c, r, f) {

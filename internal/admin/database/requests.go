@@ -106,13 +106,14 @@ func (d *Database) CheckRebuild(node string) (needsCleanup bool, err error) {
 		return false, fmt.Errorf("there is no primary to copy from, and %s may have the latest commits. See 'pcs postgresql status'", node)
 	case d.Node(node).Status.State == postgresql.Copying:
 		return false, fmt.Errorf("the instance on %s is already %s", node, d.Describe(node))
-	case !d.Node(node).Started && !d.model.Node(node).Standby && d.hasFailed(node):
+	case !d.Node(node).Started && !d.model.Node(node).Standby && d.HasFailed(node):
 		return true, nil
 	}
 	return false, d.checkRunning(node)
 }
 
-func (d *Database) hasFailed(node string) bool {
+// HasFailed reports whether the instance on a node has a failed operation.
+func (d *Database) HasFailed(node string) bool {
 	return slices.ContainsFunc(d.model.FailedOps, func(f model.FailedOp) bool {
 		return f.Node.Name == node && f.Resource.ConfiguredID() == d.Primitive
 	})

@@ -24,7 +24,10 @@ func (f Finding) String() string {
 		postgresql.Empty: "no database", postgresql.Unused: "unused database", postgresql.OfPrimary: "used database",
 		postgresql.OfStandby: "standby database", postgresql.Incomplete: "incomplete or unreadable data",
 	}[f.Kind] + " in " + f.DataDir, "PostgreSQL " + f.Version}
-	if f.Data().IsUsed() {
+	if f.IsRestored {
+		parts[0] = "restored backup in " + f.DataDir
+	}
+	if f.Data().IsUsed() || f.IsRestored {
 		parts = append(parts, sizeText(f.SizeBytes), "last checkpoint "+f.Checkpoint)
 	}
 	if f.IsRunning {

@@ -78,6 +78,9 @@ func (e Election) Decide() Verdict {
 		}
 	}
 	own := e.report(e.Candidate)
+	if own.Kind == Restored {
+		return refuse("the backup on %s awaits its recovery", e.Candidate)
+	}
 	if !own.IsDatabase() || e.Record.HasPrimary() && own.System != e.Record.System {
 		return refuse("%s has no complete copy of the database", e.Candidate)
 	}
@@ -119,6 +122,9 @@ func (e Election) succeedPrimary(own Data) Verdict {
 	r := e.Record
 	if e.Node(e.Candidate).IsReporting && r.Primary != e.Candidate {
 		return refuse("%s is a reporting standby", e.Candidate)
+	}
+	if e.Node(r.Primary).Status.Data.Kind == Restored { // a standby would undo the recovery
+		return refuse("the last primary %s now holds a restored backup", r.Primary)
 	}
 	// No other node can be promoted without a node that runs alone, so its record cannot be outdated.
 	wasAlone := e.WroteRecord && r.Primary == e.Candidate && len(r.Standbys) == 0 && !r.Asynchronous
@@ -242,8 +248,7 @@ func (e Election) chooseFirstPrimary() Verdict {
 	}
 	latest, err := FirstPrimary(reports, e.From)
 	if err != nil {
-		return refuse("%v. Delete its resources, and repeat 'pcs postgresql create %s' with its original options, "+
-			"adding from=NODE to choose the data", err, e.Primitive)
+		return refuse("%v. To choose the data, %s", err, AdoptionAdvice(e.Primitive, "NODE"))
 	}
 	if e.Candidate != latest {
 		return refuse("%s has the database and becomes the first primary", latest)

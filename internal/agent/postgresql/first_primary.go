@@ -25,6 +25,8 @@ func FirstPrimary(nodes []NodeData, from string) (string, error) {
 	var used, unused []NodeData
 	for _, n := range nodes {
 		switch {
+		case n.Kind == Restored:
+			return "", fmt.Errorf("the data on %s is a restored backup that awaits its recovery", n.Node)
 		case n.Kind == Incomplete:
 			return "", fmt.Errorf("the data on %s is incomplete or unreadable, and may be the latest", n.Node)
 		case n.Kind == Unused:

@@ -46,6 +46,16 @@ type Installation struct {
 	Checkpoint string `json:"checkpoint,omitempty"`
 	// UnloggedBytes is the size of the unlogged tables, which a start as a standby empties.
 	UnloggedBytes int64 `json:"unlogged_bytes,omitempty"`
+	// HighestTimeline is the highest timeline ID in the data directory, or in the node's copy of the record.
+	HighestTimeline uint32 `json:"highest_timeline,omitempty"`
+	// IsRestored is true for a backup whose recovery has not ended. RecoveryTarget is its target as NAME=VALUE, if it has one.
+	IsRestored     bool   `json:"restored,omitempty"`
+	RecoveryTarget string `json:"recovery_target,omitempty"`
+	// IsRecovering is true while the recovery of ActionRecover runs, and Progress then says what it is doing. LastCommit is the time
+	// of the last commit that it has replayed, as PostgreSQL logs it.
+	IsRecovering bool   `json:"recovering,omitempty"`
+	Progress     string `json:"progress,omitempty"`
+	LastCommit   string `json:"last_commit,omitempty"`
 	// Immovable says why the data directory cannot be moved aside. MovedTo is its new name after ActionMoveAside.
 	Immovable string `json:"immovable,omitempty"`
 	MovedTo   string `json:"moved_to,omitempty"`

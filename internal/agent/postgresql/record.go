@@ -22,7 +22,7 @@ type Record struct {
 	ID string
 	// Generation increases with every change.
 	Generation int64
-	// Overrides counts the promotions that an administrator has forced.
+	// Overrides increases with each promotion that an administrator forces, and with each adoption; see Adopt.
 	Overrides int64
 
 	System   string // PostgreSQL's system identifier

@@ -3,6 +3,7 @@ package rest
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"strings"
 
@@ -16,7 +17,7 @@ import (
 	"gpcs/internal/server/core"
 )
 
-// DatabaseRoutes returns the routes that "pcs postgresql create" calls on each node. Both run programs that the request
+// DatabaseRoutes returns the routes that "pcs postgresql create" and "adopt" call on each node. Both run programs that the request
 // selects, so they need the same rights as the creation of any resource.
 func (s *Server) DatabaseRoutes() []core.Route {
 	return []core.Route{
@@ -28,8 +29,8 @@ func (s *Server) DatabaseRoutes() []core.Route {
 }
 
 func (s *Server) inspectDatabase(r *http.Request, user auth.User, request api.DatabaseRequest) (any, error) {
-	if request.MoveAside {
-		return nil, &api.Error{Code: api.CodeInvalid, Message: "move_aside applies only to a preparation"}
+	if request.MoveAside || request.Step != "" {
+		return nil, &api.Error{Code: api.CodeInvalid, Message: "step or move_aside applies only to a preparation"}
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), api.DatabaseInspectTimeout)
 	defer cancel()
@@ -41,7 +42,12 @@ func (s *Server) prepareDatabase(r *http.Request, user auth.User, request api.Da
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), api.DatabasePrepareTimeout)
 	defer cancel()
 	action := postgresql.ActionPrepare
-	if request.MoveAside {
+	switch isStep := request.Step == postgresql.ActionRecover || request.Step == postgresql.ActionAdopt; {
+	case isStep && request.Existing && !request.MoveAside:
+		action = request.Step
+	case request.Step != "":
+		return nil, &api.Error{Code: api.CodeInvalid, Message: "step must be recover or adopt. It needs existing, and excludes move_aside"}
+	case request.MoveAside:
 		action = postgresql.ActionMoveAside
 	}
 	s.Log.Info("PostgreSQL preparation request", "action", action, "resource", request.Resource, "user", user.Name)
@@ -65,7 +71,9 @@ func (s *Server) runDatabaseAction(ctx context.Context, user auth.User, r api.Da
 	}
 	instance := catalog.Instance{ID: r.Resource, Node: s.Cluster.State().Node, Agent: database.AgentName,
 		Params: []value.Attr{{Name: "pgdata", Value: r.PGData}, {Name: "bindir", Value: r.BinDir},
-			{Name: "system_user", Value: r.User}, {Name: postgresql.SystemParameter, Value: r.System}}}
+			{Name: "system_user", Value: r.User}, {Name: postgresql.SystemParameter, Value: r.System},
+			{Name: postgresql.ExistingParameter, Value: fmt.Sprint(r.Existing)}, {Name: postgresql.TimelineParameter, Value: fmt.Sprint(r.Timeline)},
+			{Name: postgresql.GenerationParameter, Value: fmt.Sprint(r.Generation)}}}
 	err = s.databaseSlots.run(ctx, func() error {
 		out, err := catalog.Finder{Root: s.Root}.Output(ctx, instance, action)
 		if err != nil {

@@ -103,6 +103,11 @@ var situations = []struct {
 	{"only the lost primary has all commits", func(c *cluster) {
 		c.Record.Standbys, c.Nodes = nil, []node{offline, waiting(0x2000, noStandby), waiting(0x3000, noStandby)}
 	}},
+	{"the last primary holds a restored backup", func(c *cluster) {
+		const reason = "the last primary n1 now holds a restored backup"
+		c.Nodes = []node{waiting(0, "the backup on n1 awaits its recovery"), waiting(0x2000, reason), waiting(0x2000, reason)}
+		c.Nodes[0].Status.Data = postgresql.Data{Kind: postgresql.Restored}
+	}},
 	{"different databases at the first start", func(c *cluster) {
 		const reason = "n1 and n2 have different databases. Move the data directory of the wrong one aside"
 		c.Record, c.Nodes = postgresql.Record{}, []node{waiting(0x2000, reason), waiting(0x3000, reason)}

@@ -27,6 +27,8 @@ func (r *reader) explainMissingPrimary() {
 	case promoting != nil:
 		db.Summary = "the instance on " + promoting[0] + " is being promoted"
 		return
+	case r.adoptionSteps() != nil && eligible == nil && !r.isDisabled():
+		p.Detail, p.Steps = cmp.Or(r.refusals(), "a node holds another database than the recorded one"), r.adoptionSteps()
 	case r.nodesWhere(func(i Instance) bool { return i.Role != RoleNone }) == nil:
 		db.Summary = "no instance is running"
 		return
@@ -79,6 +81,29 @@ func (r *reader) refusals() string {
 		}
 	}
 	return strings.Join(reasons, "; ")
+}
+
+// adoptionSteps returns the steps for a database with a node whose data was restored, upgraded or promoted outside the
+// cluster, or nil if there is no such node.
+func (r *reader) adoptionSteps() []string {
+	c := r.cluster
+	nodes := r.nodesWhere(func(i Instance) bool {
+		return c.Record.MayBeAdopted(c.Node(i.Node).Status.Data) || slices.ContainsFunc(r.model.FailedOps, func(f model.FailedOp) bool {
+			return f.Node.Name == i.Node && f.Resource.ConfiguredID() == r.db.ID && strings.Contains(f.Entry.ExitReason, postgresql.ForeignData)
+		})
+	})
+	if nodes == nil || !c.Quorate || !c.Fencing || c.IsPrimaryUnaccounted() {
+		return nil
+	}
+	node := nodes[0]
+	if len(nodes) > 1 {
+		node = "NODE"
+	}
+	return []string{
+		fmt.Sprintf("if the data on %s is to replace the database, as after a restore or an upgrade, %s",
+			strings.Join(nodes, " or "), postgresql.AdoptionAdvice(r.db.ID, node)),
+		fmt.Sprintf("to go on with the earlier data, undo any change of pgdata, run 'pcs node standby %s', and start any missing node",
+			strings.Join(nodes, " "))}
 }
 
 // recoverySteps returns the steps that let the instances choose a primary. The override comes last.

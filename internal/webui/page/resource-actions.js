@@ -108,6 +108,7 @@ const rareActions = (definition, r, config) => {
       "Delete its operation history and probe it on all nodes.",
     ],
     ...(definition.kind === "primitive" ? fileActions(id) : []),
+    ...databaseActions(id),
     ...structureActions(definition, config),
     ...(r?.nodes ?? []).slice(0, 2).map(simulationItem),
     [
@@ -116,6 +117,27 @@ const rareActions = (definition, r, config) => {
     ],
   ];
 };
+
+/**
+ * databaseActions returns the actions that only a PostgreSQL database has.
+ * @param {string} id
+ * @returns {MenuItem[]}
+ */
+function databaseActions(id) {
+  const database = live.snapshot.status.postgresql?.find((d) => d.id === id || d.clone === id);
+  if (!database) return [];
+  return [
+    [
+      formButton("Adopt data ...", "postgresql.adopt", {
+        title: `Make one node's data the database ${database.id}`,
+        intro: "Disable the resource first. Commits that the node lacks are given up.",
+        fixed: { resource_id: database.id },
+        fields: ["node", "pgdata", "bindir", "replace_data"],
+      }),
+      "Use the data of one node after a restore or a major upgrade.",
+    ],
+  ];
+}
 
 /**
  * fileActions returns the actions for the files that must be the same on all nodes.

@@ -26,7 +26,7 @@ func (c Call) lastLayout(resource string) (l server.Layout) {
 
 func (c Call) locate(ctx context.Context, owner server.Owner, resource string, p postgresql.Params) (server.Layout, error) {
 	locator := server.Locator{Root: c.Root, Owner: owner, PGData: p.PGData, BinDir: p.BinDir}
-	if !c.isPreparation() || resource != c.primitive() { // a new resource inherits nothing from a deleted one
+	if !c.isPreparation() || c.isForExistingResource() || resource != c.primitive() { // a new resource inherits nothing from a deleted one
 		locator.Last = c.lastLayout(resource)
 	}
 	return locator.Find(ctx)

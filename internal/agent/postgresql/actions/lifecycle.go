@@ -55,8 +55,9 @@ func (i *instance) checkOwnership(v *view, data postgresql.Data) error {
 	if !v.Record.IsForeign(data) || v.me.Request == postgresql.Rebuild {
 		return nil
 	}
-	return fmt.Errorf("%s holds another database (system %s instead of %s). Move it aside, or set pgdata",
-		i.server.DataDir, data.System, v.Record.System)
+	return fmt.Errorf("%s "+postgresql.ForeignData+" (system %s instead of %s). If it is the upgraded or restored one, %s. "+
+		"Otherwise, set pgdata or run 'pcs postgresql rebuild %s %s'", i.server.DataDir, data.System, v.Record.System,
+		postgresql.AdoptionAdvice(i.primitive(), i.node()), i.primitive(), i.node())
 }
 
 // tolerate drops an error in reaching the cluster. The next monitor repeats the work.

@@ -91,6 +91,9 @@ func (i *instance) originIn(dir string) (o origin, err error) {
 
 // identify returns the kind of this node's data. The error says why it is incomplete.
 func (i *instance) identify(ctx context.Context) (postgresql.Data, error) {
+	if i.isRestored() {
+		return i.restoredData()
+	}
 	if err := i.checkFinished(); err != nil {
 		return postgresql.Data{Kind: postgresql.Incomplete}, err
 	}
@@ -110,6 +113,10 @@ func (i *instance) checkFinished() error {
 // describe returns this node's data with its position, and the amount of WAL that the server has yet to replay. The error
 // says why the data is incomplete.
 func (i *instance) describe(ctx context.Context, r postgresql.Record) (d postgresql.Data, lag int64, err error) {
+	if i.isRestored() {
+		d, err = i.restoredData()
+		return d, 0, err
+	}
 	if err := i.checkFinished(); err != nil {
 		return postgresql.Data{Kind: postgresql.Incomplete}, 0, err
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/agent/postgresql/server"
@@ -17,7 +18,8 @@ func (i *instance) service() server.Service {
 }
 
 func (c Call) isPreparation() bool {
-	return c.Action == postgresql.ActionInspect || c.Action == postgresql.ActionPrepare || c.Action == postgresql.ActionMoveAside
+	return slices.Contains([]string{postgresql.ActionInspect, postgresql.ActionPrepare, postgresql.ActionMoveAside,
+		postgresql.ActionRecover, postgresql.ActionAdopt}, c.Action)
 }
 
 // runPreparation runs one of the actions that print a postgresql.Installation.
@@ -30,7 +32,13 @@ func (c Call) runPreparation(ctx context.Context, params postgresql.Params) erro
 	if err == nil {
 		found, err = i.inspect(ctx)
 	}
-	if err == nil && c.Action != postgresql.ActionInspect {
+	switch {
+	case err != nil || c.Action == postgresql.ActionInspect:
+	case c.Action == postgresql.ActionRecover:
+		err = i.recoverData(ctx, &found)
+	case c.Action == postgresql.ActionAdopt:
+		err = i.adoptData(ctx, found)
+	default:
 		found.MovedTo, err = i.prepare(ctx, found)
 	}
 	if err != nil {
@@ -49,6 +57,8 @@ func (i *instance) inspect(ctx context.Context) (found postgresql.Installation, 
 	data, _, _ := i.describe(ctx, postgresql.Record{}) // the kind shows an error
 	if isUnused {
 		data.Kind = postgresql.Unused
+	} else if data.Kind == postgresql.Restored {
+		data.Kind = postgresql.Incomplete
 	}
 	v, err := i.readCluster(ctx)
 	if err == nil {
@@ -64,11 +74,22 @@ func (i *instance) inspect(ctx context.Context) (found postgresql.Installation, 
 	found.SizeBytes, found.UnloggedBytes = s.Sizes()
 	if control, err := s.ReadControl(ctx); err == nil {
 		found.Checkpoint, found.HasMinimalWAL = control["Time of latest checkpoint"], control.HasMinimalWAL()
+		found.HighestTimeline, found.IsRecovering = s.HighestTimeline(control), s.IsInPrivateRecovery()
+		// An interrupted rewind leaves a backup label too.
+		if found.IsRestored = i.isRestored() || s.IsRestored() && i.checkFinished() == nil; found.IsRestored {
+			found.System = control["Database system identifier"]
+		}
+	}
+	if i.isForExistingResource() {
+		found.HighestTimeline = max(found.HighestTimeline, i.recordCopy().record().Timeline.ID)
 	}
 	if err := s.CheckRenamable(); err != nil {
 		found.Immovable = err.Error()
 	}
-	if found.Version, err = s.Version(ctx); err != nil || !data.IsDatabase() {
+	if found.Version, err = s.Version(ctx); err == nil && found.IsRestored && i.isForExistingResource() {
+		found.RecoveryTarget, err = s.RecoveryTarget(ctx)
+	}
+	if err != nil || !data.IsDatabase() || found.IsRecovering {
 		return found, err
 	}
 	if err := s.CheckLayout(ctx); err != nil || !found.IsRunning || s.Ping(ctx) != server.Accepting {
@@ -86,13 +107,19 @@ func (i *instance) prepare(ctx context.Context, found postgresql.Installation) (
 	if movesAside && found.System != i.param(postgresql.SystemParameter) {
 		return "", errors.New("the data directory has been replaced since it was inspected")
 	}
+	var keep server.Keep
+	if i.isForExistingResource() && i.Action != postgresql.ActionRecover {
+		if keep, err = i.acceptAdoption(ctx, found); err != nil {
+			return "", err
+		}
+	}
 	if err := i.service().Disable(ctx); err != nil {
 		return "", err
 	}
 	if err := i.server.StopService(ctx, shutdownTime); err != nil || !movesAside {
 		return "", err
 	}
-	if err := i.server.StashOwnFiles(ctx, server.Keep{}); err != nil {
+	if err := i.server.StashOwnFiles(ctx, keep); err != nil {
 		return "", err
 	}
 	movedTo, _, err = i.moveAside()

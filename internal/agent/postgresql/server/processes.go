@@ -118,6 +118,11 @@ func (s *Server) Start(ctx context.Context, limit time.Duration, settings ...str
 	if err := s.releaseTimelines(); err != nil {
 		return err
 	}
+	return s.startAsItIs(ctx, limit, settings...)
+}
+
+// startAsItIs is like Start, but keeps the placeholders of SkipTimelines.
+func (s *Server) startAsItIs(ctx context.Context, limit time.Duration, settings ...string) error {
 	log, err := s.OpenLog()
 	if err != nil {
 		return err

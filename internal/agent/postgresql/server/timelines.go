@@ -59,7 +59,7 @@ func (s *Server) releaseTimelines() error {
 
 // restoreCommand returns the administrator's restore_command, which the agent's server does not use.
 func (s *Server) restoreCommand(ctx context.Context) (string, error) {
-	return run(s.command(ctx, "postgres", "-C", "restore_command", "-D", s.DataDir, "-c", "config_file="+s.configFile(), "-c", "log_line_prefix="))
+	return s.ownSetting(ctx, "restore_command")
 }
 
 // MayReadArchive reports whether the server archives its WAL, and has a restore_command.

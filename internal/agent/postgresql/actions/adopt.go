@@ -1,0 +1,125 @@
+package actions
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strconv"
+	"time"
+
+	"gpcs/internal/agent/postgresql"
+	"gpcs/internal/agent/postgresql/server"
+)
+
+// This file has the actions that make this node's data the database of a stopped resource.
+
+// recoveryWait is how long one ActionRecover waits for the recovery.
+const recoveryWait = 10 * time.Second
+
+func (c Call) isForExistingResource() bool { return c.param(postgresql.ExistingParameter) == "true" }
+
+// readStoppedCluster returns the cluster, provided that no instance of the resource can be running.
+func (i *instance) readStoppedCluster(ctx context.Context) (*view, error) {
+	v, err := i.readCluster(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return v, v.CheckStopped()
+}
+
+// recoverData runs ActionRecover. If an earlier call has begun the recovery, it only waits for that one.
+func (i *instance) recoverData(ctx context.Context, found *postgresql.Installation) error {
+	used, err := strconv.ParseUint(i.param(postgresql.TimelineParameter), 10, 32)
+	if err != nil {
+		return fmt.Errorf("the parameter %s is invalid: %w", postgresql.TimelineParameter, err)
+	}
+	s := i.service()
+	if !s.IsInPrivateRecovery() {
+		if _, err := i.readStoppedCluster(ctx); err != nil {
+			return err
+		}
+		if _, err := i.prepare(ctx, *found); err != nil {
+			return err
+		}
+		if o, _ := i.origin(); o.IsRewinding && found.IsRestored { // the restore has replaced that data
+			if err := i.storeFile(originFile, origin{}); err != nil {
+				return err
+			}
+		}
+		if err := s.BeginRecovery(ctx, uint32(used)); err != nil {
+			return err
+		}
+	}
+	isDone, err := s.FinishRecovery(ctx, recoveryWait, shutdownTime)
+	if err != nil {
+		return err
+	}
+	if !isDone {
+		found.IsRecovering, found.Progress = true, s.RecoveryProgress()
+		return nil
+	}
+	*found, err = i.inspect(ctx)
+	found.LastCommit = s.LastRecoveredCommit()
+	return err
+}
+
+// adoptData runs ActionAdopt.
+func (i *instance) adoptData(ctx context.Context, found postgresql.Installation) error {
+	v, err := i.readStoppedCluster(ctx)
+	if err != nil {
+		return err
+	}
+	control, err := i.server.ReadControl(ctx)
+	stored, _ := postgresql.ParseRecord(v.stored) // a damaged record is replaced
+	switch {
+	case err != nil:
+		return err
+	case strconv.FormatInt(stored.Generation, 10) != i.param(postgresql.GenerationParameter):
+		return errors.New("the database has run since the command began")
+	case found.System != i.param(postgresql.SystemParameter) || fmt.Sprint(found.Timeline) != i.param(postgresql.TimelineParameter):
+		return errors.New("the data directory has been replaced since its recovery")
+	case found.IsRunning || found.Kind != postgresql.OfPrimary || !control.IsShutDown():
+		return errors.New("the server has not shut down cleanly after its recovery")
+	}
+	next := v.Record.Adopt(i.node(), found.Data(), control.Checkpoint(), time.Now())
+	if next.Generation++; next.ID == "" {
+		next.ID = postgresql.NewRecordID(rand.Text())
+	}
+	if err := i.replaceRecord(ctx, v, next.String()); err != nil {
+		return err
+	}
+	// No other node can be promoted under this record, so this one may start without an absent peer.
+	return errors.Join(i.storeFile(recordFile, i.recordCopy().with(next, true)),
+		i.storeFile(originFile, origin{RecordID: next.ID, Overrides: next.Overrides}))
+}
+
+// acceptAdoption stores the record of another node's adoption, before this node's data is moved aside.
+func (i *instance) acceptAdoption(ctx context.Context, found postgresql.Installation) (server.Keep, error) {
+	v, err := i.readStoppedCluster(ctx)
+	if err != nil {
+		return server.Keep{}, err
+	}
+	if !v.Record.HasPrimary() || v.Record.Primary == i.node() {
+		return server.Keep{}, errors.New("the record names no other node whose data has been adopted")
+	}
+	return server.Keep{Configuration: v.Record.KeepsConfiguration(found.Data()) && found.System != ""},
+		i.storeFile(recordFile, i.recordCopy().with(v.Record, false))
+}
+
+// isRestored reports whether an administrator has restored a backup into the data directory for a recovery. A start as a
+// standby would discard its signal file and its target.
+func (i *instance) isRestored() bool {
+	has := func(name string) bool {
+		_, err := i.host.readFile(filepath.Join(i.server.DataDir, name))
+		return err == nil
+	}
+	return has(server.RecoverySignal) && !i.server.IsStandby() && (i.server.AwaitsFirstStart() || i.recordCopy().Record != "")
+}
+
+// restoredData returns the results of identify for a restored backup.
+func (i *instance) restoredData() (postgresql.Data, error) {
+	return postgresql.Data{Kind: postgresql.Restored}, fmt.Errorf("it is a restored backup that awaits its recovery. "+
+		"To make it the database, %s", postgresql.AdoptionAdvice(i.primitive(), i.node()))
+}
