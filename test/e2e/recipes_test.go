@@ -42,6 +42,7 @@ func TestRecipe_KeepsAcknowledgedWrites(t *testing.T) {
 func TestRecipe_EveryPageIsRun(t *testing.T) {
 	run := []string{readmePage, postgresqlFailuresPage, postgresqlTwoNodesPage}
 	run = append(run, postgresqlBackupsPage)
+	run = append(run, postgresqlRecoveryPage, postgresqlUpgradePage, patroniPage)
 	for file, recipe := range recipes {
 		run = append(append(run, file), recipe.sequels...)
 	}
