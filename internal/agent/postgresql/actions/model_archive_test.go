@@ -22,7 +22,7 @@ type modelArchive struct {
 	isHung bool
 	// wakeups counts the signals to the archiver.
 	wakeups int
-	// backup is what the administrator's script restores, or nil if there is no script. restores counts its runs.
+	// backup is the data that the administrator's script restores, or nil without a script. restores counts its runs.
 	backup   *dataDir
 	restores int
 }

@@ -101,7 +101,7 @@ func (s *Server) adaptBackup(ctx context.Context, primary Peer, up PeerState) er
 	return s.copyHistory(ctx, primary, up.History, s.Log(control).SegmentSize)
 }
 
-// copyHistory replaces the history files with the primary's. The archive also has those of other databases' timelines.
+// copyHistory replaces the history files with the primary's. The script may have restored foreign ones from the archive.
 func (s *Server) copyHistory(ctx context.Context, primary Peer, history wal.History, size wal.SegmentSize) (err error) {
 	for _, name := range listDir(s.inData("pg_wal")) {
 		if id := wal.FileTimeline(name); strings.HasSuffix(name, ".history") || id != 0 && !history.Has(id) {

@@ -31,9 +31,14 @@ import (
 const placeholderHistory = "# ocf:gpcs:postgresql has skipped this timeline, which is not an ancestor of this database.\n"
 
 // SkipTimelines makes the standby's promotion take the ID next, if pg_wal has no higher one. current is its timeline.
+// It also restores the placeholders just before current, which pg_basebackup omits, and a follower may need.
 func (s *Server) SkipTimelines(current, next uint32) error {
-	for id := current + 1; id < next; id++ {
-		if name := s.inData("pg_wal", wal.HistoryFile(id)); !exists(name) {
+	first := current
+	if history, _ := (wal.Log{Dir: os.DirFS(s.inData("pg_wal"))}).History(current); len(history) > 1 { // the server has read that file
+		first = history[len(history)-2].ID
+	}
+	for id := first + 1; id < next; id++ {
+		if name := s.inData("pg_wal", wal.HistoryFile(id)); id != current && !exists(name) {
 			if err := atomicfile.Write(name, []byte(placeholderHistory), s.fileMode()); err != nil {
 				return fmt.Errorf("skip timeline %d: %w", id, err)
 			}

@@ -86,3 +86,11 @@ func TestFindArchivedTimelines_TellsOutageFromMissingFile(t *testing.T) {
 		}
 	})
 }
+
+func TestSkipTimelines_RestoresPlaceholdersAfterCopy(t *testing.T) {
+	s, _ := fileServer(t, map[string]string{"data/pg_wal/00000005.history": "1\t0/10\n3\t0/20\n"})
+	check(t, s.SkipTimelines(5, 7), s.releaseTimelines())
+	if got := fmt.Sprint(listDir(s.inData("pg_wal"))); got != "[00000004.history 00000005.history]" {
+		t.Errorf("pg_wal has %s, want the history files 4 and 5", got)
+	}
+}
