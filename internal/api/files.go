@@ -192,7 +192,7 @@ type FileDifference struct {
 	// Details has a clause for each of the first differences, such as "/etc/nginx/a.conf is missing on node2". Count counts all.
 	Details []string `json:"details,omitempty"`
 	Count   int      `json:"count,omitempty"`
-	// Problems lists the nodes whose present files are not compared. Details uses what was last read there.
+	// Problems lists the nodes whose present files are not compared. Details uses their last good summaries.
 	Problems []FileProblem `json:"problems,omitempty"`
 	// IsLasting is true if no file has changed for a while, so that nobody seems to be about to copy them.
 	IsLasting bool `json:"lasting,omitempty"`

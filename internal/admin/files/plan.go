@@ -65,8 +65,8 @@ func ReplacesDirectory(c api.FileChange) bool {
 	return c.Old != nil && c.New != nil && (c.Old.Kind == api.KindDirectory) != (c.New.Kind == api.KindDirectory)
 }
 
-// Samples returns the changes that a target must check before a transfer: those of the roots, the first for each owner and group, and
-// the first for each directory in which the service's user writes. The others need nothing more from the target.
+// Samples returns the changes that a target must check before a transfer: each change of a root, the first for each owner and group,
+// and the first for each directory in which the service's user writes. The others need nothing more from the target.
 func Samples(roots []string, changes []api.FileChange) (samples []api.FileChange) {
 	type need struct{ owner, group, dir string }
 	seen := map[need]bool{}

@@ -86,7 +86,8 @@ func TestRules_NeedFullPermission(t *testing.T) {
 func TestRules_FromEarlierReleaseApply(t *testing.T) {
 	extended := documentWith(t, nginx, "")
 	AddRules(extended, "r", filepaths.Include, []string{"/srv/www"})
-	request := txn.Request{User: "writer", Ops: []cib.Op{{Kind: cib.Replace, Path: "/cib/configuration/crm_config", XML: string(cib.Line(extended.Find("crm_config")))}}}
+	edit := cib.Op{Kind: cib.Replace, Path: "/cib/configuration/crm_config", XML: string(cib.Line(extended.Find("crm_config")))}
+	request := txn.Request{User: "writer", Ops: []cib.Op{edit}}
 	doc, err := option.Apply(documentWith(t, nginx, ""), request, "")
 	if err != nil {
 		t.Fatal(err)

@@ -227,7 +227,7 @@ func (s *scan) record(result runner.Summary) {
 	s.runningSince, s.isRepeated = time.Time{}, false
 }
 
-// report returns what is known about the files. It returns false before the first result.
+// report returns the summary for the peers. It returns false before the first result.
 func (s *scan) report() (summary api.FileSummary, isKnown bool) {
 	summary, since := s.summary.FileSummary, s.runningSince
 	if s.failures > 0 {

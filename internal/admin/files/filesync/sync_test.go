@@ -120,7 +120,7 @@ func TestPlanSync_FindsObstaclesBeforeTransfer(t *testing.T) {
 func TestPlanSync_FailedReloadNamesOnlyItsOwnVersion(t *testing.T) {
 	for text, want := range map[string][]string{
 		"new": {"'pcs resource files restore app version=run'", "to remove the changes from n1 too, 'pcs resource files sync app from=n2 --force'"},
-		"old": {"not in effect on n1", "!restore"}, // the newest version would be that of an unrelated run
+		"old": {"not in effect on n1", "!restore"}, // the newest version would belong to an unrelated run
 	} {
 		f := newFixture(t, "/srv/app")
 		f.write("n2", "/srv/app/a", "old")

@@ -10,7 +10,7 @@ import (
 // WorkerFlag is the only argument of gpcs as a worker. The worker reads a Job from its standard input, and prints a Result.
 const WorkerFlag = "--files-worker"
 
-// Progress is what a worker writes to its standard error, at most once a second, while it works on a request. See StallTimeout.
+// Progress is the byte that a worker writes to its standard error while it works on a request. See StallTimeout.
 const Progress = "\x00"
 
 // Job is either a request for the only set, or the order to summarize all sets.

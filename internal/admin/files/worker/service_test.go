@@ -30,6 +30,7 @@ esac
 
 func TestReload_TellsWhetherUnitNeedsRestart(t *testing.T) {
 	const unit, dropIn = "/etc/systemd/system/app.service", "DropInPaths=/etc/systemd/system/app.service.d/a.conf\n"
+	const restartDue = "true reloaded, but a restart is due"
 	const outdated, reloadable = "NeedDaemonReload=yes\n", "CanReload=yes\n"
 	for name, c := range map[string]struct {
 		state, next          string
@@ -37,9 +38,9 @@ func TestReload_TellsWhetherUnitNeedsRestart(t *testing.T) {
 		wantCalls, want      string
 	}{
 		"unchanged":                {state: reloadable, wantCalls: "reload", want: "false reloaded"},
-		"edited":                   {state: outdated, next: reloadable, isEdited: true, wantCalls: "daemon-reload reload", want: "true reloaded, but a restart is due"},
-		"edited and loaded":        {state: reloadable, isEdited: true, wantCalls: "reload", want: "true reloaded, but a restart is due"},
-		"drop-in deleted":          {state: outdated + dropIn, next: reloadable, wantCalls: "daemon-reload reload", want: "true reloaded, but a restart is due"},
+		"edited":                   {state: outdated, next: reloadable, isEdited: true, wantCalls: "daemon-reload reload", want: restartDue},
+		"edited and loaded":        {state: reloadable, isEdited: true, wantCalls: "reload", want: restartDue},
+		"drop-in deleted":          {state: outdated + dropIn, next: reloadable, wantCalls: "daemon-reload reload", want: restartDue},
 		"another unit was enabled": {state: outdated + dropIn, next: reloadable + dropIn, wantCalls: "daemon-reload reload", want: "false reloaded"},
 		"cannot reload":            {want: "true not reloaded"},
 		"inactive":                 {state: outdated, next: reloadable, isEdited: true, isInactive: true, wantCalls: "daemon-reload", want: "false "},
