@@ -269,6 +269,10 @@ bench: $(if $(filter-out engine,$(or $(ONLY),all)),setup) build ## Run the clust
 	$(GO) run ./test/bench $(ONLY)
 	$(if $(ONLY),,$(GO) test -run '^$$' -bench . -benchtime 200ms ./internal/...)
 
+bench-files: build ## Measure the copying and watching of a resource's files, next to rsync (root)
+	scripts/setup rsync
+	$(GO) run ./test/bench files files-memory files-watch
+
 # This prints the tables of docs/performance.md. ARGS holds options, and patterns that select cells; see
 # 'go doc ./test/bench/compare'.
 bench-compare: build ## Compare gpcs with Pacemaker, keepalived and the last release, ROUNDS times (root, Debian)

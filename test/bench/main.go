@@ -35,6 +35,12 @@
 //	busy       view changes while 4 processes spin for 30 minutes with a 250 ms token
 //	libraries  CIB write rate and failover time with and without 50 libcorosync clients
 //	           on each node
+//	files      time of "pcs resource files sync" and of rsync for 2,000 and 20,000 files;
+//	           ROUNDS (default 3) applies
+//	files-memory
+//	           peak memory while that command replaces one file of 64 MiB or 1 GiB
+//	files-watch
+//	           CPU use without files and with 20,000 unchanged ones, for WINDOW minutes (default 3) each
 //	engine     scheduler CPU time of gpcs and of Pacemaker's crm_simulate on generated
 //	           clusters; needs no nodes
 //	fencing    50 partitions of two nodes with BMCs: which node survives, and the times for
@@ -103,6 +109,9 @@ var optional = []struct {
 	{"stability", func() error { return stability(10 * time.Minute) }},
 	{"stability-short", func() error { return stability(2 * time.Minute) }},
 	{"libraries", libraries},
+	{"files", withFiles(copyFiles)},
+	{"files-memory", withFiles(copyLargeFile)},
+	{"files-watch", withFiles(watchFiles)},
 	{"busy", func() error { return busy(30 * time.Minute) }},
 	{"ipmi-inside", ipmiInside},
 }
