@@ -37,3 +37,33 @@ func TestPostgreSQLCreate_ReplacesUsedDataOnlyWithConsent(t *testing.T) {
 	}
 	sh(t, c, "node1", "test -s /var/lib/postgresql/15/main.replaced-*/PG_VERSION")
 }
+
+// The replaced database is a mount point, and has its WAL and a tablespace on other mount points.
+func TestPostgreSQLCreate_ReplacesMountPointsAndTablespaces(t *testing.T) {
+	tier.Full(t) // runs alone, because three database servers need all the CPU time
+	if *postgresqlPrefix != "" {
+		t.Skip("NOT RUN: needs Debian's layout")
+	}
+	c := newRecipeRun(t, databasePage(t, postgresqlPage)).Cluster
+	for _, node := range c.Nodes() {
+		sh(t, c, node, "install -d -o postgres -g postgres -m 700 /srv/space && mount --bind /srv/space /srv/space")
+	}
+	sh(t, c, "node1", `set -e
+cd /var/lib/postgresql/15
+pg_ctlcluster --skip-systemctl-redirect 15 main stop
+mv main/pg_wal /srv/wal && ln -s /srv/wal main/pg_wal && mount --bind /srv/wal /srv/wal && mount --bind main main
+pg_ctlcluster --skip-systemctl-redirect 15 main start`)
+	for node, table := range map[string]string{"node1": "replaced", "node2": "chosen"} {
+		sh(t, c, node, `su - postgres -c "psql -c \"create tablespace space location '/srv/space'\" -c 'create table `+table+` tablespace space as select 1'"`)
+	}
+	sh(t, c, "node1", "pcs postgresql create db from=node2 --yes --wait")
+	for _, node := range c.Nodes() {
+		sh(t, c, node, `su - postgres -c "psql -c 'table chosen'"`)
+	}
+	sh(t, c, "node1", `set -e
+cd /var/lib/postgresql/15/main
+test "$(readlink pg_wal)" = /srv/wal
+old=$(echo $PWD/gpcs-replaced/*.replaced-*)
+cp /etc/postgresql/15/main/pg_hba.conf $old && touch $old/postgresql.conf
+echo 'table replaced' | su postgres -c "/usr/lib/postgresql/15/bin/postgres --single -D $old postgres" | grep '= "1"'`)
+}

@@ -11,6 +11,8 @@ const (
 	// LookupTimeout limits a lookup that no client waits for, and FailoverLookupTimeout one that delays a failover.
 	LookupTimeout         = 10 * time.Second
 	FailoverLookupTimeout = 500 * time.Millisecond
+	// firstLookupTimeout applies to an instance that has just started, and has no earlier lookup to rely on.
+	firstLookupTimeout = 2 * time.Second
 	// lookupValidity is how long a lookup can stand in for the one at a promotion.
 	lookupValidity = 3 * LookupInterval
 )
@@ -53,6 +55,8 @@ func (l TimelineLookup) PromotionTimeout(r Record, verdict Verdict, now time.Tim
 	switch {
 	case !r.HasPrimary() || verdict.Outcome == Forced:
 		return LookupTimeout
+	case l.Tried.IsZero():
+		return firstLookupTimeout
 	case l.Took > FailoverLookupTimeout && now.Sub(l.Tried).Abs() < lookupValidity:
 		return 0
 	}
