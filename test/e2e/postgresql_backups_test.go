@@ -134,7 +134,10 @@ func (r backupRun) checkFailingArchive() {
 	_, _, outages := r.measure("failing archive", func(string) {
 		sh(r.t, r.Cluster, primary, "chmod 0 /srv/shared/pgbackrest")
 		r.asPostgres(primary, "psql -c 'select pg_switch_wal()'")
-		r.await(func() error { _, err := r.Sh(primary, "pcs postgresql status | grep 'archive of db is failing'"); return err })
+		r.await(func() error {
+			_, err := r.Sh(primary, "pcs postgresql status | grep 'archive of db is failing'")
+			return err
+		})
 		awaitReport(true)
 		sh(r.t, r.Cluster, primary, "chmod 750 /srv/shared/pgbackrest")
 		awaitReport(false)

@@ -17,11 +17,11 @@ const (
 	lookupValidity = 3 * LookupInterval
 )
 
-// TimelineLookup is what a node has learned from its restore_command.
+// TimelineLookup holds the results of a node's searches with restore_command.
 type TimelineLookup struct {
 	// Highest is the highest ID that has been found in the archive, or 0.
 	Highest uint32
-	// Tried is the end of the last lookup, and Succeeded that of the last one without an error.
+	// Tried is when the last lookup ended. Succeeded is when the last successful one ended.
 	Tried, Succeeded time.Time
 	// Took and Error describe the last lookup. Failures counts the errors since the last success.
 	Took     time.Duration
