@@ -51,7 +51,8 @@ func checkMovedAside(t *testing.T, s *Server, root, walDir string) {
 	t.Helper()
 	moved, err := s.MoveAside(walDir)
 	check(t, err)
-	for name, want := range map[string]string{"global/pg_control": "control", "base/1": "table", "pg_wal/segment": "commits", "pg_tblspc/7/PG_15_1/2": "other table"} {
+	for name, want := range map[string]string{"global/pg_control": "control", "base/1": "table", "pg_wal/segment": "commits",
+		"pg_tblspc/7/PG_15_1/2": "other table"} {
 		if got := activeLines(filepath.Join(moved, name)); got != want {
 			t.Errorf("%s in %q has %q, want %q", name, moved, got, want)
 		}
