@@ -75,9 +75,9 @@ func (b *benchmark) measureDatabases() {
 	var jobs []func()
 	for _, s := range databaseSetups {
 		jobs = append(jobs, func() {
-			for _, fault := range faults {
+			for _, fault := range databaseFaults {
 				// With two nodes, etcd loses its quorum, and a commit has no standby left to wait for.
-				if cell := databaseCell(s, fault); b.nodes > 2 && b.selected(cell) {
+				if cell := databaseCell(s, fault); b.nodes > 2 && s.has(fault) && b.selected(cell) {
 					b.results.fail(cell, b.measureDatabase(s, fault))
 				}
 			}
@@ -96,13 +96,16 @@ func (b *benchmark) withDatabase(s setup, use func(*database) error) error {
 
 func (b *benchmark) measureDatabase(s setup, fault string) error {
 	return b.withDatabase(s, func(d *database) error {
-		primary, err := d.create()
+		primary, err := d.createFor(fault)
 		if err != nil {
 			return fmt.Errorf("create the database: %w", err)
 		}
 		w := d.startWriter()
 		defer w.Stop()
 		for round := range b.rounds {
+			if err := d.hinder(fault, primary); err != nil {
+				return fmt.Errorf("round %d: %w", round+1, err)
+			}
 			d.shiftPhase(round, b.rounds)
 			var outage, rejoin time.Duration
 			if outage, rejoin, primary, err = d.measureRound(w, fault, primary); err != nil {
@@ -212,7 +215,7 @@ func (d *database) inject(fault, primary string) (err error) {
 		_, err = d.Kill(primary)
 	case partition:
 		_, err = d.Cut(primary)
-	case plannedMove:
+	case plannedMove, moveWithReplica, moveWithArchive:
 		err = d.manager.switchOver(d.cluster, primary, nodes[(slices.Index(nodes, primary)+1)%len(nodes)])
 	}
 	return err
@@ -258,7 +261,7 @@ func (d *database) checkTakeover(old string, writes []dbclient.Write) (string, e
 // fault was injected.
 func (d *database) restore(fault, old, primary string, since time.Time) (time.Duration, error) {
 	booted := time.Now()
-	if fault != plannedMove {
+	if fault == powerLoss || fault == partition {
 		if err := d.reboot(old, since); err != nil {
 			return 0, err
 		}
@@ -279,8 +282,9 @@ func (b *benchmark) databaseTable() *table {
 		"Event", "gpcs, built-in IPMI", "gpcs, `fence_ipmilan`", "Pacemaker, `fence_ipmilan`", "Patroni", "Patroni, shortest timeouts",
 		"Pacemaker / gpcs", "Patroni / gpcs", "Patroni, shortest / gpcs",
 	}}
-	names := map[string]string{plannedMove: "Switchover"}
-	for _, fault := range append(slices.Clone(faults), redundancy) {
+	names := map[string]string{plannedMove: "Switchover", moveWithReplica: "Switchover with an external replica",
+		moveWithArchive: "Switchover with a slow archive"}
+	for _, fault := range append(slices.Clone(databaseFaults), redundancy) {
 		t.text(cmp.Or(names[fault], labels[fault]))
 		for _, s := range databaseSetups {
 			t.figure(seconds, databaseCell(s, fault))

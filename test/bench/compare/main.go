@@ -19,7 +19,8 @@
 //	starts/STACK
 //
 // STACK is gpcs, pacemaker, keepalived, patroni, patroni-shortest or release. TOKEN is default or long. FENCING is
-// unfenced, agent or builtin. FAULT is power, partition or move. INTERVAL is 1s or 200ms. KIND is ocf or unit. A unit
+// unfenced, agent or builtin. FAULT is power, partition or move, and for PostgreSQL also replica or archive.
+// INTERVAL is 1s or 200ms. KIND is ocf or unit. A unit
 // needs systemd, so those cells run in the containers of test/lab, with the package in dist/.
 //
 // patroni-shortest is Patroni with the shortest timeouts that it permits. The pattern postgresql/patroni selects it too,

@@ -13,6 +13,8 @@ import (
 type patroni struct {
 	// shortest selects shortestTimeouts instead of Patroni's defaults.
 	shortest bool
+	// hasSlowArchive adds the archive of moveWithArchive.
+	hasSlowArchive bool
 }
 
 // shortestTimeouts are the minimums in Config._validate_and_adjust_timeouts of Patroni's config.py. Patroni raises any
@@ -70,6 +72,9 @@ func (p patroni) create(c *cluster) error {
 func (p patroni) configuration(node, address string, members []string) string {
 	endpoints := strings.Join(members, ":2379,") + ":2379"
 	settings := strings.ReplaceAll(strings.Join(replicationSettings, ", "), "=", ": ")
+	if p.hasSlowArchive {
+		settings += `, archive_mode: "on", archive_command: sleep 10`
+	}
 	var timeouts string
 	if p.shortest {
 		timeouts = shortestTimeouts
