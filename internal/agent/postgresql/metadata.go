@@ -91,7 +91,7 @@ refuse replication without TLS. With verify-full, each certificate must name the
     </parameter>
     <parameter name="sslrootcert" reloadable="1">
       <longdesc lang="en">The file with the certificate authorities for sslmode. The default is .postgresql/root.crt in the home
-directory of system_user.</longdesc>
+directory of system_user. If this parameter is set, the default of sslmode is verify-full.</longdesc>
       <shortdesc lang="en">Certificate authorities for replication</shortdesc>
       <content type="string"/>
     </parameter>

@@ -141,7 +141,7 @@ func TestParseTLS(t *testing.T) {
 		{TLS{"verify-full", "/etc/ca.pem"}, TLS{"verify-full", "/etc/ca.pem"}, true},
 		{TLS{"verify_full host=other", ""}, TLS{"verify-full", ""}, false},
 		{TLS{"verify-ca", "ca.pem"}, TLS{"verify-ca", ""}, false},
-		{TLS{"", "/etc/ca.pem"}, TLS{}, false},
+		{TLS{"", "/etc/ca.pem"}, TLS{"verify-full", "/etc/ca.pem"}, true},
 	} {
 		got, err := parseTLS(func(name string) string {
 			return map[string]string{"sslmode": tt.given.Mode, "sslrootcert": tt.given.RootCert}[name]

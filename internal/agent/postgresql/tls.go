@@ -1,7 +1,6 @@
 package postgresql
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 )
@@ -16,6 +15,8 @@ func parseTLS(get func(name string) string) (TLS, error) {
 	t := TLS{Mode: get("sslmode"), RootCert: get("sslrootcert")}
 	if t.Mode == "prefer" {
 		t.Mode = ""
+	} else if t.Mode == "" && t.RootCert != "" {
+		t.Mode = "verify-full"
 	}
 	switch {
 	case !slices.Contains([]string{"", "require", "verify-ca", "verify-full"}, t.Mode):
@@ -23,8 +24,6 @@ func parseTLS(get func(name string) string) (TLS, error) {
 		return TLS{"verify-full", t.RootCert}, fmt.Errorf("sslmode must be prefer, require, verify-ca or verify-full, not %q", t.Mode)
 	case t.RootCert != "" && !isPlainPath(t.RootCert):
 		return TLS{Mode: t.Mode}, fmt.Errorf("sslrootcert must be an absolute path, not %q", t.RootCert)
-	case t.RootCert != "" && t.Mode == "":
-		return TLS{}, errors.New("sslrootcert needs sslmode=verify-full or sslmode=verify-ca")
 	}
 	return t, nil
 }
