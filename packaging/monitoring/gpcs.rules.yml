@@ -171,7 +171,9 @@ groups:
           description: "Run 'pcs why {{ $labels.resource }}' to see the cause and the next step."
 
       - alert: GpcsPostgreSQLStandbyLagging
-        expr: max by (cluster, resource, node) (gpcs_postgresql_instance_lag_bytes >= ignoring (node) group_left gpcs_postgresql_max_lag_bytes)
+        expr: >-
+          max by (cluster, resource, node) (gpcs_postgresql_instance_lag_bytes >= ignoring (node) group_left gpcs_postgresql_max_lag_bytes)
+          unless on (cluster, resource, node) gpcs_postgresql_instance_reporting == 1
         for: 10m
         labels: {severity: warning}
         annotations:

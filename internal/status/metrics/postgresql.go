@@ -10,6 +10,7 @@ func postgresqlFamilies(databases []replication.Database) []*Family {
 	maxLag := gauge("gpcs_postgresql_max_lag_bytes", "The parameter max_lag of a database")
 	state := gauge("gpcs_postgresql_instance_state", "Whether an instance is in a state")
 	synchronous := gauge("gpcs_postgresql_instance_synchronous", "Whether an instance is in the synchronous set")
+	reporting := gauge("gpcs_postgresql_instance_reporting", "Whether an instance is a reporting standby, which is never promoted")
 	lag := gauge("gpcs_postgresql_instance_lag_bytes", "WAL that a streaming standby has yet to replay, rounded down by up to half; 0 below 1 MB")
 	progress := gauge("gpcs_postgresql_instance_copy_ratio", "Completed part of the copy that an instance is making, from 0 to 1")
 	needsRestart := gauge("gpcs_postgresql_instance_needs_restart", "Whether a changed setting of an instance awaits a restart")
@@ -24,6 +25,7 @@ func postgresqlFamilies(databases []replication.Database) []*Family {
 				state.flag(i.State == s, "resource", d.ID, "node", i.Node, "state", string(s))
 			}
 			synchronous.flag(i.Synchronous, labels...)
+			reporting.flag(i.Reporting, labels...)
 			needsRestart.flag(i.NeedsRestart, labels...)
 			if i.LagBytes != nil {
 				lag.add(float64(*i.LagBytes), labels...)
@@ -33,5 +35,5 @@ func postgresqlFamilies(databases []replication.Database) []*Family {
 			}
 		}
 	}
-	return []*Family{hasPrimary, blocked, canFailOver, maxLag, state, synchronous, lag, progress, needsRestart}
+	return []*Family{hasPrimary, blocked, canFailOver, maxLag, state, synchronous, reporting, lag, progress, needsRestart}
 }

@@ -311,6 +311,8 @@ tests:
       - {series: 'gpcs_postgresql_max_lag_bytes{cluster="c",instance="n1",resource="db"}', values: '16x90'}
       - {series: 'gpcs_postgresql_instance_lag_bytes{cluster="c",instance="n1",node="a",resource="db"}', values: '8x90'}
       - {series: 'gpcs_postgresql_instance_lag_bytes{cluster="c",instance="n1",node="b",resource="db"}', values: '16x90'}
+      - {series: 'gpcs_postgresql_instance_lag_bytes{cluster="c",instance="n1",node="delayed",resource="db"}', values: '64x90'}
+      - {series: 'gpcs_postgresql_instance_reporting{cluster="c",instance="n1",node="delayed",resource="db"}', values: '1x90'}
     alert_rule_test:
       - {alertname: GpcsPostgreSQLStandbyLagging, eval_time: 9m}
       - alertname: GpcsPostgreSQLStandbyLagging
