@@ -174,6 +174,10 @@ nemesis-postgresql: build ## Inject FAULTS into a PostgreSQL cluster and check t
 	scripts/setup pg_ctlcluster
 	$(GO) run ./test/safety/nemesis/postgresql -faults $(FAULTS) $(ARGS)
 
+nemesis-consumers: ## Change the primary ROUNDS times under pgBackRest, pg_receivewal and a subscriber, and restore it (root, Debian)
+	scripts/stack-root '$(STACK_ROOT)'
+	GPCS_STACK_ROOT='$(STACK_ROOT)' $(GO) test ./test/safety/nemesis/consumers -v -timeout 3h -rounds $(or $(ROUNDS),30) -restores 5 $(ARGS)
+
 nemesis-verdict: build ## Inject FAULTS, and compare the verdicts and messages with real clients (root)
 	scripts/setup nginx pg_ctlcluster
 	$(GO) run ./test/safety/nemesis/verdict -faults $(FAULTS) $(ARGS)
