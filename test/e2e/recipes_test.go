@@ -41,7 +41,7 @@ func TestRecipe_KeepsAcknowledgedWrites(t *testing.T) {
 // Each database page is a recipe, the sequel of one, or has its own test.
 func TestRecipe_EveryPageIsRun(t *testing.T) {
 	run := []string{readmePage, postgresqlFailuresPage, postgresqlTwoNodesPage}
-	run = append(run, postgresqlBackupsPage)
+	run = append(run, postgresqlBackupsPage, postgresqlStandbysPage)
 	run = append(run, postgresqlRecoveryPage, postgresqlUpgradePage, patroniPage)
 	for file, recipe := range recipes {
 		run = append(append(run, file), recipe.sequels...)
