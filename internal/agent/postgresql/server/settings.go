@@ -186,6 +186,7 @@ type Live struct {
 // server has ignored, once the error is gone.
 func (s *Server) Reassert(live Live) error {
 	s.endArchiveCommand(archiveCommandTime)
+	s.keepRootCert()
 	if err := s.change(nil); err != nil || live.ConfigError != "" {
 		return err
 	}
@@ -345,11 +346,12 @@ func (s *Server) ApplyParams(p postgresql.Params) error {
 	return errors.Join(s.SavePassword(p.Password), s.writeSettings(values))
 }
 
-// SavePassword stores the password with which this node connects to others.
+// SavePassword stores the password with which this node connects to others, and the certificates by which it verifies them.
 func (s *Server) SavePassword(password string) error {
 	if err := os.MkdirAll(s.Dir, 0o700); err != nil {
 		return err
 	}
+	s.keepRootCert()
 	line := "*:*:*:" + Role + ":" + strings.NewReplacer(`\`, `\\`, ":", `\:`).Replace(password) + "\n"
 	_, err := editFile(s.passwordFile(), func(string) string { return line })
 	return err

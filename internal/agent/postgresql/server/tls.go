@@ -2,6 +2,8 @@ package server
 
 import (
 	"context"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 )
@@ -14,9 +16,24 @@ func (s *Server) tlsOptions() (options string) {
 		options += " sslmode=" + s.TLS.Mode
 	}
 	if s.TLS.RootCert != "" {
-		options += " sslrootcert=" + quote(s.TLS.RootCert)
+		options += " sslrootcert=" + quote(s.rootCertFile())
 	}
 	return options
+}
+
+// rootCertFile returns the file that connections use. One in the data directory would be missing during a copy or rewind.
+func (s *Server) rootCertFile() string {
+	if s.topEntry(s.TLS.RootCert) != "" {
+		return filepath.Join(s.Dir, "root.crt")
+	}
+	return s.TLS.RootCert
+}
+
+// keepRootCert updates rootCertFile. A connection reports a missing file.
+func (s *Server) keepRootCert() {
+	if text, err := os.ReadFile(s.TLS.RootCert); err == nil && s.rootCertFile() != s.TLS.RootCert && !mayBeOpen(s.TLS.RootCert) {
+		_, _ = editFile(s.rootCertFile(), func(string) string { return string(text) })
+	}
 }
 
 // FollowsWithOtherTLS reports whether Follow was called with the same arguments, but with other values of TLS.
