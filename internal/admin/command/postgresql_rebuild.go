@@ -49,7 +49,7 @@ func (r RebuildStandby) Run(ctx context.Context, env Env) error {
 	if err := t.awaitStandby(ctx, r.Node, func() error { return t.JobError(r.Node) }); err != nil {
 		return err
 	}
-	t.progress("The standby on %s is rebuilt. Any old data is next to its data directory, with '.replaced-' in the name. "+
+	t.progress("The standby on %s is rebuilt. Any old data is next to or inside its data directory, with '.replaced-' in the name. "+
 		"Delete it when you no longer need it", r.Node)
 	return nil
 }

@@ -57,7 +57,7 @@ func TestDatabase_PlanAdoption(t *testing.T) {
 	}
 	d := disabledDatabase(t, func(c *replicationtest.Cluster) { c.Nodes[2].Offline = true })
 	for _, tt := range []struct{ n1, n2, want string }{
-		{"restored", "old", `^6 \[n2\] .*recovery_target_name=x.* /d.replaced-TIME.*n3 is offline`},
+		{"restored", "old", `^6 \[n2\] .*recovery_target_name=x.* /d, as ..replaced-TIME.*n3 is offline`},
 		{"restored", "empty", `^2 \[\] `},
 		{"restored", "0.4.0", `^2 \[\] .*n2 was not inspected`},
 		{"upgraded", "package", `^2 \[n2\] .*pg_upgrade.*last primary was n1`},

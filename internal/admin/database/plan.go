@@ -118,7 +118,7 @@ func (p *Plan) assessData(s Step) error {
 	case s.MovesAside && s.Immovable != "":
 		return fmt.Errorf("the data on %s cannot be moved aside, because %s. Move it yourself", s.Node, s.Immovable)
 	case s.MovesAside:
-		p.Losses = append(p.Losses, fmt.Sprintf("The data on %s is replaced by a copy from %s, and kept as %s.replaced-TIME",
+		p.Losses = append(p.Losses, fmt.Sprintf("The data on %s is replaced by a copy from %s, and kept next to or inside %s, as *.replaced-TIME",
 			s.Node, p.Node, s.DataDir))
 	case s.Kind == postgresql.OfPrimary && s.UnloggedBytes > 0:
 		p.Losses = append(p.Losses, fmt.Sprintf("The unlogged tables on %s (%s) are emptied, now and at every failover. "+
