@@ -226,7 +226,7 @@ var _ = declare(recovery, func(r *AdoptData) Descriptor {
 		Usage:   "<resource id> <node> [pgdata=<directory>] [bindir=<directory>] [--yes] [--wait[=n]]",
 		Summary: "Make one node's restored or upgraded data the PostgreSQL database.",
 		Details: "Use it after a restore for a point-in-time recovery, or after pg_upgrade. The resource must be disabled. " +
-			"The command shows what is given up, and asks on a terminal. It recovers a restored backup to its target, moves " +
+			"The command lists the losses, and prompts on a terminal. It recovers a restored backup to its target, moves " +
 			"the data of the other nodes aside, and enables the resource. If the target is not reached, nothing is moved. " +
 			"pgdata and bindir change those parameters of the resource. After an interruption, run the command again.",
 		Examples:   []string{"db node1", "db node1 pgdata=/etc/postgresql/17/main --yes --wait"},

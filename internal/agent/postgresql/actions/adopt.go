@@ -29,6 +29,19 @@ func (i *instance) readStoppedCluster(ctx context.Context) (*view, error) {
 	return v, v.CheckStopped()
 }
 
+// inspectForAdoption completes the description of a server whose resource exists.
+func (i *instance) inspectForAdoption(ctx context.Context, found *postgresql.Installation) (err error) {
+	s := i.service()
+	found.HighestTimeline = max(found.HighestTimeline, i.recordCopy().record().Timeline.ID)
+	if version := s.DataVersion(); version != "" && version != found.Version { // pg_controldata does not always notice that
+		found.Kind, found.IsRestored = postgresql.Incomplete, false
+	}
+	if found.IsRestored {
+		found.RecoveryTarget, err = s.RecoveryTarget(ctx)
+	}
+	return err
+}
+
 // recoverData runs ActionRecover. If an earlier call has begun the recovery, it only waits for that one.
 func (i *instance) recoverData(ctx context.Context, found *postgresql.Installation) error {
 	used, err := strconv.ParseUint(i.param(postgresql.TimelineParameter), 10, 32)

@@ -80,16 +80,13 @@ func (i *instance) inspect(ctx context.Context) (found postgresql.Installation, 
 			found.System = control["Database system identifier"]
 		}
 	}
-	if i.isForExistingResource() {
-		found.HighestTimeline = max(found.HighestTimeline, i.recordCopy().record().Timeline.ID)
-	}
 	if err := s.CheckRenamable(); err != nil {
 		found.Immovable = err.Error()
 	}
-	if found.Version, err = s.Version(ctx); err == nil && found.IsRestored && i.isForExistingResource() {
-		found.RecoveryTarget, err = s.RecoveryTarget(ctx)
+	if found.Version, err = s.Version(ctx); err == nil && i.isForExistingResource() {
+		err = i.inspectForAdoption(ctx, &found)
 	}
-	if err != nil || !data.IsDatabase() || found.IsRecovering {
+	if err != nil || !found.Data().IsDatabase() || found.IsRecovering {
 		return found, err
 	}
 	if err := s.CheckLayout(ctx); err != nil || !found.IsRunning || s.Ping(ctx) != server.Accepting {

@@ -160,6 +160,9 @@ func (s *Server) Version(ctx context.Context) (string, error) {
 	return regexp.MustCompile(`\d+`).FindString(text), err
 }
 
+// DataVersion returns the major version of the data, or "" if there is none.
+func (l Layout) DataVersion() string { return versionIn(l.DataDir) }
+
 func glob(root paths.Root, patterns ...string) (found []string) {
 	for _, pattern := range patterns {
 		matches, _ := filepath.Glob(root.Join(pattern)) // the patterns are valid
