@@ -40,10 +40,12 @@ restore_command = 'pgbackrest --stanza=db archive-get %f "%p"'
 END`
 )
 
-// newDatabaseNodes returns three nodes with fencing and a shared directory. root is as in sandbox.Options.
-func newDatabaseNodes(t *testing.T, root string) *recipeRun {
+// newDatabaseNodes returns three nodes with fencing and a shared directory. root is as in sandbox.Options. If qnetdNode is
+// not "", that node is the witness of a pair.
+func newDatabaseNodes(t *testing.T, root, qnetdNode string) *recipeRun {
 	c := newNodesWith(t, sandbox.Options{Nodes: 3, BMC: true, Root: root, SharedDir: sharedDirectory(t)})
-	form(t, c, failover.Layout{})
+	c.QnetdNode = qnetdNode
+	form(t, c, failover.Layout{HasQuorumDevice: qnetdNode != ""})
 	if err := c.FenceByBMC("", ""); err != nil {
 		t.Fatal(err)
 	}
@@ -161,7 +163,7 @@ func newArchivedDatabase(t *testing.T) *recipeRun {
 			t.Skipf("NOT RUN: %v; 'scripts/setup all' installs PostgreSQL and pgBackRest", err)
 		}
 	}
-	r := newDatabaseNodes(t, "")
+	r := newDatabaseNodes(t, "", "")
 	r.createArchivedDatabase()
 	return r
 }
@@ -184,7 +186,7 @@ func TestPostgreSQLAdopt_RecoversToTheTarget(t *testing.T) {
 	r.awaitStatus("node1", "pcs postgresql adopt db node1")
 	r.expect("node1", "cd /var/lib/postgresql/15/main && ls recovery.signal backup_label && ! ls standby.signal && ! pcs status | grep Promoted:", 0)
 
-	r.runBlocks(blocks[:1])
+	sh(t, r.Cluster, "node1", "pcs resource disable db --wait") // as the status advises
 	r.expect("node2", "pcs plan -- postgresql adopt db node1 --yes", 0, "restored backup", "move /var/lib/postgresql/15/main aside")
 	r.runBlocks(blocks[2:3])
 	r.expectRows("node1", rows)
@@ -218,11 +220,97 @@ func TestPostgreSQLAdopt_OldPrimaryNeverWins(t *testing.T) {
 	// The undo only disables the resource. The old primary then starts first.
 	sh(t, r.Cluster, "node1", `pcs undo --yes $(pcs undo --yes 2>&1 | sed -n "s/.*run 'pcs undo \(.*\)'.*/\1/p") && pcs status wait 60 &&
 pcs resource config db-clone | grep target-role=Stopped`)
-	powerOn(t, r.Cluster, "node3")
-	r.await(func() error { _, err := r.Sh("node3", "pcs status nodes | grep 'Online:.*node3'"); return err })
+	r.bootAndAwait("node3")
 	sh(t, r.Cluster, "node1", "pcs node standby node1 node2 && pcs resource enable db-clone && pcs status wait 60")
 	r.awaitStatus("node1", "node3 lacks the commits of the last primary node2")
 	sh(t, r.Cluster, "node1", "pcs node unstandby node2 --wait && pcs node unstandby node1")
 	r.expectRows("node2", rows)
 	r.expectOldData("node3")
+}
+
+// The command can be repeated after a timeout, after a power loss during the recovery, and after a failure on another node.
+func TestPostgreSQLAdopt_CanBeRepeated(t *testing.T) {
+	r := newArchivedDatabase(t)
+	target, rows := r.markTime(-1)
+	const adopt, hold = "pcs postgresql adopt db node2 --yes", sandbox.SharedMount + "/hold"
+	sh(t, r.Cluster, "node2", "set -e\npcs resource disable db-clone --wait\n"+restoreTo(target)+`
+cat >>/var/lib/postgresql/15/main/postgresql.auto.conf <<'END'
+restore_command = 'case %f in *.history) ;; *) while [ -e `+hold+` ]; do sleep 0.1; done;; esac; pgbackrest --stanza=db archive-get %f "%p"'
+END
+touch `+hold)
+	for range 2 {
+		r.expect("node1", adopt+" --wait=1", 1, "continues without clients")
+	}
+	r.expect("node2", "pg_isready || pg_isready --host=node2", 2)
+
+	sh(t, r.Cluster, "node1", "pcs stonith fence node2 --off && rm "+hold)
+	r.expect("node1", adopt, 1, "node2 is offline")
+	r.bootAndAwait("node2")
+
+	sh(t, r.Cluster, "node3", "cd /etc/postgresql/15/main && echo auto >start.conf && chmod a-w .")
+	r.expect("node1", adopt, 1, "is now the database", "cannot prepare node3", "run the command again")
+	sh(t, r.Cluster, "node3", "chmod u+w /etc/postgresql/15/main")
+	sh(t, r.Cluster, "node1", adopt+" --wait")
+	r.expectRows("node2", rows)
+	r.expectOldData("node3")
+}
+
+// In a pair with a quorum device, the adopted node starts alone. Its peer ran alone before, and returns with a later record
+// and a CIB with a higher version. If it returns while the adopted node is down, it serves its old data until the
+// nodes meet. The adopted data must win in both cases, and also if the CIB gets the peer's record back.
+func TestPostgreSQLAdopt_PeerReturnsWithNewerCIB(t *testing.T) {
+	tier.Full(t) // runs alone, because the database servers need all the CPU time
+	t.Run("joins", func(t *testing.T) { adoptWithoutPeer(t, false) })
+	t.Run("starts alone", func(t *testing.T) { adoptWithoutPeer(t, true) })
+}
+
+func adoptWithoutPeer(t *testing.T, peerStartsAlone bool) {
+	postgresqlPrograms(t)
+	r := newDatabaseNodes(t, "", "node3")
+	sh(t, r.Cluster, "node1", "set -e\ninstall -d -o postgres -g postgres /run/postgresql\npg_ctlcluster --skip-systemctl-redirect 15 main start\n"+
+		postgresqlSchema+"\npcs cluster enable --all\npcs postgresql create db synchronous=if-possible --wait")
+	r.query("node1", "insert into numbers values (1)")
+	sh(t, r.Cluster, "node1", "pcs stonith fence node2 --off")
+	r.query("node1", "insert into numbers values (2)")
+	sh(t, r.Cluster, "node1", "for i in $(seq 30); do pcs resource meta db-clone edit=$i; done")
+	oldRecord := sh(t, r.Cluster, "node1", `cibadmin --query --xpath "//nvpair[@id='gpcs-postgresql-db'][contains(@value, 'primary=')]"`)
+	if _, err := r.Kill("node1"); err != nil {
+		t.Fatal(err)
+	}
+	r.bootAndAwait("node2")
+	r.awaitStatus("node2", "node1 may have accepted commits")
+	sh(t, r.Cluster, "node2", "pcs resource disable db-clone --wait")
+	r.expect("node2", "pcs postgresql adopt db node2 --yes --wait", 0, "node1 is offline", "The primary is on node2")
+	r.query("node2", "insert into numbers values (4)")
+
+	if peerStartsAlone {
+		if _, err := r.Kill("node2"); err != nil {
+			t.Fatal(err)
+		}
+		r.bootAndAwait("node1")
+		r.awaitStatus("node1", "the primary is on node1")
+		r.bootAndAwait("node2")
+	} else {
+		r.bootAndAwait("node1")
+	}
+	r.awaitStatus("node2", "node1: standby, streaming, synchronous")
+	sh(t, r.Cluster, "node2", "pcs resource disable db-clone --wait")
+	must(t, r.Cluster, "node2", "cibadmin", "--modify", "--xml-text", oldRecord)
+	sh(t, r.Cluster, "node2", "cibadmin --query --scope crm_config | grep primary=node1 && pcs resource enable db-clone")
+	r.awaitStatus("node2", "could take over")
+	for _, node := range r.Nodes() {
+		if got := r.query(node, rowsQuery); got != "2|5" {
+			t.Errorf("%s has the rows %s, want those with 1 and 4", node, got)
+		}
+	}
+	r.expectOldData("node1")
+}
+
+// bootAndAwait powers a node on, and waits until it is a member and the cluster is idle.
+func (r *recipeRun) bootAndAwait(node string) {
+	powerOn(r.t, r.Cluster, node)
+	r.await(func() error {
+		_, err := r.Sh(node, "pcs status nodes | grep 'Online:.*"+node+"' && pcs status wait 60")
+		return err
+	})
 }

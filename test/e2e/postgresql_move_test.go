@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/sandbox"
 	"gpcs/test/checks/docs"
 	"gpcs/test/internal/dbclient"
+	"gpcs/test/internal/failover"
 	"gpcs/test/testutil/tier"
 )
 
@@ -29,7 +30,7 @@ func newDebian13Nodes(t *testing.T, files ...string) *recipeRun {
 		}
 	}
 	postgresqlPrograms(t) // the client reads with the host's psql
-	r := newDatabaseNodes(t, root)
+	r := newDatabaseNodes(t, root, "")
 	for _, node := range r.Nodes() {
 		sh(t, r.Cluster, node, "pg_dropcluster 17 main && install -d -o postgres -g postgres /run/postgresql")
 	}
@@ -96,6 +97,34 @@ func TestPostgreSQLUpgrade_KeepsAcknowledgedWrites(t *testing.T) {
 			t.Errorf("after the way back, the version, the count and the last row on %s are %s, want 15|t|t", node, got)
 		}
 	}
+}
+
+// In RHEL's layout, the configuration is in the data directory, and an upgrade keeps the path. The standbys then hold data that
+// the new programs cannot read.
+func TestPostgreSQLUpgrade_InTheSameDirectory(t *testing.T) {
+	r := newDebian13Nodes(t, "/opt/postgresql-15")
+	const initialize = `su - postgres -c '/usr/lib/postgresql/%d/bin/initdb --no-sync --auth=peer --auth-host=scram-sha-256 /var/lib/pgsql/data'
+echo 'host all all samenet scram-sha-256' >>/var/lib/pgsql/data/pg_hba.conf
+`
+	for _, node := range r.Nodes() {
+		sh(t, r.Cluster, node, installPostgreSQL15+"\npg_dropcluster 15 main\ninstall -d -o postgres -g postgres /var/lib/pgsql /var/lib/pgsql/data")
+	}
+	sh(t, r.Cluster, "node1", "set -e\n"+fmt.Sprintf(initialize, 15)+
+		"su - postgres -c '/usr/lib/postgresql/15/bin/pg_ctl start --log=/dev/null --pgdata=/var/lib/pgsql/data'\n"+postgresqlSchema+
+		"\npcs postgresql create db bindir=/usr/lib/postgresql/15/bin ip="+failover.VIP+" --wait")
+	r.startClients()
+	r.measure("upgrade", func(string) {
+		sh(t, r.Cluster, "node1", `set -e
+pcs resource disable db-clone --wait
+cd /var/lib/pgsql
+rm data/standby.signal
+mv data data-old
+`+fmt.Sprintf(initialize, 17)+
+			`su - postgres -c '/usr/lib/postgresql/17/bin/pg_upgrade -b /usr/lib/postgresql/15/bin -d /var/lib/pgsql/data-old -D /var/lib/pgsql/data'`)
+		r.expect("node1", "pcs postgresql adopt db node1 --yes", 1, "set bindir", "Nothing was changed")
+		sh(t, r.Cluster, "node1", "pcs postgresql adopt db node1 bindir=/usr/lib/postgresql/17/bin --yes --wait")
+	})
+	r.expect("node2", "cd /var/lib/pgsql && cat data.replaced-*/PG_VERSION data/PG_VERSION", 0, "15 17")
 }
 
 // startPatroni takes the node's name and address, and the members and endpoints of etcd.

@@ -47,6 +47,21 @@ func upgradePostgreSQL(t *testing.T, old string) {
 	r.observe("power loss", r.powerCycle)
 }
 
+// adoptNextToRelease adopts a standby's data while the last primary, which has a later row, still runs the earlier release.
+func adoptNextToRelease(t *testing.T, old string) {
+	r := newReleasedPostgreSQL(t, old)
+	upgradeNode(t, r.Cluster, "node2")
+	_, rows := r.markTime(-1)
+	r.query("node1", "delete from numbers where n = -1")
+	sh(t, r.Cluster, "node2", "pcs node standby node2 --wait")
+	r.query("node1", "insert into numbers values (-2)")
+	sh(t, r.Cluster, "node2", "pcs resource disable db-clone --wait && pcs node unstandby node2 --wait")
+	r.expect("node2", "pcs postgresql adopt db node3 --yes", 1, "earlier release", "Nothing was changed")
+	r.expect("node2", "pcs postgresql adopt db node2 --yes --wait", 0, "node1 was not inspected")
+	r.expectRows("node2", rows)
+	r.expectOldData("node1")
+}
+
 // newReleasedPostgreSQL creates a database as the manual of release 0.4.0 says, and starts a client.
 func newReleasedPostgreSQL(t *testing.T, programs string) *recipeRun {
 	recipe := recipes[postgresqlPage]

@@ -47,6 +47,7 @@ func TestUpgradeFromReleases(t *testing.T) {
 				t.Run("rolling with watchdogs", func(t *testing.T) { upgradeWithWatchdogs(t, old) })
 				t.Run("rolling without node names", func(t *testing.T) { upgradeWithoutNames(t, old) })
 				t.Run("rolling with PostgreSQL", func(t *testing.T) { upgradePostgreSQL(t, old) })
+				t.Run("adoption next to the release", func(t *testing.T) { adoptNextToRelease(t, old) })
 				t.Run("rolling with 16 nodes", func(t *testing.T) { upgradeLargeCluster(t, old) })
 			}
 		})

@@ -175,6 +175,8 @@ func TestCreate_PostgreSQL(t *testing.T) {
 	if labels := evaluate[string](s, buttons); !strings.Contains(labels, ",Rolling restart,") || strings.Contains(labels, ",Restart,") {
 		t.Errorf("the buttons of a running database are %s, want only a rolling restart", labels)
 	}
+	s.runSteps("^More|^Adopt data|node=node1|plan")
+	s.awaitText("cannot adopt the data on node1 for 'pg': it is unmanaged or in maintenance mode")
 }
 
 func TestResource_Switchover(t *testing.T) {
