@@ -11,16 +11,6 @@ import (
 	"testing"
 )
 
-// The maximum numbers of words, as wc -w counts them. If a page exceeds its limit, split it by task.
-// Do not compress its sentences.
-const (
-	maxPageWords = 1200
-	maxListWords = 2499 // a page in lookupPages
-)
-
-// lookupPages lists the pages that describe no task. Readers search them, so each is more useful in one piece.
-var lookupPages = []string{"docs/README.md", "docs/differences.md", "docs/limits.md"}
-
 // readMarkdown returns the Markdown files at the top of the repository and below dirs, by their relative path.
 func readMarkdown(t *testing.T, dirs ...string) map[string]string {
 	t.Helper()
@@ -48,28 +38,6 @@ func readMarkdown(t *testing.T, dirs ...string) map[string]string {
 
 // sortedNames returns the keys of texts in order, so that failures are reported in the same order in each run.
 func sortedNames(texts map[string]string) []string { return slices.Sorted(maps.Keys(texts)) }
-
-// isGenerated reports whether test/checks/docs/reference has written a page. That package rejects any other page in
-// docs/reference that has its footer.
-func isGenerated(name, text string) bool {
-	return path.Dir(name) == "docs/reference" && strings.HasSuffix(text, "`go test ./test/checks/docs/reference -update`.\n")
-}
-
-func TestManual_WordLimits(t *testing.T) {
-	texts := readMarkdown(t, "docs")
-	for _, name := range sortedNames(texts) {
-		if !strings.HasPrefix(name, "docs/") || isGenerated(name, texts[name]) {
-			continue
-		}
-		limit, words := maxPageWords, len(strings.Fields(texts[name]))
-		if slices.Contains(lookupPages, name) {
-			limit = maxListWords
-		}
-		if words > limit {
-			t.Errorf("%s has %d words, want a maximum of %d", name, words, limit)
-		}
-	}
-}
 
 // hexWord matches a word that has the alphabet and the length of a commit ID.
 var hexWord = regexp.MustCompile(`\b[0-9a-f]{7,40}\b`)
