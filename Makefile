@@ -277,7 +277,7 @@ bench-files: build ## Measure the copying and watching of a resource's files, ne
 	scripts/setup rsync
 	$(GO) run ./test/bench files files-memory files-watch
 
-# This prints the tables of docs/performance.md. ARGS holds options, and patterns that select cells; see
+# This prints the tables of docs/reference/performance.md. ARGS holds options, and patterns that select cells; see
 # 'go doc ./test/bench/compare'.
 bench-compare: build ## Compare gpcs with Pacemaker, keepalived and the last release, ROUNDS times (root, Debian)
 	@scripts/stack-root '$(STACK_ROOT)'

@@ -45,7 +45,7 @@ func TestStage_ManualHasNoDeadLinks(t *testing.T) {
 				}
 			}
 			// Removing all links would also leave no dead one.
-			for _, name := range []string{"docs/install.md", "docs/reference/files.md", "docs/diagrams/components.svg"} {
+			for _, name := range []string{"docs/start/install.md", "docs/reference/files.md", "docs/diagrams/components.svg"} {
 				if !targets[name] {
 					t.Errorf("no installed page links to %s", name)
 				}

@@ -67,7 +67,7 @@ func TestRollingUpgrade(t *testing.T) {
 	l.await(1, "no warnings", func(s State) bool { return len(s.Warnings) == 0 })
 }
 
-// Every field of cib.lineage in format 1 (see docs/upgrade.md) survives decoding and encoding.
+// Every field of cib.lineage in format 1 (see docs/operate/upgrade.md) survives decoding and encoding.
 func TestReleasedLineage(t *testing.T) {
 	const text = `{"ballot":{"counter":303,"node":1},"agreed":{"AdminEpoch":0,"Epoch":38,"NumUpdates":22},` +
 		`"recent":[{"id":"459c","version":{"AdminEpoch":0,"Epoch":1,"NumUpdates":0}}],"unshared":[{"diff":"a diff","ids":["459c"]}]}`

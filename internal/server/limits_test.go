@@ -67,9 +67,9 @@ func TestRoutes_RejectInvalidUTF8(t *testing.T) {
 	}
 }
 
-// TestLimits_MatchDocumentation checks that docs/limits.md states the limits that the code uses.
+// TestLimits_MatchDocumentation checks that docs/reference/limits.md states the limits that the code uses.
 func TestLimits_MatchDocumentation(t *testing.T) {
-	page, err := os.ReadFile("../../docs/limits.md")
+	page, err := os.ReadFile("../../docs/reference/limits.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,7 +82,7 @@ func TestLimits_MatchDocumentation(t *testing.T) {
 		"| 8 per login session or token user, 32 in total":              rest.MaxStreamsPerSession == 8 && rest.MaxStreams == 32,
 	} {
 		if !figure || !strings.Contains(string(page), what) {
-			t.Errorf("docs/limits.md and the code differ: %s", what)
+			t.Errorf("docs/reference/limits.md and the code differ: %s", what)
 		}
 	}
 }

@@ -86,7 +86,7 @@ func TestAnsible_ModulesAreIdempotent(t *testing.T) {
 // The playbook in the manual creates a cluster, and changes nothing when it is run again.
 func TestAnsible_DocumentedPlaybook(t *testing.T) {
 	slowTier(t)
-	page, err := os.ReadFile("../../docs/automation.md")
+	page, err := os.ReadFile("../../docs/operate/automation.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,7 @@ import (
 	"gpcs/test/testutil/tier"
 )
 
-const postgresqlBackupsPage = "docs/postgresql-backups.md"
+const postgresqlBackupsPage = "docs/services/postgresql/backups.md"
 
 // sharedDirectory returns a directory for sandbox.Options.SharedDir that every user of a node can enter.
 func sharedDirectory(t *testing.T) string {

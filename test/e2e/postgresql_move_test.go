@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	postgresqlUpgradePage = "docs/postgresql-upgrade.md"
-	patroniPage           = "docs/postgresql-from-patroni.md"
+	postgresqlUpgradePage = "docs/services/postgresql/upgrade.md"
+	patroniPage           = "docs/migrate/postgresql-from-patroni.md"
 )
 
 // newDebian13Nodes returns nodes that run the root of the real stack, which has PostgreSQL 17 and the given files.

@@ -32,7 +32,7 @@ type trio struct {
 	forgets        bool    // qnetd forgets the vote holder when it restarts
 	overlapAllowed bool    // both nodes may briefly be quorate, because corosync-qnetd reassigns the vote too early
 	// noticeTime is how long a node may go on reporting quorum after a partition, even if its peer has the vote. A gpcs
-	// node can be excluded before its token timeout has passed; see docs/guarantees.md.
+	// node can be excluded before its token timeout has passed; see docs/concepts/guarantees.md.
 	noticeTime time.Duration
 	// alone is the number of the node that was last quorate on its own. It is 0 if both nodes were quorate together, or
 	// the constant unknown if the test cannot tell.

@@ -18,8 +18,8 @@ var postgresqlPrefix = flag.String("postgresql-prefix", "",
 	"directory with bin/postgres of another release, which the PostgreSQL pages then use in RHEL's layout")
 
 const (
-	postgresqlFailuresPage = "docs/postgresql-failures.md"
-	postgresqlTwoNodesPage = "docs/postgresql-two-nodes.md"
+	postgresqlFailuresPage = "docs/services/postgresql/failures.md"
+	postgresqlTwoNodesPage = "docs/services/postgresql/two-nodes.md"
 
 	// postgresqlVIP is the database's address in the manual. The clients of the tests use failover.VIP instead.
 	postgresqlVIP = "192.168.1.101"

@@ -42,7 +42,7 @@ type recipe struct {
 }
 
 const (
-	postgresqlPage = "docs/postgresql.md"
+	postgresqlPage = "docs/services/postgresql/README.md"
 	// pafPage is the recipe of earlier releases.
 	pafPage = "test/e2e/testdata/postgresql-paf.md"
 
@@ -63,7 +63,7 @@ var recipes = map[string]recipe{
 		files:        []string{"/etc/postgresql/15/main"},
 		prepare:      preparePostgreSQL,
 		ready:        `test "$(crm_attribute --promotion=db --query --quiet)" -ge 900`,
-		sequels:      []string{"docs/postgresql-operations.md"},
+		sequels:      []string{"docs/services/postgresql/operations.md"},
 		stallReplica: stallFirstStandby,
 		client: databaseServer{agent: "postgresql", promoted: 1,
 			connect: dbclient.PostgreSQL(failover.VIP),
@@ -78,7 +78,7 @@ var recipes = map[string]recipe{
 		// PAF sets a permanent score, and the agent that replaces it sets a transient one.
 		ready: `test "$(crm_attribute --promotion=db --lifetime=forever --query --quiet)" -gt 1 ||
 test "$(crm_attribute --promotion=db --lifetime=reboot --query --quiet)" -ge 900`,
-		sequels:      []string{"docs/postgresql-from-paf.md"},
+		sequels:      []string{"docs/migrate/postgresql-from-paf.md"},
 		sequelAgent:  "postgresql",
 		stallReplica: stallFirstStandby,
 		// This simulates the virtual IP moving away during a standby's handshake. The packet of 53 bytes is the server's
@@ -97,14 +97,14 @@ END`,
 			read:    func(host string) []string { return postgresqlClient(host, "select n from numbers") },
 		},
 	},
-	"docs/galera.md": {
+	"docs/services/galera.md": {
 		files: append([]string{"/usr/lib/ocf/resource.d/heartbeat/galera"}, galeraServer.files...),
 		schema: `mariadb -e "create user app identified by 'app'; grant all on app.* to app;
 create database app; create table app.numbers (n bigint primary key)"`,
 		ready:  "curl --fail --silent http://127.0.0.1:8008/db/promoted",
 		client: galeraServer,
 	},
-	"docs/redis.md": {
+	"docs/services/redis.md": {
 		files: append([]string{"/usr/lib/ocf/resource.d/heartbeat/redis"}, redisServer.files...),
 		ready: "REDISCLI_AUTH=PASSWORD redis-cli role | grep -qxE 'master|connected'",
 		client: databaseServer{agent: "redis", promoted: 1,

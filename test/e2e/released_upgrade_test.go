@@ -66,7 +66,7 @@ func upgradeAllAtOnce(t *testing.T, old, format string) {
 	check()
 	undisturbed := watchDisturbances(t, c)
 	sh(t, c, "node1", "pcs property set maintenance-mode=true && pcs status wait 60")
-	if format == format1 { // that release removes the virtual IP if the other nodes stop first; see docs/upgrade.md
+	if format == format1 { // that release removes the virtual IP if the other nodes stop first; see docs/operate/upgrade.md
 		must(t, c, "node1", "pcs", "cluster", "stop", activeNode(t, c))
 	}
 	must(t, c, "node1", "pcs", "cluster", "stop", "--all")

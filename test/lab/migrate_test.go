@@ -216,8 +216,8 @@ func (l *testLab) wantUpgradeRefused(upgrade string) {
 
 // The documents whose commands the migration tests run.
 const (
-	migrationPage     = "docs/migrate.md"
-	migrationBackPage = "docs/migrate-back.md"
+	migrationPage     = "docs/migrate/from-pacemaker.md"
+	migrationBackPage = "docs/migrate/back-to-pacemaker.md"
 )
 
 // prepareMigration runs the documented preparation of a page, and returns the five blocks of the migration itself.

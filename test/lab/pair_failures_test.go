@@ -53,18 +53,18 @@ func (p *pair) replaceStandby() {
 	p.keepServing(site|primary, func() {
 		p.powerOff(node)
 		p.awaitSurvivor(node)
-		p.run(survivor, "pcs cluster node remove "+node+" --skip-offline --force") // from the text of nodes.md
+		p.run(survivor, "pcs cluster node remove "+node+" --skip-offline --force") // from the text of operate/nodes.md
 
 		p.lab("wipe", node)
 		p.powerOn(node)
 		p.installHosts(node)
 		p.disableNginxUnit(node)
-		// From the text of "Add a standby" in postgresql-operations.md.
+		// From the text of "Add a standby" in services/postgresql/operations.md.
 		files := p.on(survivor, "tar -czP /etc/postgresql/*/main/{postgresql,pg_hba}.conf | base64 -w0")
 		p.on(node, "base64 -d <<<"+files+" | tar -xzP")
 	})
 	p.keepServing(primary, func() {
-		p.follow(survivor, "nodes.md", "pcs cluster node add", "node3", node)
+		p.follow(survivor, "operate/nodes.md", "pcs cluster node add", "node3", node)
 		p.followAdvice(survivor)
 		p.awaitHealthy()
 	})

@@ -81,7 +81,7 @@ func (p *pair) followTutorial() {
 	for _, n := range pairNodes {
 		p.disableNginxUnit(n)
 	}
-	for _, b := range p.blocksOf("first-cluster.md") {
+	for _, b := range p.blocksOf("start/first-cluster.md") {
 		for _, action := range b.Before {
 			switch verb, argument, _ := strings.Cut(action, " "); verb {
 			case "kill":
@@ -105,7 +105,7 @@ func (p *pair) followTutorial() {
 
 func (p *pair) followProtect() {
 	p.keepServing(site, func() {
-		out := p.follow("node1", "protect.md", "pcs cluster protect --witness")
+		out := p.follow("node1", "fencing/protect.md", "pcs cluster protect --witness")
 		p.advisedDrill = p.submatch(`run: (pcs cluster drill.*)`, out)
 	})
 }
@@ -125,12 +125,12 @@ END`)
 		p.allowSQLClients(n)
 	}
 	p.keepServing(site, func() {
-		p.follow("node1", "postgresql.md", "pcs postgresql create")
+		p.follow("node1", "services/postgresql/README.md", "pcs postgresql create")
 	})
 	// The doctor would otherwise advise against synchronous=always after each step.
 	p.run("node1", "pcs doctor --accept recovery-limited:db --reason 'each commit must be on two disks'")
 }
 
 func (p *pair) allowSQLClients(node string) {
-	p.follow(node, "postgresql.md", "pg_hba.conf", "/15/", "/"+p.on(node, "ls /etc/postgresql")+"/")
+	p.follow(node, "services/postgresql/README.md", "pg_hba.conf", "/15/", "/"+p.on(node, "ls /etc/postgresql")+"/")
 }

@@ -35,18 +35,20 @@ func (p *pair) enableNginxUnit() {
 }
 
 // protectFast shortens the timeouts for all later steps.
-func (p *pair) protectFast() { p.follow("node1", "protect-fast.md", "pcs cluster protect --fast") }
+func (p *pair) protectFast() {
+	p.follow("node1", "fencing/protect-fast.md", "pcs cluster protect --fast")
+}
 
 func (p *pair) upgradeGpcs() {
 	const daemon = "systemctl show -P MainPID gpcsd"
-	p.follow("node1", "upgrade.md", "pcs config backup")
+	p.follow("node1", "operate/upgrade.md", "pcs config backup")
 	for _, n := range p.names {
 		before := p.on(n, daemon)
-		p.follow(n, "upgrade.md", "apt-get install", "apt-get install", "apt-get install --reinstall")
+		p.follow(n, "operate/upgrade.md", "apt-get install", "apt-get install", "apt-get install --reinstall")
 		if p.on(n, daemon) == before {
 			p.t.Errorf("the upgrade has not restarted gpcsd on %s", n)
 		}
-		p.follow("node1", "upgrade.md", "pcs version")
+		p.follow("node1", "operate/upgrade.md", "pcs version")
 	}
 }
 
@@ -56,7 +58,7 @@ func (p *pair) upgradeServicesInStandby() {
 		if n == last {
 			p.run(n, "pcs resource switchover db-clone")
 		}
-		p.follow(n, "postgresql-operations.md", "# Upgrade the packages",
+		p.follow(n, "services/postgresql/operations.md", "# Upgrade the packages",
 			"# Upgrade the packages", upgradeServices+" #", "node2", n)
 		p.awaitHealthy()
 	}
@@ -88,18 +90,18 @@ pcs -f /root/new.xml resource create worker systemd:worker --group jobs
 pcs cluster cib-push /root/new.xml diff-against=/root/old.xml --wait=60`)
 	node := p.submatch(`running on: (node\d)`, p.on("node1", "crm_resource --locate -r worker"))
 
-	p.follow("node1", "undo.md", "pcs undo")
+	p.follow("node1", "operate/undo.md", "pcs undo")
 	p.on(node, "pcs status wait 60 && ! pcs resource config jobs && ! findmnt /srv/spool")
 	p.wantOutput(node, "cat /run/worker-stopped", "spool at stop: tmpfs")
 }
 
 // maintainCluster reloads the services by hand and restarts cluster services, in maintenance mode.
 func (p *pair) maintainCluster() {
-	p.follow("node1", "maintenance.md", "maintenance-mode=true")
+	p.follow("node1", "operate/maintenance.md", "maintenance-mode=true")
 	p.run(p.holder(siteIP), "pcs status wait 60 && nginx -s reload")
 	p.run(p.holder(databaseIP), `su - postgres -c "psql -c 'SELECT pg_reload_conf()'"`)
 	p.run("node1", "pcs cluster stop --all && pcs cluster start --all --wait=100 && pcs status wait 60")
-	p.follow("node1", "maintenance.md", "maintenance-mode=false")
+	p.follow("node1", "operate/maintenance.md", "maintenance-mode=false")
 }
 
 // restartStandbyByHand starts the only synchronous standby through its unit. The agent must later stop that unit, or the
@@ -107,10 +109,10 @@ func (p *pair) maintainCluster() {
 func (p *pair) restartStandbyByHand() {
 	const unit = " postgresql@$(ls /etc/postgresql)-main"
 	standby := p.other(p.holder(databaseIP))
-	p.follow("node1", "maintenance.md", "maintenance-mode=true")
+	p.follow("node1", "operate/maintenance.md", "maintenance-mode=true")
 	p.run(standby, "pcs status wait 60 && pg_ctlcluster $(ls /etc/postgresql) main stop && systemctl start"+unit)
 	p.awaitServices(commits)
-	p.follow("node1", "maintenance.md", "maintenance-mode=false")
+	p.follow("node1", "operate/maintenance.md", "maintenance-mode=false")
 	p.awaitOutput(standby, `su - postgres -c "psql -Atc 'SHOW config_file'"`, "includes.conf")
 	p.wantOutput(standby, "systemctl is-active"+unit, "inactive")
 }
@@ -134,7 +136,7 @@ func (p *pair) stopInMaintenance() {
 }
 
 func (p *pair) rebootRolling() {
-	p.follow("node1", "rolling-reboot.md", "pcs plan")
+	p.follow("node1", "operate/rolling-reboot.md", "pcs plan")
 	p.run("node1", "systemd-run pcs cluster reboot --rolling --yes")
 	first := p.completeReboot(pairNodes...)
 	p.completeReboot(p.other(first))

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	installPage = "docs/install.md"
+	installPage = "docs/start/install.md"
 
 	// repositoryDir is the directory of the repositories on a node.
 	repositoryDir = "/srv/gpcs"

@@ -266,7 +266,7 @@ func (p *releasedPair) upgradeInRounds(rounds ...[]string) {
 // upgradeMembersTogether upgrades both members at once, as a configuration management tool can. Each package waits for the
 // other one before it restarts gpcsd, so that no daemon keeps the status. All hosts share the directory of the watchdogs.
 func (p *releasedPair) upgradeMembersTogether() {
-	p.wantNoAction("cleanup that docs/upgrade.md requires", func() { p.run("node1", "pcs resource cleanup revived") })
+	p.wantNoAction("cleanup that docs/operate/upgrade.md requires", func() { p.run("node1", "pcs resource cleanup revived") })
 	p.onEach(pairNodes, `install /dev/stdin /usr/sbin/policy-rc.d <<'END'
 #!/bin/sh
 [ "$1 $2" = "gpcsd.service restart" ] || exit 0
@@ -277,7 +277,7 @@ END`)
 	p.on("node1", "ls /mnt/watchdogs/node1.ready /mnt/watchdogs/node2.ready")
 }
 
-// upgradeStoppedCluster follows "Upgrade all nodes at once" in docs/upgrade.md.
+// upgradeStoppedCluster follows "Upgrade all nodes at once" in docs/operate/upgrade.md.
 func (p *releasedPair) upgradeStoppedCluster() {
 	p.wantNoAction("upgrade of the stopped cluster", func() {
 		p.run("node1", "pcs resource disable failed1 failed2 failed4")
@@ -289,7 +289,7 @@ func (p *releasedPair) upgradeStoppedCluster() {
 	p.upgradeRemoteNode()
 }
 
-// upgradeRemoteNode follows "Upgrade a remote node" in docs/upgrade.md.
+// upgradeRemoteNode follows "Upgrade a remote node" in docs/operate/upgrade.md.
 func (p *releasedPair) upgradeRemoteNode() {
 	p.wantNoAction("upgrade of the remote node", func() {
 		p.install(remoteHost)

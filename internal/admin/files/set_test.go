@@ -82,7 +82,7 @@ func TestRules_NeedFullPermission(t *testing.T) {
 	}
 }
 
-// docs/known-issues.md lists this fault. Release 0.4.0 sends the request of a user without the permission "full" without KeepFilePaths.
+// docs/reference/known-issues.md lists this fault. Release 0.4.0 sends the request of a user without the permission "full" without KeepFilePaths.
 func TestRules_FromEarlierReleaseApply(t *testing.T) {
 	extended := documentWith(t, nginx, "")
 	AddRules(extended, "r", filepaths.Include, []string{"/srv/www"})

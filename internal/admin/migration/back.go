@@ -81,7 +81,7 @@ func CheckBack(f BackFacts) Result {
 
 func (m *Result) checkDeviceBack(d *conf.Device) {
 	m.add(Differs, "QDEVICE", "quorum.device", "needs the daemon corosync-qdevice to reach "+d.ModelOpts["host"],
-		"after replacing the packages, follow 'Quorum device' in docs/migration-checklist.md of the gpcs manual")
+		"after replacing the packages, follow 'Quorum device' in docs/migrate/checklist.md of the gpcs manual")
 }
 
 // checkPackages adds the finding for the distribution's packages, and takes the Pacemaker version from them. Once gpcs is
@@ -100,7 +100,7 @@ func (m *Result) checkPackages(needed, files []string) {
 		return
 	}
 	m.add(Lost, "PACKAGES", "packages "+strings.Join(missing, ", "), "have not been downloaded. If that fails after gpcs is removed, the node has no cluster software",
-		"download them as docs/migrate-back.md in the gpcs manual shows. If you have them elsewhere, add --pacemaker-version=VERSION")
+		"download them as docs/migrate/back-to-pacemaker.md in the gpcs manual shows. If you have them elsewhere, add --pacemaker-version=VERSION")
 }
 
 // parsePackageFile returns the name and the upstream version of a deb or rpm file. ok is false for other files, and for

@@ -301,9 +301,9 @@ func (g *guide) install() {
 			"run: pcs property set maintenance-mode=true")
 	}
 	g.noteStoredMaintenance()
-	page := "docs/migrate.md"
+	page := "docs/migrate/from-pacemaker.md"
 	if g.Back {
-		page = "docs/migrate-back.md"
+		page = "docs/migrate/back-to-pacemaker.md"
 	}
 	g.Step.Next = fmt.Sprintf("Install %s on %s, as %s in the gpcs manual shows. If you have done that, restart pcsd there.",
 		g.to, list(g.installed(g.from)), page)
@@ -316,7 +316,7 @@ func (g *guide) start() {
 	with, without := g.names(func(n Node) bool { return n.SBD }), g.names(func(n Node) bool { return !n.SBD })
 	if with != nil && without != nil {
 		g.refuse(fmt.Sprintf("SBD is enabled on %s, but not on %s", list(with), list(without)),
-			"follow 'SBD' in docs/migration-checklist.md of the gpcs manual")
+			"follow 'SBD' in docs/migrate/checklist.md of the gpcs manual")
 	}
 	g.Step.Next, g.Step.Command = "Start cluster services.", "pcs cluster start --all"
 }

@@ -180,7 +180,7 @@ func (c Comparison) details() string {
 	list("Pacemaker", c.OnlyPacemaker)
 	list("gpcs", c.OnlyGpcs)
 	if c.Intentional {
-		return b.String() + "    -> this follows from an intentional difference; see docs/differences.md in the gpcs manual\n"
+		return b.String() + "    -> this follows from an intentional difference; see docs/reference/differences.md in the gpcs manual\n"
 	}
 	return b.String() + "    -> no intentional difference explains this. Either Pacemaker " + version.Pacemaker +
 		", which gpcs follows, differs from your version, or gpcs has a bug\n"

@@ -20,7 +20,7 @@ type Limits struct {
 	Superuser Quota
 }
 
-// The limits of gpcsd's listeners. docs/limits.md lists them.
+// The limits of gpcsd's listeners. docs/reference/limits.md lists them.
 var (
 	// API limits the management API on port 2224 and on the local sockets.
 	API = Limits{Unauthenticated: Quota{256, 512}, Root: Quota{1024, 1024}, User: Quota{128, 512}, Superuser: Quota{1024, 1024}}

@@ -153,7 +153,7 @@ func FuzzJournal(f *testing.F) {
 }
 
 // These are the files of a node that lost power while running release 5a88f8d. Its last change is only in the journal,
-// in format 1 of docs/upgrade.md.
+// in format 1 of docs/operate/upgrade.md.
 func TestLoad_ReleasedJournal(t *testing.T) {
 	const document = "<cib epoch=\"%d\" num_updates=\"0\" admin_epoch=\"0\">\n  <configuration/>\n  <status/>\n</cib>\n"
 	dir := t.TempDir()

@@ -9,7 +9,7 @@ import (
 	"gpcs/internal/cib"
 )
 
-// Size limits of requests, in bytes, as documented in docs/limits.md. ChangeLimit is twice the maximum size of the CIB
+// Size limits of requests, in bytes, as documented in docs/reference/limits.md. ChangeLimit is twice the maximum size of the CIB
 // because a change carries XML inside JSON, where each escaped quote takes two bytes.
 const (
 	BodyLimit   = 4 << 20

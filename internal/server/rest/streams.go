@@ -9,7 +9,7 @@ import (
 	"gpcs/internal/api"
 )
 
-// Limits on the number of event streams, as documented in docs/limits.md.
+// Limits on the number of event streams, as documented in docs/reference/limits.md.
 const (
 	MaxStreams           = 32
 	MaxStreamsPerSession = 8

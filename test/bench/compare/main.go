@@ -1,5 +1,5 @@
 // Command compare measures gpcs, Corosync with Pacemaker, keepalived and Patroni on the same sandbox nodes, and prints
-// the Markdown tables that docs/performance.md quotes. Progress goes to standard error. `make bench-compare` runs it.
+// the Markdown tables that docs/reference/performance.md quotes. Progress goes to standard error. `make bench-compare` runs it.
 //
 // Usage:
 //

@@ -8,7 +8,7 @@ import (
 	"gpcs/test/internal/failover"
 )
 
-// postgresqlAgent implements databaseStack with gpcs and ocf:gpcs:postgresql, as docs/postgresql.md sets it up.
+// postgresqlAgent implements databaseStack with gpcs and ocf:gpcs:postgresql, as docs/services/postgresql/README.md sets it up.
 type postgresqlAgent struct{ gpcs }
 
 func (a postgresqlAgent) create(c *cluster) error {

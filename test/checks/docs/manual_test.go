@@ -58,7 +58,7 @@ func TestCommitIDs(t *testing.T) {
 
 func TestManual_NamesNoCommits(t *testing.T) {
 	// upgrade.md maps versions to commits. CONTRIBUTING.md is not part of the manual, and may cite a commit as an example.
-	allowed := []string{"docs/upgrade.md", "CONTRIBUTING.md"}
+	allowed := []string{"docs/operate/upgrade.md", "CONTRIBUTING.md"}
 	texts := readMarkdown(t, "docs")
 	for _, name := range sortedNames(texts) {
 		if ids := commitIDs(texts[name]); len(ids) > 0 && !slices.Contains(allowed, name) {

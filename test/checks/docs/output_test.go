@@ -29,16 +29,16 @@ func TestBlock_CheckOutput(t *testing.T) {
 }
 
 func TestManual_CommandPagesShowTestedOutput(t *testing.T) {
-	for _, name := range []string{"config-file", "doctor", "drill", "history", "incidents", "overrides", "plan", "rolling-reboot",
+	for _, name := range []string{"changes", "config-file", "doctor", "drill", "history", "incidents", "overrides", "rolling-reboot",
 		"status", "switchover", "undo", "why"} {
-		pages, err := Read("../../..", "docs/"+name+".md")
+		pages, err := Read("../../..", "docs/operate/"+name+".md")
 		if err != nil {
 			t.Fatal(err)
 		}
 		if !slices.ContainsFunc(pages, func(p *Page) bool {
 			return slices.ContainsFunc(p.Blocks, func(b *Block) bool { return b.Output != "" })
 		}) {
-			t.Errorf("docs/%s.md has no output block", name)
+			t.Errorf("docs/operate/%s.md has no output block", name)
 		}
 	}
 }

@@ -39,7 +39,7 @@ func (b *Block) At() string { return fmt.Sprintf("%s:%d", b.File, b.Line) }
 // Files returns the Markdown documents of a repository, relative to its root.
 func Files(root string) ([]string, error) {
 	var files []string
-	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md"} {
+	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "docs/*/*/*.md"} {
 		found, err := filepath.Glob(filepath.Join(root, pattern))
 		if err != nil {
 			return nil, err

@@ -2,7 +2,9 @@ package docs
 
 import (
 	"os"
+	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -21,19 +23,18 @@ func TestRead_AllDocuments(t *testing.T) {
 
 // Readers cannot find a page that is missing from the index.
 func TestDocs_IndexesListEveryPage(t *testing.T) {
-	for _, dir := range []string{"docs", "docs/decisions"} {
-		index, err := os.ReadFile(filepath.Join("../../..", dir, "README.md"))
-		if err != nil {
-			t.Fatal(err)
+	texts := readMarkdown(t, "docs")
+	for _, page := range sortedNames(texts) {
+		if !strings.HasPrefix(page, "docs/") || page == "docs/README.md" || releasedPaths[page] != "" {
+			continue
 		}
-		pages, err := filepath.Glob(filepath.Join("../../..", dir, "*.md"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, page := range pages {
-			if name := filepath.Base(page); name != "README.md" && !strings.Contains(string(index), "]("+name+")") {
-				t.Errorf("%s/README.md does not link to %s", dir, name)
-			}
+		// A directory with its own index need not be repeated in the main one.
+		isListed := slices.ContainsFunc([]string{"docs/README.md", path.Join(path.Dir(page), "README.md"), "docs/reference/commands.md"},
+			func(index string) bool {
+				return slices.ContainsFunc(links(index, texts[index]), func(l link) bool { return l.file == page && index != page })
+			})
+		if !isListed {
+			t.Errorf("neither docs/README.md nor the index of its directory links to %s", page)
 		}
 	}
 }

@@ -25,7 +25,7 @@ func figureRows(text string) (rows [][]string) {
 
 func TestREADME_QuotesPerformancePage(t *testing.T) {
 	texts := readMarkdown(t, "docs")
-	quoted, measured := figureRows(texts["README.md"]), figureRows(texts["docs/performance.md"])
+	quoted, measured := figureRows(texts["README.md"]), figureRows(texts["docs/reference/performance.md"])
 	if len(quoted) == 0 {
 		t.Fatal("README.md has no table of figures")
 	}
@@ -34,7 +34,7 @@ func TestREADME_QuotesPerformancePage(t *testing.T) {
 			return !slices.ContainsFunc(row, func(figure string) bool { return !slices.Contains(source, figure) })
 		}
 		if !slices.ContainsFunc(measured, containsRow) {
-			t.Errorf("README.md has a row with %q, but no row of docs/performance.md has these figures", row)
+			t.Errorf("README.md has a row with %q, but no row of docs/reference/performance.md has these figures", row)
 		}
 	}
 }

@@ -63,7 +63,7 @@ func TestHistories(t *testing.T) {
 	})
 }
 
-// Each file shows a fault that docs/known-issues.md lists. Once that is fixed, remove the line "expect" and move the file to
+// Each file shows a fault that docs/reference/known-issues.md lists. Once that is fixed, remove the line "expect" and move the file to
 // testdata/fixed. Goroutines race, so a run may miss the fault.
 func TestKnownIssues(t *testing.T) {
 	const attempts = 12

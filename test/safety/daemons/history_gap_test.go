@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// docs/known-issues.md lists this fault. A node fetches the records that it has missed only a few seconds after it has joined.
+// docs/reference/known-issues.md lists this fault. A node fetches the records that it has missed only a few seconds after it has joined.
 func TestKnownIssue_HistoryHasGapIfPeerIsLostAfterJoin(t *testing.T) {
 	simulate(t, layout{members: 2}, func(c *cluster) {
 		c.do("settle", "node1: pcs resource update solo mode=m1", "settle", "node2: pcs cluster stop", "node1: pcs resource update solo mode=m2",

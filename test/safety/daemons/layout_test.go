@@ -113,7 +113,7 @@ func (l layout) hostNames() []string {
 	return names
 }
 
-// tolerated returns the longest silence that must cause no action; see docs/guarantees.md.
+// tolerated returns the longest silence that must cause no action; see docs/concepts/guarantees.md.
 func (l layout) tolerated() time.Duration {
 	tolerance := l.tolerance()
 	if l.isUnfenced && l.token == 0 { // without data, the default is shorter

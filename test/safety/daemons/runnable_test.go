@@ -160,7 +160,7 @@ func (c *cluster) addNodeLocked(t *truth, n *node, config *configuration, config
 	id := cib.ID(t.entryOf(n))
 	if !c.isAvailableLocked(n) {
 		addXML(t.doc.Section("status"), `<node_state id="%s" uname="%s" in_ccm="false" crmd="offline" join="down" expected="down"/>`, id, n.Name)
-		// See docs/maintenance.md for the resources that an absent node holds.
+		// See docs/operate/maintenance.md for the resources that an absent node holds.
 		kept := n.leftRunning
 		if c.isUnfenced && (config.isInMaintenance(n) || n.IsOn()) {
 			kept = slices.Concat(kept, slices.Collect(maps.Keys(n.vanished)), slices.Collect(maps.Keys(n.instances)))

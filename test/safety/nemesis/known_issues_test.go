@@ -48,7 +48,7 @@ func expectIssue(t *testing.T, setupName, faultNames string, round func(*run, []
 		return nil
 	}
 	if err := runSetup(t.Context(), selected[0], o); !hasOccurred {
-		t.Errorf("the issue did not occur (error: %v); if it is fixed, remove it from docs/known-issues.md", err)
+		t.Errorf("the issue did not occur (error: %v); if it is fixed, remove it from docs/reference/known-issues.md", err)
 	}
 }
 

@@ -144,7 +144,7 @@ func (r *run) restartDaemon(n *node, signal unix.Signal) error {
 // tolerance with fencing, so that a slow restart cannot justify itself.
 const maxRestartTime = 4 * time.Second
 
-// crashLoopLength is the number of crashes in a row after which a node counts as failed; see docs/daemon-restarts.md.
+// crashLoopLength is the number of crashes in a row after which a node counts as failed; see docs/concepts/daemon-restarts.md.
 const crashLoopLength = 5
 
 // terminateDaemon sends a signal to a daemon, and returns a function that waits for the new daemon. The silence lasts

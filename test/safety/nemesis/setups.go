@@ -214,7 +214,7 @@ func (s setup) layout() failover.Layout {
 		l.BeforeStart = []string{
 			fmt.Sprintf("pcs stonith sbd device setup device=%s watchdog-timeout=%d msgwait-timeout=%d --yes",
 				sbdDisk, watchdog, 2*watchdog),
-			// The disk is a regular file. The nodes boot in less than msgwait-timeout; see docs/sbd.md.
+			// The disk is a regular file. The nodes boot in less than msgwait-timeout; see docs/fencing/sbd.md.
 			"pcs stonith sbd enable device=" + sbdDisk + " SBD_DELAY_START=yes --force",
 		}
 	case watchdogFencing:

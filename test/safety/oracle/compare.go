@@ -25,7 +25,7 @@ type outcome struct {
 	rest    Event
 	calls   map[instance][]string
 	reports []string
-	// hasCrash is true if a daemon was killed, which loses its queued alerts; see docs/daemon-restarts.md.
+	// hasCrash is true if a daemon was killed, which loses its queued alerts; see docs/concepts/daemon-restarts.md.
 	hasCrash bool
 }
 

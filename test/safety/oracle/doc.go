@@ -4,7 +4,7 @@
 // It asks three questions:
 //
 //  1. Was a resource active twice, or was an acknowledged change lost? The only exceptions are the assumptions in
-//     docs/guarantees.md. A test that breaks one says so with a [Waiver].
+//     docs/concepts/guarantees.md. A test that breaks one says so with a [Waiver].
 //  2. After the faults had ended, did everything that can run do so within a bound?
 //  3. Was an action needless?
 //

@@ -112,7 +112,7 @@ type Cluster struct {
 	Fencing bool     `json:"fencing,omitempty"`
 	// MaySplit is true if two partitions can both run resources without fencing, as with two_node.
 	MaySplit bool `json:"may_split,omitempty"`
-	// Tolerated is the longest silence that must cause no action. docs/guarantees.md derives it from the tolerance.
+	// Tolerated is the longest silence that must cause no action. docs/concepts/guarantees.md derives it from the tolerance.
 	Tolerated time.Duration `json:"tolerated"`
 	// Recovery is the time within which the cluster must come to rest after the last fault or command.
 	Recovery time.Duration `json:"recovery"`
@@ -166,7 +166,7 @@ const (
 // Outcome is the response to a client's change.
 type Outcome string
 
-// The outcomes of changes. docs/lost-changes.md says which changes are kept.
+// The outcomes of changes. docs/concepts/lost-changes.md says which changes are kept.
 const (
 	Kept        Outcome = "kept"        // acknowledged, and must be kept
 	Replaceable Outcome = "replaceable" // acknowledged, and must be kept or saved as a lost change
@@ -174,7 +174,7 @@ const (
 	Unknown     Outcome = "unknown"
 )
 
-// Assumption is a condition of the guarantees, in the words of docs/guarantees.md.
+// Assumption is a condition of the guarantees, in the words of docs/concepts/guarantees.md.
 type Assumption string
 
 // The assumptions that tests break.

@@ -171,14 +171,14 @@ func TestCompare(t *testing.T) {
 }
 
 func TestAssumptions_AreInTheManual(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/guarantees.md")
+	page, err := os.ReadFile("../../../docs/concepts/guarantees.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	text := strings.Join(strings.Fields(string(page)), " ")
 	for _, a := range Assumptions {
 		if !strings.Contains(text, string(a)) {
-			t.Errorf("docs/guarantees.md lacks the assumption %q", a)
+			t.Errorf("docs/concepts/guarantees.md lacks the assumption %q", a)
 		}
 	}
 }

@@ -64,7 +64,7 @@ func (o *overlaps) forgetEnded(twice [][2]instance, now time.Duration) (found []
 }
 
 // findTwice returns the pairs of instances of exclusive resources. A node without storage can harm no data, and
-// docs/guarantees.md promises nothing about its addresses.
+// docs/concepts/guarantees.md promises nothing about its addresses.
 func findTwice(s *state) (pairs [][2]instance) {
 	for i, a := range s.active {
 		for _, b := range s.active[i+1:] {
@@ -76,7 +76,7 @@ func findTwice(s *state) (pairs [][2]instance) {
 	return pairs
 }
 
-// isPermitted reports whether docs/guarantees.md permits an overlap now.
+// isPermitted reports whether docs/concepts/guarantees.md permits an overlap now.
 func (o *overlaps) isPermitted(s *state, pair [2]instance, now time.Duration) bool {
 	resource := pair[0].resource
 	switch {

@@ -37,7 +37,7 @@ func (w *world) restart(h *host, downtime time.Duration) {
 	h.restartDaemon(downtime)
 }
 
-// isWithinGrace reports whether a restart costs at most the lease, and not the membership. docs/guarantees.md then lets only
+// isWithinGrace reports whether a restart costs at most the lease, and not the membership. docs/concepts/guarantees.md then lets only
 // the virtual IPs restart. With SBD, the end of the lease can reset the node.
 func (w *world) isWithinGrace(h *host, d time.Duration) bool {
 	return w.plan != nil && !h.isRemote() && (w.fences == nil || w.fences.sbd == nil) &&

@@ -112,7 +112,7 @@ func (w *world) checkMutualFencingLeavesSurvivor() {
 	untouched := func(h *host) bool { return h.boots == boots[h] }
 	switch {
 	case w.opt.Watchdogs && !untouched(a) && !untouched(b) && 2*(len(boots)-2) <= len(boots):
-		// Both requests were executed, so the other nodes lost quorum and reset themselves; see docs/sbd.md.
+		// Both requests were executed, so the other nodes lost quorum and reset themselves; see docs/fencing/sbd.md.
 	case !slices.ContainsFunc(w.members(), untouched):
 		w.fail("%s and %s requested each other's fencing, and no node survived", a.name, b.name)
 	case untouched(a) && untouched(b):

@@ -9,7 +9,7 @@ import (
 )
 
 // Each file in testdata passes, and most of them catch the mutant with the same name. Each file in testdata/known shows a fault
-// of docs/known-issues.md.
+// of docs/reference/known-issues.md.
 func TestReplay_Files(t *testing.T) {
 	for _, pattern := range []string{"testdata/*.history", "testdata/known/*.history"} {
 		files, err := histories.Load(pattern)

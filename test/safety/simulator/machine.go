@@ -94,7 +94,7 @@ func (m *machine) setActive(rsc string, on bool) {
 	}
 }
 
-// canRelease reports whether a node can release its virtual IPs in time. As docs/guarantees.md states, it cannot if it stalls for
+// canRelease reports whether a node can release its virtual IPs in time. As docs/concepts/guarantees.md states, it cannot if it stalls for
 // longer than the guard time, or if its daemon is not running.
 func (h *host) canRelease() bool {
 	return h.d != nil && !(h.stalled && h.stallDuration > maxCoveredStall) && h.w.now >= max(h.d.began, h.resumed)+releaseTime

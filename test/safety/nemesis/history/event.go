@@ -20,7 +20,7 @@ const (
 	MinorityRead oracle.Kind = "minority-read" // like oracle.Read, but the node may have lacked a majority
 	LoneEdit     oracle.Kind = "lone-edit"     // the log of Node shows that it applied a change while it was quorate alone
 	Finding      oracle.Kind = "finding"       // the cluster has broken the rule Name during the run; Detail says how
-	KnownIssue   oracle.Kind = "known-issue"   // the fault Name from docs/known-issues.md has occurred on Node
+	KnownIssue   oracle.Kind = "known-issue"   // the fault Name from docs/reference/known-issues.md has occurred on Node
 	Stall        oracle.Kind = "stall"         // Node was not sampled from Began to At, because the machine was overloaded
 	Note         oracle.Kind = "note"          // Name is a remark for people
 )
