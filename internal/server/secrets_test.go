@@ -264,7 +264,7 @@ func TestSecrets_ASessionCannotStoreAMaskedValue(t *testing.T) {
 	}
 }
 
-// docs/operate/secrets.md relies on this: masking does not keep a secret from a user who may read the CIB.
+// docs/operate/security.md relies on this: masking does not keep a secret from a user who may read the CIB.
 func TestSecrets_AReaderCanGetThemWithAToken(t *testing.T) {
 	n, _, _, _ := newSecretsNode(t)
 	if body := n.do(testCaller{cookie: n.tokens["reader"]}, "GET", api.PathCIB, "").Body.String(); !strings.Contains(body, "tulipfence") {

@@ -36,7 +36,7 @@ func (p *pair) enableNginxUnit() {
 
 // protectFast shortens the timeouts for all later steps.
 func (p *pair) protectFast() {
-	p.follow("node1", "fencing/protect-fast.md", "pcs cluster protect --fast")
+	p.follow("node1", "fencing/protect.md", "pcs cluster protect --fast")
 }
 
 func (p *pair) upgradeGpcs() {
@@ -90,7 +90,7 @@ pcs -f /root/new.xml resource create worker systemd:worker --group jobs
 pcs cluster cib-push /root/new.xml diff-against=/root/old.xml --wait=60`)
 	node := p.submatch(`running on: (node\d)`, p.on("node1", "crm_resource --locate -r worker"))
 
-	p.follow("node1", "operate/undo.md", "pcs undo")
+	p.follow("node1", "operate/changes.md", "pcs undo")
 	p.on(node, "pcs status wait 60 && ! pcs resource config jobs && ! findmnt /srv/spool")
 	p.wantOutput(node, "cat /run/worker-stopped", "spool at stop: tmpfs")
 }
@@ -136,7 +136,7 @@ func (p *pair) stopInMaintenance() {
 }
 
 func (p *pair) rebootRolling() {
-	p.follow("node1", "operate/rolling-reboot.md", "pcs plan")
+	p.follow("node1", "operate/maintenance.md", "pcs plan -- cluster reboot")
 	p.run("node1", "systemd-run pcs cluster reboot --rolling --yes")
 	first := p.completeReboot(pairNodes...)
 	p.completeReboot(p.other(first))

@@ -81,7 +81,7 @@ func CheckBack(f BackFacts) Result {
 
 func (m *Result) checkDeviceBack(d *conf.Device) {
 	m.add(Differs, "QDEVICE", "quorum.device", "needs the daemon corosync-qdevice to reach "+d.ModelOpts["host"],
-		"after replacing the packages, follow 'Quorum device' in docs/migrate/checklist.md of the gpcs manual")
+		"after replacing the packages, follow 'Quorum device' in docs/migrate/from-pacemaker.md of the gpcs manual")
 }
 
 // checkPackages adds the finding for the distribution's packages, and takes the Pacemaker version from them. Once gpcs is

@@ -316,7 +316,7 @@ func (g *guide) start() {
 	with, without := g.names(func(n Node) bool { return n.SBD }), g.names(func(n Node) bool { return !n.SBD })
 	if with != nil && without != nil {
 		g.refuse(fmt.Sprintf("SBD is enabled on %s, but not on %s", list(with), list(without)),
-			"follow 'SBD' in docs/migrate/checklist.md of the gpcs manual")
+			"follow 'SBD' in docs/migrate/from-pacemaker.md of the gpcs manual")
 	}
 	g.Step.Next, g.Step.Command = "Start cluster services.", "pcs cluster start --all"
 }

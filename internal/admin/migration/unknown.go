@@ -23,7 +23,7 @@ func (g *guide) unknownStates(f *explain.Forecast) (problems []Problem) {
 	if remote != nil {
 		problems = append(problems, Problem{Text: "the resources on " + shortList(remote) + " are unknown, because remote and guest nodes " +
 			"are not connected in maintenance mode. A node that cannot be connected afterwards is fenced",
-			Advice: "check the conditions under 'Remote nodes' in docs/migrate/checklist.md of the gpcs manual. Then run: " + endCommand})
+			Advice: "check the conditions under 'Remote nodes' in docs/migrate/from-pacemaker.md of the gpcs manual. Then run: " + endCommand})
 	}
 	for _, a := range f.Actions {
 		if a.Operation != "start" && a.Operation != "promote" {

@@ -1,5 +1,5 @@
 // Package redact masks secrets in everything that is not the configuration itself: reports, the history, logs,
-// metrics and the responses of the web UIs. docs/operate/secrets.md describes the rules for administrators.
+// metrics and the responses of the web UIs. docs/operate/security.md describes the rules for administrators.
 //
 // A secret is recognized in three ways: by the name of its parameter (names.go), by the private flag in the metadata
 // of its agent (cib.go), or by the syntax around it inside an option list, connection string or URL (scan.go).

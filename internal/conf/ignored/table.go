@@ -28,7 +28,7 @@ const (
 	noPings     = "a link is considered down after three to five missed heartbeats, which are sent at least four times per second in a small cluster"
 	noMulticast = "nodes use unicast to the addresses in the nodelist, never multicast or broadcast"
 	noMTU       = "messages are sent over TCP or QUIC, and gpcs determines the packet size automatically"
-	toJournal   = "gpcs always logs to the journal, see 'journalctl -t corosync' and docs/operate/logs.md"
+	toJournal   = "gpcs always logs to the journal, see 'journalctl -t corosync' and docs/operate/troubleshooting.md"
 )
 
 // ignoredOptions lists all options that have no effect.

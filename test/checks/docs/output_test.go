@@ -29,8 +29,7 @@ func TestBlock_CheckOutput(t *testing.T) {
 }
 
 func TestManual_CommandPagesShowTestedOutput(t *testing.T) {
-	for _, name := range []string{"changes", "config-file", "doctor", "drill", "history", "incidents", "overrides", "rolling-reboot",
-		"status", "switchover", "undo", "why"} {
+	for _, name := range []string{"alerts", "automation", "changes", "drill", "maintenance", "status", "troubleshooting"} {
 		pages, err := Read("../../..", "docs/operate/"+name+".md")
 		if err != nil {
 			t.Fatal(err)

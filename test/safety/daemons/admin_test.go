@@ -316,7 +316,7 @@ func (c *cluster) observeConfigLocked(next *configuration) {
 	}
 }
 
-// liftOrdersLocked tells the oracle which of the deleted resources may stop in any order; see docs/services/deleting-resources.md.
+// liftOrdersLocked tells the oracle which of the deleted resources may stop in any order; see docs/reference/special-cases.md.
 func (c *cluster) liftOrdersLocked(next *configuration, isAbrupt func(rsc string) bool) {
 	isLifted := func(rsc string) bool { return next != nil && next.find("resources", rsc) == nil && isAbrupt(rsc) }
 	for _, r := range c.admin.config.describe() {

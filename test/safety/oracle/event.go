@@ -166,7 +166,7 @@ const (
 // Outcome is the response to a client's change.
 type Outcome string
 
-// The outcomes of changes. docs/concepts/lost-changes.md says which changes are kept.
+// The outcomes of changes. docs/concepts/guarantees.md says which changes are kept.
 const (
 	Kept        Outcome = "kept"        // acknowledged, and must be kept
 	Replaceable Outcome = "replaceable" // acknowledged, and must be kept or saved as a lost change

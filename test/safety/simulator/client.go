@@ -233,7 +233,7 @@ func (k *call) handleReply(r replica.Reply, quorate bool) {
 	}
 }
 
-// outcome returns what docs/concepts/lost-changes.md promises for a response.
+// outcome returns what docs/concepts/guarantees.md promises for a response.
 func (k *call) outcome(isAcknowledged, isRefused, quorate bool) oracle.Outcome {
 	switch {
 	case isAcknowledged && (quorate || k.d.isSurvivor()) && !k.client.w.mayLoseDisks:

@@ -9,7 +9,7 @@ import (
 
 // markSurvivors returns the events in the order of their beginning. It treats the operations of a lone node like those of a
 // majority if its peer has been powered off since the two were last in one view. Before that point, both nodes accept changes,
-// and one node's changes end up in lost-changes. That also happens in two cases that docs/concepts/lost-changes.md states: the quorum
+// and one node's changes end up in lost-changes. That also happens in two cases that docs/concepts/guarantees.md states: the quorum
 // device's vote passes to the peer and the peer is changed, or the survivor loses power before it can have confirmed the fencing.
 func markSurvivors(recorded []Event) []Event {
 	events := sortedBy(recorded, beginning)
