@@ -28,7 +28,8 @@ func TestDocs_LabCommands(t *testing.T) {
 	}
 	all := 0
 	for _, file := range files {
-		if file != migrationPage && file != migrationBackPage { // see TestMigration_ToGpcsAndBack
+		// TestMigration_ToGpcsAndBack and TestGuide run the other pages.
+		if file != migrationPage && file != migrationBackPage && file != guidePage {
 			all += len(labBlocks(t, root, file))
 		}
 	}

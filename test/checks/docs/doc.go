@@ -28,6 +28,7 @@
 // With "on: node1 node2", the block runs on each of these nodes in turn, and "expect" applies to the last one.
 //
 // With "on: lab all", the block runs on every node. With "on: lab dnf", it runs only in the tests that use dnf.
+// The guide also has "on: lab nodes", which means all hosts but the witness.
 //
 // With "on: host", the block runs on the test machine, with gpcs and a sandbox for the test. With "on: make", the test
 // only checks that the target exists. With "on: clone", the block runs without gpcs installed and clones this
