@@ -190,6 +190,7 @@ func newRoot() *subcommand.Command {
 		Syntax:  command.Options(opt.File, opt.CorosyncConf, opt.RequestTimeout),
 	}, topLevelCommands()...)
 	subcommand.AddDeclared(root)
+	subcommand.SetLayout(root, subcommand.Layout{Sections: helpSections, Guides: helpGuides})
 	return root
 }
 

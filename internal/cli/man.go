@@ -18,6 +18,12 @@ func ManPage(w io.Writer) {
 	fmt.Fprint(w, ".SH SYNOPSIS\n.B gpcs\n[\\fB\\-f\\fR \\fIfile\\fR] [\\fB\\-h\\fR] [\\fIcommands\\fR]...\n")
 	fmt.Fprintf(w, ".SH DESCRIPTION\n%s gpcs is a drop\\-in replacement for pcs and is also installed under that name. "+
 		"It provides the Pacemaker and Corosync command\\-line tools under their usual names.\n", Roff(subcommand.DescriptorOf(root).Summary))
+	for _, guide := range helpGuides {
+		fmt.Fprintf(w, ".SS %s\n", Roff(guide.Title))
+		for _, item := range guide.Items {
+			fmt.Fprintf(w, ".IP \\(bu 2\n%s\n", Roff(item))
+		}
+	}
 	fmt.Fprint(w, ".SH OPTIONS\n")
 	manOptions(w, root)
 	fmt.Fprint(w, ".SH COMMANDS\n")

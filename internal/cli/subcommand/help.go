@@ -16,11 +16,18 @@ import (
 // helpWidth is the column at which help text is wrapped, unless the terminal is narrower.
 const helpWidth = 80
 
-// PrintForms writes the syntax and the summary of a command and of its subcommands.
-func PrintForms(w io.Writer, cmd *Command) { printForms(w, cmd, "") }
+// PrintForms writes the syntax and the summary of a command and of its subcommands. For the root command, it also
+// says where to begin.
+func PrintForms(w io.Writer, cmd *Command) {
+	var guides []Guide
+	if !cmd.HasParent() {
+		guides = Guides(cmd)
+	}
+	printForms(w, cmd, "", guides)
+}
 
-// printForms is like PrintForms, but writes prefix before the command's own syntax.
-func printForms(w io.Writer, cmd *Command, prefix string) {
+// printForms is like PrintForms, but writes prefix before the command's own syntax, and guides before the subcommands.
+func printForms(w io.Writer, cmd *Command, prefix string, guides []Guide) {
 	d := DescriptorOf(cmd)
 	if nodeOf(cmd).isGroup {
 		printWrapped(w, 0, d.Summary+" "+d.Details)
@@ -29,22 +36,15 @@ func printForms(w io.Writer, cmd *Command, prefix string) {
 		printWrapped(w, 8, d.Summary)
 		printWrapped(w, 8, d.Details)
 	}
-	if cmd.HasSubCommands() {
-		fmt.Fprint(w, "\nCommands:\n")
-	}
-	for _, sub := range cmd.Commands() {
-		if !sub.Hidden {
-			printSyntax(w, "    "+sub.Use)
-			printWrapped(w, 8, DescriptorOf(sub).Summary)
-		}
-	}
+	printGuides(w, guides)
+	printCommands(w, cmd)
 }
 
 // PrintHelp writes the complete help of one command.
 func PrintHelp(w io.Writer, cmd *Command) { printHelp(w, cmd, "") }
 
 func printHelp(w io.Writer, cmd *Command, prefix string) {
-	printForms(w, cmd, prefix)
+	printForms(w, cmd, prefix, Guides(cmd))
 	if options := DocumentedOptions(cmd); len(options) > 0 {
 		fmt.Fprint(w, "\nOptions:\n")
 		for _, o := range options {
@@ -108,19 +108,11 @@ func printSyntax(w io.Writer, line string) { fmt.Fprintln(w, wrap.Syntax(line, c
 
 // printWrapped writes text with an indent. It keeps line breaks and wraps long lines.
 func printWrapped(w io.Writer, indent int, text string) {
-	width, split := helpWidth, strings.Fields
-	if columns := console.Columns(w); columns > 0 {
-		width, split = min(columns, helpWidth), wrap.Fields
+	split := strings.Fields
+	if console.Columns(w) > 0 {
+		split = wrap.Fields
 	}
 	for paragraph := range strings.Lines(text) {
-		line := ""
-		for _, word := range split(paragraph) {
-			if line != "" && indent+len(line)+len(word) > width {
-				fmt.Fprintf(w, "%*s%s\n", indent, "", strings.TrimSpace(line))
-				line = ""
-			}
-			line += word + " "
-		}
-		fmt.Fprintf(w, "%*s%s\n", indent, "", strings.TrimSpace(line))
+		printParagraph(w, strings.Repeat(" ", indent), indent, split(paragraph))
 	}
 }

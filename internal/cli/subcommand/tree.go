@@ -21,6 +21,7 @@ type node struct {
 	descriptor command.Descriptor
 	run        Handler // nil for a group that only dispatches
 	isGroup    bool    // the first argument must be a subcommand
+	layout     Layout  // only in the root
 }
 
 type nodeKey struct{}
