@@ -73,16 +73,25 @@ clean: ## Remove bin/ and dist/
 unit: ## Run the fast tier of the unit tests, without root and without installing anything
 	@scripts/test unit
 
-test: ## Run the unit, whole-node and web UI tests of TIER=fast or slow (root for all of them)
-	@scripts/test $(call one-of,TIER,fast slow)
+test: ## Run the unit, whole-node and web UI tests of TIER=fast, slow or full (root for all of them)
+	@scripts/test $(call one-of,TIER,fast slow full)
 
 # An existing GPCS_STACK_ROOT is used as it is. Otherwise the root is created in STACK_ROOT.
 STACK_ROOT = $(or $(GPCS_STACK_ROOT),/var/lib/gpcs-test/debian13)
-test-full: ## Install all optional programs and the real stack, then run every test (root, Debian)
+setup-full: ## Install all optional programs and the real stack (root, Debian)
 	scripts/setup all
 	scripts/stack-root '$(STACK_ROOT)'
+
+test-full: setup-full ## Install all optional programs and the real stack, then run every test (root, Debian)
 	GPCS_STACK_ROOT='$(STACK_ROOT)' scripts/test full -releases $(RELEASES)
 	$(MAKE) lab
+
+# ROLES is the directory with the checkouts for 'make roles'. See "Qualify a commit" in test/README.md.
+# The runner replaces the shell, so that it receives the signals that make forwards. 'go run' would not pass them on.
+ROLES ?= ..
+qualify: ## Run or continue all suites on this commit, or repeat SUITES, and write a table of the results (root, Debian)
+	@$(GO) build -o bin/qualify ./test/qualify
+	@GPCS_STACK_ROOT='$(STACK_ROOT)' ROLES='$(ROLES)' exec bin/qualify $(SUITES)
 
 cover: ## Check the statement coverage of the CLI's cluster, history and tools directories
 	@scripts/cover
@@ -113,7 +122,7 @@ lint-packages: ## Check the packages in dist/repo with lintian, rpmlint and syst
 # upgrades a cluster from it on all nodes at once. From the last release it also upgrades node by node: with the stored
 # data, with watchdogs, with PostgreSQL, and with 16 nodes.
 compat: setup ## Check compatibility with RELEASES and upgrade from them (root)
-	$(GO) test -count=1 -run Released ./internal/cli ./internal/server ./internal/cib/store ./internal/cluster
+	$(GO) test -count=1 -v -run Released ./internal/cli ./internal/server ./internal/cib/store ./internal/cluster
 	$(GO) test -count=1 -timeout 30m -v -run 'StoredByARelease|UpgradeFromReleases' ./test/e2e -args -releases $(RELEASES)
 
 # The tests cover the tutorial, reboots, units and upgrades. LAB_SUITE=trixie selects Debian 13.
