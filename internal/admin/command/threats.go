@@ -8,6 +8,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/status/explain"
+	"gpcs/internal/status/finding"
 	"gpcs/internal/status/service"
 )
 
@@ -19,7 +20,8 @@ func ThreatWarnings(ctx context.Context, env Env, before, after *cib.Document) (
 		return nil
 	}
 	for _, f := range service.Threats(service.Cluster{CIB: before, Now: env.Clock(), StartObstacles: knownObstacles(ctx, env)}, after) {
-		warnings = append(warnings, report.NewWarning(codeOutageLikely, f.Statement()+". To fix that, "+f.Fix).With(report.Payload{"service": f.Resource}))
+		code := choose(f.Code == finding.SlotAtRisk, "POSTGRESQL_SLOT_AT_RISK", codeOutageLikely)
+		warnings = append(warnings, report.NewWarning(code, f.Statement()+". To fix that, "+f.Fix).With(report.Payload{"service": f.Resource}))
 	}
 	return warnings
 }

@@ -51,36 +51,19 @@ func (s *service) drawback(node string) string {
 	return ""
 }
 
-// slotsOf calls visit with the slots of the primary and of the target, for each database.
-func (p *Plan) slotsOf(visit func(primary, target postgresql.SlotStatus)) {
+// PendingSlots names the replication slots that the target is about to get, or returns "".
+func (p *Plan) PendingSlots() string {
 	target := p.before.on(p.To)
 	if target == nil {
-		return
+		return ""
 	}
 	for _, m := range target.members {
-		if status, ok := replicationStatus(target, m); ok {
-			primary, _ := replicationStatus(p.before.primary(), m)
-			visit(primary.Slots, status.Slots)
+		primary, _ := replicationStatus(p.before.primary(), m)
+		standby, _ := replicationStatus(target, m)
+		missing := primary.Slots.Following.Without(standby.Slots.Following)
+		if missing != "" && (standby.Slots.IsCatchingUp || !standby.Slots.IsIncomplete) {
+			return replication.SlotText(missing)
 		}
 	}
-}
-
-// PendingSlots names the replication slots that the target is about to get, or returns "".
-func (p *Plan) PendingSlots() (text string) {
-	p.slotsOf(func(primary, target postgresql.SlotStatus) {
-		if missing := primary.Following.Without(target.Following); missing != "" && (target.IsCatchingUp || !target.IsIncomplete) {
-			text = replication.SlotText(missing)
-		}
-	})
-	return text
-}
-
-func (p *Plan) slotWarnings() (texts []string) {
-	p.slotsOf(func(primary, target postgresql.SlotStatus) {
-		if lost := postgresql.NamesOf(append(primary.Following.Without(target.Following).List(), primary.Bound.List()...)); lost != "" {
-			texts = append(texts, fmt.Sprintf("%s lacks a usable copy of %s. A consumer without its slot cannot continue, and may miss "+
-				"changes. See 'pcs postgresql status'.", p.To, replication.SlotText(lost)))
-		}
-	})
-	return texts
+	return ""
 }

@@ -25,6 +25,8 @@ type Inspection struct {
 	NeedsTLS      bool // see TLS.IsRequired
 	// VirtualIPs has the addresses that move with the primary.
 	VirtualIPs []netip.Addr
+	// LacksSlots is true if max_replication_slots leaves no room for the other nodes.
+	LacksSlots bool
 	// IsStalled is true if the replay has not advanced for ReplayStallTime, for a reason that a promotion cannot remove.
 	IsStalled bool
 }
@@ -61,6 +63,8 @@ func (c Cluster) Obstacle(node string, in Inspection) string {
 	switch {
 	case in.FileError != "" || in.PeerError != "":
 		return cmp.Or(in.FileError, in.PeerError)
+	case in.LacksSlots:
+		return "all replication slots are in use, so no node could follow this one. Drop a slot, or raise max_replication_slots"
 	case in.IsStalled:
 		return fmt.Sprintf("the replay has not advanced for %v", ReplayStallTime)
 	case slices.Contains(strings.Fields(primary.Unreachable), node) && in.Port == c.Record.Port:

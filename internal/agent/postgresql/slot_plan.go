@@ -20,6 +20,8 @@ type SlotComparison struct {
 	Timeline       wal.Timeline // of the primary
 	// Oldest and Replayed are the first and the last position of the standby's WAL.
 	Oldest, Replayed wal.LSN
+	// Capacity is the standby's max_replication_slots.
+	Capacity int
 	// HasRoom is false if the standby must not keep more WAL than it would without the copies.
 	HasRoom bool
 	// UnusedLimit is the WAL that an own slot may keep while no consumer uses it.

@@ -51,6 +51,11 @@ func (n Names) List() []string { return strings.Fields(string(n)) }
 // Has reports whether the list has a name.
 func (n Names) Has(name string) bool { return slices.Contains(n.List(), name) }
 
+// With returns the names that are in either list.
+func (n Names) With(other Names) Names {
+	return NamesOf(append(n.Without(other).List(), other.List()...))
+}
+
 // Without returns the names that are not in other.
 func (n Names) Without(other Names) Names { return NamesOf(slices.DeleteFunc(n.List(), other.Has)) }
 
@@ -63,6 +68,8 @@ type SlotStatus struct {
 	Bound Names
 	// Stalled has the primary's physical slots whose consumers have not continued since its promotion.
 	Stalled Names
+	// Lost has the slots that the last primary had, and that this one lacks. They are reported for LostSlotTime.
+	Lost Names
 	// Unused has the slots that keep WAL or rows for no consumer.
 	Unused Names
 	// IsIncomplete is true if the standby lacked some of the last primary's Following.
@@ -73,14 +80,22 @@ type SlotStatus struct {
 	Error string
 }
 
+// LostOn returns the slots of a primary that the promotion of a standby would lose.
+func (s SlotStatus) LostOn(standby SlotStatus) Names {
+	return s.Following.Without(standby.Following).With(s.Bound)
+}
+
 func (s *SlotStatus) fields() []field {
 	return []field{{"slots", (*string)(&s.Following)}, {"bound-slots", (*string)(&s.Bound)}, {"stalled-slots", (*string)(&s.Stalled)},
 		{"unused-slots", (*string)(&s.Unused)}, {"lacks-slots", &s.IsIncomplete}, {"copies-slots", &s.IsCatchingUp},
-		{"slot-error", &s.Error}}
+		{"slot-error", &s.Error}, {"lost-slots", (*string)(&s.Lost)}}
 }
 
 // SlotCopyTime is how long a standby may take to get a usable copy of a slot.
 const SlotCopyTime = time.Minute
+
+// LostSlotTime is how long a primary reports a slot that its promotion has lost, unless that is created again.
+const LostSlotTime = 24 * time.Hour
 
 // ConsumerTime is how long a consumer may take to continue on a new primary.
 const ConsumerTime = 30 * time.Second

@@ -250,6 +250,8 @@ const (
 	ArchiveFailing Code = "archive-failing"
 	// SlotAtRisk (note, warning): A failover would lose a replication slot. The finding is a note while a standby copies the slot.
 	SlotAtRisk Code = "slot-at-risk"
+	// SlotLost (warning): The primary lacks a replication slot that its predecessor had.
+	SlotLost Code = "slot-lost"
 	// SlotUnused (warning): A replication slot keeps WAL, or holds back vacuum, for no consumer.
 	SlotUnused Code = "slot-unused"
 	// ConsumerStalled (warning): The consumer of a physical slot has not continued on the new primary, and may be beyond the fork.
@@ -294,7 +296,7 @@ var DoctorCodes = []Code{
 	NoRoute, NodeInCluster, NodeNotAuthenticated, NodeRunsCorosync, NodeStandby, NodeStopped, NodeTooOld, NodeUnclean,
 	NodeUnfenceable, NodeUnknown, NodeUnreachable, NodeWarning, OptionIgnored, OrderCycle, PacketLoss, PartlyReachable, ProgramMissing,
 	QuorumAtRisk, QuorumDeviceDependent, QuorumIgnored, RecoveryLimited, RecoveryUnsafe, ReplicaLagging, ReplicaStuck, ReplicaUnpromotable,
-	ReplicaUnready, ResourceFailed, ConsumerStalled, SlotAtRisk, SlotUnused,
+	ReplicaUnready, ResourceFailed, ConsumerStalled, SlotAtRisk, SlotLost, SlotUnused,
 	ResourceNotPromoted, ResourceStopped, ResourceWaiting, RestartPending, RuleIneffective, RunningOutside, SecretMissing,
 	SELinuxDenial, ServiceDuplicated, ServiceUnreachable, StandbyMissing, TCPBlocked, TimeoutUnsafe, UDPBlocked, UnitEnabled, UnitUnusable, ValidationFailed, VersionDiffers,
 	VirtualIPConflict, VirtualIPNoInterface, VotesMismatch,

@@ -28,6 +28,7 @@ const (
 
 	SlotAtRisk      ProblemKind = "slot-at-risk"
 	SlotPending     ProblemKind = "slot-pending" // a standby is about to get a copy of a slot
+	SlotLost        ProblemKind = "slot-lost"
 	SlotUnused      ProblemKind = "slot-unused"
 	ConsumerStalled ProblemKind = "consumer-stalled"
 	// ReportingConflict means that reporting_nodes names the primary, the only synchronous standby, or an unknown node.
@@ -50,6 +51,7 @@ var findings = map[ProblemKind]finding.Finding{
 
 	SlotAtRisk:        {Code: finding.SlotAtRisk, Severity: finding.Warning},
 	SlotPending:       {Code: finding.SlotAtRisk, Severity: finding.Note},
+	SlotLost:          {Code: finding.SlotLost, Severity: finding.Warning},
 	SlotUnused:        {Code: finding.SlotUnused, Severity: finding.Warning},
 	ConsumerStalled:   {Code: finding.ConsumerStalled, Severity: finding.Warning},
 	ReportingConflict: {Code: finding.OptionIgnored, Severity: finding.Warning},

@@ -29,6 +29,11 @@ func (r *reader) checkSlots() {
 			Steps: []string{"on PostgreSQL 17 or later, set that option, as with ALTER SUBSCRIPTION ... SET (failover = true)",
 				"plan to load the consumer's data again after each failover or switchover"}})
 	}
+	if slots.Lost != "" {
+		r.report(Problem{Kind: SlotLost, Node: primary, Summary: fmt.Sprintf("%s has lost %s", id, SlotText(slots.Lost)),
+			Detail: primary + " had no usable copy when it became the primary",
+			Steps:  []string{"create the slot again, and check its consumer for missed changes", "if it is no longer needed, this report ends after a day"}})
+	}
 	if slots.Stalled != "" {
 		r.report(Problem{Kind: ConsumerStalled, Node: primary,
 			Summary: fmt.Sprintf("No consumer of %s has continued with %s", id, SlotText(slots.Stalled)),

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
@@ -15,7 +16,8 @@ import (
 )
 
 // Threats returns a finding for each service that works in in.CIB, and that a known fault would take down once the cluster has acted on
-// the CIB changed. It says nothing about a service that the change itself stops, or about a large cluster.
+// the CIB changed. It says nothing about a service that the change itself stops, or about a large cluster. It also returns the
+// replication slots that the change would lose.
 func Threats(in Cluster, changed *cib.Document) (found []finding.Finding) {
 	if !CanHaveThreats(in.CIB) {
 		return nil
@@ -49,6 +51,22 @@ func Threats(in Cluster, changed *cib.Document) (found []finding.Finding) {
 			secrets := redact.FromCIB(in.CIB, nil)
 			found = append(found, finding.ServiceDown.Warningf("'%s' will probably be down after this change", d.name).ForResource(d.name).
 				Continued(": %s", redact.Sentences(secrets, v.reason)).WithFix("%s", cmp.Or(v.remedy, api.DefaultRemedy(d.name))))
+		}
+	}
+	return append(found, j.slotThreats(after.forecast.End)...)
+}
+
+// slotThreats returns a finding for each database whose planned primary lacks replication slots.
+func (j *judge) slotThreats(planned *model.Cluster) (found []finding.Finding) {
+	for _, db := range j.databases {
+		c, _ := postgresql.ReadCluster(j.c, db.ID) // the slots do not depend on the record
+		for _, n := range planned.Nodes {
+			isPromoted := func(r *model.Resource) bool { return r.ConfiguredID() == db.ID && r.Role == model.RolePromoted }
+			lost := c.Node(db.Primary).Status.Slots.LostOn(c.Node(n.Name).Status.Slots)
+			if lost != "" && n.Name != db.Primary && slices.ContainsFunc(n.Active, isPromoted) {
+				found = append(found, finding.SlotAtRisk.Warningf("'%s' will lose %s after this change", db.ID, replication.SlotText(lost)).
+					ForResource(db.ID).Continued(": %s has no usable copy", n.Name).WithFix("create the slot again, and check its consumer for missed changes"))
+			}
 		}
 	}
 	return found

@@ -86,6 +86,7 @@ func (i *instance) inspectRunning(ctx context.Context, v *view, live server.Live
 // assessStandby adds to a status whether the standby could take over.
 func (i *instance) assessStandby(ctx context.Context, v *view, state server.StandbyState, status *postgresql.Status) {
 	in := i.inspectRunning(ctx, v, state.Live)
+	in.LacksSlots = i.lastSlotRound(v).IsFull && len(i.server.ConsumerSlots()) > 0
 	var position string
 	if state.Streaming && state.Known > state.Replayed && !state.IsHeld() {
 		position = state.Replayed.String()

@@ -58,6 +58,8 @@ type session struct {
 	// AwaitedSlots has the slots whose consumers have not continued since PromotedAt.
 	AwaitedSlots postgresql.Names
 	PromotedAt   time.Time
+	// PrimarySlots has the slots of the last primary. After a promotion, only those remain that this node lacks.
+	PrimarySlots postgresql.Names
 	// MissingSlots measures for how long a streaming standby has lacked slots.
 	MissingSlots observation
 	// HasReadScore is true once the instance has set its postgresql.ReadAttribute.

@@ -207,6 +207,7 @@ func (i *instance) notify(ctx context.Context) error {
 	case err != nil:
 		return err
 	case event == "pre-demote":
+		i.updateSlotsNow(ctx, v)
 		return i.reassess(ctx, v)
 	case event == "pre-promote":
 		err = i.seal(ctx, v)

@@ -1,6 +1,10 @@
 package actions
 
-import "gpcs/internal/agent/postgresql/server"
+import (
+	"context"
+
+	"gpcs/internal/agent/postgresql/server"
+)
 
 // The model has no consumers and no TLS. The tests of package server cover those.
 
@@ -8,6 +12,10 @@ func (modelServer) ConsumerSlots() []string                      { return nil }
 func (modelServer) SynchronizeSlots(bool) error                  { return nil }
 func (modelServer) LeaveConsumers()                              {}
 func (modelServer) FollowsWithOtherTLS(server.Peer, string) bool { return false }
+
+func (modelServer) ReadSlots(context.Context, server.Peer) (server.SlotState, error) {
+	return server.SlotState{}, nil
+}
 
 func (m modelServer) EndReceiver() {
 	if s := m.local().server; s != nil {

@@ -2,6 +2,7 @@ package actions
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -19,6 +20,7 @@ type slotKeeper interface {
 	ConsumerSlots() []string
 	ReadSlots(ctx context.Context, peer server.Peer) (server.SlotState, error)
 	ApplySlotPlan(ctx context.Context, p postgresql.SlotPlan) error
+	ReserveSlots(ctx context.Context, nodes []string) error
 	SynchronizeSlots(isOn bool) error
 	LogSnapshot(ctx context.Context) error
 	LeaveConsumers()
@@ -36,11 +38,50 @@ const slotInterval = 10 * time.Second
 type slotRound struct {
 	Record      postgresql.Record
 	IsReporting bool
+	Followers   []string // the nodes that would follow this one after its promotion
 	Began       time.Time
 
 	Status postgresql.SlotStatus
 	// Synchronizes is nil until a round has compared the slots.
 	Synchronizes *bool
+	// IsFull is true if the standby has no slot left for one of Followers.
+	IsFull bool
+}
+
+// lastSlotRound returns the zero round unless the last one concerned the current primary.
+func (i *instance) lastSlotRound(v *view) (r slotRound) {
+	if i.runDir.load(slotProcess.file, &r); r.Record.Timeline != v.Record.Timeline {
+		return slotRound{}
+	}
+	return r
+}
+
+// next returns the input of the round after r.
+func (r slotRound) next(v *view) slotRound {
+	r.Record, r.IsReporting, r.Began, r.Followers = v.Record, v.me.IsReporting, time.Now(), nil
+	for _, n := range v.Nodes {
+		if n.Name != v.me.Name && !r.IsReporting && (n.Started || v.Record.Names(n.Name)) {
+			r.Followers = append(r.Followers, n.Name)
+		}
+	}
+	return r
+}
+
+// updateSlotsNow does a round before a planned demotion, which may closely follow the creation or removal of a slot.
+func (i *instance) updateSlotsNow(ctx context.Context, v *view) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	r := i.lastSlotRound(v).next(v)
+	if !v.HasRunningPrimary() || v.me.Status.State != postgresql.Streaming || i.kill(ctx, slotProcess) != nil {
+		return
+	}
+	if c, err := i.compareSlots(ctx, r.Record); err == nil && len(c.Local)+len(c.Primary) > 0 {
+		s := postgresql.DescribeSlots(c.Primary, 0, 0)
+		err := errors.Join(i.updateSlots(ctx, r, c), i.updateSession(func(session *session) { session.PrimarySlots = s.Following.With(s.Bound) }))
+		if err != nil {
+			i.logf("%v", err)
+		}
+	}
 }
 
 // tendPrimarySlots returns the status of the primary's slots.
@@ -48,11 +89,14 @@ func (i *instance) tendPrimarySlots(ctx context.Context, v *view, state server.P
 	status := postgresql.DescribeSlots(state.Slots, state.Flushed, i.params.UsualWALKeep())
 	err := i.updateSession(func(s *session) {
 		s.AwaitedSlots = postgresql.AwaitedConsumers(s.AwaitedSlots, state.Slots, v.Record.Timeline.Begin)
+		if s.PrimarySlots = s.PrimarySlots.Without(postgresql.NamesOf(i.server.ConsumerSlots())); isDue(s.PromotedAt, postgresql.LostSlotTime) {
+			s.PrimarySlots = ""
+		}
 	})
 	if err != nil {
 		return status, err
 	}
-	if isDue(i.session.PromotedAt, postgresql.ConsumerTime) {
+	if status.Lost = i.session.PrimarySlots; isDue(i.session.PromotedAt, postgresql.ConsumerTime) {
 		status.Stalled = i.session.AwaitedSlots
 	}
 	if v.NeedsSnapshot(state.Slots) {
@@ -64,11 +108,8 @@ func (i *instance) tendPrimarySlots(ctx context.Context, v *view, state server.P
 // tendStandbySlots applies the result of the last round, starts the next one if it is due, and returns the status of the copies.
 // isStreaming is false if no round may start.
 func (i *instance) tendStandbySlots(v *view, isStreaming bool) postgresql.SlotStatus {
-	wanted := v.Node(v.Record.Primary).Status.Slots.Following
-	var r slotRound
-	if i.runDir.load(slotProcess.file, &r); r.Record.Timeline != v.Record.Timeline {
-		r = slotRound{}
-	}
+	primary := v.Node(v.Record.Primary).Status.Slots
+	wanted, r := primary.Following, i.lastSlotRound(v)
 	local := postgresql.NamesOf(i.server.ConsumerSlots())
 	r.Status.Following = r.Status.Following.Without(r.Status.Following.Without(local)) // a copy or rewind removes them
 	hasWork := wanted != "" || local != ""
@@ -86,6 +127,7 @@ func (i *instance) tendStandbySlots(v *view, isStreaming bool) postgresql.SlotSt
 	}
 	_ = i.updateSession(func(s *session) { // the same applies
 		r.Status.IsCatchingUp = s.MissingSlots.observe(string(missing)) < postgresql.SlotCopyTime && missing != ""
+		s.PrimarySlots = wanted.With(primary.Bound)
 	})
 	// Only an action may change the settings, because a round could undo a seal.
 	if r.Synchronizes != nil {
@@ -95,8 +137,7 @@ func (i *instance) tendStandbySlots(v *view, isStreaming bool) postgresql.SlotSt
 	}
 	isUrgent := r.Status.IsIncomplete || r.Status.Following.Without(wanted) != ""
 	if hasWork && (isUrgent || isDue(r.Began, slotInterval)) && !i.isActive(slotProcess) {
-		r.Record, r.IsReporting, r.Began = v.Record, v.me.IsReporting, time.Now()
-		if err := i.host.spawn(i, slotProcess, r); err != nil {
+		if err := i.host.spawn(i, slotProcess, r.next(v)); err != nil {
 			i.logf("%v", err)
 		}
 	}
@@ -115,6 +156,13 @@ func (i *instance) runSlotRound(ctx context.Context) error {
 	if err != nil { // the status reports a server that does not respond
 		return nil
 	}
+	return i.updateSlots(ctx, r, c)
+}
+
+// updateSlots changes the standby's slots, and stores the result of the round.
+func (i *instance) updateSlots(ctx context.Context, r slotRound, c postgresql.SlotComparison) (err error) {
+	reserveErr := i.server.ReserveSlots(ctx, r.Followers)
+	r.IsFull = reserveErr != nil && len(c.Local)+len(r.Followers) > c.Capacity
 	plan := c.Plan()
 	if !maps.Equal(plan.Origins, c.Origins) {
 		err = i.storeFile(slotOriginsFile, plan.Origins)
@@ -155,7 +203,7 @@ func (i *instance) compareSlots(ctx context.Context, r postgresql.Record) (c pos
 		return c, fmt.Errorf("%s is no longer the primary", r.Primary)
 	}
 	c = postgresql.SlotComparison{Local: local.Slots, Primary: primary.Slots, Timeline: r.Timeline, Oldest: local.Oldest,
-		Replayed: local.Replayed, HasRoom: i.server.HasRoomForBacklog(i.params), UnusedLimit: i.params.UsualWALKeep()}
+		Replayed: local.Replayed, Capacity: local.Capacity, HasRoom: i.server.HasRoomForBacklog(i.params), UnusedLimit: i.params.UsualWALKeep()}
 	_ = loadJSON(i.host, filepath.Join(i.server.Dir, slotOriginsFile), &c.Origins) // a new node has none
 	return c, nil
 }

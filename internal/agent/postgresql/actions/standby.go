@@ -198,7 +198,7 @@ func (i *instance) follow(ctx context.Context, v *view) error {
 			return err
 		}
 	}
-	if tlsProblem != nil && status.IsSound() {
+	if tlsProblem != nil && status.SurvivesFailover() {
 		status.IsUnready, status.IsAdvice, status.Note = true, true, "it keeps its old connection, because sslmode or sslrootcert does not work: "+tlsProblem.Error()
 	}
 	waited, err := i.disconnectedFor(status.State == postgresql.Connecting)

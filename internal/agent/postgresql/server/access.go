@@ -82,6 +82,8 @@ func (s *Server) Inspect(ctx context.Context, live Live) (in postgresql.Inspecti
 	in.Listening, in.HasClientRule = listeners(live.Addresses, in.Port), live.Rules != nil && live.Rules.HasClientRule
 	if in.IsReadOnly, in.NeedsTLS = live.IsReadOnly, s.TLS.IsRequired(); in.NeedsTLS && !live.HasTLS {
 		in.PeerError = "sslmode=" + s.TLS.Mode + " needs ssl = on in PostgreSQL, so no standby can connect to this node"
+	} else {
+		in.PeerError = s.rootCertProblem()
 	}
 	const prefix = "PostgreSQL would not start again: "
 	switch {

@@ -214,7 +214,6 @@ func (s *Server) ReloadFiles(ctx context.Context) (pending Pending, err error) {
 	}
 	err = s.queryJSON(ctx, s.localConninfo(), `select json_build_object('Changed', array_agg(name order by name) filter (where is_changed),
 		'Withdrawn', array_agg(name order by name) filter (where not is_changed))
-		from (select name, source = 'configuration file' or lower(name) in (select lower(f.name) from pg_file_settings f where f.name is not null)
-		as is_changed from pg_settings where pending_restart and name not like 'recovery_target%') marked`, &pending)
+		from (select name, `+isChanged+` as is_changed from pg_settings where pending_restart and name not like 'recovery_target%') marked`, &pending)
 	return pending, err
 }

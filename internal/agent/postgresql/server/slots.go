@@ -30,6 +30,7 @@ type SlotState struct {
 	Slots []postgresql.Slot
 	// Timeline is 0 on a standby.
 	Timeline uint32
+	Capacity int // max_replication_slots
 	// Oldest and Replayed are known only for the local server.
 	Oldest, Replayed wal.LSN
 }
@@ -46,7 +47,8 @@ func (s *Server) ReadSlots(ctx context.Context, peer Peer) (SlotState, error) {
 	}
 	err := s.queryJSON(ctx, conninfo, `select to_json(t) from (select pg_last_wal_replay_lsn() - '0/0' as "Replayed",
 	case when not pg_is_in_recovery() then ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::bigint end as "Timeline",
-	pg_size_bytes(current_setting('wal_segment_size')) as "Size", `+slotsColumn+`) t`, &row)
+	pg_size_bytes(current_setting('wal_segment_size')) as "Size", current_setting('max_replication_slots')::int as "Capacity",
+	`+slotsColumn+`) t`, &row)
 	if err == nil && peer == (Peer{}) {
 		row.Oldest = row.Size.Oldest(listDir(s.inData("pg_wal")), row.Replayed)
 	}
@@ -76,6 +78,18 @@ func (s *Server) ApplySlotPlan(ctx context.Context, p postgresql.SlotPlan) error
 	_, err := s.query(ctx, "\\set VERBOSITY terse\ndo $$declare problem text; begin\n"+steps+
 		"if problem is not null then raise '%', problem; end if; end$$")
 	return err
+}
+
+// ReserveSlots gives a standby an empty slot for each of the nodes, which keeps no WAL. Other slots could otherwise use up
+// max_replication_slots, so that no node could follow after its promotion.
+func (s *Server) ReserveSlots(ctx context.Context, nodes []string) error {
+	var p postgresql.SlotPlan
+	for _, node := range nodes {
+		if name := postgresql.StandbyName(node); !exists(s.inData("pg_replslot", name)) {
+			p.Create = append(p.Create, postgresql.Slot{Name: name})
+		}
+	}
+	return s.ApplySlotPlan(ctx, p)
 }
 
 // ConsumerSlots returns the names of the slots that do not belong to the agent. It runs no program.
@@ -128,8 +142,13 @@ func (s *Server) slotSettings(values map[string]string) map[string]string {
 	if values[settingSlot] != "" {
 		settings[settingSynchronize] = "on"
 	}
-	// Subscribers get only the WAL that the synchronous set has. Early releases of 17 fail parallel queries if a slot is missing.
-	slots := slices.DeleteFunc(standbysIn(values[settingStandbys]), func(name string) bool { return !exists(s.inData("pg_replslot", name)) })
+	// Subscribers get only the WAL that the synchronous set has. A member without a slot cannot confirm commits, and early releases
+	// of 17 fail parallel queries while the setting names it. It is therefore named only if commits are blocked anyway.
+	members := standbysIn(values[settingStandbys])
+	slots := slices.DeleteFunc(slices.Clone(members), func(name string) bool { return !exists(s.inData("pg_replslot", name)) })
+	if len(slots) == 0 && values[settingStandbys] != placeholderStandby {
+		slots = members
+	}
 	if len(slots) > 0 {
 		settings[settingStandbySlots] = strings.Join(slots, ", ")
 	}

@@ -82,9 +82,12 @@ func (s *Server) Ping(ctx context.Context) Availability {
 
 func literal(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
 
+// isChanged is false for a row of pg_settings whose setting was added to the files and removed again. That keeps pending_restart.
+const isChanged = `(source = 'configuration file' or lower(name) in (select lower(f.name) from pg_file_settings f where f.name is not null))`
+
 // commonColumns fill Live and NeedsRestart. An invalid value, or one that needs a restart, does not block the other settings.
 func (s *Server) commonColumns() string {
-	return `exists (select from pg_settings where pending_restart and name not like 'recovery_target%') as "NeedsRestart",
+	return `exists (select from pg_settings where pending_restart and name not like 'recovery_target%' and ` + isChanged + `) as "NeedsRestart",
 	current_setting('listen_addresses') as "Addresses", current_setting('hba_file') as "RulesFile", current_setting('ssl')::bool as "HasTLS",
 	exists (select from pg_file_settings where error is not null) as "HasUnappliedValue",
 	(select setting ~* '^(on|t|y|1)' from pg_file_settings where lower(name) = 'default_transaction_read_only'

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path/filepath"
@@ -49,11 +50,22 @@ func (s *Server) CheckConnection(ctx context.Context, peer Peer) error {
 	return err
 }
 
-// hasTLSProblem reports whether TLS is required, and keeps this node from connecting to a peer.
+// rootCertProblem says why this node cannot verify any other, or returns "".
+func (s *Server) rootCertProblem() string {
+	if !strings.HasPrefix(s.TLS.Mode, "verify-") {
+		return ""
+	}
+	if _, err := os.ReadFile(cmp.Or(s.TLS.RootCert, filepath.Join(s.Owner.Home, ".postgresql/root.crt"))); err != nil {
+		return "this node cannot verify the others, because its sslrootcert is unreadable: " + err.Error()
+	}
+	return ""
+}
+
+// hasTLSProblem reports whether TLS is required, and the peer's side of it keeps this node from connecting.
 func (s *Server) hasTLSProblem(ctx context.Context, peer Peer) bool {
 	if !s.TLS.IsRequired() {
 		return false
 	}
 	err := s.CheckConnection(ctx, peer)
-	return err != nil && (strings.Contains(err.Error(), "SSL") || strings.Contains(err.Error(), "certificate"))
+	return err != nil && s.rootCertProblem() == "" && (strings.Contains(err.Error(), "SSL") || strings.Contains(err.Error(), "certificate"))
 }
