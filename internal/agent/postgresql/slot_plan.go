@@ -35,7 +35,11 @@ type SlotPlan struct {
 	Create []Slot
 	// Advance has physical slots with their new Restart.
 	Advance []Slot
-	Origins SlotOrigins
+	// AdvanceOriginals has logical slots of the primary with their new Confirmed.
+	AdvanceOriginals []Slot
+	Origins          SlotOrigins
+	// Behind has the synchronized slots that PostgreSQL has yet to advance.
+	Behind []Slot
 	// Ready and Unused describe the slots before the step; see SlotStatus.Following and SlotStatus.Unused.
 	Ready, Unused []string
 }
@@ -53,6 +57,9 @@ func (c SlotComparison) Plan() SlotPlan {
 		}
 		switch {
 		case local.IsSynced: // PostgreSQL advances and drops it
+			if hasOriginal && !local.IsInvalid && !original.IsInvalid {
+				p.compareSynced(local, original)
+			}
 		case isOwn:
 			if p.Origins[local.Name] = ownSlot; local.isAbandoned(c.Replayed, c.UnusedLimit) {
 				p.Unused = append(p.Unused, local.Name)
@@ -73,6 +80,17 @@ func (c SlotComparison) Plan() SlotPlan {
 		}
 	}
 	return p
+}
+
+// compareSynced handles a slot that PostgreSQL synchronizes. A former primary's slot keeps that mark, and can be ahead of its successor. So can
+// any copy after a crash of the primary. PostgreSQL then synchronizes no slot until the consumer returns. The consumer has confirmed the higher
+// position on the same history, so the original may take it.
+func (p *SlotPlan) compareSynced(local, original Slot) {
+	if local.Confirmed > original.Confirmed && !original.IsActive {
+		p.AdvanceOriginals = append(p.AdvanceOriginals, local)
+	} else if local.Confirmed < original.Confirmed {
+		p.Behind = append(p.Behind, local)
+	}
 }
 
 func findSlot(slots []Slot, name string) (Slot, bool) {

@@ -23,6 +23,8 @@ type Slot struct {
 	HoldsRows bool
 	// Restart is the oldest position that the slot keeps, or 0 if it keeps no WAL.
 	Restart wal.LSN
+	// Confirmed is the position up to which the consumer of a logical slot has all changes.
+	Confirmed wal.LSN
 	// Sent is the position up to which its consumer has been sent the WAL, or 0 if none is streaming.
 	Sent wal.LSN
 }
@@ -72,6 +74,8 @@ type SlotStatus struct {
 	Lost Names
 	// Unused has the slots that keep WAL or rows for no consumer.
 	Unused Names
+	// Invalid has the primary's slots that have lost WAL or rows that their consumers need.
+	Invalid Names
 	// IsIncomplete is true if the standby lacked some of the last primary's Following.
 	IsIncomplete bool
 	// IsCatchingUp is true during the first SlotCopyTime of that. Planned changes of the primary wait until it is false.
@@ -88,7 +92,7 @@ func (s SlotStatus) LostOn(standby SlotStatus) Names {
 func (s *SlotStatus) fields() []field {
 	return []field{{"slots", (*string)(&s.Following)}, {"bound-slots", (*string)(&s.Bound)}, {"stalled-slots", (*string)(&s.Stalled)},
 		{"unused-slots", (*string)(&s.Unused)}, {"lacks-slots", &s.IsIncomplete}, {"copies-slots", &s.IsCatchingUp},
-		{"slot-error", &s.Error}, {"lost-slots", (*string)(&s.Lost)}}
+		{"slot-error", &s.Error}, {"lost-slots", (*string)(&s.Lost)}, {"invalid-slots", (*string)(&s.Invalid)}}
 }
 
 // SlotCopyTime is how long a standby may take to get a usable copy of a slot.
@@ -114,9 +118,11 @@ func AwaitedConsumers(awaited Names, slots []Slot, fork wal.LSN) Names {
 
 // DescribeSlots returns the status of a primary's slots, without Stalled. limit is the WAL that an unused slot may keep.
 func DescribeSlots(slots []Slot, end wal.LSN, limit Size) SlotStatus {
-	var following, bound, unused []string
+	var following, bound, unused, invalid []string
 	for _, s := range slots {
-		if s.isAbandoned(end, limit) {
+		if s.IsInvalid {
+			invalid = append(invalid, s.Name)
+		} else if s.isAbandoned(end, limit) {
 			unused = append(unused, s.Name)
 		}
 		switch {
@@ -127,7 +133,7 @@ func DescribeSlots(slots []Slot, end wal.LSN, limit Size) SlotStatus {
 			following = append(following, s.Name)
 		}
 	}
-	return SlotStatus{Following: NamesOf(following), Bound: NamesOf(bound), Unused: NamesOf(unused)}
+	return SlotStatus{Following: NamesOf(following), Bound: NamesOf(bound), Unused: NamesOf(unused), Invalid: NamesOf(invalid)}
 }
 
 // HasFailoverSlot reports whether a server needs the settings with which PostgreSQL synchronizes logical slots.

@@ -46,6 +46,9 @@ func TestSlotComparison_Plan(t *testing.T) {
 		{name: "newer slot with the same name", local: with(logical, func(s *Slot) { s.Restart = far }), primary: []Slot{logical}, want: "unused"},
 		{name: "same name with another type", local: []Slot{logical}, primary: []Slot{physical(200)}, want: "unused"},
 		{name: "synchronized slot", local: synced, primary: failover, want: "ready"},
+		{name: "copy is ahead", local: with(synced[0], func(s *Slot) { s.Confirmed = 400 }), primary: failover, want: "advance original s@0/190 ready"},
+		{name: "copy is ahead, and the consumer is back", local: with(synced[0], func(s *Slot) { s.Confirmed = 400 }),
+			primary: with(failover[0], func(s *Slot) { s.IsActive = true }), want: "ready"},
 		{name: "synchronized slot is invalid", local: with(synced[0], func(s *Slot) { s.IsInvalid = true }), primary: failover},
 	} {
 		p := SlotComparison{Local: tt.local, Primary: tt.primary, Origins: tt.origins, Timeline: wal.Timeline{ID: 3, Begin: 1000},
@@ -65,6 +68,9 @@ func describeSlotPlan(p SlotPlan) (text string) {
 	}
 	for _, s := range p.Advance {
 		text += fmt.Sprintf(" advance %s@%s", s.Name, s.Restart)
+	}
+	for _, s := range p.AdvanceOriginals {
+		text += fmt.Sprintf(" advance original %s@%s", s.Name, s.Confirmed)
 	}
 	for range p.Ready {
 		text += " ready"
@@ -91,7 +97,7 @@ func TestDescribeSlots(t *testing.T) {
 		{Name: "plain", IsLogical: true, Restart: end},
 		{Name: "pg_16394_sync_16388_7000", IsLogical: true, Restart: end},
 	}
-	want := SlotStatus{Following: "away beyond feed fresh gone replica", Bound: "plain", Unused: "gone lost"}
+	want := SlotStatus{Following: "away beyond feed fresh gone replica", Bound: "plain", Unused: "gone", Invalid: "lost"}
 	if got := DescribeSlots(slots, end, 1); got != want {
 		t.Errorf("DescribeSlots() = %+v, want %+v", got, want)
 	}

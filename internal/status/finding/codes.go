@@ -250,7 +250,7 @@ const (
 	ArchiveFailing Code = "archive-failing"
 	// SlotAtRisk (note, warning): A failover would lose a replication slot. The finding is a note while a standby copies the slot.
 	SlotAtRisk Code = "slot-at-risk"
-	// SlotLost (warning): The primary lacks a replication slot that its predecessor had.
+	// SlotLost (warning): The primary lacks a replication slot that its predecessor had, or has invalidated one.
 	SlotLost Code = "slot-lost"
 	// SlotUnused (warning): A replication slot keeps WAL, or holds back vacuum, for no consumer.
 	SlotUnused Code = "slot-unused"

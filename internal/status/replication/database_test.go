@@ -79,7 +79,7 @@ var situations = []struct {
 		c.Nodes[2].Status.Slots = postgresql.SlotStatus{Following: "barman", IsIncomplete: true}
 	}},
 	{"slots without a consumer", func(c *cluster) {
-		c.Nodes[0].Status.Slots = postgresql.SlotStatus{Lost: "warehouse", Stalled: "replica", Unused: "old"}
+		c.Nodes[0].Status.Slots = postgresql.SlotStatus{Invalid: "late", Lost: "warehouse", Stalled: "replica", Unused: "old"}
 		c.Nodes[1].Status.Slots = postgresql.SlotStatus{Unused: "warehouse"}
 	}},
 	{"delayed reporting standby", func(c *cluster) {

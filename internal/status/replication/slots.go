@@ -34,6 +34,11 @@ func (r *reader) checkSlots() {
 			Detail: primary + " had no usable copy when it became the primary",
 			Steps:  []string{"create the slot again, and check its consumer for missed changes", "if it is no longer needed, this report ends after a day"}})
 	}
+	if slots.Invalid != "" {
+		r.report(Problem{Kind: SlotLost, Summary: fmt.Sprintf("PostgreSQL has invalidated %s of %s", SlotText(slots.Invalid), id),
+			Detail: "the primary no longer has the changes that the consumer needs, usually because it was away for more than max_wal_keep",
+			Steps:  []string{"drop the slot on " + primary + ". If it is still needed, create it again, and load the consumer's data again"}})
+	}
 	if slots.Stalled != "" {
 		r.report(Problem{Kind: ConsumerStalled, Node: primary,
 			Summary: fmt.Sprintf("No consumer of %s has continued with %s", id, SlotText(slots.Stalled)),
@@ -56,6 +61,10 @@ func (r *reader) checkSlots() {
 func (r *reader) checkCopies(node string, status postgresql.SlotStatus) {
 	missing := r.cluster.SlotsAtRisk(node)
 	if missing == "" {
+		if status.Error != "" {
+			r.report(Problem{Kind: SlotUnused, Node: node, Summary: fmt.Sprintf("The slots of %s on %s keep old WAL", r.db.ID, node),
+				Detail: status.Error, Steps: []string{"correct that in PostgreSQL on " + node}})
+		}
 		return
 	}
 	p := Problem{Kind: SlotAtRisk, Node: node, Summary: fmt.Sprintf("A failover of %s to %s would lose %s", r.db.ID, node, SlotText(missing)),

@@ -20,6 +20,7 @@ type slotKeeper interface {
 	ConsumerSlots() []string
 	ReadSlots(ctx context.Context, peer server.Peer) (server.SlotState, error)
 	ApplySlotPlan(ctx context.Context, p postgresql.SlotPlan) error
+	AdvanceOriginals(ctx context.Context, primary server.Peer, slots []postgresql.Slot) error
 	ReserveSlots(ctx context.Context, nodes []string) error
 	SynchronizeSlots(isOn bool) error
 	LogSnapshot(ctx context.Context) error
@@ -34,6 +35,9 @@ const slotOriginsFile = "slots.json"
 // slotInterval is the time between two rounds while the standby has all slots.
 const slotInterval = 10 * time.Second
 
+// frozenTime is how long PostgreSQL may leave a copy behind. It pauses for up to 30 s.
+const frozenTime = 2 * time.Minute
+
 // slotRound is the current or last round. A round that cannot query the primary keeps the result of the previous one.
 type slotRound struct {
 	Record      postgresql.Record
@@ -46,6 +50,8 @@ type slotRound struct {
 	Synchronizes *bool
 	// IsFull is true if the standby has no slot left for one of Followers.
 	IsFull bool
+	// Frozen measures for how long PostgreSQL has not advanced the first copy that is behind.
+	Frozen observation
 }
 
 // lastSlotRound returns the zero round unless the last one concerned the current primary.
@@ -169,6 +175,16 @@ func (i *instance) updateSlots(ctx context.Context, r slotRound, c postgresql.Sl
 	}
 	if err == nil {
 		err = i.server.ApplySlotPlan(ctx, plan)
+	}
+	if primary, peerErr := i.peer(r.Record, r.Record.Primary); peerErr == nil && len(plan.AdvanceOriginals) > 0 {
+		_ = i.server.AdvanceOriginals(ctx, primary, plan.AdvanceOriginals) // it fails if the consumer has just returned
+	}
+	var frozen string
+	if len(plan.Behind) > 0 {
+		frozen = fmt.Sprint(plan.Behind[0].Name, " beyond ", plan.Behind[0].Confirmed)
+	}
+	if r.Frozen.observe(frozen) > frozenTime && err == nil {
+		err = fmt.Errorf("PostgreSQL does not advance the slot %s. Its log says why", frozen)
 	}
 	if len(plan.Drop)+len(plan.Create) > 0 {
 		if local, readErr := i.server.ReadSlots(ctx, server.Peer{}); readErr == nil {

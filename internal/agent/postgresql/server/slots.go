@@ -20,7 +20,7 @@ import (
 const slotsColumn = `(select json_agg(t) from (select slot_name as "Name", slot_type = 'logical' as "IsLogical",
 	(j -> 'failover')::bool as "HasFailover", (j -> 'synced')::bool as "IsSynced", active as "IsActive",
 	wal_status = 'lost' or (j ->> 'conflicting')::bool or j ->> 'invalidation_reason' is not null as "IsInvalid",
-	coalesce(s.xmin, catalog_xmin) is not null as "HoldsRows", restart_lsn - '0/0' as "Restart",
+	coalesce(s.xmin, catalog_xmin) is not null as "HoldsRows", restart_lsn - '0/0' as "Restart", confirmed_flush_lsn - '0/0' as "Confirmed",
 	(select sent_lsn - '0/0' from pg_stat_replication where pid = active_pid and state = 'streaming') as "Sent"
 	from pg_replication_slots s, to_jsonb(s) j
 	where not temporary and not starts_with(slot_name, '` + postgresql.NamePrefix + `')) t) as "Slots"`
@@ -77,6 +77,16 @@ func (s *Server) ApplySlotPlan(ctx context.Context, p postgresql.SlotPlan) error
 	}
 	_, err := s.query(ctx, "\\set VERBOSITY terse\ndo $$declare problem text; begin\n"+steps+
 		"if problem is not null then raise '%', problem; end if; end$$")
+	return err
+}
+
+// AdvanceOriginals executes postgresql.SlotPlan.AdvanceOriginals on the primary.
+func (s *Server) AdvanceOriginals(ctx context.Context, primary Peer, slots []postgresql.Slot) (err error) {
+	for _, slot := range slots {
+		_, queryErr := s.psql(ctx, s.senderConninfo(primary), fmt.Sprintf(`select pg_replication_slot_advance(slot_name, '%s')
+		from pg_replication_slots where slot_name = %s and not active and confirmed_flush_lsn < '%[1]s'`, slot.Confirmed, literal(slot.Name)))
+		err = errors.Join(err, queryErr)
+	}
 	return err
 }
 

@@ -68,3 +68,38 @@ select pg_create_logical_replication_slot('feed', 'test_decoding')`))
 	}
 	c.awaitReport("db has lost the replication slot feed")
 }
+
+// A consumer does not return after a switchover. The old primary's slot is then ahead of the new one's, which stops PostgreSQL from
+// synchronizing any slot. The slot must keep the consumer's position.
+func TestSlots_ConsumerStaysAway(t *testing.T) {
+	tier.Full(t)
+	c := newCluster(t, true)
+	const (
+		consume  = "select count(*) from pg_logical_slot_get_changes('feed', null, null);"
+		position = "select confirmed_flush_lsn from pg_replication_slots where slot_name = 'feed' and not temporary"
+	)
+	c.sh("node1", psql("create table t (n int); select pg_create_logical_replication_slot('feed', 'test_decoding', failover => true)"))
+	for _, step := range [][2]string{{"node1", "node2"}, {"node2", "node1"}} {
+		primary, standby := step[0], step[1]
+		c.await("a copy", func() error {
+			c.sh(primary, psql("select pg_log_standby_snapshot();"+consume))
+			_, err := c.Sh(standby, "crm_attribute -l reboot -n gpcs-postgresql-db -G | grep -q ' slots=feed' && pcs plan resource switchover db-clone")
+			return err
+		})
+		// The standby's worker cannot log in again, so its copy stays behind.
+		c.sh(primary, psql(`alter database postgres connection limit 0;
+select pg_terminate_backend(pid) from pg_stat_activity where usename = 'gpcs_replication' and backend_type = 'client backend'`))
+		confirmed := c.sh(primary, psql("insert into t values (1);"+strings.TrimSuffix(consume, ";")+" \\g /dev/null\n"+position))
+		c.sh(primary, "pcs resource switchover db-clone")
+		c.sh(standby, psql("set synchronous_commit = local; alter database postgres connection limit -1"))
+		if standby == "node1" { // node2 has been a standby before, so its slot is marked as synchronized
+			c.awaitOutput(standby, position, confirmed)
+		}
+	}
+	c.sh("node1", psql("insert into t values (2)"))
+	if changes := c.sh("node1", psql("select data from pg_logical_slot_get_changes('feed', null, null) where data ~ 'INSERT'")); !strings.HasSuffix(changes, ":2") ||
+		strings.Contains(changes, ":1") {
+		t.Errorf("the consumer gets %q, want only the last row", changes)
+	}
+	c.awaitOutput("node2", position, c.sh("node1", psql(position)))
+}
