@@ -65,6 +65,14 @@ packages: ## Build the deb and rpm packages for ARCH in dist/, and their reposit
 	scripts/setup packaging
 	packaging/build $(VERSION) $(ARCH)
 
+release: ## Build the packages, repositories, source archive, checksums and list of dependencies in dist/release
+	scripts/setup packaging
+	packaging/release $(VERSION) dist/release $(ARCH)
+
+check-release: ## Build the release twice, in different directories, and check that the files are identical
+	scripts/setup packaging
+	packaging/reproduce $(VERSION) dist/reproduce $(ARCH)
+
 clean: ## Remove bin/ and dist/
 	rm -rf bin dist
 

@@ -20,6 +20,18 @@ func expression(modules []*module) string {
 	return strings.Join(sortedSet(ids), " AND ")
 }
 
+// dependencies returns a line for each module other than gpcs itself, with its path, version and SPDX expression. The
+// standard library has the version of the Go toolchain.
+func dependencies(modules []*module) []byte {
+	var out bytes.Buffer
+	for _, m := range modules {
+		if !m.isMain {
+			fmt.Fprintf(&out, "%s %s %s\n", m.path, m.version, expression([]*module{m}))
+		}
+	}
+	return out.Bytes()
+}
+
 // noticesHeading tells recipients how to get the source code, as MPL-2.0 requires.
 const noticesHeading = `gpcs contains the Go standard library (std) and the Go modules below, all unmodified.
 The source code of the modules is in the directory vendor of the gpcs source archive.

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strings"
 	"testing"
@@ -20,6 +21,12 @@ func TestLinkedModules_OfThePrograms(t *testing.T) {
 	}
 	if got := expression(modules); !strings.Contains(got, "Apache-2.0 AND ") || !strings.Contains(got, " AND MPL-2.0") {
 		t.Errorf("expression() = %q, want Apache-2.0 for gpcs and MPL-2.0 for memberlist", got)
+	}
+	list := dependencies(modules)
+	for _, want := range []string{`(?m)^github.com/hashicorp/memberlist v\S+ MPL-2.0$`, `(?m)^std go1\S+ BSD-3-Clause$`} {
+		if !regexp.MustCompile(want).Match(list) {
+			t.Errorf("dependencies() = %s, want a match for %s", list, want)
+		}
 	}
 	for format, text := range map[string][]byte{"notices": notices(modules), "debianCopyright": debianCopyright(modules)} {
 		for _, want := range []string{"github.com/hashicorp/memberlist", "CoreOS Project", "The Go Authors"} {

@@ -8,9 +8,10 @@
 //
 // With -out, it writes these files:
 //
-//	expression   the SPDX expression for the license tag
-//	third-party  the licenses and notices of all modules
-//	copyright    the paragraphs about the modules in a Debian copyright file
+//	expression    the SPDX expression for the license tag
+//	dependencies  one line for each module, with its path, version and licenses
+//	third-party   the licenses and notices of all modules
+//	copyright     the paragraphs about the modules in a Debian copyright file
 //
 // With -sbom, it adds the licenses to the components of a CycloneDX file.
 package main
@@ -53,6 +54,7 @@ func writeFiles(dir string, modules []*module) error {
 	}
 	return errors.Join(
 		os.WriteFile(filepath.Join(dir, "expression"), []byte(expression(modules)+"\n"), 0o644),
+		os.WriteFile(filepath.Join(dir, "dependencies"), dependencies(modules), 0o644),
 		os.WriteFile(filepath.Join(dir, "third-party"), notices(modules), 0o644),
 		os.WriteFile(filepath.Join(dir, "copyright"), debianCopyright(modules), 0o644))
 }
