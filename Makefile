@@ -17,7 +17,7 @@ export SEED
 unexport GPCS_TEST_TIER
 
 # The commits of the earlier releases with which gpcs must stay compatible, oldest first.
-RELEASES ?= 5a88f8d,cd97f134,b16bfb6d,6dd004ad,2a28b0a6
+RELEASES ?= $(shell grep -o '^[0-9a-f]\+' test/releases/releases.txt | paste -sd ,)
 VERSION ?= $(shell sed -n 's/^var Version = "\(.*\)"/\1/p' internal/base/version/release.go)
 NODES ?= 5
 FROM ?= 0

@@ -15,13 +15,13 @@ import (
 	"gpcs/test/internal/failover"
 )
 
-// These directories hold the files that the nodes of each release stored.
+// These directories hold the files that the nodes of each release stored; see test/releases/releases.txt.
 const (
-	format1 = "../fixtures/format-1/" // 5a88f8d: three members
-	format2 = "../fixtures/format-2/" // cd97f134: three members, a qnetd server and a remote node
-	format3 = "../fixtures/format-3/" // b16bfb6d: the same nodes as in format 2
-	format4 = "../fixtures/format-4/" // 6dd004ad: the same nodes as in format 2
-	format5 = "../fixtures/format-5/" // 2a28b0a6: the same nodes as in format 2
+	format1 = "../fixtures/format-1/" // three members
+	format2 = "../fixtures/format-2/" // three members, a qnetd server and a remote node
+	format3 = "../fixtures/format-3/" // the same nodes as in format 2
+	format4 = "../fixtures/format-4/" // the same nodes as in format 2
+	format5 = "../fixtures/format-5/" // the same nodes as in format 2
 )
 
 // Nodes can start with the files of an earlier release, without manual steps or data loss.

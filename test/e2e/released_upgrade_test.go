@@ -13,31 +13,27 @@ import (
 	"gpcs/internal/cluster"
 	"gpcs/internal/sandbox"
 	"gpcs/test/internal/failover"
+	"gpcs/test/releases"
 	"gpcs/test/testutil/tier"
 )
 
-var releases = flag.String("releases", "", "comma-separated commits of the releases to upgrade from, oldest first")
-
-// releaseFormats maps each release to the files that it stored.
-var releaseFormats = map[string]string{
-	"5a88f8d": format1, "cd97f134": format2, "b16bfb6d": format3, "6dd004ad": format4, "2a28b0a6": format5,
-}
+var releaseCommits = flag.String("releases", "", "comma-separated commits of the releases to upgrade from, oldest first")
 
 // A cluster that runs any release can be upgraded on all nodes at once, and one that runs the previous release also
 // node by node. The resources keep running, and nothing is lost.
 func TestUpgradeFromReleases(t *testing.T) {
 	tier.Slow(t) // a busy machine would lose requests
-	if *releases == "" {
+	if *releaseCommits == "" {
 		t.Skip("NOT RUN: builds whole releases, which takes minutes; run 'make compat'")
 	}
-	commits := strings.Split(*releases, ",")
+	commits := strings.Split(*releaseCommits, ",")
 	for i, commit := range commits {
 		t.Run(commit, func(t *testing.T) {
-			format, ok := releaseFormats[commit]
-			if !ok {
-				t.Fatalf("releaseFormats has no entry for %s", commit)
+			release, err := releases.Find(commit)
+			if err != nil {
+				t.Fatal(err)
 			}
-			old := buildRelease(t, commit)
+			old, format := buildRelease(t, release.Commit), fmt.Sprintf("../fixtures/format-%d/", release.Format)
 			t.Run("all at once", func(t *testing.T) { upgradeAllAtOnce(t, old, format) })
 			if i == len(commits)-2 {
 				t.Run("rolling is refused", func(t *testing.T) { refuseRollingUpgrade(t, old) })
@@ -257,7 +253,7 @@ func buildRelease(t *testing.T, commit string) string {
 	run(repository(t), "git", "worktree", "add", "--detach", source, commit)
 	t.Cleanup(func() { run(repository(t), "git", "worktree", "remove", "--force", source) })
 	cgo := "CGO_ENABLED=0"
-	if commit == "5a88f8d" { // its sandbox works only in programs that were built with cgo
+	if commit == releases.All()[0].Commit { // its sandbox works only in programs that were built with cgo
 		cgo = "CGO_ENABLED=1"
 	}
 	run(source, "nice", "env", cgo, "go", "build", "-o", dir+"/", "./cmd/...")

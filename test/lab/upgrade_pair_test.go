@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"gpcs/test/releases"
 )
 
 // remoteHost is the pair's remote node. Its connection resource has the same name.
@@ -62,7 +64,7 @@ func TestUpgrade_PairWithRemoteNode(t *testing.T) {
 
 func newReleasedPair(t *testing.T, hasUnfencing bool) *releasedPair {
 	p := &releasedPair{bootPair(t, 4, keepDatabaseStopped)}
-	p.installRelease(releases[len(releases)-1])
+	p.installRelease(releases.Last())
 	p.on("node1", "systemctl enable --now pcsd")
 	p.runTutorialLines("pcs ")
 	p.on("node1", "pcs cluster protect --witness "+witness+" -u hacluster -p hacluster --yes")
@@ -84,7 +86,7 @@ func newReleasedPair(t *testing.T, hasUnfencing bool) *releasedPair {
 }
 
 // installRelease installs the release's package and the recording agents on all hosts.
-func (p *releasedPair) installRelease(r release) {
+func (p *releasedPair) installRelease(r releases.Release) {
 	files := map[string]string{"/root/old.deb": newest(filepath.Join(releasePackages(p.t, r), "gpcs_*_"+runtime.GOARCH+".deb"))}
 	for target, text := range map[string]string{
 		"/usr/lib/ocf/resource.d/heartbeat/recording": recordingAgent, "/usr/sbin/fence_recording": recordingFenceAgent,

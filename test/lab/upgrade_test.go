@@ -6,6 +6,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"gpcs/test/releases"
 )
 
 // rpmArch is rpm's name for this machine's architecture.
@@ -18,29 +20,22 @@ var packageFormats = []struct{ name, pattern, install string }{
 }
 
 // releasePackages returns the directory with the packages of a release, which it builds on first use.
-func releasePackages(t *testing.T, r release) string {
+func releasePackages(t *testing.T, r releases.Release) string {
 	t.Helper()
 	var log strings.Builder
-	build := exec.Command("../../scripts/release-packages", r.commit, r.version)
+	build := exec.Command("../../scripts/release-packages", r.Commit, r.Version)
 	build.Stderr = &log
 	dir, err := build.Output()
 	if err != nil {
-		t.Fatalf("build the packages of %s: %v\n%s", r.commit, err, &log)
+		t.Fatalf("build the packages of %s: %v\n%s", r.Commit, err, &log)
 	}
 	return strings.TrimSpace(string(dir))
 }
 
-// releases lists the earlier releases. Only the last one can share a cluster with this version.
-var releases = []release{
-	{"5a88f8d", "0.1.0"}, {"cd97f134", "0.1.0"}, {"b16bfb6d", "0.2.0"}, {"6dd004ad", "0.3.0"}, {"2a28b0a6", "0.4.0"},
-}
-
-type release struct{ commit, version string }
-
 func TestUpgrade_FromReleasesLosesNoRequest(t *testing.T) {
-	for i, r := range releases {
+	for _, r := range releases.All() {
 		for _, format := range packageFormats {
-			t.Run(r.commit+"/"+format.name, func(t *testing.T) {
+			t.Run(r.Commit+"/"+format.name, func(t *testing.T) {
 				l := bootWithAutomation(t, 2)
 				install := func(node, dir string) {
 					t.Helper()
@@ -52,7 +47,7 @@ func TestUpgrade_FromReleasesLosesNoRequest(t *testing.T) {
 				}
 				l.onAll("echo hacluster:hacluster | chpasswd")
 				l.tutorial()
-				l.checkUpgrade(i == len(releases)-1, func(node string) { install(node, "../../dist") })
+				l.checkUpgrade(r == releases.Last(), func(node string) { install(node, "../../dist") })
 			})
 		}
 	}
@@ -103,10 +98,14 @@ func (l *testLab) checkUpgrade(rolling bool, upgrade func(node string)) {
 // package file.
 func TestUpgrade_RemovesAptPinAndSource(t *testing.T) {
 	const byName = "apt-get install -y pcs pacemaker corosync"
+	old, err := releases.Find("0.2.0")
+	if err != nil {
+		t.Fatal(err)
+	}
 	l := bootForPackages(t, 2)
 	l.copyRepository()
 	for _, n := range l.names {
-		l.lab("copy", n, newest(filepath.Join(releasePackages(t, release{"b16bfb6d", "0.2.0"}), "gpcs_*.deb")), "/root/old.deb")
+		l.lab("copy", n, newest(filepath.Join(releasePackages(t, old), "gpcs_*.deb")), "/root/old.deb")
 	}
 	l.onAll("apt-get install -y /root/old.deb && " + byName + " && echo hacluster:hacluster | chpasswd")
 	l.wantOutput("node1", "dpkg-query -W -f '${Version}' pcs", "0~gpcs")

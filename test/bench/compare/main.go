@@ -48,6 +48,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"gpcs/test/releases"
 )
 
 // stackEnv is the environment variable that names the root directory of the nodes.
@@ -85,7 +87,7 @@ func parseArguments() (*benchmark, error) {
 	flag.IntVar(&b.scale, "scale", fullScale, "pgbench's scale factor; the default gives a database of 2 GB")
 	flag.IntVar(&b.rate, "rate", 200, "pgbench's transactions per second")
 	flag.BoolVar(&b.serial, "serial", true, "measure the failovers of one cluster at a time; false is quicker, but lengthens them")
-	flag.StringVar(&b.release, "release", "6dd004ad", "commit of the gpcs release to use as the baseline for idle CPU and memory use")
+	flag.StringVar(&b.release, "release", releases.Last().Commit, "commit of the gpcs release to use as the baseline for idle CPU and memory use")
 	flag.Parse()
 	if b.rounds < 1 || b.scale < 1 || b.rate < 1 || b.nodes < 2 {
 		return nil, errors.New("-rounds, -scale and -rate must be at least 1, and -nodes at least 2")
