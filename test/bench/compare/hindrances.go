@@ -21,7 +21,9 @@ const (
 var databaseFaults = append(slices.Clone(faults), moveWithReplica, moveWithArchive)
 
 // has reports whether a fault is measured with a setup. PAF is left out of the hindered switchovers, because they take minutes.
-func (s setup) has(fault string) bool { return s.stack != stackPacemaker || slices.Contains(faults, fault) }
+func (s setup) has(fault string) bool {
+	return s.stack != stackPacemaker || slices.Contains(faults, fault)
+}
 
 // createFor is like create, and adds what a fault needs.
 func (d *database) createFor(fault string) (primary string, err error) {
