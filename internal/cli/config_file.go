@@ -16,7 +16,7 @@ import (
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/history"
 	"gpcs/internal/cli/subcommand"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // exitDrift is the exit status of "pcs config diff" if there are differences. Errors have status 1.
@@ -136,7 +136,7 @@ func configEffects(c *console.Call, before, after *cib.Document) ([]string, erro
 	if !c.Has("--force") {
 		return deletion.Effects(before, after, c.Clock())
 	}
-	outlook, err := explain.Change(before, after, c.Clock())
+	outlook, err := decisions.Change(before, after, c.Clock())
 	if err != nil {
 		return nil, err
 	}

@@ -14,7 +14,7 @@ import (
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/history"
 	eventhistory "gpcs/internal/history"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // planCollector collects the reports and the error output of a planned command, for a plan in JSON format. If it is
@@ -112,7 +112,7 @@ func completePlan(ctx context.Context, c *console.Call, p *console.Planned) (err
 	if p.Stopped, err = p.Forecaster(ctx, c).LeftStopped(p.First, p.Doc); err != nil {
 		return console.Fail("cannot compute what the cluster would do: %v", err)
 	}
-	for _, text := range explain.FencingLosses(p.First, p.Doc, p.Now.Unix()) {
+	for _, text := range decisions.FencingLosses(p.First, p.Doc, p.Now.Unix()) {
 		c.Advise(report.NewWarning("NODE_NO_LONGER_FENCEABLE", text))
 	}
 	c.Advise(database.CommitWarnings(p.First, p.Doc, p.Now.Unix())...)

@@ -23,7 +23,7 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cli/subcommand"
 	eventhistory "gpcs/internal/history"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 	"gpcs/test/testutil/testnode"
 )
 
@@ -111,7 +111,7 @@ func loadCIB(ts *testscript.TestScript, _ bool, args []string) {
 	doc, err := cib.Parse([]byte(ts.ReadFile(args[0])))
 	ts.Check(err)
 	ts.Check(currentNode(ts).Load(doc, func(doc *cib.Document) error {
-		_, err := explain.Settle(doc, time.Now().Unix())
+		_, err := decisions.Settle(doc, time.Now().Unix())
 		return err
 	}))
 }

@@ -17,7 +17,7 @@ import (
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/history"
 	"gpcs/internal/cli/subcommand"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 	"gpcs/internal/status/nodestate"
 	"gpcs/internal/status/service"
 )
@@ -83,8 +83,8 @@ func whyResource(ctx context.Context, c *console.Call) error {
 		return err
 	}
 	doc, votes, warnings := in.doc, nodestate.ExplainVotes(in.state), slices.Concat(in.state.Warnings, in.state.Notices)
-	chain, err := explain.Why(doc, explain.Context{Votes: votes, Apply: fix.ApplyStep}, c.Args[0], c.Clock())
-	if errors.Is(err, explain.ErrNoResource) {
+	chain, err := decisions.Why(doc, decisions.Context{Votes: votes, Apply: fix.ApplyStep}, c.Args[0], c.Clock())
+	if errors.Is(err, decisions.ErrNoResource) {
 		return console.Fail("resource or group '%s' does not exist. Run 'pcs resource' to list the resources", c.Args[0])
 	}
 	if err != nil {

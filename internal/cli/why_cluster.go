@@ -15,7 +15,7 @@ import (
 	"gpcs/internal/cli/history"
 	"gpcs/internal/history/incident"
 	"gpcs/internal/status/dashboard"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 	"gpcs/internal/status/finding"
 	"gpcs/internal/status/nodestate"
 	"gpcs/internal/status/service"
@@ -36,7 +36,7 @@ func whyCluster(ctx context.Context, c *console.Call) error {
 		return err
 	}
 	doc, state := in.doc, in.state
-	overview, err := explain.Inspect(doc, explain.Context{Votes: nodestate.ExplainVotes(state), Apply: fix.ApplyStep}, c.Clock())
+	overview, err := decisions.Inspect(doc, decisions.Context{Votes: nodestate.ExplainVotes(state), Apply: fix.ApplyStep}, c.Clock())
 	if err != nil {
 		return console.Fail("cannot compute the cluster state: %v", err)
 	}

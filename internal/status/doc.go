@@ -3,6 +3,6 @@
 // the pcs status commands and the read-only options of corosync-quorumtool.
 //
 // The package is pure: the current time is an argument, and there is no network access. Package cib/model derives the
-// state of resources from their operation history, and package status only formats it. Package status/explain explains
+// state of resources from their operation history, and package status only formats it. Package status/decisions explains
 // why resources are in that state.
 package status

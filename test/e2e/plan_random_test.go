@@ -16,7 +16,7 @@ import (
 	"gpcs/internal/admin/drill"
 	"gpcs/internal/api"
 	"gpcs/internal/cib/drilljob"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 	"gpcs/test/internal/failover"
 	"gpcs/test/testutil/wait"
 )
@@ -89,7 +89,7 @@ func (r *planRun) run(s planStep) {
 	r.gen.done(s, result.Code == 0)
 	r.awaitIdle()
 
-	if strings.Contains(fmt.Sprint(plan.Stages), explain.DeferredText) {
+	if strings.Contains(fmt.Sprint(plan.Stages), decisions.DeferredText) {
 		r.deferred++
 		must(t, c, s.on, "crm_attribute", "--name", "next-event", "--update", fmt.Sprint(r.steps))
 		r.awaitIdle()

@@ -15,7 +15,7 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/unconfirmed"
 	"gpcs/internal/status"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // draft is the Env of the steps of a Batch. It edits a CIB in memory, and refuses everything that would act on the
@@ -89,7 +89,7 @@ func (d *draft) ChangeSummary() string                              { return d.o
 func (d *draft) DryRun() bool            { return false }
 func (d *draft) DryRunOnFile() bool      { return false }
 func (d *draft) DryRunOnPacemaker() bool { return false }
-func (d *draft) Assume(explain.Event)    {}
+func (d *draft) Assume(decisions.Event)  {}
 
 func (d *draft) Clock() time.Time                                  { return d.outer.Clock() }
 func (d *draft) Agents() catalog.Finder                            { return d.outer.Agents() }

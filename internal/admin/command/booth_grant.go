@@ -11,7 +11,7 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
 	"gpcs/internal/conf"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // GrantTicket grants a ticket to a site, or revokes it. It runs the booth client, and the booth daemons of the sites
@@ -48,7 +48,7 @@ func (r GrantTicket) Run(ctx context.Context, env Env) error {
 			return Errorf(code, nil, "%s is not an address of this site. To preview the effect on another site, "+
 				"run the command there", site)
 		}
-		env.Assume(explain.Ticket(r.Ticket, !r.Revoke))
+		env.Assume(decisions.Ticket(r.Ticket, !r.Revoke))
 		return nil
 	}
 	if err := env.RunBooth(ctx, action, "-s", site, r.Ticket); err != nil {

@@ -13,7 +13,7 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib/edit"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // NodeSelection selects cluster members. The CLI's front ends take an empty selection to mean the local node.
@@ -144,13 +144,13 @@ func (r StopCluster) Run(ctx context.Context, env Env) error {
 	}
 	WarnIfNodeInMaintenance(ctx, env, nodes)
 	if len(nodes) >= len(members) {
-		env.Assume(explain.NodesStop(nodes))
+		env.Assume(decisions.NodesStop(nodes))
 	} else if env.DryRun() {
 		if err := AssumeStop(ctx, env, nodes); err != nil {
 			return err
 		}
 	} else {
-		warnAboutEvent(ctx, env, explain.NodesStop(nodes))
+		warnAboutEvent(ctx, env, decisions.NodesStop(nodes))
 	}
 	return NodeOverrides{Force: r.AllowQuorumLoss}.rollOut(ctx, env, func(e *rollout.Env) (*rollout.Plan, error) {
 		p, err := e.Stop(ctx, members, nodes, func(ctx context.Context) {

@@ -17,7 +17,7 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/unconfirmed"
 	"gpcs/internal/status"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // Edit changes a CIB. It can be called again on a newer CIB, so it must not have other side effects.
@@ -45,7 +45,7 @@ type Env interface {
 	// DryRunOnPacemaker reports whether that file is the live CIB of a Pacemaker cluster. LocalState then has its votes.
 	DryRunOnPacemaker() bool
 	// Assume applies a simulated event to the CIB that is being previewed. It does nothing unless DryRun is true.
-	Assume(explain.Event)
+	Assume(decisions.Event)
 }
 
 // Reporter delivers reports to the user.

@@ -15,7 +15,7 @@ import (
 	"gpcs/internal/cib/value"
 	"gpcs/internal/fence"
 	"gpcs/internal/status"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // mayHaveUnmanaged reports whether a CIB has an option that can make a resource unmanaged.
@@ -51,7 +51,7 @@ func ResumeWarnings(before, after *cib.Document, now time.Time) report.List {
 	if len(resumed) == 0 {
 		return held
 	}
-	outlook, err := explain.Change(before, after, now)
+	outlook, err := decisions.Change(before, after, now)
 	if err != nil {
 		return held
 	}

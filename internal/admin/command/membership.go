@@ -17,7 +17,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/conf"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // AddNode adds a node to the cluster. This node must have a token for it.
@@ -194,7 +194,7 @@ func (r RemoveNodes) Run(ctx context.Context, env Env) error {
 	if err := CheckNodesRemovable(ctx, env, r.Nodes, r.Force); err != nil {
 		return err
 	}
-	env.Assume(explain.NodesStop(r.Nodes))
+	env.Assume(decisions.NodesStop(r.Nodes))
 	return r.rollOut(ctx, env, func(e *rollout.Env) (*rollout.Plan, error) { return e.RemoveNodes(ctx, base, cluster, r.Nodes) })
 }
 

@@ -20,7 +20,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // AdoptData makes the data on one node the database of a disabled PostgreSQL resource, and enables the resource.
@@ -98,7 +98,7 @@ func (a *adoption) enable(doc *cib.Document) report.List {
 // findStarting sets a.starting. It returns an error if the cluster would not promote the chosen node.
 func (a *adoption) findStarting() error {
 	t := a.task
-	score := explain.NodeAttribute(a.Node, "master-"+t.Primitive, strconv.Itoa(postgresql.PrimaryScore))
+	score := decisions.NodeAttribute(a.Node, "master-"+t.Primitive, strconv.Itoa(postgresql.PrimaryScore))
 	predicted, err := t.now.predict(t.env, func(doc *cib.Document) report.List { score(doc, t.env.Clock()); return a.enable(doc) })
 	if err != nil {
 		return err

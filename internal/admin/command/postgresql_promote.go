@@ -13,7 +13,7 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // ForcePromotion promotes a PostgreSQL standby that may lack acknowledged commits.
@@ -35,7 +35,7 @@ func (r ForcePromotion) Run(ctx context.Context, env Env) error {
 	if err != nil {
 		return t.refusal(err)
 	}
-	score := explain.NodeAttribute(r.Node, "master-"+t.Primitive, strconv.Itoa(postgresql.PrimaryScore))
+	score := decisions.NodeAttribute(r.Node, "master-"+t.Primitive, strconv.Itoa(postgresql.PrimaryScore))
 	predicted, err := t.now.predict(env, func(doc *cib.Document) report.List { score(doc, env.Clock()); return nil })
 	if err != nil {
 		return err

@@ -13,7 +13,7 @@ import (
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // databaseCluster has a primary on n1 and a synchronous standby on n2. Each read of the CIB after a request runs the next of
@@ -45,15 +45,15 @@ func (c *databaseCluster) settle(t *testing.T) {
 }
 
 func (c *databaseCluster) publish(node, status, score string) {
-	explain.NodeAttribute(node, postgresql.StatusAttribute("db"), status)(c.doc, c.Clock())
-	explain.NodeAttribute(node, "master-db", score)(c.doc, c.Clock())
+	decisions.NodeAttribute(node, postgresql.StatusAttribute("db"), status)(c.doc, c.Clock())
+	decisions.NodeAttribute(node, "master-db", score)(c.doc, c.Clock())
 }
 
 // react makes the instance on a node take its request, and publish the statuses one after another.
 func (c *databaseCluster) react(node, score string, statuses ...string) {
 	for _, status := range statuses {
 		c.reactions = append(c.reactions, func() {
-			explain.NodeAttribute(node, postgresql.RequestAttribute("db"), "")(c.doc, c.Clock())
+			decisions.NodeAttribute(node, postgresql.RequestAttribute("db"), "")(c.doc, c.Clock())
 			c.publish(node, status, score)
 		})
 	}
@@ -63,7 +63,7 @@ func (c *databaseCluster) RequireWholeConfiguration(context.Context) error { ret
 
 func (c *databaseCluster) SetTransientAttribute(_ context.Context, node *model.Node, name, value, _ string) error {
 	c.requests = append(c.requests, node.Name+":"+value)
-	explain.NodeAttribute(node.Name, name, value)(c.doc, c.Clock())
+	decisions.NodeAttribute(node.Name, name, value)(c.doc, c.Clock())
 	return nil
 }
 

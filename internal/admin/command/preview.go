@@ -7,13 +7,13 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 	"gpcs/internal/status/nodestate"
 )
 
 // PreviewTally returns the vote counts for a preview. It returns nil if the preview is of a file, or if the local
 // daemon does not report them.
-func PreviewTally(ctx context.Context, env Env) *explain.Tally {
+func PreviewTally(ctx context.Context, env Env) *decisions.Tally {
 	if env.DryRunOnFile() && !env.DryRunOnPacemaker() {
 		return nil
 	}
@@ -30,7 +30,7 @@ func PreviewTally(ctx context.Context, env Env) *explain.Tally {
 
 // AssumeStop simulates in a preview that some nodes stop cleanly while the others keep running.
 func AssumeStop(ctx context.Context, env Env, nodes []string) error {
-	env.Assume(explain.NodesStop(nodes))
+	env.Assume(decisions.NodesStop(nodes))
 	lost, frozen, tally := false, false, PreviewTally(ctx, env)
 	env.Assume(func(doc *cib.Document, now time.Time) {
 		lost = tally.LosesQuorum(doc, nodes, now)
@@ -47,6 +47,6 @@ func AssumeStop(ctx context.Context, env Env, nodes []string) error {
 			return err
 		}
 	}
-	env.Assume(explain.Quorum(false))
+	env.Assume(decisions.Quorum(false))
 	return nil
 }

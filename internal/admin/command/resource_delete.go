@@ -20,7 +20,7 @@ import (
 	"gpcs/internal/cib/remotenode"
 	"gpcs/internal/cib/stopmark"
 	"gpcs/internal/cib/trait"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // DeleteResources deletes resources or fence devices. In a running cluster it stops the resources first.
@@ -135,7 +135,7 @@ func CheckNodesEmpty(ctx context.Context, env Env, nodes []string) error {
 	if err != nil {
 		return err
 	}
-	stay, err := explain.WhyStillActive(doc, nodes, fix.ApplyStep, env.Clock())
+	stay, err := decisions.WhyStillActive(doc, nodes, fix.ApplyStep, env.Clock())
 	if err != nil {
 		return err
 	}

@@ -19,7 +19,7 @@ import (
 	"gpcs/internal/cib/value"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/status"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // ForgetHistory deletes operation history, so that the cluster probes the resources again.
@@ -101,7 +101,7 @@ func (r ForgetHistory) send(ctx context.Context, env Env, resource, node string)
 	var err error
 	if env.DryRun() {
 		env.Assume(func(doc *cib.Document, now time.Time) {
-			err = explain.Refresh(doc, now, controller.Refresh{Resource: resource, Node: node,
+			err = decisions.Refresh(doc, now, controller.Refresh{Resource: resource, Node: node,
 				Operation: request.Operation, Interval: request.Interval, Failed: request.Failed})
 		})
 	} else {

@@ -16,7 +16,7 @@ import (
 	"gpcs/internal/conf"
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/watchdog"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // ReadSBD returns the SBD configuration of all cluster nodes.
@@ -117,7 +117,7 @@ func warnAboutWatchdogFencing(ctx context.Context, env Env, advice string) {
 			}
 		}
 	}
-	losses := explain.FencingLosses(before, after, env.Clock().Unix())
+	losses := decisions.FencingLosses(before, after, env.Clock().Unix())
 	if len(losses) > 0 {
 		env.Report(report.NewWarning("WATCHDOG_FENCING_ENDS",
 			"Watchdog fencing ends immediately, because this command resets the property stonith-watchdog-timeout. "+advice))

@@ -12,7 +12,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/model"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // snapshot is the observed or predicted state of the resources. An operation compares a prediction with its goal
@@ -45,7 +45,7 @@ func (s *snapshot) predict(env Env, edit Edit) (*snapshot, error) {
 	if reports := edit(doc); reports.Failed() {
 		return nil, env.Conclude(reports)
 	}
-	forecast, err := explain.Settle(doc, s.now.Unix())
+	forecast, err := decisions.Settle(doc, s.now.Unix())
 	if err != nil {
 		return nil, simulationError(err)
 	}
@@ -187,7 +187,7 @@ const maxExplained = 3
 func (s *snapshot) why(ids ...string) string {
 	var text strings.Builder
 	for _, id := range ids[:min(len(ids), maxExplained)] {
-		if chain, err := explain.Why(s.doc, explain.Context{Apply: fix.ApplyStep}, id, s.now); err == nil {
+		if chain, err := decisions.Why(s.doc, decisions.Context{Apply: fix.ApplyStep}, id, s.now); err == nil {
 			text.WriteString("\n" + strings.Join(chain.Lines(), "\n"))
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 	"gpcs/internal/status/finding"
 	"gpcs/internal/status/service"
 )
@@ -35,7 +35,7 @@ func knownObstacles(ctx context.Context, env Env) []api.StartObstacle {
 }
 
 // warnAboutEvent warns about the services that a known fault would take down after an event. A plan warns when it simulates the event.
-func warnAboutEvent(ctx context.Context, env Env, event explain.Event) {
+func warnAboutEvent(ctx context.Context, env Env, event decisions.Event) {
 	if env.DryRun() {
 		return
 	}

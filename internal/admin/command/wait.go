@@ -10,7 +10,7 @@ import (
 
 	"gpcs/internal/base/report"
 	"gpcs/internal/status"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // DefaultWaitTimeout is the default timeout for waiting on the cluster.
@@ -120,7 +120,7 @@ func PendingActions(ctx context.Context, env Env) string {
 	if err != nil {
 		return ""
 	}
-	pending := explain.InProgress(doc, env.Clock())
+	pending := decisions.InProgress(doc, env.Clock())
 	if len(pending) == 0 {
 		return ""
 	}

@@ -18,7 +18,7 @@ import (
 	"gpcs/internal/cib/stopmark"
 	"gpcs/internal/cib/trait"
 	"gpcs/internal/engine/sched"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // State says whether a change can be stored.
@@ -83,7 +83,7 @@ func Next(doc, after *cib.Document, kind stopmark.Kind, now time.Time) (Step, er
 		s.Marks = append(s.Marks, dependents...)
 	}
 	slices.Sort(s.Marks)
-	forecast, err := explain.Settle(s.Marked(doc), now.Unix())
+	forecast, err := decisions.Settle(s.Marked(doc), now.Unix())
 	if err != nil {
 		return s, fmt.Errorf("simulate the stop: %w", err)
 	}
@@ -100,7 +100,7 @@ func (s Step) Marked(doc *cib.Document) *cib.Document {
 }
 
 // classify sets State and Failure for a step with active resources.
-func (s *Step) classify(c *model.Cluster, forecast *explain.Forecast) {
+func (s *Step) classify(c *model.Cluster, forecast *decisions.Forecast) {
 	hasBegun, hasManaged, hasUnmanaged := false, false, false
 	for _, r := range c.All {
 		if isActive(r) && ownerAmong(r, s.Stuck) != "" {

@@ -13,7 +13,7 @@ import (
 	"gpcs/internal/cib/stopmark"
 	"gpcs/internal/engine/sched"
 	"gpcs/internal/engine/simulate"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 var now = time.Unix(1_790_000_000, 0)
@@ -47,9 +47,9 @@ func set(tag, ids string) (xml string) {
 	return fmt.Sprintf(`<%s id="%[1]s" score="INFINITY"><resource_set id="%[1]s-set">%s</resource_set></%[1]s>`, tag, xml)
 }
 
-func settle(t *testing.T, doc *cib.Document) *explain.Forecast {
+func settle(t *testing.T, doc *cib.Document) *decisions.Forecast {
 	t.Helper()
-	f, err := explain.Settle(doc, now.Unix())
+	f, err := decisions.Settle(doc, now.Unix())
 	if err != nil || !f.Stable {
 		t.Fatalf("Settle() = %+v, %v, want a stable cluster", f, err)
 	}

@@ -11,7 +11,7 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/stopmark"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // interruptedDependents returns the remaining primitives that depend on the deleted ones, and that the change stops,
@@ -24,11 +24,11 @@ func interruptedDependents(doc, after *cib.Document, deleted []string, now time.
 	}
 	disabled := stopmark.Without(doc)
 	resource.Disable(disabled, deleted)
-	ifDisabled, err := explain.Settle(disabled, now.Unix())
+	ifDisabled, err := decisions.Settle(disabled, now.Unix())
 	if err != nil {
 		return nil, fmt.Errorf("simulate the stop: %w", err)
 	}
-	ifChanged, err := explain.Settle(after.Copy(), now.Unix())
+	ifChanged, err := decisions.Settle(after.Copy(), now.Unix())
 	if err != nil {
 		return nil, fmt.Errorf("simulate the change: %w", err)
 	}
@@ -44,7 +44,7 @@ func interruptedDependents(doc, after *cib.Document, deleted []string, now time.
 }
 
 // stopsEverywhere reports whether a forecast stops all active instances of a primitive. A live migration is not a stop.
-func stopsEverywhere(c *model.Cluster, f *explain.Forecast, id string) bool {
+func stopsEverywhere(c *model.Cluster, f *decisions.Forecast, id string) bool {
 	runs := func(operation string, n *model.Node) bool {
 		return slices.ContainsFunc(f.Actions, func(a *graph.Action) bool {
 			return a.Node == n.Name && actsOn(c, a, operation, []string{id})
@@ -69,7 +69,7 @@ func Effects(doc, after *cib.Document, now time.Time) (sentences []string, err e
 		return sentences, nil
 	}
 	if step.State == Stopping {
-		stop, err := explain.Change(doc, step.Marked(doc), now)
+		stop, err := decisions.Change(doc, step.Marked(doc), now)
 		if err != nil {
 			return nil, err
 		}
@@ -77,7 +77,7 @@ func Effects(doc, after *cib.Document, now time.Time) (sentences []string, err e
 		after.Root().RemoveChild(after.Section("status"))
 		after.Root().AddChild(doc.Section("status").Copy())
 	}
-	rest, err := explain.Change(doc, after, now)
+	rest, err := decisions.Change(doc, after, now)
 	if err != nil {
 		return nil, err
 	}

@@ -10,7 +10,7 @@ import (
 	"gpcs/internal/cib/drilljob"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/option"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // capabilityOf counts what a failover depends on besides the running resources. It counts instead of naming nodes, because an
@@ -79,8 +79,8 @@ func (s *simulation) handOverScores(before, after map[string]promotedScore) {
 	for _, id := range slices.Sorted(maps.Keys(before)) {
 		old := before[id]
 		if next, found := after[id]; found && next.node != old.node && next.score < old.score {
-			explain.NodeAttribute(next.node, "master-"+id, strconv.Itoa(old.score))(s.doc, s.now)
-			explain.NodeAttribute(old.node, "master-"+id, strconv.Itoa(next.score))(s.doc, s.now)
+			decisions.NodeAttribute(next.node, "master-"+id, strconv.Itoa(old.score))(s.doc, s.now)
+			decisions.NodeAttribute(old.node, "master-"+id, strconv.Itoa(next.score))(s.doc, s.now)
 		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"gpcs/internal/api"
 
 	"gpcs/internal/cib/drilljob"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // newReplicatedWorld returns a world in which db is promoted on n1, whose agent has raised its score.
@@ -18,7 +18,7 @@ func newReplicatedWorld(t *testing.T) *world {
 	w.add("//resources", `<clone id="db-clone"><meta_attributes id="c"><nvpair id="c1" name="promotable" value="true"/></meta_attributes>
 		<primitive id="db" class="ocf" provider="pacemaker" type="Stateful"/></clone>`)
 	for node, score := range map[string]string{"n1": "10", "n2": "5", "n3": "5"} {
-		explain.NodeAttribute(node, "master-db", score)(w.Doc, w.Now)
+		decisions.NodeAttribute(node, "master-db", score)(w.Doc, w.Now)
 	}
 	w.settle()
 	return w
@@ -28,7 +28,7 @@ func TestNext_FailsIfReplicaReturnsBroken(t *testing.T) {
 	w := newReplicatedWorld(t)
 	w.must(w.start())
 	w.runUntil(drilljob.PhaseRestoring)
-	explain.NodeAttribute("n3", "master-db", "-1000")(w.Doc, w.Now)
+	decisions.NodeAttribute("n3", "master-db", "-1000")(w.Doc, w.Now)
 	w.run()
 	w.Now = w.Now.Add(time.Hour)
 	if w.run(); w.job().State == drilljob.Passed || !strings.Contains(w.job().Surprise, "3 instances of db to be promotable again") {

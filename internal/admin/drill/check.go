@@ -14,7 +14,7 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/fence"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 	"gpcs/internal/status/nodestate"
 )
 
@@ -146,7 +146,7 @@ func (r *run) checkStep(node string, scenario drilljob.Scenario) error {
 	for _, h := range r.hosts {
 		votes = append(votes, api.RebootHost{Node: h.Node, DeviceVote: h.DeviceVote})
 	}
-	obstacle := explain.FencingObstacle(r.readiness(node))
+	obstacle := decisions.FencingObstacle(r.readiness(node))
 	switch {
 	case !r.Model.Config.Fencing:
 		return fmt.Errorf("the %s scenario needs fencing, but stonith-enabled is false", scenario)
@@ -162,7 +162,7 @@ func (r *run) checkStep(node string, scenario drilljob.Scenario) error {
 }
 
 func (r *run) readiness(node string) fence.TargetReadiness {
-	facts := explain.FencingFacts{Tests: nodestate.FenceTests(r.State, r.Doc, r.Now), Tested: r.Doc}
+	facts := decisions.FencingFacts{Tests: nodestate.FenceTests(r.State, r.Doc, r.Now), Tested: r.Doc}
 	return facts.Readiness(r.Doc, r.Now.Unix(), node)[0]
 }
 

@@ -14,7 +14,7 @@ import (
 	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/fence"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 const properties = "//cluster_property_set"
@@ -77,7 +77,7 @@ func TestControl_PlansKillOfPromotedInstance(t *testing.T) {
 		<op id="db1" name="monitor" interval="10s" role="Promoted"/><op id="db2" name="monitor" interval="11s"/>
 		</operations></primitive></clone>`)
 	for node, score := range map[string]string{"n1": "5", "n2": "10", "n3": "5"} {
-		explain.NodeAttribute(node, "master-db", score)(w.Doc, w.Now)
+		decisions.NodeAttribute(node, "master-db", score)(w.Doc, w.Now)
 	}
 	w.settle()
 	w.must(w.control(api.DrillRequest{Do: api.DrillStart, Scenarios: []string{"kill"}, Resource: "db"}))
@@ -178,12 +178,12 @@ func TestNext_WaitsForFencedNode(t *testing.T) {
 	w.must(w.start("fence", "cut"))
 	w.run()
 	w.recordFencing("n1", fence.Success)
-	explain.NodesOff([]string{"n1"})(w.Doc, w.Now)
+	decisions.NodesOff([]string{"n1"})(w.Doc, w.Now)
 	w.State.View.Members[0].Online, w.Hosts = false, w.Hosts[1:]
 	if w.run(); w.job().Steps[0].Phase != drilljob.PhaseRestoring {
 		t.Fatalf("the step did not wait for the node: %q", w.log)
 	}
-	explain.NodesStart([]string{"n1"})(w.Doc, w.Now)
+	decisions.NodesStart([]string{"n1"})(w.Doc, w.Now)
 	w.State.View.Members[0].Online, w.Hosts = true, append(w.Hosts, Host{Node: "n1", BootID: "new", HasPermit: true})
 	if w.run(); w.job().Steps[1].Phase != drilljob.PhaseArmed || Inject(w.Cluster, "n1", "new") == nil {
 		t.Errorf("the next step is not due for the new boot ID only: %q", w.log)

@@ -14,7 +14,7 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/engine/simulate"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // placement maps each running service to the sorted names of its nodes. It leaves out fence devices.
@@ -78,8 +78,8 @@ func (r *run) simulation() *simulation {
 	return &simulation{doc: r.Doc.Copy(), model: r.Model, now: r.Now, resource: r.job.Resource}
 }
 
-func (s *simulation) settle() (*explain.Forecast, error) {
-	f, err := explain.Settle(s.doc, s.now.Unix())
+func (s *simulation) settle() (*decisions.Forecast, error) {
+	f, err := decisions.Settle(s.doc, s.now.Unix())
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("simulate the drill: %w", err)
@@ -102,7 +102,7 @@ func (s *simulation) inject(step *drilljob.Step) error {
 			return err
 		}
 	default:
-		explain.NodeLost(step.Node)(s.doc, s.now)
+		decisions.NodeLost(step.Node)(s.doc, s.now)
 	}
 	f, err := s.settle()
 	if err != nil {
@@ -151,7 +151,7 @@ func (s *simulation) failMonitor(node string) error {
 }
 
 // restartsWithoutFencing reports whether a forecast stops the resource and fences no node.
-func restartsWithoutFencing(f *explain.Forecast, resource string) bool {
+func restartsWithoutFencing(f *decisions.Forecast, resource string) bool {
 	stops := func(a *graph.Action) bool {
 		return a.Operation == ophistory.Stop && a.Rsc != nil && baseID(a.Rsc.ID) == resource
 	}
@@ -170,11 +170,11 @@ func (s *simulation) complete(step *drilljob.Step) error {
 	case drilljob.Standby:
 		reboot.UnsetStandby(s.doc, step.Node)
 	case drilljob.Kill:
-		explain.Cleanup(s.resource, step.Node, false)(s.doc, s.now)
+		decisions.Cleanup(s.resource, step.Node, false)(s.doc, s.now)
 	default:
-		explain.NodesStart([]string{step.Node})(s.doc, s.now)
+		decisions.NodesStart([]string{step.Node})(s.doc, s.now)
 		for _, pair := range attributes { // the node is expected to regain its promotion scores and other attributes
-			explain.NodeAttribute(step.Node, cib.Name(pair), cib.PairValue(pair))(s.doc, s.now)
+			decisions.NodeAttribute(step.Node, cib.Name(pair), cib.PairValue(pair))(s.doc, s.now)
 		}
 	}
 	s.handOverScores(scores, promotedScores(s.model))

@@ -12,7 +12,7 @@ import (
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/fence"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // rescueDelay is how long a service may be unavailable in an idle cluster after a surprise before the drill acts.
@@ -207,7 +207,7 @@ func (r *run) suspect(failures []reboot.Failure) string {
 func (r *run) canEvacuate(node string, failures []reboot.Failure) bool {
 	sim := r.simulation()
 	for _, f := range failures {
-		explain.Cleanup(f.Resource, f.Node, false)(sim.doc, sim.now)
+		decisions.Cleanup(f.Resource, f.Node, false)(sim.doc, sim.now)
 	}
 	if sim.inject(&drilljob.Step{Node: node, Scenario: drilljob.Standby}) != nil {
 		return false

@@ -12,7 +12,7 @@ import (
 	"gpcs/internal/cib/drilljob"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/fence"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // world is a simulated cluster with the nodes n1, n2 and n3, and with fencing. The sticky resource web runs on n1.
@@ -58,7 +58,7 @@ func (w *world) must(err error) {
 }
 
 func (w *world) settle() {
-	_, err := explain.Settle(w.Doc, w.Now.Unix())
+	_, err := decisions.Settle(w.Doc, w.Now.Unix())
 	w.must(err)
 }
 
@@ -88,8 +88,8 @@ func (w *world) ban(node string) {
 }
 
 func (w *world) failOperation(node, operation string) {
-	explain.NodeAttribute(node, "last-failure-web#"+operation, "1")(w.Doc, w.Now)
-	explain.NodeAttribute(node, "fail-count-web#"+operation, "1")(w.Doc, w.Now)
+	decisions.NodeAttribute(node, "last-failure-web#"+operation, "1")(w.Doc, w.Now)
+	decisions.NodeAttribute(node, "fail-count-web#"+operation, "1")(w.Doc, w.Now)
 }
 
 func (w *world) recordFencing(node, state string) {

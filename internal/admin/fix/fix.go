@@ -14,7 +14,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 	"gpcs/internal/status/remedy"
 )
 
@@ -60,12 +60,12 @@ func stepReports(doc *cib.Document, step remedy.Step, now time.Time) report.List
 	case remedy.EndNodeMode:
 		return node.SetModeForUser(doc, s.Mode, false, []string{s.Node}, false)
 	case remedy.StartNodes:
-		explain.NodesStart(s.Nodes)(doc, now)
+		decisions.NodesStart(s.Nodes)(doc, now)
 	case remedy.Cleanup:
 		if cib.FindResource(doc, s.Resource) == nil {
 			return report.Fatalf("Unable to find resource: %s", s.Resource)
 		}
-		explain.Cleanup(s.Resource, "", false)(doc, now)
+		decisions.Cleanup(s.Resource, "", false)(doc, now)
 	default:
 		return report.Fatalf("The step %T cannot be tried", step)
 	}

@@ -13,7 +13,7 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/trait"
 	"gpcs/internal/engine/sched"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // EndOfMaintenance is the change of the cluster properties that ends a migration.
@@ -106,10 +106,10 @@ func (g *guide) awaitProbes(planned *graph.Graph) {
 // reviewPlan adds a problem for everything that the end of maintenance mode would stop, move or fence, and for everything
 // that cannot be predicted. after is the CIB without maintenance mode.
 func (g *guide) reviewPlan(after *cib.Document) {
-	forecast, err := explain.Settle(after.Copy(), g.Now.Unix())
-	var outlook *explain.Outlook
+	forecast, err := decisions.Settle(after.Copy(), g.Now.Unix())
+	var outlook *decisions.Outlook
 	if err == nil {
-		outlook, err = explain.Change(g.Live, after, g.Now)
+		outlook, err = decisions.Change(g.Live, after, g.Now)
 	}
 	if err != nil {
 		g.refuse("the end of maintenance mode cannot be planned: "+err.Error(), "run 'pcs cluster verify --full'")
@@ -133,7 +133,7 @@ func (g *guide) reviewPlan(after *cib.Document) {
 
 // disruptions describes the planned actions that interrupt a resource or a node. While Pacemaker runs, the actions of
 // its own scheduler count too.
-func (g *guide) disruptions(f *explain.Forecast) (found []string) {
+func (g *guide) disruptions(f *decisions.Forecast) (found []string) {
 	planned := &graph.Graph{}
 	for _, a := range f.Actions {
 		planned.Synapses = append(planned.Synapses, &graph.Synapse{Actions: []*graph.Action{a}})
@@ -187,7 +187,7 @@ func (g *guide) awaitPingAttributes() {
 }
 
 // adviseOnLostAttributes adds a problem for each lost transient attribute that may be the cause of a disruption.
-func (g *guide) adviseOnLostAttributes(f *explain.Forecast) {
+func (g *guide) adviseOnLostAttributes(f *decisions.Forecast) {
 	for _, r := range g.model.All {
 		if r.Kind != model.Primitive || r.Role != model.RolePromoted {
 			continue

@@ -8,12 +8,12 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // unknownStates returns a problem for each place where a resource may be running without the cluster's knowledge. The
 // plan assumes that it is stopped there, so the administrator has to decide.
-func (g *guide) unknownStates(f *explain.Forecast) (problems []Problem) {
+func (g *guide) unknownStates(f *decisions.Forecast) (problems []Problem) {
 	var remote []string
 	for _, n := range g.model.Nodes {
 		if n.Kind != model.Member && !n.Online && n.Connection != nil && !isDisabled(n.Connection) {

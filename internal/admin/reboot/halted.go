@@ -7,7 +7,7 @@ import (
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/rebootjob"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // HoldsStandby reports whether a job is halted, and still has a node in standby. job may be nil.
@@ -44,8 +44,8 @@ func (s *Snapshot) KeptDownByStandby(name string) []string {
 	}
 	released := s.Doc.Copy()
 	UnsetStandby(released, name)
-	ifKept, keptErr := explain.Settle(s.Doc.Copy(), s.Now.Unix())
-	ifReleased, releasedErr := explain.Settle(released, s.Now.Unix())
+	ifKept, keptErr := decisions.Settle(s.Doc.Copy(), s.Now.Unix())
+	ifReleased, releasedErr := decisions.Settle(released, s.Now.Unix())
 	if keptErr != nil || releasedErr != nil {
 		return nil
 	}

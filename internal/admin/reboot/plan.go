@@ -10,16 +10,16 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/rebootjob"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // NodePlan is the predicted effect of a rolling reboot on one node.
 type NodePlan struct {
 	Node string
 	// Drain is the effect of putting the node in standby. It is nil if the node will not be rebooted.
-	Drain *explain.Outlook
+	Drain *decisions.Outlook
 	// Return is the effect of taking the node out of standby. It is nil if the job did not put the node in standby.
-	Return *explain.Outlook
+	Return *decisions.Outlook
 	// Outages lists the services that no other node can run while the node is drained.
 	Outages []string
 }
@@ -70,14 +70,14 @@ type simulation struct {
 }
 
 // apply edits the simulated CIB and returns the predicted effect on the cluster.
-func (s *simulation) apply(edit func(*cib.Document)) (*explain.Outlook, error) {
+func (s *simulation) apply(edit func(*cib.Document)) (*decisions.Outlook, error) {
 	after := s.doc.Copy()
 	edit(after)
-	outlook, err := explain.Change(s.doc, after, s.now)
+	outlook, err := decisions.Change(s.doc, after, s.now)
 	if err != nil {
 		return nil, fmt.Errorf("simulate the rolling reboot: %w", err)
 	}
-	forecast, err := explain.Settle(after, s.now.Unix())
+	forecast, err := decisions.Settle(after, s.now.Unix())
 	if err != nil {
 		return nil, fmt.Errorf("simulate the rolling reboot: %w", err)
 	}
@@ -99,7 +99,7 @@ func (s *simulation) assumePromotable(node string) {
 		}
 		name := "master-" + r.ConfiguredID()
 		if score, _ := strconv.Atoi(n.Attributes.Get(name)); score <= 0 {
-			explain.NodeAttribute(node, name, "1")(s.doc, s.now)
+			decisions.NodeAttribute(node, name, "1")(s.doc, s.now)
 		}
 	}
 }
@@ -133,7 +133,7 @@ func (s *simulation) visit(n rebootjob.Node, reboots bool) (plan NodePlan, err e
 	if n.OwnStandby {
 		plan.Return, err = s.apply(func(doc *cib.Document) {
 			if reboots {
-				explain.Cleanup("", n.Name, false)(doc, s.now) // a node rejoins without fail counts
+				decisions.Cleanup("", n.Name, false)(doc, s.now) // a node rejoins without fail counts
 			}
 			UnsetStandby(doc, n.Name)
 		})
@@ -155,6 +155,6 @@ func (p NodePlan) Action() string {
 }
 
 // Outlooks returns the predicted effects of the drain and of the return from standby, in that order.
-func (p NodePlan) Outlooks() []*explain.Outlook {
-	return slices.DeleteFunc([]*explain.Outlook{p.Drain, p.Return}, func(o *explain.Outlook) bool { return o == nil })
+func (p NodePlan) Outlooks() []*decisions.Outlook {
+	return slices.DeleteFunc([]*decisions.Outlook{p.Drain, p.Return}, func(o *decisions.Outlook) bool { return o == nil })
 }

@@ -14,7 +14,7 @@ import (
 	"gpcs/internal/cib/override"
 	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/unconfirmed"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 func TestNext_RebootsOneNodeAtATime(t *testing.T) {
@@ -47,7 +47,7 @@ func TestNext_Disturbances(t *testing.T) {
 		{"standby removed", "drain n1", func(w *world) { w.setMode("standby", false, "n1") }, "halted: node n1 was taken out of standby", ""},
 		{"resource fails", "drain n1", func(w *world) { w.fail(2) }, "halted: resource web failed on n3", ""},
 		{"other node leaves", "drain n1", func(w *world) { w.leave("n3") }, "halted: node n3 has left", ""},
-		{"other node stops", "drain n1", func(w *world) { explain.NodesStop([]string{"n3"})(w.Doc, w.Now) }, "halted: node n3 is leaving", ""},
+		{"other node stops", "drain n1", func(w *world) { decisions.NodesStop([]string{"n3"})(w.Doc, w.Now) }, "halted: node n3 is leaving", ""},
 		{"drained node leaves", "drain n1", func(w *world) { w.leave("n1") }, "halted: node n1 has left", ""},
 		{"maintenance mode", "drain n1", func(w *world) { w.setProperty("maintenance-mode", "true") }, "halted: the cluster is in maintenance", ""},
 		{"unconfirmed change", "drain n1", func(w *world) {
@@ -58,7 +58,7 @@ func TestNext_Disturbances(t *testing.T) {
 		{"node stays down", "reboot n1", func(w *world) { w.leave("n1") }, "", "n1 to come back"},
 		{"node crashes", "reboot n1", func(w *world) {
 			w.setProperty("stonith-enabled", "true")
-			explain.NodeLost("n1")(w.Doc, w.Now)
+			decisions.NodeLost("n1")(w.Doc, w.Now)
 			w.State.View.Members[0].Online = false
 		}, "halted: node n1 did not leave the cluster cleanly", ""},
 		{"node leaves again", "n1 has rebooted", func(w *world) { w.leave("n1") }, "halted: node n1 has left", ""},
@@ -321,7 +321,7 @@ func TestPlan_ResumedNodeCanBePromoted(t *testing.T) {
 	w.add("//resources", `<clone id="db-clone"><meta_attributes id="dm"><nvpair id="dm1" name="promotable" value="true"/></meta_attributes>`+
 		`<primitive id="db" class="ocf" provider="pacemaker" type="Stateful"/></clone>`)
 	w.State.Quorum.Needed = 1
-	explain.NodeAttribute("n1", "master-db", "10")(w.Doc, w.Now) // n2 has lost its score in the reboot
+	decisions.NodeAttribute("n1", "master-db", "10")(w.Doc, w.Now) // n2 has lost its score in the reboot
 	w.settle()
 	w.start("n2", "n1")
 	w.runUntil("n2 has rebooted")
@@ -337,8 +337,8 @@ func TestNext_WaitsForPostgreSQLStandbys(t *testing.T) {
 		`<primitive id="db" class="ocf" provider="gpcs" type="postgresql"/></clone>`)
 	w.add("//cluster_property_set", `<nvpair id="gpcs-postgresql-db" name="gpcs-postgresql-db" value="primary=n1 standbys=n2,n3"/>`)
 	publish := func(node, state, score string) {
-		explain.NodeAttribute(node, "gpcs-postgresql-db", "state="+state)(w.Doc, w.Now)
-		explain.NodeAttribute(node, "master-db", score)(w.Doc, w.Now)
+		decisions.NodeAttribute(node, "gpcs-postgresql-db", "state="+state)(w.Doc, w.Now)
+		decisions.NodeAttribute(node, "master-db", score)(w.Doc, w.Now)
 	}
 	expectLast := func(want string) {
 		t.Helper()
@@ -377,9 +377,9 @@ func TestNext_HaltedJobReleasesStandbyForBlockedCommits(t *testing.T) {
 			`<nvpair id="di1" name="synchronous" value="`+c.mode+`"/></instance_attributes></primitive></clone>`)
 		w.add("//cluster_property_set",
 			`<nvpair id="gpcs-postgresql-db" name="gpcs-postgresql-db" value="primary=n1 standbys=`+c.standbys+`"/>`)
-		explain.NodeAttribute("n1", "master-db", "1000")(w.Doc, w.Now)
-		explain.NodeAttribute("n1", "gpcs-postgresql-db", "state=primary")(w.Doc, w.Now)
-		explain.NodeAttribute("n3", "gpcs-postgresql-db", "state="+c.stateOfN3)(w.Doc, w.Now)
+		decisions.NodeAttribute("n1", "master-db", "1000")(w.Doc, w.Now)
+		decisions.NodeAttribute("n1", "gpcs-postgresql-db", "state=primary")(w.Doc, w.Now)
+		decisions.NodeAttribute("n3", "gpcs-postgresql-db", "state="+c.stateOfN3)(w.Doc, w.Now)
 		if w.runUntil("finished"); w.summary() != c.want {
 			t.Errorf("%+v: the cluster is %q", c, w.summary())
 		}

@@ -12,7 +12,7 @@ import (
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/txn"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // Step is one update of a job's record in the CIB.
@@ -137,7 +137,7 @@ func (s *Snapshot) beginDrain(job *rebootjob.Job, n *rebootjob.Node) (*Step, str
 	}
 	edited := s.Doc.Copy()
 	n.OwnStandby = SetStandby(edited, n.Name) || n.OwnStandby
-	forecast, err := explain.Settle(edited.Copy(), s.Now.Unix())
+	forecast, err := decisions.Settle(edited.Copy(), s.Now.Unix())
 	if err != nil {
 		return nil, "", fmt.Errorf("simulate the drain of %s: %w", n.Name, err)
 	}

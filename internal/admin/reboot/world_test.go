@@ -11,7 +11,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/txn"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // world is a simulated cluster with the nodes n1, n2 and so on. The sticky resource web runs on n1, and a clone of ping
@@ -55,7 +55,7 @@ func (w *world) must(err error) {
 }
 
 func (w *world) settle() {
-	_, err := explain.Settle(w.Doc, w.Now.Unix())
+	_, err := decisions.Settle(w.Doc, w.Now.Unix())
 	w.must(err)
 }
 
@@ -91,13 +91,13 @@ func (w *world) index(node string) int {
 
 // leave takes a node out of the cluster cleanly.
 func (w *world) leave(node string) {
-	explain.NodesOff([]string{node})(w.Doc, w.Now)
+	decisions.NodesOff([]string{node})(w.Doc, w.Now)
 	w.State.View.Members[w.index(node)].Online = false
 }
 
 // boot brings a node back with a new boot ID.
 func (w *world) boot(node string) {
-	explain.NodesStart([]string{node})(w.Doc, w.Now)
+	decisions.NodesStart([]string{node})(w.Doc, w.Now)
 	w.State.View.Members[w.index(node)].Online = true
 	w.hosts[w.index(node)].BootID += "+"
 }

@@ -13,7 +13,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
 	"gpcs/internal/base/report"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // services controls cluster services on a set of nodes. It prints the nodes' responses verbatim, as the older pcs
@@ -290,7 +290,7 @@ func (e *Env) ReportPendingStops(ctx context.Context, nodes []string) (end func(
 			if err != nil {
 				continue // this node has already stopped, so the CIB is unavailable
 			}
-			list, err := explain.WhyStillActive(doc, nodes, fix.ApplyStep, time.Now())
+			list, err := decisions.WhyStillActive(doc, nodes, fix.ApplyStep, time.Now())
 			if err != nil {
 				continue
 			}

@@ -13,7 +13,7 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/trait"
 	"gpcs/internal/engine/health"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // Plan is a switchover that succeeds in a simulation.
@@ -194,7 +194,7 @@ func (p *Plan) AssumeScores(doc *cib.Document, now time.Time) {
 	source, target := p.before.primary(), p.before.on(p.assumedTo)
 	for _, m := range p.before.scoredMembers(target) {
 		set := func(i *instance, score int) {
-			explain.NodeAttribute(i.scoreNode(m).Name, scoreAttribute(m), model.ScoreText(score))(doc, now)
+			decisions.NodeAttribute(i.scoreNode(m).Name, scoreAttribute(m), model.ScoreText(score))(doc, now)
 		}
 		high, _ := source.score(m)
 		low, scored := target.score(m)

@@ -8,7 +8,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/ophistory"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // service is a top-level resource in one state of the cluster.
@@ -90,7 +90,7 @@ func observe(doc *cib.Document, id string, now time.Time) (*service, error) {
 
 // settle simulates the cluster's actions in doc, and returns the resulting state of a resource.
 func settle(doc *cib.Document, id string, now time.Time) (*service, error) {
-	if _, err := explain.Settle(doc, now.Unix()); err != nil {
+	if _, err := decisions.Settle(doc, now.Unix()); err != nil {
 		return nil, fmt.Errorf("simulate the cluster: %w", err)
 	}
 	return observe(doc, id, now)

@@ -9,7 +9,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/history"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 var now = time.Unix(1_790_000_000, 0)
@@ -87,20 +87,20 @@ func apply(t *testing.T, doc *cib.Document, events string) {
 		}
 		switch lost, isLoss := strings.CutPrefix(event, "lose:"); {
 		case isLoss:
-			explain.NodesOff([]string{lost})(doc, now)
+			decisions.NodesOff([]string{lost})(doc, now)
 		case event == "advance":
 			if _, err := Advance(doc, "c", now); err != nil {
 				t.Fatal(err)
 			}
 		case isAttribute:
-			explain.NodeAttribute(node, name, value)(doc, now)
+			decisions.NodeAttribute(node, name, value)(doc, now)
 			for _, pair := range cib.Transient(cib.NodeStateByName(doc, node)) {
 				if cib.PairValue(pair) == "" {
 					pair.Parent().RemoveChild(pair)
 				}
 			}
 		default:
-			if _, err := explain.Settle(doc, now.Unix()); err != nil {
+			if _, err := decisions.Settle(doc, now.Unix()); err != nil {
 				t.Fatal(err)
 			}
 		}

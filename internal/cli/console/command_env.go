@@ -12,7 +12,7 @@ import (
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/attr"
 	"gpcs/internal/status"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // A Call is the environment in which the CLI and the worker run the requests of package command.
@@ -31,7 +31,7 @@ func (c *Call) DryRun() bool { return c.Plan != nil }
 func (c *Call) DryRunOnFile() bool { return c.Plan != nil && c.Plan.File }
 
 // Assume implements command.Env.
-func (c *Call) Assume(event explain.Event) {
+func (c *Call) Assume(event decisions.Event) {
 	if c.Plan != nil {
 		c.Plan.ApplyEvent(event)
 	}

@@ -18,7 +18,7 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/override"
 	"gpcs/internal/fence"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 	"gpcs/internal/status/nodestate"
 )
 
@@ -30,15 +30,15 @@ type Planned struct {
 	Downtimes []string      // the estimated downtime of resources, if known
 	Touched   bool          // the command has edited the CIB
 	HasEvents bool          // the command has caused a simulated event, such as a node stop
-	Outlooks  []*explain.Outlook
+	Outlooks  []*decisions.Outlook
 	Before    *cib.Document // the CIB at the start, or as it settled after the last wait
 	Now       time.Time
 	Work      *rollout.Plan // steps to run on the nodes, instead of or before a CIB edit
 	File      bool          // the CIB comes from -f or from Pacemaker, so there are no nodes to contact
 	Pacemaker bool          // the CIB comes from a running Pacemaker, whose votes are known
 
-	fencing   *explain.FencingFacts               // set on first use by Forecaster
-	requested map[string]explain.RequestedFencing // the fencing that the command has requested since the last wait
+	fencing   *decisions.FencingFacts               // set on first use by Forecaster
+	requested map[string]decisions.RequestedFencing // the fencing that the command has requested since the last wait
 }
 
 // edit applies an edit to the copy of the CIB and prints its reports.
@@ -55,7 +55,7 @@ func (p *Planned) edit(c *Call, edit func(*cib.Document) report.List) error {
 
 // ApplyEvent simulates an event on the copy of the CIB. It does nothing in a dry run that only lists the steps on
 // nodes, which has no CIB.
-func (p *Planned) ApplyEvent(event explain.Event) {
+func (p *Planned) ApplyEvent(event decisions.Event) {
 	if p.Doc != nil {
 		event(p.Doc, p.Now)
 		p.HasEvents = true
@@ -105,7 +105,7 @@ func (p *Planned) planLocalCommand(ctx context.Context, c *Call, request api.Clu
 	case request.Do == "start":
 		p.ApplyEvent(command.PreviewTally(ctx, c).Start([]string{name}))
 	case request.Do == "stop" && request.Component == "pacemaker" && c.Has("--pacemaker") && !c.Has("--corosync"):
-		p.ApplyEvent(explain.NodesStop([]string{name})) // the node keeps its vote
+		p.ApplyEvent(decisions.NodesStop([]string{name})) // the node keeps its vote
 	case request.Do == "stop" && (request.Component != "corosync" || c.Has("--corosync") && !c.Has("--pacemaker")):
 		return command.AssumeStop(ctx, c, []string{name})
 	case request.Do == "kill":
@@ -122,8 +122,8 @@ func (p *Planned) planLocalCommand(ctx context.Context, c *Call, request api.Clu
 		}
 		p.ApplyEvent(event)
 	case request.Do == "unblock":
-		p.ApplyEvent(explain.NodesOff(request.Nodes))
-		p.ApplyEvent(explain.Quorum(true))
+		p.ApplyEvent(decisions.NodesOff(request.Nodes))
+		p.ApplyEvent(decisions.Quorum(true))
 	}
 	return nil
 }
@@ -153,7 +153,7 @@ func (p *Planned) fence(ctx context.Context, c *Call, request api.FenceRequest) 
 	case node.Kind == model.Member && node.State != nil && cib.InMembership(node.State):
 		return Fail("node %s is currently a cluster member, so it is not off", node.Name)
 	default:
-		p.ApplyEvent(explain.NodesOff([]string{node.Name}))
+		p.ApplyEvent(decisions.NodesOff([]string{node.Name}))
 	}
 	return nil
 }
@@ -163,29 +163,29 @@ func (p *Planned) fence(ctx context.Context, c *Call, request api.FenceRequest) 
 func (p *Planned) requestFencing(ctx context.Context, c *Call, node *model.Node, action string) error {
 	if node.Kind != model.GuestNode { // a guest node is fenced by stopping its resource
 		readiness := p.Forecaster(ctx, c).Fencing.Readiness(p.Doc, p.Now.Unix(), node.Name)[0]
-		switch obstacle := explain.FencingObstacle(readiness); {
+		switch obstacle := decisions.FencingObstacle(readiness); {
 		case readiness.Readiness == fence.Unfenceable:
 			return Fail("no usable fence device is configured for %s: %s", node.Name, obstacle)
 		case obstacle != "":
 			c.Advise(report.NewWarning("FENCING_WOULD_FAIL", fmt.Sprintf("Fencing of %s would probably fail: %s", node.Name, obstacle)))
 		}
-		p.requested = map[string]explain.RequestedFencing{node.Name: {Action: action, Readiness: readiness}}
+		p.requested = map[string]decisions.RequestedFencing{node.Name: {Action: action, Readiness: readiness}}
 	}
 	p.ApplyEvent(command.PreviewTally(ctx, c).Fence(node.Name))
 	return nil
 }
 
 // Forecaster returns the simulation of the cluster. On first use, it requests the results of the fence device tests.
-func (p *Planned) Forecaster(ctx context.Context, c *Call) explain.Forecaster {
+func (p *Planned) Forecaster(ctx context.Context, c *Call) decisions.Forecaster {
 	if p.fencing == nil {
-		p.fencing = &explain.FencingFacts{Tested: p.First}
+		p.fencing = &decisions.FencingFacts{Tested: p.First}
 		if !p.File && len(fence.DevicesOf(p.First, p.Now.Unix()).On("")) > 0 {
 			if state, err := c.LocalState(ctx); err == nil { // otherwise the devices are shown as untested
 				p.fencing.Tests = nodestate.FenceTests(state, p.First, p.Now)
 			}
 		}
 	}
-	return explain.Forecaster{Now: p.Now, Fencing: p.fencing, Requested: p.requested}
+	return decisions.Forecaster{Now: p.Now, Fencing: p.fencing, Requested: p.requested}
 }
 
 // Simulate computes how the cluster would react to the changes since the previous call, and appends the result to

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"gpcs/internal/admin/command"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // DefaultWaitTimeout is the timeout of --wait without a value.
@@ -25,7 +25,7 @@ func (c *Call) showPendingActions(ctx context.Context) {
 		case <-time.After(2 * progressAfter):
 		}
 		if doc, err := LiveCIB(ctx, c); err == nil {
-			c.Progress.setPending(explain.InProgress(doc, c.Clock()))
+			c.Progress.setPending(decisions.InProgress(doc, c.Clock()))
 		}
 	}
 }

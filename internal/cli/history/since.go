@@ -10,7 +10,7 @@ import (
 	"gpcs/internal/history"
 	"gpcs/internal/history/downtime"
 	"gpcs/internal/history/store"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // lookback is how far back "pcs why" and "pcs plan" search the history.
@@ -31,7 +31,7 @@ func Since(ctx context.Context, c *console.Call, doc *cib.Document, resource str
 
 // EstimateDowntime returns lines that estimate, from the history, how long resources would be down because of the
 // planned actions. The result is empty if this node has no record to estimate from.
-func EstimateDowntime(c *console.Call, outlooks []*explain.Outlook) []string {
+func EstimateDowntime(c *console.Call, outlooks []*decisions.Outlook) []string {
 	expected := downtime.Expected{}
 	for _, o := range outlooks {
 		for kind, resources := range o.Outages {

@@ -23,7 +23,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/engine/attr"
 	"gpcs/internal/engine/controller"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // The CIB update that withdraws this node's shutdown request may take withdrawShutdownTimeout, plus the tolerance for an outage. The
@@ -307,7 +307,7 @@ const shutdownLogInterval = 30 * time.Second
 // DescribeRemaining lists the resources that are still active on this node, with the reasons. The text starts with "; "
 // so that it can be appended to a message.
 func (e *Evacuator) DescribeRemaining() string {
-	list, err := explain.WhyStillActive(e.opts.Cluster.Document(), []string{e.opts.NodeName}, fix.ApplyStep, time.Now())
+	list, err := decisions.WhyStillActive(e.opts.Cluster.Document(), []string{e.opts.NodeName}, fix.ApplyStep, time.Now())
 	if err != nil || len(list) == 0 {
 		return "; see 'pcs status'"
 	}

@@ -17,7 +17,7 @@ import (
 	"gpcs/internal/history/store"
 	"gpcs/internal/server/core"
 	"gpcs/internal/server/library"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 	"gpcs/internal/status/nodestate"
 )
 
@@ -147,7 +147,7 @@ func (s *Server) whatIf(r *http.Request, user auth.User, request api.WhatIf) (an
 	}
 	now, state, after := s.Now(), s.Cluster.State(), doc.Copy()
 	nodestate.Tally(state).Lose(request.Lost)(after, now)
-	forecaster := explain.Forecaster{Now: now, Fencing: &explain.FencingFacts{Tests: nodestate.FenceTests(state, doc, now), Tested: doc}}
+	forecaster := decisions.Forecaster{Now: now, Fencing: &decisions.FencingFacts{Tests: nodestate.FenceTests(state, doc, now), Tested: doc}}
 	outlook, err := forecaster.Change(doc, after)
 	if err != nil {
 		return nil, err

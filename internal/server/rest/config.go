@@ -18,7 +18,7 @@ import (
 	"gpcs/internal/cib/value"
 	"gpcs/internal/fence"
 	"gpcs/internal/server/core"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // getConfig returns the cluster configuration. The response is cached for each configuration version.
@@ -74,7 +74,7 @@ func (s *Server) config(doc *cib.Document) (*api.Config, error) {
 	for _, e := range cib.Tags(doc) {
 		out.Tags[cib.ID(e)] = cib.TagMembers(e)
 	}
-	pairs, err := explain.SetPairs(doc, c.now)
+	pairs, err := decisions.SetPairs(doc, c.now)
 	if err != nil {
 		return nil, err
 	}

@@ -20,7 +20,7 @@ import (
 	"gpcs/internal/history"
 	"gpcs/internal/history/store"
 	"gpcs/internal/server/core"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 	"gpcs/internal/status/nodestate"
 )
 
@@ -309,7 +309,7 @@ func (s *Server) getWhy(w http.ResponseWriter, r *http.Request, user auth.User) 
 		if err != nil {
 			return &api.Error{Code: api.CodeNotFound, Message: err.Error()}
 		}
-		at, votes = m.At, explain.Votes{}
+		at, votes = m.At, decisions.Votes{}
 	}
 	if doc == nil {
 		return &api.Error{Code: api.CodeNotRunning, Message: "cluster services are not running"}
@@ -317,8 +317,8 @@ func (s *Server) getWhy(w http.ResponseWriter, r *http.Request, user auth.User) 
 	if doc, err = p.readable(doc); err != nil {
 		return err
 	}
-	chain, err := explain.Why(doc, explain.Context{Votes: votes, Apply: fix.ApplyStep}, id, at)
-	if errors.Is(err, explain.ErrNoResource) {
+	chain, err := decisions.Why(doc, decisions.Context{Votes: votes, Apply: fix.ApplyStep}, id, at)
+	if errors.Is(err, decisions.ErrNoResource) {
 		return &api.Error{Code: api.CodeNotFound, Message: fmt.Sprintf("resource or group '%s' does not exist", id)}
 	}
 	if err != nil {

@@ -23,7 +23,7 @@ import (
 	"gpcs/internal/server/core"
 	"gpcs/internal/server/static"
 	"gpcs/internal/status/dashboard"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 	"gpcs/internal/status/nodestate"
 	"gpcs/internal/status/service"
 )
@@ -137,7 +137,7 @@ func (s *Server) buildStatus(doc *cib.Document, state api.State, user auth.User,
 	if visible != doc {
 		g.State = core.VisibleState(state, doc, visible)
 	}
-	overview, err := explain.Inspect(visible, explain.Context{Votes: nodestate.ExplainVotes(state), Apply: fix.ApplyStep}, now)
+	overview, err := decisions.Inspect(visible, decisions.Context{Votes: nodestate.ExplainVotes(state), Apply: fix.ApplyStep}, now)
 	if err != nil {
 		return nil, err
 	}

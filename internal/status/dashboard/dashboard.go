@@ -10,12 +10,12 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/status"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 	"gpcs/internal/status/replication"
 )
 
 // Grid returns the state of each resource on each node.
-func Grid(overview *explain.Overview) map[string]map[string]api.Cell {
+func Grid(overview *decisions.Overview) map[string]map[string]api.Cell {
 	promotable := map[string]bool{}
 	walk(overview.Status.Top, func(r *status.Resource) {
 		if r.Promotable {
@@ -31,11 +31,11 @@ func Grid(overview *explain.Overview) map[string]map[string]api.Cell {
 		for node, c := range row {
 			cell := api.Cell{State: string(c.State), Why: c.Why}
 			switch {
-			case c.State == explain.Follows:
-				cell.State, cell.Detail = string(explain.CannotRun), string(explain.Follows)
+			case c.State == decisions.Follows:
+				cell.State, cell.Detail = string(decisions.CannotRun), string(decisions.Follows)
 			case isActive(c) && c.Why != "":
 				cell.Detail = "partial"
-			case c.State == explain.Runs && promotable[id]:
+			case c.State == decisions.Runs && promotable[id]:
 				cell.Detail, cell.LacksPrimary = "unpromoted", leaderless[id]
 			}
 			grid[id][node] = cell
@@ -53,7 +53,7 @@ func Grid(overview *explain.Overview) map[string]map[string]api.Cell {
 }
 
 // withoutPrimary returns the promotable clones that should have a promoted instance and have none, and the resources inside them.
-func withoutPrimary(overview *explain.Overview) map[string]bool {
+func withoutPrimary(overview *decisions.Overview) map[string]bool {
 	ids := map[string]bool{}
 	for _, top := range overview.Status.Top {
 		isFine := !top.Promotable
@@ -71,7 +71,9 @@ func isPromotable(r status.Replica) bool {
 	return r.Inner != nil && (r.Inner.Role == "Promoted" || r.Inner.Role == "Unpromoted")
 }
 
-func isActive(c explain.Cell) bool { return c.State == explain.Runs || c.State == explain.Promoted }
+func isActive(c decisions.Cell) bool {
+	return c.State == decisions.Runs || c.State == decisions.Promoted
+}
 
 // walk calls visit for each resource in list and for all resources inside them.
 func walk(list []*status.Resource, visit func(*status.Resource)) {
@@ -82,7 +84,7 @@ func walk(list []*status.Resource, visit func(*status.Resource)) {
 }
 
 // Summarize returns the dashboard of a running cluster.
-func Summarize(overview *explain.Overview, fencing api.FencingReadiness) *api.Dashboard {
+func Summarize(overview *decisions.Overview, fencing api.FencingReadiness) *api.Dashboard {
 	d := &api.Dashboard{Maintenance: overview.Status.Summary.Options.Maintenance, Resources: countResources(overview),
 		Nodes: map[string]api.NodeState{}, Fencing: fencing}
 	for _, n := range overview.Status.Nodes {
@@ -109,7 +111,7 @@ func nodeState(n *status.Node) string {
 }
 
 // countResources counts the rows of the grid. It skips groups and cloned groups, because each member has its own row.
-func countResources(overview *explain.Overview) (counts api.ResourceCounts) {
+func countResources(overview *decisions.Overview) (counts api.ResourceCounts) {
 	groups, disabled, leaderless := map[string]bool{}, map[string]bool{}, withoutPrimary(overview)
 	walk(overview.Status.Top, func(r *status.Resource) {
 		disabled[r.Defined] = disabled[r.Defined] || r.Disabled()

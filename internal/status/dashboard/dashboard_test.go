@@ -8,11 +8,11 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // inspect returns a cluster of n1 and n2. The resources in started are active on n1, and n2 is in standby.
-func inspect(t *testing.T, property, resources string, started ...string) (*cib.Document, *explain.Overview) {
+func inspect(t *testing.T, property, resources string, started ...string) (*cib.Document, *decisions.Overview) {
 	t.Helper()
 	var history strings.Builder
 	for _, id := range started {
@@ -30,7 +30,7 @@ func inspect(t *testing.T, property, resources string, started ...string) (*cib.
 	if err != nil {
 		t.Fatal(err)
 	}
-	overview, err := explain.Inspect(doc, explain.Context{}, time.Unix(1, 0))
+	overview, err := decisions.Inspect(doc, decisions.Context{}, time.Unix(1, 0))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -75,7 +75,7 @@ func TestGrid_FailoverNodeFollows(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		overview, err := explain.Inspect(doc, explain.Context{}, time.Unix(1, 0))
+		overview, err := decisions.Inspect(doc, decisions.Context{}, time.Unix(1, 0))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -10,7 +10,7 @@ import (
 	"gpcs/internal/conf"
 	"gpcs/internal/fence"
 	"gpcs/internal/status"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 	"gpcs/internal/status/finding"
 )
 
@@ -34,7 +34,7 @@ func CheckConfiguration(in Cluster) []finding.Finding { return analyze(in).findi
 type analysis struct {
 	in       Cluster
 	findings []finding.Finding
-	status   *explain.Assessment // nil for a stopped cluster
+	status   *decisions.Assessment // nil for a stopped cluster
 }
 
 func analyze(in Cluster) *analysis {
@@ -49,7 +49,7 @@ func analyze(in Cluster) *analysis {
 		return a
 	}
 	a.findings = slices.Concat(a.findings, checkUnusedDevices(in, c), checkReservationKeys(in, c), checkClientTests(in))
-	if a.status, err = explain.Assess(in.CIB, in.Now); err != nil {
+	if a.status, err = decisions.Assess(in.CIB, in.Now); err != nil {
 		a.findings = append(a.findings, Incomplete("the scheduler failed: "+err.Error()))
 	} else {
 		a.findings = slices.Concat(a.findings, checkStatus(c, a.status.Diagnoses), status.Weaknesses(c))

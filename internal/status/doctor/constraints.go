@@ -7,7 +7,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/value"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 	"gpcs/internal/status/finding"
 	"gpcs/internal/status/remedy"
 )
@@ -182,7 +182,7 @@ func deleteIfWrong(id string) remedy.Remedy {
 func removeMove(resource string, constraints ...string) (r remedy.Remedy) {
 	for _, id := range slices.Backward(constraints) {
 		if strings.HasPrefix(id, "cli-") {
-			r = r.Or(explain.RemoveConstraint(resource, id))
+			r = r.Or(decisions.RemoveConstraint(resource, id))
 		}
 	}
 	return r.Or(chooseConstraint)

@@ -7,7 +7,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 	"gpcs/internal/status/finding"
 	"gpcs/internal/status/remedy"
 )
@@ -35,10 +35,10 @@ func simulateLosses(in Cluster, nodes []string) iter.Seq[finding.Finding] {
 			for _, state := range cib.NodeStates(doc) {
 				state.Parent().RemoveChild(state)
 			}
-			explain.NodesStart(members)(doc, in.Now)
-			explain.Quorum(true)(doc, in.Now)
+			decisions.NodesStart(members)(doc, in.Now)
+			decisions.Quorum(true)(doc, in.Now)
 		}
-		before, err := explain.Settle(doc, in.Now.Unix())
+		before, err := decisions.Settle(doc, in.Now.Unix())
 		if err != nil {
 			yield(Incomplete("the scheduler failed: " + err.Error()))
 			return
@@ -59,28 +59,28 @@ func simulateLosses(in Cluster, nodes []string) iter.Seq[finding.Finding] {
 
 // checkLoss simulates the loss of a node. It returns a finding and true if resources would stay stopped. It modifies doc.
 func checkLoss(in Cluster, doc *cib.Document, before *model.Cluster, node string) (finding.Finding, bool) {
-	explain.NodesOff([]string{node})(doc, in.Now)
-	after, err := explain.Settle(doc, in.Now.Unix())
+	decisions.NodesOff([]string{node})(doc, in.Now)
+	after, err := decisions.Settle(doc, in.Now.Unix())
 	if err != nil {
 		return Incomplete("the scheduler failed: " + err.Error()), true
 	}
 	was, is := activeResources(before), activeResources(after.End)
 	var lost []string
-	var first []explain.Cause // the causes of lost[0]
-	var others []string       // the evidence for the next resources
-	var state *explain.Assessment
+	var first []decisions.Cause // the causes of lost[0]
+	var others []string         // the evidence for the next resources
+	var state *decisions.Assessment
 	for _, r := range primitives(before) {
 		id := r.ConfiguredID()
 		if !was[id] || is[id] || !r.Managed || r.IsFenceDevice {
 			continue
 		}
 		if state == nil {
-			if state, err = explain.Assess(doc, in.Now); err != nil {
+			if state, err = decisions.Assess(doc, in.Now); err != nil {
 				return Incomplete("the scheduler failed: " + err.Error()), true
 			}
 		}
-		causes := explain.WithoutNode(state.Causes(id), node)
-		if len(causes) > 0 && isReportedElsewhere(explain.RootCause(causes).Kind) {
+		causes := decisions.WithoutNode(state.Causes(id), node)
+		if len(causes) > 0 && isReportedElsewhere(decisions.RootCause(causes).Kind) {
 			continue
 		}
 		if lost = append(lost, id); len(lost) == 1 {
@@ -103,7 +103,7 @@ func checkLoss(in Cluster, doc *cib.Document, before *model.Cluster, node string
 		return f.WithEvidence("the scheduler finds no other node for %s", lost[0]).WithRemedy(advice), true
 	}
 	// A constraint that the administrator wrote may well be meant to prevent the failover.
-	if root := explain.RootCause(first); root.Kind.IsFault() || root.Kind == explain.Capacity || strings.HasPrefix(root.Subject, "cli-") {
+	if root := decisions.RootCause(first); root.Kind.IsFault() || root.Kind == decisions.Capacity || strings.HasPrefix(root.Subject, "cli-") {
 		advice = root.Undo.Or(advice)
 	}
 	f = withCauses(f, lost[0]+": ", first)
@@ -113,8 +113,8 @@ func checkLoss(in Cluster, doc *cib.Document, before *model.Cluster, node string
 
 // isReportedElsewhere reports whether a cause that prevents a failover is a chosen state or a node that is down. Those
 // have their own findings, and the configuration is not at fault.
-func isReportedElsewhere(kind explain.CauseKind) bool {
-	return kind.IsChosen() || kind == explain.NodeFailed
+func isReportedElsewhere(kind decisions.CauseKind) bool {
+	return kind.IsChosen() || kind == decisions.NodeFailed
 }
 
 func activeResources(c *model.Cluster) map[string]bool {

@@ -12,7 +12,7 @@ import (
 	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/status"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 	"gpcs/internal/status/remedy"
 )
 
@@ -29,7 +29,7 @@ func checkOverrides(in Cluster, c *model.Cluster) []finding.Finding {
 		if (strings.HasPrefix(id, "cli-ban-") || strings.HasPrefix(id, "cli-prefer-")) && !constraint.DependsOnDate() && !expires(id) {
 			found = append(found, finding.BanForgotten.Warningf("A move or ban still restricts where %s runs", resource).ForResource(resource).
 				About(id).WithEvidence("constraint %s does not expire", id).
-				WithRemedy(explain.RemoveConstraint(resource, id).Or(remedy.RunOrPreview(remedy.DeleteConstraint{ID: id}))))
+				WithRemedy(decisions.RemoveConstraint(resource, id).Or(remedy.RunOrPreview(remedy.DeleteConstraint{ID: id}))))
 		}
 	}
 	found = append(found, checkNodeModes(in, c)...)

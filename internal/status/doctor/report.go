@@ -8,7 +8,7 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/value"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 	"gpcs/internal/status/finding"
 )
 
@@ -79,7 +79,7 @@ func plannedAbsences(in Cluster) (names []string) {
 		return nil
 	}
 	for _, n := range c.Nodes {
-		if !n.Online && explain.StoppedCleanly(n) && (value.True(n.Attributes.Get("standby")) || value.True(n.Attributes.Get("maintenance"))) {
+		if !n.Online && decisions.StoppedCleanly(n) && (value.True(n.Attributes.Get("standby")) || value.True(n.Attributes.Get("maintenance"))) {
 			names = append(names, n.Name)
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cib/model"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 	"gpcs/internal/status/finding"
 	"gpcs/internal/status/remedy"
 )
@@ -14,7 +14,7 @@ import (
 const maxCauses = 4
 
 // checkStatus returns the findings about unclean nodes and about failed or stopped resources.
-func checkStatus(c *model.Cluster, diagnoses []explain.Diagnosis) []finding.Finding {
+func checkStatus(c *model.Cluster, diagnoses []decisions.Diagnosis) []finding.Finding {
 	if !c.Quorate && c.Config.NoQuorumPolicy != model.QuorumIgnore {
 		return nil // checkMembership already reports this problem
 	}
@@ -42,7 +42,7 @@ func checkStatus(c *model.Cluster, diagnoses []explain.Diagnosis) []finding.Find
 
 // missingRole returns the finding for resources that are stopped or not promoted. If the administrator chose the cause,
 // it is a note without a command, because ending that state is the administrator's decision.
-func missingRole(c *model.Cluster, p explain.Diagnosis) []finding.Finding {
+func missingRole(c *model.Cluster, p decisions.Diagnosis) []finding.Finding {
 	f := withCauses(p.Finding, "", p.Causes)
 	if f.Code != finding.ResourceWaiting {
 		return []finding.Finding{f.WithRemedy(f.Remedy)}
@@ -52,7 +52,7 @@ func missingRole(c *model.Cluster, p explain.Diagnosis) []finding.Finding {
 		return nil // a fence device can be used although it is stopped
 	}
 	for _, cause := range p.Causes {
-		if cause.Kind == explain.Location && strings.HasPrefix(cause.Subject, "cli-") { // it would run but for a forgotten ban
+		if cause.Kind == decisions.Location && strings.HasPrefix(cause.Subject, "cli-") { // it would run but for a forgotten ban
 			f.Severity = finding.Warning
 			return []finding.Finding{f.WithRemedy(cause.Undo)}
 		}
@@ -62,12 +62,12 @@ func missingRole(c *model.Cluster, p explain.Diagnosis) []finding.Finding {
 
 // withCauses adds the causes as evidence, each after prefix. If they lead to a cause in another resource, it adds that
 // too.
-func withCauses(f finding.Finding, prefix string, causes []explain.Cause) finding.Finding {
+func withCauses(f finding.Finding, prefix string, causes []decisions.Cause) finding.Finding {
 	for _, cause := range causes[:min(len(causes), maxCauses)] {
 		f = f.WithEvidence("%s%s", prefix, cause.Sentence())
 	}
-	root := explain.RootCause(causes)
-	if !slices.ContainsFunc(causes, func(c explain.Cause) bool { return c.Text == root.Text }) {
+	root := decisions.RootCause(causes)
+	if !slices.ContainsFunc(causes, func(c decisions.Cause) bool { return c.Text == root.Text }) {
 		f = f.WithEvidence("root cause: %s", root.Sentence())
 	}
 	for _, cause := range append(slices.Clip(causes), root) {

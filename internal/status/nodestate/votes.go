@@ -7,7 +7,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/status"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // Votes converts a node's state to the quorum information that corosync-quorumtool(8) shows.
@@ -36,19 +36,19 @@ func Votes(state api.State, now time.Time) status.Votes {
 	return v
 }
 
-// ExplainVotes returns the quorum details that package explain needs from a node's state.
-func ExplainVotes(state api.State) explain.Votes {
-	return explain.Votes{WaitForAll: state.Quorum.WaitsForAll, DeviceRefused: slices.Contains(state.Quorum.Flags, "Qdevice") && !state.Quorum.Device}
+// ExplainVotes returns the quorum details that package decisions needs from a node's state.
+func ExplainVotes(state api.State) decisions.Votes {
+	return decisions.Votes{WaitForAll: state.Quorum.WaitsForAll, DeviceRefused: slices.Contains(state.Quorum.Flags, "Qdevice") && !state.Quorum.Device}
 }
 
 // Tally returns the vote counts needed to predict whether a change would lose quorum. It returns nil if cluster
 // services are not running.
-func Tally(state api.State) *explain.Tally {
+func Tally(state api.State) *decisions.Tally {
 	q := state.Quorum
 	if !state.Running || q.Needed == 0 {
 		return nil
 	}
-	t := &explain.Tally{Votes: map[string]int{}, Total: q.Total, Expected: q.Expected, Needed: q.Needed, WaitsForAll: q.WaitsForAll}
+	t := &decisions.Tally{Votes: map[string]int{}, Total: q.Total, Expected: q.Expected, Needed: q.Needed, WaitsForAll: q.WaitsForAll}
 	memberVotes := 0
 	for _, m := range state.View.Members {
 		t.Votes[m.Name] = m.Votes

@@ -10,7 +10,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/fence"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 	"gpcs/internal/status/replication/replicationtest"
 )
 
@@ -84,7 +84,8 @@ func TestAssess_FailedDeviceOutweighsEarlierTests(t *testing.T) {
 		s := scenario{nodes: 3, properties: []string{"stonith-enabled", "true"}, resources: web() + bmc,
 			constraints: ban("bmc", "n1") + prefer("web", "n1", 10) + constraints}
 		if constraints == "" {
-			s.before = events(explain.NodeAttribute("n2", "fail-count-bmc#start_0", "INFINITY"), explain.NodeAttribute("n3", "fail-count-bmc#start_0", "INFINITY"))
+			s.before = events(decisions.NodeAttribute("n2", "fail-count-bmc#start_0", "INFINITY"),
+				decisions.NodeAttribute("n3", "fail-count-bmc#start_0", "INFINITY"))
 		}
 		doc := s.build(t)
 		if got := summarize(t, Cluster{CIB: doc, FenceTests: fence.TestsByDevice(doc, []string{"n1", "n2", "n3"}, tests, now.Unix())}); got != want {
@@ -104,7 +105,7 @@ func TestAssess_MoveBetweenHealthyNodesNeedsTheFencing(t *testing.T) {
 		t.Errorf("verdicts = %q, want %q", got, risk)
 	}
 	s.constraints = ban("web", "n1")
-	s.before, s.after = events(standby("n2"), standby("n3")), events(explain.NodeAttribute("n3", "standby", "off"), explain.NodeLost("n1"))
+	s.before, s.after = events(standby("n2"), standby("n3")), events(decisions.NodeAttribute("n3", "standby", "off"), decisions.NodeLost("n1"))
 	const outage = "web down! its recovery waits for the fencing of n1"
 	if got := summarize(t, Cluster{CIB: s.build(t)}); !strings.Contains(got, outage) {
 		t.Errorf("verdicts = %q, want %q", got, outage)
@@ -130,7 +131,7 @@ func TestAssess_RemedyDependsOnWhetherFencingCanSucceed(t *testing.T) {
 	const wait, confirm = "wait for the automatic recovery", "only then run 'pcs stonith confirm n1'"
 	for _, test := range []struct{ hosts, watchdog, want string }{{`"n1"`, "false", wait}, {`"n2"`, "true", wait}, {`"n2"`, "false", confirm}} {
 		s := scenario{nodes: 3, properties: []string{"stonith-enabled", "true", "have-watchdog", test.watchdog, "stonith-watchdog-timeout", "10"},
-			resources: web() + strings.Replace(bmc, `"n1"`, test.hosts, 1), constraints: prefer("web", "n1", 10), after: events(explain.NodeLost("n1"))}
+			resources: web() + strings.Replace(bmc, `"n1"`, test.hosts, 1), constraints: prefer("web", "n1", 10), after: events(decisions.NodeLost("n1"))}
 		if services, err := Assess(Cluster{CIB: s.build(t), Now: now}); err != nil || !strings.Contains(services[0].Remedy, test.want) {
 			t.Errorf("with %+v: Assess() = %+v, %v", test, services, err)
 		}

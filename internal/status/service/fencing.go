@@ -7,7 +7,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/fence"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // fencingObstacle returns a clause that says why the fencing of an unclean node is expected to fail, or "".
@@ -23,7 +23,7 @@ func (j *judge) fencingObstacle(target *model.Node) string {
 		}
 	}
 	readiness := fence.ReadinessOf(j.CIB, members, []string{target.Name}, withoutOutdatedPasses(j.CIB, j.FenceTests), j.Now.Unix())
-	j.fencingObstacles[target.Name] = explain.FencingObstacle(readiness[0])
+	j.fencingObstacles[target.Name] = decisions.FencingObstacle(readiness[0])
 	return j.fencingObstacles[target.Name]
 }
 

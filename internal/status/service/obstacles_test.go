@@ -6,7 +6,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/cib/model"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 func rejects(node string, isWatched bool) api.StartObstacle {
@@ -41,23 +41,23 @@ func TestAssess_ConsidersStartObstacles(t *testing.T) {
 
 func TestThreats(t *testing.T) {
 	const prefix = "'web' will probably be down after this change: "
-	exhausted := explain.NodeAttribute("n2", "fail-count-web#start_0", "INFINITY")
+	exhausted := decisions.NodeAttribute("n2", "fail-count-web#start_0", "INFINITY")
 	broken := obstacles{rejects("n2", false)}
 	for name, test := range map[string]struct {
 		scenario
 		list   obstacles
-		change explain.Event
+		change decisions.Event
 		want   string // the beginning of the finding
 	}{
 		"healthy":            {scenario{}, nil, standby("n1"), ""},
 		"standby":            {scenario{}, broken, standby("n1"), prefix + "web cannot start on n2, because its agent rejects its configuration there (as of"},
-		"node stop":          {scenario{}, broken, explain.NodesStop([]string{"n1"}), prefix + "web cannot start on n2"},
+		"node stop":          {scenario{}, broken, decisions.NodesStop([]string{"n1"}), prefix + "web cannot start on n2"},
 		"the other node":     {scenario{}, broken, standby("n2"), ""},
 		"disabled":           {scenario{}, broken, setMeta("web", "target-role", "Stopped"), ""},
 		"standby of all":     {scenario{before: events(standby("n2"))}, broken, standby("n1"), ""},
 		"earlier failure":    {scenario{before: events(exhausted)}, nil, standby("n1"), prefix + "no node can take over"},
-		"peer lost":          {scenario{after: events(explain.NodeLost("n2"), settle)}, nil, standby("n1"), prefix + "no node can take over"},
-		"down already":       {scenario{before: events(standby("n1"), standby("n2"))}, broken, explain.NodeAttribute("n2", "standby", "off"), ""},
+		"peer lost":          {scenario{after: events(decisions.NodeLost("n2"), settle)}, nil, standby("n1"), prefix + "no node can take over"},
+		"down already":       {scenario{before: events(standby("n1"), standby("n2"))}, broken, decisions.NodeAttribute("n2", "standby", "off"), ""},
 		"a third node helps": {scenario{nodes: 3, before: events(exhausted)}, nil, standby("n1"), ""},
 	} {
 		before := test.build(t)

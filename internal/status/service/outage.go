@@ -6,7 +6,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/cib/model"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // outage returns the verdict on a service whose missing parts serve clients nowhere.
@@ -70,7 +70,7 @@ func (j *judge) awaitsProbe(r *model.Resource) bool {
 
 // ownProblem returns the problem that keeps one of the missing parts from running. It prefers a problem whose cause is not in
 // another resource.
-func ownProblem(problems []explain.Diagnosis, missing []part) (best explain.Diagnosis, found bool) {
+func ownProblem(problems []decisions.Diagnosis, missing []part) (best decisions.Diagnosis, found bool) {
 	for _, p := range problems {
 		at := slices.IndexFunc(missing, func(m part) bool {
 			return slices.Contains(p.Resources, m.id) || slices.Contains(p.Resources, outermost(m.instances[0]).ID)
@@ -88,34 +88,34 @@ func ownProblem(problems []explain.Diagnosis, missing []part) (best explain.Diag
 }
 
 // isDirect reports whether the root cause is one of causes, and not in a resource that they refer to.
-func isDirect(causes []explain.Cause) bool {
-	root := explain.RootCause(causes)
-	return slices.ContainsFunc(causes, func(c explain.Cause) bool { return c.Text == root.Text })
+func isDirect(causes []decisions.Cause) bool {
+	root := decisions.RootCause(causes)
+	return slices.ContainsFunc(causes, func(c decisions.Cause) bool { return c.Text == root.Text })
 }
 
 // verdictOf returns the verdict on a service whose part p.Resource is stopped or not promoted.
-func verdictOf(p explain.Diagnosis) verdict {
+func verdictOf(p decisions.Diagnosis) verdict {
 	state := "is stopped"
 	if p.MissingRole == model.RolePromoted {
 		state = "is not promoted"
 	}
 	v := newVerdict(api.ServiceDown, true, "%s %s: %s", p.Resource, state, describeCauses(p.Causes)).withRemedy(p.Remedy.String())
 	// A standby explains nothing if the other nodes are ruled out by mistake.
-	isMistake := func(c explain.Cause) bool { return !explain.RootCause([]explain.Cause{c}).Kind.IsChosen() }
-	if root := explain.RootCause(p.Causes); root.Kind.IsChosen() && (root.Where == "" || !slices.ContainsFunc(p.Causes, isMistake)) {
+	isMistake := func(c decisions.Cause) bool { return !decisions.RootCause([]decisions.Cause{c}).Kind.IsChosen() }
+	if root := decisions.RootCause(p.Causes); root.Kind.IsChosen() && (root.Where == "" || !slices.ContainsFunc(p.Causes, isMistake)) {
 		v.state, v.isFault, v.remedy = api.ServiceStopped, false, ""
 	}
 	return v
 }
 
 // describeCauses returns the first causes and their root cause as one clause.
-func describeCauses(causes []explain.Cause) string {
+func describeCauses(causes []decisions.Cause) string {
 	const maxCauses = 3
 	var texts []string
 	for _, c := range causes[:min(len(causes), maxCauses)] {
 		texts = append(texts, c.Sentence())
 	}
-	if root := explain.RootCause(causes).Sentence(); !slices.Contains(texts, root) {
+	if root := decisions.RootCause(causes).Sentence(); !slices.Contains(texts, root) {
 		texts = append(texts, root)
 	}
 	return strings.Join(texts, "; ")

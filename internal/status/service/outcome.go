@@ -10,22 +10,22 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/trait"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 	"gpcs/internal/status/replication"
 )
 
 // outcome is the state in which the cluster settles after the loss of a node or a change.
 type outcome struct {
-	forecast   *explain.Forecast
+	forecast   *decisions.Forecast
 	parts      []part
 	positions  map[string]int
-	assessment func() *explain.Assessment
+	assessment func() *decisions.Assessment
 }
 
 // settle returns the outcome of doc, or nil if the simulation fails. It changes doc.
 func (j *judge) settle(doc *cib.Document) *outcome {
 	j.electReplicas(doc)
-	forecast, err := explain.Settle(doc, j.Now.Unix())
+	forecast, err := decisions.Settle(doc, j.Now.Unix())
 	if err != nil {
 		return nil
 	}
@@ -41,7 +41,7 @@ func (j *judge) electReplicas(doc *cib.Document) {
 			db := cmp.Or(replication.Find(j.databases, r.ConfiguredID()), &replication.Database{})
 			canTakeOver := slices.ContainsFunc(db.Instances, func(i replication.Instance) bool { return i.Node == n.Name && i.CanTakeOver })
 			if score, _ := r.PromotionScoreOn(n); score <= 0 && (canTakeOver || r.Has(trait.Elects)) {
-				explain.NodeAttribute(n.Name, "master-"+r.ConfiguredID(), "1")(doc, j.Now)
+				decisions.NodeAttribute(n.Name, "master-"+r.ConfiguredID(), "1")(doc, j.Now)
 			}
 		}
 	}
@@ -71,7 +71,7 @@ func (o *outcome) risk(parts []part, lost string, known obstacles) (verdict, boo
 		for i, p := range missing {
 			causes := assessment.Causes(p.id)
 			if lost != "" {
-				causes = explain.WithoutNode(causes, lost)
+				causes = decisions.WithoutNode(causes, lost)
 			}
 			if len(causes) > 0 && (i == 0 || isDirect(causes)) {
 				v = newVerdict(api.ServiceAtRisk, slices.ContainsFunc(causes, needsRepair), "no node can take over %s: %s", p.id, describeCauses(causes)).
@@ -85,7 +85,9 @@ func (o *outcome) risk(parts []part, lost string, known obstacles) (verdict, boo
 	return v, true
 }
 
-func needsRepair(c explain.Cause) bool { return explain.RootCause([]explain.Cause{c}).Kind.IsFault() }
+func needsRepair(c decisions.Cause) bool {
+	return decisions.RootCause([]decisions.Cause{c}).Kind.IsFault()
+}
 
 // obstructedStart returns an obstacle that the part meets on its way to o, and whether there is one. The failure of one more instance
 // of a clone does not count while another instance serves.

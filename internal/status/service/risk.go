@@ -9,7 +9,7 @@ import (
 	"gpcs/internal/cib/cause"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/fence"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 	"gpcs/internal/status/replication"
 )
 
@@ -47,12 +47,12 @@ func newRiskAnalysis(j *judge) *riskAnalysis {
 			targets = append(targets, n.Name)
 		}
 	}
-	facts := explain.FencingFacts{Tests: withoutOutdatedPasses(j.CIB, j.FenceTests), Tested: j.CIB}
+	facts := decisions.FencingFacts{Tests: withoutOutdatedPasses(j.CIB, j.FenceTests), Tested: j.CIB}
 	for _, readiness := range facts.Readiness(j.CIB, j.Now.Unix(), targets...) {
 		l := &loss{node: j.c.Node(readiness.Target)}
 		l.survivors = slices.DeleteFunc(slices.Clone(online), func(name string) bool { return name == l.node.Name })
 		l.losesQuorum = !j.Tally.IsQuorate(members, l.survivors, j.c.Quorate)
-		if j.c.Config.Fencing && explain.FencingObstacle(readiness) != "" {
+		if j.c.Config.Fencing && decisions.FencingObstacle(readiness) != "" {
 			l.unfenceable = readiness
 		}
 		l.outcome = lazy(func() *outcome { return a.simulate(l) })
@@ -99,7 +99,7 @@ func (a *riskAnalysis) effect(l *loss, parts []part) (verdict, bool) {
 	}
 	if l.unfenceable.Target != "" && slices.ContainsFunc(parts, needsFencing) {
 		return newVerdict(api.ServiceAtRisk, l.unfenceable.Readiness == fence.Failing, "if %s is lost, it cannot be fenced: %s",
-			name, explain.FencingObstacle(l.unfenceable)).withRemedy("check the fence devices with 'pcs stonith status --full' and 'pcs doctor'"), true
+			name, decisions.FencingObstacle(l.unfenceable)).withRemedy("check the fence devices with 'pcs stonith status --full' and 'pcs doctor'"), true
 	}
 	for _, p := range parts {
 		if db := replication.Find(a.databases, p.id); db != nil && db.Primary == name {
@@ -134,7 +134,7 @@ func (j *judge) hasLostMember() bool {
 }
 
 func (j *judge) isLost(n *model.Node) bool {
-	if n.Online || explain.StoppedCleanly(n) {
+	if n.Online || decisions.StoppedCleanly(n) {
 		return false
 	}
 	last, _ := fence.LastSuccess(j.CIB, n.Name)
@@ -186,12 +186,12 @@ func (a *riskAnalysis) archiveRisk(parts []part) (verdict, bool) {
 func (a *riskAnalysis) simulate(l *loss) *outcome {
 	doc := a.CIB.Copy()
 	if l.node.Kind == model.Member {
-		explain.NodesOff([]string{l.node.Name})(doc, a.Now)
+		decisions.NodesOff([]string{l.node.Name})(doc, a.Now)
 	} else { // a simulated cluster would connect to the node again
-		explain.NodeAttribute(l.node.Name, "standby", "on")(doc, a.Now)
+		decisions.NodeAttribute(l.node.Name, "standby", "on")(doc, a.Now)
 	}
 	if l.losesQuorum {
-		explain.Quorum(false)(doc, a.Now)
+		decisions.Quorum(false)(doc, a.Now)
 	}
 	return a.settle(doc)
 }

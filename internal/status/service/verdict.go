@@ -11,7 +11,7 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/redact"
 	"gpcs/internal/fence"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 	"gpcs/internal/status/filediff"
 	"gpcs/internal/status/replication"
 )
@@ -21,7 +21,7 @@ type Cluster struct {
 	CIB *cib.Document
 	Now time.Time
 	// Tally holds the votes. Witness is the host of the quorum device, or "" if there is none.
-	Tally          *explain.Tally
+	Tally          *decisions.Tally
 	Witness        string
 	FenceTests     []fence.DeviceTests
 	ClientTests    []api.ClientTest
@@ -87,7 +87,7 @@ type judge struct {
 	Cluster
 	c                *model.Cluster
 	databases        []replication.Database
-	assessment       func() *explain.Assessment
+	assessment       func() *decisions.Assessment
 	fencingObstacles map[string]string // caches why each unclean node cannot be fenced
 }
 
@@ -230,9 +230,9 @@ func lazy[T any](compute func() T) func() T {
 }
 
 // lazyAssessment returns a function that runs the scheduler on its first call. Its result is nil if the scheduler fails.
-func lazyAssessment(doc *cib.Document, now time.Time) func() *explain.Assessment {
-	return lazy(func() *explain.Assessment {
-		a, _ := explain.Assess(doc.Copy(), now) // "pcs why" shows the error
+func lazyAssessment(doc *cib.Document, now time.Time) func() *decisions.Assessment {
+	return lazy(func() *decisions.Assessment {
+		a, _ := decisions.Assess(doc.Copy(), now) // "pcs why" shows the error
 		return a
 	})
 }

@@ -11,7 +11,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/fence"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 var now = time.Unix(1_800_000_000, 0)
@@ -56,7 +56,7 @@ type scenario struct {
 	resources, constraints string
 	isUpgraded             bool
 	// before applies before the cluster settles, and after applies afterwards.
-	before, after []explain.Event
+	before, after []decisions.Event
 }
 
 func (s scenario) build(t *testing.T) *cib.Document {
@@ -83,17 +83,17 @@ func (s scenario) build(t *testing.T) *cib.Document {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, event := range slices.Concat([]explain.Event{explain.NodesStart(names), explain.Quorum(true)}, s.before, []explain.Event{settle}, s.after) {
+	for _, event := range slices.Concat([]decisions.Event{decisions.NodesStart(names), decisions.Quorum(true)}, s.before, []decisions.Event{settle}, s.after) {
 		event(doc, now)
 	}
 	return doc
 }
 
-func settle(doc *cib.Document, now time.Time) { _, _ = explain.Settle(doc, now.Unix()) } // Assess reports the same error
+func settle(doc *cib.Document, now time.Time) { _, _ = decisions.Settle(doc, now.Unix()) } // Assess reports the same error
 
-func standby(node string) explain.Event { return explain.NodeAttribute(node, "standby", "on") }
+func standby(node string) decisions.Event { return decisions.NodeAttribute(node, "standby", "on") }
 
-func events(list ...explain.Event) []explain.Event { return list }
+func events(list ...decisions.Event) []decisions.Event { return list }
 
 // summarize returns the names, states and reasons of services. An exclamation mark follows the state of a fault.
 func summarize(t *testing.T, in Cluster) string {
@@ -149,33 +149,37 @@ func TestAssess_States(t *testing.T) {
 	}
 	together := colocate("web", "vip", "")
 	promotable := clone("c", primitive("db", "pacemaker:Stateful"), meta("c", "promotable", "true"))
-	score := func(node string) explain.Event { return explain.NodeAttribute(node, "master-db", "10") }
-	failed := func(node string) explain.Event {
-		return explain.NodeAttribute(node, "fail-count-web#start_0", "INFINITY")
+	score := func(node string) decisions.Event { return decisions.NodeAttribute(node, "master-db", "10") }
+	failed := func(node string) decisions.Event {
+		return decisions.NodeAttribute(node, "fail-count-web#start_0", "INFINITY")
 	}
 	for name, test := range map[string]struct {
 		scenario
 		want string // the beginning of the summary
 	}{
-		"healthy":             {scenario{}, "web up"},
-		"fenced":              {scenario{properties: fenced, resources: site + device("n1 n2"), constraints: together}, "web up"},
-		"peer in standby":     {scenario{before: events(standby("n2"))}, "web at-risk if n1 is lost, no node can take over vip: on n2, the node is in standby"},
-		"pinned":              {scenario{constraints: ban("web", "n2")}, "web at-risk if n1 is lost, no node can take over web: on n2, constraint 'ban-web-n2'"},
-		"failed on the peer":  {scenario{before: events(failed("n2"))}, "web at-risk! if n1 is lost, no node can take over web"},
-		"peer lost":           {scenario{after: events(explain.NodeLost("n2"))}, "web at-risk! n1 is the only node that is online"},
-		"one of three lost":   {scenario{nodes: 3, after: events(explain.NodeLost("n3"))}, "web at-risk! if n1 is lost, the cluster loses quorum"},
-		"one of five lost":    {scenario{nodes: 5, after: events(explain.NodeLost("n5"))}, "web up"},
-		"no device":           {scenario{properties: fenced, resources: site + device("n2"), constraints: together + ban("bmc", "n1")}, "web at-risk if n1 is lost, it cannot be fenced"},
-		"unmanaged":           {scenario{after: events(setMeta("web", "is-managed", "false"))}, "web at-risk web is unmanaged"},
-		"maintenance":         {scenario{after: events(setMeta("web", "maintenance", "true"))}, "web unknown the cluster does not monitor"},
-		"disabled":            {scenario{before: events(setMeta("web", "target-role", "Stopped"))}, "web stopped web is disabled"},
-		"address disabled":    {scenario{before: events(setMeta("vip", "target-role", "Stopped"))}, "web stopped vip is disabled"},
-		"all in standby":      {scenario{before: events(standby("n1"), standby("n2"))}, "web stopped vip is stopped: on n1, the node is in standby; on n2"},
-		"standby and ban":     {scenario{constraints: ban("vip", "n2"), before: events(standby("n1"))}, "web down! vip is stopped"},
-		"failed everywhere":   {scenario{before: events(failed("n1"), failed("n2"))}, "web down! web is stopped"},
-		"about to start":      {scenario{before: events(standby("n1"), standby("n2")), after: events(explain.NodeAttribute("n2", "standby", "off"))}, "web down the cluster is starting"},
-		"awaits the fencing":  {scenario{properties: fenced, resources: site + device("n1 n2"), constraints: together, after: events(explain.NodeLost("n1"))}, "web down! its recovery waits for the fencing of n1"},
-		"minority":            {scenario{nodes: 3, after: events(explain.NodeLost("n1"), explain.NodeLost("n2"), explain.Quorum(false))}, "web unknown! this node has no quorum"},
+		"healthy":            {scenario{}, "web up"},
+		"fenced":             {scenario{properties: fenced, resources: site + device("n1 n2"), constraints: together}, "web up"},
+		"peer in standby":    {scenario{before: events(standby("n2"))}, "web at-risk if n1 is lost, no node can take over vip: on n2, the node is in standby"},
+		"pinned":             {scenario{constraints: ban("web", "n2")}, "web at-risk if n1 is lost, no node can take over web: on n2, constraint 'ban-web-n2'"},
+		"failed on the peer": {scenario{before: events(failed("n2"))}, "web at-risk! if n1 is lost, no node can take over web"},
+		"peer lost":          {scenario{after: events(decisions.NodeLost("n2"))}, "web at-risk! n1 is the only node that is online"},
+		"one of three lost":  {scenario{nodes: 3, after: events(decisions.NodeLost("n3"))}, "web at-risk! if n1 is lost, the cluster loses quorum"},
+		"one of five lost":   {scenario{nodes: 5, after: events(decisions.NodeLost("n5"))}, "web up"},
+		"no device": {scenario{properties: fenced, resources: site + device("n2"),
+			constraints: together + ban("bmc", "n1")}, "web at-risk if n1 is lost, it cannot be fenced"},
+		"unmanaged":         {scenario{after: events(setMeta("web", "is-managed", "false"))}, "web at-risk web is unmanaged"},
+		"maintenance":       {scenario{after: events(setMeta("web", "maintenance", "true"))}, "web unknown the cluster does not monitor"},
+		"disabled":          {scenario{before: events(setMeta("web", "target-role", "Stopped"))}, "web stopped web is disabled"},
+		"address disabled":  {scenario{before: events(setMeta("vip", "target-role", "Stopped"))}, "web stopped vip is disabled"},
+		"all in standby":    {scenario{before: events(standby("n1"), standby("n2"))}, "web stopped vip is stopped: on n1, the node is in standby; on n2"},
+		"standby and ban":   {scenario{constraints: ban("vip", "n2"), before: events(standby("n1"))}, "web down! vip is stopped"},
+		"failed everywhere": {scenario{before: events(failed("n1"), failed("n2"))}, "web down! web is stopped"},
+		"about to start": {scenario{before: events(standby("n1"), standby("n2")),
+			after: events(decisions.NodeAttribute("n2", "standby", "off"))}, "web down the cluster is starting"},
+		"awaits the fencing": {scenario{properties: fenced, resources: site + device("n1 n2"), constraints: together,
+			after: events(decisions.NodeLost("n1"))}, "web down! its recovery waits for the fencing of n1"},
+		"minority": {scenario{nodes: 3, after: events(decisions.NodeLost("n1"), decisions.NodeLost("n2"), decisions.Quorum(false))},
+			"web unknown! this node has no quorum"},
 		"not promoted":        {scenario{resources: promotable}, "db down! db is not promoted"},
 		"no second candidate": {scenario{resources: promotable, before: events(score("n1"))}, "db at-risk! if n1 is lost, no node can take over db"},
 		"promotable":          {scenario{resources: promotable, before: events(score("n1"), score("n2"))}, "db up"},
@@ -187,7 +191,7 @@ func TestAssess_States(t *testing.T) {
 	}
 }
 
-func setMeta(id, name, value string) explain.Event {
+func setMeta(id, name, value string) decisions.Event {
 	return func(doc *cib.Document, _ time.Time) {
 		set, _ := cib.ParseElement([]byte(meta(id, name, value)))
 		cib.FindResource(doc, id).AddChild(set)
@@ -198,8 +202,8 @@ func TestAssess_ConsidersWitnessAndDeviceTests(t *testing.T) {
 	doc := scenario{properties: []string{"stonith-enabled", "true"}, constraints: ban("bmc", "n1"),
 		resources: web() + `<primitive id="bmc" class="stonith" type="fence_ipmilan">` +
 			pairs("instance_attributes", "bmc", "pcmk_host_list", "n1") + `</primitive>`}.build(t)
-	tally := func(withoutVote ...string) *explain.Tally {
-		return &explain.Tally{Votes: map[string]int{"n1": 1, "n2": 1}, DeviceVotes: 1, Total: 3, Expected: 3, Needed: 2, WithoutDeviceVote: withoutVote}
+	tally := func(withoutVote ...string) *decisions.Tally {
+		return &decisions.Tally{Votes: map[string]int{"n1": 1, "n2": 1}, DeviceVotes: 1, Total: 3, Expected: 3, Needed: 2, WithoutDeviceVote: withoutVote}
 	}
 	failing := fence.TestsByDevice(doc, []string{"n1", "n2"}, []fence.Test{{Device: "bmc", Node: "n2", TriedMS: 1, Error: "timeout"}}, now.Unix())
 	for want, in := range map[string]Cluster{
@@ -214,14 +218,14 @@ func TestAssess_ConsidersWitnessAndDeviceTests(t *testing.T) {
 }
 
 func TestTests_SelectsTargetAndTesters(t *testing.T) {
-	set := func(id, value string) []explain.Event { return events(setMeta(id, option.ClientTest, value)) }
+	set := func(id, value string) []decisions.Event { return events(setMeta(id, option.ClientTest, value)) }
 	for name, test := range map[string]struct {
 		scenario
 		want string
 	}{
 		"new cluster":      {scenario{}, "http://192.0.2.1/ [n2]"},
 		"two testers":      {scenario{nodes: 4}, "http://192.0.2.1/ [n2 n3]"},
-		"last node":        {scenario{after: events(explain.NodeLost("n2"))}, "http://192.0.2.1/ [n1] local"},
+		"last node":        {scenario{after: events(decisions.NodeLost("n2"))}, "http://192.0.2.1/ [n1] local"},
 		"upgraded":         {scenario{isUpgraded: true}, ""},
 		"upgraded, auto":   {scenario{isUpgraded: true, before: set("vip", "auto")}, "http://192.0.2.1/ [n2]"},
 		"none":             {scenario{before: set("web", "none")}, ""},
@@ -275,7 +279,7 @@ func TestAssess_ConsidersClientTests(t *testing.T) {
 
 func TestAssess_RecordedFailureStandsUntilRefuted(t *testing.T) {
 	const target = "http://192.0.2.1/"
-	pair, alone := scenario{}.build(t), scenario{after: events(explain.NodeLost("n2"))}.build(t)
+	pair, alone := scenario{}.build(t), scenario{after: events(decisions.NodeLost("n2"))}.build(t)
 	for name, test := range map[string]struct {
 		doc                *cib.Document
 		failedBy, failedOn string

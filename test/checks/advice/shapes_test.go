@@ -9,7 +9,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/rebootjob"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 	"gpcs/internal/status/finding"
 )
 
@@ -112,10 +112,10 @@ func (s shape) build(t *testing.T) *cib.Document {
 		doc.Section("crm_config").AddChild(set)
 	}
 	doc = edit(t, doc, s.script)
-	explain.NodesStart(s.names())(doc, now)
-	explain.Quorum(true)(doc, now)
+	decisions.NodesStart(s.names())(doc, now)
+	decisions.Quorum(true)(doc, now)
 	if s.ticket != "" {
-		explain.Ticket(s.ticket, true)(doc, now)
+		decisions.Ticket(s.ticket, true)(doc, now)
 	}
 	settle(doc)
 	return doc
@@ -138,7 +138,7 @@ func edit(t *testing.T, doc *cib.Document, script string) *cib.Document {
 
 // settle runs the cluster until it is idle. The agents set their attributes once they have started.
 func settle(doc *cib.Document) {
-	must(explain.Settle(doc, now.Unix()))
+	must(decisions.Settle(doc, now.Unix()))
 	for _, n := range must(model.Unpack(doc.Copy(), now.Unix())).Nodes {
 		state := cib.NodeStateByName(doc, n.Name)
 		if state == nil || !n.Online || n.Attributes.Get("pingd") != "" {
@@ -147,14 +147,14 @@ func settle(doc *cib.Document) {
 		id := cib.ID(state)
 		state.AddChild(cib.NewTransient(id, cib.NewTransientPair(id, "pingd", "1"), cib.NewTransientPair(id, "master-db", "10")))
 	}
-	must(explain.Settle(doc, now.Unix()))
+	must(decisions.Settle(doc, now.Unix()))
 }
 
 // stop simulates a clean shutdown of a node.
 func stop(doc *cib.Document, node string) {
-	explain.NodesStop([]string{node})(doc, now)
+	decisions.NodesStop([]string{node})(doc, now)
 	settle(doc)
-	explain.NodesOff([]string{node})(doc, now)
+	decisions.NodesOff([]string{node})(doc, now)
 }
 
 // rebooting puts the node in a phase of a rolling reboot.

@@ -9,7 +9,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/engine/sched"
-	"gpcs/internal/status/explain"
+	"gpcs/internal/status/decisions"
 )
 
 // verdict returns what the scheduler decides for the primitive id: its score on each node, the nodes that are
@@ -67,9 +67,9 @@ func setMeta(doc *cib.Document, id, name, value string) {
 }
 
 // removeCause edits the XML so that a cause no longer applies. It returns false if no edit can do that.
-func removeCause(doc *cib.Document, c *model.Cluster, cause explain.Cause) bool {
+func removeCause(doc *cib.Document, c *model.Cluster, cause decisions.Cause) bool {
 	switch cause.Kind {
-	case explain.Location, explain.CheckFailed, explain.Preference, explain.TimeWindow, explain.Colocation, explain.Ordering, explain.OrderCycle:
+	case decisions.Location, decisions.CheckFailed, decisions.Preference, decisions.TimeWindow, decisions.Colocation, decisions.Ordering, decisions.OrderCycle:
 		if strings.HasPrefix(cause.Subject, "#") {
 			removePairs(doc, "container")
 		}
@@ -77,49 +77,49 @@ func removeCause(doc *cib.Document, c *model.Cluster, cause explain.Cause) bool 
 			named := func(k *cib.Element) bool { return cib.ID(k) == cause.Subject }
 			return strings.HasPrefix(e.Tag, "rsc_") && e.Tag != "rsc_defaults" && (named(e) || slices.ContainsFunc(e.ChildElements(), named))
 		})
-	case explain.Disabled:
+	case decisions.Disabled:
 		removePairs(doc, "target-role", "stop-all-resources")
 		setMeta(doc, cause.Subject, "target-role", "Started")
-	case explain.Unmanaged:
+	case decisions.Unmanaged:
 		removePairs(doc, "is-managed", "maintenance")
-	case explain.NodeMode:
+	case decisions.NodeMode:
 		removePairs(doc, "standby", "maintenance")
-	case explain.NodeStopped, explain.NodeFailed:
+	case decisions.NodeStopped, decisions.NodeFailed:
 		nodes := slices.DeleteFunc(strings.Split(cause.Subject, ", "), func(name string) bool { return c.Node(name).Kind != model.Member })
 		if len(nodes) == 0 {
 			return false // only the cluster's own actions can connect a remote node
 		}
 		removePairs(doc, "shutdown", "terminate")
-		explain.NodesStart(nodes)(doc, now)
+		decisions.NodesStart(nodes)(doc, now)
 		removeFailures(doc)
-	case explain.Failure:
+	case decisions.Failure:
 		removeFailures(doc)
-	case explain.NodeUnhealthy:
+	case decisions.NodeUnhealthy:
 		removePairs(doc, "#health")
-	case explain.NoQuorum:
+	case decisions.NoQuorum:
 		doc.Root().CreateAttr("have-quorum", "1")
-	case explain.NoFenceDevice:
+	case decisions.NoFenceDevice:
 		removePairs(doc, "stonith-enabled", "fencing-enabled")
 		set := cib.NewElement(cib.PropertySet, "id", "judge-properties")
 		set.AddChild(cib.NewElement("nvpair", "id", "judge-fencing", "name", "stonith-enabled", "value", "false"))
 		doc.Section("crm_config").AddChild(set)
-	case explain.TicketMissing:
+	case decisions.TicketMissing:
 		removeAll(doc, func(e *cib.Element) bool { return e.Tag == "rsc_ticket" && cib.Value(e, "ticket") == cause.Subject })
-	case explain.OptIn:
+	case decisions.OptIn:
 		removePairs(doc, "symmetric-cluster")
-	case explain.Capacity:
+	case decisions.Capacity:
 		for _, pair := range doc.Root().FindElements("//node/utilization/nvpair") {
 			pair.CreateAttr("value", "1000000")
 		}
-	case explain.Stickiness:
+	case decisions.Stickiness:
 		setMeta(doc, cause.Subject, "resource-stickiness", "0")
-	case explain.PromotionScore:
+	case decisions.PromotionScore:
 		removePairs(doc, "master-"+cause.Subject)
-	case explain.InstanceLimit:
+	case decisions.InstanceLimit:
 		for _, name := range []string{"clone-max", "clone-node-max", "promoted-max"} {
 			setMeta(doc, cause.Subject, name, "64")
 		}
-	case explain.Container:
+	case decisions.Container:
 		setMeta(doc, cause.Subject, "collocated", "false")
 		removePairs(doc, "container")
 	default:
@@ -139,7 +139,7 @@ func removeFailures(doc *cib.Document) {
 	})
 }
 
-func removeCauses(doc *cib.Document, c *model.Cluster, chain *explain.Chain) (removed bool) {
+func removeCauses(doc *cib.Document, c *model.Cluster, chain *decisions.Chain) (removed bool) {
 	for _, cause := range chain.Causes {
 		if !removeCause(doc, c, cause) {
 			continue
@@ -154,16 +154,16 @@ func removeCauses(doc *cib.Document, c *model.Cluster, chain *explain.Chain) (re
 
 // waitsForOthers reports whether the chain says only that the resource waits for other actions. Removing that reason
 // changes the order of the actions, not the placement.
-func waitsForOthers(chain *explain.Chain) bool {
-	return len(chain.Plans) > 0 && slices.ContainsFunc(chain.Causes, func(c explain.Cause) bool {
-		return c.Kind == explain.Ordering || c.Kind == explain.OrderCycle
+func waitsForOthers(chain *decisions.Chain) bool {
+	return len(chain.Plans) > 0 && slices.ContainsFunc(chain.Causes, func(c decisions.Cause) bool {
+		return c.Kind == decisions.Ordering || c.Kind == decisions.OrderCycle
 	})
 }
 
 // isFrozen reports whether the chain says that a missing ticket keeps an active resource where it is.
-func isFrozen(chain *explain.Chain) bool {
-	return len(chain.On) > 0 && len(chain.Plans) == 0 && slices.ContainsFunc(chain.Causes, func(c explain.Cause) bool {
-		return c.Kind == explain.TicketMissing && strings.Contains(c.Text, "leaves it in its current state")
+func isFrozen(chain *decisions.Chain) bool {
+	return len(chain.On) > 0 && len(chain.Plans) == 0 && slices.ContainsFunc(chain.Causes, func(c decisions.Cause) bool {
+		return c.Kind == decisions.TicketMissing && strings.Contains(c.Text, "leaves it in its current state")
 	})
 }
 
@@ -193,7 +193,7 @@ func checkReasons(t *testing.T, doc *cib.Document, before *sched.Result, id stri
 	t.Helper()
 	var given []string
 	for round := range maxRounds {
-		chain := must(explain.Why(doc, explain.Context{}, id, now))
+		chain := must(decisions.Why(doc, decisions.Context{}, id, now))
 		given = append(given, chain.Lines()...)
 		if isFrozen(chain) { // the reason has an effect only once the cluster wants to stop the resource
 			setMeta(doc, id, "target-role", "Stopped")

@@ -18,7 +18,7 @@ var rawXMLAllowed = []string{
 	"cib/",
 
 	// These files edit or copy parts of a CIB.
-	"admin/", "engine/simulate/", "status/explain/events.go", "remote/remoted/plan.go",
+	"admin/", "engine/simulate/", "status/decisions/events.go", "remote/remoted/plan.go",
 	"cli/tools/crmcib/cibadmin_edit.go", "cli/tools/crmticket/crm_ticket_edit.go",
 
 	// These files print raw XML, or convert it attribute by attribute.

@@ -15,12 +15,12 @@ import (
 
 // agentNamers lists the files and packages that may contain the name of a resource agent, with the reason.
 var agentNamers = map[string]string{
-	"cib/trait":                        "has the table",
-	"agent/ocf":                        "implements the ocf:pacemaker agents",
-	"base/paths/tools.go":              "lists the symbolic links of the agents that gpcs implements",
-	"status/explain/known_failures.go": "has advice for error messages of agents",
-	"engine/crash/process.go":          "names processes",
-	"status/metrics/collect.go":        "names a collector after DRBD",
+	"cib/trait":                          "has the table",
+	"agent/ocf":                          "implements the ocf:pacemaker agents",
+	"base/paths/tools.go":                "lists the symbolic links of the agents that gpcs implements",
+	"status/decisions/known_failures.go": "has advice for error messages of agents",
+	"engine/crash/process.go":            "names processes",
+	"status/metrics/collect.go":          "names a collector after DRBD",
 }
 
 // commonWords are agent types that also name commands, parameters or XML elements. They are reported only if they are
