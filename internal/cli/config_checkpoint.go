@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/configcmd"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/listing"
 	"gpcs/internal/auth"
@@ -151,7 +152,7 @@ func checkpointDiff(ctx context.Context, c *console.Call) error {
 
 var _ = subcommand.FrontEnd(checkpointRestore)
 
-func checkpointRestore(ctx context.Context, c *console.Call, r command.RestoreCheckpoint) (err error) {
+func checkpointRestore(ctx context.Context, c *console.Call, r configcmd.RestoreCheckpoint) (err error) {
 	if r.Checkpoint, err = checkpoint(c, r.Number); err != nil {
 		return console.Fail("unable to read the checkpoint: %s", console.PathReason(err))
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/configcmd"
 	"gpcs/internal/admin/configfile"
 	"gpcs/internal/admin/deletion"
 	"gpcs/internal/auth"
@@ -24,7 +25,7 @@ const exitDrift = 2
 
 var _ = subcommand.FrontEnd(configExport)
 
-func configExport(ctx context.Context, c *console.Call, r command.ExportConfig) error {
+func configExport(ctx context.Context, c *console.Call, r configcmd.ExportConfig) error {
 	text, err := r.Query(ctx, c)
 	if err == nil {
 		_, err = fmt.Fprint(c.Stdout, text)
@@ -48,7 +49,7 @@ func newConfigSchema() *subcommand.Command {
 
 var _ = subcommand.FrontEnd(configDiff)
 
-func configDiff(ctx context.Context, c *console.Call, r command.DiffConfig) (err error) {
+func configDiff(ctx context.Context, c *console.Call, r configcmd.DiffConfig) (err error) {
 	format, _ := c.Value("--output-format")
 	if c.Has("--output-format") && format != "text" && format != "json" {
 		return console.Fail("Unknown value '%s' for '--output-format' option. Supported values are: 'json', 'text'", format)
@@ -80,7 +81,7 @@ func printDifferences(c *console.Call, differences []configfile.Difference) {
 
 var _ = subcommand.FrontEnd(configApply)
 
-func configApply(ctx context.Context, c *console.Call, r command.ApplyConfig) (err error) {
+func configApply(ctx context.Context, c *console.Call, r configcmd.ApplyConfig) (err error) {
 	if c.Has("--confirm-within") && c.Plan == nil {
 		if c.ConfirmWithin, err = c.Input().ConfirmTimeout(); err != nil {
 			return err
@@ -144,8 +145,8 @@ func configEffects(c *console.Call, before, after *cib.Document) ([]string, erro
 }
 
 // readConfigFile reads a file, or standard input if name is "-". Paths of secrets are relative to its directory.
-func readConfigFile(c *console.Call, name string) (command.ConfigFile, error) {
-	file := command.ConfigFile{Name: name, Variables: map[string]string{}, ReadFile: func(path string) ([]byte, error) {
+func readConfigFile(c *console.Call, name string) (configcmd.ConfigFile, error) {
+	file := configcmd.ConfigFile{Name: name, Variables: map[string]string{}, ReadFile: func(path string) ([]byte, error) {
 		if !filepath.IsAbs(path) {
 			path = filepath.Join(filepath.Dir(name), path)
 		}

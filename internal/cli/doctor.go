@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/checkup"
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/statuscmd"
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
 	"gpcs/internal/base/printable"
@@ -23,12 +23,12 @@ import (
 const (
 	exitWarnings = 1
 	exitErrors   = 2
-	exitUnknown  = command.DoctorExitUnknown
+	exitUnknown  = statuscmd.DoctorExitUnknown
 )
 
 var _ = subcommand.FrontEnd(checkAndRepair)
 
-func checkAndRepair(ctx context.Context, c *console.Call, r command.CheckAndRepair) error {
+func checkAndRepair(ctx context.Context, c *console.Call, r statuscmd.CheckAndRepair) error {
 	status, err := runDoctor(ctx, c, r)
 	if err != nil {
 		fmt.Fprintf(c.Stderr, "Error: %v\n", err)
@@ -40,7 +40,7 @@ func checkAndRepair(ctx context.Context, c *console.Call, r command.CheckAndRepa
 	return nil
 }
 
-func runDoctor(ctx context.Context, c *console.Call, r command.CheckAndRepair) (status int, err error) {
+func runDoctor(ctx context.Context, c *console.Call, r statuscmd.CheckAndRepair) (status int, err error) {
 	format, _ := c.Value("--output-format")
 	if c.Has("--output-format") && format != "text" && format != "json" {
 		return 0, console.Fail("Unknown value '%s' for '--output-format' option. Supported values are: 'json', 'text'", format)
@@ -69,7 +69,7 @@ func runDoctor(ctx context.Context, c *console.Call, r command.CheckAndRepair) (
 }
 
 // examineCluster checks a cluster that runs gpcs. If r says so, it repairs the findings that are not ignored, and checks again.
-func examineCluster(ctx context.Context, c *console.Call, r command.CheckAndRepair, ignored []doctor.Acceptance) (doctor.Report, error) {
+func examineCluster(ctx context.Context, c *console.Call, r statuscmd.CheckAndRepair, ignored []doctor.Acceptance) (doctor.Report, error) {
 	e, err := newCheckup(c)
 	if err != nil {
 		return doctor.Report{}, err
@@ -111,7 +111,7 @@ func exitStatus(result doctor.Report) int {
 
 var _ = subcommand.FrontEnd(acceptFindings)
 
-func acceptFindings(ctx context.Context, c *console.Call, r command.AcceptFindings) error {
+func acceptFindings(ctx context.Context, c *console.Call, r statuscmd.AcceptFindings) error {
 	if err := c.Execute(ctx, r); err != nil {
 		return err
 	}

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/configcmd"
 	"gpcs/internal/admin/migration"
 	"gpcs/internal/admin/replay"
 	"gpcs/internal/api"
@@ -80,7 +80,7 @@ func endMaintenance(ctx context.Context, c *console.Call, cluster *migration.Clu
 			return step, err
 		}
 		c.PlannedOn = cluster.Live
-		if err := c.Execute(ctx, command.SetProperties{Values: migration.EndOfMaintenance}); !errors.Is(err, cib.ErrConflict) {
+		if err := c.Execute(ctx, configcmd.SetProperties{Values: migration.EndOfMaintenance}); !errors.Is(err, cib.ErrConflict) {
 			return step.Ended(), err
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/nodecmd"
 	"gpcs/internal/admin/node"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cli/console"
@@ -22,9 +23,9 @@ func newNode() *subcommand.Command {
 
 var _ = subcommand.FrontEnd(setNodeAttributes)
 
-func setNodeAttributes(ctx context.Context, c *console.Call, r command.SetNodeAttributes) error {
+func setNodeAttributes(ctx context.Context, c *console.Call, r nodecmd.SetNodeAttributes) error {
 	err := c.Execute(ctx, r)
-	if errors.As(err, new(command.MissingAttributeError)) {
+	if errors.As(err, new(nodecmd.MissingAttributeError)) {
 		return console.ExitError{Code: 2}
 	}
 	return err
@@ -32,7 +33,7 @@ func setNodeAttributes(ctx context.Context, c *console.Call, r command.SetNodeAt
 
 var _ = subcommand.FrontEnd(showNodes)
 
-func showNodes(ctx context.Context, c *console.Call, r command.ShowNodeValues) error {
+func showNodes(ctx context.Context, c *console.Call, r nodecmd.ShowNodeValues) error {
 	doc, err := c.ReadCIB(ctx)
 	if err != nil {
 		return err

@@ -3,7 +3,7 @@ package cli
 import (
 	"context"
 
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/postgresqlcmd"
 	"gpcs/internal/admin/database"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
@@ -12,7 +12,7 @@ import (
 var _ = subcommand.FrontEnd(adoptData)
 
 // adoptData adopts the data of a node. On a terminal, it prompts and then waits for the result.
-func adoptData(ctx context.Context, c *console.Call, r command.AdoptData) error {
+func adoptData(ctx context.Context, c *console.Call, r postgresqlcmd.AdoptData) error {
 	r.WaitsIfPossible = c.Plan == nil && c.Interactive()
 	if r.WaitsIfPossible && !r.Confirmed {
 		r.Review = func(database.Adoption) error {

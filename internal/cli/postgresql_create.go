@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/postgresqlcmd"
 	"gpcs/internal/admin/database"
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/base/printable"
@@ -21,7 +21,7 @@ const modeQuestion = `The database has two servers. What should happen while one
 `
 
 // createDatabase creates a database. On a terminal, it prompts and then waits for the result.
-func createDatabase(ctx context.Context, c *console.Call, r command.CreateDatabase) error {
+func createDatabase(ctx context.Context, c *console.Call, r postgresqlcmd.CreateDatabase) error {
 	r.WaitsIfPossible = c.Plan == nil && c.Interactive()
 	if r.WaitsIfPossible && !r.Confirmed {
 		r.ChooseMode = func() (string, error) {

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/constraintcmd"
 	"gpcs/internal/admin/command/param"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cli/console"
@@ -83,7 +84,7 @@ func TestAPICommandLines_AreParsedBack(t *testing.T) {
 		parsed, output := offlineRequestOf(t, line.Argv())
 		again, _ := command.LineOf(parsed)
 		got := again.Argv()
-		if _, isOrder := parsed.(command.AddOrder); isOrder && !slices.Contains(line.Argv(), "start") {
+		if _, isOrder := parsed.(constraintcmd.AddOrder); isOrder && !slices.Contains(line.Argv(), "start") {
 			got = slices.DeleteFunc(got, func(arg string) bool { return arg == "start" }) // the default action
 		}
 		if !slices.Equal(got, line.Argv()) {

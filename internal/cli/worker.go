@@ -10,6 +10,10 @@ import (
 	"sync"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/clustercmd"
+	"gpcs/internal/admin/command/configcmd"
+	"gpcs/internal/admin/command/resourcecmd"
+	"gpcs/internal/admin/command/statuscmd"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/api"
 	"gpcs/internal/base/report"
@@ -83,7 +87,7 @@ func (w *worker) collect(r report.Report) {
 func (w *worker) run(ctx context.Context) (any, error) {
 	c := w.call
 	switch r := c.Job.Request.(type) {
-	case command.DisableResources:
+	case resourcecmd.DisableResources:
 		r.Simulate = resource.Simulator(c)
 		return nil, r.Run(ctx, c)
 	case command.Batch:
@@ -93,14 +97,14 @@ func (w *worker) run(ctx context.Context) (any, error) {
 	case command.Change:
 		return nil, r.Run(ctx, c)
 	case command.Query:
-		_, precedesChange := r.(command.CheckNodeRemoval)
+		_, precedesChange := r.(clustercmd.CheckNodeRemoval)
 		c.ReadOnly = !precedesChange
 		return r.Query(ctx, c)
-	case command.Undo:
+	case configcmd.Undo:
 		return nil, history.Undo(ctx, c, r)
-	case command.CheckDaemons:
+	case statuscmd.CheckDaemons:
 		return status.CheckDaemons(ctx, c, r), nil
-	case command.ShowStatus:
+	case statuscmd.ShowStatus:
 		var text strings.Builder
 		c.Stdout = &text
 		err := status.Show(ctx, c, r)

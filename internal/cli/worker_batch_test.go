@@ -9,6 +9,11 @@ import (
 	"time"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/accesscmd"
+	"gpcs/internal/admin/command/configcmd"
+	"gpcs/internal/admin/command/constraintcmd"
+	"gpcs/internal/admin/command/resourcecmd"
+	"gpcs/internal/admin/command/stonithcmd"
 	"gpcs/internal/admin/constraint"
 	"gpcs/internal/admin/resource"
 	"gpcs/internal/api"
@@ -26,14 +31,14 @@ func batchOf(changes ...command.Change) command.Batch {
 	return batch
 }
 
-func createDummy(id string, attributes ...edit.Pair) command.CreateResource {
-	return command.CreateResource{AgentName: "ocf:pacemaker:Dummy", Resource: resource.New{ID: id, Attributes: attributes}}
+func createDummy(id string, attributes ...edit.Pair) resourcecmd.CreateResource {
+	return resourcecmd.CreateResource{AgentName: "ocf:pacemaker:Dummy", Resource: resource.New{ID: id, Attributes: attributes}}
 }
 
 func TestWorker_BatchIsOneChange(t *testing.T) {
 	d := startCIBDaemon(t)
 	batch := batchOf(createDummy("a", edit.Pair{Name: "passwd", Value: "Tulip-4711"}), createDummy("b"),
-		command.AddColocation{Colocation: constraint.NewColocation{Resource: "a", With: "b", Score: "INFINITY"}})
+		constraintcmd.AddColocation{Colocation: constraint.NewColocation{Resource: "a", With: "b", Score: "INFINITY"}})
 	plan := d.runWorker(t, command.Job{Request: batch, Preview: true}).Plan
 	if len(plan.Errors) > 0 || len(plan.Commands) != 3 || !plan.Commands[0].HasSecret || plan.Commands[1].HasSecret || len(plan.Created) != 2 || d.requests > 0 {
 		t.Fatalf("plan = %+v after %d writes, want three commands, of which the first has a secret, two new resources and no write", plan, d.requests)
@@ -54,10 +59,10 @@ func TestWorker_BatchIsOneChange(t *testing.T) {
 
 func TestWorker_BatchChangesTheTargetOfACheckInSteps(t *testing.T) {
 	d := startCIBDaemon(t)
-	create := command.CreateResource{AgentName: "ocf:gpcs:check",
+	create := resourcecmd.CreateResource{AgentName: "ocf:gpcs:check",
 		Resource: resource.New{ID: "check", Attributes: edit.Pairs{{Name: "tcp", Value: "127.0.0.1:80"}}}}
-	add := command.UpdateResource{ID: "check", Attributes: edit.Pairs{{Name: "command", Value: "true"}}}
-	remove := command.UpdateResource{ID: "check", Attributes: edit.Pairs{{Name: "tcp"}}}
+	add := resourcecmd.UpdateResource{ID: "check", Attributes: edit.Pairs{{Name: "command", Value: "true"}}}
+	remove := resourcecmd.UpdateResource{ID: "check", Attributes: edit.Pairs{{Name: "tcp"}}}
 	if reports := d.runWorker(t, command.Job{Request: batchOf(create, add)}).Reports; !reports.Failed() ||
 		!strings.Contains(reports[len(reports)-1].Text, "exactly one") {
 		t.Errorf("reports of a batch that leaves two targets = %v, want an error", reports)
@@ -73,16 +78,16 @@ func TestWorker_BatchWithFailingStepChangesNothing(t *testing.T) {
 op-status="0" interval="0" transition-key="1:1:0:x" transition-magic="0:0;1:1:0:x"/></lrm_resource></lrm_resources></lrm></node_state></status>`
 	for want, step := range map[string]command.Change{
 		"'a' already exists":             createDummy("a"),
-		"has to wait for the cluster":    command.EnableResources{IDs: []string{"a"}, Wait: command.Wait{Enabled: true}},
-		"has to stop before it is delet": command.DeleteResources{IDs: []string{"inner"}},
-		"more than edit":                 command.FenceNode{Node: "n1"},
+		"has to wait for the cluster":    resourcecmd.EnableResources{IDs: []string{"a"}, Wait: command.Wait{Enabled: true}},
+		"has to stop before it is delet": resourcecmd.DeleteResources{IDs: []string{"inner"}},
+		"more than edit":                 stonithcmd.FenceNode{Node: "n1"},
 	} {
 		d := startCIBDaemon(t)
 		var err error
 		if d.doc, err = cib.Parse([]byte(strings.Replace(workerCIB, "<status/>", active, 1))); err != nil {
 			t.Fatal(err)
 		}
-		noFencing := command.SetProperties{Values: edit.Pairs{{Name: "stonith-enabled", Value: "false"}}, Force: true}
+		noFencing := configcmd.SetProperties{Values: edit.Pairs{{Name: "stonith-enabled", Value: "false"}}, Force: true}
 		batch := batchOf(noFencing, createDummy("a"), step, setRack)
 		reports := d.runWorker(t, command.Job{Request: batch}).Reports
 		last := reports[len(reports)-1]
@@ -97,7 +102,7 @@ op-status="0" interval="0" transition-key="1:1:0:x" transition-magic="0:0;1:1:0:
 
 // createLock installs an agent whose parameter "digits" is private, and returns a request that creates the resource "a"
 // with that agent.
-func (d *cibDaemon) createLock(t *testing.T, value string) command.CreateResource {
+func (d *cibDaemon) createLock(t *testing.T, value string) resourcecmd.CreateResource {
 	t.Helper()
 	agent := filepath.Join(string(d.env.Root), "usr/lib/ocf/resource.d/test/Lock")
 	const script = `#!/bin/sh
@@ -118,7 +123,7 @@ echo '<resource-agent name="Lock"><version>1.1</version><parameters><parameter n
 func TestWorker_BatchMasksReplacedPrivateParameter(t *testing.T) {
 	d := startCIBDaemon(t)
 	create := d.createLock(t, "918273")
-	result := d.runWorker(t, command.Job{Request: batchOf(create, command.UpdateResource{ID: "a", Attributes: edit.Pairs{{Name: "digits", Value: "55"}}})})
+	result := d.runWorker(t, command.Job{Request: batchOf(create, resourcecmd.UpdateResource{ID: "a", Attributes: edit.Pairs{{Name: "digits", Value: "55"}}})})
 	if len(d.commands) != 1 || strings.Count(d.commands[0], "digits=******") != 2 {
 		t.Errorf("reports %v, changes %q; want one change with both values masked", result.Reports, d.commands)
 	}
@@ -133,17 +138,17 @@ const amysACLs = `<crm_config><cluster_property_set id="cib-bootstrap-options"><
 func TestWorker_BatchStepCannotLiftACLs(t *testing.T) {
 	t.Setenv(api.EnvUser, "amy")
 	setMeta := func(id, value string) command.Change {
-		return command.SetMeta{ID: id, Meta: edit.Pairs{{Name: "priority", Value: value}}}
+		return resourcecmd.SetMeta{ID: id, Meta: edit.Pairs{{Name: "priority", Value: value}}}
 	}
-	disableACLs := command.SetProperties{Values: edit.Pairs{{Name: "enable-acl", Value: "false"}}}
+	disableACLs := configcmd.SetProperties{Values: edit.Pairs{{Name: "enable-acl", Value: "false"}}}
 	for _, test := range []struct {
 		name    string
 		steps   []command.Change
 		allowed bool
 	}{
-		{"permitted steps", []command.Change{createDummy("a"), setMeta("a", "1"), command.DeleteRole{ID: "hands-off"}, disableACLs}, true},
+		{"permitted steps", []command.Change{createDummy("a"), setMeta("a", "1"), accesscmd.DeleteRole{ID: "hands-off"}, disableACLs}, true},
 		{"after disabling the ACLs", []command.Change{disableACLs, setMeta("c", "1")}, false},
-		{"after deleting the role", []command.Change{command.DeleteRole{ID: "hands-off"}, setMeta("c", "1")}, false},
+		{"after deleting the role", []command.Change{accesscmd.DeleteRole{ID: "hands-off"}, setMeta("c", "1")}, false},
 		{"reverted by a later step", []command.Change{createDummy("a"), setMeta("c", "1"), setMeta("c", "")}, false},
 	} {
 		d := startCIBDaemon(t)

@@ -15,6 +15,10 @@ import (
 	"testing"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/constraintcmd"
+	"gpcs/internal/admin/command/nodecmd"
+	"gpcs/internal/admin/command/resourcecmd"
+	"gpcs/internal/admin/command/stonithcmd"
 	"gpcs/internal/admin/constraint"
 	"gpcs/internal/admin/resource"
 	"gpcs/internal/admin/stonith"
@@ -136,7 +140,7 @@ func errorCodes(reports report.List) string {
 	return strings.Join(codes, " ")
 }
 
-var setRack = command.SetNodeAttributes{Node: "n1", Values: edit.Pairs{{Name: "rack", Value: "7"}}}
+var setRack = nodecmd.SetNodeAttributes{Node: "n1", Values: edit.Pairs{{Name: "rack", Value: "7"}}}
 
 func TestWorker_VersionIsPartOfTheWrite(t *testing.T) {
 	for _, test := range []struct {
@@ -165,7 +169,7 @@ func TestWorker_VersionAppliesOnlyToTheFirstWrite(t *testing.T) {
 	d.rivalBefore = []int{2}
 	c := &console.Call{Env: d.env, CommandLine: &console.CommandLine{}, Job: command.Job{Version: "0.5"}}
 	defer c.CloseConnections()
-	for _, request := range []command.Change{setRack, command.SetNodeMode{Mode: "standby", On: true, All: true}} {
+	for _, request := range []command.Change{setRack, nodecmd.SetNodeMode{Mode: "standby", On: true, All: true}} {
 		if err := request.Run(t.Context(), c); err != nil {
 			t.Fatalf("%T.Run() = %v, want success", request, err)
 		}
@@ -177,7 +181,7 @@ func TestWorker_VersionAppliesOnlyToTheFirstWrite(t *testing.T) {
 
 func TestWorker_OverrideAppliesOnlyToItsCheck(t *testing.T) {
 	create := func(agent string, allow resource.CreateOverrides, operation string, attributes, meta edit.Pairs) command.Request {
-		return command.CreateResource{AgentName: agent, Resource: resource.New{ID: "r", Allow: allow, Attributes: attributes, Meta: meta,
+		return resourcecmd.CreateResource{AgentName: agent, Resource: resource.New{ID: "r", Allow: allow, Attributes: attributes, Meta: meta,
 			Operations: []edit.Pairs{{{Name: "name", Value: operation}, {Name: "interval", Value: "0s"}}}}}
 	}
 	const dummy, absent = "ocf:pacemaker:Dummy", "ocf:none:none"
@@ -195,8 +199,8 @@ func TestWorker_OverrideAppliesOnlyToItsCheck(t *testing.T) {
 		{create(absent, allow{InvalidAttributes: true}, "start", nil, nil), "UNABLE_TO_GET_AGENT_METADATA"},
 		{create(absent, allow{AbsentAgent: true}, "start", nil, nil), ""},
 		{create(dummy, allow{UnsuitableCommand: true}, "start", nil, guest), ""},
-		{command.AddLevel{Level: level, Allow: stonith.LevelOverrides{UnknownNode: true}}, "STONITH_RESOURCES_DO_NOT_EXIST"},
-		{command.AddLevel{Level: level, Allow: stonith.LevelOverrides{UnknownDevice: true}}, "NODE_NOT_FOUND"},
+		{stonithcmd.AddLevel{Level: level, Allow: stonith.LevelOverrides{UnknownNode: true}}, "STONITH_RESOURCES_DO_NOT_EXIST"},
+		{stonithcmd.AddLevel{Level: level, Allow: stonith.LevelOverrides{UnknownDevice: true}}, "NODE_NOT_FOUND"},
 	} {
 		result := startCIBDaemon(t).runWorker(t, command.Job{Request: test.request})
 		if got := errorCodes(result.Reports); got != test.wantError {
@@ -211,7 +215,7 @@ func TestWorker_OverrideAppliesOnlyToItsCheck(t *testing.T) {
 		{constraint.Overrides{Duplicate: true}, true}, {constraint.Overrides{InClone: true}, false},
 		{constraint.Overrides{InClone: true}, true}, {constraint.Overrides{InClone: true, Duplicate: true}, false},
 	} {
-		result := d.runWorker(t, command.Job{Request: command.AddTicket{Ticket: "t", Resource: "inner", Allow: step.allow}})
+		result := d.runWorker(t, command.Job{Request: constraintcmd.AddTicket{Ticket: "t", Resource: "inner", Allow: step.allow}})
 		if result.Reports.Failed() != step.fails {
 			t.Errorf("ticket constraint %d with %+v: reports %v, want failure %v", i, step.allow, result.Reports, step.fails)
 		}
@@ -220,7 +224,7 @@ func TestWorker_OverrideAppliesOnlyToItsCheck(t *testing.T) {
 
 func TestWorker_PlanAndHistoryShowTheSameLineWithoutSecrets(t *testing.T) {
 	d := startCIBDaemon(t)
-	request := command.UpdateResource{ID: "inner", Attributes: edit.Pairs{{Name: "passwd", Value: "Tulip-4711"}}}
+	request := resourcecmd.UpdateResource{ID: "inner", Attributes: edit.Pairs{{Name: "passwd", Value: "Tulip-4711"}}}
 	plan := d.runWorker(t, command.Job{Request: request, Preview: true}).Plan
 	if plan == nil || plan.Version != "0.5" || len(plan.Diff) == 0 || len(d.commands) != 0 {
 		t.Fatalf("plan = %+v after %d writes, want a difference to version 0.5 and no write", plan, len(d.commands))
@@ -233,7 +237,8 @@ func TestWorker_PlanAndHistoryShowTheSameLineWithoutSecrets(t *testing.T) {
 }
 
 func TestWorker_ErrorsHavePayloads(t *testing.T) {
-	result := startCIBDaemon(t).runWorker(t, command.Job{Request: command.ConstrainResource{Placement: command.Placement{Resource: "gone", Node: "n1"}}})
+	result := startCIBDaemon(t).runWorker(t,
+		command.Job{Request: resourcecmd.ConstrainResource{Placement: resourcecmd.Placement{Resource: "gone", Node: "n1"}}})
 	if errorCodes(result.Reports) != "ID_NOT_FOUND" || result.Reports[0].Payload()["id"] != "gone" {
 		t.Errorf("reports = %#v, want ID_NOT_FOUND with the ID in its payload", result.Reports)
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/clustercmd"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
@@ -84,7 +85,7 @@ func TestPcsWebUI_ManageCommands(t *testing.T) {
 	n.program.result = command.Result{}
 	n.want("POST", "/manage/auth_gui_against_nodes", formOf("data_json", `{"nodes":{"node1":{"password":"a","dest_list":[{"addr":"","port":""}]},
 		"node2":{"password":"b","dest_list":[{"addr":"fe80::1","port":"2225"}]}}}`), 200, `{"node_auth_error":{"node1":0,"node2":0},"plaintext_error":""}`)
-	want := command.AuthenticateHosts{Hosts: []command.Host{command.NewHost("node2", "[fe80::1]:2225")},
+	want := clustercmd.AuthenticateHosts{Hosts: []clustercmd.Host{clustercmd.NewHost("node2", "[fe80::1]:2225")},
 		User: "hacluster", Password: "b"}
 	if got := n.program.lastJob().Request; !reflect.DeepEqual(got, want) {
 		t.Errorf("request = %+v, want %+v", got, want)

@@ -15,6 +15,8 @@ import (
 	"testing"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/configcmd"
+	"gpcs/internal/admin/command/resourcecmd"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
@@ -108,7 +110,7 @@ func (n *accessNode) runIndiscreetWorker(ctx context.Context, run Invocation) (O
 	}
 	real := job.Preview && command.IsConfigEdit(job.Request)
 	switch job.Request.(type) {
-	case command.ReadConfig, command.ReadDefaults, command.ExportConfig, command.ListFailures, command.ResourceRelations:
+	case configcmd.ReadConfig, resourcecmd.ReadDefaults, configcmd.ExportConfig, resourcecmd.ListFailures, resourcecmd.ResourceRelations:
 		real = true
 	}
 	var out, stderr strings.Builder

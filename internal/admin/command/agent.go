@@ -113,9 +113,9 @@ func ValidationFor(strict bool) Validation {
 	return WarnOnValidation
 }
 
-// check returns a check that runs the agent's validate-all action. The agent runs once for each set of attributes, even
+// Check returns a check that runs the agent's validate-all action. The agent runs once for each set of attributes, even
 // if an edit is repeated.
-func (v Validation) check(ctx context.Context, env Env, a metadata.Agent) resource.AgentCheck {
+func (v Validation) Check(ctx context.Context, env Env, a metadata.Agent) resource.AgentCheck {
 	if v == SkipValidation || a.Void || !slices.Contains(a.ActionNames(), "validate-all") {
 		return resource.AgentCheck{}
 	}
@@ -157,18 +157,18 @@ func secretsOf(env Env, agent metadata.Name, params edit.Pairs) *redact.Secrets 
 	return secrets
 }
 
-// validationOption returns the term for --agent-validation.
-func validationOption(field *Validation) Term {
-	return Term{options: opt.List{opt.AgentValidation},
-		parse: func(_ context.Context, in *Input) error {
+// ValidationOption returns the term for --agent-validation.
+func ValidationOption(field *Validation) Term {
+	return Term{Options: opt.List{opt.AgentValidation},
+		Parse: func(_ context.Context, in *Input) error {
 			*field = ValidationFor(in.Has("--agent-validation"))
 			return nil
 		},
-		print: func(l Line) Line { return l.flag("--agent-validation", *field == RequireValidation) }}
+		Print: func(l Line) Line { return l.Flag("--agent-validation", *field == RequireValidation) }}
 }
 
-// validationForCall returns the validation mode for an API call. strict is true if the call requires the validation.
-func validationForCall(p *param.Values, strict bool) Validation {
+// ValidationForCall returns the validation mode for an API call. strict is true if the call requires the validation.
+func ValidationForCall(p *param.Values, strict bool) Validation {
 	if p.MayRunAgents == nil || !p.MayRunAgents() {
 		p.ValidationDenied = strict
 		return SkipValidation

@@ -86,18 +86,18 @@ func (r Batch) runStep(ctx context.Context, d *draft, change Change) report.List
 	return append(d.reports, report.Stop("", err.Error()))
 }
 
-var _ = declare(reversible, func(r *Batch) Descriptor {
+var _ = Declare(Reversible, func(r *Batch) Descriptor {
 	return Descriptor{
 		Print: r.print,
-		API:   []API{endpoint("batch", auth.Write, param.Custom("steps", api.ParamJSON, r.readSteps))},
+		API:   []API{NewAPI("batch", auth.Write, param.Custom("steps", api.ParamJSON, r.readSteps))},
 	}
 })
 
 // print returns a summary. A batch has no single command line, so the worker joins the lines of the steps.
 func (r *Batch) print() Line {
-	l := pcs("batch")
+	l := NewLine("batch")
 	for _, step := range r.Steps {
-		l = l.arg(step.Name)
+		l = l.Arg(step.Name)
 	}
 	return l
 }
@@ -133,4 +133,21 @@ func (s *BatchStep) UnmarshalJSON(data []byte) error {
 	}
 	*s = BatchStep{encoded.Name, change}
 	return nil
+}
+
+// Continuable is a Change whose checks depend on the later steps of its batch.
+type Continuable interface {
+	Change
+	// FollowedBy returns the change to run in place of this one. ok is false if the later steps do not affect it.
+	FollowedBy(later []BatchStep) (change Change, ok bool)
+}
+
+// markContinued returns the change to run for a step of a batch.
+func markContinued(step Change, later []BatchStep) Change {
+	if c, ok := step.(Continuable); ok {
+		if continued, ok := c.FollowedBy(later); ok {
+			return continued
+		}
+	}
+	return step
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"gpcs/internal/admin/reboot"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/api"
@@ -12,6 +13,7 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/drilljob"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/unconfirmed"
 	"gpcs/internal/status"
@@ -27,13 +29,22 @@ type draft struct {
 	reports report.List // the reports of the current step
 }
 
+// OutsideBatch reports whether env is the environment of a batch step. If so, it returns the environment of the batch
+// itself.
+func OutsideBatch(env Env) (outer Env, isBatch bool) {
+	if d, ok := env.(*draft); ok {
+		return d.outer, true
+	}
+	return nil, false
+}
+
 var (
 	// errReported is returned for a failed step whose error details are in draft.reports.
 	errReported = errors.New("the step failed")
 
 	errOutsideCIB = Errorf(CodeNotBatchable, nil, "the command does more than edit the configuration, "+
 		"so it cannot be part of a batch. Run it on its own")
-	errMustWait = Errorf(CodeNotBatchable, nil, "the command has to wait for the cluster, "+
+	ErrMustWait = Errorf(CodeNotBatchable, nil, "the command has to wait for the cluster, "+
 		"so it cannot be part of a batch. Omit 'wait', or run the command on its own")
 	errMustStop = Errorf(CodeNotBatchable, nil, "the resource is active and has to stop before it is deleted, "+
 		"which a batch cannot wait for. Stop the resource first, or run the command on its own")
@@ -78,7 +89,7 @@ func (d *draft) EditCIB(_ context.Context, edit Edit) error {
 }
 
 func (d *draft) CheckEdit(_ context.Context, edit Edit) error {
-	return d.Conclude(quietly(edit)(d.doc.Copy()))
+	return d.Conclude(Quietly(edit)(d.doc.Copy()))
 }
 
 func (d *draft) ReadCIB(context.Context) (*cib.Document, error)     { return d.doc.Copy(), nil }
@@ -100,7 +111,7 @@ func (d *draft) ClusterNodes() ([]string, error)                   { return d.ou
 func (d *draft) CorosyncConfFile() (string, []byte, error)         { return d.outer.CorosyncConfFile() }
 
 func (d *draft) Temporarily(context.Context, Edit, Edit, func()) error { return errMustStop }
-func (d *draft) WaitIdle(context.Context, time.Duration) (bool, error) { return false, errMustWait }
+func (d *draft) WaitIdle(context.Context, time.Duration) (bool, error) { return false, ErrMustWait }
 
 func (d *draft) ConfirmChange(context.Context, string) (*unconfirmed.Record, error) {
 	return nil, errOutsideCIB
@@ -135,3 +146,21 @@ func (d *draft) RequireWholeConfiguration(ctx context.Context) error {
 func (d *draft) SetPermission(context.Context, auth.Permission, string) error { return errOutsideCIB }
 
 func (d *draft) UseFenceDevice(context.Context, api.FenceDeviceRequest) error { return errOutsideCIB }
+
+func (d *draft) ControlDrill(context.Context, api.DrillRequest) (*drilljob.Report, error) {
+	return nil, errOutsideCIB
+}
+
+func (d *draft) Acknowledge(context.Context, api.AcknowledgeRequest) ([]string, error) {
+	return nil, errOutsideCIB
+}
+
+func (d *draft) TestAlert(context.Context, api.AlertTestRequest) ([]api.AlertTestResult, error) {
+	return nil, errOutsideCIB
+}
+
+func (d *draft) RebootHosts(context.Context) ([]api.RebootHost, error) { return nil, errOutsideCIB }
+
+func (d *draft) ControlReboot(context.Context, api.RebootRequest, []reboot.NodePlan) error {
+	return errOutsideCIB
+}

@@ -26,7 +26,7 @@ type ConfirmChange struct {
 // it is confirmed within Timeout.
 type ApplyWithRollback struct{ Timeout time.Duration }
 
-var _ = declare(plain, func(r *ConfirmChange) Descriptor {
+var _ = Declare(Plain, func(r *ConfirmChange) Descriptor {
 	return Descriptor{
 		Name:    "apply",
 		Usage:   "--confirm-within <time> -- <command that changes the configuration> | --confirm",
@@ -36,11 +36,11 @@ var _ = declare(plain, func(r *ConfirmChange) Descriptor {
 		Examples:   []string{"--confirm-within 5min -- node standby node1", "--confirm"},
 		Permission: auth.Write, NotInPcs: true, WrapsCommand: true,
 		Exempt: Exemptions{Plan: "it runs or confirms another command; plan that command instead"},
-		Syntax: Syntax{irregular(0, parseApply, nil),
-			accepts(opt.ConfirmWithin.WithHelp("Roll the change back after this time, from 5s to 168h.")),
-			printedFlag(opt.Confirm.WithHelp("Keep the change that is waiting for confirmation.")),
-			accepts(opt.Reason)},
-		API: []API{endpoint("history.confirm", auth.Write, param.Text("change", &r.Change).Optional())},
+		Syntax: Syntax{Irregular(0, parseApply, nil),
+			Accepts(opt.ConfirmWithin.WithHelp("Roll the change back after this time, from 5s to 168h.")),
+			PrintedFlag(opt.Confirm.WithHelp("Keep the change that is waiting for confirmation.")),
+			Accepts(opt.Reason)},
+		API: []API{NewAPI("history.confirm", auth.Write, param.Text("change", &r.Change).Optional())},
 	}
 })
 
@@ -59,7 +59,7 @@ func parseApply(_ context.Context, in *Input) error {
 	if err != nil {
 		return err
 	}
-	return in.resultIn(ApplyWithRollback{Timeout: timeout})
+	return in.ResultIn(ApplyWithRollback{Timeout: timeout})
 }
 
 var errRollbackInFile = grammar.Fail("-f cannot be used, because only a live cluster can roll a change back")
@@ -71,7 +71,7 @@ func (in *Input) ConfirmTimeout() (time.Duration, error) {
 	if in.Offline() {
 		return 0, errRollbackInFile
 	}
-	return in.duration("--confirm-within", confirmTimeouts)
+	return in.Duration("--confirm-within", confirmTimeouts)
 }
 
 // Run implements Change.
@@ -96,7 +96,7 @@ func AwaitingConfirmation(doc *cib.Document, id string) (*unconfirmed.Record, er
 	u := unconfirmed.Read(doc)
 	if u == nil || id != "" && !slices.Contains(u.Changes, id) {
 		return nil, Errorf("NOTHING_TO_CONFIRM", nil, "%s awaiting confirmation. %s was confirmed or rolled back; see 'pcs history'",
-			choose(id == "", "no change is", "change '"+id+"' is not"), choose(id == "", "Any earlier change", "If it was pending, it"))
+			Choose(id == "", "no change is", "change '"+id+"' is not"), Choose(id == "", "Any earlier change", "If it was pending, it"))
 	}
 	return u, nil
 }

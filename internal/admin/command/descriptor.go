@@ -11,7 +11,7 @@ import (
 // Descriptor declares a command: its syntax and help in the CLI, and its names and parameters in the APIs. Option
 // parsing, help, completion, the manual page, "pcs plan" and the authorization of /run_pcs are derived from it.
 //
-// The descriptor of a request type is registered with declare, and its Syntax and API are bound to the fields of one
+// The descriptor of a request type is registered with Declare, and its Syntax and API are bound to the fields of one
 // request. The CLI's parser, the command line in the history, the API's decoder and the forms of the web UI are then
 // derived from it too. A command group, or a command without a request type, passes its descriptor to package
 // cli/subcommand instead.
@@ -95,8 +95,8 @@ type Setting struct {
 	holds func() bool
 }
 
-// fixed returns the Fixed list of a command in whose requests field has the given value.
-func fixed[T comparable](field *T, value T, more ...Setting) []Setting {
+// Fixed returns the Fixed list of a command in whose requests field has the given value.
+func Fixed[T comparable](field *T, value T, more ...Setting) []Setting {
 	return append(more, Setting{func() { *field = value }, func() bool { return *field == value }})
 }
 
@@ -123,8 +123,8 @@ type API struct {
 	Request func() Request
 }
 
-// endpoint returns a command of API v2 and the native API.
-func endpoint(name string, need auth.Level, params ...param.Param) API {
+// NewAPI returns a command of API v2 and the native API.
+func NewAPI(name string, need auth.Level, params ...param.Param) API {
 	return API{Name: name, Need: need, Params: params}
 }
 
@@ -138,35 +138,38 @@ func PathV1(name string) string {
 	}, name) + "/v1"
 }
 
-// inV1 adds the command to API v1.
-func (a API) inV1() API {
+// InV1 adds the command to API v1.
+func (a API) InV1() API {
 	a.PathV1 = PathV1(a.Name)
 	return a
 }
 
-// onlyInV1 moves the command to API v1.
-func (a API) onlyInV1() API {
+// OnlyInV1 moves the command to API v1.
+func (a API) OnlyInV1() API {
 	a.OnlyV1 = true
-	return a.inV1()
+	return a.InV1()
 }
 
-// inDaemon makes gpcsd run the command itself. All such commands come from pcsd, so it also adds the command to API v1.
-func (a API) inDaemon() API {
+// RunInDaemon makes gpcsd run the command itself. All such commands come from pcsd, so it also adds the command to API v1.
+func (a API) RunInDaemon() API {
 	a.InDaemon = true
-	return a.inV1()
+	return a.InV1()
 }
 
-func (a API) needsWholeCIB() API {
+// RequireWholeCIB sets NeedsWholeCIB.
+func (a API) RequireWholeCIB() API {
 	a.NeedsWholeCIB = true
 	return a
 }
 
-func (a API) contactsHosts() API {
+// ContactsHosts sets PlanContactsHosts.
+func (a API) ContactsHosts() API {
 	a.PlanContactsHosts = true
 	return a
 }
 
-func (a API) readsRootFiles() API {
+// ReadsRootFiles sets PlanReadsRootFiles.
+func (a API) ReadsRootFiles() API {
 	a.PlanReadsRootFiles = true
 	return a
 }

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"time"
 
+	"gpcs/internal/admin/reboot"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/api"
@@ -14,6 +15,7 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/drilljob"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/unconfirmed"
 	"gpcs/internal/status"
@@ -150,17 +152,38 @@ func PathReason(err error) string {
 	return err.Error()
 }
 
-// forceable returns an error that --force overrides.
-func forceable(code, text string) error {
+// Forceable returns an error that --force overrides.
+func Forceable(code, text string) error {
 	return &Error{report.NewOverridable(code, text, report.Force, false)}
 }
 
-// quietly wraps edit so that its reports are discarded unless it fails.
-func quietly(edit Edit) Edit {
+// Quietly wraps edit so that its reports are discarded unless it fails.
+func Quietly(edit Edit) Edit {
 	return func(doc *cib.Document) report.List {
 		if reports := edit(doc); reports.Failed() {
 			return reports
 		}
 		return nil
 	}
+}
+
+// DrillAccess controls drills through the local daemon.
+type DrillAccess interface {
+	// ControlDrill sends a request to the local daemon and returns the report. In a preview, request.DryRun must be
+	// true, and the plan is recorded.
+	ControlDrill(ctx context.Context, request api.DrillRequest) (*drilljob.Report, error)
+}
+
+// IncidentAccess sends the requests about incidents to the local daemon.
+type IncidentAccess interface {
+	// Acknowledge returns the IDs of the incidents that were not acknowledged before.
+	Acknowledge(context.Context, api.AcknowledgeRequest) ([]string, error)
+	TestAlert(context.Context, api.AlertTestRequest) ([]api.AlertTestResult, error)
+}
+
+// RebootAccess queries and controls rolling reboots through the local daemon.
+type RebootAccess interface {
+	RebootHosts(context.Context) ([]api.RebootHost, error)
+	// ControlReboot sends a request to the local daemon. In a preview it only records plan.
+	ControlReboot(ctx context.Context, request api.RebootRequest, plan []reboot.NodePlan) error
 }

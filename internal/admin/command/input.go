@@ -2,8 +2,10 @@ package command
 
 import (
 	"slices"
+	"strings"
 	"time"
 
+	"gpcs/internal/admin/cibpush"
 	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib/override"
@@ -26,39 +28,39 @@ type Input struct {
 	// Args holds the arguments that have not been parsed yet.
 	Args []string
 
-	other Request // set by resultIn
+	other Request // set by ResultIn
 }
 
-// resultIn ends the parsing with a request of another type than the descriptor's, and returns nil. It is for commands
+// ResultIn ends the parsing with a request of another type than the descriptor's, and returns nil. It is for commands
 // that have several meanings, such as one that lists values if it is given none to set.
-func (in *Input) resultIn(request Request) error {
+func (in *Input) ResultIn(request Request) error {
 	in.other = request
 	return nil
 }
 
-// next removes the next argument from in.Args and returns it. It returns "" if there is none.
-func (in *Input) next() (arg string) {
+// Next removes the next argument from in.Args and returns it. It returns "" if there is none.
+func (in *Input) Next() (arg string) {
 	if len(in.Args) > 0 {
 		arg, in.Args = in.Args[0], in.Args[1:]
 	}
 	return arg
 }
 
-// given returns those of the named options that were given.
-func (in *Input) given(options ...string) []string {
+// Given returns those of the named options that were given.
+func (in *Input) Given(options ...string) []string {
 	return slices.DeleteFunc(slices.Clone(options), func(name string) bool { return !in.Has(name) })
 }
 
-// rejectOptions fails if one of the options was given. They must be sorted.
-func (in *Input) rejectOptions(options ...string) error {
-	if given := in.given(options...); len(given) > 0 {
+// RejectOptions fails if one of the options was given. They must be sorted.
+func (in *Input) RejectOptions(options ...string) error {
+	if given := in.Given(options...); len(given) > 0 {
 		return grammar.MessageError(grammar.NotSupported(given))
 	}
 	return nil
 }
 
-// deprecated warns about a deprecated syntax.
-func (in *Input) deprecated(code, text string) { in.Report(report.NewDeprecation(code, text)) }
+// Deprecated warns about a deprecated syntax.
+func (in *Input) Deprecated(code, text string) { in.Report(report.NewDeprecation(code, text)) }
 
 // WaitSeconds returns the timeout given with --wait. The result is negative if the option is absent. It is 0, meaning
 // DefaultWaitTimeout, if the option has no value.
@@ -98,10 +100,10 @@ func (in *Input) ResourceWaitOption() (Wait, error) {
 }
 
 // ForOption returns the value of --for, or zero if the option is not given.
-func (in *Input) ForOption() (time.Duration, error) { return in.duration("--for", override.Durations) }
+func (in *Input) ForOption() (time.Duration, error) { return in.Duration("--for", override.Durations) }
 
-// duration returns the value of an option that is a duration in the given range, or zero if the option is not given.
-func (in *Input) duration(option string, valid strict.Duration) (time.Duration, error) {
+// Duration returns the value of an option that is a duration in the given range, or zero if the option is not given.
+func (in *Input) Duration(option string, valid strict.Duration) (time.Duration, error) {
 	text, given := in.Value(option)
 	d, ok := valid.Parse(text)
 	if given && !ok {
@@ -121,4 +123,19 @@ func (in *Input) OutputFormat() (string, error) {
 	}
 	return "", grammar.Fail("Unknown value '%s' for '--output-format' option. "+
 		"Supported values are: 'cmd', 'json', 'text'", format)
+}
+
+// Scope returns the CIB section that a "scope=..." argument or --config selects, or "" for the whole CIB. It is an
+// error to give both.
+func (in *Input) Scope(arg string) (scope string, err error) {
+	scope, given := strings.CutPrefix(arg, "scope=")
+	switch {
+	case given && in.Has("--config"):
+		return "", grammar.Fail("Cannot use both scope and --config")
+	case given:
+		return scope, in.Conclude(cibpush.CheckScope(scope))
+	case in.Has("--config"):
+		return "configuration", nil
+	}
+	return "", nil
 }

@@ -13,88 +13,94 @@ import (
 )
 
 // Line is a pcs command line for display. It can contain secrets.
-type Line struct{ args, options []string }
+type Line struct{ Args, options []string }
 
 // Argv returns the options, "--" and the arguments.
 func (l Line) Argv() []string {
-	return slices.Concat(slices.Sorted(slices.Values(l.options)), []string{"--"}, l.args)
+	return slices.Concat(slices.Sorted(slices.Values(l.options)), []string{"--"}, l.Args)
 }
 
-func pcs(args ...string) Line { return Line{}.arg(args...) }
+// NewLine returns a command line with the given arguments.
+func NewLine(args ...string) Line { return Line{}.Arg(args...) }
 
-// arg appends the arguments that are not empty.
-func (l Line) arg(args ...string) Line {
-	l.args = slices.DeleteFunc(slices.Concat(l.args, args), func(arg string) bool { return arg == "" })
+// Arg appends the arguments that are not empty.
+func (l Line) Arg(args ...string) Line {
+	l.Args = slices.DeleteFunc(slices.Concat(l.Args, args), func(arg string) bool { return arg == "" })
 	return l
 }
 
-// section appends a keyword and its arguments, if there are any.
-func (l Line) section(keyword string, args ...string) Line {
+// Section appends a keyword and its arguments, if there are any.
+func (l Line) Section(keyword string, args ...string) Line {
 	if len(args) == 0 {
 		return l
 	}
-	return l.arg(keyword).arg(args...)
+	return l.Arg(keyword).Arg(args...)
 }
 
-// pair appends name=value, if value is not empty.
-func (l Line) pair(name, value string) Line {
+// Pair appends name=value, if value is not empty.
+func (l Line) Pair(name, value string) Line {
 	if value == "" {
 		return l
 	}
-	return l.arg(name + "=" + value)
+	return l.Arg(name + "=" + value)
 }
 
-// pairs appends a keyword, which may be empty, and the pairs, if there are any.
-func (l Line) pairs(keyword string, pairs edit.Pairs) Line {
+// Pairs appends a keyword, which may be empty, and the pairs, if there are any.
+func (l Line) Pairs(keyword string, pairs edit.Pairs) Line {
 	var args []string
 	for _, p := range pairs {
 		args = append(args, p.Name+"="+p.Value)
 	}
-	return l.section(keyword, args...)
+	return l.Section(keyword, args...)
 }
 
-// values is like pairs for a map, which it sorts by name.
-func (l Line) values(keyword string, values map[string]string) Line {
+// Values is like pairs for a map, which it sorts by name.
+func (l Line) Values(keyword string, values map[string]string) Line {
 	var args []string
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		args = append(args, name+"="+values[name])
 	}
-	return l.section(keyword, args...)
+	return l.Section(keyword, args...)
 }
 
-func (l Line) operations(operations []edit.Pairs) Line {
+// Operations adds the operations of a resource.
+func (l Line) Operations(operations []edit.Pairs) Line {
 	if len(operations) > 0 {
-		l = l.arg("op")
+		l = l.Arg("op")
 	}
 	for _, op := range operations {
 		name, _ := op.Get("name")
-		l = l.arg(name).pairs("", op.Without("name"))
+		l = l.Arg(name).Pairs("", op.Without("name"))
 	}
 	return l
 }
 
-func (l Line) flag(option string, set bool) Line {
+// Flag adds an option if set is true.
+func (l Line) Flag(option string, set bool) Line {
 	if set {
 		l.options = append(slices.Clip(l.options), option)
 	}
 	return l
 }
 
-func (l Line) option(option, value string) Line { return l.flag(option+"="+value, value != "") }
+// Option adds an option with a value, unless the value is empty.
+func (l Line) Option(option, value string) Line { return l.Flag(option+"="+value, value != "") }
 
-// adjacentTo appends --before or --after with id, unless id is empty.
-func (l Line) adjacentTo(id string, after bool) Line {
-	return l.option(choose(after, "--after", "--before"), id)
+// AdjacentTo appends --before or --after with id, unless id is empty.
+func (l Line) AdjacentTo(id string, after bool) Line {
+	return l.Option(Choose(after, "--after", "--before"), id)
 }
 
-func (l Line) wait(w Wait) Line {
+// Wait adds the option --wait if w is enabled.
+func (l Line) Wait(w Wait) Line {
 	if w.Timeout > 0 {
-		return l.option("--wait", strconv.Itoa(int(w.Timeout/time.Second)))
+		return l.Option("--wait", strconv.Itoa(int(w.Timeout/time.Second)))
 	}
-	return l.flag("--wait", w.Enabled)
+	return l.Flag("--wait", w.Enabled)
 }
 
-func choose(condition bool, ifTrue, ifFalse string) string {
+// Choose returns ifTrue if condition is true, and ifFalse otherwise.
+func Choose(condition bool, ifTrue, ifFalse string) string {
 	if condition {
 		return ifTrue
 	}

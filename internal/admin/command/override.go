@@ -16,10 +16,10 @@ import (
 // CodeCannotExpire is the report code for a --for option that the request or the cluster does not support.
 const CodeCannotExpire = "OVERRIDE_CANNOT_EXPIRE"
 
-// expiring wraps an edit that sets overrides, such as standby or a ban, so that they expire after duration. If duration
+// Expiring wraps an edit that sets overrides, such as standby or a ban, so that they expire after duration. If duration
 // is zero, the overrides are permanent, even if they had an expiry. targets returns the overrides that the edit sets in
 // a CIB.
-func expiring(env Env, duration time.Duration, edit Edit, targets func(*cib.Document) []override.OverrideTarget) Edit {
+func Expiring(env Env, duration time.Duration, edit Edit, targets func(*cib.Document) []override.OverrideTarget) Edit {
 	return func(doc *cib.Document) report.List {
 		var reports report.List
 		switch {
@@ -42,9 +42,9 @@ func expiring(env Env, duration time.Duration, edit Edit, targets func(*cib.Docu
 	}
 }
 
-// takeOverDisable makes a target-role in meta outlast a command that has stopped the resource temporarily, such as a
+// TakeOverDisable makes a target-role in meta outlast a command that has stopped the resource temporarily, such as a
 // restart. Setting the same value again would not change the CIB.
-func takeOverDisable(env Env, doc *cib.Document, id string, meta edit.Pairs) {
+func TakeOverDisable(env Env, doc *cib.Document, id string, meta edit.Pairs) {
 	target := override.OverrideTarget{Kind: override.Disable, Target: id}
 	setsRole := slices.ContainsFunc(meta, func(p edit.Pair) bool { return p.Name == "target-role" })
 	isHeld := func(r override.Record) bool { return r.OverrideTarget == target }
@@ -54,16 +54,16 @@ func takeOverDisable(env Env, doc *cib.Document, id string, meta edit.Pairs) {
 	}
 }
 
-// refuseDuration returns an error if duration is set. It is for requests that do not support --for. allowed tells the
+// RefuseDuration returns an error if duration is set. It is for requests that do not support --for. allowed tells the
 // user where --for is valid.
-func refuseDuration(duration time.Duration, allowed string) error {
+func RefuseDuration(duration time.Duration, allowed string) error {
 	if duration == 0 {
 		return nil
 	}
 	return Errorf(CodeCannotExpire, nil, "'--for' can be used only %s", allowed)
 }
 
-// expiresAfter appends --for, unless duration is zero.
-func (l Line) expiresAfter(duration time.Duration) Line {
-	return l.flag("--for="+strict.FormatDuration(duration), duration > 0)
+// ExpiresAfter appends --for, unless duration is zero.
+func (l Line) ExpiresAfter(duration time.Duration) Line {
+	return l.Flag("--for="+strict.FormatDuration(duration), duration > 0)
 }

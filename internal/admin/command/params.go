@@ -20,38 +20,46 @@ const (
 	FlagSkipOffline = "SKIP_OFFLINE_NODES"
 )
 
-// waitHelp is the help text of the parameter "wait".
-const waitHelp = "Wait up to this many seconds for the cluster to apply the change."
+// WaitHelp is the help text of the parameter "wait".
+const WaitHelp = "Wait up to this many seconds for the cluster to apply the change."
 
-func resourceParam(field *string) param.Param { return asResource(param.ID("resource_id", field)) }
+// ResourceParam returns the parameter "resource_id".
+func ResourceParam(field *string) param.Param { return AsResource(param.ID("resource_id", field)) }
 
-func asResource(p param.Param) param.Param { return p.Label("Resource").Refers("resource") }
+// AsResource marks a parameter as the ID of a resource.
+func AsResource(p param.Param) param.Param { return p.Label("Resource").Refers("resource") }
 
-func resourcesParam(name string, field *[]string) param.Param {
+// ResourcesParam returns a parameter that lists resources.
+func ResourcesParam(name string, field *[]string) param.Param {
 	return param.IDs(name, field).Label("Resources").Refers("resource")
 }
 
-func nodeParam(field *string) param.Param { return param.ID("node", field).Refers("node") }
+// NodeParam returns the parameter "node".
+func NodeParam(field *string) param.Param { return param.ID("node", field).Refers("node") }
 
-func optionalNodeParam(field *string) param.Param {
+// OptionalNodeParam is like NodeParam, for a node that may be omitted.
+func OptionalNodeParam(field *string) param.Param {
 	return param.Text("node", field).Optional().Refers("node")
 }
 
-func nodeNameParam(field *string) param.Param {
+// NodeNameParam returns the parameter "node_name".
+func NodeNameParam(field *string) param.Param {
 	return param.ID("node_name", field).Label("Node").Refers("node")
 }
 
-func nodeNamesParam(field *[]string) param.Param {
+// NodeNamesParam returns the parameter that lists nodes by name.
+func NodeNamesParam(field *[]string) param.Param {
 	return param.IDs("node_names", field).Label("Nodes").Refers("node")
 }
 
-func utilizationParam(field *edit.Pairs) param.Param {
+// UtilizationParam returns the parameter for utilization attributes.
+func UtilizationParam(field *edit.Pairs) param.Param {
 	return param.RequiredPairs("utilization", field).
 		Help("Each value is an integer. Utilization has an effect only if placement-strategy is set.")
 }
 
-// waitParam returns the parameter "wait": a number of seconds, or true or null for the default timeout.
-func waitParam(field *Wait) param.Param {
+// WaitParam returns the parameter "wait": a number of seconds, or true or null for the default timeout.
+func WaitParam(field *Wait) param.Param {
 	return param.Custom("wait", api.ParamSeconds, func(p *param.Values, name string) {
 		switch v, given := p.Raw(name); {
 		case !given || v == false || v == "":
@@ -60,28 +68,28 @@ func waitParam(field *Wait) param.Param {
 		default:
 			*field = Wait{Enabled: true, Timeout: p.Seconds(name)}
 		}
-	}).Optional().Help(waitHelp)
+	}).Optional().Help(WaitHelp)
 }
 
-// forParam returns the parameter "for", which is a duration such as "2h".
-func forParam(field *time.Duration) param.Param {
+// ForParam returns the parameter "for", which is a duration such as "2h".
+func ForParam(field *time.Duration) param.Param {
 	return param.Custom("for", api.ParamString, func(p *param.Values, name string) {
 		*field = p.Duration(name, override.Durations)
 	}).Optional().Label("Duration").Help("Restore the earlier state after this time, such as 30min, 2h or 1d.")
 }
 
-// nodeOverridesParam binds the --force and --skip-offline options of the native API.
-func nodeOverridesParam(field *NodeOverrides) param.Param {
+// NodeOverridesParam binds the --force and --skip-offline options of the native API.
+func NodeOverridesParam(field *NodeOverrides) param.Param {
 	return param.Implicit(func(p *param.Values) { *field = NodeOverrides{p.Force, p.SkipOffline} })
 }
 
-// skipOfflineParam is like nodeOverridesParam, for a command on which --force has no effect.
-func skipOfflineParam(field *NodeOverrides) param.Param {
+// SkipOfflineParam is like NodeOverridesParam, for a command on which --force has no effect.
+func SkipOfflineParam(field *NodeOverrides) param.Param {
 	return param.Implicit(func(p *param.Values) { field.SkipOffline = p.SkipOffline })
 }
 
-// forceFlagsParam returns the parameter force_flags. The options of the native API imply its flags.
-func forceFlagsParam(field *NodeOverrides) param.Param {
+// ForceFlagsParam returns the parameter force_flags. The options of the native API imply its flags.
+func ForceFlagsParam(field *NodeOverrides) param.Param {
 	return param.Custom("force_flags", api.ParamList, func(p *param.Values, name string) {
 		flags := p.List(name)
 		field.Force = p.Force || slices.Contains(flags, FlagForce)
@@ -89,13 +97,13 @@ func forceFlagsParam(field *NodeOverrides) param.Param {
 	}).Optional()
 }
 
-// set returns a step of decoding that gives a field a constant value.
-func set[T any](field *T, value T) param.Param {
+// SetParam returns a step of decoding that gives a field a constant value.
+func SetParam[T any](field *T, value T) param.Param {
 	return param.Implicit(func(*param.Values) { *field = value })
 }
 
-// requireChange returns a step of decoding that fails if all sets of values are empty.
-func requireChange(sets ...*map[string]string) param.Param {
+// RequireChange returns a step of decoding that fails if all sets of values are empty.
+func RequireChange(sets ...*map[string]string) param.Param {
 	return param.Implicit(func(p *param.Values) {
 		if !slices.ContainsFunc(sets, func(values *map[string]string) bool { return len(*values) > 0 }) {
 			p.Fail(errors.New("no value was changed"))
@@ -111,12 +119,28 @@ func OptionalPair(key, value string) edit.Pairs {
 	return edit.Pairs{{Name: key, Value: value}}
 }
 
-// modernizeRole replaces the value Master or Slave of the option "role" with Promoted or Unpromoted, in place.
-func modernizeRole(options edit.Pairs) edit.Pairs {
+// ModernizeRole replaces the value Master or Slave of the option "role" with Promoted or Unpromoted, in place.
+func ModernizeRole(options edit.Pairs) edit.Pairs {
 	for i := range options {
 		if options[i].Name == "role" {
 			options[i].Value = cib.CurrentRoleName(options[i].Value)
 		}
 	}
 	return options
+}
+
+// AsFenceDevices marks a parameter as a list of fence devices.
+func AsFenceDevices(p param.Param) param.Param { return p.Label("Fence devices").Refers("device") }
+
+// HostNameParam returns the parameter that names a host.
+func HostNameParam(field *string) param.Param {
+	return param.ID("host_name", field).Help("The name by which the cluster knows the host.")
+}
+
+// AllowNoFencingHelp describes the option that allows a change to remove the last means of fencing.
+const AllowNoFencingHelp = "Continue even if no means of fencing would remain."
+
+// AttributesParam returns the parameter for the instance attributes of a resource.
+func AttributesParam(field *edit.Pairs) param.Param {
+	return param.Pairs("instance_attributes", field).Label("Parameters")
 }

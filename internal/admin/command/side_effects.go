@@ -10,14 +10,14 @@ import (
 	"gpcs/internal/engine/sched"
 )
 
-// affectedOthers schedules a CIB and returns the resources, other than ids and their members, on which the cluster
+// AffectedOthers schedules a CIB and returns the resources, other than ids and their members, on which the cluster
 // would act. Monitors and notifications are ignored. If onlyStopped is true, it returns only the resources that would
 // stay stopped or demoted.
-func affectedOthers(doc *cib.Document, ids []string, now int64, onlyStopped bool) ([]string, error) {
+func AffectedOthers(doc *cib.Document, ids []string, now int64, onlyStopped bool) ([]string, error) {
 	own := resource.WithMembers(doc, ids)
 	result, err := sched.Schedule(doc, sched.Options{Now: now})
 	if err != nil {
-		return nil, simulationError(err)
+		return nil, SimulationError(err)
 	}
 	operations := map[string][]string{}
 	for _, synapse := range result.Graph.Synapses {
@@ -40,14 +40,15 @@ func affectedOthers(doc *cib.Document, ids []string, now int64, onlyStopped bool
 	return others, nil
 }
 
-// simulationTime returns the time at which crm_simulate would schedule a CIB.
-func simulationTime(env Env, doc *cib.Document) int64 {
+// SimulationTime returns the time at which crm_simulate would schedule a CIB.
+func SimulationTime(env Env, doc *cib.Document) int64 {
 	if recorded, ok := model.RecordedTime(doc); ok {
 		return recorded
 	}
 	return env.Clock().Unix()
 }
 
-func simulationError(err error) error {
+// SimulationError returns the error for a simulation that failed with err.
+func SimulationError(err error) error {
 	return Errorf("CIB_SIMULATE_ERROR", map[string]any{"reason": err.Error()}, "unable to simulate changes in CIB: %v", err)
 }

@@ -18,10 +18,10 @@ type Syntax []Term
 // Term is a part of a command line that is bound to fields of a request.
 type Term struct {
 	least, most int      // the number of arguments that the term takes
-	options     opt.List // the options that the term adds to the command
-	parse       func(context.Context, *Input) error
-	print       func(Line) Line
-	late        bool // parse after the other terms, because pcs reports their errors first
+	Options     opt.List // the options that the term adds to the command
+	Parse       func(context.Context, *Input) error
+	Print       func(Line) Line
+	Late        bool // parse after the other terms, because pcs reports their errors first
 }
 
 // unlimited is the Term.most of a term that takes all remaining arguments.
@@ -31,7 +31,7 @@ const unlimited = math.MaxInt16
 func (s Syntax) Options() opt.List {
 	var options opt.List
 	for _, term := range s {
-		options = append(options, term.options...)
+		options = append(options, term.Options...)
 	}
 	return options
 }
@@ -50,10 +50,10 @@ func (d Descriptor) parse(ctx context.Context, in *Input) error {
 	}
 	for _, late := range []bool{false, true} {
 		for _, term := range d.Syntax {
-			if term.parse == nil || term.late != late {
+			if term.Parse == nil || term.Late != late {
 				continue
 			}
-			if err := term.parse(ctx, in); err != nil || in.other != nil {
+			if err := term.Parse(ctx, in); err != nil || in.other != nil {
 				return err
 			}
 		}
@@ -67,81 +67,81 @@ func (d Descriptor) line() Line {
 	if d.PrintSynonym {
 		name[len(name)-1] = d.Synonym
 	}
-	line := pcs(name...)
+	line := NewLine(name...)
 	for _, term := range d.Syntax {
-		if term.print != nil {
-			line = term.print(line)
+		if term.Print != nil {
+			line = term.Print(line)
 		}
 	}
 	return line
 }
 
-// arg returns the term for one argument.
-func arg(field *string) Term {
+// Arg returns the term for one argument.
+func Arg(field *string) Term {
 	return Term{least: 1, most: 1,
-		parse: func(_ context.Context, in *Input) error { *field = in.next(); return nil },
-		print: func(l Line) Line { return l.arg(*field) }}
+		Parse: func(_ context.Context, in *Input) error { *field = in.Next(); return nil },
+		Print: func(l Line) Line { return l.Arg(*field) }}
 }
 
-// optionalArg returns the term for a last argument that may be omitted.
-func optionalArg(field *string) Term {
-	term := arg(field)
+// OptionalArg returns the term for a last argument that may be omitted.
+func OptionalArg(field *string) Term {
+	term := Arg(field)
 	term.least = 0
 	return term
 }
 
-// literalArg returns the term for an argument that must be the given word.
-func literalArg(word string) Term {
+// LiteralArg returns the term for an argument that must be the given word.
+func LiteralArg(word string) Term {
 	return Term{least: 1, most: 1,
-		parse: func(_ context.Context, in *Input) error {
-			if in.next() != word {
+		Parse: func(_ context.Context, in *Input) error {
+			if in.Next() != word {
 				return grammar.ErrUsage
 			}
 			return nil
 		},
-		print: func(l Line) Line { return l.arg(word) }}
+		Print: func(l Line) Line { return l.Arg(word) }}
 }
 
-// irregular returns the term for all remaining arguments, of which there must be at least least. print must be the
+// Irregular returns the term for all remaining arguments, of which there must be at least least. print must be the
 // inverse of parse. It is nil for a command that is never printed.
-func irregular(least int, parse func(context.Context, *Input) error, print func(Line) Line) Term {
-	return Term{least: least, most: unlimited, parse: parse, print: print}
+func Irregular(least int, parse func(context.Context, *Input) error, print func(Line) Line) Term {
+	return Term{least: least, most: unlimited, Parse: parse, Print: print}
 }
 
-// args returns the term for all remaining arguments, of which there must be at least least.
-func args(least int, field *[]string) Term {
-	return irregular(least,
+// Args returns the term for all remaining arguments, of which there must be at least least.
+func Args(least int, field *[]string) Term {
+	return Irregular(least,
 		func(_ context.Context, in *Input) error { *field = in.Args; return nil },
-		func(l Line) Line { return l.arg(*field...) })
+		func(l Line) Line { return l.Arg(*field...) })
 }
 
-// atMost limits the number of arguments of a term.
-func (t Term) atMost(most int) Term {
+// AtMost limits the number of arguments of a term.
+func (t Term) AtMost(most int) Term {
 	t.most = most
 	return t
 }
 
-// uniqueArgs is like args, but rejects duplicates.
-func uniqueArgs(least int, field *[]string) Term {
-	term := args(least, field)
-	term.parse = func(_ context.Context, in *Input) error { *field = in.Args; return grammar.UniqueArgs(in.Args) }
+// UniqueArgs is like args, but rejects duplicates.
+func UniqueArgs(least int, field *[]string) Term {
+	term := Args(least, field)
+	term.Parse = func(_ context.Context, in *Input) error { *field = in.Args; return grammar.UniqueArgs(in.Args) }
 	return term
 }
 
-// pairArgs is like args, for arguments of the form name=value.
-func pairArgs(least int, field *edit.Pairs) Term {
-	return irregular(least,
+// PairArgs is like args, for arguments of the form name=value.
+func PairArgs(least int, field *edit.Pairs) Term {
+	return Irregular(least,
 		func(_ context.Context, in *Input) (err error) { *field, err = grammar.ParsePairs(in.Args); return err },
-		func(l Line) Line { return l.pairs("", *field) })
+		func(l Line) Line { return l.Pairs("", *field) })
 }
 
-// check returns a term that only validates the command line, or warns about it.
-func check(validate func(context.Context, *Input) error) Term { return Term{parse: validate} }
+// Check returns a term that only validates the command line, or warns about it.
+func Check(validate func(context.Context, *Input) error) Term { return Term{Parse: validate} }
 
-// requireArgs returns a term that fails with the usage if fewer than least arguments remain. It is for commands in
+// RequireArgs returns a term that fails with the usage if fewer than least arguments remain. It is for commands in
 // which pcs reports another error first.
-func requireArgs(least int) Term {
-	return check(func(_ context.Context, in *Input) error {
+func RequireArgs(least int) Term {
+	return Check(func(_ context.Context, in *Input) error {
 		if len(in.Args) < least {
 			return grammar.ErrUsage
 		}
@@ -149,9 +149,9 @@ func requireArgs(least int) Term {
 	})
 }
 
-// rejectEmptyArgs returns a term that fails with err if one of the remaining arguments is an empty string.
-func rejectEmptyArgs(err error) Term {
-	return check(func(_ context.Context, in *Input) error {
+// RejectEmptyArgs returns a term that fails with err if one of the remaining arguments is an empty string.
+func RejectEmptyArgs(err error) Term {
+	return Check(func(_ context.Context, in *Input) error {
 		if slices.Contains(in.Args, "") {
 			return err
 		}
@@ -159,74 +159,74 @@ func rejectEmptyArgs(err error) Term {
 	})
 }
 
-// accepts returns the term for options that no single field holds. The Env applies them, as it does with -f, or an
-// irregular term reads them, or they control the prompts and the output of a front end.
-func accepts(options ...opt.Option) Term { return Term{options: options} }
+// Accepts returns the term for options that no single field holds. The Env applies them, as it does with -f, or an
+// Irregular term reads them, or they control the prompts and the output of a front end.
+func Accepts(options ...opt.Option) Term { return Term{Options: options} }
 
 // Options returns the syntax of a command without a request type. Its handler reads the options and the arguments.
-func Options(options ...opt.Option) Syntax { return Syntax{accepts(options...)} }
+func Options(options ...opt.Option) Syntax { return Syntax{Accepts(options...)} }
 
-// flag returns the term for an option without a value. The option sets all of the fields, and is printed if any of
+// Flag returns the term for an option without a value. The option sets all of the fields, and is printed if any of
 // them is set.
-func flag(option opt.Option, fields ...*bool) Term {
-	return Term{options: opt.List{option},
-		parse: func(_ context.Context, in *Input) error {
+func Flag(option opt.Option, fields ...*bool) Term {
+	return Term{Options: opt.List{option},
+		Parse: func(_ context.Context, in *Input) error {
 			for _, field := range fields {
 				*field = in.Has(option.Name())
 			}
 			return nil
 		},
-		print: func(l Line) Line {
-			return l.flag(option.Name(), slices.ContainsFunc(fields, func(field *bool) bool { return *field }))
+		Print: func(l Line) Line {
+			return l.Flag(option.Name(), slices.ContainsFunc(fields, func(field *bool) bool { return *field }))
 		}}
 }
 
-// printedFlag returns the term for an option that no field holds, and that every printed command line has. An example
+// PrintedFlag returns the term for an option that no field holds, and that every printed command line has. An example
 // is --yes, because an API call does not prompt.
-func printedFlag(option opt.Option) Term {
-	return Term{options: opt.List{option}, print: func(l Line) Line { return l.flag(option.Name(), true) }}
+func PrintedFlag(option opt.Option) Term {
+	return Term{Options: opt.List{option}, Print: func(l Line) Line { return l.Flag(option.Name(), true) }}
 }
 
-// force returns the term for --force, with its help text.
-func force(help string, fields ...*bool) Term { return flag(opt.Force.WithHelp(help), fields...) }
+// Force returns the term for --force, with its help text.
+func Force(help string, fields ...*bool) Term { return Flag(opt.Force.WithHelp(help), fields...) }
 
-// valueOption returns the term for an option that has a value.
-func valueOption(option opt.Option, field *string) Term {
-	return Term{options: opt.List{option},
-		parse: func(_ context.Context, in *Input) error { *field, _ = in.Value(option.Name()); return nil },
-		print: func(l Line) Line { return l.option(option.Name(), *field) }}
+// ValueOption returns the term for an option that has a value.
+func ValueOption(option opt.Option, field *string) Term {
+	return Term{Options: opt.List{option},
+		Parse: func(_ context.Context, in *Input) error { *field, _ = in.Value(option.Name()); return nil },
+		Print: func(l Line) Line { return l.Option(option.Name(), *field) }}
 }
 
-// waitOption returns the term for the deprecated --wait option of the resource commands.
-func waitOption(field *Wait) Term {
-	return Term{options: opt.List{opt.Wait},
-		parse: func(_ context.Context, in *Input) (err error) { *field, err = in.ResourceWaitOption(); return err },
-		print: func(l Line) Line { return l.wait(*field) }}
+// WaitOption returns the term for the deprecated --wait option of the resource commands.
+func WaitOption(field *Wait) Term {
+	return Term{Options: opt.List{opt.Wait},
+		Parse: func(_ context.Context, in *Input) (err error) { *field, err = in.ResourceWaitOption(); return err },
+		Print: func(l Line) Line { return l.Wait(*field) }}
 }
 
-// timeoutOption returns the term for --wait in a command that always waits. parse returns the option's value.
-func timeoutOption(option opt.Option, parse func(*Input) (time.Duration, error), field *time.Duration) Term {
-	return Term{options: opt.List{option},
-		parse: func(_ context.Context, in *Input) error {
+// TimeoutOption returns the term for --wait in a command that always waits. parse returns the option's value.
+func TimeoutOption(option opt.Option, parse func(*Input) (time.Duration, error), field *time.Duration) Term {
+	return Term{Options: opt.List{option},
+		Parse: func(_ context.Context, in *Input) error {
 			timeout, err := parse(in)
 			*field = max(timeout, 0)
 			return err
 		},
-		print: func(l Line) Line { return l.wait(Wait{Timeout: *field}) }}
+		Print: func(l Line) Line { return l.Wait(Wait{Timeout: *field}) }}
 }
 
-// forOption returns the term for --for.
-func forOption(option opt.Option, field *time.Duration) Term {
-	return Term{options: opt.List{option}, late: true,
-		parse: func(_ context.Context, in *Input) (err error) { *field, err = in.ForOption(); return err },
-		print: func(l Line) Line { return l.expiresAfter(*field) }}
+// ForOption returns the term for --for.
+func ForOption(option opt.Option, field *time.Duration) Term {
+	return Term{Options: opt.List{option}, Late: true,
+		Parse: func(_ context.Context, in *Input) (err error) { *field, err = in.ForOption(); return err },
+		Print: func(l Line) Line { return l.ExpiresAfter(*field) }}
 }
 
-// removedOptions returns a term that rejects options which the command accepted only in older pcs versions. names must
+// RemovedOptions returns a term that rejects options which the command accepted only in older pcs versions. names must
 // be sorted.
-func removedOptions(names ...string) Term {
-	return check(func(_ context.Context, in *Input) error {
-		given := in.given(names...)
+func RemovedOptions(names ...string) Term {
+	return Check(func(_ context.Context, in *Input) error {
+		given := in.Given(names...)
 		if len(given) == 0 {
 			return nil
 		}

@@ -20,7 +20,7 @@ func ThreatWarnings(ctx context.Context, env Env, before, after *cib.Document) (
 		return nil
 	}
 	for _, f := range service.Threats(service.Cluster{CIB: before, Now: env.Clock(), StartObstacles: knownObstacles(ctx, env)}, after) {
-		code := choose(f.Code == finding.SlotAtRisk, "POSTGRESQL_SLOT_AT_RISK", codeOutageLikely)
+		code := Choose(f.Code == finding.SlotAtRisk, "POSTGRESQL_SLOT_AT_RISK", codeOutageLikely)
 		warnings = append(warnings, report.NewWarning(code, f.Statement()+". To fix that, "+f.Fix).With(report.Payload{"service": f.Resource}))
 	}
 	return warnings
@@ -34,8 +34,8 @@ func knownObstacles(ctx context.Context, env Env) []api.StartObstacle {
 	return state.StartObstacles
 }
 
-// warnAboutEvent warns about the services that a known fault would take down after an event. A plan warns when it simulates the event.
-func warnAboutEvent(ctx context.Context, env Env, event decisions.Event) {
+// WarnAboutEvent warns about the services that a known fault would take down after an event. A plan warns when it simulates the event.
+func WarnAboutEvent(ctx context.Context, env Env, event decisions.Event) {
 	if env.DryRun() {
 		return
 	}
@@ -46,11 +46,11 @@ func warnAboutEvent(ctx context.Context, env Env, event decisions.Event) {
 	}
 }
 
-// warnAboutObstacles warns about each of the running instances that could not start again. If mayMove is true, that includes the
+// WarnAboutObstacles warns about each of the running instances that could not start again. If mayMove is true, that includes the
 // starts on other nodes.
-func warnAboutObstacles(ctx context.Context, env Env, running instances, mayMove bool) {
+func WarnAboutObstacles(ctx context.Context, env Env, running Instances, mayMove bool) {
 	for _, o := range service.Obstacles(knownObstacles(ctx, env)) {
-		if slices.ContainsFunc(running, func(i instance) bool { return i.primitive == o.Resource && (mayMove || i.node == o.Node) }) {
+		if slices.ContainsFunc(running, func(i Instance) bool { return i.Primitive == o.Resource && (mayMove || i.Node == o.Node) }) {
 			env.Advise(report.NewWarning(codeOutageLikely, "This will probably cause an outage: "+service.DescribeObstacle(o)+
 				". To fix that, "+service.ObstacleRemedy(o)).With(report.Payload{"resource_id": o.Resource, "node": o.Node}))
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"gpcs/internal/base/report"
+	"gpcs/internal/cib"
 	"gpcs/internal/status"
 	"gpcs/internal/status/decisions"
 )
@@ -21,12 +22,19 @@ type Wait struct {
 	Enabled bool
 	Timeout time.Duration // zero selects DefaultWaitTimeout
 	// ignored holds the resources whose pending actions do not prolong the wait.
-	ignored bystanders
+	ignored Bystanders
 }
 
 // WaitFor returns a Wait with the given timeout. A negative timeout disables waiting.
 func WaitFor(timeout time.Duration) Wait {
 	return Wait{Enabled: timeout >= 0, Timeout: max(timeout, 0)}
+}
+
+// IgnoringBystanders returns a copy of w that is not prolonged by the pending actions of resources that are unrelated
+// to the resources in ids.
+func (w Wait) IgnoringBystanders(doc *cib.Document, ids []string, now time.Time) Wait {
+	w.ignored = FindBystanders(doc, ids, now)
+	return w
 }
 
 // Await waits for the cluster and reports where the resources run. It fails if running is true and a resource or one
@@ -36,68 +44,69 @@ func (w Wait) Await(ctx context.Context, env Env, ids []string, running bool) er
 	if !w.Enabled {
 		return nil
 	}
-	after, err := w.settle(ctx, env)
+	after, err := w.Settle(ctx, env)
 	if err != nil {
 		return err
 	}
 	var reports report.List
-	view := after.view()
+	view := after.View()
 	for _, id := range ids {
 		where := view.ByRole(id)
-		reports = append(reports, runningReport(id, where))
+		reports = append(reports, RunningReport(id, where))
 		if running != (len(where.Nodes(false)) > 0) {
 			reports[len(reports)-1].Severity = report.Error
 		} else if missing := after.missingMembers(id); running && len(missing) > 0 {
-			reports = append(reports, after.notRunning(missing, ""))
+			reports = append(reports, after.NotRunning(missing, ""))
 		}
 	}
 	return env.Conclude(reports)
 }
 
-// afterEdit applies an edit. If the Wait is enabled, it waits for the cluster, reports where the resources run, and
+// AfterEdit applies an edit. If the Wait is enabled, it waits for the cluster, reports where the resources run, and
 // fails if a resource has failed in the meantime and is not running.
-func (w Wait) afterEdit(ctx context.Context, env Env, ids []string, edit Edit) error {
-	return w.afterEditCheck(ctx, env, ids, edit, func(_, _ *snapshot) report.List { return nil })
+func (w Wait) AfterEdit(ctx context.Context, env Env, ids []string, edit Edit) error {
+	return w.AfterEditCheck(ctx, env, ids, edit, func(_, _ *Snapshot) report.List { return nil })
 }
 
-// afterEditCheck is like afterEdit, but also runs a caller-supplied check on the resulting state.
-func (w Wait) afterEditCheck(ctx context.Context, env Env, ids []string, edit Edit, check func(before, after *snapshot) report.List) error {
+// AfterEditCheck is like AfterEdit, but also runs a caller-supplied check on the resulting state.
+func (w Wait) AfterEditCheck(ctx context.Context, env Env, ids []string, edit Edit, check func(before, after *Snapshot) report.List) error {
 	if !w.Enabled {
 		return env.EditCIB(ctx, edit)
 	}
-	before, err := observe(ctx, env)
+	before, err := Observe(ctx, env)
 	if err != nil {
 		return err
 	}
 	if err := env.EditCIB(ctx, edit); err != nil {
 		return err
 	}
-	after, err := w.settle(ctx, env)
+	after, err := w.Settle(ctx, env)
 	if err != nil {
 		return err
 	}
 	var reports report.List
-	view := after.view()
+	view := after.View()
 	for _, id := range ids {
-		reports = append(reports, runningReport(id, view.ByRole(id)))
+		reports = append(reports, RunningReport(id, view.ByRole(id)))
 	}
-	return env.Conclude(slices.Concat(reports, after.brokenSince(before, ids), check(before, after)))
+	return env.Conclude(slices.Concat(reports, after.BrokenSince(before, ids), check(before, after)))
 }
 
-// settle waits until the cluster is idle and returns its state.
-func (w Wait) settle(ctx context.Context, env Env) (*snapshot, error) {
-	if err := w.applied(ctx, env); err != nil {
+// Settle waits until the cluster is idle and returns its state.
+func (w Wait) Settle(ctx context.Context, env Env) (*Snapshot, error) {
+	if err := w.Applied(ctx, env); err != nil {
 		return nil, err
 	}
-	return observe(ctx, env)
+	return Observe(ctx, env)
 }
 
 // WaitApplied waits until the cluster is idle. A timeout of zero selects DefaultWaitTimeout.
 func WaitApplied(ctx context.Context, env Env, timeout time.Duration) error {
-	return Wait{Timeout: timeout}.applied(ctx, env)
+	return Wait{Timeout: timeout}.Applied(ctx, env)
 }
 
-func (w Wait) applied(ctx context.Context, env Env) error {
+// Applied waits until the cluster is idle, and fails if the timeout expires first.
+func (w Wait) Applied(ctx context.Context, env Env) error {
 	timeout := w.Timeout
 	seconds, note := int(timeout/time.Second), ""
 	if timeout > 0 {
@@ -106,7 +115,7 @@ func (w Wait) applied(ctx context.Context, env Env) error {
 	env.Report(report.NewInfo("WAIT_FOR_IDLE_STARTED", "Waiting for the cluster to apply configuration changes"+note+"...").
 		With(report.Payload{"timeout": seconds}))
 	timeout = cmp.Or(timeout, DefaultWaitTimeout)
-	if idle, err := w.ignored.waitIdle(ctx, env, timeout); err != nil || idle {
+	if idle, err := w.ignored.WaitIdle(ctx, env, timeout); err != nil || idle {
 		return err
 	}
 	return Errorf("WAIT_FOR_IDLE_TIMED_OUT", nil,
@@ -127,18 +136,20 @@ func PendingActions(ctx context.Context, env Env) string {
 	return "\nPending: " + strings.Join(pending, "; ")
 }
 
-// locate returns the nodes on which a resource is active.
-func locate(ctx context.Context, env Env, id string) (status.ByRole, error) {
-	s, err := observe(ctx, env)
+// Locate returns the nodes on which a resource is active.
+func Locate(ctx context.Context, env Env, id string) (status.ByRole, error) {
+	s, err := Observe(ctx, env)
 	if err != nil {
 		return nil, err
 	}
-	return s.view().ByRole(id), nil
+	return s.View().ByRole(id), nil
 }
 
-func (s *snapshot) view() *status.View { return status.FromModel(s.cluster, s.doc, s.now) }
+// View returns the status of the cluster in this state.
+func (s *Snapshot) View() *status.View { return status.FromModel(s.Cluster, s.Doc, s.now) }
 
-func runningReport(id string, where status.ByRole) report.Report {
+// RunningReport returns the report that says where a resource is running.
+func RunningReport(id string, where status.ByRole) report.Report {
 	return report.NewInfo("RESOURCE_RUNNING_ON_NODES", where.Text(id)).
 		With(report.Payload{"resource_id": id, "roles_with_nodes": where})
 }

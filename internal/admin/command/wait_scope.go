@@ -14,13 +14,13 @@ import (
 	"gpcs/internal/engine/sched"
 )
 
-// bystanders holds the IDs of the top-level resources that a command need not wait for. They already had pending
+// Bystanders holds the IDs of the top-level resources that a command need not wait for. They already had pending
 // actions before the command, and nothing links them to the command's resources. The command therefore still waits for
 // every action that it causes.
-type bystanders map[string]bool
+type Bystanders map[string]bool
 
-// findBystanders returns the bystanders of a command on the resources ids. doc is the CIB before the command's change.
-func findBystanders(doc *cib.Document, ids []string, now time.Time) bystanders {
+// FindBystanders returns the bystanders of a command on the resources ids. doc is the CIB before the command's change.
+func FindBystanders(doc *cib.Document, ids []string, now time.Time) Bystanders {
 	busy, ok := busyResources(doc, now)
 	// With utilization, any resource can take the capacity that another one needs.
 	if !ok || len(busy) == 0 || option.Read(doc, now.Unix()).Choice("placement-strategy") != "default" {
@@ -104,11 +104,11 @@ func linkedIDs(doc *cib.Document, ids []string) map[string]bool {
 	return linked
 }
 
-// bystanderPollInterval is how often waitIdle checks whether all pending actions belong to bystanders.
+// bystanderPollInterval is how often WaitIdle checks whether all pending actions belong to bystanders.
 const bystanderPollInterval = time.Second
 
-// waitIdle is like env.WaitIdle, but also returns true once only bystanders have pending actions.
-func (b bystanders) waitIdle(ctx context.Context, env Env, timeout time.Duration) (bool, error) {
+// WaitIdle is like env.WaitIdle, but also returns true once only bystanders have pending actions.
+func (b Bystanders) WaitIdle(ctx context.Context, env Env, timeout time.Duration) (bool, error) {
 	if len(b) == 0 {
 		return env.WaitIdle(ctx, timeout)
 	}

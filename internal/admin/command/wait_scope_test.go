@@ -1,4 +1,4 @@
-package command
+package command_test
 
 import (
 	"context"
@@ -7,6 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/commandtest"
+	"gpcs/internal/admin/command/resourcecmd"
 	"gpcs/internal/admin/resource"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/engine/sched"
@@ -14,10 +17,10 @@ import (
 )
 
 // stalledCluster never completes an action of the resource "slow".
-type stalledCluster struct{ *simulatedCluster }
+type stalledCluster struct{ *commandtest.Cluster }
 
 func (c stalledCluster) WaitIdle(context.Context, time.Duration) (bool, error) {
-	r, err := sched.Schedule(c.doc, sched.Options{Now: c.Clock().Unix()})
+	r, err := sched.Schedule(c.Doc, sched.Options{Now: c.Clock().Unix()})
 	if err != nil {
 		return false, err
 	}
@@ -30,36 +33,37 @@ func (c stalledCluster) WaitIdle(context.Context, time.Duration) (bool, error) {
 		synapses = slices.DeleteFunc(synapses, func(s *graph.Synapse) bool { return !has(s, "stop") })
 	}
 	r.Graph.Synapses = synapses
-	simulate.RunFailing(c.doc, r.Graph, func(id string) bool { return r.Cluster.Named(id) != nil }, c.Clock().Unix(), c.failing)
+	simulate.RunFailing(c.Doc, r.Graph, func(id string) bool { return r.Cluster.Named(id) != nil }, c.Clock().Unix(), c.Failing)
 	return false, nil
 }
 
 func TestWait_IgnoresOnlyUnrelatedBusyResources(t *testing.T) {
 	const stopped, timeout = "target-role=Stopped", 5 * time.Second
-	enable := EnableResources{IDs: []string{"b"}, Wait: WaitFor(timeout)}
+	enable := resourcecmd.EnableResources{IDs: []string{"b"}, Wait: command.WaitFor(timeout)}
 	for _, tc := range []struct {
 		name, constraints string
-		change            Change
+		change            command.Change
 		want              string // in the output, or in the error if it is a timeout
 	}{
 		{"enable", "", enable, "resource 'b' is running on"},
-		{"move", "", MoveResource{Placement: Placement{Resource: "a", Node: "n2"}, Timeout: timeout}, "resource 'a' is running on node 'n2'"},
+		{"move", "", resourcecmd.MoveResource{Placement: resourcecmd.Placement{Resource: "a", Node: "n2"}, Timeout: timeout},
+			"resource 'a' is running on node 'n2'"},
 		{"dependent", `<rsc_order id="o" first="b" then="slow" kind="Optional"/>`, enable, "waiting timeout"},
 		{"chain through a set", `<rsc_order id="o" first="b" then="a" kind="Optional"/><rsc_order id="s" kind="Optional">` +
 			`<resource_set id="s1"><resource_ref id="a"/><resource_ref id="slow"/></resource_set></rsc_order>`, enable, "waiting timeout"},
-		{"slow is part of the command", "", EnableResources{IDs: []string{"b", "slow"}, Wait: WaitFor(timeout)}, "waiting timeout"},
+		{"slow is part of the command", "", resourcecmd.EnableResources{IDs: []string{"b", "slow"}, Wait: command.WaitFor(timeout)}, "waiting timeout"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			c := newSimulatedCluster(t, dummy("a", "resource-stickiness=100")+dummy("b", stopped)+dummy("slow", stopped),
-				location("a", "n1", "1")+tc.constraints)
-			resource.Enable(c.doc, []string{"slow"})
+			c := commandtest.NewCluster(t, commandtest.Dummy("a", "resource-stickiness=100")+commandtest.Dummy("b", stopped)+commandtest.Dummy("slow", stopped),
+				commandtest.Location("a", "n1", "1")+tc.constraints)
+			resource.Enable(c.Doc, []string{"slow"})
 			err := tc.change.Run(t.Context(), stalledCluster{c})
-			got := c.output.String()
+			got := c.Output.String()
 			if err != nil {
 				got = err.Error()
 			}
 			if !strings.Contains(got, tc.want) {
-				t.Errorf("Run() gave %q (output %q), want %q", got, c.output.String(), tc.want)
+				t.Errorf("Run() gave %q (output %q), want %q", got, c.Output.String(), tc.want)
 			}
 		})
 	}

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/boothcmd"
 	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/rollout"
@@ -217,7 +218,7 @@ func editBooth(c *console.Call, edit func(*conf.Booth) report.List) error {
 	if err != nil {
 		return err
 	}
-	booth, err := command.ReadBooth(c, b.conf)
+	booth, err := boothcmd.ReadBooth(c, b.conf)
 	if err != nil {
 		return err
 	}
@@ -323,7 +324,7 @@ func boothDestroy(ctx context.Context, c *console.Call, b boothFiles) error {
 // removeBoothKey deletes a booth key. If the key is outside /etc/booth, it only prints a warning.
 func removeBoothKey(c *console.Call, key string) error {
 	if filepath.Dir(key) != "/etc/booth" {
-		c.Report(command.BoothKeyOutsideDir(key))
+		c.Report(boothcmd.BoothKeyOutsideDir(key))
 		return nil
 	}
 	file := filepath.Join(c.Root.BoothDir(), filepath.Base(key))

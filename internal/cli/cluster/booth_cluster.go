@@ -6,8 +6,9 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/booth"
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/boothcmd"
 	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/command/resourcecmd"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
@@ -38,7 +39,7 @@ func checkBoothUnused(ctx context.Context, c *console.Call, b boothFiles, doc *c
 
 var _ = subcommand.FrontEnd(boothCreate)
 
-func boothCreate(ctx context.Context, c *console.Call, r command.CreateBoothSite) error {
+func boothCreate(ctx context.Context, c *console.Call, r boothcmd.CreateBoothSite) error {
 	b, err := selectBooth(c)
 	if err != nil {
 		return err
@@ -51,7 +52,7 @@ func boothCreate(ctx context.Context, c *console.Call, r command.CreateBoothSite
 		return c.Conclude(report.List{report.NewError("BOOTH_ALREADY_IN_CIB",
 			fmt.Sprintf("booth instance '%s' is already created as cluster resource", b.instance))})
 	}
-	config, err := command.ReadBooth(c, b.conf)
+	config, err := boothcmd.ReadBooth(c, b.conf)
 	if err != nil {
 		return err
 	}
@@ -69,7 +70,7 @@ func boothDelete(ctx context.Context, c *console.Call) error {
 	if err := grammar.UniqueArgs(ids); err != nil {
 		return err
 	}
-	return c.Execute(ctx, command.DeleteResources{IDs: ids, NoStop: c.Has("--no-stop"), Force: c.Has("--force")})
+	return c.Execute(ctx, resourcecmd.DeleteResources{IDs: ids, NoStop: c.Has("--no-stop"), Force: c.Has("--force")})
 }
 
 // boothResources returns the CIB and the IDs of the resources that run the selected booth instance. It fails if there
@@ -109,7 +110,7 @@ func boothRestart(ctx context.Context, c *console.Call) error {
 		return err
 	}
 	for _, id := range ids {
-		if err := c.Execute(ctx, command.RestartResource{ID: id, Timeout: max(timeout, 0)}); err != nil {
+		if err := c.Execute(ctx, resourcecmd.RestartResource{ID: id, Timeout: max(timeout, 0)}); err != nil {
 			return err
 		}
 	}

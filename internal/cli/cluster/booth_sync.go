@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/boothcmd"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
@@ -83,7 +83,7 @@ func boothPull(ctx context.Context, c *console.Call, b boothFiles) error {
 
 var _ = subcommand.FrontEnd(boothSync)
 
-func boothSync(ctx context.Context, c *console.Call, r command.SyncBooth) error {
+func boothSync(ctx context.Context, c *console.Call, r boothcmd.SyncBooth) error {
 	b, err := selectBooth(c)
 	if err != nil {
 		return err

@@ -13,6 +13,7 @@ import (
 
 	"gpcs/internal/admin/cibpush"
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/configcmd"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/shell"
 	"gpcs/internal/admin/verify"
@@ -151,7 +152,7 @@ func clusterVerify(ctx context.Context, c *console.Call) error {
 
 var _ = subcommand.FrontEnd(cibPush)
 
-func cibPush(ctx context.Context, c *console.Call, r command.PushCIBFile) error {
+func cibPush(ctx context.Context, c *console.Call, r configcmd.PushCIBFile) error {
 	data, err := readCIBArgument("new", r.File)
 	if err != nil {
 		return err
@@ -210,13 +211,13 @@ func push(ctx context.Context, c *console.Call, name string, data []byte, scope 
 		scope = root.Tag
 	}
 	if scope != "" {
-		return pushCIB(ctx, c, command.PushCIB{Section: root, Scope: scope})
+		return pushCIB(ctx, c, configcmd.PushCIB{Section: root, Scope: scope})
 	}
 	whole, err := parseCIBArgument("new", name, data)
 	if err != nil {
 		return err
 	}
-	return pushCIB(ctx, c, command.PushCIB{New: whole})
+	return pushCIB(ctx, c, configcmd.PushCIB{New: whole})
 }
 
 func pushDiff(ctx context.Context, c *console.Call, original, pushed *cib.Document) error {
@@ -224,12 +225,12 @@ func pushDiff(ctx context.Context, c *console.Call, original, pushed *cib.Docume
 		c.Done("The new CIB is the same as the original CIB, nothing to push.")
 		return nil
 	}
-	return pushCIB(ctx, c, command.PushCIB{New: pushed, Original: original})
+	return pushCIB(ctx, c, configcmd.PushCIB{New: pushed, Original: original})
 }
 
 // pushCIB runs a request. On success, it prints a confirmation, followed by any configuration errors in the
 // resulting CIB.
-func pushCIB(ctx context.Context, c *console.Call, request command.PushCIB) error {
+func pushCIB(ctx context.Context, c *console.Call, request configcmd.PushCIB) error {
 	wait, err := c.WaitSeconds()
 	if err != nil {
 		return err

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/clustercmd"
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
 	"gpcs/internal/base/atomicfile"
@@ -103,7 +104,7 @@ func tokenAdvice(j api.Jitter, nodes int) string {
 
 var _ = subcommand.FrontEnd(clusterConfigUpdate)
 
-func clusterConfigUpdate(ctx context.Context, c *console.Call, r command.UpdateCorosyncConf) error {
+func clusterConfigUpdate(ctx context.Context, c *console.Call, r clustercmd.UpdateCorosyncConf) error {
 	return changeCorosyncConf(ctx, c, r, func(cluster *conf.Corosync) error {
 		_, err := r.Apply(c, cluster)
 		return err
@@ -112,7 +113,7 @@ func clusterConfigUpdate(ctx context.Context, c *console.Call, r command.UpdateC
 
 var _ = subcommand.FrontEnd(generateUUID)
 
-func generateUUID(ctx context.Context, c *console.Call, r command.GenerateUUID) error {
+func generateUUID(ctx context.Context, c *console.Call, r clustercmd.GenerateUUID) error {
 	return changeCorosyncConf(ctx, c, r, func(cluster *conf.Corosync) error { return r.Apply(c, cluster) })
 }
 

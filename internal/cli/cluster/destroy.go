@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/clustercmd"
 	"gpcs/internal/api"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
@@ -15,7 +15,7 @@ const destroyWarning = "This would kill all cluster processes and then PERMANENT
 
 var _ = subcommand.FrontEnd(clusterDestroy)
 
-func clusterDestroy(ctx context.Context, c *console.Call, r command.DestroyCluster) error {
+func clusterDestroy(ctx context.Context, c *console.Call, r clustercmd.DestroyCluster) error {
 	if yes, err := MayDestroy(ctx, c); err != nil || !yes {
 		return err
 	}
@@ -38,7 +38,7 @@ func MayDestroy(ctx context.Context, c *console.Call) (bool, error) {
 
 var _ = subcommand.FrontEnd(destroyLocal)
 
-func destroyLocal(ctx context.Context, c *console.Call, _ command.DestroyLocalNode) error {
+func destroyLocal(ctx context.Context, c *console.Call, _ clustercmd.DestroyLocalNode) error {
 	if yes, err := MayDestroy(ctx, c); err != nil || !yes {
 		return err
 	}

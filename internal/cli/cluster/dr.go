@@ -9,7 +9,9 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/clustercmd"
 	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/admin/command/statuscmd"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
@@ -55,7 +57,7 @@ func capitalize(role string) string {
 	return strings.ToUpper(role[:1]) + strings.ToLower(role[1:])
 }
 
-func readSites(c *console.Call) (rollout.Sites, error) { return command.ReadSites(c) }
+func readSites(c *console.Call) (rollout.Sites, error) { return clustercmd.ReadSites(c) }
 
 func drConfig(_ context.Context, c *console.Call, sites rollout.Sites) error {
 	fmt.Fprintf(c.Stdout, "Local site:\n  Role: %s\n", capitalize(sites.Local.Role))
@@ -70,7 +72,7 @@ func drConfig(_ context.Context, c *console.Call, sites rollout.Sites) error {
 
 func drStatus(ctx context.Context, c *console.Call, sites rollout.Sites) error {
 	fmt.Fprintf(c.Stdout, "--- Local cluster - %s site ---\n", capitalize(sites.Local.Role))
-	show := command.ShowStatus{Full: c.Has("--full"), HideInactive: c.Has("--hide-inactive")}
+	show := statuscmd.ShowStatus{Full: c.Has("--full"), HideInactive: c.Has("--hide-inactive")}
 	if err := status.Show(ctx, c, show); err != nil {
 		return err
 	}

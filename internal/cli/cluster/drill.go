@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/nodecmd"
 	"gpcs/internal/admin/drill"
 	"gpcs/internal/base/printable"
 	"gpcs/internal/cib/drilljob"
@@ -49,7 +49,7 @@ func newDrillOutput(c *console.Call) (drillOutput, error) {
 	return out, nil
 }
 
-func clusterDrill(ctx context.Context, c *console.Call, r command.Drill) error {
+func clusterDrill(ctx context.Context, c *console.Call, r nodecmd.Drill) error {
 	out, err := newDrillOutput(c)
 	if err != nil {
 		return err
@@ -101,7 +101,7 @@ func readDrill(ctx context.Context, c *console.Call) (*drilljob.Job, error) {
 	return job, nil
 }
 
-func drillStatus(ctx context.Context, c *console.Call, r command.ShowDrill) error {
+func drillStatus(ctx context.Context, c *console.Call, r nodecmd.ShowDrill) error {
 	out, err := newDrillOutput(c)
 	if err != nil {
 		return err

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/clustercmd"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/bounded"
@@ -29,7 +30,7 @@ func storeHosts(ctx context.Context, c *console.Call, add map[string]auth.Host) 
 		return err
 	}
 	cluster := clusterSharingTokens(c)
-	return c.RunStep(ctx, "store the tokens", command.NodesSharingTokens(cluster), func() error {
+	return c.RunStep(ctx, "store the tokens", clustercmd.NodesSharingTokens(cluster), func() error {
 		return nodes.ChangeHosts(ctx, cluster, add, nil)
 	})
 }
@@ -40,12 +41,12 @@ func clusterSharingTokens(c *console.Call) *conf.Corosync {
 	if c.KeepTokensLocal {
 		return nil
 	}
-	return command.LocalCluster(c)
+	return clustercmd.LocalCluster(c)
 }
 
 var _ = subcommand.FrontEnd(hostAuth)
 
-func hostAuth(ctx context.Context, c *console.Call, r command.AuthenticateHosts) error {
+func hostAuth(ctx context.Context, c *console.Call, r clustercmd.AuthenticateHosts) error {
 	login, err := r.Login()
 	if err != nil {
 		return err
@@ -83,7 +84,7 @@ func authenticate(ctx context.Context, c *console.Call, hosts map[string]auth.Ho
 		return err
 	}
 	cluster := clusterSharingTokens(c)
-	storedOn := cmp.Or(strings.Join(command.NodesSharingTokens(cluster), ", "), "this node")
+	storedOn := cmp.Or(strings.Join(clustercmd.NodesSharingTokens(cluster), ", "), "this node")
 	err = c.RunStep(ctx, "log in, and store the token and the certificate's fingerprint on "+storedOn, order, func() error {
 		return nodes.LogIn(ctx, cluster, rollout.Login{Hosts: hosts, Order: order, User: user, Password: password})
 	})

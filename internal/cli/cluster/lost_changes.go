@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/configcmd"
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
@@ -120,7 +121,7 @@ func lostShow(_ context.Context, c *console.Call, list []lostchanges.Changes) er
 
 var _ = subcommand.FrontEnd(lostApply)
 
-func lostApply(ctx context.Context, c *console.Call, r command.ApplyLostChanges) error {
+func lostApply(ctx context.Context, c *console.Call, r configcmd.ApplyLostChanges) error {
 	list, err := loadLostChanges(c, r.Names)
 	if err != nil {
 		return err

@@ -7,7 +7,7 @@ import (
 	"net/url"
 	"time"
 
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/clustercmd"
 	"gpcs/internal/api/client"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
@@ -19,7 +19,7 @@ const addNodeTimeout = 5 * time.Minute
 
 var _ = subcommand.FrontEnd(addNodeFromOutside)
 
-func addNodeFromOutside(ctx context.Context, c *console.Call, r command.AddNodeFromOutside) error {
+func addNodeFromOutside(ctx context.Context, c *console.Call, r clustercmd.AddNodeFromOutside) error {
 	nodes, err := c.Rollout()
 	if err != nil {
 		return err
@@ -51,7 +51,7 @@ func addNodeFromOutside(ctx context.Context, c *console.Call, r command.AddNodeF
 }
 
 // addNodeParams returns the parameters of /remote/cluster_add_nodes.
-func addNodeParams(r command.AddNode) map[string]any {
+func addNodeParams(r clustercmd.AddNode) map[string]any {
 	node := r.Node
 	entry := map[string]any{"name": node.Name}
 	if len(node.Addrs) > 0 {

@@ -7,7 +7,7 @@ import (
 	"io"
 	"strings"
 
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/clustercmd"
 	"gpcs/internal/admin/protect"
 	"gpcs/internal/base/printable"
 	"gpcs/internal/cli/console"
@@ -22,7 +22,7 @@ type protectResult struct {
 	protect.Plan
 }
 
-func clusterProtect(ctx context.Context, c *console.Call, r command.Protect) error {
+func clusterProtect(ctx context.Context, c *console.Call, r clustercmd.Protect) error {
 	progress, isJSON, err := progressOutput(c)
 	if err != nil {
 		return err

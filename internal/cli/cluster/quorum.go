@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/clustercmd"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
@@ -61,14 +62,14 @@ func QuorumStatus(ctx context.Context, c *console.Call) error {
 
 var _ = subcommand.FrontEnd(quorumUpdate)
 
-func quorumUpdate(ctx context.Context, c *console.Call, r command.UpdateQuorum) error {
+func quorumUpdate(ctx context.Context, c *console.Call, r clustercmd.UpdateQuorum) error {
 	return changeCorosyncConf(ctx, c, r, func(cluster *conf.Corosync) error { return r.Apply(c, cluster) })
 }
 
 var _ = subcommand.FrontEnd(quorumUnblock)
 
-func quorumUnblock(ctx context.Context, c *console.Call, r command.UnblockQuorum) (err error) {
-	if r.Nodes, err = command.UnjoinedNodes(ctx, c); err != nil {
+func quorumUnblock(ctx context.Context, c *console.Call, r clustercmd.UnblockQuorum) (err error) {
+	if r.Nodes, err = clustercmd.UnjoinedNodes(ctx, c); err != nil {
 		return err
 	}
 	warning := fmt.Sprintf("If node(s) %s are not powered off or they do have access to shared resources, "+

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/clustercmd"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/auth"
 	"gpcs/internal/cli/console"
@@ -38,7 +39,7 @@ func newQuorumDeviceStatus() *subcommand.Command {
 
 var _ = subcommand.FrontEnd(quorumDeviceAdd)
 
-func quorumDeviceAdd(ctx context.Context, c *console.Call, r command.AddQuorumDevice) error {
+func quorumDeviceAdd(ctx context.Context, c *console.Call, r clustercmd.AddQuorumDevice) error {
 	return changeCorosyncConf(ctx, c, r, func(cluster *conf.Corosync) error {
 		_, err := r.Apply(c, cluster)
 		return err
@@ -47,20 +48,20 @@ func quorumDeviceAdd(ctx context.Context, c *console.Call, r command.AddQuorumDe
 
 var _ = subcommand.FrontEnd(quorumDeviceUpdate)
 
-func quorumDeviceUpdate(ctx context.Context, c *console.Call, r command.UpdateQuorumDevice) error {
+func quorumDeviceUpdate(ctx context.Context, c *console.Call, r clustercmd.UpdateQuorumDevice) error {
 	return changeCorosyncConf(ctx, c, r, func(cluster *conf.Corosync) error { return r.Apply(c, cluster) })
 }
 
 var _ = subcommand.FrontEnd(quorumDeviceDelete)
 
-func quorumDeviceDelete(ctx context.Context, c *console.Call, r command.RemoveQuorumDevice) error {
+func quorumDeviceDelete(ctx context.Context, c *console.Call, r clustercmd.RemoveQuorumDevice) error {
 	remove := func(cluster *conf.Corosync) error { return c.Conclude(cluster.RemoveDevice()) }
 	return changeCorosyncConf(ctx, c, r, remove)
 }
 
 var _ = subcommand.FrontEnd(quorumHeuristicsDelete)
 
-func quorumHeuristicsDelete(ctx context.Context, c *console.Call, r command.RemoveHeuristics) error {
+func quorumHeuristicsDelete(ctx context.Context, c *console.Call, r clustercmd.RemoveHeuristics) error {
 	remove := func(cluster *conf.Corosync) error { return c.Conclude(cluster.RemoveHeuristics()) }
 	return changeCorosyncConf(ctx, c, r, remove)
 }
@@ -82,7 +83,7 @@ func quorumDeviceStatus(ctx context.Context, c *console.Call) error {
 
 var _ = subcommand.FrontEnd(checkQnetdCertificate)
 
-func checkQnetdCertificate(ctx context.Context, c *console.Call, r command.CheckQnetdCertificate) error {
+func checkQnetdCertificate(ctx context.Context, c *console.Call, r clustercmd.CheckQnetdCertificate) error {
 	present, err := r.Present(ctx, c)
 	if err != nil {
 		return err

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/nodecmd"
 	"gpcs/internal/admin/reboot"
 	"gpcs/internal/api"
 	"gpcs/internal/base/printable"
@@ -16,7 +16,7 @@ import (
 
 var _ = subcommand.FrontEnd(clusterReboot)
 
-func clusterReboot(ctx context.Context, c *console.Call, r command.RollingReboot) error {
+func clusterReboot(ctx context.Context, c *console.Call, r nodecmd.RollingReboot) error {
 	runs := r.Do != api.RebootAbort
 	if c.Plan == nil {
 		r.Review = func(plans []reboot.NodePlan) error { return reviewReboot(ctx, c, plans, runs) }
@@ -68,7 +68,7 @@ func readRebootJob(ctx context.Context, c *console.Call) (*rebootjob.Job, error)
 
 var _ = subcommand.FrontEnd(showReboot)
 
-func showReboot(ctx context.Context, c *console.Call, r command.ShowReboot) error {
+func showReboot(ctx context.Context, c *console.Call, r nodecmd.ShowReboot) error {
 	job, err := readRebootJob(ctx, c)
 	switch {
 	case err != nil:

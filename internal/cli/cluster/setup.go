@@ -6,7 +6,8 @@ import (
 	"io/fs"
 	"os"
 
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/clustercmd"
+	"gpcs/internal/admin/command/nodecmd"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/base/machine"
 	"gpcs/internal/cli/console"
@@ -16,7 +17,7 @@ import (
 
 var _ = subcommand.FrontEnd(clusterSetup)
 
-func clusterSetup(ctx context.Context, c *console.Call, r command.SetupCluster) error {
+func clusterSetup(ctx context.Context, c *console.Call, r clustercmd.SetupCluster) error {
 	if !c.Has("--corosync_conf") {
 		return c.Execute(ctx, r)
 	}
@@ -30,7 +31,7 @@ func clusterSetup(ctx context.Context, c *console.Call, r command.SetupCluster) 
 // writeSetup validates s and writes the new configuration to the file of --corosync_conf, without contacting any node.
 func writeSetup(ctx context.Context, c *console.Call, s conf.Setup, force bool) error {
 	if _, err := os.Stat(c.Root.KnownHosts()); errors.Is(err, fs.ErrNotExist) {
-		command.WarnNoKnownHosts(c)
+		nodecmd.WarnNoKnownHosts(c)
 	}
 	known, _ := c.KnownHosts() // a user who cannot read known-hosts can specify the addresses
 	offlineEnv := rollout.Env{Known: known, Report: c.Report}

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/clustercmd"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/api"
 	"gpcs/internal/cli/console"
@@ -14,7 +14,7 @@ import (
 
 // resolveAll replaces All in a selection with the names of the cluster's nodes. If s.Nodes is empty afterwards, the
 // command applies to this node and needs no other node.
-func resolveAll(c *console.Call, s *command.NodeSelection) (err error) {
+func resolveAll(c *console.Call, s *clustercmd.NodeSelection) (err error) {
 	if s.All {
 		s.Nodes, err = c.ClusterNodes()
 		s.All = false
@@ -24,7 +24,7 @@ func resolveAll(c *console.Call, s *command.NodeSelection) (err error) {
 
 var _ = subcommand.FrontEnd(clusterStart)
 
-func clusterStart(ctx context.Context, c *console.Call, r command.StartCluster) error {
+func clusterStart(ctx context.Context, c *console.Call, r clustercmd.StartCluster) error {
 	if err := resolveAll(c, &r.NodeSelection); err != nil {
 		return err
 	}
@@ -64,7 +64,7 @@ func startLocal(ctx context.Context, c *console.Call, wait time.Duration) error 
 
 var _ = subcommand.FrontEnd(setAutostart)
 
-func setAutostart(ctx context.Context, c *console.Call, r command.SetClusterAutostart) error {
+func setAutostart(ctx context.Context, c *console.Call, r clustercmd.SetClusterAutostart) error {
 	if err := resolveAll(c, &r.NodeSelection); err != nil {
 		return err
 	}

@@ -5,7 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/clustercmd"
+	"gpcs/internal/admin/command/nodecmd"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/api"
 	"gpcs/internal/base/report"
@@ -15,7 +16,7 @@ import (
 
 var _ = subcommand.FrontEnd(clusterStop)
 
-func clusterStop(ctx context.Context, c *console.Call, r command.StopCluster) error {
+func clusterStop(ctx context.Context, c *console.Call, r clustercmd.StopCluster) error {
 	if err := resolveAll(c, &r.NodeSelection); err != nil {
 		return err
 	}
@@ -50,7 +51,7 @@ func stopLocal(ctx context.Context, c *console.Call, force bool) error {
 			"'systemctl stop pacemaker_remote' to disconnect it")
 	}
 	if state, err := c.LocalState(ctx); err == nil && state.Running {
-		command.WarnIfNodeInMaintenance(ctx, c, []string{state.Node})
+		nodecmd.WarnIfNodeInMaintenance(ctx, c, []string{state.Node})
 	}
 	if !force {
 		state, err := c.LocalState(ctx)
@@ -72,7 +73,7 @@ func stopLocal(ctx context.Context, c *console.Call, force bool) error {
 		}
 		if both && component == "pacemaker" && force {
 			if state, err := c.LocalState(ctx); err == nil {
-				command.AwaitHandover(ctx, c, []string{state.Node})
+				clustercmd.AwaitHandover(ctx, c, []string{state.Node})
 			}
 		}
 	}

@@ -3,7 +3,8 @@ package console
 import (
 	"context"
 
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/accesscmd"
+	"gpcs/internal/admin/command/clustercmd"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
@@ -28,7 +29,7 @@ func (c *Call) Permissions(ctx context.Context) (api.Permissions, error) {
 func (c *Call) SetPermission(ctx context.Context, p auth.Permission, description string) error {
 	if c.Plan != nil {
 		nodes := []string{"this node"}
-		if cluster := command.LocalCluster(c); cluster != nil {
+		if cluster := clustercmd.LocalCluster(c); cluster != nil {
 			nodes = cluster.NodeNames()
 		}
 		c.Plan.Work = &rollout.Plan{Then: []rollout.Step{rollout.NewStep(description, nodes, nil, nil)}}
@@ -53,6 +54,6 @@ func (c *Call) SetPermission(ctx context.Context, p auth.Permission, description
 // is the user on whose behalf gpcsd runs this process.
 func (c *Call) WarnIfACLsLockOut(p *Planned) {
 	if daemons, err := c.Daemons(); err == nil && daemons.As != nil && !daemons.As.Super() {
-		c.Report(command.ACLLockout(cibacl.Caller{User: daemons.As.Name, Groups: daemons.As.Groups}, p.First, p.Doc)...)
+		c.Report(accesscmd.ACLLockout(cibacl.Caller{User: daemons.As.Name, Groups: daemons.As.Groups}, p.First, p.Doc)...)
 	}
 }

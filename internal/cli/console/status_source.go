@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/resourcecmd"
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/status"
@@ -24,7 +25,7 @@ var NotConnected = []string{
 }
 
 // StartHint tells the user how to start a stopped cluster.
-const StartHint = command.StartHint
+const StartHint = resourcecmd.StartHint
 
 // StoppedHint returns StartHint, or other advice if this host has no cluster, if only its daemon is down, if it is
 // already starting, or if it may have to be rebuilt first.

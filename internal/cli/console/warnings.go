@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/nodecmd"
 	"gpcs/internal/admin/nodefacts"
 	"gpcs/internal/admin/warning"
 	"gpcs/internal/base/report"
@@ -18,7 +18,7 @@ func (c *Call) WarnAboutChange(old, edited *cib.Document) {
 	if !c.DryRunOnFile() || c.DryRunOnPacemaker() {
 		target.Corosync, _ = c.CorosyncConf() // a remote node has no corosync.conf
 	}
-	c.adviseOnce(slices.Concat(warning.AboutChange(old, edited, target), command.ResumeWarnings(old, edited, target.Now),
+	c.adviseOnce(slices.Concat(warning.AboutChange(old, edited, target), nodecmd.ResumeWarnings(old, edited, target.Now),
 		c.enabledUnitWarnings(old, edited)))
 }
 

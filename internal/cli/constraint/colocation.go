@@ -2,6 +2,7 @@ package constraint
 
 import (
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/constraintcmd"
 	"gpcs/internal/auth"
 	"gpcs/internal/cli/subcommand"
 )
@@ -15,7 +16,7 @@ func newColocation() *subcommand.Command {
 		subcommand.New(command.Descriptor{
 			Name:       "constraint colocation config",
 			Summary:    "Show colocation constraints.",
-			Syntax:     command.Options(command.ShowConstraintsOptions...),
+			Syntax:     command.Options(constraintcmd.ShowConstraintsOptions...),
 			Examples:   []string{"--full"},
 			Permission: auth.Read,
 			Plan:       command.PlanCIB,
@@ -24,7 +25,7 @@ func newColocation() *subcommand.Command {
 		subcommand.New(command.Descriptor{
 			Name:       "constraint colocation show",
 			ReplacedBy: "constraint colocation config",
-			Syntax:     command.Options(command.ShowConstraintsOptions...),
+			Syntax:     command.Options(constraintcmd.ShowConstraintsOptions...),
 			Permission: auth.Read,
 			Plan:       command.PlanCIB,
 		}, show),

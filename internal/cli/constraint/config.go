@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/constraintcmd"
 	"gpcs/internal/admin/constraint"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib/edit"
@@ -47,6 +47,6 @@ func showConstraints(kind string) subcommand.Handler {
 	}
 }
 
-var _ = subcommand.FrontEnd(func(ctx context.Context, c *console.Call, r command.ShowConstraints) error {
+var _ = subcommand.FrontEnd(func(ctx context.Context, c *console.Call, r constraintcmd.ShowConstraints) error {
 	return showConstraints(r.Kind)(ctx, c)
 })

@@ -2,6 +2,7 @@ package constraint
 
 import (
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/constraintcmd"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/auth"
 	"gpcs/internal/cli/subcommand"
@@ -17,7 +18,7 @@ func New() *subcommand.Command {
 		subcommand.New(command.Descriptor{
 			Name:       "constraint config",
 			Summary:    "Show all constraints.",
-			Syntax:     command.Options(command.ShowConstraintsOptions...),
+			Syntax:     command.Options(constraintcmd.ShowConstraintsOptions...),
 			Examples:   []string{"--full"},
 			Permission: auth.Read,
 			Plan:       command.PlanCIB,
@@ -28,14 +29,14 @@ func New() *subcommand.Command {
 		subcommand.New(command.Descriptor{
 			Name:       "constraint list",
 			ReplacedBy: "constraint config",
-			Syntax:     command.Options(command.ShowConstraintsOptions...),
+			Syntax:     command.Options(constraintcmd.ShowConstraintsOptions...),
 			Permission: auth.Read,
 			Plan:       command.PlanCIB,
 		}, show),
 		subcommand.New(command.Descriptor{
 			Name:       "constraint show",
 			ReplacedBy: "constraint config",
-			Syntax:     command.Options(command.ShowConstraintsOptions...),
+			Syntax:     command.Options(constraintcmd.ShowConstraintsOptions...),
 			Permission: auth.Read,
 			Plan:       command.PlanCIB,
 		}, show),

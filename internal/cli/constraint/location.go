@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/constraintcmd"
 	"gpcs/internal/admin/constraint"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
@@ -19,7 +20,7 @@ func newLocation() *subcommand.Command {
 			Name:       "constraint location config",
 			Usage:      "[resources [<resource>...] | nodes [<node>...]]",
 			Summary:    "Show location constraints, optionally grouped by resource or by node.",
-			Syntax:     command.Options(command.ShowConstraintsOptions...),
+			Syntax:     command.Options(constraintcmd.ShowConstraintsOptions...),
 			Examples:   []string{"", "nodes node1"},
 			Permission: auth.Read,
 			Plan:       command.PlanCIB,
@@ -28,7 +29,7 @@ func newLocation() *subcommand.Command {
 		subcommand.New(command.Descriptor{
 			Name:       "constraint location show",
 			ReplacedBy: "constraint location config",
-			Syntax:     command.Options(command.ShowConstraintsOptions...),
+			Syntax:     command.Options(constraintcmd.ShowConstraintsOptions...),
 			Permission: auth.Read,
 			Plan:       command.PlanCIB,
 		}, locationConfig(show)),
@@ -36,8 +37,8 @@ func newLocation() *subcommand.Command {
 }
 
 var (
-	_ = subcommand.FrontEnd(createLocation[command.PreferNodes])
-	_ = subcommand.FrontEnd(createLocation[command.AddLocationRule])
+	_ = subcommand.FrontEnd(createLocation[constraintcmd.PreferNodes])
+	_ = subcommand.FrontEnd(createLocation[constraintcmd.AddLocationRule])
 )
 
 func createLocation[R command.Change](ctx context.Context, c *console.Call, r R) error {
@@ -78,7 +79,7 @@ func locationConfig(show subcommand.Handler) subcommand.Handler {
 		} else {
 			var targets []constraint.Target
 			for _, arg := range c.Args[1:] {
-				target, err := command.ParseLocationTarget(arg)
+				target, err := constraintcmd.ParseLocationTarget(arg)
 				if err != nil {
 					return err
 				}

@@ -2,6 +2,7 @@ package constraint
 
 import (
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/constraintcmd"
 	"gpcs/internal/auth"
 	"gpcs/internal/cli/subcommand"
 )
@@ -12,7 +13,7 @@ func newOrder() *subcommand.Command {
 		subcommand.New(command.Descriptor{
 			Name:       "constraint order config",
 			Summary:    "Show order constraints.",
-			Syntax:     command.Options(command.ShowConstraintsOptions...),
+			Syntax:     command.Options(constraintcmd.ShowConstraintsOptions...),
 			Examples:   []string{"--full"},
 			Permission: auth.Read,
 			Plan:       command.PlanCIB,
@@ -21,7 +22,7 @@ func newOrder() *subcommand.Command {
 		subcommand.New(command.Descriptor{
 			Name:       "constraint order show",
 			ReplacedBy: "constraint order config",
-			Syntax:     command.Options(command.ShowConstraintsOptions...),
+			Syntax:     command.Options(constraintcmd.ShowConstraintsOptions...),
 			Permission: auth.Read,
 			Plan:       command.PlanCIB,
 		}, show),

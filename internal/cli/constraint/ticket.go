@@ -2,6 +2,7 @@ package constraint
 
 import (
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/constraintcmd"
 	"gpcs/internal/auth"
 	"gpcs/internal/cli/subcommand"
 )
@@ -15,7 +16,7 @@ func newTicket() *subcommand.Command {
 		subcommand.New(command.Descriptor{
 			Name:       "constraint ticket config",
 			Summary:    "Show ticket constraints.",
-			Syntax:     command.Options(command.ShowConstraintsOptions...),
+			Syntax:     command.Options(constraintcmd.ShowConstraintsOptions...),
 			Examples:   []string{"--full"},
 			Permission: auth.Read,
 			Plan:       command.PlanCIB,
@@ -24,7 +25,7 @@ func newTicket() *subcommand.Command {
 		subcommand.New(command.Descriptor{
 			Name:       "constraint ticket show",
 			ReplacedBy: "constraint ticket config",
-			Syntax:     command.Options(command.ShowConstraintsOptions...),
+			Syntax:     command.Options(constraintcmd.ShowConstraintsOptions...),
 			Permission: auth.Read,
 			Plan:       command.PlanCIB,
 		}, show),

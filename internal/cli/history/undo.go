@@ -5,7 +5,7 @@ import (
 	"context"
 	"fmt"
 
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/configcmd"
 	"gpcs/internal/admin/deletion"
 	"gpcs/internal/base/printable"
 	"gpcs/internal/base/report"
@@ -19,7 +19,7 @@ import (
 var _ = subcommand.FrontEnd(Undo)
 
 // Undo reverts a change. Unless the request is confirmed, it shows the effect and prompts first.
-func Undo(ctx context.Context, c *console.Call, request command.Undo) error {
+func Undo(ctx context.Context, c *console.Call, request configcmd.Undo) error {
 	// The read returns once this node has the DC's version. A read error is reported later, after any history errors.
 	_, unavailable := c.ReadCIB(ctx)
 	if unavailable == nil {
@@ -43,7 +43,7 @@ func Undo(ctx context.Context, c *console.Call, request command.Undo) error {
 	if cmd.ActsOutsideCIB {
 		c.Report(report.NewWarning("", "Only the command's changes to the CIB are reverted. Its actions on the nodes are not undone"))
 	}
-	revert := command.RevertChanges{History: &h}
+	revert := configcmd.RevertChanges{History: &h}
 	for _, change := range cmd.Changes {
 		before, after, err := s.CIBsAround(change)
 		if err != nil {
@@ -55,7 +55,7 @@ func Undo(ctx context.Context, c *console.Call, request command.Undo) error {
 			c.PrintLines(change.ReversedDifferences())
 		}
 		c.Undoes = append(c.Undoes, change.ID)
-		revert.Changes = append(revert.Changes, command.RecordedChange{Record: change, Before: before, After: after})
+		revert.Changes = append(revert.Changes, configcmd.RecordedChange{Record: change, Before: before, After: after})
 	}
 	if c.Plan == nil {
 		if yes, err := confirmUndo(ctx, c, revert.Apply, request.Confirmed); err != nil || !yes {
@@ -71,7 +71,7 @@ func Undo(ctx context.Context, c *console.Call, request command.Undo) error {
 
 // awaitLastCommand waits until this node's history contains the latest CIB change. Otherwise, an undo of the last
 // command would revert the command before it. The wait is not required if the user names the change by its ID.
-func awaitLastCommand(ctx context.Context, c *console.Call, request command.Undo) error {
+func awaitLastCommand(ctx context.Context, c *console.Call, request configcmd.Undo) error {
 	if _, err := openArchive(c); err != nil {
 		return err
 	}

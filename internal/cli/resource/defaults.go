@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/resourcecmd"
 	"gpcs/internal/admin/defaults"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cli/console"
@@ -25,7 +26,7 @@ func NewDefaults(group string, of defaults.Section) *subcommand.Command {
 
 var _ = subcommand.FrontEnd(showDefaults)
 
-func showDefaults(ctx context.Context, c *console.Call, r command.ReadDefaults) error {
+func showDefaults(ctx context.Context, c *console.Call, r resourcecmd.ReadDefaults) error {
 	format, err := c.OutputFormat()
 	if err != nil {
 		return err

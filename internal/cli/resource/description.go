@@ -3,7 +3,7 @@ package resource
 import (
 	"context"
 
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/configcmd"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
@@ -11,7 +11,7 @@ import (
 
 var _ = subcommand.FrontEnd(showDescription)
 
-func showDescription(ctx context.Context, c *console.Call, r command.ShowDescription) error {
+func showDescription(ctx context.Context, c *console.Call, r configcmd.ShowDescription) error {
 	doc, err := c.ReadCIB(ctx)
 	if err != nil {
 		return err

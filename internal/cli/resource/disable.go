@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/resourcecmd"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
@@ -13,7 +13,7 @@ import (
 
 var _ = subcommand.FrontEnd(disable)
 
-func disable(ctx context.Context, c *console.Call, r command.DisableResources) error {
+func disable(ctx context.Context, c *console.Call, r resourcecmd.DisableResources) error {
 	if !c.Has("--brief") {
 		r.Simulate = Simulator(c)
 	}
@@ -22,8 +22,8 @@ func disable(ctx context.Context, c *console.Call, r command.DisableResources) e
 
 var _ = subcommand.FrontEnd(simulateDisable)
 
-func simulateDisable(ctx context.Context, c *console.Call, r command.SimulateDisable) error {
-	if err := command.CheckKind(ctx, c, r.Disable.IDs, false, "disable"); err != nil {
+func simulateDisable(ctx context.Context, c *console.Call, r resourcecmd.SimulateDisable) error {
+	if err := resourcecmd.CheckKind(ctx, c, r.Disable.IDs, false, "disable"); err != nil {
 		return err
 	}
 	doc, others, err := r.Disable.SideEffects(ctx, c)

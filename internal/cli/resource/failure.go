@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/resourcecmd"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
 )
@@ -17,7 +18,7 @@ func newFailure() *subcommand.Command {
 
 var _ = subcommand.FrontEnd(showFailures)
 
-func showFailures(ctx context.Context, c *console.Call, r command.ListFailures) error {
+func showFailures(ctx context.Context, c *console.Call, r resourcecmd.ListFailures) error {
 	format, err := c.OutputFormat()
 	if err != nil {
 		return err

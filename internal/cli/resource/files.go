@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/filescmd"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/history"
 	"gpcs/internal/cli/subcommand"
@@ -15,8 +16,8 @@ func newFiles() *subcommand.Command {
 }
 
 var (
-	_ = subcommand.FrontEnd(printQuery[command.ShowFiles])
-	_ = subcommand.FrontEnd(printQuery[command.CompareFiles])
+	_ = subcommand.FrontEnd(printQuery[filescmd.ShowFiles])
+	_ = subcommand.FrontEnd(printQuery[filescmd.CompareFiles])
 )
 
 // printQuery prints the result of a query as JSON, or with its method String.

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/command/resourcecmd"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
 )
@@ -67,7 +67,7 @@ func oldMaster(_ *console.CommandLine, rest []string) []string {
 // oldCreate translates --master and the keyword "master" of "resource create" to "promotable". It also updates the role
 // names in operations.
 func oldCreate(w *console.CommandLine, rest []string) []string {
-	form := command.CreateForm((&console.Call{CommandLine: w}).Input())
+	form := resourcecmd.CreateForm((&console.Call{CommandLine: w}).Input())
 	at := indexOfMaster(form, rest)
 	old := true
 	switch {
@@ -104,7 +104,7 @@ func indexOfMaster(form grammar.Form, rest []string) int {
 
 // oldUpdate translates the role names Master and Slave in the operations of "resource update".
 func oldUpdate(_ *console.CommandLine, rest []string) []string {
-	if !renameOpRoles(command.UpdateForm(), rest, 1) {
+	if !renameOpRoles(resourcecmd.UpdateForm(), rest, 1) {
 		return nil
 	}
 	return append([]string{"resource", "update"}, rest...)

@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/admin/command/resourcecmd"
 	"gpcs/internal/admin/resource"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
@@ -64,7 +65,7 @@ func cibWithoutStickiness(ctx context.Context, c *console.Call, ids []string) (d
 // preferredNodes runs the scheduler without stickiness, and returns the nodes to which the given resources would
 // move. An empty list selects all resources.
 func preferredNodes(ctx context.Context, c *console.Call, ids []string) ([]resource.BestNode, error) {
-	if err := command.CheckKind(ctx, c, ids, false, ""); err != nil {
+	if err := resourcecmd.CheckKind(ctx, c, ids, false, ""); err != nil {
 		return nil, err
 	}
 	doc, touched, err := cibWithoutStickiness(ctx, c, ids)
@@ -124,14 +125,14 @@ func relocateDryRun(ctx context.Context, c *console.Call) error {
 	}
 	doc = doc.Copy()
 	c.Report(resource.Relocate(doc, targets)...)
-	c.Done(command.WaitingToMove)
+	c.Done(resourcecmd.WaitingToMove)
 	c.Report(resource.ClearRelocation(doc)...)
 	return nil
 }
 
 var _ = subcommand.FrontEnd(relocateRun)
 
-func relocateRun(ctx context.Context, c *console.Call, r command.Relocate) (err error) {
+func relocateRun(ctx context.Context, c *console.Call, r resourcecmd.Relocate) (err error) {
 	if r.Targets, err = preferredNodes(ctx, c, r.IDs); err != nil || len(r.Targets) == 0 {
 		return err
 	}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/switchovercmd"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
@@ -13,7 +13,7 @@ import (
 var _ = subcommand.FrontEnd(switchOver)
 
 // switchOver runs a switchover. With --output-format=json, it also prints the result to standard output.
-func switchOver(ctx context.Context, c *console.Call, r command.SwitchOver) error {
+func switchOver(ctx context.Context, c *console.Call, r switchovercmd.SwitchOver) error {
 	switch format, given := c.Value("--output-format"); {
 	case !given || format == "text":
 	case format != "json":
@@ -21,7 +21,7 @@ func switchOver(ctx context.Context, c *console.Call, r command.SwitchOver) erro
 	default:
 		c.OnReport = func(message report.Report) {
 			fmt.Fprintln(c.Stderr, message.String())
-			if message.Code == command.CodeSwitchoverResult {
+			if message.Code == switchovercmd.CodeSwitchoverResult {
 				c.Print(message.PayloadJSON)
 			}
 		}

@@ -3,7 +3,7 @@ package resource
 import (
 	"context"
 
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/resourcecmd"
 	"gpcs/internal/admin/listing"
 	"gpcs/internal/admin/node"
 	"gpcs/internal/cli/console"
@@ -12,7 +12,7 @@ import (
 
 var _ = subcommand.FrontEnd(showUtilization)
 
-func showUtilization(ctx context.Context, c *console.Call, r command.ShowResourceUtilization) error {
+func showUtilization(ctx context.Context, c *console.Call, r resourcecmd.ShowResourceUtilization) error {
 	doc, err := c.ReadCIB(ctx)
 	if err != nil {
 		return err

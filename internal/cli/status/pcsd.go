@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/statuscmd"
 	"gpcs/internal/cli/console"
 )
 
@@ -28,7 +28,7 @@ func PcsdStatus(ctx context.Context, c *console.Call) error {
 }
 
 // CheckDaemons returns the state of the daemon on each node.
-func CheckDaemons(ctx context.Context, c *console.Call, r command.CheckDaemons) map[string]string {
+func CheckDaemons(ctx context.Context, c *console.Call, r statuscmd.CheckDaemons) map[string]string {
 	states := map[string]string{}
 	for _, a := range queryDaemons(ctx, c, r.Nodes) {
 		states[a.Node] = a.State

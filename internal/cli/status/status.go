@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/admin/command/statuscmd"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/wrap"
 	"gpcs/internal/cib/option"
@@ -162,7 +163,7 @@ func newStatusQueryResource() *subcommand.Command {
 }
 
 // showOptions returns the display settings for r. They match the options that pcs passes to crm_mon.
-func showOptions(r command.ShowStatus) status.Show {
+func showOptions(r statuscmd.ShowStatus) status.Show {
 	show := status.Show{Sections: status.Default, Inactive: !r.HideInactive}
 	if r.Full {
 		show.Sections |= status.Attributes | status.Failcounts | status.Fencing
@@ -174,7 +175,7 @@ func showOptions(r command.ShowStatus) status.Show {
 var _ = subcommand.FrontEnd(Show)
 
 // Show prints the status of the cluster.
-func Show(ctx context.Context, c *console.Call, r command.ShowStatus) error {
+func Show(ctx context.Context, c *console.Call, r statuscmd.ShowStatus) error {
 	s, err := c.ReadStatus(ctx, console.ErrMonStopped)
 	if err == c.AdaptHint(console.ErrMonStopped) {
 		printDaemonWarnings(ctx, c)

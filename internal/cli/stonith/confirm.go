@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/stonithcmd"
 	"gpcs/internal/cli/cluster"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
@@ -12,7 +12,7 @@ import (
 
 var _ = subcommand.FrontEnd(confirm)
 
-func confirm(ctx context.Context, c *console.Call, r command.ConfirmFencing) error {
+func confirm(ctx context.Context, c *console.Call, r stonithcmd.ConfirmFencing) error {
 	confirmed, err := cluster.ConfirmAction(ctx, c, fmt.Sprintf("If node '%s' is not powered off or it does have "+
 		"access to shared resources, data corruption and/or cluster failure may occur", r.Node))
 	if err != nil || !confirmed {

@@ -5,10 +5,11 @@ import (
 	"fmt"
 
 	"gpcs/internal/admin/command"
+	_ "gpcs/internal/admin/command/all" // registers the commands
 	"gpcs/internal/cli/console"
 )
 
-// AddDeclared adds a subcommand for each descriptor in package command that has a name. It panics if root lacks the
+// AddDeclared adds a subcommand for each registered descriptor that has a name. It panics if root lacks the
 // group that a descriptor names.
 func AddDeclared(root *Command) {
 	byName := map[string]*Command{}
@@ -35,7 +36,7 @@ func AddDeclared(root *Command) {
 	}
 }
 
-// Declared creates a command that has subcommands, and whose descriptor is in package command. AddDeclared
+// Declared creates a command that has subcommands, and whose descriptor is in the registry. AddDeclared
 // completes it.
 func Declared(name string, subcommands ...*Command) *Command {
 	return New(command.Descriptor{Name: name}, nil, subcommands...)

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"gpcs/internal/admin/command"
+	_ "gpcs/internal/admin/command/all" // registers the commands
 )
 
 // Command is a named command of the APIs.

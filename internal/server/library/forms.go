@@ -9,7 +9,11 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/clustercmd"
+	"gpcs/internal/admin/command/constraintcmd"
+	"gpcs/internal/admin/command/nodecmd"
 	"gpcs/internal/admin/command/param"
+	"gpcs/internal/admin/command/resourcecmd"
 	"gpcs/internal/admin/constraint"
 	"gpcs/internal/admin/resource"
 	"gpcs/internal/cib/edit"
@@ -87,7 +91,7 @@ func (f *Form) UpdateFenceDevice() command.Request { return f.update(true) }
 // update decodes an update of a resource or fence device. It ignores masked values, because the web UI sends a secret
 // back as it was displayed.
 func (f *Form) update(stonith bool) command.Request {
-	r := command.UpdateResource{ID: f.required("resource_id"), Stonith: stonith}
+	r := resourcecmd.UpdateResource{ID: f.required("resource_id"), Stonith: stonith}
 	r.Attributes = slices.DeleteFunc(f.matching("_res_paramne_", ""), func(p edit.Pair) bool { return p.Value == redact.Mark })
 	for _, p := range r.Attributes {
 		if strings.Contains(p.Value, redact.Mark) { // storing the masked value would overwrite the embedded password
@@ -111,25 +115,27 @@ func (f *Form) RemoveResources(exists func(id string) bool) command.Request {
 	if len(ids) == 0 {
 		f.reject("resid-ID", "missing")
 	}
-	return command.DeleteResources{IDs: ids, Stonith: f.isStonith(), Force: f.Flag("force")}
+	return resourcecmd.DeleteResources{IDs: ids, Stonith: f.isStonith(), Force: f.Flag("force")}
 }
 
 // Cleanup decodes resource_cleanup.
 func (f *Form) Cleanup() command.Request {
-	return command.ForgetHistory{Resource: f.required("resource"), OnlyFailed: true, Strict: f.Flag("strict")}
+	return resourcecmd.ForgetHistory{Resource: f.required("resource"), OnlyFailed: true, Strict: f.Flag("strict")}
 }
 
 // Refresh decodes resource_refresh.
 func (f *Form) Refresh() command.Request {
-	return command.ForgetHistory{Resource: f.required("resource"), Strict: f.Flag("strict")}
+	return resourcecmd.ForgetHistory{Resource: f.required("resource"), Strict: f.Flag("strict")}
 }
 
 // Clone decodes resource_clone.
-func (f *Form) Clone() command.Request { return command.CloneResource{ID: f.required("resource_id")} }
+func (f *Form) Clone() command.Request {
+	return resourcecmd.CloneResource{ID: f.required("resource_id")}
+}
 
 // Unclone decodes resource_unclone.
 func (f *Form) Unclone() command.Request {
-	return command.UncloneResource{ID: f.required("resource_id")}
+	return resourcecmd.UncloneResource{ID: f.required("resource_id")}
 }
 
 // ChangeGroup decodes resource_change_group. Without a new group, the resource leaves its group.
@@ -137,30 +143,30 @@ func (f *Form) ChangeGroup() command.Request {
 	ids := []string{f.required("resource_id")}
 	position := resource.GroupPosition{Group: f.get("group_id"), Adjacent: f.get("in_group_reference_resource_id")}
 	if position.Group == "" {
-		return command.RemoveFromGroup{Group: f.required("old_group_id"), IDs: ids}
+		return resourcecmd.RemoveFromGroup{Group: f.required("old_group_id"), IDs: ids}
 	}
 	position.After = position.Adjacent != "" && f.get("in_group_position") != "before"
-	return command.AddToGroup{IDs: ids, Position: position}
+	return resourcecmd.AddToGroup{IDs: ids, Position: position}
 }
 
 // MetaAttribute decodes add_meta_attr_remote.
 func (f *Form) MetaAttribute() command.Request {
-	return command.SetMeta{ID: f.required("res_id"), Stonith: f.isStonith(), Meta: f.assignment("key")}
+	return resourcecmd.SetMeta{ID: f.required("res_id"), Stonith: f.isStonith(), Meta: f.assignment("key")}
 }
 
 // NodeAttribute decodes add_node_attr_remote.
 func (f *Form) NodeAttribute() command.Request {
-	return command.SetNodeAttributes{Node: f.required("node"), Values: f.assignment("key")}
+	return nodecmd.SetNodeAttributes{Node: f.required("node"), Values: f.assignment("key")}
 }
 
 // NodeUtilization decodes set_node_utilization.
 func (f *Form) NodeUtilization() command.Request {
-	return command.SetNodeUtilization{Node: f.required("node"), Values: f.assignment("name")}
+	return nodecmd.SetNodeUtilization{Node: f.required("node"), Values: f.assignment("name")}
 }
 
 // ResourceUtilization decodes set_resource_utilization.
 func (f *Form) ResourceUtilization() command.Request {
-	return command.SetResourceUtilization{ID: f.required("resource_id"), Values: f.assignment("name")}
+	return resourcecmd.SetResourceUtilization{ID: f.required("resource_id"), Values: f.assignment("name")}
 }
 
 // AddConstraint decodes add_constraint_remote.
@@ -169,13 +175,13 @@ func (f *Form) AddConstraint() command.Request {
 	switch f.get("c_type") {
 	case "loc":
 		node := constraint.NodeScore{Node: f.required("node_id"), Score: f.score(), Given: true}
-		return command.PreferNodes{Target: f.locationTarget(), Nodes: []constraint.NodeScore{node}, Force: force}
+		return constraintcmd.PreferNodes{Target: f.locationTarget(), Nodes: []constraint.NodeScore{node}, Force: force}
 	case "col":
-		return command.AddColocation{Force: force, Colocation: constraint.NewColocation{
+		return constraintcmd.AddColocation{Force: force, Colocation: constraint.NewColocation{
 			Resource: resource, With: f.required("target_res_id"), Score: "INFINITY",
 			Options: command.OptionalPair("score", f.score())}}
 	case "ord":
-		r := command.AddOrder{First: resource, FirstAction: f.get("res_action"), Then: f.required("target_res_id"),
+		r := constraintcmd.AddOrder{First: resource, FirstAction: f.get("res_action"), Then: f.required("target_res_id"),
 			ThenAction: f.get("target_action"), Options: command.OptionalPair("score", f.get("score")), Force: force}
 		if f.get("order") == "before" { // the target resource is ordered first
 			r.First, r.FirstAction, r.Then, r.ThenAction = r.Then, r.ThenAction, r.First, r.FirstAction
@@ -188,26 +194,26 @@ func (f *Form) AddConstraint() command.Request {
 
 // AddRuleConstraint decodes add_constraint_rule_remote.
 func (f *Form) AddRuleConstraint() command.Request {
-	return command.AddLocationRule{Target: f.locationTarget(), Options: command.OptionalPair("score", f.score()),
+	return constraintcmd.AddLocationRule{Target: f.locationTarget(), Options: command.OptionalPair("score", f.score()),
 		Expression: f.required("rule"), Force: f.Flag("force")}
 }
 
 func (f *Form) score() string { return cmp.Or(f.get("score"), "INFINITY") }
 
 func (f *Form) locationTarget() constraint.Target {
-	target, err := command.ParseLocationTarget(f.required("res_id"))
+	target, err := constraintcmd.ParseLocationTarget(f.required("res_id"))
 	f.err = cmp.Or(f.err, err)
 	return target
 }
 
 // RemoveConstraint decodes remove_constraint_remote.
 func (f *Form) RemoveConstraint() command.Request {
-	return command.DeleteConstraints{IDs: []string{f.required("constraint_id")}}
+	return constraintcmd.DeleteConstraints{IDs: []string{f.required("constraint_id")}}
 }
 
 // RemoveRule decodes remove_constraint_rule_remote.
 func (f *Form) RemoveRule() command.Request {
-	return command.DeleteConstraints{IDs: []string{f.required("rule_id")}}
+	return constraintcmd.DeleteConstraints{IDs: []string{f.required("rule_id")}}
 }
 
 // Properties returns the cluster properties of update_cluster_settings.
@@ -216,17 +222,17 @@ func (f *Form) Properties() edit.Pairs { return f.matching("config[", "]") }
 // ClusterService decodes cluster_start, cluster_stop and cluster_destroy, for all nodes or for a named node.
 // action is "start", "stop" or "destroy".
 func (f *Form) ClusterService(action string) command.Request {
-	nodes := command.NodeSelection{All: f.values.Has("all")}
+	nodes := clustercmd.NodeSelection{All: f.values.Has("all")}
 	if !nodes.All {
 		nodes.Nodes = []string{f.required("name")}
 	}
 	switch {
 	case action == "start":
-		return command.StartCluster{NodeSelection: nodes}
+		return clustercmd.StartCluster{NodeSelection: nodes}
 	case action == "stop":
-		return command.StopCluster{NodeSelection: nodes, AllowQuorumLoss: f.Flag("force")}
+		return clustercmd.StopCluster{NodeSelection: nodes, AllowQuorumLoss: f.Flag("force")}
 	case !nodes.All:
 		f.reject("name", "not supported: destroy the cluster on this node or on all nodes")
 	}
-	return command.DestroyCluster{}
+	return clustercmd.DestroyCluster{}
 }

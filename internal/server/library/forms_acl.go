@@ -5,19 +5,20 @@ import (
 
 	"gpcs/internal/admin/acl"
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/accesscmd"
 )
 
 var aclKinds = map[string]string{"user": acl.User, "group": acl.Group}
 
 // CreateRole decodes the form of add_acl_role.
 func (f *Form) CreateRole() command.Request {
-	return command.CreateRole{ID: f.required("name"), Description: f.get("description")}
+	return accesscmd.CreateRole{ID: f.required("name"), Description: f.get("description")}
 }
 
 // DeleteRoles decodes the form of remove_acl_roles, which has one parameter role-N per role.
-func (f *Form) DeleteRoles() (requests []command.DeleteRole) {
+func (f *Form) DeleteRoles() (requests []accesscmd.DeleteRole) {
 	for _, p := range f.matching("role-", "") {
-		requests = append(requests, command.DeleteRole{ID: f.required("role-" + p.Name), Autodelete: true})
+		requests = append(requests, accesscmd.DeleteRole{ID: f.required("role-" + p.Name), Autodelete: true})
 	}
 	return requests
 }
@@ -26,24 +27,24 @@ func (f *Form) DeleteRoles() (requests []command.DeleteRole) {
 func (f *Form) AddACL() command.Request {
 	item, role := f.required("item"), f.required("role_id")
 	if kind, ok := aclKinds[item]; ok {
-		return command.CreateACLTarget{Target: command.ACLTarget{Kind: kind, Name: f.required("usergroup")}, Roles: []string{role}}
+		return accesscmd.CreateACLTarget{Target: accesscmd.ACLTarget{Kind: kind, Name: f.required("usergroup")}, Roles: []string{role}}
 	}
 	if item != "permission" {
 		f.reject("item", "invalid")
 	}
 	permission := acl.Permission{Kind: strings.ToLower(f.required("type")), Scope: strings.ToLower(f.required("xpath_id")),
 		Value: f.required("query_id")}
-	return command.AddPermissions{Role: role, Permissions: []acl.Permission{permission}}
+	return accesscmd.AddPermissions{Role: role, Permissions: []acl.Permission{permission}}
 }
 
 // RemoveACL decodes the form of remove_acl.
 func (f *Form) RemoveACL() command.Request {
 	switch f.required("item") {
 	case "permission":
-		return command.DeletePermission{ID: f.required("acl_perm_id")}
+		return accesscmd.DeletePermission{ID: f.required("acl_perm_id")}
 	case "usergroup":
-		return command.UnassignRole{Role: f.required("role_id"), Autodelete: true,
-			Target: command.ACLTarget{Kind: aclKinds[f.get("item_type")], Name: f.required("usergroup_id")}}
+		return accesscmd.UnassignRole{Role: f.required("role_id"), Autodelete: true,
+			Target: accesscmd.ACLTarget{Kind: aclKinds[f.get("item_type")], Name: f.required("usergroup_id")}}
 	}
 	f.reject("item", "invalid")
 	return nil

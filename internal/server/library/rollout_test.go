@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/clustercmd"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/report"
@@ -28,7 +29,7 @@ func TestRunner_RemoveNodesChecksCIBFirst(t *testing.T) {
 		caller := Caller{User: auth.User{Name: auth.Superuser}, Allowed: func(auth.Level) bool { return true }}
 		outcome := NewRunner(paths.Root(t.TempDir()), slog.New(slog.DiscardHandler), worker).Run(t.Context(), caller, c,
 			Call{Params: map[string]json.RawMessage{"node_list": json.RawMessage(`["n2"]`), "force_flags": json.RawMessage(flags)}})
-		if want := (command.CheckNodeRemoval{Nodes: []string{"n2"}, Force: force}); !reflect.DeepEqual(got, want) {
+		if want := (clustercmd.CheckNodeRemoval{Nodes: []string{"n2"}, Force: force}); !reflect.DeepEqual(got, want) {
 			t.Errorf("force_flags %s: the worker received %+v, want %+v", flags, got, want)
 		}
 		if outcome.Finish != Fail || len(outcome.Reports) != 1 {

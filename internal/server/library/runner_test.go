@@ -14,6 +14,9 @@ import (
 	"testing/synctest"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/constraintcmd"
+	"gpcs/internal/admin/command/resourcecmd"
+	"gpcs/internal/admin/command/stonithcmd"
 	"gpcs/internal/admin/constraint"
 	"gpcs/internal/admin/resource"
 	"gpcs/internal/admin/stonith"
@@ -153,7 +156,7 @@ func TestRun_EachOverrideSetsOnlyItsField(t *testing.T) {
 	}{{
 		"resource.create_as_clone",
 		`{"resource_id":"r","resource_agent_name":"a","operation_list":[],"meta_attributes":{},"instance_attributes":{},"clone_meta_options":{}}`,
-		func(r command.Request) any { return r.(command.CreateResource).Resource.Allow },
+		func(r command.Request) any { return r.(resourcecmd.CreateResource).Resource.Allow },
 		map[string]any{
 			"allow_absent_agent":                       resource.CreateOverrides{AbsentAgent: true},
 			"allow_invalid_operation":                  resource.CreateOverrides{InvalidOperation: true},
@@ -164,18 +167,18 @@ func TestRun_EachOverrideSetsOnlyItsField(t *testing.T) {
 		resource.CreateOverrides{AbsentAgent: true, InvalidOperation: true, InvalidAttributes: true, UnsuitableCommand: true, IncompatibleCloneMeta: true},
 	}, {
 		"constraint.order.create_with_set", `{"resource_set_list":[{"ids":["a"]}],"constraint_options":{}}`,
-		func(r command.Request) any { return r.(command.AddSetConstraint).Allow },
+		func(r command.Request) any { return r.(constraintcmd.AddSetConstraint).Allow },
 		map[string]any{"resource_in_clone_alowed": constraint.Overrides{InClone: true}, "duplication_alowed": constraint.Overrides{Duplicate: true}},
 		constraint.Overrides{InClone: true, Duplicate: true},
 	}, {
 		"fencing_topology.add_level", `{"level":1,"target_type":"node","target_value":"n","devices":["d"]}`,
-		func(r command.Request) any { return r.(command.AddLevel).Allow },
+		func(r command.Request) any { return r.(stonithcmd.AddLevel).Allow },
 		map[string]any{"force_node": stonith.LevelOverrides{UnknownNode: true}, "force_device": stonith.LevelOverrides{UnknownDevice: true}},
 		stonith.LevelOverrides{UnknownNode: true, UnknownDevice: true},
 	}, {
 		"sbd.enable_sbd", `{"default_watchdog":null,"watchdog_dict":{},"sbd_options":{}}`,
 		func(r command.Request) any {
-			sbd := r.(command.EnableSBD)
+			sbd := r.(stonithcmd.EnableSBD)
 			return [4]bool{sbd.SBD.AllowUnknownOptions, sbd.SBD.AllowInvalidValues, sbd.SkipOffline, sbd.Force}
 		},
 		map[string]any{"allow_unknown_opts": [4]bool{0: true}, "allow_invalid_option_values": [4]bool{1: true}, "ignore_offline_nodes": [4]bool{2: true}},
@@ -218,11 +221,11 @@ func TestRunner_RunsAgentsOnlyForUnrestrictedWriters(t *testing.T) {
 		if _, err := recordingRunner(&previewed).Preview(t.Context(), test.caller, c, call); err != nil {
 			t.Fatal(err)
 		}
-		if got := previewed.Request.(command.CreateResource).Validation; got != test.want || !previewed.Preview {
+		if got := previewed.Request.(resourcecmd.CreateResource).Validation; got != test.want || !previewed.Preview {
 			t.Errorf("preview by %s, strict %s: Validation = %v, Preview = %v, want %v", test.name, test.strict, got, previewed.Preview, test.want)
 		}
 		recordingRunner(&ran).Run(t.Context(), test.caller, c, call)
-		if request, runs := ran.Request.(command.CreateResource); runs != test.runs || runs && request.Validation != test.want {
+		if request, runs := ran.Request.(resourcecmd.CreateResource); runs != test.runs || runs && request.Validation != test.want {
 			t.Errorf("run by %s, strict %s: ran = %v with Validation %v, want %v with %v", test.name, test.strict, runs, request.Validation, test.runs, test.want)
 		}
 	}

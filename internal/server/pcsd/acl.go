@@ -3,7 +3,7 @@ package pcsd
 import (
 	"slices"
 
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/accesscmd"
 	"gpcs/internal/base/report"
 	"gpcs/internal/server/library"
 )
@@ -49,9 +49,9 @@ func (s *Server) addACL(c Call) Response {
 	form := library.NewForm(c.Form)
 	request, respond := form.AddACL(), confirmWith("Successfully added permission to role")
 	return s.RunForm(c, form, request, func(reports report.List) Response {
-		create, isCreate := request.(command.CreateACLTarget)
+		create, isCreate := request.(accesscmd.CreateACLTarget)
 		if isCreate && slices.ContainsFunc(reports, func(r report.Report) bool { return r.Code == "ID_ALREADY_EXISTS" }) {
-			return s.RunForm(c, form, command.AssignRole{Role: create.Roles[0], Target: create.Target}, respond)
+			return s.RunForm(c, form, accesscmd.AssignRole{Role: create.Roles[0], Target: create.Target}, respond)
 		}
 		return respond(reports)
 	})

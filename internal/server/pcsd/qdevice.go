@@ -1,7 +1,7 @@
 package pcsd
 
 import (
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/clustercmd"
 	"gpcs/internal/api"
 	"gpcs/internal/cluster/qnetd/certs"
 	"gpcs/internal/server/core"
@@ -21,7 +21,7 @@ func (s *Server) qdeviceService(state api.State) api.Service {
 }
 
 func (s *Server) qdeviceInit(c Call) Response {
-	ca, err := command.DecodeBase64(c.Form.Get("ca_certificate"))
+	ca, err := clustercmd.DecodeBase64(c.Form.Get("ca_certificate"))
 	if err == nil {
 		err = certs.Node(s.Root.QdeviceStore()).Init(ca)
 	}
@@ -33,7 +33,7 @@ func (s *Server) qdeviceInit(c Call) Response {
 }
 
 func (s *Server) qdeviceImport(c Call) Response {
-	file, err := command.DecodeBase64(c.Form.Get("certificate"))
+	file, err := clustercmd.DecodeBase64(c.Form.Get("certificate"))
 	if err == nil {
 		err = certs.Node(s.Root.QdeviceStore()).Import(file)
 	}

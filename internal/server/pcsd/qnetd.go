@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/clustercmd"
 	"gpcs/internal/cluster/qnetd/certs"
 )
 
@@ -22,7 +22,7 @@ func (s *Server) qnetdCA(Call) Response {
 
 func (s *Server) qnetdSign(c Call) Response {
 	cluster := c.Form.Get("cluster_name")
-	request, err := command.DecodeBase64(c.Form.Get("certificate_request"))
+	request, err := clustercmd.DecodeBase64(c.Form.Get("certificate_request"))
 	switch {
 	case len(request) == 0 && err == nil:
 		return Failure("no certificate request")

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/configcmd"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
@@ -78,5 +79,5 @@ func (s *Server) updateSettings(c pcsd.Call) pcsd.Response {
 	if len(changed) == 0 {
 		return s.pcsd.RunForm(c, form, nil, pcsd.TextResponse)
 	}
-	return s.pcsd.RunForm(c, form, command.SetProperties{Values: changed, Force: form.Flag("force")}, pcsd.TextResponse)
+	return s.pcsd.RunForm(c, form, configcmd.SetProperties{Values: changed, Force: form.Flag("force")}, pcsd.TextResponse)
 }

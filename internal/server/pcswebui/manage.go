@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/clustercmd"
+	"gpcs/internal/admin/command/statuscmd"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
@@ -37,7 +39,7 @@ func (s *Server) checkNodes(c pcsd.Call) pcsd.Response {
 	for _, name := range nodes {
 		found[name] = "Offline"
 	}
-	result, err := s.Library.Execute(c.Context(), s.LibraryCaller(c.User), command.Job{Request: command.CheckDaemons{Nodes: nodes}})
+	result, err := s.Library.Execute(c.Context(), s.LibraryCaller(c.User), command.Job{Request: statuscmd.CheckDaemons{Nodes: nodes}})
 	if err != nil {
 		return pcsd.Failure("Error: " + err.Error())
 	}
@@ -73,9 +75,9 @@ func (s *Server) authNodes(c pcsd.Call, request struct {
 	refused, messages := map[string]int{}, []string{}
 	for _, name := range slices.Sorted(maps.Keys(request.Nodes)) {
 		login := request.Nodes[name]
-		hosts := []command.Host{command.NewHost(name, login.address(name))}
+		hosts := []clustercmd.Host{clustercmd.NewHost(name, login.address(name))}
 		job := command.Job{
-			Request: command.AuthenticateHosts{Hosts: hosts, User: auth.Superuser, Password: login.Password},
+			Request: clustercmd.AuthenticateHosts{Hosts: hosts, User: auth.Superuser, Password: login.Password},
 		}
 		result, err := s.Library.Execute(c.Context(), s.LibraryCaller(c.User), job)
 		if err != nil {

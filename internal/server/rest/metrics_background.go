@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"time"
 
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/statuscmd"
 	"gpcs/internal/auth"
 	"gpcs/internal/history"
 	"gpcs/internal/history/store"
@@ -49,7 +49,7 @@ func (s *Server) runDoctorChecks(ctx context.Context, _ *metrics.DoctorRun) *met
 	call := library.Call{Params: map[string]json.RawMessage{"skip_agents": json.RawMessage("true")}}
 	outcome := s.Library.Run(ctx, s.LibraryCaller(auth.User{Name: auth.Superuser}), check, call)
 	data, _ := outcome.Result.(json.RawMessage)
-	var result command.DoctorResult
+	var result statuscmd.DoctorResult
 	succeeded := outcome.Finish == library.Success && json.Unmarshal(data, &result) == nil
 	return &metrics.DoctorRun{Ended: s.Now(), Succeeded: succeeded, Findings: result.Findings}
 }

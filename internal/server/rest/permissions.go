@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"net/http"
 
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/accesscmd"
 	"gpcs/internal/admin/shell"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
@@ -27,7 +27,7 @@ func (s *Server) getPermissions(w http.ResponseWriter, _ *http.Request, user aut
 }
 
 func (s *Server) setPermission(r *http.Request, user auth.User, change api.PermissionChange) (any, error) {
-	request := command.SetPermission{Permission: change.Permission}
+	request := accesscmd.SetPermission{Permission: change.Permission}
 	if err := request.Validate(); err != nil {
 		return nil, &api.Error{Code: api.CodeInvalid, Message: err.Error()}
 	}

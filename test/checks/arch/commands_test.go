@@ -27,7 +27,7 @@ func TestCLI_EditsCIBOnlyThroughRequests(t *testing.T) {
 			// A txn.Request is what the API client needs to submit a change itself.
 			if name := selector.Sel.Name; slices.Contains(cibWriters, name) ||
 				owner != nil && owner.Name == "txn" && name == "Request" {
-				t.Errorf("%s uses %s. Add a request type to internal/admin/command, and run it with Call.Execute",
+				t.Errorf("%s uses %s. Add a request type to a package in internal/admin/command, and run it with Call.Execute",
 					file.name, name)
 			}
 			return true

@@ -39,11 +39,11 @@ func TestOptionNamesExist(t *testing.T) {
 	}
 }
 
-// readsCommandParameter reports whether a call that optionName accepted is a method of param.Values, which package
-// admin/command always names p.
+// readsCommandParameter reports whether a call that optionName accepted is a method of param.Values, which the packages
+// in admin/command always name p.
 func readsCommandParameter(file sourceFile, call ast.Node) bool {
 	receiver, _ := call.(*ast.CallExpr).Fun.(*ast.SelectorExpr).X.(*ast.Ident)
-	return file.pkg == "admin/command" && receiver != nil && receiver.Name == "p"
+	return strings.HasPrefix(file.pkg, "admin/command") && receiver != nil && receiver.Name == "p"
 }
 
 // optionName returns the argument of n if n calls an option getter with a string literal.

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/resourcecmd"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cli/console"
@@ -54,8 +54,8 @@ func restartResource(ctx context.Context, a *tool.Buffered) int {
 
 // restartRequest returns the restart of the selected resource. A bundled resource stands for its bundle. With --node,
 // a cloned resource stands for the whole clone instance on that node.
-func (r *resourceTool) restartRequest() command.RestartResource {
-	request := command.RestartResource{ID: r.id, Exact: true}
+func (r *resourceTool) restartRequest() resourcecmd.RestartResource {
+	request := resourcecmd.RestartResource{ID: r.id, Exact: true}
 	request.Timeout, _ = r.TimeoutOption()
 	outer := r.rsc.Top()
 	if outer.Parent != nil { // only a bundle is above the top

@@ -1,0 +1,2 @@
+// Package commandtest provides a simulated cluster for the tests of commands.
+package commandtest

@@ -1,0 +1,2 @@
+// Package filescmd declares the commands that list, compare and copy the files of resources.
+package filescmd

@@ -1,0 +1,210 @@
+package postgresqlcmd
+
+import (
+	"context"
+	"crypto/rand"
+	"strings"
+
+	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/admin/command/param"
+	"gpcs/internal/admin/database"
+	"gpcs/internal/auth"
+	"gpcs/internal/base/report"
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/option"
+)
+
+// CreateDatabase creates a replicated PostgreSQL database.
+type CreateDatabase struct {
+	Database database.New
+	// Confirmed is the consent to database.Plan.Losses.
+	Confirmed bool
+	Wait      command.Wait
+	// WaitsIfPossible enables Wait, unless the database cannot start now.
+	WaitsIfPossible bool `json:"-"`
+	// ChooseMode, if set, returns the value of synchronous for two instances that have none.
+	ChooseMode func() (string, error) `json:"-"`
+	// Review, if set, is called with the plan, and replaces Confirmed. If it returns an error, nothing is changed.
+	Review func(database.Plan) error `json:"-"`
+}
+
+// Run implements Change.
+func (r CreateDatabase) Run(ctx context.Context, env command.Env) error {
+	agent, reports := command.LoadAgent(ctx, env, database.AgentName, report.Never, false)
+	address, more := command.LoadAgent(ctx, env, database.AddressName, report.Never, false)
+	if err := env.Conclude(append(reports, more...)); err != nil {
+		return err
+	}
+	n, now := &r.Database, env.Clock()
+	if !n.Params.Has(database.PasswordParameter) {
+		n.Params = n.Params.With(database.PasswordParameter, rand.Text())
+	}
+	if from, ok := n.Params.Get("from"); ok && n.From == "" { // the API also accepts it as a parameter of the agent
+		n.From = from
+	}
+	create := func(doc *cib.Document) report.List { return database.Create(doc, *n, agent, address, now) }
+	if env.Offline() || env.DryRunOnFile() {
+		return env.EditCIB(ctx, create)
+	}
+	return r.runLive(ctx, env, create)
+}
+
+// runLive inspects and prepares the nodes, applies create, and waits for the result.
+func (r *CreateDatabase) runLive(ctx context.Context, env command.Env, create command.Edit) error {
+	if _, isBatch := command.OutsideBatch(env); isBatch && r.Wait.Enabled {
+		return command.ErrMustWait
+	}
+	before, err := command.Observe(ctx, env)
+	if err == nil {
+		err = env.Conclude(command.Quietly(create)(before.Doc.Copy()))
+	}
+	if err != nil {
+		return err
+	}
+	plan, err := r.plan(ctx, env, before.Cluster)
+	if err == nil {
+		err = r.confirm(before.Cluster, plan)
+	}
+	if err == nil && len(plan.Steps) > 0 {
+		err = env.CheckEdit(ctx, create)
+	}
+	if err == nil {
+		err = r.apply(ctx, env, plan, create)
+	}
+	waits := r.Wait.Enabled || r.WaitsIfPossible && !plan.IsDelayed && !mustOnlyEditCIB(env)
+	if err != nil || !waits || env.DryRun() {
+		return err
+	}
+	return awaitStartup(ctx, env, r.Database, before, r.Wait.Timeout, "was created")
+}
+
+// mustOnlyEditCIB reports whether the request is a step of a batch, or a change that the cluster may roll back.
+func mustOnlyEditCIB(env command.Env) bool {
+	_, isBatch := command.OutsideBatch(env)
+	call, isCall := env.(command.Invocation)
+	return isBatch || isCall && call.RollsBack()
+}
+
+func (r *CreateDatabase) refusal(reason string) error {
+	return command.Errorf(database.CodeRefused, report.Payload{"resource_id": r.Database.ID},
+		"cannot create '%s': %s. Nothing was changed", r.Database.ID, reason)
+}
+
+// plan inspects the nodes, and reports what it has found and what would happen to it.
+func (r *CreateDatabase) plan(ctx context.Context, env command.Env, c *model.Cluster) (database.Plan, error) {
+	findings := serversOf(env, r.Database).inspect(ctx, c, r.Database.NodesIn(c))
+	if ctx.Err() != nil {
+		return database.Plan{}, r.refusal("interrupted")
+	}
+	reportFindings(env, findings)
+	plan, err := r.Database.Plan(c, findings, mustOnlyEditCIB(env))
+	if err != nil {
+		return plan, r.refusal(err.Error())
+	}
+	reportPlan(env, plan)
+	return plan, nil
+}
+
+// confirm obtains the administrator's decisions.
+func (r *CreateDatabase) confirm(c *model.Cluster, plan database.Plan) error {
+	if n := &r.Database; r.ChooseMode != nil && len(n.NodesIn(c)) == 2 && !n.Params.Has("synchronous") {
+		mode, err := r.ChooseMode()
+		if err != nil {
+			return err
+		}
+		n.Params = n.Params.With("synchronous", mode)
+	}
+	switch {
+	case r.Review != nil:
+		return r.Review(plan)
+	case len(plan.Losses) > 0 && !r.Confirmed:
+		return r.refusal("it would replace or empty used data. To allow that, add --yes, or select 'Replace data' in the web UI")
+	}
+	return nil
+}
+
+// apply runs the steps on the nodes, and then changes the CIB.
+func (r *CreateDatabase) apply(ctx context.Context, env command.Env, plan database.Plan, create command.Edit) (err error) {
+	for _, step := range plan.Steps {
+		if err = serversOf(env, r.Database).prepare(ctx, step); err != nil {
+			break
+		}
+	}
+	if err == nil {
+		err = env.EditCIB(ctx, create)
+	}
+	if err != nil && len(plan.Steps) > 0 && !env.DryRun() {
+		env.Report(report.NewWarning("NOT_FINISHED", "PostgreSQL stays stopped and disabled on the nodes that have been "+
+			"prepared. Once the problem is solved, run the command again"))
+	}
+	return err
+}
+
+var _ = command.Declare(command.ConfigEdit, func(r *CreateDatabase) command.Descriptor {
+	const consentHelp = "Allow moving the used data of other nodes aside, and emptying unlogged tables."
+	n := &r.Database
+	return command.Descriptor{
+		Name: "postgresql create",
+		Usage: "<resource id> [ip=<address>[/<prefix length>]] [health-port=<port>] [nodes=<node>,...] " +
+			"[from=<node>] [<agent options>] [--yes] [--wait[=n]]",
+		Summary: "Run an existing PostgreSQL database with standbys and automatic failover.",
+		Details: "The cluster needs fencing. The command shows the databases on the nodes, stops their servers and " +
+			"disables their services. The node with the used database becomes the primary, and the others copy it. If " +
+			"several nodes have one, from selects it. On a terminal, the command asks for confirmation and waits for the " +
+			"result. With -f, it inspects nothing. " +
+			"ip adds a virtual IP that follows the primary, health-port opens an endpoint " +
+			"for load balancers, and nodes limits the database to some nodes. 'pcs resource describe ocf:gpcs:postgresql' " +
+			"lists the agent's options. The default replication_password is random.",
+		Examples: []string{"db ip=192.0.2.100", "db ip=192.0.2.100 from=node1 --yes --wait",
+			"db health-port=8008 nodes=node1,node2 synchronous=if-possible"},
+		Permission: auth.Write, Plan: command.PlanCIB,
+		Syntax: command.Syntax{command.Arg(&n.ID), command.Irregular(0, r.parse, r.print), command.Accepts(opt.File,
+			opt.Wait.WithHelp("Wait until there is a primary and all standbys can take over, for at most n seconds.")),
+			command.Flag(opt.Yes.WithHelp("Do not prompt. "+consentHelp), &r.Confirmed)},
+		API: []command.API{command.NewAPI("postgresql.create", auth.Write, param.ID("resource_id", &n.ID).Label("Name"),
+			param.Text("ip", &n.IP).Optional().Label("Virtual IP").Help("It follows the primary. A prefix length is optional."),
+			param.Text("health_port", &n.HealthPort).Optional().Label("Health port").Help("A load balancer finds the primary on this port."),
+			param.List("nodes", &n.Nodes).Optional().Label("Nodes").Refers("node").Help("The default is all cluster nodes."),
+			param.Text("from", &n.From).Optional().Label("Data from").Refers("node").
+				Help("The node whose data becomes the database. It is needed if several nodes have used data."),
+			param.Bool("replace_data", &r.Confirmed).Optional().Label("Replace data").Help(consentHelp),
+			command.WaitParam(&r.Wait),
+			command.AttributesParam(&n.Params).Optional().Help("The default replication_password is random."))},
+	}
+})
+
+func (r *CreateDatabase) parse(_ context.Context, in *command.Input) error {
+	timeout, err := in.WaitSeconds()
+	if err != nil {
+		return err
+	}
+	r.Wait = command.WaitFor(timeout)
+	pairs, err := grammar.ParsePairs(in.Args)
+	n := &r.Database
+	for _, p := range pairs {
+		switch {
+		case p.Value == "":
+			return grammar.Fail("the option '%s' has no value", p.Name)
+		case p.Name == "ip":
+			n.IP = p.Value
+		case p.Name == option.HealthPort:
+			n.HealthPort = p.Value
+		case p.Name == "from":
+			n.From = p.Value
+		case p.Name == "nodes":
+			n.Nodes = strings.Split(p.Value, ",")
+		default:
+			n.Params = append(n.Params, p)
+		}
+	}
+	return err
+}
+
+func (r *CreateDatabase) print(l command.Line) command.Line {
+	n := r.Database
+	return l.Pair("ip", n.IP).Pair(option.HealthPort, n.HealthPort).Pair("nodes", strings.Join(n.Nodes, ",")).
+		Pair("from", n.From).Pairs("", n.Params).Wait(r.Wait)
+}

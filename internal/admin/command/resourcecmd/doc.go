@@ -1,0 +1,3 @@
+// Package resourcecmd declares the commands for resources, including fence devices, and for their agents, defaults
+// and tags.
+package resourcecmd

@@ -1,0 +1,3 @@
+// Package stonithcmd declares the commands that fence nodes, and those for fencing levels, SBD and SCSI fencing.
+// Package resourcecmd creates and changes fence devices.
+package stonithcmd
