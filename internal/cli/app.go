@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"sync"
 
 	"gpcs/internal/admin/command"
@@ -74,21 +76,23 @@ func runCommandLine(ctx context.Context, env console.Env, argv []string) int {
 	if cmdline.Has("-h") {
 		return finish(c, subcommand.Help(c, cmdline.Args))
 	}
-	if cmd, _ := subcommand.Resolve(root, c.Args); subcommand.DescriptorOf(cmd).Prose && !requestsJSON(c) {
+	cmd, args := subcommand.Resolve(root, c.Args)
+	isProse := subcommand.DescriptorOf(cmd).Prose
+	if isProse && !requestsJSON(c) {
 		c.Stdout, c.Stderr = console.FitTerminal(c.Stdout), console.FitTerminal(c.Stderr)
 	}
 	if c.BesidePacemaker() {
-		if err := checkPacemakerHost(c); err != nil {
+		if err := checkPacemakerHost(c, cmd, args); err != nil {
 			return finish(c, err)
 		}
-		if cmd, _ := subcommand.Resolve(root, c.Args); subcommand.DescriptorOf(cmd).Prose {
+		if isProse {
 			c.Stdout = ownName{c.Stdout}
 		}
 	}
-	if status, done := delegate(ctx, c); done {
+	if status, done := delegate(ctx, c, cmd, args); done {
 		return status
 	}
-	status := execute(context.WithValue(ctx, history.MainKey{}, history.Main(Main)), root, c)
+	status := executeResolved(context.WithValue(ctx, history.MainKey{}, history.Main(Main)), c, cmd, args)
 	if status == 0 {
 		c.WarnUnusedReason()
 	}
@@ -98,8 +102,11 @@ func runCommandLine(ctx context.Context, env console.Env, argv []string) int {
 // requestsJSON reports whether the call, or the command that it wraps, has the option --output-format=json.
 func requestsJSON(c *console.Call) bool {
 	format, _ := c.Value("--output-format")
-	if inner, err := innerCommand(c); format == "" && err == nil {
-		format, _ = inner.Value("--output-format")
+	// Only an argument that followed "--" can still be an option.
+	if format == "" && slices.ContainsFunc(c.Args, func(arg string) bool { return strings.HasPrefix(arg, "--") }) {
+		if inner, err := innerCommand(c); err == nil {
+			format, _ = inner.Value("--output-format")
+		}
 	}
 	return format == "json"
 }
@@ -125,6 +132,11 @@ func printNotes(c *console.Call) {
 // execute runs the command that c.Args name and returns its exit status.
 func execute(ctx context.Context, root *subcommand.Command, c *console.Call) int {
 	cmd, args := subcommand.Resolve(root, c.Args)
+	return executeResolved(ctx, c, cmd, args)
+}
+
+// executeResolved is like execute, for a caller that has already found the command and its arguments.
+func executeResolved(ctx context.Context, c *console.Call, cmd *subcommand.Command, args []string) int {
 	err := subcommand.Run(ctx, c, cmd, args)
 	c.WarnAboutFaults(ctx, err)
 	return finish(c, err)

@@ -26,25 +26,25 @@ import (
 // delegate sends the command line to this node's daemon if the user cannot read
 // the tokens for other nodes, as pcs does. If done is false, the command must run
 // in this process.
-func delegate(ctx context.Context, c *console.Call) (status int, done bool) {
-	return delegateWithPrefix(ctx, c, nil)
+func delegate(ctx context.Context, c *console.Call, cmd *subcommand.Command, args []string) (status int, done bool) {
+	return delegateWithPrefix(ctx, c, cmd, args, nil)
 }
 
 // delegatePlan is like delegate, for the plan of the command in cmdline. c is the call of "pcs plan".
 func delegatePlan(ctx context.Context, c *console.Call, cmdline *console.CommandLine) (status int, done bool) {
 	root := c.Cmd.Root()
-	if cmd, _ := subcommand.Resolve(root, cmdline.Args); !hasDelegablePlan(subcommand.DescriptorOf(cmd)) {
+	cmd, args := subcommand.Resolve(root, cmdline.Args)
+	if !hasDelegablePlan(subcommand.DescriptorOf(cmd)) {
 		return 0, false
 	}
 	values := maps.Clone(cmdline.Values)
 	maps.Copy(values, c.Values) // options may be on either side of "--"
 	inner := &console.Call{Env: c.Env, Cmd: root, CommandLine: &console.CommandLine{Args: cmdline.Args, Values: values}}
 	defer inner.CloseConnections()
-	return delegateWithPrefix(ctx, inner, []string{planPrefix})
+	return delegateWithPrefix(ctx, inner, cmd, args, []string{planPrefix})
 }
 
-func delegateWithPrefix(ctx context.Context, c *console.Call, prefix []string) (status int, done bool) {
-	cmd, args := subcommand.Resolve(c.Cmd, c.Args)
+func delegateWithPrefix(ctx context.Context, c *console.Call, cmd *subcommand.Command, args, prefix []string) (status int, done bool) {
 	if subcommand.DescriptorOf(cmd).Delegate == 0 {
 		return 0, false
 	}

@@ -19,8 +19,7 @@ var readOnlyCommands = []string{"config diff", "doctor", "migrate", "plan", "res
 
 // checkPacemakerHost refuses a command that could change a Pacemaker host or its cluster. Such a host has a second guard:
 // Call.Daemons fails.
-func checkPacemakerHost(c *console.Call) error {
-	cmd, args := subcommand.Resolve(c.Cmd, c.Args)
+func checkPacemakerHost(c *console.Call, cmd *subcommand.Command, args []string) error {
 	d := subcommand.DescriptorOf(cmd)
 	name := strings.TrimPrefix(cmd.CommandPath(), "pcs ")
 	isListed := slices.ContainsFunc(readOnlyCommands, func(entry string) bool { return strings.HasPrefix(name+" ", entry+" ") })
