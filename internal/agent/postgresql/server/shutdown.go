@@ -19,6 +19,8 @@ import (
 const (
 	// consumerTime is how long a shutdown waits for consumers after LeaveConsumers.
 	consumerTime = 200 * time.Millisecond
+	// consumerStallTime is how long any other shutdown waits for consumers that make no progress. Their virtual IP is usually gone.
+	consumerStallTime = 5 * time.Second
 	// archiverTime is how long it waits for the archiver after LeaveBacklog, once nothing else is left to do.
 	archiverTime = 300 * time.Millisecond
 	// archiveCommandTime is how long an archive command may run on without its server.
@@ -33,12 +35,16 @@ func (s *Server) LeaveConsumers() { s.leavesConsumers = true }
 
 // awaitShutdown waits for a clean shutdown until limit has passed, and reports whether the server has exited.
 func (s *Server) awaitShutdown(ctx context.Context, limit time.Duration) bool {
-	began := time.Now()
+	began, advanced := time.Now(), time.Now()
 	var idleSince time.Time
+	var consumers []process                           // the title of a physical sender has its position
 	_, _ = PollFor(ctx, limit, func() (bool, error) { // the result is read again below
-		if s.leavesConsumers && time.Since(began) > consumerTime {
+		if now := slices.DeleteFunc(s.processes(), func(p process) bool { return !p.servesConsumer() }); !slices.Equal(now, consumers) {
+			consumers, advanced = now, time.Now()
+		}
+		if len(consumers) > 0 && (s.leavesConsumers && time.Since(began) > consumerTime || time.Since(advanced) > consumerStallTime) {
 			// A sender that is blocked on a full connection needs a second signal, because it tries to report the first.
-			s.signal(syscall.SIGTERM, func(p process) bool { return p.isSender() && !strings.Contains(p.title, " walsender "+Role+" ") })
+			s.signal(syscall.SIGTERM, process.servesConsumer)
 		}
 		switch {
 		case !s.IsRunning():
@@ -56,6 +62,10 @@ func (s *Server) awaitShutdown(ctx context.Context, limit time.Duration) bool {
 }
 
 func (p process) isSender() bool { return strings.Contains(p.title, ": walsender ") }
+
+func (p process) servesConsumer() bool {
+	return p.isSender() && !strings.Contains(p.title, " walsender "+Role+" ")
+}
 
 // signal sends a signal to the processes of the server that match.
 func (s *Server) signal(sig syscall.Signal, matches func(process) bool) {

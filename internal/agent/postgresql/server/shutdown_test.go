@@ -13,7 +13,11 @@ import (
 )
 
 // The consumer is frozen, and its connection is full. The shutdown would wait for it forever.
-func TestStop_LeavesConsumers(t *testing.T) {
+func TestStop_LeavesConsumers(t *testing.T) { checkFrozenConsumers(t, (*Server).LeaveConsumers) }
+
+func TestStop_EndsStalledConsumers(t *testing.T) { checkFrozenConsumers(t, func(*Server) {}) }
+
+func checkFrozenConsumers(t *testing.T, prepare func(*Server)) {
 	forEachVersion(t, func(t *testing.T, a *Server) {
 		p := newServerPair(t, a, "wal_sender_timeout = 0\nwal_level = logical\n")
 		check(t, os.Mkdir(a.Owner.Home+"/wal", 0o700))
@@ -28,7 +32,7 @@ func TestStop_LeavesConsumers(t *testing.T) {
 			check(t, consumer.Process.Signal(syscall.SIGSTOP))
 		}
 		p.sql(a, "create table public.t as select repeat('x', 500) from generate_series(1, 20000)")
-		a.LeaveConsumers()
+		prepare(a)
 		check(t, a.Stop(p.ctx, time.Hour))
 		control, err := a.ReadControl(p.ctx)
 		if check(t, err); !control.IsShutDown() {
