@@ -87,3 +87,26 @@ func TestRecipe_PostgreSQLStandbys(t *testing.T) {
 	r.awaitStatus("node1", "the primary is on node1", "node2 could take over", "connecting, reporting, delayed", "Started node2", "!Next step")
 	r.awaitWrites(r.writer, 2)
 }
+
+// A delayed standby is adopted at a time before a mistake.
+func TestPostgreSQLAdopt_StopsDelayedStandbyAtTarget(t *testing.T) {
+	tier.Full(t) // runs alone, because three database servers need all the CPU time
+	r, _ := setUpRecipe(t, databasePage(t, postgresqlPage))
+	sh(t, r.Cluster, "node1", "pcs resource update db reporting_nodes=node3 --wait")
+	r.query("node3", "alter system set recovery_min_apply_delay = '1h'")
+	r.query("node3", "select pg_reload_conf()")
+	r.awaitStatus("node1", "delayed")
+	r.writer.Stop()
+	r.query("node1", "insert into numbers values (-1)")
+	target := r.query("node1", "select clock_timestamp()")
+	r.query("node1", "delete from numbers")
+	sh(t, r.Cluster, "node1", "pcs resource disable db-clone --wait")
+	r.expect("node1", "pcs postgresql adopt db node3", 1, "including any that it has delayed")
+	sh(t, r.Cluster, "node3", `echo "recovery_target_time = '`+target+`'" >>/var/lib/postgresql/15/main/postgresql.auto.conf`)
+	r.expect("node1", "pcs resource update db reporting_nodes= && pcs postgresql adopt db node3 --yes --wait", 0, "after the recovery target")
+	for _, node := range r.Nodes() {
+		if got := r.query(node, "select count(*) from numbers where n = -1"); got != "1" {
+			t.Errorf("%s has %s of the last row before the mistake, want 1", node, got)
+		}
+	}
+}

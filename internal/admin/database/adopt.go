@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/cib/edit"
@@ -72,6 +73,16 @@ func (d *Database) PlanAdoption(node string, findings []Finding) (a Adoption, er
 		return a, err
 	}
 	a.Losses = []string{d.describeLoss(a.Chosen)}
+	if a.Chosen.Kind == postgresql.OfStandby && a.Chosen.RecoveryTarget == "" && d.Node(node).IsReporting {
+		a.Losses = append(a.Losses, node+" has no recovery target, so it replays all of its WAL, including any that it has delayed")
+	}
+	var slots postgresql.Names
+	for _, f := range findings {
+		slots = slots.With(postgresql.NamesOf(f.Slots))
+	}
+	if lost := slots.Without(postgresql.NamesOf(a.Chosen.Slots)); lost != "" {
+		a.warn("%s lacks these replication slots, which you must create again for their consumers: %s", node, strings.Join(lost.List(), ", "))
+	}
 	for _, f := range findings {
 		a.UsedTimeline = max(a.UsedTimeline, f.HighestTimeline)
 		step := Step{f, f.Node != node && f.Kind != postgresql.Empty}
@@ -118,13 +129,16 @@ func checkAdoptable(f Finding) error {
 // describeLoss says which commits are given up.
 func (d *Database) describeLoss(f Finding) string {
 	switch r := d.Record; {
-	case f.IsRestored && f.RecoveryTarget != "":
+	case f.RecoveryTarget != "":
 		return fmt.Sprintf("All commits after the recovery target (%s) are given up", f.RecoveryTarget)
 	case f.IsRestored:
 		return "The backup has no recovery target. It is recovered to the end of the archive, and all commits that the archive lacks are given up"
 	case r.HasPrimary() && f.System != r.System:
 		return fmt.Sprintf("The data on %s has another system identifier, as after pg_upgrade. All commits that it lacks are given up. "+
 			"The last primary was %s", f.Node, r.Primary)
+	case r.HasPrimary() && f.Timeline > r.Timeline.ID:
+		return fmt.Sprintf("%s has begun timeline %d at %s. All commits of the last primary %s after that position are given up",
+			f.Node, f.Timeline, f.Data().Timeline.Begin, r.Primary)
 	case r.HasPrimary():
 		return fmt.Sprintf("All commits that %s lacks are given up. Its WAL ends at %s on timeline %d. The last primary %s had reached "+
 			"at least %s on timeline %d", f.Node, f.Data().End, f.Timeline, r.Primary, max(r.Final, r.Confirmed, r.Timeline.Begin), r.Timeline.ID)

@@ -48,7 +48,10 @@ type Installation struct {
 	UnloggedBytes int64 `json:"unlogged_bytes,omitempty"`
 	// HighestTimeline is the highest timeline ID in the data directory, or in the node's copy of the record.
 	HighestTimeline uint32 `json:"highest_timeline,omitempty"`
-	// IsRestored is true for a backup whose recovery has not ended. RecoveryTarget is its target as NAME=VALUE, if it has one.
+	// Slots has the names of the consumers' replication slots.
+	Slots []string `json:"slots,omitempty"`
+	// IsRestored is true for a backup whose recovery has not ended. RecoveryTarget is the target of such a backup or of a standby, as
+	// NAME=VALUE, if it has one.
 	IsRestored     bool   `json:"restored,omitempty"`
 	RecoveryTarget string `json:"recovery_target,omitempty"`
 	// IsRecovering is true while the recovery of ActionRecover runs, and Progress then says what it is doing. LastCommit is the time

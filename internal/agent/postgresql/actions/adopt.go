@@ -36,7 +36,7 @@ func (i *instance) inspectForAdoption(ctx context.Context, found *postgresql.Ins
 	if version := s.DataVersion(); version != "" && version != found.Version { // pg_controldata does not always notice that
 		found.Kind, found.IsRestored = postgresql.Incomplete, false
 	}
-	if found.IsRestored {
+	if found.IsRestored || found.Kind == postgresql.OfStandby {
 		found.RecoveryTarget, err = s.RecoveryTarget(ctx)
 	}
 	return err

@@ -72,6 +72,7 @@ func (i *instance) inspect(ctx context.Context) (found postgresql.Installation, 
 		End: uint64(data.End), IsRunning: s.IsRunning(), Upstream: s.DescribeUpstream(ctx),
 		Unit: s.ActiveUnit(), StartedBy: s.StartedBy(ctx)}
 	found.SizeBytes, found.UnloggedBytes = s.Sizes()
+	found.Slots = s.ConsumerSlots()
 	if control, err := s.ReadControl(ctx); err == nil {
 		found.Checkpoint, found.HasMinimalWAL = control["Time of latest checkpoint"], control.HasMinimalWAL()
 		found.HighestTimeline, found.IsRecovering = s.HighestTimeline(control), s.IsInPrivateRecovery()

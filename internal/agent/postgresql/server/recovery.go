@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/agent/postgresql/wal"
 	"gpcs/internal/base/atomicfile"
 )
@@ -84,7 +85,8 @@ func (s *Server) IsInPrivateRecovery() bool {
 func (s *Server) privateSocket() string { return "unix_socket_directories=" + s.Dir }
 
 // BeginRecovery starts the stopped server without clients. A restored backup is recovered with its own restore_command and
-// target. Any other data replays the WAL that it has. The new timeline gets an ID that is above usedTimeline, and that
+// target. Any other data replays the WAL that it has, and a standby stops at its target.
+// The new timeline gets an ID that is above usedTimeline, and that
 // the archive lacks. FinishRecovery must follow.
 func (s *Server) BeginRecovery(ctx context.Context, usedTimeline uint32) error {
 	if err := errors.Join(s.Stop(ctx, 0), s.releaseTimelines(), s.DropSlots()); err != nil {
@@ -117,12 +119,16 @@ func (s *Server) BeginRecovery(ctx context.Context, usedTimeline uint32) error {
 
 // prepareRecovery writes the signal file. It returns the timeline to follow, and the settings that suit the kind of data.
 func (s *Server) prepareRecovery(ctx context.Context, control Control, restoreCommand string) (target uint32, settings []string, err error) {
-	if !s.IsRestored() { // its configuration can have the target of an earlier restore
+	if !s.IsRestored() {
 		history, _, err := s.Log(control).End(0)
 		if err != nil {
 			return 0, nil, err
 		}
-		return history.Last().ID, slices.Clone(recoverySettings), s.MarkStandby()
+		// A delayed standby must stop at its target. The data of a primary is past any target, which is left from an earlier restore.
+		if settings = slices.Clone(recoverySettings); s.kind(control) == postgresql.OfStandby {
+			settings = []string{"restore_command="}
+		}
+		return history.Last().ID, settings, s.MarkStandby()
 	}
 	wanted, err := s.ownSetting(ctx, settingTargetTimeline)
 	if err != nil {
