@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -163,7 +164,7 @@ func (p *pageRun) command(t *testing.T, b *docs.Block) (*exec.Cmd, error) {
 	switch b.Place {
 	case "make":
 		// Strip sudo only from "sudo make". The check below rejects every line that does not run make.
-		dry := strings.ReplaceAll("\n"+strings.ReplaceAll(b.Text, "sudo make", "make"), "\nmake ", "\nmake -n -C "+p.root+" ")
+		dry := regexp.MustCompile(`(?m)^ *(sudo )?make `).ReplaceAllLiteralString(b.Text, "make -n -C "+p.root+" ")
 		if strings.Count(dry, "make -n") != strings.Count(strings.TrimSpace(b.Text), "\n")+1 {
 			return nil, fmt.Errorf("not every line is 'make TARGET':\n%s", b.Text)
 		}
