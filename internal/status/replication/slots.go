@@ -16,7 +16,7 @@ func SlotText(names postgresql.Names) string {
 	return "the replication slot " + string(names)
 }
 
-// checkSlots reports the slots of consumers that a failover would lose, and those that nobody uses.
+// checkSlots reports the slots of consumers that a failover would lose, and the unused ones.
 func (r *reader) checkSlots() {
 	id, primary := r.db.ID, r.db.Primary
 	if primary == "" {
