@@ -52,6 +52,8 @@ type slotRound struct {
 	IsFull bool
 	// Frozen measures for how long PostgreSQL has not advanced the first copy that is behind.
 	Frozen observation
+	// Failing measures for how long no round has been able to compare the slots.
+	Failing observation
 }
 
 // lastSlotRound returns the zero round unless the last one concerned the current primary.
@@ -69,6 +71,15 @@ func (r slotRound) next(v *view) slotRound {
 		if n.Name != v.me.Name && !r.IsReporting && (n.Started || v.Record.Names(n.Name)) {
 			r.Followers = append(r.Followers, n.Name)
 		}
+	}
+	return r
+}
+
+// afterFailedComparison returns the result of a round that could not read the slots. The copies then do not advance, so a lasting
+// failure is reported.
+func (r slotRound) afterFailedComparison(err error) slotRound {
+	if r.Failing.observe("failing") > frozenTime {
+		r.Status.Error = fmt.Sprintf("the standby cannot compare its slots with the primary's: %.300s", err)
 	}
 	return r
 }
@@ -159,14 +170,15 @@ func (i *instance) runSlotRound(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, roundTimeout)
 	defer cancel()
 	c, err := i.compareSlots(ctx, r.Record)
-	if err != nil { // the status reports a server that does not respond
-		return nil
+	if err != nil {
+		return i.runDir.store(slotProcess.file, r.afterFailedComparison(err))
 	}
 	return i.updateSlots(ctx, r, c)
 }
 
 // updateSlots changes the standby's slots, and stores the result of the round.
 func (i *instance) updateSlots(ctx context.Context, r slotRound, c postgresql.SlotComparison) (err error) {
+	r.Failing = observation{}
 	reserveErr := i.server.ReserveSlots(ctx, r.Followers)
 	r.IsFull = reserveErr != nil && len(c.Local)+len(r.Followers) > c.Capacity
 	plan := c.Plan()
