@@ -136,7 +136,7 @@ func (p *placer) followPrimary(r *resource, c *colocation) {
 // current returns the node on which r is active, or nil. If there are several, it prefers the source of a partial
 // migration. Otherwise it returns the first node, or the first online and clean node if r does not require fencing.
 func (r *resource) current() *node {
-	if r.PartialSource != nil && r.PartialTarget != nil && len(r.RunningOn) == 2 {
+	if r.PartialSource != nil && r.PartialTarget != nil && len(r.RunningOn) > 1 {
 		return r.PartialSource
 	}
 	up := func(n *node) bool { return n.Online && !n.Unclean }
