@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/ophistory"
 )
 
 // Observation is the raw record of one step, taken when the cluster was idle again.
@@ -173,7 +174,7 @@ func (f Facts) addNodeStates(doc *cib.Document) {
 			if strings.HasPrefix(name, "last-failure-") {
 				value = "set"
 			}
-			if name != "#feature-set" { // the feature set version is not compared
+			if name != "#feature-set" && name != ophistory.RunAttribute { // they identify a stack's version and one run of gpcs
 				f[Key{Attribute, name + "@" + node}] = value
 			}
 		}
