@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
-	"strings"
 	"sync"
 
 	"gpcs/internal/admin/command"
@@ -27,18 +27,8 @@ import (
 // Main runs a pcs command line and returns the exit status. argv does not include the program name. The status is 0 on
 // success and 1 on an error. Some commands use other statuses, such as 2, as pcs does.
 func Main(ctx context.Context, env console.Env, argv []string) int {
-	if len(argv) > 0 && argv[0] == "sandbox" {
-		return sandboxMain(ctx, env, argv[1:])
-	}
-	if len(argv) == 1 && argv[0] == api.RunPCSArgument {
-		return serveRunPCS(ctx, env)
-	}
-	if len(argv) == 1 && argv[0] == command.WorkerFlag {
-		return serveJob(ctx, env)
-	}
-	out := &console.CheckedOutput{W: env.Stdout}
-	env.Stdout = out
-	return out.ExitStatus(runCommandLine(ctx, env.WithCommandLine("pcs", argv), argv), env.Stderr)
+	status, _ := runCommandLine(ctx, env, argv)
+	return status
 }
 
 // RunTool runs the named Pacemaker or Corosync tool. ok is false if there is no such tool.
@@ -46,81 +36,83 @@ func RunTool(ctx context.Context, env console.Env, name string, argv []string) (
 	return tools.Run(ctx, Main, env, name, argv)
 }
 
-func runCommandLine(ctx context.Context, env console.Env, argv []string) int {
-	root := commandTree()
-	if completionRequested() {
-		return complete(ctx, env, root)
+// runCommandLine implements Main. It also returns the arguments and options as they were before the command ran, or nil
+// if it has not parsed argv.
+func runCommandLine(ctx context.Context, env console.Env, argv []string) (status int, given *console.CommandLine) {
+	switch {
+	case len(argv) > 0 && argv[0] == "sandbox":
+		return sandboxMain(ctx, env, argv[1:]), nil
+	case len(argv) == 1 && argv[0] == api.RunPCSArgument:
+		return serveRunPCS(ctx, env), nil
+	case len(argv) == 1 && argv[0] == command.WorkerFlag:
+		return serveJob(ctx, env), nil
 	}
-	cmdline, err := parseCommandLine(root, argv)
+	root, out := commandTree(), &console.CheckedOutput{W: env.Stdout}
+	env.Stdout = out
+	env = env.WithCommandLine("pcs", argv)
+	if completionRequested() {
+		return out.ExitStatus(complete(ctx, env, root), env.Stderr), nil
+	}
+	parsed, err := parseCommandLine(root, argv)
 	if err != nil {
 		fmt.Fprintf(env.Stderr, "Error: %v\n", err)
 		if repeated := console.RepeatedOption(""); !errors.As(err, &repeated) {
 			subcommand.PrintUsage(env.Stderr, root)
 		}
-		return 1
+		return 1, nil
 	}
-	c := &console.Call{Env: env, CommandLine: cmdline, Cmd: root}
-	resolveLegacyCloneNames(ctx, c)
+	given = &console.CommandLine{Args: slices.Clone(parsed.Args), Values: maps.Clone(parsed.Values)}
+	return out.ExitStatus(runCommand(ctx, env, parsed), env.Stderr), given
+}
+
+// runCommand prints the help that the options request, or else runs the command, in this process or in gpcsd.
+func runCommand(ctx context.Context, env console.Env, parsed *parsedCommand) int {
+	c := &console.Call{Env: env, CommandLine: parsed.CommandLine, Cmd: parsed.cmd.Root()}
+	resolveLegacyCloneNames(ctx, c, parsed)
 	printNotes(c)
 	if c.Progress = console.NewProgress(env.Stderr); c.Progress != nil {
 		defer c.Progress.Close()
 		c.Stdout, c.Stderr = c.Progress.Wrap(env.Stdout), c.Progress.Wrap(env.Stderr)
 	}
 	defer c.CloseConnections()
-	if cmdline.Has("--version") {
+	if c.Has("--version") {
 		return finish(c, printPCSVersion(c))
 	}
-	if cmdline.Has("--fullhelp") {
+	if c.Has("--fullhelp") {
 		return finish(c, fullHelp(c))
 	}
-	if cmdline.Has("-h") {
-		return finish(c, subcommand.Help(c, cmdline.Args))
+	if c.Has("-h") {
+		return finish(c, subcommand.Help(c, c.Args))
 	}
-	cmd, args := subcommand.Resolve(root, c.Args)
-	isProse := subcommand.DescriptorOf(cmd).Prose
-	if isProse && !requestsJSON(c) {
-		c.Stdout, c.Stderr = console.FitTerminal(c.Stdout), console.FitTerminal(c.Stderr)
+	if d := parsed.descriptor(); d.Prose && !d.WrapsCommand {
+		format, _ := c.Value("--output-format")
+		adaptProseOutput(c, format)
 	}
 	if c.BesidePacemaker() {
-		if err := checkPacemakerHost(c, cmd, args); err != nil {
+		if err := checkPacemakerHost(c, parsed); err != nil {
 			return finish(c, err)
 		}
-		if isProse {
-			c.Stdout = ownName{c.Stdout}
-		}
 	}
-	if status, done := delegate(ctx, c, cmd, args); done {
+	if status, done := delegate(ctx, c, parsed); done {
 		return status
 	}
-	status := executeResolved(context.WithValue(ctx, history.MainKey{}, history.Main(Main)), c, cmd, args)
+	status := execute(context.WithValue(ctx, history.MainKey{}, history.Main(Main)), c, parsed)
 	if status == 0 {
 		c.WarnUnusedReason()
 	}
 	return status
 }
 
-// requestsJSON reports whether the call, or the command that it wraps, has the option --output-format=json.
-func requestsJSON(c *console.Call) bool {
-	format, _ := c.Value("--output-format")
-	// Only an argument that followed "--" can still be an option.
-	if format == "" && slices.ContainsFunc(c.Args, func(arg string) bool { return strings.HasPrefix(arg, "--") }) {
-		if inner, err := innerCommand(c); err == nil {
-			format, _ = inner.Value("--output-format")
-		}
+// adaptProseOutput fits the output of c to the terminal, unless format is "json". On a Pacemaker host, it also corrects
+// the program name in suggested commands. A command that wraps another one calls it itself, because the wrapped command
+// line may select the format.
+func adaptProseOutput(c *console.Call, format string) {
+	if format != "json" {
+		c.Stdout, c.Stderr = console.FitTerminal(c.Stdout), console.FitTerminal(c.Stderr)
 	}
-	return format == "json"
-}
-
-// parseCommandLine parses argv and rewrites the syntax of older pcs versions.
-func parseCommandLine(root *subcommand.Command, argv []string) (*console.CommandLine, error) {
-	options := subcommand.AllOptions(root)
-	argv, old := rewriteOldOptions(options, argv)
-	cmdline, err := parseOptions(root, options, argv)
-	if err != nil {
-		return nil, err
+	if c.BesidePacemaker() {
+		c.Stdout = ownName{c.Stdout}
 	}
-	modernize(options, cmdline, old)
-	return cmdline, nil
 }
 
 func printNotes(c *console.Call) {
@@ -129,15 +121,9 @@ func printNotes(c *console.Call) {
 	}
 }
 
-// execute runs the command that c.Args name and returns its exit status.
-func execute(ctx context.Context, root *subcommand.Command, c *console.Call) int {
-	cmd, args := subcommand.Resolve(root, c.Args)
-	return executeResolved(ctx, c, cmd, args)
-}
-
-// executeResolved is like execute, for a caller that has already found the command and its arguments.
-func executeResolved(ctx context.Context, c *console.Call, cmd *subcommand.Command, args []string) int {
-	err := subcommand.Run(ctx, c, cmd, args)
+// execute runs a command in this process and returns its exit status. c must have the command line of parsed.
+func execute(ctx context.Context, c *console.Call, parsed *parsedCommand) int {
+	err := subcommand.Run(ctx, c, parsed.cmd, parsed.args)
 	c.WarnAboutFaults(ctx, err)
 	return finish(c, err)
 }

@@ -15,29 +15,29 @@ import (
 var _ = subcommand.FrontEnd(apply)
 
 func apply(ctx context.Context, c *console.Call, r command.ApplyWithRollback) error {
-	cmdline, err := innerCommand(c)
+	wrapped, err := parseWrappedCommand(c)
 	if err != nil {
 		return err
 	}
 	for option, values := range c.Values { // options may be on either side of "--"
 		if option != "--confirm-within" {
-			cmdline.Values[option] = values
+			wrapped.Values[option] = values
 		}
 	}
-	root := c.Cmd.Root()
-	if name, mode := planMode(root, cmdline); mode != command.PlanCIB {
-		return console.Fail("'%s' has effects outside the CIB configuration, so the cluster cannot roll it back. Nothing was done.", name)
+	if wrapped.planMode() != command.PlanCIB {
+		return console.Fail("'%s' has effects outside the CIB configuration, so the cluster cannot roll it back. Nothing was done.",
+			wrapped.cmd.CommandPath())
 	}
 	env := c.Env
 	env.HistoryLine = ""
-	call := &console.Call{Env: env.WithCommandLine("pcs", c.Args), CommandLine: cmdline, Cmd: root,
+	call := &console.Call{Env: env.WithCommandLine("pcs", c.Args), CommandLine: wrapped.CommandLine,
 		Progress: c.Progress, ConfirmWithin: r.Timeout}
 	defer call.CloseConnections()
-	resolveLegacyCloneNames(ctx, call)
-	for _, note := range cmdline.Notes {
+	resolveLegacyCloneNames(ctx, call, wrapped)
+	for _, note := range wrapped.Notes {
 		c.Report(report.NewDeprecation("", note))
 	}
-	status := execute(ctx, root, call)
+	status := execute(ctx, call, wrapped)
 	if c.Reason(); status == 0 {
 		call.WarnUnusedReason()
 	}

@@ -98,10 +98,10 @@ func TestExamples_ParseAndNameTheirCommand(t *testing.T) {
 				t.Errorf("%s: parsed as %+v with error %v, want no error and no deprecated syntax", example, cmdline, err)
 				continue
 			}
-			if found, _ := subcommand.Resolve(root, cmdline.Args); found != cmd {
-				t.Errorf("%s runs %s, want %s", example, found.CommandPath(), cmd.CommandPath())
+			if cmdline.cmd != cmd {
+				t.Errorf("%s runs %s, want %s", example, cmdline.cmd.CommandPath(), cmd.CommandPath())
 			}
-			if err := subcommand.CheckOptions(&console.Call{CommandLine: cmdline}, subcommand.Options(cmd).Names()); err != nil {
+			if err := subcommand.CheckOptions(&console.Call{CommandLine: cmdline.CommandLine}, subcommand.Options(cmd).Names()); err != nil {
 				t.Errorf("%s: %v", example, err)
 			}
 		}

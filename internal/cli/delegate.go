@@ -26,31 +26,30 @@ import (
 // delegate sends the command line to this node's daemon if the user cannot read
 // the tokens for other nodes, as pcs does. If done is false, the command must run
 // in this process.
-func delegate(ctx context.Context, c *console.Call, cmd *subcommand.Command, args []string) (status int, done bool) {
-	return delegateWithPrefix(ctx, c, cmd, args, nil)
+func delegate(ctx context.Context, c *console.Call, parsed *parsedCommand) (status int, done bool) {
+	return delegateWithPrefix(ctx, c, parsed, nil)
 }
 
-// delegatePlan is like delegate, for the plan of the command in cmdline. c is the call of "pcs plan".
-func delegatePlan(ctx context.Context, c *console.Call, cmdline *console.CommandLine) (status int, done bool) {
-	root := c.Cmd.Root()
-	cmd, args := subcommand.Resolve(root, cmdline.Args)
-	if !hasDelegablePlan(subcommand.DescriptorOf(cmd)) {
+// delegatePlan is like delegate, for the plan of a wrapped command. c is the call of "pcs plan".
+func delegatePlan(ctx context.Context, c *console.Call, wrapped *parsedCommand) (status int, done bool) {
+	if !hasDelegablePlan(wrapped.descriptor()) {
 		return 0, false
 	}
-	values := maps.Clone(cmdline.Values)
+	values := maps.Clone(wrapped.Values)
 	maps.Copy(values, c.Values) // options may be on either side of "--"
-	inner := &console.Call{Env: c.Env, Cmd: root, CommandLine: &console.CommandLine{Args: cmdline.Args, Values: values}}
+	inner := &console.Call{Env: c.Env, Cmd: c.Cmd.Root(), CommandLine: &console.CommandLine{Args: wrapped.Args, Values: values}}
 	defer inner.CloseConnections()
-	return delegateWithPrefix(ctx, inner, cmd, args, []string{planPrefix})
+	return delegateWithPrefix(ctx, inner, wrapped, []string{planPrefix})
 }
 
-func delegateWithPrefix(ctx context.Context, c *console.Call, cmd *subcommand.Command, args, prefix []string) (status int, done bool) {
-	if subcommand.DescriptorOf(cmd).Delegate == 0 {
+// delegateWithPrefix sends prefix, and the arguments and options of c, which must name the command of parsed.
+func delegateWithPrefix(ctx context.Context, c *console.Call, parsed *parsedCommand, prefix []string) (status int, done bool) {
+	if parsed.descriptor().Delegate == 0 {
 		return 0, false
 	}
 	options, cmdline := subcommand.AllOptions(c.Cmd), &console.CommandLine{Values: maps.Clone(c.Values)}
 	delete(cmdline.Values, opt.Debug.Name()) // --debug would print the daemon's tokens, and does not affect the result
-	if !delegable(options, cmdline, cmd, args) {
+	if !delegable(options, cmdline, parsed) {
 		return 0, false
 	}
 	f, err := os.Open(c.Root.KnownHosts())
@@ -91,7 +90,7 @@ func delegateWithPrefix(ctx context.Context, c *console.Call, cmd *subcommand.Co
 		return 0, false // some plans need neither the tokens nor the command's permission
 	case out.Status == api.RunPCSAccessDenied:
 		fmt.Fprintln(c.Stderr, strings.TrimSuffix("Error: Access denied: "+out.Data.Stderr, ": "))
-		return cmp.Or(subcommand.DescriptorOf(cmd).DeniedStatus, 1), true
+		return cmp.Or(parsed.descriptor().DeniedStatus, 1), true
 	}
 	fmt.Fprint(c.Stdout, out.Data.Stdout)
 	fmt.Fprint(c.Stderr, out.Data.Stderr)

@@ -13,6 +13,9 @@ import (
 
 // parseOptions parses argv. As in pcs, "--for" abbreviates "--force", unless the command has the option --for or a
 // duration follows. A user who wants a temporary change must not force a permanent one.
+//
+// A --for without a duration needs a trial of both meanings, because the meaning depends on the command, and the name of
+// the command depends on whether --for takes the next argument.
 func parseOptions(root *subcommand.Command, options opt.List, argv []string) (*console.CommandLine, error) {
 	syntax := options.Syntax()
 	cmdline, err := console.ParseCommandLine(argv, syntax...)

@@ -176,8 +176,8 @@ func oldNodeProperty(set bool) func(*console.CommandLine, []string) []string {
 var creatingSubcommands = []string{"create", "clone", "promotable", "group", "bundle"}
 
 // resolveLegacyCloneNames replaces the names that pcs 0.9 gave to promotable clones, such as "db-master", with the
-// clones' actual IDs in c.Args. It applies only to commands that name existing resources.
-func resolveLegacyCloneNames(ctx context.Context, c *console.Call) {
+// clones' actual IDs. It applies only to commands that name existing resources. c must have the command line of parsed.
+func resolveLegacyCloneNames(ctx context.Context, c *console.Call, parsed *parsedCommand) {
 	isOld := func(w string) bool { return strings.HasSuffix(w, "-master") }
 	if len(c.Args) < 3 || !slices.Contains([]string{"resource", "constraint", "tag", "acl"}, c.Args[0]) ||
 		c.Args[0] == "resource" && slices.Contains(creatingSubcommands, c.Args[1]) || !slices.ContainsFunc(c.Args[2:], isOld) {
@@ -196,6 +196,7 @@ func resolveLegacyCloneNames(ctx context.Context, c *console.Call) {
 			c.Notes = append(c.Notes, console.FormerName(arg, id))
 		}
 	}
+	*parsed = *findCommand(parsed.cmd.Root(), c.CommandLine) // parsed.args is a copy of the old names
 }
 
 // isNonResourceName reports whether args[i] is the name of a tag, a role, a ticket or a new constraint. Such a name may

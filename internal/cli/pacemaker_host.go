@@ -10,7 +10,6 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/base/lazyregexp"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/subcommand"
 )
 
 // readOnlyCommands lists the commands that work on a Pacemaker host although their declarations do not show that they only read
@@ -19,19 +18,19 @@ var readOnlyCommands = []string{"config diff", "doctor", "migrate", "plan", "res
 
 // checkPacemakerHost refuses a command that could change a Pacemaker host or its cluster. Such a host has a second guard:
 // Call.Daemons fails.
-func checkPacemakerHost(c *console.Call, cmd *subcommand.Command, args []string) error {
-	d := subcommand.DescriptorOf(cmd)
-	name := strings.TrimPrefix(cmd.CommandPath(), "pcs ")
+func checkPacemakerHost(c *console.Call, parsed *parsedCommand) error {
+	d := parsed.descriptor()
+	name := strings.TrimPrefix(parsed.cmd.CommandPath(), "pcs ")
 	isListed := slices.ContainsFunc(readOnlyCommands, func(entry string) bool { return strings.HasPrefix(name+" ", entry+" ") })
 	switch {
 	case name == "doctor" && (c.Has("--fix") || c.Has("--accept") || c.Has("--unaccept")):
 		return console.Fail("gpcs is read-only on this host, because its cluster is Pacemaker's. 'doctor' was not run. " +
 			"Omit --fix, --accept and --unaccept, and apply the fixes that it prints with pcs")
 	case name == "cluster cib":
-		return checkOutputFiles(c, name, slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return strings.Contains(arg, "=") }))
+		return checkOutputFiles(c, name, slices.DeleteFunc(slices.Clone(parsed.args), func(arg string) bool { return strings.Contains(arg, "=") }))
 	case name == "explain":
 		return checkOutputFiles(c, name, c.Values["--html"])
-	case subcommand.Dispatches(cmd, args), isListed, d.Permission == auth.None:
+	case parsed.dispatches(), isListed, d.Permission == auth.None:
 		return nil
 	case d.Permission == auth.Read && d.Plan&command.PlanCIB != 0:
 		return nil

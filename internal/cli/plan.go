@@ -32,53 +32,56 @@ func newPlan() *subcommand.Command {
 }
 
 func plan(ctx context.Context, c *console.Call) error {
-	cmdline, err := innerCommand(c)
+	wrapped, err := parseWrappedCommand(c)
+	format, _ := c.Value("--output-format")
+	if format == "" && err == nil {
+		format, _ = wrapped.Value("--output-format")
+	}
+	adaptProseOutput(c, format)
 	if err != nil {
 		return err
 	}
-	collector, err := jsonCollector(c, cmdline)
+	collector, err := jsonCollector(c, wrapped.CommandLine)
 	if err != nil {
 		return err
 	}
-	root := c.Cmd.Root()
-	_, mode := planMode(root, cmdline)
+	mode := wrapped.planMode()
 	if mode == 0 {
-		cmd, _ := subcommand.Resolve(root, cmdline.Args)
-		return unplannableError(cmd)
+		return unplannableError(wrapped.cmd)
 	}
 	if mode == command.PlanNodes {
-		if status, done := delegatePlan(ctx, c, cmdline); done && status != 0 {
+		if status, done := delegatePlan(ctx, c, wrapped); done && status != 0 {
 			return console.ExitError{Code: status}
 		} else if done {
 			return nil
 		}
-		return planOnNodes(ctx, c, cmdline, root, collector)
+		return planOnNodes(ctx, c, wrapped, collector)
 	}
-	maps.Copy(c.Values, cmdline.Values) // -f may be on either side of "--"
+	maps.Copy(c.Values, wrapped.Values) // -f may be on either side of "--"
 	before, err := c.ReadCIB(ctx)
-	if err != nil && mode&command.PlanNodes != 0 && !cmdline.Has("-f") {
-		return planOnNodes(ctx, c, cmdline, root, collector)
+	if err != nil && mode&command.PlanNodes != 0 && !wrapped.Has("-f") {
+		return planOnNodes(ctx, c, wrapped, collector)
 	}
 	if err != nil {
 		return err
 	}
 	c.WarnIfNoStatus(before)
 	// The -f file stands in for the cluster, so the command runs as it would on a live cluster.
-	maps.Copy(cmdline.Values, c.Values)
-	delete(cmdline.Values, "-f")
+	maps.Copy(wrapped.Values, c.Values)
+	delete(wrapped.Values, "-f")
 	p := &console.Planned{Doc: before.Copy(), First: before, Before: before, Now: c.Clock(), File: c.Has("-f")}
 	if !p.File && c.BesidePacemaker() {
 		p.File, p.Pacemaker = true, true
 	}
-	call := &console.Call{Env: c.Env, CommandLine: cmdline, Progress: c.Progress, Plan: p}
+	call := &console.Call{Env: c.Env, CommandLine: wrapped.CommandLine, Progress: c.Progress, Plan: p}
 	call.Stdout = io.Discard
 	collector.attach(call)
 	defer call.CloseConnections()
-	resolveLegacyCloneNames(ctx, call)
-	for _, note := range cmdline.Notes {
+	resolveLegacyCloneNames(ctx, call, wrapped)
+	for _, note := range wrapped.Notes {
 		call.Report(report.NewDeprecation("", note))
 	}
-	if status := execute(ctx, root, call); status != 0 {
+	if status := execute(ctx, call, wrapped); status != 0 {
 		return collector.wouldFail(c, status)
 	}
 	if err := completePlan(ctx, call, p); err != nil {
@@ -100,36 +103,18 @@ func unplannableError(cmd *subcommand.Command) error {
 	return console.MessageError(text)
 }
 
-// innerCommand parses the command line that forms the arguments of plan or apply.
-func innerCommand(c *console.Call) (*console.CommandLine, error) {
-	cmdline, err := parseCommandLine(c.Cmd.Root(), c.Args)
-	if err == nil && len(cmdline.Args) == 0 {
-		return nil, console.ErrUsage
-	}
-	return cmdline, err
-}
-
-// planMode returns the name of the command in cmdline, and how it can be planned.
-func planMode(root *subcommand.Command, cmdline *console.CommandLine) (name string, mode command.PlanMode) {
-	cmd, args := subcommand.Resolve(root, cmdline.Args)
-	if subcommand.Dispatches(cmd, args) {
-		return cmd.CommandPath(), command.PlanCIB // the command only prints help or a usage error
-	}
-	return cmd.CommandPath(), subcommand.DescriptorOf(cmd).Plan
-}
-
 // planOnNodes prints, in order, the steps that a command would run on the nodes. It contacts the nodes to check that
 // they can run the steps.
-func planOnNodes(ctx context.Context, c *console.Call, cmdline *console.CommandLine, root *subcommand.Command, collector *planCollector) error {
+func planOnNodes(ctx context.Context, c *console.Call, wrapped *parsedCommand, collector *planCollector) error {
 	for option, values := range c.Values { // options may be on either side of "--"
 		if option != "-f" && option != "--output-format" {
-			cmdline.Values[option] = values
+			wrapped.Values[option] = values
 		}
 	}
-	call := &console.Call{Env: c.Env, CommandLine: cmdline, Cmd: root, Progress: c.Progress, Plan: &console.Planned{Now: c.Clock()}}
+	call := &console.Call{Env: c.Env, CommandLine: wrapped.CommandLine, Progress: c.Progress, Plan: &console.Planned{Now: c.Clock()}}
 	collector.attach(call)
 	defer call.CloseConnections()
-	if status := execute(ctx, root, call); status != 0 {
+	if status := execute(ctx, call, wrapped); status != 0 {
 		return collector.wouldFail(c, status)
 	}
 	if collector != nil {

@@ -42,12 +42,12 @@ func runDelegated(ctx context.Context, env console.Env, root *subcommand.Command
 	var isPlan bool
 	cmdline.Args, isPlan = cutPlan(request.Command)
 	modernize(options, cmdline, "")
-	cmd, args := subcommand.Resolve(root, cmdline.Args)
-	d, name := subcommand.DescriptorOf(cmd), cmd.CommandPath()
+	parsed := findCommand(root, cmdline)
+	d, name := parsed.descriptor(), parsed.cmd.CommandPath()
 	switch {
-	case !delegable(options, cmdline, cmd, args), isPlan && !hasDelegablePlan(d):
+	case !delegable(options, cmdline, parsed), isPlan && !hasDelegablePlan(d):
 		return api.RunPCSResponse{Status: api.RunPCSBadCommand, Name: name}
-	case !slices.Contains(request.Granted, string(d.LocalPermission(args))):
+	case !slices.Contains(request.Granted, string(d.LocalPermission(parsed.args))):
 		return api.RunPCSResponse{Status: api.RunPCSAccessDenied, Name: name}
 	}
 	var stdout, stderr bytes.Buffer
@@ -57,9 +57,9 @@ func runDelegated(ctx context.Context, env console.Env, root *subcommand.Command
 	printNotes(c)
 	var code int
 	if isPlan {
-		code = finish(c, planDelegated(ctx, c, root))
+		code = finish(c, planDelegated(ctx, c, parsed))
 	} else {
-		code = finish(c, subcommand.Run(ctx, c, cmd, args))
+		code = finish(c, subcommand.Run(ctx, c, parsed.cmd, parsed.args))
 	}
 	if code == 0 {
 		c.WarnUnusedReason()
@@ -84,23 +84,23 @@ func hasDelegablePlan(d *command.Descriptor) bool {
 
 // planDelegated prints the plan of the command in c. Unlike "pcs plan", it does not parse the arguments again, because they must not become
 // options.
-func planDelegated(ctx context.Context, c *console.Call, root *subcommand.Command) error {
+func planDelegated(ctx context.Context, c *console.Call, parsed *parsedCommand) error {
 	cmdline := &console.CommandLine{Args: c.Args, Values: maps.Clone(c.Values)}
 	collector, err := jsonCollector(c, cmdline)
 	if err != nil {
 		return err
 	}
-	return planOnNodes(ctx, c, cmdline, root, collector)
+	return planOnNodes(ctx, c, &parsedCommand{cmdline, parsed.cmd, parsed.args}, collector)
 }
 
-// delegable reports whether gpcsd may run the command with these options and arguments.
-func delegable(options opt.List, cmdline *console.CommandLine, cmd *subcommand.Command, args []string) bool {
+// delegable reports whether gpcsd may run the command of parsed with the options in cmdline.
+func delegable(options opt.List, cmdline *console.CommandLine, parsed *parsedCommand) bool {
 	for _, name := range cmdline.Given() {
 		if o, known := options.Find(name); !known || o.LocalOnly {
 			return false
 		}
 	}
-	return subcommand.DescriptorOf(cmd).Delegate != 0 && !subcommand.Dispatches(cmd, args)
+	return parsed.descriptor().Delegate != 0 && !parsed.dispatches()
 }
 
 // delegableOptions returns the options in argv that a delegated command may have.

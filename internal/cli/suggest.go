@@ -32,12 +32,8 @@ const suggestTimeout = time.Second
 func MainWithSuggestions(ctx context.Context, env console.Env, argv []string) int {
 	stderr := &console.RecordedOutput{W: env.Stderr}
 	env.Stderr = stderr
-	status := Main(ctx, env, argv)
-	if status == 0 {
-		return 0
-	}
-	cmdline, err := parseCommandLine(commandTree(), argv)
-	if err != nil {
+	status, cmdline := runCommandLine(ctx, env, argv)
+	if status == 0 || cmdline == nil {
 		return status
 	}
 	c := &console.Call{Env: env, CommandLine: cmdline}

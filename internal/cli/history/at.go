@@ -38,7 +38,8 @@ func newAt() *subcommand.Command {
 	}, at)
 }
 
-// innerArgv returns the command line that follows the time argument of "pcs at", including its options.
+// innerArgv returns the command line that follows the time argument of "pcs at", including its options. It is
+// parsed as a command line of its own, because the old syntax of a command is recognized only once the time is removed.
 func innerArgv(c *console.Call) []string {
 	list := slices.Clone(c.Args[1:])
 	for _, o := range c.Given() {
