@@ -25,6 +25,7 @@ import (
 	eventhistory "gpcs/internal/history"
 	"gpcs/internal/status/decisions"
 	"gpcs/test/testutil/testnode"
+	"gpcs/test/testutil/tier"
 )
 
 const planScripts = "testdata/plan"
@@ -39,9 +40,7 @@ const planScripts = "testdata/plan"
 //	offline NODE    let the current node know a member that is offline
 //	tested DEVICE NODE ERROR    make this the only result of a fence device test
 func TestPlan_MatchesCommand(t *testing.T) {
-	if testing.Short() {
-		t.Skip("NOT RUN: planning and running every command takes too long for -short")
-	}
+	tier.Slow(t)
 	params := networkParams(t, planScripts)
 	maps.Copy(params.Cmds, map[string]func(*testscript.TestScript, bool, []string){
 		"load": loadCIB, "plan": comparePlan, "request": planRequest, "suggested": runSuggested,

@@ -44,7 +44,7 @@ func promotedNode(t *testing.T, c *failover.Cluster) (string, error) {
 // The agent sets each instance's promotion score with crm_attribute. One instance is promoted. When its node goes into
 // standby, it is demoted and the other instance takes over.
 func TestAgent_SetsPromotionScore(t *testing.T) {
-	fastTier(t)
+	slowTier(t)
 	needAgents(t, "/usr/lib/ocf/resource.d/pacemaker/Stateful")
 	c := newCluster(t, 2)
 	must(t, c, "node1", "pcs", "property", "set", "stonith-enabled=false")

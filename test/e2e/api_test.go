@@ -10,7 +10,7 @@ import (
 // An API v2 task has the same effect as the equivalent pcs command, and runs as the task's effective user. ACLs apply,
 // and errors are returned as reports.
 func TestAPI_TasksRunAsEffectiveUser(t *testing.T) {
-	fastTier(t)
+	slowTier(t)
 	c := newCluster(t, 2)
 	run := func(user, command, params string) (finish, report string) {
 		t.Helper()

@@ -64,7 +64,7 @@ corosync -t =>
 
 // The calls that agents and monitoring checks make print the same output as the Pacemaker and Corosync tools.
 func TestTools_AgentAndMonitoringCalls(t *testing.T) {
-	fastTier(t)
+	slowTier(t)
 	c := newCluster(t, 2)
 	must(t, c, "node1", "pcs", "property", "set", "stonith-enabled=false")
 	must(t, c, "node1", "pcs", "resource", "create", "app", "ocf:pacemaker:Dummy")

@@ -15,7 +15,7 @@ import (
 
 // Resources keep running when gpcsd is killed, and the new daemon adopts them.
 func TestDaemon_CrashLosesNoRequest(t *testing.T) {
-	tier.Fast(t) // runs alone, because a daemon must restart before its lease expires
+	tier.Slow(t) // runs alone, because a daemon must restart before its lease expires
 	c := newTutorialCluster(t, 3)
 	for _, whom := range []string{"the active node", "every node"} {
 		node := activeNode(t, c)
@@ -113,7 +113,7 @@ func TestResource_RecoveredInPlace(t *testing.T) {
 
 // gpcsd uses at most 60 MB of resident memory in the tutorial's cluster.
 func TestDaemon_MemoryUse(t *testing.T) {
-	fastTier(t)
+	slowTier(t)
 	c := newTutorialCluster(t, 2)
 	for _, node := range c.Nodes() {
 		var kB int
@@ -130,7 +130,7 @@ func TestDaemon_MemoryUse(t *testing.T) {
 
 // A password appears in no log, state file or debug output, and only root can read the token and key files.
 func TestSecrets_PasswordIsNotLogged(t *testing.T) {
-	fastTier(t)
+	slowTier(t)
 	c := newPristineNodes(t, sandbox.Options{Nodes: 2})
 	const secret = "Xy7-marked-secret"
 	for _, node := range c.Nodes() {

@@ -44,7 +44,7 @@ func TestHostAuth_Errors(t *testing.T) {
 }
 
 func TestHostAuth_UnreachablePeer(t *testing.T) {
-	fastTier(t)
+	slowTier(t)
 	c := newNodes(t, 2)
 	expectRefusal(t, c, "pcs host auth node2 addr=192.168.1.11:2299 -u hacluster -p "+sandbox.Password,
 		"node2", "port 2299 refused", "gpcsd")
@@ -62,7 +62,7 @@ func TestHostAuth_UnreachablePeer(t *testing.T) {
 }
 
 func TestClusterSetup_IsAllOrNothing(t *testing.T) {
-	fastTier(t)
+	slowTier(t)
 	c := newNodes(t, 3)
 	all := strings.Join(c.Nodes(), " ")
 	must(t, c, "node1", "sh", "-c", "pcs host auth "+all+" -u hacluster -p "+sandbox.Password)

@@ -76,7 +76,7 @@ esac
 
 // A node that cannot stop a resource is fenced, and its resources are recovered.
 func TestFencing_AfterStopTimeout(t *testing.T) {
-	fastTier(t)
+	slowTier(t)
 	c, p := newFencedCluster(t, 2)
 	for _, node := range c.Nodes() {
 		install(t, c, node, "/usr/lib/ocf/resource.d/heartbeat/hang", hangingAgent)

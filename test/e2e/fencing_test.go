@@ -156,7 +156,7 @@ func TestFencing_SplitBrainWithBMCs(t *testing.T) {
 // A device that reports success while the machine is still on is not trusted. An administrator's confirmation is
 // trusted.
 func TestFencing_RequiresProof(t *testing.T) {
-	fastTier(t)
+	slowTier(t)
 	c, p := newFencedCluster(t, 2)
 	for _, node := range c.Nodes() {
 		must(t, c, "node1", "pcs", "stonith", "update", "fence-"+node, "pcmk_reboot_timeout=2s")
@@ -213,7 +213,7 @@ func confirmPausedNode(t *testing.T, reaction string) (c *failover.Cluster, vict
 // An administrator wrongly confirms that a live node is off. When the node learns that it was fenced, it releases its
 // resources and rejoins as a new member.
 func TestFencing_LiveTargetRejoins(t *testing.T) {
-	fastTier(t)
+	slowTier(t)
 	c, victim, _ := confirmPausedNode(t, "")
 	// The node restarts its cluster services, possibly after it has already been seen online.
 	eventually(t, func() error { return c.AwaitSettled(stepTimeout) })

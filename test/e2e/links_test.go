@@ -12,7 +12,7 @@ import (
 // replicated, and corosync-cfgtool shows the link states. Passive mode uses the link with the higher priority whenever
 // it works.
 func TestLinks_FailAndRecover(t *testing.T) {
-	fastTier(t)
+	slowTier(t)
 	c := newCluster(t, 3)
 	node, other := c.Nodes()[0], c.Nodes()[1]
 	var second []string

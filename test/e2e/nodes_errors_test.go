@@ -97,7 +97,7 @@ func TestNodeAdd_PeerDies(t *testing.T) {
 
 // Another node removes the DC. The remaining nodes elect a new DC and keep working.
 func TestNodeRemove_DC(t *testing.T) {
-	fastTier(t)
+	slowTier(t)
 	c := newCluster(t, 4)
 	state, err := c.State(c.Nodes()[0])
 	if err != nil {
@@ -122,7 +122,7 @@ func TestNodeRemove_DC(t *testing.T) {
 // A node that was off while another node was added has an outdated corosync.conf. It cannot join, and both sides report
 // why. It joins as soon as it has the new file.
 func TestNodeAdd_OfflineNodeHasOldConfiguration(t *testing.T) {
-	fastTier(t)
+	slowTier(t)
 	c := newCluster(t, 4)
 	admin, off, added := c.Nodes()[0], c.Nodes()[2], c.Nodes()[3]
 	must(t, c, admin, "pcs", "cluster", "node", "remove", added)

@@ -8,7 +8,7 @@ import (
 
 // These plans depend on the controller and the history, which the fake cluster of the CLI's tests does not have.
 func TestPlan_RepairUndoAndDowntime(t *testing.T) {
-	fastTier(t)
+	slowTier(t)
 	c := newCluster(t, 2)
 	expect := func(command string, want ...string) string {
 		t.Helper()

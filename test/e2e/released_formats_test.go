@@ -38,7 +38,7 @@ func TestStoredByARelease_Format4(t *testing.T) {
 
 // Release 0.4.0 also stored an open incident and a built-in alert.
 func TestStoredByARelease_Format5(t *testing.T) {
-	fastTier(t)
+	slowTier(t)
 	checkStoredWithBackups(t, format5, "c39")
 }
 

@@ -55,7 +55,7 @@ func TestRemoteNode_SurvivesIsolatedRouter(t *testing.T) {
 // An administrator can fence a remote node like a member. The node is rebooted once and reconnects. Manual confirmation
 // is refused while the node is connected.
 func TestRemoteNode_ManualFencing(t *testing.T) {
-	fastTier(t)
+	slowTier(t)
 	f := newRemoteCluster(t, 1)
 	remote, by := f.remote[0], f.members()[0]
 	if r, err := f.Do(by, "pcs", "stonith", "confirm", remote, "--yes"); err != nil || r.Code == 0 ||

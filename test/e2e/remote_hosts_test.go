@@ -89,7 +89,7 @@ func TestRemoteNode_AddAndRemove(t *testing.T) {
 // Adding and removing a guest node does not restart the resource that launches the guest. Destroying the cluster also
 // cleans the guest.
 func TestGuestNode_AddAndRemove(t *testing.T) {
-	fastTier(t)
+	slowTier(t)
 	c := newClusterWithHosts(t, 1)
 	sh(t, c, "node1", "pcs resource create vm ocf:pacemaker:Dummy && pcs constraint location vm prefers node2=100 && pcs status wait 60")
 	started := func() string { return sh(t, c, "node2", "stat -c '%i %z' /run/Dummy-vm.state") }

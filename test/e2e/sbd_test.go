@@ -160,7 +160,7 @@ func TestSBD_InteroperatesWithDebian(t *testing.T) {
 // A node that loses both its disk and its peer is off before the peer recovers its resources. The order and timing of
 // the two losses do not matter.
 func TestSBD_NodeLosesDiskAndPeer(t *testing.T) {
-	fastTier(t)
+	slowTier(t)
 	c := newNodesWith(t, sandbox.Options{Nodes: 2, Watchdog: true})
 	if err := c.Tutorial(); err != nil {
 		t.Fatal(err)

@@ -10,8 +10,8 @@ import (
 
 var seed = flag.Uint64("seed", 1, "seed for the choice of random faults")
 
-// fastTier marks a test that "make test" runs, in parallel with others. The fast tier covers the core of every area.
-// Its tests need only the packages that scripts/setup installs by default.
+// fastTier marks a test that "make test" runs, in parallel with others. The fast tier has the tutorial and one test of each
+// way to fail over. Its tests need only the packages that scripts/setup installs by default.
 func fastTier(t *testing.T) {
 	tier.Fast(t)
 	t.Parallel()

@@ -22,7 +22,7 @@ func fixedZoneFile(offset time.Duration) []byte {
 
 // As in Pacemaker, the daemon and the tools evaluate rules in the time zone of the host.
 func TestRules_UseLocalTime(t *testing.T) {
-	fastTier(t)
+	slowTier(t)
 	c := newNodes(t, 2)
 	utc := time.Now().UTC().Hour()
 	local := 12

@@ -8,7 +8,7 @@ import (
 
 // These options of the Pacemaker tools need a running cluster.
 func TestTools_LiveOptions(t *testing.T) {
-	fastTier(t)
+	slowTier(t)
 	c := newCluster(t, 1)
 	must(t, c, "node1", "pcs", "property", "set", "stonith-enabled=false")
 

@@ -47,7 +47,7 @@ func TestTutorial_Script(t *testing.T) {
 
 // The tutorial prints the same output as the real stack, except for times, IDs and versions.
 func TestTutorial_MatchesTranscript(t *testing.T) {
-	fastTier(t)
+	slowTier(t)
 	steps := readTranscript(t, "tutorial-2-after-destroy.txt")
 	views := readTranscript(t, "tutorial-3-views.txt")
 	c := newPristineNodes(t, sandbox.Options{Nodes: 2})
@@ -101,7 +101,7 @@ func compareWithTranscript(t *testing.T, c *failover.Cluster, want recordedComma
 
 // Without -p, pcs host auth prompts for the password and does not echo it.
 func TestHostAuth_PromptsForPassword(t *testing.T) {
-	fastTier(t)
+	slowTier(t)
 	c := newNodes(t, 2)
 	if _, err := os.Stat("/usr/bin/script"); err != nil {
 		t.Skip("NOT RUN: script(1), which provides the terminal, is not installed")

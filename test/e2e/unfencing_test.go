@@ -28,7 +28,7 @@ exit 0
 
 // Each node unfences itself before it runs any resource, and again when the device's parameters change.
 func TestUnfencing_RunsOnTarget(t *testing.T) {
-	fastTier(t)
+	slowTier(t)
 	c := newTutorialCluster(t, 2)
 	for _, node := range c.Nodes() {
 		install(t, c, node, "/usr/sbin/fence_fabric", fabricAgent)

@@ -9,7 +9,7 @@ import (
 
 // The monitor interval is an hour, so any recovery in this test is triggered by a netlink event.
 func TestVirtualIP_FollowsTheNetwork(t *testing.T) {
-	fastTier(t)
+	slowTier(t)
 	c := newCluster(t, 2)
 	for i, node := range c.Nodes() {
 		sh(t, c, node, fmt.Sprintf("ip link add public type veth peer name switch && ip addr add 10.7.0.%d/24 dev public && "+

@@ -63,7 +63,7 @@ func TestAccessibility_KeyboardOnly(t *testing.T) {
 
 var narrowDisplays = []Display{Displays[2], {Name: "400 percent", Width: 320, Height: 256}}
 
-// mainScreens names the screens that the fast tier checks, and whose controls the golden file records.
+// mainScreens names the screens whose controls the golden file records.
 var mainScreens = []string{"overview", "resource", "resource-failed", "constraints", "node", "fencing", "create", "events", "changes"}
 
 // selectScreens returns the main screens, or all others.
@@ -123,7 +123,7 @@ func (s session) controlNames(screen string) []string {
 	return slices.Compact(names)
 }
 
-// The screens and dialogs that the fast tier omits have accessible names, too, and fit into narrow windows.
+// The other screens and dialogs have accessible names, too, and fit into narrow windows.
 func TestAccessibility_OtherScreens(t *testing.T) {
 	tier.Slow(t)
 	s := adminSession(t, "node1")
@@ -140,7 +140,7 @@ func TestAccessibility_OtherScreens(t *testing.T) {
 
 // Every button, field and cell of the main screens has an accessible name. A golden file records the controls' names.
 func TestAccessibility_AccessibleNames(t *testing.T) {
-	tier.Fast(t)
+	tier.Slow(t)
 	s := adminSession(t, "node1")
 	s.must(s.Emulate(Displays[0])) // narrow windows hide the navigation
 	var report strings.Builder

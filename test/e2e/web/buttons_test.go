@@ -12,7 +12,7 @@ import (
 
 // The UI requests the tooltips of the buttons together. Each must equal the command line in the server's plan.
 func TestButtons_TooltipMatchesPlan(t *testing.T) {
-	tier.Fast(t)
+	tier.Slow(t)
 	s := adminSession(t, "node1")
 	const buttons = `[...document.querySelectorAll('main button[title^="pcs "][aria-description]')]`
 	seen := map[string]bool{}

@@ -20,7 +20,7 @@ func (s session) previewStandby() {
 
 // The UI shows the same plan as "pcs plan". The history records the applied change with the user's name and reason.
 func TestPlan_MatchesCLIAndRecordsReason(t *testing.T) {
-	tier.Fast(t)
+	tier.Slow(t)
 	s := adminSession(t, "node1")
 	sh(t, "node1", "for node in node2 node3; do pcs resource move virtual_ip $node || true; done") // it may already be on one of them
 	awaitSettled(t)
@@ -56,7 +56,7 @@ func collapseSpaces(text string) string {
 
 // If the configuration changes after the preview, Apply computes a new plan instead of running the command.
 func TestPlan_OutdatedPlanIsNotApplied(t *testing.T) {
-	tier.Fast(t)
+	tier.Slow(t)
 	s := adminSession(t, "node1")
 	s.previewStandby()
 	sh(t, "node2", "pcs property set maintenance-mode=true")
@@ -97,7 +97,7 @@ func TestChanges_UndoAndRedo(t *testing.T) {
 
 // Fencing requires the user to type the node's name. The action appears on both the Events and Fencing screens.
 func TestFenceDialog_RequiresNodeName(t *testing.T) {
-	tier.Fast(t)
+	tier.Slow(t)
 	c := sharedCluster(t)
 	s := adminSession(t, "node1")
 	before, err := c.PowerEvents()

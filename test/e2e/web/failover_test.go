@@ -88,7 +88,7 @@ func TestOverview_ShowsFailover(t *testing.T) {
 // When the node that serves the UI fails, the UI reports it, links to the other nodes and disables all actions. When
 // the node returns, the UI reconnects and shows the events that it missed.
 func TestConnection_ServingNodeFails(t *testing.T) {
-	tier.Fast(t)
+	tier.Slow(t)
 	s := adminSession(t, "node2")
 	s.navigate("#/node/node1")
 	s.find("button", "^Standby$")
@@ -124,7 +124,7 @@ func TestConnection_ServingNodeFails(t *testing.T) {
 
 // The UI retries a failed download of a module that it loads in the background.
 func TestConnection_ModuleDownloadIsRetried(t *testing.T) {
-	tier.Fast(t)
+	tier.Slow(t)
 	s := adminSession(t, "node1")
 	_, err := chromedp.Call(s.ctx, network.SetCacheDisabled, network.SetCacheDisabledParams{CacheDisabled: true})
 	s.must(err)

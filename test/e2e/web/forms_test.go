@@ -40,7 +40,7 @@ func cleanUp(t *testing.T, line string) {
 
 // Every choice of every constraint form can be submitted, and creates the constraint that it describes.
 func TestConstraints_FormsCreateConstraints(t *testing.T) {
-	tier.Fast(t)
+	tier.Slow(t)
 	s := adminSession(t, "node1")
 	sh(t, "node1", "for id in a b c; do pcs resource create $id ocf:heartbeat:Dummy --disabled; done; "+
 		"pcs resource create p ocf:heartbeat:Stateful promotable --disabled")
@@ -71,7 +71,7 @@ func TestConstraints_FormsCreateConstraints(t *testing.T) {
 
 // Moving the focus out of a field does not move the controls below it, so the first click on them works.
 func TestCreate_ClickAfterTyping(t *testing.T) {
-	tier.Fast(t)
+	tier.Slow(t)
 	s := adminSession(t, "node1")
 	s.navigate("#/create")
 	const position = `document.querySelector("[name=_place]").getBoundingClientRect().top + scrollY`
@@ -115,7 +115,7 @@ func TestCreate_Monitors(t *testing.T) {
 }
 
 func TestResource_RemoveOperationAndDelete(t *testing.T) {
-	tier.Fast(t)
+	tier.Slow(t)
 	s := adminSession(t, "node1")
 	sh(t, "node1", "pcs resource create job ocf:heartbeat:Dummy --no-default-ops op monitor interval=10s monitor interval=20s")
 	cleanUp(t, "pcs resource delete job || true")
@@ -134,7 +134,7 @@ func TestResource_RemoveOperationAndDelete(t *testing.T) {
 
 // Quoting changes a password's text, so the command line must be built from a masked value.
 func TestCreate_PreviewMasksQuotedPassword(t *testing.T) {
-	tier.Fast(t)
+	tier.Slow(t)
 	s := adminSession(t, "node1")
 	got := evaluate[string](s, `import("./fields.js").then((m) => {
 		const form = document.createElement("form");
@@ -148,7 +148,7 @@ func TestCreate_PreviewMasksQuotedPassword(t *testing.T) {
 }
 
 func TestCreate_ShortAgentNameAndIPMIVersion(t *testing.T) {
-	tier.Fast(t)
+	tier.Slow(t)
 	s := adminSession(t, "node1")
 	s.navigate("#/create?kind=any")
 	s.fill("agent=nginx")

@@ -27,7 +27,7 @@ func TestLogin(t *testing.T) {
 
 // Login and logout apply to all tabs of a browser context, and not to other contexts.
 func TestLogin_SharedByTabs(t *testing.T) {
-	tier.Fast(t)
+	tier.Slow(t)
 	s := adminSession(t, "node1")
 	tab, err := s.NewTab()
 	second := wrapTab(t, tab, err)

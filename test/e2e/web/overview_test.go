@@ -10,7 +10,7 @@ import (
 )
 
 func TestOverview_MaintenanceMode(t *testing.T) {
-	tier.Fast(t)
+	tier.Slow(t)
 	const warning = "The cluster is in maintenance mode"
 	s := adminSession(t, "node1")
 	cleanUp(t, "pcs property set maintenance-mode=")
@@ -24,7 +24,7 @@ func TestOverview_MaintenanceMode(t *testing.T) {
 
 // A group with a stopped member is not shown as started, and the summary counts its members instead of the group.
 func TestOverview_PartialGroupAndCounts(t *testing.T) {
-	tier.Fast(t)
+	tier.Slow(t)
 	s := adminSession(t, "node1")
 	cleanUp(t, "pcs resource meta payments target-role=; pcs resource meta mail target-role=")
 	sh(t, "node1", "pcs resource disable payments mail --wait=120 && pcs resource cleanup")
@@ -37,7 +37,7 @@ func TestOverview_PartialGroupAndCounts(t *testing.T) {
 // A move restarts two resources, which the overview summarizes. The event has the downtime of each.
 // The move leaves nothing to undo.
 func TestOverview_MoveShowsAllOutcomes(t *testing.T) {
-	tier.Fast(t)
+	tier.Slow(t)
 	s := adminSession(t, "node1")
 	sh(t, "node1", "pcs resource move virtual_ip")
 	awaitSettled(t)
@@ -55,7 +55,7 @@ func TestOverview_MoveShowsAllOutcomes(t *testing.T) {
 
 // The label of an anti-colocation is not covered by a box, even if the two boxes differ in height.
 func TestDiagram_LabelIsNotCovered(t *testing.T) {
-	tier.Fast(t)
+	tier.Slow(t)
 	s := adminSession(t, "node1")
 	covered := evaluate[bool](s, `import("./diagram.js").then((m) => {
 		const members = ["m1", "m2", "m3", "m4"].map((id) => ({ id, parent: "g" }));
@@ -107,7 +107,7 @@ func TestOverview_AlarmIsOneLine(t *testing.T) {
 }
 
 func TestSidebar_ListsResourcesAndNodes(t *testing.T) {
-	tier.Fast(t)
+	tier.Slow(t)
 	s := adminSession(t, "node1")
 	s.must(s.Emulate(Displays[0])) // narrow windows hide the navigation
 	s.followLink("^Resources$")

@@ -61,7 +61,7 @@ func (s session) fetch(method, path, body string) response {
 
 // A resource that an ACL hides from a user does not appear on any screen, in the history or in a diff.
 func TestPermissions_ACLHidesResource(t *testing.T) {
-	tier.Fast(t)
+	tier.Slow(t)
 	sharedCluster(t)
 	addUser(t, "clerk", "read write")
 	before := sh(t, "node1", "cibadmin -Q -o configuration")
@@ -130,7 +130,7 @@ Promise.allSettled(tries.map(([path, method]) => fetch(node + path, {method, mod
 
 // The node rejects every request that a cross-origin page sends on behalf of a logged-in user.
 func TestPermissions_CrossOriginRequestsRejected(t *testing.T) {
-	tier.Fast(t)
+	tier.Slow(t)
 	s := adminSession(t, "node1")
 	before := sh(t, "node1", "cibadmin -Q -o configuration")
 	tab, err := s.NewTab()

@@ -21,7 +21,6 @@ import (
 	"gpcs/internal/daemon"
 	"gpcs/internal/history"
 	"gpcs/test/internal/simhost"
-	"gpcs/test/testutil/tier"
 	"gpcs/test/testutil/wait"
 )
 
@@ -47,7 +46,6 @@ type rig struct {
 
 // runRig boots a pair, waits until the virtual IP is up, and runs script. A protected pair has watchdogs and a witness.
 func runRig(t *testing.T, isProtected bool, script func(*rig)) {
-	tier.Fast(t)
 	certificate()
 	witnessCertificates()
 	dir := t.TempDir()

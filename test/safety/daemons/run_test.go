@@ -144,11 +144,11 @@ func (tr *trace) keepOnFailure(t *testing.T) {
 	})
 }
 
+// selectTier lets "-tier fast" skip the slow tests. The others run in every tier, because scripts/test runs this package only
+// in the slow one.
 func selectTier(t *testing.T, isSlow bool) {
 	if isSlow {
 		tier.Slow(t)
-	} else {
-		tier.Fast(t)
 	}
 }
 

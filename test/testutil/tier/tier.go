@@ -12,7 +12,7 @@ import (
 
 var selected = flag.String("tier", cmp.Or(os.Getenv("GPCS_TEST_TIER"), "all"), "tests to run: fast, slow or all")
 
-// Fast skips the test unless the fast tier is selected. The fast tier covers the core of every area.
+// Fast skips the test unless the fast tier is selected. Add to that tier sparingly, because new users wait for it.
 func Fast(t testing.TB) { require(t, "fast") }
 
 // Slow skips the test unless the slow tier is selected. Use it for a test that takes long or uses much CPU time.

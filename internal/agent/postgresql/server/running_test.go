@@ -14,6 +14,7 @@ import (
 
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/agent/postgresql/wal"
+	"gpcs/test/testutil/tier"
 )
 
 // newDatabase creates a database with small WAL files, which listens only on a socket in its own directory.
@@ -59,9 +60,10 @@ func newDatabase(t *testing.T, bin string) *Server {
 // forEachVersion runs a test with a new database of each installed version. GPCS_POSTGRES_BINS adds directories with other
 // versions, separated by colons.
 func forEachVersion(t *testing.T, test func(*testing.T, *Server)) {
+	tier.Slow(t)
 	bins, _ := filepath.Glob("/usr/lib/postgresql/*/bin")
-	if bins = append(bins, filepath.SplitList(os.Getenv("GPCS_POSTGRES_BINS"))...); len(bins) == 0 || testing.Short() {
-		t.Skip("NOT RUN: needs PostgreSQL, and is not short; 'scripts/setup pg_ctlcluster' installs it")
+	if bins = append(bins, filepath.SplitList(os.Getenv("GPCS_POSTGRES_BINS"))...); len(bins) == 0 {
+		t.Skip("NOT RUN: needs PostgreSQL; 'scripts/setup pg_ctlcluster' installs it")
 	}
 	for _, bin := range bins {
 		t.Run(strings.ReplaceAll(bin, "/", "_"), func(t *testing.T) { test(t, newDatabase(t, bin)) })
