@@ -151,6 +151,10 @@ func (r *reporter) handleEvent(e event) {
 	case "pass":
 		if e.Test != "" {
 			r.record(e, passed, "")
+			if why := markedReason(r.output[test]); why != "" { // the test has omitted a part
+				e.Test += "/part"
+				r.record(e, skipped, why)
+			}
 		}
 		delete(r.output, test)
 	}
@@ -189,13 +193,21 @@ func (r *reporter) printFailure(lines []string) {
 	fmt.Fprint(r.out, strings.Join(lines, ""))
 }
 
-// skipReason returns the text that a skipped test marked with "NOT RUN: ", or else the last line that it logged,
-// without its source position. It returns "" if there is none.
-func skipReason(lines []string) string {
+// markedReason returns the text that a test marked with "NOT RUN: ", or "".
+func markedReason(lines []string) string {
 	for _, line := range lines {
 		if _, reason, found := strings.Cut(line, skipPrefix); found {
 			return strings.TrimSpace(reason)
 		}
+	}
+	return ""
+}
+
+// skipReason returns the marked reason of a skipped test, or else the last line that it logged, without its source position.
+// It returns "" if there is none.
+func skipReason(lines []string) string {
+	if reason := markedReason(lines); reason != "" {
+		return reason
 	}
 	for i := len(lines) - 1; i >= 0; i-- {
 		line := strings.TrimSpace(lines[i])

@@ -20,6 +20,8 @@ func TestReporter_PrintsFailuresAndSkips(t *testing.T) {
 {"Action":"output","Package":"p","Test":"TestRoot","Output":"    a_test.go:9: logged by a cleanup\n"}
 {"Action":"output","Package":"p","Test":"TestRoot","Output":"--- SKIP: TestRoot (0.00s)\n"}
 {"Action":"skip","Package":"p","Test":"TestRoot"}
+{"Action":"output","Package":"p","Test":"TestPartly","Output":"    a_test.go:11: NOT RUN: the part that needs promtool\n"}
+{"Action":"pass","Package":"p","Test":"TestPartly"}
 {"Action":"skip","Package":"p","Test":"FuzzWords/seed#1"}
 {"Action":"output","Package":"p","Output":"FAIL\tp\t0.1s\n"}
 {"Action":"fail","Package":"p"}
@@ -28,6 +30,7 @@ func TestReporter_PrintsFailuresAndSkips(t *testing.T) {
 	const want = `    a_test.go:5: broken
 FAIL	p	0.1s
 NOT RUN: p TestRoot: needs root
+NOT RUN: p TestPartly/part: the part that needs promtool
 `
 	if out.String() != want {
 		t.Errorf("got\n%swant\n%s", &out, want)
