@@ -57,7 +57,7 @@ standby=$(su - postgres -c "psql -Atc 'select client_addr from pg_stat_replicati
 ip rule add to $standby ipproto tcp sport 5432 blackhole`
 )
 
-// recipes is indexed by the file of the page.
+// recipes is indexed by the ID of the page.
 var recipes = map[string]recipe{
 	postgresqlPage: {
 		files:        []string{"/etc/postgresql/15/main"},

@@ -33,8 +33,9 @@ func isDatabaseRecipe(page *docs.Page) bool { return slices.Contains(page.Extras
 // The blocks before a page's switchover set up the database. Those after it run on the node that lost power.
 func TestRecipe_KeepsAcknowledgedWrites(t *testing.T) {
 	tier.Full(t) // runs alone, because three database servers need all the CPU time
-	for _, file := range slices.Sorted(maps.Keys(recipes)) {
-		t.Run(strings.TrimSuffix(path.Base(file), ".md"), func(t *testing.T) { runRecipe(t, databasePage(t, file)) })
+	for _, id := range slices.Sorted(maps.Keys(recipes)) {
+		page := databasePage(t, id)
+		t.Run(cmp.Or(page.Name, strings.TrimSuffix(path.Base(page.File), ".md")), func(t *testing.T) { runRecipe(t, page) })
 	}
 }
 
@@ -43,8 +44,8 @@ func TestRecipe_EveryPageIsRun(t *testing.T) {
 	run := []string{readmePage, postgresqlFailuresPage, postgresqlTwoNodesPage}
 	run = append(run, postgresqlBackupsPage, postgresqlStandbysPage)
 	run = append(run, postgresqlRecoveryPage, postgresqlUpgradePage, patroniPage)
-	for file, recipe := range recipes {
-		run = append(append(run, file), recipe.sequels...)
+	for id, recipe := range recipes {
+		run = append(append(run, id), recipe.sequels...)
 	}
 	files, err := docs.Files(repository(t))
 	if err != nil {
@@ -52,19 +53,26 @@ func TestRecipe_EveryPageIsRun(t *testing.T) {
 	}
 	for _, file := range files {
 		pages, _ := docs.Read(repository(t), file) // the test of the other pages reports an error
-		pages = slices.DeleteFunc(pages, func(page *docs.Page) bool { return !isDatabaseRecipe(page) })
-		if len(pages) > 1 || len(pages) == 1 && !slices.Contains(run, file) {
-			t.Errorf("%s has a database page that no test runs", file)
+		for _, page := range pages {
+			if !isDatabaseRecipe(page) {
+				continue
+			}
+			if !slices.Contains(run, page.ID()) {
+				t.Errorf("%s:%d: no test runs the database page %s", file, page.Line, page.ID())
+			}
+			// The tests find only the first page with an ID.
+			run = slices.DeleteFunc(run, func(id string) bool { return id == page.ID() })
 		}
 	}
 }
 
-// databasePage returns the database page of a file.
-func databasePage(t *testing.T, file string) *docs.Page {
+// databasePage returns the database page with the given [docs.Page.ID].
+func databasePage(t *testing.T, id string) *docs.Page {
+	file, _, _ := strings.Cut(id, "#")
 	pages, err := docs.Read(repository(t), file)
-	at := slices.IndexFunc(pages, isDatabaseRecipe)
+	at := slices.IndexFunc(pages, func(page *docs.Page) bool { return isDatabaseRecipe(page) && page.ID() == id })
 	if at < 0 {
-		t.Fatalf("%s has no database page: %v", file, err)
+		t.Fatalf("there is no database page %s: %v", id, err)
 	}
 	return pages[at]
 }
@@ -103,8 +111,8 @@ func runRecipe(t *testing.T, page *docs.Page) {
 	if after := r.configuration(); after != before {
 		t.Errorf("the configuration is:\n%s\nwant it unchanged:\n%s", after, before)
 	}
-	for _, file := range r.recipe.sequels {
-		blocks := databasePage(t, file).Blocks
+	for _, id := range r.recipe.sequels {
+		blocks := databasePage(t, id).Blocks
 		for i, b := range blocks {
 			_, _, outages := r.measure(b.At(), func(string) {
 				if r.runBlock(*b, b.Place); i == len(blocks)-1 {
@@ -132,9 +140,9 @@ type recipeRun struct {
 
 // newRecipeRun creates a cluster that meets the prerequisites of a page.
 func newRecipeRun(t *testing.T, page *docs.Page) *recipeRun {
-	recipe, ok := recipes[page.File]
+	recipe, ok := recipes[page.ID()]
 	if !ok {
-		t.Fatalf("recipes has no entry for %s", page.File)
+		t.Fatalf("recipes has no entry for %s", page.ID())
 	}
 	for _, file := range recipe.files {
 		if _, err := os.Stat(file); err != nil {

@@ -23,7 +23,8 @@
 //   - podman: each node has the busybox image.
 //   - booth: each node has Debian's booth.
 //   - haproxy: each node has HAProxy.
-//   - database: the nodes form a cluster with fencing. Only the tests named TestRecipe_* run the page.
+//   - database: the nodes form a cluster with fencing. Only the tests named TestRecipe_* run the page. If a file has
+//     several such pages, name=NAME tells them apart, and the tests refer to them as FILE#NAME.
 //
 // With "on: node1 node2", the block runs on each of these nodes in turn, and "expect" applies to the last one.
 //

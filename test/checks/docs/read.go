@@ -13,10 +13,19 @@ import (
 type Page struct {
 	File   string
 	Line   int
+	Name   string // distinguishes the database pages of one file, and may be empty
 	Nodes  int
 	Start  string // "nothing", "members", "tutorial"
 	Extras []string
 	Blocks []*Block
+}
+
+// ID returns the file of the page, followed by "#" and its name if it has one.
+func (p *Page) ID() string {
+	if p.Name == "" {
+		return p.File
+	}
+	return p.File + "#" + p.Name
 }
 
 // Block is a fenced block of commands.
@@ -199,6 +208,8 @@ func (r *reader) newPage(n int, args []string) error {
 			if r.page.Nodes, err = strconv.Atoi(value); err != nil {
 				return err
 			}
+		case "name":
+			r.page.Name = value
 		case "start":
 			r.page.Start = value
 		case "bmc", "watchdog", "disk", "podman", "booth", "haproxy", "database":
