@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	postgresqlRecoveryPage = "docs/services/postgresql/recovery.md"
+	postgresqlRecoveryPage = "docs/services/postgresql/backups.md#recovery"
 
 	// recoveryTarget is the time in that page.
 	recoveryTarget = "2027-01-04 09:30:00+00"

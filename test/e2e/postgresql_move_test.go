@@ -17,7 +17,7 @@ import (
 
 const (
 	postgresqlUpgradePage = "docs/services/postgresql/upgrade.md"
-	patroniPage           = "docs/migrate/postgresql-from-patroni.md"
+	patroniPage           = "docs/migrate/postgresql.md#patroni"
 )
 
 // newDebian13Nodes returns nodes that run the root of the real stack, which has PostgreSQL 17 and the given files.

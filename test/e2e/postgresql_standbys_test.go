@@ -9,7 +9,7 @@ import (
 	"gpcs/test/testutil/tier"
 )
 
-const postgresqlStandbysPage = "docs/services/postgresql/standbys.md"
+const postgresqlStandbysPage = "docs/services/postgresql/replicas.md"
 
 // issueCertificate gives a node a certificate for the name $0. The authority is in the shared directory.
 const issueCertificate = `set -e; cd /srv/shared; key="-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"

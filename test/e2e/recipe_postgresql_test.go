@@ -19,7 +19,7 @@ var postgresqlPrefix = flag.String("postgresql-prefix", "",
 
 const (
 	postgresqlFailuresPage = "docs/services/postgresql/failures.md"
-	postgresqlTwoNodesPage = "docs/services/postgresql/two-nodes.md"
+	postgresqlTwoNodesPage = "docs/services/postgresql/README.md#two-nodes"
 
 	// postgresqlVIP is the database's address in the manual. The clients of the tests use failover.VIP instead.
 	postgresqlVIP = "192.168.1.101"

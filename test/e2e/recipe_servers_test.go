@@ -78,7 +78,7 @@ var recipes = map[string]recipe{
 		// PAF sets a permanent score, and the agent that replaces it sets a transient one.
 		ready: `test "$(crm_attribute --promotion=db --lifetime=forever --query --quiet)" -gt 1 ||
 test "$(crm_attribute --promotion=db --lifetime=reboot --query --quiet)" -ge 900`,
-		sequels:      []string{"docs/migrate/postgresql-from-paf.md"},
+		sequels:      []string{"docs/migrate/postgresql.md#paf"},
 		sequelAgent:  "postgresql",
 		stallReplica: stallFirstStandby,
 		// This simulates the virtual IP moving away during a standby's handshake. The packet of 53 bytes is the server's
@@ -97,14 +97,14 @@ END`,
 			read:    func(host string) []string { return postgresqlClient(host, "select n from numbers") },
 		},
 	},
-	"docs/services/galera.md": {
+	"docs/services/galera-redis.md#galera": {
 		files: append([]string{"/usr/lib/ocf/resource.d/heartbeat/galera"}, galeraServer.files...),
 		schema: `mariadb -e "create user app identified by 'app'; grant all on app.* to app;
 create database app; create table app.numbers (n bigint primary key)"`,
 		ready:  "curl --fail --silent http://127.0.0.1:8008/db/promoted",
 		client: galeraServer,
 	},
-	"docs/services/redis.md": {
+	"docs/services/galera-redis.md#redis": {
 		files: append([]string{"/usr/lib/ocf/resource.d/heartbeat/redis"}, redisServer.files...),
 		ready: "REDISCLI_AUTH=PASSWORD redis-cli role | grep -qxE 'master|connected'",
 		client: databaseServer{agent: "redis", promoted: 1,
