@@ -1,4 +1,4 @@
-# Prometheus alert rules for gpcs. See /usr/share/doc/gpcs/docs/operate/metrics.md.
+# Prometheus alert rules for gpcs. See /usr/share/doc/gpcs/docs/operate/alerts.md.
 #
 # Each target needs the labels job="gpcs" and cluster="NAME". Every node reports the whole cluster, so the rules about
 # the cluster aggregate by the cluster label, and one fault raises one alert.

@@ -14,7 +14,7 @@ func TestDocs_LabCommands(t *testing.T) {
 	l := bootForPackages(t, 2)
 	l.copyRepository()
 	ran := 0
-	for _, file := range []string{installPage, "", "docs/operate/troubleshooting.md", "docs/operate/metrics.md", "docs/operate/upgrade.md",
+	for _, file := range []string{installPage, "", "docs/operate/troubleshooting.md", "docs/operate/alerts.md", "docs/operate/upgrade.md",
 		"docs/services/own-service.md"} {
 		if file == "" {
 			l.tutorial()

@@ -24,7 +24,7 @@ import (
 	"gpcs/internal/base/lazyregexp"
 )
 
-// limits bounds the work and the memory for one archive. docs/migrate/beside-pacemaker.md lists the values of defaultLimits.
+// limits bounds the work and the memory for one archive. docs/reference/limits.md lists the values of defaultLimits.
 type limits struct {
 	entries    int
 	bytes      int64 // after decompression

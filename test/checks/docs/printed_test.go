@@ -15,7 +15,7 @@ var releasedPaths = map[string]string{
 	"docs/differences.md":         "docs/reference/differences.md",
 	"docs/install.md":             "docs/start/install.md",
 	"docs/logs.md":                "docs/operate/troubleshooting.md",
-	"docs/metrics.md":             "docs/operate/metrics.md",
+	"docs/metrics.md":             "docs/operate/alerts.md",
 	"docs/migrate.md":             "docs/migrate/from-pacemaker.md",
 	"docs/migrate-back.md":        "docs/migrate/back-to-pacemaker.md",
 	"docs/migration-checklist.md": "docs/migrate/from-pacemaker.md",
