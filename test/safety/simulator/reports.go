@@ -43,7 +43,7 @@ func (w *world) toleratedSilence() time.Duration {
 // reportResource reports an event about a resource on h, and describes the resource first if that is new to the oracle.
 func (h *host) reportResource(kind oracle.Kind, rsc, action string) {
 	w := h.w
-	isExclusive := w.plan.isSingle(rsc)
+	isExclusive := w.plan.isSingle(rsc) || rsc == unprobed
 	if was, isKnown := w.described[rsc]; !isKnown || was != isExclusive {
 		w.described[rsc] = isExclusive
 		r := oracle.Resource{Name: rsc, IsExclusive: isExclusive, IsAddress: w.plan.isVirtualIP[rsc]}
