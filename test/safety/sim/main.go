@@ -148,7 +148,7 @@ func runAll(next func() simulator.Options, count uint64, workers int, limit time
 	var mu sync.Mutex
 	var total simulator.Stats
 	byKind, failed, ran, start := map[string]tally{}, 0, 0, time.Now()
-	byCause := map[string]int{}
+	byCause, known := map[string]int{}, 0
 	var group sync.WaitGroup
 	for range workers {
 		group.Go(func() {
@@ -162,6 +162,10 @@ func runAll(next func() simulator.Options, count uint64, workers int, limit time
 				t := byKind[opt.Kind()]
 				t.histories++
 				t.elapsed += elapsed
+				if simulator.IsKnownIssue(err) {
+					fmt.Printf("known issue in seed %d: %v\n", opt.Seed, err)
+					known, err = known+1, nil
+				}
 				if err != nil {
 					t.violations++
 					fmt.Printf("seed %d: %v\n  replay: %s\n", opt.Seed, err, opt.Replay())
@@ -198,6 +202,9 @@ func runAll(next func() simulator.Options, count uint64, workers int, limit time
 	}
 	for _, cause := range slices.Sorted(maps.Keys(byCause)) {
 		fmt.Printf("  %6d x %s\n", byCause[cause], cause)
+	}
+	if known > 0 {
+		fmt.Printf("%d more histories failed as expected: a node rejoined during its fencing, and was fenced again\n", known)
 	}
 	fmt.Println(describe(total))
 	if failed > 0 {

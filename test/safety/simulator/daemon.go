@@ -275,6 +275,7 @@ func (d *daemon) applyEffects(effects []node.Effect) {
 		case membership.Entered:
 			if len(e.View.Members) > 1 {
 				d.h.hasLoneEdit, d.h.editedAlone = false, false
+				w.period.rejoins.joined(d.h)
 			}
 			w.logf("%s: entered %s with CIB version %s", d.h.name, e.View, d.core.Document().Version())
 			d.entered(e.View)

@@ -196,6 +196,9 @@ func (f *fencerDriver) runDevice(e fencer.RunDevice) {
 	if e.Job.Action != fence.Status {
 		w.trigger(onFenceAgent, d.h)
 	}
+	if e.Job.Action == fence.Off || e.Job.Action == fence.Reboot {
+		w.period.rejoins.deviceRuns(w.hosts, e.Job.Target)
+	}
 	w.fences.beginFlight(d, e)
 	w.fences.runJob(d, e.Job, func() (inForce bool) {
 		f.step(func(c *fencer.Core, _ time.Time) []fencer.Effect { inForce = c.InForce(e.ID); return nil })

@@ -15,7 +15,10 @@ import (
 const Invariant oracle.Rule = "invariant"
 
 // Violation is the type of the errors that Run, Generate and Replay return.
-type Violation struct{ oracle.Violation }
+type Violation struct {
+	oracle.Violation
+	isKnown bool
+}
 
 func (v Violation) Error() string { return v.String() }
 
@@ -38,12 +41,12 @@ func Replay(h histories.History, opt Options) (Stats, error) {
 	opt = Options{Timing: opt.Timing, Mutant: opt.Mutant, Trace: opt.Trace, OnSchedule: opt.OnSchedule, Stressor: h.Layout.Option("stressor"), layout: h.Layout}
 	kind := slices.IndexFunc(Kinds, func(k Kind) bool { return k.Name == h.Layout[0] })
 	if kind < 0 {
-		return Stats{}, Violation{oracle.Violation{Rule: InvalidHistory, Text: "unknown layout " + h.Layout[0]}}
+		return Stats{}, Violation{Violation: oracle.Violation{Rule: InvalidHistory, Text: "unknown layout " + h.Layout[0]}}
 	}
 	if text := h.Layout.Option("seed"); text != "" {
 		var err error
 		if opt.Seed, err = strconv.ParseUint(text, 10, 64); err != nil {
-			return Stats{}, Violation{oracle.Violation{Rule: InvalidHistory, Text: "invalid seed " + text}}
+			return Stats{}, Violation{Violation: oracle.Violation{Rule: InvalidHistory, Text: "invalid seed " + text}}
 		}
 	}
 	w := newWorld(Kinds[kind].Select(opt))

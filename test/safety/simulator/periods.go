@@ -21,6 +21,7 @@ type period struct {
 	// kept lists the arguments of the steps "keep". fencingsLeft has an entry for each step "limit-fencing".
 	kept         []string
 	fencingsLeft map[*host]int
+	rejoins      rejoins
 }
 
 // untilRest is the duration of a fault that the caller repairs before it waits for the cluster to come to rest.

@@ -54,7 +54,7 @@ func runSeeds(t *testing.T, seeds uint64, opt Options, known ...uint64) (total S
 	for seed := range seeds {
 		opt.Seed = seed
 		stats, err := Run(opt)
-		isKnown := err != nil && strings.HasSuffix(err.Error(), "which had been fenced already")
+		isKnown := IsKnownIssue(err)
 		if err != nil && !isKnown || isKnown != slices.Contains(known, seed) {
 			t.Errorf("seed %d: violation = %v, known = %v\nreplay: %s", seed, err, known, opt.Replay())
 		}

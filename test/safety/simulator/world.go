@@ -187,7 +187,7 @@ func (w *world) violate(rule oracle.Rule, text string) {
 // end ends the history with a violation. Only the first violation is kept.
 func (w *world) end(v oracle.Violation) {
 	if w.violation == nil {
-		w.violation = Violation{v}
+		w.violation = Violation{v, w.period.rejoins.explains(v)}
 		w.logf("VIOLATION: %v", v)
 	}
 }
