@@ -110,6 +110,9 @@ func enterOverlay(scratch, root, gpcs string) error {
 		return fmt.Errorf("mount overlay of %s: %w: %s", root, err, out)
 	}
 	err = errors.Join(syscall.Sethostname([]byte("node1")), syscall.Chroot(filepath.Join(scratch, "root")), os.Chdir("/"))
+	if err == nil { // without a trace of gpcsd, gpcs would take this for a Pacemaker host, and be read-only
+		err = os.MkdirAll(paths.Root("/").RunDir(), 0o755)
+	}
 	for _, name := range paths.Tools() {
 		if err == nil {
 			err = os.Symlink("gpcs", filepath.Join(gpcsDir, name))
