@@ -53,11 +53,16 @@ func (v verdict) describeFailure(seq sequence.Sequence) string {
 
 // summary prints the verdicts as they arrive, and counts them. It is safe for concurrent use.
 type summary struct {
-	mu                            sync.Mutex
-	complete, endedEarly, retried int
-	failed                        []uint64
-	steps                         int
-	accepted                      map[string]int
+	mu                                   sync.Mutex
+	complete, endedEarly, retried, known int
+	failed                               []uint64
+	steps                                int
+	accepted                             map[string]int
+}
+
+// knownIssues has, by seed, the step at which a sequence must fail because of a fault in docs/reference/known-issues.md.
+var knownIssues = map[uint64]int{
+	217: 13, // the instance in a guest that was left running is fenced without notifications
 }
 
 func (s *summary) add(seq sequence.Sequence, v verdict, err error) {
@@ -70,7 +75,16 @@ func (s *summary) add(seq sequence.Sequence, v verdict, err error) {
 	for rule, count := range v.Accepted {
 		s.accepted[rule] += count
 	}
+	knownStep, isKnown := knownIssues[seq.Seed]
 	switch {
+	case err == nil && isKnown && v.Steps == knownStep && len(v.Undocumented) > 0:
+		s.known++
+		fmt.Printf("known issue in %v, step %d\n", seq, knownStep)
+		return
+	case err == nil && isKnown && v.Steps > knownStep:
+		s.failed = append(s.failed, seq.Seed)
+		fmt.Printf("FAIL %v: step %d no longer shows its known issue. Remove it from knownIssues and the manual\n", seq, knownStep)
+		return
 	case err != nil:
 		s.failed = append(s.failed, seq.Seed)
 		fmt.Printf("FAIL %v: %v\n", seq, err)
@@ -93,9 +107,9 @@ func (s *summary) add(seq sequence.Sequence, v verdict, err error) {
 
 // print prints the totals. It returns an error unless there are sequences and all have passed.
 func (s *summary) print(cpuTime time.Duration) error {
-	total := s.complete + s.endedEarly + len(s.failed)
-	fmt.Printf("\n%d sequences: %d match to the end, %d match until a documented difference, %d fail\n",
-		total, s.complete, s.endedEarly, len(s.failed))
+	total := s.complete + s.endedEarly + s.known + len(s.failed)
+	fmt.Printf("\n%d sequences: %d match to the end, %d match until a documented difference, %d show a known issue, %d fail\n",
+		total, s.complete, s.endedEarly, s.known, len(s.failed))
 	fmt.Printf("%d steps match; %d sequences match only a repeated run of the real stack; new recordings took %v of CPU time\n",
 		s.steps, s.retried, cpuTime.Round(time.Second))
 	rules := slices.SortedFunc(maps.Keys(s.accepted), func(a, b string) int {

@@ -155,6 +155,17 @@ func isLeftInMaintenance(s *step, d Difference) bool {
 	return s.Kind == sequence.StopNode && d.followsFromPlacement() && s.forgetsResourceOn(s.Node)
 }
 
+// isLostInMaintenance accepts that only gpcs shows an unmanaged resource on a node that has just been lost, without fencing.
+func isLostInMaintenance(s *step, d Difference) bool {
+	return !s.seq.Fencing && d.Aspect == Resource && slices.ContainsFunc(s.seq.Nodes(), func(node string) bool {
+		isLost := s.gpcs.before.has(node, "online") && !s.gpcs.facts.has(node, "online") && !s.real.facts.has(node, "online")
+		return isLost && !strings.Contains(d.Real, node) && slices.ContainsFunc(strings.Split(d.Gpcs, ", "), func(instance string) bool {
+			state := strings.Fields(instance)
+			return slices.Contains(state, node) && !slices.Contains(state, "managed")
+		})
+	})
+}
+
 // isUnreachableRemote accepts the differences that arise when a remote node is disconnected and is not fenced. The real
 // stack forgets the node's resources, while gpcs still shows them.
 func isUnreachableRemote(s *step, d Difference) bool {

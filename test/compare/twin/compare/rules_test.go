@@ -328,6 +328,10 @@ func TestRules_AreNarrow(t *testing.T) {
 		{want: "left-in-maintenance", step: "stop-node node1", real: S{active: "vm@node1", shown: "vm@"}, gpcs: S{active: "vm@node1"}},
 		{step: "stop-node node1", real: S{active: "vm@node1"}, gpcs: S{active: "vm@node1", shown: "vm@"}},
 
+		{want: "lost-in-maintenance", real: S{offline: "node1", shown: "vm@", unmanaged: true}, gpcs: S{offline: "node1", shown: "vm@node1", unmanaged: true}},
+		{real: S{offline: "node1", shown: "vm@"}, gpcs: S{offline: "node1", shown: "vm@node1"}},
+		{real: S{offline: "node1", shown: "vm@node1", unmanaged: true}, gpcs: S{offline: "node1", shown: "vm@", unmanaged: true}},
+
 		{want: "unreachable-remote", real: S{offline: "node3", active: "vm@node3", shown: "vm@"}, gpcs: S{offline: "node3", active: "vm@node3"}},
 		{real: S{offline: "node3", active: "vm@node3"}, gpcs: S{offline: "node3", active: "vm@node3", shown: "vm@"}},
 		{real: S{offline: "node3", shown: "vm@"}, gpcs: S{offline: "node3", shown: "vm@node3"}},
