@@ -58,6 +58,7 @@ var allRules = []Rule{
 	{Name: "connection-to-dead-container", accepts: isConnectionToDeadContainer, endsComparison: true},
 	{Name: "guest-restarted-by-cleanup", accepts: isGuestRestartedByCleanup, endsComparison: true},
 	{Name: "left-in-maintenance", accepts: isLeftInMaintenance, endsComparison: true},
+	{Name: "remote-unclean-without-fencing", accepts: isRemoteUncleanWithoutFencing, endsComparison: true},
 	{Name: "lost-in-maintenance", accepts: isLostInMaintenance, endsComparison: true},
 	{Name: "unreachable-remote", accepts: isUnreachableRemote, endsComparison: true},
 	{Name: "attribute-after-join", accepts: isAttributeAfterJoin, endsComparison: true},

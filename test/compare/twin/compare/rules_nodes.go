@@ -166,6 +166,14 @@ func isLostInMaintenance(s *step, d Difference) bool {
 	})
 }
 
+// isRemoteUncleanWithoutFencing accepts the state of a disconnected remote node and of its connection, if only the real stack calls
+// the node unclean. It accepts no difference in the node's resources.
+func isRemoteUncleanWithoutFencing(s *step, d Difference) bool {
+	remote := s.seq.Remote
+	return !s.seq.Fencing && d.Subject == remote && (d.Aspect == Node || d.Aspect == Resource) &&
+		s.real.facts[Key{Node, remote}] == "unclean" && s.gpcs.facts[Key{Node, remote}] == ""
+}
+
 // isUnreachableRemote accepts the differences that arise when a remote node is disconnected and is not fenced. The real
 // stack forgets the node's resources, while gpcs still shows them.
 func isUnreachableRemote(s *step, d Difference) bool {

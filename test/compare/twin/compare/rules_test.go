@@ -35,6 +35,7 @@ type snapshot struct {
 	active     string // "resource@node", separated by spaces
 	shown      string // like active, according to crm_mon and the CIB; the default is active
 	offline    string
+	unclean    string
 	fenced     string
 	attributes string // "name@node", separated by spaces
 	failure    string // "op_key@node"
@@ -55,7 +56,7 @@ func (s snapshot) observation() Observation {
 	}
 	var nodes, resources, states, failures string
 	for _, node := range []string{"node1", "node2", "node3"} {
-		nodes += fmt.Sprintf(`<node name="%s" online="%t"/>`, node, !strings.Contains(s.offline, node))
+		nodes += fmt.Sprintf(`<node name="%s" online="%t" unclean="%t"/>`, node, !strings.Contains(s.offline, node), s.unclean == node)
 		states += s.nodeState(node)
 	}
 	nodes += fmt.Sprintf(`<node name="guest" online="%t"/>`, !strings.Contains(s.offline, "guest"))
@@ -331,6 +332,10 @@ func TestRules_AreNarrow(t *testing.T) {
 		{want: "lost-in-maintenance", real: S{offline: "node1", shown: "vm@", unmanaged: true}, gpcs: S{offline: "node1", shown: "vm@node1", unmanaged: true}},
 		{real: S{offline: "node1", shown: "vm@"}, gpcs: S{offline: "node1", shown: "vm@node1"}},
 		{real: S{offline: "node1", shown: "vm@node1", unmanaged: true}, gpcs: S{offline: "node1", shown: "vm@", unmanaged: true}},
+
+		{want: "remote-unclean-without-fencing", real: S{offline: "node3", unclean: "node3", shown: "node3@node1"}, gpcs: S{offline: "node3", shown: "node3@"}},
+		{real: S{offline: "node3", unclean: "node3", shown: "vm@node3"}, gpcs: S{offline: "node3", shown: "vm@"}},
+		{real: S{offline: "node3"}, gpcs: S{offline: "node3", unclean: "node3"}},
 
 		{want: "unreachable-remote", real: S{offline: "node3", active: "vm@node3", shown: "vm@"}, gpcs: S{offline: "node3", active: "vm@node3"}},
 		{real: S{offline: "node3", active: "vm@node3"}, gpcs: S{offline: "node3", active: "vm@node3", shown: "vm@"}},
