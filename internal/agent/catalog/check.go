@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/base/launch"
+	"gpcs/internal/base/selinux"
 )
 
 // unimplemented is the OCF exit code for an action that the agent does not implement.
@@ -24,6 +25,7 @@ func (f Finder) Check(ctx context.Context, name metadata.Name, params []string) 
 	if err != nil || agent.builtin != nil && name.IsStonith() {
 		return true, ""
 	}
+	defer selinux.LabelNewRunFiles(f.Root)()
 	if name.IsStonith() {
 		return f.checkFenceDevice(ctx, name.Type, params)
 	}

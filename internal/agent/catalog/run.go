@@ -10,6 +10,7 @@ import (
 
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/base/launch"
+	"gpcs/internal/base/selinux"
 	"gpcs/internal/cib/option"
 )
 
@@ -80,6 +81,7 @@ func (f Finder) Run(ctx context.Context, name metadata.Name, action string, env 
 	cmd.Env = append(f.environ(name), env...)
 	var out, errs bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &errs
+	defer selinux.LabelNewRunFiles(f.Root)()
 	err = cmd.Run(ctx)
 	code, exited := launch.ExitCode(err)
 	outcome := Outcome{Code: code, Output: out.String() + errs.String(), Stderr: errs.String()}
