@@ -15,8 +15,8 @@ repository=$(cd "$here/../../../.." && pwd)
 add_postgresql() {
     mkdir -p "$root/etc/postgresql-common" && echo 'create_main_cluster = false' >"$root/etc/postgresql-common/createcluster.conf" &&
         install_in_image -o Dpkg::Options::=--force-confold postgresql-15 || return
-    in_image sh -ec 'systemctl disable postgresql.service; mv -f /usr/lib/postgresql/15/bin/* /usr/bin/; mv /usr/lib/postgresql/15/lib/* /usr/lib/
-        rm -r /usr/lib/postgresql /etc/postgresql /var/lib/postgresql /etc/init.d/postgresql /lib/systemd/system/postgresql*
+    in_image bash -ec 'systemctl disable postgresql.service; mv -f /usr/lib/postgresql/15/bin/* /usr/bin/; mv /usr/lib/postgresql/15/lib/* /usr/lib/
+        rm -r /usr/lib/postgresql /etc/postgresql /var/lib/postgresql /etc/init.d/postgresql /lib/systemd/system{,-generators}/postgresql*
         usermod -d /var/lib/pgsql postgres; install -d -o postgres -g postgres -m 700 /var/lib/pgsql /var/lib/pgsql/data' || return
     cat >"$root/usr/lib/systemd/system/postgresql.service" <<'UNIT'
 [Service]
