@@ -29,7 +29,7 @@ func inNamespace(t *testing.T) bool {
 		return true
 	}
 	if os.Geteuid() != 0 {
-		t.Skip("NOT RUN: testing the built-in IPaddr2 requires root to create a network namespace")
+		t.Skip("NOT RUN: needs root to create namespaces")
 	}
 	// The shell is PID 1 in the namespace and reaps the processes that agents leave behind.
 	cmd := exec.Command("/bin/sh", "-c", `mount --make-rprivate / && mount -t proc proc /proc && "$@"; exit $?`,

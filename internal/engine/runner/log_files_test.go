@@ -72,6 +72,9 @@ func TestNewLogLines(t *testing.T) {
 
 // The mount's server never responds, like a file server that is down.
 func TestLogFileOnHungMount(t *testing.T) {
+	if !inNamespace(t) { // a program such as df would otherwise hang on the mount, and keep it busy
+		return
+	}
 	device, err := syscall.Open("/dev/fuse", syscall.O_RDWR|syscall.O_CLOEXEC, 0)
 	if err != nil {
 		t.Skip("NOT RUN: needs root and FUSE")
