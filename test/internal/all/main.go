@@ -17,6 +17,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -42,6 +43,9 @@ func newReporter(out io.Writer) *reporter {
 
 // skipPrefix marks the reason in the output of a skipped test.
 const skipPrefix = string(skipped) + ": "
+
+// omittedPart matches the message with which a passing test reports a part that it has not run.
+var omittedPart = regexp.MustCompile(`\.go:\d+: ` + skipPrefix + `(.*)`)
 
 func main() {
 	var ok bool
@@ -151,9 +155,9 @@ func (r *reporter) handleEvent(e event) {
 	case "pass":
 		if e.Test != "" {
 			r.record(e, passed, "")
-			if why := markedReason(r.output[test]); why != "" { // the test has omitted a part
+			if match := omittedPart.FindStringSubmatch(strings.Join(r.output[test], "")); match != nil {
 				e.Test += "/part"
-				r.record(e, skipped, why)
+				r.record(e, skipped, match[1])
 			}
 		}
 		delete(r.output, test)
@@ -193,21 +197,13 @@ func (r *reporter) printFailure(lines []string) {
 	fmt.Fprint(r.out, strings.Join(lines, ""))
 }
 
-// markedReason returns the text that a test marked with "NOT RUN: ", or "".
-func markedReason(lines []string) string {
+// skipReason returns the text that a skipped test marked with "NOT RUN: ", or else the last line that it logged,
+// without its source position. It returns "" if there is none.
+func skipReason(lines []string) string {
 	for _, line := range lines {
 		if _, reason, found := strings.Cut(line, skipPrefix); found {
 			return strings.TrimSpace(reason)
 		}
-	}
-	return ""
-}
-
-// skipReason returns the marked reason of a skipped test, or else the last line that it logged, without its source position.
-// It returns "" if there is none.
-func skipReason(lines []string) string {
-	if reason := markedReason(lines); reason != "" {
-		return reason
 	}
 	for i := len(lines) - 1; i >= 0; i-- {
 		line := strings.TrimSpace(lines[i])

@@ -12,6 +12,7 @@ func TestReporter_PrintsFailuresAndSkips(t *testing.T) {
 	r := newReporter(&out)
 	r.readEvents(strings.NewReader(`{"Action":"start","Package":"p"}
 {"Action":"output","Package":"p","Test":"TestGood","Output":"    a_test.go:3: all is well\n"}
+{"Action":"output","Package":"p","Test":"TestGood","Output":"        > [!exec:script] skip 'NOT RUN: a line of a script'\n"}
 {"Action":"pass","Package":"p","Test":"TestGood"}
 {"Action":"output","Package":"p","Test":"TestBad","Output":"    a_test.go:5: broken\n"}
 {"Action":"fail","Package":"p","Test":"TestBad"}
