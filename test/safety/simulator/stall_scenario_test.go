@@ -1,6 +1,10 @@
 package simulator
 
-import "testing"
+import (
+	"testing"
+
+	"gpcs/test/safety/oracle"
+)
 
 // The cluster must recover if the DC's membership loop stalls permanently. The random faults do not cover this, because
 // their stalls always end.
@@ -8,6 +12,7 @@ func TestStalledLoop_DCIsReplacedAndResourcesMove(t *testing.T) {
 	c := startScripted(t, newWorld(Options{Engine: true}))
 	stalled := c.quorateDC()
 	c.forbidFencing = false
+	c.fault(oracle.Loss, untilRest, c.lossOf(stalled.h)) // without fencing, its resources may then run twice
 	stalled.loopStalled = true
 	c.wait(loopLimit + recoveryLimit)
 	if c.violation != nil {
