@@ -7,10 +7,13 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"gpcs/test/testutil/tier"
 )
 
 // archiveOf returns the path of the scenario's archive, and collects it if necessary.
 func archiveOf(t *testing.T, s scenario) string {
+	tier.Full(t)
 	archive := filepath.Join(cmp.Or(os.Getenv("GPCS_ARCHIVE_DIR"), t.TempDir()), s.name+".tar")
 	if _, err := os.Stat(archive); err == nil {
 		return archive
