@@ -58,9 +58,9 @@ func (b *builder) assignInputs() map[*step][]*result {
 	}
 	byInput := map[*step][]*result{}
 	for _, r := range b.results {
-		if r.seenIn == nil && r.changesState() {
+		if r.input == nil && r.isLogged && r.changesState() {
 			s := b.inputBefore(r.At, cmp.Or(r.Via, r.Node))
-			if s != nil && r.At-s.at <= maxTransitionMS && s.decisionOn(r) != nil && b.isLatestInput(s, r.At) {
+			if s != nil && (r.seenIn == nil || r.seenIn.followsOtherDC(s)) && r.At-s.at <= maxTransitionMS && s.decisionOn(r) != nil && b.isLatestInput(s, r.At) {
 				r.input = s
 			}
 		}
@@ -69,6 +69,13 @@ func (b *builder) assignInputs() map[*step][]*result {
 		}
 	}
 	return byInput
+}
+
+// followsOtherDC reports whether the last input before s is from another DC than the given one. In a split brain, the inputs of two
+// DCs alternate, so an input's results need not be in the next snapshot.
+func (s *step) followsOtherDC(input *step) bool {
+	last := s.previous.lastInput()
+	return last != nil && last.dc != input.dc
 }
 
 // isLatestInput reports whether the DC's log shows no later transition than that of s up to a Unix time in ms.
