@@ -60,9 +60,20 @@ type summary struct {
 	accepted                             map[string]int
 }
 
-// knownIssues has, by seed, the step at which a sequence must fail because of a fault in docs/reference/known-issues.md.
-var knownIssues = map[uint64]int{
-	217: 13, // the instance in a guest that was left running is fenced without notifications
+// knownIssue is a failure because of a fault in docs/reference/known-issues.md. At the step, only the aspect may differ.
+type knownIssue struct {
+	step   int
+	aspect compare.Aspect
+}
+
+func (k knownIssue) explains(v verdict) bool {
+	isOther := func(d compare.Difference) bool { return d.Aspect != k.aspect }
+	return v.Steps == k.step && len(v.Undocumented) > 0 && !slices.ContainsFunc(v.Undocumented, isOther)
+}
+
+// knownIssues has, by seed, the sequences that must fail.
+var knownIssues = map[uint64]knownIssue{
+	217: {13, compare.Notifications}, // the instance in a guest that was left running is fenced without notifications
 }
 
 func (s *summary) add(seq sequence.Sequence, v verdict, err error) {
@@ -75,15 +86,15 @@ func (s *summary) add(seq sequence.Sequence, v verdict, err error) {
 	for rule, count := range v.Accepted {
 		s.accepted[rule] += count
 	}
-	knownStep, isKnown := knownIssues[seq.Seed]
+	known, isKnown := knownIssues[seq.Seed]
 	switch {
-	case err == nil && isKnown && v.Steps == knownStep && len(v.Undocumented) > 0:
+	case err == nil && isKnown && known.explains(v):
 		s.known++
-		fmt.Printf("known issue in %v, step %d\n", seq, knownStep)
+		fmt.Printf("known issue in %v, step %d\n", seq, known.step)
 		return
-	case err == nil && isKnown && v.Steps > knownStep:
+	case err == nil && isKnown && v.Steps > known.step:
 		s.failed = append(s.failed, seq.Seed)
-		fmt.Printf("FAIL %v: step %d no longer shows its known issue. Remove it from knownIssues and the manual\n", seq, knownStep)
+		fmt.Printf("FAIL %v: step %d no longer shows its known issue. Remove it from knownIssues and the manual\n", seq, known.step)
 		return
 	case err != nil:
 		s.failed = append(s.failed, seq.Seed)
