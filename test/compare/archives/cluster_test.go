@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"log"
 	"os"
 	"path/filepath"
 	"strings"
@@ -23,7 +24,14 @@ func TestMain(m *testing.M) {
 	if status, isChild := sandbox.Child(os.Args[1:]); isChild {
 		os.Exit(status)
 	}
-	os.Exit(m.Run())
+	if archiveDir == "" {
+		var err error
+		if archiveDir, err = os.MkdirTemp("", "gpcs-archives-"); err != nil {
+			log.Fatal(err)
+		}
+		defer os.RemoveAll(archiveDir)
+	}
+	m.Run()
 }
 
 // cluster is a sandbox that runs the real stack. node1 is its first DC.

@@ -11,10 +11,13 @@ import (
 	"gpcs/test/testutil/tier"
 )
 
+// archiveDir holds the archives. The tests share it, so that each incident is collected once.
+var archiveDir = os.Getenv("GPCS_ARCHIVE_DIR")
+
 // archiveOf returns the path of the scenario's archive, and collects it if necessary.
 func archiveOf(t *testing.T, s scenario) string {
 	tier.Full(t)
-	archive := filepath.Join(cmp.Or(os.Getenv("GPCS_ARCHIVE_DIR"), t.TempDir()), s.name+".tar")
+	archive := filepath.Join(archiveDir, s.name+".tar")
 	if _, err := os.Stat(archive); err == nil {
 		return archive
 	}
