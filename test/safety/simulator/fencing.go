@@ -196,17 +196,17 @@ func (f *fencerDriver) runDevice(e fencer.RunDevice) {
 	if e.Job.Action != fence.Status {
 		w.trigger(onFenceAgent, d.h)
 	}
-	if e.Job.Action == fence.Off || e.Job.Action == fence.Reboot {
-		w.period.rejoins.deviceRuns(w.hosts, e.Job.Target)
+	target := w.hostNamed(e.Job.Target)
+	isMember := func() bool { return !target.isRemote() && viewNode(f.e.currentView(), target).Incarnation != 0 }
+	if (e.Job.Action == fence.Off || e.Job.Action == fence.Reboot) && !isMember() {
+		w.period.rejoins.deviceRuns(target, strings.HasPrefix(e.Job.Device.ID, "feed-"))
 	}
 	w.fences.beginFlight(d, e)
 	w.fences.runJob(d, e.Job, func() (inForce bool) {
 		f.step(func(c *fencer.Core, _ time.Time) []fencer.Effect { inForce = c.InForce(e.ID); return nil })
 		// A partition without quorum may fence one of its own members, for example after a failed stop. That does not
 		// affect the resources of other partitions.
-		target := w.hostNamed(e.Job.Target)
-		isMember := !target.isRemote() && viewNode(f.e.currentView(), target).Incarnation != 0
-		if inForce && !f.e.currentView().Quorate && e.Job.Action != fence.On && !w.fences.isRequested[target.name] && !isMember &&
+		if inForce && !f.e.currentView().Quorate && e.Job.Action != fence.On && !w.fences.isRequested[target.name] && !isMember() &&
 			w.plan.workloads.noQuorumPolicy() != "ignore" {
 			w.fail("%s fences %s without a quorum", d.h.name, target.name)
 		}

@@ -21,7 +21,7 @@ func (w *world) report(e oracle.Event) {
 	}
 	w.oracle.Add(e)
 	if found := w.oracle.Violations(); len(found) > 0 {
-		w.end(slices.MinFunc(found, func(a, b oracle.Violation) int { return int(a.At - b.At) }))
+		w.end(w.period.rejoins.first(found))
 	}
 }
 

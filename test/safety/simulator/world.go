@@ -181,14 +181,14 @@ func (w *world) elapsed() time.Duration { return w.now - time.Second }
 func (w *world) fail(format string, args ...any) { w.violate(Invariant, fmt.Sprintf(format, args...)) }
 
 func (w *world) violate(rule oracle.Rule, text string) {
-	w.end(oracle.Violation{Rule: rule, At: w.elapsed(), Text: text})
+	w.end(Violation{Violation: oracle.Violation{Rule: rule, At: w.elapsed(), Text: text}})
 }
 
 // end ends the history with a violation. Only the first violation is kept.
-func (w *world) end(v oracle.Violation) {
+func (w *world) end(v Violation) {
 	if w.violation == nil {
-		w.violation = Violation{v, w.period.rejoins.explains(v)}
-		w.logf("VIOLATION: %v", v)
+		w.violation = v
+		w.logf("VIOLATION: %v", v.Violation)
 	}
 }
 
