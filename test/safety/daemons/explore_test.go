@@ -41,7 +41,7 @@ func TestGenerate_NothingIsActiveTwice(t *testing.T) {
 // TestExplore runs generated histories. It saves each one that fails, once for each rule that it breaks.
 func TestExplore(t *testing.T) {
 	if *limit == 0 {
-		t.Skip("needs -for")
+		t.SkipNow() // a tool, which has nothing to check without -for
 	}
 	var counts oracle.Counts
 	var tally causes.Tally

@@ -87,7 +87,7 @@ func TestKnownIssues(t *testing.T) {
 // TestReplay runs the files of -history, and says how often each shows its expected violation.
 func TestReplay(t *testing.T) {
 	if *historyFiles == "" {
-		t.Skip("needs -history")
+		t.SkipNow() // a tool, which has nothing to check without -history
 	}
 	eachHistory(t, *historyFiles, func(t *testing.T, h histories.History) {
 		expected, runs := 0, max(*replays, 1)
@@ -113,7 +113,7 @@ func TestReplay(t *testing.T) {
 // TestShrink reduces the files of -history, and writes each result to the directory of -traces.
 func TestShrink(t *testing.T) {
 	if *historyFiles == "" {
-		t.Skip("needs -history")
+		t.SkipNow() // a tool, which has nothing to check without -history
 	}
 	eachHistory(t, *historyFiles, func(t *testing.T, h histories.History) {
 		name := shrink(t, h).save(t.Name())
