@@ -30,6 +30,15 @@ func (l *testLab) repeat(count int, line string) {
 // That shows both that the resource is still watched, and that nothing earlier was taken for a crash.
 func (l *testLab) wantOneRecovery(id, crash string) {
 	l.t.Helper()
+	l.wantOneFailure(id, crash)
+	if got := l.crashes(id); len(got) != 1 {
+		l.t.Errorf("logged crashes of %s = %q, want one", id, got)
+	}
+}
+
+// wantOneFailure runs a command that crashes a resource, waits for the recovery, and checks that nothing else has failed.
+func (l *testLab) wantOneFailure(id, crash string) {
+	l.t.Helper()
 	failCount := "pcs resource failcount show " + id + " | grep -o 'node1: .*'"
 	l.wantOutput("node1", failCount, "")
 	l.on("node1", crash)
@@ -38,9 +47,6 @@ func (l *testLab) wantOneRecovery(id, crash string) {
 		return err == nil
 	})
 	l.wantOutput("node1", failCount, "node1: 1")
-	if got := l.crashes(id); len(got) != 1 {
-		l.t.Errorf("logged crashes of %s = %q, want one", id, got)
-	}
 }
 
 // crashes returns the log messages about the crashes of a resource.
@@ -97,8 +103,12 @@ func TestCrash_IgnoresMaintenanceOfUnits(t *testing.T) {
 	l.on("node1", "systemctl daemon-reexec")
 	l.wantOneRecovery("nginx", "pkill -9 -x nginx")
 	l.wantOneRecovery("nickname", "systemctl kill --signal=KILL stubborn")
+	if got := l.crashes("rude"); len(got) > 0 {
+		t.Errorf("logged crashes of a unit that was only stopped and restarted = %q, want none", got)
+	}
+	// The new daemon runs each monitor once, and then watches the unit. The crash can come before or after that monitor.
 	l.on("node1", "systemctl restart gpcsd && pcs status wait 60")
-	l.wantOneRecovery("rude", "kill $(systemctl show -P MainPID rude)")
+	l.wantOneFailure("rude", "kill $(systemctl show -P MainPID rude)")
 }
 
 // The service leaves about 20 orphans a second, each of which kills itself. They look like main processes.
