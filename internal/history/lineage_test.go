@@ -247,3 +247,22 @@ func TestMultipleActive_IsTheCauseOfTheMoveAndOfAnIncident(t *testing.T) {
 		t.Errorf("incident = %+v, want one about job on several nodes", i)
 	}
 }
+
+// Both partitions have a view with the number 7, and the merge ends the transition of one of them.
+func TestEventGroups_TransitionEndedByMergeKeepsItsCause(t *testing.T) {
+	view := func(id string, at int64, gone ...string) Record {
+		return Record{ID: id, View: id, At: at, Kind: View, Members: &Members{Gone: gone}}
+	}
+	var r Recorder
+	info := TransitionInfo{UUID: "5b1e", Number: 1, Causes: []string{"v7"}, Decisions: []sched.Decision{{Resource: "web", Change: "Start", To: "node2"}}}
+	began := r.Transition(info, Attribution{At: 100_010, View: "v7.2"})
+	info.Ended = 100_400
+	ended := r.Transition(info, Attribution{At: 100_010, View: "v8.1"})
+	h := History{Records: Merge([]Record{view("v7.1", 100_000, "node2"), view("v7.2", 100_001, "node1"), began, view("v8.1", 100_400), ended})}
+
+	parents := h.parents()
+	at := slices.IndexFunc(h.Records, func(r Record) bool { return r.ID == ended.ID })
+	if parents[at] < 0 || h.Records[parents[at]].ID != "v7.2" {
+		t.Errorf("the cause of the transition is record %d of %v, want v7.2", parents[at], h.Records)
+	}
+}

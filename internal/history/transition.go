@@ -25,7 +25,8 @@ type TransitionInfo struct {
 	Complete    bool
 }
 
-// Transition returns the record of a transition. by must describe the start of the transition.
+// Transition returns the record of a transition. by must have the time of its start. The record keeps the view in which the
+// transition began, even if another view has ended it, because that view identifies the causes after a partition.
 func (r *Recorder) Transition(d TransitionInfo, by Attribution) Record {
 	e := &Decision{Trigger: r.maskCommand(d.Trigger), TriggerKind: d.TriggerKind, TriggerNode: d.TriggerNode,
 		Ended: d.Ended, Complete: d.Complete}
@@ -42,14 +43,16 @@ func (r *Recorder) Transition(d TransitionInfo, by Attribution) Record {
 	}
 	if r.latest.ID != rec.ID {
 		r.previous = r.latest
+	} else {
+		by.View = r.latest.View
 	}
 	// A complete transition may have withheld actions. The next one then has no other cause.
 	isContinued := r.previous.Decision != nil && !r.previous.Complete || slices.Equal(rec.Cause, []string{r.previous.ID})
 	if r.previous.ID == cib.TransitionID(d.UUID, d.Number-1) && r.previous.Ended != 0 && isContinued {
 		rec.markResumed(&r.previous)
 	}
-	r.latest = rec
-	return by.stamped(rec)
+	r.latest = by.stamped(rec)
+	return r.latest
 }
 
 // respondsTo reports whether a move names the event with the given ID as its cause.
