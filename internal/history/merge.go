@@ -23,7 +23,9 @@ func Merge(lists ...[]Record) []Record {
 		by[r.ID] = len(all)
 		all = append(all, r)
 	}
-	return sortRecords(all)
+	sorted := sortRecords(all)
+	keepSharedChanges(sorted)
+	return sorted
 }
 
 // moreComplete returns whichever of two records with the same ID has more information. Copies differ if a record was
@@ -127,7 +129,7 @@ func sortRecords(all []Record) []Record {
 			return
 		}
 		done[i] = true
-		for _, id := range slices.Concat(all[i].Cause, []string{all[i].View}) {
+		for _, id := range slices.Concat(all[i].Cause, []string{all[i].View, all[i].precedingChange()}) {
 			if cause := known.find(id, &all[i]); cause >= 0 {
 				put(cause)
 			}

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -78,5 +79,30 @@ func TestFind(t *testing.T) {
 	}
 	if h.Name("c42.1111") != "c42" || h.Name("c41.9f3a") != "c41.9f3a" {
 		t.Error("Name must return the short ID only if it is unique")
+	}
+}
+
+// node3 has forwarded a request to the DC, has lost the response, and has then applied the request itself.
+func TestMerge_ChangeOfBothPartitionsSurvives(t *testing.T) {
+	change := func(epoch, at int64, view, before, after, lost string) Record {
+		return Record{ID: changeID(epoch, after), Kind: Change, At: at, View: view, Version: fmt.Sprintf("0.%d.0", epoch),
+			Edit: &Edit{Before: before, After: after, Lost: lost}}
+	}
+	majority := []Record{change(1, 100, "v1.1", "0000", "aaaa", ""), change(2, 200, "v1.1", "aaaa", "bbbb", ""), change(3, 300, "v1.1", "bbbb", "cccc", "")}
+	node3 := []Record{change(2, 400, "v2.3", "aaaa", "bbbb", "entry"), change(3, 500, "v2.3", "bbbb", "dddd", "entry")}
+	h := History{Records: Merge(majority, node3)}
+
+	var got []string
+	for _, r := range h.Records {
+		got = append(got, strings.TrimSpace(r.ID+" "+r.Lost))
+	}
+	if want := []string{"c1.aaaa", "c2.bbbb", "c3.cccc", "c3.dddd entry"}; !slices.Equal(got, want) {
+		t.Errorf("Merge() = %q, want %q", got, want)
+	}
+	if problems := h.ChainErrors(); len(problems) > 0 {
+		t.Errorf("ChainErrors() = %q, want none", problems)
+	}
+	if node3[0].Lost == "" {
+		t.Error("Merge has modified its input")
 	}
 }
