@@ -2,7 +2,10 @@ package main
 
 import (
 	"context"
+	"errors"
 	"os"
+	"path/filepath"
+	"regexp"
 	"time"
 
 	"gpcs/internal/fence/sbd"
@@ -10,7 +13,7 @@ import (
 	"gpcs/test/safety/oracle"
 )
 
-// This file collects the cluster's actions from the agent and from the fence devices. It does not ask the daemons.
+// This file collects the cluster's actions from the agent and from the fence devices. The daemons' logs only identify a known issue.
 
 // addAgentActions records what the agents of the writer and of the fabric have logged.
 func (r *run) addAgentActions() error {
@@ -19,8 +22,31 @@ func (r *run) addAgentActions() error {
 		return err
 	}
 	events, err := history.ParseAgentLog(string(log), r.At)
+	returns, returnsErr := r.returnsAfterCutOff()
+	history.MarkSecondCutOffs(events, returns)
 	r.Add(events...)
-	return err
+	return errors.Join(err, returnsErr)
+}
+
+var cutOffMessage = regexp.MustCompile(`(?m)^time=(\S+) level=ERROR msg="this node was fenced from its storage`)
+
+// returnsAfterCutOff returns, by node, the times at which its daemon has logged that it was fenced from its storage.
+func (r *run) returnsAfterCutOff() (map[string][]time.Duration, error) {
+	returns := map[string][]time.Duration{}
+	for _, node := range r.cluster.Nodes() {
+		log, err := os.ReadFile(filepath.Join(r.dir, node+".log"))
+		if err != nil {
+			return nil, err
+		}
+		for _, match := range cutOffMessage.FindAllSubmatch(log, -1) {
+			at, err := time.Parse(time.RFC3339, string(match[1]))
+			if err != nil {
+				return nil, err
+			}
+			returns[node] = append(returns[node], r.At(at))
+		}
+	}
+	return returns, nil
 }
 
 // addBMCFencings records the commands to power a node off that the BMCs have received.
