@@ -141,7 +141,7 @@ var diagnosis = regexp.MustCompile(`^pcs doctor|^(pcs|systemctl)[a-z ]* status`)
 // needs a host that is off.
 func (p *pair) runAdvised(a advice) []string {
 	p.t.Helper()
-	out, err := p.try(a.node, a.command)
+	out, err := p.try(a.node, `cd "$(mktemp -d)" && `+a.command) // an earlier step may have written the same report
 	p.logf("as advised, %s# %s\n%s", a.node, a.command, out)
 	switch {
 	case diagnosis.MatchString(a.command): // readAdvice has this advice, with its nodes
