@@ -56,7 +56,7 @@ func (t *tester) recordBoth(ctx context.Context, seq sequence.Sequence) (real, g
 	stacks.Go(func() (err error) { gpcs, err = t.recording(ctx, t.gpcs, seq, 1); return err })
 	err = stacks.Wait()
 	// A run in which Pacemaker itself gets stuck cannot judge gpcs.
-	for n := 2; err == nil && real.Error != "" && n <= t.attempts; n++ {
+	for n := 2; seq.IsFencingSequence() && err == nil && real.Error != "" && n <= t.attempts; n++ {
 		fmt.Printf("     %v: the real stack did not finish and runs again; see %s\n", seq, real.path)
 		real, err = t.recording(ctx, t.real, seq, n)
 	}

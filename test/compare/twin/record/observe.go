@@ -136,6 +136,11 @@ func (c *cluster) checkIdle(ctx context.Context, node, dc string) error {
 	}
 	// Pacemaker's crm_resource --wait runs the scheduler, and never returns if an action is blocked.
 	state, err := c.output(ctx, node, "crmadmin", "--status", dc, "--timeout=5s")
+	if err == nil && strings.Contains(state, "S_NOT_DC") { // after a merge, Pacemaker's CIB can keep the DC of another partition
+		if dc, err = c.output(ctx, node, "crmadmin", "--dc_lookup", "--quiet", "--timeout=5s"); err == nil {
+			state, err = c.output(ctx, node, "crmadmin", "--status", strings.TrimSpace(dc), "--timeout=5s")
+		}
+	}
 	if err == nil && !strings.Contains(state, "S_IDLE") {
 		err = errors.New(state)
 	}
