@@ -331,6 +331,25 @@ func TestPlan_ResumedNodeCanBePromoted(t *testing.T) {
 	}
 }
 
+func TestPlan_PromotedRoleReturnsOnlyToPreferredNode(t *testing.T) {
+	for preference, wantReturn := range map[string]bool{"0": false, "100": true} {
+		w := newWorld(t, 2)
+		w.add("//resources", `<clone id="db-clone"><meta_attributes id="dm"><nvpair id="dm1" name="promotable" value="true"/></meta_attributes>`+
+			`<primitive id="db" class="ocf" provider="pacemaker" type="Stateful"/></clone>`)
+		w.add("//constraints", `<rsc_location id="home" rsc="db-clone" role="Promoted" node="n1" score="`+preference+`"/>`)
+		w.State.Quorum.Needed = 1
+		decisions.NodeAttribute("n1", "master-db", "10")(w.Doc, w.Now)
+		decisions.NodeAttribute("n2", "master-db", "5")(w.Doc, w.Now)
+		w.settle()
+		w.start("n2", "n1")
+		plans, err := Plan(w.Cluster, rebootjob.Read(w.Doc))
+		w.must(err)
+		if got := fmt.Sprint(plans[1].Return.Changes); strings.Contains(got, "promoted on n1") != wantReturn {
+			t.Errorf("with a preference of %s, the return of n1 causes %s; want a promotion on n1: %v", preference, got, wantReturn)
+		}
+	}
+}
+
 func TestNext_WaitsForPostgreSQLStandbys(t *testing.T) {
 	w := newWorld(t, 3)
 	w.add("//resources", `<clone id="db-clone"><meta_attributes id="dm"><nvpair id="dm1" name="promotable" value="true"/></meta_attributes>`+
