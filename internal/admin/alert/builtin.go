@@ -20,6 +20,27 @@ func NewErrors(doc *cib.Document, now time.Time, known []string) (out report.Lis
 	return out
 }
 
+// NewPathWarnings returns a warning for each element of PathErrors that is not in known, the result for an earlier CIB. Such
+// a path is no error, because pcs and earlier releases accept any.
+func NewPathWarnings(doc *cib.Document, known []string) (out report.List) {
+	for _, text := range PathErrors(doc) {
+		if !slices.Contains(known, text) {
+			out = append(out, report.NewWarning("INVALID_ALERT_SETTING", text))
+		}
+	}
+	return out
+}
+
+// PathErrors describes the alerts whose path is a misspelled built-in alert.
+func PathErrors(doc *cib.Document) (list []string) {
+	for _, a := range cib.ReadAlerts(doc) {
+		if err := targets.CheckPath(a.Path); err != nil {
+			list = append(list, fmt.Sprintf("Alert '%s' cannot work: %v", a.ID, err))
+		}
+	}
+	return list
+}
+
 // BuiltinErrors describes the invalid settings of the enabled built-in alerts.
 func BuiltinErrors(doc *cib.Document, now time.Time) (list []string) {
 	for _, t := range targets.Targets(doc, now) {

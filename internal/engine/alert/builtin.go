@@ -25,6 +25,14 @@ const (
 // IsBuiltin reports whether gpcsd sends the target's messages itself.
 func (t Target) IsBuiltin() bool { return builtinOptions[t.Path] != nil }
 
+// CheckPath returns an error if a path has the prefix of the built-in alerts, but is none of them.
+func CheckPath(path string) error {
+	if !strings.HasPrefix(path, "gpcs:") || builtinOptions[path] != nil {
+		return nil
+	}
+	return fmt.Errorf("there is no built-in alert '%s'. Set the path to one of: %s", path, strings.Join(slices.Sorted(maps.Keys(builtinOptions)), ", "))
+}
+
 // Key identifies the target without revealing the value of its recipient.
 func (t Target) Key() string { return t.Alert + "/" + t.RecipientID }
 

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/engine/alert"
+
 	"gpcs/internal/api"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/status/finding"
@@ -100,8 +102,12 @@ func checkResourceNeeds(n Node) []finding.Finding {
 		found = append(found, n.judge(programMissing(p.Resource).WithEvidence("%s: %s was not found", n.Name, p.Name)))
 	}
 	for _, a := range n.Facts.MissingAlertAgents {
+		fix := "install the agent on the node, and make it executable"
+		if err := alert.CheckPath(a.Name); err != nil {
+			fix = err.Error()
+		}
 		found = append(found, finding.AgentMissing.Warningf("The alert agent %s is missing or not executable", a.Name).OnNodes(n.Name).
-			WithEvidence("%s cannot send the alert %s", n.Name, a.Resource).WithFix("install the agent on the node, and make it executable"))
+			WithEvidence("%s cannot send the alert %s", n.Name, a.Resource).WithFix("%s", fix))
 	}
 	for _, s := range n.Facts.MissingSecrets {
 		found = append(found, n.judge(finding.SecretMissing.Errorf("The secret %s of %s is missing or damaged", s.Name, s.Resource).

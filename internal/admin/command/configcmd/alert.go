@@ -57,9 +57,9 @@ const allowSameValueHelp = "Allow a value that another recipient of the alert al
 // editAlerts applies an edit, unless it gives a built-in alert a new invalid setting.
 func editAlerts(ctx context.Context, env command.Env, edit command.Edit) error {
 	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
-		known := alert.BuiltinErrors(doc, env.Clock())
+		known, knownPaths := alert.BuiltinErrors(doc, env.Clock()), alert.PathErrors(doc)
 		reports := edit(doc)
-		return append(reports, alert.NewErrors(doc, env.Clock(), known)...)
+		return slices.Concat(reports, alert.NewErrors(doc, env.Clock(), known), alert.NewPathWarnings(doc, knownPaths))
 	})
 }
 

@@ -308,6 +308,7 @@ func (r ApplyConfig) check(ctx context.Context, env command.Env, before, after *
 		at(f.Element, report.List{f.Report})
 	}
 	out = append(out, report.AllowForce(alert.NewErrors(after, env.Clock(), alert.BuiltinErrors(before, env.Clock())), r.Force)...)
+	out = append(out, alert.NewPathWarnings(after, alert.PathErrors(before))...)
 	changed, reports := property.CheckChanges(before, after, configfile.IsMaintained, propertyOptions(env, r.Force))
 	at(cib.ByID(after, cib.PropertySetID), append(reports, checkFencingTimeouts(env, after, changed)...))
 	if !env.Offline() {
