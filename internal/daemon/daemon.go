@@ -289,12 +289,20 @@ func (d *Daemon) current() *instance {
 
 // running returns the current instance, or an api.CodeNotRunning error if cluster services are stopped.
 func (d *Daemon) running() (*instance, error) {
-	if i := d.current(); i != nil {
-		return i, nil
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.instance != nil {
+		return d.instance, nil
 	}
-	return nil, &api.Error{Code: api.CodeNotRunning,
-		Message: "cluster services are not running on " + d.name + "; start them with 'pcs cluster start'"}
+	next := "; start them with 'pcs cluster start'"
+	if reason := d.whyNotRunningLocked(); reason != "" {
+		next = ". " + reason
+	}
+	return nil, &api.Error{Code: api.CodeNotRunning, Message: "cluster services are not running on " + d.name + next}
 }
+
+// whyNotRunningLocked returns what prevents or delays the start of cluster services, or "".
+func (d *Daemon) whyNotRunningLocked() string { return cmp.Or(d.startWarning, d.life.get().Reason) }
 
 // dial opens a cluster connection to another node.
 func (d *Daemon) dial(ctx context.Context, dialer *net.Dialer, _ uint32, host string) (net.Conn, error) {
@@ -324,7 +332,7 @@ func (d *Daemon) State() api.State {
 	d.mu.Lock()
 	i := d.instance
 	s.Starting = i == nil && d.isStarting
-	if text := cmp.Or(d.startWarning, d.life.get().Reason); text != "" {
+	if text := d.whyNotRunningLocked(); text != "" {
 		s.Warnings = append(s.Warnings, text)
 	}
 	d.mu.Unlock()

@@ -238,6 +238,9 @@ func TestBoot_FailedStartAppearsInState(t *testing.T) {
 			t.Errorf("warnings %q do not contain %q", warnings, want)
 		}
 	}
+	if _, err := n.running(); err == nil || !strings.Contains(err.Error(), "on alone could not be started") {
+		t.Errorf("running() = %v, want the reason of the failed start", err)
+	}
 	n.write(n.root.CorosyncConf(), fmt.Sprintf(corosyncConf, freePort(t, "udp")))
 	n.mustDo("stop")
 	if warnings := n.State().Warnings; len(warnings) > 0 {
