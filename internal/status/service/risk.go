@@ -123,7 +123,8 @@ func (a *riskAnalysis) effect(l *loss, parts []part) (verdict, bool) {
 func (a *riskAnalysis) quorumRisk(l *loss) verdict {
 	if a.Witness != "" && a.Tally != nil && a.Tally.DeviceVotesFor(l.survivors) == 0 {
 		return newVerdict(api.ServiceAtRisk, true, "if %s is lost, the cluster loses quorum, because the witness %s is not available", l.node.Name, a.Witness).
-			withRemedy("check " + a.Witness + ", and run 'pcs quorum device status' on " + joinNames(l.survivors))
+			withRemedy("check " + a.Witness + ", and run 'pcs quorum device status' on " + joinNames(l.survivors) +
+				". Until the witness is back, do not stop or reboot any node, even one in standby")
 	}
 	return newVerdict(api.ServiceAtRisk, a.hasLostMember(), "if %s is lost, the cluster loses quorum", l.node.Name).withRemedy(a.membershipRemedy())
 }
