@@ -37,6 +37,15 @@ var helpGuides = []subcommand.Guide{
 			"To return resources to their preferred nodes after a failover, use 'pcs resource relocate run'.",
 			"To move all resources off a node, use 'pcs node standby'.",
 			"To set a permanent preference for a node, use 'pcs constraint location'.",
+			"Colocated resources move too, and a database's primary follows its virtual IP. To see all moves first, use 'pcs plan'.",
+		},
+	},
+	{
+		Title:    "Which command changes the primary",
+		ShownFor: []string{"postgresql", "postgresql promote"},
+		Items: []string{
+			"To move the primary to another node without losing a commit, use 'pcs resource switchover'. This is the usual choice.",
+			"If the primary is lost for good and the cluster promotes no standby, use 'pcs postgresql promote'.",
 		},
 	},
 	{
