@@ -67,6 +67,7 @@ func (c *fenceCoordinator) reset() {
 
 // viewChanged updates the fencing operations in progress after a view change in which this node is the DC.
 func (c *fenceCoordinator) viewChanged(now time.Time, before View) {
+	c.takeOverAt = time.Time{} // a power-on that was refused during the change must continue before its target has booted
 	c.spareReturned()
 	c.cancelWithoutQuorum(now)
 	c.reportLostMembers(before)

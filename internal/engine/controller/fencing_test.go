@@ -3,6 +3,7 @@ package controller
 import (
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -325,6 +326,18 @@ func TestFencing_NextDCCompletesReboot(t *testing.T) {
 	}
 	if list := fence.Records(b.doc); len(list) != 1 {
 		t.Errorf("records = %+v, want one", list)
+	}
+}
+
+// The loss of the target changes the view while its two feeds are being switched on. It boots on the first one, and a node that
+// has rejoined is not powered on, so the second one must follow as soon as the view is open.
+func TestFencing_NewViewResumesRefusedSwitchOn(t *testing.T) {
+	b, f := newFenceBed(t, fenceThenStart())
+	b.do(b.c.Proven(b.now, f.Seq, fence.Proven{Proof: "p", Devices: []string{"d", "e"}, SwitchOn: []string{"d", "e"}}))
+	b.do(b.c.Ended(b.now, f.Seq, fence.Ended{OK: true, Unfinished: true}))
+	b.do(b.c.View(b.now, view(4, node(1), lost(2))))
+	if got := b.fenced[len(b.fenced)-1].Request.SwitchOn; !slices.Equal(got, []string{"d", "e"}) {
+		t.Errorf("the last plan switches on %q, want both devices", got)
 	}
 }
 
