@@ -117,13 +117,19 @@ func (s *FencingStep) compareRecoveries(victim string, initial services, real, g
 	}
 }
 
+// expiredRequest is the result with which Pacemaker ends a merged request of an earlier fencing, when its requester has restarted.
+const expiredRequest = "rc=-113"
+
 // compareAlerts requires the same alerts in the same order, except that the real stack may repeat itself. It reports a
 // fencing once for each request that it has merged, and loses a rejoined node again that gpcs can keep.
 func (s *FencingStep) compareAlerts(real, gpcs map[string][]string) {
 	all := maps.Clone(real)
 	maps.Copy(all, gpcs)
 	for _, key := range slices.Sorted(maps.Keys(all)) {
-		r, g := real[key], gpcs[key]
+		r, g := slices.DeleteFunc(real[key], func(result string) bool { return result == expiredRequest }), gpcs[key]
+		if len(r)+len(g) == 0 {
+			continue
+		}
 		s.Alerts += len(r)
 		if len(g) == 0 || len(r) == 0 || !slices.Equal(r, slices.Repeat(g, len(r)/len(g))) {
 			s.fail(DifferentAlert, "%s; real: %v, gpcs: %v", key, r, g)
