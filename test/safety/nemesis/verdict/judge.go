@@ -1,6 +1,7 @@
 package main
 
 import (
+	"strings"
 	"time"
 
 	"gpcs/internal/api"
@@ -94,6 +95,7 @@ func (o observation) mismatch() (c check, isLate bool) {
 	case state == api.ServiceStopped && o.message.Works(): // planned work sends nothing
 	case !agrees(o.message):
 		return checkMessage, isLate
+	case state == api.ServiceAtRisk && !o.verdict.IsFault && strings.HasPrefix(o.verdict.Reason, "the files of "): // an edit has ten minutes
 	case state == api.ServiceUp && o.message != state, state == api.ServiceAtRisk && (o.verdict.IsFault || !o.isPlanned) && o.message != state:
 		return checkMessage, o.verdictFor > agreementTime // a client cannot see a risk
 	}

@@ -43,6 +43,18 @@ func TestObservation_Mismatch(t *testing.T) {
 	}
 }
 
+func TestObservation_OnlyEditedFilesDelayTheMessage(t *testing.T) {
+	for verdict, want := range map[*api.ServiceVerdict]check{
+		{State: api.ServiceAtRisk, Reason: "the files of nginx differ"}:                "",
+		{State: api.ServiceAtRisk, Reason: "the files of nginx differ", IsFault: true}: checkMessage,
+		{State: api.ServiceAtRisk, Reason: "node1 is the only node that is online"}:    checkMessage,
+	} {
+		if got, _ := (observation{works: true, verdict: *verdict, message: api.ServiceUp}).mismatch(); got != want {
+			t.Errorf("mismatch() for %+v = %q, want %q", *verdict, got, want)
+		}
+	}
+}
+
 func TestTimeline_MeasuresBetweenSuccesses(t *testing.T) {
 	var line timeline
 	for second, result := range "++---++-+-" {
