@@ -23,10 +23,12 @@ func allSuites(stackRoot, roles string) []suite {
 		return suite{name, strings.Fields(command), needs}
 	}
 	stack := needsPath(filepath.Join(stackRoot, "usr/sbin/pacemakerd"), "Run the suite setup, which installs the real stack")
-	role := func(name, project string) suite {
-		checkout := filepath.Join(roles, project)
-		exists := needsPath(checkout, "Set ROLES to a directory that has a checkout of "+project)
-		return suite{name, []string{"make", "roles", "CHECKOUT=" + checkout}, []func() error{needsRoot, exists}}
+	role := func(name, project string, dependencies ...string) suite {
+		needs := []func() error{needsRoot}
+		for _, checkout := range append([]string{project}, dependencies...) {
+			needs = append(needs, needsPath(filepath.Join(roles, checkout), "Set ROLES to a directory that has a checkout of "+checkout))
+		}
+		return suite{name, []string{"make", "roles", "CHECKOUT=" + filepath.Join(roles, project)}, needs}
 	}
 	return []suite{
 		define("setup", "make setup-full", needsRoot),
@@ -55,8 +57,8 @@ func allSuites(stackRoot, roles string) []suite {
 		define("release", "make check-release", needsRoot),
 		define("packages", "make packages lint-packages", needsRoot),
 		define("lab", "make lab", needsRoot),
-		role("roles-ha-cluster", "ha_cluster"),
-		role("roles-ha-cluster-pacemaker", "ansible.ha-cluster-pacemaker"),
+		role("roles-ha-cluster", "ha_cluster", "firewall", "selinux", "certificate"),
+		role("roles-ha-cluster-pacemaker", "ansible.ha-cluster-pacemaker", "ansible.pcs-modules-2"),
 		role("roles-puppet", "puppet-corosync"),
 		define("vmlab", "make vmlab", needsRoot),
 		define("bench", "make bench", needsRoot),

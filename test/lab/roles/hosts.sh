@@ -51,7 +51,7 @@ stop_lab() {
 stop_hosts() {
 	local node detach='for file; do losetup -n -O NAME --associated "$file" | xargs -r losetup --detach; done'
 	for node in node1 node2 node3; do
-		"$LAB" leader $node >/dev/null || continue
+		"$LAB" leader $node >/dev/null 2>&1 || continue
 		on $node sh -c "set -- /tmp/*_ha_cluster_tests; $detach" || true
 		"$LAB" kill $node
 	done
