@@ -31,7 +31,7 @@ func parseVersion(text string) (v cib.Version) {
 	return v
 }
 
-// precedingChange returns the ID of the change that produced the configuration to which r was applied, or "" if r is no change.
+// precedingChange returns the ID of the change that produced the configuration to which r was applied, or "" if r is not a change.
 func (r *Record) precedingChange() string {
 	if r.Kind != Change || r.Edit == nil || r.Before == "" {
 		return ""

@@ -21,7 +21,7 @@ func NewErrors(doc *cib.Document, now time.Time, known []string) (out report.Lis
 }
 
 // NewPathWarnings returns a warning for each element of PathErrors that is not in known, the result for an earlier CIB. Such
-// a path is no error, because pcs and earlier releases accept any.
+// a path is not an error, because pcs and earlier releases accept any.
 func NewPathWarnings(doc *cib.Document, known []string) (out report.List) {
 	for _, text := range PathErrors(doc) {
 		if !slices.Contains(known, text) {

@@ -30,7 +30,7 @@ func CheckPath(path string) error {
 	if !strings.HasPrefix(path, "gpcs:") || builtinOptions[path] != nil {
 		return nil
 	}
-	return fmt.Errorf("there is no built-in alert '%s'. Set the path to one of: %s", path, strings.Join(slices.Sorted(maps.Keys(builtinOptions)), ", "))
+	return fmt.Errorf("the built-in alert '%s' does not exist. Set the path to one of: %s", path, strings.Join(slices.Sorted(maps.Keys(builtinOptions)), ", "))
 }
 
 // Key identifies the target without revealing the value of its recipient.
