@@ -4,10 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/engine/alert"
-
 	"gpcs/internal/api"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/engine/alert"
 	"gpcs/internal/status/finding"
 )
 
