@@ -1,10 +1,13 @@
 package web
 
 import (
+	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"gpcs/test/testutil/tier"
+	"gpcs/test/testutil/wait"
 )
 
 // The failure of a change appears in its dialog. It stays on the overview after a cleanup, until it is acknowledged.
@@ -26,7 +29,13 @@ func TestIncident_StaysUntilAcknowledged(t *testing.T) {
 	s.apply()
 	sh(t, "node1", "pcs incident acknowledge --all")
 	s.awaitNoText(`Incident: `)
-	if got := sh(t, "node2", "pcs why"); !strings.Contains(got, "Seen by: hacluster") {
-		t.Errorf("pcs why = %s, want the last incident as seen by hacluster", got)
+	err := wait.Poll(30*time.Second, 100*time.Millisecond, func() error { // node2 gets the incident asynchronously
+		if got := sh(t, "node2", "pcs why"); !strings.Contains(got, "Seen by: hacluster") {
+			return fmt.Errorf("pcs why = %s, want the last incident as seen by hacluster", got)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Error(err)
 	}
 }
