@@ -66,22 +66,6 @@ func (s *Snapshot) Predict(env Env, edit Edit) (*Snapshot, error) {
 		ChangesConnection: s.ChangesConnection || slices.ContainsFunc(forecast.Actions, onConnection)}, nil
 }
 
-// ScoresOfSwitchover returns an edit that swaps the promotion scores of each newly promoted instance and the instance
-// that was promoted in the snapshot before. Agents such as pgsqlms and Stateful give the promoted instance the highest
-// score. The edit is only for simulations.
-func (s *Snapshot) ScoresOfSwitchover(before *Snapshot) func(*cib.Document) {
-	return func(doc *cib.Document) {
-		was, is := before.Active("").Promoted(), s.Active("").Promoted()
-		promoted := is.Where(func(i Instance) bool { return !slices.Contains(was, i) })
-		for _, demoted := range was.Where(func(i Instance) bool { return !slices.Contains(is, i) }) {
-			if k := slices.IndexFunc(promoted, func(i Instance) bool { return i.Primitive == demoted.Primitive }); k >= 0 {
-				cib.ExchangeNodeAttribute(doc, "master-"+demoted.Primitive, demoted.host, promoted[k].host)
-				promoted = slices.Delete(promoted, k, k+1)
-			}
-		}
-	}
-}
-
 // Instance is a primitive, or one instance of it, that is active on a node.
 type Instance struct {
 	Primitive string // without an instance number
@@ -113,11 +97,7 @@ func IsWithin(r *model.Resource, id string) bool {
 func (s *Snapshot) Active(id string) (list Instances) {
 	for _, r := range s.Primitives(id) {
 		for _, n := range r.RunningOn {
-			host := n
-			if c := n.Connection; n.InBundle && c != nil && c.ContainedBy != nil && len(c.ContainedBy.RunningOn) > 0 {
-				host = c.ContainedBy.RunningOn[0]
-			}
-			list = append(list, Instance{r.ConfiguredID(), n.Name, host.Name, r.Role == model.RolePromoted, r.Failed})
+			list = append(list, Instance{r.ConfiguredID(), n.Name, n.BundleHost().Name, r.Role == model.RolePromoted, r.Failed})
 		}
 	}
 	return list

@@ -104,30 +104,6 @@ func (s *simulation) assumePromotable(node string) {
 	}
 }
 
-// passScores exchanges the promotion scores of a drained node and of each node that has taken over a promoted role from it. Agents
-// give the promoted instance the highest score, so the role does not return by itself. before is from promotedNodes.
-func (s *simulation) passScores(drained string, before map[string][]string) {
-	for id, nodes := range promotedNodes(s.model) {
-		isNew := func(node string) bool { return !slices.Contains(before[id], node) }
-		if i := slices.IndexFunc(nodes, isNew); i >= 0 && slices.Contains(before[id], drained) {
-			cib.ExchangeNodeAttribute(s.doc, "master-"+id, drained, nodes[i])
-		}
-	}
-}
-
-// promotedNodes returns, by the ID of a primitive, the nodes on which it is promoted.
-func promotedNodes(c *model.Cluster) map[string][]string {
-	nodes := map[string][]string{}
-	for _, n := range c.Nodes {
-		for _, r := range n.Active {
-			if r.Kind == model.Primitive && r.Role == model.RolePromoted {
-				nodes[r.ConfiguredID()] = append(nodes[r.ConfiguredID()], n.Name)
-			}
-		}
-	}
-	return nodes
-}
-
 // cost ranks a node by how many resources must move to drain it. Unpromoted clone instances stop and do not count.
 func (s *simulation) cost(node, local string) (cost int) {
 	if n := s.model.Node(node); n != nil {
@@ -148,12 +124,12 @@ func (s *simulation) cost(node, local string) (cost int) {
 func (s *simulation) visit(n rebootjob.Node, reboots bool) (plan NodePlan, err error) {
 	plan.Node = n.Name
 	if reboots {
-		before, promoted := runningServices(s.model, ""), promotedNodes(s.model)
+		before := s.model
 		if plan.Drain, err = s.apply(func(doc *cib.Document) { n.OwnStandby = SetStandby(doc, n.Name) || n.OwnStandby }); err != nil {
 			return plan, err
 		}
-		plan.Outages = before.lostIn(runningServices(s.model, ""))
-		s.passScores(n.Name, promoted)
+		plan.Outages = runningServices(before, "").lostIn(runningServices(s.model, ""))
+		decisions.ScoresOfSwitchover(before, s.model)(s.doc)
 	}
 	if n.OwnStandby {
 		plan.Return, err = s.apply(func(doc *cib.Document) {

@@ -72,10 +72,7 @@ func readInstance(unit *model.Resource) (i instance, running bool) {
 	if i.node == nil {
 		return i, false
 	}
-	i.host = i.node
-	if c := i.node.Connection; i.node.InBundle && c != nil && c.ContainedBy != nil && len(c.ContainedBy.RunningOn) > 0 {
-		i.host = c.ContainedBy.RunningOn[0]
-	}
+	i.host = i.node.BundleHost()
 	return i, true
 }
 

@@ -108,3 +108,12 @@ func (r *Resource) multiplyActive() {
 		}
 	}
 }
+
+// BundleHost returns the node that runs the container of a bundle replica. For any other node, and for a replica whose
+// container is stopped, it returns n.
+func (n *Node) BundleHost() *Node {
+	if c := n.Connection; n.InBundle && c != nil && c.ContainedBy != nil && len(c.ContainedBy.RunningOn) > 0 {
+		return c.ContainedBy.RunningOn[0]
+	}
+	return n
+}

@@ -16,6 +16,7 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
+	"gpcs/internal/status/decisions"
 )
 
 // MoveResource moves a resource with a temporary constraint. It is refused if the resource would not move or would
@@ -101,7 +102,7 @@ func (r MoveResource) checkPossible(env command.Env, before *command.Snapshot,
 	}
 	var exchangeScores func(*cib.Document)
 	if !hasMoved(released, c, running) {
-		exchangeScores = moved.ScoresOfSwitchover(before)
+		exchangeScores = decisions.ScoresOfSwitchover(before.Cluster, moved.Cluster)
 		exchanged := *moved
 		exchanged.Doc = moved.Doc.Copy()
 		exchangeScores(exchanged.Doc)
