@@ -27,10 +27,13 @@ var NotConnected = []string{
 // StartHint tells the user how to start a stopped cluster.
 const StartHint = resourcecmd.StartHint
 
-// StoppedHint returns StartHint, or other advice if this host has no cluster, if only its daemon is down, if it is
+// StoppedHint returns StartHint, or other advice if this host has no cluster or is a witness, if only its daemon is down, if it is
 // already starting, or if it may have to be rebuilt first.
 func (c *Call) StoppedHint() string {
 	if _, err := os.Stat(c.Root.CorosyncConf()); errors.Is(err, fs.ErrNotExist) {
+		if _, err := os.Stat(c.Root.QnetdStore()); err == nil {
+			return "this host has no cluster, and is set up as a witness. To see the clusters that use it, run: pcs qdevice status net"
+		}
 		return "this host has no cluster. To create one, see: pcs cluster setup --help"
 	}
 	if c.servicesStarted() && c.daemonAbsent() {
