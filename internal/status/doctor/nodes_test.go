@@ -144,6 +144,16 @@ func TestCheckHostsAndNetwork(t *testing.T) {
 	}
 }
 
+func TestCheckHosts_FixOfAlertDependsOnPath(t *testing.T) {
+	for path, want := range map[string]string{"/usr/bin/alert": "install the agent", "gpcs:webhok": "Set the path to one of: gpcs:heartbeat"} {
+		nodes := []Node{healthyNode("a", "b"), healthyNode("b", "a")}
+		nodes[1].Facts.MissingAlertAgents = []api.ResourceFact{{Resource: "ops", Name: path}}
+		if found := CheckHosts(nodes, testNow); len(found) != 1 || !strings.Contains(found[0].Fix, want) {
+			t.Errorf("findings for %s = %+v, want one whose fix has %q", path, found, want)
+		}
+	}
+}
+
 func TestShellWord(t *testing.T) {
 	for text, want := range map[string]string{"a@b.service": "a@b.service", "a;b": "'a;b'", "a'b": `'a'"'"'b'`, "": "''"} {
 		if got := shellWord(text); got != want {

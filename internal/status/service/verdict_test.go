@@ -215,6 +215,10 @@ func TestAssess_ConsidersWitnessAndDeviceTests(t *testing.T) {
 			t.Errorf("verdict = %q, want %q", summarize(t, in), want)
 		}
 	}
+	services, err := Assess(Cluster{CIB: doc, Witness: "w", Tally: tally("n2"), Now: now})
+	if want := "do not stop or reboot any node"; err != nil || !strings.Contains(services[0].Remedy, want) {
+		t.Errorf("without the witness, Assess = %+v, %v; want a remedy with %q", services, err, want)
+	}
 }
 
 func TestTests_SelectsTargetAndTesters(t *testing.T) {
