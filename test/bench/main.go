@@ -88,11 +88,13 @@ var measurements = []measurement{
 	{"moves-address", []int{3}, moveAddress},
 }
 
-// optional lists the benchmarks that run only if they are named. Each creates its own cluster, if it needs one.
-var optional = []struct {
+type benchmark struct {
 	name string
 	run  func() error
-}{
+}
+
+// optional lists the benchmarks that run only if they are named. Each creates its own cluster, if it needs one.
+var optional = []benchmark{
 	{"engine", engines},
 	{"fencing", func() error { return fencing(50, nil) }},
 	// The built-in agent does not support this parameter, so the installed agent is used.
@@ -130,6 +132,12 @@ func main() {
 		}
 		return
 	}
+	for _, name := range os.Args[1:] {
+		if !isBenchmark(name) {
+			fmt.Fprintf(os.Stderr, "bench: there is no benchmark %q. Run 'go doc ./test/bench' for the names\n", name)
+			os.Exit(2)
+		}
+	}
 	for _, n := range optional {
 		if slices.Contains(os.Args[1:], n.name) {
 			fmt.Println(n.name)
@@ -149,6 +157,11 @@ func main() {
 		fmt.Fprintf(os.Stderr, "bench: %v\n", err)
 		os.Exit(1)
 	}
+}
+
+func isBenchmark(name string) bool {
+	return slices.ContainsFunc(optional, func(b benchmark) bool { return b.name == name }) ||
+		slices.ContainsFunc(measurements, func(m measurement) bool { return m.name == name })
 }
 
 func measure(m measurement, nodes int) error {
