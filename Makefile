@@ -290,6 +290,9 @@ bench: $(if $(filter-out engine,$(or $(ONLY),all)),setup) build ## Run the clust
 	$(GO) run ./test/bench $(ONLY)
 	$(if $(ONLY),,$(GO) test -run '^$$' -bench . -benchtime 200ms ./internal/...)
 
+bench-large: setup build ## Measure clusters of 32 nodes, 300 remote nodes and 2,000 resources (root)
+	$(GO) run ./test/bench cycles starts failover-500 remotes
+
 bench-files: build ## Measure the copying and watching of a resource's files, next to rsync (root)
 	scripts/setup rsync
 	$(GO) run ./test/bench files files-memory files-watch

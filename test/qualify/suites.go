@@ -62,6 +62,7 @@ func allSuites(stackRoot, roles string) []suite {
 		role("roles-puppet", "puppet-corosync"),
 		define("vmlab", "make vmlab", needsRoot),
 		define("bench", "make bench", needsRoot),
+		define("bench-large", "make bench-large", needsRoot),
 		define("bench-files", "make bench-files", needsRoot),
 		define("bench-web", "make bench-web", needsRoot),
 		define("bench-compare", "make bench-compare", needsRoot, stack),
