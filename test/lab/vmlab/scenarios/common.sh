@@ -9,6 +9,7 @@ work=$VMLAB_DIR/scenario
 # acks has a line "SECONDS NODE NUMBER" for each write that a node has completed. SECONDS is the host's time.
 acks=$work/acks
 failures=0
+marked=0
 TOKEN=${TOKEN:-8000}
 SHARED1=/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_shared1
 SHARED2=/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_shared2
@@ -169,9 +170,10 @@ start_writer() {
             systemctl enable -q --now writer; sync"
 }
 
-# is_writing NODE reports whether the node has written in the last three seconds.
+# is_writing NODE reports whether the node has written in the last three seconds. A write before the mark does not count.
 is_writing() {
-    tail -n 50 "$acks" | awk -v n="$1" -v t=$((EPOCHSECONDS - 3)) '$2 == n && $1 >= t { f = 1 } END { exit !f }'
+    local since=$((EPOCHSECONDS - 3 > marked ? EPOCHSECONDS - 3 : marked))
+    tail -n 50 "$acks" | awk -v n="$1" -v t=$since '$2 == n && $1 >= t { f = 1 } END { exit !f }'
 }
 one_is_writing() { is_writing node1 || is_writing node2; }
 
