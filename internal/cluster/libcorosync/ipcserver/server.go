@@ -180,7 +180,7 @@ func (s *Server) updateState(state cluster.State) {
 // constantly. Clients therefore see the latency as of the last other change.
 func sameForClients(a, b cluster.State) bool {
 	return a.View.Ballot == b.View.Ballot && a.Isolated == b.Isolated && slices.EqualFunc(a.Links, b.Links, sameLink) &&
-		slices.Equal(a.Addresses, b.Addresses) && slices.Equal(a.Members, b.Members) &&
+		slices.Equal(a.Addresses, b.Addresses) && slices.Equal(a.Members, b.Members) && a.Timing == b.Timing &&
 		reflect.DeepEqual(a.Quorum, b.Quorum) && reflect.DeepEqual(a.Device, b.Device)
 }
 

@@ -6,7 +6,10 @@ import (
 	"encoding/binary"
 	"errors"
 	"log/slog"
+	"slices"
+	"strconv"
 	"testing"
+	"time"
 
 	"gpcs/internal/api"
 	"gpcs/internal/cluster"
@@ -85,5 +88,22 @@ func TestServer_ReportsLastOpenViewAndExecutesCommands(t *testing.T) {
 	}
 	if answer := ask("cfg", 7); len(executed) != 1 || executed[0] != "reload" || answer[16] == 1 {
 		t.Errorf("failing reload: executed %v with response %v, want [reload] and an error response", executed, answer)
+	}
+}
+
+// Enabling fencing changes the default token timeout without a new view.
+func TestServer_ReportsChangedTimeoutsWithinView(t *testing.T) {
+	file, err := conf.ParseCorosync([]byte("totem {\n  cluster_name: demo\n}\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := New(t.Context(), Options{Log: slog.New(slog.DiscardHandler), Config: file, Cluster: &fakeCluster{}})
+	view := &membership.View{Ballot: membership.Ballot{Counter: 1}, DC: 1, Members: []membership.Peer{{ID: 1}}}
+	for _, token := range []time.Duration{time.Second, 3 * time.Second} {
+		s.updateState(cluster.State{Status: node.Status{Self: membership.Peer{ID: 1}, View: view, Open: true}, Timing: conf.Timing{Token: token}})
+		want := service.Key{Name: "runtime.config.totem.token", Type: "u32", Value: strconv.FormatInt(token.Milliseconds(), 10)}
+		if keys := s.factsLocked().Keys; !slices.Contains(keys, want) {
+			t.Errorf("keys = %v, want %v among them", keys, want)
+		}
 	}
 }
