@@ -178,7 +178,7 @@ func TestFiles_MistakesGetUsableAdvice(t *testing.T) {
 func TestFiles_ApacheIsReloaded(t *testing.T) {
 	slowTier(t)
 	if _, err := os.Stat("/usr/sbin/apache2"); err != nil {
-		t.Skipf("NOT RUN: %v; install apache2", err)
+		t.Skipf("NOT RUN: %v; on Debian 'scripts/setup apache2' installs it", err)
 	}
 	c := newCluster(t, 2)
 	sh(t, c, "node1", `pcs property set stonith-enabled=false && pcs resource create web ocf:heartbeat:apache --disabled &&
