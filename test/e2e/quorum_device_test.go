@@ -189,6 +189,12 @@ func (c *qdeviceCluster) checkPartition(winner, loser string) {
 	})
 	cut("del")
 	c.awaitVote()
+	if err := c.AwaitSettled(stepTimeout); err != nil {
+		c.t.Fatal(err)
+	}
+	if now := activeNode(c.t, c.Cluster); now != winner {
+		c.t.Errorf("the site has moved from %s to %s after the nodes were reunited", winner, now)
+	}
 	events, err := owners.Stop()
 	if at, twice := failover.HeldTwice(events); err != nil || twice {
 		c.t.Errorf("two nodes had the virtual IP at %v: %+v, %v", at, events, err)

@@ -59,7 +59,7 @@ func (c *Core) Entered(now time.Duration, v *membership.View) []Effect {
 		if c.contested() {
 			c.renewBy = 0 // sendLists sets a new deadline, because the missing nodes may now get the vote
 		}
-		c.scheduleLists(now, false)
+		c.reportRing(now)
 	case before.Quorum.Quorate != v.Quorum.Quorate && c.phase == established && !c.listsPending:
 		c.sendQuorumList(now)
 	}

@@ -411,6 +411,39 @@ func TestCore_ContestedVote(t *testing.T) {
 	}
 }
 
+// corosync-qnetd refuses the first report of a reunited ring. The holder must keep the vote until the other members have
+// had the time to renew its membership lease, but must not wait for the server any longer than that.
+func TestCore_PostponesReportOfHealedSplit(t *testing.T) {
+	for name, test := range map[string]struct {
+		algorithm  wire.Algorithm
+		gpcsServer bool
+		want       time.Duration
+	}{
+		"lms":                    {wire.LMS, false, 250 * ms1},
+		"lms with a gpcs server": {wire.LMS, true, 0},
+		"ffsplit":                {wire.FFSplit, false, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			st := newFixture(t, func(c *Config) { c.Algorithm = test.algorithm })
+			st.gpcsServer = test.gpcsServer
+			st.enter(6, 1)
+			st.join()
+			for !st.vote.Votes && st.now < time.Minute {
+				st.tick(50 * ms1)
+				st.replyToAll(wire.ACK)
+			}
+			healedAt, lastList := st.now, st.last[wire.NodeList]
+			st.enter(7, 1, 2)
+			for st.last[wire.NodeList] == lastList && st.now < healedAt+time.Minute {
+				st.tick(50 * ms1)
+			}
+			if got := st.now - healedAt; got != test.want || !st.vote.Votes {
+				t.Errorf("the ring was reported after %v, with vote %v; want %v, with the vote", got, st.vote.Votes, test.want)
+			}
+		})
+	}
+}
+
 // A node that leaves tells the server by what time it will have released the vote, so that the server does not wait
 // longer than necessary.
 func TestCore_LeaveShortensSilence(t *testing.T) {

@@ -14,8 +14,10 @@ type checks struct {
 	result    wire.Heuristics
 
 	// listsPending is true if the membership and quorum lists must be sent once the heuristics have finished.
-	// scheduleLists sets it. sendLists and hangUp clear it.
+	// scheduleLists and reportRing set it. sendLists and hangUp clear it.
 	listsPending bool
+	// postponedUntil is when the lists that reportRing has postponed must be scheduled, or 0.
+	postponedUntil time.Duration
 	// configPending is true if the list of configured nodes must be sent before those lists.
 	configPending bool
 }
@@ -23,6 +25,7 @@ type checks struct {
 // scheduleLists runs the heuristics and then sends the node lists, which include the result. If heuristics are off, it
 // sends the lists immediately.
 func (c *Core) scheduleLists(now time.Duration, includeConfig bool) {
+	c.postponedUntil = 0
 	if c.phase != established {
 		return
 	}
@@ -63,6 +66,9 @@ func (c *Core) Checked(now time.Duration, number int, pass bool) []Effect {
 }
 
 func (c *Core) tickChecks(now time.Duration) {
+	if c.postponedUntil > 0 && now >= c.postponedUntil {
+		c.scheduleLists(now, false)
+	}
 	if c.cfg.Heuristics.Mode == Always && !c.running && now >= c.nextRunAt {
 		c.check(c.cfg.Heuristics.Timeout)
 	}

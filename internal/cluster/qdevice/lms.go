@@ -38,3 +38,18 @@ func (c *Core) handleContestedACK(now, sentAt time.Duration) {
 	}
 	c.renewBy = sentAt + c.longLease()
 }
+
+// reportRing schedules the lists for a new ring, or postpones them if a split has healed.
+//
+// The lms algorithm of corosync-qnetd compares a new ring with the rings that the clients reported before, so it answers
+// the first report of the reunited ring with a NACK. The holder of the vote would lose its membership lease, because the
+// other members have not renewed that yet. The delay gives them the time. It is as safe as slow heuristics: renewBy
+// still ends the vote.
+func (c *Core) reportRing(now time.Duration) {
+	if c.phase == established && c.held && c.renewBy > 0 && c.allNodesPresent() {
+		c.configPending = c.listsPending && c.configPending
+		c.listsPending, c.postponedUntil = true, now+c.releaseTime()
+		return
+	}
+	c.scheduleLists(now, false)
+}
