@@ -52,9 +52,11 @@ type Roster struct {
 	list      atomic.Pointer[memberlist.Memberlist] // nil before and after Run
 	wake      chan struct{}
 
-	// leaveLock serializes Leave and close, because memberlist panics if Leave follows Shutdown. It is a channel
-	// because Leave holds it while it waits, and a wait for a mutex stops the virtual clock of testing/synctest.
+	// leaveLock serializes Leave, close and publishReport, because memberlist panics if Leave follows Shutdown, or if
+	// UpdateNode follows Leave. It is a channel because Leave holds it while it waits, and a wait for a mutex stops
+	// the virtual clock of testing/synctest.
 	leaveLock chan struct{}
+	hasLeft   bool // guarded by leaveLock
 
 	reports       *reports
 	reportChanged chan struct{} // makes Run gossip this node's report
@@ -148,10 +150,20 @@ func (r *Roster) run(ctx context.Context, fast bool) error {
 		case <-time.After(delay):
 		case <-wake:
 		case <-r.reportChanged:
-			_ = list.UpdateNode(time.Nanosecond) // the only possible error is a broadcast timeout
+			r.publishReport(list)
 		}
 	}
 	return nil
+}
+
+// publishReport gossips this node's report, unless the node has left. memberlist forgets a node 30 s after its departure,
+// even if that is the local node, and UpdateNode then dereferences a nil pointer.
+func (r *Roster) publishReport(list *memberlist.Memberlist) {
+	r.leaveLock <- struct{}{}
+	defer func() { <-r.leaveLock }()
+	if !r.hasLeft {
+		_ = list.UpdateNode(time.Nanosecond) // the only possible error is a broadcast timeout
+	}
 }
 
 // Wake makes the roster try to join missing nodes now.
@@ -200,6 +212,7 @@ func (r *Roster) Seen() map[uint32]bool {
 func (r *Roster) Leave(d time.Duration) {
 	r.leaveLock <- struct{}{}
 	defer func() { <-r.leaveLock }()
+	r.hasLeft = true
 	list := r.list.Load()
 	if list == nil {
 		return

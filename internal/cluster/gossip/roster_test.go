@@ -1,6 +1,28 @@
 package gossip
 
-import "testing"
+import (
+	"context"
+	"log/slog"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// A node can wait for a whole tolerance after it has announced its departure, and its peers disappear meanwhile.
+func TestRun_SurvivesReportLongAfterLeave(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := New(Options{Self: 1, Nodes: []uint32{1}, Network: silentNetwork{}, Log: slog.New(slog.DiscardHandler), Changed: func() {}})
+		const lifetime = 2 * time.Minute
+		ctx, cancel := context.WithTimeout(t.Context(), lifetime)
+		defer cancel()
+		time.AfterFunc(time.Second, func() { r.Leave(100 * time.Millisecond) })
+		time.AfterFunc(time.Minute, func() { r.SetUnreachable([]uint32{2}) })
+		begin := time.Now()
+		if err := r.Run(ctx); err != nil || time.Since(begin) != lifetime {
+			t.Errorf("Run() = %v after %v of simulated time, want nil after %v", err, time.Since(begin), lifetime)
+		}
+	})
+}
 
 func TestAddressOf_RoundTrip(t *testing.T) {
 	for _, id := range []uint32{1, 7, 65536, 4294967295} {
