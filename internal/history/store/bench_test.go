@@ -12,7 +12,7 @@ import (
 )
 
 // BenchmarkChange measures the cost of recording one change of a typical configuration while a script makes a hundred
-// changes per second.
+// changes per second. At that rate, Run writes each change as a batch of its own.
 func BenchmarkChange(b *testing.B) {
 	w := Open(paths.Root(b.TempDir()), history.DefaultLimit)
 	var resources strings.Builder
@@ -27,7 +27,7 @@ func BenchmarkChange(b *testing.B) {
 	}
 	var r history.Recorder
 	at := day.UnixMilli()
-	for n := 1; b.Loop(); n++ {
+	for b.Loop() {
 		at += 10
 		next, err := txn.Apply(doc, txn.Request{Ops: []cib.Op{{Kind: cib.Modify, XML: fmt.Sprintf(`<nodes><node id="1" uname="n%d"/></nodes>`, at)}}}, "")
 		if err != nil {
@@ -35,9 +35,7 @@ func BenchmarkChange(b *testing.B) {
 		}
 		w.Add(r.Document(doc, next, history.Attribution{At: at, User: "root", Command: "pcs x", Diff: cib.Diff(doc, next)})...)
 		w.SaveCIB(next, at)
-		if n%int(batchDelay.Milliseconds()/10) == 0 {
-			w.writeBatch(w.queue.Take())
-		}
+		w.writeQueued()
 		if w.written > maxFileBytes/4 {
 			w.cleanUp(day)
 		}
