@@ -131,12 +131,16 @@ func isolations(c *failover.Cluster) error {
 	return nil
 }
 
+// repairRounds is the number of crashes in a minute for which gpcsd runs the monitor early. Any further round would
+// measure the monitor's interval.
+const repairRounds = 5
+
 // repairs measures recovery after the nginx master process is killed while its workers keep the port open. The monitor
 // interval is 10 s, as in the tutorial.
 func repairs(c *failover.Cluster) error {
 	var times []time.Duration
 	defer func() { summary("until repaired", times) }()
-	for i := range rounds {
+	for i := range repairRounds {
 		active, err := c.AwaitSite(waitTimeout)
 		if err != nil {
 			return err

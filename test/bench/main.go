@@ -6,7 +6,7 @@
 //	failover-250   the same with token=250 token_coefficient=0
 //	isolation      time until a partitioned node releases the virtual IP and another node
 //	               takes it over; ten times on three nodes
-//	repair         recovery from a killed nginx master process; ten times
+//	repair         recovery from a killed nginx master process; five times
 //	commands       command latency and the daemon's memory use
 //	writes         CIB changes per second on three nodes, and their network traffic with a
 //	               1 MiB CIB

@@ -21,10 +21,6 @@ const (
 	commandsPerClient = 40
 )
 
-// These are Pacemaker's cibadmin rates in changes per second, with one client and with eight. They were measured on two
-// nodes of the same kind of machine, with one process per change.
-const pacemakerSerialRate, pacemakerParallelRate = 15.3, 33.9
-
 // writes measures the rate of CIB changes, each of which is stored on a majority of nodes before it is acknowledged. It
 // uses both the daemon's local API socket, as pcs does, and one cibadmin process per change.
 func writes(c *failover.Cluster) error {
@@ -36,8 +32,6 @@ func writes(c *failover.Cluster) error {
 		commandRate(c, 1), commandRate(c, parallelClients)); err != nil {
 		return err
 	}
-	fmt.Printf("  = Pacemaker's cibadmin: %.1f changes per second with 1 client, %.1f with 8 clients (times 20: %.0f)\n",
-		pacemakerSerialRate, pacemakerParallelRate, 20*pacemakerParallelRate)
 	return largeCIB(c)
 }
 
