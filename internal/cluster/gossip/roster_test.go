@@ -3,15 +3,36 @@ package gossip
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 )
 
+func newLoneRoster() *Roster {
+	return New(Options{Self: 1, Nodes: []uint32{1}, Network: silentNetwork{}, Log: slog.New(slog.DiscardHandler), Changed: func() {}})
+}
+
+func TestRun_PublishesReport(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newLoneRoster()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		want := []uint32{2}
+		time.AfterFunc(time.Second, func() { r.SetUnreachable(want) })
+		if err := r.Run(ctx); err != nil {
+			t.Fatal(err)
+		}
+		if reports, _ := r.Unreachable(); !slices.Equal(reports[1], want) {
+			t.Errorf("the published report of node 1 is %v, want %v", reports[1], want)
+		}
+	})
+}
+
 // A node can wait for a whole tolerance after it has announced its departure, and its peers disappear meanwhile.
 func TestRun_SurvivesReportLongAfterLeave(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := New(Options{Self: 1, Nodes: []uint32{1}, Network: silentNetwork{}, Log: slog.New(slog.DiscardHandler), Changed: func() {}})
+		r := newLoneRoster()
 		const lifetime = 2 * time.Minute
 		ctx, cancel := context.WithTimeout(t.Context(), lifetime)
 		defer cancel()
