@@ -121,7 +121,10 @@ func (a *absences) noteEntered(v *membership.View, self uint32, now time.Time) {
 		}
 	}
 	for _, m := range v.Members {
-		delete(a.lost, m.ID)
+		// A member's Bye can arrive before the DC's Install, because they use different streams. That incarnation never returns.
+		if lost := a.lost[m.ID]; !lost.Left || lost.LeftAs != m.Incarnation {
+			delete(a.lost, m.ID)
+		}
 		a.lastViews[m.ID] = v.Ballot.Counter
 	}
 	a.installed, a.grantEnds, a.guard = v, nil, lease.Guard(a.heartbeats.Tolerance())

@@ -12,6 +12,7 @@ import (
 const ms = time.Millisecond
 
 type fakeHeartbeats struct {
+	granting   bool
 	granted    map[uint32]time.Duration
 	silence    time.Duration
 	neverHeard bool
@@ -22,7 +23,7 @@ func (f *fakeHeartbeats) SetLeaseTerms(t membership.LeaseTerms)   { f.terms = t 
 func (*fakeHeartbeats) SetDeviceVote(time.Duration)               {}
 func (f *fakeHeartbeats) GrantedLeases() map[uint32]time.Duration { return f.granted }
 func (f *fakeHeartbeats) Silence(uint32) (time.Duration, bool)    { return f.silence, !f.neverHeard }
-func (*fakeHeartbeats) IsGranting(uint32) bool                    { return false }
+func (f *fakeHeartbeats) IsGranting(uint32) bool                  { return f.granting }
 func (*fakeHeartbeats) LongestGrant() time.Duration               { return 0 }
 func (*fakeHeartbeats) Tolerance() time.Duration                  { return time.Second }
 
@@ -112,6 +113,31 @@ func TestAbsences_LostNodeIsSparedIfAnotherSilenceHasJustEnded(t *testing.T) {
 		core.absences.noteEntered(viewOf(2), 1, core.now)
 		if got := core.absences.describe(3, true).FenceAfter.Sub(core.now); got != c.want {
 			t.Errorf("%s: wait before fencing = %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestAbsences_DepartureLastsUntilAnotherIncarnationJoins(t *testing.T) {
+	leaver := membership.Peer{ID: 3, Incarnation: 7}
+	for name, tc := range map[string]struct {
+		member   membership.Peer
+		wantLeft bool
+	}{
+		"the view was formed before the departure": {leaver, true},
+		"the node has started again":               {membership.Peer{ID: 3, Incarnation: 8}, false},
+	} {
+		c := &Core{now: time.Unix(1000, 0), nodes: []uint32{3}, absences: newAbsences(Config{Heartbeats: &fakeHeartbeats{granting: true}})}
+		c.observe(membership.Receive{From: leaver, Message: &membership.Message{Kind: membership.Bye}})
+		late := viewOf(3)
+		late.Members[2] = tc.member
+		c.absences.noteEntered(late, 2, c.now)
+		c.absences.noteEntered(viewOf(2), 2, c.now)
+		if got := c.absences.describe(3, true).Left; got != tc.wantLeft {
+			t.Errorf("%s: Left = %v, want %v", name, got, tc.wantLeft)
+		}
+		// The last heartbeat of node 3 granted a lease, so this node's own departure waits for it unless it has left.
+		if got := c.Departed(); got != tc.wantLeft {
+			t.Errorf("%s: Departed() = %v, want %v", name, got, tc.wantLeft)
 		}
 	}
 }
