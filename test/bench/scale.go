@@ -45,7 +45,7 @@ func scale() error {
 			times = starts
 		}
 		fmt.Printf("%d nodes\n", nodes)
-		failures = errors.Join(failures, onNodes("scale", nodes, func(c *failover.Cluster) error { return measureScale(c, times) }))
+		failures = errors.Join(failures, onNodes(nodes, func(c *failover.Cluster) error { return measureScale(c, times) }))
 	}
 	return failures
 }
@@ -98,7 +98,8 @@ func awaitSettled(c *failover.Cluster) error {
 	if err := awaitView(c); err != nil {
 		return err
 	}
-	return c.AwaitIdle("node1", waitTimeout)
+	// With a fence device for each of 32 nodes, the first transition has 1,100 actions, and all nodes share one machine.
+	return c.AwaitIdle("node1", 4*waitTimeout)
 }
 
 // formView starts cluster services on all nodes, after stopping them if running is true. It returns the time until
