@@ -24,7 +24,7 @@ func cycles() error {
 	var failures error
 	for _, fenced := range []bool{true, false} {
 		fmt.Printf("cycles, %d nodes, fencing: %t\n", nodes, fenced)
-		c, err := failover.Up(sandbox.Options{Name: fmt.Sprintf("bench-%d-cycles", os.Getpid()), BinDir: "bin", Nodes: nodes, BMC: true})
+		c, err := failover.Up(sandbox.Options{Name: sandboxes.NewName(), BinDir: "bin", Nodes: nodes, BMC: true})
 		if err != nil {
 			return err
 		}

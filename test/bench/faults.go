@@ -62,7 +62,7 @@ func exclusive() error {
 	if n, err := strconv.Atoi(os.Getenv("ROUNDS")); err == nil {
 		times = n
 	}
-	return onNodes("exclusive", 3, func(c *failover.Cluster) error {
+	return onNodes(3, func(c *failover.Cluster) error {
 		err := c.Tutorial()
 		if err == nil && token != "" {
 			err = setToken(c, token)

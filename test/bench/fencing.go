@@ -18,7 +18,7 @@ const survivor = "node2"
 // fencing repeatedly partitions a two-node cluster with BMC fencing, disconnecting each node in turn. Because of the
 // fencing delay, node2 must always survive.
 func fencing(times int, agent []string) error {
-	c, err := failover.Up(sandbox.Options{Name: fmt.Sprintf("bench-%d-fence", os.Getpid()), BinDir: "bin", Nodes: 2, BMC: true})
+	c, err := failover.Up(sandbox.Options{Name: sandboxes.NewName(), BinDir: "bin", Nodes: 2, BMC: true})
 	if err != nil {
 		return err
 	}

@@ -27,7 +27,7 @@ const (
 // withFiles runs a benchmark on two nodes with a stopped resource, to which siteDir belongs.
 func withFiles(run func(*failover.Cluster) error) func() error {
 	return func() error {
-		return onNodes("files", 2, func(c *failover.Cluster) error {
+		return onNodes(2, func(c *failover.Cluster) error {
 			if err := c.Form(failover.Layout{}); err != nil {
 				return err
 			} else if _, err := c.Sh("node1", "pcs resource create app ocf:heartbeat:Dummy --disabled"); err != nil {

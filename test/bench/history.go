@@ -18,7 +18,7 @@ chmod 755 /usr/sbin/gpcsd.new; mv /usr/sbin/gpcsd.new /usr/sbin/gpcsd; kill $(pg
 // histories measures the rate of CIB changes with the history store alternately enabled and disabled, and then with its
 // disks full or failed.
 func histories() error {
-	return onNodes("history", 3, func(c *failover.Cluster) error {
+	return onNodes(3, func(c *failover.Cluster) error {
 		if err := c.Form(failover.Layout{}); err != nil {
 			return err
 		}

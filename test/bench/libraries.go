@@ -24,7 +24,7 @@ func libraries() error {
 	if err != nil {
 		return err
 	}
-	return onNodes("libraries", 3, func(c *failover.Cluster) error {
+	return onNodes(3, func(c *failover.Cluster) error {
 		if err := c.Tutorial(); err != nil {
 			return err
 		}

@@ -71,6 +71,8 @@ const (
 	waitTimeout = 30 * time.Second
 )
 
+var sandboxes failover.Sandboxes
+
 type measurement struct {
 	name  string
 	nodes []int // cluster sizes to measure
@@ -138,6 +140,7 @@ func main() {
 			os.Exit(2)
 		}
 	}
+	sandboxes.RemoveOnSignal()
 	for _, n := range optional {
 		if slices.Contains(os.Args[1:], n.name) {
 			fmt.Println(n.name)
@@ -165,7 +168,7 @@ func isBenchmark(name string) bool {
 }
 
 func measure(m measurement, nodes int) error {
-	return onNodes(m.name, nodes, func(c *failover.Cluster) error {
+	return onNodes(nodes, func(c *failover.Cluster) error {
 		err := c.Tutorial()
 		if err == nil {
 			err = m.run(c)
@@ -177,8 +180,8 @@ func measure(m measurement, nodes int) error {
 	})
 }
 
-func onNodes(name string, nodes int, run func(c *failover.Cluster) error) error {
-	c, err := failover.Up(sandbox.Options{Name: fmt.Sprintf("bench-%s-%d", name, time.Now().Unix()%1e6), BinDir: "bin", Nodes: nodes})
+func onNodes(nodes int, run func(c *failover.Cluster) error) error {
+	c, err := failover.Up(sandbox.Options{Name: sandboxes.NewName(), BinDir: "bin", Nodes: nodes})
 	if err != nil {
 		return err
 	}

@@ -32,7 +32,7 @@ func remotes() error {
 	count := countFromEnv("REMOTES", 300)
 	var f remoteFigures
 	for range countFromEnv("ROUNDS", 1) {
-		if err := onNodes("remotes", 3, func(c *failover.Cluster) error { return f.measure(c, count) }); err != nil {
+		if err := onNodes(3, func(c *failover.Cluster) error { return f.measure(c, count) }); err != nil {
 			return err
 		}
 	}

@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"os"
 	"time"
 
 	"gpcs/internal/sandbox"
@@ -19,7 +18,7 @@ func silence() error {
 	var all error
 	for _, nodes := range []int{2, 3} {
 		fmt.Printf("silence, %d nodes\n", nodes)
-		c, err := failover.Up(sandbox.Options{Name: fmt.Sprintf("bench-%d-silence", os.Getpid()), BinDir: "bin", Nodes: nodes, BMC: true})
+		c, err := failover.Up(sandbox.Options{Name: sandboxes.NewName(), BinDir: "bin", Nodes: nodes, BMC: true})
 		if err != nil {
 			return err
 		}

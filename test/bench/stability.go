@@ -60,7 +60,7 @@ func cpuTimes(c *failover.Cluster) ([]time.Duration, error) {
 
 // stability counts view changes while the CPUs are overloaded, and while nodes are paused for less than the token.
 func stability(duration time.Duration) error {
-	return onNodes("stability", 3, func(c *failover.Cluster) error {
+	return onNodes(3, func(c *failover.Cluster) error {
 		if err := c.Tutorial(); err != nil {
 			return err
 		}
@@ -90,7 +90,7 @@ func stability(duration time.Duration) error {
 // busy counts view changes with the shortest practical token and four spinning processes, which is two per CPU on the
 // reference machine.
 func busy(duration time.Duration) error {
-	return onNodes("busy", 3, func(c *failover.Cluster) error {
+	return onNodes(3, func(c *failover.Cluster) error {
 		err := c.Tutorial()
 		if err == nil {
 			err = setToken(c, "250")

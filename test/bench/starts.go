@@ -36,10 +36,10 @@ func printSpread(what, format string, values []float64) float64 {
 
 // againstAgents runs measure on ROUNDS new clusters. measure returns the time that the cluster needed for some agent
 // calls, and the time that the same calls take without a cluster.
-func againstAgents(name string, measure func(*failover.Cluster, dummyCalls) (cluster, direct time.Duration, err error)) error {
+func againstAgents(measure func(*failover.Cluster, dummyCalls) (cluster, direct time.Duration, err error)) error {
 	var clusterS, directS, ratios []float64
 	for range countFromEnv("ROUNDS", 1) {
-		err := onNodes(name, 3, func(c *failover.Cluster) error {
+		err := onNodes(3, func(c *failover.Cluster) error {
 			if err := c.Form(failover.Layout{}); err != nil {
 				return err
 			}
@@ -69,7 +69,7 @@ func againstAgents(name string, measure func(*failover.Cluster, dummyCalls) (clu
 // starts measures how long three nodes take to probe, start and first monitor a large number of new resources.
 func starts() error {
 	count := countFromEnv("RESOURCES", 2000)
-	return againstAgents("starts", func(c *failover.Cluster, calls dummyCalls) (cluster, direct time.Duration, err error) {
+	return againstAgents(func(c *failover.Cluster, calls dummyCalls) (cluster, direct time.Duration, err error) {
 		probes, err := callDirectly(c, c.Nodes(), count, calls.probe)
 		if err != nil {
 			return 0, 0, err
@@ -95,7 +95,7 @@ func starts() error {
 // lease.
 func massFailover() error {
 	count := countFromEnv("RESOURCES", 500)
-	return againstAgents("failover-500", func(c *failover.Cluster, calls dummyCalls) (cluster, direct time.Duration, err error) {
+	return againstAgents(func(c *failover.Cluster, calls dummyCalls) (cluster, direct time.Duration, err error) {
 		state, err := c.State("node1")
 		if err != nil {
 			return 0, 0, err

@@ -3,12 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
-	"log"
-	"os"
-	"os/signal"
 	"path/filepath"
-	"sync"
-	"syscall"
 	"time"
 
 	"gpcs/internal/sandbox"
@@ -92,7 +87,7 @@ func (b *benchmark) withCheckedCluster(s setup, interval time.Duration, bin stri
 // withNodes boots the nodes for a cluster, calls use, and removes them.
 func (b *benchmark) withNodes(s setup, bin string, use func(*cluster) error) (err error) {
 	options := sandbox.Options{
-		Name: b.sandboxes.newName(), Nodes: b.nodes, Root: b.root, BMC: s.hasBMC(), Executable: filepath.Join(b.bin, "gpcs"),
+		Name: b.sandboxes.NewName(), Nodes: b.nodes, Root: b.root, BMC: s.hasBMC(), Executable: filepath.Join(b.bin, "gpcs"),
 	}
 	c := &cluster{setup: s, product: stacks[s.stack]}
 	if s.isPair() {
@@ -154,33 +149,4 @@ func (c *cluster) awaitSettled() error {
 		return fmt.Errorf("the cluster has not settled after %v: %w", timeout, err)
 	}
 	return nil
-}
-
-// sandboxes names the sandboxes of this process, and removes them if the process is interrupted.
-type sandboxes struct {
-	mu    sync.Mutex
-	names []string
-}
-
-func (s *sandboxes) newName() string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	name := fmt.Sprintf("%s-%d-%d", filepath.Base(os.Args[0]), os.Getpid(), len(s.names))
-	s.names = append(s.names, name)
-	return name
-}
-
-func (s *sandboxes) removeOnSignal() {
-	signals := make(chan os.Signal, 1)
-	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
-	go func() { // runs until the process exits
-		<-signals
-		s.mu.Lock() // stays locked, so that no further sandbox is created
-		for _, name := range s.names {
-			if err := sandbox.Down(name); err != nil {
-				log.Printf("remove sandbox %s: %v", name, err)
-			}
-		}
-		os.Exit(1)
-	}()
 }

@@ -49,6 +49,7 @@ import (
 	"strings"
 	"sync"
 
+	"gpcs/test/internal/failover"
 	"gpcs/test/releases"
 )
 
@@ -65,7 +66,7 @@ type benchmark struct {
 	root, bin     string         // absolute paths of the nodes' root directory and of this tree's programs
 
 	results   results
-	sandboxes sandboxes
+	sandboxes failover.Sandboxes
 }
 
 func main() {
@@ -114,7 +115,7 @@ func parseArguments() (*benchmark, error) {
 }
 
 func (b *benchmark) run() error {
-	b.sandboxes.removeOnSignal()
+	b.sandboxes.RemoveOnSignal()
 	machine := watchMachine()
 	for _, fencing := range idleFencings {
 		b.measureIdle(fencing)
