@@ -20,7 +20,7 @@ import (
 
 // checkHealth returns an error if something has happened that the current step does not explain.
 func (r *run) checkHealth() error {
-	return cmp.Or(r.CheckSettings(), r.checkFailures(), r.checkFencings(), r.checkMembers())
+	return cmp.Or(r.CheckSettings(), r.checkReset(), r.checkFailures(), r.checkFencings(), r.checkMembers())
 }
 
 // isInjected reports whether the fault of the current step may have been injected.
@@ -39,23 +39,31 @@ func (r *run) adviceOnLoss(node string) string {
 	return fmt.Sprintf("See 'pcs why %s'", node)
 }
 
+// checkReset returns an error if the node of the current step has survived its fencing. Such a node releases its virtual
+// IPs, and their monitors then fail, so this check must precede checkFailures.
+func (r *run) checkReset() error {
+	if r.step == nil || !r.mayBeFenced(r.step.Node) || !r.wasFenced() || fence.WasFabricFenced(r.Doc, r.step.Node) {
+		return nil
+	}
+	if host := r.host(r.step.Node); host == nil || host.BootID != r.job.BootIDs[r.step.Node] {
+		return nil
+	}
+	return fmt.Errorf("fencing of %s was reported as successful, but the node was not reset. "+
+		"Check its fence device. See 'pcs stonith ledger'", r.step.Node)
+}
+
 func (r *run) checkMembers() error {
 	for _, m := range r.State.View.Members {
 		n, host := r.Model.Node(m.Name), r.host(m.Name)
 		bootID, known := r.job.BootIDs[m.Name]
-		sameBoot := host != nil && host.BootID == bootID
 		switch {
 		case r.mayBeFenced(m.Name):
-			if sameBoot && r.wasFenced() && !fence.WasFabricFenced(r.Doc, m.Name) {
-				return fmt.Errorf("fencing of %s was reported as successful, but the node was not reset. "+
-					"Check its fence device. See 'pcs stonith ledger'", m.Name)
-			}
 		case !m.Online || n == nil || !n.Online || n.ShuttingDown:
 			return fmt.Errorf("node %s is not online. %s", m.Name, r.adviceOnLoss(m.Name))
 		case r.job.BootIDs == nil:
 		case !known:
 			return fmt.Errorf("node %s was added to the cluster", m.Name)
-		case host != nil && !sameBoot:
+		case host != nil && host.BootID != bootID:
 			return fmt.Errorf("node %s has rebooted. %s", m.Name, r.adviceOnLoss(m.Name))
 		}
 	}

@@ -118,6 +118,10 @@ func TestNext_Surprises(t *testing.T) {
 		{"kill", drilljob.PhaseInjected, func(w *world) { w.failOperation("n1", "start_0") }, "start of web failed on n1"},
 		{"fence", drilljob.PhaseInjected, func(w *world) { w.recordFencing("n1", fence.Failed) }, "failed: no route"},
 		{"cut", drilljob.PhaseInjected, func(w *world) { w.recordFencing("n1", fence.Success) }, "was not reset"},
+		{"fence", drilljob.PhaseInjected, func(w *world) {
+			w.recordFencing("n1", fence.Success)
+			w.failOperation("n1", "monitor_10000")
+		}, "was not reset"},
 	} {
 		w := newWorld(t)
 		before := string(cib.Print(w.Doc.Section("nodes")))
