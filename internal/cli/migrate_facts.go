@@ -17,6 +17,7 @@ import (
 	"gpcs/internal/base/bounded"
 	"gpcs/internal/base/machine"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/store"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cluster/qnetd/certs"
 	"gpcs/internal/conf"
@@ -89,6 +90,10 @@ func migrationFiles(c *console.Call) (f migration.Facts, all bool, err error) {
 	if all {
 		sig, _ := os.ReadFile(cib + ".sig") // without a signature, the CIB is accepted as it is
 		f.CIB.Digest = strings.TrimSpace(string(sig))
+		// gpcsd writes a change to its journal first. The signature describes only the older cib.xml.
+		if newest, err := store.Newest(c.Root.CIBDir()); err == nil && !bytes.Equal(newest, f.CIB.Text) {
+			f.CIB = &migration.FileFact{Name: cib, Text: newest}
+		}
 	}
 	return f, all, nil
 }

@@ -20,6 +20,7 @@ import (
 	"gpcs/internal/api/client"
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/store"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/conf"
 )
@@ -189,7 +190,8 @@ func nodeName(c *console.Call, n conf.Node) string {
 		return n.Name
 	}
 	id := strconv.Itoa(int(n.ID))
-	if doc, err := console.ReadCIBFile(c.Root.CIB()); err == nil {
+	data, _ := store.Newest(c.Root.CIBDir()) // without a CIB, the name is unknown
+	if doc, err := cib.Parse(data); err == nil {
 		for _, e := range cib.Nodes(doc) {
 			if cib.ID(e) == id {
 				return cib.NodeName(e)

@@ -3,13 +3,13 @@ package rollout
 import (
 	"context"
 	"fmt"
-	"os"
 	"slices"
 	"time"
 
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
+	"gpcs/internal/cib/store"
 	"gpcs/internal/fence"
 )
 
@@ -27,7 +27,7 @@ func (r *nodeRemoval) checkReservationKeys(ctx context.Context, before, after []
 	doc, err := r.Peers.Local().CIB(ctx, true)
 	if err != nil {
 		// The registrations stay on the disks while the cluster is stopped.
-		if doc, err = readStoredCIB(r.Root.CIB()); err != nil {
+		if doc, err = readStoredCIB(r.Root.CIBDir()); err != nil {
 			return nil
 		}
 	}
@@ -46,8 +46,8 @@ func (r *nodeRemoval) checkReservationKeys(ctx context.Context, before, after []
 	return reports
 }
 
-func readStoredCIB(path string) (*cib.Document, error) {
-	data, err := os.ReadFile(path)
+func readStoredCIB(dir string) (*cib.Document, error) {
+	data, err := store.Newest(dir)
 	if err != nil {
 		return nil, err
 	}

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -16,6 +15,7 @@ import (
 	"gpcs/internal/base/version"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/cibacl"
+	"gpcs/internal/cib/store"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/fence/watchdog"
 )
@@ -94,7 +94,7 @@ var watchdogTimeouts = []string{"stonith-watchdog-timeout", "fencing-watchdog-ti
 func (s *Server) setWatchdogTimeout(value string) func(Call) Response {
 	return func(c Call) Response {
 		if !s.Cluster.State().Running {
-			data, err := os.ReadFile(filepath.Join(s.Root.CIBDir(), "cib.xml"))
+			data, err := store.Newest(s.Root.CIBDir())
 			set := slices.ContainsFunc(watchdogTimeouts, func(name string) bool { return bytes.Contains(data, []byte(`name="`+name+`"`)) })
 			if err == nil && set {
 				return Failure("the cluster is stopped. Start it, and then set or remove the property stonith-watchdog-timeout")
