@@ -33,6 +33,7 @@ var allRules = []Rule{
 	{Name: "probe-after-unfinished-migration", accepts: isProbeAfterUnfinishedMigration},
 	{Name: "remote-history-kept", accepts: isRemoteHistoryKept},
 	{Name: "group-not-shown", accepts: isGroupNotShown},
+	{Name: "failure-hidden-by-maintenance", accepts: isFailureHiddenByMaintenance},
 	{Name: "repeated-action", accepts: isRepeatedAction},
 	{Name: "repeated-probe", accepts: isRepeatedProbe},
 	{Name: "post-notification", accepts: isPostNotification},

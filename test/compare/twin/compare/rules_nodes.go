@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"gpcs/internal/cib"
 	"gpcs/test/compare/twin/sequence"
 )
 
@@ -272,4 +273,26 @@ func (s *step) hasUnmanagedResource(node string) bool {
 	return slices.ContainsFunc(s.real.facts.activeOn(node), func(resource string) bool {
 		return !strings.Contains(s.gpcs.facts[Key{Resource, resource}], "managed")
 	})
+}
+
+// isFailureHiddenByMaintenance accepts a monitor's "not running" that only one stack lists, if the order of the node states
+// explains that.
+func isFailureHiddenByMaintenance(s *step, d Difference) bool {
+	operation, node := d.instance()
+	resource, _, isMonitor := strings.Cut(operation, "_monitor_")
+	realHides, gpcsHides := s.real.isUnmanagedBefore(resource, node), s.gpcs.isUnmanagedBefore(resource, node)
+	return d.Aspect == Failure && isMonitor && d.Real+d.Gpcs == "7" && realHides == (d.Real == "") && gpcsHides == (d.Gpcs == "")
+}
+
+// isUnmanagedBefore reports whether crm_mon shows a resource on a node in maintenance whose state precedes that of node in the CIB.
+func (s side) isUnmanagedBefore(resource, node string) bool {
+	for _, state := range cib.NodeStates(s.doc) {
+		switch name := cib.Value(state, "uname"); {
+		case name == node:
+			return false
+		case s.facts.has(name, "maintenance") && slices.Contains(strings.Fields(s.facts[Key{Resource, resource}]), name):
+			return true
+		}
+	}
+	return false
 }

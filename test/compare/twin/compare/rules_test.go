@@ -44,6 +44,10 @@ type snapshot struct {
 	nodes      string // XML in the nodes section
 	history    string // XML in the history of vm on node1
 	unmanaged  bool
+
+	maintenance string // a node in maintenance
+	exitCode    string // of failure; the default is 1
+	node2First  bool   // the order of the node states
 }
 
 func (s snapshot) observation() Observation {
@@ -55,8 +59,13 @@ func (s snapshot) observation() Observation {
 		o.Active[instance] = "started"
 	}
 	var nodes, resources, states, failures string
-	for _, node := range []string{"node1", "node2", "node3"} {
-		nodes += fmt.Sprintf(`<node name="%s" online="%t" unclean="%t"/>`, node, !strings.Contains(s.offline, node), s.unclean == node)
+	names := []string{"node1", "node2", "node3"}
+	if s.node2First {
+		slices.Reverse(names[:2])
+	}
+	for _, node := range names {
+		nodes += fmt.Sprintf(`<node name="%s" online="%t" unclean="%t" maintenance="%t"/>`, node, !strings.Contains(s.offline, node),
+			s.unclean == node, s.maintenance == node)
 		states += s.nodeState(node)
 	}
 	nodes += fmt.Sprintf(`<node name="guest" online="%t"/>`, !strings.Contains(s.offline, "guest"))
@@ -66,7 +75,7 @@ func (s snapshot) observation() Observation {
 		resources += fmt.Sprintf(`<resource id="%s" role="%s" managed="%t"><node name="%s"/></resource>`, id, role, !s.unmanaged, node)
 	}
 	if key, node, ok := strings.Cut(s.failure, "@"); ok {
-		failures = fmt.Sprintf(`<failure op_key="%s" node="%s" exitcode="1"/>`, key, node)
+		failures = fmt.Sprintf(`<failure op_key="%s" node="%s" exitcode="%s"/>`, key, node, cmp.Or(s.exitCode, "1"))
 	}
 	o.Status = `<r><nodes>` + nodes + `</nodes><resources>` + resources + `</resources><failures>` + failures + `</failures></r>`
 	o.CIB = `<cib have-quorum="1" validate-with="pacemaker-4.0"><configuration><crm_config><cluster_property_set id="o">
@@ -163,6 +172,12 @@ func TestRules_AreNarrow(t *testing.T) {
 		{step: "pcs resource disable vm", real: S{status: 1, meta: disabled}, gpcs: S{status: 1}},
 
 		{want: "announced-action-not-run", step: "overlap", real: S{offline: "node2", calls: "node1 db notify 0 post-stop node2"}, gpcs: S{offline: "node2"}},
+
+		{want: "failure-hidden-by-maintenance", real: S{active: noVM, shown: vmMoved, maintenance: "node2", node2First: true},
+			gpcs: S{active: noVM, shown: vmMoved, maintenance: "node2", failure: "vm_monitor_3000@node1", exitCode: "7"}},
+		{real: S{active: vmMoved, maintenance: "node2"}, gpcs: S{active: vmMoved, maintenance: "node2", failure: "vm_monitor_3000@node1", exitCode: "7"}},
+		{real: S{active: vmMoved, maintenance: "node2", node2First: true}, gpcs: S{active: vmMoved, maintenance: "node2", failure: "vm_monitor_3000@node1"}},
+		{real: S{active: vmMoved, node2First: true}, gpcs: S{active: vmMoved, failure: "vm_monitor_3000@node1", exitCode: "7"}},
 
 		{want: "attributes-kept", step: "power-off node2", real: S{offline: "node2", attributes: "fail-count-vm#start_0@node2"}, gpcs: S{offline: "node2"}},
 		{step: "power-off node2", real: S{offline: "node2", attributes: "fail-count-vm#start_0@node1"}, gpcs: S{offline: "node2"}},
