@@ -284,7 +284,7 @@ func isFailureHiddenByMaintenance(s *step, d Difference) bool {
 	return d.Aspect == Failure && isMonitor && d.Real+d.Gpcs == "7" && realHides == (d.Real == "") && gpcsHides == (d.Gpcs == "")
 }
 
-// isUnmanagedBefore reports whether crm_mon shows a resource on a node in maintenance whose state precedes that of node in the CIB.
+// isUnmanagedBefore reports whether crm_mon shows a resource on a node in maintenance that precedes node in the status section.
 func (s side) isUnmanagedBefore(resource, node string) bool {
 	for _, state := range cib.NodeStates(s.doc) {
 		switch name := cib.Value(state, "uname"); {
