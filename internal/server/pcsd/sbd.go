@@ -90,13 +90,15 @@ var watchdogTimeouts = []string{"stonith-watchdog-timeout", "fencing-watchdog-ti
 
 // setWatchdogTimeout returns a command that sets the watchdog timeout property to value, or removes it if value is
 // empty. pcs calls it when it enables or disables SBD, because the old timeout no longer matches the watchdogs. If
-// cluster services are stopped, the command fails if the property is set, and otherwise does nothing.
+// cluster services are stopped, the command fails if the property may be set, and otherwise does nothing.
 func (s *Server) setWatchdogTimeout(value string) func(Call) Response {
 	return func(c Call) Response {
 		if !s.Cluster.State().Running {
 			data, err := store.Newest(s.Root.CIBDir())
-			set := slices.ContainsFunc(watchdogTimeouts, func(name string) bool { return bytes.Contains(data, []byte(`name="`+name+`"`)) })
-			if err == nil && set {
+			if err != nil && !errors.Is(err, fs.ErrNotExist) {
+				return Failure(fmt.Sprintf("cannot check the property stonith-watchdog-timeout: %v. Make the file readable, and try again", err))
+			}
+			if slices.ContainsFunc(watchdogTimeouts, func(name string) bool { return bytes.Contains(data, []byte(`name="`+name+`"`)) }) {
 				return Failure("the cluster is stopped. Start it, and then set or remove the property stonith-watchdog-timeout")
 			}
 			return Success("OK")
