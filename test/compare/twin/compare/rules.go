@@ -71,4 +71,5 @@ var allRules = []Rule{
 	{Name: "attributes-kept", accepts: isAttributeKept, endsComparison: true},
 	{Name: "actions-left-for-recheck", accepts: isLeftForRecheck, endsComparison: true},
 	{Name: "equivalent-placement", accepts: isEquivalentPlacement, endsComparison: true},
+	{Name: "placement-by-status-order", accepts: isPlacementByStatusOrder, endsComparison: true},
 }

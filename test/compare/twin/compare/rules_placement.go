@@ -12,7 +12,7 @@ import (
 	"gpcs/test/compare/twin/sequence"
 )
 
-// This file has the rules for placements that depend on when the scheduler runs.
+// This file has the rules for placements that depend on when the scheduler runs, or on the order of its input.
 
 // followsFromPlacement reports whether a different placement can explain a difference. It cannot explain a failure, or
 // actions that gpcs has run in the wrong order.
@@ -173,6 +173,39 @@ func isLeftForRecheck(s *step, d Difference) bool {
 		}
 	}
 	return ok && maps.Equal(settled, s.gpcs.facts.subjects(Placement))
+}
+
+// isPlacementByStatusOrder reports whether the order of the node states alone explains the two placements after a command:
+// the real stack's input gives the real stack's placement, and the same input in gpcs's order gives gpcs's placement.
+func isPlacementByStatusOrder(s *step, d Difference) bool {
+	if s.Kind != sequence.Command || !d.followsFromPlacement() || s.samePlacement() || !s.sameFailures() || !s.sameArguments() {
+		return false
+	}
+	for _, stack := range []side{s.real, s.gpcs} {
+		planned, ok := s.real.inputInOrderOf(stack.docBefore).settledPlacement()
+		if !ok || !maps.Equal(planned, stack.facts.subjects(Placement)) {
+			return false
+		}
+	}
+	return true
+}
+
+// inputInOrderOf returns the configuration after the step with the state before it. The node states are those that
+// other has, in its order.
+func (s side) inputInOrderOf(other *cib.Document) side {
+	doc := s.doc.Copy()
+	status := doc.Section("status")
+	for _, state := range cib.NodeStates(doc) {
+		status.RemoveChild(state)
+	}
+	for _, position := range cib.NodeStates(other) {
+		for _, state := range cib.NodeStates(s.docBefore) {
+			if cib.Value(state, "uname") == cib.Value(position, "uname") {
+				status.AddChild(state.Copy())
+			}
+		}
+	}
+	return side{doc: doc, facts: s.before}
 }
 
 // settledPlacement returns the placement that results from running the scheduler on the CIB. ok is false if the

@@ -367,7 +367,7 @@ func TestRules_AreNarrow(t *testing.T) {
 		}
 	}
 	for _, rule := range allRules {
-		if !covered[rule.Name] && rule.Name != "attribute-after-join" {
+		if !covered[rule.Name] && rule.Name != "attribute-after-join" && rule.Name != "placement-by-status-order" {
 			t.Errorf("rule %s has no test case", rule.Name)
 		}
 	}
@@ -378,6 +378,28 @@ func TestRules_AttributeAfterJoin(t *testing.T) {
 	gpcs := [2]snapshot{{offline: "node2", attributes: "link@node2"}, {}}
 	if result := compareSnapshots(t, "start-node", real, gpcs); result.EndedBy != "attribute-after-join" {
 		t.Errorf("result = %+v, want it to be ended by attribute-after-join", result)
+	}
+}
+
+func TestRules_PlacementByStatusOrder(t *testing.T) {
+	const others, both = "db@node1 vm@node2 ", "job@node1 job@node2"
+	for _, test := range []struct {
+		name           string
+		realNode2First bool
+		real, gpcs     string // where job runs after the step
+		want           string
+	}{
+		{"each stack chooses its first node", true, "job@node2", "job@node1", "placement-by-status-order"},
+		{"the order is the same", false, "job@node2", "job@node1", ""},
+		{"each stack chooses its last node", true, "job@node1", "job@node2", ""},
+		{"gpcs leaves the resource stopped", true, "job@node2", "", ""},
+		{"gpcs leaves both instances running", true, "job@node2", both, ""},
+	} {
+		real := [2]snapshot{{active: others + both, node2First: test.realNode2First}, {active: others + test.real, node2First: test.realNode2First}}
+		gpcs := [2]snapshot{{active: others + both}, {active: others + test.gpcs}}
+		if result := compareSnapshots(t, "pcs resource unclone job", real, gpcs); result.EndedBy != test.want || (result.Steps == 2) != (test.want != "") {
+			t.Errorf("%s: result = %+v, want rule %q", test.name, result, test.want)
+		}
 	}
 }
 
