@@ -38,6 +38,7 @@ var allRules = []Rule{
 	{Name: "repeated-probe", accepts: isRepeatedProbe},
 	{Name: "post-notification", accepts: isPostNotification},
 	{Name: "announced-action-not-run", accepts: isAnnouncedActionNotRun},
+	{Name: "receiver-stopped-first", accepts: isReceiverStoppedFirst},
 	{Name: "stop-parameters", accepts: isStopParameters},
 	{Name: "delete-missing-attribute", accepts: isDeleteMissingAttribute},
 	{Name: "attribute-of-down-node", accepts: isAttributeOfDownNode},

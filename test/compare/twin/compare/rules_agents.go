@@ -50,6 +50,22 @@ func isAnnouncedActionNotRun(s *step, d Difference) bool {
 		(s.gpcs.facts[Key{Probes, resource + "@" + node}] != "" || node == s.seq.Remote && !s.gpcs.facts.has(node, "online"))
 }
 
+// isReceiverStoppedFirst accepts a missing notification of a demotion during a restart of the cluster, if the receiver
+// had already stopped on the stack that omits it.
+func isReceiverStoppedFirst(s *step, d Difference) bool {
+	event, resource, node := d.notification()
+	_, receiver := d.instance()
+	calls := s.gpcs.calls
+	if d.Real == "" {
+		calls = s.real.calls
+	}
+	index := func(action, node string) int {
+		return slices.IndexFunc(calls, func(c call) bool { return c.resource == resource && c.action == action && c.node == node })
+	}
+	stop := index("stop", receiver)
+	return s.Kind == sequence.Restart && strings.HasSuffix(event, "-demote") && stop >= 0 && stop < index("demote", node)
+}
+
 // isStopParameters accepts calls that differ only in the parameters of stops, if gpcs has passed the parameters with
 // which it started the resource.
 func isStopParameters(s *step, d Difference) bool {

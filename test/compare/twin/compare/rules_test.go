@@ -135,6 +135,9 @@ func TestRules_AreNarrow(t *testing.T) {
 		foundPromoted  = "node1 db probe 8"
 		vmFailCount    = "fail-count-vm#monitor_3000@node3"
 		boxRestart     = "node1 box stop 0, node1 box start 0"
+		announced      = "node2 db notify 0 pre-demote node1"
+		demoteFirst    = "node1 db demote 0, node2 db stop 0"
+		stopFirst      = "node2 db stop 0, node1 db demote 0"
 	)
 	type S = snapshot
 	covered := map[string]bool{}
@@ -320,6 +323,11 @@ func TestRules_AreNarrow(t *testing.T) {
 			gpcs: S{calls: "node1 vm probe 0"}},
 		{step: "cleanup", real: S{calls: "node1 vm probe 0, " + vmRestart}, gpcs: S{calls: "node1 vm probe 0"}},
 
+		{want: "receiver-stopped-first", step: "restart", real: S{calls: announced + ", " + demoteFirst}, gpcs: S{calls: stopFirst}},
+		{want: "receiver-stopped-first", step: "restart", real: S{calls: stopFirst}, gpcs: S{calls: announced + ", " + demoteFirst}},
+		{step: "restart", real: S{calls: announced + ", " + demoteFirst}, gpcs: S{calls: demoteFirst}},
+		{real: S{calls: announced + ", " + demoteFirst}, gpcs: S{calls: stopFirst}},
+
 		{want: "intermediate-moves", real: S{calls: dbRestart + vmDetour}, gpcs: S{calls: dbRestart}},
 		{real: S{calls: vmDetour[2:]}},
 		{real: S{calls: dbRestart + " data=a"}, gpcs: S{calls: dbRestart + " data=b"}},
@@ -418,7 +426,7 @@ func TestRules_RemoteReturnIsComparedWithNextStep(t *testing.T) {
 func compareSnapshots(t *testing.T, step string, real, gpcs [2]snapshot) Result {
 	t.Helper()
 	second := sequence.Step{Kind: sequence.Command, Argv: strings.Fields(step)}
-	if kind, node, _ := strings.Cut(step, " "); strings.HasSuffix(kind, "-node") || kind == "power-off" || kind == "kill-container" {
+	if kind, node, _ := strings.Cut(step, " "); strings.HasSuffix(kind, "-node") || kind == "power-off" || kind == "restart" || kind == "kill-container" {
 		second = sequence.Step{Kind: sequence.Kind(kind), Node: node}
 	} else if kind == "overlap" {
 		second = sequence.Step{Kind: sequence.Overlap, Resource: "vm", Hold: "stop", Second: &sequence.Step{Kind: sequence.PowerOff}}
