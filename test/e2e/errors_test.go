@@ -124,6 +124,29 @@ func TestClusterSetup_PeerDies(t *testing.T) {
 func TestClusterSetup_InterruptRollsBack(t *testing.T) {
 	slowTier(t)
 	c := newNodes(t, 3)
+	const attempts = 20
+	r := interruptSetup(t, c)
+	for n := 1; r.Code == 0; n++ { // the setup takes only milliseconds, and can finish before node3 is paused
+		if n == attempts {
+			t.Fatalf("the setup succeeded despite the interrupt, in all %d attempts", attempts)
+		}
+		must(t, c, "node1", "pcs", "cluster", "destroy", "--all", "--force")
+		r = interruptSetup(t, c)
+	}
+	if !strings.Contains(r.Stderr, "Interrupted, rolling back the changes") {
+		t.Errorf("status %d, want a message about the rollback: %s", r.Code, r.Stderr)
+	}
+	for _, node := range c.Nodes() {
+		reported := strings.Contains(r.Stderr, "Error: "+node+": unable to roll back")
+		if left := sh(t, c, node, "ls /etc/corosync/corosync.conf /etc/corosync/authkey 2>/dev/null || true"); left != "" && !reported {
+			t.Errorf("%s still has %s", node, left)
+		}
+	}
+}
+
+// interruptSetup runs pcs cluster setup on node1. After node3 has stored the tokens, it pauses node3 and interrupts the command.
+func interruptSetup(t *testing.T, c *failover.Cluster) failover.Result {
+	t.Helper()
 	all := strings.Join(c.Nodes(), " ")
 	must(t, c, "node1", "sh", "-c", "pcs host auth "+all+" -u hacluster -p "+sandbox.Password)
 	wait := onLog(t, c, "node3", "known-hosts changed", func() error {
@@ -139,16 +162,5 @@ func TestClusterSetup_InterruptRollsBack(t *testing.T) {
 	if err := c.Resume("node3"); err != nil {
 		t.Fatal(err)
 	}
-	if r.Code == 0 {
-		t.Skip("NOT RUN: the setup was faster than the interrupt")
-	}
-	if !strings.Contains(r.Stderr, "Interrupted, rolling back the changes") {
-		t.Errorf("status %d, want a message about the rollback: %s", r.Code, r.Stderr)
-	}
-	for _, node := range c.Nodes() {
-		reported := strings.Contains(r.Stderr, "Error: "+node+": unable to roll back")
-		if left := sh(t, c, node, "ls /etc/corosync/corosync.conf /etc/corosync/authkey 2>/dev/null || true"); left != "" && !reported {
-			t.Errorf("%s still has %s", node, left)
-		}
-	}
+	return r
 }
