@@ -132,8 +132,8 @@ type Options struct {
 // FeatureLevel is the feature level of this release. OldestLevel is the level of the oldest release with which it can
 // form a cluster during a rolling upgrade.
 const (
-	FeatureLevel = 8
-	OldestLevel  = 7
+	FeatureLevel = 9
+	OldestLevel  = 8
 )
 
 func (o *Options) complete() error {

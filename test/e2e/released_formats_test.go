@@ -42,6 +42,12 @@ func TestStoredByARelease_Format5(t *testing.T) {
 	checkStoredWithBackups(t, format5, "c39")
 }
 
+// Release 0.5.0 also stored added and excluded paths, a kept version of a resource's files, a client test and a heartbeat.
+func TestStoredByARelease_Format6(t *testing.T) {
+	slowTier(t)
+	checkStoredWithBackups(t, format6, "c44")
+}
+
 // checkStoredWithBackups starts the cluster of format 3 or later, undoes the given change, and uses both backups.
 func checkStoredWithBackups(t *testing.T, format, lastChange string) {
 	c := startStored(t, binDir, format)
@@ -49,7 +55,7 @@ func checkStoredWithBackups(t *testing.T, format, lastChange string) {
 	// The exported file takes its passwords from the environment.
 	diff := runOn(t, c, "node1", "env", "SECRET_FENCE_NODE1_PASSWORD=secret", "SECRET_FENCE_NODE2_PASSWORD=secret",
 		"SECRET_FENCE_NODE3_PASSWORD=secret", "SECRET_CHAT_RECIPIENT_VALUE=http://127.0.0.1:9/hook",
-		"pcs", "config", "diff", "/root/backup.yaml")
+		"SECRET_ALIVE_RECIPIENT_VALUE=http://127.0.0.1:9/ping", "pcs", "config", "diff", "/root/backup.yaml")
 	if diff != (failover.Result{}) {
 		t.Errorf("pcs config diff of the exported file = %+v, want no difference", diff)
 	}
@@ -124,7 +130,26 @@ func checkStored(t *testing.T, c *failover.Cluster, format string) {
 		checkFormat3Additions(t, c, format, time.Date(2028, 1, 2, 10, 26, 22, 0, time.UTC))
 		checkFormat4Additions(t, c, format)
 		checkFormat5Additions(t, c, format)
+	case format6:
+		checkFormat3Additions(t, c, format, time.Date(2028, 1, 5, 19, 58, 20, 0, time.UTC))
+		checkFormat4Additions(t, c, format)
+		checkFormat5Additions(t, c, format)
+		checkFormat6Additions(t, c, format)
 	}
+}
+
+// checkFormat6Additions checks the paths and kept versions of the web server's files, and that the heartbeat is sent. The
+// client test is in the configuration.
+func checkFormat6Additions(t *testing.T, c *failover.Cluster, format string) {
+	t.Helper()
+	got := must(t, c, "node1", "pcs", "resource", "files", "show", "web_server")
+	for line := range strings.Lines(releasedOutput(t, format, "files.txt")) {
+		isStored := strings.Contains(line, "/var/www/shop") || strings.Contains(line, "/kept/") // /etc/nginx is the host's
+		if isStored && !strings.Contains(got, line) {
+			t.Errorf("the files of web_server lack the release's line %q:\n%s", line, got)
+		}
+	}
+	awaitOutput(t, c, "node1", "pcs status", "Alert 'alive' cannot reach its recipient 'alive-recipient'")
 }
 
 // checkFormat5Additions checks what the release knew about the incident, which may have ended since. The alert is in
@@ -204,7 +229,7 @@ func storedResourcesRun(c *failover.Cluster, format string) error {
 		}
 	}
 	started := 7
-	if format == format4 || format == format5 {
+	if format != format2 && format != format3 {
 		started++ // second_ip, which follows the check
 	}
 	if strings.Count(status, "Started node") != started || strings.Contains(status, "Failed") || strings.Contains(status, "lost-changes") {

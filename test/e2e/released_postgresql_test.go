@@ -56,13 +56,12 @@ func adoptNextToRelease(t *testing.T, old string) {
 	sh(t, r.Cluster, "node2", "pcs node standby node2 --wait")
 	r.query("node1", "insert into numbers values (-2)")
 	sh(t, r.Cluster, "node2", "pcs resource disable db-clone --wait && pcs node unstandby node2 --wait")
-	r.expect("node2", "pcs postgresql adopt db node3 --yes", 1, "earlier release", "Nothing was changed")
-	r.expect("node2", "pcs postgresql adopt db node2 --yes --wait", 0, "node1 was not inspected")
+	r.expect("node2", "pcs postgresql adopt db node2 --yes --wait", 0, "The primary is on node2")
 	r.expectRows("node2", rows)
 	r.expectOldData("node1")
 }
 
-// newReleasedPostgreSQL creates a database as the manual of release 0.4.0 says, and starts a client.
+// newReleasedPostgreSQL creates a database with the programs of a release, and starts a client.
 func newReleasedPostgreSQL(t *testing.T, programs string) *recipeRun {
 	recipe := recipes[postgresqlPage]
 	if _, err := os.Stat("/etc/postgresql/15/main"); err != nil {
@@ -75,7 +74,7 @@ func newReleasedPostgreSQL(t *testing.T, programs string) *recipeRun {
 	}
 	r := &recipeRun{replicatedDatabase: &replicatedDatabase{Cluster: c, t: t, server: recipe.client}, recipe: recipe}
 	t.Cleanup(r.saveArtifacts)
-	// That release needs stopped servers, and takes the package's database for a second one once it has run.
+	// All servers are stopped, and only node1 has data.
 	const control = "\npg_ctlcluster --skip-systemctl-redirect 15 main "
 	sh(t, c, "node1", "set -e\ninstall -d -o postgres -g postgres /run/postgresql"+control+"start\n"+postgresqlSchema+control+"stop")
 	for _, node := range c.Nodes()[1:] {

@@ -22,6 +22,7 @@ const (
 	format3 = "../fixtures/format-3/" // the same nodes as in format 2
 	format4 = "../fixtures/format-4/" // the same nodes as in format 2
 	format5 = "../fixtures/format-5/" // the same nodes as in format 2
+	format6 = "../fixtures/format-6/" // the same nodes as in format 2
 )
 
 // Nodes can start with the files of an earlier release, without manual steps or data loss.

@@ -16,7 +16,7 @@ import (
 // remoteHost is the pair's remote node. Its connection resource has the same name.
 const remoteHost = "node4"
 
-// keepDatabaseStopped prepares the disks as release 0.4.0 requires: no server runs, and only node1 has data.
+// keepDatabaseStopped prepares the disks so that no server runs and only node1 has data.
 const keepDatabaseStopped = `echo manual | tee /etc/postgresql/*/main/start.conf
 echo 'host all all samenet scram-sha-256' | tee -a /etc/postgresql/*/main/pg_hba.conf
 systemctl disable postgresql
@@ -73,7 +73,6 @@ func newReleasedPair(t *testing.T, hasUnfencing bool) *releasedPair {
 		p.addStorageFencing()
 	}
 	p.addRemoteNode()
-	p.reviveFailedResource()
 	for id, host := range failedResources {
 		p.createFailed(id, host)
 	}
@@ -176,19 +175,6 @@ func (p *releasedPair) createFailed(id, host string) {
 	p.awaitOutput(host, "cat /run/actions", id+" stop")
 }
 
-// reviveFailedResource leaves the resource "revived" running on node2, although node1 has a failure with on-fail=stop in its
-// operation record. In release 0.4.0, a restart of gpcsd ends the effect of that failure.
-func (p *releasedPair) reviveFailedResource() {
-	p.createFailed("revived", "node1")
-	p.on("node1", `set -e
-pcs constraint location revived prefers node2
-pcs resource ban revived node1
-pcs status wait 60
-systemctl restart gpcsd`)
-	p.awaitOutput("node2", "cat /run/actions", "revived start")
-	p.awaitOutput("node1", "pcs status wait 60 && pcs status", "Online: [ node1 node2 ]", "RemoteOnline: [ "+remoteHost+" ]")
-}
-
 // awaitSettled waits until all nodes are online, and the cluster is healthy and idle.
 func (p *releasedPair) awaitSettled() {
 	p.t.Helper()
@@ -268,7 +254,6 @@ func (p *releasedPair) upgradeInRounds(rounds ...[]string) {
 // upgradeMembersTogether upgrades both members at once, as a configuration management tool can. Each package waits for the
 // other one before it restarts gpcsd, so that no daemon keeps the status. All hosts share the directory of the watchdogs.
 func (p *releasedPair) upgradeMembersTogether() {
-	p.wantNoAction("cleanup that docs/operate/upgrade.md requires", func() { p.run("node1", "pcs resource cleanup revived") })
 	p.onEach(pairNodes, `install /dev/stdin /usr/sbin/policy-rc.d <<'END'
 #!/bin/sh
 [ "$1 $2" = "gpcsd.service restart" ] || exit 0

@@ -8,7 +8,7 @@ import (
 )
 
 // Version is the gpcs version. scripts/build overrides it with the package version.
-var Version = "0.5.0"
+var Version = "0.6.0"
 
 // commit is the Git commit of this build. scripts/build sets it.
 var commit string
