@@ -25,7 +25,8 @@ func (s *stateReader) migratedTo(h *cib.HistoryEntry) {
 	if from != nil && sourceNewer {
 		return
 	}
-	targetNewer := u.newerAfterMigration(id, target, h, from)
+	isHalfway := from == nil && s.isLatestStep(h, target)
+	targetNewer := !isHalfway && u.newerAfterMigration(id, target, h, from)
 	if sourceNewer && targetNewer {
 		return
 	}
@@ -44,7 +45,7 @@ func (s *stateReader) migratedTo(h *cib.HistoryEntry) {
 			return
 		}
 		r.failMigration()
-	case node != nil && node.Online && u.unknownOn(id, target):
+	case !isHalfway && node != nil && node.Online && u.unknownOn(id, target):
 		// The history on the target was cleaned up, so a probe will determine the state.
 	case onTarget:
 		u.setRunning(r, node, false)
@@ -54,6 +55,20 @@ func (s *stateReader) migratedTo(h *cib.HistoryEntry) {
 	case !sourceNewer:
 		r.failMigration()
 	}
+}
+
+// isLatestStep reports whether nothing has followed the migrate_to h, except for a probe on the target. A restart of gpcsd
+// on all nodes causes such a probe. It cannot show that the resource has not reached the target, because some agents
+// report the resource as running only after migrate_from. Pacemaker lets the probe decide, and repeats migrate_to.
+func (s *stateReader) isLatestStep(h *cib.HistoryEntry, target string) bool {
+	u, id := s.u, s.rsc.NameInHistory()
+	isRecordedByGPCS := u.forExecution || s.node.recordedByGPCS()
+	if !isRecordedByGPCS || !s.node.Online || s.rsc.IsRemoteConnection {
+		return false
+	}
+	hasMonitorFollowed := slices.ContainsFunc(s.later, func(e *cib.HistoryEntry) bool { return e.Task == ophistory.Monitor })
+	hasActionFollowed := u.nonMonitorAfter(id, s.node.Name, h, true) || u.nonMonitorAfter(id, target, h, false)
+	return !hasMonitorFollowed && !hasActionFollowed
 }
 
 // failMigration marks a resource whose migration failed, so that it is recovered instead of migrated.
@@ -81,7 +96,8 @@ func (s *stateReader) migrationFailed(h *cib.HistoryEntry) {
 	}
 	from := u.findMigration(id, ophistory.MigrateFrom, target, source, true)
 	switch {
-	case !u.unknownOn(id, target) && !u.newerAfterMigration(id, target, h, from):
+	case from == nil && s.isLatestStep(h, target),
+		!u.unknownOn(id, target) && !u.newerAfterMigration(id, target, h, from):
 		if n := u.nodeByName[target]; n != nil && n.Online {
 			u.setRunning(r, n, false)
 		}

@@ -30,6 +30,7 @@ const resourceMetadata = `<resource-agent name="sim"><version>1.1</version><para
 type instance struct {
 	mode       string
 	isPromoted bool
+	isArriving bool // see layout.lateArrival
 	// mayBeOutdated is true if the cluster may have lost the instance's history. As in Pacemaker, the next probe then assumes that it
 	// has the configured parameter.
 	mayBeOutdated bool
@@ -128,7 +129,7 @@ func (r agentRun) state() int {
 	r.c.mu.Lock()
 	defer r.c.mu.Unlock()
 	switch i := r.n.instances[r.rsc]; {
-	case i == nil:
+	case i == nil || i.isArriving:
 		return ophistory.RCNotRunning
 	case i.isPromoted:
 		return ophistory.RCPromoted
@@ -194,7 +195,9 @@ func (r agentRun) finishLocked() (fails bool) {
 			return true
 		}
 		r.c.setInstanceLocked(r.n, r.rsc, nil)
-		r.c.setInstanceLocked(target, r.rsc, &instance{mode: r.env["OCF_RESKEY_mode"]})
+		r.c.setInstanceLocked(target, r.rsc, &instance{mode: r.env["OCF_RESKEY_mode"], isArriving: r.c.lateArrival})
+	case ophistory.Activates(r.action) && i != nil:
+		i.isArriving = false
 	}
 	return false
 }

@@ -31,6 +31,8 @@ type layout struct {
 	// scoringMonitor makes each monitor of db set its promotion score, as pgsql and DRBD do.
 	scoringMonitor bool
 	delayedStart   bool // each start of solo waits for startDelay
+	// lateArrival makes a migrated service report "not running" on its target until migrate_from, as ocf:pacemaker:Dummy does.
+	lateArrival bool
 	// stickySolo gives solo the stickiness of the other resources. Its placement then depends on when the scheduler runs: a
 	// stopped resource has no stickiness.
 	stickySolo bool
@@ -66,7 +68,8 @@ func parseLayout(line histories.Line) (l layout, err error) {
 	}
 	hasDatabase := false
 	flags := map[string]*bool{"database": &hasDatabase, "ip": &l.hasAddress, "remote": &l.remote, "guest": &l.guest, "sticky": &l.stickySolo,
-		"permanent-scores": &l.permanentScores, "scoring-monitor": &l.scoringMonitor, "delayed-start": &l.delayedStart}
+		"permanent-scores": &l.permanentScores, "scoring-monitor": &l.scoringMonitor, "delayed-start": &l.delayedStart,
+		"late-arrival": &l.lateArrival}
 	for _, word := range line[1:] {
 		switch name, value, _ := strings.Cut(word, "="); {
 		case name == "token":
