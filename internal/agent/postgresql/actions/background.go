@@ -20,6 +20,8 @@ type background struct {
 var (
 	jobProcess     = background{jobAction, jobFile}
 	archiveProcess = background{"run-archive-round", "archive"}
+	// watchProcess runs from the first connection of a standby until its stop or promotion.
+	watchProcess = background{"watch-manual-starts", "manual-starts"}
 )
 
 // inheritedLock is the file descriptor of the lock that a background process and its children hold.

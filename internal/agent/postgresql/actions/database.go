@@ -58,6 +58,7 @@ type database interface {
 	CheckConnection(ctx context.Context, peer server.Peer) error
 	Detach() error
 	EndReceiver()
+	WatchManualStarts(ctx context.Context)
 	AllowReplication(ctx context.Context, live server.Live, from []netip.Addr) error
 	Inspect(ctx context.Context, live server.Live) (in postgresql.Inspection)
 	CanReach(ctx context.Context, peer server.Peer) bool

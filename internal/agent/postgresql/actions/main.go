@@ -96,9 +96,15 @@ func (c Call) run(ctx context.Context) (int, error) {
 	params, paramsErr := postgresql.ParseParams(c.param)
 	action, ok := map[string]func(*instance, context.Context) error{
 		"start": (*instance).start, "stop": (*instance).stop, "monitor": (*instance).monitor, "notify": (*instance).notify,
-		"promote": (*instance).promote, "demote": (*instance).demote, "reload-agent": (*instance).reload, jobAction: (*instance).runJob,
-		archiveProcess.action: (*instance).runArchiveRound, slotProcess.action: (*instance).runSlotRound,
+		"promote": (*instance).promote, "demote": (*instance).demote, "reload-agent": (*instance).reload,
 	}[c.Action]
+	backgroundAction, isBackground := map[string]func(*instance, context.Context) error{
+		jobAction: (*instance).runJob, archiveProcess.action: (*instance).runArchiveRound,
+		slotProcess.action: (*instance).runSlotRound, watchProcess.action: (*instance).runWatch,
+	}[c.Action]
+	if isBackground {
+		action, ok = backgroundAction, true
+	}
 	var paramsProblem error
 	if errors.As(paramsErr, new(postgresql.DefaultUsedError)) && c.Action != "validate-all" {
 		paramsErr, paramsProblem = nil, fmt.Errorf("the agent uses a default instead of an invalid parameter: %w", paramsErr)
@@ -121,7 +127,7 @@ func (c Call) run(ctx context.Context) (int, error) {
 			return 0, failure{errConfigured, err}
 		}
 	}
-	if c.Action != jobAction && c.Action != archiveProcess.action && c.Action != slotProcess.action {
+	if !isBackground {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, c.timeout())
 		defer cancel()

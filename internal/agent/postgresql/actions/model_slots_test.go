@@ -22,3 +22,5 @@ func (m modelServer) EndReceiver() {
 		s.source = nil
 	}
 }
+
+func (modelServer) WatchManualStarts(ctx context.Context) { <-ctx.Done() }

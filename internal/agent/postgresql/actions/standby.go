@@ -194,6 +194,7 @@ func (i *instance) follow(ctx context.Context, v *view) error {
 	}
 	status := postgresql.Status{State: postgresql.Connecting}
 	if isAttached {
+		i.startWatch()
 		if status, err = i.readStandby(ctx, v); err != nil {
 			return err
 		}
@@ -232,6 +233,25 @@ func (i *instance) follow(ctx context.Context, v *view) error {
 		return err
 	}
 	return i.setScore(ctx, v, postgresql.StandbyScore(v.Record, *v.me, i.params.MaxLag))
+}
+
+// startWatch makes sure that a server that is started by hand in place of this one gets its upstream.
+func (i *instance) startWatch() {
+	if i.isActive(watchProcess) {
+		return
+	}
+	if err := i.host.spawn(i, watchProcess, nil); err != nil {
+		i.logf("%v", err) // the next monitor tries again
+	}
+}
+
+// runWatch is the main function of watchProcess.
+func (i *instance) runWatch(ctx context.Context) error {
+	if i.session == nil {
+		return fmt.Errorf("the action %s is only for the agent's own use", watchProcess.action)
+	}
+	i.server.WatchManualStarts(ctx)
+	return nil
 }
 
 // checkConnection tries the current values of sslmode and sslrootcert.

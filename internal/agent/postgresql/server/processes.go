@@ -136,6 +136,12 @@ func (s *Server) startAsItIs(ctx context.Context, limit time.Duration, settings 
 	cmd.Env = slices.DeleteFunc(cmd.Env, func(pair string) bool { return pair == untranslated })
 	cmd.Env = append(cmd.Env, s.environment()...)
 	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr.Setsid = log, log, true
+	dir, err := os.Open(s.Dir)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	cmd.ExtraFiles = []*os.File{dir} // dirDescriptor
 	if err := AsRoot(cmd.Start); err != nil {
 		return err
 	}

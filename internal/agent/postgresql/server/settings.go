@@ -108,24 +108,29 @@ func optionalInclude(file string) string {
 func (s *Server) writeSettings(values map[string]string) error {
 	header := "# The agent ocf:gpcs:postgresql writes this file. Put your settings into " + quote(s.configFile()) + ".\n"
 	root := header + formatSettings(retention(postgresql.DefaultMaxWALKeep()))
-	for _, name := range []string{s.configFile(), s.settingsFile(), s.upstreamFile()} {
+	for _, name := range []string{s.configFile(), s.settingsFile()} {
 		root += "include = " + quote(name) + "\n"
 	}
 	slotSettings := s.slotSettings(values)
 	if slotSettings != nil {
 		root += optionalInclude(s.slotSettingsFile())
 	}
-	shared, upstream, noUpstream := maps.Clone(values), map[string]string{}, map[string]string{}
+	shared, upstream := maps.Clone(values), map[string]string{}
 	for _, name := range []string{settingUpstream, settingSlot} {
-		shared[name], upstream[name], noUpstream[name] = "", values[name], ""
+		shared[name], upstream[name] = "", values[name]
 	}
 	if err := os.MkdirAll(s.Dir, 0o700); err != nil {
 		return err
 	}
-	if _, err := editFile(s.noUpstreamFile(), func(string) string { return header + formatSettings(noUpstream) }); err != nil {
-		return fmt.Errorf("update the settings: %w", err)
+	var manualInclude string
+	var anyChanged bool
+	if upstream[settingUpstream] != "" {
+		root, manualInclude = root+s.inheritedUpstream(), optionalInclude(s.manualFile())
+		var err error
+		if anyChanged, err = s.updateManualUpstream(); err != nil {
+			return fmt.Errorf("update the settings: %w", err)
+		}
 	}
-	manualInclude, anyChanged := s.setManualUpstream(upstream)
 	type fileEdit struct {
 		name string
 		edit func(string) string
@@ -190,7 +195,7 @@ func (s *Server) Reassert(live Live) error {
 	if err := s.change(nil); err != nil || live.ConfigError != "" {
 		return err
 	}
-	if wanted := s.settings(); live.StandbyNames != wanted[settingStandbys] || !live.hasUpstream(wanted[settingUpstream]) {
+	if wanted := s.settings(); live.StandbyNames != wanted[settingStandbys] || live.Upstream != wanted[settingUpstream] {
 		return s.reload()
 	}
 	return nil

@@ -169,7 +169,8 @@ func (s *Server) ReadStandby(ctx context.Context) (StandbyState, error) {
 		StandbyState
 		Settings map[string]string
 	}
-	err := s.queryJSON(ctx, s.localConninfo(), `select to_json(t) from (select
+	// pg_file_settings would log each path in manualFile, which resolves only for another process.
+	err := s.queryJSON(ctx, s.localConninfo(), `set log_min_messages = fatal; select to_json(t) from (select
 	exists (select from pg_stat_wal_receiver where status = 'streaming') as "Streaming",
 	pg_last_wal_replay_lsn() - '0/0' as "Replayed", pg_is_wal_replay_paused() as "IsPaused",
 	greatest(pg_last_wal_receive_lsn(), (select latest_end_lsn from pg_stat_wal_receiver)) - '0/0' as "Known",
@@ -219,8 +220,7 @@ select pg_create_physical_replication_slot(NAME, true)
 `, "NAME", literal(postgresql.StandbyName(node)))
 }
 
-// freeSlot returns the statement that ends the connection to a node's slot. It may belong to a copy of the database, which would
-// confirm commits in the node's name. A newer connection may be the node's own.
+// freeSlot returns the statement that ends a leftover connection to a node's slot. A newer connection may be the node's own.
 func freeSlot(node string) string {
 	return `select pg_terminate_backend(pid) from pg_replication_slots join pg_stat_replication on pid = active_pid
 	where slot_name = ` + literal(postgresql.StandbyName(node)) + ` and usename = '` + Role + `'

@@ -88,7 +88,7 @@ func (s *Server) FindArchivedTimelines(ctx context.Context, current uint32) (hig
 	}
 	const notFound, firstFatal = 1, 126 // PostgreSQL also gives up if the shell cannot run the command
 	for id := current + 1; ; id++ {
-		status, err := s.fetchHistory(ctx, command, id)
+		status, err := s.fetchArchived(ctx, command, wal.HistoryFile(id))
 		switch {
 		case err != nil:
 			return highest, err
@@ -100,7 +100,7 @@ func (s *Server) FindArchivedTimelines(ctx context.Context, current uint32) (hig
 		case status == notFound:
 			return highest, nil
 		case status > 0 && status < firstFatal: // some tools use such a status for a missing file, and others for an outage
-			if control, err := s.fetchHistory(ctx, command, current); err == nil && control == 0 {
+			if control, err := s.fetchArchived(ctx, command, wal.HistoryFile(current)); err == nil && control == 0 {
 				return highest, nil
 			}
 		}
@@ -111,9 +111,9 @@ func (s *Server) FindArchivedTimelines(ctx context.Context, current uint32) (hig
 func (s *Server) fetchDir() string { return filepath.Join(s.Dir, "history.fetched") }
 func (s *Server) fetchLog() string { return filepath.Join(s.fetchDir(), "log") }
 
-// fetchHistory runs restore_command for a history file, and returns its exit status. The file goes to the agent's directory.
-func (s *Server) fetchHistory(ctx context.Context, command string, id uint32) (status int, err error) {
-	target := filepath.Join(s.fetchDir(), wal.HistoryFile(id))
+// fetchArchived runs restore_command for a file, and returns its exit status. The file goes to the agent's directory.
+func (s *Server) fetchArchived(ctx context.Context, command, name string) (status int, err error) {
+	target := filepath.Join(s.fetchDir(), name)
 	if err := errors.Join(os.MkdirAll(s.fetchDir(), 0o700), removeIfExists(target)); err != nil {
 		return 0, err
 	}
@@ -122,7 +122,7 @@ func (s *Server) fetchHistory(ctx context.Context, command string, id uint32) (s
 		return 0, err
 	}
 	defer log.Close()
-	command = strings.NewReplacer("%%", "%", "%f", wal.HistoryFile(id), "%p", target, "%r", strings.Repeat("0", 24)).Replace(command)
+	command = strings.NewReplacer("%%", "%", "%f", name, "%p", target, "%r", strings.Repeat("0", 24)).Replace(command)
 	// The command has its own process group, so that all its processes can be killed. timeout(1) does that if the agent
 	// is killed first.
 	limit := fmt.Sprint(int(2 * postgresql.LookupTimeout / time.Second))

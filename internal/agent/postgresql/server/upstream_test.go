@@ -3,7 +3,7 @@ package server
 import (
 	"context"
 	"os"
-	"strings"
+	"sync"
 	"testing"
 	"time"
 )
@@ -15,6 +15,14 @@ func newFollowingPair(t *testing.T, a *Server) serverPair {
 	p := newServerPair(t, a, "")
 	_, err := editFile(a.inData("pg_hba.conf"), func(old string) string { return "local replication all scram-sha-256\n" + old })
 	check(t, err, a.reload(), p.b.SavePassword("secret"), p.b.Follow(socketOf(a), "b"))
+	watch := *p.b
+	ctx, cancel := context.WithCancel(p.ctx)
+	var exited sync.WaitGroup
+	exited.Go(func() { watch.WatchManualStarts(ctx) })
+	t.Cleanup(func() {
+		cancel()
+		exited.Wait()
+	})
 	return p
 }
 
@@ -42,7 +50,7 @@ func (p serverPair) requireNoUpstream(s *Server) {
 	}
 }
 
-// Release 0.4.0 let such a standby stream, and commits may wait for it.
+// Commits may wait for such a standby.
 func TestFollow_AppliesToStandbyStartedByHand(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, a *Server) {
 		p := newFollowingPair(t, a)
@@ -62,7 +70,7 @@ func TestFollow_AppliesToStandbyStartedByHand(t *testing.T) {
 		if p.sql(a, "set synchronous_commit = on; drop table public.confirmed"); p.sql(p.b, receiver) != before {
 			t.Error("a monitor has ended the connection")
 		}
-		if !state.hasUpstream(p.b.settings()[settingUpstream]) {
+		if state.Upstream != p.b.settings()[settingUpstream] {
 			t.Errorf("each monitor would reload the server, whose upstream is %q", state.Upstream)
 		}
 		check(t, p.b.Detach())
@@ -85,38 +93,33 @@ func TestFollow_DoesNotApplyToCopy(t *testing.T) {
 	})
 }
 
-// A copy that is started in place of the standby cannot be told from it, until the agent starts the standby again.
-func TestRegister_TakesSlotFromCopy(t *testing.T) {
+// The copy starts while the standby is stopped, and while it runs by hand. It also gets the agent's own config_file.
+func TestFollow_DoesNotApplyToCopyThatReplacesStandby(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, a *Server) {
 		p := newFollowingPair(t, a)
 		c := p.copyStandby()
 		p.byHand(c, "start", "--options=-p 5555")
-		p.await(c, isStreaming)
+		p.requireNoUpstream(c)
 
-		check(t, p.b.Stop(p.ctx, 0), p.b.Detach(), p.b.Start(p.ctx, time.Minute))
-		check(t, Poll(p.ctx, func() (bool, error) {
-			_, err := p.b.Register(p.ctx, socketOf(a), "b")
-			return isRefused(c), err
-		}))
-		check(t, p.b.Follow(socketOf(a), "b"))
+		p.byHand(p.b, "start")
 		p.await(p.b, isStreaming)
+		p.byHand(c, "restart", "--options=-p 5555 -c config_file="+p.b.rootFile())
+		p.requireNoUpstream(c)
 	})
 }
 
-// 'pg_ctl restart' keeps the agent's command line, so the agent has no reason to restart that server.
-func TestReassert_LocksOutCopyAfterRestartByHand(t *testing.T) {
+// 'pg_ctl restart' keeps the agent's command line, but not its file descriptor.
+func TestFollow_SurvivesRestartByHandAndReload(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, a *Server) {
 		p := newFollowingPair(t, a)
-		c := p.copyStandby()
 		p.byHand(p.b, "restart")
 		p.await(p.b, isStreaming)
-		p.byHand(c, "start", "--options=-p 5555")
-		state, err := p.b.ReadStandby(p.ctx)
-		check(t, err, p.b.Reassert(state.Live))
-		check(t, Poll(p.ctx, func() (bool, error) { return isRefused(c), nil }))
+		const receiver = "select pid from pg_stat_wal_receiver"
+		before := p.sql(p.b, receiver)
+		p.sql(p.b, "alter system set work_mem = '7MB'; select pg_reload_conf()")
+		p.await(p.b, "select current_setting('work_mem') = '7MB'")
+		if p.sql(a, "set synchronous_commit = on; create table public.confirmed ()"); p.sql(p.b, receiver) != before {
+			t.Error("a reload has ended the connection")
+		}
 	})
-}
-
-func isRefused(s *Server) bool {
-	return strings.Contains(lastRun(s.DataDir+".log"), "no password supplied")
 }
