@@ -6,7 +6,6 @@ import (
 
 	"gpcs/internal/admin/command/postgresqlcmd"
 	"gpcs/internal/admin/database"
-	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/base/printable"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
@@ -14,20 +13,10 @@ import (
 
 var _ = subcommand.FrontEnd(createDatabase)
 
-const modeQuestion = `The database has two servers. What should happen while one of them is down?
-  always       Commits wait, also during a reboot. Every commit is on both disks.
-  if-possible  Commits continue on one disk. If that server fails too, the
-               database is down until it returns.
-`
-
 // createDatabase creates a database. On a terminal, it prompts and then waits for the result.
 func createDatabase(ctx context.Context, c *console.Call, r postgresqlcmd.CreateDatabase) error {
 	r.WaitsIfPossible = c.Plan == nil && c.Interactive()
 	if r.WaitsIfPossible && !r.Confirmed {
-		r.ChooseMode = func() (string, error) {
-			fmt.Fprint(c.Stdout, modeQuestion)
-			return c.Choose(ctx, string(postgresql.Always), string(postgresql.IfPossible))
-		}
 		r.Review = func(plan database.Plan) error { return reviewDatabase(ctx, c, r.Database.ID, plan) }
 	}
 	return c.Execute(ctx, r)

@@ -127,6 +127,7 @@ END`)
 	p.keepServing(site, func() {
 		p.follow("node1", "services/postgresql/README.md", "pcs postgresql create")
 	})
+	p.run("node1", "pcs resource update db synchronous=always --wait") // for the first steps
 	// The doctor would otherwise advise against synchronous=always after each step.
 	p.run("node1", "pcs doctor --accept recovery-limited:db --reason 'each commit must be on two disks'")
 }

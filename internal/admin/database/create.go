@@ -31,6 +31,9 @@ var (
 // PasswordParameter is the agent's parameter that a new database gets a random value for.
 const PasswordParameter = "replication_password"
 
+// ModeParameter is the agent's parameter for the postgresql.Mode.
+const ModeParameter = "synchronous"
+
 // CodeRefused is the report code for a database that cannot be created.
 const CodeRefused = "POSTGRESQL_CREATE_REFUSED"
 
@@ -211,22 +214,32 @@ func removePermanentScores(doc *cib.Document, id string) report.List {
 		fmt.Sprintf("Removing the permanent promotion scores of an earlier '%s' from %s", id, report.Quote(slices.Compact(nodes))))}
 }
 
+func (n New) reportingNodes() []string {
+	value, _ := n.Params.Get("reporting_nodes")
+	return postgresql.ReportingNodes(value)
+}
+
+// IsPair reports whether only one standby could confirm the primary's commits. A reporting standby confirms none.
+func (n New) IsPair(c *model.Cluster) bool {
+	isReporting := func(node string) bool { return slices.Contains(n.reportingNodes(), node) }
+	return len(slices.DeleteFunc(slices.Clone(n.NodesIn(c)), isReporting)) == 2
+}
+
 // explainMode says what the loss of a node means, if that is not just a failover.
 func (n New) explainMode(c *model.Cluster) report.List {
 	const code = "POSTGRESQL_SYNCHRONOUS_MODE"
 	p, _ := n.params() // check has parsed them
-	instances := len(n.NodesIn(c))
 	switch {
 	case p.Mode == postgresql.Never:
 		return report.List{report.NewWarning(code, "With synchronous=never, a failover can lose acknowledged commits")}
-	case instances == 2 && p.Mode == postgresql.Always:
+	case n.IsPair(c) && p.Mode == postgresql.Always:
 		return report.List{report.NewWarning(code, fmt.Sprintf("With two instances and synchronous=always, commits wait while "+
 			"either node is down. With 'pcs resource update %s synchronous=if-possible', the primary continues alone, but the "+
 			"other node cannot take over until it has caught up", n.ID))}
-	case instances == 2:
+	case n.IsPair(c):
 		return report.List{report.NewInfo(code, "With two instances and synchronous=if-possible, the primary continues alone "+
 			"while the other node is down. Those commits have only one copy, and the other node cannot take over until it has "+
-			"caught up. With synchronous=always, commits wait instead")}
+			"caught up")}
 	}
 	return nil
 }

@@ -163,7 +163,7 @@ async function postgresqlForm(agent, id, common) {
     intro:
       "The cluster needs fencing. The preview shows the databases on the nodes. Their servers are stopped, " +
       "the node with the used database becomes the primary, and the others copy it. " +
-      "On two nodes, commits wait while either one is down, unless synchronous is if-possible.",
+      "With two servers, the primary continues alone while the other is down, unless synchronous is always.",
     values: { resource_id: id },
     fields: [
       "resource_id",

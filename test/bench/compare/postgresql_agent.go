@@ -25,11 +25,7 @@ func (a postgresqlAgent) create(c *cluster) error {
 	if err != nil {
 		return err
 	}
-	command := "pcs postgresql create db ip=" + failover.VIP
-	if c.isPair() {
-		command += " synchronous=if-possible" // the survivor has no standby
-	}
-	return c.run(c.Nodes()[0], command)
+	return c.run(c.Nodes()[0], "pcs postgresql create db ip="+failover.VIP)
 }
 
 func (a postgresqlAgent) rejoin(c *cluster, node string) error { return a.join(c, node) }

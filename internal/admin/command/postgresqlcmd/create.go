@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/database"
+	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
@@ -25,8 +26,6 @@ type CreateDatabase struct {
 	Wait      command.Wait
 	// WaitsIfPossible enables Wait, unless the database cannot start now.
 	WaitsIfPossible bool `json:"-"`
-	// ChooseMode, if set, returns the value of synchronous for two instances that have none.
-	ChooseMode func() (string, error) `json:"-"`
 	// Review, if set, is called with the plan, and replaces Confirmed. If it returns an error, nothing is changed.
 	Review func(database.Plan) error `json:"-"`
 }
@@ -66,7 +65,8 @@ func (r *CreateDatabase) runLive(ctx context.Context, env command.Env, create co
 	}
 	plan, err := r.plan(ctx, env, before.Cluster)
 	if err == nil {
-		err = r.confirm(before.Cluster, plan)
+		r.chooseMode(env, before.Cluster)
+		err = r.confirm(plan)
 	}
 	if err == nil && len(plan.Steps) > 0 {
 		err = env.CheckEdit(ctx, create)
@@ -108,15 +108,17 @@ func (r *CreateDatabase) plan(ctx context.Context, env command.Env, c *model.Clu
 	return plan, nil
 }
 
-// confirm obtains the administrator's decisions.
-func (r *CreateDatabase) confirm(c *model.Cluster, plan database.Plan) error {
-	if n := &r.Database; r.ChooseMode != nil && len(n.NodesIn(c)) == 2 && !n.Params.Has("synchronous") {
-		mode, err := r.ChooseMode()
-		if err != nil {
-			return err
-		}
-		n.Params = n.Params.With("synchronous", mode)
+// chooseMode keeps a pair writable while one of its servers is down, unless the administrator has chosen a mode.
+func (r *CreateDatabase) chooseMode(env command.Env, c *model.Cluster) {
+	if n := &r.Database; n.IsPair(c) && !n.Params.Has(database.ModeParameter) {
+		n.Params = n.Params.With(database.ModeParameter, string(postgresql.IfPossible))
+		env.Report(newFinding(env, "POSTGRESQL_DEFAULT_MODE", "The database has two servers, so it gets "+
+			"synchronous=if-possible. To make commits wait while one of them is down, set synchronous=always"))
 	}
+}
+
+// confirm obtains the administrator's consent.
+func (r *CreateDatabase) confirm(plan database.Plan) error {
 	switch {
 	case r.Review != nil:
 		return r.Review(plan)
@@ -154,12 +156,13 @@ var _ = command.Declare(command.ConfigEdit, func(r *CreateDatabase) command.Desc
 		Details: "The cluster needs fencing. The command shows the databases on the nodes, stops their servers and " +
 			"disables their services. The node with the used database becomes the primary, and the others copy it. If " +
 			"several nodes have one, from selects it. On a terminal, the command asks for confirmation and waits for the " +
-			"result. With -f, it inspects nothing. " +
+			"result. With two servers, synchronous defaults to if-possible. With -f, the command inspects nothing, and " +
+			"leaves synchronous at the agent's default. " +
 			"ip adds a virtual IP that follows the primary, health-port opens an endpoint " +
 			"for load balancers, and nodes limits the database to some nodes. 'pcs resource describe ocf:gpcs:postgresql' " +
 			"lists the agent's options. The default replication_password is random.",
 		Examples: []string{"db ip=192.0.2.100", "db ip=192.0.2.100 from=node1 --yes --wait",
-			"db health-port=8008 nodes=node1,node2 synchronous=if-possible"},
+			"db health-port=8008 nodes=node1,node2 synchronous=always"},
 		Permission: auth.Write, Plan: command.PlanCIB,
 		Syntax: command.Syntax{command.Arg(&n.ID), command.Irregular(0, r.parse, r.print), command.Accepts(opt.File,
 			opt.Wait.WithHelp("Wait until there is a primary and all standbys can take over, for at most n seconds.")),
