@@ -66,7 +66,7 @@ func (s *Server) newestTimeline(ctx context.Context, restoreCommand string, id u
 		if restoreCommand == "" {
 			return id, nil
 		}
-		switch status, err := s.fetchHistory(ctx, restoreCommand, id+1); {
+		switch status, err := s.fetchArchived(ctx, restoreCommand, wal.HistoryFile(id+1)); {
 		case err != nil:
 			return 0, err
 		case status < 0 || status >= firstFatal:
