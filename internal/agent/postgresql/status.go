@@ -104,7 +104,7 @@ type Data struct {
 	Ancestors Ancestors // of Timeline; published only before the first promotion
 	End       wal.LSN
 	Overrides int64 // of the record under which it last was the primary or followed one
-	IsServed  bool  // a server runs, from which another node can fetch WAL
+	IsServed  bool  // another node can fetch WAL from the server
 }
 
 // IsDatabase reports whether the directory holds a consistent database.

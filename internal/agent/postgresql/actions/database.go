@@ -26,6 +26,7 @@ type database interface {
 	Port() (int64, error)
 	IsStandby() bool
 	MarkStandby() error
+	MarkPrimary() error
 	Start(ctx context.Context, limit time.Duration, settings ...string) error
 	Stop(ctx context.Context, limit time.Duration) error
 	CheckAlive() error
@@ -40,6 +41,7 @@ type database interface {
 	Identify(ctx context.Context) (postgresql.Data, server.Control, error)
 	Describe(ctx context.Context, replayed wal.LSN) (postgresql.Data, error)
 	AwaitsFirstStart() bool
+	HasUnloggedData() bool
 	IsLowOnSpace() bool
 	RunsUnused(ctx context.Context) bool
 
@@ -108,6 +110,7 @@ type database interface {
 	LeaveBacklog()
 	WakeArchiver()
 	MayReadArchive(ctx context.Context) bool
+	IsContinuedInArchive(ctx context.Context, c server.Control) bool
 	FindArchivedTimelines(ctx context.Context, current uint32) (highest uint32, err error)
 	SkipTimelines(current, next uint32) error
 }

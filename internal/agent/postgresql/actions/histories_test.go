@@ -110,6 +110,7 @@ func runHistory(t *testing.T, dir string, seed uint64) *world {
 	if s.isNew = seed%7 == 0; seed%5 < 2 {
 		s.maxLoss = "1MB"
 	}
+	s.hasUnloggedTable = seed%5 >= 3
 	return run(t, dir, s, injectFaults)
 }
 
@@ -150,6 +151,11 @@ var procedures = map[string]func(*world){
 		w.request(w.named("b"), postgresql.Rebuild)
 		w.require("the restore", recoveryTime, func() bool { return w.archive.restores > 0 || w.steps >= w.crashAt })
 	},
+	"restart with an unlogged table": func(w *world) {
+		w.hasUnloggedTable = true
+		w.requireCommit()
+		w.restartInstances()
+	},
 	"lost standby": func(w *world) { w.powerOff(w.named("b"), 6*time.Second) },
 }
 
@@ -157,7 +163,7 @@ func TestCrashAfterEachStep(t *testing.T) {
 	for name, begin := range procedures {
 		t.Run(name, func(t *testing.T) {
 			dir, setups := t.TempDir(), []setup{{seed: *firstSeed, size: 3, mode: postgresql.Always}}
-			if name == "first start" || name == "lost standby" {
+			if name == "first start" || name == "lost standby" || name == "restart with an unlogged table" {
 				setups[0].size, setups[0].mode = 2, postgresql.IfPossible
 			}
 			for i := uint64(0); *exhaustive && i < 6; i++ {

@@ -18,6 +18,8 @@ type modelArchive struct {
 	isOn bool
 	// highest is the last timeline that a test restore has archived.
 	highest uint32
+	// hasLaterWAL is true if the nodes have been restored to a state from before the archive's last file.
+	hasLaterWAL bool
 	// isHung makes each command wait forever.
 	isHung bool
 	// wakeups counts the signals to the archiver.
@@ -50,6 +52,10 @@ func (m modelServer) SkipTimelines(current, next uint32) error {
 
 func (m modelServer) MayReadArchive(context.Context) bool { return m.w.archive.isOn }
 func (m modelServer) WakeArchiver()                       { m.w.archive.wakeups++ }
+
+func (m modelServer) IsContinuedInArchive(context.Context, server.Control) bool {
+	return m.w.archive.hasLaterWAL
+}
 
 func (m modelServer) FindArchivedTimelines(ctx context.Context, current uint32) (uint32, error) {
 	if m.yield(); m.w.archive.isHung {

@@ -40,6 +40,8 @@ type dataDir struct {
 	isStandby, hasBackupLabel, hasPartialCopy bool
 	// isTorn is true while pg_rewind has replaced only some files. Nothing in the directory shows that.
 	isTorn bool
+	// hasUnloggedRows is true from the first commit until a start as a standby, if the setup has such a table.
+	hasUnloggedRows bool
 }
 
 func (d dataDir) clone() dataDir {
@@ -159,7 +161,7 @@ func (w *world) advanceServer(n *node, s *postmaster) {
 func (w *world) commit(n *node, s *postmaster) {
 	const clients = 4
 	if len(s.waiting) < clients && w.oneIn(3) {
-		s.waiting = append(s.waiting, n.data.write(n.data.last().timeline))
+		s.waiting, n.data.hasUnloggedRows = append(s.waiting, n.data.write(n.data.last().timeline)), w.hasUnloggedTable
 	}
 	isConfirming := func(other *node) bool {
 		return other.streamsFrom(n) && s.live.counts(other.server.live.applicationName) &&

@@ -195,6 +195,14 @@ func (w *world) stopInstances(nodes ...*node) {
 	w.await(time.Minute, func() bool { return !slices.ContainsFunc(nodes, isStarted) })
 }
 
+// restartInstances stops all instances cleanly, and lets them start again.
+func (w *world) restartInstances() {
+	w.stopInstances(w.nodes...)
+	for _, n := range w.nodes {
+		n.bannedUntil = time.Now()
+	}
+}
+
 // restore powers a node off, and replaces its data and the agent's files by its snapshot.
 func (w *world) restore(n *node, downtime time.Duration) {
 	w.powerOff(n, downtime)

@@ -3,7 +3,6 @@ package actions
 import (
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"gpcs/internal/cib/model"
@@ -16,6 +15,8 @@ type scheduler struct {
 	preferred *node
 	// isReckless makes some transitions ignore the scores, lose a notification, or end early.
 	isReckless bool
+	// isHeldBack keeps the scheduler from promoting any node.
+	isHeldBack bool
 	hasFenced  bool
 	isIdle     bool
 	failures   int
@@ -177,6 +178,9 @@ func (w *world) plan() transition {
 
 // choosePrimary breaks a tie in the same way each time, as the real scheduler does.
 func (w *world) choosePrimary(candidates []*node) (chosen *node) {
+	if w.isHeldBack {
+		return nil
+	}
 	preferred := w.preferred
 	if w.preferred = nil; slices.Contains(candidates, preferred) {
 		return preferred
@@ -197,11 +201,12 @@ func (w *world) choosePrimary(candidates []*node) (chosen *node) {
 
 func (p *process) runTransition(t transition) {
 	w := p.w
-	var stopping []string
-	for _, n := range t["stop"] {
-		stopping = append(stopping, n.name)
+	meta, ring, failures := map[string]string{}, w.ring, w.failures
+	for operation, nodes := range t {
+		for _, n := range nodes {
+			meta["notify_"+operation+"_uname"] += n.name + " "
+		}
 	}
-	meta, ring, failures := map[string]string{"notify_stop_uname": strings.Join(stopping, " ")}, w.ring, w.failures
 	isAborted := func() bool { return w.ring != ring || w.find(isSilent) != nil || w.isReckless && w.oneIn(12) }
 	for _, operation := range []string{"demote", "stop", "start", "promote"} {
 		if len(t[operation]) == 0 {

@@ -63,6 +63,14 @@ func (m modelServer) MarkStandby() error {
 	return nil
 }
 
+func (m modelServer) MarkPrimary() error {
+	m.local().data.isStandby = false
+	m.endStep("mark as a primary")
+	return nil
+}
+
+func (m modelServer) HasUnloggedData() bool { return m.local().data.hasUnloggedRows }
+
 func (m modelServer) Start(ctx context.Context, limit time.Duration, _ ...string) error {
 	if err := m.CheckConfiguration(ctx); err != nil {
 		return err
@@ -75,6 +83,7 @@ func (m modelServer) Start(ctx context.Context, limit time.Duration, _ ...string
 		m.w.failf("%s starts after an interrupted rewind", n.name)
 	}
 	n.data.releaseTimelines()
+	n.data.hasUnloggedRows = n.data.hasUnloggedRows && !n.data.isStandby
 	n.server = &postmaster{live: n.settings, isPrimary: !n.data.isStandby, commitsWait: n.settings.standbyNames != "",
 		replayed: n.data.checkpoint + 1}
 	m.endStep("start the server")

@@ -55,6 +55,8 @@ type setup struct {
 	reporting string
 	// isNew is true for a resource that has never been started. Otherwise the run begins as release 0.4.0 has left it.
 	isNew bool
+	// hasUnloggedTable is true if the clients also write to an unlogged table.
+	hasUnloggedTable bool
 }
 
 func (s setup) String() string {

@@ -30,6 +30,9 @@ func (i *instance) promote(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if i.canResume(ctx, v, verdict) {
+		return i.resume(ctx, v)
+	}
 	if err := i.prepareCandidate(ctx, v, verdict); err != nil {
 		return errors.Join(err, i.noteFailedPromotion(v.Record))
 	}
@@ -50,6 +53,9 @@ func (i *instance) promote(ctx context.Context) error {
 		return err
 	}
 	if err := i.server.Promote(ctx); err != nil {
+		return err
+	}
+	if err := i.completePromotion(ctx, v); err != nil {
 		return err
 	}
 	return i.openForWrites(ctx, v, former)
@@ -132,8 +138,8 @@ func (i *instance) recordPromotion(ctx context.Context, v *view, verdict postgre
 	return nil
 }
 
-// openForWrites lets the promoted server acknowledge commits. Until now, they have waited for a standby that does not exist.
-func (i *instance) openForWrites(ctx context.Context, v *view, former postgresql.Record) error {
+// completePromotion checks and records the timeline that the server has begun.
+func (i *instance) completePromotion(ctx context.Context, v *view) error {
 	log, highest, err := i.timelines(ctx)
 	if err != nil {
 		return err
@@ -147,9 +153,11 @@ func (i *instance) openForWrites(ctx context.Context, v *view, former postgresql
 	}
 	completed := v.Record
 	completed.Timeline, completed.IsPending = history.Last(), false
-	if err := i.writeRecord(ctx, v, completed); err != nil {
-		return err
-	}
+	return i.writeRecord(ctx, v, completed)
+}
+
+// openForWrites lets the new primary acknowledge commits. Until now, they have waited for a standby that does not exist.
+func (i *instance) openForWrites(ctx context.Context, v *view, former postgresql.Record) error {
 	var followers []string
 	for _, n := range v.Nodes {
 		if n.Name != i.node() && (n.Started || n.Name == former.Primary || slices.Contains(former.Standbys, n.Name)) {
@@ -168,7 +176,7 @@ func (i *instance) openForWrites(ctx context.Context, v *view, former postgresql
 	if err := i.server.WaitFor(v.Record.Standbys); err != nil {
 		return err
 	}
-	err = i.updateSession(func(s *session) {
+	err := i.updateSession(func(s *session) {
 		s.IsPrimary, s.Sealed, s.DisconnectedSince, s.Sample, s.Refusal = true, false, time.Time{}, 0, observation{}
 		s.HasFailed, s.Stall, s.Full = false, postgresql.Stall{}, observation{}
 		s.AwaitedSlots, s.PromotedAt = postgresql.NamesOf(i.server.ConsumerSlots()), time.Now()
@@ -180,7 +188,8 @@ func (i *instance) openForWrites(ctx context.Context, v *view, former postgresql
 	return i.tolerate(i.report(ctx, v, postgresql.Status{State: postgresql.Primary}, postgresql.PrimaryScore))
 }
 
-// demote shuts the primary down, which sends its last WAL to the standbys, and starts it as a standby.
+// demote shuts the primary down, which sends its last WAL to the standbys, and starts it as a standby; see
+// keepsUnlogged for the exception.
 func (i *instance) demote(ctx context.Context) error {
 	wasHealthy := i.session != nil && i.session.IsPrimary && i.server.IsRunning()
 	if i.session != nil && !i.session.IsPrimary && i.server.IsStandby() && i.server.IsRunning() {
@@ -207,7 +216,7 @@ func (i *instance) demote(ctx context.Context) error {
 		final.Final = control.Checkpoint()
 		err = i.writeRecord(ctx, v, final)
 	}
-	if wasHealthy && !i.isAboutToStop() {
+	if wasHealthy && !i.isAboutToStop() && !i.keepsUnlogged(ctx, v.Record) {
 		if err := i.startStandby(ctx); err != nil {
 			i.logf("%v", err) // the next notification or monitor tries again, and reports the result
 		}

@@ -55,9 +55,14 @@ func (i *instance) awaitPrimary(ctx context.Context, v *view) error {
 		}
 	}
 	var fault error
+	var isHeld bool
 	if data, _ := i.identify(ctx); v.Record.HasPrimary() && !i.session.ExpectsServer && data.IsUsed() &&
 		!v.Record.IsForeign(data) && !i.currentJob().isActive && !i.isAboutToStop() {
-		fault = i.startStandby(ctx)
+		if isHeld = i.keepsUnlogged(ctx, v.Record); isHeld {
+			fault = i.server.CheckConfiguration(ctx)
+		} else {
+			fault = i.startStandby(ctx)
+		}
 	}
 	if fault == nil && i.session.ExpectsServer {
 		fault = i.checkSessions(ctx)
@@ -65,6 +70,9 @@ func (i *instance) awaitPrimary(ctx context.Context, v *view) error {
 	data, lag, err := i.describe(ctx, v.Record)
 	if err != nil {
 		i.logf("%v", err)
+	}
+	if isHeld && fault == nil { // the server starts before another node is promoted
+		data.IsServed = true
 	}
 	status := postgresql.Status{State: postgresql.Waiting, Data: data, Lag: postgresql.RoundLag(lag, i.params.MaxLag), Note: v.me.Status.Note}
 	if status.IsBroken = fault != nil; status.IsBroken {

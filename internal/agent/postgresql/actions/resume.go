@@ -1,0 +1,87 @@
+package actions
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"gpcs/internal/agent/postgresql"
+	"gpcs/internal/agent/postgresql/server"
+)
+
+// This file keeps the unlogged tables across a clean stop and start of the primary. Its server stays stopped until the cluster
+// has chosen the next primary. If that is the same node, the server starts without a recovery.
+
+// keepsUnlogged reports whether the server must stay stopped, because a start as a standby would empty unlogged tables that
+// this node may need again.
+func (i *instance) keepsUnlogged(ctx context.Context, r postgresql.Record) bool {
+	successor := cmp.Or(strings.TrimSpace(i.meta("notify_promote_uname")), i.node())
+	if r.Primary != i.node() || successor != i.node() || i.server.IsRunning() {
+		return false
+	}
+	control, err := i.server.ReadControl(ctx)
+	return err == nil && control.IsShutDown() && i.server.HasUnloggedData()
+}
+
+// canResume reports whether the elected candidate should start without a recovery.
+func (i *instance) canResume(ctx context.Context, v *view, verdict postgresql.Verdict) bool {
+	if !i.keepsUnlogged(ctx, v.Record) {
+		return false
+	}
+	control, err := i.server.ReadControl(ctx)
+	if err != nil || !i.election(v, true).CanResume(verdict, control.Checkpoint()) {
+		i.logf("emptying the unlogged tables, because another node may have WAL from after this node's shutdown")
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, i.lastLookup().PromotionTimeout(v.Record, verdict, time.Now()))
+	defer cancel()
+	if i.server.IsContinuedInArchive(ctx, control) {
+		i.logf("emptying the unlogged tables, because the archive has WAL from after this node's shutdown")
+		return false
+	}
+	return true
+}
+
+// resume records that the primary runs again, and starts its server on the same timeline.
+func (i *instance) resume(ctx context.Context, v *view) error {
+	if err := errors.Join(i.cancelJob(ctx), i.kill(ctx, archiveProcess)); err != nil {
+		return err
+	}
+	if err := i.publish(ctx, v, postgresql.Status{State: postgresql.Promoting}); err != nil {
+		return err
+	}
+	if err := i.writeRecord(ctx, v, v.Record.Resumed()); err != nil {
+		return err
+	}
+	if err := i.startPrimary(ctx, v); err != nil {
+		return errors.Join(err, i.noteFailedPromotion(v.Record))
+	}
+	return i.openForWrites(ctx, v, v.Record)
+}
+
+// startPrimary starts the stopped server outside recovery. Its commits wait until openForWrites.
+func (i *instance) startPrimary(ctx context.Context, v *view) error {
+	if err := errors.Join(i.updateSession(func(s *session) { s.PeerHosts, s.ExpectsServer = "", true }), i.server.Detach()); err != nil {
+		return err
+	}
+	if err := i.server.MarkPrimary(); err != nil {
+		return err
+	}
+	if err := i.launch(ctx); err != nil {
+		return err
+	}
+	if err := i.allowPeers(ctx, server.Live{}); err != nil {
+		i.logf("%v", err) // each monitor tries again, and the status has the error
+	}
+	if err := server.Poll(ctx, func() (bool, error) { return i.server.Ping(ctx) == server.Accepting, i.server.CheckAlive() }); err != nil {
+		return err
+	}
+	port, err := i.server.Port()
+	if next := v.Record; err == nil && port != next.Port { // the standbys would try the old one
+		next.Port = port
+		return i.writeRecord(ctx, v, next)
+	}
+	return err
+}

@@ -1,0 +1,74 @@
+package actions
+
+import (
+	"testing"
+	"time"
+)
+
+// writeUnloggedRows lets the clients write to an unlogged table for a moment.
+func (w *world) writeUnloggedRows() {
+	w.hasUnloggedTable = true
+	w.wait(5 * time.Second)
+}
+
+func TestRestart_KeepsUnloggedTables(t *testing.T) {
+	runOnAll(t, func(w *world, a, _ *node) {
+		w.writeUnloggedRows()
+		before := w.recorded.Timeline
+		for range 2 {
+			w.restartInstances()
+			w.require("a primary", time.Minute, func() bool {
+				if !a.data.hasUnloggedRows {
+					w.failf("the unlogged table has been emptied")
+				}
+				return a.role == promoted
+			})
+			w.requireCommit()
+		}
+		if w.requireNoFailure(); w.recorded.Timeline != before {
+			w.failf("the timeline is %v, want %v", w.recorded.Timeline, before)
+		}
+	})
+}
+
+// b needs WAL that only the stopped server has.
+func TestRestart_WithUnloggedTablesPermitsAnotherPrimary(t *testing.T) {
+	runOnThree(t, func(w *world, a, b, c *node) {
+		w.writeUnloggedRows()
+		w.stopInstances(b, c)
+		w.stopInstances(a)
+		w.isHeldBack = true
+		a.bannedUntil, b.bannedUntil = time.Now(), time.Now()
+		w.require("a score", time.Minute, func() bool { return a.score() > 0 && b.score() > 0 })
+		w.preferred, w.isHeldBack = b, false
+		w.require("the promotion", time.Minute, func() bool { return b.role == promoted })
+		w.requireNoFailure()
+	})
+}
+
+func TestRestart_BeginsTimelineIfArchiveIsAhead(t *testing.T) {
+	runOnThree(t, func(w *world, _, _, _ *node) {
+		w.writeUnloggedRows()
+		before := w.recorded.Timeline
+		w.archive.hasLaterWAL = true
+		w.restartInstances()
+		if w.requireCommit(); w.recorded.Timeline == before {
+			w.failf("the primary continues timeline %d, of which the archive has later WAL", before.ID)
+		}
+	})
+}
+
+// a goes back to its shutdown while b, which has WAL from after that, is down.
+func TestRestore_ToCleanShutdownContinuesNoTimeline(t *testing.T) {
+	runOnThree(t, func(w *world, a, b, c *node) {
+		w.writeUnloggedRows()
+		w.stopInstances(a, b, c)
+		w.takeSnapshots()
+		a.bannedUntil, b.bannedUntil, w.preferred = time.Now(), time.Now(), a
+		w.requireCommit()
+		w.powerOff(b, forever)
+		w.restore(a, 0)
+		c.bannedUntil = time.Now()
+		w.wait(15 * time.Second)
+	})
+}
