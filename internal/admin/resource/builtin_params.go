@@ -1,7 +1,6 @@
 package resource
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -156,11 +155,10 @@ func parseParameters(agent metadata.Name, values map[string]string) []error {
 	case trait.Agent(agent) != trait.PostgreSQL:
 		return nil
 	}
-	// ParseParams stops at some errors, so it gets one value at a time. The agent's metadata requires the password.
+	// ParseParams stops at some errors, so it gets one value at a time.
 	var problems []error
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		one := map[string]string{name: values[name]}
-		one["replication_password"] = cmp.Or(one["replication_password"], SecretValue)
 		if _, err := postgresql.ParseParams(func(name string) string { return one[name] }); err != nil {
 			problems = append(problems, err)
 		}

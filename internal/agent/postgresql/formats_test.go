@@ -82,7 +82,7 @@ func TestParseParams(t *testing.T) {
 	}{
 		{"max_lag", "1GB", true}, {"max_lag", "16", false}, {"max_lag", "0MB", false}, {"max_wal_keep", "2048TB", false},
 		{"synchronous", "never", true}, {"synchronous", "on", false}, {"pgdata", "data", false}, {"bindir", "/a\nb", false},
-		{"replication_password", "", false}, {"replication_password", `a':\b`, true},
+		{"replication_password", "", true}, {"replication_password", "a\nb", false}, {"replication_password", `a':\b`, true},
 	} {
 		values := map[string]string{"replication_password": "secret", tt.name: tt.value}
 		var read int

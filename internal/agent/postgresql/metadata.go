@@ -12,8 +12,9 @@ notify=true, in a cluster with fencing. 'pcs postgresql create' sets it up.
   </longdesc>
   <shortdesc lang="en">Runs PostgreSQL with replication and failover</shortdesc>
   <parameters>
-    <parameter name="replication_password" required="1" reloadable="1">
-      <longdesc lang="en">The password of the role gpcs_replication, which the agent creates.</longdesc>
+    <parameter name="replication_password" reloadable="1">
+      <longdesc lang="en">The password of the role gpcs_replication, which the agent creates. Everyone who can read
+the CIB can copy the database with it. By default, each node derives a password from the cluster key instead.</longdesc>
       <shortdesc lang="en">Password for replication</shortdesc>
       <content type="string"/>
     </parameter>

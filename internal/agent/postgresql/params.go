@@ -38,7 +38,7 @@ func DefaultMaxWALKeep() Size {
 type Params struct {
 	PGData, BinDir string // "" if the agent is to find them
 	User           string
-	Password       string
+	Password       string // see NewPasswords
 	From           string
 	Mode           Mode
 	MaxLag         Size
@@ -51,12 +51,12 @@ type Params struct {
 // are still set, so that it can be stopped.
 func ParseParams(get func(name string) string) (p Params, err error) {
 	p = Params{PGData: get("pgdata"), BinDir: get("bindir"), User: cmp.Or(get("system_user"), defaultUser),
-		Password: get("replication_password"), From: get("from"), Mode: cmp.Or(Mode(get("synchronous")), Always)}
+		Password: get(PasswordParameter), From: get("from"), Mode: cmp.Or(Mode(get("synchronous")), Always)}
 	if err := p.CheckPaths(); err != nil {
 		return p, err
 	}
-	if p.Password == "" || strings.ContainsFunc(p.Password, isControl) {
-		return p, errors.New("replication_password must be set, and must not contain control characters")
+	if strings.ContainsFunc(p.Password, isControl) {
+		return p, errors.New("replication_password must not contain control characters")
 	}
 	var problems []error
 	if !slices.Contains([]Mode{Always, IfPossible, Never}, p.Mode) {

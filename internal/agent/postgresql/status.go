@@ -69,6 +69,9 @@ type Status struct {
 	HasBacklog bool
 	// IsArchiveFailing is true if the primary has archived none of its waiting files for ArchiveFailureTime.
 	IsArchiveFailing bool
+	// Password is the instance's Passwords.Fingerprint. HasRolePassword is true if the primary has given the role that password.
+	Password        string
+	HasRolePassword bool
 	// Note says why the instance waits or is stuck. On a primary, it names a setting that endangers commits.
 	Note string
 	// IsAdvice is true if the note concerns a setting, and not a step that has failed.
@@ -121,6 +124,7 @@ func (s *Status) fields() []field {
 		{"unreachable", &s.Unreachable}, {"stalled-since", &s.StalledSinceMS}, {"full-since", &s.FullSinceMS},
 		{"request", &s.Result.Serial}, {"request-done", &s.Result.IsDone}, {"request-error", &s.Result.Error},
 		{"backlog", &s.HasBacklog}, {"archive-failing", &s.IsArchiveFailing},
+		{"login", &s.Password}, {"login-set", &s.HasRolePassword},
 		{"sealed", &s.Sealed}, {"sealed-at", &s.SealedAt}, {"data", (*string)(&s.Data.Kind)}, {"system", &s.Data.System},
 		{"timeline", &s.Data.Timeline}, {"end", &s.Data.End}, {"overrides", &s.Data.Overrides}, {"served", &s.Data.IsServed},
 		{"ancestors", (*string)(&s.Data.Ancestors)}, {"delayed", &s.DelaysReplay}}, s.Slots.fields()...)

@@ -181,6 +181,7 @@ func (i *instance) publish(ctx context.Context, v *view, s postgresql.Status) er
 	before := v.me.Status
 	s.IsLowOnSpace = i.server.IsLowOnSpace()
 	s.Result, s.HasBacklog = i.lastResult(), i.server.HasBacklogFile()
+	s.Password, s.HasRolePassword = i.passwords.Fingerprint, i.hasRolePassword()
 	v.me.Status = s
 	// The attribute is removed when the node leaves the cluster, which is when it can miss a change.
 	s.HasCurrentRecord = before.HasCurrentRecord || v.Quorate && len(v.MayHaveLaterRecord(i.quorumRule())) == 0 ||

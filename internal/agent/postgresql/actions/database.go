@@ -51,6 +51,8 @@ type database interface {
 	Configure(ctx context.Context, p postgresql.Params, control server.Control) (enforced []string, err error)
 	ApplyParams(p postgresql.Params) error
 	SavePassword(password string) error
+	StoredPassword() string
+	AcceptsPassword(ctx context.Context, peer server.Peer, password string) bool
 	WaitsFor(nodes []string) bool
 	WaitFor(nodes []string) error
 	Follow(primary server.Peer, node string) error

@@ -39,6 +39,7 @@ var faults = []fault{
 	{"invalid configuration", func(_ *world, n *node) { n.cannotStart = true }},
 	{"restart", func(w *world, n *node) { w.request(n, postgresql.Restart) }},
 	{"rebuild", func(w *world, n *node) { w.request(n, postgresql.Rebuild) }},
+	{"old CIB", func(w *world, _ *node) { w.restoreExposedPassword() }},
 	{"another mode", func(w *world, _ *node) { w.setMode(pick(w, modes)) }},
 	{"held replay", func(w *world, _ *node) {
 		if n := pick(w, w.nodes); n.server != nil {
@@ -110,7 +111,7 @@ func runHistory(t *testing.T, dir string, seed uint64) *world {
 	if s.isNew = seed%7 == 0; seed%5 < 2 {
 		s.maxLoss = "1MB"
 	}
-	s.hasUnloggedTable = seed%5 >= 3
+	s.hasUnloggedTable, s.password = seed%5 >= 3, []string{"", exposedPassword, "chosen", exposedPassword}[seed/2%4]
 	return run(t, dir, s, injectFaults)
 }
 
@@ -156,6 +157,7 @@ var procedures = map[string]func(*world){
 		w.requireCommit()
 		w.restartInstances()
 	},
+	"new password": (*world).requireNewPassword,
 	"lost standby": func(w *world) { w.powerOff(w.named("b"), 6*time.Second) },
 }
 
@@ -170,7 +172,9 @@ func TestCrashAfterEachStep(t *testing.T) {
 				setups = append(setups, setupFor(*firstSeed+i))
 			}
 			for _, s := range setups {
-				s.isNew = name == "first start"
+				if s.isNew = name == "first start"; name == "new password" {
+					s.password = exposedPassword
+				}
 				crashAfterEachStep(t, dir, s, begin)
 			}
 		})

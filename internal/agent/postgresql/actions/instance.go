@@ -19,6 +19,7 @@ type instance struct {
 	params postgresql.Params
 	// paramsProblem names the invalid parameters that have been replaced by their defaults.
 	paramsProblem error
+	passwords     postgresql.Passwords
 	server        *localServer
 	runDir        runDir
 	// session is nil while the instance is stopped.
@@ -62,6 +63,8 @@ type session struct {
 	PrimarySlots postgresql.Names
 	// MissingSlots measures for how long a streaming standby has lacked slots.
 	MissingSlots observation
+	// RolePassword is the fingerprint of the derived password that this primary has given the role, or "".
+	RolePassword string
 	// HasReadScore is true once the instance has set its postgresql.ReadAttribute.
 	HasReadScore bool
 }
@@ -74,7 +77,7 @@ func openInstance(ctx context.Context, c Call, params postgresql.Params) (*insta
 	if c.primitive() == "" {
 		return nil, errors.New("OCF_RESOURCE_INSTANCE is not set")
 	}
-	i := &instance{Call: c, params: params}
+	i := &instance{Call: c, params: params, passwords: c.readPasswords(params)}
 	i.runDir = runDir{c.host, filepath.Join(c.Root.Join(catalog.StateDir), runDirPrefix+c.primitive())}
 	i.runDir.load("session", &i.session)
 	var err error

@@ -79,7 +79,7 @@ func (i *instance) launch(ctx context.Context, settings ...string) error {
 	}
 	control, err := i.server.ReadControl(ctx)
 	if err == nil {
-		err = i.server.SavePassword(i.params.Password)
+		err = i.saveInitialPassword()
 	}
 	if err != nil {
 		return err
@@ -179,15 +179,18 @@ func (i *instance) monitor(ctx context.Context) error {
 	return i.tolerate(err)
 }
 
-// reload applies the reloadable parameters. The primary's next monitor applies synchronous.
+// reload applies the reloadable parameters. The primary's next monitor applies synchronous, and a derived password.
 func (i *instance) reload(ctx context.Context) error {
 	if i.session == nil || !i.session.ExpectsServer {
 		return nil
 	}
-	if err := i.server.ApplyParams(i.params); err != nil || !i.session.IsPrimary {
+	if err := errors.Join(i.saveInitialPassword(), i.server.ApplyParams(i.params)); err != nil {
 		return err
 	}
-	return i.server.PrepareForStandbys(ctx, i.params.Password, nil)
+	if !i.session.IsPrimary || !i.passwords.IsChosen {
+		return nil
+	}
+	return i.prepareRole(ctx, i.passwords.Wanted, nil)
 }
 
 // notify does at once what the next monitor would do, and seals the standbys before a promotion.

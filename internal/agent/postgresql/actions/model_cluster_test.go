@@ -17,6 +17,7 @@ import (
 
 type cluster struct {
 	configuration []byte // corosync.conf
+	key           []byte
 	// ring increases with each change of the membership, and version with each change of the record.
 	ring, version int
 	// isLossy makes some requests fail, before or after they take effect.
@@ -118,9 +119,9 @@ func (w *world) renderCIB(viewer *node) string {
 		`<nvpair id="gpcs-postgresql-db" name="gpcs-postgresql-db" value="%s"/></cluster_property_set></crm_config>`+
 		`<nodes>%s</nodes><resources><primitive id="fence" class="stonith" type="fence_ipmilan"/>`+
 		`<master id="db-clone"><meta_attributes id="m"><nvpair id="m-1" name="is-managed" value="%t"/></meta_attributes>`+
-		`<primitive %s><instance_attributes id="p"><nvpair id="p-1" name="reporting_nodes" value="%s"/></instance_attributes>`+
-		`</primitive></master></resources></configuration><status>%s</status></cib>`,
-		quorum, viewer.stored.text, &nodes, !w.isUnmanaged, primitiveAttributes, w.reporting, &states)
+		`<primitive %s><instance_attributes id="p"><nvpair id="p-1" name="reporting_nodes" value="%s"/>`+
+		`<nvpair id="p-2" name="replication_password" value="%s"/></instance_attributes></primitive></master></resources></configuration><status>%s</status></cib>`,
+		quorum, viewer.stored.text, &nodes, !w.isUnmanaged, primitiveAttributes, w.reporting, w.password, &states)
 }
 
 const primitiveAttributes = `id="db" class="ocf" provider="gpcs" type="postgresql"`
@@ -162,6 +163,8 @@ func (p *process) runTool(ctx context.Context, name string, args ...string) (out
 		p.endStep(options["--name"] + ": " + options["--update"])
 	case args[0] == "--query":
 		return w.renderCIB(n), 0
+	case args[0] == "--delete":
+		p.deletePassword(options["--xpath"])
 	case w.isLossy && w.oneIn(8): // the request takes effect after the tool has given up
 		w.startProcess(n, "late request", func(late *process) {
 			if late.sleep(w.upTo(4 * time.Second)); w.find(isSilent) == nil {

@@ -44,10 +44,13 @@ type node struct {
 type volume struct {
 	data       dataDir
 	settings   settings
+	password   string
 	agentFiles map[string][]byte
 }
 
-func (v volume) clone() *volume { return &volume{v.data.clone(), v.settings, maps.Clone(v.agentFiles)} }
+func (v volume) clone() *volume {
+	return &volume{v.data.clone(), v.settings, v.password, maps.Clone(v.agentFiles)}
+}
 
 func (n *node) agentDir() string { return string(n.root) + "/agent" }
 
@@ -97,6 +100,8 @@ func (w *world) corosyncConf() []byte {
 func (p *process) readFile(name string) ([]byte, error) {
 	if filepath.Base(name) == "corosync.conf" {
 		return p.w.configuration, nil
+	} else if filepath.Base(name) == "authkey" {
+		return p.w.key, errorIf(p.w.key == nil, fs.ErrNotExist)
 	}
 	p.yield()
 	if text, ok := p.node.filesFor(name)[name]; ok {

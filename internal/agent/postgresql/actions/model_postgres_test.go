@@ -28,6 +28,8 @@ type timeline struct{ history wal.History }
 type walRecord struct {
 	index    int
 	timeline *timeline
+	// password is that of the replication role after this record.
+	password string
 }
 
 type dataDir struct {
@@ -55,7 +57,11 @@ func (d *dataDir) history() wal.History    { return d.last().timeline.history }
 func (d *dataDir) holds(r *walRecord) bool { return r.index < len(d.log) && d.log[r.index] == r }
 
 func (d *dataDir) write(t *timeline) *walRecord {
-	d.log = append(d.log, &walRecord{len(d.log), t})
+	record := &walRecord{index: len(d.log), timeline: t}
+	if len(d.log) > 0 {
+		record.password = d.last().password
+	}
+	d.log = append(d.log, record)
 	return d.last()
 }
 
@@ -110,6 +116,10 @@ func (s *postmaster) isAccepting() bool { return s != nil && s.isReady && !s.isS
 
 func (n *node) reaches(other *node) bool {
 	return other != nil && other.server != nil && !n.isPartitioned && !other.isPartitioned && !n.isCut && !other.isCut
+}
+
+func (n *node) logsIn(other *node, password string) bool {
+	return n.reaches(other) && other.server.isAccepting() && password == other.data.last().password
 }
 
 func (n *node) streamsFrom(other *node) bool {
@@ -177,7 +187,7 @@ func (w *world) stream(n *node, s *postmaster) {
 	from := s.live.upstream
 	switch {
 	case from == nil || !n.streamsFrom(from):
-		if s.source = nil; n.reaches(from) && from.server.isAccepting() && s.replayed == len(n.data.log) {
+		if s.source = nil; n.logsIn(from, n.password) && s.replayed == len(n.data.log) {
 			w.connect(n, from)
 		}
 	case !n.reaches(from):

@@ -1,6 +1,7 @@
 package actions
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -69,7 +70,7 @@ func newWorld(dir string, s setup) *world {
 		w.nodes = append(w.nodes, n)
 		w.boot(n)
 	}
-	w.configuration = w.corosyncConf()
+	w.configuration, w.key = w.corosyncConf(), []byte("key")
 	first := &w.nodes[0].data
 	first.state, w.owed = "shut down", []*walRecord{first.write(&timeline{wal.History{{ID: 1}}})}
 	if !s.isNew {
@@ -91,6 +92,7 @@ func (w *world) resumeRelease040() {
 	record := "primary=a " + set + " timeline=2@0/1010080 parent=1@0/0 system=7000 port=5432 generation=3 id=model"
 	w.newest = &timeline{wal.History{{ID: 1}, {ID: 2, Begin: positionOf(1)}}}
 	primary.data.histories, primary.data.state = []*timeline{primary.data.write(w.newest).timeline}, "in production"
+	primary.data.last().password = cmp.Or(w.password, w.passwords().Wanted)
 	w.judgeRecord(record)
 	for _, n := range w.nodes {
 		state, score, written := "primary", "1000", record
@@ -102,7 +104,7 @@ func (w *world) resumeRelease040() {
 		}
 		n.server = &postmaster{live: n.settings, isReady: true, isPrimary: n == primary, source: primary.server,
 			commitsWait: n.settings.standbyNames != "", replayed: 2, reported: 2}
-		n.stored.text = record
+		n.stored.text, n.password = record, primary.data.last().password
 		n.attributes = map[string]string{"gpcs-postgresql-db": "state=" + state + " current=true", "master-db": score}
 		n.agentFiles[n.agentDir()+"/record.json"] = fmt.Appendf(nil, `{"record":%q,"written":%t}`, record, n == primary)
 		n.agentFiles[n.agentDir()+"/origin.json"] = []byte(`{"record_id":"model"}`)
@@ -165,6 +167,9 @@ func (w *world) heal() {
 	}
 	w.require("a healthy cluster", recoveryTime, w.isHealthy)
 	w.requireCommit()
+	if w.password == exposedPassword && w.key != nil && !w.rejectsPassword && !w.isUnmanaged {
+		w.requireNewPassword()
+	}
 }
 
 func (n *node) hasUsableData() bool { return n.status().Data.IsDatabase() || n.server != nil }

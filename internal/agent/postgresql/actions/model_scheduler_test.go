@@ -56,7 +56,7 @@ func (p *process) execute(action string, meta map[string]string) {
 		return
 	}
 	const param, metaParam = "OCF_RESKEY_", "OCF_RESKEY_CRM_meta_"
-	environ := map[string]string{"OCF_RESOURCE_INSTANCE": resourceID, param + "replication_password": "secret",
+	environ := map[string]string{"OCF_RESOURCE_INSTANCE": resourceID, param + "replication_password": w.password,
 		param + "synchronous": string(w.mode), param + "max_loss": w.maxLoss, metaParam + "on_node": n.name,
 		metaParam + "notify": "true", metaParam + "promoted_max": "1", metaParam + "timeout": actionTimeoutsMS[action]}
 	for name, value := range meta {

@@ -294,13 +294,6 @@ func (m modelServer) Checkpoint(ctx context.Context) error {
 	})
 }
 
-func (m modelServer) PrepareForStandbys(ctx context.Context, _ string, _ []string) error {
-	if m.w.rejectsPassword {
-		return errors.New("password is too short")
-	}
-	return m.query(ctx, func(*postmaster) { m.node.data.write(m.node.data.last().timeline) })
-}
-
 func (m modelServer) DisconnectAllBut(ctx context.Context, names []string) error {
 	return m.query(ctx, func(*postmaster) {
 		for _, n := range m.w.nodes {
@@ -325,7 +318,7 @@ func (m modelServer) CanReach(_ context.Context, peer server.Peer) bool {
 
 // remote returns the data of another node if its server is a primary.
 func (m modelServer) remote(peer server.Peer) (*dataDir, error) {
-	if other := m.nodeAt(peer); m.local().reaches(other) && other.server.isAccepting() && other.server.isPrimary {
+	if other := m.nodeAt(peer); m.local().logsIn(other, m.node.password) && other.server.isPrimary {
 		return &other.data, nil
 	}
 	return nil, errNoConnection
@@ -351,7 +344,10 @@ func (m modelServer) Rewind(_ context.Context, primary server.Peer, progress fun
 }
 
 func (m modelServer) Copy(_ context.Context, primary server.Peer, _, _ string, progress func(int64)) error {
-	m.local().data.hasPartialCopy = true
+	if _, err := m.remote(primary); err != nil {
+		return err
+	}
+	m.node.data.hasPartialCopy = true
 	return m.transfer("copy", primary, progress)
 }
 
@@ -360,10 +356,11 @@ func (m modelServer) transfer(kind string, primary server.Peer, progress func(in
 	m.endStep("begin the " + kind)
 	m.sleep(m.w.upTo(2 * time.Second))
 	progress(50)
-	source, err := m.remote(primary)
-	if err != nil || m.nodeAt(primary).server != connected {
+	other := m.nodeAt(primary)
+	if !m.local().reaches(other) || !other.server.isAccepting() || other.server != connected {
 		return errNoConnection
 	}
+	source := &other.data
 	if m.node.server != nil {
 		m.w.failf("%s runs during a %s", m.node.name, kind)
 	}
@@ -385,7 +382,6 @@ func (m modelServer) MoveAside(string) (string, error) {
 func (modelServer) AssumeOwner() error                                                { return nil }
 func (modelServer) RunsUnused(context.Context) bool                                   { return false }
 func (modelServer) ConnectionProblem() string                                         { return errNoConnection.Error() }
-func (modelServer) SavePassword(string) error                                         { return nil }
 func (modelServer) Reassert(server.Live) error                                        { return nil }
 func (modelServer) AllowReplication(context.Context, server.Live, []netip.Addr) error { return nil }
 func (modelServer) CheckAccessRules(context.Context) error                            { return nil }

@@ -39,6 +39,9 @@ type world struct {
 	// rejectsPassword makes each change of the replication role fail, as the module passwordcheck can.
 	rejectsPassword bool
 
+	// hasRemovedPassword is true once the agent has removed exposedPassword from the CIB.
+	hasRemovedPassword bool
+
 	archive modelArchive
 
 	trace     []string
@@ -57,6 +60,8 @@ type setup struct {
 	isNew bool
 	// hasUnloggedTable is true if the clients also write to an unlogged table.
 	hasUnloggedTable bool
+	// password is the parameter replication_password.
+	password string
 }
 
 func (s setup) String() string {

@@ -95,6 +95,7 @@ func (i *instance) manageStandbys(ctx context.Context, v *view, state server.Pri
 		if err := i.confirmPosition(ctx, v, state); err != nil {
 			i.logf("cannot record the confirmed position: %v", err)
 		}
+		problem = errors.Join(problem, i.tendRolePassword(ctx, v))
 		status.IsOpen, status.Unreachable = in.ClientProblem() == "", i.unreachableStandbys(ctx, v, state.Senders)
 	}
 	advice := cmp.Or(in.FileError, in.PeerError, in.AddressProblem(), i.archiveAdvice())

@@ -164,8 +164,9 @@ func (i *instance) openForWrites(ctx context.Context, v *view, former postgresql
 			followers = append(followers, n.Name)
 		}
 	}
-	if err := i.server.PrepareForStandbys(ctx, i.params.Password, followers); err != nil {
-		err = fmt.Errorf("create the role %s and the replication slots: %s", server.Role, strings.ReplaceAll(err.Error(), i.params.Password, "***"))
+	password := i.passwords.AtPromotion(v.Cluster, i.node(), i.server.StoredPassword(), !former.HasPrimary())
+	if err := i.prepareRole(ctx, password, followers); err != nil {
+		err = fmt.Errorf("create the role %s and the replication slots: %w", server.Role, err)
 		if !former.HasPrimary() || !i.server.IsRunning() {
 			return err
 		}

@@ -38,6 +38,7 @@ func (i *instance) catchUp(ctx context.Context, v *view, verdict postgresql.Verd
 		err = i.awaitReplay(ctx, v.me.Status.Data.End) // a standby connects only when it has replayed its own WAL
 	}
 	if err == nil {
+		i.adoptPassword(ctx, source, postgresql.Status{})
 		err = i.server.FetchFrom(source)
 	}
 	if err != nil {

@@ -189,6 +189,7 @@ func (i *instance) follow(ctx context.Context, v *view) error {
 	if err != nil {
 		return i.report(ctx, v, postgresql.Status{State: postgresql.Stuck, Note: err.Error()}, postgresql.IneligibleScore)
 	}
+	i.adoptPassword(ctx, primary, v.Node(v.Record.Primary).Status)
 	isAttached := i.server.IsRunning() && i.server.Follows(primary, i.node())
 	var tlsProblem error
 	if !isAttached && i.server.IsReceiving() && i.server.FollowsWithOtherTLS(primary, i.node()) {

@@ -65,7 +65,7 @@ func (w *worker) rejoin(ctx context.Context) error {
 	record := w.job.Record
 	primary, err := w.peer(record, record.Primary)
 	if err == nil {
-		err = w.server.SavePassword(w.params.Password)
+		err = w.saveInitialPassword()
 	}
 	if err != nil {
 		return err

@@ -24,10 +24,7 @@ func newServerPair(t *testing.T, a *Server, settings string) serverPair {
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	t.Cleanup(cancel)
 	p := serverPair{t, ctx, a, newDatabase(t, a.BinDir)}
-	if os.Getuid() == 0 {
-		check(t, syscall.Seteuid(int(a.Owner.credential.Uid)))
-		t.Cleanup(func() { check(t, syscall.Seteuid(0)) })
-	}
+	becomeOwner(t, a)
 	for _, s := range []*Server{p.a, p.b} {
 		_, err := editFile(s.configFile(), func(old string) string {
 			return old + "wal_log_hints = on\nwal_keep_size = 64MB\n" + settings
@@ -41,6 +38,14 @@ func newServerPair(t *testing.T, a *Server, settings string) serverPair {
 	check(t, p.b.Follow(socketOf(a), "b"), p.b.Start(ctx, time.Minute))
 	p.await(p.b, isStreaming)
 	return p
+}
+
+// becomeOwner makes the test write files as the agent does.
+func becomeOwner(t *testing.T, s *Server) {
+	if os.Getuid() == 0 {
+		check(t, syscall.Seteuid(int(s.Owner.credential.Uid)))
+		t.Cleanup(func() { check(t, syscall.Seteuid(0)) })
+	}
 }
 
 func socketOf(s *Server) Peer { return Peer{Host: s.Owner.Home, Port: 5432} }

@@ -41,7 +41,6 @@ const placeholderStandby = "ANY 1 (" + postgresql.NamePrefix + ")"
 
 func (s *Server) settingsFile() string { return filepath.Join(s.Dir, "postgresql.conf") }
 func (s *Server) rootFile() string     { return filepath.Join(s.Dir, "includes.conf") }
-func (s *Server) passwordFile() string { return filepath.Join(s.Dir, "pgpass") }
 
 // quote returns a string literal for postgresql.conf or for a connection string.
 func quote(text string) string {
@@ -348,18 +347,7 @@ func (s *Server) ApplyParams(p postgresql.Params) error {
 	if size := s.settings()[settingWALKeep]; size != "" && s.HasBacklogFile() { // KeepUnarchived adapts it
 		values[settingWALKeep] = size
 	}
-	return errors.Join(s.SavePassword(p.Password), s.writeSettings(values))
-}
-
-// SavePassword stores the password with which this node connects to others, and the certificates by which it verifies them.
-func (s *Server) SavePassword(password string) error {
-	if err := os.MkdirAll(s.Dir, 0o700); err != nil {
-		return err
-	}
-	s.keepRootCert()
-	line := "*:*:*:" + Role + ":" + strings.NewReplacer(`\`, `\\`, ":", `\:`).Replace(password) + "\n"
-	_, err := editFile(s.passwordFile(), func(string) string { return line })
-	return err
+	return s.writeSettings(values)
 }
 
 // StandbyNames returns the value of synchronous_standby_names for a synchronous set.

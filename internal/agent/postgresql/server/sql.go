@@ -229,15 +229,20 @@ func freeSlot(node string) string {
 }
 
 // PrepareForStandbys creates or updates Role on the primary, with the rights that pg_rewind needs, and slots for the nodes.
-// GRANT would fire the administrator's event triggers, which may forbid it or rely on the usual search_path.
+// GRANT would fire the administrator's event triggers, which may forbid it or rely on the usual search_path. The role keeps its
+// password if password is "".
 func (s *Server) PrepareForStandbys(ctx context.Context, password string, nodes []string) error {
+	options := "login replication"
+	if password != "" {
+		options += " password " + literal(password)
+	}
 	statements := `set log_statement = none; set log_min_error_statement = panic; set log_min_duration_statement = -1;
 set log_min_duration_sample = -1; set log_transaction_sample_rate = 0; set password_encryption = 'scram-sha-256';
 set session_replication_role = replica;
 select set_config('pg_stat_statements.track_utility', 'off', false);
 \set VERBOSITY terse
 select 'create role ` + Role + `' where to_regrole('` + Role + `') is null \gexec
-alter role ` + Role + ` login replication password ` + literal(password) + `;
+alter role ` + Role + " " + options + `;
 select 'grant pg_use_reserved_connections to ` + Role + `' where to_regrole('pg_use_reserved_connections') is not null \gexec
 grant connect on database postgres to ` + Role + `;
 grant execute on function pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean), pg_read_binary_file(text),
