@@ -4,9 +4,12 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
+	"strings"
 	"syscall"
 	"time"
 
+	"gpcs/internal/agent/catalog"
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/agent/postgresql/server"
 	"gpcs/internal/base/atomicfile"
@@ -36,10 +39,14 @@ type localServer struct {
 	Dir   string
 }
 
-type linuxHost struct{}
+type linuxHost struct{ root paths.Root }
 
 func (linuxHost) readFile(name string) ([]byte, error) { return os.ReadFile(name) }
-func (linuxHost) writeFile(name string, text []byte) error {
+func (h linuxHost) writeFile(name string, text []byte) error {
+	// A change of the synchronous set or a promotion must not fail because /run is full.
+	if dir := h.root.Join(catalog.StateDir); strings.HasPrefix(name, dir+"/") {
+		return atomicfile.Reserve(filepath.Join(dir, "postgresql.reserve")).Write(name, text)
+	}
 	return atomicfile.Write(name, text, 0o600)
 }
 func (linuxHost) removeAll(name string) error { return os.RemoveAll(name) }

@@ -14,7 +14,7 @@ func FindServer(ctx context.Context, root paths.Root, resource string, params po
 		return nil, err
 	}
 	environment := map[string]string{"OCF_RESOURCE_INSTANCE": resource}
-	i, err := openInstance(ctx, Call{Root: root, Getenv: func(name string) string { return environment[name] }, host: linuxHost{}}, params)
+	i, err := openInstance(ctx, Call{Root: root, Getenv: func(name string) string { return environment[name] }, host: linuxHost{root}}, params)
 	if err != nil {
 		return nil, err
 	}

@@ -77,7 +77,7 @@ func (c Call) timeout() time.Duration {
 // Run runs the action and returns the exit code.
 func (c Call) Run(ctx context.Context) int {
 	if c.host == nil {
-		c.host = linuxHost{}
+		c.host = linuxHost{c.Root}
 	}
 	code, err := c.run(ctx)
 	if err == nil {
