@@ -93,7 +93,7 @@ func (p Params) CheckPaths() error {
 
 func isPlainPath(text string) bool { return path.IsAbs(text) && !strings.ContainsFunc(text, isControl) }
 
-// UsualWALKeep returns the WAL that every node keeps, whatever its slots need.
+// UsualWALKeep returns the WAL that every node keeps, whatever its slots need. See DefaultWALKeep for a small volume.
 func (p Params) UsualWALKeep() Size { return cmp.Or(p.MaxWALKeep, DefaultMaxWALKeep()) / 4 }
 
 // ReportingNodes returns the names in the parameter reporting_nodes.

@@ -43,6 +43,7 @@ type database interface {
 	AwaitsFirstStart() bool
 	HasUnloggedData() bool
 	IsLowOnSpace() bool
+	FreeWALSpace() (int64, error)
 	RunsUnused(ctx context.Context) bool
 
 	// Settings and access.
@@ -73,7 +74,8 @@ type database interface {
 	ReadStandby(ctx context.Context) (server.StandbyState, error)
 	ReleaseReplay(ctx context.Context) error
 	PrepareForStandbys(ctx context.Context, password string, nodes []string) error
-	DropSlot(ctx context.Context, name string) error
+	DropSlot(ctx context.Context, slot postgresql.StandbySlot) error
+	SynchronizeSubscription(ctx context.Context, database, name string) error
 	DisconnectAllBut(ctx context.Context, nodes []string) error
 	CheckAccessRules(ctx context.Context) error
 	Checkpoint(ctx context.Context) error

@@ -388,6 +388,7 @@ func (modelServer) CheckAccessRules(context.Context) error                      
 func (modelServer) AwaitSession(context.Context, server.Peer) error                   { return nil }
 func (modelServer) DropSlots() error                                                  { return nil }
 func (modelServer) IsLowOnSpace() bool                                                { return false }
+func (modelServer) FreeWALSpace() (int64, error)                                      { return 1 << 40, nil }
 func (modelServer) CheckRenamable() error                                             { return nil }
 func (modelServer) WALDir() string                                                    { return "" }
 func (modelServer) SaveWAL(server.Control, wal.LSN, wal.LSN) (string, error)          { return "saved", nil }

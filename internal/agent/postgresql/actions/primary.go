@@ -87,18 +87,18 @@ func (i *instance) manageStandbys(ctx context.Context, v *view, state server.Pri
 		LowersLimit: slices.Contains(state.LimitChanges, -1), RaisesLimit: slices.Contains(state.LimitChanges, 1)}
 	status.IsArchiveFailing = i.isArchiveFailing()
 	var in postgresql.Inspection
+	var unsafe postgresql.Settings
 	if problem == nil {
 		status.StalledSinceMS, status.FullSinceMS = i.stalledSince(state), i.fullSince(state)
 		in = i.inspectRunning(ctx, v, state.Live)
 		status.Slots, problem = i.tendPrimarySlots(ctx, v, state)
-		problem = errors.Join(problem, i.adaptStandbys(ctx, v, state), i.server.Reassert(state.Live), i.dropSlots(ctx, v, state.IdleSlots))
+		problem = errors.Join(problem, i.adaptStandbys(ctx, v, state), i.server.Reassert(state.Live), i.dropSlots(ctx, v, state))
 		if err := i.confirmPosition(ctx, v, state); err != nil {
 			i.logf("cannot record the confirmed position: %v", err)
 		}
-		problem = errors.Join(problem, i.tendRolePassword(ctx, v))
+		problem, unsafe = errors.Join(problem, i.tendRolePassword(ctx, v)), i.secureSubscriptions(ctx, v, state.CommitSettings)
 		status.IsOpen, status.Unreachable = in.ClientProblem() == "", i.unreachableStandbys(ctx, v, state.Senders)
 	}
-	advice := cmp.Or(in.FileError, in.PeerError, in.AddressProblem(), i.archiveAdvice())
 	switch job := i.currentJob(); {
 	case errors.Is(problem, errNoCluster):
 		return problem
@@ -108,17 +108,27 @@ func (i *instance) manageStandbys(ctx context.Context, v *view, state server.Pri
 		status.Note = problem.Error()
 	case job.Task == taskRestart && job.Error != "":
 		status.Note = job.Error
-	case len(state.Unsafe) > 0 && i.params.Mode != postgresql.Never:
-		status.IsAdvice, status.Note = true, "acknowledged commits can be lost with "+strings.Join(state.Unsafe, " and ")
-	case state.IsStartedByHand:
-		status.IsAdvice, status.Note = true, fmt.Sprintf("PostgreSQL was started outside the cluster, and lacks some of the agent's "+
-			"settings. 'pcs postgresql restart %s %s' applies them", i.primitive(), i.node())
-	case advice != "":
-		status.IsAdvice, status.Note = true, advice
-	case i.paramsProblem != nil:
-		status.IsAdvice, status.Note = true, i.paramsProblem.Error()
+	default:
+		status.Note = i.primaryAdvice(state, in, unsafe)
+		status.IsAdvice = status.Note != ""
 	}
 	return i.report(ctx, v, status, postgresql.PrimaryScore)
+}
+
+// primaryAdvice returns the note of a primary whose steps have succeeded, or "". Unsafe settings may be deliberate and last, so they
+// hide nothing else.
+func (i *instance) primaryAdvice(state server.PrimaryState, in postgresql.Inspection, unsafe postgresql.Settings) string {
+	advice := cmp.Or(in.FileError, in.PeerError, in.AddressProblem(), i.archiveAdvice())
+	if state.IsStartedByHand {
+		advice = fmt.Sprintf("PostgreSQL was started outside the cluster, and lacks some of the agent's "+
+			"settings. 'pcs postgresql restart %s %s' applies them", i.primitive(), i.node())
+	} else if advice == "" && i.paramsProblem != nil {
+		advice = i.paramsProblem.Error()
+	}
+	if advice == "" || len(unsafe) == 0 {
+		return advice + unsafe.Warning()
+	}
+	return advice + ". Also, " + unsafe.Warning()
 }
 
 // adaptStandbys takes the next steps from the recorded synchronous set to the wanted one.
@@ -226,16 +236,4 @@ func (i *instance) awaitHandover(ctx context.Context, v *view, nodes []string, n
 		}
 		return postgresql.HasTakenOver(nodes, state.Senders, mark.Flushed), nil
 	})
-}
-
-// dropSlots removes the slots of nodes that have left the cluster.
-func (i *instance) dropSlots(ctx context.Context, v *view, idle []string) error {
-	for _, slot := range idle {
-		if !slices.ContainsFunc(v.Nodes, func(n postgresql.Node) bool { return n.Name != i.node() && postgresql.StandbyName(n.Name) == slot }) {
-			if err := i.server.DropSlot(ctx, slot); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
 }

@@ -270,8 +270,8 @@ func (s *Server) CloseArchive(ctx context.Context) error {
 
 // HasRoomForBacklog reports whether the disk can take more unarchived WAL. A failing archive must not fill it on all nodes.
 func (s *Server) HasRoomForBacklog(p postgresql.Params) bool {
-	free, err := freeSpace(s.inData("pg_wal"))
-	return err == nil && free > p.UsualWALKeep().Bytes()
+	free, err := s.FreeWALSpace()
+	return err == nil && free > s.usualWALKeep(p).Bytes()
 }
 
 const settingWALKeep = "wal_keep_size"
@@ -279,10 +279,11 @@ const settingWALKeep = "wal_keep_size"
 // KeepUnarchived makes wal_keep_size cover the backlog, because a standby ignores the marks when it removes WAL. While the
 // server runs, the setting grows only if the disk has enough space. configured is the administrator's value.
 func (s *Server) KeepUnarchived(p postgresql.Params, configured postgresql.Size) error {
-	wanted := postgresql.WALKeepSize(p.UsualWALKeep(), s.ListArchive().UnarchivedSpan())
+	usual := s.usualWALKeep(p)
+	wanted := postgresql.WALKeepSize(usual, s.ListArchive().UnarchivedSpan())
 	current, _ := postgresql.ParseSize(s.settings()[settingWALKeep]) // 0 if it is missing
 	if !s.HasRoomForBacklog(p) && s.IsRunning() {
-		wanted = min(wanted, max(current, p.UsualWALKeep()))
+		wanted = min(wanted, max(current, usual))
 	}
 	if p.MaxWALKeep == 0 {
 		wanted = max(wanted, configured)

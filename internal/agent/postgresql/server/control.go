@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/agent/postgresql/wal"
@@ -142,10 +141,4 @@ func (s *Server) IsLowOnSpace() bool {
 		free, err := freeSpace(dir)
 		return err == nil && free < needed
 	})
-}
-
-func freeSpace(dir string) (int64, error) {
-	var disk syscall.Statfs_t
-	err := syscall.Statfs(dir, &disk)
-	return int64(disk.Bavail) * int64(disk.Bsize), err
 }

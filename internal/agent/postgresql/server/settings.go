@@ -106,7 +106,9 @@ func optionalInclude(file string) string {
 // value of a setting applies, so commits keep waiting if a tool replaces postgresql.conf and reloads the server.
 func (s *Server) writeSettings(values map[string]string) error {
 	header := "# The agent ocf:gpcs:postgresql writes this file. Put your settings into " + quote(s.configFile()) + ".\n"
-	root := header + formatSettings(retention(postgresql.DefaultMaxWALKeep()))
+	defaults := retention(postgresql.DefaultMaxWALKeep())
+	defaults[settingWALKeep] = s.defaultWALKeep().String()
+	root := header + formatSettings(defaults)
 	for _, name := range []string{s.configFile(), s.settingsFile()} {
 		root += "include = " + quote(name) + "\n"
 	}
@@ -277,7 +279,7 @@ func retention(size postgresql.Size) map[string]string {
 	if size == 0 {
 		return map[string]string{}
 	}
-	return map[string]string{"max_slot_wal_keep_size": size.String(), "wal_keep_size": (size / 4).String()}
+	return map[string]string{"max_slot_wal_keep_size": size.String(), settingWALKeep: (size / 4).String()}
 }
 
 // Configure writes the settings for the next start of the stopped server. A standby starts without an upstream. Configure

@@ -105,12 +105,13 @@ type PrimaryState struct {
 	Inserted     wal.LSN // the end of the last record, without a page header that follows it
 	Senders      []postgresql.Sender
 	Slots        []postgresql.Slot
-	IdleSlots    []string // the agent's slots that no standby uses
+	StandbySlots []postgresql.StandbySlot
+	MaxWALSize   int64 // in bytes
 	NeedsRestart bool
 	// LimitChanges has -1 or 1 for each of Control.sharedLimits that a restart would lower or raise, and otherwise 0.
 	LimitChanges []int
-	// Unsafe lists the settings, as NAME=VALUE, with which an acknowledged commit can be lost.
-	Unsafe []string
+	// CommitSettings has the values of the files, roles, databases and subscriptions.
+	CommitSettings postgresql.Settings
 	// IsFull is true if only the reserved connections are left, so that an ordinary user cannot log in.
 	IsFull bool
 }
@@ -124,11 +125,7 @@ func (s *Server) ReadPrimary(ctx context.Context) (state PrimaryState, err error
 		when p % current_setting('wal_block_size')::int = 24 then 24 else 0 end
 		from pg_wal_lsn_diff(pg_current_wal_insert_lsn(), '0/0') p) as "Inserted",
 	pg_current_wal_flush_lsn() - '0/0' as "Flushed",
-	array(select slot_name from pg_replication_slots where not active and slot_type = 'physical'
-		and starts_with(slot_name, `+literal(postgresql.NamePrefix)+`)) as "IdleSlots",
-	array(select name || '=' || setting from (select distinct on (name) name, setting from pg_file_settings order by name, seqno desc) f
-		where name = 'fsync' and lower(setting) in ('off', 'false', 'no', '0')
-		or name = 'synchronous_commit' and lower(setting) not in ('on', 'true', 'yes', '1', 'remote_apply')) as "Unsafe",
+	pg_size_bytes(current_setting('max_wal_size')) as "MaxWALSize",
 	(select count(*) from pg_stat_activity where backend_type = 'client backend' and pid <> pg_backend_pid())
 		>= current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
 		- coalesce(current_setting('reserved_connections', true)::int, 0) as "IsFull",
@@ -136,7 +133,7 @@ func (s *Server) ReadPrimary(ctx context.Context) (state PrimaryState, err error
 		- setting::int)::int from pg_settings s, coalesce((select f.setting from pg_file_settings f where lower(f.name) = s.name
 		order by seqno desc limit 1), boot_val) next
 		where pending_restart and name in ('`+strings.Join(slices.Sorted(maps.Keys(Control{}.sharedLimits())), "', '")+`')) as "LimitChanges",
-	`+slotsColumn+", "+s.commonColumns()+`) t`+rulesQuery, &state)
+	`+slotsColumn+", "+standbySlotsColumn+", "+commitSettingsColumn+", "+s.commonColumns()+`) t`+rulesQuery, &state)
 	state.NeedsRestart = state.NeedsRestart || s.runsReplacedProgram()
 	return state, err
 }
@@ -255,12 +252,6 @@ grant execute on function pg_ls_dir(text, boolean, boolean), pg_stat_file(text, 
 	if err != nil && slots != "" { // without its slot, a standby may need a new copy
 		_, _ = s.query(ctx, slots)
 	}
-	return err
-}
-
-// DropSlot removes a replication slot from the primary.
-func (s *Server) DropSlot(ctx context.Context, name string) error {
-	_, err := s.query(ctx, "select pg_drop_replication_slot("+literal(name)+")")
 	return err
 }
 
