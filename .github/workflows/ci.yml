@@ -28,7 +28,7 @@ jobs:
       - uses: actions/setup-go@v5
         with:
           # Use the latest patch release. The minimum version in go.mod would fail govulncheck.
-          go-version: 1.26.x
+          go-version: 1.27.x
           check-latest: true
       # The whole-node tests need root. sudo would otherwise reset PATH, and use root's empty Go caches.
       - name: Run the checks
