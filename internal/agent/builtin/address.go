@@ -112,12 +112,12 @@ func instanceAddress(ip netip.Addr, params map[string]string) (netip.Addr, error
 	return netip.AddrFrom4(b), nil
 }
 
-// AddrLabelParameter is the only parameter whose default differs between releases of resource-agents. ParseAddress
-// uses the default of release 4.16, which is true.
-const AddrLabelParameter = "lvs_ipv6_addrlabel"
+// addrLabelParameter is the only parameter whose default differs between releases of resource-agents. The built-in
+// agent always uses the default of release 4.16, which is true.
+const addrLabelParameter = "lvs_ipv6_addrlabel"
 
 func (a *Address) parseAddrLabel(params map[string]string) error {
-	if !a.IPv6() || !OCFTrue(cmp.Or(params[AddrLabelParameter], "true")) {
+	if !a.IPv6() || !OCFTrue(cmp.Or(params[addrLabelParameter], "true")) {
 		return nil
 	}
 	text := cmp.Or(params["lvs_ipv6_addrlabel_value"], "99")

@@ -48,7 +48,7 @@ var knownAddressParameters = []string{
 	"ip", "nic", "cidr_netmask", "netmask", "broadcast", "iflabel", "proto", "noprefixroute", "nodad",
 	"preferred_lft", "flush_routes", "network_namespace", "run_arping", "check_link_status",
 	"arp_interval", "arp_count", "arp_count_refresh", "arp_bg", "arp_sender", "send_arp_opts",
-	"lvs_support", AddrLabelParameter, "lvs_ipv6_addrlabel_value", "mac", "clusterip_hash", "unique_clone_address",
+	"lvs_support", addrLabelParameter, "lvs_ipv6_addrlabel_value", "mac", "clusterip_hash", "unique_clone_address",
 	"crm_feature_set", "OCF_CHECK_LEVEL", "trace_ra", "trace_file", "trace_dir",
 }
 

@@ -60,7 +60,7 @@ func TestMetadata_MatchesInstalledAgent(t *testing.T) {
 		}
 	}
 	for i := range want.Parameters {
-		if want.Parameters[i].Name == AddrLabelParameter {
+		if want.Parameters[i].Name == addrLabelParameter {
 			want.Parameters[i].Content.Default = "true" // it is false in older releases
 		}
 	}

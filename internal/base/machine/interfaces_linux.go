@@ -22,7 +22,11 @@ type Interfaces interface {
 	AddrAdd(netlink.Link, *netlink.Addr) error
 	AddrDel(netlink.Link, *netlink.Addr) error
 	RouteListFiltered(family int, filter *netlink.Route, mask uint64) ([]netlink.Route, error)
+	RouteReplace(*netlink.Route) error
 
+	// AddrDelAlone is like AddrDel for an IPv4 address, but keeps its secondary addresses. It may lose them if
+	// another call runs at the same time.
+	AddrDelAlone(netlink.Link, *netlink.Addr) error
 	// Execute sends a routing request for which netlink.Handle has no method.
 	Execute(*nl.NetlinkRequest) error
 	// FlushRoutes empties the IPv4 route cache.

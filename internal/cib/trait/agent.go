@@ -24,6 +24,7 @@ var (
 	Filesystem  = Agent{"ocf", "heartbeat", "Filesystem"}
 	IPaddr      = Agent{"ocf", "heartbeat", "IPaddr"}
 	IPaddr2     = Agent{"ocf", "heartbeat", "IPaddr2"}
+	IPsrcaddr   = Agent{"ocf", "heartbeat", "IPsrcaddr"}
 	LVMActivate = Agent{"ocf", "heartbeat", "LVM-activate"}
 	O2CB        = Agent{"ocf", "pacemaker", "o2cb"}
 	PAF         = Agent{"ocf", "heartbeat", "pgsqlms"} // PostgreSQL Automatic Failover

@@ -38,6 +38,10 @@ type addresses struct {
 	linkOwner  atomic.Pointer[LinkOwner]         // nil before ProtectLinks
 	wake       chan struct{}                     // makes the watcher check all addresses
 	failures   linkFailures
+	roles      addressRoles
+
+	deleteMu sync.Mutex   // see deleteAlone
+	releases atomic.Int32 // calls of releaseNow in progress
 }
 
 // virtualIP is the state of one resource's address. mu is held while the address or a field changes. Release it with
@@ -66,7 +70,8 @@ type virtualIP struct {
 	interruptStart func()
 	// faultSince is when the address was first found missing or its interface down, or zero.
 	faultSince time.Time
-	restores   restoreLog
+	restores   repairLog
+	yields     repairLog
 	// announced is the last announcement, which may still be in progress.
 	announced *announcement
 }
@@ -216,15 +221,16 @@ func (a *addresses) bringUp(req Request, h *virtualIP, iface *placement, cfg bui
 		return err
 	}
 	if found == nil {
+		a.roles.virtual.Store(h.rsc, cfg.IP) // no check may take it for one of the node's own; a stop clears it
 		if err := a.add(iface, cfg); err != nil {
 			return err
 		}
-		found, _ = iface.find(cfg) // if it has vanished again, the watcher or a monitor detects that
 	} else if err := iface.checkLabel(found, cfg); err != nil {
 		return err
 	}
 	h.removing = false
-	a.markUp(req, h, cfg, iface.site(found))
+	addrs, _ := a.network.listAddrs(iface.link, family(cfg)) // if it has vanished again, the watcher detects that
+	a.markUp(req, h, cfg, a.siteAmong(iface, cfg, addrs))
 	return nil
 }
 
@@ -239,6 +245,7 @@ func (a *addresses) add(iface *placement, cfg builtin.Address) error {
 		a.log.Warn("failed to add IPv6 address label; the virtual IP may be used as a source address",
 			"address", cfg.IP.String(), "err", err)
 	}
+	cfg.NoPrefixRoute = cfg.NoPrefixRoute || a.roles.isInsideOwnNetwork(iface, cfg)
 	return iface.add(cfg)
 }
 
@@ -277,7 +284,7 @@ func (a *addresses) removeLocked(h *virtualIP, cfg builtin.Address) error {
 // remove deletes the address and its IPv6 address label, and restores the LVS loopback address.
 func (a *addresses) remove(cfg builtin.Address) error {
 	if cfg.IP.IsValid() {
-		if err := a.network.removeAddress(cfg); err != nil {
+		if err := a.removeAddress(cfg); err != nil {
 			return err
 		}
 		a.network.removeAddressLabel(cfg)
@@ -307,11 +314,14 @@ func (a *addresses) monitor(req Request, h *virtualIP, cfg builtin.Address) ophi
 	s := a.network.inspect(h, cfg, a.network.listLinkAddrs)
 	fault := s.fault()
 	if s.found != nil {
-		a.markUp(req, h, cfg, s.iface.site(s.found))
+		a.markUp(req, h, cfg, a.siteAmong(s.iface, cfg, s.addrs))
 	}
 	switch {
 	case fault == nil, req.isProbe() && s.found != nil:
 		a.markStarted(h)
+		if !req.isProbe() {
+			_ = a.network.addAddressLabel(cfg) // Pacemaker may have started the address. A start logs the error
+		}
 		if !req.isProbe() && cfg.ARPRefresh > 0 {
 			a.announceLocked(h, s.iface, cfg.ARPRefresh)
 		}

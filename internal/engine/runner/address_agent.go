@@ -33,6 +33,9 @@ func (r *Runner) trackInstalled(ctx context.Context, req Request, run func(conte
 			return r.startInstalled(ctx, req, h, cfg, run)
 		}
 	}
+	if req.Action == ophistory.Stop {
+		a.removeBeforeAgent(h)
+	}
 	out := run(ctx, req)
 	h.mu.Lock()
 	defer a.unlock(h)
@@ -101,7 +104,7 @@ func (a *addresses) markUpByAgent(req Request, h *virtualIP, cfg builtin.Address
 	var at site
 	_ = inNetworkNamespace(cfg.Namespace, func() error {
 		if iface, err := a.network.locate(cfg); err == nil && iface.loopback() {
-			at = iface.site(nil)
+			at = iface.site()
 		}
 		return nil
 	})

@@ -20,17 +20,23 @@ type site struct {
 	Prefix    int
 	Broadcast netip.Addr `json:",omitzero"`
 	Metric    int        `json:",omitempty"`
-	// Secondary is true if the interface already had another IPv4 address in the same network.
+	// Secondary is true if the primary IPv4 address of the network was one of the node's own.
 	Secondary bool `json:",omitempty"`
 	// IsLink is true if this node uses the address for a cluster link. markUp sets it.
 	IsLink bool `json:",omitempty"`
 }
 
-// site returns the site of an address on this interface. found may be nil.
-func (p *placement) site(found *netlink.Addr) site {
+// site returns the site of an address on this interface.
+func (p *placement) site() site {
 	s := site{NIC: p.link.Attrs().Name, Prefix: p.prefix, Metric: p.metric}
 	s.Broadcast, _ = netip.AddrFromSlice(p.broadcast.To4())
-	s.Secondary = found != nil && found.IP.To4() != nil && found.Flags&unix.IFA_F_SECONDARY != 0
+	return s
+}
+
+// siteAmong is like site, for the address of cfg among the addresses of the interface.
+func (a *addresses) siteAmong(iface *placement, cfg builtin.Address, addrs []netlink.Addr) site {
+	s, found := iface.site(), iface.pick(addrs, cfg)
+	s.Secondary = found != nil && a.roles.followsOwn(*found, addrs)
 	return s
 }
 

@@ -13,7 +13,6 @@ import (
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/trait"
-	"gpcs/internal/cib/value"
 )
 
 // runAddress executes an action of ocf:heartbeat:IPaddr2. It uses the built-in agent, unless the resource needs a
@@ -38,17 +37,12 @@ func (r *Runner) runAddress(ctx context.Context, req Request) ophistory.Outcome 
 		return r.trackInstalled(ctx, req, r.runInstalledOCF)
 	}
 	// Query the installed agent only if its version matters, so that an ordinary address does not need a child process.
-	labelUnset := cfg.IPv6() && params[builtin.AddrLabelParameter] == ""
-	if len(unknown) == 0 && !labelUnset {
+	if len(unknown) == 0 {
 		return r.addresses.run(ctx, req, cfg, parseErr)
 	}
-	defaults, err := r.ipaddr2.parameters(ctx, catalog.Finder{Root: r.opts.Root}, path)
-	if slices.ContainsFunc(unknown, func(name string) bool { _, declared := defaults[name]; return declared || err != nil }) {
+	declared, err := r.ipaddr2.parameters(ctx, catalog.Finder{Root: r.opts.Root}, path)
+	if slices.ContainsFunc(unknown, func(name string) bool { return declared[name] || err != nil }) {
 		return r.trackInstalled(ctx, req, r.runInstalledOCF)
-	}
-	if byDefault := defaults[builtin.AddrLabelParameter]; labelUnset && byDefault != "" {
-		req.Attrs = append(slices.Clip(req.Attrs), value.Attr{Name: builtin.AddrLabelParameter, Value: byDefault})
-		cfg, parseErr = builtin.ParseAddress(req.params())
 	}
 	return r.addresses.run(ctx, req, cfg, parseErr)
 }
@@ -57,7 +51,7 @@ func (r *Runner) runAddress(ctx context.Context, req Request) ophistory.Outcome 
 type installedIPaddr2 struct {
 	mu       sync.Mutex
 	file     os.FileInfo // nil before the first request
-	defaults map[string]string
+	declared map[string]bool
 	err      error
 	retryAt  time.Time // when to query the agent again after an error
 }
@@ -66,8 +60,8 @@ type installedIPaddr2 struct {
 // small part of the operation's timeout.
 const metadataTimeout = 5 * time.Second
 
-// parameters returns the defaults of all parameters that the agent at path declares.
-func (c *installedIPaddr2) parameters(ctx context.Context, finder catalog.Finder, path string) (map[string]string, error) {
+// parameters returns the names of all parameters that the agent at path declares.
+func (c *installedIPaddr2) parameters(ctx context.Context, finder catalog.Finder, path string) (map[string]bool, error) {
 	file, err := os.Stat(path)
 	if err != nil {
 		return nil, err
@@ -76,14 +70,14 @@ func (c *installedIPaddr2) parameters(ctx context.Context, finder catalog.Finder
 	defer c.mu.Unlock()
 	unchanged := c.file != nil && c.file.ModTime().Equal(file.ModTime()) && c.file.Size() == file.Size()
 	if unchanged && (c.err == nil || time.Now().Before(c.retryAt)) {
-		return c.defaults, c.err
+		return c.declared, c.err
 	}
 	ctx, cancel := context.WithTimeout(ctx, metadataTimeout)
 	defer cancel()
 	meta, err := finder.Metadata(ctx, metadata.Name(trait.IPaddr2))
-	c.file, c.defaults, c.err, c.retryAt = file, map[string]string{}, err, time.Now().Add(metadataRetryDelay)
+	c.file, c.declared, c.err, c.retryAt = file, map[string]bool{}, err, time.Now().Add(metadataRetryDelay)
 	for _, p := range meta.Parameters {
-		c.defaults[p.Name] = p.Default
+		c.declared[p.Name] = true
 	}
-	return c.defaults, c.err
+	return c.declared, c.err
 }

@@ -27,6 +27,7 @@ func (a *addresses) loadRecords() {
 		h := a.entry(record.Rsc)
 		h.up, h.site = true, record.Site
 		h.cfg, _ = builtin.ParseAddress(record.Params) // the earlier daemon has validated the parameters
+		a.roles.virtual.Store(h.rsc, h.cfg.IP)
 	}
 	for _, record := range a.readRecords(linkFailureSuffix) {
 		if cfg, err := builtin.ParseAddress(record.Params); err == nil {
@@ -73,11 +74,13 @@ func (a *addresses) markUp(req Request, h *virtualIP, cfg builtin.Address, at si
 		return
 	}
 	h.up, h.cfg, h.site = true, cfg, at
+	a.roles.virtual.Store(h.rsc, cfg.IP)
 	a.writeRecord(addressSuffix, addressRecord{Rsc: h.rsc, Params: req.params(), Site: at})
 }
 
 // markDown records that the address has been removed. The caller must hold h.mu.
 func (a *addresses) markDown(h *virtualIP) {
 	h.up, h.started = false, false
+	a.roles.virtual.Delete(h.rsc)
 	_ = os.Remove(a.recordFile(h.rsc, addressSuffix))
 }

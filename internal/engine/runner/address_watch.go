@@ -113,7 +113,7 @@ func (a *addresses) supervise(list []*virtualIP) (faulty []*virtualIP) {
 	addrs := a.network.cachedAddrs()
 	for _, h := range list {
 		h.mu.Lock()
-		if h.started && (!h.faultSince.IsZero() || a.network.inspect(h, h.cfg, addrs).fault() != nil) {
+		if h.started && a.needsRepair(h, addrs) {
 			suspects, ids = append(suspects, h), append(ids, h.rsc)
 		}
 		a.unlock(h)
@@ -133,8 +133,14 @@ func (a *addresses) supervise(list []*virtualIP) (faulty []*virtualIP) {
 	return faulty
 }
 
-// repair restores a missing address, and announces an address whose interface has come back. It returns false if a
-// fault remains that a monitor has to report.
+// needsRepair reports whether repair may have anything to do for a started address. The caller must hold h.mu.
+func (a *addresses) needsRepair(h *virtualIP, addrs addrLister) bool {
+	s := a.network.inspect(h, h.cfg, addrs)
+	return !h.faultSince.IsZero() || s.fault() != nil || a.roles.displacesOwn(s)
+}
+
+// repair restores a missing address, moves an address behind the node's own, and announces an address whose interface
+// has come back. It returns false if a fault remains that a monitor has to report.
 //
 // A stop and a withdrawal take h.mu and clear h.started before they remove the address. repair holds h.mu from its
 // check of h.started until the address has been added, so it cannot undo either of them.
@@ -151,8 +157,15 @@ func (a *addresses) repair(h *virtualIP, permitted func() bool) bool {
 		h.started = false
 		return false
 	}
-	// An IPv4 address that is added before the node's own address becomes the primary one. It would be the source of
-	// the node's traffic, and removing it could also remove the node's own address.
+	if fault == nil && a.roles.displacesOwn(s) {
+		if !a.isOwnLink(h, h.cfg) && permitted() {
+			a.yieldToOwn(h, s)
+		}
+		if h.faultSince.IsZero() { // the address has not been missing, so it needs no announcement
+			return true
+		}
+	}
+	// An IPv4 address that is added before the node's own address would be the source of the node's traffic.
 	if errors.Is(fault, errMissing) && (!h.site.Secondary || s.hasPrimary(h.cfg.IP)) {
 		fault = a.restore(h, s.iface, permitted)
 	}
@@ -175,7 +188,7 @@ func (a *addresses) restore(h *virtualIP, iface *placement, permitted func() boo
 	}
 	if !permitted() { // the process may have stalled since the previous check
 		h.started = false
-		return errors.Join(errMissing, a.network.removeAddress(cfg))
+		return errors.Join(errMissing, a.removeAddress(cfg))
 	}
 	if count := h.restores.count(time.Now()); count > 0 {
 		a.log.Warn("restored virtual IP that another program removed", "rsc", h.rsc, "address", cfg.IP.String(),
@@ -184,15 +197,15 @@ func (a *addresses) restore(h *virtualIP, iface *placement, permitted func() boo
 	return nil
 }
 
-// restoreLog rate-limits the log messages about restoring one address to one per minute.
-type restoreLog struct {
+// repairLog rate-limits the log messages about one kind of repair of an address to one per minute.
+type repairLog struct {
 	loggedAt time.Time
 	unlogged int
 }
 
-// count records one restore. If a log message is due, it returns the number of restores since the last message.
+// count records one repair. If a log message is due, it returns the number of repairs since the last message.
 // Otherwise it returns 0.
-func (l *restoreLog) count(now time.Time) int {
+func (l *repairLog) count(now time.Time) int {
 	l.unlogged++
 	if now.Sub(l.loggedAt) < time.Minute {
 		return 0

@@ -206,7 +206,7 @@ func TestWatcher_RestoreNeverUndoesStop(t *testing.T) {
 		start := vip("start", "ip", testVIP, "arp_count", "1")
 		start.Epoch = n.Epoch()
 		n.want(start, 0)
-		if err := n.addresses.network.removeAddress(n.addresses.entry("vip").cfg); err != nil {
+		if err := n.addresses.removeAddress(n.addresses.entry("vip").cfg); err != nil {
 			t.Fatal(err)
 		}
 		var wg sync.WaitGroup
@@ -370,8 +370,8 @@ echo '<resource-agent name="IPaddr2"><version>1.0</version><parameters>
 <parameter name="lvs_ipv6_addrlabel"><content type="boolean" default="false"/></parameter>
 </parameters><actions/></resource-agent>'
 `)
-	if labelled() || !labelled("lvs_ipv6_addrlabel", "true") {
-		t.Error("want the installed agent's default, and a label with lvs_ipv6_addrlabel=true")
+	if !labelled() || labelled("lvs_ipv6_addrlabel", "false") {
+		t.Error("with an older installed agent, want a label by default and none with lvs_ipv6_addrlabel=false")
 	}
 	n.want(vip("start", "ip", testVIP, "novel", "1"), 9)
 	n.want(vip("start", "ip", testVIP, "misspelled", "1"), 0)

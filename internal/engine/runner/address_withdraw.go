@@ -39,6 +39,8 @@ func (a *addresses) beginWithdrawal() map[string]*virtualIP {
 // being changed, the goroutine that changes it removes it afterwards. The caller must call withdraw next, which retries
 // and reports errors.
 func (a *addresses) releaseNow() {
+	a.releases.Add(1)
+	defer a.releases.Add(-1)
 	for _, h := range a.beginWithdrawal() {
 		h.withdrawRequested.Store(true)
 		a.serveWithdrawRequest(h)

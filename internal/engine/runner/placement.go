@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"slices"
 	"time"
 
 	"github.com/vishvananda/netlink"
@@ -295,35 +294,4 @@ func (p *placement) awaitUsable(ctx context.Context, cfg builtin.Address) error 
 		case <-tick.C:
 		}
 	}
-}
-
-// removeAddress removes the address from cfg.NIC or, if that is empty, from any interface that has it. In the latter
-// case it skips the loopback interface, on which LVS keeps addresses.
-func (n network) removeAddress(cfg builtin.Address) error {
-	addrs, err := n.listAddrs(nil, family(cfg))
-	if err != nil {
-		return fmt.Errorf("list addresses: %w", err)
-	}
-	for _, a := range addrs {
-		if !sameIP(a.IP, cfg.IP) {
-			continue
-		}
-		link, err := n.LinkByIndex(a.LinkIndex)
-		if err != nil {
-			continue // the interface was just deleted, together with the address
-		}
-		at := link.Attrs()
-		named := at.Name == cfg.NIC || slices.Contains(at.AltNames, cfg.NIC)
-		if cfg.NIC != "" && !named || cfg.NIC == "" && at.Flags&net.FlagLoopback != 0 && !cfg.IP.IsLoopback() {
-			continue
-		}
-		err = n.AddrDel(link, &netlink.Addr{IPNet: a.IPNet})
-		if err != nil && !errors.Is(err, unix.EADDRNOTAVAIL) && !errors.Is(err, unix.ENODEV) {
-			return fmt.Errorf("unable to remove IP %s from interface %s: %w", cfg.IP, at.Name, err)
-		}
-	}
-	if cfg.FlushRoutes {
-		_ = n.FlushRoutes()
-	}
-	return nil
 }

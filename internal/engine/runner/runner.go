@@ -180,6 +180,7 @@ func (r *Runner) Run(ctx context.Context, req Request) ophistory.Outcome {
 	r.forgetCrashes(req)
 	out := r.runAction(ctx, req, attrs, secretErr)
 	r.watchForCrashes(req, out)
+	r.addresses.roles.trackSource(req, out)
 	r.rememberFailure(req, attrs, began, out)
 	r.forgetLogFiles(req, out)
 	out = r.maskSecrets(req, attrs, out)

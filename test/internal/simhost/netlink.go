@@ -61,6 +61,7 @@ func (linkNotFound) Unwrap() error { return netlink.LinkNotFoundError{} }
 func (i interfaces) LinkList() ([]netlink.Link, error) { return []netlink.Link{i.link()}, nil }
 func (interfaces) LinkSetUp(netlink.Link) error        { return nil }
 func (interfaces) Execute(*nl.NetlinkRequest) error    { return errors.ErrUnsupported }
+func (interfaces) RouteReplace(*netlink.Route) error   { return errors.ErrUnsupported }
 func (interfaces) FlushRoutes() error                  { return nil }
 func (interfaces) OpenARPSocket() (int, error)         { return -1, errors.ErrUnsupported }
 
@@ -100,6 +101,8 @@ func (i interfaces) AddrAdd(_ netlink.Link, a *netlink.Addr) error {
 func (i interfaces) AddrDel(_ netlink.Link, a *netlink.Addr) error {
 	return i.change(func() bool { return i.p.Host.removeAddressLocked(prefixOf(a).Addr()) }, unix.EADDRNOTAVAIL)
 }
+
+func (i interfaces) AddrDelAlone(link netlink.Link, a *netlink.Addr) error { return i.AddrDel(link, a) }
 
 // change calls apply unless the process has ended. It returns failure if apply returns false.
 func (i interfaces) change(apply func() bool, failure error) error {
