@@ -20,7 +20,7 @@ type Hardware interface {
 // Watchdog is an open watchdog device.
 type Watchdog interface {
 	// SetTimeout restarts the countdown, and returns the timeout in effect. Some devices have a fixed timeout, which is not
-	// an error.
+	// an error. It also clears the pretimeout, so that the device does not act earlier.
 	SetTimeout(time.Duration) (time.Duration, error)
 	// WriteByte restarts the countdown. It does not allocate.
 	WriteByte(byte) error
@@ -51,9 +51,31 @@ func (w *watchdogFile) SetTimeout(timeout time.Duration) (time.Duration, error) 
 		_, err := fmt.Fprintf(w.file, "timeout=%d\n", timeout/time.Second)
 		return timeout, err
 	}
-	fd := int(w.file.Fd())
-	setErr := unix.IoctlSetPointerInt(fd, unix.WDIOC_SETTIMEOUT, int(timeout/time.Second))
-	seconds, err := unix.IoctlGetUint32(fd, unix.WDIOC_GETTIMEOUT)
+	return setDeviceTimeout(w, timeout)
+}
+
+// watchdogControl runs the ioctls of Linux's watchdog API that take or return a number of seconds.
+type watchdogControl interface {
+	get(request uint) (uint32, error)
+	set(request uint, seconds int) error
+}
+
+func (w *watchdogFile) get(request uint) (uint32, error) {
+	return unix.IoctlGetUint32(int(w.file.Fd()), request)
+}
+
+func (w *watchdogFile) set(request uint, seconds int) error {
+	return unix.IoctlSetPointerInt(int(w.file.Fd()), request, seconds)
+}
+
+// setDeviceTimeout sets the timeout of a device, and clears its pretimeout. By default, hpwdt makes the kernel panic 9 s
+// before the timeout, and then stops the timer. A short stall would leave a healthy machine hanging.
+func setDeviceTimeout(device watchdogControl, timeout time.Duration) (time.Duration, error) {
+	if seconds, err := device.get(unix.WDIOC_GETPRETIMEOUT); err == nil && seconds > 0 {
+		_ = device.set(unix.WDIOC_SETPRETIMEOUT, 0) // a panic still stops the node in time, so the device remains usable
+	}
+	setErr := device.set(unix.WDIOC_SETTIMEOUT, int(timeout/time.Second))
+	seconds, err := device.get(unix.WDIOC_GETTIMEOUT)
 	if err == nil && seconds > 0 {
 		return time.Duration(seconds) * time.Second, nil
 	}

@@ -1,6 +1,7 @@
 package selffence
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -82,10 +83,11 @@ func Start(ctx context.Context, o Options) (*Session, error) {
 	switch {
 	case earlier != nil && !earlier.ended.Load() && earlier.armed.Load() && s.mustStayArmed():
 		s.inherited = true
-		if loadErr != nil || !settings.Enabled || settings.Device != earlier.Device || !slices.Equal(settings.Disks, earlier.Disks) {
+		if loadErr != nil || !settings.Enabled || settings.Device != cmp.Or(earlier.Configured, earlier.Device) ||
+			!slices.Equal(settings.Disks, earlier.Disks) {
 			o.Warn(fmt.Sprintf("The SBD configuration of %s has changed. Stop and start the cluster on that node to apply it", o.Node))
 		}
-		s.warnWithoutWatchdog()
+		s.warnAboutWatchdog()
 		s.superviseProcesses()
 		return s, nil
 	case earlier != nil:
@@ -106,21 +108,43 @@ func Start(ctx context.Context, o Options) (*Session, error) {
 	return nil, errors.Join(err, s.lease.Close())
 }
 
-func (s *Session) warnWithoutWatchdog() {
+func (s *Session) warnAboutWatchdog() {
 	if s.state.Device == conf.NoWatchdog {
 		s.opts.Warn(fmt.Sprintf("%s has no watchdog (SBD_WATCHDOG_DEV=%s): if its kernel hangs, the node is considered off after "+
 			"disk-based fencing, but may resume running", s.opts.Node, s.state.Device))
 	}
+	if problem := watchdog.ChipsetProblem(s.opts.Root, s.state.Device); problem != "" {
+		s.opts.Warn(fmt.Sprintf("Watchdog %s of %s is unreliable: %s. %s", s.state.Device, s.opts.Node, problem, watchdog.ChipsetRemedy))
+	}
+}
+
+// locateWatchdog returns the device to arm for a value of SBD_WATCHDOG_DEV.
+func (s *Session) locateWatchdog(ctx context.Context, configured string) string {
+	root, log := s.opts.Root, s.opts.Log
+	if err := watchdog.LoadModule(ctx, root); err != nil {
+		log.Warn("failed to load the watchdog's module", "err", err)
+	}
+	device, err := watchdog.Locate(root, configured)
+	if problem := watchdog.ChipsetProblem(root, device); problem != "" {
+		log.Warn("replacing unreliable watchdog", "watchdog", device, "reason", problem)
+		if other, err := watchdog.Replace(ctx, root, configured); err != nil {
+			log.Error("failed to replace watchdog", "watchdog", device, "err", err)
+		} else {
+			return other
+		}
+	}
+	if err != nil {
+		s.opts.Warn(fmt.Sprintf("On %s, %v", s.opts.Node, err))
+	}
+	return device
 }
 
 // begin creates the state file for a new session and arms the watchdog.
 func (s *Session) begin(ctx context.Context, settings watchdog.Settings) (err error) {
-	c := config{Device: settings.Device, Timeout: settings.Timeout, Disks: settings.Disks, Node: settings.Node, Clean: settings.Clean,
+	c := config{Configured: settings.Device, Timeout: settings.Timeout, Disks: settings.Disks, Node: settings.Node, Clean: settings.Clean,
 		DisksOnly: settings.DisksOnly || s.opts.Remote, TimeoutEnd: settings.TimeoutAction,
 		PriorExpiry: max(s.lease.Expiry(), s.opts.Machine.SinceBoot())}
-	if err := watchdog.LoadModule(ctx, s.opts.Root); err != nil {
-		s.opts.Log.Warn("failed to load the watchdog's module", "err", err)
-	}
+	c.Device = s.locateWatchdog(ctx, settings.Device)
 	if c.Node == "" { // sbd defaults to the host name
 		c.Node, c.Older = s.opts.Node, volume.Host()
 	}
@@ -128,7 +152,7 @@ func (s *Session) begin(ctx context.Context, settings watchdog.Settings) (err er
 	if err != nil {
 		return err
 	}
-	s.warnWithoutWatchdog()
+	s.warnAboutWatchdog()
 	if err = s.arm(ctx, settings); err != nil {
 		return errors.Join(err, s.disarm())
 	}

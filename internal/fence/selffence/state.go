@@ -35,6 +35,8 @@ type config struct {
 	DisksOnly   bool
 	TimeoutEnd  watchdog.ResetAction
 	PriorExpiry time.Duration // see fence.Evidence
+	// Configured is SBD_WATCHDOG_DEV, from which watchdog.Locate has derived Device. Release 0.5 leaves it empty.
+	Configured string
 }
 
 // record is the mutable part of the shared state file. Times are measured from boot.

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"gpcs/internal/api"
-	"gpcs/internal/base/atomicfile"
 	"gpcs/internal/base/launch"
 	"gpcs/internal/base/paths"
 )
@@ -24,11 +23,10 @@ const (
 	emulated = "i6300esb" // the watchdog of QEMU, libvirt and Proxmox
 )
 
+const emulatedPCIID = "v00008086d000025AB"
+
 // identities maps these modules to the identity of their devices.
 var identities = map[string]string{softdog: "Software Watchdog", emulated: "i6300ESB timer"}
-
-// modulesFile lists the module of the node's watchdog.
-const modulesFile = "/etc/modules-load.d/gpcs-watchdog.conf"
 
 // Candidates returns the watchdogs that the node has or can load, best first. It opens none of them, because that would
 // start it.
@@ -36,7 +34,7 @@ func Candidates(ctx context.Context, root paths.Root) []api.Watchdog {
 	list := devices(root)
 	for _, module := range []string{emulated, softdog} {
 		isLoaded := slices.ContainsFunc(list, func(w api.Watchdog) bool { return w.Module == module })
-		if !isLoaded && (module == softdog || hasEmulatedDevice(root)) && modprobe(ctx, root, "--dry-run", module) == nil {
+		if !isLoaded && (module == softdog || hasPCIDevice(root, emulatedPCIID)) && modprobe(ctx, root, "--dry-run", module) == nil {
 			w := api.Watchdog{Module: module, Identity: identities[module], IsSoftware: module == softdog}
 			if w.IsSoftware {
 				w.Problem = SoftdogProblem(root)
@@ -57,7 +55,7 @@ func devices(root paths.Root) (list []api.Watchdog) {
 		if name == Default+"0" && slices.Contains(names, Default) {
 			continue
 		}
-		w := api.Watchdog{Device: name, Identity: attribute(root, name, "identity")}
+		w := api.Watchdog{Device: name, Identity: identityOf(root, name)}
 		if _, err := os.Stat(root.Join("/sys/module/" + softdog)); err == nil && w.Identity == "" && attribute(root, name, "uevent") != "" {
 			w.Identity = identities[softdog] // the kernel does not say which device it is, so assume the weakest
 		}
@@ -67,6 +65,8 @@ func devices(root paths.Root) (list []api.Watchdog) {
 			}
 		}
 		switch {
+		case ChipsetProblem(root, name) != "":
+			w.Problem = ChipsetProblem(root, name)
 		case attribute(root, name, "nowayout") == "1":
 			w.Problem = "it cannot be stopped (nowayout), so a stop of the cluster would reset the node"
 		case attribute(root, name, "state") == "active":
@@ -88,27 +88,48 @@ func attribute(root paths.Root, device, name string) string {
 	return strings.TrimSpace(string(text))
 }
 
+// identityOf returns the identity of a watchdog. If the kernel does not provide it, it returns the name of the driver, or "".
+func identityOf(root paths.Root, device string) string {
+	identity := attribute(root, device, "identity")
+	if identity == "" && attribute(root, device, "uevent") != "" {
+		if driver := Describe(root, device).Driver; driver != nil {
+			return *driver
+		}
+	}
+	return identity
+}
+
 // IsStopped reports whether the kernel says that a watchdog is not counting down.
 func IsStopped(root paths.Root, device string) bool {
 	return attribute(root, device, "state") == "inactive"
 }
 
-func hasEmulatedDevice(root paths.Root) bool {
+// hasPCIDevice reports whether the modalias of a PCI device begins with id.
+func hasPCIDevice(root paths.Root, id string) bool {
 	files, _ := filepath.Glob(root.Join("/sys/bus/pci/devices") + "/*/modalias") // the pattern is valid
 	return slices.ContainsFunc(files, func(name string) bool {
 		alias, _ := os.ReadFile(name)
-		return strings.HasPrefix(string(alias), "pci:v00008086d000025AB")
+		return strings.HasPrefix(string(alias), "pci:"+id)
 	})
 }
 
-// Provide returns the device of a candidate. It loads the candidate's module, now and at each boot.
+// Provide returns the device of a candidate. It loads the candidate's module, and records the choice for Locate.
 func Provide(ctx context.Context, root paths.Root, device, module string) (string, error) {
+	w, err := prepare(ctx, root, device, module)
+	if err != nil {
+		return "", err
+	}
+	return w.Device, saveChoice(root, choice{module: w.Module, path: w.Device, identity: w.Identity})
+}
+
+// prepare loads the module of a candidate, and checks that its device is usable.
+func prepare(ctx context.Context, root paths.Root, device, module string) (api.Watchdog, error) {
 	if _, isKnown := identities[module]; module != "" && !isKnown {
-		return "", fmt.Errorf("'%s' is not a watchdog module that gpcs loads", module)
+		return api.Watchdog{}, fmt.Errorf("'%s' is not a watchdog module that gpcs loads", module)
 	}
 	if module != "" && device == "" {
 		if err := modprobe(ctx, root, module); err != nil {
-			return "", err
+			return api.Watchdog{}, err
 		}
 	}
 	list := devices(root)
@@ -117,28 +138,11 @@ func Provide(ctx context.Context, root paths.Root, device, module string) (strin
 	})
 	switch {
 	case at < 0:
-		return "", fmt.Errorf("there is no watchdog '%s'. See 'pcs stonith sbd watchdog list'", cmp.Or(device, module))
+		return api.Watchdog{}, fmt.Errorf("there is no watchdog '%s'. See 'pcs stonith sbd watchdog list'", cmp.Or(device, module))
 	case list[at].Problem != "":
-		return "", fmt.Errorf("watchdog %s cannot be used: %s", list[at].Device, list[at].Problem)
-	case module == "":
-		return device, nil
+		return api.Watchdog{}, fmt.Errorf("watchdog %s cannot be used: %s", list[at].Device, list[at].Problem)
 	}
-	if err := os.MkdirAll(filepath.Dir(root.Join(modulesFile)), 0o755); err != nil {
-		return "", err
-	}
-	return list[at].Device, atomicfile.Write(root.Join(modulesFile), []byte("# The cluster's watchdog, from 'pcs cluster protect'.\n"+module+"\n"), 0o644)
-}
-
-// LoadModule loads the module that Provide has recorded, if there is one. systemd skips a module that is on a deny list, as
-// watchdog drivers are on Ubuntu.
-func LoadModule(ctx context.Context, root paths.Root) error {
-	text, _ := os.ReadFile(root.Join(modulesFile)) // most nodes have no such file
-	for line := range strings.Lines(string(text)) {
-		if module := strings.TrimSpace(line); identities[module] != "" {
-			return modprobe(ctx, root, module)
-		}
-	}
-	return nil
+	return list[at], nil
 }
 
 func modprobe(ctx context.Context, root paths.Root, args ...string) error {

@@ -21,7 +21,8 @@ func State(ctx context.Context, root paths.Root, f *Service) api.WatchdogState {
 	settings, err := watchdog.Load(root)
 	s := api.WatchdogState{Watchdogs: watchdog.Candidates(ctx, root), IsEnabled: settings.Enabled, CanSetTimeout: true}
 	if settings.Enabled {
-		s.Configured, s.TimeoutS, s.HasDisks = settings.Device, int(settings.Timeout/time.Second), len(settings.Disks) > 0
+		s.Configured, _ = watchdog.Locate(root, settings.Device) // the session warns about a missing watchdog
+		s.TimeoutS, s.HasDisks = int(settings.Timeout/time.Second), len(settings.Disks) > 0
 		if err != nil {
 			s.Problem = err.Error()
 		}
@@ -38,6 +39,8 @@ func State(ctx context.Context, root paths.Root, f *Service) api.WatchdogState {
 		s.Problem = strings.Join(warnings, "; ")
 	} else if watchdog.IsStopped(root, s.Armed) {
 		s.Problem = "the kernel reports that watchdog " + s.Armed + " is not running"
+	} else if problem := watchdog.ChipsetProblem(root, s.Armed); problem != "" {
+		s.Problem = "watchdog " + s.Armed + " is unreliable: " + problem + ". " + watchdog.ChipsetRemedy
 	} else if slices.ContainsFunc(s.Watchdogs, func(w api.Watchdog) bool { return w.IsSoftware && w.Device == s.Armed }) {
 		s.Problem = watchdog.SoftdogProblem(root)
 	}

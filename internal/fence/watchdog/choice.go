@@ -1,0 +1,105 @@
+package watchdog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"gpcs/internal/api"
+	"gpcs/internal/base/atomicfile"
+	"gpcs/internal/base/paths"
+)
+
+// The kernel numbers watchdogs in the order in which their drivers load, so the path in SBD_WATCHDOG_DEV can name another
+// device after a boot. The watchdog that gpcs has chosen is therefore also recorded by its identity.
+
+const (
+	// choiceFile lists the module of the node's watchdog. The rest of the choice is in a comment, which systemd and release
+	// 0.5 ignore.
+	choiceFile     = "/etc/modules-load.d/gpcs-watchdog.conf"
+	identityPrefix = "# identity of "
+)
+
+// choice is the content of choiceFile.
+type choice struct {
+	module string // "" if gpcs does not load the driver
+	// path is the value of SBD_WATCHDOG_DEV that stands for the device with this identity. Both are empty in a file of
+	// release 0.5.
+	path, identity string
+}
+
+func loadChoice(root paths.Root) (c choice) {
+	text, _ := os.ReadFile(root.Join(choiceFile)) // most nodes have no such file
+	for line := range strings.Lines(string(text)) {
+		line = strings.TrimSpace(line)
+		if rest, found := strings.CutPrefix(line, identityPrefix); found {
+			c.path, c.identity, _ = strings.Cut(rest, ": ")
+		} else if identities[line] != "" && c.module == "" {
+			c.module = line
+		}
+	}
+	return c
+}
+
+func saveChoice(root paths.Root, c choice) error {
+	name := root.Join(choiceFile)
+	if c.identity == "" { // the kernel does not describe the device
+		if err := os.Remove(name); !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		return nil
+	}
+	text := "# The cluster's watchdog, from 'pcs cluster protect'.\n" + identityPrefix + c.path + ": " + c.identity + "\n"
+	if c.module != "" {
+		text += c.module + "\n"
+	}
+	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
+		return err
+	}
+	return atomicfile.Write(name, []byte(text), 0o644)
+}
+
+// LoadModule loads the module that Provide has recorded, if there is one. systemd skips a module that is on a deny list, as
+// watchdog drivers are on Ubuntu.
+func LoadModule(ctx context.Context, root paths.Root) error {
+	if module := loadChoice(root).module; module != "" {
+		return modprobe(ctx, root, module)
+	}
+	return nil
+}
+
+// Locate returns the current path of the watchdog that a value of SBD_WATCHDOG_DEV stands for. If the recorded watchdog is
+// missing, it returns the configured path together with an error.
+func Locate(root paths.Root, configured string) (string, error) {
+	c := loadChoice(root)
+	if c.path != configured || c.identity == "" || identityOf(root, configured) == c.identity {
+		return configured, nil
+	}
+	for _, w := range devices(root) {
+		if w.Identity == c.identity {
+			return w.Device, nil
+		}
+	}
+	return configured, fmt.Errorf("the watchdog '%s' is missing, so %s is used without a check. Load the watchdog's driver, or delete %s "+
+		"if you have replaced the watchdog. Then stop and start the cluster on that node", c.identity, configured, choiceFile)
+}
+
+// Replace makes a value of SBD_WATCHDOG_DEV stand for the best usable watchdog, and returns that watchdog's current path.
+func Replace(ctx context.Context, root paths.Root, configured string) (string, error) {
+	list := Candidates(ctx, root)
+	at := slices.IndexFunc(list, func(w api.Watchdog) bool { return w.Problem == "" })
+	if at < 0 {
+		return "", errors.New("the node has no other usable watchdog")
+	}
+	w, err := prepare(ctx, root, list[at].Device, list[at].Module)
+	if err != nil {
+		return "", err
+	}
+	_ = saveChoice(root, choice{module: w.Module, path: configured, identity: w.Identity}) // otherwise, the next start chooses again
+	return w.Device, nil
+}
