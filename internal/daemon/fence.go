@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"gpcs/internal/api"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/daemon/driver"
@@ -42,6 +43,11 @@ func (n *fencingNode) Expel(e fencer.Expel) {
 }
 
 func (n *fencingNode) Report(ctx context.Context, r fencer.Report) { n.driver.Post(ctx, r.Deliver) }
+
+func (n *fencingNode) Submit(ctx context.Context, r txn.Request) error {
+	_, err := n.cluster.Submit(ctx, r)
+	return err
+}
 
 // watchMembershipForFencing updates the fencing service on every membership change.
 // Unlike the controller, the service must also learn that a view has closed.

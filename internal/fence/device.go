@@ -43,6 +43,8 @@ type Device struct {
 	addedToLevel bool
 	// metadataUnknown is true if the device was added to a level because the DC could not read its agent's metadata.
 	metadataUnknown bool
+	// bmcTargets is set by Devices.On if the cluster has a BMC. It is nil in a job that another member has sent.
+	bmcTargets *bmcTargets
 }
 
 // Values of pcmk_host_check, which selects how the targets of a device are determined.
@@ -81,8 +83,16 @@ const (
 	Ask // unknown until the agent is queried
 )
 
-// CanFence determines from the configuration alone whether the device can fence target.
+// CanFence determines from the CIB alone whether the device can fence target.
 func (d Device) CanFence(target string) Answer {
+	if d.WrongMachine(target) != "" {
+		return No
+	}
+	return d.Covers(target)
+}
+
+// Covers determines whether the device's parameters include target. Unlike CanFence, it ignores WrongMachine.
+func (d Device) Covers(target string) Answer {
 	switch d.HostCheck() {
 	case CheckNone:
 		return Yes
@@ -268,6 +278,8 @@ type Devices struct {
 	watchdogIDs []string
 	// adjust, if set, changes each device before On returns it. It must be set before the first call of On.
 	adjust func(*Device)
+	// bmcTargets is nil if no device is a BMC.
+	bmcTargets *bmcTargets
 }
 
 // DevicesOf returns the enabled fence devices in the CIB. now is in seconds since 1970.
@@ -280,8 +292,11 @@ func DevicesOf(doc *cib.Document, now int64) *Devices {
 		}
 	}
 	slices.SortStableFunc(list, func(a, b model.FenceDevice) int { return b.Priority - a.Priority })
-	return &Devices{list: list, seen: map[string][]Device{}, watchdogIDs: watchdogIDs,
+	s := &Devices{list: list, seen: map[string][]Device{}, watchdogIDs: watchdogIDs,
 		HasRules: slices.ContainsFunc(list, func(d model.FenceDevice) bool { return d.HasRuleParams })}
+	s.bmcTargets = newBMCTargets(doc, s.On, s.HasRules)
+	clear(s.seen) // those devices lack bmcTargets, and the caller may set adjust
+	return s
 }
 
 // containsStonith reports whether any descendant of e has the class stonith. Every node reads its devices after each
@@ -307,7 +322,8 @@ func (s *Devices) On(node string) []Device {
 	list := make([]Device, 0, len(s.list))
 	for _, d := range s.list {
 		seen := Device{ID: d.ID, Agent: d.Agent, Params: d.Params(node).Map(), Priority: d.Priority, Banned: map[string]bool{},
-			Unfences: d.Unfences, Testable: d.HasSoleMonitor, Managed: d.Managed, TrustPowerStatus: d.TrustPowerStatus}
+			Unfences: d.Unfences, Testable: d.HasSoleMonitor, Managed: d.Managed, TrustPowerStatus: d.TrustPowerStatus,
+			bmcTargets: s.bmcTargets}
 		for _, name := range d.Banned {
 			seen.Banned[name] = true
 		}

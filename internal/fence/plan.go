@@ -56,6 +56,8 @@ type Request struct {
 	Now     int64    // seconds since 1970, for rules in the devices' attributes
 	Members []Member // online members in order of preference; the target runs a device only if it is the only member
 	Tests   []Test   // the members' latest device test results
+	// Readings are the latest readings that were taken while the target was a healthy member.
+	Readings []PowerReading
 	// SwitchOn is set to complete a reboot that an earlier DC started. It lists the devices that have already powered
 	// the target off. The plan only powers the target on again.
 	SwitchOn []string
@@ -225,6 +227,8 @@ func (p *Plan) resolveLevel(ids []string, devices []Device) ([]Device, error) {
 		switch {
 		case at >= 0 && p.isUnread(devices[at]):
 			return nil, fmt.Errorf("device %s of the fencing topology cannot be used: %s", id, DisarmedReason)
+		case at >= 0 && !p.canFence(devices[at]) && devices[at].WrongMachine(p.req.Target) != "":
+			return nil, fmt.Errorf("a fencing level cannot be used: %s", devices[at].WrongMachine(p.req.Target))
 		case at >= 0:
 			level = append(level, devices[at])
 		case !p.devices.isWatchdog(id):
@@ -260,9 +264,13 @@ func (p *Plan) Begin(now time.Time) []Effect {
 		if refusal := p.watchdogRefusal(); p.req.Action != On && inUse && refusal != "" {
 			reason += ", and " + refusal
 		}
+		if wrong := p.devices.WrongMachine(p.doc, p.req.Target); wrong != "" && !p.hasTopology {
+			reason += ": " + wrong
+		}
 		p.failures = append(p.failures, reason)
 		return p.end(false)
 	}
+	p.postponeRefutedLevels()
 	p.useSeenOff()
 	return p.next(now)
 }

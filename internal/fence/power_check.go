@@ -120,6 +120,26 @@ func (p *Plan) useSeenOff() {
 	}
 }
 
+// postponeRefutedLevels moves the levels to the end in which a BMC has reported the running target as off. That BMC probably
+// controls another machine, and would succeed at once without an effect.
+func (p *Plan) postponeRefutedLevels() {
+	isRefuted := func(d Device) bool {
+		return d.HasBMCAgent() && slices.ContainsFunc(p.req.Readings, func(r PowerReading) bool {
+			hasConfig := func(m Member) bool { return ConfigOf(p.deviceOn(m, d)) == r.Config }
+			return r.Device == d.ID && r.State == PowerOff && slices.ContainsFunc(p.req.Members, hasConfig)
+		})
+	}
+	var trusted, refuted [][]Device
+	for _, level := range p.levels {
+		if p.req.Action != On && slices.ContainsFunc(level, isRefuted) {
+			refuted = append(refuted, level)
+		} else {
+			trusted = append(trusted, level)
+		}
+	}
+	p.levels = append(trusted, refuted...)
+}
+
 // withoutDelay returns a copy of the device without the agent's delay parameter.
 func (d Device) withoutDelay() Device {
 	d.Params = maps.Clone(d.Params)

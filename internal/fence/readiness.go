@@ -96,6 +96,8 @@ func (c readinessCheck) run(topology [][]string) TargetReadiness {
 	banned := c.bannedDevice()
 	switch {
 	case result.Readiness != Unfenceable:
+	case c.devices.WrongMachine(c.doc, c.target) != "":
+		result.Reason = c.devices.WrongMachine(c.doc, c.target)
 	case c.waitTooShort:
 		result.Reason = "stonith-watchdog-timeout is not longer than its active watchdog timeout"
 	case len(topology) > 0:
@@ -137,11 +139,16 @@ func (c readinessCheck) device(id string) DeviceReadiness {
 	}
 	capable := false
 	for _, member := range c.executors {
-		if d := c.devices.From(member, all[at]); d.Banned[member] || d.CanFence(c.target) == No {
+		d := c.devices.From(member, all[at])
+		if d.Banned[member] || d.CanFence(c.target) == No {
 			continue
 		}
 		capable = true
-		switch test := c.test(id, member); {
+		test := c.test(id, member)
+		if test.Works() && d.HasBMCAgent() && slices.Contains(test.ReportsOff, c.target) {
+			test.Error = "the BMC reports that the running node " + c.target + " is off"
+		}
+		switch {
 		case !test.Online:
 		case test.Works():
 			if result.Readiness < Ready || test.GoodMS > result.Test.GoodMS {

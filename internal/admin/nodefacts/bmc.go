@@ -4,24 +4,11 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 
 	"gpcs/internal/api"
-	"gpcs/internal/base/bounded"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/status/doctor"
 )
-
-// machineIDs returns the identifiers of this machine that a BMC may report, in hexadecimal. In a virtual machine, systemd
-// derives the machine ID from the product UUID.
-func (n Node) machineIDs() (ids []string) {
-	for _, name := range []string{"/sys/class/dmi/id/product_uuid", "/etc/machine-id"} {
-		if text, err := bounded.ReadFile(n.Root.Join(name), 4096); err == nil && len(text) >= 32 {
-			ids = append(ids, strings.ToLower(strings.ReplaceAll(strings.TrimSpace(string(text)), "-", "")))
-		}
-	}
-	return ids
-}
 
 // identifyBMCs asks the BMCs of the devices that run on this node without a failure for their GUID. Each BMC thus gets one login.
 func (n Node) identifyBMCs(ctx context.Context) (result api.Readiness) {

@@ -25,6 +25,7 @@ import (
 	"gpcs/internal/cib/redact"
 	"gpcs/internal/cib/store"
 	"gpcs/internal/conf"
+	"gpcs/internal/fence/device"
 	"gpcs/internal/fence/watchdog"
 	"gpcs/internal/status/doctor"
 )
@@ -72,7 +73,7 @@ func (n Node) needs() doctor.Needs {
 
 // Facts collects the "pcs doctor" data that is read from local files. It blocks if a file system hangs.
 func (n Node) Facts() api.NodeFacts {
-	facts := api.NodeFacts{Disks: n.disks(), MachineIDs: n.machineIDs()}
+	facts := api.NodeFacts{Disks: n.disks(), MachineIDs: device.MachineIDs(n.Root)}
 	key, err := bounded.ReadFile(n.Root.CorosyncAuthkey(), conf.MaxKey)
 	if err == nil {
 		facts.KeyDigest = digest(key, nil)

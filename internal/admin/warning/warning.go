@@ -102,6 +102,7 @@ func configWarnings(doc *cib.Document, target ChangeTarget) []configWarning {
 	}
 	if target.Live {
 		out = append(out, reconnectWarnings(doc)...)
+		out = append(out, sharedBMCWarnings(doc, target.Now)...)
 	}
 	out = append(out, missingDeviceWarnings(doc, target)...)
 	out = append(out, unfencedLockWarnings(doc)...)

@@ -33,7 +33,7 @@ func (c *Core) Controller(now time.Time, e controller.Effect) []Effect {
 	case controller.Fence:
 		req := e.Request
 		req.Members, req.Tests, req.Concurrent = c.members(), c.Tests(now), c.allPlans
-		req.LeaseMS = c.cluster.Tolerance.Milliseconds()
+		req.LeaseMS, req.Readings = c.cluster.Tolerance.Milliseconds(), c.lastReadingsOf(req.Target)
 		if s := c.suspects[c.named(req.Target).ID]; s != nil && !c.named(req.Target).Online {
 			s.addEvidence(now, &req)
 		}

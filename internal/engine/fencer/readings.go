@@ -20,8 +20,8 @@ import (
 const (
 	// readingTimeout limits one query.
 	readingTimeout = time.Minute
-	// doubtTime is how long a member must stay healthy before a reading replaces its "on". The member may have lost
-	// power just before the query, and is suspected only after about a second.
+	// doubtTime is how long a member must stay healthy before a reading replaces its "on", or a BMC's "off"
+	// counts. The member may have lost power just before the query, and is suspected only after about a second.
 	doubtTime = 2 * time.Second
 	// maxReadingFailures is the number of consecutive failed queries after which a reading is taken only in turn, if at all.
 	maxReadingFailures = 3
@@ -98,7 +98,7 @@ func (c *Core) possibleReadings(now time.Time, d fence.Device) (due, inTurn []fe
 	for _, n := range c.cluster.View.Nodes {
 		r := fence.PowerReading{Device: d.ID, Config: config, Target: n.Name, Incarnation: n.Incarnation}
 		switch state := c.readings.known[readingKey{d.ID, n.Name}].State; {
-		case !n.Online || d.CanFence(n.Name) == fence.No || !fence.MayUse(c.cluster.Doc, d.ID, n.Name):
+		case !n.Online || d.Covers(n.Name) == fence.No || !fence.MayUse(c.cluster.Doc, d.ID, n.Name):
 		case c.readings.failures[r] >= maxReadingFailures, !c.readings.isNew(r) && state == fence.PowerOn:
 			inTurn = append(inTurn, r)
 		case c.readings.isNew(r) || state != fence.PowerUnlisted:
@@ -173,7 +173,8 @@ func (c *Core) readingFinished(now time.Time, round *readingRound, reply fence.R
 	}
 	switch was := c.readings.known[readingKey{r.Device, r.Target}]; {
 	case r.State == "" || c.isTakingDown():
-	case r.State != fence.PowerOn && was.State == fence.PowerOn && !c.readings.isNew(r):
+	case r.State != fence.PowerOn && was.State == fence.PowerOn && !c.readings.isNew(r),
+		r.State == fence.PowerOff && round.device.HasBMCAgent():
 		c.readings.doubted = append(c.readings.doubted, doubtedReading{r, now.Add(doubtTime)})
 	default:
 		c.shareReading(r)
@@ -214,6 +215,13 @@ func (c *Core) readingsOf(n controller.Node) (list []fence.PowerReading) {
 			list = append(list, r)
 		}
 	}
+	slices.SortFunc(list, func(a, b fence.PowerReading) int { return cmp.Compare(a.Device, b.Device) })
+	return list
+}
+
+// lastReadingsOf returns the latest reading of each device for a node, whichever daemon it concerns.
+func (c *Core) lastReadingsOf(node string) []fence.PowerReading {
+	list := slices.DeleteFunc(slices.Collect(maps.Values(c.readings.known)), func(r fence.PowerReading) bool { return r.Target != node })
 	slices.SortFunc(list, func(a, b fence.PowerReading) int { return cmp.Compare(a.Device, b.Device) })
 	return list
 }

@@ -28,6 +28,9 @@ func (r *Runner) newHandle(d fence.Device, target string, p purpose) *handle {
 	u := &handle{r: r, d: d, purpose: p}
 	if b, ok := r.builtIn(d, target); ok {
 		u.session = &session{bmc: b, suites: &r.suites}
+		if r.Identities != nil {
+			u.session.check = func(ctx context.Context, c *ipmi.Client) error { return u.checkIdentity(ctx, c, target) }
+		}
 	}
 	return u
 }
@@ -78,6 +81,9 @@ func (u *handle) call(ctx context.Context, action, target string) result {
 		res = u.r.run(ctx, u.withNodeID(ctx, target), action, target)
 	}
 	u.recordLogin(ctx, res, action)
+	if u.session == nil && (u.purpose == forMonitor || u.purpose == forReading) && (res.ok() || res.code == exitOff) {
+		_ = u.identifyBMC(ctx, target) // the plans use the recorded result
+	}
 	res.reason = u.d.Hide(res.reason)
 	return res
 }

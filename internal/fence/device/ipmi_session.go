@@ -26,6 +26,8 @@ type session struct {
 	client *ipmi.Client // nil while no session is open
 	// suites maps the address of each BMC to the cipher suite that last worked with it.
 	suites *sync.Map
+	// check, if not nil, is called after each login. If it fails, the session is closed without a further command.
+	check func(context.Context, *ipmi.Client) error
 }
 
 func (s *session) close() {
@@ -140,6 +142,9 @@ func (s *session) connect(ctx context.Context) (err error) {
 	}
 	if suite, ok := s.client.Suite(); ok {
 		s.suites.Store(cfg.Address, suite)
+	}
+	if s.check != nil {
+		return s.check(ctx, s.client)
 	}
 	return nil
 }

@@ -45,13 +45,16 @@ type Runner struct {
 	Tested func(d fence.Device, err error)
 	// Monitored is called after each successful Monitor, once the device is free again. Set it before the first use.
 	Monitored func(id string, run fence.MonitorRun)
+	// Identities is used to check which machine the BMC of an IPMI device controls. It may be nil. Set it before the first use.
+	Identities Identities
 
 	mu        sync.Mutex                // guards the maps below
 	meta      map[string]metadata.Agent // cached metadata, by agent name
 	slotsByID map[string]*slots
 	backoffs  map[loginKey]backoff
 
-	suites sync.Map // see session.suites
+	suites        sync.Map // see session.suites
+	refusedLogins sync.Map // has a key for each configuration and address for which identifyBMC was refused
 }
 
 // New returns a Runner. log may be nil.

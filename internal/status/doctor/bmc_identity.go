@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"encoding/hex"
 	"slices"
 
 	"gpcs/internal/api"
@@ -17,25 +16,12 @@ import (
 func BMCTargets(doc *cib.Document, node string, now int64) map[string]string {
 	targets := map[string]string{}
 	for _, d := range fence.DevicesOf(doc, now).On(node) {
-		nodes := slices.DeleteFunc(cib.ClusterNodeNames(doc), func(name string) bool { return d.CanFence(name) != fence.Yes })
-		if controlsOneMachine(d) && len(nodes) == 1 {
+		nodes := slices.DeleteFunc(cib.ClusterNodeNames(doc), func(name string) bool { return d.Covers(name) != fence.Yes })
+		if d.ControlsOneMachine() && len(nodes) == 1 {
 			targets[d.ID] = nodes[0]
 		}
 	}
 	return targets
-}
-
-// guidSpellings returns a GUID in the byte orders of RFC 4122, SMBIOS and IPMI. BMCs use all three.
-func guidSpellings(guid string) []string {
-	b, err := hex.DecodeString(guid)
-	if err != nil || len(b) != 16 || len(slices.Compact(slices.Clone(b))) == 1 { // identical bytes are a placeholder
-		return nil
-	}
-	smbios, ipmi := slices.Clone(b), slices.Clone(b)
-	for _, field := range [][]byte{smbios[:4], smbios[4:6], smbios[6:8], ipmi} {
-		slices.Reverse(field)
-	}
-	return []string{hex.EncodeToString(b), hex.EncodeToString(smbios), hex.EncodeToString(ipmi)}
 }
 
 // checkBMCIdentities finds the devices whose BMC belongs to another node than their target. A BMC that matches no
@@ -56,7 +42,7 @@ func checkBMCIdentities(nodes []Node) (found []finding.Finding) {
 					ForResource(bmc.Device).WithEvidence("its BMC reports the system GUID %s, which identifies no node, although other BMCs identify theirs", bmc.GUID).
 					WithFix("check the parameter ip; see: pcs stonith config %s", bmc.Device))
 			default:
-				found = append(found, finding.FenceWrongMachine.Errorf("The fence device %s would switch off %s instead of %s", bmc.Device, owner, bmc.Target).
+				found = append(found, finding.FenceWrongMachine.Errorf("The fence device %s controls %s instead of %s", bmc.Device, owner, bmc.Target).
 					ForResource(bmc.Device).OnNodes(bmc.Target, owner).WithEvidence("its BMC reports the system GUID of %s", owner).
 					WithFix("set the parameter ip of %s to the address of the BMC of %s; see: pcs stonith config %[1]s", bmc.Device, bmc.Target))
 			}
@@ -71,7 +57,7 @@ func checkBMCIdentities(nodes []Node) (found []finding.Finding) {
 // ownerOf returns the node that a BMC's GUID identifies, or "". If the target has sent no facts, it may have the same GUID.
 func ownerOf(bmc api.BMCFact, nodes []Node) string {
 	var owners []string
-	spellings := guidSpellings(bmc.GUID)
+	spellings := fence.GUIDSpellings(bmc.GUID)
 	for _, n := range nodes {
 		isKnown := n.Facts != nil && len(n.Facts.MachineIDs) > 0
 		if !isKnown && n.Name == bmc.Target {

@@ -5,26 +5,12 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/agent/builtin"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/conf"
 	"gpcs/internal/fence"
 	"gpcs/internal/status/finding"
 )
-
-// bmcAgents lists the fence agents, other than those for IPMI, whose device controls exactly one machine.
-var bmcAgents = []string{
-	"fence_alom", "fence_amt", "fence_amt_ws", "fence_drac", "fence_ilo", "fence_ilo2", "fence_ilo3_ssh", "fence_ilo4_ssh",
-	"fence_ilo5_ssh", "fence_ilo_mp", "fence_ilo_ssh", "fence_redfish", "fence_rsa", "fence_rsb",
-}
-
-// controlsOneMachine reports whether the device is a BMC with a fixed address, which ignores the name of the target.
-func controlsOneMachine(d fence.Device) bool {
-	_, isIPMI := builtin.IPMIAgent(d.Agent)
-	return (isIPMI || slices.Contains(bmcAgents, d.Agent)) && deviceHost(d) != "" &&
-		!value.True(d.Params["port_as_ip"]) && slices.Contains([]string{"", "none", "plug", "port"}, d.Params["pcmk_host_argument"])
-}
 
 func deviceHost(d fence.Device) string {
 	return strings.ToLower(strings.Trim(cmp.Or(d.Params["ip"], d.Params["ipaddr"]), "[]"))
@@ -38,13 +24,9 @@ type machine struct {
 
 // machineOf returns the machine that d switches off to fence target, and a description of it.
 func machineOf(d fence.Device, target string) (machine, string) {
-	if controlsOneMachine(d) {
-		port := d.Params["ipport"]
-		if slices.Contains([]string{"22", "443", "623"}, port) { // the defaults of SSH, HTTPS and IPMI
-			port = ""
-		}
-		return machine{deviceHost(d), port + " " + d.Params["target"] + " " + cmp.Or(d.Params["systems_uri"], d.Params["systems-uri"])},
-			"the BMC at " + deviceHost(d)
+	if d.ControlsOneMachine() {
+		bmc := d.BMCFor(target)
+		return machine{bmc.Host, bmc.Unit}, "the BMC at " + deviceHost(d)
 	}
 	plug := d.Params["plug"]
 	if _, isNumber := value.Int(d.Params["port"]); plug == "" && !isNumber { // some agents take a TCP port here
@@ -59,8 +41,8 @@ func machineOf(d fence.Device, target string) (machine, string) {
 	return machine{d.ID, plug}, "the plug " + plug
 }
 
-// checkFenceTargets finds fence devices that would switch off another machine than the one to be fenced. The cluster
-// would take that as proof, and start the target's resources a second time.
+// checkFenceTargets finds fence devices that point at a machine other than the one to be fenced. The cluster does not
+// use such a BMC. It would take the success of any other device as proof, and start the target's resources a second time.
 func checkFenceTargets(in Cluster, c *model.Cluster) []finding.Finding {
 	members := in.Corosync.NodeNames()
 	targets := slices.Clone(members)
@@ -80,8 +62,8 @@ func checkFenceTargets(in Cluster, c *model.Cluster) []finding.Finding {
 			continue // the address depends on the node that runs the device
 		}
 		if d.HostCheck() != fence.CheckStatic {
-			if controlsOneMachine(d) {
-				found = append(found, finding.FenceWrongMachine.Errorf("The fence device %s may be used for the wrong node", d.ID).
+			if d.ControlsOneMachine() {
+				found = append(found, finding.FenceWrongMachine.Errorf("The fence device %s does not name the node that it controls", d.ID).
 					ForResource(d.ID).WithEvidence("the BMC at %s controls one machine, but the device is not limited to a host list", deviceHost(d)).
 					WithFix("set pcmk_host_list of %s to the node that this BMC controls%s", d.ID, clearHostCheck(d)))
 			}
@@ -89,7 +71,7 @@ func checkFenceTargets(in Cluster, c *model.Cluster) []finding.Finding {
 		}
 		for _, target := range targets {
 			// A remote node can share its machine with another node, which a host map then states.
-			if d.CanFence(target) != fence.Yes || !slices.Contains(members, target) && !controlsOneMachine(d) {
+			if d.Covers(target) != fence.Yes || !slices.Contains(members, target) && !d.ControlsOneMachine() {
 				continue
 			}
 			m, description := machineOf(d, target)
@@ -104,7 +86,7 @@ func checkFenceTargets(in Cluster, c *model.Cluster) []finding.Finding {
 					ForResource(d.ID).OnNodes(first.target, target).WithEvidence("both %s and %s are fenced through %s", first.target, target, description).
 					WithFix("correct the address or the plug of one device; see: pcs stonith config %s %s", first.device, d.ID))
 			}
-			if controlsOneMachine(d) && hasLinkAddress(in.Corosync, target, deviceHost(d)) {
+			if d.ControlsOneMachine() && hasLinkAddress(in.Corosync, target, deviceHost(d)) {
 				found = append(found, finding.FenceWrongMachine.Errorf("The fence device %s has the address of %s, not of its BMC", d.ID, target).
 					ForResource(d.ID).OnNodes(target).WithEvidence("%s is a cluster address of %s, which does not respond if the node hangs",
 					deviceHost(d), target).

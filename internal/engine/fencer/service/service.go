@@ -20,6 +20,7 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/queue"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/fencer"
 	"gpcs/internal/fence"
@@ -40,6 +41,8 @@ type Node interface {
 	Expel(fencer.Expel)
 	// Report passes a result to the controller.
 	Report(ctx context.Context, r fencer.Report)
+	// Submit changes the CIB, and waits for the result.
+	Submit(context.Context, txn.Request) error
 }
 
 // Options configures a Service.
@@ -62,6 +65,7 @@ type Service struct {
 	opt       Options
 	ledger    *ledger.Ledger
 	watchdogs *watchdogFile
+	guids     []string // of this node's machine
 	reports   *queue.Queue[fencer.Report]
 	timer     *time.Timer
 	unsaved   chan struct{} // signals that the ledger or the watchdog file may need a write
@@ -76,6 +80,8 @@ type Service struct {
 	departed departedFile
 	waiters  map[string]chan fencer.Answer // callers that wait in Request, by request ID
 	aborts   map[string]context.CancelFunc // kills the agent of each running job, by job ID
+	// isAnnouncing is true while a request to record guids is in flight.
+	isAnnouncing bool
 }
 
 // New kills the fence agents that an earlier daemon left behind and loads the saved state.
@@ -90,6 +96,7 @@ func New(opt Options) *Service {
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.Devices.Node, s.Devices.Machine = opt.Fencer.Name, opt.Machine
+	s.guids, s.Devices.Identities = device.MachineIDs(opt.Root), identities{s}
 	s.core.InheritAgents(s.Devices.KillOrphans())
 	s.Devices.Tested = func(d fence.Device, err error) {
 		s.step(func(now time.Time) []fencer.Effect { return s.core.Tested(now, d, err) })
@@ -210,7 +217,8 @@ func (s *Service) useDevice(ctx context.Context, e fencer.RunDevice) {
 	})
 }
 
-// Document records the new fencing records and watchdog timeouts of a CIB, and calls Update.
+// Document records the new fencing records and watchdog timeouts of a CIB, and calls Update. It also adds the identity of this
+// node's machine to the CIB.
 func (s *Service) Document(doc *cib.Document) {
 	newRecords := s.ledger.Add(doc)
 	if s.watchdogs.update(doc, time.Now()) || newRecords {
@@ -220,6 +228,7 @@ func (s *Service) Document(doc *cib.Document) {
 		}
 	}
 	s.Update()
+	s.announceMachine(doc)
 }
 
 // Control executes a fencing-related controller effect.

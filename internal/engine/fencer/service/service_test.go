@@ -25,11 +25,12 @@ import (
 // fakeNode is node 1 of a cluster without a DC.
 type fakeNode struct{ cluster fencer.Cluster }
 
-func (n *fakeNode) Cluster() fencer.Cluster               { return n.cluster }
-func (*fakeNode) Send(context.Context, fencer.Send) error { return errors.New("no peers") }
-func (*fakeNode) Reset(uint32)                            {}
-func (*fakeNode) Expel(fencer.Expel)                      {}
-func (*fakeNode) Report(context.Context, fencer.Report)   {}
+func (n *fakeNode) Cluster() fencer.Cluster                 { return n.cluster }
+func (*fakeNode) Send(context.Context, fencer.Send) error   { return errors.New("no peers") }
+func (*fakeNode) Reset(uint32)                              {}
+func (*fakeNode) Expel(fencer.Expel)                        {}
+func (*fakeNode) Submit(context.Context, txn.Request) error { return errors.New("no DC") }
+func (*fakeNode) Report(context.Context, fencer.Report)     {}
 
 func newRoot(t *testing.T) paths.Root {
 	root := paths.Root(t.TempDir())

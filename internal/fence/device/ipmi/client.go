@@ -54,6 +54,8 @@ type Client struct {
 	// icmpErr is the latest error that the network reported since the BMC last responded.
 	icmpErr error
 	logins  logins
+	// loginGUID is the GUID in RAKP message 2, once the BMC has proved that it knows the password.
+	loginGUID []byte
 }
 
 // Dial logs in to a BMC. The caller must close the client.
@@ -150,6 +152,10 @@ func (c *Client) IsOn(ctx context.Context) (bool, error) {
 	status, err := c.command(ctx, types.CommandGetChassisStatus, nil, 1)
 	return err == nil && status[0]&1 != 0, err
 }
+
+// LoginGUID returns the GUID that the BMC has sent during the login, or nil for IPMI 1.5. It should be the SystemGUID (13.21),
+// but may identify only the BMC.
+func (c *Client) LoginGUID() []byte { return c.loginGUID }
 
 // SystemGUID returns the 16 bytes that identify the machine (22.14). Their order depends on the vendor.
 func (c *Client) SystemGUID(ctx context.Context) ([]byte, error) {

@@ -167,6 +167,7 @@ func (c *Client) authenticate(ctx context.Context, s *session20, timeout time.Du
 		return errWrongPassword
 	}
 	s.k1, s.k2 = k1, k2
+	c.loginGUID = guid
 	c.session, c.sessionID = s, s.bmcID // the BMC may activate the session even if its response is lost
 	third := rmcpplus.RAKPMessage3{ManagedSystemSessionID: s.bmcID, KeyExchangeAuthenticationCode: thirdCode}
 	fourth := rmcpplus.RAKPMessage4{AuthAlg: s.auth}

@@ -1,0 +1,123 @@
+package fence
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"slices"
+	"strings"
+
+	"gpcs/internal/cib"
+)
+
+// A BMC reports the GUID of its machine, which Linux shows as the product UUID. Each member records the GUIDs of its own
+// machine in the CIB status, where they outlive the member. A member that uses an IPMI device records the GUID of its
+// BMC. Some BMCs report an unrelated GUID, and some machines share one. Only a GUID that exactly one node has
+// therefore proves anything. The CIB holds digests, because a machine ID is confidential.
+
+// The tags of the status elements.
+const (
+	machineTag = "machine_identity"
+	bmcTag     = "bmc_identity"
+)
+
+// placeholderGUID is the product UUID of many mainboards whose vendor has not set one.
+const placeholderGUID = "03000200040005000006000700080009"
+
+// GUIDSpellings returns a hexadecimal GUID in the byte orders of RFC 4122, SMBIOS and IPMI. BMCs use all three. It returns
+// nil for a GUID that is malformed or a placeholder.
+func GUIDSpellings(guid string) []string {
+	b, err := hex.DecodeString(guid)
+	if err != nil || len(b) != 16 || len(slices.Compact(slices.Clone(b))) == 1 {
+		return nil
+	}
+	smbios, ipmi := slices.Clone(b), slices.Clone(b)
+	for _, field := range [][]byte{smbios[:4], smbios[4:6], smbios[6:8], ipmi} {
+		slices.Reverse(field)
+	}
+	spellings := []string{hex.EncodeToString(b), hex.EncodeToString(smbios), hex.EncodeToString(ipmi)}
+	if slices.Contains(spellings, placeholderGUID) {
+		return nil
+	}
+	return spellings
+}
+
+func shortDigest(text string) string {
+	sum := sha256.Sum256([]byte("gpcs identity " + text))
+	return hex.EncodeToString(sum[:8])
+}
+
+// The colons prevent a clash with configuration IDs.
+func machineRecordID(node string) string { return "gpcs:machine:" + node }
+
+func bmcRecordID(device string, bmc BMC) string {
+	return "gpcs:bmc:" + device + ":" + shortDigest(bmc.Host+" "+bmc.Unit)
+}
+
+// Identities holds the digests of the GUIDs in a CIB, by the ID of their record.
+type Identities struct {
+	digests map[string]string
+	nodes   []string
+}
+
+// IdentitiesOf returns the GUIDs that doc records for machines and BMCs.
+func IdentitiesOf(doc *cib.Document) Identities {
+	ids := Identities{digests: map[string]string{}, nodes: cib.ClusterNodeNames(doc)}
+	if status := doc.Find("status"); status != nil {
+		for _, e := range status.ChildElements() {
+			if e.Tag == machineTag || e.Tag == bmcTag {
+				ids.digests[cib.ID(e)] = cib.Value(e, "digests")
+			}
+		}
+	}
+	return ids
+}
+
+// RecordMachine returns the change that records the hexadecimal GUIDs of a node's machine, or nil if none is needed.
+func (ids Identities) RecordMachine(node string, guids []string) []cib.Op {
+	var digests []string
+	for _, guid := range guids {
+		for _, spelling := range GUIDSpellings(guid) {
+			digests = append(digests, shortDigest(spelling))
+		}
+	}
+	return ids.record(machineTag, machineRecordID(node), strings.Join(digests, " "))
+}
+
+// RecordBMC returns the change that records the hexadecimal GUID that a device has read from a BMC, or nil if none is
+// needed.
+func (ids Identities) RecordBMC(device string, bmc BMC, guid string) []cib.Op {
+	return ids.record(bmcTag, bmcRecordID(device, bmc), shortDigest(guid))
+}
+
+func (ids Identities) record(tag, id, digests string) []cib.Op {
+	if ids.digests[id] == digests {
+		return nil
+	}
+	return []cib.Op{cib.ModifyStatus(cib.NewElement(tag, "id", id, "digests", digests))}
+}
+
+// HasBMC reports whether a GUID is recorded for a device's BMC.
+func (ids Identities) HasBMC(device string, bmc BMC) bool {
+	return ids.digests[bmcRecordID(device, bmc)] != ""
+}
+
+// NodeWithGUID returns the only node whose machine has a hexadecimal GUID, or "".
+func (ids Identities) NodeWithGUID(guid string) string { return ids.nodeWithDigest(shortDigest(guid)) }
+
+// nodeBehind returns the node that a device's BMC has identified as its machine, or "".
+func (ids Identities) nodeBehind(device string, bmc BMC) string {
+	return ids.nodeWithDigest(ids.digests[bmcRecordID(device, bmc)])
+}
+
+func (ids Identities) nodeWithDigest(digest string) (found string) {
+	for _, node := range ids.nodes {
+		if digest == "" || !strings.Contains(ids.digests[machineRecordID(node)], digest) {
+			continue
+		}
+		if found != "" {
+			return ""
+		}
+		found = node
+	}
+	return found
+}
