@@ -28,8 +28,8 @@ var (
 	AddressName = metadata.Name(trait.IPaddr2)
 )
 
-// PasswordParameter is the agent's parameter that a new database gets a random value for.
-const PasswordParameter = "replication_password"
+// DerivedPasswordLevel is the lowest feature level at which the agent starts without postgresql.PasswordParameter.
+const DerivedPasswordLevel = 9
 
 // ModeParameter is the agent's parameter for the postgresql.Mode.
 const ModeParameter = "synchronous"

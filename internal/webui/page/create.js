@@ -175,8 +175,7 @@ async function postgresqlForm(agent, id, common) {
       {
         name: "instance_attributes",
         show: common,
-        // The command generates the only required parameter.
-        options: agent.parameters.filter((p) => p.name !== "from").map((p) => ({ ...p, required: false })),
+        options: agent.parameters.filter((p) => p.name !== "from"),
       },
     ],
     onApplied: ({ resource_id }) => (location.hash = screenURL("resource", String(resource_id))),

@@ -164,7 +164,8 @@ func TestCreate_PostgreSQL(t *testing.T) {
 	})
 	sh(t, "node1", "pcs property set maintenance-mode=true") // the nodes have no database
 	runFormCases(t, []formCase{{"create", "#/create?kind=postgresql", "resource_id=pg|ip=192.168.1.203|synchronous=if-possible|plan",
-		"pcs resource config pg-clone; pcs resource config pg-ip", `notify=true.*replication_password=.*synchronous=if-possible.*ip=192.168.1.203`}})
+		"pcs cluster cib | grep -q replication_password || { pcs resource config pg-clone; pcs resource config pg-ip; }",
+		`notify=true.*synchronous=if-possible.*ip=192.168.1.203`}})
 
 	s := adminSession(t, "node1")
 	s.navigate("#/resource/pg-clone")

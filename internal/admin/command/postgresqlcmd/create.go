@@ -38,9 +38,6 @@ func (r CreateDatabase) Run(ctx context.Context, env command.Env) error {
 		return err
 	}
 	n, now := &r.Database, env.Clock()
-	if !n.Params.Has(database.PasswordParameter) {
-		n.Params = n.Params.With(database.PasswordParameter, rand.Text())
-	}
 	if from, ok := n.Params.Get("from"); ok && n.From == "" { // the API also accepts it as a parameter of the agent
 		n.From = from
 	}
@@ -57,6 +54,9 @@ func (r *CreateDatabase) runLive(ctx context.Context, env command.Env, create co
 		return command.ErrMustWait
 	}
 	before, err := command.Observe(ctx, env)
+	if err == nil {
+		err = r.choosePassword(ctx, env)
+	}
 	if err == nil {
 		err = env.Conclude(command.Quietly(create)(before.Doc.Copy()))
 	}
@@ -117,6 +117,21 @@ func (r *CreateDatabase) chooseMode(env command.Env, c *model.Cluster) {
 	}
 }
 
+// choosePassword generates a password if a node's agent requires one. The primary removes it after that node's upgrade.
+func (r *CreateDatabase) choosePassword(ctx context.Context, env command.Env) error {
+	n := &r.Database
+	if n.Params.Has(postgresql.PasswordParameter) {
+		return nil
+	}
+	state, err := env.LocalState(ctx)
+	if err == nil && state.View.Level < database.DerivedPasswordLevel {
+		n.Params = n.Params.With(postgresql.PasswordParameter, rand.Text())
+		env.Report(newFinding(env, "POSTGRESQL_GENERATED_PASSWORD", "A node runs an earlier release of gpcs, so the database "+
+			"gets a random replication_password. Readers of the CIB can see it until all nodes are upgraded"))
+	}
+	return err
+}
+
 // confirm obtains the administrator's consent.
 func (r *CreateDatabase) confirm(plan database.Plan) error {
 	switch {
@@ -160,7 +175,8 @@ var _ = command.Declare(command.ConfigEdit, func(r *CreateDatabase) command.Desc
 			"leaves synchronous at the agent's default. " +
 			"ip adds a virtual IP that follows the primary, health-port opens an endpoint " +
 			"for load balancers, and nodes limits the database to some nodes. 'pcs resource describe ocf:gpcs:postgresql' " +
-			"lists the agent's options. The default replication_password is random.",
+			"lists the agent's options. By default, the nodes derive the password for replication from the cluster key, " +
+			"so that it is not in the CIB.",
 		Examples: []string{"db ip=192.0.2.100", "db ip=192.0.2.100 from=node1 --yes --wait",
 			"db health-port=8008 nodes=node1,node2 synchronous=always"},
 		Permission: auth.Write, Plan: command.PlanCIB,
@@ -175,7 +191,7 @@ var _ = command.Declare(command.ConfigEdit, func(r *CreateDatabase) command.Desc
 				Help("The node whose data becomes the database. It is needed if several nodes have used data."),
 			param.Bool("replace_data", &r.Confirmed).Optional().Label("Replace data").Help(consentHelp),
 			command.WaitParam(&r.Wait),
-			command.AttributesParam(&n.Params).Optional().Help("The default replication_password is random."))},
+			command.AttributesParam(&n.Params).Optional().Help("Without replication_password, the CIB has no password."))},
 	}
 })
 

@@ -1,12 +1,15 @@
 package postgresqlcmd
 
 import (
+	"context"
 	"strings"
 	"testing"
 
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/commandtest"
 	"gpcs/internal/admin/database"
+	"gpcs/internal/agent/postgresql"
+	"gpcs/internal/api"
 	"gpcs/internal/cib/edit"
 )
 
@@ -32,6 +35,34 @@ func TestCreateDatabase_KeepsPairWritable(t *testing.T) {
 		got, _ := r.Database.Params.Get("synchronous")
 		if got != tt.want || strings.Contains(c.Output.String(), "synchronous=if-possible") != tt.isAnnounced {
 			t.Errorf("%+v gets synchronous=%q with the output %q, want %q", tt.database, got, c.Output.String(), tt.want)
+		}
+	}
+}
+
+type clusterAtLevel struct {
+	*commandtest.Cluster
+	level int
+}
+
+func (c clusterAtLevel) LocalState(context.Context) (api.State, error) {
+	return api.State{View: api.View{Level: c.level}}, nil
+}
+
+func TestCreateDatabase_GeneratesPasswordOnlyForOldAgents(t *testing.T) {
+	for _, tt := range []struct {
+		level                 int
+		params                edit.Pairs
+		isChosen, isGenerated bool
+	}{
+		{9, nil, false, false},
+		{8, nil, false, true},
+		{8, edit.Pairs{{Name: postgresql.PasswordParameter, Value: "mine"}}, true, false},
+	} {
+		r := CreateDatabase{Database: database.New{Params: tt.params}}
+		err := r.choosePassword(t.Context(), clusterAtLevel{commandtest.NewCluster(t, "", ""), tt.level})
+		value, _ := r.Database.Params.Get(postgresql.PasswordParameter)
+		if got := postgresql.NewPasswords(value, nil, "db"); err != nil || got.IsChosen != tt.isChosen || (got.Exposed != "") != tt.isGenerated {
+			t.Errorf("choosePassword() gives %q, %v, want %+v", value, err, tt)
 		}
 	}
 }
