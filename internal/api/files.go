@@ -93,6 +93,8 @@ type FileManifest struct {
 	Entries []FileEntry `json:"entries"`
 	// Notes names the links and includes that lead out of the roots, and says why a root is unavailable.
 	Notes []string `json:"notes,omitempty"`
+	// HasGrants is false if the node runs release 0.5.0 or earlier, which neither reads nor writes FileGrants.
+	HasGrants bool `json:"has_grants,omitempty"`
 }
 
 // FileKind is the type of a FileEntry.
@@ -114,7 +116,7 @@ type FileEntry struct {
 	// Content is the digest of a file, the target of a link, or the reason why the path is left out.
 	Content string `json:"content,omitempty"`
 	// Owner and Group are names, or numbers without a local name. Both are empty if the files always belong to the service's user.
-	// The mode is then copied, but not compared.
+	// The mode is then not compared, and a copy only narrows it.
 	Owner      string `json:"owner,omitempty"`
 	Group      string `json:"group,omitempty"`
 	Mode       uint32 `json:"mode,omitempty"`
@@ -124,10 +126,29 @@ type FileEntry struct {
 	IsBlank bool `json:"blank,omitempty"`
 	// Label is the SELinux context. It is copied, but not compared.
 	Label string `json:"label,omitempty"`
+	FileGrants
+}
+
+// FileGrants has the rights that a file or directory has in addition to its mode.
+type FileGrants struct {
+	// ACL and DefaultACL have sorted entries such as "user:www-data:r--", separated by commas. Accounts are named like FileEntry.Owner.
+	// ACL omits the entries that the mode has: the owner, the mask and the others.
+	ACL        string `json:"acl,omitempty"`
+	DefaultACL string `json:"default_acl,omitempty"`
+	// Capabilities is the extended attribute security.capability, in hexadecimal.
+	Capabilities string `json:"capabilities,omitempty"`
 }
 
 // Identity returns a text that is equal for two entries if they need no copying. It is empty for nil and for a blank file.
 func (e *FileEntry) Identity() string {
+	if e == nil || e.IsBlank || e.FileGrants == (FileGrants{}) {
+		return e.IdentityWithoutGrants()
+	}
+	return fmt.Sprintf("%s %q", e.IdentityWithoutGrants(), e.FileGrants)
+}
+
+// IdentityWithoutGrants is like Identity, for a comparison with a node that does not know FileGrants.
+func (e *FileEntry) IdentityWithoutGrants() string {
 	switch {
 	case e == nil || e.IsBlank:
 		return ""
@@ -164,7 +185,10 @@ type FileVersion struct {
 // FileSummary is a short form of a FileManifest, which suffices to notice and locate differences.
 type FileSummary struct {
 	Resource string     `json:"resource"`
-	Roots    []FileNode `json:"roots,omitempty"`
+	Roots    []FileNode `json:"roots,omitempty"` // without regard to FileGrants
+	// HasGrants is as in FileManifest. RootsWithGrants also covers FileGrants, and is omitted if no file has any.
+	HasGrants       bool       `json:"has_grants,omitempty"`
+	RootsWithGrants []FileNode `json:"roots_with_grants,omitempty"`
 	// ChangedMS is the time of the last change of any file, in Unix ms.
 	ChangedMS int64 `json:"changed_ms,omitempty"`
 	// Problem says why the files could not be read. Roots and ChangedMS are then from the last scan that has succeeded, if any.

@@ -32,8 +32,15 @@ func Compare(byNode map[string][]api.FileSummary, now time.Time) (found []api.Fi
 	}
 	for _, id := range slices.Sorted(maps.Keys(byResource)) {
 		d, roots, changedMS := api.FileDifference{Resource: id}, map[string][]copyOnNode{}, int64(0)
+		comparesGrants := true
+		for _, s := range byResource[id] {
+			comparesGrants = comparesGrants && (s.HasGrants || s.Roots == nil)
+		}
 		for _, node := range slices.Sorted(maps.Keys(byResource[id])) {
 			s := byResource[id][node]
+			if comparesGrants && s.RootsWithGrants != nil {
+				s.Roots = s.RootsWithGrants
+			}
 			if changedMS = max(changedMS, s.ChangedMS); s.Problem != "" && len(byResource[id]) > 1 { // one node has nothing to compare
 				d.Problems = append(d.Problems, api.FileProblem{Node: node, Reason: printable.Line(s.Problem), IsLasting: s.IsProblemLasting})
 			}
@@ -88,7 +95,7 @@ func compare(d *api.FileDifference, name string, copies []copyOnNode) {
 		add("the content of %s differs between %s", name, strings.Join(groups, " and "))
 	default:
 		if groups := groupBy(copies, func(c copyOnNode) string { return c.Own }); len(groups) > 1 {
-			add("the owner or mode of %s differs between %s", name, strings.Join(groups, " and "))
+			add("the owner, mode or ACL of %s differs between %s", name, strings.Join(groups, " and "))
 		}
 		children := childrenOf(copies)
 		for _, child := range slices.Sorted(maps.Keys(children)) {

@@ -23,7 +23,9 @@ func summary(entries map[string]string) []api.FileSummary {
 		}
 		m.Entries = append(m.Entries, e)
 	}
-	return []api.FileSummary{{Resource: "web", Roots: Summarize(m)}}
+	s := Summarize(m)
+	s.Resource = "web"
+	return []api.FileSummary{s}
 }
 
 func TestCompare_NamesFilesAndNodes(t *testing.T) {
@@ -42,7 +44,7 @@ func TestCompare_NamesFilesAndNodes(t *testing.T) {
 		{[]entries{{"": "/", "/a": "1"}, {"": "/", "/a": "1"}}, ""},
 		{[]entries{{"": "/", "/a": "1"}, {"": "/", "/a": "2"}, {"": "/", "/a": "1"}}, "/r/a differs between n0, n2 and n1"},
 		{[]entries{{"": "/", "/d": "/", "/d/a": "1", "/b": "1"}, {"": "/", "/d": "/x", "/b": "1"}},
-			"the owner or mode of /r/d differs between n0 and n1; /r/d/a is missing on n1"},
+			"the owner, mode or ACL of /r/d differs between n0 and n1; /r/d/a is missing on n1"},
 		{[]entries{{"": "/"}, {}}, "/r is missing on n1"},
 		{[]entries{{"": "/", "/m": "left-out"}, {"": "/", "/m": "/", "/m/a": "1"}}, ""},
 		{[]entries{{"/a": "1", "/d/b": "1", "/c": "blank"}, {"/a": "1"}}, "/r/d/b is missing on n1"},
@@ -70,6 +72,24 @@ func TestCompare_DifferenceLastsAfterGracePeriod(t *testing.T) {
 	for age, want := range map[time.Duration]bool{GracePeriod: false, GracePeriod + time.Second: true} {
 		if got := Compare(byNode, changed.Add(age))[0].IsLasting; got != want {
 			t.Errorf("IsLasting after %v = %v, want %v", age, got, want)
+		}
+	}
+}
+
+func TestCompare_GrantsCountOnlyIfAllNodesReadThem(t *testing.T) {
+	node := func(acl string, hasGrants bool) []api.FileSummary {
+		file := api.FileEntry{Path: "/r", Kind: api.KindFile, Content: "1", Owner: "root", ACL: acl}
+		return []api.FileSummary{Summarize(&api.FileManifest{Roots: []string{"/r"}, Entries: []api.FileEntry{file}, HasGrants: hasGrants})}
+	}
+	const acl = "group::---,user:www-data:r--"
+	for _, c := range []struct {
+		acl       string
+		hasGrants bool
+		want      int
+	}{{acl, true, 0}, {"", true, 1}, {"", false, 0}} {
+		got := Compare(map[string][]api.FileSummary{"n0": node(acl, true), "n1": node(c.acl, c.hasGrants)}, time.Now())
+		if len(got) != c.want {
+			t.Errorf("Compare with the ACL %q and HasGrants=%v = %v, want %d differences", c.acl, c.hasGrants, got, c.want)
 		}
 	}
 }

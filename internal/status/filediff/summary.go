@@ -22,8 +22,16 @@ type item struct {
 	children []*item
 }
 
-// Summarize returns the hash trees of a manifest's roots. Each directory must precede its content.
-func Summarize(m *api.FileManifest) []api.FileNode {
+// Summarize returns a summary with the hash trees of a manifest's roots. Each directory must precede its content.
+func Summarize(m *api.FileManifest) api.FileSummary {
+	s := api.FileSummary{Roots: hashTrees(m, (*api.FileEntry).IdentityWithoutGrants), HasGrants: m.HasGrants}
+	if slices.ContainsFunc(m.Entries, func(e api.FileEntry) bool { return e.FileGrants != api.FileGrants{} }) {
+		s.RootsWithGrants = hashTrees(m, (*api.FileEntry).Identity)
+	}
+	return s
+}
+
+func hashTrees(m *api.FileManifest, identity func(*api.FileEntry) string) []api.FileNode {
 	byPath := map[string]*item{}
 	var roots []*item
 	for _, root := range m.Roots {
@@ -45,7 +53,7 @@ func Summarize(m *api.FileManifest) []api.FileNode {
 			it = &item{FileNode: api.FileNode{Name: strings.TrimPrefix(e.Path, dir+"/")}}
 			byPath[e.Path], parent.children, parent.IsDirectory = it, append(parent.children, it), true
 		}
-		it.identity, it.IsDirectory, it.IsLeftOut = e.Identity(), e.Kind == api.KindDirectory, e.Kind == api.KindLeftOut
+		it.identity, it.IsDirectory, it.IsLeftOut = identity(e), e.Kind == api.KindDirectory, e.Kind == api.KindLeftOut
 	}
 	for _, root := range roots {
 		root.hash()

@@ -49,7 +49,7 @@ var _ = command.Declare(command.Plain, func(r *SyncFiles) command.Descriptor {
 			"'pcs plan' shows what the command would do.",
 		Examples:   []string{"web", "db from=node2 --force"},
 		Permission: auth.Full, Plan: command.PlanNodes, Delegate: command.ToDaemon, NotInPcs: true, Prose: true,
-		Syntax: r.Syntax("Allow deleting files, and replacing newer ones.", command.Arg(&r.ID), keywordArgs(keyword{"from", &r.From})),
+		Syntax: r.Syntax("Allow deleting files, replacing newer ones, and removing ACL entries and capabilities.", command.Arg(&r.ID), keywordArgs(keyword{"from", &r.From})),
 		API: []command.API{command.NewAPI("resource.files_sync", auth.Full, command.ResourceParam(&r.ID), sourceParam(&r.From),
 			command.NodeOverridesParam(&r.NodeOverrides)).RequireWholeCIB().ReadsRootFiles()},
 	}

@@ -29,6 +29,7 @@ func (g *Group) PlanSync(ctx context.Context, from string) (*rollout.Plan, error
 		}
 		reports = append(reports, unmatchedRoots(source, target)...)
 		changes := files.Changes(source.manifest, target.manifest)
+		reports = append(reports, unknownGrants(source, target, changes)...)
 		if reports = slices.Concat(reports, g.review(target, changes), g.obstacles(ctx, target, changes)); changes == nil {
 			plan.Steps = append(plan.Steps, g.testStep(target, false))
 			continue
@@ -211,6 +212,23 @@ func (g *Group) wayBack(source string) string {
 		text += fmt.Sprintf(", and then, to remove the changes from %s too, 'pcs resource files sync %s from=%s --force'", source, g.Resource, g.changed[0])
 	}
 	return text
+}
+
+// unknownGrants returns an error if changes have ACLs or capabilities that one of the nodes cannot handle. That node may have others,
+// which gives a warning.
+func unknownGrants(source, target *Node, changes []api.FileChange) report.List {
+	for _, n := range []*Node{source, target} {
+		if n.manifest.HasGrants || changes == nil {
+			continue
+		}
+		text := n.Name + ": it runs an earlier release of gpcs, whose copies lose ACLs and capabilities"
+		if at := slices.IndexFunc(changes, files.InvolvesGrants); at >= 0 {
+			return report.List{report.NewError(codeFailed, fmt.Sprintf("%s, and %s has some. Upgrade that node first", text,
+				printable.Line(changes[at].Path)))}
+		}
+		return report.List{report.NewWarning(codeNote, text)}
+	}
+	return nil
 }
 
 // unmatchedRoots warns about the paths of the source that are neither compared with the target nor copied to it.

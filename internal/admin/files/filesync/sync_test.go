@@ -137,3 +137,21 @@ func TestPlanSync_FailedReloadNamesOnlyItsOwnVersion(t *testing.T) {
 		f.wantOutput(slices.Concat(want, []string{"a port is in use"})...)
 	}
 }
+
+func TestPlanSync_RefusesToLoseACLOnEarlierRelease(t *testing.T) {
+	for acl, want := range map[string]string{"": "n2: it runs an earlier release", "group::---,user:root:r--": "/srv/app/a has some. Upgrade"} {
+		f := newFixture(t, "/srv/app")
+		f.write("n1", "/srv/app/a", "1")
+		f.intercept = func(node string, action api.FileAction, r *runner.Result) {
+			if m := r.Response.Manifest; action == api.FilesList && node == "n1" {
+				m.Entries[len(m.Entries)-1].ACL = acl
+			} else if action == api.FilesList {
+				m.HasGrants = false
+			}
+		}
+		if _, err := f.PlanSync(t.Context(), "n1"); (err != nil) != (acl != "") {
+			t.Errorf("PlanSync with the ACL %q: error = %v, want one only for an ACL", acl, err)
+		}
+		f.wantOutput(want)
+	}
+}

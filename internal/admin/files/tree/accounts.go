@@ -25,46 +25,58 @@ func cached[K comparable, V any](cache *map[K]V, key K, compute func() V) V {
 	return value
 }
 
-func (a *accounts) names(uid, gid uint32) (owner, group string) {
-	owner = cached(&a.userNames, uid, func() string {
+func (a *accounts) userName(uid uint32) string {
+	return cached(&a.userNames, uid, func() string {
 		if u, err := user.LookupId(fmt.Sprint(uid)); err == nil {
 			return u.Username
 		}
 		return fmt.Sprint(uid)
 	})
-	group = cached(&a.groupNames, gid, func() string {
+}
+
+func (a *accounts) groupName(gid uint32) string {
+	return cached(&a.groupNames, gid, func() string {
 		if g, err := user.LookupGroupId(fmt.Sprint(gid)); err == nil {
 			return g.Name
 		}
 		return fmt.Sprint(gid)
 	})
-	return owner, group
 }
 
-// ids fails for an unknown name, and for a number that is a local account here but not on the node that has sent it.
-func (a *accounts) ids(owner, group string) (uid, gid int, err error) {
-	number := func(text string) int {
-		if n, err := strconv.ParseUint(text, 10, 31); err == nil {
-			return int(n)
-		}
-		return -1
+func parseID(text string) int {
+	if n, err := strconv.ParseUint(text, 10, 31); err == nil {
+		return int(n)
 	}
-	uid = cached(&a.userIDs, owner, func() int {
-		if u, err := user.Lookup(owner); err == nil {
-			return number(u.Uid)
-		} else if _, err := user.LookupId(owner); err == nil {
+	return -1
+}
+
+// userID returns -1 for an unknown name, and for a number that is a local account here but not on the node that has sent it.
+func (a *accounts) userID(name string) int {
+	return cached(&a.userIDs, name, func() int {
+		if u, err := user.Lookup(name); err == nil {
+			return parseID(u.Uid)
+		} else if _, err := user.LookupId(name); err == nil {
 			return -1
 		}
-		return number(owner)
+		return parseID(name)
 	})
-	gid = cached(&a.groupIDs, group, func() int {
-		if g, err := user.LookupGroup(group); err == nil {
-			return number(g.Gid)
-		} else if _, err := user.LookupGroupId(group); err == nil {
+}
+
+// groupID is like userID, for a group.
+func (a *accounts) groupID(name string) int {
+	return cached(&a.groupIDs, name, func() int {
+		if g, err := user.LookupGroup(name); err == nil {
+			return parseID(g.Gid)
+		} else if _, err := user.LookupGroupId(name); err == nil {
 			return -1
 		}
-		return number(group)
+		return parseID(name)
 	})
+}
+
+// ids returns the IDs of a file's owner and group, or an error if this node lacks one of them.
+func (a *accounts) ids(owner, group string) (uid, gid int, err error) {
+	uid, gid = a.userID(owner), a.groupID(group)
 	switch {
 	case uid < 0:
 		err = fmt.Errorf("this node has no user named '%s'. Create the user, or change the owner", owner)

@@ -168,8 +168,8 @@ func (t *Tree) check(c api.FileChange) error {
 			return fmt.Errorf("%s does not exist, and is not one of the resource's files. Create it first", path.Dir(c.Path))
 		}
 	}
-	if t.IsUnprivileged {
-		return nil
+	if _, _, err := t.encodeACLs(c.New); err != nil || t.IsUnprivileged {
+		return err
 	}
 	_, _, err := t.accounts.ids(c.New.Owner, c.New.Group)
 	return err

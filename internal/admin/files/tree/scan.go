@@ -17,8 +17,6 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"golang.org/x/sys/unix"
-
 	"gpcs/internal/api"
 )
 
@@ -27,8 +25,7 @@ var ErrTooLarge = fmt.Errorf("the resource has more than %d files, or more than 
 	api.MaxFiles, api.MaxFileBytes>>30)
 
 const (
-	labelAttribute = "security.selinux"
-	maxPathLength  = 2048
+	maxPathLength = 2048
 	// clockTick is the time within which two changes of a file may get the same time stamp.
 	clockTick = time.Second
 	cacheFile = "digests"
@@ -191,7 +188,7 @@ func (l *Listing) addEntry(r Root, dir *os.Root, name string) error {
 	return l.addContent(r, sub, name)
 }
 
-// stat describes an entry of dir, without a digest and a label.
+// stat describes an entry of dir, without a digest and the extended attributes.
 func (t *Tree) stat(dir *os.Root, name string) (e api.FileEntry, info fs.FileInfo, err error) {
 	if info, err = dir.Lstat(path.Base(name)); err != nil {
 		return e, nil, err
@@ -199,7 +196,7 @@ func (t *Tree) stat(dir *os.Root, name string) (e api.FileEntry, info fs.FileInf
 	st := statOf(info)
 	e = api.FileEntry{Path: name, Mode: st.Mode & 0o7777, ModifiedMS: info.ModTime().UnixMilli()}
 	if !t.IsUnprivileged {
-		e.Owner, e.Group = t.accounts.names(st.Uid, st.Gid)
+		e.Owner, e.Group = t.accounts.userName(st.Uid), t.accounts.groupName(st.Gid)
 	}
 	switch {
 	case info.IsDir():
@@ -254,7 +251,7 @@ func (w progressWriter) Write(p []byte) (int, error) {
 	return w.Writer.Write(p)
 }
 
-// complete adds the digest and the label to the entry of a file or directory.
+// complete adds the digest and the extended attributes to the entry of a file or directory.
 func (t *Tree) complete(e *api.FileEntry) error {
 	var f *os.File
 	var err error
@@ -274,11 +271,9 @@ func (t *Tree) complete(e *api.FileEntry) error {
 	if err != nil {
 		return err
 	}
-	label := make([]byte, 256)
-	if n, err := unix.Fgetxattr(int(f.Fd()), labelAttribute, label); err == nil { // there is none without SELinux
-		e.Label = strings.TrimRight(string(label[:n]), "\x00")
-	}
-	return nil
+	e.Label = readLabel(f)
+	e.FileGrants, err = t.readGrants(f, e.Kind)
+	return err
 }
 
 func (t *Tree) openDirectory(name string) (*os.File, error) {
@@ -298,12 +293,14 @@ func (t *Tree) openDirectory(name string) (*os.File, error) {
 type cachedDigest struct {
 	Version        version
 	Content, Label string
+	Grants         api.FileGrants
+	HasGrants      bool // false in the cache of release 0.5.0
 }
 
 // Manifest reads the files that have changed since the last call, and returns all entries.
 func (l *Listing) Manifest() (*api.FileManifest, error) {
 	const minCachedFiles, minCachedBytes = 500, 8 << 20
-	t, m := l.tree, &api.FileManifest{Entries: []api.FileEntry{}}
+	t, m := l.tree, &api.FileManifest{Entries: []api.FileEntry{}, HasGrants: true}
 	usesCache := t.State != nil && (len(l.entries) > minCachedFiles || l.bytes > minCachedBytes)
 	old, fresh, isChanged := map[string]cachedDigest{}, map[string]cachedDigest{}, false
 	if usesCache {
@@ -315,8 +312,8 @@ func (l *Listing) Manifest() (*api.FileManifest, error) {
 	for i, e := range l.entries {
 		isCacheable := e.Kind == api.KindFile && !t.isEdited(e.Path) && !l.isRecent(l.versions[i].ChangedNS)
 		known, isKnown := old[e.Path]
-		if isKnown = isKnown && isCacheable && known.Version == l.versions[i]; isKnown {
-			e.Content, e.Label = known.Content, known.Label
+		if isKnown = isKnown && isCacheable && known.HasGrants && known.Version == l.versions[i]; isKnown {
+			e.Content, e.Label, e.FileGrants = known.Content, known.Label, known.Grants
 		} else if err := t.complete(&e); errors.Is(err, fs.ErrNotExist) {
 			continue
 		} else if errors.Is(err, fs.ErrPermission) && t.IsUnprivileged {
@@ -325,7 +322,7 @@ func (l *Listing) Manifest() (*api.FileManifest, error) {
 			return nil, fmt.Errorf("read %s: %w", e.Path, cause(err))
 		}
 		if m.Entries = append(m.Entries, e); isCacheable {
-			fresh[e.Path], isChanged = cachedDigest{l.versions[i], e.Content, e.Label}, isChanged || !isKnown
+			fresh[e.Path], isChanged = cachedDigest{l.versions[i], e.Content, e.Label, e.FileGrants, true}, isChanged || !isKnown
 		}
 	}
 	if usesCache && isChanged {

@@ -182,7 +182,7 @@ func (w *write) writeFile(dir *os.Root, name string, e *api.FileEntry, content i
 	case digest != e.Content:
 		return errCorrupt
 	}
-	if err := errors.Join(w.step(), w.setAttributes(f, e)); err != nil {
+	if err := errors.Join(w.step(), w.keepUserAttributes(f, e.Path), w.setAttributes(f, e)); err != nil {
 		return err
 	}
 	modified := unix.NsecToTimeval(time.UnixMilli(e.ModifiedMS).UnixNano())
@@ -222,11 +222,13 @@ func (w *write) setAttributes(f *os.File, e *api.FileEntry) error {
 			return err
 		}
 	}
-	label := make([]byte, 256)
-	if n, err := unix.Fgetxattr(fd, labelAttribute, label); err == nil && e.Label != "" && strings.TrimRight(string(label[:n]), "\x00") != e.Label {
+	if label := readLabel(f); label != "" && e.Label != "" && label != e.Label {
 		if err := unix.Fsetxattr(fd, labelAttribute, append([]byte(e.Label), 0), 0); err != nil {
 			return fmt.Errorf("set the SELinux label %s: %w", e.Label, err)
 		}
+	}
+	if err := w.writeGrants(f, e); err != nil {
+		return err
 	}
 	return unix.Fchmod(fd, e.Mode&0o7777)
 }

@@ -89,7 +89,8 @@ func summarize(ctx context.Context, root paths.Root, set files.Set, mounts map[s
 		s.Problem = err.Error()
 		return s
 	}
-	s.Roots, s.ChangedMS, s.Stamp = filediff.Summarize(manifest), listing.ChangedMS, listing.Stamp()
+	s.FileSummary = filediff.Summarize(manifest)
+	s.Resource, s.ChangedMS, s.Stamp = set.Resource, listing.ChangedMS, listing.Stamp()
 	return s
 }
 
