@@ -156,6 +156,16 @@ func TestTo_WebhookErrorsOmitTheURL(t *testing.T) {
 	}
 }
 
+func TestTo_IgnoredHeartbeatIsAnError(t *testing.T) {
+	for body, want := range map[string]string{"": "<nil>", "OK": "<nil>", "OK (not found)": "has no check", "OK (rate limited)\n": "too many"} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, body) }))
+		err := To(t.Context(), machine.Or(nil), target(alert.HeartbeatPath, server.URL+"/T0PS3CRET"), Message{})
+		if server.Close(); !strings.Contains(fmt.Sprint(err), want) || strings.Contains(fmt.Sprint(err), "T0PS3CRET") {
+			t.Errorf("To() with the response %q = %v, want %q without the URL's path", body, err, want)
+		}
+	}
+}
+
 func TestTo_ChatTextStaysText(t *testing.T) {
 	m := began
 	m.Text = "a&b <!channel> @all\n```\n[x](http://y)"

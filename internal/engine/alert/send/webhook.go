@@ -7,9 +7,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"gpcs/internal/engine/alert"
@@ -52,6 +54,12 @@ func requestHeartbeat(ctx context.Context, dial dialFunc, config *tls.Config, t 
 // contentErrors are the statuses with which a server refuses one message rather than its sender.
 var contentErrors = []int{http.StatusBadRequest, http.StatusForbidden, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity}
 
+// ignoredPings has the bodies with which Healthchecks responds to a request that it ignores. The status is 200.
+var ignoredPings = map[string]string{
+	"OK (not found)":    "has no check with the UUID in the URL",
+	"OK (rate limited)": "has ignored the request, because it gets too many. Raise the interval",
+}
+
 // perform sends a request, and returns an error unless it succeeds.
 func perform(request *http.Request, dial dialFunc, config *tls.Config, t alert.Target) error {
 	if token := t.Option("token"); token != "" {
@@ -72,6 +80,11 @@ func perform(request *http.Request, dial dialFunc, config *tls.Config, t alert.T
 	if response.StatusCode/100 != 2 {
 		return failure{fmt.Sprintf("%s responded with %d %s", request.URL.Host, response.StatusCode, http.StatusText(response.StatusCode)),
 			slices.Contains(contentErrors, response.StatusCode)}
+	}
+	const maxBody = 64
+	body, _ := io.ReadAll(io.LimitReader(response.Body, maxBody)) // the status alone counts if the body does not arrive
+	if reason, isIgnored := ignoredPings[strings.TrimSpace(string(body))]; isIgnored {
+		return failure{text: request.URL.Host + " " + reason}
 	}
 	return nil
 }
