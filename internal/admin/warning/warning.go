@@ -107,6 +107,7 @@ func configWarnings(doc *cib.Document, target ChangeTarget) []configWarning {
 	out = append(out, missingDeviceWarnings(doc, target)...)
 	out = append(out, unfencedLockWarnings(doc)...)
 	out = append(out, followCheckWarnings(doc)...)
+	out = append(out, replicationWarnings(doc, target.Now)...)
 	for _, f := range ignored.Unusual(ignored.InCIB(doc)) {
 		out = append(out, configWarning{code: "OPTION_HAS_NO_EFFECT", problem: f.String()})
 	}

@@ -89,6 +89,8 @@ const (
 	NeedsNotify
 	// NeedsNotifyIfPromotable means that a promotable clone works only with notify=true.
 	NeedsNotifyIfPromotable
+	// ReplicatesIfPromoted means that only the promoted instances run the service, and replicate with each other.
+	ReplicatesIfPromoted
 	// PerNode means that a resource serves only the node on which it runs, so it is usually cloned.
 	PerNode
 	// UsesVirtualIP means that a resource can need a virtual IP, although it is not a service.
@@ -113,7 +115,7 @@ const (
 	// anyProvider contains the traits that apply to each OCF agent of a listed type, such as a modified copy under
 	// another provider.
 	anyProvider = ReplicatedDevice | ManagesPGData | Support | Inert | ReportsHealth | OnlyPromotable | NeedsNotify |
-		NeedsNotifyIfPromotable | PerNode
+		NeedsNotifyIfPromotable | ReplicatesIfPromoted | PerNode
 	// anyClass contains the traits that apply to each agent of a listed type, including a unit such as systemd:drbd.
 	anyClass = OutlastsLease | StopsBeforeDeletion | StopsAfterUsers | NegativeScores | PingsHosts | ChecksInterface |
 		OnlyNamesAddress | Intrusive

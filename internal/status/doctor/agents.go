@@ -55,11 +55,6 @@ func usesDLM(c *model.Cluster, r *model.Resource) bool {
 	return r.Has(trait.NeedsDLM) || isFilesystem(r) && params.Get("fstype") == "gfs2" && !strings.Contains(params.Get("options"), "lock_nolock")
 }
 
-// needsNotifications reports whether the agent of a cloned resource works only with notify=true.
-func needsNotifications(r *model.Resource) bool {
-	return r.Has(trait.NeedsNotify) || r.Promotable && r.Has(trait.NeedsNotifyIfPromotable)
-}
-
 // publishedAttribute returns the node attribute that r sets for use in rules, or "" if none is known.
 func publishedAttribute(r *model.Resource, params option.Values) string {
 	if r.Class != "ocf" {

@@ -20,10 +20,13 @@ func checkClones(l layout) []finding.Finding {
 			return finding.New(severity, finding.CloneMisconfigured, summary, id).ForResource(id).About(subject)
 		}
 		isMultiple := isCloned(r) && top.CloneMax > 1
-		switch {
-		case isCloned(r) && needsNotifications(r) && !top.Notify:
+		switch missing, isMissing := r.MissingOption(); {
+		case isMissing && missing.Name == "notify":
 			found = append(found, report(finding.Warning, "notify", "The agent of %s needs notifications").
-				WithEvidence("notify is not true for %s", top.ID).WithFix("set the meta attribute notify of %s to true", top.ID))
+				WithEvidence("notify is not true for %s", missing.Owner).WithFix("set the meta attribute notify of %s to true", missing.Owner))
+		case isMissing:
+			found = append(found, report(finding.Warning, missing.Name, "%s does not replicate").
+				WithEvidence("%s", missing).WithFix("set the meta attribute %s of %s to %s", missing.Name, missing.Owner, missing.Value))
 		case r.Has(trait.OnlyPromotable) && !r.Promotable:
 			found = append(found, report(finding.Warning, "promotable", "%s is never promoted").
 				WithEvidence("the agent %s works only in a promotable clone", r.Type).WithFix("make %s a promotable clone with notify=true", top.ID))
@@ -61,7 +64,7 @@ func misplacedCloneOptions(c *model.Cluster, r *model.Resource) []finding.Findin
 		if !isCloneOption && p.Name != "master-max" || p.Value == known.Default || !isCloned(r) || top.Meta.Get(p.Name) != "" {
 			continue
 		}
-		if p.Name == "globally-unique" || p.Name == "notify" && needsNotifications(r) { // the model sets the former on each instance
+		if p.Name == "globally-unique" || p.Name == "notify" && r.NeedsNotifications() { // the model sets the former on each instance
 			continue
 		}
 		found = append(found, finding.OptionIgnored.Warningf("The meta attribute %s of %s has no effect on its clone", p.Name, id).ForResource(id).

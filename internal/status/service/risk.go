@@ -74,6 +74,12 @@ func (a *riskAnalysis) of(parts []part) verdict {
 	if v, isRisk := a.archiveRisk(parts); isRisk {
 		return v
 	}
+	for _, p := range parts {
+		if o, isMissing := p.instances[0].MissingOption(); isMissing {
+			return newVerdict(api.ServiceAtRisk, true, "%s does not replicate, because %s", p.instances[0].ConfiguredID(), o).
+				withRemedy("run 'pcs resource meta " + o.Owner + " " + o.Name + "=" + o.Value + "'")
+		}
+	}
 	switch {
 	case len(risks) > 0:
 		return risks[0]
