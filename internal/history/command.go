@@ -5,6 +5,7 @@ import "slices"
 // Client names with a special meaning.
 const (
 	cleanupClient = "crm_resource" // clears operation history
+	editClient    = "cibadmin"     // submits the edits of pcs commands
 	forgetClient  = "crm_node"     // deletes the entries of a node, as the last step of the node's removal
 	daemonClient  = "gpcs"         // gpcsd; it names a user unless it only cleans up after a command
 )
@@ -16,6 +17,13 @@ const commandGapMS = 600_000
 // isUserAction reports whether r is a change or a command by a user. A refused login has no client and is neither.
 func (r *Record) isUserAction() bool {
 	return r.Kind == Change && r.byUser() || r.Kind == Command && r.Client != ""
+}
+
+// changesOnlyExpiry reports whether r is an edit by a user's command that has left the configuration as it was. Such an
+// edit is stored only if it extends or cancels the expiry of an override.
+func (r *Record) changesOnlyExpiry() bool {
+	return r.Kind == Change && r.Edit != nil && r.Client == editClient && r.Invocation != "" && r.Command != "" && !r.byAgent() &&
+		r.Lost == "" && r.Before == r.After
 }
 
 // isCleanup reports whether r is a change with which gpcsd has removed the temporary settings of a command, such as
@@ -128,7 +136,7 @@ func (h *History) CommandOf(id string) UserCommand {
 func (h *History) LastCommand() (c UserCommand, ok bool) {
 	for i := range slices.Backward(h.Records) {
 		r := &h.Records[i]
-		if r.Undoable() || r.IsRecovered() && r.byUser() && r.Lost == "" || r.Kind == Command && r.isUserAction() && len(r.Starts) == 0 {
+		if r.Undoable() || r.changesOnlyExpiry() || r.IsRecovered() && r.byUser() && r.Lost == "" || r.Kind == Command && r.isUserAction() && len(r.Starts) == 0 {
 			return h.CommandOf(r.ID), true
 		}
 	}

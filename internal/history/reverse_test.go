@@ -143,6 +143,7 @@ func TestLastCommand_LeavesNothingAfterDrillOrSwitchover(t *testing.T) {
 		"drill": {[]change{drill("1", add), drill("2", remove), drill("3", add), drill("4", remove)}, "drill: 1", true},
 		"drill that stores its progress": {
 			[]change{drill("1", newEpoch), drill("2", add), drill("3", remove)}, "drill: 1", true},
+		"extended expiry":                       {[]change{{"root", "cibadmin", "ban", "1", add}, {"root", "cibadmin", "ban --for 2h", "2", newEpoch}}, "ban --for 2h", true},
 		"drill in progress":                     {[]change{drill("1", add), drill("2", remove), drill("3", add)}, "drill: 1", false},
 		"the DC ends a switchover":              {[]change{switchover, cleanup}, switchover.command, true},
 		"the DC ends a switchover in two steps": {[]change{withBan, liftBan, cleanup}, switchover.command, true},

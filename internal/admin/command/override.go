@@ -54,6 +54,16 @@ func TakeOverDisable(env Env, doc *cib.Document, id string, meta edit.Pairs) {
 	}
 }
 
+// ReinstateOverrides calls override.Reinstate for an edit that has restored parts of earlier, and warns about the
+// overrides that stay ended.
+func ReinstateOverrides(current, edited, earlier *cib.Document, now time.Time) (warnings report.List) {
+	for _, t := range override.Reinstate(current, edited, earlier, now) {
+		warnings = append(warnings, report.NewWarning("OVERRIDE_HAS_EXPIRED",
+			"The "+override.Describe(t)+" is not restored, because it was temporary and would have ended by now"))
+	}
+	return warnings
+}
+
 // RefuseDuration returns an error if duration is set. It is for requests that do not support --for. allowed tells the
 // user where --for is valid.
 func RefuseDuration(duration time.Duration, allowed string) error {

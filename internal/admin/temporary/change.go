@@ -36,7 +36,7 @@ type Change struct {
 
 // History reverts changes. It is implemented by recorder.Recorder.
 type History interface {
-	// Revert returns a copy of doc without the unconfirmed changes.
+	// Revert returns a copy of doc without the unconfirmed changes, and with the attached operations of override.Reinstate.
 	Revert(doc *cib.Document, u *unconfirmed.Record) (*cib.Document, error)
 }
 

@@ -53,7 +53,7 @@ func rollback(doc *cib.Document, u *unconfirmed.Record, now time.Time, h History
 	case step.State == deletion.Ready || step.State == deletion.Unmanaged:
 		return undo{after: reverted,
 			request: txn.Request{User: "hacluster", Reason: "not confirmed by " + u.Until.Format(time.TimeOnly),
-				Command: "pcs undo " + u.Numbers(" "), Undoes: u.Changes, Ops: unconfirmed.ClearOps()}}, nil
+				Command: "pcs undo " + u.Numbers(" "), Undoes: u.Changes, Ops: slices.Concat(unconfirmed.ClearOps(), reverted.AttachedOps())}}, nil
 	case step.State == deletion.Failed:
 		return failedRollback(u, step.Failure+", so nothing was reverted (to retry, run "+
 			"'pcs resource cleanup' and 'pcs undo "+u.Changes[0]+"')"), nil

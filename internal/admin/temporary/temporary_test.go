@@ -200,3 +200,20 @@ func TestTimer_Clocks(t *testing.T) {
 		}
 	}
 }
+
+func TestChange_RollbackRestoresExpiry(t *testing.T) {
+	end := []cib.Op{{Kind: cib.Delete, Path: "//nvpair[@id='target-role']"},
+		status(`<unconfirmed id="unconfirmed" changes="c3" within="60" until="1790000060" command="pcs x"/>`)}
+	doc := apply(t, timed, end)
+	request, _, err := rollbacks(doc)[0].End(doc, start, revertFunc(func(*cib.Document) (*cib.Document, error) {
+		reverted := apply(t, timed, end, []cib.Op{disable})
+		override.Reinstate(doc, reverted, apply(t, timed), start)
+		return reverted, nil
+	}))
+	if err == nil {
+		doc, err = override.Apply(doc, *request, start)
+	}
+	if records := override.Records(doc); err != nil || len(records) != 1 || records[0].Left(start) != time.Minute {
+		t.Errorf("after the rollback, the records are %v, %v, want one that has a minute left", records, err)
+	}
+}

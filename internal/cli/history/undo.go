@@ -9,7 +9,6 @@ import (
 	"gpcs/internal/admin/deletion"
 	"gpcs/internal/base/printable"
 	"gpcs/internal/base/report"
-	"gpcs/internal/cib"
 	"gpcs/internal/cib/stopmark"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
@@ -58,7 +57,7 @@ func Undo(ctx context.Context, c *console.Call, request configcmd.Undo) error {
 		revert.Changes = append(revert.Changes, configcmd.RecordedChange{Record: change, Before: before, After: after})
 	}
 	if c.Plan == nil {
-		if yes, err := confirmUndo(ctx, c, revert.Apply, request.Confirmed); err != nil || !yes {
+		if yes, err := confirmUndo(ctx, c, revert, request.Confirmed); err != nil || !yes {
 			return err
 		}
 	}
@@ -117,13 +116,13 @@ func commandToUndo(h *history.History, id string) (history.UserCommand, error) {
 
 // confirmUndo prints how the cluster would react to the undo and reports whether to proceed. It prompts the user unless
 // confirmed is true.
-func confirmUndo(ctx context.Context, c *console.Call, reverse func(*cib.Document) error, confirmed bool) (bool, error) {
+func confirmUndo(ctx context.Context, c *console.Call, revert configcmd.RevertChanges, confirmed bool) (bool, error) {
 	current, err := c.ReadCIB(ctx)
 	if err != nil {
 		return false, err
 	}
 	reverted := current.Copy()
-	if err := reverse(reverted); err != nil {
+	if _, err := revert.Apply(reverted, c.Clock()); err != nil { // the edit reports the warnings
 		return false, console.Fail("%v", err)
 	}
 	effects, err := deletion.Effects(current, reverted, c.Clock())

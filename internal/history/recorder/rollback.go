@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/override"
 	"gpcs/internal/cib/unconfirmed"
 	"gpcs/internal/history"
 )
@@ -51,8 +52,8 @@ func (c *unconfirmedChanges) update(before, after *cib.Document, records []histo
 	c.snapshots.Store(&snapshots)
 }
 
-// Revert returns a copy of doc without the unconfirmed changes. It reverts the newest change first. It is safe for concurrent
-// use.
+// Revert returns a copy of doc without the unconfirmed changes. It reverts the newest change first. The copy has attached
+// operations for the overrides that must expire again. Revert is safe for concurrent use.
 func (r *Recorder) Revert(doc *cib.Document, u *unconfirmed.Record) (*cib.Document, error) {
 	h, err := r.readChanges(u.Until.Add(-u.Within).AddDate(0, 0, -1), time.Now().AddDate(0, 0, 1))
 	if err != nil {
@@ -60,6 +61,7 @@ func (r *Recorder) Revert(doc *cib.Document, u *unconfirmed.Record) (*cib.Docume
 		r.opts.Log.Warn("failed to read the history", "err", err)
 	}
 	reverted := doc.Copy()
+	var earliest *cib.Document
 	for _, id := range slices.Backward(u.Changes) {
 		s, ok := r.unconfirmed.get(id)
 		if !ok { // this node was not a member at the time, or its daemon has restarted
@@ -75,6 +77,7 @@ func (r *Recorder) Revert(doc *cib.Document, u *unconfirmed.Record) (*cib.Docume
 				return nil, unconfirmed.ErrNotInHistory
 			}
 		}
+		earliest = s.before
 		var undone history.AlreadyUndoneError
 		switch err := h.Reverse(reverted, s.before, s.after, &s.record); {
 		case err == nil:
@@ -83,5 +86,6 @@ func (r *Recorder) Revert(doc *cib.Document, u *unconfirmed.Record) (*cib.Docume
 			return nil, err
 		}
 	}
+	override.Reinstate(doc, reverted, earliest, time.Now())
 	return reverted, nil
 }

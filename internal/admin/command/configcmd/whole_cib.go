@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"gpcs/internal/admin/cibpush"
 	"gpcs/internal/admin/command"
@@ -150,7 +151,12 @@ var _ = command.Declare(command.Plain, func(r *RestoreCheckpoint) command.Descri
 // Run implements Change.
 func (r RestoreCheckpoint) Run(ctx context.Context, env command.Env) error {
 	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return cibpush.Section(doc, r.Checkpoint.Root(), "configuration")
+		current := doc.Copy()
+		reports := cibpush.Section(doc, r.Checkpoint.Root(), "configuration")
+		if reports.Failed() || env.Offline() {
+			return reports
+		}
+		return append(reports, command.ReinstateOverrides(current, doc, r.Checkpoint, env.Clock())...)
 	})
 }
 
@@ -191,7 +197,7 @@ func (r ApplyLostChanges) Run(ctx context.Context, env command.Env) error {
 	return command.StopBeforeDelete(ctx, env, command.DeletingEdit{Edit: apply, DeletesUnmanaged: true, Remedy: "The lost changes were not applied"})
 }
 
-// RevertChanges reverts recorded changes, in order. It is the edit of Undo.
+// RevertChanges reverts recorded changes, which are listed from the newest to the oldest. It is the edit of Undo.
 type RevertChanges struct {
 	History *history.History
 	Changes []RecordedChange
@@ -204,24 +210,25 @@ type RecordedChange struct {
 }
 
 // Apply reverts the changes in doc and does not store it.
-func (r RevertChanges) Apply(doc *cib.Document) error {
-	remaining := r.History
+func (r RevertChanges) Apply(doc *cib.Document, now time.Time) (warnings report.List, err error) {
+	remaining, current := r.History, doc.Copy()
 	for _, change := range r.Changes {
 		if err := remaining.Reverse(doc, change.Before, change.After, change.Record); err != nil {
-			return err
+			return nil, err
 		}
 		remaining = remaining.Without(change.Record.ID)
 	}
-	return nil
+	return command.ReinstateOverrides(current, doc, r.Changes[len(r.Changes)-1].Before, now), nil
 }
 
 // Run implements Change.
 func (r RevertChanges) Run(ctx context.Context, env command.Env) error {
 	revert := func(doc *cib.Document) report.List {
-		if err := r.Apply(doc); err != nil {
+		warnings, err := r.Apply(doc, env.Clock())
+		if err != nil {
 			return report.List{report.Stop("UNDO_NOT_POSSIBLE", err.Error())}
 		}
-		return nil
+		return warnings
 	}
 	return command.StopBeforeDelete(ctx, env, command.DeletingEdit{Edit: revert, DeletesUnmanaged: true,
 		Remedy: "Fix the cause, then run 'pcs undo " + r.History.Name(r.Changes[0].Record.ID) + "'"})
