@@ -56,7 +56,7 @@ type Entry struct {
 	Agent *ophistory.Agent `json:"agent,omitempty"`
 
 	// Released is true if the node has left the cluster cleanly since Last. An administrator may then have
-	// restarted the resource with other parameters.
+	// stopped the resource, so it has not failed if a probe does not find it.
 	Released bool `json:"released,omitempty"`
 
 	// Notified is the notification.IDAttr of the latest notification that has begun. The DC repeats a notification if it has

@@ -16,8 +16,7 @@ const RestoreAttr = "CRM_meta_gpcs_restore"
 const (
 	// RestoreFailure requests the last failure. It implies that only gpcsd on the router has restarted.
 	RestoreFailure = "failure"
-	// RestoreParameters requests the parameters with which the resource runs. Without RestoreFailure, it applies only to a
-	// resource that was being monitored when the connection ended. An administrator may have restarted any other.
+	// RestoreParameters requests the parameters with which the resource runs.
 	RestoreParameters = "parameters"
 	// RestoreMonitor requests a last run of the interrupted monitor if the probe finds nothing; see rerunMonitor.
 	RestoreMonitor = "monitor"
@@ -32,9 +31,6 @@ func (c *Core) takeRestoreRequest(r *resource, j *job) {
 	j.restore = strings.FieldsFunc(j.op.Attr(RestoreAttr), func(c rune) bool { return c == ',' })
 	if !j.restores(RestoreFailure) {
 		c.clearFailure(r)
-		if r.interruptedMonitor == nil {
-			j.restore = nil
-		}
 	}
 	j.op.Attrs = withoutAttr(j.op.Attrs, RestoreAttr)
 }
@@ -58,7 +54,7 @@ func (c *Core) restoreHistory(r *resource, j *job, res *ophistory.Result) {
 	if j.restores(RestoreFailure) { // a member reports the failure in its record
 		res.Unrecovered = e.unrecovered()
 	}
-	if !res.Op.Probe() || !res.Active() || e.Last == nil || e.Released || !c.mayRestoreParameters(r, j) {
+	if !res.Op.Probe() || !res.Active() || e.Last == nil || !c.mayRestoreParameters(r, j) {
 		return
 	}
 	switch last := e.Last.Op; {

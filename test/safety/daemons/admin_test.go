@@ -198,8 +198,6 @@ func (c *cluster) beginStopLocked(n *node, r request) {
 		c.emitLocked(oracle.Event{Kind: oracle.Leave, Node: n.Name})
 	}
 	n.score, n.hasSeenAll = "", false
-	c.forgetParametersLocked(n)
-	c.forgetParametersLocked(c.nodes[c.members:]...) // the node may hold their connections
 	if r.name == "cluster kill" {
 		c.injectRequestLocked(r.name, n)
 	}
@@ -218,18 +216,6 @@ func (c *cluster) forgetParametersLocked(nodes ...*node) {
 	for _, n := range nodes {
 		for _, i := range n.instances {
 			i.mayBeOutdated = true
-		}
-	}
-}
-
-// forgetUnmonitoredParametersLocked is like forgetParametersLocked, for the remote and guest nodes that may lose their router.
-// gpcsd remote keeps the parameters of the resources that it is monitoring.
-func (c *cluster) forgetUnmonitoredParametersLocked() {
-	for _, n := range c.nodes[c.members:] {
-		for rsc, i := range n.instances {
-			if time.Since(i.monitoredAt) > quietTime || !c.admin.config.manages(rsc, n) {
-				i.mayBeOutdated = true
-			}
 		}
 	}
 }

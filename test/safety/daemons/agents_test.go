@@ -34,8 +34,6 @@ type instance struct {
 	// mayBeOutdated is true if the cluster may have lost the instance's history. As in Pacemaker, the next probe then assumes that it
 	// has the configured parameter.
 	mayBeOutdated bool
-	// monitoredAt is when a recurring monitor has last run. Any other action except a notification resets it.
-	monitoredAt time.Time
 }
 
 // call is a run of an agent, other than a monitor.
@@ -113,8 +111,6 @@ func (r agentRun) monitor() int {
 		}
 		if i := r.n.instances[r.rsc]; i != nil && i.mayBeOutdated && r.env[metaPrefix+"interval"] == "0" {
 			i.mode, i.mayBeOutdated = r.env["OCF_RESKEY_mode"], false
-		} else if i != nil && r.env[metaPrefix+"interval"] != "0" {
-			i.monitoredAt = time.Now()
 		}
 	})
 	code := r.state()
@@ -164,9 +160,6 @@ func (r agentRun) change() int {
 
 func (r agentRun) beginLocked() (fails bool) {
 	fails = r.c.takeFailureLocked(r.n, r.rsc, r.action)
-	if i := r.n.instances[r.rsc]; i != nil && r.action != ophistory.Notify {
-		i.monitoredAt = time.Time{}
-	}
 	if ophistory.Activates(r.action) {
 		r.c.checkActivationLocked(r.n, r.rsc)
 	}

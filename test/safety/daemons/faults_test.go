@@ -52,7 +52,6 @@ func (c *cluster) beginFaultLocked(effect oracle.Effect, name string, length tim
 		e.Scope.Nodes = append(e.Scope.Nodes, n.Name)
 		if c.faults.touched[n] += length; c.faults.touched[n] > c.tolerated() {
 			c.forgetParametersLocked(n)
-			c.forgetUnmonitoredParametersLocked()
 		}
 		if !n.isMember { // its connection fails after the timeout of a monitor
 			e.Tolerated = 5 * time.Second
