@@ -35,6 +35,12 @@ func TestCrash_KilledNginxIsRecovered(t *testing.T) {
 	sh(t, c, "node1", "kill -9 $(cat /run/nginx.pid)")
 	awaitRecovery(2)
 
+	// The cause of the crash is still there at the first start.
+	sh(t, c, "node1", "echo broken >>/etc/nginx/nginx.conf && kill -9 $(cat /run/nginx.pid)")
+	await("pcs status | grep 'web.start'")
+	sh(t, c, "node1", "sed -i '$d' /etc/nginx/nginx.conf")
+	awaitRecovery(3)
+
 	// Turning it off restarts nothing, and applies to the running monitor.
 	master := sh(t, c, "node1", "cat /run/nginx.pid")
 	sh(t, c, "node1", "pcs resource defaults update monitor-on-crash=false && pcs status wait 60 && kill -9 "+master)

@@ -161,10 +161,10 @@ func failureName(prefix string, o Op) string {
 //
 // A failed recurring operation, promote or demote increments the fail count, as does an externally reported failure. A
 // failed stop sets the count to INFINITY. So does a failed start, unless start-failure-is-fatal is false. Probes,
-// notifications and migrations are not counted. With on-fail=ignore, only failures of recurring operations after their
-// first run are counted, as in Pacemaker.
+// notifications, migrations and premature starts are not counted. With on-fail=ignore, only failures of recurring operations
+// after their first run are counted, as in Pacemaker.
 func failureAttributes(doc *cib.Document, n Node, r Result, nowS int64) (attrs *cib.Element, lastFailureID string) {
-	if !r.Failed() || r.IsRepeated && !isFinalFailure(doc, r, nowS) {
+	if !r.Failed() || r.IsPremature || r.IsRepeated && !isFinalFailure(doc, r, nowS) {
 		return nil, ""
 	}
 	switch r.Op.Operation {

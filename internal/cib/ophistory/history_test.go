@@ -231,6 +231,14 @@ func TestChanges_StartFailureNotFatal(t *testing.T) {
 	}
 }
 
+func TestChanges_PrematureStartIsNotCounted(t *testing.T) {
+	r := result(Start, 0, 0, 1)
+	r.IsPremature = true
+	if count := findAttribute(apply(t, cib.New("pacemaker-3.9", version.Features), r, 1000), node, FailCountName(r.Op)); count != nil {
+		t.Errorf("fail count = %s, want none", cib.Print(count))
+	}
+}
+
 func TestChanges_MergeIntoStatus(t *testing.T) {
 	doc := cib.New("pacemaker-3.9", version.Features)
 	doc = apply(t, doc, result(Start, 0, 0, 0), 1)

@@ -152,6 +152,9 @@ type Result struct {
 	RCChange int64 // Unix time at which the return code last changed
 	// Digest is the digest of the operation's parameters. It is set only by WithoutParameters.
 	Digest string `json:",omitempty"`
+	// IsPremature is true for a failed start that only crash detection has made possible so soon. The scheduler recovers from it,
+	// but it does not change the fail count.
+	IsPremature bool `json:",omitempty"`
 	// Tolerated is set only in a monitor failure that is withheld from the cluster. It is the number of consecutive
 	// failures so far, which is below FailureThreshold.
 	Tolerated, FailureThreshold int `json:"-"`

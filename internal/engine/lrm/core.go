@@ -119,7 +119,7 @@ func (c *Core) Do(now Now, op ophistory.Op) (int, []Effect) {
 			c.cancelRecurring(r, nil)
 			c.saveMonitors(r) // also drops the monitors of an earlier daemon
 		}
-		c.schedule(now, max(time.Duration(op.StartDelayMS)*time.Millisecond, c.remainingDelay(now, r)), r, j)
+		c.schedule(now, max(time.Duration(op.StartDelayMS)*time.Millisecond, c.remainingDelay(now, r), r.retryDelay(now, op)), r, j)
 	}
 	return j.callID, c.advance(now)
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
 )
 
@@ -13,6 +14,47 @@ const (
 	maxEarlyRuns   = 5
 	earlyRunWindow = time.Minute
 )
+
+// An early restart can meet the cause of the crash, such as a lack of memory, which polling would have outwaited. A failed start
+// is therefore retried until the monitor's interval has passed since the crash, for a maximum of maxRetryTime. The delay before
+// a retry is firstRetryDelay, and then doubles. That keeps it below systemd's limit of five starts in 10 s.
+const (
+	maxRetryTime    = 30 * time.Second
+	firstRetryDelay = 2 * time.Second
+)
+
+// earlyRecovery is the recovery from a crash that an early monitor has confirmed. It is zero if there is none.
+type earlyRecovery struct {
+	crashedAt time.Time
+	until     time.Time // a start that fails from this time on is final
+	retryAt   time.Time // the earliest time of the next start
+}
+
+// followEarlyRecovery begins or ends the early recovery of a resource after a job. It marks a start that has failed during the
+// recovery as premature. It must be called before explainByCrash.
+func (r *resource) followEarlyRecovery(now Now, j *job, res *ophistory.Result) {
+	switch e := &r.recovery; {
+	case j.recurring != nil && j.recurring.crash != "" && res.Failed():
+		interval := time.Duration(j.op.IntervalMS) * time.Millisecond
+		*e = earlyRecovery{crashedAt: now.Time, until: now.Add(min(interval, maxRetryTime))}
+	case res.Op.Operation != ophistory.Start:
+	case res.Failed() && now.Before(e.until):
+		e.retryAt = now.Add(min(now.Sub(e.crashedAt)+firstRetryDelay, e.until.Sub(now.Time)))
+		if res.IsPremature = true; res.Status == cib.ExecDone {
+			res.RC = ophistory.RCError // other codes ban the resource too. nginx reports any failure of "nginx -t" as "not installed"
+		}
+	default:
+		*e = earlyRecovery{}
+	}
+}
+
+// retryDelay returns how long an operation has to wait after a premature start.
+func (r *resource) retryDelay(now Now, op ophistory.Op) time.Duration {
+	if op.Operation != ophistory.Start || !now.Before(r.recovery.retryAt) {
+		return 0
+	}
+	return r.recovery.retryAt.Sub(now.Time)
+}
 
 // RunMonitorEarly runs the most frequent recurring monitor of a resource now, because of the crash that cause describes.
 // If that monitor is running, it is repeated unless it fails. If it fails without an exit reason, cause becomes the

@@ -1,6 +1,7 @@
 package lrm
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -120,5 +121,65 @@ func TestCore_LimitsEarlyMonitorsOfCrashLoop(t *testing.T) {
 	}
 	if early != 2*maxEarlyRuns {
 		t.Errorf("a crash every second caused %d early monitors in two minutes, want %d", early, 2*maxEarlyRuns)
+	}
+}
+
+func TestCore_RetriesStartAfterEarlyMonitor(t *testing.T) {
+	const s = time.Second
+	for name, tt := range map[string]struct {
+		interval time.Duration
+		isEarly  bool
+		runTime  time.Duration
+		want     []time.Duration // when each start begins; only the last failure is final
+	}{
+		"until polling would have found the crash": {10 * s, true, 0, []time.Duration{0, 2 * s, 6 * s, 10 * s}},
+		"long interval":   {time.Hour, true, 0, []time.Duration{0, 2 * s, 6 * s, 14 * s, 30 * s}},
+		"slow failure":    {10 * s, true, 10 * s, []time.Duration{0}},
+		"regular monitor": {10 * s, false, 0, []time.Duration{0}},
+	} {
+		n := newTestNode(t)
+		n.run("start", ophistory.RCOK)
+		monitor := dbOp("monitor")
+		monitor.IntervalMS = tt.interval.Milliseconds()
+		n.request(monitor)
+		if n.end(ophistory.Outcome{}); tt.isEarly {
+			n.crash()
+		} else {
+			n.wait(tt.interval)
+		}
+		n.end(ophistory.Outcome{RC: ophistory.RCNotRunning})
+		var got []time.Duration
+		for crashedAt := n.now.Time; len(got) < 10; {
+			n.run("stop", ophistory.RCOK)
+			for n.request(dbOp("start")); len(n.runs) == 0; {
+				n.wait(s)
+			}
+			got = append(got, n.now.Sub(crashedAt))
+			n.wait(tt.runTime)
+			n.end(ophistory.Outcome{RC: ophistory.RCInstalled})
+			res := n.results[len(n.results)-1]
+			if res.IsPremature != (res.RC == ophistory.RCError) || n.saved.Failure.IsPremature != res.IsPremature {
+				t.Errorf("%s: result %+v, want a stored generic error if it is premature, and the agent's code otherwise", name, res)
+			}
+			if !res.IsPremature {
+				break
+			}
+		}
+		if !slices.Equal(got, tt.want) {
+			t.Errorf("%s: starts at %v, want %v", name, got, tt.want)
+		}
+	}
+}
+
+func TestCore_SuccessfulStartEndsEarlyRecovery(t *testing.T) {
+	n := newMonitoredNode(t)
+	n.crash()
+	n.end(ophistory.Outcome{RC: ophistory.RCNotRunning})
+	for _, rc := range []int{ophistory.RCOK, ophistory.RCError} {
+		n.run("stop", ophistory.RCOK)
+		n.run("start", rc)
+	}
+	if res := n.results[len(n.results)-1]; res.IsPremature {
+		t.Errorf("failure of a later start = %+v, want a final one", res)
 	}
 }

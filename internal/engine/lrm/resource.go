@@ -49,6 +49,7 @@ type resource struct {
 	blockedSince      time.Time // when the running operation was found to be unkillable
 	// earlyRuns holds the times at which RunMonitorEarly has recently run a monitor. It outlasts a restart of the resource.
 	earlyRuns []time.Time
+	recovery  earlyRecovery
 }
 
 // job is one run of one operation.
@@ -185,6 +186,7 @@ func (c *Core) Ended(now Now, id int, out ophistory.Outcome) []Effect {
 // finish completes a job. If the cluster needs the result, finish records and reports it.
 func (c *Core) finish(now Now, r *resource, j *job, out ophistory.Outcome) {
 	res := j.result(now, out)
+	r.followEarlyRecovery(now, j, &res)
 	c.restoreHistory(r, j, &res)
 	r.updateParams(res)
 	if j.op.Probe() && notRunning(out) {
