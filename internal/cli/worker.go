@@ -66,6 +66,9 @@ func runJob(ctx context.Context, env console.Env, job command.Job) command.Resul
 	}
 	var result command.Result
 	data, err := w.run(ctx)
+	if err == nil && command.CanRollBack(job.Request) {
+		err = w.call.ConcludeUnchanged()
+	}
 	if w.call.WarnAboutFaults(ctx, err); err == nil {
 		w.call.WarnUnusedReason()
 		if u := w.call.Unconfirmed(); u != nil && job.ConfirmWithin > 0 {

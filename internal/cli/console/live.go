@@ -186,6 +186,7 @@ func editLiveCIB(ctx context.Context, c *Call, edit func(*cib.Document) report.L
 			return err
 		}
 		if cib.DiffEmpty(diff) && len(expiries) == 0 {
+			c.recordUnchanged(ctx, old)
 			return c.Conclude(reports)
 		}
 		if c.ConfirmWithin > 0 && !cib.DiffEmpty(diff) {

@@ -6,6 +6,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
+	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/txn"
 )
@@ -13,10 +14,11 @@ import (
 // editHistory records what the requests of one command have done to the live CIB, so that an error message can state
 // accurately whether anything was changed.
 type editHistory struct {
-	before    *cib.Document // the CIB on which the first request was based
-	applied   bool          // a request succeeded
-	uncertain bool          // a request failed, but may have been applied
-	temporary bool          // the requests so far will be rolled back
+	before    *cib.Document  // the CIB on which the first request was based
+	unchanged *report.Report // the result of warning.AboutUnchanged for the last edit that changed nothing, or nil
+	applied   bool           // a request succeeded
+	uncertain bool           // a request failed, but may have been applied
+	temporary bool           // the requests so far will be rolled back
 }
 
 // record updates h with the result of a request to change the CIB.

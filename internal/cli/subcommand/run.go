@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
@@ -36,5 +37,8 @@ func Run(ctx context.Context, c *console.Call, cmd *Command, args []string) erro
 		c.Report(report.NewDeprecation("COMMAND_REPLACED", fmt.Sprintf(
 			"This command is deprecated and will be removed. Please use 'pcs %s' instead.", d.ReplacedBy)))
 	}
-	return nodeOf(cmd).run(ctx, c)
+	if err := nodeOf(cmd).run(ctx, c); err != nil || d.Plan != command.PlanCIB {
+		return err
+	}
+	return c.ConcludeUnchanged()
 }
