@@ -129,7 +129,7 @@ func New(opt Options) (*Cluster, error) {
 		Self: c.self, Nodes: opt.Config.ids(), Quorum: opt.Config.quorum(), Memory: mem.quorum(), Floor: floor, Recent: meta.Recent,
 		Timing: opt.Config.timing(), LongestGrant: mem.LongestGrant, Window: opt.Config.windowTicks(), Name: c.name, Unshared: meta.Unshared,
 		Features: opt.Features, FileID: opt.Config.fileID(), Heartbeats: c.mesh,
-		BallotDeferred: meta.BallotDeferred, Fallback: meta.Fallback, InheritedLease: c.inheritLease(),
+		BallotDeferred: meta.BallotDeferred, Fallback: meta.Fallback, IsUnstored: opt.IsUnstored, InheritedLease: c.inheritLease(),
 	}, doc, meta.Lineage)
 	c.roster = gossip.New(gossip.Options{
 		Self: c.self.ID, Nodes: opt.Config.ids(), Network: c.mesh, Log: c.opt.Log,
@@ -190,10 +190,12 @@ func (c *Cluster) Run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	// The node stays a member during its last writes. On a slow disk, they could use up the tolerance of a restart.
 	member, endMembership := context.WithCancel(context.WithoutCancel(ctx))
+	saver := &saver{c: c, hangTimeout: diskHangTimeout}
+	defer func() { saver.collect(); saver.keepUnstored() }() // the loop has ended by then
 	saving, endSaving := context.WithCancel(context.WithoutCancel(ctx))
 	g.Go(func() error {
 		defer endMembership()
-		(&saver{c: c, hangTimeout: diskHangTimeout}).run(saving)
+		saver.run(saving)
 		return nil
 	})
 	g.Go(func() error {

@@ -23,6 +23,7 @@ import (
 
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/store"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster/link"
 	"gpcs/internal/cluster/membership"
@@ -256,9 +257,11 @@ func (l *lab) start(id uint32) {
 	if os.Getenv("LAB_LOG") != "" {
 		log = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug})).With("node", id)
 	}
+	loaded := store.Loaded{Doc: n.store.doc, Lineage: n.store.lineage}
+	isUnstored := LoadUnstored(paths.Root(n.dir), &loaded)
 	c, err := New(Options{
 		Root: paths.Root(n.dir), Log: log, Self: id, Config: l.config(id), Key: []byte(l.key),
-		Document: n.store.doc, Lineage: n.store.lineage, Store: n.store, Schema: "pacemaker-3.9", FeatureSet: "3.16.2",
+		Document: loaded.Doc, Lineage: loaded.Lineage, IsUnstored: isUnstored, Store: n.store, Schema: "pacemaker-3.9", FeatureSet: "3.16.2",
 		Dial: l.dial(id), Features: l.features[id],
 		Receive: func(from uint32, kind string, payload []byte) {
 			n.got <- fmt.Sprintf("%d %s %s", from, kind, payload)

@@ -97,6 +97,8 @@ type Options struct {
 	// section is discarded, because it dates from before this daemon started.
 	Document *cib.Document
 	Lineage  []byte
+	// IsUnstored is true if Document and Lineage are from LoadUnstored, and so have yet to be written to disk.
+	IsUnstored bool
 	// Status holds the elements of the status section that a daemon has just left; see package cib/snapshot.
 	Status []*cib.Element
 	// Departed holds the node_state elements of nodes that had left cleanly or been fenced before this daemon started.

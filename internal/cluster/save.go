@@ -28,6 +28,18 @@ type cibMetadata struct {
 	Fallback       membership.Lineage `json:"fallback,omitzero"`
 }
 
+func metadataOf(s replica.Store) cibMetadata {
+	return cibMetadata{s.Lineage, s.Recent, s.Unshared, s.BallotDeferred, s.Fallback}
+}
+
+func (m cibMetadata) encode() []byte {
+	var text bytes.Buffer
+	enc := json.NewEncoder(&text)
+	enc.SetEscapeHTML(false) // the unshared patches are XML, which would double in size
+	_ = enc.Encode(m)        // strings, numbers and flags can always be encoded
+	return bytes.TrimSuffix(text.Bytes(), []byte("\n"))
+}
+
 func decodeCIBMetadata(data []byte) (cibMetadata, error) {
 	var s cibMetadata
 	if len(data) > 0 {
@@ -65,6 +77,9 @@ type saver struct {
 	next     replica.Store  // the newest CIB waiting to be written; N is 0 if there is none
 	lost     []replica.Lost // replaced CIBs with lost edits, which must be saved before next overwrites them
 	restored []restoration  // saved lost changes that the cluster has again
+
+	unstored replica.Store // the newest CIB, until it is on disk; N is 0 if there is none
+	inRun    int           // N of the last CIB that keepUnstored has copied, or 0
 
 	// These errors cause the disk warning. Each is nil while its operation succeeds.
 	hangErr, saveErr, readOnlyErr error
@@ -116,12 +131,15 @@ func (s *saver) collect() {
 	for _, item := range s.c.saves.Take() {
 		switch item := item.(type) {
 		case replica.Store:
-			s.next = item
+			s.next, s.unstored = item, item
 		case replica.Lost:
 			s.lost = append(s.lost, item)
 		case restoration:
 			s.restored = append(s.restored, item)
 		}
+	}
+	if s.hangErr != nil || s.saveErr != nil {
+		s.keepUnstored()
 	}
 }
 
@@ -146,6 +164,7 @@ func (s *saver) await(ctx context.Context, operation func() error) error {
 				continue
 			}
 			s.hangErr, abandon = fmt.Errorf("the disk has not responded for more than %v", s.hangTimeout), ctx.Done()
+			s.keepUnstored()
 			s.report()
 			s.stepStored(replica.Stored{Err: s.hangErr.Error()}) // the DC must not wait for this disk
 		case <-abandon:
@@ -209,8 +228,12 @@ func (s *saver) saveNext(ctx context.Context) {
 	if err == nil {
 		err = s.await(ctx, func() error { return s.c.writeCIB(next) })
 	}
+	if err == nil {
+		err = s.forgetStored(next)
+	}
 	result := replica.Stored{N: next.N}
 	if s.saveErr = err; err != nil {
+		s.keepUnstored()
 		result.Err = err.Error()
 	}
 	s.report()
@@ -250,11 +273,5 @@ func (s *saver) forgetNextRestored(ctx context.Context) {
 }
 
 func (c *Cluster) writeCIB(s replica.Store) error {
-	var lineage bytes.Buffer
-	enc := json.NewEncoder(&lineage)
-	enc.SetEscapeHTML(false) // the unshared patches are XML, which would double in size
-	if err := enc.Encode(cibMetadata{s.Lineage, s.Recent, s.Unshared, s.BallotDeferred, s.Fallback}); err != nil {
-		return err
-	}
-	return c.opt.Store.Save(s.Doc, bytes.TrimSuffix(lineage.Bytes(), []byte("\n")))
+	return c.opt.Store.Save(s.Doc, metadataOf(s).encode())
 }

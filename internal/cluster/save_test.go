@@ -11,8 +11,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"gpcs/internal/base/paths"
 	"gpcs/internal/base/queue"
 	"gpcs/internal/cib"
+	cibstore "gpcs/internal/cib/store"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/replica"
 )
@@ -32,9 +34,10 @@ func (s hungStore) Save(*cib.Document, []byte) error {
 func TestSaver_HungDiskIsReportedAndAbandoned(t *testing.T) {
 	store := hungStore{make(chan struct{})}
 	defer close(store.release)
-	c := &Cluster{opt: Options{Store: store, Log: slog.New(slog.DiscardHandler)}, inbox: queue.New[any](), saves: queue.New[any]()}
+	c := &Cluster{opt: Options{Root: paths.Root(t.TempDir()), Store: store, Log: slog.New(slog.DiscardHandler)},
+		inbox: queue.New[any](), saves: queue.New[any]()}
 	s := &saver{c: c, hangTimeout: time.Millisecond}
-	c.saves.Put(replica.Store{N: 1})
+	c.saves.Put(replica.Store{N: 1, Doc: cib.New("pacemaker-3.9", "3.16.2")})
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
 	go func() {
@@ -46,6 +49,9 @@ func TestSaver_HungDiskIsReportedAndAbandoned(t *testing.T) {
 	<-done
 	if !strings.Contains(s.reported, "the disk has not responded") {
 		t.Errorf("warning = %q, want one about the hung disk", s.reported)
+	}
+	if !LoadUnstored(c.opt.Root, new(cibstore.Loaded)) {
+		t.Error("LoadUnstored() = false, want the CIB whose write hangs")
 	}
 }
 
@@ -118,7 +124,7 @@ func TestSaver_CheckpointsLeaveTimeForSaves(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			store := &test.store
-			store.c = &Cluster{opt: Options{Store: store}, inbox: queue.New[any](), saves: queue.New[any]()}
+			store.c = &Cluster{opt: Options{Root: paths.Root(t.TempDir()), Store: store}, inbox: queue.New[any](), saves: queue.New[any]()}
 			store.c.saves.Put(replica.Store{N: 1})
 			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 			defer cancel()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"gpcs/internal/base/logging"
+	"gpcs/internal/cluster"
 	"gpcs/internal/cluster/loadconf"
 	"gpcs/internal/daemon/crashloop"
 	"gpcs/internal/daemon/lifecycle"
@@ -143,6 +144,7 @@ func (d *Daemon) stopRecorded() error {
 	if err != nil {
 		return err
 	}
+	cluster.LoadUnstored(d.opts.Root, &loaded)
 	log := componentLog(d.log, logging.Execd)
 	runner, err := runner.New(runner.Options{Root: d.opts.Root, Machine: d.opts.Machine, Node: name, Log: log, NoCgroups: d.opts.NoCgroups})
 	if err != nil {

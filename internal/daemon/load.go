@@ -13,6 +13,7 @@ import (
 	"gpcs/internal/cib/remotenode"
 	"gpcs/internal/cib/store"
 	"gpcs/internal/cib/upgrade"
+	"gpcs/internal/cluster"
 	"gpcs/internal/cluster/loadconf"
 	"gpcs/internal/conf"
 	"gpcs/internal/daemon/nodesettings"
@@ -25,6 +26,8 @@ type startInput struct {
 	settings nodesettings.Settings
 	disk     *store.Store
 	cib      store.Loaded
+	// isUnstored is true if cib is not on disk; see cluster.LoadUnstored.
+	isUnstored bool
 	// settingWarnings describes the invalid node settings.
 	settingWarnings []string
 }
@@ -58,6 +61,7 @@ func (d *Daemon) loadStartInput() (startInput, error) {
 	if in.disk, in.cib, err = d.loadCIB(); err != nil {
 		return startInput{}, err
 	}
+	in.isUnstored = cluster.LoadUnstored(root, &in.cib)
 	in.node = localNode{id: id, name: name, host: host, uuid: d.newUUID(cfg, id), runID: d.life.get().RunID,
 		clusterName: cfg.Name, root: root, machine: d.opts.Machine, baseLog: d.log}
 	return in, nil

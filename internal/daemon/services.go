@@ -17,6 +17,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/txn"
+	"gpcs/internal/cluster"
 	"gpcs/internal/daemon/crashloop"
 	"gpcs/internal/daemon/driver"
 	"gpcs/internal/daemon/lifecycle"
@@ -173,7 +174,8 @@ func (d *Daemon) killServices(why lifecycle.Event) error {
 	d.shutDownInstance()
 	d.disconnectClients()
 	root := d.opts.Root
-	return errors.Join(d.life.apply(why), attrd.RemoveSaved(root), runstatus.Remove(root), service.ForgetDeparted(root))
+	return errors.Join(d.life.apply(why), attrd.RemoveSaved(root), runstatus.Remove(root), service.ForgetDeparted(root),
+		cluster.RemoveUnstored(root))
 }
 
 // shutDownInstance stops cluster services but keeps their runtime state, such as node attributes, for an immediate

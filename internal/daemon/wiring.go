@@ -109,7 +109,7 @@ func (i *instance) addExecutor(doc *cib.Document, noCgroups bool) (err error) {
 func (i *instance) newCluster(d *Daemon, in startInput, events *queue.Queue[any]) (*cluster.Cluster, error) {
 	n, active := i.node, i.config.active
 	return cluster.New(cluster.Options{Root: n.root, Log: n.logAs(logging.Corosync), Self: n.id, Host: n.host,
-		Config: active.cfg, Key: active.key, Document: in.cib.Doc, Lineage: in.cib.Lineage, Store: in.disk,
+		Config: active.cfg, Key: active.key, Document: in.cib.Doc, Lineage: in.cib.Lineage, IsUnstored: in.isUnstored, Store: in.disk,
 		Status: i.status.Status(), Departed: i.fencing.service.RestoreDeparted(in.cib.Doc),
 		Schema: version.Schema, FeatureSet: version.Features, Machine: n.machine,
 		Dial: d.dial, Receive: i.receive, OnConfigMismatch: d.reloadInBackground, OnEvent: events.Put,

@@ -31,6 +31,8 @@ type Config struct {
 	BallotDeferred bool
 	// Fallback is the stored value of replica.Store.Fallback.
 	Fallback membership.Lineage
+	// IsUnstored is as in replica.Config.
+	IsUnstored bool
 	// Window is last_man_standing_window in ticks.
 	Window int
 	// Floor is an upper bound of the ballot counters that this node used before its start. It prevents the reuse of a
@@ -125,7 +127,7 @@ func New(cfg Config, doc *cib.Document, lineage membership.Lineage) *Core {
 	c := &Core{tolerance: tolerance{Timing: cfg.Timing}, corosyncAt: map[uint32]time.Time{}}
 	c.replicaCore = replica.New(replica.Config{
 		Self: cfg.Self.ID, Quorum: cfg.Quorum, Retry: retryTicks, Name: cfg.Name, Recent: cfg.Recent, Unshared: cfg.Unshared,
-		BallotDeferred: cfg.BallotDeferred, Fallback: cfg.Fallback,
+		BallotDeferred: cfg.BallotDeferred, Fallback: cfg.Fallback, IsUnstored: cfg.IsUnstored,
 		Restarted: cfg.Memory.Round > 0 && !cfg.Memory.Booted, IsReserved: c.journal.isReserved,
 	}, doc, lineage)
 	c.membershipCore = membership.New(membership.Config{

@@ -158,7 +158,9 @@ func New(cfg Config, doc *cib.Document, lineage membership.Lineage) *Core {
 	if !cfg.Restarted {
 		c.revertUnconfirmedBallot()
 	}
-	c.storedLineage = c.lineage
+	if c.storedLineage = c.lineage; cfg.IsUnstored {
+		c.store() // the first step returns the effect
+	}
 	return c
 }
 

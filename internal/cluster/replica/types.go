@@ -25,6 +25,8 @@ type Config struct {
 	BallotDeferred bool
 	// Fallback is the stored value of Store.Fallback. It replaces the lineage unless Restarted is true.
 	Fallback membership.Lineage
+	// IsUnstored is true if the initial CIB is not on disk. It counts as durable only once a Store has succeeded.
+	IsUnstored bool
 	// Restarted is true if only the daemon has restarted since this node's last quorate view: no reboot or cluster stop.
 	Restarted bool
 	// IsReserved reports whether this node has reserved a ballot on disk. It is called only if View.Unreserved lists

@@ -55,9 +55,14 @@ func newDaemon(h *host) *daemon {
 		calls: map[string]*call{}, conf: h.conf, peers: make([]*peer, len(w.hosts)), sendSeq: make([]uint64, len(w.hosts)),
 		windows: map[membership.Peer]*link.ReplayWindow{}}
 	d.ticking, d.beating, d.checking = func() { d.inLoop(d.tick) }, d.beat, d.check
-	floor := max(h.ballots, h.runBallots, h.lineage.Ballot.Counter)
+	saved := replica.Store{Doc: h.doc, Lineage: h.lineage, Recent: h.recent, Unshared: h.unshared,
+		BallotDeferred: h.ballotDeferred, Fallback: h.fallback}
+	if h.unstored != nil {
+		saved = *h.unstored
+	}
+	floor := max(h.ballots, h.runBallots, saved.Lineage.Ballot.Counter)
 	h.ballots = floor + node.BallotReserve
-	doc := h.doc.Copy()
+	doc := saved.Doc.Copy()
 	cib.ClearDC(doc)
 	status := doc.Section("status")
 	for _, e := range status.ChildElements() {
@@ -79,9 +84,9 @@ func newDaemon(h *host) *daemon {
 	}
 	d.core = node.New(node.Config{Self: d.self, Nodes: d.conf.nodes, Quorum: d.conf.votes, Memory: h.memory, Floor: floor,
 		Heartbeats: heartbeats{d}, Features: membership.Features{Level: node.DataLevel}, Timing: w.timing(d.conf), LongestGrant: longestGrant,
-		BallotDeferred: h.ballotDeferred, Fallback: h.fallback, InheritedLease: h.leaseExpiry - w.now,
-		Window: lastManStandingTicks, Recent: h.recent, Unshared: h.unshared, LargeCluster: w.largeCluster, FileID: d.conf.id(),
-		Name: func(id uint32) string { return w.hosts[id-1].name }}, doc, h.lineage)
+		BallotDeferred: saved.BallotDeferred, Fallback: saved.Fallback, IsUnstored: h.unstored != nil, InheritedLease: h.leaseExpiry - w.now,
+		Window: lastManStandingTicks, Recent: saved.Recent, Unshared: saved.Unshared, LargeCluster: w.largeCluster, FileID: d.conf.id(),
+		Name: func(id uint32) string { return w.hosts[id-1].name }}, doc, saved.Lineage)
 	if w.plan != nil {
 		d.engine = newEngine(d, doc)
 	}
@@ -102,6 +107,9 @@ func (d *daemon) exit() {
 	d.h.report(oracle.DaemonDown)
 	if w := d.h.w; d.saving && !d.h.diskFull && w.chance(2) {
 		d.h.persist(d.write) // the write reached the disk but was never acknowledged
+	}
+	if d.h.stopped {
+		d.h.unstored = nil
 	}
 	for _, c := range d.h.w.clients {
 		c.daemonDied(d)
@@ -373,6 +381,7 @@ func (d *daemon) save() {
 	}
 	if took += d.h.diskDelay(); took > diskHangTimeout {
 		d.after(diskHangTimeout, timer, func() {
+			d.h.unstored = &last
 			d.h.writesFailUntil = max(d.h.writesFailUntil, w.now+took-diskHangTimeout)
 			d.inLoop(func() { d.applyEffects(d.core.StepReplica(replica.Stored{Err: "the disk hangs"}, w.wall())) })
 		})
@@ -381,7 +390,7 @@ func (d *daemon) save() {
 		d.saving = false
 		stored := replica.Stored{N: last.N}
 		if d.h.diskFull {
-			stored.Err = "no space left on device"
+			stored.Err, d.h.unstored = "no space left on device", &last
 			d.h.writesFailUntil = max(d.h.writesFailUntil, w.now)
 		} else {
 			d.h.persist(last)
@@ -394,7 +403,7 @@ func (d *daemon) save() {
 
 func (h *host) persist(s replica.Store) {
 	h.doc, h.lineage, h.recent, h.unshared = s.Doc, s.Lineage, s.Recent, s.Unshared
-	h.ballotDeferred, h.fallback = s.BallotDeferred, s.Fallback
+	h.ballotDeferred, h.fallback, h.unstored = s.BallotDeferred, s.Fallback, nil
 }
 
 func (d *daemon) reply(r replica.Reply) {

@@ -44,11 +44,12 @@ type host struct {
 	ballotDeferred                bool
 	ledger                        ledger
 	incarnation                   uint64
-	clockOffset                   time.Duration // offset of the wall clock
-	ballots                       uint64        // highest reserved ballot number
-	runBallots                    uint64        // the copy of ballots in /run
-	longestGrant, runLongestGrant time.Duration // node.Remember.LongestGrant on disk and in /run
-	forgottenBallots              int           // how often the node lost power with ballots that were not reserved on disk
+	clockOffset                   time.Duration  // offset of the wall clock
+	ballots                       uint64         // highest reserved ballot number
+	runBallots                    uint64         // the copy of ballots in /run
+	longestGrant, runLongestGrant time.Duration  // node.Remember.LongestGrant on disk and in /run
+	unstored                      *replica.Store // the CIB in /run that could not be written to disk, or nil
+	forgottenBallots              int            // how often the node lost power with ballots that were not reserved on disk
 	initialCIB                    *cib.Document
 	maxWriteTime                  time.Duration // maximum duration of a disk write
 	diskFull                      bool
@@ -184,6 +185,7 @@ func (h *host) powerOff() {
 		}
 	}
 	h.power, h.stalled, h.backlog, h.memory = false, false, nil, h.savedMemory.AfterBoot()
+	h.unstored = nil
 	h.machine.off()
 	if h.runBallots, h.runLongestGrant = 0, 0; h.lastBallot.Counter > h.ballots {
 		h.lastBallot = membership.Ballot{} // the reservation did not reach the disk; only the peers remember these ballots
@@ -202,6 +204,7 @@ func (h *host) loseDisk() {
 	}
 	h.doc, h.lineage, h.fallback, h.recent, h.ballots = h.initialCIB, membership.Lineage{}, membership.Lineage{}, nil, 0
 	h.lastBallot, h.memory, h.savedMemory, h.ledger = membership.Ballot{}, quorum.Memory{}, quorum.Memory{}, ledger{}
+	h.unstored = nil
 	h.diskGeneration++
 	h.incarnation = 0
 }

@@ -63,6 +63,7 @@ func (h *host) diskImage() diskImage {
 // replaceDisk gives a host that is powered off a disk with other contents.
 func (h *host) replaceDisk(image diskImage) {
 	h.doc, h.lineage, h.fallback, h.recent, h.unshared = image.doc, image.lineage, image.fallback, image.recent, image.unshared
+	h.unstored = nil
 	h.ballots, h.savedMemory, h.memory, h.lastBallot = image.ballots, image.kept, image.kept.AfterBoot(), membership.Ballot{}
 	h.diskGeneration++
 }
