@@ -193,9 +193,12 @@ func (c *Cluster) Run(ctx context.Context) error {
 	saver := &saver{c: c, hangTimeout: diskHangTimeout}
 	defer func() { saver.collect(); saver.keepUnstored() }() // the loop has ended by then
 	saving, endSaving := context.WithCancel(context.WithoutCancel(ctx))
+	var writers sync.WaitGroup
+	writers.Go(func() { saver.run(saving) })
+	writers.Go(func() { c.keepMemoryOnDisk(saving) })
 	g.Go(func() error {
 		defer endMembership()
-		saver.run(saving)
+		writers.Wait()
 		return nil
 	})
 	g.Go(func() error {
@@ -210,7 +213,6 @@ func (c *Cluster) Run(ctx context.Context) error {
 	g.Go(func() error { return c.roster.Run(member) })
 	g.Go(func() error { return c.loop(member) })
 	g.Go(func() error { return c.deliverAppMessages(ctx) })
-	g.Go(func() error { return c.keepMemoryOnDisk(member) })
 	g.Go(func() error { return c.restoreLostEdits(ctx) })
 	return g.Wait()
 }
@@ -286,7 +288,7 @@ func (c *Cluster) Leave(ctx context.Context) error {
 	}
 }
 
-// stopTimeout limits the wait for Run to return after a departure. On a hung disk, Run abandons two writes in turn.
+// stopTimeout limits the wait for Run to return after a departure. On a hung disk, Run has to abandon its writes.
 const stopTimeout = 3 * diskHangTimeout
 
 // awaitDeparture waits until node.Core.Departed is true or ctx ends.

@@ -53,7 +53,7 @@ func awaitWrite(result <-chan error, timeout time.Duration) error {
 
 // keepMemoryOnDisk writes this node's persistent membership state (see memory) to disk until ctx ends. It then returns
 // even if the disk hangs.
-func (c *Cluster) keepMemoryOnDisk(ctx context.Context) error {
+func (c *Cluster) keepMemoryOnDisk(ctx context.Context) {
 	result := goWrite(c.opt.Root.StateDir(), func() error {
 		return c.memory.writeToDisk(ctx, time.Second, c.onMemoryWritten)
 	})
@@ -61,5 +61,4 @@ func (c *Cluster) keepMemoryOnDisk(ctx context.Context) error {
 	if err := awaitWrite(result, diskHangTimeout); err != nil {
 		c.opt.Log.Warn("failed to store membership state before stopping", "err", err)
 	}
-	return nil
 }

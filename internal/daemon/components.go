@@ -98,12 +98,11 @@ type component struct {
 	run  func(context.Context) error
 }
 
-// components lists the goroutines of cluster services. They start concurrently and stop together, so their order does
-// not matter.
+// components lists the goroutines of cluster services, except for the cluster itself. They start concurrently and stop
+// together, so their order does not matter.
 func (i *instance) components(d *Daemon) []component {
 	return []component{
 		// Membership and the CIB.
-		{"cluster", i.cluster.Run},
 		{"membership watcher", i.newViewWatcher().run},
 		{"CIB watcher", i.newCIBWatcher(d).run},
 		{"libcorosync server", i.ipcServer.Run},

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"strconv"
 	"sync/atomic"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -15,6 +16,7 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/queue"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/store"
 	"gpcs/internal/cib/upgrade"
 	"gpcs/internal/cluster"
 	"gpcs/internal/cluster/libcorosync/ipcserver"
@@ -84,11 +86,14 @@ type lifetime struct {
 	cancel context.CancelFunc
 	group  *errgroup.Group // tracks all goroutines that the stop waits for
 	done   chan struct{}   // closed when all goroutines have exited
+	// componentsDone is closed when all components except for the cluster have returned.
+	componentsDone chan struct{}
 }
 
 func newLifetime(parent context.Context) lifetime {
 	ctx, cancel := context.WithCancel(parent)
-	return lifetime{ctx: ctx, cancel: cancel, group: &errgroup.Group{}, done: make(chan struct{})}
+	return lifetime{ctx: ctx, cancel: cancel, group: &errgroup.Group{}, done: make(chan struct{}),
+		componentsDone: make(chan struct{})}
 }
 
 // newInstance reads this node's cluster configuration and creates the components without starting them. The parameter
@@ -180,22 +185,49 @@ func (i *instance) warn(text string) {
 
 // start runs all components. If one fails, the others keep running and the node reports a warning.
 func (i *instance) start(d *Daemon) {
-	for _, c := range i.components(d) {
-		i.life.group.Go(func() error {
-			err := c.run(i.life.ctx)
-			if err != nil && i.life.ctx.Err() == nil {
-				i.warn(fmt.Sprintf("Component '%s' of the cluster services on %s failed: %v. "+
-					"Run 'pcs cluster stop' and 'pcs cluster start' on that node", c.name, i.node.name, err))
-			}
-			return err
-		})
+	run := func(c component) error {
+		err := c.run(i.life.ctx)
+		if err != nil && i.life.ctx.Err() == nil {
+			i.warn(fmt.Sprintf("Component '%s' of the cluster services on %s failed: %v. "+
+				"Run 'pcs cluster stop' and 'pcs cluster start' on that node", c.name, i.node.name, err))
+		}
+		return err
 	}
+	i.life.group.Go(func() error { return run(component{"cluster", i.cluster.Run}) })
+	var components errgroup.Group
+	for _, c := range i.components(d) {
+		components.Go(func() error { return run(c) })
+	}
+	i.life.group.Go(func() error {
+		defer close(i.life.componentsDone)
+		return components.Wait()
+	})
 	go func() {
 		_ = i.life.group.Wait() // each component's error has been logged
 		i.resources.runner.Close()
 		close(i.life.done)
 	}()
 	i.log.Info("cluster services started", "cluster", i.node.clusterName, "node", i.node.name)
+}
+
+// The last writes of a daemon that exits get flushTime. After that, only the files in progress are completed. The node waits for
+// that as a member, for a maximum of maxExitWait.
+const (
+	flushTime   = 500 * time.Millisecond
+	maxExitWait = 5 * time.Second
+)
+
+// awaitLastWrites returns when the components no longer write to the disk. A process cannot exit during a write, so the writes
+// would otherwise count against the tolerance of a restart.
+func (i *instance) awaitLastWrites(disk *store.Store) {
+	time.AfterFunc(flushTime, func() {
+		disk.Interrupt()
+		i.reporting.recorder.Interrupt()
+	})
+	select {
+	case <-i.life.componentsDone:
+	case <-time.After(maxExitWait):
+	}
 }
 
 // stop stops all components and waits for them to exit. Resources keep running.

@@ -113,8 +113,12 @@ func (i *instance) newCluster(d *Daemon, in startInput, events *queue.Queue[any]
 		Status: i.status.Status(), Departed: i.fencing.service.RestoreDeparted(in.cib.Doc),
 		Schema: version.Schema, FeatureSet: version.Features, Machine: n.machine,
 		Dial: d.dial, Receive: i.receive, OnConfigMismatch: d.reloadInBackground, OnEvent: events.Put,
-		OnEdit:            func(doc *cib.Document, isConfirmed bool) { i.resources.policy.Update(doc, isConfirmed) },
-		BeforeStop:        func() { i.reporting.alerts.Drain() },
+		OnEdit: func(doc *cib.Document, isConfirmed bool) { i.resources.policy.Update(doc, isConfirmed) },
+		BeforeStop: func() {
+			if i.reporting.alerts.Drain(); d.ctx.Err() != nil { // the daemon exits
+				i.awaitLastWrites(in.disk)
+			}
+		},
 		ReleaseVirtualIPs: func() { releaseVirtualIPs(i.resources.policy, i.resources.runner) }})
 }
 

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -171,4 +172,36 @@ func TestLoad_ReleasedJournal(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantEpoch(t, dir, 1, "one")
+}
+
+// A disk that is almost full can take cib.xml and further records, but not the files that follow cib.xml.
+func TestSave_SurvivesPartialCheckpoint(t *testing.T) {
+	dir, s := saved(t, 1)
+	lineage := filepath.Join(dir, "cib.lineage")
+	if err := errors.Join(s.Save(version(t, 2), nil), os.Remove(lineage), os.Mkdir(lineage, 0o700)); err != nil {
+		t.Fatal(err)
+	}
+	if err := s.Checkpoint(); err == nil {
+		t.Fatal("Checkpoint() with a directory in place of cib.lineage succeeded, want an error")
+	}
+	if err := s.Save(version(t, 3), []byte("lineage 3")); err != nil {
+		t.Fatal(err)
+	}
+	wantEpoch(t, dir, 3, "lineage 3")
+}
+
+func TestCheckpoint_InterruptionLosesNothing(t *testing.T) {
+	for steps := range 5 {
+		dir, s := saved(t, 1)
+		left := steps
+		isInterrupted := func() bool { left--; return left < 0 }
+		if err := errors.Join(s.Save(version(t, 2), []byte("lineage 2")), s.checkpoint(isInterrupted)); err != nil {
+			t.Fatal(err)
+		}
+		wantEpoch(t, dir, 2, "lineage 2")
+		if err := s.Save(version(t, 3), []byte("lineage 3")); err != nil {
+			t.Fatal(err)
+		}
+		wantEpoch(t, dir, 3, "lineage 3")
+	}
 }

@@ -39,6 +39,8 @@ type Store struct {
 	stale bool
 
 	lastWrite atomic.Pointer[time.Time]
+	// isInterrupted is set by Interrupt and never cleared.
+	isInterrupted atomic.Bool
 }
 
 // Loaded is the result of Load.
@@ -226,7 +228,7 @@ func (s *Store) save(doc *cib.Document, lineage []byte) error {
 		return nil
 	}
 	if s.journal.end > journalSize {
-		if err := s.checkpoint(); err != nil {
+		if err := s.checkpoint(func() bool { return false }); err != nil {
 			return err
 		}
 	}
@@ -252,12 +254,16 @@ func (s *Store) Checkpoint() error {
 	if s.journal.last == nil {
 		return nil
 	}
-	return s.withWriteLock(s.checkpoint)
+	return s.withWriteLock(func() error { return s.checkpoint(s.isInterrupted.Load) })
 }
 
-func (s *Store) checkpoint() error {
+// Interrupt makes the current and all later calls of Checkpoint return before their next file. The newest version then stays in
+// the journal, as after a crash. Interrupt may be called concurrently with the other methods.
+func (s *Store) Interrupt() { s.isInterrupted.Store(true) }
+
+func (s *Store) checkpoint(isInterrupted func() bool) error {
 	r := s.journal.last
-	if r == nil {
+	if r == nil || isInterrupted() {
 		return nil
 	}
 	data, lineage := r.text, r.lineage
@@ -278,10 +284,14 @@ func (s *Store) checkpoint() error {
 	if err := os.Remove(s.path("cib.xml.sig")); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+	s.baseKnown = false // if the checkpoint ends early, later records must still match cib.xml
 	for _, f := range []struct {
 		name string
 		data []byte
 	}{{"cib.xml", data}, {"cib.lineage", lineage}, {"cib.xml.sig", []byte(cib.FileDigest(doc.Root()))}} {
+		if isInterrupted() {
+			return nil
+		}
 		if err := s.write(f.name, f.data); err != nil {
 			return fmt.Errorf("cannot save the configuration: %w", err)
 		}

@@ -238,7 +238,7 @@ func TestSave_AfterAbandonedWrite(t *testing.T) {
 		if err := second.Save(version(2), nil); !errors.Is(err, errWriteInProgress) {
 			t.Errorf("Save during another write = %v, want %v", err, errWriteInProgress)
 		}
-		return first.checkpoint()
+		return first.checkpoint(first.isInterrupted.Load)
 	}))
 	if err = errors.Join(err, second.Save(version(2), nil)); err != nil {
 		t.Fatal(err)

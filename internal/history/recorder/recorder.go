@@ -138,29 +138,41 @@ func (r *Recorder) Flush(ctx context.Context) error {
 	return err
 }
 
-// diskTimeout limits the wait for the disk, both for a read and for the last writes when cluster services stop.
-const diskTimeout = 2 * time.Second
+const (
+	// diskTimeout limits the wait for the disk, both for a read and for background work when cluster services stop.
+	diskTimeout = 2 * time.Second
+	// lastWriteTimeout limits the wait for the store's last writes. It covers one fsync on any disk that does not count as hung.
+	lastWriteTimeout = 5 * time.Second
+)
 
 // goDetached runs fn, which may block on the disk indefinitely, in a new goroutine.
 // Stopping cluster services waits at most diskTimeout for fn to return.
 func (r *Recorder) goDetached(fn func()) {
+	wait := r.detach(diskTimeout, fn)
+	r.opts.Group.Go(func() error { wait(); return nil })
+}
+
+// detach runs fn in a new goroutine. The result waits for fn, but at most until timeout after cluster services have stopped.
+func (r *Recorder) detach(timeout time.Duration, fn func()) (wait func()) {
 	done := make(chan struct{})
 	go func() { defer close(done); fn() }()
-	r.opts.Group.Go(func() error {
+	return func() {
 		select {
 		case <-done:
-			return nil
+			return
 		case <-r.ctx.Done():
 		}
 		select {
 		case <-done:
-		case <-time.After(diskTimeout):
+		case <-time.After(timeout):
 			r.opts.Log.Warn("disk is not responding; the last events were not saved in the history",
 				"dir", store.Dir(r.opts.Root))
 		}
-		return nil
-	})
+	}
 }
+
+// Interrupt shortens the last writes of Run; see store.Writer.Interrupt.
+func (r *Recorder) Interrupt() { r.store.Interrupt() }
 
 // readChanges returns the configuration changes in a time range. It gives up after diskTimeout.
 func (r *Recorder) readChanges(from, to time.Time) (history.History, error) {
@@ -206,7 +218,8 @@ func (r *Recorder) read(timeout time.Duration, from, to time.Time, kinds ...hist
 
 // Run converts queued events to records and stores them, until ctx ends.
 func (r *Recorder) Run(ctx context.Context) error {
-	r.goDetached(func() { r.store.Run(ctx) })
+	awaitStore := r.detach(lastWriteTimeout, func() { r.store.Run(ctx) })
+	defer awaitStore()
 	r.goDetached(r.runSyncSchedule)
 	for {
 		items := r.opts.Inbox.Wait(ctx)

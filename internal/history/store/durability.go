@@ -42,9 +42,16 @@ func (b *Writer) runSyncs(ctx context.Context) {
 func (b *Writer) syncAll(names []string) {
 	slices.Sort(names)
 	for _, name := range slices.Backward(slices.Compact(names)) { // each file precedes its directory
+		if b.isInterrupted.Load() {
+			return
+		}
 		b.fsync(name)
 	}
 }
+
+// Interrupt makes the writer begin no further fsync. The kernel then writes the files by itself, and the next Run checks them as
+// after a crash. Interrupt may be called concurrently with Run.
+func (b *Writer) Interrupt() { b.isInterrupted.Store(true) }
 
 // syncFile flushes a file or a directory. It ignores errors, because the other members also have the history.
 func syncFile(name string) {

@@ -100,3 +100,23 @@ func TestArchive_DamagedCIBIsSkippedAndFetchedAgain(t *testing.T) {
 		}
 	}
 }
+
+func TestWriter_InterruptEndsLastFlush(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const latency = time.Second
+		b := Open(paths.Root(t.TempDir()), history.DefaultLimit)
+		b.fsync = func(string) { time.Sleep(latency) }
+		b.Add(record(1, time.Now()))
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		time.AfterFunc(latency/2, b.Interrupt)
+		began := time.Now()
+		b.Run(ctx)
+		if took := time.Since(began); took != latency {
+			t.Errorf("Run() took %v, want one fsync of %v", took, latency)
+		}
+		if _, err := os.Stat(filepath.Join(b.dir, openMarker)); err != nil {
+			t.Errorf("marker after an incomplete flush: %v, want it to exist", err)
+		}
+	})
+}

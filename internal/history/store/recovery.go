@@ -30,9 +30,9 @@ func (b *Writer) markOpen() {
 	b.requestSync()
 }
 
-// markClosed removes the marker. All other files must have been flushed.
+// markClosed removes the marker, unless Interrupt may have kept files from being flushed. It must follow the last flush.
 func (b *Writer) markClosed() {
-	if os.Remove(filepath.Join(b.dir, openMarker)) == nil {
+	if !b.isInterrupted.Load() && os.Remove(filepath.Join(b.dir, openMarker)) == nil {
 		b.fsync(b.dir)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 	"weak"
 
@@ -60,6 +61,7 @@ type Writer struct {
 	written        int64           // bytes written since the last cleanUp
 	lastLimitBytes int64           // the size limit that the disk allowed at the last cleanUp
 	dirty          map[string]bool // files that need an fsync
+	isInterrupted  atomic.Bool     // set by Interrupt and never cleared
 	isUrgent       bool            // a user's change or command was written in the current second
 	examined       map[string]bool // record files that thinRecords has read
 	unchecked      []string        // record files that may lack an index; see addIndexes

@@ -56,14 +56,6 @@ func hasEventSince(r *run, kind oracle.Kind, since time.Duration) bool {
 	return slices.ContainsFunc(r.Events(), func(e history.Event) bool { return e.Kind == kind && e.At > since })
 }
 
-// The daemon completes a checkpoint of the CIB after it has stopped sending heartbeats.
-func TestKnownIssue_RestartIsSlowOnSlowDisk(t *testing.T) {
-	expectIssue(t, "bmc", "restart-daemon,"+slowDiskFault, func(r *run, faults []fault) error {
-		restart, slowDisks := faults[0], faults[1]
-		return r.runRound(plan{isTolerable: true, steps: []step{{fault: slowDisks}, {fault: restart}}})
-	}, func(r *run) bool { return hasEventSince(r, history.KnownIssue, 0) })
-}
-
 // The node rejoins between the writing and the reading of its reset message. When it is lost again, the DC abandons the fencing.
 func TestKnownIssue_DiskFencingIsRepeatedAfterRejoin(t *testing.T) {
 	var resetBy time.Duration

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"os"
-	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -180,21 +179,12 @@ func (r *run) terminateDaemon(n *node, signal unix.Signal) (awaitRestart func(),
 		}
 		excess := max(r.Now()-limit, 0)
 		if excess > 0 && r.isTolerable.Load() {
-			r.reportSlowRestart(n, signal)
+			r.Report(history.SlowRestart, "gpcsd on %s took more than %v to restart", n.name, maxRestartTime)
 		}
 		end := r.recordFault(oracle.Event{At: since + excess, Name: unix.SignalName(signal), Effect: oracle.Silence, Scope: oracle.Scope{Nodes: victim}})
 		end()
 		recordUp()
 	}, nil
-}
-
-func (r *run) reportSlowRestart(n *node, signal unix.Signal) {
-	hasSlowDisks := slices.ContainsFunc(r.injections[r.roundStart:], func(i injection) bool { return i.name == slowDiskFault })
-	if signal == unix.SIGTERM && hasSlowDisks {
-		r.Add(oracle.Event{At: r.Now(), Kind: history.KnownIssue, Node: n.name, Name: "slow exit on a slow disk"})
-		return
-	}
-	r.Report(history.SlowRestart, "gpcsd on %s took more than %v to restart", n.name, maxRestartTime)
 }
 
 // delayRestart terminates or kills a daemon, and keeps the new daemon from starting until the fault is healed.
