@@ -60,7 +60,7 @@ func main() {
 	flag.Uint64Var(&o.seed, "seed", uint64(time.Now().UnixNano())%1e6, "seed for the choice of faults")
 	flag.StringVar(&o.only, "only", "", "comma-separated scenarios to run (default all)")
 	flag.StringVar(&o.binDir, "bin", "bin", "directory that contains gpcs and gpcsd")
-	flag.StringVar(&o.postgres, "postgres", "", "directory of PostgreSQL's programs (default: the latest in /usr/lib/postgresql)")
+	flag.StringVar(&o.postgres, "postgres", "", "directory of PostgreSQL's programs (default: the last in GPCS_POSTGRES_BINS or /usr/lib/postgresql)")
 	flag.BoolVar(&o.keep, "keep", false, "leave the sandbox running after a violation")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), unix.SIGINT, unix.SIGTERM)

@@ -165,7 +165,7 @@ var mistakes = []scenario{
 	}},
 	{"a second resource for the directory", func(r *run) {
 		r.sh(r.primary, "head -1 postmaster.pid >/run/primary.pid && pcs resource create shop ocf:gpcs:postgresql pgdata=$PWD bindir="+
-			r.programs+" replication_password=secret promotable meta notify=true --future --force && pcs status wait 60")
+			r.programs+" promotable meta notify=true --future --force && pcs status wait 60")
 		r.sh(r.primary, "pcs status | grep 'already manages' && pcs resource delete shop && kill -0 $(cat /run/primary.pid)")
 	}},
 	{"another database", func(r *run) {

@@ -13,9 +13,10 @@ import (
 	"gpcs/test/internal/failover"
 )
 
+// installedVersions returns the directories of PostgreSQL's programs. GPCS_POSTGRES_BINS adds some to the distribution's.
 func installedVersions() []string {
 	dirs, _ := filepath.Glob("/usr/lib/postgresql/*/bin") // the pattern is valid
-	return dirs
+	return append(dirs, filepath.SplitList(os.Getenv("GPCS_POSTGRES_BINS"))...)
 }
 
 // newCluster returns a cluster, even together with an error, if there is a sandbox to remove.
@@ -92,7 +93,7 @@ func (c *cluster) createCluster() error {
 }
 
 func (c *cluster) createResource() error {
-	params := fmt.Sprintf(" bindir=%s replication_password=secret synchronous=%s max_wal_keep=64MB", c.programs, c.mode)
+	params := fmt.Sprintf(" bindir=%s synchronous=%s max_wal_keep=64MB", c.programs, c.mode)
 	if c.isTuned() {
 		return c.configure("pcs postgresql create "+resource+" ip="+failover.VIP+params,
 			"pcs resource meta "+resource+"-clone failure-timeout=10s")
