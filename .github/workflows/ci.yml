@@ -30,6 +30,9 @@ jobs:
           # Use the latest patch release. The minimum version in go.mod would fail govulncheck.
           go-version: 1.27.x
           check-latest: true
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26.x
       # The whole-node tests need root. sudo would otherwise reset PATH, and use root's empty Go caches.
       - name: Run the checks
         run: |

@@ -8,7 +8,7 @@ import (
 )
 
 // axeFile is where "scripts/setup axe-core" stores axe-core.
-const axeFile = "/var/cache/gpcs-test/axe-core-4.14.1.js"
+const axeFile = "/var/cache/gpcs-test/axe-core-4.14.2.js"
 
 // auditScript runs all default rules of axe-core, and returns a line for each serious or critical violation.
 const auditScript = `axe.run(document, {resultTypes: ["violations"], preload: false}).then(({violations}) => violations
