@@ -27,17 +27,25 @@ type WALSpace struct {
 
 // MustGiveUp reports whether a slot endangers the primary. The space returns only with the next checkpoint, so an idle slot goes while
 // a reserve is left, provided that it keeps more than is free. A connected standby may yet catch up, and gets three quarters of the reserve.
-func (s WALSpace) MustGiveUp(slot StandbySlot) bool {
+func (s WALSpace) MustGiveUp(slot StandbySlot, c Cluster) bool {
 	const smallestReserve = 1 << 30
 	if slot.Restart == 0 || slot.Restart > s.End {
 		return false
 	}
 	kept := int64(s.End - slot.Restart)
 	reserve := min(kept, max(s.MaxWALSize, smallestReserve))
-	if slot.IsActive {
+	if slot.isConnected(c) {
 		return kept > s.MaxWALSize && s.Free < reserve/4
 	}
 	return s.Free < reserve
+}
+
+// isConnected reports whether the slot's standby is still there. The slot of a node that has lost its power stays active until
+// wal_sender_timeout has passed.
+func (slot StandbySlot) isConnected(c Cluster) bool {
+	return slot.IsActive && !slices.ContainsFunc(c.Nodes, func(n Node) bool {
+		return StandbyName(n.Name) == slot.Name && !n.Online && !n.KeepsInstance
+	})
 }
 
 // IsLeftOver reports whether the slot is unused, and belongs to no other node of the cluster.

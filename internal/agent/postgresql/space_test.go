@@ -23,12 +23,30 @@ func TestWALSpace_MustGiveUp(t *testing.T) {
 		{"a slow standby at the last moment", 3000, 200, 1024, true, true},
 	} {
 		space := WALSpace{Free: tt.free.Bytes(), MaxWALSize: tt.maxWAL.Bytes(), End: end}
-		if got := space.MustGiveUp(StandbySlot{IsActive: tt.isActive, Restart: wal.LSN(end - tt.kept.Bytes())}); got != tt.want {
+		if got := space.MustGiveUp(StandbySlot{IsActive: tt.isActive, Restart: wal.LSN(end - tt.kept.Bytes())}, Cluster{}); got != tt.want {
 			t.Errorf("%s: got %t", tt.name, got)
 		}
 	}
-	if (WALSpace{End: end}).MustGiveUp(StandbySlot{}) {
+	if (WALSpace{End: end}).MustGiveUp(StandbySlot{}, Cluster{}) {
 		t.Error("a slot that keeps nothing is given up")
+	}
+}
+
+func TestWALSpace_MustGiveUp_ActiveSlotOfLostNode(t *testing.T) {
+	space := WALSpace{Free: 900 << 20, MaxWALSize: 1 << 30, End: 4 << 30}
+	slot := StandbySlot{Name: StandbyName("node2"), IsActive: true, Restart: 1 << 30}
+	for _, tt := range []struct {
+		node Node
+		want bool
+	}{
+		{Node{Name: "node2", Online: true}, false},
+		{Node{Name: "node2", KeepsInstance: true}, false},
+		{Node{Name: "node2"}, true},
+		{Node{Name: "node3"}, false},
+	} {
+		if got := space.MustGiveUp(slot, Cluster{Nodes: []Node{tt.node}}); got != tt.want {
+			t.Errorf("%+v: got %t", tt.node, got)
+		}
 	}
 }
 

@@ -14,7 +14,7 @@ func (i *instance) dropSlots(ctx context.Context, v *view, state server.PrimaryS
 	space := postgresql.WALSpace{Free: free, MaxWALSize: state.MaxWALSize, End: state.Flushed}
 	var needsCheckpoint bool
 	for _, slot := range state.StandbySlots {
-		isTooLarge := spaceErr == nil && space.MustGiveUp(slot)
+		isTooLarge := spaceErr == nil && space.MustGiveUp(slot, v.Cluster)
 		if !isTooLarge && !slot.IsLeftOver(v.Cluster, i.node()) {
 			continue
 		}
