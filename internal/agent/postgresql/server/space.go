@@ -47,7 +47,9 @@ const standbySlotsColumn = `(select json_agg(t) from (select slot_name as "Name"
 func (s *Server) DropSlot(ctx context.Context, slot postgresql.StandbySlot) error {
 	statements := "select pg_drop_replication_slot(" + literal(slot.Name) + ")"
 	if slot.IsActive {
-		statements = "select pg_terminate_backend(active_pid, 1000) from pg_replication_slots where slot_name = " + literal(slot.Name) + ";" + statements
+		// A sender whose socket is full blocks while it reports the first signal to its standby. The second one ends it.
+		terminate := "select pg_terminate_backend(active_pid, 300) from pg_replication_slots where slot_name = " + literal(slot.Name) + ";"
+		statements = terminate + terminate + statements
 	}
 	_, err := s.query(ctx, statements)
 	return err

@@ -73,7 +73,7 @@ func loseStandbyOfSmallDisk(r *run) {
 	r.requireWriter(r.primary)
 	for range diskBytes >> 20 / 20 {
 		r.sql(r.primary, strings.Repeat("insert into filler values (''); select pg_switch_wal();", 24)+"checkpoint")
-		time.Sleep(200 * time.Millisecond)
+		time.Sleep(time.Second) // the monitor needs a turn while the second half of the disk fills
 	}
 	r.sh(r.primary, "kill -0 $(cat /run/primary.pid) && pcs resource update "+resource+" max_wal_keep=64MB")
 }
