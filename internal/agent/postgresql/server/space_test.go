@@ -20,7 +20,8 @@ func TestDropSlot_EndsConnectionOfSilentStandby(t *testing.T) {
 		t.Cleanup(func() { _ = syscall.Kill(receiver, syscall.SIGCONT) }) // it has exited, unless the test has failed
 		_, err = p.a.query(p.ctx, "set synchronous_commit = local; select pg_logical_emit_message(true, '', repeat('x', 8000000))")
 		check(t, err)
-		p.await(p.a, "select wait_event = 'WalSenderMain' and sent_lsn > write_lsn from pg_stat_activity join pg_stat_replication using (pid)")
+		p.await(p.a, "select wait_event = 'WalSenderMain' and sent_lsn < pg_current_wal_flush_lsn()"+
+			" from pg_stat_activity join pg_stat_replication using (pid)")
 		check(t, p.a.DropSlot(p.ctx, state.StandbySlots[0]), syscall.Kill(receiver, syscall.SIGCONT))
 		p.await(p.a, "select not exists (select from pg_replication_slots)")
 		_, err = p.b.Register(p.ctx, socketOf(p.a), "b")

@@ -39,7 +39,7 @@ func loseSubscriber(r *run) {
 	}
 	publish := func(statement string) { onWitness(r.programs + "/psql -h /tmp -p 5440 -c '" + statement + "'") }
 	onWitness(r.programs + "/initdb --no-sync -A trust " + dir + " && echo 'host all all samenet trust' >>" + dir + "/pg_hba.conf")
-	onWitness(r.programs + "/pg_ctl -D " + dir + " -l " + dir + "/log -o '-k /tmp -p 5440 -h * -c wal_level=logical' start")
+	onWitness(r.programs + "/pg_ctl -D " + dir + " -l " + dir + "/log -o '-k /tmp -p 5440 -h 0.0.0.0 -c wal_level=logical' start")
 	publish("create table orders (n int primary key); create publication shop for table orders; insert into orders values (1)")
 	standby := r.standby()
 	r.sql(r.primary, "create table orders (n int primary key)")
