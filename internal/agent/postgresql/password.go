@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+
+	"gpcs/internal/cib/model"
 )
 
 // This file decides the password of the role with which standbys log in. That role can copy the whole database.
@@ -96,6 +98,13 @@ func (p Passwords) AtPromotion(c Cluster, primary, stored string, isFirst bool) 
 		return p.Exposed
 	}
 	return ""
+}
+
+// IsExposedIn reports whether the CIB still has the exposed password. The parameters of a running monitor can be older.
+func (p Passwords) IsExposedIn(c *model.Cluster, primitive string) bool {
+	return p.Exposed != "" && slices.ContainsFunc(Resources(c), func(r *model.Resource) bool {
+		return r.ConfiguredID() == primitive && c.Params(r, nil).Get(PasswordParameter) == p.Exposed
+	})
 }
 
 // ExposedPath returns the XPath expression for the exposed password of a primitive in the CIB.

@@ -67,14 +67,10 @@ func (i *instance) tendRolePassword(ctx context.Context, v *view) error {
 		}
 		i.logf("the role %s has a new password", server.Role)
 	}
-	if i.passwords.Exposed == "" {
+	if !i.passwords.IsExposedIn(v.model, i.primitive()) {
 		return nil
 	}
-	path := i.passwords.ExposedPath(i.primitive())
-	if found, _ := v.model.Document().XPath(path); len(found) == 0 { // the expression is valid
-		return nil
-	}
-	if _, err := i.tool(ctx, "cibadmin", "--delete", "--xpath="+path); err != nil {
+	if _, err := i.tool(ctx, "cibadmin", "--delete", "--xpath="+i.passwords.ExposedPath(i.primitive())); err != nil {
 		i.logf("cannot remove the former password from the CIB: %v", err) // it no longer works, and the next monitor tries again
 	}
 	return nil
