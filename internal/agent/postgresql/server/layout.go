@@ -141,8 +141,8 @@ func (s *Server) CheckLayout(ctx context.Context) error {
 	return nil
 }
 
-// environment returns the variables that Debian's file "environment" sets for the server.
-func (l Layout) environment() (pairs []string) {
+// debianEnvironment returns the variables that Debian's file "environment" sets for the server.
+func (l Layout) debianEnvironment() (pairs []string) {
 	if !regexp.MustCompile(debianConfigDir).MatchString(l.ConfigDir) {
 		return nil
 	}

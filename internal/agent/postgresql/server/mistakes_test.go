@@ -183,7 +183,7 @@ func TestWithReplicationRules(t *testing.T) {
 func TestLayout_Environment(t *testing.T) {
 	dir := t.TempDir() + "/etc/postgresql/17/main"
 	writeFiles(t, dir, map[string]string{"environment": "# A = 'no'\nB = 'it''s # here' # comment\n C=/path\n"})
-	if got, want := (Layout{ConfigDir: dir}).environment(), []string{"B=it's # here", "C=/path"}; !slices.Equal(got, want) {
+	if got, want := (Layout{ConfigDir: dir}).debianEnvironment(), []string{"B=it's # here", "C=/path"}; !slices.Equal(got, want) {
 		t.Errorf("environment = %q, want %q", got, want)
 	}
 }

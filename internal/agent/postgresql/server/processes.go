@@ -130,11 +130,12 @@ func (s *Server) startAsItIs(ctx context.Context, limit time.Duration, settings 
 	defer log.Close()
 	_, _ = log.WriteString(startMark) // a full log must not prevent the start
 	cmd := s.command(context.WithoutCancel(ctx), "postgres", "-D", s.DataDir, "-c", "config_file="+s.rootFile())
-	for _, setting := range settings {
+	for _, setting := range append(s.keptPreparedLimit(ctx), settings...) {
 		cmd.Args = append(cmd.Args, "-c", setting)
 	}
 	cmd.Env = slices.DeleteFunc(cmd.Env, func(pair string) bool { return pair == untranslated })
-	cmd.Env = append(cmd.Env, s.environment()...)
+	inherited := s.processSettings()
+	cmd.Env = append(cmd.Env, inherited.environment...)
 	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr.Setsid = log, log, true
 	dir, err := os.Open(s.Dir)
 	if err != nil {
@@ -144,6 +145,9 @@ func (s *Server) startAsItIs(ctx context.Context, limit time.Duration, settings 
 	cmd.ExtraFiles = []*os.File{dir} // dirDescriptor
 	if err := AsRoot(cmd.Start); err != nil {
 		return err
+	}
+	if err := inherited.applyOOMScore(cmd.Process.Pid); err != nil { // a container may forbid it
+		fmt.Fprintf(log, "gpcs: cannot set the OOM score of PostgreSQL: %v\n", err)
 	}
 	exited := make(chan error, 1)
 	go func() { exited <- cmd.Wait() }()

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"gpcs/internal/agent/postgresql"
+	"gpcs/internal/base/paths"
 )
 
 // Server is one database on this node. The process must have called Owner.Assume.
@@ -33,9 +34,10 @@ type Server struct {
 	// TLS applies to the connections between the nodes.
 	TLS postgresql.TLS
 
-	manualDir       string // holds manualFile, and is lost at a reboot
-	leavesBacklog   bool   // see LeaveBacklog
-	leavesConsumers bool   // see LeaveConsumers
+	manualDir       string     // holds manualFile, and is lost at a reboot
+	unitRoot        paths.Root // has the files of systemd; only tests set it
+	leavesBacklog   bool       // see LeaveBacklog
+	leavesConsumers bool       // see LeaveConsumers
 }
 
 // New returns the server of the resource with the given ID.

@@ -29,8 +29,8 @@ func (s Service) systemctl(ctx context.Context, args ...string) (string, error) 
 }
 
 // debianName returns a name such as 15-main, or "" for another layout.
-func (s Service) debianName() string {
-	if m := regexp.MustCompile(debianConfigDir).FindStringSubmatch(s.ConfigDir); m != nil {
+func (l Layout) debianName() string {
+	if m := regexp.MustCompile(debianConfigDir).FindStringSubmatch(l.ConfigDir); m != nil {
 		return m[1] + "-" + m[2]
 	}
 	return ""

@@ -150,6 +150,6 @@ func (s *Server) fetchArchived(ctx context.Context, command, name string) (statu
 func (s *Server) shell(ctx context.Context, args ...string) *exec.Cmd {
 	like := s.command(ctx, "sh")
 	cmd := exec.CommandContext(ctx, "/bin/sh", args...)
-	cmd.Dir, cmd.Env, cmd.SysProcAttr, cmd.ExtraFiles = like.Dir, append(like.Env, s.environment()...), like.SysProcAttr, []*os.File{nil}
+	cmd.Dir, cmd.Env, cmd.SysProcAttr, cmd.ExtraFiles = like.Dir, append(like.Env, s.processSettings().environment...), like.SysProcAttr, []*os.File{nil}
 	return cmd
 }
