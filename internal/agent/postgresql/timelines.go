@@ -1,6 +1,9 @@
 package postgresql
 
-import "time"
+import (
+	"regexp"
+	"time"
+)
 
 // This file decides how a promotion learns which timeline IDs the archive already has. A test restore, a point-in-time
 // recovery or a lost promotion can have left timelines there that no node knows.
@@ -61,4 +64,60 @@ func (l TimelineLookup) PromotionTimeout(r Record, verdict Verdict, now time.Tim
 		return 0
 	}
 	return FailoverLookupTimeout
+}
+
+// Presence says what a run of restore_command has shown about a history file.
+type Presence int
+
+// The values of Presence.
+const (
+	Archived Presence = iota
+	NotArchived
+	// PresenceUnclear is an exit status that some tools use for a missing file, and others for an outage.
+	PresenceUnclear
+	ArchiveDown
+	// CommandFailed means that the command could not run to its end.
+	CommandFailed
+)
+
+// ArchiveProfile holds what a node has learned about one restore_command. PostgreSQL takes each exit status below 126 for a
+// missing file, so the tools do not agree: WAL-G exits with 74 for that and with 1 for an outage, and cp with 1 for both.
+type ArchiveProfile struct {
+	Command string `json:"command"`
+	// System is the identifier of the database whose archive the command has read.
+	System string `json:"system"`
+	// Fetched is the ID of the last history file that the command has fetched, or 0.
+	Fetched uint32 `json:"fetched,omitempty"`
+	// IsWALG is true once the command has reported a missing file as WAL-G does, possibly through a script.
+	IsWALG bool `json:"wal_g,omitempty"`
+}
+
+// Interpret returns the meaning of the exit status for the history file id, and updates the profile. If the status is
+// ambiguous, it calls canFetch to test the archive with an earlier file.
+func (p *ArchiveProfile) Interpret(id uint32, status int, canFetch func(id uint32) bool) Presence {
+	const missing, missingForWALG, firstFatal = 1, 74, 126
+	runs := func(pattern string) bool { return regexp.MustCompile(pattern).MatchString(p.Command) }
+	isBackRest := runs(`pgbackrest.* archive-get `) // it has a status of its own for each error
+	switch {
+	case status == 0:
+		p.Fetched = id
+		return Archived
+	case status == missingForWALG && !isBackRest:
+		p.IsWALG = true
+		return NotArchived
+	case status == missing && isBackRest:
+		return NotArchived
+	case status < 0 || status >= firstFatal:
+		return CommandFailed
+	case p.IsWALG || isBackRest:
+		return ArchiveDown
+	case id > 2 && canFetch(id-1): // timeline 1 has no history file
+		p.Fetched = id - 1
+		return NotArchived
+	case p.Fetched >= id-1 || runs(`wal-g.* wal-fetch `):
+		return ArchiveDown
+	case status == missing:
+		return NotArchived
+	}
+	return PresenceUnclear
 }

@@ -58,7 +58,6 @@ func (c Control) startTimeline() uint32 {
 
 // newestTimeline returns the last of the consecutive timelines after id that have a history file in pg_wal or in the archive.
 func (s *Server) newestTimeline(ctx context.Context, restoreCommand string, id uint32) (uint32, error) {
-	const firstFatal = 126 // for PostgreSQL, any lower status means that the file does not exist
 	for ; ; id++ {
 		if exists(s.inData("pg_wal", wal.HistoryFile(id+1))) {
 			continue
@@ -66,12 +65,11 @@ func (s *Server) newestTimeline(ctx context.Context, restoreCommand string, id u
 		if restoreCommand == "" {
 			return id, nil
 		}
-		switch status, err := s.fetchArchived(ctx, restoreCommand, wal.HistoryFile(id+1)); {
-		case err != nil:
+		// An outage would end the recovery of a backup early. Other data needs no archive, and its promotion looks again.
+		switch presence, err := s.lookUpHistory(ctx, restoreCommand, id+1); {
+		case presence == postgresql.CommandFailed || presence == postgresql.ArchiveDown && s.IsRestored():
 			return 0, err
-		case status < 0 || status >= firstFatal:
-			return 0, fmt.Errorf("restore_command has exited with status %d (see %s)", status, s.fetchLog())
-		case status != 0:
+		case presence != postgresql.Archived:
 			return id, nil
 		}
 	}

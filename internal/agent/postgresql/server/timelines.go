@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -86,30 +87,60 @@ func (s *Server) FindArchivedTimelines(ctx context.Context, current uint32) (hig
 	if err != nil || mode == "off" {
 		return 0, err
 	}
-	const notFound, firstFatal = 1, 126 // PostgreSQL also gives up if the shell cannot run the command
 	for id := current + 1; ; id++ {
-		status, err := s.fetchArchived(ctx, command, wal.HistoryFile(id))
-		switch {
-		case err != nil:
+		switch presence, err := s.lookUpHistory(ctx, command, id); {
+		case presence != postgresql.Archived:
 			return highest, err
-		case status == 0 && mode == "always": // the standbys would archive the placeholders
+		case mode == "always": // the standbys would archive the placeholders
 			return 0, fmt.Errorf("the archive has timeline %d, which the agent cannot skip with archive_mode=always", id)
-		case status == 0:
-			highest = id
-			continue
-		case status == notFound:
-			return highest, nil
-		case status > 0 && status < firstFatal: // some tools use such a status for a missing file, and others for an outage
-			if control, err := s.fetchArchived(ctx, command, wal.HistoryFile(current)); err == nil && control == 0 {
-				return highest, nil
-			}
 		}
-		return highest, fmt.Errorf("restore_command has exited with status %d (see %s)", status, s.fetchLog())
+		highest = id
 	}
 }
 
-func (s *Server) fetchDir() string { return filepath.Join(s.Dir, "history.fetched") }
-func (s *Server) fetchLog() string { return filepath.Join(s.fetchDir(), "log") }
+// lookUpHistory runs restore_command for the history file of a timeline. The error is nil only for Archived and NotArchived.
+func (s *Server) lookUpHistory(ctx context.Context, command string, id uint32) (postgresql.Presence, error) {
+	stored := s.readArchiveProfile(ctx, command)
+	status, err := s.fetchArchived(ctx, command, wal.HistoryFile(id))
+	if err != nil {
+		return postgresql.CommandFailed, err
+	}
+	profile := stored
+	presence := profile.Interpret(id, status, func(earlier uint32) bool {
+		var status int
+		status, err = s.fetchArchived(ctx, command, wal.HistoryFile(earlier))
+		return err == nil && status == 0
+	})
+	if profile != stored {
+		text, _ := json.Marshal(profile)                   // it has only plain fields
+		_ = atomicfile.Write(s.profileFile(), text, 0o600) // the next lookup tries again
+	}
+	switch {
+	case err != nil:
+		return postgresql.CommandFailed, err
+	case presence == postgresql.Archived || presence == postgresql.NotArchived:
+		return presence, nil
+	case profile.Fetched > 0:
+		return presence, fmt.Errorf("restore_command has exited with status %d (see %s). If you have emptied the archive, delete %s",
+			status, s.fetchLog(), s.profileFile())
+	}
+	return presence, fmt.Errorf("restore_command has exited with status %d (see %s)", status, s.fetchLog())
+}
+
+// readArchiveProfile returns the stored profile, or a new one if the command or the database has changed.
+func (s *Server) readArchiveProfile(ctx context.Context, command string) (p postgresql.ArchiveProfile) {
+	control, _ := s.ReadControl(ctx) // after an error, the stored profile does not apply
+	system := control["Database system identifier"]
+	text, _ := os.ReadFile(s.profileFile()) // the first lookup has none
+	if json.Unmarshal(text, &p) != nil || p.Command != command || p.System != system {
+		return postgresql.ArchiveProfile{Command: command, System: system}
+	}
+	return p
+}
+
+func (s *Server) profileFile() string { return filepath.Join(s.fetchDir(), "profile.json") }
+func (s *Server) fetchDir() string    { return filepath.Join(s.Dir, "history.fetched") }
+func (s *Server) fetchLog() string    { return filepath.Join(s.fetchDir(), "log") }
 
 // fetchArchived runs restore_command for a file, and returns its exit status. The file goes to the agent's directory.
 func (s *Server) fetchArchived(ctx context.Context, command, name string) (status int, err error) {
