@@ -80,8 +80,11 @@ func (d *Database) PlanAdoption(node string, findings []Finding) (a Adoption, er
 	for _, f := range findings {
 		slots = slots.With(postgresql.NamesOf(f.Slots))
 	}
-	if lost := slots.Without(postgresql.NamesOf(a.Chosen.Slots)); lost != "" {
-		a.warn("%s lacks these replication slots, which you must create again for their consumers: %s", node, strings.Join(lost.List(), ", "))
+	if a.Chosen.IsRestored || a.Chosen.RecoveryTarget == "" { // a standby with a target drops its slots
+		slots = slots.Without(postgresql.NamesOf(a.Chosen.Slots))
+	}
+	if slots != "" {
+		a.warn("%s will lack these replication slots, which you must create again for their consumers: %s", node, strings.Join(slots.List(), ", "))
 	}
 	for _, f := range findings {
 		a.UsedTimeline = max(a.UsedTimeline, f.HighestTimeline)

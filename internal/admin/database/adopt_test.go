@@ -64,7 +64,7 @@ func TestDatabase_PlanAdoption(t *testing.T) {
 		{"restored", "0.4.0", `^2 \[\] .*n2 was not inspected`},
 		{"upgraded", "package", `^2 \[n2\] .*pg_upgrade.*last primary was n1`},
 		{"old", "upgraded", `^6 \[n2\] .*All commits that n1 lacks`},
-		{"restored", "used", `n1 lacks these replication slots.*: barman`},
+		{"restored", "used", `n1 will lack these replication slots.*: barman`},
 		{"promoted", "empty", `begun timeline 3 at 0/2000`},
 		{"restored", "stuck", `^error: .*cannot be moved aside`},
 		{"upgraded", "newer", `^error: .*set bindir`},

@@ -124,11 +124,9 @@ func (i *instance) acceptAdoption(ctx context.Context, found postgresql.Installa
 // isRestored reports whether an administrator has restored a backup into the data directory for a recovery. A start as a
 // standby would discard its signal file and its target.
 func (i *instance) isRestored() bool {
-	has := func(name string) bool {
-		_, err := i.host.readFile(filepath.Join(i.server.DataDir, name))
-		return err == nil
-	}
-	return has(server.RecoverySignal) && !i.server.IsStandby() && (i.server.AwaitsFirstStart() || i.recordCopy().Record != "")
+	signal, err := i.host.readFile(filepath.Join(i.server.DataDir, server.RecoverySignal))
+	return err == nil && server.IsSignalOfRestore(signal) && !i.server.IsStandby() &&
+		(i.server.AwaitsFirstStart() || i.recordCopy().Record != "")
 }
 
 // restoredData returns the results of identify for a restored backup.

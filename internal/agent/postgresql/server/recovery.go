@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,6 +21,12 @@ import (
 // RecoverySignal is the file with which a restore requests a recovery from the archive.
 const RecoverySignal = "recovery.signal"
 
+// ownWALSignal is the content of a RecoverySignal that the agent has written for data that is not a restored backup.
+const ownWALSignal = "# ocf:gpcs:postgresql replays only the WAL in pg_wal.\n"
+
+// IsSignalOfRestore reports whether a RecoverySignal with the given content comes from a restore.
+func IsSignalOfRestore(content []byte) bool { return string(content) != ownWALSignal }
+
 // targetSettings are the settings that end a recovery early.
 var targetSettings = []string{"recovery_target", "recovery_target_lsn", "recovery_target_name", "recovery_target_time", "recovery_target_xid"}
 
@@ -27,7 +34,8 @@ const settingTargetTimeline = "recovery_target_timeline"
 
 // IsRestored reports whether the directory is a backup whose recovery has not ended.
 func (s *Server) IsRestored() bool {
-	return s.AwaitsFirstStart() || exists(s.inData(RecoverySignal)) && !s.IsStandby()
+	signal, _ := os.ReadFile(s.inData(RecoverySignal)) // an unreadable file is not the agent's
+	return s.AwaitsFirstStart() || exists(s.inData(RecoverySignal)) && IsSignalOfRestore(signal) && !s.IsStandby()
 }
 
 // ownSetting is like configured, but does not override the settings for a recovery.
@@ -115,18 +123,41 @@ func (s *Server) BeginRecovery(ctx context.Context, usedTimeline uint32) error {
 	return nil
 }
 
+// requestRecovery makes the server recover, and then promote itself. It must not be a standby: since PostgreSQL 16, a
+// standby with a logical slot does not start without hot_standby.
+func (s *Server) requestRecovery(signal string) error {
+	if err := atomicfile.Write(s.inData(RecoverySignal), []byte(signal), 0o600); err != nil {
+		return err
+	}
+	return removeIfExists(s.inData("standby.signal"))
+}
+
+// noArchive is a restore_command that finds no file. A recovery does not start without one.
+const noArchive = "exit 1"
+
+// prepareOwnWAL is prepareRecovery for data that is not a restored backup.
+func (s *Server) prepareOwnWAL(ctx context.Context, control Control) (target uint32, settings []string, err error) {
+	history, _, err := s.Log(control).End(0)
+	if err != nil {
+		return 0, nil, err
+	}
+	// A delayed standby must stop at its target. The data of a primary is past any target, which is left from an earlier restore.
+	if s.kind(control) != postgresql.OfStandby {
+		settings = slices.Clone(recoverySettings)
+	} else if end, err := s.RecoveryTarget(ctx); err != nil {
+		return 0, nil, err
+	} else if end != "" { // a slot may be past the target, and its consumer would then skip new changes
+		if err := s.dropSlots(s.ConsumerSlots()); err != nil {
+			return 0, nil, err
+		}
+	}
+	return history.Last().ID, append(settings, "restore_command="+noArchive), s.requestRecovery(ownWALSignal)
+}
+
 // prepareRecovery writes the signal file. It returns the timeline to follow, and the settings that suit the kind of data.
 func (s *Server) prepareRecovery(ctx context.Context, control Control, restoreCommand string) (target uint32, settings []string, err error) {
 	if !s.IsRestored() {
-		history, _, err := s.Log(control).End(0)
-		if err != nil {
-			return 0, nil, err
-		}
-		// A delayed standby must stop at its target. The data of a primary is past any target, which is left from an earlier restore.
-		if settings = slices.Clone(recoverySettings); s.kind(control) == postgresql.OfStandby {
-			settings = []string{"restore_command="}
-		}
-		return history.Last().ID, settings, s.MarkStandby()
+		return s.prepareOwnWAL(ctx, control)
 	}
 	wanted, err := s.ownSetting(ctx, settingTargetTimeline)
 	if err != nil {
@@ -141,11 +172,8 @@ func (s *Server) prepareRecovery(ctx context.Context, control Control, restoreCo
 		}
 	}
 	// The backlog of the backup lists files that the recovery is about to read from the archive.
-	err = errors.Join(atomicfile.Write(s.inData(RecoverySignal), nil, 0o600), removeIfExists(s.inData(backlogFile)))
-	if err == nil {
-		err = removeIfExists(s.inData("standby.signal"))
-	}
-	return target, []string{"restore_command=" + cmp.Or(restoreCommand, "exit 1")}, err
+	err = errors.Join(removeIfExists(s.inData(backlogFile)), s.requestRecovery(""))
+	return target, []string{"restore_command=" + cmp.Or(restoreCommand, noArchive)}, err
 }
 
 // startPrivately starts a server that has no clients, no upstream and no background work. It leaves its WAL for the next
@@ -166,12 +194,7 @@ func (s *Server) startPrivately(ctx context.Context, settings []string) error {
 // returns false if the recovery is still running after limit.
 func (s *Server) FinishRecovery(ctx context.Context, limit, shutdownLimit time.Duration) (isDone bool, err error) {
 	isDone, err = PollFor(ctx, limit, func() (bool, error) {
-		status := s.readPIDFile().status
-		if status == "standby" && s.IsStandby() && !exists(s.inData("promote")) {
-			// The server first replays all of its WAL. The request fails, and is repeated, during a crash recovery.
-			_, _ = run(s.command(ctx, "pg_ctl", "promote", "--no-wait", "--pgdata="+s.DataDir))
-		}
-		return status == "ready", s.CheckAlive()
+		return s.readPIDFile().status == "ready", s.CheckAlive()
 	})
 	if !isDone && (err == nil || s.IsRunning()) {
 		return false, err

@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -32,13 +33,17 @@ func sibling(dir, kind string) string {
 
 // DropSlots removes the agent's replication slots from the stopped server. On a standby, they would keep WAL needlessly.
 func (s *Server) DropSlots() error {
-	entries, _ := os.ReadDir(s.inData("pg_replslot")) // the server reports a missing directory
-	for _, entry := range entries {
+	return s.dropSlots(slices.DeleteFunc(listDir(s.inData("pg_replslot")), func(name string) bool {
+		return !strings.HasPrefix(name, postgresql.NamePrefix) || strings.HasSuffix(name, ".tmp")
+	}))
+}
+
+func (s *Server) dropSlots(names []string) error {
+	for _, name := range names {
 		// The server ignores and deletes a directory with this suffix, but refuses to start with a partly deleted slot.
-		if dir := s.inData("pg_replslot", entry.Name()); strings.HasPrefix(entry.Name(), postgresql.NamePrefix) && !strings.HasSuffix(dir, ".tmp") {
-			if err := errors.Join(os.RemoveAll(dir+".tmp"), os.Rename(dir, dir+".tmp")); err != nil {
-				return err
-			}
+		dir := s.inData("pg_replslot", name)
+		if err := errors.Join(os.RemoveAll(dir+".tmp"), os.Rename(dir, dir+".tmp")); err != nil {
+			return err
 		}
 	}
 	return nil
