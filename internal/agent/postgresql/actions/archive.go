@@ -1,10 +1,12 @@
 package actions
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -96,10 +98,21 @@ func (i *instance) isArchiveFailing() bool {
 // archiveAdvice returns a note for the status about the archive or the backups, or "".
 func (i *instance) archiveAdvice() string {
 	if !i.server.HasRefusedFiles() {
-		return cmp.Or(i.timelineAdvice(), i.scriptAdvice())
+		return cmp.Or(i.damageAdvice(), i.timelineAdvice(), i.scriptAdvice())
 	}
 	return fmt.Sprintf("the archive has refused the WAL files in %s. Delete them once you have verified that it has them in full",
 		i.server.RefusedDir())
+}
+
+// damageAdvice returns a note for the status if the last copy has found wrong checksums, or "".
+func (i *instance) damageAdvice() string {
+	file := filepath.Join(i.server.Dir, server.DamageFile)
+	names, err := i.host.readFile(file)
+	if err != nil {
+		return ""
+	}
+	return fmt.Sprintf("its source had wrong checksums in %s, so both servers have damaged pages. Find the table with "+
+		"pg_filenode_relation(), restore or rewrite it on the primary, and delete %s", bytes.TrimSpace(names), file)
 }
 
 // closeArchive ends any round, and prepares the stopped server for a start as a standby.

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -93,8 +94,30 @@ func (s *Server) checkLocation(location, version string) error {
 	return nil
 }
 
+// DamageFile is in the agent's directory. It names the files in which the last copy has found wrong checksums.
+const DamageFile = "damaged-files"
+
 // Copy fills the empty data directory with pg_basebackup. walDir is the empty directory for the WAL, or "" for pg_wal.
+// Damaged pages are copied as they are, because all other data would otherwise have no standby. DamageFile then names them.
 func (s *Server) Copy(ctx context.Context, primary Peer, node, walDir string, progress func(percent int64)) error {
+	note := filepath.Join(s.Dir, DamageFile)
+	err := s.copyWith(ctx, primary, node, walDir, progress)
+	if err == nil {
+		_ = removeIfExists(note) // a stale file only causes advice
+	}
+	if err == nil || !strings.Contains(err.Error(), "pg_basebackup: error: checksum error occurred") {
+		return err
+	}
+	files := regexp.MustCompile(`(?:global|base/\d+|PG_\w+/\d+)/\d+(?:_\w+)?(?:\.\d+)?`).FindAllString(err.Error(), -1)
+	names := cmp.Or(strings.Join(slices.Compact(files), ", "), "the files that the primary's log names")
+	if writeErr := atomicfile.Write(note, []byte(names+"\n"), 0o600); writeErr != nil {
+		return errors.Join(err, writeErr)
+	}
+	return s.copyWith(ctx, primary, node, walDir, progress, "--no-verify-checksums")
+}
+
+// copyWith runs pg_basebackup once, with additional options.
+func (s *Server) copyWith(ctx context.Context, primary Peer, node, walDir string, progress func(percent int64), options ...string) error {
 	t, err := s.beginCopy(ctx, primary, walDir)
 	if err != nil {
 		return err
@@ -102,6 +125,7 @@ func (s *Server) Copy(ctx context.Context, primary Peer, node, walDir string, pr
 	// The node's own slot keeps the WAL from the end of the copy until the server connects.
 	cmd := s.command(ctx, "pg_basebackup", "--progress", "--checkpoint=fast", "--no-password", "--no-manifest",
 		"--slot="+postgresql.StandbyName(node), "--pgdata="+t.inPartial(), "--dbname="+s.conninfo(primary))
+	cmd.Args = append(cmd.Args, options...)
 	if t.walDir != "" {
 		cmd.Args = append(cmd.Args, "--waldir="+filepath.Join(t.walDir, partialCopy))
 	}

@@ -137,7 +137,9 @@ func (s *Server) transfer(cmd *exec.Cmd, progress func(percent, total int64) err
 		return err
 	}
 	pattern := regexp.MustCompile(`/ *(\d+) kB \((\d+)%\)(, \d+/1 tablespace)?`)
-	var problems []string
+	const maxDetails = 10
+	isDetail := regexp.MustCompile(`: (warning|detail|hint): |^\pL+ ?:  `).MatchString // the server's messages may be translated
+	var problems, details []string
 	for lines := bufio.NewScanner(output); err == nil && lines.Scan(); {
 		if m := pattern.FindStringSubmatch(lines.Text()); m != nil {
 			kilobytes, _ := strconv.ParseInt(m[1], 10, 64)
@@ -150,10 +152,13 @@ func (s *Server) transfer(cmd *exec.Cmd, progress func(percent, total int64) err
 			}
 		} else if strings.Contains(lines.Text(), ": error: ") {
 			problems = append(problems, lines.Text())
+		} else if isDetail(lines.Text()) && len(details) < maxDetails {
+			details = append(details, lines.Text())
 		}
 	}
 	if exit := cmd.Wait(); err == nil && exit != nil {
-		err = programError{strings.Join(append(problems, filepath.Base(cmd.Path)+": "+exit.Error()), "; "), exit}
+		problems = append(append(problems, details...), filepath.Base(cmd.Path)+": "+exit.Error())
+		err = programError{strings.Join(problems, "; "), exit}
 	}
 	return err
 }
