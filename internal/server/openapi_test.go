@@ -1,6 +1,7 @@
 package server
 
 import (
+	"encoding"
 	"encoding/json"
 	"io"
 	"maps"
@@ -11,7 +12,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/getkin/kin-openapi/openapi3"
 	"github.com/getkin/kin-openapi/openapi3filter"
@@ -90,7 +90,8 @@ func TestOpenAPI_SchemasMatchWireTypes(t *testing.T) {
 		"Error": api.Error{}, "Login": api.Login{}, "Session": api.Session{}, "ChangeRequest": txn.Request{},
 		"ChangeResult": api.ChangeResult{}, "ClusterCommand": api.ClusterCommand{}, "RefreshRequest": api.RefreshRequest{},
 		"DatabaseRequest": api.DatabaseRequest{}, "DatabaseInstallation": postgresql.Installation{},
-		"FileRequest": api.FileRequest{}, "FileResponse": api.FileResponse{},
+		"DatabaseReachability": postgresql.Reachability{},
+		"FileRequest":          api.FileRequest{}, "FileResponse": api.FileResponse{},
 		"NodeFacts": api.NodeFacts{}, "ProbeRequest": api.ProbeRequest{}, "ProbeResult": api.ProbeResult{}, "Repair": api.Repair{},
 		"Readiness": api.Readiness{}, "RebootRequest": api.RebootRequest{}, "RebootHost": api.RebootHost{},
 		"DrillRequest":       api.DrillRequest{},
@@ -122,7 +123,7 @@ func compareSchema(t *testing.T, at string, schema *openapi3.Schema, goType refl
 	want := map[reflect.Kind]string{reflect.String: "string", reflect.Bool: "boolean", reflect.Slice: "array",
 		reflect.Array: "array", reflect.Map: "object", reflect.Struct: "object"}[goType.Kind()]
 	switch {
-	case goType == reflect.TypeFor[time.Time](), goType == reflect.TypeFor[[]byte]():
+	case goType.Implements(reflect.TypeFor[encoding.TextMarshaler]()) && want == "object", goType == reflect.TypeFor[[]byte]():
 		want = "string"
 	case goType.Kind() == reflect.Interface && schema.Type == nil:
 		return // any JSON value

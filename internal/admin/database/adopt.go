@@ -3,6 +3,7 @@ package database
 import (
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -108,7 +109,19 @@ func (d *Database) PlanAdoption(node string, findings []Finding) (a Adoption, er
 			a.warn("%s is offline, and keeps its old data until it has rejoined. Start it only while %s is online", n.Name, node)
 		}
 	}
+	d.assessNewFiles(&a, findings)
 	return a, nil
+}
+
+// assessNewFiles warns if clients or standbys could not connect, as with the new configuration of an upgrade. That is no
+// reason to keep the database down.
+func (d *Database) assessNewFiles(a *Adoption, findings []Finding) {
+	var virtualIPs []netip.Prefix
+	for _, ip := range postgresql.VirtualIPs(d.model, d.Primitive) {
+		virtualIPs = append(virtualIPs, netip.PrefixFrom(ip, ip.BitLen()))
+	}
+	a.assessReachability(findings, virtualIPs, postgresql.ReportingNodes(d.model.Params(d.resource(), nil).Get("reporting_nodes")))
+	a.Warnings = slices.Concat(a.Warnings, a.Obstacles, a.Unready)
 }
 
 // checkAdoptable returns an error unless the data can become a primary.

@@ -20,6 +20,12 @@ type Plan struct {
 	// Losses describes the effects on used data, which need consent.
 	Losses   []string
 	Warnings []string
+	// Obstacles describes what would keep clients or standbys from connecting to the first primary. The administrator must override it.
+	Obstacles []string
+	// Unready describes what would keep a standby from serving the primary's clients, and thus from becoming ready.
+	Unready []string
+	// IsClosed is true if a warning or an obstacle says that clients cannot connect to the first primary.
+	IsClosed bool
 	// IsDelayed is true if the cluster cannot start all instances now.
 	IsDelayed bool
 }
@@ -105,6 +111,7 @@ func (n New) Plan(c *model.Cluster, findings []Finding, isCIBOnly bool) (p Plan,
 		}
 	}
 	p.Steps = append(p.Steps, last...)
+	p.assessReachability(findings, n.virtualIPs(), n.reportingNodes())
 	return p, nil
 }
 

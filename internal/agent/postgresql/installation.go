@@ -62,6 +62,13 @@ type Installation struct {
 	// Immovable says why the data directory cannot be moved aside. MovedTo is its new name after ActionMoveAside.
 	Immovable string `json:"immovable,omitempty"`
 	MovedTo   string `json:"moved_to,omitempty"`
+	// Reachability is nil if the node has no configuration, or runs release 0.5.0.
+	Reachability *Reachability `json:"reachability,omitempty"`
+
+	// IsManaged is true if the resource's own instance is started on the node. Apart from Problem, only the sizes and
+	// RestartObstacle are set then. RestartObstacle says why a restart could not apply the configuration files.
+	IsManaged       bool   `json:"managed,omitempty"`
+	RestartObstacle string `json:"restart_obstacle,omitempty"`
 
 	IsRunning bool `json:"running,omitempty"`
 	// Upstream describes the server from which a running standby receives WAL, if there is one.

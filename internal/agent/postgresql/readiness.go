@@ -31,11 +31,23 @@ type Inspection struct {
 	IsStalled bool
 }
 
+// The beginnings of the notes by which commands recognize two obstacles.
+const (
+	notListening = "PostgreSQL does not listen on the virtual IP "
+	otherPort    = "PostgreSQL listens on port "
+)
+
+// MissesVirtualIP reports whether the status has an Inspection.AddressProblem.
+func (s Status) MissesVirtualIP() bool { return strings.HasPrefix(s.Note, notListening) }
+
+// HasOtherPort reports whether a standby is unready because its port is not the primary's.
+func (s Status) HasOtherPort() bool { return s.IsUnready && strings.HasPrefix(s.Note, otherPort) }
+
 // AddressProblem names a virtual IP on which the server does not listen, or returns "".
 func (in Inspection) AddressProblem() string {
 	for _, ip := range in.VirtualIPs {
-		if !slices.ContainsFunc(in.Listening, func(a netip.Addr) bool { return a == ip || a.IsUnspecified() && a.Is4() == ip.Is4() }) {
-			return fmt.Sprintf("PostgreSQL does not listen on the virtual IP %s. Set listen_addresses = '*', and restart it", ip)
+		if !slices.Contains(in.Listening, ip) && !listensOnAll(in.Listening, ip) {
+			return fmt.Sprintf(notListening+"%s. Set listen_addresses = '*', and restart it", ip)
 		}
 	}
 	return ""
@@ -72,7 +84,7 @@ func (c Cluster) Obstacle(node string, in Inspection) string {
 	case !primary.IsOpen: // clients may use a local connection pool
 		return ""
 	case in.Port != c.Record.Port && len(in.VirtualIPs) > 0:
-		return fmt.Sprintf("PostgreSQL listens on port %d, but clients use the primary's port %d", in.Port, c.Record.Port)
+		return fmt.Sprintf(otherPort+"%d, but clients use the primary's port %d", in.Port, c.Record.Port)
 	}
 	return in.ClientProblem()
 }

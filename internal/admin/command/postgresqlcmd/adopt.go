@@ -81,7 +81,8 @@ func (r AdoptData) Run(ctx context.Context, env command.Env) error {
 	if err != nil || env.DryRun() || !r.Wait.Enabled && !r.WaitsIfPossible {
 		return err
 	}
-	return awaitStartup(ctx, env, database.New{ID: t.Primitive, Nodes: a.starting}, t.began, r.Wait.Timeout, "has its new data")
+	adopted := database.New{ID: t.Primitive, Nodes: a.starting}
+	return awaitStartup(ctx, env, startup{adopted, plan.Plan, t.began, r.Wait.Timeout, "has its new data"})
 }
 
 func (a *adoption) refusal(reason error) error {

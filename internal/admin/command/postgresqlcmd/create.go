@@ -23,7 +23,9 @@ type CreateDatabase struct {
 	Database database.New
 	// Confirmed is the consent to database.Plan.Losses.
 	Confirmed bool
-	Wait      command.Wait
+	// Force overrides database.Plan.Obstacles.
+	Force bool
+	Wait  command.Wait
 	// WaitsIfPossible enables Wait, unless the database cannot start now.
 	WaitsIfPossible bool `json:"-"`
 	// Review, if set, is called with the plan, and replaces Confirmed. If it returns an error, nothing is changed.
@@ -74,11 +76,15 @@ func (r *CreateDatabase) runLive(ctx context.Context, env command.Env, create co
 	if err == nil {
 		err = r.apply(ctx, env, plan, create)
 	}
-	waits := r.Wait.Enabled || r.WaitsIfPossible && !plan.IsDelayed && !mustOnlyEditCIB(env)
-	if err != nil || !waits || env.DryRun() {
+	if err != nil || !r.waits(env, plan) || env.DryRun() {
 		return err
 	}
-	return awaitStartup(ctx, env, r.Database, before, r.Wait.Timeout, "was created")
+	return awaitStartup(ctx, env, startup{r.Database, plan, before, r.Wait.Timeout, "was created"})
+}
+
+// waits reports whether the command waits until the database is ready.
+func (r *CreateDatabase) waits(env command.Env, plan database.Plan) bool {
+	return r.Wait.Enabled || r.WaitsIfPossible && !plan.IsDelayed && !mustOnlyEditCIB(env)
 }
 
 // mustOnlyEditCIB reports whether the request is a step of a batch, or a change that the cluster may roll back.
@@ -104,7 +110,21 @@ func (r *CreateDatabase) plan(ctx context.Context, env command.Env, c *model.Clu
 	if err != nil {
 		return plan, r.refusal(err.Error())
 	}
+	if r.waits(env, plan) { // the command would fail after it has stopped the servers
+		plan.Obstacles = append(plan.Obstacles, plan.Unready...)
+	} else {
+		plan.Warnings = append(plan.Warnings, plan.Unready...)
+	}
 	reportPlan(env, plan)
+	var obstacles report.List
+	for _, text := range plan.Obstacles {
+		obstacles = append(obstacles, report.NewOverridable(codeUnreachable, text, report.Force, r.Force))
+	}
+	if obstacles.Failed() {
+		env.Report(obstacles...)
+		return plan, r.refusal("clients or standbys could not connect")
+	}
+	env.Advise(obstacles...)
 	return plan, nil
 }
 
@@ -112,7 +132,7 @@ func (r *CreateDatabase) plan(ctx context.Context, env command.Env, c *model.Clu
 func (r *CreateDatabase) chooseMode(env command.Env, c *model.Cluster) {
 	if n := &r.Database; n.IsPair(c) && !n.Params.Has(database.ModeParameter) {
 		n.Params = n.Params.With(database.ModeParameter, string(postgresql.IfPossible))
-		env.Report(newFinding(env, "POSTGRESQL_DEFAULT_MODE", "The database has two servers, so it gets "+
+		env.Report(report.NewInfo("POSTGRESQL_DEFAULT_MODE", "The database has two servers, so it gets "+
 			"synchronous=if-possible. To make commits wait while one of them is down, set synchronous=always"))
 	}
 }
@@ -126,7 +146,7 @@ func (r *CreateDatabase) choosePassword(ctx context.Context, env command.Env) er
 	state, err := env.LocalState(ctx)
 	if err == nil && state.View.Level < database.DerivedPasswordLevel {
 		n.Params = n.Params.With(postgresql.PasswordParameter, rand.Text())
-		env.Report(newFinding(env, "POSTGRESQL_GENERATED_PASSWORD", "A node runs an earlier release of gpcs, so the database "+
+		env.Report(report.NewWarning("POSTGRESQL_GENERATED_PASSWORD", "A node runs an earlier release of gpcs, so the database "+
 			"gets a random replication_password. Readers of the CIB can see it until all nodes are upgraded"))
 	}
 	return err
@@ -166,7 +186,7 @@ var _ = command.Declare(command.ConfigEdit, func(r *CreateDatabase) command.Desc
 	return command.Descriptor{
 		Name: "postgresql create",
 		Usage: "<resource id> [ip=<address>[/<prefix length>]] [health-port=<port>] [nodes=<node>,...] " +
-			"[from=<node>] [<agent options>] [--yes] [--wait[=n]]",
+			"[from=<node>] [<agent options>] [--yes] [--force] [--wait[=n]]",
 		Summary: "Run an existing PostgreSQL database with standbys and automatic failover.",
 		Details: "The cluster needs fencing. The command shows the databases on the nodes, stops their servers and " +
 			"disables their services. The node with the used database becomes the primary, and the others copy it. If " +
@@ -182,7 +202,8 @@ var _ = command.Declare(command.ConfigEdit, func(r *CreateDatabase) command.Desc
 		Permission: auth.Write, Plan: command.PlanCIB,
 		Syntax: command.Syntax{command.Arg(&n.ID), command.Irregular(0, r.parse, r.print), command.Accepts(opt.File,
 			opt.Wait.WithHelp("Wait until there is a primary and all standbys can take over, for at most n seconds.")),
-			command.Flag(opt.Yes.WithHelp("Do not prompt. "+consentHelp), &r.Confirmed)},
+			command.Flag(opt.Yes.WithHelp("Do not prompt. "+consentHelp), &r.Confirmed),
+			command.Force("Create the database although a server would not be reachable at the virtual IP or over the cluster link.", &r.Force)},
 		API: []command.API{command.NewAPI("postgresql.create", auth.Write, param.ID("resource_id", &n.ID).Label("Name"),
 			param.Text("ip", &n.IP).Optional().Label("Virtual IP").Help("It follows the primary. A prefix length is optional."),
 			param.Text("health_port", &n.HealthPort).Optional().Label("Health port").Help("A load balancer finds the primary on this port."),
@@ -190,7 +211,7 @@ var _ = command.Declare(command.ConfigEdit, func(r *CreateDatabase) command.Desc
 			param.Text("from", &n.From).Optional().Label("Data from").Refers("node").
 				Help("The node whose data becomes the database. It is needed if several nodes have used data."),
 			param.Bool("replace_data", &r.Confirmed).Optional().Label("Replace data").Help(consentHelp),
-			command.WaitParam(&r.Wait),
+			command.WaitParam(&r.Wait), param.Force(&r.Force),
 			command.AttributesParam(&n.Params).Optional().Help("Without replication_password, the CIB has no password."))},
 	}
 })

@@ -21,6 +21,7 @@ const (
 	codeDatabaseRefused  = "POSTGRESQL_REQUEST_REFUSED"
 	codeDatabaseProgress = "POSTGRESQL_PROGRESS"
 	codeDatabaseFailed   = "POSTGRESQL_REQUEST_FAILED"
+	codeUnreachable      = "POSTGRESQL_UNREACHABLE"
 
 	// databasePollInterval must be shorter than the agent's monitor interval, for which an instance stays busy.
 	databasePollInterval = 250 * time.Millisecond

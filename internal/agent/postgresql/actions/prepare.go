@@ -51,6 +51,10 @@ func (c Call) runPreparation(ctx context.Context, params postgresql.Params) erro
 func (i *instance) inspect(ctx context.Context) (found postgresql.Installation, err error) {
 	s := i.service()
 	if i.session != nil {
+		if found.IsManaged = true; i.Action == postgresql.ActionInspect {
+			found.SizeBytes, found.UnloggedBytes = s.Sizes()
+			found.RestartObstacle = s.RestartObstacle(ctx)
+		}
 		return found, i.refuseRival(i.primitive())
 	}
 	isUnused := s.RunsUnused(ctx)
@@ -73,6 +77,10 @@ func (i *instance) inspect(ctx context.Context) (found postgresql.Installation, 
 		Unit: s.ActiveUnit(), StartedBy: s.StartedBy(ctx)}
 	found.SizeBytes, found.UnloggedBytes = s.Sizes()
 	found.Slots = s.ConsumerSlots()
+	if i.Action == postgresql.ActionInspect {
+		own, _ := i.peer(postgresql.Record{}, i.node()) // without an address, the link is not checked
+		found.Reachability = s.PredictReachability(ctx, own.Host)
+	}
 	if control, err := s.ReadControl(ctx); err == nil {
 		found.Checkpoint, found.HasMinimalWAL = control["Time of latest checkpoint"], control.HasMinimalWAL()
 		found.HighestTimeline, found.IsRecovering = s.HighestTimeline(control), s.IsInPrivateRecovery()
