@@ -42,7 +42,7 @@ func WarnAboutEvent(ctx context.Context, env Env, event decisions.Event) {
 	if before, err := env.LiveCIB(ctx); err == nil && service.CanHaveThreats(before) { // otherwise cluster services do not run here
 		after := before.Copy()
 		event(after, env.Clock())
-		env.Advise(ThreatWarnings(ctx, env, before, after)...)
+		env.Advise(append(ThreatWarnings(ctx, env, before, after), UnloggedTableWarnings(ctx, env, before, after)...)...)
 	}
 }
 

@@ -198,6 +198,7 @@ func editLiveCIB(ctx context.Context, c *Call, edit func(*cib.Document) report.L
 			unconfirmed.Write(edited, nil)
 			diff = cib.Diff(old, edited)
 		}
+		c.adviseOnce(command.UnloggedTableWarnings(ctx, c, old, edited))
 		_, err = daemon.Change(ctx, txn.Request{ID: RandomID(), Client: "cibadmin", User: UserName(), Command: c.HistoryLine, Reason: c.Reason(), Base: base,
 			Invocation: c.Invocation,
 			Undoes:     append([]string{}, c.Undoes...), // never nil, which would mean "unknown"

@@ -191,7 +191,7 @@ func (p *Planned) Forecaster(ctx context.Context, c *Call) decisions.Forecaster 
 // Simulate computes how the cluster would react to the changes since the previous call, and appends the result to
 // p.Outlooks. It then applies the resulting actions to the copy of the CIB.
 func (p *Planned) Simulate(ctx context.Context, c *Call) error {
-	c.adviseOnce(command.ThreatWarnings(ctx, c, p.Before, p.Doc))
+	c.adviseOnce(append(command.ThreatWarnings(ctx, c, p.Before, p.Doc), command.UnloggedTableWarnings(ctx, c, p.Before, p.Doc)...))
 	outlook, err := p.Forecaster(ctx, c).Change(p.Before, p.Doc)
 	if err != nil {
 		return Fail("cannot compute what the cluster would do: %v", err)

@@ -26,5 +26,14 @@ func switchOver(ctx context.Context, c *console.Call, r switchovercmd.SwitchOver
 			}
 		}
 	}
+	if c.Plan == nil && c.Interactive() {
+		r.Confirm = func(loss string) error {
+			proceed, err := c.Confirm(ctx, loss)
+			if err == nil && !proceed {
+				err = console.ExitError{Code: 1}
+			}
+			return err
+		}
+	}
 	return c.Execute(ctx, r)
 }

@@ -2,6 +2,7 @@ package nodecmd
 
 import (
 	"context"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/command/param"
+	"gpcs/internal/admin/database"
 	"gpcs/internal/admin/drill"
 	"gpcs/internal/admin/reboot"
 	"gpcs/internal/api"
@@ -57,6 +59,9 @@ func (r Drill) Run(ctx context.Context, env command.Env) error {
 		for _, note := range plan.Notes {
 			env.Report(report.NewWarning("DRILL_NOTE", strings.TrimSuffix(note, ".")))
 		}
+		if now, err := command.Observe(ctx, env); err == nil { // a warning must not make the command fail
+			command.WarnAboutUnloggedTables(ctx, env, now, func(d *database.Database) bool { return r.hitsPrimary(plan, d) })
+		}
 	}
 	if env.DryRun() {
 		return nil
@@ -68,6 +73,13 @@ func (r Drill) Run(ctx context.Context, env command.Env) error {
 	}
 	_, err = env.ControlDrill(ctx, r.request())
 	return err
+}
+
+// hitsPrimary reports whether a step of the plan stops or kills the primary of a database.
+func (r Drill) hitsPrimary(plan *drilljob.Report, d *database.Database) bool {
+	return slices.ContainsFunc(plan.Steps, func(s drilljob.Step) bool {
+		return s.Node == d.Primary() && (s.Scenario != drilljob.Kill || r.Resource == d.Primitive || r.Resource == d.Top)
+	})
 }
 
 var _ = command.Declare(command.Plain, func(r *Drill) command.Descriptor {

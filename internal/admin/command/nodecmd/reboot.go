@@ -61,13 +61,15 @@ func (r RollingReboot) Run(ctx context.Context, env command.Env) error {
 	return env.ControlReboot(ctx, request, plans)
 }
 
-// warnAboutReboot names the resources that could not start again, and the databases that accept no commit while one of the nodes is down.
+// warnAboutReboot names the resources that could not start again, and the databases that lose unlogged rows, or accept
+// no commit while one of the nodes is down.
 func warnAboutReboot(ctx context.Context, env command.Env, nodes []string) {
 	now, err := command.Observe(ctx, env)
 	if err != nil {
 		return // the request reports the error
 	}
 	command.WarnAboutObstacles(ctx, env, now.Running("").Where(func(i command.Instance) bool { return slices.Contains(nodes, i.Node) }), true)
+	command.WarnAboutUnloggedTables(ctx, env, now, func(d *database.Database) bool { return slices.Contains(nodes, d.Primary()) })
 	for _, id := range database.WaitingCommits(now.Cluster, nodes) {
 		env.Report(report.NewWarning("POSTGRESQL_COMMITS_WAIT", fmt.Sprintf(
 			"Commits to '%s' wait while one of its two nodes reboots, because it has synchronous=always", id)))

@@ -10,11 +10,13 @@ import (
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/command/param"
+	"gpcs/internal/admin/database"
 	"gpcs/internal/admin/switchover"
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/model"
 	"gpcs/internal/history"
 	"gpcs/internal/history/store"
 )
@@ -25,6 +27,10 @@ type SwitchOver struct {
 	Resource string
 	Node     string        // empty selects the best candidate
 	Timeout  time.Duration // zero selects DefaultWaitTimeout
+	// Confirmed is true if the administrator wants no prompt.
+	Confirmed bool
+	// Confirm, if set, is called with a loss that the switchover would cause. If it returns an error, nothing is changed.
+	Confirm func(loss string) error `json:"-"`
 }
 
 // CodeSwitchoverResult is the code of the report whose payload is the result of a switchover that was begun.
@@ -44,6 +50,9 @@ const (
 
 // Run implements Change.
 func (r SwitchOver) Run(ctx context.Context, env command.Env) error {
+	if err := r.reviewLosses(ctx, env); err != nil {
+		return err
+	}
 	plan, doc, err := r.prepareWithSlots(ctx, env)
 	if err != nil {
 		return err
@@ -78,6 +87,31 @@ func (r SwitchOver) Run(ctx context.Context, env command.Env) error {
 			"still busy when the command stopped waiting. See 'pcs status'%s", plan.Resource, command.PendingActions(ctx, env))
 	}
 	return concludeSwitchover(ctx, env, plan, began)
+}
+
+// reviewLosses asks or warns if the switchover would empty unlogged tables. The plan must be made afterwards, because a prompt
+// can take any time.
+func (r SwitchOver) reviewLosses(ctx context.Context, env command.Env) error {
+	plan, doc, err := r.prepare(ctx, env)
+	if err != nil {
+		return err
+	}
+	c, err := model.Unpack(doc, env.Clock().Unix())
+	if err != nil {
+		return err
+	}
+	for _, d := range database.WithPrimary(c) {
+		if d.Top != plan.Resource {
+			continue
+		}
+		warnings, isCertain := command.UnloggedTableWarning(ctx, env, d)
+		if len(warnings) == 0 || !isCertain || r.Confirm == nil || r.Confirmed {
+			env.Advise(warnings...)
+		} else if err := r.Confirm(warnings[0].Text); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // prepareWithSlots is like prepare, but first waits for the replication slots that the target is about to get.
@@ -277,15 +311,17 @@ var _ = command.Declare(command.Plain, func(r *SwitchOver) command.Descriptor {
 	const waitHelp = "Wait at most this many seconds. The switchover continues after that."
 	return command.Descriptor{
 		Name:    "resource switchover",
-		Usage:   "<resource id> [node] [--wait=n] [--output-format text|json]",
+		Usage:   "<resource id> [node] [--yes] [--wait=n] [--output-format text|json]",
 		Summary: "Move the promoted role, or a group, to another node with a single outage.",
 		Details: "Without a node, the instance with the highest promotion score takes over. The command is refused if the " +
 			"agent does not permit the promotion, or if the resource would move back. Unless the agent is known to end the " +
 			"writes with a demotion, the old primary stops first. If the command is interrupted, the " +
-			"cluster completes the switchover and removes its temporary constraints.",
+			"cluster completes the switchover and removes its temporary constraints. On a terminal, the command asks before " +
+			"it empties PostgreSQL's unlogged tables.",
 		Examples:   []string{"db-clone", "db-clone node2 --output-format json"},
 		Permission: auth.Write, Plan: command.PlanEffects, NotInPcs: true, Prose: true,
 		Syntax: command.Syntax{command.Arg(&r.Resource), command.OptionalArg(&r.Node),
+			command.Flag(opt.Yes.WithHelp("Do not prompt if unlogged tables would be emptied."), &r.Confirmed),
 			command.TimeoutOption(opt.Wait.WithHelp(waitHelp), (*command.Input).WaitSeconds, &r.Timeout), command.Accepts(opt.TextOrJSON)},
 		API: []command.API{command.NewAPI("resource.switchover", auth.Write, command.ResourceParam(&r.Resource),
 			command.OptionalNodeParam(&r.Node).Help("The default is the best candidate."),
