@@ -60,7 +60,7 @@ func (d *Database) CheckRestart(node string) error {
 	return nil
 }
 
-// CheckRollingRestart returns an error unless there is a primary, and all standbys can take over.
+// CheckRollingRestart returns an error unless there is a primary, and all standbys can take over or wait for a restart.
 func (d *Database) CheckRollingRestart() error {
 	switch {
 	case d.Primary() == "":
@@ -72,11 +72,43 @@ func (d *Database) CheckRollingRestart() error {
 		if err := d.CheckRestart(node); err != nil {
 			return err
 		}
-		if !d.CanTakeOver(node) && !d.Node(node).IsReporting {
+		if !d.CanTakeOver(node) && !d.Node(node).IsReporting && !d.MayNeedRestart(node) {
 			return fmt.Errorf("the instance on %s is %s", node, d.Describe(node))
 		}
 	}
 	return nil
+}
+
+// MayNeedRestart reports whether a restart of the servers may be all that keeps a streaming standby from taking over.
+func (d *Database) MayNeedRestart(node string) bool {
+	s := d.Node(node).Status
+	return s.State == postgresql.Streaming && s.IsUnready && !s.HasConfigError && (s.NeedsRestart || d.AwaitsPrimaryRestart(node))
+}
+
+// AwaitsPrimaryRestart reports whether a streaming standby has another port than the primary, whose restart is pending.
+func (d *Database) AwaitsPrimaryRestart(node string) bool {
+	return d.HasOtherPort(node) && d.Node(d.Primary()).Status.NeedsRestart
+}
+
+// HasOtherPort reports whether a streaming standby cannot take over, because its port is not the primary's.
+func (d *Database) HasOtherPort(node string) bool {
+	s := d.Node(node).Status
+	return s.State == postgresql.Streaming && !s.Busy && s.HasOtherPort()
+}
+
+// HasStatusGap reports whether the CIB lacks the quorum, or the state of an instance, that an earlier one had. That is so for a
+// moment after gpcsd has restarted. An instance that the cluster has stopped is no gap, because its history says so.
+func (d *Database) HasStatusGap(earlier *Database) bool {
+	return earlier.Quorate && !d.Quorate || slices.ContainsFunc(earlier.Nodes, func(old postgresql.Node) bool {
+		switch n := d.Node(old.Name); {
+		case !old.Started:
+			return false
+		case n.Started:
+			return n.Status.State == "" && old.Status.State != ""
+		default:
+			return !n.Online || !d.resource().Top().Known[d.model.Node(n.Name).Index]
+		}
+	})
 }
 
 // JobError returns the reason why the restart or rebuild that a node has just finished has failed, or nil. The agent of

@@ -2,6 +2,7 @@ package postgresqlcmd_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -13,6 +14,7 @@ import (
 	"gpcs/internal/admin/command/postgresqlcmd"
 	"gpcs/internal/admin/command/resourcecmd"
 	"gpcs/internal/admin/database"
+	"gpcs/internal/admin/rollout"
 	"gpcs/internal/admin/switchover"
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/cib"
@@ -63,6 +65,8 @@ func (c *databaseCluster) react(node, score string, statuses ...string) {
 	}
 }
 
+func (c *databaseCluster) Rollout() (*rollout.Env, error) { return nil, errors.New("no token") }
+
 func (c *databaseCluster) RequireWholeConfiguration(context.Context) error { return nil }
 
 func (c *databaseCluster) SetTransientAttribute(_ context.Context, node *model.Node, name, value, _ string) error {
@@ -103,6 +107,24 @@ func TestDatabaseCommands(t *testing.T) {
 		"restart ignored": {postgresqlcmd.RestartDatabase{ID: "db", Node: "n1"}, func(_ *testing.T, c *databaseCluster) {
 			c.react("n1", "1000", "state=primary")
 		}, "n1:restart", "did not confirm"},
+		"restart of gpcsd during a restart": {postgresqlcmd.RestartDatabase{ID: "db", Node: "n2"}, func(_ *testing.T, c *databaseCluster) {
+			var whole *cib.Document
+			c.react("n2", "900", "state=restarting busy=true")
+			c.reactions = append(c.reactions, func() {
+				whole = c.Doc.Copy()
+				for _, state := range cib.NodeStates(c.Doc) {
+					state.RemoveChild(state.SelectElement("lrm"))
+				}
+			}, func() { c.Doc = whole })
+			c.react("n2", "900", "state=streaming")
+		}, "n2:restart", "ok: has restarted"},
+		"rolling restart for a new port": {postgresqlcmd.RestartDatabase{ID: "db"}, func(_ *testing.T, c *databaseCluster) {
+			c.publish("n1", postgresql.Status{State: postgresql.Primary, NeedsRestart: true}.String(), "1000")
+			moved := postgresql.Status{State: postgresql.Streaming, IsUnready: true, IsAdvice: true, Note: "PostgreSQL listens on port 5433"}
+			c.react("n2", "50", "state=restarting busy=true", moved.String(), moved.String())
+			c.react("n1", "1000", "state=primary busy=true", "state=primary")
+			c.react("n2", "900", "state=streaming")
+		}, "n2:restart n1:restart", "ok: The port has changed"},
 		"restart not taken": {postgresqlcmd.RestartDatabase{ID: "db", Node: "n1", Timeout: time.Second}, nil, "n1:restart n1:", "withdrawn"},
 		"rolling restart during a copy": {postgresqlcmd.RestartDatabase{ID: "db"}, func(_ *testing.T, c *databaseCluster) {
 			c.publish("n2", "state=copying progress=40", "-INFINITY")
@@ -176,6 +198,22 @@ func TestDatabase_SwitchoverAndJobsHeedTheStandby(t *testing.T) {
 		now, _ := command.Observe(t.Context(), c) // Prepare has unpacked the same CIB
 		if got := database.Awaited(now.Cluster, func(string) bool { return true }); (got != "") != tc.isAwaited {
 			t.Errorf("%+v: Awaited() = %q", tc, got)
+		}
+	}
+}
+
+func TestMovedPrimaries(t *testing.T) {
+	for _, tc := range []struct {
+		standby []string
+		want    int
+	}{{[]string{"n1"}, 1}, {[]string{"n2"}, 0}, {[]string{"n1", "n2"}, 0}} {
+		c := newDatabaseCluster(t)
+		after := c.Doc.Copy()
+		for _, node := range tc.standby {
+			decisions.NodeAttribute(node, "standby", "on")(after, c.Clock())
+		}
+		if got := database.MovedPrimaries(c.Doc, after, c.Clock().Unix()); len(got) != tc.want {
+			t.Errorf("with %v in standby, MovedPrimaries() has %d databases, want %d", tc.standby, len(got), tc.want)
 		}
 	}
 }

@@ -47,7 +47,7 @@ func (r RebuildStandby) Run(ctx context.Context, env command.Env) error {
 	if err := t.carryOut(ctx, r.Node, postgresql.Rebuild, cleanUp); err != nil {
 		return err
 	}
-	if err := t.awaitStandby(ctx, r.Node, func() error { return t.JobError(r.Node) }); err != nil {
+	if err := t.awaitStandby(ctx, r.Node, isReady, func() error { return t.JobError(r.Node) }); err != nil {
 		return err
 	}
 	t.progress("The standby on %s is rebuilt. Any old data is next to or inside its data directory, with '.replaced-' in the name. "+

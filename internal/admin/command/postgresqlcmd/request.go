@@ -27,6 +27,10 @@ const (
 	databasePollInterval = 250 * time.Millisecond
 	// databaseRetryTimeout is how long a command tolerates errors, as during the election of a DC.
 	databaseRetryTimeout = 30 * time.Second
+	// statusGapTimeout is how long the CIB may lack the status of a node before a command believes that.
+	statusGapTimeout = 15 * time.Second
+	// unreadyTimeout is how long a streaming standby may fail the agent's checks before a command stops waiting for it.
+	unreadyTimeout = 15 * time.Second
 	// withdrawTimeout limits the removal of a request after the command has been interrupted.
 	withdrawTimeout = 5 * time.Second
 )
@@ -124,12 +128,18 @@ var (
 	errDatabaseTimeout     = errors.New("waiting timeout")
 )
 
-// poll refreshes the state until done returns true or an error.
+// poll refreshes the state until done returns true or an error. It skips the states that a restart of gpcsd causes.
 func (t *Task) poll(ctx context.Context, done func() (bool, error)) error {
+	accepted, acceptedAt := t.Database, time.Now()
 	for lastRead := time.Now(); ; {
 		err := t.refresh(ctx)
 		if err == nil {
 			lastRead = time.Now()
+		} else { // the gap follows the restart
+			acceptedAt = time.Now()
+		}
+		if err == nil && (!t.HasStatusGap(accepted) || time.Since(acceptedAt) > statusGapTimeout) {
+			accepted, acceptedAt = t.Database, time.Now()
 			if isDone, err := done(); isDone || err != nil {
 				return err
 			}
@@ -198,13 +208,24 @@ func (t *Task) carryOut(ctx context.Context, node string, request postgresql.Req
 	return nil
 }
 
-// awaitStandby waits until the standby on a node can take over. check may end the wait with an error.
-func (t *Task) awaitStandby(ctx context.Context, node string, check func() error) error {
+// standbyGoal is a state of the standby on a node for which a command waits.
+type standbyGoal func(d *database.Database, node string) bool
+
+func isReady(d *database.Database, node string) bool { return d.IsReady(node) }
+
+// awaitStandby waits until the standby on a node has reached a goal. check may end the wait with an error.
+func (t *Task) awaitStandby(ctx context.Context, node string, goal standbyGoal, check func() error) error {
+	lastSound := time.Now()
 	err := t.Await(ctx, node, func() (bool, error) {
-		if n := t.Node(node); !n.Started || n.Status.State == postgresql.Stuck || t.Primary() == "" || t.Primary() == node {
+		n := t.Node(node)
+		if n.Status.State != postgresql.Streaming || !n.Status.IsUnready {
+			lastSound = time.Now()
+		}
+		if !n.Started || n.Status.State == postgresql.Stuck || t.Primary() == "" || t.Primary() == node ||
+			time.Since(lastSound) > unreadyTimeout {
 			return false, fmt.Errorf("the instance is %s", t.Describe(node))
 		}
-		return t.IsReady(node), check()
+		return goal(t.Database, node), check()
 	})
 	if err != nil {
 		return t.failure(node, err)
