@@ -20,6 +20,8 @@ func TestStart_ArmsTheWatchdogThatResets(t *testing.T) {
 		{[]string{"i6300ESB timer", "iTCO_wdt"}, "/dev/watchdog", ""},
 		{[]string{"wdat_wdt", "i6300ESB timer"}, "/dev/watchdog1", ""},
 		{[]string{"wdat_wdt", "iTCO_wdt"}, "/dev/watchdog", "'i6300ESB timer' is missing"},
+		{[]string{"iTCO_wdt", "wdat_wdt"}, "/dev/watchdog1", "'i6300ESB timer' is missing"},
+		{[]string{"wdat_wdt", "i6300ESB timer"}, "/dev/watchdog1", ""},
 	} {
 		for n, device := range []string{"/dev/watchdog", "/dev/watchdog1"} {
 			write(t, root.Join(device), "")

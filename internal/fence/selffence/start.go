@@ -124,17 +124,17 @@ func (s *Session) locateWatchdog(ctx context.Context, configured string) string 
 	if err := watchdog.LoadModule(ctx, root); err != nil {
 		log.Warn("failed to load the watchdog's module", "err", err)
 	}
-	device, err := watchdog.Locate(root, configured)
+	device, missing := watchdog.Locate(root, configured)
 	if problem := watchdog.ChipsetProblem(root, device); problem != "" {
 		log.Warn("replacing unreliable watchdog", "watchdog", device, "reason", problem)
 		if other, err := watchdog.Replace(ctx, root, configured); err != nil {
 			log.Error("failed to replace watchdog", "watchdog", device, "err", err)
 		} else {
-			return other
+			device = other
 		}
 	}
-	if err != nil {
-		s.opts.Warn(fmt.Sprintf("On %s, %v", s.opts.Node, err))
+	if missing != nil {
+		s.opts.Warn(fmt.Sprintf("%s uses watchdog %s, because %v", s.opts.Node, device, missing))
 	}
 	return device
 }

@@ -76,20 +76,39 @@ func LoadModule(ctx context.Context, root paths.Root) error {
 // Locate returns the current path of the watchdog that a value of SBD_WATCHDOG_DEV stands for. If the recorded watchdog is
 // missing, it returns the configured path together with an error.
 func Locate(root paths.Root, configured string) (string, error) {
-	c := loadChoice(root)
-	if c.path != configured || c.identity == "" || identityOf(root, configured) == c.identity {
+	identity := chosenIdentity(root, configured)
+	if identity == "" || identityOf(root, configured) == identity {
 		return configured, nil
 	}
 	for _, w := range devices(root) {
-		if w.Identity == c.identity {
+		if w.Identity == identity {
 			return w.Device, nil
 		}
 	}
-	return configured, fmt.Errorf("the watchdog '%s' is missing, so %s is used without a check. Load the watchdog's driver, or delete %s "+
-		"if you have replaced the watchdog. Then stop and start the cluster on that node", c.identity, configured, choiceFile)
+	return configured, fmt.Errorf("the watchdog '%s' is missing. Load its driver, or delete %s if you have replaced it. "+
+		"Then stop and start the cluster on that node", identity, choiceFile)
 }
 
-// Replace makes a value of SBD_WATCHDOG_DEV stand for the best usable watchdog, and returns that watchdog's current path.
+// chosenIdentity returns the identity of the watchdog that a value of SBD_WATCHDOG_DEV stands for, or "" if none is recorded.
+func chosenIdentity(root paths.Root, configured string) string {
+	c := loadChoice(root)
+	switch {
+	case c.path == configured:
+		return c.identity
+	case c.path != "" || !strings.HasPrefix(configured, Default):
+		return ""
+	}
+	// Release 0.5 has recorded only the module. The administrator may since have set the path of a better watchdog than softdog.
+	if c.module == softdog && slices.ContainsFunc(devices(root), func(w api.Watchdog) bool {
+		return sysfsDir(root, w.Device) == sysfsDir(root, configured) && w.Problem == ""
+	}) {
+		return ""
+	}
+	return identities[c.module]
+}
+
+// Replace returns the path of the best usable watchdog, and makes a value of SBD_WATCHDOG_DEV stand for it. It keeps the
+// record of a watchdog that is missing, because that watchdog may return.
 func Replace(ctx context.Context, root paths.Root, configured string) (string, error) {
 	list := Candidates(ctx, root)
 	at := slices.IndexFunc(list, func(w api.Watchdog) bool { return w.Problem == "" })
@@ -100,6 +119,8 @@ func Replace(ctx context.Context, root paths.Root, configured string) (string, e
 	if err != nil {
 		return "", err
 	}
-	_ = saveChoice(root, choice{module: w.Module, path: configured, identity: w.Identity}) // otherwise, the next start chooses again
+	if _, missing := Locate(root, configured); missing == nil {
+		_ = saveChoice(root, choice{module: w.Module, path: configured, identity: w.Identity}) // otherwise, the next start chooses again
+	}
 	return w.Device, nil
 }

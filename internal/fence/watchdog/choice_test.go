@@ -55,6 +55,21 @@ func TestLocate_FileOfRelease05(t *testing.T) {
 	}
 }
 
+func TestLocate_FollowsTheModuleOfRelease05(t *testing.T) {
+	for _, c := range []struct{ module, configured, stateOfOther, want string }{
+		{emulated, Default, "inactive", Default + "1"},
+		{emulated, "/dev/null", "inactive", "/dev/null"},
+		{softdog, Default, "active", Default + "1"},
+		{softdog, Default + "0", "inactive", Default + "0"},
+	} {
+		root := machineWith(t, "", map[string]string{choiceFile: c.module + "\n", "/sys/class/watchdog/watchdog0/state": c.stateOfOther})
+		boot(t, root, "wdat_wdt", identities[c.module])
+		if got, err := Locate(root, c.configured); got != c.want || err != nil {
+			t.Errorf("%+v: Locate = %s, %v", c, got, err)
+		}
+	}
+}
+
 func TestCandidates_SkipsChipsetOfOldQEMU(t *testing.T) {
 	const version, vendor = "/sys/class/dmi/id/product_version", "/sys/class/dmi/id/sys_vendor"
 	qemu := map[string]string{"/sys/bus/pci/devices/0000:00:1f.0/modalias": "pci:v00008086d00002918sv00001AF4sd00001100bc06sc01i00\n"}
