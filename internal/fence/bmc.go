@@ -30,7 +30,40 @@ func (d Device) UsesIPMI() bool {
 }
 
 // HasBMCAgent reports whether the device's agent is for management controllers, each of which controls one machine.
-func (d Device) HasBMCAgent() bool { return d.UsesIPMI() || slices.Contains(bmcAgents, d.Agent) }
+func (d Device) HasBMCAgent() bool {
+	if d.Agent == "fence_drac5" { // it also serves blade chassis
+		return strings.EqualFold(d.Param("", "drac_version"), "DRAC 5")
+	}
+	return d.UsesIPMI() || slices.Contains(bmcAgents, d.Agent)
+}
+
+// ReportsGUID reports whether gpcs can ask the device's BMC which machine it controls.
+func (d Device) ReportsGUID() bool { return d.UsesIPMI() || d.Agent == "fence_redfish" }
+
+// Param returns the value that a BMC's agent receives in an action on target, which may be "". names are the spellings of
+// one parameter.
+func (d Device) Param(target string, names ...string) string {
+	return builtin.FenceValue(d.rawParam(target, names))
+}
+
+func (d Device) rawParam(target string, names []string) (text string) {
+	for _, name := range names {
+		text = cmp.Or(text, d.Params[name])
+	}
+	if slices.Contains(names, cmp.Or(d.Params["pcmk_host_argument"], "plug")) && (text == "" || text == "dynamic") {
+		return d.Plug(target)
+	}
+	return text
+}
+
+// HostParams returns the spellings of the parameter from which a BMC's agent takes the address in an action on target.
+func (d Device) HostParams(target string) []string {
+	plug := []string{"plug", "port"}
+	if builtin.FenceTrue(d.Param(target, "port_as_ip", "port-as-ip")) && d.Param(target, plug...) != "" {
+		return plug
+	}
+	return []string{"ip", "ipaddr"}
+}
 
 // BMCFor returns the BMC that the device contacts to fence target. The result is the same before and after the device's
 // secrets have been read.
@@ -39,21 +72,12 @@ func (d Device) BMCFor(target string) BMC {
 		return BMC{}
 	}
 	hasSecret := false
-	param := func(names ...string) (text string) {
-		for _, name := range names {
-			text = cmp.Or(text, d.Params[name])
-		}
-		receivesTarget := slices.Contains(names, cmp.Or(d.Params["pcmk_host_argument"], "plug"))
-		if receivesTarget && (text == "" || text == "dynamic") {
-			return d.Plug(target)
-		}
+	param := func(names ...string) string {
+		text := d.rawParam(target, names)
 		hasSecret = hasSecret || text == redact.StashedValue || slices.Contains(d.Stashed, text)
 		return builtin.FenceValue(text)
 	}
-	host := param("ip", "ipaddr")
-	if builtin.FenceTrue(cmp.Or(d.Params["port_as_ip"], d.Params["port-as-ip"])) {
-		host = cmp.Or(param("plug", "port"), host)
-	}
+	host := param(d.HostParams(target)...)
 	port := param("ipport")
 	if slices.Contains([]string{"22", "443", "623"}, port) { // the defaults of SSH, HTTPS and IPMI
 		port = ""

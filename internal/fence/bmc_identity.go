@@ -10,8 +10,8 @@ import (
 )
 
 // A BMC reports the GUID of its machine, which Linux shows as the product UUID. Each member records the GUIDs of its own
-// machine in the CIB status, where they outlive the member. A member that uses an IPMI device records the GUID of its
-// BMC. Some BMCs report an unrelated GUID, and some machines share one. Only a GUID that exactly one node has
+// machine in the CIB status, where they outlive the member. A member that uses an IPMI or Redfish device records the GUID
+// of its BMC. Some BMCs report an unrelated GUID, and some machines share one. Only a GUID that exactly one node has
 // therefore proves anything. The CIB holds digests, because a machine ID is confidential.
 
 // The tags of the status elements.

@@ -55,6 +55,15 @@ func TestPlan_UsesBMCForOneNodeOnly(t *testing.T) {
 	}
 }
 
+func TestControlsOneMachine_DRAC5(t *testing.T) {
+	for version, want := range map[string]bool{"DRAC 5": true, "DRAC CMC": false, "": false} {
+		d := Device{Agent: "fence_drac5", Params: map[string]string{"ip": "a", "drac_version": version}}
+		if got := d.ControlsOneMachine(); got != want {
+			t.Errorf("ControlsOneMachine() with drac_version %q = %t, want %t", version, got, want)
+		}
+	}
+}
+
 func TestPlan_UsesBMCForTheNodeWithItsGUID(t *testing.T) {
 	const guid, inSMBIOSOrder = "00112233445566778899aabbccddeeff", "33221100554477668899aabbccddeeff"
 	for _, c := range []struct{ params, owners, machine, reported, want string }{

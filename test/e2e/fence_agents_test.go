@@ -237,6 +237,19 @@ func TestFenceRedfish_WrongSystemIsReportedAndNotTrusted(t *testing.T) {
 	c.pauseVictim(func() {})
 }
 
+func TestFenceRedfish_OwnSystemIsNotUsedForPeer(t *testing.T) {
+	c := newAgentCluster(t, 2, "/usr/sbin/fence_redfish")
+	c.setState("node1.uuid", strings.TrimSpace(c.sh("cat /etc/machine-id")))
+	c.addRedfish("node1", "On")
+	const reason = "reports that it controls node1"
+	awaitShellOutput(t, c.Cluster, "node1", "pcs status", reason)
+	awaitShellOutput(t, c.Cluster, "node1", "pcs doctor || true", reason)
+	if r := runOn(t, c.Cluster, "node1", "pcs", "stonith", "fence", c.victim); r.Code == 0 || !strings.Contains(r.Stderr, reason) {
+		t.Errorf("the fencing exited with %d and printed %q, want %q", r.Code, r.Stderr, reason)
+	}
+	c.expectActions()
+}
+
 // Level 2 reports "off" throughout the failures, which must not let it overtake the dump.
 func TestFenceKdump_RunsFirstAndOnce(t *testing.T) {
 	c := newAgentCluster(t, 4, "/usr/sbin/fence_kdump", kdumpSender, "/usr/sbin/fence_redfish")

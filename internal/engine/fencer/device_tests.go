@@ -103,8 +103,10 @@ func (c *Core) testableDevice(id string) (fence.Device, bool) {
 	return c.tests.devices[i], true
 }
 
-// UsesIPMI reports whether one of this node's devices has an IPMI agent.
-func (c *Core) UsesIPMI() bool { return slices.ContainsFunc(c.tests.devices, fence.Device.UsesIPMI) }
+// ReadsGUIDs reports whether one of this node's devices can report the GUID of its machine.
+func (c *Core) ReadsGUIDs() bool {
+	return slices.ContainsFunc(c.tests.devices, fence.Device.ReportsGUID)
+}
 
 // TestableDevice returns the device with the given ID, if this node may test it now.
 func (c *Core) TestableDevice(id string) (fence.Device, bool) {

@@ -64,7 +64,7 @@ func (r *Runner) Fence(ctx context.Context, j Job) fence.Reply {
 	if ctx, err = u.acquire(ctx); err != nil {
 		return fence.Reply{Reason: "timed out while the device was busy with other actions"}
 	}
-	if u.session == nil && r.Identities != nil && j.Device.UsesIPMI() && !r.Identities.HasBMC(j.Device.ID, j.Device.BMCFor(j.Target)) {
+	if u.session == nil && r.Identities != nil && j.Device.ReportsGUID() && !r.Identities.HasBMC(j.Device.ID, j.Device.BMCFor(j.Target)) {
 		if err := u.identifyBMC(ctx, j.Target); err != nil {
 			return fence.Reply{Reason: j.Device.Hide(err.Error())}
 		}

@@ -81,7 +81,9 @@ func (u *handle) call(ctx context.Context, action, target string) result {
 		res = u.r.run(ctx, u.withNodeID(ctx, target), action, target)
 	}
 	u.recordLogin(ctx, res, action)
-	if u.session == nil && (u.purpose == forMonitor || u.purpose == forReading) && (res.ok() || res.code == exitOff) {
+	// A monitor has no target, so only a reading reaches a BMC that depends on the target.
+	identifies := u.purpose == forMonitor || u.purpose == forReading && !u.d.ControlsOneMachine()
+	if u.session == nil && identifies && (res.ok() || res.code == exitOff) {
 		_ = u.identifyBMC(ctx, target) // the plans use the recorded result
 	}
 	res.reason = u.d.Hide(res.reason)

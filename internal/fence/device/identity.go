@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"slices"
 	"strings"
 	"time"
 
@@ -59,7 +58,14 @@ func (u *handle) checkIdentity(ctx context.Context, client *ipmi.Client, target 
 			return nil // the response may only have been lost, so keep the recorded GUID
 		}
 	}
-	ids.RecordBMC(u.d.ID, bmc, guid)
+	return u.checkGUID(guid, target)
+}
+
+// checkGUID records the GUID of the BMC that the device contacts for target. It returns an error if the GUID belongs to
+// another node.
+func (u *handle) checkGUID(guid, target string) error {
+	ids := u.r.Identities
+	ids.RecordBMC(u.d.ID, u.d.BMCFor(target), guid)
 	if node := ids.NodeWithGUID(guid); node != "" && target != "" && !strings.EqualFold(node, target) {
 		return fmt.Errorf("it controls %s, so it is not used for %s. Correct the device's address", node, target)
 	}
@@ -69,35 +75,65 @@ func (u *handle) checkIdentity(ctx context.Context, client *ipmi.Client, target 
 // isUrgent reports whether a failover may be waiting for this use of the device.
 func (u *handle) isUrgent() bool { return u.purpose == forFencing || u.purpose == forPowerQuery }
 
-// identifyBMC runs checkIdentity for a device that an installed IPMI agent runs, in a separate session. The check is
-// skipped if that session cannot be opened. A refused login is not repeated, because the BMC could lock the account.
+// identifyBMC checks which machine the BMC of an installed agent controls, in a separate session. The check is skipped if
+// that session cannot be opened. A refused login is not repeated, because the BMC could lock the account.
 func (u *handle) identifyBMC(ctx context.Context, target string) (wrongMachine error) {
-	// With these parameters, the login would lack a key, or reach another controller than the agent does.
-	isUnsupported := u.d.Params["hexadecimal_kg"] != "" || u.d.Params["target"] != "" ||
-		!slices.Contains([]string{"", "none", "plug", "port"}, u.d.Params["pcmk_host_argument"])
-	if u.r.Identities == nil || !u.d.UsesIPMI() || isUnsupported {
+	if u.r.Identities == nil || !u.d.ReportsGUID() {
 		return nil
+	}
+	host := u.d.Param(target, u.d.HostParams(target)...)
+	key := fence.ConfigOf(u.d) + " " + host
+	if _, wasRefused := u.r.refusedLogins.Load(key); host == "" || wasRefused {
+		return nil
+	}
+	identify := u.identifyByRedfish
+	if u.d.UsesIPMI() {
+		identify = u.identifyByIPMI
+	}
+	isRefused, err := identify(ctx, host, target)
+	if isRefused {
+		u.r.refusedLogins.Store(key, true)
+	}
+	if err != nil {
+		return fmt.Errorf("BMC %s: %w", host, err)
+	}
+	return nil
+}
+
+func (u *handle) identifyByIPMI(ctx context.Context, host, target string) (isRefused bool, wrongMachine error) {
+	// With these parameters, the login would lack a key, or reach another controller than the agent does.
+	if u.d.Param(target, "hexadecimal_kg", "hexadecimal-kg") != "" || u.d.Param(target, "target") != "" {
+		return false, nil
 	}
 	d := u.d
 	d.Params = maps.Clone(d.Params)
-	maps.DeleteFunc(d.Params, func(name, _ string) bool { return !builtin.IPMISupports(name) && name != "pcmk_host_map" })
+	maps.DeleteFunc(d.Params, func(name, _ string) bool { return !builtin.IPMISupports(name) || name == "port_as_ip" })
+	d.Params["ip"], d.Params["ipport"] = host, u.d.Param(target, "ipport")
 	settings, ok := parseIPMI(d, target)
-	key := fence.ConfigOf(u.d) + " " + settings.Address
-	if _, wasRefused := u.r.refusedLogins.Load(key); !ok || settings.host == "" || wasRefused {
-		return nil
+	if !ok {
+		return false, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, guidTimeout)
 	defer cancel()
 	s := &session{bmc: settings, suites: &u.r.suites}
 	defer s.close()
 	if err := s.connect(ctx); err != nil {
-		if errors.Is(err, ipmi.ErrLoginRefused) {
-			u.r.refusedLogins.Store(key, true)
-		}
-		return nil
+		return errors.Is(err, ipmi.ErrLoginRefused), nil
 	}
-	if err := u.checkIdentity(ctx, s.client, target); err != nil {
-		return fmt.Errorf("BMC %s: %w", settings.host, err)
+	return false, u.checkIdentity(ctx, s.client, target)
+}
+
+func (u *handle) identifyByRedfish(ctx context.Context, host, target string) (isRefused bool, wrongMachine error) {
+	timeout := redfishTimeout
+	if u.isUrgent() {
+		timeout = guidTimeout
 	}
-	return nil
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	guid, err := redfishGUID(ctx, u.d, host, target)
+	if err != nil {
+		u.r.log.Debug("failed to read the GUID of a BMC", "device", u.d.ID, "err", u.d.Hide(err.Error()))
+		return errors.Is(err, errRedfishRefused), nil
+	}
+	return false, u.checkGUID(guid, target)
 }

@@ -45,7 +45,7 @@ type Runner struct {
 	Tested func(d fence.Device, err error)
 	// Monitored is called after each successful Monitor, once the device is free again. Set it before the first use.
 	Monitored func(id string, run fence.MonitorRun)
-	// Identities is used to check which machine the BMC of an IPMI device controls. It may be nil. Set it before the first use.
+	// Identities is used to check which machine a BMC controls. It may be nil. Set it before the first use.
 	Identities Identities
 
 	mu        sync.Mutex                // guards the maps below

@@ -2,7 +2,7 @@
 
 A Redfish service with as much of the API as fence_redfish uses. DIRECTORY holds cert.pem and key.pem. Each other file is a
 system, and contains its PowerState; if it is empty, the property is missing. Requests are appended to the file "calls".
-A reset changes only the file.
+A reset changes only the file. SYSTEM.uuid, if it exists, contains the UUID of a system.
 """
 
 import json
@@ -28,7 +28,10 @@ class Handler(BaseHTTPRequestHandler):
         body = {"Actions": {"#ComputerSystem.Reset": {"target": self.path + "/Actions/ComputerSystem.Reset"}}}
         if state:
             body["PowerState"] = state
-        record("read", self.system(), state or "missing")
+        uuid = directory / (self.system() + ".uuid")
+        if uuid.exists():
+            body["UUID"] = uuid.read_text()
+        record("identify" if self.headers["User-Agent"] == "gpcs" else "read", self.system(), state or "missing")
         self.respond(body)
 
     def do_POST(self):

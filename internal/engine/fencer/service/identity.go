@@ -35,7 +35,7 @@ func (i identities) RecordBMC(device string, bmc fence.BMC, guid string) {
 func (s *Service) announceMachine(doc *cib.Document) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.isAnnouncing || s.ctx.Err() != nil || !s.core.UsesIPMI() {
+	if s.isAnnouncing || s.ctx.Err() != nil || !s.core.ReadsGUIDs() {
 		return
 	}
 	ops := fence.IdentitiesOf(doc).RecordMachine(s.opt.Fencer.Name, s.guids)
