@@ -1,6 +1,7 @@
 package fence
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"slices"
@@ -49,9 +50,13 @@ func shortDigest(text string) string {
 // The colons prevent a clash with configuration IDs.
 func machineRecordID(node string) string { return "gpcs:machine:" + node }
 
+const bmcRecordPrefix = "gpcs:bmc:"
+
 func bmcRecordID(device string, bmc BMC) string {
-	return "gpcs:bmc:" + device + ":" + shortDigest(bmc.Host+" "+bmc.Unit)
+	return bmcRecordPrefix + device + bmcRecordSuffix(bmc)
 }
+
+func bmcRecordSuffix(bmc BMC) string { return ":" + shortDigest(bmc.Host+" "+bmc.Unit) }
 
 // Identities holds the digests of the GUIDs in a CIB, by the ID of their record.
 type Identities struct {
@@ -104,14 +109,31 @@ func (ids Identities) HasBMC(device string, bmc BMC) bool {
 // NodeWithGUID returns the only node whose machine has a hexadecimal GUID, or "".
 func (ids Identities) NodeWithGUID(guid string) string { return ids.nodeWithDigest(shortDigest(guid)) }
 
-// nodeBehind returns the node that a device's BMC has identified as its machine, or "".
-func (ids Identities) nodeBehind(device string, bmc BMC) string {
-	return ids.nodeWithDigest(ids.digests[bmcRecordID(device, bmc)])
+// nodeBehind returns the node that a device's BMC has identified as its machine, or "". If the device has not learned that
+// itself, the other devices with that BMC decide, provided that they agree. readers lists the devices that read GUIDs.
+// Other records are ignored, because nothing refreshes them.
+func (ids Identities) nodeBehind(device string, bmc BMC, readers []string) (found string) {
+	suffix := bmcRecordSuffix(bmc)
+	nodeOf := func(device string) string { return ids.nodeWithDigest(ids.digests[bmcRecordPrefix+device+suffix]) }
+	if node := nodeOf(device); node != "" && slices.Contains(readers, device) {
+		return node
+	}
+	for _, other := range readers {
+		node := nodeOf(other)
+		if node != "" && found != "" && node != found {
+			return ""
+		}
+		found = cmp.Or(node, found)
+	}
+	return found
 }
 
 func (ids Identities) nodeWithDigest(digest string) (found string) {
+	if digest == "" {
+		return ""
+	}
 	for _, node := range ids.nodes {
-		if digest == "" || !strings.Contains(ids.digests[machineRecordID(node)], digest) {
+		if !strings.Contains(ids.digests[machineRecordID(node)], digest) {
 			continue
 		}
 		if found != "" {

@@ -20,6 +20,8 @@ type bmcTargets struct {
 	identities Identities
 	// nodes lists the cluster nodes and the remote nodes.
 	nodes []string
+	// guidReaders lists the IDs of the devices that can read a GUID.
+	guidReaders []string
 	// named holds the nodes that a host list, a host map or a fencing level assigns to each BMC. implied holds those for
 	// which a device with that BMC would be tried, because it accepts any name.
 	named, implied map[BMC][]string
@@ -34,6 +36,11 @@ func newBMCTargets(doc *cib.Document, devicesOn func(node string) []Device, hasR
 	members := cib.ClusterNodeNames(doc)
 	t := &bmcTargets{identities: IdentitiesOf(doc), nodes: slices.Clone(members),
 		named: map[BMC][]string{}, implied: map[BMC][]string{}}
+	for _, d := range devicesOn("") {
+		if d.ReportsGUID() {
+			t.guidReaders = append(t.guidReaders, d.ID)
+		}
+	}
 	for _, use := range remotenode.Find(doc) {
 		if use.Kind == remotenode.Link { // a guest node is fenced through its resource
 			t.nodes = append(t.nodes, use.Resource)
@@ -90,7 +97,7 @@ func (d Device) WrongMachine(target string) string {
 	if bmc == (BMC{}) {
 		return ""
 	}
-	if node := t.identities.nodeBehind(d.ID, bmc); node != "" {
+	if node := t.identities.nodeBehind(d.ID, bmc, t.guidReaders); node != "" {
 		if strings.EqualFold(node, target) {
 			return ""
 		}

@@ -94,6 +94,28 @@ func TestPlan_UsesBMCForTheNodeWithItsGUID(t *testing.T) {
 	}
 }
 
+// fence_ilo cannot read a GUID.
+func TestPlan_UsesGUIDThatAnotherDeviceHasRead(t *testing.T) {
+	const guid = "00112233445566778899aabbccddeeff"
+	for config, want := range map[string]string{
+		"device fence_ilo ip=a pcmk_host_list=n2\ndevice fence_imm ip=a pcmk_host_list=n2": "- - -",
+		"device fence_ilo ip=a\ndevice fence_imm ip=a pcmk_host_list=n2":                   "ilo - -",
+		"device fence_ilo ip=b pcmk_host_list=n2\ndevice fence_imm ip=a pcmk_host_list=n2": "- ilo -",
+		"device fence_ilo ip=a pcmk_host_list=n2":                                          "- ilo -", // the record is stale
+	} {
+		doc := parseConfig(t, config)
+		bmc := Device{Agent: "fence_imm", Params: map[string]string{"ip": "a"}}.BMCFor("")
+		ops := append(IdentitiesOf(doc).RecordBMC("fence_imm", bmc, guid), IdentitiesOf(doc).RecordMachine("n1", []string{guid})...)
+		doc, err := cib.ApplyBatch(doc, cib.Batch{Ops: ops}, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := firstRuns(t, doc); got != want {
+			t.Errorf("with %q, the plans run %q, want %q", config, got, want)
+		}
+	}
+}
+
 func TestPlan_TriesBMCLastThatReportedRunningNodeAsOff(t *testing.T) {
 	const devices = "device fence_imm ip=a pcmk_host_list=n1\ndevice fence_apc ip=b\n"
 	for _, config := range []string{devices, devices + "level 1 target=n1 fence_imm\nlevel 2 target=n1 fence_apc"} {

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"slices"
 	"sort"
 	"strings"
 
@@ -104,6 +105,22 @@ func (v *View) DeviceWarnings(doc *cib.Document, tests []fence.DeviceTests) []fi
 		for _, node := range d.OnlyTargets() {
 			found = append(found, finding.FenceDeviceFailing.Warningf("Fence device '%s' works only on node '%s'", id, node).ForResource(id).
 				Continued(", which is its target: the other nodes cannot use it to fence '%s'.", node).WithFix("See 'pcs stonith status --full'"))
+		}
+	}
+	return append(found, v.wrongMachineWarnings(doc)...)
+}
+
+// wrongMachineWarnings returns a warning for each node whose BMCs all go unused, because they may control another machine.
+func (v *View) wrongMachineWarnings(doc *cib.Document) (found []finding.Finding) {
+	devices := fence.DevicesOf(doc, v.Now.Unix())
+	for _, n := range v.Nodes {
+		isUsable := func(d fence.Device) bool {
+			return d.HasBMCAgent() && d.CanFence(n.Name) != fence.No && fence.MayUse(doc, d.ID, n.Name)
+		}
+		if reason := devices.WrongMachine(doc, n.Name); reason != "" && n.Kind != Guest && !slices.ContainsFunc(devices.On(""), isUsable) {
+			found = append(found, finding.FenceWrongMachine.Warningf("No BMC can fence node '%s'", n.Name).OnNodes(n.Name).
+				Continued(": %s.", reason).
+				WithFix("Give each node its own fence device, with the address of its BMC and only that node in pcmk_host_list"))
 		}
 	}
 	return found

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -34,4 +35,14 @@ func TestFencing_OwnBMCIsNotUsedForPeer(t *testing.T) {
 		}
 		sh(t, c, "node1", "test -e /run/same-boot && test ! -s /run/switched && pcs stonith delete bmc --force")
 	}
+
+	// An imported CIB has swapped addresses, and a second device for node1's BMC that cannot read the GUID itself.
+	const create = "pcs -f /run/new.xml stonith create %s ip=%s username=admin password=secret pcmk_host_list=%s --force"
+	sh(t, c, "node1", "pcs cluster cib /run/new.xml")
+	sh(t, c, "node1", fmt.Sprintf(create, "fence-node1 fence_ipmilan lanplus=1", sandbox.BMCAddress(2), "node1"))
+	sh(t, c, "node1", fmt.Sprintf(create, "fence-node2 fence_ipmilan lanplus=1", sandbox.BMCAddress(1), "node2"))
+	sh(t, c, "node1", fmt.Sprintf(create, "fallback fence_ilo", sandbox.BMCAddress(1), "node2"))
+	sh(t, c, "node1", "pcs cluster cib-push /run/new.xml --config")
+	awaitShellOutput(t, c, "node1", "pcs status", "No BMC can fence node 'node2'")
+	sh(t, c, "node1", "! pcs stonith fence node2 && test -e /run/same-boot && test ! -s /run/switched")
 }
