@@ -15,12 +15,6 @@ import (
 // of its BMC. Some BMCs report an unrelated GUID, and some machines share one. Only a GUID that exactly one node has
 // therefore proves anything. The CIB holds digests, because a machine ID is confidential.
 
-// The tags of the status elements.
-const (
-	machineTag = "machine_identity"
-	bmcTag     = "bmc_identity"
-)
-
 // placeholderGUID is the product UUID of many mainboards whose vendor has not set one.
 const placeholderGUID = "03000200040005000006000700080009"
 
@@ -66,15 +60,7 @@ type Identities struct {
 
 // IdentitiesOf returns the GUIDs that doc records for machines and BMCs.
 func IdentitiesOf(doc *cib.Document) Identities {
-	ids := Identities{digests: map[string]string{}, nodes: cib.ClusterNodeNames(doc)}
-	if status := doc.Find("status"); status != nil {
-		for _, e := range status.ChildElements() {
-			if e.Tag == machineTag || e.Tag == bmcTag {
-				ids.digests[cib.ID(e)] = cib.Value(e, "digests")
-			}
-		}
-	}
-	return ids
+	return Identities{digests: cib.IdentityDigests(doc), nodes: cib.ClusterNodeNames(doc)}
 }
 
 // RecordMachine returns the change that records the hexadecimal GUIDs of a node's machine, or nil if none is needed.
@@ -85,13 +71,13 @@ func (ids Identities) RecordMachine(node string, guids []string) []cib.Op {
 			digests = append(digests, shortDigest(spelling))
 		}
 	}
-	return ids.record(machineTag, machineRecordID(node), strings.Join(digests, " "))
+	return ids.record(cib.MachineIdentityTag, machineRecordID(node), strings.Join(digests, " "))
 }
 
 // RecordBMC returns the change that records the hexadecimal GUID that a device has read from a BMC, or nil if none is
 // needed.
 func (ids Identities) RecordBMC(device string, bmc BMC, guid string) []cib.Op {
-	return ids.record(bmcTag, bmcRecordID(device, bmc), shortDigest(guid))
+	return ids.record(cib.BMCIdentityTag, bmcRecordID(device, bmc), shortDigest(guid))
 }
 
 func (ids Identities) record(tag, id, digests string) []cib.Op {
