@@ -32,3 +32,7 @@ type DatabaseRequest struct {
 	Timeline   uint32 `json:"timeline,omitempty"`
 	Generation int64  `json:"generation,omitempty"`
 }
+
+// PathDatabaseRelease is called on each node after a stopped database has been deleted: POST client.ReleaseRequest ->
+// postgresql.Release. Its timeout is DatabaseInspectTimeout.
+const PathDatabaseRelease = "/api/gpcs/v1/postgresql/release"

@@ -20,6 +20,7 @@ import (
 	"gpcs/internal/admin/files"
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/api"
+	"gpcs/internal/api/client"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib/filepaths"
 	"gpcs/internal/cib/txn"
@@ -90,8 +91,9 @@ func TestOpenAPI_SchemasMatchWireTypes(t *testing.T) {
 		"Error": api.Error{}, "Login": api.Login{}, "Session": api.Session{}, "ChangeRequest": txn.Request{},
 		"ChangeResult": api.ChangeResult{}, "ClusterCommand": api.ClusterCommand{}, "RefreshRequest": api.RefreshRequest{},
 		"DatabaseRequest": api.DatabaseRequest{}, "DatabaseInstallation": postgresql.Installation{},
-		"DatabaseReachability": postgresql.Reachability{},
-		"FileRequest":          api.FileRequest{}, "FileResponse": api.FileResponse{},
+		"DatabaseReachability":   postgresql.Reachability{},
+		"DatabaseReleaseRequest": client.ReleaseRequest{}, "DatabaseRelease": postgresql.Release{},
+		"FileRequest": api.FileRequest{}, "FileResponse": api.FileResponse{},
 		"NodeFacts": api.NodeFacts{}, "ProbeRequest": api.ProbeRequest{}, "ProbeResult": api.ProbeResult{}, "Repair": api.Repair{},
 		"Readiness": api.Readiness{}, "RebootRequest": api.RebootRequest{}, "RebootHost": api.RebootHost{},
 		"DrillRequest":       api.DrillRequest{},
@@ -185,6 +187,7 @@ var openAPIExamples = map[string]struct{ path, body string }{
 	"repairNode":           {body: `{"do":"open-firewall"}`},
 	"inspectDatabase":      {body: `{"resource":"db"}`},
 	"prepareDatabase":      {body: `{"resource":"db","move_aside":true,"system":"7"}`},
+	"releaseDatabase":      {body: `{"resource":"db","step":"leave","deletion":{"record":"primary=a"}}`},
 	"readFiles":            {body: `{"resource":"web","action":"list"}`},
 	"changeFiles":          {body: `{"resource":"web","action":"release","run":"1"}`},
 	"planCommand":          {body: `{"command":"resource.disable","params":{"resource_or_tag_ids":["web"]}}`},

@@ -19,3 +19,20 @@ func (t *Target) PrepareDatabase(ctx context.Context, r api.DatabaseRequest) (fo
 	err = t.call(ctx, http.MethodPost, api.PathDatabasePrepare, api.DatabasePrepareTimeout, r, &found)
 	return found, err
 }
+
+// ReleaseRequest selects the PostgreSQL server that a deleted resource with these parameters has managed.
+type ReleaseRequest struct {
+	Resource string `json:"resource"`
+	PGData   string `json:"pgdata,omitempty"`
+	BinDir   string `json:"bindir,omitempty"`
+	User     string `json:"system_user,omitempty"`
+	// Step is postgresql.ActionLeave or ActionRelease.
+	Step     string              `json:"step"`
+	Deletion postgresql.Deletion `json:"deletion"`
+}
+
+// ReleaseDatabase runs one step on the server of a deleted resource.
+func (t *Target) ReleaseDatabase(ctx context.Context, r ReleaseRequest) (result postgresql.Release, err error) {
+	err = t.call(ctx, http.MethodPost, api.PathDatabaseRelease, api.DatabaseInspectTimeout, r, &result)
+	return result, err
+}

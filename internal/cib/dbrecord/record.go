@@ -75,8 +75,16 @@ func configured(doc *cib.Document) map[string]string {
 	return records
 }
 
-// databases returns the record names of the primitives that use the agent, directly or through a template.
+// databases returns the record names of the Primitives.
 func databases(doc *cib.Document) (names []string) {
+	for _, id := range Primitives(doc) {
+		names = append(names, Name(id))
+	}
+	return names
+}
+
+// Primitives returns the IDs of the primitives that use the agent, directly or through a template.
+func Primitives(doc *cib.Document) (ids []string) {
 	var templates []string
 	for _, t := range cib.SectionEntries(doc, "resources", "template") {
 		if usesAgent(t) {
@@ -85,10 +93,10 @@ func databases(doc *cib.Document) (names []string) {
 	}
 	for _, e := range cib.AllPrimitives(doc) {
 		if usesAgent(e) || slices.Contains(templates, cib.TemplateID(e)) {
-			names = append(names, Name(cib.ID(e)))
+			ids = append(ids, cib.ID(e))
 		}
 	}
-	return names
+	return ids
 }
 
 func usesAgent(e *cib.Element) bool { return cib.AgentOf(e).Has(trait.OwnsProperties) }

@@ -216,6 +216,7 @@ func editLiveCIB(ctx context.Context, c *Call, edit func(*cib.Document) report.L
 		c.unconfirmed = unconfirmed.Read(edited)
 		c.WarnAboutChange(old, edited)
 		c.adviseOnce(command.ThreatWarnings(ctx, c, old, edited))
+		reports = append(reports, command.ReleaseDatabases(context.WithoutCancel(ctx), c, old, edited)...)
 		return c.Conclude(append(reports, c.expiryReports(ctx, expiries)...))
 	}
 	return Fail("Unable to update cib\nthe configuration was changed concurrently %d times in a row. Try again\n%s",

@@ -11,20 +11,23 @@ import (
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/api"
+	"gpcs/internal/api/client"
 	"gpcs/internal/auth"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/server/core"
 )
 
-// DatabaseRoutes returns the routes that "pcs postgresql create" and "adopt" call on each node. Both run programs that the request
-// selects, so they need the same rights as the creation of any resource.
+// DatabaseRoutes returns the routes that the creation, adoption and deletion of a database call on each node. They run programs
+// that the request selects, so they need the same rights as the creation of any resource.
 func (s *Server) DatabaseRoutes() []core.Route {
 	return []core.Route{
 		{Methods: core.MethodPost, Pattern: api.PathDatabaseInspect, Need: auth.Write, Format: formatNative,
 			Handle: s.native(jsonHandler(s.inspectDatabase))},
 		{Methods: core.MethodPost, Pattern: api.PathDatabasePrepare, Need: auth.Write, Format: formatNative,
 			Handle: s.native(jsonHandler(s.prepareDatabase))},
+		{Methods: core.MethodPost, Pattern: api.PathDatabaseRelease, Need: auth.Write, Format: formatNative,
+			Handle: s.native(jsonHandler(s.releaseDatabase))},
 	}
 }
 
@@ -34,7 +37,7 @@ func (s *Server) inspectDatabase(r *http.Request, user auth.User, request api.Da
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), api.DatabaseInspectTimeout)
 	defer cancel()
-	return s.runDatabaseAction(ctx, user, request, postgresql.ActionInspect)
+	return s.runDatabaseAction[postgresql.Installation](ctx, user, request, postgresql.ActionInspect)
 }
 
 // prepareDatabase continues if the client disconnects, so that no directory is left half moved.
@@ -51,15 +54,37 @@ func (s *Server) prepareDatabase(r *http.Request, user auth.User, request api.Da
 		action = postgresql.ActionMoveAside
 	}
 	s.Log.Info("PostgreSQL preparation request", "action", action, "resource", request.Resource, "user", user.Name)
-	found, err := s.runDatabaseAction(ctx, user, request, action)
+	found, err := s.runDatabaseAction[postgresql.Installation](ctx, user, request, action)
 	if err == nil && found.Problem != "" {
 		err = &api.Error{Code: api.CodeConflict, Message: found.Problem}
 	}
 	return found, err
 }
 
-func (s *Server) runDatabaseAction(ctx context.Context, user auth.User, r api.DatabaseRequest,
-	action string) (found postgresql.Installation, err error) {
+// releaseDatabase continues if the client disconnects, so that no configuration is left half changed.
+func (s *Server) releaseDatabase(r *http.Request, user auth.User, request client.ReleaseRequest) (any, error) {
+	if request.Step != postgresql.ActionLeave && request.Step != postgresql.ActionRelease {
+		return nil, &api.Error{Code: api.CodeInvalid, Message: "step must be leave or release"}
+	}
+	deletion, err := json.Marshal(request.Deletion)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), api.DatabaseInspectTimeout)
+	defer cancel()
+	s.Log.Info("PostgreSQL release request", "action", request.Step, "resource", request.Resource, "user", user.Name)
+	server := api.DatabaseRequest{Resource: request.Resource, PGData: request.PGData, BinDir: request.BinDir, User: request.User}
+	result, err := s.runDatabaseAction[postgresql.Release](ctx, user, server, request.Step,
+		value.Attr{Name: postgresql.DeletionParameter, Value: string(deletion)})
+	if err == nil && result.Problem != "" {
+		err = &api.Error{Code: api.CodeConflict, Message: result.Problem}
+	}
+	return result, err
+}
+
+// runDatabaseAction runs an action of the agent with further parameters, and decodes its output.
+func (s *Server) runDatabaseAction[Output any](ctx context.Context, user auth.User, r api.DatabaseRequest, action string,
+	more ...value.Attr) (found Output, err error) {
 	if err := s.RequireWholeCIB(ctx, user); err != nil {
 		return found, err
 	}
@@ -74,6 +99,7 @@ func (s *Server) runDatabaseAction(ctx context.Context, user auth.User, r api.Da
 			{Name: "system_user", Value: r.User}, {Name: postgresql.SystemParameter, Value: r.System},
 			{Name: postgresql.ExistingParameter, Value: fmt.Sprint(r.Existing)}, {Name: postgresql.TimelineParameter, Value: fmt.Sprint(r.Timeline)},
 			{Name: postgresql.GenerationParameter, Value: fmt.Sprint(r.Generation)}}}
+	instance.Params = append(instance.Params, more...)
 	err = s.databaseSlots.run(ctx, func() error {
 		out, err := catalog.Finder{Root: s.Root}.Output(ctx, instance, action)
 		if err != nil {

@@ -81,8 +81,8 @@ func (i *instance) readCluster(ctx context.Context) (*view, error) {
 // syncCluster reads the CIB, and brings the older of its record and this node's copy up to date.
 func (i *instance) syncCluster(ctx context.Context) (*view, error) {
 	v, err := i.readCluster(ctx)
-	if err != nil {
-		return nil, err
+	if err != nil || v.isDeleted() {
+		return v, err
 	}
 	if stored, _ := postgresql.ParseRecord(v.stored); stored.String() != v.Record.String() {
 		i.logf("the CIB has an outdated record; restoring this node's copy")

@@ -13,9 +13,10 @@ import (
 
 // database has the methods of server.Server that the actions and jobs use.
 type database interface {
-	// AssumeOwner is server.Owner.Assume, and StopService is server.Service.Stop.
+	// AssumeOwner is server.Owner.Assume. StopService and StartCommand belong to server.Service.
 	AssumeOwner() error
 	StopService(ctx context.Context, limit time.Duration) error
+	StartCommand() string
 
 	slotKeeper
 
@@ -50,6 +51,7 @@ type database interface {
 	Reassert(live server.Live) error
 	CheckConfiguration(ctx context.Context) error
 	Configure(ctx context.Context, p postgresql.Params, control server.Control) (enforced []string, err error)
+	Release(ctx context.Context) (notes []string, err error)
 	ApplyParams(p postgresql.Params) error
 	SavePassword(password string) error
 	StoredPassword() string

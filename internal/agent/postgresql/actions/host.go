@@ -83,3 +83,7 @@ func (s installedServer) AssumeOwner() error { return s.Owner.Assume() }
 func (s installedServer) StopService(ctx context.Context, limit time.Duration) error {
 	return server.Service{Server: s.Server, Root: s.root}.Stop(ctx, limit)
 }
+
+func (s installedServer) StartCommand() string {
+	return server.Service{Server: s.Server, Root: s.root}.StartCommand()
+}

@@ -136,7 +136,11 @@ func (i *instance) stop(ctx context.Context) error {
 		err = i.setAttribute(ctx, postgresql.ReadAttribute(i.primitive()), "")
 	}
 	if err == nil {
-		if err := i.saveMembership(ctx); err != nil {
+		if v, err := i.readCluster(ctx); err != nil {
+			i.logf("%v", err)
+		} else if v.isDeleted() {
+			i.releaseOrphan(ctx, v, i.session.IsPrimary)
+		} else if err := i.saveMembership(ctx, v); err != nil {
 			i.logf("%v", err) // the next start may then wait for absent nodes
 		}
 		err = i.setAttribute(ctx, postgresql.StatusAttribute(i.primitive()), "")

@@ -19,10 +19,9 @@ func (i *instance) membership(ctx context.Context, v *view) string {
 }
 
 // saveMembership notes the membership in which the stopping instance has a current record.
-func (i *instance) saveMembership(ctx context.Context) error {
-	v, err := i.readCluster(ctx)
-	if err != nil || !v.me.Status.HasCurrentRecord {
-		return err
+func (i *instance) saveMembership(ctx context.Context, v *view) error {
+	if !v.me.Status.HasCurrentRecord {
+		return nil
 	}
 	dir, name := i.lastingFile("membership")
 	return dir.store(name, i.membership(ctx, v))

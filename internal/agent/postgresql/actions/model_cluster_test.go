@@ -26,6 +26,8 @@ type cluster struct {
 	keepsRunningCIB bool
 	// isUnmanaged is shown in the CIB. The model of the scheduler ignores it.
 	isUnmanaged bool
+	// isDeleted is true while the CIB has neither the resource nor its record.
+	isDeleted bool
 	scheduler
 }
 
@@ -114,6 +116,10 @@ func (w *world) renderCIB(viewer *node) string {
 	quorum := 0
 	if viewer.isMember && w.hasQuorum() {
 		quorum = 1
+	}
+	if w.isDeleted {
+		return fmt.Sprintf(`<cib have-quorum="%d"><configuration><nodes>%s</nodes><resources><primitive id="fence" class="stonith" `+
+			`type="fence_ipmilan"/></resources></configuration><status>%s</status></cib>`, quorum, &nodes, &states)
 	}
 	return fmt.Sprintf(`<cib have-quorum="%d"><configuration><crm_config><cluster_property_set id="gpcs-postgresql">`+
 		`<nvpair id="gpcs-postgresql-db" name="gpcs-postgresql-db" value="%s"/></cluster_property_set></crm_config>`+

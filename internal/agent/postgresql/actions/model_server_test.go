@@ -69,6 +69,12 @@ func (m modelServer) MarkPrimary() error {
 	return nil
 }
 
+func (m modelServer) Release(context.Context) ([]string, error) {
+	return nil, errors.Join(m.set(settings{}), m.MarkPrimary())
+}
+
+func (m modelServer) StartCommand() string { return "start" }
+
 func (m modelServer) HasUnloggedData() bool { return m.local().data.hasUnloggedRows }
 
 func (m modelServer) Start(ctx context.Context, limit time.Duration, _ ...string) error {

@@ -192,7 +192,8 @@ func (i *instance) openForWrites(ctx context.Context, v *view, former postgresql
 // demote shuts the primary down, which sends its last WAL to the standbys, and starts it as a standby; see
 // keepsUnlogged for the exception.
 func (i *instance) demote(ctx context.Context) error {
-	wasHealthy := i.session != nil && i.session.IsPrimary && i.server.IsRunning()
+	wasPrimary := i.session != nil && i.session.IsPrimary
+	wasHealthy := wasPrimary && i.server.IsRunning()
 	if i.session != nil && !i.session.IsPrimary && i.server.IsStandby() && i.server.IsRunning() {
 		return nil
 	}
@@ -212,6 +213,10 @@ func (i *instance) demote(ctx context.Context) error {
 	v, err := i.syncCluster(ctx)
 	if err != nil {
 		return i.tolerate(err)
+	}
+	if v.isDeleted() {
+		i.releaseOrphan(ctx, v, wasPrimary)
+		return i.updateSession(func(s *session) { s.ExpectsServer = false })
 	}
 	if final := v.Record; controlErr == nil && control.IsShutDown() && v.Quorate && final.Primary == i.node() && i.session.Written == final.Decision() {
 		final.Final = control.Checkpoint()

@@ -57,7 +57,7 @@ func (i *instance) awaitPrimary(ctx context.Context, v *view) error {
 	var fault error
 	var isHeld bool
 	if data, _ := i.identify(ctx); v.Record.HasPrimary() && !i.session.ExpectsServer && data.IsUsed() &&
-		!v.Record.IsForeign(data) && !i.currentJob().isActive && !i.isAboutToStop() {
+		!v.Record.IsForeign(data) && !i.currentJob().isActive && !i.isAboutToStop() && !v.isDeleted() {
 		if isHeld = i.keepsUnlogged(ctx, v.Record); isHeld {
 			fault = i.server.CheckConfiguration(ctx)
 		} else {

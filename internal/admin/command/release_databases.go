@@ -1,0 +1,115 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"gpcs/internal/agent/postgresql"
+	"gpcs/internal/api/client"
+	"gpcs/internal/base/printable"
+	"gpcs/internal/base/report"
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/dbrecord"
+	"gpcs/internal/cib/model"
+)
+
+// CodeNotReleased is the code of the warning that the last primary of a deleted database stays a standby, and ReleaseAdvice ends
+// its text.
+const (
+	CodeNotReleased = "POSTGRESQL_NOT_RELEASED"
+	ReleaseAdvice   = "See 'Remove the database from the cluster' in the manual"
+)
+
+// releaseLevel is the first feature level whose agent releases a primary.
+const releaseLevel = 9
+
+// ReleaseDatabases lets the last primary of each database that a stored change has deleted start outside the cluster. It
+// returns no errors, because the change has succeeded.
+func ReleaseDatabases(ctx context.Context, env Env, before, after *cib.Document) (out report.List) {
+	deleted := slices.DeleteFunc(dbrecord.Primitives(before), func(id string) bool { return slices.Contains(dbrecord.Primitives(after), id) })
+	if len(deleted) == 0 {
+		return nil
+	}
+	c, err := model.Unpack(before.Copy(), env.Clock().Unix())
+	if err != nil {
+		return nil // the cluster cannot have run that configuration
+	}
+	for _, r := range postgresql.Resources(c) {
+		state, _ := postgresql.ReadCluster(c, r.ConfiguredID()) // a damaged record names no primary
+		if slices.Contains(deleted, state.Primitive) && state.Record.HasPrimary() {
+			out = append(out, deletedDatabase{state, env, c, r}.release(ctx))
+		}
+	}
+	return out
+}
+
+// deletedDatabase is a database as it was before its deletion.
+type deletedDatabase struct {
+	postgresql.Cluster
+	env      Env
+	model    *model.Cluster
+	resource *model.Resource
+}
+
+func (d deletedDatabase) release(ctx context.Context) report.Report {
+	const released = "POSTGRESQL_RELEASED"
+	primary := d.Record.Primary
+	payload := report.Payload{"resource_id": d.Primitive, "node": primary}
+	if d.HasRunningPrimary() && d.Quorate { // the agent releases it
+		text := fmt.Sprintf("The data of '%s' is on its primary %s. The other servers stay read-only. Once the cluster has stopped "+
+			"the primary, you can start it as a writable server", d.Primitive, primary)
+		if state, err := d.env.LocalState(ctx); err == nil && state.View.Level < releaseLevel {
+			text += ", unless " + primary + " runs an earlier release of gpcs"
+		}
+		return report.NewInfo(released, text).With(payload)
+	}
+	result, err := d.releaseStopped(ctx)
+	if err != nil {
+		return report.NewWarning(CodeNotReleased, printable.Line(fmt.Sprintf("The last primary of '%s' was %s, but it cannot be "+
+			"started as a writable server: %s. %s", d.Primitive, primary, client.Reason(err), ReleaseAdvice))).With(payload)
+	}
+	text := fmt.Sprintf("The data of '%s' is on its last primary %s. The other servers stay read-only. "+
+		"To start it as a writable server, run '%s' on %[2]s", d.Primitive, primary, result.StartCommand)
+	for _, note := range result.Notes {
+		text += ". " + note
+	}
+	return report.NewInfo(released, printable.Line(text)).With(payload)
+}
+
+func (d deletedDatabase) releaseStopped(ctx context.Context) (postgresql.Release, error) {
+	last, others := d.Record.String(), map[string]postgresql.Release{}
+	for _, n := range d.Nodes {
+		if n.Name == d.Record.Primary {
+			continue
+		}
+		// The primary decides whether it can do without the report of a node.
+		if result, err := d.send(ctx, n, postgresql.ActionLeave, postgresql.Deletion{Record: last}); err == nil {
+			others[n.Name] = result
+		}
+	}
+	return d.send(ctx, d.Node(d.Record.Primary), postgresql.ActionRelease, postgresql.Deletion{Record: last, Others: others})
+}
+
+func (d deletedDatabase) send(ctx context.Context, n postgresql.Node, step string, deletion postgresql.Deletion) (result postgresql.Release, err error) {
+	if !n.Online {
+		return result, errors.New("it is offline")
+	}
+	nodes, err := d.env.Rollout()
+	if err != nil {
+		return result, err
+	}
+	targets, _ := nodes.Members([]string{n.Name}, false)
+	if len(targets) == 0 {
+		return result, errors.New("there is no token for it")
+	}
+	get := d.model.Params(d.resource, d.model.Node(n.Name)).Get
+	result, err = targets[0].ReleaseDatabase(ctx, client.ReleaseRequest{Resource: d.Primitive, PGData: get("pgdata"), BinDir: get("bindir"),
+		User: get("system_user"), Step: step, Deletion: deletion})
+	if failure, ok := errors.AsType[*client.Failure](err); ok && failure.Status == http.StatusNotFound {
+		err = errors.New("it runs an earlier release of gpcs")
+	}
+	return result, err
+}

@@ -1,0 +1,92 @@
+package postgresql
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+)
+
+// This file decides whether the last primary of a deleted resource may accept writes outside the cluster.
+
+// The actions that a command runs after it has deleted a stopped resource, in this order. Each takes a Deletion as JSON in
+// DeletionParameter, and prints a Release as JSON.
+const (
+	// ActionLeave runs on each online node except the recorded primary. It changes no server.
+	ActionLeave = "leave"
+	// ActionRelease lets the server of the recorded primary start outside the cluster as a primary without standbys.
+	ActionRelease = "release"
+
+	DeletionParameter = "deletion"
+)
+
+// Deletion has what the CIB can no longer tell. Its JSON form is a part of the API.
+type Deletion struct {
+	// Record is the last record in the CIB.
+	Record string `json:"record"`
+	// Others has the results of ActionLeave by node.
+	Others map[string]Release `json:"others,omitempty"`
+}
+
+// Release is the result of ActionLeave or ActionRelease. Its JSON form is a part of the API.
+type Release struct {
+	// Problem says why the action has failed.
+	Problem string `json:"problem,omitempty"`
+	// Record is the latest record that the node knew, and Status has its data. Only ActionLeave sets them.
+	Record string `json:"record,omitempty"`
+	Status string `json:"status,omitempty"`
+	// StartCommand starts the released server, and Notes has sentences about its settings, without the final period.
+	StartCommand string   `json:"start_command,omitempty"`
+	Notes        []string `json:"notes,omitempty"`
+}
+
+// Latest returns the later one of r and a node's copy. It ignores the copy of another database's record.
+func (r Record) Latest(nodeCopy string) Record {
+	if other, err := ParseRecord(nodeCopy); err == nil && other.Supersedes(r) {
+		return other
+	}
+	return r
+}
+
+// Released returns the record that each node keeps of a deleted resource. The primary may then accept commits alone, so no
+// other node must be promoted if an earlier CIB brings the resource back with its record.
+func (r Record) Released() Record {
+	if len(r.Standbys) > 0 || r.Asynchronous || r.Final != 0 {
+		r = r.Resumed()
+		r.Generation, r.Standbys, r.Asynchronous = r.Generation+1, nil, false
+	}
+	return r
+}
+
+// SetDeletion adds the last record, and the reports and the later records of the other nodes.
+func (c *Cluster) SetDeletion(last Record, others map[string]Release) {
+	c.Record = last
+	for at, n := range c.Nodes {
+		c.Record, c.Nodes[at].Status = c.Record.Latest(others[n.Name].Record), ParseStatus(others[n.Name].Status)
+	}
+}
+
+// CheckRelease returns an error unless the candidate is the recorded primary, and the cluster would promote it again as it is.
+func (e Election) CheckRelease() error {
+	// Fencing proves only that absent nodes are off, so it may have been removed first.
+	e.Fencing = e.Fencing || !slices.ContainsFunc(e.Nodes, func(n Node) bool { return !n.Online })
+	if err := e.CheckStopped(); err != nil {
+		return err
+	}
+	switch verdict := e.Decide(); {
+	case e.Record.Primary != e.Candidate:
+		return fmt.Errorf("another node has recorded %s as a later primary", e.Record.Primary)
+	case e.Record.IsPending:
+		return fmt.Errorf("the promotion of %s was not completed", e.Candidate)
+	case verdict.Outcome != Allowed:
+		return errors.New(cmp.Or(verdict.Reason, "another node may have later commits"))
+	}
+	return nil
+}
+
+// MayReleaseRunning reports whether a primary that the cluster has stopped because of the deletion is the last one. No node
+// can have replaced it while it ran, unless its partition may have lost.
+func (c Cluster) MayReleaseRunning(node string) bool {
+	return c.Record.Primary == node && !c.Record.IsPending && c.Quorate &&
+		!slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Unclean })
+}

@@ -1,0 +1,43 @@
+package e2e
+
+import (
+	"fmt"
+	"testing"
+
+	"gpcs/test/testutil/tier"
+)
+
+// Each way of deleting the resource leaves one server that starts as a writable one. An undo keeps what was written meanwhile.
+func TestPostgreSQLDelete_ReleasesTheLastPrimary(t *testing.T) {
+	tier.Full(t) // runs alone, because the database servers need all the CPU time
+	postgresqlPrograms(t)
+	const control = "pg_ctlcluster --skip-systemctl-redirect 15 main "
+	r := newDatabaseNodes(t, "", "node3")
+	sh(t, r.Cluster, "node1", "set -e\ninstall -d -o postgres -g postgres /run/postgresql\n"+control+"start\n"+postgresqlSchema+
+		"\npcs postgresql create db synchronous=always --wait\npcs resource switchover db-clone node2")
+	const awaitOrphans = " && pcs status wait 60"
+	for rows, deletion := range []struct{ command, message, undo string }{
+		{"pcs resource delete db-clone", "run 'pg_ctlcluster 15 main start' on node2", "pcs undo --yes"},
+		{"pcs resource disable db-clone --wait && pcs resource delete db --force", "last primary node2", "pcs postgresql create db --wait"},
+		{"pcs cluster cib >/tmp/old.xml && cp /tmp/old.xml /tmp/new.xml && pcs -f /tmp/new.xml resource delete db && " +
+			"pcs cluster cib-push /tmp/new.xml --config" + awaitOrphans, "its primary node2", "pcs cluster cib-push /tmp/old.xml --config"},
+		{"pcs cluster destroy --all --yes", "last primary node2", ""},
+	} {
+		r.awaitStatus("node1", "node1: standby, streaming, synchronous")
+		r.expect("node1", deletion.command, 0, deletion.message)
+		for _, node := range []string{"node1", "node2"} {
+			r.expect(node, "pg_isready", 2)
+			sh(t, r.Cluster, node, control+"start")
+		}
+		r.query("node2", fmt.Sprintf("insert into numbers values (%d)", rows))
+		const state = "select pg_is_in_recovery(), count(*), (select count(*) from pg_replication_slots) from numbers"
+		for node, want := range map[string]string{"node1": fmt.Sprintf("t|%d|0", rows), "node2": fmt.Sprintf("f|%d|0", rows+1)} {
+			if got := r.query(node, state); got != want {
+				t.Fatalf("after %q, the recovery, the rows and the slots on %s are %s, want %s", deletion.command, node, got, want)
+			}
+		}
+		if deletion.undo != "" { // both servers are still running
+			sh(t, r.Cluster, "node1", deletion.undo)
+		}
+	}
+}
