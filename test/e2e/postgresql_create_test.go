@@ -22,6 +22,7 @@ func TestPostgreSQLCreate_ReplacesUsedDataOnlyWithConsent(t *testing.T) {
 		{"pcs postgresql create db --yes", "Add from=NODE", 1},
 		{"pcs postgresql create db from=node3 --yes", "names a node without data", 1},
 		{"pcs postgresql create db from=node2", "unlogged tables on node2", 1},
+		{"pcs postgresql create db from=node2 ip=203.0.113.1 --yes", "No interface of node2", 1},
 		{"pcs plan -- postgresql create db from=node2 --yes", "node3: unused database", 0},
 	} {
 		if r := runOn(t, c, "node1", "sh", "-c", tt.line); r.Code != tt.status || !strings.Contains(r.Stderr, tt.want) {
@@ -36,6 +37,14 @@ func TestPostgreSQLCreate_ReplacesUsedDataOnlyWithConsent(t *testing.T) {
 		sh(t, c, node, `su - postgres -c "psql -c 'table chosen'" && grep -x manual /etc/postgresql/15/main/start.conf`)
 	}
 	sh(t, c, "node1", "test -s /var/lib/postgresql/15/main.replaced-*/PG_VERSION")
+
+	// The rows of an unlogged table need consent too, if there is a terminal to ask on.
+	sh(t, c, "node2", `su - postgres -c "psql -c 'insert into cache values (2)'" && pcs status wait 60`)
+	sh(t, c, "node1", "echo no | script -qc 'pcs resource switchover db-clone' /dev/null | grep Canceled")
+	sh(t, c, "node1", "pcs plan -- node standby node2 2>&1 | grep 'unlogged tables.*away from node2'")
+	if r := runOn(t, c, "node1", "pcs", "resource", "switchover", "db-clone"); r.Code != 0 || !strings.Contains(r.Stderr, "away from node2") {
+		t.Errorf("the switchover has status %d, want 0 and a warning about unlogged tables:\n%s", r.Code, r.Stderr)
+	}
 }
 
 // The replaced database is a mount point, and has its WAL and a tablespace on other mount points.

@@ -1,8 +1,11 @@
 package server
 
 import (
+	"fmt"
+	"os"
 	"slices"
 	"testing"
+	"time"
 
 	"gpcs/internal/base/paths"
 )
@@ -32,4 +35,18 @@ func TestProcessSettings_FollowTheUnit(t *testing.T) {
 			t.Errorf("processSettings() for %s = %+v, want %+v", dir, got, want)
 		}
 	}
+}
+
+// The score is positive, because a container may forbid a lower one.
+func TestStart_AppliesTheUnit(t *testing.T) {
+	forEachVersion(t, func(t *testing.T, s *Server) {
+		s.unitRoot = paths.Root(t.TempDir())
+		writeFiles(t, string(s.unitRoot), map[string]string{"lib/systemd/system/postgresql.service": "[Service]\nOOMScoreAdjust=999\n" +
+			"Environment=PGPORT=5544 PGDATA=" + s.DataDir + "\n"})
+		check(t, s.Start(t.Context(), time.Minute))
+		score, err := os.ReadFile(fmt.Sprintf("/proc/%d/oom_score_adj", s.postmaster()))
+		if port := s.readPIDFile().port; string(score) != "999\n" || port != "5544" {
+			t.Errorf("the server has the score %q (%v) and the port %s, want 999 and 5544", score, err, port)
+		}
+	})
 }
