@@ -33,6 +33,7 @@ type Forgotten struct {
 // History that a probe cannot replace is kept:
 //   - A resource that may be active on a disconnected remote node is skipped. Naming that node is an error.
 //   - An active resource that is never probed keeps its last result; see mustKeepLastResult.
+//   - In a cleanup, so does a resource with a pending change; see awaitsNewParameters.
 //   - A resource that may be active on an offline cluster node is skipped.
 //
 // A remote node can also be lost before its probes; see ophistory.MarkIfActive.
@@ -40,6 +41,10 @@ func Forget(doc *cib.Document, now int64, r Refresh) ([]Forgotten, []cib.Op, err
 	wanted, err := primitives(doc, r.Resource)
 	if err != nil {
 		return nil, nil, err
+	}
+	var unpacked *model.Cluster
+	if r.Failed {
+		unpacked, _ = model.Unpack(doc, now) // a cleanup must work even if the scheduler cannot read the CIB
 	}
 	var gone []Forgotten
 	var ops []cib.Op
@@ -73,7 +78,7 @@ func Forget(doc *cib.Document, now int64, r Refresh) ([]Forgotten, []cib.Op, err
 					"Run 'pcs why %[1]s'", node, name)
 			}
 			gone = append(gone, Forgotten{Resource: name, Node: node})
-			if mustKeepLastResult(doc, now, state, rsc) {
+			if mustKeepLastResult(doc, now, state, rsc) || awaitsNewParameters(unpacked, node, rsc) {
 				ops = append(ops, forgetAllButLastResult(id, rsc)...)
 			} else {
 				ops = append(ops, ophistory.Erase(doc, state, rsc)...)
