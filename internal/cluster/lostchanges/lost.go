@@ -160,6 +160,22 @@ func parse(data []byte) (Changes, error) {
 	return c, nil
 }
 
+// ReadCIB returns the whole losing CIB, or nil if it was not saved.
+func (c Changes) ReadCIB() (*cib.Document, error) {
+	if c.CIBFile == "" {
+		return nil, nil
+	}
+	data, err := os.ReadFile(c.CIBFile)
+	if err != nil {
+		return nil, err
+	}
+	doc, err := cib.Parse(data)
+	if err != nil {
+		return nil, fmt.Errorf("parse %s: %w", c.CIBFile, err)
+	}
+	return doc, nil
+}
+
 // Remove deletes the patches and the CIB that were saved under a name.
 func Remove(root paths.Root, name string) error {
 	if err := os.Remove(filepath.Join(Dir(root), name+cibSuffix)); err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -181,8 +181,15 @@ var _ = command.Declare(command.Plain, func(r *ApplyLostChanges) command.Descrip
 
 // Run implements Change.
 func (r ApplyLostChanges) Run(ctx context.Context, env command.Env) error {
+	losers := make([]*cib.Document, len(r.Entries))
+	for i, entry := range r.Entries {
+		var err error
+		if losers[i], err = entry.ReadCIB(); err != nil {
+			return fmt.Errorf("unable to read lost changes: %w", err)
+		}
+	}
 	apply := func(doc *cib.Document) report.List {
-		next := doc
+		next, current := doc, doc.Copy()
 		for _, entry := range r.Entries {
 			var err error
 			if next, err = entry.Apply(next); err != nil {
@@ -192,7 +199,11 @@ func (r ApplyLostChanges) Run(ctx context.Context, env command.Env) error {
 						"then clear the entry", entry.Name, err))}
 			}
 		}
-		return cibpush.Section(doc, next.Root(), "configuration")
+		reports := cibpush.Section(doc, next.Root(), "configuration")
+		for _, loser := range losers {
+			reports = append(reports, command.ReinstateOverrides(current, doc, loser, env.Clock())...)
+		}
+		return reports
 	}
 	return command.StopBeforeDelete(ctx, env, command.DeletingEdit{Edit: apply, DeletesUnmanaged: true, Remedy: "The lost changes were not applied"})
 }
