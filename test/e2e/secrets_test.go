@@ -136,11 +136,11 @@ func TestSecrets_AppearOnlyWhereTheyBelong(t *testing.T) {
 	})
 	t.Run("the configuration keeps its data", func(t *testing.T) {
 		for line, want := range map[string]string{
-			"cibsecret get db harmless":                                                    "TulipUnnamedStashed",
-			"crm_resource -r db -g url":                                                    "postgres://app:TulipURL@db/shop",
-			"crm_resource -r app -g fake":                                                  hostileText,
-			"pcs config backup | tar -tj | grep -x cib.xml":                                "cib.xml",
-			"pcs cluster cib >/tmp/c.xml; CIB_file=/tmp/c.xml crm_resource -r app -g fake": hostileText,
+			"cibsecret get db harmless":                     "TulipUnnamedStashed",
+			"crm_resource -r db -g url":                     "postgres://app:TulipURL@db/shop",
+			"crm_resource -r app -g fake":                   hostileText,
+			"pcs config backup | tar -tj | grep -x cib.xml": "cib.xml",
+			"pcs cluster cib >/tmp/c.xml; CIB_file=/tmp/c.xml crm_resource -r app -g fake":                                                   hostileText,
 			`pcs() { printf '%s\n' "$@"; }; eval "$(command pcs resource config app --output-format=cmd)" | grep -A1 ^fake=`:                 "fake=" + hostileText,
 			"cibadmin -Q --output-to /tmp/out.xml; stat -c %a /tmp/out.xml /var/lib/pacemaker/lrm/secrets /var/lib/pacemaker/lrm/secrets/db": "600\n700\n700",
 		} {
