@@ -39,6 +39,7 @@ func MayDestroy(ctx context.Context, c *console.Call) (bool, error) {
 var _ = subcommand.FrontEnd(destroyLocal)
 
 func destroyLocal(ctx context.Context, c *console.Call, _ clustercmd.DestroyLocalNode) error {
+	clustercmd.WarnOfUnreleasedDatabases(ctx, c)
 	if yes, err := MayDestroy(ctx, c); err != nil || !yes {
 		return err
 	}

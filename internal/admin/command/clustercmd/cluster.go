@@ -6,21 +6,16 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/command/resourcecmd"
 	"gpcs/internal/admin/node"
-	"gpcs/internal/admin/resource"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
-	"gpcs/internal/cib"
-	"gpcs/internal/cib/dbrecord"
 	"gpcs/internal/cib/edit"
-	"gpcs/internal/cib/stopmark"
 	"gpcs/internal/conf"
 )
 
@@ -37,6 +32,7 @@ func (r DestroyCluster) Run(ctx context.Context, env command.Env) error {
 	} else {
 		env.Report(report.NewWarning("CIB_LOAD_ERROR",
 			"Unable to load CIB to get guest and remote nodes from it, those nodes will not be deconfigured."))
+		WarnOfUnreleasedDatabases(ctx, env)
 	}
 	nodes, err := env.ClusterNodes()
 	if err != nil {
@@ -45,26 +41,6 @@ func (r DestroyCluster) Run(ctx context.Context, env command.Env) error {
 	return command.NodeOverrides{Force: r.Force}.RollOut(ctx, env, func(e *rollout.Env) (*rollout.Plan, error) {
 		return e.Destroy(ctx, nodes, remote), nil
 	})
-}
-
-// databaseStopTimeout keeps a cluster that never becomes idle from preventing its destruction. It exceeds the default timeouts of a
-// demotion and a stop.
-const databaseStopTimeout = 5 * time.Minute
-
-// deleteDatabases deletes the PostgreSQL databases while the cluster can still release their primaries.
-func deleteDatabases(ctx context.Context, env command.Env, doc *cib.Document) {
-	ids := dbrecord.Primitives(doc)
-	if len(ids) == 0 || env.DryRun() {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, databaseStopTimeout)
-	defer cancel()
-	err := command.StopBeforeDelete(ctx, env, command.DeletingEdit{Kind: stopmark.StopsDependents, DeletesUnmanaged: true,
-		Edit: command.Quietly(func(doc *cib.Document) report.List { return resource.Delete(doc, ids, resource.Deletion{Force: true}) })})
-	if err != nil {
-		env.Report(report.NewWarning(command.CodeNotReleased, "No server of "+report.Quote(ids)+" can be started as a writable one. "+
-			command.ReleaseAdvice))
-	}
 }
 
 // AffectsResources implements NodeChange.
@@ -81,10 +57,11 @@ var _ = command.Declare(command.Plain, func(r *DestroyCluster) command.Descripto
 		return in.ResultIn(DestroyLocalNode{})
 	}
 	return command.Descriptor{
-		Name:       "cluster destroy",
-		Usage:      "[--all] [--yes]",
-		Summary:    "Stop cluster services on this node and permanently delete its cluster configuration.",
-		Details:    "This cannot be undone. Run 'pcs cluster stop' first.",
+		Name:    "cluster destroy",
+		Usage:   "[--all] [--yes]",
+		Summary: "Stop cluster services on this node and permanently delete its cluster configuration.",
+		Details: "This cannot be undone. Run 'pcs cluster stop' first, unless the cluster has a PostgreSQL database. " +
+			"Only --all in a running cluster prepares the last primary of a database to start outside the cluster.",
 		Examples:   []string{"--all --yes"},
 		Permission: auth.Full, Plan: command.PlanNodes, Delegate: command.ToDaemon,
 		Via: []string{"/remote/cluster_destroy"}, Exempt: command.Exemptions{History: "it deletes the history"},
