@@ -13,6 +13,10 @@ import (
 // Write atomically replaces the named file with data and sets its mode. It creates missing directories with mode 0755.
 // If writing fails, the old file is unchanged.
 func Write(name string, data []byte, mode os.FileMode) error {
+	return write(name, data, func(tmp *os.File) error { return tmp.Chmod(mode) })
+}
+
+func write(name string, data []byte, setAccess func(tmp *os.File) error) error {
 	dir := filepath.Dir(name)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
@@ -21,7 +25,7 @@ func Write(name string, data []byte, mode os.FileMode) error {
 	if err != nil {
 		return err
 	}
-	if err := writeAndClose(tmp, data, mode); err != nil {
+	if err := writeAndClose(tmp, data, setAccess); err != nil {
 		return errors.Join(fmt.Errorf("write %s: %w", name, err), os.Remove(tmp.Name()))
 	}
 	if err := os.Rename(tmp.Name(), name); err != nil {
@@ -30,10 +34,10 @@ func Write(name string, data []byte, mode os.FileMode) error {
 	return SyncDir(dir)
 }
 
-func writeAndClose(tmp *os.File, data []byte, mode os.FileMode) error {
+func writeAndClose(tmp *os.File, data []byte, setAccess func(*os.File) error) error {
 	_, err := tmp.Write(data)
 	if err == nil {
-		err = tmp.Chmod(mode)
+		err = setAccess(tmp)
 	}
 	if err == nil {
 		err = tmp.Sync()

@@ -62,12 +62,8 @@ func (s *Server) settings() map[string]string {
 
 // editFile replaces a file if edit changes its text. It keeps the file's mode, and follows a symbolic link.
 func editFile(name string, edit func(string) string) (changed bool, err error) {
-	mode := fs.FileMode(0o600)
 	if resolved, err := filepath.EvalSymlinks(name); err == nil {
 		name = resolved
-	}
-	if info, err := os.Stat(name); err == nil {
-		mode = info.Mode().Perm()
 	}
 	old, err := os.ReadFile(name)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -78,7 +74,7 @@ func editFile(name string, edit func(string) string) (changed bool, err error) {
 		return false, nil
 	}
 	var cause syscall.Errno
-	if err = atomicfile.Write(name, []byte(text), mode); errors.As(err, &cause) { // the temporary name would change the status
+	if err = atomicfile.Rewrite(name, []byte(text)); errors.As(err, &cause) { // the temporary name would change the status
 		err = &fs.PathError{Op: "write", Path: name, Err: cause}
 	}
 	return true, err
