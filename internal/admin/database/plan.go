@@ -86,8 +86,7 @@ func (n New) Plan(c *model.Cluster, findings []Finding, isCIBOnly bool) (p Plan,
 	for _, f := range findings {
 		if reason := whyNoStart(c, f.Node); reason != "" {
 			p.IsDelayed = true
-			p.warn("No instance can start on %s, because %s. The first start compares the data of all nodes, so the "+
-				"database is down until then", f.Node, reason)
+			p.warn(delayedStart, f.Node, reason)
 		} else if f.Skipped != "" {
 			p.warn("%s was not inspected: %s. Stop and disable PostgreSQL there. If it has other data, no node is promoted. "+
 				"Any unlogged tables are emptied", f.Node, f.Skipped)

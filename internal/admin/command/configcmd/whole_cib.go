@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/admin/cibpush"
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/database"
 	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/verify"
@@ -229,7 +230,11 @@ func (r RevertChanges) Apply(doc *cib.Document, now time.Time) (warnings report.
 		}
 		remaining = remaining.Without(change.Record.ID)
 	}
-	return command.ReinstateOverrides(current, doc, r.Changes[len(r.Changes)-1].Before, now), nil
+	warnings = command.ReinstateOverrides(current, doc, r.Changes[len(r.Changes)-1].Before, now)
+	for _, text := range database.DelayedStarts(current, doc, now.Unix()) {
+		warnings = append(warnings, report.NewWarning("POSTGRESQL_START_DELAYED", text))
+	}
+	return warnings, nil
 }
 
 // Run implements Change.

@@ -217,3 +217,17 @@ func TestMovedPrimaries(t *testing.T) {
 		}
 	}
 }
+
+func TestDelayedStarts(t *testing.T) {
+	c := newDatabaseCluster(t)
+	withStandby, empty := c.Doc.Copy(), cib.New("pacemaker-3.9", "3.16.2")
+	decisions.NodeAttribute("n2", "standby", "on")(withStandby, c.Clock())
+	for name, tc := range map[string]struct {
+		before, after *cib.Document
+		want          int
+	}{"all nodes can start": {empty, c.Doc, 0}, "one is in standby": {empty, withStandby, 1}, "it is not new": {c.Doc, withStandby, 0}} {
+		if got := database.DelayedStarts(tc.before, tc.after, c.Clock().Unix()); len(got) != tc.want {
+			t.Errorf("%s: got %q, want %d warnings", name, got, tc.want)
+		}
+	}
+}
