@@ -15,10 +15,11 @@ func TestPostgreSQLDelete_ReleasesTheLastPrimary(t *testing.T) {
 	r := newDatabaseNodes(t, "", "node3")
 	sh(t, r.Cluster, "node1", "set -e\ninstall -d -o postgres -g postgres /run/postgresql\n"+control+"start\n"+postgresqlSchema+
 		"\npcs postgresql create db synchronous=always --wait\npcs resource switchover db-clone node2")
+	r.query("node2", "create unlogged table cache as select 1 n")
 	const awaitOrphans = " && pcs status wait 60"
 	for rows, deletion := range []struct{ command, message, undo string }{
 		{"pcs resource delete db-clone", "run 'pg_ctlcluster 15 main start' on node2", "pcs undo --yes"},
-		{"pcs resource disable db-clone --wait && pcs resource delete db --force", "last primary node2", "pcs postgresql create db --wait"},
+		{"pcs resource disable db-clone --wait && pcs resource delete db --force", "last primary node2", "pcs postgresql create db --yes --wait"},
 		{"pcs cluster cib >/tmp/old.xml && cp /tmp/old.xml /tmp/new.xml && pcs -f /tmp/new.xml resource delete db && " +
 			"pcs cluster cib-push /tmp/new.xml --config" + awaitOrphans, "its primary node2", "pcs cluster cib-push /tmp/old.xml --config"},
 		{"pcs cluster destroy --all --yes", "last primary node2", ""},
@@ -30,6 +31,9 @@ func TestPostgreSQLDelete_ReleasesTheLastPrimary(t *testing.T) {
 			sh(t, r.Cluster, node, control+"start")
 		}
 		r.query("node2", fmt.Sprintf("insert into numbers values (%d)", rows))
+		if got := r.query("node2", "select count(*) from cache"); got != "1" {
+			t.Fatalf("after %q, the unlogged table has %s rows, want 1", deletion.command, got)
+		}
 		const state = "select pg_is_in_recovery(), count(*), (select count(*) from pg_replication_slots) from numbers"
 		for node, want := range map[string]string{"node1": fmt.Sprintf("t|%d|0", rows), "node2": fmt.Sprintf("f|%d|0", rows+1)} {
 			if got := r.query(node, state); got != want {

@@ -58,6 +58,10 @@ func (d deletedDatabase) release(ctx context.Context) report.Report {
 	const released = "POSTGRESQL_RELEASED"
 	primary := d.Record.Primary
 	payload := report.Payload{"resource_id": d.Primitive, "node": primary}
+	if d.HasRunningPrimary() && d.Node(primary).IsUnmanaged {
+		return report.NewWarning(CodeNotReleased, fmt.Sprintf("The last known primary of '%s' is %s, but the cluster is not managing it. It can "+
+			"be started as a writable server only if it is still running when the cluster stops it. %s", d.Primitive, primary, ReleaseAdvice)).With(payload)
+	}
 	if d.HasRunningPrimary() && d.Quorate { // the agent releases it
 		text := fmt.Sprintf("The data of '%s' is on its primary %s. The other servers stay read-only. Once the cluster has stopped "+
 			"the primary, you can start it as a writable server", d.Primitive, primary)

@@ -122,6 +122,7 @@ func (i *instance) shutDown(ctx context.Context) error {
 
 // stop succeeds as soon as no process is left, whatever the state of the data or of the cluster.
 func (i *instance) stop(ctx context.Context) error {
+	wasPrimary := i.isRunningPrimary()
 	if err := i.shutDown(ctx); err != nil {
 		return err
 	}
@@ -139,7 +140,7 @@ func (i *instance) stop(ctx context.Context) error {
 		if v, err := i.readCluster(ctx); err != nil {
 			i.logf("%v", err)
 		} else if v.isDeleted() {
-			i.releaseOrphan(ctx, v, i.session.IsPrimary)
+			i.releaseOrphan(ctx, v, wasPrimary)
 		} else if err := i.saveMembership(ctx, v); err != nil {
 			i.logf("%v", err) // the next start may then wait for absent nodes
 		}

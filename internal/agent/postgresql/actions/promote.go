@@ -30,8 +30,8 @@ func (i *instance) promote(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if i.canResume(ctx, v, verdict) {
-		return i.resume(ctx, v)
+	if next, ok := i.resumedRecord(ctx, v, verdict); ok {
+		return i.resume(ctx, v, next)
 	}
 	if err := i.prepareCandidate(ctx, v, verdict); err != nil {
 		return errors.Join(err, i.noteFailedPromotion(v.Record))
@@ -120,11 +120,16 @@ func (i *instance) recordPromotion(ctx context.Context, v *view, verdict postgre
 	if next.Port, err = i.server.Port(); err != nil {
 		return err
 	}
-	if next.ID == "" {
-		next.ID = postgresql.NewRecordID(rand.Text())
-	}
 	if verdict.Outcome == postgresql.Forced {
 		i.logf("promoting on request, although acknowledged commits may be missing")
+	}
+	return i.recordPrimary(ctx, v, next)
+}
+
+// recordPrimary stores a record that names this node as the primary, and makes it the origin of the data.
+func (i *instance) recordPrimary(ctx context.Context, v *view, next postgresql.Record) error {
+	if next.ID == "" {
+		next.ID = postgresql.NewRecordID(rand.Text())
 	}
 	if err := i.publish(ctx, v, postgresql.Status{State: postgresql.Promoting}); err != nil {
 		return err
@@ -189,11 +194,15 @@ func (i *instance) openForWrites(ctx context.Context, v *view, former postgresql
 	return i.tolerate(i.report(ctx, v, postgresql.Status{State: postgresql.Primary}, postgresql.PrimaryScore))
 }
 
+// isRunningPrimary reports whether the cluster has promoted this instance, and its server is running.
+func (i *instance) isRunningPrimary() bool {
+	return i.session != nil && i.session.IsPrimary && i.server.IsRunning()
+}
+
 // demote shuts the primary down, which sends its last WAL to the standbys, and starts it as a standby; see
 // keepsUnlogged for the exception.
 func (i *instance) demote(ctx context.Context) error {
-	wasPrimary := i.session != nil && i.session.IsPrimary
-	wasHealthy := wasPrimary && i.server.IsRunning()
+	wasHealthy := i.isRunningPrimary()
 	if i.session != nil && !i.session.IsPrimary && i.server.IsStandby() && i.server.IsRunning() {
 		return nil
 	}
@@ -215,7 +224,7 @@ func (i *instance) demote(ctx context.Context) error {
 		return i.tolerate(err)
 	}
 	if v.isDeleted() {
-		i.releaseOrphan(ctx, v, wasPrimary)
+		i.releaseOrphan(ctx, v, wasHealthy)
 		return i.updateSession(func(s *session) { s.ExpectsServer = false })
 	}
 	if final := v.Record; controlErr == nil && control.IsShutDown() && v.Quorate && final.Primary == i.node() && i.session.Written == final.Decision() {

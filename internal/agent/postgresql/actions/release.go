@@ -19,7 +19,8 @@ func (v *view) isDeleted() bool {
 	return !slices.ContainsFunc(postgresql.Resources(v.model), func(r *model.Resource) bool { return r.ConfiguredID() == v.Primitive })
 }
 
-// releaseOrphan finishes an instance that has outlived its resource. wasPrimary is true if it was the primary until this action.
+// releaseOrphan finishes an instance that has outlived its resource. wasPrimary is true if it ran as the primary until this
+// action. A server that was stopped in maintenance mode may have been replaced by hand.
 func (i *instance) releaseOrphan(ctx context.Context, v *view, wasPrimary bool) {
 	err := i.keepReleasedRecord(v.Record)
 	if err == nil && wasPrimary && v.MayReleaseRunning(i.node()) {

@@ -92,6 +92,26 @@ func TestDeletion_ReleasesOnlyTheLastPrimary(t *testing.T) {
 	}
 }
 
+func TestDeletion_UndoKeepsUnloggedTables(t *testing.T) {
+	for name, deleteResource := range deletions {
+		t.Run(name, func(t *testing.T) {
+			runOnAll(t, func(w *world, a, _ *node) {
+				w.writeUnloggedRows()
+				deleteResource(w)
+				w.bringBack("id=again")
+				w.require("a primary", time.Minute, func() bool {
+					if !a.data.hasUnloggedRows {
+						w.failf("the unlogged table has been emptied")
+					}
+					return a.role == promoted
+				})
+				w.requireCommit()
+				w.requireNoFailure()
+			})
+		})
+	}
+}
+
 func TestDeletion_ReleasesPrimaryWithoutItsPeer(t *testing.T) {
 	for name, deleteResource := range deletions {
 		t.Run(name, func(t *testing.T) {
@@ -107,6 +127,17 @@ func TestDeletion_ReleasesPrimaryWithoutItsPeer(t *testing.T) {
 			})
 		})
 	}
+}
+
+// In maintenance mode, an administrator may have stopped the server and promoted another one.
+func TestDeletion_ReleasesNoServerThatHadStopped(t *testing.T) {
+	runOnThree(t, func(w *world, a, _, _ *node) {
+		w.wait(5 * time.Second)
+		a.server = nil
+		w.deleteRunning()
+		w.requireWritable()
+		w.bringBack("id=again")
+	})
 }
 
 // The released primary may have acknowledged commits that the record in a backup of the CIB knows nothing about.

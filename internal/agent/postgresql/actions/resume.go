@@ -25,34 +25,36 @@ func (i *instance) keepsUnlogged(ctx context.Context, r postgresql.Record) bool 
 	return err == nil && control.IsShutDown() && i.server.HasUnloggedData()
 }
 
-// canResume reports whether the elected candidate should start without a recovery.
-func (i *instance) canResume(ctx context.Context, v *view, verdict postgresql.Verdict) bool {
-	if !i.keepsUnlogged(ctx, v.Record) {
-		return false
+// resumedRecord returns the record under which the elected candidate starts without a recovery, or false if it is promoted as usual.
+func (i *instance) resumedRecord(ctx context.Context, v *view, verdict postgresql.Verdict) (postgresql.Record, bool) {
+	e := i.election(v, true)
+	e.Record = v.Record.Continuing(i.recordCopy().record())
+	if !i.keepsUnlogged(ctx, e.Record) {
+		return e.Record, false
 	}
 	control, err := i.server.ReadControl(ctx)
-	if err != nil || !i.election(v, true).CanResume(verdict, control.Checkpoint()) {
+	if err != nil || control.HasMinimalWAL() || !e.CanResume(verdict, control.Checkpoint()) {
 		i.logf("emptying the unlogged tables, because another node may have WAL from after this node's shutdown")
-		return false
+		return e.Record, false
 	}
 	ctx, cancel := context.WithTimeout(ctx, i.lastLookup().PromotionTimeout(v.Record, verdict, time.Now()))
 	defer cancel()
 	if i.server.IsContinuedInArchive(ctx, control) {
 		i.logf("emptying the unlogged tables, because the archive has WAL from after this node's shutdown")
-		return false
+		return e.Record, false
 	}
-	return true
+	if !v.Record.HasPrimary() { // the commits from outside the cluster must survive too
+		e.Record.Final = control.Checkpoint()
+	}
+	return e.Record.Resumed(), true
 }
 
 // resume records that the primary runs again, and starts its server on the same timeline.
-func (i *instance) resume(ctx context.Context, v *view) error {
+func (i *instance) resume(ctx context.Context, v *view, next postgresql.Record) error {
 	if err := errors.Join(i.cancelJob(ctx), i.kill(ctx, archiveProcess)); err != nil {
 		return err
 	}
-	if err := i.publish(ctx, v, postgresql.Status{State: postgresql.Promoting}); err != nil {
-		return err
-	}
-	if err := i.writeRecord(ctx, v, v.Record.Resumed()); err != nil {
+	if err := i.recordPrimary(ctx, v, next); err != nil {
 		return err
 	}
 	if err := i.startPrimary(ctx, v); err != nil {
