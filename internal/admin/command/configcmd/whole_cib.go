@@ -8,9 +8,9 @@ import (
 
 	"gpcs/internal/admin/cibpush"
 	"gpcs/internal/admin/command"
-	"gpcs/internal/admin/database"
 	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/admin/database"
 	"gpcs/internal/admin/verify"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
