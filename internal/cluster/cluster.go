@@ -130,6 +130,7 @@ func New(opt Options) (*Cluster, error) {
 		Timing: opt.Config.timing(), LongestGrant: mem.LongestGrant, Window: opt.Config.windowTicks(), Name: c.name, Unshared: meta.Unshared,
 		Features: opt.Features, FileID: opt.Config.fileID(), Heartbeats: c.mesh,
 		BallotDeferred: meta.BallotDeferred, Fallback: meta.Fallback, IsUnstored: opt.IsUnstored, InheritedLease: c.inheritLease(),
+		IsUnreserved: mem.isUnreserved,
 	}, doc, meta.Lineage)
 	c.roster = gossip.New(gossip.Options{
 		Self: c.self.ID, Nodes: opt.Config.ids(), Network: c.mesh, Log: c.opt.Log,

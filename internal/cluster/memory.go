@@ -27,6 +27,8 @@ type memory struct {
 	LongestGrant time.Duration `json:"longest_grant_ns,omitempty"`
 
 	root paths.Root
+	// isUnreserved is true if loadMemory could not write the initial state to disk in time. It does not change afterwards.
+	isUnreserved bool
 	// tracked is the value in Corosync's expected votes file. After startup, only writeToDisk uses it.
 	tracked int
 	toDisk  *queue.Queue[node.Remember] // pending writes
@@ -60,7 +62,12 @@ func loadMemory(root paths.Root, lineage uint64, timeout time.Duration) (m *memo
 	initial := m.initial()
 	m.inRun = initial
 	onDisk := goWrite(root.StateDir(), func() error { return m.writeBallots(root.StateDir(), initial) })
-	return m, floor, errors.Join(err, m.writeBallots(root.RunDir(), initial), awaitWrite(onDisk, timeout))
+	runErr := m.writeBallots(root.RunDir(), initial)
+	diskErr := awaitWrite(onDisk, timeout)
+	if m.isUnreserved = diskErr != nil; m.isUnreserved {
+		m.toDisk.Put(initial)
+	}
+	return m, floor, errors.Join(err, runErr, diskErr)
 }
 
 // initial returns the state with which this daemon started.

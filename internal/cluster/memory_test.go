@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -51,6 +52,28 @@ func TestMemory_SurvivesRestart(t *testing.T) {
 	data, err := os.ReadFile(root.ExpectedVotesTracking())
 	if err != nil || len(data) != 4 {
 		t.Errorf("expected votes file = %x, %v, want 4 bytes", data, err)
+	}
+}
+
+func TestMemory_RepeatsFailedWriteOfFirstReservation(t *testing.T) {
+	root := paths.Root(t.TempDir())
+	obstacle := filepath.Join(root.StateDir(), ballotsFile)
+	if err := os.MkdirAll(filepath.Join(obstacle, "entry"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	m, _, err := loadMemory(root, 7, time.Minute)
+	if err == nil || !m.isUnreserved {
+		t.Fatalf("with an unwritable file: error %v, isUnreserved = %t, want an error and true", err, m.isUnreserved)
+	}
+	if err := os.RemoveAll(obstacle); err != nil {
+		t.Fatal(err)
+	}
+	flush(t, m)
+	if err := os.RemoveAll(root.RunDir()); err != nil { // a power failure
+		t.Fatal(err)
+	}
+	if next, floor, err := loadMemory(root, 0, time.Minute); err != nil || floor != m.Ballots || next.isUnreserved {
+		t.Errorf("after a boot: floor %d, error %v, isUnreserved = %t, want %d, nil, false", floor, err, next.isUnreserved, m.Ballots)
 	}
 }
 

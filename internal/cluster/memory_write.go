@@ -38,7 +38,10 @@ func (m *memory) leave() {
 // attempt, and repeats a failed write after retryDelay.
 func (m *memory) writeToDisk(ctx context.Context, retryDelay time.Duration, done func(node.Remember, error)) error {
 	var retry <-chan time.Time
-	written := m.initial()
+	var written node.Remember
+	if !m.isUnreserved {
+		written = m.initial()
+	}
 	wanted := written
 	for ended := false; !ended; {
 		select {

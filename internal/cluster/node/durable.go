@@ -8,7 +8,8 @@ import (
 )
 
 // BallotReserve is how many ballot counters are reserved on disk ahead of their use, so that a promise normally needs
-// no write. A daemon must reserve Config.Floor plus this number before it creates its core.
+// no write. A daemon must reserve Config.Floor plus this number before it creates its core, or set
+// Config.IsUnreserved.
 const BallotReserve = 100
 
 // Remember asks the caller to store the state that the next daemon on this node needs. The caller must update its copy

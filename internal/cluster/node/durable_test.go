@@ -2,7 +2,9 @@ package node
 
 import (
 	"testing"
+	"time"
 
+	"gpcs/internal/cib"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/quorum"
 	"gpcs/internal/cluster/replica"
@@ -58,6 +60,21 @@ func TestJournal_MarksPromiseOfUnreservedBallot(t *testing.T) {
 		j.markUnreserved(effects)
 		if got := effects[0].(Send).Message.View.Unreserved; got != want {
 			t.Errorf("promise of ballot %d: Unreserved = %v, want %v", counter, got, want)
+		}
+	}
+}
+
+func TestCore_FirstReservationAppliesOnlyOnceItIsOnDisk(t *testing.T) {
+	c := New(Config{Self: membership.Peer{ID: 1, Incarnation: 1}, Nodes: []uint32{1, 2}, Heartbeats: &fakeHeartbeats{},
+		Floor: 200, IsUnreserved: true}, cib.New("pacemaker-3.9", "3.16.2"), membership.Lineage{})
+	ballot := membership.Ballot{Counter: 201}
+	if c.journal.isReserved(ballot) || c.journal.blocks(ballot.Counter) {
+		t.Errorf("at the start: reserved, blocked = %t, %t, want neither", c.journal.isReserved(ballot), c.journal.blocks(ballot.Counter))
+	}
+	for _, succeeded := range []bool{false, true} {
+		c.Remembered(Remember{Ballots: 200 + BallotReserve}, succeeded, time.Unix(1000, 0))
+		if got := c.journal.isReserved(ballot); got != succeeded {
+			t.Errorf("after a write with success %t: isReserved(%v) = %t", succeeded, ballot, got)
 		}
 	}
 }

@@ -38,6 +38,9 @@ type Config struct {
 	// Floor is an upper bound of the ballot counters that this node used before its start. It prevents the reuse of a
 	// ballot.
 	Floor uint64
+	// IsUnreserved is true if the reservation above Floor is not on disk, because its write failed or has not ended. The
+	// caller must repeat that write, and report it to Core.Remembered.
+	IsUnreserved bool
 	// Recent holds the applied requests that were stored with the CIB.
 	Recent []replica.Applied
 	Timing Timing
@@ -142,7 +145,10 @@ func New(cfg Config, doc *cib.Document, lineage membership.Lineage) *Core {
 	})
 	c.self, c.nodes, c.votes = cfg.Self, cfg.Nodes, cfg.Quorum
 	reserved := c.Counter() + BallotReserve
-	c.journal = journal{last: Remember{Ballots: reserved, LongestGrant: cfg.LongestGrant}, durableBallots: reserved, ballotsOnDisk: reserved, votes: cfg.Memory}
+	c.journal = journal{last: Remember{Ballots: reserved, LongestGrant: cfg.LongestGrant}, durableBallots: reserved, votes: cfg.Memory}
+	if !cfg.IsUnreserved {
+		c.journal.ballotsOnDisk = reserved
+	}
 	c.absences = newAbsences(cfg)
 	c.tolerance.read(doc)
 	c.updateLeaseTerms()

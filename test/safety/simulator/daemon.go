@@ -44,6 +44,8 @@ type daemon struct {
 	engine     *engine          // nil in core histories
 	qdevice    *qdeviceClient   // nil without a quorum device
 	selfFence  *selfFenceClient // nil without SBD
+
+	isUnreserved bool // true if the disk was full or hung when the daemon started
 }
 
 // lastManStandingTicks is last_man_standing_window, in ticks.
@@ -61,7 +63,10 @@ func newDaemon(h *host) *daemon {
 		saved = *h.unstored
 	}
 	floor := max(h.ballots, h.runBallots, saved.Lineage.Ballot.Counter)
-	h.ballots = floor + node.BallotReserve
+	h.runBallots = floor + node.BallotReserve
+	if d.isUnreserved = h.diskFull || h.diskDelay() > 0; !d.isUnreserved {
+		h.ballots = h.runBallots
+	}
 	doc := saved.Doc.Copy()
 	cib.ClearDC(doc)
 	status := doc.Section("status")
@@ -82,7 +87,8 @@ func newDaemon(h *host) *daemon {
 	if h.leaseExpiry != 0 {
 		d.judge.Lease().Inherit(h.leaseExpiry, w.now)
 	}
-	d.core = node.New(node.Config{Self: d.self, Nodes: d.conf.nodes, Quorum: d.conf.votes, Memory: h.memory, Floor: floor,
+	d.core = node.New(node.Config{Self: d.self, Nodes: d.conf.nodes, Quorum: d.conf.votes, Memory: h.memory,
+		Floor: floor, IsUnreserved: d.isUnreserved,
 		Heartbeats: heartbeats{d}, Features: membership.Features{Level: node.DataLevel}, Timing: w.timing(d.conf), LongestGrant: longestGrant,
 		BallotDeferred: saved.BallotDeferred, Fallback: saved.Fallback, IsUnstored: h.unstored != nil, InheritedLease: h.leaseExpiry - w.now,
 		Window: lastManStandingTicks, Recent: saved.Recent, Unshared: saved.Unshared, LargeCluster: w.largeCluster, FileID: d.conf.id(),
@@ -98,6 +104,9 @@ func (d *daemon) start() {
 	d.noteLoopRan()
 	d.after(d.h.w.between(0, tick), timer, d.ticking)
 	d.after(d.h.w.between(0, time.Millisecond), timer, d.beating)
+	if h := d.h; d.isUnreserved {
+		d.writeMemory(node.Remember{Ballots: h.runBallots, LongestGrant: cmp.Or(h.runLongestGrant, h.longestGrant)})
+	}
 }
 
 // exit marks the daemon as dead. It is called however the daemon terminates.
@@ -347,12 +356,24 @@ func (d *daemon) entered(v *membership.View) {
 
 // remember writes the membership state to /run at once, and to the disk after a delay.
 func (d *daemon) remember(r node.Remember) {
-	h, w := d.h, d.h.w
+	h := d.h
 	if h.runBallots, h.runLongestGrant = r.Ballots, r.LongestGrant; r.Votes != nil && !h.stopped {
 		h.memory = *r.Votes
 	}
+	d.writeMemory(r)
+}
+
+// writeMemory writes the membership state to the disk after a delay. On a full disk, it retries each second.
+func (d *daemon) writeMemory(r node.Remember) {
+	h, w := d.h, d.h.w
 	d.after(w.between(time.Millisecond, 10*time.Millisecond+h.maxWriteTime)+h.diskDelay(), arrival, func() {
 		if r.N < d.remembered {
+			return
+		}
+		if h.diskFull {
+			d.remembered = r.N
+			d.inLoop(func() { d.applyEffects(d.core.Remembered(r, false, w.wall())) })
+			d.after(time.Second, timer, func() { d.writeMemory(r) })
 			return
 		}
 		if d.remembered, h.ballots, h.longestGrant = r.N, r.Ballots, r.LongestGrant; r.Votes != nil {
