@@ -6,6 +6,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/cause"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/trait"
 )
 
 // stateReader replays the history of one resource on one node, oldest entry first, to determine the resource's state on
@@ -193,6 +194,9 @@ func (s *stateReader) classifyExit(h *cib.HistoryEntry, exit int, expired bool) 
 		}
 		return cib.ExecError
 	case ophistory.RCConfigured:
+		if s.rsc.Agent() == trait.PostgreSQL { // a node with another release may reject what the running primary accepts
+			return cib.ExecErrorHard
+		}
 		return cib.ExecErrorFatal
 	case ophistory.RCUnimplemented, ophistory.RCInstalled, ophistory.RCArgs, ophistory.RCPermission:
 		if exit == ophistory.RCUnimplemented && h.IntervalMS > 0 {
