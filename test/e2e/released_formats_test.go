@@ -158,8 +158,13 @@ func checkFormat5Additions(t *testing.T, c *failover.Cluster, format string) {
 	t.Helper()
 	got := must(t, c, "node1", "env", "TZ=UTC", "pcs", "incident")
 	facts, _, _ := strings.Cut(releasedOutput(t, format, "incidents.txt"), "  Next:")
+	current := []string{"Ended:"}
+	if format == format6 { // its open incident follows the services, which were stopped after the release had printed it
+		current = append(current, "Service:", "Outage:")
+	}
 	for line := range strings.Lines(facts) {
-		if !strings.Contains(line, "Ended:") && !strings.Contains(got, line) {
+		isCurrent := slices.ContainsFunc(current, func(label string) bool { return strings.Contains(line, label) })
+		if !isCurrent && !strings.Contains(got, line) {
 			t.Errorf("the incident lacks the release's line %q:\n%s", line, got)
 		}
 	}

@@ -44,7 +44,15 @@ func upgradePostgreSQL(t *testing.T, old string) {
 		t.Errorf("the servers after the upgrade are\n%swant\n%s", after, before)
 	}
 	checkFeatureLevel(t, r.Cluster)
-	r.observe("power loss", r.powerCycle)
+	r.observe("power loss", func(node string) {
+		r.powerCycle(node)
+		// The node boots with the release again, as after a restore. Its agent must not stop the database elsewhere.
+		awaitOutput(t, r.Cluster, order[0], "pcs status", "replication_password must be set")
+		sh(t, r.Cluster, order[0], "pcs status wait 60")
+		r.awaitWrites(r.writer, 20)
+		upgradeNode(t, r.Cluster, node)
+		sh(t, r.Cluster, order[0], "pcs resource cleanup db")
+	})
 }
 
 // adoptNextToRelease adopts a standby's data while the last primary, which has a later row, still runs the earlier release.
