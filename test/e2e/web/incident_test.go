@@ -22,8 +22,8 @@ func TestIncident_StaysUntilAcknowledged(t *testing.T) {
 	s.press("button", "^Close$")
 	sh(t, "node1", "pcs resource delete doomed --force && pcs resource disable mail && pcs resource cleanup mail")
 	s.navigate("#/")
-	s.awaitText(`Incident: `)
-	s.press("", "^Warning Incident: ")
+	s.awaitText(`Incident: .*doomed`) // earlier tests leave incidents too
+	s.press("", "^Warning Incident: .*doomed")
 	s.awaitText(`(?s)Began at .*Show each step`)
 	s.press("button", "^Acknowledge$")
 	s.apply()
