@@ -66,7 +66,7 @@ func (s *saver) keepUnstored() {
 	}
 }
 
-// forgetStored discards the copies of a CIB that is now on disk, and those of older ones. It must be called before the write is
+// forgetStored discards the copies of the CIB that is now on disk, and of older CIBs. It must be called before the write is
 // acknowledged.
 func (s *saver) forgetStored(stored replica.Store) error {
 	if s.unstored.N <= stored.N {

@@ -86,7 +86,7 @@ func (d Device) BMCFor(target string) BMC {
 	switch {
 	case host == "":
 		return BMC{}
-	case hasSecret: // the address cannot be compared with that of another device
+	case hasSecret: // the address cannot be compared with another device's address
 		return BMC{Host: redact.StashedValue, Unit: d.ID}
 	}
 	return BMC{Host: normalizeHost(host), Unit: unit}

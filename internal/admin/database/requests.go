@@ -97,7 +97,7 @@ func (d *Database) HasOtherPort(node string) bool {
 }
 
 // HasStatusGap reports whether the CIB lacks the quorum, or the state of an instance, that an earlier one had. That is so for a
-// moment after gpcsd has restarted. An instance that the cluster has stopped is no gap, because its history says so.
+// moment after gpcsd has restarted. An instance whose history shows a stop does not count.
 func (d *Database) HasStatusGap(earlier *Database) bool {
 	return earlier.Quorate && !d.Quorate || slices.ContainsFunc(earlier.Nodes, func(old postgresql.Node) bool {
 		switch n := d.Node(old.Name); {

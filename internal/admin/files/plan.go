@@ -47,7 +47,7 @@ func Changes(source, target *api.FileManifest) (changes []api.FileChange) {
 		}
 		c.IsNewer = c.Old != nil && c.New != nil && !c.Old.IsBlank && c.Old.Content != c.New.Content && c.Old.ModifiedMS > c.New.ModifiedMS
 		if c.Old != nil && c.New != nil && c.New.Owner == "" && c.Old.Kind == c.New.Kind && c.Old.ACL == c.New.ACL {
-			c.New = new(*c.New) // the modes are not compared, so nobody has been told that the target's is stricter
+			c.New = new(*c.New) // the modes are not compared, so the plan does not show a stricter mode on the target
 			c.New.Mode &= c.Old.Mode | 0o700
 		}
 		changes = append(changes, c)

@@ -11,7 +11,7 @@ import (
 )
 
 // AboutUnchanged judges an edit that has found nothing to change in doc, the CIB of the partition view. Absent nodes may have a
-// change that the edit was meant to revert. That change would return with them, and there is no edit to save as a lost change.
+// change that the edit was meant to revert. That change would return with them, and no lost change would be saved.
 //
 // The result is an error if the partition has lost quorum together with a running node. It is a warning if another partition is
 // merely possible. ok is false if the absent nodes cannot have a newer configuration.

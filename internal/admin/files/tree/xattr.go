@@ -174,7 +174,7 @@ func (t *Tree) encodeACLs(e *api.FileEntry) (acl, defaultACL []byte, err error) 
 	return acl, defaultACL, err
 }
 
-// encodeACL returns the attribute that has the given entries and those of text.
+// encodeACL returns the attribute for the given entries plus the entries in text.
 func (t *Tree) encodeACL(text string, entries ...aclEntry) ([]byte, error) {
 	for part := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == ',' }) {
 		kind, rest, _ := strings.Cut(part, ":")
