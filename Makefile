@@ -165,6 +165,11 @@ sim: ## Simulate SEEDS clusters with random faults, or with those of KIND=fencin
 	$(if $(call one-of,KIND,fencing),,$(GO) test -count=1 -timeout 1h -run '^TestOrder$$' ./internal/cluster/cpg -args -seeds $(SEEDS) -from $(FROM))
 	$(GO) run ./test/safety/sim $(KIND:%=-%) -seeds $(SEEDS) -from $(FROM) $(if $(MIX),-mix $(MIX))
 
+BASE ?= HEAD
+same-traces: SEEDS = 500
+same-traces: ## Check that SEEDS simulated clusters behave exactly as at the commit BASE
+	scripts/same-traces '$(BASE)' $(SEEDS)
+
 # MUTANTS selects mutants by name or pattern, as in MUTANTS='view-* fencer-no-delays'. Without it, the simulator's own
 # switches are checked too.
 sim-mutants: ## Break one safety rule at a time and check that a test fails (root for all of them)

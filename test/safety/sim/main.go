@@ -29,7 +29,7 @@ func main() { os.Exit(run()) }
 func run() int {
 	seeds := flag.Uint64("seeds", 1000, "number of histories to run")
 	from := flag.Uint64("from", 0, "first seed to run for each kind of history")
-	mixText := flag.String("mix", "default", `weights of the kinds, such as "core=8,engine=1,remote=1", or "default" or "release"`)
+	mixText := flag.String("mix", "default", `weights of the kinds, such as "core=8,engine=1,remote=1", or "default", "release" or "all"`)
 	selected := make([]bool, len(simulator.Kinds))
 	for i, k := range simulator.Kinds {
 		flag.BoolVar(&selected[i], k.Name, false, "run only this kind: "+k.Description)
@@ -43,6 +43,8 @@ func run() int {
 	saveDir := flag.String("save", "", "write each failing history to this directory, and shrink the first one of each cause")
 	steps := flag.Bool("steps", false, "list the layout options and the steps of history files")
 	trace := flag.Bool("trace", false, "with -seed or -file: print every event")
+	verbose := flag.Bool("verbose", false, "with -trace: also print CIB requests, operation records, timers and leases")
+	digests := flag.Bool("digests", false, "print only a digest of each history's verbose trace, for scripts/same-traces")
 	inputDir := flag.String("save-inputs", "", "with -seed or -file: write each scheduler input to this directory, for crm_simulate -x")
 	stressor := flag.String("scenario", "", "with -stress: run only the named scenario")
 	limit := flag.Duration("for", 24*time.Hour, "stop starting new histories after this duration")
@@ -67,7 +69,7 @@ func run() int {
 		}
 		defer pprof.StopCPUProfile()
 	}
-	base := simulator.Options{Seed: *from, Stressor: *stressor, Mutant: simulator.Mutant(*only)}
+	base := simulator.Options{Seed: *from, Stressor: *stressor, Mutant: simulator.Mutant(*only), Verbose: *verbose}
 	for i, k := range simulator.Kinds {
 		if selected[i] {
 			base, *mixText = k.Select(base), k.Name+"=1"
@@ -92,6 +94,10 @@ func run() int {
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 2
+	}
+	if *digests {
+		printDigests(os.Stdout, interleave(mix, base), *seeds, *workers)
+		return 0
 	}
 	return runAll(interleave(mix, base), *seeds, *workers, *limit, *failFast, *saveDir)
 }

@@ -16,6 +16,16 @@ var namedMixes = map[string]string{
 	"default": "core=173,qdevice=50,disks=50,harmless=20,engine=4,workloads=4,stress=2,remote=1",
 	// Of 20,000 histories, 2,000 have remote nodes and 6,500 more have engines.
 	"release": "core=115,harmless=20,remote=20,fencing=10,disks=8,watchdogs=5,qdevice=8,workloads=8,engine=5,stress=1",
+	"all":     evenMix(),
+}
+
+// evenMix returns the mix in which all kinds have the same weight.
+func evenMix() string {
+	var items []string
+	for _, k := range simulator.Kinds {
+		items = append(items, k.Name+"=1")
+	}
+	return strings.Join(items, ",")
 }
 
 // share is the weight of one kind in a mix.

@@ -26,7 +26,7 @@ func TestInterleave_ReleaseMixHasConsecutiveSeedsPerKind(t *testing.T) {
 }
 
 func TestParseMix(t *testing.T) {
-	for text, valid := range map[string]bool{"default": true, "core=8,remote=1": true,
+	for text, valid := range map[string]bool{"default": true, "all": true, "core=8,remote=1": true,
 		"": false, "core": false, "core=0": false, "core=-1": false, "unknown=1": false, "core=1,core=2": false} {
 		if _, err := parseMix(text); (err == nil) != valid {
 			t.Errorf("parseMix(%q) returned error %v, want valid = %v", text, err, valid)

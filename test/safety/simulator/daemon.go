@@ -181,8 +181,9 @@ func (d *daemon) scheduleBeat(delay time.Duration) {
 func (d *daemon) check() {
 	w := d.h.w
 	events := d.judge.Check(w.now)
-	if !d.h.stopped {
-		d.h.leaseExpiry = d.judge.Lease().Expiry()
+	if expiry := d.judge.Lease().Expiry(); !d.h.stopped && expiry != d.h.leaseExpiry {
+		d.h.leaseExpiry = expiry
+		d.h.detailf("lease expires in %v", expiry-w.now)
 	}
 	for id := range d.judge.Overdue(w.now) {
 		d.sendHeartbeat(d.peers[id-1])

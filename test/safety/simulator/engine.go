@@ -84,6 +84,7 @@ func (e *engine) step(effects []controller.Effect) {
 	w := e.d.h.w
 	for _, f := range effects {
 		w.script.observe(f)
+		e.d.h.traceController(f)
 		switch f := f.(type) {
 		case controller.Note:
 			w.logf("%s: controller: %s (transition %d)", e.d.h.name, f.Text, f.Transition)
@@ -141,6 +142,7 @@ func (e *engine) send(f controller.Execute) {
 func (e *engine) submit(r txn.Request, done func(error)) {
 	d := e.d
 	r.Origin = d.h.name
+	d.h.traceJSON("submits", r)
 	switch d.h.w.opt.Mutant {
 	case recoverWithoutRecord:
 		r = withoutRecords(r)
@@ -179,6 +181,7 @@ func (e *engine) stateChanged() {
 		}
 		if a.View != nil {
 			e.view = *a.View
+			e.d.h.traceView(e.view)
 			e.offerLedger()
 			e.syncRecord()
 			e.step(e.ctl.View(e.d.h.w.wall(), e.view))

@@ -33,6 +33,7 @@ type executor struct {
 func (e *executor) step(ev func(c *lrm.Core, now lrm.Now) []lrm.Effect) {
 	w, h := e.h.w, e.h
 	for _, f := range ev(e.core, lrm.Now{Time: w.wall(), Epoch: e.epoch, NoLease: !h.mayActivate()}) {
+		h.traceExecutor(f)
 		switch f := f.(type) {
 		case lrm.Run:
 			e.checkRun(f)

@@ -62,6 +62,7 @@ func (f *fencerDriver) step(ev func(c *fencer.Core, now time.Time) []fencer.Effe
 	now := w.wall()
 	effects := f.core.Cluster(now, s)
 	for effects = append(effects, ev(f.core, now)...); len(effects) > 0; effects = effects[1:] {
+		d.h.traceFencer(effects[0])
 		switch e := effects[0].(type) {
 		case fencer.Send:
 			w.fences.noteOrder(e)

@@ -38,7 +38,8 @@ func Generate(opt Options) (histories.History, Stats, error) {
 
 // Replay simulates a history. It ignores the line "expect", and the fields of opt that select a layout.
 func Replay(h histories.History, opt Options) (Stats, error) {
-	opt = Options{Timing: opt.Timing, Mutant: opt.Mutant, Trace: opt.Trace, OnSchedule: opt.OnSchedule, Stressor: h.Layout.Option("stressor"), layout: h.Layout}
+	opt = Options{Timing: opt.Timing, Mutant: opt.Mutant, Trace: opt.Trace, Verbose: opt.Verbose, OnSchedule: opt.OnSchedule,
+		Stressor: h.Layout.Option("stressor"), layout: h.Layout}
 	kind := slices.IndexFunc(Kinds, func(k Kind) bool { return k.Name == h.Layout[0] })
 	if kind < 0 {
 		return Stats{}, Violation{Violation: oracle.Violation{Rule: InvalidHistory, Text: "unknown layout " + h.Layout[0]}}

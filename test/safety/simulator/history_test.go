@@ -35,13 +35,13 @@ func TestReplay_Files(t *testing.T) {
 func TestReplay_RepeatsGeneratedHistory(t *testing.T) {
 	for i, opt := range []Options{{}, {Fencing: true}, {Harmless: true}, {QuorumDevice: true}, {Disks: true}} {
 		var generated, replayed bytes.Buffer
-		opt.Seed, opt.Trace = uint64(i), &generated
+		opt.Seed, opt.Trace, opt.Verbose = uint64(i), &generated, true
 		h, _, _ := Generate(opt) // other tests check for violations
 		parsed, err := histories.Parse(h.String())
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, _ = Replay(parsed, Options{Trace: &replayed}); !bytes.Equal(generated.Bytes(), replayed.Bytes()) {
+		if _, _ = Replay(parsed, Options{Trace: &replayed, Verbose: true}); !bytes.Equal(generated.Bytes(), replayed.Bytes()) {
 			t.Errorf("%s: %s", h.Layout, firstDifference(generated.Bytes(), replayed.Bytes()))
 		}
 	}

@@ -101,6 +101,7 @@ func (p *qdeviceClient) do(e qdevice.Effect) {
 		}
 	case qdevice.Send:
 		if l := p.conn; l != nil && l.id == e.Conn && l.conn != nil {
+			d.h.detailf("sends %v to qnetd", *e.Message)
 			l.conn.send(l, frame{kind: frameVote, vote: l.mutateOutgoing(e.Message)})
 		}
 	case qdevice.HangUp:

@@ -181,6 +181,7 @@ func (q *qnetdProcess) send(list []vote.Send) {
 			_, node := q.core.Identify(s.number)
 			q.h.w.logf("qnetd: %v to node %d", wire.Vote(m.Message.Number(wire.VoteKey)), node)
 		}
+		q.h.detailf("sends %v on connection %d", *m.Message, s.number)
 		s.conn.send(s, frame{kind: frameVote, vote: m.Message})
 	}
 }

@@ -50,6 +50,8 @@ type Options struct {
 	Mutant Mutant
 	// Trace, if not nil, receives one line per event.
 	Trace io.Writer
+	// Verbose adds the CIB requests, the operation records, the timers and the leases to the trace.
+	Verbose bool
 	// OnSchedule, if not nil, is called with the virtual time and the input CIB of each scheduler run.
 	OnSchedule func(at time.Duration, doc *cib.Document)
 
