@@ -3,6 +3,7 @@ package device
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/fence"
@@ -74,5 +75,36 @@ func TestFence_UnreadableStatusDoesNotOverruleAgent(t *testing.T) {
 	touch(t, dir, "flaky")
 	if got := r.Fence(t.Context(), job(nil)); got != (fence.Reply{OK: true}) || agentActions(t, dir) != "off status" {
 		t.Errorf("Fence() = %+v after %q, want an unverified success after \"off status\"", got, agentActions(t, dir))
+	}
+}
+
+func TestPreActionDelay(t *testing.T) {
+	for _, c := range []struct {
+		agent, action string
+		isReboot      bool
+		want          time.Duration
+	}{
+		{"fence_ipmilan", fence.Off, false, 3 * time.Second},
+		{"fence_ipmilan", fence.Reboot, true, 3 * time.Second},
+		{"fence_ipmilan", fence.On, true, 2 * time.Second},
+		{"fence_ipmilan", fence.On, false, 0},
+		{"fence_fake", fence.Off, true, 0}, // an installed agent applies its delay itself
+		{"fence_fake", fence.On, true, 7 * time.Second},
+		{"fence_fake", fence.On, false, 0},
+	} {
+		r, j := newBareRunner(t), job(map[string]string{"ip": "127.0.0.1", "delay": "3"})
+		r.meta["fence_fake"] = metadata.Agent{Parameters: []metadata.Parameter{{Name: "power_wait", Default: "7"}}}
+		j.Device.Agent, j.Action, j.Reboot = c.agent, c.action, c.isReboot
+		if got := r.newHandle(j.Device, j.Target, forFencing).preActionDelay(t.Context(), j); got != c.want {
+			t.Errorf("%+v: delay = %v", c, got)
+		}
+	}
+}
+
+func TestFence_AgentWithoutOffRunsReboot(t *testing.T) {
+	r, dir := newFakeRunner(t)
+	r.meta["fence_fake"] = metadata.Agent{Actions: []metadata.Action{{Name: "reboot"}}}
+	if got := r.Fence(t.Context(), job(nil)); got != (fence.Reply{OK: true}) || agentActions(t, dir) != "reboot" {
+		t.Errorf("Fence(off) = %+v after %q, want a success after \"reboot\"", got, agentActions(t, dir))
 	}
 }

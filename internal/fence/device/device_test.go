@@ -41,7 +41,7 @@ case "$input" in
 *action=nodes*) echo "m7";;
 *action=ping*) ;;
 *action=off*) [ -e fails ] && { rm fails; echo "no answer" >&2; exit 1; }; [ -e deaf ] || rm -f on;;
-*action=on*) touch on;;
+*action=on*) [ -e dead ] || touch on;;
 *action=status*) [ -e on ] || exit 2;;
 *action=list*) echo "m1,on"; echo "m2,off";;
 *action=monitor*) [ -e broken ] && { echo "no route to host" >&2; exit 1; };;

@@ -70,3 +70,28 @@ func TestInstalledIPMI_MonitorRecordsGUIDAndRepeatsNoRefusedLogin(t *testing.T) 
 		}
 	}
 }
+
+// No node has the GUID of the login here, so only Get System GUID could identify the machine.
+func TestIPMI_FencingSkipsQueryForRecordedGUID(t *testing.T) {
+	b, r, ids := startBMC(t), newBareRunner(t), &fakeIdentities{recorded: "earlier"}
+	r.Identities = ids
+	if reply := r.Fence(t.Context(), b.job()); !reply.OK || ids.recorded != "earlier" {
+		t.Errorf("Fence() = %+v with the GUID %q, want a success that keeps the recorded GUID", reply, ids.recorded)
+	}
+	if err := r.Monitor(t.Context(), b.job().Device, time.Minute, 0); err != nil || ids.recorded != testGUID {
+		t.Errorf("Monitor() = %v with the GUID %q, want %q", err, ids.recorded, testGUID)
+	}
+}
+
+func TestRunner_SystemGUIDRepeatsNoRefusedLogin(t *testing.T) {
+	b, r := startBMC(t), newBareRunner(t)
+	results := recordResults(r)
+	for range 2 {
+		if guid, err := r.SystemGUID(t.Context(), b.job("password=guess").Device, time.Minute); guid != "" || err == nil {
+			t.Errorf("SystemGUID() with a wrong password = %q, %v, want an error", guid, err)
+		}
+	}
+	if b.logins() != 1 || len(results()) != 1 {
+		t.Errorf("got %d logins and the results %v, want one of each", b.logins(), results())
+	}
+}

@@ -77,3 +77,27 @@ func TestRunPasswordScript_NormalizesEncodings(t *testing.T) {
 		t.Errorf("password of a script that fails after its output = %q, %v, want \"x\" as with the installed agent", got, err)
 	}
 }
+
+func TestBuiltIn_YieldsToInstalledAgentOnlyIfNeeded(t *testing.T) {
+	for _, c := range []struct {
+		name, value       string
+		isInstalled, want bool
+	}{
+		{"lanplus", "1", true, true},
+		{"lanplus", "0", true, false},
+		{"lanplus", "0", false, true},
+		{"pcmk_reboot_action", "diag", true, false},
+		{"pcmk_reboot_action", "diag", false, true},
+		{"pcmk_reboot_action", "cycle", true, true},
+	} {
+		r := newBareRunner(t)
+		if c.isInstalled {
+			filetest.Write(t, r.root.Join("/usr/sbin/fence_ipmilan"), "#!/bin/sh\n", 0o755)
+		}
+		d := fence.Device{Agent: "fence_ipmilan", Params: map[string]string{"ip": "h", "lanplus": "1"}}
+		d.Params[c.name] = c.value
+		if _, got := r.builtIn(d, ""); got != c.want {
+			t.Errorf("%+v: built in = %t", c, got)
+		}
+	}
+}

@@ -2,15 +2,18 @@ package device
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"syscall"
 	"testing"
 	"time"
 
 	"gpcs/internal/fence"
+	"gpcs/test/testutil/filetest"
 )
 
 func TestRunner_KillOrphansStopsAgentOfEarlierDaemon(t *testing.T) {
@@ -54,5 +57,23 @@ func TestRunner_KillOrphansSparesProcessWithReusedPID(t *testing.T) {
 	r.KillOrphans()
 	if got := New("", nil).sessionProcesses(other.Process.Pid); len(got) != 1 {
 		t.Errorf("sessionProcesses() = %v, want the unrelated process", got)
+	}
+}
+
+func TestRunner_KillOrphansRemembersRecentTargets(t *testing.T) {
+	r := newBareRunner(t)
+	now := time.Now().Unix()
+	for name, text := range map[string]string{
+		"a": fmt.Sprint("1\nn1\n", now), "b": fmt.Sprint("1\nn1\n", now), "c": fmt.Sprint("1\nn2\n", now-3600), "d": fmt.Sprint("1\n\n", now),
+	} {
+		filetest.Write(t, filepath.Join(r.agentDir(), name), text, 0o600) // these names are not the ID of any session
+	}
+	for _, want := range [][]string{{"n1", "n2"}, {"n1"}} {
+		if got := r.KillOrphans(); !slices.Equal(got, want) {
+			t.Errorf("KillOrphans() = %q, want %q", got, want)
+		}
+	}
+	if left, _ := os.ReadDir(r.agentDir()); len(left) != 2 {
+		t.Errorf("remaining records = %v, want a and b", left)
 	}
 }

@@ -207,11 +207,12 @@ func TestSession_ReportsAndRecoversDisk(t *testing.T) {
 }
 
 type fakeMachine struct {
-	ended bool
-	how   watchdog.ResetAction
+	flushes int
+	ended   bool
+	how     watchdog.ResetAction
 }
 
-func (*fakeMachine) StartFlush() {}
+func (m *fakeMachine) StartFlush() { m.flushes++ }
 
 func (m *fakeMachine) Reset(how watchdog.ResetAction, _ *watchdog.Timer) error {
 	m.ended, m.how = true, how

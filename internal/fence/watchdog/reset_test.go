@@ -1,11 +1,15 @@
 package watchdog
 
 import (
+	"os"
 	"strings"
 	"testing"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"gpcs/internal/base/machine"
+	"gpcs/internal/base/paths"
 )
 
 // fakeKernel records the operations instead of executing them.
@@ -71,5 +75,35 @@ func TestResetAction_LateFollowsTimeoutActionWithoutFlush(t *testing.T) {
 		if got := parseTimeoutAction(text).Late(); got != want {
 			t.Errorf("Late() with SBD_TIMEOUT_ACTION=%s = %+v, want %+v", text, got, want)
 		}
+	}
+}
+
+func TestMachine_ResetDoesNotWaitForHungDisks(t *testing.T) {
+	k := &fakeKernel{}
+	if err := (&Machine{kernel: k}).Reset(ResetAction{Flush: true}, nil); err != nil {
+		t.Fatal(err)
+	}
+	if got, want := strings.Join(k.calls, " "), strings.Repeat("sleep ", 100)+"restart"; got != want {
+		t.Errorf("calls = %q, want %q", got, want)
+	}
+}
+
+// Only kdump may take longer than the watchdog's timeout.
+func TestMachine_ResetDisarmsOnlyForCrashdump(t *testing.T) {
+	for _, c := range []struct {
+		action              ResetAction
+		canDump, wantDisarm bool
+	}{{ResetAction{Crashdump: true}, true, true}, {ResetAction{Crashdump: true}, false, false}, {ResetAction{Off: true}, true, false}} {
+		root := paths.Root(t.TempDir())
+		write(t, root.Join(Default), "")
+		timer, err := Open(machine.Local, root, Settings{Device: Default, Timeout: DefaultTimeout})
+		if err != nil {
+			t.Fatal(err)
+		}
+		err = (&Machine{kernel: &fakeKernel{}, canDump: c.canDump}).Reset(c.action, timer)
+		if text, _ := os.ReadFile(root.Join(Default)); err != nil || strings.HasSuffix(string(text), "V") != c.wantDisarm {
+			t.Errorf("%+v: Reset() = %v, and the watchdog received %q", c, err, text)
+		}
+		_ = timer.Abandon()
 	}
 }

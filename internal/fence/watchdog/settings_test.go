@@ -60,3 +60,15 @@ func TestLoad_RejectsUnparsableSettings(t *testing.T) {
 		}
 	}
 }
+
+func TestUpdate_KeepsOtherLines(t *testing.T) {
+	root := paths.Root(t.TempDir())
+	write(t, File(root), "# comment\n SBD_WATCHDOG_TIMEOUT=5\nSBD_PACEMAKER=yes")
+	if err := Update(root, map[string]string{"SBD_WATCHDOG_TIMEOUT": "9", "SBD_DELAY_START": "30"}); err != nil {
+		t.Fatal(err)
+	}
+	const want = "# comment\nSBD_PACEMAKER=yes\nSBD_DELAY_START=30\nSBD_WATCHDOG_TIMEOUT=9\n"
+	if got, err := os.ReadFile(File(root)); err != nil || string(got) != want {
+		t.Errorf("file = %q, %v, want %q", got, err, want)
+	}
+}

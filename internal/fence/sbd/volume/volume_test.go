@@ -1,6 +1,7 @@
 package volume
 
 import (
+	"context"
 	"errors"
 	"os"
 	"path/filepath"
@@ -113,6 +114,23 @@ func TestOpen_RejectsNonDisks(t *testing.T) {
 	for _, path := range []string{t.TempDir(), "/dev/null", "/nowhere"} {
 		if _, err := Open(path); err == nil {
 			t.Errorf("Open(%s) succeeded, want an error", path)
+		}
+	}
+}
+
+// A fence message takes effect only after msgwait, so an earlier success would let the resources run twice.
+func TestSend_FenceMessageSucceedsOnlyAfterMsgWait(t *testing.T) {
+	for message, wantErr := range map[sbd.Message]bool{
+		sbd.Reset: true, sbd.Off: true, sbd.Crashdump: true, sbd.Test: true, sbd.Exit: false, sbd.Clear: false,
+	} {
+		path, v := newTestDisk(t)
+		if _, err := v.Allocate(t.Context(), "node1", func(int) {}); err != nil {
+			t.Fatal(err)
+		}
+		ended, cancel := context.WithCancel(t.Context())
+		cancel()
+		if err := Send(ended, []string{path}, "node1", sbd.Mail{Message: message}); errors.Is(err, context.Canceled) != wantErr {
+			t.Errorf("Send(%v) without time to wait = %v, want an error: %t", message, err, wantErr)
 		}
 	}
 }

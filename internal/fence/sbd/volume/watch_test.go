@@ -2,7 +2,9 @@ package volume
 
 import (
 	"errors"
+	"fmt"
 	"runtime"
+	"strings"
 	"testing"
 	"time"
 
@@ -92,5 +94,63 @@ func TestOpen_HungDiskLeavesNoGoroutines(t *testing.T) {
 	}
 	if added := runtime.NumGoroutine() - before; added > attempts/2 {
 		t.Errorf("%d attempts left %d goroutines", attempts, added)
+	}
+}
+
+// script is an Observer that logs its calls. It calls afterRead after each read.
+type script struct {
+	calls     []string
+	afterRead func()
+}
+
+func (s *script) Accept(sbd.Header) error { s.calls = append(s.calls, "accept"); return nil }
+func (s *script) Started()                { s.calls = append(s.calls, "started") }
+func (s *script) Status(err error)        { s.calls = append(s.calls, fmt.Sprint(err)) }
+
+func (s *script) Read(_ time.Duration, m sbd.Mail) {
+	s.calls = append(s.calls, m.Message.String())
+	s.afterRead()
+}
+
+// A Watcher that opens its disk again must not take a new fence message for one from before the start.
+func TestWatcher_ClearsOldMessageOnceAndNoticesNewHeader(t *testing.T) {
+	path, v := newTestDisk(t)
+	post := func(m sbd.Message) {
+		if _, err := v.Post("host1", sbd.Mail{Message: m}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, err := v.Allocate(t.Context(), "host1", func(int) {}); err != nil {
+		t.Fatal(err)
+	}
+	post(sbd.Reset)
+	observer := &script{afterRead: func() {
+		post(sbd.Off)
+		if err := v.Write(0, sbd.NewHeader(v.Sector, quick, NewID()).Sector()); err != nil {
+			t.Fatal(err)
+		}
+	}}
+	w := &Watcher{Path: path, Node: "node1", Older: "host1", First: true, Now: func() time.Duration { return 1 }, Observer: observer}
+	for range 2 {
+		if err := w.poll(t.Context()); !strings.Contains(fmt.Sprint(err), "reinitialized") {
+			t.Errorf("poll() = %v, want an error about the new header", err)
+		}
+	}
+	if got, want := strings.Join(observer.calls, " "), "accept started clear <nil> accept off <nil>"; got != want {
+		t.Errorf("calls = %q, want %q", got, want)
+	}
+}
+
+func TestWatcher_RejectsUnsafeHeader(t *testing.T) {
+	path, v := newTestDisk(t)
+	for _, header := range [][]byte{make([]byte, v.Sector), sbd.NewHeader(v.Sector, sbd.Timeouts{}, NewID()).Sector()} {
+		if err := v.Write(0, header); err != nil {
+			t.Fatal(err)
+		}
+		observer := &script{}
+		err := (&Watcher{Path: path, Node: "node1", Observer: observer}).poll(t.Context())
+		if _, ok := errors.AsType[*HeaderError](err); !ok || observer.calls != nil {
+			t.Errorf("poll() with the header %x = %v after the calls %q, want a HeaderError", header[:33], err, observer.calls)
+		}
 	}
 }

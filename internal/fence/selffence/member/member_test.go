@@ -23,11 +23,12 @@ import (
 type fakeCluster struct {
 	doc       *cib.Document
 	submitted []cib.Op
+	hasLease  bool
 }
 
 func (c *fakeCluster) CachedState() cluster.State         { return cluster.State{} }
 func (c *fakeCluster) LastGranted() (time.Duration, bool) { return 0, false }
-func (c *fakeCluster) HoldsLease() bool                   { return false }
+func (c *fakeCluster) HoldsLease() bool                   { return c.hasLease }
 func (c *fakeCluster) Document() *cib.Document            { return c.doc }
 
 func (c *fakeCluster) Submit(_ context.Context, r txn.Request) (cib.Version, error) {
