@@ -12,8 +12,20 @@ import (
 	"gpcs/internal/cib"
 )
 
-// TestPlan runs the scripts in testdata. The command "plan" starts a plan for the given configuration, and the other
-// commands are events. The output lists the plan's effects.
+// TestPlan runs the scripts in testdata, each of which drives real plans. The output lists the plan's effects.
+//
+//	plan target=NODE [action=reboot] [members=n1+n2+n3] [delay=SECONDS] [switch-on=DEVICE+...] [silent] [leased]
+//	     [off=(DEVICE,...)]
+//	                  starts a plan for the configuration in the following lines; see parseConfig. With "silent", the
+//	                  target's tolerance ends in 3 s. With "leased", its lease ends in 1 s. "off" is Request.SeenOff
+//	queries target=NODE [members=...] [on|off|unlisted|changed=(DEVICE,...)]
+//	                  prints the power queries for the given readings
+//	answer [ok] [verified] [unfit] [stays] [rebooted] [not-run] [outdated]
+//	                  replies to the last job. Without "ok", the job has failed
+//	stale             replies to the job before the last
+//	lost node=ID      the member has left
+//	spare after=SECONDS  the target has rejoined
+//	tick              advances the clock to the plan's deadline
 func TestPlan(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		var plan *Plan
