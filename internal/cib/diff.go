@@ -34,12 +34,12 @@ func (k key) step() string {
 }
 
 // Diff returns the changes from old to new as a Pacemaker <diff format="2">. If the CIBs are equal, the diff has no
-// <change> elements.
-func Diff(old, new *Document) *Element {
-	diff := emptyDiff(old, new)
-	differ{old, new, diff}.element("/cib", "", old.Root(), new.Root())
-	return diff
-}
+// <change> elements. It ignores an element that differs only in the order of its attributes.
+func Diff(old, new *Document) *Element { return differ{old: old, new: new}.run() }
+
+// ExactDiff is like Diff, but includes every change in the order of attributes. Patching old with it gives a CIB that has
+// the same digest as new.
+func ExactDiff(old, new *Document) *Element { return differ{old: old, new: new, isExact: true}.run() }
 
 // emptyDiff returns a diff that contains only the source and target versions.
 func emptyDiff(old, new *Document) *Element {
@@ -64,7 +64,37 @@ func DiffEmpty(diff *Element) bool { return diff.SelectElement("change") == nil 
 // differ builds the diff between two CIBs.
 type differ struct {
 	old, new *Document
+	isExact  bool // the order of attributes matters
 	diff     *Element
+}
+
+func (d differ) run() *Element {
+	d.diff = emptyDiff(d.old, d.new)
+	d.element("/cib", "", d.old.Root(), d.new.Root())
+	return d.diff
+}
+
+// same reports whether the diff needs no change to turn a into b.
+func (d differ) same(a, b etree.Token) bool {
+	if a == b {
+		return true
+	}
+	x, isElement := a.(*Element)
+	if !isElement || !d.isExact {
+		return sameToken(a, b)
+	}
+	y, isElement := b.(*Element)
+	return isElement && x.Space == y.Space && x.Tag == y.Tag && d.sameAttrs(x, y) && slices.EqualFunc(x.Child, y.Child, d.same)
+}
+
+// sameAttrs is like same, but compares only the attributes of two elements.
+func (d differ) sameAttrs(a, b *Element) bool {
+	if !d.isExact {
+		return len(a.Attr) == len(b.Attr) && sameAttrs(a, b)
+	}
+	return slices.EqualFunc(a.Attr, b.Attr, func(x, y Attr) bool {
+		return x.Space == y.Space && x.Key == y.Key && x.Value == y.Value
+	})
 }
 
 // element appends the changes between two elements that have the same key. node is the ID of the enclosing node_state,
@@ -74,8 +104,10 @@ func (d differ) element(path, node string, old, new *Element) {
 		node = ID(new)
 	}
 	diff := d.diff
-	diffAttrs(diff, path, old, new)
-	if changed, ok := changedInPlace(finder{parent: old, doc: d.old, node: node}, finder{parent: new, doc: d.new, node: node}); ok {
+	if !d.sameAttrs(old, new) {
+		diffAttrs(diff, path, old, new)
+	}
+	if changed, ok := d.changedInPlace(finder{parent: old, doc: d.old, node: node}, finder{parent: new, doc: d.new, node: node}); ok {
 		for _, i := range changed {
 			c := new.Child[i].(*Element)
 			d.element(path+"/"+keyOf(c).step(), node, old.Child[i].(*Element), c)
@@ -107,7 +139,7 @@ func (d differ) element(path, node string, old, new *Element) {
 			diff.AddChild(NewElement("change", "operation", "move", "path", path+"/"+k.step(), "position", strconv.Itoa(i)))
 			list = insert(append(list[:at:at], list[at+1:]...), i, k)
 		}
-		if before := before[k]; !SameTree(before, c) {
+		if before := before[k]; !d.same(before, c) {
 			d.element(path+"/"+k.step(), node, before, c)
 		}
 	}
@@ -116,7 +148,7 @@ func (d differ) element(path, node string, old, new *Element) {
 // changedInPlace is the fast path for comparing children, and covers nearly all changes. It returns the indexes of the
 // children that differ. ok is false unless the new element has the old children in the same order, any new children
 // come after them, and a path identifies each changed or new child unambiguously.
-func changedInPlace(before, after finder) (changed []int, ok bool) {
+func (d differ) changedInPlace(before, after finder) (changed []int, ok bool) {
 	old, new := before.parent, after.parent
 	added := len(new.Child) - len(old.Child)
 	if added < 0 {
@@ -127,7 +159,7 @@ func changedInPlace(before, after finder) (changed []int, ok bool) {
 		if added > 0 && !isElement {
 			return nil, false
 		}
-		if old.Child[i] == new.Child[i] || sameToken(old.Child[i], new.Child[i]) {
+		if d.same(old.Child[i], new.Child[i]) {
 			continue
 		}
 		b, both := new.Child[i].(*Element)
@@ -272,9 +304,6 @@ func copyOf(t etree.Token) etree.Token {
 }
 
 func diffAttrs(diff *Element, path string, old, new *Element) {
-	if len(old.Attr) == len(new.Attr) && sameAttrs(old, new) {
-		return
-	}
 	list := etree.NewElement("change-list")
 	inPlace := attrsInPlace(old, new)
 	for _, a := range old.Attr {

@@ -71,6 +71,20 @@ func TestPatchDocument_KeepsAttributeOrder(t *testing.T) {
 	}
 }
 
+func TestExactDiff_IncludesOrderOfAttributesAlone(t *testing.T) {
+	const begin, end = `<cib epoch="1" num_updates="0" admin_epoch="0"><status>`, `</status></cib>`
+	old := mustParse(t, begin+`<a id="x"><op id="m" a="1" b="2"/></a><b/>`+end)
+	for _, status := range []string{`<a id="x"><op id="m" b="2" a="1"/></a><b/>`, `<b/><a id="x"><op id="m" b="2" a="1"/></a>`} {
+		new := mustParse(t, begin+status+end)
+		if got, err := PatchDocument(old, ExactDiff(old, new)); err != nil || got.FinalDigest() != new.FinalDigest() {
+			t.Errorf("patch to %s: %v, got\n%s", status, err, got.Bytes())
+		}
+		if diff := Diff(old, new); diff.FindElement("change[@operation='modify']") != nil {
+			t.Errorf("Diff to %s = %s, want no modification", status, Print(diff))
+		}
+	}
+}
+
 func TestDiff_EmptyForEqualDocuments(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		d := anyDocument(t, 1)

@@ -202,7 +202,7 @@ func configChanged(old, next *cib.Document) bool {
 // commit replaces the DC's CIB with next and sends the patch to the members.
 func (c *Core) commit(e *entry, next *cib.Document, by By) {
 	invariant.Require(c.isDC() && c.opened, "only the DC of an open view changes the CIB")
-	diff := cib.Diff(c.doc, next)
+	diff := cib.ExactDiff(c.doc, next) // the members compare digests, which depend on the order of attributes
 	m := Message{ID: e.id, Version: next.Version(), Diff: string(cib.PrintPatch(diff)), By: by}
 	config := configChanged(c.doc, next)
 	e.needsDisk = config || dbrecord.PositionsChanged(c.doc, next)
