@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"gpcs/internal/base/invariant"
 	"gpcs/test/internal/causes"
 	"gpcs/test/safety/histories"
 	"gpcs/test/safety/oracle"
@@ -32,7 +33,12 @@ func TestMain(m *testing.M) {
 	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
 		panic("a simulated process has used the real resolver")
 	}}
-	os.Exit(m.Run())
+	status := m.Run()
+	if status == 0 && invariant.Violations() > 0 { // in a test that does not call boot
+		fmt.Println("FAIL: a daemon has violated an invariant, and has recovered from the panic")
+		status = 1
+	}
+	os.Exit(status)
 }
 
 // outcome is the result of a history.
@@ -177,9 +183,14 @@ func boot(t *testing.T, tr *trace, l layout, script func(*cluster)) (v verdict) 
 		panic("the virtual clock has stopped; the trace is in " + tr.save("gpcs-stalled"))
 	}).Stop()
 	synctest.Test(t, func(*testing.T) {
+		violationsBefore := invariant.Violations()
 		c := newCluster(dir, l, tr)
 		script(c)
 		c.end()
+		// A violation panics, but a daemon recovers from a panic of the scheduler or of an HTTP handler.
+		if invariant.Violations() > violationsBefore {
+			c.addViolationLocked(oracle.Violation{Rule: unexpected, At: time.Since(c.began), Text: invariant.LogMessage})
+		}
 		v = c.verdict
 	})
 	return v

@@ -30,6 +30,7 @@ func (w *world) checkViewEntered(h *host, v *membership.View) {
 	}
 	h.lastBallot = v.Ballot
 	w.checkWaitForAll(h, v)
+	w.checkViewLevel(v)
 	text, t := v.String(), term{v.Ballot, w.hosts[v.Ballot.Node-1].diskGeneration + w.hosts[v.Ballot.Node-1].forgottenBallots}
 	if previous, ok := w.views[t]; ok && previous != text {
 		w.fail("ballot %s was installed as %s and as %s", v.Ballot, previous, v)

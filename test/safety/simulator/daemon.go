@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/store"
 	"gpcs/internal/cluster/link"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/node"
@@ -71,7 +72,9 @@ func newDaemon(h *host) *daemon {
 	cib.ClearDC(doc)
 	status := doc.Section("status")
 	for _, e := range status.ChildElements() {
-		status.RemoveChild(e)
+		if !store.SurvivesRestart(e.Tag) {
+			status.RemoveChild(e)
+		}
 	}
 	w.fences.restoreDeparted(h, doc)
 	var others []uint32
@@ -89,7 +92,7 @@ func newDaemon(h *host) *daemon {
 	}
 	d.core = node.New(node.Config{Self: d.self, Nodes: d.conf.nodes, Quorum: d.conf.votes, Memory: h.memory,
 		Floor: floor, IsUnreserved: d.isUnreserved,
-		Heartbeats: heartbeats{d}, Features: membership.Features{Level: node.DataLevel}, Timing: w.timing(d.conf), LongestGrant: longestGrant,
+		Heartbeats: heartbeats{d}, Features: h.features(), Timing: w.timing(d.conf), LongestGrant: longestGrant,
 		BallotDeferred: saved.BallotDeferred, Fallback: saved.Fallback, IsUnstored: h.unstored != nil, InheritedLease: h.leaseExpiry - w.now,
 		Window: lastManStandingTicks, Recent: saved.Recent, Unshared: saved.Unshared, LargeCluster: w.largeCluster, FileID: d.conf.id(),
 		Name: func(id uint32) string { return w.hosts[id-1].name }}, doc, saved.Lineage)

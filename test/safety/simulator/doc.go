@@ -23,6 +23,9 @@
 // fence devices, SBD, a quorum device (cluster/qdevice and cluster/qnetd/vote), or remote nodes (remote/connection and
 // remote/orders).
 //
+// The nodes have the feature level of this release. In some histories, the nodes in the layout option "outdated" have that of
+// the previous release, until the step "upgrade" restarts them.
+//
 // A stressor is a resource or setting that is permanently slow or broken. Histories with stressors apply one fault at a
 // time and check that a stressor delays only the resources that depend on it. All other resources must recover within a
 // time bound. At the end, every runnable resource must be active and the DC must be idle.

@@ -47,6 +47,8 @@ var qnetdFaults = []weighted{{8, "block-qnetd"}, {8, "partition-qnetd"}, {16, "q
 
 var remoteFaults = []weighted{{32, "remote"}, {10, "remote-cut"}, {4, "remote-agent"}}
 
+var upgrades = []weighted{{1, "upgrade"}, {2, "upgrade for=short"}}
+
 // harmlessFaults lists the faults that a cluster must sit through, and the orderly actions of an administrator.
 var harmlessFaults = []weighted{
 	{5, "isolate for=short"}, {3, "outage for=short"}, {3, "pause for=short"}, {3, "restart for=short"}, {1, "reset-streams"},
@@ -85,6 +87,7 @@ func (g *generator) run() {
 		}
 		g.add("settle")
 	}
+	g.rollingUpgrade()
 	g.addChecks()
 }
 
@@ -96,6 +99,9 @@ func (g *generator) storm() {
 	g.isStormy = true
 	for end := w.now + stormLength; w.now < end && w.violation == nil; {
 		fault := g.pick(g.faults())
+		if hasUpgrades(w) && g.oneIn(6) {
+			fault = g.pick(upgrades)
+		}
 		if g.add(fault); fault == "block-streams" && g.oneIn(2) { // the node is excluded only if the membership changes
 			g.add("restart " + shortOption)
 		}
@@ -160,14 +166,25 @@ func (g *generator) wait(least, most time.Duration) {
 	g.add(fmt.Sprint("wait ", g.w.drawDuration(least, most)))
 }
 
-// add completes a step and runs it.
+// add completes a step and runs it. It draws the node, if the step has one.
 func (g *generator) add(text string) {
+	w := g.w
+	var h *host
+	argument := findStepKind(histories.Split(text)[0]).argument
+	if hosts := map[string][]*host{nodeArgument: w.hosts, remoteArgument: w.remotes}[argument]; hosts != nil {
+		h = hosts[w.choices.IntN(len(hosts))]
+	}
+	g.addOn(h, text)
+}
+
+// addOn is like add for a given node. h is nil if the step has none.
+func (g *generator) addOn(h *host, text string) {
 	w, line := g.w, histories.Split(text)
 	if w.violation != nil {
 		return
 	}
-	if hosts := map[string][]*host{nodeArgument: w.hosts, remoteArgument: w.remotes}[findStepKind(line[0]).argument]; hosts != nil {
-		line = slices.Insert(line, 1, hosts[w.choices.IntN(len(hosts))].name)
+	if h != nil {
+		line = slices.Insert(line, 1, h.name)
 	}
 	if i := slices.Index(line, shortOption); i >= 0 {
 		line[i] = fmt.Sprint("for=", w.drawDuration(0, w.longestHarmless(line[0])))

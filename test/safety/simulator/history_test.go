@@ -3,8 +3,13 @@ package simulator
 import (
 	"bytes"
 	"errors"
+	"regexp"
+	"strconv"
+	"strings"
 	"testing"
 
+	"gpcs/internal/base/invariant"
+	"gpcs/internal/cluster"
 	"gpcs/test/safety/histories"
 )
 
@@ -47,11 +52,42 @@ func TestReplay_RepeatsGeneratedHistory(t *testing.T) {
 	}
 }
 
+func TestReplay_UpgradeRaisesFeatureLevel(t *testing.T) {
+	const mixed = "layout engine outdated=n1,n3\nupgrade n1 for=100ms\nsettle\n"
+	for text, want := range map[string]int{
+		"layout engine":                  cluster.FeatureLevel,
+		mixed:                            cluster.OldestLevel,
+		mixed + "upgrade n3 for=100ms\n": cluster.FeatureLevel,
+	} {
+		h, err := histories.Parse(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var trace bytes.Buffer
+		if _, err := Replay(h, Options{Trace: &trace}); err != nil {
+			t.Fatalf("Replay(%q) = %v, want no violation", text, err)
+		}
+		levels := regexp.MustCompile(`entered .* level=(\d+)`).FindAllStringSubmatch(trace.String(), -1)
+		if got := levels[len(levels)-1][1]; got != strconv.Itoa(want) {
+			t.Errorf("Replay(%q) ends at feature level %s, want %d", text, got, want)
+		}
+	}
+}
+
+func TestPlay_FailsOnViolatedInvariant(t *testing.T) {
+	w := newWorld(Options{})
+	w.play(func() { invariant.Check(false, "the test's invariant") })
+	if v, _ := errors.AsType[Violation](w.violation); v.Rule != Invariant || !strings.Contains(v.Text, "the test's invariant") {
+		t.Errorf("violation = %v, want that of the invariant", w.violation)
+	}
+}
+
 func TestReplay_RejectsInvalidHistory(t *testing.T) {
 	for _, text := range []string{
 		"layout unknown", "layout core seed=x", "layout core nodes=1", "layout core colour=red", "layout stress stressor=none",
 		"layout core\njump", "layout core\nrestart", "layout core\nrestart n4", "layout core\nrestart it", "layout core\nrestart n1 until=1s",
 		"layout core\nrestart n1 for=-1s", "layout core\nrestart n1 when=never", "layout core\nfence n1", "layout core\nwait soon",
+		"layout core outdated=n9", "layout core\nupgrade n1",
 		"layout core\npartition nodes=n1,n9", "layout core\ncheck level-order", "layout core\ncheck disk-loss\nwait 1s",
 	} {
 		h, err := histories.Parse(text)

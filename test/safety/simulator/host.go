@@ -42,6 +42,7 @@ type host struct {
 	recent                        []replica.Applied
 	unshared                      replica.Unshared
 	ballotDeferred                bool
+	isOutdated                    bool // the previous release is installed
 	ledger                        ledger
 	incarnation                   uint64
 	clockOffset                   time.Duration  // offset of the wall clock
@@ -61,6 +62,7 @@ type host struct {
 	lastToSeeAll                  uint64        // the last incarnation for which seenAll was true
 
 	lastBallot     membership.Ballot // the latest ballot that any incarnation has installed
+	wasOutdated    map[uint64]bool   // for each incarnation, whether it has run the previous release
 	d              *daemon           // nil if the daemon is not running
 	stopped        bool              // the node left on purpose and does not restart by itself
 	startPending   bool              // the node was told to start while its daemon was still leaving
@@ -95,7 +97,8 @@ const (
 )
 
 func newHost(w *world, id uint32, doc *cib.Document) *host {
-	h := &host{w: w, id: id, index: int(id) - 1, name: hostName(id), power: true, doc: doc, initialCIB: doc}
+	h := &host{w: w, id: id, index: int(id) - 1, name: hostName(id), power: true, doc: doc, initialCIB: doc,
+		wasOutdated: map[uint64]bool{}}
 	h.machine = newMachine(h)
 	h.resetPowerSwitches()
 	return h
@@ -127,6 +130,7 @@ func (h *host) boot() {
 	if !h.stalled { // a paused machine runs its new daemon only when it resumes
 		h.report(oracle.DaemonUp)
 	}
+	h.wasOutdated[h.incarnation] = h.isOutdated
 	h.d = newDaemon(h)
 	h.w.logf("%s starts with CIB version %s, lineage %s", h.name, h.doc.Version(), h.lineage)
 	h.d.start()

@@ -15,7 +15,7 @@ import (
 // parameters of the stressors and of the remote connections.
 const layoutOptions = "seed nodes spares tolerance weighted weight tie-breaker last-man-standing wait-for-all two-node large-cluster " +
 	"clients fencing unprobed policy devices delay protected action-off trusted sbd disks delay-start stressor remotes guest bundle " +
-	"algorithm tie keep-active timeout heuristics upstream tls"
+	"algorithm tie keep-active timeout heuristics upstream tls outdated"
 
 // newWorld returns a cluster whose machines have not booted yet.
 func newWorld(opt Options) *world {
@@ -44,6 +44,7 @@ func newWorld(opt Options) *world {
 	for i := range w.settings.number("clients", clients, 0, 0, 8) {
 		w.clients = append(w.clients, &client{w: w, n: i})
 	}
+	w.chooseOutdatedNodes()
 	w.reportSetup()
 	return w
 }

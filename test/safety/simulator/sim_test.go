@@ -18,6 +18,7 @@ func TestRun_CoreHistories(t *testing.T) {
 	wantInjected(t, total, slices.DeleteFunc(slices.Clone(generalFaults), func(f weighted) bool {
 		return slices.Contains([]string{"agent", "standby", "device", "maintenance"}, f.step)
 	}))
+	wantInjected(t, total, upgrades)
 }
 
 // This runs a few histories with controllers, executors and agents.

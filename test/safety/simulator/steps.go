@@ -34,6 +34,7 @@ func hasRemotes(w *world) bool   { return len(w.remotes) > 0 }
 func hasStressors(w *world) bool { return w.opt.Stress }
 func hasWorkloads(w *world) bool { return w.opt.Workloads }
 func hasSpares(w *world) bool    { return w.reconfigures }
+func hasUpgrades(w *world) bool  { return w.hadOutdatedNodes }
 
 // stepKinds lists all steps. It is set by init, because steps run the events that trigger other steps.
 var stepKinds []stepKind
@@ -59,6 +60,7 @@ func init() {
 		{"replay", node, "for", nil, (*world).replay, "send old heartbeats to a node"},
 
 		{"restart", node, "for", nil, (*world).restartStep, "kill the daemon, and start it again"},
+		{"upgrade", node, "for", hasUpgrades, (*world).upgradeStep, "like restart, and raise the feature level of an outdated node"},
 		{"crash-loop", node, "times", nil, (*world).crashLoop, "restart the daemon again and again"},
 		{"pause", node, "for", nil, (*world).pauseStep, "stall the machine"},
 		{"stall-loop", node, "for", lacksQnetd, (*world).stallLoop, "stall the membership loop, but not the heartbeats"},

@@ -125,6 +125,8 @@ type world struct {
 	faultsEnded  bool  // true from healAll until the next step
 	reconfigures bool  // nodes and votes change while the cluster runs
 	spareHosts   int   // number of hosts that are not cluster nodes at first
+	// hadOutdatedNodes is true if some nodes began with the previous release.
+	hadOutdatedNodes bool
 	// largeCluster is node.Config.LargeCluster. It is mostly so low that small clusters run the code for large clusters.
 	largeCluster int
 	violation    error
