@@ -17,8 +17,6 @@ import (
 const (
 	// PositionsTag is the tag of the element in the status section that holds the updates.
 	PositionsTag = "database_positions"
-	// PositionsLevel is the lowest feature level at which a node saves that element to disk.
-	PositionsLevel = 8
 
 	positionTag  = "database_position"
 	positionWord = " confirmed="

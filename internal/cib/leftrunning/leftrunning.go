@@ -18,8 +18,6 @@ import (
 const (
 	// Tag is the tag of the status element that holds the records.
 	Tag = "left_running"
-	// FeatureLevel is the lowest feature level at which a node keeps and obeys the records.
-	FeatureLevel = 8
 
 	recordTag   = "departure"
 	resourceTag = "kept_resource"
@@ -133,7 +131,7 @@ func IsDisarmed(doc *cib.Document, node string) bool {
 	if slices.ContainsFunc(Of(doc, node), func(r Record) bool { return !r.IsLost && !r.IsRearmed && !r.IsFenced(doc) }) {
 		return true
 	}
-	state := cib.NodeStateByName(doc, node) // release 0.4.0 leaves without a record
+	state := cib.NodeStateByName(doc, node) // a forced stop continues if the record cannot be stored
 	return state != nil && cib.ControllerOffline(state) && cib.ExpectedDown(state) && len(InHistory(state)) > 0
 }
 

@@ -13,9 +13,6 @@ import (
 // status across a restart, the attribute tells the next daemon whether that status is its own.
 const RunAttribute = "#run"
 
-// RunFeatureLevel is the lowest feature level at which a node checks RunAttribute.
-const RunFeatureLevel = 8
-
 // IsInternalAttribute reports whether the cluster itself maintains a transient attribute. Agents and administrators set the
 // node health attributes, although their names begin with "#" too.
 func IsInternalAttribute(name string) bool {

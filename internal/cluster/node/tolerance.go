@@ -17,9 +17,6 @@ type Timing struct {
 	Listen time.Duration
 }
 
-// DataLevel is the feature level of release 0.4, whose members use Timing.Fenced while a resource has data.
-const DataLevel = 7
-
 // Cause is the part of the CIB that selects one of the tolerances in Timing.
 type Cause int
 
@@ -93,10 +90,10 @@ func (c *Core) ownTolerance() time.Duration {
 }
 
 // dataTolerance returns the value for Status.DataTolerance. It also applies under NoData, because the DC's command can
-// overtake the CIB change that has added the resource. A member with an older release or another corosync.conf may never
+// overtake the CIB change that has added the resource. A member with another corosync.conf may never
 // use that tolerance, and must not keep the resource stopped.
 func (c *Core) dataTolerance() time.Duration {
-	if v := c.View(); c.tolerance.byProperties != NoData || v == nil || v.Level < DataLevel || len(c.ConfigMismatches()) > 0 {
+	if c.tolerance.byProperties != NoData || c.View() == nil || len(c.ConfigMismatches()) > 0 {
 		return 0
 	}
 	return min(c.tolerance.Fenced, time.Hour) // a heartbeat cannot express a much longer grant

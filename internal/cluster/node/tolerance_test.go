@@ -36,8 +36,7 @@ func TestCore_ToleranceFollowsFencingAndData(t *testing.T) {
 		}
 		heartbeats := &fakeHeartbeats{}
 		c := New(Config{Self: membership.Peer{ID: 1, Incarnation: 1}, Nodes: []uint32{1, 2}, Timing: timing, Heartbeats: heartbeats,
-			Features: membership.Features{Level: DataLevel},
-			Quorum:   quorum.Config{Votes: map[uint32]int{1: 1, 2: 1}}, Name: func(uint32) string { return "n" }}, doc, membership.Lineage{})
+			Quorum: quorum.Config{Votes: map[uint32]int{1: 1, 2: 1}}, Name: func(uint32) string { return "n" }}, doc, membership.Lineage{})
 		if settle(c, c.Tick(0, time.Time{})); c.View() != nil || heartbeats.terms.Tolerance != timing.Fenced {
 			t.Errorf("%s: tolerance before the first view = %v, want %v", tc.name, heartbeats.terms.Tolerance, timing.Fenced)
 		}
@@ -49,9 +48,6 @@ func TestCore_ToleranceFollowsFencingAndData(t *testing.T) {
 		}
 		if got := c.Status().DataTolerance; got != tc.forData {
 			t.Errorf("%s: DataTolerance = %v, want %v", tc.name, got, tc.forData)
-		}
-		if c.View().Level--; c.Status().DataTolerance != 0 {
-			t.Errorf("%s: DataTolerance with the previous release = %v, want 0", tc.name, c.Status().DataTolerance)
 		}
 	}
 }

@@ -87,31 +87,28 @@ func TestRecord_NeedsDisksOfHalfOfAllNodes(t *testing.T) {
 
 func TestRecord_PositionSurvivesReplacementOfCIB(t *testing.T) {
 	const latest = "generation=1 confirmed=0/20"
-	for _, level := range []int{dbrecord.PositionsLevel - 1, dbrecord.PositionsLevel} {
-		s := newTestCluster(t, command(t, "cluster nodes=2 device_votes=1"))
-		enter := func(members string) {
-			s.run(command(t, "view "+members))
-			s.view.Level = level
-			s.settle()
-		}
-		enter("1 2")
-		s.writeRecord(1, "generation=1 confirmed=0/10")
+	s := newTestCluster(t, command(t, "cluster nodes=2 device_votes=1"))
+	enter := func(members string) {
+		s.run(command(t, "view "+members))
 		s.settle()
-		before := s.cores[1].doc
-		enter("1")
-		s.writeRecord(1, latest)
-		s.settle()
-		enter("2 1") // with the CIB of node 2
-		for id, disk := range s.stores {
-			if got := dbrecord.Text(disk.Doc, dbrecord.Name("db")); got != latest {
-				t.Errorf("level %d: node %d has stored %q, want %q", level, id, got, latest)
-			}
-			if got, want := configChanged(before, disk.Doc), level < dbrecord.PositionsLevel; got != want {
-				t.Errorf("level %d: node %d has a new epoch: %t, want %t", level, id, got, want)
-			}
+	}
+	enter("1 2")
+	s.writeRecord(1, "generation=1 confirmed=0/10")
+	s.settle()
+	before := s.cores[1].doc
+	enter("1")
+	s.writeRecord(1, latest)
+	s.settle()
+	enter("2 1") // with the CIB of node 2
+	for id, disk := range s.stores {
+		if got := dbrecord.Text(disk.Doc, dbrecord.Name("db")); got != latest {
+			t.Errorf("node %d has stored %q, want %q", id, got, latest)
 		}
-		if strings.Contains(s.log.String(), " gives ") {
-			t.Errorf("level %d: a lost change is reported:\n%s", level, &s.log)
+		if configChanged(before, disk.Doc) {
+			t.Errorf("node %d has stored version %s, want the epoch of %s", id, disk.Doc.Version(), before.Version())
 		}
+	}
+	if strings.Contains(s.log.String(), " gives ") {
+		t.Errorf("a lost change is reported:\n%s", &s.log)
 	}
 }

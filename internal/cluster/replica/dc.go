@@ -146,7 +146,7 @@ func (c *Core) serveChange(from uint32, id string, change *txn.Request, now time
 		next, err = applyChange(c.doc, change.Stamped(now), now)
 	}
 	isRecord := err == nil && configChanged(c.doc, next) && dbrecord.IsWrite(change.Ops)
-	if isRecord && c.view.Level >= dbrecord.PositionsLevel {
+	if isRecord {
 		next, err = dbrecord.AsStatusChange(c.doc, next)
 		isRecord = err == nil && configChanged(c.doc, next)
 	}

@@ -130,11 +130,8 @@ func uninformed(s cluster.State) error {
 			offline = append(offline, m.Name)
 		}
 	}
-	switch {
-	case len(offline) > 0 && !(s.Quorum.Quorate && s.Quorum.Majority):
+	if len(offline) > 0 && !(s.Quorum.Quorate && s.Quorum.Majority) {
 		return fmt.Errorf("%s cannot be told while offline", report.Quote(offline))
-	case s.View != nil && s.View.Level < leftrunning.FeatureLevel:
-		return errors.New("another node has a release of gpcs before 0.5.0, which would forget that")
 	}
 	return nil
 }

@@ -18,10 +18,10 @@ import (
 // fakePair implements the dependencies of an Announcer on node1 of a pair. Its zero value is a healthy pair with
 // watchdogs, in which db is active on node1.
 type fakePair struct {
-	doc                                            *cib.Document
-	isAlone, hasOldPeer, isUnshared, lacksWatchdog bool
-	isIdle, lacksLease, isUnprobed                 bool
-	submitErr                                      error
+	doc                                *cib.Document
+	isAlone, isUnshared, lacksWatchdog bool
+	isIdle, lacksLease, isUnprobed     bool
+	submitErr                          error
 }
 
 func (p *fakePair) Document() *cib.Document                       { return p.doc }
@@ -39,10 +39,7 @@ func dbIf(condition bool) []string {
 }
 
 func (p *fakePair) CachedState() (s cluster.State) {
-	s.Self.ID, s.View = 1, &membership.View{Level: leftrunning.FeatureLevel}
-	if p.hasOldPeer {
-		s.View.Level--
-	}
+	s.Self.ID, s.View = 1, &membership.View{}
 	s.Members = []cluster.Member{{ID: 1, Name: "node1", Online: true}, {ID: 2, Name: "node2", Online: !p.isAlone}}
 	return s
 }
@@ -71,7 +68,6 @@ func TestAnnouncer_RefusesUnlessAllSurvivorsKnow(t *testing.T) {
 		{fakePair{isAlone: true}, "'node2' cannot be told"},
 		{fakePair{isAlone: true, isIdle: true}, "<nil>"},
 		{fakePair{isAlone: true, lacksWatchdog: true}, "<nil>"},
-		{fakePair{hasOldPeer: true}, "before 0.5.0"},
 		{fakePair{isUnshared: true}, "too few nodes could store"},
 		{fakePair{submitErr: errors.New("no DC")}, "no DC"},
 	} {

@@ -22,7 +22,7 @@ func TestController_AbandonsActionWithOverwrittenResult(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		graph *graph.Graph
-		tell  bool // the node sends a completion notice, which older releases do not
+		tell  bool // the node sends a completion notice
 		over  bool
 	}{
 		"a probe":           {probe, false, true},

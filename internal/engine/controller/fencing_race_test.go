@@ -32,7 +32,7 @@ func raceDelay(t *testing.T, self uint32, linksDown bool, config []cib.Op) time.
 }
 
 func TestFencing_NodeWithoutCarrierYields(t *testing.T) {
-	const releasedDelay = 2 * time.Second // the delay of node 2 in both 0.1.0 releases
+	const releasedDelay = 2 * time.Second // the delay of node 2, which must be the same in all releases
 	for _, down := range [][2]bool{{false, false}, {true, false}, {false, true}, {true, true}} {
 		first, second := raceDelay(t, 1, down[0], nil), raceDelay(t, 2, down[1], nil)
 		if second != releasedDelay || (first-second).Abs() < releasedDelay || first > second != down[0] {

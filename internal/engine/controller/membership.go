@@ -101,7 +101,7 @@ func nodeState(cfg Config, doc *cib.Document, n Node) []cib.Op {
 // and no DC has recorded the node as lost, those are the parts that end with a daemon. The node deletes whatever else its
 // operation record does not confirm.
 func partsClearedOnJoin(state *cib.Element, n Node) []string {
-	if !n.Restarted || !n.ChecksStatus || !cib.ControllerOnline(state) || ophistory.RunOf(state) == "" ||
+	if !n.Restarted || !cib.ControllerOnline(state) || ophistory.RunOf(state) == "" ||
 		isOfIncarnation(cib.Incarnation(state), n.Incarnation) {
 		return append(cib.PathsClearedOnJoin(), "transient_attributes")
 	}

@@ -23,7 +23,6 @@ func TestNodeState_KeepsStatusOnlyAcrossRestart(t *testing.T) {
 	}{
 		"restart":            {change: func(*Node) {}, want: "#run master-db #health-disk " + erased + " db"},
 		"reboot":             {change: func(n *Node) { n.Restarted = false }, want: erased},
-		"older release":      {change: func(n *Node) { n.ChecksStatus = false }, want: erased},
 		"same daemon":        {change: func(n *Node) { n.Incarnation = 7 }, want: erased},
 		"recorded as lost":   {`in_ccm="true" crmd="online"`, `in_ccm="false" crmd="offline"`, func(*Node) {}, erased},
 		"the run is unknown": {"#run", "other", func(*Node) {}, erased},
@@ -32,7 +31,7 @@ func TestNodeState_KeepsStatusOnlyAcrossRestart(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		n := Node{ID: 1, Name: "n1", Online: true, Incarnation: 8, Since: 2, Restarted: true, ChecksStatus: true}
+		n := Node{ID: 1, Name: "n1", Online: true, Incarnation: 8, Since: 2, Restarted: true}
 		c.change(&n)
 		if doc, err = txn.Apply(doc, txn.Request{Ops: nodeState(Config{}, doc, n)}, ""); err != nil {
 			t.Fatal(err)

@@ -59,7 +59,7 @@ type openSeries struct {
 	retryAt  time.Time // after a failed request
 }
 
-// load adopts the series of the previous DC, once. An expired one can be left by a DC without quorum, or of release 0.3.0.
+// load adopts the series of the previous DC, once. An expired one can be left by a DC without quorum.
 func (o *openSeries) load(now time.Time, doc *cib.Document) {
 	if o.byPrimitive != nil {
 		return

@@ -21,8 +21,6 @@ type Node struct {
 	Restarted   bool   // this daemon has replaced another one without a reboot
 	Left        bool   // the node is offline because it left cleanly
 	LeftAs      uint64 // the incarnation that left
-	// ChecksStatus is true if the node compares its status in the CIB with its operation record when it joins.
-	ChecksStatus bool
 	// FenceAfter, LeaseEnd, ReleasedBy and LastView describe a node that is not online; see Absence in cluster/node.
 	FenceAfter, LeaseEnd, ReleasedBy time.Time
 	LastView                         uint64

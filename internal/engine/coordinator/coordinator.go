@@ -92,7 +92,6 @@ func View(s node.Status, nodes []Node) controller.View {
 		}
 		if s.View != nil {
 			n.Restarted = slices.Contains(s.View.Restarted, node.ID)
-			n.ChecksStatus = s.View.Level >= ophistory.RunFeatureLevel
 			n.Unrecorded = controller.Membership(s.View.Unrecorded[node.ID])
 			for _, m := range s.View.Members {
 				if m.ID == n.ID {

@@ -66,15 +66,14 @@ func TestStore_EntryIsOutdatedAfterFailedWrite(t *testing.T) {
 	expectRuns("after the next write", "r1,r1")
 }
 
-func TestStore_HidesFenceDevicesFromEarlierRelease(t *testing.T) {
+func TestStore_SavesAndRemovesFenceDevice(t *testing.T) {
 	s, device := NewStore(paths.Root(t.TempDir())), graph.Resource{ID: "bmc", Class: "stonith"}
 	for _, isStarted := range []bool{true, false} {
 		if err := s.Save(lrm.Entry{Rsc: device, Active: isStarted}); err != nil {
 			t.Fatal(err)
 		}
-		entries, err := s.Load()
-		if visible, _ := filepath.Glob(filepath.Join(s.dir, "*.json")); err != nil || (len(entries) == 1) != isStarted || len(visible) > 0 {
-			t.Errorf("started = %t: Load() = %+v, %v, and release 0.4.0 would read %v", isStarted, entries, err, visible)
+		if entries, err := s.Load(); err != nil || (len(entries) == 1) != isStarted {
+			t.Errorf("started = %t: Load() = %+v, %v, want an entry only for a started device", isStarted, entries, err)
 		}
 	}
 }

@@ -19,8 +19,7 @@ import (
 // and are readable only by their owner.
 type Store struct{ dir string }
 
-// The suffixes of the files. Release 0.4.0 reads only the first, and would take a started fence device for a resource that it
-// cannot stop.
+// The suffixes of the files for resources and for fence devices. The previous release's daemon may have written them.
 const resourceSuffix, deviceSuffix = ".json", ".device"
 
 // NewStore returns the store of the node at root.

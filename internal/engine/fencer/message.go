@@ -21,11 +21,11 @@ const (
 	kindTests   = "fence-tested" // the results of a member's device tests
 	kindReset   = "self-fence"   // tells the receiver to reset itself through its watchdog
 
-	kindAgents      = "fence-agents"   // the agents that the sender is running; release 0.3.0 ignores it
+	kindAgents      = "fence-agents"   // the agents that the sender is running
 	kindTestRequest = "fence-test"     // asks the receiver to test a device
 	kindOff         = "powered-off"    // a member is off according to a fence device
-	kindReadings    = "power-readings" // what devices report about healthy members; release 0.3.0 ignores it
-	kindKnownPower  = "known-power"    // the earlier readings, for a node that has joined; release 0.3.0 ignores it
+	kindReadings    = "power-readings" // what devices report about healthy members
+	kindKnownPower  = "known-power"    // the earlier readings, for a node that has joined
 )
 
 // jobMessage is a job, or the reply to a job if Reply is set.

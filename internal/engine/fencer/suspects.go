@@ -43,7 +43,7 @@ type offReport struct {
 	Incarnation uint64 `json:"incarnation"`
 	// Device is the device that reported the status. It is empty if the node has been fenced.
 	Device string `json:"device,omitempty"`
-	// Needed lists the devices that must agree. Release 0.3.0 omits it, and also reports devices whose status does not count.
+	// Needed lists the devices that must agree. It is empty if Device is.
 	Needed []string `json:"needed,omitempty"`
 	// Withdrawn is true if the device no longer reports that the node is off.
 	Withdrawn bool `json:"withdrawn,omitempty"`
@@ -202,9 +202,8 @@ func (c *Core) handleOffReport(now time.Time, report offReport) {
 			clear(s.off)
 		}
 		if s.member.Incarnation == report.Incarnation || !n.Online {
-			if s.mayBeExpelled = true; report.Needed != nil {
-				s.off[report.Device], s.needed = now, report.Needed
-			}
+			s.mayBeExpelled = true
+			s.off[report.Device], s.needed = now, report.Needed
 		}
 	}
 	if !n.Online || n.Incarnation != report.Incarnation || !slices.Contains(c.cluster.Dispensable, n.ID) {

@@ -7,7 +7,7 @@ import (
 	"gpcs/internal/cib/ophistory"
 )
 
-// A resource is probed after a restart of gpcsd if it runs on a remote node, or if its record is from release 0.4.0. The
+// A resource is probed after a restart of gpcsd if it runs on a remote node, or if its record is in doubt. The
 // service can crash between its last monitor and that probe. The scheduler would take the result for a cleanly stopped
 // resource, and start it without a stop, a fail count or its on-fail action.
 //
@@ -34,7 +34,7 @@ func (e Entry) healthyMonitor() *ophistory.Op {
 	if i := slices.IndexFunc(e.Monitors, worksInExpectedRole); i >= 0 {
 		return &e.Monitors[i].Op
 	}
-	return e.Monitor
+	return nil
 }
 
 // mustBeActive reports whether the resource that a probe looks for was being monitored, and cannot have been recovered elsewhere.

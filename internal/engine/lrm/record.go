@@ -46,8 +46,6 @@ type Entry struct {
 
 	// Monitors holds the last reported result of each recurring operation of an active resource, once it has run.
 	Monitors []ophistory.Result `json:"monitors,omitempty"`
-	// Monitor replaces Monitors in the records of release 0.4.0. It is a recurring operation that has found the resource active.
-	Monitor *ophistory.Op `json:"monitor,omitempty"`
 
 	// Run is the Services.RunID under which the results above were obtained. It is "" if only a probe can tell whether they are
 	// still true, for example after a refresh.

@@ -133,8 +133,8 @@ func (c *Core) saveMonitors(r *resource) {
 		}
 	}
 	isSame := func(a, b ophistory.Result) bool { return a.CallID == b.CallID && a.RCChange == b.RCChange }
-	if e.Monitor != nil || !slices.EqualFunc(e.Monitors, monitors, isSame) {
-		e.Monitors, e.Monitor = monitors, nil
+	if !slices.EqualFunc(e.Monitors, monitors, isSame) {
+		e.Monitors = monitors
 		c.save(r, e)
 	}
 }

@@ -105,8 +105,8 @@ func (h *Handler) succeededSince(before fence.Record, ask controller.FenceReques
 	return found && last.ID != before.ID && last.Action == ask.Action && last.Origin == ask.Origin && ask.Device == ""
 }
 
-// fencingError returns the API error for a failed fencing. Its code does not depend on the cause, because clients of
-// earlier releases know only api.CodeInvalid.
+// fencingError returns the API error for a failed fencing. Its code is the same for all causes, because clients
+// rely on api.CodeInvalid.
 func fencingError(message string, cause fence.Cause) *api.Error {
 	return &api.Error{Code: api.CodeInvalid, Message: message, Cause: string(cause)}
 }
