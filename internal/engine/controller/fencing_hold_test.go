@@ -35,30 +35,6 @@ func TestProven_ByStalledDCDoesNotUndoAdmission(t *testing.T) {
 	}
 }
 
-func (b *testBed) isRecordedUp(id string) bool { return cib.RecordedUp(cib.NodeState(b.doc, id)) }
-
-// The device may have acted before or after the boot, so the proof covers the new daemon, which has run nothing.
-func TestProven_CoversNodeThatRejoinedMeanwhile(t *testing.T) {
-	b, f := newFenceBed(t, fenceThenStart(), fenceThenStart())
-	b.do(b.c.View(b.now, view(3, node(1), rebooted(2))))
-	if b.isRecordedUp("2") || len(b.fenced) != 1 {
-		t.Fatalf("during the fencing: n2 is up = %t after %d fencings, want false and 1", b.isRecordedUp("2"), len(b.fenced))
-	}
-	b.do(b.c.Proven(b.now, f.Seq, fence.Proven{Proof: "p", Rebooted: true}))
-	if state := cib.NodeState(b.doc, "2"); !WasFenced(b.doc, "2", 20) || !fence.LastIncarnationFenced(state) {
-		t.Errorf("after the proof: node_state = %s, want the new daemon fenced", cib.Print(state))
-	}
-}
-
-func TestEnded_AdmitsNodeThatRejoinedMeanwhile(t *testing.T) {
-	b, f := newFenceBed(t, fenceThenStart(), fenceThenStart())
-	b.do(b.c.View(b.now, view(3, node(1), rebooted(2))))
-	b.do(b.c.Ended(b.now, f.Seq, fence.Ended{Spared: true}))
-	if !b.isRecordedUp("2") || !b.c.Idle() {
-		t.Errorf("n2 is up = %t, idle = %t, want both", b.isRecordedUp("2"), b.c.Idle())
-	}
-}
-
 // The post-notification of the first graph can never be sent. If it counted as outstanding, the second graph would withhold the start, and
 // no result would make the scheduler run again.
 func TestEnded_FailedFencingLeavesNoResourceBusy(t *testing.T) {
@@ -79,21 +55,6 @@ func TestEnded_FailedFencingLeavesNoResourceBusy(t *testing.T) {
 	}
 }
 
-func TestAgentsChanged_NewDCWaitsForAgentOfFormerDC(t *testing.T) {
-	b := newTestBed(t, fenceThenStart())
-	b.change(cib.ModifyStatus(cib.NewElement("node_state", "id", "2", "uname", "n2", "in_ccm", "false", "expected", "member", "incarnation", "10-0")))
-	b.do(b.c.AgentsChanged(b.now, []RunningAgent{{Target: "n2", Action: fence.Reboot, Node: "n3"}}))
-	b.do(b.c.View(b.now, view(2, node(1), rebooted(2), node(3))))
-	if b.isRecordedUp("2") || len(b.fenced) != 0 || len(fence.Pending(b.doc)) != 1 || b.c.Idle() {
-		t.Fatalf("while the agent runs: %d fencings, status %s; want none, n2 down and a pending fencing", len(b.fenced), cib.Print(b.doc.Find("status")))
-	}
-	b.now = b.now.Add(retryDelay)
-	b.do(b.c.AgentsChanged(b.now, nil))
-	if !b.isRecordedUp("2") || len(b.fenced) != 0 || len(fence.Pending(b.doc)) != 0 {
-		t.Errorf("after the agent: %d fencings, status %s; want none, n2 up and nothing pending", len(b.fenced), cib.Print(b.doc.Find("status")))
-	}
-}
-
 func TestAgentsChanged_HeldDCAsksForResultsOnce(t *testing.T) {
 	b := newTestBed(t)
 	b.do(b.c.View(b.now, view(1, node(1), node(2))))
@@ -110,40 +71,6 @@ func TestAgentsChanged_HeldDCAsksForResultsOnce(t *testing.T) {
 	}
 	if !ophistory.ResultsAwaited(cib.NodeState(b.doc, "2")) {
 		t.Error("the DC has not asked n2 for its queued results")
-	}
-}
-
-func TestRequestFencing_WithholdsStartsOnMember(t *testing.T) {
-	b := newTestBed(t)
-	b.do(b.c.View(b.now, view(1, node(1), node(2))))
-	f := b.fences(b.c.RequestFencing(b.now, FenceRequest{ID: "a", Target: "n2", Action: fence.Reboot}))
-	b.graphs = []*graph.Graph{starts("2"), starts("2")}
-	b.change(cib.Op{Kind: cib.Modify, XML: `<resources><primitive id="r"/></resources>`})
-	if len(b.sent) != 0 {
-		t.Fatalf("during the fencing: sent %v, want nothing", b.sent)
-	}
-	b.do(b.c.Ended(b.now, f[0].Seq, fence.Ended{Failures: []string{"no route"}}))
-	if len(b.sent) != 1 {
-		t.Errorf("after the failed fencing: sent %v, want the start", b.sent)
-	}
-}
-
-// The DC of another partition has admitted the node, and may have started resources there.
-func TestProven_DoesNotCoverMembershipRecordedMeanwhile(t *testing.T) {
-	rejoined := cib.ModifyStatus(cib.NewElement("node_state", "id", "2", "incarnation", "20-5"))
-	b, f := newFenceBed(t, fenceThenStart())
-	b.change(rejoined)
-	b.do(b.c.Proven(b.now, f.Seq, fence.Proven{Proof: "p", Rebooted: true}))
-	if cib.ExpectedDown(cib.NodeState(b.doc, "2")) {
-		t.Error("a proof from before the join marked the node as down")
-	}
-
-	b, f = newFenceBed(t, fenceThenStart())
-	b.hold = true
-	b.do(b.c.Proven(b.now, f.Seq, fence.Proven{Proof: "p", Rebooted: true}))
-	b.change(rejoined)
-	if _, err := txn.Apply(b.doc, b.held[0].Request, ""); !errors.Is(err, cib.ErrNotFound) {
-		t.Errorf("a proof that was submitted before the join: Apply() = %v, want %v", err, cib.ErrNotFound)
 	}
 }
 

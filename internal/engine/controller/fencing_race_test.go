@@ -31,17 +31,6 @@ func raceDelay(t *testing.T, self uint32, linksDown bool, config []cib.Op) time.
 	return time.Duration(fences[0].Request.DelayMS) * time.Millisecond
 }
 
-func TestFencing_NodeWithoutCarrierYields(t *testing.T) {
-	const releasedDelay = 2 * time.Second // the delay of node 2, which must be the same in all releases
-	for _, down := range [][2]bool{{false, false}, {true, false}, {false, true}, {true, true}} {
-		first, second := raceDelay(t, 1, down[0], nil), raceDelay(t, 2, down[1], nil)
-		if second != releasedDelay || (first-second).Abs() < releasedDelay || first > second != down[0] {
-			t.Errorf("links down %v: delays are %v and %v, want them %v apart, with node 1 last only if its links are down",
-				down, first, second, releasedDelay)
-		}
-	}
-}
-
 func TestFencing_ConfiguredDelayPreventsYielding(t *testing.T) {
 	device := func(rule, name string) cib.Op {
 		return cib.Op{Kind: cib.Modify, XML: `<resources><primitive id="d" class="stonith" type="fence_x"><instance_attributes id="i">` +

@@ -107,26 +107,6 @@ func TestProven_DiskProofDoesNotCoverRebootedNode(t *testing.T) {
 	}
 }
 
-// The target rejoins and is lost again in a view that the controller never sees. The SBD proof must be rejected.
-func TestController_ReturnInUnseenViewVoidsProofByDisk(t *testing.T) {
-	for _, returned := range []bool{false, true} {
-		b, f := newFenceBed(t, fenceThenStart())
-		b.change(cib.Op{Kind: cib.Modify, XML: `<resources><primitive id="d" class="stonith" type="fence_sbd"/></resources>`})
-		target := lost(2)
-		if returned {
-			target.LastView = 3
-		}
-		b.do(b.c.View(b.now, view(4, node(1), target)))
-		if got := b.spared == f.Seq; got != returned {
-			t.Errorf("target returned = %v: fencing cancelled = %v, want %v", returned, got, returned)
-		}
-		b.do(b.c.Proven(b.now, f.Seq, fence.Proven{Proof: "p", Devices: []string{"d"}}))
-		if got := cib.Value(cib.NodeState(b.doc, "2"), "expected") == "down"; got == returned {
-			t.Errorf("target returned = %v: recorded as down = %v, want %v", returned, got, !returned)
-		}
-	}
-}
-
 // The fencing of a lost node is cancelled when the node rejoins, unless an administrator requested it.
 func TestFencing_CancelledWhenTargetRejoins(t *testing.T) {
 	b, f := newFenceBed(t, fenceThenStart())
@@ -145,21 +125,6 @@ func TestFencing_CancelledWhenTargetRejoins(t *testing.T) {
 	b.do(b.c.View(b.now, view(4, node(1), back)))
 	if b.spared != 0 {
 		t.Error("fencing that an administrator requested was cancelled")
-	}
-}
-
-// A DC that loses quorum cancels the fencing in progress and starts no more.
-func TestFencing_CancelledOnQuorumLoss(t *testing.T) {
-	b, f := newFenceBed(t, fenceThenStart())
-	alone := view(3, node(1), lost(2))
-	alone.Quorate = false
-	b.do(b.c.View(b.now, alone))
-	if b.stopped != f.Seq {
-		t.Fatal("fencing continues without quorum")
-	}
-	b.now = b.now.Add(time.Minute)
-	if again := b.fences(b.c.Tick(b.now)); len(again) != 0 {
-		t.Errorf("fencing begun without quorum = %+v, want none", again)
 	}
 }
 

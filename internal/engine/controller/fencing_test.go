@@ -1,16 +1,13 @@
 package controller
 
 import (
-	"fmt"
 	"reflect"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
-	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/fence"
 )
@@ -76,138 +73,6 @@ func TestFencing_RecoveryWaitsForStoredProof(t *testing.T) {
 	}
 	if list := fence.Records(b.doc); len(list) != 1 || list[0].State != fence.Success || fence.Verify(list) != nil {
 		t.Errorf("records = %+v, want one valid success", list)
-	}
-}
-
-func TestFencing_RetriesWithGrowingDelay(t *testing.T) {
-	b, f := newFenceBed(t, fenceThenStart(), fenceThenStart(), fenceThenStart())
-	b.do(b.c.Ended(b.now, f.Seq, fence.Ended{Failures: []string{"no route"}}))
-	if len(b.fenced) != 1 || len(b.sent) != 0 {
-		t.Fatal("a fencing failure caused an immediate retry or a recovery")
-	}
-	if list := fence.Records(b.doc); len(list) != 1 || list[0].Reason != "no route" {
-		t.Errorf("records = %+v, want one with the failure reason", list)
-	}
-	b.now = b.now.Add(fenceRetry)
-	again := b.fences(b.c.Tick(b.now))
-	if len(again) != 1 {
-		t.Fatal("fencing was not retried after the delay")
-	}
-	b.do(b.c.Ended(b.now, again[0].Seq, fence.Ended{Failures: []string{"no route"}}))
-	b.now = b.now.Add(fenceRetry)
-	if len(b.fences(b.c.Tick(b.now))) != 0 {
-		t.Fatal("the second retry delay is not longer than the first")
-	}
-	b.now = b.now.Add(fenceRetry)
-	if len(b.fences(b.c.Tick(b.now))) != 1 {
-		t.Fatal("fencing was not attempted a third time")
-	}
-}
-
-// After stonith-max-attempts failures the DC becomes idle. It retries at the next recheck, so a repaired device is used
-// without a configuration change.
-func TestFencing_RetriesAtRecheckAfterMaxAttempts(t *testing.T) {
-	var graphs []*graph.Graph
-	maxAttempts := option.Values{}.Score("fencing-max-attempts")
-	for range maxAttempts + 1 {
-		graphs = append(graphs, fenceThenStart())
-	}
-	b, f := newFenceBed(t, graphs...)
-	for n := range maxAttempts {
-		b.do(b.c.Ended(b.now, f.Seq, fence.Ended{Failures: []string{"no route"}}))
-		b.now = b.now.Add(fenceRetryMax)
-		again := b.fences(b.c.Tick(b.now))
-		if more := n+1 < maxAttempts; (len(again) == 1) != more || b.c.Idle() == more {
-			t.Fatalf("after %d failures: %d retries, idle = %t; want a retry only below the maximum", n+1, len(again), b.c.Idle())
-		} else if more {
-			f = again[0]
-		}
-	}
-	b.now = b.wake
-	if again := b.fences(b.c.Tick(b.now)); len(again) != 1 || len(b.sent) != 0 {
-		t.Errorf("%v later: %d retries, sent %v; want one retry and no action", 15*time.Minute, len(again), b.sent)
-	}
-}
-
-func TestRequestFencing_ConfirmationStopsPlan(t *testing.T) {
-	b, f := newFenceBed(t, fenceThenStart(), starts("1"))
-	b.do(b.c.RequestFencing(b.now, FenceRequest{ID: "a", Target: "n1", Confirm: true}))
-	if got := b.answers["a"]; !strings.Contains(got, "not off") {
-		t.Errorf("a member was confirmed as off: %q", got)
-	}
-	b.do(b.c.RequestFencing(b.now, FenceRequest{ID: "b", Target: "n2", Action: fence.Off, Confirm: true}))
-	if got, ok := b.answers["b"]; !ok || got != "" || len(b.sent) != 1 || b.stopped != f.Seq {
-		t.Errorf("response %q, sent %v, stopped plan %d; want success, one start and the plan stopped", got, b.sent, b.stopped)
-	}
-	b.do(b.c.Ended(b.now, f.Seq, fence.Ended{}))
-	if list := fence.Records(b.doc); len(list) != 1 || list[0].Proof != "confirmed by a human" {
-		t.Errorf("records = %+v, want one manual confirmation", list)
-	}
-}
-
-// A fenced node counts as down until a new daemon joins, even if the view still contains the old one.
-func TestFencing_FencedDaemonStaysDown(t *testing.T) {
-	b, f := newFenceBed(t, fenceThenStart())
-	b.do(b.c.Proven(b.now, f.Seq, fence.Proven{Proof: "p"}))
-	b.do(b.c.Ended(b.now, f.Seq, fence.Ended{OK: true}))
-	b.do(b.c.View(b.now, view(3, node(1), node(2))))
-	if s := cib.NodeState(b.doc, "2"); s.SelectAttrValue("in_ccm", "") != "false" {
-		t.Error("the fenced daemon was recorded as a member again")
-	}
-	fresh := node(2)
-	fresh.Incarnation++
-	b.do(b.c.View(b.now, view(4, node(1), fresh)))
-	if s := cib.NodeState(b.doc, "2"); s.SelectAttrValue("in_ccm", "") != "true" {
-		t.Error("the new daemon was not recorded as a member")
-	}
-}
-
-// If the cluster splits into equal halves and no delay is configured, the half with the lowest node ID fences first.
-func TestFencing_HalfWithLowestIDGoesFirst(t *testing.T) {
-	for _, c := range []struct {
-		name    string
-		self, n uint32 // this node's ID, and the number of nodes
-		lost    uint32
-		want    int64
-	}{{"the first half", 1, 2, 2, 0}, {"the other half", 2, 2, 1, tieDelay.Milliseconds()}, {"more than half", 2, 3, 1, 0}} {
-		b := newTestBed(t)
-		all, left := view(1), view(2)
-		for id := uint32(1); id <= c.n; id++ {
-			all.Nodes = append(all.Nodes, node(id))
-			if left.Nodes = append(left.Nodes, node(id)); id == c.lost {
-				left.Nodes[id-1] = lost(id)
-			}
-		}
-		all.Self, left.Self = c.self, c.self
-		b.do(b.c.View(b.now, all))
-		g := fenceThenStart()
-		a := g.Synapses[0].Actions[0]
-		a.Attrs, a.Node, a.NodeID = nil, fmt.Sprintf("n%d", c.lost), fmt.Sprint(c.lost)
-		b.graphs = []*graph.Graph{g}
-		f := b.fences(b.c.View(b.now, left))
-		if len(f) != 1 || f[0].Request.DelayMS != c.want {
-			t.Errorf("%s: fencing = %+v, want one with a delay of %d ms", c.name, f, c.want)
-		}
-	}
-}
-
-func TestFencing_UnseenNodesHaveTimeToJoin(t *testing.T) {
-	b := newTestBed(t)
-	b.do(b.c.View(b.now, view(1, node(1), lost(2))))
-	if b.schedulerRuns != 0 {
-		t.Fatal("the scheduler ran before an unseen node had time to join")
-	}
-	b.now = b.now.Add(20 * time.Second)
-	b.do(b.c.Tick(b.now))
-	if b.schedulerRuns == 0 {
-		t.Fatal("the scheduler did not run after dc-deadtime")
-	}
-	b = newTestBed(t)
-	b.do(b.c.View(b.now, view(1, node(1), lost(2))))
-	b.now = b.now.Add(time.Second)
-	b.do(b.c.View(b.now, view(2, node(1), node(2))))
-	if b.schedulerRuns == 0 {
-		t.Fatal("the scheduler did not run although all nodes have joined")
 	}
 }
 

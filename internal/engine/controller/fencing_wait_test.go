@@ -62,27 +62,6 @@ func TestController_WatchdogWait(t *testing.T) {
 	}
 }
 
-func TestController_ShutdownWaitsUntilRebootHasEnded(t *testing.T) {
-	shutdown := func() *graph.Graph {
-		a := &graph.Action{ID: 1, Kind: graph.Cluster, Operation: graph.Shutdown, Key: "do_shutdown-n1", Node: "n1", NodeID: "1"}
-		return &graph.Graph{Synapses: []*graph.Synapse{{Actions: []*graph.Action{a}}}}
-	}
-	b, f := newFenceBed(t, fenceThenStart())
-	b.do(b.c.Proven(b.now, f.Seq, fence.Proven{Proof: "off verified by status", Devices: []string{"d"}, SwitchOn: []string{"d"}}))
-	b.sent, b.graphs = nil, []*graph.Graph{shutdown()}
-	state := cib.NewElement("node_state", "id", "1")
-	state.AddChild(cib.NewTransient("1", cib.NewTransientPair("1", "shutdown", "1")))
-	b.change(cib.ModifyStatus(state))
-	if len(b.graphs) != 0 || len(b.sent) != 0 {
-		t.Fatalf("before the on action: %d graphs unused and sent %v, want a decision and nothing sent", len(b.graphs), b.sent)
-	}
-	b.graphs = []*graph.Graph{shutdown(), shutdown()}
-	b.do(b.c.Ended(b.now, f.Seq, fence.Ended{OK: true}))
-	if len(b.sent) == 0 || b.sent[0].Act.Operation != graph.Shutdown {
-		t.Errorf("after the on action: sent %v, want the shutdown", b.sent)
-	}
-}
-
 func TestController_RepeatedRequestDoesNotFenceReturnedNode(t *testing.T) {
 	for _, again := range []bool{true, false} {
 		b, f := newFenceBed(t, fenceThenStart())

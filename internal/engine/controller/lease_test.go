@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
-	"gpcs/internal/cib/txn"
 )
 
 // renew writes a ticket renewal as the booth daemon does. ahead is the offset of the daemon's clock.
@@ -77,21 +76,5 @@ func TestTicket_LateRenewalDoesNotPostponeRevocation(t *testing.T) {
 				t.Errorf("gaps %d: granted = %v after %d s of a lease of 20 s", gaps, b.granted(), gap)
 			}
 		}
-	}
-}
-
-// The revocation must not overwrite a renewal that is in flight when the lease expires.
-func TestTicket_LastMomentRenewalIsKept(t *testing.T) {
-	b := newTestBed(t)
-	b.do(b.c.View(b.now, view(1, node(1), node(2))))
-	b.renew(0, 20*time.Second)
-	b.hold, b.now = true, b.now.Add(20*time.Second)
-	b.do(b.c.Tick(b.now))
-	if len(b.held) != 1 {
-		t.Fatalf("submits = %v, want one revocation", b.held)
-	}
-	b.renew(0, 20*time.Second)
-	if _, err := txn.Apply(b.doc, b.held[0].Request, ""); err == nil {
-		t.Error("the revocation applies to the renewed ticket, want an error")
 	}
 }

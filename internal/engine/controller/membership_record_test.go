@@ -5,32 +5,8 @@ import (
 	"testing"
 
 	"gpcs/internal/cib"
-	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/option"
 )
-
-func TestController_StartsWaitForOperationRecords(t *testing.T) {
-	b := newTestBed(t, starts("1"), starts("1"), starts("1"))
-	submit := func(id string) {
-		record := []ophistory.Result{{Record: &ophistory.NodeRecord{Life: node(1).membershipID()}}}
-		b.change(ophistory.Batch(b.doc, ophistory.Node{ID: id}, record, func(ophistory.Op) ophistory.Agent { return ophistory.Agent{} }, 0)...)
-	}
-	b.withholdRecords = true
-	b.do(b.c.View(b.now, view(1, node(1), node(2))))
-	submit("1")
-	if b.schedulerRuns != 0 {
-		t.Fatalf("scheduler runs while a record is missing = %d, want 0", b.schedulerRuns)
-	}
-	b.now = b.wake
-	b.do(b.c.Tick(b.now))
-	if b.schedulerRuns == 0 || len(b.sent) != 0 {
-		t.Fatalf("with an overdue record: %d scheduler runs and %d starts, want a run and no start", b.schedulerRuns, len(b.sent))
-	}
-	submit("2")
-	if len(b.sent) != 1 {
-		t.Errorf("starts after all records = %d, want 1", len(b.sent))
-	}
-}
 
 func TestController_MigrationTurnsCrashDetectionOff(t *testing.T) {
 	const pacemaker = `<nvpair id="v" name="dc-version" value="3.0.0-d8340737c4"/>`

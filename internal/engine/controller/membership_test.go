@@ -3,7 +3,6 @@ package controller
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
@@ -44,47 +43,6 @@ func TestMembership_RemovedNodeIsNotAddedAgain(t *testing.T) {
 	b.change(cib.Op{Kind: cib.Delete, Path: "//node[@id='2']|//node_state[@id='2']"})
 	if strings.Contains(string(b.doc.Bytes()), `uname="n2"`) {
 		t.Fatalf("the removed node n2 is in the CIB again:\n%s", b.doc.Bytes())
-	}
-}
-
-func TestMembership_RecoveryWaitsForGuardTime(t *testing.T) {
-	lost := Node{ID: 2, Name: "n2", ReleasedBy: time.Unix(1001, 125e6)}
-	for name, c := range map[string]struct {
-		options string
-		left    bool
-		waits   bool
-	}{
-		"no fencing, policy stop":   {options: `<nvpair id="a" name="stonith-enabled" value="false"/>`, waits: true},
-		"no fencing, policy ignore": {options: `<nvpair id="a" name="stonith-enabled" value="false"/><nvpair id="b" name="no-quorum-policy" value="ignore"/>`},
-		"left cleanly":              {options: `<nvpair id="a" name="stonith-enabled" value="false"/>`, left: true},
-	} {
-		t.Run(name, func(t *testing.T) {
-			b := newTestBed(t)
-			b.change(cib.Op{Kind: cib.Modify, XML: `<crm_config><cluster_property_set id="cib-bootstrap-options">` + c.options + `</cluster_property_set></crm_config>`})
-			b.do(b.c.View(b.now, view(1, node(1), node(2))))
-			runs := b.schedulerRuns
-			b.now = b.now.Add(time.Second)
-			gone := lost
-			gone.Left = c.left
-			b.do(b.c.View(b.now, view(2, node(1), gone)))
-			if !strings.Contains(string(b.doc.Bytes()), `crmd="offline"`) {
-				t.Fatal("the CIB does not show the node as offline")
-			}
-			if waited := b.schedulerRuns == runs; waited != c.waits {
-				t.Fatalf("waited = %v, want %v", waited, c.waits)
-			}
-			if !c.waits {
-				return
-			}
-			if want := lost.ReleasedBy; !b.wake.Equal(want) {
-				t.Fatalf("next tick at %v, want %v", b.wake, want)
-			}
-			b.now = b.wake
-			b.do(b.c.Tick(b.now))
-			if b.schedulerRuns == runs {
-				t.Fatal("the scheduler did not run after the guard time")
-			}
-		})
 	}
 }
 

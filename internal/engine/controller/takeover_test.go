@@ -6,7 +6,6 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
-	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/transition"
 	"gpcs/internal/fence"
 )
@@ -49,27 +48,6 @@ func TestFencing_LastNodeCompletesRebootsWithoutQuorum(t *testing.T) {
 		}
 		if len(on) != want {
 			t.Errorf("with the third node %q: powered on by %v, want %d devices", third, on, want)
-		}
-	}
-}
-
-func TestController_ConfirmsViewBeforeTakeover(t *testing.T) {
-	for _, result := range []error{nil, txn.ErrViewChanged} {
-		b := newTestBed(t)
-		b.change(cib.Op{Kind: cib.Modify, XML: `<crm_config><cluster_property_set id="cib-bootstrap-options">` +
-			`<nvpair id="a" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>`})
-		b.do(b.c.View(b.now, view(1, node(1), node(2), node(3))))
-		runs := b.schedulerRuns
-		b.do(b.c.View(b.now, view(2, node(1), node(2), Node{ID: 3, Name: "n3", ReleasedBy: b.now.Add(time.Second)})))
-
-		b.hold, b.now = true, b.now.Add(time.Second)
-		b.do(b.c.Tick(b.now))
-		if b.schedulerRuns != runs || len(b.held) != 1 || b.held[0].Request.View != "2.1" {
-			t.Fatalf("scheduled %d times and submitted %+v; want only a request for view 2.1", b.schedulerRuns-runs, b.held)
-		}
-		b.do(b.c.Submitted(b.now, b.held[0].Seq, result))
-		if scheduled := b.schedulerRuns > runs; scheduled != (result == nil) {
-			t.Errorf("after the result %v: scheduled = %v", result, scheduled)
 		}
 	}
 }

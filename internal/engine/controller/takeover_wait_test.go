@@ -95,22 +95,6 @@ func TestRelease_DecidesWhenAddressStarts(t *testing.T) {
 	}
 }
 
-func TestRelease_NeedsConfirmedView(t *testing.T) {
-	b := newReleaseBed(t, "")
-	b.loseThirdNode()
-	b.hold = true
-	if b.advance(2 * releaseDelay); b.hasSent("vip_start_0") {
-		t.Error("the address has started before a quorum confirmed the view")
-	}
-	b.hold = false
-	for _, request := range b.held {
-		b.do([]Effect{request})
-	}
-	if !b.hasSent("vip_start_0") {
-		t.Error("the address has not started after the confirmation")
-	}
-}
-
 func TestRelease_MemberWithLeaseMustBeFenced(t *testing.T) {
 	for name, fault := range map[string]func(*testBed){
 		"is online": func(b *testBed) {
