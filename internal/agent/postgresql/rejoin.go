@@ -65,7 +65,8 @@ func (r Record) PlanRejoin(d Data, up Upstream) Rejoin {
 	case d.System != r.System || d.End == 0:
 		return copyBecause("the node's copy is incomplete")
 	case d.Overrides != r.Overrides:
-		return copyBecause("a promotion was forced, so the node's data may have commits that the primary lacks")
+		return copyBecause("the node's data predates a forced promotion or was written outside the cluster, " +
+			"so it may have commits that the primary lacks")
 	case index < 0 || index == len(up.History)-1 && d.End > up.End:
 		return copyBecause("the node's data has a history that the primary does not know")
 	}

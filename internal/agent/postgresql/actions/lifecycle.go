@@ -40,6 +40,9 @@ func (i *instance) start(ctx context.Context) error {
 		return err
 	}
 	i.adoptService(ctx, v.Record)
+	if err := i.markOutsidePrimary(v.Record, data); err != nil {
+		return err
+	}
 	// Before the first promotion, it is unknown which directories hold the database, so none is touched.
 	// While no primary runs, awaitPrimary starts the server, and reports the position even if that fails.
 	if v.HasRunningPrimary() && v.me.Request != postgresql.Rebuild && data.IsUsed() && !i.currentJob().isActive {

@@ -89,6 +89,20 @@ func (i *instance) originIn(dir string) (o origin, err error) {
 	return o, nil
 }
 
+// markOutsidePrimary makes sure that data is replaced by a copy if it was last written by a primary that the cluster
+// has not promoted, as on a clone of the first primary's machine. Its WAL can differ from the database's although its
+// timeline and position fit. This must come before a start as a standby, after which the data no longer shows that.
+func (i *instance) markOutsidePrimary(r postgresql.Record, data postgresql.Data) error {
+	if !r.HasPrimary() || r.Primary == i.node() || data.Kind != postgresql.OfPrimary {
+		return nil
+	}
+	if o, _ := i.origin(); o.RecordID == r.ID {
+		return nil
+	}
+	// That is the origin of data that a forced promotion has left behind.
+	return i.storeFile(originFile, origin{RecordID: r.ID, Overrides: r.Overrides - 1})
+}
+
 // identify returns the kind of this node's data. The error says why it is incomplete.
 func (i *instance) identify(ctx context.Context) (postgresql.Data, error) {
 	if i.isRestored() {
