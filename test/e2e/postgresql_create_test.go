@@ -38,8 +38,8 @@ func TestPostgreSQLCreate_ReplacesUsedDataOnlyWithConsent(t *testing.T) {
 	}
 	sh(t, c, "node1", "test -s /var/lib/postgresql/15/main.replaced-*/PG_VERSION")
 
-	// The rows of an unlogged table need consent too, if there is a terminal to ask on.
-	sh(t, c, "node2", `su - postgres -c "psql -c 'insert into cache values (2)'" && pcs status wait 60`)
+	// The first start has kept the row of the unlogged table. A switchover needs consent, if there is a terminal to ask on.
+	sh(t, c, "node2", `su - postgres -c "psql -Atc 'table cache'" | grep -x 1 && pcs status wait 60`)
 	sh(t, c, "node1", "echo no | script -qc 'pcs resource switchover db-clone' /dev/null | grep Canceled")
 	sh(t, c, "node1", "pcs plan -- node standby node2 2>&1 | grep 'unlogged tables.*away from node2'")
 	if r := runOn(t, c, "node1", "pcs", "resource", "switchover", "db-clone"); r.Code != 0 || !strings.Contains(r.Stderr, "away from node2") {

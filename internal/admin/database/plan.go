@@ -88,8 +88,8 @@ func (n New) Plan(c *model.Cluster, findings []Finding, isCIBOnly bool) (p Plan,
 			p.IsDelayed = true
 			p.warn(delayedStart, f.Node, reason)
 		} else if f.Skipped != "" {
-			p.warn("%s was not inspected: %s. Stop and disable PostgreSQL there. If it has other data, no node is promoted. "+
-				"Any unlogged tables are emptied", f.Node, f.Skipped)
+			p.warn("%s was not inspected: %s. Stop and disable PostgreSQL there. If it has other data, no node is promoted",
+				f.Node, f.Skipped)
 		}
 		step := Step{f, slices.Contains(p.Replaced, f.Node)}
 		if err := p.assessData(step); err != nil {
@@ -120,13 +120,17 @@ func (p *Plan) warn(format string, args ...any) {
 
 // assessData adds what happens to the data of one node.
 func (p *Plan) assessData(s Step) error {
+	hasUnloggedData := s.Kind == postgresql.OfPrimary && s.UnloggedBytes > 0
 	switch {
 	case s.MovesAside && s.Immovable != "":
 		return fmt.Errorf("the data on %s cannot be moved aside, because %s. Move it yourself", s.Node, s.Immovable)
 	case s.MovesAside:
 		p.Losses = append(p.Losses, fmt.Sprintf("The data on %s is replaced by a copy from %s, and kept next to or inside %s, as *.replaced-TIME",
 			s.Node, p.Node, s.DataDir))
-	case s.Kind == postgresql.OfPrimary && s.UnloggedBytes > 0:
+	case hasUnloggedData && s.KeepsUnlogged:
+		p.warn("The unlogged tables on %s (%s) are emptied whenever another node becomes the primary. "+
+			"To keep their rows, run ALTER TABLE ... SET LOGGED", s.Node, sizeText(s.UnloggedBytes))
+	case hasUnloggedData:
 		p.Losses = append(p.Losses, fmt.Sprintf("The unlogged tables on %s (%s) are emptied, now and at every failover. "+
 			"To keep their rows, run ALTER TABLE ... SET LOGGED first", s.Node, sizeText(s.UnloggedBytes)))
 	case s.Kind == postgresql.Unused && s.Node != p.Node && s.Immovable != "":

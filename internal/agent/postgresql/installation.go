@@ -46,6 +46,9 @@ type Installation struct {
 	Checkpoint string `json:"checkpoint,omitempty"`
 	// UnloggedBytes is the size of the unlogged tables, which a start as a standby empties.
 	UnloggedBytes int64 `json:"unlogged_bytes,omitempty"`
+	// KeepsUnlogged is true if the first start in the cluster would keep their rows. Release 0.5.0 empties them, and so
+	// does PostgreSQL after a crash.
+	KeepsUnlogged bool `json:"keeps_unlogged,omitempty"`
 	// HighestTimeline is the highest timeline ID in the data directory, or in the node's copy of the record.
 	HighestTimeline uint32 `json:"highest_timeline,omitempty"`
 	// Slots has the names of the consumers' replication slots.

@@ -16,6 +16,9 @@ import (
 // of all nodes must show that.
 func (e Election) CanResume(verdict Verdict, checkpoint wal.LSN) bool {
 	r, own := e.Record, e.report(e.Candidate)
+	if !r.HasPrimary() { // the first election has compared the WAL of all instances
+		return verdict.Outcome == Allowed
+	}
 	if verdict.Outcome != Allowed || r.Primary != e.Candidate || r.IsPending || !r.isOnTimeline(own) || own.End < r.Lowest() {
 		return false
 	}
@@ -29,15 +32,18 @@ func (e Election) CanResume(verdict Verdict, checkpoint wal.LSN) bool {
 	return r.Final == checkpoint || r.Final == 0 && !slices.ContainsFunc(e.Nodes, hasUnknownWAL)
 }
 
-// Continuing returns the record under which the primary of kept could resume, if r is the new record of a resource that was deleted
-// and has come back. It has no synchronous set, because that server may have run outside the cluster. It never replaces the election
-// of a first start, which compares all data.
-func (r Record) Continuing(kept Record) Record {
-	if r.HasPrimary() || kept.IsPending {
-		return r
-	}
-	r.System, r.Port, r.Primary, r.Timeline, r.Parent, r.Confirmed = kept.System, kept.Port, kept.Primary, kept.Timeline, kept.Parent, kept.Lowest()
-	return r
+// FirstResumption returns the first record of a database whose first primary keeps its timeline. The candidate must
+// have won the election of the first start, which shows that every other instance has a prefix of its WAL. Its server
+// must have been shut down cleanly, with its last record at checkpoint.
+//
+// The synchronous set is empty, because the standbys may lack the commits from outside the cluster.
+func (e Election) FirstResumption(checkpoint wal.LSN) Record {
+	own, r := e.report(e.Candidate), e.Record
+	r.System = own.System
+	r.Primary = e.Candidate
+	r.Timeline = own.Timeline
+	r.Final = checkpoint
+	return r.Resumed()
 }
 
 // Resumed returns the record to store before the primary starts again. The synchronous set still has every acknowledged commit.

@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -133,8 +134,9 @@ func TestHistories_ReplayExactly(t *testing.T) {
 
 // procedures start the sequences of steps that TestCrashAfterEachStep interrupts.
 var procedures = map[string]func(*world){
-	"first start": func(*world) {},
-	"switchover":  func(w *world) { w.preferred = w.named("b") },
+	"first start":                        func(*world) {},
+	"first start with an unlogged table": func(*world) {},
+	"switchover":                         func(w *world) { w.preferred = w.named("b") },
 	"failover": func(w *world) { // b has to fetch WAL, a is rewound, and the synchronous set changes
 		w.named("b").isCut = true
 		w.wait(300 * time.Millisecond)
@@ -165,14 +167,15 @@ func TestCrashAfterEachStep(t *testing.T) {
 	for name, begin := range procedures {
 		t.Run(name, func(t *testing.T) {
 			dir, setups := t.TempDir(), []setup{{seed: *firstSeed, size: 3, mode: postgresql.Always}}
-			if name == "first start" || name == "lost standby" || name == "restart with an unlogged table" {
+			if strings.HasPrefix(name, "first start") || name == "lost standby" || name == "restart with an unlogged table" {
 				setups[0].size, setups[0].mode = 2, postgresql.IfPossible
 			}
 			for i := uint64(0); *exhaustive && i < 6; i++ {
 				setups = append(setups, setupFor(*firstSeed+i))
 			}
 			for _, s := range setups {
-				if s.isNew = name == "first start"; name == "new password" {
+				s.hasUnloggedTable = name == "first start with an unlogged table"
+				if s.isNew = strings.HasPrefix(name, "first start"); name == "new password" {
 					s.password = exposedPassword
 				}
 				crashAfterEachStep(t, dir, s, begin)

@@ -72,7 +72,9 @@ func newWorld(dir string, s setup) *world {
 	}
 	w.configuration, w.key = w.corosyncConf(), []byte("key")
 	first := &w.nodes[0].data
-	first.state, w.owed = "shut down", []*walRecord{first.write(&timeline{wal.History{{ID: 1}}})}
+	w.newest = &timeline{wal.History{{ID: 1}}}
+	first.state, w.owed = "shut down", []*walRecord{first.write(w.newest)}
+	first.hasUnloggedRows = s.isNew && s.hasUnloggedTable
 	if !s.isNew {
 		w.resumeRelease040()
 	}

@@ -84,6 +84,7 @@ func (i *instance) inspect(ctx context.Context) (found postgresql.Installation, 
 	if control, err := s.ReadControl(ctx); err == nil {
 		found.Checkpoint, found.HasMinimalWAL = control["Time of latest checkpoint"], control.HasMinimalWAL()
 		found.HighestTimeline, found.IsRecovering = s.HighestTimeline(control), s.IsInPrivateRecovery()
+		found.KeepsUnlogged = found.IsRunning || control.IsShutDown()
 		// An interrupted rewind leaves a backup label too.
 		if found.IsRestored = i.isRestored() || s.IsRestored() && i.checkFinished() == nil; found.IsRestored {
 			found.System = control["Database system identifier"]

@@ -14,39 +14,52 @@ import (
 // This file keeps the unlogged tables across a clean stop and start of the primary. Its server stays stopped until the cluster
 // has chosen the next primary. If that is the same node, the server starts without a recovery.
 
-// keepsUnlogged reports whether the server must stay stopped, because a start as a standby would empty unlogged tables that
-// this node may need again.
+// keepsUnlogged reports whether the server must stay stopped, because a start as a standby would empty unlogged tables
+// that this node may need again.
 func (i *instance) keepsUnlogged(ctx context.Context, r postgresql.Record) bool {
 	successor := cmp.Or(strings.TrimSpace(i.meta("notify_promote_uname")), i.node())
-	if r.Primary != i.node() || successor != i.node() || i.server.IsRunning() {
+	if r.Primary != i.node() || successor != i.node() {
 		return false
 	}
-	control, err := i.server.ReadControl(ctx)
-	return err == nil && control.IsShutDown() && i.server.HasUnloggedData()
+	_, ok := i.shutdownWithUnloggedData(ctx)
+	return ok
 }
 
-// resumedRecord returns the record under which the elected candidate starts without a recovery, or false if it is promoted as usual.
-func (i *instance) resumedRecord(ctx context.Context, v *view, verdict postgresql.Verdict) (postgresql.Record, bool) {
-	e := i.election(v, true)
-	e.Record = v.Record.Continuing(i.recordCopy().record())
-	if !i.keepsUnlogged(ctx, e.Record) {
-		return e.Record, false
+// shutdownWithUnloggedData returns the control file of a primary that has shut down cleanly, and has unlogged data.
+func (i *instance) shutdownWithUnloggedData(ctx context.Context) (control server.Control, ok bool) {
+	if i.server.IsRunning() {
+		return nil, false
 	}
 	control, err := i.server.ReadControl(ctx)
-	if err != nil || control.HasMinimalWAL() || !e.CanResume(verdict, control.Checkpoint()) {
+	return control, err == nil && control.IsShutDown() && i.server.HasUnloggedData()
+}
+
+// resumedRecord returns the record under which the elected candidate starts without a recovery, or false if it is
+// promoted as usual.
+func (i *instance) resumedRecord(ctx context.Context, v *view, verdict postgresql.Verdict) (postgresql.Record, bool) {
+	isFirstStart := !v.Record.HasPrimary()
+	if !isFirstStart && v.Record.Primary != i.node() {
+		return postgresql.Record{}, false
+	}
+	control, ok := i.shutdownWithUnloggedData(ctx)
+	if !ok || control.HasMinimalWAL() {
+		return postgresql.Record{}, false
+	}
+	e := i.election(v, true)
+	if !e.CanResume(verdict, control.Checkpoint()) {
 		i.logf("emptying the unlogged tables, because another node may have WAL from after this node's shutdown")
-		return e.Record, false
+		return postgresql.Record{}, false
 	}
 	ctx, cancel := context.WithTimeout(ctx, i.lastLookup().PromotionTimeout(v.Record, verdict, time.Now()))
 	defer cancel()
 	if i.server.IsContinuedInArchive(ctx, control) {
 		i.logf("emptying the unlogged tables, because the archive has WAL from after this node's shutdown")
-		return e.Record, false
+		return postgresql.Record{}, false
 	}
-	if !v.Record.HasPrimary() { // the commits from outside the cluster must survive too
-		e.Record.Final = control.Checkpoint()
+	if isFirstStart {
+		return e.FirstResumption(control.Checkpoint()), true
 	}
-	return e.Record.Resumed(), true
+	return v.Record.Resumed(), true
 }
 
 // resume records that the primary runs again, and starts its server on the same timeline.
@@ -54,13 +67,14 @@ func (i *instance) resume(ctx context.Context, v *view, next postgresql.Record) 
 	if err := errors.Join(i.cancelJob(ctx), i.kill(ctx, archiveProcess)); err != nil {
 		return err
 	}
+	former := v.Record
 	if err := i.recordPrimary(ctx, v, next); err != nil {
 		return err
 	}
 	if err := i.startPrimary(ctx, v); err != nil {
 		return errors.Join(err, i.noteFailedPromotion(v.Record))
 	}
-	return i.openForWrites(ctx, v, v.Record)
+	return i.openForWrites(ctx, v, former)
 }
 
 // startPrimary starts the stopped server outside recovery. Its commits wait until openForWrites.

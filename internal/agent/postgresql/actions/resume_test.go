@@ -3,6 +3,8 @@ package actions
 import (
 	"testing"
 	"time"
+
+	"gpcs/internal/agent/postgresql"
 )
 
 // writeUnloggedRows lets the clients write to an unlogged table for a moment.
@@ -71,4 +73,44 @@ func TestRestore_ToCleanShutdownContinuesNoTimeline(t *testing.T) {
 		c.bannedUntil = time.Now()
 		w.wait(15 * time.Second)
 	})
+}
+
+func TestFirstStart_KeepsUnloggedTables(t *testing.T) {
+	dir := t.TempDir()
+	for i := range uint64(6) {
+		s := setupFor(*firstSeed + i)
+		s.isNew, s.hasUnloggedTable = true, true
+		run(t, dir, s, func(w *world) {
+			a := w.nodes[0]
+			w.require("a primary", time.Minute, func() bool {
+				if !a.data.hasUnloggedRows {
+					w.failf("the unlogged table has been emptied")
+				}
+				return a.role == promoted
+			})
+			w.require("the standbys", recoveryTime, w.isHealthy)
+			w.switchOverTo(w.nodes[1])
+			w.requireNoFailure()
+		})
+	}
+}
+
+// b has the data with which the cluster began, and has since run as a primary on its own.
+func TestJoin_CopiesDataThatWasWrittenOutsideTheCluster(t *testing.T) {
+	for _, hasUnloggedTable := range []bool{false, true} {
+		s := setup{seed: *firstSeed, size: 3, mode: postgresql.Always, isNew: true, hasUnloggedTable: hasUnloggedTable}
+		run(t, t.TempDir(), s, func(w *world) {
+			a, b := w.nodes[0], w.nodes[1]
+			clone := a.volume.clone()
+			for range 3 {
+				clone.data.write(clone.data.last().timeline)
+			}
+			clone.data.checkpoint = len(clone.data.log) - 1
+			w.require("the standbys", recoveryTime, w.isHealthy)
+			w.wait(5 * time.Second)
+			b.snapshot = clone
+			w.restore(b, 0)
+			w.require("a standby", recoveryTime, func() bool { return b.streamsFrom(a) })
+		})
+	}
 }
