@@ -36,7 +36,7 @@ func TestDestroy_NamesLastPrimaryOfStoppedCluster(t *testing.T) {
 			}
 			var out strings.Builder
 			Main(t.Context(), console.Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Root: root}, strings.Fields(args))
-			warns := strings.Count(out.String(), "See 'Remove the database from the cluster'") == 1
+			warns := strings.Count(out.String(), "run 'pcs postgresql release db'") == 1
 			if warns != (test.want != "") || !strings.Contains(out.String(), test.want) {
 				t.Errorf("pcs %s printed:\n%s\nwant the warning %q", args, &out, test.want)
 			}

@@ -10,5 +10,5 @@ func newPostgreSQL() *subcommand.Command {
 		Name:     "postgresql",
 		NotInPcs: true,
 		Summary:  "Run PostgreSQL with replication and automatic failover.",
-	}, newPostgreSQLStatus())
+	}, newPostgreSQLStatus(), newPostgreSQLRelease())
 }

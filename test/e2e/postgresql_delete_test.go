@@ -7,13 +7,14 @@ import (
 	"gpcs/test/testutil/tier"
 )
 
+const serverControl = "pg_ctlcluster --skip-systemctl-redirect 15 main "
+
 // Each way of deleting the resource leaves one server that starts as a writable one. An undo keeps what was written meanwhile.
 func TestPostgreSQLDelete_ReleasesTheLastPrimary(t *testing.T) {
 	tier.Full(t) // runs alone, because the database servers need all the CPU time
 	postgresqlPrograms(t)
-	const control = "pg_ctlcluster --skip-systemctl-redirect 15 main "
 	r := newDatabaseNodes(t, "", "node3")
-	sh(t, r.Cluster, "node1", "set -e\ninstall -d -o postgres -g postgres /run/postgresql\n"+control+"start\n"+postgresqlSchema+
+	sh(t, r.Cluster, "node1", "set -e\ninstall -d -o postgres -g postgres /run/postgresql\n"+serverControl+"start\n"+postgresqlSchema+
 		"\npcs postgresql create db synchronous=always --wait\npcs resource switchover db-clone node2")
 	r.query("node2", "create unlogged table cache as select 1 n")
 	const awaitOrphans = " && pcs status wait 60"
@@ -28,7 +29,7 @@ func TestPostgreSQLDelete_ReleasesTheLastPrimary(t *testing.T) {
 		r.expect("node1", deletion.command, 0, deletion.message)
 		for _, node := range []string{"node1", "node2"} {
 			r.expect(node, "pg_isready", 2)
-			sh(t, r.Cluster, node, control+"start")
+			sh(t, r.Cluster, node, serverControl+"start")
 		}
 		r.query("node2", fmt.Sprintf("insert into numbers values (%d)", rows))
 		if got := r.query("node2", "select count(*) from cache"); got != "1" {
@@ -43,5 +44,55 @@ func TestPostgreSQLDelete_ReleasesTheLastPrimary(t *testing.T) {
 		if deletion.undo != "" { // both servers are still running
 			sh(t, r.Cluster, "node1", deletion.undo)
 		}
+	}
+}
+
+// A pushed CIB with another ID deletes one resource, and starts the other one for the first time.
+func TestPostgreSQLRename_KeepsAllRows(t *testing.T) {
+	tier.Full(t) // runs alone, because the database servers need all the CPU time
+	postgresqlPrograms(t)
+	r := newDatabaseNodes(t, "", "node3")
+	sh(t, r.Cluster, "node1", "set -e\ninstall -d -o postgres -g postgres /run/postgresql\n"+serverControl+"start\n"+postgresqlSchema+
+		"\npcs postgresql create db --wait")
+	r.query("node1", "create unlogged table cache as select 1 n; insert into numbers values (1)")
+	sh(t, r.Cluster, "node1", `pcs cluster cib | sed 's/id="db"/id="shop"/' >/tmp/new.xml && pcs cluster cib-push /tmp/new.xml --config`)
+	r.await(func() error {
+		_, err := r.Sh("node1", "pcs postgresql status shop | grep 'node2: *standby, streaming, synchronous'")
+		return err
+	})
+	if got := r.query("node1", "select (select count(*) from cache), count(*) from numbers"); got != "1|1" {
+		t.Errorf("the unlogged and the logged table have %s rows, want 1|1", got)
+	}
+	sh(t, r.Cluster, "node1", "! pcs status | grep 'Failed Resource Actions'")
+}
+
+// The cluster cannot release a server in these cases, so the administrator chooses one.
+func TestPostgreSQLRelease_PreparesTheLocalServer(t *testing.T) {
+	tier.Full(t) // runs alone, because the database servers need all the CPU time
+	postgresqlPrograms(t)
+	r := newDatabaseNodes(t, "", "node3")
+	sh(t, r.Cluster, "node1", "set -e\ninstall -d -o postgres -g postgres /run/postgresql\n"+serverControl+"start\n"+postgresqlSchema+
+		"\npcs postgresql create db synchronous=always --wait\npcs resource switchover db-clone node2")
+	release := func(row int) {
+		t.Helper()
+		r.expect("node2", "pcs postgresql release db", 1, "knows of is node2")
+		r.expect("node2", "pcs postgresql release other --yes", 1, "no record of a database")
+		r.expect("node2", "pcs postgresql release db --yes", 0, "run 'pg_ctlcluster 15 main start' on this node")
+		sh(t, r.Cluster, "node2", serverControl+"start")
+		r.query("node2", fmt.Sprintf("insert into numbers values (%d)", row))
+		r.expect("node2", "pcs postgresql release db --yes", 1, "its server is running")
+	}
+	r.expect("node2", "pcs postgresql release db --yes", 1, "still manages 'db'")
+	sh(t, r.Cluster, "node1", "pcs resource disable db-clone --wait")
+	r.expect("node2", "pcs postgresql release db --yes", 1, "still manages 'db'")
+	sh(t, r.Cluster, "node1", "pcs cluster cib >/tmp/new.xml && pcs -f /tmp/new.xml resource delete db && cibadmin --replace --xml-file /tmp/new.xml")
+	release(1)
+
+	sh(t, r.Cluster, "node1", "pcs postgresql create db synchronous=always --yes --wait && pcs cluster stop --all")
+	r.expect("node2", "pcs postgresql release db --yes", 1, "CIB still has 'db'")
+	r.expect("node1", "pcs cluster destroy --all --yes", 0, "pcs postgresql release db")
+	release(2)
+	if got := r.query("node2", "select count(*) from numbers"); got != "2" {
+		t.Errorf("the released server has %s rows, want 2", got)
 	}
 }

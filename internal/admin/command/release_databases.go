@@ -16,12 +16,16 @@ import (
 	"gpcs/internal/cib/model"
 )
 
-// CodeNotReleased is the code of the warning that the last primary of a deleted database stays a standby, and ReleaseAdvice ends
-// its text.
+// The codes of the reports about the last primary of a deleted database.
 const (
+	CodeReleased    = "POSTGRESQL_RELEASED"
 	CodeNotReleased = "POSTGRESQL_NOT_RELEASED"
-	ReleaseAdvice   = "See 'Remove the database from the cluster' in the manual"
 )
+
+// ReleaseAdvice returns the sentence that ends a warning with CodeNotReleased.
+func ReleaseAdvice(primitive string) string {
+	return fmt.Sprintf("To get a writable server afterwards, run 'pcs postgresql release %s' on the node with the latest data", primitive)
+}
 
 // releaseLevel is the first feature level whose agent releases a primary.
 const releaseLevel = 9
@@ -55,12 +59,11 @@ type deletedDatabase struct {
 }
 
 func (d deletedDatabase) release(ctx context.Context) report.Report {
-	const released = "POSTGRESQL_RELEASED"
 	primary := d.Record.Primary
 	payload := report.Payload{"resource_id": d.Primitive, "node": primary}
 	if d.HasRunningPrimary() && d.Node(primary).IsUnmanaged {
 		return report.NewWarning(CodeNotReleased, fmt.Sprintf("The last known primary of '%s' is %s, but the cluster is not managing it. It can "+
-			"be started as a writable server only if it is still running when the cluster stops it. %s", d.Primitive, primary, ReleaseAdvice)).With(payload)
+			"be started as a writable server only if it is still running when the cluster stops it. %s", d.Primitive, primary, ReleaseAdvice(d.Primitive))).With(payload)
 	}
 	if d.HasRunningPrimary() && d.Quorate { // the agent releases it
 		text := fmt.Sprintf("The data of '%s' is on its primary %s. The other servers stay read-only. Once the cluster has stopped "+
@@ -68,19 +71,16 @@ func (d deletedDatabase) release(ctx context.Context) report.Report {
 		if state, err := d.env.LocalState(ctx); err == nil && state.View.Level < releaseLevel {
 			text += ", unless " + primary + " runs an earlier release of gpcs"
 		}
-		return report.NewInfo(released, text).With(payload)
+		return report.NewInfo(CodeReleased, text).With(payload)
 	}
 	result, err := d.releaseStopped(ctx)
 	if err != nil {
 		return report.NewWarning(CodeNotReleased, printable.Line(fmt.Sprintf("The last primary of '%s' was %s, but it cannot be "+
-			"started as a writable server: %s. %s", d.Primitive, primary, client.Reason(err), ReleaseAdvice))).With(payload)
+			"started as a writable server: %s. %s", d.Primitive, primary, client.Reason(err), ReleaseAdvice(d.Primitive)))).With(payload)
 	}
-	text := fmt.Sprintf("The data of '%s' is on its last primary %s. The other servers stay read-only. "+
-		"To start it as a writable server, run '%s' on %[2]s", d.Primitive, primary, result.StartCommand)
-	for _, note := range result.Notes {
-		text += ". " + note
-	}
-	return report.NewInfo(released, printable.Line(text)).With(payload)
+	text := fmt.Sprintf("The data of '%s' is on its last primary %s. The other servers stay read-only. %s",
+		d.Primitive, primary, result.StartAdvice(primary))
+	return report.NewInfo(CodeReleased, printable.Line(text)).With(payload)
 }
 
 func (d deletedDatabase) releaseStopped(ctx context.Context) (postgresql.Release, error) {
@@ -101,16 +101,12 @@ func (d deletedDatabase) send(ctx context.Context, n postgresql.Node, step strin
 	if !n.Online {
 		return result, errors.New("it is offline")
 	}
-	nodes, err := d.env.Rollout()
+	target, err := DatabaseNode(ctx, d.env, n.Name)
 	if err != nil {
 		return result, err
 	}
-	targets, _ := nodes.Members([]string{n.Name}, false)
-	if len(targets) == 0 {
-		return result, errors.New("there is no token for it")
-	}
 	get := d.model.Params(d.resource, d.model.Node(n.Name)).Get
-	result, err = targets[0].ReleaseDatabase(ctx, client.ReleaseRequest{Resource: d.Primitive, PGData: get("pgdata"), BinDir: get("bindir"),
+	result, err = target.ReleaseDatabase(ctx, client.ReleaseRequest{Resource: d.Primitive, PGData: get("pgdata"), BinDir: get("bindir"),
 		User: get("system_user"), Step: step, Deletion: deletion})
 	if failure, ok := errors.AsType[*client.Failure](err); ok && failure.Status == http.StatusNotFound {
 		err = errors.New("it runs an earlier release of gpcs")

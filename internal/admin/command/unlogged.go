@@ -29,19 +29,15 @@ func InspectPrimary(ctx context.Context, env Env, d *database.Database) (found p
 	if env.DryRunOnFile() {
 		return found, errors.New("the CIB is a file")
 	}
-	e, err := env.Rollout()
+	target, err := DatabaseNode(ctx, env, d.Primary())
 	if err != nil {
 		return found, err
-	}
-	targets, _ := e.Members([]string{d.Primary()}, false)
-	if len(targets) == 0 {
-		return found, fmt.Errorf("there is no token for it; see 'pcs host auth %s'", d.Primary())
 	}
 	ctx, cancel := context.WithTimeout(ctx, primaryInspectTimeout)
 	defer cancel()
 	params, _ := d.Locate(nil)
 	get := func(name string) string { value, _ := params.Get(name); return value }
-	found, err = targets[0].InspectDatabase(ctx,
+	found, err = target.InspectDatabase(ctx,
 		api.DatabaseRequest{Resource: d.Primitive, PGData: get("pgdata"), BinDir: get("bindir"), User: get("system_user")})
 	switch {
 	case err != nil:

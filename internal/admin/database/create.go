@@ -243,3 +243,8 @@ func (n New) explainMode(c *model.Cluster) report.List {
 	}
 	return nil
 }
+
+// IsValidID reports whether id can be that of a database's primitive. The agent uses it in the names of files.
+func IsValidID(id string) bool {
+	return id != "" && id == edit.SanitizeID(id) && !strings.Contains(id, ":")
+}

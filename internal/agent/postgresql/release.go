@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // This file decides whether the last primary of a deleted resource may accept writes outside the cluster.
@@ -20,6 +21,14 @@ const (
 	DeletionParameter = "deletion"
 )
 
+// The actions of 'pcs postgresql release', in this order. They need no cluster, and print a Release as JSON.
+const (
+	// ActionRecall returns the node's copy of the record, provided that its server could be released. It changes nothing.
+	ActionRecall = "recall"
+	// ActionForceRelease is like ActionRelease, but relies on the administrator's choice of the node.
+	ActionForceRelease = "force-release"
+)
+
 // Deletion has what the CIB can no longer tell. Its JSON form is a part of the API.
 type Deletion struct {
 	// Record is the last record in the CIB.
@@ -32,12 +41,19 @@ type Deletion struct {
 type Release struct {
 	// Problem says why the action has failed.
 	Problem string `json:"problem,omitempty"`
-	// Record is the latest record that the node knew, and Status has its data. Only ActionLeave sets them.
+	// Record is the latest record that the node knew, and Status has its data. ActionLeave sets both, and
+	// ActionRecall the record.
 	Record string `json:"record,omitempty"`
 	Status string `json:"status,omitempty"`
 	// StartCommand starts the released server, and Notes has sentences about its settings, without the final period.
 	StartCommand string   `json:"start_command,omitempty"`
 	Notes        []string `json:"notes,omitempty"`
+}
+
+// StartAdvice returns the sentences that say how to start the released server, without the final period.
+func (r Release) StartAdvice(node string) string {
+	start := fmt.Sprintf("To start it as a writable server, run '%s' on %s", r.StartCommand, node)
+	return strings.Join(append([]string{start}, r.Notes...), ". ")
 }
 
 // Latest returns the later one of r and a node's copy. It ignores the copy of another database's record.

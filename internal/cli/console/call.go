@@ -90,7 +90,7 @@ type Call struct {
 	edits         editHistory
 	hasWaited     bool                // WaitIdle was called outside a dry run
 	unconfirmed   *unconfirmed.Record // this command's change that awaits confirmation, or nil
-	warned        []string            // the texts that adviseOnce has reported
+	warned        []string            // the texts that Advise has reported
 	reasonUsed    bool                // set by Reason once the --reason text has been used
 	Base          []byte              // corosync.conf as the command read it before editing
 	record        *pendingRecord      // history record; set by the command's first action that is not a CIB edit

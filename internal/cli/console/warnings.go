@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"gpcs/internal/admin/command/nodecmd"
+	"gpcs/internal/admin/database"
 	"gpcs/internal/admin/nodefacts"
 	"gpcs/internal/admin/warning"
 	"gpcs/internal/base/report"
@@ -20,12 +21,14 @@ func (c *Call) WarnAboutChange(old, edited *cib.Document) {
 	}
 	c.adviseOnce(slices.Concat(warning.AboutChange(old, edited, target), nodecmd.ResumeWarnings(old, edited, target.Now),
 		c.enabledUnitWarnings(old, edited)))
+	for _, text := range database.DelayedStarts(old, edited, target.Now.Unix()) {
+		c.adviseOnce(report.List{report.NewWarning("POSTGRESQL_START_DELAYED", text)})
+	}
 }
 
 func (c *Call) adviseOnce(warnings report.List) {
 	for _, w := range warnings {
 		if !slices.Contains(c.warned, w.Text) {
-			c.warned = append(c.warned, w.Text)
 			c.Advise(w)
 		}
 	}

@@ -47,4 +47,7 @@ func (c *Call) Advise(warnings ...report.Report) {
 	defer func() { c.Stderr = stderr }()
 	c.Stderr = FitTerminal(stderr)
 	c.Report(warnings...)
+	for _, w := range warnings {
+		c.warned = append(c.warned, w.Text)
+	}
 }

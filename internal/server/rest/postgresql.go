@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"strings"
 
 	"gpcs/internal/admin/database"
 	"gpcs/internal/agent/catalog"
@@ -13,7 +12,6 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
 	"gpcs/internal/auth"
-	"gpcs/internal/cib/edit"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/server/core"
 )
@@ -88,7 +86,7 @@ func (s *Server) runDatabaseAction[Output any](ctx context.Context, user auth.Us
 	if err := s.RequireWholeCIB(ctx, user); err != nil {
 		return found, err
 	}
-	if r.Resource == "" || r.Resource != edit.SanitizeID(r.Resource) || strings.Contains(r.Resource, ":") {
+	if !database.IsValidID(r.Resource) {
 		return found, &api.Error{Code: api.CodeInvalid, Message: "resource must be a valid resource ID"}
 	}
 	if err := (postgresql.Params{PGData: r.PGData, BinDir: r.BinDir}).CheckPaths(); err != nil {

@@ -60,8 +60,8 @@ var _ = command.Declare(command.Plain, func(r *DestroyCluster) command.Descripto
 		Name:    "cluster destroy",
 		Usage:   "[--all] [--yes]",
 		Summary: "Stop cluster services on this node and permanently delete its cluster configuration.",
-		Details: "This cannot be undone. Run 'pcs cluster stop' first, unless the cluster has a PostgreSQL database. " +
-			"Only --all in a running cluster prepares the last primary of a database to start outside the cluster.",
+		Details: "This cannot be undone. In a running cluster, --all prepares the last primary of a PostgreSQL database " +
+			"to start outside the cluster. Otherwise, run 'pcs cluster stop' first, and 'pcs postgresql release' afterwards.",
 		Examples:   []string{"--all --yes"},
 		Permission: auth.Full, Plan: command.PlanNodes, Delegate: command.ToDaemon,
 		Via: []string{"/remote/cluster_destroy"}, Exempt: command.Exemptions{History: "it deletes the history"},

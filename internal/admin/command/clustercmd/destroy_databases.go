@@ -30,9 +30,12 @@ func deleteDatabases(ctx context.Context, env command.Env, doc *cib.Document) {
 	defer cancel()
 	err := command.StopBeforeDelete(ctx, env, command.DeletingEdit{Kind: stopmark.StopsDependents, DeletesUnmanaged: true,
 		Edit: command.Quietly(func(doc *cib.Document) report.List { return resource.Delete(doc, ids, resource.Deletion{Force: true}) })})
-	if err != nil {
-		env.Report(report.NewWarning(command.CodeNotReleased, "No server of "+report.Quote(ids)+" can be started as a writable one. "+
-			command.ReleaseAdvice))
+	if err == nil {
+		return
+	}
+	for _, id := range ids {
+		env.Report(report.NewWarning(command.CodeNotReleased, fmt.Sprintf("'%s' could not be deleted first, so none of its servers "+
+			"accepts writes outside the cluster. %s", id, command.ReleaseAdvice(id))).With(report.Payload{"resource_id": id}))
 	}
 }
 
@@ -63,6 +66,6 @@ func WarnOfUnreleasedDatabases(ctx context.Context, env command.Env) {
 				"node is stopped. ", record.Primary)
 			payload["node"] = record.Primary
 		}
-		env.Advise(report.NewWarning(command.CodeNotReleased, printable.Line(text+command.ReleaseAdvice)).With(payload))
+		env.Advise(report.NewWarning(command.CodeNotReleased, printable.Line(text+command.ReleaseAdvice(id))).With(payload))
 	}
 }

@@ -10,7 +10,6 @@ import (
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/admin/command/opt"
-	"gpcs/internal/admin/database"
 	"gpcs/internal/admin/verify"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
@@ -230,11 +229,7 @@ func (r RevertChanges) Apply(doc *cib.Document, now time.Time) (warnings report.
 		}
 		remaining = remaining.Without(change.Record.ID)
 	}
-	warnings = command.ReinstateOverrides(current, doc, r.Changes[len(r.Changes)-1].Before, now)
-	for _, text := range database.DelayedStarts(current, doc, now.Unix()) {
-		warnings = append(warnings, report.NewWarning("POSTGRESQL_START_DELAYED", text))
-	}
-	return warnings, nil
+	return command.ReinstateOverrides(current, doc, r.Changes[len(r.Changes)-1].Before, now), nil
 }
 
 // Run implements Change.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"slices"
 	"sync"
@@ -35,18 +34,6 @@ func serversOf(env command.Env, n database.New) databaseServers {
 		api.DatabaseRequest{Resource: n.ID, PGData: get("pgdata"), BinDir: get("bindir"), User: get("system_user")}}
 }
 
-func (s databaseServers) target(node string) (*client.Target, error) {
-	e, err := s.env.Rollout()
-	if err != nil {
-		return nil, err
-	}
-	targets, _ := e.Members([]string{node}, false)
-	if len(targets) == 0 {
-		return nil, fmt.Errorf("there is no token for it; see 'pcs host auth %s'", node)
-	}
-	return targets[0], nil
-}
-
 // inspect returns a finding for each node, also for one that cannot be inspected.
 func (s databaseServers) inspect(ctx context.Context, c *model.Cluster, nodes []string) []database.Finding {
 	findings := make([]database.Finding, len(nodes))
@@ -54,7 +41,7 @@ func (s databaseServers) inspect(ctx context.Context, c *model.Cluster, nodes []
 	for i, node := range nodes {
 		f := &findings[i]
 		f.Node = node
-		switch target, err := s.target(node); {
+		switch target, err := command.DatabaseNode(ctx, s.env, node); {
 		case !c.Node(node).Online:
 			f.Skipped = "it is offline"
 		case err != nil:
@@ -105,7 +92,7 @@ func reportPlan(env command.Env, plan database.Plan) {
 
 // send runs an action that changes the server on a node.
 func (s databaseServers) send(ctx context.Context, node string, request api.DatabaseRequest) (postgresql.Installation, error) {
-	target, err := s.target(node)
+	target, err := command.DatabaseNode(ctx, s.env, node)
 	if err != nil {
 		return postgresql.Installation{}, err
 	}

@@ -45,8 +45,8 @@ type view struct {
 // errNoCluster marks an error in reaching the cluster, which says nothing about the database.
 var errNoCluster = errors.New("the cluster does not respond")
 
-// readCluster reads the CIB. If this node has a later record than the CIB, the view has that one.
-func (i *instance) readCluster(ctx context.Context) (*view, error) {
+// readModel reads the CIB.
+func (i *instance) readModel(ctx context.Context) (*model.Cluster, error) {
 	text, err := i.tool(ctx, "cibadmin", "--query")
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errNoCluster, err)
@@ -55,11 +55,16 @@ func (i *instance) readCluster(ctx context.Context) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	unpacked, err := model.Unpack(doc, time.Now().Unix())
+	return model.Unpack(doc, time.Now().Unix())
+}
+
+// readCluster reads the CIB. If this node has a later record than the CIB, the view has that one.
+func (i *instance) readCluster(ctx context.Context) (*view, error) {
+	unpacked, err := i.readModel(ctx)
 	if err != nil {
 		return nil, err
 	}
-	v := &view{stored: postgresql.RecordText(doc, i.primitive()), model: unpacked}
+	v := &view{stored: postgresql.RecordText(unpacked.Document(), i.primitive()), model: unpacked}
 	if v.Cluster, err = postgresql.ReadCluster(unpacked, i.primitive()); err != nil {
 		i.logf("%v", err)
 		v.Record = postgresql.Record{}

@@ -63,6 +63,19 @@ func (i *instance) startedRival() string {
 	return ""
 }
 
+// awaitDeletedRival waits until the cluster has stopped a deleted resource that uses this data directory. If a resource
+// is renamed, the scheduler starts the new one while it stops the old one.
+func (i *instance) awaitDeletedRival(ctx context.Context) {
+	rival := i.startedRival()
+	if rival == "" {
+		return
+	}
+	if c, err := i.readModel(ctx); err != nil || isConfigured(c, rival) {
+		return
+	}
+	_ = server.Poll(ctx, func() (bool, error) { return i.startedRival() == "", nil }) // the caller checks again
+}
+
 // configuredRival returns another resource that has the better claim to this data directory, or "".
 func (i *instance) configuredRival(ctx context.Context, v *view, data postgresql.Data) string {
 	resources := postgresql.Resources(v.model)

@@ -85,11 +85,24 @@ func openInstance(ctx context.Context, c Call, params postgresql.Params) (*insta
 		return nil, err
 	}
 	if i.session == nil {
+		if c.Action == "start" {
+			i.awaitDeletedRival(ctx)
+		}
 		if err := i.refuseRival(i.startedRival()); err != nil {
 			return nil, err
 		}
 	}
 	return i, err
+}
+
+// openAsOwner is like openInstance, but also makes this process use files as the database's owner. After an error, the
+// instance must not be used.
+func openAsOwner(ctx context.Context, c Call, params postgresql.Params) (*instance, error) {
+	i, err := openInstance(ctx, c, params)
+	if err != nil {
+		return nil, err
+	}
+	return i, i.server.AssumeOwner()
 }
 
 // updateSession changes the session and stores it. It starts one if there is none.

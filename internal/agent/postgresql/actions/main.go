@@ -116,7 +116,7 @@ func (c Call) run(ctx context.Context) (int, error) {
 		return success, err
 	case c.isPreparation():
 		return success, c.runPreparation(ctx, params)
-	case c.Action == postgresql.ActionLeave || c.Action == postgresql.ActionRelease:
+	case releaseActions[c.Action] != nil:
 		return success, c.runRelease(ctx, params)
 	case !ok && c.Action != "validate-all":
 		return 0, failure{errUnimplemented, fmt.Errorf("the agent has no action %q", c.Action)}

@@ -99,7 +99,12 @@ func (i *instance) markOutsidePrimary(r postgresql.Record, data postgresql.Data)
 	if o, _ := i.origin(); o.RecordID == r.ID {
 		return nil
 	}
-	// That is the origin of data that a forced promotion has left behind.
+	return i.markLeftBehind(r)
+}
+
+// markLeftBehind gives the data the origin of data that a forced promotion has left behind. Unless the record names
+// this node as its primary, no election counts that data, and it is moved aside before the node follows.
+func (i *instance) markLeftBehind(r postgresql.Record) error {
 	return i.storeFile(originFile, origin{RecordID: r.ID, Overrides: r.Overrides - 1})
 }
 

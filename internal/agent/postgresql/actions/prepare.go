@@ -25,10 +25,7 @@ func (c Call) isPreparation() bool {
 // runPreparation runs one of the actions that print a postgresql.Installation.
 func (c Call) runPreparation(ctx context.Context, params postgresql.Params) error {
 	var found postgresql.Installation
-	i, err := openInstance(ctx, c, params)
-	if err == nil {
-		err = i.server.AssumeOwner()
-	}
+	i, err := openAsOwner(ctx, c, params)
 	if err == nil {
 		found, err = i.inspect(ctx)
 	}

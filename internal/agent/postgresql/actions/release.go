@@ -15,8 +15,10 @@ import (
 // their stop does that. Otherwise the command that has deleted the resource runs ActionLeave and ActionRelease.
 
 // isDeleted reports whether the resource is no longer configured.
-func (v *view) isDeleted() bool {
-	return !slices.ContainsFunc(postgresql.Resources(v.model), func(r *model.Resource) bool { return r.ConfiguredID() == v.Primitive })
+func (v *view) isDeleted() bool { return !isConfigured(v.model, v.Primitive) }
+
+func isConfigured(c *model.Cluster, primitive string) bool {
+	return slices.ContainsFunc(postgresql.Resources(c), func(r *model.Resource) bool { return r.ConfiguredID() == primitive })
 }
 
 // releaseOrphan finishes an instance that has outlived its resource. wasPrimary is true if it ran as the primary until this
@@ -40,15 +42,20 @@ func (i *instance) keepReleasedRecord(r postgresql.Record) error {
 	return i.storeFile(recordFile, i.recordCopy().with(r.Released(), false))
 }
 
-// runRelease runs ActionLeave or ActionRelease, and prints the result.
+// releaseActions has the actions that print a postgresql.Release.
+var releaseActions = map[string]func(*instance, context.Context) (postgresql.Release, error){
+	postgresql.ActionLeave:        (*instance).release,
+	postgresql.ActionRelease:      (*instance).release,
+	postgresql.ActionRecall:       (*instance).recall,
+	postgresql.ActionForceRelease: (*instance).forceRelease,
+}
+
+// runRelease runs one of the releaseActions, and prints the result.
 func (c Call) runRelease(ctx context.Context, params postgresql.Params) error {
 	var result postgresql.Release
-	i, err := openInstance(ctx, c, params)
+	i, err := openAsOwner(ctx, c, params)
 	if err == nil {
-		err = i.server.AssumeOwner()
-	}
-	if err == nil {
-		result, err = i.release(ctx)
+		result, err = releaseActions[c.Action](i, ctx)
 	}
 	if err != nil {
 		result = postgresql.Release{Problem: err.Error()}
@@ -56,6 +63,64 @@ func (c Call) runRelease(ctx context.Context, params postgresql.Params) error {
 	return json.NewEncoder(c.Stdout).Encode(result)
 }
 
+// recall returns this node's copy of the record, provided that the server is a stopped copy of that database, and that
+// no resource manages it. Without a node name, cluster services are stopped, and the caller has checked the saved CIB.
+func (i *instance) recall(ctx context.Context) (result postgresql.Release, err error) {
+	record := i.recordCopy().record()
+	data, _, dataErr := i.describe(ctx, record)
+	switch {
+	case i.session != nil:
+		return result, errStillManaged(i.primitive())
+	case !record.HasPrimary():
+		return result, fmt.Errorf("%s has no record of a database with that ID", i.server.Dir)
+	case dataErr != nil:
+		return result, dataErr
+	case !data.IsUsed() || record.IsForeign(data):
+		return result, fmt.Errorf("%s is not a copy of that database. If the resource had pgdata, pass it", i.server.DataDir)
+	case i.server.HasProcesses():
+		return result, errors.New("its server is running. Stop it first")
+	}
+	result.Record = record.String()
+	if i.node() == "" {
+		return result, nil
+	}
+	v, err := i.readCluster(ctx)
+	if err != nil {
+		return result, err
+	}
+	if !v.isDeleted() {
+		return result, errStillManaged(i.primitive())
+	}
+	return result, i.refuseRival(i.configuredRival(ctx, v, data))
+}
+
+// forceRelease releases the server without an election.
+func (i *instance) forceRelease(ctx context.Context) (postgresql.Release, error) {
+	if result, err := i.recall(ctx); err != nil {
+		return result, err
+	}
+	// If an old CIB brings the resource back with another primary, this data must not follow it.
+	record := i.recordCopy().record()
+	if err := i.markLeftBehind(record); err != nil {
+		return postgresql.Release{}, err
+	}
+	return i.releaseServer(ctx, record)
+}
+
+func (i *instance) releaseServer(ctx context.Context, r postgresql.Record) (result postgresql.Release, err error) {
+	if err := i.keepReleasedRecord(r); err != nil {
+		return result, err
+	}
+	result.StartCommand = i.server.StartCommand()
+	result.Notes, err = i.server.Release(ctx)
+	return result, err
+}
+
+func errStillManaged(primitive string) error {
+	return fmt.Errorf("the cluster still manages '%s'", primitive)
+}
+
+// release runs ActionLeave or ActionRelease.
 func (i *instance) release(ctx context.Context) (result postgresql.Release, err error) {
 	v, err := i.readDeletedCluster(ctx)
 	if err != nil {
@@ -75,12 +140,7 @@ func (i *instance) release(ctx context.Context) (result postgresql.Release, err 
 	if err := i.election(v, false).CheckRelease(); err != nil {
 		return result, err
 	}
-	if err := i.keepReleasedRecord(v.Record); err != nil {
-		return result, err
-	}
-	result.StartCommand = i.server.StartCommand()
-	result.Notes, err = i.server.Release(ctx)
-	return result, err
+	return i.releaseServer(ctx, v.Record)
 }
 
 // readDeletedCluster returns the cluster with the latest record, provided that the resource is gone and has no instance here.
@@ -98,7 +158,7 @@ func (i *instance) readDeletedCluster(ctx context.Context) (*view, error) {
 	case err != nil:
 		return nil, err
 	case !v.isDeleted() || i.session != nil:
-		return nil, fmt.Errorf("the cluster still manages '%s'", i.primitive())
+		return nil, errStillManaged(i.primitive())
 	}
 	v.SetDeletion(last.Latest(i.recordCopy().Record), deletion.Others)
 	return v, nil
