@@ -175,8 +175,14 @@ func IDs(root paths.Root) (uid, gid int, ok bool) {
 
 // WriteFile replaces a file atomically and durably. If hacluster is true, the process runs as root and the accounts
 // exist, WriteFile also changes the owner to hacluster:haclient.
+//
+// A secret always gets its mode. If mode lets everyone read, an existing file keeps the access that it has.
 func WriteFile(root paths.Root, name string, data []byte, mode os.FileMode, hacluster bool) error {
-	if err := atomicfile.Write(name, data, mode); err != nil {
+	write := atomicfile.Write
+	if isPublic := mode&0o004 != 0; isPublic {
+		write = atomicfile.Rewrite
+	}
+	if err := write(name, data, mode); err != nil {
 		return err
 	}
 	if uid, gid, ok := IDs(root); hacluster && ok && os.Geteuid() == 0 {

@@ -1,13 +1,16 @@
 package auth
 
 import (
+	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
+	"gpcs/internal/base/paths"
 	"gpcs/test/testutil/filetest"
 )
 
@@ -61,6 +64,19 @@ func TestFiles_AcceptEditorVariants(t *testing.T) {
 			if err == nil || !strings.Contains(err.Error(), file) || !strings.Contains(err.Error(), fmt.Sprintf("line %d: ", len(lines))) {
 				t.Errorf("%s with %s: error = %v, want the file name and line number", what, defect, err)
 			}
+		}
+	}
+}
+
+func TestWriteFile_NeverWidensAccess(t *testing.T) {
+	for _, tt := range []struct{ old, mode, want os.FileMode }{{0o640, 0o644, 0o640}, {0o644, 0o400, 0o400}} {
+		root := paths.Root(t.TempDir())
+		name := root.Join("/file")
+		if err := errors.Join(os.WriteFile(name, nil, tt.old), WriteFile(root, name, []byte("new"), tt.mode, false)); err != nil {
+			t.Fatal(err)
+		}
+		if info, err := os.Stat(name); err != nil || info.Mode() != tt.want {
+			t.Errorf("WriteFile(%v) over a file with %v: Stat() = %v, %v, want %v", tt.mode, tt.old, info, err, tt.want)
 		}
 	}
 }

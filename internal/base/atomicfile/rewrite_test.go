@@ -25,7 +25,7 @@ func TestRewrite_KeepsModeAndACL(t *testing.T) {
 			if errors.Is(err, unix.ENOTSUP) {
 				t.Skip("the file system has no ACLs")
 			}
-			if err := errors.Join(err, Rewrite(name, []byte("new"))); err != nil {
+			if err := errors.Join(err, Rewrite(name, []byte("new"), 0o644)); err != nil {
 				t.Fatal(err)
 			}
 			acl := make([]byte, 256)
@@ -37,5 +37,16 @@ func TestRewrite_KeepsModeAndACL(t *testing.T) {
 				t.Errorf("Stat() = %v, %v, want the mode 0640", info, err)
 			}
 		})
+	}
+}
+
+func TestRewrite_FollowsLink(t *testing.T) {
+	dir := t.TempDir()
+	link, target := filepath.Join(dir, "link"), filepath.Join(dir, "target")
+	if err := errors.Join(Write(target, []byte("old"), 0o600), os.Symlink(target, link), Rewrite(link, []byte("new"), 0o644)); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := os.ReadFile(target); string(got) != "new" {
+		t.Errorf("the link's target has %q, %v, want the new content", got, err)
 	}
 }

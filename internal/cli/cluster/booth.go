@@ -198,7 +198,7 @@ func selectBooth(c *console.Call) (boothFiles, error) {
 }
 
 func writeBooth(b boothFiles, booth *conf.Booth) error {
-	if err := atomicfile.Write(b.conf, booth.Bytes(), 0o644); err != nil {
+	if err := atomicfile.Rewrite(b.conf, booth.Bytes(), 0o644); err != nil {
 		return console.Fail("Unable to write Booth configuration '%s': %s", b.conf, console.PathReason(err))
 	}
 	return nil

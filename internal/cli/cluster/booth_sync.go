@@ -74,7 +74,7 @@ func boothPull(ctx context.Context, c *console.Call, b boothFiles) error {
 			return err
 		}
 	}
-	if err := atomicfile.Write(b.conf, []byte(*files.Config.Data), 0o644); err != nil {
+	if err := atomicfile.Rewrite(b.conf, []byte(*files.Config.Data), 0o644); err != nil {
 		return console.Fail("Unable to write Booth configuration '%s': %s", b.conf, console.PathReason(err))
 	}
 	c.Report(report.NewInfo("BOOTH_CONFIG_ACCEPTED_BY_NODE", "Booth config"+rollout.BoothInstanceSuffix(b.instance)+" saved"))

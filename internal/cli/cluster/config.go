@@ -50,7 +50,7 @@ func writeCorosyncConf(c *console.Call, name string, cluster *conf.Corosync) err
 	if c.Plan != nil {
 		return console.Fail("the command would only write the file '%s' and would not change any node", name)
 	}
-	if err := atomicfile.Write(name, cluster.Bytes(), 0o644); err != nil {
+	if err := atomicfile.Rewrite(name, cluster.Bytes(), 0o644); err != nil {
 		return console.Fail("Unable to write Corosync configuration '%s': %v", name, err)
 	}
 	c.Advise(ignored.Warnings(ignored.Introduced(c.Base, cluster))...)

@@ -150,7 +150,7 @@ func (s *Settings) applyOptions(text string) error {
 }
 
 // Save replaces the configuration.
-func Save(root paths.Root, data []byte) error { return atomicfile.Write(File(root), data, 0o644) }
+func Save(root paths.Root, data []byte) error { return atomicfile.Rewrite(File(root), data, 0o644) }
 
 // List returns the node's watchdog devices, with paths relative to the node's root.
 func List(root paths.Root) []string {

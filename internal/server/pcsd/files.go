@@ -212,11 +212,11 @@ func (s *Server) setCorosyncConf(c Call) Response {
 		return Success("Succeeded")
 	}
 	if err == nil && !bytes.Equal(old, data) {
-		if err := atomicfile.Write(name+BackupSuffix, old, 0o644); err != nil {
+		if err := atomicfile.WriteLike(name+BackupSuffix, old, name, 0o644); err != nil {
 			return Failure("Failed: " + err.Error())
 		}
 	}
-	if err := atomicfile.Write(name, data, 0o644); err != nil {
+	if err := atomicfile.Rewrite(name, data, 0o644); err != nil {
 		return Failure("Failed: " + err.Error())
 	}
 	s.Log.Info("corosync.conf replaced", "user", c.User.Name, "from", c.RemoteAddr)

@@ -62,9 +62,6 @@ func (s *Server) settings() map[string]string {
 
 // editFile replaces a file if edit changes its text. It keeps the file's mode, and follows a symbolic link.
 func editFile(name string, edit func(string) string) (changed bool, err error) {
-	if resolved, err := filepath.EvalSymlinks(name); err == nil {
-		name = resolved
-	}
 	old, err := os.ReadFile(name)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return false, err
@@ -74,7 +71,7 @@ func editFile(name string, edit func(string) string) (changed bool, err error) {
 		return false, nil
 	}
 	var cause syscall.Errno
-	if err = atomicfile.Rewrite(name, []byte(text)); errors.As(err, &cause) { // the temporary name would change the status
+	if err = atomicfile.Rewrite(name, []byte(text), 0o600); errors.As(err, &cause) { // the temporary name would change the status
 		err = &fs.PathError{Op: "write", Path: name, Err: cause}
 	}
 	return true, err
