@@ -1,9 +1,6 @@
 package membership
 
 import (
-	"cmp"
-	"iter"
-	"maps"
 	"slices"
 
 	"gpcs/internal/cluster/quorum"
@@ -15,25 +12,28 @@ type Core struct {
 	peers map[uint32]*peer // all configured nodes except this one
 	byID  []*peer          // the same peers, sorted by id
 
-	// promised is the highest ballot that this node has promised to or proposed. It never decreases, and a Prepare with a
-	// lower ballot is rejected.
+	// promised is the highest ballot that this node has promised to or proposed. Only propose and promise set it, and
+	// it never decreases. A Prepare or Install with a lower ballot is rejected.
 	promised Ballot
-	// proposer is the daemon whose Prepare this node answered last. Only that daemon can send the Install.
+	// proposer is the daemon to which this node promised last. Only that daemon can send the Install.
 	proposer Peer
-	// promisedToPeers holds the ballots that this node has promised to other nodes since it last installed a view. A view
-	// with such a ballot includes this node. enter clears it.
+	// promisedToPeers holds the ballots that this node has promised to other nodes since it last installed a view. A
+	// view with such a ballot includes this node, so it does not revoke this node's lease. enter clears it.
 	promisedToPeers []Ballot
-	// view is the view that was installed last. It is nil only before the first view.
+	// view is the view that was installed last. Only enter sets it, and always to a higher ballot. It is nil only
+	// before the first view.
 	view *View
-	// phase is the state of the installed view on this node. If it is not closed, view is not nil.
+	// phase is the state of the installed view on this node. If it is not closed, view is not nil and
+	// has the promised ballot.
 	phase viewPhase
 
-	// memory is the quorum memory of the installed view, or the stored memory before the first view.
+	// memory is the quorum memory of the installed view, or the stored memory before the first view. enter replaces it,
+	// and settleMemory drops its predecessors.
 	memory quorum.Memory
 	// voteChange holds the quorum settings of the last quorate view if they differ from this node's. It is nil
 	// otherwise. The value is never modified. See vote_change.go.
 	voteChange *quorum.Change
-	// voteChangeConfirmed is true if the installed view is quorate under the new settings.
+	// voteChangeConfirmed is true if the installed view is quorate under the new settings. Each view sets or clears it.
 	voteChangeConfirmed bool
 	// storedView is the ballot of the last view whose quorum memory has reached this node's disk.
 	storedView Ballot
@@ -52,8 +52,8 @@ type Core struct {
 	// stalledBallot is the value of promised at the last stall. A Prepare or Install with this or a lower ballot is
 	// ignored, because its proposer may have continued without this node.
 	stalledBallot Ballot
-	// memberLeftView is set on the DC when a member of the open view names a different view in its hello, and on a member
-	// when the DC has given up its role. It makes the right proposer form a new view. enter clears it.
+	// memberLeftView is set on the DC when a member of the open view names a different view in its hello, and on a
+	// member when the DC has given up its role. It makes the right proposer form a new view. enter clears it.
 	memberLeftView bool
 	// proposal is this node's proposal in progress, or nil. Its ballot equals promised.
 	proposal *proposal
@@ -66,11 +66,11 @@ type Core struct {
 	hellos helloSchedule
 	// noProposalUntilTick suppresses proposals after a stall, until the peers have had time to send current hellos.
 	noProposalUntilTick int
-	// mismatchSinceTick is the tick at which the installed view became outdated, or -1 if the view is current.
-	// A promise sets it to the current tick, and enter resets it to -1.
+	// mismatchSinceTick is the tick at which the installed view became outdated, or noMismatch if the view is
+	// current. The waits before a proposal count from it. A promise sets it to the current tick, and enter clears it.
 	mismatchSinceTick int
 	// idleUntilTick is the tick before which Step skips evaluate, because time alone cannot change the result. evaluate
-	// sets it to nextDeadline. Any event except a tick or a repeated hello resets it to 0.
+	// sets it to nextDeadline. Any event except a tick or a repeated hello resets it to 0; see endIdle.
 	idleUntilTick int
 	// evaluationPending is true in a large cluster if an event has arrived since the last evaluation on a tick, which
 	// happened at lastEvaluationTick. Only deferEvaluation uses these two fields.
@@ -81,8 +81,8 @@ type Core struct {
 	candidateBuf []Peer   // reused by candidates
 
 	// isolated is true from the loss of the membership lease until it is acquired again. Only a Lease event changes it.
-	// leaseLostTick is the tick of the last loss.
-	isolated      bool
+	isolated bool
+	// leaseLostTick is the tick of the last loss of the lease.
 	leaseLostTick int
 	// impaired is the value of the last Impair event.
 	impaired bool
@@ -90,34 +90,8 @@ type Core struct {
 	corosyncNodes []uint32
 }
 
-// peer is this node's state for another node. All fields except leftIncarnation are reset when the peer's incarnation
-// changes.
-type peer struct {
-	Peer
-	// up is true while the peer is reachable in both directions. Reach events set and clear it, and a Bye message
-	// clears it.
-	up bool
-	// leftIncarnation is the last incarnation that sent Bye. That incarnation never counts as reachable again.
-	leftIncarnation uint64
-	// fileID is the FileID in the peer's last hello.
-	fileID uint64
-
-	// lastMessageTick is the tick at which a message of any kind last arrived.
-	lastMessageTick int
-
-	// configDiffers is true if the peer's configuration differs from this node's. lastMismatchTick is the tick of the last
-	// ConfigMismatch effect for the peer.
-	configDiffers    bool
-	lastMismatchTick int
-	// hello is the peer's last hello, received or inferred. It is nil if there is none since the peer became reachable.
-	// helloTick is the tick at which the peer last sent one.
-	hello     *Message
-	helloTick int
-	// skipUntilTick excludes the peer from proposals after it has failed to respond. The delay grows with missedProposals,
-	// which counts consecutive failures and is reset by a promise.
-	skipUntilTick   int
-	missedProposals int
-}
+// noMismatch is the value of Core.mismatchSinceTick while the installed view is current.
+const noMismatch = -1
 
 // New returns the core of a node that has just started and has no view yet.
 func New(cfg Config) *Core {
@@ -136,12 +110,39 @@ func (c *Core) Counter() uint64 { return c.promised.Counter }
 // Open reports whether the installed view is still valid on this node. On the DC, it also requires that all members
 // have installed the view.
 func (c *Core) Open() bool {
-	return !c.phase.closed() && (c.phase.opened() || c.view.DC != c.cfg.Self.ID)
+	if c.phase.closed() {
+		return false
+	}
+	return c.phase.opened() || !c.isDC()
 }
 
 // Idle reports whether the installed view is valid and current, and no proposal or delayed hello is pending.
 func (c *Core) Idle() bool {
-	return c.proposal == nil && !c.phase.closed() && !c.stalled && c.mismatchSinceTick < 0 && !c.hellos.pending()
+	isValid := !c.phase.closed() && !c.stalled
+	hasPendingWork := c.proposal != nil || c.hellos.pending()
+	return isValid && c.mismatchSinceTick == noMismatch && !hasPendingWork
+}
+
+// isDC reports whether this node is the DC of the view that it installed last, even if that view is closed.
+func (c *Core) isDC() bool { return c.view != nil && c.view.DC == c.cfg.Self.ID }
+
+// members returns the members of the view that was installed last, or nil before the first.
+func (c *Core) members() []Peer {
+	if c.view == nil {
+		return nil
+	}
+	return c.view.Members
+}
+
+// isMember reports whether the view that was installed last contains p in the same incarnation.
+func (c *Core) isMember(p Peer) bool { return slices.Contains(c.members(), p) }
+
+// hadQuorum reports whether the view that was installed last is quorate, even if that view is closed.
+func (c *Core) hadQuorum() bool { return c.view != nil && c.view.Quorum.Quorate }
+
+// isRestarting reports whether this node's daemon has restarted without a reboot and has not installed a view since.
+func (c *Core) isRestarting() bool {
+	return c.view == nil && c.cfg.Memory.Round > 0 && !c.cfg.Memory.Booted
 }
 
 // Isolated reports whether this node has lost its membership lease and not acquired it again.
@@ -156,9 +157,21 @@ func (c *Core) Step(ev Event) []Effect {
 		return c.stepAfterLeave(ev)
 	}
 	promised := c.promised
-	if _, tick := ev.(Tick); !tick && !c.isRepeatedHello(ev) {
-		c.idleUntilTick = 0
+	if _, isTick := ev.(Tick); !isTick && !c.isRepeatedHello(ev) {
+		c.endIdle()
 	}
+	c.handle(ev)
+	if c.isEvaluationDue() && !c.deferEvaluation(ev) {
+		c.evaluate()
+	}
+	c.checkStep(promised)
+	out := c.out
+	c.out = nil
+	return out
+}
+
+// handle passes an event to its handler. EffectsDone has none, because it only triggers the evaluation in Step.
+func (c *Core) handle(ev Event) {
 	switch ev := ev.(type) {
 	case Reach:
 		c.onReach(ev)
@@ -187,20 +200,28 @@ func (c *Core) Step(ev Event) []Effect {
 	case MemoryStored:
 		c.onMemoryStored(ev.View)
 	}
-	if !c.left && (c.nowTick >= c.idleUntilTick || c.recount.shrinkDue) && !NeedsEffectsDone(c.out) && !c.deferEvaluation(ev) {
-		c.evaluate()
+}
+
+// endIdle makes the current step compare the installed view with the reachable nodes again.
+func (c *Core) endIdle() { c.idleUntilTick = 0 }
+
+// isEvaluationDue reports whether the current step has to check the need for a new view.
+func (c *Core) isEvaluationDue() bool {
+	switch {
+	case c.left:
+		return false
+	case c.nowTick < c.idleUntilTick && !c.recount.shrinkDue:
+		return false // nothing has happened that could change the result
 	}
-	c.checkStep(promised)
-	out := c.out
-	c.out = nil
-	return out
+	// A proposal must start from the CIB that results from this step's effects. The EffectsDone step evaluates instead.
+	return !NeedsEffectsDone(c.out)
 }
 
 // deferEvaluation reports whether the evaluation after an event can wait for a later tick, and records that it is
 // pending. It defers only in a large cluster. There, each arriving node causes hellos between all nodes, and the cost
 // of an evaluation grows with the number of nodes.
 func (c *Core) deferEvaluation(ev Event) bool {
-	if c.bootstrapPause() == 0 && c.helloDelay() == 0 {
+	if !c.isBootstrapping() && !c.delaysHellos() {
 		return false
 	}
 	switch ev := ev.(type) {
@@ -208,9 +229,10 @@ func (c *Core) deferEvaluation(ev Event) bool {
 		c.evaluationPending = true
 		return ev.Message.Kind == Hello
 	case Tick:
-		due := c.evaluationPending || c.nowTick-c.lastEvaluationTick >= 4
+		due := c.evaluationPending || c.nowTick-c.lastEvaluationTick >= evaluationTicks
 		if due {
-			c.evaluationPending, c.lastEvaluationTick = false, c.nowTick
+			c.evaluationPending = false
+			c.lastEvaluationTick = c.nowTick
 		}
 		return !due
 	}
@@ -231,38 +253,14 @@ func NeedsEffectsDone(effects []Effect) bool {
 
 func (c *Core) emit(e Effect) { c.out = append(c.out, e) }
 
-func (c *Core) send(to Peer, m Message, attach bool) {
-	c.emit(Send{To: to, Message: &m, Attach: attach})
-}
+func (c *Core) send(to Peer, m Message) { c.emit(Send{To: to, Message: &m}) }
 
-func (c *Core) onReach(ev Reach) {
-	p := c.peers[ev.Peer.ID]
-	if p == nil || (ev.Up && ev.Peer.Incarnation == p.leftIncarnation) {
-		return
-	}
-	if !ev.Up && ev.Peer.Incarnation != p.Incarnation {
-		return // the event is about an earlier incarnation
-	}
-	c.clearIncompatible(p)
-	if ev.Peer.Incarnation != p.Incarnation {
-		*p = peer{Peer: ev.Peer, leftIncarnation: p.leftIncarnation}
-		c.lastArrivalTick = c.nowTick
-	}
-	if p.up = ev.Up; p.up {
-		c.announceArrival(p)
-		if pr := c.proposal; pr != nil && pr.waiting[p.ID] {
-			pr.resendTick = c.nowTick // the request may have been lost with the peer's previous stream
-		}
-		return
-	}
-	p.hello = nil
-	c.announceLoss()
-}
-
+// onStall closes the view and withdraws this node's promises. The peers have declared this node lost, and may have
+// formed a view without it. Messages from before that can still be queued.
 func (c *Core) onStall() {
 	c.stalledBallot = c.promised
 	c.proposal = nil
-	if c.bootstrapPause() > 0 { // a large cluster is still starting, so there is no view to close
+	if c.isBootstrapping() { // a large cluster is still starting, so there is no view to close
 		return
 	}
 	c.stalled = true
@@ -271,11 +269,12 @@ func (c *Core) onStall() {
 	c.broadcastHello()
 }
 
-// leave sends Bye to the reachable peers, and to members that have left but may still be waiting for this node's response.
+// leave sends Bye to the reachable peers, and to members that have left but may still be waiting for this node's
+// response.
 func (c *Core) leave() {
 	for _, p := range c.byID {
-		if p.up || p.leftIncarnation != 0 && p.leftIncarnation == p.Incarnation {
-			c.send(p.Peer, Message{Kind: Bye}, false)
+		if p.up || p.hasLeft() {
+			c.send(p.Peer, Message{Kind: Bye})
 		}
 	}
 	c.closeView()
@@ -299,10 +298,14 @@ func (c *Core) configure(ev Configure) {
 		c.memory.Expected = ev.Quorum.ResetExpected()
 		// Adding nodes must not make a quorate node wait for all nodes. According to votequorum(5), wait_for_all
 		// applies only after a boot.
-		c.memory.SeenAll = c.memory.SeenAll || (c.view != nil && c.view.Quorum.Quorate && !c.stalled)
+		isQuorate := c.hadQuorum() && !c.stalled
+		c.memory.SeenAll = c.memory.SeenAll || isQuorate
 	}
 	c.setPeers(ev.Nodes)
-	c.cfg.Nodes, c.cfg.Quorum, c.cfg.Window, c.cfg.FileID = ev.Nodes, ev.Quorum, ev.Window, ev.FileID
+	c.cfg.Nodes = ev.Nodes
+	c.cfg.Quorum = ev.Quorum
+	c.cfg.Window = ev.Window
+	c.cfg.FileID = ev.FileID
 	for p := range c.reachablePeers() {
 		// Record the mismatch now, so that a later hello with a matching configuration causes a ConfigMismatch effect.
 		p.configDiffers = p.hello != nil && c.usesOtherConfig(p.hello)
@@ -313,45 +316,16 @@ func (c *Core) configure(ev Configure) {
 	c.broadcastHello()
 }
 
-func (c *Core) isReachable(id uint32) bool {
-	p := c.peers[id]
-	return p != nil && p.up
-}
-
 // closeView marks the installed view as no longer valid and emits Closed, unless the view is already closed.
 func (c *Core) closeView() {
 	if !c.phase.closed() {
-		c.phase, c.idleUntilTick = phaseClosed, 0
+		c.phase = phaseClosed
+		c.endIdle()
 		c.emit(Closed{})
 	}
 }
 
-// setPeers adds and removes peers to match the configured nodes.
-func (c *Core) setPeers(nodes []uint32) {
-	for id := range c.peers {
-		if !slices.Contains(nodes, id) {
-			delete(c.peers, id)
-		}
-	}
-	for _, id := range nodes {
-		if id != c.cfg.Self.ID && c.peers[id] == nil {
-			c.peers[id] = &peer{Peer: Peer{ID: id}}
-		}
-	}
-	c.byID = slices.SortedFunc(maps.Values(c.peers), func(a, b *peer) int { return cmp.Compare(a.ID, b.ID) })
-}
-
-// reachablePeers iterates over the reachable peers in the order of their ids.
-func (c *Core) reachablePeers() iter.Seq[*peer] {
-	return func(yield func(*peer) bool) {
-		for _, p := range c.byID {
-			if p.up && !yield(p) {
-				return
-			}
-		}
-	}
-}
-
+// tick advances the clock and handles the timers: hellos, the proposal in progress, and last_man_standing_window.
 func (c *Core) tick(ev Tick) {
 	c.nowTick++
 	if c.hellos.delayedDue(c.nowTick) || c.helloDue(ev.Common) {
@@ -360,11 +334,14 @@ func (c *Core) tick(ev Tick) {
 	if c.proposal != nil {
 		c.retryProposal()
 	}
-	if c.phase.opened() && c.view.Quorum.ShrinkTo > 0 && c.nowTick-c.openedTick >= c.cfg.Window {
+	canShrink := c.phase.opened() && c.view.Quorum.ShrinkTo > 0
+	if canShrink && c.nowTick-c.openedTick >= c.cfg.Window {
 		c.recount.shrinkDue = true
 	}
 }
 
+// receive passes a message to its handler. It drops messages from a daemon that is not reachable, or that has been
+// replaced by a new incarnation.
 func (c *Core) receive(from Peer, m *Message) {
 	p := c.peers[from.ID]
 	if p == nil || !p.up || p.Incarnation != from.Incarnation {
@@ -385,16 +362,10 @@ func (c *Core) receive(from Peer, m *Message) {
 	case Installed:
 		c.onInstalled(p, m)
 	case RequestOverride:
-		if c.view != nil && c.view.DC == c.cfg.Self.ID {
+		if c.isDC() {
 			c.recount.override = m.Override
 		}
 	case Bye:
-		c.clearIncompatible(p)
-		p.up, p.leftIncarnation, p.hello = false, p.Incarnation, nil
-		c.announceLoss()
+		c.onBye(p)
 	}
-}
-
-func sortPeers(list []Peer) {
-	slices.SortFunc(list, func(a, b Peer) int { return cmp.Compare(a.ID, b.ID) })
 }

@@ -12,9 +12,12 @@ func (c *Core) setDevice(d Device) {
 	}
 }
 
+// hasDevice reports whether a quorum device is configured.
+func (c *Core) hasDevice() bool { return c.cfg.Quorum.DeviceVotes > 0 }
+
 // anyDevice reports whether the quorum device state of any member satisfies the predicate.
 func (c *Core) anyDevice(members []Peer, predicate func(Device) bool) bool {
-	return c.cfg.Quorum.DeviceVotes > 0 && slices.ContainsFunc(members, func(m Peer) bool {
+	return c.hasDevice() && slices.ContainsFunc(members, func(m Peer) bool {
 		if m == c.cfg.Self {
 			return predicate(c.device)
 		}
@@ -33,10 +36,10 @@ func (c *Core) deviceWillDecide(members []Peer) bool {
 	return c.anyDevice(members, func(d Device) bool { return d.Decides })
 }
 
-// WithoutDeviceVote returns the members that do not receive the quorum device's vote themselves. The view counts that vote if
-// any one member receives it.
+// WithoutDeviceVote returns the members that do not receive the quorum device's vote themselves. The view counts that
+// vote if any one member receives it.
 func (c *Core) WithoutDeviceVote() (ids []uint32) {
-	if c.view == nil || c.cfg.Quorum.DeviceVotes == 0 {
+	if c.view == nil || !c.hasDevice() {
 		return nil
 	}
 	for i, m := range c.view.Members {
@@ -50,12 +53,16 @@ func (c *Core) WithoutDeviceVote() (ids []uint32) {
 // deviceVoteChanged reports whether the installed view must be replaced because of the quorum device. That is the case
 // if the vote differs from the one that the view counted, or if the view awaits a decision that can no longer arrive.
 func (c *Core) deviceVoteChanged() bool {
-	given := c.deviceVotedFor(c.view.Members, c.view.Ring)
-	return given != c.view.Quorum.Device || (c.view.AwaitsDevice && !given && !c.deviceWillDecide(c.view.Members))
+	hasVote := c.deviceVotedFor(c.view.Members, c.view.Ring)
+	if hasVote != c.view.Quorum.Device {
+		return true
+	}
+	return c.view.AwaitsDevice && !hasVote && !c.deviceWillDecide(c.view.Members)
 }
 
 // ringID returns View.Ring for a proposal. It is the ring of the installed view if the members are the same and all of
-// them come from that ring. Otherwise it is the proposal's ballot.
+// them come from that ring. Otherwise it is the proposal's ballot. The quorum device votes for a ring, so the view that
+// is formed to count that vote must keep the ring.
 func (c *Core) ringID(pr *proposal) Ballot {
 	if c.view == nil || c.view.Ring.IsZero() || !slices.Equal(pr.members, c.view.Members) {
 		return pr.ballot

@@ -32,7 +32,8 @@ type Config struct {
 	Stamp func() Stamp
 	// Hears reports whether heartbeats from a node arrive, even if it is not reachable yet. It may be nil.
 	Hears func(id uint32) bool
-	// IsReserved reports whether this node has reserved a ballot on disk. If it is nil, every ballot counts as reserved.
+	// IsReserved reports whether this node has reserved a ballot on disk. If it is nil, every ballot counts as
+	// reserved.
 	IsReserved func(Ballot) bool
 }
 

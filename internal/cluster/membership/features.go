@@ -16,6 +16,22 @@ func (c *Core) Features() Features { return c.cfg.Features }
 // compatibleWith reports whether f and o have a feature level in common.
 func (f Features) compatibleWith(o Features) bool { return f.Level >= o.Oldest && o.Level >= f.Oldest }
 
+// isCompatible reports whether the sender of a hello has a feature level in common with this node.
+func (c *Core) isCompatible(hello *Message) bool {
+	return c.cfg.Features.compatibleWith(hello.Features)
+}
+
+// isIncompatible reports whether a peer is known to have no feature level in common with this node.
+func (c *Core) isIncompatible(p *peer) bool { return p.hello != nil && !c.isCompatible(p.hello) }
+
+// clearIncompatible emits IncompatibleChanged if the peer is incompatible. It must be called before the peer's hello is
+// discarded.
+func (c *Core) clearIncompatible(p *peer) {
+	if c.isIncompatible(p) {
+		c.emit(IncompatibleChanged{})
+	}
+}
+
 // IncompatiblePeer is a reachable peer that cannot share a view with this node, because they have no feature level in
 // common.
 type IncompatiblePeer struct {
@@ -27,7 +43,7 @@ type IncompatiblePeer struct {
 func (c *Core) IncompatiblePeers() []IncompatiblePeer {
 	var out []IncompatiblePeer
 	for p := range c.reachablePeers() {
-		if p.hello != nil && !c.cfg.Features.compatibleWith(p.hello.Features) {
+		if c.isIncompatible(p) {
 			out = append(out, IncompatiblePeer{p.ID, p.hello.Features})
 		}
 	}
@@ -41,7 +57,9 @@ func (c *Core) negotiate(v *View, pr *proposal) {
 	for id, promise := range pr.promises {
 		all[id] = promise.Features
 	}
-	v.Level, v.Sets, v.Names = c.cfg.Features.Level, map[uint32]string{}, map[uint32]string{}
+	v.Level = c.cfg.Features.Level
+	v.Sets = map[uint32]string{}
+	v.Names = map[uint32]string{}
 	for id, f := range all {
 		v.Level = min(v.Level, f.Level)
 		if f.Set != "" {

@@ -2,8 +2,8 @@ package membership
 
 import "slices"
 
-// This file tracks the nodes that are alive but cannot be members. The protocol only carries that knowledge, and package
-// node acts on it.
+// This file tracks the nodes that are alive but cannot be members. The protocol only carries that knowledge, and
+// package node acts on it.
 
 // CorosyncNodes lists the nodes on which this node has heard Corosync, sorted by id.
 type CorosyncNodes struct{ IDs []uint32 }
@@ -25,7 +25,7 @@ func (c *Core) CorosyncNodes() []uint32 {
 // IncompatibleWithQuorum returns the ids of the IncompatiblePeers whose own view has quorum.
 func (c *Core) IncompatibleWithQuorum() (ids []uint32) {
 	for p := range c.reachablePeers() {
-		if p.hello != nil && p.hello.Quorate && !c.cfg.Features.compatibleWith(p.hello.Features) {
+		if c.isIncompatible(p) && p.hello.Quorate {
 			ids = append(ids, p.ID)
 		}
 	}

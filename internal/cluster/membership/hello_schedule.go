@@ -9,7 +9,10 @@ type helloSchedule struct {
 }
 
 // sent records a broadcast and cancels any delayed hello.
-func (h *helloSchedule) sent(now int) { h.lastTick, h.nextTick = now, 0 }
+func (h *helloSchedule) sent(now int) {
+	h.lastTick = now
+	h.cancel()
+}
 
 // pending reports whether a delayed hello is scheduled.
 func (h *helloSchedule) pending() bool { return h.nextTick != 0 }
@@ -44,5 +47,7 @@ func (h *helloSchedule) periodicDue(now, common, interval int) bool {
 	if common == 0 {
 		return since >= interval
 	}
-	return (since >= interval/2 && common%interval == 0) || since >= interval*3/2
+	isAligned := common%interval == 0 && since >= interval/2
+	isOverdue := since >= interval*3/2
+	return isAligned || isOverdue
 }

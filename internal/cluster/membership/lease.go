@@ -1,9 +1,10 @@
 package membership
 
 import (
-	"gpcs/internal/cluster/quorum"
 	"slices"
 	"time"
+
+	"gpcs/internal/cluster/quorum"
 )
 
 // LeaseTerms specifies which nodes can grant this node its membership lease, and to which nodes this node grants one.
@@ -29,19 +30,35 @@ type LeaseTerms struct {
 
 // Equal reports whether t and o are the same terms. Views and vote changes are compared by identity.
 func (t LeaseTerms) Equal(o LeaseTerms) bool {
-	return t.View == o.View && t.DeviceRefused == o.DeviceRefused && t.Revoked == o.Revoked && t.Tolerance == o.Tolerance &&
-		t.VoteChange == o.VoteChange && t.Memory.Equal(&o.Memory) && t.Votes.Equal(o.Votes)
+	switch {
+	case t.View != o.View, t.Tolerance != o.Tolerance:
+		return false
+	case t.DeviceRefused != o.DeviceRefused, t.Revoked != o.Revoked:
+		return false
+	}
+	return t.VoteChange == o.VoteChange && t.Memory.Equal(&o.Memory) && t.Votes.Equal(o.Votes)
 }
 
 // IsQuorum reports whether the given nodes form a quorum. device is true if the quorum device's vote counts.
 func (t LeaseTerms) IsQuorum(ids []uint32, device bool) bool {
-	return t.Votes.IsQuorum(ids, t.Memory, device) && (t.VoteChange == nil || !t.VoteChange.MaySplit(ids, device))
+	if !t.Votes.IsQuorum(ids, t.Memory, device) {
+		return false
+	}
+	othersMayHaveQuorum := t.VoteChange != nil && t.VoteChange.MaySplit(ids, device)
+	return !othersMayHaveQuorum
 }
 
 // LeaseTerms returns the terms that apply until the next step.
 func (c *Core) LeaseTerms() LeaseTerms {
-	return LeaseTerms{View: c.view, Votes: c.cfg.Quorum, Memory: c.memory, VoteChange: c.voteChange, DeviceRefused: c.device.Refused,
-		Revoked: c.view != nil && c.view.Quorum.Majority && c.excludedByPeer()}
+	return LeaseTerms{
+		View:          c.view,
+		Votes:         c.cfg.Quorum,
+		Memory:        c.memory,
+		VoteChange:    c.voteChange,
+		DeviceRefused: c.device.Refused,
+		// Without a majority, as under two_node, another quorate view does not prove that this one has lost.
+		Revoked: c.view != nil && c.view.Quorum.Majority && c.excludedByPeer(),
+	}
 }
 
 // setLease records that this node acquired or lost its lease. Losing the lease closes a quorate view, because the lease
@@ -49,29 +66,34 @@ func (c *Core) LeaseTerms() LeaseTerms {
 func (c *Core) setLease(held bool) {
 	if !held {
 		c.leaseLostTick = c.nowTick
-		if c.view != nil && c.view.Quorum.Quorate && !c.phase.closed() {
+		if c.hadQuorum() && !c.phase.closed() {
 			c.closeView()
 			c.broadcastHello()
 		}
 	}
-	if c.isolated == held {
-		c.isolated = !held
-		c.emit(Isolated{Now: c.isolated})
+	if isolated := !held; isolated != c.isolated {
+		c.isolated = isolated
+		c.emit(Isolated{Now: isolated})
 	}
 }
 
-// unresponsive reports whether a peer has sent no message for too long since this node lost its lease and closed its
-// view. The peer's last hello is then out of date, although its heartbeats may still arrive. This node must form its
-// own view to stop its resources.
-func (c *Core) unresponsive(p *peer) bool {
-	return c.isolated && c.phase.closed() && p.lastMessageTick <= c.leaseLostTick && c.nowTick-c.leaseLostTick > c.responseTicks()
+// isSilentSinceIsolation reports whether a peer has sent no message for too long since this node lost its lease and
+// closed its view. The peer's last hello is then out of date, although its heartbeats may still arrive. This node must
+// form its own view to stop its resources.
+func (c *Core) isSilentSinceIsolation(p *peer) bool {
+	if !c.isolated || !c.phase.closed() {
+		return false
+	}
+	return p.lastMessageTick <= c.leaseLostTick && c.nowTick-c.leaseLostTick > c.responseTicks()
 }
 
-// excludedByPeer reports whether a peer is in a later quorate view that this node did not promise to.
+// excludedByPeer reports whether a peer is in a later quorate view that this node did not promise to. Such a view
+// cannot contain this node. c.view must not be nil.
 func (c *Core) excludedByPeer() bool {
 	for p := range c.reachablePeers() {
-		if h := p.hello; h != nil && h.Quorate && h.Ballot.Compare(c.view.Ballot) > 0 &&
-			!slices.Contains(c.promisedToPeers, h.Ballot) {
+		h := p.hello
+		isInLaterQuorateView := h != nil && h.Quorate && h.Ballot.Compare(c.view.Ballot) > 0
+		if isInLaterQuorateView && !slices.Contains(c.promisedToPeers, h.Ballot) {
 			return true
 		}
 	}

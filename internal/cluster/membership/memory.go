@@ -10,12 +10,12 @@ import "slices"
 // settleIfStored settles the memory on the DC of an open view if no member can revert to a dangerous one. It reports
 // whether it did.
 func (c *Core) settleIfStored() bool {
-	if c.memory.Before == nil || !c.phase.opened() || !c.view.Quorum.Quorate {
+	if c.isMemorySettled() || !c.phase.opened() || !c.view.Quorum.Quorate {
 		return false
 	}
 	hasLeft := func(id uint32) bool {
 		p := c.peers[id]
-		return p != nil && p.leftIncarnation != 0 && p.leftIncarnation == p.Incarnation
+		return p != nil && p.hasLeft()
 	}
 	if c.memory.NeedsDisks(hasLeft) && slices.ContainsFunc(c.view.Members, c.lacksMemoryOnDisk) {
 		return false
@@ -24,6 +24,10 @@ func (c *Core) settleIfStored() bool {
 	return true
 }
 
+// isMemorySettled reports whether no previous quorum memory restricts quorum any more.
+func (c *Core) isMemorySettled() bool { return c.memory.Before == nil }
+
+// lacksMemoryOnDisk reports whether a member is not known to have stored the quorum memory of the installed view.
 func (c *Core) lacksMemoryOnDisk(m Peer) bool {
 	if m == c.cfg.Self {
 		return c.storedView != c.view.Ballot
@@ -35,16 +39,20 @@ func (c *Core) lacksMemoryOnDisk(m Peer) bool {
 // settleMemory discards the previous quorum memory. It does nothing in a view without quorum, because absent members of
 // the last quorate view may still act on the previous memory.
 func (c *Core) settleMemory() {
-	if c.view.Quorum.Quorate && c.memory.Before != nil {
-		c.memory, c.idleUntilTick = c.memory.Settled(), 0
+	if c.view.Quorum.Quorate && !c.isMemorySettled() {
+		c.memory = c.memory.Settled()
+		c.endIdle()
 	}
 }
 
 // onMemoryStored reports a completed write to the DC, which may be this node.
 func (c *Core) onMemoryStored(view Ballot) {
 	c.storedView = view
+	isInstalledView := c.view != nil && view == c.view.Ballot
+	if !isInstalledView || c.isMemorySettled() {
+		return // the DC does not wait for this write
+	}
 	switch {
-	case c.memory.Before == nil || c.view == nil || view != c.view.Ballot:
 	case c.settleIfStored():
 		c.broadcastHello()
 	case c.hasDC():

@@ -32,15 +32,19 @@ func (c *Core) holdsBest(pr *proposal, m Peer) bool {
 // originOfCIB returns the newest view among the nodes that hold the winning CIB, or nil if they have had no view.
 func (c *Core) originOfCIB(pr *proposal) (origin *View) {
 	for _, m := range pr.members {
-		if v := c.lastView(pr, m); v != nil && c.holdsBest(pr, m) && (origin == nil || v.Ballot.Compare(origin.Ballot) > 0) {
+		v := c.lastView(pr, m)
+		if v == nil || !c.holdsBest(pr, m) {
+			continue
+		}
+		if origin == nil || v.Ballot.Compare(origin.Ballot) > 0 {
 			origin = v
 		}
 	}
 	return origin
 }
 
-// memberSince returns View.Since for a proposal. It carries over the values of origin. A member that was in a later view
-// counts as new, because the winning CIB does not record what the member did in that view.
+// memberSince returns View.Since for a proposal. It carries over the values of origin. A member that was in a later
+// view counts as new, because the winning CIB does not record what the member did in that view.
 func (c *Core) memberSince(pr *proposal, origin *View) map[uint32]uint64 {
 	since := map[uint32]uint64{}
 	for _, m := range pr.members {
@@ -48,28 +52,31 @@ func (c *Core) memberSince(pr *proposal, origin *View) map[uint32]uint64 {
 		if origin == nil || !slices.Contains(origin.Members, m) || origin.Since[m.ID] == 0 {
 			continue
 		}
-		if last := c.lastView(pr, m); last == nil || last.Ballot.Compare(origin.Ballot) <= 0 {
+		last := c.lastView(pr, m)
+		wasInLaterView := last != nil && last.Ballot.Compare(origin.Ballot) > 0
+		if !wasInLaterView {
 			since[m.ID] = origin.Since[m.ID]
 		}
 	}
 	return since
 }
 
-// unrecorded returns View.Unrecorded for a proposal. Only the DC of origin is certain to have all of that view's changes.
-// A daemon that stays a member needs no entry, because it gets no resources before its own CIB shows its join.
+// unrecorded returns View.Unrecorded for a proposal. Only the DC of origin is certain to have all of that view's
+// changes. If the winning CIB is not that DC's, each member of origin that has disappeared gets an entry. A daemon that
+// stays a member needs none, because it gets no resources before its own CIB shows its join.
 func (c *Core) unrecorded(pr *proposal, origin *View) map[uint32]Membership {
 	if origin == nil {
 		return nil
 	}
-	isComplete := slices.ContainsFunc(origin.Members, func(m Peer) bool {
+	hasCIBOfDC := slices.ContainsFunc(origin.Members, func(m Peer) bool {
 		return m.ID == origin.DC && slices.Contains(pr.members, m) && c.holdsBest(pr, m)
 	})
 	list := map[uint32]Membership{}
 	maps.Copy(list, origin.Unrecorded)
 	for _, m := range origin.Members {
-		p := c.peers[m.ID]
-		if hasLeft := p != nil && p.leftIncarnation == m.Incarnation; !isComplete && !hasLeft && !slices.Contains(pr.members, m) {
-			list[m.ID] = Membership{m.Incarnation, origin.Since[m.ID]}
+		hasDisappeared := !slices.Contains(pr.members, m) && !c.hasLeftCleanly(m)
+		if hasDisappeared && !hasCIBOfDC {
+			list[m.ID] = Membership{Incarnation: m.Incarnation, Since: origin.Since[m.ID]}
 		}
 	}
 	maps.DeleteFunc(list, func(id uint32, _ Membership) bool { return !slices.Contains(c.cfg.Nodes, id) })

@@ -10,7 +10,8 @@ const (
 	// phaseClosed means that the view is not valid on this node. A node starts in this phase. It returns to it when it
 	// proposes, promises, stalls, leaves, loses its lease or is left behind by its DC.
 	phaseClosed viewPhase = iota
-	// phaseInstalled means that the view is valid on this node. The DC is still waiting for other members to install it.
+	// phaseInstalled means that the view is valid on this node. The DC is still waiting for other members to
+	// install it.
 	phaseInstalled
 	// phaseAwaitingDevice means that all members have installed a view with AwaitsDevice. Such a view never opens.
 	phaseAwaitingDevice
@@ -44,8 +45,12 @@ func (p viewPhase) afterAllInstalled(awaitsDevice bool) viewPhase {
 type recountReasons struct {
 	// override is the override that the DC has been asked to apply in the next view.
 	override quorum.Override
-	// shrinkDue is set on the DC when last_man_standing_window has passed in an open view whose expected votes can shrink.
+	// shrinkDue is set on the DC when last_man_standing_window has passed in an open view whose expected votes can
+	// shrink.
 	shrinkDue bool
 	// votesChanged is set when the quorum configuration changes.
 	votesChanged bool
 }
+
+// isDue reports whether there is any reason for a recount.
+func (r recountReasons) isDue() bool { return r.shrinkDue || r.votesChanged || !r.override.IsZero() }

@@ -5,20 +5,22 @@ import (
 	"slices"
 )
 
+// This file is the proposer's side of a view change. The other members' side is in promise.go.
+
 // proposal is the proposer's state while it forms a view. In the first phase, view is nil and the proposer collects
 // promises. In the second phase, it collects Installed messages.
 type proposal struct {
 	ballot Ballot
-	// members are the proposed members, including the proposer, sorted by id. They never change. The proposal is abandoned
-	// if one of them becomes unreachable.
+	// members are the proposed members, including the proposer, sorted by id. They never change. The proposal is
+	// abandoned if one of them becomes unreachable.
 	members []Peer
 	// running holds the members that were already members when the proposal began, and may be running resources.
 	running map[uint32]bool
-	// first is true if the proposer had no view when the proposal began.
-	first bool
+	// isFirstView is true if the proposer had no view when the proposal began.
+	isFirstView bool
 	// promises holds the promises that have arrived, by node id. It has no entry for the proposer.
 	promises map[uint32]Message
-	// view is set by advanceProposal when all members have promised.
+	// view is set by beginInstall when all members have promised.
 	view *View
 	// waiting holds the members that have not responded in the current phase. The phase ends when it is empty.
 	waiting map[uint32]bool
@@ -29,6 +31,9 @@ type proposal struct {
 	// best identifies the CIB with which the view begins. It is the proposer's own CIB until adoptBest has run.
 	best Stamp
 }
+
+// isPreparing reports whether the proposal is in its first phase.
+func (pr *proposal) isPreparing() bool { return pr.view == nil }
 
 // firstViewFactor multiplies the response timeout for the first view of a large cluster. At that point, all nodes are
 // busy starting and no resource needs to be recovered.
@@ -46,13 +51,13 @@ func (c *Core) evaluate() {
 	}
 	want := c.candidates()
 	if c.viewIsCurrent(want) {
-		if c.mismatchSinceTick < 0 {
+		if c.mismatchSinceTick == noMismatch { // the view was current at the previous evaluation too
 			c.idleUntilTick = c.nextDeadline()
 		}
-		c.mismatchSinceTick = -1
+		c.mismatchSinceTick = noMismatch
 		return
 	}
-	if c.mismatchSinceTick < 0 {
+	if c.mismatchSinceTick == noMismatch {
 		c.mismatchSinceTick = c.nowTick
 	}
 	if c.shouldDelayProposal(want) || c.bestProposer(want) != c.cfg.Self.ID || c.awaitsInstall() {
@@ -64,7 +69,8 @@ func (c *Core) evaluate() {
 // isOutdated reports whether this node would now act differently than in a proposal that is held up in its first phase.
 // Without this check, a proposal that waits for a silent member could exclude another member that has returned.
 func (c *Core) isOutdated(pr *proposal) bool {
-	if pr.view != nil || c.nowTick-pr.phaseStartTick < helloTicks || c.bootstrapPause() > 0 {
+	isHeldUp := pr.isPreparing() && c.nowTick-pr.phaseStartTick >= helloTicks
+	if !isHeldUp || c.isBootstrapping() {
 		return false
 	}
 	want := c.candidates()
@@ -75,22 +81,25 @@ func (c *Core) isOutdated(pr *proposal) bool {
 // proposer is reachable and its Install may be in flight. The wait is longer while a large cluster is starting, because
 // the proposer is busy then.
 func (c *Core) awaitsInstall() bool {
-	if !c.phase.closed() || c.promised.Node == c.cfg.Self.ID || c.promised.Node == 0 {
+	hasPromisedToPeer := c.promised.Node != 0 && c.promised.Node != c.cfg.Self.ID
+	if !c.phase.closed() || !hasPromisedToPeer {
+		return false
+	}
+	p := c.peers[c.promised.Node]
+	isSameDaemon := p != nil && p.up && p.Peer == c.proposer
+	if !isSameDaemon || c.isSilentSinceIsolation(p) {
 		return false
 	}
 	timeouts := 2
-	if c.bootstrapPause() > 0 {
+	if c.isBootstrapping() {
 		timeouts = 10
 	}
-	p := c.peers[c.promised.Node]
-	return c.isReachable(c.promised.Node) && p.Peer == c.proposer && !c.unresponsive(p) && c.mismatchTicks() <= timeouts*c.responseTicks()
+	return c.mismatchTicks() <= timeouts*c.responseTicks()
 }
 
 // membersReachable reports whether all members of a proposal are still reachable in the same incarnation.
 func (c *Core) membersReachable(pr *proposal) bool {
-	return !slices.ContainsFunc(pr.members, func(m Peer) bool {
-		return m != c.cfg.Self && !(c.isReachable(m.ID) && c.peers[m.ID].Peer == m)
-	})
+	return !slices.ContainsFunc(pr.members, func(m Peer) bool { return !c.isPresent(m) })
 }
 
 // propose starts a proposal of the given members, with a ballot above all ballots that this node knows of.
@@ -98,12 +107,7 @@ func (c *Core) propose(want []Peer) {
 	if c.view != nil && c.hellos.pending() {
 		c.broadcastHello() // the members ignore a proposer whose last hello lacks one of the candidates
 	}
-	highest := max(c.promised.Counter, c.cfg.Floor)
-	for p := range c.reachablePeers() {
-		if p.hello != nil {
-			highest = max(highest, p.hello.Promised.Counter)
-		}
-	}
+	highest := c.highestKnownCounter()
 	if highest == math.MaxUint64 { // only a damaged file has this counter, and no ballot can exceed it
 		return
 	}
@@ -111,52 +115,74 @@ func (c *Core) propose(want []Peer) {
 		ballot:         Ballot{highest + 1, c.cfg.Self.ID},
 		members:        want,
 		running:        map[uint32]bool{},
-		first:          c.view == nil,
+		isFirstView:    c.view == nil,
 		promises:       map[uint32]Message{},
 		waiting:        map[uint32]bool{},
 		phaseStartTick: c.nowTick,
 		best:           c.cfg.Stamp(),
 	}
 	for _, m := range want {
-		pr.waiting[m.ID], pr.running[m.ID] = true, c.isRunningMember(m)
+		pr.running[m.ID] = c.isRunningMember(m)
 	}
-	delete(pr.waiting, c.cfg.Self.ID)
-	c.promised, c.proposal = pr.ballot, pr
-	if !c.phase.closed() && !c.phase.opened() && c.view.DC == c.cfg.Self.ID {
-		c.broadcastHello() // if the view never opened, its members do not know yet that this node is its DC
+	c.awaitPeers(pr)
+	c.promised = pr.ballot
+	c.proposal = pr
+	neverOpened := !c.phase.closed() && !c.phase.opened()
+	if neverOpened && c.isDC() {
+		c.broadcastHello() // the members of the installed view do not know yet that this node is its DC
 	}
 	c.closeView()
 	c.sendRequests(pr)
 	c.advanceProposal()
 }
 
-// sendRequests sends the Prepare or Install of the current phase to each member that has not responded.
-func (c *Core) sendRequests(pr *proposal) {
-	// Back off, because an Install can carry the whole CIB, and a silent member's stream queues every copy.
-	pr.resendTick = c.nowTick + min(max(c.nowTick-pr.phaseStartTick, 1), maxResendTicks)
-	if pr.view != nil {
-		pr.resendTick += c.pauseTicks()
+// highestKnownCounter returns the highest ballot counter that this node or a reachable peer may have promised to.
+func (c *Core) highestKnownCounter() uint64 {
+	highest := max(c.promised.Counter, c.cfg.Floor)
+	for p := range c.reachablePeers() {
+		if p.hello != nil {
+			highest = max(highest, p.hello.Promised.Counter)
+		}
 	}
-	request := Message{Kind: Prepare, Ballot: pr.ballot, Stamp: pr.best}
-	if pr.view != nil {
-		request = Message{Kind: Install, Ballot: pr.ballot, View: pr.view}
-	}
+	return highest
+}
+
+// awaitPeers makes the current phase of a proposal wait for all members except this node.
+func (c *Core) awaitPeers(pr *proposal) {
 	for _, m := range pr.members {
-		if pr.waiting[m.ID] {
-			c.emit(Send{To: m, Message: &request, Attach: pr.view != nil && pr.promises[m.ID].Stamp != pr.best})
+		if m != c.cfg.Self {
+			pr.waiting[m.ID] = true
 		}
 	}
 }
 
-// retryProposal resends the requests of the current phase. If nodes do not respond in time, it abandons the proposal and
-// skips those nodes with exponential backoff.
+// sendRequests sends the Prepare or Install of the current phase to each member that has not responded.
+func (c *Core) sendRequests(pr *proposal) {
+	// Back off, because an Install can carry the whole CIB, and a silent member's stream queues every copy.
+	pr.resendTick = c.nowTick + min(max(c.nowTick-pr.phaseStartTick, 1), maxResendTicks)
+	request := Message{Kind: Prepare, Ballot: pr.ballot, Stamp: pr.best}
+	if !pr.isPreparing() {
+		pr.resendTick += c.pauseTicks()
+		request = Message{Kind: Install, Ballot: pr.ballot, View: pr.view}
+	}
+	for _, m := range pr.members {
+		if pr.waiting[m.ID] {
+			needsCIB := !pr.isPreparing() && pr.promises[m.ID].Stamp != pr.best
+			c.emit(Send{To: m, Message: &request, Attach: needsCIB})
+		}
+	}
+}
+
+// retryProposal resends the requests of the current phase. If nodes do not respond in time, it abandons the proposal
+// and skips those nodes with exponential backoff.
 func (c *Core) retryProposal() {
 	pr := c.proposal
 	for id := range pr.waiting {
 		if p := c.peers[id]; c.nowTick-pr.phaseStartTick >= c.phaseTimeout(pr, p) {
 			p.missedProposals++
-			p.skipUntilTick = c.nowTick + helloTicks<<min(p.missedProposals, 5)
-			c.proposal, c.idleUntilTick = nil, 0 // evaluate starts a new proposal without the skipped nodes
+			p.skipUntilTick = c.nowTick + helloTicks<<min(p.missedProposals, maxSkipDoublings)
+			c.proposal = nil
+			c.endIdle() // evaluate starts a new proposal without the skipped nodes
 		}
 	}
 	if c.proposal != nil && c.nowTick >= pr.resendTick {
@@ -164,20 +190,31 @@ func (c *Core) retryProposal() {
 	}
 }
 
-// phaseTimeout returns how many ticks a phase of a proposal waits for the response of p.
+// phaseTimeout returns how many ticks a phase of a proposal waits for the response of p. A member that may be running
+// resources gets the whole tolerance, because it may be fenced if it is left out.
 func (c *Core) phaseTimeout(pr *proposal, p *peer) int {
 	switch {
 	case pr.running[p.ID]:
 		return c.memberTicks()
-	case pr.first && c.pauseTicks() > 0:
+	case pr.isFirstView && c.isLargeCluster():
 		return firstViewFactor * c.responseTicks()
 	}
 	return c.responseTicks()
 }
 
+// proposalWith returns the proposal in progress if it has the given ballot. It returns nil otherwise, so that responses
+// to an abandoned proposal are ignored.
+func (c *Core) proposalWith(b Ballot) *proposal {
+	if c.proposal == nil || c.proposal.ballot != b {
+		return nil
+	}
+	return c.proposal
+}
+
+// onPromise records a member's first promise to the proposal in progress. A repeated Prepare can cause further ones.
 func (c *Core) onPromise(p *peer, m *Message) {
-	pr := c.proposal
-	if pr == nil || m.Ballot != pr.ballot || pr.view != nil || !pr.waiting[p.ID] {
+	pr := c.proposalWith(m.Ballot)
+	if pr == nil || !pr.isPreparing() || !pr.waiting[p.ID] {
 		return
 	}
 	p.missedProposals = 0
@@ -189,50 +226,56 @@ func (c *Core) onPromise(p *peer, m *Message) {
 // onReject abandons the proposal if a member has already promised to a higher ballot. It raises the floor, so that the
 // next proposal exceeds that ballot.
 func (c *Core) onReject(m *Message) {
-	pr := c.proposal
-	if pr == nil || m.Ballot != pr.ballot || m.Promised.Compare(c.promised) <= 0 {
+	if c.proposalWith(m.Ballot) == nil || m.Promised.Compare(c.promised) <= 0 {
 		return
 	}
 	c.cfg.Floor = max(c.cfg.Floor, m.Promised.Counter)
 	c.proposal = nil
 }
 
-// advanceProposal advances the proposal to its next phase if all members have responded. After the promises, it
-// installs the view on this node and sends Install. After the Installed messages, it opens the view, unless the view
-// awaits the quorum device.
+// advanceProposal advances the proposal to its next phase if all members have responded.
 func (c *Core) advanceProposal() {
 	pr := c.proposal
 	if pr == nil || len(pr.waiting) > 0 {
 		return
 	}
-	if pr.view == nil {
-		c.adoptBest(pr)
-		pr.view = c.buildView(pr)
-		pr.phaseStartTick = c.nowTick
-		for _, m := range pr.members {
-			if m != c.cfg.Self {
-				pr.waiting[m.ID] = true
-			}
-		}
-		c.enter(pr.view, nil)
-		c.sendRequests(pr)
+	if pr.isPreparing() {
+		c.beginInstall(pr)
 	}
-	if len(pr.waiting) == 0 {
-		c.proposal = nil
-		if c.phase = c.phase.afterAllInstalled(pr.view.AwaitsDevice); pr.view.AwaitsDevice {
-			return
-		}
-		c.openedTick = c.nowTick
-		c.emit(Opened{View: c.view})
-		c.inferMemberHellos()
-		c.settleIfStored()
-		c.dropConfirmedVoteChange()
-		c.broadcastHello()
+	if len(pr.waiting) == 0 { // also directly after beginInstall, if this node is the only member
+		c.finishProposal(pr)
 	}
 }
 
+// beginInstall starts the second phase of a proposal that all members have promised to. It installs the view on this
+// node, and sends Install to the others.
+func (c *Core) beginInstall(pr *proposal) {
+	c.adoptBest(pr)
+	pr.view = c.buildView(pr)
+	pr.phaseStartTick = c.nowTick
+	c.awaitPeers(pr)
+	c.enter(pr.view, nil)
+	c.sendRequests(pr)
+}
+
+// finishProposal ends a proposal whose view all members have installed. It opens the view, unless the view awaits the
+// quorum device.
+func (c *Core) finishProposal(pr *proposal) {
+	c.proposal = nil
+	c.phase = c.phase.afterAllInstalled(pr.view.AwaitsDevice)
+	if pr.view.AwaitsDevice {
+		return
+	}
+	c.openedTick = c.nowTick
+	c.emit(Opened{View: c.view})
+	c.inferMemberHellos()
+	c.settleIfStored()
+	c.dropConfirmedVoteChange()
+	c.broadcastHello()
+}
+
 // adoptBest selects the CIB with the highest stamp among all members, and emits Adopt if that is not the proposer's.
-// The proposer's CIB wins a tie.
+// The proposer's CIB wins a tie. A promise has a Document only if its CIB beats the proposer's.
 func (c *Core) adoptBest(pr *proposal) {
 	var document []byte
 	for _, m := range pr.members {
@@ -246,80 +289,12 @@ func (c *Core) adoptBest(pr *proposal) {
 	}
 }
 
+// onInstalled records that a member has installed the view of the proposal in progress.
 func (c *Core) onInstalled(p *peer, m *Message) {
-	pr := c.proposal
-	if pr == nil || pr.view == nil || m.Ballot != pr.ballot {
+	pr := c.proposalWith(m.Ballot)
+	if pr == nil || pr.isPreparing() {
 		return
 	}
 	delete(pr.waiting, p.ID)
 	c.advanceProposal()
-}
-
-// onPrepare responds with a Promise if the ballot is high enough and the sender is the right proposer as far as this
-// node knows. A ballot that is too low is rejected. A Prepare from the wrong proposer is ignored. The sender then
-// retries, and the hellos correct whichever node has outdated information.
-func (c *Core) onPrepare(p *peer, m *Message) {
-	if m.Ballot.Compare(c.stalledBallot) <= 0 {
-		return
-	}
-	if c.proposal != nil {
-		c.send(p.Peer, c.hello(), false) // one of the two proposers has an outdated hello from the other
-	}
-	if duplicate := c.proposal == nil && c.phase.closed() && m.Ballot == c.promised; !duplicate {
-		if m.Ballot.Compare(c.promised) <= 0 {
-			c.send(p.Peer, Message{Kind: Reject, Ballot: m.Ballot, Promised: c.promised}, false)
-			return
-		}
-		if !c.isBootstrapProposer(p) && c.bestProposer(c.candidates()) != p.ID {
-			return
-		}
-	}
-	if c.promised != m.Ballot {
-		c.promised, c.promisedToPeers = m.Ballot, append(c.promisedToPeers, m.Ballot)
-	}
-	c.proposal, c.proposer = nil, p.Peer
-	c.mismatchSinceTick = c.nowTick
-	c.closeView()
-	mine := c.cfg.Stamp()
-	better := mine.Compare(m.Stamp) > 0
-	c.send(p.Peer, Message{Kind: Promise, Ballot: m.Ballot, Stamp: mine, Memory: c.memory, View: c.view,
-		Restarting: c.isRestarting(), Features: c.cfg.Features,
-		VotesID: c.cfg.Quorum.ID(), VoteChange: c.voteChange}, better)
-}
-
-// onInstall installs the view to which this node has promised. It never installs a view twice, or after a stall that
-// followed the promise. The Install may have been delayed, and its DC may have continued without this node.
-//
-// An Install that a later promise has overtaken is rejected. Otherwise, its DC would wait for this node until the
-// tolerance has passed, and then leave it out.
-func (c *Core) onInstall(p *peer, m *Message) {
-	if m.Ballot.Compare(c.promised) < 0 {
-		c.send(p.Peer, Message{Kind: Reject, Ballot: m.Ballot, Promised: c.promised}, false)
-		return
-	}
-	if m.View == nil || m.View.Ballot != c.promised || p.ID != m.View.DC || !slices.Contains(m.View.Members, c.cfg.Self) {
-		return
-	}
-	if c.phase.closed() && (c.promised.Compare(c.stalledBallot) <= 0 || (c.view != nil && c.view.Ballot == c.promised)) {
-		return
-	}
-	previous := c.members()
-	if c.phase.closed() { // a duplicate Install is only acknowledged
-		c.enter(m.View, m.Document)
-	}
-	c.send(p.Peer, Message{Kind: Installed, Ballot: m.View.Ballot}, false)
-	c.announceView(previous)
-}
-
-// enter installs a view on this node and emits Entered. document is the snapshot that came with the view, or nil.
-func (c *Core) enter(v *View, document []byte) {
-	c.checkEntry(v)
-	c.view, c.phase, c.stalled, c.memberLeftView = v, phaseInstalled, false, false
-	c.memory, c.recount, c.promisedToPeers = v.Quorum.Memory, recountReasons{}, nil
-	c.updateVoteChange()
-	c.mismatchSinceTick = -1
-	if v.DC != c.cfg.Self.ID {
-		c.inferMemberHellos()
-	}
-	c.emit(Entered{View: v, Document: document})
 }

@@ -13,7 +13,8 @@ func Ticks(d time.Duration) int { return int((d + TickLength - 1) / TickLength) 
 const (
 	// helloTicks is the base interval between periodic hellos.
 	helloTicks = 10
-	// startTicks is how long a node that has just started waits for the other nodes before it forms a view without them.
+	// startTicks is how long a node that has just started waits for the other nodes before it forms a view without
+	// them.
 	startTicks = 20
 	// connectTicks replaces startTicks while the nodes of a large cluster are still connecting.
 	connectTicks = 120
@@ -21,6 +22,12 @@ const (
 	reconnectTicks = 20
 	// maxResendTicks limits the exponential backoff between repetitions of a Prepare or Install.
 	maxResendTicks = 16
+	// maxSkipDoublings limits the exponential backoff for a node that does not respond to proposals.
+	maxSkipDoublings = 5
+	// evaluationTicks is the interval at which a large cluster checks the need for a new view if no event arrives.
+	evaluationTicks = 4
+	// mismatchRepeatTicks is the interval at which ConfigMismatch is repeated while the difference lasts.
+	mismatchRepeatTicks = 4 * helloTicks
 )
 
 // toleranceTicks returns how long a silent member stays a member.
@@ -41,8 +48,11 @@ func (c *Core) memberTicks() int {
 
 // pauseTicks returns the minimum time between hellos that announce new peers or a new view. After a change, each node
 // sends a hello to every other node, so the pause grows with the square of the number of nodes. It is 0 in a small
-// cluster. Any other value enables the optimizations for large clusters.
+// cluster.
 func (c *Core) pauseTicks() int {
 	nodes := len(c.cfg.Nodes)
 	return nodes * nodes / (c.cfg.LargeCluster * c.cfg.LargeCluster)
 }
+
+// isLargeCluster reports whether the cluster has at least Config.LargeCluster nodes.
+func (c *Core) isLargeCluster() bool { return c.pauseTicks() > 0 }

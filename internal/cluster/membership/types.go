@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cluster/quorum"
@@ -91,7 +90,8 @@ func (v *View) Has(id uint32) bool {
 // A node that is isolated and has no open view accepts no commands. It may have received them before a stall, and other
 // nodes may have run the same actions since.
 func (v *View) CommandView(dc uint32, open, isolated bool) uint64 {
-	if v == nil || v.DC != dc || isolated && !open {
+	mayBeOutdated := isolated && !open
+	if v == nil || v.DC != dc || mayBeOutdated {
 		return 0
 	}
 	return v.Ballot.Counter
@@ -159,94 +159,11 @@ func (s Stamp) Compare(o Stamp) int {
 // sortKey returns the position of the CIB's configuration in the order of stamps, in the form of quorum.Memory.BaseCIB.
 // It omits num_updates, because status changes are not stored on disk.
 func (s Stamp) sortKey() []int64 {
-	agreed, has := s.Lineage.Agreed, s.Version
-	return []int64{int64(s.Lineage.Ballot.Counter), int64(s.Lineage.Ballot.Node), agreed.AdminEpoch, agreed.Epoch, has.AdminEpoch, has.Epoch}
-}
-
-// Kind is the type of a membership message.
-type Kind string
-
-// The messages of the membership protocol.
-const (
-	// Hello reports the sender's view and the peers that it reaches.
-	Hello Kind = "hello"
-	// Prepare requests a promise to Ballot. Stamp identifies the proposer's CIB.
-	Prepare Kind = "prepare"
-	// Promise is the positive response to Prepare. It has the sender's Stamp, and also its Document if that takes
-	// precedence over the proposer's.
-	Promise Kind = "promise"
-	// Reject is the response to a Prepare or Install whose ballot is too low. Promised is the ballot to exceed.
-	Reject Kind = "reject"
-	// Install carries the View. It also carries the Document if the receiver has a different CIB.
-	Install Kind = "install"
-	// Installed is the response to Install.
-	Installed Kind = "installed"
-	// RequestOverride asks the DC to form a view with the given Override.
-	RequestOverride Kind = "reorder"
-	// Bye announces that the sender is leaving the cluster cleanly.
-	Bye Kind = "bye"
-)
-
-// Message is a message of the membership protocol. The comment on each field lists the kinds that use it. The field is
-// empty in other kinds.
-type Message struct {
-	Kind         Kind            `json:"kind"`
-	Ballot       Ballot          `json:"ballot"`             // hello: the installed view; other kinds: the proposal
-	Promised     Ballot          `json:"promised,omitempty"` // hello, reject: highest ballot promised to
-	Reach        []Peer          `json:"reach,omitempty"`    // hello: reachable peers, sorted by id
-	DC           uint32          `json:"dc,omitempty"`       // hello: 0 if the sender has no view or no reachable DC
-	Quorate      bool            `json:"quorate,omitempty"`  // hello
-	Size         int             `json:"size,omitempty"`     // hello: number of members in the view
-	Settled      bool            `json:"opened,omitempty"`   // hello from the DC: the view is open and its quorum memory is settled
-	Stored       Ballot          `json:"stored,omitzero"`    // hello: the last view whose quorum memory is on disk; see memory.go
-	WasInView    bool            `json:"seasoned,omitempty"` // hello: the sender has installed a view since it started
-	Restarting   bool            `json:"returns,omitempty"`  // hello, promise: the daemon restarted and has no view yet
-	InfersHellos bool            `json:"vouches,omitempty"`  // hello: the sender uses inferMemberHellos
-	Stamp        Stamp           `json:"stamp,omitzero"`     // prepare, promise
-	Vote         Device          `json:"vote,omitzero"`      // hello: the sender's quorum device state
-	Features     Features        `json:"features,omitzero"`  // hello, promise
-	FileID       uint64          `json:"file,omitempty"`     // hello: the sender's Config.FileID
-	Memory       quorum.Memory   `json:"memory,omitzero"`    // promise
-	Override     quorum.Override `json:"order,omitzero"`     // reorder
-	View         *View           `json:"view,omitempty"`     // install: the new view; promise: the view installed last
-	Document     []byte          `json:"document,omitempty"` // promise, install: a replica snapshot, opaque to this package
-
-	// Impaired is set in a hello if the sender's disk is failing. Such a node is DC only if all members are impaired.
-	Impaired bool `json:"impaired,omitempty"`
-	// Corosync is set in a hello to the nodes on which the sender has heard Corosync.
-	Corosync []uint32 `json:"corosync,omitempty"`
-	// Unreserved is set in a promise if the sender has stopped waiting for its disk to reserve the ballot.
-	Unreserved bool `json:"unreserved,omitempty"`
-	// VotesID is set in a promise to the quorum.Config.ID of the sender's settings.
-	VotesID uint64 `json:"votes_id,omitempty"`
-	// VoteChange is set in a promise if the sender's last quorate view used other settings; see vote_change.go.
-	VoteChange *quorum.Change `json:"vote_change,omitempty"`
-	// Grants is set in Installed messages. It is the sender's lease.Holder.Given.
-	Grants map[uint32]time.Duration `json:"grants,omitempty"`
-}
-
-// String returns a one-line summary of the message.
-func (m Message) String() string {
-	switch m.Kind {
-	case Hello:
-		return fmt.Sprintf("hello view=%s dc=%d reach=%s", m.Ballot, m.DC, formatPeers(m.Reach))
-	case Reject:
-		return fmt.Sprintf("reject %s promised=%s", m.Ballot, m.Promised)
-	case Prepare, Promise:
-		return fmt.Sprintf("%s %s has=%s@%s%s", m.Kind, m.Ballot, m.Stamp.Version, m.Stamp.Lineage.Ballot, m.attachmentSuffix())
-	case Install:
-		return fmt.Sprintf("install %s%s", m.View, m.attachmentSuffix())
-	case Bye:
-		return "bye"
+	return []int64{
+		int64(s.Lineage.Ballot.Counter), int64(s.Lineage.Ballot.Node),
+		s.Lineage.Agreed.AdminEpoch, s.Lineage.Agreed.Epoch,
+		s.Version.AdminEpoch, s.Version.Epoch,
 	}
-	return fmt.Sprintf("%s %s", m.Kind, m.Ballot)
-}
-
-func (m Message) attachmentSuffix() string {
-	if m.Document != nil {
-		return " +document"
-	}
-	return ""
 }
 
 func formatPeers(list []Peer) string {

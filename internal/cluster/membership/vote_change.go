@@ -10,28 +10,46 @@ import (
 // of its last quorate view, the node therefore keeps that view's settings in Core.voteChange. Its promises carry the
 // record to the proposer, and the record also restricts its lease.
 
-// recordVoteChange is called before next replaces the quorum settings.
-//
-// A change on a node that lacks the votes for quorum discards the record. Such a change is the administrator's way to
-// regain quorum after nodes have been lost for good.
+// recordVoteChange updates Core.voteChange before next replaces the quorum settings. An existing record is kept through
+// further changes, because it describes the last quorate view.
 func (c *Core) recordVoteChange(next quorum.Config) {
 	c.dropConfirmedVoteChange()
-	switch v := c.view; {
-	case v == nil || !v.Quorum.Quorate && !v.Quorum.Withheld && !v.AwaitsDevice:
+	switch {
+	case !c.hasEnoughVotes():
+		// Such a change is the administrator's way to regain quorum after nodes have been lost for good.
 		c.voteChange = nil
-	case v.Quorum.Quorate && v.VotesID == next.ID() || c.voteChange != nil && c.voteChange.Old.Equal(next):
-		c.voteChange = nil // the last quorate view already used next
-	case c.voteChange == nil && !v.Quorum.Withheld:
+	case c.lastQuorateViewUsed(next):
+		c.voteChange = nil
+	case c.voteChange == nil && !c.view.Quorum.Withheld:
 		c.setVoteChange(c.cfg.Quorum)
 	}
 }
 
-// updateVoteChange is called after a view has been installed.
+// hasEnoughVotes reports whether the installed view is quorate, or would be but for a change of the votes or a pending
+// decision of the quorum device.
+func (c *Core) hasEnoughVotes() bool {
+	v := c.view
+	if v == nil {
+		return false
+	}
+	return v.Quorum.Quorate || v.Quorum.Withheld || v.AwaitsDevice
+}
+
+// lastQuorateViewUsed reports whether the last quorate view is known to have been formed with these settings.
+func (c *Core) lastQuorateViewUsed(settings quorum.Config) bool {
+	if c.hadQuorum() && c.view.VotesID == settings.ID() {
+		return true
+	}
+	return c.voteChange != nil && c.voteChange.Old.Equal(settings)
+}
+
+// updateVoteChange compares the settings of a view that has just been installed with this node's. A quorate view with
+// other settings becomes the new record. A quorate view with this node's settings confirms the change.
 func (c *Core) updateVoteChange() {
 	c.voteChangeConfirmed = false
 	switch v := c.view; {
-	case !v.Quorum.Quorate:
-	case v.Votes != nil && !v.Votes.Equal(c.cfg.Quorum):
+	case !v.Quorum.Quorate: // the record still describes the last quorate view
+	case v.Votes != nil && !v.Votes.Equal(c.cfg.Quorum): // the DC has other settings
 		c.setVoteChange(*v.Votes)
 	case c.voteChange != nil && v.VotesID == c.voteChange.Old.ID(): // this node loaded a change after its promise
 		c.setVoteChange(c.voteChange.Old)
@@ -44,16 +62,14 @@ func (c *Core) updateVoteChange() {
 // view has opened, because a member that never installs the view may continue under the old settings.
 func (c *Core) dropConfirmedVoteChange() {
 	if c.voteChangeConfirmed {
-		c.voteChange, c.voteChangeConfirmed = nil, false
+		c.voteChange = nil
+		c.voteChangeConfirmed = false
 	}
 }
 
 // setVoteChange records that the installed view was formed with the settings old.
 func (c *Core) setVoteChange(old quorum.Config) {
-	remaining := slices.DeleteFunc(slices.Clone(c.view.Members), func(m Peer) bool {
-		p := c.peers[m.ID]
-		return p != nil && p.leftIncarnation == m.Incarnation
-	})
+	remaining := slices.DeleteFunc(slices.Clone(c.view.Members), c.hasLeftCleanly)
 	c.voteChange = &quorum.Change{Old: old, Memory: c.memory, Members: ids(remaining)}
 }
 
