@@ -28,11 +28,11 @@ type Config struct {
 	Timeout, Sync, Connect time.Duration
 	Heuristics             Heuristics
 
-	// Token is totem.token, or one second if it is not set. The time that a node has to release its virtual IPs derives
-	// from it.
+	// Token is totem.token, or one second if it is not set. The time that a node has to release its virtual IPs
+	// derives from it.
 	Token time.Duration
-	// Tolerance is how long a silent member stays a member. The server should detect a dead node as quickly as the node's
-	// peers do. It is not part of the configuration's hash.
+	// Tolerance is how long a silent member stays a member. The server should detect a dead node as quickly as the
+	// node's peers do. It is not part of the configuration's hash.
 	Tolerance time.Duration `json:"-"`
 	// Tick is the tick length of the membership core, which measures time in ticks.
 	Tick time.Duration
@@ -51,7 +51,7 @@ type Mode uint8
 
 // Heuristics modes. The mode is also Off if no commands are configured.
 const (
-	Off Mode = iota
-	AtChanges
-	Always
+	Off       Mode = iota
+	AtChanges      // after connecting, and after each membership change
+	Always         // like AtChanges, and also at Heuristics.Interval
 )

@@ -15,21 +15,29 @@ func (c *Core) Configure(now time.Duration, cfg Config) []Effect {
 	switch {
 	case c.left:
 	case old.handshakeSettings() != cfg.handshakeSettings():
-		c.firstAttempt, c.lastFailure, c.failures, c.verdict, c.ringChangedAt = true, problem{}, 0, 0, now
+		// Earlier failures and decisions say nothing about a connection with the new settings.
+		c.firstAttempt = true
+		c.clearFailures()
+		c.verdict = 0
+		c.ringChangedAt = now
 		c.releaseAndDisconnect(now)
-	case c.phase != established:
-	default:
-		if old.KeepActive != cfg.KeepActive {
-			c.sendKeepActive(now)
-		}
-		if old.Version != cfg.Version || !slices.Equal(old.Nodes, cfg.Nodes) {
-			c.sendConfigList(now, wire.ChangedConfig)
-		}
-		if old.Heuristics != cfg.Heuristics {
-			c.scheduleLists(now, false)
-		}
+	case c.phase == established: // otherwise the next connection sends the new settings
+		c.sendChangedSettings(now, old)
 	}
 	return c.finish(now)
+}
+
+// sendChangedSettings informs the server of the differences between old and the current configuration.
+func (c *Core) sendChangedSettings(now time.Duration, old Config) {
+	if old.KeepActive != c.cfg.KeepActive {
+		c.sendKeepActive(now)
+	}
+	if old.Version != c.cfg.Version || !slices.Equal(old.Nodes, c.cfg.Nodes) {
+		c.sendConfigList(now, wire.ChangedConfig)
+	}
+	if old.Heuristics != c.cfg.Heuristics {
+		c.scheduleLists(now)
+	}
 }
 
 // handshakeSettings returns a comparable value with the settings that cannot change without reconnecting.
@@ -46,13 +54,16 @@ func (cfg Config) handshakeSettings() any {
 
 // releaseAndDisconnect releases the vote, and closes the connection once the node has had time to stop its resources.
 func (c *Core) releaseAndDisconnect(now time.Duration) {
-	c.held, c.usableAt, c.replySeq = false, 0, 0
+	c.held = false
+	c.usableAt = 0
+	c.replySeq = 0
 	c.publishVote(now)
-	switch {
-	case c.phase == disconnected:
-		c.due = 0
-	case c.phase == established:
-		c.phase, c.due = closing, c.releasedAt+c.releaseTime()
+	switch c.phase {
+	case disconnected:
+		c.phaseEndsAt = 0 // connect at the next tick
+	case established:
+		c.phase = closing
+		c.phaseEndsAt = c.stoppedBy()
 	default:
 		c.hangUp()
 	}

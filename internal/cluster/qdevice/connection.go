@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"time"
 
 	"gpcs/internal/cluster/qnetd/wire"
@@ -15,9 +14,9 @@ type connection struct {
 	// conn numbers the connection attempts. Events that carry an older number are ignored.
 	conn  int
 	phase phase
-	// due is the next timer expiry, whose meaning depends on the phase. It is the time of the next attempt while
-	// disconnected, the deadline during the handshake, and the time to disconnect while closing.
-	due time.Duration
+	// phaseEndsAt is the time of the next attempt while disconnected, the deadline during the handshake, and the time
+	// to disconnect while closing. It has no meaning while the connection is established.
+	phaseEndsAt time.Duration
 	// failures counts the consecutive failed connections. A vote in a reply from the server resets it.
 	failures int
 	// firstAttempt is true until the first attempt with the current settings has succeeded or failed.
@@ -43,6 +42,7 @@ const (
 	closing // the vote is released, and the connection stays open until resources have stopped
 )
 
+// state returns the state of the connection as corosync-qdevice-tool shows it.
 func (c *Core) state() State {
 	switch {
 	case c.phase == established:
@@ -55,16 +55,20 @@ func (c *Core) state() State {
 	return Disconnected
 }
 
+// tickConnection ends the current phase if its time has come: it connects, disconnects, or abandons the handshake.
 func (c *Core) tickConnection(now time.Duration) {
+	if c.phase == established || now < c.phaseEndsAt {
+		return
+	}
 	switch {
-	case c.phase == established || now < c.due:
 	case c.phase == closing:
 		c.disconnectCleanly(now)
-	case c.cfg.Algorithm == wire.Test:
+	case c.cfg.Algorithm == wire.Test: // never connect, because that algorithm grants the vote to every partition
 	case c.phase == disconnected:
 		c.conn++
-		c.phase, c.due = dialing, now+c.cfg.Connect
-		c.emit(Dial{c.conn, c.cfg.Host, c.cfg.IPVersion, c.cfg.Connect})
+		c.phase = dialing
+		c.phaseEndsAt = now + c.cfg.Connect
+		c.emit(Dial{Conn: c.conn, Host: c.cfg.Host, IPVersion: c.cfg.IPVersion, Timeout: c.cfg.Connect})
 	default:
 		c.fail(now, fmt.Errorf("no response within %v", c.cfg.Connect))
 	}
@@ -73,39 +77,14 @@ func (c *Core) tickConnection(now time.Duration) {
 // isCurrent reports whether conn is the number of the open connection.
 func (c *Core) isCurrent(conn int) bool { return conn == c.conn && c.phase != disconnected }
 
-// Dialed handles the result of a Dial effect.
-func (c *Core) Dialed(now time.Duration, conn int, err error) []Effect {
-	switch {
-	case !c.isCurrent(conn) || c.phase != dialing:
-	case err != nil:
-		c.fail(now, err)
-	default:
-		c.phase = awaitingPreinitReply
-		c.send(c.newMessage(wire.Preinit).Add(wire.ClusterName, []byte(c.cfg.Cluster)))
-	}
-	return c.finish(now)
-}
-
-// Secured handles the result of a Secure effect.
-func (c *Core) Secured(now time.Duration, conn int, err error) []Effect {
-	switch {
-	case !c.isCurrent(conn) || c.phase != securing:
-	case err != nil:
-		c.fail(now, err)
-	default:
-		c.secure = true
-		c.sendInit(now)
-	}
-	return c.finish(now)
-}
-
 // Lost handles the end of a connection. err is io.EOF only if the server closed the TLS session cleanly.
 func (c *Core) Lost(now time.Duration, conn int, err error) []Effect {
+	isClosedByServer := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
 	switch {
 	case !c.isCurrent(conn):
-	case c.phase == awaitingInitReply:
+	case c.phase == awaitingInitReply: // this is how a server rejects a certificate
 		c.fail(now, errClosedDuringInit)
-	case c.phase != established && (errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)):
+	case c.phase != established && isClosedByServer:
 		c.fail(now, errClosed)
 	default:
 		c.fail(now, err)
@@ -113,22 +92,28 @@ func (c *Core) Lost(now time.Duration, conn int, err error) []Effect {
 	return c.finish(now)
 }
 
-// Received handles a message from the qnetd server.
+// Received handles a message from the qnetd server. Any message that the protocol does not allow in the current phase
+// ends the connection.
 func (c *Core) Received(now time.Duration, conn int, m *wire.Message) []Effect {
-	if !c.isCurrent(conn) || c.phase == closing {
-		return c.finish(now)
-	}
-	vote, seq := wire.Vote(m.Number(wire.VoteKey)), uint32(m.Number(wire.Seq))
-	ring, _ := m.GetRing()
 	switch {
+	case !c.isCurrent(conn), c.phase == closing:
 	case m.Type == wire.ServerError:
 		c.fail(now, wire.Code(m.Number(wire.ErrorCode)))
-	case m.Type == wire.PreinitReply && c.phase == awaitingPreinitReply && seq == c.seq:
-		c.handlePreinitReply(now, wire.TLS(m.Number(wire.TLSSupported)))
-	case m.Type == wire.InitReply && c.phase == awaitingInitReply && seq == c.seq:
-		c.handleInitReply(now, m)
-	case c.phase != established:
-		c.fail(now, errUnexpected)
+	case c.phase == established:
+		c.receiveEstablished(now, m)
+	default:
+		c.receiveDuringHandshake(now, m)
+	}
+	return c.finish(now)
+}
+
+// receiveEstablished handles a message after the handshake. Each reply extends the lease. A VoteInfo does not, because
+// it does not show when the server last received a message from this node.
+func (c *Core) receiveEstablished(now time.Duration, m *wire.Message) {
+	seq := uint32(m.Number(wire.Seq))
+	vote := wire.Vote(m.Number(wire.VoteKey))
+	ring, _ := m.GetRing()
+	switch {
 	case m.Type == wire.EchoReply && seq == c.echoSeq:
 		c.lastEchoAt = now
 		c.acknowledge(m)
@@ -136,15 +121,15 @@ func (c *Core) Received(now time.Duration, conn int, m *wire.Message) []Effect {
 		c.acknowledge(m)
 		c.confirmSilence(m)
 	case m.Type == wire.NodeListReply, m.Type == wire.HeuristicsChangeReply:
-		c.failures, c.lastFailure = 0, problem{}
-		c.handleVote(now, c.acknowledge(m), vote, ring)
+		c.clearFailures()
+		sentAt := c.acknowledge(m)
+		c.handleVote(now, sentAt, vote, ring)
 	case m.Type == wire.VoteInfo:
 		c.handleVote(now, 0, vote, ring)
 		c.scheduleVoteReply(now, vote, seq)
 	default:
 		c.fail(now, errUnexpected)
 	}
-	return c.finish(now)
 }
 
 // newMessage returns a message with the next sequence number.
@@ -155,86 +140,30 @@ func (c *Core) newMessage(t wire.Type) *wire.Message {
 
 func (c *Core) send(m *wire.Message) { c.emit(Send{c.conn, m}) }
 
-func (c *Core) handlePreinitReply(now time.Duration, theirs wire.TLS) {
-	ours := c.cfg.TLS
-	switch {
-	case ours == wire.TLSUnsupported && theirs == wire.TLSRequired:
-		c.fail(now, errServerRequiresTLS)
-	case ours == wire.TLSRequired && theirs == wire.TLSUnsupported:
-		c.fail(now, errServerLacksTLS)
-	case ours != wire.TLSUnsupported && theirs != wire.TLSUnsupported:
-		c.phase = securing
-		c.send(c.newMessage(wire.StartTLS))
-		c.emit(Secure{c.conn})
-	default:
-		c.sendInit(now)
-	}
-}
-
-func (c *Core) sendInit(now time.Duration) {
-	c.phase = awaitingInitReply
-	messages, options := wire.SupportedTypes()
-	m := c.newMessage(wire.Init).U16(wire.Messages, messages...).U16(wire.Options, options...).U32(wire.NodeID, c.cfg.Self).
-		U16(wire.AlgorithmUsed, uint16(c.cfg.Algorithm)).U32(wire.Heartbeat, uint32(c.heartbeat().Milliseconds())).
-		TieBreaker(c.cfg.TieBreaker).Ring(c.ring).U32(wire.Silence, uint32(c.desiredSilence(true).Milliseconds())).
-		U32(wire.ClusterMaxSilence, uint32(min(c.longLease().Milliseconds(), wire.LongestSilence)))
-	c.prepareLease(now, m)
-	c.send(m)
-}
-
-// handleInitReply completes the handshake. If the reply reports success, the server now considers this node connected.
-func (c *Core) handleInitReply(now time.Duration, m *wire.Message) {
-	if code := wire.Code(m.Number(wire.ErrorCode)); code != wire.NoError {
-		c.fail(now, code)
-		return
-	}
-	if !slices.Contains(uint16List(m, wire.Algorithms), uint16(c.cfg.Algorithm)) {
-		c.fail(now, wire.UnsupportedAlgorithm)
-		return
-	}
-	c.phase, c.connectedAt, c.firstAttempt = established, now, false
-	c.serverOptions = uint16List(m, wire.Options)
-	c.heldAtDisconnect = c.heldAtDisconnect && now < c.leaseEnd
-	c.startLease(m)
-	if c.othersReleasedAt = 0; c.serverForgets() {
-		c.othersReleasedAt = now + c.slowHeartbeat()*3/2 + c.releaseTime()
-	}
-	c.sendKeepActive(now)
-	c.scheduleLists(now, true)
-}
-
-// uint16List returns the value of an option that holds a list of 16-bit numbers.
-func uint16List(m *wire.Message, k wire.Key) (list []uint16) {
-	value, _ := m.Get(k)
-	for i := 0; i+1 < len(value); i += 2 {
-		list = append(list, uint16(value[i])<<8|uint16(value[i+1]))
-	}
-	return list
-}
-
-// hangUp closes the connection. The next attempt starts immediately unless the caller sets c.due afterwards.
+// hangUp closes the connection. The next attempt starts immediately unless the caller sets phaseEndsAt.
 func (c *Core) hangUp() {
 	c.emit(HangUp{c.conn})
-	c.phase, c.connectedAt, c.secure, c.listsPending = disconnected, 0, false, false
-	c.due = 0
+	c.phase = disconnected
+	c.phaseEndsAt = 0
+	c.connectedAt = 0
+	c.secure = false
+	c.listsPending = false
+	c.configPending = false
 }
 
 // disconnectCleanly closes the connection deliberately. It first shortens the silence timeout on a gpcs server, so that
 // other nodes can get the vote as soon as this node has stopped its resources.
 func (c *Core) disconnectCleanly(now time.Duration) {
 	if c.gpcsServer {
-		rest := max((c.releasedAt + c.releaseTime() - now).Milliseconds(), wire.ShortestSilence)
-		c.send(c.newMessage(wire.SetOption).U32(wire.Silence, uint32(rest)))
+		silenceMS := max((c.stoppedBy() - now).Milliseconds(), wire.ShortestSilence)
+		c.send(c.newMessage(wire.SetOption).U32(wire.Silence, uint32(silenceMS)))
 	}
 	c.hangUp()
 }
 
 // fail closes the connection or abandons the attempt, and schedules a retry.
 func (c *Core) fail(now time.Duration, cause error) {
-	// During the first retries, DuplicateNode usually means that the server has not noticed the end of the previous
-	// connection.
-	early := errors.Is(cause, wire.DuplicateNode) && c.failures < maxDuplicateRetries
-	if _, refused := cause.(wire.Code); (refused || c.phase != established) && !early {
+	if c.deservesWarning(cause) {
 		c.lastFailure = c.diagnose(cause)
 	}
 	if c.phase == established {
@@ -243,19 +172,36 @@ func (c *Core) fail(now time.Duration, cause error) {
 	c.hangUp()
 	c.failures++
 	c.firstAttempt = false
-	c.due = now + c.retryDelay()
+	c.phaseEndsAt = now + c.retryDelay()
+}
+
+// deservesWarning reports whether the administrator should be told of a failure of the current connection.
+func (c *Core) deservesWarning(cause error) bool {
+	if errors.Is(cause, wire.DuplicateNode) && c.failures < maxDuplicateRetries {
+		return false // the server has probably not noticed the end of the previous connection yet
+	}
+	// If an established connection only breaks, the warning waits until reconnecting has failed too.
+	_, isRefusal := cause.(wire.Code)
+	return isRefusal || c.phase != established
+}
+
+// clearFailures ends the backoff and the warning about failed connections.
+func (c *Core) clearFailures() {
+	c.failures = 0
+	c.lastFailure = problem{}
 }
 
 // retryDelay returns the delay before the next attempt. It uses exponential backoff with a per-node jitter, because all
 // nodes may lose the server at the same moment.
 func (c *Core) retryDelay() time.Duration {
 	limit := c.cfg.Timeout * 45 / 100
-	if c.failures < 10 {
+	if c.failures < 10 { // an unlimited shift would overflow
 		limit = min(limit, 100*time.Millisecond<<c.failures)
 	}
 	if c.held {
 		limit = min(limit, c.releaseTime()) // retry quickly while this node still holds the vote
 	}
+	// The jitter is a hash of the node and the attempt, from 0 to 255, because this package has no random source.
 	jitter := (c.cfg.Self*2654435761 + uint32(c.conn)*2246822519) >> 24
 	return limit/2 + limit/2*time.Duration(jitter)/256
 }

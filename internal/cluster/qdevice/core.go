@@ -11,12 +11,17 @@ import (
 // Core is the quorum device client of one node. All times are readings of a monotonic clock. Core is not safe for
 // concurrent use.
 type Core struct {
-	cfg           Config
-	view          *membership.View // the installed view; nil before the first one
-	ring          wire.Ring
-	members       []uint32
-	ringChangedAt time.Duration // when the ring or the handshake settings last changed
-	left          bool          // set by Leave and never cleared
+	cfg Config
+	// view is the installed view. It is nil before the first one, and the client does not connect until then.
+	view *membership.View
+	// ring and members identify the membership for which this node requests the vote. Only enterRing sets them. They
+	// stay the same if a view only recounts the votes.
+	ring    wire.Ring
+	members []uint32
+	// ringChangedAt is when the ring or the handshake settings last changed. sync_timeout counts from there.
+	ringChangedAt time.Duration
+	// left is set by Leave and never cleared. The client then neither connects nor holds the vote.
+	left bool
 
 	// inStandby is the value of the last SetStandby.
 	inStandby bool
@@ -53,17 +58,29 @@ func (c *Core) Entered(now time.Duration, v *membership.View) []Effect {
 	switch {
 	case c.left:
 	case before == nil || ring != c.ring:
-		c.hasWon = c.hasWon && slices.Equal(c.members, v.IDs())
-		c.ring, c.members, c.ringChangedAt = ring, v.IDs(), now
-		c.verdict, c.usableAt = 0, 0
-		if c.contested() {
-			c.renewBy = 0 // sendLists sets a new deadline, because the missing nodes may now get the vote
-		}
-		c.reportRing(now)
-	case before.Quorum.Quorate != v.Quorum.Quorate && c.phase == established && !c.listsPending:
+		c.enterRing(now, ring, v.IDs())
+	case c.phase != established, c.listsPending: // sendLists will report the quorum
+	case before.Quorum.Quorate != v.Quorum.Quorate:
 		c.sendQuorumList(now)
 	}
 	return c.finish(now)
+}
+
+// enterRing requests the vote for a new ring. The server's decisions about the previous ring no longer apply. A vote
+// that this node holds for that ring stays until it expires or is refused, so that running resources can continue.
+func (c *Core) enterRing(now time.Duration, ring wire.Ring, members []uint32) {
+	if !slices.Equal(c.members, members) {
+		c.hasWon = false
+	}
+	c.ring = ring
+	c.members = members
+	c.ringChangedAt = now
+	c.verdict = 0
+	c.usableAt = 0
+	if c.contested() {
+		c.renewBy = 0 // sendLists sets a new deadline, because the missing nodes may now get the vote
+	}
+	c.reportRing(now)
 }
 
 // Tick handles expired timers. It must be called at least as often as the membership core's Tick.
@@ -83,7 +100,8 @@ func (c *Core) Tick(now time.Duration) []Effect {
 
 // Leave releases the vote and disconnects, because this node is leaving the cluster cleanly.
 func (c *Core) Leave(now time.Duration) []Effect {
-	c.left, c.held = true, false
+	c.left = true
+	c.held = false
 	c.publishVote(now)
 	switch c.phase {
 	case disconnected:
@@ -126,28 +144,23 @@ func (c *Core) Status(now time.Duration, wall time.Time) Status {
 		}
 		return wall.Add(t - now)
 	}
-	s := Status{Config: c.cfg, Ring: c.ring, Members: c.members, State: c.state(), Warning: c.warning, Votes: c.published.Votes,
-		Checks: c.result, Secure: c.secure, Heartbeat: c.heartbeat(), Connected: at(c.connectedAt), LastEcho: at(c.lastEchoAt), LastVote: at(c.lastVerdictAt)}
+	s := Status{
+		Config:    c.cfg,
+		Ring:      c.ring,
+		Members:   c.members,
+		State:     c.state(),
+		Warning:   c.warning,
+		Votes:     c.published.Votes,
+		Checks:    c.checkResult,
+		Secure:    c.secure,
+		Heartbeat: c.heartbeat(),
+		Connected: at(c.connectedAt),
+		LastEcho:  at(c.lastEchoAt),
+		LastVote:  at(c.lastVerdictAt),
+	}
 	if c.view != nil {
-		s.Quorate, s.Expected = c.view.Quorum.Quorate, c.view.Quorum.Expected
+		s.Quorate = c.view.Quorum.Quorate
+		s.Expected = c.view.Quorum.Expected
 	}
 	return s
-}
-
-// Node states in a quorum node list.
-const (
-	member = 1
-	dead   = 2
-)
-
-// quorumNodes returns the configured nodes, each marked as a member or as dead.
-func quorumNodes(configured, members []uint32) (nodes []wire.Node) {
-	for _, id := range configured {
-		n := wire.Node{ID: id, State: dead}
-		if slices.Contains(members, id) {
-			n.State = member
-		}
-		nodes = append(nodes, n)
-	}
-	return nodes
 }

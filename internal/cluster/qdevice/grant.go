@@ -13,7 +13,9 @@ import (
 type grant struct {
 	// held is true if the server has granted the vote to this node for heldRing. The vote is valid only until
 	// voteExpiry. A NACK, the end of the lease, Leave and most connection failures clear held.
-	held     bool
+	held bool
+	// heldRing is the ring of the last vote that this node acquired. It differs from Core.ring after a membership
+	// change, and it is kept when held is cleared.
 	heldRing wire.Ring
 	// verdict is the server's ACK or NACK for the current ring. It is reset to 0 by a new ring or a lost connection.
 	verdict wire.Vote
@@ -42,6 +44,12 @@ type grant struct {
 // releaseTime returns the time that a node is allowed for stopping its resources after it loses the vote.
 func (c *Core) releaseTime() time.Duration { return c.cfg.Token / 4 }
 
+// stoppedBy returns the time by which this node has stopped its resources after it last released the vote.
+func (c *Core) stoppedBy() time.Duration { return c.releasedAt + c.releaseTime() }
+
+// holdsVoteForRing reports whether this node holds the vote for its current ring, and not only for an earlier one.
+func (c *Core) holdsVoteForRing() bool { return c.held && c.heldRing == c.ring }
+
 // allNodesPresent reports whether all configured nodes are members of the ring.
 func (c *Core) allNodesPresent() bool { return len(c.members) >= len(c.cfg.Nodes) }
 
@@ -51,12 +59,12 @@ func (c *Core) allNodesPresent() bool { return len(c.members) >= len(c.cfg.Nodes
 // After such a restart, other nodes may still hold the old vote. Nodes that depend on it keep it for a whole lease,
 // while nodes that are quorate without it drop it at once. A node that has just connected therefore waits for one lease
 // before it uses the vote. The wait is shorter if all nodes have since been in the same ring.
-func (c *Core) serverForgets() bool { return !c.gpcsServer && !c.lms() }
+func (c *Core) serverForgets() bool { return !c.gpcsServer && !c.usesLMS() }
 
 // handleVote processes a vote from the server. sentAt is when the corresponding request was sent, or 0 if the vote is
 // unsolicited. For an earlier ring, a NACK takes effect but an ACK does not.
 func (c *Core) handleVote(now, sentAt time.Duration, v wire.Vote, ring wire.Ring) {
-	refused := c.verdict == wire.NACK
+	wasRefused := c.verdict == wire.NACK
 	if v == wire.ACK || v == wire.NACK {
 		c.lastVerdictAt = now
 		if ring == c.ring {
@@ -65,42 +73,64 @@ func (c *Core) handleVote(now, sentAt time.Duration, v wire.Vote, ring wire.Ring
 	}
 	switch {
 	case v == wire.NACK:
-		c.held, c.heldAtDisconnect, c.usableAt = false, false, 0
-		c.publishVote(now)
-	case ring != c.ring:
-	case v == wire.ACK && !c.contested():
-		if c.renewBy = 0; c.allNodesPresent() {
-			c.othersReleasedAt = min(c.othersReleasedAt, now+c.fastHeartbeat()*3/2+c.releaseTime())
-		}
-		// The previous holder's connection may have broken. The holder notices the failure only when it sends its next
-		// heartbeat.
-		if refused && c.serverForgets() {
-			c.othersReleasedAt = max(c.othersReleasedAt, now+c.slowHeartbeat()*3/8+c.releaseTime())
-		}
-		if c.usableAt = c.othersReleasedAt; now >= c.othersReleasedAt || c.allNodesPresent() || (c.held || c.heldAtDisconnect) && c.heldRing == c.ring {
-			c.acquireVote()
-		}
-	case v == wire.ACK && sentAt > 0:
-		c.handleContestedACK(now, sentAt)
-	case v == wire.ACK:
-		c.lastRequestAt = 0 // request a confirmation immediately
-	case v != wire.NoChange:
+		c.held = false
+		c.heldAtDisconnect = false
 		c.usableAt = 0
+		c.publishVote(now) // sets releasedAt, which scheduleVoteReply needs
+	case ring != c.ring, v == wire.NoChange:
+	case v != wire.ACK:
+		c.usableAt = 0 // the server is deciding again, so an ACK that has not taken effect yet is void
+	case !c.contested():
+		c.handleUncontestedACK(now, wasRefused)
+	case sentAt > 0:
+		c.handleContestedACK(now, sentAt)
+	default:
+		// A contested vote lasts from the request that it answers, and this one answers none.
+		c.lastRequestAt = 0 // request a confirmation immediately
 	}
 }
 
-func (c *Core) acquireVote() { c.held, c.heldRing, c.usableAt = true, c.ring, 0 }
+// handleUncontestedACK acquires the vote as soon as no node outside the ring can still be using it. That is at once,
+// unless serverForgets is true. wasRefused is true if the server's previous decision for this ring was a NACK.
+func (c *Core) handleUncontestedACK(now time.Duration, wasRefused bool) {
+	c.renewBy = 0
+	if c.allNodesPresent() {
+		// All nodes are now quorate without the device, so they use the short lease.
+		shortLease := c.fastHeartbeat() * 3 / 2
+		c.othersReleasedAt = min(c.othersReleasedAt, now+shortLease+c.releaseTime())
+	}
+	if wasRefused && c.serverForgets() {
+		// The previous holder's connection may have broken. The holder notices the failure only when it sends its next
+		// heartbeat, after a quarter of its lease.
+		c.othersReleasedAt = max(c.othersReleasedAt, now+c.slowHeartbeat()*3/8+c.releaseTime())
+	}
+	continuesVote := (c.held || c.heldAtDisconnect) && c.heldRing == c.ring
+	if now >= c.othersReleasedAt || c.allNodesPresent() || continuesVote {
+		c.acquireVote()
+	} else {
+		c.usableAt = c.othersReleasedAt
+	}
+}
+
+// acquireVote begins to use the vote for the current ring.
+func (c *Core) acquireVote() {
+	c.held = true
+	c.heldRing = c.ring
+	c.usableAt = 0
+}
 
 // scheduleVoteReply schedules the reply to a VoteInfo. The server grants the vote to other nodes only after the reply,
 // so the reply to a NACK is delayed until this node has had time to stop its resources.
 func (c *Core) scheduleVoteReply(now time.Duration, v wire.Vote, seq uint32) {
-	c.replySeq, c.replyAt = seq, now
+	c.replySeq = seq
+	c.replyAt = now
 	if v == wire.NACK && c.releasedAt > 0 {
-		c.replyAt = c.releasedAt + c.releaseTime()
+		c.replyAt = c.stoppedBy()
 	}
 	c.sendVoteReplyIfDue(now)
 }
 
+// sendVoteReplyIfDue sends the reply that scheduleVoteReply has scheduled, once its time has come.
 func (c *Core) sendVoteReplyIfDue(now time.Duration) {
 	if c.replySeq > 0 && now >= c.replyAt {
 		c.send(wire.New(wire.VoteInfoReply, c.replySeq))
@@ -108,29 +138,50 @@ func (c *Core) sendVoteReplyIfDue(now time.Duration) {
 	}
 }
 
+// tickVote handles the vote's timers: a delayed reply, an ACK that takes effect, and the end of the vote.
 func (c *Core) tickVote(now time.Duration) {
 	if c.phase == established {
 		c.sendVoteReplyIfDue(now)
 	}
-	if c.usableAt > 0 && now >= c.usableAt && !c.contested() {
+	isACKDue := c.usableAt > 0 && now >= c.usableAt
+	if isACKDue && !c.contested() { // a contested vote needs another ACK after the wait
 		c.acquireVote()
 	}
-	if c.renewBy > 0 && now >= c.renewBy || c.phase != established && (now >= c.voteExpiry() || c.serverForgets() && c.quorateWithoutDevice()) {
-		c.held, c.renewBy = false, 0
+	if c.hasVoteLapsed(now) {
+		c.held = false
+		c.renewBy = 0
 	}
+}
+
+// hasVoteLapsed reports whether this node must give up the vote until the server grants it again.
+func (c *Core) hasVoteLapsed(now time.Duration) bool {
+	switch {
+	case c.renewBy > 0 && now >= c.renewBy:
+		return true
+	case c.phase == established:
+		return false // publishVote only suspends an expired vote, because a late reply can still extend the lease
+	case now >= c.voteExpiry():
+		return true
+	}
+	return c.serverForgets() && c.quorateWithoutDevice() // the other nodes rely on this; see serverForgets
 }
 
 // handleDisconnect updates the vote after an established connection was lost. The node normally keeps the vote until
 // the lease ends. It drops the vote at once if serverForgets is true and the server did not shut down cleanly. Such a
 // server may have lost only this connection, and may grant the vote to other nodes immediately.
 func (c *Core) handleDisconnect(now time.Duration, cause error) {
-	c.replySeq, c.usableAt, c.verdict = 0, 0, 0
-	c.heldAtDisconnect = c.heldAtDisconnect || c.held
-	if c.serverForgets() && !errors.Is(cause, io.EOF) || now >= c.voteExpiry() {
+	c.replySeq = 0
+	c.usableAt = 0
+	c.verdict = 0
+	if c.held {
+		c.heldAtDisconnect = true
+	}
+	serverMayReassign := c.serverForgets() && !errors.Is(cause, io.EOF)
+	if serverMayReassign || now >= c.voteExpiry() {
 		c.held = false
 	}
-	if c.lms() && !c.gpcsServer && c.renewBy == 0 {
-		c.renewBy = c.leaseEnd
+	if c.usesCorosyncLMS() && c.renewBy == 0 {
+		c.renewBy = c.leaseEnd // a new connection extends the lease, but must not extend the vote without an ACK
 	}
 }
 
@@ -140,7 +191,7 @@ func (c *Core) voteExpiry() time.Duration {
 	end := c.leaseEnd - c.releaseTime()
 	switch {
 	case c.contested() && c.heldRing == c.ring:
-		end = c.renewBy
+		end = c.renewBy // any other node that gets the vote waits until after this time; see handleContestedACK
 	case c.renewBy > 0:
 		end = min(end, c.renewBy)
 	}
@@ -149,11 +200,15 @@ func (c *Core) voteExpiry() time.Duration {
 
 // publishVote emits a Vote effect if the state of the vote or its expiry time has changed.
 func (c *Core) publishVote(now time.Duration) {
-	d := membership.Device{Decides: c.awaitsVote(now), Refused: c.verdict == wire.NACK && !c.lms()}
+	d := membership.Device{
+		Decides: c.awaitsVote(now),
+		Refused: c.verdict == wire.NACK && !c.usesLMS(), // lms decides for each node, not for the whole view
+	}
 	until := time.Duration(0)
 	if c.held && now < c.voteExpiry() {
 		until = c.voteExpiry()
-		d.Votes, d.Ring = true, membership.Ballot{Counter: c.heldRing.Seq, Node: c.heldRing.Node}
+		d.Votes = true
+		d.Ring = membership.Ballot{Counter: c.heldRing.Seq, Node: c.heldRing.Node}
 	}
 	if c.published.Votes && !d.Votes {
 		c.releasedAt = now
@@ -161,7 +216,8 @@ func (c *Core) publishVote(now time.Duration) {
 	if d == c.published && until == c.publishedExpiry {
 		return
 	}
-	c.published, c.publishedExpiry = d, until
+	c.published = d
+	c.publishedExpiry = until
 	if d.Votes {
 		d.For = until - now + c.cfg.Tick // voteExpiry leaves one tick of margin
 	}
@@ -172,10 +228,11 @@ func (c *Core) publishVote(now time.Duration) {
 // server has not refused the vote, and has either granted it or may still do so within sync_timeout.
 func (c *Core) awaitsVote(now time.Duration) bool {
 	switch {
-	case c.left || c.verdict == wire.NACK || c.cfg.Algorithm == wire.Test:
+	case c.left, c.verdict == wire.NACK, c.cfg.Algorithm == wire.Test:
 		return false
 	case c.verdict == wire.ACK:
 		return true
 	}
-	return (c.phase == established || c.firstAttempt || c.held) && now < c.ringChangedAt+c.cfg.Sync
+	mayReachServer := c.phase == established || c.firstAttempt || c.held
+	return mayReachServer && now < c.ringChangedAt+c.cfg.Sync
 }

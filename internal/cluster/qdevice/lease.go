@@ -22,7 +22,7 @@ type lease struct {
 	gpcsServer bool
 	// unacked holds the requests that the server has not replied to, oldest first.
 	unacked []pendingRequest
-	// lastRequestAt is when the last request was sent.
+	// lastRequestAt is when the last request was sent. handleVote resets it to 0 to make the next request due.
 	lastRequestAt time.Duration
 
 	echoSeq    uint32 // sequence number of the last echo request
@@ -31,9 +31,10 @@ type lease struct {
 
 // pendingRequest is a request that is waiting for its reply.
 type pendingRequest struct {
-	echo         bool
-	seq          uint32
-	at, leaseEnd time.Duration // at is the send time; leaseEnd becomes the end of the lease when the reply arrives
+	echo     bool // echo requests have their own sequence numbers
+	seq      uint32
+	sentAt   time.Duration
+	leaseEnd time.Duration // becomes the end of the lease when the reply arrives
 }
 
 // Bounds of the heartbeat interval. See corosync-qnetd(8).
@@ -55,11 +56,13 @@ func (c *Core) heartbeat() time.Duration {
 	return c.slowHeartbeat()
 }
 
+// fastHeartbeat returns the interval with which corosync-qnetd notices a dead node slightly after the node's peers do.
 func (c *Core) fastHeartbeat() time.Duration {
 	return min(max(c.cfg.Tolerance*5/6, minHeartbeat), c.slowHeartbeat())
 }
 
-// slowHeartbeat follows the device's timeout. With a long token, it grows so that the lease is renewed before releaseTime.
+// slowHeartbeat returns the interval that follows from the device's timeout. With a long token, it grows so that the
+// lease is renewed before only releaseTime is left of it.
 func (c *Core) slowHeartbeat() time.Duration {
 	return min(max(c.cfg.Timeout*8/10, c.cfg.Token*4/15, minHeartbeat), maxHeartbeat)
 }
@@ -68,7 +71,8 @@ func (c *Core) slowHeartbeat() time.Duration {
 // one tolerance, when the node's peers do. corosync-qnetd always waits for 1.5 heartbeat intervals.
 func (c *Core) desiredSilence(gpcsServer bool) time.Duration {
 	if gpcsServer && c.quorateWithoutDevice() {
-		return min(max(c.cfg.Tolerance, wire.ShortestSilence*time.Millisecond), wire.LongestSilence*time.Millisecond)
+		const shortest, longest = wire.ShortestSilence * time.Millisecond, wire.LongestSilence * time.Millisecond
+		return min(max(c.cfg.Tolerance, shortest), longest)
 	}
 	return c.heartbeat() * 3 / 2
 }
@@ -76,13 +80,16 @@ func (c *Core) desiredSilence(gpcsServer bool) time.Duration {
 // prepareLease resets the lease when the Init message m is sent. Init is the first message with a heartbeat interval.
 func (c *Core) prepareLease(now time.Duration, m *wire.Message) {
 	c.silence = time.Duration(m.Number(wire.Heartbeat)) * time.Millisecond * 3 / 2
-	c.requestedSilence, c.unacked, c.lastRequestAt = 0, nil, now
+	c.requestedSilence = 0
+	c.unacked = nil
+	c.lastRequestAt = now
 }
 
 // startLease starts the lease when the InitReply m arrives.
 func (c *Core) startLease(m *wire.Message) {
 	silenceMS := m.Number(wire.Silence)
-	if c.gpcsServer = silenceMS != 0; c.gpcsServer {
+	c.gpcsServer = silenceMS != 0 // corosync-qnetd does not echo the option
+	if c.gpcsServer {
 		c.silence = time.Duration(silenceMS) * time.Millisecond
 	}
 	c.leaseEnd = c.lastRequestAt + c.silence
@@ -91,7 +98,12 @@ func (c *Core) startLease(m *wire.Message) {
 // sendRequest sends a message whose reply will extend the lease.
 func (c *Core) sendRequest(now time.Duration, m *wire.Message) {
 	c.lastRequestAt = now
-	c.unacked = append(c.unacked, pendingRequest{m.Type == wire.EchoRequest, uint32(m.Number(wire.Seq)), now, now + c.safeSilence()})
+	c.unacked = append(c.unacked, pendingRequest{
+		echo:     m.Type == wire.EchoRequest,
+		seq:      uint32(m.Number(wire.Seq)),
+		sentAt:   now,
+		leaseEnd: now + c.safeSilence(),
+	})
 	c.send(m)
 }
 
@@ -105,16 +117,20 @@ func (c *Core) safeSilence() time.Duration {
 
 // acknowledge extends the lease for the reply m, which also acknowledges all earlier requests. It returns when the
 // request was sent, or 0 if m does not match a pending request.
-func (c *Core) acknowledge(m *wire.Message) (at time.Duration) {
+func (c *Core) acknowledge(m *wire.Message) (sentAt time.Duration) {
 	echo, seq := m.Type == wire.EchoReply, uint32(m.Number(wire.Seq))
-	i := slices.IndexFunc(c.unacked, func(s pendingRequest) bool { return s.echo == echo && s.seq == seq })
-	if i >= 0 {
-		c.leaseEnd, at = max(c.leaseEnd, c.unacked[i].leaseEnd), c.unacked[i].at
-		c.unacked = slices.Delete(c.unacked, 0, i+1)
+	i := slices.IndexFunc(c.unacked, func(r pendingRequest) bool { return r.echo == echo && r.seq == seq })
+	if i < 0 {
+		return 0
 	}
-	return at
+	request := c.unacked[i]
+	c.leaseEnd = max(c.leaseEnd, request.leaseEnd)
+	c.unacked = slices.Delete(c.unacked, 0, i+1)
+	return request.sentAt
 }
 
+// tickLease ends the connection if the lease has ended. Otherwise it adapts the silence timeout to the view, and renews
+// the lease in time. A pending request renews it too, so no heartbeat is sent while there is one.
 func (c *Core) tickLease(now time.Duration) {
 	if now >= c.leaseEnd {
 		c.fail(now, errSilent)
@@ -124,7 +140,7 @@ func (c *Core) tickLease(now time.Duration) {
 		c.requestSilence(now, want)
 	}
 	due := c.leaseEnd - c.safeSilence()*3/4 // renew while three quarters of the lease remain
-	if c.contested() {
+	if c.contested() {                      // the vote needs a confirmation within the grace period
 		due = min(due, c.lastRequestAt+c.gracePeriod()/4)
 	}
 	if len(c.unacked) == 0 && now >= due {
@@ -160,10 +176,12 @@ func (c *Core) requestSilence(now, want time.Duration) {
 	c.sendRequest(now, m)
 }
 
-// confirmSilence applies the requested silence timeout if the SetOptionReply m confirms it.
+// confirmSilence applies the requested silence timeout if the SetOptionReply m confirms it. A reply without a heartbeat
+// interval belongs to sendKeepActive.
 func (c *Core) confirmSilence(m *wire.Message) {
 	if _, ok := m.Get(wire.Heartbeat); ok && c.requestedSilence > 0 {
-		c.silence, c.requestedSilence = c.requestedSilence, 0
+		c.silence = c.requestedSilence
+		c.requestedSilence = 0
 	}
 }
 

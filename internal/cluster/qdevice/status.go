@@ -1,7 +1,6 @@
 package qdevice
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -60,6 +59,7 @@ func (s Status) Text(verbose bool) string {
 	return b.String()
 }
 
+// writeDeviceInfo writes the first section of Text. line and verboseLine take a name, a number of tabs and a value.
 func (s Status) writeDeviceInfo(b *strings.Builder, line, verboseLine func(string, int, any), verbose bool) {
 	b.WriteString("Qdevice information\n-------------------\n")
 	line("Model", 3, "Net")
@@ -78,17 +78,19 @@ func (s Status) writeDeviceInfo(b *strings.Builder, line, verboseLine func(strin
 	if verbose {
 		b.WriteString("Quorum node list:\n")
 		for i, n := range quorumNodes(s.Config.Nodes, s.Members) {
-			fmt.Fprintf(b, "    %d\tNode ID = %d, State = %s\n", i, n.ID, [...]string{member: "member", dead: "dead"}[n.State])
+			state := [...]string{member: "member", dead: "dead"}[n.State]
+			fmt.Fprintf(b, "    %d\tNode ID = %d, State = %s\n", i, n.ID, state)
 		}
 	}
 	verboseLine("Expected votes", 2, s.Expected)
 	lastPoll := "Never"
 	if !s.LastVote.IsZero() {
-		lastPoll = formatTime(s.LastVote) + " (" + s.cast() + ")"
+		lastPoll = formatTime(s.LastVote) + " (" + s.castVoteText() + ")"
 	}
 	verboseLine("Last poll call", 2, lastPoll)
 }
 
+// writeNetInfo writes the second section of Text, which describes the connection to the qnetd server.
 func (s Status) writeNetInfo(b *strings.Builder, line, verboseLine func(string, int, any)) {
 	b.WriteString("\nQdevice-net information\n----------------------\n")
 	line("Cluster name", 2, s.Config.Cluster)
@@ -107,7 +109,7 @@ func (s Status) writeNetInfo(b *strings.Builder, line, verboseLine func(string, 
 	}
 	running := "No"
 	if !s.LastVote.IsZero() {
-		running = "Yes (" + s.cast() + ")"
+		running = "Yes (" + s.castVoteText() + ")"
 	}
 	verboseLine("Poll timer running", 1, running)
 	line("State", 3, s.State)
@@ -117,14 +119,18 @@ func (s Status) writeNetInfo(b *strings.Builder, line, verboseLine func(string, 
 	if s.State != Connected {
 		return
 	}
-	verboseLine("TLS active", 2, cmp.Or(map[bool]string{true: "Yes (client certificate sent)"}[s.Secure], "No"))
+	tlsActive := "No"
+	if s.Secure {
+		tlsActive = "Yes (client certificate sent)"
+	}
+	verboseLine("TLS active", 2, tlsActive)
 	verboseLine("Connected since", 1, formatTime(s.Connected))
 	if !s.LastEcho.IsZero() {
 		verboseLine("Echo reply received", 1, formatTime(s.LastEcho))
 	}
 }
 
-func (s Status) cast() string {
+func (s Status) castVoteText() string {
 	if s.Votes {
 		return "cast vote"
 	}

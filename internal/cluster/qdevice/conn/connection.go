@@ -42,7 +42,14 @@ type connection struct {
 // dial starts a new connection in the background.
 func (c *Client) dial(e qdevice.Dial) {
 	ctx, cancel := context.WithCancel(c.ctx)
-	l := &connection{number: e.Conn, root: c.root, ops: queue.New[any](), post: c.post, cancel: cancel, secured: make(chan net.Conn, 1)}
+	l := &connection{
+		number:  e.Conn,
+		root:    c.root,
+		ops:     queue.New[any](),
+		post:    c.post,
+		cancel:  cancel,
+		secured: make(chan net.Conn, 1),
+	}
 	c.current = l
 	c.work.Go(func() {
 		defer cancel()
@@ -69,6 +76,7 @@ func (c *Client) hangUp() {
 	}
 }
 
+// connect opens the TCP connection to the qnetd server.
 func connect(ctx context.Context, m machine.Network, e qdevice.Dial) (net.Conn, error) {
 	network := "tcp"
 	if e.IPVersion != 0 {
@@ -130,14 +138,16 @@ func (l *connection) write(ctx context.Context, conn net.Conn) {
 				return
 			case qdevice.Secure:
 				secured, err := l.startTLS(ctx, conn)
-				l.postIfActive(func(core Core, now time.Duration) []qdevice.Effect { return core.Secured(now, l.number, err) })
+				l.postIfActive(func(core Core, now time.Duration) []qdevice.Effect {
+					return core.Secured(now, l.number, err)
+				})
 				if err != nil {
 					return
 				}
 				stream = secured
 			case *wire.Message:
 				if o.Type == wire.Init {
-					l.secured <- stream
+					l.secured <- stream // Init is the first message after the TLS handshake, if there is one
 				}
 				if err := send(stream, o); err != nil {
 					l.end(err)
@@ -148,6 +158,7 @@ func (l *connection) write(ctx context.Context, conn net.Conn) {
 	}
 }
 
+// send writes one message, and fails if that takes longer than writeTimeout.
 func send(stream net.Conn, m *wire.Message) error {
 	if err := stream.SetWriteDeadline(time.Now().Add(writeTimeout)); err != nil {
 		return err
@@ -173,13 +184,16 @@ func (l *connection) startTLS(ctx context.Context, conn net.Conn) (net.Conn, err
 
 // end reports the loss of the connection to the core and stops its goroutines.
 func (l *connection) end(err error) {
-	l.postIfActive(func(core Core, now time.Duration) []qdevice.Effect { return core.Lost(now, l.number, stableError(err)) })
+	l.postIfActive(func(core Core, now time.Duration) []qdevice.Effect {
+		return core.Lost(now, l.number, stableError(err))
+	})
 	l.abandoned.Store(true)
 	l.cancel()
 }
 
-func (l *connection) postIfActive(n Event) {
+// postIfActive passes an event to the core, unless the connection has been abandoned.
+func (l *connection) postIfActive(event Event) {
 	if !l.abandoned.Load() {
-		l.post(n)
+		l.post(event)
 	}
 }

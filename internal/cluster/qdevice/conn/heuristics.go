@@ -48,17 +48,10 @@ func (c *Client) check(e qdevice.Check) {
 			results <- err
 		})
 	}
-	awaited := len(c.Commands)
+	count := len(c.Commands)
 	c.work.Go(func() {
 		defer cancel()
-		var err error
-		for ; awaited > 0 && err == nil; awaited-- {
-			select {
-			case err = <-results:
-			case <-ctx.Done(): // do not wait for a command that ignores SIGTERM
-				err = ctx.Err()
-			}
-		}
+		err := firstFailure(ctx, results, count)
 		if errors.Is(err, context.Canceled) {
 			return // a newer run has replaced this one, or the client is closed
 		}
@@ -69,6 +62,21 @@ func (c *Client) check(e qdevice.Check) {
 			return core.Checked(now, e.Number, err == nil)
 		})
 	})
+}
+
+// firstFailure waits for count results. It returns early with the first error among them, or with the error of ctx.
+func firstFailure(ctx context.Context, results <-chan error, count int) error {
+	for range count {
+		select {
+		case err := <-results:
+			if err != nil {
+				return err
+			}
+		case <-ctx.Done(): // do not wait for a command that ignores SIGTERM
+			return ctx.Err()
+		}
+	}
+	return nil
 }
 
 // run runs one command without a shell. Its input and output are connected to /dev/null.
@@ -85,16 +93,18 @@ func run(ctx context.Context, m machine.Processes, line string) error {
 // splitCommand splits a command line into arguments. It supports double quotes and backslash escapes.
 func splitCommand(line string) (argv []string, err error) {
 	var arg strings.Builder
-	inArg, quoted, escaped := false, false, false
+	var inArg, quoted, escaped bool
 	for _, r := range line {
 		switch {
 		case escaped:
 			arg.WriteRune(r)
 			escaped = false
 		case r == '\\':
-			inArg, escaped = true, true
+			inArg = true
+			escaped = true
 		case r == '"':
-			inArg, quoted = true, !quoted
+			inArg = true
+			quoted = !quoted
 		case strings.ContainsRune(" \t\r\n\v\f", r) && !quoted:
 			if inArg {
 				argv = append(argv, arg.String())

@@ -41,6 +41,8 @@ func loadTLSConfig(ctx context.Context, root paths.Root) (*tls.Config, error) {
 	}, nil
 }
 
+// verify returns an error unless ca has signed the first certificate in chain for a qnetd server. The name matters
+// because the same CA signs the certificates of all clusters.
 func verify(chain []*x509.Certificate, ca *x509.Certificate) error {
 	if len(chain) == 0 || chain[0].CheckSignatureFrom(ca) != nil {
 		return errUnknownCA
