@@ -37,23 +37,33 @@ func (c *conn) send(m *wire.Message) {
 
 // serveNode serves the connection of one cluster node.
 func (s *Server) serveNode(ctx context.Context, plain net.Conn) {
-	c := &conn{plain: plain, peer: vote.Peer{Address: plain.RemoteAddr().String()}, queue: make(chan *wire.Message, maxQueue)}
+	c := &conn{
+		plain: plain,
+		peer:  vote.Peer{Address: plain.RemoteAddr().String()},
+		queue: make(chan *wire.Message, maxQueue),
+	}
 	c.host, _, _ = net.SplitHostPort(c.peer.Address)
 	defer plain.Close()
 	defer context.AfterFunc(ctx, func() { _ = plain.Close() })()
 	s.register(c)
-	stream, err := s.exchange(c, plain)
-	if err == nil {
-		err = s.startTLS(c, &stream)
-	}
-	if err == nil {
-		_, err = s.exchange(c, stream)
-	}
+	err := s.serveStreams(c)
 	_ = plain.Close()
 	if ctx.Err() == nil { // do not log every connection when the server shuts down
 		s.logDisconnect(c, err)
 	}
 	s.unregister(ctx, c, err)
+}
+
+// serveStreams handles the messages of a connection, first without TLS and then with it, and returns why it has ended.
+func (s *Server) serveStreams(c *conn) error {
+	if err := s.exchange(c, c.plain); err != nil {
+		return err
+	}
+	secured, err := s.startTLS(c)
+	if err != nil {
+		return err
+	}
+	return s.exchange(c, secured)
 }
 
 // logDisconnect logs why a connection has ended.
@@ -91,7 +101,8 @@ func (s *Server) register(c *conn) {
 // unregister reports the end of a connection to the core. It then waits until the node can no longer be using the vote,
 // and removes the node.
 func (s *Server) unregister(ctx context.Context, c *conn, cause error) {
-	byClient := errors.Is(cause, io.EOF) || errors.Is(cause, io.ErrUnexpectedEOF) || errors.Is(cause, syscall.ECONNRESET)
+	byClient := errors.Is(cause, io.EOF) || errors.Is(cause, io.ErrUnexpectedEOF) ||
+		errors.Is(cause, syscall.ECONNRESET)
 	s.mu.Lock()
 	delete(s.conns, c.number)
 	remaining := s.core.Disconnected(time.Since(s.startedAt), c.number, byClient)
@@ -113,8 +124,9 @@ var (
 	errTooManyWithoutCert = errors.New("too many clients without a certificate")
 )
 
-// exchange handles messages until the connection ends. It returns a nil error if the client has requested TLS.
-func (s *Server) exchange(c *conn, stream net.Conn) (net.Conn, error) {
+// exchange handles messages until the connection ends. It returns nil if the client has requested TLS. The writer
+// goroutine has exited by then, so the TLS handshake has the stream to itself.
+func (s *Server) exchange(c *conn, stream net.Conn) error {
 	done, written := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(written)
@@ -125,41 +137,53 @@ func (s *Server) exchange(c *conn, stream net.Conn) (net.Conn, error) {
 		<-written
 	}()
 	for {
-		s.mu.Lock()
-		timeout := s.core.ReadTimeout(c.number)
-		s.mu.Unlock()
-		if err := stream.SetReadDeadline(time.Now().Add(timeout)); err != nil {
-			return nil, err
-		}
-		m, err := wire.Read(stream)
-		if code := wire.Code(0); errors.As(err, &code) {
-			c.send(vote.ErrorReply(m, code))
-			return nil, err
-		}
+		m, err := s.readMessage(c, stream)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		wantsTLS := false
-		s.step(func(now time.Duration) (out []vote.Send) {
-			if m.Type == wire.Init {
-				if err = s.checkLimitsLocked(c); err != nil {
-					return nil
-				}
-			}
-			out, err = s.core.Receive(now, c.number, c.peer, m)
-			wantsTLS = m.Type == wire.StartTLS && len(out) == 0
-			s.markInitializedLocked(c)
-			return out
-		})
-		if err != nil || wantsTLS {
-			return stream, err
+		if wantsTLS, err := s.handleMessage(c, m); err != nil || wantsTLS {
+			return err
 		}
 	}
 }
 
+// readMessage waits for the client's next message, for as long as the client may be silent. If the message is
+// malformed, it queues an error reply.
+func (s *Server) readMessage(c *conn, stream net.Conn) (*wire.Message, error) {
+	s.mu.Lock()
+	timeout := s.core.ReadTimeout(c.number)
+	s.mu.Unlock()
+	if err := stream.SetReadDeadline(time.Now().Add(timeout)); err != nil {
+		return nil, err
+	}
+	m, err := wire.Read(stream)
+	if code, ok := errors.AsType[wire.Code](err); ok {
+		c.send(vote.ErrorReply(m, code))
+	}
+	return m, err
+}
+
+// handleMessage passes a message to the core. It reports whether the core has accepted a request for TLS. After an
+// error, the caller must close the connection.
+func (s *Server) handleMessage(c *conn, m *wire.Message) (wantsTLS bool, err error) {
+	s.step(func(now time.Duration) (out []vote.Send) {
+		if m.Type == wire.Init {
+			err = s.checkLimitsLocked(c)
+		}
+		if err != nil {
+			return nil
+		}
+		out, err = s.core.Receive(now, c.number, c.peer, m)
+		wantsTLS = m.Type == wire.StartTLS && len(out) == 0 // only a refusal has a reply
+		s.markInitializedLocked(c)
+		return out
+	})
+	return wantsTLS, err
+}
+
 // checkLimitsLocked returns an error if accepting c as a node would exceed a client limit.
 func (s *Server) checkLimitsLocked(c *conn) error {
-	nodes, withoutCert, sameSource := 0, 0, 0
+	var nodes, withoutCert, sameSource int // sameSource counts the nodes without a certificate on the host of c
 	for _, o := range s.conns {
 		if o.initialized {
 			nodes++
@@ -213,18 +237,18 @@ func (c *conn) write(stream net.Conn, done <-chan struct{}) {
 	}
 }
 
-// startTLS performs the TLS handshake and replaces *stream with the TLS connection.
-func (s *Server) startTLS(c *conn, stream *net.Conn) error {
-	secured := tls.Server(*stream, s.Secure)
+// startTLS performs the TLS handshake, records the client's identity, and returns the TLS connection.
+func (s *Server) startTLS(c *conn) (net.Conn, error) {
+	secured := tls.Server(c.plain, s.Secure)
 	if err := secured.SetDeadline(time.Now().Add(writeTimeout)); err != nil {
-		return err
+		return nil, err
 	}
 	if err := secured.Handshake(); err != nil {
-		return err
+		return nil, err
 	}
 	s.mu.Lock() // checkLimitsLocked reads c.peer from other goroutines
-	c.peer.Secure, c.peer.Name = true, certs.Name(secured.ConnectionState())
-	s.mu.Unlock()
-	*stream = secured
-	return nil
+	defer s.mu.Unlock()
+	c.peer.Secure = true
+	c.peer.Name = certs.Name(secured.ConnectionState())
+	return secured, nil
 }

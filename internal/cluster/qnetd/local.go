@@ -35,6 +35,7 @@ func (s *Server) serveTool(c net.Conn) {
 // toolError returns an error with the exact wording of corosync-qnetd, which is shown to the user unchanged.
 func toolError(format string, args ...any) error { return fmt.Errorf(format, args...) }
 
+// command executes a command line from corosync-qnetd-tool, and returns its output.
 func (s *Server) command(line string) (string, error) {
 	args, err := split(line)
 	if err != nil || len(args) == 0 {
@@ -69,32 +70,34 @@ func (s *Server) command(line string) (string, error) {
 
 // split splits a command line into arguments. It supports double quotes and backslash escapes.
 func split(line string) (args []string, err error) {
-	word, quoted, begun := strings.Builder{}, false, false
-	end := func() {
-		if begun {
-			args = append(args, word.String())
+	var arg strings.Builder
+	var quoted, inArg bool
+	endArg := func() {
+		if inArg {
+			args = append(args, arg.String())
 		}
-		word.Reset()
-		begun = false
+		arg.Reset()
+		inArg = false
 	}
 	for i := 0; i < len(line); i++ {
 		switch c := line[i]; {
 		case c == '\\' && i+1 < len(line):
 			i++
-			word.WriteByte(line[i])
-			begun = true
+			arg.WriteByte(line[i])
+			inArg = true
 		case c == '"':
-			quoted, begun = !quoted, true
+			quoted = !quoted
+			inArg = true
 		case !quoted && strings.IndexByte(" \t\r\n", c) >= 0:
-			end()
+			endArg()
 		default:
-			word.WriteByte(c)
-			begun = true
+			arg.WriteByte(c)
+			inArg = true
 		}
 	}
 	if quoted {
 		return nil, errors.New("unterminated quote")
 	}
-	end()
+	endArg()
 	return args, nil
 }

@@ -127,7 +127,8 @@ func (s *Server) step(decide func(now time.Duration) []vote.Send) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	out := decide(time.Since(s.startedAt))
-	if slices.ContainsFunc(out, func(o vote.Send) bool { return o.Message.Type == wire.VoteInfo }) {
+	isVoteInfo := func(o vote.Send) bool { return o.Message.Type == wire.VoteInfo }
+	if slices.ContainsFunc(out, isVoteInfo) { // ffsplit grants the vote only in such a message
 		if holders := s.core.Holders(); !reflect.DeepEqual(holders, s.holders) {
 			s.saveHoldersLocked(holders)
 		}
@@ -139,6 +140,7 @@ func (s *Server) step(decide func(now time.Duration) []vote.Send) {
 	}
 }
 
+// saveHoldersLocked logs the clusters whose vote has moved, and writes the file of the vote holders.
 func (s *Server) saveHoldersLocked(holders map[string][]uint32) {
 	for cluster, nodes := range holders {
 		if !reflect.DeepEqual(nodes, s.holders[cluster]) {

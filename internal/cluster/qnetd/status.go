@@ -8,12 +8,17 @@ import (
 
 // status returns the output of 'corosync-qnetd-tool -s'. The caller must hold s.mu.
 func (s *Server) status(verbose bool) string {
-	secure := map[wire.TLS]string{wire.TLSUnsupported: "Unsupported", wire.TLSAvailable: "Supported", wire.TLSRequired: "Required"}[s.TLS]
+	secure := map[wire.TLS]string{
+		wire.TLSUnsupported: "Unsupported",
+		wire.TLSAvailable:   "Supported",
+		wire.TLSRequired:    "Required",
+	}[s.TLS]
 	if s.core.NeedCertificate {
 		secure += " (client certificate required)"
 	}
 	clients, clusters := s.core.Count()
-	text := fmt.Sprintf("QNetd address:\t\t\t%s\nTLS:\t\t\t\t%s\nConnected clients:\t\t%d\nConnected clusters:\t\t%d\n", s.Address, secure, clients, clusters)
+	text := fmt.Sprintf("QNetd address:\t\t\t%s\nTLS:\t\t\t\t%s\nConnected clients:\t\t%d\nConnected clusters:\t\t%d\n",
+		s.Address, secure, clients, clusters)
 	if !verbose {
 		return text
 	}

@@ -21,8 +21,9 @@ const exportDirPrefix = ".adopt-"
 // Adopt imports the certificates from the NSS database of corosync-qnetd, so that existing cluster certificates stay
 // valid. It does not modify the database. It requires pk12util.
 func (s Store) Adopt(ctx context.Context) error {
-	left, _ := filepath.Glob(filepath.Join(string(s), exportDirPrefix+"*")) // an interrupted import may have left keys behind
-	for _, dir := range left {
+	// An interrupted import may have left keys behind.
+	leftovers, _ := filepath.Glob(filepath.Join(string(s), exportDirPrefix+"*"))
+	for _, dir := range leftovers {
 		if err := os.RemoveAll(dir); err != nil {
 			return err
 		}
@@ -35,7 +36,7 @@ func (s Store) Adopt(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("import certificates from %s: %w", s, err)
 	}
-	return s.save(ca.cert, ca.key, server.cert, server.key)
+	return s.save(ca, server)
 }
 
 // The tool that exports certificates from an NSS database, and the packages that provide it.
@@ -52,19 +53,22 @@ func export(ctx context.Context, database, nickname string) (b bag, err error) {
 	}
 	defer os.RemoveAll(dir)
 	out := filepath.Join(dir, "bag.p12")
-	if err := run(ctx, exporter, exporterPackages, "-o", out, "-d", database, "-n", nickname, "-k", filepath.Join(database, passwordFile), "-W", ""); err != nil {
+	args := []string{"-o", out, "-d", database, "-n", nickname, "-k", filepath.Join(database, passwordFile), "-W", ""}
+	if err := run(ctx, exporter, exporterPackages, args...); err != nil {
 		return b, err
 	}
 	data, err := os.ReadFile(out)
 	if err != nil {
 		return b, err
 	}
-	if b, err = openBag(data); err != nil {
+	b, err = openBag(data)
+	if err != nil {
 		return b, fmt.Errorf("read exported certificate %q: %w", nickname, err)
 	}
 	return b, nil
 }
 
+// run runs an NSS tool. If the tool is missing, the error names the packages that provide it.
 func run(ctx context.Context, program, packages string, args ...string) error {
 	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()

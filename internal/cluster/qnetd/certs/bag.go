@@ -65,6 +65,20 @@ type (
 	}
 )
 
+// Object identifiers of RFC 7292 and RFC 8018.
+var (
+	oidPBES2           = pkcs(5, 13)
+	oidData            = pkcs(7, 1)
+	oidFriendlyName    = pkcs(9, 20)
+	oidLocalKeyID      = pkcs(9, 21)
+	oidX509Certificate = pkcs(9, 22, 1)
+	oidKeyBag          = pkcs(12, 10, 1, 1)
+	oidShroudedKeyBag  = pkcs(12, 10, 1, 2)
+	oidCertBag         = pkcs(12, 10, 1, 3)
+	oidSHA256          = asn1.ObjectIdentifier{2, 16, 840, 1, 101, 3, 4, 2, 1}
+)
+
+// pkcs returns the object identifier with the given arcs below that of PKCS.
 func pkcs(arcs ...int) asn1.ObjectIdentifier {
 	return append(asn1.ObjectIdentifier{1, 2, 840, 113549, 1}, arcs...)
 }
@@ -117,10 +131,12 @@ func normalizeBag(data []byte) ([]byte, error) {
 	if _, err := asn1.Unmarshal(outer, &file); err != nil {
 		return nil, fmt.Errorf("%w: %w", errBER, err)
 	}
-	if file.Safe.Content, err = berToDER(file.Safe.Content); err != nil {
+	inner, err := berToDER(file.Safe.Content)
+	if err != nil {
 		return nil, err
 	}
-	if file.Safe.Content, err = limitKeyDerivation(file.Safe.Content); err != nil {
+	file.Safe.Content, err = limitKeyDerivation(inner)
+	if err != nil {
 		return nil, err
 	}
 	return asn1.Marshal(file)
@@ -136,16 +152,20 @@ func (b bag) encodeAs(nickname string) ([]byte, error) {
 		return nil, err
 	}
 	id := sha256.Sum256(b.cert.Raw)
-	pair := attribute{pkcs(9, 21), []asn1.RawValue{{Tag: asn1.TagOctetString, Bytes: id[:]}}}
+	keyID := attribute{oidLocalKeyID, []asn1.RawValue{{Tag: asn1.TagOctetString, Bytes: id[:]}}} // pairs key and cert
 	var w derWriter
-	bags := []safeBag{{pkcs(12, 10, 1, 1), explicitTag(key), []attribute{friendlyName(nickname), pair}},
-		{pkcs(12, 10, 1, 3), explicitTag(w.der(certBag{pkcs(9, 22, 1), b.cert.Raw})), []attribute{friendlyName(nickname), pair}}}
-	for _, ca := range b.others {
-		bags = append(bags, safeBag{pkcs(12, 10, 1, 3), explicitTag(w.der(certBag{pkcs(9, 22, 1), ca.Raw})), []attribute{friendlyName(caNickname)}})
+	certificateBag := func(cert *x509.Certificate, attributes ...attribute) safeBag {
+		return safeBag{oidCertBag, explicitTag(w.der(certBag{oidX509Certificate, cert.Raw})), attributes}
 	}
-	data := pkcs(7, 1)
-	safe := w.der([]contentInfo{{data, w.der(bags)}})
-	out := w.der(pfx{3, contentInfo{data, safe}, computeMAC(safe)})
+	bags := []safeBag{
+		{oidKeyBag, explicitTag(key), []attribute{friendlyName(nickname), keyID}},
+		certificateBag(b.cert, friendlyName(nickname), keyID),
+	}
+	for _, ca := range b.others {
+		bags = append(bags, certificateBag(ca, friendlyName(caNickname)))
+	}
+	safe := w.der([]contentInfo{{oidData, w.der(bags)}})
+	out := w.der(pfx{Version: 3, Safe: contentInfo{oidData, safe}, MAC: computeMAC(safe)})
 	return out, w.err
 }
 
@@ -158,6 +178,7 @@ func (w *derWriter) der(v any) []byte {
 	return out
 }
 
+// explicitTag wraps a DER value in the context-specific tag [0].
 func explicitTag(der []byte) asn1.RawValue {
 	return asn1.RawValue{Class: asn1.ClassContextSpecific, IsCompound: true, Bytes: der}
 }
@@ -168,7 +189,7 @@ func friendlyName(name string) attribute {
 	for _, unit := range utf16.Encode([]rune(name)) {
 		text = append(text, byte(unit>>8), byte(unit))
 	}
-	return attribute{pkcs(9, 20), []asn1.RawValue{{Tag: asn1.TagBMPString, Bytes: text}}}
+	return attribute{oidFriendlyName, []asn1.RawValue{{Tag: asn1.TagBMPString, Bytes: text}}}
 }
 
 // computeMAC returns the MAC of RFC 7292, appendix B, for an empty password and one iteration. pk12util requires a MAC.
@@ -177,11 +198,12 @@ func computeMAC(safe []byte) (m macData) {
 	m.Salt = make([]byte, 8)
 	_, _ = rand.Read(m.Salt) // never fails
 	m.Iterations = 1
-	seed := append(bytes.Repeat([]byte{3}, block), bytes.Repeat(m.Salt, block/len(m.Salt))...)
-	key := sha256.Sum256(append(seed, make([]byte, block)...)) // the empty password consists of its terminating zeros
+	const purposeMAC = 3 // the ID byte that derives a MAC key
+	seed := append(bytes.Repeat([]byte{purposeMAC}, block), bytes.Repeat(m.Salt, block/len(m.Salt))...)
+	key := sha256.Sum256(append(seed, make([]byte, block)...)) // the empty password is only its terminating zeros
 	mac := hmac.New(sha256.New, key[:])
 	mac.Write(safe)
-	m.Digest.Algorithm = pkix.AlgorithmIdentifier{Algorithm: asn1.ObjectIdentifier{2, 16, 840, 1, 101, 3, 4, 2, 1}, Parameters: asn1.NullRawValue}
+	m.Digest.Algorithm = pkix.AlgorithmIdentifier{Algorithm: oidSHA256, Parameters: asn1.NullRawValue}
 	m.Digest.Digest = mac.Sum(nil)
 	return m
 }

@@ -32,17 +32,19 @@ func limitKeyDerivation(authenticatedSafe []byte) ([]byte, error) {
 	}
 	hasKey := false
 	for _, p := range parts {
-		var err error
-		if p.Type.Equal(pkcs(7, 1)) {
-			var found bool
-			found, err = checkKeyBags(p.Content.Bytes)
-			plain, hasKey = append(plain, p), hasKey || found
-		} else {
-			encrypted, err = append(encrypted, p), checkEncryptedData(p.Content.Bytes)
+		if !p.Type.Equal(oidData) {
+			if err := checkEncryptedData(p.Content.Bytes); err != nil {
+				return nil, err
+			}
+			encrypted = append(encrypted, p)
+			continue
 		}
+		partHasKey, err := checkKeyBags(p.Content.Bytes)
 		if err != nil {
 			return nil, err
 		}
+		hasKey = hasKey || partHasKey
+		plain = append(plain, p)
 	}
 	if !hasKey {
 		return nil, errNoKeyBag
@@ -64,8 +66,11 @@ func checkKeyBags(content []byte) (hasKey bool, err error) {
 		return false, fmt.Errorf("%w: %w", errBER, err)
 	}
 	for _, b := range bags {
-		shrouded := b.Type.Equal(pkcs(12, 10, 1, 2))
-		if hasKey = hasKey || shrouded || b.Type.Equal(pkcs(12, 10, 1, 1)); !shrouded {
+		isEncryptedKey := b.Type.Equal(oidShroudedKeyBag)
+		if isEncryptedKey || b.Type.Equal(oidKeyBag) {
+			hasKey = true
+		}
+		if !isEncryptedKey {
 			continue
 		}
 		var key struct{ Algorithm pkix.AlgorithmIdentifier }
@@ -79,6 +84,7 @@ func checkKeyBags(content []byte) (hasKey bool, err error) {
 	return hasKey, nil
 }
 
+// checkEncryptedData checks the iteration count with which an encrypted part was encrypted.
 func checkEncryptedData(content []byte) error {
 	var data struct {
 		Version int
@@ -96,7 +102,7 @@ func checkEncryptedData(content []byte) error {
 // checkIterations checks a password-based cipher: PBES2 (RFC 8018), or one of RFC 7292, appendix C.
 func checkIterations(cipher pkix.AlgorithmIdentifier) error {
 	parameters := cipher.Parameters.FullBytes
-	if cipher.Algorithm.Equal(pkcs(5, 13)) {
+	if cipher.Algorithm.Equal(oidPBES2) {
 		var pbes2 struct{ KDF pkix.AlgorithmIdentifier }
 		if _, err := asn1.Unmarshal(parameters, &pbes2); err != nil {
 			return fmt.Errorf("%w: %w", errBER, err)

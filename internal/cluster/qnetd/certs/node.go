@@ -33,13 +33,13 @@ const (
 
 func (n Node) file(name string) string { return filepath.Join(string(n), name) }
 
-func (n Node) has(names ...string) bool { return Store(n).has(names...) }
+func (n Node) hasAny(names ...string) bool { return Store(n).hasAny(names...) }
 
 // Ready reports whether the node has a client certificate.
-func (n Node) Ready() bool { return n.has(nodeFile) }
+func (n Node) Ready() bool { return n.hasAny(nodeFile) }
 
 // Initialized reports whether the directory contains gpcs certificates or a corosync-qdevice database.
-func (n Node) Initialized() bool { return n.has(caFile, nodeFile) || Store(n).hasNSSDatabase() }
+func (n Node) Initialized() bool { return n.hasAny(caFile, nodeFile) || Store(n).hasNSSDatabase() }
 
 // Destroy removes all certificates.
 func (n Node) Destroy() error {
@@ -86,6 +86,7 @@ func (n Node) Files() (ca, own []byte, err error) {
 var errNoNodeCertificate = errors.New("this node has no certificate for the qnetd server. To get one, run: " +
 	"pcs quorum device setup_local_qnetd_certs QNETD_HOST CLUSTER")
 
+// read returns the certificate in one of the files, or errNoNodeCertificate if that file is missing.
 func (n Node) read(name string) (*x509.Certificate, error) {
 	text, err := os.ReadFile(n.file(name))
 	if errors.Is(err, os.ErrNotExist) {
@@ -114,7 +115,8 @@ func NewRequest(cluster string) (request []byte, key crypto.Signer, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	request, err = x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{Subject: pkix.Name{CommonName: cluster}}, private)
+	template := &x509.CertificateRequest{Subject: pkix.Name{CommonName: cluster}}
+	request, err = x509.CreateCertificateRequest(rand.Reader, template, private)
 	return request, private, err
 }
 
@@ -148,7 +150,8 @@ func (n Node) Request(cluster string) (string, error) {
 func (n Node) Complete(cert []byte) (string, error) {
 	key, err := readKey(n.file(requestKey))
 	if errors.Is(err, os.ErrNotExist) {
-		return "", errors.New("no request was made on this node. To create one, run: corosync-qdevice-net-certutil -r -n CLUSTER")
+		return "", errors.New("no request was made on this node. To create one, run: " +
+			"corosync-qdevice-net-certutil -r -n CLUSTER")
 	} else if err != nil {
 		return "", err
 	}
@@ -202,12 +205,16 @@ func (n Node) install(data []byte) error {
 	if err != nil {
 		return err
 	}
-	if !n.has(caFile) {
+	if !n.hasAny(caFile) {
 		if err := writeCertificate(n.file(caFile), ca); err != nil {
 			return err
 		}
 	}
-	return errors.Join(atomicfile.Write(n.file(nodeBag), file, 0o600), writeKey(n.file(nodeKey), b.key), writeCertificate(n.file(nodeFile), b.cert))
+	return errors.Join(
+		atomicfile.Write(n.file(nodeBag), file, 0o600),
+		writeKey(n.file(nodeKey), b.key),
+		writeCertificate(n.file(nodeFile), b.cert), // last, because this file makes Ready true
+	)
 }
 
 // Matches reports whether the node trusts ca, which is in PEM format, and has a certificate for the named cluster.
@@ -222,23 +229,24 @@ func (n Node) Matches(ca []byte, cluster string) (bool, error) {
 	} else if err != nil {
 		return false, err
 	}
-	known, err := n.CA()
+	trusted, err := n.CA()
 	if errors.Is(err, errNoNodeCertificate) {
 		return false, nil
 	}
-	return err == nil && bytes.Equal(known.Raw, issuer.Raw) && own.Subject.CommonName == cluster, err
+	return err == nil && bytes.Equal(trusted.Raw, issuer.Raw) && own.Subject.CommonName == cluster, err
 }
 
 // AdoptionProblem returns the reason why Adopt could not import a certificate, or "" if it could.
 func (n Node) AdoptionProblem() string {
-	if n.Ready() || n.has(nodeBag) {
+	if n.Ready() || n.hasAny(nodeBag) {
 		return ""
 	}
 	if !Store(n).hasNSSDatabase() {
 		return "has no certificate for the qnetd server"
 	}
 	if _, err := launch.LookPath(exporter); err != nil {
-		return "must be imported with " + exporter + ", which is not installed. Install the package " + exporterPackages
+		return "must be imported with " + exporter + ", which is not installed. Install the package " +
+			exporterPackages
 	}
 	return ""
 }
@@ -246,8 +254,11 @@ func (n Node) AdoptionProblem() string {
 // Adopt imports the certificate of an existing corosync-qdevice installation, without modifying its database. It uses
 // the node's PKCS#12 file if there is one, and requires pk12util otherwise.
 func (n Node) Adopt(ctx context.Context) error {
-	if n.Ready() || !Store(n).hasNSSDatabase() && !n.has(nodeBag) {
+	if n.Ready() {
 		return nil
+	}
+	if !Store(n).hasNSSDatabase() && !n.hasAny(nodeBag) {
+		return nil // there is nothing to import
 	}
 	if data, err := os.ReadFile(n.file(nodeBag)); err == nil && n.install(data) == nil {
 		return nil

@@ -30,7 +30,7 @@ const buildDir = ".nssdb"
 var databaseFiles = []string{"cert9.db", "key4.db", "cert8.db", "key3.db"}
 
 // hasNSSDatabase reports whether the directory contains an NSS database.
-func (s Store) hasNSSDatabase() bool { return s.has(databaseFiles...) }
+func (s Store) hasNSSDatabase() bool { return s.hasAny(databaseFiles...) }
 
 // namedPair names the PEM files of a certificate and its key, and their nickname in an NSS database.
 type namedPair struct{ nickname, certFile, keyFile string }
@@ -47,12 +47,14 @@ func (s Store) EnsureNSSDatabase(ctx context.Context) error {
 	return s.ensureDatabase(ctx, namedPair{caNickname, caFile, caKey}, namedPair{serverNickname, serverFile, serverKey})
 }
 
+// ensureDatabase creates an NSS database with the given certificates, unless there is one already. It does nothing
+// without certutil, or if the certificate of the last pair is missing.
 func (s Store) ensureDatabase(ctx context.Context, pairs ...namedPair) error {
 	if _, err := launch.LookPath(databaseTool); err != nil {
 		return nil
 	}
 	err := s.withLock(func() error {
-		if s.has("cert9.db", "cert8.db") || !s.has(pairs[len(pairs)-1].certFile) {
+		if s.hasAny("cert9.db", "cert8.db") || !s.hasAny(pairs[len(pairs)-1].certFile) {
 			return nil
 		}
 		return s.buildDatabase(ctx, pairs)
@@ -69,7 +71,8 @@ func (s Store) buildDatabase(ctx context.Context, pairs []namedPair) error {
 	build := Store(s.file(buildDir))
 	defer os.RemoveAll(string(build))
 	password := build.file(passwordFile)
-	if err := errors.Join(os.RemoveAll(string(build)), os.Mkdir(string(build), 0o700), os.WriteFile(password, nil, 0o600)); err != nil {
+	err := errors.Join(os.RemoveAll(string(build)), os.Mkdir(string(build), 0o700), os.WriteFile(password, nil, 0o600))
+	if err != nil {
 		return err
 	}
 	ca, err := Node(s).CA()
@@ -104,7 +107,8 @@ func (s Store) installDatabase(build Store) error {
 	if err != nil {
 		return err
 	}
-	if err := atomicfile.Write(s.file(modulesFile), bytes.ReplaceAll(modules, []byte(build), []byte(s)), 0o600); err != nil {
+	modules = bytes.ReplaceAll(modules, []byte(build), []byte(s))
+	if err := atomicfile.Write(s.file(modulesFile), modules, 0o600); err != nil {
 		return err
 	}
 	for _, name := range []string{passwordFile, "key4.db", "cert9.db"} { // cert9.db marks the database as complete

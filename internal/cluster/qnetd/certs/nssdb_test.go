@@ -82,7 +82,7 @@ func TestNode_EnsureNSSDatabaseAddsMissingDatabase(t *testing.T) {
 				t.Fatal(err)
 			}
 			t.Setenv("PATH", tools)
-			if err := n.Import(newBag(t, s, ca, "site")); err != nil || !n.Ready() || Store(n).has(buildDir, "cert9.db") {
+			if err := n.Import(newBag(t, s, ca, "site")); err != nil || !n.Ready() || Store(n).hasAny(buildDir, "cert9.db") {
 				t.Fatalf("Import() = %v, want only PEM files", err)
 			}
 			if err := n.EnsureNSSDatabase(t.Context()); (err != nil) != (name == "broken") {

@@ -39,7 +39,8 @@ type Store string
 
 func (s Store) file(name string) string { return filepath.Join(string(s), name) }
 
-func (s Store) has(names ...string) bool {
+// hasAny reports whether at least one of the named files exists.
+func (s Store) hasAny(names ...string) bool {
 	for _, name := range names {
 		if _, err := os.Stat(s.file(name)); err == nil {
 			return true
@@ -49,7 +50,7 @@ func (s Store) has(names ...string) bool {
 }
 
 // Ready reports whether the store has a server certificate.
-func (s Store) Ready() bool { return s.has(serverFile) }
+func (s Store) Ready() bool { return s.hasAny(serverFile) }
 
 // Initialized reports whether the directory contains gpcs certificates or a corosync-qnetd database.
 func (s Store) Initialized() bool { return s.Ready() || s.hasNSSDatabase() }
@@ -59,25 +60,30 @@ func (s Store) Create(now time.Time) error {
 	if err := os.MkdirAll(string(s), 0o750); err != nil {
 		return err
 	}
-	ca, caPrivate, err := issue(&x509.Certificate{Subject: pkix.Name{CommonName: caName}, IsCA: true, BasicConstraintsValid: true,
-		MaxPathLenZero: true}, nil, nil, now)
+	template := &x509.Certificate{
+		Subject:               pkix.Name{CommonName: caName},
+		IsCA:                  true,
+		BasicConstraintsValid: true,
+		MaxPathLenZero:        true,
+	}
+	ca, err := issue(template, nil, now)
 	if err != nil {
 		return err
 	}
-	server, private, err := issue(&x509.Certificate{Subject: pkix.Name{CommonName: serverName}}, ca, caPrivate, now)
+	server, err := issue(&x509.Certificate{Subject: pkix.Name{CommonName: serverName}}, &ca, now)
 	if err != nil {
 		return err
 	}
-	return s.save(ca, caPrivate, server, private)
+	return s.save(ca, server)
 }
 
 // save writes all keys and certificates. It writes the server certificate last, because that file makes Ready true.
-func (s Store) save(ca *x509.Certificate, caPrivate crypto.Signer, server *x509.Certificate, private crypto.Signer) error {
+func (s Store) save(ca, server bag) error {
 	for _, write := range []func() error{
-		func() error { return writeKey(s.file(caKey), caPrivate) },
-		func() error { return writeCertificate(s.file(caFile), ca) },
-		func() error { return writeKey(s.file(serverKey), private) },
-		func() error { return writeCertificate(s.file(serverFile), server) },
+		func() error { return writeKey(s.file(caKey), ca.key) },
+		func() error { return writeCertificate(s.file(caFile), ca.cert) },
+		func() error { return writeKey(s.file(serverKey), server.key) },
+		func() error { return writeCertificate(s.file(serverFile), server.cert) },
 	} {
 		if err := write(); err != nil {
 			return err
@@ -99,27 +105,29 @@ func writeCertificate(name string, cert *x509.Certificate) error {
 }
 
 // issue generates a key and a certificate for it. The certificate is self-signed if ca is nil.
-func issue(template, ca *x509.Certificate, signer crypto.Signer, now time.Time) (*x509.Certificate, crypto.Signer, error) {
+func issue(template *x509.Certificate, ca *bag, now time.Time) (bag, error) {
 	key, err := rsa.GenerateKey(rand.Reader, keyBits)
 	if err != nil {
-		return nil, nil, err
+		return bag{}, err
 	}
 	if ca == nil {
-		ca, signer = template, key
+		ca = &bag{cert: template, key: key}
 	}
-	cert, err := certify(template, ca, key.Public(), signer, now)
-	return cert, key, err
+	cert, err := certify(template, key.Public(), *ca, now)
+	return bag{cert: cert, key: key}, err
 }
 
-func certify(template, ca *x509.Certificate, key crypto.PublicKey, signer crypto.Signer, now time.Time) (*x509.Certificate, error) {
+// certify completes template with a random serial number and the validity period, and signs it for key.
+func certify(template *x509.Certificate, key crypto.PublicKey, ca bag, now time.Time) (*x509.Certificate, error) {
 	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 63))
 	if err != nil {
 		return nil, err
 	}
 	template.SerialNumber = serial.Add(serial, big.NewInt(1))
-	template.NotBefore, template.NotAfter = now.AddDate(0, 0, -1), now.AddDate(validityYears, 0, 0) // node clocks may be behind
+	template.NotBefore = now.AddDate(0, 0, -1) // node clocks may be behind
+	template.NotAfter = now.AddDate(validityYears, 0, 0)
 	template.SignatureAlgorithm = x509.SHA256WithRSA
-	der, err := x509.CreateCertificate(rand.Reader, template, ca, key, signer)
+	der, err := x509.CreateCertificate(rand.Reader, template, ca.cert, key, ca.key)
 	if err != nil {
 		return nil, err
 	}
@@ -127,7 +135,8 @@ func certify(template, ca *x509.Certificate, key crypto.PublicKey, signer crypto
 }
 
 // errNoStore means that the store has no certificates. Its text includes the remedy.
-var errNoStore = errors.New("this host has no qnetd server certificates. To create them, run: pcs qdevice setup model net --enable --start")
+var errNoStore = errors.New("this host has no qnetd server certificates. To create them, run: " +
+	"pcs qdevice setup model net --enable --start")
 
 // CA returns the CA certificate in PEM format. Nodes use it to verify the server.
 func (s Store) CA() ([]byte, error) {
@@ -201,7 +210,7 @@ func (s Store) Sign(request []byte, cluster string, now time.Time) ([]byte, erro
 	if err != nil {
 		return nil, fmt.Errorf("read the qnetd CA key: %w", err)
 	}
-	cert, err := certify(&x509.Certificate{RawSubject: r.RawSubject}, ca, r.PublicKey, key, now)
+	cert, err := certify(&x509.Certificate{RawSubject: r.RawSubject}, r.PublicKey, bag{cert: ca, key: key}, now)
 	if err != nil {
 		return nil, err
 	}

@@ -18,10 +18,16 @@ func (s Store) Server(requireClientCert bool) (*tls.Config, error) {
 	if err != nil {
 		return nil, fmt.Errorf("load the qnetd server certificate: %w", err)
 	}
-	config := &tls.Config{Certificates: []tls.Certificate{own}, MinVersion: tls.VersionTLS12, SessionTicketsDisabled: true}
+	config := &tls.Config{
+		Certificates:           []tls.Certificate{own},
+		MinVersion:             tls.VersionTLS12,
+		SessionTicketsDisabled: true,
+	}
 	if requireClientCert {
 		config.ClientAuth = tls.RequireAnyClientCert
-		config.VerifyConnection = func(state tls.ConnectionState) error { return verifyIssuer(state.PeerCertificates, ca) }
+		config.VerifyConnection = func(state tls.ConnectionState) error {
+			return verifyIssuer(state.PeerCertificates, ca)
+		}
 	}
 	return config, nil
 }
@@ -32,13 +38,17 @@ func verifyIssuer(chain []*x509.Certificate, ca *x509.Certificate) error {
 	if len(chain) == 0 {
 		return errors.New("no certificate was presented")
 	}
-	at := chain[0].NotBefore
+	at := chain[0].NotBefore // verify at the first moment at which both certificates are valid
 	if ca.NotBefore.After(at) {
 		at = ca.NotBefore
 	}
 	roots := x509.NewCertPool()
 	roots.AddCert(ca)
-	_, err := chain[0].Verify(x509.VerifyOptions{Roots: roots, CurrentTime: at, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
+	_, err := chain[0].Verify(x509.VerifyOptions{
+		Roots:       roots,
+		CurrentTime: at,
+		KeyUsages:   []x509.ExtKeyUsage{x509.ExtKeyUsageAny},
+	})
 	return err
 }
 

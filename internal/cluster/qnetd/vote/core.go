@@ -2,6 +2,7 @@ package vote
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -28,10 +29,13 @@ type Core struct {
 	// set it to emulate corosync-qnetd.
 	SkipStartupWait bool
 	// PreviousHolders lists, by cluster name, the nodes that held the vote when the previous run of the server ended.
-	// It is nil if that is unknown.
+	// A cluster has no entry if that is unknown. Remove deletes the entry together with the cluster's last client.
 	PreviousHolders map[string][]uint32
 
-	clients  map[Conn]*Client
+	// clients has an entry for each connection from its first message until Remove.
+	clients map[Conn]*Client
+	// clusters holds the clusters by name. The first client that joins creates the entry, and the removal of the last
+	// one deletes it.
 	clusters map[string]*Cluster
 }
 
@@ -53,20 +57,22 @@ const (
 // connection without a reply.
 func (a *Core) Receive(now time.Duration, conn Conn, peer Peer, m *wire.Message) ([]Send, error) {
 	if a.clients == nil {
-		a.clients, a.clusters = map[Conn]*Client{}, map[string]*Cluster{}
+		a.clients = map[Conn]*Client{}
+		a.clusters = map[string]*Cluster{}
 	}
 	c := a.clients[conn]
 	if c == nil {
 		c = &Client{conn: conn}
 		a.clients[conn] = c
 	}
-	c.Peer, c.lastReceivedAt = peer, now
-	if _, ok := m.Get(wire.Seq); !ok {
-		return refuse(c, m, wire.OptionMissing), nil
-	}
+	c.Peer = peer
+	c.lastReceivedAt = now
+	// A connection begins with Preinit, which names the cluster, then an optional StartTLS, and then Init.
 	switch {
+	case !m.Has(wire.Seq):
+		return refuse(c, m, wire.OptionMissing), nil
 	case m.Type == wire.Preinit:
-		return a.preinit(c, m), nil
+		return a.handlePreinit(c, m), nil
 	case m.Type != wire.StartTLS && m.Type != wire.Init && c.cluster == nil:
 		return refuse(c, m, wire.InitNeeded), nil
 	case c.Cluster == "":
@@ -74,15 +80,16 @@ func (a *Core) Receive(now time.Duration, conn Conn, peer Peer, m *wire.Message)
 	case m.Type == wire.StartTLS && (c.Secure || a.TLS == wire.TLSUnsupported):
 		return refuse(c, m, wire.Unexpected), nil
 	case m.Type == wire.StartTLS:
-		return nil, nil
+		return nil, nil // StartTLS has no reply; the caller performs the handshake
 	case a.TLS == wire.TLSRequired && !c.Secure:
 		return refuse(c, m, wire.TLSNeeded), nil
 	case m.Type == wire.Init:
-		return a.init(now, c, m)
+		return a.handleInit(now, c, m)
 	}
 	return c.cluster.receive(now, c, m), nil
 }
 
+// refuse returns the ServerError that rejects the message m from c.
 func refuse(c *Client, m *wire.Message, code wire.Code) []Send {
 	return []Send{{c.conn, ErrorReply(m, code)}}
 }
@@ -98,7 +105,8 @@ func ErrorReply(m *wire.Message, code wire.Code) *wire.Message {
 	return out.U16(wire.ErrorCode, uint16(code))
 }
 
-func (a *Core) preinit(c *Client, m *wire.Message) []Send {
+// handlePreinit records the client's cluster name, and replies with the server's TLS settings.
+func (a *Core) handlePreinit(c *Client, m *wire.Message) []Send {
 	name, _ := m.Get(wire.ClusterName)
 	switch {
 	case len(name) == 0:
@@ -111,70 +119,81 @@ func (a *Core) preinit(c *Client, m *wire.Message) []Send {
 	if a.NeedCertificate {
 		need = 1
 	}
-	return []Send{{c.conn, reply(wire.PreinitReply, m).U8(wire.TLSSupported, uint8(a.TLS)).U8(wire.NeedCertificate, need)}}
+	out := reply(wire.PreinitReply, m).U8(wire.TLSSupported, uint8(a.TLS)).U8(wire.NeedCertificate, need)
+	return []Send{{c.conn, out}}
 }
 
+// reply returns a message of type t with the sequence number of the request m.
 func reply(t wire.Type, m *wire.Message) *wire.Message {
 	return wire.New(t, uint32(m.Number(wire.Seq)))
 }
 
-func (a *Core) init(now time.Duration, c *Client, m *wire.Message) ([]Send, error) {
+// handleInit adds the client to its cluster if the Init message m is valid. It returns an error if the client's
+// certificate is for another cluster, because the server's CA signs the certificates of all clusters.
+func (a *Core) handleInit(now time.Duration, c *Client, m *wire.Message) ([]Send, error) {
 	if c.cluster != nil {
 		return refuse(c, m, wire.Unexpected), nil
 	}
 	if a.NeedCertificate && c.Secure && !strings.EqualFold(c.Name, c.Cluster) {
 		return nil, fmt.Errorf("a node of cluster %q presented a certificate for %q", c.Cluster, c.Name)
 	}
-	tie, ok := m.GetTieBreaker()
-	for _, k := range []wire.Key{wire.NodeID, wire.AlgorithmUsed, wire.Heartbeat, wire.RingID} {
-		_, present := m.Get(k)
-		ok = ok && present
-	}
-	if !ok || m.Number(wire.NodeID) == 0 {
+	tie, hasTieBreaker := m.GetTieBreaker()
+	if !hasTieBreaker || !m.Has(wire.AlgorithmUsed, wire.Heartbeat, wire.RingID) || m.Number(wire.NodeID) == 0 {
 		return refuse(c, m, wire.OptionMissing), nil
 	}
-	c.ID, c.Ring, _ = uint32(m.Number(wire.NodeID)), wire.Ring{}, false
-	c.Heartbeat, c.Silence = milliseconds(m, wire.Heartbeat), milliseconds(m, wire.Silence)
+	c.ID = uint32(m.Number(wire.NodeID))
+	c.Ring = wire.Ring{} // the ring counts only together with its members, which a membership list reports
+	c.Heartbeat = milliseconds(m, wire.Heartbeat)
+	c.Silence = milliseconds(m, wire.Silence)
 	c.MaxSilence = min(milliseconds(m, wire.ClusterMaxSilence), wire.LongestSilence*time.Millisecond)
 	code := wire.InvalidHeartbeat
 	if validSilence(m) {
 		code = a.join(now, c, wire.Algorithm(m.Number(wire.AlgorithmUsed)), tie)
 	}
+	return []Send{{c.conn, initReply(m, code)}}, nil
+}
+
+// initReply returns the reply to the Init message m. Echoing the Silence option identifies this server as gpcs.
+func initReply(m *wire.Message, code wire.Code) *wire.Message {
 	messages, options := wire.SupportedTypes()
 	out := (&wire.Message{Type: wire.InitReply}).U16(wire.ErrorCode, uint16(code))
-	if _, ok := m.Get(wire.Messages); ok {
+	if m.Has(wire.Messages) {
 		out.U16(wire.Messages, messages...)
 	}
-	if _, ok := m.Get(wire.Options); ok {
+	if m.Has(wire.Options) {
 		out.U16(wire.Options, options...)
 	}
 	if silence, ok := m.Get(wire.Silence); ok {
 		out.Add(wire.Silence, silence)
 	}
-	out.U32(wire.Seq, uint32(m.Number(wire.Seq))).U32(wire.LargestRequest, wire.MaxMessage).U32(wire.LargestReply, wire.MaxMessage)
-	return []Send{{c.conn, out.U16(wire.Algorithms, uint16(wire.Test), uint16(wire.FFSplit), uint16(wire.TwoNodeLMS), uint16(wire.LMS))}}, nil
+	return out.U32(wire.Seq, uint32(m.Number(wire.Seq))).
+		U32(wire.LargestRequest, wire.MaxMessage).
+		U32(wire.LargestReply, wire.MaxMessage).
+		U16(wire.Algorithms, uint16(wire.Test), uint16(wire.FFSplit), uint16(wire.TwoNodeLMS), uint16(wire.LMS))
 }
 
+// milliseconds returns the value of an option that is given in milliseconds, or 0 if it is missing.
 func milliseconds(m *wire.Message, k wire.Key) time.Duration {
 	return time.Duration(m.Number(k)) * time.Millisecond
 }
 
 // join adds a client to its cluster. The first client determines the cluster's algorithm and tie breaker.
+// A node that reconnects continues with the state of its previous connection.
 func (a *Core) join(now time.Duration, c *Client, algorithm wire.Algorithm, tie wire.TieBreaker) wire.Code {
 	cluster := a.clusters[c.Cluster]
-	if cluster != nil && c.Secure && cluster.evictInsecure() == 0 {
-		cluster = nil // the existing state came from unauthenticated clients, so discard it
+	if cluster != nil && c.Secure {
+		cluster.evictInsecure()
+		if len(cluster.Clients) == 0 {
+			cluster = nil // the existing state came from unauthenticated clients, so discard it
+		}
 	}
 	switch {
 	case algorithm > wire.LMS:
 		return wire.UnsupportedAlgorithm
-	case c.Heartbeat < minHeartbeat || c.Heartbeat > maxHeartbeat:
+	case !validHeartbeat(c.Heartbeat):
 		return wire.InvalidHeartbeat
 	case cluster == nil:
-		before := a.PreviousHolders[c.Cluster]
-		cluster = &Cluster{Name: c.Cluster, Algorithm: algorithm, TieBreaker: tie, forceKeepActive: a.KeepActive,
-			skipStartupWait: a.SkipStartupWait, previousHolders: before, holders: before}
-		a.clusters[c.Cluster] = cluster
+		cluster = a.addCluster(c.Cluster, algorithm, tie)
 	case cluster.TieBreaker != tie:
 		return wire.OtherTieBreaker
 	case cluster.Algorithm != algorithm:
@@ -182,19 +201,32 @@ func (a *Core) join(now time.Duration, c *Client, algorithm wire.Algorithm, tie 
 	case !c.Secure && slices.ContainsFunc(cluster.Clients, usesTLS):
 		return wire.TLSNeeded
 	}
-	if old := cluster.client(c.ID); old != nil && !c.resume(now, old) {
-		return wire.DuplicateNode
+	if old := cluster.client(c.ID); old != nil {
+		if old.isAlive(now) {
+			return wire.DuplicateNode // two nodes have the same ID
+		}
+		c.resume(now, old)
 	}
-	if !slices.Contains(cluster.seen, c.ID) {
-		cluster.seen = append(cluster.seen, c.ID)
-	}
-	cluster.Clients = append(cluster.Clients, c)
-	slices.SortFunc(cluster.Clients, func(x, y *Client) int { return int(int64(x.ID) - int64(y.ID)) })
-	c.cluster = cluster
+	cluster.add(c)
 	return wire.NoError
 }
 
-// Remove removes a disconnected client and returns the messages that result from recomputing the vote.
+// addCluster creates the state of a cluster without clients, and replaces any earlier state.
+func (a *Core) addCluster(name string, algorithm wire.Algorithm, tie wire.TieBreaker) *Cluster {
+	a.clusters[name] = &Cluster{
+		Name:            name,
+		Algorithm:       algorithm,
+		TieBreaker:      tie,
+		forceKeepActive: a.KeepActive,
+		skipStartupWait: a.SkipStartupWait,
+		previousHolders: a.PreviousHolders[name],
+		holders:         a.PreviousHolders[name],
+	}
+	return a.clusters[name]
+}
+
+// Remove removes a disconnected client and returns the messages that result from recomputing the vote. The
+// caller must first wait for the time that Disconnected has returned, because other nodes may now get the vote.
 func (a *Core) Remove(now time.Duration, conn Conn) []Send {
 	c := a.clients[conn]
 	delete(a.clients, conn)
@@ -202,7 +234,7 @@ func (a *Core) Remove(now time.Duration, conn Conn) []Send {
 		return nil
 	}
 	cluster := c.cluster
-	cluster.Clients = slices.DeleteFunc(cluster.Clients, func(o *Client) bool { return o == c })
+	cluster.remove(c)
 	if len(cluster.Clients) == 0 {
 		delete(a.clusters, cluster.Name)
 		delete(a.PreviousHolders, cluster.Name)
@@ -228,9 +260,7 @@ func (a *Core) Tick(now time.Duration) (out []Send) {
 // server as PreviousHolders.
 func (a *Core) Holders() map[string][]uint32 {
 	all := map[string][]uint32{}
-	for name, nodes := range a.PreviousHolders {
-		all[name] = nodes
-	}
+	maps.Copy(all, a.PreviousHolders)
 	for name, c := range a.clusters {
 		if c.holders != nil {
 			all[name] = c.holders
@@ -239,11 +269,5 @@ func (a *Core) Holders() map[string][]uint32 {
 	return all
 }
 
-func (a *Core) names() []string {
-	var names []string
-	for name := range a.clusters {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	return names
-}
+// names returns the names of the clusters in sorted order.
+func (a *Core) names() []string { return slices.Sorted(maps.Keys(a.clusters)) }

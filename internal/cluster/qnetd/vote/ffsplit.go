@@ -11,19 +11,21 @@ import (
 // partition gets the vote, and only after all other clients have replied to a NACK. decideFFSplit returns the vote for
 // the reply to the triggering message, and the VoteInfo messages to send.
 func (c *Cluster) decideFFSplit(now time.Duration) (wire.Vote, []Send) {
-	c.grantPending, c.recheckAt = false, 0
-	if !c.stable() {
+	c.grantPending = false // the replies to an earlier decision must not grant the vote
+	c.recheckAt = 0
+	if !c.reportsAgree() {
 		return wire.WaitForReply, nil // a later node list triggers the decision
 	}
-	winner := c.choose()
+	winner := c.choosePartition()
 	if until := c.startupWaitEnd(c.Clients[0].Config, winner); until > now {
 		c.recheckAt = until
 		return wire.WaitForReply, nil
 	}
-	c.winner, c.grantPending = winner, true
+	c.winner = winner
+	c.grantPending = true
 	var out []Send
 	for _, client := range c.Clients {
-		client.awaitingReply = false
+		client.awaitingReply = false // only the replies to the following NACKs matter
 		if !slices.Contains(winner, client.ID) {
 			out = append(out, client.voteInfo(wire.NACK))
 		}
@@ -48,16 +50,17 @@ func (c *Cluster) grantVote() (out []Send) {
 	return out
 }
 
-// stable reports whether all clients have the same configured nodes, and whether all membership lists that share a node
-// are identical. The shared node does not have to be connected.
-func (c *Cluster) stable() bool {
+// reportsAgree reports whether all clients have the same configured nodes, and whether all membership lists that share
+// a node are identical. The shared node does not have to be connected. If the lists differ, a client has not reported a
+// change yet, and a decision could give the vote to a partition that no longer exists.
+func (c *Cluster) reportsAgree() bool {
 	for _, x := range c.Clients {
 		if x.Members == nil || !slices.Equal(x.Config, c.Clients[0].Config) {
 			return false
 		}
 		for _, y := range c.Clients {
-			common := slices.ContainsFunc(x.Members, func(id uint32) bool { return slices.Contains(y.Members, id) })
-			if common && (x.Ring != y.Ring || !slices.Equal(x.Members, y.Members)) {
+			isSameMembership := x.Ring == y.Ring && slices.Equal(x.Members, y.Members)
+			if !isSameMembership && overlap(x.Members, y.Members) {
 				return false
 			}
 		}
@@ -65,46 +68,62 @@ func (c *Cluster) stable() bool {
 	return true
 }
 
-// choose returns the members of the partition that should get the vote, or nil if no partition qualifies.
-func (c *Cluster) choose() []uint32 {
+// choosePartition returns the members of the partition that should get the vote, or nil if no partition qualifies. A
+// partition qualifies if it has at least half of the configured nodes. reportsAgree must be true.
+func (c *Cluster) choosePartition() []uint32 {
 	configured := c.Clients[0].Config
 	var halves []partition
 	for _, client := range c.Clients {
-		switch size := 2 * len(client.Members); {
-		case size > len(configured):
+		if 2*len(client.Members) > len(configured) {
 			return client.Members
-		case size == len(configured) && !slices.ContainsFunc(halves, func(p partition) bool { return slices.Equal(p.members, client.Members) }):
+		}
+		isHalf := 2*len(client.Members) == len(configured)
+		isSame := func(p partition) bool { return slices.Equal(p.members, client.Members) }
+		if isHalf && !slices.ContainsFunc(halves, isSame) {
 			halves = append(halves, partitionOf(client.Members, c.Clients))
 		}
 	}
-	if len(halves) == 0 {
-		return nil
-	}
 	halves = best(halves)
-	if len(halves) > 1 && c.keepsActive() {
+	switch len(halves) {
+	case 0:
+		return nil
+	case 1:
+		return halves[0].members
+	}
+	return c.breakTie(halves, configured)
+}
+
+// breakTie returns the members of the half that wins among equally good ones, or nil if none wins.
+func (c *Cluster) breakTie(halves []partition, configured []uint32) []uint32 {
+	if c.keepsActive() {
 		if active := containingAny(halves, c.holders); len(active) == 1 {
 			return active[0].members
 		}
 	}
-	if len(halves) > 1 {
-		halves = containingAny(halves, []uint32{c.TieBreaker.Of(configured)})
-	}
-	if len(halves) == 0 {
+	preferred := containingAny(halves, []uint32{c.TieBreaker.Of(configured)})
+	if len(preferred) == 0 {
 		return nil // the tie-breaker node is in neither partition
 	}
-	return halves[0].members
+	return preferred[0].members
 }
 
 // startupWaitEnd returns the time before which winner must not get the vote, or 0 if no wait is needed.
 //
 // After a restart, nodes that have not reconnected may still use a vote from the previous run. They may use that vote
-// until their silence timeout expires, and that timeout may be longer than those of the connected clients.
+// until their silence timeout expires, and that timeout may be longer than those of the connected clients. The result
+// is that timeout, because times count from the start of the server.
 func (c *Cluster) startupWaitEnd(configured, winner []uint32) (until time.Duration) {
-	outside := func(id uint32) bool { return !slices.Contains(winner, id) }
-	allSeen := !slices.ContainsFunc(configured, func(id uint32) bool { return outside(id) && !slices.Contains(c.seen, id) })
-	if c.skipStartupWait || c.Algorithm == wire.FFSplit && 2*len(winner) != len(configured) || allSeen ||
-		c.previousHolders != nil && !slices.ContainsFunc(c.previousHolders, outside) {
+	isOutside := func(id uint32) bool { return !slices.Contains(winner, id) }
+	isUnseenOutsider := func(id uint32) bool { return isOutside(id) && !slices.Contains(c.seen, id) }
+	switch {
+	case c.skipStartupWait:
 		return 0
+	case c.Algorithm == wire.FFSplit && 2*len(winner) != len(configured):
+		return 0 // only a half depends on the vote of ffsplit
+	case !slices.ContainsFunc(configured, isUnseenOutsider):
+		return 0 // the other nodes have all connected, so this run of the server knows when they release the vote
+	case c.previousHolders != nil && !slices.ContainsFunc(c.previousHolders, isOutside):
+		return 0 // no other node had the vote
 	}
 	for _, client := range c.Clients {
 		until = max(until, client.silenceTimeout(), client.MaxSilence)

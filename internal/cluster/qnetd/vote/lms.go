@@ -16,13 +16,15 @@ func (c *Cluster) decideLMS(now time.Duration, client *Client) wire.Vote {
 		return wire.ACK
 	}
 	vote := c.rank(now, client)
-	if vote == wire.ACK && client.Silence > 0 {
-		if client.recheckAt = c.whenVoteIsFree(now, client); client.recheckAt > now {
-			return wire.WaitForReply
-		}
-		client.recheckAt = 0
+	if vote != wire.ACK || !client.announcesSilence() {
+		return vote
 	}
-	return vote
+	// A gpcs client uses an ACK from a gpcs server at once, so all other rings must have released the vote first.
+	if at := c.whenVoteIsFree(now, client); at > now {
+		client.recheckAt = at
+		return wire.WaitForReply
+	}
+	return wire.ACK
 }
 
 // whenVoteIsFree returns now if the vote can be granted to client because no other ring can still hold it. Otherwise it
@@ -36,11 +38,13 @@ func (c *Cluster) whenVoteIsFree(now time.Duration, client *Client) time.Duratio
 	}
 	recheckAt := now
 	for _, o := range c.Clients {
-		if o.Silence > 0 && !o.released && (o.Members == nil || o.Ring != client.Ring) {
-			// Do not send a NACK if the client's node list, or its reply to a NACK, has not arrived yet.
-			o.mustRevoke = o.Members != nil && (!o.awaitingReply || o.LastVote != wire.NACK)
-			recheckAt = now + client.Heartbeat/4
+		if !o.announcesSilence() || o.released || o.isInRing(client.Ring) {
+			continue
 		}
+		// Do not send a NACK if the client's node list, or its reply to a NACK, has not arrived yet.
+		isBeingRevoked := o.awaitingReply && o.LastVote == wire.NACK
+		o.mustRevoke = o.Members != nil && !isBeingRevoked
+		recheckAt = now + client.recheckDelay()
 	}
 	return recheckAt
 }
@@ -62,41 +66,65 @@ func (c *Cluster) rank(now time.Duration, client *Client) wire.Vote {
 	if client.Members == nil {
 		return wire.AskLater
 	}
-	var groups []partition // one for each ring
+	if slices.ContainsFunc(c.Clients, client.contradicts) {
+		client.recheckAt = now + client.recheckDelay() // one of the two clients will soon report a change or be removed
+		return wire.WaitForReply
+	}
+	if !client.ranked && c.otherRingHasVote(client.Ring) {
+		return wire.NACK // a node that has just connected must not displace the partition that runs the resources
+	}
+	client.ranked = true
+	if slices.Contains(c.bestRing(), client.ID) {
+		return wire.ACK
+	}
+	return wire.NACK
+}
+
+// contradicts reports whether c and o have reported different rings, although one counts the other as a member.
+func (c *Client) contradicts(o *Client) bool {
+	if o.Members == nil || o.Ring == c.Ring {
+		return false
+	}
+	return slices.Contains(c.Members, o.ID) || slices.Contains(o.Members, c.ID)
+}
+
+// isInRing reports whether the client's last membership list has named the given ring.
+func (c *Client) isInRing(ring wire.Ring) bool { return c.Members != nil && c.Ring == ring }
+
+// recheckDelay returns the time after which a postponed decision for the client is tried again.
+func (c *Client) recheckDelay() time.Duration { return c.Heartbeat / 4 }
+
+// otherRingHasVote reports whether the last decision for any client in another ring was an ACK.
+func (c *Cluster) otherRingHasVote(ring wire.Ring) bool {
+	return slices.ContainsFunc(c.Clients, func(o *Client) bool {
+		return o.Members != nil && o.Ring != ring && o.LastDecision == wire.ACK
+	})
+}
+
+// bestRing returns the clients of the ring that should get the vote, or nil if the tie breaker selects none of the best
+// rings. Unlike ffsplit, lms counts only the members that are clients, and accepts a ring of any size.
+func (c *Cluster) bestRing() []uint32 {
 	var rings []wire.Ring
-	var connected []uint32
-	rival := false
+	var partitions []partition // one for each ring
+	var reporting []uint32     // the clients that have reported a ring
 	for _, o := range c.Clients {
 		if o.Members == nil {
 			continue
 		}
-		if o.Ring != client.Ring && (slices.Contains(client.Members, o.ID) || slices.Contains(o.Members, client.ID)) {
-			client.recheckAt = now + client.Heartbeat/4 // one of the two clients will soon report a change or be removed
-			return wire.WaitForReply
-		}
-		connected = append(connected, o.ID)
-		rival = rival || o.Ring != client.Ring && o.LastDecision == wire.ACK
+		reporting = append(reporting, o.ID)
 		if !slices.Contains(rings, o.Ring) {
 			rings = append(rings, o.Ring)
-			groups = append(groups, partitionOf(c.clientsInRing(o.Ring), c.Clients))
+			partitions = append(partitions, partitionOf(c.clientsInRing(o.Ring), c.Clients))
 		}
 	}
-	if len(groups) == 1 {
-		client.ranked = true
-		return wire.ACK
+	partitions = best(partitions)
+	if len(partitions) > 1 {
+		partitions = containingAny(partitions, []uint32{c.TieBreaker.Of(reporting)})
 	}
-	if rival && !client.ranked {
-		return wire.NACK
+	if len(partitions) != 1 {
+		return nil
 	}
-	client.ranked = true
-	groups = best(groups)
-	if len(groups) > 1 {
-		groups = containingAny(groups, []uint32{c.TieBreaker.Of(connected)})
-	}
-	if len(groups) == 1 && slices.Contains(groups[0].members, client.ID) {
-		return wire.ACK
-	}
-	return wire.NACK
+	return partitions[0].members
 }
 
 // reconsider schedules a new decision for the clients without the vote after another client was removed, because they
@@ -105,8 +133,11 @@ func (c *Cluster) rank(now time.Duration, client *Client) wire.Vote {
 // It does nothing if the removed client is corosync-qdevice. With wait_for_all or 2nodelms, that client keeps using the
 // vote while disconnected. corosync-qnetd behaves the same way.
 func (c *Cluster) reconsider(now time.Duration, removed *Client) {
+	if !removed.announcesSilence() {
+		return
+	}
 	for _, o := range c.Clients {
-		if (o.LastDecision == wire.NACK || o.recheckAt > 0) && removed.Silence > 0 {
+		if o.LastDecision == wire.NACK || o.recheckAt > 0 {
 			o.recheckAt = now
 		}
 	}
@@ -115,7 +146,7 @@ func (c *Cluster) reconsider(now time.Duration, removed *Client) {
 // clientsInRing returns the IDs of the clients that report the given ring.
 func (c *Cluster) clientsInRing(ring wire.Ring) (ids []uint32) {
 	for _, o := range c.Clients {
-		if o.Members != nil && o.Ring == ring {
+		if o.isInRing(ring) {
 			ids = append(ids, o.ID)
 		}
 	}

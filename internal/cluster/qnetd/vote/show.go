@@ -41,7 +41,8 @@ func (a *Core) List(verbose bool, only string) string {
 		if c.Algorithm == wire.FFSplit && c.keepsActive() {
 			keeps = " (KAP Tie-breaker)"
 		}
-		fmt.Fprintf(&b, "Cluster \"%s\":\n    Algorithm:\t\t%v%s\n    Tie-breaker:\t%v\n", name, c.Algorithm, keeps, c.TieBreaker)
+		fmt.Fprintf(&b, "Cluster \"%s\":\n    Algorithm:\t\t%v%s\n    Tie-breaker:\t%v\n",
+			name, c.Algorithm, keeps, c.TieBreaker)
 		for _, client := range c.Clients {
 			client.show(&b, verbose)
 		}
@@ -50,6 +51,7 @@ func (a *Core) List(verbose bool, only string) string {
 	return b.String()
 }
 
+// show writes the client's section of List.
 func (c *Client) show(b *strings.Builder, verbose bool) {
 	line := func(name, value string) { fmt.Fprintf(b, "        %s:%s\n", name, value) }
 	fmt.Fprintf(b, "    Node ID %d:\n", c.ID)
@@ -57,7 +59,7 @@ func (c *Client) show(b *strings.Builder, verbose bool) {
 	if verbose {
 		line("HB interval", fmt.Sprintf("\t\t%dms", c.Heartbeat.Milliseconds()))
 	}
-	if verbose && c.Silence > 0 {
+	if verbose && c.announcesSilence() {
 		line("Gone after silence", fmt.Sprintf("\t%dms", c.Silence.Milliseconds()))
 	}
 	if c.ConfigVersion != 0 {
@@ -74,7 +76,8 @@ func (c *Client) show(b *strings.Builder, verbose bool) {
 	}
 	switch {
 	case verbose:
-		line("Heuristics", fmt.Sprintf("\t\t%v (membership: %v, regular: %v)", c.Heuristics, c.AtMembership, c.Regular))
+		line("Heuristics", fmt.Sprintf("\t\t%v (membership: %v, regular: %v)",
+			c.Heuristics, c.AtMembership, c.Regular))
 	case c.Heuristics != wire.Undefined:
 		line("Heuristics", "\t\t"+c.Heuristics.String())
 	}

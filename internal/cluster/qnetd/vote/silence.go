@@ -1,17 +1,20 @@
 package vote
 
 import (
-	"slices"
 	"time"
 
 	"gpcs/internal/cluster/qnetd/wire"
 )
 
+// announcesSilence reports whether the client has announced a silence timeout, as gpcs does and corosync-qdevice does
+// not. Such a client releases the vote within that timeout, however its connection ends.
+func (c *Client) announcesSilence() bool { return c.Silence > 0 }
+
 // silenceTimeout returns how long a client may be silent before it is considered lost. A gpcs client announces this
 // value. After losing its connection, corosync-qdevice keeps using the vote for up to two heartbeat intervals, and
 // Corosync needs another moment to react. No other node may get the vote before then.
 func (c *Client) silenceTimeout() time.Duration {
-	if c.Silence > 0 {
+	if c.announcesSilence() {
 		return c.Silence
 	}
 	return c.Heartbeat*2 + time.Second
@@ -19,8 +22,16 @@ func (c *Client) silenceTimeout() time.Duration {
 
 // validSilence reports whether the Silence option of m is absent or within its bounds.
 func validSilence(m *wire.Message) bool {
-	_, ok := m.Get(wire.Silence)
-	return !ok || m.Number(wire.Silence) >= wire.ShortestSilence && m.Number(wire.Silence) <= wire.LongestSilence
+	if !m.Has(wire.Silence) {
+		return true
+	}
+	silenceMS := m.Number(wire.Silence)
+	return silenceMS >= wire.ShortestSilence && silenceMS <= wire.LongestSilence
+}
+
+// validHeartbeat reports whether a heartbeat interval is within its bounds.
+func validHeartbeat(interval time.Duration) bool {
+	return interval >= minHeartbeat && interval <= maxHeartbeat
 }
 
 // ReadTimeout returns how long to wait for the next message on a connection.
@@ -36,25 +47,37 @@ func (a *Core) ReadTimeout(conn Conn) time.Duration {
 // itself, because it has then stopped using the vote.
 func (a *Core) Disconnected(now time.Duration, conn Conn, byClient bool) time.Duration {
 	c := a.clients[conn]
-	if c == nil || c.cluster == nil || byClient && c.Silence == 0 {
+	switch {
+	case c == nil, c.cluster == nil:
+		return 0 // the connection has no vote
+	case byClient && !c.announcesSilence():
 		return 0
 	}
 	c.disconnected = true
 	return max(0, c.lastReceivedAt+c.silenceTimeout()-now)
 }
 
-// resume transfers the state of old, an earlier connection of the same node, to c. It returns false if old is still
-// alive, which means that two nodes have the same ID. A client that announced a silence timeout is alive only if it has
-// sent a message within half of that timeout.
-func (c *Client) resume(now time.Duration, old *Client) bool {
-	if !old.disconnected && (old.Silence == 0 || now < old.lastReceivedAt+old.Silence/2) {
+// isAlive reports whether the client is probably still using its connection. A client that announced a silence timeout
+// is alive only if it has sent a message within half of that timeout.
+func (c *Client) isAlive(now time.Duration) bool {
+	if c.disconnected {
 		return false
 	}
-	fresh, cluster := *c, old.cluster
+	return !c.announcesSilence() || now < c.lastReceivedAt+c.Silence/2
+}
+
+// resume replaces old, an earlier connection of the same node, with c. The node may still be using the vote, so c takes
+// over the node lists and the votes of old, and keeps only what describes the new connection.
+func (c *Client) resume(now time.Duration, old *Client) {
+	fresh := *c
 	*c = *old
-	c.Peer, c.conn, c.Heartbeat, c.Silence, c.MaxSilence, c.lastReceivedAt, c.disconnected = fresh.Peer, fresh.conn, fresh.Heartbeat,
-		fresh.Silence, fresh.MaxSilence, now, false
-	cluster.Clients = slices.DeleteFunc(cluster.Clients, func(o *Client) bool { return o == old })
+	c.Peer = fresh.Peer
+	c.conn = fresh.conn
+	c.Heartbeat = fresh.Heartbeat
+	c.Silence = fresh.Silence
+	c.MaxSilence = fresh.MaxSilence
+	c.lastReceivedAt = now
+	c.disconnected = false
+	old.cluster.remove(old)
 	old.cluster = nil // further messages on the old connection are refused
-	return true
 }

@@ -28,9 +28,17 @@ type Option struct {
 }
 
 // sizes holds the required length in bytes of each fixed-size option. Other options may have any length.
-var sizes = map[Key]int{Seq: 4, TLSSupported: 1, NeedCertificate: 1, ErrorCode: 2, LargestRequest: 4, LargestReply: 4, NodeID: 4,
-	AlgorithmUsed: 2, Heartbeat: 4, RingID: 12, ConfigVersion: 8, DataCentre: 4, NodeStateKey: 1, ListTypeKey: 1, VoteKey: 1,
-	Quorate: 1, TieBreakerKey: 5, HeuristicsKey: 1, KeepActivePartition: 1, Silence: 4, ClusterMaxSilence: 4}
+var sizes = map[Key]int{
+	TLSSupported: 1, NeedCertificate: 1, NodeStateKey: 1, ListTypeKey: 1, VoteKey: 1, Quorate: 1, HeuristicsKey: 1,
+	KeepActivePartition: 1,
+
+	ErrorCode: 2, AlgorithmUsed: 2,
+
+	Seq: 4, LargestRequest: 4, LargestReply: 4, NodeID: 4, Heartbeat: 4, DataCentre: 4, Silence: 4,
+	ClusterMaxSilence: 4,
+
+	TieBreakerKey: 5, ConfigVersion: 8, RingID: 12,
+}
 
 // New returns a message with a sequence number. Every message needs one, because the peer's decoder requires at least
 // one option.
@@ -67,6 +75,16 @@ func (m *Message) U64(k Key, v uint64) *Message {
 // Get returns the value of an option and reports whether it is present.
 func (m *Message) Get(k Key) ([]byte, bool) { return get(m.Options, k) }
 
+// Has reports whether all of the given options are present.
+func (m *Message) Has(keys ...Key) bool {
+	for _, k := range keys {
+		if _, ok := m.Get(k); !ok {
+			return false
+		}
+	}
+	return true
+}
+
 func get(options []Option, k Key) ([]byte, bool) {
 	for i := len(options) - 1; i >= 0; i-- {
 		if options[i].Key == k {
@@ -96,6 +114,7 @@ func (m *Message) Bytes() []byte {
 	return append(out, body...)
 }
 
+// encode returns the options as a message body. Each has a 16-bit key, a 16-bit length and the value.
 func encode(options []Option) (body []byte) {
 	for _, o := range options {
 		body = binary.BigEndian.AppendUint16(body, uint16(o.Key))

@@ -193,10 +193,25 @@ func (c Code) Error() string {
 	return fmt.Sprintf("error %d", uint16(c))
 }
 
-var codes = [...]string{"no error", "a required message is not supported", "a required option is not supported", "TLS is required",
-	"the message is not supported", "the message is too long", "preinit message required first", "an option is missing",
-	"the message was not expected", "the message cannot be decoded", "internal error", "init message required first",
-	"the algorithm is not supported", "the heartbeat interval is out of bounds", "the algorithm does not support this message",
-	"other nodes of the cluster use a different tie breaker", "other nodes of the cluster use a different algorithm",
-	"a node with this ID is already connected", "the list of configured nodes is empty or lacks the sender",
-	"the list of members is empty or lacks the sender"}
+var codes = [...]string{
+	NoError:               "no error",
+	MessageNeeded:         "a required message is not supported",
+	OptionNeeded:          "a required option is not supported",
+	TLSNeeded:             "TLS is required",
+	UnsupportedMessage:    "the message is not supported",
+	TooLong:               "the message is too long",
+	PreinitNeeded:         "preinit message required first",
+	OptionMissing:         "an option is missing",
+	Unexpected:            "the message was not expected",
+	CannotDecode:          "the message cannot be decoded",
+	InternalError:         "internal error",
+	InitNeeded:            "init message required first",
+	UnsupportedAlgorithm:  "the algorithm is not supported",
+	InvalidHeartbeat:      "the heartbeat interval is out of bounds",
+	NotInThisAlgorithm:    "the algorithm does not support this message",
+	OtherTieBreaker:       "other nodes of the cluster use a different tie breaker",
+	OtherAlgorithm:        "other nodes of the cluster use a different algorithm",
+	DuplicateNode:         "a node with this ID is already connected",
+	InvalidConfigList:     "the list of configured nodes is empty or lacks the sender",
+	InvalidMembershipList: "the list of members is empty or lacks the sender",
+}

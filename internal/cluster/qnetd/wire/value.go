@@ -117,6 +117,8 @@ func (m *Message) GetNodes() (ids []uint32) {
 	return slices.Compact(ids)
 }
 
+// decodeNode parses the value of a NodeInfo option. It rejects a nested NodeInfo first, because decode would otherwise
+// recurse as deeply as the peer chooses.
 func decodeNode(value []byte) (Node, error) {
 	for i := 0; i+4 <= len(value); i += 4 + int(binary.BigEndian.Uint16(value[i+2:])) {
 		if Key(binary.BigEndian.Uint16(value[i:])) == NodeInfo {
@@ -124,7 +126,11 @@ func decodeNode(value []byte) (Node, error) {
 		}
 	}
 	options, err := decode(value)
-	n := Node{uint32(number(options, NodeID)), uint32(number(options, DataCentre)), uint8(number(options, NodeStateKey))}
+	n := Node{
+		ID:         uint32(number(options, NodeID)),
+		DataCentre: uint32(number(options, DataCentre)),
+		State:      uint8(number(options, NodeStateKey)),
+	}
 	if err == nil && n.ID == 0 {
 		err = fmt.Errorf("%w: node info without an ID", CannotDecode)
 	}
