@@ -19,7 +19,7 @@ func ForcePromotion(r Record) Request {
 	return Request("promote-" + strconv.FormatInt(r.Generation, 10))
 }
 
-// Result is the result of the last Restart or Rebuild that an instance has taken. gpcs 0.4.0 publishes none.
+// Result is the result of the last Restart or Rebuild that an instance has taken.
 type Result struct {
 	// Serial counts the requests since the start of the instance.
 	Serial int64

@@ -61,7 +61,7 @@ func (n Names) With(other Names) Names {
 // Without returns the names that are not in other.
 func (n Names) Without(other Names) Names { return NamesOf(slices.DeleteFunc(n.List(), other.Has)) }
 
-// SlotStatus is the part of a Status that concerns the slots of consumers. gpcs 0.4.0 publishes none.
+// SlotStatus is the part of a Status that concerns the slots of consumers.
 type SlotStatus struct {
 	// Following has the primary's slots that the standbys copy. On a standby, it has the copies from which a consumer could
 	// continue.

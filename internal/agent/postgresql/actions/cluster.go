@@ -159,7 +159,9 @@ func (i *instance) writeRecord(ctx context.Context, v *view, r postgresql.Record
 // otherwise start alone later, and trust its outdated copy of the record.
 func (i *instance) withdrawSoleClaim() error {
 	c := i.recordCopy()
-	if r := c.record(); !c.Written || len(r.Standbys) > 0 || r.Asynchronous { // 0.4.0 has set Written for those too
+	// A file that release 0.4.0 has stored can have Written with any record. Elections ignore the flag unless the primary
+	// ran alone, so it is left as it is, and a full disk does not prevent the seal.
+	if r := c.record(); !c.Written || len(r.Standbys) > 0 || r.Asynchronous {
 		return nil
 	}
 	c.Written = false

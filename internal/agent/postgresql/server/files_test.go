@@ -159,12 +159,13 @@ func TestKeepUnarchived_DisablesLowerValue(t *testing.T) {
 	}
 }
 
-func TestReassert_KeepsUpstreamOfRelease040(t *testing.T) {
+// Release 0.4.0 stored the upstream in the file that postgresql.conf includes.
+func TestDetach_RemovesUpstreamThatRelease040Stored(t *testing.T) {
 	s, _ := fileServer(t, map[string]string{"data/postgresql.conf": "port = 1",
-		"gpcs/db/postgresql.conf": "primary_conninfo = 'host=a'\nprimary_slot_name = 'gpcs_b'\n"})
-	check(t, s.Reassert(Live{}))
-	if got := s.settings(); got[settingUpstream] != "host=a" || got[settingSlot] != "gpcs_b" {
-		t.Errorf("the settings are %v, want the upstream a and the slot gpcs_b", got)
+		"gpcs/db/postgresql.conf": "primary_conninfo = 'host=a'\nprimary_slot_name = 'gpcs_b'\nwal_keep_size = '7MB'\n"})
+	check(t, s.Detach())
+	if got := s.settings(); got[settingUpstream] != "" || got[settingSlot] != "" || got[settingWALKeep] != "7MB" {
+		t.Errorf("the settings are %v, want no upstream, no slot, and the stored wal_keep_size", got)
 	}
 	if text, _ := os.ReadFile(s.settingsFile()); strings.Contains(string(text), "host=a") {
 		t.Errorf("the file that postgresql.conf includes still has the upstream:\n%s", text)

@@ -134,7 +134,6 @@ func (s *Server) writeSettings(values map[string]string) error {
 		edits = []fileEdit{{s.slotSettingsFile(), func(string) string { return header + formatSettings(slotSettings) }}}
 	}
 	for _, file := range append(edits, []fileEdit{
-		// In this order, a standby keeps its upstream while the files of release 0.4.0 are converted.
 		{s.upstreamFile(), func(string) string { return header + formatSettings(upstream) }},
 		{s.rootFile(), func(string) string { return root }},
 		{s.settingsFile(), func(string) string { return header + formatSettings(shared) + manualInclude }},

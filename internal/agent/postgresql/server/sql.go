@@ -148,7 +148,9 @@ type StandbyState struct {
 	NeedsRestart bool
 	// IsOutgrown is true if the primary has raised a setting that must not be lower here. That pauses the replay.
 	IsOutgrown bool
-	// HasTarget is true if the replay would end early. Release 0.4.0 started servers with the configured recovery target.
+	// HasTarget is true if the replay would end early, so that a promotion could lose commits. The agent starts no
+	// standby with a recovery target. A server can have one if it was started by hand, or by release 0.4.0: a rolling
+	// upgrade restarts no server, so that server can outlast any number of upgrades.
 	HasTarget bool
 	// IsDelayed is true if the replay waits for recovery_min_apply_delay, and IsBlocked if it waits for a query.
 	IsDelayed, IsBlocked bool
