@@ -76,7 +76,7 @@ func newWorld(dir string, s setup) *world {
 	first.state, w.owed = "shut down", []*walRecord{first.write(w.newest)}
 	first.hasUnloggedRows = s.isNew && s.hasUnloggedTable
 	if !s.isNew {
-		w.resumeRelease040()
+		w.resumeRelease050()
 	}
 	w.startProcess(nil, "servers", w.runServers)
 	w.startProcess(nil, "membership", w.runMembership)
@@ -84,20 +84,25 @@ func newWorld(dir string, s setup) *world {
 	return w
 }
 
-// resumeRelease040 creates a running cluster whose record, attributes and files were written by release 0.4.0.
-func (w *world) resumeRelease040() {
+// resumeRelease050 creates a running cluster whose record, attributes and files were written by release 0.5.0.
+func (w *world) resumeRelease050() {
 	primary, standbys := w.nodes[0], []string{"b", "c"}[:w.size-1]
 	set := "standbys=" + strings.Join(standbys, ",")
 	if w.mode == postgresql.Never {
 		set, standbys = "asynchronous=true", nil
 	}
 	record := "primary=a " + set + " timeline=2@0/1010080 parent=1@0/0 system=7000 port=5432 generation=3 id=model"
+	inCIB := record
+	if w.mode != postgresql.Never {
+		inCIB += " confirmed=" + positionOf(2).String()
+	}
+	addresses := strings.Join([]string{"127.0.0.1", "127.0.0.2", "127.0.0.3"}[:w.size], " ")
 	w.newest = &timeline{wal.History{{ID: 1}, {ID: 2, Begin: positionOf(1)}}}
 	primary.data.histories, primary.data.state = []*timeline{primary.data.write(w.newest).timeline}, "in production"
 	primary.data.last().password = cmp.Or(w.password, w.passwords().Wanted)
-	w.judgeRecord(record)
+	w.judgeRecord(inCIB)
 	for _, n := range w.nodes {
-		state, score, written := "primary", "1000", record
+		state, score, written := "primary open=true", "1000", record
 		n.role, n.settings = promoted, settings{standbyNames: server.StandbyNames(standbys)}
 		if n != primary {
 			state, score, written = "streaming", "900", ""
@@ -106,16 +111,23 @@ func (w *world) resumeRelease040() {
 		}
 		n.server = &postmaster{live: n.settings, isReady: true, isPrimary: n == primary, source: primary.server,
 			commitsWait: n.settings.standbyNames != "", replayed: 2, reported: 2}
-		n.stored.text, n.password = record, primary.data.last().password
+		n.stored.text, n.password = inCIB, primary.data.last().password
 		n.attributes = map[string]string{"gpcs-postgresql-db": "state=" + state + " current=true", "master-db": score}
-		n.agentFiles[n.agentDir()+"/record.json"] = fmt.Appendf(nil, `{"record":%q,"written":%t}`, record, n == primary)
+		n.agentFiles[n.agentDir()+"/record.json"] = fmt.Appendf(nil, `{"record":%q}`, inCIB)
 		n.agentFiles[n.agentDir()+"/origin.json"] = []byte(`{"record_id":"model"}`)
-		n.runFiles[n.root.Join(catalog.StateDir)+"/postgresql-db/session"] = fmt.Appendf(nil,
-			`{"Layout":{"ConfigDir":"/data","DataDir":"/data","BinDir":"","LogFile":""},"ExpectsServer":true,"IsPrimary":%t,`+
-				`"Written":%q,"Sealed":false,"SealedAt":0,"DisconnectedSince":"0001-01-01T00:00:00Z","AllowedPeers":"[a b]"}`,
-			n == primary, written)
+		n.runFiles[n.root.Join(catalog.StateDir)+"/postgresql-db/session"] = fmt.Appendf(nil, sessionOfRelease050,
+			n == primary, written, addresses, "0001-01-01T00:00:00Z")
 	}
 }
+
+// sessionOfRelease050 is the format of an instance's session. Its arguments are whether the instance is the primary, the
+// record that it has written, the addresses of the nodes, and the zero time.
+const sessionOfRelease050 = `{"Layout":{"ConfigDir":"/data","DataDir":"/data","BinDir":"","LogFile":""},
+"ExpectsServer":true,"IsPrimary":%[1]t,"HasFailed":false,"Written":%[2]q,"Sealed":false,"SealedAt":0,
+"DisconnectedSince":%[4]q,"PeerHosts":"[%[3]s]","PeerAddresses":%[3]q,"ProbedAt":%[4]q,"Sample":0,"SampledAt":%[4]q,
+"Refusal":{"Condition":"","Since":%[4]q},"Replay":{"Condition":"","Since":%[4]q},"Stall":{"Confirmed":0,"Since":%[4]q},
+"Full":{"Condition":"","Since":%[4]q},"AwaitedSlots":"","PromotedAt":%[4]q,"PrimarySlots":"",
+"MissingSlots":{"Condition":"","Since":%[4]q},"HasReadScore":false}`
 
 // await is like process.await, but also ends at a violation.
 func (w *world) await(limit time.Duration, condition func() bool) bool {

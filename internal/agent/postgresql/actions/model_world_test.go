@@ -56,7 +56,7 @@ type setup struct {
 	maxLoss string
 	// reporting is the parameter reporting_nodes.
 	reporting string
-	// isNew is true for a resource that has never been started. Otherwise the run begins as release 0.4.0 has left it.
+	// isNew is true for a resource that has never been started. Otherwise the run begins as release 0.5.0 has left it.
 	isNew bool
 	// hasUnloggedTable is true if the clients also write to an unlogged table.
 	hasUnloggedTable bool

@@ -1,6 +1,7 @@
 package actions
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -53,6 +54,21 @@ func TestUpgrade_LeavesHealthyClusterAlone(t *testing.T) {
 		if w.await(10*time.Second, func() bool { return !w.isHealthy() || w.recorded.Decision() != before }) {
 			w.failf("the cluster has changed without a fault")
 		}
+	})
+}
+
+// Release 0.4.0 has marked every record as written by its primary, and has recorded no confirmed position.
+func TestUpgrade_StartsFromFilesOfRelease040(t *testing.T) {
+	runOnAll(t, func(w *world, a, b *node) {
+		record := w.recorded.Decision()
+		for _, n := range w.nodes {
+			w.powerOff(n, 5*time.Second)
+			n.stored.text = record
+			n.agentFiles[n.agentDir()+"/record.json"] = fmt.Appendf(nil, `{"record":%q,"written":%t}`, record, n == a)
+		}
+		w.requireCommit()
+		w.switchOverTo(b)
+		w.requireNoFailure()
 	})
 }
 
