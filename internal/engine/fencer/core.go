@@ -1,6 +1,7 @@
 package fencer
 
 import (
+	"fmt"
 	"reflect"
 	"slices"
 	"time"
@@ -37,36 +38,45 @@ type Cluster struct {
 type Core struct {
 	cfg     Config
 	cluster Cluster
-	// lastID is the counter for job and request IDs. It only increases.
+	// lastID is the counter of newID. It only increases.
 	lastID int
-	// plans holds the plans in progress. It is empty except on the DC. A Fence effect of the controller adds one, and
-	// endPlan removes it.
+
+	// plans holds the plans that this node runs as the DC. A Fence effect of the controller adds one, and endPlan
+	// removes it.
 	plans []*plan
 	// jobs holds the jobs that this node has accepted. handleJob adds one, and reply removes it.
 	jobs []*job
-	// proofs holds the recent successes of this node's devices, in case a new DC does not know about them.
+	// proofs holds the recent successes of this node's devices, in case a new DC does not know about them. keepProof
+	// adds one, and sendProofsToNewDC removes it.
 	proofs []*proof
 	// requests holds the administrator requests made on this node that have no response yet.
 	requests []*request
+	// unsentAnswers holds the responses to the requests of other nodes that could not be sent. SendFailed adds one, and
+	// resendAnswers clears the list.
+	unsentAnswers []Send
+
 	tests    deviceTests
 	readings powerReadings
 	agents   runningAgents
 	suspects map[uint32]*suspect // by node ID
+
 	// local queues the messages that this node sends to itself. advance empties it before it returns.
 	local []message
 	// wakeAt is the time of the last Wake effect. It suppresses duplicates.
 	wakeAt time.Time
 	// out collects the effects of the current event.
-	// unsentAnswers holds the responses to requests that could not be sent to their nodes.
-	unsentAnswers []Send
-
 	out []Effect
 }
 
 // New returns a Core that has no cluster state yet.
 func New(cfg Config) *Core {
-	return &Core{cfg: cfg, suspects: map[uint32]*suspect{}, tests: newDeviceTests(cfg.Name), readings: newPowerReadings(),
-		agents: runningAgents{byDaemon: map[string][]runningAgent{}}}
+	return &Core{
+		cfg:      cfg,
+		tests:    newDeviceTests(cfg.Name),
+		readings: newPowerReadings(),
+		agents:   runningAgents{byDaemon: map[string][]runningAgent{}},
+		suspects: map[uint32]*suspect{},
+	}
 }
 
 // Cluster updates the membership and the CIB. The caller must also call it before every other event, so that no
@@ -75,28 +85,40 @@ func (c *Core) Cluster(now time.Time, s Cluster) []Effect {
 	before := c.cluster
 	c.cluster = s
 	if s.Doc != nil && s.Doc != before.Doc {
-		earlier := c.tests.config
-		if c.tests.configure(s.Doc, now); c.tests.config != earlier { // fencing may have been enabled, or a level added
-			c.readOwnDevices(now, func(fence.Device) bool { return true })
-		}
+		c.handleNewCIB(now)
 	}
 	c.forgetRefutedReports(before.Suspects)
-	if s.DC == before.DC && reflect.DeepEqual(s.View, before.View) {
-		return c.advance(now)
+	if s.DC != before.DC || !reflect.DeepEqual(s.View, before.View) {
+		c.handleNewView(now)
 	}
-	c.tests.setMembers(s)
+	return c.advance(now)
+}
+
+// handleNewCIB reloads the devices. A new configuration may have enabled fencing or added a level, so the readings that
+// it allows are taken without waiting for the next monitor.
+func (c *Core) handleNewCIB(now time.Time) {
+	formerConfig := c.tests.config
+	c.tests.configure(c.cluster.Doc, now)
+	if c.tests.config != formerConfig {
+		c.readOwnDevices(now, func(fence.Device) bool { return true })
+	}
+}
+
+// handleNewView repeats the messages that a new member or a new DC may lack, and updates the jobs whose outcome depends
+// on the membership of their targets.
+func (c *Core) handleNewView(now time.Time) {
+	c.tests.setMembers(c.cluster)
 	c.forgetReturnedSuspects()
 	c.announceAgents(now)
 	c.announceInheritedAgents()
-	c.followMembership(now)
+	c.updateReadingsAfterJoins(now)
 	c.sendProofsToNewDC(now)
 	c.sendRequestsToNewDC()
 	c.resendAnswers()
 	for _, j := range slices.Clone(c.jobs) {
-		c.awaitReset(now, j)
+		c.updateWatchdogWait(now, j)
 		c.abortIfLostAgain(now, j)
 	}
-	return c.advance(now)
 }
 
 // Tick handles a timer event and performs the work that is due.
@@ -104,12 +126,8 @@ func (c *Core) Tick(now time.Time) []Effect { return c.advance(now) }
 
 // advance delivers the local messages and performs all work that is due. It returns and clears the collected effects.
 func (c *Core) advance(now time.Time) []Effect {
-	for again := true; again; again = len(c.local) > 0 {
-		for len(c.local) > 0 {
-			m := c.local[0]
-			c.local = c.local[1:]
-			c.handle(now, c.cfg.Self, m.kind, m.body)
-		}
+	for {
+		c.deliverLocalMessages(now)
 		for _, p := range slices.Clone(c.plans) {
 			c.applyPlanEffects(now, p, p.Tick(now))
 		}
@@ -118,6 +136,9 @@ func (c *Core) advance(now time.Time) []Effect {
 		c.querySuspects(now)
 		c.retryRequests(now)
 		c.broadcastTests()
+		if len(c.local) == 0 { // otherwise that work has sent messages to this node, which may cause more work
+			break
+		}
 	}
 	c.reportAgents(now)
 	c.requestWake(now)
@@ -128,77 +149,48 @@ func (c *Core) advance(now time.Time) []Effect {
 
 // requestWake emits a Wake effect for the earliest deadline, unless that tick has already been requested.
 func (c *Core) requestWake(now time.Time) {
-	var at time.Time
-	earlier := func(t time.Time) {
-		if !t.IsZero() && (at.IsZero() || t.Before(at)) {
-			at = t
-		}
-	}
-	for _, p := range c.plans {
-		earlier(p.Deadline())
-	}
-	for _, j := range c.jobs {
-		if !j.awaitsDevice() {
-			earlier(j.dueAt)
-		}
-	}
-	for _, r := range c.requests {
-		earlier(r.retryAt)
-	}
-	for _, r := range c.readings.doubted {
-		earlier(r.until)
-	}
-	earlier(c.nextQueryAt())
-	c.agents.deadlines(earlier)
-	if !at.IsZero() && (!at.Equal(c.wakeAt) || !now.Before(c.wakeAt)) {
+	at := c.nextDeadline()
+	isRequested := at.Equal(c.wakeAt) && now.Before(c.wakeAt)
+	if !at.IsZero() && !isRequested {
 		c.wakeAt = at
 		c.out = append(c.out, Wake{at})
 	}
 }
 
-func (c *Core) log(text string) { c.out = append(c.out, Note{text}) }
-
-// node returns the configured node with the given ID, or the zero Node.
-func (c *Core) node(id uint32) controller.Node {
-	return c.find(func(n controller.Node) bool { return n.ID == id })
-}
-
-// named returns the configured node with the given name, or the zero Node.
-func (c *Core) named(name string) controller.Node {
-	return c.find(func(n controller.Node) bool { return n.Name == name })
-}
-
-func (c *Core) find(match func(controller.Node) bool) controller.Node {
-	if i := slices.IndexFunc(c.cluster.View.Nodes, match); i >= 0 {
-		return c.cluster.View.Nodes[i]
+// nextDeadline returns the earliest time at which advance has work, or the zero time if only an event can cause any.
+func (c *Core) nextDeadline() (at time.Time) {
+	for _, p := range c.plans {
+		at = earliest(at, p.Deadline())
 	}
-	return controller.Node{}
-}
-
-// term identifies a period in which one daemon was the DC, and both it and this node were members without interruption.
-// When the term changes, the DC may have forgotten its jobs and the results that it received, and messages in transit
-// may have been lost. The zero term means that there is no DC.
-type term struct {
-	node               uint32
-	incarnation, since uint64
-	selfSince          uint64 // view in which this node joined
-}
-
-func (c *Core) currentTerm() term {
-	if c.cluster.DC == 0 {
-		return term{}
-	}
-	n := c.node(c.cluster.DC)
-	return term{n.ID, n.Incarnation, n.Since, c.node(c.cfg.Self).Since}
-}
-
-// members returns the nodes that can run devices, with this node first.
-func (c *Core) members() []fence.Member {
-	list := []fence.Member{{ID: c.cfg.Self, Name: c.cfg.Name}}
-	for _, n := range c.cluster.View.Nodes {
-		if n.Online && n.ID != c.cfg.Self {
-			list = append(list, fence.Member{ID: n.ID, Name: n.Name})
+	for _, j := range c.jobs {
+		if !j.awaitsDevice() {
+			at = earliest(at, j.dueAt)
 		}
 	}
-	return list
+	for _, r := range c.requests {
+		at = earliest(at, r.retryAt)
+	}
+	for _, r := range c.readings.doubted {
+		at = earliest(at, r.until)
+	}
+	at = earliest(at, c.nextQueryAt())
+	return earliest(at, c.agents.nextTimeout())
 }
+
+// earliest returns the earlier of two deadlines. The zero time stands for no deadline.
+func earliest(a, b time.Time) time.Time {
+	if a.IsZero() || (!b.IsZero() && b.Before(a)) {
+		return b
+	}
+	return a
+}
+
+func milliseconds(ms int64) time.Duration { return time.Duration(ms) * time.Millisecond }
+
+// newID returns an ID that no other job, query or request of any daemon has.
+func (c *Core) newID() string {
+	c.lastID++
+	return fmt.Sprintf("%s-%d", c.cfg.ID, c.lastID)
+}
+
+func (c *Core) log(text string) { c.out = append(c.out, Note{text}) }

@@ -27,11 +27,11 @@ type deviceTests struct {
 	node   string      // name of this node
 	config cib.Version // configuration version from which devices was read
 	isRead bool        // config is valid; a CIB can have the version 0.0
-	// ruled is true if the device configuration contains rules. It can then change without a new configuration version.
-	ruled   bool
-	devices []fence.Device
-	results map[string]map[string]fence.Test // latest results, by node name and device ID
-	online  []uint32                         // the current members; empty while a new view is forming
+	// hasRules is true if the devices' parameters contain rules. They can then change without a new configuration.
+	hasRules bool
+	devices  []fence.Device
+	results  map[string]map[string]fence.Test // latest results, by node name and device ID
+	online   []uint32                         // the current members; empty while a new view is forming
 	// rotations has an entry for each device that this node has monitored since it last started or probed that device.
 	rotations map[string]*rotation
 	// needsBroadcast is true if a member may lack this node's latest results. broadcastTests clears it.
@@ -46,20 +46,30 @@ type rotation struct {
 }
 
 func newDeviceTests(node string) deviceTests {
-	return deviceTests{node: node, results: map[string]map[string]fence.Test{node: {}}, rotations: map[string]*rotation{}}
+	return deviceTests{
+		node:      node,
+		results:   map[string]map[string]fence.Test{node: {}},
+		rotations: map[string]*rotation{},
+	}
 }
 
+// configure reads this node's devices from doc, unless they cannot have changed.
 func (t *deviceTests) configure(doc *cib.Document, now time.Time) {
-	v := doc.Version()
-	v = cib.Version{AdminEpoch: v.AdminEpoch, Epoch: v.Epoch}
-	if t.isRead && v == t.config && !t.ruled {
+	config := cib.Version{AdminEpoch: doc.Version().AdminEpoch, Epoch: doc.Version().Epoch}
+	if t.isRead && config == t.config && !t.hasRules {
 		return
 	}
+	if config != t.config {
+		t.needsBroadcast = true // results are sent only for the devices that are in use
+	}
 	devices := fence.DevicesOf(doc, now.Unix())
-	t.needsBroadcast = t.needsBroadcast || v != t.config // results are sent only for the devices that are in use
-	t.config, t.isRead, t.ruled, t.devices = v, true, devices.HasRules, devices.On(t.node)
+	t.config = config
+	t.isRead = true
+	t.hasRules = devices.HasRules
+	t.devices = devices.On(t.node)
 }
 
+// setMembers updates the list of members. A new member lacks this node's results.
 func (t *deviceTests) setMembers(s Cluster) {
 	var online []uint32
 	for _, n := range s.View.Nodes {
@@ -68,10 +78,12 @@ func (t *deviceTests) setMembers(s Cluster) {
 		}
 	}
 	if !slices.Equal(online, t.online) {
-		t.online, t.needsBroadcast = online, true
+		t.online = online
+		t.needsBroadcast = true
 	}
 }
 
+// setResults replaces the results of another member. node is "" if the sender is not a configured node.
 func (t *deviceTests) setResults(node string, list []fence.Test) {
 	if node == "" {
 		return
@@ -83,6 +95,7 @@ func (t *deviceTests) setResults(node string, list []fence.Test) {
 	}
 }
 
+// ownResults returns this node's latest result for each enabled device.
 func (t *deviceTests) ownResults() []fence.Test {
 	list := []fence.Test{}
 	for _, d := range t.devices {
@@ -93,11 +106,12 @@ func (t *deviceTests) ownResults() []fence.Test {
 	return list
 }
 
-// testableDevice returns the device with the given ID, if it may be tested now. No device is tested while the
+// deviceForTest returns the device with the given ID, if some member may test it now. No device is tested while the
 // membership changes or a fencing is pending.
-func (c *Core) testableDevice(id string) (fence.Device, bool) {
+func (c *Core) deviceForTest(id string) (fence.Device, bool) {
 	i := slices.IndexFunc(c.tests.devices, func(d fence.Device) bool { return d.ID == id && d.Testable })
-	if i < 0 || !slices.Contains(c.tests.online, c.cfg.Self) || len(fence.Pending(c.cluster.Doc)) > 0 {
+	isInOpenView := slices.Contains(c.tests.online, c.cfg.Self)
+	if i < 0 || !isInOpenView || len(fence.Pending(c.cluster.Doc)) > 0 {
 		return fence.Device{}, false
 	}
 	return c.tests.devices[i], true
@@ -110,51 +124,75 @@ func (c *Core) ReadsGUIDs() bool {
 
 // TestableDevice returns the device with the given ID, if this node may test it now.
 func (c *Core) TestableDevice(id string) (fence.Device, bool) {
-	d, ok := c.testableDevice(id)
+	d, ok := c.deviceForTest(id)
 	return d, ok && !d.Banned[c.cfg.Name]
 }
 
-// Monitored handles a successful start, probe or monitor of a device on this node, after its session has ended.
+// Monitored handles a successful start, probe or monitor of a device on this node, after its session has ended. The
+// device is idle until its next monitor. Half of that time is used for the power readings, and then for a test.
 func (c *Core) Monitored(now time.Time, id string, run fence.MonitorRun) []Effect {
-	if run.Interval == 0 {
+	isRecurring := run.Interval > 0
+	if run.Interval == 0 { // the device may have been repaired, so all members test it again
 		delete(c.tests.rotations, id)
 	}
-	// After a start, the recurring monitor of a testable device follows immediately.
-	if i := slices.IndexFunc(c.tests.devices, func(d fence.Device) bool { return d.ID == id }); i >= 0 && (run.Interval > 0 || !c.tests.devices[i].Testable) {
+	i := slices.IndexFunc(c.tests.devices, func(d fence.Device) bool { return d.ID == id })
+	if i < 0 {
+		return c.advance(now)
+	}
+	// After a start, the recurring monitor of a testable device follows immediately, so the device is not idle.
+	if d := c.tests.devices[i]; isRecurring || !d.Testable {
 		windowEnd := now.Add(run.Interval / 2)
-		c.readPower(now, c.tests.devices[i], run.Interval > 0, func(now time.Time) {
-			if d, testable := c.testableDevice(id); testable && run.Interval/2 >= minTestWindow &&
-				windowEnd.Sub(now) >= max(minTestWindow/2, 2*run.Duration) {
-				c.requestTest(d, fence.TestRequest{Device: id, TimeoutMS: run.Timeout.Milliseconds(), WindowMS: windowEnd.Sub(now).Milliseconds()})
-			}
-		})
+		c.beginRound(now, d, isRecurring, func(now time.Time) { c.offerTest(id, run, windowEnd.Sub(now)) })
 	}
 	return c.advance(now)
 }
 
-// requestTest sends req to the member that has waited longest, if a test is due there. Among equals, it prefers the
-// members that follow this one, so that the tests of different devices are spread over the cluster.
+// offerTest lets another member test a device, if window is long enough. window is what the power readings have left of
+// the time after the monitor run.
+func (c *Core) offerTest(id string, run fence.MonitorRun, window time.Duration) {
+	d, isTestable := c.deviceForTest(id)
+	isIntervalLongEnough := run.Interval/2 >= minTestWindow
+	fitsWindow := window >= max(minTestWindow/2, 2*run.Duration)
+	if isTestable && isIntervalLongEnough && fitsWindow {
+		req := fence.TestRequest{Device: id, TimeoutMS: run.Timeout.Milliseconds(), WindowMS: window.Milliseconds()}
+		c.requestTest(d, req)
+	}
+}
+
+// requestTest counts a monitor of a device, and sends req to the member whose turn it is, if any.
 func (c *Core) requestTest(d fence.Device, req fence.TestRequest) {
-	t := &c.tests
-	r := t.rotations[d.ID]
+	r := c.tests.rotations[d.ID]
 	if r == nil {
 		r = &rotation{askedAt: map[uint32]int{}}
-		t.rotations[d.ID] = r
+		c.tests.rotations[d.ID] = r
 	}
 	r.monitors++
-	self, next := slices.Index(t.online, c.cfg.Self), uint32(0)
-	for _, id := range slices.Concat(t.online[self+1:], t.online[:self]) {
-		name, askedAt := c.node(id).Name, r.askedAt[id]
-		due := askedAt == 0 || r.monitors-askedAt >= retestMonitors || t.results[name][d.ID].Error != ""
-		if due && !d.Banned[name] && (next == 0 || askedAt < r.askedAt[next]) {
+	if tester := c.nextTester(d, r); tester != 0 {
+		req.First = r.askedAt[tester] == 0
+		r.askedAt[tester] = r.monitors
+		c.send(Send{To: tester, Kind: kindTestRequest}, req)
+	}
+}
+
+// nextTester returns the other member that has waited longest for a test that is due, or 0. Among equals, it prefers
+// the members that follow this one, so that the tests of different devices are spread over the cluster.
+func (c *Core) nextTester(d fence.Device, r *rotation) (next uint32) {
+	online := c.tests.online
+	self := slices.Index(online, c.cfg.Self)
+	for _, id := range slices.Concat(online[self+1:], online[:self]) {
+		name := c.nodeByID(id).Name
+		wasNeverAsked := r.askedAt[id] == 0
+		hasPaused := r.monitors-r.askedAt[id] >= retestMonitors
+		hasFailed := c.tests.results[name][d.ID].Error != ""
+		isDue := wasNeverAsked || hasPaused || hasFailed
+		if !isDue || d.Banned[name] {
+			continue
+		}
+		if next == 0 || r.askedAt[id] < r.askedAt[next] {
 			next = id
 		}
 	}
-	if next != 0 {
-		req.First = r.askedAt[next] == 0
-		r.askedAt[next] = r.monitors
-		c.send(Send{To: next, Kind: kindTestRequest}, req)
-	}
+	return next
 }
 
 func (c *Core) handleTestRequest(req fence.TestRequest) {
@@ -172,17 +210,19 @@ func (c *Core) broadcastTests() {
 	t.needsBroadcast = false
 	for _, id := range t.online {
 		if id != c.cfg.Self {
-			results := t.ownResults()
-			c.send(Send{To: id, Kind: kindTests}, results)
+			c.send(Send{To: id, Kind: kindTests}, t.ownResults())
 		}
 	}
 }
 
 // Tested records the outcome of a device test on this node, whether or not the Core requested the test.
 func (c *Core) Tested(now time.Time, d fence.Device, err error) []Effect {
-	test := fence.Test{Device: d.ID, Node: c.cfg.Name, Config: fence.ConfigOf(d), TriedMS: now.UnixMilli(), GoodMS: now.UnixMilli()}
-	if err != nil {
-		test.Error, test.GoodMS = err.Error(), 0
+	test := fence.Test{Device: d.ID, Node: c.cfg.Name, Config: fence.ConfigOf(d), TriedMS: now.UnixMilli()}
+	if err == nil {
+		test.GoodMS = test.TriedMS
+	} else {
+		test.Error = err.Error()
+		// An earlier success counts only if it was with the same parameters.
 		if before := c.tests.results[c.cfg.Name][d.ID]; before.Config == test.Config {
 			test.GoodMS = before.GoodMS
 		}
@@ -204,7 +244,9 @@ func (c *Core) Tests(now time.Time) []fence.Test {
 	for _, d := range c.tests.devices {
 		reportsOff := fence.LiveNodesReportedOff(d, readings)
 		for _, n := range c.cluster.View.Nodes {
-			if test, ok := c.tests.results[n.Name][d.ID]; ok && n.Online && !d.Banned[n.Name] && test.Config == fence.ConfigOf(devices.From(n.Name, d)) {
+			test, isTested := c.tests.results[n.Name][d.ID]
+			mayUse := n.Online && !d.Banned[n.Name]
+			if isTested && mayUse && test.Config == fence.ConfigOf(devices.From(n.Name, d)) {
 				test.ReportsOff = reportsOff
 				list = append(list, test)
 			}

@@ -8,5 +8,6 @@
 // message, run a device, or report to the controller.
 //
 // The package replaces the decision logic of pacemaker-fenced. Package fence determines which devices fence a node and
-// what counts as proof that it is off.
+// what counts as proof that it is off. ../../fence/DESIGN.md has the rules. The scripts in testdata show each rule at
+// work; begin with jobs.txt.
 package fencer

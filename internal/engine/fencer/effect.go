@@ -46,10 +46,20 @@ type Test struct {
 // Reset tells the caller to stop feeding this node's watchdog, at the request of the node From.
 type Reset struct{ From uint32 }
 
+// Expel tells the caller to declare a member lost without waiting for the tolerance.
+type Expel struct {
+	ID          uint32
+	Incarnation uint64
+	// IfSilent spares a member that this node still hears. The node that asked the device may be the partitioned one.
+	IfSilent bool
+}
+
 // Report is an event for this node's controller; see Deliver.
 type Report struct {
-	Seq   int // Seq of the controller.Fence that the report concerns, or 0
-	Event any // fence.Proven, fence.Ended, controller.FencingResult, controller.FenceRequest or []controller.RunningAgent
+	Seq int // Seq of the controller.Fence that the report concerns, or 0
+	// Event is a fence.Proven, a fence.Ended, a controller.FencingResult, a controller.FenceRequest or a
+	// []controller.RunningAgent.
+	Event any
 }
 
 // Answer is the final response to an administrator request that was made on this node.
@@ -72,6 +82,7 @@ func (AbortDevice) effect()  {}
 func (ReadMetadata) effect() {}
 func (Test) effect()         {}
 func (Reset) effect()        {}
+func (Expel) effect()        {}
 func (Report) effect()       {}
 func (Answer) effect()       {}
 func (Wake) effect()         {}

@@ -69,6 +69,22 @@ func (c *Core) send(s Send, body any) {
 	c.out = append(c.out, s)
 }
 
+// sendToMembers sends a message to all members, including this node.
+func (c *Core) sendToMembers(kind string, body any) {
+	for _, m := range c.members() {
+		c.send(Send{To: m.ID, Kind: kind}, body)
+	}
+}
+
+// deliverLocalMessages handles the messages that this node has sent to itself, and those that they cause.
+func (c *Core) deliverLocalMessages(now time.Time) {
+	for len(c.local) > 0 {
+		m := c.local[0]
+		c.local = c.local[1:]
+		c.handleMessage(now, c.cfg.Self, m.kind, m.body)
+	}
+}
+
 // Receive handles a message from another node. It ignores kinds that do not belong to the fencer.
 func (c *Core) Receive(now time.Time, from uint32, kind string, payload []byte) []Effect {
 	var body any
@@ -92,14 +108,14 @@ func (c *Core) Receive(now time.Time, from uint32, kind string, payload []byte) 
 		body, err = decode[agentsMessage](payload)
 	case kindReadings, kindKnownPower:
 		body, err = decode[[]fence.PowerReading](payload)
-	case kindReset:
+	case kindReset: // has no body
 	default:
 		return nil
 	}
 	if err != nil {
 		c.log(fmt.Sprintf("failed to decode fencing message from node %d: %v", from, err))
 	} else {
-		c.handle(now, from, kind, body)
+		c.handleMessage(now, from, kind, body)
 	}
 	return c.advance(now)
 }
@@ -110,7 +126,8 @@ func decode[T any](payload []byte) (T, error) {
 	return body, err
 }
 
-func (c *Core) handle(now time.Time, from uint32, kind string, body any) {
+// handleMessage passes a decoded message to its handler.
+func (c *Core) handleMessage(now time.Time, from uint32, kind string, body any) {
 	switch body := body.(type) {
 	case jobMessage:
 		switch {
@@ -126,7 +143,7 @@ func (c *Core) handle(now time.Time, from uint32, kind string, body any) {
 	case controller.FenceAnswer:
 		c.handleAnswer(now, body)
 	case []fence.Test:
-		c.tests.setResults(c.node(from).Name, body)
+		c.tests.setResults(c.nodeByID(from).Name, body)
 	case fence.TestRequest:
 		c.handleTestRequest(body)
 	case offReport:
@@ -135,17 +152,19 @@ func (c *Core) handle(now time.Time, from uint32, kind string, body any) {
 		c.handleAgents(now, from, body)
 	case []fence.PowerReading:
 		c.handleReadings(body, kind == kindKnownPower)
-	case nil:
+	case nil: // kindReset is the only message without a body
 		c.out = append(c.out, Reset{from})
 	}
 }
 
-// SendFailed handles a Send effect whose message could not be sent. Lost test requests and results need no
-// handling, because they are sent again.
+// SendFailed handles a Send effect whose message could not be sent. A job fails at once, so that its plan tries another
+// member, and so does a request. Proofs and answers are sent again in the next view. The other kinds are not retried
+// here: their senders repeat them, or their receivers do without them.
 func (c *Core) SendFailed(now time.Time, s Send, err error) []Effect {
 	switch s.Kind {
 	case kindJob:
-		c.handleReply(now, jobMessage{ID: s.job, Reply: &fence.Reply{NotRun: true, Reason: fmt.Sprintf("the node is unreachable: %v", err)}})
+		reply := fence.Reply{NotRun: true, Reason: fmt.Sprintf("the node is unreachable: %v", err)}
+		c.handleReply(now, jobMessage{ID: s.job, Reply: &reply})
 	case kindReply:
 		c.log(fmt.Sprintf("failed to send the result of a fencing order to the DC: %v", err))
 	case kindResult:
@@ -155,7 +174,7 @@ func (c *Core) SendFailed(now time.Time, s Send, err error) []Effect {
 	case kindAnswer:
 		c.unsentAnswers = append(c.unsentAnswers, s)
 	case kindReset:
-		c.log(fmt.Sprintf("failed to send reset request to node %s: %v", c.node(s.To).Name, err))
+		c.log(fmt.Sprintf("failed to send reset request to node %s: %v", c.nodeByID(s.To).Name, err))
 	}
 	return c.advance(now)
 }

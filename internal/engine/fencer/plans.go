@@ -1,7 +1,6 @@
 package fencer
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -16,14 +15,16 @@ type plan struct {
 	seq   int // Seq of the controller.Fence
 	req   fence.Request
 	cause *cause.Cause
-	open  []sentJob // jobs of this plan that await a reply
+	// open holds the jobs that have no reply yet. sendJob adds one, and handleReply removes it. A job that the plan has
+	// given up on stays, so that it is cancelled when the plan ends.
+	open []sentJob
 }
 
 // sentJob is a job that has been sent and has no reply yet.
 type sentJob struct {
-	id   string
-	run  int // fence.Run.Seq
-	node uint32
+	id     string
+	runSeq int // fence.Run.Seq
+	node   uint32
 }
 
 // Controller handles an effect of this node's controller: Fence, Spare, Lost, StopFencing or FenceAnswer. For a Fence,
@@ -31,28 +32,12 @@ type sentJob struct {
 func (c *Core) Controller(now time.Time, e controller.Effect) []Effect {
 	switch e := e.(type) {
 	case controller.Fence:
-		req := e.Request
-		req.Members, req.Tests, req.Concurrent = c.members(), c.Tests(now), c.allPlans
-		req.LeaseMS, req.Readings = c.cluster.Tolerance.Milliseconds(), c.lastReadingsOf(req.Target)
-		if s := c.suspects[c.named(req.Target).ID]; s != nil && !c.named(req.Target).Online {
-			s.addEvidence(now, &req)
-		}
-		p := &plan{Plan: fence.NewPlan(e.Doc, req), seq: e.Seq, req: req, cause: e.Cause}
-		c.plans = append(c.plans, p)
-		if agents := p.AwaitMetadata(now); agents != nil {
-			c.out = append(c.out, ReadMetadata{Seq: e.Seq, Agents: agents})
-		}
-		c.applyPlanEffects(now, p, p.Begin(now))
+		c.beginPlan(now, e)
 	case controller.Spare:
-		if p := c.planOf(e.Seq); p != nil {
-			c.applyPlanEffects(now, p, p.Spare(now))
-			if p.Abandoning() {
-				c.cancelJobs(p)
-			}
-		}
+		c.spareTarget(now, e.Seq)
 	case controller.Lost:
 		for _, node := range e.Nodes {
-			if p := c.planOf(e.Seq); p != nil {
+			if p := c.planBySeq(e.Seq); p != nil { // an earlier loss may have ended the plan
 				c.applyPlanEffects(now, p, p.Lost(now, node))
 			}
 		}
@@ -68,9 +53,43 @@ func (c *Core) Controller(now time.Time, e controller.Effect) []Effect {
 	return c.advance(now)
 }
 
+// beginPlan adds what only the fencer knows to the controller's request, and starts a plan for it.
+func (c *Core) beginPlan(now time.Time, e controller.Fence) {
+	req := e.Request
+	req.Members = c.members()
+	req.Tests = c.Tests(now)
+	req.Concurrent = c.allPlans
+	req.LeaseMS = c.cluster.Tolerance.Milliseconds()
+	req.Readings = c.lastReadingsOf(req.Target)
+	target := c.nodeByName(req.Target)
+	if s := c.suspects[target.ID]; s != nil && !target.Online {
+		s.addEvidence(now, &req)
+	}
+
+	p := &plan{Plan: fence.NewPlan(e.Doc, req), seq: e.Seq, req: req, cause: e.Cause}
+	c.plans = append(c.plans, p)
+	if agents := p.AwaitMetadata(now); agents != nil {
+		c.out = append(c.out, ReadMetadata{Seq: e.Seq, Agents: agents})
+	}
+	c.applyPlanEffects(now, p, p.Begin(now))
+}
+
+// spareTarget tells a plan that its target has rejoined. If the plan has to wait for a job whose agent may have
+// started, the job is cancelled, so that the agent makes no further attempt.
+func (c *Core) spareTarget(now time.Time, seq int) {
+	p := c.planBySeq(seq)
+	if p == nil {
+		return
+	}
+	c.applyPlanEffects(now, p, p.Spare(now))
+	if p.Abandoning() {
+		c.cancelJobs(p)
+	}
+}
+
 // MetadataRead handles the outcome of a ReadMetadata effect. See fence.Plan.HandleMetadata for automatic.
 func (c *Core) MetadataRead(now time.Time, seq int, automatic map[string]bool) []Effect {
-	if p := c.planOf(seq); p != nil {
+	if p := c.planBySeq(seq); p != nil {
 		c.applyPlanEffects(now, p, p.HandleMetadata(now, automatic))
 	}
 	return c.advance(now)
@@ -87,19 +106,19 @@ func (c *Core) allPlans(yield func(*fence.Plan) bool) {
 
 // dropExecutor keeps a node that has just been fenced from running fence devices for any other plan. The node can stay
 // in the view for up to one tolerance, and must not get a job in that time.
-func (c *Core) dropExecutor(now time.Time, fenced *plan) {
-	n := c.named(fenced.req.Target)
-	if !n.Online || fenced.req.Action == fence.On {
+func (c *Core) dropExecutor(now time.Time, proven *plan) {
+	target := c.nodeByName(proven.req.Target)
+	if !target.Online || proven.req.Action == fence.On {
 		return
 	}
 	for _, p := range slices.Clone(c.plans) {
-		if p != fenced {
-			c.applyPlanEffects(now, p, p.Lost(now, n.ID))
+		if p != proven {
+			c.applyPlanEffects(now, p, p.Lost(now, target.ID))
 		}
 	}
 }
 
-func (c *Core) planOf(seq int) *plan {
+func (c *Core) planBySeq(seq int) *plan {
 	if i := slices.IndexFunc(c.plans, func(p *plan) bool { return p.seq == seq }); i >= 0 {
 		return c.plans[i]
 	}
@@ -116,11 +135,7 @@ func (c *Core) applyPlanEffects(now time.Time, p *plan, effects []fence.Effect) 
 	for _, e := range effects {
 		switch e := e.(type) {
 		case fence.Run:
-			c.lastID++
-			m := jobMessage{ID: fmt.Sprintf("%s-%d", c.cfg.ID, c.lastID), Job: e.Job, Goal: p.req.Action, Claim: e.Claim,
-				Quorate: p.req.Quorate, Member: p.req.Member, Cause: p.cause}
-			p.open = append(p.open, sentJob{m.ID, e.Seq, e.Node.ID})
-			c.sendJob(p, e.Node.ID, m)
+			c.sendJob(p, e)
 		case fence.Proven:
 			c.out = append(c.out, Report{p.seq, e})
 			c.dropExecutor(now, p)
@@ -131,17 +146,28 @@ func (c *Core) applyPlanEffects(now time.Time, p *plan, effects []fence.Effect) 
 	}
 }
 
-// sendJob sends a job of p to a member, or fails it if this node is not the DC of an open view. A member that has
+// sendJob sends a job of p to its executor, or fails it if this node is not the DC of an open view. A member that has
 // not yet learned of the new view would execute the job, although the target may have rejoined. A level that has
 // begun is exempt, because it continues even if the target rejoins.
-func (c *Core) sendJob(p *plan, to uint32, m jobMessage) {
-	if c.cluster.DC != c.cfg.Self && !p.LevelBegun() {
+func (c *Core) sendJob(p *plan, run fence.Run) {
+	m := jobMessage{
+		ID:      c.newID(),
+		Job:     run.Job,
+		Goal:    p.req.Action,
+		Claim:   run.Claim,
+		Cause:   p.cause,
+		Quorate: p.req.Quorate,
+		Member:  p.req.Member,
+	}
+	p.open = append(p.open, sentJob{id: m.ID, runSeq: run.Seq, node: run.Node.ID})
+	isDC := c.cluster.DC == c.cfg.Self
+	if !isDC && !p.LevelBegun() {
 		m.Reply = &fence.Reply{Stale: true, Reason: "the membership was changing, so the device was not run. " +
 			"Check whether the node has rebooted before you try again"}
 		c.send(Send{To: c.cfg.Self, Kind: kindReply}, m)
 		return
 	}
-	c.send(Send{To: to, Kind: kindJob, job: m.ID}, m)
+	c.send(Send{To: run.Node.ID, Kind: kindJob, job: m.ID}, m)
 }
 
 // endPlan removes a plan and cancels its jobs. Devices that are already running continue, and handleReply still
@@ -158,13 +184,13 @@ func (c *Core) cancelJobs(p *plan) {
 }
 
 // handleReply passes the outcome of a job to its plan. If the plan has ended, a success is reported to the
-// controller as a FencingResult.
+// controller as a FencingResult, because the target is off nevertheless.
 func (c *Core) handleReply(now time.Time, m jobMessage) {
 	for _, p := range c.plans {
 		if i := slices.IndexFunc(p.open, func(s sentJob) bool { return s.id == m.ID }); i >= 0 {
-			run := p.open[i].run
+			runSeq := p.open[i].runSeq
 			p.open = slices.Delete(p.open, i, i+1)
-			c.applyPlanEffects(now, p, p.HandleReply(now, run, *m.Reply))
+			c.applyPlanEffects(now, p, p.HandleReply(now, runSeq, *m.Reply))
 			return
 		}
 	}

@@ -354,8 +354,6 @@ func (c *testCluster) printTests(n *testNode) {
 	}
 }
 
-func milliseconds(ms int64) time.Duration { return time.Duration(ms) * time.Millisecond }
-
 func firstSentence(text string) string {
 	text, _, _ = strings.Cut(text, ". ")
 	text, _, _ = strings.Cut(text, "; ")

@@ -3,39 +3,93 @@ package fencer
 import (
 	"fmt"
 	"time"
+
+	"gpcs/internal/engine/controller"
+	"gpcs/internal/fence"
 )
 
-// awaitReset sets the time at which a watchdog job is due. Call it when the
-// job arrives and after each change of the view.
+// A watchdog job runs no agent. It succeeds when its target has been without a lease for the job's timeout, because a
+// node without a lease does not feed its watchdog.
 //
-// A target that is still a member is told to reset itself. That message may be lost, so the wait for the reset starts
-// only when the target is lost and its lease has ended. The DC sends the job for a node that is already lost only
-// after that lease has ended.
-//
-// The job fails if the target returns or has a new daemon. The target may have rebooted before the wait ended, and repeating the
-// request would cause a reset loop.
-func (c *Core) awaitReset(now time.Time, j *job) {
-	if !j.byWatchdog() || j.targetReturned {
+// A target that is still a member is told to reset itself. That message may be lost, so the wait starts only when the
+// target is lost and its lease has ended. The DC sends the job for a node that is already lost only after that lease
+// has ended.
+
+// watchdogWait is the state of a watchdog job. updateWatchdogWait sets each field once.
+type watchdogWait struct {
+	// resetSentTo is the target's incarnation that was told to reset itself, or 0.
+	resetSentTo uint64
+	// lostAt is when the job first found that the target is not a member. It is zero before that.
+	lostAt time.Time
+	// hasReturned is true if the target has rejoined or has a new daemon. The job then fails.
+	hasReturned bool
+}
+
+func (w *watchdogWait) wasResetSent() bool  { return w.resetSentTo != 0 }
+func (w *watchdogWait) wasTargetLost() bool { return !w.lostAt.IsZero() }
+
+// isProvableByWatchdog reports whether waiting can prove the action of a job. A watchdog cannot unfence a node, and a
+// job without a timeout would succeed at once.
+func isProvableByWatchdog(j fence.Job) bool { return j.TimeoutMS > 0 && j.Action != fence.On }
+
+// updateWatchdogWait sets the time at which a watchdog job is due. Call it when a job arrives and after each change of
+// the view.
+func (c *Core) updateWatchdogWait(now time.Time, j *job) {
+	w := &j.watchdog
+	if !j.byWatchdog() || w.hasReturned {
 		return
 	}
-	n := c.named(j.Job.Target)
-	timeout := time.Duration(j.Job.TimeoutMS) * time.Millisecond
-	lease := time.Duration(j.Job.LeaseMS) * time.Millisecond
+	target := c.nodeByName(j.Job.Target)
+	hasNewDaemon := w.wasResetSent() && w.resetSentTo != target.Incarnation
 	switch {
-	case !n.Online && j.targetLost:
-		if at := n.LeaseEnd.Add(timeout); at.After(j.dueAt) { // known only on the DC, once the view is open
-			j.dueAt = at
-		}
-	case !n.Online: // or a remote node, which views do not include
-		j.targetLost, j.dueAt = true, now.Add(timeout)
-		if n.ID != 0 && (j.resetSentTo != 0 || j.Job.AwaitsLease) { // another member may have renewed the lease until this view
-			j.dueAt = j.dueAt.Add(lease)
-		}
-	case j.targetLost || j.resetSentTo != 0 && j.resetSentTo != n.Incarnation:
-		j.targetReturned, j.dueAt = true, now
-	case j.resetSentTo == 0:
-		j.resetSentTo, j.dueAt = n.Incarnation, now.Add(timeout+lease) // a node that has reset itself stays a member for one tolerance
-		c.log(fmt.Sprintf("requesting node %s to reset itself", n.Name))
-		c.send(Send{To: n.ID, Kind: kindReset}, nil)
+	case !target.Online: // or a remote node, which views do not include
+		j.waitForLostTarget(now, target)
+	case w.wasTargetLost() || hasNewDaemon:
+		// The target may have rebooted before the wait ended. Repeating the request would cause a reset loop.
+		w.hasReturned = true
+		j.dueAt = now
+	case !w.wasResetSent():
+		w.resetSentTo = target.Incarnation
+		// A node that has reset itself stays a member for one tolerance, which is as long as a lease.
+		j.dueAt = now.Add(milliseconds(j.Job.TimeoutMS + j.Job.LeaseMS))
+		c.log(fmt.Sprintf("requesting node %s to reset itself", target.Name))
+		c.send(Send{To: target.ID, Kind: kindReset}, nil)
 	}
 }
+
+// waitForLostTarget makes a watchdog job due one timeout after the end of the target's lease.
+func (j *job) waitForLostTarget(now time.Time, target controller.Node) {
+	timeout := milliseconds(j.Job.TimeoutMS)
+	if !j.watchdog.wasTargetLost() {
+		j.watchdog.lostAt = now
+		j.dueAt = now.Add(timeout)
+		// Unless the DC has waited for the end of the lease, a member may have renewed it until this view.
+		mayHoldLease := j.watchdog.wasResetSent() || j.Job.AwaitsLease
+		if mayHoldLease && isClusterNode(target) {
+			j.dueAt = j.dueAt.Add(milliseconds(j.Job.LeaseMS))
+		}
+		return
+	}
+	// LeaseEnd is known only on the DC, once the view is open.
+	if resetBy := target.LeaseEnd.Add(timeout); resetBy.After(j.dueAt) {
+		j.dueAt = resetBy
+	}
+}
+
+// endWatchdogWait replies to a watchdog job that is due. The job succeeds only if its target has stayed lost.
+func (c *Core) endWatchdogWait(now time.Time, j *job) {
+	switch {
+	case j.watchdog.hasReturned:
+		c.reply(now, j, fence.Reply{TargetReturned: true, Reason: rejoinedEarlyReason})
+	case c.nodeByName(j.Job.Target).Online:
+		c.reply(now, j, fence.Reply{Reason: "the node is still a member, so it has not reset itself"})
+	case !mayConfirmReset(now, j):
+		c.reply(now, j, violationReply)
+	default:
+		c.reply(now, j, fence.Reply{OK: true})
+	}
+}
+
+const rejoinedEarlyReason = "the node rejoined before stonith-watchdog-timeout had passed, " +
+	"so its reset is not proven. It may have rebooted: check its uptime before you fence it again. " +
+	"If it boots that fast, raise SBD_DELAY_START"
