@@ -12,8 +12,8 @@ import (
 
 // bmcAgents lists the fence agents, other than those for IPMI, whose device controls exactly one machine.
 var bmcAgents = []string{
-	"fence_alom", "fence_amt", "fence_amt_ws", "fence_drac", "fence_ilo", "fence_ilo2", "fence_ilo3_ssh", "fence_ilo4_ssh",
-	"fence_ilo5_ssh", "fence_ilo_mp", "fence_ilo_ssh", "fence_redfish", "fence_rsa", "fence_rsb",
+	"fence_alom", "fence_amt", "fence_amt_ws", "fence_drac", "fence_ilo", "fence_ilo2", "fence_ilo3_ssh",
+	"fence_ilo4_ssh", "fence_ilo5_ssh", "fence_ilo_mp", "fence_ilo_ssh", "fence_redfish", "fence_rsa", "fence_rsb",
 }
 
 // BMC is the address of the management controller of one machine. The zero value stands for any other kind of device.
@@ -40,17 +40,21 @@ func (d Device) HasBMCAgent() bool {
 // ReportsGUID reports whether gpcs can ask the device's BMC which machine it controls.
 func (d Device) ReportsGUID() bool { return d.UsesIPMI() || d.Agent == "fence_redfish" }
 
-// Param returns the value that a BMC's agent receives in an action on target, which may be "". names are the spellings of
-// one parameter.
+// Param returns the value that a BMC's agent receives in an action on target, which may be "". names are the spellings
+// of one parameter.
 func (d Device) Param(target string, names ...string) string {
 	return builtin.FenceValue(d.rawParam(target, names))
 }
 
+// rawParam is like Param, but does not parse the value. The parameter that pcmk_host_argument names gets the target's
+// plug, unless it is configured.
 func (d Device) rawParam(target string, names []string) (text string) {
 	for _, name := range names {
 		text = cmp.Or(text, d.Params[name])
 	}
-	if slices.Contains(names, cmp.Or(d.Params["pcmk_host_argument"], "plug")) && (text == "" || text == "dynamic") {
+	isHostArgument := slices.Contains(names, cmp.Or(d.Params["pcmk_host_argument"], "plug"))
+	isUnset := text == "" || text == "dynamic"
+	if isHostArgument && isUnset {
 		return d.Plug(target)
 	}
 	return text
@@ -92,6 +96,7 @@ func (d Device) BMCFor(target string) BMC {
 	return BMC{Host: normalizeHost(host), Unit: unit}
 }
 
+// normalizeHost returns one spelling for all forms of a host name or an IP address.
 func normalizeHost(host string) string {
 	host = strings.TrimSuffix(strings.ToLower(strings.Trim(host, "[]")), ".")
 	if address, err := netip.ParseAddr(host); err == nil {

@@ -1,7 +1,7 @@
 package fence
 
 import (
-	"cmp"
+	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"slices"
@@ -10,25 +10,30 @@ import (
 	"gpcs/internal/cib"
 )
 
-// A BMC reports the GUID of its machine, which Linux shows as the product UUID. Each member records the GUIDs of its own
-// machine in the CIB status, where they outlive the member. A member that uses an IPMI or Redfish device records the GUID
-// of its BMC. Some BMCs report an unrelated GUID, and some machines share one. Only a GUID that exactly one node has
-// therefore proves anything. The CIB holds digests, because a machine ID is confidential.
+// A BMC reports the GUID of its machine, which Linux shows as the product UUID. Each member records the GUIDs of its
+// own machine in the CIB status, where they outlive the member. A member that uses an IPMI or Redfish device records
+// the GUID of its BMC. Some BMCs report an unrelated GUID, and some machines share one. Only a GUID that exactly one
+// node has therefore proves anything. The CIB holds digests, because a machine ID is confidential.
 
 // placeholderGUID is the product UUID of many mainboards whose vendor has not set one.
 const placeholderGUID = "03000200040005000006000700080009"
 
-// GUIDSpellings returns a hexadecimal GUID in the byte orders of RFC 4122, SMBIOS and IPMI. BMCs use all three. It returns
-// nil for a GUID that is malformed or a placeholder.
+// GUIDSpellings returns a hexadecimal GUID in the byte orders of RFC 4122, SMBIOS and IPMI. BMCs use all three. It
+// returns nil for a GUID that is malformed or a placeholder.
 func GUIDSpellings(guid string) []string {
 	b, err := hex.DecodeString(guid)
-	if err != nil || len(b) != 16 || len(slices.Compact(slices.Clone(b))) == 1 {
+	if err != nil || len(b) != 16 {
 		return nil
 	}
-	smbios, ipmi := slices.Clone(b), slices.Clone(b)
-	for _, field := range [][]byte{smbios[:4], smbios[4:6], smbios[6:8], ipmi} {
+	if bytes.Count(b, b[:1]) == len(b) { // such as all zeros or all ones
+		return nil
+	}
+	smbios := slices.Clone(b) // the first three fields are little-endian
+	for _, field := range [][]byte{smbios[:4], smbios[4:6], smbios[6:8]} {
 		slices.Reverse(field)
 	}
+	ipmi := slices.Clone(b)
+	slices.Reverse(ipmi)
 	spellings := []string{hex.EncodeToString(b), hex.EncodeToString(smbios), hex.EncodeToString(ipmi)}
 	if slices.Contains(spellings, placeholderGUID) {
 		return nil
@@ -80,6 +85,7 @@ func (ids Identities) RecordBMC(device string, bmc BMC, guid string) []cib.Op {
 	return ids.record(cib.BMCIdentityTag, bmcRecordID(device, bmc), shortDigest(guid))
 }
 
+// record returns the change that gives the record id the digests, or nil if it has them.
 func (ids Identities) record(tag, id, digests string) []cib.Op {
 	if ids.digests[id] == digests {
 		return nil
@@ -95,25 +101,29 @@ func (ids Identities) HasBMC(device string, bmc BMC) bool {
 // NodeWithGUID returns the only node whose machine has a hexadecimal GUID, or "".
 func (ids Identities) NodeWithGUID(guid string) string { return ids.nodeWithDigest(shortDigest(guid)) }
 
-// nodeBehind returns the node that a device's BMC has identified as its machine, or "". If the device has not learned that
-// itself, the other devices with that BMC decide, provided that they agree. readers lists the devices that read GUIDs.
-// Other records are ignored, because nothing refreshes them.
+// nodeBehind returns the node that a device's BMC has identified as its machine, or "". If the device has not learned
+// that itself, the other devices with that BMC decide, provided that they agree. readers lists the devices that read
+// GUIDs. Other records are ignored, because nothing refreshes them.
 func (ids Identities) nodeBehind(device string, bmc BMC, readers []string) (found string) {
 	suffix := bmcRecordSuffix(bmc)
-	nodeOf := func(device string) string { return ids.nodeWithDigest(ids.digests[bmcRecordPrefix+device+suffix]) }
-	if node := nodeOf(device); node != "" && slices.Contains(readers, device) {
+	nodeReadBy := func(device string) string { return ids.nodeWithDigest(ids.digests[bmcRecordPrefix+device+suffix]) }
+	if node := nodeReadBy(device); node != "" && slices.Contains(readers, device) {
 		return node
 	}
 	for _, other := range readers {
-		node := nodeOf(other)
-		if node != "" && found != "" && node != found {
+		switch node := nodeReadBy(other); {
+		case node == "":
+		case found == "":
+			found = node
+		case node != found:
 			return ""
 		}
-		found = cmp.Or(node, found)
 	}
 	return found
 }
 
+// nodeWithDigest returns the node whose machine has a GUID with the given digest. It returns "" if no node has one, or
+// if several do.
 func (ids Identities) nodeWithDigest(digest string) (found string) {
 	if digest == "" {
 		return ""

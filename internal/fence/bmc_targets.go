@@ -22,13 +22,13 @@ type bmcTargets struct {
 	nodes []string
 	// guidReaders lists the IDs of the devices that can read a GUID.
 	guidReaders []string
-	// named holds the nodes that a host list, a host map or a fencing level assigns to each BMC. implied holds those for
-	// which a device with that BMC would be tried, because it accepts any name.
+	// named holds the nodes that a host list, a host map or a fencing level assigns to each BMC. implied holds those
+	// for which a device with that BMC would be tried, because it accepts any name.
 	named, implied map[BMC][]string
 }
 
-// newBMCTargets returns nil if no device is a BMC. devicesOn returns the devices with the parameters that they have on a
-// node. hasRules is true if those depend on the node.
+// newBMCTargets returns nil if no device is a BMC. devicesOn returns the devices with the parameters that they have on
+// a node. hasRules is true if those depend on the node.
 func newBMCTargets(doc *cib.Document, devicesOn func(node string) []Device, hasRules bool) *bmcTargets {
 	if !slices.ContainsFunc(devicesOn(""), Device.HasBMCAgent) {
 		return nil
@@ -48,14 +48,15 @@ func newBMCTargets(doc *cib.Document, devicesOn func(node string) []Device, hasR
 	}
 	for _, target := range t.nodes {
 		inLevels := slices.Concat(Levels(doc, target)...)
-		executors := slices.DeleteFunc(slices.Clone(members), func(name string) bool { return name == target })
 		for i := range devicesOn("") {
-			for _, executor := range executors {
-				if d := devicesOn(executor)[i]; !d.Banned[executor] {
-					t.assign(d, target, inLevels)
-					if !hasRules {
-						break
-					}
+			for _, executor := range members {
+				d := devicesOn(executor)[i]
+				if executor == target || d.Banned[executor] {
+					continue
+				}
+				t.assign(d, target, inLevels)
+				if !hasRules { // the device is the same on the other executors
+					break
 				}
 			}
 		}
@@ -63,17 +64,18 @@ func newBMCTargets(doc *cib.Document, devicesOn func(node string) []Device, hasR
 	return t
 }
 
-// assign notes the BMC that d would contact for target. inLevels lists the devices of the target's fencing levels.
+// assign records the BMC that d would contact for target. inLevels lists the devices of the target's fencing levels.
 func (t *bmcTargets) assign(d Device, target string, inLevels []string) {
 	isInLevel := slices.Contains(inLevels, d.ID)
-	if d.Covers(target) == No || len(inLevels) > 0 && !isInLevel {
+	isExcludedByTopology := len(inLevels) > 0 && !isInLevel
+	if d.Covers(target) == No || isExcludedByTopology {
 		return
 	}
-	assigned, bmc := t.implied, d.BMCFor(target)
+	assigned := t.implied
 	if isInLevel || d.HostCheck() == CheckStatic {
 		assigned = t.named
 	}
-	if bmc != (BMC{}) && !slices.Contains(assigned[bmc], target) {
+	if bmc := d.BMCFor(target); bmc != (BMC{}) && !slices.Contains(assigned[bmc], target) {
 		assigned[bmc] = append(assigned[bmc], target)
 	}
 }
@@ -86,8 +88,8 @@ func (t *bmcTargets) assignedTo(bmc BMC) []string {
 	return t.implied[bmc]
 }
 
-// WrongMachine returns a clause that says why the device must not be used for a target that it covers. It returns "" unless
-// the device is a BMC that controls another machine, or may.
+// WrongMachine returns a clause that says why the device must not be used for a target that it covers. It returns ""
+// unless the device is a BMC that controls another machine, or may.
 func (d Device) WrongMachine(target string) string {
 	t := d.bmcTargets
 	if t == nil || d.Covers(target) == No {
@@ -97,6 +99,7 @@ func (d Device) WrongMachine(target string) string {
 	if bmc == (BMC{}) {
 		return ""
 	}
+	// What the BMC reports takes precedence over the configuration.
 	if node := t.identities.nodeBehind(d.ID, bmc, t.guidReaders); node != "" {
 		if strings.EqualFold(node, target) {
 			return ""
@@ -108,6 +111,7 @@ func (d Device) WrongMachine(target string) string {
 		return fmt.Sprintf("the BMC of device %s controls one machine, but is configured for several nodes (%s)",
 			d.ID, Abbreviate(assigned))
 	case len(assigned) == 1 && assigned[0] != target && slices.Contains(t.nodes, target):
+		// A host outside the cluster is exempt, because the assignments cover only nodes.
 		return fmt.Sprintf("the BMC of device %s controls one machine, and is configured for %s", d.ID, assigned[0])
 	}
 	return ""
@@ -124,8 +128,8 @@ func (s *Devices) WrongMachine(doc *cib.Document, target string) string {
 	return strings.Join(reasons, ", and ")
 }
 
-// SharedBMCNodes returns the nodes among which the configuration does not decide, if it assigns several to the BMC that the
-// device would contact for target. It ignores what the BMC has reported.
+// SharedBMCNodes returns the nodes among which the configuration does not decide, if it assigns several to the BMC that
+// the device would contact for target. It ignores what the BMC has reported.
 func (d Device) SharedBMCNodes(target string) []string {
 	if d.bmcTargets == nil || d.Covers(target) == No {
 		return nil

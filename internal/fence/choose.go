@@ -9,42 +9,59 @@ import (
 func (p *Plan) nextRun(d Device) (Run, bool) {
 	a := p.attempts()
 	m, ok := p.executor(d)
-	if !ok && len(a.slow) > 0 { // no member answered within hostCheckTimeout: retry the slow ones with the full timeout
-		for name := range a.slow {
-			delete(a.failed, name)
-		}
-		clear(a.slow)
-		a.fullTimeout = true
+	if !ok && len(a.slow) > 0 {
+		a.retrySlowMembers()
 		m, ok = p.executor(d)
 	}
 	if !ok {
 		return Run{}, false
 	}
-	onlyIfAutomatic := d.metadataUnknown
-	d = p.deviceOn(m, d)
-	p.seq++
-	r := Run{Seq: p.seq, Node: m, Job: Job{Device: d, Action: p.req.Action, Target: p.req.Target,
-		NeedsHostCheck: d.CanFence(p.req.Target) == Ask && !p.poweringOn}}
-	r.OnlyIfAutomatic, r.CheckOnly = onlyIfAutomatic, p.req.CheckOnly
-	// With an outdated key, the agent would report the status of the wrong key.
-	r.OnlyIfOn = r.CheckOnly && d.Unfences && !slices.Contains(p.req.OutdatedKeys, d.ID)
+	r := Run{Seq: p.current.Seq + 1, Node: m, Job: p.newJob(m, d)}
 	p.chooseAction(&r)
-	if r.NeedsHostCheck && !a.fullTimeout && d.hasDefaultHostCheckTimeout() {
-		r.HostCheckTimeoutMS = hostCheckTimeout.Milliseconds()
-	}
-	if d.Agent == WatchdogAgent {
-		r.TimeoutMS, r.LeaseMS = p.req.WatchdogMS, p.req.LeaseMS
+	if d.isWatchdog() {
+		r.TimeoutMS = p.req.WatchdogMS
+		r.LeaseMS = p.req.LeaseMS
 		r.AwaitsLease = p.req.LeaseEnd.IsZero()
 	}
-	if p.seenOff { // skip the delay: a node that is off cannot start a fence race
-		r.Device = d.withoutDelay()
+	if p.seenOff { // a node that is off cannot start a fence race
+		r.Device = r.Device.withoutDelay()
 	} else {
-		r.DelayMS = p.delay(d)
+		r.DelayMS = p.takeDelay(r.Device)
 	}
-	if !p.poweringOn && r.Action != On && d.Agent != WatchdogAgent && p.device == len(p.levels[p.level])-1 {
+	// A claim is for the success of an agent, and a watchdog job runs none.
+	isLastOfLevel := p.device == len(p.levels[p.level])-1
+	if p.isTakingDown() && isLastOfLevel && !d.isWatchdog() {
 		r.Claim = p.claim(append(slices.Clone(p.done), d.ID), r)
 	}
 	return r, true
+}
+
+// retrySlowMembers lets the members try again that have exceeded hostCheckTimeout, with the job's full timeout.
+func (a *attempts) retrySlowMembers() {
+	for name := range a.slow {
+		delete(a.failed, name)
+	}
+	clear(a.slow)
+	a.fullTimeout = true
+}
+
+// newJob returns a job for the current device d on the member m, with the checks that m must make before it acts.
+func (p *Plan) newJob(m Member, d Device) Job {
+	j := Job{
+		Device:          p.deviceOn(m, d),
+		Action:          p.req.Action,
+		Target:          p.req.Target,
+		OnlyIfAutomatic: d.metadataUnknown,
+		CheckOnly:       p.req.CheckOnly,
+	}
+	// A device that has switched the target off need not be asked whether it controls the target.
+	j.NeedsHostCheck = j.Device.CanFence(p.req.Target) == Ask && !p.poweringOn
+	if j.NeedsHostCheck && !p.attempts().fullTimeout && j.Device.hasDefaultHostCheckTimeout() {
+		j.HostCheckTimeoutMS = hostCheckTimeout.Milliseconds()
+	}
+	// With an outdated key, the agent would report the status of the wrong key.
+	j.OnlyIfOn = j.CheckOnly && j.Device.Unfences && !slices.Contains(p.req.OutdatedKeys, d.ID)
+	return j
 }
 
 // chooseAction sets the action of r, with its timeout and retries.
@@ -52,18 +69,27 @@ func (p *Plan) nextRun(d Device) (Run, bool) {
 // As in Pacemaker, the devices of a level with several devices are all switched off before any is switched on, with the
 // settings for off and on. A single device is entitled to the settings for reboot, even if the reboot is split.
 func (p *Plan) chooseAction(r *Run) {
-	d, single := r.Device, len(p.levels[p.level]) == 1
+	d := r.Device
+	isSingle := len(p.levels[p.level]) == 1
 	switch {
 	case p.poweringOn:
-		r.Action, single = On, len(p.done) <= 1 && len(p.req.SwitchOn) <= 1
+		r.Action = On
+		isSingle = len(p.done) <= 1 && len(p.req.SwitchOn) <= 1 // the level has lost the devices that stay off
 	case r.Action != Reboot:
-	case !single, d.Unfences && !d.usesNativeReboot(): // the agent's reboot would give the running node its access back
+	case !isSingle: // a node with two power feeds would survive their reboots
 		r.Action = Off
-	case !d.usesNativeReboot() && r.Node.Name != p.req.Target: // a node that powers itself off cannot power itself on
-		r.Action, r.MayReboot = Off, !d.staysOff() && d.Agent != WatchdogAgent
+	case d.usesNativeReboot():
+	case d.Unfences: // the agent's reboot would give the running node its access back
+		r.Action = Off
+	case r.Node.Name == p.req.Target: // a node that powers itself off cannot power itself on
+	default: // the reboot is split, so that the recovery can begin as soon as the target is off
+		r.Action = Off
+		r.MayReboot = !d.staysOff() && !d.isWatchdog()
 	}
-	r.TimeoutMS, r.Retries = d.TimeoutMS(p.req.TimeoutMS, r.Action), d.Retries(r.Action)
-	if single && p.req.Action == Reboot { // without settings for reboot, those for the step can only raise the defaults
+	r.TimeoutMS = d.TimeoutMS(p.req.TimeoutMS, r.Action)
+	r.Retries = d.Retries(r.Action)
+	if isSingle && p.req.Action == Reboot {
+		// Without settings for reboot, those for the step can only raise the defaults.
 		r.TimeoutMS = d.TimeoutMS(max(r.TimeoutMS, p.req.TimeoutMS), Reboot)
 		r.Retries = d.retriesOr(max(r.Retries, defaultRetries), Reboot)
 	}
@@ -74,18 +100,17 @@ func (p *Plan) chooseAction(r *Run) {
 // timeout, they are tried again with the job's full timeout.
 const hostCheckTimeout = 5 * time.Second
 
-// delay returns the delay in ms for the next attempt with d, and marks that delay as used. Request.DelayMS applies once
-// per plan. The device's own delay applies once per device, so that two partitions whose first devices fail do not
+// takeDelay returns the delay in ms for the next attempt with d, and marks that delay as used. Request.DelayMS applies
+// once per plan. The device's own delay applies once per device, so that two partitions whose first devices fail do not
 // fence each other simultaneously with their second devices.
-func (p *Plan) delay(d Device) int64 {
-	if p.req.Action == On || p.poweringOn {
+func (p *Plan) takeDelay(d Device) (ms int64) {
+	if !p.isTakingDown() {
 		return 0
 	}
-	ms := int64(0)
 	if !p.requestDelayUsed {
 		ms = p.req.DelayMS
+		p.requestDelayUsed = true
 	}
-	p.requestDelayUsed = true
 	if !slices.Contains(p.delayedDevices, d.ID) && !p.req.NoDelay {
 		ms += d.DelayMS(p.req.Target, p.req.Random)
 		p.delayedDevices = append(p.delayedDevices, d.ID)
@@ -101,48 +126,66 @@ func (p *Plan) canFence(d Device) bool {
 	})
 }
 
-// executor returns the member that should run d. The first choice is a member on which the CIB shows the device
-// working. Next come members whose last device test succeeded, then untested members, then those whose test failed. It
-// skips members that are banned or that have already failed with d in this plan.
+// executorRank orders the members by how likely they are to reach a device. A greater rank is better.
+type executorRank int
+
+const (
+	rankIneligible executorRank = iota
+	rankTestFailed              // the member's last test of the device has failed
+	rankUntested
+	rankTestPassed
+	rankWorking // the CIB shows the device as working on the member
+)
+
+// executor returns the member that should run d: the first of those with the best rank. It skips members that are
+// banned or that have already failed with d in this plan.
 func (p *Plan) executor(d Device) (Member, bool) {
 	failed := p.attempts().failed
-	if p.req.Action == On && d.Unfences {
-		return p.target, p.target != Member{} && !failed[p.target.Name]
+	if p.isUnfencing() && d.Unfences { // the target registers its own access
+		return p.target, p.isTargetMember() && !failed[p.target.Name]
 	}
 	working := Working(p.doc, d.ID)
-	best, bestScore := Member{}, 0
+	var best Member
+	bestRank := rankIneligible
 	for _, m := range p.req.Members {
 		if failed[m.Name] || d.Banned[m.Name] {
 			continue
 		}
-		onMember := p.deviceOn(m, d)
-		if onMember.CanFence(p.req.Target) == No {
-			continue
-		}
-		score, config := 2, ConfigOf(onMember)
-		if slices.Contains(working, m.Name) {
-			score = 4
-		}
-		for _, t := range p.req.Tests {
-			switch {
-			case t.Device != d.ID || t.Node != m.Name || t.Config != config:
-			case t.Error != "":
-				score = 1
-			default:
-				score = max(score, 3)
-			}
-		}
-		if score > bestScore {
-			best, bestScore = m, score
+		if rank := p.rankOf(m, d, working); rank > bestRank {
+			best, bestRank = m, rank
 		}
 	}
-	return best, bestScore > 0
+	return best, bestRank != rankIneligible
+}
+
+// rankOf returns the rank of a member for d. working is the result of Working. A failed test takes precedence over it.
+func (p *Plan) rankOf(m Member, d Device, working []string) executorRank {
+	d = p.deviceOn(m, d)
+	if d.CanFence(p.req.Target) == No {
+		return rankIneligible
+	}
+	rank := rankUntested
+	if slices.Contains(working, m.Name) {
+		rank = rankWorking
+	}
+	config := ConfigOf(d)
+	for _, t := range p.req.Tests {
+		if t.Device != d.ID || t.Node != m.Name || t.Config != config {
+			continue
+		}
+		if t.Error != "" {
+			rank = rankTestFailed
+		} else {
+			rank = max(rank, rankTestPassed)
+		}
+	}
+	return rank
 }
 
 // deviceOn returns a device of the plan with the parameters that it has on a member.
 // The watchdog has no parameters, and must not be confused with a configured device of the same ID.
 func (p *Plan) deviceOn(m Member, d Device) Device {
-	if d.Agent == WatchdogAgent {
+	if d.isWatchdog() {
 		return d
 	}
 	return p.devices.From(m.Name, d)

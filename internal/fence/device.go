@@ -10,9 +10,6 @@ import (
 	"strconv"
 	"strings"
 
-	"gpcs/internal/cib"
-	"gpcs/internal/cib/model"
-	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/redact"
 	"gpcs/internal/cib/value"
 )
@@ -31,8 +28,8 @@ type Device struct {
 	// Unfences is true if the "on" action restores a node's access to shared storage (provides=unfencing). The node
 	// runs that action itself, and it must succeed on all such devices.
 	Unfences bool `json:"unfences,omitempty"`
-	// Testable is true if a device test that follows the device's monitor cannot collide with another monitor. The device
-	// must be managed, have a single monitor in the cluster, and not share its address with another device.
+	// Testable is true if a device test that follows the device's monitor cannot collide with another monitor. The
+	// device must be managed, have a single monitor in the cluster, and not share its address with another device.
 	Testable bool `json:"-"`
 	// Managed and TrustPowerStatus are as in model.FenceDevice.
 	Managed          bool   `json:"-"`
@@ -47,6 +44,19 @@ type Device struct {
 	bmcTargets *bmcTargets
 }
 
+// findDevice returns the device with the given ID.
+func findDevice(list []Device, id string) (Device, bool) {
+	if at := slices.IndexFunc(list, func(d Device) bool { return d.ID == id }); at >= 0 {
+		return list[at], true
+	}
+	return Device{}, false
+}
+
+func hasDevice(list []Device, id string) bool {
+	_, found := findDevice(list, id)
+	return found
+}
+
 // Values of pcmk_host_check, which selects how the targets of a device are determined.
 const (
 	CheckNone    = "none"
@@ -59,11 +69,11 @@ const (
 // Otherwise it is "", which means that the agent must be queried with whichever action it supports.
 func (d Device) HostCheck() string {
 	switch check := d.Params["pcmk_host_check"]; {
-	case check != "" && d.Agent != WatchdogAgent:
+	case check != "" && !d.isWatchdog(): // a watchdog device has no agent to query
 		return check
 	case d.namesTargets():
 		return CheckStatic
-	case d.Agent == WatchdogAgent:
+	case d.isWatchdog():
 		return CheckNone
 	}
 	return ""
@@ -97,7 +107,7 @@ func (d Device) Covers(target string) Answer {
 	case CheckNone:
 		return Yes
 	case CheckStatic:
-		if d.mapped(target) != "" || Listed(d.Params["pcmk_host_list"], target) {
+		if d.mappedPlug(target) != "" || Listed(d.Params["pcmk_host_list"], target) {
 			return Yes
 		}
 		return No
@@ -124,12 +134,14 @@ func Abbreviate(names []string) string {
 	return cmp.Or(strings.Join(names, ", "), "nothing")
 }
 
-// mapped returns the entry for target in pcmk_host_map, or "" if there is none. It ignores the case of node names.
-func (d Device) mapped(target string) string { return lookup(d.Params["pcmk_host_map"], target) }
+// mappedPlug returns the entry for target in pcmk_host_map, or "" if there is none. It ignores the case of node names.
+func (d Device) mappedPlug(target string) string {
+	return nodeMapValue(d.Params["pcmk_host_map"], target)
+}
 
-// lookup returns the value for target in a map of the form node1:value;node2:value, or "" if there is none.
-func lookup(text, target string) string {
-	for node, value := range nodeMap(text) {
+// nodeMapValue returns the value for target in a map of the form node1:value;node2:value, or "" if there is none.
+func nodeMapValue(text, target string) string {
+	for node, value := range parseNodeMap(text) {
 		if strings.EqualFold(node, target) {
 			return value
 		}
@@ -137,18 +149,19 @@ func lookup(text, target string) string {
 	return ""
 }
 
-// nodeMap parses a map of the form node1:value;node2:value. It accepts "=" in place of ":". A backslash escapes a
+// parseNodeMap parses a map of the form node1:value;node2:value. It accepts "=" in place of ":". A backslash escapes a
 // separator within a value, such as a space in the name of a virtual machine.
-func nodeMap(text string) map[string]string {
-	m := map[string]string{}
-	escaped := false
-	for _, f := range strings.FieldsFunc(text, func(r rune) bool {
-		isSeparator := !escaped && strings.ContainsRune("; \t\r\n", r)
-		escaped = !escaped && r == '\\'
+func parseNodeMap(text string) map[string]string {
+	isEscaped := false
+	entries := strings.FieldsFunc(text, func(r rune) bool {
+		isSeparator := !isEscaped && strings.ContainsRune("; \t\r\n", r)
+		isEscaped = !isEscaped && r == '\\'
 		return isSeparator
-	}) {
-		if at := strings.IndexAny(f, ":="); at > 0 {
-			m[f[:at]] = strings.ReplaceAll(f[at+1:], "\\", "")
+	})
+	m := map[string]string{}
+	for _, entry := range entries {
+		if at := strings.IndexAny(entry, ":="); at > 0 {
+			m[entry[:at]] = strings.ReplaceAll(entry[at+1:], "\\", "")
 		}
 	}
 	return m
@@ -156,7 +169,7 @@ func nodeMap(text string) map[string]string {
 
 // Plug returns the name by which the device identifies target.
 func (d Device) Plug(target string) string {
-	return cmp.Or(d.mapped(target), target)
+	return cmp.Or(d.mappedPlug(target), target)
 }
 
 // address returns the network address of the device, or "" if its parameters name none.
@@ -217,7 +230,7 @@ func (d Device) retriesOr(fallback int, action string) int {
 func (d Device) Limit() int {
 	n, err := strconv.Atoi(d.Params["pcmk_action_limit"])
 	switch {
-	case err != nil || n == 0:
+	case err != nil || n == 0: // the default
 		return 1
 	case n < 0:
 		return 0
@@ -229,8 +242,8 @@ func (d Device) Limit() int {
 // pcmk_delay_base and pcmk_delay_max. pcmk_delay_max also caps the base delay.
 func (d Device) DelayMS(target string, random float64) int64 {
 	text := d.Params["pcmk_delay_base"]
-	if strings.ContainsAny(text, ":=") {
-		text = lookup(text, target)
+	if strings.ContainsAny(text, ":=") { // a delay for each target
+		text = nodeMapValue(text, target)
 	}
 	base, _ := value.Milliseconds(text)
 	maxDelay, _ := value.Milliseconds(d.Params["pcmk_delay_max"])
@@ -249,7 +262,9 @@ func ConfigOf(d Device) string {
 	h := sha256.New()
 	fmt.Fprintf(h, "%q", d.Agent)
 	for _, name := range slices.Sorted(maps.Keys(d.Params)) {
-		if !strings.HasPrefix(name, "CRM_meta_") && name != "crm_feature_set" {
+		// The device that runs for a start or a monitor also has the attributes of that operation.
+		isOfOperation := strings.HasPrefix(name, "CRM_meta_") || name == "crm_feature_set"
+		if !isOfOperation {
 			fmt.Fprintf(h, " %q=%q", name, d.Params[name])
 		}
 	}
@@ -264,95 +279,4 @@ func (d Device) Hide(text string) string {
 	}
 	secrets.Add(d.Stashed...)
 	return secrets.AgentOutput(text)
-}
-
-// Devices holds the configured fence devices at a point in time, as the scheduler sees them. As in pacemaker-fenced,
-// rules in a device's parameters are evaluated for the node that runs the device. A device can therefore have a
-// different address in each data center.
-type Devices struct {
-	list     []model.FenceDevice
-	seen     map[string][]Device // cached results of On, by node name
-	HasRules bool                // rules make the parameters depend on the node, its attributes or the time
-
-	// watchdogIDs are the configured fence_watchdog devices, including disabled ones.
-	watchdogIDs []string
-	// adjust, if set, changes each device before On returns it. It must be set before the first call of On.
-	adjust func(*Device)
-	// bmcTargets is nil if no device is a BMC.
-	bmcTargets *bmcTargets
-}
-
-// DevicesOf returns the enabled fence devices in the CIB. now is in seconds since 1970.
-func DevicesOf(doc *cib.Document, now int64) *Devices {
-	var list []model.FenceDevice
-	var watchdogIDs []string
-	if section := doc.Find("resources"); section != nil && containsStonith(section) {
-		if cluster, err := model.Unpack(doc, now); err == nil { // a CIB that cannot be unpacked has no devices
-			list, watchdogIDs = cluster.FenceDevices(), watchdogDevices(cluster)
-		}
-	}
-	slices.SortStableFunc(list, func(a, b model.FenceDevice) int { return b.Priority - a.Priority })
-	s := &Devices{list: list, seen: map[string][]Device{}, watchdogIDs: watchdogIDs,
-		HasRules: slices.ContainsFunc(list, func(d model.FenceDevice) bool { return d.HasRuleParams })}
-	s.bmcTargets = newBMCTargets(doc, s.On, s.HasRules)
-	clear(s.seen) // those devices lack bmcTargets, and the caller may set adjust
-	return s
-}
-
-// containsStonith reports whether any descendant of e has the class stonith. Every node reads its devices after each
-// configuration change, and this check avoids unpacking a CIB that has none.
-func containsStonith(e *cib.Element) bool {
-	for _, t := range e.Child {
-		if k, ok := t.(*cib.Element); ok && (cib.AgentClass(k) == "stonith" || containsStonith(k)) {
-			return true
-		}
-	}
-	return false
-}
-
-// On returns the devices with the parameters that they have on node, highest priority first. If node is "", it returns
-// the parameters that apply when no node-specific rule matches.
-func (s *Devices) On(node string) []Device {
-	if !s.HasRules {
-		node = ""
-	}
-	if list, known := s.seen[node]; known {
-		return list
-	}
-	list := make([]Device, 0, len(s.list))
-	for _, d := range s.list {
-		seen := Device{ID: d.ID, Agent: d.Agent, Params: d.Params(node).Map(), Priority: d.Priority, Banned: map[string]bool{},
-			Unfences: d.Unfences, Testable: d.HasSoleMonitor, Managed: d.Managed, TrustPowerStatus: d.TrustPowerStatus,
-			bmcTargets: s.bmcTargets}
-		for _, name := range d.Banned {
-			seen.Banned[name] = true
-		}
-		if s.adjust != nil {
-			s.adjust(&seen)
-		}
-		list = append(list, seen)
-	}
-	users := map[string]int{} // number of devices, by address
-	for _, d := range list {
-		users[d.address()]++
-	}
-	for i, d := range list {
-		list[i].Testable = d.Testable && (d.address() == "" || users[d.address()] == 1)
-	}
-	s.seen[node] = list
-	return list
-}
-
-// From returns d with the parameters that it has on node. It returns d unchanged if d is not one of the devices.
-func (s *Devices) From(node string, d Device) Device {
-	list := s.On(node)
-	if i := slices.IndexFunc(list, func(o Device) bool { return o.ID == d.ID }); i >= 0 {
-		return list[i]
-	}
-	return d
-}
-
-// Disabled reports whether fencing is disabled in the cluster. now is in seconds since 1970.
-func Disabled(doc *cib.Document, now int64) bool {
-	return !option.Read(doc, now).Flag("fencing-enabled")
 }

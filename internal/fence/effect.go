@@ -16,7 +16,7 @@ type Job struct {
 	Retries        int    `json:"retries"`
 	// TargetID is the target's node ID, or 0 if it is not a cluster node. The executor sets it.
 	TargetID uint32 `json:"-"`
-	// IsReading is true for a Status job about a healthy member. It gives way to every other use of the device.
+	// IsReading is true for a Status job about a healthy member. It yields to every other use of the device.
 	IsReading bool `json:"-"`
 	// MayReboot is true if the job is the Off of a reboot that uses no other device. Only the executor has the
 	// agent's metadata. Unless that shows the agent's reboot to be off followed by on, the executor runs reboot
@@ -25,21 +25,22 @@ type Job struct {
 	// HostCheckTimeoutMS limits the check that NeedsHostCheck requests, because another member may have a faster route
 	// to the device. If it is 0, only TimeoutMS applies.
 	HostCheckTimeoutMS int64 `json:"ask_ms,omitempty"`
-	// LeaseMS is Request.LeaseMS. AwaitsLease is true if the DC has not waited for the end of the target's lease. Both are
-	// set only for the watchdog device.
+	// LeaseMS is Request.LeaseMS. AwaitsLease is true if the DC has not waited for the end of the target's lease. Both
+	// are set only for the watchdog device.
 	LeaseMS     int64 `json:"token_ms,omitempty"`
 	AwaitsLease bool  `json:"awaits_lease,omitempty"`
-	// ProofDelayMS is how long the executor withholds a success, because the target's lease outlasts the start of an SBD
-	// disk job by that time.
+	// ProofDelayMS is how long the executor withholds a success, because the target's lease outlasts the start of an
+	// SBD disk job by that time.
 	ProofDelayMS int64 `json:"proof_delay_ms,omitempty"`
 	// OnlyIfAutomatic is true if the DC could not read the agent's metadata for an unfencing. The executor acts only if
 	// the agent's on action has automatic="1", and replies Unfit if it does not.
 	OnlyIfAutomatic bool `json:"only_if_automatic,omitempty"`
-	// OnlyIfOn makes the executor read the target's status first. If the device reports the target as off, the executor does
-	// not act, and replies CutOff.
+	// OnlyIfOn makes the executor read the target's status first. If the device reports the target as off, the executor
+	// does not act, and replies CutOff.
 	OnlyIfOn bool `json:"only_if_on,omitempty"`
-	// CheckOnly is true if resources may be active on the target of an unfencing. The executor then never acts, and replies
-	// OK and Unchanged unless OnlyIfOn fails. An agent that is paused with its machine could otherwise undo a later fencing.
+	// CheckOnly is true if resources may be active on the target of an unfencing. The executor then never acts, and
+	// replies OK and Unchanged unless OnlyIfOn fails. An agent that is paused with its machine could otherwise undo a
+	// later fencing.
 	CheckOnly bool `json:"check_only,omitempty"`
 }
 
@@ -103,16 +104,20 @@ const (
 // ProvedBy completes p, the Claim of a job, with the data in the job's reply r. It returns false if p is empty, the
 // job failed, or the reply does not identify the incarnation that was fenced.
 func (p Proven) ProvedBy(r Reply) (Proven, bool) {
-	if len(p.Devices) == 0 || !r.OK || r.Unchanged || r.TargetIncarnation == 0 {
+	hasActed := r.OK && !r.Unchanged
+	if len(p.Devices) == 0 || !hasActed || r.TargetIncarnation == 0 {
 		return Proven{}, false
 	}
-	if p.TargetIncarnation = r.TargetIncarnation; !r.Verified {
+	p.TargetIncarnation = r.TargetIncarnation
+	if !r.Verified { // the claim assumes that the last device verifies its result
 		p.Proof = offReported
 	}
 	if r.RanReboot {
-		p.Rebooted, p.SwitchOn = true, nil
+		p.Rebooted = true
+		p.SwitchOn = nil
 	}
-	if last := p.Devices[len(p.Devices)-1]; r.StaysOff {
+	if r.StaysOff {
+		last := p.Devices[len(p.Devices)-1]
 		p.SwitchOn = slices.DeleteFunc(slices.Clone(p.SwitchOn), func(id string) bool { return id == last })
 	}
 	return p, true
@@ -129,7 +134,7 @@ type Reply struct {
 	// NotRun is true if the job failed for a reason of this member before the agent's action could run. Another member
 	// should try the same device.
 	NotRun bool `json:"not_run,omitempty"`
-	// Yielded is true if a Status job gave way to another use of the device, or to a back-off.
+	// Yielded is true if a Status job yielded to another use of the device, or to a back-off.
 	Yielded bool `json:"-"`
 	// NoMetadata is true if this member cannot read the metadata that Job.OnlyIfAutomatic needs.
 	NoMetadata bool `json:"no_metadata,omitempty"`
@@ -148,8 +153,9 @@ type Reply struct {
 	Slow bool `json:"slow,omitempty"`
 	// TimedOut is true if the job failed because its timeout expired.
 	TimedOut bool `json:"timed_out,omitempty"`
-	// StaysOff is true if a reboot must not switch the target on with this device, because the agent lacks the reboot or
-	// on action, or uses on for unfencing. That is typical of devices that disconnect a node from its storage or network.
+	// StaysOff is true if a reboot must not switch the target on with this device, because the agent lacks the reboot
+	// or on action, or uses on for unfencing. That is typical of devices that disconnect a node from its storage or
+	// network.
 	StaysOff bool `json:"stays,omitempty"`
 	// Aborted is true if the member aborted an SBD disk job, because the target joined after the agent had started
 	// and was lost again. The job's success would have proved nothing about the second loss.
@@ -167,6 +173,20 @@ type Reply struct {
 	TargetIncarnation uint64 `json:"struck,omitempty"`
 	// LastUnfencing is the result of the function LastUnfencing on the executing member when the device started.
 	LastUnfencing string `json:"last_unfencing,omitempty"`
+}
+
+// mayHaveRunAgent reports whether a failed job says something about its device. It is false if the reason lies with the
+// member or the membership, so that another member should try the same device before the plan tries another level.
+func (r Reply) mayHaveRunAgent() bool {
+	switch {
+	case r.NotRun, r.Unavailable, r.NoMetadata: // the member could not start the action
+		return false
+	case r.Slow: // the member may lack a route to the device
+		return false
+	case r.Stale: // the member has refused the job
+		return false
+	}
+	return true
 }
 
 func (Run) effect()    {}

@@ -38,24 +38,25 @@ func ParseLedger(data []byte) (list []Record, bad int) {
 			bad++
 			continue
 		}
-		key := identity{r.ID, r.Hash, r.sum()}
+		key := identity{r.ID, r.Hash, r.computeHash()}
 		if i, found := seen[key]; found {
 			list[i] = r
 			continue
 		}
-		seen[key], list = len(list), append(list, r)
+		seen[key] = len(list)
+		list = append(list, r)
 	}
 	sortRecords(list)
 	return list, bad
 }
 
 // Missing returns the records of the first list that are absent from the second.
-func Missing(have, list []Record) []Record {
-	known := make(map[string]bool, len(list))
-	for _, r := range list {
-		known[r.ID] = true
+func Missing(list, other []Record) []Record {
+	isInOther := make(map[string]bool, len(other))
+	for _, r := range other {
+		isInOther[r.ID] = true
 	}
-	return slices.DeleteFunc(slices.Clone(have), func(r Record) bool { return known[r.ID] })
+	return slices.DeleteFunc(slices.Clone(list), func(r Record) bool { return isInOther[r.ID] })
 }
 
 // Offer returns the operations that add missing ledger records to the CIB. Of the records of both, the CIB keeps the
@@ -66,11 +67,11 @@ func Offer(doc *cib.Document, ledger []Record) []cib.Op {
 	newest = newest[max(0, len(newest)-maxRecords):]
 	var ops []cib.Op
 	for _, r := range Missing(newest, have) {
-		r.Archived = true
-		ops = append(ops, add(r))
+		r.Archived = true // as in Pacemaker, the history does not outlast the cluster
+		ops = append(ops, addRecordOp(r))
 	}
 	for _, r := range Missing(have, newest) {
-		ops = append(ops, drop(r))
+		ops = append(ops, dropRecordOp(r))
 	}
 	return ops
 }
@@ -100,12 +101,12 @@ func Differ(a, b []Record) (Record, bool) {
 // Verify checks that the hash of each record is correct and that its predecessor is in the list. Only the predecessor
 // of the oldest record may be missing.
 func Verify(list []Record) error {
-	hashes := map[string]bool{"": true}
+	hashes := map[string]bool{"": true} // a record that begins a chain has no predecessor
 	for _, r := range list {
 		hashes[r.Hash] = true
 	}
 	for i, r := range list {
-		if r.sum() != r.Hash {
+		if r.computeHash() != r.Hash {
 			return fmt.Errorf("record %s (%s of %s) was changed after it was written", r.ID, r.Action, r.Target)
 		}
 		if i > 0 && !hashes[r.Prev] {

@@ -11,9 +11,9 @@ import (
 // records.
 func FuzzLedger(f *testing.F) {
 	first := Record{ID: "a", Target: "node1", Action: Reboot, State: Success, Proof: "off", CompletedMS: 1000}
-	first.Hash = first.sum()
+	first.Hash = first.computeHash()
 	second := Record{ID: "b", Target: "node2", Action: Off, State: Failed, Reason: "\"é\"\n", CompletedMS: 2000, Prev: first.Hash}
-	second.Hash = second.sum()
+	second.Hash = second.computeHash()
 	file := PrintLedger([]Record{first, second})
 	f.Add(file)
 	f.Add(slices.Concat(file[:40], []byte("\n\x00\x00\n"), file, file))

@@ -7,7 +7,8 @@ import (
 )
 
 // A plan tries the levels in their order, each on one member. Only then does it repeat them on the other members, again
-// in their order. A level that cannot succeed therefore costs one timeout before the next level, and not one per member.
+// in their order. A level that cannot succeed therefore costs one timeout before the next level, and not one per
+// member.
 
 // slot identifies one device of one level, by their indices.
 type slot struct{ level, device int }
@@ -15,8 +16,8 @@ type slot struct{ level, device int }
 // attempts records how the members have failed with the device of a slot.
 type attempts struct {
 	// failed holds the names of the members that have failed. slow is the subset whose host check exceeded
-	// hostCheckTimeout. When no other member is left, nextRun makes the slow members eligible again and sets fullTimeout,
-	// which lifts that limit.
+	// hostCheckTimeout. When no other member is left, retrySlowMembers makes the slow members eligible again and sets
+	// fullTimeout, which lifts that limit.
 	failed, slow map[string]bool
 	fullTimeout  bool
 	// deviceFailed is true if a job has failed for another reason than unreadable metadata.
@@ -34,19 +35,23 @@ func (p *Plan) attempts() *attempts {
 	return p.tries[at]
 }
 
-// noteFailure records that a member has failed with the current device.
-func (p *Plan) noteFailure(member string, r Reply) {
+// recordFailure records that a member has failed with the current device.
+func (p *Plan) recordFailure(member string, r Reply) {
 	a := p.attempts()
-	a.failed[member], a.deviceFailed = true, a.deviceFailed || !r.NoMetadata
+	a.failed[member] = true
+	if !r.NoMetadata {
+		a.deviceFailed = true
+	}
 	if r.Slow && !a.fullTimeout {
 		a.slow[member] = true
 	}
-	if r.Unfit || r.TargetReturned { // no other member may try
+	// An unfit device is unfit on every member. A repeated watchdog job would reset a target that has returned.
+	if r.Unfit || r.TargetReturned {
 		for _, m := range p.req.Members {
 			a.failed[m.Name] = true
 		}
 	}
-	p.levelFailed = !r.NotRun && !r.Unavailable && !r.Stale && !r.Slow && !r.NoMetadata
+	p.levelFailed = r.mayHaveRunAgent()
 	a.ran = a.ran || p.levelFailed
 }
 
@@ -54,40 +59,80 @@ func (p *Plan) noteFailure(member string, r Reply) {
 func (p *Plan) next(now time.Time) []Effect {
 	for p.level < len(p.levels) {
 		if !p.seenOff && now.Before(p.req.NotBefore) {
-			p.phase, p.deadline = awaitingSilence, p.req.NotBefore
+			p.waitUntil(p.req.NotBefore)
 			return nil
 		}
-		level := p.levels[p.level]
-		if p.device == len(level) {
+		if p.device == len(p.levels[p.level]) {
 			return p.completeLevel(now)
 		}
-		if p.startsAfterLease(level[p.device]) && now.Before(p.req.LeaseEnd) {
-			p.phase, p.deadline = awaitingSilence, p.req.LeaseEnd
+		d := p.currentDevice()
+		if p.startsAfterLease(d) && now.Before(p.req.LeaseEnd) {
+			p.waitUntil(p.req.LeaseEnd)
 			return nil
 		}
-		if p.levelFailed && p.req.Action != On && !p.poweringOn && (p.seenOff || p.nextLevel() != p.level) {
+		if p.leavesLevelBeforeRetry() {
 			p.leaveLevel(now)
 			continue
 		}
-		if d := level[p.device]; p.req.Action != On && slices.Contains(p.req.OutdatedKeys, d.ID) { // it would cut off another node, or none
-			p.failures = append(p.failures, fmt.Sprintf("device %s cannot cut off %s, because that node may have registered another key. "+
-				"Its position in the node list, its entry in pcmk_host_map or the device's key parameters have changed", d.ID, p.req.Target))
+		if p.hasOutdatedKey(d) {
+			p.failures = append(p.failures, fmt.Sprintf(outdatedKeyFailure, d.ID, p.req.Target))
 		} else if run, ok := p.nextRun(d); ok {
 			return p.hold(now, run)
 		}
-		switch a := p.attempts(); {
-		case p.poweringOn || level[p.device].metadataUnknown && !a.deviceFailed:
-			// After a reboot, the target stays off unless another device can power it on. An unfencing skips a device whose
-			// metadata no member can read, as in Pacemaker. Otherwise an unrelated broken agent would block all resources.
+		// No member is left that could run d.
+		switch {
+		case p.maySkipDevice():
 			p.device++
-		case p.stale && !a.ran && len(p.done) == 0: // a changing membership must not make the plan skip a level
-			return p.end(false)
+		case p.wasLevelOnlyRefused():
+			return p.fail()
 		default:
 			p.exhausted = append(p.exhausted, p.level)
 			p.leaveLevel(now)
 		}
 	}
-	return p.end(false)
+	return p.fail()
+}
+
+// waitUntil makes the plan continue at the given time, without a current job.
+func (p *Plan) waitUntil(at time.Time) {
+	p.phase = awaitingStart
+	p.deadline = at
+}
+
+// leavesLevelBeforeRetry reports whether the current level has just failed, and another member must not repeat it yet.
+func (p *Plan) leavesLevelBeforeRetry() bool {
+	if !p.levelFailed || !p.isTakingDown() { // to switch a node on, all members try each device
+		return false
+	}
+	if p.seenOff { // the report may have been wrong, so only one attempt skips the tolerance and the delays
+		return true
+	}
+	return p.nextLevel() != p.level
+}
+
+// hasOutdatedKey reports whether d would remove a SCSI key that the target has not registered. The agent would succeed,
+// but would cut off another node, or none.
+func (p *Plan) hasOutdatedKey(d Device) bool {
+	return !p.isUnfencing() && slices.Contains(p.req.OutdatedKeys, d.ID)
+}
+
+const outdatedKeyFailure = "device %s cannot cut off %s, because that node may have registered another key. " +
+	"Its position in the node list, its entry in pcmk_host_map or the device's key parameters have changed"
+
+// maySkipDevice reports whether the level continues although no member has succeeded with the current device.
+func (p *Plan) maySkipDevice() bool {
+	if p.poweringOn { // the target stays off unless another device can power it on
+		return true
+	}
+	// An unfencing skips a device whose metadata no member can read, as in Pacemaker. Otherwise an unrelated broken
+	// agent would block all resources.
+	return p.currentDevice().metadataUnknown && !p.attempts().deviceFailed
+}
+
+// wasLevelOnlyRefused reports whether no agent of the current level has run, and the last job was rejected because the
+// membership is changing. That must not make the plan skip the level.
+func (p *Plan) wasLevelOnlyRefused() bool {
+	return p.wasLastJobStale && !p.attempts().ran && len(p.done) == 0
 }
 
 // nextLevel returns the level that follows the current one and that some member has yet to try. That may be the current
@@ -104,9 +149,21 @@ func (p *Plan) nextLevel() int {
 // leaveLevel moves on after the current level has failed. If the level ran before the end of the target's tolerance,
 // the attempt does not count, and the plan starts over when the tolerance has ended.
 func (p *Plan) leaveLevel(now time.Time) {
-	if p.level = p.nextLevel(); p.seenOff && now.Before(p.req.NotBefore) {
-		p.level, p.exhausted = 0, nil
+	if ranEarly := p.seenOff && now.Before(p.req.NotBefore); ranEarly {
+		p.level = 0
+		p.exhausted = nil
 		clear(p.tries)
+	} else {
+		p.level = p.nextLevel()
 	}
-	p.device, p.done, p.verified, p.seenOff, p.levelFailed = 0, nil, true, false, false
+	p.seenOff = false
+	p.levelFailed = false
+	p.rewindLevel()
+}
+
+// rewindLevel forgets the successes of the level, so that it starts with its first device.
+func (p *Plan) rewindLevel() {
+	p.device = 0
+	p.done = nil
+	p.verified = true
 }

@@ -23,34 +23,49 @@ import (
 
 // agentsWithReliableOff lists the agents that, by their source, report neither a paused nor an unknown machine as off.
 var agentsWithReliableOff = []string{
-	"fence_aws", "fence_azure_arm", "fence_gce", "fence_idrac", "fence_ilo", "fence_ilo2", "fence_ilo3", "fence_ilo4", "fence_ilo5",
-	"fence_imm", "fence_ipmilan", "fence_ipmilanplus", "fence_kubevirt", "fence_openstack", "fence_pve", "fence_redfish",
+	"fence_aws", "fence_azure_arm", "fence_gce", "fence_idrac", "fence_ilo", "fence_ilo2", "fence_ilo3", "fence_ilo4",
+	"fence_ilo5", "fence_imm", "fence_ipmilan", "fence_ipmilanplus", "fence_kubevirt", "fence_openstack", "fence_pve",
+	"fence_redfish",
 }
 
 // MayControlPower reports whether, judging by its configuration, the device can be a power switch. The member that runs
 // a query also checks the agent's metadata.
 func (d Device) MayControlPower() bool {
-	return !d.Unfences && !ByDisk(d.Agent) && d.Agent != WatchdogAgent
+	return !d.Unfences && !ByDisk(d.Agent) && !d.isWatchdog()
 }
 
 // OffMeansNoPower reports whether a status of "off" from the device is known to mean that the machine has no power.
 func (d Device) OffMeansNoPower() bool {
-	if d.TrustPowerStatus != "" || !d.MayControlPower() {
-		return value.True(d.TrustPowerStatus) && d.MayControlPower()
+	switch {
+	case !d.MayControlPower():
+		return false
+	case d.TrustPowerStatus != "": // the administrator has decided
+		return value.True(d.TrustPowerStatus)
+	case d.widensOff():
+		return false
+	case d.Action(Status) != Status: // only the agent's own status action is known to be reliable
+		return false
 	}
+	return slices.Contains(agentsWithReliableOff, d.Agent)
+}
+
+// widensOff reports whether the device has a parameter with which "off" also describes a missing machine, or one whose
+// network is blocked.
+func (d Device) widensOff() bool {
 	for name := range d.Params {
-		// With these parameters, "off" also describes a missing machine, or one whose network is blocked.
-		if name = strings.ReplaceAll(name, "-", "_"); name == "missing_as_off" || name == "network_fencing" {
-			return false
+		switch strings.ReplaceAll(name, "-", "_") {
+		case "missing_as_off", "network_fencing":
+			return true
 		}
 	}
-	return slices.Contains(agentsWithReliableOff, d.Agent) && d.Action(Status) == Status
+	return false
 }
 
 // ChecksPower reports whether the cluster asks fence devices for the power status. now is in seconds since 1970.
 func ChecksPower(doc *cib.Document, now int64) bool {
 	properties := option.Read(doc, now)
-	return properties.Flag("fencing-enabled") && properties.Flag(option.FencingPowerCheck) && !properties.Flag("maintenance-mode")
+	isEnabled := properties.Flag("fencing-enabled") && properties.Flag(option.FencingPowerCheck)
+	return isEnabled && !properties.Flag("maintenance-mode")
 }
 
 // PowerState is what a device reports about a member.
@@ -75,69 +90,94 @@ type PowerReading struct {
 
 // StatusJob returns the job that asks a device for the status of target, in a single attempt.
 func StatusJob(d Device, target string, timeoutMS int64) Job {
-	return Job{Device: d, Action: Status, Target: target, NeedsHostCheck: d.CanFence(target) == Ask, TimeoutMS: timeoutMS, Retries: 1}
+	return Job{
+		Device:         d,
+		Action:         Status,
+		Target:         target,
+		NeedsHostCheck: d.CanFence(target) == Ask,
+		TimeoutMS:      timeoutMS,
+		Retries:        1,
+	}
 }
 
-// PowerQueries returns the status queries that must all report "off" to end the target's tolerance. It returns nil if the
-// answer of any of the devices would not count. readings are those of the target's current daemon. PowerQueries does not
-// start the plan.
+// PowerQueries returns the status queries that must all report "off" to end the target's tolerance. It returns nil if
+// the answer of any of the devices would not count. readings are those of the target's current daemon. PowerQueries
+// does not start the plan.
 func (p *Plan) PowerQueries(readings []PowerReading) []Run {
-	devices := slices.Concat(p.levels...)
-	if p.hasTopology && len(p.levels) > 0 {
-		devices = p.levels[0]
-	}
 	var queries []Run
-	for _, d := range devices {
-		if d.Agent == WatchdogAgent && !p.hasTopology {
-			continue // it is only the last resort, and not a device
-		}
-		m, ok := p.executor(d)
+	for _, d := range p.devicesThatMustAgree() {
+		m, hasExecutor := p.executor(d)
 		d = p.deviceOn(m, d)
-		hasRead := func(state PowerState) bool {
-			return slices.ContainsFunc(readings, func(r PowerReading) bool { return r.Device == d.ID && r.Config == ConfigOf(d) && r.State == state })
-		}
+		isTrusted := d.OffMeansNoPower() && hasReported(readings, d, PowerOn)
 		switch {
-		case ok && d.OffMeansNoPower() && hasRead(PowerOn):
+		case hasExecutor && isTrusted:
 			queries = append(queries, Run{Node: m, Job: StatusJob(d, p.req.Target, p.req.TimeoutMS)})
-		case p.hasTopology || !hasRead(PowerUnlisted):
+		case !p.hasTopology && hasReported(readings, d, PowerUnlisted):
+			// The device does not control the target, and no level requires it.
+		default:
 			return nil
 		}
 	}
 	return queries
 }
 
+// devicesThatMustAgree returns the devices of the first level. Without a topology, it returns all devices of the
+// target. The watchdog is then only the last resort, and not a device.
+func (p *Plan) devicesThatMustAgree() []Device {
+	if p.hasTopology && len(p.levels) > 0 {
+		return p.levels[0]
+	}
+	return slices.DeleteFunc(slices.Concat(p.levels...), Device.isWatchdog)
+}
+
+// hasReported reports whether d, with its current parameters, has given one of the readings with the given state.
+func hasReported(readings []PowerReading, d Device, state PowerState) bool {
+	return slices.ContainsFunc(readings, func(r PowerReading) bool {
+		return r.Device == d.ID && r.State == state && r.Config == ConfigOf(d)
+	})
+}
+
 // useSeenOff lets the first level run at once if its devices have reported that the target is off. Without a topology,
 // the devices that were not asked do not control the target, so they go last.
 func (p *Plan) useSeenOff() {
-	isSeenOff := func(level []Device) bool {
-		return !slices.ContainsFunc(level, func(d Device) bool { return !slices.Contains(p.req.SeenOff, d.ID) })
-	}
-	if p.req.Action == On || p.poweringOn {
+	if !p.isTakingDown() {
 		return
 	}
-	if at := slices.IndexFunc(p.levels, isSeenOff); at == 0 || at > 0 && !p.hasTopology {
-		p.levels, p.seenOff = slices.Concat(p.levels[at:], p.levels[:at]), true
+	isUnreported := func(d Device) bool { return !slices.Contains(p.req.SeenOff, d.ID) }
+	at := slices.IndexFunc(p.levels, func(level []Device) bool { return !slices.ContainsFunc(level, isUnreported) })
+	if at < 0 {
+		return
 	}
+	if at > 0 && p.hasTopology { // configured levels keep their order
+		return
+	}
+	p.levels = slices.Concat(p.levels[at:], p.levels[:at])
+	p.seenOff = true
 }
 
-// postponeRefutedLevels moves the levels to the end in which a BMC has reported the running target as off. That BMC probably
-// controls another machine, and would succeed at once without an effect.
+// postponeRefutedLevels moves the levels to the end in which a BMC has reported the running target as off. That BMC
+// probably controls another machine, and would succeed at once without an effect.
 func (p *Plan) postponeRefutedLevels() {
-	isRefuted := func(d Device) bool {
-		return d.HasBMCAgent() && slices.ContainsFunc(p.req.Readings, func(r PowerReading) bool {
-			hasConfig := func(m Member) bool { return ConfigOf(p.deviceOn(m, d)) == r.Config }
-			return r.Device == d.ID && r.State == PowerOff && slices.ContainsFunc(p.req.Members, hasConfig)
-		})
+	if p.isUnfencing() {
+		return
 	}
 	var trusted, refuted [][]Device
 	for _, level := range p.levels {
-		if p.req.Action != On && slices.ContainsFunc(level, isRefuted) {
+		if slices.ContainsFunc(level, p.isRefutedBMC) {
 			refuted = append(refuted, level)
 		} else {
 			trusted = append(trusted, level)
 		}
 	}
 	p.levels = append(trusted, refuted...)
+}
+
+// isRefutedBMC reports whether d is a BMC that has reported the running target as off, with the parameters that it has
+// on any executor.
+func (p *Plan) isRefutedBMC(d Device) bool {
+	return d.HasBMCAgent() && slices.ContainsFunc(p.req.Members, func(m Member) bool {
+		return hasReported(p.req.Readings, p.deviceOn(m, d), PowerOff)
+	})
 }
 
 // withoutDelay returns a copy of the device without the agent's delay parameter.
@@ -147,12 +187,17 @@ func (d Device) withoutDelay() Device {
 	return d
 }
 
-// LiveNodesReportedOff returns the healthy members that a device reports as off. The agent would succeed without fencing
-// them. That is not true of fence_xvm and fence_virt, whose actions fail for a guest on another hypervisor.
+// LiveNodesReportedOff returns the healthy members that a device reports as off. The agent would succeed without
+// fencing them. That is not true of fence_xvm and fence_virt, whose actions fail for a guest on another hypervisor.
 func LiveNodesReportedOff(d Device, readings []PowerReading) (nodes []string) {
+	servesOneHypervisor := d.Agent == "fence_xvm" || d.Agent == "fence_virt"
 	for _, r := range readings {
-		isOnElsewhere := slices.ContainsFunc(readings, func(o PowerReading) bool { return o.Target == r.Target && o.State == PowerOn })
-		if r.Device == d.ID && r.State == PowerOff && !(isOnElsewhere && (d.Agent == "fence_xvm" || d.Agent == "fence_virt")) {
+		if r.Device != d.ID || r.State != PowerOff {
+			continue
+		}
+		isOn := func(other PowerReading) bool { return other.Target == r.Target && other.State == PowerOn }
+		isOnOtherHypervisor := servesOneHypervisor && slices.ContainsFunc(readings, isOn)
+		if !isOnOtherHypervisor {
 			nodes = append(nodes, r.Target)
 		}
 	}

@@ -38,15 +38,15 @@ type DeviceReadiness struct {
 // Plan, one level must succeed with all of its devices. A device that lists its targets only at run time is assumed to
 // be able to fence every target. now is in seconds since 1970.
 func ReadinessOf(doc *cib.Document, members, targets []string, tests []DeviceTests, now int64) []TargetReadiness {
-	devices, byWatchdogs := DevicesOf(doc, now), ByWatchdogs(doc, now)
+	devices := DevicesOf(doc, now)
+	byWatchdogs := ByWatchdogs(doc, now)
 	wait := option.Read(doc, now).Get("fencing-watchdog-timeout")
 	var list []TargetReadiness
 	for _, target := range targets {
 		c := readinessCheck{doc: doc, devices: devices, tests: tests, target: target}
-		// The cluster does not rely on the watchdog of a remote node.
-		c.watchdog = byWatchdogs && slices.Contains(members, target) && devices.WatchdogCovers(target)
-		if state := cib.NodeStateByName(doc, target); c.watchdog && state != nil && cib.WatchdogTimeoutMS(state) > 0 {
-			c.waitTooShort = WatchdogMS(doc, target, wait) == 0
+		isClusterNode := slices.Contains(members, target) // the cluster does not rely on the watchdog of a remote node
+		if byWatchdogs && isClusterNode && devices.WatchdogCovers(target) {
+			c.waitTooShort = isWaitTooShort(doc, target, wait)
 			c.watchdog = !c.waitTooShort
 		}
 		c.executors = slices.DeleteFunc(slices.Clone(members), func(m string) bool { return m == target })
@@ -56,6 +56,14 @@ func ReadinessOf(doc *cib.Document, members, targets []string, tests []DeviceTes
 		list = append(list, c.run(Levels(doc, target)))
 	}
 	return list
+}
+
+// isWaitTooShort reports whether a node has announced a watchdog timeout that stonith-watchdog-timeout, given as wait,
+// does not cover.
+func isWaitTooShort(doc *cib.Document, node, wait string) bool {
+	state := cib.NodeStateByName(doc, node)
+	hasAnnounced := state != nil && cib.WatchdogTimeoutMS(state) > 0
+	return hasAnnounced && WatchdogMS(doc, node, wait) == 0
 }
 
 // readinessCheck determines the readiness of one target.
@@ -70,14 +78,12 @@ type readinessCheck struct {
 	waitTooShort bool
 }
 
+// run returns the readiness of the target's best level. A level is as ready as its worst device.
 func (c readinessCheck) run(topology [][]string) TargetReadiness {
-	result, levels := TargetReadiness{Target: c.target}, topology
+	result := TargetReadiness{Target: c.target}
+	levels := topology
 	if len(topology) == 0 {
-		for _, d := range c.devices.On("") {
-			if d.Agent != WatchdogAgent && c.device(d.ID).Readiness != Unfenceable {
-				levels = append(levels, []string{d.ID})
-			}
-		}
+		levels = c.implicitLevels()
 		if c.watchdog {
 			result.Readiness = WatchdogOnly
 		}
@@ -85,89 +91,122 @@ func (c readinessCheck) run(topology [][]string) TargetReadiness {
 	for _, level := range levels {
 		worst := Ready
 		for _, id := range level {
-			d := c.device(id)
+			d := c.deviceReadiness(id)
 			worst = min(worst, d.Readiness)
-			if !c.devices.isWatchdog(id) && !slices.ContainsFunc(result.Devices, func(o DeviceReadiness) bool { return o.ID == id }) {
+			isListed := slices.ContainsFunc(result.Devices, func(o DeviceReadiness) bool { return o.ID == id })
+			if !c.devices.isWatchdog(id) && !isListed {
 				result.Devices = append(result.Devices, d)
 			}
 		}
 		result.Readiness = max(result.Readiness, worst)
 	}
-	banned := c.bannedDevice()
-	switch {
-	case result.Readiness != Unfenceable:
-	case c.devices.WrongMachine(c.doc, c.target) != "":
-		result.Reason = c.devices.WrongMachine(c.doc, c.target)
-	case c.waitTooShort:
-		result.Reason = "stonith-watchdog-timeout is not longer than its active watchdog timeout"
-	case len(topology) > 0:
-		result.Reason = "each of its fencing levels contains a device that cannot fence it"
-	case len(c.devices.On("")) == 0:
-		result.Reason = "there is no enabled fence device"
-	case banned != "":
-		result.Reason = "location constraints ban " + banned + " from all nodes that could use it"
-	default:
-		result.Reason = "it is not in the pcmk_host_list or pcmk_host_map of any enabled device that another node may use"
+	if result.Readiness == Unfenceable {
+		result.Reason = c.explainUnfenceable(len(topology) > 0)
 	}
 	return result
 }
 
+// implicitLevels returns the levels of a target without a topology: one for each device that can fence it.
+func (c readinessCheck) implicitLevels() (levels [][]string) {
+	for _, d := range c.devices.On("") {
+		if !d.isWatchdog() && c.deviceReadiness(d.ID).Readiness != Unfenceable {
+			levels = append(levels, []string{d.ID})
+		}
+	}
+	return levels
+}
+
+// explainUnfenceable returns the most specific reason why nothing can fence the target, as a clause.
+func (c readinessCheck) explainUnfenceable(hasTopology bool) string {
+	if reason := c.devices.WrongMachine(c.doc, c.target); reason != "" {
+		return reason
+	}
+	switch banned := c.bannedDevice(); {
+	case c.waitTooShort:
+		return "stonith-watchdog-timeout is not longer than its active watchdog timeout"
+	case hasTopology:
+		return "each of its fencing levels contains a device that cannot fence it"
+	case len(c.devices.On("")) == 0:
+		return "there is no enabled fence device"
+	case banned != "":
+		return "location constraints ban " + banned + " from all nodes that could use it"
+	}
+	return "it is not in the pcmk_host_list or pcmk_host_map of any enabled device that another node may use"
+}
+
 // bannedDevice returns the ID of a device that covers the target but is banned from all executors, or "".
 func (c readinessCheck) bannedDevice() string {
+	if len(c.executors) == 0 {
+		return ""
+	}
 	for _, d := range c.devices.On("") {
-		allowed := func(member string) bool { return !c.devices.From(member, d).Banned[member] }
-		if d.Agent != WatchdogAgent && d.CanFence(c.target) != No && len(c.executors) > 0 && !slices.ContainsFunc(c.executors, allowed) {
+		coversTarget := !d.isWatchdog() && d.CanFence(c.target) != No
+		mayRun := func(member string) bool { return !c.devices.From(member, d).Banned[member] }
+		if coversTarget && !slices.ContainsFunc(c.executors, mayRun) {
 			return d.ID
 		}
 	}
 	return ""
 }
 
-// device returns the best result that any executor has with a device.
-func (c readinessCheck) device(id string) DeviceReadiness {
-	result := DeviceReadiness{ID: id}
+// deviceReadiness returns the best result that any executor has with a device.
+func (c readinessCheck) deviceReadiness(id string) DeviceReadiness {
+	best := DeviceReadiness{ID: id, Readiness: Unfenceable}
 	if c.devices.isWatchdog(id) {
 		if c.watchdog {
-			result.Readiness = WatchdogOnly
+			best.Readiness = WatchdogOnly
 		}
-		return result
+		return best
 	}
-	all := c.devices.On("")
-	at := slices.IndexFunc(all, func(d Device) bool { return d.ID == id })
-	if at < 0 {
-		return result
+	configured, isEnabled := findDevice(c.devices.On(""), id)
+	if !isEnabled {
+		return best
 	}
-	capable := false
+	hasExecutor := false
 	for _, member := range c.executors {
-		d := c.devices.From(member, all[at])
+		d := c.devices.From(member, configured)
 		if d.Banned[member] || d.CanFence(c.target) == No {
 			continue
 		}
-		capable = true
-		test := c.test(id, member)
-		if test.Works() && d.HasBMCAgent() && slices.Contains(test.ReportsOff, c.target) {
-			test.Error = "the BMC reports that the running node " + c.target + " is off"
-		}
-		switch {
-		case !test.Online:
-		case test.Works():
-			if result.Readiness < Ready || test.GoodMS > result.Test.GoodMS {
-				result.Readiness, result.Test = Ready, test.Test
-			}
-		case !test.Tested && result.Readiness < Untested:
-			result.Readiness, result.Test = Untested, Test{}
-		case test.Tested && result.Readiness < Failing:
-			result.Readiness, result.Test = Failing, test.Test
+		hasExecutor = true
+		if r := c.readinessOn(member, d); r.isBetterThan(best) {
+			best = r
 		}
 	}
-	if capable && result.Readiness == Unfenceable { // all executors are offline
-		result.Readiness = Untested
+	if hasExecutor && best.Readiness == Unfenceable { // all executors are offline
+		best.Readiness = Untested
 	}
-	return result
+	return best
 }
 
-// test returns a member's latest test of a device. If there is none, the operation history takes its place.
-func (c readinessCheck) test(device, member string) NodeTest {
+// readinessOn returns what the latest test on one member says about a device. It is Unfenceable if the member is
+// offline.
+func (c readinessCheck) readinessOn(member string, d Device) DeviceReadiness {
+	switch test := c.latestTest(d.ID, member); {
+	case !test.Online:
+		return DeviceReadiness{ID: d.ID, Readiness: Unfenceable}
+	case !test.Tested:
+		return DeviceReadiness{ID: d.ID, Readiness: Untested}
+	case !test.Works():
+		return DeviceReadiness{ID: d.ID, Readiness: Failing, Test: test.Test}
+	case d.HasBMCAgent() && slices.Contains(test.ReportsOff, c.target): // it probably controls another machine
+		test.Error = "the BMC reports that the running node " + c.target + " is off"
+		return DeviceReadiness{ID: d.ID, Readiness: Failing, Test: test.Test}
+	default:
+		return DeviceReadiness{ID: d.ID, Readiness: Ready, Test: test.Test}
+	}
+}
+
+// isBetterThan reports whether r has the greater readiness. Of two passed tests, the later one is better.
+func (r DeviceReadiness) isBetterThan(other DeviceReadiness) bool {
+	if r.Readiness == Ready && other.Readiness == Ready {
+		return r.Test.GoodMS > other.Test.GoodMS
+	}
+	return r.Readiness > other.Readiness
+}
+
+// latestTest returns a member's latest test of a device. If there is none, the operation history takes its place.
+func (c readinessCheck) latestTest(device, member string) NodeTest {
 	for _, d := range c.tests {
 		at := slices.IndexFunc(d.Nodes, func(n NodeTest) bool { return n.Node == member })
 		if d.Device != device || at < 0 {
@@ -177,9 +216,11 @@ func (c readinessCheck) test(device, member string) NodeTest {
 		switch {
 		case n.Tested:
 		case slices.Contains(Working(c.doc, device), member):
-			n.Tested, n.Test = true, Test{Device: device, Node: member}
+			n.Tested = true
+			n.Test = Test{Device: device, Node: member}
 		case !d.Tested() && Unreachable(c.doc, device):
-			n.Tested, n.Test = true, Test{Device: device, Node: member, Error: "the device is not working on any node"}
+			n.Tested = true
+			n.Test = Test{Device: device, Node: member, Error: "the device is not working on any node"}
 		}
 		return n
 	}

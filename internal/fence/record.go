@@ -44,13 +44,16 @@ type Record struct {
 	Prev        string `json:"prev,omitempty"`
 	Hash        string `json:"hash"`
 	// Fabric is true if one of the devices provided unfencing at the time. A failed unfencing has it only if a device
-	// reported the target as cut off. The hash does not cover this field, so that earlier releases can verify the record.
+	// reported the target as cut off. The hash does not cover this field, so that earlier releases can verify the
+	// record.
 	Fabric bool `json:"fabric,omitempty"`
-	// Position is the place of an unfenced cluster node in the node list, starting at 1. The hash does not cover this field.
+	// Position is the place of an unfenced cluster node in the node list, starting at 1. The hash does not cover this
+	// field.
 	Position int `json:"position,omitempty"`
 	// Keys says how fence_scsi has derived the keys of an unfenced node; see UnfencedKeys. It is not hashed either.
 	Keys string `json:"keys,omitempty"`
-	// Digest identifies the devices of an unfencing and their parameters, except the private ones. It is not hashed either.
+	// Digest identifies the devices of an unfencing and their parameters, except the private ones. It is not hashed
+	// either.
 	Digest string `json:"digest,omitempty"`
 	// Cause is the reason for the fencing. It is nil in the records of earlier releases, and is not hashed either.
 	Cause *cause.Cause `json:"cause,omitempty"`
@@ -66,12 +69,23 @@ type recordField struct {
 
 // fields returns the XML attributes of the record in the order in which they are hashed.
 func (r *Record) fields() []recordField {
-	return []recordField{{"id", &r.ID}, {"target", &r.Target}, {"action", &r.Action}, {"state", &r.State}, {"origin", &r.Origin},
-		{"client", &r.Client}, {"delegate", &r.Delegate}, {"device", &r.Device}, {"proof", &r.Proof}, {"exit-reason", &r.Reason},
-		{"prev", &r.Prev}}
+	return []recordField{
+		{"id", &r.ID},
+		{"target", &r.Target},
+		{"action", &r.Action},
+		{"state", &r.State},
+		{"origin", &r.Origin},
+		{"client", &r.Client},
+		{"delegate", &r.Delegate},
+		{"device", &r.Device},
+		{"proof", &r.Proof},
+		{"exit-reason", &r.Reason},
+		{"prev", &r.Prev},
+	}
 }
 
-func (r Record) sum() string {
+// computeHash returns the value for Hash. Stored ledgers depend on it, so it must not change.
+func (r Record) computeHash() string {
 	h := sha256.New()
 	for _, f := range r.fields() {
 		fmt.Fprintf(h, "%s=%q\n", f.name, *f.value)
@@ -94,16 +108,18 @@ func History(doc *cib.Document) []Record {
 }
 
 // Count returns the number of records in the CIB and the ID of the last one. It is a cheap way to detect new records.
-func Count(doc *cib.Document) (int, string) {
-	n, last := 0, ""
-	if status := doc.Find("status"); status != nil {
-		for _, h := range status.SelectElements(HistoryTag) {
-			if events := h.SelectElements(eventTag); len(events) > 0 {
-				n, last = n+len(events), events[len(events)-1].SelectAttrValue("id", "")
-			}
+func Count(doc *cib.Document) (count int, lastID string) {
+	status := doc.Find("status")
+	if status == nil {
+		return 0, ""
+	}
+	for _, history := range status.SelectElements(HistoryTag) {
+		if events := history.SelectElements(eventTag); len(events) > 0 {
+			count += len(events)
+			lastID = events[len(events)-1].SelectAttrValue("id", "")
 		}
 	}
-	return n, last
+	return count, lastID
 }
 
 // Records returns all records in the CIB, oldest first.
@@ -115,27 +131,37 @@ func Records(doc *cib.Document) []Record {
 	var list []Record
 	for _, h := range status.SelectElements(HistoryTag) {
 		for _, e := range h.SelectElements(eventTag) {
-			var r Record
-			for _, f := range r.fields() {
-				*f.value = e.SelectAttrValue(f.name, "")
-			}
-			r.Hash, r.Archived = e.SelectAttrValue("hash", ""), e.SelectAttrValue("past", "") != ""
-			r.Fabric = e.SelectAttrValue("fabric", "") != ""
-			r.Position, _ = strconv.Atoi(e.SelectAttrValue("position", ""))
-			r.Keys = e.SelectAttrValue("keys", "")
-			r.Digest, r.Cause = e.SelectAttrValue("digest", ""), cause.Decode(e.SelectAttrValue("cause", ""))
-			r.CompletedMS, _ = strconv.ParseInt(e.SelectAttrValue("completed", ""), 10, 64)
-			list = append(list, r)
+			list = append(list, parseRecord(e))
 		}
 	}
 	sortRecords(list)
 	return list
 }
 
+// parseRecord is the inverse of Record.element. A number that is missing or invalid becomes 0.
+func parseRecord(e *cib.Element) Record {
+	attr := func(name string) string { return e.SelectAttrValue(name, "") }
+	r := Record{
+		Hash:     attr("hash"),
+		Fabric:   attr("fabric") != "",
+		Keys:     attr("keys"),
+		Digest:   attr("digest"),
+		Cause:    cause.Decode(attr("cause")),
+		Archived: attr("past") != "",
+	}
+	for _, f := range r.fields() {
+		*f.value = attr(f.name)
+	}
+	r.Position, _ = strconv.Atoi(attr("position"))
+	r.CompletedMS, _ = strconv.ParseInt(attr("completed"), 10, 64)
+	return r
+}
+
 // replaceDigest changes one device's entry in Record.Digest, in the records of a target.
 func replaceDigest(doc *cib.Document, target, from, to string) {
 	for _, e := range doc.Root().FindElements("./status/" + HistoryTag + "/" + eventTag) {
-		if digest := "," + cib.Value(e, "digest"); cib.Value(e, "target") == target && strings.Contains(digest, ","+from) {
+		digest := "," + cib.Value(e, "digest") // the comma makes the first entry begin like the others
+		if cib.Value(e, "target") == target && strings.Contains(digest, ","+from) {
 			e.CreateAttr("digest", strings.Replace(digest, ","+from, ","+to, 1)[1:])
 		}
 	}
@@ -143,8 +169,9 @@ func replaceDigest(doc *cib.Document, target, from, to string) {
 
 // Chain returns r linked to the record whose hash is prev, with its own hash computed.
 func Chain(r Record, prev string) Record {
-	r.Reason, r.Prev = cib.OneLine(r.Reason), prev
-	r.Hash = r.sum()
+	r.Reason = cib.OneLine(r.Reason)
+	r.Prev = prev
+	r.Hash = r.computeHash()
 	return r
 }
 
@@ -158,19 +185,22 @@ func LastHash(list []Record) string {
 
 // Append returns the operations that add a chained record to the CIB and, if the CIB is full, drop the oldest one.
 func Append(doc *cib.Document, r Record) []cib.Op {
-	ops := []cib.Op{add(r)}
+	ops := []cib.Op{addRecordOp(r)}
 	if list := Records(doc); len(list) >= maxRecords {
-		ops = append(ops, drop(list[0]))
+		ops = append(ops, dropRecordOp(list[0]))
 	}
 	return ops
 }
 
-func drop(r Record) cib.Op {
-	return cib.Op{Kind: cib.Delete, Path: "/cib/status/" + HistoryTag + "/" + eventTag + "[@id='" + r.ID + "']"}
+func dropRecordOp(r Record) cib.Op { return deleteFromHistoryOp(eventTag, "id", r.ID) }
+
+// deleteFromHistoryOp returns the operation that deletes the children of HistoryTag that have an attribute value.
+func deleteFromHistoryOp(tag, attr, value string) cib.Op {
+	return cib.Op{Kind: cib.Delete, Path: "/cib/status/" + HistoryTag + "/" + tag + "[@" + attr + "='" + value + "']"}
 }
 
-// WithRecords returns a copy of doc that also has the given records, which may be pending. It is for showing the history of another
-// fencer, so the records are not chained.
+// WithRecords returns a copy of doc that also has the given records, which may be pending. It is for showing the
+// history of another fencer, so the records are not chained.
 func WithRecords(doc *cib.Document, records []Record) *cib.Document {
 	doc = doc.Copy()
 	status := doc.Find("status")
@@ -192,8 +222,9 @@ func WithRecords(doc *cib.Document, records []Record) *cib.Document {
 // FailureText returns the reason of a failed fencing for use in a sentence. Pacemaker records none if an agent fails.
 func (r Record) FailureText() string { return cmp.Or(r.Reason, "no reason was recorded") }
 
-func add(r Record) cib.Op { return modify(r.element()) }
+func addRecordOp(r Record) cib.Op { return mergeIntoHistoryOp(r.element()) }
 
+// element returns the record as a child of HistoryTag.
 func (r Record) element() *cib.Element {
 	e := cib.NewElement(eventTag)
 	for _, f := range r.fields() {
@@ -226,7 +257,8 @@ func withCause(e *cib.Element, r Record) *cib.Element {
 	return e
 }
 
-func modify(event *cib.Element) cib.Op {
+// mergeIntoHistoryOp returns the operation that adds a child to HistoryTag, or updates the child with the same ID.
+func mergeIntoHistoryOp(event *cib.Element) cib.Op {
 	history := cib.NewElement(HistoryTag, "id", historyID)
 	history.AddChild(event)
 	status := cib.NewElement("status")
@@ -240,97 +272,8 @@ func Forget(doc *cib.Document, target string) []cib.Op {
 	var ops []cib.Op
 	for _, r := range History(doc) {
 		if target == "" || strings.EqualFold(r.Target, target) {
-			ops = append(ops, modify(cib.NewElement(eventTag, "id", r.ID, "past", "true")))
+			ops = append(ops, mergeIntoHistoryOp(cib.NewElement(eventTag, "id", r.ID, "past", "true")))
 		}
 	}
 	return ops
-}
-
-// StatePending is the state of a fencing in progress. It appears in the history but not in the ledger, because nothing
-// has been proven yet.
-const StatePending = "pending"
-
-// pendingTag is the CIB element for a fencing in progress.
-const pendingTag = "fence_pending"
-
-// MarkPending returns the operation that records a fencing as in progress.
-func MarkPending(r Record) cib.Op {
-	return modify(withCause(cib.NewElement(pendingTag, "id", "pending-"+r.ID, "target", r.Target, "action", r.Action, "origin", r.Origin,
-		"client", r.Client), r))
-}
-
-// ClearPending returns the operations that remove all pending entries for the record's target.
-func ClearPending(doc *cib.Document, r Record) []cib.Op {
-	ids := []string{"pending-" + r.ID}
-	for _, p := range Pending(doc) {
-		if id := "pending-" + p.ID; p.Target == r.Target && !slices.Contains(ids, id) {
-			ids = append(ids, id)
-		}
-	}
-	var ops []cib.Op
-	for _, id := range ids {
-		ops = append(ops, cib.Op{Kind: cib.Delete, Path: "/cib/status/" + HistoryTag + "/" + pendingTag + "[@id='" + id + "']"})
-	}
-	return ops
-}
-
-// Pending returns the fencing operations in progress.
-func Pending(doc *cib.Document) []Record {
-	status := doc.Find("status")
-	if status == nil {
-		return nil
-	}
-	var list []Record
-	for _, e := range status.FindElements(HistoryTag + "/" + pendingTag) {
-		at := func(name string) string { return e.SelectAttrValue(name, "") }
-		list = append(list, Record{ID: strings.TrimPrefix(at("id"), "pending-"), Target: at("target"), Action: at("action"), State: StatePending,
-			Origin: at("origin"), Client: at("client"), Cause: cause.Decode(at("cause"))})
-	}
-	return list
-}
-
-// PendingCause returns the cause of a target's fencing in progress, or nil.
-func PendingCause(doc *cib.Document, target string) *cause.Cause {
-	for _, r := range Pending(doc) {
-		if r.Target == target && r.Cause != nil {
-			return r.Cause
-		}
-	}
-	return nil
-}
-
-// An attempt is the latest automatic fencing of a cluster node, noted in the CIB when it begins. The DC that records the
-// node's return may be another one than the DC that began the fencing. An attempt is valid only while the CIB has the
-// same membership of the node.
-const attemptTag = "fence_attempt"
-
-// MarkAttempt returns the operation that notes r as the attempt on the given membership of a node. r.CompletedMS is the
-// time at which the fencing begins.
-func MarkAttempt(nodeID, membershipID string, r Record) cib.Op {
-	return modify(cib.NewElement(attemptTag, "id", "attempt-"+nodeID, "membership", membershipID, "record", r.ID, "target", r.Target,
-		"action", r.Action, "origin", r.Origin, "client", r.Client, "began", strconv.FormatInt(r.CompletedMS, 10)))
-}
-
-// ForgetAttempt returns the operation that removes the attempt with the given record ID.
-func ForgetAttempt(id string) cib.Op {
-	return cib.Op{Kind: cib.Delete, Path: "/cib/status/" + HistoryTag + "/" + attemptTag + "[@record='" + id + "']"}
-}
-
-// AttemptOn returns the record that was passed to MarkAttempt for the given membership of a node.
-func AttemptOn(doc *cib.Document, nodeID, membershipID string) (Record, bool) {
-	status := doc.Find("status")
-	if status == nil {
-		return Record{}, false
-	}
-	for history := range status.SelectElementsSeq(HistoryTag) {
-		for e := range history.SelectElementsSeq(attemptTag) {
-			at := func(name string) string { return e.SelectAttrValue(name, "") }
-			if at("id") == "attempt-"+nodeID && at("membership") == membershipID {
-				began, _ := strconv.ParseInt(at("began"), 10, 64)
-				return Record{ID: at("record"), Target: at("target"), Action: at("action"), Origin: at("origin"), Client: at("client"),
-					CompletedMS: began}, true
-			}
-		}
-	}
-	return Record{}, false
 }

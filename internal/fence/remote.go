@@ -29,17 +29,23 @@ func FindRemote(doc *cib.Document, name string, now int64) (Remote, bool) {
 		return Remote{}, false
 	}
 	r := Remote{Name: n.Name, Guest: n.Kind == model.GuestNode, Up: n.Online && !n.Unclean}
-	if c := n.Connection; c != nil {
-		r.Unmanaged = !c.Managed
-		r.Up = r.Up && !c.StartPending // a connection attempt is in progress, which can take a minute
-		if len(c.RunningOn) > 0 {
-			r.Router = c.RunningOn[0].Name
-		}
-		if c.ContainedBy != nil {
-			r.Host, r.ConfiguredHost, r.Unmanaged = c.ContainedBy.ID, c.ContainedBy.ID, r.Unmanaged || !c.ContainedBy.Managed
-			if by := c.ContainedBy.Parent; by != nil && by.Kind == model.Bundle {
-				r.ConfiguredHost = by.ID
-			}
+	connection := n.Connection
+	if connection == nil {
+		return r, true
+	}
+	r.Unmanaged = !connection.Managed
+	if connection.StartPending { // a connection attempt is in progress, which can take a minute
+		r.Up = false
+	}
+	if len(connection.RunningOn) > 0 {
+		r.Router = connection.RunningOn[0].Name
+	}
+	if host := connection.ContainedBy; host != nil {
+		r.Unmanaged = r.Unmanaged || !host.Managed
+		r.Host = host.ID
+		r.ConfiguredHost = host.ID
+		if host.Parent != nil && host.Parent.Kind == model.Bundle {
+			r.ConfiguredHost = host.Parent.ID
 		}
 	}
 	return r, true
@@ -55,13 +61,17 @@ func UnreachableRemoteFilter(doc *cib.Document, now int64) func(state, history *
 		if !cib.IsRemoteState(state) || cib.Stopped(history) {
 			return false
 		}
-		if cluster == nil {
+		if cluster == nil { // the CIB is unpacked once, and only if it is needed
 			var err error
-			if cluster, err = model.Unpack(doc, now); err != nil {
+			cluster, err = model.Unpack(doc, now)
+			if err != nil {
 				return false
 			}
 		}
 		n := cluster.Node(cib.NodeName(state))
-		return n != nil && n.Connection != nil && (!n.Online || n.Connection.Failed || n.Connection.StartPending)
+		if n == nil || n.Connection == nil {
+			return false
+		}
+		return !n.Online || n.Connection.Failed || n.Connection.StartPending
 	}
 }

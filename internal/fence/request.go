@@ -16,7 +16,8 @@ func devicesFor(doc *cib.Document, req Request) *Devices {
 		devices.adjust = requireListing
 	case req.Device != "":
 		devices.adjust = func(d *Device) {
-			if d.Unfences = d.ID == req.Device; d.Unfences {
+			d.Unfences = d.ID == req.Device // keeps the other devices out of the unfencing
+			if d.Unfences {
 				d.Params[DisksParameter] = req.Disks
 			}
 		}
@@ -41,7 +42,7 @@ func requireListing(d *Device) {
 func MayFenceExternal(doc *cib.Document, host, node string, now int64) bool {
 	devices := devicesFor(doc, Request{External: true, Now: now})
 	return host != "" && slices.ContainsFunc(devices.On(node), func(d Device) bool {
-		return d.Agent != WatchdogAgent && d.CanFence(host) != No
+		return !d.isWatchdog() && d.CanFence(host) != No
 	})
 }
 
@@ -60,5 +61,6 @@ func LastSuccess(doc *cib.Document, target string) (Record, bool) {
 func DoneWithin(doc *cib.Document, target, action string, within time.Duration, now time.Time) bool {
 	r, found := LastSuccess(doc, target)
 	age := now.Sub(time.UnixMilli(r.CompletedMS))
-	return found && r.Action == action && age >= 0 && age < within
+	isRecent := age >= 0 && age < within
+	return found && r.Action == action && isRecent
 }

@@ -1,8 +1,6 @@
 package fence
 
 import (
-	"slices"
-
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 )
@@ -23,12 +21,17 @@ func UnfencedMembers(doc *cib.Document, id string, now int64) map[string]string 
 	}
 	devices := DevicesOf(doc, now)
 	for _, n := range cluster.Nodes {
-		unfenced := n.Attributes.Get("#node-unfenced")
-		hasAccess := func(d Device) bool {
-			return d.ID == id && d.CanFence(n.Name) != No && (!d.Unfences || unfenced != "" && unfenced != "0")
-		}
 		state := cib.NodeState(doc, n.ID)
-		if n.Kind == model.Member && n.Online && state != nil && slices.ContainsFunc(devices.On(n.Name), hasAccess) {
+		if n.Kind != model.Member || !n.Online || state == nil {
+			continue
+		}
+		d, isEnabled := findDevice(devices.On(n.Name), id)
+		if !isEnabled || d.CanFence(n.Name) == No {
+			continue
+		}
+		unfencedAt := n.Attributes.Get("#node-unfenced")
+		isUnfenced := unfencedAt != "" && unfencedAt != "0"
+		if isUnfenced || !d.Unfences {
 			members[n.Name] = cib.Incarnation(state)
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"gpcs/internal/cib"
 )
 
-// fence_scsi and fence_mpath remove the reservation key that they derive for their target now, and report success even if the
-// target has registered another one. Each unfencing therefore records where its keys came from, in Record.Keys.
+// fence_scsi and fence_mpath remove the reservation key that they derive for their target now, and report success even
+// if the target has registered another one. Each unfencing therefore records where its keys came from, in Record.Keys.
 
 // The beginnings of the sources of keys.
 const (
@@ -18,19 +18,15 @@ const (
 	explicitKey   = "key="
 )
 
-// deviceMark joins an explicit key to the ID of its device, because the devices of a node can have different keys for different
-// disks. The key is also recorded alone, for a device that gets another ID.
+// deviceMark joins an explicit key to the ID of its device, because the devices of a node can have different keys for
+// different disks. The key is also recorded alone, for a device that gets another ID.
 const deviceMark = "@"
 
-// keySource returns what determines the reservation key of a node at a position in the node list, which starts at 1. It returns ""
-// if the agent has no keys.
+// keySource returns what determines the reservation key of a node at a position in the node list, which starts at 1. It
+// returns "" if the agent has no keys.
 func (d Device) keySource(node string, position int) string {
-	argument := func(name string) string { // as the agent receives it
-		value := d.Params[name]
-		if name == cmp.Or(d.Params["pcmk_host_argument"], "plug") && (value == "" || value == "dynamic") {
-			value = d.Plug(node)
-		}
-		return strings.Join(strings.Fields(value), "")
+	argument := func(name string) string { // as the agent receives it, without white space
+		return strings.Join(strings.Fields(d.rawParam(node, []string{name})), "")
 	}
 	switch {
 	case d.Agent == "fence_mpath":
@@ -50,7 +46,8 @@ func (d Device) KeyFollowsPosition() bool {
 	return strings.HasPrefix(d.keySource("any-node", 0), positionalKey)
 }
 
-// keyedDevices returns the devices that register a key for a node when they unfence it, with the parameters that they have there.
+// keyedDevices returns the devices that register a key for a node when they unfence it, with the parameters that they
+// have there.
 func keyedDevices(doc *cib.Document, node string) []Device {
 	if !MayUnfence(doc) {
 		return nil
@@ -60,8 +57,8 @@ func keyedDevices(doc *cib.Document, node string) []Device {
 	})
 }
 
-// registeredKeys returns the sources of the keys that a node has registered. isComplete is false if they are unknown, or if the
-// record is from a release that stored only the position.
+// registeredKeys returns the sources of the keys that a node has registered. isComplete is false if they are unknown,
+// or if the record is from a release that stored only the position.
 func registeredKeys(doc *cib.Document, node string) (sources []string, isComplete bool) {
 	for _, r := range slices.Backward(Records(doc)) {
 		switch {
@@ -81,29 +78,38 @@ func OutdatedKeys(doc *cib.Document, node string, position int) (ids []string) {
 	if len(devices) == 0 {
 		return nil
 	}
-	sources, isComplete := registeredKeys(doc, node)
+	registered, isComplete := registeredKeys(doc, node)
+	if len(registered) == 0 { // nothing is known
+		return nil
+	}
 	for _, d := range devices {
-		source := d.keySource(node, position)
-		if slices.ContainsFunc(sources, func(s string) bool { return strings.HasSuffix(s, deviceMark+d.ID) }) && strings.HasPrefix(source, explicitKey) {
-			source += deviceMark + d.ID
+		if !isComplete && !d.KeyFollowsPosition() { // the record has only the position
+			continue
 		}
-		if len(sources) > 0 && (isComplete || d.KeyFollowsPosition()) && !slices.Contains(sources, source) {
+		source := d.keySource(node, position)
+		isOfDevice := func(s string) bool { return strings.HasSuffix(s, deviceMark+d.ID) }
+		if strings.HasPrefix(source, explicitKey) && slices.ContainsFunc(registered, isOfDevice) {
+			source += deviceMark + d.ID // the same key of another device may be for other disks
+		}
+		if !slices.Contains(registered, source) {
 			ids = append(ids, d.ID)
 		}
 	}
 	return ids
 }
 
-// UnfencedKeys returns Record.Keys for an unfencing of a node with all its devices. The agents can report success without a
-// registration if the disk has the new key already. A key that another node may have had therefore never replaces an earlier one.
+// UnfencedKeys returns Record.Keys for an unfencing of a node with all its devices. The agents can report success
+// without a registration if the disk has the new key already. A key that another node may have had therefore never
+// replaces an earlier one.
 func UnfencedKeys(doc *cib.Document, node string, position int) string {
 	var sources []string
 	for _, d := range keyedDevices(doc, node) {
 		source := d.keySource(node, position)
 		earlier, isComplete := registeredKeys(doc, node)
-		switch i := slices.IndexFunc(earlier, func(s string) bool { return strings.HasPrefix(s, positionalKey) }); {
-		case i >= 0 && d.KeyFollowsPosition():
-			sources = append(sources, earlier[i])
+		earlierPosition := slices.IndexFunc(earlier, func(s string) bool { return strings.HasPrefix(s, positionalKey) })
+		switch {
+		case earlierPosition >= 0 && d.KeyFollowsPosition(): // another node may have had the new position
+			sources = append(sources, earlier[earlierPosition])
 		case isComplete && wasKeyOfAnother(doc, node, source):
 			sources = append(sources, earlier...)
 		case strings.HasPrefix(source, explicitKey):

@@ -28,21 +28,21 @@ const watchdogProof = "watchdog time over"
 // stonith-watchdog-timeout, given as option, with a minimum of MinWatchdogWait. The result is 0
 // if the node has announced no watchdog, or if the option is not longer than the node's watchdog timeout.
 func WatchdogMS(doc *cib.Document, target, option string) int64 {
-	own := int64(0)
-	for _, s := range cib.NodeStates(doc) {
-		if cib.NodeName(s) == target {
-			own = cib.WatchdogTimeoutMS(s)
+	var timeoutMS int64 // of the node's watchdog
+	for _, state := range cib.NodeStates(doc) {
+		if cib.NodeName(state) == target {
+			timeoutMS = cib.WatchdogTimeoutMS(state)
 		}
 	}
-	if own <= 0 || option == "" {
+	if timeoutMS <= 0 || option == "" {
 		return 0
 	}
-	minWait := MinWatchdogWait(time.Duration(own) * time.Millisecond).Milliseconds()
-	if option[0] == '-' {
-		return minWait
+	minWaitMS := MinWatchdogWait(milliseconds(timeoutMS)).Milliseconds()
+	if option[0] == '-' { // a negative value selects an automatic wait
+		return minWaitMS
 	}
-	if ms, ok := value.Milliseconds(option); ok && ms > own {
-		return max(ms, minWait)
+	if waitMS, ok := value.Milliseconds(option); ok && waitMS > timeoutMS {
+		return max(waitMS, minWaitMS)
 	}
 	return 0
 }
@@ -51,7 +51,7 @@ func WatchdogMS(doc *cib.Document, target, option string) int64 {
 func LongestWatchdogTimeout(doc *cib.Document) (longest time.Duration) {
 	for _, s := range cib.NodeStates(doc) {
 		if cib.ControllerOnline(s) {
-			longest = max(longest, time.Duration(cib.WatchdogTimeoutMS(s))*time.Millisecond)
+			longest = max(longest, milliseconds(cib.WatchdogTimeoutMS(s)))
 		}
 	}
 	return longest
@@ -61,11 +61,13 @@ func LongestWatchdogTimeout(doc *cib.Document) (longest time.Duration) {
 // state. A timeout of 0 means that no peer may rely on the watchdog. The result is nil if the
 // node is not online in the CIB, or if the CIB already has the value.
 func AnnounceWatchdog(doc *cib.Document, id, name string, timeout time.Duration) []cib.Op {
-	state, ms := cib.NodeState(doc, id), timeout.Milliseconds()
+	state := cib.NodeState(doc, id)
+	ms := timeout.Milliseconds()
 	if state == nil || !cib.ControllerOnline(state) || cib.AnnouncesWatchdog(state, ms) {
 		return nil
 	}
-	return []cib.Op{cib.ModifyStatus(cib.NewElement("node_state", "id", id, "uname", name, "watchdog", strconv.FormatInt(ms, 10)))}
+	update := cib.NewElement("node_state", "id", id, "uname", name, "watchdog", strconv.FormatInt(ms, 10))
+	return []cib.Op{cib.ModifyStatus(update)}
 }
 
 // ByWatchdogs reports whether watchdog fencing is enabled, that is, SBD is in use and stonith-watchdog-timeout is set.
@@ -79,12 +81,8 @@ func ByWatchdogs(doc *cib.Document, now int64) bool {
 
 // WasFencedByWatchdog reports whether the node's last successful fencing only waited for its watchdog.
 func WasFencedByWatchdog(doc *cib.Document, node string) bool {
-	for _, r := range slices.Backward(Records(doc)) {
-		if r.Target == node && r.IsCompletedFencing() {
-			return r.Proof == watchdogProof
-		}
-	}
-	return false
+	r, found := lastFencing(doc, node)
+	return found && r.Proof == watchdogProof
 }
 
 // ByDisk reports whether agent fences through SBD's shared disks. If the target is a member, it also gets the order
@@ -96,14 +94,18 @@ const DisarmedReason = "SBD cannot reset a node that has stopped cluster service
 
 // isUnread reports whether d would write a message that the target does not read.
 func (p *Plan) isUnread(d Device) bool {
-	return p.req.IsDisarmed && p.req.Action != On && ByDisk(d.Agent)
+	return p.req.IsDisarmed && !p.isUnfencing() && ByDisk(d.Agent)
 }
 
 // IsByWatchdog reports whether the proof consists of waiting for the target's watchdog.
 func (p Proven) IsByWatchdog() bool { return p.Proof == watchdogProof }
 
-// ReliesOnSelfFencing reports whether fencing is enabled and may use watchdogs or SBD disks. now is in seconds since 1970.
+// ReliesOnSelfFencing reports whether fencing is enabled and may use watchdogs or SBD disks. now is in seconds since
+// 1970.
 func ReliesOnSelfFencing(doc *cib.Document, now int64) bool {
-	return option.Read(doc, now).Flag("fencing-enabled") && (ByWatchdogs(doc, now) ||
-		slices.ContainsFunc(DevicesOf(doc, now).On(""), func(d Device) bool { return ByDisk(d.Agent) }))
+	if Disabled(doc, now) {
+		return false
+	}
+	usesDisks := func(d Device) bool { return ByDisk(d.Agent) }
+	return ByWatchdogs(doc, now) || slices.ContainsFunc(DevicesOf(doc, now).On(""), usesDisks)
 }

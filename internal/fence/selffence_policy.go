@@ -18,7 +18,8 @@ type SelfFenceConfig struct {
 	// Timeouts.Watchdog is the watchdog's actual timeout. The other timeouts apply only with disks.
 	sbd.Timeouts
 	Disks int
-	// DisksOnly is true if a node that loses its disks must reset itself even while it holds a lease (SBD_PACEMAKER=no).
+	// DisksOnly is true if a node that loses its disks must reset itself even while it holds a lease
+	// (SBD_PACEMAKER=no).
 	DisksOnly bool
 	// Preempt is true if the timeout action must run before the watchdog fires: either there
 	// is no watchdog, or SBD_TIMEOUT_ACTION asks for something other than a reset.
@@ -73,26 +74,38 @@ type SelfFence struct {
 // Step returns what to do at time now. It does not allocate.
 func (s *SelfFence) Step(now time.Duration, c *SelfFenceConfig, e *Evidence) SelfFenceAction {
 	s.MayRun = s.MayRun || e.HeldLease()
-	unfed, remaining := now-s.LastFeed, c.Watchdog
-	if s.MayRun || e.Ordered {
+	unfed := now - s.LastFeed
+	// remaining is how long feeding stays permitted. A node on which nothing can be active needs no evidence.
+	remaining := c.Watchdog
+	if needsEvidence := s.MayRun || e.Ordered; needsEvidence {
 		// After a long stall, reset even if the evidence is fresh, because the peers may have recovered the resources.
 		if unfed >= c.resetDelay() {
 			return ResetNow
 		}
 		remaining = c.feedUntil(e) - now
 	}
-	switch {
-	case remaining <= 0 && unfed >= c.Watchdog*9/10-min(c.Watchdog/4, time.Second):
-		return Flush
-	case remaining <= 0:
+	if remaining <= 0 {
+		if unfed >= c.flushDelay() {
+			return Flush
+		}
 		return Starve
-	case unfed < c.feedInterval() && remaining > SelfFenceTick: // always feed on the last permitted tick
+	}
+	// A feed on the last permitted tick gives the node its whole watchdog timeout to get new evidence.
+	isLastTick := remaining <= SelfFenceTick
+	if unfed < c.feedInterval() && !isLastTick {
 		return Fed
 	}
 	s.LastFeed = now
 	return Feed
 }
 
+// flushDelay returns the time between the last feed and the flush of dirty pages. It leaves the flush a quarter of the
+// watchdog timeout, or 1 s if that is less, before the earliest timeout action.
+func (c *SelfFenceConfig) flushDelay() time.Duration {
+	return c.Watchdog*9/10 - min(c.Watchdog/4, time.Second)
+}
+
+// feedInterval returns the time between two regular feeds.
 func (c *SelfFenceConfig) feedInterval() time.Duration { return min(c.Watchdog/5, time.Second) }
 
 // resetDelay returns the time between the last feed and the timeout action. Unless Preempt is set, the action is only a
@@ -104,16 +117,17 @@ func (c *SelfFenceConfig) resetDelay() time.Duration {
 	return c.Watchdog * 21 / 20
 }
 
-// feedUntil returns the time until which the watchdog may be fed, given e.
+// feedUntil returns the time until which the watchdog may be fed. Any one kind of evidence is enough, but none
+// overrides a request to self-fence.
 func (c *SelfFenceConfig) feedUntil(e *Evidence) time.Duration {
 	if e.Ordered {
 		return 0
 	}
 	until := c.leaseUntil(e)
-	if e.Idle > 0 {
+	if e.Idle > 0 { // nothing is active that a reset would have to stop
 		until = max(until, e.Idle+c.feedInterval())
 	}
-	if read := e.MajorityRead(c.Disks); read > 0 {
+	if read := e.MajorityRead(c.Disks); read > 0 { // the node would see a message that tells it to reset
 		until = max(until, read+c.MaxReadAge())
 	}
 	return until
@@ -121,14 +135,16 @@ func (c *SelfFenceConfig) feedUntil(e *Evidence) time.Duration {
 
 // leaseUntil returns the time until which the membership lease allows the watchdog to be fed.
 func (c *SelfFenceConfig) leaseUntil(e *Evidence) time.Duration {
-	if e.LeaseExpiry == 0 || c.Disks > 0 && c.DisksOnly {
+	switch {
+	case e.LeaseExpiry == 0: // the node has never held a lease
+		return 0
+	case c.Disks == 0:
+		return e.LeaseExpiry
+	case c.DisksOnly:
 		return 0
 	}
-	if c.Disks == 0 {
-		return e.LeaseExpiry
-	}
 	acknowledged := e.LeaseExpiry - e.Tolerance
-	if e.TwoNode {
+	if e.TwoNode { // the lease continues while the node is alone, and its peer may be fencing it
 		acknowledged = min(acknowledged, e.PeerSeen)
 	}
 	// The node may have missed a message on the disks since it was last acknowledged. It must reset within
@@ -139,7 +155,7 @@ func (c *SelfFenceConfig) leaseUntil(e *Evidence) time.Duration {
 // MajorityRead returns the latest time t such that a majority of the disks (see sbd.Alive) were read at t or later. The
 // node has seen every message that was delivered before t. The result is 0 if too few disks have been read.
 func (e *Evidence) MajorityRead(disks int) time.Duration {
-	read := e.DiskRead
+	read := e.DiskRead // a copy, which is sorted
 	slices.Sort(read[:disks])
 	for n := 1; n <= disks; n++ {
 		if sbd.Alive(n, disks) {

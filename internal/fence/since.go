@@ -15,7 +15,7 @@ func Since(doc *cib.Document, id, name string, failed int64) bool {
 		return LastIncarnationFenced(state)
 	}
 	return slices.ContainsFunc(Records(doc), func(r Record) bool {
-		return strings.EqualFold(r.Target, name) && r.State == Success && (r.Action == Off || r.Action == Reboot) && r.CompletedMS >= failed*1000
+		return strings.EqualFold(r.Target, name) && r.IsCompletedFencing() && r.CompletedMS >= failed*1000
 	})
 }
 

@@ -55,7 +55,8 @@ type NodeTest struct {
 // Works reports whether the last test succeeded.
 func (n NodeTest) Works() bool { return n.Tested && n.Error == "" }
 
-func (n NodeTest) fails() bool { return n.Online && !n.Banned && n.Tested && n.Error != "" }
+// fails reports whether the last test failed.
+func (n NodeTest) fails() bool { return n.Tested && n.Error != "" }
 
 // DeviceTests is the test status of a device on all cluster nodes.
 type DeviceTests struct {
@@ -68,25 +69,23 @@ type DeviceTests struct {
 // reconfigured. now is in seconds since 1970.
 func TestsByDevice(doc *cib.Document, online []string, tests []Test, now int64) []DeviceTests {
 	var list []DeviceTests
-	nodes, remotes, devices := cib.ClusterNodeNames(doc), remotenode.Find(doc), DevicesOf(doc, now)
+	nodes := cib.ClusterNodeNames(doc)
+	remotes := remotenode.Find(doc)
+	devices := DevicesOf(doc, now)
 	for _, base := range devices.On("") {
 		device := DeviceTests{Device: base.ID}
 		for _, node := range nodes {
 			d := devices.From(node, base)
-			config := ConfigOf(d)
 			if d.CanFence(node) == Yes {
 				device.Targets = append(device.Targets, node)
 			}
 			n := NodeTest{Node: node, Banned: d.Banned[node], Online: slices.Contains(online, node)}
-			for _, t := range tests {
-				if t.Device == d.ID && t.Node == node && (t.Config == config || t.Config == "") {
-					n.Test, n.Tested = t, true
-				}
-			}
+			n.Test, n.Tested = lastTest(tests, d, node)
 			device.Nodes = append(device.Nodes, n)
 		}
-		for _, use := range remotes { // a guest node is fenced through its resource, and no remote node by its watchdog
-			if use.Kind == remotenode.Link && base.Agent != WatchdogAgent && base.CanFence(use.Resource) == Yes {
+		// A guest node is fenced through its resource, and no remote node by its watchdog.
+		for _, use := range remotes {
+			if use.Kind == remotenode.Link && !base.isWatchdog() && base.CanFence(use.Resource) == Yes {
 				device.Targets = append(device.Targets, use.Resource)
 			}
 		}
@@ -94,6 +93,18 @@ func TestsByDevice(doc *cib.Document, online []string, tests []Test, now int64) 
 	}
 	slices.SortStableFunc(list, func(a, b DeviceTests) int { return cmp.Compare(a.Device, b.Device) })
 	return list
+}
+
+// lastTest returns the last of the tests that a node has made of d with its current parameters.
+func lastTest(tests []Test, d Device, node string) (Test, bool) {
+	config := ConfigOf(d)
+	for _, t := range slices.Backward(tests) {
+		isCurrent := t.Config == config || t.Config == ""
+		if t.Device == d.ID && t.Node == node && isCurrent {
+			return t, true
+		}
+	}
+	return Test{}, false
 }
 
 // Tested reports whether any online member has tested the device.
@@ -122,7 +133,8 @@ func (d DeviceTests) OnlyTargets() []string {
 	}
 	var list []string
 	for _, n := range d.Nodes {
-		if n.Online && n.Works() && slices.Contains(d.Targets, n.Node) && d.failsWithout(n.Node) {
+		worksOnlyHere := n.Online && n.Works() && d.failsWithout(n.Node)
+		if worksOnlyHere && slices.Contains(d.Targets, n.Node) {
 			list = append(list, n.Node)
 		}
 	}
@@ -134,13 +146,14 @@ func (d DeviceTests) OnlyTargets() []string {
 func (d DeviceTests) failsWithout(node string) bool {
 	failed := 0
 	for _, n := range d.Nodes {
-		switch {
-		case n.Node == node || n.Banned || !n.Online:
-		case !n.fails():
-			return false
-		default:
-			failed++
+		mayRun := n.Node != node && n.Online && !n.Banned
+		if !mayRun {
+			continue
 		}
+		if !n.fails() {
+			return false
+		}
+		failed++
 	}
 	return failed > 0
 }

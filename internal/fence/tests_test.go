@@ -85,7 +85,7 @@ func TestPlan_PrefersMembersWithSuccessfulTest(t *testing.T) {
 	if m, ok := p.executor(DevicesOf(doc, 0).On("")[0]); !ok || m.Name != "n3" {
 		t.Errorf("executor = %v, want n3", m)
 	}
-	p.noteFailure("n3", Reply{})
+	p.recordFailure("n3", Reply{})
 	if m, ok := p.executor(DevicesOf(doc, 0).On("")[0]); !ok || m.Name != "n2" {
 		t.Errorf("executor = %v, want n2 as a last resort despite its failed test", m)
 	}

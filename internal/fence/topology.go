@@ -16,21 +16,14 @@ import (
 // applies.
 func Levels(doc *cib.Document, target string) [][]string {
 	all := cib.FencingLevels(doc)
-	key := ""
-	for _, l := range all {
-		if l.Target != "" && strings.EqualFold(l.Target, target) {
-			key = levelKey(l)
-		}
-	}
-	for i := 0; i < len(all) && key == ""; i++ {
-		if matches(doc, all[i], target) {
-			key = levelKey(all[i])
-		}
+	key, found := applicableKey(doc, all, target)
+	if !found {
+		return nil
 	}
 	byIndex := map[int][]string{}
 	for _, l := range all {
 		index, err := strconv.Atoi(l.Index)
-		if key == "" || levelKey(l) != key || err != nil {
+		if levelKey(l) != key || err != nil {
 			continue
 		}
 		for _, d := range l.Devices {
@@ -44,6 +37,21 @@ func Levels(doc *cib.Document, target string) [][]string {
 	return levels
 }
 
+// applicableKey returns the levelKey of the levels that apply to target.
+func applicableKey(doc *cib.Document, all []cib.FencingLevel, target string) (key string, found bool) {
+	for _, l := range slices.Backward(all) {
+		if l.Target != "" && strings.EqualFold(l.Target, target) {
+			return levelKey(l), true
+		}
+	}
+	for _, l := range all {
+		if matchesPatternOrAttribute(doc, l, target) {
+			return levelKey(l), true
+		}
+	}
+	return "", false
+}
+
 // MayUse reports whether the fencing topology allows a device for target.
 func MayUse(doc *cib.Document, device, target string) bool {
 	levels := Levels(doc, target)
@@ -55,17 +63,19 @@ func levelKey(l cib.FencingLevel) string {
 	return strings.Join([]string{strings.ToLower(l.Target), l.TargetPattern, l.TargetAttribute, l.TargetValue}, "\x00")
 }
 
-func matches(doc *cib.Document, l cib.FencingLevel, target string) bool {
+// matchesPatternOrAttribute reports whether a level selects target in another way than by its name. An invalid pattern
+// matches nothing.
+func matchesPatternOrAttribute(doc *cib.Document, l cib.FencingLevel, target string) bool {
 	if pattern := l.TargetPattern; pattern != "" {
 		re, err := regexp.Compile(pattern)
 		return err == nil && re.MatchString(target)
 	}
-	name := l.TargetAttribute
-	value, known := attribute(doc, target, name)
+	value, known := nodeAttribute(doc, target, l.TargetAttribute)
 	return known && value == l.TargetValue
 }
 
-func attribute(doc *cib.Document, node, name string) (value string, ok bool) {
+// nodeAttribute returns a permanent attribute of a node.
+func nodeAttribute(doc *cib.Document, node, name string) (value string, ok bool) {
 	for _, n := range cib.Nodes(doc) {
 		if strings.EqualFold(cib.NodeName(n), node) {
 			read := option.NewReader(doc)
@@ -80,7 +90,7 @@ func Working(doc *cib.Document, device string) []string {
 	var nodes []string
 	for _, state := range cib.NodeStates(doc) {
 		for _, rsc := range cib.Histories(state) {
-			if cib.ID(rsc) == device && works(rsc) {
+			if cib.ID(rsc) == device && isWorking(rsc) {
 				nodes = append(nodes, cib.NodeName(state))
 			}
 		}
@@ -91,30 +101,37 @@ func Working(doc *cib.Document, device string) []string {
 // Unreachable reports whether the device has been started on some node but works on none. It ignores starts that are
 // still in progress.
 func Unreachable(doc *cib.Document, device string) bool {
-	failed := false
+	wasStarted := false
 	for _, state := range cib.NodeStates(doc) {
 		for _, rsc := range cib.Histories(state) {
 			if cib.ID(rsc) != device {
 				continue
 			}
-			if works(rsc) {
+			if isWorking(rsc) {
 				return false
 			}
 			for _, op := range cib.Operations(rsc) {
 				h := cib.ReadEntry(op)
-				failed = failed || h.Task == "start" && h.ExecStatus != cib.ExecPending
+				if h.Task == "start" && h.ExecStatus != cib.ExecPending {
+					wasStarted = true
+				}
 			}
 		}
 	}
-	return failed
+	return wasStarted
 }
 
-func works(rsc *cib.Element) bool {
-	latest, good := -1, false
-	for _, op := range cib.Operations(rsc) {
-		if h := cib.ReadEntry(op); h.CallID >= latest {
-			latest, good = h.CallID, (h.Task == "start" || h.Task == "monitor") && h.ExitStatus == 0
+// isWorking reports whether the latest operation in a device's history is a successful start or monitor.
+func isWorking(history *cib.Element) (works bool) {
+	latestCallID := -1
+	for _, op := range cib.Operations(history) {
+		h := cib.ReadEntry(op)
+		if h.CallID < latestCallID {
+			continue
 		}
+		latestCallID = h.CallID
+		contactsDevice := h.Task == "start" || h.Task == "monitor"
+		works = contactsDevice && h.ExitStatus == 0
 	}
-	return good
+	return works
 }

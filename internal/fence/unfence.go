@@ -9,9 +9,12 @@ import (
 // chooseUnfencingLevel handles an On request for a target that has devices with provides=unfencing. It puts all of them
 // in a single level, which the target itself must run. It reports whether it did so.
 func (p *Plan) chooseUnfencingLevel(devices []Device) bool {
+	if !p.isUnfencing() {
+		return false
+	}
 	var level []Device
 	for _, d := range devices {
-		if p.req.Action == On && d.Unfences && p.canFence(d) {
+		if d.Unfences && p.canFence(d) {
 			level = append(level, d)
 		}
 	}
@@ -19,9 +22,9 @@ func (p *Plan) chooseUnfencingLevel(devices []Device) bool {
 		return false
 	}
 	p.levels = [][]Device{level}
-	if p.target == (Member{}) {
-		p.failures = append(p.failures, fmt.Sprintf("device %s unfences only the node that runs it, and %s is not a member. "+
-			"The cluster unfences the node when it joins", level[0].ID, p.req.Target))
+	if !p.isTargetMember() {
+		p.failures = append(p.failures, fmt.Sprintf("device %s unfences only the node that runs it, "+
+			"and %s is not a member. The cluster unfences the node when it joins", level[0].ID, p.req.Target))
 	}
 	return true
 }
@@ -39,7 +42,8 @@ func (p *Plan) AwaitMetadata(now time.Time) (agents []string) {
 		}
 	}
 	if agents != nil {
-		p.awaitedAgents, p.req.NotBefore = agents, now.Add(MetadataTimeout)
+		p.awaitedAgents = agents
+		p.req.NotBefore = now.Add(MetadataTimeout) // makes Begin wait
 	}
 	return agents
 }
@@ -53,28 +57,29 @@ func (p *Plan) HandleMetadata(now time.Time, automatic map[string]bool) []Effect
 	}
 	for _, d := range p.unfencingCandidates() {
 		isAutomatic, isKnown := automatic[d.Agent]
-		d.addedToLevel, d.metadataUnknown = true, !isKnown
+		if isKnown && !isAutomatic {
+			continue
+		}
+		d.addedToLevel = true
+		d.metadataUnknown = !isKnown
 		for i, level := range p.levels {
-			if (isAutomatic || !isKnown) && !hasDevice(level, d.ID) {
+			if !hasDevice(level, d.ID) {
 				p.levels[i] = append(level, d)
 			}
 		}
 	}
-	p.awaitedAgents, p.req.NotBefore = nil, time.Time{}
+	p.awaitedAgents = nil
+	p.req.NotBefore = time.Time{}
 	return p.next(now)
 }
 
 // unfencingCandidates returns the devices that may be able to unfence the target. It returns nil unless the plan is an
 // unfencing with all devices.
 func (p *Plan) unfencingCandidates() []Device {
-	if p.req.Action != On || p.req.Device != "" {
+	if !p.isUnfencing() || p.req.Device != "" {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(p.devices.On("")), func(d Device) bool {
-		return d.Agent == WatchdogAgent || !p.canFence(d)
+		return d.isWatchdog() || !p.canFence(d)
 	})
-}
-
-func hasDevice(level []Device, id string) bool {
-	return slices.ContainsFunc(level, func(d Device) bool { return d.ID == id })
 }

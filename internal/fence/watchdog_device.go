@@ -9,6 +9,12 @@ import (
 // A configured fence_watchdog device is never run. It only limits watchdog fencing to the nodes that it lists.
 // All other conditions for relying on a node's watchdog apply as they do without the device.
 
+// isWatchdog reports whether d is the watchdog pseudo device or a configured fence_watchdog device.
+func (d Device) isWatchdog() bool { return d.Agent == WatchdogAgent }
+
+// watchdogPseudoDevice returns the device with which a plan waits for the target's watchdog.
+func watchdogPseudoDevice() Device { return Device{ID: watchdogDevice, Agent: WatchdogAgent} }
+
 // watchdogDevices returns the IDs of all fence_watchdog devices, including disabled ones.
 func watchdogDevices(cluster *model.Cluster) []string {
 	var ids []string
@@ -24,9 +30,12 @@ func watchdogDevices(cluster *model.Cluster) []string {
 // there is no fence_watchdog device, or if an enabled one covers target. If the device's list depends on rules, it must
 // also cover target on each of the members.
 func (s *Devices) WatchdogCovers(target string, members ...Member) bool {
-	return len(s.watchdogIDs) == 0 || slices.ContainsFunc(s.On(""), func(d Device) bool {
-		excludes := func(m Member) bool { return s.From(m.Name, d).CanFence(target) != Yes }
-		return d.Agent == WatchdogAgent && d.CanFence(target) == Yes && !slices.ContainsFunc(members, excludes)
+	if len(s.watchdogIDs) == 0 {
+		return true
+	}
+	return slices.ContainsFunc(s.On(""), func(d Device) bool {
+		excludesTargetOn := func(m Member) bool { return s.From(m.Name, d).CanFence(target) != Yes }
+		return d.isWatchdog() && d.CanFence(target) == Yes && !slices.ContainsFunc(members, excludesTargetOn)
 	})
 }
 
@@ -35,13 +44,15 @@ func (s *Devices) isWatchdog(id string) bool {
 	if slices.Contains(s.watchdogIDs, id) {
 		return true
 	}
-	return id == watchdogDevice && !slices.ContainsFunc(s.list, func(d model.FenceDevice) bool { return d.ID == id })
+	// An ordinary device may be called "watchdog".
+	hasSameID := func(d model.FenceDevice) bool { return d.ID == id }
+	return id == watchdogDevice && !slices.ContainsFunc(s.list, hasSameID)
 }
 
 // watchdogRefusal returns the reason why the plan must not rely on the target's watchdog, or "" if it may.
 func (p *Plan) watchdogRefusal() string {
 	switch {
-	case p.req.Action == On:
+	case p.isUnfencing():
 		return "a watchdog cannot unfence a node"
 	case p.req.IsDisarmed:
 		return DisarmedReason
@@ -49,6 +60,7 @@ func (p *Plan) watchdogRefusal() string {
 		return "no enabled " + WatchdogAgent + " device lists the node"
 	case p.req.WatchdogMS > 0 && !p.req.External:
 		return ""
+	// The watchdog cannot be relied on. The remaining cases only explain why.
 	case !ByWatchdogs(p.doc, p.req.Now):
 		return "watchdog fencing needs SBD and stonith-watchdog-timeout"
 	}

@@ -24,7 +24,8 @@ func AnnouncedWatchdogs(doc *cib.Document) Watchdogs {
 // hasBeenMember reports whether a node_state has anything that only a membership leaves there. Pacemaker writes no
 // incarnation.
 func hasBeenMember(state *cib.Element) bool {
-	return cib.Incarnation(state) != "" || cib.OptionalAttr(state, "watchdog").Or("") != "" || len(cib.Histories(state)) > 0
+	hasAnnounced := cib.OptionalAttr(state, "watchdog").Or("") != ""
+	return cib.Incarnation(state) != "" || hasAnnounced || len(cib.Histories(state)) > 0
 }
 
 // UnseenWatchdogMS is WatchdogMS for a cluster node that has not joined since the cluster started.
@@ -41,8 +42,12 @@ func UnseenWatchdogMS(doc *cib.Document, target, option string, members []string
 		}
 		wait = max(wait, ms)
 	}
-	if own, known := earlier[target]; known && (own == 0 || own >= wait) {
-		return 0
+	if timeout, isKnown := earlier[target]; isKnown {
+		hadNoWatchdog := timeout == 0
+		outlastsWait := timeout >= wait
+		if hadNoWatchdog || outlastsWait {
+			return 0
+		}
 	}
 	return wait
 }

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"sync"
 
+	"gpcs/internal/base/invariant"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
 	"gpcs/internal/fence"
@@ -35,12 +36,22 @@ func Load(root paths.Root) ([]fence.Record, int, error) {
 type Ledger struct {
 	root paths.Root
 
-	mu      sync.Mutex // guards the fields below
-	list    []fence.Record
-	unsaved []fence.Record // records that have not been written to the file yet
-	count   int            // count and last cache the results of fence.Count for the CIB that was last passed to Add
-	last    string
-	epoch   int64 // of that CIB
+	mu sync.Mutex // guards the fields below
+	// list holds all records, oldest first. Records returns it, so it is replaced and never modified.
+	list []fence.Record
+	// unsaved holds the records that have not been written to the file yet. Add appends to it, and Flush removes those
+	// that it has written.
+	unsaved []fence.Record
+	// lastAdded describes the CIB that was last passed to Add.
+	lastAdded cibSummary
+}
+
+// cibSummary changes whenever a CIB has a record that the previous CIB lacked, or an updated one. It is much cheaper to
+// compute than the records.
+type cibSummary struct {
+	count  int // count and lastID are the results of fence.Count
+	lastID string
+	epoch  int64 // a change of the configuration can update the records; see updateDigests
 }
 
 // Open reads the ledger. If that fails, it returns an empty, usable ledger with the error.
@@ -60,25 +71,35 @@ func (l *Ledger) Records() []fence.Record {
 func (l *Ledger) Add(doc *cib.Document) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	count, last := fence.Count(doc)
-	if count == l.count && last == l.last && doc.Version().Epoch == l.epoch {
+	summary := cibSummary{epoch: doc.Version().Epoch}
+	summary.count, summary.lastID = fence.Count(doc)
+	if summary == l.lastAdded {
 		return false
 	}
+	l.lastAdded = summary
 	records := fence.Records(doc)
-	fresh := fence.Missing(records, l.list)
-	l.count, l.last, l.epoch, l.list = count, last, doc.Version().Epoch, fence.Merge(l.list, fresh)
-	for _, r := range records { // a change of the configuration may update a digest; see fence.CarryOverDigests
+	added := fence.Missing(records, l.list)
+	l.list = fence.Merge(l.list, added)
+	updated := l.updateDigests(records)
+	l.unsaved = append(l.unsaved, slices.Concat(added, updated)...)
+	return len(added) > 0 || len(updated) > 0
+}
+
+// updateDigests adopts the digests that fence.CarryOverDigests has changed in the given records of the CIB. It returns
+// the updated records, whose new lines replace the old ones when the file is read. The caller must hold l.mu.
+func (l *Ledger) updateDigests(records []fence.Record) (updated []fence.Record) {
+	for _, r := range records {
 		if r.Digest == "" {
 			continue
 		}
-		if i := slices.IndexFunc(l.list, func(old fence.Record) bool { return old.ID == r.ID && old.Digest != r.Digest }); i >= 0 {
-			l.list = slices.Clone(l.list) // Records has returned the old slice
+		isOutdated := func(old fence.Record) bool { return old.ID == r.ID && old.Digest != r.Digest }
+		if i := slices.IndexFunc(l.list, isOutdated); i >= 0 {
+			l.list = slices.Clone(l.list)
 			l.list[i].Digest = r.Digest
-			fresh = append(fresh, l.list[i])
+			updated = append(updated, l.list[i])
 		}
 	}
-	l.unsaved = append(l.unsaved, fresh...)
-	return len(fresh) > 0
+	return updated
 }
 
 // Flush appends the unsaved records to the file. If it fails, the next call writes them again.
@@ -87,16 +108,20 @@ func (l *Ledger) Flush() error {
 	l.mu.Lock()
 	batch := l.unsaved
 	l.mu.Unlock()
-	if err := l.append(batch); err != nil {
+	if err := l.appendToFile(batch); err != nil {
 		return fmt.Errorf("append to %s: %w", File(l.root), err)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if !invariant.Check(len(batch) <= len(l.unsaved), "only Flush removes unsaved records, one call at a time") {
+		return errors.New(invariant.LogMessage) // the remaining records stay unsaved
+	}
 	l.unsaved = l.unsaved[len(batch):]
 	return nil
 }
 
-func (l *Ledger) append(list []fence.Record) error {
+// appendToFile writes records to the end of the file, and waits until they are on the disk.
+func (l *Ledger) appendToFile(list []fence.Record) error {
 	if len(list) == 0 {
 		return nil
 	}
@@ -108,7 +133,7 @@ func (l *Ledger) append(list []fence.Record) error {
 		return err
 	}
 	text := fence.PrintLedger(list)
-	if endsMidLine(f) {
+	if endsMidLine(f) { // the first record would become part of that invalid line
 		text = append([]byte{'\n'}, text...)
 	}
 	_, err = f.Write(text)
