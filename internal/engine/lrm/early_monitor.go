@@ -15,9 +15,10 @@ const (
 	earlyRunWindow = time.Minute
 )
 
-// An early restart can meet the cause of the crash, such as a lack of memory, which polling would have outwaited. A failed start
-// is therefore retried until the monitor's interval has passed since the crash, for a maximum of maxRetryTime. The delay before
-// a retry is firstRetryDelay, and then doubles. That keeps it below systemd's limit of five starts in 10 s.
+// An early restart can meet the cause of the crash, such as a lack of memory, which polling would have outwaited. A
+// failed start is therefore retried until the monitor's interval has passed since the crash, for a maximum of
+// maxRetryTime. The delay before a retry is firstRetryDelay, and then doubles. That keeps it below systemd's limit of
+// five starts in 10 s.
 const (
 	maxRetryTime    = 30 * time.Second
 	firstRetryDelay = 2 * time.Second
@@ -30,22 +31,32 @@ type earlyRecovery struct {
 	retryAt   time.Time // the earliest time of the next start
 }
 
-// followEarlyRecovery begins or ends the early recovery of a resource after a job. It marks a start that has failed during the
-// recovery as premature. It must be called before explainByCrash.
+// followEarlyRecovery begins or ends the early recovery of a resource after a job. It marks a start that has failed
+// during the recovery as premature. It must be called before explainByCrash.
 func (r *resource) followEarlyRecovery(now Now, j *job, res *ophistory.Result) {
-	switch e := &r.recovery; {
-	case j.recurring != nil && j.recurring.crash != "" && res.Failed():
-		interval := time.Duration(j.op.IntervalMS) * time.Millisecond
-		*e = earlyRecovery{crashedAt: now.Time, until: now.Add(min(interval, maxRetryTime))}
+	isEarlyMonitor := j.recurring != nil && j.recurring.crash != ""
+	switch {
+	case isEarlyMonitor && res.Failed():
+		until := now.Add(min(milliseconds(j.op.IntervalMS), maxRetryTime))
+		r.recovery = earlyRecovery{crashedAt: now.Time, until: until}
 	case res.Op.Operation != ophistory.Start:
-	case res.Failed() && now.Before(e.until):
-		e.retryAt = now.Add(min(now.Sub(e.crashedAt)+firstRetryDelay, e.until.Sub(now.Time)))
-		if res.IsPremature = true; res.Status == cib.ExecDone {
-			res.RC = ophistory.RCError // other codes ban the resource too. nginx reports any failure of "nginx -t" as "not installed"
+	case res.Failed() && now.Before(r.recovery.until):
+		r.recovery.scheduleRetry(now.Time)
+		res.IsPremature = true
+		if res.Status == cib.ExecDone {
+			// Other codes ban the resource too. nginx reports any failure of "nginx -t" as "not installed".
+			res.RC = ophistory.RCError
 		}
-	default:
-		*e = earlyRecovery{}
+	default: // the start has succeeded, or its failure is final
+		r.recovery = earlyRecovery{}
 	}
+}
+
+// scheduleRetry sets retryAt after a premature start. Waiting for as long as has passed since the crash doubles the
+// delay. The last retry is at the end of the recovery.
+func (e *earlyRecovery) scheduleRetry(now time.Time) {
+	delay := now.Sub(e.crashedAt) + firstRetryDelay
+	e.retryAt = now.Add(min(delay, e.until.Sub(now)))
 }
 
 // retryDelay returns how long an operation has to wait after a premature start.
@@ -56,43 +67,61 @@ func (r *resource) retryDelay(now Now, op ophistory.Op) time.Duration {
 	return r.recovery.retryAt.Sub(now.Time)
 }
 
-// RunMonitorEarly runs the most frequent recurring monitor of a resource now, because of the crash that cause describes.
-// If that monitor is running, it is repeated unless it fails. If it fails without an exit reason, cause becomes the
-// reason. refusal says why the monitor keeps its schedule, or is "".
+// RunMonitorEarly runs the most frequent recurring monitor of a resource now, because of the crash that cause
+// describes. If that monitor is running, it is repeated unless it fails. If it fails without an exit reason, cause
+// becomes the reason. refusal says why the monitor keeps its schedule, or is "".
 //
-// Unlike RunMonitorsNow, it is only an optimization, so it does nothing unless the resource was healthy and undisturbed.
+// Unlike RunMonitorsNow, it is only an optimization, so it does nothing unless the resource was healthy and
+// undisturbed.
 func (c *Core) RunMonitorEarly(now Now, rsc, cause string) (refusal string, effects []Effect) {
 	r := c.resource(rsc)
 	t := r.fastestMonitor()
 	r.earlyRuns = slices.DeleteFunc(r.earlyRuns, func(at time.Time) bool { return now.Sub(at) >= earlyRunWindow })
-	switch {
-	case t == nil:
-		return "the resource has no recurring monitor", nil
-	case now.NoLease:
-		return "this node has no membership lease", nil
-	case len(r.queue) > 0 || r.running != nil && r.running.recurring != t:
-		return "another operation is in progress", nil
-	case !t.failures.healthy || t.failures.failures > 0: // a second early run would use up the failure-threshold
-		return "the monitor has not succeeded since it began or last failed", nil
-	case t.crash != "":
-		return "the monitor is already running early", nil
-	case len(r.earlyRuns) >= maxEarlyRuns:
-		return "the resource has crashed too often in the last minute", nil
+	if refusal := r.earlyRunRefusal(now, t); refusal != "" {
+		return refusal, nil
 	}
-	r.earlyRuns, t.crash = append(r.earlyRuns, now.Time), cause
-	t.outdated = t.outdated || r.running != nil
-	for i, w := range c.delayed {
-		if w.j.recurring == t {
-			c.delayed[i].at, c.nextDue = now.Time, time.Time{}
+	r.earlyRuns = append(r.earlyRuns, now.Time)
+	t.crash = cause
+	if r.running != nil { // this is a run of t, which may have missed the crash
+		t.outdated = true
+	}
+	for i, d := range c.delayed {
+		if d.job.recurring == t {
+			c.delayed[i].at = now.Time
+			c.invalidateNextDue()
 		}
 	}
 	return "", c.advance(now)
 }
 
-// fastestMonitor returns the recurring monitor with the shortest interval that expects the resource to be active, or nil.
+// earlyRunRefusal returns the reason why the monitor t, which may be nil, must not run early, or "" if it may.
+func (r *resource) earlyRunRefusal(now Now, t *recurring) string {
+	isOtherJobRunning := r.running != nil && r.running.recurring != t
+	switch {
+	case t == nil:
+		return "the resource has no recurring monitor"
+	case now.NoLease:
+		return "this node has no membership lease"
+	case isOtherJobRunning || len(r.queue) > 0:
+		return "another operation is in progress"
+	case !t.failures.healthy || t.failures.failures > 0: // a second early run would use up the failure-threshold
+		return "the monitor has not succeeded since it began or last failed"
+	case t.crash != "":
+		return "the monitor is already running early"
+	case len(r.earlyRuns) >= maxEarlyRuns:
+		return "the resource has crashed too often in the last minute"
+	}
+	return ""
+}
+
+// fastestMonitor returns the recurring monitor with the shortest interval that expects the resource to be active, or
+// nil.
 func (r *resource) fastestMonitor() (fastest *recurring) {
 	for _, t := range r.recurring {
-		if t.op.Operation == ophistory.Monitor && t.expectsActive() && (fastest == nil || t.op.IntervalMS < fastest.op.IntervalMS) {
+		if t.op.Operation != ophistory.Monitor || !t.expectsActive() {
+			continue
+		}
+		if fastest == nil || t.op.IntervalMS < fastest.op.IntervalMS {
 			fastest = t
 		}
 	}
@@ -104,6 +133,7 @@ func (t *recurring) explainByCrash(res *ophistory.Result) {
 	if res.Failed() && res.Reason == "" {
 		res.Reason = t.crash
 	}
+	// An outdated run that succeeds is repeated, and the repetition is the early run.
 	if res.Failed() || !t.outdated {
 		t.crash = ""
 	}

@@ -20,19 +20,22 @@ type FailureCounter struct {
 // Tolerate counts the result of a run. It reports whether the result is a failure that must be withheld from the
 // cluster, and if so sets res.Tolerated and res.FailureThreshold.
 //
-// The threshold is read from doc at each failure, so a change needs no restart of the monitor. If doc is nil, no failure
-// is tolerated.
+// The threshold is read from doc at each failure, so a change needs no restart of the monitor. If doc is nil, no
+// failure is tolerated.
 func (f *FailureCounter) Tolerate(doc *cib.Document, res *ophistory.Result, nowS int64) bool {
 	if f.healthy && doc != nil && mayBeTransient(*res) {
 		rsc := res.Op.Rsc
 		agent := rule.Resource{Class: rsc.Class, Provider: rsc.Provider, Type: rsc.Type}
 		threshold := option.NewReader(doc).MonitorFailureThreshold(rsc.ID, agent, res.Op.IntervalMS, nowS)
-		if f.failures++; f.failures < threshold {
-			res.Tolerated, res.FailureThreshold = f.failures, threshold
+		f.failures++
+		if f.failures < threshold {
+			res.Tolerated = f.failures
+			res.FailureThreshold = threshold
 			return true
 		}
 	}
-	f.healthy, f.failures = worksInExpectedRole(*res), 0
+	f.healthy = worksInExpectedRole(*res)
+	f.failures = 0
 	return false
 }
 
@@ -49,8 +52,8 @@ func worksInExpectedRole(res ophistory.Result) bool {
 	return false
 }
 
-// mayBeTransient reports whether a result is a monitor failure that the next run may not repeat. A resource in the wrong
-// role needs action at once, and a configuration error does not go away. A lost connection to a remote node is
+// mayBeTransient reports whether a result is a monitor failure that the next run may not repeat. A resource in the
+// wrong role needs action at once, and a configuration error does not go away. A lost connection to a remote node is
 // excluded too, because the node's resources are not monitored meanwhile.
 func mayBeTransient(res ophistory.Result) bool {
 	if res.Op.Operation != ophistory.Monitor || res.Op.Rsc.RemoteConnection() {
@@ -61,9 +64,10 @@ func mayBeTransient(res ophistory.Result) bool {
 	}
 	switch res.RC {
 	case ophistory.RCOK, ophistory.RCPromoted, ophistory.RCDegraded, ophistory.RCDegradedProm:
-		return false
-	case ophistory.RCArgs, ophistory.RCUnimplemented, ophistory.RCPermission, ophistory.RCInstalled, ophistory.RCConfigured:
-		return false
+		return false // the resource is active, perhaps in the wrong role
+	case ophistory.RCArgs, ophistory.RCUnimplemented, ophistory.RCPermission, ophistory.RCInstalled,
+		ophistory.RCConfigured:
+		return false // an error of the configuration or the installation
 	case ophistory.RCFailedPromoted:
 		return ophistory.TargetRC(res.Op.TransitionKey) == ophistory.RCPromoted
 	}

@@ -25,16 +25,19 @@ const probeSpacing = 50 * time.Millisecond
 func (c *Core) Document(now Now, doc *cib.Document, nodeID, membershipID string) []Effect {
 	c.doc = doc
 	state := cib.NodeState(doc, nodeID)
-	if c.closed || state == nil || !cib.ControllerOnline(state) || cib.Incarnation(state) != membershipID {
+	isAdmitted := state != nil && cib.ControllerOnline(state) && cib.Incarnation(state) == membershipID
+	if c.closed || !isAdmitted {
 		return nil
 	}
+	isNewMembership := c.membershipID != membershipID
 	switch {
 	case c.submitting || c.updating:
-	case c.membershipID != membershipID && c.RecordState().OutlivedCutOff(doc, cib.NodeName(state), membershipID):
-		// The DC unfences a node only after it has the record.
-	case c.membershipID != membershipID || ophistory.RecordAwaited(state):
+		// doc may be older than the record.
+	case isNewMembership && c.RecordState().OutlivedCutOff(doc, cib.NodeName(state), membershipID):
+		// The DC unfences a node only after it has the record. Withholding it keeps the resources from their storage.
+	case isNewMembership || ophistory.RecordAwaited(state):
 		c.nodeID = nodeID
-		c.join(now, doc, state, membershipID)
+		c.join(now, state, membershipID)
 	case ophistory.ResultsAwaited(state):
 		c.submitUpdate(now)
 	default:
@@ -50,11 +53,11 @@ func (c *Core) Submitted() { c.submitting, c.updating = false, false }
 // Joined reports whether the cluster has received this daemon's operation record.
 func (c *Core) Joined() bool { return c.membershipID != "" && !c.submitting }
 
-// Unprobed returns the resources that were active when this node rejoined, and that the CIB shows as stopped because they have
-// no result since.
+// Unprobed returns the resources that were active when this node rejoined, and that the CIB shows as stopped because
+// they have no result since.
 func (c *Core) Unprobed() (ids []string) {
 	for id, r := range c.resources {
-		if r.hasRejoined && r.entry.MayBeActive() && r.entry.Failure == nil && c.nextChange(r) == nil {
+		if r.hasRejoined && c.needsProbe(r) {
 			ids = append(ids, id)
 		}
 	}
@@ -79,55 +82,73 @@ func (c *Core) RecordState() RecordState {
 	return s
 }
 
-// OutlivedCutOff reports whether a node that was cut off from its storage must stop its resources and join again before it
-// is unfenced. That is true of a joining node with active resources. The record does not outlive a reboot, so it does not
-// matter which of this boot's daemons was fenced. It is also true of a member that learns of the fencing only after its join.
+// OutlivedCutOff reports whether a node that was cut off from its storage must stop its resources and join again before
+// it is unfenced. That is true of a joining node with active resources. The record does not outlive a reboot, so it
+// does not matter which of this boot's daemons was fenced. It is also true of a member that learns of the fencing only
+// after its join.
 func (s RecordState) OutlivedCutOff(doc *cib.Document, node, membershipID string) bool {
 	by := fence.CutOffBy(doc, node)
-	if s.MembershipID == membershipID {
-		return by != "" && by != s.cutOffBy
+	if by == "" {
+		return false
 	}
-	return by != "" && s.HasActive
+	if hasJoined := s.MembershipID == membershipID; hasJoined {
+		return by != s.cutOffBy
+	}
+	return s.HasActive
 }
 
 // Resubmit reports the operation record again and probes every resource in it that has not failed. Call it if the DC is
 // unaware of a resource that is active on this node.
 func (c *Core) Resubmit(now Now) []Effect {
 	if c.membershipID != "" && !c.closed {
-		c.submit(now, &ophistory.NodeRecord{}, func(string) bool { return false })
+		dcProbesNothing := func(string) bool { return false }
+		c.submitRecord(now, &ophistory.NodeRecord{}, dcProbesNothing)
 	}
 	return c.advance(now)
 }
 
-func (c *Core) join(now Now, doc *cib.Document, state *cib.Element, membershipID string) {
-	fenced := incarnation(cib.FencedIncarnation(state))
+// join begins a membership, and submits the operation record. state is this node's node_state.
+func (c *Core) join(now Now, state *cib.Element, membershipID string) {
+	// A later join of the same daemon means that the node has been out of the cluster.
+	isFirstJoin := c.membershipID == ""
+	record := &ophistory.NodeRecord{Run: c.services.RunID, IsPause: isFirstJoin && c.hasKeptLease(now)}
+
+	c.membershipID = membershipID
+	c.cutOffBy = fence.CutOffBy(c.doc, cib.NodeName(state))
 	c.reader = nil // another partition's CIB may have the same version
-	record := &ophistory.NodeRecord{Run: c.services.RunID, IsPause: c.membershipID == "" && c.hasKeptLease(now)}
-	c.lastCall = max(c.lastCall, ophistory.LastCallID(doc, c.nodeID))
-	c.membershipID, c.cutOffBy = membershipID, fence.CutOffBy(doc, cib.NodeName(state))
-	for _, r := range c.sorted() {
-		if fenced != "" && fenced == incarnation(r.entry.MembershipID) {
-			c.clearFailure(r) // the node was fenced since; reporting the failure again would fence it again
-		}
-		if e := r.entry; e.lastFailure() != nil || e.InFlight != nil {
-			e.MembershipID = membershipID
-			c.save(r, e)
-		}
-	}
+	// The DC may have kept results that the record lacks, such as those of stopped resources.
+	c.lastCall = max(c.lastCall, ophistory.LastCallID(c.doc, c.nodeID))
+
+	c.moveEntriesToMembership(state)
 	c.dropDelayedStarts(now)
 	c.resume(now, state, record)
-	c.submit(now, record, probedByDC(doc, now.Unix()))
+	c.submitRecord(now, record, probedByDC(c.doc, now.Unix()))
 }
 
-// CancelConnectionMonitors cancels the monitors of all connections to remote nodes. If this node's membership ID changes,
-// the caller must call it and close the managed connections before it calls Document.
+// moveEntriesToMembership clears the failures of a daemon that has since been fenced, because reporting them would get
+// the node fenced again. The other failures and the operations in flight then belong to the current membership.
+func (c *Core) moveEntriesToMembership(state *cib.Element) {
+	fencedDaemon := incarnation(cib.FencedIncarnation(state))
+	for _, r := range c.sortedResources() {
+		if fencedDaemon != "" && fencedDaemon == incarnation(r.entry.MembershipID) {
+			c.clearFailure(r)
+		}
+		if e := r.entry; e.lastFailure() != nil || e.InFlight != nil {
+			e.MembershipID = c.membershipID
+			c.saveEntry(r, e)
+		}
+	}
+}
+
+// CancelConnectionMonitors cancels the monitors of all connections to remote nodes. If this node's membership ID
+// changes, the caller must call it and close the managed connections before it calls Document.
 //
 // The results that this node recorded for its remote nodes while it was outside the cluster are lost with its CIB.
 // Reconnecting makes the cluster check that their history is complete, and probe them if it is not.
 func (c *Core) CancelConnectionMonitors(now Now) []Effect {
-	for _, r := range c.sorted() {
+	for _, r := range c.sortedResources() {
 		if r.rsc.RemoteConnection() {
-			c.cancelRecurring(r, nil)
+			c.cancelAllRecurring(r)
 		}
 	}
 	return c.advance(now)
@@ -143,57 +164,79 @@ func incarnation(membershipID string) string {
 // membership, and the resource may have been started elsewhere since.
 func (c *Core) dropDelayedStarts(now Now) {
 	var kept []delayedJob
-	for _, w := range c.delayed {
-		if w.j.op.Operation != ophistory.Start || w.r.entry.MayBeActive() {
-			kept = append(kept, w)
+	for _, d := range c.delayed {
+		// A cancelled start is recorded as "not running", which must be true.
+		if d.job.op.Operation != ophistory.Start || d.resource.entry.MayBeActive() {
+			kept = append(kept, d)
 			continue
 		}
-		w.j.began = now
-		c.finish(now, w.r, w.j, ophistory.NotStarted("the node rejoined the cluster during the start-delay"))
+		d.job.began = now
+		c.finish(now, d.resource, d.job, ophistory.NotStarted("the node rejoined the cluster during the start-delay"))
 	}
-	c.delayed, c.nextDue = kept, time.Time{}
+	c.delayed = kept
+	c.invalidateNextDue()
 }
 
-// submit reports record with the failures and the unfinished operations of the resources that it does not resume. Such a
-// resource is not reported as active, because it may have lost its virtual IP or have been stopped by hand. If the DC will
-// not probe the resource, this node probes it and reports the probe as pending. The DC then leaves the resource alone until
-// the result arrives.
-func (c *Core) submit(now Now, record *ophistory.NodeRecord, dcProbes func(rsc string) bool) {
-	record.Life, record.KeptResources = c.membershipID, c.RecordState().HasActive && fence.MayUnfence(c.doc)
+// submitRecord reports record with the failures and the unfinished operations of the resources that it does not resume.
+// Such a resource is not reported as active, because it may have lost its virtual IP or have been stopped by hand. If
+// the DC will not probe the resource, this node probes it and reports the probe as pending. The DC then leaves the
+// resource alone until the result arrives.
+func (c *Core) submitRecord(now Now, record *ophistory.NodeRecord, dcProbes func(rsc string) bool) {
+	record.Life = c.membershipID
+	record.KeptResources = c.RecordState().HasActive && fence.MayUnfence(c.doc)
 	isResumed := map[string]bool{}
 	for _, h := range record.Histories {
 		isResumed[h.Rsc.ID] = true
 	}
 	var delay time.Duration
-	for _, r := range c.sorted() {
+	for _, r := range c.sortedResources() {
 		if isResumed[r.rsc.ID] {
 			continue
 		}
-		r.listed, r.failureListed, r.hasRejoined = false, false, true
-		c.cleanups.recheck(r)
-		if r.entry.Recovered != nil && !r.entry.MayBeActive() && !dcProbes(r.rsc.ID) {
+		isProbedByDC := dcProbes(r.rsc.ID)
+		c.expectErasedHistory(r)
+		if r.entry.Recovered != nil && !r.entry.MayBeActive() && !isProbedByDC {
 			c.clearFailure(r) // no result would carry it to the CIB, where a cleanup can find it
 		}
-		e := r.entry
-		record.Results = append(record.Results, e.unrecovered()...)
-		j := c.nextChange(r)
-		needsProbe := j == nil && e.Failure == nil && e.MayBeActive()
-		if r.awaitsDCProbe = needsProbe && dcProbes(r.rsc.ID); r.awaitsDCProbe {
+		results := r.entry.unrecovered()
+		pending := c.pendingJob(r)
+		needsProbe := c.needsProbe(r)
+		r.awaitsDCProbe = needsProbe && isProbedByDC
+		switch {
+		case r.awaitsDCProbe:
 			c.probesVersion = c.doc.Version().Configuration()
-		} else if needsProbe {
-			j = c.probe(now, r, delay)
+		case needsProbe:
+			pending = c.queueProbe(now, r, delay)
 			delay += probeSpacing
 		}
-		if j != nil {
-			record.Results = append(record.Results, ophistory.PendingOp(j.op, j.callID, now.Unix()))
+		if pending != nil {
+			results = append(results, pending.pendingResult(now))
 		}
+		if !isAccountedFor(r, results) {
+			results = append(results, c.queueProbe(now, r, 0).pendingResult(now))
+		}
+		record.Results = append(record.Results, results...)
 	}
 	c.submitting = true
 	c.report(ophistory.Result{Record: record})
 }
 
-// probeAbandoned probes the active resources that submit has left to the DC, if the DC no longer probes them. The CIB shows them
-// as stopped, so a resource that is deleted before its probe would otherwise keep running.
+// expectErasedHistory prepares for the CIB in which the record has erased a resource's history. That is not a cleanup.
+func (c *Core) expectErasedHistory(r *resource) {
+	r.hasHistoryInCIB = false
+	r.isFailureInCIB = false
+	r.hasRejoined = true
+	c.cleanups.recheck(r)
+}
+
+// needsProbe reports whether a resource may be active, and only a probe would tell the DC. The record reports a failure
+// or a pending operation itself.
+func (c *Core) needsProbe(r *resource) bool {
+	return r.entry.MayBeActive() && r.entry.Failure == nil && c.pendingJob(r) == nil
+}
+
+// probeAbandoned probes the active resources that submitRecord has left to the DC, if the DC no longer probes them. The
+// CIB shows them as stopped, so a resource that is deleted before its probe would otherwise keep running.
 func (c *Core) probeAbandoned(now Now) {
 	if c.probesVersion == "" || c.probesVersion == c.doc.Version().Configuration() {
 		return
@@ -201,24 +244,27 @@ func (c *Core) probeAbandoned(now Now) {
 	c.probesVersion = ""
 	dcProbes := probedByDC(c.doc, now.Unix())
 	var delay time.Duration
-	for _, r := range c.sorted() {
+	for _, r := range c.sortedResources() {
+		isStillUnprobed := r.awaitsDCProbe && r.hasRejoined && r.entry.MayBeActive()
 		switch {
-		case !r.awaitsDCProbe || !r.hasRejoined || !r.entry.MayBeActive() || c.nextChange(r) != nil:
+		case !isStillUnprobed || c.pendingJob(r) != nil:
 			r.awaitsDCProbe = false
 		case dcProbes(r.rsc.ID):
 			c.probesVersion = c.doc.Version().Configuration()
 		default:
 			r.awaitsDCProbe = false
-			c.probe(now, r, delay)
+			c.queueProbe(now, r, delay)
 			delay += probeSpacing
 		}
 	}
 }
 
-// config returns a reader for the latest CIB. It is shared, because its first use indexes the whole configuration.
-func (c *Core) config() *option.Reader {
+// configReader returns a reader for the latest CIB. It is shared, because its first use indexes the whole
+// configuration.
+func (c *Core) configReader() *option.Reader {
 	if version := c.doc.Version().Configuration(); c.reader == nil || version != c.readerVersion {
-		c.reader, c.readerVersion = option.NewReader(c.doc), version
+		c.reader = option.NewReader(c.doc)
+		c.readerVersion = version
 	}
 	return c.reader
 }
@@ -226,44 +272,65 @@ func (c *Core) config() *option.Reader {
 // submitUpdate reports the unfinished operations to a new DC. The report is queued behind all earlier results.
 func (c *Core) submitUpdate(now Now) {
 	record := &ophistory.NodeRecord{Life: c.membershipID, Update: true}
-	for _, r := range c.sorted() {
-		if j := c.nextChange(r); j != nil {
-			record.Results = append(record.Results, ophistory.PendingOp(j.op, j.callID, now.Unix()))
+	for _, r := range c.sortedResources() {
+		if j := c.pendingJob(r); j != nil {
+			record.Results = append(record.Results, j.pendingResult(now))
 		}
 	}
 	c.updating = true
 	c.report(ophistory.Result{Record: record})
 }
 
-// nextChange returns a resource's last unfinished state-changing job, or nil.
-func (c *Core) nextChange(r *resource) (last *job) {
+// pendingJob returns the latest unfinished job that changes the state of a resource, or nil. The jobs of fence devices
+// and connections do not count, because nothing that they start outlives the daemon.
+func (c *Core) pendingJob(r *resource) (latest *job) {
+	if !outlivesDaemon(r.rsc) {
+		return nil
+	}
 	consider := func(j *job) {
-		if j != nil && j.recurring == nil && j.op.RecordsPending() && !j.unkillable && outlivesDaemon(r.rsc) && (last == nil || j.callID > last.callID) {
-			last = j
+		// An unkillable job already has its result.
+		isPending := j.recurring == nil && j.op.RecordsPending() && !j.unkillable
+		if isPending && (latest == nil || j.callID > latest.callID) {
+			latest = j
 		}
 	}
-	consider(r.running)
+	if r.running != nil {
+		consider(r.running)
+	}
 	for _, j := range r.queue {
 		consider(j)
 	}
-	for _, w := range c.delayed {
-		if w.r == r {
-			consider(w.j)
+	for _, d := range c.delayed {
+		if d.resource == r {
+			consider(d.job)
 		}
 	}
-	return last
+	return latest
 }
 
-// probe queues a probe with the recorded parameters. Its transition key is unique in the cluster.
-func (c *Core) probe(now Now, r *resource, delay time.Duration) *job {
-	c.lastCall++
-	node, _ := strconv.Atoi(c.nodeID)
+// queueProbe queues a probe with the recorded parameters. Its transition key is unique in the cluster.
+func (c *Core) queueProbe(now Now, r *resource, delay time.Duration) *job {
+	callID := c.newCallID()
+	nodeID, _ := strconv.Atoi(c.nodeID)
+	key := cib.TransitionKey{
+		Action:     callID,
+		Transition: nodeID,
+		TargetRC:   ophistory.RCNotRunning,
+		UUID:       cib.NoTransition,
+	}
+	// The recorded attributes are those of another operation, such as a start or a migration.
 	attrs := slices.DeleteFunc(slices.Clone(r.entry.Attrs), func(a value.Attr) bool {
-		return a.Name == "CRM_meta_name" || a.Name == "CRM_meta_interval" || strings.HasPrefix(a.Name, "CRM_meta_migrate_")
+		namesOperation := a.Name == "CRM_meta_name" || a.Name == "CRM_meta_interval"
+		return namesOperation || strings.HasPrefix(a.Name, "CRM_meta_migrate_")
 	})
-	key := cib.TransitionKey{Action: c.lastCall, Transition: node, TargetRC: ophistory.RCNotRunning, UUID: cib.NoTransition}
-	j := &job{callID: c.lastCall, due: now.Time, epoch: now.Epoch,
-		op: ophistory.Op{Rsc: r.rsc, Operation: ophistory.Monitor, TimeoutMS: r.entry.TimeoutMS, Attrs: attrs, TransitionKey: key.String()}}
+	op := ophistory.Op{
+		Rsc:           r.rsc,
+		Operation:     ophistory.Monitor,
+		TimeoutMS:     r.entry.TimeoutMS,
+		Attrs:         attrs,
+		TransitionKey: key.String(),
+	}
+	j := newJob(now, op, callID)
 	c.schedule(now, delay, r, j)
 	return j
 }
@@ -283,7 +350,8 @@ func probedByDC(doc *cib.Document, now int64) func(rsc string) bool {
 		if location.Discovery.Or("always") == "always" {
 			continue
 		}
-		top := tops[location.Resource] // "" for a pattern, a set, a tag or a template
+		// top is "" for a pattern, a set, a tag or a template, each of which may apply to any resource.
+		top := tops[location.Resource]
 		for id := range probed {
 			if top == "" || tops[id] == top {
 				delete(probed, id)

@@ -23,23 +23,27 @@ func (c *Core) Unkillable(now Now, id int, out ophistory.Outcome) []Effect {
 	return c.advance(now)
 }
 
+// block marks the running job of a resource as unkillable.
 func (c *Core) block(now Now, r *resource) {
-	r.running.unkillable, r.blockedSince = true, now.Time
+	r.running.unkillable = true
+	r.blockedSince = now.Time
 	c.blocked = append(c.blocked, r)
 }
 
 // unblock records that the processes of an unkillable operation have exited.
 func (c *Core) unblock(r *resource) {
 	c.blocked = slices.DeleteFunc(c.blocked, func(other *resource) bool { return other == r })
+	// While the core closes, the caller only stops waiting for the processes. The next daemon adopts them.
 	if e := r.entry; e.InFlight != nil && !c.closed {
 		e.InFlight = nil
-		c.save(r, e)
+		c.saveEntry(r, e)
 	}
 }
 
-// blockedDeadline returns the time at which a job that is queued behind an unkillable operation fails.
+// blockedDeadline returns the time at which a job that is queued behind an unkillable operation fails. Its timeout runs
+// only while it is both due and blocked.
 func (r *resource) blockedDeadline(j *job) time.Time {
-	timeout := time.Duration(j.op.TimeoutMS) * time.Millisecond
+	timeout := milliseconds(j.op.TimeoutMS)
 	if timeout <= 0 {
 		timeout = option.DefaultTimeout
 	}
@@ -49,6 +53,15 @@ func (r *resource) blockedDeadline(j *job) time.Time {
 	return r.blockedSince.Add(timeout)
 }
 
+// blockedOutcome returns the outcome of a job that has timed out behind the resource's unkillable operation.
+func (r *resource) blockedOutcome() ophistory.Outcome {
+	return ophistory.Outcome{
+		RC:     ophistory.RCError,
+		Status: cib.ExecTimeout,
+		Reason: fmt.Sprintf("An earlier %s action is still running and cannot be killed", r.running.op.Operation),
+	}
+}
+
 // expireBlocked fails the jobs that have waited for their whole timeout behind an unkillable operation. It returns
 // the next such deadline, or the zero time if there is none.
 func (c *Core) expireBlocked(now Now) (next time.Time) {
@@ -56,17 +69,14 @@ func (c *Core) expireBlocked(now Now) (next time.Time) {
 		var kept []*job
 		for _, j := range r.queue {
 			switch deadline := r.blockedDeadline(j); {
-			case j.op.Operation == ophistory.Delete:
+			case j.op.Operation == ophistory.Delete: // it runs no agent, so it has no timeout
 				kept = append(kept, j)
 			case now.Before(deadline):
 				kept = append(kept, j)
-				if next.IsZero() || deadline.Before(next) {
-					next = deadline
-				}
+				next = earliest(next, deadline)
 			default:
 				j.began = now
-				c.finish(now, r, j, ophistory.Outcome{RC: ophistory.RCError, Status: cib.ExecTimeout,
-					Reason: fmt.Sprintf("An earlier %s action is still running and cannot be killed", r.running.op.Operation)})
+				c.finish(now, r, j, r.blockedOutcome())
 			}
 		}
 		r.queue = kept
