@@ -95,7 +95,7 @@ type State struct {
 	Addresses []string `json:"addresses,omitempty"`
 	// Warnings describes, in whole sentences, the conditions that need an administrator's attention. Examples are a
 	// damaged cib.xml that was replaced, a full disk, and the saved changes of a partition whose CIB was discarded.
-	Warnings []string `json:"warnings,omitempty" legacy:"troubles"`
+	Warnings []string `json:"warnings,omitempty"`
 	Watchdog string   `json:"watchdog,omitempty"` // the watchdog device used for self-fencing, if any
 	// Fencing holds the results of the fence device tests of all online members.
 	Fencing []FenceTest `json:"fencing,omitempty"`
@@ -182,11 +182,11 @@ type Member struct {
 type Quorum struct {
 	Expected        int      `json:"expected"`
 	HighestExpected int      `json:"highest_expected"`
-	Total           int      `json:"total"`                                    // total votes of the current members
-	Needed          int      `json:"needed"`                                   // votes required for quorum
-	Flags           []string `json:"flags"`                                    // "2Node", "Quorate", "WaitForAll", "LastManStanding", "AutoTieBreaker", "Qdevice"
-	WaitsForAll     bool     `json:"waiting_for_all,omitempty" legacy:"waits"` // wait_for_all: not all nodes have been seen yet
-	Device          bool     `json:"device,omitempty"`                         // whether Total includes the quorum device's votes
+	Total           int      `json:"total"`                     // total votes of the current members
+	Needed          int      `json:"needed"`                    // votes required for quorum
+	Flags           []string `json:"flags"`                     // "2Node", "Quorate", "WaitForAll", "LastManStanding", "AutoTieBreaker", "Qdevice"
+	WaitsForAll     bool     `json:"waiting_for_all,omitempty"` // wait_for_all: not all nodes have been seen yet
+	Device          bool     `json:"device,omitempty"`          // whether Total includes the quorum device's votes
 	// TieWinner is the ID of the member whose partition stays quorate after an even split (auto_tie_breaker), or 0.
 	TieWinner uint32 `json:"tie_winner,omitempty"`
 	// AwaitsDevice is true while the quorum device has not yet voted on a new membership.

@@ -12,16 +12,16 @@ type QuorumDevice struct {
 	Quorate  bool     `json:"quorate"`
 	Expected int      `json:"expected"` // expected votes of the view
 
-	State      string        `json:"state"`                            // as corosync-qdevice-tool prints it
-	Error      string        `json:"error,omitempty" legacy:"trouble"` // why the node has no vote from the device
-	Votes      bool          `json:"votes"`                            // whether this node has the device's votes
-	Heuristics uint8         `json:"heuristics" legacy:"checks"`       // the last result of the heuristics
-	Secure     bool          `json:"secure"`                           // whether the connection uses TLS
-	Heartbeat  time.Duration `json:"heartbeat"`                        // the interval announced to the server
+	State      string        `json:"state"`           // as corosync-qdevice-tool prints it
+	Error      string        `json:"error,omitempty"` // why the node has no vote from the device
+	Votes      bool          `json:"votes"`           // whether this node has the device's votes
+	Heuristics uint8         `json:"heuristics"`      // the last result of the heuristics
+	Secure     bool          `json:"secure"`          // whether the connection uses TLS
+	Heartbeat  time.Duration `json:"heartbeat"`       // the interval announced to the server
 
 	Connected time.Time `json:"connected,omitzero"`
-	LastEcho  time.Time `json:"last_echo,omitzero" legacy:"echoed"`
-	LastVote  time.Time `json:"last_vote,omitzero" legacy:"told"`
+	LastEcho  time.Time `json:"last_echo,omitzero"`
+	LastVote  time.Time `json:"last_vote,omitzero"`
 }
 
 // Ring identifies a membership in the qnetd protocol.

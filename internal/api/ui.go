@@ -42,7 +42,7 @@ type Login struct {
 // Session describes the logged-in user and the node that serves the session. User is empty if there is no session.
 type Session struct {
 	User        string   `json:"user"`
-	Permissions []string `json:"permissions" legacy:"may"` // permissions: read, write, grant, full
+	Permissions []string `json:"permissions"` // permissions: read, write, grant, full
 	Node        string   `json:"node"`
 	Cluster     string   `json:"cluster"`
 }
@@ -208,13 +208,13 @@ type Plan struct {
 	Line           string      `json:"line"`    // the equivalent command line, without secrets
 	Version        string      `json:"version"` // admin_epoch.epoch of the CIB used; empty if no CIB is involved
 	Diff           []string    `json:"diff"`    // lines that begin with "- " or "+ "
-	AlreadyPending []string    `json:"already_pending,omitempty" legacy:"anyway"`
+	AlreadyPending []string    `json:"already_pending,omitempty"`
 	Stages         []PlanStage `json:"stages"`         // in chronological order
 	Work           []string    `json:"work,omitempty"` // the steps on each node, for multi-node commands
 	// Stopped lists the resources that would remain stopped. Downtimes holds the expected downtime of other resources,
 	// estimated from the history.
 	Stopped   []string `json:"stopped,omitempty"`
-	Downtimes []string `json:"downtimes,omitempty" legacy:"away"`
+	Downtimes []string `json:"downtimes,omitempty"`
 	// Errors lists the reasons why the command would fail. If there are any, the plan cannot be executed, unless each
 	// error has a Force option and that option is given.
 	Errors   []Refusal `json:"errors,omitempty"`
@@ -237,7 +237,7 @@ type PlanCommand struct {
 type PlanStage struct {
 	Changes      []string `json:"changes"`
 	Steps        []string `json:"steps"`
-	NeverSettles bool     `json:"never_settles,omitempty" legacy:"endless"`
+	NeverSettles bool     `json:"never_settles,omitempty"`
 	// Disruptive holds those of Changes that stop, restart or demote a resource, or fence a node.
 	Disruptive []string `json:"disruptive,omitempty"`
 }
@@ -283,7 +283,7 @@ type Why struct {
 
 // HistoryResponse holds the cluster's events grouped by root cause, oldest first.
 type HistoryResponse struct {
-	Groups []EventGroup `json:"groups" legacy:"stories"`
+	Groups []EventGroup `json:"groups"`
 	Gaps   []Gap        `json:"gaps,omitempty"`
 	Oldest int64        `json:"oldest,omitempty"` // start of the history in Unix ms
 }
@@ -329,7 +329,7 @@ type Gap struct {
 
 // EventDetail describes one event and the configuration changes that it made.
 type EventDetail struct {
-	Group EventGroup `json:"group" legacy:"story"`
+	Group EventGroup `json:"group"`
 	Diff  []string   `json:"diff,omitempty"`
 	// Config is the configuration at the time of the event, as "pcs config" prints it. It is set only on request.
 	Config []string `json:"config,omitempty"`

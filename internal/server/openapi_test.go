@@ -204,11 +204,6 @@ var openAPIExamples = map[string]struct{ path, body string }{
 	"getAgent":             {path: "agents/ocf:own:fake"},
 }
 
-// undocumentedNames lists, by schema, the legacy names that occur in the responses of TestOpenAPI_ResponsesMatch.
-var undocumentedNames = map[string]string{
-	"Session": "may", "State": "troubles", "Cell": "is", "Plan": "anyway", "History": "stories", "EventDetail": "story",
-}
-
 func TestOpenAPI_ResponsesMatch(t *testing.T) {
 	n, restricted := restrictedNode(t)
 	n.cluster.history = store.Open(paths.Root(t.TempDir()), history.DefaultLimit)
@@ -232,9 +227,6 @@ func TestOpenAPI_ResponsesMatch(t *testing.T) {
 	doc := n.loadOpenAPI()
 	for _, schema := range doc.Components.Schemas { // unlike a client, this test rejects unknown properties
 		schema.Value.AdditionalProperties.Has = new(false)
-	}
-	for schema, name := range undocumentedNames {
-		doc.Components.Schemas[schema].Value.WithProperty(name, openapi3.NewSchema())
 	}
 	superuser := testCaller{name: "hacluster", cookie: n.tokens["hacluster"]}
 	for _, stopped := range []bool{false, true} {

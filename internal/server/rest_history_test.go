@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"strings"
@@ -103,14 +102,6 @@ func TestHistory_LongResponseIsStreamed(t *testing.T) {
 		"": {total, 0}, "last=2005": {2005, 0}, "limit=2005": {2005, 1}, "limit=3000": {total, 0}, "limit=2000": {2000, 1},
 	} {
 		got := getJSON[api.HistoryResponse](n, api.PathHistory+"?"+query, n.token)
-		both := getJSON[map[string]json.RawMessage](n, api.PathHistory+"?"+query, n.token)
-		current := getJSON[map[string]json.RawMessage](n, api.PathHistory+"?legacy=0&"+query, n.token)
-		if groups := string(both["groups"]); string(both["stories"]) != groups || string(current["groups"]) != groups {
-			t.Errorf("%q: groups, stories and the groups with legacy=0 differ, want the same list", query)
-		}
-		if current["stories"] != nil {
-			t.Errorf("%q: the response with legacy=0 has stories, want only groups", query)
-		}
 		if len(got.Groups) != want.groups || len(got.Gaps) != want.gaps || got.Oldest == 0 {
 			t.Fatalf("%q: %d groups, gaps %v, oldest %d; want %+v", query, len(got.Groups), got.Gaps, got.Oldest, want)
 		}
@@ -140,23 +131,21 @@ func TestHistory_HidesSecretsAndDeniedResources(t *testing.T) {
 	}
 }
 
-func TestLegacyParameter_OmitsOldNames(t *testing.T) {
+// The manual of release 0.5.0 shows the parameter.
+func TestLegacyParameter_IsAccepted(t *testing.T) {
 	n := startSampleNode(t, false)
 	b := store.Open(n.root, history.DefaultLimit)
 	b.Add(history.Record{ID: "k1", At: time.Now().Add(-time.Minute).UnixMilli(), Kind: history.Command, Text: "pcs resource cleanup"})
 	done, end := context.WithCancel(context.Background())
 	end()
 	b.Run(done)
-	for path, names := range map[string]struct{ current, legacy string }{
-		api.PathStatus:          {`"state":"not-allowed"`, `"is":"may-not"`},
-		api.PathHistory:         {`"groups":[{`, `"stories":[{`},
-		api.PathHistory + "/k1": {`"group":{`, `"story":{`},
+	for path, want := range map[string]string{
+		api.PathStatus:          `"state":"not-allowed"`,
+		api.PathHistory:         `"groups":[{`,
+		api.PathHistory + "/k1": `"group":{`,
 	} {
-		for _, query := range []string{"", "?legacy=0", ""} { // the last request gets a cached status
-			_, body := n.request("GET", path+query, nil, n.token)
-			if !strings.Contains(body, names.current) || strings.Contains(body, names.legacy) != (query == "") {
-				t.Errorf("GET %s%s = %.300s, want %s, and %s unless legacy=0", path, query, body, names.current, names.legacy)
-			}
+		if _, body := n.request("GET", path+"?legacy=0", nil, n.token); !strings.Contains(body, want) {
+			t.Errorf("GET %s?legacy=0 = %.300s, want %s", path, body, want)
 		}
 	}
 }

@@ -124,8 +124,8 @@ func (r *reader) check(in doctor.Cluster) []finding.Finding {
 // clusterState returns the state that gpcsd has saved next to a CIB, or else the quorum that crm_report has saved there. corosync
 // may be nil.
 func (r *reader) clusterState(s *state, corosync *conf.Corosync) *api.State {
-	var saved api.State
-	if text := r.texts[path.Join(path.Dir(s.Name), stateFile)]; text == nil || charset.JSON(text, &saved) != nil || len(saved.View.Members) == 0 {
+	saved, err := parseSavedState(r.texts[path.Join(path.Dir(s.Name), stateFile)])
+	if err != nil || len(saved.View.Members) == 0 {
 		saved = pacemaker.NewCluster(s.doc, corosync, string(charset.Text(r.texts[path.Join(path.Dir(s.Name), quorumFile)]))).State
 	}
 	return &saved

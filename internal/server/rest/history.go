@@ -208,7 +208,7 @@ func (s *Server) getEventDetail(w http.ResponseWriter, r *http.Request, user aut
 			return err
 		}
 	}
-	writeJSON(w, http.StatusOK, selectNames(r, out))
+	writeJSON(w, http.StatusOK, out)
 	return nil
 }
 

@@ -65,11 +65,11 @@ func (s *Server) getHistory(w http.ResponseWriter, r *http.Request, user auth.Us
 	}
 	if !complete {
 		return s.historyStreamSlots.run(r.Context(), func() error {
-			query.stream(w, p.open(from.Add(-store.CauseLookback), to), wantsLegacyNames(r))
+			query.stream(w, p.open(from.Add(-store.CauseLookback), to))
 			return nil
 		})
 	}
-	body, err := json.Marshal(selectNames(r, out))
+	body, err := json.Marshal(out)
 	if err == nil {
 		static.NewResponse(jsonContentType, body, gzip.BestSpeed).Send(w, r)
 	}
@@ -156,8 +156,7 @@ func (s *groupQuery) each(q *store.Query, yield func(api.EventGroup) bool) {
 }
 
 // stream writes an api.HistoryResponse one group at a time. An error in reading the history is reported as a gap.
-// If withLegacyName is true, it reads the history again to repeat the groups under their legacy name.
-func (s *groupQuery) stream(w http.ResponseWriter, q *store.Query, withLegacyName bool) {
+func (s *groupQuery) stream(w http.ResponseWriter, q *store.Query) {
 	skip := 0
 	if s.newest > 0 {
 		s.each(q, func(api.EventGroup) bool { skip++; return true })
@@ -173,25 +172,18 @@ func (s *groupQuery) stream(w http.ResponseWriter, q *store.Query, withLegacyNam
 		_, _ = out.WriteString(prefix)                             // Encode returns the error
 		return encoder.Encode(value) == nil
 	}
-	omittedUntil := int64(0)
-	writeGroups := func(prefix string) {
-		_, _ = out.WriteString(prefix + "[")
-		separator, toSkip := "", skip
-		s.each(q, func(group api.EventGroup) bool {
-			if toSkip--; toSkip >= 0 {
-				omittedUntil = group.AtMS
-				return true
-			}
-			written := write(separator, group)
-			separator = ","
-			return written
-		})
-		_, _ = out.WriteString("]")
-	}
-	writeGroups(`{"groups":`)
-	if withLegacyName {
-		writeGroups(`,"stories":`)
-	}
+	_, _ = out.WriteString(`{"groups":[`)
+	separator, omittedUntil := "", int64(0)
+	s.each(q, func(group api.EventGroup) bool {
+		if skip--; skip >= 0 {
+			omittedUntil = group.AtMS
+			return true
+		}
+		written := write(separator, group)
+		separator = ","
+		return written
+	})
+	_, _ = out.WriteString("]")
 	if gaps := s.gaps(q, omittedUntil); len(gaps) > 0 {
 		write(`,"gaps":`, gaps)
 	}

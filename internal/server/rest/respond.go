@@ -67,17 +67,6 @@ func writeJSON(w http.ResponseWriter, status int, v any) {
 	_, _ = w.Write(data) // the client may have disconnected
 }
 
-// wantsLegacyNames reports whether a response must repeat its large fields under their names in release 0.2.0.
-func wantsLegacyNames(r *http.Request) bool { return r.URL.Query().Get("legacy") != "0" }
-
-// selectNames returns the value to encode for a response: with legacy names, unless the client has declined them.
-func selectNames(r *http.Request, response interface{ WithoutLegacyNames() any }) any {
-	if wantsLegacyNames(r) {
-		return response
-	}
-	return response.WithoutLegacyNames()
-}
-
 var formatNative = core.RefusalFormat{
 	Unauthenticated: func(w http.ResponseWriter) {
 		w.Header().Set("Content-Type", "application/json")

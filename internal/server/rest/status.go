@@ -76,7 +76,7 @@ func (s *Server) getStatus(w http.ResponseWriter, r *http.Request, user auth.Use
 	}
 	state := s.Cluster.State()
 	withOutput := s.MayReadOutput(user)
-	key := fmt.Sprintf("%t %t %s", wantsLegacyNames(r), withOutput, aclKey(doc, user))
+	key := fmt.Sprintf("%t %s", withOutput, aclKey(doc, user))
 	a, err := s.statusCache.get(stateKey(doc, state), key, func() (any, error) {
 		if !withOutput {
 			state, doc = core.WithoutOutput(state), agentoutput.Without(doc)
@@ -87,7 +87,7 @@ func (s *Server) getStatus(w http.ResponseWriter, r *http.Request, user auth.Use
 			return nil, err
 		}
 		g.State.Private = maskAttributes(g.State.Private, secrets)
-		return selectNames(r, redact.Sentences(secrets, g)), nil
+		return redact.Sentences(secrets, g), nil
 	})
 	if err != nil {
 		return err

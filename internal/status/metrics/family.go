@@ -12,7 +12,6 @@ type Family struct {
 	Name, Help string
 	Kind       string // "gauge", "counter", "untyped"
 	Samples    []Sample
-	Legacy     bool // the metric repeats another one under an older name, and is not documented
 }
 
 // Sample is one value of a metric. Labels holds alternating label names and values.
@@ -28,11 +27,6 @@ func (f *Family) add(value float64, labels ...string) *Family {
 
 // flag adds a sample with the value 1 for true and 0 for false.
 func (f *Family) flag(is bool, labels ...string) *Family { return f.add(boolValue(is), labels...) }
-
-// legacyAlias returns a copy of f with the name that it had in an earlier release.
-func (f *Family) legacyAlias(name string) *Family {
-	return &Family{Name: name, Help: "Deprecated name of " + f.Name, Kind: f.Kind, Samples: f.Samples, Legacy: true}
-}
 
 func boolValue(is bool) float64 {
 	if is {

@@ -14,14 +14,12 @@ import (
 // services are stopped, because that is when they are needed most.
 func gpcsFamilies(f Facts) []*Family {
 	s := f.State
-	warnings := gauge("gpcs_warnings", "Number of warnings in 'pcs status' that this node has detected").
-		add(float64(len(s.Warnings)))
 	list := []*Family{
 		gauge("gpcs_build_info", "The version of gpcsd on this node; value is always 1").
 			add(1, "version", s.Daemon, "gpcs", s.Build.Version, "commit", s.Build.Commit),
 		gauge("gpcs_cluster_running", "Whether cluster services are started on this node").flag(s.Running),
 		gauge("gpcs_cluster_enabled", "Whether cluster services start at boot on this node").flag(s.Enabled),
-		warnings, warnings.legacyAlias("gpcs_troubles"),
+		gauge("gpcs_warnings", "Number of warnings in 'pcs status' that this node has detected").add(float64(len(s.Warnings))),
 	}
 	if !f.CertificateExpiry.IsZero() {
 		list = append(list, gauge("gpcs_certificate_expiry_timestamp_seconds", "When the TLS certificate of gpcsd on this node expires").

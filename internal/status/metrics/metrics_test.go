@@ -126,7 +126,7 @@ func TestFamilies_MatchExporterAndDocumentation(t *testing.T) {
 	have := map[string]bool{}
 	for _, f := range Families(facts(t, "testdata/cib.xml")) {
 		have[f.Name] = len(f.Samples) > 0
-		if !f.Legacy && !strings.Contains(string(page), "`"+f.Name+"`") {
+		if !strings.Contains(string(page), "`"+f.Name+"`") {
 			t.Errorf("docs/reference/metrics.md does not mention %s", f.Name)
 		}
 	}

@@ -54,9 +54,6 @@ export const refusalsOf = (error) =>
 export const commandError = ({ errors, lines }) =>
   new RefusalsError(lines.map((text) => errors?.find((e) => e.text === text) ?? { text }));
 
-/** statusPath requests the status without the names that only older clients read. */
-export const statusPath = "status?legacy=0";
-
 const csrfHeaders = { "X-Requested-With": "XMLHttpRequest" }; // a cross-origin page cannot send this header
 
 // Request the session and the status while the other modules are still loading. The status waits for the session,
@@ -65,10 +62,10 @@ const prefetchedSession = fetch(apiRoot + "session", { headers: csrfHeaders });
 /** @type {Record<string, Promise<Response | null>>} */
 const prefetched = {
   session: prefetchedSession,
-  [statusPath]: prefetchedSession.then(
+  status: prefetchedSession.then(
     async (response) =>
       response.ok && (await response.clone().json()).user
-        ? fetch(apiRoot + statusPath, { headers: csrfHeaders })
+        ? fetch(apiRoot + "status", { headers: csrfHeaders })
         : null,
     () => null,
   ),

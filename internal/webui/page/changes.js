@@ -93,7 +93,7 @@ function changeItem(change, open) {
 /** @param {HTMLElement} body @param {api.EventGroup} change */
 async function loadDetails(body, change) {
   try {
-    const { diff: lines, group } = await get("history/{id}", { id: change.id, legacy: "0" });
+    const { diff: lines, group } = await get("history/{id}", { id: change.id });
     setChildren(
       body,
       hasItems(lines) ? diffView(lines) : h("p", { class: "muted" }, "No diff is recorded."),
@@ -122,7 +122,7 @@ async function loadDetails(body, change) {
 async function showConfigAfter(change) {
   const text = h("pre", { class: "code", tabindex: "0" }, "..."),
     modal = dialog(`Configuration after ${change.id}`, text);
-  const { config } = await get("history/{id}", { id: change.id, config: 1, legacy: "0" }).catch((error) => ({
+  const { config } = await get("history/{id}", { id: change.id, config: 1 }).catch((error) => ({
     config: [messageOf(error)],
   }));
   setChildren(text, (config ?? ["This configuration is no longer in the history."]).join("\n").trim());

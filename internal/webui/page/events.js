@@ -277,7 +277,7 @@ export async function show(root, { id, ...query }) {
  */
 async function showEvent(root, id) {
   return reloadOnEvents(async () => {
-    const { group, diff: lines } = await get("history/{id}", { id, legacy: "0" });
+    const { group, diff: lines } = await get("history/{id}", { id });
     setChildren(
       root,
       h("p", null, h("a", { href: "#/events" }, "All events")),

@@ -4,7 +4,7 @@
 // tab that holds a Web Lock reads the stream, and it broadcasts the messages to the other tabs.
 
 import { messageOf, must } from "./dom.js";
-import { get, isRenewingSession, request, statusOf, statusPath } from "./api.js";
+import { get, isRenewingSession, request, statusOf } from "./api.js";
 
 // The node sends a heartbeat every second. After this much silence, the connection is considered lost.
 const contactTimeoutMS = 3000;
@@ -112,7 +112,7 @@ export function refresh() {
     try {
       while (stale) {
         stale = false;
-        const response = await request("GET", statusPath, { tag: statusETag });
+        const response = await request("GET", "status", { tag: statusETag });
         live.clockOffsetMS = Date.parse(response.headers.get("Date") ?? "") + 1000 - performance.now();
         if (response.status === 304) continue;
         /** @type {api.Status} */
@@ -175,7 +175,7 @@ export async function reloadOnEvents(f) {
  * @param {GetParameters<"history">} query
  */
 export async function fetchHistory(query) {
-  const response = await get("history", { ...query, legacy: "0" });
+  const response = await get("history", query);
   return { ...response, all: [...response.groups, ...(response.gaps ?? [])].sort((a, b) => startOf(b) - startOf(a)) };
 }
 

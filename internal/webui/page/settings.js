@@ -26,8 +26,6 @@ export const title = ({ id = "properties" }) => (Object.hasOwn(pages, id) ? `${p
 
 /** @param {HTMLElement} root @param {RouteParams} params */
 export async function show(root, { id = "properties" }) {
-  if (id === "nodes") return location.replace("#/nodes"); // the address of that screen in release 0.2
-  if (id === "reboot" || id === "drill") return location.replace("#/nodes/" + id); // their addresses in release 0.4
   if (!Object.hasOwn(pages, id)) throw new Error("Page not found.");
   const body = h("div", { class: "settings-page" });
   const tabs = Object.entries(pages)

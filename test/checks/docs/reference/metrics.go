@@ -67,7 +67,7 @@ func metricTable(root, prefix string) (string, error) {
 		if len(f.Samples) == 0 {
 			return "", fmt.Errorf("exampleFacts gives no sample of %s, so its labels are unknown", f.Name)
 		}
-		if strings.HasPrefix(f.Name, prefix) && !f.Legacy {
+		if strings.HasPrefix(f.Name, prefix) {
 			rows = append(rows, []string{code(f.Name), f.Kind, labels(f), sentence(f.Help)})
 		}
 	}
