@@ -323,19 +323,3 @@ RESOURCES ?= 9
 screenshots: ## Capture the web UI with NODES nodes and RESOURCES resources in shots/, or for KIND=readme (root)
 	scripts/setup chromium
 	$(GO) run ./test/e2e/web/shots $(if $(call one-of,KIND,readme),-card docs/web-ui.webp,-nodes $(NODES) -resources $(RESOURCES))
-
-# Earlier names of the targets above. Each runs make again, so that one command line can have several of them.
-remake = @$(MAKE) --no-print-directory
-test-slow: ; +$(remake) test TIER=slow
-sim-fencing: ; +$(remake) sim KIND=fencing
-twin-timed: ; +$(remake) twin KIND=timed
-twin-fencing: ; +$(remake) twin KIND=fencing
-compare-cli-grammar: ; +$(remake) compare-cli KIND=grammar
-compare-cli-variants: ; +$(remake) compare-cli KIND=variants
-fuzz-cli-args: ; +$(remake) compare-cli KIND=shuffled
-bench-cli: ; +$(remake) compare-cli KIND=speed
-bench-engine: ; +$(remake) bench ONLY=engine
-bench-failover: ; +$(remake) bench ONLY=failover
-bench-fencing: ; +$(remake) bench ONLY='fencing silence agent ipmi'
-readme-screenshot: ; +$(remake) screenshots KIND=readme
-picture: readme-screenshot

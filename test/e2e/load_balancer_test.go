@@ -269,7 +269,7 @@ pcs resource create db ocf:pacemaker:Stateful bundle box`)
 func TestHealthEndpoint_MoveBehindHAProxyFailsNoRequest(t *testing.T) {
 	tier.Full(t)
 	needHAProxy(t)
-	pages, err := docs.Read(repository(t), "docs/load-balancer.md")
+	pages, err := docs.Read(repository(t), "docs/services/load-balancer.md")
 	if err != nil {
 		t.Fatal(err)
 	}

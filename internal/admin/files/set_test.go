@@ -81,22 +81,3 @@ func TestRules_NeedFullPermission(t *testing.T) {
 		}
 	}
 }
-
-// docs/reference/known-issues.md lists this fault. Release 0.4.0 sends the request of a user without the permission "full" without KeepFilePaths.
-func TestRules_FromEarlierReleaseApply(t *testing.T) {
-	extended := documentWith(t, nginx, "")
-	AddRules(extended, "r", filepaths.Include, []string{"/srv/www"})
-	edit := cib.Op{Kind: cib.Replace, Path: "/cib/configuration/crm_config", XML: string(cib.Line(extended.Find("crm_config")))}
-	request := txn.Request{User: "writer", Ops: []cib.Op{edit}}
-	doc, err := option.Apply(documentWith(t, nginx, ""), request, "")
-	if err != nil {
-		t.Fatal(err)
-	}
-	cluster, err := Unpack(doc, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got := fmt.Sprint(SetsOn(cluster, doc, "n1")[0].Paths); got != "[/etc/nginx /srv/www]" {
-		t.Errorf("paths = %s. If the fault is fixed, remove it from the known issues", got)
-	}
-}

@@ -98,7 +98,7 @@ func TestManual_PagesAreTwoClicksFromREADME(t *testing.T) {
 		}
 	}
 	for _, name := range sortedNames(texts) {
-		if !reached[name] && releasedPaths[name] == "" {
+		if !reached[name] {
 			t.Errorf("%s is more than two clicks from README.md; link to it from docs/README.md", name)
 		}
 	}

@@ -4,33 +4,9 @@ import (
 	"io/fs"
 	"os"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 )
-
-// releasedPaths lists the paths that a released program or package names in its messages, each with the page that has
-// the content now. Such a path must remain, as a link to that page.
-var releasedPaths = map[string]string{
-	"docs/differences.md":         "docs/reference/differences.md",
-	"docs/install.md":             "docs/start/install.md",
-	"docs/logs.md":                "docs/operate/troubleshooting.md",
-	"docs/metrics.md":             "docs/operate/alerts.md",
-	"docs/migrate.md":             "docs/migrate/from-pacemaker.md",
-	"docs/migrate-back.md":        "docs/migrate/back-to-pacemaker.md",
-	"docs/migration-checklist.md": "docs/migrate/from-pacemaker.md",
-	"docs/upgrade.md":             "docs/operate/upgrade.md",
-}
-
-func TestManual_ReleasedPathsLeadToTheirPages(t *testing.T) {
-	texts := readMarkdown(t, "docs")
-	for _, released := range sortedNames(releasedPaths) {
-		page := releasedPaths[released]
-		if !slices.ContainsFunc(links(released, texts[released]), func(l link) bool { return l.file == page }) {
-			t.Errorf("%s is missing or does not link to %s, but a release names it", released, page)
-		}
-	}
-}
 
 var pagePath = regexp.MustCompile(`docs/[a-z/-]+\.md\b`)
 
@@ -55,8 +31,6 @@ func TestManual_PagesNamedInCodeExist(t *testing.T) {
 	for _, page := range sortedNames(named) {
 		if _, err := fs.Stat(root, page); err != nil {
 			t.Errorf("%s names %s, which does not exist", named[page], page)
-		} else if current, isOld := releasedPaths[page]; isOld {
-			t.Errorf("%s names %s, want %s", named[page], page, current)
 		}
 	}
 }

@@ -25,7 +25,7 @@ func TestRead_AllDocuments(t *testing.T) {
 func TestDocs_IndexesListEveryPage(t *testing.T) {
 	texts := readMarkdown(t, "docs")
 	for _, page := range sortedNames(texts) {
-		if !strings.HasPrefix(page, "docs/") || page == "docs/README.md" || releasedPaths[page] != "" {
+		if !strings.HasPrefix(page, "docs/") || page == "docs/README.md" {
 			continue
 		}
 		// A directory with its own index need not be repeated in the main one.
