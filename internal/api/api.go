@@ -78,7 +78,7 @@ type State struct {
 	Daemon      string `json:"daemon"`       // the pcsd version that the daemon reports
 	// Starting is true while a start of cluster services is delayed, for example by SBD_DELAY_START.
 	Starting bool `json:"starting,omitempty"`
-	// Build identifies the gpcs build of the daemon. Older releases omit it.
+	// Build identifies the gpcs build of the daemon.
 	Build  version.Build `json:"build,omitzero"`
 	View   View          `json:"view"`
 	Quorum Quorum        `json:"quorum"`

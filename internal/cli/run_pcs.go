@@ -67,7 +67,7 @@ func runDelegated(ctx context.Context, env console.Env, root *subcommand.Command
 	return api.RunPCSResponse{Status: api.RunPCSOK, Name: name, Stdout: stdout.String(), Stderr: stderr.String(), Code: code}
 }
 
-// planPrefix precedes the command in a request for its plan. A daemon of an earlier release refuses such a request.
+// planPrefix precedes the command in a request for its plan.
 const planPrefix = "plan"
 
 func cutPlan(command []string) (rest []string, isPlan bool) {

@@ -38,10 +38,7 @@ func (s *lifeStore) load() {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		s.log.Warn("failed to read the state of cluster services", "file", s.file(), "err", err)
 	}
-	marker, err := os.Stat(systemd.RunningMarker(s.root))
-	if err == nil && marker.Size() == 0 { // release 0.3.0 has started cluster services, perhaps after a downgrade
-		saved = lifecycle.State{}
-	}
+	_, err = os.Stat(systemd.RunningMarker(s.root))
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.state = lifecycle.Resume(saved, err == nil)
@@ -71,7 +68,8 @@ func (s *lifeStore) apply(e lifecycle.Event) error {
 	return nil
 }
 
-// saveMarker stores State.Supervises. The marker is not empty; see load.
+// saveMarker stores State.Supervises. The marker must not be empty, because release 0.5.0 would then discard the
+// rest of the state after a downgrade.
 func (s *lifeStore) saveMarker() error {
 	marker := systemd.RunningMarker(s.root)
 	if info, err := os.Stat(marker); s.state.Supervises && err == nil && info.Size() > 0 {

@@ -269,7 +269,6 @@ func TestRenewCertificate_PinnedClientsKeepWorking(t *testing.T) {
 	if _, err := target.Remote(t.Context(), "check_auth", nil); err != nil || target.SeenPin() == host.Pin {
 		t.Errorf("request with the old pin = %v, saw pin %s, want success with a new certificate", err, target.SeenPin())
 	}
-	// Earlier releases accept only the exact pinned certificate, so known-hosts must get the new pin.
 	check(t, n.backend.Syncer.Sync(t.Context()))
 	if got := n.knownHosts(t).Hosts[n.name].Pin; got != target.SeenPin() {
 		t.Errorf("pin in known-hosts = %s, want %s", got, target.SeenPin())

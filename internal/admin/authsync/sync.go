@@ -1,6 +1,6 @@
 // Package authsync keeps known-hosts and pcs_settings.conf the same on all nodes of a cluster, and rotates this
-// node's token after another node has been removed. It uses only pcsd's routes, so it also updates nodes that run
-// an earlier release, and it works while cluster services are stopped.
+// node's token after another node has been removed. It uses only pcsd's routes, so it works
+// while cluster services are stopped.
 package authsync
 
 import (

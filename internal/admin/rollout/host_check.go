@@ -9,7 +9,6 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
 	"gpcs/internal/base/report"
-	"gpcs/internal/base/version"
 )
 
 // hostInfo is a node's response to check_host.
@@ -21,12 +20,6 @@ func (h hostInfo) version(service string) string {
 		return *v
 	}
 	return "unknown"
-}
-
-// runsOtherStack reports whether the host runs a cluster stack other than gpcs. Earlier gpcs releases do not identify
-// themselves, so they are recognized by the component versions that they report.
-func (h hostInfo) runsOtherStack() bool {
-	return !h.GPCS && (h.version("pacemaker") != version.Pacemaker || h.version("corosync") != version.Corosync || h.version("pcsd") != version.PCS)
 }
 
 // hostCheck accumulates the results of check_host for nodes that are about to join a cluster.
@@ -62,7 +55,7 @@ func (e *Env) checkHosts(ctx context.Context, targets []*client.Target) (reports
 
 // checkHost validates one node's response.
 func (h *hostCheck) checkHost(name string, info hostInfo) {
-	if info.runsOtherStack() {
+	if !info.GPCS {
 		h.reports = append(h.reports, report.NewError("HOST_RUNS_ANOTHER_STACK", fmt.Sprintf("%s: The host runs pcsd %s, Corosync %s and Pacemaker %s, "+
 			"which cannot be in one cluster with gpcs. Install gpcs on that host. Run 'pcs migrate check' to see what can be migrated. Nothing was changed",
 			name, info.version("pcsd"), info.version("corosync"), info.version("pacemaker"))))

@@ -6,8 +6,7 @@ import (
 	"testing"
 )
 
-// A host that runs another cluster stack is rejected even with Force. A host with an earlier gpcs release, which does
-// not identify itself, is accepted.
+// A host that runs another cluster stack is rejected even with Force.
 func TestHostCheck_RejectsOtherStack(t *testing.T) {
 	response := func(pacemaker, corosync, pcsd, more string) string {
 		return `{"services":{"pacemaker":{"installed":true,"version":"` + pacemaker + `"},"corosync":{"installed":true,"version":"` + corosync +
@@ -19,7 +18,7 @@ func TestHostCheck_RejectsOtherStack(t *testing.T) {
 	}{
 		{"gpcs", response("3.0.2", "3.1.9", "0.12.3", `,"gpcs":true`), false},
 		{"later gpcs", response("3.2.0", "3.2.0", "0.13", `,"gpcs":true`), false},
-		{"earlier gpcs", response("3.0.2", "3.1.9", "0.12.3", ""), false},
+		{"the versions that gpcs reports", response("3.0.2", "3.1.9", "0.12.3", ""), true},
 		{"Debian's", response("2.1.5", "3.1.7", "0.11.5", ""), true},
 		{"none", `{}`, true},
 	} {

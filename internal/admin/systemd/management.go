@@ -21,9 +21,6 @@ const daemonUnit = "gpcsd.service"
 
 // SyncAPI is the command that makes the daemon start or stop the management API according to APIStarted. The daemon
 // responds with api.CodeConflict if the API should start but the daemon's settings files or executable have changed.
-//
-// SyncAPI is a separate command because daemons of earlier releases would leave the cluster if they received "stop" for
-// the pcsd component.
 const SyncAPI = "sync-api"
 
 // The contents of apiStateFile.

@@ -127,7 +127,7 @@ func (c *Cluster) CompareDigest(r *Resource, n, host *Node, h *cib.HistoryEntry)
 	}
 	params := c.digestParams(r, n, host, h, h.IntervalMS > 0)
 	switch {
-	case restart != "" && c.restartDigest(params, h) != restart && !c.hasBecomeReloadable(r, params, h):
+	case restart != "" && c.restartDigest(params, h) != restart:
 		return DigestRestart
 	case all == "":
 		return digestUnknown

@@ -42,8 +42,8 @@ func RequestedExpiries(d *cib.Document) []Expiry {
 	return expiries
 }
 
-// Expire is the kind of an operation that carries an Expiry, as JSON in Op.XML. Only Apply accepts it. A DC of
-// an earlier release therefore rejects the whole request, and does not begin an override that would never end.
+// Expire is the kind of an operation that carries an Expiry, as JSON in Op.XML. Only Apply accepts it. Any other way
+// to apply the request therefore fails, and does not begin an override that would never end.
 const Expire cib.OpKind = "expire"
 
 // Op returns the operation that carries x.

@@ -19,7 +19,7 @@ type Owner struct {
 // Step is the value of Expiry.Step.
 type Step string
 
-// The steps of a command's overrides. A DC of release 0.3.0 ignores all of them.
+// The steps of a command's overrides.
 const (
 	// Claim makes the owner responsible for the disabled states and location constraints that the same request sets.
 	Claim Step = "claim"
@@ -47,7 +47,7 @@ func (r Record) IsOwned() bool { return r.Owner != Owner{} }
 // applyStep returns the records after a step, and those that it has added, changed or removed. before and after are the
 // configurations around the request.
 func applyStep(records []Record, x Expiry, request txn.Request, before, after *configuration) (next, changed []Record) {
-	if x.Step == Claim && x.Owner.Node != "" { // a daemon of release 0.3.0 names no owner
+	if x.Step == Claim && x.Owner.Node != "" {
 		changed = claimed(Record{Owner: x.Owner, User: xmlText(request.User), Reason: xmlText(request.Reason)}, before, after)
 		return append(records, changed...), changed
 	}

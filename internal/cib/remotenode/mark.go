@@ -14,8 +14,7 @@ import (
 //
 // The scheduler probes a marked resource even if discovery is turned off for it.
 //
-// A mark has no effect once the history shows the resource's state, and it is deleted with the history. Pacemaker and
-// release 0.4.0 ignore it.
+// A mark has no effect once the history shows the resource's state, and it is deleted with the history. Pacemaker ignores it.
 
 const markTag = "possibly_active"
 

@@ -2,7 +2,7 @@
 //
 // A mark is a meta attribute set with target-role=Stopped, the highest score and a reserved ID. It overwrites nothing,
 // so any node can remove it without knowing the earlier configuration. Its Kind says whether the resources that depend on
-// the marked one stop too. Release 0.4.0 reads a mark as an ordinary target-role.
+// the marked one stop too.
 package stopmark
 
 import (

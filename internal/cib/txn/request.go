@@ -112,8 +112,7 @@ func checkBase(d *cib.Document, r Request) error {
 	return nil
 }
 
-// AnyViewOf returns the value of Request.View that matches all views with the given DC. For a DC of release 0.3.0, which is
-// always another node, it matches no view.
+// AnyViewOf returns the value of Request.View that matches all views with the given DC.
 func AnyViewOf(dc uint32) string { return fmt.Sprintf("*.%d", dc) }
 
 // AppliesInView reports whether the request may be applied in the view with the given ballot and DC.

@@ -117,7 +117,7 @@ func (c *Call) editCIB(ctx context.Context, edit func(*cib.Document) report.List
 // --force, because the cluster could not load the result. The edit also fails if it adds a value that cannot be stored
 // unchanged or cannot be passed to an agent.
 //
-// The result follows the DC's rule for database records, because a file, a plan and a DC of release 0.4 do not apply it.
+// The result follows the DC's rule for database records, because a file and a plan do not apply it.
 func (c *Call) withValidation(edit func(*cib.Document) report.List) func(*cib.Document) report.List {
 	return func(doc *cib.Document) report.List {
 		original := doc.Copy()

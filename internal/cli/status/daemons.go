@@ -96,11 +96,8 @@ func BuildLines(results []DaemonStatus) string {
 	var b strings.Builder
 	for _, a := range results {
 		build := a.Build.String()
-		switch {
-		case a.State != daemonOnline:
+		if a.State != daemonOnline || build == "" {
 			build = "unknown"
-		case build == "":
-			build = "an older gpcs that does not report its version"
 		}
 		fmt.Fprintf(&b, "  %s: %s\n", a.Node, build)
 	}

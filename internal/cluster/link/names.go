@@ -245,7 +245,7 @@ func (m *Mesh) resolveLink(ctx context.Context, p *peer, link int) {
 }
 
 // followIPVersionLocked switches a peer that is not up yet to the IP version of the heartbeat that has just arrived
-// from it. A release that ignores ip_version listens only on that version, and would declare this node lost during the
+// from it. The peer may listen only on that version, and would declare this node lost during the
 // wait for a lookup. The heartbeat thread calls it.
 func (m *Mesh) followIPVersionLocked(p *peer, link int) {
 	current, other := p.addrs[link], p.paths[link].otherVersion

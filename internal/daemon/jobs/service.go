@@ -3,8 +3,8 @@
 //
 // A host reboots only if two conditions hold. The record in the CIB must name the host's current boot ID, and the host
 // must hold a permit for the job. A permit is a file in /run that the host writes when a user with the full permission
-// starts or resumes the job, and removes before it leaves the cluster. A record from any other source, such as a DC of an
-// earlier release that does not protect it, therefore reboots nothing. A drill needs a permit in the same way.
+// starts or resumes the job, and removes before it leaves the cluster. A record from any other source therefore reboots
+// nothing. A drill needs a permit in the same way.
 package jobs
 
 import (

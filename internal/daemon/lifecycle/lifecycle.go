@@ -110,8 +110,8 @@ func (s State) WantsToRun() bool {
 	return s.Phase == Running || s.Phase == Retry || s.Phase == CrashLoop
 }
 
-// Resume returns the state with which a daemon begins. saved is the stored state. supervises is stored separately, and is
-// all that release 0.3.0 stores.
+// Resume returns the state with which a daemon begins. saved is the stored state. supervises is stored separately, so
+// the two can disagree after a crash or a failed write.
 func Resume(saved State, supervises bool) State {
 	switch {
 	case supervises && !saved.WantsToRun():

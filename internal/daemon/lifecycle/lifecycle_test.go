@@ -40,7 +40,7 @@ func TestResume_StartsWithDaemon(t *testing.T) {
 	}{
 		"boot":                              {Boot, false, false, false},
 		"boot, enabled":                     {Boot, false, true, true},
-		"upgrade from 0.3.0":                {Boot, true, false, true},
+		"only the marker is stored":         {Boot, true, false, true},
 		"running":                           {Running, true, false, true},
 		"failed start at boot":              {Retry, false, false, true},
 		"stopped, enabled":                  {Stopped, false, true, false},

@@ -108,9 +108,6 @@ func (k *Keeper) Run(ctx context.Context, cluster Cluster, membershipID func() s
 			continue
 		}
 		err := save(k.opts.Root, text)
-		if err == nil && saved == nil {
-			err = remove(k.opts.Root, earlierFiles...)
-		}
 		if err != nil && !isFailing {
 			k.opts.Log.Warn("failed to save the status; attributes and tickets may be outdated after a restart of gpcsd", "err", err)
 		}

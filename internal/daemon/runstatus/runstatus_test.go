@@ -45,18 +45,14 @@ func runDaemon(t *testing.T, opts Options) string {
 	return string(text)
 }
 
-func TestKeeper_ReadsFilesOfEarlierRelease(t *testing.T) {
+func TestKeeper_RestoresWhatIsStillValid(t *testing.T) {
 	attributes := func(node, name string) string {
 		return `<transient_attributes id="` + node + `"><instance_attributes id="status-` + node + `"><nvpair id="a" name="` + name +
 			`" value="1"/></instance_attributes></transient_attributes>`
 	}
-	files := map[string]string{
-		"attributes.xml":        attributes("1", "master-db"),
-		"remote-attributes.xml": `<remote_attributes><node_state id="far" daemon="d">` + attributes("far", "rack") + `</node_state></remote_attributes>`,
-		"tickets.xml":           `<tickets><ticket_state id="site" granted="true"/></tickets>`,
-		"notifications.xml":     "",
-		fileName:                `<snapshot>` + attributes("1", "before-downgrade") + `</snapshot>`,
-	}
+	saved := `<snapshot>` + attributes("1", "master-db") +
+		`<node_state id="far" daemon="d">` + attributes("far", "rack") + `</node_state>` +
+		`<tickets><ticket_state id="site" granted="true"/></tickets></snapshot>`
 	for name, c := range map[string]struct {
 		opts Options
 		want string
@@ -69,14 +65,12 @@ func TestKeeper_ReadsFilesOfEarlierRelease(t *testing.T) {
 		if err := os.MkdirAll(c.opts.Root.RunDir(), 0o755); err != nil {
 			t.Fatal(err)
 		}
-		for file, text := range files {
-			if err := os.WriteFile(filepath.Join(c.opts.Root.RunDir(), file), []byte(text), 0o600); err != nil {
-				t.Fatal(err)
-			}
+		if err := os.WriteFile(filepath.Join(c.opts.Root.RunDir(), fileName), []byte(saved), 0o600); err != nil {
+			t.Fatal(err)
 		}
 		for daemon := range 2 {
 			text := runDaemon(t, c.opts)
-			for _, word := range []string{"master-db", "rack", "site", "before-downgrade"} {
+			for _, word := range []string{"master-db", "rack", "site"} {
 				if got, want := strings.Contains(text, `"`+word+`"`), strings.Contains(c.want, word); got != want {
 					t.Errorf("%s, daemon %d: the snapshot has %s = %t, want %t", name, daemon, word, got, want)
 				}

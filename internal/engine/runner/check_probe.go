@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"time"
 
 	"gpcs/internal/agent/builtin"
@@ -80,14 +79,11 @@ func (r *Runner) runCheckCommand(ctx context.Context, rsc string, cfg builtin.Ch
 	return nil
 }
 
-// cleanUpCheckCommands removes the processes and the output that the commands of a check have left behind.
+// cleanUpCheckCommands kills the processes that the commands of a check have left behind.
 func (r *Runner) cleanUpCheckCommands(rsc string) error {
 	id := checkCommandID(rsc)
 	r.killAgent(id)
 	_, err := r.cgroups.killAll(id)
 	r.cgroups.remove(id)
-	for _, suffix := range []string{".out", ".err"} {
-		_ = os.Remove(r.outputBase(id, checkCommandAction) + suffix) // release 0.3 wrote these files
-	}
 	return err
 }

@@ -278,7 +278,7 @@ func (r *Recorder) process(item any) {
 // attribution returns the time and view of an event, without its author.
 func (r *Recorder) attribution(timeMS int64) history.Attribution {
 	by := history.Attribution{At: timeMS}
-	if timeMS == 0 { // a DC that runs an older gpcs does not send the time
+	if timeMS == 0 { // a CIB that has replaced this node's has no time
 		by.At = time.Now().UnixMilli()
 	}
 	if r.view != nil {

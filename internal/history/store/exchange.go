@@ -67,7 +67,7 @@ type CIBCopy struct {
 	At   int64  `json:"at"`   // when the CIB was created, in Unix ms
 	Text []byte `json:"text"` // gzip-compressed XML
 	// Digest is the digest by which records refer to the CIB. It differs from the digest of Text if a secret has been
-	// removed. Older releases do not send it.
+	// removed.
 	Digest string `json:"digest,omitempty"`
 }
 
@@ -85,7 +85,7 @@ func (s Archive) CIBKeys(day string) ([]string, error) {
 }
 
 // HeldCIBs returns the argument for another member's call of EachMissingCIB. It has the key and the moment of each
-// snapshot of a day. Older releases ignore the moments.
+// snapshot of a day.
 func (s Archive) HeldCIBs(day string) ([]string, error) {
 	list, err := s.Snapshots()
 	held := []string{}

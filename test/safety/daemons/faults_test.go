@@ -102,8 +102,7 @@ func (c *cluster) restart(n *node, kill bool, downtime time.Duration) {
 	}
 }
 
-// upgrade is like restart, but the next daemon finds no ID for its run of cluster services. It is therefore probed, as after an
-// upgrade from release 0.4.0.
+// upgrade is like restart, but the next daemon finds no ID for its run of cluster services. Its node is therefore probed.
 func (c *cluster) upgrade(n *node, downtime time.Duration) {
 	check(os.RemoveAll(filepath.Join(n.Root().RunDir(), "services.json")))
 	c.restart(n, false, downtime)

@@ -278,18 +278,3 @@ var _ = command.Declare(command.Plain, func(r *RestartResource) command.Descript
 			param.Implicit(func(*param.Values) { r.Timeout = wait.Timeout }))},
 	}
 })
-
-// RestoreTargetRoles undoes the temporary stop of a restart or a deletion. A command of release 0.3.0 that is interrupted during
-// an upgrade leaves this request to the new executable.
-type RestoreTargetRoles struct{ Roles resource.TargetRoles }
-
-// Run implements Change.
-func (r RestoreTargetRoles) Run(ctx context.Context, env command.Env) error {
-	return env.EditCIB(ctx, r.Roles.Restore)
-}
-
-var _ = command.Declare(command.Plain, func(r *RestoreTargetRoles) command.Descriptor {
-	return command.Descriptor{
-		Print: func() command.Line { return command.NewLine("resource", "enable").Arg(r.Roles.IDs()...) },
-	}
-})

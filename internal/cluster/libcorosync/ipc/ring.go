@@ -95,7 +95,6 @@ func openRing(name string, owner int) (*ring, error) {
 	var err error
 	// The size of the header file varies, because a libqb client resizes that file when it connects.
 	if r.header, err = mapExisting(name+"-header", owner, ringHeader, false); err == nil {
-		// The ring of an older daemon has a different size if pages are larger than 4 KiB, and cannot be used.
 		r.data, err = mapExisting(name+"-data", owner, ringDataSize(os.Getpagesize()), true)
 	}
 	if err != nil {
