@@ -84,7 +84,6 @@ func ScoreXML(r sched.ScoreLine) *cib.Element {
 		e = cib.NewElement("utilization", "resource", r.Resource, "node", r.Node, "function", r.Stage)
 	}
 	for _, a := range r.Amounts {
-		e.CreateAttr(a.Name, a.Value) // gpcs 0.2 has only the attribute, Pacemaker only the element
 		amount := cib.NewElement(a.Name)
 		amount.SetText(a.Value)
 		e.AddChild(amount)

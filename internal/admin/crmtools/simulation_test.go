@@ -46,7 +46,7 @@ func TestScoreXML(t *testing.T) {
 			Resource: "a", Node: "n1", Score: -model.Infinity},
 		`<promotion_score id="a:0" score="9" node="n1"/>`: {Kind: sched.PromotionScore, Resource: "a:0", Node: "n1", Score: 9},
 		`<promotion_score id="a:1" score="-1"/>`:          {Kind: sched.PromotionScore, Resource: "a:1", Score: -1},
-		`<capacity node="n1" comment="Original" cpu="4">` +
+		`<capacity node="n1" comment="Original">` +
 			"\n  <cpu>4</cpu>\n</capacity>": {Kind: sched.Capacity, Stage: "Original", Node: "n1",
 			Amounts: []value.Attr{{Name: "cpu", Value: "4"}}},
 		`<utilization resource="a" node="n1" function="pcmk__assign_resource"/>`: {Kind: sched.ResourceUsage,

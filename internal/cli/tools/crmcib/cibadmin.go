@@ -53,7 +53,7 @@ md5-sum-versioned|6  Print the versioned digest of the input.
 
 // cibadmin implements cibadmin(8), which queries and changes the CIB as XML.
 func cibadmin(ctx context.Context, a *tool.Buffered) int {
-	if len(a.Operands) > 0 { // Pacemaker refuses them, but gpcs 0.2 did not
+	if len(a.Operands) > 0 { // Pacemaker refuses them, but scripts for gpcs may have them
 		a.Errorf(tool.ExitOK, "warning: ignoring the extra arguments '%s'. To select a section, use --scope", strings.Join(a.Operands, " "))
 	}
 	timeout, ok := a.TimeoutOption()

@@ -219,13 +219,10 @@ func listAgents(a *tool.Buffered) int {
 		return a.Succeed(list.element(), "%s", joinLines(have))
 	case a.HasOption("list-ocf-providers"):
 		e, providers := cib.NewElement("providers", "standard", "ocf"), finder.Providers()
-		list := namedList("providers") // the form of gpcs 0.2
 		for _, name := range providers {
 			e.AddChild(tool.TextElement("provider", name))
-			list.add(name)
 		}
-		a.Put(e, "")
-		return a.Succeed(list.element(), "%s", joinLines(providers))
+		return a.Succeed(e, "%s", joinLines(providers))
 	}
 	if agent, ok := a.Option("list-ocf-alternatives"); ok {
 		e := cib.NewElement("providers", "for", agent)
@@ -293,9 +290,7 @@ func showMetadata(ctx context.Context, a *tool.Buffered, spec string) int {
 	}
 	xml := cib.NewElement("metadata")
 	xml.CreateCData(string(text))
-	a.Put(xml, "")
-	parsed, _ := cib.ParseElement(text) // the form of gpcs 0.2; nil if the agent printed no XML
-	return a.Succeed(parsed, "%s", text)
+	return a.Succeed(xml, "%s", text)
 }
 
 // metadataXML returns the metadata that an agent prints. Init scripts and systemd units print none, so

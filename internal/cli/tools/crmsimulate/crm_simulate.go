@@ -319,8 +319,7 @@ func (s *simulation) inject() error {
 	s.info("Performing Requested Modifications:\n")
 	container := cib.NewElement("modifications")
 	s.Put(container, "")
-	for _, e := range s.showSteps(done) { // the events follow the element in Pacemaker, and are inside it in gpcs 0.2
-		container.AddChild(e.Copy())
+	for _, e := range s.showSteps(done) { // Pacemaker prints the events after the element, not inside it
 		s.Put(e, "")
 	}
 	for _, name := range []string{"quorum", "watchdog"} {

@@ -76,7 +76,7 @@ type stonithCommand struct {
 	needsAgent bool
 	// ownsConnection is true if the command does not need a running cluster, or reports a stopped cluster itself.
 	ownsConnection bool
-	// readsFile is true if the command reads CIB_file while the cluster is stopped. Pacemaker fails then, but gpcs 0.2 did not.
+	// readsFile is true if the command reads CIB_file while the cluster is stopped. Pacemaker fails then.
 	readsFile bool
 }
 
