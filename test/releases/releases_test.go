@@ -66,16 +66,47 @@ func TestManual_NamesTheReleaseOfEachFormat(t *testing.T) {
 	}
 }
 
-func TestUpgradeGuard_AcceptsOnlyTheLastRelease(t *testing.T) {
+// guardedNode is the state of a node as packaging/upgrade-guard sees it.
+type guardedNode struct {
+	installed, peer string // versions
+	// isRunning is true if cluster services respond. hasMarker is also true while their daemon is down.
+	isRunning, hasMarker bool
+}
+
+// isRefused runs the guard, and reports whether it refuses the upgrade.
+func (n guardedNode) isRefused(t *testing.T) bool {
+	t.Helper()
+	dir := t.TempDir()
+	filetest.Write(t, filepath.Join(dir, "gpcs"), fmt.Sprintf("#!/bin/sh\n[ $1 = version ] || { %t; exit; }\n"+
+		"printf 'gpcs %s\\n\\nNodes:\\n  peer: %s\\n\\nStands for:\\n  pcs 0.12.3\\n'\n", n.isRunning, n.installed, n.peer), 0o755)
+	if n.hasMarker {
+		filetest.Write(t, filepath.Join(dir, "running"), "", 0o644)
+	}
+	script, err := fs.ReadFile(repository, "packaging/upgrade-guard")
+	if err != nil {
+		t.Fatal(err)
+	}
+	guard := exec.Command("sh", "-ec", strings.ReplaceAll(string(script), "/run/gpcs", dir))
+	guard.Env = []string{"PATH=" + dir}
+	out, err := guard.CombinedOutput()
+	if err != nil && !strings.Contains(string(out), "cannot share a cluster") {
+		t.Fatalf("packaging/upgrade-guard on %+v: %v, %q; want success or a refusal", n, err, out)
+	}
+	return err != nil
+}
+
+func TestUpgradeGuard_AcceptsOnlyTheLastReleaseWhileServicesRun(t *testing.T) {
 	for _, r := range All() {
-		dir := t.TempDir()
-		filetest.Write(t, filepath.Join(dir, "gpcs"), "#!/bin/sh\necho 'gpcs "+r.Version+"'\n", 0o755)
-		guard := exec.Command("sh", "../../packaging/upgrade-guard")
-		guard.Env = []string{"PATH=" + dir}
-		out, err := guard.CombinedOutput()
-		refused := err != nil && strings.Contains(string(out), "cannot share a cluster")
-		if want := r != Last(); refused != want || err != nil && !refused {
-			t.Errorf("packaging/upgrade-guard on a running %s: %v, %q; want a refusal: %t", r.Version, err, out, want)
+		isTooOld := r != Last()
+		for n, want := range map[guardedNode]bool{
+			{installed: r.Version, peer: "unknown", isRunning: true}:      isTooOld,
+			{installed: r.Version, peer: "unknown", hasMarker: true}:      isTooOld,
+			{installed: Last().Version, peer: r.Version, isRunning: true}: isTooOld,
+			{installed: r.Version, peer: r.Version}:                       false,
+		} {
+			if got := n.isRefused(t); got != want {
+				t.Errorf("packaging/upgrade-guard refuses %+v: %t, want %t", n, got, want)
+			}
 		}
 	}
 }
