@@ -68,9 +68,9 @@ func (j *job) waitForLostTarget(now time.Time, target controller.Node) {
 		if mayHoldLease && isClusterNode(target) {
 			j.dueAt = j.dueAt.Add(milliseconds(j.Job.LeaseMS))
 		}
-		return
 	}
-	// LeaseEnd is known only on the DC, once the view is open.
+	// LeaseEnd is known only on the DC, once the view is open. It can be more than one tolerance away, for example if
+	// the lease was granted before the tolerance was lowered.
 	if resetBy := target.LeaseEnd.Add(timeout); resetBy.After(j.dueAt) {
 		j.dueAt = resetBy
 	}
