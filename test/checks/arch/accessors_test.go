@@ -29,8 +29,8 @@ var rawXMLAllowed = []string{
 	"cli/tools/crmcib/crm_diff.go", "cluster/lostchanges/", "conf/ignored/", "engine/controller/membership.go", "history/",
 	"status/remedy/settings.go",
 
-	// This file has the accessors for the fencing records, which package fence defines.
-	"fence/record.go",
+	// These files have the accessors for the fencing records, which package fence defines.
+	"fence/record.go", "fence/record_pending.go",
 
 	// These files read XML that is not the CIB: agent metadata, a state file and the Pacemaker Remote protocol.
 	"agent/catalog/", "engine/fencer/service/departed.go", "remote/connection/takeover.go", "remote/proxy/", "remote/wire/",
