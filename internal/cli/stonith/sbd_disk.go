@@ -103,7 +103,7 @@ func sbdDeviceSetup(ctx context.Context, c *console.Call) error {
 	}
 	c.Report(report.NewInfo("SBD_DEVICE_INITIALIZATION_STARTED", fmt.Sprintf("Initializing device%s %s...", plural, report.Quote(devices))))
 	for i, v := range open {
-		if err := v.Create(sbd.NewHeader(v.Sector, timeouts, volume.NewID())); err != nil {
+		if err := v.Create(sbd.NewHeader(v.SectorSize, timeouts, volume.NewUUID())); err != nil {
 			return console.Fail("Initialization of device%s %s failed: %s: %v. Its previous contents may be lost. Run the command again when the disk is writable",
 				plural, report.Quote(devices), devices[i], err)
 		}
@@ -116,7 +116,7 @@ func sbdDeviceSetup(ctx context.Context, c *console.Call) error {
 func sbdMessage(ctx context.Context, c *console.Call) error {
 	device, node, arg := c.Args[0], c.Args[1], c.Args[2]
 	if node == "LOCAL" { // sbd's name for the local node
-		node = volume.Host()
+		node = volume.Hostname()
 	}
 	message, ok := sbd.ParseMessage(arg)
 	if !ok {
@@ -125,7 +125,7 @@ func sbdMessage(ctx context.Context, c *console.Call) error {
 	}
 	description := fmt.Sprintf("write the message '%s' to the slot of %s on %s", arg, node, device)
 	err := c.RunStep(ctx, description, nil, func() error {
-		return volume.Send(ctx, []string{c.Root.Join(device)}, node, sbd.Mail{Message: message, From: volume.Host()})
+		return volume.Send(ctx, []string{c.Root.Join(device)}, node, sbd.Mail{Message: message, From: volume.Hostname()})
 	})
 	if errors.Is(err, volume.ErrNoSlot) {
 		err = fmt.Errorf("the node has no slot on the device. Its cluster services were never started with this device, or its name is " +
@@ -147,7 +147,7 @@ func warnUnread(c *console.Call, device, node string) {
 		return // skip the check; the message itself was written successfully
 	}
 	defer v.Close()
-	if unread, err := v.Unread(node); err == nil && unread {
+	if unread, err := v.HasUnreadTest(node); err == nil && unread {
 		c.Report(report.NewWarning("SBD_MESSAGE_UNREAD", fmt.Sprintf("Node '%s' has not read the message: its cluster services are not running, or it cannot "+
 			"read the device. It cannot be reset through the device. A node that loses both the device and the other nodes is reset by its watchdog", node)))
 	}

@@ -54,7 +54,7 @@ func (r *Runner) runBuiltinSBD(ctx context.Context, d fence.Device, action, targ
 		for i, path := range disks {
 			paths[i] = r.root.Join(path)
 		}
-		if err := volume.Send(ctx, paths, plug, sbd.Mail{Message: m, From: volume.Host()}); err != nil {
+		if err := volume.Send(ctx, paths, plug, sbd.Mail{Message: m, From: volume.Hostname()}); err != nil {
 			return failed(err)
 		}
 		return result{}
@@ -73,7 +73,7 @@ func (r *Runner) runBuiltinSBD(ctx context.Context, d fence.Device, action, targ
 	case fence.Status:
 		delivered := 0 // a restarted node clears the message on the disks that it can read
 		for _, s := range slots {
-			if sbd.Same(s.Node, plug) && s.Message.Fatal() {
+			if sbd.SameNode(s.Node, plug) && s.Message.Fatal() {
 				delivered++
 			}
 		}

@@ -25,7 +25,7 @@ func rootWithDisks(t *testing.T, disks ...string) paths.Root {
 		}
 		defer v.Close()
 		limits := sbd.Timeouts{Watchdog: time.Second, Loop: time.Second, MsgWait: 2 * time.Second}
-		if err := v.Create(sbd.NewHeader(v.Sector, limits, volume.NewID())); err != nil {
+		if err := v.Create(sbd.NewHeader(v.SectorSize, limits, volume.NewUUID())); err != nil {
 			t.Fatal(err)
 		}
 		for _, node := range []string{"node1", "node2"} {

@@ -66,9 +66,9 @@ func TestParseHeader_InvalidAndOldHeaders(t *testing.T) {
 	}
 }
 
-func TestSame_IgnoresCaseAndExcessLength(t *testing.T) {
+func TestSameNode_IgnoresCaseAndExcessLength(t *testing.T) {
 	long := strings.Repeat("a", 70)
-	if !Same("Node1", "node1") || Same("node1", "node10") || !Same(long, long[:63]) || Owner(SlotOf(long, 512)) != long[:63] {
+	if !SameNode("Node1", "node1") || SameNode("node1", "node10") || !SameNode(long, long[:63]) || Owner(SlotOf(long, 512)) != long[:63] {
 		t.Error("want names to be compared by their first 63 bytes, ignoring case")
 	}
 }

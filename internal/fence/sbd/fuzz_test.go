@@ -19,11 +19,11 @@ func FuzzSector(f *testing.F) {
 		_, _ = ParseHeader(start)
 		sector := make([]byte, sectorSize)
 		copy(sector, start)
-		if owner := Owner(sector); !Same(Owner(SlotOf(owner, sectorSize)), owner) {
+		if owner := Owner(sector); !SameNode(Owner(SlotOf(owner, sectorSize)), owner) {
 			t.Errorf("the owner %q changes when it is written", owner)
 		}
 		mail := ParseMail(sector)
-		if again := ParseMail(mail.Sector(sectorSize)); again.Message != mail.Message || !Same(again.From, mail.From) {
+		if again := ParseMail(mail.Sector(sectorSize)); again.Message != mail.Message || !SameNode(again.From, mail.From) {
 			t.Errorf("ParseMail(%+v.Sector()) = %+v", mail, again)
 		}
 		h, err := ParseHeader(sector)

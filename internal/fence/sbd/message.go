@@ -44,12 +44,15 @@ type Mail struct {
 func (m Mail) Sector(sectorSize int) []byte { return encodeNamed(byte(m.Message), m.From, sectorSize) }
 
 // ParseMail parses a mailbox sector.
-func ParseMail(b []byte) Mail { return Mail{Message(b[0]), decodeName(b)} }
+func ParseMail(b []byte) Mail { return Mail{Message: Message(b[0]), From: decodeName(b)} }
+
+// Delivered and Alive are a write quorum and a read quorum: any set of disks that satisfies one has a disk in common
+// with any set that satisfies the other. A node that keeps running therefore sees every delivered message.
 
 // Delivered reports whether a message was written to enough of a node's disks to count as delivered. A node with one
 // disk needs that disk. A node with two or three disks needs two.
-func Delivered(delivered, disks int) bool { return delivered >= min(disks, 2) && disks > 0 }
+func Delivered(delivered, disks int) bool { return disks > 0 && delivered >= min(disks, 2) }
 
 // Alive reports whether a node can read enough of its disks to see every delivered message. A node with one or two
 // disks needs one. A node with three disks needs two.
-func Alive(read, disks int) bool { return read >= (disks+1)/2 && disks > 0 }
+func Alive(read, disks int) bool { return disks > 0 && read >= (disks+1)/2 }

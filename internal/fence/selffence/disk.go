@@ -15,29 +15,39 @@ import (
 
 // runDisk is the main function of the process that watches disk n. It returns when the session has ended.
 func runDisk(root paths.Root, s *state, n int) {
-	w := &volume.Watcher{Path: root.Join(s.Disks[n]), Node: s.Node, Older: s.Older, First: !s.disks[n].started.Load(),
-		Clean: s.Clean, Now: machine.Local.SinceBoot, Observer: &diskObserver{state: s, disk: &s.disks[n], path: s.Disks[n]}}
+	disk := &s.disks[n]
+	w := &volume.Watcher{
+		Path:       root.Join(s.Disks[n]),
+		Node:       s.Node,
+		AltNode:    s.AltNode,
+		IsStarting: !disk.started.Load(),
+		Clean:      s.Clean,
+		Now:        machine.Local.SinceBoot,
+		Observer:   &diskObserver{state: s, disk: disk, path: s.Disks[n]},
+	}
 	go w.Run(context.Background()) // may hang in the kernel
 	for !s.ended.Load() {
 		time.Sleep(pollInterval)
 	}
 }
 
-// diskObserver writes the results of a volume.Watcher to the state file.
+// diskObserver is a volume.Observer that writes the results to the state file.
 type diskObserver struct {
 	state *state
 	disk  *diskRecord
 	path  string
 }
 
+// Accept rejects a disk whose timeouts differ from those of the first disk. A peer waits for the msgwait timeout in the
+// header of each disk, whereas the watchdog process uses one set of timeouts for the whole session.
 func (o *diskObserver) Accept(h sbd.Header) error {
 	o.state.publishTimeouts(h.Timeouts)
-	t, ok := o.state.headerTimeouts()
+	inUse, ok := o.state.headerTimeouts()
 	if !ok { // another disk process is still storing the timeouts
 		time.Sleep(pollInterval)
-		t, _ = o.state.headerTimeouts()
+		inUse, _ = o.state.headerTimeouts()
 	}
-	if t != h.Timeouts {
+	if inUse != h.Timeouts {
 		return errors.New("its timeouts differ from the SBD timeouts that this node is using")
 	}
 	o.disk.id.Store(binary.BigEndian.Uint64(h.UUID[:8]) ^ binary.BigEndian.Uint64(h.UUID[8:]))
@@ -46,29 +56,44 @@ func (o *diskObserver) Accept(h sbd.Header) error {
 
 func (o *diskObserver) Started() { o.disk.started.Store(true) }
 
+// Read stores the message before the time of the read. The time permits feeding, so the watchdog process must not see
+// it without the message; see state.evidence.
 func (o *diskObserver) Read(at time.Duration, m sbd.Mail) {
-	previous := sbd.Message(o.disk.message.Load())
-	repeated := m.Message == sbd.Exit && previous == sbd.Exit
-	if m.Message != sbd.Clear && !previous.Fatal() && !repeated {
+	if isNewMessage(m.Message, sbd.Message(o.disk.message.Load())) {
 		o.disk.sender.store(m.From)
 		o.disk.message.Store(uint32(m.Message))
-		o.disk.messages.Add(1)
+		o.disk.messageCount.Add(1)
 	}
-	o.disk.read.store(at)
+	o.disk.lastRead.store(at)
 }
 
+// isNewMessage reports whether a message that was read from the mailbox replaces the recorded one.
+func isNewMessage(read, recorded sbd.Message) bool {
+	switch {
+	case read == sbd.Clear:
+		return false
+	case recorded.Fatal(): // nothing revokes a fence message, because its sender will count the node as reset
+		return false
+	case read == sbd.Exit: // it stays in the mailbox, so each read finds it again
+		return recorded != sbd.Exit
+	}
+	return true
+}
+
+// Status records why the disk cannot be used. It stores the reason before startRefused, because Start returns that
+// reason as soon as it sees the flag.
 func (o *diskObserver) Status(err error) {
-	var header *volume.HeaderError
-	var fenced *volume.FencedError
+	_, needsSetup := errors.AsType[*volume.HeaderError](err)
+	_, wasFenced := errors.AsType[*volume.FencedError](err)
 	switch {
 	case err == nil:
 		o.disk.failure.store("")
-	case errors.As(err, &header):
+	case needsSetup:
 		o.disk.failure.store(fmt.Sprintf("%v; initialize it with '%s'", err, o.setupCommand()))
 	default:
 		o.disk.failure.store(err.Error())
 	}
-	o.disk.refused.Store(errors.As(err, &fenced))
+	o.disk.startRefused.Store(wasFenced)
 }
 
 // setupCommand returns the command that initializes the disk with the timeouts in use.
@@ -77,7 +102,7 @@ func (o *diskObserver) setupCommand() string {
 	if t, ok := o.state.headerTimeouts(); ok {
 		command += fmt.Sprintf(" watchdog-timeout=%d allocate-timeout=%d loop-timeout=%d msgwait-timeout=%d",
 			t.Watchdog/time.Second, t.Allocate/time.Second, t.Loop/time.Second, t.MsgWait/time.Second)
-		if t.Validate() != nil {
+		if t.Validate() != nil { // the other disks were initialized with unsafe timeouts, and this one must match them
 			command += " --force"
 		}
 	}

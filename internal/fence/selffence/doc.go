@@ -7,4 +7,6 @@
 //
 // A Session is the daemon's side. It starts the processes or attaches to running ones, restarts any that die, and logs
 // on their behalf. On shutdown, it disarms the watchdog if no resources are active.
+//
+// Start with the type record, which describes the shared file and the process that writes each field.
 package selffence

@@ -39,6 +39,9 @@ func (r role) processName() string {
 }
 
 // spawn starts the process for a role, and returns its PID. It returns 0 if the process is already running.
+//
+// The role's lock is taken before the start, and the process inherits it. The lock belongs to the open file, so it is
+// held until that process exits. A role therefore never has two processes, even across restarts of the daemon.
 func (s *Session) spawn(r role) (int, error) {
 	root := s.opts.Root
 	f, err := os.OpenFile(statePath(root), os.O_RDWR, 0)
@@ -46,15 +49,22 @@ func (s *Session) spawn(r role) (int, error) {
 		return 0, fmt.Errorf("start %s: %w", r.processName(), err)
 	}
 	defer f.Close()
-	err = unix.FcntlFlock(f.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_WRLCK, Start: int64(r), Len: 1})
+	roleLock := unix.Flock_t{Type: unix.F_WRLCK, Start: int64(r), Len: 1}
+	err = unix.FcntlFlock(f.Fd(), unix.F_OFD_SETLK, &roleLock)
 	if errors.Is(err, unix.EAGAIN) {
 		return 0, nil
 	}
 	if err != nil {
 		return 0, fmt.Errorf("start %s: lock %s: %w", r.processName(), f.Name(), err)
 	}
-	cmd := &launch.Cmd{Path: "/proc/self/exe", Args: []string{r.processName(), Command, strconv.Itoa(int(r))}, Dir: "/",
-		Env: []string{paths.Env + "=" + string(root)}, ExtraFiles: []*os.File{f}, Setsid: true}
+	cmd := &launch.Cmd{
+		Path:       "/proc/self/exe",
+		Args:       []string{r.processName(), Command, strconv.Itoa(int(r))},
+		Dir:        "/",
+		Env:        []string{paths.Env + "=" + string(root)},
+		ExtraFiles: []*os.File{f}, // becomes stateFD
+		Setsid:     true,
+	}
 	child, err := s.opts.Machine.Start(context.Background(), cmd)
 	if err != nil {
 		return 0, fmt.Errorf("start %s: %w", r.processName(), err)
@@ -78,14 +88,15 @@ func MainOn(m machine.Machine, root paths.Root, f *os.File, args []string) error
 	if err != nil {
 		return errUsage
 	}
-	// The memory mapping keeps the file open, so the lock is held until the process exits.
+	// The memory mapping keeps the file open, so the role's lock is held until the process exits.
 	s, err := mapState(m, f)
 	if err != nil {
 		return errUsage
 	}
 	defer f.Close()
 	r := role(n)
-	if r != watchdogRole && (n < 0 || n >= len(s.Disks) || !m.HasKernel()) {
+	isDisk := m.HasKernel() && 0 <= n && n < len(s.Disks)
+	if r != watchdogRole && !isDisk {
 		return errUsage
 	}
 	if m.HasKernel() {
@@ -98,7 +109,8 @@ func MainOn(m machine.Machine, root paths.Root, f *os.File, args []string) error
 	return nil
 }
 
-// protectProcess names this process, and shields it from signals, the OOM killer and paging.
+// protectProcess names this process, and shields it from signals, the OOM killer and paging. If the process exits or
+// stalls, the watchdog can reset a healthy node.
 func protectProcess(r role) {
 	signal.Ignore(unix.SIGTERM, unix.SIGINT, unix.SIGHUP)
 	// These calls are best effort. The process also works without the privileges that they need.
@@ -110,19 +122,26 @@ func protectProcess(r role) {
 // lockMemory loads the whole program and keeps it in memory, so that the process does not
 // depend on the system disk. Without CAP_IPC_LOCK, the lock would make allocations fail.
 func lockMemory() {
-	var caps [2]unix.CapUserData
-	err := unix.Capget(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &caps[0])
-	if err != nil || caps[0].Effective&(1<<unix.CAP_IPC_LOCK) == 0 {
+	if !mayLockUnlimitedMemory() {
 		return
 	}
 	_ = unix.Mlockall(unix.MCL_CURRENT | unix.MCL_FUTURE | unix.MCL_ONFAULT)
 	maps, _ := os.ReadFile("/proc/self/maps")
 	for line := range strings.Lines(string(maps)) {
 		var start, end uintptr
-		if _, err := fmt.Sscanf(line, "%x-%x", &start, &end); err == nil && strings.Contains(line, " /") {
-			_, _, _ = unix.Syscall(unix.SYS_MLOCK, start, end-start, 0) // loads the pages of mapped files
+		_, err := fmt.Sscanf(line, "%x-%x", &start, &end)
+		mapsFile := strings.Contains(line, " /")
+		if err == nil && mapsFile {
+			_, _, _ = unix.Syscall(unix.SYS_MLOCK, start, end-start, 0) // unlike MCL_ONFAULT, this loads the pages now
 		}
 	}
+}
+
+// mayLockUnlimitedMemory reports whether this process has CAP_IPC_LOCK.
+func mayLockUnlimitedMemory() bool {
+	var caps [2]unix.CapUserData
+	err := unix.Capget(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &caps[0])
+	return err == nil && caps[0].Effective&(1<<unix.CAP_IPC_LOCK) != 0
 }
 
 // takeRealTimePriority binds the goroutine to its thread, and gives that thread real-time priority. The garbage
@@ -132,7 +151,12 @@ func lockMemory() {
 // from a system call, and it would spin if the monitor could not get its CPU; see priority.RealTime.
 func takeRealTimePriority() {
 	runtime.LockOSThread()
-	attr := &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_RR, Priority: 99, Flags: unix.SCHED_FLAG_RESET_ON_FORK}
+	attr := &unix.SchedAttr{
+		Size:     unix.SizeofSchedAttr,
+		Policy:   unix.SCHED_RR,
+		Priority: 99,
+		Flags:    unix.SCHED_FLAG_RESET_ON_FORK,
+	}
 	if monitor, err := priority.MonitorThread(); err == nil {
 		_ = unix.SchedSetAttr(monitor, attr, 0)
 	}

@@ -64,7 +64,7 @@ func newDisk(t *testing.T, root paths.Root, path string, timeouts sbd.Timeouts) 
 	must(t, err)
 	t.Cleanup(func() { _ = v.Close() })
 	must(t, os.Truncate(root.Join(path), sbd.Sectors*512))
-	must(t, v.Write(0, sbd.NewHeader(512, timeouts, volume.NewID()).Sector()))
+	must(t, v.Write(0, sbd.NewHeader(512, timeouts, volume.NewUUID()).Sector()))
 	must(t, v.Write(sbd.SlotSector(0), sbd.SlotOf("node1", 512)))
 	return v
 }

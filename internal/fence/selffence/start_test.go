@@ -140,3 +140,14 @@ func TestStart_DelaysJoinAfterBoot(t *testing.T) {
 		})
 	}
 }
+
+// Some devices have a fixed timeout. A peer would count the node as reset before such a device has fired.
+func TestFencingTime_RejectsDeviceThatIsTooSlowForDisks(t *testing.T) {
+	s, _ := newSessionWithoutProcesses(t, "/dev/a")
+	s.state.publishTimeouts(testTimeouts)
+	for timeout, wantErr := range map[time.Duration]bool{30 * time.Second: false, 31 * time.Second: true} {
+		if _, err := s.state.fencingTime(timeout); (err != nil) != wantErr {
+			t.Errorf("fencingTime(%v) with a msgwait of %v = %v, want an error: %t", timeout, testTimeouts.MsgWait, err, wantErr)
+		}
+	}
+}

@@ -19,27 +19,38 @@ type resetter interface {
 	Reset(watchdog.ResetAction, *watchdog.Timer) error
 }
 
-// feeder is the watchdog process. Once the device is open, it does not allocate, log or
-// use a file system.
+// feeder is the watchdog process. fence.SelfFence decides when to feed, and the feeder executes the decision. Once the
+// device is open, it does not allocate, log or use a file system, so that a hung disk or a lack of memory cannot stall
+// it.
 type feeder struct {
 	*state
 	lease   *leasefile.File
 	machine resetter
 	device  *watchdog.Timer // nil until it is open
-	policy  fence.SelfFenceConfig
-	last    fence.SelfFenceAction
+	// policy.Watchdog follows the timeout that the device reports. The other fields are constant.
+	policy fence.SelfFenceConfig
+	// lastAction is the decision of the previous tick.
+	lastAction fence.SelfFenceAction
 }
 
+// newFeeder returns a feeder that continues from the state in s. If the node has disks, one of them must have been
+// read, because the policy takes its timeouts from their headers.
 func newFeeder(s *state, lease *leasefile.File, m resetter) *feeder {
-	f := &feeder{state: s, lease: lease, machine: m, policy: fence.SelfFenceConfig{
-		Timeouts: s.wantedTimeouts(), Disks: len(s.Disks), DisksOnly: s.DisksOnly,
-		Preempt: s.Device == conf.NoWatchdog || s.TimeoutEnd.Off || s.TimeoutEnd.Crashdump}}
-	if timeout := s.timeout.load(); timeout > 0 {
-		f.policy.Watchdog = timeout
+	// A watchdog can only reset the machine, so this process must run any other timeout action before it fires.
+	needsOtherAction := s.TimeoutAction.Off || s.TimeoutAction.Crashdump
+	policy := fence.SelfFenceConfig{
+		Timeouts:  s.effectiveTimeouts(),
+		Disks:     len(s.Disks),
+		DisksOnly: s.DisksOnly,
+		Preempt:   s.Device == conf.NoWatchdog || needsOtherAction,
 	}
-	return f
+	if timeout := s.deviceTimeout.load(); timeout > 0 { // an earlier process has armed the device
+		policy.Watchdog = timeout
+	}
+	return &feeder{state: s, lease: lease, machine: m, policy: policy}
 }
 
+// runWatchdog is the main function of the watchdog process. It returns when the session has ended.
 func runWatchdog(m machine.Machine, root paths.Root, s *state) error {
 	lease, err := leasefile.Open(m, root)
 	if err != nil {
@@ -55,7 +66,9 @@ func runWatchdog(m machine.Machine, root paths.Root, s *state) error {
 		if f.device == nil {
 			f.openDevice(m, root)
 		}
-		if f.step(m.SinceBoot()); s.ended.Load() {
+		// Step even if the device cannot be opened, because this process then has to reset the machine itself.
+		f.step(m.SinceBoot())
+		if s.ended.Load() {
 			return nil
 		}
 		m.Nanosleep(fence.SelfFenceTick)
@@ -66,7 +79,7 @@ func runWatchdog(m machine.Machine, root paths.Root, s *state) error {
 // which depends only on lastFeed.
 func (f *feeder) openDevice(m machine.Hardware, root paths.Root) {
 	open := watchdog.Open
-	if f.timeout.load() > 0 { // an earlier process has armed the device
+	if f.deviceTimeout.load() > 0 { // an earlier process has armed the device, so a failure must not stop it
 		open = watchdog.Reopen
 	}
 	wanted := f.requestedTimeout()
@@ -75,48 +88,85 @@ func (f *feeder) openDevice(m machine.Hardware, root paths.Root) {
 		f.deviceError.store(err.Error())
 		return
 	}
-	f.device, f.policy.Watchdog = device, device.Timeout
+	f.device = device
+	f.policy.Watchdog = device.Timeout
 	f.deviceError.store("")
 	f.appliedTimeout.store(wanted)
-	f.timeout.store(device.Timeout)
+	f.deviceTimeout.store(device.Timeout) // last, because the daemon waits for it
 }
 
+// step runs one tick. An order to fence the node takes precedence over a request to disarm, because the peer that sent
+// the order will count the node as reset.
 func (f *feeder) step(now time.Duration) {
 	evidence := f.evidence(f.lease.Expiry())
 	if m := f.fatalMessage(); m != sbd.Clear {
-		// If Reset fails, the watchdog still resets the machine.
-		_ = f.machine.Reset(watchdog.ResetAction{Flush: true, Off: m == sbd.Off, Crashdump: m == sbd.Crashdump}, f.device)
+		f.obeyFenceMessage(m)
 		return
 	}
-	if f.disarm.Load() && !evidence.Ordered {
-		if f.device != nil {
-			f.report(f.device.Disarm())
-		}
-		f.ended.Store(true)
+	if f.disarmRequested.Load() && !evidence.Ordered {
+		f.disarmAndEnd()
 		return
 	}
+
 	core := fence.SelfFence{MayRun: f.mayRun.Load(), LastFeed: f.lastFeed.load()}
 	action := core.Step(now, &f.policy, &evidence)
-	if core.MayRun {
+	if core.MayRun { // never store false, because the daemon may have set mayRun since it was loaded
 		f.mayRun.Store(true)
 	}
-	switch {
-	case action == fence.Feed && f.device != nil:
-		f.lastFeed.store(core.LastFeed)
-		f.applyTimeout()
-		f.report(f.device.Feed())
-	case action == fence.Flush && f.last != fence.Flush && f.TimeoutEnd.Flush:
-		f.machine.StartFlush()
-	case action == fence.ResetNow:
-		end := f.TimeoutEnd
-		end.Flush = false // there is no time left to write dirty pages
-		_ = f.machine.Reset(end, f.device)
+	switch action {
+	case fence.Feed:
+		f.feed(core.LastFeed)
+	case fence.Flush:
+		f.flushOnce()
+	case fence.ResetNow:
+		f.runTimeoutAction()
 	}
-	f.last = action
+	f.lastAction = action
 	f.starving.Store(action != fence.Feed && action != fence.Fed)
 }
 
-func (f *feeder) report(err error) {
+// obeyFenceMessage brings the machine down as a message on an SBD disk demands.
+func (f *feeder) obeyFenceMessage(m sbd.Message) {
+	action := watchdog.ResetAction{Flush: true, Off: m == sbd.Off, Crashdump: m == sbd.Crashdump}
+	_ = f.machine.Reset(action, f.device) // if this fails, the watchdog still resets the machine
+}
+
+// disarmAndEnd stops the watchdog, and makes all processes of the session exit.
+func (f *feeder) disarmAndEnd() {
+	if f.device != nil {
+		f.recordWriteResult(f.device.Disarm())
+	}
+	f.ended.Store(true)
+}
+
+// feed restarts the watchdog's countdown. While the device is not open, lastFeed stays as it is, so the timeout action
+// runs when the watchdog would have fired.
+func (f *feeder) feed(now time.Duration) {
+	if f.device == nil {
+		return
+	}
+	f.lastFeed.store(now)
+	f.applyTimeout()
+	f.recordWriteResult(f.device.Feed())
+}
+
+// flushOnce starts to write dirty pages, on the first of the ticks that precede a reset.
+func (f *feeder) flushOnce() {
+	if f.TimeoutAction.Flush && f.lastAction != fence.Flush {
+		f.machine.StartFlush()
+	}
+}
+
+// runTimeoutAction brings the machine down as SBD_TIMEOUT_ACTION specifies. If that fails, the next tick tries again.
+func (f *feeder) runTimeoutAction() {
+	action := f.TimeoutAction
+	action.Flush = false // there is no time left to write dirty pages
+	_ = f.machine.Reset(action, f.device)
+}
+
+// recordWriteResult tells the daemon whether the device accepts writes. The text is constant, because formatting err
+// would allocate.
+func (f *feeder) recordWriteResult(err error) {
 	if err != nil {
 		f.deviceError.store("the watchdog device rejected a write")
 	} else {

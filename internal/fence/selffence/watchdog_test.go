@@ -38,16 +38,16 @@ func TestFeeder_Step(t *testing.T) {
 			prepare: []func(*feeder){withLease}, wantMachine: fakeMachine{ended: true}},
 		{name: "power off before the device fires", timeoutAction: watchdog.ResetAction{Flush: true, Off: true}, unfed: 9 * time.Second,
 			wantStarving: true, wantMachine: fakeMachine{ended: true, how: watchdog.ResetAction{Off: true}}},
-		{name: "disarm", prepare: []func(*feeder){func(f *feeder) { f.disarm.Store(true) }}, wantWritten: "V", wantEnded: true},
+		{name: "disarm", prepare: []func(*feeder){func(f *feeder) { f.disarmRequested.Store(true) }}, wantWritten: "V", wantEnded: true},
 		{name: "order overrides disarm", wantStarving: true,
-			prepare: []func(*feeder){func(f *feeder) { f.disarm.Store(true); f.ordered.Store(true) }}},
+			prepare: []func(*feeder){func(f *feeder) { f.disarmRequested.Store(true); f.ordered.Store(true) }}},
 		{name: "fence message overrides disarm",
-			prepare:     []func(*feeder){withLease, func(f *feeder) { f.disarm.Store(true); f.disks[0].message.Store(uint32(sbd.Crashdump)) }},
+			prepare:     []func(*feeder){withLease, func(f *feeder) { f.disarmRequested.Store(true); f.disks[0].message.Store(uint32(sbd.Crashdump)) }},
 			wantMachine: fakeMachine{ended: true, how: watchdog.ResetAction{Flush: true, Crashdump: true}}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			root := newNode(t, "")
-			s, err := createState(machine.Local, root, config{Device: watchdog.Default, Disks: []string{"a"}, TimeoutEnd: c.timeoutAction})
+			s, err := createState(machine.Local, root, config{Device: watchdog.Default, Disks: []string{"a"}, TimeoutAction: c.timeoutAction})
 			must(t, err)
 			s.publishTimeouts(sbd.Timeouts{Watchdog: 10 * time.Second, Loop: time.Second, MsgWait: time.Minute})
 			s.mayRun.Store(true)

@@ -5,9 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -20,97 +18,80 @@ import (
 // The modules that gpcs loads. Some distributions keep udev from loading any watchdog driver.
 const (
 	softdog  = "softdog"
-	emulated = "i6300esb" // the watchdog of QEMU, libvirt and Proxmox
+	i6300esb = "i6300esb" // the watchdog of QEMU, libvirt and Proxmox
 )
 
-const emulatedPCIID = "v00008086d000025AB"
+// i6300esbPCIID is the vendor and device ID of an i6300esb, as they appear in a PCI modalias.
+const i6300esbPCIID = "v00008086d000025AB"
 
-// identities maps these modules to the identity of their devices.
-var identities = map[string]string{softdog: "Software Watchdog", emulated: "i6300ESB timer"}
+// moduleIdentities maps these modules to the identity of their devices.
+var moduleIdentities = map[string]string{softdog: "Software Watchdog", i6300esb: "i6300ESB timer"}
 
 // Candidates returns the watchdogs that the node has or can load, best first. It opens none of them, because that would
 // start it.
 func Candidates(ctx context.Context, root paths.Root) []api.Watchdog {
 	list := devices(root)
-	for _, module := range []string{emulated, softdog} {
+	for _, module := range []string{i6300esb, softdog} {
 		isLoaded := slices.ContainsFunc(list, func(w api.Watchdog) bool { return w.Module == module })
-		if !isLoaded && (module == softdog || hasPCIDevice(root, emulatedPCIID)) && modprobe(ctx, root, "--dry-run", module) == nil {
-			w := api.Watchdog{Module: module, Identity: identities[module], IsSoftware: module == softdog}
-			if w.IsSoftware {
-				w.Problem = SoftdogProblem(root)
-			}
-			list = append(list, w)
+		if isLoaded || !canLoad(ctx, root, module) {
+			continue
 		}
+		w := api.Watchdog{Module: module, Identity: moduleIdentities[module], IsSoftware: module == softdog}
+		if w.IsSoftware {
+			w.Problem = SoftdogProblem(root)
+		}
+		list = append(list, w)
 	}
-	// An i6300esb was added on purpose. The chipset of a virtual machine may have another watchdog that is not connected.
-	rank := map[string]int{emulated: -1, softdog: 1}
+	// An i6300esb comes first, because it was added on purpose. The chipset of a virtual machine may have another
+	// watchdog that is not connected. softdog comes last, because it depends on a working kernel.
+	rank := map[string]int{i6300esb: -1, softdog: 1}
 	slices.SortStableFunc(list, func(a, b api.Watchdog) int { return cmp.Compare(rank[a.Module], rank[b.Module]) })
 	return list
+}
+
+// canLoad reports whether a module is installed, and would provide a watchdog on this machine.
+func canLoad(ctx context.Context, root paths.Root, module string) bool {
+	if module == i6300esb && !hasPCIDevice(root, i6300esbPCIID) {
+		return false
+	}
+	return modprobe(ctx, root, "--dry-run", module) == nil
 }
 
 // devices describes the node's watchdog devices. It lists the first one as /dev/watchdog only.
 func devices(root paths.Root) (list []api.Watchdog) {
 	names := List(root)
 	for _, name := range names {
-		if name == Default+"0" && slices.Contains(names, Default) {
-			continue
+		isAliasOfDefault := name == Default+"0" && slices.Contains(names, Default)
+		if !isAliasOfDefault {
+			list = append(list, describeDevice(root, name))
 		}
-		w := api.Watchdog{Device: name, Identity: identityOf(root, name)}
-		if _, err := os.Stat(root.Join("/sys/module/" + softdog)); err == nil && w.Identity == "" && attribute(root, name, "uevent") != "" {
-			w.Identity = identities[softdog] // the kernel does not say which device it is, so assume the weakest
-		}
-		for module, identity := range identities {
-			if w.Identity == identity {
-				w.Module, w.IsSoftware = module, module == softdog
-			}
-		}
-		switch {
-		case ChipsetProblem(root, name) != "":
-			w.Problem = ChipsetProblem(root, name)
-		case attribute(root, name, "nowayout") == "1":
-			w.Problem = "it cannot be stopped (nowayout), so a stop of the cluster would reset the node"
-		case attribute(root, name, "state") == "active":
-			w.Problem = "another program uses it, for example systemd with RuntimeWatchdogSec"
-		case w.IsSoftware:
-			w.Problem = SoftdogProblem(root)
-		}
-		list = append(list, w)
 	}
 	return list
 }
 
-// attribute returns an attribute of a watchdog in sysfs, or "" if the kernel does not provide it.
-func attribute(root paths.Root, device, name string) string {
-	if info, err := os.Stat(root.Join(device)); err != nil || info.Mode()&fs.ModeNamedPipe != 0 {
-		return "" // the watchdog of a sandbox node is not the one in the host's sysfs
+// describeDevice identifies a watchdog device, and checks whether the cluster can use it.
+func describeDevice(root paths.Root, device string) api.Watchdog {
+	w := api.Watchdog{Device: device, Identity: identityOf(root, device)}
+	if w.Identity == "" && isSoftdogLoaded(root) && isInSysfs(root, device) {
+		w.Identity = moduleIdentities[softdog] // the kernel does not say which device it is, so assume the weakest
 	}
-	text, _ := os.ReadFile(filepath.Join(sysfsDir(root, device), name))
-	return strings.TrimSpace(string(text))
-}
-
-// identityOf returns the identity of a watchdog. If the kernel does not provide it, it returns the name of the driver, or "".
-func identityOf(root paths.Root, device string) string {
-	identity := attribute(root, device, "identity")
-	if identity == "" && attribute(root, device, "uevent") != "" {
-		if driver := Describe(root, device).Driver; driver != nil {
-			return *driver
+	for module, identity := range moduleIdentities {
+		if w.Identity == identity {
+			w.Module = module
 		}
 	}
-	return identity
-}
-
-// IsStopped reports whether the kernel says that a watchdog is not counting down.
-func IsStopped(root paths.Root, device string) bool {
-	return attribute(root, device, "state") == "inactive"
-}
-
-// hasPCIDevice reports whether the modalias of a PCI device begins with id.
-func hasPCIDevice(root paths.Root, id string) bool {
-	files, _ := filepath.Glob(root.Join("/sys/bus/pci/devices") + "/*/modalias") // the pattern is valid
-	return slices.ContainsFunc(files, func(name string) bool {
-		alias, _ := os.ReadFile(name)
-		return strings.HasPrefix(string(alias), "pci:"+id)
-	})
+	w.IsSoftware = w.Module == softdog
+	switch chipsetProblem := ChipsetProblem(root, device); {
+	case chipsetProblem != "":
+		w.Problem = chipsetProblem
+	case sysfsAttribute(root, device, "nowayout") == "1":
+		w.Problem = "it cannot be stopped (nowayout), so a stop of the cluster would reset the node"
+	case sysfsAttribute(root, device, "state") == "active":
+		w.Problem = "another program uses it, for example systemd with RuntimeWatchdogSec"
+	case w.IsSoftware:
+		w.Problem = SoftdogProblem(root)
+	}
+	return w
 }
 
 // Provide returns the device of a candidate. It loads the candidate's module, and records the choice for Locate.
@@ -122,32 +103,36 @@ func Provide(ctx context.Context, root paths.Root, device, module string) (strin
 	return w.Device, saveChoice(root, choice{module: w.Module, path: w.Device, identity: w.Identity})
 }
 
-// prepare loads the module of a candidate, and checks that its device is usable.
+// prepare loads the module of a candidate, and checks that its device is usable. device and module are the fields of
+// an entry of Candidates. They can come from an API request, so prepare accepts only known modules and listed devices.
 func prepare(ctx context.Context, root paths.Root, device, module string) (api.Watchdog, error) {
-	if _, isKnown := identities[module]; module != "" && !isKnown {
+	if _, isKnown := moduleIdentities[module]; module != "" && !isKnown {
 		return api.Watchdog{}, fmt.Errorf("'%s' is not a watchdog module that gpcs loads", module)
 	}
-	if module != "" && device == "" {
+	needsLoading := module != "" && device == "" // such a candidate has no path yet
+	if needsLoading {
 		if err := modprobe(ctx, root, module); err != nil {
 			return api.Watchdog{}, err
 		}
 	}
 	list := devices(root)
 	at := slices.IndexFunc(list, func(w api.Watchdog) bool {
-		return w.Module == module && (w.Device == device || device == "" && module != "")
+		return w.Module == module && (needsLoading || w.Device == device)
 	})
 	switch {
 	case at < 0:
-		return api.Watchdog{}, fmt.Errorf("there is no watchdog '%s'. See 'pcs stonith sbd watchdog list'", cmp.Or(device, module))
+		return api.Watchdog{}, fmt.Errorf("there is no watchdog '%s'. See 'pcs stonith sbd watchdog list'",
+			cmp.Or(device, module))
 	case list[at].Problem != "":
 		return api.Watchdog{}, fmt.Errorf("watchdog %s cannot be used: %s", list[at].Device, list[at].Problem)
 	}
 	return list[at], nil
 }
 
+// modprobe runs the modprobe of the node's root directory.
 func modprobe(ctx context.Context, root paths.Root, args ...string) error {
 	const timeout = 20 * time.Second
-	if root.Join("/") == "/" && !ownsKernel() {
+	if isRealRoot(root) && !ownsKernel() {
 		return errors.New("a container cannot load kernel modules")
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)

@@ -17,6 +17,8 @@ const (
 	chipsetIdentity = "iTCO_wdt"
 	// firstResettingQEMU is the major version of the first machine type whose iTCO watchdog resets by default.
 	firstResettingQEMU = 8
+	// qemuChipsetPCIID is the ICH9 LPC controller with QEMU's subsystem vendor, as it appears in a PCI modalias.
+	qemuChipsetPCIID = "v00008086d00002918sv00001AF4"
 )
 
 // ChipsetRemedy tells the administrator how to replace an armed watchdog that has a ChipsetProblem.
@@ -31,19 +33,32 @@ func ChipsetProblem(root paths.Root, device string) string {
 	if identityOf(root, device) != chipsetIdentity {
 		return ""
 	}
-	dmi := func(name string) string {
-		text, _ := os.ReadFile(root.Join("/sys/class/dmi/id/" + name)) // not every machine has SMBIOS
-		return strings.TrimSpace(string(text))
+	machineType := smbiosString(root, "product_version")
+	if isKnownToReset(machineType) || !isQEMU(root, machineType) {
+		return ""
 	}
-	machineType := dmi("product_version")
-	if match := upstreamMachineType.FindStringSubmatch(machineType); match != nil {
-		if major, _ := strconv.Atoi(match[1]); major >= firstResettingQEMU {
-			return ""
-		}
+	return "QEMU's iTCO watchdog is known to reset the machine only with machine type pc-q35-8.0 or later"
+}
+
+// isKnownToReset reports whether machineType is one of QEMU's own, and has an iTCO watchdog that resets by default.
+func isKnownToReset(machineType string) bool {
+	match := upstreamMachineType.FindStringSubmatch(machineType)
+	if match == nil {
+		return false
 	}
-	// A cloud can replace the SMBIOS strings, but the chipset keeps QEMU's subsystem vendor.
-	if dmi("sys_vendor") == "QEMU" || strings.HasPrefix(machineType, "pc-q35-") || hasPCIDevice(root, "v00008086d00002918sv00001AF4") {
-		return "QEMU's iTCO watchdog is known to reset the machine only with machine type pc-q35-8.0 or later"
-	}
-	return ""
+	major, _ := strconv.Atoi(match[1])
+	return major >= firstResettingQEMU
+}
+
+// isQEMU reports whether QEMU emulates this machine. A cloud can replace the SMBIOS strings, but the chipset keeps
+// QEMU's subsystem vendor.
+func isQEMU(root paths.Root, machineType string) bool {
+	return smbiosString(root, "sys_vendor") == "QEMU" ||
+		strings.HasPrefix(machineType, "pc-q35-") ||
+		hasPCIDevice(root, qemuChipsetPCIID)
+}
+
+func smbiosString(root paths.Root, name string) string {
+	text, _ := os.ReadFile(root.Join("/sys/class/dmi/id/" + name)) // not every machine has SMBIOS
+	return strings.TrimSpace(string(text))
 }

@@ -21,7 +21,7 @@ func boot(t *testing.T, root paths.Root, identities ...string) {
 }
 
 func TestLocate_FollowsTheChosenWatchdog(t *testing.T) {
-	for module, identity := range map[string]string{emulated: identities[emulated], "": "HPE iLO2+ HW Watchdog Timer"} {
+	for module, identity := range map[string]string{i6300esb: moduleIdentities[i6300esb], "": "HPE iLO2+ HW Watchdog Timer"} {
 		root := machineWith(t, "", nil)
 		boot(t, root, identity, "wdat_wdt")
 		if _, err := Provide(t.Context(), root, Default, module); err != nil {
@@ -50,20 +50,20 @@ func TestLocate_FileOfRelease05(t *testing.T) {
 	if err := LoadModule(t.Context(), root); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := Locate(root, Default); got != Default || err != nil || identityOf(root, got) != identities[softdog] {
+	if got, err := Locate(root, Default); got != Default || err != nil || identityOf(root, got) != moduleIdentities[softdog] {
 		t.Errorf("Locate = %s, %v with the identity %q, want softdog at %s", got, err, identityOf(root, got), Default)
 	}
 }
 
 func TestLocate_FollowsTheModuleOfRelease05(t *testing.T) {
 	for _, c := range []struct{ module, configured, stateOfOther, want string }{
-		{emulated, Default, "inactive", Default + "1"},
-		{emulated, "/dev/null", "inactive", "/dev/null"},
+		{i6300esb, Default, "inactive", Default + "1"},
+		{i6300esb, "/dev/null", "inactive", "/dev/null"},
 		{softdog, Default, "active", Default + "1"},
 		{softdog, Default + "0", "inactive", Default + "0"},
 	} {
 		root := machineWith(t, "", map[string]string{choiceFile: c.module + "\n", "/sys/class/watchdog/watchdog0/state": c.stateOfOther})
-		boot(t, root, "wdat_wdt", identities[c.module])
+		boot(t, root, "wdat_wdt", moduleIdentities[c.module])
 		if got, err := Locate(root, c.configured); got != c.want || err != nil {
 			t.Errorf("%+v: Locate = %s, %v", c, got, err)
 		}

@@ -22,25 +22,25 @@ type ResetAction struct {
 
 // parseTimeoutAction parses SBD_TIMEOUT_ACTION.
 func parseTimeoutAction(text string) ResetAction {
-	e := ResetAction{Flush: true}
+	a := ResetAction{Flush: true}
 	for _, word := range strings.Split(text, ",") {
 		switch word {
 		case "noflush":
-			e.Flush = false
+			a.Flush = false
 		case "off":
-			e.Off = true
+			a.Off = true
 		case "crashdump":
-			e.Crashdump = true
+			a.Crashdump = true
 		}
 	}
-	return e
+	return a
 }
 
-// Late returns how to bring down a machine that has outlived its watchdog fencing, if e is the timeout action. It omits
-// the flush, because another node may have changed the shared disks since.
-func (e ResetAction) Late() ResetAction {
-	e.Flush = false
-	return e
+// Late adapts a timeout action for a machine that has outlived its watchdog fencing. It omits the flush, because
+// another node may have changed the shared disks since.
+func (a ResetAction) Late() ResetAction {
+	a.Flush = false
+	return a
 }
 
 // ErrNoMachine is returned if the node's root is not /, so that a reset would hit the host machine.
@@ -54,6 +54,13 @@ const (
 
 	// initialPIDNamespace identifies the host's PID namespace (PROC_PID_INIT_INO).
 	initialPIDNamespace = "pid:[4026531836]"
+)
+
+// Magic SysRq commands.
+const (
+	sysrqCrash    = 'c'
+	sysrqPowerOff = 'o'
+	sysrqReboot   = 'b'
 )
 
 // kernel is the set of operations that bring a machine down. Tests replace it.
@@ -77,6 +84,10 @@ func ownsKernel() bool {
 	namespace, err := os.Readlink("/proc/self/ns/pid")
 	return err == nil && namespace == initialPIDNamespace
 }
+
+// isRealRoot reports whether the node's root directory is /. Tests run nodes under other directories, on a host that
+// they must not affect.
+func isRealRoot(root paths.Root) bool { return root.Join("/") == "/" }
 
 // openKernel opens /proc/sysrq-trigger only in the initial PID namespace. In a container
 // that file resets the host, whereas reboot(2) only terminates the container's init.
@@ -111,22 +122,27 @@ func (k linux) reboot(command int) error { return k.host.Reboot(command) }
 // Machine brings this machine down. It acquires its resources in advance, so that its
 // methods need no file system.
 type Machine struct {
-	kernel  kernel // nil if the node runs under an alternate root directory
+	// kernel is nil if the node runs under an alternate root directory.
+	kernel kernel
+	// canDump is true if SysRq is available, without which the kernel cannot be crashed.
 	canDump bool
-	flush   chan struct{}
+	// flush passes requests to a goroutine that calls sync(2), because that call can hang.
+	flush chan struct{}
+	// flushed is cleared by StartFlush, and set by that goroutine when sync(2) has returned.
 	flushed atomic.Bool
 }
 
 // OpenMachine prepares to bring the machine down. The result lasts as long as the process.
 func OpenMachine(host machine.Machine, root paths.Root) *Machine {
 	m := &Machine{flush: make(chan struct{}, 1)}
-	if host.HasKernel() && root.Join("/") != "/" {
+	if host.HasKernel() && !isRealRoot(root) {
 		return m
 	}
 	k := openKernel(host)
-	m.kernel, m.canDump = k, k.trigger >= 0
+	m.kernel = k
+	m.canDump = k.trigger >= 0
 	if !host.HasKernel() {
-		return m // a flush never ends, as with a hung disk
+		return m // on a simulated machine, a flush never ends, as with a hung disk
 	}
 	go func() {
 		for range m.flush {
@@ -147,40 +163,46 @@ func (m *Machine) StartFlush() {
 }
 
 // Reset brings the machine down without stopping any service, and returns only if that fails. In a container or sandbox
-// node, it terminates init. dog may be nil.
-func (m *Machine) Reset(e ResetAction, dog *Timer) error {
+// node, it terminates init. timer may be nil.
+func (m *Machine) Reset(a ResetAction, timer *Timer) error {
 	if m.kernel == nil {
 		return ErrNoMachine
 	}
-	if e.Flush {
-		const polls = 100
+	if a.Flush {
 		m.StartFlush()
-		for n := 0; n < polls && !m.flushed.Load(); n++ { // the disks may be hung
-			m.kernel.sleep(flushTimeout / polls)
-		}
+		m.awaitFlush()
 	}
-	if e.Crashdump && m.canDump && dog != nil {
-		_ = dog.Disarm() // otherwise the watchdog would interrupt kdump
+	if a.Crashdump && m.canDump && timer != nil {
+		_ = timer.Disarm() // otherwise the watchdog would interrupt kdump
 	}
-	return e.run(m.kernel)
+	return a.run(m.kernel)
 }
 
-// run uses SysRq before reboot(2), because reboot(2) first stops the watchdog and then
-// waits for all disks, while every process keeps running.
-func (e ResetAction) run(k kernel) error {
+// awaitFlush waits for the flush, but for a maximum of flushTimeout, because the disks may be hung.
+func (m *Machine) awaitFlush() {
+	const polls = 100
+	for n := 0; n < polls && !m.flushed.Load(); n++ {
+		m.kernel.sleep(flushTimeout / polls)
+	}
+}
+
+// run brings the machine down. Each step is the fallback for the one before, which does not return if it works. SysRq
+// comes before reboot(2), because reboot(2) first stops the watchdog and then waits for all disks, while every process
+// keeps running.
+func (a ResetAction) run(k kernel) error {
 	command := unix.LINUX_REBOOT_CMD_RESTART
 	switch {
-	case e.Crashdump:
-		k.sysrq('c')
-	case e.Off:
+	case a.Crashdump:
+		k.sysrq(sysrqCrash)
+	case a.Off:
 		command = unix.LINUX_REBOOT_CMD_POWER_OFF
-		// SysRq only schedules the power-off, which also waits for the disks.
+		// SysRq only schedules the power-off, which also waits for the disks. No resource may run meanwhile.
 		k.stopProcesses()
-		if k.sysrq('o') {
+		if k.sysrq(sysrqPowerOff) {
 			k.sleep(powerOffTimeout)
 		}
 	}
-	k.sysrq('b')
+	k.sysrq(sysrqReboot)
 	return k.reboot(command)
 }
 

@@ -20,28 +20,34 @@ import (
 
 const unit = "sbd.service"
 
-// marker returns the path of the file that enables SBD if the unit is not installed.
-func marker(root paths.Root) string { return filepath.Join(root.StateDir(), "sbd-enabled") }
+// markerPath returns the path of the file that enables SBD if the unit is not installed.
+func markerPath(root paths.Root) string { return filepath.Join(root.StateDir(), "sbd-enabled") }
 
-// enabled reports whether SBD is enabled, either by the marker file or by the unit.
-func enabled(root paths.Root) bool {
-	if _, err := os.Stat(marker(root)); err == nil {
-		return true
-	}
-	return unitFile(root, unit) != "" && len(links(root, unit)) > 0
+// isEnabled reports whether SBD is enabled, either by the marker file or by the unit.
+func isEnabled(root paths.Root) bool {
+	return hasMarker(root) || isUnitEnabled(root, unit)
+}
+
+func hasMarker(root paths.Root) bool {
+	_, err := os.Stat(markerPath(root))
+	return err == nil
 }
 
 // EnabledForRemote reports whether sbd_remote.service is enabled. It applies only to remote nodes.
-func EnabledForRemote(root paths.Root) bool {
-	const unit = "sbd_remote.service"
-	return unitFile(root, unit) != "" && len(links(root, unit)) > 0
+func EnabledForRemote(root paths.Root) bool { return isUnitEnabled(root, "sbd_remote.service") }
+
+// isUnitEnabled reports whether a unit is installed and enabled. A symlink to a unit that is not installed does not
+// count.
+func isUnitEnabled(root paths.Root, unit string) bool {
+	return unitFile(root, unit) != "" && len(enablingLinks(root, unit)) > 0
 }
 
-// links returns the .requires and .wants symlinks that enable unit.
-func links(root paths.Root, unit string) []string {
+// enablingLinks returns the .requires and .wants symlinks that enable unit.
+func enablingLinks(root paths.Root, unit string) []string {
 	var found []string
 	for _, kind := range []string{"requires", "wants"} {
-		list, _ := filepath.Glob(root.Join("/etc/systemd/system") + "/*." + kind + "/" + unit) // the pattern is valid
+		pattern := root.Join("/etc/systemd/system") + "/*." + kind + "/" + unit
+		list, _ := filepath.Glob(pattern) // the pattern is valid
 		found = append(found, list...)
 	}
 	return found
@@ -60,22 +66,35 @@ func unitFile(root paths.Root, unit string) string {
 
 // Enable enables or disables SBD. The change takes effect at the next start of cluster services.
 func Enable(root paths.Root, on bool) error {
-	file := unitFile(root, unit)
-	if on && file == "" {
-		return atomicfile.Write(marker(root), nil, 0o644)
-	}
 	if !on {
-		for _, link := range links(root, unit) {
-			if err := os.Remove(link); err != nil {
-				return err
-			}
-		}
-		return removeMarker(root)
+		return disable(root)
 	}
+	file := unitFile(root, unit)
+	if file == "" {
+		return atomicfile.Write(markerPath(root), nil, 0o644)
+	}
+	if err := enableUnit(root, file); err != nil {
+		return err
+	}
+	return removeMarker(root) // last, so that a failure does not disable SBD
+}
+
+func disable(root paths.Root) error {
+	for _, link := range enablingLinks(root, unit) {
+		if err := os.Remove(link); err != nil {
+			return err
+		}
+	}
+	return removeMarker(root)
+}
+
+// enableUnit creates the symlinks that 'systemctl enable' would create for a unit file.
+func enableUnit(root paths.Root, file string) error {
 	wanted, err := wantedLinks(file)
 	if err != nil {
 		return err
 	}
+	// The links are resolved on the node, so their target omits the node's root directory.
 	target := "/" + strings.TrimPrefix(strings.TrimPrefix(file, root.Join("/")), "/")
 	for _, link := range wanted {
 		link = root.Join("/etc/systemd/system/" + link)
@@ -86,20 +105,20 @@ func Enable(root paths.Root, on bool) error {
 			return err
 		}
 	}
-	return removeMarker(root)
+	return nil
 }
 
-// Adopt enables sbd.service and removes the marker file, if the unit has been installed since the marker was
+// MigrateMarker enables sbd.service and removes the marker file, if the unit has been installed since the marker was
 // written.
-func Adopt(root paths.Root) error {
-	if _, err := os.Stat(marker(root)); err != nil || unitFile(root, unit) == "" {
+func MigrateMarker(root paths.Root) error {
+	if !hasMarker(root) || unitFile(root, unit) == "" {
 		return nil
 	}
 	return Enable(root, true)
 }
 
 func removeMarker(root paths.Root) error {
-	if err := os.Remove(marker(root)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := os.Remove(markerPath(root)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil
@@ -116,10 +135,11 @@ func wantedLinks(file string) ([]string, error) {
 	for lines := bufio.NewScanner(bytes.NewReader(data)); lines.Scan(); {
 		name, value, _ := strings.Cut(lines.Text(), "=")
 		kind := map[string]string{"RequiredBy": "requires", "WantedBy": "wants"}[strings.TrimSpace(name)]
-		for _, other := range strings.Fields(value) {
-			if kind != "" {
-				list = append(list, other+"."+kind+"/"+unit)
-			}
+		if kind == "" {
+			continue
+		}
+		for dependent := range strings.FieldsSeq(value) {
+			list = append(list, dependent+"."+kind+"/"+unit)
 		}
 	}
 	if list == nil {

@@ -173,14 +173,14 @@ func TestEnable_AgreesWithSystemd(t *testing.T) {
 		t.Fatal(err)
 	}
 	uses(true, "unit installed later")
-	if err := Adopt(root); err != nil {
+	if err := MigrateMarker(root); err != nil {
 		t.Fatal(err)
 	}
 	link := filepath.Join(units, "corosync.service.requires/sbd.service")
 	if target, err := os.Readlink(link); err != nil || target != "/etc/systemd/system/sbd.service" {
 		t.Errorf("link target = %q, %v, want /etc/systemd/system/sbd.service", target, err)
 	}
-	uses(true, "after Adopt")
+	uses(true, "after MigrateMarker")
 	enable(false)
 	uses(false, "disabled")
 	if _, err := os.Lstat(link); err == nil {

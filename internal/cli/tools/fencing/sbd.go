@@ -98,7 +98,7 @@ func sbdTool(ctx context.Context, t *tool.Invocation) int {
 
 // parseOptionValues sets the node name, the disks, the watchdog and the timeouts from the options.
 func (s *sbdCall) parseOptionValues() error {
-	s.node = volume.Host()
+	s.node = volume.Hostname()
 	limits := map[string]*time.Duration{"1": &s.timeouts.Watchdog, "2": &s.timeouts.Allocate, "3": &s.timeouts.Loop, "4": &s.timeouts.MsgWait}
 	for _, o := range s.Options {
 		switch o.Name {

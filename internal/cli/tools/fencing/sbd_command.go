@@ -40,7 +40,7 @@ func (s *sbdCall) forEachDisk(fn func(path string, v *volume.Volume) error, star
 
 func (s *sbdCall) create(context.Context) bool {
 	return s.forEachDisk(func(path string, v *volume.Volume) error {
-		h := sbd.NewHeader(v.Sector, s.timeouts, volume.NewID())
+		h := sbd.NewHeader(v.SectorSize, s.timeouts, volume.NewUUID())
 		fmt.Fprintf(s.Stdout, "Creating version %s header on device %s (uuid: %s)\nInitializing %d slots on device %s\n", h.Version(), path, h.ID(), h.Slots, path)
 		if err := v.Create(h); err != nil {
 			return err
@@ -144,7 +144,7 @@ func (s *sbdCall) ping(ctx context.Context) bool {
 		return false
 	}
 	return s.forEachDisk(func(_ string, v *volume.Volume) error {
-		unread, err := v.Unread(node)
+		unread, err := v.HasUnreadTest(node)
 		if unread {
 			err = fmt.Errorf("%s has not read its message: SBD is not running on the node, or the node cannot read the disk", node)
 		}

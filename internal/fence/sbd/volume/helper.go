@@ -45,7 +45,12 @@ func startHelper(path string) (*helper, error) {
 	}
 	ours, theirs := os.NewFile(uintptr(pair[0]), "helper"), os.NewFile(uintptr(pair[1]), "daemon")
 	defer theirs.Close()
-	cmd := &launch.Cmd{Path: "/proc/self/exe", Args: []string{"gpcsd-disk", HelperCommand, path}, Stdin: theirs, Stdout: theirs}
+	cmd := &launch.Cmd{
+		Path:   "/proc/self/exe",
+		Args:   []string{"gpcsd-disk", HelperCommand, path},
+		Stdin:  theirs,
+		Stdout: theirs,
+	}
 	if err := cmd.Start(context.Background()); err != nil {
 		ours.Close()
 		return nil, err
@@ -54,6 +59,7 @@ func startHelper(path string) (*helper, error) {
 	return &helper{socket: ours, responses: json.NewDecoder(ours)}, nil
 }
 
+// openInHelper starts a helper, and waits until it has opened the disk.
 func openInHelper(path string) (*Volume, error) {
 	h, err := startHelper(path)
 	if err != nil {
@@ -64,9 +70,10 @@ func openInHelper(path string) (*Volume, error) {
 		_ = h.close()
 		return nil, err
 	}
-	return &Volume{Sector: opened.SectorSize, path: path, helper: h}, nil
+	return &Volume{SectorSize: opened.SectorSize, path: path, helper: h}, nil
 }
 
+// call sends a request and waits for its response, without a timeout.
 func (h *helper) call(r request) (response, error) {
 	if err := json.NewEncoder(h.socket).Encode(r); err != nil {
 		return response{}, fmt.Errorf("send to disk helper: %w", err)
@@ -97,13 +104,18 @@ func ServeHelper(path string, in io.Reader, out io.Writer) {
 		return
 	}
 	defer v.Close()
-	for next := (response{SectorSize: v.Sector}); responses.Encode(next) == nil; {
-		var r request
-		if requests.Decode(&r) != nil {
+	next := response{SectorSize: v.SectorSize}
+	for {
+		if err := responses.Encode(next); err != nil {
 			return
 		}
-		next = response{}
-		if next.Data, err = v.transfer(r); err != nil {
+		var r request
+		if err := requests.Decode(&r); err != nil {
+			return // the parent has closed the volume, or has exited
+		}
+		data, err := v.transfer(r)
+		next = response{Data: data}
+		if err != nil {
 			next.Error = err.Error()
 		}
 	}

@@ -23,7 +23,7 @@ func TestHelper_ReadsWritesAndReportsErrors(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer v.Close()
-	if err := v.Write(sbd.SlotSector(0), sbd.SlotOf("node1", v.Sector)); err != nil {
+	if err := v.Write(sbd.SlotSector(0), sbd.SlotOf("node1", v.SectorSize)); err != nil {
 		t.Fatal(err)
 	}
 	want := sbd.Mail{Message: sbd.Reset, From: "node2"}

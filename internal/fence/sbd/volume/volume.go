@@ -3,6 +3,7 @@
 package volume
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -34,10 +35,7 @@ var hanging = struct {
 // withTimeout runs do, which accesses the disk at path, and returns ErrStuck if that takes longer than ioTimeout. It
 // fails immediately while an earlier request for the disk is hanging.
 func withTimeout(path string, do func() error) error {
-	hanging.Lock()
-	hangs := hanging.requests[path] > 0
-	hanging.Unlock()
-	if hangs {
+	if isHanging(path) {
 		return ErrStuck
 	}
 	done := make(chan error, 1)
@@ -49,29 +47,41 @@ func withTimeout(path string, do func() error) error {
 		return err
 	case <-timer.C:
 	}
-	count := func(n int) {
-		hanging.Lock()
-		defer hanging.Unlock()
-		hanging.requests[path] += n
-	}
-	count(1)
-	go func() { <-done; count(-1) }()
+	addHanging(path, 1)
+	go func() {
+		<-done
+		addHanging(path, -1)
+	}()
 	return ErrStuck
+}
+
+func isHanging(path string) bool {
+	hanging.Lock()
+	defer hanging.Unlock()
+	return hanging.requests[path] > 0
+}
+
+func addHanging(path string, delta int) {
+	hanging.Lock()
+	defer hanging.Unlock()
+	hanging.requests[path] += delta
 }
 
 // Volume is an open disk. It is not safe for concurrent use.
 type Volume struct {
-	Sector int // sector size in bytes
-	path   string
-	file   *os.File
-	buffer []byte      // page-aligned, as O_DIRECT requires
-	busy   atomic.Bool // a request is in progress and may be using buffer
-	helper *helper     // helper process that has the disk open, if any; file and buffer are then nil
+	SectorSize int // bytes
+	path       string
+	file       *os.File
+	buffer     []byte      // page-aligned, as O_DIRECT requires
+	busy       atomic.Bool // a request is in progress and may be using buffer
+	helper     *helper     // helper process that has the disk open, if any; file and buffer are then nil
 }
 
-// Open opens a block device or a regular file.
+// Open opens a block device or a regular file. If that hangs, Open returns ErrStuck, and closes the disk in the
+// background once it has opened.
 func Open(path string) (*Volume, error) {
-	opened, abandoned := make(chan *Volume), make(chan struct{})
+	opened := make(chan *Volume) // unbuffered, so that either the caller or the goroutine owns the volume
+	abandoned := make(chan struct{})
 	result := make(chan error, 1)
 	defer close(abandoned)
 	go func() {
@@ -96,35 +106,42 @@ func Open(path string) (*Volume, error) {
 	}
 }
 
+// open opens a disk without a timeout.
 func open(path string) (*Volume, error) {
 	if useHelpers.Load() {
 		return openInHelper(path)
 	}
-	const flags = os.O_RDWR | unix.O_SYNC
 	info, err := os.Stat(path)
 	if err != nil {
 		return nil, describeIOError("find", err)
 	}
-	if mode := info.Mode(); !mode.IsRegular() && (mode&fs.ModeDevice == 0 || mode&fs.ModeCharDevice != 0) {
+	isFile := info.Mode().IsRegular()
+	isBlockDevice := info.Mode()&fs.ModeDevice != 0 && info.Mode()&fs.ModeCharDevice == 0
+	if !isFile && !isBlockDevice {
 		return nil, errors.New("not a block device or regular file")
 	}
+	// O_DIRECT keeps a read from returning a cached mailbox. O_SYNC makes a write return only once it is on the disk.
+	const flags = os.O_RDWR | unix.O_SYNC
 	file, err := os.OpenFile(path, flags|unix.O_DIRECT, 0)
-	if errors.Is(err, unix.EINVAL) && info.Mode().IsRegular() { // the file system does not support O_DIRECT
+	if isFile && errors.Is(err, unix.EINVAL) { // the file system does not support O_DIRECT
 		file, err = os.OpenFile(path, flags, 0)
 	}
 	if err != nil {
 		return nil, describeIOError("open", err)
 	}
-	v := &Volume{Sector: 512, path: path, file: file}
-	if !info.Mode().IsRegular() {
-		if v.Sector, err = unix.IoctlGetInt(int(file.Fd()), unix.BLKSSZGET); err != nil {
+	sectorSize := 512
+	if isBlockDevice {
+		sectorSize, err = unix.IoctlGetInt(int(file.Fd()), unix.BLKSSZGET)
+		if err != nil {
 			return nil, errors.Join(fmt.Errorf("get sector size of %s: %w", path, err), file.Close())
 		}
 	}
-	if v.buffer, err = unix.Mmap(-1, 0, sbd.Sectors*v.Sector, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE); err != nil {
+	const protection = unix.PROT_READ | unix.PROT_WRITE
+	buffer, err := unix.Mmap(-1, 0, sbd.Sectors*sectorSize, protection, unix.MAP_ANON|unix.MAP_PRIVATE)
+	if err != nil {
 		return nil, errors.Join(err, file.Close())
 	}
-	return v, nil
+	return &Volume{SectorSize: sectorSize, path: path, file: file, buffer: buffer}, nil
 }
 
 // Close closes the disk. If a request is still hanging, the buffer stays mapped, because the kernel may still write to
@@ -149,7 +166,7 @@ func (v *Volume) request(r request) ([]byte, error) {
 		return err
 	})
 	if err != nil {
-		return nil, err
+		return nil, err // after a timeout, the request may still set data
 	}
 	return data, nil
 }
@@ -167,16 +184,17 @@ func (v *Volume) transfer(r request) ([]byte, error) {
 		response, err := v.helper.call(r)
 		return response.Data, err
 	}
-	offset := r.Sector * int64(v.Sector)
+	offset := r.Sector * int64(v.SectorSize)
 	if r.Count == 0 {
-		_, err := v.file.WriteAt(v.buffer[:copy(v.buffer, r.Data)], offset)
+		n := copy(v.buffer, r.Data)
+		_, err := v.file.WriteAt(v.buffer[:n], offset)
 		return nil, describeIOError("write", err)
 	}
-	b := v.buffer[:r.Count*v.Sector]
+	b := v.buffer[:r.Count*v.SectorSize]
 	n, err := v.file.ReadAt(b, offset)
 	switch {
 	case n == len(b):
-		return append([]byte(nil), b...), nil
+		return bytes.Clone(b), nil // the next request reuses the buffer
 	case err == nil || errors.Is(err, io.EOF):
 		return nil, errTooSmall
 	}
@@ -204,8 +222,7 @@ func (v *Volume) Write(sector int64, data []byte) error {
 
 // describeIOError replaces the path in err with the failed operation. Callers add the name of the disk.
 func describeIOError(operation string, err error) error {
-	var pathErr *fs.PathError
-	if errors.As(err, &pathErr) {
+	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
 		return fmt.Errorf("cannot %s disk: %w", operation, pathErr.Err)
 	}
 	return err

@@ -31,7 +31,7 @@ func newTestDisk(t *testing.T) (string, *Volume) {
 	if _, err := v.Header(); !errors.Is(err, sbd.ErrNoHeader) {
 		t.Errorf("Header() of an empty disk = %v, want ErrNoHeader", err)
 	}
-	if err := v.Create(sbd.NewHeader(v.Sector, quick, NewID())); err != nil {
+	if err := v.Create(sbd.NewHeader(v.SectorSize, quick, NewUUID())); err != nil {
 		t.Fatal(err)
 	}
 	return path, v
@@ -60,7 +60,7 @@ func TestVolume_AllocateAndSend(t *testing.T) {
 
 func TestAllocate_FailsWithoutFreeSlot(t *testing.T) {
 	_, v := newTestDisk(t)
-	h := sbd.NewHeader(v.Sector, quick, NewID())
+	h := sbd.NewHeader(v.SectorSize, quick, NewUUID())
 	h.Slots = 1
 	if err := v.Write(0, h.Sector()); err != nil {
 		t.Fatal(err)

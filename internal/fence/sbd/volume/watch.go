@@ -33,8 +33,9 @@ type FencedError struct {
 }
 
 func (e *FencedError) Error() string {
-	return fmt.Sprintf("this node was fenced: its slot on disk %s has the message '%s' from %s, and SBD_STARTMODE is clean. "+
-		"Check the node, run 'pcs stonith sbd device message %s %s clear', and start the cluster on it",
+	return fmt.Sprintf("this node was fenced: its slot on disk %s has the message '%s' from %s, "+
+		"and SBD_STARTMODE is clean. Check the node, run 'pcs stonith sbd device message %s %s clear', "+
+		"and start the cluster on it",
 		e.Path, e.Message, e.From, e.Path, e.Slot)
 }
 
@@ -42,11 +43,13 @@ func (e *FencedError) Error() string {
 // from exiting, so run each Watcher in a process of its own.
 type Watcher struct {
 	Path string
-	// Node is the name of this node's slot. Older is an alternative name: if the disk already has a slot with that
+	// Node is the name of this node's slot. AltNode is an alternative name: if the disk already has a slot with that
 	// name, that slot is used instead.
-	Node, Older string
-	// First is true until the Watcher has cleared any message that was in the mailbox when the node started.
-	First bool
+	Node, AltNode string
+	// IsStarting is true while the mailbox may hold a message from before the node started. Such a message was meant
+	// for an earlier run, and would reset the node again. The caller sets the field, and the Watcher clears it when it
+	// has removed that message. From then on, the Watcher never removes a fence message.
+	IsStarting bool
 	// Clean makes the Watcher report a message that was written before the node started as a FencedError instead of
 	// removing it.
 	Clean bool
@@ -55,7 +58,7 @@ type Watcher struct {
 	Observer Observer
 }
 
-// Run polls the mailbox until ctx ends.
+// Run polls the mailbox until ctx ends. After an error, it opens the disk again and looks up the slot again.
 func (w *Watcher) Run(ctx context.Context) {
 	for {
 		err := w.poll(ctx)
@@ -73,9 +76,14 @@ type slot struct {
 	*Volume
 	n             int
 	header, owner []byte
-	interval      time.Duration
-	writeError    error // why this node cannot fence others through the disk
+	pollInterval  time.Duration
+	// writeError is the reason why this node cannot fence others through the disk, or nil. A read-only disk still
+	// delivers messages to this node.
+	writeError error
 }
+
+// clearMailbox removes the message from the slot's mailbox.
+func (s slot) clearMailbox() error { return s.Write(sbd.MailSector(s.n), make([]byte, s.SectorSize)) }
 
 // poll reads the mailbox repeatedly, and returns the first error.
 func (w *Watcher) poll(ctx context.Context) error {
@@ -88,11 +96,11 @@ func (w *Watcher) poll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if w.First {
+	if w.IsStarting {
 		if err := w.removeOldMessage(s); err != nil {
 			return err
 		}
-		w.First = false
+		w.IsStarting = false
 		w.Observer.Started()
 	}
 	for {
@@ -102,7 +110,7 @@ func (w *Watcher) poll(ctx context.Context) error {
 		}
 		w.Observer.Status(s.writeError)
 		// A read counts from its start, so the next one must not wait after a slow read or a pause.
-		if err := sleep(ctx, s.interval-time.Since(began)); err != nil {
+		if err := sleep(ctx, s.pollInterval-time.Since(began)); err != nil {
 			return err
 		}
 	}
@@ -110,34 +118,43 @@ func (w *Watcher) poll(ctx context.Context) error {
 
 // findSlot checks the header, and finds or allocates the node's slot.
 func (w *Watcher) findSlot(ctx context.Context, v *Volume) (slot, error) {
-	s := slot{Volume: v}
-	var err error
-	if s.header, err = v.Read(0); err != nil {
-		return s, err
-	}
-	h, err := sbd.ParseHeader(s.header)
+	header, err := v.Read(0)
 	if err != nil {
-		return s, &HeaderError{err}
+		return slot{}, err
 	}
-	timeouts, err := h.Effective()
-	if err == nil {
-		err = w.Observer.Accept(h)
-	}
+	h, timeouts, err := w.acceptHeader(header)
 	if err != nil {
-		return s, &HeaderError{err}
+		return slot{}, &HeaderError{err}
 	}
-	s.interval = timeouts.PollInterval()
 	name, err := w.slotName(v, h)
 	if err != nil {
-		return s, err
+		return slot{}, err
 	}
-	if s.n, err = v.Allocate(ctx, name, func(int) {}); err != nil {
-		return s, err
+	n, err := v.Allocate(ctx, name, func(int) {})
+	if err != nil {
+		return slot{}, err
 	}
-	if s.owner, err = v.Read(sbd.SlotSector(s.n)); err == nil {
-		s.writeError = v.Write(sbd.SlotSector(s.n), s.owner)
+	owner, err := v.Read(sbd.SlotSector(n))
+	if err != nil {
+		return slot{}, err
 	}
-	return s, err
+	s := slot{Volume: v, n: n, header: header, owner: owner, pollInterval: timeouts.PollInterval()}
+	s.writeError = v.Write(sbd.SlotSector(n), owner) // changes nothing, but shows whether the disk is writable
+	return s, nil
+}
+
+// acceptHeader parses a header sector, and returns the timeouts that the node uses for it. It returns an error if those
+// are unsafe, or if the Observer rejects the header.
+func (w *Watcher) acceptHeader(sector []byte) (sbd.Header, sbd.Timeouts, error) {
+	h, err := sbd.ParseHeader(sector)
+	if err != nil {
+		return h, sbd.Timeouts{}, err
+	}
+	timeouts, err := h.Effective()
+	if err != nil {
+		return h, timeouts, err
+	}
+	return h, timeouts, w.Observer.Accept(h)
 }
 
 // HeaderError reports a disk that has to be initialized again.
@@ -148,19 +165,21 @@ func (e *HeaderError) Unwrap() error { return e.error }
 // slotName returns the name of the node's slot. A failed read is not treated as a missing slot, because a node that
 // allocated a second slot would miss the messages in the first.
 func (w *Watcher) slotName(v *Volume, h sbd.Header) (string, error) {
-	if w.Older == "" {
+	if w.AltNode == "" {
 		return w.Node, nil
 	}
-	own, _, err := v.find(h, w.Older)
+	own, _, err := v.find(h, w.AltNode)
 	if err != nil {
 		return "", err
 	}
 	if own >= 0 {
-		return w.Older, nil
+		return w.AltNode, nil
 	}
 	return w.Node, nil
 }
 
+// removeOldMessage removes a message from before the node started. With Clean, it removes only exit, and returns a
+// FencedError for any other message.
 func (w *Watcher) removeOldMessage(s slot) error {
 	b, err := s.Read(sbd.MailSector(s.n))
 	if err != nil {
@@ -172,7 +191,7 @@ func (w *Watcher) removeOldMessage(s slot) error {
 	case w.Clean && m.Message != sbd.Exit:
 		return &FencedError{Path: w.Path, Slot: sbd.Owner(s.owner), Mail: m}
 	}
-	return s.Write(sbd.MailSector(s.n), make([]byte, s.Sector))
+	return s.clearMailbox()
 }
 
 // readMailbox passes the message to the observer, and removes a message that has no effect.
@@ -181,18 +200,24 @@ func (w *Watcher) readMailbox(s slot) error {
 	if err != nil {
 		return err
 	}
+	// Read the clock first. A slow read can miss a message that is written while it is in progress.
 	at := w.Now()
-	own, err := s.read(sbd.SlotSector(s.n), 2)
+	sectors, err := s.read(sbd.SlotSector(s.n), 2)
 	if err != nil {
 		return err
 	}
-	if !bytes.Equal(header, s.header) || !bytes.Equal(own[:s.Sector], s.owner) {
+	owner, mailbox := sectors[:s.SectorSize], sectors[s.SectorSize:]
+	// After either change, peers may write to another mailbox or wait for a shorter time, so the read must not count.
+	if !bytes.Equal(header, s.header) || !bytes.Equal(owner, s.owner) {
 		return errors.New("the disk was reinitialized, or the node's slot was removed")
 	}
-	m := sbd.ParseMail(own[s.Sector:])
+	m := sbd.ParseMail(mailbox)
 	w.Observer.Read(at, m)
-	if m.Message == sbd.Clear || m.Message == sbd.Exit || m.Message.Fatal() {
+	switch {
+	case m.Message == sbd.Clear:
+		return nil
+	case m.Message == sbd.Exit, m.Message.Fatal(): // the next start removes it
 		return nil
 	}
-	return s.Write(sbd.MailSector(s.n), make([]byte, s.Sector))
+	return s.clearMailbox() // tells the sender of a test message that it was read
 }

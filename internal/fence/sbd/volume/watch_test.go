@@ -37,7 +37,7 @@ func TestWatcher_HandlesMessages(t *testing.T) {
 			path, v := newTestDisk(t)
 			observer := &recorder{}
 			w := &Watcher{Path: path, Node: "node1", Clean: test.clean, Now: func() time.Duration { return 1 }, Observer: observer}
-			if err := v.Write(sbd.SlotSector(0), sbd.SlotOf("node1", v.Sector)); err != nil {
+			if err := v.Write(sbd.SlotSector(0), sbd.SlotOf("node1", v.SectorSize)); err != nil {
 				t.Fatal(err)
 			}
 			s, err := w.findSlot(t.Context(), v)
@@ -72,10 +72,10 @@ func TestWatcher_FailedReadSelectsNoSlot(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := v.file.Truncate(int64(v.Sector)); err != nil {
+	if err := v.file.Truncate(int64(v.SectorSize)); err != nil {
 		t.Fatal(err)
 	}
-	if name, err := (&Watcher{Node: "node1", Older: "host1"}).slotName(v, h); err == nil {
+	if name, err := (&Watcher{Node: "node1", AltNode: "host1"}).slotName(v, h); err == nil {
 		t.Errorf("slotName() = %q on an unreadable disk, want an error", name)
 	}
 }
@@ -126,11 +126,11 @@ func TestWatcher_ClearsOldMessageOnceAndNoticesNewHeader(t *testing.T) {
 	post(sbd.Reset)
 	observer := &script{afterRead: func() {
 		post(sbd.Off)
-		if err := v.Write(0, sbd.NewHeader(v.Sector, quick, NewID()).Sector()); err != nil {
+		if err := v.Write(0, sbd.NewHeader(v.SectorSize, quick, NewUUID()).Sector()); err != nil {
 			t.Fatal(err)
 		}
 	}}
-	w := &Watcher{Path: path, Node: "node1", Older: "host1", First: true, Now: func() time.Duration { return 1 }, Observer: observer}
+	w := &Watcher{Path: path, Node: "node1", AltNode: "host1", IsStarting: true, Now: func() time.Duration { return 1 }, Observer: observer}
 	for range 2 {
 		if err := w.poll(t.Context()); !strings.Contains(fmt.Sprint(err), "reinitialized") {
 			t.Errorf("poll() = %v, want an error about the new header", err)
@@ -143,7 +143,7 @@ func TestWatcher_ClearsOldMessageOnceAndNoticesNewHeader(t *testing.T) {
 
 func TestWatcher_RejectsUnsafeHeader(t *testing.T) {
 	path, v := newTestDisk(t)
-	for _, header := range [][]byte{make([]byte, v.Sector), sbd.NewHeader(v.Sector, sbd.Timeouts{}, NewID()).Sector()} {
+	for _, header := range [][]byte{make([]byte, v.SectorSize), sbd.NewHeader(v.SectorSize, sbd.Timeouts{}, NewUUID()).Sector()} {
 		if err := v.Write(0, header); err != nil {
 			t.Fatal(err)
 		}

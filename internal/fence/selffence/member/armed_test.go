@@ -79,7 +79,7 @@ func TestService_AnnouncesOnlyWatchdogThatResetsPartitionedNode(t *testing.T) {
 		f, fake := newService(t)
 		disk := make([]byte, sbd.Sectors*512)
 		timeouts := sbd.Timeouts{Watchdog: time.Minute, Loop: time.Second, MsgWait: 2 * time.Minute}
-		copy(disk, sbd.NewHeader(512, timeouts, volume.NewID()).Sector())
+		copy(disk, sbd.NewHeader(512, timeouts, volume.NewUUID()).Sector())
 		filetest.Write(t, f.opts.Root.Join("/dev/a"), string(disk), 0o600)
 		f.Configure(t.Context(), cluster.Config{TwoNode: c.twoNode})
 		startWithSBD(t, f, c.settings)

@@ -54,10 +54,13 @@ type Options struct {
 // Service is the self-fencing component of one run of cluster services. Without SBD, it only announces that the node
 // has no watchdog. After Start has returned, its methods are safe for concurrent use.
 type Service struct {
-	opts    Options
-	session atomic.Pointer[selffence.Session] // set by Start or Arm; nil without SBD
-	armed   chan struct{}                     // closed when session is set
-	config  atomic.Pointer[cluster.Config]
+	opts Options
+	// session is nil without SBD. Start or Arm sets it, at most once. It is never cleared.
+	session atomic.Pointer[selffence.Session]
+	// armed is closed when session has been set.
+	armed chan struct{}
+	// config is replaced by Configure.
+	config atomic.Pointer[cluster.Config]
 }
 
 // New returns a Service. It does not access the watchdog.
@@ -70,15 +73,19 @@ func New(opts Options) *Service {
 // Start arms the watchdog if SBD is in use; see selffence.Start. If it succeeds, the caller must call Run.
 func (f *Service) Start(ctx context.Context) error { return f.start(ctx, false) }
 
+// start starts the session if SBD is in use. isLive is selffence.Options.IsLive.
 func (f *Service) start(ctx context.Context, isLive bool) error {
-	o := f.opts
-	session, err := selffence.Start(ctx, selffence.Options{Root: o.Root, Machine: o.Machine, Node: o.NodeName, Log: o.FenceLog,
-		Warn: o.Warn, Waiting: o.Waiting, IsLive: isLive,
-		BrakedDelay: func(selfFencing time.Duration) time.Duration {
-			tolerance := watchdog.WithLocalCorosync(o.Root, fence.Timeouts{}).Tolerance
-			return fence.BrakedStartDelay(o.Cluster.Document(), o.NodeID, selfFencing, tolerance, time.Now().Unix())
-		}})
-	if session == nil {
+	session, err := selffence.Start(ctx, selffence.Options{
+		Root:        f.opts.Root,
+		Machine:     f.opts.Machine,
+		Node:        f.opts.NodeName,
+		IsLive:      isLive,
+		Log:         f.opts.FenceLog,
+		Warn:        f.opts.Warn,
+		Waiting:     f.opts.Waiting,
+		BrakedDelay: f.brakedDelay,
+	})
+	if session == nil { // SBD is not in use, or has failed to start
 		return err
 	}
 	f.session.Store(session)
@@ -86,7 +93,13 @@ func (f *Service) start(ctx context.Context, isLive bool) error {
 	return nil
 }
 
-// Run reports this node's state to the self-fencing processes until ctx ends.
+// brakedDelay returns how long the node waits after a boot if it has been fenced repeatedly, and otherwise 0.
+func (f *Service) brakedDelay(selfFencing time.Duration) time.Duration {
+	tolerance := watchdog.WithLocalCorosync(f.opts.Root, fence.Timeouts{}).Tolerance
+	return fence.BrakedStartDelay(f.opts.Cluster.Document(), f.opts.NodeID, selfFencing, tolerance, time.Now().Unix())
+}
+
+// Run reports this node's state to the self-fencing processes until ctx ends. Without SBD, it first waits for Arm.
 func (f *Service) Run(ctx context.Context) error {
 	select {
 	case <-f.armed:
@@ -103,8 +116,12 @@ func (f *Service) Enabled() bool { return f.session.Load() != nil }
 
 // IsReliedOn reports whether the other nodes may have begun to rely on this node's self-fencing since its last stop.
 func (f *Service) IsReliedOn() bool {
-	return f.Enabled() && (f.opts.Cluster.HoldsLease() || f.session.Load().HeldLease()) &&
-		fence.ReliesOnSelfFencing(f.opts.Cluster.Document(), time.Now().Unix())
+	if !f.Enabled() {
+		return false
+	}
+	// Session.HeldLease can lag, so check the current lease too.
+	hasHeldLease := f.opts.Cluster.HoldsLease() || f.session.Load().HeldLease()
+	return hasHeldLease && fence.ReliesOnSelfFencing(f.opts.Cluster.Document(), time.Now().Unix())
 }
 
 // Device returns the path of the watchdog, or "" without SBD.
@@ -126,9 +143,11 @@ func (f *Service) LateAction() watchdog.ResetAction {
 
 // Observe implements selffence.Node.
 func (f *Service) Observe() selffence.Observation {
-	cfg, s := f.config.Load(), f.opts.Cluster.CachedState()
-	o := selffence.Observation{Idle: f.opts.Idle(), TwoNode: cfg.TwoNode, Tolerance: s.Tolerance}
-	if o.TwoNode && s.Quorate() && len(s.View.Members) > 1 {
+	cfg := f.config.Load()
+	state := f.opts.Cluster.CachedState()
+	o := selffence.Observation{Idle: f.opts.Idle(), TwoNode: cfg.TwoNode, Tolerance: state.Tolerance}
+	// With two_node, a node holds its lease even alone. Only the peer's grants show that the peer is not fencing it.
+	if o.TwoNode && state.Quorate() && len(state.View.Members) > 1 {
 		o.PeerSilent, o.PeerOnline = f.opts.Cluster.LastGranted()
 	}
 	return o
@@ -146,7 +165,8 @@ func (f *Service) WarningsChanged() { f.opts.WarningsChanged() }
 // Configure applies a changed corosync.conf. If two_node has changed, it announces the watchdog again, because peers
 // may rely on the watchdog only without two_node.
 func (f *Service) Configure(ctx context.Context, cfg cluster.Config) {
-	if f.config.Swap(&cfg).TwoNode != cfg.TwoNode && f.Enabled() {
+	previous := f.config.Swap(&cfg)
+	if previous.TwoNode != cfg.TwoNode && f.Enabled() {
 		f.Announce(ctx, f.opts.Cluster.Document())
 	}
 }
@@ -173,31 +193,45 @@ func (f *Service) TimeoutWarnings() (list []string) {
 	if !f.Enabled() {
 		return nil
 	}
-	t := fence.Timeouts{Disk: f.session.Load().DiskTimeouts()}
-	if f.session.Load().Disks() == 0 {
-		t.Watchdog = f.session.Load().Timeout()
+	session := f.session.Load()
+	timeouts := fence.Timeouts{Disk: session.DiskTimeouts()}
+	if session.Disks() == 0 {
+		timeouts.Watchdog = session.Timeout()
 	}
-	for _, warning := range watchdog.WithLocalCorosync(f.opts.Root, t).WithCIB(f.opts.Cluster.Document(), time.Now().Unix()).Check() {
+	timeouts = watchdog.WithLocalCorosync(f.opts.Root, timeouts).WithCIB(f.opts.Cluster.Document(), time.Now().Unix())
+	for _, warning := range timeouts.Check() {
 		list = append(list, warning.Text)
 	}
 	return list
 }
 
-// Announce records this node's watchdog timeout in the CIB. With two_node or with SBD disks, a partitioned node may
-// keep running instead of resetting itself. Peers must then not rely on its watchdog, so no timeout is recorded.
+// Announce records in the CIB whether peers may rely on this node's watchdog, and its timeout. It submits the change in
+// the background.
 func (f *Service) Announce(ctx context.Context, doc *cib.Document) {
-	var timeout time.Duration
-	if f.Enabled() && !f.config.Load().TwoNode && f.session.Load().Disks() == 0 {
-		timeout = f.session.Load().Timeout()
-	}
-	ops := fence.AnnounceWatchdog(doc, f.opts.NodeID, f.opts.NodeName, timeout)
+	ops := fence.AnnounceWatchdog(doc, f.opts.NodeID, f.opts.NodeName, f.reliableTimeout())
 	if ops == nil {
 		return
 	}
 	f.opts.Group.Go(func() error {
-		if _, err := f.opts.Cluster.Submit(ctx, txn.Request{Origin: f.opts.NodeName, Client: "pacemaker-fenced", User: "hacluster", Ops: ops}); err != nil {
+		request := txn.Request{Origin: f.opts.NodeName, Client: "pacemaker-fenced", User: "hacluster", Ops: ops}
+		if _, err := f.opts.Cluster.Submit(ctx, request); err != nil {
 			f.opts.Log.Warn("failed to announce this node's watchdog", "err", err)
 		}
 		return nil
 	})
+}
+
+// reliableTimeout returns the watchdog's timeout if this node resets itself whenever it is partitioned. Otherwise it
+// returns 0, so that no peer counts the node as reset after a mere wait.
+func (f *Service) reliableTimeout() time.Duration {
+	session := f.session.Load()
+	switch {
+	case session == nil:
+		return 0
+	case f.config.Load().TwoNode: // a partitioned node keeps its lease
+		return 0
+	case session.Disks() > 0: // a partitioned node keeps running while it can read its disks
+		return 0
+	}
+	return session.Timeout()
 }
