@@ -10,10 +10,12 @@ import (
 )
 
 // A device can lock its account after a few failed logins. The optional uses of a device therefore stop after a refused
-// login. An installed agent does not tell why it failed, so each of its failed tests pauses them for a longer time, until
-// they stop too. Starts, monitors, fencing and administrators' queries never back off, and any success ends a back-off.
+// login. An installed agent does not report why it failed, so each of its failed tests pauses the optional uses for a
+// longer time, until they stop too. Starts, monitors, fencing and administrators' queries never back off, and any
+// success ends a back-off.
 
 const (
+	// firstBackoff is the pause after one failure. Each further failure quadruples it.
 	firstBackoff = time.Minute
 	// maxFailures is the number of consecutive failures after which the optional uses stop.
 	maxFailures = 5
@@ -26,51 +28,67 @@ type loginKey struct{ device, address string }
 type backoff struct {
 	config   string // fence.ConfigOf the parameters that failed, including the secrets
 	failures int
-	last     time.Time
+	last     time.Time // time of the last failure
 }
 
+// isActive reports whether the optional uses are paused or stopped.
 func (b backoff) isActive(now time.Time) bool {
-	return b.failures >= maxFailures || b.failures > 0 && now.Sub(b.last) < firstBackoff<<(2*(b.failures-1))
-}
-
-func (u *handle) loginKey() loginKey {
-	if u.session != nil {
-		return loginKey{u.d.ID, u.session.bmc.Address}
+	switch {
+	case b.failures == 0:
+		return false
+	case b.failures >= maxFailures:
+		return true
 	}
-	return loginKey{device: u.d.ID}
+	pause := firstBackoff << (2 * (b.failures - 1))
+	return now.Sub(b.last) < pause
 }
 
-// backsOff reports whether an optional use must not log in now.
-func (u *handle) backsOff() bool {
-	u.r.mu.Lock()
-	defer u.r.mu.Unlock()
-	b := u.r.backoffs[u.loginKey()]
-	return b.isActive(time.Now()) && b.config == fence.ConfigOf(u.d)
+func (h *handle) loginKey() loginKey {
+	if h.isBuiltInIPMI() {
+		return loginKey{device: h.device.ID, address: h.session.bmc.Address}
+	}
+	return loginKey{device: h.device.ID}
 }
 
-// recordLogin updates the back-off with the result of an action.
-func (u *handle) recordLogin(ctx context.Context, res result, action string) {
-	u.r.mu.Lock()
-	defer u.r.mu.Unlock()
-	b := u.r.backoffs[u.loginKey()]
-	if config := fence.ConfigOf(u.d); b.config != config {
+// backsOff reports whether an optional use must not log in now. Failures with other parameters do not apply, because
+// the password may have been corrected.
+func (h *handle) backsOff() bool {
+	h.runner.mu.Lock()
+	defer h.runner.mu.Unlock()
+	b := h.runner.backoffs[h.loginKey()]
+	return b.isActive(time.Now()) && b.config == fence.ConfigOf(h.device)
+}
+
+// updateBackoff records the result of an action.
+func (h *handle) updateBackoff(ctx context.Context, res result, action string) {
+	r := h.runner
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	isStatus := action == fence.Status || action == h.device.Action(fence.Status)
+	reportsOff := isStatus && res.code == exitOff
+	if res.ok() || reportsOff {
+		delete(r.backoffs, h.loginKey())
+		return
+	}
+
+	b := r.backoffs[h.loginKey()]
+	if config := fence.ConfigOf(h.device); b.config != config {
 		b = backoff{config: config}
 	}
 	switch {
-	case res.ok(), res.code == exitOff && (action == fence.Status || action == u.d.Action(fence.Status)):
-		delete(u.r.backoffs, u.loginKey())
-		return
 	case res.loginRefused:
 		b.failures = maxFailures
-	case u.session != nil, errors.Is(ctx.Err(), context.Canceled):
+	case h.isBuiltInIPMI(): // it recognizes a refused login, so this failure has another cause
 		return
-	case u.purpose == forReading, u.purpose == forPowerQuery:
+	case errors.Is(ctx.Err(), context.Canceled): // an interrupted agent says nothing about the device
+		return
+	case h.purpose == forReading, h.purpose == forPowerQuery:
 		return // the agents for clouds fail while a machine is stopping, and the fencer limits these queries itself
-	case u.purpose == forTest, b.failures == 0: // the retries of other uses do not prolong the pause
+	case h.purpose == forTest, b.failures == 0: // the retries of other uses do not prolong the pause
 		b.failures++
 	}
 	b.last = time.Now()
-	u.r.backoffs[u.loginKey()] = b
+	r.backoffs[h.loginKey()] = b
 }
 
 // endBackoff lets the optional uses of a device log in again.

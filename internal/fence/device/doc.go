@@ -5,4 +5,7 @@
 //
 // Package fence decides what to run. This package handles timeouts and retries, and verifies that a machine is off if
 // the agent allows that.
+//
+// A Runner is the entry point. Each of its calls creates a handle for one use of a device, waits until the device is
+// free (slots.go), and runs one or more actions through handle.call. Start reading at Runner.Fence.
 package device

@@ -4,11 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"time"
 
-	"gpcs/internal/agent/catalog"
 	"gpcs/internal/fence"
 )
 
@@ -26,18 +23,32 @@ type Job struct {
 // staleReply is the reply to a job that is no longer valid.
 var staleReply = fence.Reply{Stale: true, Reason: fence.OutdatedReason}
 
-func (j Job) valid() bool { return j.IsValid == nil || j.IsValid() }
+func (j Job) isValid() bool { return j.IsValid == nil || j.IsValid() }
 
-// The interval between status polls doubles from firstPause to statusPause. Many machines power off immediately, but a
-// slow BMC should not be polled constantly.
+// purpose returns the reason for which the job uses its device.
+func (j Job) purpose() purpose {
+	switch {
+	case j.Action != fence.Status:
+		return forFencing
+	case j.IsReading:
+		return forReading
+	}
+	return forPowerQuery
+}
+
+// The interval between status polls doubles from minPollInterval to maxPollInterval. Many machines power off
+// immediately, but a slow BMC should not be polled constantly.
 const (
-	firstPause  = 10 * time.Millisecond
-	statusPause = 250 * time.Millisecond
+	minPollInterval = 10 * time.Millisecond
+	maxPollInterval = 250 * time.Millisecond
 )
 
+// retryPause is the time between two attempts of an action.
+const retryPause = 250 * time.Millisecond
+
 // Fence executes a job whose DelayMS has already passed. If requested, it first checks that the device can fence the
-// target. It then runs the action and, if the agent allows, verifies the result. It returns within the job's timeout, plus
-// the time to end the session.
+// target. It then runs the action and, if the agent allows, verifies the result. It returns within the job's timeout,
+// plus the time to end the session.
 //
 // A Status job yields to fencing or, if it is a reading, to every other use. It fails at once during a back-off.
 func (r *Runner) Fence(ctx context.Context, j Job) fence.Reply {
@@ -48,85 +59,88 @@ func (r *Runner) Fence(ctx context.Context, j Job) fence.Reply {
 			return refusal
 		}
 	}
-	var err error
-	if j.Device, err = r.withSecrets(j.Device); err != nil {
+	resolved, err := r.withSecrets(j.Device)
+	if err != nil { // another member may have the secret
 		return fence.Reply{NotRun: true, Reason: err.Error()}
 	}
-	u := r.newHandle(j.Device, j.Target, forFencing)
-	defer u.close()
-	u.targetID = j.TargetID
+	h := r.newHandle(resolved, j.Target, j.purpose())
+	defer h.close()
+	h.targetID = j.TargetID
 	if j.Action == fence.Status {
-		return u.queryPower(ctx, j)
+		return h.queryPower(ctx, j)
 	}
-	if delay := u.preActionDelay(ctx, j); !sleep(ctx, delay) {
+	return h.switchTarget(ctx, j)
+}
+
+// switchTarget executes an off, on or reboot job.
+func (h *handle) switchTarget(ctx context.Context, j Job) fence.Reply {
+	if delay := h.preActionDelay(ctx, j); !sleep(ctx, delay) {
 		return fence.Reply{Reason: fmt.Sprintf("the device's own delay (%v) exceeds the action's timeout", delay)}
 	}
-	if ctx, err = u.acquire(ctx); err != nil {
+	ctx, err := h.acquire(ctx)
+	if err != nil {
 		return fence.Reply{Reason: "timed out while the device was busy with other actions"}
 	}
-	if u.session == nil && r.Identities != nil && j.Device.ReportsGUID() && !r.Identities.HasBMC(j.Device.ID, j.Device.BMCFor(j.Target)) {
-		if err := u.identifyBMC(ctx, j.Target); err != nil {
-			return fence.Reply{Reason: j.Device.Hide(err.Error())}
-		}
+	if ok, refusal := h.checkJob(ctx, j); !ok {
+		return refusal
 	}
-	if !j.valid() {
-		return staleReply
-	}
-	if j.NeedsHostCheck {
-		if ok, refusal := u.checkTarget(ctx, j); !ok {
-			return refusal
-		}
-	}
-	switch {
-	case j.OnlyIfOn && (u.isCutOff(ctx, j.Target) || j.CheckOnly && u.lacksDisk(ctx, j.Target)):
-		return fence.Reply{CutOff: true, Reason: "the device reports the node as off although the node has kept its resources, so the node stops them first"}
-	case j.OnlyIfOn && errors.Is(ctx.Err(), context.Canceled):
-		return fence.Reply{NotRun: true, Reason: "the check of the node's access was interrupted"}
-	case j.CheckOnly:
-		return fence.Reply{OK: true, Unchanged: true, IsUnprepared: !u.hasLocalState(ctx)}
+	if j.CheckOnly {
+		return fence.Reply{OK: true, Unchanged: true, IsUnprepared: !h.hasLocalState(ctx)}
 	}
 	start := time.Now()
-	reply := u.execute(ctx, j)
+	reply := h.execute(ctx, j)
 	reply.TimedOut = !reply.OK && errors.Is(ctx.Err(), context.DeadlineExceeded)
-	r.log.Info("fence action completed", "device", j.Device.ID, "op", j.Action, "target", j.Target, "ok", reply.OK,
+	h.runner.log.Info("fence action completed",
+		"device", h.device.ID, "op", j.Action, "target", j.Target, "ok", reply.OK,
 		"verified", reply.Verified, "reason", reply.Reason, "ms", time.Since(start).Milliseconds())
 	return reply
 }
 
-// preActionDelay returns how long to wait before the action. Before off or reboot, that is the delay parameter of the
-// built-in IPMI agent; installed agents apply it themselves. Before the on step of a reboot, it is power_wait, because
-// a power supply that is still shutting down ignores "on".
-func (u *handle) preActionDelay(ctx context.Context, j Job) time.Duration {
-	switch {
-	case j.Action == fence.Status, j.Action == fence.On && !j.Reboot, j.Action != fence.On && u.session == nil:
-		return 0
-	case j.Action != fence.On:
-		return u.session.bmc.delay
-	case u.session != nil:
-		return u.session.bmc.powerWait
+// checkJob runs the checks that precede an off, on or reboot. If the action must not run, it returns false and the
+// reply.
+func (h *handle) checkJob(ctx context.Context, j Job) (bool, fence.Reply) {
+	if h.needsBMCIdentity(j.Target) {
+		if wrongMachine := h.identifyBMC(ctx, j.Target); wrongMachine != nil {
+			return false, fence.Reply{Reason: h.device.Hide(wrongMachine.Error())}
+		}
 	}
-	fallback := time.Duration(0)
-	if m, err := u.r.metadata(ctx, u.d.Agent); err == nil && m.Parameter("power_wait") != nil {
-		fallback = parseDuration(m.Parameter("power_wait").Default, 0)
+	if !j.isValid() { // the DC may have changed during the delay, or while the device was busy
+		return false, staleReply
 	}
-	return durationParam(u.d, "power_wait", fallback)
+	if j.NeedsHostCheck {
+		if ok, refusal := h.checkTarget(ctx, j); !ok {
+			return false, refusal
+		}
+	}
+	if j.OnlyIfOn {
+		return h.checkAccess(ctx, j)
+	}
+	return true, fence.Reply{}
 }
 
-// withSecrets returns d with its cibsecret placeholders replaced by the values stored on this node.
-func (r *Runner) withSecrets(d fence.Device) (fence.Device, error) {
-	params := maps.Clone(d.Params)
-	for name, value := range params {
-		plain, err := catalog.Finder{Root: r.root}.Secret(d.ID, name, value)
-		if err != nil {
-			return d, err
-		}
-		params[name] = plain
-		if plain != value {
-			d.Stashed = append(slices.Clip(d.Stashed), plain)
-		}
+// preActionDelay returns how long to wait before an off, on or reboot.
+func (h *handle) preActionDelay(ctx context.Context, j Job) time.Duration {
+	switch {
+	case j.Action == fence.On && j.Reboot: // a power supply that is still shutting down ignores "on"
+		return h.powerWait(ctx)
+	case j.Action == fence.On:
+		return 0
+	case h.isBuiltInIPMI():
+		return h.session.bmc.delay
 	}
-	d.Params = params
-	return d, nil
+	return 0 // an installed agent applies its delay parameter itself
+}
+
+// powerWait returns the parameter power_wait, the time that the machine needs to follow a power command.
+func (h *handle) powerWait(ctx context.Context) time.Duration {
+	if h.isBuiltInIPMI() {
+		return h.session.bmc.powerWait
+	}
+	var agentDefault time.Duration
+	if m, err := h.runner.metadata(ctx, h.device.Agent); err == nil && m.Parameter("power_wait") != nil {
+		agentDefault = parseDuration(m.Parameter("power_wait").Default, 0)
+	}
+	return durationParam(h.device, "power_wait", agentDefault)
 }
 
 // sleep pauses for d. It returns false if ctx is done first.

@@ -24,11 +24,19 @@ type bmcSettings struct {
 	powerWait time.Duration // time that the machine needs to follow a power command
 }
 
-var (
-	privileges = map[string]types.PrivilegeLevel{"callback": types.PrivilegeLevelCallback, "user": types.PrivilegeLevelUser,
-		"operator": types.PrivilegeLevelOperator}
-	authTypes = map[string]types.AuthType{"md5": types.AuthTypeMD5, "password": types.AuthTypePassword, "none": types.AuthTypeNone}
-)
+// privileges maps the values of privlvl. Any other value means administrator.
+var privileges = map[string]types.PrivilegeLevel{
+	"callback": types.PrivilegeLevelCallback,
+	"user":     types.PrivilegeLevelUser,
+	"operator": types.PrivilegeLevelOperator,
+}
+
+// authTypes maps the values of auth.
+var authTypes = map[string]types.AuthType{
+	"md5":      types.AuthTypeMD5,
+	"password": types.AuthTypePassword,
+	"none":     types.AuthTypeNone,
+}
 
 // parseIPMI returns the BMC settings of a device for target, which may be "". It returns false if the built-in agent
 // cannot handle the device.
@@ -37,37 +45,58 @@ func parseIPMI(d fence.Device, target string) (bmcSettings, bool) {
 		return bmcSettings{}, false
 	}
 	for name := range d.Params {
-		if !builtin.IPMISupports(name) && name != "timeout" && !strings.HasPrefix(name, "pcmk_") &&
-			!strings.HasPrefix(name, "CRM_meta_") && name != "crm_feature_set" {
+		isIgnored := name == "timeout" || isClusterParameter(name)
+		if !isIgnored && !builtin.IPMISupports(name) { // ignoring it could change which machine is fenced, or how
 			return bmcSettings{}, false
 		}
 	}
 	p := ipmiParams{d}
-	b := bmcSettings{Config: p.config(), host: p.text("ip", "ipaddr"), script: p.text("password_script", "passwd_script"),
-		cycle: p.keyword("method") == methodCycle, delay: p.duration("delay"), powerWait: p.duration("power_wait")}
-	portAsIP := builtin.FenceTrue(p.text("port_as_ip"))
-	if plug := p.text("plug", "port"); portAsIP && plug != "" && plug != "dynamic" {
-		b.host = plug
-	} else if portAsIP && target != "" {
-		b.host = d.Plug(target)
+	method := p.keyword("method")
+	b := bmcSettings{
+		Config:    p.config(),
+		host:      p.host(target),
+		script:    p.text("password_script", "passwd_script"),
+		cycle:     method == methodCycle,
+		delay:     p.duration("delay"),
+		powerWait: p.duration("power_wait"),
 	}
-	b.host = strings.Trim(b.host, "[]")
 	b.Address = net.JoinHostPort(b.host, p.text("ipport"))
-	return b, (b.host != "" || portAsIP) && (b.cycle || p.keyword("method") == methodOnOff)
+	hasAddress := b.host != "" || p.usesPlugAsAddress()
+	isKnownMethod := method == methodOnOff || method == methodCycle
+	return b, hasAddress && isKnownMethod
 }
 
 // ipmiParams reads a device's parameters as the installed agent does, with the defaults of the built-in agent's
 // metadata.
 type ipmiParams struct{ d fence.Device }
 
+// usesPlugAsAddress reports whether port_as_ip is set, with which each target has its own BMC.
+func (p ipmiParams) usesPlugAsAddress() bool { return builtin.FenceTrue(p.text("port_as_ip")) }
+
+// host returns the name or address of the BMC for target, which may be "". An IPv6 address has no brackets.
+func (p ipmiParams) host(target string) string {
+	host := p.text("ip", "ipaddr")
+	if p.usesPlugAsAddress() {
+		if plug := p.text("plug", "port"); !isDynamicPlug(plug) {
+			host = plug
+		} else if target != "" {
+			host = p.d.Plug(target)
+		}
+	}
+	return strings.Trim(host, "[]")
+}
+
+// config returns the settings for the login, without the address.
 func (p ipmiParams) config() ipmi.Config {
 	c := ipmi.Config{
-		Network:        "udp",
-		User:           p.text("username", "login"),
-		Password:       p.text("password", "passwd"),
-		Privilege:      cmp.Or(privileges[p.keyword("privlvl")], types.PrivilegeLevelAdministrator),
-		Suites:         []types.CipherSuiteID{types.CipherSuiteID17, types.CipherSuiteID3},
-		AuthTypes:      []types.AuthType{types.AuthTypeMD5, types.AuthTypeMD2, types.AuthTypePassword, types.AuthTypeNone},
+		Network:   "udp",
+		User:      p.text("username", "login"),
+		Password:  p.text("password", "passwd"),
+		Privilege: cmp.Or(privileges[p.keyword("privlvl")], types.PrivilegeLevelAdministrator),
+		Suites:    []types.CipherSuiteID{types.CipherSuiteID17, types.CipherSuiteID3},
+		AuthTypes: []types.AuthType{
+			types.AuthTypeMD5, types.AuthTypeMD2, types.AuthTypePassword, types.AuthTypeNone,
+		},
 		Timeout:        p.duration("ipmitool_timeout"),
 		CommandTimeout: p.duration("shell_timeout"),
 		LoginTimeout:   p.duration("login_timeout"),
@@ -109,8 +138,10 @@ func (p ipmiParams) text(names ...string) string {
 	return builtin.IPMIDefault(p.d.Agent, names[0])
 }
 
+// keyword returns a parameter whose value is not case-sensitive, in lower case.
 func (p ipmiParams) keyword(name string) string { return strings.ToLower(p.text(name)) }
 
+// duration returns a parameter that is a duration, or its default if it is missing or invalid.
 func (p ipmiParams) duration(name string) time.Duration {
 	return parseDuration(p.text(name), parseDuration(builtin.IPMIDefault(p.d.Agent, name), 0))
 }

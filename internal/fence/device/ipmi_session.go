@@ -17,6 +17,7 @@ import (
 	"gpcs/internal/fence/device/ipmi"
 )
 
+// ipmiActions are the actions of the built-in IPMI agent.
 var ipmiActions = []string{fence.Off, fence.On, fence.Reboot, "cycle", fence.Status, "monitor"}
 
 // session is a session with a BMC. It is opened on first use and reused for later actions, because opening it takes
@@ -41,33 +42,52 @@ func (s *session) close() {
 // is a power cycle.
 func (s *session) call(ctx context.Context, action string) result {
 	if !slices.Contains(ipmiActions, action) {
-		return result{code: exitFailed, reason: fmt.Sprintf("the built-in IPMI agent does not support the action %q", action)}
+		return failure(fmt.Sprintf("the built-in IPMI agent does not support the action %q", action))
 	}
 	if s.bmc.host == "" {
 		return result{} // with port_as_ip, each target has its own BMC, so there is none to monitor
 	}
-	err := s.connect(ctx)
-	switch {
-	case err != nil:
-	case action == fence.Off:
+	if err := s.connect(ctx); err != nil {
+		return s.fail(err)
+	}
+	var err error
+	switch action {
+	case fence.Off:
 		err = s.switchPower(ctx, ipmi.PowerDown)
-	case action == fence.On:
+	case fence.On:
 		err = s.switchPower(ctx, ipmi.PowerUp)
-	case action == fence.Reboot, action == "cycle":
+	case fence.Reboot, "cycle":
 		err = s.cyclePower(ctx)
 	default:
-		var on bool
-		if on, err = s.client.IsOn(ctx); err == nil && !on && action == fence.Status {
-			return result{code: exitOff, reason: "the machine is off"}
-		}
+		return s.readStatus(ctx, action)
 	}
-	if err == nil {
-		return result{}
+	if err != nil {
+		return s.fail(err)
 	}
+	return result{}
+}
+
+// readStatus runs status or monitor. A monitor checks only the BMC, so it succeeds even if the machine is off.
+func (s *session) readStatus(ctx context.Context, action string) result {
+	isOn, err := s.client.IsOn(ctx)
+	switch {
+	case err != nil:
+		return s.fail(err)
+	case action == fence.Status && !isOn:
+		return result{code: exitOff, reason: "the machine is off"}
+	}
+	return result{}
+}
+
+// fail returns the result for an error. It closes the session unless the BMC has only rejected a command. The next
+// action then logs in again, and repeats the check of the BMC.
+func (s *session) fail(err error) result {
 	if !isRejection(err) {
 		s.close()
 	}
-	return result{code: exitFailed, reason: fmt.Sprintf("BMC %s: %v", s.bmc.host, err), loginRefused: errors.Is(err, ipmi.ErrLoginRefused)}
+	res := failure(fmt.Sprintf("BMC %s: %v", s.bmc.host, err))
+	res.loginRefused = errors.Is(err, ipmi.ErrLoginRefused)
+	return res
 }
 
 // isRejection reports whether the BMC has responded to a command with an error.
@@ -83,12 +103,14 @@ func (s *session) switchPower(ctx context.Context, control ipmi.Control) error {
 	if !isRejection(err) {
 		return err
 	}
-	for deadline := time.Now().Add(s.bmc.powerWait); ; {
-		on, statusErr := s.client.IsOn(ctx)
-		if statusErr == nil && on == (control == ipmi.PowerUp) {
+	wantOn := control == ipmi.PowerUp
+	deadline := time.Now().Add(s.bmc.powerWait)
+	for {
+		isOn, statusErr := s.client.IsOn(ctx)
+		if statusErr == nil && isOn == wantOn {
 			return nil
 		}
-		if !time.Now().Before(deadline) || !sleep(ctx, statusPause) {
+		if !time.Now().Before(deadline) || !sleep(ctx, maxPollInterval) {
 			return err
 		}
 	}
@@ -102,13 +124,18 @@ func (s *session) cyclePower(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	switch err = s.client.SetPower(ctx, ipmi.PowerCycle); {
-	case !wasOn && (err == nil || isRejection(err)):
+	err = s.client.SetPower(ctx, ipmi.PowerCycle)
+	hasResponded := err == nil || isRejection(err) // a BMC may reject the cycle of a machine that is off
+	if !wasOn && hasResponded {
 		return s.switchPower(ctx, ipmi.PowerUp)
-	case err == nil && !sleep(ctx, s.bmc.powerWait):
+	}
+	if err != nil {
+		return err
+	}
+	if !sleep(ctx, s.bmc.powerWait) {
 		return errors.New("timed out during power_wait")
 	}
-	return err
+	return nil
 }
 
 // runPasswordScript runs a shell command that prints a password, as fence agents do. The command may be "cat FILE", so
@@ -116,30 +143,35 @@ func (s *session) cyclePower(ctx context.Context) error {
 // command prints nothing.
 func runPasswordScript(ctx context.Context, line string) (string, error) {
 	out, err := launch.Command("/bin/sh", "-c", line).Output(ctx)
-	if err != nil && (len(out) == 0 || ctx.Err() != nil) {
+	hasCompleteOutput := len(out) > 0 && ctx.Err() == nil
+	if err != nil && !hasCompleteOutput {
 		return "", fmt.Errorf("run password script: %w", err)
 	}
 	return strings.TrimLeft(strings.TrimRight(string(charset.Text(out)), " \t\n"), "\n"), nil
 }
 
 // connect logs in, unless a session is open. It starts with the cipher suite that last worked.
-func (s *session) connect(ctx context.Context) (err error) {
+func (s *session) connect(ctx context.Context) error {
 	if s.client != nil {
 		return nil
 	}
 	cfg := s.bmc.Config
 	if s.bmc.script != "" {
-		if cfg.Password, err = runPasswordScript(ctx, s.bmc.script); err != nil {
+		password, err := runPasswordScript(ctx, s.bmc.script)
+		if err != nil {
 			return err
 		}
+		cfg.Password = password
 	}
 	if last, ok := s.suites.Load(cfg.Address); ok {
 		at := max(0, slices.Index(cfg.Suites, last.(types.CipherSuiteID)))
 		cfg.Suites = slices.Concat(cfg.Suites[at:], cfg.Suites[:at])
 	}
-	if s.client, err = ipmi.Dial(ctx, cfg); err != nil {
+	client, err := ipmi.Dial(ctx, cfg)
+	if err != nil {
 		return err
 	}
+	s.client = client
 	if suite, ok := s.client.Suite(); ok {
 		s.suites.Store(cfg.Address, suite)
 	}

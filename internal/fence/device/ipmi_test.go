@@ -78,7 +78,7 @@ func TestRunPasswordScript_NormalizesEncodings(t *testing.T) {
 	}
 }
 
-func TestBuiltIn_YieldsToInstalledAgentOnlyIfNeeded(t *testing.T) {
+func TestBuiltInIPMI_YieldsToInstalledAgentOnlyIfNeeded(t *testing.T) {
 	for _, c := range []struct {
 		name, value       string
 		isInstalled, want bool
@@ -96,7 +96,7 @@ func TestBuiltIn_YieldsToInstalledAgentOnlyIfNeeded(t *testing.T) {
 		}
 		d := fence.Device{Agent: "fence_ipmilan", Params: map[string]string{"ip": "h", "lanplus": "1"}}
 		d.Params[c.name] = c.value
-		if _, got := r.builtIn(d, ""); got != c.want {
+		if _, got := r.builtInIPMI(d, ""); got != c.want {
 			t.Errorf("%+v: built in = %t", c, got)
 		}
 	}

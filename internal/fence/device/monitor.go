@@ -18,33 +18,33 @@ func (r *Runner) Monitor(ctx context.Context, d fence.Device, timeout, interval 
 		r.Tested(d, err)
 		return err
 	}
-	u := r.newHandle(resolved, "", forMonitor)
-	defer u.close()
-	acquired, err := u.acquire(ctx)
+	h := r.newHandle(resolved, "", forMonitor)
+	defer h.close()
+	acquired, err := h.acquire(ctx)
 	if err != nil {
 		return fmt.Errorf("wait for other actions on the device to finish: %w", err)
 	}
 	start := time.Now()
-	timedOut, err := u.monitor(acquired, timeout)
-	u.close()
-	if ctx.Err() != nil && err != nil {
+	timedOut, err := h.monitor(acquired, timeout)
+	h.close()                           // before r.Monitored, after which another member may test the device
+	if ctx.Err() != nil && err != nil { // an interrupted monitor says nothing about the device
 		return ctx.Err()
 	}
 	r.Tested(d, err)
 	switch {
 	case err == nil:
 		r.Monitored(d.ID, fence.MonitorRun{Interval: interval, Timeout: timeout, Duration: time.Since(start)})
-	case timedOut && u.session == nil:
+	case timedOut && !h.isBuiltInIPMI():
 		return context.DeadlineExceeded
 	}
 	return err
 }
 
 // monitor runs the monitor action. pcmk_monitor_timeout takes precedence over timeout.
-func (u *handle) monitor(ctx context.Context, timeout time.Duration) (timedOut bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, time.Duration(u.d.TimeoutMS(timeout.Milliseconds(), "monitor"))*time.Millisecond)
+func (h *handle) monitor(ctx context.Context, timeout time.Duration) (timedOut bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, actionTimeout(h.device, "monitor", timeout))
 	defer cancel()
-	err = u.runReadOnly(ctx, "monitor", "").err()
+	err = h.runReadOnly(ctx, "monitor", "").err()
 	return errors.Is(ctx.Err(), context.DeadlineExceeded), err
 }
 
@@ -62,20 +62,30 @@ func (r *Runner) Test(ctx context.Context, d fence.Device, req fence.TestRequest
 	if req.First {
 		r.endBackoff(d.ID)
 	}
-	u := r.newHandle(resolved, "", forTest)
-	defer u.close()
-	if u.backsOff() {
+	h := r.newHandle(resolved, "", forTest)
+	defer h.close()
+	if h.backsOff() {
 		return
 	}
-	if ctx, err = u.acquire(ctx); err != nil {
+	ctx, err = h.acquire(ctx)
+	if err != nil {
 		return
 	}
-	if u.session == nil {
+	if !h.isBuiltInIPMI() {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, time.Duration(req.WindowMS)*time.Millisecond)
 		defer cancel()
 	}
-	if _, err = u.monitor(ctx, time.Duration(req.TimeoutMS)*time.Millisecond); err == nil || ctx.Err() == nil {
-		r.Tested(d, err)
+	_ = h.test(ctx, d, time.Duration(req.TimeoutMS)*time.Millisecond)
+}
+
+// test runs the monitor action, and passes the result to Runner.Tested unless the action was interrupted. configured is
+// the device without its secrets, because the fencer matches the result with the parameters in the CIB.
+func (h *handle) test(ctx context.Context, configured fence.Device, timeout time.Duration) error {
+	_, err := h.monitor(ctx, timeout)
+	wasInterrupted := err != nil && ctx.Err() != nil
+	if !wasInterrupted {
+		h.runner.Tested(configured, err)
 	}
+	return err
 }

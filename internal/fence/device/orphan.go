@@ -32,14 +32,36 @@ const (
 // the kernel, and its pending SIGKILL keeps it from running any more of its own code.
 const orphanTimeout = 2 * time.Second
 
-// targetMemory is how long the record of an agent that may have cut off a node is kept. This node may have been cut off too, and
-// then restarts its cluster services before its report has any effect.
+// targetMemory is how long the record of an agent that may have cut off a node is kept. This node may have been cut off
+// too, and then restarts its cluster services before its report has any effect.
 const targetMemory = 5 * time.Minute
 
-// agentDir holds one file per running agent. The name is the agent's PID, which is also its
-// session ID. The content is its start time, followed by a line with the node that it may cut off from its
-// storage, and one with the Unix time.
+// agentDir holds one agentRecord per running agent. The file's name is the agent's PID, which is also its session ID.
 func (r *Runner) agentDir() string { return filepath.Join(r.root.RunDir(), "fence-agents") }
+
+// agentRecord describes a running agent to the next daemon. Its file has one line per field.
+type agentRecord struct {
+	// startTime is machine.Process.StartTime, which tells the agent from a later process with the same PID. If it is
+	// empty, isAgentSession identifies the agent by its environment.
+	startTime string
+	// cutsOff is the node that the agent may cut off from its storage, or "".
+	cutsOff string
+	// began is the time at which the agent was started, in whole seconds.
+	began time.Time
+}
+
+func (a agentRecord) encode() []byte {
+	return fmt.Appendf(nil, "%s\n%s\n%d", a.startTime, a.cutsOff, a.began.Unix())
+}
+
+// readAgentRecord reads a record. Missing fields are empty, because the daemon may have been killed while writing it.
+func readAgentRecord(path string) agentRecord {
+	text, _ := os.ReadFile(path)
+	startTime, rest, _ := strings.Cut(string(text), "\n")
+	cutsOff, began, _ := strings.Cut(rest, "\n")
+	seconds, _ := strconv.ParseInt(began, 10, 64)
+	return agentRecord{startTime: startTime, cutsOff: cutsOff, began: time.Unix(seconds, 0)}
+}
 
 // runRecorded runs an agent in its own session. The agent gets its input only after it has been recorded,
 // so an unrecorded agent does not know which device or node to act on. cutsOff is the node that the agent
@@ -56,14 +78,9 @@ func (r *Runner) runRecorded(ctx context.Context, cmd *launch.Cmd, input, cutsOf
 	if err != nil {
 		return err
 	}
-	record := filepath.Join(r.agentDir(), strconv.Itoa(agent.PID()))
-	p, _ := r.Machine.Process(agent.PID()) // without a start time, isAgentSession identifies the agent by its environment
-	err = errors.Join(os.MkdirAll(r.agentDir(), 0o700), os.WriteFile(record, fmt.Appendf(nil, "%s\n%s\n%d", p.StartTime, cutsOff, time.Now().Unix()), 0o600))
-	if err != nil { // a full /run must not prevent fencing
-		r.log.Warn("cannot record a running fence agent", "err", err)
-	}
+	recordPath := r.recordAgent(agent.PID(), cutsOff)
 	defer func() {
-		remove := func() { _ = os.Remove(record) }
+		remove := func() { _ = os.Remove(recordPath) }
 		if cutsOff != "" && ctx.Err() != nil { // the daemon may be exiting, and the next one has to report the agent
 			time.AfterFunc(time.Minute, remove)
 		} else {
@@ -77,34 +94,47 @@ func (r *Runner) runRecorded(ctx context.Context, cmd *launch.Cmd, input, cutsOf
 	return agent.Wait(ctx)
 }
 
-// KillOrphans kills the agents of an earlier daemon, with their children, and waits until they have exited.
-// It must be called before this daemon runs any agent. It returns the nodes that those agents may have cut off from their
-// storage.
+// recordAgent writes the record of a running agent, and returns its path. It only logs a failure, because a full /run
+// must not prevent fencing.
+func (r *Runner) recordAgent(pid int, cutsOff string) (path string) {
+	path = filepath.Join(r.agentDir(), strconv.Itoa(pid))
+	process, _ := r.Machine.Process(pid)
+	record := agentRecord{startTime: process.StartTime, cutsOff: cutsOff, began: time.Now()}
+	err := errors.Join(os.MkdirAll(r.agentDir(), 0o700), os.WriteFile(path, record.encode(), 0o600))
+	if err != nil {
+		r.log.Warn("cannot record a running fence agent", "err", err)
+	}
+	return path
+}
+
+// KillOrphans kills the agents of an earlier daemon, with their children, and waits until they have exited. It must be
+// called before this daemon runs any agent. It returns the nodes that those agents may have cut off from their storage.
 func (r *Runner) KillOrphans() (targets []string) {
-	records, _ := os.ReadDir(r.agentDir()) // absent until the first agent runs
-	for _, entry := range records {
-		record := filepath.Join(r.agentDir(), entry.Name())
-		text, _ := os.ReadFile(record) // if the start time is unreadable, isAgentSession identifies the agent by its environment
-		startTime, rest, _ := strings.Cut(string(text), "\n")
-		target, began, _ := strings.Cut(rest, "\n")
-		if target != "" && !slices.Contains(targets, target) {
-			targets = append(targets, target)
+	entries, _ := os.ReadDir(r.agentDir()) // absent until the first agent runs
+	for _, entry := range entries {
+		path := filepath.Join(r.agentDir(), entry.Name())
+		record := readAgentRecord(path)
+		if record.cutsOff != "" && !slices.Contains(targets, record.cutsOff) {
+			targets = append(targets, record.cutsOff)
 		}
-		if session, err := strconv.Atoi(entry.Name()); err == nil && r.isAgentSession(session, startTime) {
+		if session, err := strconv.Atoi(entry.Name()); err == nil && r.isAgentSession(session, record.startTime) {
 			r.log.Warn("killing a fence agent that outlived the previous daemon", "pid", session)
 			if !r.killSession(session) {
 				r.log.Error("a killed fence agent has not exited", "pid", session)
-				continue
+				continue // keep the record for the next start
 			}
 		}
-		if seconds, _ := strconv.ParseInt(began, 10, 64); target == "" || time.Since(time.Unix(seconds, 0)).Abs() > targetMemory {
-			_ = os.Remove(record) // a leftover record is checked again at the next start
+		isRecent := time.Since(record.began).Abs() <= targetMemory // the time of day can jump backwards
+		mustReportAgain := record.cutsOff != "" && isRecent
+		if !mustReportAgain {
+			_ = os.Remove(path) // a leftover record is checked again at the next start
 		}
 	}
 	return targets
 }
 
-// isAgentSession reports whether a session still belongs to the recorded agent. Its ID may have been reused.
+// isAgentSession reports whether a session still belongs to the recorded agent. Its ID may have been reused. The agent
+// itself is recognized by its start time, and the children that it has left by their environment.
 func (r *Runner) isAgentSession(session int, startTime string) bool {
 	return slices.ContainsFunc(r.sessionProcesses(session), func(p machine.Process) bool {
 		if p.PID == session && startTime != "" {
@@ -117,7 +147,8 @@ func (r *Runner) isAgentSession(session int, startTime string) bool {
 
 // killSession kills all processes of a session and reports whether they exited in time.
 func (r *Runner) killSession(session int) bool {
-	for deadline := time.Now().Add(orphanTimeout); time.Now().Before(deadline); time.Sleep(firstPause) {
+	deadline := time.Now().Add(orphanTimeout)
+	for time.Now().Before(deadline) {
 		running := r.sessionProcesses(session)
 		if len(running) == 0 {
 			return true
@@ -125,6 +156,7 @@ func (r *Runner) killSession(session int) bool {
 		for _, p := range running {
 			_ = r.Machine.Kill(p.PID, syscall.SIGKILL) // the next iteration checks whether it has exited
 		}
+		time.Sleep(minPollInterval)
 	}
 	return false
 }

@@ -27,7 +27,7 @@ func TestRunner_KillOrphansStopsAgentOfEarlierDaemon(t *testing.T) {
 		select {
 		case reply := <-replied:
 			t.Fatalf("Fence() = %+v before the agent ran", reply)
-		case <-time.After(firstPause):
+		case <-time.After(minPollInterval):
 		}
 	}
 

@@ -78,7 +78,7 @@ func TestRunner_SBDCrashdump(t *testing.T) {
 		want   sbd.Message
 	}{{fence.Reboot, sbd.Crashdump}, {fence.On, sbd.Clear}} {
 		res := r.runBuiltinSBD(context.Background(), d, step.action, "node1")
-		slots, err := r.slots([]string{"/dev/a"})
+		slots, err := r.readSBDSlots([]string{"/dev/a"})
 		if err != nil || !res.ok() || slots[0].Message != step.want {
 			t.Errorf("%s: result %+v, slots %+v, %v, want the message %v", step.action, res, slots, err, step.want)
 		}

@@ -36,53 +36,74 @@ type redfishLink struct {
 	Path string `json:"@odata.id"`
 }
 
-// redfishGUID returns, in hexadecimal, the UUID of the system that fence_redfish would switch off for target. The result is
-// "" if the system has no UUID. It sends only GET requests.
-func redfishGUID(ctx context.Context, d fence.Device, host, target string) (guid string, err error) {
-	password := d.Param(target, "password", "passwd")
-	if script := d.Param(target, "password_script", "passwd_script"); script != "" {
-		if password, err = runPasswordScript(ctx, script); err != nil {
-			return "", err
-		}
+// redfishGUID returns, in hexadecimal, the UUID of the system that fence_redfish would switch off for target. The
+// result is "" if the system has no UUID.
+func redfishGUID(ctx context.Context, d fence.Device, host, target string) (string, error) {
+	c, err := newRedfishClient(ctx, d, host, target)
+	if err != nil {
+		return "", err
 	}
-	if strings.Count(host, ":") != 1 { // the agent also accepts HOST:PORT
-		host = net.JoinHostPort(strings.Trim(host, "[]"), cmp.Or(d.Param(target, "ipport"), "443"))
-	}
-	client := http.Client{Transport: &http.Transport{
-		DialContext:     (&net.Dialer{Timeout: guidTimeout}).DialContext,
-		TLSClientConfig: &tls.Config{InsecureSkipVerify: builtin.FenceTrue(d.Param(target, "ssl_insecure", "ssl-insecure"))},
-		Proxy:           http.ProxyFromEnvironment,
-	}}
-	defer client.CloseIdleConnections()
-	get := func(path string) (redfishResource, error) {
-		request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+host+"/"+strings.TrimPrefix(path, "/"), nil)
-		if err != nil {
-			return redfishResource{}, err
-		}
-		request.SetBasicAuth(d.Param(target, "username", "login"), password)
-		return getRedfish(&client, request)
-	}
-
+	defer c.http.CloseIdleConnections()
 	path := d.Param(target, "systems_uri", "systems-uri")
 	if path == "" {
-		root, err := get(cmp.Or(d.Param(target, "redfish_uri", "redfish-uri"), "/redfish/v1"))
+		root, err := c.get(ctx, cmp.Or(d.Param(target, "redfish_uri", "redfish-uri"), "/redfish/v1"))
 		if err != nil {
 			return "", err
 		}
-		systems, err := get(root.Systems.Path)
+		systems, err := c.get(ctx, root.Systems.Path)
 		if err != nil || len(systems.Members) == 0 {
 			return "", err
 		}
 		path = systems.Members[len(systems.Members)-1].Path // the agent uses the last one
 	}
-	system, err := get(path)
+	system, err := c.get(ctx, path)
 	return strings.ToLower(strings.ReplaceAll(system.UUID, "-", "")), err
 }
 
-func getRedfish(client *http.Client, request *http.Request) (resource redfishResource, err error) {
+// redfishClient reads the resources of one BMC. It sends only GET requests.
+type redfishClient struct {
+	http           http.Client
+	address        string // host and port
+	user, password string
+}
+
+// newRedfishClient returns a client with the address and the credentials that fence_redfish would use for target.
+func newRedfishClient(ctx context.Context, d fence.Device, host, target string) (*redfishClient, error) {
+	c := &redfishClient{
+		address:  host,
+		user:     d.Param(target, "username", "login"),
+		password: d.Param(target, "password", "passwd"),
+	}
+	if script := d.Param(target, "password_script", "passwd_script"); script != "" {
+		password, err := runPasswordScript(ctx, script)
+		if err != nil {
+			return nil, err
+		}
+		c.password = password
+	}
+	if hasPort := strings.Count(host, ":") == 1; !hasPort { // the agent also accepts HOST:PORT
+		c.address = net.JoinHostPort(strings.Trim(host, "[]"), cmp.Or(d.Param(target, "ipport"), "443"))
+	}
+	isInsecure := builtin.FenceTrue(d.Param(target, "ssl_insecure", "ssl-insecure"))
+	c.http.Transport = &http.Transport{
+		DialContext:     (&net.Dialer{Timeout: guidTimeout}).DialContext,
+		TLSClientConfig: &tls.Config{InsecureSkipVerify: isInsecure},
+		Proxy:           http.ProxyFromEnvironment,
+	}
+	return c, nil
+}
+
+// get reads a resource. It returns errRedfishRefused if the BMC rejects the credentials.
+func (c *redfishClient) get(ctx context.Context, path string) (resource redfishResource, err error) {
+	url := "https://" + c.address + "/" + strings.TrimPrefix(path, "/")
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	if err != nil {
+		return resource, err
+	}
+	request.SetBasicAuth(c.user, c.password)
 	request.Header.Set("Accept", "application/json")
 	request.Header.Set("User-Agent", "gpcs")
-	response, err := client.Do(request)
+	response, err := c.http.Do(request)
 	if err != nil {
 		return resource, err
 	}

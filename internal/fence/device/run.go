@@ -5,12 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"maps"
 	"os"
 	"slices"
 	"strings"
-	"sync"
 	"syscall"
 	"time"
 
@@ -18,8 +16,6 @@ import (
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/base/launch"
-	"gpcs/internal/base/machine"
-	"gpcs/internal/base/paths"
 	"gpcs/internal/base/shebang"
 	"gpcs/internal/fence"
 )
@@ -31,43 +27,9 @@ const (
 	exitOff    = 2 // for status, the machine is off
 )
 
-// Runner runs fence devices. It is safe for concurrent use.
-type Runner struct {
-	root paths.Root
-	log  *slog.Logger
-
-	// Node is the name of this cluster node, or "" on a remote node. Set it before the first use.
-	Node string
-	// Machine runs the installed agents. New sets it to machine.Local. Change it only before the first use.
-	Machine machine.Machine
-	// Tested is called with the result of each completed device test. err is nil if the device works. It may be called
-	// concurrently, and must be set before the first use.
-	Tested func(d fence.Device, err error)
-	// Monitored is called after each successful Monitor, once the device is free again. Set it before the first use.
-	Monitored func(id string, run fence.MonitorRun)
-	// Identities is used to check which machine a BMC controls. It may be nil. Set it before the first use.
-	Identities Identities
-
-	mu        sync.Mutex                // guards the maps below
-	meta      map[string]metadata.Agent // cached metadata, by agent name
-	slotsByID map[string]*slots
-	backoffs  map[loginKey]backoff
-
-	suites        sync.Map // see session.suites
-	refusedLogins sync.Map // has a key for each configuration and address for which identifyBMC was refused
-}
-
-// New returns a Runner. log may be nil.
-func New(root paths.Root, log *slog.Logger) *Runner {
-	if log == nil {
-		log = slog.New(slog.DiscardHandler)
-	}
-	return &Runner{root: root, log: log, meta: map[string]metadata.Agent{}, slotsByID: map[string]*slots{}, backoffs: map[loginKey]backoff{},
-		Machine: machine.Local, Tested: func(fence.Device, error) {}, Monitored: func(string, fence.MonitorRun) {}}
-}
-
+// result is the outcome of one action of an agent. The zero value is a success.
 type result struct {
-	code   int
+	code   int    // exit status
 	out    string // standard output
 	reason string // error message, or "" after success
 	// loginRefused is true if the built-in IPMI agent knows that the credentials are wrong.
@@ -75,7 +37,20 @@ type result struct {
 	notInstalled bool // the agent or its interpreter is missing
 }
 
+// failure returns the result of an action that has failed.
+func failure(reason string) result { return result{code: exitFailed, reason: reason} }
+
 func (r result) ok() bool { return r.code == exitOK }
+
+// hasStatus reports whether a status action has found the machine to be either on or off.
+func (r result) hasStatus() bool { return r.code == exitOK || r.code == exitOff }
+
+func (r result) err() error {
+	if r.ok() {
+		return nil
+	}
+	return errors.New(r.reason)
+}
 
 // killGrace is how long an agent has to exit after SIGTERM.
 const killGrace = time.Second
@@ -85,57 +60,76 @@ func (r *Runner) agentPath(d fence.Device) (path string, missing error) {
 	return catalog.Finder{Root: r.root}.Program(metadata.Name{Standard: "stonith", Type: d.Agent})
 }
 
+// run runs one action of any agent except the built-in IPMI agent, which needs the session of a handle.
 func (r *Runner) run(ctx context.Context, d fence.Device, action, target string) result {
 	if d.Agent == fence.WatchdogAgent {
 		return r.queryWatchdog(d, action)
 	}
-	path, missing := r.agentPath(d) // if the agent is missing, the attempt to run it below reports the error
+	path, missing := r.agentPath(d) // for any other missing agent, the attempt to run it reports the error
 	if missing != nil && d.Agent == builtin.SBDAgent {
 		return r.runBuiltinSBD(ctx, d, action, target)
 	}
 	if path == "" || !strings.HasPrefix(d.Agent, "fence_") {
-		return result{code: exitFailed, reason: fmt.Sprintf("invalid fence agent name %q", d.Agent)}
+		return failure(fmt.Sprintf("invalid fence agent name %q", d.Agent))
 	}
+	return r.runInstalled(ctx, d, path, action, target)
+}
+
+// runInstalled runs one action of the installed agent at path.
+func (r *Runner) runInstalled(ctx context.Context, d fence.Device, path, action, target string) result {
+	var stdout, stderr bytes.Buffer
+	cmd := r.agentCommand(d, path)
+	cmd.Stdout, cmd.Stderr = &stdout, &stderr
+	cutsOff := ""
+	if isFencing := action == d.Action(fence.Off) || action == d.Action(fence.Reboot); isFencing && d.Unfences {
+		cutsOff = target
+	}
+	err := r.runRecorded(ctx, cmd, r.input(ctx, d, action, target), cutsOff)
+
+	var res result
+	switch code, exited := launch.ExitCode(err); {
+	case ctx.Err() != nil: // first, because an agent may exit with any status after SIGTERM
+		res = failure(interruptionReason(ctx, d.Agent))
+	case err == nil:
+	case errors.Is(err, os.ErrNotExist):
+		res = failure(fmt.Sprintf("agent %s is not installed", d.Agent))
+		res.notInstalled = true
+		if problem := shebang.Diagnose(path); problem != "" {
+			res.reason = fmt.Sprintf("%s cannot be run: %s", path, problem)
+		}
+	case exited:
+		res.code = code
+		res.reason = lastLine(stderr.String(), fmt.Sprintf("agent %s exited with status %d", d.Agent, code))
+	default:
+		res = failure(err.Error())
+	}
+	res.out = stdout.String()
+	return res
+}
+
+// agentCommand returns the command for an installed agent, without its input and output.
+func (r *Runner) agentCommand(d fence.Device, path string) *launch.Cmd {
 	cmd := launch.Command(path)
-	var out, errs bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &errs
+	cmd.Dir = "/"
 	cmd.Env = append(catalog.Environment(serviceName), "HOME=/root")
 	if d.Agent == builtin.SBDAgent {
 		if disks, err := r.sbdDisks(d); err == nil {
 			cmd.Env = append(cmd.Env, "SBD_DEVICE="+strings.Join(disks, ";"))
 		}
 	}
-	cmd.Dir = "/"
 	// Signal the whole process group, so that children such as ipmitool or ssh exit too.
-	cmd.Setsid, cmd.StopSignal, cmd.Grace = true, syscall.SIGTERM, killGrace
-	cutsOff := ""
-	if d.Unfences && (action == d.Action(fence.Off) || action == d.Action(fence.Reboot)) {
-		cutsOff = target
-	}
-	err := r.runRecorded(ctx, cmd, r.input(ctx, d, action, target), cutsOff)
-	res := result{out: out.String()}
-	switch code, exited := launch.ExitCode(err); {
-	case ctx.Err() != nil:
-		res.code, res.reason = exitFailed, whyEnded(ctx, d.Agent)
-	case err == nil:
-	case errors.Is(err, os.ErrNotExist):
-		res.code, res.notInstalled, res.reason = exitFailed, true, fmt.Sprintf("agent %s is not installed", d.Agent)
-		if fault := shebang.Diagnose(path); fault != "" {
-			res.reason = fmt.Sprintf("%s cannot be run: %s", path, fault)
-		}
-	case exited:
-		res.code, res.reason = code, lastLine(errs.String(), fmt.Sprintf("agent %s exited with status %d", d.Agent, code))
-	default:
-		res.code, res.reason = exitFailed, err.Error()
-	}
-	return res
+	cmd.Setsid = true
+	cmd.StopSignal = syscall.SIGTERM
+	cmd.Grace = killGrace
+	return cmd
 }
 
-// lastLine returns the last line of an agent's output, or fallback if the output is empty. It skips the hint that the agents' common
-// library prints after many errors.
+// lastLine returns the last line of an agent's output, or fallback if the output is empty. It skips the hint that the
+// agents' common library prints after many errors.
 func lastLine(text, fallback string) string {
 	for _, line := range slices.Backward(strings.Split(text, "\n")) {
-		if line = strings.TrimSpace(line); line != "" && !strings.HasSuffix(line, "Please use '-h' for usage") {
+		line = strings.TrimSpace(line)
+		if line != "" && !strings.HasSuffix(line, "Please use '-h' for usage") {
 			return line
 		}
 	}
@@ -146,19 +140,19 @@ func lastLine(text, fallback string) string {
 // target's plug name in the parameter given by hostArgument.
 func (r *Runner) input(ctx context.Context, d fence.Device, action, target string) string {
 	values := map[string]string{}
-	for k, v := range d.Params {
-		if !strings.HasPrefix(k, "pcmk_") && !strings.HasPrefix(k, "CRM_meta_") && k != "crm_feature_set" &&
-			k != "action" && !strings.ContainsAny(k+v, "\n") {
-			values[k] = v
+	for name, value := range d.Params {
+		hasNewline := strings.Contains(name+value, "\n") // the agent would read the rest as another parameter
+		if !isClusterParameter(name) && !hasNewline {
+			values[name] = value
 		}
 	}
 	if target != "" {
 		values["nodename"] = target
-		if arg := r.hostArgument(ctx, d); arg != "" && (values[arg] == "" || values[arg] == "dynamic") {
+		if arg := r.hostArgument(ctx, d); arg != "" && isDynamicPlug(values[arg]) {
 			values[arg] = d.Plug(target)
 		}
 	}
-	values["action"] = action
+	values["action"] = action // overrides a configured parameter with that name
 	var b strings.Builder
 	for _, k := range slices.Sorted(maps.Keys(values)) {
 		fmt.Fprintf(&b, "%s=%s\n", k, values[k])
@@ -166,15 +160,22 @@ func (r *Runner) input(ctx context.Context, d fence.Device, action, target strin
 	return b.String()
 }
 
+// isClusterParameter reports whether a device's parameter is meant for the cluster instead of the agent.
+func isClusterParameter(name string) bool {
+	return strings.HasPrefix(name, "pcmk_") || strings.HasPrefix(name, "CRM_meta_") || name == "crm_feature_set"
+}
+
+// isDynamicPlug reports whether the configured value of a plug parameter is to be replaced by the target's plug name.
+func isDynamicPlug(value string) bool { return value == "" || value == "dynamic" }
+
 // hostArgument returns the name of the parameter that identifies the machine to fence, or "" if there is none. That is
 // pcmk_host_argument if it is set, and otherwise plug or port, depending on the agent's metadata.
 func (r *Runner) hostArgument(ctx context.Context, d fence.Device) string {
-	switch arg := d.Params["pcmk_host_argument"]; arg {
-	case "":
-	case "none":
+	switch configured := d.Params["pcmk_host_argument"]; {
+	case configured == "none":
 		return ""
-	default:
-		return arg
+	case configured != "":
+		return configured
 	}
 	m, err := r.metadata(ctx, d.Agent)
 	if err != nil {
@@ -188,41 +189,8 @@ func (r *Runner) hostArgument(ctx context.Context, d fence.Device) string {
 	return ""
 }
 
-// metadata returns an agent's metadata. Successful results are cached.
-func (r *Runner) metadata(ctx context.Context, agent string) (metadata.Agent, error) {
-	r.mu.Lock()
-	m, known := r.meta[agent]
-	r.mu.Unlock()
-	if known {
-		return m, nil
-	}
-	m, err := catalog.Finder{Root: r.root, Machine: r.Machine}.Metadata(ctx, metadata.Name{Standard: "stonith", Type: agent})
-	if err != nil {
-		return m, err
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.meta[agent] = m
-	return m, nil
-}
-
-// hasAction reports whether the device's agent has an action. It returns true if the metadata cannot be read.
-func (r *Runner) hasAction(ctx context.Context, d fence.Device, action string) bool {
-	if _, builtIn := r.builtIn(d, ""); builtIn {
-		return slices.Contains(ipmiActions, action)
-	}
-	m, err := r.metadata(ctx, d.Agent)
-	return err != nil || slices.ContainsFunc(m.Actions, func(a metadata.Action) bool { return a.Name == action })
-}
-
-// supports reports whether the device can run one of the cluster's actions,
-// either under its usual name or under a name from pcmk_ACTION_action.
-func (r *Runner) supports(ctx context.Context, d fence.Device, action string) bool {
-	return d.Action(action) != action || r.hasAction(ctx, d, action)
-}
-
-// whyEnded describes the end of an agent whose context has ended.
-func whyEnded(ctx context.Context, agent string) string {
+// interruptionReason describes the end of an agent whose context has ended.
+func interruptionReason(ctx context.Context, agent string) string {
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return "agent " + agent + " timed out"
 	}

@@ -34,36 +34,24 @@ var sbdMessages = map[string]sbd.Message{fence.Reboot: sbd.Reset, fence.Off: sbd
 // runBuiltinSBD runs a fence action on the SBD disks, and returns the exit status that fence_sbd would return. It is
 // used if fence_sbd is not installed.
 func (r *Runner) runBuiltinSBD(ctx context.Context, d fence.Device, action, target string) result {
-	failed := func(err error) result { return result{code: exitFailed, reason: err.Error()} }
 	disks, err := r.sbdDisks(d)
 	if err != nil {
-		return failed(err)
+		return failure(err.Error())
 	}
-	plug := cmp.Or(d.Params["plug"], d.Params["port"])
-	if plug == "" || plug == "dynamic" {
-		plug = d.Plug(target)
+	slotName := cmp.Or(d.Params["plug"], d.Params["port"])
+	if isDynamicPlug(slotName) {
+		slotName = d.Plug(target)
 	}
-	if m, writes := sbdMessages[action]; writes {
-		if m.Fatal() && builtin.FenceTrue(d.Params["crashdump"]) {
-			m = sbd.Crashdump
-		}
-		if !sleep(ctx, durationParam(d, "delay", 0)) {
-			return failed(ctx.Err())
-		}
-		paths := make([]string, len(disks))
-		for i, path := range disks {
-			paths[i] = r.root.Join(path)
-		}
-		if err := volume.Send(ctx, paths, plug, sbd.Mail{Message: m, From: volume.Hostname()}); err != nil {
-			return failed(err)
-		}
-		return result{}
+	if message, writes := sbdMessages[action]; writes {
+		return r.sendSBDMessage(ctx, d, disks, slotName, message)
 	}
-	slots, err := r.slots(disks)
+	slots, err := r.readSBDSlots(disks)
 	if err != nil {
-		return failed(err)
+		return failure(err.Error())
 	}
 	switch action {
+	case "monitor":
+		return result{}
 	case "list":
 		var names strings.Builder
 		for _, s := range slots {
@@ -71,40 +59,68 @@ func (r *Runner) runBuiltinSBD(ctx context.Context, d fence.Device, action, targ
 		}
 		return result{out: names.String()}
 	case fence.Status:
-		delivered := 0 // a restarted node clears the message on the disks that it can read
-		for _, s := range slots {
-			if sbd.SameNode(s.Node, plug) && s.Message.Fatal() {
-				delivered++
-			}
-		}
-		if sbd.Delivered(delivered, len(disks)) {
-			return result{code: exitOff, reason: "the node was sent a fence message and has not restarted since"}
-		}
-	case "monitor":
-	default:
-		return failed(fmt.Errorf("the built-in %s does not support the action %q", builtin.SBDAgent, action))
+		return sbdStatus(slots, slotName, len(disks))
+	}
+	return failure(fmt.Sprintf("the built-in %s does not support the action %q", builtin.SBDAgent, action))
+}
+
+// sendSBDMessage waits for the device's delay, writes a message to the named slot, and waits until it has taken effect.
+func (r *Runner) sendSBDMessage(
+	ctx context.Context, d fence.Device, disks []string, slotName string, message sbd.Message,
+) result {
+	if message.Fatal() && builtin.FenceTrue(d.Params["crashdump"]) {
+		message = sbd.Crashdump
+	}
+	if !sleep(ctx, durationParam(d, "delay", 0)) {
+		return failure(ctx.Err().Error())
+	}
+	paths := make([]string, len(disks))
+	for i, path := range disks {
+		paths[i] = r.root.Join(path)
+	}
+	if err := volume.Send(ctx, paths, slotName, sbd.Mail{Message: message, From: volume.Hostname()}); err != nil {
+		return failure(err.Error())
 	}
 	return result{}
 }
 
-// slots returns the allocated slots of all disks. It fails if too few disks are readable to fence a node.
-func (r *Runner) slots(disks []string) ([]volume.Slot, error) {
+// sbdStatus reports a node as off if enough of its disks have a fence message for it. One disk of three is not enough,
+// because a restarted node clears the message only on the disks that it can read.
+func sbdStatus(slots []volume.Slot, slotName string, disks int) result {
+	delivered := 0
+	for _, s := range slots {
+		if sbd.SameNode(s.Node, slotName) && s.Message.Fatal() {
+			delivered++
+		}
+	}
+	if sbd.Delivered(delivered, disks) {
+		return result{code: exitOff, reason: "the node was sent a fence message and has not restarted since"}
+	}
+	return result{}
+}
+
+// readSBDSlots returns the allocated slots of all disks. It fails if too few disks are readable to fence a node.
+func (r *Runner) readSBDSlots(disks []string) ([]volume.Slot, error) {
 	var all []volume.Slot
 	var errs []error
 	for _, path := range disks {
-		v, err := volume.Open(r.root.Join(path))
-		if err == nil {
-			var found []volume.Slot
-			found, err = v.Slots()
-			all = append(all, found...)
-			err = errors.Join(err, v.Close())
-		}
+		slots, err := readSlotsOfDisk(r.root.Join(path))
+		all = append(all, slots...)
 		if err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", path, err))
 		}
 	}
-	if !sbd.Delivered(len(disks)-len(errs), len(disks)) {
+	if readable := len(disks) - len(errs); !sbd.Delivered(readable, len(disks)) {
 		return nil, errors.Join(errs...)
 	}
 	return all, nil
+}
+
+func readSlotsOfDisk(path string) ([]volume.Slot, error) {
+	v, err := volume.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	slots, err := v.Slots()
+	return slots, errors.Join(err, v.Close())
 }

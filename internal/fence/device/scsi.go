@@ -26,7 +26,7 @@ type DiskStatusError struct{ Disk, Reason string }
 func (e *DiskStatusError) Error() string { return "get status of " + e.Disk + ": " + e.Reason }
 
 // Unfence gives this host access to the added disks. If the host is fenced from any disk that remains in the device,
-// Unfence changes nothing and returns those disks.
+// Unfence changes nothing and returns those disks, because a fenced host must not gain access to others.
 func (u DiskUpdate) Unfence(ctx context.Context, root paths.Root) (fenced []string, err error) {
 	var kept, added []string
 	for _, disk := range slices.Compact(slices.Sorted(slices.Values(u.Updated))) {
@@ -45,7 +45,7 @@ func (u DiskUpdate) Unfence(ctx context.Context, root paths.Root) (fenced []stri
 		case exitOff:
 			fenced = append(fenced, disk)
 		default:
-			return nil, &DiskStatusError{disk, res.reason}
+			return nil, &DiskStatusError{Disk: disk, Reason: res.reason}
 		}
 	}
 	if len(fenced) > 0 {
@@ -57,13 +57,16 @@ func (u DiskUpdate) Unfence(ctx context.Context, root paths.Root) (fenced []stri
 	return nil, nil
 }
 
+// call runs one action of the installed agent on the given disks. The arguments contain no secret.
 func (u DiskUpdate) call(ctx context.Context, root paths.Root, action string, disks ...string) result {
 	path, err := catalog.Finder{Root: root}.Program(metadata.Name{Standard: "stonith", Type: u.Agent})
 	if err != nil {
-		return result{code: exitFailed, reason: fmt.Sprintf("agent %s is not installed", u.Agent)}
+		return failure(fmt.Sprintf("agent %s is not installed", u.Agent))
 	}
 	cmd := launch.Command(path, "--action="+action, "--devices="+strings.Join(disks, ","), "--plug="+u.Plug)
-	cmd.Env, cmd.Dir, cmd.Setsid = catalog.Environment(serviceName), "/", true
+	cmd.Env = catalog.Environment(serviceName)
+	cmd.Dir = "/"
+	cmd.Setsid = true
 	var out strings.Builder
 	cmd.Stdout, cmd.Stderr = &out, &out
 	err = cmd.Run(ctx)
@@ -71,8 +74,8 @@ func (u DiskUpdate) call(ctx context.Context, root paths.Root, action string, di
 	case err == nil:
 		return result{}
 	case ctx.Err() != nil:
-		return result{code: exitFailed, reason: whyEnded(ctx, u.Agent)}
+		return failure(interruptionReason(ctx, u.Agent))
 	}
-	code, _ := launch.ExitCode(err)
+	code, _ := launch.ExitCode(err) // -1 after a signal
 	return result{code: max(code, exitFailed), reason: lastLine(out.String(), err.Error())}
 }

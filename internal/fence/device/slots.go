@@ -25,6 +25,9 @@ func (p purpose) isOptional() bool { return p.yieldsToAll() || p == forPowerQuer
 // yieldsToAll reports whether a use neither waits for another use nor runs alongside one.
 func (p purpose) yieldsToAll() bool { return p == forTest || p == forReading }
 
+// yieldsToFencing reports whether a use is canceled if a fencing would have to wait for it.
+func (p purpose) yieldsToFencing() bool { return p != forMonitor && p != forFencing }
+
 var (
 	errBusy             = errors.New("the device is in use")
 	errNeededForFencing = errors.New("the query was canceled because the device is needed for fencing")
@@ -32,10 +35,15 @@ var (
 
 // slots limits the concurrent uses of one device on this node. Runner.mu guards its fields.
 type slots struct {
-	semaphore chan struct{} // its capacity is pcmk_action_limit; nil if there is no limit
-	uses      []*use        // running and waiting
+	// semaphore has the capacity pcmk_action_limit, and is nil if there is no limit. It is replaced when the limit
+	// changes, and each use releases the one that it has acquired.
+	semaphore chan struct{}
+	// uses holds the running and the waiting uses. A use that yields to all others is added only to an empty list, so
+	// there is one at most.
+	uses []*use
 }
 
+// use is the registration of one handle with its device.
 type use struct {
 	purpose purpose
 	cancel  context.CancelCauseFunc
@@ -43,51 +51,58 @@ type use struct {
 }
 
 // acquire waits until pcmk_action_limit allows another use of the device, and cancels the uses that have to yield. A
-// test never waits, and never runs alongside another use. The returned context is canceled if this use has to yield.
-// The caller must close the handle, even after an error.
-func (u *handle) acquire(parent context.Context) (context.Context, error) {
+// test or a reading never waits, and never runs alongside another use. The returned context is canceled if this use has
+// to yield. The caller must close the handle, even after an error.
+func (h *handle) acquire(parent context.Context) (context.Context, error) {
 	ctx, cancel := context.WithCancelCause(parent)
-	own := &use{u.purpose, cancel, make(chan struct{})}
-	r, limit := u.r, u.d.Limit()
+	own := &use{purpose: h.purpose, cancel: cancel, done: make(chan struct{})}
+	r := h.runner
+
 	r.mu.Lock()
-	s := r.slotsByID[u.d.ID]
+	s := r.slotsByID[h.device.ID]
 	if s == nil {
 		s = &slots{}
-		r.slotsByID[u.d.ID] = s
+		r.slotsByID[h.device.ID] = s
 	}
-	test, err := s.add(own, limit)
-	semaphore, acquired := s.semaphore, false
+	displaced, err := s.add(own, h.device.Limit())
+	semaphore := s.semaphore
 	r.mu.Unlock()
-	u.release = func() {
+
+	holdsSemaphore := false
+	h.release = func() {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		s.uses = slices.DeleteFunc(s.uses, func(other *use) bool { return other == own })
-		if acquired {
+		if holdsSemaphore {
 			<-semaphore
 		}
 		cancel(nil)
 		close(own.done)
 	}
-	if test != nil {
+	if err != nil {
+		return ctx, err
+	}
+	if displaced != nil { // wait even without a limit, because the device may have only one session
 		select {
-		case <-test.done:
+		case <-displaced.done:
 		case <-ctx.Done():
 		}
 	}
-	if err != nil || semaphore == nil {
-		return ctx, err
+	if semaphore == nil {
+		return ctx, nil
 	}
 	select {
 	case semaphore <- struct{}{}:
-		acquired = true
+		holdsSemaphore = true
 		return ctx, nil
 	case <-ctx.Done():
 		return ctx, context.Cause(ctx)
 	}
 }
 
-// add registers a use and cancels those that yield to it. It returns the test that has to end first, or nil.
-func (s *slots) add(own *use, limit int) (test *use, err error) {
+// add registers a use and cancels those that yield to it. It returns the test or reading that has to end first, or nil.
+// A limit of 0 means no limit.
+func (s *slots) add(own *use, limit int) (displaced *use, err error) {
 	if own.purpose.yieldsToAll() && len(s.uses) > 0 {
 		return nil, errBusy
 	}
@@ -96,16 +111,17 @@ func (s *slots) add(own *use, limit int) (test *use, err error) {
 	} else if cap(s.semaphore) != limit {
 		s.semaphore = make(chan struct{}, limit)
 	}
-	needsSlot := own.purpose == forFencing && limit > 0 && len(s.uses) >= limit
+	isFull := limit > 0 && len(s.uses) >= limit
+	fencingWouldWait := own.purpose == forFencing && isFull
 	for _, other := range s.uses {
 		switch {
 		case other.purpose.yieldsToAll():
-			test = other
+			displaced = other
 			other.cancel(errBusy)
-		case needsSlot && other.purpose < forMonitor:
+		case fencingWouldWait && other.purpose.yieldsToFencing():
 			other.cancel(errNeededForFencing)
 		}
 	}
 	s.uses = append(s.uses, own)
-	return test, nil
+	return displaced, nil
 }

@@ -2,6 +2,7 @@ package device
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -32,24 +33,32 @@ func (r *Runner) checkAutomatic(ctx context.Context, agent string) (bool, fence.
 	switch on, err := r.onAction(ctx, agent); {
 	case err != nil:
 		r.log.Warn("cannot determine whether a fence agent is required for unfencing", "agent", agent, "err", err)
-		return false, fence.Reply{Unavailable: true, NoMetadata: true, Reason: "cannot read the agent's metadata: " + err.Error()}
+		reason := "cannot read the agent's metadata: " + err.Error()
+		return false, fence.Reply{Unavailable: true, NoMetadata: true, Reason: reason}
 	case !on.Automatic:
 		return false, fence.Reply{Unfit: true, Reason: "the agent is not required for unfencing"}
 	}
 	return true, fence.Reply{}
 }
 
-// unfencesOnlyItself reports whether the agent's on action must run on the target. It returns true if that cannot be
-// determined.
-func (r *Runner) unfencesOnlyItself(ctx context.Context, d fence.Device) bool {
-	on, err := r.onAction(ctx, d.Agent)
+// mustRunOnOtherNode reports whether only the target itself can run its unfencing, and this node is not the target. If
+// the agent's metadata cannot be read, it assumes that the on action is marked on_target.
+func (h *handle) mustRunOnOtherNode(ctx context.Context, target string) bool {
+	node := h.runner.Node
+	switch {
+	case node == target, node == "": // a remote node has no name to compare
+		return false
+	case h.device.Unfences: // a plan sends the unfencing with such a device only to its target
+		return false
+	}
+	on, err := h.runner.onAction(ctx, h.device.Agent)
 	return err != nil || on.OnTarget
 }
 
 // reservesOnForUnfencing reports whether the agent's on action is meant to run when the target joins, or on the target
 // itself. A reboot must not run it: the node would regain its access before it has rejoined.
 func (r *Runner) reservesOnForUnfencing(ctx context.Context, d fence.Device) bool {
-	if _, builtIn := r.builtIn(d, ""); builtIn {
+	if r.usesBuiltInIPMI(d) {
 		return false
 	}
 	on, _ := r.onAction(ctx, d.Agent) // canReboot reports the error
@@ -65,34 +74,58 @@ func (r *Runner) onAction(ctx context.Context, agent string) (metadata.Action, e
 	return metadata.Action{}, err
 }
 
-// isCutOff reports whether the device's status for a node is off. If the status is unknown, the fencing ledger alone decides
-// whether the node keeps its resources.
-func (u *handle) isCutOff(ctx context.Context, node string) bool {
-	if !u.r.supports(ctx, u.d, fence.Status) {
+// checkAccess implements Job.OnlyIfOn for a node that has kept its resources. If the node has been cut off, it returns
+// false and the reply. An unfencing would let those resources write to storage that other nodes may have used since.
+func (h *handle) checkAccess(ctx context.Context, j Job) (bool, fence.Reply) {
+	isCutOff := h.isCutOff(ctx, j.Target)
+	if !isCutOff && j.CheckOnly {
+		isCutOff = h.lacksDisk(ctx, j.Target)
+	}
+	switch {
+	case isCutOff:
+		const reason = "the device reports the node as off although the node has kept its resources, " +
+			"so the node stops them first"
+		return false, fence.Reply{CutOff: true, Reason: reason}
+	case errors.Is(ctx.Err(), context.Canceled): // this must not pass for a status that cannot be read
+		return false, fence.Reply{NotRun: true, Reason: "the check of the node's access was interrupted"}
+	}
+	return true, fence.Reply{}
+}
+
+// isCutOff reports whether the device's status for a node is off. If the status is unknown, the fencing ledger alone
+// decides whether the node keeps its resources.
+func (h *handle) isCutOff(ctx context.Context, node string) bool {
+	if !h.runner.supports(ctx, h.device, fence.Status) {
 		return false
 	}
-	res := u.runReadOnly(ctx, fence.Status, node)
-	if !res.ok() && res.code != exitOff {
-		u.r.log.Warn("cannot check whether the node was cut off; relying on the fencing ledger", "device", u.d.ID, "target", node,
-			"reason", res.reason)
+	res := h.runReadOnly(ctx, fence.Status, node)
+	if !res.hasStatus() {
+		h.runner.log.Warn("cannot check whether the node was cut off; relying on the fencing ledger",
+			"device", h.device.ID, "target", node, "reason", res.reason)
 	}
 	return res.code == exitOff
 }
 
-// lacksDisk reports whether a node is cut off from one of several listed disks of a SCSI device. The agents' status is "on" while
-// any one disk has the node's key.
-func (u *handle) lacksDisk(ctx context.Context, node string) bool {
-	disks := strings.FieldsFunc(u.d.Params[fence.DisksParameter], func(c rune) bool { return c == ',' || unicode.IsSpace(c) })
-	return slices.Contains(fence.SCSIAgents, u.d.Agent) && len(disks) > 1 && slices.ContainsFunc(disks, func(disk string) bool {
-		single := *u
-		single.d.Params = maps.Clone(u.d.Params)
-		single.d.Params[fence.DisksParameter] = disk
+// lacksDisk reports whether a node is cut off from one of several listed disks of a SCSI device. The agents' status is
+// "on" while any one disk has the node's key, so each disk is queried separately.
+func (h *handle) lacksDisk(ctx context.Context, node string) bool {
+	isSeparator := func(c rune) bool { return c == ',' || unicode.IsSpace(c) }
+	disks := strings.FieldsFunc(h.device.Params[fence.DisksParameter], isSeparator)
+	if !h.isSCSI() || len(disks) <= 1 {
+		return false
+	}
+	return slices.ContainsFunc(disks, func(disk string) bool {
+		single := *h
+		single.device.Params = maps.Clone(h.device.Params)
+		single.device.Params[fence.DisksParameter] = disk
 		return single.isCutOff(ctx, node)
 	})
 }
 
-// hasLocalState reports whether the agent can work without another unfencing. The unfencing of a SCSI agent writes files that
-// a reboot removes. Its monitor fails without them, and so does a fencing.
-func (u *handle) hasLocalState(ctx context.Context) bool {
-	return !slices.Contains(fence.SCSIAgents, u.d.Agent) || u.runReadOnly(ctx, "monitor", "").ok()
+func (h *handle) isSCSI() bool { return slices.Contains(fence.SCSIAgents, h.device.Agent) }
+
+// hasLocalState reports whether the agent can work without another unfencing. The unfencing of a SCSI agent writes
+// files that a reboot removes. Its monitor fails without them, and so does a fencing.
+func (h *handle) hasLocalState(ctx context.Context) bool {
+	return !h.isSCSI() || h.runReadOnly(ctx, "monitor", "").ok()
 }

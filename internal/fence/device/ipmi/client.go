@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"time"
 
@@ -47,7 +46,8 @@ type Client struct {
 	conn net.Conn
 	// session frames the messages. Before the login, it is a zero session15.
 	session session
-	// sessionID is the BMC's ID of a session that may be active and has to be closed, or 0.
+	// sessionID is the BMC's ID of a session that may be active and has to be closed, or 0. The login sets it as soon
+	// as the BMC may have activated the session. It is cleared when the session is closed or rejected.
 	sessionID uint32
 	// requestSeq is the sequence number (rqSeq) of the latest request.
 	requestSeq uint8
@@ -75,70 +75,6 @@ func Dial(ctx context.Context, cfg Config) (*Client, error) {
 	return c, nil
 }
 
-const maxUserLength = 16
-
-// Fields of Get Channel Authentication Capabilities (22.13).
-const (
-	currentChannel = 0x0e
-	extendedData   = 0x80 // requests or announces the IPMI 2.0 fields
-	supportsV20    = 0x02
-)
-
-func (c *Client) login(ctx context.Context) error {
-	retryUntil := time.Now().Add(c.cfg.LoginTimeout)
-	capabilities := func(channel byte) ([]byte, error) {
-		return c.request(ctx, types.CommandGetChannelAuthCapabilities, []byte{channel, byte(c.cfg.Privilege)}, 4, retryUntil)
-	}
-	channel := byte(currentChannel)
-	if c.cfg.Version != V15 {
-		channel |= extendedData
-	}
-	offer, err := capabilities(channel)
-	if _, rejected := errors.AsType[*CommandError](err); rejected && c.cfg.Version != V15 { // a BMC that predates IPMI 2.0
-		offer, err = capabilities(currentChannel)
-	}
-	switch {
-	case err != nil:
-		return err
-	case c.cfg.Version == V15, c.cfg.Version == V20OrV15 && (offer[1]&extendedData == 0 || offer[3]&supportsV20 == 0):
-		err = c.login15(ctx, offer[1], retryUntil)
-	case offer[1]&extendedData == 0:
-		return errors.New("IPMI 2.0 is not supported; set lanplus=0")
-	default:
-		err = c.login20(ctx, retryUntil)
-		// IPMI 1.5 has weaker authentication and no encryption. A timeout or a failed authentication must not lead to it.
-		if c.cfg.Version == V20OrV15 && dependsOnSuite(err) && !c.logins.suiteAccepted {
-			if err15 := c.login15(ctx, offer[1], retryUntil); err15 != nil {
-				return fmt.Errorf("%w; with IPMI 1.5: %w", err, err15)
-			}
-			err = nil
-		}
-	}
-	if err != nil || c.cfg.Privilege <= types.PrivilegeLevelUser { // a session starts at the user level
-		return err
-	}
-	_, err = c.command(ctx, types.CommandSetSessionPrivilegeLevel, []byte{byte(c.cfg.Privilege)}, 0)
-	if hasCode(err, 0x80, 0x81) { // the level is not available to this user
-		return fmt.Errorf("%w: %w", ErrLoginRefused, err)
-	}
-	return err
-}
-
-// awaitFreeSession pauses before a login is repeated on a BMC that had no free session. It returns false if there is no
-// time left. The pause is random, so that two clients do not collide again.
-func awaitFreeSession(ctx context.Context, refusals int, retryUntil time.Time) bool {
-	if !time.Now().Before(retryUntil) {
-		return false
-	}
-	pause := 10 * time.Millisecond << min(refusals, 5)
-	select {
-	case <-time.After(pause + rand.N(pause)):
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
-
 // Suite returns the cipher suite of the session. It returns false for IPMI 1.5.
 func (c *Client) Suite() (types.CipherSuiteID, bool) {
 	if s, ok := c.session.(*session20); ok {
@@ -149,12 +85,16 @@ func (c *Client) Suite() (types.CipherSuiteID, bool) {
 
 // IsOn reports whether the machine's power is on.
 func (c *Client) IsOn(ctx context.Context) (bool, error) {
+	const powerIsOn = 0x01 // in the first byte of the response (28.2)
 	status, err := c.command(ctx, types.CommandGetChassisStatus, nil, 1)
-	return err == nil && status[0]&1 != 0, err
+	if err != nil {
+		return false, err
+	}
+	return status[0]&powerIsOn != 0, nil
 }
 
-// LoginGUID returns the GUID that the BMC has sent during the login, or nil for IPMI 1.5. It should be the SystemGUID (13.21),
-// but may identify only the BMC.
+// LoginGUID returns the GUID that the BMC has sent during the login, or nil for IPMI 1.5. It should be the SystemGUID
+// (13.21), but may identify only the BMC.
 func (c *Client) LoginGUID() []byte { return c.loginGUID }
 
 // SystemGUID returns the 16 bytes that identify the machine (22.14). Their order depends on the vendor.
@@ -191,7 +131,7 @@ const closeTimeout = 200 * time.Millisecond
 func (c *Client) Close() {
 	if c.sessionID != 0 {
 		c.closeSession()
-	} else if len(c.logins.opening) > 0 { // receive aborts each session that the BMC still opens
+	} else if len(c.logins.opening) > 0 { // the BMC may still open a session for each unanswered request
 		_ = c.receive(context.Background(), 2*closeTimeout, func(packet []byte) bool {
 			c.abortLateSession(packet)
 			return len(c.logins.opening) == 0
@@ -200,6 +140,7 @@ func (c *Client) Close() {
 	_ = c.conn.Close()
 }
 
+// closeSession sends Close Session (22.19), and repeats it once if the BMC does not respond.
 func (c *Client) closeSession() {
 	r := c.newRequest(types.CommandCloseSession, binary.LittleEndian.AppendUint32(nil, c.sessionID))
 	for range 2 {

@@ -19,7 +19,8 @@ var (
 	ErrNoFreeSession = errors.New("no free session")
 
 	errWrongPassword   = fmt.Errorf("%w: the user name or password is incorrect", ErrLoginRefused)
-	errWrongSessionKey = fmt.Errorf("%w: the session key is incorrect; the BMC may need hexadecimal_kg", ErrLoginRefused)
+	errWrongSessionKey = fmt.Errorf("%w: the session key is incorrect; the BMC may need hexadecimal_kg",
+		ErrLoginRefused)
 )
 
 // CommandError is a completion code with which the BMC rejected a command. The session remains usable.
@@ -52,12 +53,16 @@ func (e statusError) Error() string {
 	return "cannot open a session: " + text
 }
 
+// Unwrap returns the class of the error, or nil if the status concerns neither the credentials nor the session slots.
 func (e statusError) Unwrap() error {
 	switch e.code {
 	case types.RmcpStatusCodeNoResToCreateSess, types.RmcpStatusCodeNoResToCreateSessAtRole:
 		return ErrNoFreeSession
-	case types.RmcpStatusCodeInvalidRole, types.RmcpStatusCodeUnauthorizedRoleOfPriLevel, types.RmcpStatusCodeInvalidNameLength,
-		types.RmcpStatusCodeUnauthorizedName, types.RmcpStatusCodeInvalidIntegrityCheckValue:
+	case types.RmcpStatusCodeInvalidRole,
+		types.RmcpStatusCodeUnauthorizedRoleOfPriLevel,
+		types.RmcpStatusCodeInvalidNameLength,
+		types.RmcpStatusCodeUnauthorizedName,
+		types.RmcpStatusCodeInvalidIntegrityCheckValue:
 		return ErrLoginRefused
 	}
 	return nil
@@ -67,5 +72,12 @@ func (e statusError) Unwrap() error {
 // role, because each suite has its own privilege limit.
 func dependsOnSuite(err error) bool {
 	e, ok := errors.AsType[statusError](err)
-	return ok && (e.Unwrap() == nil || e.code == types.RmcpStatusCodeInvalidRole || e.code == types.RmcpStatusCodeUnauthorizedRoleOfPriLevel)
+	if !ok {
+		return false
+	}
+	switch e.code {
+	case types.RmcpStatusCodeInvalidRole, types.RmcpStatusCodeUnauthorizedRoleOfPriLevel:
+		return true
+	}
+	return e.Unwrap() == nil
 }

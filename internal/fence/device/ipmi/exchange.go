@@ -34,26 +34,29 @@ func (c *Client) command(ctx context.Context, cmd types.Command, data []byte, mi
 // request sends a command and returns the data of the response, which has at least minLength bytes. If the BMC is
 // silent or busy, request repeats the command at least until retryUntil.
 //
-// A repetition after silence keeps its request sequence number, so a late response to any copy is accepted. It has a new
-// session sequence number, because a BMC discards a packet whose number it has seen.
-func (c *Client) request(ctx context.Context, cmd types.Command, data []byte, minLength int, retryUntil time.Time) ([]byte, error) {
+// A repetition after silence keeps its request sequence number, so a late response to any copy is accepted. It has a
+// new session sequence number, because a BMC discards a packet whose number it has seen.
+func (c *Client) request(
+	ctx context.Context, cmd types.Command, data []byte, minLength int, retryUntil time.Time,
+) ([]byte, error) {
 	r := c.newRequest(cmd, data)
 	for try := 1; ; try++ {
 		res, err := c.exchange(ctx, r, c.responseTimeout(try-1))
-		switch {
-		case err != nil:
-		case res.CompletionCode != 0:
-			err = &CommandError{cmd, res.CompletionCode}
-		case len(res.Data) < minLength:
-			return nil, fmt.Errorf("the response to %s is too short", cmd.Name)
-		default:
+		if err == nil && res.CompletionCode != 0 {
+			err = &CommandError{Command: cmd, Code: res.CompletionCode}
+		}
+		if err == nil {
+			if len(res.Data) < minLength {
+				return nil, fmt.Errorf("the response to %s is too short", cmd.Name)
+			}
 			return res.Data, nil
 		}
+		mayRepeat := try < tries || time.Now().Before(retryUntil)
 		switch {
-		case ctx.Err() != nil, try >= tries && !time.Now().Before(retryUntil):
+		case ctx.Err() != nil, !mayRepeat:
 			return nil, err
-		case hasCode(err, codeBusy):
-			_ = c.receive(ctx, c.cfg.Timeout/10, func([]byte) bool { return false }) // pause
+		case hasCode(err, codeBusy): // the BMC has answered this request, so the repetition is a new one
+			c.pause(ctx, c.cfg.Timeout/10)
 			r = c.newRequest(cmd, data)
 		case !errors.Is(err, ErrNoResponse):
 			return nil, err
@@ -61,28 +64,46 @@ func (c *Client) request(ctx context.Context, cmd types.Command, data []byte, mi
 	}
 }
 
+// pause waits, and meanwhile discards the packets that arrive.
+func (c *Client) pause(ctx context.Context, d time.Duration) {
+	_ = c.receive(ctx, d, func([]byte) bool { return false })
+}
+
+// newRequest returns a request with the next sequence number. The numbers wrap around, and skip 0.
 func (c *Client) newRequest(cmd types.Command, data []byte) *types.IPMIRequest {
 	c.requestSeq = c.requestSeq%types.IPMIRequesterSequenceMax + 1
-	r := &types.IPMIRequest{ResponderAddr: types.BMC_SA, RequesterAddr: types.RemoteConsole_SWID,
-		RequesterSequence: c.requestSeq, NetFn: cmd.NetFn, Command: cmd.ID, CommandData: data}
+	r := &types.IPMIRequest{
+		ResponderAddr:     types.BMC_SA,
+		RequesterAddr:     types.RemoteConsole_SWID,
+		RequesterSequence: c.requestSeq,
+		NetFn:             cmd.NetFn,
+		Command:           cmd.ID,
+		CommandData:       data,
+	}
 	r.ComputeChecksum()
 	return r
 }
 
-// exchange sends a request once and waits for its response.
-func (c *Client) exchange(ctx context.Context, r *types.IPMIRequest, timeout time.Duration) (res types.IPMIResponse, err error) {
+// exchange sends a request once and waits for its response. It ignores responses to earlier requests, so that an old
+// power status is not taken for the current one.
+func (c *Client) exchange(
+	ctx context.Context, r *types.IPMIRequest, timeout time.Duration,
+) (res types.IPMIResponse, err error) {
 	packet, err := c.session.wrap(r.Pack())
-	if err == nil {
-		err = c.send(ctx, packet)
-	}
 	if err != nil {
+		return res, err
+	}
+	if err := c.send(ctx, packet); err != nil {
 		return res, err
 	}
 	err = c.receive(ctx, timeout, func(packet []byte) bool {
 		res = types.IPMIResponse{}
 		message, ok := c.session.unwrap(packet)
-		return ok && res.Unpack(message) == nil && res.RequesterSequence == r.RequesterSequence &&
-			res.Command == r.Command && res.CompletionCode != codeDuplicate
+		if !ok || res.Unpack(message) != nil {
+			return false
+		}
+		matchesRequest := res.RequesterSequence == r.RequesterSequence && res.Command == r.Command
+		return matchesRequest && res.CompletionCode != codeDuplicate
 	})
 	return res, err
 }
@@ -93,8 +114,8 @@ func (c *Client) send(ctx context.Context, packet []byte) error {
 		return c.noResponse()
 	}
 	_, err := c.conn.Write(packet)
-	if errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, syscall.EHOSTUNREACH) { // can be the ICMP error of an earlier packet
-		_, err = c.conn.Write(packet)
+	if errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, syscall.EHOSTUNREACH) {
+		_, err = c.conn.Write(packet) // the socket may only have reported the ICMP error of an earlier packet
 	}
 	if errno, ok := errors.AsType[syscall.Errno](err); ok {
 		return fmt.Errorf("send request: %w", errno)
@@ -105,7 +126,8 @@ func (c *Client) send(ctx context.Context, packet []byte) error {
 // receive reads packets until accept returns true. It returns ErrNoResponse after the timeout, or when ctx is done. An
 // ICMP error counts as a lost packet, because a BMC can be unreachable for some seconds while the power changes.
 func (c *Client) receive(ctx context.Context, timeout time.Duration, accept func(packet []byte) bool) error {
-	defer context.AfterFunc(ctx, func() { _ = c.conn.SetReadDeadline(time.Now()) })()
+	stop := context.AfterFunc(ctx, func() { _ = c.conn.SetReadDeadline(time.Now()) }) // interrupts Read
+	defer stop()
 	buffer := make([]byte, 1024)
 	for deadline := time.Now().Add(timeout); time.Now().Before(deadline); {
 		if err := c.conn.SetReadDeadline(deadline); err != nil {
@@ -131,6 +153,7 @@ func (c *Client) receive(ctx context.Context, timeout time.Duration, accept func
 	return c.noResponse()
 }
 
+// noResponse returns ErrNoResponse, together with the last ICMP error as a hint.
 func (c *Client) noResponse() error {
 	if c.icmpErr != nil {
 		return fmt.Errorf("%w (%w)", ErrNoResponse, c.icmpErr)

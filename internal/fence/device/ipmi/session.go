@@ -36,14 +36,15 @@ func (s *session15) wrap(message []byte) ([]byte, error) {
 	packet = binary.LittleEndian.AppendUint32(packet, s.id)
 	packet = append(packet, crypto.AuthCodeMultiSession(s.authType, []byte(s.password), s.id, s.nextSeq, message)...)
 	if s.nextSeq != 0 {
-		s.nextSeq = max(s.nextSeq+1, 1)
+		s.nextSeq = max(s.nextSeq+1, 1) // skips 0 when it wraps around
 	}
-	return append(append(packet, byte(len(message))), message...), nil
+	packet = append(packet, byte(len(message)))
+	return append(packet, message...), nil
 }
 
 func (s *session15) unwrap(packet []byte) ([]byte, bool) {
 	const authCodeSize = 16
-	lengthAt := len(rmcpHeader) + 1 + 4 + 4
+	lengthAt := len(rmcpHeader) + 1 + 4 + 4 // after the authentication type, the sequence number and the session ID
 	if len(packet) <= lengthAt {
 		return nil, false
 	}
@@ -51,14 +52,20 @@ func (s *session15) unwrap(packet []byte) ([]byte, bool) {
 	case types.AuthTypeNone:
 	case types.AuthTypeRMCPPlus: // some BMCs use this format for the response that precedes the login
 		id, _, kind, _, message, ok := protocol.ParseRMCPPlusHeader(packet)
-		return message, ok && id == 0 && s.id == 0 && types.PayloadType(kind) == types.PayloadTypeIPMI
+		precedesLogin := id == 0 && s.id == 0
+		return message, ok && precedesLogin && types.PayloadType(kind) == types.PayloadTypeIPMI
 	default:
 		lengthAt += authCodeSize
 	}
-	if len(packet) <= lengthAt || len(packet) <= lengthAt+int(packet[lengthAt]) {
+	if len(packet) <= lengthAt {
 		return nil, false
 	}
-	return packet[lengthAt+1:][:packet[lengthAt]], true
+	length := int(packet[lengthAt])
+	rest := packet[lengthAt+1:]
+	if len(rest) < length {
+		return nil, false
+	}
+	return rest[:length], true
 }
 
 // Flags in the payload type of an IPMI 2.0 packet.
@@ -84,15 +91,19 @@ type session20 struct {
 // ipmitool does not support either.
 func newSession20(suite types.CipherSuiteID, password string) (*session20, bool) {
 	auth, integrity, encryption, ok := types.GetCipherSuiteAlgorithms(suite)
-	return &session20{suite: suite, auth: auth, integrity: integrity, encryption: encryption, password: password},
-		ok && (encryption == types.CryptAlg_None || encryption == types.CryptAlg_AES_CBC_128)
+	supportsEncryption := encryption == types.CryptAlg_None || encryption == types.CryptAlg_AES_CBC_128
+	if !ok || !supportsEncryption {
+		return nil, false
+	}
+	return &session20{suite: suite, auth: auth, integrity: integrity, encryption: encryption, password: password}, true
 }
 
 func (s *session20) wrap(message []byte) (packet []byte, err error) {
 	var flags uint8
 	if s.encryption != types.CryptAlg_None {
 		flags |= flagEncrypted
-		if message, err = crypto.EncryptAESPayload(message, s.k2, crypto.RandomBytes(aes.BlockSize)); err != nil {
+		message, err = crypto.EncryptAESPayload(message, s.k2, crypto.RandomBytes(aes.BlockSize))
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -106,18 +117,21 @@ func (s *session20) wrap(message []byte) (packet []byte, err error) {
 	}
 	const nextHeader = 0x07
 	padding := -(len(packet) + 2) & 3 // with the pad length and nextHeader, to a multiple of 4 bytes
-	packet = append(append(packet, bytes.Repeat([]byte{0xff}, padding)...), byte(padding), nextHeader)
+	packet = append(packet, bytes.Repeat([]byte{0xff}, padding)...)
+	packet = append(packet, byte(padding), nextHeader)
 	code, err := s.authCode(packet)
 	return append(packet, code...), err
 }
 
+// authCode returns the integrity code for a packet that does not have one yet.
 func (s *session20) authCode(packet []byte) ([]byte, error) {
 	return crypto.SessionIntegrityAuthCode(s.integrity, packet[len(rmcpHeader):], s.k1, s.password)
 }
 
 func (s *session20) unwrap(packet []byte) ([]byte, bool) {
 	id, _, kind, flags, message, ok := protocol.ParseRMCPPlusHeader(packet)
-	if !ok || id != s.consoleID || types.PayloadType(kind) != types.PayloadTypeIPMI || !s.isAuthentic(packet) {
+	isMessageOfSession := ok && id == s.consoleID && types.PayloadType(kind) == types.PayloadTypeIPMI
+	if !isMessageOfSession || !s.isAuthentic(packet) {
 		return nil, false
 	}
 	if flags&flagEncrypted == 0 {
@@ -132,7 +146,7 @@ func (s *session20) unwrap(packet []byte) ([]byte, bool) {
 
 // isAuthentic reports whether a packet ends with the right integrity code.
 func (s *session20) isAuthentic(packet []byte) bool {
-	size := 16
+	size := 16 // of the integrity code, in bytes
 	switch s.integrity {
 	case types.IntegrityAlg_None:
 		return true
