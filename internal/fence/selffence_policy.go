@@ -152,13 +152,13 @@ func (c *SelfFenceConfig) leaseUntil(e *Evidence) time.Duration {
 	return min(e.LeaseExpiry, acknowledged+c.FeedLimit())
 }
 
-// MajorityRead returns the latest time t such that a majority of the disks (see sbd.Alive) were read at t or later. The
-// node has seen every message that was delivered before t. The result is 0 if too few disks have been read.
+// MajorityRead returns the latest time t such that a majority of the disks (see sbd.HasReadQuorum) were read at t or
+// later. The node has seen every message that was delivered before t. The result is 0 if too few disks have been read.
 func (e *Evidence) MajorityRead(disks int) time.Duration {
 	read := e.DiskRead // a copy, which is sorted
 	slices.Sort(read[:disks])
 	for n := 1; n <= disks; n++ {
-		if sbd.Alive(n, disks) {
+		if sbd.HasReadQuorum(n, disks) {
 			return read[disks-n]
 		}
 	}

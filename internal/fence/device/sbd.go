@@ -93,7 +93,7 @@ func sbdStatus(slots []volume.Slot, slotName string, disks int) result {
 			delivered++
 		}
 	}
-	if sbd.Delivered(delivered, disks) {
+	if sbd.HasWriteQuorum(delivered, disks) {
 		return result{code: exitOff, reason: "the node was sent a fence message and has not restarted since"}
 	}
 	return result{}
@@ -110,7 +110,7 @@ func (r *Runner) readSBDSlots(disks []string) ([]volume.Slot, error) {
 			errs = append(errs, fmt.Errorf("%s: %w", path, err))
 		}
 	}
-	if readable := len(disks) - len(errs); !sbd.Delivered(readable, len(disks)) {
+	if readable := len(disks) - len(errs); !sbd.HasWriteQuorum(readable, len(disks)) {
 		return nil, errors.Join(errs...)
 	}
 	return all, nil

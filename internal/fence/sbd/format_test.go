@@ -87,12 +87,12 @@ func TestParseMessage(t *testing.T) {
 func TestDiskThresholds(t *testing.T) {
 	for disks, need := range map[int]struct{ delivered, alive int }{1: {1, 1}, 2: {2, 1}, 3: {2, 2}} {
 		for n := range disks + 1 {
-			if Delivered(n, disks) != (n >= need.delivered) || Alive(n, disks) != (n >= need.alive) {
+			if HasWriteQuorum(n, disks) != (n >= need.delivered) || HasReadQuorum(n, disks) != (n >= need.alive) {
 				t.Errorf("wrong result for %d of %d disks, want the thresholds %+v", n, disks, need)
 			}
 		}
 	}
-	if Delivered(0, 0) || Alive(0, 0) {
+	if HasWriteQuorum(0, 0) || HasReadQuorum(0, 0) {
 		t.Error("zero disks were considered enough")
 	}
 }

@@ -46,13 +46,13 @@ func (m Mail) Sector(sectorSize int) []byte { return encodeNamed(byte(m.Message)
 // ParseMail parses a mailbox sector.
 func ParseMail(b []byte) Mail { return Mail{Message: Message(b[0]), From: decodeName(b)} }
 
-// Delivered and Alive are a write quorum and a read quorum: any set of disks that satisfies one has a disk in common
-// with any set that satisfies the other. A node that keeps running therefore sees every delivered message.
+// Any write quorum of a node's disks has a disk in common with any read quorum. A node that keeps running therefore
+// sees every message that counts as delivered.
 
-// Delivered reports whether a message was written to enough of a node's disks to count as delivered. A node with one
-// disk needs that disk. A node with two or three disks needs two.
-func Delivered(delivered, disks int) bool { return disks > 0 && delivered >= min(disks, 2) }
+// HasWriteQuorum reports whether a message was written to enough of a node's disks to count as delivered. A node with
+// one disk needs that disk. A node with two or three disks needs two.
+func HasWriteQuorum(written, disks int) bool { return disks > 0 && written >= min(disks, 2) }
 
-// Alive reports whether a node can read enough of its disks to see every delivered message. A node with one or two
-// disks needs one. A node with three disks needs two.
-func Alive(read, disks int) bool { return disks > 0 && read >= (disks+1)/2 }
+// HasReadQuorum reports whether a node can read enough of its disks to see every delivered message. A node with one or
+// two disks needs one. A node with three disks needs two.
+func HasReadQuorum(read, disks int) bool { return disks > 0 && read >= (disks+1)/2 }

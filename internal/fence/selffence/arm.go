@@ -177,7 +177,7 @@ func (s *Session) awaitDisks(ctx context.Context, since, timeout time.Duration) 
 	isDecided := await(ctx, timeout, func() bool {
 		disksRead = st.disksReadSince(since)
 		refusal = st.startRefusal()
-		return refusal != nil || sbd.Alive(disksRead, len(st.Disks))
+		return refusal != nil || sbd.HasReadQuorum(disksRead, len(st.Disks))
 	})
 	if isDecided {
 		return refusal

@@ -99,7 +99,7 @@ func (s *Session) Warnings() []string {
 		}
 	}
 	effect := "nodes can still be fenced through the other disks"
-	if !sbd.Delivered(usable, len(st.Disks)) {
+	if !sbd.HasWriteQuorum(usable, len(st.Disks)) {
 		effect = "this node cannot fence other nodes through SBD disks"
 	}
 	var list []string

@@ -81,7 +81,7 @@ func (t *mailboxWatcher) await(timeout time.Duration, then func(ok bool)) {
 		}
 	}
 	t.onRead = func() {
-		if sbd.Alive(t.disksReadSince(from), len(t.s.disks)) {
+		if sbd.HasReadQuorum(t.disksReadSince(from), len(t.s.disks)) {
 			end(true)
 		}
 	}

@@ -339,7 +339,7 @@ func (l *sbdDelivery) try() {
 	l.tries++
 	delivered, failed, all := 0, 0, len(l.s.disks)
 	fail := func() {
-		if failed++; sbd.Delivered(all-failed, all) || !sbd.Delivered(all-failed+1, all) {
+		if failed++; sbd.HasWriteQuorum(all-failed, all) || !sbd.HasWriteQuorum(all-failed+1, all) {
 			return // the remaining disks may suffice, or the failure has already been handled
 		}
 		l.by.runOrDefer(timer, func() {
@@ -356,7 +356,7 @@ func (l *sbdDelivery) try() {
 			wait = 0
 		}
 		f.runAgent(l.by.h, wait, func() {
-			if delivered++; sbd.Delivered(delivered, all) || w.opt.Mutant == oneDiskSuffices {
+			if delivered++; sbd.HasWriteQuorum(delivered, all) || w.opt.Mutant == oneDiskSuffices {
 				l.by.runOrDefer(timer, l.delivered)
 			}
 		})
@@ -403,7 +403,7 @@ func (s *sbdSetup) reportsOff(by, target *host) bool {
 			count++
 		}
 	}
-	return sbd.Delivered(count, len(s.disks))
+	return sbd.HasWriteQuorum(count, len(s.disks))
 }
 
 // readable reports whether h can access enough disks to fence another node.
@@ -414,7 +414,7 @@ func (s *sbdSetup) readable(h *host) bool {
 			n++
 		}
 	}
-	return sbd.Delivered(n, len(s.disks))
+	return sbd.HasWriteQuorum(n, len(s.disks))
 }
 
 // diskFails injects a fault into an SBD disk, or into a node's access to one or all disks. Some variants also partition the node.

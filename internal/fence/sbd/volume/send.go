@@ -39,7 +39,7 @@ func (v *Volume) Post(node string, m sbd.Mail) (sbd.Header, error) {
 }
 
 // Send writes a message for a node to all disks concurrently. It returns nil once the message has taken effect on
-// enough of them, as defined by sbd.Delivered. It does not wait for the others, so a hung disk delays no fencing.
+// enough of them, as defined by sbd.HasWriteQuorum. It does not wait for the others, so a hung disk delays no fencing.
 // paths must not be empty.
 func Send(ctx context.Context, paths []string, node string, m sbd.Mail) error {
 	results := make(chan error, len(paths)) // buffered for the results that arrive after Send has returned
@@ -60,7 +60,7 @@ func Send(ctx context.Context, paths []string, node string, m sbd.Mail) error {
 			continue
 		}
 		delivered++
-		if sbd.Delivered(delivered, len(paths)) {
+		if sbd.HasWriteQuorum(delivered, len(paths)) {
 			return nil
 		}
 	}
