@@ -10,8 +10,8 @@ import (
 // lease tracks how long the server is guaranteed to consider this node connected. The lease ends one silence timeout
 // after the last acknowledged message was sent.
 type lease struct {
-	// leaseEnd is the earliest time at which the server may consider this node lost. Replies extend it, and a request
-	// for a shorter silence timeout shortens it.
+	// leaseEnd is the earliest time at which the server may consider this node lost. Replies extend it. Sending a
+	// shorter silence timeout, in SetOption or in the Init of a new connection, shortens it.
 	leaseEnd time.Duration
 	// silence is the silence timeout that the server has confirmed.
 	silence time.Duration
@@ -83,6 +83,10 @@ func (c *Core) prepareLease(now time.Duration, m *wire.Message) {
 	c.requestedSilence = 0
 	c.unacked = nil
 	c.lastRequestAt = now
+	// The server replaces the previous connection's timeout as soon as m arrives, even if its reply is lost. Only that
+	// reply shows which of the two timeouts in m the server uses.
+	gpcsSilence := time.Duration(m.Number(wire.Silence)) * time.Millisecond
+	c.leaseEnd = min(c.leaseEnd, now+c.silence, now+gpcsSilence)
 }
 
 // startLease starts the lease when the InitReply m arrives.
