@@ -40,9 +40,13 @@ type Client struct {
 	// awaitingReply is set with each VoteInfo. The client's reply clears it, and so does a new decision of ffsplit.
 	awaitingReply bool
 
+	// isRevoked is true if the last VoteInfo was a NACK and no ACK has been sent since. Only then does the reply to
+	// that VoteInfo prove that the client has released the vote.
+	isRevoked bool
+
 	// The remaining fields are used only by lms.
 
-	// released is set when the client replies to a NACK, and cleared when it is sent an ACK.
+	// released is set when the client replies while isRevoked is true, and cleared when it is sent an ACK.
 	released bool
 	// mustRevoke is set by whenVoteIsFree if this client must release the vote before another ring can get it.
 	// revokeVotes sends the NACK and clears it.
@@ -62,6 +66,7 @@ func (c *Client) recordVote(v wire.Vote) {
 	switch v {
 	case wire.ACK:
 		c.LastDecision = v
+		c.isRevoked = false
 		c.released = false
 	case wire.NACK:
 		c.LastDecision = v
@@ -72,6 +77,7 @@ func (c *Client) recordVote(v wire.Vote) {
 func (c *Client) voteInfo(v wire.Vote) Send {
 	c.seq++
 	c.awaitingReply = true
+	c.isRevoked = v == wire.NACK
 	c.recordVote(v)
 	return Send{c.conn, wire.New(wire.VoteInfo, c.seq).U8(wire.VoteKey, uint8(v)).Ring(c.Ring)}
 }

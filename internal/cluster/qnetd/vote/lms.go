@@ -42,7 +42,7 @@ func (c *Cluster) whenVoteIsFree(now time.Duration, client *Client) time.Duratio
 			continue
 		}
 		// Do not send a NACK if the client's node list, or its reply to a NACK, has not arrived yet.
-		isBeingRevoked := o.awaitingReply && o.LastVote == wire.NACK
+		isBeingRevoked := o.isRevoked && o.awaitingReply && o.LastVote == wire.NACK
 		o.mustRevoke = o.Members != nil && !isBeingRevoked
 		recheckAt = now + client.recheckDelay()
 	}

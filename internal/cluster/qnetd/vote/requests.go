@@ -168,10 +168,10 @@ func (c *Cluster) handleVoteInfoReply(now time.Duration, from *Client, seq uint3
 	if c.Algorithm == wire.FFSplit {
 		return c.grantVote()
 	}
-	from.released = from.LastDecision == wire.NACK
-	if !from.released {
-		return nil
+	if !from.isRevoked {
+		return nil // even if a NACK has been sent in a reply since, the client may not have received it
 	}
+	from.released = true
 	for _, o := range c.Clients {
 		if o.recheckAt > 0 {
 			o.recheckAt = now // this client may have been waiting for the release

@@ -394,6 +394,36 @@ func TestLMS_RevokesBeforeGranting(t *testing.T) {
 	c.want("node 2 has released the vote", 1)
 }
 
+// A reply to a VoteInfo can cross a NACK that the server has sent since. The client may not have received that NACK, so
+// it may still be using the vote.
+func TestLMS_ReplyToACKIsNotARelease(t *testing.T) {
+	c := newCluster(t, wire.LMS)
+	both := []uint32{1, 2}
+	c.connect(both...)
+	for _, n := range both {
+		c.send(n, list(wire.InitialConfig, 0, both))
+		c.send(n, wire.New(wire.SetOption, 3).U32(wire.Silence, 12000))
+	}
+	c.mute[2] = true
+	c.form(1, wire.Undefined, both, 2, 1)
+	c.now += 3 * time.Second
+	c.deliver(c.server.Tick(c.now))
+	if want := []string{"2: ACK"}; !slices.Equal(c.log, want) {
+		t.Fatalf("VoteInfo messages before the split = %v, want %v", c.log, want)
+	}
+	seqOfACK := c.server.clients[2].seq
+
+	clear(c.votes)
+	c.form(2, wire.Undefined, []uint32{1}, 1)
+	c.form(2, wire.Undefined, []uint32{2}, 2) // the reply to this list is a NACK
+	c.send(2, wire.New(wire.VoteInfoReply, seqOfACK))
+	c.now += 3 * time.Second
+	c.deliver(c.server.Tick(c.now))
+	c.want("node 2 has replied only to the ACK")
+	c.send(2, wire.New(wire.VoteInfoReply, c.server.clients[2].seq))
+	c.want("node 2 has replied to a NACK", 1)
+}
+
 func TestCore_RejectsInvalidMessages(t *testing.T) {
 	ids := []uint32{1, 2}
 	for name, test := range map[string]struct {
