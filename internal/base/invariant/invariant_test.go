@@ -16,19 +16,34 @@ func TestCheck_PanicsUnlessLogged(t *testing.T) {
 	if !Check(true, "a") || !panics(func() { Check(false, "a") }) {
 		t.Error("without LogTo, Check must pass a true condition and panic on a false one")
 	}
+	before := Violations()
+	restore := LogTo(slog.New(slog.DiscardHandler))
+	if Check(false, "a") || Violations() != before+1 {
+		t.Errorf("after LogTo, Check(false) must return false and count once; the count rose by %d", Violations()-before)
+	}
+	restore()
+	if got := Violations(); got != before {
+		t.Errorf("Violations() after restore = %d, want %d", got, before)
+	}
+	if !panics(func() { Check(false, "a") }) {
+		t.Error("Check(false) does not panic after restore")
+	}
+}
+
+func TestCheck_RepeatedViolationHidesNoOther(t *testing.T) {
 	var text strings.Builder
-	LogTo(slog.New(slog.NewTextHandler(&text, nil)))
-	defer LogTo(nil)
-	violations.Store(0)
-	for range 2 * maxLogged {
-		if Check(false, "b") {
-			t.Fatal("Check(false) = true")
+	defer LogTo(slog.New(slog.NewTextHandler(&text, nil)))()
+	before := Violations()
+	for range 100 {
+		Check(false, "frequent")
+	}
+	Check(false, "rare")
+	for what, want := range map[string]int{"frequent": maxLogged, "rare": 1} {
+		if got := strings.Count(text.String(), "invariant="+what); got != want {
+			t.Errorf("invariant %q is logged %d times, want %d", what, got, want)
 		}
 	}
-	if logged := strings.Count(text.String(), LogMessage); logged != maxLogged || Violations() != 2*maxLogged {
-		t.Errorf("%d violations are logged and %d counted, want %d and %d", logged, Violations(), maxLogged, 2*maxLogged)
-	}
-	if !panics(func() { Require(false, "c") }) || !strings.Contains(text.String(), "invariant=c") {
-		t.Error("Require(false) must log and panic")
+	if got := Violations() - before; got != 101 {
+		t.Errorf("%d violations are counted, want 101", got)
 	}
 }
