@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"gpcs/internal/base/invariant"
 	"gpcs/internal/cluster/membership"
 )
 
@@ -148,8 +147,10 @@ func (h *Holder) Check(now time.Duration, responsive bool) Change {
 	default:
 		until = h.renew(now)
 	}
-	if !invariant.Check(until <= now+h.tolerance+Guard(h.tolerance), "a lease lasts for one tolerance at most") {
-		until = now + h.tolerance
+	until = h.checkLength(until, now)
+	if until > now && !h.held && !h.checkBeginning() {
+		until = 0
+		h.grantedUntil = 0
 	}
 
 	missedDeadline := h.acquireBy != 0 && now >= h.acquireBy
@@ -158,9 +159,6 @@ func (h *Holder) Check(now time.Duration, responsive bool) Change {
 		h.holdUntil(until)
 		return Unchanged
 	case until > now:
-		v := h.terms.View
-		invariant.Require(v != nil && v.Quorum.Quorate && v != h.lostIn,
-			"a lease begins only in a quorate view in which it was not lost")
 		h.holdUntil(until)
 		return Acquired
 	case h.held, missedDeadline:
