@@ -145,7 +145,8 @@ func (h *Holder) Check(now time.Duration, responsive bool) Change {
 		until = now + h.tolerance
 	case h.held && stalled: // the peers may have excluded this node meanwhile
 	default:
-		until = h.renew(now)
+		grantedBefore := h.grantedUntil
+		until = h.checkRenewal(h.renew(now), grantedBefore, now)
 	}
 	until = h.checkLength(until, now)
 	if until > now && !h.held && !h.checkBeginning() {
