@@ -12,8 +12,8 @@ type Core struct {
 	peers map[uint32]*peer // all configured nodes except this one
 	byID  []*peer          // the same peers, sorted by id
 
-	// promised is the highest ballot that this node has promised to or proposed. Only propose and promise set it, and
-	// it never decreases. A Prepare or Install with a lower ballot is rejected.
+	// promised is the highest ballot that this node has promised to or proposed. It never decreases; see
+	// raisePromise. A Prepare or Install with a lower ballot is rejected.
 	promised Ballot
 	// proposer is the daemon to which this node promised last. Only that daemon can send the Install.
 	proposer Peer
@@ -64,7 +64,8 @@ type Core struct {
 	lastArrivalTick int
 	// hellos limits the rate of broadcast hellos.
 	hellos helloSchedule
-	// noProposalUntilTick suppresses proposals after a stall, until the peers have had time to send current hellos.
+	// noProposalUntilTick suppresses proposals after a stall or a violated invariant, until the peers have had time to
+	// send current hellos.
 	noProposalUntilTick int
 	// mismatchSinceTick is the tick at which the installed view became outdated, or noMismatch if the view is
 	// current. The waits before a proposal count from it. A promise sets it to the current tick, and enter clears it.

@@ -34,7 +34,10 @@ func (c *Core) reject(p *peer, m *Message) {
 // identifies receives no more changes from the old DC.
 func (c *Core) promise(p *peer, prepare *Message) {
 	if c.promised != prepare.Ballot {
-		c.promised = prepare.Ballot
+		if !c.raisePromise(prepare.Ballot) {
+			c.reject(p, prepare)
+			return
+		}
 		c.promisedToPeers = append(c.promisedToPeers, prepare.Ballot)
 	}
 	c.proposal = nil
@@ -74,6 +77,11 @@ func (c *Core) onInstall(p *peer, m *Message) {
 		if c.hasPromiseLapsed() {
 			return
 		}
+		if !c.checkEntry(m.View) {
+			c.withdraw()
+			c.reject(p, m) // makes the DC propose again, instead of waiting for this node and then leaving it out
+			return
+		}
 		c.enter(m.View, m.Document)
 	}
 	c.send(p.Peer, Message{Kind: Installed, Ballot: m.View.Ballot})
@@ -97,8 +105,8 @@ func (c *Core) hasPromiseLapsed() bool {
 }
 
 // enter installs a view on this node and emits Entered. document is the snapshot that came with the view, or nil.
+// checkEntry must have accepted v.
 func (c *Core) enter(v *View, document []byte) {
-	c.checkEntry(v)
 	c.view = v
 	c.phase = phaseInstalled
 	c.memory = v.Quorum.Memory

@@ -28,7 +28,7 @@ type proposal struct {
 	phaseStartTick int
 	// resendTick is the tick at which the requests of the current phase are sent again.
 	resendTick int
-	// best identifies the CIB with which the view begins. It is the proposer's own CIB until adoptBest has run.
+	// best identifies the CIB with which the view begins. It is the proposer's own CIB until chooseBestCIB has run.
 	best Stamp
 }
 
@@ -125,7 +125,9 @@ func (c *Core) propose(want []Peer) {
 		pr.running[m.ID] = c.isRunningMember(m)
 	}
 	c.awaitPeers(pr)
-	c.promised = pr.ballot
+	if !c.raisePromise(pr.ballot) {
+		return
+	}
 	c.proposal = pr
 	neverOpened := !c.phase.closed() && !c.phase.opened()
 	if neverOpened && c.isDC() {
@@ -242,7 +244,8 @@ func (c *Core) advanceProposal() {
 	if pr.isPreparing() {
 		c.beginInstall(pr)
 	}
-	if len(pr.waiting) == 0 { // also directly after beginInstall, if this node is the only member
+	// If this node is the only member, the second phase ends at once. beginInstall may also have withdrawn.
+	if c.proposal == pr && len(pr.waiting) == 0 {
 		c.finishProposal(pr)
 	}
 }
@@ -250,11 +253,19 @@ func (c *Core) advanceProposal() {
 // beginInstall starts the second phase of a proposal that all members have promised to. It installs the view on this
 // node, and sends Install to the others.
 func (c *Core) beginInstall(pr *proposal) {
-	c.adoptBest(pr)
-	pr.view = c.buildView(pr)
+	document := pr.chooseBestCIB()
+	v := c.buildView(pr)
+	if !c.checkEntry(v) {
+		c.withdraw()
+		return
+	}
+	if document != nil {
+		c.emit(Adopt{Document: document})
+	}
+	pr.view = v
 	pr.phaseStartTick = c.nowTick
 	c.awaitPeers(pr)
-	c.enter(pr.view, nil)
+	c.enter(v, nil)
 	c.sendRequests(pr)
 }
 
@@ -274,19 +285,17 @@ func (c *Core) finishProposal(pr *proposal) {
 	c.broadcastHello()
 }
 
-// adoptBest selects the CIB with the highest stamp among all members, and emits Adopt if that is not the proposer's.
-// The proposer's CIB wins a tie. A promise has a Document only if its CIB beats the proposer's.
-func (c *Core) adoptBest(pr *proposal) {
-	var document []byte
+// chooseBestCIB sets pr.best to the highest stamp among all members. It returns that CIB, or nil if it is the
+// proposer's. The proposer's CIB wins a tie. A promise has a Document only if its CIB beats the proposer's.
+func (pr *proposal) chooseBestCIB() (document []byte) {
 	for _, m := range pr.members {
 		promise, ok := pr.promises[m.ID]
 		if ok && promise.Document != nil && promise.Stamp.Compare(pr.best) > 0 {
-			pr.best, document = promise.Stamp, promise.Document
+			pr.best = promise.Stamp
+			document = promise.Document
 		}
 	}
-	if document != nil {
-		c.emit(Adopt{Document: document})
-	}
+	return document
 }
 
 // onInstalled records that a member has installed the view of the proposal in progress.

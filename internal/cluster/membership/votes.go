@@ -23,7 +23,7 @@ func (c *Core) needsRecount() bool {
 	return c.isDC() && (c.recount.isDue() || c.deviceVoteChanged())
 }
 
-// buildView returns the view for a proposal that all members have promised to. adoptBest must have run.
+// buildView returns the view for a proposal that all members have promised to. chooseBestCIB must have run.
 func (c *Core) buildView(pr *proposal) *View {
 	origin := c.originOfCIB(pr)
 	v := &View{
