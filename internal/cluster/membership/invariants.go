@@ -26,6 +26,23 @@ func (c *Core) checkEntry(v *View) bool {
 	return false
 }
 
+// checkPromises reports whether the promises to a proposal allow its view to be installed. If not, the caller must call
+// withdraw. A member that has not promised may still accept changes from its old DC. A member with a better CIB may
+// hold acknowledged changes, which the view would overwrite.
+func (c *Core) checkPromises(pr *proposal) bool {
+	for _, m := range pr.members {
+		promise, hasPromised := pr.promises[m.ID]
+		switch {
+		case m == c.cfg.Self:
+		case !invariant.Check(hasPromised, "a view is installed only after all its members have promised"):
+			return false
+		case !invariant.Check(promise.Stamp.Compare(pr.best) <= 0, "a view begins with the best CIB of its members"):
+			return false
+		}
+	}
+	return true
+}
+
 func hasAscendingIDs(list []Peer) bool {
 	for i := 1; i < len(list); i++ {
 		if list[i-1].ID >= list[i].ID {

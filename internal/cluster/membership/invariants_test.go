@@ -100,3 +100,24 @@ func TestCore_ReplacesViewAfterInconsistentStep(t *testing.T) {
 		})
 	}
 }
+
+func TestCore_RefusesViewThatThePromisesDoNotAllow(t *testing.T) {
+	for name, promises := range map[string]map[uint32]Message{
+		"a member has not promised":   {2: {}},
+		"a better CIB is not adopted": {2: {}, 3: {Stamp: Stamp{Lineage: Lineage{Ballot: Ballot{Counter: 1}}}}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := productionCluster(t)
+			dc := s.cores[1]
+			view := dc.View()
+			dc.propose(view.Members)
+			dc.proposal.promises = promises
+			clear(dc.proposal.waiting)
+			dc.advanceProposal()
+			if dc.View() != view {
+				t.Errorf("the proposer has installed %v, want it to keep %v", dc.View(), view)
+			}
+			s.wantRecovery(view.Ballot)
+		})
+	}
+}

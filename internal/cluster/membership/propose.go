@@ -255,7 +255,7 @@ func (c *Core) advanceProposal() {
 func (c *Core) beginInstall(pr *proposal) {
 	document := pr.chooseBestCIB()
 	v := c.buildView(pr)
-	if !c.checkEntry(v) {
+	if !c.checkPromises(pr) || !c.checkEntry(v) {
 		c.withdraw()
 		return
 	}
