@@ -113,6 +113,9 @@ func (c *Core) onForward(from uint32, m Message, now time.Time) {
 
 // serve executes a request on the DC. A request that is pending or was already applied is not applied again.
 func (c *Core) serve(from uint32, id string, change *txn.Request, now time.Time) {
+	if !invariant.Check(c.isDC() && c.opened, "only the DC of an open view reads or changes the CIB for a client") {
+		return // the client's node repeats the request when a view opens
+	}
 	for _, e := range c.dc.pending {
 		if e.id == id {
 			if !slices.Contains(e.waiters, from) {
@@ -201,7 +204,6 @@ func configChanged(old, next *cib.Document) bool {
 
 // commit replaces the DC's CIB with next and sends the patch to the members.
 func (c *Core) commit(e *entry, next *cib.Document, by By) {
-	invariant.Require(c.isDC() && c.opened, "only the DC of an open view changes the CIB")
 	diff := cib.ExactDiff(c.doc, next) // the members compare digests, which depend on the order of attributes
 	m := Message{ID: e.id, Version: next.Version(), Diff: string(cib.PrintPatch(diff)), By: by}
 	config := configChanged(c.doc, next)
