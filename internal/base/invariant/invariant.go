@@ -54,13 +54,6 @@ func Check(holds bool, what string) bool {
 	return holds
 }
 
-// Require is like Check, but always panics.
-func Require(holds bool, what string) {
-	if !Check(holds, what) {
-		panic("invariant violated: " + what)
-	}
-}
-
 func report(what string) {
 	violations.Add(1)
 	log := logger.Load()
