@@ -200,6 +200,7 @@ func (c *Core) voteExpiry() time.Duration {
 
 // publishVote emits a Vote effect if the state of the vote or its expiry time has changed.
 func (c *Core) publishVote(now time.Duration) {
+	c.checkVote(now)
 	d := membership.Device{
 		Decides: c.awaitsVote(now),
 		Refused: c.verdict == wire.NACK && !c.usesLMS(), // lms decides for each node, not for the whole view
