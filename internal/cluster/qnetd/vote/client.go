@@ -43,6 +43,9 @@ type Client struct {
 	// isRevoked is true if the last VoteInfo was a NACK and no ACK has been sent since. Only then does the reply to
 	// that VoteInfo prove that the client has released the vote.
 	isRevoked bool
+	// holdsACK is true from an ACK until such a reply. The client may be using the vote meanwhile. Only the checks in
+	// invariants.go read it.
+	holdsACK bool
 
 	// The remaining fields are used only by lms.
 
@@ -66,6 +69,7 @@ func (c *Client) recordVote(v wire.Vote) {
 	switch v {
 	case wire.ACK:
 		c.LastDecision = v
+		c.holdsACK = true
 		c.isRevoked = false
 		c.released = false
 	case wire.NACK:

@@ -143,6 +143,7 @@ func (a *Core) handleInit(now time.Duration, c *Client, m *wire.Message) ([]Send
 	}
 	c.ID = uint32(m.Number(wire.NodeID))
 	c.Ring = wire.Ring{} // the ring counts only together with its members, which a membership list reports
+	c.holdsACK = false   // a connection that was evicted or replaced can send Init again, as a new client
 	c.Heartbeat = milliseconds(m, wire.Heartbeat)
 	c.Silence = milliseconds(m, wire.Silence)
 	c.MaxSilence = min(milliseconds(m, wire.ClusterMaxSilence), wire.LongestSilence*time.Millisecond)

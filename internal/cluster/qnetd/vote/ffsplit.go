@@ -30,15 +30,19 @@ func (c *Cluster) decideFFSplit(now time.Duration) (wire.Vote, []Send) {
 			out = append(out, client.voteInfo(wire.NACK))
 		}
 	}
-	return wire.NoChange, append(out, c.grantVote()...)
+	return wire.NoChange, append(out, c.grantVote(now)...)
 }
 
 // grantVote sends an ACK to the winning nodes once all other clients have replied to their NACK.
-func (c *Cluster) grantVote() (out []Send) {
+func (c *Cluster) grantVote(now time.Duration) (out []Send) {
 	if !c.grantPending || slices.ContainsFunc(c.Clients, func(o *Client) bool { return o.awaitingReply }) {
 		return nil
 	}
 	c.grantPending = false
+	if !c.checkFFSplitGrant() {
+		c.recheckAt = now // the next decision sends the NACKs again
+		return nil
+	}
 	if c.winner != nil {
 		c.holders = c.winner
 	}

@@ -24,6 +24,13 @@ func (c *Cluster) decideLMS(now time.Duration, client *Client) wire.Vote {
 		client.recheckAt = at
 		return wire.WaitForReply
 	}
+	if !c.checkLMSGrant(client) {
+		for _, o := range c.Clients {
+			o.released = o.released && !o.holdsACK // the next decision revokes that client's vote again
+		}
+		client.recheckAt = now + client.recheckDelay()
+		return wire.WaitForReply
+	}
 	return wire.ACK
 }
 

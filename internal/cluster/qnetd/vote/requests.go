@@ -165,8 +165,11 @@ func (c *Cluster) handleVoteInfoReply(now time.Duration, from *Client, seq uint3
 		return nil // reply to an earlier VoteInfo
 	}
 	from.awaitingReply = false
+	if from.isRevoked {
+		from.holdsACK = false
+	}
 	if c.Algorithm == wire.FFSplit {
-		return c.grantVote()
+		return c.grantVote(now)
 	}
 	if !from.isRevoked {
 		return nil // even if a NACK has been sent in a reply since, the client may not have received it
