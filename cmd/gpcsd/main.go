@@ -36,6 +36,8 @@ var memProfileRate = runtime.MemProfileRate
 
 func main() {
 	runtime.MemProfileRate = 0
+	// A panic in gpcsd-watchdog or gpcsd-disk would reset the node. The daemons replace this logger with their own.
+	invariant.LogTo(slog.New(slog.NewTextHandler(journalWriter{}, nil)))
 	if len(os.Args) > 1 && os.Args[1] == selffence.Command { // dispatch this before any other code reads the system disk
 		exitOnError(selffence.Main(paths.FromEnv(), os.Args[2:]))
 		return

@@ -15,6 +15,7 @@ import (
 
 	"github.com/coreos/go-systemd/v22/daemon"
 
+	"gpcs/internal/base/invariant"
 	"gpcs/internal/base/logging"
 	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
@@ -47,6 +48,7 @@ func runQnetd(ctx context.Context, debug bool, args []string) error {
 		return err
 	}
 	log := logging.New(os.Stderr, logLevel(debug)).With(logging.Key, logging.Qnetd)
+	invariant.LogTo(log)
 	if len(o.ignored) > 0 {
 		log.Warn("ignoring unsupported -S settings", "settings", o.ignored)
 	}

@@ -3,6 +3,7 @@ package qnetd
 import (
 	"fmt"
 
+	"gpcs/internal/base/invariant"
 	"gpcs/internal/cluster/qnetd/wire"
 )
 
@@ -19,6 +20,11 @@ func (s *Server) status(verbose bool) string {
 	clients, clusters := s.core.Count()
 	text := fmt.Sprintf("QNetd address:\t\t\t%s\nTLS:\t\t\t\t%s\nConnected clients:\t\t%d\nConnected clusters:\t\t%d\n",
 		s.Address, secure, clients, clusters)
+	if n := invariant.Violations(); n > 0 {
+		text += fmt.Sprintf("Warning: the qnetd server has detected a bug in gpcs and has continued "+
+			"(failed checks: %d). Report the entries of 'journalctl -u corosync-qnetd --grep invariant', "+
+			"and restart the server.\n", n)
+	}
 	if !verbose {
 		return text
 	}
