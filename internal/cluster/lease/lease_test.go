@@ -164,6 +164,54 @@ func TestHolder_EndsLease(t *testing.T) {
 	})
 }
 
+// A node whose clock has stopped during a pause still counts the grants from before. Its lease ends at once if it
+// learns that it is excluded, and otherwise within one tolerance.
+func TestHolder_EndsLeaseAfterPauseWithStoppedClock(t *testing.T) {
+	for _, isRevoked := range []bool{true, false} {
+		terms := terms(5, 3, 1, 2, 3)
+		h := holder(terms)
+		h.Receive(peer(2), grant(5), start)
+		wantChange(t, h, start, Acquired)
+		terms.Revoked = isRevoked
+		if urgent := h.SetTerms(terms, start); urgent != isRevoked {
+			t.Errorf("SetTerms(Revoked: %v) = %v, want an urgent check only if revoked", isRevoked, urgent)
+		}
+		if isRevoked {
+			wantChange(t, h, start+ms, Lost)
+			continue
+		}
+		wantChange(t, h, start+tolerance-ms, Unchanged)
+		wantChange(t, h, start+tolerance, Lost)
+	}
+}
+
+func TestHolder_RefusedDeviceVoteOverridesThatOfAMember(t *testing.T) {
+	half := terms(5, 4, 1, 2)
+	half.Votes.DeviceVotes = 1
+	h := holder(half)
+	h.Receive(peer(2), Grant{Ballot: ballot(5), For: tolerance, DeviceFor: tolerance}, start)
+	wantChange(t, h, start, Acquired)
+	half.DeviceRefused = true
+	h.SetTerms(half, start)
+	wantChange(t, h, start+ms, Lost)
+}
+
+// The first heartbeat announces the new tolerance. The second, from the peer, acknowledges it with a longer grant.
+func TestHolder_LeaseGrowsOnlyAfterRaisedToleranceIsAcknowledged(t *testing.T) {
+	h := holder(terms(5, 3, 1, 2, 3))
+	h.SetTolerance(time.Minute, start)
+	for _, tc := range []struct{ sent, want time.Duration }{
+		{start - 100*ms, tolerance},
+		{start + 100*ms, time.Minute},
+	} {
+		h.Receive(peer(2), Grant{Ballot: ballot(5), For: time.Minute}, tc.sent)
+		h.Check(start+200*ms, true)
+		if got := h.Expiry() - tc.sent; got != tc.want {
+			t.Errorf("lease for a heartbeat sent %v after the raise = %v, want %v", tc.sent-start, got, tc.want)
+		}
+	}
+}
+
 func TestHolder_StopsGrantingToExcludedNode(t *testing.T) {
 	h := holder(terms(5, 3, 1, 2, 3))
 	if got, want := h.Give(peer(3), start-50*ms, start), grant(5); got != want {
