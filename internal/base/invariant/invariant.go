@@ -45,7 +45,7 @@ func LogTo(log *slog.Logger) (restore func()) {
 // Violations returns the number of violations in this process.
 func Violations() int64 { return violations.Load() }
 
-// Check returns holds. what is a constant that states the invariant. If the result is false, the caller must refuse the
+// Check returns holds. The constant string what states the invariant. After a false result, the caller must refuse the
 // action that the check guards. It must not exit, or otherwise harm a healthy node.
 func Check(holds bool, what string) bool {
 	if !holds {

@@ -78,7 +78,7 @@ var (
 	oidSHA256          = asn1.ObjectIdentifier{2, 16, 840, 1, 101, 3, 4, 2, 1}
 )
 
-// pkcs returns the object identifier with the given arcs below that of PKCS.
+// pkcs returns the object identifier with the given arcs under the PKCS prefix.
 func pkcs(arcs ...int) asn1.ObjectIdentifier {
 	return append(asn1.ObjectIdentifier{1, 2, 840, 113549, 1}, arcs...)
 }

@@ -75,7 +75,7 @@ func (c *Cluster) keepsActive() bool {
 	return c.forceKeepActive || !slices.ContainsFunc(c.Clients, func(o *Client) bool { return !o.KeepActive })
 }
 
-// tick repeats the decisions that are due: that of ffsplit for the cluster, or that of lms for each client.
+// tick repeats the decisions that are due. ffsplit has one for the cluster, and lms has one for each client.
 func (c *Cluster) tick(now time.Duration) (out []Send) {
 	if c.recheckAt > 0 && c.recheckAt <= now {
 		c.recheckAt = 0

@@ -13,7 +13,7 @@ type partition struct {
 	score     int // one per connected node, plus one if its heuristics pass, minus one if they fail
 }
 
-// partitionOf returns the partition of the given members, and scores it by those of clients that belong to it.
+// partitionOf returns the partition of the given members, scored by the clients that belong to it.
 func partitionOf(members []uint32, clients []*Client) partition {
 	p := partition{members: members}
 	for _, c := range clients {
