@@ -6,25 +6,20 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
+	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
 )
 
 // cgroupRoot returns the host's cgroup v2 mount point: /sys/fs/cgroup, or /sys/fs/cgroup/unified if v1 hierarchies are
 // also mounted. It returns "" if there is none. Sandboxes then run without cgroups.
 func cgroupRoot() string {
-	data, err := os.ReadFile("/proc/self/mounts")
-	if err != nil {
+	mounts, err := mountinfo.GetMounts(mountinfo.FSTypeFilter("cgroup2"))
+	if err != nil || len(mounts) == 0 {
 		return ""
 	}
-	for _, line := range strings.Split(string(data), "\n") {
-		if f := strings.Fields(line); len(f) > 2 && f[2] == "cgroup2" {
-			return f[1]
-		}
-	}
-	return ""
+	return mounts[0].Mountpoint
 }
 
 // makeCgroup creates the cgroup of a node and opens its directory. It returns nil if cgroups are unavailable.

@@ -1,10 +1,13 @@
 package nodefacts
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/moby/sys/mountinfo"
 
 	"gpcs/internal/api"
 	"gpcs/internal/base/bounded"
@@ -44,12 +47,13 @@ func (n Node) foreignMounts(needs doctor.Needs) (found []api.ResourceFact) {
 	if len(needs.Mounts) == 0 {
 		return nil
 	}
-	table, _ := bounded.ReadFile(n.Root.Join("/proc/self/mounts"), bounded.SmallFile) // without the table, no mount is known
+	table, _ := bounded.ReadFile(n.Root.Join("/proc/self/mountinfo"), bounded.SmallFile)
+	mounts, _ := mountinfo.GetMountsFromReader(bytes.NewReader(table), nil) // without the table, no mount is known
 	sources := map[string]string{}
-	for line := range strings.Lines(string(table)) {
+	for _, m := range mounts {
 		// Btrfs lists any one of the devices of a file system. The last mount of a directory hides the others.
-		if fields := strings.Fields(line); len(fields) > 2 && fields[2] != "btrfs" {
-			sources[strings.ReplaceAll(fields[1], `\040`, " ")] = fields[0]
+		if m.FSType != "btrfs" {
+			sources[m.Mountpoint] = m.Source
 		}
 	}
 	isDevice := func(file string) bool {

@@ -184,12 +184,16 @@ func TestFacts_BootMounts(t *testing.T) {
 }
 
 func TestFacts_ForeignMounts(t *testing.T) {
+	mount := func(source, dir, fsType string) string {
+		return "36 35 8:16 / " + dir + " rw shared:1 - " + fsType + " " + source + " rw\n"
+	}
+	own, other := mount("/dev/sdb", "/srv/data", "xfs"), mount("/dev/sdc", "/srv/data", "xfs")
 	for table, want := range map[string]int{
-		"/dev/sdc /srv/data xfs rw 0 0": 1, "/dev/sdb /srv/data xfs rw 0 0\n/dev/sdc /srv/data xfs rw 0 0": 1,
-		"/dev/sdb /srv/data xfs rw 0 0": 0, "/dev/alias /srv/data xfs rw 0 0": 0, "/dev/sdc /srv xfs rw 0 0": 0,
-		"/dev/sdc /srv/data btrfs rw 0 0": 0, "/dev/root /srv/data xfs rw 0 0": 0,
+		other: 1, own + other: 1,
+		own: 0, mount("/dev/alias", "/srv/data", "xfs"): 0, mount("/dev/sdc", "/srv", "xfs"): 0,
+		mount("/dev/sdc", "/srv/data", "btrfs"): 0, mount("/dev/root", "/srv/data", "xfs"): 0,
 	} {
-		n := newTestNode(t, map[string]string{"/proc/self/mounts": table + "\n", "/dev/sdb": "", "/dev/sdc": ""})
+		n := newTestNode(t, map[string]string{"/proc/self/mountinfo": table, "/dev/sdb": "", "/dev/sdc": ""})
 		if err := os.Symlink("sdb", n.Root.Join("/dev/alias")); err != nil {
 			t.Fatal(err)
 		}

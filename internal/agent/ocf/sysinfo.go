@@ -7,12 +7,14 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
 	"gpcs/internal/agent/builtin"
 	"gpcs/internal/base/lazyregexp"
 
+	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
 )
 
@@ -173,7 +175,7 @@ func (c *Call) diskFacts() []fact {
 	var facts []fact
 	health := "green"
 	for _, disk := range append([]string{"/"}, strings.Fields(c.param("disks", ""))...) {
-		free, err := c.freeSpace(disk)
+		free, err := freeSpace(disk)
 		if err != nil {
 			c.logf("warn", "cannot determine the free space of %s: %v", disk, err)
 			continue
@@ -197,14 +199,11 @@ func diskLabel(path string) string {
 
 // freeSpace returns the number of bytes available to unprivileged users on the file system at path. If path is a
 // device, its mount point is used.
-func (c *Call) freeSpace(path string) (int64, error) {
+func freeSpace(path string) (int64, error) {
 	if info, err := os.Stat(path); err == nil && info.Mode()&os.ModeDevice != 0 {
-		mounts, _ := os.ReadFile(c.Root.Join("/proc/mounts"))
-		for _, line := range strings.Split(string(mounts), "\n") {
-			if f := strings.Fields(line); len(f) > 1 && f[0] == path {
-				path = f[1]
-				break
-			}
+		mounts, _ := mountinfo.GetMounts(nil) // without the table, the file system of /dev is measured
+		if i := slices.IndexFunc(mounts, func(m *mountinfo.Info) bool { return m.Source == path }); i >= 0 {
+			path = mounts[i].Mountpoint
 		}
 	}
 	var st unix.Statfs_t

@@ -1,7 +1,6 @@
 package runner
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"errors"
@@ -14,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
 
 	"gpcs/internal/base/launch"
@@ -35,7 +35,7 @@ const initialPIDNamespace = 0xEFFFFFFC
 const termGrace = 300 * time.Millisecond
 
 func openCgroups(root paths.Root) (*cgroups, error) {
-	mounts, err := os.ReadFile("/proc/self/mountinfo")
+	mounts, err := mountinfo.GetMounts(nil)
 	if err != nil {
 		return nil, err
 	}
@@ -43,7 +43,7 @@ func openCgroups(root paths.Root) (*cgroups, error) {
 	if err != nil {
 		return nil, err
 	}
-	own, err := ownCgroup(string(mounts), string(self))
+	own, err := ownCgroup(mounts, string(self))
 	if err != nil {
 		return nil, err
 	}
@@ -89,9 +89,9 @@ func (c *cgroups) startTestProcess() error {
 	return nil
 }
 
-// ownCgroup returns the directory of the process's own cgroup, given the contents of /proc/self/mountinfo and
+// ownCgroup returns the directory of the process's own cgroup, given its mounts and the contents of
 // /proc/self/cgroup.
-func ownCgroup(mountinfo, self string) (string, error) {
+func ownCgroup(mounts []*mountinfo.Info, self string) (string, error) {
 	path := ""
 	for _, line := range strings.Split(self, "\n") {
 		if p, ok := strings.CutPrefix(line, "0::"); ok {
@@ -101,18 +101,13 @@ func ownCgroup(mountinfo, self string) (string, error) {
 	if path == "" {
 		return "", errors.New("the process is not in a cgroup2 hierarchy")
 	}
-	s := bufio.NewScanner(strings.NewReader(mountinfo))
-	for s.Scan() {
-		before, after, ok := strings.Cut(s.Text(), " - ")
-		f := strings.Fields(before)
-		if !ok || len(f) < 5 || !strings.HasPrefix(after, "cgroup2 ") {
+	for _, m := range mounts {
+		if m.FSType != "cgroup2" {
 			continue
 		}
-		rel, err := filepath.Rel(f[3], path)
-		if err != nil || strings.HasPrefix(rel, "..") {
-			continue
+		if rel, err := filepath.Rel(m.Root, path); err == nil && !strings.HasPrefix(rel, "..") {
+			return filepath.Join(m.Mountpoint, rel), nil
 		}
-		return filepath.Join(f[4], rel), nil
 	}
 	return "", errors.New("no cgroup2 mount contains the process's own cgroup")
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
 
 	"gpcs/internal/cib"
@@ -140,7 +141,11 @@ func TestOwnCgroup(t *testing.T) {
 		{"30 25 0:26 / /sys/fs/cgroup ro - tmpfs tmpfs ro\n", "0::/\n", ""},
 		{hybrid, "3:cpuset:/\n", ""},
 	} {
-		got, err := ownCgroup(c.mounts, c.self)
+		mounts, err := mountinfo.GetMountsFromReader(strings.NewReader(c.mounts), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := ownCgroup(mounts, c.self)
 		if got != c.want || (err == nil) != (c.want != "") {
 			t.Errorf("ownCgroup(%q): %q, %v, want %q", c.self, got, err, c.want)
 		}

@@ -7,8 +7,9 @@ import (
 	"os"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
+
+	"github.com/moby/sys/mountinfo"
 
 	"gpcs/internal/admin/files"
 	"gpcs/internal/admin/files/tree"
@@ -123,21 +124,12 @@ var sharedTypes = []string{"9p", "afs", "autofs", "beegfs", "ceph", "cifs", "fus
 
 // sharedMounts maps the mount points of shared file systems to the reason for leaving them out. It accesses none of them.
 func sharedMounts() map[string]string {
-	text, _ := os.ReadFile("/proc/self/mounts") // without /proc, gpcsd does not run
-	return parseSharedMounts(string(text))
-}
-
-func parseSharedMounts(text string) map[string]string {
+	table, _ := mountinfo.GetMounts(nil) // without /proc, gpcsd does not run
 	mounts := map[string]string{}
-	for line := range strings.Lines(text) {
-		fields := strings.Fields(line)
-		if len(fields) < 3 {
-			continue
-		}
-		dir, err := strconv.Unquote(`"` + strings.ReplaceAll(fields[1], `"`, `\"`) + `"`) // spaces are written in octal
-		family, _, _ := strings.Cut(fields[2], ".")
-		if delete(mounts, dir); err == nil && slices.Contains(sharedTypes, family) {
-			mounts[dir] = "it is a shared file system (" + fields[2] + ")"
+	for _, m := range table {
+		delete(mounts, m.Mountpoint) // the last mount of a directory hides the others
+		if family, _, _ := strings.Cut(m.FSType, "."); slices.Contains(sharedTypes, family) {
+			mounts[m.Mountpoint] = "it is a shared file system (" + m.FSType + ")"
 		}
 	}
 	return mounts
