@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/paths"
 	"gpcs/test/testutil/filetest"
 )
@@ -41,7 +42,7 @@ var today = time.Date(2026, 11, 23, 12, 0, 0, 0, time.UTC) // day 20780
 
 func passwords(t *testing.T, root paths.Root) *Passwords {
 	t.Helper()
-	p, err := NewPasswords(root, func() time.Time { return today }, func(context.Context, time.Duration) error { return nil })
+	p, err := NewPasswords(root, func() time.Time { return today }, func(context.Context, time.Duration) bool { return true })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -102,7 +103,7 @@ func TestPasswords_ReportsUnsupportedHash(t *testing.T) {
 
 func TestPasswords_FailuresDelayTheirSource(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p, err := NewPasswords(newRoot(t, "hacluster:"+bcryptHash+":20000::::::"), time.Now, Sleep)
+		p, err := NewPasswords(newRoot(t, "hacluster:"+bcryptHash+":20000::::::"), time.Now, ctxtime.Sleep)
 		if err != nil {
 			t.Fatal(err)
 		}

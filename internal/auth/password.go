@@ -27,31 +27,18 @@ type Passwords struct {
 	limiter limiter
 	slots   chan struct{}
 	now     func() time.Time
-	sleep   func(context.Context, time.Duration) error
+	sleep   func(context.Context, time.Duration) bool
 }
 
 // NewPasswords returns a Passwords for the account files under root. It supports yescrypt, sha512crypt, sha256crypt and
-// bcrypt hashes. now returns the current time. sleep waits for a duration, or returns the context's error if the
-// context ends first.
-func NewPasswords(root paths.Root, now func() time.Time, sleep func(context.Context, time.Duration) error) (*Passwords, error) {
+// bcrypt hashes. now returns the current time. sleep is ctxtime.Sleep, except in tests.
+func NewPasswords(root paths.Root, now func() time.Time, sleep func(context.Context, time.Duration) bool) (*Passwords, error) {
 	d := crypt.NewDecoder()
 	if err := errors.Join(scrypt.RegisterDecoderYescrypt(d), shacrypt.RegisterDecoder(d), bcrypt.RegisterDecoder(d)); err != nil {
 		return nil, err
 	}
 	// Computing a hash takes about 100 ms of CPU time, so allow at most two at a time.
 	return &Passwords{root: root, decoder: d, slots: make(chan struct{}, 2), now: now, sleep: sleep}, nil
-}
-
-// Sleep waits for d or until ctx is done.
-func Sleep(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }
 
 // Refusal is the error that Check returns. It is for the log: a client must not learn whether the name or the
@@ -79,10 +66,8 @@ func (p *Passwords) Check(ctx context.Context, user, password, source string) er
 	if !ok {
 		return &Refusal{RetryAfter: max(time.Second, p.Wait(source)), Reason: errTooManyAttempts}
 	}
-	if wait > 0 {
-		if err := p.sleep(ctx, wait); err != nil {
-			return &Refusal{Reason: err}
-		}
+	if wait > 0 && !p.sleep(ctx, wait) {
+		return &Refusal{Reason: ctx.Err()}
 	}
 	select {
 	case p.slots <- struct{}{}:

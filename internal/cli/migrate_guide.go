@@ -19,6 +19,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
 	"gpcs/internal/auth"
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/store"
 	"gpcs/internal/cli/console"
@@ -104,10 +105,8 @@ func awaitStep(ctx context.Context, c *console.Call, cluster *migration.Cluster,
 			hasWaited = true
 			fmt.Fprintf(c.Stderr, "Waiting up to %v, because %s.\n", timeout, step.Awaited())
 		}
-		select {
-		case <-ctx.Done():
+		if !ctxtime.Sleep(ctx, guidePollInterval) {
 			return step, console.Fail("interrupted. Nothing was changed")
-		case <-time.After(guidePollInterval):
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster/lostchanges"
@@ -54,10 +55,8 @@ func (c *Cluster) restore(ctx context.Context, r restoration) error {
 				return err
 			}
 		}
-		select {
-		case <-ctx.Done():
+		if !ctxtime.Sleep(ctx, restoreRetry) {
 			return ctx.Err()
-		case <-time.After(restoreRetry):
 		}
 	}
 }

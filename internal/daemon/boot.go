@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/logging"
 	"gpcs/internal/cluster"
 	"gpcs/internal/cluster/loadconf"
@@ -99,10 +100,8 @@ func (d *Daemon) retryStart(delay time.Duration) {
 	d.cancelRetry = cancel
 	d.work.Go(func() {
 		for logged := ""; ; delay = min(2*delay, maxStartRetry) {
-			select {
-			case <-ctx.Done():
+			if !ctxtime.Sleep(ctx, delay) {
 				return
-			case <-time.After(delay):
 			}
 			err := d.withCommandLock(func() error {
 				if ctx.Err() != nil {

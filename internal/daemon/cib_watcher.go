@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/cib"
 	"gpcs/internal/cluster"
 	"gpcs/internal/daemon/driver"
@@ -60,10 +61,8 @@ func (w *cibWatcher) run(ctx context.Context) error {
 			if err != nil {
 				return nil // ctx has ended
 			}
-			select {
-			case <-ctx.Done():
+			if !ctxtime.Sleep(ctx, pace.spend(time.Now(), took)) {
 				return nil
-			case <-time.After(pace.spend(time.Now(), took)):
 			}
 		}
 	}

@@ -21,6 +21,7 @@ import (
 	"gpcs/internal/admin/temporary"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/invariant"
 	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
@@ -271,7 +272,7 @@ func (d *Daemon) serveMetrics(ctx context.Context, srv *server.Server) error {
 }
 
 func (d *Daemon) newServer() (*server.Server, error) {
-	passwords, err := auth.NewPasswords(d.opts.Root, time.Now, auth.Sleep)
+	passwords, err := auth.NewPasswords(d.opts.Root, time.Now, ctxtime.Sleep)
 	if err != nil {
 		return nil, err
 	}

@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/admin/backup"
 	"gpcs/internal/api"
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
@@ -223,10 +224,8 @@ func cancelWhenStalled(ctx context.Context, cancel func(), document func() *cib.
 		}
 	}
 	for lastBusy := time.Now(); time.Since(lastBusy) < timeout; {
-		select {
-		case <-ctx.Done():
+		if !ctxtime.Sleep(ctx, time.Second) {
 			return
-		case <-time.After(time.Second):
 		}
 		if ophistory.HasPending(document()) {
 			lastBusy = time.Now()

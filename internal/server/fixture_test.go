@@ -198,7 +198,7 @@ func start(t *testing.T, streams func(net.Conn), more ...func(*Options)) *node {
 	if err != nil {
 		t.Fatal(err)
 	}
-	passwords, err := auth.NewPasswords(n.root, time.Now, func(context.Context, time.Duration) error { return nil })
+	passwords, err := auth.NewPasswords(n.root, time.Now, func(context.Context, time.Duration) bool { return true })
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 	"gpcs/internal/admin/fix"
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/report"
 	"gpcs/internal/status/decisions"
 )
@@ -281,10 +282,8 @@ func (e *Env) ReportPendingStops(ctx context.Context, nodes []string) (end func(
 		defer close(ended)
 		reported := map[string]bool{}
 		for wait := pendingStopDelay; ; wait = pendingStopInterval {
-			select {
-			case <-ctx.Done():
+			if !ctxtime.Sleep(ctx, wait) {
 				return
-			case <-time.After(wait):
 			}
 			doc, err := e.Peers.Local().CIB(ctx, true)
 			if err != nil {

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gpcs/internal/base/atomicfile"
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/launch"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
@@ -99,10 +100,7 @@ func (p *pass) each(names []string, scrub func(file) error) {
 		if err := scrub(f); err != nil && !errors.Is(err, fs.ErrNotExist) && p.err == nil {
 			p.err = fmt.Errorf("scrub %s: %w", name, err)
 		}
-		select {
-		case <-p.ctx.Done():
-		case <-time.After(time.Since(start)):
-		}
+		ctxtime.Sleep(p.ctx, time.Since(start))
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/paths"
 )
 
@@ -211,10 +212,8 @@ func sendWhenListening(ctx context.Context, root paths.Root, command api.Cluster
 		if err := c.Local().Do(ctx, command); !client.IsDaemonAbsent(err) || time.Now().After(deadline) {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if !ctxtime.Sleep(ctx, 200*time.Millisecond) {
 			return ctx.Err()
-		case <-time.After(200 * time.Millisecond):
 		}
 	}
 }

@@ -43,7 +43,7 @@ type Call struct {
 	Stderr io.Writer
 	Tool   Program // runs Pacemaker tools
 	Exec   Program // runs all other commands
-	Sleep  func(context.Context, time.Duration)
+	Sleep  func(context.Context, time.Duration) bool
 	Now    func() time.Time
 }
 

@@ -86,10 +86,11 @@ func (b *harness) runStatus(typ, action string, want int) {
 	b.err.Reset()
 	c := Call{Type: typ, Action: action, Vars: b.vars, Root: b.root, Host: "node1", Stdout: &b.out, Stderr: &b.err,
 		Tool: b.program, Exec: b.program, Now: func() time.Time { return time.Unix(0, 0).UTC() },
-		Sleep: func(_ context.Context, d time.Duration) {
+		Sleep: func(_ context.Context, d time.Duration) bool {
 			if b.slept += d; b.onSleep != nil {
 				b.onSleep()
 			}
+			return true
 		}}
 	if got := c.Run(context.Background()); got != want {
 		b.t.Errorf("%s %s: exit status %d, want %d; %s", typ, action, got, want, b.err.String())

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/launch"
 	"gpcs/internal/base/paths"
 )
@@ -117,7 +118,7 @@ func Main(ctx context.Context, c Call, args []string, tool Program) int {
 		c.Action = args[0]
 	}
 	c.Host, _ = os.Hostname() // Host stays empty on error
-	c.Tool, c.Exec, c.Now, c.Sleep = tool, execute, time.Now, sleep
+	c.Tool, c.Exec, c.Now, c.Sleep = tool, execute, time.Now, ctxtime.Sleep
 	return c.Run(ctx)
 }
 
@@ -128,13 +129,4 @@ func execute(ctx context.Context, name string, args ...string) (string, int) {
 		return string(out), code
 	}
 	return err.Error(), noProgram
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-	case <-timer.C:
-	}
 }

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/machine"
 )
 
@@ -60,10 +61,8 @@ func (d *localDialer) dial(ctx context.Context, _, _ string) (net.Conn, error) {
 		if !d.shouldRetry(err) {
 			return conn, err
 		}
-		select {
-		case <-ctx.Done():
+		if !ctxtime.Sleep(ctx, redialInterval) {
 			return nil, err
-		case <-time.After(redialInterval):
 		}
 	}
 }

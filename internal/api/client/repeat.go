@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"gpcs/internal/base/ctxtime"
 )
 
 const (
@@ -43,10 +45,8 @@ func AwaitDaemon(ctx context.Context, send func() error) error {
 		if !isRefused(err) || time.Now().After(deadline) {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if !ctxtime.Sleep(ctx, redialInterval) {
 			return err
-		case <-time.After(redialInterval):
 		}
 	}
 }

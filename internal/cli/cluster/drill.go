@@ -12,6 +12,7 @@ import (
 
 	"gpcs/internal/admin/command/nodecmd"
 	"gpcs/internal/admin/drill"
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/printable"
 	"gpcs/internal/cib/drilljob"
 	"gpcs/internal/cli/console"
@@ -176,10 +177,7 @@ func (out drillOutput) follow(ctx context.Context) error {
 		case time.Since(lastRead) > rebootReadTimeout:
 			return err
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(rebootPollInterval):
-		}
+		ctxtime.Sleep(ctx, rebootPollInterval)
 	}
 }
 

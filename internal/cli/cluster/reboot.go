@@ -8,6 +8,7 @@ import (
 	"gpcs/internal/admin/command/nodecmd"
 	"gpcs/internal/admin/reboot"
 	"gpcs/internal/api"
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/printable"
 	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cli/console"
@@ -136,10 +137,7 @@ func followReboot(ctx context.Context, c *console.Call) error {
 		case time.Since(lastRead) > rebootReadTimeout:
 			return err
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(rebootPollInterval):
-		}
+		ctxtime.Sleep(ctx, rebootPollInterval)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/status/nodestate"
@@ -27,10 +28,8 @@ func liveOrLocalCIB(ctx context.Context, c *Call) (*cib.Document, error) {
 	go func() {
 		defer close(polled)
 		for local == nil {
-			select {
-			case <-readCtx.Done():
+			if !ctxtime.Sleep(readCtx, silencePollInterval) {
 				return
-			case <-time.After(silencePollInterval):
 			}
 			state, _ := daemon.State(readCtx) // after an error, the read keeps waiting for the DC
 			if silent = nodestate.SilentMembers(state); len(silent) > 0 {

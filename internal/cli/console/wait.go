@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/status/decisions"
 )
 
@@ -19,10 +20,8 @@ func (c *Call) WaitApplied(ctx context.Context, timeout time.Duration) error {
 // showPendingActions periodically updates the progress line with the cluster's pending actions, until ctx is canceled.
 func (c *Call) showPendingActions(ctx context.Context) {
 	for {
-		select {
-		case <-ctx.Done():
+		if !ctxtime.Sleep(ctx, 2*progressAfter) {
 			return
-		case <-time.After(2 * progressAfter):
 		}
 		if doc, err := LiveCIB(ctx, c); err == nil {
 			c.Progress.setPending(decisions.InProgress(doc, c.Clock()))

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"gpcs/internal/api/client"
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/history"
 )
@@ -108,10 +109,8 @@ func follow(ctx context.Context, c *console.Call, format string) error {
 		case !reconnecting:
 			fmt.Fprintln(c.Stderr, "gpcsd closed the event stream. Output will resume when cluster services are running again")
 		}
-		select {
-		case <-ctx.Done():
+		if !ctxtime.Sleep(ctx, reconnectDelay) {
 			return nil
-		case <-time.After(reconnectDelay):
 		}
 	}
 }

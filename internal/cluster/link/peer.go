@@ -7,6 +7,7 @@ import (
 	"net"
 	"time"
 
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/cluster/membership"
 )
 
@@ -49,10 +50,8 @@ func (m *Mesh) maintainStream(ctx context.Context, p *peer) error {
 			continue
 		}
 		m.opt.Log.Debug("cannot connect to node yet", "node", p.Name, "err", err)
-		select {
-		case <-ctx.Done():
+		if !ctxtime.Sleep(ctx, pause) {
 			return nil
-		case <-time.After(pause):
 		}
 		pause = min(2*pause, longest)
 		poke(p.wake)

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/paths"
 )
 
@@ -66,9 +67,6 @@ func waitJoinedAndIdle(ctx context.Context, joined func() bool, idle func(contex
 		if err := idle(ctx); err != nil || wasJoined {
 			return
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(minUptime):
-		}
+		ctxtime.Sleep(ctx, minUptime)
 	}
 }

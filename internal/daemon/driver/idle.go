@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/engine/controller"
 )
 
@@ -122,10 +123,8 @@ func (d *Driver) waitSettled(ctx context.Context, primitives []string) ([]string
 				return settled, nil
 			}
 		}
-		select {
-		case <-ctx.Done():
+		if !ctxtime.Sleep(ctx, settledPollInterval) {
 			return nil, ctx.Err()
-		case <-time.After(settledPollInterval):
 		}
 	}
 }

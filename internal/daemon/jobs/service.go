@@ -18,6 +18,7 @@ import (
 
 	"gpcs/internal/admin/reboot"
 	"gpcs/internal/api"
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/drilljob"
 	"gpcs/internal/cib/rebootjob"
@@ -102,10 +103,7 @@ func (s *Service) Run(ctx context.Context) error {
 			}
 			continue
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(pollInterval):
-		}
+		ctxtime.Sleep(ctx, pollInterval)
 	}
 	return nil
 }

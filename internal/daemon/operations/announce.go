@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/txn"
@@ -115,9 +116,6 @@ func (s *Starter) submitWithRetry(ctx context.Context, r txn.Request) error {
 			return err
 		}
 		s.opts.Log.Warn("failed to record pending operation; retrying", "err", err)
-		select {
-		case <-time.After(resultRetryDelay):
-		case <-ctx.Done():
-		}
+		ctxtime.Sleep(ctx, resultRetryDelay)
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/queue"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
@@ -125,10 +126,7 @@ func (w *ResultWriter) submitResults(ctx context.Context, id string, batch []oph
 			return // a change that was applied but not written to disk is not retried
 		}
 		w.opts.Log.Warn("failed to record operation results; retrying", "count", len(batch), "err", err)
-		select {
-		case <-time.After(resultRetryDelay):
-		case <-ctx.Done():
-		}
+		ctxtime.Sleep(ctx, resultRetryDelay)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"gpcs/internal/auth"
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/version"
@@ -116,7 +117,7 @@ func serveTools(ctx context.Context, work *sync.WaitGroup, o Options, host *remo
 	if err := os.MkdirAll(root.RunDir(), 0o755); err != nil {
 		return err
 	}
-	passwords, err := auth.NewPasswords(root, time.Now, auth.Sleep)
+	passwords, err := auth.NewPasswords(root, time.Now, ctxtime.Sleep)
 	if err != nil {
 		return err
 	}

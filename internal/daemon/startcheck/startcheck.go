@@ -15,6 +15,7 @@ import (
 
 	"gpcs/internal/admin/nodefacts"
 	"gpcs/internal/api"
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/status/doctor"
@@ -95,10 +96,8 @@ func newPlan(node nodefacts.Node, source *cib.Document) (plan, error) {
 // Run watches until ctx ends.
 func (w *Watcher) Run(ctx context.Context) error {
 	for delay := interval; ; {
-		select {
-		case <-ctx.Done():
+		if !ctxtime.Sleep(ctx, delay) {
 			return nil
-		case <-time.After(delay):
 		}
 		next := make(chan time.Duration, 1)
 		go func() { next <- w.step(ctx) }() // a file system that hangs must not delay a shutdown

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/queue"
 	"gpcs/internal/cib"
@@ -84,10 +85,8 @@ func (w *Writer) Run(ctx context.Context) error {
 			return nil
 		case <-w.pending.Ready():
 		}
-		select {
-		case <-ctx.Done():
+		if !ctxtime.Sleep(ctx, inputWriteDelay) {
 			return nil
-		case <-time.After(inputWriteDelay):
 		}
 		list := w.pending.Take()
 		for _, in := range list[max(0, len(list)-maxInputBatch):] {

@@ -70,7 +70,9 @@ func (r *Runner) startInstalled(ctx context.Context, req Request, h *virtualIP, 
 	h.interruptStart = func() {
 		r.killAgent(h.rsc)
 		// Retry the kill, because the agent's process may not exist yet.
-		killer.Go(func() { poll(running, math.MaxInt64, func() bool { r.killAgent(h.rsc); return false }) })
+		killer.Go(func() {
+			processPolling.PollFor(running, math.MaxInt64, func() bool { r.killAgent(h.rsc); return false })
+		})
 	}
 	if stale {
 		_ = a.withdrawLocked(h) // on error, the withdrawal is repeated below

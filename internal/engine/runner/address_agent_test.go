@@ -38,7 +38,8 @@ func (n *node) runUntilHanging(ctx context.Context, req Request) chan ophistory.
 	n.t.Helper()
 	done := make(chan ophistory.Outcome)
 	go func() { done <- n.Run(ctx, req) }()
-	if !poll(ctx, req.Timeout, func() bool { _, err := os.Stat(n.root.Join(stateDir + "/hanging")); return err == nil }) {
+	isHanging := func() bool { _, err := os.Stat(n.root.Join(stateDir + "/hanging")); return err == nil }
+	if !processPolling.PollFor(ctx, req.Timeout, isHanging) {
 		n.t.Fatal("the agent did not run")
 	}
 	return done

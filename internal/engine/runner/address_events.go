@@ -5,9 +5,10 @@ import (
 	"errors"
 	"io"
 	"log/slog"
-	"time"
 
 	"golang.org/x/sys/unix"
+
+	"gpcs/internal/base/ctxtime"
 )
 
 // followNetlink calls changed whenever an interface or an address may have changed, until ctx ends. The content of
@@ -26,10 +27,8 @@ func (n network) followNetlink(ctx context.Context, log *slog.Logger, changed fu
 			logged = true
 			log.Warn("netlink subscription failed; polling virtual IPs until the subscription is restored", "err", err)
 		}
-		select {
-		case <-ctx.Done():
+		if !ctxtime.Sleep(ctx, pollInterval) {
 			return
-		case <-time.After(pollInterval):
 		}
 	}
 }

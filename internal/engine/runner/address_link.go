@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gpcs/internal/agent/builtin"
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/machine"
 )
 
@@ -159,9 +160,6 @@ func (p *placement) activate(ctx context.Context, cfg builtin.Address, timeout t
 		if err := p.checkLink(cfg); err == nil || ctx.Err() != nil {
 			return err
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(25 * time.Millisecond):
-		}
+		ctxtime.Sleep(ctx, 25*time.Millisecond)
 	}
 }

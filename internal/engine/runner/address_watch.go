@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"gpcs/internal/base/ctxtime"
 )
 
 // AddressSupervisor connects the virtual IP watcher to the cluster. While the watcher holds a lock that a withdrawal
@@ -48,10 +50,8 @@ func (r *Runner) WatchAddresses(ctx context.Context, s AddressSupervisor) {
 		if delay := a.checkAll(s); delay > 0 {
 			recheck = time.After(delay)
 		}
-		select {
-		case <-ctx.Done():
+		if !ctxtime.Sleep(ctx, checkSpacing) {
 			return
-		case <-time.After(checkSpacing):
 		}
 		select {
 		case <-ctx.Done():

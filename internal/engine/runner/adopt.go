@@ -124,7 +124,7 @@ func (r *Runner) awaitAdopted(ctx context.Context, req Request) ophistory.Outcom
 		s, alive, err = r.readStatus(rsc)
 		return !s.exited && (alive || s.process.alive())
 	}
-	if !poll(ctx, s.deadline-r.opts.Machine.SinceBoot(), func() bool { return !running() }) {
+	if !processPolling.PollFor(ctx, s.deadline-r.opts.Machine.SinceBoot(), func() bool { return !running() }) {
 		if ctx.Err() != nil {
 			return cancelled()
 		}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"gpcs/internal/agent/builtin"
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/smallfile"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/ophistory"
@@ -184,10 +185,8 @@ func (r *Runner) repeatCheck(ctx context.Context, rsc string, cfg builtin.Check)
 			r.log.Warn("failed to publish check verdict; retrying", "rsc", rsc, "err", err)
 		}
 		publishFailed = err != nil
-		select {
-		case <-ctx.Done():
+		if !ctxtime.Sleep(ctx, time.Until(attr.NextCheck(began, cfg.Interval))) {
 			return
-		case <-time.After(time.Until(attr.NextCheck(began, cfg.Interval))):
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/launch"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
@@ -78,9 +79,7 @@ func (r *Runner) JournalText(ctx context.Context, res ophistory.Result) (string,
 	if program == "" || matches == nil || run.ended.Unix() < res.RunAt {
 		return "", nil
 	}
-	select {
-	case <-time.After(time.Until(run.ended.Add(journalDelay))):
-	case <-ctx.Done():
+	if !ctxtime.Sleep(ctx, time.Until(run.ended.Add(journalDelay))) {
 		return "", ctx.Err()
 	}
 	ctx, cancel := context.WithTimeout(ctx, journalTimeout)

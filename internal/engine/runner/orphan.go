@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/smallfile"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
@@ -62,7 +63,8 @@ func (r *Runner) awaitOrphan(ctx context.Context, req Request) (ophistory.Outcom
 	if p.alive() {
 		r.log.Info("waiting for an action started by the previous gpcsd process", "rsc", rsc, "op", action)
 	}
-	inTime := poll(ctx, time.Duration(endMS)*time.Millisecond-r.opts.Machine.SinceBoot(), func() bool { return !p.alive() })
+	timeLeft := time.Duration(endMS)*time.Millisecond - r.opts.Machine.SinceBoot()
+	inTime := processPolling.PollFor(ctx, timeLeft, func() bool { return !p.alive() })
 	if ctx.Err() != nil {
 		return cancelled(), false
 	}
@@ -87,22 +89,8 @@ func awaitUnkillable(ctx context.Context, p process, out ophistory.Outcome, repo
 		return false
 	}
 	report(out)
-	return poll(ctx, math.MaxInt64, func() bool { return !p.groupAlive() })
+	return processPolling.PollFor(ctx, math.MaxInt64, func() bool { return !p.groupAlive() })
 }
 
-// poll reports whether done returned true before the timeout expired or ctx ended. It calls done at least once.
-func poll(ctx context.Context, timeout time.Duration, done func() bool) bool {
-	began := time.Now()
-	for pause := time.Millisecond; !done(); pause = min(2*pause, 250*time.Millisecond) {
-		left := timeout - time.Since(began)
-		if left <= 0 {
-			return false
-		}
-		select {
-		case <-ctx.Done():
-			return false
-		case <-time.After(min(pause, left)):
-		}
-	}
-	return true
-}
+// processPolling notices a prompt exit of a process at once, and is cheap for a process that keeps running.
+var processPolling = ctxtime.Backoff{First: time.Millisecond, Max: 250 * time.Millisecond, Factor: 2}

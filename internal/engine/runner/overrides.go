@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"gpcs/internal/base/ctxtime"
 )
 
 // overrides manages the systemd drop-in files for the units that the cluster controls. An override is written before
@@ -82,10 +84,7 @@ func (o *overrides) removeLater(unit string) {
 	}
 	o.scheduled = true
 	o.wg.Go(func() {
-		select {
-		case <-time.After(removalDelay):
-		case <-o.ctx.Done():
-		}
+		ctxtime.Sleep(o.ctx, removalDelay)
 		ctx, cancel := context.WithTimeout(context.Background(), removalTimeout)
 		defer cancel()
 		if err := o.flush(ctx); err != nil {

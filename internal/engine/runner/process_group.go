@@ -57,7 +57,7 @@ func (p process) killGroup() bool {
 		return true
 	}
 	p.signalGroup(syscall.SIGTERM)
-	poll(context.Background(), killGrace, func() bool { return !p.alive() })
+	processPolling.PollFor(context.Background(), killGrace, func() bool { return !p.alive() })
 	p.signalGroup(syscall.SIGKILL)
-	return poll(context.Background(), killTimeout, func() bool { return !p.groupAlive() })
+	return processPolling.PollFor(context.Background(), killTimeout, func() bool { return !p.groupAlive() })
 }

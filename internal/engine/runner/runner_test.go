@@ -183,7 +183,7 @@ func awaitGone(t *testing.T, pid string) {
 		t.Fatal(err)
 	}
 	p := findProcess(machine.Local, id)
-	if !poll(context.Background(), 10*time.Second, func() bool { return !p.alive() }) {
+	if !processPolling.PollFor(context.Background(), 10*time.Second, func() bool { return !p.alive() }) {
 		t.Errorf("process %d is still running", id)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
 )
@@ -216,10 +217,8 @@ func (u unit) verifyStarted(ctx context.Context, watch time.Duration) ophistory.
 		if out.RC != ophistory.RCOK || u.signalsReadiness(ctx) || !time.Now().Before(end) {
 			return out
 		}
-		select {
-		case <-ctx.Done():
+		if !ctxtime.Sleep(ctx, min(watch/10, time.Until(end))) {
 			return cancelled()
-		case <-time.After(min(watch/10, time.Until(end))):
 		}
 	}
 }

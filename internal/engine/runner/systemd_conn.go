@@ -10,6 +10,8 @@ import (
 
 	systemd "github.com/coreos/go-systemd/v22/dbus"
 	"github.com/godbus/dbus/v5"
+
+	"gpcs/internal/base/ctxtime"
 )
 
 // systemdConn is the subset of systemd's D-Bus API that the runner uses.
@@ -51,10 +53,8 @@ func (m *manager) call(ctx context.Context, f func(systemdConn) error) error {
 			m.warned = true
 		}
 		m.close()
-		select {
-		case <-ctx.Done():
+		if !ctxtime.Sleep(ctx, reconnectDelay) {
 			return err
-		case <-time.After(reconnectDelay):
 		}
 	}
 }

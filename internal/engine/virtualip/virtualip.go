@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"gpcs/internal/api"
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/engine/controller"
@@ -81,10 +82,8 @@ func (s *Supervisor) ClearLinkFailures(ctx context.Context) error {
 	var checkedDoc *cib.Document
 	var checked []string
 	for {
-		select {
-		case <-ctx.Done():
+		if !ctxtime.Sleep(ctx, s.opts.Cluster.UntilBeat(time.Second)) {
 			return nil
-		case <-time.After(s.opts.Cluster.UntilBeat(time.Second)):
 		}
 		recovered := s.opts.Runner.RecoveredAddresses()
 		if len(recovered) == 0 || !s.opts.Cluster.HoldsLease() {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/history"
 	"gpcs/internal/history/store"
 )
@@ -79,16 +80,6 @@ func (r *Recorder) HandleSyncResponse(from uint32, payload []byte) {
 	r.goDetached(func() { r.mergeResponse(from, payload) })
 }
 
-// sleep waits for d. It returns false if cluster services stop first.
-func (r *Recorder) sleep(d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-r.ctx.Done():
-		return false
-	}
-}
-
 // runSyncSchedule sends the requests of a syncSchedule until cluster services stop.
 func (r *Recorder) runSyncSchedule() {
 	schedule := syncSchedule{self: r.opts.NodeID}
@@ -112,7 +103,7 @@ func (r *Recorder) runSyncSchedule() {
 					firstDay = task.since.UTC().Format(store.DayFormat)
 				}
 				r.goDetached(func() {
-					if r.sleep(task.delay) {
+					if ctxtime.Sleep(r.ctx, task.delay) {
 						r.requestDay(task.peer, time.Now().UTC().Format(store.DayFormat), firstDay)
 					}
 				})
@@ -150,7 +141,7 @@ func (r *Recorder) sendMissing(peer uint32, payload []byte) {
 		return
 	}
 	send := func(resp syncResponse) bool {
-		return r.opts.Cluster.SendJSON(r.ctx, peer, KindSyncResponse, resp) == nil && r.sleep(messageInterval)
+		return r.opts.Cluster.SendJSON(r.ctx, peer, KindSyncResponse, resp) == nil && ctxtime.Sleep(r.ctx, messageInterval)
 	}
 	for batch := range slices.Chunk(missing, maxRecordsPerMessage) {
 		if !send(syncResponse{Records: batch}) {

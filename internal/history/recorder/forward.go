@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/history"
 )
 
@@ -58,12 +59,12 @@ func (r *Recorder) forward(added syncResponse, from uint32, peers []uint32) {
 }
 
 func (r *Recorder) forwardQueuedAfter(delay time.Duration) {
-	if !r.sleep(delay) {
+	if !ctxtime.Sleep(r.ctx, delay) {
 		return
 	}
 	for batch := range slices.Chunk(r.forwards.drain(), maxRecordsPerMessage) {
 		r.sendResponse(syncResponse{Records: batch}, r.opts.Cluster.CachedState().OnlinePeers())
-		if !r.sleep(messageInterval) {
+		if !ctxtime.Sleep(r.ctx, messageInterval) {
 			return
 		}
 	}

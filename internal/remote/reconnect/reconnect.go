@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"gpcs/internal/api"
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/machine"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/remotenode"
@@ -47,10 +48,8 @@ type Options struct {
 func Run(ctx context.Context, opts Options) error {
 	open := map[string]bool{} // for each offline node, whether its port was open at the last check
 	for {
-		select {
-		case <-ctx.Done():
+		if !ctxtime.Sleep(ctx, opts.Cluster.UntilBeat(portCheckInterval)) {
 			return nil
-		case <-time.After(opts.Cluster.UntilBeat(portCheckInterval)):
 		}
 		if opts.Cluster.CachedState().DC != opts.NodeID {
 			clear(open)

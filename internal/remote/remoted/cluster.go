@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"gpcs/internal/api"
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
@@ -291,10 +292,8 @@ func (c *Cluster) Idle(ctx context.Context) error {
 		if !slices.ContainsFunc(decided.Graph.Synapses, pending) {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
+		if !ctxtime.Sleep(ctx, idlePollInterval) {
 			return ctx.Err()
-		case <-time.After(idlePollInterval):
 		}
 	}
 }

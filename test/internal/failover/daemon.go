@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/paths"
 	"gpcs/test/testutil/wait"
 )
@@ -89,10 +90,8 @@ func (c *Cluster) AwaitLost(ctx context.Context, victim string) (string, time.Ti
 				return node, time.Now(), nil
 			}
 		}
-		select {
-		case <-ctx.Done():
+		if !ctxtime.Sleep(ctx, 2*time.Millisecond) {
 			return "", time.Time{}, ctx.Err()
-		case <-time.After(2 * time.Millisecond):
 		}
 	}
 }

@@ -82,7 +82,7 @@ func newNode(f *testing.F) *node {
 			f.Fatal(err)
 		}
 	}
-	passwords, err := auth.NewPasswords(root, time.Now, func(context.Context, time.Duration) error { return nil })
+	passwords, err := auth.NewPasswords(root, time.Now, func(context.Context, time.Duration) bool { return true })
 	if err != nil {
 		f.Fatal(err)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/sandbox"
 	"gpcs/test/safety/nemesis/history"
 	"gpcs/test/safety/oracle"
@@ -222,10 +223,7 @@ func crashLoop(r *run, victims []*node) (healFunc, error) {
 		defer close(done)
 		for ctx.Err() == nil && boot.powered() {
 			_ = r.restartDaemon(n, unix.SIGKILL) // another fault may have stopped the daemon
-			select {
-			case <-ctx.Done():
-			case <-time.After(lifetime):
-			}
+			ctxtime.Sleep(ctx, lifetime)
 		}
 	}()
 	return func() error { cancel(); <-done; return nil }, nil

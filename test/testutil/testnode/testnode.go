@@ -117,7 +117,7 @@ func (n *Node) Start(port int) error {
 	if err != nil {
 		return err
 	}
-	noWait := func(context.Context, time.Duration) error { return nil }
+	noWait := func(context.Context, time.Duration) bool { return true }
 	passwords, err := auth.NewPasswords(n.Root, time.Now, noWait)
 	if err != nil {
 		return err

@@ -15,6 +15,7 @@ import (
 	"gpcs/internal/admin/database"
 	"gpcs/internal/admin/resource"
 	"gpcs/internal/auth"
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
@@ -244,10 +245,8 @@ func (r RestartResource) awaitStart(ctx context.Context, env command.Env, before
 		default:
 			return nil
 		}
-		select {
-		case <-ctx.Done():
+		if !ctxtime.Sleep(ctx, promotionPollInterval) {
 			return ctx.Err()
-		case <-time.After(promotionPollInterval):
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"gpcs/internal/admin/switchover"
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/auth"
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
@@ -123,10 +124,8 @@ func (r SwitchOver) prepareWithSlots(ctx context.Context, env command.Env) (*swi
 	}
 	env.Report(report.NewInfo(codeSwitchoverProgress, fmt.Sprintf("Waiting for %s to copy %s", plan.To, plan.PendingSlots())))
 	for (err != nil || plan.PendingSlots() != "") && time.Now().Before(deadline) { // a new score makes the cluster busy for a moment
-		select {
-		case <-ctx.Done():
+		if !ctxtime.Sleep(ctx, switchoverPollInterval) {
 			return nil, nil, r.refusal(env, errors.New("interrupted"))
-		case <-time.After(switchoverPollInterval):
 		}
 		plan, doc, err = r.prepare(ctx, env)
 	}
@@ -191,10 +190,7 @@ func followSwitchover(ctx context.Context, env command.Env, plan *switchover.Pla
 		case expired:
 			return unfinishedSwitchover(plan, "waiting timeout")
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(switchoverPollInterval):
-		}
+		ctxtime.Sleep(ctx, switchoverPollInterval)
 	}
 }
 
@@ -299,10 +295,8 @@ func measureOutage(ctx context.Context, env command.Env, o *switchover.Outcome, 
 		if outage, ok := o.Outage(h.Records, began); ok {
 			return outage, true
 		}
-		select {
-		case <-ctx.Done():
+		if !ctxtime.Sleep(ctx, switchoverPollInterval) {
 			return switchover.Outage{}, false
-		case <-time.After(switchoverPollInterval):
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/report"
 )
 
@@ -144,9 +145,7 @@ func (g *Group) reserve(ctx context.Context) error {
 		}
 		renewals.Go(func() {
 			for action := api.FilesReserve; action != api.FilesRelease; {
-				select {
-				case <-time.After(api.FileLease / 4):
-				case <-background.Done():
+				if !ctxtime.Sleep(background, api.FileLease/4) {
 					action = api.FilesRelease
 				}
 				ctx, cancel := context.WithTimeout(context.WithoutCancel(background), api.FileLease/4)

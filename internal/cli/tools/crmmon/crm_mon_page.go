@@ -16,6 +16,7 @@ import (
 
 	"gpcs/internal/admin/crmtools"
 	"gpcs/internal/base/atomicfile"
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/tools/tool"
 )
@@ -76,10 +77,8 @@ func redraw(ctx context.Context, t *tool.Invocation, interval time.Duration) int
 		if code := showCluster(ctx, t.Unparsed()); code == tool.ExitUsage {
 			return code
 		}
-		select {
-		case <-ctx.Done():
+		if !ctxtime.Sleep(ctx, interval) {
 			return tool.ExitOK
-		case <-time.After(interval):
 		}
 	}
 }
@@ -100,10 +99,8 @@ func notifyAgent(ctx context.Context, t *tool.Invocation) {
 				cancel()
 			}
 		}
-		select {
-		case <-ctx.Done():
+		if !ctxtime.Sleep(ctx, pollInterval) {
 			return
-		case <-time.After(pollInterval):
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"gpcs/internal/api"
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/tools/tool"
@@ -67,9 +68,7 @@ func dlmStonith(ctx context.Context, t *tool.Invocation) int {
 				t.Errorf(tool.ExitError, "%v. Retrying until the node is fenced, for up to %v", err, dlmFenceTimeout)
 			}
 		}
-		select {
-		case <-time.After(dlmPollInterval):
-		case <-ctx.Done():
+		if !ctxtime.Sleep(ctx, dlmPollInterval) {
 			return t.Errorf(tool.ExitError, "node %s was not fenced within %v", node, dlmFenceTimeout)
 		}
 	}

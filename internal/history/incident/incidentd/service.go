@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"gpcs/internal/api"
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/machine"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/drilljob"
@@ -194,10 +195,8 @@ func (s *Service) Run(ctx context.Context) error {
 			load()
 		case <-time.After(reviewInterval):
 		case <-s.changed:
-			select {
-			case <-ctx.Done():
+			if !ctxtime.Sleep(ctx, reviewDelay) {
 				return nil
-			case <-time.After(reviewDelay):
 			}
 		}
 	}

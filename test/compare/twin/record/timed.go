@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"gpcs/internal/base/ctxtime"
 	"gpcs/test/compare/twin/compare"
 	"gpcs/test/compare/twin/sequence"
 	"gpcs/test/compare/twin/slowsync"
@@ -173,10 +174,6 @@ func (c *cluster) checkTolerance(ctx context.Context, want time.Duration) error 
 }
 
 func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
+	ctxtime.Sleep(ctx, d)
+	return ctx.Err()
 }

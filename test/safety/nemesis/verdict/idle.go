@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"gpcs/internal/base/ctxtime"
 )
 
 // stayIdle leaves the cluster alone while its clients work, and then reboots its nodes one at a time. Neither may send a message.
@@ -14,10 +16,8 @@ func (r *run) stayIdle() error {
 	if err != nil {
 		return err
 	}
-	select {
-	case <-r.ctx.Done():
+	if !ctxtime.Sleep(r.ctx, r.idleTime) {
 		return r.ctx.Err()
-	case <-time.After(r.idleTime):
 	}
 	after, err := r.usage()
 	if err != nil {
