@@ -3,10 +3,10 @@ package cluster
 import (
 	"context"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
+	"gpcs/internal/base/report"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/qdevice"
 	"gpcs/internal/cluster/qdevice/conn"
@@ -149,9 +149,7 @@ func (c *Cluster) stepDevice(step func(now time.Duration) []qdevice.Effect) {
 }
 
 func (c *Cluster) setDeviceWarning(text string) {
-	if text != "" {
-		text = strings.ToUpper(text[:1]) + text[1:] // capitalize, because the status shows the text as a sentence
-	}
+	text = report.Capitalize(text) // the status shows the text as a sentence
 	switch {
 	case c.warnings["device"] == text:
 		return

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"gpcs/internal/base/printable"
+	"gpcs/internal/base/report"
 	"gpcs/internal/base/wrap"
 	"gpcs/internal/cib/cause"
 	"gpcs/internal/fence"
@@ -105,7 +106,7 @@ func (s *EventGroup) viewText(view *Record) string {
 		return rebootText(rebooted...)
 	}
 	if s.all.isLosingSide(view) {
-		return m.Summary() + ", as seen by " + JoinNames(m.Members)
+		return m.Summary() + ", as seen by " + report.JoinAnd(m.Members)
 	}
 	m.Quorate = m.Quorate || s.all != nil && slices.ContainsFunc(s.all.Records, func(r Record) bool { return r.bringsVoteFor(view) })
 	return m.Summary()

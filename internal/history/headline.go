@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"gpcs/internal/base/report"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/fence"
 )
@@ -162,7 +163,7 @@ func abbreviate(names []string, plural string) string {
 	if len(names) > 2 {
 		return fmt.Sprintf("%d %s", len(names), plural)
 	}
-	return JoinNames(names)
+	return report.JoinAnd(names)
 }
 
 // sectionNames describes the sections of the configuration, by tag.

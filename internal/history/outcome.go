@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"gpcs/internal/base/report"
 	"gpcs/internal/cib/ophistory"
 )
 
@@ -197,11 +198,11 @@ func (s *EventGroup) outcomeText(f *resourceOutcome, now time.Time) string {
 	case len(f.destinations()) > 1:
 		return "moved to " + strings.Join(f.destinations(), ", then to ")
 	case len(f.started) > 1 && len(f.promoted) == 0 && sameNodes(f.started, f.stopped):
-		return "restarted on " + JoinNames(f.started)
+		return "restarted on " + report.JoinAnd(f.started)
 	case recovered && len(f.promoted) > 0:
 		return "was promoted " + there(f.outage.On)
 	case recovered && len(f.started) == 1 && len(f.stopped) > 1 && len(f.failures) == 0:
-		return "stopped on " + JoinNames(f.stopped) + ", and started on " + f.outage.On
+		return "stopped on " + report.JoinAnd(f.stopped) + ", and started on " + f.outage.On
 	case recovered && f.outage.On == f.outage.Node && f.outageBeganHere:
 		return "restarted " + there(f.outage.On)
 	case recovered && f.outage.On == f.outage.Node:
@@ -209,19 +210,19 @@ func (s *EventGroup) outcomeText(f *resourceOutcome, now time.Time) string {
 	case recovered:
 		return "moved to " + f.outage.On
 	case len(f.promoted) > 0:
-		return "was promoted on " + JoinNames(f.promoted)
+		return "was promoted on " + report.JoinAnd(f.promoted)
 	case sameNodes(f.started, f.stopped) && len(f.started) > 0:
-		return "restarted on " + JoinNames(f.started)
+		return "restarted on " + report.JoinAnd(f.started)
 	case len(f.started) > 0:
-		return "started on " + JoinNames(f.started)
+		return "started on " + report.JoinAnd(f.started)
 	case f.outage != nil && f.outage.To == 0 && len(f.failures)+len(f.stopped)+len(f.demoted) == 0:
 		return s.unrecoveredText(f.outage)
 	case f.outage != nil && len(f.transfers)+len(f.failures)+len(f.demoted) == 0 && s.endsLater(*f.outage):
 		return "was not recovered at first, and later started on " + f.outage.On
 	case len(f.stopped) > 0:
-		return "stopped on " + JoinNames(f.stopped)
+		return "stopped on " + report.JoinAnd(f.stopped)
 	case len(f.demoted) > 0:
-		return "was demoted on " + JoinNames(f.demoted)
+		return "was demoted on " + report.JoinAnd(f.demoted)
 	}
 	return ""
 }

@@ -3,6 +3,7 @@ package history
 import (
 	"slices"
 
+	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
 )
@@ -73,5 +74,5 @@ func (s *EventGroup) rebootedNodes(view *Record) (nodes []string) {
 
 // rebootText describes nodes that have rejoined without their resources.
 func rebootText(nodes ...string) string {
-	return JoinNames(nodes) + " restarted without leaving the cluster, and then lacked resources that it had been running"
+	return report.JoinAnd(nodes) + " restarted without leaving the cluster, and then lacked resources that it had been running"
 }

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/cause"
 	"gpcs/internal/cib/drilljob"
@@ -108,29 +109,29 @@ func (v ViewChange) fencingCause(id uint32) *cause.Cause {
 func (m *Members) Summary() string {
 	var list []string
 	if lost := m.lost(); len(lost) > 0 {
-		text := JoinNames(lost) + wasOrWere(len(lost)) + " lost"
+		text := report.JoinAnd(lost) + wasOrWere(len(lost)) + " lost"
 		if m.Silent > 0 {
 			text += " (silent for " + FormatDuration(m.Silent) + ")"
 		}
 		if len(m.DuringFencingOf) > 0 {
-			text += " during the fencing of " + JoinNames(m.DuringFencingOf)
+			text += " during the fencing of " + report.JoinAnd(m.DuringFencingOf)
 		}
 		list = append(list, text)
 	}
 	if len(m.Fenced) > 0 {
-		list = append(list, JoinNames(m.Fenced)+wasOrWere(len(m.Fenced))+" being fenced and stopped responding")
+		list = append(list, report.JoinAnd(m.Fenced)+wasOrWere(len(m.Fenced))+" being fenced and stopped responding")
 	}
 	if len(m.Heard) > 0 {
-		list = append(list, "heartbeats of "+JoinNames(m.Heard)+" still arrived, but other cluster traffic failed")
+		list = append(list, "heartbeats of "+report.JoinAnd(m.Heard)+" still arrived, but other cluster traffic failed")
 	}
 	if len(m.Left) > 0 {
-		list = append(list, JoinNames(m.Left)+" left the cluster")
+		list = append(list, report.JoinAnd(m.Left)+" left the cluster")
 	}
 	if len(m.Joined) > 0 {
-		list = append(list, JoinNames(m.Joined)+" joined the cluster")
+		list = append(list, report.JoinAnd(m.Joined)+" joined the cluster")
 	}
 	if len(list) == 0 {
-		list = append(list, "the members are "+JoinNames(m.Members))
+		list = append(list, "the members are "+report.JoinAnd(m.Members))
 	}
 	if !m.Quorate {
 		list = append(list, "there is no quorum")
@@ -144,14 +145,6 @@ func (m *Members) Summary() string {
 // lost returns the departed nodes that neither left cleanly nor were being fenced.
 func (m *Members) lost() []string {
 	return slices.DeleteFunc(slices.Clone(m.Gone), func(n string) bool { return slices.Contains(m.Left, n) || slices.Contains(m.Fenced, n) })
-}
-
-// JoinNames joins names as in a sentence: "a, b and c".
-func JoinNames(list []string) string {
-	if n := len(list); n > 1 {
-		return strings.Join(list[:n-1], ", ") + " and " + list[n-1]
-	}
-	return strings.Join(list, "")
 }
 
 func wasOrWere(n int) string {

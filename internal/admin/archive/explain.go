@@ -12,6 +12,7 @@ import (
 
 	"gpcs/internal/admin/diagnostics"
 	"gpcs/internal/base/printable"
+	"gpcs/internal/base/report"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/redact"
 	"gpcs/internal/fence"
@@ -101,7 +102,7 @@ func withoutIncidents(r reconstruct.Result) string {
 	case r.HasUnexplained:
 		return "No incident was recognized, but the logs report trouble. See 'Not examined'."
 	case len(r.WithoutLog) > 0:
-		return "No incident was recognized, but the logs of " + history.JoinNames(r.WithoutLog) + " are missing."
+		return "No incident was recognized, but the logs of " + report.JoinAnd(r.WithoutLog) + " are missing."
 	}
 	return ""
 }
@@ -173,7 +174,7 @@ func (e *Explanation) Lines() []string {
 	lines := []string{"Cluster:  " + cmp.Or(e.Cluster, "unknown") + ", version " + cmp.Or(e.Version, "unknown"),
 		"Nodes:    " + cmp.Or(strings.Join(e.Nodes, ", "), "unknown"),
 		"Period:   " + e.time(e.FromMS).Format(time.DateTime) + " to " + e.time(e.ToMS).Format(layout),
-		fmt.Sprintf("Files:    %s, %s, %s", count(e.Inputs, "scheduler input"), count(e.CIBs, "CIB"), count(e.Logs, "log"))}
+		fmt.Sprintf("Files:    %s, %s, %s", report.Count(e.Inputs, "scheduler input"), report.Count(e.CIBs, "CIB"), report.Count(e.Logs, "log"))}
 	section := func(title string) { lines = append(lines, "", title, strings.Repeat("-", len(title))) }
 	newest := func(total, limit int) int {
 		if total > limit {
@@ -236,13 +237,6 @@ func (e *Explanation) HTML() ([]byte, error) {
 	}
 	html, _, err := page.Render()
 	return html, err
-}
-
-func count(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return fmt.Sprint(n, " ", noun)
 }
 
 // textsNamed returns the sorted paths of the text files with the given name.

@@ -40,16 +40,13 @@ func isLog(stream *bufio.Reader) bool {
 	if unpacked, err := gzip.NewReader(bytes.NewReader(head)); err == nil {
 		text = unpacked
 	}
-	head, _ = io.ReadAll(io.LimitReader(asUTF8(bufio.NewReader(text)), headSize)) // the head of a compressed file is truncated
+	head, _ = io.ReadAll(io.LimitReader(asUTF8(text), headSize)) // the head of a compressed file is truncated
 	return reconstruct.IsLog(head)
 }
 
-// asUTF8 converts a stream that begins with the byte order mark of UTF-16.
-func asUTF8(stream *bufio.Reader) *bufio.Reader {
-	if head, _ := stream.Peek(2); bytes.Equal(head, []byte("\xff\xfe")) || bytes.Equal(head, []byte("\xfe\xff")) {
-		return bufio.NewReader(transform.NewReader(stream, unicode.UTF16(unicode.LittleEndian, unicode.ExpectBOM).NewDecoder()))
-	}
-	return stream
+// asUTF8 removes a byte order mark, and converts a stream that has that of UTF-16.
+func asUTF8(stream io.Reader) io.Reader {
+	return transform.NewReader(stream, unicode.BOMOverride(transform.Nop))
 }
 
 // addLog keeps the lines that describe an event. It ignores what follows the first 4 KiB of a line. It stops after searchBytes if
@@ -59,7 +56,7 @@ func (r *reader) addLog(log *reconstruct.LogFile, content io.Reader, searchBytes
 	if err != nil {
 		return err
 	}
-	stream = asUTF8(stream)
+	stream = bufio.NewReader(asUTF8(stream))
 	for isRest := false; searchBytes > 0 || log.HasEntries(); {
 		line, err := stream.ReadSlice('\n')
 		if searchBytes -= len(line); !isRest {

@@ -185,7 +185,7 @@ func (m *Result) checkCIB(f FileFact, node *NodeFacts) *cib.Document {
 	m.checkRemoteNodes(doc, node)
 	m.checkTransientAttributes(doc)
 	m.add(Carried, "CIB", f.Name, fmt.Sprintf("version %s with %s and %s; names and IDs are preserved", m.Version,
-		pluralize(resources, "resource"), pluralize(len(doc.Section("constraints").ChildElements()), "constraint")), "")
+		report.Count(resources, "resource"), report.Count(len(doc.Section("constraints").ChildElements()), "constraint")), "")
 	if len(doc.Section("constraints").SelectElements("rsc_ticket")) > 0 {
 		m.add(Differs, "TICKETS", "tickets", "ticket grants are not stored in cib.xml. As with Pacemaker, they are lost when the cluster is stopped on all nodes",
 			"grant them again with 'pcs booth ticket grant', or let booth grant them")
@@ -264,7 +264,7 @@ func (m Result) Text() string {
 	if m.Complete {
 		b.WriteString("\nEverything is carried over")
 		if n := m.count(Differs); n > 0 {
-			fmt.Fprintf(&b, "; review the %s above", pluralize(n, "difference"))
+			fmt.Fprintf(&b, "; review the %s above", report.Count(n, "difference"))
 		}
 		return b.String() + ".\n"
 	}
@@ -278,8 +278,6 @@ func itemsAre(n int) string {
 	}
 	return fmt.Sprintf("%d items are", n)
 }
-
-func pluralize(n int, what string) string { return fmt.Sprintf("%d %s", n, report.Plural(n, what)) }
 
 // JSON returns the result as indented JSON.
 func (m Result) JSON() (string, error) {

@@ -124,7 +124,7 @@ func describeExtra(extra graphdiff.Extra, decisions []sched.Decision) (phrases [
 func (m *Result) checkReplay(r *Replay) {
 	if m.Replay = r; r != nil && r.Same < r.Replayed {
 		m.add(Differs, "SCHEDULER_DECISIONS", "scheduler", fmt.Sprintf("of %s, gpcs decides differently in %d, and %d could not be compared",
-			pluralize(r.Replayed, "saved input"), len(r.Different), len(r.NotCompared)), "")
+			report.Count(r.Replayed, "saved input"), len(r.Different), len(r.NotCompared)), "")
 	}
 }
 
@@ -137,7 +137,7 @@ func (r *Replay) text() string {
 		return "  Not compared: " + r.NotRun + ".\n"
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "  The decisions of gpcs and Pacemaker %s are the same in %d of %s.\n", r.Pacemaker, r.Same, pluralize(r.Replayed, "input"))
+	fmt.Fprintf(&b, "  The decisions of gpcs and Pacemaker %s are the same in %d of %s.\n", r.Pacemaker, r.Same, report.Count(r.Replayed, "input"))
 	if r.Same > 0 {
 		fmt.Fprintf(&b, "  In %d of those, a resource starts, stops or changes its role, or a node is fenced.\n", r.SameWithChanges)
 	}

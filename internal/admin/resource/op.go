@@ -32,9 +32,7 @@ func normalOperation(op edit.Pairs) edit.Pairs {
 		case "on-fail", "record-pending", "enabled":
 			out[i].Value = strings.ToLower(p.Value)
 		case "role":
-			if p.Value != "" {
-				out[i].Value = strings.ToUpper(p.Value[:1]) + strings.ToLower(p.Value[1:])
-			}
+			out[i].Value = edit.Capitalized(p.Value)
 		}
 	}
 	return out

@@ -61,7 +61,7 @@ func (e *Env) checkKnown(names []string) report.List {
 	}
 	out := report.List{report.NewError("HOST_NOT_FOUND", fmt.Sprintf(
 		"%s %s %s not known to pcs, try to authenticate the %s using 'pcs host auth %s' command",
-		strings.ToUpper(host[:1])+host[1:], report.Quote(missing), is, host, strings.Join(missing, " "))).
+		report.Capitalize(host), report.Quote(missing), is, host, strings.Join(missing, " "))).
 		With(report.Payload{"host_list": missing})}
 	if len(missing) == len(names) {
 		out = append(out, report.NewError("NONE_HOST_FOUND", "None of hosts is known to pcs."))

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/htmlindex"
 	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // Text normalizes the content of a configuration file. It removes a byte-order mark, converts UTF-16 to UTF-8, and
@@ -53,19 +54,18 @@ var utf8Names = map[string]bool{"utf-8": true, "utf8": true}
 // decodeBOM removes a byte-order mark and converts UTF-16 to UTF-8. decoded reports whether it did either, in which
 // case text is known to be UTF-8.
 func decodeBOM(data []byte) (text []byte, decoded bool) {
-	if rest, ok := bytes.CutPrefix(data, []byte("\xef\xbb\xbf")); ok {
-		return rest, true
+	withoutBOM := encoding.Nop
+	switch { // XML in UTF-16 may lack the mark
+	case bytes.HasPrefix(data, []byte("<\x00")):
+		withoutBOM = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
+	case bytes.HasPrefix(data, []byte("\x00<")):
+		withoutBOM = unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
 	}
-	for _, u := range []struct {
-		prefix string
-		order  unicode.Endianness
-	}{{"\xff\xfe", unicode.LittleEndian}, {"\xfe\xff", unicode.BigEndian}, {"<\x00", unicode.LittleEndian}, {"\x00<", unicode.BigEndian}} {
-		if bytes.HasPrefix(data, []byte(u.prefix)) {
-			text, err := unicode.UTF16(u.order, unicode.UseBOM).NewDecoder().Bytes(data)
-			return text, err == nil
-		}
+	text, _, err := transform.Bytes(unicode.BOMOverride(withoutBOM.NewDecoder()), data)
+	if err != nil || bytes.Equal(text, data) {
+		return data, false
 	}
-	return data, false
+	return text, true
 }
 
 // declaredEncoding returns the encoding named in the XML declaration. text[from:to] is the encoding attribute,

@@ -8,7 +8,9 @@ package report
 import (
 	"cmp"
 	"encoding/json"
+	"strconv"
 	"strings"
+	"unicode/utf8"
 )
 
 // Severity classifies a report. Only Error makes an operation fail.
@@ -160,6 +162,23 @@ func Quote(items []string) string {
 	}
 	return strings.Join(quoted, ", ")
 }
+
+// Capitalize returns text with its first letter in upper case.
+func Capitalize(text string) string {
+	_, size := utf8.DecodeRuneInString(text)
+	return strings.ToUpper(text[:size]) + text[size:]
+}
+
+// JoinAnd joins items as in a sentence: "a, b and c".
+func JoinAnd(items []string) string {
+	if last := len(items) - 1; last > 0 {
+		return strings.Join(items[:last], ", ") + " and " + items[last]
+	}
+	return strings.Join(items, "")
+}
+
+// Count returns a number with its noun, such as "1 node" or "2 nodes".
+func Count(n int, noun string) string { return strconv.Itoa(n) + " " + Plural(n, noun) }
 
 // Plural returns word if n is 1, and its regular plural otherwise.
 func Plural(n int, word string) string {

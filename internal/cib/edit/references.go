@@ -303,10 +303,7 @@ func (r *Removal) Dependents() report.List {
 	return out
 }
 
-func kindTitle(tag string) string {
-	name := TagName(tag)
-	return strings.ToUpper(name[:1]) + strings.ToLower(name[1:])
-}
+func kindTitle(tag string) string { return Capitalized(TagName(tag)) }
 
 // RemoveAll deletes elements and everything that depends on them. It returns the reports from Dependents.
 func RemoveAll(doc *cib.Document, elements []*cib.Element) report.List {

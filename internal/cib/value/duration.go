@@ -5,6 +5,8 @@ import (
 	"math"
 	"strings"
 	"time"
+
+	"gpcs/internal/base/report"
 )
 
 // Duration is an ISO 8601 duration. Years and months are kept separate because their length varies.
@@ -88,7 +90,7 @@ func (d Duration) String() string {
 	var b strings.Builder
 	put := func(width, n int, unit string) {
 		if n != 0 {
-			fmt.Fprintf(&b, "%*d %s%s ", width, n, unit, plural(n))
+			fmt.Fprintf(&b, "%*d %s ", width, n, report.Plural(n, unit))
 		}
 	}
 	put(4, d.Years, "year")
@@ -97,29 +99,22 @@ func (d Duration) String() string {
 	if d.Seconds == 0 && b.Len() > 0 {
 		return b.String()
 	}
-	fmt.Fprintf(&b, "%d second%s", d.Seconds, plural(d.Seconds))
+	b.WriteString(report.Count(d.Seconds, "second"))
 	s := max(d.Seconds, -d.Seconds)
 	if s < 60 {
 		return b.String()
 	}
 	var parts []string
 	if h := s / 3600; h > 0 {
-		parts = append(parts, fmt.Sprintf("%d hour%s", h, plural(h)))
+		parts = append(parts, report.Count(h, "hour"))
 	}
 	if m := s / 60 % 60; m > 0 {
-		parts = append(parts, fmt.Sprintf("%d minute%s", m, plural(m)))
+		parts = append(parts, report.Count(m, "minute"))
 	}
 	if s %= 60; s > 0 {
 		parts = append(parts, fmt.Sprintf("%d seconds", s)) // plural even for 1, as in Pacemaker
 	}
 	return b.String() + " (" + strings.Join(parts, " ") + ")"
-}
-
-func plural(n int) string {
-	if n == 1 {
-		return ""
-	}
-	return "s"
 }
 
 // Period parses an ISO 8601 time period: two dates, or a date and a duration in either order, separated by "/". A

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"strings"
 
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/clustercmd"
@@ -15,6 +14,7 @@ import (
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
+	"gpcs/internal/cib/edit"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/status"
 	"gpcs/internal/cli/subcommand"
@@ -49,20 +49,12 @@ func newDRStatus() *subcommand.Command {
 	}, subcommand.WithoutArgs(subcommand.With(readSites, drStatus)))
 }
 
-// capitalize returns a site role as pcs prints it, such as "Primary".
-func capitalize(role string) string {
-	if role == "" {
-		return role
-	}
-	return strings.ToUpper(role[:1]) + strings.ToLower(role[1:])
-}
-
 func readSites(c *console.Call) (rollout.Sites, error) { return clustercmd.ReadSites(c) }
 
 func drConfig(_ context.Context, c *console.Call, sites rollout.Sites) error {
-	fmt.Fprintf(c.Stdout, "Local site:\n  Role: %s\n", capitalize(sites.Local.Role))
+	fmt.Fprintf(c.Stdout, "Local site:\n  Role: %s\n", edit.Capitalized(sites.Local.Role))
 	for _, s := range sites.Remote {
-		fmt.Fprintf(c.Stdout, "Remote site:\n  Role: %s\n  Nodes:\n", capitalize(s.Role))
+		fmt.Fprintf(c.Stdout, "Remote site:\n  Role: %s\n  Nodes:\n", edit.Capitalized(s.Role))
 		for _, n := range s.Names() {
 			fmt.Fprintf(c.Stdout, "    %s\n", n)
 		}
@@ -71,14 +63,14 @@ func drConfig(_ context.Context, c *console.Call, sites rollout.Sites) error {
 }
 
 func drStatus(ctx context.Context, c *console.Call, sites rollout.Sites) error {
-	fmt.Fprintf(c.Stdout, "--- Local cluster - %s site ---\n", capitalize(sites.Local.Role))
+	fmt.Fprintf(c.Stdout, "--- Local cluster - %s site ---\n", edit.Capitalized(sites.Local.Role))
 	show := statuscmd.ShowStatus{Full: c.Has("--full"), HideInactive: c.Has("--hide-inactive")}
 	if err := status.Show(ctx, c, show); err != nil {
 		return err
 	}
 	missing := false
 	for _, s := range sites.Remote {
-		fmt.Fprintf(c.Stdout, "\n\n--- Remote cluster - %s site ---\n", capitalize(s.Role))
+		fmt.Fprintf(c.Stdout, "\n\n--- Remote cluster - %s site ---\n", edit.Capitalized(s.Role))
 		text, err := remoteStatus(ctx, c, s.Names())
 		if err != nil {
 			missing = true

@@ -200,24 +200,24 @@ func (b *builder) logged(kind logKind, host string, from, to int64) (list []LogE
 	return list
 }
 
-// report is one event that several hosts have logged.
-type report struct {
+// witnessedEvent is one event that several hosts have logged.
+type witnessedEvent struct {
 	LogEntry // of the first host
 	hosts    []string
 }
 
 // reports merges the entries of one kind that different hosts have logged about the same subject within witnessMS.
-func (b *builder) reports(kind logKind, subject func(LogEntry) string) (list []*report) {
+func (b *builder) reports(kind logKind, subject func(LogEntry) string) (list []*witnessedEvent) {
 	const witnessMS = 10_000
-	recent := map[string][]*report{}
+	recent := map[string][]*witnessedEvent{}
 	for _, e := range b.logByKind[kind] {
 		key := subject(e)
-		recent[key] = slices.DeleteFunc(recent[key], func(r *report) bool { return e.at-r.at > witnessMS })
-		if i := slices.IndexFunc(recent[key], func(r *report) bool { return !slices.Contains(r.hosts, e.host) }); i >= 0 {
+		recent[key] = slices.DeleteFunc(recent[key], func(r *witnessedEvent) bool { return e.at-r.at > witnessMS })
+		if i := slices.IndexFunc(recent[key], func(r *witnessedEvent) bool { return !slices.Contains(r.hosts, e.host) }); i >= 0 {
 			recent[key][i].hosts = append(recent[key][i].hosts, e.host)
 			continue
 		}
-		r := &report{e, []string{e.host}}
+		r := &witnessedEvent{e, []string{e.host}}
 		recent[key], list = append(recent[key], r), append(list, r)
 	}
 	return list

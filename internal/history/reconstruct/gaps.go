@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"gpcs/internal/history"
+	"gpcs/internal/base/report"
 )
 
 // missingEvidence describes what the reconstruction had to do without.
@@ -27,7 +27,7 @@ func (b *builder) missingEvidence() (gaps []string) {
 	case len(b.log) == 0:
 		gaps = append(gaps, "why nodes were lost, who asked for a fencing, and failed fencing: there are no logs of Pacemaker")
 	case len(silent) > 0:
-		gaps = append(gaps, "the logs of "+history.JoinNames(silent)+": the archive has none")
+		gaps = append(gaps, "the logs of "+report.JoinAnd(silent)+": the archive has none")
 	}
 	if b.isZoneGuessed {
 		gaps = append(gaps, "the time zone of the logs: no line matches an event in a CIB, so their times were read as UTC")

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"gpcs/internal/api"
+	"gpcs/internal/base/report"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/history"
@@ -213,7 +214,7 @@ func (b *builder) explainLoss(i *Incident, view *history.Record) (lines []LogEnt
 		}
 		if d.isUnobserved {
 			unobserved = append(unobserved, d.node)
-			i.Cause = "the cluster services on " + history.JoinNames(unobserved) + " ended without a clean shutdown, and no other node saw it"
+			i.Cause = "the cluster services on " + report.JoinAnd(unobserved) + " ended without a clean shutdown, and no other node saw it"
 			i.Evidence = []string{fmt.Sprintf("the cluster ran at %s, and %s shows that all its members had started again by %s",
 				b.clockTime(d.at), d.seenIn.name, b.clockTime(d.seenIn.at))}
 			continue
@@ -241,7 +242,7 @@ func (b *builder) explainLoss(i *Incident, view *history.Record) (lines []LogEnt
 		i.Evidence = append(i.Evidence, "the outages count from the detection of the loss, so they were several seconds longer")
 	}
 	if len(unobserved) == 0 && !view.Quorate && len(observers) > 0 {
-		i.Cause += ", as seen by " + history.JoinNames(observers)
+		i.Cause += ", as seen by " + report.JoinAnd(observers)
 	}
 	if len(reasons) > 0 {
 		i.Cause += ": " + strings.Join(reasons, "; ")
@@ -280,7 +281,7 @@ func (b *builder) fateOf(d *departure) (reason string, lines []LogEntry) {
 	hasLostPeers := d.hasRival || slices.ContainsFunc(rivals, func(e LogEntry) bool { return e.kind != logLinkDown })
 	switch memory := b.logged(logOutOfMemory, d.node, began, d.at); {
 	case hasLostPeers && len(d.observers) > 0 && (gone == nil || len(rivals) > 0 && rivals[0].at < gone[0].at):
-		return "it kept running, but the network between it and " + history.JoinNames(d.observers) + " failed", rivals[:min(2, len(rivals))]
+		return "it kept running, but the network between it and " + report.JoinAnd(d.observers) + " failed", rivals[:min(2, len(rivals))]
 	case gone != nil:
 		return "its Corosync exited", append(memory, gone[0])
 	case exits != nil:

@@ -105,7 +105,7 @@ func departureIn(s *step, node string) *departure {
 
 // adoptReport gives a departure the time of the matching report from the logs, and returns the other reports. The controller of a
 // node can end long before its Corosync does.
-func (d *departure) adoptReport(reports []*report, isZoneGuessed bool) []*report {
+func (d *departure) adoptReport(reports []*witnessedEvent, isZoneGuessed bool) []*witnessedEvent {
 	for i, r := range slices.Backward(reports) {
 		if r.groups[0] != d.node || r.at > d.seenIn.at+10_000 && !isZoneGuessed || d.seenIn.previous != nil && r.at < d.seenIn.previous.at-sameViewMS ||
 			!slices.ContainsFunc(r.hosts, func(host string) bool { return slices.Contains(d.observers, host) }) {

@@ -1,10 +1,10 @@
 package decisions
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
+	"gpcs/internal/base/report"
 	"gpcs/internal/cib/model"
 )
 
@@ -225,14 +225,11 @@ func (e *explainer) couldTakeOver(r *model.Resource, n *model.Node, seen map[*mo
 	return follows
 }
 
-// joinNames joins names as an English list, abbreviating a long list with "and N others". names must not be empty.
+// joinNames joins names as an English list, abbreviating a long list with "and N others".
 func joinNames(names []string) string {
 	const shown = 4
 	if len(names) > shown+1 {
-		return fmt.Sprintf("%s and %d others", strings.Join(names[:shown], ", "), len(names)-shown)
+		names = append(names[:shown:shown], report.Count(len(names)-shown, "other"))
 	}
-	if len(names) > 1 {
-		return strings.Join(names[:len(names)-1], ", ") + " and " + names[len(names)-1]
-	}
-	return names[0]
+	return report.JoinAnd(names)
 }

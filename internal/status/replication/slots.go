@@ -3,15 +3,15 @@ package replication
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"gpcs/internal/agent/postgresql"
+	"gpcs/internal/base/report"
 )
 
 // SlotText returns a noun phrase such as "the replication slots a and b".
 func SlotText(names postgresql.Names) string {
 	if list := names.List(); len(list) > 1 {
-		return "the replication slots " + strings.Join(list[:len(list)-1], ", ") + " and " + list[len(list)-1]
+		return "the replication slots " + report.JoinAnd(list)
 	}
 	return "the replication slot " + string(names)
 }

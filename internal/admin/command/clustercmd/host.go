@@ -13,6 +13,7 @@ import (
 	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/auth"
+	"gpcs/internal/base/report"
 	"gpcs/internal/conf"
 )
 
@@ -137,7 +138,7 @@ func groupArgsByName(args []string, label string) (groups map[string][]string, o
 			continue
 		}
 		if _, duplicate := groups[w]; duplicate {
-			return nil, nil, grammar.Fail("%s '%s' defined multiple times", strings.ToUpper(label[:1])+label[1:], w)
+			return nil, nil, grammar.Fail("%s '%s' defined multiple times", report.Capitalize(label), w)
 		}
 		groups[w] = []string{}
 		order = append(order, w)

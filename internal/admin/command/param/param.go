@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"gpcs/internal/api"
+	"gpcs/internal/base/report"
 	"gpcs/internal/cib/edit"
 )
 
@@ -166,7 +167,7 @@ func Describe(params []Param) []api.CommandParameter {
 	for _, d := range params {
 		if d.info.Name != "" {
 			words := strings.ReplaceAll(d.info.Name, "_", " ")
-			d.info.Label = cmp.Or(d.info.Label, strings.ToUpper(words[:1])+words[1:])
+			d.info.Label = cmp.Or(d.info.Label, report.Capitalize(words))
 			list = append(list, d.info)
 		}
 	}

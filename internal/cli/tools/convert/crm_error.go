@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gpcs/internal/admin/crmtools"
+	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/tools/tool"
 )
@@ -96,7 +97,7 @@ func systemCodes() []crmtools.ResultCode {
 	var list []crmtools.ResultCode
 	for n := syscall.Errno(1); n <= unix.EHWPOISON; n++ {
 		if name := cmp.Or(errnoNames[n], unix.ErrnoName(n)); name != "" {
-			list = append(list, crmtools.ResultCode{Code: int(n), Name: name, Text: tool.Capitalize(n.Error())})
+			list = append(list, crmtools.ResultCode{Code: int(n), Name: name, Text: report.Capitalize(n.Error())})
 		}
 	}
 	return list

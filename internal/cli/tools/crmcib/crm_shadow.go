@@ -8,6 +8,7 @@ import (
 	"os/exec"
 
 	"gpcs/internal/admin/crmtools"
+	"gpcs/internal/base/report"
 	"gpcs/internal/base/version"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
@@ -112,7 +113,7 @@ func (s *shadow) compare(ctx context.Context, doc *cib.Document, container *cib.
 func (s *shadow) read(name string) (*cib.Document, int) {
 	data, err := os.ReadFile(s.ShadowFile(name))
 	if err != nil {
-		return nil, s.End(tool.ExitNoSuch, "Could not access shadow instance '%s': %s", name, tool.Capitalize(console.SystemReason(err)))
+		return nil, s.End(tool.ExitNoSuch, "Could not access shadow instance '%s': %s", name, report.Capitalize(console.SystemReason(err)))
 	}
 	doc, err := cib.Parse(data)
 	if err != nil {
@@ -269,7 +270,7 @@ func (s *shadow) remove(_ context.Context, name string) int {
 		return code
 	}
 	if err := os.Remove(s.ShadowFile(name)); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return s.End(tool.ExitError, "Could not remove shadow instance '%s': %s", name, tool.Capitalize(console.SystemReason(err)))
+		return s.End(tool.ExitError, "Could not remove shadow instance '%s': %s", name, report.Capitalize(console.SystemReason(err)))
 	}
 	if s.active == name {
 		s.putInstruction("Remember to unset the CIB_shadow variable by entering the following into your shell:\n\tunset CIB_shadow")
@@ -279,7 +280,7 @@ func (s *shadow) remove(_ context.Context, name string) int {
 
 func (s *shadow) use(_ context.Context, name string) int {
 	if _, err := os.Stat(s.ShadowFile(name)); err != nil {
-		return s.End(tool.ExitNoSuch, "Could not access shadow instance '%s': %s", name, tool.Capitalize(console.SystemReason(err)))
+		return s.End(tool.ExitNoSuch, "Could not access shadow instance '%s': %s", name, report.Capitalize(console.SystemReason(err)))
 	}
 	s.putInstruction("To switch to the named shadow instance, enter the following into your shell:\n\texport CIB_shadow=%s", name)
 	return s.End(tool.ExitOK, "")

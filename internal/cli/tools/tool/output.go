@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/crmtools"
+	"gpcs/internal/base/report"
 	"gpcs/internal/base/version"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
@@ -92,7 +93,7 @@ func (t *Invocation) redirect() error {
 // failOutputFormat prints that an output format is unknown or that its file cannot be opened, and returns the exit
 // status. As in Pacemaker, the message and the status depend on the tool.
 func (a *Buffered) failOutputFormat(format string, cause error) int {
-	text := fmt.Sprintf("Error creating output format %s: %s", format, Capitalize(cause.Error()))
+	text := fmt.Sprintf("Error creating output format %s: %s", format, report.Capitalize(cause.Error()))
 	if a.ToolName != "crm_simulate" {
 		text = a.ToolName + ": " + text
 	}
@@ -105,9 +106,6 @@ func (a *Buffered) failOutputFormat(format string, cause error) int {
 	}
 	return a.End(ExitError, "")
 }
-
-// Capitalize returns text with its first letter in upper case. text must not be empty.
-func Capitalize(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
 
 // Put adds an item to the output: the element for XML output, and the formatted text otherwise. xml is nil for an item
 // that appears only in text output.

@@ -7,6 +7,7 @@ import (
 	"text/template"
 
 	"gpcs/internal/auth"
+	"gpcs/internal/base/report"
 	"gpcs/internal/conf"
 	"gpcs/internal/fence/watchdog"
 	"gpcs/internal/history"
@@ -90,7 +91,7 @@ func sentence(text string) string {
 		return ""
 	}
 	if first, _, _ := strings.Cut(text, " "); first != "gpcs" && strings.Trim(first, "abcdefghijklmnopqrstuvwxyz") == "" {
-		text = strings.ToUpper(text[:1]) + text[1:]
+		text = report.Capitalize(text)
 	}
 	return strings.TrimSuffix(text, ".") + "."
 }
