@@ -47,7 +47,8 @@ func (f *departedFile) update(states []*cib.Element) {
 		return
 	}
 	if err := atomicfile.Write(departedPath(f.root), text, 0o600); err != nil {
-		f.log.Warn("cannot save the departed nodes; they will be fenced if gpcsd restarts", "err", errors.Join(err, ForgetDeparted(f.root)))
+		err = errors.Join(err, ForgetDeparted(f.root))
+		f.log.Warn("cannot save the departed nodes; they will be fenced if gpcsd restarts", "err", err)
 	}
 }
 
@@ -93,8 +94,9 @@ func loadDeparted(root paths.Root, doc *cib.Document, m machine.Machine) ([]*cib
 	return status.SelectElements("node_state"), nil
 }
 
-// WasDownBriefly reports whether the other nodes still count on the previous daemon; see controller.DepartedStillValid. doc is
-// the CIB from the disk, or nil. The caller must not have started the membership loop yet.
+// WasDownBriefly reports whether the other nodes still count on the previous daemon; see
+// controller.DepartedStillValid. doc is the CIB from the disk, or nil. The caller must not have started the membership
+// loop yet.
 func (s *Service) WasDownBriefly(doc *cib.Document) bool {
 	return doc != nil && wasDownBriefly(s.opt.Root, doc, s.opt.Machine)
 }

@@ -21,12 +21,14 @@ func (i identities) HasBMC(device string, bmc fence.BMC) bool {
 	return fence.IdentitiesOf(i.s.opt.Node.Cluster().Doc).HasBMC(device, bmc)
 }
 
-// RecordBMC does not repeat a failed request, because the next login does.
+// RecordBMC stores the GUID that a BMC has reported, unless the CIB has it. It does not repeat a failed request,
+// because the next login does.
 func (i identities) RecordBMC(device string, bmc fence.BMC, guid string) {
 	s := i.s
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if ops := fence.IdentitiesOf(s.opt.Node.Cluster().Doc).RecordBMC(device, bmc, guid); ops != nil && s.ctx.Err() == nil {
+	ops := fence.IdentitiesOf(s.opt.Node.Cluster().Doc).RecordBMC(device, bmc, guid)
+	if ops != nil && s.ctx.Err() == nil { // Run waits for no worker that is added after it has stopped
 		s.workers.Go(func() { s.submit(ops) })
 	}
 }

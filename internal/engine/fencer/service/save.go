@@ -85,7 +85,8 @@ func (f *watchdogFile) update(doc *cib.Document, now time.Time) bool {
 	if maps.Equal(next, f.timeouts) {
 		return false
 	}
-	f.timeouts, f.unsaved = next, true
+	f.timeouts = next
+	f.unsaved = true
 	return true
 }
 

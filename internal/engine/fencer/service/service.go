@@ -89,14 +89,21 @@ type Service struct {
 func New(opt Options) *Service {
 	opt.Machine = machine.Or(opt.Machine)
 	s := &Service{
-		Devices: device.New(opt.Root, opt.Log), opt: opt, reports: queue.New[fencer.Report](),
-		timer: time.NewTimer(time.Hour), unsaved: make(chan struct{}, 1), core: fencer.New(opt.Fencer),
-		departed: departedFile{root: opt.Root, log: opt.Log}, waiters: map[string]chan fencer.Answer{},
-		aborts: map[string]context.CancelFunc{},
+		Devices:  device.New(opt.Root, opt.Log),
+		opt:      opt,
+		guids:    device.MachineIDs(opt.Root),
+		reports:  queue.New[fencer.Report](),
+		timer:    time.NewTimer(time.Hour),
+		unsaved:  make(chan struct{}, 1),
+		core:     fencer.New(opt.Fencer),
+		departed: departedFile{root: opt.Root, log: opt.Log},
+		waiters:  map[string]chan fencer.Answer{},
+		aborts:   map[string]context.CancelFunc{},
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
-	s.Devices.Node, s.Devices.Machine = opt.Fencer.Name, opt.Machine
-	s.guids, s.Devices.Identities = device.MachineIDs(opt.Root), identities{s}
+	s.Devices.Node = opt.Fencer.Name
+	s.Devices.Machine = opt.Machine
+	s.Devices.Identities = identities{s}
 	s.core.InheritAgents(s.Devices.KillOrphans())
 	s.Devices.Tested = func(d fence.Device, err error) {
 		s.step(func(now time.Time) []fencer.Effect { return s.core.Tested(now, d, err) })
@@ -105,10 +112,12 @@ func New(opt Options) *Service {
 		s.step(func(now time.Time) []fencer.Effect { return s.core.Monitored(now, id, run) })
 	}
 	var err error
-	if s.ledger, err = ledger.Open(opt.Root); err != nil {
+	s.ledger, err = ledger.Open(opt.Root)
+	if err != nil {
 		opt.Log.Error("cannot read the fencing ledger; continuing with the records of the other nodes", "err", err)
 	}
-	if s.watchdogs, err = loadWatchdogs(opt.Root); err != nil {
+	s.watchdogs, err = loadWatchdogs(opt.Root)
+	if err != nil {
 		opt.Log.Warn("cannot read the saved watchdog timeouts of the other nodes", "err", err)
 	}
 	return s
@@ -164,64 +173,84 @@ func (s *Service) step(event func(now time.Time) []fencer.Effect) {
 	cluster, now := s.opt.Node.Cluster(), time.Now()
 	s.departed.update(controller.Departed(cluster.Doc, cluster.View))
 	effects := s.core.Cluster(now, cluster)
-	for effects = append(effects, event(now)...); len(effects) > 0; effects = effects[1:] {
-		switch e := effects[0].(type) {
-		case fencer.Send:
-			if err := s.opt.Node.Send(s.ctx, e); err != nil {
-				effects = append(effects, s.core.SendFailed(now, e, err)...)
-			}
-		case fencer.RunDevice:
-			ctx, abort := context.WithCancel(s.ctx)
-			s.aborts[e.ID] = abort
-			s.workers.Go(func() {
-				defer abort()
-				s.useDevice(ctx, e)
-			})
-		case fencer.AbortDevice:
-			if abort := s.aborts[e.ID]; abort != nil {
-				abort()
-			}
-		case fencer.ReadMetadata:
-			s.workers.Go(func() {
-				automatic := s.Devices.AutomaticAgents(s.ctx, e.Agents)
-				s.step(func(now time.Time) []fencer.Effect { return s.core.MetadataRead(now, e.Seq, automatic) })
-			})
-		case fencer.Test:
-			s.workers.Go(func() { s.Devices.Test(s.ctx, e.Device, e.Request) })
-		case fencer.Reset:
-			s.opt.Node.Reset(e.From)
-		case fencer.Expel:
-			s.opt.Node.Expel(e)
-		case fencer.Report:
-			s.reports.Put(e)
-		case fencer.Answer:
-			if answered := s.waiters[e.ID]; answered != nil {
-				answered <- e // does not block, because the channel is buffered
-			}
-		case fencer.Wake:
-			s.timer.Reset(time.Until(e.At))
-		case fencer.Note:
-			s.opt.Log.Warn(e.Text)
-		}
+	effects = append(effects, event(now)...)
+	for len(effects) > 0 {
+		effects = append(effects[1:], s.startLocked(now, effects[0])...)
 	}
 }
 
+// withCore calls use with the lock held, after the fencer has seen the current cluster state. It does nothing after
+// Run has stopped.
+func (s *Service) withCore(use func(now time.Time)) {
+	s.step(func(now time.Time) []fencer.Effect {
+		use(now)
+		return nil
+	})
+}
+
+// startLocked starts an effect without waiting for it, and returns the effects that follow from its immediate failure.
+func (s *Service) startLocked(now time.Time, effect fencer.Effect) []fencer.Effect {
+	switch e := effect.(type) {
+	case fencer.Send:
+		if err := s.opt.Node.Send(s.ctx, e); err != nil {
+			return s.core.SendFailed(now, e, err)
+		}
+	case fencer.RunDevice:
+		ctx, abort := context.WithCancel(s.ctx)
+		s.aborts[e.ID] = abort
+		s.workers.Go(func() {
+			defer abort()
+			s.useDevice(ctx, e)
+		})
+	case fencer.AbortDevice:
+		if abort := s.aborts[e.ID]; abort != nil {
+			abort()
+		}
+	case fencer.ReadMetadata:
+		s.workers.Go(func() {
+			automatic := s.Devices.AutomaticAgents(s.ctx, e.Agents)
+			s.step(func(now time.Time) []fencer.Effect { return s.core.MetadataRead(now, e.Seq, automatic) })
+		})
+	case fencer.Test:
+		s.workers.Go(func() { s.Devices.Test(s.ctx, e.Device, e.Request) })
+	case fencer.Reset:
+		s.opt.Node.Reset(e.From)
+	case fencer.Expel:
+		s.opt.Node.Expel(e)
+	case fencer.Report:
+		s.reports.Put(e)
+	case fencer.Answer:
+		if answered := s.waiters[e.ID]; answered != nil {
+			answered <- e // does not block, because the channel is buffered
+		}
+	case fencer.Wake:
+		s.timer.Reset(time.Until(e.At))
+	case fencer.Note:
+		s.opt.Log.Warn(e.Text)
+	}
+	return nil
+}
+
+// useDevice runs a job's fence agent, and passes the reply to the fencer.
 func (s *Service) useDevice(ctx context.Context, e fencer.RunDevice) {
-	reply := s.Devices.Fence(ctx, device.Job{Job: e.Job, Reboot: e.Reboot, IsValid: func() (inForce bool) {
-		s.step(func(time.Time) []fencer.Effect { inForce = s.core.InForce(e.ID); return nil })
+	// The runner checks this before each attempt, because the target may have rejoined while the job was waiting.
+	isInForce := func() (inForce bool) {
+		s.withCore(func(time.Time) { inForce = s.core.InForce(e.ID) })
 		return inForce
-	}})
+	}
+	reply := s.Devices.Fence(ctx, device.Job{Job: e.Job, Reboot: e.Reboot, IsValid: isInForce})
 	s.step(func(now time.Time) []fencer.Effect {
 		delete(s.aborts, e.ID)
 		return s.core.DeviceFinished(now, e.ID, reply)
 	})
 }
 
-// Document records the new fencing records and watchdog timeouts of a CIB, and calls Update. It also adds the identity of this
-// node's machine to the CIB.
+// Document records the new fencing records and watchdog timeouts of a CIB, and calls Update. It also adds the
+// identity of this node's machine to the CIB.
 func (s *Service) Document(doc *cib.Document) {
-	newRecords := s.ledger.Add(doc)
-	if s.watchdogs.update(doc, time.Now()) || newRecords {
+	hasNewRecords := s.ledger.Add(doc)
+	hasNewTimeouts := s.watchdogs.update(doc, time.Now())
+	if hasNewRecords || hasNewTimeouts {
 		select {
 		case s.unsaved <- struct{}{}:
 		default:
@@ -247,21 +276,25 @@ func (s *Service) Receive(from uint32, kind string, payload []byte) {
 
 // Tests returns the latest results of the members' device tests.
 func (s *Service) Tests() (tests []fence.Test) {
-	s.step(func(now time.Time) []fencer.Effect { tests = s.core.Tests(now); return nil })
+	s.withCore(func(now time.Time) { tests = s.core.Tests(now) })
 	return tests
 }
 
-// Retest tests a device on this node, and returns an error unless it works. Like a periodic test, it yields to a fencing, and is skipped
-// after repeated failures. It does not end with its caller, because an agent that is killed may leave a session open.
+// Retest tests a device on this node, and returns an error unless it works. Like a periodic test, it yields to a
+// fencing, and is skipped after repeated failures. It does not end with its caller, because an agent that is killed may
+// leave a session open.
 func (s *Service) Retest(id string) error {
 	const timeoutMS = 20_000 // unless the device has pcmk_monitor_timeout
 	var d fence.Device
 	var isTestable bool
-	if s.step(func(time.Time) []fencer.Effect { d, isTestable = s.core.TestableDevice(id); return nil }); !isTestable {
+	s.withCore(func(time.Time) { d, isTestable = s.core.TestableDevice(id) })
+	if !isTestable {
 		return fmt.Errorf("fence device %q cannot be tested on this node now", id)
 	}
-	s.Devices.Test(s.ctx, d, fence.TestRequest{Device: id, TimeoutMS: timeoutMS, WindowMS: 2 * d.TimeoutMS(timeoutMS, "monitor")})
-	if slices.ContainsFunc(s.Tests(), func(t fence.Test) bool { return t.Device == id && t.Node == s.opt.Fencer.Name && t.Error == "" }) {
+	request := fence.TestRequest{Device: id, TimeoutMS: timeoutMS, WindowMS: 2 * d.TimeoutMS(timeoutMS, "monitor")}
+	s.Devices.Test(s.ctx, d, request)
+	hasPassedHere := func(t fence.Test) bool { return t.Device == id && t.Node == s.opt.Fencer.Name && t.Error == "" }
+	if slices.ContainsFunc(s.Tests(), hasPassedHere) {
 		return nil
 	}
 	return fmt.Errorf("fence device %q has not passed a test on this node", id)
@@ -275,16 +308,16 @@ func (s *Service) Watchdogs() fence.Watchdogs { return s.watchdogs.get() }
 
 // Request sends an administrator's request to the DC and waits for the response.
 func (s *Service) Request(ctx context.Context, req controller.FenceRequest) (fencer.Answer, error) {
-	answered, id := make(chan fencer.Answer, 1), ""
+	answered := make(chan fencer.Answer, 1)
+	var id string
 	s.step(func(now time.Time) (effects []fencer.Effect) {
 		id, effects = s.core.Request(now, req)
 		s.waiters[id] = answered
 		return effects
 	})
-	defer s.step(func(time.Time) []fencer.Effect {
+	defer s.withCore(func(time.Time) {
 		s.core.Withdraw(id)
 		delete(s.waiters, id)
-		return nil
 	})
 	select {
 	case a := <-answered:
