@@ -144,6 +144,11 @@ func (p *Plan) executor(d Device) (Member, bool) {
 	if p.isUnfencing() && d.Unfences { // the target registers its own access
 		return p.target, p.isTargetMember() && !failed[p.target.Name]
 	}
+	if d.isWatchdog() && len(p.req.Members) > 0 {
+		// Only the DC knows when the target's lease ends, and it is the first member. If it is the target, another
+		// member requests its reset, and the plan ends with the DC.
+		return p.req.Members[0], !failed[p.req.Members[0].Name]
+	}
 	working := Working(p.doc, d.ID)
 	var best Member
 	bestRank := rankIneligible
