@@ -45,7 +45,10 @@ func (s *session) call(ctx context.Context, action string) result {
 		return failure(fmt.Sprintf("the built-in IPMI agent does not support the action %q", action))
 	}
 	if s.bmc.host == "" {
-		return result{} // with port_as_ip, each target has its own BMC, so there is none to monitor
+		if action == "monitor" || action == fence.Status {
+			return result{} // with port_as_ip, each target has its own BMC, so there is none to monitor
+		}
+		return failure("port_as_ip is set, but the target's plug gives no address. Correct plug or pcmk_host_map")
 	}
 	if err := s.connect(ctx); err != nil {
 		return s.fail(err)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/bougou/go-ipmi/pkg/types"
 
@@ -273,5 +274,25 @@ func TestIPMI_CycleDoesNotSucceedBeforePowerWait(t *testing.T) {
 	o.Action, o.TimeoutMS = fence.Reboot, 500
 	if reply := newBareRunner(t).Fence(t.Context(), o); reply.OK {
 		t.Errorf("Fence() = %+v, want a timeout", reply)
+	}
+}
+
+// A template can render an empty list as "[]", which leaves no address once the brackets of IPv6 are removed.
+func TestIPMI_FailsWithoutAddressOfTarget(t *testing.T) {
+	for _, action := range []string{fence.Reboot, fence.Off, fence.On} {
+		r, o := newBareRunner(t), job(map[string]string{"port_as_ip": "1", "plug": "[]", "method": "cycle"})
+		o.Device.Agent, o.Action, o.TimeoutMS, o.Retries = "fence_ipmilan", action, 2000, 1
+		if reply := r.Fence(t.Context(), o); reply.OK || !strings.Contains(reply.Reason, "no address") {
+			t.Errorf("Fence(%s) = %+v, want a failure because there is no address", action, reply)
+		}
+	}
+}
+
+func TestIPMI_MonitorNeedsNoAddressWithPortAsIP(t *testing.T) {
+	for _, action := range []string{"monitor", fence.Status} {
+		d := fence.Device{Agent: "fence_ipmilan", Params: map[string]string{"port_as_ip": "1", "pcmk_monitor_action": action}}
+		if err := newBareRunner(t).Monitor(t.Context(), d, time.Minute, 0); err != nil {
+			t.Errorf("Monitor() with the action %s = %v, want success", action, err)
+		}
 	}
 }
