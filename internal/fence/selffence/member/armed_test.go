@@ -138,3 +138,15 @@ func TestService_ArmsRunningNodeAndChangesTimeout(t *testing.T) {
 		t.Errorf("problem with an invalid configuration = %q, want the error", got)
 	}
 }
+
+// The node would refuse its next start, so 'pcs cluster protect' must not report it as protected.
+func TestState_ReportsInvalidConfigurationWithSoftdog(t *testing.T) {
+	f, _ := newService(t)
+	root := f.opts.Root
+	filetest.Write(t, root.Join("/sys/class/watchdog/watchdog0/identity"), "Software Watchdog\n", 0o644)
+	startWithSBD(t, f, "SBD_WATCHDOG_TIMEOUT=60\n")
+	must(t, watchdog.Update(root, map[string]string{"SBD_OPTS": "-X"}))
+	if got := State(t.Context(), root, f).Problem; !strings.Contains(got, "invalid SBD_OPTS") {
+		t.Errorf("problem = %q, want the error in the configuration", got)
+	}
+}

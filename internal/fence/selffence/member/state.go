@@ -1,6 +1,7 @@
 package member
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -38,19 +39,12 @@ func State(ctx context.Context, root paths.Root, f *Service) api.WatchdogState {
 	if session.RequestedTimeout() == settings.Timeout {
 		s.RequestedTimeoutS = seconds(settings.Timeout)
 	}
-	isSoftdog := slices.ContainsFunc(s.Watchdogs, func(w api.Watchdog) bool {
-		return w.IsSoftware && w.Device == s.Armed
-	})
-	if problem := armedProblem(root, session); problem != "" {
-		s.Problem = problem
-	} else if isSoftdog {
-		s.Problem = watchdog.SoftdogProblem(root)
-	}
+	s.Problem = cmp.Or(armedProblem(root, session, s.Watchdogs), s.Problem)
 	return s
 }
 
 // armedProblem returns why a device of the session does not work or is unreliable, or "".
-func armedProblem(root paths.Root, session *selffence.Session) string {
+func armedProblem(root paths.Root, session *selffence.Session, candidates []api.Watchdog) string {
 	if warnings := session.Warnings(); len(warnings) > 0 {
 		return strings.Join(warnings, "; ")
 	}
@@ -60,6 +54,10 @@ func armedProblem(root paths.Root, session *selffence.Session) string {
 	}
 	if problem := watchdog.ChipsetProblem(root, device); problem != "" {
 		return "watchdog " + device + " is unreliable: " + problem + ". " + watchdog.ChipsetRemedy
+	}
+	isArmedSoftdog := func(w api.Watchdog) bool { return w.IsSoftware && w.Device == device }
+	if slices.ContainsFunc(candidates, isArmedSoftdog) {
+		return watchdog.SoftdogProblem(root)
 	}
 	return ""
 }
