@@ -16,6 +16,9 @@ import (
 
 // execute runs the off, on or reboot of a job.
 func (h *handle) execute(ctx context.Context, j Job) fence.Reply {
+	if !h.mayAct(j) {
+		return invariantReply
+	}
 	support := h.rebootSupport(ctx)
 	endsReboot := j.Action == fence.On && j.Reboot
 	isUnfencing := j.Action == fence.On && !j.Reboot

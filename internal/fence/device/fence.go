@@ -89,6 +89,9 @@ func (h *handle) switchTarget(ctx context.Context, j Job) fence.Reply {
 	}
 	start := time.Now()
 	reply := h.execute(ctx, j)
+	if !h.isBackedByAgent(j, reply) {
+		reply = invariantReply
+	}
 	reply.TimedOut = !reply.OK && errors.Is(ctx.Err(), context.DeadlineExceeded)
 	h.runner.log.Info("fence action completed",
 		"device", h.device.ID, "op", j.Action, "target", j.Target, "ok", reply.OK,

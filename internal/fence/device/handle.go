@@ -24,11 +24,13 @@ type handle struct {
 	session *session
 	// release frees the device. acquire sets it, and close calls and clears it.
 	release func()
+	// succeeded holds the agent's actions that have succeeded. call adds to it. Only assertions read it.
+	succeeded map[string]bool
 }
 
 // newHandle returns a handle for d, whose secrets must have been resolved. target may be "".
 func (r *Runner) newHandle(d fence.Device, target string, p purpose) *handle {
-	h := &handle{runner: r, device: d, purpose: p}
+	h := &handle{runner: r, device: d, purpose: p, succeeded: map[string]bool{}}
 	bmc, isBuiltIn := r.builtInIPMI(d, target)
 	if !isBuiltIn {
 		return h
@@ -104,6 +106,9 @@ func (h *handle) call(ctx context.Context, action, target string) result {
 		res = h.callWithGrace(ctx, action, target)
 	default:
 		res = h.runner.run(ctx, h.withNodeID(ctx, target), action, target)
+	}
+	if res.ok() {
+		h.succeeded[action] = true
 	}
 	h.updateBackoff(ctx, res, action)
 	if res.hasStatus() && h.identifiesBMCAfterCall() { // only after the agent's own login has worked

@@ -12,6 +12,7 @@ import (
 	"github.com/bougou/go-ipmi/pkg/types"
 
 	"gpcs/internal/base/charset"
+	"gpcs/internal/base/invariant"
 	"gpcs/internal/base/launch"
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/device/ipmi"
@@ -29,6 +30,8 @@ type session struct {
 	suites *sync.Map
 	// check, if not nil, is called after each login. If it fails, the session is closed without a further command.
 	check func(context.Context, *ipmi.Client) error
+	// checked is the last client for which check has succeeded. connect sets it.
+	checked *ipmi.Client
 }
 
 func (s *session) close() {
@@ -52,6 +55,10 @@ func (s *session) call(ctx context.Context, action string) result {
 	}
 	if err := s.connect(ctx); err != nil {
 		return s.fail(err)
+	}
+	isChecked := s.check == nil || s.checked == s.client
+	if !invariant.Check(isChecked, "a BMC gets commands only after its identity was checked") {
+		return s.fail(errors.New(invariant.LogMessage))
 	}
 	var err error
 	switch action {
@@ -178,8 +185,12 @@ func (s *session) connect(ctx context.Context) error {
 	if suite, ok := s.client.Suite(); ok {
 		s.suites.Store(cfg.Address, suite)
 	}
-	if s.check != nil {
-		return s.check(ctx, s.client)
+	if s.check == nil {
+		return nil
 	}
+	if err := s.check(ctx, client); err != nil {
+		return err
+	}
+	s.checked = client
 	return nil
 }

@@ -27,7 +27,11 @@ const (
 
 // begin creates the state file for a new session and arms the watchdog. After an error, it disarms the watchdog again.
 func (s *Session) begin(ctx context.Context, settings watchdog.Settings) error {
-	st, err := createState(s.opts.Machine, s.opts.Root, s.newConfig(ctx, settings))
+	c := s.newConfig(ctx, settings)
+	if !c.fitsRecord() {
+		return errInvariant
+	}
+	st, err := createState(s.opts.Machine, s.opts.Root, c)
 	if err != nil {
 		return err
 	}
@@ -101,6 +105,9 @@ func (s *Session) initialDiskTimeout(settings watchdog.Settings) time.Duration {
 func (s *Session) startWatchdog(ctx context.Context) (time.Duration, error) {
 	st := s.state
 	st.lastFeed.store(s.opts.Machine.SinceBoot()) // otherwise the watchdog would count as unfed since the boot
+	if !st.isReadyToArm() {
+		return 0, errInvariant
+	}
 	st.armed.Store(true)
 	if err := s.startProcesses(); err != nil {
 		return 0, err

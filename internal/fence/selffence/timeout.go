@@ -31,6 +31,9 @@ func (s *Session) SetTimeout(ctx context.Context, timeout time.Duration) error {
 	if !s.CanSetTimeout() {
 		return errors.New("the timeout of this watchdog can change only at a start of cluster services")
 	}
+	if !isUsableTimeout(timeout) {
+		return errInvariant
+	}
 	s.state.newTimeout.store(timeout)
 	isApplied := func() bool { return s.RequestedTimeout() == timeout }
 	if !await(ctx, processTimeout, isApplied) {

@@ -10,12 +10,19 @@ import (
 	"time"
 
 	"github.com/bougou/go-ipmi/pkg/types"
+
+	"gpcs/internal/base/invariant"
 )
 
 const maxPasswordLength15 = 16
 
 // login15 opens an IPMI 1.5 session (13.14). offered is the BMC's bit mask of authentication types.
 func (c *Client) login15(ctx context.Context, offered byte, retryUntil time.Time) error {
+	// IPMI 1.5 can send the password in clear text.
+	mayUseV15 := c.cfg.Version != V20 && !c.logins.suiteAccepted
+	if !invariant.Check(mayUseV15, "IPMI 1.5 is used only if it is permitted and IPMI 2.0 is not usable") {
+		return errors.New(invariant.LogMessage)
+	}
 	if len(c.cfg.Password) > maxPasswordLength15 {
 		return fmt.Errorf("the password is longer than %d bytes, which needs lanplus=1", maxPasswordLength15)
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"gpcs/internal/base/invariant"
 	"gpcs/internal/fence/sbd"
 )
 
@@ -64,6 +65,9 @@ func Send(ctx context.Context, paths []string, node string, m sbd.Mail) error {
 			return nil
 		}
 	}
+	if !invariant.Check(len(failures) > 0, "a message without a write quorum has failed on a disk") {
+		return errInvariant // an empty list would count as a success
+	}
 	return errors.Join(failures...)
 }
 
@@ -86,9 +90,13 @@ func sendToDisk(ctx context.Context, path, node string, m sbd.Mail) error {
 	}
 	// The target does not acknowledge a fence message. After msgwait, it has either read the message, or its watchdog
 	// has reset it because it could not read its disks.
+	written := time.Now()
 	if err := sleep(ctx, h.MsgWait); err != nil {
 		return fmt.Errorf("message written, but the wait ended before the disk's msgwait-timeout of %v had passed: %w",
 			h.MsgWait, err)
+	}
+	if !invariant.Check(time.Since(written) >= h.MsgWait, "a fence message takes effect only after msgwait") {
+		return errInvariant
 	}
 	return nil
 }

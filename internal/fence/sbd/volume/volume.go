@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"gpcs/internal/base/invariant"
 	"gpcs/internal/fence/sbd"
 )
 
@@ -24,6 +25,8 @@ const ioTimeout = 3 * time.Second
 // ErrStuck is returned if a request, or an earlier one for the same disk, has not completed within ioTimeout. A read
 // from a disk whose paths have all failed cannot be canceled.
 var ErrStuck = errors.New("disk is not responding")
+
+var errInvariant = errors.New(invariant.LogMessage)
 
 // hanging counts the requests that have timed out but not yet returned. Each of them blocks a thread, so no further
 // request is sent to such a disk.
@@ -216,6 +219,11 @@ func (v *Volume) read(sector int64, count int) ([]byte, error) {
 
 // Write writes a sector.
 func (v *Volume) Write(sector int64, data []byte) error {
+	// The rest of the disk may hold other data, and the next sector is another node's slot or mailbox.
+	isInSBDArea := 0 <= sector && sector < sbd.Sectors
+	if !invariant.Check(isInSBDArea && len(data) == v.SectorSize, "a write covers exactly one of SBD's sectors") {
+		return errInvariant
+	}
 	_, err := v.request(request{Sector: sector, Data: data})
 	return err
 }

@@ -10,11 +10,13 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"gpcs/internal/base/invariant"
 	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster"
+	"gpcs/internal/conf"
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/selffence"
 	"gpcs/internal/fence/watchdog"
@@ -231,6 +233,10 @@ func (f *Service) reliableTimeout() time.Duration {
 	case f.config.Load().TwoNode: // a partitioned node keeps its lease
 		return 0
 	case session.Disks() > 0: // a partitioned node keeps running while it can read its disks
+		return 0
+	}
+	hasDevice := session.Device() != conf.NoWatchdog
+	if !invariant.Check(hasDevice, "a node without SBD disks announces only a real watchdog") {
 		return 0
 	}
 	return session.Timeout()
