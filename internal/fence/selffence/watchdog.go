@@ -4,6 +4,7 @@ import (
 	"runtime/debug"
 	"time"
 
+	"gpcs/internal/base/invariant"
 	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cluster/leasefile"
@@ -121,6 +122,8 @@ func (f *feeder) step(now time.Duration) {
 	case fence.ResetNow:
 		f.runTimeoutAction()
 	}
+	// This only reports, and only after the action, so that a violation cannot interrupt the feeding.
+	invariant.Check(action != fence.Feed || !evidence.Ordered, "a node that must fence itself does not feed")
 	f.lastAction = action
 	f.starving.Store(action != fence.Feed && action != fence.Fed)
 }

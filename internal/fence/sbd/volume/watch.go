@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"gpcs/internal/base/invariant"
 	"gpcs/internal/fence/sbd"
 )
 
@@ -196,6 +197,10 @@ func (w *Watcher) removeOldMessage(s slot) error {
 
 // readMailbox passes the message to the observer, and removes a message that has no effect.
 func (w *Watcher) readMailbox(s slot) error {
+	// An old message would reset a healthy node. A refusal stops no feeding, because this disk has not been read yet.
+	if !invariant.Check(!w.IsStarting, "a mailbox is read only after its old message was removed") {
+		return errInvariant
+	}
 	header, err := s.Read(0)
 	if err != nil {
 		return err
