@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"gpcs/internal/base/machine"
+	"gpcs/internal/fence"
 	"gpcs/internal/fence/sbd"
 	"gpcs/internal/fence/watchdog"
 )
@@ -66,5 +67,21 @@ func TestFeeder_Step(t *testing.T) {
 					written, s.starving.Load(), s.ended.Load(), *m, c.wantWritten, c.wantStarving, c.wantEnded, c.wantMachine)
 			}
 		})
+	}
+}
+
+// A healthy node survives a pause that is 1 s shorter than the watchdog timeout, so no feed may be older than that.
+func TestFeeder_FeedsEverySecond(t *testing.T) {
+	root := newNode(t, "")
+	s, err := createState(machine.Local, root, config{Device: watchdog.Default, Timeout: time.Minute})
+	must(t, err)
+	s.lastFeed.store(time.Minute)
+	f, _ := newTestFeeder(t, root, s)
+	f.lease.SetExpiry(time.Hour)
+	for now := time.Minute; now <= time.Minute+10*time.Second; now += fence.SelfFenceTick {
+		f.step(now)
+	}
+	if got := strings.TrimPrefix(deviceContent(t, root), "timeout=60\n"); got != strings.Repeat("\n", 10) {
+		t.Errorf("the watchdog received %q in 10 s, want 10 feeds", got)
 	}
 }
