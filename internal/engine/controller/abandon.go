@@ -21,9 +21,13 @@ import (
 // already have a CIB that includes their results. An action that is still in flight therefore has no history entry of
 // its own, so the controller abandons it and schedules again.
 func (c *Controller) Finished(now time.Time, keys []string) []Effect {
-	c.abandon("an action completed without a recorded result", func(key string, _ *graph.Action) bool { return slices.Contains(keys, key) })
-	for m := range c.migrations { // a shutdown may have been postponed
-		c.dirty = c.dirty || c.cleanedUp[m.key] && slices.Contains(keys, m.key)
+	c.abandon("an action completed without a recorded result", func(key string, _ *graph.Action) bool {
+		return slices.Contains(keys, key)
+	})
+	for m := range c.migrations {
+		if c.cleanedUp[m.key] && slices.Contains(keys, m.key) {
+			c.mustSchedule = true // the shutdown of the target may have waited for this migrate_to
+		}
 	}
 	for _, key := range keys {
 		delete(c.cleanedUp, key)
@@ -48,7 +52,8 @@ func (c *Controller) abandonProbes(rsc string, result opResult) {
 // order, so the later result has overwritten the one that this DC is waiting for.
 func (c *Controller) abandonDisplaced(rsc string, result opResult) {
 	k, ok := cib.ParseTransitionKey(result.key)
-	if !ok || k.UUID == c.cfg.UUID || k.UUID == cib.NoTransition {
+	isFromAnotherDC := ok && k.UUID != c.cfg.UUID && k.UUID != cib.NoTransition
+	if !isFromAnotherDC {
 		return
 	}
 	c.abandon("another DC ran an action on "+rsc, func(key string, a *graph.Action) bool {
@@ -65,7 +70,7 @@ func (c *Controller) abandonCleanedUp(rsc string) {
 			return false
 		}
 		// A monitor result is valid without the earlier history, and a notification result carries no state.
-		c.cleanedUp[key] = a.Operation != "monitor" && a.Operation != "notify"
+		c.cleanedUp[key] = a.Operation != ophistory.Monitor && a.Operation != ophistory.Notify
 		return true
 	})
 }
@@ -74,19 +79,23 @@ func (c *Controller) abandonCleanedUp(rsc string) {
 // its own that result is misleading. For example, a successful demote without the failed start before it makes the
 // resource look active. The caller keeps failed results, which are meaningful on their own.
 func (c *Controller) deleteStaleResult(doc *cib.Document, resultPath string, result opResult) {
-	rsc, id := path.Split(resultPath)
-	node, name, _ := strings.Cut(path.Clean(rsc), "/")
+	instance, entryID := path.Split(resultPath)
+	nodeID, rsc, _ := strings.Cut(path.Clean(instance), "/")
 	c.abortTransition("result at " + resultPath + " predates the history cleanup")
-	ops := []cib.Op{{Kind: cib.Delete,
-		Path: cib.HistoryPath(node, name) + fmt.Sprintf("/lrm_rsc_op[@id='%s' and @transition-key='%s']", id, result.key)}}
-	c.submit(step{}, append(ops, ophistory.MarkIfActive(doc, cib.NodeState(doc, node), cib.History(doc, node, name))...)...)
+	// The transition key keeps the request from deleting a later result with the same ID.
+	entry := fmt.Sprintf("/lrm_rsc_op[@id='%s' and @transition-key='%s']", entryID, result.key)
+	ops := []cib.Op{{Kind: cib.Delete, Path: cib.HistoryPath(nodeID, rsc) + entry}}
+	ops = append(ops, ophistory.MarkIfActive(doc, cib.NodeState(doc, nodeID), cib.History(doc, nodeID, rsc))...)
+	c.submit(step{}, ops...)
 }
 
 // abandonOnNode stops waiting for all actions on a node after a late write of a former DC has overwritten its
 // node_state. That write may have removed results that this DC never saw. The controller then writes the membership
 // again, and the node is probed.
-func (c *Controller) abandonOnNode(node string) {
-	c.abandon("the state of node "+node+" was overwritten", func(_ string, a *graph.Action) bool { return idText(c.view.executingNode(a).ID) == node })
+func (c *Controller) abandonOnNode(nodeID string) {
+	c.abandon("the state of node "+nodeID+" was overwritten", func(_ string, a *graph.Action) bool {
+		return c.view.executingNode(a).cibID() == nodeID
+	})
 }
 
 // abandonDisconnected stops waiting for the actions that a former DC sent to a remote node, if the member that relayed
@@ -106,13 +115,4 @@ func (c *Controller) abandon(reason string, match func(key string, a *graph.Acti
 			c.actionDone(key, false)
 		}
 	}
-}
-
-// instancePath returns the node/resource path of an action, as used by snapshot.results. It returns "" for an action
-// without a resource.
-func instancePath(a *graph.Action) string {
-	if a.Rsc == nil {
-		return ""
-	}
-	return a.NodeID + "/" + a.Rsc.ID
 }

@@ -12,20 +12,15 @@ type audienceEntry struct{ incarnation, since, selfSince uint64 }
 // NewRecipients returns the members of a view that have not received this node's state, and marks them as informed. The
 // caller must call Missed for each member that it fails to reach.
 func (a Audience) NewRecipients(v View) (list []uint32) {
-	selfSince := uint64(0)
+	selfSince := v.self().Since
 	for _, n := range v.Nodes {
-		if n.ID == v.Self {
-			selfSince = n.Since
-		}
-	}
-	for _, n := range v.Nodes {
-		now := audienceEntry{n.Incarnation, n.Since, selfSince}
+		current := audienceEntry{n.Incarnation, n.Since, selfSince}
 		switch {
 		case n.ID == v.Self:
 		case !n.Online:
 			delete(a, n.ID)
-		case a[n.ID] != now:
-			a[n.ID] = now
+		case a[n.ID] != current:
+			a[n.ID] = current
 			list = append(list, n.ID)
 		}
 	}

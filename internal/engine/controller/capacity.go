@@ -38,13 +38,20 @@ func (c *Controller) Capacity(now time.Time, node uint32, report Capacity) []Eff
 // setLimits sets the concurrency limits for the transition that executes g.
 func (c *Controller) setLimits(now time.Time, g *graph.Graph) {
 	o := c.options(now)
-	c.load.Limits = transition.Limits{Batch: g.BatchLimit, Migrations: g.MigrationLimit, Node: func(name string) int {
+	nodeLimit := func(name string) int {
 		report := c.capacityOf(name)
 		if configured := o.configuredLimit(report); configured > 0 {
-			return configured
+			return configured // it may protect something other than the processors, so waiting agents count too
 		}
-		return o.actionLimit(report) + max(report.Waiting, c.longRunning[name])
-	}, HungConnections: c.hungConnections}
+		waiting := max(report.Waiting, c.longRunning[name])
+		return o.actionLimit(report) + waiting
+	}
+	c.load.Limits = transition.Limits{
+		Batch:           g.BatchLimit,
+		Migrations:      g.MigrationLimit,
+		Node:            nodeLimit,
+		HungConnections: c.hungConnections,
+	}
 }
 
 // countLongRunning recomputes c.longRunning and c.hungConnections from the actions in flight.

@@ -50,9 +50,12 @@ type reason struct {
 	path string // node/resource/operation of an unexpected result, or ""
 }
 
-// addReason records a reason for the next scheduler run. Only the first 20 reasons are kept.
+// maxReasons limits the reasons that are kept for one scheduler run.
+const maxReasons = 20
+
+// addReason records a reason for the next scheduler run, unless there are maxReasons already.
 func (c *Controller) addReason(r reason) {
-	if len(c.reasons) < 20 {
+	if len(c.reasons) < maxReasons {
 		c.reasons = append(c.reasons, r)
 	}
 }
@@ -63,7 +66,8 @@ func (c *Controller) causes() []Cause {
 	var list []Cause
 	for _, r := range c.reasons {
 		if r.path != "" {
-			if r.Result = c.historyEntry(r.path); r.Result == nil {
+			r.Result = c.historyEntry(r.path)
+			if r.Result == nil {
 				continue // the history entry has been removed since
 			}
 		}
@@ -91,6 +95,7 @@ func (c *Controller) historyEntry(resultPath string) *cib.HistoryEntry {
 // nvpair matches the node attributes in nodeSnapshot.state.
 var nvpair = lazyregexp.Of(`name="([^"]*)" value="([^"]*)"`)
 
+// attributesOf returns the node attributes in a nodeSnapshot.state, by name.
 func attributesOf(state string) map[string]string {
 	all := map[string]string{}
 	for _, m := range nvpair().FindAllStringSubmatch(state, -1) {
@@ -123,15 +128,18 @@ func attributeCause(node, attribute, value, change string) Cause {
 	database, isDatabase := strings.CutPrefix(attribute, dbstatus.AttributePrefix)
 	switch {
 	case attribute == "shutdown" && value != "" && value != "0":
-		cause.Kind, cause.Node = CauseShutdown, node
+		cause.Kind = CauseShutdown
+		cause.Node = node
 	case strings.HasPrefix(attribute, "fail-count-"), strings.HasPrefix(attribute, "last-failure-"):
 		cause.Kind = CauseFailure
 	case ophistory.IsInternalAttribute(attribute): // only the cluster sets these, when a node joins
-		cause.Kind, cause.Node = CauseNodeState, node
+		cause.Kind = CauseNodeState
+		cause.Node = node
 	case strings.HasPrefix(attribute, "master-"):
 		cause.Kind = CausePromotionScore
 	case isDatabase: // like a score, it follows the start, stop or loss of an instance
-		cause.Kind, cause.Text = CausePromotionScore, fmt.Sprintf("%s on %s %s", database, node, dbstatus.StateOf(value).Phrase())
+		cause.Kind = CausePromotionScore
+		cause.Text = fmt.Sprintf("%s on %s %s", database, node, dbstatus.StateOf(value).Phrase())
 	case isCheck && value == option.CheckFailed:
 		cause.Text = fmt.Sprintf("check %s failed on %s", check, node)
 	case isCheck && value == option.CheckPassed:

@@ -3,12 +3,10 @@ package controller
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
-	"gpcs/internal/cib/remotenode"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/transition"
 	"gpcs/internal/fence"
@@ -43,8 +41,8 @@ type Controller struct {
 	// snapshot summarizes the current CIB, so that changes in the next CIB can be detected. Document updates it
 	// together with doc.
 	snapshot snapshot
-	// dirty is true if the scheduler has to run. Any relevant event sets it, and decide clears it.
-	dirty bool
+	// mustSchedule is true if the scheduler has to run. Any relevant event sets it, and decide clears it.
+	mustSchedule bool
 
 	// tr is the current transition, or nil. decide sets it, and finishTransition clears it. The scheduler runs only
 	// while tr is nil.
@@ -78,7 +76,8 @@ type Controller struct {
 	// recheckAt is when the scheduler runs again even without a change: after cluster-recheck-interval, or earlier if a
 	// time-based rule requires it.
 	recheckAt time.Time
-	config    configAttempt
+	// configAttempt keeps the DC from repeating a configuration change without pause; see mayAttempt.
+	configAttempt configAttempt
 	// quorumLostAt is when this node lost quorum. It is zero if the node has quorum or never had it.
 	quorumLostAt time.Time
 	// lastRefusal identifies the latest transition during which a node refused a command.
@@ -91,6 +90,7 @@ type Controller struct {
 	// series holds the clone notifications that have begun and have not ended.
 	series openSeries
 
+	// confirmation shows that no other DC has replaced this one, before a recovery without a proof or a remote fencing.
 	confirmation viewConfirmation
 	// migrations holds the live migrations whose outcome on the target is unknown. It survives a change of the DC.
 	migrations map[migration]migrationState
@@ -99,10 +99,11 @@ type Controller struct {
 	// yet.
 	deferredScores map[string]Cause
 
-	// syncSeq is the sequence number of the membership update that is being submitted, or 0. advance sets it, and
-	// Submitted clears it. At most one update is in flight.
-	syncSeq int
-	// resultsRequest is the last such update that would have included requestResults.
+	// membershipSeq is the sequence number of the membership update that is being submitted, or 0. syncMembership sets
+	// it, and Submitted clears it. At most one update is in flight.
+	membershipSeq int
+	// resultsRequest is the last such update that would have included requestResults. syncMembership sets seq,
+	// Submitted sets isStored, and resetDCState clears isStored.
 	resultsRequest struct {
 		seq      int
 		isStored bool // this update or an earlier one of this DC has been applied
@@ -128,15 +129,20 @@ type Controller struct {
 	longRunning, hungConnections map[string]int
 	// capacities holds the latest load report of each node. It survives a change of the DC.
 	capacities map[uint32]Capacity
-	// leases holds the booth ticket leases, by ticket ID. Every node maintains it, not only the DC.
-	leases map[string]lease
+	// ticketLeases holds the leases of the booth tickets, by ticket ID. Every node maintains it, not only the DC.
+	ticketLeases map[string]ticketLease
 }
 
 // New returns a controller that is not the DC yet.
 func New(cfg Config) *Controller {
-	c := &Controller{shared: shared{cfg: cfg}, capacities: map[uint32]Capacity{}, longRunning: map[string]int{},
-		hungConnections: map[string]int{}, migrations: map[migration]migrationState{},
-		oldNodes: map[string]bool{}}
+	c := &Controller{
+		shared:          shared{cfg: cfg},
+		capacities:      map[uint32]Capacity{},
+		longRunning:     map[string]int{},
+		hungConnections: map[string]int{},
+		migrations:      map[migration]migrationState{},
+		oldNodes:        map[string]bool{},
+	}
 	c.fencing = newFenceCoordinator(&c.shared, c)
 	c.resetDCState()
 	return c
@@ -144,15 +150,16 @@ func New(cfg Config) *Controller {
 
 // Document handles a new version of the CIB.
 func (c *Controller) Document(now time.Time, doc *cib.Document) []Effect {
-	seen := snapshotOf(doc, c.snapshot)
-	if c.view.DC && c.doc != nil {
-		c.compare(doc, seen)
+	next := snapshotOf(doc, c.snapshot)
+	if c.isActiveDC() {
+		c.handleChanges(doc, next)
 	}
-	c.doc, c.snapshot = doc, seen
+	c.doc = doc
+	c.snapshot = next
 	c.dropOutdatedDepartures()
 	c.trackMigrations()
 	c.abandonDisconnected()
-	c.trackLeases(now, doc)
+	c.trackTicketLeases(now, doc)
 	return c.advance(now)
 }
 
@@ -160,7 +167,7 @@ func (c *Controller) Document(now time.Time, doc *cib.Document) []Effect {
 func (c *Controller) Tick(now time.Time) []Effect {
 	for _, key := range c.sentActions(func(f *sentAction) bool { return !now.Before(f.deadline) }) {
 		act := c.inFlight[key].act
-		c.log(c.transitionNum, fmt.Sprintf("timed out waiting for the result of %s on %s", act.Key, act.Node))
+		c.logf("timed out waiting for the result of %s on %s", act.Key, act.Node)
 		c.timedOut[key] = true
 		c.actionDone(key, false)
 		c.notBefore = now.Add(retryDelay)
@@ -171,24 +178,27 @@ func (c *Controller) Tick(now time.Time) []Effect {
 // Submitted handles the outcome of the Submit effect with the given sequence number.
 func (c *Controller) Submitted(now time.Time, seq int, err error) []Effect {
 	if seq == c.series.writeSeq {
-		c.series.stored(now, err)
+		c.series.writeEnded(now, err)
 		return c.advance(now)
 	}
-	confirms, known := c.pending[seq]
-	if !known {
+	waiting, isPending := c.pendingSubmits[seq]
+	if !isPending { // this node has ceased to be the DC since it submitted the request
 		return nil
 	}
-	delete(c.pending, seq)
+	delete(c.pendingSubmits, seq)
 	c.confirmation.recordResult(seq, err)
-	c.resultsRequest.isStored = c.resultsRequest.isStored || seq == c.resultsRequest.seq && err == nil
-	if c.syncSeq == seq {
-		c.syncSeq = 0
+	if seq == c.resultsRequest.seq && err == nil {
+		c.resultsRequest.isStored = true
 	}
+	if seq == c.membershipSeq {
+		c.membershipSeq = 0
+	}
+	// A changed view is not a failure of the CIB, and a pause would delay the recovery that the next view may need.
 	if err != nil && !errors.Is(err, txn.ErrViewChanged) {
-		c.log(c.transitionNum, "failed to update the CIB: "+err.Error())
+		c.logf("failed to update the CIB: %v", err)
 		c.notBefore = now.Add(retryDelay)
 	}
-	confirms.confirm(err == nil)
+	waiting.confirm(err == nil)
 	c.fencing.submitted(seq, err)
 	return c.advance(now)
 }
@@ -196,7 +206,7 @@ func (c *Controller) Submitted(now time.Time, seq int, err error) []Effect {
 // Failed handles an Execute effect that could not be delivered to its node.
 func (c *Controller) Failed(now time.Time, key string, err error) []Effect {
 	if f := c.inFlight[key]; f != nil {
-		c.log(c.transitionNum, fmt.Sprintf("failed to send %s to %s: %v", f.act.Key, f.act.Node, err))
+		c.logf("failed to send %s to %s: %v", f.act.Key, f.act.Node, err)
 		c.actionLost(key, false)
 		c.notBefore = now.Add(retryDelay)
 	}
@@ -206,12 +216,13 @@ func (c *Controller) Failed(now time.Time, key string, err error) []Effect {
 // Refused handles an Execute effect that its node rejected, because the node is in a different view or has no lease.
 func (c *Controller) Refused(now time.Time, key string) []Effect {
 	if f := c.inFlight[key]; f != nil {
-		c.log(c.transitionNum, fmt.Sprintf("%s was refused by %s: the membership has changed, or the node has no lease", f.act.Key, f.act.Node))
+		c.logf("%s was refused by %s: the membership has changed, or the node has no lease",
+			f.act.Key, f.act.Node)
 		if f.tr != nil {
 			f.tr.Abort(f.act.Key+" was refused", transition.Infinity)
 		}
 		c.actionLost(key, isNotification(f.act)) // later notifications that are due are still sent
-		c.dirty = true
+		c.mustSchedule = true
 		c.backOffAfterRefusal(now)
 	}
 	return c.advance(now)
@@ -219,8 +230,14 @@ func (c *Controller) Refused(now time.Time, key string) []Effect {
 
 // Idle reports whether the cluster has no pending work. It always returns false on a node that is not the DC.
 func (c *Controller) Idle() bool {
-	return c.view.DC && c.doc != nil && c.tr == nil && len(c.inFlight) == 0 && !c.dirty && len(c.pending) == 0 &&
-		len(c.fencing.held) == 0
+	isExecuting := c.tr != nil || len(c.inFlight) > 0
+	awaitsFencing := len(c.fencing.heldNodes) > 0
+	return c.isScheduleCurrent() && !isExecuting && !awaitsFencing
+}
+
+// isScheduleCurrent reports whether this node is the DC, and no event or pending write calls for another scheduler run.
+func (c *Controller) isScheduleCurrent() bool {
+	return c.isActiveDC() && !c.mustSchedule && len(c.pendingSubmits) == 0
 }
 
 // flushEffects returns and clears the effects of the current event.
@@ -240,23 +257,40 @@ func (c *Controller) submitInView(ops ...cib.Op) int {
 // ballot returns the value of txn.Request.View for the current view.
 func (c *Controller) ballot() string { return fmt.Sprintf("%d.%d", c.view.Number, c.view.Self) }
 
-// resetDCState discards all state that only a DC has.
+// resetDCState discards all state that only a DC has. Another DC may act before this node is the DC again, so none of
+// that state would be reliable.
 func (c *Controller) resetDCState() {
-	c.tr, c.draining, c.dirty, c.syncSeq = nil, nil, false, 0
-	c.latest, c.schedulerFailed, c.resultsRequest.isStored = nil, false, false
-	c.load = transition.NewLoad()
-	c.pending, c.inFlight, c.timedOut, c.cleanedUp = map[int]step{}, map[string]*sentAction{}, map[string]bool{}, map[string]bool{}
-	c.lostNodes, c.reasons = map[string]lostNode{}, nil
+	c.mustSchedule = false
+	c.reasons = nil
 	c.deferredScores = map[string]Cause{}
-	c.drains, c.series, c.confirmation.remoteFencings = drainTracker{}, openSeries{}, nil
+	c.schedulerFailed = false
+	c.lostNodes = map[string]lostNode{}
+
+	c.tr = nil
+	c.latest = nil
+	c.draining = nil
+	c.load = transition.NewLoad()
+	c.inFlight = map[string]*sentAction{}
+	c.timedOut = map[string]bool{}
+	c.cleanedUp = map[string]bool{}
+	c.drains = drainTracker{}
+	c.series = openSeries{}
+
+	c.pendingSubmits = map[int]step{}
+	c.membershipSeq = 0
+	c.resultsRequest.isStored = false
+	c.confirmation.remoteFencings = nil
 	c.fencing.reset()
 }
 
-// advance runs the state machine until it has to wait for another event, and returns the resulting effects.
+// advance runs the state machine until it has to wait for another event, and returns the resulting effects. Every event
+// ends with it.
 func (c *Controller) advance(now time.Time) []Effect {
-	if !c.view.DC || c.doc == nil {
+	if !c.isActiveDC() {
 		return c.flushEffects()
 	}
+
+	// These steps can abort the current transition, so they precede the start of its next actions.
 	c.fencing.applyResults(now)
 	if c.tr != nil && !now.Before(c.recheckAt) { // a long transition must not postpone the recheck
 		c.recheckAt = now.Add(c.options(now).recheck)
@@ -267,78 +301,73 @@ func (c *Controller) advance(now time.Time) []Effect {
 	c.applyDeferredScores()
 	reprobes := c.reprobeTargets(now)
 	if c.restartDelay {
-		c.restartDelay, c.delayUntil = false, now.Add(c.options(now).Duration("transition-delay"))
+		c.restartDelay = false
+		c.delayUntil = now.Add(c.options(now).Duration("transition-delay"))
 	}
+
+	// Continue the work that has begun.
 	c.countLongRunning(now)
-	c.fencing.fencePostponed(now)
+	c.fencing.resumePostponed(now)
 	c.series.load(now, c.doc)
 	c.runTransitions(now)
-	c.dirty = c.series.update(now) || c.dirty
+	if hasProgress := c.series.update(now); hasProgress {
+		c.mustSchedule = true
+	}
 	c.fencing.spareFulfilled()
 	c.fencing.takeOverFencing(now)
 	c.revokeExpiredTickets(now)
-	if c.tr == nil && c.syncSeq == 0 && !now.Before(c.notBefore) {
+
+	// Between transitions, first record the view in the CIB. The scheduler runs only on a CIB that has all of this DC's
+	// writes. Otherwise it could use a node that is lost, or fence one twice.
+	if c.tr == nil && c.membershipSeq == 0 && !now.Before(c.notBefore) {
 		c.syncMembership(now, reprobes)
 	}
-	if c.tr == nil && len(c.pending) == 0 {
+	if c.tr == nil && len(c.pendingSubmits) == 0 {
 		c.decide(now)
 	}
+
 	c.storeSeries(now)
 	c.sendDrains()
 	c.requestWake(now)
 	return c.flushEffects()
 }
 
-// syncMembership submits the changes that bring the CIB in line with the view, if there are any, followed by extra.
-func (c *Controller) syncMembership(now time.Time, extra []cib.Op) {
-	// The other changes refer to nodes by ID, so they are derived from the result of a renumbering.
-	renumbering := renumberChanges(c.doc, c.view)
-	if renumbering != nil && c.mayAttempt(now, renumbering[:1]) {
-		c.syncSeq = c.submitRequest(step{}, txn.Request{View: c.ballot(), Base: &cib.Base{Version: c.doc.Version()}, Ops: renumbering})
-		return
-	}
-	admitted := c.fencing.admittedView()
-	unproven := c.fencing.unprovenResets(now, admitted)
-	var config []cib.Op
-	if renumbering == nil {
-		config = c.configChanges(now, unproven)
-	}
-	if ops := slices.Concat(config, c.featureSetChanges(), membership(c.cfg, c.doc, admitted), c.requestResults(admitted),
-		remotenode.ForgetRemoved(c.doc), c.fencing.accessChecks(), extra); len(ops) > 0 {
-		c.syncSeq = c.submitInView(append(ops, c.fencing.membershipRecords(now, unproven)...)...)
-		c.resultsRequest.seq = c.syncSeq
-	}
-}
-
 // requestWake emits a Wake effect for the earliest future deadline, if there is one.
 func (c *Controller) requestWake(now time.Time) {
-	var at time.Time
-	earlier := func(t time.Time) {
-		if t.After(now) && (at.IsZero() || t.Before(at)) {
-			at = t
+	var earliest time.Time
+	wakeBy := func(deadline time.Time) {
+		if deadline.After(now) && (earliest.IsZero() || deadline.Before(earliest)) {
+			earliest = deadline
 		}
 	}
-	earlier(c.recheckAt) // may be in the past if this node was the DC earlier
-	if c.dirty {
-		earlier(c.holdUntil(now))
+	wakeBy(c.recheckAt) // may be in the past if this node was the DC earlier
+	if c.mustSchedule {
+		wakeBy(c.holdUntil(now))
 	}
-	earlier(c.notBefore)
-	c.fencing.deadlines(earlier)
-	earlier(c.config.retryAt())
-	earlier(c.series.retryAt)
+	wakeBy(c.notBefore)
+	c.fencing.deadlines(wakeBy)
+	wakeBy(c.configAttempt.retryAt())
+	wakeBy(c.series.retryAt)
 	for _, f := range c.inFlight {
-		earlier(f.deadline)
-		if c.tr != nil && c.tr.Throttled() {
-			earlier(f.began.Add(longRunningAfter))
+		wakeBy(f.deadline)
+		if c.tr != nil && c.tr.Throttled() { // the action frees its slot at that time
+			wakeBy(f.began.Add(longRunningAfter))
 		}
 	}
 	for _, d := range c.drains.active {
-		earlier(d.until)
+		wakeBy(d.until)
 	}
-	for _, l := range c.leases {
-		earlier(l.end())
+	for _, l := range c.ticketLeases {
+		wakeBy(l.end())
 	}
-	if at.After(now) {
-		c.out = append(c.out, Wake{At: at})
+	if earliest.After(now) {
+		c.out = append(c.out, Wake{At: earliest})
+	}
+}
+
+// recheckBy makes the scheduler run again no later than the given time. The next scheduler run forgets that request.
+func (c *Controller) recheckBy(at time.Time) {
+	if at.Before(c.recheckAt) {
+		c.recheckAt = at
 	}
 }

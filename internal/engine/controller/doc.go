@@ -1,18 +1,29 @@
 // Package controller implements the DC's logic as a pure state machine. It keeps the membership in the CIB consistent
-// with the view, runs the scheduler whenever a CIB change requires it, and executes the resulting transition. Its inputs
-// are events: a view, a CIB, a tick, or the outcome of an earlier effect. Its outputs are effects: submit a change,
-// send an action to a node, or request a tick.
+// with the view, runs the scheduler whenever a CIB change requires it, and executes the resulting transition. Its
+// inputs are events: a view, a CIB, a tick, or the outcome of an earlier effect. Its outputs are effects: submit a
+// change, send an action to a node, or request a tick.
 //
 // The controller produces no actions on a node that is not the DC. It learns action results only from the CIB, where
-// the executors write them. It replaces the DC half of pacemaker-controld. DESIGN.md lists the passes over the scheduler's
-// graph, and what each departure from Pacemaker gains and assumes.
+// the executors write them. It replaces the DC half of pacemaker-controld. DESIGN.md lists the passes over the
+// scheduler's graph, and what each departure from Pacemaker gains and assumes.
+//
+// # Where to start reading
+//
+// Each event ends in Controller.advance, which shows the order of all work. From there:
+//
+//   - membership.go records the view in the CIB, and cib_change.go reacts to the changes of others.
+//   - decide.go runs the scheduler, and execute.go starts the actions of its graph.
+//   - lease_wait.go delays a recovery until a lost node has released its virtual IPs.
+//   - fencing.go begins a fencing, fencing_hold.go keeps its target unused, and fencing_proof.go records its success.
+//
+// The scripts in testdata show each safety rule as a story.
 //
 // # A slow action delays only its dependents
 //
-// Any event that requires a new scheduler run aborts the current transition. The aborted transition starts nothing more,
-// except for notifications that are still due. The scheduler runs at once, even if agents are still running, and sees
-// their operations as pending, as Pacemaker records them. An action that is in flight is never started a second time on
-// any node:
+// Any event that requires a new scheduler run aborts the current transition. The aborted transition starts nothing
+// more, except for notifications that are still due. The scheduler runs at once, even if agents are still running, and
+// sees their operations as pending, as Pacemaker records them. An action that is in flight is never started a second
+// time on any node:
 //
 //   - If the new graph contains the same operation with the same node and parameters, the new transition adopts the
 //     action. Its successors wait for the result of the original command.
@@ -31,9 +42,9 @@
 //
 // # Clone notifications
 //
-// Agents rely on notifications. An aborted transition therefore still sends its post-notifications and those about a fenced
-// node, and the DC does not shut down before it has sent them. If a transition cannot complete a series of notifications, the
-// next one does; see series_resume.go.
+// Agents rely on notifications. An aborted transition therefore still sends its post-notifications and those about a
+// fenced node, and the DC does not shut down before it has sent them. If a transition cannot complete a series of
+// notifications, the next one does; see series_resume.go.
 //
 // # Remote nodes
 //

@@ -2,7 +2,6 @@ package controller
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -42,7 +41,8 @@ type drain struct {
 	urgent bool
 }
 
-// continueFrom takes over the wait of the same drain in an earlier graph. A changed health-drain-time applies to that wait.
+// continueFrom takes over the wait of the same drain in an earlier graph. A changed health-drain-time applies to that
+// wait.
 func (d *drain) continueFrom(old *drain) {
 	if !old.until.IsZero() {
 		d.until = old.until.Add(d.duration - old.duration)
@@ -57,12 +57,12 @@ type drainTracker struct {
 	now    time.Time                    // the time of the current event, for the conditions of deferred actions
 
 	// requested is true if an administrator has changed something since the last scheduler run. attributesChanged holds
-	// the IDs of the nodes on which another transient attribute has changed since then; see noteAttributes.
+	// the IDs of the nodes on which another transient attribute has changed since then; see recordAttributeChanges.
 	requested         bool
 	attributesChanged map[string]bool
 }
 
-// deferForDrains makes the actions of the current transition wait for their drains.
+// deferForDrains makes the actions of the current transition wait for their drains. gates is the result of planDrains.
 func (c *Controller) deferForDrains(gates map[int][]drainKey) {
 	tr := c.tr
 	for id, keys := range gates {
@@ -72,8 +72,10 @@ func (c *Controller) deferForDrains(gates map[int][]drainKey) {
 				return true
 			}
 			isDue := true
-			for _, key := range keys {
-				isDue = c.startDrain(key) && isDue
+			for _, key := range keys { // start all drains, so that they run at the same time
+				if isOver := c.startDrain(key); !isOver {
+					isDue = false
+				}
 			}
 			return isDue
 		})
@@ -88,8 +90,7 @@ func (c *Controller) startDrain(key drainKey) bool {
 	}
 	if d.until.IsZero() {
 		d.until = c.drains.now.Add(d.duration)
-		c.log(c.transitionNum, fmt.Sprintf("draining %s on %s for %v", key.Resource, c.view.node(idText(key.node)).Name,
-			d.duration))
+		c.logf("draining %s on %s for %v", key.Resource, c.view.node(idText(key.node)).Name, d.duration)
 	}
 	return !c.drains.now.Before(d.until)
 }
@@ -121,18 +122,23 @@ func (c *Controller) sendDrains() {
 	before := t.sent
 	t.sent = map[uint32]health.DrainOrder{}
 	for _, n := range c.view.Nodes {
+		if !n.Online {
+			continue
+		}
 		order := health.DrainOrder{View: c.view.Number, Drains: byNode[n.ID]}
 		slices.SortFunc(order.Drains, compareDrains)
-		was := before[n.ID]
-		if n.Online && (!slices.Equal(was.Drains, order.Drains) || len(order.Drains) > 0 && was.View != order.View) {
+		hasChanged := !slices.Equal(before[n.ID].Drains, order.Drains)
+		mayBeLost := len(order.Drains) > 0 && before[n.ID].View != order.View
+		if hasChanged || mayBeLost {
 			c.out = append(c.out, Drain{Node: n.ID, Order: order})
 		}
-		if n.Online && len(order.Drains) > 0 {
+		if len(order.Drains) > 0 {
 			t.sent[n.ID] = order
 		}
 	}
 }
 
+// compareDrains orders drains by resource. The drain of the promoted role comes first.
 func compareDrains(a, b health.Drain) int {
 	if a.Resource != b.Resource || a.PromotedOnly == b.PromotedOnly {
 		return cmp.Compare(a.Resource, b.Resource)

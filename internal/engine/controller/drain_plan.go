@@ -14,15 +14,17 @@ import (
 	"gpcs/internal/engine/health"
 )
 
-// noteAttributes records which kinds of transient attributes have changed on a node. Attributes such as pingd and
-// #health-disk are the evidence of a failure that leaves no failed operation.
-func (t *drainTracker) noteAttributes(nodeID, before, after string) {
+// recordAttributeChanges records which kinds of transient attributes have changed on a node. Attributes such as pingd
+// and #health-disk are the evidence of a failure that leaves no failed operation.
+func (t *drainTracker) recordAttributeChanges(nodeID, before, after string) {
 	was, is := attributesOf(before), attributesOf(after)
 	all := maps.Clone(was)
 	maps.Copy(all, is)
 	for name := range all {
 		switch {
-		case was[name] == is[name], strings.HasPrefix(name, "master-"), strings.HasPrefix(name, dbstatus.AttributePrefix):
+		case was[name] == is[name]:
+		case strings.HasPrefix(name, "master-"), strings.HasPrefix(name, dbstatus.AttributePrefix):
+			// These also change during a planned move.
 		case name == "shutdown", name == "standby":
 			t.requested = true
 		case t.attributesChanged == nil:
@@ -38,8 +40,7 @@ func (t *drainTracker) noteAttributes(nodeID, before, after string) {
 func (c *Controller) planDrains(now time.Time, g *graph.Graph) (gates map[int][]drainKey) {
 	before := c.drains
 	c.drains = drainTracker{sent: before.sent, now: now}
-	if g == nil || !slices.ContainsFunc(g.Synapses, func(s *graph.Synapse) bool { return deactivates(s.Actions[0]) }) ||
-		!health.Mentions(c.doc, option.HealthDrainTime) {
+	if g == nil || !hasAction(g, deactivates) || !health.Mentions(c.doc, option.HealthDrainTime) {
 		return nil
 	}
 	cluster, err := model.UnpackForExecution(c.doc, now.Unix())
@@ -47,25 +48,22 @@ func (c *Controller) planDrains(now time.Time, g *graph.Graph) (gates map[int][]
 		return nil // the scheduler has read the same CIB
 	}
 	p := newDrainPlan(g, cluster, relationsOf(c.doc))
-	isRecovering := len(fencingActions(g)) > 0 || c.stopsForQuorum(now)
-	c.drains.active, gates = map[drainKey]*drain{}, map[int][]drainKey{}
+	isClusterRecovering := hasAction(g, isFencing) || c.stopsForQuorum(now)
+	c.drains.active = map[drainKey]*drain{}
+	gates = map[int][]drainKey{}
 	for _, set := range c.findDrains(p) {
 		gated := p.gatedActions(set)
 		delayed := p.withSuccessors(gated)
-		urgent, isNew := isRecovering || p.recovers(set.root, delayed), true
-		for key := range set.drains {
-			if old := before.active[key]; old != nil {
-				set.drains[key].continueFrom(old)
-				urgent, isNew = urgent || old.urgent, false
-			}
-		}
-		urgent = urgent || isNew && !before.requested && slices.ContainsFunc(delayed, func(a *graph.Action) bool {
-			return deactivates(a) && before.attributesChanged[a.NodeID]
-		})
+		isUrgent := isClusterRecovering || p.recovers(set.root, delayed) || before.showsUrgency(set, delayed)
 		for _, key := range set.keys {
-			c.drains.active[key], set.drains[key].urgent = set.drains[key], urgent
+			d := set.drains[key]
+			if old := before.active[key]; old != nil {
+				d.continueFrom(old)
+			}
+			d.urgent = isUrgent
+			c.drains.active[key] = d
 		}
-		if urgent {
+		if isUrgent {
 			continue
 		}
 		for _, a := range gated {
@@ -75,23 +73,35 @@ func (c *Controller) planDrains(now time.Time, g *graph.Graph) (gates map[int][]
 	return gates
 }
 
+// showsUrgency reports whether the events before a scheduler run show that a set of drains belongs to a recovery,
+// although the graph may not. delayed holds the actions that the drains would delay.
+func (t *drainTracker) showsUrgency(set *drainSet, delayed []*graph.Action) bool {
+	isNew := true
+	for _, key := range set.keys {
+		if old := t.active[key]; old != nil {
+			if old.urgent {
+				return true
+			}
+			isNew = false
+		}
+	}
+	// A new stop that no administrator has caused, on a node whose attributes have changed, is taken for the result of
+	// a failed check.
+	stopsOnChangedNode := func(a *graph.Action) bool { return deactivates(a) && t.attributesChanged[a.NodeID] }
+	return isNew && !t.requested && slices.ContainsFunc(delayed, stopsOnChangedNode)
+}
+
 // stopsForQuorum reports whether no-quorum-policy makes this partition give up its resources.
 func (c *Controller) stopsForQuorum(now time.Time) bool {
 	policy := c.options(now).policy
 	return !c.view.Quorate && policy != "ignore" && policy != "freeze"
 }
 
-// deactivates reports whether an action ends a role of its resource on its node.
-func deactivates(a *graph.Action) bool {
-	return a.Kind == graph.RscOp &&
-		(a.Operation == ophistory.Stop || a.Operation == ophistory.Demote || a.Operation == ophistory.MigrateTo)
-}
-
 // disrupts reports whether an action deactivates a resource or prepares that. An agent may already refuse clients when
 // it is notified of a demotion.
 func disrupts(a *graph.Action) bool {
-	return deactivates(a) || a.Operation == ophistory.Cancel ||
-		isNotification(a) && (eventOf(a) == "pre-stop" || eventOf(a) == "pre-demote")
+	announcesDeactivation := isNotificationOf(a, "pre-stop") || isNotificationOf(a, "pre-demote")
+	return deactivates(a) || a.Operation == ophistory.Cancel || announcesDeactivation
 }
 
 // drainSet holds the drains of one set of related resources. They run at the same time, so a move waits only once.
@@ -124,6 +134,7 @@ func (c *Controller) findDrains(p drainPlan) (sets []*drainSet) {
 	return sets
 }
 
+// add adds an action to the drain with the given key, which it creates if necessary.
 func (s *drainSet) add(key drainKey, a *graph.Action, duration time.Duration) {
 	if s.drains[key] == nil {
 		s.drains[key] = &drain{duration: duration, remaining: map[string]bool{}}
@@ -145,10 +156,18 @@ type drainPlan struct {
 	lacksTicket   map[string]bool              // by the root of a set
 }
 
+// newDrainPlan indexes g. cluster is the state from which the scheduler has derived it.
 func newDrainPlan(g *graph.Graph, cluster *model.Cluster, related relations) drainPlan {
-	p := drainPlan{cluster: cluster, related: related, before: precedenceOf(g), byRoot: map[string][]*graph.Action{},
-		deactivations: map[health.Part][]*graph.Action{}, instances: map[string][]*model.Resource{},
-		isProbed: map[string]bool{}, lacksTicket: map[string]bool{}}
+	p := drainPlan{
+		cluster:       cluster,
+		related:       related,
+		before:        precedenceOf(g),
+		byRoot:        map[string][]*graph.Action{},
+		deactivations: map[health.Part][]*graph.Action{},
+		instances:     map[string][]*model.Resource{},
+		isProbed:      map[string]bool{},
+		lacksTicket:   map[string]bool{},
+	}
 	p.after = precedence{inputs: map[int][]int{}, actions: p.before.actions}
 	for _, s := range g.Synapses {
 		a := s.Actions[0]
@@ -189,28 +208,6 @@ func (p drainPlan) withSuccessors(actions []*graph.Action) []*graph.Action {
 	return p.after.closure(actions, nil)
 }
 
-// closure returns the actions in start, their direct and indirect predecessors, and the actions in more, each once.
-func (p precedence) closure(start, more []*graph.Action) (found []*graph.Action) {
-	seen := map[int]bool{}
-	add := func(a *graph.Action) {
-		if a != nil && !seen[a.ID] {
-			seen[a.ID], found = true, append(found, a)
-		}
-	}
-	for _, a := range start {
-		add(a)
-	}
-	for i := 0; i < len(found); i++ {
-		for _, input := range p.inputs[found[i].ID] {
-			add(p.actions[input])
-		}
-	}
-	for _, a := range more {
-		add(a)
-	}
-	return found
-}
-
 // recovers reports whether a set of related resources has lost a ticket, or whether one of its actions, or one that its
 // drain would delay, repairs a failure or ends an outage.
 func (p drainPlan) recovers(root string, delayed []*graph.Action) bool {
@@ -232,8 +229,10 @@ func (p drainPlan) handlesFailure(a *graph.Action) bool {
 	}
 	instances := p.instances[primitiveOf(a.Rsc.ID)]
 	return slices.ContainsFunc(instances, func(r *model.Resource) bool {
-		return r.Failed && (len(r.RunningOn) == 0 || slices.Contains(r.RunningOn, n)) || len(r.RunningOn) > 1 ||
-			r.Role == model.RolePromoted && countPromoted(instances) > r.Top().PromotedMax
+		hasFailedThere := r.Failed && (len(r.RunningOn) == 0 || slices.Contains(r.RunningOn, n))
+		isMultiplyActive := len(r.RunningOn) > 1
+		isSurplusPrimary := r.Role == model.RolePromoted && countPromoted(instances) > r.Top().PromotedMax
+		return hasFailedThere || isMultiplyActive || isSurplusPrimary
 	})
 }
 
@@ -245,11 +244,16 @@ func (p drainPlan) endsOutage(a *graph.Action) bool {
 		return false
 	}
 	instances := p.instances[primitiveOf(a.Rsc.ID)]
-	isActive := func(r *model.Resource) bool { return len(r.RunningOn) > 0 }
-	return a.Operation == ophistory.Start && !slices.ContainsFunc(instances, isActive) ||
-		a.Operation == ophistory.Promote && countPromoted(instances) == 0
+	switch a.Operation {
+	case ophistory.Start:
+		return !slices.ContainsFunc(instances, func(r *model.Resource) bool { return len(r.RunningOn) > 0 })
+	case ophistory.Promote:
+		return countPromoted(instances) == 0
+	}
+	return false
 }
 
+// countPromoted returns the number of instances that have the promoted role.
 func countPromoted(instances []*model.Resource) (count int) {
 	for _, r := range instances {
 		if r.Role == model.RolePromoted {

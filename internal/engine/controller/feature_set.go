@@ -1,8 +1,6 @@
 package controller
 
-import (
-	"gpcs/internal/cib"
-)
+import "gpcs/internal/cib"
 
 // Unlike Pacemaker's DC, the gpcs DC leaves the CIB's crm_feature_set unchanged. A lower value would misstate what the
 // configuration may contain. A higher value would make the Pacemaker release that wrote the CIB refuse it after a

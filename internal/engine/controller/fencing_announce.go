@@ -32,10 +32,6 @@ type announcements struct {
 // announcedEvents lists the notifications about a fenced instance in the order in which they are sent.
 var announcedEvents = []string{"pre-demote", "post-demote", "pre-stop", "post-stop"}
 
-func eventOf(a *graph.Action) string {
-	return a.Attr("CRM_meta_notify_type") + "-" + a.Attr("CRM_meta_notify_operation")
-}
-
 // announceFencing adds the announcements that g needs.
 func (c *Controller) announceFencing(g *graph.Graph, r reconciliation) announcements {
 	fencings := fencingActions(g)
@@ -45,9 +41,9 @@ func (c *Controller) announceFencing(g *graph.Graph, r reconciliation) announcem
 	related := relationsOf(c.doc)
 	bySet := map[string][]*graph.Action{} // the stops, the demotions and their notifications
 	for _, s := range g.Synapses {
-		a := s.Actions[0]
-		if a.Kind == graph.RscOp && (a.Operation == ophistory.Stop || a.Operation == ophistory.Demote || isAnnouncement(a)) {
-			bySet[related.root(a.Rsc.ID)] = append(bySet[related.root(a.Rsc.ID)], a)
+		if a := s.Actions[0]; isOperation(a, ophistory.Stop, ophistory.Demote) || isAnnouncement(a) {
+			root := related.root(a.Rsc.ID)
+			bySet[root] = append(bySet[root], a)
 		}
 	}
 	all := announcements{added: map[*graph.Action]bool{}, replaced: map[*graph.Action]bool{}}
@@ -55,14 +51,15 @@ func (c *Controller) announceFencing(g *graph.Graph, r reconciliation) announcem
 	for _, root := range slices.Sorted(maps.Keys(bySet)) {
 		actions := bySet[root]
 		if !r.isBusy(actions[0]) && !isEntangled(actions, fencings, before) {
-			continue
+			continue // the scheduler's notifications wait for nothing else
 		}
 		originals := slices.DeleteFunc(actions, func(a *graph.Action) bool { return !isNotification(a) })
 		recipients := c.remainingInstances(originals, r)
 		for _, node := range slices.Sorted(maps.Keys(fencings)) {
-			all.add(g, root, fencings[node], slices.DeleteFunc(slices.Clone(originals), func(a *graph.Action) bool {
+			aboutNode := slices.DeleteFunc(slices.Clone(originals), func(a *graph.Action) bool {
 				return !recipients[instancePath(a)] || !slices.Contains(notifiedNodes(a), node)
-			}))
+			})
+			all.add(g, root, fencings[node], aboutNode)
 		}
 		for _, a := range originals {
 			all.replaced[a] = true
@@ -71,53 +68,56 @@ func (c *Controller) announceFencing(g *graph.Graph, r reconciliation) announcem
 	return all
 }
 
+// isAnnouncement reports whether an action is a notification of a stop or a demotion.
 func isAnnouncement(a *graph.Action) bool {
 	return isNotification(a) && slices.Contains(announcedEvents, eventOf(a))
 }
 
-// isEntangled reports whether the notifications among the actions of a set name a fenced node, and also wait for another
-// fencing or for an ordinary stop. It returns false if an instance can stop or be demoted without any fencing, because
-// withholding its notifications would delay that.
+// isEntangled reports whether the notifications among the actions of a set name a fenced node, and also wait for
+// another fencing or for an ordinary stop. It returns false if an instance can stop or be demoted without any fencing,
+// because withholding its notifications would delay that.
 func isEntangled(actions []*graph.Action, fencings map[string]*graph.Action, before precedence) bool {
-	isDeviceFencing := func(b *graph.Action) bool { return b.Kind == graph.Cluster && fencings[b.Node] == b }
-	awaited, namesFenced, namesOther := map[*graph.Action]bool{}, false, false
+	var namesFenced, namesOther bool
+	isNotified := map[string]bool{} // by resource
 	for _, a := range actions {
 		if !isNotification(a) {
 			continue
 		}
+		isNotified[a.Rsc.ID] = true
 		for _, node := range notifiedNodes(a) {
-			namesFenced, namesOther = namesFenced || fencings[node] != nil, namesOther || fencings[node] == nil
+			if fencings[node] != nil {
+				namesFenced = true
+			} else {
+				namesOther = true
+			}
 		}
 	}
 	if !namesFenced {
 		return false
 	}
+	awaited := map[*graph.Action]bool{} // the fencings for which any of the actions waits
 	for _, a := range actions {
-		follows := false
-		before.anyPredecessor(a.ID, func(b *graph.Action) bool {
-			if isDeviceFencing(b) {
-				awaited[b], follows = true, true
-			}
-			return false
-		})
-		if !follows && !isNotification(a) && slices.ContainsFunc(actions, func(n *graph.Action) bool {
-			return isNotification(n) && n.Rsc.ID == a.Rsc.ID
-		}) {
+		preceding := precedingFencings(a, fencings, before)
+		isOrdinaryStop := len(preceding) == 0 && !isNotification(a)
+		if isOrdinaryStop && isNotified[a.Rsc.ID] {
 			return false
 		}
+		for _, fencing := range preceding {
+			awaited[fencing] = true
+		}
 	}
-	return len(awaited) > 1 || len(awaited) == 1 && namesOther
+	return len(awaited) > 1 || (len(awaited) == 1 && namesOther)
 }
 
-// fencingActions returns the actions of g that power a node off or reset it, by node name.
-func fencingActions(g *graph.Graph) map[string]*graph.Action {
-	actions := map[string]*graph.Action{}
-	for _, s := range g.Synapses {
-		if a := s.Actions[0]; a.Operation == graph.Fence && a.Attr("CRM_meta_stonith_action") != "on" {
-			actions[a.Node] = a
+// precedingFencings returns the fencings by a device for which an action waits, directly or indirectly.
+func precedingFencings(a *graph.Action, fencings map[string]*graph.Action, before precedence) (found []*graph.Action) {
+	before.anyPredecessor(a.ID, func(b *graph.Action) bool {
+		if b.Kind == graph.Cluster && fencings[b.Node] == b {
+			found = append(found, b)
 		}
-	}
-	return actions
+		return false // visit all predecessors
+	})
+	return found
 }
 
 // remainingInstances returns the instancePath of each recipient of the notifications that can be reached and keeps
@@ -143,23 +143,26 @@ func (all *announcements) add(g *graph.Graph, root string, fencing *graph.Action
 	if len(originals) == 0 {
 		return
 	}
-	one := &announcement{root: root, gate: addAction(g, graph.Action{Kind: graph.Pseudo, Operation: "announce", Key: "announce-" + fencing.Node})}
-	one.gate.Inputs = []int{fencing.ID}
-	previous := []int{one.gate.Actions[0].ID}
+	gate := addAction(g, graph.Action{Kind: graph.Pseudo, Operation: "announce", Key: "announce-" + fencing.Node})
+	gate.Inputs = []int{fencing.ID}
+	previous := []int{gate.Actions[0].ID}
 	for _, event := range announcedEvents {
 		var current []int
 		for _, a := range originals {
-			if eventOf(a) == event {
-				s := addAction(g, mentioningOnly(*a, fencing.Node))
-				s.Inputs, s.Priority = previous, transition.Infinity
-				all.added[s.Actions[0]], current = true, append(current, s.Actions[0].ID)
+			if eventOf(a) != event {
+				continue
 			}
+			s := addAction(g, mentioningOnly(*a, fencing.Node))
+			s.Inputs = previous
+			s.Priority = transition.Infinity
+			all.added[s.Actions[0]] = true
+			current = append(current, s.Actions[0].ID)
 		}
 		if len(current) > 0 {
 			previous = current
 		}
 	}
-	all.series = append(all.series, one)
+	all.series = append(all.series, &announcement{root: root, gate: gate})
 }
 
 // mentioningOnly returns a notification without any planned actions except the stops and demotions on one node.
@@ -168,13 +171,16 @@ func mentioningOnly(a graph.Action, fenced string) graph.Action {
 	for _, task := range []string{ophistory.Stop, ophistory.Demote, ophistory.Start, ophistory.Promote} {
 		prefix := "CRM_meta_notify_" + task
 		instances := strings.Fields(a.Attr(prefix + "_resource"))
+		isImpliedByFencing := task == ophistory.Stop || task == ophistory.Demote
 		var keptInstances, keptNodes []string
-		for i, node := range strings.Fields(a.Attr(prefix + "_uname")) {
-			if (task == ophistory.Stop || task == ophistory.Demote) && node == fenced && i < len(instances) {
-				keptInstances, keptNodes = append(keptInstances, instances[i]), append(keptNodes, node)
+		for i, node := range strings.Fields(a.Attr(prefix + "_uname")) { // parallel to instances
+			if isImpliedByFencing && node == fenced && i < len(instances) {
+				keptInstances = append(keptInstances, instances[i])
+				keptNodes = append(keptNodes, node)
 			}
 		}
-		lists[prefix+"_resource"], lists[prefix+"_uname"] = notifyList(keptInstances), notifyList(keptNodes)
+		lists[prefix+"_resource"] = notifyList(keptInstances)
+		lists[prefix+"_uname"] = notifyList(keptNodes)
 	}
 	a.Attrs = slices.Clone(a.Attrs)
 	for i, attr := range a.Attrs {
@@ -199,14 +205,15 @@ func (c *Controller) deferAnnouncements(all announcements) {
 	if len(all.series) == 0 {
 		return
 	}
-	earlier, related := slices.Clone(c.draining), relationsOf(c.doc)
+	earlier := slices.Clone(c.draining) // the current transition may be added later, and must not wait for itself
+	related := relationsOf(c.doc)
 	for _, one := range all.series {
 		inSet := func(a *graph.Action) bool { return a.Rsc != nil && related.root(a.Rsc.ID) == one.root }
+		hasWorkLeft := func(tr *transition.Transition) bool {
+			return slices.Contains(c.draining, tr) && slices.ContainsFunc(tr.RemainingActions(), inSet)
+		}
 		c.tr.Defer(one.gate.Actions[0].ID, func() bool {
-			return len(c.sentActions(func(f *sentAction) bool { return inSet(f.act) })) == 0 &&
-				!slices.ContainsFunc(earlier, func(tr *transition.Transition) bool {
-					return slices.Contains(c.draining, tr) && slices.ContainsFunc(tr.RemainingActions(), inSet)
-				})
+			return !c.anyInFlight(inSet) && !slices.ContainsFunc(earlier, hasWorkLeft)
 		})
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"gpcs/internal/fence"
 )
 
-// causeOf returns the cause to record for a fencing action of the current transition. The target of an unfinished fencing may be
-// lost because of that fencing, for example if it was the DC. The original cause then still applies.
+// causeOf returns the cause to record for a fencing action of the current transition. The target of an unfinished
+// fencing may be lost because of that fencing, for example if it was the DC. The original cause then still applies.
 func (c *fenceCoordinator) causeOf(a *graph.Action) *cause.Cause {
 	if a.Cause == nil {
 		return nil
@@ -28,11 +28,11 @@ func (c *fenceCoordinator) causeOf(a *graph.Action) *cause.Cause {
 // recordedCause returns the cause for the records of f. An unfencing has none.
 func (c *fenceCoordinator) recordedCause(f *fencing) *cause.Cause {
 	switch {
-	case f.request.Action == fence.On:
+	case f.isUnfencing():
 		return nil
 	case f.cause != nil:
 		return f.cause
-	case f.request.Client != controllerClient && f.request.Client != "":
+	case f.request.Client != controllerClient && f.request.Client != "": // an administrator's request
 		return &cause.Cause{Kind: cause.Requested, Node: f.request.Origin, Client: f.request.Client}
 	}
 	return fence.PendingCause(c.doc, f.request.Target) // an earlier DC began the fencing

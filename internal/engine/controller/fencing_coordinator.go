@@ -13,13 +13,13 @@ import (
 type decider interface {
 	// abortWithCause aborts the current transition and schedules again for the given reason.
 	abortWithCause(reason string)
-	// decideAgain schedules again once the current transition has ended.
-	decideAgain()
+	// scheduleAgain schedules again once the current transition has ended.
+	scheduleAgain()
 	// isCurrent reports whether tr is the transition that is being executed.
 	isCurrent(tr *transition.Transition) bool
 }
 
-func (c *Controller) decideAgain()                             { c.dirty = true }
+func (c *Controller) scheduleAgain()                           { c.mustSchedule = true }
 func (c *Controller) isCurrent(tr *transition.Transition) bool { return tr != nil && tr == c.tr }
 
 // fenceCoordinator decides on the DC when fencing begins and ends, and writes the results to the CIB.
@@ -28,26 +28,51 @@ type fenceCoordinator struct {
 	*shared
 	decider decider
 
-	// These fields survive a change of the DC.
-	failures   map[string]int       // consecutive failures, by target
-	retryAt    map[string]time.Time // earliest retry, by target
-	takeOverAt time.Time            // earliest next check for fencing that another DC left unfinished
-	results    []FencingResult      // results of other plans that applyResults has not applied yet
-	agents     []RunningAgent       // as last reported by the fencer
-	// unchecked lists the targets of agents that have ended; see accessChecks. It survives a change of the DC.
+	// The following fields survive a change of the DC.
+
+	// failures counts the consecutive failures, by target. A proof or a change of the configuration resets the count.
+	failures map[string]int
+	// retryAt holds the earliest time at which the scheduler's next operation may begin, by target. scheduleRetry and
+	// planSpared set it.
+	retryAt map[string]time.Time
+	// takeOverAt is the earliest time at which takeOverFencing checks again for fencing that another DC left
+	// unfinished. A new view clears it.
+	takeOverAt time.Time
+	// results holds the results of other DCs' plans that applyResults has not applied yet.
+	results []FencingResult
+	// agents holds the running fence agents of all members, whichever DC has ordered them. AgentsChanged replaces it.
+	agents []RunningAgent
+	// unchecked lists the targets of agents that have ended. recordEndedAgent adds entries, and accessChecks removes
+	// them.
 	unchecked []uncheckedAccess
 
 	// The reset method clears the following fields.
-	fencings      map[int]*fencing          // in progress, by seq
-	postponed     map[step]*graph.Action    // actions that wait for a retry, or for a conflicting operation to end
-	submitWaiters map[int][]FenceRequest    // requests that get a response when the Submit with this seq is done
-	queued        []FenceRequest            // requests that wait until their target is no longer being fenced or unfenced
-	awaited       []awaitedRequest          // resent requests that wait for the result of an earlier DC's order
-	guests        map[string][]FenceRequest // requests to fence a guest node, by its name
-	proofSubmits  map[string]int            // seq of the Submit that stores a node's proof, by node ID
-	inherited     map[string]fence.Record   // administrators' requests to an earlier DC, by membershipKey
-	retracted     map[string]string         // ID of the latest attempt that has run no device, by target
-	held          []string                  // names of the nodes on which a join or an action waits for the end of a fencing
+
+	// fencings holds the operations in progress, by seq. An operation stays until its plan ends or is cancelled.
+	fencings map[int]*fencing
+	// postponed holds the actions that must not begin yet. They belong to the current transition, which counts them as
+	// in flight. fence adds entries. resumePostponed removes them, as do an abort and an external proof.
+	postponed map[step]*graph.Action
+	// proofSubmits holds the seq of the Submit that stores a node's proof, by node ID. recordProof adds an entry, and
+	// submitted removes it. In between, the operation may have ended although the CIB does not show the node as fenced
+	// yet.
+	proofSubmits map[string]int
+	// heldNodes lists the names of the nodes on which a join or an action waits for the end of a fencing. hold adds a
+	// name, and releaseHeld removes it.
+	heldNodes []string
+	// retractedAttempts holds the ID of the latest attempt that has run no device, by target.
+	retractedAttempts map[string]string
+
+	// submitWaiters holds the requests that get a response when the Submit with that seq is done.
+	submitWaiters map[int][]FenceRequest
+	// queuedRequests holds the requests that wait until their target is no longer being fenced or unfenced.
+	queuedRequests []FenceRequest
+	// awaitingResult holds the resent requests that wait for the result of an earlier DC's order.
+	awaitingResult []awaitedRequest
+	// guestRequests holds the requests to fence a guest node, by its name, until the guest is recorded as down.
+	guestRequests map[string][]FenceRequest
+	// inheritedRequests holds the administrators' requests to an earlier DC, by membershipKey.
+	inheritedRequests map[string]fence.Record
 }
 
 func newFenceCoordinator(s *shared, d decider) *fenceCoordinator {
@@ -59,15 +84,22 @@ func (c *fenceCoordinator) reset() {
 	if len(c.fencings) > 0 {
 		c.out = append(c.out, StopFencing{})
 	}
-	c.fencings, c.postponed, c.submitWaiters = map[int]*fencing{}, map[step]*graph.Action{}, map[int][]FenceRequest{}
-	c.guests, c.proofSubmits = map[string][]FenceRequest{}, map[string]int{}
-	c.queued, c.awaited, c.held, c.inherited = nil, nil, nil, map[string]fence.Record{}
-	c.retracted = map[string]string{}
+	c.fencings = map[int]*fencing{}
+	c.postponed = map[step]*graph.Action{}
+	c.proofSubmits = map[string]int{}
+	c.heldNodes = nil
+	c.retractedAttempts = map[string]string{}
+	c.submitWaiters = map[int][]FenceRequest{}
+	c.queuedRequests = nil
+	c.awaitingResult = nil
+	c.guestRequests = map[string][]FenceRequest{}
+	c.inheritedRequests = map[string]fence.Record{}
 }
 
 // viewChanged updates the fencing operations in progress after a view change in which this node is the DC.
 func (c *fenceCoordinator) viewChanged(now time.Time, before View) {
-	c.takeOverAt = time.Time{} // a power-on that was refused during the change must continue before its target has booted
+	// A power-on that was refused during the change must continue before its target has booted.
+	c.takeOverAt = time.Time{}
 	c.spareReturned()
 	c.cancelWithoutQuorum(now)
 	c.reportLostMembers(before)
@@ -92,7 +124,7 @@ func (c *fenceCoordinator) forgetFailures() { clear(c.failures) }
 // deadlines calls add with each time at which the coordinator needs a tick.
 func (c *fenceCoordinator) deadlines(add func(time.Time)) {
 	add(c.takeOverAt)
-	for _, a := range c.awaited {
+	for _, a := range c.awaitingResult {
 		add(a.deadline)
 	}
 	for _, a := range c.postponed {

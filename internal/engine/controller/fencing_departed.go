@@ -10,8 +10,9 @@ import (
 )
 
 // A daemon starts with an empty status section. If the daemons of all running nodes restart together, the DC would
-// treat nodes that left cleanly or were fenced as never seen, and fence them. It would also wait dc-deadtime for a lost node
-// whose fencing had begun. Each node therefore saves the node_state entries of those nodes in /run, and the next daemon restores them in its own copy of the CIB.
+// treat nodes that left cleanly or were fenced as never seen, and fence them. It would also wait dc-deadtime for a lost
+// node whose fencing had begun. Each node therefore saves the node_state entries of those nodes in /run, and the next
+// daemon restores them in its own copy of the CIB.
 //
 // The entries take effect only if that copy is chosen as the cluster's CIB when the next view is formed. If a departed
 // node rejoined a quorum in the meantime, a member of that quorum has a newer CIB, which is chosen instead.
@@ -19,24 +20,26 @@ import (
 // Departed returns the node_state elements of the cluster nodes that left cleanly, were fenced or are being fenced,
 // and that have not rejoined. The caller must not modify the elements.
 //
-// Without a majority, a node that was only cut off from its storage is returned as lost, so that it is fenced again. It keeps
-// its half of the votes. If its own unfencing was still running, it can regain access and fence this node. See
+// Without a majority, a node that was only cut off from its storage is returned as lost, so that it is fenced again. It
+// keeps its half of the votes. If its own unfencing was still running, it can regain access and fence this node. See
 // withoutUnfencing.
 func Departed(doc *cib.Document, v View) []*cib.Element {
 	var departed []*cib.Element
 	for _, state := range cib.NodeStates(doc) {
-		if cib.IsRemoteState(state) || !cib.RecordedDown(state) {
+		isSelf := cib.ID(state) == idText(v.Self)
+		if isSelf || cib.IsRemoteState(state) || !cib.RecordedDown(state) {
 			continue
 		}
 		n := v.node(cib.ID(state))
-		if cib.ID(state) == idText(v.Self) || n.Online && !isFenced(state, n.Incarnation) || mayHaveBeenAdmitted(state, n) {
-			continue
-		}
-		if !v.hasMajority() && cib.ExpectedDown(state) && fence.IsOnlyCutOff(doc, n.Name) {
+		hasRejoined := n.Online && !isFenced(state, n.Incarnation)
+		isTarget := func(r fence.Record) bool { return r.Target == n.Name }
+		switch {
+		case hasRejoined, mayHaveBeenAdmitted(state, n): // the node_state is outdated
+		case cib.ExpectedDown(state) && !v.hasMajority() && fence.IsOnlyCutOff(doc, n.Name):
 			departed = append(departed, asLost(state))
-			continue
-		}
-		if cib.ExpectedDown(state) || v.Quorate && slices.ContainsFunc(fence.Pending(doc), func(r fence.Record) bool { return r.Target == n.Name }) {
+		case cib.ExpectedDown(state):
+			departed = append(departed, state)
+		case v.Quorate && slices.ContainsFunc(fence.Pending(doc), isTarget):
 			departed = append(departed, state)
 		}
 	}

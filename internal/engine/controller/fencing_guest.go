@@ -18,17 +18,19 @@ func (c *fenceCoordinator) handleGuestRequest(now time.Time, req FenceRequest, r
 	switch {
 	case req.Action == fence.On:
 		return refuse(req, "guest node '%s' cannot be unfenced, because guest nodes do not use fence devices", r.Name)
-	case r.Host == "" || c.view.named(r.Router).ID == 0:
+	case r.Host == "" || !c.view.named(r.Router).isClusterNode():
 		return refuse(req, "guest node '%s' is not running, so there is nothing to fence", r.Name)
 	case req.Confirm || req.Action != fence.Reboot:
-		return refuse(req, "guest node '%s' can be powered off only by stopping resource '%s'. Run 'pcs resource disable %s'", r.Name,
-			r.ConfiguredHost, r.ConfiguredHost)
+		return refuse(req, "guest node '%s' can be powered off only by stopping resource '%s'. "+
+			"Run 'pcs resource disable %s'", r.Name, r.ConfiguredHost, r.ConfiguredHost)
 	case r.Unmanaged:
-		return refuse(req, "guest node '%s' cannot be fenced: that requires restarting resource '%s', which is currently unmanaged", r.Name, r.Host)
+		return refuse(req, "guest node '%s' cannot be fenced: that requires restarting resource '%s', "+
+			"which is currently unmanaged", r.Name, r.Host)
 	case req.Repeated:
-		return refuse(req, "the DC was lost during the request. Run 'pcs status' to check whether resource '%s' was restarted", r.Host)
+		return refuse(req, "the DC was lost during the request. "+
+			"Run 'pcs status' to check whether resource '%s' was restarted", r.Host)
 	}
-	c.guests[r.Name] = append(c.guests[r.Name], req)
+	c.guestRequests[r.Name] = append(c.guestRequests[r.Name], req)
 	c.submit(step{}, c.failConnection(now, r, "fencing was requested by "+req.Client+" on "+req.Origin)...)
 	return nil
 }
@@ -36,7 +38,8 @@ func (c *fenceCoordinator) handleGuestRequest(now time.Time, req FenceRequest, r
 // failConnection returns the operations that record a failure of a remote node's connection, without waiting for the
 // router to detect it.
 func (c *fenceCoordinator) failConnection(now time.Time, r fence.Remote, reason string) []cib.Op {
-	return c.recordConnection(now, r, ophistory.ReportedFailure, ophistory.Outcome{RC: ophistory.RCError, Status: cib.ExecError, Reason: reason})
+	failure := ophistory.Outcome{RC: ophistory.RCError, Status: cib.ExecError, Reason: reason}
+	return c.recordConnection(now, r, ophistory.ReportedFailure, failure)
 }
 
 // endFencedConnection returns the operations that record the end of the connection to a remote node that was fenced. A
@@ -50,22 +53,30 @@ func (c *fenceCoordinator) endFencedConnection(now time.Time, r fence.Remote) []
 }
 
 // recordConnection returns the operations that add a result to the history of a remote node's connection.
-func (c *fenceCoordinator) recordConnection(now time.Time, r fence.Remote, operation string, outcome ophistory.Outcome) []cib.Op {
+func (c *fenceCoordinator) recordConnection(
+	now time.Time, r fence.Remote, operation string, outcome ophistory.Outcome,
+) []cib.Op {
 	router := c.view.named(r.Router)
-	id := idText(router.ID)
-	return ophistory.Changes(c.doc, ophistory.Node{ID: id, Name: router.Name}, ophistory.Result{
-		Op: ophistory.Op{Operation: operation, TransitionKey: cib.TransitionKey{UUID: cib.NoTransition}.String(),
-			Rsc: graph.Resource{ID: r.Name, Class: "ocf", Provider: "pacemaker", Type: "remote"}},
-		Outcome: outcome,
-		CallID:  ophistory.LastCallID(c.doc, id) + 1, RunAt: now.Unix(), RCChange: now.Unix(),
-	}, ophistory.Agent{}, now.Unix())
+	result := ophistory.Result{
+		Op: ophistory.Op{
+			Operation:     operation,
+			TransitionKey: cib.TransitionKey{UUID: cib.NoTransition}.String(),
+			Rsc:           graph.Resource{ID: r.Name, Class: "ocf", Provider: "pacemaker", Type: "remote"},
+		},
+		Outcome:  outcome,
+		CallID:   ophistory.LastCallID(c.doc, router.cibID()) + 1,
+		RunAt:    now.Unix(),
+		RCChange: now.Unix(),
+	}
+	node := ophistory.Node{ID: router.cibID(), Name: router.Name}
+	return ophistory.Changes(c.doc, node, result, ophistory.Agent{}, now.Unix())
 }
 
 // guestFenced arranges for pending requests to fence a guest node to get their response when the given Submit
 // completes. That Submit marks the guest as down.
 func (c *fenceCoordinator) guestFenced(submit int, a *graph.Action) {
 	for _, node := range a.Downed {
-		c.submitWaiters[submit] = append(c.submitWaiters[submit], c.guests[node]...)
-		delete(c.guests, node)
+		c.submitWaiters[submit] = append(c.submitWaiters[submit], c.guestRequests[node]...)
+		delete(c.guestRequests, node)
 	}
 }

@@ -1,7 +1,6 @@
 package controller
 
 import (
-	"maps"
 	"slices"
 	"time"
 
@@ -26,22 +25,27 @@ type awaitedRequest struct {
 // awaitResult handles a resent request whose target is a member. Unless the target has restarted since the request was
 // made, it responds at once that the outcome is unknown.
 func (c *fenceCoordinator) awaitResult(req FenceRequest) {
-	n := c.view.named(req.Target)
-	if req.Action != fence.Reboot || req.TargetIncarnation == 0 || n.Online && n.Incarnation == req.TargetIncarnation {
+	target := c.view.named(req.Target)
+	isRebootOfMember := req.Action == fence.Reboot && req.TargetIncarnation != 0
+	hasSameDaemon := target.Online && target.Incarnation == req.TargetIncarnation
+	if !isRebootOfMember || hasSameDaemon {
 		c.out = append(c.out, FenceAnswer{ID: req.ID, Error: outcomeUnknown})
 		return
 	}
-	c.awaited = append(c.awaited, awaitedRequest{FenceRequest: req})
+	c.awaitingResult = append(c.awaitingResult, awaitedRequest{FenceRequest: req})
 }
 
-// takeAwaited removes and returns the requests that wait for a result.
-func (c *fenceCoordinator) takeAwaited(r FencingResult) (requests []FenceRequest) {
-	c.awaited = slices.DeleteFunc(c.awaited, func(a awaitedRequest) bool {
-		matches := r.Action == fence.Reboot && a.Target == r.Target && a.TargetIncarnation == r.Proven.TargetIncarnation
-		if matches {
+// removeAwaited removes and returns the requests that wait for the result r.
+func (c *fenceCoordinator) removeAwaited(r FencingResult) (requests []FenceRequest) {
+	if r.Action != fence.Reboot {
+		return nil
+	}
+	c.awaitingResult = slices.DeleteFunc(c.awaitingResult, func(a awaitedRequest) bool {
+		isSameDaemon := a.Target == r.Target && a.TargetIncarnation == r.Proven.TargetIncarnation
+		if isSameDaemon {
 			requests = append(requests, a.FenceRequest)
 		}
-		return matches
+		return isSameDaemon
 	})
 	return requests
 }
@@ -49,14 +53,14 @@ func (c *fenceCoordinator) takeAwaited(r FencingResult) (requests []FenceRequest
 // expireAwaited fails the requests for which no result can arrive any more. Members report only successes, and the wait
 // for a watchdog has no agent.
 func (c *fenceCoordinator) expireAwaited(now time.Time) {
-	for i, a := range c.awaited {
+	for i, a := range c.awaitingResult {
 		if c.hasAgent(a.Target) {
-			c.awaited[i].deadline = time.Time{}
+			c.awaitingResult[i].deadline = time.Time{}
 		} else if a.deadline.IsZero() {
-			c.awaited[i].deadline = now.Add(resultWait)
+			c.awaitingResult[i].deadline = now.Add(resultWait)
 		}
 	}
-	c.awaited = slices.DeleteFunc(c.awaited, func(a awaitedRequest) bool {
+	c.awaitingResult = slices.DeleteFunc(c.awaitingResult, func(a awaitedRequest) bool {
 		expired := !a.deadline.IsZero() && !now.Before(a.deadline)
 		if expired {
 			c.out = append(c.out, FenceAnswer{ID: a.ID, Error: outcomeUnknown})
@@ -65,21 +69,29 @@ func (c *fenceCoordinator) expireAwaited(now time.Time) {
 	})
 }
 
-// spareFulfilled cancels an administrator's reboot that the DC of another partition has completed. This DC has missed the
-// result, and its next attempt would reboot the node again. If an agent has already acted again, the plan still powers the
-// node on.
+// spareFulfilled cancels an administrator's reboot that the DC of another partition has completed. This DC has missed
+// the result, and its next attempt would reboot the node again. If an agent has already acted again, the plan still
+// powers the node on.
 func (c *fenceCoordinator) spareFulfilled() {
-	for _, seq := range slices.Sorted(maps.Keys(c.fencings)) {
-		f := c.fencings[seq]
-		if f.proven || f.isFulfilled || f.request.ID == "" || f.request.Action != fence.Reboot || f.membershipID == "" {
-			continue
-		}
-		last, _ := fence.LastSuccess(c.doc, f.request.Target)
-		state := cib.NodeState(c.doc, f.targetID)
-		if last.ID != f.lastSuccessID && last.Action == fence.Reboot && state != nil && cib.FencedIncarnation(state) == f.membershipID {
-			c.log(c.transitionNum, "another DC has completed the reboot of "+f.request.Target)
+	for _, f := range c.sortedFencings() {
+		isRequestedReboot := f.request.ID != "" && f.request.Action == fence.Reboot
+		isOpen := !f.isProven && !f.isFulfilled
+		if isRequestedReboot && isOpen && c.wasRebootedByAnotherDC(f) {
+			c.logf("another DC has completed the reboot of %s", f.request.Target)
 			f.isFulfilled = true
-			c.out = append(c.out, Spare{Seq: seq})
+			c.out = append(c.out, Spare{Seq: f.seq})
 		}
 	}
+}
+
+// wasRebootedByAnotherDC reports whether the CIB has gained a reboot of the very membership that the unproven f is
+// meant for.
+func (c *fenceCoordinator) wasRebootedByAnotherDC(f *fencing) bool {
+	if !f.atStart.wasMember() {
+		return false
+	}
+	last, _ := fence.LastSuccess(c.doc, f.request.Target)
+	hasNewReboot := last.ID != f.atStart.lastSuccessID && last.Action == fence.Reboot
+	state := cib.NodeState(c.doc, f.targetID)
+	return hasNewReboot && state != nil && cib.FencedIncarnation(state) == f.atStart.viewMembership
 }

@@ -2,7 +2,6 @@ package controller
 
 import (
 	"slices"
-	"strings"
 
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/engine/transition"
@@ -18,18 +17,16 @@ func keepFencingNotifications(g *graph.Graph) {
 	if len(fencings) == 0 {
 		return
 	}
+	isOtherNode := func(node string) bool { return fencings[node] == nil }
 	for _, s := range g.Synapses {
 		a := s.Actions[0]
 		if !isAnnouncement(a) {
 			continue
 		}
-		if nodes := notifiedNodes(a); len(nodes) > 0 && !slices.ContainsFunc(nodes, func(node string) bool { return fencings[node] == nil }) {
+		nodes := notifiedNodes(a)
+		namesOnlyTargets := len(nodes) > 0 && !slices.ContainsFunc(nodes, isOtherNode)
+		if namesOnlyTargets {
 			s.Priority = transition.Infinity
 		}
 	}
-}
-
-// notifiedNodes returns the nodes on which the action that a notification announces takes place.
-func notifiedNodes(a *graph.Action) []string {
-	return strings.Fields(a.Attr("CRM_meta_notify_" + a.Attr("CRM_meta_notify_operation") + "_uname"))
 }

@@ -26,11 +26,13 @@ const (
 func (c *fenceCoordinator) tieDelayMS(now time.Time) int64 {
 	lowest := slices.MinFunc(c.view.Nodes, func(a, b Node) int { return cmp.Compare(a.ID, b.ID) })
 	switch {
-	case c.view.hasMajority():
+	case c.view.hasMajority(): // no other partition can have quorum
 		return 0
 	case lowest.Online && c.yields(now):
 		return yieldDelay.Milliseconds()
-	case lowest.Online || c.hasDeviceDelay(now, c.selfName()):
+	case lowest.Online:
+		return 0
+	case c.hasDeviceDelay(now, c.selfName()): // the administrator has chosen the order
 		return 0
 	}
 	return tieDelay.Milliseconds()
@@ -40,8 +42,12 @@ func (c *fenceCoordinator) tieDelayMS(now time.Time) int64 {
 // is then more likely to reach the clients. It never yields if a delay is configured for any node, because that delay
 // could be equal to yieldDelay.
 func (c *fenceCoordinator) yields(now time.Time) bool {
-	return c.view.LinksDown && c.options(now).Milliseconds("priority-fencing-delay") == 0 &&
-		!slices.ContainsFunc(c.view.Nodes, func(n Node) bool { return c.hasDeviceDelay(now, n.Name) })
+	if !c.view.LinksDown {
+		return false
+	}
+	hasPriorityDelay := c.options(now).Milliseconds("priority-fencing-delay") != 0
+	hasDeviceDelay := func(n Node) bool { return c.hasDeviceDelay(now, n.Name) }
+	return !hasPriorityDelay && !slices.ContainsFunc(c.view.Nodes, hasDeviceDelay)
 }
 
 // hasDeviceDelay reports whether a fence device has a delay among the parameters that apply on a node.

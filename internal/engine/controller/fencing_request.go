@@ -43,6 +43,7 @@ const NotDC = "the DC changed meanwhile; try again"
 // outcomeUnknown is the response to a resent request whose target has rejoined.
 const outcomeUnknown = "the DC was lost during the request. Run 'pcs stonith history' to check the outcome"
 
+// refuse returns the response that fails a request.
 func refuse(req FenceRequest, why string, args ...any) []Effect {
 	return []Effect{FenceAnswer{ID: req.ID, Error: fmt.Sprintf(why, args...)}}
 }
@@ -50,39 +51,52 @@ func refuse(req FenceRequest, why string, args ...any) []Effect {
 // handleRequest handles an administrator's fencing request. It returns nil if the request is accepted, and the error
 // response otherwise.
 func (c *fenceCoordinator) handleRequest(now time.Time, req FenceRequest) []Effect {
-	if !c.view.DC || c.doc == nil {
+	if !c.isActiveDC() {
 		return refuse(req, NotDC)
 	}
-	f := &fencing{recordOnly: req.Action == fence.On}
-	if n := c.nodeNamed(req.Target); n.ID != 0 {
-		if req.Target, f.targetID = n.Name, idText(n.ID); req.Confirm && n.Online {
+	if n := c.nodeNamed(req.Target); n.isClusterNode() {
+		req.Target = n.Name
+		if req.Confirm && n.Online {
 			return refuse(req, "node %s is currently a cluster member, so it is not off", req.Target)
 		}
-	} else if r, known := fence.FindRemote(c.doc, req.Target, now.Unix()); known {
-		switch req.Target, f.targetID = r.Name, r.Name; {
-		case r.Guest:
+		return c.admitRequest(now, &fencing{request: req, targetID: n.cibID()})
+	}
+	if r, isRemote := fence.FindRemote(c.doc, req.Target, now.Unix()); isRemote {
+		req.Target = r.Name
+		if r.Guest {
 			return c.handleGuestRequest(now, req, r)
-		case req.Confirm && r.Up && c.fencingOf(r.Name) == nil:
+		}
+		// A node that is being fenced can be off although the CIB still shows it as connected.
+		if req.Confirm && r.Up && c.fencingOf(r.Name) == nil {
 			return refuse(req, "node %s is currently connected to the cluster, so it is not off", req.Target)
 		}
-	} else if id := removedNodeID(c.doc, req.Target); id != "" {
-		f.targetID = id
-	} else {
-		switch f.external, f.recordOnly = true, true; {
-		case req.Confirm:
-			return refuse(req, "there is no node '%s'", req.Target)
-		case !fence.MayFenceExternal(c.doc, req.Target, c.selfName(), now.Unix()):
-			reason := fmt.Sprintf("there is no node '%s', and no fence device lists that name", req.Target)
-			return []Effect{FenceAnswer{ID: req.ID, Error: reason, Cause: fence.NoDevice}}
-		}
+		return c.admitRequest(now, &fencing{request: req, targetID: r.Name})
 	}
-	if req.Action == fence.On { // the scheduler unfences the node again if its devices differ from these digests
-		f.digests[1] = transientValue(cib.NodeState(c.doc, f.targetID), model.SecureDigestsAttribute)
+	if id := removedNodeID(c.doc, req.Target); id != "" {
+		return c.admitRequest(now, &fencing{request: req, targetID: id})
 	}
-	if f.request = req; req.ID != "" {
+	if req.Confirm {
+		return refuse(req, "there is no node '%s'", req.Target)
+	}
+	// A mistyped name must not trigger a device that accepts any name.
+	if !fence.MayFenceExternal(c.doc, req.Target, c.selfName(), now.Unix()) {
+		reason := fmt.Sprintf("there is no node '%s', and no fence device lists that name", req.Target)
+		return []Effect{FenceAnswer{ID: req.ID, Error: reason, Cause: fence.NoDevice}}
+	}
+	return c.admitRequest(now, &fencing{request: req, isExternal: true})
+}
+
+// admitRequest continues handleRequest for an operation whose request and target are set.
+func (c *fenceCoordinator) admitRequest(now time.Time, f *fencing) []Effect {
+	req := f.request
+	f.isRecordOnly = f.isExternal || f.isUnfencing()
+	if f.isUnfencing() { // the scheduler unfences the node again if its devices differ from this digest
+		f.digests.secure = transientValue(cib.NodeState(c.doc, f.targetID), model.SecureDigestsAttribute)
+	}
+	if req.ID != "" {
 		f.waiters = []FenceRequest{req}
 	}
-	if reason := c.unsafeRequest(now, f); reason != "" {
+	if reason := c.whyUnsafe(now, f); reason != "" {
 		return refuse(req, "%s", reason)
 	}
 	if req.Confirm {
@@ -96,7 +110,7 @@ func (c *fenceCoordinator) handleRequest(now time.Time, req FenceRequest) []Effe
 // nodeNamed returns the cluster node with the given name, or the zero Node. The match is case-insensitive, as in fence
 // devices.
 func (c *fenceCoordinator) nodeNamed(name string) Node {
-	if n := c.view.named(name); n.ID != 0 {
+	if n := c.view.named(name); n.isClusterNode() {
 		return n
 	}
 	if i := slices.IndexFunc(c.view.Nodes, func(n Node) bool { return strings.EqualFold(n.Name, name) }); i >= 0 {
@@ -105,8 +119,8 @@ func (c *fenceCoordinator) nodeNamed(name string) Node {
 	return Node{}
 }
 
-// removedNodeID returns the ID of a cluster node that is in the CIB but no longer in corosync.conf, or "". Such a node can
-// be unclean.
+// removedNodeID returns the ID of a cluster node that is in the CIB but no longer in corosync.conf, or "". Such a node
+// can be unclean.
 func removedNodeID(doc *cib.Document, name string) string {
 	for _, e := range cib.Nodes(doc) {
 		if cib.NodeName(e) == name && slices.Contains(cib.ClusterNodeNames(doc), name) {
@@ -116,81 +130,89 @@ func removedNodeID(doc *cib.Document, name string) string {
 	return ""
 }
 
-// unsafeRequest returns the reason to refuse a request that could restore the access of a fenced node, or "" if the
-// request is safe.
-func (c *fenceCoordinator) unsafeRequest(now time.Time, f *fencing) string {
+// whyUnsafe returns the reason to refuse a request that could harm a healthy node, or let a resource run twice. It
+// returns "" if the request is safe.
+func (c *fenceCoordinator) whyUnsafe(now time.Time, f *fencing) string {
 	target := f.request.Target
-	if c.view.node(f.targetID).RunsCorosync && f.request.Confirm {
+	isConfirmation := f.request.Confirm
+	switch {
+	case isConfirmation && c.view.node(f.targetID).RunsCorosync:
 		return "node " + target + " is sending the packets of Corosync, so it is not off"
-	}
-	if c.view.Frozen != "" && !f.request.Confirm {
+	case !isConfirmation && c.view.Frozen != "":
 		return "fencing is suspended, because " + c.view.Frozen + ". See 'pcs status'"
+	case f.isUnfencing():
+		return c.whyUnsafeToUnfence(now, f)
+	case isConfirmation && c.inProgress(target, isRequestedUnfencing):
+		return "node " + target + " is being unfenced. Try again after the unfencing has finished"
 	}
-	if f.request.Action != fence.On {
-		if f.request.Confirm && c.inProgress(target, isRequestedUnfencing) {
-			return "node " + target + " is being unfenced. Try again after the unfencing has finished"
-		}
+	return ""
+}
+
+// whyUnsafeToUnfence returns the reason to refuse a request that could restore the access of resources that the cluster
+// has recovered elsewhere, or "".
+func (c *fenceCoordinator) whyUnsafeToUnfence(now time.Time, f *fencing) string {
+	name := f.request.Target
+	if c.isBeingFenced(name) {
+		return "node " + name + " is being fenced. Try again after the fencing has finished"
+	}
+	target := c.view.node(f.targetID)
+	if !target.Online {
 		return ""
 	}
-	if c.isBeingFenced(target) {
-		return "node " + target + " is being fenced. Try again after the fencing has finished"
-	}
-	if !c.view.node(f.targetID).Online {
-		return ""
-	}
-	if state := cib.NodeState(c.doc, f.targetID); fence.CutOffBy(c.doc, target) != "" &&
-		(state == nil || !cib.RecordedUp(state) || c.isJoining(c.view.node(f.targetID)) || ophistory.RecordAwaited(state)) {
-		return "node " + target + " may still be running the resources that it had when it was fenced. The cluster unfences it when it has stopped them"
+	// A node that was cut off submits its operation record only after it has stopped its resources.
+	state := c.stateOf(target)
+	hasFullyJoined := isRecordedUp(state) && !c.isJoining(target) && !ophistory.RecordAwaited(state)
+	if fence.CutOffBy(c.doc, name) != "" && !hasFullyJoined {
+		return "node " + name + " may still be running the resources that it had when it was fenced. " +
+			"The cluster unfences it when it has stopped them"
 	}
 	// Another partition may have fenced this member, and the member may not know that.
 	if !c.view.Quorate {
-		return "this partition has no quorum, so another partition may have fenced " + target
+		return "this partition has no quorum, so another partition may have fenced " + name
 	}
 	if i := slices.IndexFunc(c.view.Nodes, c.isUnclean); i >= 0 && c.options(now).fencing {
-		return fmt.Sprintf("node %s is lost and may have fenced %s. Try again when %[1]s has been fenced", c.view.Nodes[i].Name, target)
+		return fmt.Sprintf("node %s is lost and may have fenced %s. Try again when %[1]s has been fenced",
+			c.view.Nodes[i].Name, name)
 	}
 	return ""
 }
 
 // isUnclean reports whether a cluster node was lost, and has not been fenced since.
 func (c *fenceCoordinator) isUnclean(n Node) bool {
-	if n.ID == 0 || n.Online || n.Left {
+	if !n.isClusterNode() || n.Online || n.Left {
 		return false
 	}
-	state := cib.NodeState(c.doc, idText(n.ID))
+	state := c.stateOf(n)
 	return state != nil && !cib.ExpectedDown(state)
 }
 
-// inProgress reports whether a fencing or unfencing of target that satisfies match is in progress.
-func (c *fenceCoordinator) inProgress(target string, match func(*fencing) bool) bool {
-	for _, f := range c.fencings {
-		if f.request.Target == target && match(f) {
-			return true
-		}
-	}
-	return false
-}
+func isAny(*fencing) bool { return true }
 
-func isAny(*fencing) bool                  { return true }
-func isRequestedUnfencing(f *fencing) bool { return f.recordOnly && f.request.Action == fence.On }
-func isRequestedOff(f *fencing) bool       { return len(f.waiters) > 0 && f.request.Action == fence.Off }
+// isRequestedUnfencing reports whether f is an administrator's unfencing.
+func isRequestedUnfencing(f *fencing) bool { return f.isRecordOnly && f.isUnfencing() }
+
+// isRequestedOff reports whether f is a power-off for which an administrator waits.
+func isRequestedOff(f *fencing) bool { return len(f.waiters) > 0 && f.request.Action == fence.Off }
 
 // mustQueue reports whether a request has to wait for a fencing or unfencing in progress, because the two would leave
 // the target in different states.
 func (c *fenceCoordinator) mustQueue(req FenceRequest) bool {
-	return c.inProgress(req.Target, func(f *fencing) bool {
-		return req.Action == fence.On || isRequestedUnfencing(f) ||
-			req.Action == fence.Off && f.request.Action == fence.Reboot && !f.proven
+	return c.inProgress(req.Target, func(running *fencing) bool {
+		if req.Action == fence.On || isRequestedUnfencing(running) {
+			return true
+		}
+		// A reboot would power the node on again. If it is proven, begin cancels that part instead.
+		return req.Action == fence.Off && running.request.Action == fence.Reboot && !running.isProven
 	})
 }
 
 // resumeRequests handles the queued requests whose targets are no longer being fenced or unfenced.
 func (c *fenceCoordinator) resumeRequests(now time.Time) {
-	queued := c.queued
-	c.queued = nil
+	queued := c.queuedRequests
+	c.queuedRequests = nil
 	for _, req := range queued {
 		if c.inProgress(req.Target, isAny) {
-			c.queued = append(c.queued, req)
+			c.queuedRequests = append(c.queuedRequests, req)
 			continue
 		}
 		refusal := c.handleRequest(now, req) // may append to c.out
@@ -202,41 +224,61 @@ func (c *fenceCoordinator) resumeRequests(now time.Time) {
 // fulfilled already.
 func (c *fenceCoordinator) dispatchRequest(now time.Time, f *fencing) {
 	req := f.request
-	tolerance := time.Duration(req.ToleranceMS) * time.Millisecond
-	switch running := c.fencingOf(req.Target); {
-	case c.mustQueue(req):
-		c.queued = append(c.queued, req)
-	case req.Action != fence.On && running != nil && running.request.Action != fence.On:
-		running.waiters = append(running.waiters, f.waiters...)
-	case !c.isUnclean(c.view.node(f.targetID)) && fence.DoneWithin(c.doc, req.Target, req.Action, tolerance, now):
-		c.log(c.transitionNum, fmt.Sprintf("%s of %s skipped: the same fencing action succeeded within the last %v", req.Action, req.Target, tolerance))
-		c.out = append(c.out, FenceAnswer{ID: req.ID})
-	case req.Repeated && req.Action != fence.On && c.answerRepeated(f):
-	default:
-		c.begin(now, f, 0)
+	if c.mustQueue(req) {
+		c.queuedRequests = append(c.queuedRequests, req)
+		return
 	}
+	if running := c.fencingOf(req.Target); running != nil && !running.isUnfencing() && !f.isUnfencing() {
+		running.waiters = append(running.waiters, f.waiters...)
+		return
+	}
+	// An unclean node has been a member since its last fencing, so that fencing says nothing about it.
+	tolerance := time.Duration(req.ToleranceMS) * time.Millisecond
+	if !c.isUnclean(c.view.node(f.targetID)) && fence.DoneWithin(c.doc, req.Target, req.Action, tolerance, now) {
+		c.logf("%s of %s skipped: the same fencing action succeeded within the last %v",
+			req.Action, req.Target, tolerance)
+		c.out = append(c.out, FenceAnswer{ID: req.ID})
+		return
+	}
+	if req.Repeated && !f.isUnfencing() {
+		if isHandled := c.answerRepeated(f); isHandled {
+			return
+		}
+	}
+	c.begin(now, f, 0)
 }
 
 // answerRepeated responds to a request that an earlier DC may have executed. It reports false if the request has to be
 // executed now.
-func (c *fenceCoordinator) answerRepeated(f *fencing) bool {
-	if seq, known := c.proofSubmits[f.targetID]; known && f.request.Action != fence.Off {
+func (c *fenceCoordinator) answerRepeated(f *fencing) (isHandled bool) {
+	wantsOff := f.request.Action == fence.Off
+	if seq, isStoring := c.proofSubmits[f.targetID]; isStoring && !wantsOff {
 		c.submitWaiters[seq] = append(c.submitWaiters[seq], f.waiters...)
 		return true
 	}
-	state := cib.NodeState(c.doc, f.targetID)
-	isFenced := !f.external && state != nil && cib.RecordedDown(state) &&
-		(fence.LastIncarnationFenced(state) || cib.IsRemoteState(state) && remotenode.Incarnation(c.doc, f.targetID) == 0)
 	last, _ := fence.LastSuccess(c.doc, f.request.Target)
+	wasOnlyRebooted := wantsOff && last.Action == fence.Reboot
+	isMember := c.view.node(f.targetID).Online
 	switch {
-	case isFenced && (f.request.Action != fence.Off || last.Action != fence.Reboot):
+	case !f.isExternal && c.isRecordedAsFenced(f.targetID) && !wasOnlyRebooted:
 		c.out = append(c.out, FenceAnswer{ID: f.request.ID})
-	case f.request.Action == fence.Off && !c.view.node(f.targetID).Online: // powering off an offline node again is harmless
+		return true
+	case wantsOff && !isMember: // powering off an offline node again is harmless
 		return false
-	case f.external || c.view.node(f.targetID).Online:
+	case f.isExternal || isMember: // the target may be running because the earlier DC has rebooted it
 		c.awaitResult(f.request)
-	default:
+		return true
+	}
+	return false
+}
+
+// isRecordedAsFenced reports whether the CIB shows that a cluster or remote node has been fenced, and has not rejoined
+// since.
+func (c *fenceCoordinator) isRecordedAsFenced(nodeID string) bool {
+	state := cib.NodeState(c.doc, nodeID)
+	if !isRecordedDown(state) {
 		return false
 	}
-	return true
+	isFencedRemote := cib.IsRemoteState(state) && remotenode.Incarnation(c.doc, nodeID) == 0
+	return isFencedRemote || fence.LastIncarnationFenced(state)
 }

@@ -21,31 +21,18 @@ import (
 // A brake begins only while a node is rejoining after a fencing. The operations go into the request that records the
 // join, so the scheduler never sees the node online without its standby. A fenced node that already has a brake was
 // therefore fenced while it was braked.
-func fencingStandbyChanges(doc *cib.Document, v View, properties option.Values, unproven map[uint32][]fence.Record) (ops []cib.Op) {
+func fencingStandbyChanges(
+	doc *cib.Document, v View, properties option.Values, unproven map[uint32][]fence.Record,
+) (ops []cib.Op) {
 	threshold := properties.Score(option.FencingStandbyThreshold)
 	for _, entry := range cib.Nodes(doc) {
+		var want fencingstandby.Brake // without a threshold, all brakes are removed
 		stored := fencingstandby.Stored(entry)
-		if !stored.Engaged() && threshold <= 0 {
+		if threshold > 0 {
+			want = nextBrake(doc, v, entry, properties, unproven)
+		} else if !stored.Engaged() {
 			continue
 		}
-		n, state := v.node(cib.ID(entry)), cib.NodeState(doc, cib.ID(entry))
-		unstored, isUnproven := unproven[n.ID]
-		isProven, count := state != nil && fence.LastIncarnationFenced(state), 0
-		if isProven || isUnproven {
-			count = fence.CountRepeated(doc, cib.NodeName(entry), properties.Duration(option.FencingStandbyPeriod), unstored...)
-		}
-		want := fencingstandby.Current(entry, state)
-		switch {
-		case threshold <= 0:
-			want = fencingstandby.Brake{}
-		case !stored.Engaged() && count >= threshold && n.Online && !isFenced(state, n.Incarnation):
-			want = fencingstandby.Brake{Fencings: count, Stage: fencingstandby.Standby}
-		case stored.Stage == fencingstandby.Held:
-			want.Fencings = max(count, stored.Fencings)
-		case stored.Engaged() && count > 0:
-			want = fencingstandby.Brake{Fencings: max(count, stored.Fencings+1), Stage: fencingstandby.Held}
-		}
-		want.Unproven = want.Engaged() && (isUnproven || stored.Unproven && !isProven)
 		if want != stored {
 			ops = append(ops, fencingstandby.StoreOps(entry, want)...)
 		}
@@ -53,31 +40,63 @@ func fencingStandbyChanges(doc *cib.Document, v View, properties option.Values, 
 	return ops
 }
 
-// A fencing can reset its target and still end without a proof: the node boots faster than the SBD timeouts, or an agent
-// fails after it has acted. Such a reset counts towards the brake, and has no other effect.
+// nextBrake returns the brake that the node with the given entry must have. fencing-standby-threshold must be positive.
+func nextBrake(
+	doc *cib.Document, v View, entry *cib.Element, properties option.Values, unproven map[uint32][]fence.Record,
+) fencingstandby.Brake {
+	n := v.node(cib.ID(entry))
+	state := cib.NodeState(doc, cib.ID(entry))
+	isProven := isLastMembershipFenced(state)
+	unstored, isUnproven := unproven[n.ID]
+	resets := 0 // stays 0 unless the node has been reset since its last recorded join
+	if isProven || isUnproven {
+		period := properties.Duration(option.FencingStandbyPeriod)
+		resets = fence.CountRepeated(doc, cib.NodeName(entry), period, unstored...)
+	}
+	hasReachedThreshold := resets >= properties.Score(option.FencingStandbyThreshold)
+	isRejoining := n.Online && !isFenced(state, n.Incarnation)
+
+	stored := fencingstandby.Stored(entry)
+	want := fencingstandby.Current(entry, state)
+	switch {
+	case !stored.Engaged() && hasReachedThreshold && isRejoining:
+		want = fencingstandby.Brake{Fencings: resets, Stage: fencingstandby.Standby}
+	case stored.Stage == fencingstandby.Held: // the last stage
+		want.Fencings = max(resets, stored.Fencings)
+	case stored.Engaged() && resets > 0: // the node was fenced while it was braked
+		want = fencingstandby.Brake{Fencings: max(resets, stored.Fencings+1), Stage: fencingstandby.Held}
+	}
+	staysUnproven := stored.Unproven && !isProven
+	want.Unproven = want.Engaged() && (isUnproven || staysUnproven)
+	return want
+}
+
+// A fencing can reset its target and still end without a proof: the node boots faster than the SBD timeouts, or an
+// agent fails after it has acted. Such a reset counts towards the brake, and has no other effect.
 
 // attemptChanges returns the operation that notes a fencing that begins as the attempt on its target, if it counts
 // towards the brake.
 func (c *fenceCoordinator) attemptChanges(now time.Time, f *fencing) []cib.Op {
 	r := c.newRecord(now, f)
-	if !r.IsAutomatic() || r.Action == fence.On || c.view.node(f.targetID).ID == 0 || f.recordedID == "" ||
-		c.options(now).Score(option.FencingStandbyThreshold) <= 0 {
+	isAutomaticFencing := r.IsAutomatic() && !f.isUnfencing()
+	hasBeenMember := c.view.node(f.targetID).isClusterNode() && f.atStart.storedMembership != ""
+	if !isAutomaticFencing || !hasBeenMember || c.options(now).Score(option.FencingStandbyThreshold) <= 0 {
 		return nil
 	}
 	c.inheritRequests()
-	if _, isRequested := c.inherited[c.membershipKey(r.Target)]; isRequested {
+	if _, isRequested := c.inheritedRequests[c.membershipKey(r.Target)]; isRequested {
 		return nil
 	}
-	earlier, found := fence.AttemptOn(c.doc, f.targetID, f.recordedID)
-	f.isFirstAttempt = !found || earlier.ID == c.retracted[r.Target]
-	return []cib.Op{fence.MarkAttempt(f.targetID, f.recordedID, r)}
+	earlier, found := fence.AttemptOn(c.doc, f.targetID, f.atStart.storedMembership)
+	f.isFirstAttempt = !found || earlier.ID == c.retractedAttempts[r.Target]
+	return []cib.Op{fence.MarkAttempt(f.targetID, f.atStart.storedMembership, r)}
 }
 
 // retractAttempt removes the attempt of a plan that has ended, if no device can have acted on its target.
 func (c *fenceCoordinator) retractAttempt(now time.Time, f *fencing, e fence.Ended) {
 	if f.isFirstAttempt && (e.Untouched || e.Cause == fence.NoDevice) {
-		c.retracted[f.request.Target] = c.newRecord(now, f).ID
-		c.submit(step{}, fence.ForgetAttempt(c.retracted[f.request.Target]))
+		c.retractedAttempts[f.request.Target] = c.newRecord(now, f).ID
+		c.submit(step{}, fence.ForgetAttempt(c.retractedAttempts[f.request.Target]))
 	}
 }
 
@@ -86,13 +105,20 @@ func (c *fenceCoordinator) retractAttempt(now time.Time, f *fencing, e fence.End
 func (c *fenceCoordinator) unprovenResets(now time.Time, v View) map[uint32][]fence.Record {
 	resets := map[uint32][]fence.Record{}
 	for _, n := range v.Nodes {
-		state := cib.NodeState(c.doc, idText(n.ID))
-		if !n.Online || state == nil || isOfIncarnation(cib.Incarnation(state), n.Incarnation) || cib.ExpectedDown(state) {
+		state := c.stateOf(n)
+		if !n.Online || state == nil {
 			continue
 		}
-		attempt, found := fence.AttemptOn(c.doc, idText(n.ID), cib.Incarnation(state))
-		if !found || attempt.ID == c.retracted[n.Name] ||
-			now.Sub(time.UnixMilli(attempt.CompletedMS)) > c.options(now).Duration(option.FencingStandbyPeriod) {
+		hasSameDaemon := isOfIncarnation(cib.Incarnation(state), n.Incarnation)
+		if hasSameDaemon || cib.ExpectedDown(state) { // not reset, or with a proof or a clean departure
+			continue
+		}
+		attempt, found := fence.AttemptOn(c.doc, n.cibID(), cib.Incarnation(state))
+		if !found || attempt.ID == c.retractedAttempts[n.Name] {
+			continue
+		}
+		age := now.Sub(time.UnixMilli(attempt.CompletedMS))
+		if age > c.options(now).Duration(option.FencingStandbyPeriod) {
 			continue
 		}
 		resets[n.ID] = nil
@@ -103,13 +129,13 @@ func (c *fenceCoordinator) unprovenResets(now time.Time, v View) map[uint32][]fe
 	return resets
 }
 
-// reconsidersFencingStandby reports whether the scheduler has to run again after tr has completed. The scheduler keeps a
-// node in standby if it expects an instance that starts elsewhere to become promotable. If the agent sets no promotion
-// score, nothing else would trigger a run.
+// reconsidersFencingStandby reports whether the scheduler has to run again after tr has completed. The scheduler keeps
+// a node in standby if it expects an instance that starts elsewhere to become promotable. If the agent sets no
+// promotion score, nothing else would trigger a run.
 func (c *Controller) reconsidersFencingStandby(tr *transition.Transition) bool {
 	mayBeNeeded := func(e *cib.Element) bool { return fencingstandby.Stored(e).Stage == fencingstandby.Standby }
-	return slices.ContainsFunc(cib.Nodes(c.doc), mayBeNeeded) &&
-		tr.Has(func(a *graph.Action) bool { return a.Kind == graph.RscOp && a.Operation == ophistory.Start })
+	isStart := func(a *graph.Action) bool { return isOperation(a, ophistory.Start) }
+	return slices.ContainsFunc(cib.Nodes(c.doc), mayBeNeeded) && tr.Has(isStart)
 }
 
 // If an administrator fences the DC, the next DC sees a lost node and completes the fencing in its own name. Such a
@@ -117,14 +143,15 @@ func (c *Controller) reconsidersFencingStandby(tr *transition.Transition) bool {
 
 // membershipKey identifies the recorded membership of the target of a fencing.
 func (c *fenceCoordinator) membershipKey(target string) string {
-	return fmt.Sprint(target, " ", c.storedMembershipID(idText(c.view.named(target).ID)))
+	return fmt.Sprint(target, " ", c.storedMembershipID(c.view.named(target).cibID()))
 }
 
 // inheritRequests remembers the unfinished requests that administrators have made to an earlier DC.
 func (c *fenceCoordinator) inheritRequests() {
 	for _, r := range fence.Pending(c.doc) {
-		if !r.IsAutomatic() && r.Action != fence.On && !strings.HasPrefix(r.ID, c.cfg.UUID+"-") {
-			c.inherited[c.membershipKey(r.Target)] = r
+		isOwn := strings.HasPrefix(r.ID, c.cfg.UUID+"-")
+		if !r.IsAutomatic() && r.Action != fence.On && !isOwn {
+			c.inheritedRequests[c.membershipKey(r.Target)] = r
 		}
 	}
 }
@@ -137,9 +164,9 @@ func (c *fenceCoordinator) withInheritedRequester(r fence.Record) fence.Record {
 	}
 	c.inheritRequests()
 	key := c.membershipKey(r.Target)
-	if request, found := c.inherited[key]; found && r.IsAutomatic() {
+	if request, found := c.inheritedRequests[key]; found && r.IsAutomatic() {
 		r.Origin, r.Client = request.Origin, request.Client
 	}
-	delete(c.inherited, key)
+	delete(c.inheritedRequests, key)
 	return r
 }

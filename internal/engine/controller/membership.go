@@ -5,28 +5,66 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/leftrunning"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/remotenode"
+	"gpcs/internal/cib/txn"
 )
 
-// membership returns the operations that bring the status section in line with the view, if any.
-func membership(cfg Config, doc *cib.Document, v View) []cib.Op {
+// syncMembership submits the changes that bring the CIB in line with the view, if there are any, followed by extra.
+// They are one request, so that the scheduler never sees a part of them, such as a join without the node's standby.
+func (c *Controller) syncMembership(now time.Time, extra []cib.Op) {
+	// The other changes refer to nodes by ID, so they are derived from the result of a renumbering.
+	renumbering := renumberChanges(c.doc, c.view)
+	if renumbering != nil && c.mayAttempt(now, renumbering[:1]) {
+		request := txn.Request{View: c.ballot(), Base: &cib.Base{Version: c.doc.Version()}, Ops: renumbering}
+		c.membershipSeq = c.submitRequest(step{}, request)
+		return
+	}
+	admitted := c.fencing.admittedView()
+	unproven := c.fencing.unprovenResets(now, admitted)
+	var config []cib.Op
+	if renumbering == nil {
+		config = c.configChanges(now, unproven)
+	}
+	ops := slices.Concat(
+		config,
+		c.featureSetChanges(),
+		membershipChanges(c.cfg, c.doc, admitted),
+		c.requestResults(admitted),
+		remotenode.ForgetRemoved(c.doc),
+		c.fencing.accessChecks(),
+		extra,
+	)
+	if len(ops) == 0 {
+		return
+	}
+	ops = append(ops, c.fencing.membershipRecords(now, unproven)...)
+	c.membershipSeq = c.submitInView(ops...)
+	c.resultsRequest.seq = c.membershipSeq
+}
+
+// membershipChanges returns the operations that bring the status section in line with the view, if any.
+func membershipChanges(cfg Config, doc *cib.Document, v View) []cib.Op {
 	var ops []cib.Op
-	if root := cib.NewElement("cib", "have-quorum", flag(v.Quorate), "dc-uuid", idText(v.Self)); !hasAttributes(doc.Root(), root) {
+	root := cib.NewElement("cib", "have-quorum", flag(v.Quorate), "dc-uuid", idText(v.Self))
+	if !hasAttributes(doc.Root(), root) {
 		ops = append(ops, modify(root))
 	}
 	for _, n := range v.Nodes {
-		ops = append(ops, nodeState(cfg, doc, n)...)
+		ops = append(ops, nodeStateChanges(cfg, doc, n)...)
 	}
 	return ops
 }
 
+// modify returns the operation that merges e into the element of the CIB that has the same tag and ID.
 func modify(e *cib.Element) cib.Op { return cib.Op{Kind: cib.Modify, XML: string(cib.Print(e))} }
 
+// flag formats a boolean as Pacemaker writes it in the status.
 func flag(b bool) string {
 	if b {
 		return "1"
@@ -36,26 +74,34 @@ func flag(b bool) string {
 
 // hasAttributes reports whether e has all attributes of want, with the same values.
 func hasAttributes(e, want *cib.Element) bool {
-	return !slices.ContainsFunc(want.Attr, func(a cib.Attr) bool { return e.SelectAttrValue(a.Key, "\x00") != a.Value })
+	const missing = "\x00" // differs from every value, including ""
+	differs := func(a cib.Attr) bool { return e.SelectAttrValue(a.Key, missing) != a.Value }
+	return !slices.ContainsFunc(want.Attr, differs)
 }
 
-// nodeEntry returns the operations that add a node to the configuration, or nil if it is already there. A node that
-// left cleanly is not added: it had an entry before, so it is being removed from the cluster. That does not apply if it has
-// left resources running. The entry of a former remote node with the same name is deleted.
-func nodeEntry(doc *cib.Document, n Node) []cib.Op {
-	if n.Left && !n.Online && len(leftrunning.Of(doc, n.Name)) == 0 || n.isUnknown() {
+// nodeEntryChanges returns the operations that add a node to the configuration, or nil if it is already there. The
+// entry of a former remote node with the same name is deleted.
+func nodeEntryChanges(doc *cib.Document, n Node) []cib.Op {
+	// A node that left cleanly had an entry before. If that is missing, the node is being removed from the cluster,
+	// which must not hide the resources that it has left running.
+	mayBeRemoved := n.Left && !n.Online && len(leftrunning.Of(doc, n.Name)) == 0
+	if mayBeRemoved || n.isUnknown() {
 		return nil
 	}
-	want := cib.NewElement("node", "id", idText(n.ID), "uname", n.Name)
-	if slices.ContainsFunc(cib.Nodes(doc), func(e *cib.Element) bool { return hasAttributes(e, want) }) {
+	hasEntry := func(want *cib.Element) bool {
+		return slices.ContainsFunc(cib.Nodes(doc), func(e *cib.Element) bool { return hasAttributes(e, want) })
+	}
+	entry := cib.NewElement("node", "id", n.cibID(), "uname", n.Name)
+	if hasEntry(entry) {
 		return nil
 	}
 	section := cib.NewElement("nodes")
-	section.AddChild(want)
+	section.AddChild(entry)
 	ops := []cib.Op{modify(section)}
-	remote := cib.NewElement("node", "id", n.Name, "type", "remote")
-	if slices.ContainsFunc(cib.Nodes(doc), func(e *cib.Element) bool { return hasAttributes(e, remote) }) && !remotenode.Configured(doc)(n.Name) {
-		ops = append(ops, cib.Op{Kind: cib.Delete, Path: fmt.Sprintf("/cib/configuration/nodes/node[@id='%s' and @type='remote']", n.Name)})
+	wasRemote := hasEntry(cib.NewElement("node", "id", n.Name, "type", "remote")) && !remotenode.Configured(doc)(n.Name)
+	if wasRemote {
+		path := fmt.Sprintf("/cib/configuration/nodes/node[@id='%s' and @type='remote']", n.Name)
+		ops = append(ops, cib.Op{Kind: cib.Delete, Path: path})
 	}
 	return ops
 }
@@ -63,57 +109,63 @@ func nodeEntry(doc *cib.Document, n Node) []cib.Op {
 // WantsToLeave reports whether the CIB contains a node's shutdown request. The DC erases the request when
 // it records that the node has joined, even if the new daemon made the request.
 func WantsToLeave(doc *cib.Document, id string) bool {
-	return slices.ContainsFunc(cib.Transient(cib.NodeState(doc, id)), func(pair *cib.Element) bool { return cib.Name(pair) == "shutdown" })
+	isShutdown := func(pair *cib.Element) bool { return cib.Name(pair) == "shutdown" }
+	return slices.ContainsFunc(cib.Transient(cib.NodeState(doc, id)), isShutdown)
 }
 
-// nodeState brings one node's entry in the status section up to date. The DC then waits for the operation record of
-// a joining node.
-func nodeState(cfg Config, doc *cib.Document, n Node) []cib.Op {
-	id := idText(n.ID)
-	have := cib.NodeState(doc, id)
-	if isFenced(have, n.Incarnation) {
-		n.Online, n.Left = false, true
+// nodeStateChanges returns the operations that bring one node's entry in the status section up to date.
+func nodeStateChanges(cfg Config, doc *cib.Document, n Node) []cib.Op {
+	have := cib.NodeState(doc, n.cibID())
+	if isFenced(have, n.Incarnation) { // a fenced daemon stays down, even if the view still contains it
+		n.Online = false
+		n.Left = true
 	}
-	if !n.Online {
-		return offline(doc, have, n)
+	if n.Online {
+		return joinChanges(cfg, have, n)
 	}
+	return offlineChanges(doc, have, n)
+}
+
+// joinChanges returns the operations that record the join of a member, or nil if its node_state, which may be nil,
+// already has that membership. The DC then waits for the node's operation record.
+func joinChanges(cfg Config, have *cib.Element, n Node) []cib.Op {
+	id := n.cibID()
 	want := cib.NewElement("node_state", "id", id, "in_ccm", "true", "crmd", "online",
 		"join", "member", "expected", "member", "incarnation", n.membershipID())
-	// The name is not compared, because the node overwrites it with the name under which it knows itself.
-	if have != nil && hasAttributes(have, want) {
-		return nil
-	}
 	var ops []cib.Op
 	if have != nil {
+		// The name is not compared, because the node overwrites it with the name under which it knows itself.
+		if hasAttributes(have, want) {
+			return nil
+		}
 		for _, part := range partsClearedOnJoin(have, n) {
 			ops = append(ops, deleteUnlessCurrent(want, part))
 		}
 	}
 	want.Attr = slices.Insert(want.Attr, 1, cib.Attr{Key: "uname", Value: n.Name})
 	want.CreateAttr("crm-debug-origin", "do_state_transition")
-	want.AddChild(cib.NewTransient(id, cib.NewTransientPair(id, "#feature-set", cmp.Or(n.FeatureSet, cfg.FeatureSet)),
-		ophistory.AwaitRecord(id, n.membershipID())))
+	featureSet := cib.NewTransientPair(id, "#feature-set", cmp.Or(n.FeatureSet, cfg.FeatureSet))
+	want.AddChild(cib.NewTransient(id, featureSet, ophistory.AwaitRecord(id, n.membershipID())))
 	want.AddChild(cib.NewHistories(id))
 	return append(ops, cib.ModifyStatus(want))
 }
 
-// partsClearedOnJoin returns the paths in the node_state of a joining node that are deleted. If only its daemon has restarted,
-// and no DC has recorded the node as lost, those are the parts that end with a daemon. The node deletes whatever else its
-// operation record does not confirm.
+// partsClearedOnJoin returns the paths in the node_state of a joining node that are deleted. If only its daemon has
+// restarted, and no DC has recorded the node as lost, those are the parts that end with a daemon. The node deletes
+// whatever else its operation record does not confirm.
 func partsClearedOnJoin(state *cib.Element, n Node) []string {
-	if !n.Restarted || !cib.ControllerOnline(state) || ophistory.RunOf(state) == "" ||
-		isOfIncarnation(cib.Incarnation(state), n.Incarnation) {
+	// If the CIB already has this daemon, the node has rejoined for another reason, such as a partition.
+	isRestart := n.Restarted && !isOfIncarnation(cib.Incarnation(state), n.Incarnation)
+	wasRecordedAsLost := !cib.ControllerOnline(state)
+	canCheckStatus := ophistory.RunOf(state) != "" // the node can tell whether the status is its own
+	if !isRestart || wasRecordedAsLost || !canCheckStatus {
 		return append(cib.PathsClearedOnJoin(), "transient_attributes")
 	}
-	return []string{
-		"lrm/lrm_resources/lrm_resource[@provider='pacemaker' and @type='remote']",
-		fmt.Sprintf("transient_attributes/instance_attributes/nvpair[@name!='%s' and (%s or starts-with(@name,'%s') or @name='shutdown')]",
-			ophistory.RunAttribute, ophistory.InternalAttributeTest, option.CheckAttributePrefix),
-	}
-}
-
-func deleteNodeSection(id, part string) cib.Op {
-	return cib.Op{Kind: cib.Delete, Path: cib.NodeStatePath(id) + "/" + part}
+	const connections = "lrm/lrm_resources/lrm_resource[@provider='pacemaker' and @type='remote']"
+	daemonAttributes := fmt.Sprintf("transient_attributes/instance_attributes/"+
+		"nvpair[@name!='%s' and (%s or starts-with(@name,'%s') or @name='shutdown')]",
+		ophistory.RunAttribute, ophistory.InternalAttributeTest, option.CheckAttributePrefix)
+	return []string{connections, daemonAttributes}
 }
 
 // deleteUnlessCurrent returns an operation that deletes a child of a node_state, unless the node_state already matches
@@ -130,10 +182,11 @@ func deleteUnlessCurrent(want *cib.Element, part string) cib.Op {
 		cib.ID(want), strings.Join(same, " and "), part)}
 }
 
-// offline returns the operations that mark a node as offline. A node that was never seen has no node_state and gets
-// none.
-func offline(doc *cib.Document, have *cib.Element, n Node) []cib.Op {
-	want := cib.NewElement("node_state", "id", idText(n.ID), "uname", n.Name, "in_ccm", "false", "crmd", "offline", "join", "down")
+// offlineChanges returns the operations that mark a node as offline. have is its node_state, or nil. The node counts as
+// unclean as long as its attribute "expected" is "member". A node that was never seen has no node_state and gets none.
+func offlineChanges(doc *cib.Document, have *cib.Element, n Node) []cib.Op {
+	want := cib.NewElement("node_state", "id", n.cibID(), "uname", n.Name,
+		"in_ccm", "false", "crmd", "offline", "join", "down")
 	if mayHaveBeenAdmitted(have, n) {
 		want.CreateAttr("expected", "member")
 		want.CreateAttr("incarnation", n.Unrecorded.id())
@@ -143,20 +196,19 @@ func offline(doc *cib.Document, have *cib.Element, n Node) []cib.Op {
 		return nil
 	}
 	// An attribute or a result creates a node_state too. Marking that as offline would declare an unseen node clean.
-	if !n.Left && !cib.RecordedUp(have) && !cib.RecordedDown(have) {
-		if n.Incarnation != 0 || have.SelectAttr("watchdog") != nil { // written by the node itself, which is or was a member
+	hasRecordedMembership := cib.RecordedUp(have) || cib.RecordedDown(have)
+	if !n.Left && !hasRecordedMembership {
+		isWrittenByNode := n.Incarnation != 0 || have.SelectAttr("watchdog") != nil // it is or was a member
+		if isWrittenByNode {
 			return nil
 		}
-		return []cib.Op{{Kind: cib.Delete, Path: cib.NodeStatePath(idText(n.ID)) + "[not(@in_ccm)]"}}
+		return []cib.Op{{Kind: cib.Delete, Path: cib.NodeStatePath(n.cibID()) + "[not(@in_ccm)]"}}
 	}
 	if n.Left {
 		want.CreateAttr("expected", "down")
 	}
-	// Once the maintenance has ended, the resources are recovered. A later maintenance must not revive their history.
-	if was := cib.Value(have, cib.LeftInMaintenance); was == "1" || cib.RecordedUp(have) {
-		if is := option.InMaintenance(doc, n.Name); is || was != "" {
-			want.CreateAttr(cib.LeftInMaintenance, flag(is))
-		}
+	if value, isNeeded := leftInMaintenance(doc, have, n); isNeeded {
+		want.CreateAttr(cib.LeftInMaintenance, value)
 	}
 	if hasAttributes(have, want) {
 		return nil
@@ -164,7 +216,20 @@ func offline(doc *cib.Document, have *cib.Element, n Node) []cib.Op {
 	return markOffline(n, want)
 }
 
+// leftInMaintenance returns the value of cib.LeftInMaintenance for an offline node, and whether it has to be written.
+func leftInMaintenance(doc *cib.Document, have *cib.Element, n Node) (value string, isNeeded bool) {
+	stored := cib.Value(have, cib.LeftInMaintenance)
+	// Once the maintenance has ended, the resources are recovered. A later maintenance must not revive their history.
+	isGoingOffline := cib.RecordedUp(have)
+	if !isGoingOffline && stored != "1" {
+		return "", false
+	}
+	isInMaintenance := option.InMaintenance(doc, n.Name)
+	return flag(isInMaintenance), isInMaintenance || stored != ""
+}
+
+// markOffline returns the operations that write the node_state of an offline node, and delete its transient attributes.
 func markOffline(n Node, state *cib.Element) []cib.Op {
 	state.CreateAttr("crm-debug-origin", "post_cache_update")
-	return []cib.Op{deleteNodeSection(idText(n.ID), "transient_attributes"), cib.ModifyStatus(state)}
+	return []cib.Op{deleteNodeSection(n.cibID(), "transient_attributes"), cib.ModifyStatus(state)}
 }

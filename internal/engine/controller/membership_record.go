@@ -7,7 +7,6 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
-	"gpcs/internal/fence"
 )
 
 // recordWait is how long after a view change the DC postpones scheduling while it waits for the operation record of a
@@ -19,26 +18,29 @@ const recordWait = 5 * time.Second
 // membership to the CIB.
 func continuingMembers(doc *cib.Document, v View) []Node {
 	keepsHistory := func(n Node) bool {
-		state := cib.NodeState(doc, idText(n.ID))
-		return n.Online && state != nil && cib.ControllerOnline(state) && cib.Incarnation(state) == n.membershipID()
+		state := cib.NodeState(doc, n.cibID())
+		if !n.Online || state == nil {
+			return false
+		}
+		return cib.ControllerOnline(state) && cib.Incarnation(state) == n.membershipID()
 	}
-	if self := idText(v.Self); cib.DCNodeID(doc) == self && keepsHistory(v.node(self)) {
+	if cib.DCNodeID(doc) == idText(v.Self) && keepsHistory(v.self()) {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(v.Nodes), func(n Node) bool { return !keepsHistory(n) })
 }
 
-// requestResults returns the CIB operations with which a new DC asks the nodes in continuingMembers to submit the results
-// that they have queued. A DC that is being fenced cannot record its own membership, so it remembers that it has asked.
+// requestResults returns the CIB operations with which a new DC asks the nodes in continuingMembers to submit the
+// results that they have queued.
 func (c *Controller) requestResults(admitted View) (ops []cib.Op) {
-	if self := idText(admitted.Self); c.resultsRequest.isStored && !admitted.node(self).Online && cib.DCNodeID(c.doc) == self {
+	// A DC that is being fenced cannot record its own membership, so continuingMembers would make it ask for ever.
+	isOwnJoinHeld := !admitted.self().Online
+	hasAsked := c.resultsRequest.isStored && cib.DCNodeID(c.doc) == idText(admitted.Self)
+	if isOwnJoinHeld && hasAsked {
 		return nil
 	}
 	for _, n := range continuingMembers(c.doc, admitted) {
-		id := idText(n.ID)
-		state := cib.NewElement("node_state", "id", id)
-		state.AddChild(cib.NewTransient(id, ophistory.AwaitResults(id, n.membershipID())))
-		ops = append(ops, cib.ModifyStatus(state))
+		ops = append(ops, setTransient(n.cibID(), ophistory.AwaitResults(n.cibID(), n.membershipID())))
 	}
 	return ops
 }
@@ -47,10 +49,11 @@ func (c *Controller) requestResults(admitted View) (ops []cib.Op) {
 // Until then, any resource may be running on that member.
 func (c *Controller) awaitsRecord() bool {
 	return slices.ContainsFunc(c.view.Nodes, func(n Node) bool {
-		return n.Online && c.awaitsNode(idText(n.ID))
+		return n.Online && c.awaitsNode(n.cibID())
 	})
 }
 
+// awaitsNode is like awaitsRecord for the node with the given ID.
 func (c *Controller) awaitsNode(id string) bool {
 	state := cib.NodeState(c.doc, id)
 	return ophistory.RecordAwaited(state) || ophistory.ResultsAwaited(state)
@@ -70,12 +73,12 @@ func (c *Controller) withholdUntilRecorded(g *graph.Graph) {
 	if !c.awaitsRecord() {
 		return
 	}
-	c.log(c.transitionNum, "resources are not started until every member has submitted its operation record")
+	c.logf("resources are not started until every member has submitted its operation record")
 	for _, s := range g.Synapses {
 		for _, a := range s.Actions {
-			activates := a.Kind == graph.RscOp && (a.Operation == ophistory.Start || a.Operation == ophistory.Promote)
-			unfences := a.Operation == graph.Fence && a.Attr("CRM_meta_stonith_action") == fence.On
-			if activates || (a.Kind == graph.RscOp || a.Operation == graph.Shutdown || unfences) && c.awaitsNode(a.NodeID) {
+			activates := isOperation(a, ophistory.Start, ophistory.Promote)
+			needsStateOfNode := a.Kind == graph.RscOp || a.Operation == graph.Shutdown || isUnfencing(a)
+			if activates || (needsStateOfNode && c.awaitsNode(a.NodeID)) {
 				c.tr.Withhold(a.ID)
 			}
 		}

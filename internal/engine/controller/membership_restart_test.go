@@ -33,7 +33,7 @@ func TestNodeState_KeepsStatusOnlyAcrossRestart(t *testing.T) {
 		}
 		n := Node{ID: 1, Name: "n1", Online: true, Incarnation: 8, Since: 2, Restarted: true}
 		c.change(&n)
-		if doc, err = txn.Apply(doc, txn.Request{Ops: nodeState(Config{}, doc, n)}, ""); err != nil {
+		if doc, err = txn.Apply(doc, txn.Request{Ops: nodeStateChanges(Config{}, doc, n)}, ""); err != nil {
 			t.Fatal(err)
 		}
 		var left []string

@@ -94,11 +94,11 @@ func TestMembership_LateWriteOfFormerDCAbandonsActions(t *testing.T) {
 // If the late write of a former DC contains the current membership, the results recorded since then are kept.
 func TestMembership_IdenticalLateWriteKeepsResults(t *testing.T) {
 	b := newTestBed(t, starts("1"))
-	former := membership(b.c.cfg, b.doc, view(1, node(1), node(2)))
+	former := membershipChanges(b.c.cfg, b.doc, view(1, node(1), node(2)))
 	b.change(former...)
 	restarted := node(1)
 	restarted.Incarnation = 11
-	late := nodeState(b.c.cfg, b.doc, restarted)
+	late := nodeStateChanges(b.c.cfg, b.doc, restarted)
 	b.do(b.c.View(b.now, view(2, restarted, node(2))))
 	b.change(ophistorytest.EmptyRecords(b.doc)...)
 	b.hold = true

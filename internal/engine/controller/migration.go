@@ -2,14 +2,12 @@ package controller
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
-	"gpcs/internal/engine/transition"
 )
 
 // A migrate_to operation runs on the source, but it makes the resource active on the target. Until migrate_from has
@@ -24,8 +22,8 @@ type migration struct{ rsc, source, target, key string }
 
 // migrationState tracks the probe of the target after the source of a migration has gone down.
 type migrationState struct {
-	// reprobed is true if the target's outdated history has been seen removed since the source went down. The history of
-	// a node that is down does not change, so the target would otherwise be probed endlessly.
+	// reprobed is true if the target's outdated history has been seen removed since the source went down. The history
+	// of a node that is down does not change, so the target would otherwise be probed endlessly.
 	reprobed bool
 }
 
@@ -35,7 +33,8 @@ func migrationTarget(rsc *cib.Element, op *cib.RawEntry) string {
 	if op.Task != ophistory.MigrateTo || op.ID != ophistory.OpKey(cib.ID(rsc), "last", 0) {
 		return ""
 	}
-	if agent := (graph.Resource{Class: cib.AgentClass(rsc), Provider: cib.AgentProvider(rsc), Type: cib.AgentType(rsc)}); agent.RemoteConnection() {
+	agent := graph.Resource{Class: cib.AgentClass(rsc), Provider: cib.AgentProvider(rsc), Type: cib.AgentType(rsc)}
+	if agent.RemoteConnection() {
 		return ""
 	}
 	return op.MigrateTarget
@@ -58,19 +57,24 @@ func (c *Controller) trackMigrations() {
 		}
 	}
 	for m, state := range c.migrations {
-		current := c.staleTarget(m) == ""
-		if current && c.hasLeftSource(m) && !c.isUnseen(m) {
+		isTargetKnown := c.staleTarget(m) == ""
+		if isTargetKnown && c.hasEndedOnSource(m) {
 			delete(c.migrations, m)
 		} else {
-			c.migrations[m] = migrationState{reprobed: c.isSourceDown(m) && (state.reprobed || current)}
+			c.migrations[m] = migrationState{reprobed: c.isSourceDown(m) && (state.reprobed || isTargetKnown)}
 		}
 	}
 }
 
+// hasEndedOnSource reports whether migrate_to is no longer running, and the source's history no longer shows the
+// migration to the scheduler.
+func (c *Controller) hasEndedOnSource(m migration) bool {
+	return c.hasLeftSource(m) && !c.isHiddenByCleanup(m)
+}
+
 // isSourceDown reports whether the CIB shows the source node as down.
 func (c *Controller) isSourceDown(m migration) bool {
-	state := cib.NodeState(c.doc, m.source)
-	return state != nil && cib.RecordedDown(state)
+	return isRecordedDown(cib.NodeState(c.doc, m.source))
 }
 
 // hasLeftSource reports whether the source node's history shows the resource as neither active nor migrating.
@@ -79,7 +83,7 @@ func (c *Controller) hasLeftSource(m migration) bool {
 	if c.snapshot.node(m.source).history(m.rsc, 0) != nil {
 		return isStopped(state, m.rsc)
 	}
-	return !ophistory.RecordAwaited(state)
+	return !ophistory.RecordAwaited(state) // the record of a joining node may still have migrate_to
 }
 
 // staleTarget returns the ID of the target if its history says that the resource is stopped and does not show
@@ -102,7 +106,8 @@ func ranMigrateFrom(state *cib.Element, m migration) bool {
 		}
 		for _, e := range cib.Operations(h) {
 			op := cib.ReadRawEntry(e)
-			if order, ok := cib.CompareTransitions(op.TransitionKey, m.key); op.Task == ophistory.MigrateFrom && ok && order >= 0 {
+			order, isComparable := cib.CompareTransitions(op.TransitionKey, m.key)
+			if op.Task == ophistory.MigrateFrom && isComparable && order >= 0 {
 				return true
 			}
 		}
@@ -110,16 +115,23 @@ func ranMigrateFrom(state *cib.Element, m migration) bool {
 	return false
 }
 
+// isStopped reports whether the history in a node_state, which may be nil, shows a resource as stopped.
 func isStopped(state *cib.Element, rsc string) bool {
-	return slices.ContainsFunc(cib.Histories(state), func(h *cib.Element) bool { return cib.ID(h) == rsc && cib.Stopped(h) })
+	showsStopped := func(h *cib.Element) bool { return cib.ID(h) == rsc && cib.Stopped(h) }
+	return slices.ContainsFunc(cib.Histories(state), showsStopped)
 }
 
 // reprobeTargets aborts the current transition if a migration was left unfinished. It returns the operations that
 // delete the resource's history on the target, which makes the scheduler probe it there before any start.
 func (c *Controller) reprobeTargets(now time.Time) (ops []cib.Op) {
 	for m, state := range c.migrations {
-		abandoned := !state.reprobed && c.isSourceDown(m) && !c.options(now).fencing
-		if target := c.staleTarget(m); target != "" && (c.hasLeftSource(m) && !c.isUnseen(m) || abandoned) {
+		target := c.staleTarget(m)
+		if target == "" {
+			continue
+		}
+		// Without fencing, a lost source keeps its history, but the scheduler ignores it.
+		isAbandoned := !state.reprobed && c.isSourceDown(m) && !c.options(now).fencing
+		if c.hasEndedOnSource(m) || isAbandoned {
 			ops = append(ops, cib.Op{Kind: cib.Delete, Path: cib.HistoryPath(target, m.rsc) + "/lrm_rsc_op"})
 		}
 	}
@@ -130,23 +142,19 @@ func (c *Controller) reprobeTargets(now time.Time) (ops []cib.Op) {
 	return slices.CompactFunc(ops, func(a, b cib.Op) bool { return a.Path == b.Path })
 }
 
-// isUnseen reports whether migrate_to may still be running although a cleanup has erased it from the source's history. A probe of the
-// target would be too early.
-func (c *Controller) isUnseen(m migration) bool {
+// isHiddenByCleanup reports whether migrate_to may still be running although a cleanup has erased it from the source's
+// history. A probe of the target would be too early.
+func (c *Controller) isHiddenByCleanup(m migration) bool {
 	return c.cleanedUp[m.key] && !c.isSourceDown(m) && c.snapshot.node(m.source).history(m.rsc, 0) == nil
 }
 
-// postponeShutdownOfTarget keeps a node in the cluster while migrate_to may be making a resource active there, and reports whether it did.
-// The scheduler stops the resource on the target only after that operation, and a node that has left cleanly is neither probed nor fenced.
-// The end of the operation causes another transition.
-func (c *Controller) postponeShutdownOfTarget(tr *transition.Transition, a *graph.Action) bool {
-	isArriving := false
+// isMigrationArriving reports whether migrate_to may be making a resource active on the named node.
+func (c *Controller) isMigrationArriving(node string) bool {
 	for m := range c.migrations {
-		isArriving = isArriving || m.target == a.Node && (c.inFlight[m.key] != nil || c.isUnseen(m))
+		mayBeRunning := c.inFlight[m.key] != nil || c.isHiddenByCleanup(m)
+		if m.target == node && mayBeRunning {
+			return true
+		}
 	}
-	if isArriving {
-		c.log(c.transitionNum, fmt.Sprintf("delaying the shutdown of %s, because it is the target of an unfinished live migration", a.Node))
-		tr.Release(a.ID)
-	}
-	return isArriving
+	return false
 }

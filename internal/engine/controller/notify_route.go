@@ -19,7 +19,7 @@ import (
 func notifyAfterConnectionMoves(g *graph.Graph) {
 	arrivals := map[string]*graph.Action{} // by remote node
 	for _, s := range g.Synapses {
-		if a := s.Actions[0]; a.Operation == ophistory.MigrateFrom && a.Rsc != nil && a.Rsc.RemoteConnection() {
+		if a := s.Actions[0]; a.Operation == ophistory.MigrateFrom && transition.ManagesConnection(a) {
 			arrivals[a.Rsc.ID] = a
 		}
 	}
@@ -32,7 +32,7 @@ func notifyAfterConnectionMoves(g *graph.Graph) {
 		arrival := arrivals[a.NodeID]
 		switch {
 		case a.Operation != ophistory.Notify || a.Router == "" || arrival == nil:
-		case before.anyPredecessor(arrival.ID, func(b *graph.Action) bool { return b == a }):
+		case before.precedes(a, arrival): // waiting would form a loop
 			a.Router = arrival.Attr("CRM_meta_migrate_source")
 		default:
 			a.Router = arrival.Node
@@ -55,30 +55,31 @@ type reconnectionWait struct {
 // keeps running on a remote node whose connection g has to open first. An agent such as redis follows the promoted
 // instance only on that notification. The wait is short, because the remote node may be down.
 func (c *Controller) promoteAfterReconnection(now time.Time, g *graph.Graph) {
-	connecting := map[string]bool{}
+	isConnecting := map[string]bool{} // by remote node
 	for _, s := range g.Synapses {
-		if a := s.Actions[0]; a.Operation == ophistory.Start && transition.ManagesConnection(a) {
-			connecting[a.Rsc.ID] = true
+		if a := s.Actions[0]; opensConnection(a) {
+			isConnecting[a.Rsc.ID] = true
 		}
 	}
 	missesInstance := func(a *graph.Action) bool {
+		if !isNotificationOf(a, "pre-promote") {
+			return false
+		}
+		active := strings.Fields(a.Attr("CRM_meta_notify_active_uname"))
 		stopping := strings.Fields(a.Attr("CRM_meta_notify_stop_uname"))
-		return isNotification(a) && eventOf(a) == "pre-promote" &&
-			slices.ContainsFunc(strings.Fields(a.Attr("CRM_meta_notify_active_uname")), func(node string) bool {
-				return connecting[node] && !slices.Contains(stopping, node)
-			})
+		return slices.ContainsFunc(active, func(node string) bool {
+			return isConnecting[node] && !slices.Contains(stopping, node)
+		})
 	}
 	// The end of a fencing causes another scheduler run, so the wait must not be used up before then.
-	if len(connecting) == 0 || len(fencingActions(g)) > 0 || !c.tr.Has(missesInstance) {
+	if len(isConnecting) == 0 || hasAction(g, isFencing) || !c.tr.Has(missesInstance) {
 		return
 	}
 	if c.reconnection.view != c.view.Number {
 		c.reconnection = reconnectionWait{c.view.Number, now.Add(maxReconnectionWait)}
 	}
-	if until := c.reconnection.until; now.Before(until) {
-		c.tr.WithholdFunc(missesInstance)
-		if until.Before(c.recheckAt) {
-			c.recheckAt = until
-		}
+	if now.Before(c.reconnection.until) {
+		c.tr.WithholdFunc(missesInstance) // the promotion waits for its pre-notifications
+		c.recheckBy(c.reconnection.until)
 	}
 }

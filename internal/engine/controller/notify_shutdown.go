@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"gpcs/internal/cib/graph"
-	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/engine/transition"
 )
 
@@ -17,7 +16,8 @@ func (c *Controller) stayForNotifications(g *graph.Graph, r reconciliation) {
 	if i < 0 {
 		return
 	}
-	shutdown, current := g.Synapses[i].Actions[0], c.tr
+	shutdown := g.Synapses[i].Actions[0]
+	current := c.tr // c.tr may have changed when the condition below is evaluated
 	if current.Has(func(a *graph.Action) bool { return isNotification(a) && r.withholds(a) }) {
 		current.Withhold(shutdown.ID) // the next transition has these notifications
 		return
@@ -26,11 +26,6 @@ func (c *Controller) stayForNotifications(g *graph.Graph, r reconciliation) {
 		return slices.ContainsFunc(tr.RemainingActions(), isNotification)
 	}
 	current.Defer(shutdown.ID, func() bool {
-		return len(c.sentActions(func(f *sentAction) bool { return isNotification(f.act) })) == 0 &&
-			!willNotify(current) && !slices.ContainsFunc(c.draining, willNotify)
+		return !c.anyInFlight(isNotification) && !willNotify(current) && !slices.ContainsFunc(c.draining, willNotify)
 	})
-}
-
-func isNotification(a *graph.Action) bool {
-	return a.Kind == graph.RscOp && a.Operation == ophistory.Notify
 }

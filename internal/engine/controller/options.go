@@ -11,27 +11,34 @@ import (
 // clusterOptions holds the cluster properties that the controller itself uses.
 type clusterOptions struct {
 	option.Values
-	fencing bool
-	policy  string
+	fencing bool   // fencing-enabled
+	policy  string // no-quorum-policy
 
-	fenceTimeoutMS int64
-	maxAttempts    int
+	fenceTimeoutMS int64  // fencing-timeout
+	maxAttempts    int    // fencing-max-attempts
 	reaction       string // fencing-reaction
 
 	delay   time.Duration // cluster-delay: time allowed for messages beyond an action's timeout
 	recheck time.Duration // cluster-recheck-interval
 
 	nodeActions   int // node-action-limit; 0 derives the limit from the processor count
-	loadThreshold int // in percent
+	loadThreshold int // load-threshold, in percent
 }
 
 // options returns the cluster properties in effect at the Unix time now; see option.Read.
 func options(doc *cib.Document, now int64) clusterOptions {
 	set := option.Read(doc, now)
-	o := clusterOptions{Values: set, fencing: set.Flag("fencing-enabled"), policy: set.Choice("no-quorum-policy"),
-		fenceTimeoutMS: set.Milliseconds("fencing-timeout"), maxAttempts: set.Score("fencing-max-attempts"),
-		delay: set.Duration("cluster-delay"), recheck: set.Duration("cluster-recheck-interval"),
-		nodeActions: max(0, set.Score("node-action-limit")), loadThreshold: set.Score("load-threshold")}
+	o := clusterOptions{
+		Values:         set,
+		fencing:        set.Flag("fencing-enabled"),
+		policy:         set.Choice("no-quorum-policy"),
+		fenceTimeoutMS: set.Milliseconds("fencing-timeout"),
+		maxAttempts:    set.Score("fencing-max-attempts"),
+		delay:          set.Duration("cluster-delay"),
+		recheck:        set.Duration("cluster-recheck-interval"),
+		nodeActions:    max(0, set.Score("node-action-limit")),
+		loadThreshold:  set.Score("load-threshold"),
+	}
 	var defaults option.Values
 	if o.fenceTimeoutMS == 0 { // a zero timeout could never succeed
 		o.fenceTimeoutMS = defaults.Milliseconds("fencing-timeout")
@@ -45,8 +52,9 @@ func options(doc *cib.Document, now int64) clusterOptions {
 	if o.recheck == 0 {
 		o.recheck = never
 	}
-	if v, set := set.Lookup("fencing-reaction"); set && (strings.EqualFold(v, Stop) || strings.EqualFold(v, Panic)) {
-		o.reaction = strings.ToLower(v)
+	reaction, isSet := set.Lookup("fencing-reaction")
+	if isSet && (strings.EqualFold(reaction, Stop) || strings.EqualFold(reaction, Panic)) {
+		o.reaction = strings.ToLower(reaction)
 	}
 	return o
 }
@@ -63,10 +71,13 @@ func ShutdownEscalation(doc *cib.Document, now time.Time) time.Duration {
 // options returns the cluster properties of the current CIB.
 func (c *shared) options(now time.Time) clusterOptions { return options(c.doc, now.Unix()) }
 
+// ignoresQuorum reports whether a partition without quorum acts as if it had quorum.
+func (o clusterOptions) ignoresQuorum() bool { return o.policy == "ignore" }
+
 // skipsReleaseWait reports whether recovery can skip waiting for a lost node to release its resources. With fencing,
 // recovery waits for the fencing result instead, or in awaitRelease. With no-quorum-policy=ignore,
 // the lost node never releases them.
-func (o clusterOptions) skipsReleaseWait() bool { return o.fencing || o.policy == "ignore" }
+func (o clusterOptions) skipsReleaseWait() bool { return o.fencing || o.ignoresQuorum() }
 
 // The values of fencing-reaction, which determine what a running node does when it learns that it was fenced.
 const (
@@ -84,7 +95,8 @@ func DropsWhenIsolated(doc *cib.Document, node string) bool {
 }
 
 // MayFenceWhenLost reports whether a silent node may be fenced before its tolerance has ended. It returns false in
-// maintenance, although the loss of a node in node maintenance still leads to its fencing. Time-based rules are not evaluated.
+// maintenance, although the loss of a node in node maintenance still leads to its fencing. Time-based rules are not
+// evaluated.
 func MayFenceWhenLost(doc *cib.Document, node string) bool {
 	return options(doc, 0).fencing && !option.InMaintenance(doc, node)
 }
@@ -92,10 +104,14 @@ func MayFenceWhenLost(doc *cib.Document, node string) bool {
 // UnmanagedResources returns the IDs of the unmanaged primitives. They are left alone even if the node loses quorum.
 func UnmanagedResources(doc *cib.Document) map[string]bool {
 	resources := doc.Find("resources")
-	if resources == nil || !mentionsManagement(resources) && !mentionsManagement(doc.Find("rsc_defaults")) {
+	if resources == nil {
 		return nil
 	}
-	read, found := option.NewReader(doc), map[string]bool{}
+	if !mentionsManagement(resources) && !mentionsManagement(doc.Find("rsc_defaults")) {
+		return nil
+	}
+	read := option.NewReader(doc)
+	found := map[string]bool{}
 	for _, p := range cib.AllPrimitives(doc) {
 		if !read.Managed(p) {
 			found[cib.ID(p)] = true

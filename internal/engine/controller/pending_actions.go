@@ -1,7 +1,6 @@
 package controller
 
 import (
-	"fmt"
 	"maps"
 	"path"
 	"slices"
@@ -9,7 +8,6 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
-	"gpcs/internal/cib/digest"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/notification"
 	"gpcs/internal/cib/ophistory"
@@ -24,16 +22,24 @@ type step struct {
 	id int
 }
 
+// confirm passes the outcome of the action to its transition. A failure aborts the transition.
 func (s step) confirm(ok bool) {
 	if s.tr != nil {
 		s.tr.Confirm(s.id, ok)
 	}
 }
 
+// release makes the transition stop waiting for the action, without an abort. The dependents of the action do not run.
+func (s step) release() {
+	if s.tr != nil {
+		s.tr.Release(s.id)
+	}
+}
+
 // sentAction is a resource action that this DC or a former one has sent to a node, and that has no result yet.
 type sentAction struct {
-	// step is the transition action that waits for the result. takeOver moves it to a new transition. It is zero for an
-	// inherited action that no transition has adopted. The controller itself then counts the action in c.load.
+	// step is the transition action that waits for the result. adoptAction moves it to a new transition. It is zero for
+	// an inherited action that no transition has adopted. The controller itself then counts the action in c.load.
 	step
 	act      *graph.Action
 	digest   string    // digest of the operation's parameters
@@ -52,28 +58,32 @@ func (c *Controller) actionDone(key string, ok bool) {
 	}
 }
 
-// actionLost is like actionDone for an action that may not have reached a member, or that its next daemon may still run. If the
-// action was announced, its post-notifications are left to the next transition.
+// actionLost is like actionDone for an action that may not have reached a member, or that its next daemon may still
+// run. If the action was announced, its post-notifications are left to the next transition.
 func (c *Controller) actionLost(key string, ok bool) {
 	f := c.inFlight[key]
-	if c.series.actionDone(f.act, false); f.tr != nil && c.series.announces(f.act) {
-		f.tr.Release(f.id)
+	c.series.actionDone(f.act, false)
+	if f.tr != nil && c.series.announces(f.act) {
+		f.release() // a failure would let the post-notifications run
 		f.tr.Abort(f.act.Key+" was interrupted", transition.Infinity)
 	}
 	c.removeAction(key, ok)
 }
 
+// removeAction is the part that actionDone and actionLost have in common.
 func (c *Controller) removeAction(key string, ok bool) {
-	if f := c.inFlight[key]; f != nil {
-		delete(c.inFlight, key)
-		f.confirm(ok)
-		c.drains.actionDone(f.act)
-		if f.tr == nil {
-			c.load.Count(f.act, -1)
-		}
-		if f.tr == nil || f.tr != c.tr {
-			c.abortTransition("an action of an earlier transition finished")
-		}
+	f := c.inFlight[key]
+	if f == nil {
+		return
+	}
+	delete(c.inFlight, key)
+	f.confirm(ok)
+	c.drains.actionDone(f.act)
+	if f.tr == nil { // a transition counts its own actions
+		c.load.Count(f.act, -1)
+	}
+	if !c.isCurrent(f.tr) {
+		c.abortTransition("an action of an earlier transition finished")
 	}
 }
 
@@ -84,13 +94,17 @@ func (c *Controller) removeAction(key string, ok bool) {
 func (c *Controller) survivesBan(f *sentAction, key string) bool {
 	expected, _ := cib.ParseTransitionKey(key)
 	primitive := primitiveOf(f.act.Rsc.ID)
-	if f.tr == nil || f.tr != c.tr || expected.TargetRC != ophistory.RCNotRunning || inBundle(c.doc, primitive) {
+	if !c.isCurrent(f.tr) || expected.TargetRC != ophistory.RCNotRunning || inBundle(c.doc, primitive) {
 		return false
 	}
 	related := relationsOf(c.doc)
-	return !c.tr.Has(func(a *graph.Action) bool {
-		return a.Rsc != nil && a.NodeID == f.act.NodeID && !isProbe(a) && related.root(a.Rsc.ID) == related.root(primitive)
-	})
+	usesRelatedThere := func(a *graph.Action) bool {
+		if a.Rsc == nil || isProbe(a) {
+			return false
+		}
+		return a.NodeID == f.act.NodeID && related.root(a.Rsc.ID) == related.root(primitive)
+	}
+	return !c.tr.Has(usesRelatedThere)
 }
 
 // sentActions returns the sorted keys of the actions in flight that satisfy match.
@@ -99,10 +113,14 @@ func (c *Controller) sentActions(match func(*sentAction) bool) []string {
 	return slices.DeleteFunc(keys, func(key string) bool { return !match(c.inFlight[key]) })
 }
 
-// endsConnection reports whether an action closes or replaces the open connection to the remote node that has the
-// resource's name.
-func endsConnection(a *graph.Action) bool {
-	return a.Rsc.RemoteConnection() && (a.Operation == "stop" || a.Operation == "migrate_to" || a.Operation == "migrate_from")
+// anyInFlight reports whether an action in flight satisfies match.
+func (c *Controller) anyInFlight(match func(*graph.Action) bool) bool {
+	for _, f := range c.inFlight {
+		if match(f.act) {
+			return true
+		}
+	}
+	return false
 }
 
 // migrationEnds lists the action attributes that name the source and target of a migration. They are not part of the
@@ -112,8 +130,9 @@ var migrationEnds = []string{"CRM_meta_migrate_source", "CRM_meta_migrate_target
 // matches reports whether a is the same operation as the one in flight, with the same parameters. Notifications match
 // only if all their attributes except the ID are equal.
 func (f *sentAction) matches(a *graph.Action) bool {
-	if a.Operation == "notify" {
-		return slices.Equal(a.Attrs, slices.DeleteFunc(slices.Clone(f.act.Attrs), func(attr value.Attr) bool { return attr.Name == notification.IDAttr }))
+	if a.Operation == ophistory.Notify {
+		isID := func(attr value.Attr) bool { return attr.Name == notification.IDAttr }
+		return slices.Equal(a.Attrs, slices.DeleteFunc(slices.Clone(f.act.Attrs), isID))
 	}
 	for _, end := range migrationEnds {
 		if a.Attr(end) != f.act.Attr(end) {
@@ -123,28 +142,11 @@ func (f *sentAction) matches(a *graph.Action) bool {
 	return a.Operation == f.act.Operation && digestOf(a) == f.digest
 }
 
-// actionIdentity returns a string that identifies an action's node, resource and operation. The action key is
-// unsuitable, because each scheduler run may number clone instances differently.
-func actionIdentity(a *graph.Action) string {
-	return fmt.Sprint(a.NodeID, " ", a.Rsc.ID, " ", a.Operation, " ", intervalOf(a), " ",
-		a.Attr("CRM_meta_notify_type"), a.Attr("CRM_meta_notify_operation"))
-}
-
-// isProbe reports whether an action is a probe.
-func isProbe(a *graph.Action) bool { return a.Operation == "monitor" && intervalOf(a) == 0 }
-
-func digestOf(a *graph.Action) string { return digest.Operation(a.Attrs, intervalOf(a)) }
-
-func intervalOf(a *graph.Action) (ms int64) {
-	_, _ = fmt.Sscan(a.Attr("CRM_meta_interval"), &ms)
-	return ms
-}
-
-// takeOver makes the current transition wait for the action in flight f instead of sending its own action a.
-func (c *Controller) takeOver(now time.Time, f *sentAction, a *graph.Action) {
+// adoptAction makes the current transition wait for the action in flight f instead of sending its own action a.
+func (c *Controller) adoptAction(now time.Time, f *sentAction, a *graph.Action) {
 	if f.tr != nil {
-		f.tr.Release(f.id)
-	} else {
+		f.release()
+	} else { // an inherited action, which the transition counts from here on, and whose exact timeout is in a
 		c.load.Count(f.act, -1)
 		f.deadline = now.Add(actionTimeout(a) + c.options(now).delay)
 	}
@@ -155,12 +157,12 @@ func (c *Controller) takeOver(now time.Time, f *sentAction, a *graph.Action) {
 // holdsConnection reports whether a member's history shows an open connection to a remote node. The results of actions
 // that were sent over an earlier connection are lost.
 func (c *Controller) holdsConnection(n Node, remote string) bool {
-	e := cib.FindEntry(c.doc, idText(n.ID), remote, remote+"_last_0")
+	e := cib.FindEntry(c.doc, n.cibID(), remote, remote+"_last_0")
 	if e == nil {
 		return false
 	}
 	last := cib.ReadRawEntry(e)
-	return last.Task != "stop" && last.ExitStatus == "0"
+	return last.Task != ophistory.Stop && last.ExitStatus == "0"
 }
 
 // findInherited adds the actions that a former DC sent to c.inFlight. An action that a node has begun appears as
@@ -168,39 +170,55 @@ func (c *Controller) holdsConnection(n Node, remote string) bool {
 func (c *Controller) findInherited(now time.Time) {
 	timedOut := c.timedOut
 	c.timedOut = map[string]bool{}
-	for _, resultPath := range c.snapshot.diff(snapshot{}) {
+	allResults := c.snapshot.diff(snapshot{})
+	for _, resultPath := range allResults {
 		result, _ := c.snapshot.lookup(resultPath)
-		if !result.pending || c.inFlight[result.key] != nil {
-			continue
-		}
-		if timedOut[result.key] {
+		switch {
+		case !result.pending || c.inFlight[result.key] != nil:
+		case timedOut[result.key]:
 			c.timedOut[result.key] = true
-			continue
+		default:
+			c.inheritAction(now, result.key, resultPath)
 		}
-		node, _, _ := strings.Cut(resultPath, "/")
-		rsc := path.Base(path.Dir(resultPath))
-		e := cib.FindEntry(c.doc, node, rsc, path.Base(resultPath))
-		if e == nil {
-			continue
-		}
-		op := cib.ReadRawEntry(e)
-		a := &graph.Action{Kind: graph.RscOp, Operation: op.Task, Key: op.Key,
-			Node: c.view.node(node).Name, NodeID: node, Rsc: &graph.Resource{ID: rsc}}
-		for i, name := range [...]string{op.MigrateSource, op.MigrateTarget} {
-			if name != "" {
-				a.Attrs = append(a.Attrs, value.Attr{Name: migrationEnds[i], Value: name})
-			}
-		}
-		remote := c.snapshot.node(node).remote
-		if remote {
-			a.Node, a.Router = node, op.Node
-		}
-		if n := c.view.executingNode(a); !n.Online || c.snapshot.node(idText(n.ID)).membershipID != n.membershipID() || remote && !c.holdsConnection(n, node) {
-			continue
-		}
-		limit := option.NewReader(c.doc).Operation(primitiveOf(rsc), a.Operation, now.Unix()).Timeout()
-		c.inFlight[result.key] = &sentAction{act: a, digest: op.Digest, inherited: true,
-			began: now, deadline: now.Add(limit + c.options(now).delay)}
-		c.load.Count(a, 1)
 	}
+}
+
+// inheritAction adds the pending history entry at a node/resource/operation path to c.inFlight, if its result can still
+// arrive.
+func (c *Controller) inheritAction(now time.Time, key, resultPath string) {
+	nodeID, _, _ := strings.Cut(resultPath, "/")
+	rsc := path.Base(path.Dir(resultPath))
+	entry := cib.FindEntry(c.doc, nodeID, rsc, path.Base(resultPath))
+	if entry == nil {
+		return
+	}
+	op := cib.ReadRawEntry(entry)
+	a := &graph.Action{
+		Kind: graph.RscOp, Operation: op.Task, Key: op.Key,
+		Node: c.view.node(nodeID).Name, NodeID: nodeID, Rsc: &graph.Resource{ID: rsc},
+	}
+	for i, name := range [...]string{op.MigrateSource, op.MigrateTarget} {
+		if name != "" {
+			a.Attrs = append(a.Attrs, value.Attr{Name: migrationEnds[i], Value: name})
+		}
+	}
+	isRemote := c.snapshot.node(nodeID).remote
+	if isRemote {
+		a.Node = nodeID // a remote node's ID is its name
+		a.Router = op.Node
+	}
+	executor := c.view.executingNode(a)
+	isHistoryCurrent := executor.Online && c.snapshot.node(executor.cibID()).membershipID == executor.membershipID()
+	if !isHistoryCurrent || (isRemote && !c.holdsConnection(executor, nodeID)) {
+		return
+	}
+	timeout := option.NewReader(c.doc).Operation(primitiveOf(rsc), a.Operation, now.Unix()).Timeout()
+	c.inFlight[key] = &sentAction{
+		act:       a,
+		digest:    op.Digest,
+		began:     now,
+		deadline:  now.Add(timeout + c.options(now).delay),
+		inherited: true,
+	}
+	c.load.Count(a, 1)
 }

@@ -16,7 +16,8 @@ func precedenceOf(g *graph.Graph) precedence {
 	p := precedence{map[int][]int{}, map[int]*graph.Action{}}
 	for _, s := range g.Synapses {
 		for _, a := range s.Actions {
-			p.inputs[a.ID], p.actions[a.ID] = s.Inputs, a
+			p.inputs[a.ID] = s.Inputs
+			p.actions[a.ID] = a
 		}
 	}
 	return p
@@ -32,12 +33,18 @@ func (p precedence) anyPredecessor(id int, match func(*graph.Action) bool) bool 
 		if seen[at] || p.actions[at] == nil {
 			continue
 		}
-		if seen[at] = true; match(p.actions[at]) {
+		seen[at] = true
+		if match(p.actions[at]) {
 			return true
 		}
 		todo = append(todo, p.inputs[at]...)
 	}
 	return false
+}
+
+// precedes reports whether first is a direct or indirect predecessor of then.
+func (p precedence) precedes(first, then *graph.Action) bool {
+	return p.anyPredecessor(then.ID, func(a *graph.Action) bool { return a == first })
 }
 
 // addInput makes a synapse wait for the action with the given ID.
@@ -56,4 +63,27 @@ func addAction(g *graph.Graph, a graph.Action) *graph.Synapse {
 	s := &graph.Synapse{ID: len(g.Synapses), Actions: []*graph.Action{&a}}
 	g.Synapses = append(g.Synapses, s)
 	return s
+}
+
+// closure returns the actions in start, their direct and indirect predecessors, and the actions in more, each once.
+func (p precedence) closure(start, more []*graph.Action) (found []*graph.Action) {
+	seen := map[int]bool{}
+	add := func(a *graph.Action) {
+		if a != nil && !seen[a.ID] {
+			seen[a.ID] = true
+			found = append(found, a)
+		}
+	}
+	for _, a := range start {
+		add(a)
+	}
+	for i := 0; i < len(found); i++ {
+		for _, input := range p.inputs[found[i].ID] {
+			add(p.actions[input])
+		}
+	}
+	for _, a := range more {
+		add(a)
+	}
+	return found
 }

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"gpcs/internal/cib/ophistory"
 )
 
 // The agent of a promotable clone sets its promotion score while it starts, and removes it while it stops. As long as
@@ -53,15 +55,9 @@ func (c *Controller) applyDeferredScores() {
 // nodesStartingOrStopping returns the IDs of the nodes on which a start or stop of a primitive is in flight.
 func (c *Controller) nodesStartingOrStopping(primitive string) (ids []string) {
 	for _, f := range c.inFlight {
-		if (f.act.Operation == "start" || f.act.Operation == "stop") && primitiveOf(f.act.Rsc.ID) == primitive {
+		if isOperation(f.act, ophistory.Start, ophistory.Stop) && primitiveOf(f.act.Rsc.ID) == primitive {
 			ids = append(ids, f.act.NodeID)
 		}
 	}
 	return ids
-}
-
-// primitiveOf removes the instance number from the name of a clone instance.
-func primitiveOf(instance string) string {
-	primitive, _, _ := strings.Cut(instance, ":")
-	return primitive
 }

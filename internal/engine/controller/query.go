@@ -16,8 +16,8 @@ func (Query) effect() {}
 // Actions inherited from another DC are left out, because the node's current daemon may not have received them.
 func (c *Controller) queryInFlight() {
 	for _, n := range c.view.Nodes {
-		keys := c.sentActions(func(f *sentAction) bool { return !f.inherited && c.view.executingNode(f.act).ID == n.ID })
-		if len(keys) > 0 && n.ID != c.view.Self {
+		wasSentThere := func(f *sentAction) bool { return !f.inherited && c.view.executingNode(f.act).ID == n.ID }
+		if keys := c.sentActions(wasSentThere); len(keys) > 0 && n.ID != c.view.Self {
 			c.out = append(c.out, Query{Node: n.ID, Keys: keys})
 		}
 	}

@@ -22,14 +22,14 @@ func (c *Controller) trackQuorumLoss(now time.Time, before View) {
 // only when the absent nodes could be fenced too, because they may be about to rejoin. It is never stored, because it
 // must not outlive a reboot.
 func (c *Controller) withQuorumLoss(now time.Time, doc *cib.Document) *cib.Document {
-	if policy := c.options(now).policy; c.quorumLostAt.IsZero() || policy != "fence" && policy != "suicide" {
+	policy := c.options(now).policy
+	fencesItself := policy == "fence" || policy == "suicide"
+	if !fencesItself || c.quorumLostAt.IsZero() {
 		return doc
 	}
 	last := slices.MaxFunc(c.view.Nodes, func(a, b Node) int { return a.FenceAfter.Compare(b.FenceAfter) })
-	if at := last.FenceAfter; now.Before(at) {
-		if at.Before(c.recheckAt) {
-			c.recheckAt = at
-		}
+	if now.Before(last.FenceAfter) {
+		c.recheckBy(last.FenceAfter)
 		return doc
 	}
 	doc = doc.Copy()

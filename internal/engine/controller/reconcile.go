@@ -1,10 +1,12 @@
 package controller
 
 import (
+	"maps"
 	"slices"
 	"time"
 
 	"gpcs/internal/cib/graph"
+	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/engine/transition"
 )
 
@@ -32,25 +34,21 @@ func (c *Controller) reconcile(now time.Time, g *graph.Graph) reconciliation {
 	if len(c.inFlight) == 0 && len(c.draining) == 0 {
 		return reconciliation{}
 	}
-	r := reconciliation{related: relationsOf(c.doc), usage: utilizationOf(c.doc, now.Unix()),
-		busySets: map[string]bool{}, busyNodes: map[string]bool{}, changing: map[string]bool{}, moving: map[string]bool{}}
-	p := newPlan(g, r.related, c.inFlight)
-	for _, key := range c.sentActions(func(*sentAction) bool { return true }) {
+	r := reconciliation{
+		related:   relationsOf(c.doc),
+		usage:     utilizationOf(c.doc, now.Unix()),
+		busySets:  map[string]bool{},
+		busyNodes: map[string]bool{},
+		changing:  map[string]bool{},
+		moving:    map[string]bool{},
+	}
+	index := newGraphIndex(g, r.related, c.inFlight)
+	for _, key := range slices.Sorted(maps.Keys(c.inFlight)) {
 		f := c.inFlight[key]
-		if a := p.wanted[actionIdentity(f.act)]; a != nil && p.canAdopt(f, a) {
+		if a := index.wanted[actionIdentity(f.act)]; a != nil && index.canAdopt(f, a) {
 			r.adopted = append(r.adopted, adoption{f, a})
-			continue
-		}
-		r.busySets[r.related.root(f.act.Rsc.ID)] = true
-		r.busyNodes[f.act.NodeID], r.busyNodes[idText(c.view.executingNode(f.act).ID)] = true, true
-		r.usage.addInFlight(f.act)
-		if f.act.Operation != "monitor" {
-			r.changing[f.act.Rsc.ID] = true
-		}
-		if f.act.Operation == "migrate_from" {
-			r.moving[f.act.Rsc.ID] = true
-			// The resource has yet to be stopped on the source, which the scheduler may omit until the migration has ended.
-			r.busyNodes[idText(c.view.named(f.act.Attr("CRM_meta_migrate_source")).ID)] = true
+		} else {
+			r.markBusy(c.view, f.act)
 		}
 	}
 	for _, tr := range c.draining {
@@ -63,33 +61,60 @@ func (c *Controller) reconcile(now time.Time, g *graph.Graph) reconciliation {
 	return r
 }
 
+// markBusy records an action in flight that the new graph does not adopt. The graph was planned without its result.
+func (r reconciliation) markBusy(v View, a *graph.Action) {
+	r.busySets[r.related.root(a.Rsc.ID)] = true
+	r.busyNodes[a.NodeID] = true
+	r.busyNodes[v.executingNode(a).cibID()] = true
+	r.usage.addInFlight(a)
+	if a.Operation != ophistory.Monitor {
+		r.changing[a.Rsc.ID] = true
+	}
+	if a.Operation == ophistory.MigrateFrom {
+		r.moving[a.Rsc.ID] = true
+		// The resource has yet to be stopped on the source, which the scheduler may omit until the migration has ended.
+		r.busyNodes[v.named(a.Attr("CRM_meta_migrate_source")).cibID()] = true
+	}
+}
+
 // isBusy reports whether the resource of an action, or a related one, has work outstanding.
 func (r reconciliation) isBusy(a *graph.Action) bool {
 	return a.Rsc != nil && len(r.busySets) > 0 && r.busySets[r.related.root(a.Rsc.ID)]
 }
 
-// withholds reports whether an action has to wait for the next scheduler run. The connection to a remote node is not
-// closed while an action is in flight there. A remote node is not fenced while its connection moves, because the scheduler
-// takes a move that cannot continue for a lost connection.
+// withholds reports whether an action has to wait for the next scheduler run. A remote node has the name of its
+// connection, so a node ID can be the key of a resource, and the reverse.
 func (r reconciliation) withholds(a *graph.Action) bool {
-	return r.isBusy(a) ||
-		a.Rsc != nil && (r.usage.mayLackCapacity(a) || endsConnection(a) && r.busyNodes[a.Rsc.ID]) ||
-		a.Router != "" && r.changing[a.NodeID] ||
-		a.Operation == graph.Fence && r.moving[a.NodeID] ||
-		a.Operation == graph.Shutdown && r.busyNodes[a.NodeID]
+	switch {
+	case r.isBusy(a):
+		return true
+	case a.Rsc != nil && r.usage.mayLackCapacity(a):
+		return true
+	case a.Rsc != nil && endsConnection(a) && r.busyNodes[a.Rsc.ID]:
+		return true // the result of the action on that remote node would be lost
+	case a.Router != "" && r.changing[a.NodeID]:
+		return true // the action needs a connection that is being opened, closed or moved
+	case a.Operation == graph.Fence:
+		return r.moving[a.NodeID] // the scheduler takes a move that cannot continue for a lost connection
+	case a.Operation == graph.Shutdown:
+		return r.busyNodes[a.NodeID]
+	}
+	return false
 }
 
 // adopt makes the current transition wait for the adopted actions, and drops the aborted transitions that have no work
 // left as a result.
 func (c *Controller) adopt(now time.Time, adopted []adoption) {
 	for _, pair := range adopted {
-		c.takeOver(now, pair.sent, pair.action)
+		c.adoptAction(now, pair.sent, pair.action)
 	}
-	c.draining = slices.DeleteFunc(c.draining, func(tr *transition.Transition) bool { return tr.Outcome() != transition.Running })
+	c.draining = slices.DeleteFunc(c.draining, func(tr *transition.Transition) bool {
+		return tr.Outcome() != transition.Running
+	})
 }
 
-// plan indexes the resource operations of a new graph for the comparison with the actions in flight.
-type plan struct {
+// graphIndex indexes the resource operations of a new graph for the comparison with the actions in flight.
+type graphIndex struct {
 	related relations
 	before  precedence
 	wanted  map[string]*graph.Action // by actionIdentity
@@ -105,84 +130,112 @@ type plan struct {
 // setOnNode identifies a set of related resources by its root, on a node with the given ID.
 type setOnNode struct{ root, node string }
 
-func newPlan(g *graph.Graph, related relations, inFlight map[string]*sentAction) plan {
-	p := plan{related: related, before: precedenceOf(g), wanted: map[string]*graph.Action{}, same: map[int]*sentAction{},
-		added: map[string][]*graph.Action{}, stopping: map[setOnNode]bool{}, disconnecting: map[string]bool{},
-		leaving: map[string][]*graph.Action{}}
+// newGraphIndex indexes g, and pairs its actions with the equivalent ones in flight.
+func newGraphIndex(g *graph.Graph, related relations, inFlight map[string]*sentAction) graphIndex {
+	x := graphIndex{
+		related:       related,
+		before:        precedenceOf(g),
+		wanted:        map[string]*graph.Action{},
+		same:          map[int]*sentAction{},
+		added:         map[string][]*graph.Action{},
+		stopping:      map[setOnNode]bool{},
+		leaving:       map[string][]*graph.Action{},
+		disconnecting: map[string]bool{},
+	}
 	for _, s := range g.Synapses {
 		for _, a := range s.Actions {
 			if a.Kind == graph.RscOp {
-				p.wanted[actionIdentity(a)] = a
+				x.wanted[actionIdentity(a)] = a
 			}
 		}
 	}
 	for _, f := range inFlight {
-		if a := p.wanted[actionIdentity(f.act)]; a != nil && f.matches(a) && (f.tr == nil || !f.tr.HasRemainingDependents(f.id)) {
-			p.same[a.ID] = f
+		a := x.wanted[actionIdentity(f.act)]
+		if a == nil || !f.matches(a) {
+			continue
+		}
+		// Adoption releases the action from its transition, which would then never send the notifications that follow
+		// it.
+		isStillAwaited := f.tr != nil && f.tr.HasRemainingDependents(f.id)
+		if !isStillAwaited {
+			x.same[a.ID] = f
 		}
 	}
-	for _, a := range p.wanted {
-		if p.same[a.ID] != nil {
+	for _, a := range x.wanted {
+		if x.same[a.ID] != nil {
 			continue
 		}
 		primitive := primitiveOf(a.Rsc.ID)
-		p.added[primitive] = append(p.added[primitive], a)
+		x.added[primitive] = append(x.added[primitive], a)
 		if endsConnection(a) {
-			p.disconnecting[a.Rsc.ID] = true
+			x.disconnecting[a.Rsc.ID] = true
 		}
-		if a.Operation == "stop" || a.Operation == "demote" || a.Operation == "migrate_to" {
-			p.stopping[setOnNode{related.root(a.Rsc.ID), a.NodeID}] = true
-			p.leaving[a.NodeID] = append(p.leaving[a.NodeID], a)
+		if deactivates(a) {
+			x.stopping[setOnNode{related.root(a.Rsc.ID), a.NodeID}] = true
+			x.leaving[a.NodeID] = append(x.leaving[a.NodeID], a)
 		}
 	}
-	return p
+	return x
 }
 
 // canAdopt reports whether the graph stays valid if the action in flight f takes the place of its action a.
-func (p plan) canAdopt(f *sentAction, a *graph.Action) bool {
-	return p.same[a.ID] == f && !p.stopsBeforeProbe(a) && !p.misjudges(f.act) && !p.disconnecting[a.NodeID] && !p.ordersRelatedFirst(a) &&
-		!p.usesTooEarly(a)
+func (x graphIndex) canAdopt(f *sentAction, a *graph.Action) bool {
+	switch {
+	case x.same[a.ID] != f:
+		return false
+	case x.stopsBeforeProbe(a), x.misjudges(f.act): // the graph would be different with the result of f
+		return false
+	case x.disconnecting[a.NodeID]: // the graph closes the connection over which that result has to arrive
+		return false
+	case x.ordersRelatedFirst(a), x.usesTooEarly(a): // the actions would run in the wrong order
+		return false
+	}
+	return true
 }
 
-// usesTooEarly reports whether a opens a connection, and the graph has a stop or demotion on that node that does not wait for it.
-// The scheduler treats a pending start as complete. Such an action would fail, and the node would be fenced.
-func (p plan) usesTooEarly(a *graph.Action) bool {
-	return a.Operation == "start" && transition.ManagesConnection(a) && slices.ContainsFunc(p.leaving[a.Rsc.ID], func(b *graph.Action) bool {
-		return !p.before.anyPredecessor(b.ID, func(earlier *graph.Action) bool { return earlier == a })
-	})
+// usesTooEarly reports whether a opens a connection, and the graph has a stop or demotion on that node that does not
+// wait for it. The scheduler treats a pending start as complete. Such an action would fail, and the node would be
+// fenced.
+func (x graphIndex) usesTooEarly(a *graph.Action) bool {
+	isUnordered := func(b *graph.Action) bool { return !x.before.precedes(a, b) }
+	return opensConnection(a) && slices.ContainsFunc(x.leaving[a.Rsc.ID], isUnordered)
 }
 
 // stopsBeforeProbe reports whether a is a probe on a node where the graph stops a related resource. For example, a
 // restarted daemon may have found the virtual IP but not yet the database that it belongs to.
-func (p plan) stopsBeforeProbe(a *graph.Action) bool {
-	return isProbe(a) && p.stopping[setOnNode{p.related.root(a.Rsc.ID), a.NodeID}]
+func (x graphIndex) stopsBeforeProbe(a *graph.Action) bool {
+	return isProbe(a) && x.stopping[setOnNode{x.related.root(a.Rsc.ID), a.NodeID}]
 }
 
 // misjudges reports whether the graph has an action that is premature: the scheduler planned it only because it
 // misinterprets a pending action of the same primitive.
-func (p plan) misjudges(pending *graph.Action) bool {
-	return slices.ContainsFunc(p.added[primitiveOf(pending.Rsc.ID)], func(b *graph.Action) bool {
+func (x graphIndex) misjudges(pending *graph.Action) bool {
+	return slices.ContainsFunc(x.added[primitiveOf(pending.Rsc.ID)], func(b *graph.Action) bool {
 		switch pending.Operation {
-		case "start":
+		case ophistory.Start:
 			// The scheduler treats a pending start as complete, so it does not order the promotion after it.
-			return b.Operation == "promote"
-		case "stop":
+			return b.Operation == ophistory.Promote
+		case ophistory.Stop:
 			// The pending stop that ends a live migration has replaced migrate_to in the history, so the resource looks
 			// active on two nodes.
-			return b.Operation == "stop" && b.Rsc.ID == pending.Rsc.ID && b.Attr("CRM_meta_clone") == pending.Attr("CRM_meta_clone")
+			isSameInstance := b.Rsc.ID == pending.Rsc.ID && b.Attr("CRM_meta_clone") == pending.Attr("CRM_meta_clone")
+			return b.Operation == ophistory.Stop && isSameInstance
 		}
 		return false
 	})
 }
 
-// ordersRelatedFirst reports whether the graph orders a related action that has not begun before a. A probe on another
-// node, such as one that has just joined, does not count, because it may run concurrently.
-func (p plan) ordersRelatedFirst(a *graph.Action) bool {
-	return p.before.anyPredecessor(a.ID, func(b *graph.Action) bool {
-		if b.Kind != graph.RscOp || p.same[b.ID] != nil {
+// ordersRelatedFirst reports whether the graph orders a related action that has not begun before a.
+func (x graphIndex) ordersRelatedFirst(a *graph.Action) bool {
+	return x.before.anyPredecessor(a.ID, func(b *graph.Action) bool {
+		switch {
+		case b.Kind != graph.RscOp || x.same[b.ID] != nil:
+			return false
+		case endsConnection(a) && b.NodeID == a.Rsc.ID: // b needs the connection that a ends
+			return true
+		case isProbe(b) && b.NodeID != a.NodeID: // such as on a node that has just joined; it may run concurrently
 			return false
 		}
-		return endsConnection(a) && b.NodeID == a.Rsc.ID ||
-			p.related.root(b.Rsc.ID) == p.related.root(a.Rsc.ID) && (b.NodeID == a.NodeID || !isProbe(b))
+		return x.related.root(b.Rsc.ID) == x.related.root(a.Rsc.ID)
 	})
 }

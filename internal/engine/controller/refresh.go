@@ -42,54 +42,75 @@ func Forget(doc *cib.Document, now int64, r Refresh) ([]Forgotten, []cib.Op, err
 	if err != nil {
 		return nil, nil, err
 	}
-	var unpacked *model.Cluster
+	p := refreshPlan{Refresh: r, doc: doc, now: now, wanted: wanted}
 	if r.Failed {
-		unpacked, _ = model.Unpack(doc, now) // a cleanup must work even if the scheduler cannot read the CIB
+		p.unpacked, _ = model.Unpack(doc, now) // a cleanup must work even if the scheduler cannot read the CIB
 	}
-	var gone []Forgotten
-	var ops []cib.Op
-	found, unseen := r.Node == "", fence.UnreachableRemoteFilter(doc, now)
+	p.isUnreachable = fence.UnreachableRemoteFilter(doc, now)
+	hasNode := false
 	for _, state := range cib.NodeStates(doc) {
-		node := cib.NodeName(state)
-		if r.Node != "" && r.Node != node {
+		if r.Node != "" && r.Node != cib.NodeName(state) {
 			continue
 		}
-		found = true
-		id := cib.ID(state)
-		var unprobed []string
-		if cib.ControllerOffline(state) && !cib.IsRemoteState(state) {
-			unprobed = leftrunning.InHistory(state)
-		}
-		for _, rsc := range cib.Histories(state) {
-			name := cib.ID(rsc)
-			base, _, _ := strings.Cut(name, ":")
-			if (wanted != nil && !wanted[base]) || !r.matches(rsc, failCounts(state, base)) {
-				continue
-			}
-			if slices.Contains(unprobed, name) {
-				continue
-			}
-			if unseen(state, rsc) {
-				if r.Node == "" {
-					continue
-				}
-				return nil, nil, fmt.Errorf("no member is connected to node '%s', and '%s' may run there, so its history cannot be "+
-					"cleared until the node is reconnected or fenced. "+
-					"Run 'pcs why %[1]s'", node, name)
-			}
-			gone = append(gone, Forgotten{Resource: name, Node: node})
-			if mustKeepLastResult(doc, now, state, rsc) || awaitsNewParameters(unpacked, node, rsc) {
-				ops = append(ops, forgetAllButLastResult(id, rsc)...)
-			} else {
-				ops = append(ops, ophistory.Erase(doc, state, rsc)...)
-			}
-			ops = append(ops, r.forgetFailures(id, base, failCounts(state, base))...)
+		hasNode = true
+		if err := p.addNode(state); err != nil {
+			return nil, nil, err
 		}
 	}
-	if !found {
+	if r.Node != "" && !hasNode {
 		return nil, nil, fmt.Errorf("node '%s': %w", r.Node, cib.ErrNotFound)
 	}
-	return gone, ops, nil
+	return p.forgotten, p.ops, nil
+}
+
+// refreshPlan collects the result of Forget.
+type refreshPlan struct {
+	Refresh
+	doc      *cib.Document
+	now      int64
+	wanted   map[string]bool // the selected primitives; nil selects all
+	unpacked *model.Cluster  // nil unless this is a cleanup
+	// isUnreachable reports whether a history may be active on a remote node that no member is connected to.
+	isUnreachable func(state, history *cib.Element) bool
+
+	forgotten []Forgotten
+	ops       []cib.Op
+}
+
+// addNode adds the selected histories in one node_state.
+func (p *refreshPlan) addNode(state *cib.Element) error {
+	node := cib.NodeName(state)
+	var activeOffline []string // the resources that may be active on an offline cluster node, which cannot be probed
+	if cib.ControllerOffline(state) && !cib.IsRemoteState(state) {
+		activeOffline = leftrunning.InHistory(state)
+	}
+	for _, history := range cib.Histories(state) {
+		rsc := cib.ID(history)
+		isWanted := p.wanted == nil || p.wanted[primitiveOf(rsc)]
+		switch {
+		case !isWanted || !p.matches(history, failCounts(state, primitiveOf(rsc))):
+		case slices.Contains(activeOffline, rsc):
+		case !p.isUnreachable(state, history):
+			p.addHistory(state, history)
+		case p.Node != "":
+			return fmt.Errorf("no member is connected to node '%s', and '%s' may run there, so its history cannot be "+
+				"cleared until the node is reconnected or fenced. Run 'pcs why %[1]s'", node, rsc)
+		}
+	}
+	return nil
+}
+
+// addHistory adds the removal of one resource's history and fail counts on one node.
+func (p *refreshPlan) addHistory(state, history *cib.Element) {
+	node, nodeID := cib.NodeName(state), cib.ID(state)
+	primitive := primitiveOf(cib.ID(history))
+	p.forgotten = append(p.forgotten, Forgotten{Resource: cib.ID(history), Node: node})
+	if mustKeepLastResult(p.doc, p.now, state, history) || awaitsNewParameters(p.unpacked, node, history) {
+		p.ops = append(p.ops, forgetAllButLastResult(nodeID, history)...)
+	} else {
+		p.ops = append(p.ops, ophistory.Erase(p.doc, state, history)...)
+	}
+	p.ops = append(p.ops, p.forgetFailures(nodeID, primitive, failCounts(state, primitive))...)
 }
 
 // primitives returns the IDs of the primitives in a resource. If id is empty, it returns nil, which selects all.
@@ -125,6 +146,7 @@ func isImplicit(doc *cib.Document, id string) bool {
 	return err == nil && c.Resource(id) != nil
 }
 
+// failCounts returns the names of a resource's fail count attributes in a node_state.
 func failCounts(state *cib.Element, rsc string) []string {
 	var names []string
 	for _, nv := range cib.Transient(state) {
@@ -137,9 +159,13 @@ func failCounts(state *cib.Element, rsc string) []string {
 
 // SelectsFailCount reports whether r selects the attribute fail-count-RESOURCE#OPERATION_INTERVAL.
 func (r Refresh) SelectsFailCount(name string) bool {
+	if r.Operation == "" {
+		return true
+	}
 	_, key, _ := strings.Cut(name, "#")
 	operation := strings.TrimRight(key, "0123456789")
-	return r.Operation == "" || operation == r.Operation+"_" && (r.Interval == "" || key[len(operation):] == r.Interval)
+	interval := key[len(operation):]
+	return operation == r.Operation+"_" && (r.Interval == "" || interval == r.Interval)
 }
 
 // forgetFailures returns the operations that delete the selected fail counts of a resource and their timestamps.
@@ -150,29 +176,49 @@ func (r Refresh) forgetFailures(nodeID, rsc string, failCounts []string) []cib.O
 	var ops []cib.Op
 	for _, name := range failCounts {
 		if r.SelectsFailCount(name) {
-			path := fmt.Sprintf("%s[@name='%s' or @name='last-failure-%s']", cib.TransientPath(nodeID), name, strings.TrimPrefix(name, "fail-count-"))
+			lastFailure := "last-failure-" + strings.TrimPrefix(name, "fail-count-")
+			path := fmt.Sprintf("%s[@name='%s' or @name='%s']", cib.TransientPath(nodeID), name, lastFailure)
 			ops = append(ops, cib.Op{Kind: cib.Delete, Path: path})
 		}
 	}
 	return ops
 }
 
-func (r Refresh) matches(rsc *cib.Element, failCounts []string) bool {
+// matches reports whether r selects the history of a resource that has the given fail count attributes.
+func (r Refresh) matches(history *cib.Element, failCounts []string) bool {
 	if !r.Failed && r.Operation == "" {
 		return true
 	}
 	if slices.ContainsFunc(failCounts, r.SelectsFailCount) {
 		return true
 	}
-	return slices.ContainsFunc(cib.OperationsWithRecovered(rsc), func(e *cib.Element) bool {
-		op := cib.ReadRawEntry(e)
-		return (r.Operation == "" || op.Task == r.Operation) && (r.Interval == "" || op.IntervalMS == r.Interval) &&
-			(!r.Failed || strings.Contains(op.ID, "_last_failure_") && !probeFoundActive(&op))
-	})
+	return slices.ContainsFunc(cib.OperationsWithRecovered(history), r.selectsEntry)
+}
+
+// selectsEntry reports whether r selects an entry of a resource's history.
+func (r Refresh) selectsEntry(e *cib.Element) bool {
+	op := cib.ReadRawEntry(e)
+	switch {
+	case r.Operation != "" && op.Task != r.Operation:
+		return false
+	case r.Interval != "" && op.IntervalMS != r.Interval:
+		return false
+	case r.Failed:
+		return strings.Contains(op.ID, "_last_failure_") && !probeFoundActive(&op)
+	}
+	return true
 }
 
 // probeFoundActive reports whether op is a probe that found the resource active. The history stores that as a
 // last_failure entry, but it is not a failure.
 func probeFoundActive(op *cib.RawEntry) bool {
 	return op.Probe() && op.Completed() && op.ExitedActive()
+}
+
+// ForgetFailures returns the operations that remove a resource's fail counts
+// on a node.
+func ForgetFailures(nodeID, rsc string) []cib.Op {
+	path := fmt.Sprintf("%s[starts-with(@name,'fail-count-%s#') or starts-with(@name,'last-failure-%s#')]",
+		cib.TransientPath(nodeID), rsc, rsc)
+	return []cib.Op{{Kind: cib.Delete, Path: path}}
 }

@@ -18,11 +18,19 @@ func mustKeepLastResult(doc *cib.Document, now int64, state, rsc *cib.Element) b
 // pending.
 func showsActive(e *cib.Element) bool {
 	op := cib.ReadRawEntry(e)
-	return op.IsLast() && (op.Pending() || op.Task != ophistory.Stop && op.Task != ophistory.MigrateTo && op.ExitedActive())
+	switch {
+	case !op.IsLast():
+		return false
+	case op.Pending():
+		return true
+	case op.Task == ophistory.Stop, op.Task == ophistory.MigrateTo:
+		return false // their success has the exit status of a running resource
+	}
+	return op.ExitedActive()
 }
 
-// forgetAllButLastResult returns the operations that reduce rsc, a resource's history on a node, to its last result. The
-// scheduler then restarts the recurring monitors, which report the present state.
+// forgetAllButLastResult returns the operations that reduce rsc, a resource's history on a node, to its last result.
+// The scheduler then restarts the recurring monitors, which report the present state.
 func forgetAllButLastResult(nodeID string, rsc *cib.Element) (ops []cib.Op) {
 	for _, e := range cib.Operations(rsc) {
 		if op := cib.ReadRawEntry(e); !op.IsLast() {

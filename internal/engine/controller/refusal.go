@@ -12,9 +12,10 @@ type refusal struct {
 // view. A node without its lease refuses every start at once, so the DC would otherwise run the scheduler in a busy
 // loop.
 func (c *Controller) backOffAfterRefusal(now time.Time) {
-	last := c.lastRefusal
+	const pause = 20 * time.Millisecond
+	isRepeated := c.lastRefusal.view == c.view.Number && c.lastRefusal.transition != c.transitionNum
 	c.lastRefusal = refusal{c.view.Number, c.transitionNum}
-	if at := now.Add(20 * time.Millisecond); last.view == c.view.Number && last.transition != c.transitionNum && at.After(c.notBefore) {
-		c.notBefore = at
+	if until := now.Add(pause); isRepeated && until.After(c.notBefore) {
+		c.notBefore = until
 	}
 }

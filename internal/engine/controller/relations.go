@@ -1,26 +1,31 @@
 package controller
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
+	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/related"
 )
 
-// relations holds the sets of related resources.
+// relations holds the sets of resources that are related by a group, a clone or a constraint. root returns the same ID
+// for all resources of a set.
 type relations struct{ root func(id string) string }
 
 func relationsOf(doc *cib.Document) relations { return relations{related.Of(doc).Root} }
 
 // inBundle reports whether a primitive may belong to a bundle, as its member or as one of its implicit resources.
 func inBundle(doc *cib.Document, primitive string) bool {
+	isPrimitive := func(member *cib.Element) bool { return cib.ID(member) == primitive }
 	return slices.ContainsFunc(cib.TopResources(doc), func(e *cib.Element) bool {
-		return e.Tag == "bundle" && (strings.HasPrefix(primitive, cib.ID(e)+"-") ||
-			slices.ContainsFunc(cib.Members(e), func(member *cib.Element) bool { return cib.ID(member) == primitive }))
+		if e.Tag != "bundle" {
+			return false
+		}
+		mayBeImplicit := strings.HasPrefix(primitive, cib.ID(e)+"-")
+		return mayBeImplicit || slices.ContainsFunc(cib.Members(e), isPrimitive)
 	})
 }
 
@@ -34,7 +39,7 @@ type utilization struct {
 // there are none.
 func utilizationOf(doc *cib.Document, now int64) utilization {
 	r := utilization{map[string]bool{}, map[string]bool{}}
-	if s := option.Read(doc, now).Choice("placement-strategy"); s == "default" {
+	if option.Read(doc, now).Choice("placement-strategy") == "default" {
 		return r
 	}
 	read := option.NewReader(doc)
@@ -49,7 +54,7 @@ func utilizationOf(doc *cib.Document, now int64) utilization {
 // addInFlight records an action in flight that the scheduler did not account for.
 func (r utilization) addInFlight(a *graph.Action) {
 	switch a.Operation {
-	case "start", "stop", "migrate_to", "migrate_from":
+	case ophistory.Start, ophistory.Stop, ophistory.MigrateTo, ophistory.MigrateFrom:
 		if r.usesCapacity(a) {
 			r.changing[destination(a)] = true
 		}
@@ -58,15 +63,8 @@ func (r utilization) addInFlight(a *graph.Action) {
 
 // mayLackCapacity reports whether an action brings a resource to a node that may not have the capacity for it yet.
 func (r utilization) mayLackCapacity(a *graph.Action) bool {
-	return (a.Operation == "start" || a.Operation == "migrate_to") && r.changing[destination(a)] && r.usesCapacity(a)
+	bringsResource := a.Operation == ophistory.Start || a.Operation == ophistory.MigrateTo
+	return bringsResource && r.changing[destination(a)] && r.usesCapacity(a)
 }
 
-func (r utilization) usesCapacity(a *graph.Action) bool {
-	id, _, _ := strings.Cut(a.Rsc.ID, ":")
-	return r.consumers[id]
-}
-
-// destination returns the name of the node whose capacity an action affects. For a migration, that is the target.
-func destination(a *graph.Action) string {
-	return cmp.Or(a.Attr("CRM_meta_migrate_target"), a.Node)
-}
+func (r utilization) usesCapacity(a *graph.Action) bool { return r.consumers[primitiveOf(a.Rsc.ID)] }

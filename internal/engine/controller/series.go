@@ -8,36 +8,54 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/notification"
-	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/transition"
 )
 
 // series is a notification.Series that this DC runs or has found in the CIB.
 type series struct {
 	notification.Series
-	// owner is the transition that runs the series, and members are its actions there. Both are nil for a series from the CIB.
+	// owner is the transition that runs the series, and members are its actions there. Both are nil for a series from
+	// the CIB.
 	owner   *transition.Transition
 	members []*graph.Action
 	// isStored is true once the attempt to store the series has ended. No member starts before that.
 	isStored bool
-	// isInterrupted is true if a member may not have reached its node. The end of the members then does not end the series.
+	// isInterrupted is true if a member may not have reached its node. The end of the members then does not end the
+	// series.
 	isInterrupted bool
 	// delivered holds the deliveryKey of each notification that has a result.
 	delivered map[string]bool
-	// lastActive is when an action of the clone last ended, or the view last changed. It is zero if that has just happened.
+	// lastActive is when an action of the clone last ended, or the view last changed. It is zero if that has just
+	// happened.
 	lastActive time.Time
 	// isWaiting is true if the current transition withholds actions until the state of the clone is known.
 	isWaiting bool
 }
 
+// deliveryKey identifies a notification within its series, by its event and its recipient.
 func deliveryKey(a *graph.Action) string { return eventOf(a) + " " + instancePath(a) }
 
 // concerns reports whether an action belongs to the primitive of the series, or to one that the series announces.
 func (s *series) concerns(a *graph.Action) bool {
-	return a.Rsc != nil && (primitiveOf(a.Rsc.ID) == s.Primitive ||
-		slices.ContainsFunc(s.Announced(), func(i notification.Instance) bool { return i.Primitive() == primitiveOf(a.Rsc.ID) }))
+	if a.Rsc == nil {
+		return false
+	}
+	primitive := primitiveOf(a.Rsc.ID)
+	isOfPrimitive := func(i notification.Instance) bool { return i.Primitive() == primitive }
+	return primitive == s.Primitive || slices.ContainsFunc(s.Announced(), isOfPrimitive)
 }
 
+// owns reports whether an action is one of the notifications that label has assigned to the series.
+func (s *series) owns(a *graph.Action) bool {
+	return isNotification(a) && primitiveOf(a.Rsc.ID) == s.Primitive && a.Attr(notification.IDAttr) == s.idOf(a)
+}
+
+// idOf returns the ID that a notification has in the series.
+func (s *series) idOf(a *graph.Action) string {
+	return s.NotificationID(a.Attr(notification.AttrPrefix + "type"))
+}
+
+// maxDuration returns how long the series can take if its members run one after the other, and each times out.
 func (s *series) maxDuration() time.Duration {
 	sum := seriesTimeout
 	for _, a := range s.members {
@@ -46,8 +64,12 @@ func (s *series) maxDuration() time.Duration {
 	return sum
 }
 
+// hasEnded reports whether a transition has run all members of the series.
 func (s *series) hasEnded() bool {
-	return s.owner != nil && !s.isInterrupted && !slices.ContainsFunc(s.members, func(a *graph.Action) bool { return !s.owner.HasEnded(a.ID) })
+	if s.owner == nil || s.isInterrupted {
+		return false
+	}
+	return !slices.ContainsFunc(s.members, func(a *graph.Action) bool { return !s.owner.HasEnded(a.ID) })
 }
 
 // openSeries holds the series that have begun and have not ended, and keeps a copy of them in the CIB.
@@ -74,6 +96,7 @@ func (o *openSeries) load(now time.Time, doc *cib.Document) {
 	}
 }
 
+// sorted returns the open series, ordered by primitive.
 func (o *openSeries) sorted() (list []*series) {
 	for _, primitive := range slices.Sorted(maps.Keys(o.byPrimitive)) {
 		list = append(list, o.byPrimitive[primitive])
@@ -84,7 +107,8 @@ func (o *openSeries) sorted() (list []*series) {
 // open makes s the series of its primitive, and reports whether its members may start.
 func (o *openSeries) open(s *series) bool {
 	o.byPrimitive[s.Primitive] = s
-	return s.isStored || !o.retryAt.IsZero()
+	isCIBFailing := !o.retryAt.IsZero()
+	return s.isStored || isCIBFailing
 }
 
 // actionDone notes that an action is no longer in flight. isDelivered is false if it may not have reached its node.
@@ -93,9 +117,11 @@ func (o *openSeries) actionDone(a *graph.Action, isDelivered bool) {
 		if !s.concerns(a) {
 			continue
 		}
-		s.lastActive, s.isInterrupted = time.Time{}, s.isInterrupted || !isDelivered && slices.Contains(s.members, a)
-		if isDelivered && isNotification(a) && a.Attr(notification.IDAttr) == s.NotificationID(a.Attr(notification.AttrPrefix+"type")) &&
-			primitiveOf(a.Rsc.ID) == s.Primitive {
+		s.lastActive = time.Time{}
+		switch {
+		case !isDelivered && slices.Contains(s.members, a):
+			s.isInterrupted = true
+		case isDelivered && s.owns(a):
 			s.delivered[deliveryKey(a)] = true
 		}
 	}
@@ -120,8 +146,12 @@ func (o *openSeries) viewChanged(now time.Time) {
 func (o *openSeries) update(now time.Time) (hasProgress bool) {
 	maps.DeleteFunc(o.byPrimitive, func(_ string, s *series) bool { return s.hasEnded() })
 	for _, s := range o.byPrimitive {
-		if s.lastActive.IsZero() {
-			s.lastActive, hasProgress = now, hasProgress || s.isWaiting
+		if !s.lastActive.IsZero() {
+			continue
+		}
+		s.lastActive = now
+		if s.isWaiting {
+			hasProgress = true
 		}
 	}
 	return hasProgress
@@ -134,7 +164,8 @@ func (c *Controller) storeSeries(now time.Time) {
 		return
 	}
 	open := o.sorted()
-	if slices.EqualFunc(open, notification.Read(c.doc), func(s *series, stored notification.Series) bool { return s.isStored && s.ID == stored.ID }) {
+	isSame := func(s *series, stored notification.Series) bool { return s.isStored && s.ID == stored.ID }
+	if slices.EqualFunc(open, notification.Read(c.doc), isSame) {
 		o.retryAt = time.Time{}
 		return
 	}
@@ -145,16 +176,20 @@ func (c *Controller) storeSeries(now time.Time) {
 		}
 		records = append(records, s.Series)
 	}
-	o.writing, o.writeSeq = open, c.submitRequest(step{}, txn.Request{View: txn.AnyViewOf(c.view.Self), Ops: notification.ReplaceOps(records)})
-	delete(c.pending, o.writeSeq)
+	o.writing = open
+	o.writeSeq = c.submit(step{}, notification.ReplaceOps(records)...)
+	delete(c.pendingSubmits, o.writeSeq) // the scheduler does not wait for it
 }
 
-// stored handles the outcome of the request from storeSeries. Notifications do not wait for a CIB that fails.
-func (o *openSeries) stored(now time.Time, err error) {
+// writeEnded handles the outcome of the request from storeSeries. Notifications do not wait for a CIB that fails.
+func (o *openSeries) writeEnded(now time.Time, err error) {
 	for _, s := range o.writing {
 		s.isStored = true
 	}
-	if o.writing, o.writeSeq, o.retryAt = nil, 0, (time.Time{}); err != nil {
+	o.writing = nil
+	o.writeSeq = 0
+	o.retryAt = time.Time{}
+	if err != nil {
 		o.retryAt = now.Add(retryDelay)
 	}
 }

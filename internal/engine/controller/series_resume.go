@@ -16,8 +16,8 @@ import (
 	"gpcs/internal/engine/transition"
 )
 
-// A transition can end in the middle of a series of notifications, for example because gpcsd restarts. The next one completes
-// the series, once it knows the state of the clone:
+// A transition can end in the middle of a series of notifications, for example because gpcsd restarts. The next one
+// completes the series, once it knows the state of the clone:
 //
 //   - If it still has announced actions, it continues the series. It does not repeat the pre-notifications, and its
 //     post-notifications have the original lists.
@@ -26,8 +26,8 @@ import (
 //
 // A transition that fences a node, or has no quorum, neither records nor completes a series.
 
-// seriesTimeout is how long a series may be inactive. It limits the wait for a hanging probe or connection, and the age of a
-// pre-notification that is not repeated.
+// seriesTimeout is how long a series may be inactive. It limits the wait for a hanging probe or connection, and the age
+// of a pre-notification that is not repeated.
 const seriesTimeout = 10 * time.Second
 
 // seriesOrder lists the operations of a clone in the order of their notifications.
@@ -39,8 +39,8 @@ func (c *Controller) orphanedSeries() []*series {
 		return nil
 	}
 	return slices.DeleteFunc(c.series.sorted(), func(s *series) bool {
-		return slices.Contains(c.draining, s.owner) &&
-			slices.ContainsFunc(s.owner.RemainingActions(), func(a *graph.Action) bool { return slices.Contains(s.members, a) })
+		isMember := func(a *graph.Action) bool { return slices.Contains(s.members, a) }
+		return slices.Contains(c.draining, s.owner) && slices.ContainsFunc(s.owner.RemainingActions(), isMember)
 	})
 }
 
@@ -71,28 +71,31 @@ func (c *Controller) planSeries(now time.Time, g *graph.Graph, r reconciliation)
 	if !c.view.Quorate || len(planned)+len(orphans) == 0 {
 		return seriesPlan{}
 	}
-	p := seriesPlan{series: planned, related: relationsOf(c.doc), waiting: map[string]bool{}}
-	isFencing := len(fencingActions(g)) > 0
-	if isFencing {
-		p.series = nil
+	p := seriesPlan{related: relationsOf(c.doc), waiting: map[string]bool{}}
+	fencesNode := hasAction(g, isFencing)
+	if !fencesNode {
+		p.series = planned
 	}
 	for _, s := range orphans {
-		root, deadline := p.related.root(s.Primitive), s.lastActive.Add(seriesTimeout)
-		isBusy, isUnknown := r.busySets[root], hasAction(g, func(a *graph.Action) bool { return revealsState(a, s) })
-		isLate := !now.Before(deadline) && len(c.sentActions(func(f *sentAction) bool { return s.concerns(f.act) && !isProbe(f.act) })) == 0
-		switch s.isWaiting = false; {
-		case isFencing || isLate:
+		s.isWaiting = false
+		root := p.related.root(s.Primitive)
+		isStateUnknown := r.busySets[root] || hasAction(g, s.mayLearnFrom)
+		switch {
+		case fencesNode || c.hasTimedOut(now, s):
 			delete(c.series.byPrimitive, s.Primitive)
 			skip(due[s.Primitive]...)
-		case isBusy || isUnknown:
-			s.isWaiting, p.waiting[root] = true, true
-			if deadline.After(now) && deadline.Before(c.recheckAt) {
-				c.recheckAt = deadline
+		case isStateUnknown:
+			s.isWaiting = true
+			p.waiting[root] = true
+			if deadline := s.lastActive.Add(seriesTimeout); deadline.After(now) {
+				c.recheckBy(deadline)
 			}
-		case len(due[s.Primitive]) > 0:
+		case len(due[s.Primitive]) > 0: // all announced actions have taken place
 			p.complete(g, s, due[s.Primitive])
-		case !p.resume(s):
-			delete(c.series.byPrimitive, s.Primitive)
+		default:
+			if isResumed := p.resume(s); !isResumed {
+				delete(c.series.byPrimitive, s.Primitive)
+			}
 		}
 	}
 	for _, s := range p.series {
@@ -101,50 +104,70 @@ func (c *Controller) planSeries(now time.Time, g *graph.Graph, r reconciliation)
 	return p
 }
 
-// revealsState reports whether an action may change what the scheduler knows about the instances of a series.
-func revealsState(a *graph.Action, s *series) bool {
-	return a.Kind == graph.RscOp && (isProbe(a) && s.concerns(a) || a.Operation == ophistory.Start && transition.ManagesConnection(a))
+// hasTimedOut reports whether a series has been inactive for seriesTimeout. An action in flight keeps it active, unless
+// that is a probe.
+func (c *Controller) hasTimedOut(now time.Time, s *series) bool {
+	keepsActive := func(a *graph.Action) bool { return s.concerns(a) && !isProbe(a) }
+	return !now.Before(s.lastActive.Add(seriesTimeout)) && !c.anyInFlight(keepsActive)
 }
 
-func hasAction(g *graph.Graph, match func(*graph.Action) bool) bool {
-	return slices.ContainsFunc(g.Synapses, func(s *graph.Synapse) bool { return match(s.Actions[0]) })
+// mayLearnFrom reports whether an action may change what the scheduler knows about the instances of the series.
+func (s *series) mayLearnFrom(a *graph.Action) bool {
+	if a.Kind != graph.RscOp {
+		return false
+	}
+	probesInstance := isProbe(a) && s.concerns(a)
+	return probesInstance || opensConnection(a)
 }
 
-// seriesIn returns the series that the scheduler has planned in g, and the due post-notifications by primitive. The IDs begin
-// with prefix.
+// seriesIn returns the series that the scheduler has planned in g, and the due post-notifications by primitive. The IDs
+// begin with prefix.
 func seriesIn(g *graph.Graph, prefix string) (planned []*series, due map[string][]*graph.Action) {
+	type seriesKey struct{ primitive, operation string }
 	due = map[string][]*graph.Action{}
-	byKey := map[[2]string]*series{}
+	byKey := map[seriesKey]*series{}
 	for _, synapse := range g.Synapses {
 		a := synapse.Actions[0]
 		if a.Kind != graph.RscOp {
 			continue
 		}
-		primitive, operation := primitiveOf(a.Rsc.ID), a.Operation
+		key := seriesKey{primitiveOf(a.Rsc.ID), a.Operation}
 		if isNotification(a) {
-			operation = a.Attr(notification.AttrPrefix + "operation")
+			key.operation = a.Attr(notification.AttrPrefix + "operation")
 		}
-		switch key := [2]string{primitive, operation}; {
-		case !slices.Contains(seriesOrder, operation) || a.Attr(notification.AttrPrefix+operation+"_uname") == "":
-		case a.Attr(notification.IDAttr) != "":
-			due[primitive] = append(due[primitive], a)
-		case byKey[key] == nil:
-			lists := slices.DeleteFunc(slices.Clone(a.Attrs), func(attr value.Attr) bool { return !notification.IsList(attr) })
-			byKey[key] = &series{Series: notification.Series{ID: prefix + "-" + operation, Primitive: primitive, Operation: operation, Lists: lists},
-				delivered: map[string]bool{}}
+		// Only the actions of a clone with notifications have the lists.
+		hasLists := slices.Contains(seriesOrder, key.operation) &&
+			a.Attr(notification.AttrPrefix+key.operation+"_uname") != ""
+		if !hasLists {
+			continue
+		}
+		if a.Attr(notification.IDAttr) != "" { // the scheduler sets the ID only for a due series
+			due[key.primitive] = append(due[key.primitive], a)
+			continue
+		}
+		if byKey[key] == nil {
+			byKey[key] = newSeries(prefix, key.primitive, key.operation, a)
 			planned = append(planned, byKey[key])
-			fallthrough
-		default:
-			byKey[key].members = append(byKey[key].members, a)
 		}
+		byKey[key].members = append(byKey[key].members, a)
 	}
 	return planned, due
+}
+
+// newSeries returns a series without members, which has the lists of the action a. Its ID begins with prefix.
+func newSeries(prefix, primitive, operation string, a *graph.Action) *series {
+	lists := slices.DeleteFunc(slices.Clone(a.Attrs), func(attr value.Attr) bool { return !notification.IsList(attr) })
+	id := prefix + "-" + operation
+	record := notification.Series{ID: id, Primitive: primitive, Operation: operation, Lists: lists}
+	return &series{Series: record, delivered: map[string]bool{}}
 }
 
 // complete makes the post-notifications of s precede all actions of related resources.
 func (p *seriesPlan) complete(g *graph.Graph, s *series, posts []*graph.Action) {
 	for _, synapse := range g.Synapses {
-		if a := synapse.Actions[0]; p.follows(a, p.related.root(s.Primitive)) && a.Attr(notification.IDAttr) == "" {
+		a := synapse.Actions[0]
+		isDueItself := a.Attr(notification.IDAttr) != ""
+		if p.follows(a, p.related.root(s.Primitive)) && !isDueItself {
 			for _, post := range posts {
 				addInput(synapse, post.ID)
 			}
@@ -156,10 +179,15 @@ func (p *seriesPlan) complete(g *graph.Graph, s *series, posts []*graph.Action) 
 
 // follows reports whether an action has to wait for a series of the set of related resources with the given root.
 func (p *seriesPlan) follows(a *graph.Action, root string) bool {
-	return a.Kind == graph.RscOp && !isProbe(a) && !transition.ManagesConnection(a) && p.related.root(a.Rsc.ID) == root
+	if a.Kind != graph.RscOp {
+		return false
+	}
+	mayBeAwaitedBySeries := isProbe(a) || transition.ManagesConnection(a) // see mayLearnFrom
+	return !mayBeAwaitedBySeries && p.related.root(a.Rsc.ID) == root
 }
 
 // resume replaces the first planned series of a primitive with s, if that series has only actions that s has announced.
+// It reports whether it did.
 func (p *seriesPlan) resume(s *series) bool {
 	own := slices.DeleteFunc(slices.Clone(p.series), func(other *series) bool { return other.Primitive != s.Primitive })
 	if len(own) == 0 {
@@ -169,22 +197,26 @@ func (p *seriesPlan) resume(s *series) bool {
 		return cmp.Compare(slices.Index(seriesOrder, a.Operation), slices.Index(seriesOrder, b.Operation))
 	})
 	announced, remaining := s.Announced(), first.Announced()
-	isNew := func(i notification.Instance) bool {
-		return !slices.ContainsFunc(announced, func(was notification.Instance) bool { return was.Primitive() == i.Primitive() && was.Node == i.Node })
+	isUnannounced := func(i notification.Instance) bool {
+		return !slices.ContainsFunc(announced, func(was notification.Instance) bool {
+			return was.Primitive() == i.Primitive() && was.Node == i.Node
+		})
 	}
-	if first.Operation != s.Operation || slices.ContainsFunc(remaining, isNew) {
+	if first.Operation != s.Operation || slices.ContainsFunc(remaining, isUnannounced) {
 		return false
 	}
+	isPartlyDone := len(remaining) != len(announced)
 	for _, a := range first.members {
 		switch {
-		case len(remaining) == len(announced) || !isNotification(a):
-		case strings.HasPrefix(eventOf(a), "pre-"): // an announced action has taken place, so all of them have been sent
-			skip(a)
-		default:
+		case !isPartlyDone || !isNotification(a):
+		case strings.HasPrefix(eventOf(a), "pre-"):
+			skip(a) // an announced action has taken place, so all pre-notifications have been sent
+		default: // a post-notification must also name the actions that have taken place
 			a.Attrs = withAttrs(a.Attrs, s.Lists...)
 		}
 	}
-	s.members, p.series[slices.Index(p.series, first)] = first.members, s
+	s.members = first.members
+	p.series[slices.Index(p.series, first)] = s
 	return true
 }
 
@@ -194,7 +226,7 @@ func (s *series) label() {
 		if !isNotification(a) {
 			continue
 		}
-		a.Attrs = withAttrs(a.Attrs, value.Attr{Name: notification.IDAttr, Value: s.NotificationID(a.Attr(notification.AttrPrefix + "type"))})
+		a.Attrs = withAttrs(a.Attrs, value.Attr{Name: notification.IDAttr, Value: s.idOf(a)})
 		if s.delivered[deliveryKey(a)] {
 			skip(a)
 		}
@@ -215,13 +247,15 @@ func withAttrs(attrs []value.Attr, set ...value.Attr) []value.Attr {
 	return slices.CompactFunc(all, func(a, b value.Attr) bool { return a.Name == b.Name })
 }
 
-// runSeries makes the current transition the owner of the planned series. Each series opens when its first member is ready.
+// runSeries makes the current transition the owner of the planned series. Each series opens when its first member is
+// ready.
 func (c *Controller) runSeries(p seriesPlan) {
 	for root := range p.waiting {
 		c.tr.WithholdFunc(func(a *graph.Action) bool { return p.follows(a, root) })
 	}
 	for _, s := range p.series {
-		s.owner, s.isInterrupted = c.tr, false
+		s.owner = c.tr
+		s.isInterrupted = false
 		for _, a := range s.members {
 			if a.Kind == graph.RscOp {
 				c.tr.Defer(a.ID, func() bool { return c.series.open(s) })
@@ -233,7 +267,7 @@ func (c *Controller) runSeries(p seriesPlan) {
 // dropIdleSeries closes the orphaned series when the scheduler has found nothing to do.
 func (c *Controller) dropIdleSeries() {
 	for _, s := range c.orphanedSeries() {
-		if len(c.sentActions(func(f *sentAction) bool { return s.concerns(f.act) })) == 0 {
+		if !c.anyInFlight(s.concerns) {
 			delete(c.series.byPrimitive, s.Primitive)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 // is in the latest graph, and all of those have succeeded. Only an action of a related resource or a fencing can lead
 // to further actions of the primitive, so those must have succeeded too.
 func (c *Controller) Settled(primitives []string) []string {
-	if !c.view.DC || c.doc == nil || c.dirty || len(c.pending) > 0 || c.schedulerFailed {
+	if !c.isScheduleCurrent() || c.schedulerFailed {
 		return nil
 	}
 	if c.Idle() {
@@ -30,7 +30,8 @@ func (c *Controller) Settled(primitives []string) []string {
 	for _, f := range c.inFlight {
 		open = append(open, f.act)
 	}
-	related, busy := relationsOf(c.doc), map[string]bool{}
+	related := relationsOf(c.doc)
+	busy := map[string]bool{} // by the root of a set of related resources
 	for _, a := range open {
 		if a.Operation == graph.Fence {
 			return nil

@@ -14,17 +14,34 @@ import (
 type shared struct {
 	cfg             Config
 	view            View
-	viewInstalledAt time.Time // when view was installed
-	doc             *cib.Document
-	transitionNum   int // number of the latest transition
+	viewInstalledAt time.Time     // when view was installed
+	doc             *cib.Document // the latest CIB; nil until the first one has arrived
+	transitionNum   int           // number of the latest transition
 
-	seq     int          // last number given to a Submit, a Fence or a fencing record
-	pending map[int]step // submits in progress, with the step that each confirms
-	out     []Effect
+	// seq is the last number that was given to a Submit, a Fence or a fencing record. It never decreases.
+	seq int
+	// pendingSubmits holds the Submit effects without an outcome, by seq, with the step that each confirms. submitEdit
+	// adds entries, and Submitted removes them. While there are any, doc may lack the DC's own changes, so the
+	// scheduler does not run.
+	pendingSubmits map[int]step
+	// out collects the effects of the current event. flushEffects clears it.
+	out []Effect
 }
 
+// isActiveDC reports whether this node is the DC and has a CIB. Otherwise the controller only observes.
+func (c *shared) isActiveDC() bool { return c.view.DC && c.doc != nil }
+
+// stateOf returns the node_state of a cluster node in the current CIB, or nil.
+func (c *shared) stateOf(n Node) *cib.Element { return cib.NodeState(c.doc, n.cibID()) }
+
+// log emits a log message about the transition with the given number, or about none if it is 0.
 func (c *shared) log(number int, text string) {
 	c.out = append(c.out, Note{Text: text, Transition: number})
+}
+
+// logf emits a log message about the latest transition.
+func (c *shared) logf(format string, args ...any) {
+	c.log(c.transitionNum, fmt.Sprintf(format, args...))
 }
 
 // submit emits a Submit effect and returns its sequence number. The outcome confirms or fails the given step.
@@ -44,8 +61,13 @@ func (c *shared) submitRequest(confirms step, r txn.Request) int {
 // submitEdit is like submitRequest, but leaves r.Automatic as it is.
 func (c *shared) submitEdit(confirms step, r txn.Request) int {
 	c.seq++
-	c.pending[c.seq] = confirms
-	r.ID, r.Client, r.User = fmt.Sprintf("%s-%d", c.cfg.UUID, c.seq), "crmd", "hacluster"
+	c.pendingSubmits[c.seq] = confirms
+	r.ID = fmt.Sprintf("%s-%d", c.cfg.UUID, c.seq)
+	r.Client = "crmd"
+	r.User = "hacluster"
 	c.out = append(c.out, Submit{Seq: c.seq, Request: r})
 	return c.seq
 }
+
+// selfName returns the name of this node.
+func (c *shared) selfName() string { return c.view.self().Name }

@@ -9,13 +9,11 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/dbrecord"
 	"gpcs/internal/cib/drilljob"
-	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/notification"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/promotionclaim"
 	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/unconfirmed"
-	"gpcs/internal/engine/transition"
 	"gpcs/internal/fence"
 )
 
@@ -62,30 +60,33 @@ type opResult struct {
 	notInstalled     bool   // a probe has found that the agent or its software is missing
 }
 
+// snapshotOf summarizes doc. It reuses the unchanged parts of last, which may be the zero snapshot.
 func snapshotOf(doc *cib.Document, last snapshot) snapshot {
 	v := doc.Version()
-	s := snapshot{config: cib.Version{AdminEpoch: v.AdminEpoch, Epoch: v.Epoch}, nodes: make(map[string]*nodeSnapshot, len(last.nodes)),
-		listed: map[string]*results{}, tickets: cib.TicketStates(doc)}
+	s := snapshot{
+		config:  cib.Version{AdminEpoch: v.AdminEpoch, Epoch: v.Epoch},
+		nodes:   make(map[string]*nodeSnapshot, len(last.nodes)),
+		listed:  map[string]*results{},
+		tickets: cib.TicketStates(doc),
+	}
 	status := doc.Find("status")
 	if status == nil {
 		return s
 	}
-	for _, state := range status.ChildElements() {
-		switch state.Tag {
+	for _, e := range status.ChildElements() {
+		switch e.Tag {
 		case "node_state":
+			id := cib.ID(e)
+			if was := last.node(id); was.element == e {
+				s.nodes[id] = was
+			} else {
+				s.nodes[id] = readNodeSnapshot(e, was)
+			}
 		case fence.HistoryTag, unconfirmed.Tag, rebootjob.Tag, drilljob.Tag, cib.NewNodesTag, notification.Tag,
 			dbrecord.PositionsTag: // irrelevant to scheduling
-			continue
 		default:
-			s.otherStatus += string(cib.Print(state))
-			continue
+			s.otherStatus += string(cib.Print(e))
 		}
-		id := cib.ID(state)
-		if was := last.nodes[id]; was != nil && was.element == state {
-			s.nodes[id] = was
-			continue
-		}
-		s.nodes[id] = readNodeSnapshot(state, last.node(id))
 	}
 	return s
 }
@@ -93,6 +94,7 @@ func snapshotOf(doc *cib.Document, last snapshot) snapshot {
 // unknownNode is the snapshot of a node that has no node_state.
 var unknownNode = &nodeSnapshot{}
 
+// node returns the snapshot of the node with the given ID. It never returns nil.
 func (s snapshot) node(id string) *nodeSnapshot {
 	if n := s.nodes[id]; n != nil {
 		return n
@@ -110,7 +112,9 @@ func readNodeSnapshot(state *cib.Element, was *nodeSnapshot) *nodeSnapshot {
 			n.parts = append(n.parts, part)
 		}
 	}
-	if n.printed = was.printed; !slices.Equal(n.parts, was.parts) {
+	if slices.Equal(n.parts, was.parts) {
+		n.printed = was.printed
+	} else {
 		n.printed = printElements(n.parts)
 	}
 	n.state = n.printed + stateAttributes(state)
@@ -120,38 +124,55 @@ func readNodeSnapshot(state *cib.Element, was *nodeSnapshot) *nodeSnapshot {
 
 // readHistories sets entries, histories and migrations. It parses only the histories that have changed.
 func (n *nodeSnapshot) readHistories(was *nodeSnapshot) {
-	entries, changed, inPlace := cib.UpdateHistories(was.entries, n.element)
-	n.entries, n.histories = entries, make([]*results, len(entries))
-	mayMigrate := !inPlace || len(was.migrations) > 0
-	if inPlace {
-		copy(n.histories, was.histories)
-		for _, at := range changed {
-			n.histories[at] = readResults(entries[at])
-			mayMigrate = mayMigrate || n.histories[at] != nil && n.histories[at].migratesTo != ""
-		}
-	} else {
-		removed := len(was.entries) - len(entries)
-		for at, e := range entries {
-			switch {
-			case at < len(was.entries) && was.entries[at] == e:
-				n.histories[at] = was.histories[at]
-			case removed > 0 && was.entries[at+removed] == e: // shifted because earlier entries were removed
-				n.histories[at] = was.histories[at+removed]
-			default:
-				n.histories[at] = readResults(e)
-			}
-		}
-	}
-	if !mayMigrate {
+	entries, changed, isInPlace := cib.UpdateHistories(was.entries, n.element)
+	n.entries = entries
+	n.histories = make([]*results, len(entries))
+	if !isInPlace {
+		n.readMovedHistories(was)
+		n.findMigrations()
 		return
 	}
+	// This is the usual case, in which the work should depend only on the changed entries.
+	copy(n.histories, was.histories)
+	mayHaveMigrations := len(was.migrations) > 0
+	for _, at := range changed {
+		n.histories[at] = readResults(entries[at])
+		if n.histories[at].isMigrating() {
+			mayHaveMigrations = true
+		}
+	}
+	if mayHaveMigrations {
+		n.findMigrations()
+	}
+}
+
+// readMovedHistories sets histories if entries have been added or removed.
+func (n *nodeSnapshot) readMovedHistories(was *nodeSnapshot) {
+	removed := len(was.entries) - len(n.entries)
+	for at, e := range n.entries {
+		switch {
+		case at < len(was.entries) && was.entries[at] == e:
+			n.histories[at] = was.histories[at]
+		case removed > 0 && was.entries[at+removed] == e: // shifted because earlier entries were removed
+			n.histories[at] = was.histories[at+removed]
+		default:
+			n.histories[at] = readResults(e)
+		}
+	}
+}
+
+// findMigrations sets migrations from histories.
+func (n *nodeSnapshot) findMigrations() {
 	for _, h := range n.histories {
-		if h != nil && h.migratesTo != "" {
+		if h.isMigrating() {
 			key := h.ops[ophistory.OpKey(h.rsc, "last", 0)].key
 			n.migrations = append(n.migrations, migration{h.rsc, cib.ID(n.element), h.migratesTo, key})
 		}
 	}
 }
+
+// isMigrating reports whether the latest operation in a history is migrate_to. h may be nil.
+func (h *results) isMigrating() bool { return h != nil && h.migratesTo != "" }
 
 // history returns the results of a resource, or nil. The search starts at the index near, because a resource rarely
 // moves far between consecutive CIBs.
@@ -190,11 +211,13 @@ func stateAttributes(state *cib.Element) string {
 	return b.String()
 }
 
-// shutdownMarker occurs in nodeSnapshot.state if the node has requested its shutdown.
-const shutdownMarker = `name="shutdown"`
+// wantsShutdown reports whether the node has requested its shutdown.
+func (n *nodeSnapshot) wantsShutdown() bool { return strings.Contains(n.state, `name="shutdown"`) }
 
+// readResults summarizes an lrm_resource element. It returns nil if the element has no operations.
 func readResults(rsc *cib.Element) *results {
-	ops, migratesTo := map[string]opResult{}, ""
+	ops := map[string]opResult{}
+	migratesTo := ""
 	for _, e := range cib.Operations(rsc) {
 		op := cib.ReadRawEntry(e)
 		migratesTo = cmp.Or(migratesTo, migrationTarget(rsc, &op))
@@ -221,7 +244,8 @@ func (s snapshot) diff(other snapshot) (list []string) {
 			continue
 		}
 		for at, h := range n.histories {
-			if h == nil || at < len(otherNode.histories) && otherNode.histories[at] == h {
+			isShared := at < len(otherNode.histories) && otherNode.histories[at] == h
+			if h == nil || isShared {
 				continue
 			}
 			otherResults := otherNode.history(h.rsc, at)
@@ -266,122 +290,4 @@ func (s snapshot) results(instance string) *results {
 	}
 	id, rsc, _ := strings.Cut(instance, "/")
 	return s.node(id).history(rsc, 0)
-}
-
-// compare processes the differences between the previous snapshot and a new one, in a deterministic order. Results of
-// actions in flight confirm those actions. Any other change triggers a new scheduler run.
-func (c *Controller) compare(doc *cib.Document, now snapshot) {
-	if now.config != c.snapshot.config {
-		c.fencing.forgetFailures() // a fence device may have been fixed
-		c.addReason(reason{Cause: Cause{Epoch: now.config.Epoch}})
-		c.drains.requested = true
-		if c.onlyRegistersRemoteNodes(doc, now) {
-			c.dirty = true
-		} else {
-			c.abortTransition("the configuration changed")
-		}
-	}
-	if now.otherStatus != c.snapshot.otherStatus {
-		c.abortWithCause(describeTicketChanges(c.snapshot.tickets, now.tickets))
-	}
-	for _, id := range now.changedNodes(c.snapshot) {
-		n, was := now.nodes[id], c.snapshot.node(id)
-		if n.remote {
-			if !n.connected { // an action disconnected the node, so the transition continues
-				// A remote node that has completed its own shutdown may return at any time, so schedule a new
-				// connection.
-				c.dirty = c.dirty || strings.Contains(was.state, shutdownMarker) && !strings.Contains(n.state, shutdownMarker)
-				continue
-			}
-			switch reconnected := n.membershipID != was.membershipID; {
-			case reconnected && !c.probesNode(id):
-				c.abortWithCause("remote node " + id + " is connected")
-			case reconnected: // schedule again, because resources may prefer the reconnected node
-				c.dirty = true
-			}
-		}
-		if was.state != n.state && !c.deferScoreChange(id, was, n) {
-			c.drains.noteAttributes(id, was.state, n.state)
-			cause := c.stateChange(id, n.state)
-			c.addReason(reason{Cause: cause})
-			c.abortTransition(cause.Text)
-			if m := c.view.node(id); m.Online && n.membershipID != m.membershipID() && n.membershipID != was.membershipID {
-				c.abandonOnNode(id)
-			}
-		}
-	}
-	for _, resultPath := range now.diff(c.snapshot) {
-		if result, _ := now.lookup(resultPath); !result.pending {
-			c.handleResult(doc, resultPath, result)
-		}
-	}
-	for _, resultPath := range c.snapshot.diff(now) {
-		if _, still := now.lookup(resultPath); still {
-			continue
-		}
-		if len(c.pending) == 0 {
-			c.abortWithCause(c.describeRemoval(resultPath))
-		}
-		if rsc := path.Dir(resultPath); now.results(rsc) == nil {
-			c.abandonCleanedUp(rsc)
-		}
-	}
-}
-
-// onlyRegistersRemoteNodes reports whether the only configuration change in doc is the entry that a remote node gets
-// on its first connection; see remotenode.RegisterOps. The entry has no effect while the node is connected, so the
-// current transition stays valid. Aborting it would run the scheduler once for each new remote node.
-func (c *Controller) onlyRegistersRemoteNodes(doc *cib.Document, now snapshot) bool {
-	added := cib.AddedRemoteNodes(c.doc, doc)
-	return len(added) > 0 && !slices.ContainsFunc(added, func(id string) bool { return !now.node(id).connected })
-}
-
-// probesNode reports whether the current transition probes any resource on a node. There are no such probes if the
-// node's resource states were known when the transition was planned.
-func (c *Controller) probesNode(node string) bool {
-	return c.tr != nil && c.tr.Has(func(a *graph.Action) bool { return a.NodeID == node && a.Kind == graph.RscOp && isProbe(a) })
-}
-
-// handleResult processes one new history entry in doc. The same result can appear in two entries (last and last_failure), in
-// which case the second one no longer matches an action in flight.
-func (c *Controller) handleResult(doc *cib.Document, resultPath string, result opResult) {
-	if f := c.inFlight[result.key]; f != nil {
-		ok := result.ok || f.act.Operation == "notify" // the exit status of a notification is ignored
-		if !ok {
-			c.addReason(reason{path: resultPath})
-			ok, c.dirty = result.notInstalled && c.survivesBan(f, result.key), true
-		}
-		// Resources may prefer the connected node. Its node_state does not change if an earlier start has already recorded it.
-		c.dirty = c.dirty || transition.ManagesConnection(f.act) && f.act.Operation == ophistory.Start
-		c.actionDone(result.key, ok)
-		return
-	}
-	if c.cleanedUp[result.key] && result.ok {
-		c.deleteStaleResult(doc, resultPath, result)
-		return
-	}
-	if c.tr != nil {
-		if key, ok := cib.ParseTransitionKey(result.key); ok && (result.ok || result.notInstalled) && c.tr.OwnsKey(key) {
-			return
-		}
-	}
-	c.addReason(reason{path: resultPath})
-	c.abortTransition("result at " + resultPath)
-	c.abandonProbes(path.Dir(resultPath), result)
-	c.abandonDisplaced(path.Dir(resultPath), result)
-}
-
-// abortWithCause is like abortTransition, but also records the text as a Cause. It is for changes that have no history
-// event of their own.
-func (c *Controller) abortWithCause(text string) {
-	c.addReason(reason{Cause: Cause{Text: text}})
-	c.abortTransition(text)
-}
-
-// abortTransition aborts the current transition, requests a new scheduler run, and restarts transition-delay.
-func (c *Controller) abortTransition(reason string) {
-	c.dirty, c.restartDelay = true, true
-	if c.tr != nil {
-		c.tr.Abort(reason, transition.Infinity)
-	}
 }

@@ -5,9 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"gpcs/internal/base/invariant"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
-	"gpcs/internal/fence"
+	"gpcs/internal/cib/ophistory"
 )
 
 // As in Pacemaker, the scheduler starts nothing until all lost nodes are fenced. A slow or failing fence device would
@@ -20,55 +21,62 @@ type lostNode struct {
 }
 
 // recordLostNodes records the resource states of the nodes that the new view has lost. That knowledge is valid only as
-// long as no other DC can have sent actions to such a node. It is therefore neither recorded nor kept unless this DC has
-// kept its majority, and it is dropped if the node was a member of a view that this DC has missed.
+// long as no other DC can have sent actions to such a node. It is therefore neither recorded nor kept unless this DC
+// has kept its majority, and it is dropped if the node was a member of a view that this DC has missed.
 func (c *Controller) recordLostNodes(now time.Time, before View) {
-	if c.doc == nil || !c.view.keepsMajorityOf(before) || c.options(now).policy == "ignore" {
+	// With no-quorum-policy=ignore, a lost node can be its own DC.
+	if c.doc == nil || !c.view.keepsMajorityOf(before) || c.options(now).ignoresQuorum() {
 		clear(c.lostNodes)
 		return
 	}
 	for _, n := range c.view.Nodes {
-		id := idText(n.ID)
+		wasInMissedView := n.LastView > before.Number
 		switch {
-		case n.Online || n.LastView > before.Number:
-			delete(c.lostNodes, id)
-		case before.node(id).Online:
-			c.lostNodes[id] = c.lostNodeOf(id)
+		case n.Online || wasInMissedView:
+			delete(c.lostNodes, n.cibID())
+		case before.node(n.cibID()).Online:
+			c.lostNodes[n.cibID()] = c.lostNodeOf(n.cibID())
 		}
 	}
 }
 
 // keepsMajorityOf reports whether this node has been the DC of a quorate majority since the view before. More than half
-// of the nodes, including this one, must have been members without interruption, so that no other partition can have had
-// a majority in between.
+// of the nodes, including this one, must have been members without interruption, so that no other partition can have
+// had a majority in between.
 func (v View) keepsMajorityOf(before View) bool {
 	stayed := 0
 	for _, n := range v.Nodes {
-		if was := before.node(idText(n.ID)); n.Online && was.Online && n.membershipID() == was.membershipID() {
+		if was := before.node(n.cibID()); was.Online && n.hasStayedSince(was) {
 			stayed++
 		}
 	}
-	return before.DC && before.Quorate && v.Quorate && v.MembershipID() == before.MembershipID() &&
-		2*stayed > max(len(v.Nodes), len(before.Nodes))
+	hasStayedDC := before.DC && v.MembershipID() == before.MembershipID()
+	hasStayedQuorate := before.Quorate && v.Quorate
+	return hasStayedDC && hasStayedQuorate && 2*stayed > max(len(v.Nodes), len(before.Nodes))
 }
 
-func (c *Controller) lostNodeOf(node string) lostNode {
-	l := lostNode{map[string]bool{}, map[string]bool{}}
+// lostNodeOf returns what the DC knows at this moment about the resources on the node with the given ID.
+func (c *Controller) lostNodeOf(nodeID string) lostNode {
+	l := lostNode{known: map[string]bool{}, stopped: map[string]bool{}}
 	for _, p := range cib.AllPrimitives(c.doc) {
 		l.known[cib.ID(p)] = true
 	}
-	if state := cib.NodeState(c.doc, node); state != nil {
-		for _, rsc := range cib.Histories(state) {
-			l.known[cib.ID(rsc)], l.stopped[cib.ID(rsc)] = true, cib.Stopped(rsc)
+	if state := cib.NodeState(c.doc, nodeID); state != nil {
+		for _, history := range cib.Histories(state) {
+			l.known[cib.ID(history)] = true
+			l.stopped[cib.ID(history)] = cib.Stopped(history)
 		}
 	}
+	// The history lacks the effects of the actions in flight, and of a migrate_to on another node.
 	for _, f := range c.inFlight {
-		if (f.act.NodeID == node || idText(c.view.executingNode(f.act).ID) == node) && f.act.Operation != "monitor" {
+		involvesNode := f.act.NodeID == nodeID || c.view.executingNode(f.act).cibID() == nodeID
+		if involvesNode && f.act.Operation != ophistory.Monitor {
 			l.stopped[f.act.Rsc.ID] = false
 		}
 	}
+	name := cmp.Or(c.view.node(nodeID).Name, nodeID) // a remote node's ID is its name
 	for m := range c.migrations {
-		if m.target == cmp.Or(c.view.node(node).Name, node) {
+		if m.target == name {
 			l.stopped[m.rsc] = false
 		}
 	}
@@ -79,52 +87,60 @@ func (c *Controller) lostNodeOf(node string) lostNode {
 // It requires that this partition has a majority, because a lost node with quorum could start those resources itself.
 // A start on a node that is being fenced, or through such a node, always waits.
 func (c *Controller) startUnaffected(now time.Time, g *graph.Graph) {
-	if !c.view.Quorate || !c.view.hasMajority() || c.options(now).policy == "ignore" {
+	hasQuorateMajority := c.view.Quorate && c.view.hasMajority()
+	invariant.Check(hasQuorateMajority || len(c.lostNodes) == 0, "knowledge about lost nodes ends with the majority")
+	if !hasQuorateMajority || c.options(now).ignoresQuorum() {
 		return
 	}
-	targets := map[int]func(rsc string) bool{} // for each fencing action ID, reports whether rsc can start without it
-	fenced := map[string]bool{}                // by node name
+	mayStartWithout := map[int]func(rsc string) bool{} // by the ID of a fencing action
+	isTarget := map[string]bool{}                      // by node name
 	for _, s := range g.Synapses {
-		if a := s.Actions[0]; a.Operation == graph.Fence && a.Attr("CRM_meta_stonith_action") != fence.On {
-			targets[a.ID] = c.unaffectedBy(now, a.NodeID, relationsOf(c.doc))
-			fenced[a.Node] = true
+		if a := s.Actions[0]; isFencing(a) {
+			mayStartWithout[a.ID] = c.unaffectedBy(a.NodeID, relationsOf(c.doc))
+			isTarget[a.Node] = true
 		}
 	}
-	beingFenced := func(node string) bool { return fenced[node] || c.fencing.fencingOf(node) != nil }
+	if len(mayStartWithout) == 0 {
+		return
+	}
+	isBeingFenced := func(node string) bool { return isTarget[node] || c.fencing.fencingOf(node) != nil }
 	for _, s := range g.Synapses {
-		if a := s.Actions[0]; len(targets) > 0 && a.Kind == graph.RscOp && a.Operation == "start" &&
-			!beingFenced(a.Node) && !beingFenced(a.Router) {
-			s.Inputs = slices.DeleteFunc(s.Inputs, func(in int) bool { return targets[in] != nil && targets[in](a.Rsc.ID) })
+		a := s.Actions[0]
+		if !isOperation(a, ophistory.Start) || isBeingFenced(a.Node) || isBeingFenced(a.Router) {
+			continue
 		}
+		s.Inputs = slices.DeleteFunc(s.Inputs, func(input int) bool {
+			isUnaffected := mayStartWithout[input]
+			return isUnaffected != nil && isUnaffected(a.Rsc.ID)
+		})
 	}
 }
 
 // unaffectedBy returns a function that reports whether neither a resource nor any related resource can be running on a
 // lost node. For a remote node, the current CIB is reliable, because the router is still a member. Clones and bundles
 // always count as affected, because their instances may wait for a peer on the lost node.
-func (c *Controller) unaffectedBy(now time.Time, node string, related relations) func(rsc string) bool {
-	l, ok := c.lostNodes[node]
-	if c.snapshot.node(node).remote {
-		l, ok = c.lostNodeOf(node), true
-	}
-	if !ok {
+func (c *Controller) unaffectedBy(nodeID string, related relations) func(rsc string) bool {
+	l, isKnown := c.lostNodes[nodeID]
+	if c.snapshot.node(nodeID).remote {
+		l = c.lostNodeOf(nodeID)
+	} else if !isKnown {
 		return func(string) bool { return false }
 	}
-	touched := map[string]bool{}
+	isAffected := map[string]bool{} // by the root of a set of related resources
 	for id := range l.known {
 		if !l.stopped[id] {
-			touched[related.root(id)] = true
+			isAffected[related.root(id)] = true
 		}
 	}
 	for _, p := range cib.AllPrimitives(c.doc) {
 		if !l.known[cib.ID(p)] { // never probed there, and its service may have been started by hand
-			touched[related.root(cib.ID(p))] = true
+			isAffected[related.root(cib.ID(p))] = true
 		}
 	}
 	for _, e := range cib.TopResources(c.doc) {
 		if cib.IsClone(e) || e.Tag == "bundle" {
-			touched[related.root(cib.ID(e))] = true
+			isAffected[related.root(cib.ID(e))] = true
 		}
 	}
-	return func(rsc string) bool { return !touched[related.root(rsc)] }
+	return func(rsc string) bool { return !isAffected[related.root(rsc)] }
 }

@@ -24,8 +24,10 @@ type Node struct {
 	// FenceAfter, LeaseEnd, ReleasedBy and LastView describe a node that is not online; see Absence in cluster/node.
 	FenceAfter, LeaseEnd, ReleasedBy time.Time
 	LastView                         uint64
-	Unrecorded                       Membership // a membership that the CIB may not show; see View in cluster/membership
-	RunsCorosync                     bool       // this node receives the packets of Corosync from the node
+	// Unrecorded is a membership of the node that the CIB may not show; see View in cluster/membership.
+	Unrecorded Membership
+	// RunsCorosync is true if this node receives the packets of Corosync from the node.
+	RunsCorosync bool
 }
 
 // View is the membership that this node has installed.
@@ -46,7 +48,8 @@ type View struct {
 // View handles a newly installed view. The zero View means that this node is not in any view.
 func (c *Controller) View(now time.Time, v View) []Effect {
 	before := c.view
-	c.view, c.viewInstalledAt = v, now
+	c.view = v
+	c.viewInstalledAt = now
 	c.trackQuorumLoss(now, before)
 	c.trackRenumbered(now, before)
 	c.dropOutdatedDepartures()
@@ -67,11 +70,11 @@ func (c *Controller) View(now time.Time, v View) []Effect {
 		}
 	}
 	c.recordLostNodes(now, before)
-	c.abandonLostActions(now, before)
+	c.abandonLostActions(before)
 	c.series.viewChanged(now)
 	c.queryInFlight()
 	c.fencing.viewChanged(now, before)
-	c.dirty = true
+	c.mustSchedule = true
 	c.addReason(reason{Cause: Cause{View: v.Number}})
 	return c.advance(now)
 }
@@ -92,22 +95,36 @@ func (v View) hasMajority() bool {
 // The other actions stay in flight but are not resent, because they may now be wrong: a new member may already run the
 // resource that is to be started. A node that has accepted an action reports its result. A node that receives the
 // action only in the new view refuses it; see Refused.
-func (c *Controller) abandonLostActions(now time.Time, before View) {
-	for _, key := range c.sentActions(func(f *sentAction) bool {
-		was, is := before.executingNode(f.act), c.view.executingNode(f.act)
-		return !is.Online || is.membershipID() != was.membershipID()
-	}) {
+func (c *Controller) abandonLostActions(before View) {
+	hasLostExecutor := func(f *sentAction) bool {
+		return !c.view.executingNode(f.act).hasStayedSince(before.executingNode(f.act))
+	}
+	for _, key := range c.sentActions(hasLostExecutor) {
 		a := c.inFlight[key].act
+		countsAsSuccess := isNotification(a) // so that the other instances are still notified
 		if c.view.executingNode(a).Online {
-			c.actionLost(key, isNotification(a)) // the other instances are still notified
+			c.actionLost(key, countsAsSuccess)
 		} else {
-			c.actionDone(key, isNotification(a))
+			c.actionDone(key, countsAsSuccess)
 		}
 	}
 }
 
-// isUnknown reports whether the node has never been a member and has no name. As in Pacemaker, it has no CIB entry until it
-// joins, so it is not subject to startup fencing.
+// isClusterNode reports whether n is in corosync.conf. The methods of View return the zero Node for any other name or
+// ID, such as that of a remote node.
+func (n Node) isClusterNode() bool { return n.ID != 0 }
+
+// cibID returns the node's ID as the CIB and the actions have it.
+func (n Node) cibID() string { return idText(n.ID) }
+
+// hasStayedSince reports whether n is a member, and has neither restarted nor been absent since an earlier view in
+// which its state was the given one.
+func (n Node) hasStayedSince(was Node) bool {
+	return n.Online && n.membershipID() == was.membershipID()
+}
+
+// isUnknown reports whether the node has never been a member and has no name. As in Pacemaker, it has no CIB entry
+// until it joins, so it is not subject to startup fencing.
 func (n Node) isUnknown() bool { return n.Unnamed && !n.Online }
 
 // membershipID identifies one uninterrupted membership of one daemon, as INCARNATION-SINCE. The history from a
@@ -115,19 +132,22 @@ func (n Node) isUnknown() bool { return n.Unnamed && !n.Online }
 func (n Node) membershipID() string { return fmt.Sprintf("%d-%d", n.Incarnation, n.Since) }
 
 // MembershipID returns this node's membership ID, which the incarnation attribute of its node_state stores.
-func (v View) MembershipID() string {
+func (v View) MembershipID() string { return v.self().membershipID() }
+
+// self returns this node, or the zero Node if it is not in any view.
+func (v View) self() Node {
 	for _, n := range v.Nodes {
 		if n.ID == v.Self {
-			return n.membershipID()
+			return n
 		}
 	}
-	return Node{}.membershipID()
+	return Node{}
 }
 
 // node returns the node with the given decimal ID, or the zero Node.
 func (v View) node(id string) Node {
 	for _, n := range v.Nodes {
-		if idText(n.ID) == id {
+		if n.cibID() == id {
 			return n
 		}
 	}
@@ -151,4 +171,10 @@ func (v View) named(name string) Node {
 	return Node{}
 }
 
+// idText formats a node ID as the CIB has it.
 func idText(id uint32) string { return strconv.FormatUint(uint64(id), 10) }
+
+// position returns the place of a node in the node list, starting at 1, or 0 if it is not a cluster node.
+func (v View) position(name string) int {
+	return 1 + slices.IndexFunc(v.Nodes, func(n Node) bool { return n.Name == name })
+}

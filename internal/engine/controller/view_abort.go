@@ -2,7 +2,6 @@ package controller
 
 import (
 	"slices"
-	"strings"
 
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
@@ -23,37 +22,41 @@ func (v View) abort(tr *transition.Transition, before View, isFenced func(Node) 
 	if !slices.ContainsFunc(before.Nodes, v.hasLost) {
 		return
 	}
-	// isLost also covers a remote or guest node whose router was lost.
-	isLost := func(node string) bool {
+	isLostAndUnfenced := func(node string) bool {
 		if isFenced(before.named(node)) {
 			return false
 		}
-		return v.hasLost(before.named(node)) || tr.Has(func(a *graph.Action) bool { return a.Node == node && v.hasLost(before.executingNode(a)) })
+		// A remote or guest node is not in the view. It counts as lost if its router is.
+		hasLostRouter := func(a *graph.Action) bool { return a.Node == node && v.hasLost(before.executingNode(a)) }
+		return v.hasLost(before.named(node)) || tr.Has(hasLostRouter)
 	}
 	tr.WithholdFunc(func(a *graph.Action) bool {
-		switch {
-		case a.Kind == graph.Pseudo:
+		if a.Kind == graph.Pseudo { // notifications may wait for an ordering point
 			return a.NeedsCIBUpdate()
-		case a.Operation != ophistory.Notify:
+		}
+		if a.Operation != ophistory.Notify {
 			return true
-		case v.hasLost(before.executingNode(a)) && v.executingNode(a).Online: // startAction skips a node that is offline
+		}
+		// A recipient that is offline is not withheld, because startAction skips it without blocking later
+		// notifications.
+		hasRecipientRejoined := v.hasLost(before.executingNode(a)) && v.executingNode(a).Online
+		if hasRecipientRejoined {
 			return true
 		}
 		operation := a.Attr("CRM_meta_notify_operation")
-		return (operation == ophistory.Stop || operation == ophistory.Demote) &&
-			slices.ContainsFunc(strings.Fields(a.Attr("CRM_meta_notify_"+operation+"_uname")), isLost)
+		announcesEnd := operation == ophistory.Stop || operation == ophistory.Demote
+		return announcesEnd && slices.ContainsFunc(notifiedNodes(a), isLostAndUnfenced)
 	})
-}
-
-// hasProof reports whether a node has been fenced. The view that excludes the node can arrive while the proof is still
-// being stored. The actions that depend on the fencing wait until it is stored.
-func (c *fenceCoordinator) hasProof(n Node) bool {
-	_, isStoring := c.proofSubmits[idText(n.ID)]
-	return isStoring || c.doc != nil && WasFenced(c.doc, idText(n.ID), n.Incarnation)
 }
 
 // hasLost reports whether a node of an earlier view has since gone down or restarted, without leaving cleanly.
 func (v View) hasLost(was Node) bool {
-	is := v.node(idText(was.ID))
-	return was.Online && (is.Online && is.membershipID() != was.membershipID() || !is.Online && !is.Left)
+	is := v.node(was.cibID())
+	switch {
+	case !was.Online:
+		return false
+	case is.Online:
+		return !is.hasStayedSince(was)
+	}
+	return !is.Left
 }
