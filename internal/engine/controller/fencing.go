@@ -151,6 +151,13 @@ func (c *fenceCoordinator) mustPostpone(now time.Time, a *graph.Action) bool {
 // begin registers an operation, passes it to the fencer, and records it as pending in the CIB. The devices wait for
 // delayMS, in addition to their own delays.
 func (c *fenceCoordinator) begin(now time.Time, f *fencing, delayMS int64) {
+	if !c.mayBegin(f) {
+		for _, req := range f.waiters {
+			c.out = append(c.out, refuse(req, "the request was refused because of a bug in gpcs. See the DC's log")...)
+		}
+		f.step.release()
+		return
+	}
 	c.cancelSwitchOn(f.request.Target)
 	c.seq++
 	f.seq = c.seq
@@ -208,14 +215,20 @@ func (c *fenceCoordinator) targetStateOf(f *fencing) targetState {
 	return state
 }
 
-// fencingOf returns the unproven operation in progress on a target, or nil.
+// fencingOf returns the unproven operation in progress on a target, or nil. An administrator can fence a node during
+// the scheduler's unfencing. The result is then the fencing, which later requests must join instead of repeating it.
 func (c *fenceCoordinator) fencingOf(target string) *fencing {
+	var unfencing *fencing
 	for _, f := range c.fencings {
-		if f.request.Target == target && !f.isProven {
+		switch {
+		case f.request.Target != target || f.isProven:
+		case f.isUnfencing():
+			unfencing = f
+		default:
 			return f
 		}
 	}
-	return nil
+	return unfencing
 }
 
 // resumePostponed resumes the queued requests, and the actions that were waiting for a retry delay or for a conflicting

@@ -1,11 +1,13 @@
 package controller
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/value"
 	"gpcs/internal/fence"
 )
 
@@ -138,6 +140,26 @@ func TestRequestFencing_EndsIfAnotherDCHasRebootedTarget(t *testing.T) {
 		again := b.fences(b.c.Ended(b.now, f.Seq, fence.Ended{Spared: true}))
 		if failure, answered := b.answers["r"]; answered != c.want || failure != "" || (len(again) == 0) != c.want {
 			t.Errorf("%s: responses = %q and %d new fencings, want a success instead of a fencing: %t", name, b.answers, len(again), c.want)
+		}
+	}
+}
+
+// The scheduler's unfencing and the first request are both in progress. The loop covers the random order of a map.
+func TestRequestFencing_JoinsFencingDuringUnfencing(t *testing.T) {
+	for range 100 {
+		b := newRequestBed(t)
+		g := fenceThenStart()
+		g.Synapses[0].Actions[0].Attrs = []value.Attr{{Name: "CRM_meta_stonith_action", Value: fence.On}}
+		b.graphs = append(b.graphs, g)
+		b.change(cib.Op{Kind: cib.Modify, XML: fabricDevice})
+		b.begins(FenceRequest{ID: "a", Target: "n2", Action: fence.Reboot})
+		b.do(b.c.RequestFencing(b.now, FenceRequest{ID: "b", Target: "n2", Action: fence.Reboot}))
+		var got []string
+		for _, f := range b.fenced {
+			got = append(got, f.Request.Action)
+		}
+		if want := []string{fence.On, fence.Reboot}; !slices.Equal(got, want) {
+			t.Fatalf("plans after two requests to reboot n2 = %q, want %q", got, want)
 		}
 	}
 }

@@ -68,6 +68,13 @@ func (c *Controller) isStartingElsewhere(a *graph.Action) bool {
 	return false
 }
 
+// mayBegin checks the invariants of a fencing or unfencing that is about to be passed to the fencer.
+func (c *fenceCoordinator) mayBegin(f *fencing) bool {
+	isSecondFencing := !f.isUnfencing() && c.inProgress(f.request.Target, (*fencing).mayTakeTargetDown)
+	return invariant.Check(c.view.DC, "only the DC begins a fencing") &&
+		invariant.Check(!isSecondFencing, "a node is not fenced while an unproven fencing of it is in progress")
+}
+
 // mayRecordProof checks the invariants of a proof that is about to be submitted.
 func (c *fenceCoordinator) mayRecordProof(f *fencing) bool {
 	return invariant.Check(c.view.DC, "only the DC records a proof") &&
