@@ -32,7 +32,7 @@ func (r *resource) notes(ctx context.Context, m *api.FileManifest) (notes []stri
 		}
 	}
 	if r.database != nil {
-		for _, name := range r.database.IncludedFiles(ctx) {
+		for _, name := range r.database.SharedFiles.IncludedFiles(ctx) {
 			if info, err := os.Stat(name); err == nil && info.IsDir() {
 				name = path.Join(name, "*.conf")
 			}

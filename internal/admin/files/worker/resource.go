@@ -85,11 +85,11 @@ func (r *resource) enterDatabase() error {
 	if err := db.Owner.Assume(); err != nil {
 		return err
 	}
-	if !db.HasSettledData() {
+	if !db.SharedFiles.HasSettledData() {
 		return unavailableError{fmt.Errorf("%s has no database yet, or is being rebuilt. Wait until the standby runs", db.DataDir)}
 	}
 	t.IsUnprivileged, t.Editor = true, postgresql.SharedText{}
-	for _, dir := range db.DatabaseDirs() {
+	for _, dir := range db.SharedFiles.DatabaseDirs() {
 		t.LeftOut[r.relative(dir)] = "it holds a database"
 	}
 	t.LeftOut[r.relative(db.Dir)] = "it belongs to the agent"

@@ -28,7 +28,7 @@ const (
 func (r *resource) tester(ctx context.Context, response *api.FileResponse, isBeforeChange bool) func() error {
 	var ownValues map[string]string
 	if r.database != nil && isBeforeChange {
-		ownValues = r.database.OwnValues(ctx)
+		ownValues = r.database.SharedFiles.OwnValues(ctx)
 	}
 	return func() (err error) {
 		ctx, cancel := context.WithTimeout(ctx, testTimeout)
@@ -50,12 +50,12 @@ func (r *resource) tester(ctx context.Context, response *api.FileResponse, isBef
 }
 
 func (r *resource) testDatabase(ctx context.Context, ownValues map[string]string) (warning string, err error) {
-	isComplete, err := r.database.TestFiles(ctx)
+	isComplete, err := r.database.SharedFiles.TestFiles(ctx)
 	if err != nil {
 		return "", err
 	}
 	if ownValues != nil {
-		now := r.database.OwnValues(ctx)
+		now := r.database.SharedFiles.OwnValues(ctx)
 		for _, name := range slices.Sorted(maps.Keys(ownValues)) {
 			if now[name] != ownValues[name] {
 				return "", fmt.Errorf("this node's %s would change from '%s' to '%s', because other files would be included", name, ownValues[name], now[name])
@@ -152,7 +152,7 @@ func (r *resource) reload(ctx context.Context) (api.FileResponse, error) {
 	case !r.IsActive:
 		return api.FileResponse{}, nil
 	case r.database != nil:
-		return reloadDatabase(ctx, r.database)
+		return reloadDatabase(ctx, databaseParts{r.database.Processes, r.database.Sessions, r.database.SharedFiles})
 	case r.Server == trait.ServerNginx || r.Server == trait.ServerApache:
 		return reloaded, r.signalServer(ctx)
 	}
@@ -164,11 +164,18 @@ var (
 	notReloadable = api.FileResponse{NeedsRestart: true, Result: "not reloaded, because gpcs knows no way to reload this service"}
 )
 
-// database is the part of server.Server that a reload uses.
+// database has the methods that a reload uses.
 type database interface {
 	IsRunning() bool
 	Ping(context.Context) server.Availability
 	ReloadFiles(context.Context) (server.Pending, error)
+}
+
+// databaseParts implements database.
+type databaseParts struct {
+	*server.Processes
+	*server.Sessions
+	*server.SharedFiles
 }
 
 func reloadDatabase(ctx context.Context, db database) (api.FileResponse, error) {

@@ -31,13 +31,13 @@ func (i *instance) readStoppedCluster(ctx context.Context) (*view, error) {
 
 // inspectForAdoption completes the description of a server whose resource exists.
 func (i *instance) inspectForAdoption(ctx context.Context, found *postgresql.Installation) (err error) {
-	s := i.service()
+	s := i.newServer()
 	found.HighestTimeline = max(found.HighestTimeline, i.recordCopy().record().Timeline.ID)
 	if version := s.DataVersion(); version != "" && version != found.Version { // pg_controldata does not always notice that
 		found.Kind, found.IsRestored = postgresql.Incomplete, false
 	}
 	if found.IsRestored || found.Kind == postgresql.OfStandby {
-		found.RecoveryTarget, err = s.RecoveryTarget(ctx)
+		found.RecoveryTarget, err = s.Config.RecoveryTarget(ctx)
 	}
 	return err
 }
@@ -48,8 +48,8 @@ func (i *instance) recoverData(ctx context.Context, found *postgresql.Installati
 	if err != nil {
 		return fmt.Errorf("the parameter %s is invalid: %w", postgresql.TimelineParameter, err)
 	}
-	s := i.service()
-	if !s.IsInPrivateRecovery() {
+	s := i.newServer()
+	if !s.Recovery.IsRunning() {
 		if _, err := i.readStoppedCluster(ctx); err != nil {
 			return err
 		}
@@ -61,20 +61,20 @@ func (i *instance) recoverData(ctx context.Context, found *postgresql.Installati
 				return err
 			}
 		}
-		if err := s.BeginRecovery(ctx, uint32(used)); err != nil {
+		if err := s.Recovery.Begin(ctx, uint32(used)); err != nil {
 			return err
 		}
 	}
-	isDone, err := s.FinishRecovery(ctx, recoveryWait, shutdownTime)
+	isDone, err := s.Recovery.Finish(ctx, recoveryWait, shutdownTime)
 	if err != nil {
 		return err
 	}
 	if !isDone {
-		found.IsRecovering, found.Progress = true, s.RecoveryProgress()
+		found.IsRecovering, found.Progress = true, s.Recovery.Progress()
 		return nil
 	}
 	*found, err = i.inspect(ctx)
-	found.LastCommit = s.LastRecoveredCommit()
+	found.LastCommit = s.Recovery.LastCommit()
 	return err
 }
 
@@ -84,7 +84,7 @@ func (i *instance) adoptData(ctx context.Context, found postgresql.Installation)
 	if err != nil {
 		return err
 	}
-	control, err := i.server.ReadControl(ctx)
+	control, err := i.server.Data.ReadControl(ctx)
 	stored, _ := postgresql.ParseRecord(v.stored) // a damaged record is replaced
 	switch {
 	case err != nil:
@@ -125,8 +125,8 @@ func (i *instance) acceptAdoption(ctx context.Context, found postgresql.Installa
 // standby would discard its signal file and its target.
 func (i *instance) isRestored() bool {
 	signal, err := i.host.readFile(filepath.Join(i.server.DataDir, server.RecoverySignal))
-	return err == nil && server.IsSignalOfRestore(signal) && !i.server.IsStandby() &&
-		(i.server.AwaitsFirstStart() || i.recordCopy().Record != "")
+	return err == nil && server.IsSignalOfRestore(signal) && !i.server.Data.IsStandby() &&
+		(i.server.Data.AwaitsFirstStart() || i.recordCopy().Record != "")
 }
 
 // restoredData returns the results of identify for a restored backup.

@@ -47,11 +47,11 @@ func (i *instance) tendArchive(v *view) {
 		return
 	}
 	if last.WALKeep != nil {
-		if err := i.server.KeepUnarchived(i.params, *last.WALKeep); err != nil {
+		if err := i.server.Archive.KeepUnarchived(i.params, *last.WALKeep); err != nil {
 			i.logf("cannot keep the unarchived WAL: %v", err)
 		}
 	}
-	state := i.server.ListArchive()
+	state := i.server.Archive.List()
 	isIdle := state.IsSettled() && (!i.session.IsPrimary || len(state.Ready) == 0) && !i.isLookupDue()
 	if isIdle && last.Record.Timeline == v.Record.Timeline && last.Error == "" {
 		return
@@ -82,10 +82,10 @@ func (i *instance) isArchiveFailing() bool {
 	i.runDir.load(archiveProcess.file, &round)
 	i.runDir.load(watchFile, &last)
 	if !round.IsOff { // the marks from the time before have no meaning
-		next = last.Next(i.server.ListArchive(), time.Now())
+		next = last.Next(i.server.Archive.List(), time.Now())
 	}
 	if next.HasRetried && !last.HasRetried {
-		i.server.WakeArchiver()
+		i.server.Archive.WakeArchiver()
 	}
 	if next != last {
 		if err := i.runDir.store(watchFile, next); err != nil {
@@ -97,11 +97,11 @@ func (i *instance) isArchiveFailing() bool {
 
 // archiveAdvice returns a note for the status about the archive or the backups, or "".
 func (i *instance) archiveAdvice() string {
-	if !i.server.HasRefusedFiles() {
+	if !i.server.Archive.HasRefusedFiles() {
 		return cmp.Or(i.damageAdvice(), i.timelineAdvice(), i.scriptAdvice())
 	}
 	return fmt.Sprintf("the archive has refused the WAL files in %s. Delete them once you have verified that it has them in full",
-		i.server.RefusedDir())
+		i.server.Archive.RefusedDir())
 }
 
 // damageAdvice returns a note for the status if the last copy has found wrong checksums, or "".
@@ -117,7 +117,7 @@ func (i *instance) damageAdvice() string {
 
 // closeArchive ends any round, and prepares the stopped server for a start as a standby.
 func (i *instance) closeArchive(ctx context.Context) {
-	if err := errors.Join(i.kill(ctx, archiveProcess), i.runDir.remove(watchFile), i.server.CloseArchive(ctx)); err != nil {
+	if err := errors.Join(i.kill(ctx, archiveProcess), i.runDir.remove(watchFile), i.server.Archive.Close(ctx)); err != nil {
 		i.logf("cannot update the backlog of the archive: %v", err) // the stored one is still true
 	}
 }
@@ -132,9 +132,9 @@ func (i *instance) leaveWorkToSuccessor(v *view) {
 	if len(standbys) == 0 {
 		return
 	}
-	i.server.LeaveConsumers()
+	i.server.Lifecycle.LeaveConsumers()
 	if !slices.ContainsFunc(standbys, func(n postgresql.Node) bool { return !n.Status.HasBacklog }) {
-		i.server.LeaveBacklog()
+		i.server.Lifecycle.LeaveBacklog()
 	}
 }
 
@@ -146,14 +146,14 @@ func (i *instance) runArchiveRound(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, roundTimeout)
 	defer cancel()
-	local, err := i.server.ReadArchive(ctx, server.Peer{})
+	local, err := i.server.Archive.Read(ctx, server.Peer{})
 	if err == nil {
 		r.WALKeep = &local.ConfiguredWALKeep
 	}
 	switch {
 	case err != nil:
 	case local.IsOff():
-		r.IsOff, err = true, i.server.ApplyArchivePlan(ctx, postgresql.ArchivePlan{})
+		r.IsOff, err = true, i.server.Archive.ApplyPlan(ctx, postgresql.ArchivePlan{})
 	case local.IsPrimary:
 		err = i.archiveBacklog(ctx, r, local)
 	default:
@@ -180,7 +180,7 @@ func (i *instance) readPeerArchive(ctx context.Context, r postgresql.Record, nod
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	if a.peer, err = i.peer(r, node); err == nil {
-		a.ArchiveState, err = i.server.ReadArchive(ctx, a.peer)
+		a.ArchiveState, err = i.server.Archive.Read(ctx, a.peer)
 	}
 	if err == nil && node == r.Primary && (!a.IsPrimary || a.History.Last() != r.Timeline) {
 		err = fmt.Errorf("%s is no longer the primary", node)
@@ -195,7 +195,7 @@ func (i *instance) copyBacklog(ctx context.Context, r postgresql.Record, local p
 		return err
 	}
 	backlog := primary.Backlog(local.Stored)
-	if err := i.server.ApplyArchivePlan(ctx, postgresql.ArchivePlan{Backlog: backlog}); err != nil {
+	if err := i.server.Archive.ApplyPlan(ctx, postgresql.ArchivePlan{Backlog: backlog}); err != nil {
 		return err
 	}
 	return i.fetchPending(ctx, backlog, local, []peerArchive{primary})
@@ -217,12 +217,12 @@ func (i *instance) archiveBacklog(ctx context.Context, r archiveRound, local pos
 		}
 	}
 	plan := local.PlanArchive(standbys, len(sources) >= r.Instances-1)
-	if err := i.server.ApplyArchivePlan(ctx, plan); err != nil {
+	if err := i.server.Archive.ApplyPlan(ctx, plan); err != nil {
 		return err
 	}
 	for _, name := range plan.Refused {
 		i.logf("gpcs: the archive refuses %s but accepts other files, so it probably has that file. A copy is in %s",
-			name, i.server.RefusedDir())
+			name, i.server.Archive.RefusedDir())
 	}
 	if lost := plan.Lost; len(lost) > 0 {
 		i.logf("gpcs: the archive may lack %d WAL files from %s to %s, which no node has. Take a new base backup",
@@ -240,7 +240,7 @@ func (i *instance) fetchPending(ctx context.Context, b postgresql.Backlog, local
 			continue
 		}
 		// A primary with little free space still fetches one file at a time.
-		hasRoom := i.server.HasRoomForBacklog(i.params) || isArchiverIdle && !i.server.IsLowOnSpace()
+		hasRoom := i.server.Volumes.HasRoomForBacklog(i.params) || isArchiverIdle && !i.server.Volumes.IsLowOnSpace()
 		if time.Since(began) > fetchTime || !hasRoom {
 			break
 		}
@@ -248,7 +248,7 @@ func (i *instance) fetchPending(ctx context.Context, b postgresql.Backlog, local
 			if !source.HasComplete(name) {
 				continue
 			}
-			err := i.server.FetchWAL(ctx, source.peer, name, local.Size)
+			err := i.server.Archive.FetchWAL(ctx, source.peer, name, local.Size)
 			if err == nil {
 				isArchiverIdle = false
 				break

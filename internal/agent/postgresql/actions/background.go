@@ -62,7 +62,7 @@ func (linuxHost) spawn(i *instance, b background, input any) error {
 	}
 	cmd := exec.Command("/proc/self/exe", b.action)
 	cmd.Args[0], cmd.Dir, cmd.ExtraFiles, cmd.SysProcAttr = i.Program, "/", []*os.File{lock}, &syscall.SysProcAttr{Setsid: true}
-	if log, err := i.server.OpenLog(); err == nil {
+	if log, err := i.server.Log.Open(); err == nil {
 		defer log.Close()
 		cmd.Stderr = log
 	}

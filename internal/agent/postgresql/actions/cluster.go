@@ -186,8 +186,8 @@ func (i *instance) publish(ctx context.Context, v *view, s postgresql.Status) er
 		s.Sealed, s.SealedAt = true, i.session.SealedAt
 	}
 	before := v.me.Status
-	s.IsLowOnSpace = i.server.IsLowOnSpace()
-	s.Result, s.HasBacklog = i.lastResult(), i.server.HasBacklogFile()
+	s.IsLowOnSpace = i.server.Volumes.IsLowOnSpace()
+	s.Result, s.HasBacklog = i.lastResult(), i.server.Data.HasBacklogFile()
 	s.Password, s.HasRolePassword = i.passwords.Fingerprint, i.hasRolePassword()
 	v.me.Status = s
 	// The attribute is removed when the node leaves the cluster, which is when it can miss a change.

@@ -15,7 +15,7 @@ func (i *instance) secureSubscriptions(ctx context.Context, v *view, settings po
 	for _, s := range settings.Unsafe(i.params.Mode) {
 		if s.Subscription == "" || v.me.IsUnmanaged {
 			remaining = append(remaining, s)
-		} else if err := i.server.SynchronizeSubscription(ctx, s.Database, s.Subscription); err != nil {
+		} else if err := i.server.SQL.SynchronizeSubscription(ctx, s.Database, s.Subscription); err != nil {
 			i.logf("cannot change %v: %v", s, err)
 			remaining = append(remaining, s)
 		} else {

@@ -32,7 +32,7 @@ func (w *worker) copyByScript(ctx context.Context, primary server.Peer, walDir s
 	w.progress(0)
 	up, err := w.register(ctx, primary)
 	if err == nil {
-		err = w.server.CopyByScript(ctx, primary, up, walDir)
+		err = w.server.Copier.CopyByScript(ctx, primary, up, walDir)
 	}
 	if err == nil {
 		up, err = w.register(ctx, primary) // a long restore can have cost the node its slot
@@ -43,7 +43,7 @@ func (w *worker) copyByScript(ctx context.Context, primary server.Peer, walDir s
 	if err := errors.Join(err, w.stopServer(ctx)); err != nil {
 		return err
 	}
-	data, err := w.server.Describe(ctx, 0)
+	data, err := w.server.Data.Describe(ctx, 0)
 	if err == nil {
 		up, err = w.register(ctx, primary)
 	}
@@ -56,12 +56,12 @@ func (w *worker) copyByScript(ctx context.Context, primary server.Peer, walDir s
 // catchUpBackup replays the WAL up to end. It comes from the archive, and the rest from the primary, through a connection that
 // confirms no commit.
 func (w *worker) catchUpBackup(ctx context.Context, primary server.Peer, end wal.LSN) error {
-	settings, err := w.server.CatchUpSettings(ctx, w.job.Record.Timeline.ID)
+	settings, err := w.server.Copier.CatchUpSettings(ctx, w.job.Record.Timeline.ID)
 	if err == nil {
 		err = w.launch(ctx, settings...)
 	}
 	if err == nil {
-		err = w.server.FetchFrom(primary)
+		err = w.server.Upstream.FetchFrom(primary)
 	}
 	if err != nil {
 		return err
@@ -69,7 +69,7 @@ func (w *worker) catchUpBackup(ctx context.Context, primary server.Peer, end wal
 	var progress observation
 	var first wal.LSN
 	return server.Poll(ctx, func() (bool, error) {
-		state, _ := w.server.ReadStandby(ctx) // it accepts no connections before it is consistent
+		state, _ := w.server.SQL.ReadStandby(ctx) // it accepts no connections before it is consistent
 		if first == 0 {
 			first = state.Replayed
 		}
@@ -77,16 +77,16 @@ func (w *worker) catchUpBackup(ctx context.Context, primary server.Peer, end wal
 		case state.Replayed >= end:
 			return true, nil
 		case state.IsOutgrown: // the next start has the higher limits
-			if err := errors.Join(w.stopServer(ctx), w.launch(ctx, settings...), w.server.FetchFrom(primary)); err != nil {
+			if err := errors.Join(w.stopServer(ctx), w.launch(ctx, settings...), w.server.Upstream.FetchFrom(primary)); err != nil {
 				return false, err
 			}
 		case state.Replayed > first:
 			w.progress(50 + int64(50*(state.Replayed-first)/(end-first)))
 		}
-		if progress.observe(fmt.Sprint(state.Replayed, w.server.ListArchive().NewestMarked())) > catchUpStallTime {
-			return false, fmt.Errorf("the backup does not catch up with the primary. Check restore_command: %s", w.server.ConnectionProblem())
+		if progress.observe(fmt.Sprint(state.Replayed, w.server.Archive.List().NewestMarked())) > catchUpStallTime {
+			return false, fmt.Errorf("the backup does not catch up with the primary. Check restore_command: %s", w.server.Log.ConnectionProblem())
 		}
-		return false, w.server.CheckAlive()
+		return false, w.server.Processes.CheckAlive()
 	})
 }
 
@@ -102,7 +102,7 @@ func (w *worker) noteScriptResult(err error) error {
 func (i *instance) scriptAdvice() string {
 	var problem string
 	file := filepath.Join(i.server.Dir, scriptFailureFile)
-	if i.session.IsPrimary || !i.server.HasCopyScript() || loadJSON(i.host, file, &problem) != nil {
+	if i.session.IsPrimary || !i.server.Copier.HasScript() || loadJSON(i.host, file, &problem) != nil {
 		return ""
 	}
 	return fmt.Sprintf("it was copied from the primary, because %s. Correct that, and delete %s", problem, file)
@@ -118,7 +118,7 @@ func (w *worker) tryScript(ctx context.Context, primary server.Peer, walDir stri
 	if _, err := w.register(ctx, primary); err != nil { // the script may not be at fault
 		return false, errors.Join(failure, err)
 	}
-	failure = fmt.Errorf("%s has failed: %w", w.server.CopyScript(), failure)
+	failure = fmt.Errorf("%s has failed: %w", w.server.Copier.Script(), failure)
 	w.job.Failures++ // a further attempt does not fill the disk with another backup
 	if err := errors.Join(w.noteScriptResult(failure), w.begin(postgresql.Copying, failure.Error())); err != nil {
 		return false, err

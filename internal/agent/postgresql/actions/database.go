@@ -11,112 +11,204 @@ import (
 	"gpcs/internal/agent/postgresql/wal"
 )
 
-// database has the methods of server.Server that the actions and jobs use.
-type database interface {
-	// AssumeOwner is server.Owner.Assume. StopService and StartCommand belong to server.Service.
-	AssumeOwner() error
-	StopService(ctx context.Context, limit time.Duration) error
-	StartCommand() string
+// localServer is this node's PostgreSQL. Its fields are as in server.Server, which documents the parts and their
+// methods. Each interface has only the methods that the actions and jobs use, so that the tests can put a model in
+// its place.
+type localServer struct {
+	server.Layout
+	Owner server.Owner
+	Dir   string
 
-	slotKeeper
+	Log         logPart
+	Processes   processesPart
+	Data        dataPart
+	Volumes     volumesPart
+	Config      configPart
+	Credentials credentialsPart
+	Sessions    sessionsPart
+	Peers       peersPart
+	SQL         sqlPart
+	Access      accessPart
+	Slots       slotsPart
+	Settings    settingsPart
+	Upstream    upstreamPart
+	Archive     archivePart
+	Timelines   timelinesPart
+	Lifecycle   lifecyclePart
+	Stash       stashPart
+	Rewinder    rewinderPart
+	Mover       moverPart
+	Copier      copierPart
+	Service     servicePart
+}
 
-	// Processes.
+func newLocalServer(s *server.Server) *localServer {
+	return &localServer{
+		Layout: s.Layout, Owner: s.Owner, Dir: s.Dir,
+		Log: s.Log, Processes: s.Processes, Data: s.Data, Volumes: s.Volumes, Config: s.Config,
+		Credentials: s.Credentials, Sessions: s.Sessions, Peers: s.Peers, SQL: s.SQL, Access: s.Access, Slots: s.Slots,
+		Settings: s.Settings, Upstream: s.Upstream, Archive: s.Archive, Timelines: s.Timelines, Lifecycle: s.Lifecycle,
+		Stash: s.Stash, Rewinder: s.Rewinder, Mover: s.Mover, Copier: s.Copier, Service: s.Service,
+	}
+}
+
+type logPart interface {
+	Open() (*os.File, error)
+	ConnectionProblem() string
+}
+
+type processesPart interface {
 	IsRunning() bool
-	HasProcesses() bool
+	Exist() bool
 	IsReceiving() bool
 	Port() (int64, error)
+	CheckAlive() error
+}
+
+type dataPart interface {
 	IsStandby() bool
 	MarkStandby() error
 	MarkPrimary() error
-	Start(ctx context.Context, limit time.Duration, settings ...string) error
-	Stop(ctx context.Context, limit time.Duration) error
-	CheckAlive() error
-	Promote(ctx context.Context) error
-	OpenLog() (*os.File, error)
-	ConnectionProblem() string
-	Refusal(ctx context.Context) (refusal postgresql.Refusal, progress string)
-
-	// The data directory.
 	ReadControl(ctx context.Context) (server.Control, error)
-	Log(c server.Control) wal.Log
+	WAL(c server.Control) wal.Log
 	Identify(ctx context.Context) (postgresql.Data, server.Control, error)
 	Describe(ctx context.Context, replayed wal.LSN) (postgresql.Data, error)
 	AwaitsFirstStart() bool
 	HasUnloggedData() bool
+	CompleteWAL(ctx context.Context, names []string) []string
+	HasBacklogFile() bool
+}
+
+type volumesPart interface {
 	IsLowOnSpace() bool
 	FreeWALSpace() (int64, error)
-	RunsUnused(ctx context.Context) bool
+	WALDir() string
+	HasRoomForBacklog(p postgresql.Params) bool
+}
 
-	// Settings and access.
-	Reassert(live server.Live) error
-	CheckConfiguration(ctx context.Context) error
-	Configure(ctx context.Context, p postgresql.Params, control server.Control) (enforced []string, err error)
-	Release(ctx context.Context) (notes []string, err error)
-	ApplyParams(p postgresql.Params) error
+type configPart interface {
+	Check(ctx context.Context) error
+}
+
+type credentialsPart interface {
 	SavePassword(password string) error
 	StoredPassword() string
-	AcceptsPassword(ctx context.Context, peer server.Peer, password string) bool
-	WaitsFor(nodes []string) bool
-	WaitFor(nodes []string) error
-	Follow(primary server.Peer, node string) error
-	Follows(primary server.Peer, node string) bool
-	FetchFrom(peer server.Peer) error
-	FollowsWithOtherTLS(primary server.Peer, node string) bool
-	CheckConnection(ctx context.Context, peer server.Peer) error
-	Detach() error
-	EndReceiver()
-	WatchManualStarts(ctx context.Context)
-	AllowReplication(ctx context.Context, live server.Live, from []netip.Addr) error
-	Inspect(ctx context.Context, live server.Live) (in postgresql.Inspection)
-	CanReach(ctx context.Context, peer server.Peer) bool
+}
 
-	// Queries.
+type sessionsPart interface {
+	Refusal(ctx context.Context) (refusal postgresql.Refusal, progress string)
 	Ping(ctx context.Context) server.Availability
+}
+
+type peersPart interface {
+	AcceptsPassword(ctx context.Context, peer server.Peer, password string) bool
+	CheckConnection(ctx context.Context, peer server.Peer) error
+	CanReach(ctx context.Context, peer server.Peer) bool
+	Register(ctx context.Context, primary server.Peer, node string) (server.PeerState, error)
+	AwaitSession(ctx context.Context, primary server.Peer) error
+}
+
+type sqlPart interface {
+	RunsUnused(ctx context.Context) bool
 	ReadPrimary(ctx context.Context) (state server.PrimaryState, err error)
 	ReadStandby(ctx context.Context) (server.StandbyState, error)
 	ReleaseReplay(ctx context.Context) error
 	PrepareForStandbys(ctx context.Context, password string, nodes []string) error
-	DropSlot(ctx context.Context, slot postgresql.StandbySlot) error
 	SynchronizeSubscription(ctx context.Context, database, name string) error
 	DisconnectAllBut(ctx context.Context, nodes []string) error
-	CheckAccessRules(ctx context.Context) error
 	Checkpoint(ctx context.Context) error
-	Register(ctx context.Context, primary server.Peer, node string) (server.PeerState, error)
-	AwaitSession(ctx context.Context, primary server.Peer) error
+}
 
-	// Copies and rewinds.
-	DropSlots() error
-	SaveWAL(control server.Control, fork, end wal.LSN) (dir string, err error)
-	Rewind(ctx context.Context, primary server.Peer, progress func(percent int64)) error
-	HasPartialCopy() bool
-	Copy(ctx context.Context, primary server.Peer, node, walDir string, progress func(percent int64)) error
-	CopyScript() string
-	HasCopyScript() bool
-	CopyByScript(ctx context.Context, primary server.Peer, up server.PeerState, walDir string) error
-	CatchUpSettings(ctx context.Context, timeline uint32) ([]string, error)
-	WALDir() string
-	CheckRoomForCopy() error
-	CheckRenamable() error
-	MoveAside(walDir string) (name string, err error)
-	CompleteWAL(ctx context.Context, names []string) []string
-	StashOwnFiles(ctx context.Context, keep server.Keep) error
-	RestoreOwnFiles() error
+type accessPart interface {
+	AllowReplication(ctx context.Context, live server.Live, from []netip.Addr) error
+	Inspect(ctx context.Context, live server.Live) (in postgresql.Inspection)
+	CheckRules(ctx context.Context) error
+}
 
-	// The archive.
-	HasBacklogFile() bool
-	ListArchive() postgresql.ArchiveState
-	ReadArchive(ctx context.Context, peer server.Peer) (postgresql.ArchiveState, error)
+type slotsPart interface {
+	DropStandbySlot(ctx context.Context, slot postgresql.StandbySlot) error
+	RemoveStandbySlots() error
+	ConsumerNames() []string
+	Read(ctx context.Context, peer server.Peer) (server.SlotState, error)
+	ApplyPlan(ctx context.Context, p postgresql.SlotPlan) error
+	AdvanceOriginals(ctx context.Context, primary server.Peer, slots []postgresql.Slot) error
+	Reserve(ctx context.Context, nodes []string) error
+	LogSnapshot(ctx context.Context) error
+}
+
+type settingsPart interface {
+	Reassert(live server.Live) error
+	ApplyParams(p postgresql.Params) error
+	WaitsFor(nodes []string) bool
+	WaitFor(nodes []string) error
+	SynchronizeSlots(isOn bool) error
+}
+
+type upstreamPart interface {
+	Follow(primary server.Peer, node string) error
+	Follows(primary server.Peer, node string) bool
+	FetchFrom(peer server.Peer) error
+	FollowsWithOtherTLS(primary server.Peer, node string) bool
+	Detach() error
+	EndReceiver()
+	WatchManualStarts(ctx context.Context)
+}
+
+type archivePart interface {
+	List() postgresql.ArchiveState
+	Read(ctx context.Context, peer server.Peer) (postgresql.ArchiveState, error)
 	FetchWAL(ctx context.Context, peer server.Peer, name string, size wal.SegmentSize) error
 	RefusedDir() string
 	HasRefusedFiles() bool
-	ApplyArchivePlan(ctx context.Context, p postgresql.ArchivePlan) error
-	CloseArchive(ctx context.Context) error
-	HasRoomForBacklog(p postgresql.Params) bool
+	ApplyPlan(ctx context.Context, p postgresql.ArchivePlan) error
+	Close(ctx context.Context) error
 	KeepUnarchived(p postgresql.Params, configured postgresql.Size) error
-	LeaveBacklog()
 	WakeArchiver()
+}
+
+type timelinesPart interface {
 	MayReadArchive(ctx context.Context) bool
 	IsContinuedInArchive(ctx context.Context, c server.Control) bool
-	FindArchivedTimelines(ctx context.Context, current uint32) (highest uint32, err error)
-	SkipTimelines(current, next uint32) error
+	FindArchived(ctx context.Context, current uint32) (highest uint32, err error)
+	Skip(current, next uint32) error
+}
+
+type lifecyclePart interface {
+	Start(ctx context.Context, limit time.Duration, settings ...string) error
+	Stop(ctx context.Context, limit time.Duration) error
+	Promote(ctx context.Context) error
+	Configure(ctx context.Context, p postgresql.Params, control server.Control) (enforced []string, err error)
+	LeaveBacklog()
+	LeaveConsumers()
+}
+
+type stashPart interface {
+	Save(ctx context.Context, keep server.Keep) error
+	Restore() error
+}
+
+type rewinderPart interface {
+	SaveWAL(control server.Control, fork, end wal.LSN) (dir string, err error)
+	Rewind(ctx context.Context, primary server.Peer, progress func(percent int64)) error
+}
+
+type moverPart interface {
+	CheckRoomForCopy() error
+	CheckRenamable() error
+	MoveAside(walDir string) (name string, err error)
+}
+
+type copierPart interface {
+	HasPartialCopy() bool
+	Copy(ctx context.Context, primary server.Peer, node, walDir string, progress func(percent int64)) error
+	Script() string
+	HasScript() bool
+	CopyByScript(ctx context.Context, primary server.Peer, up server.PeerState, walDir string) error
+	CatchUpSettings(ctx context.Context, timeline uint32) ([]string, error)
+}
+
+type servicePart interface {
+	Stop(ctx context.Context, limit time.Duration) error
+	StartCommand() string
+	Release(ctx context.Context) (notes []string, err error)
 }

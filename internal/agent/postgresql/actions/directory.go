@@ -84,7 +84,7 @@ func (i *instance) configuredRival(ctx context.Context, v *view, data postgresql
 	for position, r := range resources {
 		id := r.ConfiguredID()
 		cluster, _ := postgresql.ReadCluster(v.model, id) // a damaged record claims nothing
-		origin, _ := i.originIn(server.New(i.server.Layout, i.server.Owner, id).Dir)
+		origin, _ := i.originIn(server.AgentDir(i.server.Layout, i.server.Owner, id))
 		claim := postgresql.DirectoryClaim{Cluster: cluster, Position: position, HoldsData: data.IsUsed() &&
 			data.System == cluster.Record.System && (origin.RecordID == cluster.Record.ID || cluster.Record.Names(i.node()))}
 		if id == i.primitive() {

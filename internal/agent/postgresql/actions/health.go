@@ -36,7 +36,7 @@ func (o *observation) observe(condition string) time.Duration {
 func (i *instance) refusal(ctx context.Context, queryErr error) (refusal postgresql.Refusal, lasted time.Duration) {
 	var condition string
 	if queryErr != nil {
-		refusal, condition = i.server.Refusal(ctx)
+		refusal, condition = i.server.Sessions.Refusal(ctx)
 		condition = fmt.Sprint(refusal, " ", condition)
 	}
 	if i.updateSession(func(s *session) { lasted = s.Refusal.observe(condition) }) != nil {
@@ -74,7 +74,7 @@ func (i *instance) fullSince(state server.PrimaryState) (sinceMS int64) {
 
 // inspectRunning inspects a server that has answered a query. It first restores the lines for replication.
 func (i *instance) inspectRunning(ctx context.Context, v *view, live server.Live) postgresql.Inspection {
-	in := i.server.Inspect(ctx, live)
+	in := i.server.Access.Inspect(ctx, live)
 	in.VirtualIPs = postgresql.VirtualIPs(v.model, i.primitive())
 	// A name that does not resolve says nothing about a standby, whose earlier lines remain.
 	if err := i.allowPeers(ctx, live); err != nil && (i.session.IsPrimary || i.session.PeerHosts != "") {
@@ -86,7 +86,7 @@ func (i *instance) inspectRunning(ctx context.Context, v *view, live server.Live
 // assessStandby adds to a status whether the standby could take over.
 func (i *instance) assessStandby(ctx context.Context, v *view, state server.StandbyState, status *postgresql.Status) {
 	in := i.inspectRunning(ctx, v, state.Live)
-	in.LacksSlots = i.lastSlotRound(v).IsFull && len(i.server.ConsumerSlots()) > 0
+	in.LacksSlots = i.lastSlotRound(v).IsFull && len(i.server.Slots.ConsumerNames()) > 0
 	var position string
 	if state.Streaming && state.Known > state.Replayed && !state.IsHeld() {
 		position = state.Replayed.String()
@@ -111,7 +111,7 @@ func (i *instance) reassess(ctx context.Context, v *view) error {
 	short, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	status := v.me.Status
-	if state, err := i.server.ReadStandby(short); err == nil && status.State == postgresql.Streaming {
+	if state, err := i.server.SQL.ReadStandby(short); err == nil && status.State == postgresql.Streaming {
 		if i.assessStandby(ctx, v, state, &status); !status.IsSound() {
 			return i.report(ctx, v, status, postgresql.IneligibleScore)
 		}
@@ -129,7 +129,7 @@ func (i *instance) unreachableStandbys(ctx context.Context, v *view, senders []p
 	for _, n := range v.Nodes {
 		isConnected := slices.ContainsFunc(senders, func(s postgresql.Sender) bool { return s.Name == postgresql.StandbyName(n.Name) })
 		peer, err := i.peer(v.Record, n.Name)
-		if err == nil && isConnected && n.Status.State == postgresql.Streaming && !i.server.CanReach(ctx, peer) {
+		if err == nil && isConnected && n.Status.State == postgresql.Streaming && !i.server.Peers.CanReach(ctx, peer) {
 			nodes = append(nodes, n.Name)
 		}
 	}
@@ -148,10 +148,10 @@ func isDue(last time.Time, interval time.Duration) bool {
 func (i *instance) checkSessions(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	if refusal, _ := i.server.Refusal(ctx); refusal != postgresql.Damaged {
+	if refusal, _ := i.server.Sessions.Refusal(ctx); refusal != postgresql.Damaged {
 		return nil
 	}
-	if _, err := i.server.ReadStandby(ctx); err != nil && !errors.Is(ctx.Err(), context.DeadlineExceeded) {
+	if _, err := i.server.SQL.ReadStandby(ctx); err != nil && !errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return fmt.Errorf("PostgreSQL opens no session: %w", err)
 	}
 	return nil

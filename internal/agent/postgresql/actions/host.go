@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
-	"time"
 
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/agent/postgresql"
@@ -29,19 +28,14 @@ type host interface {
 
 	// findServer returns a server together with an error if it can be stopped, but not started. s may be nil.
 	findServer(ctx context.Context, c Call, params postgresql.Params, s *session) (*localServer, error)
-}
-
-// localServer is this node's PostgreSQL. The fields are as in server.Server.
-type localServer struct {
-	database
-	server.Layout
-	Owner server.Owner
-	Dir   string
+	// assumeOwner is server.Owner.Assume.
+	assumeOwner(owner server.Owner) error
 }
 
 type linuxHost struct{ root paths.Root }
 
 func (linuxHost) readFile(name string) ([]byte, error) { return os.ReadFile(name) }
+
 func (h linuxHost) writeFile(name string, text []byte) error {
 	// A change of the synchronous set or a promotion must not fail because /run is full.
 	if dir := h.root.Join(catalog.StateDir); strings.HasPrefix(name, dir+"/") {
@@ -50,6 +44,8 @@ func (h linuxHost) writeFile(name string, text []byte) error {
 	return atomicfile.Write(name, text, 0o600)
 }
 func (linuxHost) removeAll(name string) error { return os.RemoveAll(name) }
+
+func (linuxHost) assumeOwner(owner server.Owner) error { return owner.Assume() }
 
 func (linuxHost) findServer(ctx context.Context, c Call, params postgresql.Params, s *session) (*localServer, error) {
 	owner, err := server.LookupOwner(params.User)
@@ -64,26 +60,10 @@ func (linuxHost) findServer(ctx context.Context, c Call, params postgresql.Param
 	} else if layout, err = c.locate(ctx, owner, c.primitive(), params); layout.DataDir == "" {
 		return nil, err
 	}
-	found := server.New(layout, owner, c.primitive())
-	if found.TLS = params.TLS; c.Action == jobAction {
+	options := server.Options{Layout: layout, Owner: owner, Resource: c.primitive(), Root: c.Root, TLS: params.TLS}
+	if c.Action == jobAction {
 		syscall.CloseOnExec(inheritedLock) // a server that the job starts must not keep the lock
-		found.Lock = os.NewFile(inheritedLock, "lock")
+		options.Lock = os.NewFile(inheritedLock, "lock")
 	}
-	return &localServer{installedServer{found, c.Root}, layout, owner, found.Dir}, err
-}
-
-// installedServer implements database.
-type installedServer struct {
-	*server.Server
-	root paths.Root
-}
-
-func (s installedServer) AssumeOwner() error { return s.Owner.Assume() }
-
-func (s installedServer) StopService(ctx context.Context, limit time.Duration) error {
-	return server.Service{Server: s.Server, Root: s.root}.Stop(ctx, limit)
-}
-
-func (s installedServer) StartCommand() string {
-	return server.Service{Server: s.Server, Root: s.root}.StartCommand()
+	return newLocalServer(server.New(options)), err
 }

@@ -102,7 +102,7 @@ func openAsOwner(ctx context.Context, c Call, params postgresql.Params) (*instan
 	if err != nil {
 		return nil, err
 	}
-	return i, i.server.AssumeOwner()
+	return i, i.host.assumeOwner(i.server.Owner)
 }
 
 // updateSession changes the session and stores it. It starts one if there is none.

@@ -136,7 +136,7 @@ func (i *instance) runJob(ctx context.Context) error {
 	case taskRestart:
 		err = w.restart(ctx)
 	default:
-		err = i.server.Checkpoint(ctx)
+		err = i.server.SQL.Checkpoint(ctx)
 	}
 	w.job.Ended, w.job.IsDone, w.job.Error = time.Now(), err == nil, ""
 	if err != nil {

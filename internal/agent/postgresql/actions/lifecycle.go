@@ -12,12 +12,12 @@ import (
 
 // start starts the instance as a standby. It does not wait for a recovery, a rewind or a copy.
 func (i *instance) start(ctx context.Context) error {
-	if i.session == nil && i.server.RunsUnused(ctx) {
+	if i.session == nil && i.server.SQL.RunsUnused(ctx) {
 		if err := i.shutDown(ctx); err != nil {
 			return err
 		}
 	}
-	if i.session != nil && i.session.IsPrimary || i.server.IsRunning() && !i.server.IsStandby() {
+	if i.session != nil && i.session.IsPrimary || i.server.Processes.IsRunning() && !i.server.Data.IsStandby() {
 		return errors.New("PostgreSQL is already running as a primary")
 	}
 	var v *view
@@ -75,28 +75,28 @@ func (i *instance) tolerate(err error) error {
 // startTime is how long an action waits for the server to accept connections.
 const startTime = 2 * time.Second
 
-// launch configures and starts the stopped server in the role that its data directory has. settings are as for Start.
+// launch configures and starts the stopped server in the role that its data directory has. settings are as for Lifecycle.Start.
 func (i *instance) launch(ctx context.Context, settings ...string) error {
-	if err := i.server.Stop(ctx, 0); err != nil { // a killed server can leave processes
+	if err := i.server.Lifecycle.Stop(ctx, 0); err != nil { // a killed server can leave processes
 		return err
 	}
-	control, err := i.server.ReadControl(ctx)
+	control, err := i.server.Data.ReadControl(ctx)
 	if err == nil {
 		err = i.saveInitialPassword()
 	}
 	if err != nil {
 		return err
 	}
-	enforced, err := i.server.Configure(ctx, i.params, control)
+	enforced, err := i.server.Lifecycle.Configure(ctx, i.params, control)
 	if err != nil {
 		return err
 	}
-	return i.server.Start(ctx, startTime, append(enforced, settings...)...)
+	return i.server.Lifecycle.Start(ctx, startTime, append(enforced, settings...)...)
 }
 
 // launchStandby starts the stopped server as a standby without an upstream.
 func (i *instance) launchStandby(ctx context.Context) error {
-	if err := errors.Join(i.server.Stop(ctx, 0), i.server.MarkStandby(), i.server.DropSlots(), i.server.RestoreOwnFiles()); err != nil {
+	if err := errors.Join(i.server.Lifecycle.Stop(ctx, 0), i.server.Data.MarkStandby(), i.server.Slots.RemoveStandbySlots(), i.server.Stash.Restore()); err != nil {
 		return err
 	}
 	i.closeArchive(ctx)
@@ -105,7 +105,7 @@ func (i *instance) launchStandby(ctx context.Context) error {
 
 // startStandby makes sure that the server runs as a standby, and that a later exit counts as a failure.
 func (i *instance) startStandby(ctx context.Context) error {
-	if !i.server.IsRunning() {
+	if !i.server.Processes.IsRunning() {
 		if err := errors.Join(i.updateSession(func(s *session) { s.PeerHosts, s.ExpectsServer = "", false }), i.launchStandby(ctx)); err != nil {
 			return err
 		}
@@ -120,7 +120,7 @@ func (i *instance) startStandby(ctx context.Context) error {
 
 // shutDown ends any job and stops the server. A clean shutdown may take two thirds of the action's timeout.
 func (i *instance) shutDown(ctx context.Context) error {
-	return errors.Join(i.cancelJob(ctx), i.server.StopService(ctx, i.timeout()*2/3))
+	return errors.Join(i.cancelJob(ctx), i.server.Service.Stop(ctx, i.timeout()*2/3))
 }
 
 // stop succeeds as soon as no process is left, whatever the state of the data or of the cluster.
@@ -156,22 +156,22 @@ func (i *instance) stop(ctx context.Context) error {
 func (i *instance) monitor(ctx context.Context) error {
 	i.keepLayout()
 	job := i.currentJob()
-	isRunning := i.server.IsRunning()
+	isRunning := i.server.Processes.IsRunning()
 	wasPrimary := i.session != nil && i.session.IsPrimary
 	switch {
 	case wasPrimary && job.isActive && job.Task == taskRestart:
 		i.exitCode = runningPromoted
 		return nil
-	case i.session == nil && !isRunning && i.server.HasProcesses():
+	case i.session == nil && !isRunning && i.server.Processes.Exist():
 		return errors.New("the main process of PostgreSQL has exited, but others are left")
-	case i.session == nil && (!isRunning || i.server.RunsUnused(ctx)): // the server of a new package is not an instance
+	case i.session == nil && (!isRunning || i.server.SQL.RunsUnused(ctx)): // the server of a new package is not an instance
 		i.exitCode = notRunning
 		return nil
 	case !isRunning && wasPrimary:
-		return failure{failedPromoted, i.server.CheckAlive()}
+		return failure{failedPromoted, i.server.Processes.CheckAlive()}
 	case !isRunning && i.session.ExpectsServer:
-		return i.server.CheckAlive()
-	case isRunning && !i.server.IsStandby() && !(job.isActive && !wasPrimary):
+		return i.server.Processes.CheckAlive()
+	case isRunning && !i.server.Data.IsStandby() && !(job.isActive && !wasPrimary):
 		return i.monitorPrimary(ctx)
 	case wasPrimary:
 		return failure{failedPromoted, errors.New("the primary has been made a standby outside the cluster")}
@@ -192,7 +192,7 @@ func (i *instance) reload(ctx context.Context) error {
 	if i.session == nil || !i.session.ExpectsServer {
 		return nil
 	}
-	if err := errors.Join(i.saveInitialPassword(), i.server.ApplyParams(i.params)); err != nil {
+	if err := errors.Join(i.saveInitialPassword(), i.server.Settings.ApplyParams(i.params)); err != nil {
 		return err
 	}
 	if !i.session.IsPrimary || !i.passwords.IsChosen {
@@ -210,7 +210,7 @@ func (i *instance) notify(ctx context.Context) error {
 	if i.session.IsPrimary {
 		return i.notifyPrimary(ctx, event)
 	}
-	if i.server.IsRunning() && !i.server.IsStandby() {
+	if i.server.Processes.IsRunning() && !i.server.Data.IsStandby() {
 		return nil
 	}
 	v, err := i.syncCluster(ctx)

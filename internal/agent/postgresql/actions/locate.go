@@ -18,5 +18,5 @@ func FindServer(ctx context.Context, root paths.Root, resource string, params po
 	if err != nil {
 		return nil, err
 	}
-	return server.New(i.server.Layout, i.server.Owner, resource), nil
+	return server.New(server.Options{Layout: i.server.Layout, Owner: i.server.Owner, Resource: resource, Root: root}), nil
 }

@@ -146,7 +146,7 @@ func (c Call) run(ctx context.Context) (int, error) {
 		return 0, failure{errInstalled, err}
 	}
 	i.paramsProblem = paramsProblem
-	if err := i.server.AssumeOwner(); err != nil {
+	if err := i.host.assumeOwner(i.server.Owner); err != nil {
 		return 0, err
 	}
 	if err := action(i, ctx); err != nil {

@@ -116,7 +116,7 @@ func (i *instance) identify(ctx context.Context) (postgresql.Data, error) {
 	if err := i.checkFinished(); err != nil {
 		return postgresql.Data{Kind: postgresql.Incomplete}, err
 	}
-	d, _, err := i.server.Identify(ctx)
+	d, _, err := i.server.Data.Identify(ctx)
 	return d, err
 }
 
@@ -140,13 +140,13 @@ func (i *instance) describe(ctx context.Context, r postgresql.Record) (d postgre
 		return postgresql.Data{Kind: postgresql.Incomplete}, 0, err
 	}
 	var replayed wal.LSN
-	if i.server.IsRunning() {
+	if i.server.Processes.IsRunning() {
 		short, cancel := context.WithTimeout(ctx, time.Second)
-		state, _ := i.server.ReadStandby(short) // without an answer, the search begins at the checkpoint
+		state, _ := i.server.SQL.ReadStandby(short) // without an answer, the search begins at the checkpoint
 		cancel()
 		replayed = state.Replayed
 	}
-	d, err = i.server.Describe(ctx, replayed)
+	d, err = i.server.Data.Describe(ctx, replayed)
 	if r.HasPrimary() {
 		d.Ancestors = ""
 	}

@@ -40,7 +40,7 @@ func (d *dataDir) releaseTimelines() {
 	}
 }
 
-func (m modelServer) SkipTimelines(current, next uint32) error {
+func (m modelServer) Skip(current, next uint32) error {
 	for id := current + 1; id < next; id++ {
 		if d := &m.local().data; !d.hasHistory(id) {
 			d.histories = append(d.histories, &timeline{wal.History{{ID: id}}})
@@ -51,13 +51,13 @@ func (m modelServer) SkipTimelines(current, next uint32) error {
 }
 
 func (m modelServer) MayReadArchive(context.Context) bool { return m.w.archive.isOn }
-func (m modelServer) WakeArchiver()                       { m.w.archive.wakeups++ }
+func (m modelArchivePart) WakeArchiver()                  { m.w.archive.wakeups++ }
 
 func (m modelServer) IsContinuedInArchive(context.Context, server.Control) bool {
 	return m.w.archive.hasLaterWAL
 }
 
-func (m modelServer) FindArchivedTimelines(ctx context.Context, current uint32) (uint32, error) {
+func (m modelServer) FindArchived(ctx context.Context, current uint32) (uint32, error) {
 	if m.yield(); m.w.archive.isHung {
 		m.await(forever, func() bool { return ctx.Err() != nil })
 		return 0, errors.New("restore_command has timed out")
@@ -68,7 +68,7 @@ func (m modelServer) FindArchivedTimelines(ctx context.Context, current uint32) 
 	return m.w.archive.highest, nil
 }
 
-func (m modelServer) ListArchive() postgresql.ArchiveState {
+func (m modelArchivePart) List() postgresql.ArchiveState {
 	if !m.w.archive.isHung {
 		return postgresql.ArchiveState{}
 	}
@@ -76,7 +76,7 @@ func (m modelServer) ListArchive() postgresql.ArchiveState {
 	return postgresql.ArchiveState{Files: waiting, Ready: waiting}
 }
 
-func (m modelServer) ReadArchive(_ context.Context, peer server.Peer) (postgresql.ArchiveState, error) {
+func (m modelArchivePart) Read(_ context.Context, peer server.Peer) (postgresql.ArchiveState, error) {
 	n := m.node
 	if !m.w.archive.isOn {
 		return postgresql.ArchiveState{Mode: "off"}, nil
@@ -89,8 +89,8 @@ func (m modelServer) ReadArchive(_ context.Context, peer server.Peer) (postgresq
 	return postgresql.ArchiveState{Mode: "on", IsPrimary: n.server.isPrimary, History: n.data.history(), Size: 16 << 20, End: n.data.end()}, nil
 }
 
-func (m modelServer) CopyScript() string  { return "copy.sh" }
-func (m modelServer) HasCopyScript() bool { return m.w.archive.backup != nil }
+func (m modelServer) Script() string  { return "copy.sh" }
+func (m modelServer) HasScript() bool { return m.w.archive.backup != nil }
 
 func (modelServer) CatchUpSettings(context.Context, uint32) ([]string, error) { return nil, nil }
 

@@ -129,9 +129,10 @@ func (p *process) removeAll(name string) error {
 }
 
 func (p *process) findServer(context.Context, Call, postgresql.Params, *session) (*localServer, error) {
-	layout := server.Layout{ConfigDir: "/data", DataDir: "/data"}
-	return &localServer{database: modelServer{process: p}, Layout: layout, Dir: p.node.agentDir()}, nil
+	return newModelServer(p), nil
 }
+
+func (*process) assumeOwner(server.Owner) error { return nil }
 
 func (p *process) isActive(_ runDir, b background) bool {
 	p.yield()

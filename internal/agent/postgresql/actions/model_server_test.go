@@ -15,10 +15,38 @@ import (
 	"gpcs/internal/agent/postgresql/wal"
 )
 
-// modelServer stands in for package server. The methods that the model cannot reach are left to the nil database.
+// modelServer stands in for the parts of server.Server. The methods that the model cannot reach are left to the nil
+// interfaces.
 type modelServer struct {
-	database
 	*process
+	logPart
+	dataPart
+	volumesPart
+	peersPart
+	sqlPart
+	settingsPart
+	moverPart
+}
+
+// These two parts have methods with the same names, so each needs its own type.
+type (
+	modelArchivePart struct {
+		modelServer
+		archivePart
+	}
+	modelSlotsPart struct{ slotsPart }
+)
+
+// newModelServer returns the server as one process sees it.
+func newModelServer(p *process) *localServer {
+	m := modelServer{process: p}
+	return &localServer{
+		Layout: server.Layout{ConfigDir: "/data", DataDir: "/data"}, Dir: p.node.agentDir(),
+		Log: m, Processes: m, Data: m, Volumes: m, Config: m,
+		Credentials: m, Sessions: m, Peers: m, SQL: m, Access: m, Slots: modelSlotsPart{},
+		Settings: m, Upstream: m, Archive: modelArchivePart{modelServer: m}, Timelines: m, Lifecycle: m,
+		Stash: m, Rewinder: m, Mover: m, Copier: m, Service: m,
+	}
 }
 
 var (
@@ -40,18 +68,25 @@ func errorIf(condition bool, err error) error {
 	return nil
 }
 
-func (m modelServer) IsRunning() bool        { return m.local().server != nil }
-func (m modelServer) HasProcesses() bool     { return m.IsRunning() }
-func (m modelServer) IsReceiving() bool      { return m.IsRunning() && m.node.server.source != nil }
-func (m modelServer) IsStandby() bool        { return m.local().data.isStandby }
+func (m modelServer) IsRunning() bool { return m.local().server != nil }
+
+func (m modelServer) Exist() bool { return m.IsRunning() }
+
+func (m modelServer) IsReceiving() bool { return m.IsRunning() && m.node.server.source != nil }
+
+func (m modelServer) IsStandby() bool { return m.local().data.isStandby }
+
 func (m modelServer) AwaitsFirstStart() bool { return m.local().data.hasBackupLabel }
-func (m modelServer) HasPartialCopy() bool   { return m.local().data.hasPartialCopy }
-func (m modelServer) Port() (int64, error)   { return serverPort, m.CheckAlive() }
+
+func (m modelServer) HasPartialCopy() bool { return m.local().data.hasPartialCopy }
+
+func (m modelServer) Port() (int64, error) { return serverPort, m.CheckAlive() }
+
 func (m modelServer) CheckAlive() error {
 	return errorIf(!m.IsRunning(), errors.New("PostgreSQL has stopped"))
 }
 
-func (m modelServer) CheckConfiguration(context.Context) error {
+func (m modelServer) Check(context.Context) error {
 	return errorIf(m.local().cannotStart, errCannotStart)
 }
 
@@ -78,7 +113,7 @@ func (m modelServer) StartCommand() string { return "start" }
 func (m modelServer) HasUnloggedData() bool { return m.local().data.hasUnloggedRows }
 
 func (m modelServer) Start(ctx context.Context, limit time.Duration, _ ...string) error {
-	if err := m.CheckConfiguration(ctx); err != nil {
+	if err := m.Check(ctx); err != nil {
 		return err
 	}
 	n := m.node
@@ -95,10 +130,6 @@ func (m modelServer) Start(ctx context.Context, limit time.Duration, _ ...string
 	m.endStep("start the server")
 	m.await(limit, func() bool { return n.server == nil || n.server.isReady })
 	return m.CheckAlive()
-}
-
-func (m modelServer) StopService(ctx context.Context, limit time.Duration) error {
-	return m.Stop(ctx, limit)
 }
 
 func (m modelServer) Stop(_ context.Context, limit time.Duration) error {
@@ -160,9 +191,9 @@ func (m modelServer) nodeAt(peer server.Peer) *node {
 
 func (m modelServer) Configure(ctx context.Context, _ postgresql.Params, _ server.Control) ([]string, error) {
 	if m.IsStandby() {
-		return nil, errors.Join(m.Detach(), m.CheckConfiguration(ctx))
+		return nil, errors.Join(m.Detach(), m.Check(ctx))
 	}
-	return nil, m.CheckConfiguration(ctx)
+	return nil, m.Check(ctx)
 }
 
 func (m modelServer) Detach() error { return m.set(settings{standbyNames: noStandby}) }
@@ -195,7 +226,7 @@ func (m modelServer) ReadControl(context.Context) (server.Control, error) {
 	return server.Control{"Database cluster state": d.state, "Latest checkpoint location": positionOf(d.checkpoint).String()}, nil
 }
 
-func (m modelServer) Log(server.Control) wal.Log {
+func (m modelServer) WAL(server.Control) wal.Log {
 	d, files := &m.local().data, fstest.MapFS{}
 	for _, t := range d.histories {
 		var text []byte
@@ -312,7 +343,7 @@ func (m modelServer) DisconnectAllBut(ctx context.Context, names []string) error
 
 func (m modelServer) Inspect(ctx context.Context, _ server.Live) postgresql.Inspection {
 	in := postgresql.Inspection{Port: serverPort, HasClientRule: true}
-	if err := m.CheckConfiguration(ctx); err != nil {
+	if err := m.Check(ctx); err != nil {
 		in.FileError = err.Error()
 	}
 	return in
@@ -385,26 +416,44 @@ func (m modelServer) MoveAside(string) (string, error) {
 
 // The model has no users, access rules, slots, disk limits or backlog. The tests of package server cover those.
 
-func (modelServer) AssumeOwner() error                                                { return nil }
-func (modelServer) RunsUnused(context.Context) bool                                   { return false }
-func (modelServer) ConnectionProblem() string                                         { return errNoConnection.Error() }
-func (modelServer) Reassert(server.Live) error                                        { return nil }
-func (modelServer) AllowReplication(context.Context, server.Live, []netip.Addr) error { return nil }
-func (modelServer) CheckAccessRules(context.Context) error                            { return nil }
-func (modelServer) AwaitSession(context.Context, server.Peer) error                   { return nil }
-func (modelServer) DropSlots() error                                                  { return nil }
-func (modelServer) IsLowOnSpace() bool                                                { return false }
-func (modelServer) FreeWALSpace() (int64, error)                                      { return 1 << 40, nil }
-func (modelServer) CheckRenamable() error                                             { return nil }
-func (modelServer) WALDir() string                                                    { return "" }
-func (modelServer) SaveWAL(server.Control, wal.LSN, wal.LSN) (string, error)          { return "saved", nil }
-func (modelServer) StashOwnFiles(context.Context, server.Keep) error                  { return nil }
-func (modelServer) RestoreOwnFiles() error                                            { return nil }
-func (modelServer) HasBacklogFile() bool                                              { return false }
-func (m modelServer) HasRefusedFiles() bool                                           { return m.local().hasRefusedFiles }
-func (modelServer) RefusedDir() string                                                { return "wal.refused" }
-func (modelServer) LeaveBacklog()                                                     {}
-func (modelServer) CloseArchive(context.Context) error                                { return nil }
-func (modelServer) KeepUnarchived(postgresql.Params, postgresql.Size) error           { return nil }
+func (modelServer) RunsUnused(context.Context) bool { return false }
 
-func (modelServer) ApplyArchivePlan(context.Context, postgresql.ArchivePlan) error { return nil }
+func (modelServer) ConnectionProblem() string { return errNoConnection.Error() }
+
+func (modelServer) Reassert(server.Live) error { return nil }
+
+func (modelServer) AllowReplication(context.Context, server.Live, []netip.Addr) error { return nil }
+
+func (modelServer) CheckRules(context.Context) error { return nil }
+
+func (modelServer) AwaitSession(context.Context, server.Peer) error { return nil }
+
+func (modelSlotsPart) RemoveStandbySlots() error { return nil }
+
+func (modelServer) IsLowOnSpace() bool { return false }
+
+func (modelServer) FreeWALSpace() (int64, error) { return 1 << 40, nil }
+
+func (modelServer) CheckRenamable() error { return nil }
+
+func (modelServer) WALDir() string { return "" }
+
+func (modelServer) SaveWAL(server.Control, wal.LSN, wal.LSN) (string, error) { return "saved", nil }
+
+func (modelServer) Save(context.Context, server.Keep) error { return nil }
+
+func (modelServer) Restore() error { return nil }
+
+func (modelServer) HasBacklogFile() bool { return false }
+
+func (m modelArchivePart) HasRefusedFiles() bool { return m.local().hasRefusedFiles }
+
+func (modelArchivePart) RefusedDir() string { return "wal.refused" }
+
+func (modelServer) LeaveBacklog() {}
+
+func (modelArchivePart) Close(context.Context) error { return nil }
+
+func (modelArchivePart) KeepUnarchived(postgresql.Params, postgresql.Size) error { return nil }
+
+func (modelArchivePart) ApplyPlan(context.Context, postgresql.ArchivePlan) error { return nil }

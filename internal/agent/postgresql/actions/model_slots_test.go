@@ -8,12 +8,12 @@ import (
 
 // The model has no consumers and no TLS. The tests of package server cover those.
 
-func (modelServer) ConsumerSlots() []string                      { return nil }
+func (modelSlotsPart) ConsumerNames() []string                   { return nil }
 func (modelServer) SynchronizeSlots(bool) error                  { return nil }
 func (modelServer) LeaveConsumers()                              {}
 func (modelServer) FollowsWithOtherTLS(server.Peer, string) bool { return false }
 
-func (modelServer) ReadSlots(context.Context, server.Peer) (server.SlotState, error) {
+func (modelSlotsPart) Read(context.Context, server.Peer) (server.SlotState, error) {
 	return server.SlotState{}, nil
 }
 

@@ -27,7 +27,7 @@ func (c Call) readPasswords(params postgresql.Params) postgresql.Passwords {
 
 // saveInitialPassword makes sure that the node has a password to log in with.
 func (i *instance) saveInitialPassword() error {
-	return i.server.SavePassword(i.passwords.Initial(i.server.StoredPassword()))
+	return i.server.Credentials.SavePassword(i.passwords.Initial(i.server.Credentials.StoredPassword()))
 }
 
 // prepareRole creates or updates the role, and slots for the nodes. It leaves the role's password alone if password is "".
@@ -35,12 +35,12 @@ func (i *instance) prepareRole(ctx context.Context, password string, nodes []str
 	if err := i.updateSession(func(s *session) { s.RolePassword = "" }); err != nil {
 		return err
 	}
-	if err := i.server.PrepareForStandbys(ctx, password, nodes); err != nil && password != "" {
+	if err := i.server.SQL.PrepareForStandbys(ctx, password, nodes); err != nil && password != "" {
 		return errors.New(strings.ReplaceAll(err.Error(), password, "***"))
 	} else if err != nil || password == "" {
 		return err
 	}
-	if err := i.server.SavePassword(password); err != nil {
+	if err := i.server.Credentials.SavePassword(password); err != nil {
 		i.logf("%v", err) // this node needs it only as a standby, and then tries again
 	}
 	if password != i.passwords.Wanted {
@@ -79,21 +79,21 @@ func (i *instance) tendRolePassword(ctx context.Context, v *view) error {
 // adoptPassword stores the password that the role has on another node's server. Unless the status shows which one that is, a
 // node that receives no WAL tries each candidate.
 func (i *instance) adoptPassword(ctx context.Context, peer server.Peer, status postgresql.Status) {
-	candidates := i.passwords.Candidates(i.server.StoredPassword())
+	candidates := i.passwords.Candidates(i.server.Credentials.StoredPassword())
 	if len(candidates) == 0 {
 		return
 	}
 	password := candidates[0]
 	if i.passwords.IsConfirmedBy(status) {
 		password = i.passwords.Wanted
-	} else if len(candidates) > 1 && !i.server.IsReceiving() {
+	} else if len(candidates) > 1 && !i.server.Processes.IsReceiving() {
 		ctx, cancel := context.WithTimeout(ctx, connectTime)
 		defer cancel()
-		if at := slices.IndexFunc(candidates, func(c string) bool { return i.server.AcceptsPassword(ctx, peer, c) }); at >= 0 {
+		if at := slices.IndexFunc(candidates, func(c string) bool { return i.server.Peers.AcceptsPassword(ctx, peer, c) }); at >= 0 {
 			password = candidates[at]
 		}
 	}
-	if err := i.server.SavePassword(password); err != nil {
+	if err := i.server.Credentials.SavePassword(password); err != nil {
 		i.logf("%v", err) // the status shows a login that fails
 	}
 }

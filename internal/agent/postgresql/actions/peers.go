@@ -59,7 +59,7 @@ func (i *instance) allowPeers(ctx context.Context, live server.Live) error {
 		}
 	}
 	if len(addresses) > 0 {
-		err = errors.Join(err, i.server.AllowReplication(ctx, live, addresses))
+		err = errors.Join(err, i.server.Access.AllowReplication(ctx, live, addresses))
 	}
 	if err != nil {
 		return fmt.Errorf("cannot add the lines for replication to pg_hba.conf: %w", err)

@@ -13,8 +13,9 @@ import (
 
 // This file inspects and takes over a server that the cluster does not manage yet.
 
-func (i *instance) service() server.Service {
-	return server.Service{Server: server.New(i.server.Layout, i.server.Owner, i.primitive()), Root: i.Root}
+// newServer returns the real server with all of its parts, including those that the model in the tests lacks.
+func (i *instance) newServer() *server.Server {
+	return server.New(server.Options{Layout: i.server.Layout, Owner: i.server.Owner, Resource: i.primitive(), Root: i.Root})
 }
 
 func (c Call) isPreparation() bool {
@@ -46,15 +47,15 @@ func (c Call) runPreparation(ctx context.Context, params postgresql.Params) erro
 
 // inspect describes the server. The error says why the agent could not take it over.
 func (i *instance) inspect(ctx context.Context) (found postgresql.Installation, err error) {
-	s := i.service()
+	s := i.newServer()
 	if i.session != nil {
 		if found.IsManaged = true; i.Action == postgresql.ActionInspect {
-			found.SizeBytes, found.UnloggedBytes = s.Sizes()
-			found.RestartObstacle = s.RestartObstacle(ctx)
+			found.SizeBytes, found.UnloggedBytes = s.Data.Sizes()
+			found.RestartObstacle = s.PreparedLimit.RestartObstacle(ctx)
 		}
 		return found, i.refuseRival(i.primitive())
 	}
-	isUnused := s.RunsUnused(ctx)
+	isUnused := s.SQL.RunsUnused(ctx)
 	data, _, _ := i.describe(ctx, postgresql.Record{}) // the kind shows an error
 	if isUnused {
 		data.Kind = postgresql.Unused
@@ -70,24 +71,24 @@ func (i *instance) inspect(ctx context.Context) (found postgresql.Installation, 
 	}
 	found = postgresql.Installation{ConfigDir: s.ConfigDir, DataDir: s.DataDir, Kind: data.Kind, System: data.System,
 		Timeline: data.Timeline.ID, TimelineBegin: uint64(data.Timeline.Begin), Ancestors: data.Ancestors,
-		End: uint64(data.End), IsRunning: s.IsRunning(), Upstream: s.DescribeUpstream(ctx),
-		Unit: s.ActiveUnit(), StartedBy: s.StartedBy(ctx)}
-	found.SizeBytes, found.UnloggedBytes = s.Sizes()
-	found.Slots = s.ConsumerSlots()
+		End: uint64(data.End), IsRunning: s.Processes.IsRunning(), Upstream: s.SQL.DescribeUpstream(ctx),
+		Unit: s.Service.ActiveUnit(), StartedBy: s.Service.StartedBy(ctx)}
+	found.SizeBytes, found.UnloggedBytes = s.Data.Sizes()
+	found.Slots = s.Slots.ConsumerNames()
 	if i.Action == postgresql.ActionInspect {
 		own, _ := i.peer(postgresql.Record{}, i.node()) // without an address, the link is not checked
-		found.Reachability = s.PredictReachability(ctx, own.Host)
+		found.Reachability = s.Access.PredictReachability(ctx, own.Host)
 	}
-	if control, err := s.ReadControl(ctx); err == nil {
+	if control, err := s.Data.ReadControl(ctx); err == nil {
 		found.Checkpoint, found.HasMinimalWAL = control["Time of latest checkpoint"], control.HasMinimalWAL()
-		found.HighestTimeline, found.IsRecovering = s.HighestTimeline(control), s.IsInPrivateRecovery()
+		found.HighestTimeline, found.IsRecovering = s.Data.HighestTimeline(control), s.Recovery.IsRunning()
 		found.KeepsUnlogged = found.IsRunning || control.IsShutDown()
 		// An interrupted rewind leaves a backup label too.
-		if found.IsRestored = i.isRestored() || s.IsRestored() && i.checkFinished() == nil; found.IsRestored {
+		if found.IsRestored = i.isRestored() || s.Data.IsRestored() && i.checkFinished() == nil; found.IsRestored {
 			found.System = control["Database system identifier"]
 		}
 	}
-	if err := s.CheckRenamable(); err != nil {
+	if err := s.Mover.CheckRenamable(); err != nil {
 		found.Immovable = err.Error()
 	}
 	if found.Version, err = s.Version(ctx); err == nil && i.isForExistingResource() {
@@ -96,13 +97,13 @@ func (i *instance) inspect(ctx context.Context) (found postgresql.Installation, 
 	if err != nil || !found.Data().IsDatabase() || found.IsRecovering {
 		return found, err
 	}
-	if err := s.CheckLayout(ctx); err != nil || !found.IsRunning || s.Ping(ctx) != server.Accepting {
+	if err := s.Config.CheckStart(ctx); err != nil || !found.IsRunning || s.Sessions.Ping(ctx) != server.Accepting {
 		return found, err
 	}
-	if found.Databases, err = s.Databases(ctx); err != nil {
+	if found.Databases, err = s.SQL.Databases(ctx); err != nil {
 		return found, fmt.Errorf("the user %s must be able to log in through the local socket: %w", i.params.User, err)
 	}
-	return found, s.CheckAccessRules(ctx)
+	return found, s.Access.CheckRules(ctx)
 }
 
 // prepare disables and stops the server. For ActionMoveAside, it returns the new name of the data directory.
@@ -117,13 +118,13 @@ func (i *instance) prepare(ctx context.Context, found postgresql.Installation) (
 			return "", err
 		}
 	}
-	if err := i.service().Disable(ctx); err != nil {
+	if err := i.newServer().Service.Disable(ctx); err != nil {
 		return "", err
 	}
-	if err := i.server.StopService(ctx, shutdownTime); err != nil || !movesAside {
+	if err := i.server.Service.Stop(ctx, shutdownTime); err != nil || !movesAside {
 		return "", err
 	}
-	if err := i.server.StashOwnFiles(ctx, keep); err != nil {
+	if err := i.server.Stash.Save(ctx, keep); err != nil {
 		return "", err
 	}
 	movedTo, _, err = i.moveAside()
@@ -137,7 +138,7 @@ func (i *instance) adoptService(ctx context.Context, r postgresql.Record) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, i.timeout()/3)
 	defer cancel()
-	if err := i.service().Disable(ctx); err != nil {
+	if err := i.newServer().Service.Disable(ctx); err != nil {
 		i.logf("cannot keep PostgreSQL from starting at boot: %v", err)
 	}
 }

@@ -35,14 +35,14 @@ func (i *instance) monitorPrimary(ctx context.Context) error {
 
 // notifyPrimary does not query a server that has failed. If that hangs, the failure can expire before its recovery begins.
 func (i *instance) notifyPrimary(ctx context.Context, event string) error {
-	if job := i.currentJob(); job.isActive && job.Task == taskRestart || i.session.HasFailed || !i.server.IsRunning() {
+	if job := i.currentJob(); job.isActive && job.Task == taskRestart || i.session.HasFailed || !i.server.Processes.IsRunning() {
 		return nil
 	}
 	switch {
 	case event == "pre-demote": // this shortens the shutdown, during which clients cannot write
 		ctx, cancel := context.WithTimeout(ctx, i.timeout()/2)
 		defer cancel()
-		return i.server.Checkpoint(ctx)
+		return i.server.SQL.Checkpoint(ctx)
 	case event == "post-promote" && !i.currentJob().isActive: // pg_rewind needs it
 		return i.startJob(&view{}, taskCheckpoint, postgresql.Primary)
 	case event == "post-stop":
@@ -54,9 +54,9 @@ func (i *instance) notifyPrimary(ctx context.Context, event string) error {
 // tendPrimary adapts the synchronous set and the slots to the standbys. Only a server that opens no session, or that has
 // been replaced, is a failure: a primary whose standbys cannot be managed still serves its clients.
 func (i *instance) tendPrimary(ctx context.Context) error {
-	state, queryErr := i.server.ReadPrimary(ctx)
-	if queryErr != nil && i.server.Ping(ctx) == server.Silent {
-		return errors.Join(i.server.CheckAlive(), fmt.Errorf("PostgreSQL does not respond: %w", queryErr))
+	state, queryErr := i.server.SQL.ReadPrimary(ctx)
+	if queryErr != nil && i.server.Sessions.Ping(ctx) == server.Silent {
+		return errors.Join(i.server.Processes.CheckAlive(), fmt.Errorf("PostgreSQL does not respond: %w", queryErr))
 	}
 	refusal, lasted := i.refusal(ctx, queryErr)
 	v, err := i.syncCluster(ctx)
@@ -69,7 +69,7 @@ func (i *instance) tendPrimary(ctx context.Context) error {
 	if !v.Record.HasPrimary() { // someone has replaced the record by a new one
 		return errors.New("the record has been reset, so the cluster chooses its primary again")
 	} else if v.Record.Primary != i.node() {
-		return errors.Join(fmt.Errorf("the cluster has promoted %s instead", v.Record.Primary), i.server.Stop(ctx, 0))
+		return errors.Join(fmt.Errorf("the cluster has promoted %s instead", v.Record.Primary), i.server.Lifecycle.Stop(ctx, 0))
 	}
 	if taken, err := i.takeRequest(ctx, v); taken || err != nil {
 		return err
@@ -92,7 +92,7 @@ func (i *instance) manageStandbys(ctx context.Context, v *view, state server.Pri
 		status.StalledSinceMS, status.FullSinceMS = i.stalledSince(state), i.fullSince(state)
 		in = i.inspectRunning(ctx, v, state.Live)
 		status.Slots, problem = i.tendPrimarySlots(ctx, v, state)
-		problem = errors.Join(problem, i.adaptStandbys(ctx, v, state), i.server.Reassert(state.Live), i.dropSlots(ctx, v, state))
+		problem = errors.Join(problem, i.adaptStandbys(ctx, v, state), i.server.Settings.Reassert(state.Live), i.dropSlots(ctx, v, state))
 		if err := i.confirmPosition(ctx, v, state); err != nil {
 			i.logf("cannot record the confirmed position: %v", err)
 		}
@@ -145,7 +145,7 @@ func (i *instance) adaptStandbys(ctx context.Context, v *view, state server.Prim
 			return err
 		}
 	}
-	port, err := i.server.Port()
+	port, err := i.server.Processes.Port()
 	if err != nil {
 		return err
 	}
@@ -165,12 +165,12 @@ func (i *instance) adaptStandbys(ctx context.Context, v *view, state server.Prim
 			return err
 		}
 	}
-	if !i.server.WaitsFor(wanted) && i.currentJob().Task == taskBarrier {
+	if !i.server.Settings.WaitsFor(wanted) && i.currentJob().Task == taskBarrier {
 		if err := i.cancelJob(ctx); err != nil {
 			return err
 		}
 	}
-	if err := i.server.WaitFor(wanted); err != nil || !change.NeedsHandover {
+	if err := i.server.Settings.WaitFor(wanted); err != nil || !change.NeedsHandover {
 		return err
 	}
 	isDone, err := i.awaitHandover(ctx, v, wanted, change.NeedsCheckpoint)
@@ -223,7 +223,7 @@ func (i *instance) awaitHandover(ctx context.Context, v *view, nodes []string, n
 	var mark *server.PrimaryState
 	return server.PollFor(ctx, time.Second, func() (bool, error) {
 		job := i.currentJob()
-		state, err := i.server.ReadPrimary(ctx)
+		state, err := i.server.SQL.ReadPrimary(ctx)
 		switch {
 		case err != nil || state.StandbyNames != server.StandbyNames(nodes) || !postgresql.ConfirmsOnly(nodes, state.Senders):
 			return false, err

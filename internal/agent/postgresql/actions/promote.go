@@ -24,7 +24,7 @@ func (i *instance) promote(ctx context.Context) error {
 	case i.session == nil:
 		return failure{notRunning, errors.New("the instance is not started")}
 	case i.session.IsPrimary:
-		return i.server.CheckAlive()
+		return i.server.Processes.CheckAlive()
 	}
 	v, verdict, err := i.elect(ctx)
 	if err != nil {
@@ -49,10 +49,10 @@ func (i *instance) promote(ctx context.Context) error {
 		return err
 	}
 	// Only now is it certain that this server follows no other primary, whose timeline could have one of the skipped IDs.
-	if err := i.server.SkipTimelines(v.Record.Parent.ID, v.Record.Timeline.ID); err != nil {
+	if err := i.server.Timelines.Skip(v.Record.Parent.ID, v.Record.Timeline.ID); err != nil {
 		return err
 	}
-	if err := i.server.Promote(ctx); err != nil {
+	if err := i.server.Lifecycle.Promote(ctx); err != nil {
 		return err
 	}
 	if err := i.completePromotion(ctx, v); err != nil {
@@ -64,7 +64,7 @@ func (i *instance) promote(ctx context.Context) error {
 // prepareCandidate makes the server replay all of the elected WAL.
 func (i *instance) prepareCandidate(ctx context.Context, v *view, verdict postgresql.Verdict) error {
 	if !v.Record.HasPrimary() { // once marked as a standby, such data would not start outside the cluster either
-		if control, err := i.server.ReadControl(ctx); err == nil && control.HasMinimalWAL() {
+		if control, err := i.server.Data.ReadControl(ctx); err == nil && control.HasMinimalWAL() {
 			return postgresql.ErrMinimalWAL
 		}
 	}
@@ -85,7 +85,7 @@ func (i *instance) elect(ctx context.Context) (v *view, verdict postgresql.Verdi
 		if v, err = i.syncCluster(ctx); err != nil {
 			return false, err
 		}
-		if own := v.me.Status; !own.Sealed || own.SealedAt != v.Record.Generation || !i.isSealed(v) || i.server.IsReceiving() {
+		if own := v.me.Status; !own.Sealed || own.SealedAt != v.Record.Generation || !i.isSealed(v) || i.server.Processes.IsReceiving() {
 			if err := i.seal(ctx, v); err != nil {
 				return false, err
 			}
@@ -101,11 +101,11 @@ func (i *instance) elect(ctx context.Context) (v *view, verdict postgresql.Verdi
 
 // timelines returns the local WAL and the ID of its highest timeline.
 func (i *instance) timelines(ctx context.Context) (log wal.Log, highest uint32, err error) {
-	control, err := i.server.ReadControl(ctx)
+	control, err := i.server.Data.ReadControl(ctx)
 	if err != nil {
 		return log, 0, err
 	}
-	log = i.server.Log(control)
+	log = i.server.Data.WAL(control)
 	ids, err := log.Timelines()
 	return log, slices.Max(append(ids, log.CheckpointTimeline)), err
 }
@@ -117,7 +117,7 @@ func (i *instance) recordPromotion(ctx context.Context, v *view, verdict postgre
 		return err
 	}
 	next := i.election(v, true).Promotion(verdict, i.params.Mode, i.chooseTimeline(ctx, v.Record, verdict, highest))
-	if next.Port, err = i.server.Port(); err != nil {
+	if next.Port, err = i.server.Processes.Port(); err != nil {
 		return err
 	}
 	if verdict.Outcome == postgresql.Forced {
@@ -154,7 +154,7 @@ func (i *instance) completePromotion(ctx context.Context, v *view) error {
 		return err
 	}
 	if err := v.Record.CheckFork(history); err != nil {
-		return errors.Join(err, i.server.Stop(ctx, 0))
+		return errors.Join(err, i.server.Lifecycle.Stop(ctx, 0))
 	}
 	completed := v.Record
 	completed.Timeline, completed.IsPending = history.Last(), false
@@ -169,23 +169,23 @@ func (i *instance) openForWrites(ctx context.Context, v *view, former postgresql
 			followers = append(followers, n.Name)
 		}
 	}
-	password := i.passwords.AtPromotion(v.Cluster, i.node(), i.server.StoredPassword(), !former.HasPrimary())
+	password := i.passwords.AtPromotion(v.Cluster, i.node(), i.server.Credentials.StoredPassword(), !former.HasPrimary())
 	if err := i.prepareRole(ctx, password, followers); err != nil {
 		err = fmt.Errorf("create the role %s and the replication slots: %w", server.Role, err)
-		if !former.HasPrimary() || !i.server.IsRunning() {
+		if !former.HasPrimary() || !i.server.Processes.IsRunning() {
 			return err
 		}
 		// No other node can take over now, and another promotion would fail in the same way. The role normally exists
 		// already, and a standby creates its own slot.
 		i.logf("%v", err)
 	}
-	if err := i.server.WaitFor(v.Record.Standbys); err != nil {
+	if err := i.server.Settings.WaitFor(v.Record.Standbys); err != nil {
 		return err
 	}
 	err := i.updateSession(func(s *session) {
 		s.IsPrimary, s.Sealed, s.DisconnectedSince, s.Sample, s.Refusal = true, false, time.Time{}, 0, observation{}
 		s.HasFailed, s.Stall, s.Full = false, postgresql.Stall{}, observation{}
-		s.AwaitedSlots, s.PromotedAt = postgresql.NamesOf(i.server.ConsumerSlots()), time.Now()
+		s.AwaitedSlots, s.PromotedAt = postgresql.NamesOf(i.server.Slots.ConsumerNames()), time.Now()
 	})
 	if err != nil {
 		return err
@@ -196,14 +196,14 @@ func (i *instance) openForWrites(ctx context.Context, v *view, former postgresql
 
 // isRunningPrimary reports whether the cluster has promoted this instance, and its server is running.
 func (i *instance) isRunningPrimary() bool {
-	return i.session != nil && i.session.IsPrimary && i.server.IsRunning()
+	return i.session != nil && i.session.IsPrimary && i.server.Processes.IsRunning()
 }
 
 // demote shuts the primary down, which sends its last WAL to the standbys, and starts it as a standby; see
 // keepsUnlogged for the exception.
 func (i *instance) demote(ctx context.Context) error {
 	wasHealthy := i.isRunningPrimary()
-	if i.session != nil && !i.session.IsPrimary && i.server.IsStandby() && i.server.IsRunning() {
+	if i.session != nil && !i.session.IsPrimary && i.server.Data.IsStandby() && i.server.Processes.IsRunning() {
 		return nil
 	}
 	if wasHealthy {
@@ -215,8 +215,8 @@ func (i *instance) demote(ctx context.Context) error {
 	if err := i.updateSession(func(s *session) { s.IsPrimary = false }); err != nil {
 		return err
 	}
-	control, controlErr := i.server.ReadControl(ctx)
-	if err := i.server.MarkStandby(); err != nil {
+	control, controlErr := i.server.Data.ReadControl(ctx)
+	if err := i.server.Data.MarkStandby(); err != nil {
 		i.logf("%v", err) // the next start tries again
 	}
 	v, err := i.syncCluster(ctx)
@@ -261,6 +261,6 @@ func (i *instance) disconnectAbsentStandbys(ctx context.Context) {
 			}
 		}
 		i.leaveWorkToSuccessor(v)
-		_ = i.server.DisconnectAllBut(ctx, present) // the shutdown then takes longer
+		_ = i.server.SQL.DisconnectAllBut(ctx, present) // the shutdown then takes longer
 	}
 }

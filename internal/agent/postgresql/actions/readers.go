@@ -13,7 +13,7 @@ func (i *instance) publishReadScore(ctx context.Context, v *view) error {
 	before, _ := strconv.Atoi(v.model.Node(i.node()).Attributes.Get(name)) // 0 if it is not set
 	var score int
 	if postgresql.HasReadAddress(v.model.Document(), i.primitive()) {
-		score = v.me.ReadScore(before, i.server.IsRunning() || i.session.IsPrimary)
+		score = v.me.ReadScore(before, i.server.Processes.IsRunning() || i.session.IsPrimary)
 	}
 	switch score {
 	case before:

@@ -26,7 +26,7 @@ func isConfigured(c *model.Cluster, primitive string) bool {
 func (i *instance) releaseOrphan(ctx context.Context, v *view, wasPrimary bool) {
 	err := i.keepReleasedRecord(v.Record)
 	if err == nil && wasPrimary && v.MayReleaseRunning(i.node()) {
-		if _, err = i.server.Release(ctx); err == nil {
+		if _, err = i.server.Service.Release(ctx); err == nil {
 			i.logf("the resource has been deleted; this server can now be started as a primary outside the cluster")
 		}
 	}
@@ -77,7 +77,7 @@ func (i *instance) recall(ctx context.Context) (result postgresql.Release, err e
 		return result, dataErr
 	case !data.IsUsed() || record.IsForeign(data):
 		return result, fmt.Errorf("%s is not a copy of that database. If the resource had pgdata, pass it", i.server.DataDir)
-	case i.server.HasProcesses():
+	case i.server.Processes.Exist():
 		return result, errors.New("its server is running. Stop it first")
 	}
 	result.Record = record.String()
@@ -111,8 +111,8 @@ func (i *instance) releaseServer(ctx context.Context, r postgresql.Record) (resu
 	if err := i.keepReleasedRecord(r); err != nil {
 		return result, err
 	}
-	result.StartCommand = i.server.StartCommand()
-	result.Notes, err = i.server.Release(ctx)
+	result.StartCommand = i.server.Service.StartCommand()
+	result.Notes, err = i.server.Service.Release(ctx)
 	return result, err
 }
 
@@ -134,7 +134,7 @@ func (i *instance) release(ctx context.Context) (result postgresql.Release, err 
 	if i.Action == postgresql.ActionLeave {
 		return postgresql.Release{Record: v.Record.String(), Status: v.me.Status.String()}, i.keepReleasedRecord(v.Record)
 	}
-	if i.server.HasProcesses() {
+	if i.server.Processes.Exist() {
 		return result, errors.New("its server has been started outside the cluster")
 	}
 	if err := i.election(v, false).CheckRelease(); err != nil {

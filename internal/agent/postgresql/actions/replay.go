@@ -25,7 +25,7 @@ func (i *instance) awaitProgress(ctx context.Context, target wal.LSN, read func(
 		if position > reached {
 			reached, advanced = position, time.Now()
 		}
-		return reached >= target || time.Since(advanced) > stallTime, errors.Join(err, i.server.CheckAlive())
+		return reached >= target || time.Since(advanced) > stallTime, errors.Join(err, i.server.Processes.CheckAlive())
 	})
 	return reached >= target, err
 }
@@ -39,7 +39,7 @@ func (i *instance) catchUp(ctx context.Context, v *view, verdict postgresql.Verd
 	}
 	if err == nil {
 		i.adoptPassword(ctx, source, postgresql.Status{})
-		err = i.server.FetchFrom(source)
+		err = i.server.Upstream.FetchFrom(source)
 	}
 	if err != nil {
 		return err
@@ -49,7 +49,7 @@ func (i *instance) catchUp(ctx context.Context, v *view, verdict postgresql.Verd
 		return data.End, nil
 	})
 	if err == nil && !isDone {
-		err = fmt.Errorf("cannot fetch the latest commits from %s: %s", verdict.Source, i.server.ConnectionProblem())
+		err = fmt.Errorf("cannot fetch the latest commits from %s: %s", verdict.Source, i.server.Log.ConnectionProblem())
 	}
 	return errors.Join(err, i.seal(ctx, v))
 }
@@ -58,8 +58,8 @@ func (i *instance) catchUp(ctx context.Context, v *view, verdict postgresql.Verd
 // lack the snapshot that it needs to accept connections. Only the check after the promotion applies then.
 func (i *instance) awaitReplay(ctx context.Context, end wal.LSN) error {
 	err := server.Poll(ctx, func() (bool, error) {
-		control, err := i.server.ReadControl(ctx)
-		return control.IsRecovering(), errors.Join(err, i.server.CheckAlive())
+		control, err := i.server.Data.ReadControl(ctx)
+		return control.IsRecovering(), errors.Join(err, i.server.Processes.CheckAlive())
 	})
 	if err != nil {
 		return err
@@ -68,21 +68,21 @@ func (i *instance) awaitReplay(ctx context.Context, end wal.LSN) error {
 	return server.Poll(ctx, func() (bool, error) {
 		state, err := i.replayState(ctx)
 		stalled := replay.observe(state.Replayed.String())
-		switch err = errors.Join(err, i.server.CheckAlive()); {
+		switch err = errors.Join(err, i.server.Processes.CheckAlive()); {
 		case err != nil:
 			return false, err
 		case state.Replayed == 0 && stalled > stallTime:
-			return true, i.server.CheckConfiguration(ctx)
+			return true, i.server.Config.Check(ctx)
 		case state.ConfigError != "": // the server would ignore the synchronous set
 			return false, errors.New(state.ConfigError)
 		case state.HasTarget || state.IsOutgrown || state.IsDelayed:
-			if problem := i.server.Inspect(ctx, state.Live).FileError; problem != "" && (state.HasTarget || state.IsOutgrown) {
+			if problem := i.server.Access.Inspect(ctx, state.Live).FileError; problem != "" && (state.HasTarget || state.IsOutgrown) {
 				return false, errors.New(problem)
 			} else if problem != "" {
 				return true, nil // the promotion itself ends a delay
 			}
 			i.logf("restarting PostgreSQL, because its settings hold up the replay")
-			if err := i.server.StopService(ctx, i.timeout()/2); err != nil {
+			if err := i.server.Service.Stop(ctx, i.timeout()/2); err != nil {
 				return false, err
 			}
 			replay = observation{}
@@ -92,7 +92,7 @@ func (i *instance) awaitReplay(ctx context.Context, end wal.LSN) error {
 		case stalled > 2*postgresql.ReplayStallTime:
 			return false, fmt.Errorf("the replay has stopped at %s, before the last commits at %s", state.Replayed, end)
 		case state.IsPaused || state.IsBlocked:
-			return false, i.server.ReleaseReplay(ctx)
+			return false, i.server.SQL.ReleaseReplay(ctx)
 		}
 		return false, nil
 	})
@@ -118,7 +118,7 @@ func (i *instance) releaseForReconnect(ctx context.Context, v *view, state serve
 		return status, err
 	case state.IsPaused || state.IsBlocked:
 		i.logf("ending the queries and any pause that hold up the replay, because commits wait for this standby")
-		if err := i.server.ReleaseReplay(ctx); err != nil {
+		if err := i.server.SQL.ReleaseReplay(ctx); err != nil {
 			status.Note = err.Error()
 		}
 	case status.IsSound() && !i.currentJob().isActive:
@@ -130,9 +130,9 @@ func (i *instance) releaseForReconnect(ctx context.Context, v *view, state serve
 
 // replayState queries the standby. The state is empty while the server accepts no connections.
 func (i *instance) replayState(ctx context.Context) (server.StandbyState, error) {
-	state, err := i.server.ReadStandby(ctx)
-	if err != nil && i.server.Ping(ctx) == server.Accepting {
-		if state, err = i.server.ReadStandby(ctx); err != nil {
+	state, err := i.server.SQL.ReadStandby(ctx)
+	if err != nil && i.server.Sessions.Ping(ctx) == server.Accepting {
+		if state, err = i.server.SQL.ReadStandby(ctx); err != nil {
 			return state, fmt.Errorf("the user %s cannot query PostgreSQL: %w", i.params.User, err)
 		}
 	}

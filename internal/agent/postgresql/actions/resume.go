@@ -27,11 +27,11 @@ func (i *instance) keepsUnlogged(ctx context.Context, r postgresql.Record) bool 
 
 // shutdownWithUnloggedData returns the control file of a primary that has shut down cleanly, and has unlogged data.
 func (i *instance) shutdownWithUnloggedData(ctx context.Context) (control server.Control, ok bool) {
-	if i.server.IsRunning() {
+	if i.server.Processes.IsRunning() {
 		return nil, false
 	}
-	control, err := i.server.ReadControl(ctx)
-	return control, err == nil && control.IsShutDown() && i.server.HasUnloggedData()
+	control, err := i.server.Data.ReadControl(ctx)
+	return control, err == nil && control.IsShutDown() && i.server.Data.HasUnloggedData()
 }
 
 // resumedRecord returns the record under which the elected candidate starts without a recovery, or false if it is
@@ -52,7 +52,7 @@ func (i *instance) resumedRecord(ctx context.Context, v *view, verdict postgresq
 	}
 	ctx, cancel := context.WithTimeout(ctx, i.lastLookup().PromotionTimeout(v.Record, verdict, time.Now()))
 	defer cancel()
-	if i.server.IsContinuedInArchive(ctx, control) {
+	if i.server.Timelines.IsContinuedInArchive(ctx, control) {
 		i.logf("emptying the unlogged tables, because the archive has WAL from after this node's shutdown")
 		return postgresql.Record{}, false
 	}
@@ -79,10 +79,10 @@ func (i *instance) resume(ctx context.Context, v *view, next postgresql.Record) 
 
 // startPrimary starts the stopped server outside recovery. Its commits wait until openForWrites.
 func (i *instance) startPrimary(ctx context.Context, v *view) error {
-	if err := errors.Join(i.updateSession(func(s *session) { s.PeerHosts, s.ExpectsServer = "", true }), i.server.Detach()); err != nil {
+	if err := errors.Join(i.updateSession(func(s *session) { s.PeerHosts, s.ExpectsServer = "", true }), i.server.Upstream.Detach()); err != nil {
 		return err
 	}
-	if err := i.server.MarkPrimary(); err != nil {
+	if err := i.server.Data.MarkPrimary(); err != nil {
 		return err
 	}
 	if err := i.launch(ctx); err != nil {
@@ -91,10 +91,12 @@ func (i *instance) startPrimary(ctx context.Context, v *view) error {
 	if err := i.allowPeers(ctx, server.Live{}); err != nil {
 		i.logf("%v", err) // each monitor tries again, and the status has the error
 	}
-	if err := server.Poll(ctx, func() (bool, error) { return i.server.Ping(ctx) == server.Accepting, i.server.CheckAlive() }); err != nil {
+	if err := server.Poll(ctx, func() (bool, error) {
+		return i.server.Sessions.Ping(ctx) == server.Accepting, i.server.Processes.CheckAlive()
+	}); err != nil {
 		return err
 	}
-	port, err := i.server.Port()
+	port, err := i.server.Processes.Port()
 	if next := v.Record; err == nil && port != next.Port { // the standbys would try the old one
 		next.Port = port
 		return i.writeRecord(ctx, v, next)

@@ -15,18 +15,6 @@ import (
 // This file makes the slots of consumers follow the primary. A standby compares its slots with the primary's in rounds, which run
 // in the background like those of the archive.
 
-// slotKeeper has the methods of server.Server that concern the slots of consumers.
-type slotKeeper interface {
-	ConsumerSlots() []string
-	ReadSlots(ctx context.Context, peer server.Peer) (server.SlotState, error)
-	ApplySlotPlan(ctx context.Context, p postgresql.SlotPlan) error
-	AdvanceOriginals(ctx context.Context, primary server.Peer, slots []postgresql.Slot) error
-	ReserveSlots(ctx context.Context, nodes []string) error
-	SynchronizeSlots(isOn bool) error
-	LogSnapshot(ctx context.Context) error
-	LeaveConsumers()
-}
-
 var slotProcess = background{"run-slot-round", "slots"}
 
 // slotOriginsFile holds the postgresql.SlotOrigins. It outlives a reboot.
@@ -106,7 +94,7 @@ func (i *instance) tendPrimarySlots(ctx context.Context, v *view, state server.P
 	status := postgresql.DescribeSlots(state.Slots, state.Flushed, i.params.UsualWALKeep())
 	err := i.updateSession(func(s *session) {
 		s.AwaitedSlots = postgresql.AwaitedConsumers(s.AwaitedSlots, state.Slots, v.Record.Timeline.Begin)
-		if s.PrimarySlots = s.PrimarySlots.Without(postgresql.NamesOf(i.server.ConsumerSlots())); isDue(s.PromotedAt, postgresql.LostSlotTime) {
+		if s.PrimarySlots = s.PrimarySlots.Without(postgresql.NamesOf(i.server.Slots.ConsumerNames())); isDue(s.PromotedAt, postgresql.LostSlotTime) {
 			s.PrimarySlots = ""
 		}
 	})
@@ -117,9 +105,9 @@ func (i *instance) tendPrimarySlots(ctx context.Context, v *view, state server.P
 		status.Stalled = i.session.AwaitedSlots
 	}
 	if v.NeedsSnapshot(state.Slots) {
-		_ = i.server.LogSnapshot(ctx) // it only shortens the wait
+		_ = i.server.Slots.LogSnapshot(ctx) // it only shortens the wait
 	}
-	return status, i.server.SynchronizeSlots(postgresql.HasFailoverSlot(state.Slots))
+	return status, i.server.Settings.SynchronizeSlots(postgresql.HasFailoverSlot(state.Slots))
 }
 
 // tendStandbySlots applies the result of the last round, starts the next one if it is due, and returns the status of the copies.
@@ -127,7 +115,7 @@ func (i *instance) tendPrimarySlots(ctx context.Context, v *view, state server.P
 func (i *instance) tendStandbySlots(v *view, isStreaming bool) postgresql.SlotStatus {
 	primary := v.Node(v.Record.Primary).Status.Slots
 	wanted, r := primary.Following, i.lastSlotRound(v)
-	local := postgresql.NamesOf(i.server.ConsumerSlots())
+	local := postgresql.NamesOf(i.server.Slots.ConsumerNames())
 	r.Status.Following = r.Status.Following.Without(r.Status.Following.Without(local)) // a copy or rewind removes them
 	hasWork := wanted != "" || local != ""
 	if !hasWork {
@@ -148,7 +136,7 @@ func (i *instance) tendStandbySlots(v *view, isStreaming bool) postgresql.SlotSt
 	})
 	// Only an action may change the settings, because a round could undo a seal.
 	if r.Synchronizes != nil {
-		if err := i.server.SynchronizeSlots(*r.Synchronizes); err != nil {
+		if err := i.server.Settings.SynchronizeSlots(*r.Synchronizes); err != nil {
 			r.Status.Error = err.Error()
 		}
 	}
@@ -179,17 +167,17 @@ func (i *instance) runSlotRound(ctx context.Context) error {
 // updateSlots changes the standby's slots, and stores the result of the round.
 func (i *instance) updateSlots(ctx context.Context, r slotRound, c postgresql.SlotComparison) (err error) {
 	r.Failing = observation{}
-	reserveErr := i.server.ReserveSlots(ctx, r.Followers)
+	reserveErr := i.server.Slots.Reserve(ctx, r.Followers)
 	r.IsFull = reserveErr != nil && len(c.Local)+len(r.Followers) > c.Capacity
 	plan := c.Plan()
 	if !maps.Equal(plan.Origins, c.Origins) {
 		err = i.storeFile(slotOriginsFile, plan.Origins)
 	}
 	if err == nil {
-		err = i.server.ApplySlotPlan(ctx, plan)
+		err = i.server.Slots.ApplyPlan(ctx, plan)
 	}
 	if primary, peerErr := i.peer(r.Record, r.Record.Primary); peerErr == nil && len(plan.AdvanceOriginals) > 0 {
-		_ = i.server.AdvanceOriginals(ctx, primary, plan.AdvanceOriginals) // it fails if the consumer has just returned
+		_ = i.server.Slots.AdvanceOriginals(ctx, primary, plan.AdvanceOriginals) // it fails if the consumer has just returned
 	}
 	var frozen string
 	if len(plan.Behind) > 0 {
@@ -199,7 +187,7 @@ func (i *instance) updateSlots(ctx context.Context, r slotRound, c postgresql.Sl
 		err = fmt.Errorf("PostgreSQL does not advance the slot %s. Its log says why", frozen)
 	}
 	if len(plan.Drop)+len(plan.Create) > 0 {
-		if local, readErr := i.server.ReadSlots(ctx, server.Peer{}); readErr == nil {
+		if local, readErr := i.server.Slots.Read(ctx, server.Peer{}); readErr == nil {
 			c.Local, c.Origins = local.Slots, plan.Origins
 			plan = c.Plan()
 		}
@@ -213,7 +201,7 @@ func (i *instance) updateSlots(ctx context.Context, r slotRound, c postgresql.Sl
 
 // compareSlots reads the local slots before the primary's, so that a slot that both have just got does not look like a leftover.
 func (i *instance) compareSlots(ctx context.Context, r postgresql.Record) (c postgresql.SlotComparison, err error) {
-	local, err := i.server.ReadSlots(ctx, server.Peer{})
+	local, err := i.server.Slots.Read(ctx, server.Peer{})
 	if err != nil {
 		return c, err
 	}
@@ -223,7 +211,7 @@ func (i *instance) compareSlots(ctx context.Context, r postgresql.Record) (c pos
 	}
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
-	primary, err := i.server.ReadSlots(ctx, peer)
+	primary, err := i.server.Slots.Read(ctx, peer)
 	if err != nil {
 		return c, err
 	}
@@ -231,7 +219,7 @@ func (i *instance) compareSlots(ctx context.Context, r postgresql.Record) (c pos
 		return c, fmt.Errorf("%s is no longer the primary", r.Primary)
 	}
 	c = postgresql.SlotComparison{Local: local.Slots, Primary: primary.Slots, Timeline: r.Timeline, Oldest: local.Oldest,
-		Replayed: local.Replayed, Capacity: local.Capacity, HasRoom: i.server.HasRoomForBacklog(i.params), UnusedLimit: i.params.UsualWALKeep()}
+		Replayed: local.Replayed, Capacity: local.Capacity, HasRoom: i.server.Volumes.HasRoomForBacklog(i.params), UnusedLimit: i.params.UsualWALKeep()}
 	_ = loadJSON(i.host, filepath.Join(i.server.Dir, slotOriginsFile), &c.Origins) // a new node has none
 	return c, nil
 }

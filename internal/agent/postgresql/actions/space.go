@@ -10,7 +10,7 @@ import (
 // dropSlots removes the slots of nodes that have left the cluster, and those whose WAL would fill the primary's disk. A standby
 // that returns creates its slot again.
 func (i *instance) dropSlots(ctx context.Context, v *view, state server.PrimaryState) error {
-	free, spaceErr := i.server.FreeWALSpace()
+	free, spaceErr := i.server.Volumes.FreeWALSpace()
 	space := postgresql.WALSpace{Free: free, MaxWALSize: state.MaxWALSize, End: state.Flushed}
 	var needsCheckpoint bool
 	for _, slot := range state.StandbySlots {
@@ -18,7 +18,7 @@ func (i *instance) dropSlots(ctx context.Context, v *view, state server.PrimaryS
 		if !isTooLarge && !slot.IsLeftOver(v.Cluster, i.node()) {
 			continue
 		}
-		if err := i.server.DropSlot(ctx, slot); err != nil {
+		if err := i.server.Slots.DropStandbySlot(ctx, slot); err != nil {
 			return err
 		}
 		if isTooLarge {

@@ -17,7 +17,7 @@ func (i *instance) tendStandby(ctx context.Context, v *view) error {
 	if job.isActive && job.State != postgresql.Connecting {
 		return i.reportJob(ctx, v, job)
 	}
-	if v.me.IsUnmanaged && !i.server.IsRunning() { // an administrator may be working on the files
+	if v.me.IsUnmanaged && !i.server.Processes.IsRunning() { // an administrator may be working on the files
 		return nil
 	}
 	if taken, err := i.takeRequest(ctx, v); taken || err != nil {
@@ -49,8 +49,8 @@ func (i *instance) reportJob(ctx context.Context, v *view, j job) error {
 
 // awaitPrimary publishes the node's data, and sets the score that an election would justify.
 func (i *instance) awaitPrimary(ctx context.Context, v *view) error {
-	if i.session.ExpectsServer && !i.server.IsReceiving() { // it would try to connect several times a second
-		if err := i.server.Detach(); err != nil {
+	if i.session.ExpectsServer && !i.server.Processes.IsReceiving() { // it would try to connect several times a second
+		if err := i.server.Upstream.Detach(); err != nil {
 			i.logf("%v", err)
 		}
 	}
@@ -59,7 +59,7 @@ func (i *instance) awaitPrimary(ctx context.Context, v *view) error {
 	if data, _ := i.identify(ctx); v.Record.HasPrimary() && !i.session.ExpectsServer && data.IsUsed() &&
 		!v.Record.IsForeign(data) && !i.currentJob().isActive && !i.isAboutToStop() && !v.isDeleted() {
 		if isHeld = i.keepsUnlogged(ctx, v.Record); isHeld {
-			fault = i.server.CheckConfiguration(ctx)
+			fault = i.server.Config.Check(ctx)
 		} else {
 			fault = i.startStandby(ctx)
 		}
@@ -81,7 +81,7 @@ func (i *instance) awaitPrimary(ctx context.Context, v *view) error {
 		status.Note = ""
 	}
 	status.IsUnready, status.Slots.IsIncomplete, status.DelaysReplay = v.me.Status.IsUnready, v.me.Status.Slots.IsIncomplete, v.me.Status.DelaysReplay
-	status.HasConfigError = v.me.Status.HasConfigError && i.server.CheckConfiguration(ctx) != nil
+	status.HasConfigError = v.me.Status.HasConfigError && i.server.Config.Check(ctx) != nil
 	if err := i.publish(ctx, v, status); err != nil {
 		return err
 	}
@@ -143,34 +143,34 @@ func (i *instance) seal(ctx context.Context, v *view) error {
 
 // disconnect makes sure that the server receives no WAL. It stops the server if nothing else works, as with a full disk.
 func (i *instance) disconnect(ctx context.Context, v *view) error {
-	if !i.server.IsRunning() {
+	if !i.server.Processes.IsRunning() {
 		return nil
 	}
-	err := i.server.Detach()
+	err := i.server.Upstream.Detach()
 	if err == nil {
 		var isDisconnected bool
 		isDisconnected, err = server.PollFor(ctx, 5*time.Second, func() (bool, error) {
 			short, cancel := context.WithTimeout(ctx, time.Second)
 			defer cancel()
-			state, err := i.server.ReadStandby(short)
+			state, err := i.server.SQL.ReadStandby(short)
 			if err != nil { // it accepts no connections, and has ignored the change if its files have an error
-				return !i.server.IsReceiving(), i.server.CheckConfiguration(ctx)
+				return !i.server.Processes.IsReceiving(), i.server.Config.Check(ctx)
 			}
 			if state.Upstream != "" && state.ConfigError != "" {
 				return false, errors.New(state.ConfigError)
 			}
 			// A standby that confirms no commit may connect once more, so its reports and its delay need not end.
 			if state.Upstream == "" && state.IsHeld() && v.me.IsReporting && !v.Record.Names(i.node()) {
-				i.server.EndReceiver()
+				i.server.Upstream.EndReceiver()
 			}
-			return state.Upstream == "" && !i.server.IsReceiving(), nil
+			return state.Upstream == "" && !i.server.Processes.IsReceiving(), nil
 		})
 		if isDisconnected {
 			return nil
 		}
 	}
 	i.logf("stopping PostgreSQL, because it does not disconnect: %v", err)
-	if err := i.server.Stop(ctx, 0); err != nil {
+	if err := i.server.Lifecycle.Stop(ctx, 0); err != nil {
 		return err
 	}
 	return i.updateSession(func(s *session) { s.ExpectsServer = false })
@@ -190,9 +190,9 @@ func (i *instance) follow(ctx context.Context, v *view) error {
 		return i.report(ctx, v, postgresql.Status{State: postgresql.Stuck, Note: err.Error()}, postgresql.IneligibleScore)
 	}
 	i.adoptPassword(ctx, primary, v.Node(v.Record.Primary).Status)
-	isAttached := i.server.IsRunning() && i.server.Follows(primary, i.node())
+	isAttached := i.server.Processes.IsRunning() && i.server.Upstream.Follows(primary, i.node())
 	var tlsProblem error
-	if !isAttached && i.server.IsReceiving() && i.server.FollowsWithOtherTLS(primary, i.node()) {
+	if !isAttached && i.server.Processes.IsReceiving() && i.server.Upstream.FollowsWithOtherTLS(primary, i.node()) {
 		tlsProblem = i.checkConnection(ctx, primary)
 		isAttached = tlsProblem != nil // commits may wait for this standby
 	}
@@ -227,7 +227,7 @@ func (i *instance) follow(ctx context.Context, v *view) error {
 		if job.Task != taskRestart && job.Error != "" && job.isFor(v.Record) {
 			status.State, status.Note = postgresql.Stuck, job.Error
 		} else if isAttached && waited > quietTime && status.Note == "" {
-			status.Note = i.server.ConnectionProblem()
+			status.Note = i.server.Log.ConnectionProblem()
 		}
 	} else if job.Task != taskRejoin && job.Error != "" {
 		status.Note = job.Error
@@ -259,7 +259,7 @@ func (i *instance) runWatch(ctx context.Context) error {
 	if i.session == nil {
 		return fmt.Errorf("the action %s is only for the agent's own use", watchProcess.action)
 	}
-	i.server.WatchManualStarts(ctx)
+	i.server.Upstream.WatchManualStarts(ctx)
 	return nil
 }
 
@@ -267,16 +267,16 @@ func (i *instance) runWatch(ctx context.Context) error {
 func (i *instance) checkConnection(ctx context.Context, primary server.Peer) error {
 	ctx, cancel := context.WithTimeout(ctx, connectTime)
 	defer cancel()
-	return i.server.CheckConnection(ctx, primary)
+	return i.server.Peers.CheckConnection(ctx, primary)
 }
 
 // awaitsDelay reports whether a reporting standby still has delayed WAL to replay. It cannot connect before that, and a rewind would
 // end the delay.
 func (i *instance) awaitsDelay(ctx context.Context, v *view) bool {
-	if !v.me.IsReporting || v.Record.Names(i.node()) || !i.server.IsRunning() {
+	if !v.me.IsReporting || v.Record.Names(i.node()) || !i.server.Processes.IsRunning() {
 		return false
 	}
-	state, err := i.server.ReadStandby(ctx)
+	state, err := i.server.SQL.ReadStandby(ctx)
 	return err == nil && state.IsDelayed
 }
 
@@ -302,11 +302,11 @@ func (i *instance) attach(ctx context.Context, v *view, primary server.Peer) (is
 	if err := i.publish(ctx, v, postgresql.Status{State: postgresql.Connecting, Slots: v.me.Status.Slots}); err != nil {
 		return false, err
 	}
-	if err := errors.Join(i.server.Follow(primary, i.node()), i.updateSession(func(s *session) { s.DisconnectedSince = time.Time{} })); err != nil {
+	if err := errors.Join(i.server.Upstream.Follow(primary, i.node()), i.updateSession(func(s *session) { s.DisconnectedSince = time.Time{} })); err != nil {
 		return false, err
 	}
 	_, err = server.PollFor(ctx, time.Second, func() (bool, error) {
-		state, _ := i.server.ReadStandby(ctx) // the caller reports an error
+		state, _ := i.server.SQL.ReadStandby(ctx) // the caller reports an error
 		return state.Streaming, nil
 	})
 	return true, err
@@ -319,14 +319,14 @@ func (i *instance) readStandby(ctx context.Context, v *view) (postgresql.Status,
 			return postgresql.Status{}, err
 		}
 	}
-	state, err := i.server.ReadStandby(ctx)
+	state, err := i.server.SQL.ReadStandby(ctx)
 	refusal, lasted := i.refusal(ctx, err)
 	if err != nil {
-		switch availability := i.server.Ping(ctx); {
+		switch availability := i.server.Sessions.Ping(ctx); {
 		case refusal == postgresql.Stopping && lasted > postgresql.RefusalTime && i.session.ExpectsServer:
 			return postgresql.Status{}, errors.New("PostgreSQL was told to stop outside the cluster")
 		case availability == server.Silent && i.session.ExpectsServer:
-			return postgresql.Status{}, errors.Join(i.server.CheckAlive(), fmt.Errorf("PostgreSQL does not respond: %w", err))
+			return postgresql.Status{}, errors.Join(i.server.Processes.CheckAlive(), fmt.Errorf("PostgreSQL does not respond: %w", err))
 		case availability != server.Accepting: // it is still recovering
 			return postgresql.Status{State: postgresql.Connecting}, nil
 		}
@@ -337,7 +337,7 @@ func (i *instance) readStandby(ctx context.Context, v *view) (postgresql.Status,
 		status.Note = "the replay is paused; pg_wal_replay_resume() continues it"
 	}
 	if err == nil {
-		err = i.server.Reassert(state.Live)
+		err = i.server.Settings.Reassert(state.Live)
 		i.assessStandby(ctx, v, state, &status)
 	}
 	switch reason := restartReason(state, status); {
@@ -376,7 +376,7 @@ func (i *instance) takeRequest(ctx context.Context, v *view) (bool, error) {
 		return false, nil
 	case request == postgresql.Restart && i.session.IsPrimary:
 		state = postgresql.Primary
-	case request == postgresql.Restart && i.server.IsRunning():
+	case request == postgresql.Restart && i.server.Processes.IsRunning():
 	case request == postgresql.Rebuild && !i.session.IsPrimary && v.HasRunningPrimary() && v.Record.Primary != i.node():
 		task, state = taskRebuild, postgresql.Copying
 	default:

@@ -39,7 +39,7 @@ func (i *instance) lookUpTimelines(ctx context.Context, current uint32, timeout 
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	last, began := i.lastLookup(), time.Now()
-	highest, err := i.server.FindArchivedTimelines(ctx, current)
+	highest, err := i.server.Timelines.FindArchived(ctx, current)
 	l := last.After(highest, err, began, time.Now())
 	if err := i.runDir.store(lookupFile, l); err != nil {
 		i.logf("%v", err) // the next lookup comes sooner
@@ -59,7 +59,7 @@ func (i *instance) chooseTimeline(ctx context.Context, r postgresql.Record, verd
 		i.logf("skipping to timeline %d, because the IDs before it are in use", next)
 	}
 	var err error
-	if l.IsValid(time.Now()) || !i.server.MayReadArchive(ctx) {
+	if l.IsValid(time.Now()) || !i.server.Timelines.MayReadArchive(ctx) {
 		err = i.host.removeAll(filepath.Join(i.server.Dir, uncheckedFile))
 	} else {
 		i.logf("promoting without knowing whether the archive already has timeline %d: %s", next, l.Error)

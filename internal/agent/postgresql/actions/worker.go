@@ -40,11 +40,11 @@ func (w *worker) progress(percent int64) {
 
 // restart restarts the server in its role. It leaves a server running whose configuration would prevent the start.
 func (w *worker) restart(ctx context.Context) error {
-	if err := errors.Join(w.server.CheckConfiguration(ctx), w.server.CheckAccessRules(ctx)); err != nil {
+	if err := errors.Join(w.server.Config.Check(ctx), w.server.Access.CheckRules(ctx)); err != nil {
 		return fmt.Errorf("the restart was refused: %w", err)
 	}
-	_ = w.server.Checkpoint(ctx) // it only shortens the shutdown
-	if err := w.server.StopService(ctx, shutdownTime); err != nil {
+	_ = w.server.SQL.Checkpoint(ctx) // it only shortens the shutdown
+	if err := w.server.Service.Stop(ctx, shutdownTime); err != nil {
 		return err
 	}
 	var settings []string
@@ -55,7 +55,7 @@ func (w *worker) restart(ctx context.Context) error {
 		return err
 	}
 	_, err := server.PollFor(ctx, shutdownTime, func() (bool, error) {
-		return w.server.Ping(ctx) == server.Accepting, w.server.CheckAlive()
+		return w.server.Sessions.Ping(ctx) == server.Accepting, w.server.Processes.CheckAlive()
 	})
 	return err
 }
@@ -82,7 +82,7 @@ func (w *worker) rejoin(ctx context.Context) error {
 	if w.job.Task == taskRebuild {
 		return w.copy(ctx, primary, "an administrator has requested it")
 	}
-	isInterrupted := w.checkFinished() != nil || w.server.HasPartialCopy()
+	isInterrupted := w.checkFinished() != nil || w.server.Copier.HasPartialCopy()
 	if !isInterrupted && data.End == 0 && data.Kind != postgresql.Empty || record.IsForeign(data) {
 		return fmt.Errorf("%s is not a readable copy of the database: %v. 'pcs postgresql rebuild %s %s' moves it aside",
 			w.server.DataDir, dataErr, w.primitive(), w.node())
@@ -94,7 +94,7 @@ func (w *worker) rejoin(ctx context.Context) error {
 		}
 		err := w.rewind(ctx, primary, plan)
 		if errors.Is(err, server.ErrNoSession) { // a copy needs only replication connections
-			if obstacle := w.server.CheckRoomForCopy(); obstacle != nil {
+			if obstacle := w.server.Mover.CheckRoomForCopy(); obstacle != nil {
 				return fmt.Errorf("%w. End a session there. The node cannot get a new copy instead, because %w", err, obstacle)
 			}
 		} else if err == nil || !errors.Is(err, server.ErrWALMissing) && w.checkFinished() == nil {
@@ -116,21 +116,21 @@ func (w *worker) rejoin(ctx context.Context) error {
 func (w *worker) findKeep(ctx context.Context, data postgresql.Data) (server.Keep, error) {
 	record := w.job.Record
 	keep := server.Keep{Configuration: record.KeepsConfiguration(data)}
-	if data.System != record.System || !w.server.HasBacklogFile() {
+	if data.System != record.System || !w.server.Data.HasBacklogFile() {
 		return keep, nil
 	}
 	primary, err := w.readPeerArchive(ctx, record, record.Primary)
 	if err != nil {
 		return keep, fmt.Errorf("cannot query the primary %s: %w", record.Primary, err)
 	}
-	keep.WAL = w.server.CompleteWAL(ctx, slices.DeleteFunc(primary.Backlog().Pending, primary.HasComplete))
+	keep.WAL = w.server.Data.CompleteWAL(ctx, slices.DeleteFunc(primary.Backlog().Pending, primary.HasComplete))
 	return keep, nil
 }
 
 // stopServer stops the server before its data is replaced.
 func (w *worker) stopServer(ctx context.Context) error {
-	w.server.LeaveBacklog()
-	return errors.Join(w.kill(ctx, archiveProcess), w.server.StopService(ctx, shutdownTime))
+	w.server.Lifecycle.LeaveBacklog()
+	return errors.Join(w.kill(ctx, archiveProcess), w.server.Service.Stop(ctx, shutdownTime))
 }
 
 // readSettledData describes the data once the server has finished its crash recovery, which pg_rewind needs.
@@ -139,8 +139,8 @@ func (w *worker) readSettledData(ctx context.Context) (postgresql.Data, error) {
 		if w.checkFinished() != nil { // the server of an interrupted job may never settle
 			return true, nil
 		}
-		control, err := w.server.ReadControl(ctx)
-		return w.job.Task == taskRebuild || !w.server.IsRunning() || control.IsRecovering() && !w.server.AwaitsFirstStart(), err
+		control, err := w.server.Data.ReadControl(ctx)
+		return w.job.Task == taskRebuild || !w.server.Processes.IsRunning() || control.IsRecovering() && !w.server.Data.AwaitsFirstStart(), err
 	})
 	data, _, describeErr := w.describe(ctx, w.job.Record)
 	return data, errors.Join(describeErr, err)
@@ -149,7 +149,7 @@ func (w *worker) readSettledData(ctx context.Context) (postgresql.Data, error) {
 // register contacts the primary, and checks that it is the one of the record.
 func (w *worker) register(ctx context.Context, primary server.Peer) (server.PeerState, error) {
 	record := w.job.Record
-	state, err := w.server.Register(ctx, primary, w.node())
+	state, err := w.server.Peers.Register(ctx, primary, w.node())
 	if err != nil {
 		return state, fmt.Errorf("cannot query the primary %s: %w", record.Primary, err)
 	}
@@ -166,7 +166,7 @@ func (w *worker) rewind(ctx context.Context, primary server.Peer, plan postgresq
 		return state.IsRewindSource, err
 	})
 	if err == nil {
-		err = w.server.AwaitSession(ctx, primary)
+		err = w.server.Peers.AwaitSession(ctx, primary)
 	}
 	if err == nil {
 		err = w.begin(postgresql.Rewinding, plan.Reason)
@@ -182,14 +182,14 @@ func (w *worker) rewind(ctx context.Context, primary server.Peer, plan postgresq
 	if err := w.stopServer(ctx); err != nil {
 		return err
 	}
-	control, err := w.server.ReadControl(ctx)
+	control, err := w.server.Data.ReadControl(ctx)
 	if err != nil {
 		return err
 	}
-	if err := w.server.StashOwnFiles(ctx, w.keep); err != nil {
+	if err := w.server.Stash.Save(ctx, w.keep); err != nil {
 		return err
 	}
-	saved, err := w.server.SaveWAL(control, plan.Fork, data.End)
+	saved, err := w.server.Rewinder.SaveWAL(control, plan.Fork, data.End)
 	if err != nil {
 		return err
 	}
@@ -205,7 +205,7 @@ func (w *worker) undoChanges(ctx context.Context, primary server.Peer) error {
 	if err := w.storeFile(originFile, unfinished); err != nil {
 		return err
 	}
-	if err := w.server.Rewind(ctx, primary, w.progress); errors.Is(err, server.ErrNoSession) {
+	if err := w.server.Rewinder.Rewind(ctx, primary, w.progress); errors.Is(err, server.ErrNoSession) {
 		return errors.Join(err, w.storeFile(originFile, finished))
 	} else if err != nil {
 		return err
@@ -214,7 +214,7 @@ func (w *worker) undoChanges(ctx context.Context, primary server.Peer) error {
 	if err := w.launchStandby(ctx); err != nil {
 		return err
 	}
-	if err := server.Poll(ctx, func() (bool, error) { return !w.server.AwaitsFirstStart(), w.server.CheckAlive() }); err != nil {
+	if err := server.Poll(ctx, func() (bool, error) { return !w.server.Data.AwaitsFirstStart(), w.server.Processes.CheckAlive() }); err != nil {
 		return err
 	}
 	return w.storeFile(originFile, finished)
@@ -222,7 +222,7 @@ func (w *worker) undoChanges(ctx context.Context, primary server.Peer) error {
 
 // copy moves the data aside, and replaces it with the result of the administrator's script or with a copy of the primary's.
 func (w *worker) copy(ctx context.Context, primary server.Peer, reason string) error {
-	if err := w.server.CheckRenamable(); err != nil {
+	if err := w.server.Mover.CheckRenamable(); err != nil {
 		return fmt.Errorf("the node needs a new copy, but %w. Stop its instance, and move its data, WAL and tablespaces aside", err)
 	}
 	if err := w.begin(postgresql.Copying, reason); err != nil {
@@ -230,11 +230,11 @@ func (w *worker) copy(ctx context.Context, primary server.Peer, reason string) e
 	}
 	walDir, err := w.vacate(ctx)
 	isDone := false
-	if err == nil && w.job.Failures == 0 && w.server.HasCopyScript() {
+	if err == nil && w.job.Failures == 0 && w.server.Copier.HasScript() {
 		isDone, err = w.tryScript(ctx, primary, walDir)
 	}
 	if err == nil && !isDone {
-		err = w.server.Copy(ctx, primary, w.node(), walDir, w.progress)
+		err = w.server.Copier.Copy(ctx, primary, w.node(), walDir, w.progress)
 	}
 	if err != nil {
 		return err
@@ -247,7 +247,7 @@ func (w *worker) vacate(ctx context.Context) (walDir string, err error) {
 	if err := w.stopServer(ctx); err != nil {
 		return "", err
 	}
-	if err := w.server.StashOwnFiles(ctx, w.keep); err != nil {
+	if err := w.server.Stash.Save(ctx, w.keep); err != nil {
 		return "", err
 	}
 	_, walDir, err = w.moveAside()
@@ -258,14 +258,14 @@ func (w *worker) vacate(ctx context.Context) (walDir string, err error) {
 // and the separate directory into which the next copy must put the WAL, if there is one.
 func (i *instance) moveAside() (moved, walDir string, err error) {
 	o, err := i.origin()
-	if dir := i.server.WALDir(); err == nil && dir != "" && dir != o.WALDir {
+	if dir := i.server.Volumes.WALDir(); err == nil && dir != "" && dir != o.WALDir {
 		o.WALDir = dir
 		err = i.storeFile(originFile, o)
 	}
 	if err != nil {
 		return "", "", err
 	}
-	if moved, err = i.server.MoveAside(o.WALDir); err != nil {
+	if moved, err = i.server.Mover.MoveAside(o.WALDir); err != nil {
 		return "", "", err
 	}
 	if moved != "" {

@@ -3,42 +3,48 @@ package server
 import (
 	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
-	"net"
 	"net/netip"
 	"os"
 	"strconv"
 	"strings"
-	"time"
 
 	"gpcs/internal/agent/postgresql"
 )
 
-// This file deals with the access of other nodes and of clients to the server.
+// Access lets other nodes replicate from the server, and checks whether they and the clients can reach it.
+type Access struct {
+	*installation
+	processes   *Processes
+	config      *Config
+	credentials *Credentials
+	sessions    *Sessions
+}
 
 // AllowReplication lets Role log in from the given addresses. live is the zero Live if the server cannot be
 // asked. pg_hba.conf cannot include a file before PostgreSQL 16.
-func (s *Server) AllowReplication(ctx context.Context, live Live, from []netip.Addr) (err error) {
+func (a *Access) AllowReplication(ctx context.Context, live Live, from []netip.Addr) (err error) {
 	file, kind := live.RulesFile, "host"
 	if file == "" {
-		if file, err = s.configured(ctx, "hba_file"); err != nil {
+		if file, err = a.config.value(ctx, "hba_file"); err != nil {
 			return err
 		}
-		if s.TLS.IsRequired() {
-			value, _ := s.configured(ctx, "ssl") // the same files have just been read
+		if a.credentials.tls.IsRequired() {
+			value, _ := a.config.value(ctx, "ssl") // the same files have just been read
 			live.HasTLS = value == "on"
 		}
 	} else if mayBeOpen(file) {
 		return nil
 	}
-	if s.TLS.IsRequired() && live.HasTLS { // otherwise the line would be an error; Inspect reports that case
+	if a.credentials.tls.IsRequired() && live.HasTLS { // otherwise the line would be an error; Inspect reports that case
 		kind = "hostssl"
 	}
 	changed, err := editFile(file, func(old string) string { return withReplicationRules(old, kind, from) })
 	if err != nil || !changed {
 		return err
 	}
-	return s.reload()
+	return a.processes.reload()
 }
 
 // withReplicationRules begins pg_hba.conf with a line for each address, unless the administrator has written the same line.
@@ -77,13 +83,13 @@ select json_build_object('Rules', t) from (select
 `
 
 // Inspect fills in the parts of an inspection that concern the server's files and sockets.
-func (s *Server) Inspect(ctx context.Context, live Live) (in postgresql.Inspection) {
-	in.Port, _ = s.Port() // a server that has answered has a port
+func (a *Access) Inspect(ctx context.Context, live Live) (in postgresql.Inspection) {
+	in.Port, _ = a.processes.Port() // a server that has answered has a port
 	in.Listening, in.HasClientRule = listeners(live.Addresses, in.Port), live.Rules != nil && live.Rules.HasClientRule
-	if in.IsReadOnly, in.NeedsTLS = live.IsReadOnly, s.TLS.IsRequired(); in.NeedsTLS && !live.HasTLS {
-		in.PeerError = "sslmode=" + s.TLS.Mode + " needs ssl = on in PostgreSQL, so no standby can connect to this node"
+	if in.IsReadOnly, in.NeedsTLS = live.IsReadOnly, a.credentials.tls.IsRequired(); in.NeedsTLS && !live.HasTLS {
+		in.PeerError = "sslmode=" + a.credentials.tls.Mode + " needs ssl = on in PostgreSQL, so no standby can connect to this node"
 	} else {
-		in.PeerError = s.rootCertProblem()
+		in.PeerError = a.credentials.rootCertProblem()
 	}
 	const prefix = "PostgreSQL would not start again: "
 	switch {
@@ -94,7 +100,7 @@ func (s *Server) Inspect(ctx context.Context, live Live) (in postgresql.Inspecti
 	case live.Rules.Error != "":
 		in.FileError = prefix + live.Rules.Error
 	case live.HasUnappliedValue:
-		if err := s.CheckConfiguration(ctx); err != nil {
+		if err := a.config.Check(ctx); err != nil {
 			in.FileError = prefix + err.Error()
 		}
 	}
@@ -128,12 +134,12 @@ func listeners(setting string, port int64) (addresses []netip.Addr) {
 	return addresses
 }
 
-// CanReach reports whether the port of a peer accepts a connection, with TLS if that is required. PostgreSQL does not log
-// a connection without data.
-func (s *Server) CanReach(ctx context.Context, peer Peer) bool {
-	const timeout = 1500 * time.Millisecond // enough to repeat one lost packet
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", net.JoinHostPort(peer.Host, strconv.FormatInt(peer.Port, 10)))
-	return err == nil && conn.Close() == nil && !s.hasTLSProblem(ctx, peer)
+// CheckRules returns an error if pg_hba.conf would prevent a start. A server that cannot be asked passes.
+func (a *Access) CheckRules(ctx context.Context) error {
+	problem, _ := a.sessions.query(ctx, `select format('line %s of %s: %s', line_number, current_setting('hba_file'), error)
+		from pg_hba_file_rules where error is not null limit 1`)
+	if problem != "" {
+		return errors.New(problem)
+	}
+	return nil
 }

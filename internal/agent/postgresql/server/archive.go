@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,7 +18,18 @@ import (
 	"gpcs/internal/base/atomicfile"
 )
 
-// This file reads and changes the queue of PostgreSQL's archiver, which is the directory pg_wal/archive_status.
+// Archive reads and changes the queue of PostgreSQL's archiver, which is the directory pg_wal/archive_status. It also
+// keeps and fetches the WAL files that have yet to be archived.
+type Archive struct {
+	*installation
+	processes   *Processes
+	data        *Data
+	volumes     *Volumes
+	config      *Config
+	credentials *Credentials
+	sessions    *Sessions
+	settings    *Settings
+}
 
 // backlogFile holds the postgresql.Backlog. It is in the data directory, so that other nodes can read it, and so that it
 // comes with a copy, a rewind or a snapshot.
@@ -30,33 +40,6 @@ const (
 	markReady = ".ready"
 	markDone  = ".done"
 )
-
-// HasBacklogFile reports whether this node keeps track of the archive.
-func (s *Server) HasBacklogFile() bool { return exists(s.inData(backlogFile)) }
-
-// listDir returns no names if the directory is unreadable.
-func listDir(dir string) (names []string) {
-	entries, _ := os.ReadDir(dir)
-	for _, entry := range entries {
-		names = append(names, entry.Name())
-	}
-	return names
-}
-
-func removeIfExists(name string) error {
-	if err := os.Remove(name); !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	return nil
-}
-
-// fileMode returns the mode of files in the data directory, which a backup tool may read through its group.
-func (s *Server) fileMode() fs.FileMode {
-	if info, err := os.Stat(s.DataDir); err == nil {
-		return info.Mode() & 0o640
-	}
-	return 0o600
-}
 
 func parseArchive(backlog []byte, files, marks []string) (state postgresql.ArchiveState) {
 	withSuffix := func(names []string, suffix string) map[string]bool {
@@ -75,14 +58,14 @@ func parseArchive(backlog []byte, files, marks []string) (state postgresql.Archi
 	return state
 }
 
-// ListArchive returns the fields Stored, Files, Ready, Done and Size of the local state. It runs no program.
-func (s *Server) ListArchive() postgresql.ArchiveState {
-	backlog, _ := os.ReadFile(s.inData(backlogFile)) // without it, nothing is known
-	files := listDir(s.inData("pg_wal"))
-	state := parseArchive(backlog, files, listDir(s.inData(markDir)))
+// List returns the fields Stored, Files, Ready, Done and Size of the local state. It runs no program.
+func (a *Archive) List() postgresql.ArchiveState {
+	backlog, _ := os.ReadFile(a.inData(backlogFile)) // without it, nothing is known
+	files := listDir(a.inData("pg_wal"))
+	state := parseArchive(backlog, files, listDir(a.inData(markDir)))
 	for _, name := range files {
 		if _, isSegment := state.Size.Start(name); isSegment && state.Size == 0 {
-			state.Size = wal.SegmentSize(fileSize(s.inData("pg_wal", name)))
+			state.Size = wal.SegmentSize(fileSize(a.inData("pg_wal", name)))
 		}
 	}
 	return state
@@ -108,8 +91,8 @@ select json_build_object('WALKeep', pg_size_bytes(regexp_replace(setting, '(\d)$
 	where lower(name) = 'wal_keep_size' and sourcefile <> %s and setting ~ '^\d+(\.\d+)?( *[kMGT]B)?$'
 	order by seqno desc limit 1`
 
-// ReadArchive queries the server of a peer, or the local one if peer is the zero Peer.
-func (s *Server) ReadArchive(ctx context.Context, peer Peer) (postgresql.ArchiveState, error) {
+// Read queries the server of a peer, or the local one if peer is the zero Peer.
+func (a *Archive) Read(ctx context.Context, peer Peer) (postgresql.ArchiveState, error) {
 	var row struct {
 		postgresql.Archiver
 		Mode, Timeline, History, Backlog string
@@ -118,11 +101,11 @@ func (s *Server) ReadArchive(ctx context.Context, peer Peer) (postgresql.Archive
 		WALKeep                          postgresql.Size
 		Marks, Files                     []string
 	}
-	conninfo, statements := s.localConninfo(), archiveQuery+fmt.Sprintf(walKeepQuery, literal(s.settingsFile()))
+	conninfo, statements := a.sessions.localConninfo(), archiveQuery+fmt.Sprintf(walKeepQuery, literal(a.settingsFile()))
 	if peer != (Peer{}) {
-		conninfo, statements = s.senderConninfo(peer), archiveQuery
+		conninfo, statements = a.credentials.senderConninfo(peer), archiveQuery
 	}
-	if err := s.queryJSON(ctx, conninfo, statements, &row); err != nil {
+	if err := a.sessions.queryJSON(ctx, conninfo, statements, &row); err != nil {
 		return postgresql.ArchiveState{}, err
 	}
 	state := parseArchive([]byte(row.Backlog), row.Files, row.Marks)
@@ -139,7 +122,7 @@ func (s *Server) ReadArchive(ctx context.Context, peer Peer) (postgresql.Archive
 }
 
 // FetchWAL copies a complete file from the pg_wal of a peer. size is the segment size.
-func (s *Server) FetchWAL(ctx context.Context, peer Peer, name string, size wal.SegmentSize) error {
+func (a *Archive) FetchWAL(ctx context.Context, peer Peer, name string, size wal.SegmentSize) error {
 	const chunk = 1 << 20
 	var statements strings.Builder
 	file := literal("pg_wal/" + name)
@@ -147,7 +130,7 @@ func (s *Server) FetchWAL(ctx context.Context, peer Peer, name string, size wal.
 	for at := wal.SegmentSize(0); at <= size; at += chunk {
 		fmt.Fprintf(&statements, "select encode(pg_read_binary_file(%s, %d, %d, false), 'hex');\n", file, at, chunk)
 	}
-	text, err := s.psql(ctx, s.senderConninfo(peer), statements.String())
+	text, err := a.sessions.psql(ctx, a.credentials.senderConninfo(peer), statements.String())
 	if err != nil {
 		return err
 	}
@@ -158,74 +141,74 @@ func (s *Server) FetchWAL(ctx context.Context, peer Peer, name string, size wal.
 	if _, isSegment := size.Start(name); isSegment && len(content) != int(size) {
 		return fmt.Errorf("the file has %d bytes instead of %d", len(content), size)
 	}
-	return atomicfile.Write(s.inData("pg_wal", name), content, s.fileMode())
+	return atomicfile.Write(a.inData("pg_wal", name), content, a.fileMode())
 }
 
 // RefusedDir returns the directory for the copies of postgresql.ArchivePlan.Refused.
-func (s *Server) RefusedDir() string { return filepath.Join(s.Dir, "wal.refused") }
+func (a *Archive) RefusedDir() string { return filepath.Join(a.Dir, "wal.refused") }
 
 // HasRefusedFiles reports whether RefusedDir has a file.
-func (s *Server) HasRefusedFiles() bool { return len(listDir(s.RefusedDir())) > 0 }
+func (a *Archive) HasRefusedFiles() bool { return len(listDir(a.RefusedDir())) > 0 }
 
-// ApplyArchivePlan executes a plan. With the zero plan, the node stops keeping track of the archive.
-func (s *Server) ApplyArchivePlan(ctx context.Context, p postgresql.ArchivePlan) (err error) {
+// ApplyPlan executes a plan. With the zero plan, the node stops keeping track of the archive.
+func (a *Archive) ApplyPlan(ctx context.Context, p postgresql.ArchivePlan) (err error) {
 	for _, name := range p.Refused {
-		saved := filepath.Join(s.RefusedDir(), name)
-		err = errors.Join(err, os.MkdirAll(s.RefusedDir(), 0o700), removeIfExists(saved),
-			copyFile(s.inData("pg_wal", name), saved), atomicfile.SyncDir(s.RefusedDir()))
+		saved := filepath.Join(a.RefusedDir(), name)
+		err = errors.Join(err, os.MkdirAll(a.RefusedDir(), 0o700), removeIfExists(saved),
+			copyFile(a.inData("pg_wal", name), saved), atomicfile.SyncDir(a.RefusedDir()))
 	}
 	for _, name := range p.Unmark {
-		err = errors.Join(err, s.unmark(name, markDone), s.unmark(name, markReady))
+		err = errors.Join(err, a.unmark(name, markDone), a.unmark(name, markReady))
 	}
 	if err == nil && len(p.Unmark) > 0 {
-		err = atomicfile.SyncDir(s.inData(markDir))
+		err = atomicfile.SyncDir(a.inData(markDir))
 	}
 	if err == nil {
-		err = s.storeBacklog(p.Backlog)
+		err = a.storeBacklog(p.Backlog)
 	}
 	if err != nil {
 		return err
 	}
 	for _, name := range p.MarkDone {
-		err = errors.Join(err, s.mark(name, markDone), s.unmark(name, markReady))
+		err = errors.Join(err, a.mark(name, markDone), a.unmark(name, markReady))
 	}
 	for _, name := range p.MarkReady {
 		// The plan may have missed a mark that the archiver was renaming.
-		if !exists(s.inData(markDir, name+markReady)) && !exists(s.inData(markDir, name+markDone)) {
-			err = errors.Join(err, s.mark(name, markReady))
+		if !exists(a.inData(markDir, name+markReady)) && !exists(a.inData(markDir, name+markDone)) {
+			err = errors.Join(err, a.mark(name, markReady))
 		}
 	}
 	if len(p.MarkReady) > 0 || len(p.MarkDone) > 0 || len(p.Backlog.Refusals) > 0 {
-		s.WakeArchiver()
+		a.WakeArchiver()
 	}
 	if err == nil && p.NeedsProbe { // an empty segment would not be switched
-		_, err = s.query(ctx, "select pg_current_xact_id(); select pg_switch_wal()")
+		_, err = a.sessions.query(ctx, "select pg_current_xact_id(); select pg_switch_wal()")
 	}
 	return err
 }
 
-func (s *Server) mark(name, suffix string) error {
-	return os.WriteFile(s.inData(markDir, name+suffix), nil, s.fileMode())
+func (a *Archive) mark(name, suffix string) error {
+	return os.WriteFile(a.inData(markDir, name+suffix), nil, a.fileMode())
 }
 
-func (s *Server) unmark(name, suffix string) error {
-	return removeIfExists(s.inData(markDir, name+suffix))
+func (a *Archive) unmark(name, suffix string) error {
+	return removeIfExists(a.inData(markDir, name+suffix))
 }
 
-func (s *Server) storeBacklog(b postgresql.Backlog) error {
+func (a *Archive) storeBacklog(b postgresql.Backlog) error {
 	if b.Through == "" {
-		return removeIfExists(s.inData(backlogFile))
+		return removeIfExists(a.inData(backlogFile))
 	}
 	text, err := json.Marshal(b)
-	if old, _ := os.ReadFile(s.inData(backlogFile)); err != nil || slices.Equal(old, text) {
+	if old, _ := os.ReadFile(a.inData(backlogFile)); err != nil || slices.Equal(old, text) {
 		return err
 	}
-	return atomicfile.Write(s.inData(backlogFile), text, s.fileMode())
+	return atomicfile.Write(a.inData(backlogFile), text, a.fileMode())
 }
 
 // WakeArchiver makes the archiver read its queue. It would do so within a minute anyway.
-func (s *Server) WakeArchiver() {
-	for _, p := range s.processes() {
+func (a *Archive) WakeArchiver() {
+	for _, p := range a.processes.list() {
 		if strings.Contains(p.title, ": archiver") {
 			_ = syscall.Kill(p.pid, syscall.SIGUSR1) // it may have exited
 		}
@@ -233,65 +216,59 @@ func (s *Server) WakeArchiver() {
 }
 
 // emptyQueue removes all .ready marks. The files still count as unarchived, because they have no .done mark either.
-func (s *Server) emptyQueue() (err error) {
-	for name := range s.ListArchive().Ready {
-		err = errors.Join(err, s.unmark(name, markReady))
+func (a *Archive) emptyQueue() (err error) {
+	for name := range a.List().Ready {
+		err = errors.Join(err, a.unmark(name, markReady))
 	}
 	return err
 }
 
-// CloseArchive prepares the stopped server for a start as a standby. A former primary stores its final backlog. The queue
+// Close prepares the stopped server for a start as a standby. A former primary stores its final backlog. The queue
 // is emptied, because another primary may have archived those files by the time at which this server is promoted.
-func (s *Server) CloseArchive(ctx context.Context) error {
-	state := s.ListArchive()
+func (a *Archive) Close(ctx context.Context) error {
+	state := a.List()
 	if state.Stored.Through == "" && len(state.Ready) == 0 {
 		return nil
 	}
-	control, err := s.ReadControl(ctx)
+	control, err := a.data.ReadControl(ctx)
 	if err == nil {
-		state.Mode, err = s.configured(ctx, "archive_mode")
+		state.Mode, err = a.config.value(ctx, "archive_mode")
 	}
 	if err != nil {
 		return err
 	}
-	if s.kind(control) != postgresql.OfStandby && !s.AwaitsFirstStart() {
-		if state.History, state.End, err = s.Log(control).End(0); err != nil {
+	if a.data.kind(control) != postgresql.OfStandby && !a.data.AwaitsFirstStart() {
+		if state.History, state.End, err = a.data.WAL(control).End(0); err != nil {
 			return err
 		}
-		if err := s.storeBacklog(state.Backlog()); err != nil {
+		if err := a.storeBacklog(state.Backlog()); err != nil {
 			return err
 		}
 	}
-	if state.Mode != "on" || !s.HasBacklogFile() {
+	if state.Mode != "on" || !a.data.HasBacklogFile() {
 		return nil
 	}
-	return s.emptyQueue()
-}
-
-// HasRoomForBacklog reports whether the disk can take more unarchived WAL. A failing archive must not fill it on all nodes.
-func (s *Server) HasRoomForBacklog(p postgresql.Params) bool {
-	free, err := s.FreeWALSpace()
-	return err == nil && free > s.usualWALKeep(p).Bytes()
+	return a.emptyQueue()
 }
 
 const settingWALKeep = "wal_keep_size"
 
 // KeepUnarchived makes wal_keep_size cover the backlog, because a standby ignores the marks when it removes WAL. While the
 // server runs, the setting grows only if the disk has enough space. configured is the administrator's value.
-func (s *Server) KeepUnarchived(p postgresql.Params, configured postgresql.Size) error {
-	usual := s.usualWALKeep(p)
-	wanted := postgresql.WALKeepSize(usual, s.ListArchive().UnarchivedSpan())
-	current, _ := postgresql.ParseSize(s.settings()[settingWALKeep]) // 0 if it is missing
-	if !s.HasRoomForBacklog(p) && s.IsRunning() {
+func (a *Archive) KeepUnarchived(p postgresql.Params, configured postgresql.Size) error {
+	usual := a.volumes.usualWALKeep(p)
+	wanted := postgresql.WALKeepSize(usual, a.List().UnarchivedSpan())
+	current, _ := postgresql.ParseSize(a.settings.read()[settingWALKeep]) // 0 if it is missing
+	if !a.volumes.HasRoomForBacklog(p) && a.processes.IsRunning() {
 		wanted = min(wanted, max(current, usual))
 	}
 	if p.MaxWALKeep == 0 {
 		wanted = max(wanted, configured)
 	}
 	if wanted > configured {
-		changed, err := editFile(s.inData("postgresql.auto.conf"), func(text string) string { return withoutSettings(text, settingWALKeep) })
+		changed, err := editFile(a.inData("postgresql.auto.conf"), func(text string) string { return withoutSettings(text, settingWALKeep) })
 		if changed && err == nil {
-			err = s.reload()
+			err = a.processes.reload()
 		}
 		if err != nil {
 			return err
@@ -300,21 +277,21 @@ func (s *Server) KeepUnarchived(p postgresql.Params, configured postgresql.Size)
 	if wanted == current {
 		return nil
 	}
-	return s.change(map[string]string{settingWALKeep: wanted.String()})
+	return a.settings.change(map[string]string{settingWALKeep: wanted.String()})
 }
 
 // keepUnarchivedAtStart calls KeepUnarchived after the agent's settings have been reset.
-func (s *Server) keepUnarchivedAtStart(ctx context.Context, p postgresql.Params) error {
-	if !s.HasBacklogFile() {
+func (a *Archive) keepUnarchivedAtStart(ctx context.Context, p postgresql.Params) error {
+	if !a.data.HasBacklogFile() {
 		return nil
 	}
-	if mode, err := s.configured(ctx, "archive_mode"); err != nil || mode == "off" {
+	if mode, err := a.config.value(ctx, "archive_mode"); err != nil || mode == "off" {
 		return err
 	}
-	megabytes, err := s.configured(ctx, settingWALKeep)
+	megabytes, err := a.config.value(ctx, settingWALKeep)
 	if err != nil {
 		return err
 	}
 	configured, _ := postgresql.ParseSize(megabytes + "MB") // fails only for 0
-	return s.KeepUnarchived(p, configured)
+	return a.KeepUnarchived(p, configured)
 }

@@ -20,8 +20,8 @@ const commitSettingsColumn = `(select json_agg(t) from (
 
 // SynchronizeSubscription makes a subscription confirm a change to its publisher only once the commit has been acknowledged. By
 // default, its worker overrides synchronous_commit with off. As with GRANT, no event trigger is fired.
-func (s *Server) SynchronizeSubscription(ctx context.Context, database, name string) error {
-	_, err := s.psql(ctx, s.localConninfo()+" dbname="+quote(database), fmt.Sprintf(`set session_replication_role = replica;
+func (q *SQL) SynchronizeSubscription(ctx context.Context, database, name string) error {
+	_, err := q.sessions.psql(ctx, q.sessions.localConninfo()+" dbname="+quote(database), fmt.Sprintf(`set session_replication_role = replica;
 set lock_timeout = '500ms';
 \set VERBOSITY terse
 select format('alter subscription %%I set (synchronous_commit = on)', %s) \gexec`, literal(name)))

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"context"
 	"encoding/binary"
 	"io"
 	"io/fs"
@@ -24,13 +23,13 @@ const (
 
 // hasNoUserObjects reports whether the files show no database, role, table, function or other object that was added after
 // initdb. It does not see changes after the last checkpoint. Anything unreadable counts as an object.
-func (s *Server) hasNoUserObjects(c Control) bool {
+func (d *Data) hasNoUserObjects(c Control) bool {
 	if c.number("Latest checkpoint's TimeLineID") != 1 {
 		return false
 	}
 	isUsed := false
 	for _, top := range []string{"global", "base"} {
-		err := fs.WalkDir(os.DirFS(s.inData(top)), ".", func(name string, e fs.DirEntry, err error) error {
+		err := fs.WalkDir(os.DirFS(d.inData(top)), ".", func(name string, e fs.DirEntry, err error) error {
 			if err != nil {
 				return err
 			}
@@ -40,9 +39,9 @@ func (s *Server) hasNoUserObjects(c Control) bool {
 			case oid >= firstUserOID:
 				isUsed = true
 			case oid == largeObjectsOID:
-				isUsed = isUsed || fileSize(s.inData(top, name)) > 0
+				isUsed = isUsed || fileSize(d.inData(top, name)) > 0
 			case !e.IsDir() && oid <= lastCatalogOID && oid != statisticsOID:
-				isUsed = isUsed || hasUserRows(s.inData(top, name), int(c.number("Database block size")))
+				isUsed = isUsed || hasUserRows(d.inData(top, name), int(c.number("Database block size")))
 			}
 			if isUsed {
 				return fs.SkipAll
@@ -106,44 +105,19 @@ func rowExtent(item uint32) (offset, size int) {
 	return high, low
 }
 
-// RunsUnused reports whether the server runs as a primary to which nothing has ever been added. If the files suggest that,
-// it requests a checkpoint and reads them again.
-func (s *Server) RunsUnused(ctx context.Context) bool {
-	looksUnused := func() bool {
-		c, err := s.ReadControl(ctx)
-		return err == nil && s.hasNoUserObjects(c)
-	}
-	return s.IsRunning() && !s.IsStandby() && looksUnused() && s.Checkpoint(ctx) == nil && looksUnused()
-}
-
-// fileSize returns 0 for a file that is missing.
-func fileSize(name string) int64 {
-	if info, err := os.Stat(name); err == nil {
-		return info.Size()
-	}
-	return 0
-}
-
 // Sizes returns the size of all databases, and the size of their unlogged tables.
-func (s *Server) Sizes() (totalBytes, unloggedBytes int64) {
+func (d *Data) Sizes() (totalBytes, unloggedBytes int64) {
 	for _, pattern := range []string{"base/*/*", "pg_tblspc/*/*/*/*"} {
-		names, _ := fs.Glob(os.DirFS(s.DataDir), pattern) // the patterns are valid
+		names, _ := fs.Glob(os.DirFS(d.DataDir), pattern) // the patterns are valid
 		for _, name := range names {
-			size := fileSize(s.inData(name))
+			size := fileSize(d.inData(name))
 			totalBytes += size
 			// Only an unlogged relation has an initialization fork, and only a table's fork is empty.
-			fork, err := os.Stat(s.inData(strings.TrimSuffix(name, filepath.Ext(name)) + "_init"))
+			fork, err := os.Stat(d.inData(strings.TrimSuffix(name, filepath.Ext(name)) + "_init"))
 			if err == nil && fork.Size() == 0 {
 				unloggedBytes += size
 			}
 		}
 	}
 	return totalBytes, unloggedBytes
-}
-
-// Databases returns the names of the running server's databases, without the templates.
-func (s *Server) Databases(ctx context.Context) (names []string, err error) {
-	err = s.queryJSON(ctx, s.localConninfo(),
-		"select to_json(array(select datname from pg_database where not datistemplate order by 1))", &names)
-	return names, err
 }

@@ -28,19 +28,19 @@ func TestIdentify_FindsUserObjects(t *testing.T) {
 			{statements: "create function public.f() returns int return 1"},
 			{statements: "select lo_create(42)"},
 		} {
-			if err := errors.Join(os.RemoveAll(s.DataDir), exec.Command("cp", "-a", pristine, s.DataDir).Run(), s.Start(ctx, time.Minute)); err != nil {
+			if err := errors.Join(os.RemoveAll(s.DataDir), exec.Command("cp", "-a", pristine, s.DataDir).Run(), s.Lifecycle.Start(ctx, time.Minute)); err != nil {
 				t.Fatal(err)
 			}
-			_, queryErr := s.query(ctx, tt.statements)
-			runsUnused, stopErr := s.RunsUnused(ctx), s.Stop(ctx, time.Minute)
-			data, _, err := s.Identify(ctx)
+			_, queryErr := s.Sessions.query(ctx, tt.statements)
+			runsUnused, stopErr := s.SQL.RunsUnused(ctx), s.Lifecycle.Stop(ctx, time.Minute)
+			data, _, err := s.Data.Identify(ctx)
 			if err := errors.Join(queryErr, stopErr, err); err != nil {
 				t.Fatal(err)
 			}
 			if runsUnused != tt.isUnused || (data.Kind == postgresql.Unused) != tt.isUnused {
 				t.Errorf("%s: RunsUnused = %t, and the kind is %s, want unused = %t", tt.statements, runsUnused, data.Kind, tt.isUnused)
 			}
-			if _, got := s.Sizes(); got != tt.unloggedBytes {
+			if _, got := s.Data.Sizes(); got != tt.unloggedBytes {
 				t.Errorf("%s: %d bytes are unlogged, want %d", tt.statements, got, tt.unloggedBytes)
 			}
 		}

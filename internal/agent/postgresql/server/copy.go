@@ -16,11 +16,21 @@ import (
 	"gpcs/internal/base/atomicfile"
 )
 
-// This file fills an empty data directory. Each part of the copy grows in a partialCopy on its own file system.
+// Copier fills an empty data directory, with pg_basebackup or with the administrator's script. Each part of the copy
+// grows in a partialCopy on its own file system.
+type Copier struct {
+	*installation
+	volumes     *Volumes
+	config      *Config
+	credentials *Credentials
+	sessions    *Sessions
+	journal     *journal
+	stash       *Stash
+}
 
 // HasPartialCopy reports whether a copy, or the move before it, has begun, and has neither ended nor been discarded.
-func (s *Server) HasPartialCopy() bool {
-	return exists(s.inData(partialCopy)) || exists(s.replacementFile())
+func (c *Copier) HasPartialCopy() bool {
+	return exists(c.inData(partialCopy)) || exists(c.journal.file())
 }
 
 // copyTarget says where a copy goes.
@@ -53,39 +63,39 @@ func (t copyTarget) discard() (err error) {
 
 // beginCopy discards any earlier attempt, and claims the locations of the primary's tablespaces. A node keeps its own
 // location of a tablespace.
-func (s *Server) beginCopy(ctx context.Context, primary Peer, walDir string) (t copyTarget, err error) {
-	t = copyTarget{dataDir: s.DataDir, walDir: s.walVolume(walDir), local: tablespaces{}}
-	if err := errors.Join(t.discard(), os.MkdirAll(s.DataDir, 0o700), os.Chmod(s.DataDir, 0o700)); err != nil {
+func (c *Copier) beginCopy(ctx context.Context, primary Peer, walDir string) (t copyTarget, err error) {
+	t = copyTarget{dataDir: c.DataDir, walDir: c.volumes.walVolume(walDir), local: tablespaces{}}
+	if err := errors.Join(t.discard(), os.MkdirAll(c.DataDir, 0o700), os.Chmod(c.DataDir, 0o700)); err != nil {
 		return t, err
 	}
-	err = s.queryJSON(ctx, s.senderConninfo(primary), `select coalesce(json_object_agg(oid, location), '{}')
+	err = c.sessions.queryJSON(ctx, c.credentials.senderConninfo(primary), `select coalesce(json_object_agg(oid, location), '{}')
 		from pg_tablespace, pg_tablespace_location(oid) location where starts_with(location, '/')`, &t.primary)
 	if err != nil || len(t.primary) == 0 {
 		return t, err
 	}
-	_, own, stashErr := s.findStash()
-	r, journalErr := s.loadReplacement()
-	version, err := s.Version(ctx)
+	_, own, stashErr := c.stash.find()
+	r, journalErr := c.journal.load()
+	version, err := c.Version(ctx)
 	if err := errors.Join(stashErr, journalErr, err); err != nil {
 		return t, err
 	}
 	for oid, location := range t.primary {
 		location = cmp.Or(own.Tablespaces[oid], filepath.Clean(location))
-		if err := s.checkLocation(location, version); err != nil {
+		if err := c.checkLocation(location, version); err != nil {
 			return t, err
 		}
 		t.local[oid], r.Owned[location] = location, version
 	}
-	return t, errors.Join(t.discard(), s.storeReplacement(r))
+	return t, errors.Join(t.discard(), c.journal.store(r))
 }
 
 // checkLocation returns an error unless a copy can put a tablespace into a directory.
-func (s *Server) checkLocation(location, version string) error {
-	if s.isInData(location) {
+func (c *Copier) checkLocation(location, version string) error {
+	if c.isInData(location) {
 		return fmt.Errorf("the primary's tablespace %s is inside the data directory. Move it to another directory there", location)
 	}
 	if err := os.MkdirAll(location, 0o700); err != nil || !isWritable(location) {
-		return fmt.Errorf("the primary has a tablespace in %s. Create that directory on this node, with the owner %s", location, s.Owner.Name)
+		return fmt.Errorf("the primary has a tablespace in %s. Create that directory on this node, with the owner %s", location, c.Owner.Name)
 	}
 	if names := versionEntries(location, version); len(names) > 0 {
 		return fmt.Errorf("the copy needs %s, which has the tablespace of an unknown database. If no server uses that, move it away",
@@ -99,9 +109,9 @@ const DamageFile = "damaged-files"
 
 // Copy fills the empty data directory with pg_basebackup. walDir is the empty directory for the WAL, or "" for pg_wal.
 // Damaged pages are copied as they are, because all other data would otherwise have no standby. DamageFile then names them.
-func (s *Server) Copy(ctx context.Context, primary Peer, node, walDir string, progress func(percent int64)) error {
-	note := filepath.Join(s.Dir, DamageFile)
-	err := s.copyWith(ctx, primary, node, walDir, progress)
+func (c *Copier) Copy(ctx context.Context, primary Peer, node, walDir string, progress func(percent int64)) error {
+	note := filepath.Join(c.Dir, DamageFile)
+	err := c.copyWith(ctx, primary, node, walDir, progress)
 	if err == nil {
 		_ = removeIfExists(note) // a stale file only causes advice
 	}
@@ -113,18 +123,18 @@ func (s *Server) Copy(ctx context.Context, primary Peer, node, walDir string, pr
 	if writeErr := atomicfile.Write(note, []byte(names+"\n"), 0o600); writeErr != nil {
 		return errors.Join(err, writeErr)
 	}
-	return s.copyWith(ctx, primary, node, walDir, progress, "--no-verify-checksums")
+	return c.copyWith(ctx, primary, node, walDir, progress, "--no-verify-checksums")
 }
 
 // copyWith runs pg_basebackup once, with additional options.
-func (s *Server) copyWith(ctx context.Context, primary Peer, node, walDir string, progress func(percent int64), options ...string) error {
-	t, err := s.beginCopy(ctx, primary, walDir)
+func (c *Copier) copyWith(ctx context.Context, primary Peer, node, walDir string, progress func(percent int64), options ...string) error {
+	t, err := c.beginCopy(ctx, primary, walDir)
 	if err != nil {
 		return err
 	}
 	// The node's own slot keeps the WAL from the end of the copy until the server connects.
-	cmd := s.command(ctx, "pg_basebackup", "--progress", "--checkpoint=fast", "--no-password", "--no-manifest",
-		"--slot="+postgresql.StandbyName(node), "--pgdata="+t.inPartial(), "--dbname="+s.conninfo(primary))
+	cmd := c.command(ctx, "pg_basebackup", "--progress", "--checkpoint=fast", "--no-password", "--no-manifest",
+		"--slot="+postgresql.StandbyName(node), "--pgdata="+t.inPartial(), "--dbname="+c.credentials.conninfo(primary))
 	cmd.Args = append(cmd.Args, options...)
 	if t.walDir != "" {
 		cmd.Args = append(cmd.Args, "--waldir="+filepath.Join(t.walDir, partialCopy))
@@ -133,13 +143,13 @@ func (s *Server) copyWith(ctx context.Context, primary Peer, node, walDir string
 	for oid, location := range t.local {
 		cmd.Args = append(cmd.Args, "--tablespace-mapping="+escape(t.primary[oid])+"="+escape(filepath.Join(location, partialCopy)))
 	}
-	free, err := freeSpace(s.DataDir)
+	free, err := freeSpace(c.DataDir)
 	if err != nil {
 		return err
 	}
-	err = s.transfer(cmd, func(percent, total int64) error {
+	err = c.transfer(cmd, func(percent, total int64) error {
 		if total > free {
-			return fmt.Errorf("the database has %d MB, and %s has %d MB free", total>>20, s.DataDir, free>>20)
+			return fmt.Errorf("the database has %d MB, and %s has %d MB free", total>>20, c.DataDir, free>>20)
 		}
 		progress(percent)
 		return nil
@@ -152,11 +162,11 @@ func (s *Server) copyWith(ctx context.Context, primary Peer, node, walDir string
 	if err != nil {
 		return errors.Join(err, t.discard())
 	}
-	return s.endCopy(t)
+	return c.endCopy(t)
 }
 
 // endCopy moves a finished copy into its directories, and restores the node's own files.
-func (s *Server) endCopy(t copyTarget) error {
+func (c *Copier) endCopy(t copyTarget) error {
 	err := atomicfile.Write(t.inPartial("standby.signal"), nil, 0o600)
 	if err == nil && t.walDir != "" {
 		err = relink(t.inPartial("pg_wal"), t.walDir)
@@ -173,7 +183,7 @@ func (s *Server) endCopy(t copyTarget) error {
 	if err != nil {
 		return errors.Join(err, t.discard())
 	}
-	return s.unstash(true)
+	return c.stash.unstash(true)
 }
 
 // completeCopy moves a finished copy up into its directory.

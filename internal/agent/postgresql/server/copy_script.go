@@ -17,22 +17,21 @@ import (
 // This file fills an empty data directory with a script of the administrator's. The script is a file of the database's
 // owner, and not a parameter, so that the right to change the CIB does not include running commands as that user.
 
-// CopyScript returns the name of the script.
-func (s *Server) CopyScript() string { return filepath.Join(s.Dir, "copy.sh") }
+// Script returns the name of the script.
+func (c *Copier) Script() string { return filepath.Join(c.Dir, "copy.sh") }
 
-// HasCopyScript reports whether the administrator has written the script.
-func (s *Server) HasCopyScript() bool { return exists(s.CopyScript()) }
+// HasScript reports whether the administrator has written the script.
+func (c *Copier) HasScript() bool { return exists(c.Script()) }
 
 // CopyByScript is like Copy, but runs the script. up describes the primary. The result needs CatchUpSettings for its first start.
-func (s *Server) CopyByScript(ctx context.Context, primary Peer, up PeerState, walDir string) error {
-	t, err := s.beginCopy(ctx, primary, walDir)
+func (c *Copier) CopyByScript(ctx context.Context, primary Peer, up PeerState, walDir string) error {
+	t, err := c.beginCopy(ctx, primary, walDir)
 	if err != nil {
 		return err
 	}
-	restored := *s
-	restored.DataDir = t.inPartial()
-	if err = s.runCopyScript(ctx, restored.DataDir); err == nil {
-		err = restored.adaptBackup(ctx, primary, up)
+	err = c.runScript(ctx, t.inPartial())
+	if err == nil {
+		err = c.backupIn(t.inPartial()).adapt(ctx, primary, up)
 	}
 	if err == nil && t.walDir != "" {
 		err = t.moveWAL()
@@ -45,16 +44,16 @@ func (s *Server) CopyByScript(ctx context.Context, primary Peer, up PeerState, w
 	if err != nil {
 		return errors.Join(err, t.discard())
 	}
-	return s.endCopy(t)
+	return c.endCopy(t)
 }
 
-func (s *Server) runCopyScript(ctx context.Context, dir string) error {
-	log, err := os.OpenFile(filepath.Join(s.Dir, "copy.log"), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+func (c *Copier) runScript(ctx context.Context, dir string) error {
+	log, err := os.OpenFile(filepath.Join(c.Dir, "copy.log"), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}
 	defer log.Close()
-	cmd := s.shell(ctx, "-e", s.CopyScript())
+	cmd := c.shell(ctx, "-e", c.Script())
 	cmd.Env, cmd.Stdout, cmd.Stderr = append(cmd.Env, "PGDATA="+dir), log, log
 	if err := errors.Join(os.Mkdir(dir, 0o700), AsRoot(cmd.Start)); err != nil {
 		return err
@@ -73,9 +72,25 @@ func syncFileSystem(dir string) error {
 	return errors.Join(unix.Syncfs(int(file.Fd())), file.Close())
 }
 
-// adaptBackup checks that the data directory has a backup of the primary's database, and removes what the script has added.
-func (s *Server) adaptBackup(ctx context.Context, primary Peer, up PeerState) error {
-	data, control, err := s.Identify(ctx)
+// restoredBackup is the directory that the script has filled, before it becomes the data directory.
+type restoredBackup struct {
+	*installation
+	data      *Data
+	archive   *Archive
+	timelines *Timelines
+}
+
+// backupIn returns the backup in a directory.
+func (c *Copier) backupIn(dir string) *restoredBackup {
+	in := *c.installation
+	in.DataDir = dir
+	s := assemble(&in, &Credentials{&in, c.credentials.tls}, "")
+	return &restoredBackup{&in, s.Data, s.Archive, s.Timelines}
+}
+
+// adapt checks that the data directory has a backup of the primary's database, and removes what the script has added.
+func (b *restoredBackup) adapt(ctx context.Context, primary Peer, up PeerState) error {
+	data, control, err := b.data.Identify(ctx)
 	switch {
 	case err != nil:
 		return err
@@ -85,7 +100,7 @@ func (s *Server) adaptBackup(ctx context.Context, primary Peer, up PeerState) er
 		return fmt.Errorf("it has restored another database (system %s instead of %s)", data.System, up.System)
 	}
 	// A tool's own restore_command names the directory into which it has restored.
-	_, err = editFile(s.inData("postgresql.auto.conf"), func(old string) (text string) {
+	_, err = editFile(b.inData("postgresql.auto.conf"), func(old string) (text string) {
 		for line := range strings.Lines(old) {
 			if !strings.Contains(line, partialCopy) {
 				text += line
@@ -93,33 +108,33 @@ func (s *Server) adaptBackup(ctx context.Context, primary Peer, up PeerState) er
 		}
 		return text
 	})
-	err = errors.Join(err, removeIfExists(s.inData("recovery.signal")), removeIfExists(s.inData("postmaster.pid")),
-		os.MkdirAll(s.inData(markDir), 0o700))
+	err = errors.Join(err, removeIfExists(b.inData("recovery.signal")), removeIfExists(b.inData("postmaster.pid")),
+		os.MkdirAll(b.inData(markDir), 0o700))
 	if err != nil {
 		return err
 	}
-	return s.copyHistory(ctx, primary, up.History, s.Log(control).SegmentSize)
+	return b.copyHistory(ctx, primary, up.History, b.data.WAL(control).SegmentSize)
 }
 
 // copyHistory replaces the history files with the primary's. The script may have restored foreign ones from the archive.
-func (s *Server) copyHistory(ctx context.Context, primary Peer, history wal.History, size wal.SegmentSize) (err error) {
-	for _, name := range listDir(s.inData("pg_wal")) {
+func (b *restoredBackup) copyHistory(ctx context.Context, primary Peer, history wal.History, size wal.SegmentSize) (err error) {
+	for _, name := range listDir(b.inData("pg_wal")) {
 		if id := wal.FileTimeline(name); strings.HasSuffix(name, ".history") || id != 0 && !history.Has(id) {
-			err = errors.Join(err, os.Remove(s.inData("pg_wal", name)))
+			err = errors.Join(err, os.Remove(b.inData("pg_wal", name)))
 		}
 	}
 	last := history.Last().ID
 	if err != nil || len(history) == 1 {
 		return err
 	}
-	if err := s.FetchWAL(ctx, primary, wal.HistoryFile(last), size); err != nil {
+	if err := b.archive.FetchWAL(ctx, primary, wal.HistoryFile(last), size); err != nil {
 		return fmt.Errorf("fetch the primary's history: %w", err)
 	}
-	text, err := os.ReadFile(s.inData("pg_wal", wal.HistoryFile(last)))
+	text, err := os.ReadFile(b.inData("pg_wal", wal.HistoryFile(last)))
 	for id, content := range wal.AncestorHistories(string(text)) { // the primary may lack these files
-		err = errors.Join(err, atomicfile.Write(s.inData("pg_wal", wal.HistoryFile(id)), []byte(content), s.fileMode()))
+		err = errors.Join(err, atomicfile.Write(b.inData("pg_wal", wal.HistoryFile(id)), []byte(content), b.fileMode()))
 	}
-	return errors.Join(err, s.SkipTimelines(history[0].ID, last))
+	return errors.Join(err, b.timelines.Skip(history[0].ID, last))
 }
 
 // moveWAL moves the restored pg_wal to the node's separate WAL directory.
@@ -136,8 +151,8 @@ func (t copyTarget) moveWAL() error {
 
 // CatchUpSettings returns the settings with which a restored backup replays the archive, up to the primary's timeline. They
 // hide the archive's history files.
-func (s *Server) CatchUpSettings(ctx context.Context, timeline uint32) ([]string, error) {
-	command, err := s.restoreCommand(ctx)
+func (c *Copier) CatchUpSettings(ctx context.Context, timeline uint32) ([]string, error) {
+	command, err := c.config.restoreCommand(ctx)
 	if command != "" {
 		command = "case %f in *.history) exit 1;; esac; " + command
 	}

@@ -16,19 +16,19 @@ func TestCopyByScript_FollowsOnlyThePrimary(t *testing.T) {
 		home := a.Owner.Home
 		p := newServerPair(t, a, fmt.Sprintf("archive_mode = on\narchive_command = 'cp %%p %s/%%f'\n", home))
 		p.sql(a, "create table public.t as select 1 n")
-		_, err := run(a.command(p.ctx, "pg_basebackup", "--checkpoint=fast", "--wal-method=none", "--pgdata="+home+"/backup", "--dbname="+a.localConninfo()))
-		check(t, err, a.Stop(p.ctx, time.Minute), p.b.SkipTimelines(1, 3), p.b.Promote(p.ctx), p.b.PrepareForStandbys(p.ctx, "secret", nil))
+		_, err := run(a.command(p.ctx, "pg_basebackup", "--checkpoint=fast", "--wal-method=none", "--pgdata="+home+"/backup", "--dbname="+a.Sessions.localConninfo()))
+		check(t, err, a.Lifecycle.Stop(p.ctx, time.Minute), p.b.Timelines.Skip(1, 3), p.b.Lifecycle.Promote(p.ctx), p.b.SQL.PrepareForStandbys(p.ctx, "secret", nil))
 		p.sql(p.b, "insert into public.t values (2); select pg_switch_wal(); insert into public.t values (3)")
 		writeFiles(t, home, map[string]string{wal.HistoryFile(2): "1\t1/0\ttest\n", wal.HistoryFile(4): "1\t1/0\ttest\n"})
 		_, err = editFile(a.configFile(), func(old string) string { return old + "restore_command = 'cp " + home + "/%f %p'\n" })
-		check(t, err, os.Mkdir(home+"/wal", 0o700), a.StashOwnFiles(p.ctx, Keep{Configuration: true}))
-		_, err = a.MoveAside("")
-		up, registerErr := a.Register(p.ctx, socketOf(p.b), "a")
+		check(t, err, os.Mkdir(home+"/wal", 0o700), a.Stash.Save(p.ctx, Keep{Configuration: true}))
+		_, err = a.Mover.MoveAside("")
+		up, registerErr := a.Peers.Register(p.ctx, socketOf(p.b), "a")
 		check(t, err, registerErr)
 
 		restore := func(script string) error {
-			check(t, os.WriteFile(a.CopyScript(), []byte(script), 0o600))
-			return a.CopyByScript(p.ctx, socketOf(p.b), up, home+"/wal")
+			check(t, os.WriteFile(a.Copier.Script(), []byte(script), 0o600))
+			return a.Copier.CopyByScript(p.ctx, socketOf(p.b), up, home+"/wal")
 		}
 		for script, want := range map[string]string{`touch "$PGDATA/part"; false; true`: "exit status 1", "true": "no database",
 			`initdb --no-sync "$PGDATA"`: "another database"} {
@@ -37,10 +37,10 @@ func TestCopyByScript_FollowsOnlyThePrimary(t *testing.T) {
 			}
 		}
 		check(t, restore(`test "$(id -ru)" != 0; cp -a ~/backup/. "$PGDATA"; cp ~/*.history "$PGDATA/pg_wal"`))
-		settings, err := a.CatchUpSettings(p.ctx, 3)
-		check(t, err, a.FetchFrom(socketOf(p.b)), a.Start(p.ctx, time.Minute, append(recoverySettings, settings...)...))
+		settings, err := a.Copier.CatchUpSettings(p.ctx, 3)
+		check(t, err, a.Upstream.FetchFrom(socketOf(p.b)), a.Lifecycle.Start(p.ctx, time.Minute, append(recoverySettings, settings...)...))
 		p.await(a, "select count(*) = 3 from public.t")
-		check(t, a.Stop(p.ctx, time.Minute), a.Start(p.ctx, time.Minute, recoverySettings...))
+		check(t, a.Lifecycle.Stop(p.ctx, time.Minute), a.Lifecycle.Start(p.ctx, time.Minute, recoverySettings...))
 		skipped, _ := os.ReadFile(home + "/wal/" + wal.HistoryFile(2))
 		if got := p.timelineOf(a); got != 3 || string(skipped) != placeholderHistory || exists(a.inData("pg_wal", wal.HistoryFile(4))) {
 			t.Errorf("the standby is on timeline %d with the files %v, want 3 and no foreign history", got, listDir(a.inData("pg_wal")))

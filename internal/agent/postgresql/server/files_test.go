@@ -63,7 +63,7 @@ func TestLocator_Find(t *testing.T) {
 func fileServer(t *testing.T, files map[string]string) (*Server, string) {
 	root := t.TempDir()
 	writeFiles(t, root, files)
-	s := New(Layout{ConfigDir: root + "/data", DataDir: root + "/data"}, Owner{Home: root}, "db")
+	s := New(Options{Layout: Layout{ConfigDir: root + "/data", DataDir: root + "/data"}, Owner: Owner{Home: root}, Resource: "db"})
 	s.manualDir = root + "/run"
 	return s, root
 }
@@ -74,8 +74,8 @@ func TestWaitFor_OverridesOtherFiles(t *testing.T) {
 		"data/postgresql.auto.conf": "work_mem = '1MB'\nSynchronous_Standby_Names = ''\n",
 	})
 	for range 2 {
-		if err := s.WaitFor([]string{"a", "b"}); err != nil || !s.WaitsFor([]string{"a", "b"}) {
-			t.Fatalf("error %v, settings %v", err, s.settings())
+		if err := s.Settings.WaitFor([]string{"a", "b"}); err != nil || !s.Settings.WaitsFor([]string{"a", "b"}) {
+			t.Fatalf("error %v, settings %v", err, s.Settings.read())
 		}
 	}
 	for name, want := range map[string]string{
@@ -90,7 +90,7 @@ func TestWaitFor_OverridesOtherFiles(t *testing.T) {
 
 func TestReassert_KeepsCommitsWaitingWithoutItsFile(t *testing.T) {
 	s, _ := fileServer(t, map[string]string{"data/postgresql.conf": "port = 1"})
-	if err := s.Reassert(Live{}); err != nil {
+	if err := s.Settings.Reassert(Live{}); err != nil {
 		t.Fatal(err)
 	}
 	if text, _ := os.ReadFile(s.settingsFile()); !strings.Contains(string(text), settingStandbys+" = "+quote(placeholderStandby)) {
@@ -103,7 +103,7 @@ func TestMoveAside_KeepsDataAndWAL(t *testing.T) {
 	if err := os.Symlink(root+"/wal", s.inData("pg_wal")); err != nil {
 		t.Fatal(err)
 	}
-	moved, err := s.MoveAside(s.WALDir())
+	moved, err := s.Mover.MoveAside(s.Volumes.WALDir())
 	if got, _ := os.ReadFile(moved + "/pg_wal/segment"); err != nil || string(got) != "commits" {
 		t.Errorf("error %v, and the moved directory's WAL is %q", err, got)
 	}
@@ -121,7 +121,7 @@ func TestCopy_DeletesOnlyItsOwnFiles(t *testing.T) {
 		t.Error("the copy was completed in a directory with other files")
 	}
 	s.BinDir = "/nonexistent"
-	if err := s.Copy(t.Context(), Peer{}, "a", "", func(int64) {}); err == nil || s.HasPartialCopy() || !exists(s.inData("restored", "base")) {
+	if err := s.Copier.Copy(t.Context(), Peer{}, "a", "", func(int64) {}); err == nil || s.Copier.HasPartialCopy() || !exists(s.inData("restored", "base")) {
 		t.Errorf("error %v, want a failure that removes only the partial copy", err)
 	}
 }
@@ -143,8 +143,8 @@ func TestExitCause_IgnoresUnrelatedMessages(t *testing.T) {
 		"PANIC:  old\n" + startMark + unrelated:                     "the cause is unknown",
 		startMark + "PANIC:  No space left on device\n" + unrelated: "No space left on device",
 	} {
-		if s, _ := fileServer(t, map[string]string{"gpcs/db/postgresql.log": log}); !strings.HasPrefix(s.exitCause(), want) {
-			t.Errorf("the cause is %q, want %q", s.exitCause(), want)
+		if s, _ := fileServer(t, map[string]string{"gpcs/db/postgresql.log": log}); !strings.HasPrefix(s.Log.exitCause(), want) {
+			t.Errorf("the cause is %q, want %q", s.Log.exitCause(), want)
 		}
 	}
 }
@@ -152,7 +152,7 @@ func TestExitCause_IgnoresUnrelatedMessages(t *testing.T) {
 func TestKeepUnarchived_DisablesLowerValue(t *testing.T) {
 	for configured, want := range map[postgresql.Size]string{64: "", 9000: "wal_keep_size = 9000MB"} {
 		s, _ := fileServer(t, map[string]string{"data/postgresql.auto.conf": "wal_keep_size = " + configured.String()})
-		check(t, s.KeepUnarchived(postgresql.Params{}, configured))
+		check(t, s.Archive.KeepUnarchived(postgresql.Params{}, configured))
 		if got := activeLines(s.inData("postgresql.auto.conf")); got != want {
 			t.Errorf("postgresql.auto.conf has %q, want %q", got, want)
 		}
@@ -163,8 +163,8 @@ func TestKeepUnarchived_DisablesLowerValue(t *testing.T) {
 func TestDetach_RemovesUpstreamThatRelease040Stored(t *testing.T) {
 	s, _ := fileServer(t, map[string]string{"data/postgresql.conf": "port = 1",
 		"gpcs/db/postgresql.conf": "primary_conninfo = 'host=a'\nprimary_slot_name = 'gpcs_b'\nwal_keep_size = '7MB'\n"})
-	check(t, s.Detach())
-	if got := s.settings(); got[settingUpstream] != "" || got[settingSlot] != "" || got[settingWALKeep] != "7MB" {
+	check(t, s.Upstream.Detach())
+	if got := s.Settings.read(); got[settingUpstream] != "" || got[settingSlot] != "" || got[settingWALKeep] != "7MB" {
 		t.Errorf("the settings are %v, want no upstream, no slot, and the stored wal_keep_size", got)
 	}
 	if text, _ := os.ReadFile(s.settingsFile()); strings.Contains(string(text), "host=a") {

@@ -85,8 +85,9 @@ func (f Locator) dataDir(ctx context.Context, l Layout, version string) (dir str
 		return dir, nil
 	}
 	for _, program := range serverPrograms(f.Root, f.BinDir, version) {
-		s := Server{Layout: Layout{ConfigDir: l.ConfigDir, DataDir: l.ConfigDir, BinDir: filepath.Dir(program)}, Owner: f.Owner}
-		if dir, err = s.configured(ctx, "data_directory"); err == nil {
+		guess := Layout{ConfigDir: l.ConfigDir, DataDir: l.ConfigDir, BinDir: filepath.Dir(program)}
+		dir, err = New(Options{Layout: guess, Owner: f.Owner}).Config.value(ctx, "data_directory")
+		if err == nil {
 			return dir, nil
 		}
 	}
@@ -115,7 +116,7 @@ func (f Locator) runningDataDir(l Layout) (found string) {
 				continue
 			}
 			cwd, _ := os.Readlink(dir + "/cwd")
-			if s := (Server{Layout: Layout{DataDir: cwd}}); strconv.Itoa(s.postmaster()) == filepath.Base(dir) {
+			if pid := New(Options{Layout: Layout{DataDir: cwd}}).Processes.postmaster(); strconv.Itoa(pid) == filepath.Base(dir) {
 				found = cwd
 			}
 		}
@@ -133,14 +134,6 @@ func IsSameDir(a, b string) bool {
 	return a == b || errA == nil && errB == nil && os.SameFile(x, y)
 }
 
-// CheckLayout is like CheckConfiguration, with an error that can stand alone.
-func (s *Server) CheckLayout(ctx context.Context) error {
-	if err := s.CheckConfiguration(ctx); err != nil {
-		return fmt.Errorf("PostgreSQL would not start: %w", err)
-	}
-	return nil
-}
-
 // debianEnvironment returns the variables that Debian's file "environment" sets for the server.
 func (l Layout) debianEnvironment() (pairs []string) {
 	if !regexp.MustCompile(debianConfigDir).MatchString(l.ConfigDir) {
@@ -152,12 +145,6 @@ func (l Layout) debianEnvironment() (pairs []string) {
 		pairs = append(pairs, m[1]+"="+regexp.MustCompile(`['\\](.)`).ReplaceAllString(m[2], "$1")+m[3])
 	}
 	return pairs
-}
-
-// Version returns the major version of the programs.
-func (s *Server) Version(ctx context.Context) (string, error) {
-	text, err := run(s.command(ctx, "postgres", "--version"))
-	return regexp.MustCompile(`\d+`).FindString(text), err
 }
 
 // DataVersion returns the major version of the data, or "" if there is none.

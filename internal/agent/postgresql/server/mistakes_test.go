@@ -44,14 +44,14 @@ func TestLocator_AsksPostgreSQL(t *testing.T) {
 func TestInspect_NamesErrorsInFiles(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, s *Server) {
 		appendLine(t, s.configFile(), "max_slot_wal_keep_size = 200GB")
-		check(t, s.Start(t.Context(), time.Minute))
-		if got, err := s.query(t.Context(), "show max_slot_wal_keep_size; show wal_keep_size"); got != "200GB\n1GB" {
+		check(t, s.Lifecycle.Start(t.Context(), time.Minute))
+		if got, err := s.Sessions.query(t.Context(), "show max_slot_wal_keep_size; show wal_keep_size"); got != "200GB\n1GB" {
 			t.Errorf("the limits are %q, with the error %v", got, err)
 		}
 		expect := func(change, want string, hasClientRule bool) {
-			state, err := s.ReadPrimary(t.Context())
+			state, err := s.SQL.ReadPrimary(t.Context())
 			check(t, err)
-			in := s.Inspect(t.Context(), state.Live)
+			in := s.Access.Inspect(t.Context(), state.Live)
 			if !strings.Contains(in.FileError, want) || want == "" && in.FileError != "" || in.HasClientRule != hasClientRule {
 				t.Errorf("%s: inspection %+v, want the error %q", change, in, want)
 			}
@@ -73,7 +73,7 @@ func TestInspect_NamesErrorsInFiles(t *testing.T) {
 			undo()
 		}
 		appendLine(t, s.configFile(), "default_transaction_read_only = True")
-		if state, err := s.ReadPrimary(t.Context()); !s.Inspect(t.Context(), state.Live).IsReadOnly {
+		if state, err := s.SQL.ReadPrimary(t.Context()); !s.Access.Inspect(t.Context(), state.Live).IsReadOnly {
 			t.Errorf("the server does not count as read-only, with the error %v", err)
 		}
 		check(t, os.Remove(s.inData("pg_hba.conf")))
@@ -88,14 +88,14 @@ func TestRefusal_ClassifiesLogins(t *testing.T) {
 		await := func(want postgresql.Refusal) {
 			t.Helper()
 			check(t, Poll(ctx, func() (bool, error) {
-				got, _ := s.Refusal(ctx)
+				got, _ := s.Sessions.Refusal(ctx)
 				return got == want, nil
 			}))
 		}
-		check(t, s.Start(ctx, time.Minute))
-		stranger := *s
-		if stranger.Owner.Name = "stranger"; stranger.loginError(ctx, "postgres") != "28000" || s.loginError(ctx, "postgres") != "" {
-			t.Errorf("the logins fail with %q and %q", stranger.loginError(ctx, "postgres"), s.loginError(ctx, "postgres"))
+		check(t, s.Lifecycle.Start(ctx, time.Minute))
+		stranger := New(Options{Layout: s.Layout, Owner: Owner{Name: "stranger"}})
+		if stranger.Sessions.loginError(ctx, "postgres") != "28000" || s.Sessions.loginError(ctx, "postgres") != "" {
+			t.Errorf("the logins fail with %q and %q", stranger.Sessions.loginError(ctx, "postgres"), s.Sessions.loginError(ctx, "postgres"))
 		}
 		catalog := s.inData("base", "5", "pg_filenode.map")
 		check(t, os.Rename(catalog, catalog+".away"))
@@ -103,18 +103,18 @@ func TestRefusal_ClassifiesLogins(t *testing.T) {
 		check(t, os.Rename(catalog+".away", catalog))
 		await(postgresql.Harmless)
 
-		processes := s.processes()
+		processes := s.Processes.list()
 		checkpointer := processes[slices.IndexFunc(processes, func(p process) bool { return strings.Contains(p.title, "checkpointer") })].pid
 		check(t, syscall.Kill(checkpointer, syscall.SIGSTOP))
 		check(t, Poll(ctx, func() (bool, error) {
-			before := s.recoveryProgress()
-			return before == s.recoveryProgress(), nil
+			before := s.Processes.recoveryProgress()
+			return before == s.Processes.recoveryProgress(), nil
 		}))
-		stalled := s.recoveryProgress()
-		check(t, syscall.Kill(s.postmaster(), syscall.SIGTERM))
+		stalled := s.Processes.recoveryProgress()
+		check(t, syscall.Kill(s.Processes.postmaster(), syscall.SIGTERM))
 		await(postgresql.Stopping)
 		check(t, syscall.Kill(checkpointer, syscall.SIGCONT))
-		if s.recoveryProgress() == stalled {
+		if s.Processes.recoveryProgress() == stalled {
 			t.Errorf("the progress is still %q", stalled)
 		}
 	})
@@ -124,21 +124,21 @@ func TestReadPrimary_WithoutFreeConnection(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, s *Server) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		check(t, s.Start(ctx, time.Minute, "max_connections=1", "superuser_reserved_connections=0"))
-		if state, err := s.ReadPrimary(ctx); err != nil || state.IsFull {
+		check(t, s.Lifecycle.Start(ctx, time.Minute, "max_connections=1", "superuser_reserved_connections=0"))
+		if state, err := s.SQL.ReadPrimary(ctx); err != nil || state.IsFull {
 			t.Errorf("without a client: IsFull = %t (%v), want false", state.IsFull, err)
 		}
 		var client *pgconn.PgConn
 		for err := errors.New("no attempt"); err != nil; { // the backend of the query may still be exiting
 			check(t, ctx.Err())
-			client, err = pgconn.Connect(ctx, s.localConninfo()+" user="+s.Owner.Name)
+			client, err = pgconn.Connect(ctx, s.Sessions.localConninfo()+" user="+s.Owner.Name)
 		}
 		defer client.Close(ctx)
-		if refusal, _ := s.Refusal(ctx); refusal != postgresql.Harmless {
+		if refusal, _ := s.Sessions.Refusal(ctx); refusal != postgresql.Harmless {
 			t.Errorf("refusal %d, want a harmless one", refusal)
 		}
-		state, err := s.ReadPrimary(ctx)
-		check(t, errors.Join(err, s.PrepareForStandbys(ctx, "secret", []string{"b"}), s.Checkpoint(ctx)))
+		state, err := s.SQL.ReadPrimary(ctx)
+		check(t, errors.Join(err, s.SQL.PrepareForStandbys(ctx, "secret", []string{"b"}), s.SQL.Checkpoint(ctx)))
 		if !state.IsFull {
 			t.Error("with a client: IsFull = false, want true")
 		}
@@ -152,7 +152,7 @@ func TestReadControl_RejectsBadChecksum(t *testing.T) {
 		check(t, err)
 		data[0]++
 		check(t, os.WriteFile(name, data, 0o600))
-		if _, err := s.ReadControl(t.Context()); err == nil {
+		if _, err := s.Data.ReadControl(t.Context()); err == nil {
 			t.Error("a damaged control file is accepted")
 		}
 	})

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -15,8 +14,15 @@ import (
 	"gpcs/internal/base/atomicfile"
 )
 
-// This file keeps the node's own files, which pg_rewind and pg_basebackup would replace with the primary's. They wait in a
-// stash outside the data directory. The stash is valid while it has its manifest, so each step can be repeated after a crash.
+// Stash keeps the node's own files, which pg_rewind and pg_basebackup would replace with the primary's. They wait in a
+// directory outside the data directory. That directory is valid while it has its manifest, so each step can be
+// repeated after a crash.
+type Stash struct {
+	*installation
+	volumes *Volumes
+	config  *Config
+	journal *journal
+}
 
 const manifestFile = "gpcs-manifest.json"
 
@@ -40,14 +46,14 @@ type Keep struct {
 	WAL []string
 }
 
-// stashDirs returns the places for the stash. The first is usually on the file system of the data.
-func (s *Server) stashDirs() []string {
+// dirs returns the places for the stash. The first is usually on the file system of the data.
+func (s *Stash) dirs() []string {
 	return []string{s.DataDir + ".gpcs-own", filepath.Join(s.Dir, "own")}
 }
 
-// findStash returns "" if there is no stash.
-func (s *Server) findStash() (dir string, m manifest, err error) {
-	for _, dir := range s.stashDirs() {
+// find returns "" if there is no stash.
+func (s *Stash) find() (dir string, m manifest, err error) {
+	for _, dir := range s.dirs() {
 		if name := filepath.Join(dir, manifestFile); exists(name) {
 			text, err := os.ReadFile(name)
 			if err = errors.Join(err, json.Unmarshal(text, &m)); err != nil {
@@ -59,33 +65,20 @@ func (s *Server) findStash() (dir string, m manifest, err error) {
 	return "", m, nil
 }
 
-// CompleteWAL returns the named files that the node has in full, on its own history.
-func (s *Server) CompleteWAL(ctx context.Context, names []string) []string {
-	control, err := s.ReadControl(ctx)
-	if err != nil || len(names) == 0 {
-		return nil
-	}
-	log := s.Log(control)
-	history, end, err := log.End(0)
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		return err != nil || !history.Needs(log.SegmentSize, name, end) || !exists(s.inData("pg_wal", name))
-	})
-}
-
-// StashOwnFiles must be called for the stopped server before MoveAside or Rewind. The stash of an unfinished attempt
+// Save must be called for the stopped server before MoveAside or Rewind. The stash of an unfinished attempt
 // remains, because the directory may have the primary's files by now.
-func (s *Server) StashOwnFiles(ctx context.Context, keep Keep) error {
-	dir, _, err := s.findStash()
+func (s *Stash) Save(ctx context.Context, keep Keep) error {
+	dir, _, err := s.find()
 	if dir != "" || err != nil {
 		return err
 	}
-	for _, dir = range s.stashDirs() {
+	for _, dir = range s.dirs() {
 		if err = errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, 0o700)); err == nil {
 			break
 		}
 	}
 	m := s.findOwnFiles(ctx, keep.Configuration)
-	if lack := s.checkRoomForStash(dir, m.Entries, keep.WAL); lack != nil {
+	if lack := s.checkRoom(dir, m.Entries, keep.WAL); lack != nil {
 		return errors.Join(lack, os.RemoveAll(dir))
 	}
 	for _, name := range m.Entries {
@@ -103,9 +96,9 @@ func (s *Server) StashOwnFiles(ctx context.Context, keep Keep) error {
 	return atomicfile.Write(filepath.Join(dir, manifestFile), text, 0o600)
 }
 
-// checkRoomForStash returns an error if the stash would take more than half of the free space. If the data directory is a
+// checkRoom returns an error if the stash would take more than half of the free space. If the data directory is a
 // mount point, its files cannot be linked, and the stash is usually on the root file system.
-func (s *Server) checkRoomForStash(dir string, entries, walFiles []string) error {
+func (s *Stash) checkRoom(dir string, entries, walFiles []string) error {
 	var needed int64
 	for _, name := range entries {
 		needed += cloneSize(s.inData(name), dir)
@@ -121,7 +114,7 @@ func (s *Server) checkRoomForStash(dir string, entries, walFiles []string) error
 }
 
 // findOwnFiles lists what belongs to the node. Any other file may belong to an extension, and must match the data.
-func (s *Server) findOwnFiles(ctx context.Context, withConfiguration bool) (m manifest) {
+func (s *Stash) findOwnFiles(ctx context.Context, withConfiguration bool) (m manifest) {
 	paths, settings, suffixes := []string{"log"}, postgresql.PathSettings, []string{".crt", ".key", ".pem", ".crl"}
 	if withConfiguration {
 		m.Tablespaces = tablespacesIn(s.DataDir)
@@ -133,12 +126,12 @@ func (s *Server) findOwnFiles(ctx context.Context, withConfiguration bool) (m ma
 		}
 	}
 	for _, setting := range settings {
-		path, _ := s.configured(ctx, setting) // after an error, only the usual names are known
+		path, _ := s.config.value(ctx, setting) // after an error, only the usual names are known
 		if paths = append(paths, path); path != "" && !slices.Contains(postgresql.PathSettings, setting) {
 			paths = append(paths, withIncludes(path)...)
 		}
 	}
-	for _, file := range s.settingFiles() {
+	for _, file := range s.config.settingFiles() {
 		if withConfiguration {
 			paths = append(paths, file)
 		} else if s.topEntry(file) != "" {
@@ -160,58 +153,9 @@ func (s *Server) findOwnFiles(ctx context.Context, withConfiguration bool) (m ma
 	return m
 }
 
-// databaseDirs are the directories that initdb creates. They are never kept, even if a setting points into them.
-var databaseDirs = strings.Fields(`base global pg_commit_ts pg_dynshmem pg_logical pg_multixact pg_notify pg_replslot
-	pg_serial pg_snapshots pg_stat pg_stat_tmp pg_subtrans pg_tblspc pg_twophase pg_wal pg_xact`)
-
-// topEntry returns the entry of the data directory that contains a path, or "" if there is none that could be kept.
-func (s *Server) topEntry(path string) string {
-	if !filepath.IsAbs(path) {
-		path = s.inData(path)
-	}
-	for path = filepath.Clean(path); path != "/"; path = filepath.Dir(path) {
-		if name := filepath.Base(path); IsSameDir(filepath.Dir(path), s.DataDir) && !slices.Contains(databaseDirs, name) {
-			return name
-		}
-	}
-	return ""
-}
-
-// settingFiles returns the files and directories from which the server reads settings.
-func (s *Server) settingFiles() []string {
-	return append(withIncludes(s.configFile()), s.inData("postgresql.auto.conf"))
-}
-
-// withIncludes returns a configuration file with the files and directories that it includes. Only a running server could
-// list them, and it would omit the empty ones, without which it does not start.
-func withIncludes(file string) []string {
-	directive := regexp.MustCompile(`(?mi)^[ \t]*include(?:_if_exists|_dir)?\b[ \t=]*(?:'([^'\n]+)'|"([^"\n]+)"|([^\s#]+))`)
-	files := []string{file}
-	add := func(dir, name string) {
-		if !filepath.IsAbs(name) {
-			name = filepath.Join(dir, name)
-		}
-		if !slices.Contains(files, name) {
-			files = append(files, name)
-		}
-	}
-	for n := 0; n < len(files); n++ {
-		for _, name := range listDir(files[n]) {
-			if strings.HasSuffix(name, ".conf") {
-				add(files[n], name)
-			}
-		}
-		text, _ := os.ReadFile(files[n]) // it may be a directory, or missing
-		for _, m := range directive.FindAllStringSubmatch(string(text), -1) {
-			add(filepath.Dir(files[n]), m[1]+m[2]+m[3])
-		}
-	}
-	return files
-}
-
 // removeStashed removes the stashed entries from the data directory. pg_rewind would write through their links.
-func (s *Server) removeStashed() error {
-	_, m, err := s.findStash()
+func (s *Stash) removeStashed() error {
+	_, m, err := s.find()
 	for _, name := range m.Entries {
 		err = errors.Join(err, removeTree(s.inData(name)))
 	}
@@ -227,17 +171,17 @@ func removeTree(name string) error {
 	return err
 }
 
-// RestoreOwnFiles moves any stash into the data directory, which must be complete. Copy and Rewind do that too, but they
+// Restore moves any stash into the data directory, which must be complete. Copy and Rewind do that too, but they
 // can be interrupted, so it must precede each start. An administrator may have replaced the directory since, so the files
 // that the stash displaces are saved, and no WAL is overwritten.
-func (s *Server) RestoreOwnFiles() error {
-	dir, m, err := s.findStash()
+func (s *Stash) Restore() error {
+	dir, m, err := s.find()
 	displaced := slices.DeleteFunc(m.Entries, func(name string) bool {
 		return !exists(s.inData(name)) || isCloned(s.inData(name), filepath.Join(dir, name))
 	})
 	if dir != "" && len(displaced) > 0 {
 		saved := sibling(dir, "replaced")
-		if err = s.checkRoomForStash(dir, displaced, nil); err == nil {
+		if err = s.checkRoom(dir, displaced, nil); err == nil {
 			err = os.Mkdir(saved, 0o700)
 		}
 		for _, name := range displaced {
@@ -253,12 +197,12 @@ func (s *Server) RestoreOwnFiles() error {
 }
 
 // unstash moves any stash into the data directory. isAfterTransfer is true if the directory has just come from the primary.
-func (s *Server) unstash(isAfterTransfer bool) error {
-	s.rememberWALDir()
-	if err := s.endReplacement(); err != nil {
+func (s *Stash) unstash(isAfterTransfer bool) error {
+	s.volumes.rememberWALDir()
+	if err := s.journal.end(); err != nil {
 		return err
 	}
-	dir, m, err := s.findStash()
+	dir, m, err := s.find()
 	if dir == "" {
 		return err
 	}
@@ -286,13 +230,13 @@ func (s *Server) unstash(isAfterTransfer bool) error {
 
 // restoreSettings edits the configuration files that have come from the primary. It disables the primary's addresses, and
 // adds the node's own lines.
-func (s *Server) restoreSettings(m manifest) error {
+func (s *Stash) restoreSettings(m manifest) error {
 	var disabled []string
 	for _, line := range m.Lines {
 		disabled = append(disabled, postgresql.SettingIn(line))
 	}
 	own := strings.Join(m.Lines, "")
-	for _, file := range s.settingFiles() {
+	for _, file := range s.config.settingFiles() {
 		top := s.topEntry(file)
 		if info, err := os.Stat(file); err != nil || info.IsDir() || top == "" || slices.Contains(m.Entries, top) {
 			continue

@@ -50,21 +50,21 @@ func TestRestoreOwnFiles(t *testing.T) {
 		s.BinDir = "/nonexistent"
 		writeFiles(t, s.DataDir, tt.own)
 		for _, keep := range []Keep{tt.keep, {Configuration: true}} { // the first attempt is interrupted
-			check(t, s.StashOwnFiles(t.Context(), keep))
-			_, err := s.MoveAside("")
+			check(t, s.Stash.Save(t.Context(), keep))
+			_, err := s.Mover.MoveAside("")
 			check(t, err)
 			writeFiles(t, s.DataDir, filesOf("primary"))
 		}
-		check(t, s.RestoreOwnFiles(), s.RestoreOwnFiles())
+		check(t, s.Stash.Restore(), s.Stash.Restore())
 		for file, want := range tt.want {
 			if got := activeLines(s.inData(file)); got != want {
 				t.Errorf("%s: %s has %q, want %q", name, file, got, want)
 			}
 		}
-		if saved, _ := filepath.Glob(s.stashDirs()[0] + ".replaced-*/server.key"); (len(saved) == 1) != (tt.own != nil) {
+		if saved, _ := filepath.Glob(s.Stash.dirs()[0] + ".replaced-*/server.key"); (len(saved) == 1) != (tt.own != nil) {
 			t.Errorf("%s: the displaced keys are %v", name, saved)
 		}
-		if exists(s.stashDirs()[0]) {
+		if exists(s.Stash.dirs()[0]) {
 			t.Errorf("%s: the stash remains", name)
 		}
 	}
@@ -75,7 +75,7 @@ func TestMoveAside_KeepsExtendedAttributes(t *testing.T) {
 	if err := unix.Setxattr(s.DataDir, "user.label", []byte("db"), 0); err != nil {
 		t.Skipf("NOT RUN: the file system has no extended attributes: %v", err)
 	}
-	_, err := s.MoveAside("")
+	_, err := s.Mover.MoveAside("")
 	label := make([]byte, 2)
 	if _, readErr := unix.Getxattr(s.DataDir, "user.label", label); err != nil || string(label) != "db" {
 		t.Errorf("the new directory has the label %q, want db. Errors: %v", label, errors.Join(err, readErr))
@@ -84,8 +84,8 @@ func TestMoveAside_KeepsExtendedAttributes(t *testing.T) {
 
 func TestWALDir_OutlastsTheDataDirectory(t *testing.T) {
 	s, root := fileServer(t, map[string]string{"data/PG_VERSION": "15", "wal/segment": ""})
-	check(t, os.Symlink(root+"/wal", s.inData("pg_wal")), s.RestoreOwnFiles(), os.RemoveAll(s.DataDir))
-	if got := s.WALDir(); got != root+"/wal" {
+	check(t, os.Symlink(root+"/wal", s.inData("pg_wal")), s.Stash.Restore(), os.RemoveAll(s.DataDir))
+	if got := s.Volumes.WALDir(); got != root+"/wal" {
 		t.Errorf("WALDir() = %q, want %s/wal", got, root)
 	}
 }
@@ -94,11 +94,11 @@ func TestWALDir_OutlastsTheDataDirectory(t *testing.T) {
 func TestRestoreOwnFiles_SavesNoUnchangedFiles(t *testing.T) {
 	s, _ := fileServer(t, map[string]string{"data/postgresql.conf": "port = 1", "data/log/today": "text", "data/pg_wal/a": ""})
 	s.BinDir = "/nonexistent"
-	check(t, os.Symlink("/missing", s.inData("server.key")), s.StashOwnFiles(t.Context(), Keep{Configuration: true}))
+	check(t, os.Symlink("/missing", s.inData("server.key")), s.Stash.Save(t.Context(), Keep{Configuration: true}))
 	check(t, os.Remove(s.inData("log", "today"))) // on another file system, the stash has a copy instead of a link
 	writeFiles(t, s.DataDir, map[string]string{"log/today": "text"})
-	check(t, s.RestoreOwnFiles())
-	if saved, _ := filepath.Glob(s.stashDirs()[0] + "*"); saved != nil || activeLines(s.inData("log", "today")) != "text" {
+	check(t, s.Stash.Restore())
+	if saved, _ := filepath.Glob(s.Stash.dirs()[0] + "*"); saved != nil || activeLines(s.inData("log", "today")) != "text" {
 		t.Errorf("want the log, and no directories; found %v", saved)
 	}
 }
@@ -110,9 +110,9 @@ func TestCheckRoomForStash(t *testing.T) {
 	if err = errors.Join(err, os.Truncate(s.inData("pg_wal", "a"), free)); err != nil {
 		t.Skipf("NOT RUN: cannot create a large sparse file: %v", err)
 	}
-	// StashOwnFiles itself would fill the disk if the check were broken.
-	if s.checkRoomForStash(s.DataDir, nil, []string{"a"}) == nil {
+	// Stash.Save itself would fill the disk if the check were broken.
+	if s.Stash.checkRoom(s.DataDir, nil, []string{"a"}) == nil {
 		t.Error("a copy of the size of the free space is accepted")
 	}
-	check(t, s.checkRoomForStash(s.DataDir, []string{"pg_wal"}, nil)) // links need no space
+	check(t, s.Stash.checkRoom(s.DataDir, []string{"pg_wal"}, nil)) // links need no space
 }

@@ -18,17 +18,17 @@ import (
 
 // PredictReachability reads from the files how other hosts could reach the server after Configure and Start. link is the
 // node's name or address on the first cluster link. It returns nil if the node has no valid configuration.
-func (s *Server) PredictReachability(ctx context.Context, link string) *postgresql.Reachability {
-	addresses, addressErr := s.configured(ctx, "listen_addresses")
-	rulesFile, rulesErr := s.configured(ctx, "hba_file")
-	port, portErr := s.configured(ctx, "port")
+func (a *Access) PredictReachability(ctx context.Context, link string) *postgresql.Reachability {
+	addresses, addressErr := a.config.value(ctx, "listen_addresses")
+	rulesFile, rulesErr := a.config.value(ctx, "hba_file")
+	port, portErr := a.config.value(ctx, "port")
 	if errors.Join(addressErr, rulesErr, portErr) != nil {
 		return nil
 	}
 	r := &postgresql.Reachability{ListenAddresses: addresses, RulesFile: rulesFile, Routes: routeDestinations(),
 		BindsAbsentIPv4: bindsAbsent("ipv4"), BindsAbsentIPv6: bindsAbsent("ipv6")}
 	r.Port, _ = strconv.ParseInt(port, 10, 32) // PostgreSQL has printed it
-	if addresses == "localhost" && !s.isAltered("listen_addresses") {
+	if addresses == "localhost" && !a.config.isAltered("listen_addresses") {
 		addresses = "*" // as Configure sets it
 	}
 	for host := range strings.SplitSeq(addresses, ",") {
@@ -44,13 +44,6 @@ func (s *Server) PredictReachability(ctx context.Context, link string) *postgres
 		r.HasClientRule = r.HasClientRule || postgresql.AdmitsRemoteClient(string(text), Role)
 	}
 	return r
-}
-
-// isAltered reports whether ALTER SYSTEM has set a setting. That value overrides the agent's file.
-func (s *Server) isAltered(name string) bool {
-	text, _ := os.ReadFile(s.inData("postgresql.auto.conf")) // an empty node has none
-	isMatch := func(line string) bool { return postgresql.SettingIn(line) == name }
-	return slices.ContainsFunc(slices.Collect(strings.Lines(string(text))), isMatch)
 }
 
 // resolve returns the addresses of an entry of listen_addresses, or none after an error.

@@ -24,7 +24,7 @@ func TestPredictReachability_ReadsAllFiles(t *testing.T) {
 			check(t, os.WriteFile(s.configFile(), []byte("include 'more.conf'\n"), 0o600),
 				os.WriteFile(s.inData("more.conf"), []byte(tt.included), 0o644),
 				os.WriteFile(s.inData("postgresql.auto.conf"), []byte(tt.altered), 0o600))
-			r := s.PredictReachability(t.Context(), "192.0.2.1")
+			r := s.Access.PredictReachability(t.Context(), "192.0.2.1")
 			if r == nil || r.MissesVirtualIP(vip) != tt.missesVIP || r.MissesLink() != tt.missesLink || r.HasClientRule {
 				t.Errorf("%+v: PredictReachability() = %+v", tt, r)
 			}

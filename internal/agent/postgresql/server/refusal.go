@@ -2,11 +2,7 @@ package server
 
 import (
 	"context"
-	"fmt"
 	"net"
-	"os"
-	"regexp"
-	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgproto3"
@@ -16,14 +12,9 @@ import (
 
 // This file finds out why a running server opens no session.
 
-// stuckShutdownTime limits the wait for a shutdown that had begun before the agent requested one.
-const stuckShutdownTime = 20 * time.Second
-
-func (s *Server) isStopping() bool { return s.readPIDFile().status == "stopping" }
-
 // Refusal classifies the server's response to a login. progress is a text that changes while a recovery works.
-func (s *Server) Refusal(ctx context.Context) (refusal postgresql.Refusal, progress string) {
-	if s.isStopping() {
+func (s *Sessions) Refusal(ctx context.Context) (refusal postgresql.Refusal, progress string) {
+	if s.processes.isStopping() {
 		return postgresql.Stopping, ""
 	}
 	const unknownDatabase, closedDatabase = "3D000", "55000"
@@ -32,16 +23,16 @@ func (s *Server) Refusal(ctx context.Context) (refusal postgresql.Refusal, progr
 		code = s.loginError(ctx, "template1")
 	}
 	if refusal = postgresql.RefusalOf(code); refusal == postgresql.Recovering {
-		progress = s.recoveryProgress()
+		progress = s.processes.recoveryProgress()
 	}
 	return refusal, progress
 }
 
 // loginError returns the SQLSTATE with which a login fails, or "". psql prints only a message, in the server's language.
-func (s *Server) loginError(ctx context.Context, database string) string {
+func (s *Sessions) loginError(ctx context.Context, database string) string {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	f := s.readPIDFile()
+	f := s.processes.readPIDFile()
 	conn, err := new(net.Dialer).DialContext(ctx, "unix", f.socketDir+"/.s.PGSQL."+f.port)
 	if err != nil {
 		return ""
@@ -64,20 +55,4 @@ func (s *Server) loginError(ctx context.Context, database string) string {
 		}
 	}
 	return ""
-}
-
-// recoveryProgress returns the context switches of the processes that perform a recovery. A process that is running, or
-// that waits for the disk, counts as making progress.
-func (s *Server) recoveryProgress() (progress string) {
-	for _, p := range s.processes() {
-		if !strings.Contains(p.title, " startup") && !strings.Contains(p.title, " checkpointer") {
-			continue
-		}
-		status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.pid)) // an unknown state counts as progress too
-		if !regexp.MustCompile(`(?m)^State:\s+[STt]`).Match(status) {
-			return time.Now().String()
-		}
-		progress += fmt.Sprint(p.pid, regexp.MustCompile(`ctxt_switches:.*`).FindAllString(string(status), -1))
-	}
-	return progress
 }

@@ -31,11 +31,11 @@ func newServerPair(t *testing.T, a *Server, settings string) serverPair {
 		})
 		check(t, err)
 	}
-	check(t, a.Start(ctx, time.Minute), a.PrepareForStandbys(ctx, "secret", []string{"b"}))
-	check(t, p.b.StashOwnFiles(ctx, Keep{Configuration: true}))
-	_, err := p.b.MoveAside("")
-	check(t, err, p.b.Copy(ctx, socketOf(a), "b", "", func(int64) {}))
-	check(t, p.b.Follow(socketOf(a), "b"), p.b.Start(ctx, time.Minute))
+	check(t, a.Lifecycle.Start(ctx, time.Minute), a.SQL.PrepareForStandbys(ctx, "secret", []string{"b"}))
+	check(t, p.b.Stash.Save(ctx, Keep{Configuration: true}))
+	_, err := p.b.Mover.MoveAside("")
+	check(t, err, p.b.Copier.Copy(ctx, socketOf(a), "b", "", func(int64) {}))
+	check(t, p.b.Upstream.Follow(socketOf(a), "b"), p.b.Lifecycle.Start(ctx, time.Minute))
 	p.await(p.b, isStreaming)
 	return p
 }
@@ -52,7 +52,7 @@ func socketOf(s *Server) Peer { return Peer{Host: s.Owner.Home, Port: 5432} }
 
 func (p serverPair) sql(s *Server, statements string) string {
 	p.t.Helper()
-	text, err := s.query(p.ctx, statements)
+	text, err := s.Sessions.query(p.ctx, statements)
 	check(p.t, err)
 	return text
 }
@@ -64,7 +64,7 @@ func (p serverPair) await(s *Server, condition string) {
 
 func (p serverPair) archiveOf(peer Peer) postgresql.ArchiveState {
 	p.t.Helper()
-	state, err := p.b.ReadArchive(p.ctx, peer)
+	state, err := p.b.Archive.Read(p.ctx, peer)
 	check(p.t, err)
 	return state
 }
@@ -80,21 +80,21 @@ func TestApplyArchivePlan_ArchivesInheritedFiles(t *testing.T) {
 		}
 		const isIdle = "select count(*) = 0 from pg_ls_archive_statusdir() where name like '%.ready'"
 		p.await(a, isIdle)
-		check(t, p.b.ApplyArchivePlan(p.ctx, postgresql.ArchivePlan{Backlog: p.archiveOf(socketOf(a)).Backlog()}))
+		check(t, p.b.Archive.ApplyPlan(p.ctx, postgresql.ArchivePlan{Backlog: p.archiveOf(socketOf(a)).Backlog()}))
 		duplicate := closeFile()
 		p.await(a, isIdle)
 		check(t, os.WriteFile(a.inData("down"), nil, 0o600))
 		waiting := []string{closeFile(), closeFile()}
-		check(t, a.Stop(p.ctx, time.Minute), a.MarkStandby(), a.CloseArchive(p.ctx), a.Start(p.ctx, time.Minute))
+		check(t, a.Lifecycle.Stop(p.ctx, time.Minute), a.Data.MarkStandby(), a.Archive.Close(p.ctx), a.Lifecycle.Start(p.ctx, time.Minute))
 		old := p.archiveOf(socketOf(a))
 		if !old.Stored.IsArchived(duplicate) || old.Stored.IsArchived(waiting[0]) || len(old.Ready) > 0 {
 			t.Errorf("the old primary has %+v and the queue %v, want %v pending and no queue", old.Stored, old.Ready, waiting)
 		}
-		check(t, p.b.Promote(p.ctx), os.Remove(p.b.inData("pg_wal", waiting[1])))
-		check(t, p.b.FetchWAL(p.ctx, socketOf(a), waiting[1], old.Size))
+		check(t, p.b.Lifecycle.Promote(p.ctx), os.Remove(p.b.inData("pg_wal", waiting[1])))
+		check(t, p.b.Archive.FetchWAL(p.ctx, socketOf(a), waiting[1], old.Size))
 		check(t, Poll(p.ctx, func() (bool, error) {
 			plan := p.archiveOf(Peer{}).PlanArchive(nil, false)
-			return len(plan.Backlog.Pending) == 0, p.b.ApplyArchivePlan(p.ctx, plan)
+			return len(plan.Backlog.Pending) == 0, p.b.Archive.ApplyPlan(p.ctx, plan)
 		}))
 		for _, name := range waiting {
 			got, err := os.ReadFile(dir + "/" + name)
@@ -102,11 +102,11 @@ func TestApplyArchivePlan_ArchivesInheritedFiles(t *testing.T) {
 				t.Errorf("the archive lacks the old primary's %s: %v", name, err)
 			}
 		}
-		check(t, p.b.KeepUnarchived(postgresql.Params{}, 5000))
-		if got := p.archiveOf(Peer{}).ConfiguredWALKeep; got != 64 || p.b.settings()[settingWALKeep] != "5000MB" {
-			t.Errorf("ConfiguredWALKeep = %s with the agent's settings %v, want 64MB and 5000MB", got, p.b.settings())
+		check(t, p.b.Archive.KeepUnarchived(postgresql.Params{}, 5000))
+		if got := p.archiveOf(Peer{}).ConfiguredWALKeep; got != 64 || p.b.Settings.read()[settingWALKeep] != "5000MB" {
+			t.Errorf("ConfiguredWALKeep = %s with the agent's settings %v, want 64MB and 5000MB", got, p.b.Settings.read())
 		}
-		if got := listDir(p.b.RefusedDir()); !slices.Equal(got, []string{duplicate}) {
+		if got := listDir(p.b.Archive.RefusedDir()); !slices.Equal(got, []string{duplicate}) {
 			t.Errorf("the refused files are %v, want %s", got, duplicate)
 		}
 	})
@@ -115,20 +115,20 @@ func TestApplyArchivePlan_ArchivesInheritedFiles(t *testing.T) {
 func TestRewind_WaitsForConnectionAndKeepsOwnFiles(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, a *Server) {
 		p := newServerPair(t, a, "max_connections = 6\nsuperuser_reserved_connections = 5\nlog_directory = 'journal'\n")
-		check(t, p.b.Promote(p.ctx), p.b.Checkpoint(p.ctx))
+		check(t, p.b.Lifecycle.Promote(p.ctx), p.b.SQL.Checkpoint(p.ctx))
 		p.sql(a, "create table public.diverged ()")
 		writeFiles(t, a.DataDir, map[string]string{"journal/today": "a", "server.key": "a"})
 		writeFiles(t, p.b.DataDir, map[string]string{"server.key": "b"})
 		config := activeLines(a.configFile())
-		client := p.b.command(p.ctx, "psql", "--dbname="+p.b.localConninfo())
+		client := p.b.command(p.ctx, "psql", "--dbname="+p.b.Sessions.localConninfo())
 		input, err := client.StdinPipe()
-		check(t, err, AsRoot(client.Start), a.Stop(p.ctx, time.Minute))
+		check(t, err, AsRoot(client.Start), a.Lifecycle.Stop(p.ctx, time.Minute))
 		p.await(p.b, "select count(*) = 1 from pg_stat_activity where application_name = 'psql'")
 
-		_, err = a.Register(p.ctx, socketOf(p.b), "a")
+		_, err = a.Peers.Register(p.ctx, socketOf(p.b), "a")
 		check(t, err)
 		rewind := func() error {
-			return errors.Join(a.StashOwnFiles(p.ctx, Keep{Configuration: true}), a.Rewind(p.ctx, socketOf(p.b), func(int64) {}))
+			return errors.Join(a.Stash.Save(p.ctx, Keep{Configuration: true}), a.Rewinder.Rewind(p.ctx, socketOf(p.b), func(int64) {}))
 		}
 		defer func(usual time.Duration) { sessionTime = usual }(sessionTime)
 		sessionTime = 0
@@ -138,7 +138,7 @@ func TestRewind_WaitsForConnectionAndKeepsOwnFiles(t *testing.T) {
 		sessionTime = time.Minute
 		check(t, input.Close(), client.Wait(), rewind())
 		for file, want := range map[string]string{"journal/today": "a", "server.key": "a", "postgresql.conf": config} {
-			if got := activeLines(a.inData(file)); got != want || !a.AwaitsFirstStart() {
+			if got := activeLines(a.inData(file)); got != want || !a.Data.AwaitsFirstStart() {
 				t.Errorf("%s has %q, want %q in a rewound directory", file, got, want)
 			}
 		}

@@ -11,11 +11,11 @@ import (
 
 // Release makes the stopped server start as a primary whose commits wait for no standby, with the administrator's own
 // configuration. It returns notes about that configuration.
-func (s *Server) Release(ctx context.Context) (notes []string, err error) {
-	if err := s.DropSlots(); err != nil { // nothing would limit the WAL that they keep
+func (s *Service) Release(ctx context.Context) (notes []string, err error) {
+	if err := s.slots.RemoveStandbySlots(); err != nil { // nothing would limit the WAL that they keep
 		return nil, fmt.Errorf("drop the standbys' replication slots: %w", err)
 	}
-	rules, err := s.ownSetting(ctx, "hba_file")
+	rules, err := s.config.ownValue(ctx, "hba_file")
 	if err != nil {
 		return nil, err
 	}
@@ -24,8 +24,8 @@ func (s *Server) Release(ctx context.Context) (notes []string, err error) {
 			return nil, err
 		}
 	}
-	standbys, standbysErr := s.ownSetting(ctx, settingStandbys)
-	addresses, err := s.ownSetting(ctx, "listen_addresses")
+	standbys, standbysErr := s.config.ownValue(ctx, settingStandbys)
+	addresses, err := s.config.ownValue(ctx, "listen_addresses")
 	if err := errors.Join(standbysErr, err); err != nil {
 		return nil, err
 	}
@@ -41,11 +41,11 @@ func (s *Server) Release(ctx context.Context) (notes []string, err error) {
 	if addresses == "localhost" {
 		notes = append(notes, "It listens only on localhost, unless you set listen_addresses in "+s.configFile())
 	}
-	return notes, s.MarkPrimary()
+	return notes, s.data.MarkPrimary()
 }
 
 // StartCommand returns a shell command that starts the server outside the cluster.
-func (s Service) StartCommand() string {
+func (s *Service) StartCommand() string {
 	version, name, isDebian := strings.Cut(s.debianName(), "-")
 	switch {
 	case isDebian && s.hasSystemd():

@@ -18,11 +18,11 @@ func hasOtherFiles(dir string) bool {
 
 // beginRewind returns the directory on which pg_rewind must run. Each link changes before its files move, so that endRewind
 // finds them after a crash.
-func (s *Server) beginRewind() (dataDir string, err error) {
-	s.rememberWALDir()
-	walDir := s.walVolume(s.WALDir())
-	isWALMounted := walDir == s.inData("pg_wal")
-	hidesData := hasOtherFiles(s.DataDir) || isWALMounted && hasOtherFiles(walDir)
+func (r *Rewinder) beginRewind() (dataDir string, err error) {
+	r.volumes.rememberWALDir()
+	walDir := r.volumes.walVolume(r.volumes.WALDir())
+	isWALMounted := walDir == r.inData("pg_wal")
+	hidesData := hasOtherFiles(r.DataDir) || isWALMounted && hasOtherFiles(walDir)
 	hide := func(dir, link string, names []string, isNeeded bool) {
 		target := dir
 		if isNeeded {
@@ -38,32 +38,32 @@ func (s *Server) beginRewind() (dataDir string, err error) {
 			err = moveEntries(dir, target, names, false)
 		}
 	}
-	for oid, location := range tablespacesIn(s.DataDir) {
-		names := versionEntries(location, versionIn(s.DataDir))
-		hide(location, s.inData("pg_tblspc", oid), names, len(listDir(location)) > len(names))
+	for oid, location := range tablespacesIn(r.DataDir) {
+		names := versionEntries(location, versionIn(r.DataDir))
+		hide(location, r.inData("pg_tblspc", oid), names, len(listDir(location)) > len(names))
 	}
 	if walDir != "" && !isWALMounted {
-		hide(walDir, s.inData("pg_wal"), movableEntries(walDir), hasOtherFiles(walDir))
+		hide(walDir, r.inData("pg_wal"), movableEntries(walDir), hasOtherFiles(walDir))
 	}
 	if !hidesData {
-		return s.DataDir, err
+		return r.DataDir, err
 	}
-	if hide(s.DataDir, "", movableEntries(s.DataDir), true); isWALMounted {
-		hide(walDir, s.inData(rewindDir, "pg_wal"), movableEntries(walDir), true)
+	if hide(r.DataDir, "", movableEntries(r.DataDir), true); isWALMounted {
+		hide(walDir, r.inData(rewindDir, "pg_wal"), movableEntries(walDir), true)
 	}
-	return s.inData(rewindDir), err
+	return r.inData(rewindDir), err
 }
 
 // endRewind undoes beginRewind, also after an interruption. before has the tablespaces that pg_rewind may have dropped.
-func (s *Server) endRewind(before tablespaces) error {
-	if err := reveal(s.DataDir); err != nil {
+func (r *Rewinder) endRewind(before tablespaces) error {
+	if err := reveal(r.DataDir); err != nil {
 		return err
 	}
-	links := map[string]string{s.inData("pg_wal"): s.walVolume(s.WALDir())}
-	locations := tablespacesIn(s.DataDir)
+	links := map[string]string{r.inData("pg_wal"): r.volumes.walVolume(r.volumes.WALDir())}
+	locations := tablespacesIn(r.DataDir)
 	maps.Copy(locations, before)
 	for oid, location := range locations {
-		links[s.inData("pg_tblspc", oid)] = location
+		links[r.inData("pg_tblspc", oid)] = location
 	}
 	for link, dir := range links {
 		if dir == "" {

@@ -33,10 +33,11 @@ func newDatabase(t *testing.T, bin string) *Server {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := New(Layout{ConfigDir: owner.Home + "/data", DataDir: owner.Home + "/data", BinDir: bin}, owner, "db")
+	layout := Layout{ConfigDir: owner.Home + "/data", DataDir: owner.Home + "/data", BinDir: bin}
+	s := New(Options{Layout: layout, Owner: owner, Resource: "db"})
 	s.manualDir = owner.Home + "/run"
 	t.Cleanup(func() {
-		if err := s.Stop(context.Background(), 0); err != nil {
+		if err := s.Lifecycle.Stop(context.Background(), 0); err != nil {
 			t.Error(err)
 		}
 		os.RemoveAll(owner.Home)
@@ -45,7 +46,7 @@ func newDatabase(t *testing.T, bin string) *Server {
 		t.Fatal(err)
 	}
 	config := "listen_addresses = ''\nunix_socket_directories = '" + owner.Home + "'\nshared_buffers = 8MB\nfsync = off\nautovacuum = off\n"
-	if err := errors.Join(os.WriteFile(s.configFile(), []byte(config), 0o600), s.WaitFor([]string{"b"})); err != nil {
+	if err := errors.Join(os.WriteFile(s.configFile(), []byte(config), 0o600), s.Settings.WaitFor([]string{"b"})); err != nil {
 		t.Fatal(err)
 	}
 	err = filepath.WalkDir(owner.Home, func(name string, _ fs.DirEntry, _ error) error { // the test has not called Assume
@@ -76,14 +77,14 @@ func TestStart_KeepsSettingsWhenConfigurationIsReplaced(t *testing.T) {
 		defer cancel()
 		config, err := os.ReadFile(s.configFile())
 		replacement := withoutMarkedLines(string(config)) + "work_mem = 7MB\nsynchronous_standby_names = ''\n"
-		if err := errors.Join(err, s.Start(ctx, time.Minute), os.WriteFile(s.configFile(), []byte(replacement), 0o600), s.reload()); err != nil {
+		if err := errors.Join(err, s.Lifecycle.Start(ctx, time.Minute), os.WriteFile(s.configFile(), []byte(replacement), 0o600), s.Processes.reload()); err != nil {
 			t.Fatal(err)
 		}
 		reloadErr := Poll(ctx, func() (bool, error) {
-			value, err := s.query(ctx, "show work_mem")
+			value, err := s.Sessions.query(ctx, "show work_mem")
 			return value == "7MB", err
 		})
-		if state, err := s.ReadPrimary(ctx); errors.Join(reloadErr, err) != nil || state.StandbyNames != "ANY 1 (gpcs_b)" || state.ConfigError != "" {
+		if state, err := s.SQL.ReadPrimary(ctx); errors.Join(reloadErr, err) != nil || state.StandbyNames != "ANY 1 (gpcs_b)" || state.ConfigError != "" {
 			t.Errorf("the server uses %+v, with the error %v", state.Live, errors.Join(reloadErr, err))
 		}
 	})
@@ -102,12 +103,12 @@ func TestReadPrimary_NeedsRestartAfterUpgrade(t *testing.T) {
 		for _, name := range []string{"psql", "pg_isready", "pg_controldata", "pg_ctl"} {
 			err = errors.Join(err, os.Symlink(filepath.Join(installed, name), filepath.Join(own, name)))
 		}
-		if err := errors.Join(err, s.Start(ctx, time.Minute)); err != nil {
+		if err := errors.Join(err, s.Lifecycle.Start(ctx, time.Minute)); err != nil {
 			t.Fatal(err)
 		}
-		before, beforeErr := s.ReadPrimary(ctx)
+		before, beforeErr := s.SQL.ReadPrimary(ctx)
 		upgradeErr := errors.Join(os.WriteFile(own+"/new", program, 0o755), os.Rename(own+"/new", own+"/postgres"))
-		after, afterErr := s.ReadPrimary(ctx)
+		after, afterErr := s.SQL.ReadPrimary(ctx)
 		if err := errors.Join(beforeErr, upgradeErr, afterErr); err != nil || before.NeedsRestart || !after.NeedsRestart {
 			t.Errorf("NeedsRestart = %t before the upgrade and %t after it, with the error %v", before.NeedsRestart, after.NeedsRestart, err)
 		}
@@ -128,14 +129,14 @@ func checkRecoveries(t *testing.T, s *Server) {
 	}
 	describe := func() postgresql.Data {
 		t.Helper()
-		d, err := s.Describe(ctx, 0)
+		d, err := s.Data.Describe(ctx, 0)
 		must(err)
 		return d
 	}
 	if d := describe(); d.Kind != postgresql.Unused {
 		t.Errorf("a new database is %+v, want it unused", d)
 	}
-	must(s.Start(ctx, time.Minute))
+	must(s.Lifecycle.Start(ctx, time.Minute))
 	const hugeRecord = "select pg_logical_emit_message(true, 'test', repeat('x', 2500000))"
 	for _, step := range []struct {
 		name, statements string
@@ -147,23 +148,23 @@ func checkRecoveries(t *testing.T, s *Server) {
 		{name: "a torn record", statements: hugeRecord, isTorn: true},
 		{name: "recycled files", statements: hugeRecord + "; checkpoint; checkpoint; insert into public.t values (1)"},
 	} {
-		_, err := s.query(ctx, step.statements)
+		_, err := s.Sessions.query(ctx, step.statements)
 		must(err)
-		state, err := s.ReadPrimary(ctx)
+		state, err := s.SQL.ReadPrimary(ctx)
 		must(err)
 		must(Poll(ctx, func() (bool, error) {
-			later, err := s.ReadPrimary(ctx)
+			later, err := s.SQL.ReadPrimary(ctx)
 			return later.Flushed >= state.Inserted, err
 		}))
-		must(syscall.Kill(s.postmaster(), syscall.SIGQUIT))
-		must(Poll(ctx, func() (bool, error) { return !s.HasProcesses(), nil }))
+		must(syscall.Kill(s.Processes.postmaster(), syscall.SIGQUIT))
+		must(Poll(ctx, func() (bool, error) { return !s.Processes.Exist(), nil }))
 		crashed := describe()
 		if crashed.End < state.Inserted {
 			t.Errorf("%s: the WAL ends at %s, before the confirmed position %s", step.name, crashed.End, state.Inserted)
 		}
-		control, err := s.ReadControl(ctx)
+		control, err := s.Data.ReadControl(ctx)
 		must(err)
-		log := s.Log(control)
+		log := s.Data.WAL(control)
 		if step.isTorn {
 			whole := crashed.End
 			must(os.Remove(s.inData("pg_wal", log.SegmentSize.File(crashed.Timeline.ID, whole-1))))
@@ -171,14 +172,14 @@ func checkRecoveries(t *testing.T, s *Server) {
 				t.Errorf("%s: the end has moved only from %s to %s", step.name, whole, crashed.End)
 			}
 		}
-		must(s.MarkStandby())
+		must(s.Data.MarkStandby())
 		must(os.Chown(s.inData("standby.signal"), int(s.Owner.credential.Uid), -1))
-		must(s.Start(ctx, time.Minute))
+		must(s.Lifecycle.Start(ctx, time.Minute))
 		must(Poll(ctx, func() (bool, error) {
-			control, err := s.ReadControl(ctx)
+			control, err := s.Data.ReadControl(ctx)
 			return control.IsRecovering(), err
 		}))
-		must(s.Promote(ctx))
+		must(s.Lifecycle.Promote(ctx))
 		want := wal.Timeline{ID: crashed.Timeline.ID + 1, Begin: crashed.End}
 		if got := describe(); crashed.Kind != postgresql.OfPrimary || got.Timeline != want {
 			t.Errorf("%s: the crash left %+v, and the promotion began %+v", step.name, crashed, got.Timeline)
@@ -188,10 +189,10 @@ func checkRecoveries(t *testing.T, s *Server) {
 
 func TestPrepareForStandbys_FiresNoEventTrigger(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, s *Server) {
-		check(t, s.Start(t.Context(), time.Minute))
-		_, err := s.query(t.Context(), `create function public.forbid() returns event_trigger language plpgsql
+		check(t, s.Lifecycle.Start(t.Context(), time.Minute))
+		_, err := s.Sessions.query(t.Context(), `create function public.forbid() returns event_trigger language plpgsql
 			as $$begin raise 'the schema is frozen'; end$$;
 			create event trigger forbid on ddl_command_start execute function public.forbid()`)
-		check(t, err, s.PrepareForStandbys(t.Context(), "secret", []string{"b"}))
+		check(t, err, s.SQL.PrepareForStandbys(t.Context(), "secret", []string{"b"}))
 	})
 }

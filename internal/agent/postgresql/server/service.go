@@ -13,19 +13,27 @@ import (
 	"gpcs/internal/base/paths"
 )
 
-// Service is the way in which the distribution runs a server outside the cluster.
+// Service is the way in which the distribution runs a server outside the cluster. It takes the server over from
+// systemd, and gives it back after the resource has been deleted.
 type Service struct {
-	*Server
-	Root paths.Root
+	*installation
+	processes *Processes
+	data      *Data
+	config    *Config
+	guard     *upstreamGuard
+	slots     *Slots
+	lifecycle *Lifecycle
+
+	root paths.Root
 }
 
 // autoStart matches the line of Debian's start.conf that starts a server at boot and after a package upgrade.
 const autoStart = `(?m)^[ \t]*auto\b`
 
-func (s Service) hasSystemd() bool { return exists(s.Root.Join("/run/systemd/system")) }
+func (s *Service) hasSystemd() bool { return exists(s.root.Join("/run/systemd/system")) }
 
-func (s Service) systemctl(ctx context.Context, args ...string) (string, error) {
-	return run(exec.CommandContext(ctx, s.Root.Join("/usr/bin/systemctl"), args...))
+func (s *Service) systemctl(ctx context.Context, args ...string) (string, error) {
+	return run(exec.CommandContext(ctx, s.root.Join("/usr/bin/systemctl"), args...))
 }
 
 // debianName returns a name such as 15-main, or "" for another layout.
@@ -37,8 +45,8 @@ func (l Layout) debianName() string {
 }
 
 // ActiveUnit returns the PostgreSQL unit in which the server runs, or "".
-func (s Service) ActiveUnit() string {
-	groups, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", s.postmaster())) // fails if the server is stopped
+func (s *Service) ActiveUnit() string {
+	groups, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", s.processes.postmaster())) // fails if the server is stopped
 	if m := regexp.MustCompile(`(?m)/(postgres[^/\n]*\.service)$`).FindSubmatch(groups); m != nil && s.hasSystemd() {
 		return string(m[1])
 	}
@@ -46,11 +54,11 @@ func (s Service) ActiveUnit() string {
 }
 
 // enabledUnits returns the enabled units that start this server and no other.
-func (s Service) enabledUnits(ctx context.Context) (units []string) {
+func (s *Service) enabledUnits(ctx context.Context) (units []string) {
 	if !s.hasSystemd() {
 		return nil
 	}
-	for _, link := range glob(s.Root, "/etc/systemd/system/*.wants/postgres*.service") {
+	for _, link := range glob(s.root, "/etc/systemd/system/*.wants/postgres*.service") {
 		if unit := filepath.Base(link); !slices.Contains(units, unit) && s.isOwnUnit(ctx, unit) {
 			units = append(units, unit)
 		}
@@ -58,13 +66,13 @@ func (s Service) enabledUnits(ctx context.Context) (units []string) {
 	return units
 }
 
-func (s Service) isOwnUnit(ctx context.Context, unit string) bool {
+func (s *Service) isOwnUnit(ctx context.Context, unit string) bool {
 	if unit == s.ActiveUnit() {
 		return true
 	}
 	if name := s.debianName(); name != "" { // postgresql.service starts all servers of the host
 		return unit == "postgresql@"+name+".service" ||
-			unit == "postgresql.service" && len(glob(s.Root, "/etc/postgresql/*/*/postgresql.conf")) == 1
+			unit == "postgresql.service" && len(glob(s.root, "/etc/postgresql/*/*/postgresql.conf")) == 1
 	}
 	// If systemd does not respond, "pcs doctor" still reports the unit.
 	environment, _ := s.systemctl(ctx, "show", "--property=Environment", "--value", "--", unit)
@@ -73,7 +81,7 @@ func (s Service) isOwnUnit(ctx context.Context, unit string) bool {
 }
 
 // autoStartFile returns Debian's start.conf if that starts the server, which a missing file does too. Otherwise it returns "".
-func (s Service) autoStartFile() string {
+func (s *Service) autoStartFile() string {
 	file := filepath.Join(s.ConfigDir, "start.conf")
 	if text, err := os.ReadFile(file); s.debianName() == "" || err == nil && !regexp.MustCompile(autoStart).Match(text) {
 		return ""
@@ -82,7 +90,7 @@ func (s Service) autoStartFile() string {
 }
 
 // StartedBy returns the units and the file that Disable would change.
-func (s Service) StartedBy(ctx context.Context) []string {
+func (s *Service) StartedBy(ctx context.Context) []string {
 	found := s.enabledUnits(ctx)
 	if file := s.autoStartFile(); file != "" {
 		found = append(found, file)
@@ -91,7 +99,7 @@ func (s Service) StartedBy(ctx context.Context) []string {
 }
 
 // Disable keeps the server from starting at boot and after a package upgrade. Other servers are not affected.
-func (s Service) Disable(ctx context.Context) (err error) {
+func (s *Service) Disable(ctx context.Context) (err error) {
 	file := s.autoStartFile()
 	if file != "" {
 		_, err = editFile(file, func(old string) string {
@@ -112,16 +120,16 @@ func (s Service) Disable(ctx context.Context) (err error) {
 	return err
 }
 
-// Stop is like Server.Stop, but first stops the server's unit. Otherwise systemd could restart the server, or run the
+// Stop is like Lifecycle.Stop, but first stops the server's unit. Otherwise systemd could restart the server, or run the
 // unit's stop command on the next one.
-func (s Service) Stop(ctx context.Context, limit time.Duration) error {
+func (s *Service) Stop(ctx context.Context, limit time.Duration) error {
 	if unit := s.ActiveUnit(); unit != "" {
-		s.withdrawManualUpstream()
+		s.guard.withdrawManualUpstream()
 		began := time.Now()
 		limited, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
-		_, _ = s.systemctl(limited, "stop", "--", unit) // Server.Stop handles whatever is left
+		_, _ = s.systemctl(limited, "stop", "--", unit) // Lifecycle.Stop handles whatever is left
 		limit -= time.Since(began)
 	}
-	return s.Server.Stop(ctx, limit)
+	return s.lifecycle.Stop(ctx, limit)
 }

@@ -33,7 +33,7 @@ esac`
 				t.Fatal(err)
 			}
 		}
-		err := Service{&Server{Layout: Layout{ConfigDir: root.Join(tt.dir), DataDir: root.Join(tt.dir)}}, root}.Disable(t.Context())
+		err := New(Options{Layout: Layout{ConfigDir: root.Join(tt.dir), DataDir: root.Join(tt.dir)}, Root: root}).Service.Disable(t.Context())
 		calls, _ := os.ReadFile(root.Join("/calls"))
 		start, _ := os.ReadFile(root.Join(debian + "/start.conf"))
 		if err != nil || string(calls) != tt.wantCalls || string(start) != "# auto\n"+tt.wantStart {

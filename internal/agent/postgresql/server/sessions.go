@@ -2,38 +2,80 @@ package server
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
-	"time"
+	"os/exec"
+	"strings"
 )
 
-// This file gets sessions on a peer whose clients may have used up max_connections.
-
-// senderConninfo is like conninfo, but the session counts towards max_wal_senders. It can run SQL, but only with the simple
-// query protocol, which is not enough for pg_rewind.
-func (s *Server) senderConninfo(peer Peer) string { return s.conninfo(peer) + " replication=database" }
-
-// ErrNoSession means that pg_rewind cannot connect. The data is unchanged.
-var ErrNoSession = errors.New("the primary has no free connection for pg_rewind")
-
-// sessionTime is how long a rewind waits for a free connection. Tests change it.
-var sessionTime = 15 * time.Second
-
-// retrySession calls try again while it returns ErrNoSession, until sessionTime has passed.
-func retrySession(ctx context.Context, try func() error) (err error) {
-	_, _ = PollFor(ctx, sessionTime, func() (bool, error) { // err has the last result
-		err = try()
-		return !errors.Is(err, ErrNoSession), nil
-	})
-	return err
+// Sessions runs statements with psql, locally or on a peer. It also finds out why the local server opens no session.
+type Sessions struct {
+	*installation
+	processes *Processes
 }
 
-// AwaitSession waits until the primary accepts an ordinary connection, or returns ErrNoSession.
-func (s *Server) AwaitSession(ctx context.Context, primary Peer) error {
-	return retrySession(ctx, func() error {
-		if _, err := s.psql(ctx, s.conninfo(primary), ""); err != nil {
-			return fmt.Errorf("%w: %w", ErrNoSession, err)
+// sessionOptions keep the agent's statements independent of the database's settings. They never wait for a standby.
+const sessionOptions = "-c synchronous_commit=local -c search_path=pg_catalog -c statement_timeout=0 " +
+	"-c default_transaction_read_only=off -c default_transaction_isolation=read\\ committed -c standard_conforming_strings=on"
+
+// psql runs statements, which it passes on standard input, so that the process list does not show them.
+func (s *Sessions) psql(ctx context.Context, conninfo, statements string, args ...string) (string, error) {
+	const connectionFailed, tooManyConnections = 2, "53300"
+	output, err := s.runPSQL(ctx, conninfo, statements, args)
+	if exit := new(exec.ExitError); errors.As(err, &exit) && exit.ExitCode() == connectionFailed &&
+		conninfo == s.localConninfo() && s.loginError(ctx, "postgres") == tooManyConnections {
+		// Superusers have taken the reserved connections too. This session counts towards max_wal_senders instead.
+		return s.runPSQL(ctx, conninfo+" replication=database", statements, args)
+	}
+	return output, err
+}
+
+func (s *Sessions) runPSQL(ctx context.Context, conninfo, statements string, args []string) (string, error) {
+	cmd := s.command(ctx, "psql", append([]string{"--no-psqlrc", "--no-password", "--quiet", "--no-align", "--tuples-only",
+		"--set=ON_ERROR_STOP=1", "--dbname=" + conninfo}, args...)...)
+	cmd.Env = append(cmd.Env, "PGOPTIONS="+sessionOptions, "PGAPPNAME=gpcs")
+	cmd.Stdin = strings.NewReader(statements)
+	return run(cmd)
+}
+
+func (s *Sessions) localConninfo() string {
+	f := s.processes.readPIDFile()
+	return fmt.Sprintf("host=%s port=%s dbname=postgres", quote(f.socketDir), quote(f.port))
+}
+
+func (s *Sessions) query(ctx context.Context, statements string) (string, error) {
+	return s.psql(ctx, s.localConninfo(), statements)
+}
+
+func (s *Sessions) queryJSON(ctx context.Context, conninfo, statements string, into any) error {
+	text, err := s.psql(ctx, conninfo, statements)
+	if err != nil {
+		return err
+	}
+	for results := json.NewDecoder(strings.NewReader(text)); ; { // each statement fills some fields
+		if err := results.Decode(into); err != nil || !results.More() {
+			return err
 		}
-		return nil
-	})
+	}
+}
+
+// Availability is the result of pg_isready.
+type Availability int
+
+const (
+	Accepting Availability = iota
+	Rejecting              // it is starting, stopping or recovering
+	Silent
+)
+
+// Ping asks the server whether it accepts connections.
+func (s *Sessions) Ping(ctx context.Context) Availability {
+	_, err := run(s.command(ctx, "pg_isready", "--timeout=0", "--dbname="+s.localConninfo()))
+	if exit := new(exec.ExitError); errors.As(err, &exit) && exit.ExitCode() == int(Rejecting) {
+		return Rejecting
+	} else if err != nil {
+		return Silent
+	}
+	return Accepting
 }

@@ -13,7 +13,14 @@ import (
 	"gpcs/internal/agent/postgresql"
 )
 
-// This file lets "pcs resource files" find, test and reload the configuration.
+// SharedFiles lets "pcs resource files" find, test and reload the configuration.
+type SharedFiles struct {
+	*installation
+	processes *Processes
+	config    *Config
+	sessions  *Sessions
+	stash     *Stash
+}
 
 // IsSharedFile reports whether an entry of the configuration directory or of the data directory can hold shared configuration. name is
 // relative to that directory. The result must not depend on the node's present configuration, which a copy may be about to extend.
@@ -27,7 +34,7 @@ func IsSharedFile(name string, isDirectory bool) bool {
 }
 
 // DatabaseDirs returns the directories with the data itself.
-func (s *Server) DatabaseDirs() (dirs []string) {
+func (s *SharedFiles) DatabaseDirs() (dirs []string) {
 	for _, name := range databaseDirs {
 		dirs = append(dirs, s.inData(name))
 	}
@@ -35,16 +42,16 @@ func (s *Server) DatabaseDirs() (dirs []string) {
 }
 
 // HasSettledData reports whether the data directory has a database, and is not being copied or rewound.
-func (s *Server) HasSettledData() bool {
-	stash, _, err := s.findStash()
+func (s *SharedFiles) HasSettledData() bool {
+	stash, _, err := s.stash.find()
 	return stash == "" && err == nil && versionIn(s.DataDir) != "" && !exists(s.inData(partialCopy))
 }
 
 // IncludedFiles returns the files and directories that postgresql.conf and pg_hba.conf include, other than the agent's.
-func (s *Server) IncludedFiles(ctx context.Context) []string {
+func (s *SharedFiles) IncludedFiles(ctx context.Context) []string {
 	files := withIncludes(s.configFile())
 	for _, setting := range []string{"hba_file", "ident_file"} {
-		if name, err := s.configured(ctx, setting); err == nil { // the test reports an error
+		if name, err := s.config.value(ctx, setting); err == nil { // the test reports an error
 			files = slices.Concat(files, withIncludes(name), nameLists(name))
 		}
 	}
@@ -70,10 +77,10 @@ func nameLists(rulesFile string) (files []string) {
 }
 
 // OwnValues returns the effective values of the settings that belong to the node, or nil if the configuration has an error.
-func (s *Server) OwnValues(ctx context.Context) map[string]string {
+func (s *SharedFiles) OwnValues(ctx context.Context) map[string]string {
 	values := map[string]string{}
 	for _, name := range slices.Concat(postgresql.NodeSettings, []string{"hba_file", "ident_file"}) {
-		value, err := s.configured(ctx, name)
+		value, err := s.config.value(ctx, name)
 		if err != nil {
 			return nil
 		}
@@ -84,13 +91,13 @@ func (s *Server) OwnValues(ctx context.Context) map[string]string {
 
 // TestFiles returns an error for the known reasons why the server would not start with its configuration files. Only a running server can
 // test pg_hba.conf and the libraries, and isComplete is false without one.
-func (s *Server) TestFiles(ctx context.Context) (isComplete bool, err error) {
-	if err := s.CheckConfiguration(ctx); err != nil {
+func (s *SharedFiles) TestFiles(ctx context.Context) (isComplete bool, err error) {
+	if err := s.config.Check(ctx); err != nil {
 		return false, err
 	}
-	if ssl, _ := s.configured(ctx, "ssl"); ssl == "on" { // "postgres -C" opens no certificate
+	if ssl, _ := s.config.value(ctx, "ssl"); ssl == "on" { // "postgres -C" opens no certificate
 		for _, setting := range []string{"ssl_cert_file", "ssl_key_file"} {
-			name, _ := s.configured(ctx, setting) // the configuration has just been read
+			name, _ := s.config.value(ctx, setting) // the configuration has just been read
 			if !filepath.IsAbs(name) {
 				name = s.inData(name)
 			}
@@ -101,18 +108,18 @@ func (s *Server) TestFiles(ctx context.Context) (isComplete bool, err error) {
 			_ = f.Close()
 		}
 	}
-	for _, dir := range s.configuredList(ctx, "unix_socket_directories") {
+	for _, dir := range s.config.list(ctx, "unix_socket_directories") {
 		if filepath.IsAbs(dir) && !strings.Contains(dir, socketDir) && !exists(dir) { // the agent creates the usual one
 			return false, fmt.Errorf("unix_socket_directories names %s, which does not exist", dir)
 		}
 	}
-	if !s.IsRunning() || s.Ping(ctx) != Accepting {
+	if !s.processes.IsRunning() || s.sessions.Ping(ctx) != Accepting {
 		return false, nil
 	}
 	if err := s.checkLibraries(ctx); err != nil {
 		return false, err
 	}
-	problem, err := s.query(ctx, `select * from (select format('line %s of %s: %s', line_number, current_setting('hba_file'), error)
+	problem, err := s.sessions.query(ctx, `select * from (select format('line %s of %s: %s', line_number, current_setting('hba_file'), error)
 		from pg_hba_file_rules where error is not null union all select format('line %s of %s: %s', line_number, current_setting('ident_file'), error)
 		from pg_ident_file_mappings where error is not null) problems limit 1`)
 	if err != nil || problem != "" {
@@ -121,28 +128,17 @@ func (s *Server) TestFiles(ctx context.Context) (isComplete bool, err error) {
 	return true, s.checkLocalLogin(ctx)
 }
 
-// configuredList returns the items of a setting that is a list. The configuration must be free of errors.
-func (s *Server) configuredList(ctx context.Context, name string) (items []string) {
-	value, _ := s.configured(ctx, name)
-	for item := range strings.SplitSeq(value, ",") {
-		if item = strings.Trim(item, ` "`); item != "" {
-			items = append(items, item)
-		}
-	}
-	return items
-}
-
 // checkLibraries returns an error for a preloaded library that is missing. It would prevent a start, or every new session.
-func (s *Server) checkLibraries(ctx context.Context) error {
-	libraries := slices.Concat(s.configuredList(ctx, "shared_preload_libraries"), s.configuredList(ctx, "session_preload_libraries"))
+func (s *SharedFiles) checkLibraries(ctx context.Context) error {
+	libraries := slices.Concat(s.config.list(ctx, "shared_preload_libraries"), s.config.list(ctx, "session_preload_libraries"))
 	if libraries == nil {
 		return nil
 	}
-	libdir, err := s.query(ctx, "select setting from pg_config where name = 'PKGLIBDIR'")
+	libdir, err := s.sessions.query(ctx, "select setting from pg_config where name = 'PKGLIBDIR'")
 	if err != nil {
 		return err
 	}
-	searchPath, _ := s.configured(ctx, "dynamic_library_path") // the configuration has just been read
+	searchPath, _ := s.config.value(ctx, "dynamic_library_path") // the configuration has just been read
 	for _, library := range libraries {
 		dirs := filepath.SplitList(searchPath)
 		if strings.Contains(library, "/") {
@@ -170,8 +166,8 @@ func errorOrNil(text string) error {
 
 // checkLocalLogin returns an error if pg_hba.conf on the disk would lock the agent out. It judges only rules that name users and
 // databases literally.
-func (s *Server) checkLocalLogin(ctx context.Context) error {
-	method, err := s.query(ctx, `with rules as (select *, row_number() over () as ordinality from pg_hba_file_rules where type = 'local')
+func (s *SharedFiles) checkLocalLogin(ctx context.Context) error {
+	method, err := s.sessions.query(ctx, `with rules as (select *, row_number() over () as ordinality from pg_hba_file_rules where type = 'local')
 		select case when exists (select from rules, unnest(database || user_name) name where name ~ '^([+/]|same)') then 'unknown'
 		else coalesce((select auth_method from rules where database && '{all,postgres}' and user_name && array['all', session_user::text]
 		order by ordinality limit 1), 'reject') end`)
@@ -193,17 +189,17 @@ type Pending struct {
 }
 
 // ReloadFiles makes a running server read its configuration.
-func (s *Server) ReloadFiles(ctx context.Context) (pending Pending, err error) {
+func (s *SharedFiles) ReloadFiles(ctx context.Context) (pending Pending, err error) {
 	const loadTime, limit = "select pg_conf_load_time()", 20 * time.Second
-	if !s.IsRunning() || s.Ping(ctx) != Accepting { // it is starting or is being rebuilt
-		return pending, s.reload()
+	if !s.processes.IsRunning() || s.sessions.Ping(ctx) != Accepting { // it is starting or is being rebuilt
+		return pending, s.processes.reload()
 	}
-	before, err := s.query(ctx, loadTime)
-	if err = errors.Join(err, s.reload()); err != nil {
+	before, err := s.sessions.query(ctx, loadTime)
+	if err = errors.Join(err, s.processes.reload()); err != nil {
 		return pending, err
 	}
 	isLoaded, err := PollFor(ctx, limit, func() (bool, error) {
-		after, err := s.query(ctx, loadTime)
+		after, err := s.sessions.query(ctx, loadTime)
 		return after != before, err
 	})
 	if err == nil && !isLoaded {
@@ -212,7 +208,7 @@ func (s *Server) ReloadFiles(ctx context.Context) (pending Pending, err error) {
 	if err != nil {
 		return pending, err
 	}
-	err = s.queryJSON(ctx, s.localConninfo(), `select json_build_object('Changed', array_agg(name order by name) filter (where is_changed),
+	err = s.sessions.queryJSON(ctx, s.sessions.localConninfo(), `select json_build_object('Changed', array_agg(name order by name) filter (where is_changed),
 		'Withdrawn', array_agg(name order by name) filter (where not is_changed))
 		from (select name, `+isChanged+` as is_changed from pg_settings where pending_restart and name not like 'recovery_target%') marked`, &pending)
 	return pending, err

@@ -14,7 +14,7 @@ func TestReloadFiles_TellsWithdrawnChangesApart(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, s *Server) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		if err := s.Start(ctx, time.Minute); err != nil {
+		if err := s.Lifecycle.Start(ctx, time.Minute); err != nil {
 			t.Fatal(err)
 		}
 		config, err := os.ReadFile(s.configFile())
@@ -29,7 +29,7 @@ func TestReloadFiles_TellsWithdrawnChangesApart(t *testing.T) {
 			{string(config), "{[] [max_files_per_process]}"},
 		} {
 			writeErr := os.WriteFile(s.configFile(), []byte(step.text), 0o600)
-			pending, err := s.ReloadFiles(ctx)
+			pending, err := s.SharedFiles.ReloadFiles(ctx)
 			if got := fmt.Sprint(pending); errors.Join(writeErr, err) != nil || got != step.want {
 				t.Fatalf("ReloadFiles = %s, %v, want %s for:\n%s", got, errors.Join(writeErr, err), step.want, step.text)
 			}

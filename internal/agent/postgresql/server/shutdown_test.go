@@ -13,11 +13,11 @@ import (
 )
 
 // The consumer is frozen, and its connection is full. The shutdown would wait for it forever.
-func TestStop_LeavesConsumers(t *testing.T) { checkFrozenConsumers(t, (*Server).LeaveConsumers) }
+func TestStop_LeavesConsumers(t *testing.T) { checkFrozenConsumers(t, (*Lifecycle).LeaveConsumers) }
 
-func TestStop_EndsStalledConsumers(t *testing.T) { checkFrozenConsumers(t, func(*Server) {}) }
+func TestStop_EndsStalledConsumers(t *testing.T) { checkFrozenConsumers(t, func(*Lifecycle) {}) }
 
-func checkFrozenConsumers(t *testing.T, prepare func(*Server)) {
+func checkFrozenConsumers(t *testing.T, prepare func(*Lifecycle)) {
 	forEachVersion(t, func(t *testing.T, a *Server) {
 		p := newServerPair(t, a, "wal_sender_timeout = 0\nwal_level = logical\n")
 		check(t, os.Mkdir(a.Owner.Home+"/wal", 0o700))
@@ -25,16 +25,16 @@ func checkFrozenConsumers(t *testing.T, prepare func(*Server)) {
 		for program, args := range map[string][]string{
 			"pg_receivewal": {"--directory=" + a.Owner.Home + "/wal"}, "pg_recvlogical": {"--start", "--slot=feed", "--file=/dev/null"},
 		} {
-			consumer := a.command(p.ctx, program, append(args, "--no-loop", "--dbname="+a.localConninfo())...)
+			consumer := a.command(p.ctx, program, append(args, "--no-loop", "--dbname="+a.Sessions.localConninfo())...)
 			check(t, AsRoot(consumer.Start))
 			t.Cleanup(func() { _, _ = consumer.Process.Kill(), consumer.Wait() })
 			p.await(a, "select count(*) = 1 from pg_stat_replication where state = 'streaming' and application_name = "+literal(program))
 			check(t, consumer.Process.Signal(syscall.SIGSTOP))
 		}
 		p.sql(a, "create table public.t as select repeat('x', 500) from generate_series(1, 20000)")
-		prepare(a)
-		check(t, a.Stop(p.ctx, time.Hour))
-		control, err := a.ReadControl(p.ctx)
+		prepare(a.Lifecycle)
+		check(t, a.Lifecycle.Stop(p.ctx, time.Hour))
+		control, err := a.Data.ReadControl(p.ctx)
 		if check(t, err); !control.IsShutDown() {
 			t.Fatalf("the server is %q, want a clean shutdown", control.state())
 		}
@@ -48,7 +48,7 @@ func TestStop_LeavesArchiveCommandRunning(t *testing.T) {
 		dir := a.Owner.Home
 		p := newServerPair(t, a, fmt.Sprintf("archive_mode = on\narchive_command = 'cd %s && test ! -e slow || "+
 			"{ cd data; echo $$ >../pid; sleep 1000; }'\n", dir))
-		check(t, a.ApplyArchivePlan(p.ctx, postgresql.ArchivePlan{Backlog: p.archiveOf(socketOf(a)).Backlog()}), os.WriteFile(dir+"/slow", nil, 0o600))
+		check(t, a.Archive.ApplyPlan(p.ctx, postgresql.ArchivePlan{Backlog: p.archiveOf(socketOf(a)).Backlog()}), os.WriteFile(dir+"/slow", nil, 0o600))
 		file := p.sql(a, "select pg_current_xact_id() \\g /dev/null\nselect pg_walfile_name(pg_switch_wal())")
 		var pid int
 		check(t, Poll(p.ctx, func() (bool, error) {
@@ -56,18 +56,18 @@ func TestStop_LeavesArchiveCommandRunning(t *testing.T) {
 			pid, _ = strconv.Atoi(strings.TrimSpace(string(text)))
 			return pid != 0, nil
 		}))
-		a.LeaveBacklog()
-		check(t, a.Stop(p.ctx, time.Hour))
-		control, err := a.ReadControl(p.ctx)
-		isAlive := func() bool { return a.isWorkingDirOf(fmt.Sprint("/proc/", pid)) }
+		a.Lifecycle.LeaveBacklog()
+		check(t, a.Lifecycle.Stop(p.ctx, time.Hour))
+		control, err := a.Data.ReadControl(p.ctx)
+		isAlive := func() bool { return a.Processes.isWorkingDirOf(fmt.Sprint("/proc/", pid)) }
 		if check(t, err); !control.IsShutDown() || !isAlive() {
 			t.Fatalf("the server is %q, and its command is alive: %t; want a clean shutdown and a running command", control.state(), isAlive())
 		}
-		check(t, a.MarkStandby(), a.CloseArchive(p.ctx), a.Start(p.ctx, time.Minute), a.Reassert(Live{}))
-		if backlog := a.ListArchive().Stored; backlog.IsArchived(file) || !isAlive() {
+		check(t, a.Data.MarkStandby(), a.Archive.Close(p.ctx), a.Lifecycle.Start(p.ctx, time.Minute), a.Settings.Reassert(Live{}))
+		if backlog := a.Archive.List().Stored; backlog.IsArchived(file) || !isAlive() {
 			t.Errorf("after the start, the backlog is %+v, want %s pending and its command running", backlog, file)
 		}
-		check(t, os.Chtimes(a.archiverFile(), time.Time{}, time.Now().Add(-archiveCommandTime)), a.Reassert(Live{}))
+		check(t, os.Chtimes(a.Settings.archiver.file(), time.Time{}, time.Now().Add(-archiveCommandTime)), a.Settings.Reassert(Live{}))
 		check(t, Poll(p.ctx, func() (bool, error) { return !isAlive(), nil }))
 	})
 }

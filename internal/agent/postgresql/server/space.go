@@ -1,13 +1,13 @@
 package server
 
 import (
-	"context"
+	"slices"
 	"syscall"
 
 	"gpcs/internal/agent/postgresql"
 )
 
-// This file measures the space for the WAL, and frees it.
+// This file measures the space for the WAL.
 
 func freeSpace(dir string) (int64, error) {
 	var disk syscall.Statfs_t
@@ -16,41 +16,40 @@ func freeSpace(dir string) (int64, error) {
 }
 
 // FreeWALSpace returns the free bytes on the volume of the WAL.
-func (s *Server) FreeWALSpace() (int64, error) { return freeSpace(s.inData("pg_wal")) }
+func (v *Volumes) FreeWALSpace() (int64, error) { return freeSpace(v.inData("pg_wal")) }
 
 // defaultWALKeep returns the wal_keep_size that applies unless the administrator has set a limit.
-func (s *Server) defaultWALKeep() postgresql.Size {
+func (v *Volumes) defaultWALKeep() postgresql.Size {
 	largest := postgresql.DefaultMaxWALKeep() / 4
-	capacity, err := s.FreeWALSpace()
+	capacity, err := v.FreeWALSpace()
 	if err != nil || postgresql.DefaultWALKeep(capacity) == largest {
 		return largest
 	}
-	for _, name := range listDir(s.inData("pg_wal")) {
-		capacity += fileSize(s.inData("pg_wal", name))
+	for _, name := range listDir(v.inData("pg_wal")) {
+		capacity += fileSize(v.inData("pg_wal", name))
 	}
 	return postgresql.DefaultWALKeep(capacity)
 }
 
 // usualWALKeep returns the WAL that this node keeps, whatever its slots and the archive need.
-func (s *Server) usualWALKeep(p postgresql.Params) postgresql.Size {
+func (v *Volumes) usualWALKeep(p postgresql.Params) postgresql.Size {
 	if p.MaxWALKeep != 0 {
 		return p.UsualWALKeep()
 	}
-	return s.defaultWALKeep()
+	return v.defaultWALKeep()
 }
 
-// standbySlotsColumn lists the postgresql.StandbySlot values.
-const standbySlotsColumn = `(select json_agg(t) from (select slot_name as "Name", active as "IsActive", restart_lsn - '0/0' as "Restart"
-	from pg_replication_slots where slot_type = 'physical' and starts_with(slot_name, '` + postgresql.NamePrefix + `')) t) as "StandbySlots"`
+// HasRoomForBacklog reports whether the disk can take more unarchived WAL. A failing archive must not fill it on all nodes.
+func (v *Volumes) HasRoomForBacklog(p postgresql.Params) bool {
+	free, err := v.FreeWALSpace()
+	return err == nil && free > v.usualWALKeep(p).Bytes()
+}
 
-// DropSlot removes a standby's slot from the primary. It ends the connection of an active one.
-func (s *Server) DropSlot(ctx context.Context, slot postgresql.StandbySlot) error {
-	statements := "select pg_drop_replication_slot(" + literal(slot.Name) + ")"
-	if slot.IsActive {
-		// A sender whose socket is full blocks while it reports the first signal to its standby. The second one ends it.
-		terminate := "select pg_terminate_backend(active_pid, 300) from pg_replication_slots where slot_name = " + literal(slot.Name) + ";"
-		statements = terminate + terminate + statements
-	}
-	_, err := s.query(ctx, statements)
-	return err
+// IsLowOnSpace reports whether the disk of the data or of the WAL has less room than a few WAL files need.
+func (v *Volumes) IsLowOnSpace() bool {
+	const needed = 64 << 20
+	return slices.ContainsFunc([]string{v.DataDir, v.inData("pg_wal")}, func(dir string) bool {
+		free, err := freeSpace(dir)
+		return err == nil && free < needed
+	})
 }

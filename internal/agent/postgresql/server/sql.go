@@ -2,11 +2,7 @@ package server
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
-	"fmt"
 	"maps"
-	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,69 +11,12 @@ import (
 	"gpcs/internal/agent/postgresql/wal"
 )
 
-// sessionOptions keep the agent's statements independent of the database's settings. They never wait for a standby.
-const sessionOptions = "-c synchronous_commit=local -c search_path=pg_catalog -c statement_timeout=0 " +
-	"-c default_transaction_read_only=off -c default_transaction_isolation=read\\ committed -c standard_conforming_strings=on"
-
-// psql runs statements, which it passes on standard input, so that the process list does not show them.
-func (s *Server) psql(ctx context.Context, conninfo, statements string, args ...string) (string, error) {
-	const connectionFailed, tooManyConnections = 2, "53300"
-	output, err := s.runPSQL(ctx, conninfo, statements, args)
-	if exit := new(exec.ExitError); errors.As(err, &exit) && exit.ExitCode() == connectionFailed &&
-		conninfo == s.localConninfo() && s.loginError(ctx, "postgres") == tooManyConnections {
-		// Superusers have taken the reserved connections too. This session counts towards max_wal_senders instead.
-		return s.runPSQL(ctx, conninfo+" replication=database", statements, args)
-	}
-	return output, err
-}
-
-func (s *Server) runPSQL(ctx context.Context, conninfo, statements string, args []string) (string, error) {
-	cmd := s.command(ctx, "psql", append([]string{"--no-psqlrc", "--no-password", "--quiet", "--no-align", "--tuples-only",
-		"--set=ON_ERROR_STOP=1", "--dbname=" + conninfo}, args...)...)
-	cmd.Env = append(cmd.Env, "PGOPTIONS="+sessionOptions, "PGAPPNAME=gpcs")
-	cmd.Stdin = strings.NewReader(statements)
-	return run(cmd)
-}
-
-func (s *Server) localConninfo() string {
-	f := s.readPIDFile()
-	return fmt.Sprintf("host=%s port=%s dbname=postgres", quote(f.socketDir), quote(f.port))
-}
-
-func (s *Server) query(ctx context.Context, statements string) (string, error) {
-	return s.psql(ctx, s.localConninfo(), statements)
-}
-
-func (s *Server) queryJSON(ctx context.Context, conninfo, statements string, into any) error {
-	text, err := s.psql(ctx, conninfo, statements)
-	if err != nil {
-		return err
-	}
-	for results := json.NewDecoder(strings.NewReader(text)); ; { // each statement fills some fields
-		if err := results.Decode(into); err != nil || !results.More() {
-			return err
-		}
-	}
-}
-
-// Availability is the result of pg_isready.
-type Availability int
-
-const (
-	Accepting Availability = iota
-	Rejecting              // it is starting, stopping or recovering
-	Silent
-)
-
-// Ping asks the server whether it accepts connections.
-func (s *Server) Ping(ctx context.Context) Availability {
-	_, err := run(s.command(ctx, "pg_isready", "--timeout=0", "--dbname="+s.localConninfo()))
-	if exit := new(exec.ExitError); errors.As(err, &exit) && exit.ExitCode() == int(Rejecting) {
-		return Rejecting
-	} else if err != nil {
-		return Silent
-	}
-	return Accepting
+// SQL reads and changes the replication state of the running local server.
+type SQL struct {
+	*installation
+	processes *Processes
+	data      *Data
+	sessions  *Sessions
 }
 
 func literal(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
@@ -86,7 +25,7 @@ func literal(text string) string { return "'" + strings.ReplaceAll(text, "'", "'
 const isChanged = `(source = 'configuration file' or lower(name) in (select lower(f.name) from pg_file_settings f where f.name is not null))`
 
 // commonColumns fill Live and NeedsRestart. An invalid value, or one that needs a restart, does not block the other settings.
-func (s *Server) commonColumns() string {
+func (q *SQL) commonColumns() string {
 	return `exists (select from pg_settings where pending_restart and name not like 'recovery_target%' and ` + isChanged + `) as "NeedsRestart",
 	current_setting('listen_addresses') as "Addresses", current_setting('hba_file') as "RulesFile", current_setting('ssl')::bool as "HasTLS",
 	exists (select from pg_file_settings where error is not null) as "HasUnappliedValue",
@@ -95,7 +34,7 @@ func (s *Server) commonColumns() string {
 	current_setting('synchronous_standby_names') as "StandbyNames", current_setting('primary_conninfo') as "Upstream",
 	(select concat_ws(' ', error, 'in', sourcefile, 'line', sourceline) from pg_file_settings
 		where error <> 'setting could not be applied' and error not like '%cannot be changed without restarting%' limit 1) as "ConfigError",
-	current_setting('config_file') <> ` + literal(s.rootFile()) + ` as "IsStartedByHand"`
+	current_setting('config_file') <> ` + literal(q.rootFile()) + ` as "IsStartedByHand"`
 }
 
 // PrimaryState is the result of querying the local primary.
@@ -117,8 +56,8 @@ type PrimaryState struct {
 }
 
 // ReadPrimary queries a primary. It reads the position after the senders.
-func (s *Server) ReadPrimary(ctx context.Context) (state PrimaryState, err error) {
-	err = s.queryJSON(ctx, s.localConninfo(), `select to_json(t) from (select
+func (q *SQL) ReadPrimary(ctx context.Context) (state PrimaryState, err error) {
+	err = q.sessions.queryJSON(ctx, q.sessions.localConninfo(), `select to_json(t) from (select
 	(select json_agg(r) from (select application_name as "Name", state in ('streaming', 'stopping') as "Streaming",
 		sync_priority > 0 as "Counts", flush_lsn - '0/0' as "Flushed" from pg_stat_replication) r) as "Senders",
 	(select p - case when p % pg_size_bytes(current_setting('wal_segment_size')) = 40 then 40
@@ -133,8 +72,8 @@ func (s *Server) ReadPrimary(ctx context.Context) (state PrimaryState, err error
 		- setting::int)::int from pg_settings s, coalesce((select f.setting from pg_file_settings f where lower(f.name) = s.name
 		order by seqno desc limit 1), boot_val) next
 		where pending_restart and name in ('`+strings.Join(slices.Sorted(maps.Keys(Control{}.sharedLimits())), "', '")+`')) as "LimitChanges",
-	`+slotsColumn+", "+standbySlotsColumn+", "+commitSettingsColumn+", "+s.commonColumns()+`) t`+rulesQuery, &state)
-	state.NeedsRestart = state.NeedsRestart || s.runsReplacedProgram()
+	`+slotsColumn+", "+standbySlotsColumn+", "+commitSettingsColumn+", "+q.commonColumns()+`) t`+rulesQuery, &state)
+	state.NeedsRestart = state.NeedsRestart || q.processes.runsReplacedProgram()
 	return state, err
 }
 
@@ -163,13 +102,13 @@ type StandbyState struct {
 func (s StandbyState) IsHeld() bool { return s.IsPaused || s.IsBlocked || s.IsDelayed }
 
 // ReadStandby queries a standby.
-func (s *Server) ReadStandby(ctx context.Context) (StandbyState, error) {
+func (q *SQL) ReadStandby(ctx context.Context) (StandbyState, error) {
 	var state struct {
 		StandbyState
 		Settings map[string]string
 	}
 	// pg_file_settings would log each path in manualFile, which resolves only for another process.
-	err := s.queryJSON(ctx, s.localConninfo(), `set log_min_messages = fatal; select to_json(t) from (select
+	err := q.sessions.queryJSON(ctx, q.sessions.localConninfo(), `set log_min_messages = fatal; select to_json(t) from (select
 	exists (select from pg_stat_wal_receiver where status = 'streaming') as "Streaming",
 	pg_last_wal_replay_lsn() - '0/0' as "Replayed", pg_is_wal_replay_paused() as "IsPaused",
 	greatest(pg_last_wal_receive_lsn(), (select latest_end_lsn from pg_stat_wal_receiver)) - '0/0' as "Known",
@@ -178,10 +117,10 @@ func (s *Server) ReadStandby(ctx context.Context) (StandbyState, error) {
 	current_setting('recovery_min_apply_delay') <> '0' as "HasDelay",
 	exists (select from pg_stat_activity where backend_type = 'startup'
 		and (wait_event_type in ('Lock', 'BufferPin') or wait_event like 'RecoveryConflict%')) as "IsBlocked",
-	(select json_object_agg(name, setting) from pg_settings where name like 'max%') as "Settings", `+s.commonColumns()+`) t`+rulesQuery, &state)
-	state.NeedsRestart = state.NeedsRestart || s.runsReplacedProgram()
+	(select json_object_agg(name, setting) from pg_settings where name like 'max%') as "Settings", `+q.commonColumns()+`) t`+rulesQuery, &state)
+	state.NeedsRestart = state.NeedsRestart || q.processes.runsReplacedProgram()
 	if err == nil && state.IsPaused {
-		control, _ := s.ReadControl(ctx) // without it, no limit is known
+		control, _ := q.data.ReadControl(ctx) // without it, no limit is known
 		for name, least := range control.sharedLimits() {
 			value, _ := strconv.ParseUint(state.Settings[name], 10, 64)
 			state.IsOutgrown = state.IsOutgrown || value < least
@@ -192,45 +131,28 @@ func (s *Server) ReadStandby(ctx context.Context) (StandbyState, error) {
 
 // ReleaseReplay ends the transactions on a standby, and a pause. The standby must have no recovery target, at which the end
 // of a pause would promote it.
-func (s *Server) ReleaseReplay(ctx context.Context) error {
-	_, err := s.query(ctx, `select pg_terminate_backend(pid) from pg_stat_activity
+func (q *SQL) ReleaseReplay(ctx context.Context) error {
+	_, err := q.sessions.query(ctx, `select pg_terminate_backend(pid) from pg_stat_activity
 	where backend_type = 'client backend' and state <> 'idle' and pid <> pg_backend_pid(); select pg_wal_replay_resume()`)
 	return err
 }
 
 // DescribeUpstream returns a phrase for the server from which this one receives WAL, or "" if there is none.
-func (s *Server) DescribeUpstream(ctx context.Context) string {
-	if !s.IsRunning() || !s.IsStandby() {
+func (q *SQL) DescribeUpstream(ctx context.Context) string {
+	if !q.processes.IsRunning() || !q.data.IsStandby() {
 		return ""
 	}
-	upstream, err := s.query(ctx, "select sender_host || ' port ' || sender_port from pg_stat_wal_receiver")
-	if err != nil && s.IsReceiving() { // as with hot_standby=off
+	upstream, err := q.sessions.query(ctx, "select sender_host || ' port ' || sender_port from pg_stat_wal_receiver")
+	if err != nil && q.processes.IsReceiving() { // as with hot_standby=off
 		return "the host in primary_conninfo"
 	}
 	return upstream
 }
 
-// createSlot returns the statements that give a node a usable replication slot.
-func createSlot(node string) string {
-	return strings.ReplaceAll(`select pg_drop_replication_slot(slot_name) from pg_replication_slots
-	where slot_name = NAME and not active and (wal_status = 'lost' or restart_lsn is null) \g /dev/null
-select pg_create_physical_replication_slot(NAME, true)
-	where not exists (select from pg_replication_slots where slot_name = NAME) \g /dev/null
-`, "NAME", literal(postgresql.StandbyName(node)))
-}
-
-// freeSlot returns the statement that ends a leftover connection to a node's slot. A newer connection may be the node's own.
-func freeSlot(node string) string {
-	return `select pg_terminate_backend(pid) from pg_replication_slots join pg_stat_replication on pid = active_pid
-	where slot_name = ` + literal(postgresql.StandbyName(node)) + ` and usename = '` + Role + `'
-	and backend_start < now() - interval '1 s' \g /dev/null
-`
-}
-
 // PrepareForStandbys creates or updates Role on the primary, with the rights that pg_rewind needs, and slots for the nodes.
 // GRANT would fire the administrator's event triggers, which may forbid it or rely on the usual search_path. The role keeps its
 // password if password is "".
-func (s *Server) PrepareForStandbys(ctx context.Context, password string, nodes []string) error {
+func (q *SQL) PrepareForStandbys(ctx context.Context, password string, nodes []string) error {
 	options := "login replication"
 	if password != "" {
 		options += " password " + literal(password)
@@ -250,83 +172,44 @@ grant execute on function pg_ls_dir(text, boolean, boolean), pg_stat_file(text, 
 	for _, node := range nodes {
 		slots += createSlot(node)
 	}
-	_, err := s.query(ctx, statements+slots)
+	_, err := q.sessions.query(ctx, statements+slots)
 	if err != nil && slots != "" { // without its slot, a standby may need a new copy
-		_, _ = s.query(ctx, slots)
+		_, _ = q.sessions.query(ctx, slots)
 	}
 	return err
 }
 
 // DisconnectAllBut ends the agent's replication connections, except those of the given nodes. A shutdown would wait for
 // each of them.
-func (s *Server) DisconnectAllBut(ctx context.Context, nodes []string) error {
+func (q *SQL) DisconnectAllBut(ctx context.Context, nodes []string) error {
 	names := []string{"''"}
 	for _, node := range nodes {
 		names = append(names, literal(postgresql.StandbyName(node)))
 	}
-	_, err := s.query(ctx, "select pg_terminate_backend(pid) from pg_stat_replication where usename = '"+Role+
+	_, err := q.sessions.query(ctx, "select pg_terminate_backend(pid) from pg_stat_replication where usename = '"+Role+
 		"' and application_name not in ("+strings.Join(names, ", ")+")")
 	return err
 }
 
-// CheckAccessRules returns an error if pg_hba.conf would prevent a start. A server that cannot be asked passes.
-func (s *Server) CheckAccessRules(ctx context.Context) error {
-	problem, _ := s.query(ctx, `select format('line %s of %s: %s', line_number, current_setting('hba_file'), error)
-		from pg_hba_file_rules where error is not null limit 1`)
-	if problem != "" {
-		return errors.New(problem)
-	}
-	return nil
-}
-
 // Checkpoint writes all modified pages to disk.
-func (s *Server) Checkpoint(ctx context.Context) error {
-	_, err := s.query(ctx, "checkpoint")
+func (q *SQL) Checkpoint(ctx context.Context) error {
+	_, err := q.sessions.query(ctx, "checkpoint")
 	return err
 }
 
-// PeerState is the result of querying the primary on another node.
-type PeerState struct {
-	postgresql.Upstream
-	System string
-	// IsRewindSource is true once its control file names its timeline, which pg_rewind needs before PostgreSQL 16.
-	IsRewindSource bool
+// RunsUnused reports whether the server runs as a primary to which nothing has ever been added. If the files suggest that,
+// it requests a checkpoint and reads them again.
+func (q *SQL) RunsUnused(ctx context.Context) bool {
+	looksUnused := func() bool {
+		c, err := q.data.ReadControl(ctx)
+		return err == nil && q.data.hasNoUserObjects(c)
+	}
+	return q.processes.IsRunning() && !q.data.IsStandby() && looksUnused() && q.Checkpoint(ctx) == nil && looksUnused()
 }
 
-// Register gives a node a slot on the primary, which then keeps the WAL that it has now, and returns the primary's state.
-func (s *Server) Register(ctx context.Context, primary Peer, node string) (PeerState, error) {
-	var row struct {
-		System, Timeline, History string
-		CheckpointTimeline        uint32
-		SegmentSize               wal.SegmentSize
-		End                       wal.LSN
-		Files                     []string
-	}
-	prepareSlot := createSlot(node)
-	if !s.IsReceiving() {
-		prepareSlot = freeSlot(node) + prepareSlot
-	}
-	err := s.queryJSON(ctx, s.senderConninfo(primary), `select left(pg_walfile_name(pg_current_wal_lsn()), 8) as timeline \gset
-`+prepareSlot+`select to_json(t) from (select (select system_identifier::text from pg_control_system()) as "System",
-	:'timeline' as "Timeline", (select timeline_id from pg_control_checkpoint()) as "CheckpointTimeline",
-	encode(pg_read_binary_file('pg_wal/' || :'timeline' || '.history', 0, 100000000, true), 'escape') as "History",
-	pg_size_bytes(current_setting('wal_segment_size')) as "SegmentSize", pg_current_wal_flush_lsn() - '0/0' as "End",
-	array(select pg_ls_dir('pg_wal', true, false)) as "Files") t`, &row)
-	if err != nil {
-		return PeerState{}, err
-	}
-	timeline, err := strconv.ParseUint(row.Timeline, 16, 32)
-	if err != nil {
-		return PeerState{}, err
-	}
-	system, _ := strconv.ParseInt(row.System, 10, 64) // SQL shows the unsigned number as signed
-	state := PeerState{System: strconv.FormatUint(uint64(system), 10), IsRewindSource: row.CheckpointTimeline == uint32(timeline)}
-	state.End, state.Oldest = row.End, row.SegmentSize.Oldest(row.Files, row.End)
-	state.History, err = wal.ParseHistory(uint32(timeline), row.History)
-	for _, t := range state.History {
-		if name := row.SegmentSize.File(t.ID, t.Begin); slices.Contains(row.Files, name+".partial") && !slices.Contains(row.Files, name) {
-			state.Partial = append(state.Partial, t)
-		}
-	}
-	return state, err
+// Databases returns the names of the running server's databases, without the templates.
+func (q *SQL) Databases(ctx context.Context) (names []string, err error) {
+	err = q.sessions.queryJSON(ctx, q.sessions.localConninfo(),
+		"select to_json(array(select datname from pg_database where not datistemplate order by 1))", &names)
+	return names, err
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -18,7 +17,7 @@ import (
 	"gpcs/internal/base/atomicfile"
 )
 
-// This file makes a promotion skip the timeline IDs that the archive has. It relies on these facts about PostgreSQL:
+// Timelines makes a promotion skip the timeline IDs that the archive has. It relies on these facts about PostgreSQL:
 //
 //   - A promotion takes the first ID after its own for which pg_wal has no history file. It does not read those files.
 //   - A running standby switches only to a timeline whose history file names its own timeline.
@@ -27,20 +26,25 @@ import (
 //
 // The archive's own files therefore never enter pg_wal. Each skipped ID gets a placeholder that names no ancestor. It stays
 // once a later timeline has a real history file, and is otherwise removed before the next start.
+type Timelines struct {
+	*installation
+	data   *Data
+	config *Config
+}
 
 // placeholderHistory is the content of the history file of a skipped timeline.
 const placeholderHistory = "# ocf:gpcs:postgresql has skipped this timeline, which is not an ancestor of this database.\n"
 
-// SkipTimelines makes the standby's promotion take the ID next, if pg_wal has no higher one. current is its timeline.
+// Skip makes the standby's promotion take the ID next, if pg_wal has no higher one. current is its timeline.
 // It also restores the placeholders just before current, which pg_basebackup omits, and a follower may need.
-func (s *Server) SkipTimelines(current, next uint32) error {
+func (t *Timelines) Skip(current, next uint32) error {
 	first := current
-	if history, _ := (wal.Log{Dir: os.DirFS(s.inData("pg_wal"))}).History(current); len(history) > 1 { // the server has read that file
+	if history, _ := (wal.Log{Dir: os.DirFS(t.inData("pg_wal"))}).History(current); len(history) > 1 { // the server has read that file
 		first = history[len(history)-2].ID
 	}
 	for id := first + 1; id < next; id++ {
-		if name := s.inData("pg_wal", wal.HistoryFile(id)); id != current && !exists(name) {
-			if err := atomicfile.Write(name, []byte(placeholderHistory), s.fileMode()); err != nil {
+		if name := t.inData("pg_wal", wal.HistoryFile(id)); id != current && !exists(name) {
+			if err := atomicfile.Write(name, []byte(placeholderHistory), t.fileMode()); err != nil {
 				return fmt.Errorf("skip timeline %d: %w", id, err)
 			}
 		}
@@ -48,11 +52,11 @@ func (s *Server) SkipTimelines(current, next uint32) error {
 	return nil
 }
 
-// releaseTimelines removes the placeholders that an interrupted promotion or connection has left after the last real history file.
-func (s *Server) releaseTimelines() error {
-	ids, _ := wal.Log{Dir: os.DirFS(s.inData("pg_wal"))}.Timelines() // the server reports an unreadable directory
+// release removes the placeholders that an interrupted promotion or connection has left after the last real history file.
+func (t *Timelines) release() error {
+	ids, _ := wal.Log{Dir: os.DirFS(t.inData("pg_wal"))}.Timelines() // the server reports an unreadable directory
 	for _, id := range slices.Backward(ids) {
-		name := s.inData("pg_wal", wal.HistoryFile(id))
+		name := t.inData("pg_wal", wal.HistoryFile(id))
 		if text, _ := os.ReadFile(name); string(text) != placeholderHistory {
 			break
 		}
@@ -63,32 +67,27 @@ func (s *Server) releaseTimelines() error {
 	return nil
 }
 
-// restoreCommand returns the administrator's restore_command, which the agent's server does not use.
-func (s *Server) restoreCommand(ctx context.Context) (string, error) {
-	return s.ownSetting(ctx, "restore_command")
-}
-
 // MayReadArchive reports whether the server archives its WAL, and has a restore_command.
-func (s *Server) MayReadArchive(ctx context.Context) bool {
-	command, _ := s.restoreCommand(ctx) // the server would not start after an error
-	mode, _ := s.configured(ctx, "archive_mode")
+func (t *Timelines) MayReadArchive(ctx context.Context) bool {
+	command, _ := t.config.restoreCommand(ctx) // the server would not start after an error
+	mode, _ := t.config.value(ctx, "archive_mode")
 	return command != "" && mode != "off"
 }
 
-// FindArchivedTimelines returns the last of the consecutive IDs after current whose history files are in the archive. It
+// FindArchived returns the last of the consecutive IDs after current whose history files are in the archive. It
 // returns 0 if there is none, if the server archives nothing, or if it has no restore_command. After an error, the result is
 // what it has found so far.
-func (s *Server) FindArchivedTimelines(ctx context.Context, current uint32) (highest uint32, err error) {
-	command, err := s.restoreCommand(ctx)
+func (t *Timelines) FindArchived(ctx context.Context, current uint32) (highest uint32, err error) {
+	command, err := t.config.restoreCommand(ctx)
 	if err != nil || command == "" {
 		return 0, err
 	}
-	mode, err := s.configured(ctx, "archive_mode")
+	mode, err := t.config.value(ctx, "archive_mode")
 	if err != nil || mode == "off" {
 		return 0, err
 	}
 	for id := current + 1; ; id++ {
-		switch presence, err := s.lookUpHistory(ctx, command, id); {
+		switch presence, err := t.lookUpHistory(ctx, command, id); {
 		case presence != postgresql.Archived:
 			return highest, err
 		case mode == "always": // the standbys would archive the placeholders
@@ -99,21 +98,21 @@ func (s *Server) FindArchivedTimelines(ctx context.Context, current uint32) (hig
 }
 
 // lookUpHistory runs restore_command for the history file of a timeline. The error is nil only for Archived and NotArchived.
-func (s *Server) lookUpHistory(ctx context.Context, command string, id uint32) (postgresql.Presence, error) {
-	stored := s.readArchiveProfile(ctx, command)
-	status, err := s.fetchArchived(ctx, command, wal.HistoryFile(id))
+func (t *Timelines) lookUpHistory(ctx context.Context, command string, id uint32) (postgresql.Presence, error) {
+	stored := t.readArchiveProfile(ctx, command)
+	status, err := t.fetchArchived(ctx, command, wal.HistoryFile(id))
 	if err != nil {
 		return postgresql.CommandFailed, err
 	}
 	profile := stored
 	presence := profile.Interpret(id, status, func(earlier uint32) bool {
 		var status int
-		status, err = s.fetchArchived(ctx, command, wal.HistoryFile(earlier))
+		status, err = t.fetchArchived(ctx, command, wal.HistoryFile(earlier))
 		return err == nil && status == 0
 	})
 	if profile != stored {
 		text, _ := json.Marshal(profile)                   // it has only plain fields
-		_ = atomicfile.Write(s.profileFile(), text, 0o600) // the next lookup tries again
+		_ = atomicfile.Write(t.profileFile(), text, 0o600) // the next lookup tries again
 	}
 	switch {
 	case err != nil:
@@ -122,33 +121,35 @@ func (s *Server) lookUpHistory(ctx context.Context, command string, id uint32) (
 		return presence, nil
 	case profile.Fetched > 0:
 		return presence, fmt.Errorf("restore_command has exited with status %d (see %s). If you have emptied the archive, delete %s",
-			status, s.fetchLog(), s.profileFile())
+			status, t.fetchLog(), t.profileFile())
 	}
-	return presence, fmt.Errorf("restore_command has exited with status %d (see %s)", status, s.fetchLog())
+	return presence, fmt.Errorf("restore_command has exited with status %d (see %s)", status, t.fetchLog())
 }
 
 // readArchiveProfile returns the stored profile, or a new one if the command or the database has changed.
-func (s *Server) readArchiveProfile(ctx context.Context, command string) (p postgresql.ArchiveProfile) {
-	control, _ := s.ReadControl(ctx) // after an error, the stored profile does not apply
+func (t *Timelines) readArchiveProfile(ctx context.Context, command string) (p postgresql.ArchiveProfile) {
+	control, _ := t.data.ReadControl(ctx) // after an error, the stored profile does not apply
 	system := control["Database system identifier"]
-	text, _ := os.ReadFile(s.profileFile()) // the first lookup has none
+	text, _ := os.ReadFile(t.profileFile()) // the first lookup has none
 	if json.Unmarshal(text, &p) != nil || p.Command != command || p.System != system {
 		return postgresql.ArchiveProfile{Command: command, System: system}
 	}
 	return p
 }
 
-func (s *Server) profileFile() string { return filepath.Join(s.fetchDir(), "profile.json") }
-func (s *Server) fetchDir() string    { return filepath.Join(s.Dir, "history.fetched") }
-func (s *Server) fetchLog() string    { return filepath.Join(s.fetchDir(), "log") }
+func (t *Timelines) profileFile() string { return filepath.Join(t.fetchDir(), "profile.json") }
+
+func (t *Timelines) fetchDir() string { return filepath.Join(t.Dir, "history.fetched") }
+
+func (t *Timelines) fetchLog() string { return filepath.Join(t.fetchDir(), "log") }
 
 // fetchArchived runs restore_command for a file, and returns its exit status. The file goes to the agent's directory.
-func (s *Server) fetchArchived(ctx context.Context, command, name string) (status int, err error) {
-	target := filepath.Join(s.fetchDir(), name)
-	if err := errors.Join(os.MkdirAll(s.fetchDir(), 0o700), removeIfExists(target)); err != nil {
+func (t *Timelines) fetchArchived(ctx context.Context, command, name string) (status int, err error) {
+	target := filepath.Join(t.fetchDir(), name)
+	if err := errors.Join(os.MkdirAll(t.fetchDir(), 0o700), removeIfExists(target)); err != nil {
 		return 0, err
 	}
-	log, err := os.OpenFile(s.fetchLog(), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	log, err := os.OpenFile(t.fetchLog(), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return 0, err
 	}
@@ -157,8 +158,8 @@ func (s *Server) fetchArchived(ctx context.Context, command, name string) (statu
 	// The command has its own process group, so that all its processes can be killed. timeout(1) does that if the agent
 	// is killed first.
 	limit := fmt.Sprint(int(2 * postgresql.LookupTimeout / time.Second))
-	cmd := s.shell(context.WithoutCancel(ctx), "-c", `exec timeout -s KILL "$0" /bin/sh -c "$1"`, limit, command)
-	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.SysProcAttr.Setpgid = s.DataDir, log, log, true
+	cmd := t.shell(context.WithoutCancel(ctx), "-c", `exec timeout -s KILL "$0" /bin/sh -c "$1"`, limit, command)
+	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.SysProcAttr.Setpgid = t.DataDir, log, log, true
 	if err := AsRoot(cmd.Start); err != nil {
 		return 0, err
 	}
@@ -176,11 +177,16 @@ func (s *Server) fetchArchived(ctx context.Context, command, name string) (statu
 	return status, nil
 }
 
-// shell returns a command that runs the shell as the owner, in the server's environment. It does not inherit the lock of a
-// background process, because a daemon that it starts would hold that lock, and keep the instance from stopping.
-func (s *Server) shell(ctx context.Context, args ...string) *exec.Cmd {
-	like := s.command(ctx, "sh")
-	cmd := exec.CommandContext(ctx, "/bin/sh", args...)
-	cmd.Dir, cmd.Env, cmd.SysProcAttr, cmd.ExtraFiles = like.Dir, append(like.Env, s.processSettings().environment...), like.SysProcAttr, []*os.File{nil}
-	return cmd
+// IsContinuedInArchive reports whether the archive has the WAL file of the last checkpoint. A server that has shut down has not
+// completed that file, so the data has been restored to an earlier state. An archive that cannot be read counts as having nothing.
+func (t *Timelines) IsContinuedInArchive(ctx context.Context, c Control) bool {
+	if !t.MayReadArchive(ctx) {
+		return false
+	}
+	log := t.data.WAL(c)
+	name := log.SegmentSize.File(log.CheckpointTimeline, log.Checkpoint)
+	defer os.Remove(filepath.Join(t.fetchDir(), name))
+	command, _ := t.config.restoreCommand(ctx) // MayReadArchive has read it
+	status, err := t.fetchArchived(ctx, command, name)
+	return err == nil && status == 0
 }

@@ -13,7 +13,7 @@ import (
 
 func (p serverPair) timelineOf(s *Server) uint32 {
 	p.t.Helper()
-	d, err := s.Describe(p.ctx, 0)
+	d, err := s.Data.Describe(p.ctx, 0)
 	check(p.t, err)
 	return d.Timeline.ID
 }
@@ -24,31 +24,31 @@ func TestSkipTimelines_SurvivesRestartAndIsFollowed(t *testing.T) {
 		archive := a.Owner.Home + "/archive"
 		p := newServerPair(t, a, fmt.Sprintf("archive_mode = on\nrestore_command = 'cp %s/%%f %%p'\n", archive))
 		restart := func(s *Server, limit time.Duration) {
-			check(t, s.Stop(p.ctx, limit), s.MarkStandby(), s.Start(p.ctx, time.Minute, recoverySettings...))
+			check(t, s.Lifecycle.Stop(p.ctx, limit), s.Data.MarkStandby(), s.Lifecycle.Start(p.ctx, time.Minute, recoverySettings...))
 		}
-		check(t, a.Stop(p.ctx, time.Minute), p.b.Detach())
+		check(t, a.Lifecycle.Stop(p.ctx, time.Minute), p.b.Upstream.Detach())
 		restart(a, 0)
 		restart(p.b, 0)
 		const foreign = "1\t1/0\ttest restore\n"
 		writeFiles(t, archive, map[string]string{wal.HistoryFile(2): foreign, wal.HistoryFile(3): foreign})
-		if highest, err := p.b.FindArchivedTimelines(p.ctx, 1); highest != 3 || err != nil || exists(p.b.inData("pg_wal", wal.HistoryFile(2))) {
-			t.Fatalf("FindArchivedTimelines() = %d, %v, want 3 and no new file in pg_wal", highest, err)
+		if highest, err := p.b.Timelines.FindArchived(p.ctx, 1); highest != 3 || err != nil || exists(p.b.inData("pg_wal", wal.HistoryFile(2))) {
+			t.Fatalf("FindArchived() = %d, %v, want 3 and no new file in pg_wal", highest, err)
 		}
-		check(t, p.b.SkipTimelines(1, 4))
+		check(t, p.b.Timelines.Skip(1, 4))
 		restart(p.b, 0) // a crash before the promotion
-		check(t, p.b.SkipTimelines(1, 4), p.b.change(map[string]string{settingRetry: retryAttached}))
+		check(t, p.b.Timelines.Skip(1, 4), p.b.Settings.change(map[string]string{settingRetry: retryAttached}))
 		check(t, Poll(p.ctx, func() (bool, error) { // it looks for a later timeline after each pause
-			return strings.Contains(lastRun(p.b.logFile()), "timeline 3 is not a child"), p.b.CheckAlive()
+			return strings.Contains(lastRun(p.b.Log.file()), "timeline 3 is not a child"), p.b.Processes.CheckAlive()
 		}))
 		if got := p.timelineOf(p.b); got != 1 {
 			t.Errorf("with the placeholders, the standby reports timeline %d, want 1", got)
 		}
-		check(t, p.b.Detach(), p.b.Promote(p.ctx), p.b.PrepareForStandbys(p.ctx, "secret", []string{"a"}))
+		check(t, p.b.Upstream.Detach(), p.b.Lifecycle.Promote(p.ctx), p.b.SQL.PrepareForStandbys(p.ctx, "secret", []string{"a"}))
 		p.sql(p.b, "create table public.later ()")
 
-		check(t, a.SkipTimelines(1, 3)) // a connection that has ended after the first history file
+		check(t, a.Timelines.Skip(1, 3)) // a connection that has ended after the first history file
 		restart(a, 0)
-		check(t, a.Follow(socketOf(p.b), "a"))
+		check(t, a.Upstream.Follow(socketOf(p.b), "a"))
 		p.await(a, "select to_regclass('public.later') is not null")
 		restart(a, time.Minute)
 		if primary, standby := p.timelineOf(p.b), p.timelineOf(a); primary != 4 || standby != 4 {
@@ -77,15 +77,15 @@ func TestFindArchivedTimelines_TellsOutageFromMissingFile(t *testing.T) {
 			{"always", "touch %p", "0 the archive has timeline 3"},
 		} {
 			check(t, os.WriteFile(s.configFile(), fmt.Appendf(config, "archive_mode = %s\nrestore_command = '%s'\n", tt.mode, tt.command), 0o600))
-			check(t, os.MkdirAll(s.fetchDir(), 0o700), os.Chmod(s.fetchDir(), 0o777)) // the test has not called Assume
+			check(t, os.MkdirAll(s.Timelines.fetchDir(), 0o700), os.Chmod(s.Timelines.fetchDir(), 0o777)) // the test has not called Assume
 			timeout := time.Minute
 			if strings.Contains(tt.command, "sleep") {
 				timeout = 2 * time.Second
 			}
 			ctx, cancel := context.WithTimeout(t.Context(), timeout)
-			highest, err := s.FindArchivedTimelines(ctx, 2)
+			highest, err := s.Timelines.FindArchived(ctx, 2)
 			if cancel(); !strings.HasPrefix(fmt.Sprint(highest, " ", err), tt.want) {
-				t.Errorf("with %q, FindArchivedTimelines() = %d, %v, want %s", tt.command, highest, err, tt.want)
+				t.Errorf("with %q, FindArchived() = %d, %v, want %s", tt.command, highest, err, tt.want)
 			}
 		}
 	})
@@ -93,7 +93,7 @@ func TestFindArchivedTimelines_TellsOutageFromMissingFile(t *testing.T) {
 
 func TestSkipTimelines_RestoresPlaceholdersAfterCopy(t *testing.T) {
 	s, _ := fileServer(t, map[string]string{"data/pg_wal/00000005.history": "1\t0/10\n3\t0/20\n"})
-	check(t, s.SkipTimelines(5, 7), s.releaseTimelines())
+	check(t, s.Timelines.Skip(5, 7), s.Timelines.release())
 	if got := fmt.Sprint(listDir(s.inData("pg_wal"))); got != "[00000004.history 00000005.history]" {
 		t.Errorf("pg_wal has %s, want the history files 4 and 5", got)
 	}

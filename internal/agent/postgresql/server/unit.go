@@ -158,12 +158,12 @@ func (u unitSettings) variable(name string) (value string) {
 
 // processSettings returns the unit's settings, with those that Debian's pg_ctlcluster adds. The children of a protected
 // postmaster reset their score, so that the kernel can still kill a backend that takes all memory.
-func (s *Server) processSettings() unitSettings {
-	u := s.findUnitSettings(s.unitRoot)
+func (in *installation) processSettings() unitSettings {
+	u := in.findUnitSettings(in.unitRoot)
 	if u.oomScore < 0 {
 		u.environment = append([]string{"PG_OOM_ADJUST_FILE=/proc/self/oom_score_adj"}, u.environment...)
 	}
-	u.environment = append(u.environment, s.debianEnvironment()...)
+	u.environment = append(u.environment, in.debianEnvironment()...)
 	return u
 }
 

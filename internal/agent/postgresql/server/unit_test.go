@@ -30,7 +30,7 @@ func TestProcessSettings_FollowTheUnit(t *testing.T) {
 		rhel:   {[]string{resetsScore, "PGDATA=" + rhel}, -1000},
 		root:   {},
 	} {
-		s := Server{Layout: Layout{ConfigDir: dir}, unitRoot: paths.Root(root)}
+		s := installation{Layout: Layout{ConfigDir: dir}, unitRoot: paths.Root(root)}
 		if got := s.processSettings(); got.oomScore != want.oomScore || !slices.Equal(got.environment, want.environment) {
 			t.Errorf("processSettings() for %s = %+v, want %+v", dir, got, want)
 		}
@@ -43,9 +43,9 @@ func TestStart_AppliesTheUnit(t *testing.T) {
 		s.unitRoot = paths.Root(t.TempDir())
 		writeFiles(t, string(s.unitRoot), map[string]string{"lib/systemd/system/postgresql.service": "[Service]\nOOMScoreAdjust=999\n" +
 			"Environment=PGPORT=5544 PGDATA=" + s.DataDir + "\n"})
-		check(t, s.Start(t.Context(), time.Minute))
-		score, err := os.ReadFile(fmt.Sprintf("/proc/%d/oom_score_adj", s.postmaster()))
-		if port := s.readPIDFile().port; string(score) != "999\n" || port != "5544" {
+		check(t, s.Lifecycle.Start(t.Context(), time.Minute))
+		score, err := os.ReadFile(fmt.Sprintf("/proc/%d/oom_score_adj", s.Processes.postmaster()))
+		if port := s.Processes.readPIDFile().port; string(score) != "999\n" || port != "5544" {
 			t.Errorf("the server has the score %q (%v) and the port %s, want 999 and 5544", score, err, port)
 		}
 	})

@@ -19,20 +19,20 @@ func TestHasUnloggedData_AgreesWithRecovery(t *testing.T) {
 			{statements: "insert into public.t default values", want: "1 true"},
 			{statements: "select", want: "0 false", isRecovered: true},
 		} {
-			check(t, s.Start(ctx, time.Minute))
-			_, err := s.query(ctx, step.statements)
-			check(t, err, s.Stop(ctx, time.Minute), s.MarkStandby(), os.Chown(s.inData("standby.signal"), int(s.Owner.credential.Uid), -1))
+			check(t, s.Lifecycle.Start(ctx, time.Minute))
+			_, err := s.Sessions.query(ctx, step.statements)
+			check(t, err, s.Lifecycle.Stop(ctx, time.Minute), s.Data.MarkStandby(), os.Chown(s.inData("standby.signal"), int(s.Owner.credential.Uid), -1))
 			if step.isRecovered {
-				check(t, s.Start(ctx, time.Minute), s.Promote(ctx), s.Stop(ctx, time.Minute))
+				check(t, s.Lifecycle.Start(ctx, time.Minute), s.Lifecycle.Promote(ctx), s.Lifecycle.Stop(ctx, time.Minute))
 			}
-			if got := s.HasUnloggedData(); got == step.isRecovered {
+			if got := s.Data.HasUnloggedData(); got == step.isRecovered {
 				t.Errorf("after %q: HasUnloggedData() = %t, want %t", step.statements, got, !got)
 			}
-			check(t, s.MarkPrimary(), s.Start(ctx, time.Minute))
-			if got, err := s.query(ctx, state); got != step.want {
+			check(t, s.Data.MarkPrimary(), s.Lifecycle.Start(ctx, time.Minute))
+			if got, err := s.Sessions.query(ctx, state); got != step.want {
 				t.Errorf("after %q: the rows and the sequence are %q (%v), want %q", step.statements, got, err, step.want)
 			}
-			check(t, s.Stop(ctx, time.Minute))
+			check(t, s.Lifecycle.Stop(ctx, time.Minute))
 		}
 	})
 }
@@ -43,15 +43,15 @@ func TestIsContinuedInArchive_FindsLaterWAL(t *testing.T) {
 		_, err := editFile(s.configFile(), func(old string) string {
 			return "archive_mode = on\narchive_command = 'cp %p " + dir + "'\nrestore_command = 'cp " + dir + "/%f %p'\n" + old
 		})
-		check(t, err, os.Chown(s.configFile(), int(s.Owner.credential.Uid), -1), os.Mkdir(s.fetchDir(), 0o700),
-			os.Chown(s.fetchDir(), int(s.Owner.credential.Uid), -1), s.Start(ctx, time.Minute), s.Stop(ctx, time.Minute))
-		control, err := s.ReadControl(ctx)
-		if check(t, err); s.IsContinuedInArchive(ctx, control) {
+		check(t, err, os.Chown(s.configFile(), int(s.Owner.credential.Uid), -1), os.Mkdir(s.Timelines.fetchDir(), 0o700),
+			os.Chown(s.Timelines.fetchDir(), int(s.Owner.credential.Uid), -1), s.Lifecycle.Start(ctx, time.Minute), s.Lifecycle.Stop(ctx, time.Minute))
+		control, err := s.Data.ReadControl(ctx)
+		if check(t, err); s.Timelines.IsContinuedInArchive(ctx, control) {
 			t.Error("IsContinuedInArchive() = true after a clean shutdown")
 		}
-		check(t, s.Start(ctx, time.Minute))
-		_, err = s.query(ctx, "create table public.t ()")
-		if check(t, err, s.Stop(ctx, time.Minute)); !s.IsContinuedInArchive(ctx, control) {
+		check(t, s.Lifecycle.Start(ctx, time.Minute))
+		_, err = s.Sessions.query(ctx, "create table public.t ()")
+		if check(t, err, s.Lifecycle.Stop(ctx, time.Minute)); !s.Timelines.IsContinuedInArchive(ctx, control) {
 			t.Error("IsContinuedInArchive() = false for an earlier shutdown")
 		}
 	})

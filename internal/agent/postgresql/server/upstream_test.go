@@ -14,11 +14,10 @@ const isStreaming = "select count(*) = 1 from pg_stat_wal_receiver where status 
 func newFollowingPair(t *testing.T, a *Server) serverPair {
 	p := newServerPair(t, a, "")
 	_, err := editFile(a.inData("pg_hba.conf"), func(old string) string { return "local replication all scram-sha-256\n" + old })
-	check(t, err, a.reload(), p.b.SavePassword("secret"), p.b.Follow(socketOf(a), "b"))
-	watch := *p.b
+	check(t, err, a.Processes.reload(), p.b.Credentials.SavePassword("secret"), p.b.Upstream.Follow(socketOf(a), "b"))
 	ctx, cancel := context.WithCancel(p.ctx)
 	var exited sync.WaitGroup
-	exited.Go(func() { watch.WatchManualStarts(ctx) })
+	exited.Go(func() { p.b.Upstream.WatchManualStarts(ctx) })
 	t.Cleanup(func() {
 		cancel()
 		exited.Wait()
@@ -36,9 +35,9 @@ func (p serverPair) byHand(s *Server, args ...string) {
 func (p serverPair) copyStandby() *Server {
 	p.byHand(p.b, "stop")
 	dir := p.b.DataDir + ".test"
-	c := New(Layout{ConfigDir: dir, DataDir: dir, BinDir: p.b.BinDir}, p.b.Owner, "copy")
+	c := New(Options{Layout: Layout{ConfigDir: dir, DataDir: dir, BinDir: p.b.BinDir}, Owner: p.b.Owner, Resource: "copy"})
 	c.manualDir = dir + ".run"
-	p.t.Cleanup(func() { check(p.t, c.Stop(context.Background(), 0)) })
+	p.t.Cleanup(func() { check(p.t, c.Lifecycle.Stop(context.Background(), 0)) })
 	check(p.t, os.CopyFS(dir, os.DirFS(p.b.DataDir)), os.Chmod(dir, 0o700))
 	return c
 }
@@ -54,26 +53,26 @@ func (p serverPair) requireNoUpstream(s *Server) {
 func TestFollow_AppliesToStandbyStartedByHand(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, a *Server) {
 		p := newFollowingPair(t, a)
-		if state, err := p.b.ReadStandby(p.ctx); err != nil || state.IsStartedByHand {
+		if state, err := p.b.SQL.ReadStandby(p.ctx); err != nil || state.IsStartedByHand {
 			t.Errorf("after Start, ReadStandby() = %+v, %v", state, err)
 		}
 		p.byHand(p.b, "stop")
 		p.byHand(p.b, "start")
 		p.sql(a, "set synchronous_commit = on; create table public.confirmed ()")
-		state, err := p.b.ReadStandby(p.ctx)
+		state, err := p.b.SQL.ReadStandby(p.ctx)
 		if err != nil || !state.IsStartedByHand {
 			t.Errorf("after pg_ctl start, ReadStandby() = %+v, %v", state, err)
 		}
 		const receiver = "select pid from pg_stat_wal_receiver"
 		before := p.sql(p.b, receiver)
-		check(t, p.b.Reassert(state.Live))
+		check(t, p.b.Settings.Reassert(state.Live))
 		if p.sql(a, "set synchronous_commit = on; drop table public.confirmed"); p.sql(p.b, receiver) != before {
 			t.Error("a monitor has ended the connection")
 		}
-		if state.Upstream != p.b.settings()[settingUpstream] {
+		if state.Upstream != p.b.Settings.read()[settingUpstream] {
 			t.Errorf("each monitor would reload the server, whose upstream is %q", state.Upstream)
 		}
-		check(t, p.b.Detach())
+		check(t, p.b.Upstream.Detach())
 		p.await(p.b, "select count(*) = 0 from pg_stat_wal_receiver")
 	})
 }
@@ -83,11 +82,11 @@ func TestFollow_DoesNotApplyToCopy(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, a *Server) {
 		p := newFollowingPair(t, a)
 		c := p.copyStandby()
-		check(t, p.b.Start(p.ctx, time.Minute), p.b.Follow(socketOf(a), "b"))
+		check(t, p.b.Lifecycle.Start(p.ctx, time.Minute), p.b.Upstream.Follow(socketOf(a), "b"))
 		p.byHand(c, "start", "--options=-p 5555")
 		p.requireNoUpstream(c)
 
-		check(t, p.b.Stop(p.ctx, time.Minute))
+		check(t, p.b.Lifecycle.Stop(p.ctx, time.Minute))
 		p.byHand(c, "restart")
 		p.requireNoUpstream(c)
 	})

@@ -13,7 +13,11 @@ import (
 	"gpcs/internal/base/atomicfile"
 )
 
-// This file describes the directories over which a database is spread: the data directory, the WAL and the tablespaces.
+// Volumes locates and measures the directories over which a database is spread: the data directory, the WAL and the
+// tablespaces.
+type Volumes struct {
+	*installation
+}
 
 // The subdirectories that the agent creates in any of those directories.
 const (
@@ -140,23 +144,23 @@ func versionEntries(location, version string) []string {
 }
 
 // walVolume returns the directory of the WAL if that is separate from the data, and "" otherwise. walDir is as for Copy.
-func (s *Server) walVolume(walDir string) string {
-	if isMountPoint(s.inData("pg_wal")) {
-		return s.inData("pg_wal")
+func (v *Volumes) walVolume(walDir string) string {
+	if isMountPoint(v.inData("pg_wal")) {
+		return v.inData("pg_wal")
 	}
 	return walDir
 }
 
-func (s *Server) walDirFile() string { return filepath.Join(s.Dir, "wal-directory") }
+func (v *Volumes) walDirFile() string { return filepath.Join(v.Dir, "wal-directory") }
 
 // WALDir returns the target of pg_wal if that is a symbolic link, and "" otherwise. If the data directory has been emptied,
 // it returns the result of the last start.
-func (s *Server) WALDir() string {
-	link := s.inData("pg_wal")
+func (v *Volumes) WALDir() string {
+	link := v.inData("pg_wal")
 	if !exists(link) {
-		text, _ := os.ReadFile(s.walDirFile()) // it exists only if there was a link
+		text, _ := os.ReadFile(v.walDirFile()) // it exists only if there was a link
 		dataDir, dir, _ := strings.Cut(string(text), "\n")
-		if dataDir != s.DataDir {
+		if dataDir != v.DataDir {
 			return ""
 		}
 		return dir
@@ -168,16 +172,20 @@ func (s *Server) WALDir() string {
 	if dir, err := filepath.EvalSymlinks(link); err == nil {
 		target = dir
 	} else if !filepath.IsAbs(target) {
-		target = s.inData(target)
+		target = v.inData(target)
 	}
 	return strings.TrimSuffix(target, "/"+rewindDir)
 }
 
 // rememberWALDir stores the result of WALDir outside the data directory.
-func (s *Server) rememberWALDir() {
-	text := s.WALDir()
+func (v *Volumes) rememberWALDir() {
+	text := v.WALDir()
 	if text != "" {
-		text = s.DataDir + "\n" + text
+		text = v.DataDir + "\n" + text
 	}
-	_, _ = editFile(s.walDirFile(), func(string) string { return text }) // a full disk must not prevent a start
+	_, _ = editFile(v.walDirFile(), func(string) string { return text }) // a full disk must not prevent a start
 }
+
+// databaseDirs are the directories that initdb creates. They are never kept, even if a setting points into them.
+var databaseDirs = strings.Fields(`base global pg_commit_ts pg_dynshmem pg_logical pg_multixact pg_notify pg_replslot
+	pg_serial pg_snapshots pg_stat pg_stat_tmp pg_subtrans pg_tblspc pg_twophase pg_wal pg_xact`)

@@ -49,7 +49,7 @@ func spreadServer(t *testing.T, mounts ...string) (*Server, string) {
 
 func checkMovedAside(t *testing.T, s *Server, root, walDir string) {
 	t.Helper()
-	moved, err := s.MoveAside(walDir)
+	moved, err := s.Mover.MoveAside(walDir)
 	check(t, err)
 	for name, want := range map[string]string{"global/pg_control": "control", "base/1": "table", "pg_wal/segment": "commits",
 		"pg_tblspc/7/PG_15_1/2": "other table"} {
@@ -62,8 +62,8 @@ func checkMovedAside(t *testing.T, s *Server, root, walDir string) {
 			t.Errorf("%s still has %v: %v", dir, listDir(dir), err)
 		}
 	}
-	if exists(root+"/space/PG_15_1") || !exists(root+"/space/PG_14_1/3") || s.HasPartialCopy() {
-		t.Errorf("the tablespace's location has %v, and the journal exists: %t", listDir(root+"/space"), s.HasPartialCopy())
+	if exists(root+"/space/PG_15_1") || !exists(root+"/space/PG_14_1/3") || s.Copier.HasPartialCopy() {
+		t.Errorf("the tablespace's location has %v, and the journal exists: %t", listDir(root+"/space"), s.Copier.HasPartialCopy())
 	}
 }
 
@@ -73,7 +73,7 @@ func TestMoveAside_KeepsAllParts(t *testing.T) {
 	for _, mounts := range mountLayouts {
 		t.Run(fmt.Sprint(mounts), func(t *testing.T) {
 			s, root := spreadServer(t, mounts...)
-			checkMovedAside(t, s, root, s.WALDir())
+			checkMovedAside(t, s, root, s.Volumes.WALDir())
 		})
 	}
 }
@@ -83,9 +83,9 @@ func TestMoveAside_ResumesAfterInterruption(t *testing.T) {
 	for _, dir := range []string{"data", "wal", "space"} {
 		t.Run(dir, func(t *testing.T) {
 			s, root := spreadServer(t, "data", "wal")
-			obstacle, walDir := filepath.Join(root, dir, asideDir), s.WALDir()
+			obstacle, walDir := filepath.Join(root, dir, asideDir), s.Volumes.WALDir()
 			check(t, os.WriteFile(obstacle, nil, 0o600))
-			if _, err := s.MoveAside(walDir); err == nil || !s.HasPartialCopy() || exists(s.inData("global")) != (dir == "data") {
+			if _, err := s.Mover.MoveAside(walDir); err == nil || !s.Copier.HasPartialCopy() || exists(s.inData("global")) != (dir == "data") {
 				t.Fatalf("MoveAside() = %v, and left %v; want an error, a journal, and no control file after the first step", err, listDir(s.DataDir))
 			}
 			check(t, os.Remove(obstacle))
@@ -99,11 +99,11 @@ func TestMoveAside_AfterInterruptedRewind(t *testing.T) {
 		t.Run(fmt.Sprint(mounts), func(t *testing.T) {
 			s, root := spreadServer(t, mounts...)
 			writeFiles(t, root, map[string]string{"data/lost+found/a": "", "wal/lost+found/b": ""})
-			dir, err := s.beginRewind()
+			dir, err := s.Rewinder.beginRewind()
 			if others := len(listDir(dir+"/pg_tblspc/7/")) + len(listDir(dir+"/pg_wal/")); err != nil || others != 2 || exists(dir+"/lost+found") {
 				t.Fatalf("beginRewind() = %s, %v, with %d files in its WAL and tablespace; want only the database", dir, err, others)
 			}
-			checkMovedAside(t, s, root, s.WALDir())
+			checkMovedAside(t, s, root, s.Volumes.WALDir())
 		})
 	}
 }
@@ -111,7 +111,7 @@ func TestMoveAside_AfterInterruptedRewind(t *testing.T) {
 func TestMoveAside_RefusesTablespaceInsideData(t *testing.T) {
 	s, _ := fileServer(t, map[string]string{"data/pg_tblspc/.keep": "", "data/space/PG_15_1/2": ""})
 	check(t, os.Symlink(s.inData("space"), s.inData("pg_tblspc", "7")))
-	if _, err := s.MoveAside(""); err == nil || !exists(s.inData("space", "PG_15_1")) {
+	if _, err := s.Mover.MoveAside(""); err == nil || !exists(s.inData("space", "PG_15_1")) {
 		t.Errorf("error %v, want a refusal that moves nothing", err)
 	}
 }
@@ -120,7 +120,7 @@ func TestMoveAside_RefusesTablespaceInsideData(t *testing.T) {
 // host, so the standby needs its own location.
 func (p serverPair) spread() {
 	t, b := p.t, p.b
-	check(t, b.Stop(p.ctx, time.Minute), os.Mkdir(p.a.Owner.Home+"/space", 0o700), os.Mkdir(b.Owner.Home+"/a=b", 0o700))
+	check(t, b.Lifecycle.Stop(p.ctx, time.Minute), os.Mkdir(p.a.Owner.Home+"/space", 0o700), os.Mkdir(b.Owner.Home+"/a=b", 0o700))
 	p.sql(p.a, "create tablespace space location '"+p.a.Owner.Home+"/space'; create table public.t tablespace space as select 1 n")
 	oid := p.sql(p.a, "select oid from pg_tablespace where spcname = 'space'")
 	check(t, os.Rename(b.inData("pg_wal"), b.Owner.Home+"/wal"), os.Symlink("../wal", b.inData("pg_wal")),
@@ -133,16 +133,16 @@ func (p serverPair) spread() {
 // rebuild replaces the data of s with a copy from the primary, and waits until it has a new row.
 func (p serverPair) rebuild(s, primary *Server) {
 	p.t.Helper()
-	check(p.t, s.Stop(p.ctx, time.Minute), s.StashOwnFiles(p.ctx, Keep{Configuration: true}))
-	walDir := s.WALDir()
-	_, err := s.MoveAside(walDir)
-	check(p.t, err, s.Copy(p.ctx, socketOf(primary), "b", walDir, func(int64) {}))
+	check(p.t, s.Lifecycle.Stop(p.ctx, time.Minute), s.Stash.Save(p.ctx, Keep{Configuration: true}))
+	walDir := s.Volumes.WALDir()
+	_, err := s.Mover.MoveAside(walDir)
+	check(p.t, err, s.Copier.Copy(p.ctx, socketOf(primary), "b", walDir, func(int64) {}))
 	p.follow(s, primary)
 }
 
 func (p serverPair) follow(s, primary *Server) {
 	p.t.Helper()
-	check(p.t, s.MarkStandby(), s.Follow(socketOf(primary), "b"), s.Start(p.ctx, time.Minute, recoverySettings...))
+	check(p.t, s.Data.MarkStandby(), s.Upstream.Follow(socketOf(primary), "b"), s.Lifecycle.Start(p.ctx, time.Minute, recoverySettings...))
 	p.sql(primary, "insert into public.t select max(n) + 1 from public.t")
 	p.await(s, "select to_regclass('public.t') is not null")
 	p.await(s, "select sum(n) = "+p.sql(primary, "select sum(n) from public.t")+" from public.t")
@@ -151,10 +151,10 @@ func (p serverPair) follow(s, primary *Server) {
 // switchTo promotes the standby, and rewinds the primary, which has written more.
 func (p serverPair) switchTo(standby, primary *Server) {
 	p.t.Helper()
-	check(p.t, standby.Promote(p.ctx), standby.Checkpoint(p.ctx), standby.PrepareForStandbys(p.ctx, "secret", []string{"b"}))
+	check(p.t, standby.Lifecycle.Promote(p.ctx), standby.SQL.Checkpoint(p.ctx), standby.SQL.PrepareForStandbys(p.ctx, "secret", []string{"b"}))
 	p.sql(primary, "insert into public.t values (1000)")
-	check(p.t, primary.Stop(p.ctx, time.Minute), primary.StashOwnFiles(p.ctx, Keep{Configuration: true}))
-	check(p.t, primary.Rewind(p.ctx, socketOf(standby), func(int64) {}), primary.DropSlots())
+	check(p.t, primary.Lifecycle.Stop(p.ctx, time.Minute), primary.Stash.Save(p.ctx, Keep{Configuration: true}))
+	check(p.t, primary.Rewinder.Rewind(p.ctx, socketOf(standby), func(int64) {}), primary.Slots.RemoveStandbySlots())
 	p.follow(primary, standby)
 }
 
@@ -175,8 +175,8 @@ func TestCopyAndRewind_KeepVolumesAndOldData(t *testing.T) {
 				t.Fatalf("after %s, b has %v and a has %v; want three files that b has moved aside", step, kept, copied)
 			}
 			location := p.sql(p.b, "select pg_tablespace_location(oid) from pg_tablespace where spcname = 'space'")
-			if location != p.b.Owner.Home+"/a=b" || p.b.WALDir() != p.b.Owner.Home+"/wal" || findFiles(p.b.Owner.Home, rewindDir) != nil {
-				t.Fatalf("after %s, b has its tablespace in %s and its WAL in %q, or has a leftover", step, location, p.b.WALDir())
+			if location != p.b.Owner.Home+"/a=b" || p.b.Volumes.WALDir() != p.b.Owner.Home+"/wal" || findFiles(p.b.Owner.Home, rewindDir) != nil {
+				t.Fatalf("after %s, b has its tablespace in %s and its WAL in %q, or has a leftover", step, location, p.b.Volumes.WALDir())
 			}
 		}
 		verify("its copies")
@@ -193,7 +193,7 @@ func TestCopy_KeepsWALMountedInDataDirectory(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, a *Server) {
 		p := newServerPair(t, a, "")
 		p.sql(a, "create table public.t as select 1 n")
-		check(t, p.b.Stop(p.ctx, time.Minute))
+		check(t, p.b.Lifecycle.Stop(p.ctx, time.Minute))
 		mountOn(t, p.b.inData("pg_wal"))
 		writeFiles(t, p.b.DataDir, map[string]string{"pg_wal/old-data": ""})
 		p.rebuild(p.b, a)
