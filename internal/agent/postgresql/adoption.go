@@ -8,7 +8,8 @@ import (
 	"gpcs/internal/agent/postgresql/wal"
 )
 
-// This file decides how the data of one node replaces the database, as after a point-in-time recovery or a major upgrade.
+// This file decides how the data of one node replaces the database, as after a point-in-time recovery or a major
+// upgrade.
 
 // The actions that "pcs postgresql adopt" runs on the chosen node, in this order. Each prints an Installation as JSON.
 const (
@@ -46,28 +47,39 @@ func (c Cluster) CheckStopped() error {
 	for _, n := range c.Nodes {
 		switch {
 		case n.Unclean:
-			return fmt.Errorf("%s is lost and has not been fenced yet. If it is powered off, run 'pcs stonith confirm %[1]s'", n.Name)
+			return fmt.Errorf("%s is lost and has not been fenced yet. If it is powered off, "+
+				"run 'pcs stonith confirm %[1]s'", n.Name)
 		case n.KeepsInstance:
-			return fmt.Errorf("%s has stopped cluster services and left its instance running. Run 'pcs cluster start %[1]s'", n.Name)
+			return fmt.Errorf("%s has stopped cluster services and left its instance running. "+
+				"Run 'pcs cluster start %[1]s'", n.Name)
 		case n.Started:
-			return fmt.Errorf("the instance on %s has not stopped yet. Run 'pcs resource disable %s --wait'", n.Name, c.Primitive)
+			return fmt.Errorf("the instance on %s has not stopped yet. Run 'pcs resource disable %s --wait'",
+				n.Name, c.Primitive)
 		}
 	}
 	return nil
 }
 
-// Adopt returns the record under which only the given data can be promoted. The data must have been shut down cleanly, with
-// its last record at final.
+// Adopt returns the record under which only the given data can be promoted. The data must have been shut down cleanly,
+// with its last record at final.
 //
-// Like a forced promotion, the result has a higher Overrides. It thus supersedes each node's copy of an earlier record, and
-// no earlier data counts as the database. An absent node may know of forced promotions that r lacks, so the value is
-// raised to the time in seconds.
+// Like a forced promotion, the result has a higher Overrides. It thus supersedes each node's copy of an earlier record,
+// and no earlier data counts as the database. An absent node may know of forced promotions that r lacks, so the value
+// is raised to the time in seconds.
 func (r Record) Adopt(node string, d Data, final wal.LSN, now time.Time) Record {
-	return Record{ID: r.ID, Generation: r.Generation, Overrides: max(r.Overrides+1, now.Unix()), System: d.System, Port: r.Port,
-		Primary: node, Timeline: d.Timeline, Final: final}
+	return Record{
+		ID:         r.ID,
+		Generation: r.Generation,
+		Overrides:  max(r.Overrides+1, now.Unix()),
+		System:     d.System,
+		Port:       r.Port,
+		Primary:    node,
+		Timeline:   d.Timeline,
+		Final:      final,
+	}
 }
 
 // MayBeAdopted reports whether data was restored, or has been promoted outside the cluster.
 func (r Record) MayBeAdopted(d Data) bool {
-	return d.Kind == Restored || r.isOwn(d) && d.Timeline.ID > r.Timeline.ID
+	return d.Kind == Restored || r.isPromotedOutside(d)
 }

@@ -8,8 +8,8 @@ import (
 	"gpcs/internal/agent/postgresql/wal"
 )
 
-// This file decides which WAL files have yet to be archived. PostgreSQL leaves each file to the primary that wrote it. The
-// agent makes the next primary inherit the files that its predecessors have not archived.
+// This file decides which WAL files have yet to be archived. PostgreSQL leaves each file to the primary that wrote it.
+// The agent makes the next primary inherit the files that its predecessors have not archived.
 
 // Backlog lists a node's unarchived files. The archive has all files up to Through, except for Pending. An outdated
 // Backlog is still true, and only causes files to be archived twice. The zero Backlog means that nothing is known.
@@ -17,8 +17,8 @@ type Backlog struct {
 	Through string   `json:"through"`
 	Pending []string `json:"pending,omitempty"` // sorted
 
-	// AdoptedBy is the timeline whose primary has removed the .done marks of the files in Pending. A standby gives that mark
-	// to every file that it receives. The remaining fields are valid only for that primary.
+	// AdoptedBy is the timeline whose primary has removed the .done marks of the files in Pending. A standby gives that
+	// mark to every file that it receives. The remaining fields are valid only for that primary.
 	AdoptedBy uint32 `json:"adopted_by,omitempty"`
 	// Refusals counts, for each inherited file, how often it has been withdrawn from the archiver.
 	Refusals map[string]int `json:"refusals,omitempty"`
@@ -121,8 +121,10 @@ func (s ArchiveState) Backlog(others ...Backlog) Backlog {
 		b.AdoptedBy, b.SeenFailures = own.ID, s.Stored.SeenFailures
 	}
 	b.Pending = slices.DeleteFunc(inherited, func(name string) bool {
-		return !s.isInherited(name) || isAdopted && s.Done[name] || name == s.Archiver.LastArchived ||
-			slices.ContainsFunc(others, func(other Backlog) bool { return s.knows(other) && other.IsArchived(name) })
+		// Until the backlog is adopted, a .done mark may only mean that this node received the file as a standby.
+		isArchivedHere := (isAdopted && s.Done[name]) || name == s.Archiver.LastArchived
+		knowsArchived := func(other Backlog) bool { return s.knows(other) && other.IsArchived(name) }
+		return !s.isInherited(name) || isArchivedHere || slices.ContainsFunc(others, knowsArchived)
 	})
 	for name := range s.Files {
 		if wal.FileTimeline(name) == own.ID && !s.Done[name] {
@@ -135,8 +137,8 @@ func (s ArchiveState) Backlog(others ...Backlog) Backlog {
 }
 
 // MaxRefusals is how often the archiver must fail on an inherited file, and then succeed on another one, before the
-// archive is assumed to have the file already. Many archive commands refuse an existing file, and the archiver would try it
-// forever.
+// archive is assumed to have the file already. Many archive commands refuse an existing file, and the archiver would
+// try it forever.
 const MaxRefusals = 3
 
 // ArchivePlan is the next step for one node. The fields are in the order in which they must take effect.
@@ -173,18 +175,20 @@ func (s ArchiveState) PlanArchive(standbys []ArchiveState, hasAll bool) ArchiveP
 		if b.AdoptedBy != 0 {
 			refusals = s.Stored.Refusals[name]
 		}
+		hasFile := func(standby ArchiveState) bool { return standby.Files[name] }
 		switch {
-		case !s.isInherited(name) && s.Ready[name]:
-		case !s.Files[name] && hasAll && !slices.ContainsFunc(standbys, func(o ArchiveState) bool { return o.Files[name] }):
+		case !s.isInherited(name) && s.Ready[name]: // PostgreSQL has queued its own file
+		case !s.Files[name] && hasAll && !slices.ContainsFunc(standbys, hasFile):
 			p.Lost = append(p.Lost, name)
 			continue
-		case s.Done[name]:
-			p.Unmark, p.MarkReady = append(p.Unmark, name), append(p.MarkReady, name)
-		case s.Ready[name] && name == failed:
+		case s.Done[name]: // the mark is from this node's time as a standby
+			p.Unmark = append(p.Unmark, name)
+			p.MarkReady = append(p.MarkReady, name)
+		case s.Ready[name] && name == failed: // it would block the queue
 			p.Unmark = append(p.Unmark, name)
 			refusals++
-		case s.Ready[name] || !s.Files[name]:
-		case refusals > 0 && !s.Archiver.IsWorking:
+		case s.Ready[name] || !s.Files[name]: // it is queued, or has yet to be fetched
+		case refusals > 0 && !s.Archiver.IsWorking: // it stays withdrawn until another file has succeeded
 			p.NeedsProbe = len(s.Ready) == 0
 		case refusals >= MaxRefusals:
 			p.Refused = append(p.Refused, name)
@@ -192,7 +196,8 @@ func (s ArchiveState) PlanArchive(standbys []ArchiveState, hasAll bool) ArchiveP
 		default:
 			p.MarkReady = append(p.MarkReady, name)
 		}
-		if p.Backlog.Pending = append(p.Backlog.Pending, name); refusals > 0 {
+		p.Backlog.Pending = append(p.Backlog.Pending, name)
+		if refusals > 0 {
 			p.Backlog.Refusals[name] = refusals
 		}
 	}
@@ -206,8 +211,14 @@ func (s ArchiveState) PlanArchive(standbys []ArchiveState, hasAll bool) ArchiveP
 func (s ArchiveState) needless(b Backlog, failed string) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.Files)), func(name string) bool {
 		isOptional := strings.HasSuffix(name, ".partial") || strings.HasSuffix(name, ".backup")
-		return !s.isInherited(name) || s.Done[name] && !s.Ready[name] || b.isPending(name) ||
-			s.Ready[name] && (s.Mode == "always" || isOptional && name != failed)
+		mayStayQueued := s.Mode == "always" || (isOptional && name != failed)
+		switch {
+		case !s.isInherited(name), b.isPending(name):
+			return true
+		case s.Ready[name]:
+			return mayStayQueued
+		}
+		return s.Done[name] // it already has the mark
 	})
 }
 

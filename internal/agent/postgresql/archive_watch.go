@@ -12,12 +12,13 @@ import (
 const (
 	// ArchiveFailureTime is how long files may wait while the archiver completes none.
 	ArchiveFailureTime = time.Minute
-	// archiveRetryTime is when the archiver is told to try again. It pauses for a minute after three failures, so a short
-	// outage would otherwise be reported after its end.
+	// archiveRetryTime is when the archiver is told to try again. It pauses for a minute after three failures, so a
+	// short outage would otherwise be reported after its end.
 	archiveRetryTime = 45 * time.Second
 )
 
-// ArchiveWatch is a time during which the archiver has work, and completes none. The zero value means that it has no work.
+// ArchiveWatch is a time during which the archiver has work, and completes none. The zero value means that it has no
+// work.
 type ArchiveWatch struct {
 	Since time.Time
 	// Oldest is the first file in the queue, and Newest is the last archived segment.
@@ -26,16 +27,22 @@ type ArchiveWatch struct {
 	HasRetried bool
 }
 
-// Next returns the watch after another listing of the primary's pg_wal. A file that the agent withdraws from the queue is
-// not a success.
+// Next returns the watch after another listing of the primary's pg_wal. A file that the agent withdraws from the queue
+// is not a success.
 func (w ArchiveWatch) Next(s ArchiveState, now time.Time) ArchiveWatch {
 	if len(s.Ready) == 0 {
 		return ArchiveWatch{}
 	}
-	next := ArchiveWatch{Since: now, Oldest: slices.Min(slices.Collect(maps.Keys(s.Ready))), Newest: ArchiveState{Done: s.Done}.NewestMarked()}
-	hasSucceeded := next.Newest > w.Newest || !s.Ready[w.Oldest] && (s.Done[w.Oldest] || !s.Files[w.Oldest])
+	next := ArchiveWatch{
+		Since:  now,
+		Oldest: slices.Min(slices.Collect(maps.Keys(s.Ready))),
+		Newest: ArchiveState{Done: s.Done}.NewestMarked(),
+	}
+	isOldestArchived := !s.Ready[w.Oldest] && (s.Done[w.Oldest] || !s.Files[w.Oldest])
+	hasSucceeded := next.Newest > w.Newest || isOldestArchived
 	if !w.Since.IsZero() && !w.Since.After(now) && !hasSucceeded {
-		next.Since, next.HasRetried = w.Since, now.Sub(w.Since) >= archiveRetryTime
+		next.Since = w.Since
+		next.HasRetried = now.Sub(w.Since) >= archiveRetryTime
 	}
 	return next
 }

@@ -22,12 +22,15 @@ type Cluster struct {
 
 // Node is a cluster node and its instance. Only an online node has a status, a request and a score.
 type Node struct {
-	Name    string
-	Online  bool
-	Unclean bool // lost, and not yet fenced
+	Name   string
+	Online bool
+	// Unclean is true if the node is lost, and has not been fenced yet. Its server may be running, and the node may
+	// regain quorum with the record that it has.
+	Unclean bool
 	// KeepsInstance is true if the node has stopped cluster services and left its instance running.
 	KeepsInstance bool
-	Started       bool // the cluster considers the instance active
+	// Started is true if the node is online, and the cluster considers its instance active.
+	Started bool
 	// IsUnmanaged is true if the cluster has been told to leave the instance alone.
 	IsUnmanaged bool
 	// IsReporting is true if the parameter reporting_nodes names the node.
@@ -40,35 +43,23 @@ type Node struct {
 // Resources returns one instance of each resource that uses this agent.
 func Resources(c *model.Cluster) (found []*model.Resource) {
 	for _, r := range c.All {
-		if r.Kind == model.Primitive && !r.Removed && r.Agent() == trait.PostgreSQL &&
-			!slices.ContainsFunc(found, func(other *model.Resource) bool { return other.ConfiguredID() == r.ConfiguredID() }) {
+		usesAgent := r.Kind == model.Primitive && !r.Removed && r.Agent() == trait.PostgreSQL
+		isSameResource := func(other *model.Resource) bool { return other.ConfiguredID() == r.ConfiguredID() }
+		if usesAgent && !slices.ContainsFunc(found, isSameResource) {
 			found = append(found, r)
 		}
 	}
 	return found
 }
 
-// ReadCluster returns the state of the database whose primitive has the given ID.
+// ReadCluster returns the state of the database whose primitive has the given ID. If the record is damaged, it returns
+// the rest of the state with the error.
 func ReadCluster(c *model.Cluster, primitive string) (Cluster, error) {
 	out := Cluster{Primitive: primitive, Quorate: c.Quorate, Fencing: c.Config.Fencing && c.HasDevice}
 	for _, n := range c.Nodes {
-		if n.Kind != model.Member {
-			continue
+		if n.Kind == model.Member {
+			out.Nodes = append(out.Nodes, readNode(n, primitive))
 		}
-		node := Node{Name: n.Name, Online: n.Online && !n.Unclean, Unclean: n.Unclean}
-		node.KeepsInstance = n.LeftRunning &&
-			slices.ContainsFunc(n.Active, func(r *model.Resource) bool { return model.BaseName(r.ID) == primitive })
-		if node.Online {
-			node.Status = ParseStatus(n.Attributes.Get(StatusAttribute(primitive)))
-			node.Request = Request(n.Attributes.Get(RequestAttribute(primitive)))
-			node.Score = model.ParseScore(n.Attributes.Get("master-" + primitive))
-			for _, r := range n.Active {
-				if model.BaseName(r.ID) == primitive {
-					node.Started, node.IsUnmanaged = true, !r.Managed
-				}
-			}
-		}
-		out.Nodes = append(out.Nodes, node)
 	}
 	for _, r := range Resources(c) {
 		if r.ConfiguredID() == primitive {
@@ -80,10 +71,36 @@ func ReadCluster(c *model.Cluster, primitive string) (Cluster, error) {
 		}
 	}
 	var err error
-	if out.Record, err = ParseRecord(RecordText(c.Document(), primitive)); err != nil {
+	out.Record, err = ParseRecord(RecordText(c.Document(), primitive))
+	if err != nil {
 		return out, fmt.Errorf("the cluster property %s is damaged: %w", RecordName(primitive), err)
 	}
 	return out, nil
+}
+
+// readNode returns the state of a node's instance, without IsReporting. It ignores the attributes of a node that is not
+// online, because its instance can no longer update them.
+func readNode(n *model.Node, primitive string) Node {
+	isInstance := func(r *model.Resource) bool { return model.BaseName(r.ID) == primitive }
+	node := Node{
+		Name:          n.Name,
+		Online:        n.Online && !n.Unclean,
+		Unclean:       n.Unclean,
+		KeepsInstance: n.LeftRunning && slices.ContainsFunc(n.Active, isInstance),
+	}
+	if !node.Online {
+		return node
+	}
+	node.Status = ParseStatus(n.Attributes.Get(StatusAttribute(primitive)))
+	node.Request = Request(n.Attributes.Get(RequestAttribute(primitive)))
+	node.Score = model.ParseScore(n.Attributes.Get("master-" + primitive))
+	for _, r := range n.Active {
+		if isInstance(r) {
+			node.Started = true
+			node.IsUnmanaged = !r.Managed
+		}
+	}
+	return node
 }
 
 // RecordText returns the record of a primitive with its latest confirmed position, or "" if there is none.
@@ -99,13 +116,20 @@ func (c Cluster) Node(name string) Node {
 	return Node{Name: name}
 }
 
-// HasRunningPrimary reports whether the recorded primary is online and in that role.
+// HasRunningPrimary reports whether the recorded primary is online and in that role. A demotion records the shutdown
+// before it publishes its status, so the status alone can be out of date.
 func (c Cluster) HasRunningPrimary() bool {
 	return c.Record.Final == 0 && c.Node(c.Record.Primary).Status.State == Primary
+}
+
+// hasUncleanNode reports whether any node is lost and has not been fenced yet.
+func (c Cluster) hasUncleanNode() bool {
+	return slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Unclean })
 }
 
 // IsPrimaryUnaccounted reports whether the recorded primary is lost but not yet fenced, and may thus still be running.
 func (c Cluster) IsPrimaryUnaccounted() bool { return c.Node(c.Record.Primary).Unclean }
 
-// IsPrimaryLeftRunning reports whether the node of the recorded primary has stopped cluster services without stopping it.
+// IsPrimaryLeftRunning reports whether the node of the recorded primary has stopped cluster services without stopping
+// it.
 func (c Cluster) IsPrimaryLeftRunning() bool { return c.Node(c.Record.Primary).KeepsInstance }

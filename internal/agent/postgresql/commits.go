@@ -8,8 +8,8 @@ import (
 
 // This file judges the settings with which a server acknowledges a commit that a failover can lose.
 
-// Setting is a value of fsync or synchronous_commit, with the place where it applies. It applies to the whole server if all of the
-// last three fields are empty.
+// Setting is a value of fsync or synchronous_commit, with the place where it applies. It applies to the whole server if
+// all of the last three fields are empty.
 type Setting struct {
 	Name, Value                  string
 	Database, Role, Subscription string
@@ -19,7 +19,9 @@ type Setting struct {
 func (s Setting) IsUnsafe() bool {
 	value := strings.ToLower(s.Value)
 	if s.Name == "fsync" { // PostgreSQL accepts any unique prefix of a Boolean
-		return value == "0" || strings.HasPrefix(value, "of") || strings.HasPrefix(value, "f") || strings.HasPrefix(value, "n")
+		isOffFalseOrNo := strings.HasPrefix(value, "of") || strings.HasPrefix(value, "f") ||
+			strings.HasPrefix(value, "n")
+		return isOffFalseOrNo || value == "0"
 	}
 	return !slices.Contains([]string{"on", "true", "yes", "1", "remote_apply"}, value)
 }
@@ -41,7 +43,8 @@ func (s Setting) String() string {
 // Settings lists the values of one server.
 type Settings []Setting
 
-// Unsafe returns the settings with which an acknowledged commit can be lost. With the mode Never, the administrator has accepted that.
+// Unsafe returns the settings with which an acknowledged commit can be lost. With the mode Never, the administrator has
+// accepted that.
 func (all Settings) Unsafe(mode Mode) Settings {
 	return slices.DeleteFunc(slices.Clone(all), func(s Setting) bool { return mode == Never || !s.IsUnsafe() })
 }

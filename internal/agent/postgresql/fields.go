@@ -9,8 +9,8 @@ import (
 	"gpcs/internal/agent/postgresql/wal"
 )
 
-// field binds a name in the text of a record or status to a variable. The text is a list of NAME=VALUE words, which omits
-// zero values. Unknown names are ignored, so that a later release can add some.
+// field binds a name in the text of a record or status to a variable. The text is a list of NAME=VALUE words, which
+// omits zero values. Unknown names are ignored, so that a later release can add some.
 type field struct {
 	name string
 	to   any

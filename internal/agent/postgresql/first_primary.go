@@ -9,6 +9,38 @@ import (
 	"gpcs/internal/agent/postgresql/wal"
 )
 
+// This file chooses the first primary of a new resource. No record says where the commits are, so all data is compared.
+
+// chooseFirstPrimary decides for a database that has had no primary. It needs the reports of all instances, because any
+// of them may have the latest data.
+func (e Election) chooseFirstPrimary() Verdict {
+	var reports []NodeData
+	var silent []string
+	for _, n := range e.Nodes {
+		if d := e.report(n.Name); d.Kind == "" {
+			silent = append(silent, n.Name)
+		} else {
+			reports = append(reports, NodeData{n.Name, d})
+		}
+	}
+	if len(reports) < e.Instances {
+		verdict := refuse("the first start compares the data of all %d instances, and none is running on %s",
+			e.Instances, list(silent))
+		if slices.ContainsFunc(silent, e.willReport) {
+			verdict.Outcome = Undecided
+		}
+		return verdict
+	}
+	winner, err := FirstPrimary(reports, e.From)
+	if err != nil {
+		return refuse("%v. To choose the data, %s", err, AdoptionAdvice(e.Primitive, "NODE"))
+	}
+	if e.Candidate != winner {
+		return refuse("%s has the database and becomes the first primary", winner)
+	}
+	return Verdict{Outcome: Allowed}
+}
+
 // NodeData is the data directory of a named node.
 type NodeData struct {
 	Node string
@@ -42,6 +74,7 @@ func FirstPrimary(nodes []NodeData, from string) (string, error) {
 	if len(candidates) == 0 {
 		return "", nil
 	}
+	// The first of several equal candidates wins, so the administrator's choice is moved to the front.
 	isChosen := func(n NodeData) bool { return n.Node == from }
 	if at := slices.IndexFunc(candidates, isChosen); at >= 0 {
 		candidates[0], candidates[at] = candidates[at], candidates[0]
@@ -62,7 +95,10 @@ func latestCopy(used []NodeData) (string, error) {
 		return cmp.Or(cmp.Compare(x.Timeline.ID, y.Timeline.ID), cmp.Compare(x.End, y.End), cmp.Compare(y.Kind, x.Kind))
 	})
 	for _, n := range used {
-		switch isRival := n.Kind == OfPrimary && n.Node != best.Node; {
+		// A second primary can have other commits at the same positions of the same timeline, so positions prove
+		// nothing.
+		isRival := n.Kind == OfPrimary && n.Node != best.Node
+		switch {
 		case n.System != best.System:
 			return "", fmt.Errorf("%s and %s have different databases", best.Node, n.Node)
 		case isRival && best.Kind == OfPrimary:
@@ -80,7 +116,8 @@ func latestCopy(used []NodeData) (string, error) {
 // isPrefixOf reports whether other, a copy of the same database, is known to have all of d's WAL.
 func (d Data) isPrefixOf(other Data) bool {
 	history := append(other.Ancestors.timelines(), other.Timeline)
-	return slices.Contains(history, d.Timeline) && history.Contains(d.Timeline.ID, d.End) && d.End <= other.End
+	sharesTimeline := slices.Contains(history, d.Timeline)
+	return sharesTimeline && history.Contains(d.Timeline.ID, d.End) && d.End <= other.End
 }
 
 // Ancestors lists the timelines that precede a timeline, oldest first, such as "1@0/0,2@0/3000000". It is text, so that

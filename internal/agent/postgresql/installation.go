@@ -12,13 +12,14 @@ const (
 	ActionInspect = "inspect"
 	// ActionPrepare stops the server, and keeps it from starting at boot.
 	ActionPrepare = "prepare"
-	// ActionMoveAside is like ActionPrepare, but also renames the data directory. The parameter SystemParameter must have
-	// the Installation.System that the administrator has seen.
+	// ActionMoveAside is like ActionPrepare, but also renames the data directory. The parameter SystemParameter must
+	// have the Installation.System that the administrator has seen.
 	ActionMoveAside = "move-aside"
 	SystemParameter = "system"
 )
 
-// ErrMinimalWAL says why data with Installation.HasMinimalWAL cannot become the database. Every server starts as a standby.
+// ErrMinimalWAL says why data with Installation.HasMinimalWAL cannot become the database. Every server starts as a
+// standby.
 var ErrMinimalWAL = errors.New("PostgreSQL was last started with wal_level=minimal, so it cannot replicate. " +
 	"Set wal_level=replica, and restart PostgreSQL once outside the cluster")
 
@@ -53,12 +54,12 @@ type Installation struct {
 	HighestTimeline uint32 `json:"highest_timeline,omitempty"`
 	// Slots has the names of the consumers' replication slots.
 	Slots []string `json:"slots,omitempty"`
-	// IsRestored is true for a backup whose recovery has not ended. RecoveryTarget is the target of such a backup or of a standby, as
-	// NAME=VALUE, if it has one.
+	// IsRestored is true for a backup whose recovery has not ended. RecoveryTarget is the target of such a backup or of
+	// a standby, as NAME=VALUE, if it has one.
 	IsRestored     bool   `json:"restored,omitempty"`
 	RecoveryTarget string `json:"recovery_target,omitempty"`
-	// IsRecovering is true while the recovery of ActionRecover runs, and Progress then says what it is doing. LastCommit is the time
-	// of the last commit that it has replayed, as PostgreSQL logs it.
+	// IsRecovering is true while the recovery of ActionRecover runs, and Progress then says what it is doing.
+	// LastCommit is the time of the last commit that it has replayed, as PostgreSQL logs it.
 	IsRecovering bool   `json:"recovering,omitempty"`
 	Progress     string `json:"progress,omitempty"`
 	LastCommit   string `json:"last_commit,omitempty"`
@@ -101,12 +102,14 @@ type DirectoryClaim struct {
 	Position int
 }
 
-// Precedes reports whether the resource of other must leave the directory alone, even while the resource of c is stopped.
-// Resources that are limited to different nodes can use the same path.
+// Precedes reports whether the resource of other must leave the directory alone, even while the resource of c is
+// stopped. Resources that are limited to different nodes can use the same path.
 func (c DirectoryClaim) Precedes(other DirectoryClaim) bool {
 	isEarlier := c.Position < other.Position
 	if c.HoldsData || other.HoldsData {
 		return c.HoldsData && (!other.HoldsData || isEarlier)
 	}
-	return c.Instances == len(c.Nodes) && !other.Record.HasPrimary() && (c.Record.HasPrimary() || isEarlier)
+	mayRunOnEveryNode := c.Instances == len(c.Nodes)
+	isOlder := !other.Record.HasPrimary() && (c.Record.HasPrimary() || isEarlier)
+	return mayRunOnEveryNode && isOlder
 }

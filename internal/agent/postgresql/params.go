@@ -60,7 +60,8 @@ func ParseParams(get func(name string) string) (p Params, err error) {
 	}
 	var problems []error
 	if !slices.Contains([]Mode{Always, IfPossible, Never}, p.Mode) {
-		problems = append(problems, fmt.Errorf("synchronous must be %s, %s or %s, not %q", Always, IfPossible, Never, p.Mode))
+		problems = append(problems, fmt.Errorf("synchronous must be %s, %s or %s, not %q",
+			Always, IfPossible, Never, p.Mode))
 		p.Mode = Always
 	}
 	size := func(name, fallback string) Size {
@@ -71,8 +72,11 @@ func ParseParams(get func(name string) string) (p Params, err error) {
 		}
 		return s
 	}
-	p.MaxLag, p.MaxWALKeep, p.MaxLoss = size("max_lag", defaultMaxLag), size("max_wal_keep", ""), size("max_loss", "")
-	if p.TLS, err = parseTLS(get); err != nil {
+	p.MaxLag = size("max_lag", defaultMaxLag)
+	p.MaxWALKeep = size("max_wal_keep", "")
+	p.MaxLoss = size("max_loss", "")
+	p.TLS, err = parseTLS(get)
+	if err != nil {
 		problems = append(problems, err)
 	}
 	if problems != nil {

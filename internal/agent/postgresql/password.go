@@ -26,14 +26,15 @@ type Passwords struct {
 	Wanted string
 	// IsChosen is true if Wanted is the administrator's.
 	IsChosen bool
-	// Fingerprint is the same on all nodes that derive the same Wanted, and reveals nothing about it. It is "" for a chosen one.
+	// Fingerprint is the same on all nodes that derive the same Wanted, and reveals nothing about it. It is "" for a
+	// chosen one.
 	Fingerprint string
 	// Exposed is a generated password that every reader of the CIB can see, or "".
 	Exposed string
 }
 
-// NewPasswords returns the passwords for a value of PasswordParameter. Without a chosen one, each node derives the password from
-// the cluster key. It thus has to be neither sent nor backed up, and a new node has it at once.
+// NewPasswords returns the passwords for a value of PasswordParameter. Without a chosen one, each node derives the
+// password from the cluster key. It thus has to be neither sent nor backed up, and a new node has it at once.
 func NewPasswords(parameter string, clusterKey []byte, primitive string) Passwords {
 	if parameter != "" && !generatedPassword.MatchString(parameter) {
 		return Passwords{Wanted: parameter, IsChosen: true}
@@ -69,11 +70,13 @@ func (p Passwords) Candidates(stored string) (found []string) {
 
 // IsConfirmedBy reports whether the status of the primary shows that the role has the wanted password.
 func (p Passwords) IsConfirmedBy(primary Status) bool {
-	return p.IsChosen || primary.HasRolePassword && primary.Password == p.Fingerprint
+	hasDerivedPassword := primary.HasRolePassword && primary.Password == p.Fingerprint
+	return p.IsChosen || hasDerivedPassword
 }
 
-// IsAgreed reports whether the primary can give the role the derived password, and lock no server out. A server of release 0.5.0
-// knows only the exposed password, so each one has to be seen first. A copy or rewind would fail at its next login.
+// IsAgreed reports whether the primary can give the role the derived password, and lock no server out. A server of
+// release 0.5.0 knows only the exposed password, so each one has to be seen first. A copy or rewind would fail at its
+// next login.
 func (p Passwords) IsAgreed(c Cluster, primary string) bool {
 	servers := 1
 	for _, n := range c.Nodes {
@@ -88,11 +91,12 @@ func (p Passwords) IsAgreed(c Cluster, primary string) bool {
 	return p.Fingerprint != "" && (p.Exposed == "" || servers >= c.Instances)
 }
 
-// AtPromotion returns the password that a new primary gives the role, or "" to leave it as it is. Only a database that has never
-// had the derived password gets the exposed one, so that an old CIB cannot bring that back.
+// AtPromotion returns the password that a new primary gives the role, or "" to leave it as it is. Only a database that
+// has never had the derived password gets the exposed one, so that an old CIB cannot bring that back.
 func (p Passwords) AtPromotion(c Cluster, primary, stored string, isFirst bool) string {
+	hasUsedWanted := stored != "" && stored == p.Wanted
 	switch {
-	case p.Exposed == "" || p.IsAgreed(c, primary) || isFirst && stored == p.Wanted && stored != "":
+	case p.Exposed == "", p.IsAgreed(c, primary), isFirst && hasUsedWanted:
 		return p.Wanted
 	case isFirst:
 		return p.Exposed
@@ -109,6 +113,6 @@ func (p Passwords) IsExposedIn(c *model.Cluster, primitive string) bool {
 
 // ExposedPath returns the XPath expression for the exposed password of a primitive in the CIB.
 func (p Passwords) ExposedPath(primitive string) string {
-	return fmt.Sprintf("/cib/configuration/resources//primitive[@id='%s']/instance_attributes/nvpair[@name='%s'][@value='%s']",
-		primitive, PasswordParameter, p.Exposed)
+	const path = "/cib/configuration/resources//primitive[@id='%s']/instance_attributes/nvpair[@name='%s'][@value='%s']"
+	return fmt.Sprintf(path, primitive, PasswordParameter, p.Exposed)
 }

@@ -22,16 +22,18 @@ const (
 
 // QuorumRuleOf returns the rule that follows from corosync.conf.
 func QuorumRuleOf(c *conf.Corosync) QuorumRule {
-	q, device := c.Quorum(), c.Device()
 	for _, votes := range c.Votes() {
 		if votes != 1 {
 			return Any
 		}
 	}
+	q := c.Quorum()
+	device := c.Device()
+	deviceVotesForLastNode := device != nil && device.ModelOpts["algorithm"] == "lms"
 	switch {
-	case q.LastManStanding || q.AllowDownscale || device != nil && device.ModelOpts["algorithm"] == "lms":
+	case q.LastManStanding, q.AllowDownscale, deviceVotesForLastNode:
 		return Any
-	case q.TwoNode || q.AutoTieBreaker || device != nil:
+	case q.TwoNode, q.AutoTieBreaker, device != nil:
 		return Half
 	}
 	return Majority
@@ -49,50 +51,63 @@ func (c Cluster) MayHaveLaterRecord(rule QuorumRule) []string {
 		}
 	}
 	switch {
-	case 2*len(absent) >= len(c.Nodes) || rule == Any && len(absent) > 0:
-		return absent
+	case 2*len(absent) >= len(c.Nodes), rule == Any && len(absent) > 0:
+		return absent // they could have had quorum on their own
 	case rule != Majority:
-		return silent
+		return silent // they could have had it before they joined, and this partition's CIB may have replaced theirs
 	}
-	return nil
+	return nil // any two majorities share a node
 }
 
 // PermitsSuccessor reports whether another node could be promoted under a record without a report from its primary.
 func (c Cluster) PermitsSuccessor(r Record) bool {
-	return len(r.Standbys) > 0 || r.Asynchronous || r.Final != 0 && c.HasOtherCopy(r.Primary)
+	if !r.HasLonePrimary() {
+		return true
+	}
+	// After a clean shutdown, any node that has the last WAL record can take over.
+	return r.Final != 0 && c.HasOtherCopy(r.Primary)
 }
 
 // HasOtherCopy reports whether an instance runs on another node, and may have or get the latest WAL.
 func (c Cluster) HasOtherCopy(node string) bool {
-	return slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Name != node && (n.Started || n.Unclean || n.KeepsInstance) })
+	return slices.ContainsFunc(c.Nodes, func(n Node) bool {
+		mayRun := n.Started || n.Unclean || n.KeepsInstance
+		return mayRun && n.Name != node
+	})
 }
 
-// SettledMembership returns a text that identifies the membership in the output of "corosync-quorumtool -s". It returns ""
-// unless that membership has quorum, the CIB reflects it, and all lost nodes have been fenced.
+// SettledMembership returns a text that identifies the membership in the output of "corosync-quorumtool -s". It returns
+// "" unless that membership has quorum, the CIB reflects it, and all lost nodes have been fenced.
 func (c Cluster) SettledMembership(output string) string {
-	values, online := quorumValues(output), 0
+	if c.hasUncleanNode() {
+		return ""
+	}
+	online := 0
 	for _, n := range c.Nodes {
-		if n.Unclean {
-			return ""
-		} else if n.Online {
+		if n.Online {
 			online++
 		}
 	}
-	if !c.Quorate || values["Quorate"] != "Yes" || values["Nodes"] != strconv.Itoa(online) || values["Ring ID"] == "" {
+	values := quorumValues(output)
+	hasQuorum := c.Quorate && values["Quorate"] == "Yes"
+	isInCIB := values["Nodes"] == strconv.Itoa(online)
+	ring := values["Ring ID"]
+	if !hasQuorum || !isInCIB || ring == "" {
 		return ""
 	}
-	return c.Record.ID + " " + values["Ring ID"] // a new cluster reuses the ring IDs
+	return c.Record.ID + " " + ring // a new cluster reuses the ring IDs
 }
 
-// LacksDeviceVote reports whether the output of "corosync-quorumtool -s" shows that this node gets no vote from the quorum
-// device, and would need it after the loss of one node.
+// LacksDeviceVote reports whether the output of "corosync-quorumtool -s" shows that this node gets no vote from the
+// quorum device, and would need it after the loss of one node.
 func LacksDeviceVote(output string) bool {
 	values := quorumValues(output)
 	nodes, _ := strconv.Atoi(values["Nodes"])
 	needed, _ := strconv.Atoi(values["Quorum"]) // 0 if it is unknown
 	for line := range strings.Lines(output) {
 		if strings.Contains(line, "(local)") {
-			return !strings.Contains(line, "A,V,") && nodes-1 < needed
+			hasVote := strings.Contains(line, "A,V,") // the device is alive, and casts its vote
+			return !hasVote && nodes-1 < needed
 		}
 	}
 	return false

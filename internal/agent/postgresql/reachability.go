@@ -15,8 +15,8 @@ type Reachability struct {
 	Listening       []netip.Addr `json:"listening,omitempty"`
 	// IsUnresolved is true if the setting has a name whose addresses are missing from Listening.
 	IsUnresolved bool `json:"unresolved,omitempty"`
-	// BindsAbsentIPv4 and BindsAbsentIPv6 are the values of ip_nonlocal_bind. Without it, the server skips an address that
-	// the node lacks at its start.
+	// BindsAbsentIPv4 and BindsAbsentIPv6 are the values of ip_nonlocal_bind. Without it, the server skips an address
+	// that the node lacks at its start.
 	BindsAbsentIPv4 bool `json:"nonlocal_bind_ipv4,omitempty"`
 	BindsAbsentIPv6 bool `json:"nonlocal_bind_ipv6,omitempty"`
 	// Link has the node's addresses on the first cluster link.
@@ -35,7 +35,10 @@ func listensOnAll(listening []netip.Addr, like netip.Addr) bool {
 
 // MissesVirtualIP reports whether the server is known not to listen on an address that the node gets after its start.
 func (r Reachability) MissesVirtualIP(ip netip.Addr) bool {
-	bindsAbsent := ip.Is4() && r.BindsAbsentIPv4 || ip.Is6() && r.BindsAbsentIPv6
+	bindsAbsent := ip.Is6() && r.BindsAbsentIPv6
+	if ip.Is4() {
+		bindsAbsent = r.BindsAbsentIPv4
+	}
 	mayBeListed := r.IsUnresolved || slices.Contains(r.Listening, ip)
 	return !listensOnAll(r.Listening, ip) && !(bindsAbsent && mayBeListed)
 }
@@ -49,9 +52,8 @@ func (r Reachability) MissesLink() bool {
 
 // MissesNetwork reports whether the node is known to have no interface for a virtual IP in the given network.
 func (r Reachability) MissesNetwork(network netip.Prefix) bool {
-	return len(r.Routes) > 0 && !network.Addr().IsLoopback() && !slices.ContainsFunc(r.Routes, func(route netip.Prefix) bool {
-		return route.Contains(network.Addr()) && route.Bits() <= network.Bits()
-	})
+	covers := func(route netip.Prefix) bool { return route.Contains(network.Addr()) && route.Bits() <= network.Bits() }
+	return len(r.Routes) > 0 && !network.Addr().IsLoopback() && !slices.ContainsFunc(r.Routes, covers)
 }
 
 // AdmitsRemoteClient reports whether the text of a pg_hba.conf has a rule for a client on another host. role is the
@@ -70,7 +72,8 @@ func AdmitsRemoteClient(rules, role string) bool {
 		}
 		address, _ := netip.ParseAddr(host) // it may be a name
 		isLocal := address.IsLoopback() || host == "localhost" || host == "samehost"
-		if !isLocal && method != "reject" && database != "replication" && user != role {
+		isForReplication := database == "replication" || user == role
+		if !isLocal && !isForReplication && method != "reject" {
 			return true
 		}
 	}

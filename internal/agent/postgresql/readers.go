@@ -6,8 +6,8 @@ import (
 	"gpcs/internal/cib"
 )
 
-// ReadAttribute returns the name of the transient node attribute whose value is the ReadScore of the node's instance. The agent
-// sets it only if a location rule uses it.
+// ReadAttribute returns the name of the transient node attribute whose value is the ReadScore of the node's instance.
+// The agent sets it only if a location rule uses it.
 func ReadAttribute(primitive string) string { return "gpcs-readable-" + primitive }
 
 // The values of ReadAttribute. An address for reading falls back to the primary.
@@ -17,8 +17,9 @@ const (
 	readScoreReporting = 200
 )
 
-// ReadScore returns the value of ReadAttribute for a node with a new status, or 0 if clients should not read there. before is the
-// last value. A standby keeps its clients while the primary changes, but gets new ones only once it streams.
+// ReadScore returns the value of ReadAttribute for a node with a new status, or 0 if clients should not read there.
+// before is the last value. A standby keeps its clients while the primary changes, but gets new ones only once it
+// streams.
 func (n Node) ReadScore(before int, hasServer bool) int {
 	switch s := n.Status; {
 	case !hasServer || s.IsBroken || s.DelaysReplay:
@@ -29,7 +30,7 @@ func (n Node) ReadScore(before int, hasServer bool) int {
 		return readScoreReporting
 	case s.State == Streaming:
 		return readScoreStandby
-	case s.State == Waiting || s.State == Promoting || s.State == Connecting && s.Note == "":
+	case s.State == Waiting, s.State == Promoting, s.State == Connecting && s.Note == "":
 		return before
 	}
 	return 0

@@ -27,7 +27,8 @@ type Inspection struct {
 	VirtualIPs []netip.Addr
 	// LacksSlots is true if max_replication_slots leaves no room for the other nodes.
 	LacksSlots bool
-	// IsStalled is true if the replay has not advanced for ReplayStallTime, for a reason that a promotion cannot remove.
+	// IsStalled is true if the replay has not advanced for ReplayStallTime, for a reason that a promotion cannot
+	// remove.
 	IsStalled bool
 }
 
@@ -76,7 +77,8 @@ func (c Cluster) Obstacle(node string, in Inspection) string {
 	case in.FileError != "" || in.PeerError != "":
 		return cmp.Or(in.FileError, in.PeerError)
 	case in.LacksSlots:
-		return "all replication slots are in use, so no node could follow this one. Drop a slot, or raise max_replication_slots"
+		return "all replication slots are in use, so no node could follow this one. Drop a slot, " +
+			"or raise max_replication_slots"
 	case in.IsStalled:
 		return fmt.Sprintf("the replay has not advanced for %v", ReplayStallTime)
 	case slices.Contains(strings.Fields(primary.Unreachable), node) && in.Port == c.Record.Port:
@@ -92,6 +94,6 @@ func (c Cluster) Obstacle(node string, in Inspection) string {
 // IsSound reports whether nothing is known that would make the instance a poor primary.
 func (s Status) IsSound() bool { return !s.IsUnready && s.SurvivesFailover() }
 
-// SurvivesFailover reports whether a standby would keep running through a failover, so that it could pass on its WAL and
-// follow the next primary.
+// SurvivesFailover reports whether a standby would keep running through a failover, so that it could pass on its WAL
+// and follow the next primary.
 func (s Status) SurvivesFailover() bool { return !s.HasConfigError && !s.IsBroken }

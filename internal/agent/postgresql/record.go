@@ -15,41 +15,66 @@ const RecordSet = dbrecord.SetID
 // RecordName returns the name of the cluster property that holds the record of a primitive. It is also the nvpair's ID.
 func RecordName(primitive string) string { return dbrecord.Name(primitive) }
 
-// Record says where the acknowledged commits of a database are. Each change is stored in the CIB before it takes effect.
+// Record says where the acknowledged commits of a database are. Each change is stored in the CIB before it takes
+// effect.
+//
+// Invariant: every acknowledged commit is on Primary. If Standbys is not empty, it is also on at least one of them.
 type Record struct {
-	// ID tells this database from an earlier one that had the same resource ID. A record that has nothing but an ID starts
-	// the cluster again from the nodes' data.
+	// ID tells this database from an earlier one that had the same resource ID. A record that has nothing but an ID
+	// starts the cluster again from the nodes' data.
 	ID string
-	// Generation increases with every change.
+	// Generation increases with every change, except that of Confirmed. A seal and a request for a forced promotion are
+	// valid for one generation.
 	Generation int64
-	// Overrides increases with each promotion that an administrator forces, and with each adoption; see Adopt.
+	// Overrides increases with each promotion that an administrator forces, and with each adoption; see Adopt. Data
+	// with another Data.Overrides may have commits that the database has lost. No election counts it, and it is never
+	// rewound.
 	Overrides int64
 
-	System   string // PostgreSQL's system identifier
-	Port     int64
-	Primary  string
-	Timeline wal.Timeline // on which Primary writes
-	Parent   wal.Timeline // on which Primary was before its promotion
-	// IsPending is true until Primary has created Timeline. It acknowledges no commit, and has no follower, before that.
+	System string // PostgreSQL's system identifier
+	Port   int64  // of Primary
+	// Primary is the only node that may acknowledge commits. A candidate names itself before its server is promoted.
+	// The name stays while the node is stopped, so it is also that of the last primary.
+	Primary string
+	// Timeline is the timeline on which Primary writes, and Parent the one on which it was before its promotion.
+	// Timeline.Begin is the elected position.
+	Timeline wal.Timeline
+	Parent   wal.Timeline
+	// IsPending is true until Primary has created Timeline. It acknowledges no commit, and has no follower, before
+	// that. The promote action sets the flag, and clears it once it has checked the fork.
 	IsPending bool
 
-	// Standbys is the synchronous set. Every acknowledged commit is on at least one of these nodes. If there are none, only
-	// Primary is known to have them.
+	// Standbys is the synchronous set. If it is empty, only Primary is known to have the acknowledged commits. A
+	// promotion chooses the set, and afterwards only the primary changes it; see SyncChange.
 	Standbys []string
-	// Asynchronous is true if the administrator accepts the loss of commits in a failover.
+	// Asynchronous is true if the administrator accepts the loss of commits in a failover. The primary sets it before
+	// its commits stop waiting; see Cluster.WantsAsynchronous.
 	Asynchronous bool
-	// Final is the position of Primary's last WAL record if Primary has shut down cleanly, and 0 otherwise.
+	// Final is the position of Primary's last WAL record if Primary has shut down cleanly, and 0 otherwise. The demote
+	// action sets it after the shutdown. The promote action clears it before any server accepts writes again.
 	Final wal.LSN
 	// Confirmed is a position in the history of Timeline up to which all commits must survive. The primary raises it
-	// periodically, within the same Generation.
+	// periodically, within the same Generation. It lowers it only if Asynchronous is true; see ConfirmLimit. A
+	// promotion to a new timeline resets it.
 	Confirmed wal.LSN
 }
 
 func (r *Record) fields() []field {
-	return []field{{"primary", &r.Primary}, {"standbys", &r.Standbys}, {"asynchronous", &r.Asynchronous},
-		{"timeline", &r.Timeline}, {"parent", &r.Parent}, {"final", &r.Final}, {"system", &r.System}, {"port", &r.Port},
-		{"overrides", &r.Overrides}, {"generation", &r.Generation}, {"id", &r.ID}, {"pending", &r.IsPending},
-		{"confirmed", &r.Confirmed}}
+	return []field{
+		{"primary", &r.Primary},
+		{"standbys", &r.Standbys},
+		{"asynchronous", &r.Asynchronous},
+		{"timeline", &r.Timeline},
+		{"parent", &r.Parent},
+		{"final", &r.Final},
+		{"system", &r.System},
+		{"port", &r.Port},
+		{"overrides", &r.Overrides},
+		{"generation", &r.Generation},
+		{"id", &r.ID},
+		{"pending", &r.IsPending},
+		{"confirmed", &r.Confirmed},
+	}
 }
 
 // NewRecordID returns a value for Record.ID. random is the result of crypto/rand.Text.
@@ -72,6 +97,10 @@ func (r Record) Decision() string {
 // HasPrimary reports whether any node has been promoted yet.
 func (r Record) HasPrimary() bool { return r.Primary != "" }
 
+// HasLonePrimary reports whether no commit may be lost, and only the primary is known to have them all. Another node
+// can then take over only with the primary's help: its report, or the record of its shutdown.
+func (r Record) HasLonePrimary() bool { return len(r.Standbys) == 0 && !r.Asynchronous }
+
 // Names reports whether a node is the primary or a synchronous standby.
 func (r Record) Names(node string) bool {
 	return node == r.Primary || slices.Contains(r.Standbys, node)
@@ -79,14 +108,24 @@ func (r Record) Names(node string) bool {
 
 // Supersedes reports whether r, a node's copy, is a later version of the record in the CIB. That happens if the CIB has
 // been replaced by an older one.
+//
+// Two partitions can count their generations separately, so those decide only between records of the same timeline.
 func (r Record) Supersedes(inCIB Record) bool {
-	return (inCIB.ID == "" || r.ID == inCIB.ID) && cmp.Or(cmp.Compare(r.Overrides, inCIB.Overrides),
-		cmp.Compare(r.establishedTimeline(), inCIB.establishedTimeline()), cmp.Compare(r.Generation, inCIB.Generation),
-		cmp.Compare(r.Confirmed, inCIB.Confirmed)) > 0
+	if inCIB.ID != "" && inCIB.ID != r.ID { // the resource was created again, or its record was reset
+		return false
+	}
+	order := cmp.Or(
+		cmp.Compare(r.Overrides, inCIB.Overrides),
+		cmp.Compare(r.establishedTimeline(), inCIB.establishedTimeline()),
+		cmp.Compare(r.Generation, inCIB.Generation),
+		cmp.Compare(r.Confirmed, inCIB.Confirmed),
+	)
+	return order > 0
 }
 
-// establishedTimeline returns the ID of the last timeline that is known to exist. Only a forced promotion lowers it. The ID
-// of a pending timeline depends on the history files on one disk, so a repeated promotion can record a lower one.
+// establishedTimeline returns the ID of the last timeline that is known to exist. Only a forced promotion lowers it.
+// The ID of a pending timeline depends on the history files on one disk, so a repeated promotion can record a lower
+// one.
 func (r Record) establishedTimeline() uint32 {
 	if r.IsPending {
 		return r.Parent.ID
@@ -99,5 +138,9 @@ func (r Record) isOnTimeline(d Data) bool { return r.isOwn(d) && d.Timeline == r
 
 // isOwn reports whether data is a consistent copy of this database that no forced promotion has left behind.
 func (r Record) isOwn(d Data) bool {
-	return d.IsDatabase() && d.Kind != Unused && d.System == r.System && d.Overrides == r.Overrides
+	return d.IsUsed() && d.System == r.System && d.Overrides == r.Overrides
 }
+
+// isPromotedOutside reports whether a copy of this database has begun a timeline that the cluster has not recorded. It
+// may have commits that no other node has.
+func (r Record) isPromotedOutside(d Data) bool { return r.isOwn(d) && d.Timeline.ID > r.Timeline.ID }

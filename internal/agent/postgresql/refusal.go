@@ -47,7 +47,8 @@ func (c Cluster) HasPrimaryFailed(refusal Refusal, lasted time.Duration) bool {
 		return lasted > RefusalTime
 	case Recovering:
 		return lasted > RecoveryStallTime
-	case Damaged: // unless the same login works on a standby, the cause may be replicated, and may affect only the agent
+	case Damaged:
+		// Unless the same login works on a standby, the cause may be replicated, and may affect only the agent.
 		return lasted > RefusalTime && slices.ContainsFunc(c.Nodes, func(n Node) bool {
 			return n.Status.State == Streaming && n.Score > 0
 		})

@@ -10,8 +10,8 @@ import (
 
 // This file decides whether the last primary of a deleted resource may accept writes outside the cluster.
 
-// The actions that a command runs after it has deleted a stopped resource, in this order. Each takes a Deletion as JSON in
-// DeletionParameter, and prints a Release as JSON.
+// The actions that a command runs after it has deleted a stopped resource, in this order. Each takes a Deletion as JSON
+// in DeletionParameter, and prints a Release as JSON.
 const (
 	// ActionLeave runs on each online node except the recorded primary. It changes no server.
 	ActionLeave = "leave"
@@ -23,7 +23,8 @@ const (
 
 // The actions of 'pcs postgresql release', in this order. They need no cluster, and print a Release as JSON.
 const (
-	// ActionRecall returns the node's copy of the record, provided that its server could be released. It changes nothing.
+	// ActionRecall returns the node's copy of the record, provided that its server could be released. It changes
+	// nothing.
 	ActionRecall = "recall"
 	// ActionForceRelease is like ActionRelease, but relies on the administrator's choice of the node.
 	ActionForceRelease = "force-release"
@@ -64,13 +65,16 @@ func (r Record) Latest(nodeCopy string) Record {
 	return r
 }
 
-// Released returns the record that each node keeps of a deleted resource. The primary may then accept commits alone, so no
-// other node must be promoted if an earlier CIB brings the resource back with its record.
+// Released returns the record that each node keeps of a deleted resource. The primary may then accept commits alone, so
+// no other node must be promoted if an earlier CIB brings the resource back with its record.
 func (r Record) Released() Record {
-	if len(r.Standbys) > 0 || r.Asynchronous || r.Final != 0 {
-		r = r.Resumed()
-		r.Generation, r.Standbys, r.Asynchronous = r.Generation+1, nil, false
+	if r.HasLonePrimary() && r.Final == 0 { // it already permits no successor
+		return r
 	}
+	r = r.Resumed()
+	r.Generation++ // so that it supersedes the record in that CIB
+	r.Standbys = nil
+	r.Asynchronous = false
 	return r
 }
 
@@ -78,31 +82,38 @@ func (r Record) Released() Record {
 func (c *Cluster) SetDeletion(last Record, others map[string]Release) {
 	c.Record = last
 	for at, n := range c.Nodes {
-		c.Record, c.Nodes[at].Status = c.Record.Latest(others[n.Name].Record), ParseStatus(others[n.Name].Status)
+		c.Record = c.Record.Latest(others[n.Name].Record)
+		c.Nodes[at].Status = ParseStatus(others[n.Name].Status)
 	}
 }
 
-// CheckRelease returns an error unless the candidate is the recorded primary, and the cluster would promote it again as it is.
+// CheckRelease returns an error unless the candidate is the recorded primary, and the cluster would promote it again as
+// it is.
 func (e Election) CheckRelease() error {
 	// Fencing proves only that absent nodes are off, so it may have been removed first.
-	e.Fencing = e.Fencing || !slices.ContainsFunc(e.Nodes, func(n Node) bool { return !n.Online })
+	hasAbsentNode := slices.ContainsFunc(e.Nodes, func(n Node) bool { return !n.Online })
+	if !hasAbsentNode {
+		e.Fencing = true
+	}
 	if err := e.CheckStopped(); err != nil {
 		return err
 	}
-	switch verdict := e.Decide(); {
-	case e.Record.Primary != e.Candidate:
+	if e.Record.Primary != e.Candidate {
 		return fmt.Errorf("another node has recorded %s as a later primary", e.Record.Primary)
-	case e.Record.IsPending:
+	}
+	if e.Record.IsPending {
 		return fmt.Errorf("the promotion of %s was not completed", e.Candidate)
-	case verdict.Outcome != Allowed:
+	}
+	if verdict := e.Decide(); verdict.Outcome != Allowed {
 		return errors.New(cmp.Or(verdict.Reason, "another node may have later commits"))
 	}
 	return nil
 }
 
-// MayReleaseRunning reports whether a primary that the cluster has stopped because of the deletion is the last one. No node
-// can have replaced it while it ran, unless its partition may have lost.
+// MayReleaseRunning reports whether a primary that the cluster has stopped because of the deletion is the last one. No
+// node can have replaced it while it ran, unless its partition may have lost.
 func (c Cluster) MayReleaseRunning(node string) bool {
-	return c.Record.Primary == node && !c.Record.IsPending && c.Quorate &&
-		!slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Unclean })
+	isRecordedPrimary := c.Record.Primary == node && !c.Record.IsPending
+	isOnlyPartition := c.Quorate && !c.hasUncleanNode()
+	return isRecordedPrimary && isOnlyPartition
 }

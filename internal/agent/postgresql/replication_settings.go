@@ -2,8 +2,8 @@ package postgresql
 
 import "gpcs/internal/cib/model"
 
-// ReplicationSettings returns the parameters synchronous and max_lag that a resource has on a node, which may be nil. An
-// invalid value is replaced by the default, because the agent reports it.
+// ReplicationSettings returns the parameters synchronous and max_lag that a resource has on a node, which may be nil.
+// An invalid value is replaced by the default, because the agent reports it.
 func ReplicationSettings(c *model.Cluster, r *model.Resource, n *model.Node) (Mode, Size) {
 	params := c.Params(r, n)
 	mode := Mode(params.Get("synchronous"))

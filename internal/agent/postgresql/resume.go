@@ -1,35 +1,46 @@
 package postgresql
 
-import (
-	"slices"
-
-	"gpcs/internal/agent/postgresql/wal"
-)
+import "gpcs/internal/agent/postgresql/wal"
 
 // This file decides whether the last primary may continue its timeline after a clean shutdown. A promotion begins in
 // recovery, and every start in recovery empties the unlogged tables.
 
-// CanResume reports whether the candidate may start as the primary without a new timeline. Its server must have been shut
-// down cleanly, with its last record at checkpoint.
+// CanResume reports whether the candidate may start as the primary without a new timeline. Its server must have been
+// shut down cleanly, with its last record at checkpoint.
 //
-// No node may have WAL after that record, because it would append the new WAL to its own. Either the record or the reports
-// of all nodes must show that.
+// No node may have WAL after that record, because it would append the new WAL to its own. Either the record or the
+// reports of all nodes must show that.
 func (e Election) CanResume(verdict Verdict, checkpoint wal.LSN) bool {
-	r, own := e.Record, e.report(e.Candidate)
+	if verdict.Outcome != Allowed {
+		return false
+	}
+	r := e.Record
 	if !r.HasPrimary() { // the first election has compared the WAL of all instances
-		return verdict.Outcome == Allowed
+		return true
 	}
-	if verdict.Outcome != Allowed || r.Primary != e.Candidate || r.IsPending || !r.isOnTimeline(own) || own.End < r.Lowest() {
-		return false
+	own := e.report(e.Candidate)
+	best, _ := e.mostWAL(anyNode)
+	switch {
+	case r.Primary != e.Candidate, r.IsPending, !r.isOnTimeline(own):
+		return false // only the node that has begun a timeline may write to it
+	case own.End < r.Lowest(), own.End < best.End:
+		return false // the candidate's data has gone back in time
 	}
-	if best, _ := e.latest(func(Node) bool { return true }); best.End > own.End {
-		return false
+	// The record shows that this shutdown was the last one. If it has another, the data is from a snapshot.
+	isRecordedShutdown := r.Final == checkpoint
+	// Without a recorded shutdown, the server may have run since the checkpoint, and any node may have that WAL.
+	isShownByReports := r.Final == 0 && e.knowsAllWAL()
+	return isRecordedShutdown || isShownByReports
+}
+
+// knowsAllWAL reports whether every node has reported the end of its WAL, or an empty directory.
+func (e Election) knowsAllWAL() bool {
+	for _, n := range e.Nodes {
+		if d := e.report(n.Name); !d.IsDatabase() && d.Kind != Empty {
+			return false
+		}
 	}
-	hasUnknownWAL := func(n Node) bool {
-		d := e.report(n.Name)
-		return !d.IsDatabase() && d.Kind != Empty
-	}
-	return r.Final == checkpoint || r.Final == 0 && !slices.ContainsFunc(e.Nodes, hasUnknownWAL)
+	return true
 }
 
 // FirstResumption returns the first record of a database whose first primary keeps its timeline. The candidate must
@@ -38,7 +49,8 @@ func (e Election) CanResume(verdict Verdict, checkpoint wal.LSN) bool {
 //
 // The synchronous set is empty, because the standbys may lack the commits from outside the cluster.
 func (e Election) FirstResumption(checkpoint wal.LSN) Record {
-	own, r := e.report(e.Candidate), e.Record
+	own := e.report(e.Candidate)
+	r := e.Record
 	r.System = own.System
 	r.Primary = e.Candidate
 	r.Timeline = own.Timeline
@@ -46,8 +58,10 @@ func (e Election) FirstResumption(checkpoint wal.LSN) Record {
 	return r.Resumed()
 }
 
-// Resumed returns the record to store before the primary starts again. The synchronous set still has every acknowledged commit.
+// Resumed returns the record to store before the primary starts again. The synchronous set still has every acknowledged
+// commit. The position of the shutdown is no longer final, but it stays the lowest one.
 func (r Record) Resumed() Record {
-	r.Confirmed, r.Final = r.Lowest(), 0
+	r.Confirmed = r.Lowest()
+	r.Final = 0
 	return r
 }

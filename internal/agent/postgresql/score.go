@@ -20,10 +20,17 @@ const (
 	IneligibleScore      = -model.Infinity
 )
 
+// fetchPenalty lowers the score of a poor candidate that is also behind. Among poor candidates, the one that needs no
+// connection is best.
+const fetchPenalty = 5
+
 // StandbyScore returns the score of a standby that follows a running primary.
 func StandbyScore(r Record, n Node, maxLag Size) int {
-	switch s := n.Status; {
-	case n.IsReporting, !r.Asynchronous && !slices.Contains(r.Standbys, n.Name), s.State != Streaming && s.State != Connecting:
+	s := n.Status
+	canSucceed := r.Asynchronous || slices.Contains(r.Standbys, n.Name) // without the primary's report
+	isFollowing := s.State == Streaming || s.State == Connecting
+	switch {
+	case n.IsReporting, !canSucceed, !isFollowing:
 		return IneligibleScore
 	case !s.IsSound(): // this prevents a switchover; the election gives it a score once the primary is gone
 		return IneligibleScore
@@ -43,30 +50,32 @@ func StandbyScore(r Record, n Node, maxLag Size) int {
 func (e Election) Score(verdict Verdict, maxLag Size) int {
 	node := e.Node(e.Candidate)
 	unchanged := node.Score
-	if unchanged <= 0 {
+	if unchanged <= 0 { // an instance without the attribute has the score 0
 		unchanged = IneligibleScore
 	}
-	fetchPenalty := 0 // among poor candidates, the one that needs no connection is best
-	if verdict.Outcome == Behind {
-		fetchPenalty = 5
-	}
-	switch {
-	case verdict.Outcome == Refused:
+	penalty := 0
+	switch verdict.Outcome {
+	case Refused:
 		return IneligibleScore
-	case verdict.Outcome == Undecided:
+	case Undecided:
 		return unchanged
-	case verdict.Outcome == Forced:
+	case Forced:
 		return PrimaryScore
+	case Behind:
+		penalty = fetchPenalty
+	}
+	// The candidate can be promoted without a loss. The first case that applies ranks it among the other candidates.
+	switch {
 	case e.HasFailed:
-		return FailedScore - fetchPenalty
-	case node.Status.IsLowOnSpace || !node.Status.IsSound():
-		return UnsoundScore - fetchPenalty
+		return FailedScore - penalty
+	case node.Status.IsLowOnSpace, !node.Status.IsSound():
+		return UnsoundScore - penalty
 	case e.Candidate == e.Record.Primary:
 		return PrimaryScore
 	case e.yieldsToLastPrimary():
 		return unchanged
 	case node.Status.Slots.IsIncomplete:
-		return SlotlessScore - fetchPenalty
+		return SlotlessScore - penalty
 	case node.Status.Lag >= maxLag:
 		return LaggingScore
 	case verdict.Outcome == Behind:
@@ -78,7 +87,11 @@ func (e Election) Score(verdict Verdict, maxLag Size) int {
 // yieldsToLastPrimary reports whether the last primary is about to set its score. After a start of all nodes, the role
 // would otherwise go to the node that happens to be first.
 func (e Election) yieldsToLastPrimary() bool {
-	e.Candidate = e.Record.Primary
-	primary := e.Node(e.Candidate)
-	return primary.Score <= 0 && primary.Status.HasCurrentRecord && e.Decide().Outcome == Allowed
+	primary := e.Node(e.Record.Primary)
+	if primary.Score > 0 || !primary.Status.HasCurrentRecord {
+		return false
+	}
+	itsElection := e
+	itsElection.Candidate = e.Record.Primary
+	return itsElection.Decide().Outcome == Allowed
 }

@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// This file separates the lines of the configuration that all nodes share from those that belong to one node or to the agent.
+// This file separates the lines of the configuration that all nodes share from those that belong to one node or to the
+// agent.
 
 // Marker ends each line that the agent adds to one of the administrator's files.
 const Marker = " # added by ocf:gpcs:postgresql\n"
@@ -19,7 +20,8 @@ var (
 	NodeSettings = append([]string{"listen_addresses"}, PathSettings...)
 	// ownSettings also include those that locate the server, or say how it replicates.
 	ownSettings = append([]string{"data_directory", "hba_file", "ident_file", "external_pid_file", "cluster_name",
-		"recovery_min_apply_delay", "synchronous_standby_names", "primary_conninfo", "primary_slot_name"}, NodeSettings...)
+		"recovery_min_apply_delay", "synchronous_standby_names", "primary_conninfo", "primary_slot_name"},
+		NodeSettings...)
 )
 
 // SettingIn returns the first word of a line of a configuration file, in lower case.
@@ -41,15 +43,16 @@ func (t SharedText) IsOwnLine(name, line string) bool {
 
 func isOwnLine(line string) bool {
 	name := SettingIn(line)
-	return strings.HasSuffix(strings.TrimSpace(line), strings.TrimSpace(Marker)) || slices.Contains(ownSettings, name) ||
-		strings.HasPrefix(name, "recovery_target")
+	isAgents := strings.HasSuffix(strings.TrimSpace(line), strings.TrimSpace(Marker))
+	return isAgents || slices.Contains(ownSettings, name) || strings.HasPrefix(name, "recovery_target")
 }
 
 // Shared returns the effective lines that all nodes should have.
 func (SharedText) Shared(name, text string) string {
 	var lines []string
 	for line := range strings.Lines(text) {
-		if line = strings.TrimSpace(line); line != "" && line[0] != '#' && !isOwnLine(line) {
+		line = strings.TrimSpace(line)
+		if line != "" && line[0] != '#' && !isOwnLine(line) {
 			lines = append(lines, line)
 		}
 	}
@@ -59,7 +62,8 @@ func (SharedText) Shared(name, text string) string {
 	return strings.Join(lines, "\n")
 }
 
-// ownLines returns the node's own lines in a file. Those in early precede an include directive, or are the agent's rules.
+// ownLines returns the node's own lines in a file. Those in early precede an include directive, or are the agent's
+// rules.
 func ownLines(text string) (early, late []string) {
 	for line := range strings.Lines(text) {
 		line = strings.TrimSuffix(line, "\n") + "\n"
@@ -75,7 +79,8 @@ func ownLines(text string) (early, late []string) {
 	return early, late
 }
 
-// Merge returns source with the own lines of current instead of its own. They keep their precedence over included files.
+// Merge returns source with the own lines of current instead of its own. They keep their precedence over included
+// files.
 func (SharedText) Merge(source, current string) string {
 	early, late := ownLines(current)
 	if sourceEarly, sourceLate := ownLines(source); slices.Equal(early, sourceEarly) && slices.Equal(late, sourceLate) {

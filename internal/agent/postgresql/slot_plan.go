@@ -6,8 +6,8 @@ import (
 	"gpcs/internal/agent/postgresql/wal"
 )
 
-// SlotOrigins says where the slots of a standby come from. It maps a name to the ID of the timeline whose primary was last seen
-// with that slot, or to ownSlot.
+// SlotOrigins says where the slots of a standby come from. It maps a name to the ID of the timeline whose primary was
+// last seen with that slot, or to ownSlot.
 type SlotOrigins map[string]uint32
 
 // ownSlot is the origin of a slot that a consumer has used on the standby itself. The agent never changes it.
@@ -51,7 +51,9 @@ func (c SlotComparison) Plan() SlotPlan {
 		original, hasOriginal := findSlot(c.Primary, local.Name)
 		hasOriginal = hasOriginal && original.IsLogical == local.IsLogical
 		origin, isKnown := c.Origins[local.Name]
-		isOwn := local.IsActive && !local.IsSynced || isKnown && origin == ownSlot
+		hasOwnConsumer := local.IsActive && !local.IsSynced
+		isOwn := hasOwnConsumer || (isKnown && origin == ownSlot)
+		isReplaced := original.HasFailover || local.Restart <= c.Timeline.Begin
 		if hasOriginal && c.canContinue(local, original) {
 			p.Ready = append(p.Ready, local.Name)
 		}
@@ -61,15 +63,18 @@ func (c SlotComparison) Plan() SlotPlan {
 				p.compareSynced(local, original)
 			}
 		case isOwn:
-			if p.Origins[local.Name] = ownSlot; local.isAbandoned(c.Replayed, c.UnusedLimit) {
+			p.Origins[local.Name] = ownSlot
+			if local.isAbandoned(c.Replayed, c.UnusedLimit) {
 				p.Unused = append(p.Unused, local.Name)
 			}
 		case hasOriginal && !local.IsLogical:
 			c.updateCopy(&p, local, original)
-		case hasOriginal && !original.IsInvalid && (original.HasFailover || local.Restart <= c.Timeline.Begin):
-			p.Drop = append(p.Drop, local.Name) // it is from this node's time as the primary, and would block the synchronization
-		case origin == c.Timeline.ID:
-			p.Drop, p.Origins[local.Name] = append(p.Drop, local.Name), origin
+		case hasOriginal && !original.IsInvalid && isReplaced:
+			// It is from this node's time as the primary, and would block the synchronization.
+			p.Drop = append(p.Drop, local.Name)
+		case origin == c.Timeline.ID: // this primary had the original, and has dropped it
+			p.Drop = append(p.Drop, local.Name)
+			p.Origins[local.Name] = origin
 		default:
 			p.Unused = append(p.Unused, local.Name)
 		}
@@ -82,9 +87,9 @@ func (c SlotComparison) Plan() SlotPlan {
 	return p
 }
 
-// compareSynced handles a slot that PostgreSQL synchronizes. A former primary's slot keeps that mark, and can be ahead of its successor. So can
-// any copy after a crash of the primary. PostgreSQL then synchronizes no slot until the consumer returns. The consumer has confirmed the higher
-// position on the same history, so the original may take it.
+// compareSynced handles a slot that PostgreSQL synchronizes. A former primary's slot keeps that mark, and can be ahead
+// of its successor. So can any copy after a crash of the primary. PostgreSQL then synchronizes no slot until the
+// consumer returns. The consumer has confirmed the higher position on the same history, so the original may take it.
 func (p *SlotPlan) compareSynced(local, original Slot) {
 	if local.Confirmed > original.Confirmed && !original.IsActive {
 		p.AdvanceOriginals = append(p.AdvanceOriginals, local)
@@ -112,10 +117,12 @@ func (c SlotComparison) createCopy(p *SlotPlan, original Slot) {
 	if !original.keepsWAL() {
 		original.Restart = 0
 	}
-	p.Create, p.Origins[original.Name] = append(p.Create, original), c.Timeline.ID
+	p.Create = append(p.Create, original)
+	p.Origins[original.Name] = c.Timeline.ID
 }
 
-// updateCopy makes a physical slot keep what the original keeps. No function clears the rows that a former primary's slot holds.
+// updateCopy makes a physical slot keep what the original keeps. No function clears the rows that a former primary's
+// slot holds.
 func (c SlotComparison) updateCopy(p *SlotPlan, local, original Slot) {
 	if local.HoldsRows || local.IsInvalid || local.keepsWAL() != original.keepsWAL() {
 		p.Drop = append(p.Drop, local.Name)
@@ -132,7 +139,9 @@ func (c SlotComparison) updateCopy(p *SlotPlan, local, original Slot) {
 	}
 }
 
-// NeedsSynchronization reports whether PostgreSQL must synchronize the logical slots. Only it can drop a copy that it has made.
+// NeedsSynchronization reports whether PostgreSQL must synchronize the logical slots. Only it can drop a copy that it
+// has made.
 func (c SlotComparison) NeedsSynchronization(isReporting bool) bool {
-	return HasFailoverSlot(c.Primary) && !isReporting || slices.ContainsFunc(c.Local, func(s Slot) bool { return s.IsSynced })
+	needsCopy := HasFailoverSlot(c.Primary) && !isReporting
+	return needsCopy || slices.ContainsFunc(c.Local, func(s Slot) bool { return s.IsSynced })
 }

@@ -9,8 +9,8 @@ import (
 	"gpcs/internal/agent/postgresql/wal"
 )
 
-// This file decides how the replication slots of consumers follow the primary. A consumer is any reader of the WAL other than
-// the agent's standbys, such as a backup server or a logical subscriber.
+// This file decides how the replication slots of consumers follow the primary. A consumer is any reader of the WAL
+// other than the agent's standbys, such as a backup server or a logical subscriber.
 
 // Slot is a permanent replication slot of a consumer.
 type Slot struct {
@@ -31,9 +31,11 @@ type Slot struct {
 
 func (s Slot) keepsWAL() bool { return s.Restart != 0 && !s.IsInvalid }
 
-// isAbandoned reports whether the slot is unused, and either keeps at least limit of the WAL before end, or has lost its WAL.
+// isAbandoned reports whether the slot is unused, and either keeps at least limit of the WAL before end, or has lost
+// its WAL.
 func (s Slot) isAbandoned(end wal.LSN, limit Size) bool {
-	return !s.IsActive && (s.IsInvalid || s.Restart != 0 && s.Restart+wal.LSN(limit.Bytes()) <= end)
+	keepsTooMuch := s.Restart != 0 && s.Restart+wal.LSN(limit.Bytes()) <= end
+	return !s.IsActive && (s.IsInvalid || keepsTooMuch)
 }
 
 // tableCopySlot matches the slots that a subscription uses briefly to copy a table.
@@ -63,8 +65,8 @@ func (n Names) Without(other Names) Names { return NamesOf(slices.DeleteFunc(n.L
 
 // SlotStatus is the part of a Status that concerns the slots of consumers.
 type SlotStatus struct {
-	// Following has the primary's slots that the standbys copy. On a standby, it has the copies from which a consumer could
-	// continue.
+	// Following has the primary's slots that the standbys copy. On a standby, it has the copies from which a consumer
+	// could continue.
 	Following Names
 	// Bound has the primary's logical slots that PostgreSQL cannot copy.
 	Bound Names
@@ -78,7 +80,8 @@ type SlotStatus struct {
 	Invalid Names
 	// IsIncomplete is true if the standby lacked some of the last primary's Following.
 	IsIncomplete bool
-	// IsCatchingUp is true during the first SlotCopyTime of that. Planned changes of the primary wait until it is false.
+	// IsCatchingUp is true during the first SlotCopyTime of that. Planned changes of the primary wait until it is
+	// false.
 	IsCatchingUp bool
 	// Error says why the standby cannot update its copies.
 	Error string
@@ -90,9 +93,17 @@ func (s SlotStatus) LostOn(standby SlotStatus) Names {
 }
 
 func (s *SlotStatus) fields() []field {
-	return []field{{"slots", (*string)(&s.Following)}, {"bound-slots", (*string)(&s.Bound)}, {"stalled-slots", (*string)(&s.Stalled)},
-		{"unused-slots", (*string)(&s.Unused)}, {"lacks-slots", &s.IsIncomplete}, {"copies-slots", &s.IsCatchingUp},
-		{"slot-error", &s.Error}, {"lost-slots", (*string)(&s.Lost)}, {"invalid-slots", (*string)(&s.Invalid)}}
+	return []field{
+		{"slots", (*string)(&s.Following)},
+		{"bound-slots", (*string)(&s.Bound)},
+		{"stalled-slots", (*string)(&s.Stalled)},
+		{"unused-slots", (*string)(&s.Unused)},
+		{"lacks-slots", &s.IsIncomplete},
+		{"copies-slots", &s.IsCatchingUp},
+		{"slot-error", &s.Error},
+		{"lost-slots", (*string)(&s.Lost)},
+		{"invalid-slots", (*string)(&s.Invalid)},
+	}
 }
 
 // SlotCopyTime is how long a standby may take to get a usable copy of a slot.
@@ -104,19 +115,22 @@ const LostSlotTime = 24 * time.Hour
 // ConsumerTime is how long a consumer may take to continue on a new primary.
 const ConsumerTime = 30 * time.Second
 
-// AwaitedConsumers returns those of the named physical slots whose consumers have yet to stream the timeline that begins at fork.
-// The primary cannot see the position of a consumer that has WAL beyond the fork. It only sees that it does not continue.
+// AwaitedConsumers returns those of the named physical slots whose consumers have yet to stream the timeline that
+// begins at fork. The primary cannot see the position of a consumer that has WAL beyond the fork. It only sees that it
+// does not continue.
 func AwaitedConsumers(awaited Names, slots []Slot, fork wal.LSN) Names {
 	var names []string
 	for _, s := range slots {
-		if awaited.Has(s.Name) && !s.IsLogical && s.keepsWAL() && s.Sent <= fork {
+		isUsablePhysical := !s.IsLogical && s.keepsWAL()
+		if awaited.Has(s.Name) && isUsablePhysical && s.Sent <= fork {
 			names = append(names, s.Name)
 		}
 	}
 	return NamesOf(names)
 }
 
-// DescribeSlots returns the status of a primary's slots, without Stalled. limit is the WAL that an unused slot may keep.
+// DescribeSlots returns the status of a primary's slots, without Stalled. limit is the WAL that an unused slot may
+// keep.
 func DescribeSlots(slots []Slot, end wal.LSN, limit Size) SlotStatus {
 	var following, bound, unused, invalid []string
 	for _, s := range slots {
@@ -133,7 +147,12 @@ func DescribeSlots(slots []Slot, end wal.LSN, limit Size) SlotStatus {
 			following = append(following, s.Name)
 		}
 	}
-	return SlotStatus{Following: NamesOf(following), Bound: NamesOf(bound), Unused: NamesOf(unused), Invalid: NamesOf(invalid)}
+	return SlotStatus{
+		Following: NamesOf(following),
+		Bound:     NamesOf(bound),
+		Unused:    NamesOf(unused),
+		Invalid:   NamesOf(invalid),
+	}
 }
 
 // HasFailoverSlot reports whether a server needs the settings with which PostgreSQL synchronizes logical slots.
@@ -141,8 +160,9 @@ func HasFailoverSlot(slots []Slot) bool {
 	return slices.ContainsFunc(slots, func(s Slot) bool { return s.HasFailover })
 }
 
-// NeedsSnapshot reports whether a standby waits for the consumer of a failover slot to advance. A new copy becomes valid only once
-// the consumer has passed a later list of the running transactions, which PostgreSQL writes at most every 15 s.
+// NeedsSnapshot reports whether a standby waits for the consumer of a failover slot to advance. A new copy becomes
+// valid only once the consumer has passed a later list of the running transactions, which PostgreSQL writes at most
+// every 15 s.
 func (c Cluster) NeedsSnapshot(slots []Slot) bool {
 	return slices.ContainsFunc(slots, func(s Slot) bool {
 		return s.HasFailover && s.IsActive && slices.ContainsFunc(c.Nodes, func(n Node) bool {

@@ -7,7 +7,8 @@ import (
 	"gpcs/internal/agent/postgresql/wal"
 )
 
-// This file keeps the WAL that is meant for standbys from filling a disk. A standby that lacks WAL only needs a new copy.
+// This file keeps the WAL that is meant for standbys from filling a disk. A standby that lacks WAL only needs a new
+// copy.
 
 // StandbySlot is the slot that the primary has for a standby.
 type StandbySlot struct {
@@ -25,8 +26,9 @@ type WALSpace struct {
 	End        wal.LSN
 }
 
-// MustGiveUp reports whether a slot endangers the primary. The space returns only with the next checkpoint, so an idle slot goes while
-// a reserve is left, provided that it keeps more than is free. A connected standby may yet catch up, and gets three quarters of the reserve.
+// MustGiveUp reports whether a slot endangers the primary. The space returns only with the next checkpoint, so an idle
+// slot goes while a reserve is left, provided that it keeps more than is free. A connected standby may yet catch up,
+// and gets three quarters of the reserve.
 func (s WALSpace) MustGiveUp(slot StandbySlot, c Cluster) bool {
 	const smallestReserve = 1 << 30
 	if slot.Restart == 0 || slot.Restart > s.End {
@@ -40,8 +42,8 @@ func (s WALSpace) MustGiveUp(slot StandbySlot, c Cluster) bool {
 	return s.Free < reserve
 }
 
-// isConnected reports whether the slot's standby is still there. The slot of a node that has lost its power stays active until
-// wal_sender_timeout has passed.
+// isConnected reports whether the slot's standby is still there. The slot of a node that has lost its power stays
+// active until wal_sender_timeout has passed.
 func (slot StandbySlot) isConnected(c Cluster) bool {
 	return slot.IsActive && !slices.ContainsFunc(c.Nodes, func(n Node) bool {
 		return StandbyName(n.Name) == slot.Name && !n.Online && !n.KeepsInstance
@@ -50,11 +52,13 @@ func (slot StandbySlot) isConnected(c Cluster) bool {
 
 // IsLeftOver reports whether the slot is unused, and belongs to no other node of the cluster.
 func (slot StandbySlot) IsLeftOver(c Cluster, primary string) bool {
-	return !slot.IsActive && !slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Name != primary && StandbyName(n.Name) == slot.Name })
+	return !slot.IsActive && !slices.ContainsFunc(c.Nodes, func(n Node) bool {
+		return n.Name != primary && StandbyName(n.Name) == slot.Name
+	})
 }
 
-// DefaultWALKeep returns the wal_keep_size for a volume on which the WAL could take capacity bytes. It is a power of two, so that
-// it changes rarely.
+// DefaultWALKeep returns the wal_keep_size for a volume on which the WAL could take capacity bytes. It is a power of
+// two, so that it changes rarely.
 func DefaultWALKeep(capacity int64) Size {
 	const smallest = 16
 	quarter := max(uint64(capacity)>>20/4, smallest)

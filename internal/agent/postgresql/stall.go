@@ -9,8 +9,9 @@ import (
 // minStall is how long the standbys must confirm nothing before the primary reports it.
 const minStall = 3 * time.Second
 
-// Stall is a time during which the primary has WAL that no synchronous standby confirms, so that all commits wait. If packets are
-// dropped silently, the standbys still count as streaming for much longer. The zero value means that nothing waits.
+// Stall is a time during which the primary has WAL that no synchronous standby confirms, so that all commits wait. If
+// packets are dropped silently, the standbys still count as streaming for much longer. The zero value means that
+// nothing waits.
 type Stall struct {
 	Confirmed wal.LSN   // the highest position that a standby has confirmed
 	Since     time.Time // when that position was first seen to be behind the primary's

@@ -38,15 +38,16 @@ type Status struct {
 	Progress int64
 	// NeedsRestart is true if a changed setting or an upgraded package takes effect only after a restart.
 	NeedsRestart bool
-	// LowersLimit and RaisesLimit are true if a restart of the primary would change a setting that must not be lower on a standby.
+	// LowersLimit and RaisesLimit are true if a restart of the primary would change a setting that must not be lower on
+	// a standby.
 	LowersLimit, RaisesLimit bool
 	// IsLowOnSpace is true if the disk of the data or of the WAL is almost full.
 	IsLowOnSpace bool
-	// HasConfigError is true if the configuration files have an error, and only a stop would disconnect the server. Either it
-	// ignores the agent's changes too, or its replay is held up.
+	// HasConfigError is true if the configuration files have an error, and only a stop would disconnect the server.
+	// Either it ignores the agent's changes too, or its replay is held up.
 	HasConfigError bool
-	// IsUnready is true if the standby would be a poor primary; see Inspection. IsBroken is true if its server cannot start,
-	// or opens no session. Note says why.
+	// IsUnready is true if the standby would be a poor primary; see Inspection. IsBroken is true if its server cannot
+	// start, or opens no session. Note says why.
 	IsUnready, IsBroken bool
 	// LacksVote is true if the standby would have no quorum after the loss of another node.
 	LacksVote bool
@@ -56,7 +57,8 @@ type Status struct {
 	Unreachable string
 	// StalledSinceMS is the beginning of the primary's Stall in Unix ms, or 0. Only the verdict on the service uses it.
 	StalledSinceMS int64
-	// FullSinceMS is since when the primary has had no free connection for ordinary users, in Unix ms, or 0. Only the verdict uses it.
+	// FullSinceMS is since when the primary has had no free connection for ordinary users, in Unix ms, or 0. Only the
+	// verdict uses it.
 	FullSinceMS int64
 	// DelaysReplay is true if the standby has a recovery_min_apply_delay.
 	DelaysReplay bool
@@ -69,7 +71,8 @@ type Status struct {
 	HasBacklog bool
 	// IsArchiveFailing is true if the primary has archived none of its waiting files for ArchiveFailureTime.
 	IsArchiveFailing bool
-	// Password is the instance's Passwords.Fingerprint. HasRolePassword is true if the primary has given the role that password.
+	// Password is the instance's Passwords.Fingerprint. HasRolePassword is true if the primary has given the role that
+	// password.
 	Password        string
 	HasRolePassword bool
 	// Note says why the instance waits or is stuck. On a primary, it names a setting that endangers commits.
@@ -83,7 +86,7 @@ type Status struct {
 	// Data is published only while there is no primary, or while the instance is sealed.
 	Data Data
 	// Sealed is true if the instance has disconnected, and will never again confirm a commit under the record with the
-	// generation SealedAt.
+	// generation SealedAt. The instance sets both before a promotion. They lapse with the next generation.
 	Sealed   bool
 	SealedAt int64
 }
@@ -116,18 +119,43 @@ func (d Data) IsDatabase() bool {
 }
 
 func (s *Status) fields() []field {
-	return append([]field{{dbstatus.StateField, (*string)(&s.State)}, {"lag-mb", (*int64)(&s.Lag)}, {"progress", &s.Progress},
-		{"needs-restart", &s.NeedsRestart}, {"low-space", &s.IsLowOnSpace}, {"config-error", &s.HasConfigError},
-		{"lowers-limit", &s.LowersLimit}, {"raises-limit", &s.RaisesLimit},
-		{"busy", &s.Busy}, {"advice", &s.IsAdvice}, {"current", &s.HasCurrentRecord},
-		{"unready", &s.IsUnready}, {"broken", &s.IsBroken}, {"lacks-vote", &s.LacksVote}, {"open", &s.IsOpen},
-		{"unreachable", &s.Unreachable}, {"stalled-since", &s.StalledSinceMS}, {"full-since", &s.FullSinceMS},
-		{"request", &s.Result.Serial}, {"request-done", &s.Result.IsDone}, {"request-error", &s.Result.Error},
-		{"backlog", &s.HasBacklog}, {"archive-failing", &s.IsArchiveFailing},
-		{"login", &s.Password}, {"login-set", &s.HasRolePassword},
-		{"sealed", &s.Sealed}, {"sealed-at", &s.SealedAt}, {"data", (*string)(&s.Data.Kind)}, {"system", &s.Data.System},
-		{"timeline", &s.Data.Timeline}, {"end", &s.Data.End}, {"overrides", &s.Data.Overrides}, {"served", &s.Data.IsServed},
-		{"ancestors", (*string)(&s.Data.Ancestors)}, {"delayed", &s.DelaysReplay}}, s.Slots.fields()...)
+	return append([]field{
+		{dbstatus.StateField, (*string)(&s.State)},
+		{"lag-mb", (*int64)(&s.Lag)},
+		{"progress", &s.Progress},
+		{"needs-restart", &s.NeedsRestart},
+		{"low-space", &s.IsLowOnSpace},
+		{"config-error", &s.HasConfigError},
+		{"lowers-limit", &s.LowersLimit},
+		{"raises-limit", &s.RaisesLimit},
+		{"busy", &s.Busy},
+		{"advice", &s.IsAdvice},
+		{"current", &s.HasCurrentRecord},
+		{"unready", &s.IsUnready},
+		{"broken", &s.IsBroken},
+		{"lacks-vote", &s.LacksVote},
+		{"open", &s.IsOpen},
+		{"unreachable", &s.Unreachable},
+		{"stalled-since", &s.StalledSinceMS},
+		{"full-since", &s.FullSinceMS},
+		{"request", &s.Result.Serial},
+		{"request-done", &s.Result.IsDone},
+		{"request-error", &s.Result.Error},
+		{"backlog", &s.HasBacklog},
+		{"archive-failing", &s.IsArchiveFailing},
+		{"login", &s.Password},
+		{"login-set", &s.HasRolePassword},
+		{"sealed", &s.Sealed},
+		{"sealed-at", &s.SealedAt},
+		{"data", (*string)(&s.Data.Kind)},
+		{"system", &s.Data.System},
+		{"timeline", &s.Data.Timeline},
+		{"end", &s.Data.End},
+		{"overrides", &s.Data.Overrides},
+		{"served", &s.Data.IsServed},
+		{"ancestors", (*string)(&s.Data.Ancestors)},
+		{"delayed", &s.DelaysReplay},
+	}, s.Slots.fields()...)
 }
 
 // ParseStatus parses the result of Status.String. It returns the zero Status if the text is invalid.
@@ -163,3 +191,6 @@ func RoundLag(bytes int64, maxLag Size) Size {
 
 // IsCurrent reports whether the instance is a standby that receives WAL and has less than maxLag left to replay.
 func (s Status) IsCurrent(maxLag Size) bool { return s.State == Streaming && s.Lag < maxLag }
+
+// IsSealedUnder reports whether the instance will confirm no further commit under a record, so that its Data is final.
+func (s Status) IsSealedUnder(r Record) bool { return s.Sealed && s.SealedAt == r.Generation }

@@ -32,8 +32,8 @@ type TimelineLookup struct {
 	Failures int
 }
 
-// After returns the state after another lookup. A complete one replaces Highest: a skipped ID that the archive no longer has
-// would hide the later timelines from a restore.
+// After returns the state after another lookup. A complete one replaces Highest: a skipped ID that the archive no
+// longer has would hide the later timelines from a restore.
 func (l TimelineLookup) After(highest uint32, err error, began, ended time.Time) TimelineLookup {
 	l.Tried, l.Took = ended, ended.Sub(began)
 	if err != nil {
@@ -52,8 +52,8 @@ func (l TimelineLookup) IsValid(now time.Time) bool {
 // IsFailing reports whether more than a single lookup has failed.
 func (l TimelineLookup) IsFailing() bool { return l.Failures > 1 }
 
-// PromotionTimeout returns how long a promotion may look at the archive. It is 0 if the archive has just been too slow for
-// that. A first or forced promotion waits longer, because it is the most likely one to follow a restore.
+// PromotionTimeout returns how long a promotion may look at the archive. It is 0 if the archive has just been too slow
+// for that. A first or forced promotion waits longer, because it is the most likely one to follow a restore.
 func (l TimelineLookup) PromotionTimeout(r Record, verdict Verdict, now time.Time) time.Duration {
 	switch {
 	case !r.HasPrimary() || verdict.Outcome == Forced:
@@ -80,8 +80,9 @@ const (
 	CommandFailed
 )
 
-// ArchiveProfile holds what a node has learned about one restore_command. PostgreSQL takes each exit status below 126 for a
-// missing file, so the tools do not agree: WAL-G exits with 74 for that and with 1 for an outage, and cp with 1 for both.
+// ArchiveProfile holds what a node has learned about one restore_command. PostgreSQL takes each exit status below 126
+// for a missing file, so the tools do not agree: WAL-G exits with 74 for that and with 1 for an outage, and cp with 1
+// for both.
 type ArchiveProfile struct {
 	Command string `json:"command"`
 	// System is the identifier of the database whose archive the command has read.

@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// TLS holds the parameters sslmode and sslrootcert, which have libpq's meaning. The zero value uses TLS if the peer offers it.
+// TLS holds the parameters sslmode and sslrootcert, which have libpq's meaning. The zero value uses TLS if the peer
+// offers it.
 type TLS struct{ Mode, RootCert string }
 
 // IsRequired reports whether replication must be encrypted.
@@ -21,7 +22,8 @@ func parseTLS(get func(name string) string) (TLS, error) {
 	switch {
 	case !slices.Contains([]string{"", "require", "verify-ca", "verify-full"}, t.Mode):
 		// A typo must not turn the verification off. The standbys keep their connections, and report it.
-		return TLS{"verify-full", t.RootCert}, fmt.Errorf("sslmode must be prefer, require, verify-ca or verify-full, not %q", t.Mode)
+		return TLS{"verify-full", t.RootCert},
+			fmt.Errorf("sslmode must be prefer, require, verify-ca or verify-full, not %q", t.Mode)
 	case t.RootCert != "" && !isPlainPath(t.RootCert):
 		return TLS{Mode: t.Mode}, fmt.Errorf("sslrootcert must be an absolute path, not %q", t.RootCert)
 	}

@@ -14,14 +14,17 @@ func VirtualIPs(c *model.Cluster, primitive string) (addresses []netip.Addr) {
 	var dependents []string
 	for _, db := range Resources(c) {
 		for _, e := range cib.SectionEntries(c.Document(), "constraints", "rsc_colocation") {
-			if k := cib.ReadConstraint(e); db.ConfiguredID() == primitive && k.With == db.Top().ID &&
-				(k.WithRole == "Promoted" || k.WithRole == "Master") && model.ParseScore(k.Score) == model.Infinity {
+			k := cib.ReadConstraint(e)
+			isWithDatabase := db.ConfiguredID() == primitive && k.With == db.Top().ID
+			isWithPrimary := k.WithRole == "Promoted" || k.WithRole == "Master"
+			if isWithDatabase && isWithPrimary && model.ParseScore(k.Score) == model.Infinity {
 				dependents = append(dependents, k.Resource)
 			}
 		}
 	}
 	for _, r := range c.All {
-		if r.Type == trait.IPaddr2.Type && (slices.Contains(dependents, r.ID) || slices.Contains(dependents, r.Top().ID)) {
+		isDependent := slices.Contains(dependents, r.ID) || slices.Contains(dependents, r.Top().ID)
+		if r.Type == trait.IPaddr2.Type && isDependent {
 			if address, err := netip.ParseAddr(c.Params(r, nil).Get("ip")); err == nil {
 				addresses = append(addresses, address)
 			}
