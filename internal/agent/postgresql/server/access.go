@@ -27,7 +27,8 @@ type Access struct {
 func (a *Access) AllowReplication(ctx context.Context, live Live, from []netip.Addr) (err error) {
 	file, kind := live.RulesFile, "host"
 	if file == "" {
-		if file, err = a.config.value(ctx, "hba_file"); err != nil {
+		file, err = a.config.value(ctx, "hba_file")
+		if err != nil {
 			return err
 		}
 		if a.credentials.tls.IsRequired() {
@@ -37,7 +38,8 @@ func (a *Access) AllowReplication(ctx context.Context, live Live, from []netip.A
 	} else if mayBeOpen(file) {
 		return nil
 	}
-	if a.credentials.tls.IsRequired() && live.HasTLS { // otherwise the line would be an error; Inspect reports that case
+	if a.credentials.tls.IsRequired() && live.HasTLS {
+		// Otherwise the line would be an error; Inspect reports that case.
 		kind = "hostssl"
 	}
 	changed, err := editFile(file, func(old string) string { return withReplicationRules(old, kind, from) })
@@ -47,7 +49,8 @@ func (a *Access) AllowReplication(ctx context.Context, live Live, from []netip.A
 	return a.processes.reload()
 }
 
-// withReplicationRules begins pg_hba.conf with a line for each address, unless the administrator has written the same line.
+// withReplicationRules begins pg_hba.conf with a line for each address, unless the administrator has written the same
+// line.
 func withReplicationRules(text, kind string, from []netip.Addr) string {
 	if text == "" { // the agent's lines alone would lock all clients out
 		return ""
@@ -59,7 +62,8 @@ func withReplicationRules(text, kind string, from []netip.Addr) string {
 	}
 	var lines string
 	for _, address := range from {
-		line := fmt.Sprintf("%s replication,postgres %s %s scram-sha-256", kind, Role, netip.PrefixFrom(address, address.BitLen()))
+		line := fmt.Sprintf("%s replication,postgres %s %s scram-sha-256",
+			kind, Role, netip.PrefixFrom(address, address.BitLen()))
 		if !present[line] {
 			lines += line + marker
 		}
@@ -73,7 +77,8 @@ type Rules struct {
 	HasClientRule bool
 }
 
-// rulesQuery adds Rules to the output of another query. It fails if the file is unreadable, which must not affect that query.
+// rulesQuery adds Rules to the output of another query. It fails if the file is unreadable, which must not affect that
+// query.
 const rulesQuery = `;
 \set ON_ERROR_STOP off
 select json_build_object('Rules', t) from (select
@@ -85,16 +90,21 @@ select json_build_object('Rules', t) from (select
 // Inspect fills in the parts of an inspection that concern the server's files and sockets.
 func (a *Access) Inspect(ctx context.Context, live Live) (in postgresql.Inspection) {
 	in.Port, _ = a.processes.Port() // a server that has answered has a port
-	in.Listening, in.HasClientRule = listeners(live.Addresses, in.Port), live.Rules != nil && live.Rules.HasClientRule
-	if in.IsReadOnly, in.NeedsTLS = live.IsReadOnly, a.credentials.tls.IsRequired(); in.NeedsTLS && !live.HasTLS {
-		in.PeerError = "sslmode=" + a.credentials.tls.Mode + " needs ssl = on in PostgreSQL, so no standby can connect to this node"
+	in.Listening = listeners(live.Addresses, in.Port)
+	in.HasClientRule = live.Rules != nil && live.Rules.HasClientRule
+	in.IsReadOnly = live.IsReadOnly
+	in.NeedsTLS = a.credentials.tls.IsRequired()
+	if in.NeedsTLS && !live.HasTLS {
+		in.PeerError = "sslmode=" + a.credentials.tls.Mode +
+			" needs ssl = on in PostgreSQL, so no standby can connect to this node"
 	} else {
 		in.PeerError = a.credentials.rootCertProblem()
 	}
 	const prefix = "PostgreSQL would not start again: "
 	switch {
 	case live.ConfigError != "":
-		in.FileError = "PostgreSQL ignores all changes of its configuration, and would not start again: " + live.ConfigError
+		in.FileError = "PostgreSQL ignores all changes of its configuration, and would not start again: " +
+			live.ConfigError
 	case live.Rules == nil:
 		in.FileError = prefix + "it cannot read " + live.RulesFile
 	case live.Rules.Error != "":
@@ -107,8 +117,8 @@ func (a *Access) Inspect(ctx context.Context, live Live) (in postgresql.Inspecti
 	return in
 }
 
-// listeners returns the addresses on which a port is open. The setting listen_addresses does not tell, because the server
-// skips an address that the node lacked at its start.
+// listeners returns the addresses on which a port is open. The setting listen_addresses does not tell, because the
+// server skips an address that the node lacked at its start.
 func listeners(setting string, port int64) (addresses []netip.Addr) {
 	if setting == "*" {
 		return []netip.Addr{netip.IPv4Unspecified(), netip.IPv6Unspecified()}
@@ -118,7 +128,8 @@ func listeners(setting string, port int64) (addresses []netip.Addr) {
 		text, _ := os.ReadFile(file) // IPv6 may be disabled
 		for line := range strings.Lines(string(text)) {
 			fields := strings.Fields(line)
-			if len(fields) < 4 || fields[3] != listenState || !strings.HasSuffix(fields[1], fmt.Sprintf(":%04X", port)) {
+			if len(fields) < 4 || fields[3] != listenState || !strings.HasSuffix(fields[1], fmt.Sprintf(":%04X",
+				port)) {
 				continue
 			}
 			var raw []byte

@@ -31,8 +31,8 @@ type Archive struct {
 	settings    *Settings
 }
 
-// backlogFile holds the postgresql.Backlog. It is in the data directory, so that other nodes can read it, and so that it
-// comes with a copy, a rewind or a snapshot.
+// backlogFile holds the postgresql.Backlog. It is in the data directory, so that other nodes can read it, and so that
+// it comes with a copy, a rewind or a snapshot.
 const backlogFile = "gpcs-archive.json"
 
 const (
@@ -54,7 +54,9 @@ func parseArchive(backlog []byte, files, marks []string) (state postgresql.Archi
 	if json.Unmarshal(backlog, &state.Stored) != nil {
 		state.Stored = postgresql.Backlog{}
 	}
-	state.Files, state.Ready, state.Done = withSuffix(files, ""), withSuffix(marks, markReady), withSuffix(marks, markDone)
+	state.Files = withSuffix(files, "")
+	state.Ready = withSuffix(marks, markReady)
+	state.Done = withSuffix(marks, markDone)
 	return state
 }
 
@@ -101,7 +103,8 @@ func (a *Archive) Read(ctx context.Context, peer Peer) (postgresql.ArchiveState,
 		WALKeep                          postgresql.Size
 		Marks, Files                     []string
 	}
-	conninfo, statements := a.sessions.localConninfo(), archiveQuery+fmt.Sprintf(walKeepQuery, literal(a.settingsFile()))
+	conninfo := a.sessions.localConninfo()
+	statements := archiveQuery + fmt.Sprintf(walKeepQuery, literal(a.settingsFile()))
 	if peer != (Peer{}) {
 		conninfo, statements = a.credentials.senderConninfo(peer), archiveQuery
 	}
@@ -111,7 +114,8 @@ func (a *Archive) Read(ctx context.Context, peer Peer) (postgresql.ArchiveState,
 	state := parseArchive([]byte(row.Backlog), row.Files, row.Marks)
 	state.Mode, state.Size, state.End, state.Archiver = row.Mode, row.Size, row.End, row.Archiver
 	state.ConfiguredWALKeep = row.WALKeep
-	if state.IsPrimary = row.Timeline != ""; !state.IsPrimary {
+	state.IsPrimary = row.Timeline != ""
+	if !state.IsPrimary {
 		return state, nil
 	}
 	timeline, err := strconv.ParseUint(row.Timeline, 16, 32)
@@ -238,7 +242,8 @@ func (a *Archive) Close(ctx context.Context) error {
 		return err
 	}
 	if a.data.kind(control) != postgresql.OfStandby && !a.data.AwaitsFirstStart() {
-		if state.History, state.End, err = a.data.WAL(control).End(0); err != nil {
+		state.History, state.End, err = a.data.WAL(control).End(0)
+		if err != nil {
 			return err
 		}
 		if err := a.storeBacklog(state.Backlog()); err != nil {
@@ -253,8 +258,8 @@ func (a *Archive) Close(ctx context.Context) error {
 
 const settingWALKeep = "wal_keep_size"
 
-// KeepUnarchived makes wal_keep_size cover the backlog, because a standby ignores the marks when it removes WAL. While the
-// server runs, the setting grows only if the disk has enough space. configured is the administrator's value.
+// KeepUnarchived makes wal_keep_size cover the backlog, because a standby ignores the marks when it removes WAL. While
+// the server runs, the setting grows only if the disk has enough space. configured is the administrator's value.
 func (a *Archive) KeepUnarchived(p postgresql.Params, configured postgresql.Size) error {
 	usual := a.volumes.usualWALKeep(p)
 	wanted := postgresql.WALKeepSize(usual, a.List().UnarchivedSpan())
@@ -266,7 +271,9 @@ func (a *Archive) KeepUnarchived(p postgresql.Params, configured postgresql.Size
 		wanted = max(wanted, configured)
 	}
 	if wanted > configured {
-		changed, err := editFile(a.inData("postgresql.auto.conf"), func(text string) string { return withoutSettings(text, settingWALKeep) })
+		changed, err := editFile(a.inData("postgresql.auto.conf"), func(text string) string {
+			return withoutSettings(text, settingWALKeep)
+		})
 		if changed && err == nil {
 			err = a.processes.reload()
 		}

@@ -15,8 +15,8 @@ import (
 	"gpcs/internal/base/atomicfile"
 )
 
-// clone duplicates a file, a symbolic link or a directory tree. It uses hard links if it can, because logs can be large.
-// The caller must sync the parent of to.
+// clone duplicates a file, a symbolic link or a directory tree. It uses hard links if it can, because logs can be
+// large. The caller must sync the parent of to.
 func clone(from, to string) error {
 	info, err := os.Lstat(from)
 	if err != nil {
@@ -48,8 +48,8 @@ func clone(from, to string) error {
 	return os.Chmod(to, mode)
 }
 
-// isCloned reports whether to has every file and link of from, with the same content. Like clone, it skips files that the
-// owner may not read.
+// isCloned reports whether to has every file and link of from, with the same content. Like clone, it skips files that
+// the owner may not read.
 func isCloned(from, to string) bool {
 	return filepath.WalkDir(from, func(name string, e fs.DirEntry, err error) error {
 		if isForbidden(name) {
@@ -65,7 +65,10 @@ func isCloned(from, to string) bool {
 func hasSameContent(a, b string) bool {
 	x, errA := os.Lstat(a)
 	y, errB := os.Lstat(b)
-	if errA != nil || errB != nil || x.Mode().Type() != y.Mode().Type() || x.Size() != y.Size() {
+	if errA != nil || errB != nil {
+		return false
+	}
+	if x.Mode().Type() != y.Mode().Type() || x.Size() != y.Size() {
 		return false
 	}
 	if os.SameFile(x, y) {
@@ -106,7 +109,8 @@ func cloneSize(from, dir string) (size int64) {
 
 func cloneDir(from, to string) error {
 	entries, err := os.ReadDir(from)
-	if err = errors.Join(err, os.MkdirAll(to, 0o700)); err != nil {
+	err = errors.Join(err, os.MkdirAll(to, 0o700))
+	if err != nil {
 		return err
 	}
 	for _, entry := range entries {

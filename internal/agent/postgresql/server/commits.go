@@ -18,8 +18,8 @@ const commitSettingsColumn = `(select json_agg(t) from (
 		from pg_subscription join pg_database d on d.oid = subdbid
 	order by 1, 3 nulls first, 4 nulls first, 5) t) as "CommitSettings"`
 
-// SynchronizeSubscription makes a subscription confirm a change to its publisher only once the commit has been acknowledged. By
-// default, its worker overrides synchronous_commit with off. As with GRANT, no event trigger is fired.
+// SynchronizeSubscription makes a subscription confirm a change to its publisher only once the commit has been
+// acknowledged. By default, its worker overrides synchronous_commit with off. As with GRANT, no event trigger is fired.
 func (q *SQL) SynchronizeSubscription(ctx context.Context, database, name string) error {
 	_, err := q.sessions.psql(ctx, q.sessions.localConninfo()+" dbname="+quote(database), fmt.Sprintf(`set session_replication_role = replica;
 set lock_timeout = '500ms';

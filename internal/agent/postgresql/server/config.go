@@ -30,8 +30,8 @@ func (c *Config) settingFiles() []string {
 	return append(withIncludes(c.configFile()), c.inData("postgresql.auto.conf"))
 }
 
-// withIncludes returns a configuration file with the files and directories that it includes. Only a running server could
-// list them, and it would omit the empty ones, without which it does not start.
+// withIncludes returns a configuration file with the files and directories that it includes. Only a running server
+// could list them, and it would omit the empty ones, without which it does not start.
 func withIncludes(file string) []string {
 	directive := regexp.MustCompile(`(?mi)^[ \t]*include(?:_if_exists|_dir)?\b[ \t=]*(?:'([^'\n]+)'|"([^"\n]+)"|([^\s#]+))`)
 	files := []string{file}
@@ -65,11 +65,13 @@ func (c *Config) isAltered(name string) bool {
 }
 
 // targetSettings are the settings that end a recovery early.
-var targetSettings = []string{"recovery_target", "recovery_target_lsn", "recovery_target_name", "recovery_target_time", "recovery_target_xid"}
+var targetSettings = []string{"recovery_target", "recovery_target_lsn", "recovery_target_name", "recovery_target_time",
+	"recovery_target_xid"}
 
 // ownValue is like value, but does not override the settings for a recovery.
 func (c *Config) ownValue(ctx context.Context, name string) (string, error) {
-	return run(c.command(ctx, "postgres", "-C", name, "-D", c.DataDir, "-c", "config_file="+c.configFile(), "-c", "log_line_prefix="))
+	args := []string{"-C", name, "-D", c.DataDir, "-c", "config_file=" + c.configFile(), "-c", "log_line_prefix="}
+	return run(c.command(ctx, "postgres", args...))
 }
 
 // RecoveryTarget returns the configured target as NAME=VALUE, or "" if there is none.
@@ -92,16 +94,19 @@ func (c *Config) value(ctx context.Context, name string) (string, error) {
 	return run(c.command(ctx, "postgres", args...))
 }
 
-// recoverySettings make a standby replay all of its WAL, and no other. A restore leaves a target in the configuration. With
-// restore_command, a sealed node could still advance, and a diverged one would fetch WAL that it cannot replay.
-var recoverySettings = []string{"recovery_target=", "recovery_target_lsn=", "recovery_target_name=", "recovery_target_time=",
-	"recovery_target_xid=", "recovery_target_timeline=latest", "restore_command="}
+// recoverySettings make a standby replay all of its WAL, and no other. A restore leaves a target in the configuration.
+// With restore_command, a sealed node could still advance, and a diverged one would fetch WAL that it cannot replay.
+var recoverySettings = []string{
+	"recovery_target=", "recovery_target_lsn=", "recovery_target_name=", "recovery_target_time=",
+	"recovery_target_xid=", "recovery_target_timeline=latest", "restore_command=",
+}
 
 // Check returns an error if the configuration files would prevent a start.
 func (c *Config) Check(ctx context.Context) error {
 	dir, err := c.value(ctx, "data_directory")
 	if err == nil && !IsSameDir(dir, c.DataDir) {
-		err = fmt.Errorf("data_directory is %s instead of %s. Stop the instance before you move its data", dir, c.DataDir)
+		err = fmt.Errorf("data_directory is %s instead of %s. Stop the instance before you move its data",
+			dir, c.DataDir)
 	}
 	return err
 }
@@ -110,7 +115,8 @@ func (c *Config) Check(ctx context.Context) error {
 func (c *Config) list(ctx context.Context, name string) (items []string) {
 	value, _ := c.value(ctx, name)
 	for item := range strings.SplitSeq(value, ",") {
-		if item = strings.Trim(item, ` "`); item != "" {
+		item = strings.Trim(item, ` "`)
+		if item != "" {
 			items = append(items, item)
 		}
 	}

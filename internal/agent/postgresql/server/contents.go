@@ -21,8 +21,8 @@ const (
 	statisticsOID   = 2840 // the TOAST table of pg_statistic, in which ANALYZE uses up OIDs
 )
 
-// hasNoUserObjects reports whether the files show no database, role, table, function or other object that was added after
-// initdb. It does not see changes after the last checkpoint. Anything unreadable counts as an object.
+// hasNoUserObjects reports whether the files show no database, role, table, function or other object that was added
+// after initdb. It does not see changes after the last checkpoint. Anything unreadable counts as an object.
 func (d *Data) hasNoUserObjects(c Control) bool {
 	if c.number("Latest checkpoint's TimeLineID") != 1 {
 		return false
@@ -55,8 +55,8 @@ func (d *Data) hasNoUserObjects(c Control) bool {
 	return true
 }
 
-// hasUserRows reports whether a system catalog has a live or deleted row about a user's object. The first column of every
-// catalog is an OID. The offsets come from the chapter "Database Page Layout" in PostgreSQL's manual.
+// hasUserRows reports whether a system catalog has a live or deleted row about a user's object. The first column of
+// every catalog is an OID. The offsets come from the chapter "Database Page Layout" in PostgreSQL's manual.
 func hasUserRows(name string, pageSize int) bool {
 	const (
 		lowerAt, specialAt, itemsAt = 12, 16, 24 // in a page

@@ -92,13 +92,16 @@ func (c *Copier) beginCopy(ctx context.Context, primary Peer, walDir string) (t 
 // checkLocation returns an error unless a copy can put a tablespace into a directory.
 func (c *Copier) checkLocation(location, version string) error {
 	if c.isInData(location) {
-		return fmt.Errorf("the primary's tablespace %s is inside the data directory. Move it to another directory there", location)
+		return fmt.Errorf("the primary's tablespace %s is inside the data directory. "+
+			"Move it to another directory there", location)
 	}
 	if err := os.MkdirAll(location, 0o700); err != nil || !isWritable(location) {
-		return fmt.Errorf("the primary has a tablespace in %s. Create that directory on this node, with the owner %s", location, c.Owner.Name)
+		return fmt.Errorf("the primary has a tablespace in %s. Create that directory on this node, with the owner %s",
+			location, c.Owner.Name)
 	}
 	if names := versionEntries(location, version); len(names) > 0 {
-		return fmt.Errorf("the copy needs %s, which has the tablespace of an unknown database. If no server uses that, move it away",
+		return fmt.Errorf("the copy needs %s, which has the tablespace of an unknown database. "+
+			"If no server uses that, move it away",
 			filepath.Join(location, names[0]))
 	}
 	return nil
@@ -108,7 +111,8 @@ func (c *Copier) checkLocation(location, version string) error {
 const DamageFile = "damaged-files"
 
 // Copy fills the empty data directory with pg_basebackup. walDir is the empty directory for the WAL, or "" for pg_wal.
-// Damaged pages are copied as they are, because all other data would otherwise have no standby. DamageFile then names them.
+// Damaged pages are copied as they are, because all other data would otherwise have no standby. DamageFile then names
+// them.
 func (c *Copier) Copy(ctx context.Context, primary Peer, node, walDir string, progress func(percent int64)) error {
 	note := filepath.Join(c.Dir, DamageFile)
 	err := c.copyWith(ctx, primary, node, walDir, progress)
@@ -127,7 +131,8 @@ func (c *Copier) Copy(ctx context.Context, primary Peer, node, walDir string, pr
 }
 
 // copyWith runs pg_basebackup once, with additional options.
-func (c *Copier) copyWith(ctx context.Context, primary Peer, node, walDir string, progress func(percent int64), options ...string) error {
+func (c *Copier) copyWith(ctx context.Context, primary Peer, node, walDir string, progress func(percent int64),
+	options ...string) error {
 	t, err := c.beginCopy(ctx, primary, walDir)
 	if err != nil {
 		return err
@@ -141,7 +146,8 @@ func (c *Copier) copyWith(ctx context.Context, primary Peer, node, walDir string
 	}
 	escape := strings.NewReplacer("=", `\=`).Replace
 	for oid, location := range t.local {
-		cmd.Args = append(cmd.Args, "--tablespace-mapping="+escape(t.primary[oid])+"="+escape(filepath.Join(location, partialCopy)))
+		mapping := escape(t.primary[oid]) + "=" + escape(filepath.Join(location, partialCopy))
+		cmd.Args = append(cmd.Args, "--tablespace-mapping="+mapping)
 	}
 	free, err := freeSpace(c.DataDir)
 	if err != nil {

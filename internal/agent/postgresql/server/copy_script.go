@@ -23,7 +23,8 @@ func (c *Copier) Script() string { return filepath.Join(c.Dir, "copy.sh") }
 // HasScript reports whether the administrator has written the script.
 func (c *Copier) HasScript() bool { return exists(c.Script()) }
 
-// CopyByScript is like Copy, but runs the script. up describes the primary. The result needs CatchUpSettings for its first start.
+// CopyByScript is like Copy, but runs the script. up describes the primary. The result needs CatchUpSettings for its
+// first start.
 func (c *Copier) CopyByScript(ctx context.Context, primary Peer, up PeerState, walDir string) error {
 	t, err := c.beginCopy(ctx, primary, walDir)
 	if err != nil {
@@ -116,10 +117,14 @@ func (b *restoredBackup) adapt(ctx context.Context, primary Peer, up PeerState) 
 	return b.copyHistory(ctx, primary, up.History, b.data.WAL(control).SegmentSize)
 }
 
-// copyHistory replaces the history files with the primary's. The script may have restored foreign ones from the archive.
-func (b *restoredBackup) copyHistory(ctx context.Context, primary Peer, history wal.History, size wal.SegmentSize) (err error) {
+// copyHistory replaces the history files with the primary's. The script may have restored foreign ones from the
+// archive.
+func (b *restoredBackup) copyHistory(ctx context.Context, primary Peer, history wal.History,
+	size wal.SegmentSize) (err error) {
 	for _, name := range listDir(b.inData("pg_wal")) {
-		if id := wal.FileTimeline(name); strings.HasSuffix(name, ".history") || id != 0 && !history.Has(id) {
+		id := wal.FileTimeline(name)
+		isOfOtherTimeline := id != 0 && !history.Has(id)
+		if strings.HasSuffix(name, ".history") || isOfOtherTimeline {
 			err = errors.Join(err, os.Remove(b.inData("pg_wal", name)))
 		}
 	}
@@ -141,7 +146,8 @@ func (b *restoredBackup) copyHistory(ctx context.Context, primary Peer, history 
 func (t copyTarget) moveWAL() error {
 	from, to := t.inPartial("pg_wal"), filepath.Join(t.walDir, partialCopy)
 	if target, err := os.Readlink(from); err == nil {
-		return fmt.Errorf("it has made pg_wal a link to %s. Restore it as a directory, which the agent moves to %s", target, t.walDir)
+		return fmt.Errorf("it has made pg_wal a link to %s. Restore it as a directory, which the agent moves to %s",
+			target, t.walDir)
 	}
 	if err := clone(from, to); err != nil {
 		return err
@@ -149,8 +155,8 @@ func (t copyTarget) moveWAL() error {
 	return os.RemoveAll(from)
 }
 
-// CatchUpSettings returns the settings with which a restored backup replays the archive, up to the primary's timeline. They
-// hide the archive's history files.
+// CatchUpSettings returns the settings with which a restored backup replays the archive, up to the primary's timeline.
+// They hide the archive's history files.
 func (c *Copier) CatchUpSettings(ctx context.Context, timeline uint32) ([]string, error) {
 	command, err := c.config.restoreCommand(ctx)
 	if command != "" {

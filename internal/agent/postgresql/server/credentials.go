@@ -20,7 +20,8 @@ const passwordLinePrefix = "*:*:*:" + Role + ":"
 
 func (c *Credentials) passwordFile() string { return filepath.Join(c.Dir, "pgpass") }
 
-// SavePassword stores the password with which this node connects to others, and the certificates by which it verifies them.
+// SavePassword stores the password with which this node connects to others, and the certificates by which it verifies
+// them.
 func (c *Credentials) SavePassword(password string) error {
 	if err := os.MkdirAll(c.Dir, 0o700); err != nil {
 		return err
@@ -41,8 +42,8 @@ func (c *Credentials) StoredPassword() string {
 	return strings.NewReplacer(`\\`, `\`, `\:`, ":").Replace(escaped)
 }
 
-// senderConninfo is like conninfo, but the session counts towards max_wal_senders. It can run SQL, but only with the simple
-// query protocol, which is not enough for pg_rewind.
+// senderConninfo is like conninfo, but the session counts towards max_wal_senders. It can run SQL, but only with the
+// simple query protocol, which is not enough for pg_rewind.
 func (c *Credentials) senderConninfo(peer Peer) string {
 	return c.conninfo(peer) + " replication=database"
 }
@@ -52,6 +53,7 @@ const Role = postgresql.NamePrefix + "replication"
 
 // conninfo returns the string with which this node connects to a peer. A dead peer is noticed after about ten seconds.
 func (c *Credentials) conninfo(peer Peer) string {
-	return fmt.Sprintf("host=%s port=%d user=%s dbname=postgres passfile=%s connect_timeout=5 keepalives_idle=4 keepalives_interval=2 "+
-		"keepalives_count=3", quote(peer.Host), peer.Port, Role, quote(c.passwordFile())) + c.tlsOptions()
+	const timeouts = " connect_timeout=5 keepalives_idle=4 keepalives_interval=2 keepalives_count=3"
+	return fmt.Sprintf("host=%s port=%d user=%s dbname=postgres passfile=%s",
+		quote(peer.Host), peer.Port, Role, quote(c.passwordFile())) + timeouts + c.tlsOptions()
 }

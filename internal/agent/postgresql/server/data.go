@@ -43,7 +43,8 @@ func (d *Data) ReadControl(ctx context.Context) (Control, error) {
 			return control, nil
 		}
 	}
-	return nil, fmt.Errorf("the control file in %s is damaged, or belongs to another version than the programs in %s", d.DataDir, d.BinDir)
+	return nil, fmt.Errorf("the control file in %s is damaged, or belongs to another version than the programs in %s",
+		d.DataDir, d.BinDir)
 }
 
 func (d *Data) kind(c Control) postgresql.DataKind {
@@ -140,7 +141,8 @@ func (d *Data) MarkStandby() error {
 // IsRestored reports whether the directory is a backup whose recovery has not ended.
 func (d *Data) IsRestored() bool {
 	signal, _ := os.ReadFile(d.inData(RecoverySignal)) // an unreadable file is not the agent's
-	return d.AwaitsFirstStart() || exists(d.inData(RecoverySignal)) && IsSignalOfRestore(signal) && !d.IsStandby()
+	requestsRecovery := exists(d.inData(RecoverySignal)) && IsSignalOfRestore(signal) && !d.IsStandby()
+	return d.AwaitsFirstStart() || requestsRecovery
 }
 
 // HighestTimeline returns the highest timeline ID that the data directory knows of.

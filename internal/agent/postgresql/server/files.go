@@ -83,11 +83,13 @@ func editFile(name string, edit func(string) string) (changed bool, err error) {
 		return false, nil
 	}
 	var cause syscall.Errno
-	if err = atomicfile.Rewrite(name, []byte(text), 0o600); errors.As(err, &cause) { // the temporary name would change the status
+	err = atomicfile.Rewrite(name, []byte(text), 0o600)
+	if errors.As(err, &cause) { // the temporary name would change the status
 		err = &fs.PathError{Op: "write", Path: name, Err: cause}
 	}
 	return true, err
 }
 
-// mayBeOpen reports whether another program may still be writing a file. A periodic edit waits, or it could drop the rest.
+// mayBeOpen reports whether another program may still be writing a file. A periodic edit waits, or it could drop the
+// rest.
 func mayBeOpen(name string) bool { return time.Since(modified(name)).Abs() < time.Second }

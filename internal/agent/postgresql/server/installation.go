@@ -69,15 +69,16 @@ func (in *installation) topEntry(path string) string {
 		path = in.inData(path)
 	}
 	for path = filepath.Clean(path); path != "/"; path = filepath.Dir(path) {
-		if name := filepath.Base(path); IsSameDir(filepath.Dir(path), in.DataDir) && !slices.Contains(databaseDirs, name) {
+		name := filepath.Base(path)
+		if IsSameDir(filepath.Dir(path), in.DataDir) && !slices.Contains(databaseDirs, name) {
 			return name
 		}
 	}
 	return ""
 }
 
-// transfer runs a program that reports its progress, and ends it if progress returns an error. total is the number of bytes
-// to copy, or 0 if they go to several tablespaces.
+// transfer runs a program that reports its progress, and ends it if progress returns an error. total is the number of
+// bytes to copy, or 0 if they go to several tablespaces.
 func (in *installation) transfer(cmd *exec.Cmd, progress func(percent, total int64) error) error {
 	output, err := cmd.StderrPipe()
 	if err != nil {
@@ -91,7 +92,8 @@ func (in *installation) transfer(cmd *exec.Cmd, progress func(percent, total int
 	}
 	pattern := regexp.MustCompile(`/ *(\d+) kB \((\d+)%\)(, \d+/1 tablespace)?`)
 	const maxDetails = 10
-	isDetail := regexp.MustCompile(`: (warning|detail|hint): |^\pL+ ?:  `).MatchString // the server's messages may be translated
+	// The server's messages may be translated.
+	isDetail := regexp.MustCompile(`: (warning|detail|hint): |^\pL+ ?:  `).MatchString
 	var problems, details []string
 	for lines := bufio.NewScanner(output); err == nil && lines.Scan(); {
 		if m := pattern.FindStringSubmatch(lines.Text()); m != nil {
@@ -100,7 +102,8 @@ func (in *installation) transfer(cmd *exec.Cmd, progress func(percent, total int
 			if m[3] == "" {
 				kilobytes = 0
 			}
-			if err = progress(percent, kilobytes<<10); err != nil {
+			err = progress(percent, kilobytes<<10)
+			if err != nil {
 				_ = cmd.Process.Kill() // it may have exited
 			}
 		} else if strings.Contains(lines.Text(), ": error: ") {
@@ -126,7 +129,8 @@ const untranslated = "LC_ALL=C"
 func (in *installation) command(ctx context.Context, program string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, filepath.Join(in.BinDir, program), args...)
 	cmd.Dir, cmd.WaitDelay = "/", time.Second
-	cmd.Env = []string{"PATH=" + in.BinDir + ":/usr/local/bin:/usr/bin:/bin", "HOME=" + in.Owner.Home, "USER=" + in.Owner.Name, untranslated}
+	cmd.Env = []string{"PATH=" + in.BinDir + ":/usr/local/bin:/usr/bin:/bin", "HOME=" + in.Owner.Home,
+		"USER=" + in.Owner.Name, untranslated}
 	if os.Getuid() == 0 {
 		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &in.Owner.credential}
 	} else {
@@ -138,7 +142,8 @@ func (in *installation) command(ctx context.Context, program string, args ...str
 // run runs a command and returns its standard output. The error contains its standard error.
 func run(cmd *exec.Cmd) (string, error) {
 	var stdout, stderr bytes.Buffer
-	if cmd.Stdout = &stdout; cmd.Stderr == nil {
+	cmd.Stdout = &stdout
+	if cmd.Stderr == nil {
 		cmd.Stderr = &stderr
 	} else {
 		cmd.Stderr = io.MultiWriter(cmd.Stderr, &stderr)
@@ -183,11 +188,14 @@ func (in *installation) makeSocketDir() error {
 	})
 }
 
-// shell returns a command that runs the shell as the owner, in the server's environment. It does not inherit the lock of a
-// background process, because a daemon that it starts would hold that lock, and keep the instance from stopping.
+// shell returns a command that runs the shell as the owner, in the server's environment. It does not inherit the lock
+// of a background process, because a daemon that it starts would hold that lock, and keep the instance from stopping.
 func (in *installation) shell(ctx context.Context, args ...string) *exec.Cmd {
 	like := in.command(ctx, "sh")
 	cmd := exec.CommandContext(ctx, "/bin/sh", args...)
-	cmd.Dir, cmd.Env, cmd.SysProcAttr, cmd.ExtraFiles = like.Dir, append(like.Env, in.processSettings().environment...), like.SysProcAttr, []*os.File{nil}
+	cmd.Dir = like.Dir
+	cmd.Env = append(like.Env, in.processSettings().environment...)
+	cmd.SysProcAttr = like.SysProcAttr
+	cmd.ExtraFiles = []*os.File{nil}
 	return cmd
 }

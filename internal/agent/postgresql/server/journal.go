@@ -15,7 +15,8 @@ type journal struct {
 	*installation
 }
 
-// replacement is the journal of an unfinished move or copy. Without it, the tablespaces could not be found after a crash.
+// replacement is the journal of an unfinished move or copy. Without it, the tablespaces could not be found after a
+// crash.
 type replacement struct {
 	// Stamp is the time in the names of the moved directories. It is "" unless a move is in progress.
 	Stamp string `json:"stamp,omitempty"`
@@ -32,7 +33,8 @@ func (j *journal) load() (r replacement, err error) {
 	text, err := os.ReadFile(j.file())
 	if errors.Is(err, os.ErrNotExist) {
 		return r, nil
-	} else if err = errors.Join(err, json.Unmarshal(text, &r)); err != nil {
+	}
+	if err := errors.Join(err, json.Unmarshal(text, &r)); err != nil {
 		return r, fmt.Errorf("read %s: %w", j.file(), err)
 	}
 	return r, nil
@@ -40,7 +42,8 @@ func (j *journal) load() (r replacement, err error) {
 
 func (j *journal) store(r replacement) error {
 	text, err := json.Marshal(r)
-	if err = errors.Join(err, os.MkdirAll(j.Dir, 0o700)); err != nil {
+	err = errors.Join(err, os.MkdirAll(j.Dir, 0o700))
+	if err != nil {
 		return err
 	}
 	return atomicfile.Write(j.file(), text, 0o600)

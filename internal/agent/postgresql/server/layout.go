@@ -36,15 +36,17 @@ type Locator struct {
 	Root           paths.Root
 	Owner          Owner
 	PGData, BinDir string // the resource's parameters, which may be empty
-	// Last is the layout of the last start, if that is known. It applies if a package has added a second database, or if the
-	// configuration has an error.
+	// Last is the layout of the last start, if that is known. It applies if a package has added a second database, or
+	// if the configuration has an error.
 	Last Layout
 }
 
 // Find returns the layout. After an error, DataDir is still set if it is known.
 func (f Locator) Find(ctx context.Context) (l Layout, err error) {
-	if l.ConfigDir = filepath.Clean(f.PGData); f.PGData == "" {
-		if l.ConfigDir, err = findConfigDir(f.Root, f.Last.ConfigDir); err != nil {
+	l.ConfigDir = filepath.Clean(f.PGData)
+	if f.PGData == "" {
+		l.ConfigDir, err = findConfigDir(f.Root, f.Last.ConfigDir)
+		if err != nil {
 			return Layout{}, err
 		}
 	}
@@ -54,7 +56,8 @@ func (f Locator) Find(ctx context.Context) (l Layout, err error) {
 	} else if m := regexp.MustCompile(`/var/lib/pgsql/(\d+)/`).FindStringSubmatch(l.ConfigDir); m != nil {
 		version = m[1]
 	}
-	if l.DataDir, err = f.dataDir(ctx, l, cmp.Or(versionIn(l.ConfigDir), version)); err != nil {
+	l.DataDir, err = f.dataDir(ctx, l, cmp.Or(versionIn(l.ConfigDir), version))
+	if err != nil {
 		return Layout{}, err
 	}
 	if resolved, err := filepath.EvalSymlinks(l.DataDir); err == nil {
@@ -65,7 +68,8 @@ func (f Locator) Find(ctx context.Context) (l Layout, err error) {
 	}
 	version = cmp.Or(versionIn(l.DataDir), version)
 	if major, err := strconv.ParseFloat(version, 64); err == nil && major < oldestVersion {
-		return l, fmt.Errorf("%s belongs to PostgreSQL %s, and the agent needs %d or later", l.ConfigDir, version, oldestVersion)
+		return l, fmt.Errorf("%s belongs to PostgreSQL %s, and the agent needs %d or later",
+			l.ConfigDir, version, oldestVersion)
 	}
 	l.BinDir, err = findBinDir(f.Root, f.BinDir, version)
 	return l, err
@@ -76,7 +80,8 @@ func versionIn(dir string) string {
 	return strings.TrimSpace(string(text))
 }
 
-// dataDir returns the data directory that belongs to l.ConfigDir. It may be set in any included file, so PostgreSQL is asked.
+// dataDir returns the data directory that belongs to l.ConfigDir. It may be set in any included file, so PostgreSQL is
+// asked.
 func (f Locator) dataDir(ctx context.Context, l Layout, version string) (dir string, err error) {
 	if !exists(l.configFile()) {
 		return l.ConfigDir, nil
@@ -112,11 +117,13 @@ func (f Locator) runningDataDir(l Layout) (found string) {
 				continue
 			}
 			var info syscall.Stat_t
-			if syscall.Stat(dir, &info) != nil || info.Uid != f.Owner.credential.Uid { // any user can choose a command line
+			if syscall.Stat(dir, &info) != nil || info.Uid != f.Owner.credential.Uid {
+				// Any user can choose a command line.
 				continue
 			}
 			cwd, _ := os.Readlink(dir + "/cwd")
-			if pid := New(Options{Layout: Layout{DataDir: cwd}}).Processes.postmaster(); strconv.Itoa(pid) == filepath.Base(dir) {
+			pid := New(Options{Layout: Layout{DataDir: cwd}}).Processes.postmaster()
+			if strconv.Itoa(pid) == filepath.Base(dir) {
 				found = cwd
 			}
 		}
@@ -131,7 +138,8 @@ func (l Layout) configFile() string { return filepath.Join(l.ConfigDir, "postgre
 func IsSameDir(a, b string) bool {
 	x, errA := os.Stat(a)
 	y, errB := os.Stat(b)
-	return a == b || errA == nil && errB == nil && os.SameFile(x, y)
+	isSameFile := errA == nil && errB == nil && os.SameFile(x, y)
+	return a == b || isSameFile
 }
 
 // debianEnvironment returns the variables that Debian's file "environment" sets for the server.
@@ -171,7 +179,8 @@ func findConfigDir(root paths.Root, last string) (string, error) {
 	}
 	switch len(dirs) {
 	case 0:
-		return "", errors.New("no PostgreSQL was found in /etc/postgresql or /var/lib/pgsql. Install the server, or set pgdata")
+		return "", errors.New("no PostgreSQL was found in /etc/postgresql or /var/lib/pgsql. Install the server, " +
+			"or set pgdata")
 	case 1:
 		return dirs[0], nil
 	}
@@ -187,7 +196,8 @@ func serverPrograms(root paths.Root, bindir, version string) []string {
 		return []string{filepath.Join(bindir, "postgres")}
 	}
 	version = cmp.Or(version, "*")
-	if found := glob(root, "/usr/lib/postgresql/"+version+"/bin/postgres", "/usr/pgsql-"+version+"/bin/postgres"); found != nil {
+	found := glob(root, "/usr/lib/postgresql/"+version+"/bin/postgres", "/usr/pgsql-"+version+"/bin/postgres")
+	if found != nil {
 		return found
 	}
 	return []string{root.Join("/usr/bin/postgres")}
@@ -196,12 +206,14 @@ func serverPrograms(root paths.Root, bindir, version string) []string {
 func findBinDir(root paths.Root, bindir, version string) (string, error) {
 	candidates := serverPrograms(root, bindir, version)
 	if len(candidates) > 1 {
-		return "", fmt.Errorf("several versions of PostgreSQL are installed (%s). Set bindir", strings.Join(candidates, ", "))
+		return "", fmt.Errorf("several versions of PostgreSQL are installed (%s). Set bindir",
+			strings.Join(candidates, ", "))
 	}
 	dir := filepath.Dir(candidates[0])
 	for _, program := range programs {
 		if _, err := os.Stat(filepath.Join(dir, program)); err != nil {
-			return "", fmt.Errorf("%s is missing in %s. Install PostgreSQL's server and client, or set bindir", program, dir)
+			return "", fmt.Errorf("%s is missing in %s. Install PostgreSQL's server and client, or set bindir",
+				program, dir)
 		}
 	}
 	return dir, nil

@@ -78,7 +78,9 @@ func (l *Lifecycle) startAsItIs(ctx context.Context, limit time.Duration, settin
 			return false, fmt.Errorf("PostgreSQL did not start: %s", l.log.exitCause())
 		}
 		f := l.processes.readPIDFile()
-		return f.pid == cmd.Process.Pid && (f.status == "ready" || f.status != "" && time.Since(began) > limit), nil
+		isCurrent := f.pid == cmd.Process.Pid // the file may be left from a crash
+		isSlow := f.status != "" && time.Since(began) > limit
+		return isCurrent && (f.status == "ready" || isSlow), nil
 	})
 }
 
@@ -124,11 +126,13 @@ func (l *Lifecycle) Promote(ctx context.Context) error {
 	})
 }
 
-// Configure writes the settings for the next start of the stopped server. A standby starts without an upstream. Configure
-// returns the settings for the command line, which ALTER SYSTEM cannot override.
-func (l *Lifecycle) Configure(ctx context.Context, p postgresql.Params, control Control) (enforced []string, err error) {
+// Configure writes the settings for the next start of the stopped server. A standby starts without an upstream.
+// Configure returns the settings for the command line, which ALTER SYSTEM cannot override.
+func (l *Lifecycle) Configure(ctx context.Context, p postgresql.Params,
+	control Control) (enforced []string, err error) {
 	values := retention(p.MaxWALKeep)
-	maps.Copy(values, map[string]string{settingRetry: retryDetached, settingUpstream: "", settingSlot: "", settingStandbys: placeholderStandby})
+	maps.Copy(values, map[string]string{settingRetry: retryDetached, settingUpstream: "", settingSlot: "",
+		settingStandbys: placeholderStandby})
 	limits := control.sharedLimits()
 	if !l.data.IsStandby() {
 		values[settingStandbys], limits = l.settings.read()[settingStandbys], map[string]uint64{}
@@ -144,8 +148,10 @@ func (l *Lifecycle) Configure(ctx context.Context, p postgresql.Params, control 
 		return nil, err
 	}
 	configured := map[string]string{}
-	for _, name := range slices.AppendSeq([]string{"listen_addresses", "wal_level", "unix_socket_directories"}, maps.Keys(limits)) {
-		if configured[name], err = l.config.value(ctx, name); err != nil {
+	names := slices.AppendSeq([]string{"listen_addresses", "wal_level", "unix_socket_directories"}, maps.Keys(limits))
+	for _, name := range names {
+		configured[name], err = l.config.value(ctx, name)
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -87,7 +87,8 @@ func (m *Mover) beginMove(walDir string) (replacement, error) {
 	for oid, location := range tablespacesIn(m.DataDir) {
 		version := versionIn(m.DataDir)
 		if version == "" && r.Owned[location] == "" { // an interrupted rewind can leave an empty file
-			if version, err = m.Version(context.Background()); err != nil {
+			version, err = m.Version(context.Background())
+			if err != nil {
 				return r, err
 			}
 		}
@@ -100,9 +101,9 @@ func (m *Mover) beginMove(walDir string) (replacement, error) {
 	return r, m.journal.store(r)
 }
 
-// MoveAside moves the data of the stopped server aside, with its tablespaces, and with its separate WAL directory if walDir
-// is not "". It returns the new name of the data directory, or "" if that was empty. The links in the old data point to its
-// old WAL and tablespaces. After an interruption, another call completes the move.
+// MoveAside moves the data of the stopped server aside, with its tablespaces, and with its separate WAL directory if
+// walDir is not "". It returns the new name of the data directory, or "" if that was empty. The links in the old data
+// point to its old WAL and tablespaces. After an interruption, another call completes the move.
 func (m *Mover) MoveAside(walDir string) (name string, err error) {
 	if err := errors.Join(m.CheckRenamable(), m.rewinder.endRewind(nil)); err != nil {
 		return "", fmt.Errorf("cannot move %s aside: %w", m.DataDir, err)
@@ -117,7 +118,8 @@ func (m *Mover) MoveAside(walDir string) (name string, err error) {
 	}
 	for location, version := range r.Owned {
 		if err == nil {
-			err = errors.Join(moveInside(location, r.Stamp, versionEntries(location, version)), os.RemoveAll(filepath.Join(location, partialCopy)))
+			err = errors.Join(moveInside(location, r.Stamp, versionEntries(location, version)),
+				os.RemoveAll(filepath.Join(location, partialCopy)))
 		}
 	}
 	if err != nil {
@@ -129,7 +131,8 @@ func (m *Mover) MoveAside(walDir string) (name string, err error) {
 	}
 	name = movedTo(m.DataDir, r.Stamp)
 	for link, dir := range links {
-		if name != "" && dir != "" && movedTo(dir, r.Stamp) != "" && exists(filepath.Dir(filepath.Join(name, link))) {
+		hasMoved := dir != "" && movedTo(dir, r.Stamp) != ""
+		if name != "" && hasMoved && exists(filepath.Dir(filepath.Join(name, link))) {
 			err = errors.Join(err, relink(filepath.Join(name, link), movedTo(dir, r.Stamp)))
 		}
 	}
@@ -150,8 +153,11 @@ func moveAside(dir, stamp string) error {
 		return err
 	}
 	nextTo, inside := asideNames(dir, stamp)
-	hasMount := slices.ContainsFunc(listDir(dir), func(name string) bool { return isMountPoint(filepath.Join(dir, name)) })
-	if hasMount || isMountPoint(dir) || !isWritable(filepath.Dir(dir)) || exists(inside) {
+	hasMount := slices.ContainsFunc(listDir(dir), func(name string) bool {
+		return isMountPoint(filepath.Join(dir, name))
+	})
+	canRename := !hasMount && !isMountPoint(dir) && isWritable(filepath.Dir(dir))
+	if !canRename || exists(inside) { // an interrupted move continues in the way in which it began
 		return moveInside(dir, stamp, movableEntries(dir))
 	}
 	err := os.MkdirAll(successor, 0o700)
@@ -175,7 +181,8 @@ func moveInside(dir, stamp string, names []string) error {
 		return nil
 	}
 	_, inside := asideNames(dir, stamp)
-	if err := errors.Join(os.MkdirAll(inside, 0o700), atomicfile.SyncDir(filepath.Dir(inside)), atomicfile.SyncDir(dir)); err != nil {
+	err := errors.Join(os.MkdirAll(inside, 0o700), atomicfile.SyncDir(filepath.Dir(inside)), atomicfile.SyncDir(dir))
+	if err != nil {
 		return err
 	}
 	return moveEntries(dir, inside, names, false)

@@ -56,7 +56,8 @@ func (s *Stash) find() (dir string, m manifest, err error) {
 	for _, dir := range s.dirs() {
 		if name := filepath.Join(dir, manifestFile); exists(name) {
 			text, err := os.ReadFile(name)
-			if err = errors.Join(err, json.Unmarshal(text, &m)); err != nil {
+			err = errors.Join(err, json.Unmarshal(text, &m))
+			if err != nil {
 				return "", m, fmt.Errorf("read %s: %w", name, err)
 			}
 			return dir, m, nil
@@ -73,7 +74,8 @@ func (s *Stash) Save(ctx context.Context, keep Keep) error {
 		return err
 	}
 	for _, dir = range s.dirs() {
-		if err = errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, 0o700)); err == nil {
+		err = errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, 0o700))
+		if err == nil {
 			break
 		}
 	}
@@ -86,11 +88,13 @@ func (s *Stash) Save(ctx context.Context, keep Keep) error {
 	}
 	for _, name := range keep.WAL { // a hard link would not do, because PostgreSQL reuses these files
 		if exists(s.inData("pg_wal", name)) {
-			m.WAL, err = append(m.WAL, name), errors.Join(err, copyFile(s.inData("pg_wal", name), filepath.Join(dir, name)))
+			m.WAL = append(m.WAL, name)
+			err = errors.Join(err, copyFile(s.inData("pg_wal", name), filepath.Join(dir, name)))
 		}
 	}
 	text, jsonErr := json.Marshal(m)
-	if err = errors.Join(err, jsonErr, atomicfile.SyncDir(dir), atomicfile.SyncDir(filepath.Dir(dir))); err != nil {
+	err = errors.Join(err, jsonErr, atomicfile.SyncDir(dir), atomicfile.SyncDir(filepath.Dir(dir)))
+	if err != nil {
 		return errors.Join(fmt.Errorf("save the node's own files in %s: %w", dir, err), os.RemoveAll(dir))
 	}
 	return atomicfile.Write(filepath.Join(dir, manifestFile), text, 0o600)
@@ -127,7 +131,8 @@ func (s *Stash) findOwnFiles(ctx context.Context, withConfiguration bool) (m man
 	}
 	for _, setting := range settings {
 		path, _ := s.config.value(ctx, setting) // after an error, only the usual names are known
-		if paths = append(paths, path); path != "" && !slices.Contains(postgresql.PathSettings, setting) {
+		paths = append(paths, path)
+		if path != "" && !slices.Contains(postgresql.PathSettings, setting) {
 			paths = append(paths, withIncludes(path)...)
 		}
 	}
@@ -172,8 +177,8 @@ func removeTree(name string) error {
 }
 
 // Restore moves any stash into the data directory, which must be complete. Copy and Rewind do that too, but they
-// can be interrupted, so it must precede each start. An administrator may have replaced the directory since, so the files
-// that the stash displaces are saved, and no WAL is overwritten.
+// can be interrupted, so it must precede each start. An administrator may have replaced the directory since, so the
+// files that the stash displaces are saved, and no WAL is overwritten.
 func (s *Stash) Restore() error {
 	dir, m, err := s.find()
 	displaced := slices.DeleteFunc(m.Entries, func(name string) bool {
@@ -181,7 +186,8 @@ func (s *Stash) Restore() error {
 	})
 	if dir != "" && len(displaced) > 0 {
 		saved := sibling(dir, "replaced")
-		if err = s.checkRoom(dir, displaced, nil); err == nil {
+		err = s.checkRoom(dir, displaced, nil)
+		if err == nil {
 			err = os.Mkdir(saved, 0o700)
 		}
 		for _, name := range displaced {
@@ -196,7 +202,8 @@ func (s *Stash) Restore() error {
 	return s.unstash(false)
 }
 
-// unstash moves any stash into the data directory. isAfterTransfer is true if the directory has just come from the primary.
+// unstash moves any stash into the data directory. isAfterTransfer is true if the directory has just come from the
+// primary.
 func (s *Stash) unstash(isAfterTransfer bool) error {
 	s.volumes.rememberWALDir()
 	if err := s.journal.end(); err != nil {
@@ -206,7 +213,8 @@ func (s *Stash) unstash(isAfterTransfer bool) error {
 	if dir == "" {
 		return err
 	}
-	if err = s.removeStashed(); err == nil {
+	err = s.removeStashed()
+	if err == nil {
 		for _, name := range m.Entries {
 			err = errors.Join(err, clone(filepath.Join(dir, name), s.inData(name)))
 		}
@@ -228,8 +236,8 @@ func (s *Stash) unstash(isAfterTransfer bool) error {
 	return os.RemoveAll(dir)
 }
 
-// restoreSettings edits the configuration files that have come from the primary. It disables the primary's addresses, and
-// adds the node's own lines.
+// restoreSettings edits the configuration files that have come from the primary. It disables the primary's addresses,
+// and adds the node's own lines.
 func (s *Stash) restoreSettings(m manifest) error {
 	var disabled []string
 	for _, line := range m.Lines {
@@ -238,7 +246,8 @@ func (s *Stash) restoreSettings(m manifest) error {
 	own := strings.Join(m.Lines, "")
 	for _, file := range s.config.settingFiles() {
 		top := s.topEntry(file)
-		if info, err := os.Stat(file); err != nil || info.IsDir() || top == "" || slices.Contains(m.Entries, top) {
+		isFromPrimary := top != "" && !slices.Contains(m.Entries, top)
+		if info, err := os.Stat(file); err != nil || info.IsDir() || !isFromPrimary {
 			continue
 		}
 		_, err := editFile(file, func(old string) string {

@@ -22,8 +22,8 @@ type Peers struct {
 	sessions    *Sessions
 }
 
-// CanReach reports whether the port of a peer accepts a connection, with TLS if that is required. PostgreSQL does not log
-// a connection without data.
+// CanReach reports whether the port of a peer accepts a connection, with TLS if that is required. PostgreSQL does not
+// log a connection without data.
 func (p *Peers) CanReach(ctx context.Context, peer Peer) bool {
 	const timeout = 1500 * time.Millisecond // enough to repeat one lost packet
 	ctx, cancel := context.WithTimeout(ctx, timeout)
@@ -65,7 +65,8 @@ func (p *Peers) AwaitSession(ctx context.Context, primary Peer) error {
 	})
 }
 
-// freeSlot returns the statement that ends a leftover connection to a node's slot. A newer connection may be the node's own.
+// freeSlot returns the statement that ends a leftover connection to a node's slot. A newer connection may be the node's
+// own.
 func freeSlot(node string) string {
 	return `select pg_terminate_backend(pid) from pg_replication_slots join pg_stat_replication on pid = active_pid
 	where slot_name = ` + literal(postgresql.StandbyName(node)) + ` and usename = '` + Role + `'
@@ -81,7 +82,8 @@ type PeerState struct {
 	IsRewindSource bool
 }
 
-// Register gives a node a slot on the primary, which then keeps the WAL that it has now, and returns the primary's state.
+// Register gives a node a slot on the primary, which then keeps the WAL that it has now, and returns the primary's
+// state.
 func (p *Peers) Register(ctx context.Context, primary Peer, node string) (PeerState, error) {
 	var row struct {
 		System, Timeline, History string
@@ -108,11 +110,15 @@ func (p *Peers) Register(ctx context.Context, primary Peer, node string) (PeerSt
 		return PeerState{}, err
 	}
 	system, _ := strconv.ParseInt(row.System, 10, 64) // SQL shows the unsigned number as signed
-	state := PeerState{System: strconv.FormatUint(uint64(system), 10), IsRewindSource: row.CheckpointTimeline == uint32(timeline)}
+	state := PeerState{
+		System:         strconv.FormatUint(uint64(system), 10),
+		IsRewindSource: row.CheckpointTimeline == uint32(timeline),
+	}
 	state.End, state.Oldest = row.End, row.SegmentSize.Oldest(row.Files, row.End)
 	state.History, err = wal.ParseHistory(uint32(timeline), row.History)
 	for _, t := range state.History {
-		if name := row.SegmentSize.File(t.ID, t.Begin); slices.Contains(row.Files, name+".partial") && !slices.Contains(row.Files, name) {
+		name := row.SegmentSize.File(t.ID, t.Begin)
+		if slices.Contains(row.Files, name+".partial") && !slices.Contains(row.Files, name) {
 			state.Partial = append(state.Partial, t)
 		}
 	}
@@ -131,7 +137,10 @@ func (p *Peers) hasTLSProblem(ctx context.Context, peer Peer) bool {
 		return false
 	}
 	err := p.CheckConnection(ctx, peer)
-	return err != nil && p.credentials.rootCertProblem() == "" && (strings.Contains(err.Error(), "SSL") || strings.Contains(err.Error(), "certificate"))
+	if err == nil || p.credentials.rootCertProblem() != "" {
+		return false
+	}
+	return strings.Contains(err.Error(), "SSL") || strings.Contains(err.Error(), "certificate")
 }
 
 // Peer is the server of another node.

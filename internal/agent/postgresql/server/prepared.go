@@ -17,14 +17,17 @@ type PreparedLimit struct {
 
 const settingMaxPrepared = "max_prepared_transactions"
 
-// values returns the value of settingMaxPrepared in the files, and the one of the last start. Both are 0 after an error.
+// values returns the value of settingMaxPrepared in the files, and the one of the last start. Both are 0 after an
+// error.
 func (p *PreparedLimit) values(ctx context.Context) (next, last uint64) {
 	control, err := p.data.ReadControl(ctx)
-	if last = control.sharedLimits()[settingMaxPrepared]; err != nil || last == 0 {
+	last = control.sharedLimits()[settingMaxPrepared]
+	if err != nil || last == 0 {
 		return 0, 0
 	}
 	text, _ := p.config.value(ctx, settingMaxPrepared) // the text is empty after an error
-	if next, err = strconv.ParseUint(text, 10, 32); err != nil {
+	next, err = strconv.ParseUint(text, 10, 32)
+	if err != nil {
 		return 0, 0
 	}
 	return next, last
@@ -38,8 +41,9 @@ func (p *PreparedLimit) RestartObstacle(ctx context.Context) string {
 	}
 	text, _ := p.sessions.query(ctx, "select count(*) from pg_prepared_xacts") // startSettings still protects the start
 	if count, _ := strconv.ParseUint(text, 10, 32); count > next {
-		return fmt.Sprintf("%s is now %d, but the number of prepared transactions is %d. First commit or roll back those in "+
-			"pg_prepared_xacts, or raise the setting", settingMaxPrepared, next, count)
+		return fmt.Sprintf("%s is now %d, but the number of prepared transactions is %d. "+
+			"First commit or roll back those in pg_prepared_xacts, or raise the setting",
+			settingMaxPrepared, next, count)
 	}
 	return ""
 }

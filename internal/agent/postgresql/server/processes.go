@@ -31,17 +31,23 @@ func (t *Processes) list() (found []process) {
 	_ = AsRoot(func() error { // only a process that runs as root can fail to become root
 		names, _ := filepath.Glob("/proc/[0-9]*")
 		data, dataErr := os.Stat(t.DataDir)
+		isOtherDir := func(cwd os.FileInfo) bool {
+			return errors.Is(dataErr, os.ErrNotExist) || (dataErr == nil && !os.SameFile(cwd, data))
+		}
 		for _, dir := range names {
 			target, _ := os.Readlink(dir + "/cwd") // fails for a process that has exited
 			if target != t.DataDir && target != t.DataDir+" (deleted)" {
 				continue
 			}
-			if cwd, err := os.Stat(dir + "/cwd"); target == t.DataDir && err == nil && (errors.Is(dataErr, os.ErrNotExist) || dataErr == nil && !os.SameFile(cwd, data)) {
+			cwd, err := os.Stat(dir + "/cwd")
+			hasSamePath := target == t.DataDir && err == nil
+			if hasSamePath && isOtherDir(cwd) {
 				continue // a container has the same path
 			}
 			name, _ := os.ReadFile(dir + "/comm")
 			title, _ := os.ReadFile(dir + "/cmdline")
-			if pid, _ := strconv.Atoi(filepath.Base(dir)); string(name) == "postgres\n" || string(name) == "postmaster\n" {
+			pid, _ := strconv.Atoi(filepath.Base(dir))
+			if string(name) == "postgres\n" || string(name) == "postmaster\n" {
 				found = append(found, process{pid, string(title)})
 			}
 		}
@@ -82,7 +88,8 @@ func (t *Processes) postmaster() int { return t.mainProcess().pid }
 // IsRunning reports whether the server's main process is running.
 func (t *Processes) IsRunning() bool { return t.postmaster() != 0 }
 
-// runsReplacedProgram reports whether the executable of the running server has been replaced, as a package upgrade does.
+// runsReplacedProgram reports whether the executable of the running server has been replaced, as a package upgrade
+// does.
 func (t *Processes) runsReplacedProgram() bool {
 	var program string
 	_ = AsRoot(func() (err error) { // without the link, no upgrade is known

@@ -16,8 +16,8 @@ import (
 	"gpcs/internal/agent/postgresql"
 )
 
-// PredictReachability reads from the files how other hosts could reach the server after Configure and Start. link is the
-// node's name or address on the first cluster link. It returns nil if the node has no valid configuration.
+// PredictReachability reads from the files how other hosts could reach the server after Configure and Start. link is
+// the node's name or address on the first cluster link. It returns nil if the node has no valid configuration.
 func (a *Access) PredictReachability(ctx context.Context, link string) *postgresql.Reachability {
 	addresses, addressErr := a.config.value(ctx, "listen_addresses")
 	rulesFile, rulesErr := a.config.value(ctx, "hba_file")
@@ -32,7 +32,8 @@ func (a *Access) PredictReachability(ctx context.Context, link string) *postgres
 		addresses = "*" // as Configure sets it
 	}
 	for host := range strings.SplitSeq(addresses, ",") {
-		if host = strings.Trim(host, " \t\""); host != "" {
+		host = strings.Trim(host, " \t\"")
+		if host != "" {
 			found := resolve(ctx, host)
 			r.Listening, r.IsUnresolved = append(r.Listening, found...), r.IsUnresolved || len(found) == 0
 		}

@@ -39,7 +39,8 @@ func IsSignalOfRestore(content []byte) bool { return string(content) != ownWALSi
 
 const settingTargetTimeline = "recovery_target_timeline"
 
-// newestTimeline returns the last of the consecutive timelines after id that have a history file in pg_wal or in the archive.
+// newestTimeline returns the last of the consecutive timelines after id that have a history file in pg_wal or in the
+// archive.
 func (r *Recovery) newestTimeline(ctx context.Context, restoreCommand string, id uint32) (uint32, error) {
 	for ; ; id++ {
 		if exists(r.inData("pg_wal", wal.HistoryFile(id+1))) {
@@ -48,9 +49,10 @@ func (r *Recovery) newestTimeline(ctx context.Context, restoreCommand string, id
 		if restoreCommand == "" {
 			return id, nil
 		}
-		// An outage would end the recovery of a backup early. Other data needs no archive, and its promotion looks again.
+		// An outage would end the recovery of a backup early. Other data needs no archive, and its promotion looks
+		// again.
 		switch presence, err := r.timelines.lookUpHistory(ctx, restoreCommand, id+1); {
-		case presence == postgresql.CommandFailed || presence == postgresql.ArchiveDown && r.data.IsRestored():
+		case presence == postgresql.CommandFailed, presence == postgresql.ArchiveDown && r.data.IsRestored():
 			return 0, err
 		case presence != postgresql.Archived:
 			return id, nil
@@ -116,7 +118,8 @@ func (r *Recovery) prepareOwnWAL(ctx context.Context, control Control) (target u
 	if err != nil {
 		return 0, nil, err
 	}
-	// A delayed standby must stop at its target. The data of a primary is past any target, which is left from an earlier restore.
+	// A delayed standby must stop at its target. The data of a primary is past any target, which is left from an
+	// earlier restore.
 	if r.data.kind(control) != postgresql.OfStandby {
 		settings = slices.Clone(recoverySettings)
 	} else if end, err := r.config.RecoveryTarget(ctx); err != nil {
@@ -130,7 +133,8 @@ func (r *Recovery) prepareOwnWAL(ctx context.Context, control Control) (target u
 }
 
 // prepare writes the signal file. It returns the timeline to follow, and the settings that suit the kind of data.
-func (r *Recovery) prepare(ctx context.Context, control Control, restoreCommand string) (target uint32, settings []string, err error) {
+func (r *Recovery) prepare(ctx context.Context, control Control,
+	restoreCommand string) (target uint32, settings []string, err error) {
 	if !r.data.IsRestored() {
 		return r.prepareOwnWAL(ctx, control)
 	}
@@ -142,7 +146,8 @@ func (r *Recovery) prepare(ctx context.Context, control Control, restoreCommand 
 	if number, notNumeric := strconv.ParseUint(wanted, 0, 32); notNumeric == nil {
 		target = uint32(number)
 	} else if wanted == "latest" {
-		if target, err = r.newestTimeline(ctx, restoreCommand, target); err != nil {
+		target, err = r.newestTimeline(ctx, restoreCommand, target)
+		if err != nil {
 			return 0, nil, err
 		}
 	}
@@ -151,16 +156,18 @@ func (r *Recovery) prepare(ctx context.Context, control Control, restoreCommand 
 	return target, []string{"restore_command=" + cmp.Or(restoreCommand, noArchive)}, err
 }
 
-// startPrivately starts a server that has no clients, no upstream and no background work. It leaves its WAL for the next
-// primary's archiver, so that a timeline that is never adopted does not become the archive's latest.
+// startPrivately starts a server that has no clients, no upstream and no background work. It leaves its WAL for the
+// next primary's archiver, so that a timeline that is never adopted does not become the archive's latest.
 func (r *Recovery) startPrivately(ctx context.Context, settings []string) error {
 	if level, err := r.config.ownValue(ctx, "wal_level"); err != nil {
 		return err
 	} else if level == "minimal" {
 		settings = append(settings, "wal_level=replica")
 	}
-	return r.lifecycle.startAsItIs(ctx, 0, append(settings, "config_file="+r.configFile(), "listen_addresses=", r.privateSocket(),
-		"hot_standby=off", "wal_log_hints=on", "recovery_target_action=promote", NoDelay, settingUpstream+"=", settingSlot+"=",
+	return r.lifecycle.startAsItIs(ctx, 0, append(settings,
+		"config_file="+r.configFile(), "listen_addresses=", r.privateSocket(),
+		"hot_standby=off", "wal_log_hints=on", "recovery_target_action=promote",
+		NoDelay, settingUpstream+"=", settingSlot+"=",
 		"archive_command=", "archive_library=", "archive_cleanup_command=", "autovacuum=off", "max_worker_processes=0",
 		"max_logical_replication_workers=0", "logging_collector=off", "log_destination=stderr", "lc_messages=C")...)
 }

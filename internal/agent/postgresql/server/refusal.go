@@ -22,13 +22,15 @@ func (s *Sessions) Refusal(ctx context.Context) (refusal postgresql.Refusal, pro
 	if code == unknownDatabase || code == closedDatabase { // an administrator may have done that to this one database
 		code = s.loginError(ctx, "template1")
 	}
-	if refusal = postgresql.RefusalOf(code); refusal == postgresql.Recovering {
+	refusal = postgresql.RefusalOf(code)
+	if refusal == postgresql.Recovering {
 		progress = s.processes.recoveryProgress()
 	}
 	return refusal, progress
 }
 
-// loginError returns the SQLSTATE with which a login fails, or "". psql prints only a message, in the server's language.
+// loginError returns the SQLSTATE with which a login fails, or "". psql prints only a message, in the server's
+// language.
 func (s *Sessions) loginError(ctx context.Context, database string) string {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()

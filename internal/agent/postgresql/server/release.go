@@ -31,12 +31,14 @@ func (s *Service) Release(ctx context.Context) (notes []string, err error) {
 	}
 	if standbys != "" {
 		_, err := editFile(s.inData("postgresql.auto.conf"), func(old string) string {
-			return strings.TrimLeft(strings.TrimSuffix(old, "\n")+"\n", "\n") + formatSettings(map[string]string{settingStandbys: ""})
+			return strings.TrimLeft(strings.TrimSuffix(old, "\n")+"\n", "\n") +
+				formatSettings(map[string]string{settingStandbys: ""})
 		})
 		if err != nil {
 			return nil, err
 		}
-		notes = append(notes, "Your own "+settingStandbys+" is overridden until you run ALTER SYSTEM RESET "+settingStandbys)
+		notes = append(notes,
+			"Your own "+settingStandbys+" is overridden until you run ALTER SYSTEM RESET "+settingStandbys)
 	}
 	if addresses == "localhost" {
 		notes = append(notes, "It listens only on localhost, unless you set listen_addresses in "+s.configFile())

@@ -35,8 +35,9 @@ func (r *Rewinder) SaveWAL(control Control, fork, end wal.LSN) (dir string, err 
 	hasFork := false
 	for _, entry := range entries {
 		start, isSegment := size.Start(entry.Name())
-		if isSegment && start >= size.Floor(fork) && start <= end || strings.HasSuffix(entry.Name(), ".history") {
-			hasFork = hasFork || isSegment && start == size.Floor(fork)
+		hasDiverged := isSegment && start >= size.Floor(fork) && start <= end
+		if hasDiverged || strings.HasSuffix(entry.Name(), ".history") {
+			hasFork = hasFork || (isSegment && start == size.Floor(fork))
 			if err := copyFile(r.inData("pg_wal", entry.Name()), filepath.Join(dir, entry.Name())); err != nil {
 				return "", errors.Join(fmt.Errorf("save the diverged WAL: %w", err), os.RemoveAll(dir))
 			}

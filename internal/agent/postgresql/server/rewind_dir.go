@@ -9,20 +9,20 @@ import (
 )
 
 // This file hides files from pg_rewind. That program deletes whatever the primary lacks in the data directory, the WAL
-// directory and the tablespaces, and fails on an unreadable lost+found. If one of them has such files, the database moves into
-// its rewindDir for the duration of the rewind.
+// directory and the tablespaces, and fails on an unreadable lost+found. If one of them has such files, the database
+// moves into its rewindDir for the duration of the rewind.
 
 func hasOtherFiles(dir string) bool {
 	return len(listDir(filepath.Join(dir, asideDir))) > 0 || exists(filepath.Join(dir, lostAndFound))
 }
 
-// beginRewind returns the directory on which pg_rewind must run. Each link changes before its files move, so that endRewind
-// finds them after a crash.
+// beginRewind returns the directory on which pg_rewind must run. Each link changes before its files move, so that
+// endRewind finds them after a crash.
 func (r *Rewinder) beginRewind() (dataDir string, err error) {
 	r.volumes.rememberWALDir()
 	walDir := r.volumes.walVolume(r.volumes.WALDir())
 	isWALMounted := walDir == r.inData("pg_wal")
-	hidesData := hasOtherFiles(r.DataDir) || isWALMounted && hasOtherFiles(walDir)
+	hidesData := hasOtherFiles(r.DataDir) || (isWALMounted && hasOtherFiles(walDir))
 	hide := func(dir, link string, names []string, isNeeded bool) {
 		target := dir
 		if isNeeded {
@@ -31,7 +31,8 @@ func (r *Rewinder) beginRewind() (dataDir string, err error) {
 		if err == nil {
 			err = os.MkdirAll(target, 0o700)
 		}
-		if err == nil && link != "" && (isNeeded || hidesData) { // a relative link would break
+		needsNewLink := link != "" && (isNeeded || hidesData) // a relative link would break
+		if err == nil && needsNewLink {
 			err = relink(link, target)
 		}
 		if err == nil && isNeeded {
@@ -48,7 +49,8 @@ func (r *Rewinder) beginRewind() (dataDir string, err error) {
 	if !hidesData {
 		return r.DataDir, err
 	}
-	if hide(r.DataDir, "", movableEntries(r.DataDir), true); isWALMounted {
+	hide(r.DataDir, "", movableEntries(r.DataDir), true)
+	if isWALMounted {
 		hide(walDir, r.inData(rewindDir, "pg_wal"), movableEntries(walDir), true)
 	}
 	return r.inData(rewindDir), err
@@ -86,7 +88,9 @@ func reveal(dir string) error {
 	if !exists(hidden) {
 		return nil
 	}
-	taken := slices.DeleteFunc(listDir(hidden), func(name string) bool { return staysInPlace(dir, name) || !exists(filepath.Join(dir, name)) })
+	taken := slices.DeleteFunc(listDir(hidden), func(name string) bool {
+		return staysInPlace(dir, name) || !exists(filepath.Join(dir, name))
+	})
 	if len(taken) > 0 {
 		_, aside := asideNames(dir, newStamp(dir))
 		if err := errors.Join(os.MkdirAll(aside, 0o700), moveEntries(hidden, aside, taken, false)); err != nil {

@@ -72,7 +72,7 @@ func (s *Service) isOwnUnit(ctx context.Context, unit string) bool {
 	}
 	if name := s.debianName(); name != "" { // postgresql.service starts all servers of the host
 		return unit == "postgresql@"+name+".service" ||
-			unit == "postgresql.service" && len(glob(s.root, "/etc/postgresql/*/*/postgresql.conf")) == 1
+			(unit == "postgresql.service" && len(glob(s.root, "/etc/postgresql/*/*/postgresql.conf")) == 1)
 	}
 	// If systemd does not respond, "pcs doctor" still reports the unit.
 	environment, _ := s.systemctl(ctx, "show", "--property=Environment", "--value", "--", unit)
@@ -80,10 +80,13 @@ func (s *Service) isOwnUnit(ctx context.Context, unit string) bool {
 	return m != nil && IsSameDir(m[1]+m[2], s.ConfigDir)
 }
 
-// autoStartFile returns Debian's start.conf if that starts the server, which a missing file does too. Otherwise it returns "".
+// autoStartFile returns Debian's start.conf if that starts the server, which a missing file does too. Otherwise it
+// returns "".
 func (s *Service) autoStartFile() string {
 	file := filepath.Join(s.ConfigDir, "start.conf")
-	if text, err := os.ReadFile(file); s.debianName() == "" || err == nil && !regexp.MustCompile(autoStart).Match(text) {
+	text, err := os.ReadFile(file)
+	isDisabled := err == nil && !regexp.MustCompile(autoStart).Match(text)
+	if s.debianName() == "" || isDisabled {
 		return ""
 	}
 	return file
@@ -120,8 +123,8 @@ func (s *Service) Disable(ctx context.Context) (err error) {
 	return err
 }
 
-// Stop is like Lifecycle.Stop, but first stops the server's unit. Otherwise systemd could restart the server, or run the
-// unit's stop command on the next one.
+// Stop is like Lifecycle.Stop, but first stops the server's unit. Otherwise systemd could restart the server, or run
+// the unit's stop command on the next one.
 func (s *Service) Stop(ctx context.Context, limit time.Duration) error {
 	if unit := s.ActiveUnit(); unit != "" {
 		s.guard.withdrawManualUpstream()

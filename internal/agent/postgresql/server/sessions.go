@@ -17,14 +17,16 @@ type Sessions struct {
 
 // sessionOptions keep the agent's statements independent of the database's settings. They never wait for a standby.
 const sessionOptions = "-c synchronous_commit=local -c search_path=pg_catalog -c statement_timeout=0 " +
-	"-c default_transaction_read_only=off -c default_transaction_isolation=read\\ committed -c standard_conforming_strings=on"
+	"-c default_transaction_read_only=off -c default_transaction_isolation=read\\ committed " +
+	"-c standard_conforming_strings=on"
 
 // psql runs statements, which it passes on standard input, so that the process list does not show them.
 func (s *Sessions) psql(ctx context.Context, conninfo, statements string, args ...string) (string, error) {
 	const connectionFailed, tooManyConnections = 2, "53300"
 	output, err := s.runPSQL(ctx, conninfo, statements, args)
-	if exit := new(exec.ExitError); errors.As(err, &exit) && exit.ExitCode() == connectionFailed &&
-		conninfo == s.localConninfo() && s.loginError(ctx, "postgres") == tooManyConnections {
+	exit, hasExited := errors.AsType[*exec.ExitError](err)
+	hasNoConnection := hasExited && exit.ExitCode() == connectionFailed
+	if hasNoConnection && conninfo == s.localConninfo() && s.loginError(ctx, "postgres") == tooManyConnections {
 		// Superusers have taken the reserved connections too. This session counts towards max_wal_senders instead.
 		return s.runPSQL(ctx, conninfo+" replication=database", statements, args)
 	}
@@ -32,8 +34,8 @@ func (s *Sessions) psql(ctx context.Context, conninfo, statements string, args .
 }
 
 func (s *Sessions) runPSQL(ctx context.Context, conninfo, statements string, args []string) (string, error) {
-	cmd := s.command(ctx, "psql", append([]string{"--no-psqlrc", "--no-password", "--quiet", "--no-align", "--tuples-only",
-		"--set=ON_ERROR_STOP=1", "--dbname=" + conninfo}, args...)...)
+	cmd := s.command(ctx, "psql", append([]string{"--no-psqlrc", "--no-password", "--quiet", "--no-align",
+		"--tuples-only", "--set=ON_ERROR_STOP=1", "--dbname=" + conninfo}, args...)...)
 	cmd.Env = append(cmd.Env, "PGOPTIONS="+sessionOptions, "PGAPPNAME=gpcs")
 	cmd.Stdin = strings.NewReader(statements)
 	return run(cmd)

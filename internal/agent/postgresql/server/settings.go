@@ -36,8 +36,8 @@ const (
 	retryDetached = "5s"
 )
 
-// placeholderStandby is a synchronous standby that does not exist. A standby has it, so that commits wait from the first moment after a
-// promotion, and so that a server that is promoted by hand acknowledges none.
+// placeholderStandby is a synchronous standby that does not exist. A standby has it, so that commits wait from the
+// first moment after a promotion, and so that a server that is promoted by hand acknowledges none.
 const placeholderStandby = "ANY 1 (" + postgresql.NamePrefix + ")"
 
 // quote returns a string literal for postgresql.conf or for a connection string.
@@ -73,10 +73,11 @@ func optionalInclude(file string) string {
 
 // write replaces the agent's files, makes sure that nothing overrides them, and reloads the server if necessary.
 //
-// The server's config_file is rootFile, which has defaults, and includes postgresql.conf and then the agent's file. The last
-// value of a setting applies, so commits keep waiting if a tool replaces postgresql.conf and reloads the server.
+// The server's config_file is rootFile, which has defaults, and includes postgresql.conf and then the agent's file. The
+// last value of a setting applies, so commits keep waiting if a tool replaces postgresql.conf and reloads the server.
 func (s *Settings) write(values map[string]string) error {
-	header := "# The agent ocf:gpcs:postgresql writes this file. Put your settings into " + quote(s.configFile()) + ".\n"
+	header := "# The agent ocf:gpcs:postgresql writes this file. Put your settings into " +
+		quote(s.configFile()) + ".\n"
 	defaults := retention(postgresql.DefaultMaxWALKeep())
 	defaults[settingWALKeep] = s.volumes.defaultWALKeep().String()
 	root := header + formatSettings(defaults)
@@ -99,7 +100,8 @@ func (s *Settings) write(values map[string]string) error {
 	if upstream[settingUpstream] != "" {
 		root, manualInclude = root+s.guard.inheritedUpstream(), optionalInclude(s.guard.manualFile())
 		var err error
-		if anyChanged, err = s.guard.updateManualUpstream(); err != nil {
+		anyChanged, err = s.guard.updateManualUpstream()
+		if err != nil {
 			return fmt.Errorf("update the settings: %w", err)
 		}
 	}
@@ -190,8 +192,8 @@ func withoutMarkedLines(text string) string {
 	}), "")
 }
 
-// withInclude ends postgresql.conf with the agent's file. A former primary that is started outside the cluster then waits
-// for standbys too, and acknowledges no commit.
+// withInclude ends postgresql.conf with the agent's file. A former primary that is started outside the cluster then
+// waits for standbys too, and acknowledges no commit.
 func withInclude(config, file string) string {
 	if config == "" { // there is no configuration to extend
 		return ""
@@ -199,8 +201,8 @@ func withInclude(config, file string) string {
 	return strings.TrimSuffix(withoutMarkedLines(config), "\n") + "\ninclude_if_exists = " + quote(file) + marker
 }
 
-// withoutReplicationSettings disables the lines of postgresql.auto.conf that would override the agent's decisions. ALTER
-// SYSTEM and 'pg_basebackup -R' write them.
+// withoutReplicationSettings disables the lines of postgresql.auto.conf that would override the agent's decisions.
+// ALTER SYSTEM and 'pg_basebackup -R' write them.
 func withoutReplicationSettings(text string) string {
 	return withoutSettings(text, settingStandbys, settingUpstream, settingSlot)
 }

@@ -22,15 +22,18 @@ type SharedFiles struct {
 	stash     *Stash
 }
 
-// IsSharedFile reports whether an entry of the configuration directory or of the data directory can hold shared configuration. name is
-// relative to that directory. The result must not depend on the node's present configuration, which a copy may be about to extend.
+// IsSharedFile reports whether an entry of the configuration directory or of the data directory can hold shared
+// configuration. name is relative to that directory. The result must not depend on the node's present configuration,
+// which a copy may be about to extend.
 func IsSharedFile(name string, isDirectory bool) bool {
 	dir, base := filepath.Split(name)
 	if isDirectory {
-		return dir == "" && !slices.Contains([]string{"base", "global", "log", "lost+found"}, base) && !strings.HasPrefix(base, "gpcs-") &&
-			(!strings.HasPrefix(base, "pg_") || strings.HasSuffix(base, ".d"))
+		isReserved := slices.Contains([]string{"base", "global", "log", "lost+found"}, base) ||
+			strings.HasPrefix(base, "gpcs-")
+		isInternal := strings.HasPrefix(base, "pg_") && !strings.HasSuffix(base, ".d")
+		return dir == "" && !isReserved && !isInternal
 	}
-	return name == "environment" || filepath.Ext(base) == ".conf" && name != "start.conf"
+	return name == "environment" || (filepath.Ext(base) == ".conf" && name != "start.conf")
 }
 
 // DatabaseDirs returns the directories with the data itself.
@@ -44,7 +47,8 @@ func (s *SharedFiles) DatabaseDirs() (dirs []string) {
 // HasSettledData reports whether the data directory has a database, and is not being copied or rewound.
 func (s *SharedFiles) HasSettledData() bool {
 	stash, _, err := s.stash.find()
-	return stash == "" && err == nil && versionIn(s.DataDir) != "" && !exists(s.inData(partialCopy))
+	mayBeReplaced := stash != "" || err != nil || exists(s.inData(partialCopy))
+	return versionIn(s.DataDir) != "" && !mayBeReplaced
 }
 
 // IncludedFiles returns the files and directories that postgresql.conf and pg_hba.conf include, other than the agent's.
@@ -76,7 +80,8 @@ func nameLists(rulesFile string) (files []string) {
 	return files
 }
 
-// OwnValues returns the effective values of the settings that belong to the node, or nil if the configuration has an error.
+// OwnValues returns the effective values of the settings that belong to the node, or nil if the configuration has an
+// error.
 func (s *SharedFiles) OwnValues(ctx context.Context) map[string]string {
 	values := map[string]string{}
 	for _, name := range slices.Concat(postgresql.NodeSettings, []string{"hba_file", "ident_file"}) {
@@ -89,8 +94,8 @@ func (s *SharedFiles) OwnValues(ctx context.Context) map[string]string {
 	return values
 }
 
-// TestFiles returns an error for the known reasons why the server would not start with its configuration files. Only a running server can
-// test pg_hba.conf and the libraries, and isComplete is false without one.
+// TestFiles returns an error for the known reasons why the server would not start with its configuration files. Only a
+// running server can test pg_hba.conf and the libraries, and isComplete is false without one.
 func (s *SharedFiles) TestFiles(ctx context.Context) (isComplete bool, err error) {
 	if err := s.config.Check(ctx); err != nil {
 		return false, err
@@ -128,9 +133,11 @@ func (s *SharedFiles) TestFiles(ctx context.Context) (isComplete bool, err error
 	return true, s.checkLocalLogin(ctx)
 }
 
-// checkLibraries returns an error for a preloaded library that is missing. It would prevent a start, or every new session.
+// checkLibraries returns an error for a preloaded library that is missing. It would prevent a start, or every new
+// session.
 func (s *SharedFiles) checkLibraries(ctx context.Context) error {
-	libraries := slices.Concat(s.config.list(ctx, "shared_preload_libraries"), s.config.list(ctx, "session_preload_libraries"))
+	libraries := slices.Concat(s.config.list(ctx, "shared_preload_libraries"),
+		s.config.list(ctx, "session_preload_libraries"))
 	if libraries == nil {
 		return nil
 	}
@@ -164,8 +171,8 @@ func errorOrNil(text string) error {
 	return errors.New(text)
 }
 
-// checkLocalLogin returns an error if pg_hba.conf on the disk would lock the agent out. It judges only rules that name users and
-// databases literally.
+// checkLocalLogin returns an error if pg_hba.conf on the disk would lock the agent out. It judges only rules that name
+// users and databases literally.
 func (s *SharedFiles) checkLocalLogin(ctx context.Context) error {
 	method, err := s.sessions.query(ctx, `with rules as (select *, row_number() over () as ordinality from pg_hba_file_rules where type = 'local')
 		select case when exists (select from rules, unnest(database || user_name) name where name ~ '^([+/]|same)') then 'unknown'
@@ -175,8 +182,10 @@ func (s *SharedFiles) checkLocalLogin(ctx context.Context) error {
 		return err
 	}
 	hasPassword := exists(filepath.Join(s.Owner.Home, ".pgpass"))
-	if method == "reject" || !hasPassword && !slices.Contains([]string{"peer", "trust", "unknown"}, method) {
-		return fmt.Errorf("pg_hba.conf would lock the cluster out. Begin it with the rule 'local all %s peer'", s.Owner.Name)
+	needsPassword := !slices.Contains([]string{"peer", "trust", "unknown"}, method)
+	if method == "reject" || (needsPassword && !hasPassword) {
+		return fmt.Errorf("pg_hba.conf would lock the cluster out. Begin it with the rule 'local all %s peer'",
+			s.Owner.Name)
 	}
 	return nil
 }
@@ -184,7 +193,8 @@ func (s *SharedFiles) checkLocalLogin(ctx context.Context) error {
 // Pending lists the settings that PostgreSQL marks with pending_restart.
 type Pending struct {
 	Changed []string // a restart would change them
-	// Withdrawn has those that were added to the files and removed again. PostgreSQL clears the mark only for a setting that is in a file.
+	// Withdrawn has those that were added to the files and removed again. PostgreSQL clears the mark only for a setting
+	// that is in a file.
 	Withdrawn []string
 }
 
@@ -195,7 +205,8 @@ func (s *SharedFiles) ReloadFiles(ctx context.Context) (pending Pending, err err
 		return pending, s.processes.reload()
 	}
 	before, err := s.sessions.query(ctx, loadTime)
-	if err = errors.Join(err, s.processes.reload()); err != nil {
+	err = errors.Join(err, s.processes.reload())
+	if err != nil {
 		return pending, err
 	}
 	isLoaded, err := PollFor(ctx, limit, func() (bool, error) {

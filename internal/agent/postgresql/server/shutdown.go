@@ -13,7 +13,8 @@ import (
 const (
 	// consumerTime is how long a shutdown waits for consumers after LeaveConsumers.
 	consumerTime = 200 * time.Millisecond
-	// consumerStallTime is how long any other shutdown waits for consumers that make no progress. Their virtual IP is usually gone.
+	// consumerStallTime is how long any other shutdown waits for consumers that make no progress. Their virtual IP is
+	// usually gone.
 	consumerStallTime = 5 * time.Second
 	// archiverTime is how long it waits for the archiver after LeaveBacklog, once nothing else is left to do.
 	archiverTime = 300 * time.Millisecond
@@ -24,7 +25,8 @@ const (
 // LeaveBacklog makes Stop leave unarchived files to the next primary.
 func (l *Lifecycle) LeaveBacklog() { l.leavesBacklog = l.data.HasBacklogFile() }
 
-// LeaveConsumers makes Stop wait only for the agent's standbys. All other consumers get the rest of the WAL from the next primary.
+// LeaveConsumers makes Stop wait only for the agent's standbys. All other consumers get the rest of the WAL from the
+// next primary.
 func (l *Lifecycle) LeaveConsumers() { l.leavesConsumers = true }
 
 // awaitShutdown waits for a clean shutdown until limit has passed, and reports whether the server has exited.
@@ -33,11 +35,15 @@ func (l *Lifecycle) awaitShutdown(ctx context.Context, limit time.Duration) bool
 	var idleSince time.Time
 	var consumers []process                           // the title of a physical sender has its position
 	_, _ = PollFor(ctx, limit, func() (bool, error) { // the result is read again below
-		if now := slices.DeleteFunc(l.processes.list(), func(p process) bool { return !p.servesConsumer() }); !slices.Equal(now, consumers) {
+		now := slices.DeleteFunc(l.processes.list(), func(p process) bool { return !p.servesConsumer() })
+		if !slices.Equal(now, consumers) {
 			consumers, advanced = now, time.Now()
 		}
-		if len(consumers) > 0 && (l.leavesConsumers && time.Since(began) > consumerTime || time.Since(advanced) > consumerStallTime) {
-			// A sender that is blocked on a full connection needs a second signal, because it tries to report the first.
+		areLeftToSuccessor := l.leavesConsumers && time.Since(began) > consumerTime
+		haveStalled := time.Since(advanced) > consumerStallTime
+		if len(consumers) > 0 && (areLeftToSuccessor || haveStalled) {
+			// A sender that is blocked on a full connection needs a second signal, because it tries to report the
+			// first.
 			l.processes.signal(syscall.SIGTERM, process.servesConsumer)
 		}
 		switch {

@@ -18,12 +18,12 @@ const (
 	settingStandbySlots = "synchronized_standby_slots"
 )
 
-// slotSettingsFile exists while the database has failover slots. Only rootFile includes it, because a server of an older major
-// version may read the agent's other settings, and would not start with these.
+// slotSettingsFile exists while the database has failover slots. Only rootFile includes it, because a server of an
+// older major version may read the agent's other settings, and would not start with these.
 func (s *Settings) slotSettingsFile() string { return filepath.Join(s.Dir, "slots.conf") }
 
-// SynchronizeSlots adds or removes the settings for failover slots. They include hot_standby_feedback, with which a query on a
-// standby delays vacuum on the primary, so a database without such slots does not get them.
+// SynchronizeSlots adds or removes the settings for failover slots. They include hot_standby_feedback, with which a
+// query on a standby delays vacuum on the primary, so a database without such slots does not get them.
 func (s *Settings) SynchronizeSlots(isOn bool) error {
 	switch file := s.slotSettingsFile(); {
 	case isOn == exists(file):
@@ -38,7 +38,8 @@ func (s *Settings) SynchronizeSlots(isOn bool) error {
 	}
 }
 
-// slotSettings returns the content of slotSettingsFile that suits the agent's other settings, or nil if the file must not exist.
+// slotSettings returns the content of slotSettingsFile that suits the agent's other settings, or nil if the file must
+// not exist.
 func (s *Settings) slotSettings(values map[string]string) map[string]string {
 	const firstVersion = 17
 	if version, _ := strconv.Atoi(versionIn(s.DataDir)); version < firstVersion || !exists(s.slotSettingsFile()) {
@@ -48,10 +49,13 @@ func (s *Settings) slotSettings(values map[string]string) map[string]string {
 	if values[settingSlot] != "" {
 		settings[settingSynchronize] = "on"
 	}
-	// Subscribers get only the WAL that the synchronous set has. A member without a slot cannot confirm commits, and early releases
-	// of 17 fail parallel queries while the setting names it. It is therefore named only if commits are blocked anyway.
+	// Subscribers get only the WAL that the synchronous set has. A member without a slot cannot confirm commits, and
+	// early releases of 17 fail parallel queries while the setting names it. It is therefore named only if commits are
+	// blocked anyway.
 	members := standbysIn(values[settingStandbys])
-	slots := slices.DeleteFunc(slices.Clone(members), func(name string) bool { return !exists(s.inData("pg_replslot", name)) })
+	slots := slices.DeleteFunc(slices.Clone(members), func(name string) bool {
+		return !exists(s.inData("pg_replslot", name))
+	})
 	if len(slots) == 0 && values[settingStandbys] != placeholderStandby {
 		slots = members
 	}

@@ -58,19 +58,21 @@ func (s *Slots) Read(ctx context.Context, peer Peer) (SlotState, error) {
 	return row.SlotState, err
 }
 
-// ApplyPlan changes the slots of a standby. It changes nothing once the server has been promoted. One statement does all the
-// work, so that a slot is created again even if the agent is killed, and an error affects no other slot.
+// ApplyPlan changes the slots of a standby. It changes nothing once the server has been promoted. One statement does
+// all the work, so that a slot is created again even if the agent is killed, and an error affects no other slot.
 func (s *Slots) ApplyPlan(ctx context.Context, p postgresql.SlotPlan) error {
 	var steps string
 	add := func(name, call string) {
 		steps += fmt.Sprintf("begin if pg_is_in_recovery() then perform %s; end if;\n"+
-			"exception when others then problem := coalesce(problem, %s || sqlerrm); end;\n", call, literal("slot "+name+": "))
+			"exception when others then problem := coalesce(problem, %s || sqlerrm); end;\n", call,
+			literal("slot "+name+": "))
 	}
 	for _, name := range p.Drop {
 		add(name, "pg_drop_replication_slot("+literal(name)+")")
 	}
 	for _, slot := range p.Create {
-		add(slot.Name, fmt.Sprintf("pg_create_physical_replication_slot(%s, %t)", literal(slot.Name), slot.Restart != 0))
+		add(slot.Name, fmt.Sprintf("pg_create_physical_replication_slot(%s, %t)",
+			literal(slot.Name), slot.Restart != 0))
 	}
 	for _, slot := range p.Advance {
 		add(slot.Name, fmt.Sprintf("pg_replication_slot_advance(%s, '%s')", literal(slot.Name), slot.Restart))
@@ -118,7 +120,8 @@ func (s *Slots) LogSnapshot(ctx context.Context) error {
 	return err
 }
 
-// RemoveStandbySlots removes the agent's replication slots from the stopped server. On a standby, they would keep WAL needlessly.
+// RemoveStandbySlots removes the agent's replication slots from the stopped server. On a standby, they would keep WAL
+// needlessly.
 func (s *Slots) RemoveStandbySlots() error {
 	return s.remove(slices.DeleteFunc(listDir(s.inData("pg_replslot")), func(name string) bool {
 		return !strings.HasPrefix(name, postgresql.NamePrefix) || strings.HasSuffix(name, ".tmp")
@@ -144,8 +147,10 @@ const standbySlotsColumn = `(select json_agg(t) from (select slot_name as "Name"
 func (s *Slots) DropStandbySlot(ctx context.Context, slot postgresql.StandbySlot) error {
 	statements := "select pg_drop_replication_slot(" + literal(slot.Name) + ")"
 	if slot.IsActive {
-		// A sender whose socket is full blocks while it reports the first signal to its standby. The second one ends it.
-		terminate := "select pg_terminate_backend(active_pid, 300) from pg_replication_slots where slot_name = " + literal(slot.Name) + ";"
+		// A sender whose socket is full blocks while it reports the first signal to its standby. The second one ends
+		// it.
+		terminate := "select pg_terminate_backend(active_pid, 300) from pg_replication_slots where slot_name = " +
+			literal(slot.Name) + ";"
 		statements = terminate + terminate + statements
 	}
 	_, err := s.sessions.query(ctx, statements)

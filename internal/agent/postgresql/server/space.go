@@ -39,7 +39,8 @@ func (v *Volumes) usualWALKeep(p postgresql.Params) postgresql.Size {
 	return v.defaultWALKeep()
 }
 
-// HasRoomForBacklog reports whether the disk can take more unarchived WAL. A failing archive must not fill it on all nodes.
+// HasRoomForBacklog reports whether the disk can take more unarchived WAL. A failing archive must not fill it on all
+// nodes.
 func (v *Volumes) HasRoomForBacklog(p postgresql.Params) bool {
 	free, err := v.FreeWALSpace()
 	return err == nil && free > v.usualWALKeep(p).Bytes()

@@ -21,10 +21,12 @@ type SQL struct {
 
 func literal(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
 
-// isChanged is false for a row of pg_settings whose setting was added to the files and removed again. That keeps pending_restart.
+// isChanged is false for a row of pg_settings whose setting was added to the files and removed again. That keeps
+// pending_restart.
 const isChanged = `(source = 'configuration file' or lower(name) in (select lower(f.name) from pg_file_settings f where f.name is not null))`
 
-// commonColumns fill Live and NeedsRestart. An invalid value, or one that needs a restart, does not block the other settings.
+// commonColumns fill Live and NeedsRestart. An invalid value, or one that needs a restart, does not block the other
+// settings.
 func (q *SQL) commonColumns() string {
 	return `exists (select from pg_settings where pending_restart and name not like 'recovery_target%' and ` + isChanged + `) as "NeedsRestart",
 	current_setting('listen_addresses') as "Addresses", current_setting('hba_file') as "RulesFile", current_setting('ssl')::bool as "HasTLS",
@@ -101,6 +103,9 @@ type StandbyState struct {
 // connection to the primary nor begins another.
 func (s StandbyState) IsHeld() bool { return s.IsPaused || s.IsBlocked || s.IsDelayed }
 
+// ReplayNeedsRestart reports whether only a restart lets the server replay all WAL. The end of a pause would not.
+func (s StandbyState) ReplayNeedsRestart() bool { return s.HasTarget || s.IsOutgrown }
+
 // ReadStandby queries a standby.
 func (q *SQL) ReadStandby(ctx context.Context) (StandbyState, error) {
 	var state struct {
@@ -129,8 +134,8 @@ func (q *SQL) ReadStandby(ctx context.Context) (StandbyState, error) {
 	return state.StandbyState, err
 }
 
-// ReleaseReplay ends the transactions on a standby, and a pause. The standby must have no recovery target, at which the end
-// of a pause would promote it.
+// ReleaseReplay ends the transactions on a standby, and a pause. The standby must have no recovery target, at which the
+// end of a pause would promote it.
 func (q *SQL) ReleaseReplay(ctx context.Context) error {
 	_, err := q.sessions.query(ctx, `select pg_terminate_backend(pid) from pg_stat_activity
 	where backend_type = 'client backend' and state <> 'idle' and pid <> pg_backend_pid(); select pg_wal_replay_resume()`)
@@ -149,9 +154,9 @@ func (q *SQL) DescribeUpstream(ctx context.Context) string {
 	return upstream
 }
 
-// PrepareForStandbys creates or updates Role on the primary, with the rights that pg_rewind needs, and slots for the nodes.
-// GRANT would fire the administrator's event triggers, which may forbid it or rely on the usual search_path. The role keeps its
-// password if password is "".
+// PrepareForStandbys creates or updates Role on the primary, with the rights that pg_rewind needs, and slots for the
+// nodes. GRANT would fire the administrator's event triggers, which may forbid it or rely on the usual search_path. The
+// role keeps its password if password is "".
 func (q *SQL) PrepareForStandbys(ctx context.Context, password string, nodes []string) error {
 	options := "login replication"
 	if password != "" {
@@ -197,14 +202,18 @@ func (q *SQL) Checkpoint(ctx context.Context) error {
 	return err
 }
 
-// RunsUnused reports whether the server runs as a primary to which nothing has ever been added. If the files suggest that,
-// it requests a checkpoint and reads them again.
+// RunsUnused reports whether the server runs as a primary to which nothing has ever been added. If the files suggest
+// that, it requests a checkpoint and reads them again.
 func (q *SQL) RunsUnused(ctx context.Context) bool {
 	looksUnused := func() bool {
 		c, err := q.data.ReadControl(ctx)
 		return err == nil && q.data.hasNoUserObjects(c)
 	}
-	return q.processes.IsRunning() && !q.data.IsStandby() && looksUnused() && q.Checkpoint(ctx) == nil && looksUnused()
+	runsAsPrimary := q.processes.IsRunning() && !q.data.IsStandby()
+	if !runsAsPrimary || !looksUnused() {
+		return false
+	}
+	return q.Checkpoint(ctx) == nil && looksUnused()
 }
 
 // Databases returns the names of the running server's databases, without the templates.

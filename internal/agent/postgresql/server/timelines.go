@@ -24,8 +24,8 @@ import (
 //   - A starting standby takes the last of those IDs as its target, and fails unless that history has its checkpoint.
 //   - A standby fetches the history file of each ID up to the primary's, and fails if the primary lacks one.
 //
-// The archive's own files therefore never enter pg_wal. Each skipped ID gets a placeholder that names no ancestor. It stays
-// once a later timeline has a real history file, and is otherwise removed before the next start.
+// The archive's own files therefore never enter pg_wal. Each skipped ID gets a placeholder that names no ancestor. It
+// stays once a later timeline has a real history file, and is otherwise removed before the next start.
 type Timelines struct {
 	*installation
 	data   *Data
@@ -33,13 +33,15 @@ type Timelines struct {
 }
 
 // placeholderHistory is the content of the history file of a skipped timeline.
-const placeholderHistory = "# ocf:gpcs:postgresql has skipped this timeline, which is not an ancestor of this database.\n"
+const placeholderHistory = "# ocf:gpcs:postgresql has skipped this timeline, " +
+	"which is not an ancestor of this database.\n"
 
 // Skip makes the standby's promotion take the ID next, if pg_wal has no higher one. current is its timeline.
 // It also restores the placeholders just before current, which pg_basebackup omits, and a follower may need.
 func (t *Timelines) Skip(current, next uint32) error {
 	first := current
-	if history, _ := (wal.Log{Dir: os.DirFS(t.inData("pg_wal"))}).History(current); len(history) > 1 { // the server has read that file
+	if history, _ := (wal.Log{Dir: os.DirFS(t.inData("pg_wal"))}).History(current); len(history) > 1 {
+		// The server has read that file.
 		first = history[len(history)-2].ID
 	}
 	for id := first + 1; id < next; id++ {
@@ -52,7 +54,8 @@ func (t *Timelines) Skip(current, next uint32) error {
 	return nil
 }
 
-// release removes the placeholders that an interrupted promotion or connection has left after the last real history file.
+// release removes the placeholders that an interrupted promotion or connection has left after the last real history
+// file.
 func (t *Timelines) release() error {
 	ids, _ := wal.Log{Dir: os.DirFS(t.inData("pg_wal"))}.Timelines() // the server reports an unreadable directory
 	for _, id := range slices.Backward(ids) {
@@ -75,8 +78,8 @@ func (t *Timelines) MayReadArchive(ctx context.Context) bool {
 }
 
 // FindArchived returns the last of the consecutive IDs after current whose history files are in the archive. It
-// returns 0 if there is none, if the server archives nothing, or if it has no restore_command. After an error, the result is
-// what it has found so far.
+// returns 0 if there is none, if the server archives nothing, or if it has no restore_command. After an error, the
+// result is what it has found so far.
 func (t *Timelines) FindArchived(ctx context.Context, current uint32) (highest uint32, err error) {
 	command, err := t.config.restoreCommand(ctx)
 	if err != nil || command == "" {
@@ -91,13 +94,15 @@ func (t *Timelines) FindArchived(ctx context.Context, current uint32) (highest u
 		case presence != postgresql.Archived:
 			return highest, err
 		case mode == "always": // the standbys would archive the placeholders
-			return 0, fmt.Errorf("the archive has timeline %d, which the agent cannot skip with archive_mode=always", id)
+			return 0, fmt.Errorf("the archive has timeline %d, which the agent cannot skip with archive_mode=always",
+				id)
 		}
 		highest = id
 	}
 }
 
-// lookUpHistory runs restore_command for the history file of a timeline. The error is nil only for Archived and NotArchived.
+// lookUpHistory runs restore_command for the history file of a timeline. The error is nil only for Archived and
+// NotArchived.
 func (t *Timelines) lookUpHistory(ctx context.Context, command string, id uint32) (postgresql.Presence, error) {
 	stored := t.readArchiveProfile(ctx, command)
 	status, err := t.fetchArchived(ctx, command, wal.HistoryFile(id))
@@ -120,7 +125,8 @@ func (t *Timelines) lookUpHistory(ctx context.Context, command string, id uint32
 	case presence == postgresql.Archived || presence == postgresql.NotArchived:
 		return presence, nil
 	case profile.Fetched > 0:
-		return presence, fmt.Errorf("restore_command has exited with status %d (see %s). If you have emptied the archive, delete %s",
+		return presence, fmt.Errorf("restore_command has exited with status %d (see %s). "+
+			"If you have emptied the archive, delete %s",
 			status, t.fetchLog(), t.profileFile())
 	}
 	return presence, fmt.Errorf("restore_command has exited with status %d (see %s)", status, t.fetchLog())
@@ -171,14 +177,16 @@ func (t *Timelines) fetchArchived(ctx context.Context, command, name string) (st
 		return 0, errors.New("restore_command has timed out")
 	case <-exited:
 	}
-	if status = cmd.ProcessState.ExitCode(); status == 0 && !exists(target) {
+	status = cmd.ProcessState.ExitCode()
+	if status == 0 && !exists(target) {
 		return 1, nil // PostgreSQL takes that for a missing file too
 	}
 	return status, nil
 }
 
-// IsContinuedInArchive reports whether the archive has the WAL file of the last checkpoint. A server that has shut down has not
-// completed that file, so the data has been restored to an earlier state. An archive that cannot be read counts as having nothing.
+// IsContinuedInArchive reports whether the archive has the WAL file of the last checkpoint. A server that has shut down
+// has not completed that file, so the data has been restored to an earlier state. An archive that cannot be read counts
+// as having nothing.
 func (t *Timelines) IsContinuedInArchive(ctx context.Context, c Control) bool {
 	if !t.MayReadArchive(ctx) {
 		return false

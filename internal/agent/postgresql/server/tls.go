@@ -20,7 +20,8 @@ func (c *Credentials) tlsOptions() (options string) {
 	return options
 }
 
-// rootCertFile returns the file that connections use. One in the data directory would be missing during a copy or rewind.
+// rootCertFile returns the file that connections use. One in the data directory would be missing during a copy or
+// rewind.
 func (c *Credentials) rootCertFile() string {
 	if c.topEntry(c.tls.RootCert) != "" {
 		return filepath.Join(c.Dir, "root.crt")
@@ -30,7 +31,8 @@ func (c *Credentials) rootCertFile() string {
 
 // keepRootCert updates rootCertFile. A connection reports a missing file.
 func (c *Credentials) keepRootCert() {
-	if text, err := os.ReadFile(c.tls.RootCert); err == nil && c.rootCertFile() != c.tls.RootCert && !mayBeOpen(c.tls.RootCert) {
+	text, err := os.ReadFile(c.tls.RootCert)
+	if err == nil && c.rootCertFile() != c.tls.RootCert && !mayBeOpen(c.tls.RootCert) {
 		_, _ = editFile(c.rootCertFile(), func(string) string { return string(text) })
 	}
 }

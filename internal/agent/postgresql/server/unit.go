@@ -18,12 +18,14 @@ import (
 	"gpcs/internal/conf"
 )
 
-// This file gives the server the environment and the OOM score that it has when its package's unit starts it. It reads the
-// unit's files, so that a start does not depend on a response from systemd.
+// This file gives the server the environment and the OOM score that it has when its package's unit starts it. It reads
+// the unit's files, so that a start does not depend on a response from systemd.
 
 // unitDirs lists the directories with unit files, by falling precedence.
-var unitDirs = []string{"/etc/systemd/system.control", "/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system",
-	"/usr/lib/systemd/system", "/lib/systemd/system"}
+var unitDirs = []string{
+	"/etc/systemd/system.control", "/etc/systemd/system", "/run/systemd/system",
+	"/usr/local/lib/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system",
+}
 
 // unitSettings holds what a unit sets for its processes.
 type unitSettings struct {
@@ -61,8 +63,8 @@ func postgresUnits(root paths.Root) (names []string) {
 	return names
 }
 
-// unitFiles returns a unit's file and its drop-ins, in the order in which they apply. A mask is ignored, because it only keeps
-// systemd from starting the server.
+// unitFiles returns a unit's file and its drop-ins, in the order in which they apply. A mask is ignored, because it
+// only keeps systemd from starting the server.
 func unitFiles(root paths.Root, name string) (files []string) {
 	names := []string{name}
 	if prefix, _, isInstance := strings.Cut(name, "@"); isInstance {
@@ -121,7 +123,8 @@ func readUnit(root paths.Root, name string) (u unitSettings) {
 	unset := splitWords(strings.Join(values["UnsetEnvironment"], " "))
 	u.environment = slices.DeleteFunc(u.environment, func(pair string) bool {
 		name, _, isPair := strings.Cut(pair, "=")
-		return !isPair || strings.Contains(pair, "\x00") || slices.Contains(unset, name) || slices.Contains(unset, pair)
+		isUnset := slices.Contains(unset, name) || slices.Contains(unset, pair)
+		return !isPair || strings.Contains(pair, "\x00") || isUnset
 	})
 	return u
 }
@@ -135,8 +138,9 @@ func splitWords(text string) (words []string) {
 		}
 		return strings.Replace(sequence[1:], "s", " ", 1)
 	}
+	special := regexp.MustCompile(quoted + "|" + escape)
 	for _, word := range regexp.MustCompile(`(?:`+quoted+`|\\.|\S)+`).FindAllString(text, -1) {
-		words = append(words, regexp.MustCompile(quoted+"|"+escape).ReplaceAllStringFunc(word, func(part string) string {
+		words = append(words, special.ReplaceAllStringFunc(word, func(part string) string {
 			if part[0] != '\\' {
 				part = part[1 : len(part)-1]
 			}

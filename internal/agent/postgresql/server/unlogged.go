@@ -10,8 +10,8 @@ import (
 
 // This file has what a primary needs to start again without a recovery, which would empty its unlogged tables.
 
-// HasUnloggedData reports whether a recovery would change an unlogged table or sequence of the stopped server. A recovery
-// replaces each of them with its initialization fork.
+// HasUnloggedData reports whether a recovery would change an unlogged table or sequence of the stopped server. A
+// recovery replaces each of them with its initialization fork.
 func (d *Data) HasUnloggedData() bool {
 	isChanged := func(fork string) bool {
 		fork, main := d.inData(fork), d.inData(strings.TrimSuffix(fork, "_init"))

@@ -19,17 +19,22 @@ type Upstream struct {
 	settings    *Settings
 }
 
-// conninfo returns the value of primary_conninfo. Without its own timeout, the peer's sender could block on a dead connection,
-// and hold up checkpoints and the shutdown.
+// conninfo returns the value of primary_conninfo. Without its own timeout, the peer's sender could block on a dead
+// connection, and hold up checkpoints and the shutdown.
 func (u *Upstream) conninfo(peer Peer, name string) string {
-	return u.credentials.conninfo(peer) + " tcp_user_timeout=10000 options='-c tcp_user_timeout=10s -c wal_sender_timeout=20s' application_name=" + name
+	const timeouts = " tcp_user_timeout=10000 options='-c tcp_user_timeout=10s -c wal_sender_timeout=20s'"
+	return u.credentials.conninfo(peer) + timeouts + " application_name=" + name
 }
 
 // Follow makes the standby stream from the primary, as the given node.
 func (u *Upstream) Follow(primary Peer, node string) error {
 	name := postgresql.StandbyName(node)
-	return u.settings.change(map[string]string{settingUpstream: u.standbyConninfo(primary, node), settingSlot: name, settingRetry: retryAttached,
-		settingStandbys: placeholderStandby})
+	return u.settings.change(map[string]string{
+		settingUpstream: u.standbyConninfo(primary, node),
+		settingSlot:     name,
+		settingRetry:    retryAttached,
+		settingStandbys: placeholderStandby,
+	})
 }
 
 // Follows reports whether Follow is in effect.
@@ -43,19 +48,28 @@ func (u *Upstream) standbyConninfo(primary Peer, node string) string {
 
 // FetchFrom makes the standby stream from another standby. It uses a name that confirms no commit.
 func (u *Upstream) FetchFrom(peer Peer) error {
-	return u.settings.change(map[string]string{settingUpstream: u.conninfo(peer, "gpcs-catch-up"), settingSlot: "", settingRetry: retryAttached})
+	return u.settings.change(map[string]string{
+		settingUpstream: u.conninfo(peer, "gpcs-catch-up"),
+		settingSlot:     "",
+		settingRetry:    retryAttached,
+	})
 }
 
 // Detach makes the standby stream from no server. It does not wait for the connection to end.
 func (u *Upstream) Detach() error {
-	err := u.settings.change(map[string]string{settingUpstream: "", settingSlot: "", settingRetry: retryDetached, settingStandbys: placeholderStandby})
+	err := u.settings.change(map[string]string{
+		settingUpstream: "",
+		settingSlot:     "",
+		settingRetry:    retryDetached,
+		settingStandbys: placeholderStandby,
+	})
 	// While it waits for a dead primary, this process ignores the reload, and would hold up a promotion.
 	u.processes.signal(syscall.SIGTERM, func(p process) bool { return strings.Contains(p.title, ": slotsync worker") })
 	return err
 }
 
-// EndReceiver ends the connection of a detached standby whose replay is held up. The server would do that only once the replay
-// needs more WAL. If a query holds it up, the server may connect once more at that time.
+// EndReceiver ends the connection of a detached standby whose replay is held up. The server would do that only once the
+// replay needs more WAL. If a query holds it up, the server may connect once more at that time.
 func (u *Upstream) EndReceiver() {
 	u.processes.signal(syscall.SIGTERM, func(p process) bool { return strings.Contains(p.title, ": walreceiver") })
 }

@@ -9,8 +9,9 @@ import (
 
 // upstreamGuard lets only the server of the managed data directory read upstreamFile.
 //
-// A copy of the database has the same configuration files. If it streamed under the node's name, it would confirm commits
-// that the node lacks. No setting can tell the two apart, so each path to upstreamFile resolves only for certain processes:
+// A copy of the database has the same configuration files. If it streamed under the node's name, it would confirm
+// commits that the node lacks. No setting can tell the two apart, so each path to upstreamFile resolves only for
+// certain processes:
 //
 //   - A server that the agent starts inherits a descriptor of the agent's directory, and uses /proc/self/fd.
 //   - For any other server of the data directory, manualFile has paths through /proc/self/task/PID.
@@ -42,8 +43,8 @@ func (g *upstreamGuard) hasDirDescriptor(pid int) (found bool) {
 	return found
 }
 
-// manualReaders returns the IDs of the processes that need manualFile. The startup process makes the connection, and each
-// new process inherits its settings from the main process.
+// manualReaders returns the IDs of the processes that need manualFile. The startup process makes the connection, and
+// each new process inherits its settings from the main process.
 func (g *upstreamGuard) manualReaders() (pids []int) {
 	main := g.processes.readPIDFile().pid
 	if main == 0 || g.hasDirDescriptor(main) {
@@ -66,8 +67,10 @@ func (g *upstreamGuard) updateManualUpstream() (changed bool, err error) {
 	if filepath.Dir(g.manualDir) == socketDir && !exists(socketDir) {
 		_ = g.makeSocketDir() // MkdirAll reports a failure
 	}
-	if err = os.MkdirAll(g.manualDir, 0o700); err == nil {
-		// The file exists even without readers, because PostgreSQL logs a missing one each time that it reads its settings.
+	err = os.MkdirAll(g.manualDir, 0o700)
+	if err == nil {
+		// The file exists even without readers, because PostgreSQL logs a missing one each time that it reads its
+		// settings.
 		changed, err = editFile(g.manualFile(), func(string) string { return text + "\n" })
 	}
 	if text == "" { // the agent's own server does not depend on the file

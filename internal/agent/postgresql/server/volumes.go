@@ -24,8 +24,9 @@ const (
 	// partialCopy is the one in which a copy grows. It is the only data that the agent ever deletes.
 	partialCopy = "gpcs-partial-copy"
 	// asideDir has the old data of a directory that cannot be renamed, in subdirectories that begin with asidePrefix.
-	// pg_basebackup and pgBackRest skip each name with the prefix of temporary files. pg_rewind does not copy those either,
-	// unless they are at the top of the data directory. The server removes them only from its own temporary directories.
+	// pg_basebackup and pgBackRest skip each name with the prefix of temporary files. pg_rewind does not copy those
+	// either, unless they are at the top of the data directory. The server removes them only from its own temporary
+	// directories.
 	asideDir    = "gpcs-replaced"
 	asidePrefix = "pgsql_tmp.replaced-"
 	// rewindDir has the database while pg_rewind runs.
@@ -37,7 +38,8 @@ const lostAndFound = "lost+found"
 
 func isMountPoint(name string) bool {
 	var info unix.Statx_t
-	return unix.Statx(unix.AT_FDCWD, name, unix.AT_SYMLINK_NOFOLLOW, 0, &info) == nil && info.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0
+	return unix.Statx(unix.AT_FDCWD, name, unix.AT_SYMLINK_NOFOLLOW, 0, &info) == nil &&
+		info.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0
 }
 
 func isWritable(dir string) bool {
@@ -46,7 +48,8 @@ func isWritable(dir string) bool {
 
 // staysInPlace reports whether an entry of a directory remains when the database is moved.
 func staysInPlace(dir, name string) bool {
-	return name == lostAndFound || name == partialCopy || name == asideDir || isMountPoint(filepath.Join(dir, name))
+	isReserved := name == lostAndFound || name == partialCopy || name == asideDir
+	return isReserved || isMountPoint(filepath.Join(dir, name))
 }
 
 // isEmptyDir reports whether a directory holds no part of a database.
@@ -67,8 +70,8 @@ func isEmptyDir(dir string) (bool, error) {
 	return err == nil, err
 }
 
-// moveEntries renames some entries of a directory into another one, and replaces nothing. The control file leaves first or
-// arrives last, so that no part of a database can be started.
+// moveEntries renames some entries of a directory into another one, and replaces nothing. The control file leaves first
+// or arrives last, so that no part of a database can be started.
 func moveEntries(from, to string, names []string, isArrival bool) error {
 	for _, isControl := range []bool{!isArrival, isArrival} {
 		for _, name := range names {
@@ -94,8 +97,8 @@ func movableEntries(dir string) []string {
 	return slices.DeleteFunc(listDir(dir), func(name string) bool { return staysInPlace(dir, name) })
 }
 
-// moveUp moves the result of a transfer from a subdirectory into dir, and removes the subdirectory. It drops the primary's
-// versions of the entries that stay in place.
+// moveUp moves the result of a transfer from a subdirectory into dir, and removes the subdirectory. It drops the
+// primary's versions of the entries that stay in place.
 func moveUp(dir, subdir string) error {
 	from := filepath.Join(dir, subdir)
 	for _, name := range listDir(from) {
@@ -114,7 +117,8 @@ func moveUp(dir, subdir string) error {
 // relink creates a symbolic link, or replaces it atomically.
 func relink(link, target string) error {
 	temporary := link + ".gpcs-new"
-	if err := errors.Join(removeIfExists(temporary), os.Symlink(target, temporary), os.Rename(temporary, link)); err != nil {
+	err := errors.Join(removeIfExists(temporary), os.Symlink(target, temporary), os.Rename(temporary, link))
+	if err != nil {
 		return err
 	}
 	return atomicfile.SyncDir(filepath.Dir(link))
@@ -140,10 +144,13 @@ func tablespacesIn(dataDir string) tablespaces {
 // versionEntries returns the entries of a tablespace's location that belong to a major version. A database of another
 // version may use the same location.
 func versionEntries(location, version string) []string {
-	return slices.DeleteFunc(listDir(location), func(name string) bool { return !strings.HasPrefix(name, "PG_"+version+"_") })
+	return slices.DeleteFunc(listDir(location), func(name string) bool {
+		return !strings.HasPrefix(name, "PG_"+version+"_")
+	})
 }
 
-// walVolume returns the directory of the WAL if that is separate from the data, and "" otherwise. walDir is as for Copy.
+// walVolume returns the directory of the WAL if that is separate from the data, and "" otherwise. walDir is as for
+// Copy.
 func (v *Volumes) walVolume(walDir string) string {
 	if isMountPoint(v.inData("pg_wal")) {
 		return v.inData("pg_wal")
@@ -153,8 +160,8 @@ func (v *Volumes) walVolume(walDir string) string {
 
 func (v *Volumes) walDirFile() string { return filepath.Join(v.Dir, "wal-directory") }
 
-// WALDir returns the target of pg_wal if that is a symbolic link, and "" otherwise. If the data directory has been emptied,
-// it returns the result of the last start.
+// WALDir returns the target of pg_wal if that is a symbolic link, and "" otherwise. If the data directory has been
+// emptied, it returns the result of the last start.
 func (v *Volumes) WALDir() string {
 	link := v.inData("pg_wal")
 	if !exists(link) {
