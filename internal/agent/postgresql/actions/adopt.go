@@ -33,8 +33,10 @@ func (i *instance) readStoppedCluster(ctx context.Context) (*view, error) {
 func (i *instance) inspectForAdoption(ctx context.Context, found *postgresql.Installation) (err error) {
 	s := i.newServer()
 	found.HighestTimeline = max(found.HighestTimeline, i.recordCopy().record().Timeline.ID)
-	if version := s.DataVersion(); version != "" && version != found.Version { // pg_controldata does not always notice that
-		found.Kind, found.IsRestored = postgresql.Incomplete, false
+	if version := s.DataVersion(); version != "" && version != found.Version {
+		// pg_controldata does not always notice that.
+		found.Kind = postgresql.Incomplete
+		found.IsRestored = false
 	}
 	if found.IsRestored || found.Kind == postgresql.OfStandby {
 		found.RecoveryTarget, err = s.Config.RecoveryTarget(ctx)
@@ -70,7 +72,8 @@ func (i *instance) recoverData(ctx context.Context, found *postgresql.Installati
 		return err
 	}
 	if !isDone {
-		found.IsRecovering, found.Progress = true, s.Recovery.Progress()
+		found.IsRecovering = true
+		found.Progress = s.Recovery.Progress()
 		return nil
 	}
 	*found, err = i.inspect(ctx)
@@ -85,22 +88,26 @@ func (i *instance) adoptData(ctx context.Context, found postgresql.Installation)
 		return err
 	}
 	control, err := i.server.Data.ReadControl(ctx)
+	if err != nil {
+		return err
+	}
+	// The parameters have what the command saw in its earlier steps.
 	stored, _ := postgresql.ParseRecord(v.stored) // a damaged record is replaced
 	switch {
-	case err != nil:
-		return err
 	case strconv.FormatInt(stored.Generation, 10) != i.param(postgresql.GenerationParameter):
 		return errors.New("the database has run since the command began")
-	case found.System != i.param(postgresql.SystemParameter) || fmt.Sprint(found.Timeline) != i.param(postgresql.TimelineParameter):
+	case found.System != i.param(postgresql.SystemParameter),
+		fmt.Sprint(found.Timeline) != i.param(postgresql.TimelineParameter):
 		return errors.New("the data directory has been replaced since its recovery")
 	case found.IsRunning || found.Kind != postgresql.OfPrimary || !control.IsShutDown():
 		return errors.New("the server has not shut down cleanly after its recovery")
 	}
 	next := v.Record.Adopt(i.node(), found.Data(), control.Checkpoint(), time.Now())
-	if next.Generation++; next.ID == "" {
+	next.Generation++
+	if next.ID == "" {
 		next.ID = postgresql.NewRecordID(rand.Text())
 	}
-	if err := i.replaceRecord(ctx, v, next.String()); err != nil {
+	if err := i.replaceRecord(ctx, v, next); err != nil {
 		return err
 	}
 	// No other node can be promoted under this record, so this one may start without an absent peer.
@@ -117,16 +124,19 @@ func (i *instance) acceptAdoption(ctx context.Context, found postgresql.Installa
 	if !v.Record.HasPrimary() || v.Record.Primary == i.node() {
 		return server.Keep{}, errors.New("the record names no other node whose data has been adopted")
 	}
-	return server.Keep{Configuration: v.Record.KeepsConfiguration(found.Data()) && found.System != ""},
-		i.storeFile(recordFile, i.recordCopy().with(v.Record, false))
+	keep := server.Keep{Configuration: v.Record.KeepsConfiguration(found.Data()) && found.System != ""}
+	return keep, i.storeFile(recordFile, i.recordCopy().with(v.Record, false))
 }
 
-// isRestored reports whether an administrator has restored a backup into the data directory for a recovery. A start as a
-// standby would discard its signal file and its target.
+// isRestored reports whether an administrator has restored a backup into the data directory for a recovery. A start as
+// a standby would discard its signal file and its target.
 func (i *instance) isRestored() bool {
 	signal, err := i.host.readFile(filepath.Join(i.server.DataDir, server.RecoverySignal))
-	return err == nil && server.IsSignalOfRestore(signal) && !i.server.Data.IsStandby() &&
-		(i.server.Data.AwaitsFirstStart() || i.recordCopy().Record != "")
+	requestsRecovery := err == nil && server.IsSignalOfRestore(signal)
+	if !requestsRecovery || i.server.Data.IsStandby() {
+		return false
+	}
+	return i.server.Data.AwaitsFirstStart() || i.recordCopy().Record != ""
 }
 
 // restoredData returns the results of identify for a restored backup.

@@ -43,7 +43,8 @@ type archiveRound struct {
 // only logged, because the database works without its archive.
 func (i *instance) tendArchive(v *view) {
 	var last archiveRound
-	if i.runDir.load(archiveProcess.file, &last); last.IsOff || v.me.IsUnmanaged {
+	i.runDir.load(archiveProcess.file, &last)
+	if last.IsOff || v.me.IsUnmanaged {
 		return
 	}
 	if last.WALKeep != nil {
@@ -52,7 +53,8 @@ func (i *instance) tendArchive(v *view) {
 		}
 	}
 	state := i.server.Archive.List()
-	isIdle := state.IsSettled() && (!i.session.IsPrimary || len(state.Ready) == 0) && !i.isLookupDue()
+	hasQueue := i.session.IsPrimary && len(state.Ready) > 0
+	isIdle := state.IsSettled() && !hasQueue && !i.isLookupDue()
 	if isIdle && last.Record.Timeline == v.Record.Timeline && last.Error == "" {
 		return
 	}
@@ -61,7 +63,8 @@ func (i *instance) tendArchive(v *view) {
 		if n.Name == i.node() || !n.Started {
 			continue
 		}
-		if next.Peers = append(next.Peers, n.Name); n.Status.State == postgresql.Streaming {
+		next.Peers = append(next.Peers, n.Name)
+		if n.Status.State == postgresql.Streaming {
 			next.Sources = append(next.Sources, n.Name)
 		}
 	}
@@ -100,8 +103,8 @@ func (i *instance) archiveAdvice() string {
 	if !i.server.Archive.HasRefusedFiles() {
 		return cmp.Or(i.damageAdvice(), i.timelineAdvice(), i.scriptAdvice())
 	}
-	return fmt.Sprintf("the archive has refused the WAL files in %s. Delete them once you have verified that it has them in full",
-		i.server.Archive.RefusedDir())
+	return fmt.Sprintf("the archive has refused the WAL files in %s. "+
+		"Delete them once you have verified that it has them in full", i.server.Archive.RefusedDir())
 }
 
 // damageAdvice returns a note for the status if the last copy has found wrong checksums, or "".
@@ -117,13 +120,14 @@ func (i *instance) damageAdvice() string {
 
 // closeArchive ends any round, and prepares the stopped server for a start as a standby.
 func (i *instance) closeArchive(ctx context.Context) {
-	if err := errors.Join(i.kill(ctx, archiveProcess), i.runDir.remove(watchFile), i.server.Archive.Close(ctx)); err != nil {
+	err := errors.Join(i.kill(ctx, archiveProcess), i.runDir.remove(watchFile), i.server.Archive.Close(ctx))
+	if err != nil {
 		i.logf("cannot update the backlog of the archive: %v", err) // the stored one is still true
 	}
 }
 
-// leaveWorkToSuccessor shortens the shutdown of the primary if a standby can serve the consumers, and if every standby would archive
-// the remaining files.
+// leaveWorkToSuccessor shortens the shutdown of the primary if a standby can serve the consumers, and if every standby
+// would archive the remaining files.
 func (i *instance) leaveWorkToSuccessor(v *view) {
 	stopping := strings.Fields(i.meta("notify_stop_uname"))
 	standbys := slices.DeleteFunc(slices.Clone(v.Nodes), func(n postgresql.Node) bool {
@@ -141,7 +145,8 @@ func (i *instance) leaveWorkToSuccessor(v *view) {
 // runArchiveRound is the main function of a round's process.
 func (i *instance) runArchiveRound(ctx context.Context) error {
 	var r archiveRound
-	if i.runDir.load(archiveProcess.file, &r); i.session == nil || !r.Record.HasPrimary() {
+	i.runDir.load(archiveProcess.file, &r)
+	if i.session == nil || !r.Record.HasPrimary() {
 		return fmt.Errorf("the action %s is only for the agent's own use", archiveProcess.action)
 	}
 	ctx, cancel := context.WithTimeout(ctx, roundTimeout)
@@ -153,11 +158,13 @@ func (i *instance) runArchiveRound(ctx context.Context) error {
 	switch {
 	case err != nil:
 	case local.IsOff():
-		r.IsOff, err = true, i.server.Archive.ApplyPlan(ctx, postgresql.ArchivePlan{})
+		r.IsOff = true
+		err = i.server.Archive.ApplyPlan(ctx, postgresql.ArchivePlan{})
 	case local.IsPrimary:
 		err = i.archiveBacklog(ctx, r, local)
 	default:
-		if err = i.copyBacklog(ctx, r.Record, local); i.isLookupDue() {
+		err = i.copyBacklog(ctx, r.Record, local)
+		if i.isLookupDue() {
 			i.lookUpTimelines(ctx, r.Record.Timeline.ID, postgresql.LookupTimeout)
 		}
 	}
@@ -179,13 +186,17 @@ type peerArchive struct {
 func (i *instance) readPeerArchive(ctx context.Context, r postgresql.Record, node string) (a peerArchive, err error) {
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
-	if a.peer, err = i.peer(r, node); err == nil {
+	a.peer, err = i.peer(r, node)
+	if err == nil {
 		a.ArchiveState, err = i.server.Archive.Read(ctx, a.peer)
 	}
-	if err == nil && node == r.Primary && (!a.IsPrimary || a.History.Last() != r.Timeline) {
-		err = fmt.Errorf("%s is no longer the primary", node)
+	if err != nil || node != r.Primary {
+		return a, err
 	}
-	return a, err
+	if !a.IsPrimary || a.History.Last() != r.Timeline {
+		return a, fmt.Errorf("%s is no longer the primary", node)
+	}
+	return a, nil
 }
 
 // copyBacklog gives a standby the primary's backlog, and the listed files that the standby lacks.
@@ -211,7 +222,8 @@ func (i *instance) archiveBacklog(ctx context.Context, r archiveRound, local pos
 			if err != nil { // the next round tries again
 				continue
 			}
-			if standbys = append(standbys, standby.ArchiveState); slices.Contains(r.Sources, node) {
+			standbys = append(standbys, standby.ArchiveState)
+			if slices.Contains(r.Sources, node) {
 				sources = append(sources, standby)
 			}
 		}
@@ -234,13 +246,14 @@ func (i *instance) archiveBacklog(ctx context.Context, r archiveRound, local pos
 // fetchPending copies unarchived files that this node lacks, because they are older than its last copy or rewind.
 func (i *instance) fetchPending(ctx context.Context, b postgresql.Backlog, local postgresql.ArchiveState,
 	sources []peerArchive) (problems error) {
-	began, isArchiverIdle := time.Now(), local.IsPrimary && len(local.Ready) == 0
+	began := time.Now()
+	isArchiverIdle := local.IsPrimary && len(local.Ready) == 0
 	for _, name := range b.Pending {
 		if local.Files[name] || !local.HasPassed(name) {
 			continue
 		}
 		// A primary with little free space still fetches one file at a time.
-		hasRoom := i.server.Volumes.HasRoomForBacklog(i.params) || isArchiverIdle && !i.server.Volumes.IsLowOnSpace()
+		hasRoom := i.server.Volumes.HasRoomForBacklog(i.params) || (isArchiverIdle && !i.server.Volumes.IsLowOnSpace())
 		if time.Since(began) > fetchTime || !hasRoom {
 			break
 		}

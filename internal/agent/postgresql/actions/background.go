@@ -33,7 +33,8 @@ func (d runDir) openLock(b background) (lock *os.File, err error) {
 		return err
 	})
 	if err == nil {
-		if err = syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
+		err = syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
+		if err != nil {
 			_ = lock.Close() // nothing was written
 		}
 	}
@@ -61,7 +62,10 @@ func (linuxHost) spawn(i *instance, b background, input any) error {
 		return err
 	}
 	cmd := exec.Command("/proc/self/exe", b.action)
-	cmd.Args[0], cmd.Dir, cmd.ExtraFiles, cmd.SysProcAttr = i.Program, "/", []*os.File{lock}, &syscall.SysProcAttr{Setsid: true}
+	cmd.Args[0] = i.Program
+	cmd.Dir = "/"
+	cmd.ExtraFiles = []*os.File{lock}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if log, err := i.server.Log.Open(); err == nil {
 		defer log.Close()
 		cmd.Stderr = log
@@ -74,7 +78,8 @@ func (linuxHost) spawn(i *instance, b background, input any) error {
 
 func (linuxHost) sendKill(d runDir, b background) {
 	var pid int
-	if d.load(b.file+".pid", &pid); pid > 1 {
+	d.load(b.file+".pid", &pid)
+	if pid > 1 {
 		_ = syscall.Kill(-pid, syscall.SIGKILL) // the lock shows the result
 	}
 }

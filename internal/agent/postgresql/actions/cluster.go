@@ -1,7 +1,6 @@
 package actions
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,21 +11,23 @@ import (
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/agent/postgresql/server"
 	"gpcs/internal/cib"
-	"gpcs/internal/cib/dbrecord"
 	"gpcs/internal/cib/model"
 )
 
 // toolTimeout limits a request to the cluster, which waits while a node is silent. Other actions queue behind this one.
 const toolTimeout = 5 * time.Second
 
+// node returns the name of this node.
 func (i *instance) node() string { return i.meta("on_node") }
 
+// tool runs a Pacemaker or Corosync tool as root, and returns its output.
 func (i *instance) tool(ctx context.Context, name string, args ...string) (output string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, toolTimeout)
 	defer cancel()
 	err = server.AsRoot(func() error {
 		var status int
-		if output, status = i.Tool(ctx, name, args...); status != 0 {
+		output, status = i.Tool(ctx, name, args...)
+		if status != 0 {
 			return fmt.Errorf("%s %s exited with status %d", name, args[0], status)
 		}
 		return nil
@@ -37,9 +38,12 @@ func (i *instance) tool(ctx context.Context, name string, args ...string) (outpu
 // view is the cluster as one action sees it. Changes that the action makes are applied to it.
 type view struct {
 	postgresql.Cluster
-	stored string // the text of the record in the CIB
-	me     *postgresql.Node
-	model  *model.Cluster
+	// stored is the text of the record in the CIB, on which replaceRecord makes its change conditional. Record differs
+	// from it if this node's copy is later, or if the text is damaged.
+	stored string
+	// me is this node's element of Nodes.
+	me    *postgresql.Node
+	model *model.Cluster
 }
 
 // errNoCluster marks an error in reaching the cluster, which says nothing about the database.
@@ -65,7 +69,8 @@ func (i *instance) readCluster(ctx context.Context) (*view, error) {
 		return nil, err
 	}
 	v := &view{stored: postgresql.RecordText(unpacked.Document(), i.primitive()), model: unpacked}
-	if v.Cluster, err = postgresql.ReadCluster(unpacked, i.primitive()); err != nil {
+	v.Cluster, err = postgresql.ReadCluster(unpacked, i.primitive())
+	if err != nil { // the record is damaged, so any node's copy supersedes it
 		i.logf("%v", err)
 		v.Record = postgresql.Record{}
 	}
@@ -78,94 +83,10 @@ func (i *instance) readCluster(ctx context.Context) (*view, error) {
 		}
 	}
 	if v.me == nil {
-		return nil, failure{errInstalled, fmt.Errorf("%q is not a cluster node. The agent does not run on remote nodes", i.node())}
+		err := fmt.Errorf("%q is not a cluster node. The agent does not run on remote nodes", i.node())
+		return nil, failure{errInstalled, err}
 	}
 	return v, nil
-}
-
-// syncCluster reads the CIB, and brings the older of its record and this node's copy up to date.
-func (i *instance) syncCluster(ctx context.Context) (*view, error) {
-	v, err := i.readCluster(ctx)
-	if err != nil || v.isDeleted() {
-		return v, err
-	}
-	if stored, _ := postgresql.ParseRecord(v.stored); stored.String() != v.Record.String() {
-		i.logf("the CIB has an outdated record; restoring this node's copy")
-		err := i.replaceRecord(ctx, v, v.Record.String())
-		if err != nil { // another node may have been faster
-			if again, _ := i.readCluster(ctx); again != nil && again.stored == again.Record.String() {
-				return again, nil
-			}
-		}
-		return v, err
-	}
-	if v.Record.HasPrimary() && i.recordCopy().Record != v.Record.String() {
-		i.keepCopy(v.Record, false)
-	}
-	return v, nil
-}
-
-func (i *instance) keepCopy(r postgresql.Record, isWritten bool) {
-	if err := i.storeFile(recordFile, i.recordCopy().with(r, isWritten)); err != nil {
-		i.logf("cannot keep a copy of the record: %v", err)
-	}
-}
-
-// replaceRecord stores text as the record, provided that the partition has quorum and that the record is still the one that
-// was read. The DC evaluates both conditions together with the change.
-func (i *instance) replaceRecord(ctx context.Context, v *view, text string) error {
-	name := postgresql.RecordName(i.primitive())
-	pair := string(cib.Print(cib.NewElement("nvpair", "id", name, "name", name, "value", text)))
-	sets := "/cib[@have-quorum='1']/configuration/crm_config/cluster_property_set"
-	var err error
-	if v.stored == "" {
-		set := string(cib.Print(cib.NewElement(cib.PropertySet, "id", postgresql.RecordSet)))
-		if _, err = i.tool(ctx, "cibadmin", "--modify", "--allow-create", "--scope=crm_config", "--xml-text="+set); err == nil {
-			_, err = i.tool(ctx, "cibadmin", "--create", "--xml-text="+pair, fmt.Sprintf("--xpath=%s[@id='%s']", sets, postgresql.RecordSet))
-		}
-	} else {
-		_, err = i.tool(ctx, "cibadmin", "--replace", "--xml-text="+pair, "--xpath="+sets+"/"+dbrecord.Selector(name, v.stored))
-	}
-	if err != nil {
-		return fmt.Errorf("%w: store the record in the CIB: %w", errNoCluster, err)
-	}
-	v.stored = text
-	return nil
-}
-
-// writeRecord stores the next generation of the record.
-func (i *instance) writeRecord(ctx context.Context, v *view, r postgresql.Record) error {
-	r.Generation = v.Record.Generation + 1
-	// If the result stays unknown, an earlier acknowledgement no longer says what the CIB has.
-	if err := i.updateSession(func(s *session) { s.Written = "" }); err != nil {
-		return err
-	}
-	isShared := v.PermitsSuccessor(r)
-	if isShared {
-		if err := i.withdrawSoleClaim(); err != nil {
-			return err
-		}
-	}
-	if err := i.replaceRecord(ctx, v, r.String()); err != nil {
-		return err
-	}
-	i.logf("recorded %s", r)
-	v.Record = r
-	i.keepCopy(r, !isShared)
-	return i.updateSession(func(s *session) { s.Written = r.Decision() })
-}
-
-// withdrawSoleClaim must succeed before a primary that ran alone makes the promotion of another node possible. It could
-// otherwise start alone later, and trust its outdated copy of the record.
-func (i *instance) withdrawSoleClaim() error {
-	c := i.recordCopy()
-	// A file that release 0.4.0 has stored can have Written with any record. Elections ignore the flag unless the primary
-	// ran alone, so it is left as it is, and a full disk does not prevent the seal.
-	if r := c.record(); !c.Written || len(r.Standbys) > 0 || r.Asynchronous {
-		return nil
-	}
-	c.Written = false
-	return i.storeFile(recordFile, c)
 }
 
 // setAttribute sets a transient attribute of this node, or deletes it if value is empty.
@@ -174,26 +95,33 @@ func (i *instance) setAttribute(ctx context.Context, name, value string) error {
 	if value == "" {
 		change = "--delete"
 	}
-	if _, err := i.tool(ctx, "crm_attribute", change, "--lifetime=reboot", "--node="+i.node(), "--name="+name); err != nil {
+	_, err := i.tool(ctx, "crm_attribute", change, "--lifetime=reboot", "--node="+i.node(), "--name="+name)
+	if err != nil {
 		return fmt.Errorf("%w: %w", errNoCluster, err)
 	}
 	return nil
 }
 
-// publish sets this instance's status, unless the CIB already has it.
+// publish completes a status with the fields that do not depend on the instance's activity, and sets the attribute,
+// unless the CIB already has that value.
 func (i *instance) publish(ctx context.Context, v *view, s postgresql.Status) error {
 	if i.isSealed(v) {
-		s.Sealed, s.SealedAt = true, i.session.SealedAt
+		s.Sealed = true
+		s.SealedAt = i.session.SealedAt
 	}
-	before := v.me.Status
 	s.IsLowOnSpace = i.server.Volumes.IsLowOnSpace()
-	s.Result, s.HasBacklog = i.lastResult(), i.server.Data.HasBacklogFile()
-	s.Password, s.HasRolePassword = i.passwords.Fingerprint, i.hasRolePassword()
-	v.me.Status = s
+	s.Result = i.lastResult()
+	s.HasBacklog = i.server.Data.HasBacklogFile()
+	s.Password = i.passwords.Fingerprint
+	s.HasRolePassword = i.hasRolePassword()
+
+	before := v.me.Status
+	v.me.Status = s // without a status, this instance would count as one that may have a later record
 	// The attribute is removed when the node leaves the cluster, which is when it can miss a change.
-	s.HasCurrentRecord = before.HasCurrentRecord || v.Quorate && len(v.MayHaveLaterRecord(i.quorumRule())) == 0 ||
-		i.hasSavedMembership(ctx, v)
-	if v.me.Status = postgresql.ParseStatus(s.String()); v.me.Status == before {
+	s.HasCurrentRecord = before.HasCurrentRecord || i.hasCurrentRecord(ctx, v)
+
+	v.me.Status = postgresql.ParseStatus(s.String()) // as the CIB will have it, with a shortened note
+	if v.me.Status == before {
 		return i.publishReadScore(ctx, v)
 	}
 	if s.State != before.State || s.Note != before.Note {
@@ -205,19 +133,19 @@ func (i *instance) publish(ctx context.Context, v *view, s postgresql.Status) er
 	return i.publishReadScore(ctx, v)
 }
 
-// isSealed reports whether this instance must not follow a primary under the current record.
-func (i *instance) isSealed(v *view) bool {
-	return i.session.Sealed && i.session.SealedAt == v.Record.Generation
-}
-
 func (i *instance) scoreAttribute() string { return "master-" + i.primitive() }
 
+// setScore sets this instance's promotion score, unless the CIB already has it.
 func (i *instance) setScore(ctx context.Context, v *view, score int) error {
 	if v.me.Score == score {
 		return nil
 	}
 	v.me.Score = score
-	return i.setAttribute(ctx, i.scoreAttribute(), cmp.Or(map[int]string{postgresql.IneligibleScore: "-INFINITY"}[score], strconv.Itoa(score)))
+	text := strconv.Itoa(score)
+	if score == postgresql.IneligibleScore {
+		text = "-INFINITY"
+	}
+	return i.setAttribute(ctx, i.scoreAttribute(), text)
 }
 
 // report publishes a status and a score.
@@ -228,9 +156,16 @@ func (i *instance) report(ctx context.Context, v *view, s postgresql.Status, sco
 	return i.setScore(ctx, v, score)
 }
 
+// election returns the election with this node as the candidate. binding is as in postgresql.Election.
 func (i *instance) election(v *view, binding bool) postgresql.Election {
 	c := i.recordCopy()
-	return postgresql.Election{Cluster: v.Cluster, Candidate: i.node(), Quorum: i.quorumRule(), Binding: binding,
-		WroteRecord: c.Written && c.record().Decision() == v.Record.Decision(), HasFailed: i.hasFailedPromotion(v.Record),
-		From: i.params.From}
+	return postgresql.Election{
+		Cluster:     v.Cluster,
+		Candidate:   i.node(),
+		Quorum:      i.quorumRule(),
+		Binding:     binding,
+		WroteRecord: c.Written && c.record().Decision() == v.Record.Decision(),
+		HasFailed:   i.hasFailedPromotion(v.Record),
+		From:        i.params.From,
+	}
 }

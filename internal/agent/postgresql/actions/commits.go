@@ -7,9 +7,10 @@ import (
 	"gpcs/internal/agent/postgresql"
 )
 
-// secureSubscriptions makes the commits of the primary's subscriptions wait like all others. It returns the unsafe settings that
-// remain, which are the administrator's, or could not be changed.
-func (i *instance) secureSubscriptions(ctx context.Context, v *view, settings postgresql.Settings) (remaining postgresql.Settings) {
+// secureSubscriptions makes the commits of the primary's subscriptions wait like all others. It returns the unsafe
+// settings that remain, which are the administrator's, or could not be changed.
+func (i *instance) secureSubscriptions(ctx context.Context, v *view,
+	settings postgresql.Settings) (remaining postgresql.Settings) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	for _, s := range settings.Unsafe(i.params.Mode) {

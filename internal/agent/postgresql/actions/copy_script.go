@@ -12,9 +12,9 @@ import (
 	"gpcs/internal/agent/postgresql/wal"
 )
 
-// This file builds a standby with the administrator's script. The node may still be in the synchronous set, and a backup lacks
-// commits that the node has confirmed. Its data therefore counts as incomplete until it has all WAL that the primary had when
-// the old data was moved aside.
+// This file builds a standby with the administrator's script. The node may still be in the synchronous set, and a
+// backup lacks commits that the node has confirmed. Its data therefore counts as incomplete until it has all WAL that
+// the primary had when the old data was moved aside.
 
 const (
 	// catchUpStallTime is how long a restored server may make no progress.
@@ -25,7 +25,12 @@ const (
 
 // copyByScript fills the empty data directory, and leaves the server stopped.
 func (w *worker) copyByScript(ctx context.Context, primary server.Peer, walDir string) error {
-	unfinished := origin{RecordID: w.job.Record.ID, Overrides: w.job.Record.Overrides, IsRewinding: true, WALDir: walDir}
+	unfinished := origin{
+		RecordID:    w.job.Record.ID,
+		Overrides:   w.job.Record.Overrides,
+		IsRewinding: true,
+		WALDir:      walDir,
+	}
 	if err := w.storeFile(originFile, unfinished); err != nil {
 		return err
 	}
@@ -53,8 +58,8 @@ func (w *worker) copyByScript(ctx context.Context, primary server.Peer, walDir s
 	return w.job.Record.CheckRestored(data, up.Upstream)
 }
 
-// catchUpBackup replays the WAL up to end. It comes from the archive, and the rest from the primary, through a connection that
-// confirms no commit.
+// catchUpBackup replays the WAL up to end. It comes from the archive, and the rest from the primary, through a
+// connection that confirms no commit.
 func (w *worker) catchUpBackup(ctx context.Context, primary server.Peer, end wal.LSN) error {
 	settings, err := w.server.Copier.CatchUpSettings(ctx, w.job.Record.Timeline.ID)
 	if err == nil {
@@ -77,14 +82,16 @@ func (w *worker) catchUpBackup(ctx context.Context, primary server.Peer, end wal
 		case state.Replayed >= end:
 			return true, nil
 		case state.IsOutgrown: // the next start has the higher limits
-			if err := errors.Join(w.stopServer(ctx), w.launch(ctx, settings...), w.server.Upstream.FetchFrom(primary)); err != nil {
+			err := errors.Join(w.stopServer(ctx), w.launch(ctx, settings...), w.server.Upstream.FetchFrom(primary))
+			if err != nil {
 				return false, err
 			}
 		case state.Replayed > first:
 			w.progress(50 + int64(50*(state.Replayed-first)/(end-first)))
 		}
 		if progress.observe(fmt.Sprint(state.Replayed, w.server.Archive.List().NewestMarked())) > catchUpStallTime {
-			return false, fmt.Errorf("the backup does not catch up with the primary. Check restore_command: %s", w.server.Log.ConnectionProblem())
+			return false, fmt.Errorf("the backup does not catch up with the primary. Check restore_command: %s",
+				w.server.Log.ConnectionProblem())
 		}
 		return false, w.server.Processes.CheckAlive()
 	})
@@ -108,8 +115,8 @@ func (i *instance) scriptAdvice() string {
 	return fmt.Sprintf("it was copied from the primary, because %s. Correct that, and delete %s", problem, file)
 }
 
-// tryScript reports whether the script has built the standby. Otherwise the data directory is empty again, unless there is
-// an error.
+// tryScript reports whether the script has built the standby. Otherwise the data directory is empty again, unless there
+// is an error.
 func (w *worker) tryScript(ctx context.Context, primary server.Peer, walDir string) (isDone bool, err error) {
 	failure := w.copyByScript(ctx, primary, walDir)
 	if failure == nil {

@@ -20,13 +20,16 @@ func (c Call) layoutFile(resource string) string {
 }
 
 func (c Call) lastLayout(resource string) (l server.Layout) {
-	_ = server.AsRoot(func() error { return loadJSON(c.host, c.layoutFile(resource), &l) }) // there is none before the first start
+	// There is none before the first start.
+	_ = server.AsRoot(func() error { return loadJSON(c.host, c.layoutFile(resource), &l) })
 	return l
 }
 
-func (c Call) locate(ctx context.Context, owner server.Owner, resource string, p postgresql.Params) (server.Layout, error) {
+func (c Call) locate(ctx context.Context, owner server.Owner, resource string,
+	p postgresql.Params) (server.Layout, error) {
 	locator := server.Locator{Root: c.Root, Owner: owner, PGData: p.PGData, BinDir: p.BinDir}
-	if !c.isPreparation() || c.isForExistingResource() || resource != c.primitive() { // a new resource inherits nothing from a deleted one
+	isNewResource := c.isPreparation() && !c.isForExistingResource() && resource == c.primitive()
+	if !isNewResource { // a new resource inherits nothing from a deleted one
 		locator.Last = c.lastLayout(resource)
 	}
 	return locator.Find(ctx)
@@ -85,13 +88,15 @@ func (i *instance) configuredRival(ctx context.Context, v *view, data postgresql
 		id := r.ConfiguredID()
 		cluster, _ := postgresql.ReadCluster(v.model, id) // a damaged record claims nothing
 		origin, _ := i.originIn(server.AgentDir(i.server.Layout, i.server.Owner, id))
-		claim := postgresql.DirectoryClaim{Cluster: cluster, Position: position, HoldsData: data.IsUsed() &&
-			data.System == cluster.Record.System && (origin.RecordID == cluster.Record.ID || cluster.Record.Names(i.node()))}
+		isItsDatabase := data.IsUsed() && data.System == cluster.Record.System
+		hasRunHere := origin.RecordID == cluster.Record.ID || cluster.Record.Names(i.node())
+		claim := postgresql.DirectoryClaim{Cluster: cluster, Position: position, HoldsData: isItsDatabase && hasRunHere}
 		if id == i.primitive() {
 			own = claim
 			continue
 		}
-		params, _ := postgresql.ParseParams(v.model.Params(r, v.model.Node(i.node())).Get) // the paths are set despite errors
+		// The paths are set despite errors.
+		params, _ := postgresql.ParseParams(v.model.Params(r, v.model.Node(i.node())).Get)
 		if layout, _ := i.locate(ctx, i.server.Owner, id, params); server.IsSameDir(layout.DataDir, i.server.DataDir) {
 			others = append(others, claim)
 		}
@@ -109,8 +114,8 @@ func (i *instance) refuseRival(rival string) error {
 	if rival == "" {
 		return nil
 	}
-	return failure{errInstalled, fmt.Errorf("the resource '%s' already manages %s. A second resource needs its own server "+
-		"and pgdata", rival, i.server.DataDir)}
+	return failure{errInstalled, fmt.Errorf("the resource '%s' already manages %s. "+
+		"A second resource needs its own server and pgdata", rival, i.server.DataDir)}
 }
 
 // claimDirectory starts the session, unless another resource has started one for the same directory.
@@ -118,7 +123,8 @@ func (i *instance) claimDirectory() error {
 	var lock *os.File
 	err := server.AsRoot(func() (err error) {
 		parent := filepath.Dir(i.runDir.path)
-		if err = os.MkdirAll(parent, 0o755); err == nil {
+		err = os.MkdirAll(parent, 0o755)
+		if err == nil {
 			lock, err = os.OpenFile(filepath.Join(parent, "postgresql.lock"), os.O_RDONLY|os.O_CREATE, 0o600)
 		}
 		return err

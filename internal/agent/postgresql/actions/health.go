@@ -91,14 +91,21 @@ func (i *instance) assessStandby(ctx context.Context, v *view, state server.Stan
 	if state.Streaming && state.Known > state.Replayed && !state.IsHeld() {
 		position = state.Replayed.String()
 	}
-	if err := i.updateSession(func(s *session) { in.IsStalled = s.Replay.observe(position) > postgresql.ReplayStallTime }); err != nil {
+	err := i.updateSession(func(s *session) { in.IsStalled = s.Replay.observe(position) > postgresql.ReplayStallTime })
+	if err != nil {
 		i.logf("%v", err)
 	}
-	status.HasConfigError = state.ConfigError != "" || in.FileError != "" && state.IsHeld()
+	// A seal stops a server whose replay is held up, and one with an error in its files would not start again.
+	wouldStayStopped := in.FileError != "" && state.IsHeld()
+	status.HasConfigError = state.ConfigError != "" || wouldStayStopped
 	if obstacle := v.Obstacle(i.node(), in); obstacle != "" {
-		status.IsUnready, status.IsAdvice, status.Note = true, true, obstacle
-	} else if advice := i.archiveAdvice(); advice != "" && state.Streaming && status.Note == "" { // from its time as the primary
-		status.IsAdvice, status.Note = true, advice
+		status.IsUnready = true
+		status.IsAdvice = true
+		status.Note = obstacle
+	} else if advice := i.archiveAdvice(); advice != "" && state.Streaming && status.Note == "" {
+		// From its time as the primary.
+		status.IsAdvice = true
+		status.Note = advice
 	}
 	if c, err := i.corosync(); err == nil && c.Device() != nil {
 		output, _ := i.tool(ctx, "corosync-quorumtool", "-s") // after an error, the output shows no missing vote
@@ -112,7 +119,8 @@ func (i *instance) reassess(ctx context.Context, v *view) error {
 	defer cancel()
 	status := v.me.Status
 	if state, err := i.server.SQL.ReadStandby(short); err == nil && status.State == postgresql.Streaming {
-		if i.assessStandby(ctx, v, state, &status); !status.IsSound() {
+		i.assessStandby(ctx, v, state, &status)
+		if !status.IsSound() {
 			return i.report(ctx, v, status, postgresql.IneligibleScore)
 		}
 	}
@@ -127,9 +135,12 @@ func (i *instance) unreachableStandbys(ctx context.Context, v *view, senders []p
 	}
 	var nodes []string
 	for _, n := range v.Nodes {
-		isConnected := slices.ContainsFunc(senders, func(s postgresql.Sender) bool { return s.Name == postgresql.StandbyName(n.Name) })
+		isConnected := slices.ContainsFunc(senders, func(s postgresql.Sender) bool {
+			return s.Name == postgresql.StandbyName(n.Name)
+		})
 		peer, err := i.peer(v.Record, n.Name)
-		if err == nil && isConnected && n.Status.State == postgresql.Streaming && !i.server.Peers.CanReach(ctx, peer) {
+		isFollowing := isConnected && n.Status.State == postgresql.Streaming
+		if err == nil && isFollowing && !i.server.Peers.CanReach(ctx, peer) {
 			nodes = append(nodes, n.Name)
 		}
 	}
@@ -157,8 +168,8 @@ func (i *instance) checkSessions(ctx context.Context) error {
 	return nil
 }
 
-// noteFailedPromotion makes this node the last choice until the record changes. The cluster restarts the instance after the
-// failure, and could otherwise choose it again and again.
+// noteFailedPromotion makes this node the last choice until the record changes. The cluster restarts the instance after
+// the failure, and could otherwise choose it again and again.
 func (i *instance) noteFailedPromotion(r postgresql.Record) error {
 	dir, name := i.lastingFile("failure")
 	return dir.store(name, r.Decision())

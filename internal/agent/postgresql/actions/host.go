@@ -57,8 +57,11 @@ func (linuxHost) findServer(ctx context.Context, c Call, params postgresql.Param
 	var layout server.Layout
 	if s != nil {
 		layout = s.Layout
-	} else if layout, err = c.locate(ctx, owner, c.primitive(), params); layout.DataDir == "" {
-		return nil, err
+	} else {
+		layout, err = c.locate(ctx, owner, c.primitive(), params)
+		if layout.DataDir == "" {
+			return nil, err
+		}
 	}
 	options := server.Options{Layout: layout, Owner: owner, Resource: c.primitive(), Root: c.Root, TLS: params.TLS}
 	if c.Action == jobAction {

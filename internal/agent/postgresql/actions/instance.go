@@ -32,13 +32,19 @@ type session struct {
 	// Layout is kept, because RHEL's configuration is in the data directory, and is missing during a copy.
 	Layout server.Layout
 	// ExpectsServer is true if it is a failure that the server is not running.
+	// An action sets it when it starts the server. It clears it when it leaves the server stopped, or starts a job that
+	// may.
 	ExpectsServer bool
-	IsPrimary     bool
+	// IsPrimary is true from the end of a promotion until the demotion has stopped the server. The monitor fails if the
+	// server's role is another one.
+	IsPrimary bool
 	// HasFailed is true if the primary's last monitor has failed.
 	HasFailed bool
 	// Written is the Decision of the last record whose storage the cluster has acknowledged to this instance.
+	// writeRecord clears it before each attempt, and sets it afterwards.
 	Written string
-	// Sealed and SealedAt are as in postgresql.Status.
+	// Sealed and SealedAt are as in postgresql.Status. seal stores them before it disconnects the server, and no action
+	// connects the server to a primary while they apply. A failed seal and a completed promotion clear Sealed.
 	Sealed   bool
 	SealedAt int64
 	// DisconnectedSince is when a standby last began to wait for its primary, or a primary for its first standby.
@@ -81,7 +87,8 @@ func openInstance(ctx context.Context, c Call, params postgresql.Params) (*insta
 	i.runDir = runDir{c.host, filepath.Join(c.Root.Join(catalog.StateDir), runDirPrefix+c.primitive())}
 	i.runDir.load("session", &i.session)
 	var err error
-	if i.server, err = c.host.findServer(ctx, c, params, i.session); i.server == nil {
+	i.server, err = c.host.findServer(ctx, c, params, i.session)
+	if i.server == nil {
 		return nil, err
 	}
 	if i.session == nil {
@@ -113,10 +120,19 @@ func (i *instance) updateSession(change func(*session)) error {
 		after = *before
 	}
 	change(&after)
-	if i.session = &after; before != nil && after == *before {
+	i.session = &after
+	if before != nil && after == *before {
 		return nil
 	}
 	return i.runDir.store("session", after)
+}
+
+// isPromoted reports whether the instance is started, and the cluster has promoted it.
+func (i *instance) isPromoted() bool { return i.session != nil && i.session.IsPrimary }
+
+// leaveServerStopped notes that a stopped server is not a failure.
+func (i *instance) leaveServerStopped() error {
+	return i.updateSession(func(s *session) { s.ExpectsServer = false })
 }
 
 // disconnectedFor returns for how long isDisconnected has been true.

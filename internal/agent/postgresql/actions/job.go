@@ -28,7 +28,8 @@ const (
 	taskBarrier    task = "barrier" // the checkpoint of postgresql.SyncChange
 )
 
-// job is the instance's current or last job. A job never connects a standby to a primary, which only an action may decide.
+// job is the instance's current or last job. A job never connects a standby to a primary, which only an action may
+// decide.
 type job struct {
 	Task   task
 	Record postgresql.Record // when it started
@@ -56,12 +57,20 @@ func (j job) isFor(r postgresql.Record) bool {
 	return j.Record.Primary == r.Primary && j.Record.Timeline == r.Timeline && j.Record.Overrides == r.Overrides
 }
 
-// isDue reports whether it is time for another attempt to rejoin. The pause doubles after each failed copy, because a copy
-// burdens the primary.
+// isRejoinFor reports whether a standby's job compared or replaced the data, and concerned the primary of a record.
+func (j job) isRejoinFor(r postgresql.Record) bool { return j.Task != taskRestart && j.isFor(r) }
+
+// isRestarting reports whether the job is restarting the server.
+func (j job) isRestarting() bool { return j.isActive && j.Task == taskRestart }
+
+// isDue reports whether it is time for another attempt to rejoin. The pause doubles after each failed copy, because a
+// copy burdens the primary.
 func (j job) isDue(r postgresql.Record) bool {
 	const shortest, longest = 3 * time.Second, 5 * time.Minute
+	pause := min(shortest<<min(j.Failures, 10), longest)
 	elapsed := time.Since(j.Ended)
-	return !j.isActive && (!j.isFor(r) || elapsed < 0 || elapsed > min(shortest<<min(j.Failures, 10), longest))
+	hasPaused := elapsed > pause || elapsed < 0 // the clock may have been set back
+	return !j.isActive && (!j.isFor(r) || hasPaused)
 }
 
 func (i *instance) currentJob() (j job) {
@@ -99,7 +108,7 @@ func (i *instance) useJob(j job) error {
 // startJob starts a job in its own session. On a standby, the job may stop the server.
 func (i *instance) startJob(v *view, t task, state postgresql.State) error {
 	next := job{Task: t, Record: v.Record, State: state}
-	if last := i.currentJob(); t == taskRejoin && last.Task != taskRestart && last.isFor(v.Record) {
+	if last := i.currentJob(); t == taskRejoin && last.isRejoinFor(v.Record) {
 		next.Error, next.Failures = last.Error, last.Failures
 	}
 	return i.spawnJob(next)
@@ -126,7 +135,8 @@ func (i *instance) cancelJob(ctx context.Context) error {
 // runJob is the main function of a job's process.
 func (i *instance) runJob(ctx context.Context) error {
 	w := &worker{instance: i}
-	if i.runDir.load(jobFile, &w.job); i.session == nil || w.job.Task == "" {
+	i.runDir.load(jobFile, &w.job)
+	if i.session == nil || w.job.Task == "" {
 		return fmt.Errorf("the action %s is only for the agent's own use", jobAction)
 	}
 	var err error
@@ -138,7 +148,9 @@ func (i *instance) runJob(ctx context.Context) error {
 	default:
 		err = i.server.SQL.Checkpoint(ctx)
 	}
-	w.job.Ended, w.job.IsDone, w.job.Error = time.Now(), err == nil, ""
+	w.job.Ended = time.Now()
+	w.job.IsDone = err == nil
+	w.job.Error = ""
 	if err != nil {
 		i.logf("gpcs: %s: %v", w.job.Task, err)
 		w.job.Error = err.Error()
@@ -147,7 +159,11 @@ func (i *instance) runJob(ctx context.Context) error {
 		w.job.Failures++
 	}
 	if w.job.Request != 0 {
-		result := postgresql.Result{Serial: w.job.Request, IsDone: w.job.IsDone, Error: fmt.Sprintf("%.600s", w.job.Error)}
+		result := postgresql.Result{
+			Serial: w.job.Request,
+			IsDone: w.job.IsDone,
+			Error:  fmt.Sprintf("%.600s", w.job.Error),
+		}
 		if err := i.runDir.store(resultFile, result); err != nil {
 			return err
 		}

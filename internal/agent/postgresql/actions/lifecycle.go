@@ -12,20 +12,15 @@ import (
 
 // start starts the instance as a standby. It does not wait for a recovery, a rewind or a copy.
 func (i *instance) start(ctx context.Context) error {
-	if i.session == nil && i.server.SQL.RunsUnused(ctx) {
+	if i.session == nil && i.server.SQL.RunsUnused(ctx) { // a new package has started it, and it has nothing to lose
 		if err := i.shutDown(ctx); err != nil {
 			return err
 		}
 	}
-	if i.session != nil && i.session.IsPrimary || i.server.Processes.IsRunning() && !i.server.Data.IsStandby() {
+	if i.isPromoted() || i.acceptsWrites() {
 		return errors.New("PostgreSQL is already running as a primary")
 	}
-	var v *view
-	var err error
-	_ = server.Poll(ctx, func() (bool, error) { // err has the last result
-		v, err = i.syncCluster(ctx)
-		return !errors.Is(err, errNoCluster), nil
-	})
+	v, err := i.awaitCluster(ctx)
 	if err != nil {
 		return err
 	}
@@ -45,7 +40,8 @@ func (i *instance) start(ctx context.Context) error {
 	}
 	// Before the first promotion, it is unknown which directories hold the database, so none is touched.
 	// While no primary runs, awaitPrimary starts the server, and reports the position even if that fails.
-	if v.HasRunningPrimary() && v.me.Request != postgresql.Rebuild && data.IsUsed() && !i.currentJob().isActive {
+	keepsData := data.IsUsed() && v.me.Request != postgresql.Rebuild
+	if v.HasRunningPrimary() && keepsData && !i.currentJob().isActive {
 		if err := i.startStandby(ctx); err != nil {
 			return err
 		}
@@ -53,13 +49,28 @@ func (i *instance) start(ctx context.Context) error {
 	return i.tolerate(i.tendStandby(ctx, v))
 }
 
+// acceptsWrites reports whether the server is running, and is not a standby.
+func (i *instance) acceptsWrites() bool {
+	return i.server.Processes.IsRunning() && !i.server.Data.IsStandby()
+}
+
+// awaitCluster repeats syncCluster until the cluster responds, or the action's time is up.
+func (i *instance) awaitCluster(ctx context.Context) (v *view, err error) {
+	_ = server.Poll(ctx, func() (bool, error) { // err has the last result
+		v, err = i.syncCluster(ctx)
+		return !errors.Is(err, errNoCluster), nil
+	})
+	return v, err
+}
+
 // checkOwnership refuses a directory of another database.
 func (i *instance) checkOwnership(v *view, data postgresql.Data) error {
 	if !v.Record.IsForeign(data) || v.me.Request == postgresql.Rebuild {
 		return nil
 	}
-	return fmt.Errorf("%s "+postgresql.ForeignData+" (system %s instead of %s). If it is the upgraded or restored one, %s. "+
-		"Otherwise, set pgdata or run 'pcs postgresql rebuild %s %s'", i.server.DataDir, data.System, v.Record.System,
+	return fmt.Errorf("%s "+postgresql.ForeignData+" (system %s instead of %s). "+
+		"If it is the upgraded or restored one, %s. Otherwise, set pgdata or run 'pcs postgresql rebuild %s %s'",
+		i.server.DataDir, data.System, v.Record.System,
 		postgresql.AdoptionAdvice(i.primitive(), i.node()), i.primitive(), i.node())
 }
 
@@ -75,7 +86,8 @@ func (i *instance) tolerate(err error) error {
 // startTime is how long an action waits for the server to accept connections.
 const startTime = 2 * time.Second
 
-// launch configures and starts the stopped server in the role that its data directory has. settings are as for Lifecycle.Start.
+// launch configures and starts the stopped server in the role that its data directory has. settings are as for
+// Lifecycle.Start.
 func (i *instance) launch(ctx context.Context, settings ...string) error {
 	if err := i.server.Lifecycle.Stop(ctx, 0); err != nil { // a killed server can leave processes
 		return err
@@ -96,7 +108,13 @@ func (i *instance) launch(ctx context.Context, settings ...string) error {
 
 // launchStandby starts the stopped server as a standby without an upstream.
 func (i *instance) launchStandby(ctx context.Context) error {
-	if err := errors.Join(i.server.Lifecycle.Stop(ctx, 0), i.server.Data.MarkStandby(), i.server.Slots.RemoveStandbySlots(), i.server.Stash.Restore()); err != nil {
+	err := errors.Join(
+		i.server.Lifecycle.Stop(ctx, 0),
+		i.server.Data.MarkStandby(),
+		i.server.Slots.RemoveStandbySlots(),
+		i.server.Stash.Restore(),
+	)
+	if err != nil {
 		return err
 	}
 	i.closeArchive(ctx)
@@ -106,7 +124,11 @@ func (i *instance) launchStandby(ctx context.Context) error {
 // startStandby makes sure that the server runs as a standby, and that a later exit counts as a failure.
 func (i *instance) startStandby(ctx context.Context) error {
 	if !i.server.Processes.IsRunning() {
-		if err := errors.Join(i.updateSession(func(s *session) { s.PeerHosts, s.ExpectsServer = "", false }), i.launchStandby(ctx)); err != nil {
+		sessionErr := i.updateSession(func(s *session) {
+			s.PeerHosts = "" // the names are resolved again for each start
+			s.ExpectsServer = false
+		})
+		if err := errors.Join(sessionErr, i.launchStandby(ctx)); err != nil {
 			return err
 		}
 	}
@@ -123,7 +145,8 @@ func (i *instance) shutDown(ctx context.Context) error {
 	return errors.Join(i.cancelJob(ctx), i.server.Service.Stop(ctx, i.timeout()*2/3))
 }
 
-// stop succeeds as soon as no process is left, whatever the state of the data or of the cluster.
+// stop succeeds as soon as no process is left, whatever the state of the data or of the cluster. A failed stop would
+// get the node fenced.
 func (i *instance) stop(ctx context.Context) error {
 	wasPrimary := i.isRunningPrimary()
 	if err := i.shutDown(ctx); err != nil {
@@ -135,21 +158,31 @@ func (i *instance) stop(ctx context.Context) error {
 	if err := i.runDir.remove(""); err != nil {
 		return err
 	}
-	err := i.setAttribute(ctx, i.scoreAttribute(), "")
-	if err == nil && i.session.HasReadScore {
-		err = i.setAttribute(ctx, postgresql.ReadAttribute(i.primitive()), "")
+	return i.tolerate(i.leaveCluster(ctx, wasPrimary))
+}
+
+// leaveCluster deletes the attributes of a stopped instance. The status goes last, because saveMembership reads it.
+// wasPrimary is as for releaseOrphan.
+func (i *instance) leaveCluster(ctx context.Context, wasPrimary bool) error {
+	if err := i.setAttribute(ctx, i.scoreAttribute(), ""); err != nil {
+		return err
 	}
-	if err == nil {
-		if v, err := i.readCluster(ctx); err != nil {
-			i.logf("%v", err)
-		} else if v.isDeleted() {
-			i.releaseOrphan(ctx, v, wasPrimary)
-		} else if err := i.saveMembership(ctx, v); err != nil {
+	if i.session.HasReadScore {
+		if err := i.setAttribute(ctx, postgresql.ReadAttribute(i.primitive()), ""); err != nil {
+			return err
+		}
+	}
+	switch v, err := i.readCluster(ctx); {
+	case err != nil:
+		i.logf("%v", err)
+	case v.isDeleted():
+		i.releaseOrphan(ctx, v, wasPrimary)
+	default:
+		if err := i.saveMembership(ctx, v); err != nil {
 			i.logf("%v", err) // the next start may then wait for absent nodes
 		}
-		err = i.setAttribute(ctx, postgresql.StatusAttribute(i.primitive()), "")
 	}
-	return i.tolerate(err)
+	return i.setAttribute(ctx, postgresql.StatusAttribute(i.primitive()), "")
 }
 
 // monitor checks the server, and then does the next step towards full redundancy. A probe leaves the server alone.
@@ -157,25 +190,28 @@ func (i *instance) monitor(ctx context.Context) error {
 	i.keepLayout()
 	job := i.currentJob()
 	isRunning := i.server.Processes.IsRunning()
-	wasPrimary := i.session != nil && i.session.IsPrimary
+	isStarted := i.session != nil
+	isPromoted := i.isPromoted()
+	// While a job replaces a standby's data, the directory may lack the file that marks a standby.
+	hasStandbyJob := job.isActive && !isPromoted
 	switch {
-	case wasPrimary && job.isActive && job.Task == taskRestart:
+	case isPromoted && job.isRestarting(): // a requested restart must not cause a failover
 		i.exitCode = runningPromoted
 		return nil
-	case i.session == nil && !isRunning && i.server.Processes.Exist():
+	case !isStarted && !isRunning && i.server.Processes.Exist():
 		return errors.New("the main process of PostgreSQL has exited, but others are left")
-	case i.session == nil && (!isRunning || i.server.SQL.RunsUnused(ctx)): // the server of a new package is not an instance
+	case !isStarted && (!isRunning || i.server.SQL.RunsUnused(ctx)): // the server of a new package is not an instance
 		i.exitCode = notRunning
 		return nil
-	case !isRunning && wasPrimary:
+	case !isRunning && isPromoted:
 		return failure{failedPromoted, i.server.Processes.CheckAlive()}
 	case !isRunning && i.session.ExpectsServer:
 		return i.server.Processes.CheckAlive()
-	case isRunning && !i.server.Data.IsStandby() && !(job.isActive && !wasPrimary):
+	case isRunning && !i.server.Data.IsStandby() && !hasStandbyJob:
 		return i.monitorPrimary(ctx)
-	case wasPrimary:
+	case isPromoted:
 		return failure{failedPromoted, errors.New("the primary has been made a standby outside the cluster")}
-	case i.session == nil:
+	case !isStarted:
 		return errors.New("PostgreSQL was started outside the cluster, and must restart to get the agent's settings")
 	case i.isProbe():
 		return nil
@@ -210,7 +246,7 @@ func (i *instance) notify(ctx context.Context) error {
 	if i.session.IsPrimary {
 		return i.notifyPrimary(ctx, event)
 	}
-	if i.server.Processes.IsRunning() && !i.server.Data.IsStandby() {
+	if i.acceptsWrites() { // the cluster has not promoted it, so its monitor fails
 		return nil
 	}
 	v, err := i.syncCluster(ctx)
@@ -225,7 +261,9 @@ func (i *instance) notify(ctx context.Context) error {
 	default:
 		err = i.tendStandby(ctx, v)
 	}
-	if err != nil || v.me.Status.State != postgresql.Waiting || event == "post-promote" {
+	// Without a primary, the scheduler needs this instance's score before the next monitor.
+	needsScore := v.me.Status.State == postgresql.Waiting && event != "post-promote"
+	if err != nil || !needsScore {
 		return err
 	}
 	return i.awaitForecast(ctx, v)

@@ -9,14 +9,16 @@ import (
 )
 
 // FindServer returns the server that the agent would operate for a resource. It changes nothing.
-func FindServer(ctx context.Context, root paths.Root, resource string, params postgresql.Params) (*server.Server, error) {
+func FindServer(ctx context.Context, root paths.Root, resource string,
+	params postgresql.Params) (*server.Server, error) {
 	if err := params.CheckPaths(); err != nil {
 		return nil, err
 	}
 	environment := map[string]string{"OCF_RESOURCE_INSTANCE": resource}
-	i, err := openInstance(ctx, Call{Root: root, Getenv: func(name string) string { return environment[name] }, host: linuxHost{root}}, params)
+	c := Call{Root: root, Getenv: func(name string) string { return environment[name] }, host: linuxHost{root}}
+	i, err := openInstance(ctx, c, params)
 	if err != nil {
 		return nil, err
 	}
-	return server.New(server.Options{Layout: i.server.Layout, Owner: i.server.Owner, Resource: resource, Root: root}), nil
+	return i.newServer(), nil
 }

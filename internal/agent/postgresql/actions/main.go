@@ -1,6 +1,6 @@
-// Package actions implements the OCF actions of the agent ocf:gpcs:postgresql. It gathers the facts from the CIB and the
-// local server, lets package postgresql decide, and applies the result. Work of unbounded duration runs as a job in a
-// separate process.
+// Package actions implements the OCF actions of the agent ocf:gpcs:postgresql. It gathers the facts from the CIB and
+// the local server, lets package postgresql decide, and applies the result. Work of unbounded duration runs as a job in
+// a separate process.
 package actions
 
 import (
@@ -95,8 +95,13 @@ func (c Call) Run(ctx context.Context) int {
 func (c Call) run(ctx context.Context) (int, error) {
 	params, paramsErr := postgresql.ParseParams(c.param)
 	action, ok := map[string]func(*instance, context.Context) error{
-		"start": (*instance).start, "stop": (*instance).stop, "monitor": (*instance).monitor, "notify": (*instance).notify,
-		"promote": (*instance).promote, "demote": (*instance).demote, "reload-agent": (*instance).reload,
+		"start":        (*instance).start,
+		"stop":         (*instance).stop,
+		"monitor":      (*instance).monitor,
+		"notify":       (*instance).notify,
+		"promote":      (*instance).promote,
+		"demote":       (*instance).demote,
+		"reload-agent": (*instance).reload,
 	}[c.Action]
 	backgroundAction, isBackground := map[string]func(*instance, context.Context) error{
 		jobAction: (*instance).runJob, archiveProcess.action: (*instance).runArchiveRound,
@@ -107,7 +112,8 @@ func (c Call) run(ctx context.Context) (int, error) {
 	}
 	var paramsProblem error
 	if errors.As(paramsErr, new(postgresql.DefaultUsedError)) && c.Action != "validate-all" {
-		paramsErr, paramsProblem = nil, fmt.Errorf("the agent uses a default instead of an invalid parameter: %w", paramsErr)
+		paramsProblem = fmt.Errorf("the agent uses a default instead of an invalid parameter: %w", paramsErr)
+		paramsErr = nil
 	}
 	isStopping := c.Action == "stop" || c.Action == "demote"
 	switch {
@@ -142,7 +148,7 @@ func (c Call) run(ctx context.Context) (int, error) {
 		return notRunning, nil
 	case i == nil && isStopping:
 		return success, nil
-	case i == nil || err != nil && !isStopping && !c.isProbe():
+	case i == nil, err != nil && !isStopping && !c.isProbe():
 		return 0, failure{errInstalled, err}
 	}
 	i.paramsProblem = paramsProblem
@@ -158,7 +164,8 @@ func (c Call) run(ctx context.Context) (int, error) {
 func (c Call) checkClone() error {
 	promoted := cmp.Or(c.meta("promoted_max"), c.meta("master_max"))
 	if promoted != "1" || !value.BoolOr(c.meta("notify"), false) || cmp.Or(c.meta("clone_node_max"), "1") != "1" {
-		return errors.New("the resource must be a promotable clone with notify=true, one instance per node and one primary")
+		return errors.New("the resource must be a promotable clone with notify=true, " +
+			"one instance per node and one primary")
 	}
 	return nil
 }

@@ -5,17 +5,24 @@ import (
 	"path/filepath"
 )
 
-// This file carries Status.HasCurrentRecord from a stop to the next start. A stopped instance cannot notice that its node
-// is partitioned, so the flag survives only within one membership.
+// This file carries Status.HasCurrentRecord from a stop to the next start. A stopped instance cannot notice that its
+// node is partitioned, so the flag survives only within one membership.
 
 // lastingFile returns a file that outlives the instance's own runDir.
 func (i *instance) lastingFile(kind string) (dir runDir, name string) {
 	return runDir{i.host, filepath.Dir(i.runDir.path)}, "postgresql." + kind + "-" + i.primitive()
 }
 
+// membership returns a text that identifies the current membership, or "" if that is not settled.
 func (i *instance) membership(ctx context.Context, v *view) string {
 	output, _ := i.tool(ctx, "corosync-quorumtool", "-s") // after an error, the output identifies no membership
 	return v.SettledMembership(output)
+}
+
+// hasCurrentRecord reports whether no node can have a later record than the view at this moment.
+func (i *instance) hasCurrentRecord(ctx context.Context, v *view) bool {
+	isShownByCluster := v.Quorate && len(v.MayHaveLaterRecord(i.quorumRule())) == 0
+	return isShownByCluster || i.hasSavedMembership(ctx, v)
 }
 
 // saveMembership notes the membership in which the stopping instance has a current record.

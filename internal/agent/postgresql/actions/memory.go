@@ -23,6 +23,8 @@ const (
 type recordCopy struct {
 	Record string `json:"record"`
 	// Written is true if this node wrote it, the cluster acknowledged that, and no other node can be promoted under it.
+	// The node may then start without its absent peers. writeRecord and an adoption set the flag. withdrawSoleClaim
+	// clears it, and so does any other record that the node sees.
 	Written bool `json:"written,omitempty"`
 	// Earlier has the last records that this node has seen of earlier timelines; see postgresql.Record.CheckRewind.
 	Earlier []string `json:"earlier,omitempty"`
@@ -33,14 +35,18 @@ func (c recordCopy) record() postgresql.Record {
 	return r
 }
 
-// with returns the copy that replaces c when the node sees a record.
+// with returns the copy that replaces c when the node sees a record. isWritten sets Written, which otherwise survives
+// only a change of the confirmed position.
 func (c recordCopy) with(r postgresql.Record, isWritten bool) recordCopy {
-	const limit = 16
+	const maxEarlier = 16
 	old := c.record()
 	if old.Timeline != r.Timeline && old.Lowest() != 0 {
-		c.Earlier = append(c.Earlier[max(len(c.Earlier)-limit+1, 0):], c.Record)
+		kept := c.Earlier[max(len(c.Earlier)-maxEarlier+1, 0):]
+		c.Earlier = append(kept, c.Record)
 	}
-	c.Record, c.Written = r.String(), isWritten || c.Written && old.Decision() == r.Decision()
+	staysWritten := c.Written && old.Decision() == r.Decision()
+	c.Written = isWritten || staysWritten
+	c.Record = r.String()
 	return c
 }
 
@@ -51,7 +57,8 @@ func (i *instance) checkRewind(r postgresql.Record, data postgresql.Data, fork w
 		earlier = append(earlier, recordCopy{Record: text}.record())
 	}
 	if err := r.CheckRewind(data, fork, earlier); err != nil {
-		return fmt.Errorf("%w. Export what you need from it, and then run 'pcs postgresql rebuild %s %s'", err, i.primitive(), i.node())
+		return fmt.Errorf("%w. Export what you need from it, and then run 'pcs postgresql rebuild %s %s'",
+			err, i.primitive(), i.node())
 	}
 	return nil
 }
@@ -61,6 +68,7 @@ func (i *instance) recordCopy() (c recordCopy) {
 	return c
 }
 
+// storeFile durably replaces a file in the agent's directory with the JSON form of a value.
 func (i *instance) storeFile(name string, value any) error {
 	if err := os.MkdirAll(i.server.Dir, 0o700); err != nil {
 		return err
@@ -70,10 +78,12 @@ func (i *instance) storeFile(name string, value any) error {
 
 // origin says how the data directory came to be.
 type origin struct {
-	// RecordID and Overrides are those of the record under which the data was last copied or promoted.
+	// RecordID and Overrides are those of the record under which the data was last copied, rewound or promoted. They
+	// are the source of postgresql.Data.Overrides.
 	RecordID  string `json:"record_id,omitempty"`
 	Overrides int64  `json:"overrides,omitempty"`
-	// IsRewinding is true if a rewind has begun and not ended. The data is then unusable.
+	// IsRewinding is true if a rewind, or a copy with the administrator's script, has begun and not ended. The data is
+	// then unusable, although nothing in its directory may show that. A job sets the flag before it changes the data.
 	IsRewinding bool `json:"rewinding,omitempty"`
 	// WALDir is where an unfinished copy puts the WAL.
 	WALDir string `json:"wal_dir,omitempty"`
@@ -81,6 +91,8 @@ type origin struct {
 
 func (i *instance) origin() (origin, error) { return i.originIn(i.server.Dir) }
 
+// originIn reads the origin in an agent's directory. It is zero for data that the agent has neither copied nor
+// promoted.
 func (i *instance) originIn(dir string) (o origin, err error) {
 	file := filepath.Join(dir, originFile)
 	if err := loadJSON(i.host, file, &o); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -120,6 +132,7 @@ func (i *instance) identify(ctx context.Context) (postgresql.Data, error) {
 	return d, err
 }
 
+// checkFinished returns an error if a job has left the data half replaced, or if that cannot be ruled out.
 func (i *instance) checkFinished() error {
 	o, err := i.origin()
 	if err == nil && o.IsRewinding {
@@ -129,8 +142,8 @@ func (i *instance) checkFinished() error {
 	return err
 }
 
-// describe returns this node's data with its position, and the amount of WAL that the server has yet to replay. The error
-// says why the data is incomplete.
+// describe returns this node's data with its position, and the amount of WAL that the server has yet to replay. The
+// error says why the data is incomplete.
 func (i *instance) describe(ctx context.Context, r postgresql.Record) (d postgresql.Data, lag int64, err error) {
 	if i.isRestored() {
 		d, err = i.restoredData()
@@ -147,10 +160,12 @@ func (i *instance) describe(ctx context.Context, r postgresql.Record) (d postgre
 		replayed = state.Replayed
 	}
 	d, err = i.server.Data.Describe(ctx, replayed)
-	if r.HasPrimary() {
+	if r.HasPrimary() { // only the first election needs them
 		d.Ancestors = ""
 	}
-	if o, _ := i.origin(); r.Primary == i.node() {
+	// A promotion stores its origin after the record, and can be interrupted in between.
+	o, _ := i.origin()
+	if r.Primary == i.node() {
 		d.Overrides = r.Overrides
 	} else if o.RecordID == r.ID {
 		d.Overrides = o.Overrides

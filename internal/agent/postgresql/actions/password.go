@@ -30,7 +30,8 @@ func (i *instance) saveInitialPassword() error {
 	return i.server.Credentials.SavePassword(i.passwords.Initial(i.server.Credentials.StoredPassword()))
 }
 
-// prepareRole creates or updates the role, and slots for the nodes. It leaves the role's password alone if password is "".
+// prepareRole creates or updates the role, and slots for the nodes. It leaves the role's password alone if password is
+// "".
 func (i *instance) prepareRole(ctx context.Context, password string, nodes []string) error {
 	if err := i.updateSession(func(s *session) { s.RolePassword = "" }); err != nil {
 		return err
@@ -54,7 +55,8 @@ func (i *instance) hasRolePassword() bool {
 	return i.session.IsPrimary && i.session.RolePassword != "" && i.session.RolePassword == i.passwords.Fingerprint
 }
 
-// tendRolePassword gives the role the derived password once the servers agree on it, and then removes the exposed one from the CIB.
+// tendRolePassword gives the role the derived password once the servers agree on it, and then removes the exposed one
+// from the CIB.
 func (i *instance) tendRolePassword(ctx context.Context, v *view) error {
 	if v.me.IsUnmanaged || !v.Quorate || !i.passwords.IsAgreed(v.Cluster, i.node()) {
 		return nil
@@ -71,13 +73,14 @@ func (i *instance) tendRolePassword(ctx context.Context, v *view) error {
 		return nil
 	}
 	if _, err := i.tool(ctx, "cibadmin", "--delete", "--xpath="+i.passwords.ExposedPath(i.primitive())); err != nil {
-		i.logf("cannot remove the former password from the CIB: %v", err) // it no longer works, and the next monitor tries again
+		// It no longer works, and the next monitor tries again.
+		i.logf("cannot remove the former password from the CIB: %v", err)
 	}
 	return nil
 }
 
-// adoptPassword stores the password that the role has on another node's server. Unless the status shows which one that is, a
-// node that receives no WAL tries each candidate.
+// adoptPassword stores the password that the role has on another node's server. Unless the status shows which one that
+// is, a node that receives no WAL tries each candidate.
 func (i *instance) adoptPassword(ctx context.Context, peer server.Peer, status postgresql.Status) {
 	candidates := i.passwords.Candidates(i.server.Credentials.StoredPassword())
 	if len(candidates) == 0 {
@@ -89,7 +92,8 @@ func (i *instance) adoptPassword(ctx context.Context, peer server.Peer, status p
 	} else if len(candidates) > 1 && !i.server.Processes.IsReceiving() {
 		ctx, cancel := context.WithTimeout(ctx, connectTime)
 		defer cancel()
-		if at := slices.IndexFunc(candidates, func(c string) bool { return i.server.Peers.AcceptsPassword(ctx, peer, c) }); at >= 0 {
+		isAccepted := func(candidate string) bool { return i.server.Peers.AcceptsPassword(ctx, peer, candidate) }
+		if at := slices.IndexFunc(candidates, isAccepted); at >= 0 {
 			password = candidates[at]
 		}
 	}

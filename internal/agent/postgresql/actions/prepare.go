@@ -15,7 +15,8 @@ import (
 
 // newServer returns the real server with all of its parts, including those that the model in the tests lacks.
 func (i *instance) newServer() *server.Server {
-	return server.New(server.Options{Layout: i.server.Layout, Owner: i.server.Owner, Resource: i.primitive(), Root: i.Root})
+	options := server.Options{Layout: i.server.Layout, Owner: i.server.Owner, Resource: i.primitive(), Root: i.Root}
+	return server.New(options)
 }
 
 func (c Call) isPreparation() bool {
@@ -49,7 +50,8 @@ func (c Call) runPreparation(ctx context.Context, params postgresql.Params) erro
 func (i *instance) inspect(ctx context.Context) (found postgresql.Installation, err error) {
 	s := i.newServer()
 	if i.session != nil {
-		if found.IsManaged = true; i.Action == postgresql.ActionInspect {
+		found.IsManaged = true
+		if i.Action == postgresql.ActionInspect {
 			found.SizeBytes, found.UnloggedBytes = s.Data.Sizes()
 			found.RestartObstacle = s.PreparedLimit.RestartObstacle(ctx)
 		}
@@ -84,14 +86,16 @@ func (i *instance) inspect(ctx context.Context) (found postgresql.Installation, 
 		found.HighestTimeline, found.IsRecovering = s.Data.HighestTimeline(control), s.Recovery.IsRunning()
 		found.KeepsUnlogged = found.IsRunning || control.IsShutDown()
 		// An interrupted rewind leaves a backup label too.
-		if found.IsRestored = i.isRestored() || s.Data.IsRestored() && i.checkFinished() == nil; found.IsRestored {
+		found.IsRestored = i.isRestored() || (s.Data.IsRestored() && i.checkFinished() == nil)
+		if found.IsRestored {
 			found.System = control["Database system identifier"]
 		}
 	}
 	if err := s.Mover.CheckRenamable(); err != nil {
 		found.Immovable = err.Error()
 	}
-	if found.Version, err = s.Version(ctx); err == nil && i.isForExistingResource() {
+	found.Version, err = s.Version(ctx)
+	if err == nil && i.isForExistingResource() {
 		err = i.inspectForAdoption(ctx, &found)
 	}
 	if err != nil || !found.Data().IsDatabase() || found.IsRecovering {
@@ -100,7 +104,8 @@ func (i *instance) inspect(ctx context.Context) (found postgresql.Installation, 
 	if err := s.Config.CheckStart(ctx); err != nil || !found.IsRunning || s.Sessions.Ping(ctx) != server.Accepting {
 		return found, err
 	}
-	if found.Databases, err = s.SQL.Databases(ctx); err != nil {
+	found.Databases, err = s.SQL.Databases(ctx)
+	if err != nil {
 		return found, fmt.Errorf("the user %s must be able to log in through the local socket: %w", i.params.User, err)
 	}
 	return found, s.Access.CheckRules(ctx)
@@ -114,7 +119,8 @@ func (i *instance) prepare(ctx context.Context, found postgresql.Installation) (
 	}
 	var keep server.Keep
 	if i.isForExistingResource() && i.Action != postgresql.ActionRecover {
-		if keep, err = i.acceptAdoption(ctx, found); err != nil {
+		keep, err = i.acceptAdoption(ctx, found)
+		if err != nil {
 			return "", err
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"gpcs/internal/agent/postgresql"
@@ -17,8 +16,8 @@ import (
 // reportTime is how long a promotion waits for the sealed reports of the other instances.
 const reportTime = 10 * time.Second
 
-// promote holds the election, records its result, and then promotes the server. All that can fail without harm comes before
-// the record, because afterwards no other node can take over until it has followed this one.
+// promote holds the election, records its result, and then promotes the server. All that can fail without harm comes
+// before the record, because afterwards no other node can take over until it has followed this one.
 func (i *instance) promote(ctx context.Context) error {
 	switch {
 	case i.session == nil:
@@ -36,8 +35,11 @@ func (i *instance) promote(ctx context.Context) error {
 	if err := i.prepareCandidate(ctx, v, verdict); err != nil {
 		return errors.Join(err, i.noteFailedPromotion(v.Record))
 	}
-	if v.Record.HasPrimary() { // the first primary's server has changed its report by starting
-		if v, verdict, err = i.elect(ctx); err != nil {
+	// The preparation can take long, and may have fetched WAL, so the election is repeated. That of a first start
+	// is not, because the winner's server has changed its report by starting.
+	if v.Record.HasPrimary() {
+		v, verdict, err = i.elect(ctx)
+		if err != nil {
 			return err
 		}
 	}
@@ -48,11 +50,7 @@ func (i *instance) promote(ctx context.Context) error {
 	if err := i.recordPromotion(ctx, v, verdict); err != nil {
 		return err
 	}
-	// Only now is it certain that this server follows no other primary, whose timeline could have one of the skipped IDs.
-	if err := i.server.Timelines.Skip(v.Record.Parent.ID, v.Record.Timeline.ID); err != nil {
-		return err
-	}
-	if err := i.server.Lifecycle.Promote(ctx); err != nil {
+	if err := i.promoteServer(ctx, v); err != nil {
 		return err
 	}
 	if err := i.completePromotion(ctx, v); err != nil {
@@ -72,6 +70,7 @@ func (i *instance) prepareCandidate(ctx context.Context, v *view, verdict postgr
 		return err
 	}
 	if verdict.Source != "" {
+		// The administrator has accepted a loss, so a forced promotion continues without that WAL.
 		if err := i.catchUp(ctx, v, verdict); err != nil && verdict.Outcome != postgresql.Forced {
 			return err
 		}
@@ -79,13 +78,19 @@ func (i *instance) prepareCandidate(ctx context.Context, v *view, verdict postgr
 	return i.awaitReplay(ctx, v.me.Status.Data.End)
 }
 
-// elect seals this instance and waits for a verdict. It returns an error unless the promotion may continue.
-func (i *instance) elect(ctx context.Context) (v *view, verdict postgresql.Verdict, err error) {
-	_, err = server.PollFor(ctx, reportTime, func() (bool, error) {
-		if v, err = i.syncCluster(ctx); err != nil {
+// elect seals this instance and waits for a verdict. It returns an error unless that is Allowed, Forced or Behind.
+func (i *instance) elect(ctx context.Context) (*view, postgresql.Verdict, error) {
+	var v *view
+	var verdict postgresql.Verdict
+	_, err := server.PollFor(ctx, reportTime, func() (isDecided bool, err error) {
+		v, err = i.syncCluster(ctx)
+		if err != nil {
 			return false, err
 		}
-		if own := v.me.Status; !own.Sealed || own.SealedAt != v.Record.Generation || !i.isSealed(v) || i.server.Processes.IsReceiving() {
+		// The notification before the promotion has normally done this, but it can be lost, or the record can have
+		// changed.
+		hasSealedReport := v.me.Status.IsSealedUnder(v.Record) && i.isSealed(v)
+		if !hasSealedReport || i.server.Processes.IsReceiving() {
 			if err := i.seal(ctx, v); err != nil {
 				return false, err
 			}
@@ -93,10 +98,15 @@ func (i *instance) elect(ctx context.Context) (v *view, verdict postgresql.Verdi
 		verdict = i.election(v, true).Decide()
 		return verdict.Outcome != postgresql.Undecided, nil
 	})
-	if err == nil && (verdict.Outcome == postgresql.Refused || verdict.Outcome == postgresql.Undecided) {
-		err = errors.Join(fmt.Errorf("not promoting, because %s", verdict.Reason), i.setScore(ctx, v, postgresql.IneligibleScore))
+	if err != nil {
+		return v, verdict, err
 	}
-	return v, verdict, err
+	if verdict.Outcome == postgresql.Refused || verdict.Outcome == postgresql.Undecided {
+		// With its score, the scheduler would choose this node again.
+		refusal := fmt.Errorf("not promoting, because %s", verdict.Reason)
+		return v, verdict, errors.Join(refusal, i.setScore(ctx, v, postgresql.IneligibleScore))
+	}
+	return v, verdict, nil
 }
 
 // timelines returns the local WAL and the ID of its highest timeline.
@@ -116,8 +126,11 @@ func (i *instance) recordPromotion(ctx context.Context, v *view, verdict postgre
 	if err != nil {
 		return err
 	}
-	next := i.election(v, true).Promotion(verdict, i.params.Mode, i.chooseTimeline(ctx, v.Record, verdict, highest))
-	if next.Port, err = i.server.Processes.Port(); err != nil {
+	election := i.election(v, true)
+	timeline := i.chooseTimeline(ctx, v.Record, verdict, highest)
+	next := election.Promotion(verdict, i.params.Mode, timeline)
+	next.Port, err = i.server.Processes.Port()
+	if err != nil {
 		return err
 	}
 	if verdict.Outcome == postgresql.Forced {
@@ -131,19 +144,33 @@ func (i *instance) recordPrimary(ctx context.Context, v *view, next postgresql.R
 	if next.ID == "" {
 		next.ID = postgresql.NewRecordID(rand.Text())
 	}
+	// From here on, the other instances keep their reports, and none of them wins an election.
 	if err := i.publish(ctx, v, postgresql.Status{State: postgresql.Promoting}); err != nil {
 		return err
 	}
 	if err := i.writeRecord(ctx, v, next); err != nil {
 		return err
 	}
-	if o, _ := i.origin(); o != (origin{RecordID: next.ID, Overrides: next.Overrides}) {
-		return i.storeFile(originFile, origin{RecordID: next.ID, Overrides: next.Overrides})
+	wanted := origin{RecordID: next.ID, Overrides: next.Overrides}
+	if stored, _ := i.origin(); stored != wanted {
+		return i.storeFile(originFile, wanted)
 	}
 	return nil
 }
 
-// completePromotion checks and records the timeline that the server has begun.
+// promoteServer makes the server end its recovery, and begin the timeline of the pending record. Its commits wait until
+// openForWrites.
+func (i *instance) promoteServer(ctx context.Context, v *view) error {
+	// Only now is it certain that this server follows no other primary, whose timeline could have one of the skipped
+	// IDs.
+	if err := i.server.Timelines.Skip(v.Record.Parent.ID, v.Record.Timeline.ID); err != nil {
+		return err
+	}
+	return i.server.Lifecycle.Promote(ctx)
+}
+
+// completePromotion checks and records the timeline that the server has begun. It stops a server that has left out some
+// of the elected WAL, before any node follows it.
 func (i *instance) completePromotion(ctx context.Context, v *view) error {
 	log, highest, err := i.timelines(ctx)
 	if err != nil {
@@ -157,35 +184,32 @@ func (i *instance) completePromotion(ctx context.Context, v *view) error {
 		return errors.Join(err, i.server.Lifecycle.Stop(ctx, 0))
 	}
 	completed := v.Record
-	completed.Timeline, completed.IsPending = history.Last(), false
+	completed.Timeline = history.Last()
+	completed.IsPending = false
 	return i.writeRecord(ctx, v, completed)
 }
 
-// openForWrites lets the new primary acknowledge commits. Until now, they have waited for a standby that does not exist.
+// openForWrites lets the new primary acknowledge commits. Until now, they have waited for a standby that does not
+// exist. former is the record from before the promotion.
 func (i *instance) openForWrites(ctx context.Context, v *view, former postgresql.Record) error {
-	var followers []string
-	for _, n := range v.Nodes {
-		if n.Name != i.node() && (n.Started || n.Name == former.Primary || slices.Contains(former.Standbys, n.Name)) {
-			followers = append(followers, n.Name)
-		}
+	if err := i.prepareForFollowers(ctx, v, former); err != nil {
+		return err
 	}
-	password := i.passwords.AtPromotion(v.Cluster, i.node(), i.server.Credentials.StoredPassword(), !former.HasPrimary())
-	if err := i.prepareRole(ctx, password, followers); err != nil {
-		err = fmt.Errorf("create the role %s and the replication slots: %w", server.Role, err)
-		if !former.HasPrimary() || !i.server.Processes.IsRunning() {
-			return err
-		}
-		// No other node can take over now, and another promotion would fail in the same way. The role normally exists
-		// already, and a standby creates its own slot.
-		i.logf("%v", err)
-	}
-	if err := i.server.Settings.WaitFor(v.Record.Standbys); err != nil {
+	if err := i.makeCommitsWait(v, v.Record.Standbys); err != nil {
 		return err
 	}
 	err := i.updateSession(func(s *session) {
-		s.IsPrimary, s.Sealed, s.DisconnectedSince, s.Sample, s.Refusal = true, false, time.Time{}, 0, observation{}
-		s.HasFailed, s.Stall, s.Full = false, postgresql.Stall{}, observation{}
-		s.AwaitedSlots, s.PromotedAt = postgresql.NamesOf(i.server.Slots.ConsumerNames()), time.Now()
+		s.IsPrimary = true
+		s.Sealed = false
+		s.PromotedAt = time.Now()
+		s.AwaitedSlots = postgresql.NamesOf(i.server.Slots.ConsumerNames())
+		// These measurements are from the time as a standby, or from an earlier time as the primary.
+		s.DisconnectedSince = time.Time{}
+		s.Sample = 0
+		s.Refusal = observation{}
+		s.HasFailed = false
+		s.Stall = postgresql.Stall{}
+		s.Full = observation{}
 	})
 	if err != nil {
 		return err
@@ -194,73 +218,27 @@ func (i *instance) openForWrites(ctx context.Context, v *view, former postgresql
 	return i.tolerate(i.report(ctx, v, postgresql.Status{State: postgresql.Primary}, postgresql.PrimaryScore))
 }
 
-// isRunningPrimary reports whether the cluster has promoted this instance, and its server is running.
-func (i *instance) isRunningPrimary() bool {
-	return i.session != nil && i.session.IsPrimary && i.server.Processes.IsRunning()
-}
-
-// demote shuts the primary down, which sends its last WAL to the standbys, and starts it as a standby; see
-// keepsUnlogged for the exception.
-func (i *instance) demote(ctx context.Context) error {
-	wasHealthy := i.isRunningPrimary()
-	if i.session != nil && !i.session.IsPrimary && i.server.Data.IsStandby() && i.server.Processes.IsRunning() {
+// prepareForFollowers creates the role for replication, and a slot for each node that is expected to follow. The slots
+// keep the WAL for those that are down.
+func (i *instance) prepareForFollowers(ctx context.Context, v *view, former postgresql.Record) error {
+	var followers []string
+	for _, n := range v.Nodes {
+		if n.Name != i.node() && (n.Started || former.Names(n.Name)) {
+			followers = append(followers, n.Name)
+		}
+	}
+	isFirstPrimary := !former.HasPrimary()
+	password := i.passwords.AtPromotion(v.Cluster, i.node(), i.server.Credentials.StoredPassword(), isFirstPrimary)
+	err := i.prepareRole(ctx, password, followers)
+	if err == nil {
 		return nil
 	}
-	if wasHealthy {
-		i.disconnectAbsentStandbys(ctx)
-	}
-	if err := i.shutDown(ctx); err != nil || i.session == nil {
+	err = fmt.Errorf("create the role %s and the replication slots: %w", server.Role, err)
+	if isFirstPrimary || !i.server.Processes.IsRunning() {
 		return err
 	}
-	if err := i.updateSession(func(s *session) { s.IsPrimary = false }); err != nil {
-		return err
-	}
-	control, controlErr := i.server.Data.ReadControl(ctx)
-	if err := i.server.Data.MarkStandby(); err != nil {
-		i.logf("%v", err) // the next start tries again
-	}
-	v, err := i.syncCluster(ctx)
-	if err != nil {
-		return i.tolerate(err)
-	}
-	if v.isDeleted() {
-		i.releaseOrphan(ctx, v, wasHealthy)
-		return i.updateSession(func(s *session) { s.ExpectsServer = false })
-	}
-	if final := v.Record; controlErr == nil && control.IsShutDown() && v.Quorate && final.Primary == i.node() && i.session.Written == final.Decision() {
-		final.Final = control.Checkpoint()
-		err = i.writeRecord(ctx, v, final)
-	}
-	if wasHealthy && !i.isAboutToStop() && !i.keepsUnlogged(ctx, v.Record) {
-		if err := i.startStandby(ctx); err != nil {
-			i.logf("%v", err) // the next notification or monitor tries again, and reports the result
-		}
-	} else if err := i.updateSession(func(s *session) { s.ExpectsServer = false }); err != nil {
-		return err
-	}
-	data, _, _ := i.describe(ctx, v.Record) // the kind shows an error
-	return i.tolerate(errors.Join(err, i.publish(ctx, v, postgresql.Status{State: postgresql.Waiting, Data: data})))
-}
-
-// isAboutToStop reports whether the current transition has yet to stop this instance. In a restart, the later
-// actions have the same list of nodes.
-func (i *instance) isAboutToStop() bool {
-	isBeforeStop := i.Action == "demote" || i.meta("notify_operation") == "demote"
-	return isBeforeStop && slices.Contains(strings.Fields(i.meta("notify_stop_uname")), i.node())
-}
-
-// disconnectAbsentStandbys ends the connections for which a shutdown would wait in vain.
-func (i *instance) disconnectAbsentStandbys(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
-	defer cancel()
-	var present []string
-	if v, err := i.readCluster(ctx); err == nil {
-		for _, n := range v.Nodes {
-			if n.Status.State == postgresql.Streaming || n.Status.State == postgresql.Connecting {
-				present = append(present, n.Name)
-			}
-		}
-		i.leaveWorkToSuccessor(v)
-		_ = i.server.SQL.DisconnectAllBut(ctx, present) // the shutdown then takes longer
-	}
+	// No other node can take over now, and another promotion would fail in the same way. The role normally exists
+	// already, and a standby creates its own slot.
+	i.logf("%v", err)
+	return nil
 }

@@ -11,30 +11,36 @@ import (
 	"gpcs/internal/cib/model"
 )
 
-// This file hands the database back to the administrator when its resource is deleted. If the instances were still running,
-// their stop does that. Otherwise the command that has deleted the resource runs ActionLeave and ActionRelease.
+// This file hands the database back to the administrator when its resource is deleted. If the instances were still
+// running, their stop does that. Otherwise the command that has deleted the resource runs ActionLeave and
+// ActionRelease.
 
 // isDeleted reports whether the resource is no longer configured.
 func (v *view) isDeleted() bool { return !isConfigured(v.model, v.Primitive) }
 
 func isConfigured(c *model.Cluster, primitive string) bool {
-	return slices.ContainsFunc(postgresql.Resources(c), func(r *model.Resource) bool { return r.ConfiguredID() == primitive })
+	return slices.ContainsFunc(postgresql.Resources(c), func(r *model.Resource) bool {
+		return r.ConfiguredID() == primitive
+	})
 }
 
-// releaseOrphan finishes an instance that has outlived its resource. wasPrimary is true if it ran as the primary until this
-// action. A server that was stopped in maintenance mode may have been replaced by hand.
+// releaseOrphan finishes an instance that has outlived its resource. wasPrimary is true if it ran as the primary until
+// this action. A server that was stopped in maintenance mode may have been replaced by hand.
 func (i *instance) releaseOrphan(ctx context.Context, v *view, wasPrimary bool) {
 	err := i.keepReleasedRecord(v.Record)
-	if err == nil && wasPrimary && v.MayReleaseRunning(i.node()) {
-		if _, err = i.server.Service.Release(ctx); err == nil {
-			i.logf("the resource has been deleted; this server can now be started as a primary outside the cluster")
-		}
+	isReleased := err == nil && wasPrimary && v.MayReleaseRunning(i.node())
+	if isReleased {
+		_, err = i.server.Service.Release(ctx)
 	}
 	if err != nil {
 		i.logf("cannot release the database: %v", err) // a stop must not fail
+	} else if isReleased {
+		i.logf("the resource has been deleted; this server can now be started as a primary outside the cluster")
 	}
 }
 
+// keepReleasedRecord stores the copy of the record under which no other node is promoted if an earlier CIB brings the
+// resource back. It must succeed before the server can acknowledge commits alone.
 func (i *instance) keepReleasedRecord(r postgresql.Record) error {
 	if !r.HasPrimary() {
 		return nil
@@ -76,7 +82,8 @@ func (i *instance) recall(ctx context.Context) (result postgresql.Release, err e
 	case dataErr != nil:
 		return result, dataErr
 	case !data.IsUsed() || record.IsForeign(data):
-		return result, fmt.Errorf("%s is not a copy of that database. If the resource had pgdata, pass it", i.server.DataDir)
+		return result, fmt.Errorf("%s is not a copy of that database. If the resource had pgdata, pass it",
+			i.server.DataDir)
 	case i.server.Processes.Exist():
 		return result, errors.New("its server is running. Stop it first")
 	}
@@ -107,6 +114,7 @@ func (i *instance) forceRelease(ctx context.Context) (postgresql.Release, error)
 	return i.releaseServer(ctx, record)
 }
 
+// releaseServer lets the stopped server start outside the cluster, as a primary whose commits wait for no standby.
 func (i *instance) releaseServer(ctx context.Context, r postgresql.Record) (result postgresql.Release, err error) {
 	if err := i.keepReleasedRecord(r); err != nil {
 		return result, err
@@ -130,20 +138,27 @@ func (i *instance) release(ctx context.Context) (result postgresql.Release, err 
 	if err := i.refuseRival(i.configuredRival(ctx, v, data)); err != nil {
 		return result, err
 	}
-	v.me.Status = postgresql.Status{State: postgresql.Waiting, Data: data, HasCurrentRecord: i.hasSavedMembership(ctx, v)}
+	v.me.Status = postgresql.Status{
+		State:            postgresql.Waiting,
+		Data:             data,
+		HasCurrentRecord: i.hasSavedMembership(ctx, v),
+	}
 	if i.Action == postgresql.ActionLeave {
-		return postgresql.Release{Record: v.Record.String(), Status: v.me.Status.String()}, i.keepReleasedRecord(v.Record)
+		result = postgresql.Release{Record: v.Record.String(), Status: v.me.Status.String()}
+		return result, i.keepReleasedRecord(v.Record)
 	}
 	if i.server.Processes.Exist() {
 		return result, errors.New("its server has been started outside the cluster")
 	}
+	// All instances are stopped, so their reports are final without a seal.
 	if err := i.election(v, false).CheckRelease(); err != nil {
 		return result, err
 	}
 	return i.releaseServer(ctx, v.Record)
 }
 
-// readDeletedCluster returns the cluster with the latest record, provided that the resource is gone and has no instance here.
+// readDeletedCluster returns the cluster with the latest record, provided that the resource is gone and has no instance
+// here.
 func (i *instance) readDeletedCluster(ctx context.Context) (*view, error) {
 	var deletion postgresql.Deletion
 	if err := json.Unmarshal([]byte(i.param(postgresql.DeletionParameter)), &deletion); err != nil {

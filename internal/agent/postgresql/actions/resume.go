@@ -11,12 +11,13 @@ import (
 	"gpcs/internal/agent/postgresql/server"
 )
 
-// This file keeps the unlogged tables across a clean stop and start of the primary. Its server stays stopped until the cluster
-// has chosen the next primary. If that is the same node, the server starts without a recovery.
+// This file keeps the unlogged tables across a clean stop and start of the primary. Its server stays stopped until the
+// cluster has chosen the next primary. If that is the same node, the server starts without a recovery.
 
 // keepsUnlogged reports whether the server must stay stopped, because a start as a standby would empty unlogged tables
 // that this node may need again.
 func (i *instance) keepsUnlogged(ctx context.Context, r postgresql.Record) bool {
+	// Until a notification names the node to be promoted, it may be this one.
 	successor := cmp.Or(strings.TrimSpace(i.meta("notify_promote_uname")), i.node())
 	if r.Primary != i.node() || successor != i.node() {
 		return false
@@ -42,7 +43,7 @@ func (i *instance) resumedRecord(ctx context.Context, v *view, verdict postgresq
 		return postgresql.Record{}, false
 	}
 	control, ok := i.shutdownWithUnloggedData(ctx)
-	if !ok || control.HasMinimalWAL() {
+	if !ok || control.HasMinimalWAL() { // prepareCandidate refuses the latter at a first start
 		return postgresql.Record{}, false
 	}
 	e := i.election(v, true)
@@ -79,7 +80,12 @@ func (i *instance) resume(ctx context.Context, v *view, next postgresql.Record) 
 
 // startPrimary starts the stopped server outside recovery. Its commits wait until openForWrites.
 func (i *instance) startPrimary(ctx context.Context, v *view) error {
-	if err := errors.Join(i.updateSession(func(s *session) { s.PeerHosts, s.ExpectsServer = "", true }), i.server.Upstream.Detach()); err != nil {
+	sessionErr := i.updateSession(func(s *session) {
+		s.PeerHosts = "" // the names are resolved again for each start
+		s.ExpectsServer = true
+	})
+	// Detach also makes commits wait for a standby that does not exist.
+	if err := errors.Join(sessionErr, i.server.Upstream.Detach()); err != nil {
 		return err
 	}
 	if err := i.server.Data.MarkPrimary(); err != nil {
@@ -91,15 +97,17 @@ func (i *instance) startPrimary(ctx context.Context, v *view) error {
 	if err := i.allowPeers(ctx, server.Live{}); err != nil {
 		i.logf("%v", err) // each monitor tries again, and the status has the error
 	}
-	if err := server.Poll(ctx, func() (bool, error) {
+	err := server.Poll(ctx, func() (bool, error) {
 		return i.server.Sessions.Ping(ctx) == server.Accepting, i.server.Processes.CheckAlive()
-	}); err != nil {
+	})
+	if err != nil {
 		return err
 	}
 	port, err := i.server.Processes.Port()
-	if next := v.Record; err == nil && port != next.Port { // the standbys would try the old one
-		next.Port = port
-		return i.writeRecord(ctx, v, next)
+	if err != nil || port == v.Record.Port {
+		return err
 	}
-	return err
+	next := v.Record
+	next.Port = port // the standbys would try the old one
+	return i.writeRecord(ctx, v, next)
 }

@@ -12,8 +12,8 @@ import (
 	"gpcs/internal/agent/postgresql/server"
 )
 
-// This file makes the slots of consumers follow the primary. A standby compares its slots with the primary's in rounds, which run
-// in the background like those of the archive.
+// This file makes the slots of consumers follow the primary. A standby compares its slots with the primary's in rounds,
+// which run in the background like those of the archive.
 
 var slotProcess = background{"run-slot-round", "slots"}
 
@@ -46,7 +46,8 @@ type slotRound struct {
 
 // lastSlotRound returns the zero round unless the last one concerned the current primary.
 func (i *instance) lastSlotRound(v *view) (r slotRound) {
-	if i.runDir.load(slotProcess.file, &r); r.Record.Timeline != v.Record.Timeline {
+	i.runDir.load(slotProcess.file, &r)
+	if r.Record.Timeline != v.Record.Timeline {
 		return slotRound{}
 	}
 	return r
@@ -54,17 +55,21 @@ func (i *instance) lastSlotRound(v *view) (r slotRound) {
 
 // next returns the input of the round after r.
 func (r slotRound) next(v *view) slotRound {
-	r.Record, r.IsReporting, r.Began, r.Followers = v.Record, v.me.IsReporting, time.Now(), nil
+	r.Record = v.Record
+	r.IsReporting = v.me.IsReporting
+	r.Began = time.Now()
+	r.Followers = nil
 	for _, n := range v.Nodes {
-		if n.Name != v.me.Name && !r.IsReporting && (n.Started || v.Record.Names(n.Name)) {
+		wouldFollow := n.Started || v.Record.Names(n.Name)
+		if n.Name != v.me.Name && !r.IsReporting && wouldFollow {
 			r.Followers = append(r.Followers, n.Name)
 		}
 	}
 	return r
 }
 
-// afterFailedComparison returns the result of a round that could not read the slots. The copies then do not advance, so a lasting
-// failure is reported.
+// afterFailedComparison returns the result of a round that could not read the slots. The copies then do not advance, so
+// a lasting failure is reported.
 func (r slotRound) afterFailedComparison(err error) slotRound {
 	if r.Failing.observe("failing") > frozenTime {
 		r.Status.Error = fmt.Sprintf("the standby cannot compare its slots with the primary's: %.300s", err)
@@ -82,7 +87,9 @@ func (i *instance) updateSlotsNow(ctx context.Context, v *view) {
 	}
 	if c, err := i.compareSlots(ctx, r.Record); err == nil && len(c.Local)+len(c.Primary) > 0 {
 		s := postgresql.DescribeSlots(c.Primary, 0, 0)
-		err := errors.Join(i.updateSlots(ctx, r, c), i.updateSession(func(session *session) { session.PrimarySlots = s.Following.With(s.Bound) }))
+		err := errors.Join(i.updateSlots(ctx, r, c), i.updateSession(func(session *session) {
+			session.PrimarySlots = s.Following.With(s.Bound)
+		}))
 		if err != nil {
 			i.logf("%v", err)
 		}
@@ -90,18 +97,21 @@ func (i *instance) updateSlotsNow(ctx context.Context, v *view) {
 }
 
 // tendPrimarySlots returns the status of the primary's slots.
-func (i *instance) tendPrimarySlots(ctx context.Context, v *view, state server.PrimaryState) (postgresql.SlotStatus, error) {
+func (i *instance) tendPrimarySlots(ctx context.Context, v *view,
+	state server.PrimaryState) (postgresql.SlotStatus, error) {
 	status := postgresql.DescribeSlots(state.Slots, state.Flushed, i.params.UsualWALKeep())
 	err := i.updateSession(func(s *session) {
 		s.AwaitedSlots = postgresql.AwaitedConsumers(s.AwaitedSlots, state.Slots, v.Record.Timeline.Begin)
-		if s.PrimarySlots = s.PrimarySlots.Without(postgresql.NamesOf(i.server.Slots.ConsumerNames())); isDue(s.PromotedAt, postgresql.LostSlotTime) {
+		s.PrimarySlots = s.PrimarySlots.Without(postgresql.NamesOf(i.server.Slots.ConsumerNames()))
+		if isDue(s.PromotedAt, postgresql.LostSlotTime) {
 			s.PrimarySlots = ""
 		}
 	})
 	if err != nil {
 		return status, err
 	}
-	if status.Lost = i.session.PrimarySlots; isDue(i.session.PromotedAt, postgresql.ConsumerTime) {
+	status.Lost = i.session.PrimarySlots
+	if isDue(i.session.PromotedAt, postgresql.ConsumerTime) {
 		status.Stalled = i.session.AwaitedSlots
 	}
 	if v.NeedsSnapshot(state.Slots) {
@@ -110,8 +120,8 @@ func (i *instance) tendPrimarySlots(ctx context.Context, v *view, state server.P
 	return status, i.server.Settings.SynchronizeSlots(postgresql.HasFailoverSlot(state.Slots))
 }
 
-// tendStandbySlots applies the result of the last round, starts the next one if it is due, and returns the status of the copies.
-// isStreaming is false if no round may start.
+// tendStandbySlots applies the result of the last round, starts the next one if it is due, and returns the status of
+// the copies. isStreaming is false if no round may start.
 func (i *instance) tendStandbySlots(v *view, isStreaming bool) postgresql.SlotStatus {
 	primary := v.Node(v.Record.Primary).Status.Slots
 	wanted, r := primary.Following, i.lastSlotRound(v)
@@ -127,7 +137,8 @@ func (i *instance) tendStandbySlots(v *view, isStreaming bool) postgresql.SlotSt
 	}
 	r.Status.IsIncomplete = missing != ""
 	if !isStreaming || v.me.IsUnmanaged {
-		_ = i.updateSession(func(s *session) { s.MissingSlots = observation{} }) // after an error, a switchover only waits less
+		// After an error, a switchover only waits less.
+		_ = i.updateSession(func(s *session) { s.MissingSlots = observation{} })
 		return r.Status
 	}
 	_ = i.updateSession(func(s *session) { // the same applies
@@ -141,7 +152,8 @@ func (i *instance) tendStandbySlots(v *view, isStreaming bool) postgresql.SlotSt
 		}
 	}
 	isUrgent := r.Status.IsIncomplete || r.Status.Following.Without(wanted) != ""
-	if hasWork && (isUrgent || isDue(r.Began, slotInterval)) && !i.isActive(slotProcess) {
+	isRoundDue := isUrgent || isDue(r.Began, slotInterval)
+	if hasWork && isRoundDue && !i.isActive(slotProcess) {
 		if err := i.host.spawn(i, slotProcess, r.next(v)); err != nil {
 			i.logf("%v", err)
 		}
@@ -152,7 +164,8 @@ func (i *instance) tendStandbySlots(v *view, isStreaming bool) postgresql.SlotSt
 // runSlotRound is the main function of a round's process.
 func (i *instance) runSlotRound(ctx context.Context) error {
 	var r slotRound
-	if i.runDir.load(slotProcess.file, &r); i.session == nil || !r.Record.HasPrimary() {
+	i.runDir.load(slotProcess.file, &r)
+	if i.session == nil || !r.Record.HasPrimary() {
 		return fmt.Errorf("the action %s is only for the agent's own use", slotProcess.action)
 	}
 	ctx, cancel := context.WithTimeout(ctx, roundTimeout)
@@ -177,7 +190,8 @@ func (i *instance) updateSlots(ctx context.Context, r slotRound, c postgresql.Sl
 		err = i.server.Slots.ApplyPlan(ctx, plan)
 	}
 	if primary, peerErr := i.peer(r.Record, r.Record.Primary); peerErr == nil && len(plan.AdvanceOriginals) > 0 {
-		_ = i.server.Slots.AdvanceOriginals(ctx, primary, plan.AdvanceOriginals) // it fails if the consumer has just returned
+		// It fails if the consumer has just returned.
+		_ = i.server.Slots.AdvanceOriginals(ctx, primary, plan.AdvanceOriginals)
 	}
 	var frozen string
 	if len(plan.Behind) > 0 {
@@ -193,13 +207,15 @@ func (i *instance) updateSlots(ctx context.Context, r slotRound, c postgresql.Sl
 		}
 	}
 	r.Status = postgresql.SlotStatus{Following: postgresql.NamesOf(plan.Ready), Unused: postgresql.NamesOf(plan.Unused)}
-	if r.Synchronizes = new(c.NeedsSynchronization(r.IsReporting)); err != nil {
+	r.Synchronizes = new(c.NeedsSynchronization(r.IsReporting))
+	if err != nil {
 		r.Status.Error = fmt.Sprintf("%.300s", err)
 	}
 	return i.runDir.store(slotProcess.file, r)
 }
 
-// compareSlots reads the local slots before the primary's, so that a slot that both have just got does not look like a leftover.
+// compareSlots reads the local slots before the primary's, so that a slot that both have just got does not look like a
+// leftover.
 func (i *instance) compareSlots(ctx context.Context, r postgresql.Record) (c postgresql.SlotComparison, err error) {
 	local, err := i.server.Slots.Read(ctx, server.Peer{})
 	if err != nil {
@@ -218,8 +234,16 @@ func (i *instance) compareSlots(ctx context.Context, r postgresql.Record) (c pos
 	if primary.Timeline != r.Timeline.ID {
 		return c, fmt.Errorf("%s is no longer the primary", r.Primary)
 	}
-	c = postgresql.SlotComparison{Local: local.Slots, Primary: primary.Slots, Timeline: r.Timeline, Oldest: local.Oldest,
-		Replayed: local.Replayed, Capacity: local.Capacity, HasRoom: i.server.Volumes.HasRoomForBacklog(i.params), UnusedLimit: i.params.UsualWALKeep()}
+	c = postgresql.SlotComparison{
+		Local:       local.Slots,
+		Primary:     primary.Slots,
+		Timeline:    r.Timeline,
+		Oldest:      local.Oldest,
+		Replayed:    local.Replayed,
+		Capacity:    local.Capacity,
+		HasRoom:     i.server.Volumes.HasRoomForBacklog(i.params),
+		UnusedLimit: i.params.UsualWALKeep(),
+	}
 	_ = loadJSON(i.host, filepath.Join(i.server.Dir, slotOriginsFile), &c.Origins) // a new node has none
 	return c, nil
 }

@@ -7,8 +7,8 @@ import (
 	"gpcs/internal/agent/postgresql/server"
 )
 
-// dropSlots removes the slots of nodes that have left the cluster, and those whose WAL would fill the primary's disk. A standby
-// that returns creates its slot again.
+// dropSlots removes the slots of nodes that have left the cluster, and those whose WAL would fill the primary's disk. A
+// standby that returns creates its slot again.
 func (i *instance) dropSlots(ctx context.Context, v *view, state server.PrimaryState) error {
 	free, spaceErr := i.server.Volumes.FreeWALSpace()
 	space := postgresql.WALSpace{Free: free, MaxWALSize: state.MaxWALSize, End: state.Flushed}
@@ -22,7 +22,8 @@ func (i *instance) dropSlots(ctx context.Context, v *view, state server.PrimaryS
 			return err
 		}
 		if isTooLarge {
-			i.logf("dropped the slot %s, because it kept %d MB of WAL, and only %d MB are free. Its standby may need a new copy",
+			i.logf("dropped the slot %s, because it kept %d MB of WAL, and only %d MB are free. "+
+				"Its standby may need a new copy",
 				slot.Name, (state.Flushed-slot.Restart)>>20, free>>20)
 			needsCheckpoint = true
 		}

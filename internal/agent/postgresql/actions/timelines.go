@@ -9,8 +9,8 @@ import (
 	"gpcs/internal/agent/postgresql"
 )
 
-// This file keeps a promotion from reusing a timeline ID that the archive has. The rounds of a standby look at the archive
-// beforehand, so that a promotion can do without it.
+// This file keeps a promotion from reusing a timeline ID that the archive has. The rounds of a standby look at the
+// archive beforehand, so that a promotion can do without it.
 
 const (
 	// lookupFile is in the run directory, and holds the postgresql.TimelineLookup.
@@ -35,7 +35,8 @@ func (i *instance) isLookupDue() bool {
 }
 
 // lookUpTimelines searches the archive for the IDs after current, and stores the result.
-func (i *instance) lookUpTimelines(ctx context.Context, current uint32, timeout time.Duration) postgresql.TimelineLookup {
+func (i *instance) lookUpTimelines(ctx context.Context, current uint32,
+	timeout time.Duration) postgresql.TimelineLookup {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	last, began := i.lastLookup(), time.Now()
@@ -47,9 +48,10 @@ func (i *instance) lookUpTimelines(ctx context.Context, current uint32, timeout 
 	return l
 }
 
-// chooseTimeline returns the ID for this node's promotion. local is the highest ID in its pg_wal. An unreadable archive only
-// causes a warning.
-func (i *instance) chooseTimeline(ctx context.Context, r postgresql.Record, verdict postgresql.Verdict, local uint32) uint32 {
+// chooseTimeline returns the ID for this node's promotion. local is the highest ID in its pg_wal. An unreadable archive
+// only causes a warning.
+func (i *instance) chooseTimeline(ctx context.Context, r postgresql.Record, verdict postgresql.Verdict,
+	local uint32) uint32 {
 	l := i.lastLookup()
 	if timeout := l.PromotionTimeout(r, verdict, time.Now()); timeout > 0 {
 		l = i.lookUpTimelines(ctx, local, timeout)
@@ -84,6 +86,7 @@ func (i *instance) timelineAdvice() string {
 	if loadJSON(i.host, file, &unchecked) != nil {
 		return ""
 	}
-	return fmt.Sprintf("the archive may already have had a timeline %d at the promotion: %s. Verify the archive, take a new base backup, and delete %s",
+	return fmt.Sprintf("the archive may already have had a timeline %d at the promotion: %s. Verify the archive, "+
+		"take a new base backup, and delete %s",
 		unchecked.Timeline, unchecked.Error, file)
 }

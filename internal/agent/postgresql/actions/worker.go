@@ -25,7 +25,9 @@ type worker struct {
 // begin announces the step that is about to stop the server.
 func (w *worker) begin(state postgresql.State, reason string) error {
 	w.logf("gpcs: %s, because %s", state, reason)
-	w.job.State, w.job.Reason, w.job.Progress = state, reason, 0
+	w.job.State = state
+	w.job.Reason = reason
+	w.job.Progress = 0
 	return w.runDir.store(jobFile, w.job)
 }
 
@@ -76,15 +78,19 @@ func (w *worker) rejoin(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if w.keep, err = w.findKeep(ctx, data); err != nil {
+	w.keep, err = w.findKeep(ctx, data)
+	if err != nil {
 		return err
 	}
 	if w.job.Task == taskRebuild {
 		return w.copy(ctx, primary, "an administrator has requested it")
 	}
 	isInterrupted := w.checkFinished() != nil || w.server.Copier.HasPartialCopy()
-	if !isInterrupted && data.End == 0 && data.Kind != postgresql.Empty || record.IsForeign(data) {
-		return fmt.Errorf("%s is not a readable copy of the database: %v. 'pcs postgresql rebuild %s %s' moves it aside",
+	// The agent replaces unreadable data only if one of its own jobs has left it so.
+	isUnreadable := data.End == 0 && data.Kind != postgresql.Empty
+	if (isUnreadable && !isInterrupted) || record.IsForeign(data) {
+		return fmt.Errorf("%s is not a readable copy of the database: %v. "+
+			"'pcs postgresql rebuild %s %s' moves it aside",
 			w.server.DataDir, dataErr, w.primitive(), w.node())
 	}
 	plan := record.PlanRejoin(data, upstream.Upstream)
@@ -95,12 +101,13 @@ func (w *worker) rejoin(ctx context.Context) error {
 		err := w.rewind(ctx, primary, plan)
 		if errors.Is(err, server.ErrNoSession) { // a copy needs only replication connections
 			if obstacle := w.server.Mover.CheckRoomForCopy(); obstacle != nil {
-				return fmt.Errorf("%w. End a session there. The node cannot get a new copy instead, because %w", err, obstacle)
+				return fmt.Errorf("%w. End a session there. The node cannot get a new copy instead, because %w",
+					err, obstacle)
 			}
-		} else if err == nil || !errors.Is(err, server.ErrWALMissing) && w.checkFinished() == nil {
+		} else if err == nil || w.canRewindAgain(err) {
 			return err
 		}
-		if _, lost := w.register(ctx, primary); lost != nil {
+		if _, lost := w.register(ctx, primary); lost != nil { // a copy would fail too, after moving the data aside
 			return err
 		}
 		plan = postgresql.Rejoin{Method: postgresql.Copy, Reason: "the rewind has failed: " + err.Error()}
@@ -109,6 +116,11 @@ func (w *worker) rejoin(ctx context.Context) error {
 		return w.copy(ctx, primary, plan.Reason)
 	}
 	return nil
+}
+
+// canRewindAgain reports whether a failed rewind has left the data unchanged, and may succeed in a later attempt.
+func (w *worker) canRewindAgain(err error) bool {
+	return !errors.Is(err, server.ErrWALMissing) && w.checkFinished() == nil
 }
 
 // findKeep returns what a copy or rewind must keep of the given data. That includes the unarchived WAL that the primary
@@ -140,7 +152,10 @@ func (w *worker) readSettledData(ctx context.Context) (postgresql.Data, error) {
 			return true, nil
 		}
 		control, err := w.server.Data.ReadControl(ctx)
-		return w.job.Task == taskRebuild || !w.server.Processes.IsRunning() || control.IsRecovering() && !w.server.Data.AwaitsFirstStart(), err
+		if w.job.Task == taskRebuild || !w.server.Processes.IsRunning() {
+			return true, err
+		}
+		return control.IsRecovering() && !w.server.Data.AwaitsFirstStart(), err
 	})
 	data, _, describeErr := w.describe(ctx, w.job.Record)
 	return data, errors.Join(describeErr, err)
@@ -214,16 +229,21 @@ func (w *worker) undoChanges(ctx context.Context, primary server.Peer) error {
 	if err := w.launchStandby(ctx); err != nil {
 		return err
 	}
-	if err := server.Poll(ctx, func() (bool, error) { return !w.server.Data.AwaitsFirstStart(), w.server.Processes.CheckAlive() }); err != nil {
+	err := server.Poll(ctx, func() (bool, error) {
+		return !w.server.Data.AwaitsFirstStart(), w.server.Processes.CheckAlive()
+	})
+	if err != nil {
 		return err
 	}
 	return w.storeFile(originFile, finished)
 }
 
-// copy moves the data aside, and replaces it with the result of the administrator's script or with a copy of the primary's.
+// copy moves the data aside, and replaces it with the result of the administrator's script or with a copy of the
+// primary's.
 func (w *worker) copy(ctx context.Context, primary server.Peer, reason string) error {
 	if err := w.server.Mover.CheckRenamable(); err != nil {
-		return fmt.Errorf("the node needs a new copy, but %w. Stop its instance, and move its data, WAL and tablespaces aside", err)
+		return fmt.Errorf("the node needs a new copy, but %w. Stop its instance, and move its data, "+
+			"WAL and tablespaces aside", err)
 	}
 	if err := w.begin(postgresql.Copying, reason); err != nil {
 		return err
@@ -265,7 +285,8 @@ func (i *instance) moveAside() (moved, walDir string, err error) {
 	if err != nil {
 		return "", "", err
 	}
-	if moved, err = i.server.Mover.MoveAside(o.WALDir); err != nil {
+	moved, err = i.server.Mover.MoveAside(o.WALDir)
+	if err != nil {
 		return "", "", err
 	}
 	if moved != "" {

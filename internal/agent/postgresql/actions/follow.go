@@ -1,0 +1,239 @@
+package actions
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"gpcs/internal/agent/postgresql"
+	"gpcs/internal/agent/postgresql/server"
+)
+
+// This file connects a standby to the running primary, and reports its state.
+
+const (
+	// connectTime is how long a standby tries to connect before a job looks for the cause.
+	connectTime = 2 * time.Second
+	// quietTime is how long it tries before its status quotes the server's log.
+	quietTime = 15 * time.Second
+)
+
+// follow makes the instance a standby of the running primary.
+func (i *instance) follow(ctx context.Context, v *view) error {
+	primary, err := i.peer(v.Record, v.Record.Primary)
+	if err != nil {
+		return i.reportStuck(ctx, v, err)
+	}
+	i.adoptPassword(ctx, primary, v.Node(v.Record.Primary).Status)
+	isAttached, tlsProblem := i.isAttached(ctx, primary)
+	if !isAttached && !i.currentJob().isActive {
+		isAttached, err = i.attach(ctx, v, primary)
+		if err != nil {
+			return err
+		}
+	}
+	status := postgresql.Status{State: postgresql.Connecting}
+	if isAttached {
+		i.startWatch()
+		status, err = i.readStandby(ctx, v)
+		if err != nil {
+			return err
+		}
+	}
+	if tlsProblem != nil && status.SurvivesFailover() {
+		status.IsUnready = true
+		status.IsAdvice = true
+		status.Note = "it keeps its old connection, because sslmode or sslrootcert does not work: " + tlsProblem.Error()
+	}
+	isConnecting := status.State == postgresql.Connecting
+	waited, err := i.disconnectedFor(isConnecting)
+	if err != nil {
+		return err
+	}
+	job := i.currentJob()
+	var cleanupErr error
+	switch {
+	case isConnecting && i.awaitsDelay(ctx, v):
+		status.DelaysReplay = true
+		status.Note = ""
+	case isConnecting:
+		// The job finds out whether the data must be rewound or copied.
+		needsJob := !isAttached || waited > connectTime
+		if needsJob && job.isDue(v.Record) && !v.me.IsUnmanaged {
+			if err := i.startJob(v, taskRejoin, postgresql.Connecting); err != nil {
+				return err
+			}
+		}
+		if job.isRejoinFor(v.Record) && job.Error != "" {
+			status.State = postgresql.Stuck
+			status.Note = job.Error
+		} else if isAttached && waited > quietTime && status.Note == "" {
+			status.Note = i.server.Log.ConnectionProblem()
+		}
+	case job.Task != taskRejoin && job.Error != "": // a failed rejoin no longer matters to a connected standby
+		status.Note = job.Error
+	case !job.isActive && job.Task != "":
+		cleanupErr = i.runDir.remove(jobFile)
+	}
+	isSteady := status.State == postgresql.Streaming && !job.isActive
+	if isSteady {
+		i.tendArchive(v)
+	}
+	status.Slots = i.tendStandbySlots(v, isSteady)
+	if err := errors.Join(cleanupErr, i.publish(ctx, v, status)); err != nil {
+		return err
+	}
+	return i.setScore(ctx, v, postgresql.StandbyScore(v.Record, *v.me, i.params.MaxLag))
+}
+
+// reportStuck publishes why the instance cannot follow the primary.
+func (i *instance) reportStuck(ctx context.Context, v *view, cause error) error {
+	return i.report(ctx, v, postgresql.Status{State: postgresql.Stuck, Note: cause.Error()}, postgresql.IneligibleScore)
+}
+
+// isAttached reports whether the server is set to follow the primary. If new values of sslmode or sslrootcert do not
+// work, a connection with the old ones counts too, because commits may wait for this standby. tlsProblem then says why.
+func (i *instance) isAttached(ctx context.Context, primary server.Peer) (isAttached bool, tlsProblem error) {
+	if i.server.Processes.IsRunning() && i.server.Upstream.Follows(primary, i.node()) {
+		return true, nil
+	}
+	if i.server.Processes.IsReceiving() && i.server.Upstream.FollowsWithOtherTLS(primary, i.node()) {
+		tlsProblem = i.checkConnection(ctx, primary)
+	}
+	return tlsProblem != nil, tlsProblem
+}
+
+// attach connects the server to the primary if its data is known to be a prefix of the primary's. Either the record
+// shows that, or a job has just compared the histories. PostgreSQL itself compares only timeline IDs and positions.
+func (i *instance) attach(ctx context.Context, v *view, primary server.Peer) (isAttached bool, err error) {
+	job := i.currentJob()
+	isApproved := job.isRejoinFor(v.Record) && job.IsDone && !job.IsUsed
+	data, _ := i.identify(ctx)
+	if err := i.checkOwnership(v, data); err != nil || !data.IsUsed() {
+		return false, err
+	}
+	if err := i.startStandby(ctx); err != nil {
+		return false, err
+	}
+	if isApproved {
+		if err := i.useJob(job); err != nil {
+			return false, err
+		}
+	} else if data, _, _ := i.describe(ctx, v.Record); !v.Record.CanFollowAtOnce(data) {
+		return false, i.disconnect(ctx, v) // it may still be set to follow an earlier primary
+	}
+	// Other nodes must not count on the sealed report once this one can confirm commits.
+	if err := i.publish(ctx, v, postgresql.Status{State: postgresql.Connecting, Slots: v.me.Status.Slots}); err != nil {
+		return false, err
+	}
+	followErr := i.server.Upstream.Follow(primary, i.node())
+	sessionErr := i.updateSession(func(s *session) { s.DisconnectedSince = time.Time{} })
+	if err := errors.Join(followErr, sessionErr); err != nil {
+		return false, err
+	}
+	_, err = server.PollFor(ctx, time.Second, func() (bool, error) {
+		state, _ := i.server.SQL.ReadStandby(ctx) // the caller reports an error
+		return state.Streaming, nil
+	})
+	return true, err
+}
+
+// readStandby returns the status of a standby that is set to follow the primary. It also restarts a server whose
+// settings keep it from following. An error fails the monitor.
+func (i *instance) readStandby(ctx context.Context, v *view) (postgresql.Status, error) {
+	if !i.currentJob().isActive {
+		if err := i.startStandby(ctx); err != nil {
+			return postgresql.Status{}, err
+		}
+	}
+	state, err := i.server.SQL.ReadStandby(ctx)
+	refusal, lasted := i.refusal(ctx, err)
+	if err != nil {
+		switch availability := i.server.Sessions.Ping(ctx); {
+		case refusal == postgresql.Stopping && lasted > postgresql.RefusalTime && i.session.ExpectsServer:
+			return postgresql.Status{}, errors.New("PostgreSQL was told to stop outside the cluster")
+		case availability == server.Silent && i.session.ExpectsServer:
+			silence := fmt.Errorf("PostgreSQL does not respond: %w", err)
+			return postgresql.Status{}, errors.Join(i.server.Processes.CheckAlive(), silence)
+		case availability != server.Accepting: // it is still recovering
+			return postgresql.Status{State: postgresql.Connecting}, nil
+		}
+	}
+	status := postgresql.Status{
+		State:        postgresql.Connecting,
+		NeedsRestart: state.NeedsRestart,
+		IsBroken:     refusal == postgresql.Damaged,
+		DelaysReplay: state.HasDelay,
+	}
+	if state.IsPaused && !state.ReplayNeedsRestart() {
+		status.Note = "the replay is paused; pg_wal_replay_resume() continues it"
+	}
+	if err == nil {
+		err = i.server.Settings.Reassert(state.Live)
+		i.assessStandby(ctx, v, state, &status)
+	}
+	switch reason := restartReason(state, status); {
+	case err != nil && !state.Streaming:
+		status.Note = err.Error()
+	case reason != "" && !v.me.IsUnmanaged && !i.currentJob().isActive:
+		status = postgresql.Status{State: postgresql.Restarting, Note: reason}
+		return status, i.startJob(v, taskRestart, postgresql.Restarting)
+	case state.Streaming:
+		status.State = postgresql.Streaming
+		status.Lag = postgresql.RoundLag(int64(state.Known-state.Replayed), i.params.MaxLag)
+	case state.IsHeld() && !state.ReplayNeedsRestart():
+		return i.releaseForReconnect(ctx, v, state, status)
+	}
+	return status, nil
+}
+
+// startWatch makes sure that a server that is started by hand in place of this one gets its upstream.
+func (i *instance) startWatch() {
+	if i.isActive(watchProcess) {
+		return
+	}
+	if err := i.host.spawn(i, watchProcess, nil); err != nil {
+		i.logf("%v", err) // the next monitor tries again
+	}
+}
+
+// runWatch is the main function of watchProcess.
+func (i *instance) runWatch(ctx context.Context) error {
+	if i.session == nil {
+		return fmt.Errorf("the action %s is only for the agent's own use", watchProcess.action)
+	}
+	i.server.Upstream.WatchManualStarts(ctx)
+	return nil
+}
+
+// checkConnection tries the current values of sslmode and sslrootcert.
+func (i *instance) checkConnection(ctx context.Context, primary server.Peer) error {
+	ctx, cancel := context.WithTimeout(ctx, connectTime)
+	defer cancel()
+	return i.server.Peers.CheckConnection(ctx, primary)
+}
+
+// awaitsDelay reports whether a reporting standby still has delayed WAL to replay. It cannot connect before that, and a
+// rewind would end the delay.
+func (i *instance) awaitsDelay(ctx context.Context, v *view) bool {
+	if !v.servesOnlyReports() || !i.server.Processes.IsRunning() {
+		return false
+	}
+	state, err := i.server.SQL.ReadStandby(ctx)
+	return err == nil && state.IsDelayed
+}
+
+// restartReason returns why a standby must restart, or "". One that is not sound may not start again, so it restarts
+// only if the primary has raised a limit.
+func restartReason(state server.StandbyState, status postgresql.Status) string {
+	switch {
+	case state.IsOutgrown:
+		return "the primary has raised a limit that must not be lower on a standby"
+	case state.HasTarget && status.IsSound():
+		return "a recovery target would end the replay"
+	case state.IsStartedByHand && status.IsSound():
+		return "PostgreSQL was started outside the cluster"
+	}
+	return ""
+}

@@ -1,0 +1,126 @@
+package actions
+
+import (
+	"context"
+	"fmt"
+
+	"gpcs/internal/agent/postgresql"
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/dbrecord"
+)
+
+// This file changes the record in the CIB, and keeps this node's copy of it current.
+
+// syncCluster reads the CIB, and brings the older of its record and this node's copy up to date.
+func (i *instance) syncCluster(ctx context.Context) (*view, error) {
+	v, err := i.readCluster(ctx)
+	if err != nil || v.isDeleted() { // a deleted resource must not get its record back
+		return v, err
+	}
+	if inCIB, _ := postgresql.ParseRecord(v.stored); inCIB.String() != v.Record.String() {
+		return i.restoreRecord(ctx, v)
+	}
+	if v.Record.HasPrimary() && i.recordCopy().Record != v.Record.String() {
+		i.keepCopy(v.Record, false)
+	}
+	return v, nil
+}
+
+// restoreRecord replaces the outdated record in the CIB with that of the view.
+func (i *instance) restoreRecord(ctx context.Context, v *view) (*view, error) {
+	i.logf("the CIB has an outdated record; restoring this node's copy")
+	err := i.replaceRecord(ctx, v, v.Record)
+	if err != nil { // another node may have been faster
+		if again, _ := i.readCluster(ctx); again != nil && again.stored == again.Record.String() {
+			return again, nil
+		}
+	}
+	return v, err
+}
+
+// keepCopy stores a record on this node's disk. isWritten is as for recordCopy.with. An error is only logged, because
+// the CIB has the record, and each syncCluster tries again.
+func (i *instance) keepCopy(r postgresql.Record, isWritten bool) {
+	if err := i.storeFile(recordFile, i.recordCopy().with(r, isWritten)); err != nil {
+		i.logf("cannot keep a copy of the record: %v", err)
+	}
+}
+
+// replaceRecord stores a record, provided that the partition has quorum and that the CIB still has the one that was
+// read. The DC evaluates both conditions together with the change. After an error, the change may still take effect.
+func (i *instance) replaceRecord(ctx context.Context, v *view, next postgresql.Record) error {
+	text := next.String()
+	name := postgresql.RecordName(i.primitive())
+	pair := string(cib.Print(cib.NewElement("nvpair", "id", name, "name", name, "value", text)))
+	var err error
+	if v.stored == "" {
+		err = i.createRecord(ctx, pair)
+	} else {
+		unchanged := quorateSets + "/" + dbrecord.Selector(name, v.stored)
+		_, err = i.tool(ctx, "cibadmin", "--replace", "--xml-text="+pair, "--xpath="+unchanged)
+	}
+	if err != nil {
+		return fmt.Errorf("%w: store the record in the CIB: %w", errNoCluster, err)
+	}
+	v.stored = text
+	return nil
+}
+
+// quorateSets selects the sets of cluster properties, and selects nothing without quorum.
+const quorateSets = "/cib[@have-quorum='1']/configuration/crm_config/cluster_property_set"
+
+// createRecord adds the nvpair of a record to the CIB. It fails if another node has been faster.
+func (i *instance) createRecord(ctx context.Context, pair string) error {
+	set := string(cib.Print(cib.NewElement(cib.PropertySet, "id", postgresql.RecordSet)))
+	_, err := i.tool(ctx, "cibadmin", "--modify", "--allow-create", "--scope=crm_config", "--xml-text="+set)
+	if err != nil {
+		return err
+	}
+	parent := fmt.Sprintf("%s[@id='%s']", quorateSets, postgresql.RecordSet)
+	_, err = i.tool(ctx, "cibadmin", "--create", "--xml-text="+pair, "--xpath="+parent)
+	return err
+}
+
+// writeRecord stores r as the next generation of the record. If it succeeds, hasWrittenRecord is true.
+func (i *instance) writeRecord(ctx context.Context, v *view, r postgresql.Record) error {
+	r.Generation = v.Record.Generation + 1
+	// If the result stays unknown, an earlier acknowledgement no longer says what the CIB has.
+	if err := i.updateSession(func(s *session) { s.Written = "" }); err != nil {
+		return err
+	}
+	permitsSuccessor := v.PermitsSuccessor(r)
+	if permitsSuccessor {
+		if err := i.withdrawSoleClaim(); err != nil {
+			return err
+		}
+	}
+	if err := i.replaceRecord(ctx, v, r); err != nil {
+		return err
+	}
+	i.logf("recorded %s", r)
+	v.Record = r
+	i.keepCopy(r, !permitsSuccessor)
+	return i.updateSession(func(s *session) { s.Written = r.Decision() })
+}
+
+// hasWrittenRecord reports whether this instance has written the view's record, and the cluster has acknowledged that.
+// A primary acts on no other record, because one that it has only read may yet be discarded.
+func (i *instance) hasWrittenRecord(v *view) bool { return i.session.Written == v.Record.Decision() }
+
+// isRecordedPrimary reports whether the record names this node as the primary, and this instance has written it.
+func (i *instance) isRecordedPrimary(v *view) bool {
+	return v.Record.Primary == i.node() && i.hasWrittenRecord(v)
+}
+
+// withdrawSoleClaim must succeed before a primary that ran alone makes the promotion of another node possible. It could
+// otherwise start alone later, and trust its outdated copy of the record.
+func (i *instance) withdrawSoleClaim() error {
+	c := i.recordCopy()
+	// A file that release 0.4.0 has stored can have Written with any record. Elections ignore the flag unless the
+	// primary ran alone, so it is left as it is, and a full disk does not prevent the seal.
+	if !c.Written || !c.record().HasLonePrimary() {
+		return nil
+	}
+	c.Written = false
+	return i.storeFile(recordFile, c)
+}
