@@ -236,7 +236,11 @@ func describe(s simulator.Stats) string {
 			s.Starts, s.Stops, s.Failures, s.Fenced, s.Periods)
 	}
 	if s.Promotions > 0 {
-		text += fmt.Sprintf("\nworkloads: %d promotions, %d live migrations", s.Promotions, s.Migrations)
+		text += fmt.Sprintf("\nworkloads: %d promotions, %d live migrations, %d stops that left resources running",
+			s.Promotions, s.Migrations, s.LeftRunning)
+	}
+	if s.Positions > 0 {
+		text += fmt.Sprintf("\ndatabases: %d confirmed positions acknowledged", s.Positions)
 	}
 	if s.Fenced > 0 {
 		text += fmt.Sprintf("\nfencing: %d recoveries based on a proof, %d false successes "+

@@ -193,6 +193,7 @@ func (w *world) checkFinalState() {
 		return
 	}
 	w.reportStored()
+	w.checkPositionKept(w.first().d.core.Document(), w.ackedPosition)
 	w.dropCallsWithoutEffect()
 	w.appendFinalRead()
 	if w.checkStaysIdle(); w.violation == nil {

@@ -17,25 +17,28 @@ import (
 type callKind string
 
 const (
-	kindSet    callKind = "set"    // sets a key unconditionally
-	kindCAS    callKind = "cas"    // sets a key only if the CIB is still at a given epoch
-	kindCreate callKind = "create" // creates a new element
-	kindRead   callKind = "read"
-	kindStatus callKind = "status" // changes the status section, which is kept only in memory
-	kindAdmin  callKind = "admin"  // an administrator's change
+	kindSet      callKind = "set"    // sets a key unconditionally
+	kindCAS      callKind = "cas"    // sets a key only if the CIB is still at a given epoch
+	kindCreate   callKind = "create" // creates a new element
+	kindRead     callKind = "read"
+	kindStatus   callKind = "status"   // changes the status section, which is kept only in memory
+	kindPosition callKind = "position" // raises the confirmed position of a database
+	kindAdmin    callKind = "admin"    // an administrator's change
 )
 
 // call is one client request and its outcome.
 type call struct {
-	id       string
-	client   *client
-	d        *daemon
-	kind     callKind
-	key      string
-	value    string
-	op       cib.Op      // for kindAdmin
-	base     int64       // for kindCAS: the expected epoch
-	baseRead *readResult // for kindCAS: the expected configuration, or nil to compare only the epoch
+	id     string
+	client *client
+	d      *daemon
+	kind   callKind
+	key    string
+	value  string
+	op     cib.Op // for kindAdmin
+	// walPosition is the position that a kindPosition call writes. For a read, it is the lowest one that may be returned.
+	walPosition int
+	base        int64       // for kindCAS: the expected epoch
+	baseRead    *readResult // for kindCAS: the expected configuration, or nil to compare only the epoch
 
 	begun, ended int64 // logical times; ended is 0 if the outcome is unknown
 	ok           bool  // false with ended != 0 means rejected because of a conflict
@@ -83,17 +86,28 @@ func (c *client) next() {
 	k := &call{id: fmt.Sprintf("c%d", w.requestSeq), client: c, d: h.d, value: fmt.Sprintf("v%d", w.requestSeq),
 		key: fmt.Sprintf("k%d", w.rnd.IntN(keyCount)), base: c.epoch}
 	k.kind = []callKind{kindSet, kindSet, kindCAS, kindCAS, kindCreate, kindRead, kindRead, kindStatus}[w.rnd.IntN(8)]
+	if w.hasDatabase && w.chance(3) {
+		k.kind, k.walPosition = kindPosition, w.requestSeq
+	}
 	if w.reconfigures && k.kind == kindCAS {
 		k.baseRead = c.seen
+	}
+	if k.kind == kindRead {
+		k.walPosition = w.ackedPosition
 	}
 	c.current = k
 	w.logicalTime++
 	k.begun = w.logicalTime
-	if k.kind != kindStatus {
+	if k.kind == kindRead || k.isEdit() {
 		w.history = append(w.history, k)
 	}
 	w.logf("client %d sends to %s: %s %s %s=%s base %d", c.n, h.name, k.id, k.kind, k.key, k.value, k.base)
 	k.submit()
+}
+
+// isEdit reports whether the call changes the configuration, and so its epoch.
+func (k *call) isEdit() bool {
+	return k.kind != kindRead && k.kind != kindStatus && k.kind != kindPosition
 }
 
 func (k *call) submit() {
@@ -144,6 +158,8 @@ func (k *call) request() txn.Request {
 	switch k.kind {
 	case kindStatus:
 		r.Ops = []cib.Op{{Kind: cib.Modify, XML: fmt.Sprintf(`<status><tickets><ticket_state id="%s" owner="%s"/></tickets></status>`, k.key, k.value)}}
+	case kindPosition:
+		r.Ops = []cib.Op{raisePositionOp(k.walPosition)}
 	case kindAdmin:
 		r.Ops = []cib.Op{k.op, k.markerOp()}
 	case kindCreate:
@@ -210,16 +226,20 @@ func (k *call) handleReply(r replica.Reply, quorate bool) {
 		switch {
 		case k.kind == kindRead:
 			w.stats.Reads++
+			w.checkPositionKept(r.Doc, k.walPosition)
 			k.epoch, k.keys = r.Doc.Version().Epoch, keysOf(r.Doc)
 			if v := k.d.core.View(); v != nil && !v.Quorum.Majority && len(v.Members) < len(w.conf.nodes) {
 				k.shown = r.Doc
 			}
 			k.client.epoch, k.client.seen = k.epoch, &readResult{r.Doc.Base(), k.keys}
-		case k.ok && k.kind != kindStatus:
+		case k.ok && k.kind == kindPosition:
+			w.stats.Positions++
+			w.ackedPosition = max(w.ackedPosition, k.walPosition)
+		case k.ok && k.isEdit():
 			k.client.epoch, k.client.seen = k.epoch, nil
 		}
 	}
-	if k.kind != kindRead && k.kind != kindStatus {
+	if k.isEdit() {
 		w.report(oracle.Event{Kind: oracle.Change, ID: k.id, Node: k.d.h.name, Outcome: k.outcome(r.Err == nil, refused, quorate)})
 		k.d.h.hasLoneEdit = k.d.h.hasLoneEdit || !quorate && r.Err == nil
 	}

@@ -24,7 +24,8 @@
 // remote/orders).
 //
 // The nodes have the feature level of this release. In some histories, the nodes in the layout option "outdated" have that of
-// the previous release, until the step "upgrade" restarts them.
+// the previous release, until the step "upgrade" restarts them. With the option "database", the clients also raise the
+// confirmed position in a database's record. A node that is stopped in maintenance leaves its resources running.
 //
 // A stressor is a resource or setting that is permanently slow or broken. Histories with stressors apply one fault at a
 // time and check that a stressor delays only the resources that depend on it. All other resources must recover within a

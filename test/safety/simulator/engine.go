@@ -45,6 +45,8 @@ type engine struct {
 	requestSeq      int
 	lastTransition  int // number of the latest transition that this node began as the DC
 	leaving         bool
+	announcing      bool          // true while a change of this node's leftrunning records is in flight
+	removalDue      bool          // true while removeOwnRecords is trying to remove them
 	shutdownPending bool          // true while a change of the shutdown attribute is in flight
 	nextShutdown    *string       // value to submit when the pending request has ended, or nil
 	fencing         *fencerDriver // nil without fencing
@@ -140,6 +142,10 @@ func (e *engine) send(f controller.Execute) {
 }
 
 func (e *engine) submit(r txn.Request, done func(error)) {
+	e.submitForReply(r, func(reply replica.Reply) { done(reply.Err) })
+}
+
+func (e *engine) submitForReply(r txn.Request, done func(replica.Reply)) {
 	d := e.d
 	r.Origin = d.h.name
 	d.h.traceJSON("submits", r)
@@ -153,7 +159,7 @@ func (e *engine) submit(r txn.Request, done func(error)) {
 	}
 	d.after(d.h.w.between(0, 200*time.Microsecond), timer, func() {
 		d.calls[r.ID] = &call{id: r.ID, done: func(reply replica.Reply) {
-			d.after(0, timer, func() { done(reply.Err) })
+			d.after(0, timer, func() { done(reply) })
 		}}
 		d.inLoop(func() { d.applyEffects(d.core.StepReplica(replica.Submit{Request: r}, d.h.w.wall())) })
 	})
@@ -254,6 +260,7 @@ func (e *engine) syncCIB() bool {
 	e.router.step(func(c *connection.Core, now time.Time) []connection.Effect { return c.Document(now, doc) })
 	e.syncRecord()
 	e.step(e.ctl.Document(e.d.h.w.wall(), doc))
+	e.removeOwnRecords()
 	if e.leaving && !e.shutdownPending && !controller.WantsToLeave(doc, fmt.Sprint(e.d.h.id)) {
 		e.setShutdown(fmt.Sprint(e.d.h.w.wall().Unix())) // repeat the request, as package daemon does
 	}
@@ -309,15 +316,7 @@ func (d *daemon) handleCommand(c command) {
 			d.sendCommand(c.from, answer)
 		}
 	case ophistory.Release:
-		if e.leaving {
-			if active := e.executor.core.Active(); len(active) > 0 {
-				w.logf("%s: released by the DC, but the executor still lists %v as active", d.h.name, active)
-				e.executor.step((*lrm.Core).Resubmit)
-				return
-			}
-			e.executor.step((*lrm.Core).Left)
-			d.leave()
-		}
+		e.released()
 	case ophistory.CancelMonitor:
 		if op.Node != "" {
 			e.router.step(func(c *connection.Core, now time.Time) []connection.Effect {
@@ -451,6 +450,8 @@ func (e *engine) unsettled() string {
 		return ""
 	case e.leaving:
 		return "is about to leave"
+	case e.removalDue:
+		return "has a record of resources that it has left running"
 	case e.fencing.unsettled() != "":
 		return e.fencing.unsettled()
 	case e.recording || len(e.results) > 0 || e.router.announcing > 0:

@@ -99,6 +99,9 @@ func (w *world) newDisk(s *step) {
 	var others []uint32
 	for _, other := range w.membersExcept(h) {
 		others = append(others, other.id)
+		if confirmedPosition(other.doc) < confirmedPosition(h.doc) {
+			return
+		}
 		if other.storedStamp() != newest.storedStamp() || other.stalled || other.d == nil || other.d.saving || other.diskFull ||
 			other.d.core.View() == nil || !other.d.core.Open() ||
 			!other.d.core.View().Quorum.Quorate || len(other.d.core.View().Members) < len(w.conf.nodes)-1 {

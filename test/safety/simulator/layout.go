@@ -15,7 +15,7 @@ import (
 // parameters of the stressors and of the remote connections.
 const layoutOptions = "seed nodes spares tolerance weighted weight tie-breaker last-man-standing wait-for-all two-node large-cluster " +
 	"clients fencing unprobed policy devices delay protected action-off trusted sbd disks delay-start stressor remotes guest bundle " +
-	"algorithm tie keep-active timeout heuristics upstream tls outdated"
+	"algorithm tie keep-active timeout heuristics upstream tls outdated database"
 
 // newWorld returns a cluster whose machines have not booted yet.
 func newWorld(opt Options) *world {
@@ -108,6 +108,7 @@ func (w *world) initialCIB() *cib.Document {
 		w.plan.configure(doc, len(w.conf.nodes), w.fences)
 	}
 	doc.Section("crm_config").AddChild(cib.NewElement("cluster_property_set", "id", "sim"))
+	w.configureDatabase(doc)
 	return doc
 }
 

@@ -14,10 +14,10 @@ type register struct {
 	keys           string
 }
 
-// model returns the sequential specification of the clients' calls. A change that got no response but is in the final CIB took
+// registerModel returns the sequential specification of the clients' calls. A change that got no response but is in the final CIB took
 // effect at some time after its submission. If hasGaps is false, only the calls change the configuration, so each epoch is
 // produced by one of them. Otherwise the cluster may produce further epochs, and register.epoch is a lower bound.
-func model(hasGaps bool) porcupine.Model {
+func registerModel(hasGaps bool) porcupine.Model {
 	return porcupine.Model{
 		Init:  func() any { return register{keys: "  "} },
 		Step:  func(state, input, _ any) (bool, any) { return state.(register).apply(input.(*call), hasGaps) },
@@ -65,7 +65,7 @@ func (w *world) checkLinearizable() {
 		ops = append(ops, op)
 	}
 	hasGaps := w.plan != nil && (w.reconfigures || w.plan.workloads != nil) // the DC adds nodes, and changes promotion scores
-	switch porcupine.CheckOperationsTimeout(model(hasGaps), ops, 5*time.Second) {
+	switch porcupine.CheckOperationsTimeout(registerModel(hasGaps), ops, 5*time.Second) {
 	case porcupine.Illegal:
 		for _, k := range w.history {
 			w.logf("  %s %s %s=%s base %d: begun %d ended %d ok %v epoch %d [%s]",

@@ -12,8 +12,8 @@ import (
 // This test runs a few core histories. `make sim` runs thousands.
 func TestRun_CoreHistories(t *testing.T) {
 	total := runSeeds(t, 40, Options{})
-	if total.Acked == 0 || total.Reads == 0 || total.Faults == 0 || total.Views == 0 || total.Lost == 0 {
-		t.Errorf("stats = %+v, want responses, reads, faults, views and discarded CIBs", total)
+	if total.Acked == 0 || total.Reads == 0 || total.Faults == 0 || total.Views == 0 || total.Lost == 0 || total.Positions == 0 {
+		t.Errorf("stats = %+v, want responses, reads, faults, views, discarded CIBs and positions", total)
 	}
 	wantInjected(t, total, slices.DeleteFunc(slices.Clone(generalFaults), func(f weighted) bool {
 		return slices.Contains([]string{"agent", "standby", "device", "maintenance"}, f.step)

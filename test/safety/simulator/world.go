@@ -65,6 +65,8 @@ type Stats struct {
 	Undecided                                         int // histories whose linearizability check timed out
 	Starts, Stops, Failures                           int // agent operations
 	Promotions, Migrations                            int // agent operations
+	LeftRunning                                       int // stops of cluster services that left resources running
+	Positions                                         int // confirmed positions of a database that were acknowledged with quorum
 	Transitions                                       int // transitions that contained actions
 	Fenced                                            int // nodes powered off by a fence device
 	Proofs, Lies, Confirmed                           int // recoveries based on a proof, false successes, manual confirmations
@@ -90,6 +92,8 @@ func (s *Stats) Add(o Stats) {
 	s.Promotions += o.Promotions
 	s.Migrations += o.Migrations
 	s.Failures += o.Failures
+	s.LeftRunning += o.LeftRunning
+	s.Positions += o.Positions
 	s.Transitions += o.Transitions
 	s.Fenced += o.Fenced
 	s.Proofs += o.Proofs
@@ -143,6 +147,9 @@ type world struct {
 	mayLoseDisks            bool // set by checkDiskLoss, which may replace the disks of a majority
 	oracle                  oracle.Oracle
 	described               map[string]bool // for each resource that the oracle knows, whether it is exclusive
+
+	hasDatabase   bool
+	ackedPosition int // the highest confirmed position that was acknowledged with quorum
 
 	clients     []*client
 	history     []*call
