@@ -77,3 +77,17 @@ func TestDepartures_NameExistingTestsAndMutants(t *testing.T) {
 		}
 	}
 }
+
+var testName = regexp.MustCompile("`(Test[A-Z]\\w*)`")
+
+// The guarantees and the designs name the test of each rule.
+func TestDocs_NamedTestsExist(t *testing.T) {
+	known := testsAndMutants(t)
+	for page, text := range readMarkdown(t, "docs", "internal", "test") {
+		for _, m := range testName.FindAllStringSubmatch(text, -1) {
+			if isPattern := m[1] == "TestUnit_Behaviour"; !known[m[1]] && !isPattern {
+				t.Errorf("%s names %s, which is not a test", page, m[1])
+			}
+		}
+	}
+}
