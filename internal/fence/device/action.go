@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"gpcs/internal/agent/metadata"
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/fence"
 )
 
@@ -115,7 +116,7 @@ func (h *handle) emulatesReboot(target string) bool {
 // machine was off, even if the machine does not start.
 func (h *handle) rebootByOffOn(ctx context.Context, j Job) fence.Reply {
 	reply := h.runAndVerify(ctx, j, fence.Off)
-	if !reply.OK || !sleep(ctx, h.session.bmc.powerWait) {
+	if !reply.OK || !ctxtime.Sleep(ctx, h.session.bmc.powerWait) {
 		return reply
 	}
 	if res := h.call(ctx, fence.On, j.Target); !res.ok() {
@@ -190,7 +191,7 @@ func (h *handle) leaveOff(j Job, support rebootSupport) fence.Reply {
 func (h *handle) runWithRetries(ctx context.Context, j Job, agentAction string) fence.Reply {
 	var last result
 	for try := range max(1, j.Retries) {
-		if try > 0 && !sleep(ctx, retryPause) {
+		if try > 0 && !ctxtime.Sleep(ctx, retryPause) {
 			break
 		}
 		if !j.isValid() { // also before the first attempt, because the host check can take long

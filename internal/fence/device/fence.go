@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/fence"
 )
 
@@ -74,7 +75,7 @@ func (r *Runner) Fence(ctx context.Context, j Job) fence.Reply {
 
 // switchTarget executes an off, on or reboot job.
 func (h *handle) switchTarget(ctx context.Context, j Job) fence.Reply {
-	if delay := h.preActionDelay(ctx, j); !sleep(ctx, delay) {
+	if delay := h.preActionDelay(ctx, j); !ctxtime.Sleep(ctx, delay) {
 		return fence.Reply{Reason: fmt.Sprintf("the device's own delay (%v) exceeds the action's timeout", delay)}
 	}
 	ctx, err := h.acquire(ctx)
@@ -144,19 +145,4 @@ func (h *handle) powerWait(ctx context.Context) time.Duration {
 		agentDefault = parseDuration(m.Parameter("power_wait").Default, 0)
 	}
 	return durationParam(h.device, "power_wait", agentDefault)
-}
-
-// sleep pauses for d. It returns false if ctx is done first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	if d <= 0 {
-		return ctx.Err() == nil
-	}
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

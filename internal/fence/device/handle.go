@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"gpcs/internal/agent/builtin"
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/device/ipmi"
 )
@@ -135,7 +136,7 @@ func (h *handle) runReadOnly(ctx context.Context, action, target string) result 
 		if res.ok() || reportsOff {
 			return res
 		}
-		if attempt >= attempts || !sleep(ctx, retryPause) {
+		if attempt >= attempts || !ctxtime.Sleep(ctx, retryPause) {
 			return res
 		}
 	}

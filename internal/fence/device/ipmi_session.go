@@ -12,6 +12,7 @@ import (
 	"github.com/bougou/go-ipmi/pkg/types"
 
 	"gpcs/internal/base/charset"
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/invariant"
 	"gpcs/internal/base/launch"
 	"gpcs/internal/fence"
@@ -120,7 +121,7 @@ func (s *session) switchPower(ctx context.Context, control ipmi.Control) error {
 		if statusErr == nil && isOn == wantOn {
 			return nil
 		}
-		if !time.Now().Before(deadline) || !sleep(ctx, maxPollInterval) {
+		if !time.Now().Before(deadline) || !ctxtime.Sleep(ctx, maxPollInterval) {
 			return err
 		}
 	}
@@ -142,7 +143,7 @@ func (s *session) cyclePower(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if !sleep(ctx, s.bmc.powerWait) {
+	if !ctxtime.Sleep(ctx, s.bmc.powerWait) {
 		return errors.New("timed out during power_wait")
 	}
 	return nil

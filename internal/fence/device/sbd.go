@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"gpcs/internal/agent/builtin"
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/conf"
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/sbd"
@@ -71,7 +72,7 @@ func (r *Runner) sendSBDMessage(
 	if message.Fatal() && builtin.FenceTrue(d.Params["crashdump"]) {
 		message = sbd.Crashdump
 	}
-	if !sleep(ctx, durationParam(d, "delay", 0)) {
+	if !ctxtime.Sleep(ctx, durationParam(d, "delay", 0)) {
 		return failure(ctx.Err().Error())
 	}
 	paths := make([]string, len(disks))

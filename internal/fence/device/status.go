@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"gpcs/internal/agent/builtin"
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/fence"
 )
 
@@ -34,7 +35,7 @@ func (h *handle) verifyOff(ctx context.Context, j Job) fence.Reply {
 		if res.loginRefused { // another login could lock the account
 			return fence.Reply{Reason: reason}
 		}
-		if !sleep(ctx, h.pollInterval(polls)) {
+		if !ctxtime.Sleep(ctx, h.pollInterval(polls)) {
 			return fence.Reply{Reason: reason}
 		}
 	}
@@ -121,7 +122,7 @@ func (h *handle) awaitPowerOn(ctx context.Context, j Job) fence.Reply {
 			h.call(ctx, fence.On, j.Target) // the next poll shows the result
 			lastAttempt = time.Now()
 		}
-		if !sleep(ctx, h.pollInterval(polls)) {
+		if !ctxtime.Sleep(ctx, h.pollInterval(polls)) {
 			break
 		}
 	}

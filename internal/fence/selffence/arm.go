@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/machine"
 	"gpcs/internal/base/report"
 	"gpcs/internal/fence/sbd"
@@ -113,7 +114,7 @@ func (s *Session) startWatchdog(ctx context.Context) (time.Duration, error) {
 		return 0, err
 	}
 	hasOpenedOrFailed := func() bool { return st.deviceTimeout.load() > 0 || st.deviceError.load() != "" }
-	if !await(ctx, processTimeout, hasOpenedOrFailed) {
+	if !statePolling.PollFor(ctx, processTimeout, hasOpenedOrFailed) {
 		return 0, fmt.Errorf("%s did not open watchdog %s", watchdogRole.processName(), st.Device)
 	}
 	timeout := st.deviceTimeout.load()
@@ -163,9 +164,7 @@ func (s *Session) delayStart(ctx context.Context, delay time.Duration, setting s
 	until := time.Now().Add(left).Format(time.DateTime)
 	s.opts.Waiting(fmt.Sprintf("until %s, because the machine has just booted (%s)", until, setting))
 	s.opts.Log.Info("delaying start after boot", "setting", setting, "wait", left)
-	select {
-	case <-time.After(left):
-	case <-ctx.Done():
+	if !ctxtime.Sleep(ctx, left) {
 		return ctx.Err()
 	}
 	return s.awaitDisks(ctx, s.opts.Machine.SinceBoot(), diskTimeout)
@@ -181,7 +180,7 @@ func (s *Session) awaitDisks(ctx context.Context, since, timeout time.Duration) 
 	s.opts.Waiting(fmt.Sprintf("for the SBD disks %s (timeout %v)", report.Quote(st.Disks), timeout))
 	var disksRead int
 	var refusal error
-	isDecided := await(ctx, timeout, func() bool {
+	isDecided := statePolling.PollFor(ctx, timeout, func() bool {
 		disksRead = st.disksReadSince(since)
 		refusal = st.startRefusal()
 		return refusal != nil || sbd.HasReadQuorum(disksRead, len(st.Disks))
@@ -219,17 +218,8 @@ func (s *state) startRefusal() (refusal error) {
 	return refusal
 }
 
-// await polls isDone, and reports whether it became true before the timeout and the end of ctx.
-func await(ctx context.Context, timeout time.Duration, isDone func() bool) bool {
-	deadline := time.Now().Add(timeout)
-	for !isDone() {
-		if ctx.Err() != nil || time.Now().After(deadline) {
-			return false
-		}
-		time.Sleep(10 * time.Millisecond)
-	}
-	return true
-}
+// statePolling is how often the daemon checks the state that it shares with the watchdog and disk processes.
+var statePolling = ctxtime.Every(10 * time.Millisecond)
 
 // uptime returns how long this machine or container has been running, or an hour if that is unknown. It measures the
 // age of init, because a container shares the boot time of its host.

@@ -169,7 +169,7 @@ func (s *Session) disarm() error {
 		st.ended.Store(true)
 	}
 	var spawnErr error
-	hasEnded := await(context.Background(), processTimeout, func() bool {
+	hasEnded := statePolling.PollFor(context.Background(), processTimeout, func() bool {
 		if !st.ended.Load() {
 			_, spawnErr = s.spawn(watchdogRole) // only that process can disarm the device, so restart it if it has died
 		}

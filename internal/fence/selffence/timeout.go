@@ -36,7 +36,7 @@ func (s *Session) SetTimeout(ctx context.Context, timeout time.Duration) error {
 	}
 	s.state.newTimeout.store(timeout)
 	isApplied := func() bool { return s.RequestedTimeout() == timeout }
-	if !await(ctx, processTimeout, isApplied) {
+	if !statePolling.PollFor(ctx, processTimeout, isApplied) {
 		// Withdraw the request, so that it does not take effect after the caller has reported a failure.
 		s.state.newTimeout.store(s.state.appliedTimeout.load())
 		return fmt.Errorf("watchdog %s did not accept a timeout of %v", s.Device(), timeout)

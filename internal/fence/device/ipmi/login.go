@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/bougou/go-ipmi/pkg/types"
+
+	"gpcs/internal/base/ctxtime"
 )
 
 const maxUserLength = 16
@@ -108,10 +110,5 @@ func awaitFreeSession(ctx context.Context, refusals int, retryUntil time.Time) b
 		return false
 	}
 	pause := 10 * time.Millisecond << min(refusals, 5)
-	select {
-	case <-time.After(pause + rand.N(pause)):
-		return true
-	case <-ctx.Done():
-		return false
-	}
+	return ctxtime.Sleep(ctx, pause+rand.N(pause))
 }

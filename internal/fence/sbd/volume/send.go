@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/invariant"
 	"gpcs/internal/fence/sbd"
 )
@@ -91,9 +92,9 @@ func sendToDisk(ctx context.Context, path, node string, m sbd.Mail) error {
 	// The target does not acknowledge a fence message. After msgwait, it has either read the message, or its watchdog
 	// has reset it because it could not read its disks.
 	written := time.Now()
-	if err := sleep(ctx, h.MsgWait); err != nil {
+	if !ctxtime.Sleep(ctx, h.MsgWait) {
 		return fmt.Errorf("message written, but the wait ended before the disk's msgwait-timeout of %v had passed: %w",
-			h.MsgWait, err)
+			h.MsgWait, ctx.Err())
 	}
 	if !invariant.Check(time.Since(written) >= h.MsgWait, "a fence message takes effect only after msgwait") {
 		return errInvariant
@@ -112,8 +113,8 @@ func (v *Volume) awaitTestRead(ctx context.Context, node string, timeout time.Du
 		if !isUnread || time.Now().After(deadline) {
 			return nil
 		}
-		if err := sleep(ctx, timeout/50); err != nil {
-			return err
+		if !ctxtime.Sleep(ctx, timeout/50) {
+			return ctx.Err()
 		}
 	}
 }

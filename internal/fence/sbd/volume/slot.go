@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"os"
 	"strings"
-	"time"
 
 	"golang.org/x/sys/unix"
 
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/fence/sbd"
 )
 
@@ -144,19 +144,8 @@ func (v *Volume) Allocate(ctx context.Context, node string, onClaim func(n int))
 		if err := v.Write(sbd.SlotSector(free), sbd.SlotOf(node, v.SectorSize)); err != nil {
 			return -1, err
 		}
-		if err := sleep(ctx, h.Allocate); err != nil {
-			return -1, err
+		if !ctxtime.Sleep(ctx, h.Allocate) {
+			return -1, ctx.Err()
 		}
-	}
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
 	}
 }

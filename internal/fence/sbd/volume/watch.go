@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/invariant"
 	"gpcs/internal/fence/sbd"
 )
@@ -67,7 +68,7 @@ func (w *Watcher) Run(ctx context.Context) {
 			return
 		}
 		w.Observer.Status(err)
-		_ = sleep(ctx, retryInterval)
+		ctxtime.Sleep(ctx, retryInterval)
 	}
 }
 
@@ -111,8 +112,8 @@ func (w *Watcher) poll(ctx context.Context) error {
 		}
 		w.Observer.Status(s.writeError)
 		// A read counts from its start, so the next one must not wait after a slow read or a pause.
-		if err := sleep(ctx, s.pollInterval-time.Since(began)); err != nil {
-			return err
+		if !ctxtime.Sleep(ctx, s.pollInterval-time.Since(began)) {
+			return ctx.Err()
 		}
 	}
 }
