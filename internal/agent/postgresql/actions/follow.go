@@ -29,6 +29,9 @@ func (i *instance) follow(ctx context.Context, v *view) error {
 	isAttached, tlsProblem := i.isAttached(ctx, primary)
 	if !isAttached && !i.currentJob().isActive {
 		isAttached, err = i.attach(ctx, v, primary)
+		if errors.Is(err, errInvariant) {
+			return i.reportStuck(ctx, v, err)
+		}
 		if err != nil {
 			return err
 		}
@@ -127,9 +130,7 @@ func (i *instance) attach(ctx context.Context, v *view, primary server.Peer) (is
 	if err := i.publish(ctx, v, postgresql.Status{State: postgresql.Connecting, Slots: v.me.Status.Slots}); err != nil {
 		return false, err
 	}
-	followErr := i.server.Upstream.Follow(primary, i.node())
-	sessionErr := i.updateSession(func(s *session) { s.DisconnectedSince = time.Time{} })
-	if err := errors.Join(followErr, sessionErr); err != nil {
+	if err := i.connect(v, primary); err != nil {
 		return false, err
 	}
 	_, err = server.PollFor(ctx, time.Second, func() (bool, error) {
@@ -137,6 +138,15 @@ func (i *instance) attach(ctx context.Context, v *view, primary server.Peer) (is
 		return state.Streaming, nil
 	})
 	return true, err
+}
+
+// connect makes the server stream from the primary under this node's name, with which it can confirm commits.
+func (i *instance) connect(v *view, primary server.Peer) error {
+	if err := i.assertMayFollow(v); err != nil {
+		return err
+	}
+	err := i.server.Upstream.Follow(primary, i.node())
+	return errors.Join(err, i.updateSession(func(s *session) { s.DisconnectedSince = time.Time{} }))
 }
 
 // readStandby returns the status of a standby that is set to follow the primary. It also restarts a server whose

@@ -74,9 +74,10 @@ func (i *instance) checkOwnership(v *view, data postgresql.Data) error {
 		postgresql.AdoptionAdvice(i.primitive(), i.node()), i.primitive(), i.node())
 }
 
-// tolerate drops an error in reaching the cluster. The next monitor repeats the work.
+// tolerate drops an error in reaching the cluster, and a step that an assertion has refused. Neither says anything
+// about the server, so it must not cause a recovery. The next monitor repeats the work.
 func (i *instance) tolerate(err error) error {
-	if errors.Is(err, errNoCluster) {
+	if errors.Is(err, errNoCluster) || errors.Is(err, errInvariant) {
 		i.logf("%v", err)
 		return nil
 	}

@@ -78,6 +78,7 @@ func (c Call) timeout() time.Duration {
 func (c Call) Run(ctx context.Context) int {
 	if c.host == nil {
 		c.host = linuxHost{c.Root}
+		c.logViolations()
 	}
 	code, err := c.run(ctx)
 	if err == nil {

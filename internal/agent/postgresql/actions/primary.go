@@ -113,7 +113,9 @@ func (i *instance) manageStandbys(ctx context.Context, v *view, state server.Pri
 		problem = errors.Join(problem, i.adaptStandbys(ctx, v, state))
 		problem = errors.Join(problem, i.server.Settings.Reassert(state.Live))
 		problem = errors.Join(problem, i.dropSlots(ctx, v, state))
-		if err := i.confirmPosition(ctx, v, state); err != nil {
+		if err := i.confirmPosition(ctx, v, state); errors.Is(err, errInvariant) {
+			problem = errors.Join(problem, err)
+		} else if err != nil {
 			i.logf("cannot record the confirmed position: %v", err)
 		}
 		problem = errors.Join(problem, i.tendRolePassword(ctx, v))

@@ -30,7 +30,7 @@ func (i *instance) promote(ctx context.Context) error {
 		return err
 	}
 	if next, ok := i.resumedRecord(ctx, v, verdict); ok {
-		return i.resume(ctx, v, next)
+		return i.resume(ctx, v, verdict, next)
 	}
 	if err := i.prepareCandidate(ctx, v, verdict); err != nil {
 		return errors.Join(err, i.noteFailedPromotion(v.Record))
@@ -136,11 +136,15 @@ func (i *instance) recordPromotion(ctx context.Context, v *view, verdict postgre
 	if verdict.Outcome == postgresql.Forced {
 		i.logf("promoting on request, although acknowledged commits may be missing")
 	}
-	return i.recordPrimary(ctx, v, next)
+	return i.recordPrimary(ctx, v, verdict, next)
 }
 
 // recordPrimary stores a record that names this node as the primary, and makes it the origin of the data.
-func (i *instance) recordPrimary(ctx context.Context, v *view, next postgresql.Record) error {
+func (i *instance) recordPrimary(ctx context.Context, v *view, verdict postgresql.Verdict,
+	next postgresql.Record) error {
+	if err := i.assertElected(v, verdict); err != nil {
+		return err
+	}
 	if next.ID == "" {
 		next.ID = postgresql.NewRecordID(rand.Text())
 	}
@@ -161,6 +165,9 @@ func (i *instance) recordPrimary(ctx context.Context, v *view, next postgresql.R
 // promoteServer makes the server end its recovery, and begin the timeline of the pending record. Its commits wait until
 // openForWrites.
 func (i *instance) promoteServer(ctx context.Context, v *view) error {
+	if err := i.assertMayLeaveRecovery(v); err != nil {
+		return err
+	}
 	// Only now is it certain that this server follows no other primary, whose timeline could have one of the skipped
 	// IDs.
 	if err := i.server.Timelines.Skip(v.Record.Parent.ID, v.Record.Timeline.ID); err != nil {

@@ -49,6 +49,9 @@ func (i *instance) keepCopy(r postgresql.Record, isWritten bool) {
 // replaceRecord stores a record, provided that the partition has quorum and that the CIB still has the one that was
 // read. The DC evaluates both conditions together with the change. After an error, the change may still take effect.
 func (i *instance) replaceRecord(ctx context.Context, v *view, next postgresql.Record) error {
+	if err := assertMayReplaceRecord(v, next); err != nil {
+		return err
+	}
 	text := next.String()
 	name := postgresql.RecordName(i.primitive())
 	pair := string(cib.Print(cib.NewElement("nvpair", "id", name, "name", name, "value", text)))

@@ -64,12 +64,12 @@ func (i *instance) resumedRecord(ctx context.Context, v *view, verdict postgresq
 }
 
 // resume records that the primary runs again, and starts its server on the same timeline.
-func (i *instance) resume(ctx context.Context, v *view, next postgresql.Record) error {
+func (i *instance) resume(ctx context.Context, v *view, verdict postgresql.Verdict, next postgresql.Record) error {
 	if err := errors.Join(i.cancelJob(ctx), i.kill(ctx, archiveProcess)); err != nil {
 		return err
 	}
 	former := v.Record
-	if err := i.recordPrimary(ctx, v, next); err != nil {
+	if err := i.recordPrimary(ctx, v, verdict, next); err != nil {
 		return err
 	}
 	if err := i.startPrimary(ctx, v); err != nil {
@@ -80,6 +80,9 @@ func (i *instance) resume(ctx context.Context, v *view, next postgresql.Record) 
 
 // startPrimary starts the stopped server outside recovery. Its commits wait until openForWrites.
 func (i *instance) startPrimary(ctx context.Context, v *view) error {
+	if err := i.assertMayLeaveRecovery(v); err != nil {
+		return err
+	}
 	sessionErr := i.updateSession(func(s *session) {
 		s.PeerHosts = "" // the names are resolved again for each start
 		s.ExpectsServer = true

@@ -101,6 +101,9 @@ func (i *instance) recordStandbys(ctx context.Context, v *view, nodes []string) 
 
 // makeCommitsWait makes the primary acknowledge each commit once one of the nodes has it, or at once if there are none.
 func (i *instance) makeCommitsWait(v *view, nodes []string) error {
+	if err := i.assertMayWaitFor(v, nodes); err != nil {
+		return err
+	}
 	return i.server.Settings.WaitFor(nodes)
 }
 
