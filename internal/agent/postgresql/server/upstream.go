@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"gpcs/internal/agent/postgresql"
+	"gpcs/internal/base/ctxtime"
 )
 
 // Upstream sets the server from which a standby streams, and the name under which it does so.
@@ -89,10 +90,8 @@ func (u *Upstream) WatchManualStarts(ctx context.Context) {
 		if changed, err := u.guard.updateManualUpstream(); changed && err == nil { // a monitor reports the error
 			_ = u.processes.reload() // the server may have exited
 		}
-		select {
-		case <-ctx.Done():
+		if !ctxtime.Sleep(ctx, interval) {
 			return
-		case <-time.After(interval):
 		}
 	}
 }
