@@ -81,11 +81,12 @@ type restoredBackup struct {
 	timelines *Timelines
 }
 
-// backupIn returns the backup in a directory.
+// backupIn returns the backup in a directory. It connects with the credentials of the real data directory, which know
+// whether sslrootcert has been moved aside with the old data.
 func (c *Copier) backupIn(dir string) *restoredBackup {
 	in := *c.installation
 	in.DataDir = dir
-	s := assemble(&in, &Credentials{&in, c.credentials.tls}, "")
+	s := assemble(&in, c.credentials, "")
 	return &restoredBackup{&in, s.Data, s.Archive, s.Timelines}
 }
 

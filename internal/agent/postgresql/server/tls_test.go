@@ -16,8 +16,13 @@ func TestSavePassword_KeepsRootCertificateOutsideDataDirectory(t *testing.T) {
 	s := New(Options{Layout: Layout{DataDir: filepath.Join(home, "data")}, Owner: Owner{Home: home}, Resource: "db", TLS: tls})
 	check(t, os.Mkdir(s.DataDir, 0o700), os.WriteFile(tls.RootCert, []byte("authority"), 0o600),
 		os.Chtimes(tls.RootCert, time.Time{}, time.Now().Add(-time.Minute)), s.Credentials.SavePassword("secret"), os.RemoveAll(s.DataDir))
-	_, file, _ := strings.Cut(s.Credentials.conninfo(Peer{"b", 5432}), " sslmode=verify-full sslrootcert=")
-	if text, err := os.ReadFile(strings.Trim(file, "'")); string(text) != "authority" {
-		t.Errorf("without the data directory, a connection finds %q, %v", text, err)
+	for user, credentials := range map[string]*Credentials{
+		"the server":        s.Credentials,
+		"a restored backup": s.Copier.backupIn(s.inData(partialCopy)).archive.credentials,
+	} {
+		_, file, _ := strings.Cut(credentials.conninfo(Peer{"b", 5432}), " sslmode=verify-full sslrootcert=")
+		if text, err := os.ReadFile(strings.Trim(file, "'")); string(text) != "authority" {
+			t.Errorf("without the data directory, a connection for %s finds %q, %v", user, text, err)
+		}
 	}
 }
