@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"maps"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"time"
@@ -77,10 +78,16 @@ func (w *world) powerOff(n *node, downtime time.Duration) {
 	clear(n.runFiles)
 }
 
-// runAgent runs the real agent in this process.
-func (p *process) runAgent(action string, environ map[string]string) int {
+// runAgent runs the real agent in this process. A panic, as of a violated assertion, fails the run with its seed.
+func (p *process) runAgent(action string, environ map[string]string) (code int) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			p.w.failf("%s %s panics: %v\n%s", p.node.name, p.name, cause, debug.Stack())
+			code = errGeneric
+		}
+	}()
 	p.environ = environ
-	code := Call{Action: action, Getenv: func(name string) string { return environ[name] }, Root: p.node.root,
+	code = Call{Action: action, Getenv: func(name string) string { return environ[name] }, Root: p.node.root,
 		Stdout: p, Stderr: p, Tool: p.runTool, host: p}.Run(p.ctx)
 	p.yield()
 	return code
