@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"gpcs/internal/agent/postgresql"
@@ -257,7 +258,7 @@ func (i *instance) notify(ctx context.Context) error {
 	case event == "pre-demote":
 		i.updateSlotsNow(ctx, v)
 		return i.reassess(ctx, v)
-	case event == "pre-promote":
+	case event == "pre-promote" && !i.announcesRunningPrimary(v):
 		err = i.seal(ctx, v)
 	default:
 		err = i.tendStandby(ctx, v)
@@ -268,4 +269,11 @@ func (i *instance) notify(ctx context.Context) error {
 		return err
 	}
 	return i.awaitForecast(ctx, v)
+}
+
+// announcesRunningPrimary reports whether a notification announces the promotion of the node that is the primary
+// already. The history records a reload as a start, so the scheduler can take a reloaded primary for a standby. That
+// promotion holds no election, and a seal would only make the commits wait.
+func (i *instance) announcesRunningPrimary(v *view) bool {
+	return v.HasRunningPrimary() && strings.TrimSpace(i.meta("notify_promote_uname")) == v.Record.Primary
 }

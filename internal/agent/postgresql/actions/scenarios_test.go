@@ -317,3 +317,15 @@ func TestRestore_OfMajorityRewindsNoIntactNode(t *testing.T) {
 		w.request(c, postgresql.Rebuild)
 	})
 }
+
+// The scheduler takes a reloaded primary for a standby until its next monitor, and may promote it again.
+func TestNotify_RepeatedPromotionDisconnectsNoStandby(t *testing.T) {
+	runOnAll(t, func(w *world, a, b *node) {
+		w.wait(5 * time.Second)
+		before := w.recorded.Decision()
+		w.admin.runTransition(transition{"promote": {a}})
+		if w.await(10*time.Second, func() bool { return !b.streamsFrom(a) || w.recorded.Decision() != before }) {
+			w.failf("the promotion of the running primary has disconnected b, or has changed the record")
+		}
+	})
+}
