@@ -111,8 +111,8 @@ func (d *Database) HasStatusGap(earlier *Database) bool {
 	})
 }
 
-// JobError returns the reason why the restart or rebuild that a node has just finished has failed, or nil. The agent of
-// gpcs 0.4.0 publishes no result. It has the error in its note, but only once the standby is no longer connecting.
+// JobError returns the reason why the restart or rebuild that a node has just finished has failed, or nil. An
+// instance that the cluster has restarted meanwhile has lost the result, so its note is all that is known.
 func (d *Database) JobError(node string) error {
 	switch s := d.Node(node).Status; {
 	case s.Result.IsDone:

@@ -142,9 +142,6 @@ func TestDatabaseCommands(t *testing.T) {
 		"rebuild that fails": {postgresqlcmd.RebuildStandby{ID: "db", Node: "n2", Force: true}, func(_ *testing.T, c *databaseCluster) {
 			c.react("n2", "900", "state=copying busy=true request=1", "state=streaming request=1 request-error=has+tablespaces")
 		}, "n2:rebuild", "has tablespaces"},
-		"rebuild that fails on 0.4.0": {postgresqlcmd.RebuildStandby{ID: "db", Node: "n2", Force: true}, func(_ *testing.T, c *databaseCluster) {
-			c.react("n2", "900", "state=copying busy=true", "state=connecting", "state=streaming note=has tablespaces")
-		}, "n2:rebuild", "has tablespaces"},
 		"rebuild that is killed": {postgresqlcmd.RebuildStandby{ID: "db", Node: "n2", Force: true}, func(_ *testing.T, c *databaseCluster) {
 			c.react("n2", "900", "state=copying busy=true request=1", "state=streaming request=1")
 		}, "n2:rebuild", "was interrupted"},
