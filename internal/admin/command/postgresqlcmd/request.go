@@ -12,6 +12,7 @@ import (
 	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/database"
 	"gpcs/internal/agent/postgresql"
+	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/report"
 )
 
@@ -152,10 +153,7 @@ func (t *Task) poll(ctx context.Context, done func() (bool, error)) error {
 		case time.Now().After(t.deadline):
 			return errDatabaseTimeout
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(databasePollInterval):
-		}
+		ctxtime.Sleep(ctx, databasePollInterval)
 	}
 }
 
