@@ -30,13 +30,13 @@ type bmcTargets struct {
 // newBMCTargets returns nil if no device is a BMC. devicesOn returns the devices with the parameters that they have on
 // a node. hasRules is true if those depend on the node.
 func newBMCTargets(doc *cib.Document, devicesOn func(node string) []Device, hasRules bool) *bmcTargets {
-	if !slices.ContainsFunc(devicesOn(""), Device.HasBMCAgent) {
+	if !slices.ContainsFunc(devicesOn(AnyNode), Device.HasBMCAgent) {
 		return nil
 	}
 	members := cib.ClusterNodeNames(doc)
 	t := &bmcTargets{identities: IdentitiesOf(doc), nodes: slices.Clone(members),
 		named: map[BMC][]string{}, implied: map[BMC][]string{}}
-	for _, d := range devicesOn("") {
+	for _, d := range devicesOn(AnyNode) {
 		if d.ReportsGUID() {
 			t.guidReaders = append(t.guidReaders, d.ID)
 		}
@@ -48,7 +48,7 @@ func newBMCTargets(doc *cib.Document, devicesOn func(node string) []Device, hasR
 	}
 	for _, target := range t.nodes {
 		inLevels := slices.Concat(Levels(doc, target)...)
-		for i := range devicesOn("") {
+		for i := range devicesOn(AnyNode) {
 			for _, executor := range members {
 				d := devicesOn(executor)[i]
 				if executor == target || d.Banned[executor] {
@@ -120,7 +120,7 @@ func (d Device) WrongMachine(target string) string {
 // WrongMachine returns the reasons why BMCs that cover a target are not used for it, as a clause, or "".
 func (s *Devices) WrongMachine(doc *cib.Document, target string) string {
 	var reasons []string
-	for _, d := range s.On("") {
+	for _, d := range s.On(AnyNode) {
 		if reason := d.WrongMachine(target); reason != "" && MayUse(doc, d.ID, target) {
 			reasons = append(reasons, reason)
 		}

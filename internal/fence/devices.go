@@ -24,6 +24,9 @@ type Devices struct {
 	bmcTargets *bmcTargets
 }
 
+// unknownTime is the time with which the CIB is read without its time-based rules; see option.Read.
+const unknownTime = 0
+
 // DevicesOf returns the enabled fence devices in the CIB. now is in seconds since 1970.
 func DevicesOf(doc *cib.Document, now int64) *Devices {
 	s := &Devices{byNode: map[string][]Device{}}
@@ -52,11 +55,13 @@ func containsStonith(e *cib.Element) bool {
 	return false
 }
 
-// On returns the devices with the parameters that they have on node, highest priority first. If node is "", it returns
-// the parameters that apply when no node-specific rule matches.
+// AnyNode makes Devices.On return the parameters that apply if no node-specific rule matches.
+const AnyNode = ""
+
+// On returns the devices with the parameters that they have on node, highest priority first. node may be AnyNode.
 func (s *Devices) On(node string) []Device {
 	if !s.HasRules {
-		node = ""
+		node = AnyNode
 	}
 	if list, isCached := s.byNode[node]; isCached {
 		return list

@@ -35,7 +35,7 @@ func lastFencing(doc *cib.Document, node string) (Record, bool) {
 // usedDevice reports whether the record names a device that is still configured and satisfies match.
 func (r Record) usedDevice(doc *cib.Document, match func(Device) bool) bool {
 	used := strings.Split(r.Device, ",")
-	return slices.ContainsFunc(DevicesOf(doc, 0).On(""), func(d Device) bool {
+	return slices.ContainsFunc(DevicesOf(doc, unknownTime).On(AnyNode), func(d Device) bool {
 		return slices.Contains(used, d.ID) && match(d)
 	})
 }
@@ -62,7 +62,7 @@ func CutOffBy(doc *cib.Document, node string) string {
 		if r.isUnfencingOf(node) {
 			return ""
 		}
-		if r.showsCutOff(doc) && !Disabled(doc, 0) { // without fencing, nothing would ever unfence the node
+		if r.showsCutOff(doc) && !Disabled(doc, unknownTime) { // without fencing, nothing would ever unfence the node
 			return r.ID
 		}
 	}

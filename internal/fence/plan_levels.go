@@ -8,7 +8,7 @@ import (
 // chooseLevels sets p.levels. It leaves them empty if nothing can fulfill the request.
 func (p *Plan) chooseLevels() {
 	// A configured fence_watchdog device is never run; see watchdog_device.go.
-	devices := slices.DeleteFunc(slices.Clone(p.devices.On("")), Device.isWatchdog)
+	devices := slices.DeleteFunc(slices.Clone(p.devices.On(AnyNode)), Device.isWatchdog)
 	if len(p.req.SwitchOn) > 0 {
 		p.resumeReboot(devices)
 		return
@@ -104,7 +104,7 @@ func (p *Plan) resumeReboot(devices []Device) {
 func (p *Plan) explainNoLevel() string {
 	reason := "no usable fence device is configured for " + p.req.Target
 	hasSelfFencing := ByWatchdogs(p.doc, p.req.Now) || len(p.devices.watchdogIDs) > 0 ||
-		slices.ContainsFunc(p.devices.On(""), p.isUnread)
+		slices.ContainsFunc(p.devices.On(AnyNode), p.isUnread)
 	if refusal := p.watchdogRefusal(); !p.isUnfencing() && hasSelfFencing && refusal != "" {
 		reason += ", and " + refusal
 	}

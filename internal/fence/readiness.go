@@ -108,7 +108,7 @@ func (c readinessCheck) run(topology [][]string) TargetReadiness {
 
 // implicitLevels returns the levels of a target without a topology: one for each device that can fence it.
 func (c readinessCheck) implicitLevels() (levels [][]string) {
-	for _, d := range c.devices.On("") {
+	for _, d := range c.devices.On(AnyNode) {
 		if !d.isWatchdog() && c.deviceReadiness(d.ID).Readiness != Unfenceable {
 			levels = append(levels, []string{d.ID})
 		}
@@ -126,7 +126,7 @@ func (c readinessCheck) explainUnfenceable(hasTopology bool) string {
 		return "stonith-watchdog-timeout is not longer than its active watchdog timeout"
 	case hasTopology:
 		return "each of its fencing levels contains a device that cannot fence it"
-	case len(c.devices.On("")) == 0:
+	case len(c.devices.On(AnyNode)) == 0:
 		return "there is no enabled fence device"
 	case banned != "":
 		return "location constraints ban " + banned + " from all nodes that could use it"
@@ -139,7 +139,7 @@ func (c readinessCheck) bannedDevice() string {
 	if len(c.executors) == 0 {
 		return ""
 	}
-	for _, d := range c.devices.On("") {
+	for _, d := range c.devices.On(AnyNode) {
 		coversTarget := !d.isWatchdog() && d.CanFence(c.target) != No
 		mayRun := func(member string) bool { return !c.devices.From(member, d).Banned[member] }
 		if coversTarget && !slices.ContainsFunc(c.executors, mayRun) {
@@ -158,7 +158,7 @@ func (c readinessCheck) deviceReadiness(id string) DeviceReadiness {
 		}
 		return best
 	}
-	configured, isEnabled := findDevice(c.devices.On(""), id)
+	configured, isEnabled := findDevice(c.devices.On(AnyNode), id)
 	if !isEnabled {
 		return best
 	}

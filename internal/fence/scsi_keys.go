@@ -22,6 +22,9 @@ const (
 // different disks. The key is also recorded alone, for a device that gets another ID.
 const deviceMark = "@"
 
+// anyPosition is passed to keySource if only the kind of the source matters.
+const anyPosition = 0
+
 // keySource returns what determines the reservation key of a node at a position in the node list, which starts at 1. It
 // returns "" if the agent has no keys.
 func (d Device) keySource(node string, position int) string {
@@ -43,7 +46,7 @@ func (d Device) keySource(node string, position int) string {
 
 // KeyFollowsPosition reports whether the agent derives a node's reservation key from its position in the node list.
 func (d Device) KeyFollowsPosition() bool {
-	return strings.HasPrefix(d.keySource("any-node", 0), positionalKey)
+	return strings.HasPrefix(d.keySource("any-node", anyPosition), positionalKey)
 }
 
 // keyedDevices returns the devices that register a key for a node when they unfence it, with the parameters that they
@@ -52,8 +55,8 @@ func keyedDevices(doc *cib.Document, node string) []Device {
 	if !MayUnfence(doc) {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(DevicesOf(doc, 0).On(node)), func(d Device) bool {
-		return !d.Unfences || d.keySource(node, 0) == "" || d.CanFence(node) == No
+	return slices.DeleteFunc(slices.Clone(DevicesOf(doc, unknownTime).On(node)), func(d Device) bool {
+		return !d.Unfences || d.keySource(node, anyPosition) == "" || d.CanFence(node) == No
 	})
 }
 

@@ -107,5 +107,5 @@ func ReliesOnSelfFencing(doc *cib.Document, now int64) bool {
 		return false
 	}
 	usesDisks := func(d Device) bool { return ByDisk(d.Agent) }
-	return ByWatchdogs(doc, now) || slices.ContainsFunc(DevicesOf(doc, now).On(""), usesDisks)
+	return ByWatchdogs(doc, now) || slices.ContainsFunc(DevicesOf(doc, now).On(AnyNode), usesDisks)
 }

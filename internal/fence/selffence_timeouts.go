@@ -52,7 +52,8 @@ type DeviceTimeout struct {
 
 // WithCorosync returns t with the timeouts from corosync.conf.
 func (t Timeouts) WithCorosync(c *conf.Corosync) Timeouts {
-	t.Tolerance = c.Timing(true).Tolerance()
+	const corosyncDefaults = true // the shorter defaults apply only without fencing
+	t.Tolerance = c.Timing(corosyncDefaults).Tolerance()
 	d := c.Device()
 	if d == nil {
 		return t
@@ -92,7 +93,7 @@ func (t Timeouts) WithCIB(doc *cib.Document, now int64) Timeouts {
 	if ms, ok := value.Milliseconds(options.Get("fencing-watchdog-timeout")); ok && ms > 0 {
 		t.WatchdogWait = milliseconds(ms)
 	}
-	for _, d := range DevicesOf(doc, now).On("") {
+	for _, d := range DevicesOf(doc, now).On(AnyNode) {
 		if ByDisk(d.Agent) {
 			ms := d.TimeoutMS(options.Milliseconds("fencing-timeout"), Reboot, Off)
 			t.DiskDevices = append(t.DiskDevices, DeviceTimeout{d.ID, milliseconds(ms)})

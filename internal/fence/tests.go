@@ -72,7 +72,7 @@ func TestsByDevice(doc *cib.Document, online []string, tests []Test, now int64) 
 	nodes := cib.ClusterNodeNames(doc)
 	remotes := remotenode.Find(doc)
 	devices := DevicesOf(doc, now)
-	for _, base := range devices.On("") {
+	for _, base := range devices.On(AnyNode) {
 		device := DeviceTests{Device: base.ID}
 		for _, node := range nodes {
 			d := devices.From(node, base)

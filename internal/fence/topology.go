@@ -79,7 +79,7 @@ func nodeAttribute(doc *cib.Document, node, name string) (value string, ok bool)
 	for _, n := range cib.Nodes(doc) {
 		if strings.EqualFold(cib.NodeName(n), node) {
 			read := option.NewReader(doc)
-			return read.Values(n, cib.InstanceAttributes, read.At(0)).Lookup(name)
+			return read.Values(n, cib.InstanceAttributes, read.At(unknownTime)).Lookup(name)
 		}
 	}
 	return "", false

@@ -79,7 +79,7 @@ func (p *Plan) unfencingCandidates() []Device {
 	if !p.isUnfencing() || p.req.Device != "" {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(p.devices.On("")), func(d Device) bool {
+	return slices.DeleteFunc(slices.Clone(p.devices.On(AnyNode)), func(d Device) bool {
 		return d.isWatchdog() || !p.canFence(d)
 	})
 }

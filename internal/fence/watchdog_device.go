@@ -33,7 +33,7 @@ func (s *Devices) WatchdogCovers(target string, members ...Member) bool {
 	if len(s.watchdogIDs) == 0 {
 		return true
 	}
-	return slices.ContainsFunc(s.On(""), func(d Device) bool {
+	return slices.ContainsFunc(s.On(AnyNode), func(d Device) bool {
 		excludesTargetOn := func(m Member) bool { return s.From(m.Name, d).CanFence(target) != Yes }
 		return d.isWatchdog() && d.CanFence(target) == Yes && !slices.ContainsFunc(members, excludesTargetOn)
 	})

@@ -189,17 +189,23 @@ func (h *Holder) lose(now time.Duration) {
 	h.lostIn = h.terms.View
 }
 
+// The values of an argument that says whether the quorum device's vote counts.
+const (
+	withDevice    = true
+	withoutDevice = false
+)
+
 // renew returns the end of the lease by the current grants, and raises h.grantedUntil accordingly.
 func (h *Holder) renew(now time.Duration) time.Duration {
 	if !h.viewCanRenew() {
 		return h.grantedUntil
 	}
 	ends, deviceUntil := h.currentGrants(now)
-	h.grantedUntil = max(h.grantedUntil, h.quorumUntil(ends, false))
+	h.grantedUntil = max(h.grantedUntil, h.quorumUntil(ends, withoutDevice))
 	if h.terms.Votes.DeviceVotes <= 0 {
 		return h.grantedUntil
 	}
-	untilWithDevice := min(deviceUntil, h.quorumUntil(ends, true))
+	untilWithDevice := min(deviceUntil, h.quorumUntil(ends, withDevice))
 	return max(h.grantedUntil, untilWithDevice)
 }
 
@@ -243,12 +249,12 @@ func (h *Holder) currentGrants(now time.Duration) (ends []grantEnd, deviceUntil 
 // quorumUntil returns the latest time at which the grants in ends still make a quorum, or 0 if they make none. It adds
 // the grants one by one, so the grant that completes the quorum is the first of that quorum to end. ends must be sorted
 // with the latest end first.
-func (h *Holder) quorumUntil(ends []grantEnd, withDevice bool) time.Duration {
+func (h *Holder) quorumUntil(ends []grantEnd, countsDevice bool) time.Duration {
 	h.idsBuf = h.idsBuf[:0]
 	for _, e := range ends {
 		i, _ := slices.BinarySearch(h.idsBuf, e.id)
 		h.idsBuf = slices.Insert(h.idsBuf, i, e.id)
-		if h.terms.IsQuorum(h.idsBuf, withDevice) {
+		if h.terms.IsQuorum(h.idsBuf, countsDevice) {
 			return e.until
 		}
 	}

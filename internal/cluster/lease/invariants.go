@@ -69,5 +69,5 @@ func (h *Holder) isGrantedUntil(end time.Duration) bool {
 			hasDevice = true
 		}
 	}
-	return h.terms.IsQuorum(h.idsBuf, false) || (hasDevice && h.terms.IsQuorum(h.idsBuf, true))
+	return h.terms.IsQuorum(h.idsBuf, withoutDevice) || (hasDevice && h.terms.IsQuorum(h.idsBuf, withDevice))
 }

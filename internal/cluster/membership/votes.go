@@ -50,7 +50,8 @@ func (c *Core) countVotes(v *View, pr *proposal) {
 		return c.cfg.Quorum.Evaluate(ids(pr.members), memory, withDevice, v.Override, c.voteChanges(pr)...)
 	}
 	v.Quorum = evaluate(c.deviceVotedFor(pr.members, v.Ring))
-	v.AwaitsDevice = !v.Quorum.Quorate && c.deviceWillDecide(pr.members) && evaluate(true).Quorate
+	const ifDeviceVotes = true
+	v.AwaitsDevice = !v.Quorum.Quorate && c.deviceWillDecide(pr.members) && evaluate(ifDeviceVotes).Quorate
 	if v.Quorum.Quorate {
 		// A daemon that restarts with an older CIB than this must not derive quorum from its memory of this view.
 		v.Quorum.Memory.BaseCIB = pr.best.sortKey()

@@ -18,7 +18,7 @@ func (c *Core) Configure(now time.Duration, cfg Config) []Effect {
 		// Earlier failures and decisions say nothing about a connection with the new settings.
 		c.firstAttempt = true
 		c.clearFailures()
-		c.verdict = 0
+		c.verdict = undecided
 		c.ringChangedAt = now
 		c.releaseAndDisconnect(now)
 	case c.phase == established: // otherwise the next connection sends the new settings

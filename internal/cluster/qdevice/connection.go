@@ -125,7 +125,7 @@ func (c *Core) receiveEstablished(now time.Duration, m *wire.Message) {
 		sentAt := c.acknowledge(m)
 		c.handleVote(now, sentAt, vote, ring)
 	case m.Type == wire.VoteInfo:
-		c.handleVote(now, 0, vote, ring)
+		c.handleVote(now, unsolicited, vote, ring)
 		c.scheduleVoteReply(now, vote, seq)
 	default:
 		c.fail(now, errUnexpected)

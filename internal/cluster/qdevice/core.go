@@ -75,7 +75,7 @@ func (c *Core) enterRing(now time.Duration, ring wire.Ring, members []uint32) {
 	c.ring = ring
 	c.members = members
 	c.ringChangedAt = now
-	c.verdict = 0
+	c.verdict = undecided
 	c.usableAt = 0
 	if c.contested() {
 		c.renewBy = 0 // sendLists sets a new deadline, because the missing nodes may now get the vote

@@ -17,7 +17,7 @@ type grant struct {
 	// heldRing is the ring of the last vote that this node acquired. It differs from Core.ring after a membership
 	// change, and it is kept when held is cleared.
 	heldRing wire.Ring
-	// verdict is the server's ACK or NACK for the current ring. It is reset to 0 by a new ring or a lost connection.
+	// verdict is the server's ACK or NACK for the current ring. A new ring or a lost connection makes it undecided.
 	verdict wire.Vote
 	// lastVerdictAt is when the last ACK or NACK arrived, for any ring.
 	lastVerdictAt time.Duration
@@ -41,6 +41,12 @@ type grant struct {
 	replyAt  time.Duration
 }
 
+// undecided is the value of grant.verdict until the server has sent an ACK or a NACK for the current ring.
+const undecided wire.Vote = 0
+
+// unsolicited is the time of the request for a vote that the server has sent of its own accord.
+const unsolicited time.Duration = 0
+
 // releaseTime returns the time that a node is allowed for stopping its resources after it loses the vote.
 func (c *Core) releaseTime() time.Duration { return c.cfg.Token / 4 }
 
@@ -61,8 +67,9 @@ func (c *Core) allNodesPresent() bool { return len(c.members) >= len(c.cfg.Nodes
 // before it uses the vote. The wait is shorter if all nodes have since been in the same ring.
 func (c *Core) serverForgets() bool { return !c.gpcsServer && !c.usesLMS() }
 
-// handleVote processes a vote from the server. sentAt is when the corresponding request was sent, or 0 if the vote is
-// unsolicited. For an earlier ring, a NACK takes effect but an ACK does not.
+// handleVote processes a vote from the server. sentAt is when the corresponding request was sent, or unsolicited. For
+// an earlier ring, a NACK takes effect but an ACK does not. The server may give the vote to other nodes after any NACK,
+// whereas its ACK says nothing about the current members.
 func (c *Core) handleVote(now, sentAt time.Duration, v wire.Vote, ring wire.Ring) {
 	wasRefused := c.verdict == wire.NACK
 	if v == wire.ACK || v == wire.NACK {
@@ -172,7 +179,7 @@ func (c *Core) hasVoteLapsed(now time.Duration) bool {
 func (c *Core) handleDisconnect(now time.Duration, cause error) {
 	c.replySeq = 0
 	c.usableAt = 0
-	c.verdict = 0
+	c.verdict = undecided
 	if c.held {
 		c.heldAtDisconnect = true
 	}

@@ -68,6 +68,7 @@ func (c *Core) handlePreinitReply(now time.Duration, theirs wire.TLS) {
 
 // sendInit introduces this node to the server. It always includes the gpcs options, which corosync-qnetd ignores.
 func (c *Core) sendInit(now time.Duration) {
+	const gpcsServer = true // only such a server reads wire.Silence
 	c.phase = awaitingInitReply
 	messages, options := wire.SupportedTypes()
 	m := c.newMessage(wire.Init).
@@ -78,7 +79,7 @@ func (c *Core) sendInit(now time.Duration) {
 		U32(wire.Heartbeat, uint32(c.heartbeat().Milliseconds())).
 		TieBreaker(c.cfg.TieBreaker).
 		Ring(c.ring).
-		U32(wire.Silence, uint32(c.desiredSilence(true).Milliseconds())).
+		U32(wire.Silence, uint32(c.desiredSilence(gpcsServer).Milliseconds())).
 		U32(wire.ClusterMaxSilence, uint32(min(c.longLease().Milliseconds(), wire.LongestSilence)))
 	c.prepareLease(now, m)
 	c.send(m)

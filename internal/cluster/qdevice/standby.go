@@ -25,7 +25,8 @@ func AllInStandby(doc *cib.Document, ids []uint32) bool {
 			count++
 		}
 	}
-	return count == len(ids) && !option.Read(doc, 0).Flag("maintenance-mode")
+	const unknownTime = 0 // time-based rules are ignored
+	return count == len(ids) && !option.Read(doc, unknownTime).Flag("maintenance-mode")
 }
 
 // isIdleInStandby reports whether a node is in standby, is not in maintenance, and has no active resources.

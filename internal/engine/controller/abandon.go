@@ -25,12 +25,12 @@ func (c *Controller) Finished(now time.Time, keys []string) []Effect {
 		return slices.Contains(keys, key)
 	})
 	for m := range c.migrations {
-		if c.cleanedUp[m.key] && slices.Contains(keys, m.key) {
+		if c.unreliableResults[m.key] && slices.Contains(keys, m.key) {
 			c.mustSchedule = true // the shutdown of the target may have waited for this migrate_to
 		}
 	}
 	for _, key := range keys {
-		delete(c.cleanedUp, key)
+		delete(c.unreliableResults, key)
 	}
 	return c.advance(now)
 }
@@ -70,7 +70,9 @@ func (c *Controller) abandonCleanedUp(rsc string) {
 			return false
 		}
 		// A monitor result is valid without the earlier history, and a notification result carries no state.
-		c.cleanedUp[key] = a.Operation != ophistory.Monitor && a.Operation != ophistory.Notify
+		if a.Operation != ophistory.Monitor && a.Operation != ophistory.Notify {
+			c.unreliableResults[key] = true
+		}
 		return true
 	})
 }
@@ -86,7 +88,7 @@ func (c *Controller) deleteStaleResult(doc *cib.Document, resultPath string, res
 	entry := fmt.Sprintf("/lrm_rsc_op[@id='%s' and @transition-key='%s']", entryID, result.key)
 	ops := []cib.Op{{Kind: cib.Delete, Path: cib.HistoryPath(nodeID, rsc) + entry}}
 	ops = append(ops, ophistory.MarkIfActive(doc, cib.NodeState(doc, nodeID), cib.History(doc, nodeID, rsc))...)
-	c.submit(step{}, ops...)
+	c.submit(noStep, ops...)
 }
 
 // abandonOnNode stops waiting for all actions on a node after a late write of a former DC has overwritten its
@@ -112,7 +114,7 @@ func (c *Controller) abandon(reason string, match func(key string, a *graph.Acti
 	for _, key := range slices.Sorted(maps.Keys(c.inFlight)) {
 		if match(key, c.inFlight[key].act) {
 			c.abortTransition(reason)
-			c.actionDone(key, false)
+			c.actionDone(key, stepFailed)
 		}
 	}
 }

@@ -60,9 +60,9 @@ func (c *Controller) addReason(r reason) {
 	}
 }
 
-// causes returns and clears the reasons recorded since the last scheduler run. If there are none, the cause is the
+// takeCauses returns and clears the reasons recorded since the last scheduler run. If there are none, the cause is the
 // previous transition, or this node's election if there was no transition yet.
-func (c *Controller) causes() []Cause {
+func (c *Controller) takeCauses() []Cause {
 	var list []Cause
 	for _, r := range c.reasons {
 		if r.path != "" {

@@ -110,7 +110,7 @@ func (c *Controller) handleResult(doc *cib.Document, resultPath string, result o
 	switch f := c.inFlight[result.key]; {
 	case f != nil:
 		c.handleAwaitedResult(f, resultPath, result)
-	case c.cleanedUp[result.key] && result.ok:
+	case c.unreliableResults[result.key] && result.ok:
 		c.deleteStaleResult(doc, resultPath, result)
 	case c.isHarmlessRepeat(result):
 	default: // the transition was planned without this result, such as the failure of a recurring monitor
@@ -134,7 +134,7 @@ func (c *Controller) handleAwaitedResult(f *sentAction, resultPath string, resul
 	if opensConnection(f.act) {
 		c.mustSchedule = true
 	}
-	c.actionDone(result.key, mayContinue)
+	c.actionDone(result.key, stepOutcome(mayContinue))
 }
 
 // isHarmlessRepeat reports whether a result that matches no action in flight belongs to the current transition, and

@@ -53,15 +53,16 @@ type Controller struct {
 	schedulerFailed bool
 	// draining holds the aborted transitions that still have actions in flight or notifications to send.
 	draining []*transition.Transition
-	// inFlight holds the resource actions that have no result yet, by transition key. startAction and findInherited add
-	// entries, and actionDone removes them. An entry can outlive its transition.
+	// inFlight holds the resource actions that have no result yet, by transition key. startAction and
+	// inheritPendingActions add entries, and actionDone removes them. An entry can outlive its transition.
 	inFlight map[string]*sentAction
 	// timedOut holds the keys of the actions that Tick abandoned at their deadline. They may remain pending in the CIB,
-	// and findInherited must not pick them up again. findInherited removes the keys that are no longer pending.
+	// and inheritPendingActions must not pick them up again. inheritPendingActions removes the keys that are no longer
+	// pending.
 	timedOut map[string]bool
-	// cleanedUp holds the keys of the actions that were in flight when their resource's history was removed. If the
-	// value is true, a successful result with that key is deleted from the CIB. Finished removes the entry.
-	cleanedUp map[string]bool
+	// unreliableResults holds the keys of the actions that were in flight when their resource's history was removed. If
+	// the value is true, a successful result with that key is deleted from the CIB. Finished removes the entry.
+	unreliableResults map[string]bool
 	// load counts the actions in flight on each node. All transitions of this DC share it.
 	load *transition.Load
 
@@ -76,7 +77,7 @@ type Controller struct {
 	// recheckAt is when the scheduler runs again even without a change: after cluster-recheck-interval, or earlier if a
 	// time-based rule requires it.
 	recheckAt time.Time
-	// configAttempt keeps the DC from repeating a configuration change without pause; see mayAttempt.
+	// configAttempt keeps the DC from repeating a configuration change without pause; see beginConfigAttempt.
 	configAttempt configAttempt
 	// quorumLostAt is when this node lost quorum. It is zero if the node has quorum or never had it.
 	quorumLostAt time.Time
@@ -169,7 +170,7 @@ func (c *Controller) Tick(now time.Time) []Effect {
 		act := c.inFlight[key].act
 		c.logf("timed out waiting for the result of %s on %s", act.Key, act.Node)
 		c.timedOut[key] = true
-		c.actionDone(key, false)
+		c.actionDone(key, stepFailed)
 		c.notBefore = now.Add(retryDelay)
 	}
 	return c.advance(now)
@@ -198,7 +199,7 @@ func (c *Controller) Submitted(now time.Time, seq int, err error) []Effect {
 		c.logf("failed to update the CIB: %v", err)
 		c.notBefore = now.Add(retryDelay)
 	}
-	waiting.confirm(err == nil)
+	waiting.confirm(stepOutcome(err == nil))
 	c.fencing.submitted(seq, err)
 	return c.advance(now)
 }
@@ -207,7 +208,7 @@ func (c *Controller) Submitted(now time.Time, seq int, err error) []Effect {
 func (c *Controller) Failed(now time.Time, key string, err error) []Effect {
 	if f := c.inFlight[key]; f != nil {
 		c.logf("failed to send %s to %s: %v", f.act.Key, f.act.Node, err)
-		c.actionLost(key, false)
+		c.actionLost(key, stepFailed)
 		c.notBefore = now.Add(retryDelay)
 	}
 	return c.advance(now)
@@ -221,7 +222,7 @@ func (c *Controller) Refused(now time.Time, key string) []Effect {
 		if f.tr != nil {
 			f.tr.Abort(f.act.Key+" was refused", transition.Infinity)
 		}
-		c.actionLost(key, isNotification(f.act)) // later notifications that are due are still sent
+		c.actionLost(key, outcomeIfUndelivered(f.act))
 		c.mustSchedule = true
 		c.backOffAfterRefusal(now)
 	}
@@ -251,7 +252,7 @@ func (c *Controller) flushEffects() []Effect {
 // partitioned DC may receive the other partition's CIB before the view that goes with it. The changes that it derives
 // from that CIB must not reach the next DC.
 func (c *Controller) submitInView(ops ...cib.Op) int {
-	return c.submitRequest(step{}, txn.Request{View: c.ballot(), Ops: ops})
+	return c.submitRequest(noStep, txn.Request{View: c.ballot(), Ops: ops})
 }
 
 // ballot returns the value of txn.Request.View for the current view.
@@ -272,7 +273,7 @@ func (c *Controller) resetDCState() {
 	c.load = transition.NewLoad()
 	c.inFlight = map[string]*sentAction{}
 	c.timedOut = map[string]bool{}
-	c.cleanedUp = map[string]bool{}
+	c.unreliableResults = map[string]bool{}
 	c.drains = drainTracker{}
 	c.series = openSeries{}
 

@@ -27,7 +27,7 @@ func (c *Controller) decide(now time.Time) {
 	}
 	c.mustSchedule = false
 	c.recheckAt = now.Add(c.options(now).recheck)
-	c.findInherited(now)
+	c.inheritPendingActions(now)
 	for _, tr := range c.draining { // the new graph may restart a guest node, whose history must then not be erased
 		tr.WithholdFunc((*graph.Action).NeedsCIBUpdate)
 	}
@@ -40,7 +40,7 @@ func (c *Controller) decide(now time.Time) {
 	c.schedulerFailed = err != nil
 	drainGates := c.planDrains(now, g) // also ends the drains if there is nothing to execute
 	if err != nil {
-		c.log(0, "scheduler failed to process the configuration: "+err.Error())
+		c.log(noTransition, "scheduler failed to process the configuration: "+err.Error())
 		return
 	}
 	if g.RecheckByS > 0 {
@@ -57,7 +57,7 @@ func (c *Controller) decide(now time.Time) {
 // beginTransition makes g the current transition, and starts its first actions. drainGates is the result of planDrains.
 // DESIGN.md describes each pass.
 func (c *Controller) beginTransition(now time.Time, g *graph.Graph, drainGates map[int][]drainKey) {
-	causes := c.causes()
+	causes := c.takeCauses()
 	c.transitionNum++
 
 	// The passes that edit g precede transition.New, which indexes it.

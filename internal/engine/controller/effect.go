@@ -60,8 +60,11 @@ type Fence struct {
 	Cause   *cause.Cause // the scheduler's reason, or nil; see FencingResult.Cause
 }
 
-// StopFencing cancels the plan of the Fence effect with the same Seq. If Seq is 0, it cancels all plans.
+// StopFencing cancels the plan of the Fence effect with the same Seq.
 type StopFencing struct{ Seq int }
+
+// AllPlans is the StopFencing.Seq that cancels every plan.
+const AllPlans = 0
 
 // FenceAnswer is the response to a FenceRequest.
 type FenceAnswer struct {

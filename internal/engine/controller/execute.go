@@ -90,7 +90,8 @@ func (c *Controller) startAction(now time.Time, tr *transition.Transition, a *gr
 		c.recordPseudoAction(now, current, a)
 		return
 	case isNotification(a) && !executor.Online:
-		current.confirm(true) // an instance that cannot be reached must not keep the others from being notified
+		// An instance that cannot be reached must not keep the others from being notified.
+		current.confirm(stepSucceeded)
 		return
 	case needsExecutor && !executor.isClusterNode():
 		c.logf("%s postponed: no cluster member can execute it on %s", a.Key, a.Node)
@@ -125,7 +126,7 @@ func (c *Controller) startAction(now time.Time, tr *transition.Transition, a *gr
 func (c *Controller) recordPseudoAction(now time.Time, current step, a *graph.Action) {
 	ops := c.pseudoActionChanges(now, a)
 	if len(ops) == 0 {
-		current.confirm(true)
+		current.confirm(stepSucceeded)
 		return
 	}
 	seq := c.submit(current, ops...)
@@ -166,7 +167,7 @@ func (c *Controller) shutDownNode(current step, a *graph.Action) {
 		return
 	}
 	c.execute(current.tr, a)
-	current.confirm(true)
+	current.confirm(stepSucceeded)
 }
 
 // sendResourceAction sends an action that runs an agent, and tracks it until its result appears in the CIB.

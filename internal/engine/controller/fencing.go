@@ -83,8 +83,8 @@ func (f *fencing) mayTakeTargetDown() bool { return !f.isProven && !f.isUnfencin
 
 // failStep aborts the transition that waits for the operation, if there is one, and detaches the operation from it.
 func (f *fencing) failStep() {
-	f.step.confirm(false)
-	f.step = step{}
+	f.step.confirm(stepFailed)
+	f.step = noStep
 }
 
 // controllerClient is the client of the fencing that the cluster requests itself.
@@ -166,7 +166,7 @@ func (c *fenceCoordinator) begin(now time.Time, f *fencing, delayMS int64) {
 	c.fencings[f.seq] = f
 	c.logf("fencing of %s (%s) started", f.request.Target, f.request.Action)
 	c.out = append(c.out, Fence{Seq: f.seq, Request: f.planRequest, Doc: c.doc, Cause: f.cause})
-	c.submit(step{}, append(c.attemptChanges(now, f), fence.MarkPending(c.newRecord(now, f)))...)
+	c.submit(noStep, append(c.noteAttempt(now, f), fence.MarkPending(c.newRecord(now, f)))...)
 }
 
 // newPlanRequest returns the fencer's input for an operation that begins.
@@ -257,7 +257,7 @@ func (c *fenceCoordinator) detachTransition(tr *transition.Transition) {
 		// A proven operation stays attached, because the notifications about its target wait until the proof is stored.
 		if f.step.tr == tr && !f.isProven {
 			f.step.release()
-			f.step = step{}
+			f.step = noStep
 			f.isOrphan = true
 		}
 	}

@@ -44,7 +44,7 @@ func (c *fenceCoordinator) addRecords(records ...fence.Record) (ops []cib.Op) {
 
 // membershipRecords returns the operations that add a fencing ledger record for each unproven reset, and for each node
 // that has just left cleanly. Such a node has stopped its resources, which allows other nodes to start them.
-func (c *fenceCoordinator) membershipRecords(now time.Time, unproven map[uint32][]fence.Record) []cib.Op {
+func (c *fenceCoordinator) membershipRecords(now time.Time, unproven unprovenResets) []cib.Op {
 	if !c.options(now).fencing {
 		return nil
 	}

@@ -42,8 +42,8 @@ type fenceCoordinator struct {
 	results []FencingResult
 	// agents holds the running fence agents of all members, whichever DC has ordered them. AgentsChanged replaces it.
 	agents []RunningAgent
-	// unchecked lists the targets of agents that have ended. recordEndedAgent adds entries, and accessChecks removes
-	// them.
+	// unchecked lists the targets of agents that have ended. recordEndedAgent adds entries, and takeAccessChecks
+	// removes them.
 	unchecked []uncheckedAccess
 
 	// The reset method clears the following fields.
@@ -82,7 +82,7 @@ func newFenceCoordinator(s *shared, d decider) *fenceCoordinator {
 // reset stops all fencing and forgets the state that only a DC has.
 func (c *fenceCoordinator) reset() {
 	if len(c.fencings) > 0 {
-		c.out = append(c.out, StopFencing{})
+		c.out = append(c.out, StopFencing{Seq: AllPlans})
 	}
 	c.fencings = map[int]*fencing{}
 	c.postponed = map[step]*graph.Action{}

@@ -70,7 +70,7 @@ func (c *fenceCoordinator) recordFailure(now time.Time, f *fencing, reason strin
 	r.State = fence.Failed
 	r.Reason = reason
 	r.Fabric = cutOff
-	c.submit(step{}, append(c.addRecords(r), fence.ClearPending(c.doc, r)...)...)
+	c.submit(noStep, append(c.addRecords(r), fence.ClearPending(c.doc, r)...)...)
 }
 
 // scheduleRetry makes the scheduler request a failed fencing again after a delay. After fencing-max-attempts failures
@@ -81,7 +81,7 @@ func (c *fenceCoordinator) scheduleRetry(now time.Time, f *fencing) {
 	maxAttempts := c.options(now).maxAttempts
 	c.retryAt[target] = now.Add(min(fenceRetryMax, fenceRetry*time.Duration(failures)))
 	if failures < maxAttempts {
-		f.step.confirm(false)
+		f.step.confirm(stepFailed)
 		c.decider.scheduleAgain()
 		return
 	}
@@ -108,7 +108,7 @@ func (c *fenceCoordinator) planSpared(now time.Time, f *fencing) {
 		c.retryAt[f.request.Target] = now.Add(fenceRetry)
 	}
 	c.decider.scheduleAgain()
-	f.step.confirm(false)
+	f.step.confirm(stepFailed)
 	for _, req := range f.waiters {
 		switch {
 		case f.isFulfilled && req.ID == f.request.ID: // a later request may be meant for the new boot
@@ -125,7 +125,8 @@ func (c *fenceCoordinator) planSpared(now time.Time, f *fencing) {
 // that wait for it. Only the scheduler may decide whether to fence the target again. A repeated administrator request
 // would run without quorum and without the tie delay.
 func (c *fenceCoordinator) reportAborted(now time.Time, f *fencing, reason string) {
-	c.recordFailure(now, f, reason, false)
+	const cutOff = false // only an unfencing finds its target cut off
+	c.recordFailure(now, f, reason, cutOff)
 	for _, req := range f.waiters {
 		c.out = append(c.out, FenceAnswer{ID: req.ID, Error: reason})
 	}

@@ -31,7 +31,7 @@ func (c *fenceCoordinator) handleGuestRequest(now time.Time, req FenceRequest, r
 			"Run 'pcs status' to check whether resource '%s' was restarted", r.Host)
 	}
 	c.guestRequests[r.Name] = append(c.guestRequests[r.Name], req)
-	c.submit(step{}, c.failConnection(now, r, "fencing was requested by "+req.Client+" on "+req.Origin)...)
+	c.submit(noStep, c.failConnection(now, r, "fencing was requested by "+req.Client+" on "+req.Origin)...)
 	return nil
 }
 

@@ -54,9 +54,9 @@ func (c *fenceCoordinator) isJoining(n Node) bool {
 	return n.Online && membershipIDOf(state) != n.membershipID() && !isFenced(state, n.Incarnation)
 }
 
-// admittedView returns the view in which the joining nodes that are being fenced are offline. A node also waits while
-// its proof is being stored, because the proof marks its daemon as fenced.
-func (c *fenceCoordinator) admittedView() View {
+// holdJoinsOfTargets returns the view in which the joining nodes that are being fenced are offline. A node also waits
+// while its proof is being stored, because the proof marks its daemon as fenced.
+func (c *fenceCoordinator) holdJoinsOfTargets() View {
 	v := c.view
 	v.Nodes = slices.Clone(v.Nodes)
 	for i, n := range v.Nodes {

@@ -107,7 +107,7 @@ func (c *fenceCoordinator) recordProof(now time.Time, f *fencing, p fence.Proven
 // successChanges returns the operations that move a successful operation from the pending list to the ledger. They do
 // not mark any node as down.
 func (c *fenceCoordinator) successChanges(now time.Time, f *fencing, p fence.Proven) []cib.Op {
-	r := c.withInheritedRequester(c.newRecord(now, f))
+	r := c.takeInheritedRequester(c.newRecord(now, f))
 	r.State = fence.Success
 	r.Delegate = p.Delegate
 	r.Device = strings.Join(p.Devices, ",")
@@ -167,7 +167,7 @@ func (c *fenceCoordinator) outlivedDiskProof(now time.Time, f *fencing, p fence.
 
 // isByDisk reports whether a proof depends on a message on the SBD disks.
 func (c *fenceCoordinator) isByDisk(now time.Time, p fence.Proven) bool {
-	return slices.ContainsFunc(fence.DevicesOf(c.doc, now.Unix()).On(""), func(d fence.Device) bool {
+	return slices.ContainsFunc(fence.DevicesOf(c.doc, now.Unix()).On(fence.AnyNode), func(d fence.Device) bool {
 		return slices.Contains(p.Devices, d.ID) && fence.ByDisk(d.Agent)
 	})
 }

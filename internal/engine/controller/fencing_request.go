@@ -245,7 +245,8 @@ func (c *fenceCoordinator) dispatchRequest(now time.Time, f *fencing) {
 			return
 		}
 	}
-	c.begin(now, f, 0)
+	const delayMS = 0 // the tie delay and priority-fencing-delay apply only to the scheduler's fencing
+	c.begin(now, f, delayMS)
 }
 
 // answerRepeated responds to a request that an earlier DC may have executed. It reports false if the request has to be

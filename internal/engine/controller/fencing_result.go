@@ -93,7 +93,7 @@ func (c *fenceCoordinator) applyResult(now time.Time, r FencingResult) {
 // isNewProof reports whether the result of another DC's order shows that its target is down, and is not recorded yet.
 func (c *fenceCoordinator) isNewProof(r FencingResult, targetID string) bool {
 	switch {
-	case !c.concernsUnfencedDaemon(r), c.isStoringProof(targetID):
+	case !c.concernsRecordedDaemon(r), c.isStoringProof(targetID):
 		return false
 	case r.mayBeUndone(c.doc):
 		return false
@@ -103,9 +103,9 @@ func (c *fenceCoordinator) isNewProof(r FencingResult, targetID string) bool {
 	return true
 }
 
-// concernsUnfencedDaemon reports whether a result is about the daemon that the CIB records for its target, and the CIB
+// concernsRecordedDaemon reports whether a result is about the daemon that the CIB records for its target, and the CIB
 // does not show the target as fenced yet. A later daemon may have started resources.
-func (c *fenceCoordinator) concernsUnfencedDaemon(r FencingResult) bool {
+func (c *fenceCoordinator) concernsRecordedDaemon(r FencingResult) bool {
 	fenced := r.Proven.TargetIncarnation
 	target := c.view.named(r.Target)
 	if !target.isClusterNode() { // a remote node has no incarnation once it is fenced

@@ -15,14 +15,18 @@ import (
 	"gpcs/internal/fence"
 )
 
+// unprovenResets has a key for the ID of each node that is rejoining after an unproven reset. The value holds the
+// record of that reset if the ledger still lacks it, and is nil otherwise.
+type unprovenResets map[uint32][]fence.Record
+
 // fencingStandbyChanges returns the operations that store the brakes of nodes that were fenced repeatedly. They depend
-// only on the CIB and the view, so every DC derives the same ones. unproven is the result of unprovenResets.
+// only on the CIB and the view, so every DC derives the same ones. unproven is the result of findUnprovenResets.
 //
 // A brake begins only while a node is rejoining after a fencing. The operations go into the request that records the
 // join, so the scheduler never sees the node online without its standby. A fenced node that already has a brake was
 // therefore fenced while it was braked.
 func fencingStandbyChanges(
-	doc *cib.Document, v View, properties option.Values, unproven map[uint32][]fence.Record,
+	doc *cib.Document, v View, properties option.Values, unproven unprovenResets,
 ) (ops []cib.Op) {
 	threshold := properties.Score(option.FencingStandbyThreshold)
 	for _, entry := range cib.Nodes(doc) {
@@ -42,16 +46,16 @@ func fencingStandbyChanges(
 
 // nextBrake returns the brake that the node with the given entry must have. fencing-standby-threshold must be positive.
 func nextBrake(
-	doc *cib.Document, v View, entry *cib.Element, properties option.Values, unproven map[uint32][]fence.Record,
+	doc *cib.Document, v View, entry *cib.Element, properties option.Values, unproven unprovenResets,
 ) fencingstandby.Brake {
 	n := v.node(cib.ID(entry))
 	state := cib.NodeState(doc, cib.ID(entry))
-	isProven := isLastMembershipFenced(state)
-	unstored, isUnproven := unproven[n.ID]
+	wasResetWithProof := isLastMembershipFenced(state)
+	missingRecords, wasResetWithoutProof := unproven[n.ID]
 	resets := 0 // stays 0 unless the node has been reset since its last recorded join
-	if isProven || isUnproven {
+	if wasResetWithProof || wasResetWithoutProof {
 		period := properties.Duration(option.FencingStandbyPeriod)
-		resets = fence.CountRepeated(doc, cib.NodeName(entry), period, unstored...)
+		resets = fence.CountRepeated(doc, cib.NodeName(entry), period, missingRecords...)
 	}
 	hasReachedThreshold := resets >= properties.Score(option.FencingStandbyThreshold)
 	isRejoining := n.Online && !isFenced(state, n.Incarnation)
@@ -66,17 +70,17 @@ func nextBrake(
 	case stored.Engaged() && resets > 0: // the node was fenced while it was braked
 		want = fencingstandby.Brake{Fencings: max(resets, stored.Fencings+1), Stage: fencingstandby.Held}
 	}
-	staysUnproven := stored.Unproven && !isProven
-	want.Unproven = want.Engaged() && (isUnproven || staysUnproven)
+	staysUnproven := stored.Unproven && !wasResetWithProof
+	want.Unproven = want.Engaged() && (wasResetWithoutProof || staysUnproven)
 	return want
 }
 
 // A fencing can reset its target and still end without a proof: the node boots faster than the SBD timeouts, or an
 // agent fails after it has acted. Such a reset counts towards the brake, and has no other effect.
 
-// attemptChanges returns the operation that notes a fencing that begins as the attempt on its target, if it counts
+// noteAttempt returns the operation that notes a fencing that begins as the attempt on its target, if it counts
 // towards the brake.
-func (c *fenceCoordinator) attemptChanges(now time.Time, f *fencing) []cib.Op {
+func (c *fenceCoordinator) noteAttempt(now time.Time, f *fencing) []cib.Op {
 	r := c.newRecord(now, f)
 	isAutomaticFencing := r.IsAutomatic() && !f.isUnfencing()
 	hasBeenMember := c.view.node(f.targetID).isClusterNode() && f.atStart.storedMembership != ""
@@ -96,14 +100,14 @@ func (c *fenceCoordinator) attemptChanges(now time.Time, f *fencing) []cib.Op {
 func (c *fenceCoordinator) retractAttempt(now time.Time, f *fencing, e fence.Ended) {
 	if f.isFirstAttempt && (e.Untouched || e.Cause == fence.NoDevice) {
 		c.retractedAttempts[f.request.Target] = c.newRecord(now, f).ID
-		c.submit(step{}, fence.ForgetAttempt(c.retractedAttempts[f.request.Target]))
+		c.submit(noStep, fence.ForgetAttempt(c.retractedAttempts[f.request.Target]))
 	}
 }
 
-// unprovenResets returns the members of the admitted view v that are about to be recorded with a new daemon, after an
-// attempt without a proof. The value for each node ID holds the record that the ledger lacks, if any.
-func (c *fenceCoordinator) unprovenResets(now time.Time, v View) map[uint32][]fence.Record {
-	resets := map[uint32][]fence.Record{}
+// findUnprovenResets returns the members of the admitted view v that are about to be recorded with a new daemon, after
+// an attempt without a proof. The value for each node ID holds the record that the ledger lacks, if any.
+func (c *fenceCoordinator) findUnprovenResets(now time.Time, v View) unprovenResets {
+	resets := unprovenResets{}
 	for _, n := range v.Nodes {
 		state := c.stateOf(n)
 		if !n.Online || state == nil {
@@ -156,9 +160,9 @@ func (c *fenceCoordinator) inheritRequests() {
 	}
 }
 
-// withInheritedRequester returns the record of a successful fencing, attributed to the administrator who requested it
+// takeInheritedRequester returns the record of a successful fencing, attributed to the administrator who requested it
 // from an earlier DC, if there is one.
-func (c *fenceCoordinator) withInheritedRequester(r fence.Record) fence.Record {
+func (c *fenceCoordinator) takeInheritedRequester(r fence.Record) fence.Record {
 	if r.Action == fence.On {
 		return r
 	}

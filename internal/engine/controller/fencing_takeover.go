@@ -20,7 +20,7 @@ func (c *fenceCoordinator) finishSwitchOn(now time.Time, f *fencing, e fence.End
 	case e.Unfinished:
 		c.takeOverAt = now.Add(retryDelay)
 	default:
-		c.submit(step{}, clearSwitchOn(f.targetID))
+		c.submit(noStep, clearSwitchOn(f.targetID))
 	}
 }
 
@@ -43,7 +43,7 @@ func (c *fenceCoordinator) takeOverFencing(now time.Time) {
 	for _, state := range cib.NodeStates(c.doc) {
 		id := cib.ID(state)
 		switch {
-		case !cib.AwaitsSwitchOn(state) || c.isSwitchingOn(id):
+		case !cib.AwaitsSwitchOn(state) || c.hasPlanToSwitchOn(id):
 		case c.isRunningAgain(state):
 			ops = append(ops, clearSwitchOn(id))
 		case c.maySwitchOn(now, state):
@@ -54,7 +54,7 @@ func (c *fenceCoordinator) takeOverFencing(now time.Time) {
 	ops = append(ops, c.pendingChanges()...)
 	if len(ops) > 0 {
 		c.takeOverAt = now.Add(retryDelay)
-		c.submit(step{}, ops...)
+		c.submit(noStep, ops...)
 	}
 }
 
@@ -111,8 +111,8 @@ func (c *fenceCoordinator) allAbsentFenced() bool {
 	return !slices.ContainsFunc(c.view.Nodes, mayRunElsewhere)
 }
 
-// isSwitchingOn reports whether a plan of this DC is powering the node on, or may do so later.
-func (c *fenceCoordinator) isSwitchingOn(id string) bool {
+// hasPlanToSwitchOn reports whether a plan of this DC is powering the node on, or may do so later.
+func (c *fenceCoordinator) hasPlanToSwitchOn(id string) bool {
 	for _, f := range c.fencings {
 		if f.targetID == id && (f.isSwitchingOn || !f.isProven) {
 			return true

@@ -80,7 +80,7 @@ func (c *fenceCoordinator) cancelWithoutQuorum(now time.Time) {
 		}
 		c.logf("fencing of %s cancelled: %s", f.request.Target, why)
 		c.cancelPlan(f)
-		f.step.confirm(false)
+		f.step.confirm(stepFailed)
 	}
 }
 

@@ -129,6 +129,6 @@ func (c *fenceCoordinator) endWithoutProof(now time.Time, f *fencing) {
 	f.waiters = nil
 	c.decider.scheduleAgain()
 	if len(ops) > 0 {
-		c.submit(step{}, ops...)
+		c.submit(noStep, ops...)
 	}
 }

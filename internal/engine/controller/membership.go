@@ -20,13 +20,13 @@ import (
 func (c *Controller) syncMembership(now time.Time, extra []cib.Op) {
 	// The other changes refer to nodes by ID, so they are derived from the result of a renumbering.
 	renumbering := renumberChanges(c.doc, c.view)
-	if renumbering != nil && c.mayAttempt(now, renumbering[:1]) {
+	if renumbering != nil && c.beginConfigAttempt(now, renumbering[:1]) {
 		request := txn.Request{View: c.ballot(), Base: &cib.Base{Version: c.doc.Version()}, Ops: renumbering}
-		c.membershipSeq = c.submitRequest(step{}, request)
+		c.membershipSeq = c.submitRequest(noStep, request)
 		return
 	}
-	admitted := c.fencing.admittedView()
-	unproven := c.fencing.unprovenResets(now, admitted)
+	admitted := c.fencing.holdJoinsOfTargets()
+	unproven := c.fencing.findUnprovenResets(now, admitted)
 	var config []cib.Op
 	if renumbering == nil {
 		config = c.configChanges(now, unproven)
@@ -37,7 +37,7 @@ func (c *Controller) syncMembership(now time.Time, extra []cib.Op) {
 		membershipChanges(c.cfg, c.doc, admitted),
 		c.requestResults(admitted),
 		remotenode.ForgetRemoved(c.doc),
-		c.fencing.accessChecks(),
+		c.fencing.takeAccessChecks(),
 		extra,
 	)
 	if len(ops) == 0 {

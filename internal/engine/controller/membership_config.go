@@ -9,7 +9,6 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/promotionclaim"
-	"gpcs/internal/fence"
 )
 
 // configRetry is the interval at which the DC repeats a configuration change that had no effect.
@@ -32,8 +31,8 @@ func (a configAttempt) retryAt() time.Time {
 
 // configChanges returns the operations that add the DC's own options, the configured nodes and their standby after
 // repeated fencing to the CIB, and that delete the promotion scores which have been superseded. It returns nil if
-// mayAttempt rejects them.
-func (c *Controller) configChanges(now time.Time, unproven map[uint32][]fence.Record) []cib.Op {
+// beginConfigAttempt rejects them.
+func (c *Controller) configChanges(now time.Time, unproven unprovenResets) []cib.Op {
 	ops := bootstrapOptions(c.cfg, c.doc)
 	for _, n := range c.view.Nodes {
 		ops = append(ops, nodeEntryChanges(c.doc, n)...)
@@ -46,19 +45,19 @@ func (c *Controller) configChanges(now time.Time, unproven map[uint32][]fence.Re
 		c.configAttempt = configAttempt{}
 		return nil
 	}
-	if !c.mayAttempt(now, ops) {
+	if !c.beginConfigAttempt(now, ops) {
 		return nil
 	}
-	if option.Read(c.doc, 0).InheritsCorosyncTimeouts() {
-		c.log(0, "setting "+option.CorosyncTimeouts+"=true, "+
+	if option.Read(c.doc, unknownTime).InheritsCorosyncTimeouts() {
+		c.log(noTransition, "setting "+option.CorosyncTimeouts+"=true, "+
 			"so that this cluster without fencing keeps the timeouts that it had with Corosync")
 	}
 	return ops
 }
 
-// mayAttempt records an attempt to change the configuration. It returns false if the same operations were refused or
-// had no effect within the last configRetry, so that scheduling continues.
-func (c *Controller) mayAttempt(now time.Time, ops []cib.Op) bool {
+// beginConfigAttempt records an attempt to change the configuration. It returns false if the same operations were
+// refused or had no effect within the last configRetry, so that scheduling continues.
+func (c *Controller) beginConfigAttempt(now time.Time, ops []cib.Op) bool {
 	change := fmt.Sprint(c.view.Number, c.snapshot.config, ops)
 	switch {
 	case change != c.configAttempt.change:
@@ -66,7 +65,8 @@ func (c *Controller) mayAttempt(now time.Time, ops []cib.Op) bool {
 	case now.Before(c.configAttempt.at.Add(configRetry)):
 		if !c.configAttempt.failed {
 			c.configAttempt.failed = true
-			c.log(0, "the DC's change to the configuration had no effect; scheduling continues without it: "+ops[0].XML)
+			c.log(noTransition, "the DC's change to the configuration had no effect; "+
+				"scheduling continues without it: "+ops[0].XML)
 		}
 		return false
 	default:
@@ -109,7 +109,7 @@ func ownProperties(cfg Config, stored option.Values) []property {
 // dc-version. Each property is looked up by name in all property sets. It is added to bootstrapSet only if no
 // existing nvpair needs to be updated.
 func bootstrapOptions(cfg Config, doc *cib.Document) []cib.Op {
-	stored := option.Read(doc, 0)
+	stored := option.Read(doc, unknownTime)
 	change := cib.NewElement("crm_config")
 	var last *cib.Element // the property set that was last added to change
 	write := func(setID, pairID string, p property) {

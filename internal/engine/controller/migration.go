@@ -80,7 +80,7 @@ func (c *Controller) isSourceDown(m migration) bool {
 // hasLeftSource reports whether the source node's history shows the resource as neither active nor migrating.
 func (c *Controller) hasLeftSource(m migration) bool {
 	state := cib.NodeState(c.doc, m.source)
-	if c.snapshot.node(m.source).history(m.rsc, 0) != nil {
+	if c.snapshot.node(m.source).history(m.rsc) != nil {
 		return isStopped(state, m.rsc)
 	}
 	return !ophistory.RecordAwaited(state) // the record of a joining node may still have migrate_to
@@ -145,7 +145,7 @@ func (c *Controller) reprobeTargets(now time.Time) (ops []cib.Op) {
 // isHiddenByCleanup reports whether migrate_to may still be running although a cleanup has erased it from the source's
 // history. A probe of the target would be too early.
 func (c *Controller) isHiddenByCleanup(m migration) bool {
-	return c.cleanedUp[m.key] && !c.isSourceDown(m) && c.snapshot.node(m.source).history(m.rsc, 0) == nil
+	return c.unreliableResults[m.key] && !c.isSourceDown(m) && c.snapshot.node(m.source).history(m.rsc) == nil
 }
 
 // isMigrationArriving reports whether migrate_to may be making a resource active on the named node.

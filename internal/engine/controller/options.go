@@ -25,6 +25,9 @@ type clusterOptions struct {
 	loadThreshold int // load-threshold, in percent
 }
 
+// unknownTime is the Unix time with which the CIB is read without its time-based rules; see option.Read.
+const unknownTime = 0
+
 // options returns the cluster properties in effect at the Unix time now; see option.Read.
 func options(doc *cib.Document, now int64) clusterOptions {
 	set := option.Read(doc, now)
@@ -98,7 +101,7 @@ func DropsWhenIsolated(doc *cib.Document, node string) bool {
 // maintenance, although the loss of a node in node maintenance still leads to its fencing. Time-based rules are not
 // evaluated.
 func MayFenceWhenLost(doc *cib.Document, node string) bool {
-	return options(doc, 0).fencing && !option.InMaintenance(doc, node)
+	return options(doc, unknownTime).fencing && !option.InMaintenance(doc, node)
 }
 
 // UnmanagedResources returns the IDs of the unmanaged primitives. They are left alone even if the node loses quorum.

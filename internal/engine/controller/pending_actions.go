@@ -16,16 +16,36 @@ import (
 	"gpcs/internal/engine/transition"
 )
 
-// step identifies one action of one transition. The zero value identifies none, and confirming it does nothing.
+// step identifies one action of one transition.
 type step struct {
 	tr *transition.Transition
 	id int
 }
 
-// confirm passes the outcome of the action to its transition. A failure aborts the transition.
-func (s step) confirm(ok bool) {
+// noStep is the step of work for which no transition waits. Confirming or releasing it does nothing.
+var noStep step
+
+// stepOutcome tells a transition how one of its actions has ended.
+type stepOutcome bool
+
+const (
+	stepSucceeded stepOutcome = true  // the dependents of the action may run
+	stepFailed    stepOutcome = false // the transition is aborted
+)
+
+// outcomeIfUndelivered returns the outcome of an action that its node has refused, or that was lost with its node. A
+// notification counts as successful, so that the other instances still get the later notifications.
+func outcomeIfUndelivered(a *graph.Action) stepOutcome {
+	if isNotification(a) {
+		return stepSucceeded
+	}
+	return stepFailed
+}
+
+// confirm passes the outcome of the action to its transition.
+func (s step) confirm(outcome stepOutcome) {
 	if s.tr != nil {
-		s.tr.Confirm(s.id, ok)
+		s.tr.Confirm(s.id, outcome == stepSucceeded)
 	}
 }
 
@@ -51,33 +71,33 @@ type sentAction struct {
 
 // actionDone removes an action from c.inFlight and passes the outcome to its transition. If that is not the current
 // transition, it requests a new scheduler run, because related actions may have been withheld.
-func (c *Controller) actionDone(key string, ok bool) {
+func (c *Controller) actionDone(key string, outcome stepOutcome) {
 	if f := c.inFlight[key]; f != nil {
-		c.series.actionDone(f.act, true)
-		c.removeAction(key, ok)
+		c.series.actionDone(f.act, wasDelivered)
+		c.removeAction(key, outcome)
 	}
 }
 
 // actionLost is like actionDone for an action that may not have reached a member, or that its next daemon may still
 // run. If the action was announced, its post-notifications are left to the next transition.
-func (c *Controller) actionLost(key string, ok bool) {
+func (c *Controller) actionLost(key string, outcome stepOutcome) {
 	f := c.inFlight[key]
-	c.series.actionDone(f.act, false)
+	c.series.actionDone(f.act, mayBeUndelivered)
 	if f.tr != nil && c.series.announces(f.act) {
 		f.release() // a failure would let the post-notifications run
 		f.tr.Abort(f.act.Key+" was interrupted", transition.Infinity)
 	}
-	c.removeAction(key, ok)
+	c.removeAction(key, outcome)
 }
 
 // removeAction is the part that actionDone and actionLost have in common.
-func (c *Controller) removeAction(key string, ok bool) {
+func (c *Controller) removeAction(key string, outcome stepOutcome) {
 	f := c.inFlight[key]
 	if f == nil {
 		return
 	}
 	delete(c.inFlight, key)
-	f.confirm(ok)
+	f.confirm(outcome)
 	c.drains.actionDone(f.act)
 	if f.tr == nil { // a transition counts its own actions
 		c.load.Count(f.act, -1)
@@ -165,9 +185,9 @@ func (c *Controller) holdsConnection(n Node, remote string) bool {
 	return last.Task != ophistory.Stop && last.ExitStatus == "0"
 }
 
-// findInherited adds the actions that a former DC sent to c.inFlight. An action that a node has begun appears as
-// pending in the CIB.
-func (c *Controller) findInherited(now time.Time) {
+// inheritPendingActions adds the actions that a former DC sent to c.inFlight. An action that a node has begun appears
+// as pending in the CIB.
+func (c *Controller) inheritPendingActions(now time.Time) {
 	timedOut := c.timedOut
 	c.timedOut = map[string]bool{}
 	allResults := c.snapshot.diff(snapshot{})

@@ -42,7 +42,7 @@ func (c *Controller) settleClaims() {
 	// The cluster could not repeat a removal that another CIB has replaced, so it counts as an edit.
 	removesScore := revocations != nil
 	ops := append(revocations, promotionclaim.Forget(c.doc, settled)...)
-	c.submitEdit(step{}, txn.Request{View: c.ballot(), Ops: ops, Automatic: !removesScore})
+	c.submitEdit(noStep, txn.Request{View: c.ballot(), Ops: ops, Automatic: !removesScore})
 	if removesScore {
 		c.mustSchedule = true // for the withheld promotion, even if the request fails
 	}

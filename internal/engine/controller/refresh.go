@@ -142,7 +142,7 @@ func inHistory(doc *cib.Document, id string) bool {
 // isImplicit reports whether id names a resource that the cluster derives from the configuration, such as the IP
 // address of a bundle. Such a resource has no history until it has been probed.
 func isImplicit(doc *cib.Document, id string) bool {
-	c, err := model.Unpack(doc.Copy(), 0)
+	c, err := model.Unpack(doc.Copy(), unknownTime)
 	return err == nil && c.Resource(id) != nil
 }
 

@@ -111,17 +111,25 @@ func (o *openSeries) open(s *series) bool {
 	return s.isStored || isCIBFailing
 }
 
-// actionDone notes that an action is no longer in flight. isDelivered is false if it may not have reached its node.
-func (o *openSeries) actionDone(a *graph.Action, isDelivered bool) {
+// delivery says whether an action that is no longer in flight has reached its node.
+type delivery int
+
+const (
+	wasDelivered delivery = iota
+	mayBeUndelivered
+)
+
+// actionDone notes that an action is no longer in flight.
+func (o *openSeries) actionDone(a *graph.Action, d delivery) {
 	for _, s := range o.byPrimitive {
 		if !s.concerns(a) {
 			continue
 		}
 		s.lastActive = time.Time{}
 		switch {
-		case !isDelivered && slices.Contains(s.members, a):
+		case d == mayBeUndelivered && slices.Contains(s.members, a):
 			s.isInterrupted = true
-		case isDelivered && s.owns(a):
+		case d == wasDelivered && s.owns(a):
 			s.delivered[deliveryKey(a)] = true
 		}
 	}
@@ -177,7 +185,7 @@ func (c *Controller) storeSeries(now time.Time) {
 		records = append(records, s.Series)
 	}
 	o.writing = open
-	o.writeSeq = c.submit(step{}, notification.ReplaceOps(records)...)
+	o.writeSeq = c.submit(noStep, notification.ReplaceOps(records)...)
 	delete(c.pendingSubmits, o.writeSeq) // the scheduler does not wait for it
 }
 

@@ -34,7 +34,10 @@ func (c *shared) isActiveDC() bool { return c.view.DC && c.doc != nil }
 // stateOf returns the node_state of a cluster node in the current CIB, or nil.
 func (c *shared) stateOf(n Node) *cib.Element { return cib.NodeState(c.doc, n.cibID()) }
 
-// log emits a log message about the transition with the given number, or about none if it is 0.
+// noTransition is the number for a log message that concerns no transition.
+const noTransition = 0
+
+// log emits a log message about the transition with the given number.
 func (c *shared) log(number int, text string) {
 	c.out = append(c.out, Note{Text: text, Transition: number})
 }

@@ -174,9 +174,12 @@ func (n *nodeSnapshot) findMigrations() {
 // isMigrating reports whether the latest operation in a history is migrate_to. h may be nil.
 func (h *results) isMigrating() bool { return h != nil && h.migratesTo != "" }
 
-// history returns the results of a resource, or nil. The search starts at the index near, because a resource rarely
-// moves far between consecutive CIBs.
-func (n *nodeSnapshot) history(rsc string, near int) *results {
+// history returns the results of a resource, or nil.
+func (n *nodeSnapshot) history(rsc string) *results { return n.historyNear(rsc, 0) }
+
+// historyNear is like history, but starts its search at the index near, because a resource rarely moves far between
+// consecutive CIBs.
+func (n *nodeSnapshot) historyNear(rsc string, near int) *results {
 	near = min(near, len(n.histories))
 	for _, half := range [][]*results{n.histories[near:], n.histories[:near]} {
 		for _, h := range half {
@@ -248,7 +251,7 @@ func (s snapshot) diff(other snapshot) (list []string) {
 			if h == nil || isShared {
 				continue
 			}
-			otherResults := otherNode.history(h.rsc, at)
+			otherResults := otherNode.historyNear(h.rsc, at)
 			if h == otherResults {
 				continue
 			}
@@ -289,5 +292,5 @@ func (s snapshot) results(instance string) *results {
 		return h
 	}
 	id, rsc, _ := strings.Cut(instance, "/")
-	return s.node(id).history(rsc, 0)
+	return s.node(id).history(rsc)
 }

@@ -77,7 +77,7 @@ func (c *Controller) revokeExpiredTickets(now time.Time) {
 			continue
 		}
 		end := time.Unix(l.until, 0).UTC().Format(time.DateTime)
-		c.log(0, fmt.Sprintf("ticket %s revoked: the booth daemon did not renew its lease, "+
+		c.log(noTransition, fmt.Sprintf("ticket %s revoked: the booth daemon did not renew its lease, "+
 			"which expired at %s UTC, so another site may hold it. Check 'pcs booth status'", id, end))
 		revoked := t.Copy()
 		revoked.CreateAttr("granted", "false")

@@ -71,7 +71,7 @@ func (c *fenceCoordinator) recordAccess(now time.Time, f *fencing, p fence.Prove
 	if p.IsUnprepared {
 		c.logf("%s has access to its storage, but the monitor of its fence agent fails. "+
 			"It is unfenced again once no resource that requires unfencing is active there", f.request.Target)
-		ops = append(ops, c.deferUnfencing(f, ophistory.DueWhenIdle))
+		ops = append(ops, c.abortForLaterUnfencing(f, ophistory.DueWhenIdle))
 	} else {
 		c.logf("%s is not unfenced again: its devices are unchanged, and none reports it as off", f.request.Target)
 	}
@@ -91,12 +91,12 @@ func (c *fenceCoordinator) isOutdatedUnderResources(f *fencing) bool {
 func (c *fenceCoordinator) stopResourcesBeforeUnfencing(now time.Time, f *fencing) {
 	c.logf("%s must be unfenced again, because its devices have changed. "+
 		"The resources that require unfencing stop first", f.request.Target)
-	c.submit(step{}, c.deferUnfencing(f, ophistory.DueNow), markUnfenced(f.targetID, now, f.digests))
+	c.submit(noStep, c.abortForLaterUnfencing(f, ophistory.DueNow), markUnfenced(f.targetID, now, f.digests))
 }
 
-// deferUnfencing ends the transition that waits for f, and returns the operation that leaves the unfencing to a later
-// one. when is a value of ophistory.UnfencingDueAttribute.
-func (c *fenceCoordinator) deferUnfencing(f *fencing, when string) cib.Op {
+// abortForLaterUnfencing ends the transition that waits for f, and returns the operation that leaves the unfencing to a
+// later one. when is a value of ophistory.UnfencingDueAttribute.
+func (c *fenceCoordinator) abortForLaterUnfencing(f *fencing, when string) cib.Op {
 	f.failStep()
 	c.decider.scheduleAgain()
 	return setTransient(f.targetID, cib.NewTransientPair(f.targetID, ophistory.UnfencingDueAttribute, when))
@@ -105,7 +105,7 @@ func (c *fenceCoordinator) deferUnfencing(f *fencing, when string) cib.Op {
 // uncheckedAccess names the target of a fence agent that has ended. unfencedAt identifies its unfencing at that time.
 type uncheckedAccess struct{ target, unfencedAt string }
 
-// recordEndedAgent makes accessChecks consider the target of a fence agent that has ended.
+// recordEndedAgent makes takeAccessChecks consider the target of a fence agent that has ended.
 func (c *fenceCoordinator) recordEndedAgent(target string) {
 	if c.doc == nil {
 		return
@@ -114,9 +114,10 @@ func (c *fenceCoordinator) recordEndedAgent(target string) {
 	c.unchecked = append(c.unchecked, uncheckedAccess{target, unfencedAt(c.stateOf(c.view.named(target)))})
 }
 
-// accessChecks returns the operations that make the cluster check the storage access of members whose fence agent has
-// ended without a recorded proof. The agent may have cut the node off, which then stops its resources and joins again.
-func (c *fenceCoordinator) accessChecks() (ops []cib.Op) {
+// takeAccessChecks returns the operations that make the cluster check the storage access of members whose fence agent
+// has ended without a recorded proof. The agent may have cut the node off, which then stops its resources and joins
+// again.
+func (c *fenceCoordinator) takeAccessChecks() (ops []cib.Op) {
 	c.unchecked = slices.DeleteFunc(c.unchecked, func(u uncheckedAccess) (isDone bool) {
 		n := c.view.named(u.target)
 		switch {

@@ -61,7 +61,7 @@ func (c *Controller) View(now time.Time, v View) []Effect {
 		return c.flushEffects()
 	}
 	if !before.DC {
-		c.log(0, "this node is the DC now")
+		c.log(noTransition, "this node is the DC now")
 		c.resetDCState()
 	}
 	for _, tr := range append(slices.Clone(c.draining), c.tr) {
@@ -101,11 +101,10 @@ func (c *Controller) abandonLostActions(before View) {
 	}
 	for _, key := range c.sentActions(hasLostExecutor) {
 		a := c.inFlight[key].act
-		countsAsSuccess := isNotification(a) // so that the other instances are still notified
 		if c.view.executingNode(a).Online {
-			c.actionLost(key, countsAsSuccess)
+			c.actionLost(key, outcomeIfUndelivered(a))
 		} else {
-			c.actionDone(key, countsAsSuccess)
+			c.actionDone(key, outcomeIfUndelivered(a))
 		}
 	}
 }

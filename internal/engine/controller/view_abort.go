@@ -22,7 +22,7 @@ func (v View) abort(tr *transition.Transition, before View, isFenced func(Node) 
 	if !slices.ContainsFunc(before.Nodes, v.hasLost) {
 		return
 	}
-	isLostAndUnfenced := func(node string) bool {
+	isLostWithoutProof := func(node string) bool {
 		if isFenced(before.named(node)) {
 			return false
 		}
@@ -45,7 +45,7 @@ func (v View) abort(tr *transition.Transition, before View, isFenced func(Node) 
 		}
 		operation := a.Attr("CRM_meta_notify_operation")
 		announcesEnd := operation == ophistory.Stop || operation == ophistory.Demote
-		return announcesEnd && slices.ContainsFunc(notifiedNodes(a), isLostAndUnfenced)
+		return announcesEnd && slices.ContainsFunc(notifiedNodes(a), isLostWithoutProof)
 	})
 }
 

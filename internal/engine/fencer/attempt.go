@@ -9,9 +9,10 @@ import (
 )
 
 // attempt is one attempt of a job's agent to act on the target. A success proves only that the target was down at some
-// moment after the attempt began, so the attempt records the target's state at its beginning. InForce sets the fields.
+// moment after the attempt began, so the attempt records the target's state at its beginning. BeginAttempt sets the
+// fields.
 type attempt struct {
-	// isAllowed is true if InForce has allowed the attempt, so that the agent may be acting.
+	// isAllowed is true if BeginAttempt has allowed the attempt, so that the agent may be acting.
 	isAllowed bool
 	// target is the target's state in the view. It is zero if the target is not a cluster node.
 	target controller.Node
@@ -24,10 +25,10 @@ type attempt struct {
 	targetRestarted bool
 }
 
-// InForce reports whether a job is still valid, and records which incarnation of the target the device is about to
+// BeginAttempt reports whether a job is still valid, and records which incarnation of the target the device is about to
 // fence. The caller must call it before each attempt. The job of a lost DC could otherwise hit a node that the next
 // DC has already fenced and that has since rebooted.
-func (c *Core) InForce(id string) bool {
+func (c *Core) BeginAttempt(id string) bool {
 	j := c.jobByID(id)
 	if j == nil {
 		return false

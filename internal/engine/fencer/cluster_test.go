@@ -264,12 +264,12 @@ func (c *testCluster) oldestAgent(n *testNode) *testAgent {
 	return n.agents[0]
 }
 
-// attempt calls InForce for the oldest agent of a node, and ends the agent if it may not act.
+// attempt calls BeginAttempt for the oldest agent of a node, and ends the agent if it may not act.
 func (c *testCluster) attempt(n *testNode) (mayAct bool) {
 	agent := c.oldestAgent(n)
 	agent.hasAttempted = true
 	c.step(n, func(f *Core) []Effect {
-		mayAct = f.InForce(agent.ID)
+		mayAct = f.BeginAttempt(agent.ID)
 		return nil
 	})
 	if !mayAct {

@@ -20,7 +20,7 @@ type Send struct {
 	request string // ID of the request in the message, if any
 }
 
-// RunDevice tells the caller to execute a job with a fence device. The caller must check InForce before each
+// RunDevice tells the caller to execute a job with a fence device. The caller must check BeginAttempt before each
 // attempt, and pass the outcome to DeviceFinished.
 type RunDevice struct {
 	ID     string

@@ -32,7 +32,7 @@ type job struct {
 	// started is true once startDevice has emitted the RunDevice effect. The job then has its result by endsBy.
 	started bool
 	endsBy  time.Time
-	// attempt is the agent's latest attempt. It is zero before the first call of InForce.
+	// attempt is the agent's latest attempt. It is zero before the first call of BeginAttempt.
 	attempt attempt
 	// withheld is the device's success, which is sent at dueAt; see fence.Job.ProofDelayMS. DeviceFinished sets it.
 	withheld *fence.Reply

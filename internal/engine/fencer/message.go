@@ -151,7 +151,8 @@ func (c *Core) handleMessage(now time.Time, from uint32, kind string, body any) 
 	case agentsMessage:
 		c.handleAgents(now, from, body)
 	case []fence.PowerReading:
-		c.handleReadings(body, kind == kindKnownPower)
+		arePassedOn := kind == kindKnownPower
+		c.handleReadings(body, arePassedOn)
 	case nil: // kindReset is the only message without a body
 		c.out = append(c.out, Reset{from})
 	}

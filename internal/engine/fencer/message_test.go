@@ -25,7 +25,7 @@ func TestCore_MessageFormatOfEarlierReleases(t *testing.T) {
 	if run := c.oldestAgent(n); run.Job.Device.Params["ip"] != "192.0.2.1" || run.Job.Retries != 2 || !run.Reboot {
 		t.Errorf("decoded job = %+v, want the parameters, retries and goal of the message", run)
 	}
-	n.core.InForce("x-1")
+	n.core.BeginAttempt("x-1")
 	for _, e := range n.core.DeviceFinished(c.now, "x-1", fence.Reply{OK: true, Verified: true}) {
 		if s, ok := e.(Send); ok && s.Kind != kindAgents {
 			want := `"reply":{"ok":true,"verified":true,"unfit":false,"reason":"","struck":1}}`

@@ -43,7 +43,7 @@ func (c *Core) Controller(now time.Time, e controller.Effect) []Effect {
 		}
 	case controller.StopFencing:
 		for _, p := range slices.Clone(c.plans) {
-			if e.Seq == 0 || e.Seq == p.seq {
+			if e.Seq == controller.AllPlans || e.Seq == p.seq {
 				c.endPlan(p)
 			}
 		}

@@ -65,8 +65,8 @@ import (
 // Administrators and devices:
 //
 //	request NODE from=NODE [confirm]
-//	attempt NODE            the oldest agent on the node is about to act, and calls InForce. It ends if it may not act
-//	finish NODE ok|failed   that agent ends. It calls InForce first, unless it has done so
+//	attempt NODE            the oldest agent on the node calls BeginAttempt, and ends if it may not act
+//	finish NODE ok|failed   that agent ends. It calls BeginAttempt first, unless it has done so
 //	finish NODE on|off      that agent was a status query, and reports the power state
 //	monitor ID NODE [times=1] [interval=60s] [duration=1s]
 //	                        the device's monitor succeeds on the node. An interval of 0s stands for a start

@@ -99,7 +99,7 @@ func (c *Core) querySuspects(now time.Time) {
 		if len(s.queries) > 0 || now.Before(s.nextQueryAt) {
 			continue
 		}
-		if now.Sub(s.nextQueryAt) > 2*maxQueryDelay {
+		if isNewSuspicion := now.Sub(s.nextQueryAt) > 2*maxQueryDelay; isNewSuspicion {
 			s.delay = 0
 		}
 		n := c.nodeByID(id)

@@ -14,6 +14,9 @@ type delayedJob struct {
 
 func compareDueTimes(a, b delayedJob) int { return a.at.Compare(b.at) }
 
+// noDelay makes schedule queue a job at once.
+const noDelay time.Duration = 0
+
 // schedule queues a job after a delay, or at once if the delay is not positive.
 func (c *Core) schedule(now Now, delay time.Duration, r *resource, j *job) {
 	if delay > 0 {
@@ -57,7 +60,7 @@ func (c *Core) queueDue(now Now) {
 	slices.SortStableFunc(due, compareDueTimes)
 	for _, d := range due {
 		d.job.due = now.Time
-		c.schedule(now, 0, d.resource, d.job)
+		c.schedule(now, noDelay, d.resource, d.job)
 	}
 }
 

@@ -46,8 +46,8 @@ type Entry struct {
 	// Monitors holds the last reported result of each recurring operation of an active resource, once it has run.
 	Monitors []ophistory.Result `json:"monitors,omitempty"`
 
-	// Run is the Services.RunID under which the results above were obtained. It is "" if only a probe can tell whether
-	// they are still true, for example after a refresh.
+	// Run is the Services.RunID under which the results above were obtained. It is inDoubt if they may no longer be
+	// true, for example after a refresh.
 	Run string `json:"run,omitempty"`
 	// Agent holds the agent's metadata for the history. It is nil if the metadata was not loaded yet.
 	Agent *ophistory.Agent `json:"agent,omitempty"`
@@ -68,6 +68,9 @@ type Entry struct {
 	// MembershipID identifies the membership of this node in which Failure or InFlight was last changed or submitted.
 	MembershipID string `json:"life,omitempty"`
 }
+
+// inDoubt is the Entry.Run of a resource whose state only a probe can tell. The next join does not resume it.
+const inDoubt = ""
 
 // InFlight is an operation whose processes may still be running. It has no deadline field, because the caller stores
 // the deadline with the agent's process state, on a monotonic clock.

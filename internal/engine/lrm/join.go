@@ -213,7 +213,7 @@ func (c *Core) submitRecord(now Now, record *ophistory.NodeRecord, dcProbes func
 			results = append(results, pending.pendingResult(now))
 		}
 		if !isAccountedFor(r, results) {
-			results = append(results, c.queueProbe(now, r, 0).pendingResult(now))
+			results = append(results, c.queueProbe(now, r, noDelay).pendingResult(now))
 		}
 		record.Results = append(record.Results, results...)
 	}

@@ -76,7 +76,7 @@ func (c *Core) Left(now Now) []Effect {
 		c.clearFailure(r)
 		if e := r.entry; e.Active {
 			e.Released = true
-			e.Run = ""
+			e.Run = inDoubt
 			c.saveEntry(r, e)
 		}
 	}
@@ -177,7 +177,7 @@ func (c *Core) recordResult(r *resource, j *job, res ophistory.Result) {
 		if isConclusive := e.addProbe(res); isConclusive {
 			e.Run = c.services.RunID
 		} else {
-			e.Run = ""
+			e.Run = inDoubt
 		}
 	case res.Op.IntervalMS > 0:
 		if !e.isChangedByMonitor(res) {
@@ -226,11 +226,11 @@ func (c *Core) handleMissingAgent(now Now, r *resource, j *job) (isRepeated bool
 	}
 	e := r.entry
 	e.InFlight = nil
-	e.Run = ""
+	e.Run = inDoubt
 	e.activate(j.op, j.callID)
 	c.saveEntry(r, e)
 	if c.membershipID != "" { // the operation was submitted as pending, and a result has to replace that entry
-		c.queueProbe(now, r, 0)
+		c.queueProbe(now, r, noDelay)
 	}
 	return false
 }

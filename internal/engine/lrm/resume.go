@@ -47,8 +47,8 @@ func (c *Core) hasKeptLease(now Now) bool {
 
 // markInDoubt records that only a probe can tell the state of a resource.
 func (c *Core) markInDoubt(r *resource) {
-	if e := r.entry; e.Run != "" {
-		e.Run = ""
+	if e := r.entry; e.Run != inDoubt {
+		e.Run = inDoubt
 		c.saveEntry(r, e)
 	}
 }
@@ -115,7 +115,7 @@ func (c *Core) prepareForProbe(r *resource, isStatusKept bool) {
 
 // isCurrent reports whether an entry is from this run of cluster services, and has everything that the history needs.
 func (c *Core) isCurrent(e Entry) bool {
-	isOfThisRun := e.Run != "" && e.Run == c.services.RunID
+	isOfThisRun := e.Run != inDoubt && e.Run == c.services.RunID
 	// Without the agent's metadata, the history would lack the digests that decide between a reload and a restart.
 	lacksMetadata := e.Active && e.Agent == nil
 	return isOfThisRun && e.lastAction() != nil && !lacksMetadata
@@ -202,7 +202,7 @@ func (c *Core) resumeMonitors(now Now, r *resource, state *cib.Element, delay ti
 		// The probe only makes this daemon take up the resource. It has no call ID, because it is never reported.
 		j := newJob(now, r.unscheduledProbe(), 0)
 		j.isSilent = true
-		c.schedule(now, 0, r, j)
+		c.schedule(now, noDelay, r, j)
 	}
 }
 

@@ -25,7 +25,7 @@ func (c *Core) Recheck(now Now) []Effect {
 	for _, rsc := range slices.Sorted(maps.Keys(c.withdrawn)) {
 		delete(c.withdrawn, rsc)
 		if r := c.resources[rsc]; r != nil {
-			c.schedule(now, 0, r, newJob(now, r.unscheduledProbe(), c.newCallID()))
+			c.schedule(now, noDelay, r, newJob(now, r.unscheduledProbe(), c.newCallID()))
 		}
 	}
 	return c.advance(now)

@@ -29,7 +29,10 @@ type handle struct {
 	succeeded map[string]bool
 }
 
-// newHandle returns a handle for d, whose secrets must have been resolved. target may be "".
+// noTarget is the target of an action that concerns no node, such as monitor or list.
+const noTarget = ""
+
+// newHandle returns a handle for d, whose secrets must have been resolved. target may be noTarget.
 func (r *Runner) newHandle(d fence.Device, target string, p purpose) *handle {
 	h := &handle{runner: r, device: d, purpose: p, succeeded: map[string]bool{}}
 	bmc, isBuiltIn := r.builtInIPMI(d, target)
@@ -62,7 +65,7 @@ func (r *Runner) builtInIPMI(d fence.Device, target string) (bmcSettings, bool) 
 
 // usesBuiltInIPMI reports whether the built-in IPMI agent runs a device.
 func (r *Runner) usesBuiltInIPMI(d fence.Device) bool {
-	_, ok := r.builtInIPMI(d, "")
+	_, ok := r.builtInIPMI(d, noTarget)
 	return ok
 }
 
@@ -97,7 +100,7 @@ func (h *handle) close() {
 // cannot log out, and its session can then block the device for a minute.
 const finishGrace = time.Second
 
-// call runs one action of the agent on target, which may be "". Secrets are masked in the result's reason.
+// call runs one action of the agent on target, which may be noTarget. Secrets are masked in the result's reason.
 func (h *handle) call(ctx context.Context, action, target string) result {
 	var res result
 	switch {

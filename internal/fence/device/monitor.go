@@ -18,7 +18,7 @@ func (r *Runner) Monitor(ctx context.Context, d fence.Device, timeout, interval 
 		r.Tested(d, err)
 		return err
 	}
-	h := r.newHandle(resolved, "", forMonitor)
+	h := r.newHandle(resolved, noTarget, forMonitor)
 	defer h.close()
 	acquired, err := h.acquire(ctx)
 	if err != nil {
@@ -44,7 +44,7 @@ func (r *Runner) Monitor(ctx context.Context, d fence.Device, timeout, interval 
 func (h *handle) monitor(ctx context.Context, timeout time.Duration) (timedOut bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, actionTimeout(h.device, "monitor", timeout))
 	defer cancel()
-	err = h.runReadOnly(ctx, "monitor", "").err()
+	err = h.runReadOnly(ctx, "monitor", noTarget).err()
 	return errors.Is(ctx.Err(), context.DeadlineExceeded), err
 }
 
@@ -62,7 +62,7 @@ func (r *Runner) Test(ctx context.Context, d fence.Device, req fence.TestRequest
 	if req.First {
 		r.endBackoff(d.ID)
 	}
-	h := r.newHandle(resolved, "", forTest)
+	h := r.newHandle(resolved, noTarget, forTest)
 	defer h.close()
 	if h.backsOff() {
 		return

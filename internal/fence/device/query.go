@@ -41,8 +41,8 @@ func actionTimeout(d fence.Device, action string, fallback time.Duration) time.D
 // Query runs the monitor action of a device, and returns nil if the device works. If the action completes, Query passes
 // the result to r.Tested.
 func (r *Runner) Query(ctx context.Context, d fence.Device, timeout time.Duration) error {
-	return r.query(ctx, d, "monitor", "", timeout, func(ctx context.Context, h *handle) error {
-		err := h.runReadOnly(ctx, "monitor", "").err()
+	return r.query(ctx, d, "monitor", noTarget, timeout, func(ctx context.Context, h *handle) error {
+		err := h.runReadOnly(ctx, "monitor", noTarget).err()
 		if ctx.Err() == nil {
 			r.Tested(d, err)
 		}
@@ -52,8 +52,8 @@ func (r *Runner) Query(ctx context.Context, d fence.Device, timeout time.Duratio
 
 // Targets runs the list action of a device, and returns the names and aliases of the machines that it controls.
 func (r *Runner) Targets(ctx context.Context, d fence.Device, timeout time.Duration) (targets []string, err error) {
-	err = r.query(ctx, d, "list", "", timeout, func(ctx context.Context, h *handle) error {
-		res := h.runReadOnly(ctx, "list", "")
+	err = r.query(ctx, d, "list", noTarget, timeout, func(ctx context.Context, h *handle) error {
+		res := h.runReadOnly(ctx, "list", noTarget)
 		if res.ok() {
 			targets = h.listedNames(res)
 		}
@@ -70,7 +70,7 @@ func (r *Runner) SystemGUID(ctx context.Context, d fence.Device, timeout time.Du
 	if err != nil {
 		return "", err
 	}
-	h := r.newHandle(resolved, "", forTest)
+	h := r.newHandle(resolved, noTarget, forTest)
 	defer h.close()
 	if !h.isBuiltInIPMI() || h.session.bmc.host == "" { // with port_as_ip, the device has no BMC of its own
 		return "", nil

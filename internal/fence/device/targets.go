@@ -54,7 +54,7 @@ func (h *handle) queryCanFence(ctx context.Context, target string) (can bool, li
 		}
 		return true, nil, nil
 	}
-	res := h.runReadOnly(ctx, "list", "")
+	res := h.runReadOnly(ctx, "list", noTarget)
 	if !res.ok() {
 		return false, nil, res.err()
 	}

@@ -127,5 +127,5 @@ func (h *handle) isSCSI() bool { return slices.Contains(fence.SCSIAgents, h.devi
 // hasLocalState reports whether the agent can work without another unfencing. The unfencing of a SCSI agent writes
 // files that a reboot removes. Its monitor fails without them, and so does a fencing.
 func (h *handle) hasLocalState(ctx context.Context) bool {
-	return !h.isSCSI() || h.runReadOnly(ctx, "monitor", "").ok()
+	return !h.isSCSI() || h.runReadOnly(ctx, "monitor", noTarget).ok()
 }

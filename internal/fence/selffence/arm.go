@@ -75,7 +75,8 @@ func (s *Session) arm(ctx context.Context, settings watchdog.Settings) error {
 	if err := s.startProcesses(); err != nil { // only the disk processes, because armed is false
 		return err
 	}
-	if err := s.awaitDisks(ctx, 0, s.initialDiskTimeout(settings)); err != nil {
+	const sinceBoot = 0 // the state file is new, so every read in it counts
+	if err := s.awaitDisks(ctx, sinceBoot, s.initialDiskTimeout(settings)); err != nil {
 		return err
 	}
 	deviceTimeout, err := s.startWatchdog(ctx)

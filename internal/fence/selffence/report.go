@@ -55,7 +55,8 @@ func (s *Session) logChanges(node Node) {
 
 func (s *Session) logStarvation() {
 	// A node that stops gives up its lease just before the feeder learns that it is idle. That gap is not an error.
-	isAtRisk := s.state.idle.load() == 0 || s.state.ordered.Load()
+	mayHaveResources := s.state.idle.load() == notIdle
+	isAtRisk := mayHaveResources || s.state.ordered.Load()
 	isStarving := s.state.starving.Load() && isAtRisk
 	if isStarving == s.reported.starving {
 		return

@@ -233,6 +233,6 @@ func (s *Session) publish(node Node) {
 	if o.Idle {
 		s.state.idle.store(now)
 	} else {
-		s.state.idle.store(0) // an earlier report must not permit feeding while resources may run
+		s.state.idle.store(notIdle) // an earlier report must not permit feeding while resources may run
 	}
 }

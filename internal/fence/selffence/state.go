@@ -99,6 +99,10 @@ type record struct {
 	appliedTimeout duration
 }
 
+// notIdle is the value of record.idle while resources may be active. Any other value is the time at which the daemon
+// last found none.
+const notIdle = 0
+
 // Compile-time check that the record fits before configOffset.
 const _ = uint(configOffset - unsafe.Sizeof(record{}))
 

@@ -204,7 +204,7 @@ func (f *fencerDriver) runDevice(e fencer.RunDevice) {
 	}
 	w.fences.beginFlight(d, e)
 	w.fences.runJob(d, e.Job, func() (inForce bool) {
-		f.step(func(c *fencer.Core, _ time.Time) []fencer.Effect { inForce = c.InForce(e.ID); return nil })
+		f.step(func(c *fencer.Core, _ time.Time) []fencer.Effect { inForce = c.BeginAttempt(e.ID); return nil })
 		// A partition without quorum may fence one of its own members, for example after a failed stop. That does not
 		// affect the resources of other partitions.
 		if inForce && !f.e.currentView().Quorate && e.Job.Action != fence.On && !w.fences.isRequested[target.name] && !isMember() &&

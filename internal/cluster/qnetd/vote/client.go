@@ -51,7 +51,7 @@ type Client struct {
 
 	// released is set when the client replies while isRevoked is true, and cleared when it is sent an ACK.
 	released bool
-	// mustRevoke is set by whenVoteIsFree if this client must release the vote before another ring can get it.
+	// mustRevoke is set by freeVoteFor if this client must release the vote before another ring can get it.
 	// revokeVotes sends the NACK and clears it.
 	mustRevoke bool
 	// ranked is true if the ranking of partitions has decided this client's vote since it connected. A client that is

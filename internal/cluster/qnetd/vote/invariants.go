@@ -18,7 +18,7 @@ func (c *Cluster) checkFFSplitGrant() bool {
 }
 
 // checkLMSGrant reports whether lms may send an ACK to a gpcs client. Clients that run corosync-qdevice are exempt; see
-// whenVoteIsFree.
+// freeVoteFor.
 func (c *Cluster) checkLMSGrant(client *Client) bool {
 	isRival := func(o *Client) bool { return o.holdsACK && o.announcesSilence() && o.Ring != client.Ring }
 	return invariant.Check(!slices.ContainsFunc(c.Clients, isRival),

@@ -20,7 +20,7 @@ func (c *Cluster) decideLMS(now time.Duration, client *Client) wire.Vote {
 		return vote
 	}
 	// A gpcs client uses an ACK from a gpcs server at once, so all other rings must have released the vote first.
-	if at := c.whenVoteIsFree(now, client); at > now {
+	if at := c.freeVoteFor(now, client); at > now {
 		client.recheckAt = at
 		return wire.WaitForReply
 	}
@@ -34,12 +34,12 @@ func (c *Cluster) decideLMS(now time.Duration, client *Client) wire.Vote {
 	return wire.ACK
 }
 
-// whenVoteIsFree returns now if the vote can be granted to client because no other ring can still hold it. Otherwise it
+// freeVoteFor returns now if the vote can be granted to client because no other ring can still hold it. Otherwise it
 // returns the time to check again, and marks the clients in other rings for revocation.
 //
 // Only clients that announce a silence timeout are considered. For corosync-qdevice clients, the server behaves like
 // corosync-qnetd, so two of their rings may briefly hold the vote at the same time.
-func (c *Cluster) whenVoteIsFree(now time.Duration, client *Client) time.Duration {
+func (c *Cluster) freeVoteFor(now time.Duration, client *Client) time.Duration {
 	if until := c.startupWaitEnd(client.Config, client.Members); until > now {
 		return until
 	}
@@ -56,7 +56,7 @@ func (c *Cluster) whenVoteIsFree(now time.Duration, client *Client) time.Duratio
 	return recheckAt
 }
 
-// revokeVotes sends a NACK to each client that whenVoteIsFree has marked.
+// revokeVotes sends a NACK to each client that freeVoteFor has marked.
 func (c *Cluster) revokeVotes() (out []Send) {
 	for _, o := range c.Clients {
 		if o.mustRevoke {

@@ -235,7 +235,7 @@ func (s *Service) startLocked(now time.Time, effect fencer.Effect) []fencer.Effe
 func (s *Service) useDevice(ctx context.Context, e fencer.RunDevice) {
 	// The runner checks this before each attempt, because the target may have rejoined while the job was waiting.
 	isInForce := func() (inForce bool) {
-		s.withCore(func(time.Time) { inForce = s.core.InForce(e.ID) })
+		s.withCore(func(time.Time) { inForce = s.core.BeginAttempt(e.ID) })
 		return inForce
 	}
 	reply := s.Devices.Fence(ctx, device.Job{Job: e.Job, Reboot: e.Reboot, IsValid: isInForce})

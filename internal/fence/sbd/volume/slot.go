@@ -47,7 +47,7 @@ func (v *Volume) Create(h sbd.Header) error {
 			return err
 		}
 	}
-	return v.Write(0, h.Sector())
+	return v.Write(headerSector, h.Sector())
 }
 
 // CheckUsable returns an error if the disk is in use or too small for all slots. A regular file always passes, because

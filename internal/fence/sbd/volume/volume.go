@@ -236,9 +236,12 @@ func describeIOError(operation string, err error) error {
 	return err
 }
 
+// headerSector is the number of the sector that holds the header.
+const headerSector = 0
+
 // Header reads the disk's header.
 func (v *Volume) Header() (sbd.Header, error) {
-	b, err := v.Read(0)
+	b, err := v.Read(headerSector)
 	if err != nil {
 		return sbd.Header{}, err
 	}

@@ -120,7 +120,7 @@ func (w *Watcher) poll(ctx context.Context) error {
 
 // findSlot checks the header, and finds or allocates the node's slot.
 func (w *Watcher) findSlot(ctx context.Context, v *Volume) (slot, error) {
-	header, err := v.Read(0)
+	header, err := v.Read(headerSector)
 	if err != nil {
 		return slot{}, err
 	}
@@ -202,7 +202,7 @@ func (w *Watcher) readMailbox(s slot) error {
 	if !invariant.Check(!w.IsStarting, "a mailbox is read only after its old message was removed") {
 		return errInvariant
 	}
-	header, err := s.Read(0)
+	header, err := s.Read(headerSector)
 	if err != nil {
 		return err
 	}

@@ -73,7 +73,10 @@ func New(opts Options) *Service {
 }
 
 // Start arms the watchdog if SBD is in use; see selffence.Start. If it succeeds, the caller must call Run.
-func (f *Service) Start(ctx context.Context) error { return f.start(ctx, false) }
+func (f *Service) Start(ctx context.Context) error {
+	const isLive = false // the node has not joined yet
+	return f.start(ctx, isLive)
+}
 
 // start starts the session if SBD is in use. isLive is selffence.Options.IsLive.
 func (f *Service) start(ctx context.Context, isLive bool) error {
