@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// nextRun returns the next attempt to run device d. It returns false if all eligible members have failed with d.
+// nextRun returns the next attempt to run device d. It returns false if all eligible members have failed with d. The
+// attempt uses up the device's delay; see takeDelay.
 func (p *Plan) nextRun(d Device) (Run, bool) {
 	a := p.attempts()
 	m, ok := p.executor(d)

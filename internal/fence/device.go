@@ -195,7 +195,8 @@ func (d Device) usesNativeReboot() bool {
 	return d.Action(Reboot) != Reboot || method == "cycle"
 }
 
-// staysOff reports whether the configuration forbids the device to switch the target on during a reboot.
+// staysOff reports whether the configuration forbids the device to switch the target on during a reboot. The "on" of a
+// fabric device would give a node that is still running its storage back.
 func (d Device) staysOff() bool { return d.Unfences || d.Action(Reboot) == Off }
 
 // hasDefaultHostCheckTimeout reports whether neither pcmk_list_timeout nor pcmk_status_timeout is set.

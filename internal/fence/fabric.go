@@ -13,7 +13,8 @@ import (
 func MayUnfence(doc *cib.Document) bool { return cib.ContainsPair(doc.Find("resources"), "provides") }
 
 // IsOnlyCutOff reports whether the node's last fencing has cut it off from its storage, and is not known to have
-// removed its power too. It is false once the cluster has unfenced the node.
+// removed its power too. It is false once the cluster has unfenced the node. Such a node may still be running, and can
+// regain its access.
 func IsOnlyCutOff(doc *cib.Document, node string) bool {
 	if CutOffBy(doc, node) == "" {
 		return false
@@ -92,7 +93,8 @@ func LastUnfencing(doc *cib.Document, node string) string {
 
 // IsUnfencingOutdated reports whether the node's devices have changed since its latest unfencing, or have never
 // unfenced it. digest is the Record.Digest that an unfencing would have now. A record without a digest, such as one
-// from release 0.3.0, shows nothing about the parameters.
+// from release 0.3.0, shows nothing about the parameters. The devices' status could then be about other disks than
+// those that the node uses.
 func IsUnfencingOutdated(doc *cib.Document, node, digest string) bool {
 	records := Records(doc)
 	mayBeUnfenced := MayLackOlder(records) // the record may have been dropped from the CIB

@@ -214,7 +214,7 @@ func (p *Plan) handleFailure(now time.Time, r Reply) []Effect {
 }
 
 // Lost notifies the plan that a member has left, or has restarted and forgotten its jobs. If that member had the
-// current job, the plan tries another member.
+// current job, the plan tries another member. It does not wait for a reply that cannot come.
 func (p *Plan) Lost(now time.Time, node uint32) []Effect {
 	p.req.Members = slices.DeleteFunc(p.req.Members, func(m Member) bool { return m.ID == node })
 	if p.ended || p.current.Node.ID != node {

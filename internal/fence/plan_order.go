@@ -100,6 +100,7 @@ func (p *Plan) waitUntil(at time.Time) {
 }
 
 // leavesLevelBeforeRetry reports whether the current level has just failed, and another member must not repeat it yet.
+// A broken device would otherwise cost one timeout for each member before the next level is tried.
 func (p *Plan) leavesLevelBeforeRetry() bool {
 	if !p.levelFailed || !p.isTakingDown() { // to switch a node on, all members try each device
 		return false
@@ -130,7 +131,8 @@ func (p *Plan) maySkipDevice() bool {
 }
 
 // wasLevelOnlyRefused reports whether no agent of the current level has run, and the last job was rejected because the
-// membership is changing. That must not make the plan skip the level.
+// membership is changing. The plan then fails. Skipping the level would use a device that the administrator meant only
+// as a fallback.
 func (p *Plan) wasLevelOnlyRefused() bool {
 	return p.wasLastJobStale && !p.attempts().ran && len(p.done) == 0
 }

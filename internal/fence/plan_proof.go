@@ -48,7 +48,8 @@ func (p *Plan) beginPowerOn(ids []string) {
 	clear(p.tries)
 }
 
-// claim returns the Proven effect to report if all the given devices succeed. last is the job for the last device.
+// claim returns the Proven effect to report if all the given devices succeed. last is the job for the last device. A
+// reboot lists the devices that have to switch the target on, so that another DC can complete it.
 func (p *Plan) claim(done []string, last Run) Proven {
 	c := Proven{Devices: done, Delegate: last.Node.Name, Rebooted: last.Action == Reboot}
 	byWatchdog := slices.Contains(done, watchdogDevice)

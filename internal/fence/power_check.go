@@ -122,7 +122,8 @@ func (p *Plan) PowerQueries(readings []PowerReading) []Run {
 }
 
 // devicesThatMustAgree returns the devices of the first level. Without a topology, it returns all devices of the
-// target. The watchdog is then only the last resort, and not a device.
+// target. The watchdog is then only the last resort, and not a device. One device is not enough, because the node may
+// have another power feed.
 func (p *Plan) devicesThatMustAgree() []Device {
 	if p.hasTopology && len(p.levels) > 0 {
 		return p.levels[0]

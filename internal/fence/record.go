@@ -167,7 +167,8 @@ func replaceDigest(doc *cib.Document, target, from, to string) {
 	}
 }
 
-// Chain returns r linked to the record whose hash is prev, with its own hash computed.
+// Chain returns r linked to the record whose hash is prev, with its own hash computed. The link lets Verify detect a
+// record that was changed or removed.
 func Chain(r Record, prev string) Record {
 	r.Reason = cib.OneLine(r.Reason)
 	r.Prev = prev

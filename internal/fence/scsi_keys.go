@@ -75,7 +75,8 @@ func registeredKeys(doc *cib.Document, node string) (sources []string, isComplet
 	return nil, false
 }
 
-// OutdatedKeys returns the IDs of the devices that would remove a key which the node has not registered.
+// OutdatedKeys returns the IDs of the devices that would remove a key which the node has not registered. Their agents
+// would report success and leave the node its access.
 func OutdatedKeys(doc *cib.Document, node string, position int) (ids []string) {
 	devices := keyedDevices(doc, node)
 	if len(devices) == 0 {

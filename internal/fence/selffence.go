@@ -24,9 +24,10 @@ const watchdogDevice = "watchdog"
 // watchdogProof is the Record.Proof of a watchdog fencing.
 const watchdogProof = "watchdog time over"
 
-// WatchdogMS returns the time in ms after which a lost node has reset itself. That is
-// stonith-watchdog-timeout, given as option, with a minimum of MinWatchdogWait. The result is 0
-// if the node has announced no watchdog, or if the option is not longer than the node's watchdog timeout.
+// WatchdogMS returns the time in ms after which a lost node has reset itself. That is stonith-watchdog-timeout, given
+// as option, with a minimum of MinWatchdogWait. The result is 0 if the node has announced no watchdog, or if the option
+// is not longer than the node's watchdog timeout. A shorter wait could end before the reset, and the node's resources
+// would run twice.
 func WatchdogMS(doc *cib.Document, target, option string) int64 {
 	var timeoutMS int64 // of the node's watchdog
 	for _, state := range cib.NodeStates(doc) {
@@ -57,9 +58,9 @@ func LongestWatchdogTimeout(doc *cib.Document) (longest time.Duration) {
 	return longest
 }
 
-// AnnounceWatchdog returns the change that records a member's watchdog timeout in its node
-// state. A timeout of 0 means that no peer may rely on the watchdog. The result is nil if the
-// node is not online in the CIB, or if the CIB already has the value.
+// AnnounceWatchdog returns the change that records a member's watchdog timeout in its node state. A timeout of 0 means
+// that no peer may rely on the watchdog. The result is nil if the node is not online in the CIB, or if the CIB already
+// has the value. Peers wait for a watchdog only if it was announced; see WatchdogMS.
 func AnnounceWatchdog(doc *cib.Document, id, name string, timeout time.Duration) []cib.Op {
 	state := cib.NodeState(doc, id)
 	ms := timeout.Milliseconds()

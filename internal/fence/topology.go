@@ -86,6 +86,7 @@ func nodeAttribute(doc *cib.Document, node, name string) (value string, ok bool)
 }
 
 // Working returns the names of the nodes on which the device's most recent operation was a successful start or monitor.
+// The device was reachable from those nodes, so a plan prefers them as executors.
 func Working(doc *cib.Document, device string) []string {
 	var nodes []string
 	for _, state := range cib.NodeStates(doc) {

@@ -18,6 +18,9 @@
 // next. When a node stops applying the old rule, it therefore assumes that any absent node may hold a lease for one
 // more tolerance.
 //
+// Start reading at Holder.Check for this node's lease, and at Holder.Give for the grants to its peers. The terms of a
+// lease are the view and the quorum rules under which grants count.
+//
 // The package is deterministic and performs no I/O. Times are durations since an arbitrary
 // start on the local clock; 0 means never. Clocks need not be synchronized.
 package lease

@@ -154,6 +154,7 @@ func (h *Holder) Check(now time.Duration, responsive bool) Change {
 		h.grantedUntil = 0
 	}
 
+	// A view that yields no lease must be replaced, or the node would stay in it and never be allowed to act.
 	missedDeadline := h.acquireBy != 0 && now >= h.acquireBy
 	switch {
 	case until > now && h.held:
@@ -225,7 +226,8 @@ func (h *Holder) viewCanRenew() bool {
 
 // currentGrants returns the unexpired grants of the members, with the latest end first. They include this node's own
 // vote. It also returns the time until which some member is certain to have the quorum device's vote. The slice is
-// valid until the next call.
+// valid until the next call. A grant from another incarnation does not count, because that daemon is not a member of
+// the view.
 func (h *Holder) currentGrants(now time.Duration) (ends []grantEnd, deviceUntil time.Duration) {
 	ends = append(h.endsBuf[:0], grantEnd{h.self, now + h.tolerance})
 	deviceUntil = h.deviceUntil

@@ -105,7 +105,7 @@ func dropsQuorumRule(old, next *membership.LeaseTerms) bool {
 }
 
 // enterView applies the grants that arrived ahead of the view in h.terms. If the view is quorate, a node without a
-// lease has one tolerance to acquire it.
+// lease has one tolerance to acquire it. See Check for what happens after that.
 func (h *Holder) enterView(now time.Duration) {
 	for id, r := range h.early {
 		delete(h.early, id)

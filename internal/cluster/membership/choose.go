@@ -31,13 +31,15 @@ func (c *Core) candidates() []Peer {
 }
 
 // participates reports whether a peer takes part in the protocol: it has sent a hello recently, and it is not being
-// skipped for failing to respond.
+// skipped for failing to respond. Each proposal with a peer that does not respond would time out, and the cluster would
+// have no DC meanwhile.
 func (c *Core) participates(p *peer) bool {
 	return p.hello != nil && c.isResponsive(p) && c.nowTick-p.helloTick <= c.helloTimeout(p)
 }
 
 // helloTimeout returns the maximum number of ticks allowed between two hellos from a peer. It detects a peer whose
-// heartbeats arrive although its stream does not work.
+// heartbeats arrive although its stream does not work. A member gets more time, because it may be fenced if it is left
+// out. So does a peer in a large cluster, which sends fewer hellos.
 func (c *Core) helloTimeout(p *peer) int {
 	tolerance := max(c.toleranceTicks(), startTicks)
 	switch {
@@ -89,11 +91,11 @@ func (c *Core) followsOtherDC(p Peer, set []Peer) bool {
 	return followsDC && !slices.ContainsFunc(set, func(q Peer) bool { return q.ID == dc })
 }
 
-// isRunningMember reports whether p is a member of the installed view that may be running resources. A new
-// incarnation counts unless its hello shows that it has booted and has not been in a view since. p must be this node or
-// a reachable peer.
+// isRunningMember reports whether p may be running resources as a member. Such a node gets more time, and is preferred
+// to a newcomer, because it may be fenced if a view leaves it out. p must be this node or a reachable peer.
 func (c *Core) isRunningMember(p Peer) bool {
 	if c.view == nil {
+		// This daemon has had no view, but the members of its predecessor's last quorate view have kept running.
 		return c.isRestarting() && slices.Contains(c.cfg.Memory.Last, p.ID)
 	}
 	if !c.view.Has(p.ID) {
@@ -103,6 +105,7 @@ func (c *Core) isRunningMember(p Peer) bool {
 		return true
 	}
 	h := c.peers[p.ID].hello
+	// The member has a new daemon. Its resources are gone only if it has booted, and has not been in a view since.
 	return h == nil || h.Restarting || h.WasInView
 }
 
@@ -123,7 +126,8 @@ func (c *Core) viewIsCurrent(want []Peer) bool {
 	return !c.needsRecount() && !c.needsHealthyDC()
 }
 
-// needsHealthyDC reports whether this node should replace an impaired DC of the installed view.
+// needsHealthyDC reports whether this node should replace an impaired DC of the installed view. That DC cannot store
+// the CIB. This node does not replace it if its own disk fails too.
 func (c *Core) needsHealthyDC() bool {
 	dc := c.peers[c.view.DC] // nil if this node is the DC
 	isDCImpaired := dc != nil && dc.hello != nil && dc.hello.Impaired

@@ -31,7 +31,7 @@ func (c *Core) allConnected(set []Peer) bool {
 // reduceToClique removes nodes from set until all remaining nodes reach each other, and returns the remainder. It
 // removes the node with the fewest connections first. Among equally connected nodes, it keeps those with the higher
 // standing, and then lower ids before higher ones. set must hold this node first, followed by peers sorted by id. It is
-// modified in place.
+// modified in place. Any member may become the DC or grant a lease, so each must reach all others.
 func (c *Core) reduceToClique(set []Peer) []Peer {
 	connected := c.connectivity(set)
 	nodes := make([]cliqueNode, len(set))

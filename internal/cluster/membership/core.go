@@ -271,7 +271,7 @@ func (c *Core) onStall() {
 }
 
 // leave sends Bye to the reachable peers, and to members that have left but may still be waiting for this node's
-// response.
+// response. The Bye tells them that this node has stopped its resources, so that they need not fence it.
 func (c *Core) leave() {
 	for _, p := range c.byID {
 		if p.up || p.hasLeft() {

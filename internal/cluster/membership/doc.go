@@ -12,4 +12,23 @@
 //
 // The package replaces the membership part of Corosync's totem protocol, and the DC election and join protocol of
 // pacemaker-controld. Package cluster/link detects failed nodes, and package cluster/replica replicates the CIB.
+//
+// # Terms
+//
+//   - A peer is heard if its heartbeats arrive, and reachable if the link works in both directions. An incarnation is
+//     one run of its daemon.
+//   - A hello is a periodic message with the sender's view and the peers that it reaches. The candidates are the nodes
+//     that all reach each other according to their hellos.
+//   - A view is installed when this node has entered it, and open when all members have. It is closed once it is no
+//     longer valid on this node.
+//   - A node is isolated from the loss of its lease until it has one again. It has stalled if it did not run for a
+//     tolerance, and is impaired if its disk fails. It is restarting if its daemon is new, but its machine is not.
+//   - The quorum memory is what a node remembers of its last quorate view; see package quorum. It is settled once the
+//     memory of earlier views no longer restricts quorum.
+//   - A ring identifies a set of members to the quorum device.
+//
+// # Where to start reading
+//
+// Core.Step ends in evaluate, which decides whether to propose a view. propose.go is the proposer's side of the
+// protocol, and promise.go is the other side. The scripts in testdata show both.
 package membership

@@ -13,7 +13,8 @@ func (c *Core) hello() Message {
 	return m
 }
 
-// viewStatus returns the fields of a hello that describe this node and its view.
+// viewStatus returns the fields of a hello that describe this node and its view. Each node derives the next proposer
+// from these fields, for itself as for its peers; see rankOf. A node that has had no view ranks as healthy.
 func (c *Core) viewStatus() Message {
 	m := Message{
 		Promised:     c.promised,
@@ -30,6 +31,8 @@ func (c *Core) viewStatus() Message {
 		return m
 	}
 	m.describeView(c.view)
+	// Stored tells the DC that this node's disk has the new quorum memory. With Settled, the DC announces that the
+	// previous one no longer restricts quorum; see memory.go.
 	if c.isMemorySettled() {
 		m.Settled = c.phase.opened()
 	} else {

@@ -78,8 +78,9 @@ func (c *Core) setLease(held bool) {
 }
 
 // isSilentSinceIsolation reports whether a peer has sent no message for too long since this node lost its lease and
-// closed its view. The peer's last hello is then out of date, although its heartbeats may still arrive. This node must
-// form its own view to stop its resources.
+// closed its view. The peer's last hello is then out of date, although its heartbeats may still arrive. If this node
+// kept counting on the peer, it could wait for that peer's proposal or Install for a long time. It needs a view soon,
+// because only a DC can apply no-quorum-policy to its resources.
 func (c *Core) isSilentSinceIsolation(p *peer) bool {
 	if !c.isolated || !c.phase.closed() {
 		return false

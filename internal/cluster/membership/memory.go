@@ -8,7 +8,8 @@ import "slices"
 // a disk: a slow disk only delays the settlement.
 
 // settleIfStored settles the memory on the DC of an open view if no member can revert to a dangerous one. It reports
-// whether it did.
+// whether it did. A member whose disk still has the previous memory could use it after a power failure, and give a
+// second partition quorum.
 func (c *Core) settleIfStored() bool {
 	if c.isMemorySettled() || !c.phase.opened() || !c.view.Quorum.Quorate {
 		return false

@@ -63,7 +63,8 @@ func (c *Core) memberSince(pr *proposal, origin *View) map[uint32]uint64 {
 
 // unrecorded returns View.Unrecorded for a proposal. Only the DC of origin is certain to have all of that view's
 // changes. If the winning CIB is not that DC's, each member of origin that has disappeared gets an entry. A daemon that
-// stays a member needs none, because it gets no resources before its own CIB shows its join.
+// stays a member needs none, because it gets no resources before its own CIB shows its join. The next DC then treats
+// the other nodes as unclean, because the lost DC may have started resources there.
 func (c *Core) unrecorded(pr *proposal, origin *View) map[uint32]Membership {
 	if origin == nil {
 		return nil

@@ -79,7 +79,7 @@ func (c *Core) isOutdated(pr *proposal) bool {
 
 // awaitsInstall reports whether this node should keep waiting for the proposer to which it has promised, because that
 // proposer is reachable and its Install may be in flight. The wait is longer while a large cluster is starting, because
-// the proposer is busy then.
+// the proposer is busy then. A proposal of its own would have a higher ballot, and would make that one fail.
 func (c *Core) awaitsInstall() bool {
 	hasPromisedToPeer := c.promised.Node != 0 && c.promised.Node != c.cfg.Self.ID
 	if !c.phase.closed() || !hasPromisedToPeer {
@@ -176,7 +176,8 @@ func (c *Core) sendRequests(pr *proposal) {
 }
 
 // retryProposal resends the requests of the current phase. If nodes do not respond in time, it abandons the proposal
-// and skips those nodes with exponential backoff.
+// and skips those nodes with exponential backoff. The cluster has no DC until a proposal succeeds, so one silent node
+// must not block every proposal.
 func (c *Core) retryProposal() {
 	pr := c.proposal
 	for id := range pr.waiting {
@@ -286,7 +287,8 @@ func (c *Core) finishProposal(pr *proposal) {
 }
 
 // chooseBestCIB sets pr.best to the highest stamp among all members. It returns that CIB, or nil if it is the
-// proposer's. The proposer's CIB wins a tie. A promise has a Document only if its CIB beats the proposer's.
+// proposer's. The proposer's CIB wins a tie. A promise has a Document only if its CIB beats the proposer's. Any other
+// CIB may lack changes that a DC has acknowledged.
 func (pr *proposal) chooseBestCIB() (document []byte) {
 	for _, m := range pr.members {
 		promise, ok := pr.promises[m.ID]

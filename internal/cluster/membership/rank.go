@@ -3,7 +3,8 @@ package membership
 // This file decides which node proposes the next view, and so becomes its DC.
 
 // rank orders the nodes that could propose the next view. The criteria, in order of precedence, are: a healthy disk,
-// being a DC, a quorate view, a larger view, and having been in a view. The lower id breaks ties.
+// being a DC, a quorate view, a larger view, and having been in a view. The lower id breaks ties. A DC therefore keeps
+// its role when nodes join, and the DC of the quorate or larger partition keeps it when partitions merge.
 type rank struct {
 	dc, quorate bool
 	size        int

@@ -7,4 +7,18 @@
 //
 // The server is either the gpcs qnetd server or corosync-qnetd. Only the gpcs server supports the wire.Silence option
 // and remembers the vote holders across a restart, so the client adds safety delays when it uses corosync-qnetd.
+//
+// # Terms
+//
+//   - A ring identifies a set of members. The server grants its vote to a ring with an ACK, and denies it with a NACK.
+//     That decision is the verdict.
+//   - The silence timeout is how long the server counts a node as connected after its last message. The lease in this
+//     package is that guarantee, and not the membership lease.
+//   - The vote is contested if corosync-qnetd could give it to absent nodes without telling this one; see lms.go.
+//   - A check is one run of the heuristics commands.
+//
+// # Where to start reading
+//
+// handleVote acquires the vote, voteExpiry says when it ends, and publishVote passes it to the membership. lease.go
+// keeps it valid meanwhile.
 package qdevice

@@ -103,6 +103,7 @@ func (c *Core) handleInitReply(now time.Duration, m *wire.Message) {
 		c.heldAtDisconnect = false
 	}
 	c.startLease(m)
+	// corosync-qnetd may just have restarted, and forgotten a vote that other nodes still use; see serverForgets.
 	c.othersReleasedAt = 0
 	if c.serverForgets() {
 		c.othersReleasedAt = now + c.longLease() + c.releaseTime()

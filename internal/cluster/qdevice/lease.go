@@ -120,7 +120,8 @@ func (c *Core) safeSilence() time.Duration {
 }
 
 // acknowledge extends the lease for the reply m, which also acknowledges all earlier requests. It returns when the
-// request was sent, or 0 if m does not match a pending request.
+// request was sent, or 0 if m does not match a pending request. The lease counts from the request, because the server
+// may have received it at once, however late the reply is.
 func (c *Core) acknowledge(m *wire.Message) (sentAt time.Duration) {
 	echo, seq := m.Type == wire.EchoReply, uint32(m.Number(wire.Seq))
 	i := slices.IndexFunc(c.unacked, func(r pendingRequest) bool { return r.echo == echo && r.seq == seq })
@@ -164,7 +165,7 @@ func (c *Core) sendHeartbeat(now time.Duration) {
 }
 
 // requestSilence requests a new silence timeout. A shorter timeout applies immediately, and a longer one only after the
-// server has confirmed it.
+// server has confirmed it. In either case, this node never counts on a longer timeout than the server applies.
 func (c *Core) requestSilence(now, want time.Duration) {
 	if want < c.silence {
 		c.leaseEnd = min(c.leaseEnd, now+want)

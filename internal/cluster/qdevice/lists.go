@@ -29,7 +29,8 @@ type checks struct {
 }
 
 // scheduleLists runs the heuristics and then sends the node lists, which include the result. If heuristics are off, it
-// sends the lists immediately.
+// sends the lists immediately. The server decides when it gets the lists, so an earlier list would be judged by the old
+// result.
 func (c *Core) scheduleLists(now time.Duration) {
 	c.postponedUntil = 0
 	if c.phase != established {

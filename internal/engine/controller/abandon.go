@@ -19,7 +19,7 @@ import (
 
 // Finished handles a node's notice that the actions with the given transition keys have completed. The controller must
 // already have a CIB that includes their results. An action that is still in flight therefore has no history entry of
-// its own, so the controller abandons it and schedules again.
+// its own, so the controller abandons it and schedules again. Its dependents would otherwise wait until its deadline.
 func (c *Controller) Finished(now time.Time, keys []string) []Effect {
 	c.abandon("an action completed without a recorded result", func(key string, _ *graph.Action) bool {
 		return slices.Contains(keys, key)
@@ -109,7 +109,7 @@ func (c *Controller) abandonDisconnected() {
 }
 
 // abandon stops waiting for the in-flight actions for which match returns true. If there are any, it aborts the
-// transition and requests a new scheduler run.
+// transition, because their dependents must not run without their results. The next scheduler run decides from the CIB.
 func (c *Controller) abandon(reason string, match func(key string, a *graph.Action) bool) {
 	for _, key := range slices.Sorted(maps.Keys(c.inFlight)) {
 		if match(key, c.inFlight[key].act) {

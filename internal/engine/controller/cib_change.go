@@ -33,7 +33,7 @@ func (c *Controller) handleChanges(doc *cib.Document, next snapshot) {
 	}
 }
 
-// handleConfigChange processes a new version of the configuration.
+// handleConfigChange aborts the transition, because it was planned for the previous configuration.
 func (c *Controller) handleConfigChange(doc *cib.Document, next snapshot) {
 	c.fencing.forgetFailures() // a fence device may have been fixed
 	c.addReason(reason{Cause: Cause{Epoch: next.config.Epoch}})
@@ -45,7 +45,8 @@ func (c *Controller) handleConfigChange(doc *cib.Document, next snapshot) {
 	}
 }
 
-// handleNodeChange processes the changes in a node_state, except those in its operation history.
+// handleNodeChange processes the changes in a node_state, except those in its operation history. As a rule, it aborts
+// the transition, because node attributes and membership decide where resources may run.
 func (c *Controller) handleNodeChange(id string, was, is *nodeSnapshot) {
 	hasNewMembership := is.membershipID != was.membershipID
 	switch {
@@ -78,7 +79,8 @@ func (c *Controller) handleNodeChange(id string, was, is *nodeSnapshot) {
 	}
 }
 
-// handleRemoval processes the removal of the history entry at a node/resource/operation path.
+// handleRemoval processes the removal of the history entry at a node/resource/operation path. After a cleanup or a
+// refresh, the state of the resource is unknown until the scheduler has had it probed.
 func (c *Controller) handleRemoval(next snapshot, resultPath string) {
 	// While this DC has a write in flight, the removal is taken to be its own, such as that of a cancelled monitor.
 	if len(c.pendingSubmits) == 0 {
@@ -105,7 +107,8 @@ func (c *Controller) probesNode(nodeID string) bool {
 	return c.tr != nil && c.tr.Has(isProbeThere)
 }
 
-// handleResult processes one new history entry in doc.
+// handleResult processes one new history entry in doc. The transition continues only after a result that it has
+// expected.
 func (c *Controller) handleResult(doc *cib.Document, resultPath string, result opResult) {
 	switch f := c.inFlight[result.key]; {
 	case f != nil:

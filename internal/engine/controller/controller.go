@@ -54,14 +54,15 @@ type Controller struct {
 	// draining holds the aborted transitions that still have actions in flight or notifications to send.
 	draining []*transition.Transition
 	// inFlight holds the resource actions that have no result yet, by transition key. startAction and
-	// inheritPendingActions add entries, and actionDone removes them. An entry can outlive its transition.
+	// inheritPendingActions add entries, and removeAction removes them. An entry can outlive its transition.
 	inFlight map[string]*sentAction
 	// timedOut holds the keys of the actions that Tick abandoned at their deadline. They may remain pending in the CIB,
 	// and inheritPendingActions must not pick them up again. inheritPendingActions removes the keys that are no longer
 	// pending.
 	timedOut map[string]bool
-	// unreliableResults holds the keys of the actions that were in flight when their resource's history was removed. If
-	// the value is true, a successful result with that key is deleted from the CIB. Finished removes the entry.
+	// unreliableResults is the set of the keys of the state-changing actions that were in flight when a cleanup removed
+	// their resource's history. Such an action may still be running, and its success would be misleading without that
+	// history; see deleteStaleResult. abandonCleanedUp adds a key, and Finished removes it.
 	unreliableResults map[string]bool
 	// load counts the actions in flight on each node. All transitions of this DC share it.
 	load *transition.Load
@@ -149,9 +150,12 @@ func New(cfg Config) *Controller {
 	return c
 }
 
-// Document handles a new version of the CIB.
+// Document handles a new version of the CIB. Only the DC reacts to the changes, but every node tracks the state that it
+// needs if it becomes the DC.
 func (c *Controller) Document(now time.Time, doc *cib.Document) []Effect {
 	next := snapshotOf(doc, c.snapshot)
+	// handleChanges compares doc with the previous CIB, so it precedes the assignments. The calls after them read the
+	// new CIB.
 	if c.isActiveDC() {
 		c.handleChanges(doc, next)
 	}
@@ -164,7 +168,9 @@ func (c *Controller) Document(now time.Time, doc *cib.Document) []Effect {
 	return c.advance(now)
 }
 
-// Tick handles a timer event. It abandons the actions that have reached their deadline.
+// Tick handles a timer event. It abandons the actions that have reached their deadline. Their results may never come,
+// and the related resources would stay blocked. The scheduler then runs after a pause, so that a node that does not
+// respond causes no busy loop.
 func (c *Controller) Tick(now time.Time) []Effect {
 	for _, key := range c.sentActions(func(f *sentAction) bool { return !now.Before(f.deadline) }) {
 		act := c.inFlight[key].act
@@ -176,7 +182,8 @@ func (c *Controller) Tick(now time.Time) []Effect {
 	return c.advance(now)
 }
 
-// Submitted handles the outcome of the Submit effect with the given sequence number.
+// Submitted handles the outcome of the Submit effect with the given sequence number. A failure aborts the transition
+// that waits for the change, so that no action relies on a change that the CIB lacks.
 func (c *Controller) Submitted(now time.Time, seq int, err error) []Effect {
 	if seq == c.series.writeSeq {
 		c.series.writeEnded(now, err)
@@ -204,7 +211,8 @@ func (c *Controller) Submitted(now time.Time, seq int, err error) []Effect {
 	return c.advance(now)
 }
 
-// Failed handles an Execute effect that could not be delivered to its node.
+// Failed handles an Execute effect that could not be delivered to its node. The scheduler runs again after a pause,
+// because the CIB is unchanged and would yield the same action at once.
 func (c *Controller) Failed(now time.Time, key string, err error) []Effect {
 	if f := c.inFlight[key]; f != nil {
 		c.logf("failed to send %s to %s: %v", f.act.Key, f.act.Node, err)
@@ -215,10 +223,12 @@ func (c *Controller) Failed(now time.Time, key string, err error) []Effect {
 }
 
 // Refused handles an Execute effect that its node rejected, because the node is in a different view or has no lease.
+// The action has not run, so its resource gets no failure. The scheduler decides again.
 func (c *Controller) Refused(now time.Time, key string) []Effect {
 	if f := c.inFlight[key]; f != nil {
 		c.logf("%s was refused by %s: the membership has changed, or the node has no lease",
 			f.act.Key, f.act.Node)
+		// actionLost would not abort the transition for a notification.
 		if f.tr != nil {
 			f.tr.Abort(f.act.Key+" was refused", transition.Infinity)
 		}

@@ -27,6 +27,7 @@ func (c *Controller) decide(now time.Time) {
 	}
 	c.mustSchedule = false
 	c.recheckAt = now.Add(c.options(now).recheck)
+	// reconcile must know the previous DC's actions, or the new transition would send them again.
 	c.inheritPendingActions(now)
 	for _, tr := range c.draining { // the new graph may restart a guest node, whose history must then not be erased
 		tr.WithholdFunc((*graph.Action).NeedsCIBUpdate)

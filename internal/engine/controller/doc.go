@@ -18,6 +18,24 @@
 //
 // The scripts in testdata show each safety rule as a story.
 //
+// # Terms
+//
+// The glossary in docs/concepts/overview.md defines view, member, lease, proof, incarnation, ledger and brake. This
+// package adds:
+//
+//   - A membership is the time for which one daemon stays in the view without interruption. The DC admits a node by
+//     recording its membership in the CIB. The scheduler sees only that record.
+//   - An action is in flight from when it is sent until its result is in the CIB. A step is an action of a particular
+//     transition.
+//   - A transition adopts an action that is already in flight, defers one that must wait, and withholds one that is
+//     left to the next transition. A step that is released counts as withheld.
+//   - An aborted transition is draining while it has work left. That is unrelated to the drain of a health endpoint.
+//   - Resources are related if a group, a clone or a constraint connects them. A root names one such set.
+//   - An operation is one fencing or unfencing, and its plan is the fencer's work on it. A target is spared if the plan
+//     ends because the target has rejoined. A node is held while its join or an action waits for its fencing.
+//   - A node is cut off if a device has taken away its storage, and unfenced if the device has restored that access.
+//     Switching on is the second half of a reboot.
+//
 // # A slow action delays only its dependents
 //
 // Any event that requires a new scheduler run aborts the current transition. The aborted transition starts nothing

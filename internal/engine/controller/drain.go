@@ -82,7 +82,8 @@ func (c *Controller) deferForDrains(gates map[int][]drainKey) {
 	}
 }
 
-// startDrain starts a drain if necessary, and reports whether its wait is over.
+// startDrain starts a drain if necessary, and reports whether its wait is over. The wait gives a load balancer the time
+// to stop sending requests to the node.
 func (c *Controller) startDrain(key drainKey) bool {
 	d := c.drains.active[key]
 	if d == nil {

@@ -91,7 +91,8 @@ func (t *drainTracker) showsUrgency(set *drainSet, delayed []*graph.Action) bool
 	return isNew && !t.requested && slices.ContainsFunc(delayed, stopsOnChangedNode)
 }
 
-// stopsForQuorum reports whether no-quorum-policy makes this partition give up its resources.
+// stopsForQuorum reports whether no-quorum-policy makes this partition give up its resources. Such a stop gets no
+// drain, because another partition may be starting the resources.
 func (c *Controller) stopsForQuorum(now time.Time) bool {
 	policy := c.options(now).policy
 	return !c.view.Quorate && policy != "ignore" && policy != "freeze"
@@ -209,7 +210,8 @@ func (p drainPlan) withSuccessors(actions []*graph.Action) []*graph.Action {
 }
 
 // recovers reports whether a set of related resources has lost a ticket, or whether one of its actions, or one that its
-// drain would delay, repairs a failure or ends an outage.
+// drain would delay, repairs a failure or ends an outage. Such a set gets no drain, because the wait would prolong an
+// outage or keep a surplus instance running.
 func (p drainPlan) recovers(root string, delayed []*graph.Action) bool {
 	actions := slices.Concat(p.byRoot[root], delayed)
 	return p.lacksTicket[root] || slices.ContainsFunc(actions, func(a *graph.Action) bool {

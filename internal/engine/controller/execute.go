@@ -133,7 +133,8 @@ func (c *Controller) recordPseudoAction(now time.Time, current step, a *graph.Ac
 	c.fencing.guestFenced(seq, a)
 }
 
-// clearFailCount removes the fail counts and the last failure of an action's resource on its node.
+// clearFailCount removes the fail counts and the last failure of an action's resource on its node. The scheduler
+// requests that when a failure has expired, for example. No agent runs.
 func (c *Controller) clearFailCount(current step, a *graph.Action) {
 	lastFailure := fmt.Sprintf("%s/lrm_rsc_op[@id='%s_last_failure_0']", cib.HistoryPath(a.NodeID, a.Rsc.ID), a.Rsc.ID)
 	ops := ForgetFailures(a.NodeID, a.Rsc.ID)
@@ -141,7 +142,8 @@ func (c *Controller) clearFailCount(current step, a *graph.Action) {
 	c.submit(current, ops...)
 }
 
-// cancelMonitor tells a node to end a recurring operation, and removes that operation from the history.
+// cancelMonitor tells a node to end a recurring operation, and removes that operation from the history. The scheduler
+// would otherwise take the monitor for active, and would not start it again.
 func (c *Controller) cancelMonitor(current step, a *graph.Action) {
 	c.execute(current.tr, a)
 	// The record of the monitor's last failure has the same key, and must be kept.

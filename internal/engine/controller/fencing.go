@@ -51,7 +51,8 @@ type fencing struct {
 	// isRecordOnly is true for an external target, and for an unfencing that an administrator requested. The result
 	// goes into the history, but does not change the state of any node. No transition may therefore wait for it.
 	isRecordOnly bool
-	// isFirstAttempt is true if the operation is noted as an attempt, and no earlier one may have reset the target.
+	// isFirstAttempt is true if noteAttempt has noted the operation, and no earlier one may have reset the target. Only
+	// then may retractAttempt remove that note.
 	isFirstAttempt bool
 }
 
@@ -97,7 +98,8 @@ const (
 )
 
 // fence executes a transition's fencing or unfencing action. It adopts a matching operation in progress, postpones the
-// action, or begins a new operation. resumePostponed calls it again for a postponed action.
+// action, or begins a new operation. resumePostponed calls it again for a postponed action. Adoption keeps a target
+// from being fenced again by each new transition.
 func (c *fenceCoordinator) fence(now time.Time, current step, a *graph.Action) {
 	action := cmp.Or(a.Attr("CRM_meta_stonith_action"), fence.Reboot)
 	if running := c.fencingOf(a.Node); running != nil && running.step.tr == nil {
@@ -188,6 +190,7 @@ func (c *fenceCoordinator) newPlanRequest(now time.Time, f *fencing, delayMS int
 		OutdatedKeys: fence.OutdatedKeys(c.doc, name, c.view.position(name)),
 	}
 	if f.isUnfencing() {
+		// An unfencing under active resources could undo another partition's fencing, so it only reads the status.
 		r.CheckOnly = !f.isRecordOnly && hasUncheckedAccess(c.doc, f.targetID)
 		return r
 	}
@@ -251,7 +254,7 @@ func (c *fenceCoordinator) resumePostponed(now time.Time) {
 }
 
 // detachTransition detaches an aborted transition from its fencing operations. The operations continue, and the next
-// transition may adopt them.
+// transition may adopt them. Cancelling them would let a series of unrelated changes delay a fencing for ever.
 func (c *fenceCoordinator) detachTransition(tr *transition.Transition) {
 	for _, f := range c.fencings {
 		// A proven operation stays attached, because the notifications about its target wait until the proof is stored.

@@ -32,7 +32,8 @@ type announcements struct {
 // announcedEvents lists the notifications about a fenced instance in the order in which they are sent.
 var announcedEvents = []string{"pre-demote", "post-demote", "pre-stop", "post-stop"}
 
-// announceFencing adds the announcements that g needs.
+// announceFencing adds a separate series of notifications for each fenced node to g, wherever the scheduler's own
+// notifications could be lost. The caller must withhold the actions in announcements.replaced.
 func (c *Controller) announceFencing(g *graph.Graph, r reconciliation) announcements {
 	fencings := fencingActions(g)
 	if len(fencings) == 0 {
@@ -75,7 +76,8 @@ func isAnnouncement(a *graph.Action) bool {
 
 // isEntangled reports whether the notifications among the actions of a set name a fenced node, and also wait for
 // another fencing or for an ordinary stop. It returns false if an instance can stop or be demoted without any fencing,
-// because withholding its notifications would delay that.
+// because withholding its notifications would delay that. If it returns true, the first proof would abort the
+// transition before those notifications are ready.
 func isEntangled(actions []*graph.Action, fencings map[string]*graph.Action, before precedence) bool {
 	var namesFenced, namesOther bool
 	isNotified := map[string]bool{} // by resource
@@ -165,7 +167,8 @@ func (all *announcements) add(g *graph.Graph, root string, fencing *graph.Action
 	all.series = append(all.series, &announcement{root: root, gate: gate})
 }
 
-// mentioningOnly returns a notification without any planned actions except the stops and demotions on one node.
+// mentioningOnly returns a notification without any planned actions except the stops and demotions on one node. The
+// other actions may not take place before the transition is aborted.
 func mentioningOnly(a graph.Action, fenced string) graph.Action {
 	lists := map[string]string{}
 	for _, task := range []string{ophistory.Stop, ophistory.Demote, ophistory.Start, ophistory.Promote} {
@@ -199,8 +202,10 @@ func notifyList(items []string) string {
 	return strings.Join(items, " ")
 }
 
-// deferAnnouncements keeps the gates in the current transition closed while the earlier work of their resources is
-// outstanding.
+// deferAnnouncements makes the notifications about a fenced node wait until the related resources have no action in
+// flight, and none left in an aborted transition. Other actions are withheld in that case, and left to the next
+// transition. These notifications would then be lost, because the proof erases the history from which the scheduler
+// derives them. Each series waits at its gate; see announcement.
 func (c *Controller) deferAnnouncements(all announcements) {
 	if len(all.series) == 0 {
 		return

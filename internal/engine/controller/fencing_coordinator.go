@@ -60,7 +60,8 @@ type fenceCoordinator struct {
 	// heldNodes lists the names of the nodes on which a join or an action waits for the end of a fencing. hold adds a
 	// name, and releaseHeld removes it.
 	heldNodes []string
-	// retractedAttempts holds the ID of the latest attempt that has run no device, by target.
+	// retractedAttempts holds the ID of the latest fencing that has ended before any device could act, by target.
+	// retractAttempt sets it, because the CIB shows the attempt until its removal is stored.
 	retractedAttempts map[string]string
 
 	// submitWaiters holds the requests that get a response when the Submit with that seq is done.
@@ -79,7 +80,8 @@ func newFenceCoordinator(s *shared, d decider) *fenceCoordinator {
 	return &fenceCoordinator{shared: s, decider: d, failures: map[string]int{}, retryAt: map[string]time.Time{}}
 }
 
-// reset stops all fencing and forgets the state that only a DC has.
+// reset stops all fencing and forgets the state that only a DC has. The next DC decides again, and its view may have
+// the target as a healthy member.
 func (c *fenceCoordinator) reset() {
 	if len(c.fencings) > 0 {
 		c.out = append(c.out, StopFencing{Seq: AllPlans})
@@ -100,12 +102,15 @@ func (c *fenceCoordinator) reset() {
 func (c *fenceCoordinator) viewChanged(now time.Time, before View) {
 	// A power-on that was refused during the change must continue before its target has booted.
 	c.takeOverAt = time.Time{}
+	// Spare must precede Lost. A plan would otherwise pass its job to another member, and fence a node that has
+	// returned.
 	c.spareReturned()
 	c.cancelWithoutQuorum(now)
 	c.reportLostMembers(before)
 }
 
-// submitted responds to the fencing requests that were waiting for the Submit with the given seq.
+// submitted responds to the fencing requests that were waiting for the Submit with the given seq. An administrator
+// therefore hears of a success only when the cluster has stored it.
 func (c *fenceCoordinator) submitted(seq int, err error) {
 	for _, req := range c.submitWaiters[seq] {
 		answer := FenceAnswer{ID: req.ID}

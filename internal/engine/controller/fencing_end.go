@@ -13,6 +13,7 @@ func (c *fenceCoordinator) planEnded(now time.Time, seq int, e fence.Ended) {
 		return
 	}
 	delete(c.fencings, seq)
+	// shutDownNode has kept all nodes from leaving if this was a reboot.
 	c.resumeShutdowns()
 	for _, text := range e.Failures {
 		c.log(c.transitionNum, text)

@@ -13,7 +13,8 @@ import (
 // restart when the connection to the guest fails.
 
 // handleGuestRequest handles a request to fence a guest node. It returns nil if the request is accepted, and the error
-// response otherwise.
+// response otherwise. An accepted request only records a failure of the connection, from which the scheduler derives
+// the restart.
 func (c *fenceCoordinator) handleGuestRequest(now time.Time, req FenceRequest, r fence.Remote) []Effect {
 	switch {
 	case req.Action == fence.On:

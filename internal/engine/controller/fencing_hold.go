@@ -21,7 +21,8 @@ type RunningAgent struct {
 	Node           string // the node that runs the agent
 }
 
-// AgentsChanged handles the list of all running agents, whichever DC has ordered them.
+// AgentsChanged handles the list of all running agents, whichever DC has ordered them. The agent of a lost DC can still
+// take its target down, so this DC must start nothing there either.
 func (c *Controller) AgentsChanged(now time.Time, agents []RunningAgent) []Effect {
 	for _, a := range c.fencing.agents {
 		if !slices.Contains(agents, a) {
@@ -54,8 +55,9 @@ func (c *fenceCoordinator) isJoining(n Node) bool {
 	return n.Online && membershipIDOf(state) != n.membershipID() && !isFenced(state, n.Incarnation)
 }
 
-// holdJoinsOfTargets returns the view in which the joining nodes that are being fenced are offline. A node also waits
-// while its proof is being stored, because the proof marks its daemon as fenced.
+// holdJoinsOfTargets returns the view that the CIB may record. In it, the joining nodes that are being fenced are
+// offline, because the device could still reset them after resources have started. A node also waits while its proof is
+// being stored, because the proof marks its daemon as fenced. Each such node is passed to hold.
 func (c *fenceCoordinator) holdJoinsOfTargets() View {
 	v := c.view
 	v.Nodes = slices.Clone(v.Nodes)
@@ -116,7 +118,8 @@ func (c *fenceCoordinator) releaseHeld() {
 }
 
 // pendingChanges returns the operations that make the pending fencings in the CIB match the operations and agents that
-// are in progress.
+// are in progress. An earlier DC can leave an entry that nothing would remove. The status would then show a fencing for
+// ever, and no device would be tested. The list protects no node: isBeingFenced does not read it.
 func (c *fenceCoordinator) pendingChanges() (ops []cib.Op) {
 	isListed := map[string]bool{} // by target
 	for _, r := range fence.Pending(c.doc) {

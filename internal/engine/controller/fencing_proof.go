@@ -13,7 +13,8 @@ import (
 )
 
 // applyExternalProof records a proof that does not come from a plan of this DC: a manual confirmation, or the result of
-// an earlier DC's order. It cancels any operation in progress on the target and takes over its waiters.
+// an earlier DC's order. It cancels any operation in progress on the target and takes over its waiters. The target is
+// down, so another device would only reset it a second time.
 func (c *fenceCoordinator) applyExternalProof(now time.Time, f *fencing, p fence.Proven) {
 	if running := c.fencingOf(f.request.Target); running != nil {
 		f.step = running.step

@@ -49,7 +49,8 @@ func refuse(req FenceRequest, why string, args ...any) []Effect {
 }
 
 // handleRequest handles an administrator's fencing request. It returns nil if the request is accepted, and the error
-// response otherwise.
+// response otherwise. A confirmation is refused for a node that is known to be running, because the cluster would start
+// its resources a second time.
 func (c *fenceCoordinator) handleRequest(now time.Time, req FenceRequest) []Effect {
 	if !c.isActiveDC() {
 		return refuse(req, NotDC)
@@ -250,7 +251,7 @@ func (c *fenceCoordinator) dispatchRequest(now time.Time, f *fencing) {
 }
 
 // answerRepeated responds to a request that an earlier DC may have executed. It reports false if the request has to be
-// executed now.
+// executed now. Executing it blindly could reboot a node that the earlier DC has already rebooted.
 func (c *fenceCoordinator) answerRepeated(f *fencing) (isHandled bool) {
 	wantsOff := f.request.Action == fence.Off
 	if seq, isStoring := c.proofSubmits[f.targetID]; isStoring && !wantsOff {

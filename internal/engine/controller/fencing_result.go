@@ -90,7 +90,8 @@ func (c *fenceCoordinator) applyResult(now time.Time, r FencingResult) {
 	}
 }
 
-// isNewProof reports whether the result of another DC's order shows that its target is down, and is not recorded yet.
+// isNewProof reports whether the result of another DC's order shows that its target is down, and is not recorded yet. A
+// wrong result would erase the history of a running node, and its resources would be started a second time.
 func (c *fenceCoordinator) isNewProof(r FencingResult, targetID string) bool {
 	switch {
 	case !c.concernsRecordedDaemon(r), c.isStoringProof(targetID):

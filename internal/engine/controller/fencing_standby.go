@@ -15,12 +15,20 @@ import (
 	"gpcs/internal/fence"
 )
 
+// A node that is fenced again after each boot disturbs the cluster each time. After fencing-standby-threshold resets,
+// it therefore gets a brake: it rejoins in standby. Package fencingstandby describes the stages of a brake.
+//
+// A fencing can reset its target and still end without a proof: the node boots faster than the SBD timeouts, or an
+// agent fails after it has acted. Such an unproven reset must count too, or the loop would never end. The DC therefore
+// notes each automatic fencing in the CIB when it begins, as the attempt on the target's membership. If the target
+// returns with a new daemon and without a proof, that note shows that it was probably reset. It has no other effect.
+
 // unprovenResets has a key for the ID of each node that is rejoining after an unproven reset. The value holds the
 // record of that reset if the ledger still lacks it, and is nil otherwise.
 type unprovenResets map[uint32][]fence.Record
 
 // fencingStandbyChanges returns the operations that store the brakes of nodes that were fenced repeatedly. They depend
-// only on the CIB and the view, so every DC derives the same ones. unproven is the result of findUnprovenResets.
+// only on the CIB and the view, so every DC derives the same ones.
 //
 // A brake begins only while a node is rejoining after a fencing. The operations go into the request that records the
 // join, so the scheduler never sees the node online without its standby. A fenced node that already has a brake was
@@ -45,6 +53,10 @@ func fencingStandbyChanges(
 }
 
 // nextBrake returns the brake that the node with the given entry must have. fencing-standby-threshold must be positive.
+//
+// A node gets a brake when it rejoins after too many resets. If it is reset again, the brake becomes Held, so that no
+// start can restart the loop. The result must not change once it is stored, because syncMembership calls this function
+// again until the CIB matches.
 func nextBrake(
 	doc *cib.Document, v View, entry *cib.Element, properties option.Values, unproven unprovenResets,
 ) fencingstandby.Brake {
@@ -65,21 +77,21 @@ func nextBrake(
 	switch {
 	case !stored.Engaged() && hasReachedThreshold && isRejoining:
 		want = fencingstandby.Brake{Fencings: resets, Stage: fencingstandby.Standby}
-	case stored.Stage == fencingstandby.Held: // the last stage
+	case stored.Stage == fencingstandby.Held: // the last stage; adding 1 here would count the same reset at each call
 		want.Fencings = max(resets, stored.Fencings)
 	case stored.Engaged() && resets > 0: // the node was fenced while it was braked
 		want = fencingstandby.Brake{Fencings: max(resets, stored.Fencings+1), Stage: fencingstandby.Held}
 	}
+	// The scheduler treats a resource whose probe fails on a braked node as stopped only if the last reset is proven.
+	// The mark must therefore outlast the join, until a later fencing has a proof.
 	staysUnproven := stored.Unproven && !wasResetWithProof
 	want.Unproven = want.Engaged() && (wasResetWithoutProof || staysUnproven)
 	return want
 }
 
-// A fencing can reset its target and still end without a proof: the node boots faster than the SBD timeouts, or an
-// agent fails after it has acted. Such a reset counts towards the brake, and has no other effect.
-
-// noteAttempt returns the operation that notes a fencing that begins as the attempt on its target, if it counts
-// towards the brake.
+// noteAttempt returns the operation that notes a beginning fencing as the attempt on its target, and sets
+// f.isFirstAttempt. It returns nil if the fencing does not count towards the brake. An administrator's fencing does
+// not, because it is no sign of a loop.
 func (c *fenceCoordinator) noteAttempt(now time.Time, f *fencing) []cib.Op {
 	r := c.newRecord(now, f)
 	isAutomaticFencing := r.IsAutomatic() && !f.isUnfencing()
@@ -96,7 +108,9 @@ func (c *fenceCoordinator) noteAttempt(now time.Time, f *fencing) []cib.Op {
 	return []cib.Op{fence.MarkAttempt(f.targetID, f.atStart.storedMembership, r)}
 }
 
-// retractAttempt removes the attempt of a plan that has ended, if no device can have acted on its target.
+// retractAttempt removes the note of an attempt if its plan has ended before any device could act. A later restart of
+// the target would otherwise count as a reset, and could brake a node that was never fenced. The note stays if an
+// earlier attempt may have acted.
 func (c *fenceCoordinator) retractAttempt(now time.Time, f *fencing, e fence.Ended) {
 	if f.isFirstAttempt && (e.Untouched || e.Cause == fence.NoDevice) {
 		c.retractedAttempts[f.request.Target] = c.newRecord(now, f).ID
@@ -104,8 +118,9 @@ func (c *fenceCoordinator) retractAttempt(now time.Time, f *fencing, e fence.End
 	}
 }
 
-// findUnprovenResets returns the members of the admitted view v that are about to be recorded with a new daemon, after
-// an attempt without a proof. The value for each node ID holds the record that the ledger lacks, if any.
+// findUnprovenResets returns the members of v that are about to be recorded with a new daemon, after an attempt without
+// a proof. v is the result of holdJoinsOfTargets. An attempt that is older than fencing-standby-period is not taken for
+// the cause of the restart.
 func (c *fenceCoordinator) findUnprovenResets(now time.Time, v View) unprovenResets {
 	resets := unprovenResets{}
 	for _, n := range v.Nodes {
@@ -161,7 +176,7 @@ func (c *fenceCoordinator) inheritRequests() {
 }
 
 // takeInheritedRequester returns the record of a successful fencing, attributed to the administrator who requested it
-// from an earlier DC, if there is one.
+// from an earlier DC, if there is one. It forgets that request, so that it does not excuse a later fencing.
 func (c *fenceCoordinator) takeInheritedRequester(r fence.Record) fence.Record {
 	if r.Action == fence.On {
 		return r

@@ -12,11 +12,12 @@ import (
 // The DC can change during a reboot, when the target is off but has not been powered on again. Until the reboot is
 // complete, the target's node_state lists the devices that have to power it on, so that any DC can finish the job.
 
-// finishSwitchOn handles the end of a plan whose target is already off. It clears cib.SwitchOnAttr whether or not
-// powering on succeeded. If the order was stale, no attempt was made, and takeOverFencing tries again later.
+// finishSwitchOn handles the end of a plan whose target is already off. It clears cib.SwitchOnAttr even if the device
+// has failed to power the target on, because takeOverFencing would otherwise repeat that for ever. The attribute stays
+// only if no device was tried because the membership was changing.
 func (c *fenceCoordinator) finishSwitchOn(now time.Time, f *fencing, e fence.Ended) {
 	switch {
-	case !f.isSwitchingOn:
+	case !f.isSwitchingOn: // the plan was not meant to power the target on
 	case e.Unfinished:
 		c.takeOverAt = now.Add(retryDelay)
 	default:
@@ -33,7 +34,7 @@ func setSwitchOn(id string, devices []string) cib.Op {
 }
 
 // takeOverFencing completes the fencing that an earlier DC left unfinished. It powers on the targets of incomplete
-// reboots, and updates the list of pending fencings.
+// reboots, and updates the list of pending fencings. A healthy machine would otherwise stay off.
 func (c *fenceCoordinator) takeOverFencing(now time.Time) {
 	// A write in flight may be about to end a reboot or a pending fencing that the CIB still shows.
 	if c.doc.Find("status") == nil || len(c.pendingSubmits) > 0 || now.Before(c.takeOverAt) {
@@ -143,7 +144,8 @@ func (c *fenceCoordinator) switchOn(now time.Time, id, name string, devices []st
 	c.out = append(c.out, Fence{Seq: f.seq, Request: f.planRequest, Doc: c.doc})
 }
 
-// cancelSwitchOn cancels the power-on half of a target's reboot, because a new operation supersedes it.
+// cancelSwitchOn cancels the power-on half of a target's reboot, because a new operation supersedes it. It could
+// otherwise undo a power-off.
 func (c *fenceCoordinator) cancelSwitchOn(target string) {
 	for _, f := range c.fencings {
 		if f.request.Target == target && f.isSwitchingOn {

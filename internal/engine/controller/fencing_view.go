@@ -45,7 +45,7 @@ func (c *fenceCoordinator) rejoinedAndLostAgain(f *fencing) bool {
 
 // reportLostMembers informs the fencing plans in progress about the members that have left or rejoined since the
 // previous view. If quorum is lost, it skips the plans that were created with quorum, because no member would execute
-// their orders.
+// their orders. A plan then passes the job of such a member on, instead of waiting for its timeout.
 func (c *fenceCoordinator) reportLostMembers(before View) {
 	var lost []uint32
 	for _, was := range before.Nodes {

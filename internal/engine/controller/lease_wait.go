@@ -45,8 +45,9 @@ func (v *viewConfirmation) recordResult(seq int, err error) {
 	}
 }
 
-// releasedBy returns the time by which all lost nodes have released their virtual IPs.
-// It returns the zero time if recovery does not have to wait for the release.
+// releasedBy returns the time by which all lost nodes have released their virtual IPs. It returns the zero time if
+// recovery does not have to wait for the release. An earlier recovery could bring up a virtual IP that a partitioned
+// node still has.
 func (c *Controller) releasedBy(now time.Time) (latest time.Time) {
 	for _, n := range c.view.Nodes {
 		isLost := !n.Online && !n.Left

@@ -12,7 +12,9 @@ import (
 	"gpcs/internal/fence"
 )
 
-// This file has the DC's part in the records of package leftrunning.
+// A node can stop cluster services and leave unmanaged resources running. A record in the configuration then keeps the
+// cluster from starting them elsewhere; see package leftrunning. Such a node is disarmed: its watchdog is stopped, so
+// no wait proves that it has reset itself. This file has the DC's part in those records.
 
 // leftRunningChanges returns the operations that remove the records which have ended. Without fencing, they also
 // maintain a record for each node that has gone offline with unmanaged resources, and has not written one.

@@ -28,6 +28,7 @@ func (c *Controller) syncMembership(now time.Time, extra []cib.Op) {
 	admitted := c.fencing.holdJoinsOfTargets()
 	unproven := c.fencing.findUnprovenResets(now, admitted)
 	var config []cib.Op
+	// If a renumbering has had no effect, the status is still recorded, so that scheduling continues.
 	if renumbering == nil {
 		config = c.configChanges(now, unproven)
 	}
@@ -127,7 +128,8 @@ func nodeStateChanges(cfg Config, doc *cib.Document, n Node) []cib.Op {
 }
 
 // joinChanges returns the operations that record the join of a member, or nil if its node_state, which may be nil,
-// already has that membership. The DC then waits for the node's operation record.
+// already has that membership. The DC then waits for the node's operation record. History from before the join is
+// deleted, because resources may have started or stopped there unseen.
 func joinChanges(cfg Config, have *cib.Element, n Node) []cib.Op {
 	id := n.cibID()
 	want := cib.NewElement("node_state", "id", id, "in_ccm", "true", "crmd", "online",
@@ -229,6 +231,7 @@ func leftInMaintenance(doc *cib.Document, have *cib.Element, n Node) (value stri
 }
 
 // markOffline returns the operations that write the node_state of an offline node, and delete its transient attributes.
+// As in Pacemaker, those end with the node's membership.
 func markOffline(n Node, state *cib.Element) []cib.Op {
 	state.CreateAttr("crm-debug-origin", "post_cache_update")
 	return []cib.Op{deleteNodeSection(n.cibID(), "transient_attributes"), cib.ModifyStatus(state)}

@@ -30,8 +30,8 @@ func (a configAttempt) retryAt() time.Time {
 }
 
 // configChanges returns the operations that add the DC's own options, the configured nodes and their standby after
-// repeated fencing to the CIB, and that delete the promotion scores which have been superseded. It returns nil if
-// beginConfigAttempt rejects them.
+// repeated fencing to the CIB, and that delete the promotion scores which have been superseded. It records them with
+// beginConfigAttempt, and returns nil if that rejects them. The caller must submit any other result.
 func (c *Controller) configChanges(now time.Time, unproven unprovenResets) []cib.Op {
 	ops := bootstrapOptions(c.cfg, c.doc)
 	for _, n := range c.view.Nodes {
@@ -87,7 +87,8 @@ const bootstrapSet = "cib-bootstrap-options"
 // property is a cluster property with its value.
 type property struct{ name, value string }
 
-// ownProperties returns the properties that the cluster maintains itself. stored holds the properties in the CIB.
+// ownProperties returns the properties that the cluster maintains itself. stored holds the properties in the CIB. A
+// cluster that is migrated from Pacemaker also gets the properties that preserve its timing.
 func ownProperties(cfg Config, stored option.Values) []property {
 	own := []property{
 		{"have-watchdog", strconv.FormatBool(cfg.HaveWatchdog)},

@@ -40,7 +40,8 @@ func mayHaveBeenAdmitted(state *cib.Element, n Node) bool {
 }
 
 // dropOutdatedDepartures clears Node.Left if another daemon of that node has since been a member of a view that this
-// node has missed. It must be called after the view or the CIB has changed.
+// node has missed. It must be called after the view or the CIB has changed. That daemon may have started resources, so
+// the earlier clean departure must not spare the node its fencing.
 func (c *Controller) dropOutdatedDepartures() {
 	if c.doc == nil {
 		return

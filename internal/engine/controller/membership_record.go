@@ -31,7 +31,7 @@ func continuingMembers(doc *cib.Document, v View) []Node {
 }
 
 // requestResults returns the CIB operations with which a new DC asks the nodes in continuingMembers to submit the
-// results that they have queued.
+// results that they have queued. Without those results, it could repeat a start that the previous DC has ordered.
 func (c *Controller) requestResults(admitted View) (ops []cib.Op) {
 	// A DC that is being fenced cannot record its own membership, so continuingMembers would make it ask for ever.
 	isOwnJoinHeld := !admitted.self().Online

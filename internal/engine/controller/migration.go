@@ -47,7 +47,9 @@ func (c *Controller) trackCommand(a *graph.Action, key string) {
 	}
 }
 
-// trackMigrations remembers the migrations in the current CIB, and forgets those that need no probe.
+// trackMigrations remembers the migrations in the current CIB, and forgets those that need no probe. A migration must
+// be remembered beyond its history entry, because that entry may be the only sign that the resource is active on the
+// target.
 func (c *Controller) trackMigrations() {
 	for _, n := range c.snapshot.nodes {
 		for _, m := range n.migrations {
@@ -86,8 +88,9 @@ func (c *Controller) hasLeftSource(m migration) bool {
 	return !ophistory.RecordAwaited(state) // the record of a joining node may still have migrate_to
 }
 
-// staleTarget returns the ID of the target if its history says that the resource is stopped and does not show
-// that the migration has reached it. Otherwise it returns "".
+// staleTarget returns the ID of the target if its history says that the resource is stopped and does not show that the
+// migration has reached it. Otherwise it returns "". The scheduler would trust that history, and could start a second
+// copy.
 func (c *Controller) staleTarget(m migration) string {
 	for _, state := range cib.NodeStates(c.doc) {
 		if cib.NodeName(state) == m.target && isStopped(state, m.rsc) && !ranMigrateFrom(state, m) {

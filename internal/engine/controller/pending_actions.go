@@ -162,7 +162,8 @@ func (f *sentAction) matches(a *graph.Action) bool {
 	return a.Operation == f.act.Operation && digestOf(a) == f.digest
 }
 
-// adoptAction makes the current transition wait for the action in flight f instead of sending its own action a.
+// adoptAction makes the current transition wait for the action in flight f instead of sending its own action a. Sending
+// it again would run the agent twice.
 func (c *Controller) adoptAction(now time.Time, f *sentAction, a *graph.Action) {
 	if f.tr != nil {
 		f.release()
@@ -186,7 +187,7 @@ func (c *Controller) holdsConnection(n Node, remote string) bool {
 }
 
 // inheritPendingActions adds the actions that a former DC sent to c.inFlight. An action that a node has begun appears
-// as pending in the CIB.
+// as pending in the CIB. Without this, the new DC would repeat it, or start the resource on another node too.
 func (c *Controller) inheritPendingActions(now time.Time) {
 	timedOut := c.timedOut
 	c.timedOut = map[string]bool{}

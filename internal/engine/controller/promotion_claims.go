@@ -10,7 +10,7 @@ import (
 
 // settleClaims handles the claims of fenced primaries on the resources that the current transition promotes; see
 // package promotionclaim. If another node is to be promoted, the promotion is withheld until the claim's score has been
-// removed.
+// removed. After a start of all nodes, that score could otherwise promote outdated data.
 func (c *Controller) settleClaims() {
 	var settled []promotionclaim.Claim
 	var revocations []cib.Op

@@ -29,7 +29,9 @@ type adoption struct {
 	action *graph.Action
 }
 
-// reconcile compares a new graph with the actions in flight and with the remaining actions of aborted transitions.
+// reconcile compares a new graph with the actions in flight and with the remaining actions of aborted transitions. The
+// scheduler has planned without their results. The graph may adopt an action that it contains too. Any other one blocks
+// its related resources, because the graph could contradict it.
 func (c *Controller) reconcile(now time.Time, g *graph.Graph) reconciliation {
 	if len(c.inFlight) == 0 && len(c.draining) == 0 {
 		return reconciliation{}

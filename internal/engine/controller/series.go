@@ -11,7 +11,9 @@ import (
 	"gpcs/internal/engine/transition"
 )
 
-// series is a notification.Series that this DC runs or has found in the CIB.
+// series is a notification.Series that this DC runs or has found in the CIB: the pre-notifications of one operation of
+// a clone, the actions that they announce, and the post-notifications. Those graph actions are its members. An agent
+// that gets only a part of a series can miss a new primary, so a series is stored before it begins.
 type series struct {
 	notification.Series
 	// owner is the transition that runs the series, and members are its actions there. Both are nil for a series from
@@ -81,7 +83,8 @@ type openSeries struct {
 	retryAt  time.Time // after a failed request
 }
 
-// load adopts the series of the previous DC, once. An expired one can be left by a DC without quorum.
+// load adopts the series of the previous DC, once. It skips an expired one, which a DC without quorum can leave,
+// because its notifications would describe an outdated state.
 func (o *openSeries) load(now time.Time, doc *cib.Document) {
 	if o.byPrimitive != nil {
 		return
@@ -104,7 +107,8 @@ func (o *openSeries) sorted() (list []*series) {
 	return list
 }
 
-// open makes s the series of its primitive, and reports whether its members may start.
+// open makes s the series of its primitive, and reports whether its members may start. They wait until the series is
+// stored, so that the next DC can complete it. They do not wait for a CIB that fails.
 func (o *openSeries) open(s *series) bool {
 	o.byPrimitive[s.Primitive] = s
 	isCIBFailing := !o.retryAt.IsZero()
@@ -165,7 +169,8 @@ func (o *openSeries) update(now time.Time) (hasProgress bool) {
 	return hasProgress
 }
 
-// storeSeries submits the open series if the CIB has others. The request does not delay a scheduler run.
+// storeSeries submits the open series if the CIB has others. The request does not delay a scheduler run. The next DC
+// completes only the series that it finds there.
 func (c *Controller) storeSeries(now time.Time) {
 	o := &c.series
 	if o.writeSeq != 0 || now.Before(o.retryAt) {

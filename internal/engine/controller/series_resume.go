@@ -178,6 +178,7 @@ func (p *seriesPlan) complete(g *graph.Graph, s *series, posts []*graph.Action) 
 }
 
 // follows reports whether an action has to wait for a series of the set of related resources with the given root.
+// Probes and connections do not wait, because the series may be waiting for them.
 func (p *seriesPlan) follows(a *graph.Action, root string) bool {
 	if a.Kind != graph.RscOp {
 		return false
@@ -264,7 +265,8 @@ func (c *Controller) runSeries(p seriesPlan) {
 	}
 }
 
-// dropIdleSeries closes the orphaned series when the scheduler has found nothing to do.
+// dropIdleSeries closes the orphaned series when the scheduler has found nothing to do. Without a transition,
+// planSeries does not run, and nothing else would close them.
 func (c *Controller) dropIdleSeries() {
 	for _, s := range c.orphanedSeries() {
 		if !c.anyInFlight(s.concerns) {

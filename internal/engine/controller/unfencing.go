@@ -65,9 +65,12 @@ func hasUncheckedAccess(doc *cib.Document, id string) bool {
 	return ophistory.KeptResources(state) && unfencedAt(state) == ""
 }
 
-// recordAccess records that the devices have confirmed a member's access.
+// recordAccess ends an unfencing in which the devices have only confirmed that the member still reaches its storage;
+// see hasUncheckedAccess. It marks the node as unfenced, so that its resources may run. The ledger gets no record,
+// because no device has acted.
 func (c *fenceCoordinator) recordAccess(now time.Time, f *fencing, p fence.Proven) {
 	ops := fence.ClearPending(c.doc, c.newRecord(now, f))
+	// The agent lacks the files that a real unfencing writes, so this node could not fence another one.
 	if p.IsUnprepared {
 		c.logf("%s has access to its storage, but the monitor of its fence agent fails. "+
 			"It is unfenced again once no resource that requires unfencing is active there", f.request.Target)
@@ -116,7 +119,7 @@ func (c *fenceCoordinator) recordEndedAgent(target string) {
 
 // takeAccessChecks returns the operations that make the cluster check the storage access of members whose fence agent
 // has ended without a recorded proof. The agent may have cut the node off, which then stops its resources and joins
-// again.
+// again. It forgets the targets that need no check.
 func (c *fenceCoordinator) takeAccessChecks() (ops []cib.Op) {
 	c.unchecked = slices.DeleteFunc(c.unchecked, func(u uncheckedAccess) (isDone bool) {
 		n := c.view.named(u.target)

@@ -50,6 +50,8 @@ func (c *Controller) View(now time.Time, v View) []Effect {
 	before := c.view
 	c.view = v
 	c.viewInstalledAt = now
+	// Every node tracks these, because it may become the DC later. trackRenumbered and dropOutdatedDepartures correct
+	// c.view, so they precede all decisions.
 	c.trackQuorumLoss(now, before)
 	c.trackRenumbered(now, before)
 	c.dropOutdatedDepartures()
@@ -69,6 +71,7 @@ func (c *Controller) View(now time.Time, v View) []Effect {
 			v.abort(tr, before, c.fencing.hasProof)
 		}
 	}
+	// recordLostNodes reads the actions in flight on a lost node, so it precedes abandonLostActions.
 	c.recordLostNodes(now, before)
 	c.abandonLostActions(before)
 	c.series.viewChanged(now)

@@ -14,6 +14,7 @@ import (
 // because the instance may still be running.
 func (v View) abort(tr *transition.Transition, before View, isFenced func(Node) bool) {
 	const reason = "the membership changed"
+	// Without quorum, another partition may be taking over, so not even a notification is sent.
 	if !v.Quorate {
 		tr.Abort(reason, transition.Always)
 		return

@@ -109,6 +109,8 @@ func (c *Core) handleNewCIB(now time.Time) {
 func (c *Core) handleNewView(now time.Time) {
 	c.tests.setMembers(c.cluster)
 	c.forgetReturnedSuspects()
+	// The agents and the proofs precede the repeated requests, so that a new DC can respond from a proof instead of
+	// fencing the target again.
 	c.announceAgents(now)
 	c.announceInheritedAgents()
 	c.updateReadingsAfterJoins(now)

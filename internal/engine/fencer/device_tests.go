@@ -148,7 +148,8 @@ func (c *Core) Monitored(now time.Time, id string, run fence.MonitorRun) []Effec
 }
 
 // offerTest lets another member test a device, if window is long enough. window is what the power readings have left of
-// the time after the monitor run.
+// the time after the monitor run. A test that outlasts the window would collide with the next monitor on a device that
+// has one session.
 func (c *Core) offerTest(id string, run fence.MonitorRun, window time.Duration) {
 	d, isTestable := c.deviceForTest(id)
 	isIntervalLongEnough := run.Interval/2 >= minTestWindow
@@ -159,7 +160,8 @@ func (c *Core) offerTest(id string, run fence.MonitorRun, window time.Duration) 
 	}
 }
 
-// requestTest counts a monitor of a device, and sends req to the member whose turn it is, if any.
+// requestTest counts a monitor of a device, and sends req to the member whose turn it is, if any. The tests show before
+// a failure whether the surviving members can reach the device.
 func (c *Core) requestTest(d fence.Device, req fence.TestRequest) {
 	r := c.tests.rotations[d.ID]
 	if r == nil {

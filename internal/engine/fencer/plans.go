@@ -170,8 +170,8 @@ func (c *Core) sendJob(p *plan, run fence.Run) {
 	c.send(Send{To: run.Node.ID, Kind: kindJob, job: m.ID}, m)
 }
 
-// endPlan removes a plan and cancels its jobs. Devices that are already running continue, and handleReply still
-// reports their results.
+// endPlan removes a plan and cancels its jobs. Devices that are already running continue, and handleReply still reports
+// their results. A job that is still delayed must not hit a target that the controller has given up fencing.
 func (c *Core) endPlan(p *plan) {
 	c.plans = slices.DeleteFunc(c.plans, func(o *plan) bool { return o == p })
 	c.cancelJobs(p)
@@ -183,8 +183,8 @@ func (c *Core) cancelJobs(p *plan) {
 	}
 }
 
-// handleReply passes the outcome of a job to its plan. If the plan has ended, a success is reported to the
-// controller as a FencingResult, because the target is off nevertheless.
+// handleReply passes the outcome of a job to its plan. If the plan has ended, a success is reported to the controller
+// as a FencingResult, because the target is off nevertheless. Without that report, the DC would fence the target again.
 func (c *Core) handleReply(now time.Time, m jobMessage) {
 	for _, p := range c.plans {
 		if i := slices.IndexFunc(p.open, func(s sentJob) bool { return s.id == m.ID }); i >= 0 {

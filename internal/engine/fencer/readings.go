@@ -98,7 +98,8 @@ func (c *Core) beginRound(now time.Time, d fence.Device, mayRepeat bool, onEnd f
 }
 
 // chooseReadings returns the readings of the next round. If mayRepeat is true and all members have a reading, it adds
-// the one whose turn it is.
+// the one whose turn it is. The repetition finds a device that names another machine, once that machine is switched
+// off.
 func (c *Core) chooseReadings(now time.Time, d fence.Device, mayRepeat bool) []fence.PowerReading {
 	if c.isViewForming() || !isReadable(d) || !fence.ChecksPower(c.cluster.Doc, now.Unix()) {
 		return nil
@@ -142,7 +143,8 @@ func (c *Core) possibleReadings(d fence.Device) (due, inTurn []fence.PowerReadin
 	return due, inTurn
 }
 
-// continueRound starts the next query of a round, or ends the round. No device is asked while a fencing is pending.
+// continueRound starts the next query of a round, or ends the round. No device is asked while a fencing is pending. A
+// query could delay that fencing, and its "off" could be the fencing's effect.
 func (c *Core) continueRound(now time.Time, round *readingRound) {
 	round.remaining = slices.DeleteFunc(round.remaining, func(r fence.PowerReading) bool {
 		return !c.isTargetHealthy(r)

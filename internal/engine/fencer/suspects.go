@@ -61,7 +61,8 @@ type suspect struct {
 	mayBeExpelled bool
 }
 
-// isSeenOff reports whether all devices that must agree have recently reported that the node is off.
+// isSeenOff reports whether all devices that must agree have recently reported that the node is off. With several
+// devices, such as two power feeds, one "off" does not show that the machine has no power.
 func (s *suspect) isSeenOff(now time.Time) bool {
 	for _, device := range s.needed {
 		reportedAt, isReported := s.off[device]
@@ -92,7 +93,8 @@ func (c *Core) suspectOf(id uint32) *suspect {
 	return c.suspects[id]
 }
 
-// querySuspects starts the status queries that are due and for which this node is the executor.
+// querySuspects starts the status queries that are due and for which this node is the executor. The delay between the
+// queries about one node grows; see maxQueryDelay.
 func (c *Core) querySuspects(now time.Time) {
 	for _, id := range c.cluster.Suspects {
 		s := c.suspectOf(id)
@@ -212,7 +214,8 @@ func (c *Core) broadcastOff(report offReport) {
 	}
 }
 
-// handleOffReport expels a member if it is known to be off.
+// handleOffReport expels a member if it is known to be off. Its fencing and the recovery then need not wait for the
+// tolerance.
 func (c *Core) handleOffReport(now time.Time, report offReport) {
 	if report.Withdrawn {
 		delete(c.suspectOf(report.Node).off, report.Device)
@@ -259,7 +262,8 @@ func (s *suspect) recordStatusReport(now time.Time, n controller.Node, report of
 	}
 }
 
-// forgetReturnedSuspects drops the reports about nodes that have rejoined.
+// forgetReturnedSuspects drops the reports about nodes that have rejoined. Such a report would let a later fencing of
+// the running node skip its tolerance and delays.
 func (c *Core) forgetReturnedSuspects() {
 	for id, s := range c.suspects {
 		if n := c.nodeByID(id); n.Online && !isSameMembership(s.member, n) {
@@ -269,7 +273,8 @@ func (c *Core) forgetReturnedSuspects() {
 	}
 }
 
-// forgetRefutedReports drops the reports about the former suspects that are heard again.
+// forgetRefutedReports drops the reports about the former suspects that are heard again. A node that sends heartbeats
+// is not off, whatever a device has said.
 func (c *Core) forgetRefutedReports(formerSuspects []uint32) {
 	for _, id := range formerSuspects {
 		if c.nodeByID(id).Online && !c.isSuspect(id) {

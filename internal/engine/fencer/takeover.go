@@ -56,7 +56,7 @@ func (c *Core) keepProof(now time.Time, m jobMessage, j *job) {
 }
 
 // sendProofsToNewDC sends each proof to the current DC, unless that DC already has it. It discards the proofs that have
-// expired or are found in the CIB.
+// expired or are found in the CIB. A DC without the proof would fence the target again.
 func (c *Core) sendProofsToNewDC(now time.Time) {
 	current := c.currentTerm()
 	var kept []*proof

@@ -57,7 +57,8 @@ func (c *Core) updateWatchdogWait(now time.Time, j *job) {
 	}
 }
 
-// waitForLostTarget makes a watchdog job due one timeout after the end of the target's lease.
+// waitForLostTarget makes a watchdog job due one timeout after the end of the target's lease. The target feeds its
+// watchdog until then.
 func (j *job) waitForLostTarget(now time.Time, target controller.Node) {
 	timeout := milliseconds(j.Job.TimeoutMS)
 	if !j.watchdog.wasTargetLost() {

@@ -86,7 +86,7 @@ func (c *Core) followCleanups(doc *cib.Document, state *cib.Element) {
 }
 
 // detectCleanup records what the CIB has of a resource's entry. It reports whether the history or the failure has
-// disappeared since the last call.
+// disappeared since the last call. The CIB does not announce a cleanup, so only that difference shows one.
 func (r *resource) detectCleanup(history *cib.Element) bool {
 	hadHistory, hadFailure := r.hasHistoryInCIB, r.isFailureInCIB
 	r.hasHistoryInCIB = history != nil

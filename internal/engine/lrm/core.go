@@ -116,10 +116,13 @@ func (c *Core) Do(now Now, op ophistory.Op) (int, []Effect) {
 	case op.IntervalMS > 0:
 		c.addRecurring(now, r, j)
 	default:
+		// A monitor would report the new state, or an intermediate one, as a failure.
 		if ChangesState(op.Operation) {
 			c.cancelAllRecurring(r)
 			c.saveMonitors(r) // also drops the monitors of an earlier daemon
 		}
+		// The job waits for its own start-delay, for an earlier operation that is still delayed, and for the pause
+		// before the retry of a start.
 		delay := max(milliseconds(op.StartDelayMS), c.remainingDelay(now, r), r.retryDelay(now, op))
 		c.schedule(now, delay, r, j)
 	}

@@ -10,4 +10,19 @@
 // record.txt.
 //
 // Package engine/executor runs the agents, and cib/ophistory converts the results to CIB changes.
+//
+// # Terms
+//
+//   - The record is the operation record, and an entry is its part for one resource. The history is what the CIB has.
+//   - A job is one run of an operation. A one-time operation has the interval 0, and a recurring one has an interval.
+//   - The node joins when the DC has written its membership to the CIB. It then submits the record. If only the DC has
+//     changed, it submits an update, which lists its unfinished operations.
+//   - A pause is a restart of gpcsd during which the node keeps its lease. The new daemon resumes a resource by taking
+//     its history from the entry. A resource is in doubt if it must be probed instead.
+//   - A cleanup is any deletion of history by an administrator, including a refresh.
+//   - A virtual IP is withdrawn when the node removes it because its lease has ended.
+//
+// # Where to start reading
+//
+// Core.Do queues a job, beginJob starts it, and finish records and reports its result. Core.Document leads to join.
 package lrm

@@ -32,7 +32,8 @@ type earlyRecovery struct {
 }
 
 // followEarlyRecovery begins or ends the early recovery of a resource after a job. It marks a start that has failed
-// during the recovery as premature. It must be called before explainByCrash.
+// during the recovery as premature. It must be called before explainByCrash. Such a start is retried and not counted,
+// so that the early monitor causes no ban that polling would have avoided.
 func (r *resource) followEarlyRecovery(now Now, j *job, res *ophistory.Result) {
 	isEarlyMonitor := j.recurring != nil && j.recurring.crash != ""
 	switch {

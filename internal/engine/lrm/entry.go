@@ -91,7 +91,8 @@ func (e Entry) Empty() bool {
 // lastFailure returns the latest failure, whether or not the resource has recovered from it, or nil.
 func (e Entry) lastFailure() *ophistory.Result { return cmp.Or(e.Failure, e.Recovered) }
 
-// unrecovered returns the results from which the scheduler can continue the recovery from Failure, oldest first.
+// unrecovered returns the results from which the scheduler can continue the recovery from Failure, oldest first. A
+// probe cannot find a failure, so a joining node reports these results instead.
 func (e Entry) unrecovered() []ophistory.Result {
 	failure, last := e.Failure, e.Last
 	switch {
@@ -113,7 +114,8 @@ func (e Entry) MayBeActive() bool {
 	if !outlivesDaemon(e.Rsc) {
 		return false
 	}
-	// A failed stop counts even if a probe has found nothing since.
+	// A failed stop counts even if a probe has found nothing since. A probe cannot show that the stop has released
+	// everything, so the node must not leave as clean.
 	hasFailedToStop := e.Failure != nil && e.Failure.Op.Operation == ophistory.Stop
 	return e.Active || e.InFlight != nil || hasFailedToStop
 }
@@ -176,7 +178,8 @@ func (e *Entry) endFlight(isUnkillable bool) {
 	e.InFlight = &updated
 }
 
-// addProbe records the result of a probe. It reports whether the probe has determined the state of the resource.
+// addProbe records the result of a probe. It reports whether the probe has determined the state of the resource. A
+// failed start or stop is kept, because the scheduler would otherwise skip its on-fail response.
 func (e *Entry) addProbe(res ophistory.Result) (isConclusive bool) {
 	cannotRunHere := res.Status == cib.ExecNotInstalled || res.RC == ophistory.RCInstalled || res.RC == ophistory.RCArgs
 	// An agent that cannot run says nothing about a resource that was started while it could.
@@ -217,7 +220,8 @@ func (e *Entry) addMonitor(res ophistory.Result) {
 	}
 }
 
-// addAction records the result of a one-time operation other than a probe.
+// addAction records the result of a one-time operation other than a probe. Only a stop that succeeds, or whose failure
+// is ignored, makes the resource inactive.
 func (e *Entry) addAction(res ophistory.Result) {
 	operation := res.Op.Operation
 	hasSucceeded := res.Active() // true of any exit status that means success, also for a stop
@@ -250,7 +254,8 @@ func endsRecovery(operation string, failed ophistory.Op) bool {
 
 func onFail(op ophistory.Op) string { return op.Attr("CRM_meta_on_fail") }
 
-// trackRecovery sets Recovered, IsMoot and Stop after res has changed the entry from before.
+// trackRecovery sets Recovered, IsMoot and Stop after res has changed the entry from before. A join erases the history,
+// and these fields keep a failure in the status until it is cleaned up.
 func (e *Entry) trackRecovery(before Entry, res ophistory.Result) {
 	e.Recovered = nil
 	e.IsMoot = false

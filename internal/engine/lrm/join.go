@@ -32,13 +32,13 @@ func (c *Core) Document(now Now, doc *cib.Document, nodeID, membershipID string)
 	isNewMembership := c.membershipID != membershipID
 	switch {
 	case c.submitting || c.updating:
-		// doc may be older than the record.
+		// doc may be older than the record. It would cause a second submission, or look like a cleanup.
 	case isNewMembership && c.RecordState().OutlivedCutOff(doc, cib.NodeName(state), membershipID):
 		// The DC unfences a node only after it has the record. Withholding it keeps the resources from their storage.
-	case isNewMembership || ophistory.RecordAwaited(state):
+	case isNewMembership || ophistory.RecordAwaited(state): // the DC starts nothing until it has the record
 		c.nodeID = nodeID
 		c.join(now, state, membershipID)
-	case ophistory.ResultsAwaited(state):
+	case ophistory.ResultsAwaited(state): // a new DC must learn what its predecessor has ordered here
 		c.submitUpdate(now)
 	default:
 		c.followCleanups(doc, state)
@@ -119,6 +119,8 @@ func (c *Core) join(now Now, state *cib.Element, membershipID string) {
 	// The DC may have kept results that the record lacks, such as those of stopped resources.
 	c.lastCall = max(c.lastCall, ophistory.LastCallID(c.doc, c.nodeID))
 
+	// The first two calls change the entries, so they precede those that copy the entries into the record. submitRecord
+	// handles the resources that resume leaves out.
 	c.moveEntriesToMembership(state)
 	c.dropDelayedStarts(now)
 	c.resume(now, state, record)
@@ -269,7 +271,8 @@ func (c *Core) configReader() *option.Reader {
 	return c.reader
 }
 
-// submitUpdate reports the unfinished operations to a new DC. The report is queued behind all earlier results.
+// submitUpdate reports the unfinished operations to a new DC. The report is queued behind all earlier results. Once it
+// has arrived, the DC therefore knows the effect of each command of its predecessor.
 func (c *Core) submitUpdate(now Now) {
 	record := &ophistory.NodeRecord{Life: c.membershipID, Update: true}
 	for _, r := range c.sortedResources() {

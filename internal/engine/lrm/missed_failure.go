@@ -69,12 +69,14 @@ func (c *Core) rerunMonitor(now Now, r *resource, j *job, out ophistory.Outcome)
 	return true
 }
 
-// finishRerun completes a probe with the outcome of rerunMonitor.
+// finishRerun completes a probe with the outcome of rerunMonitor. It reports a failure only if the monitor confirms
+// that the resource is gone, and nothing but a crash explains that.
 func (c *Core) finishRerun(now Now, r *resource, j *job, out ophistory.Outcome) {
 	res := j.result(now, out)
 	res.Op = *j.monitor
 	switch {
-	case out.Status == cib.ExecCancelled, worksInExpectedRole(res): // the monitor overrules the probe
+	case out.Status == cib.ExecCancelled, worksInExpectedRole(res):
+		// The monitor overrules the probe. If it was cancelled, so is the probe, because "not running" is unconfirmed.
 		c.finish(now, r, j, out)
 	case !c.mustBeActive(now, r, j): // for example, the lease has ended while the monitor ran
 		c.finish(now, r, j, *j.firstOutcome)

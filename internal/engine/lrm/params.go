@@ -11,7 +11,8 @@ import (
 	"gpcs/internal/cib/value"
 )
 
-// updateParams updates the parameters with which the resource is known to run, based on a result.
+// updateParams updates the parameters with which the resource is known to run, based on a result. A stop needs them,
+// because it would miss the running service with changed parameters.
 func (r *resource) updateParams(res ophistory.Result) {
 	switch res.Op.Operation {
 	case ophistory.Start, ophistory.MigrateFrom, ophistory.Monitor, ophistory.Reload, ophistory.ReloadAgent:
@@ -120,7 +121,8 @@ func sameAttrs(a, b []value.Attr) bool {
 }
 
 // Stops returns stop operations for all resources that were last seen active on this node or whose start did not
-// succeed, in reverse start order. A demotion precedes the stop of a promoted instance.
+// succeed, in reverse start order. A demotion precedes the stop of a promoted instance. The caller runs them without
+// the DC. For an unfinished start, Stops stores that start's parameters as the resource's.
 func (c *Core) Stops() []ophistory.Op {
 	var active []*resource
 	for _, r := range c.resources {

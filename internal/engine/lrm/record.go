@@ -31,7 +31,8 @@ func (c *Core) Restore(now Now, entries []Entry) {
 	}
 }
 
-// adopt makes an operation of an earlier daemon the running job of its resource. Later operations wait for it.
+// adopt makes an operation of an earlier daemon the running job of its resource. Later operations wait for it. Its
+// agent may still be running, and a second one could contradict it.
 func (c *Core) adopt(now Now, r *resource, inFlight *InFlight) {
 	j := newJob(now, inFlight.Op, inFlight.CallID)
 	j.began = now
@@ -149,7 +150,8 @@ func (c *Core) recordBegin(r *resource, j *job) {
 	c.saveEntry(r, e)
 }
 
-// recordResult updates the operation record with a result that is reported to the cluster.
+// recordResult updates the operation record with a result that is reported to the cluster. The next daemon derives from
+// it whether the resource may be active, so an inconclusive result never makes a resource inactive.
 func (c *Core) recordResult(r *resource, j *job, res ophistory.Result) {
 	if res.Status == cib.ExecCancelled && c.closed {
 		return // an agent that was left running stays in flight for the next daemon

@@ -142,7 +142,8 @@ func (r *resource) lostBeforeStop(out ophistory.Outcome) bool {
 }
 
 // cancelRecurring cancels the recurring operations that match, and returns their number. Their delayed and queued runs
-// are dropped, and a running agent is killed. An operation without a result so far is reported as cancelled.
+// are dropped, and a running agent is killed. An operation without a result so far is reported as cancelled. The DC
+// would otherwise wait for that result.
 func (c *Core) cancelRecurring(r *resource, match func(*recurring) bool) (cancelled int) {
 	var kept []*recurring
 	for _, t := range r.recurring {

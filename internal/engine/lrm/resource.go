@@ -106,6 +106,7 @@ func (c *Core) beginJob(now Now, r *resource, j *job) {
 	case ophistory.Demote:
 		j.op.Attrs = withFormerClone(j.op.Attrs, r.lastParams())
 	case ophistory.Stop:
+		// With changed parameters, the agent would miss the running service and report success.
 		j.op.Attrs = withParams(withFormerClone(j.op.Attrs, r.lastParams()), r.lastParams())
 	case ophistory.Notify:
 		j.notificationID = j.op.Attr(notification.IDAttr)

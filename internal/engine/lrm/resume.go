@@ -66,6 +66,7 @@ func (c *Core) resume(now Now, state *cib.Element, record *ophistory.NodeRecord)
 		if r.entry.Empty() {
 			continue
 		}
+		// Unless the node has kept its lease, the resource may have been stopped or recovered elsewhere.
 		isTrusted := record.IsPause && c.isCurrent(r.entry)
 		isContradicted := isTrusted && isStatusKept && !r.entry.covers(history)
 		if !isTrusted || isContradicted {
@@ -97,7 +98,8 @@ func (c *Core) keptHistories(state *cib.Element) (histories map[string]*cib.Elem
 	return histories, true
 }
 
-// prepareForProbe updates the entry of a resource that a joining node does not resume.
+// prepareForProbe updates the entry of a resource that a joining node does not resume. The mark lasts until the probe
+// has a result, so that another restart does not resume the entry either.
 func (c *Core) prepareForProbe(r *resource, isStatusKept bool) {
 	c.markInDoubt(r)
 	if !outlivesDaemon(r.rsc) { // a fence device that is not resumed is simply stopped

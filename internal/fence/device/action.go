@@ -61,9 +61,11 @@ func (h *handle) rebootSupport(ctx context.Context) rebootSupport {
 	return rebootSupport{maySwitchOn: r.supports(ctx, d, fence.On) && !r.reservesOnForUnfencing(ctx, d)}
 }
 
-// chooseAction returns the cluster action that fulfills a job with this agent.
+// chooseAction returns the cluster action that fulfills a job with this agent. Off and reboot both fence the target, so
+// one replaces the other if the agent requires that.
 func (h *handle) chooseAction(ctx context.Context, j Job, support rebootSupport) string {
-	// The job is the off of a reboot. If off and on would not add up to the agent's reboot, run that reboot instead.
+	// The job is the off of a reboot. That split is safe only if the agent's own reboot is the same sequence. Otherwise
+	// off may be a slow shutdown, or on may reconnect a node that has not restarted; see usesOnOff.
 	if j.MayReboot && !support.lacksReboot && !h.splitsReboot(ctx) {
 		return fence.Reboot
 	}
@@ -75,6 +77,7 @@ func (h *handle) chooseAction(ctx context.Context, j Job, support rebootSupport)
 	case fence.Reboot:
 		agentAction := h.device.Action(fence.Reboot)
 		isMissing := agentAction == fence.Reboot && support.lacksReboot
+		// The administrator has mapped reboot to off, or the agent has no reboot. Either way, the target stays off.
 		if agentAction == fence.Off || isMissing {
 			return fence.Off
 		}

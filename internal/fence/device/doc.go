@@ -8,4 +8,8 @@
 //
 // A Runner is the entry point. Each of its calls creates a handle for one use of a device, waits until the device is
 // free (slots.go), and runs one or more actions through handle.call. Start reading at Runner.Fence.
+//
+// A use of a device is optional if gpcs makes it of its own accord: a test, a reading or a power query. Package
+// engine/fencer defines those. An optional use yields, which means that it is canceled for a more important one. It
+// also backs off after a failure, because failed logins can lock the device's account.
 package device

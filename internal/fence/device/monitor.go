@@ -11,7 +11,8 @@ import (
 
 // Monitor runs the device's monitor action for the start, probe or monitor of its resource, and returns nil if the
 // device works. interval is that of a recurring monitor, or 0. As in Pacemaker, the timeout begins when the device is
-// free. The error is context.DeadlineExceeded if an installed agent timed out.
+// free. The error is context.DeadlineExceeded if an installed agent timed out. The result also counts as a test of the
+// device on this node.
 func (r *Runner) Monitor(ctx context.Context, d fence.Device, timeout, interval time.Duration) error {
 	resolved, err := r.withSecrets(d)
 	if err != nil {

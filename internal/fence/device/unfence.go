@@ -125,7 +125,7 @@ func (h *handle) lacksDisk(ctx context.Context, node string) bool {
 func (h *handle) isSCSI() bool { return slices.Contains(fence.SCSIAgents, h.device.Agent) }
 
 // hasLocalState reports whether the agent can work without another unfencing. The unfencing of a SCSI agent writes
-// files that a reboot removes. Its monitor fails without them, and so does a fencing.
+// files that a reboot removes. Its monitor fails without them, and so does a fencing. It runs that monitor to find out.
 func (h *handle) hasLocalState(ctx context.Context) bool {
 	return !h.isSCSI() || h.runReadOnly(ctx, "monitor", noTarget).ok()
 }

@@ -126,7 +126,8 @@ func (s *Session) startWatchdog(ctx context.Context) (time.Duration, error) {
 }
 
 // fencingTime returns the minimum time for which peers wait before they count this node as reset. It returns an error
-// if that is too short for the device, which may support only a longer timeout than the disks specify.
+// if that is too short for the device, which may support only a longer timeout than the disks specify. The peers could
+// then recover this node's resources before its reset.
 func (s *state) fencingTime(deviceTimeout time.Duration) (time.Duration, error) {
 	needed := 2 * deviceTimeout // as in fence.MinWatchdogWait and sbd.Timeouts.Validate
 	if len(s.Disks) == 0 {

@@ -8,5 +8,9 @@
 // A Session is the daemon's side. It starts the processes or attaches to running ones, restarts any that die, and logs
 // on their behalf. On shutdown, it disarms the watchdog if no resources are active.
 //
+// A session lasts from the arming of the watchdog until it is disarmed, and can span several daemons. The watchdog
+// process, or feeder, feeds the device only while fence.Evidence permits that, and starves it otherwise. A node is idle
+// if no resource is active, and ordered if a peer has told it to fence itself.
+//
 // Start with the type record, which describes the shared file and the process that writes each field.
 package selffence

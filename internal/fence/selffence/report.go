@@ -53,6 +53,8 @@ func (s *Session) logChanges(node Node) {
 	s.logWarnings(node)
 }
 
+// logStarvation logs when the watchdog process begins or ceases to withhold feeds. That is the only notice of a coming
+// reset, because the process itself does not log.
 func (s *Session) logStarvation() {
 	// A node that stops gives up its lease just before the feeder learns that it is idle. That gap is not an error.
 	mayHaveResources := s.state.idle.load() == notIdle

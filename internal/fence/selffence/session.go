@@ -139,7 +139,9 @@ func (s *Session) Close(idle bool) error {
 	return errors.Join(err, s.lease.Close())
 }
 
-// mayDisarm reports whether the node is safe without its watchdog. idle is true if no resource is active on the node.
+// mayDisarm reports whether the node is safe without its watchdog. idle is true if no resource is active on the node. A
+// peer that has ordered a reset counts the node as reset after a fixed wait, so the watchdog must then fire even on an
+// idle node.
 func (s *Session) mayDisarm(idle bool) bool {
 	if s.state.mustSelfFence() {
 		return false

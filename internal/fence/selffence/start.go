@@ -96,7 +96,8 @@ func (s *Session) mustContinue() bool {
 	return isRunning && s.mustStayArmed()
 }
 
-// attach continues the session of an earlier daemon with that session's settings.
+// attach continues the session of an earlier daemon with that session's settings. New settings would need a new
+// session, and the watchdog must not be stopped while peers rely on it.
 func (s *Session) attach(settings watchdog.Settings, settingsErr error) {
 	s.inherited = true
 	if settingsErr != nil || !s.state.matches(settings) {

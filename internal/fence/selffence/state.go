@@ -222,8 +222,9 @@ func (r *record) headerTimeouts() (sbd.Timeouts, bool) {
 	return r.diskTimeouts, true
 }
 
-// effectiveTimeouts returns the SBD timeouts that this node must observe. They come from the disks' headers once a
-// disk has been read, and otherwise from the configuration.
+// effectiveTimeouts returns the SBD timeouts that this node must observe. They come from the disks' headers once a disk
+// has been read, and otherwise from the configuration. The headers take precedence, because peers wait for the
+// msgwait-timeout that they read there.
 func (s *state) effectiveTimeouts() sbd.Timeouts {
 	t, ok := s.headerTimeouts()
 	if !ok {

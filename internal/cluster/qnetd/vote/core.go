@@ -178,8 +178,9 @@ func milliseconds(m *wire.Message, k wire.Key) time.Duration {
 	return time.Duration(m.Number(k)) * time.Millisecond
 }
 
-// join adds a client to its cluster. The first client determines the cluster's algorithm and tie breaker.
-// A node that reconnects continues with the state of its previous connection.
+// join adds a client to its cluster. The first client determines the cluster's algorithm and tie breaker. A node that
+// reconnects continues with the state of its previous connection. A client with other settings is refused, because the
+// algorithms are safe only if they decide for all nodes.
 func (a *Core) join(now time.Duration, c *Client, algorithm wire.Algorithm, tie wire.TieBreaker) wire.Code {
 	cluster := a.clusters[c.Cluster]
 	if cluster != nil && c.Secure {

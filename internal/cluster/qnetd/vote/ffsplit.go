@@ -33,7 +33,8 @@ func (c *Cluster) decideFFSplit(now time.Duration) (wire.Vote, []Send) {
 	return wire.NoChange, append(out, c.grantVote(now)...)
 }
 
-// grantVote sends an ACK to the winning nodes once all other clients have replied to their NACK.
+// grantVote sends an ACK to the winning nodes once all other clients have replied to their NACK. Until then, they may
+// still be using the vote.
 func (c *Cluster) grantVote(now time.Duration) (out []Send) {
 	if !c.grantPending || slices.ContainsFunc(c.Clients, func(o *Client) bool { return o.awaitingReply }) {
 		return nil
@@ -73,7 +74,8 @@ func (c *Cluster) reportsAgree() bool {
 }
 
 // choosePartition returns the members of the partition that should get the vote, or nil if no partition qualifies. A
-// partition qualifies if it has at least half of the configured nodes. reportsAgree must be true.
+// partition qualifies if it has at least half of the configured nodes. reportsAgree must be true. A smaller one could
+// not reach quorum with the single vote of ffsplit.
 func (c *Cluster) choosePartition() []uint32 {
 	configured := c.Clients[0].Config
 	var halves []partition
@@ -97,7 +99,8 @@ func (c *Cluster) choosePartition() []uint32 {
 	return c.breakTie(halves, configured)
 }
 
-// breakTie returns the members of the half that wins among equally good ones, or nil if none wins.
+// breakTie returns the members of the half that wins among equally good ones, or nil if none wins. Preferring the
+// current holders avoids a needless move of the resources.
 func (c *Cluster) breakTie(halves []partition, configured []uint32) []uint32 {
 	if c.keepsActive() {
 		if active := containingAny(halves, c.holders); len(active) == 1 {

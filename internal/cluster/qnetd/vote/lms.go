@@ -68,7 +68,8 @@ func (c *Cluster) revokeVotes() (out []Send) {
 }
 
 // rank returns ACK if client is in the partition that should get the vote and NACK if it is not. It returns AskLater or
-// WaitForReply if the memberships are incomplete or inconsistent.
+// WaitForReply if the memberships are incomplete or inconsistent. It sets client.ranked, or client.recheckAt if the
+// decision has to be repeated.
 func (c *Cluster) rank(now time.Duration, client *Client) wire.Vote {
 	if client.Members == nil {
 		return wire.AskLater
