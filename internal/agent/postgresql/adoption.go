@@ -13,8 +13,9 @@ import (
 
 // The actions that "pcs postgresql adopt" runs on the chosen node, in this order. Each prints an Installation as JSON.
 const (
-	// ActionRecover recovers the data to a clean shutdown on a timeline above TimelineParameter. It returns after a few
-	// seconds with Installation.IsRecovering if the recovery continues, and must then be repeated.
+	// ActionRecover recovers the data to a clean shutdown on a timeline above TimelineParameter, which is the highest
+	// one in use. It returns after a few seconds with Installation.IsRecovering if the recovery continues, and must
+	// then be repeated.
 	ActionRecover = "recover"
 	// ActionAdopt stores the result of Record.Adopt, provided that the record still has GenerationParameter.
 	ActionAdopt = "adopt"
@@ -36,7 +37,8 @@ func AdoptionAdvice(primitive, node string) string {
 	return fmt.Sprintf("run 'pcs resource disable %s --wait' and then 'pcs postgresql adopt %[1]s %s'", primitive, node)
 }
 
-// CheckStopped returns an error unless no instance can be running.
+// CheckStopped returns an error unless no instance can be running. An adoption and a release require that, because they
+// seal no standby, so a primary that is still running could go on acknowledging commits.
 func (c Cluster) CheckStopped() error {
 	switch {
 	case !c.Quorate:

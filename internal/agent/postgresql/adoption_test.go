@@ -37,7 +37,7 @@ func TestRecord_AdoptOutranksOldRecordsAndData(t *testing.T) {
 		{"b", []Node{{Name: "a"}, b}, Refused},
 	} {
 		e := Election{Cluster: Cluster{Record: r, Nodes: tt.nodes, Quorate: true, Fencing: true}, Candidate: tt.candidate, Quorum: Half,
-			WroteRecord: tt.candidate == "a"}
+			HasSoleClaim: tt.candidate == "a"}
 		if got := e.Decide(); got.Outcome != tt.want {
 			t.Errorf("Decide() for %s among %+v = %+v, want the outcome %d", tt.candidate, tt.nodes, got, tt.want)
 		}

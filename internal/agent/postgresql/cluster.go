@@ -40,7 +40,8 @@ type Node struct {
 	Score       int
 }
 
-// Resources returns one instance of each resource that uses this agent.
+// Resources returns each configured resource that uses this agent. The model has one for each instance of a clone, of
+// which only the first is returned.
 func Resources(c *model.Cluster) (found []*model.Resource) {
 	for _, r := range c.All {
 		usesAgent := r.Kind == model.Primitive && !r.Removed && r.Agent() == trait.PostgreSQL

@@ -18,12 +18,12 @@ type Election struct {
 	// Binding is true for the decision to promote, which counts only sealed reports. Without it, the verdict is a
 	// forecast for the promotion score.
 	Binding bool
-	// WroteRecord is true if the candidate has written the record, has seen the cluster acknowledge that, and has done
-	// nothing since that lets another node take over.
-	WroteRecord bool
+	// HasSoleClaim is true if the candidate has written the record, has seen the cluster acknowledge that, and has done
+	// nothing since that lets another node take over. It may then be promoted while the other nodes are absent.
+	HasSoleClaim bool
 	// HasFailed is true if a promotion of the candidate has failed under this record. It only lowers the score.
 	HasFailed bool
-	// From is the parameter of that name; see FirstPrimary.
+	// From is the parameter "from": the node that the administrator prefers among equal ones at the first start.
 	From string
 }
 
@@ -73,7 +73,8 @@ func (e Election) report(name string) Data {
 	return s.Data
 }
 
-// willReport reports whether a node has a started instance whose report is still missing.
+// willReport reports whether a node has a started instance whose report is still missing. An election that needs such a
+// report is Undecided instead of Refused, so that the candidate waits for it and keeps its score.
 func (e Election) willReport(name string) bool {
 	return e.Node(name).Started && e.report(name).Kind == ""
 }

@@ -157,8 +157,8 @@ func TestElection_WithWitness(t *testing.T) {
 	checkElections(t, base, []electionCase{
 		{"the standby has kept running", func(e *Election) { e.Nodes[1].Status.HasCurrentRecord = true }, Allowed, ""},
 		{"the standby starts alone", func(*Election) {}, Refused, "a may have accepted commits"},
-		{"the primary starts alone", func(e *Election) { e.Record.Primary, e.Record.Standbys, e.WroteRecord = "b", []string{"a"}, true }, Refused, "a may have"},
-		{"a primary that ran alone starts alone", func(e *Election) { e.Record.Primary, e.Record.Standbys, e.WroteRecord = "b", nil, true }, Allowed, ""},
+		{"the primary starts alone", func(e *Election) { e.Record.Primary, e.Record.Standbys, e.HasSoleClaim = "b", []string{"a"}, true }, Refused, "a may have"},
+		{"a primary that ran alone starts alone", func(e *Election) { e.Record.Primary, e.Record.Standbys, e.HasSoleClaim = "b", nil, true }, Allowed, ""},
 		{"its record was never acknowledged", func(e *Election) { e.Record.Primary, e.Record.Standbys = "b", nil }, Refused, "a may have"},
 		{"the other instance has not compared its copy of the record", func(e *Election) { e.Nodes[0].Online = true }, Refused, "a may have"},
 		{"both have started", func(e *Election) { e.set(sealed("a", standbyAt(current, 200))) }, Allowed, ""},

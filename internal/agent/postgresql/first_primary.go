@@ -51,8 +51,8 @@ type NodeData struct {
 func (d Data) IsUsed() bool { return d.Kind == OfPrimary || d.Kind == OfStandby }
 
 // FirstPrimary returns the node that all other nodes can follow without giving up used data, or "" if all directories
-// are empty. The error says why there is no such node. from is the parameter of that name. It decides between equal
-// directories, and never makes used data expendable.
+// are empty. The error says why there is no such node. from is the node that the administrator prefers, or "". It
+// decides between equal directories, and never makes used data expendable.
 func FirstPrimary(nodes []NodeData, from string) (string, error) {
 	var used, unused []NodeData
 	for _, n := range nodes {
@@ -68,7 +68,7 @@ func FirstPrimary(nodes []NodeData, from string) (string, error) {
 		}
 	}
 	candidates := used
-	if len(used) == 0 {
+	if len(used) == 0 { // no directory has anything to lose, so any initialized one will do
 		candidates = unused
 	}
 	if len(candidates) == 0 {
@@ -113,7 +113,8 @@ func latestCopy(used []NodeData) (string, error) {
 	return best.Node, nil
 }
 
-// isPrefixOf reports whether other, a copy of the same database, is known to have all of d's WAL.
+// isPrefixOf reports whether other, a copy of the same database, is known to have all of d's WAL. A lower position
+// alone does not show that: d may have continued a timeline beyond the fork at which other has left it.
 func (d Data) isPrefixOf(other Data) bool {
 	history := append(other.Ancestors.timelines(), other.Timeline)
 	sharesTimeline := slices.Contains(history, d.Timeline)

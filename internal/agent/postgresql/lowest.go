@@ -22,7 +22,8 @@ func (r Record) Lowest() wal.LSN {
 }
 
 // Confirmable returns a value for Record.Confirmed, which may be recorded if isStored is true. The WAL before inserted
-// is then on the disks that a failover relies on.
+// is then on the disks that a failover relies on. If it were recorded earlier and the primary crashed, the election
+// could refuse all remaining nodes.
 //
 // inserted is the end of a WAL record that the primary has written. A flushed position would not do, because it can lie
 // within a WAL record whose end no node ever stores.
@@ -47,7 +48,8 @@ func (r Record) ConfirmLimit(flushed wal.LSN, maxLoss Size) wal.LSN {
 }
 
 // CheckRewind returns an error if a rewind to fork would undo commits that an earlier record has covered. That happens
-// if the other nodes, together with their CIBs, were restored from snapshots.
+// if the other nodes, together with their CIBs, were restored from snapshots. earlier has the last records that this
+// node has seen of earlier timelines.
 func (r Record) CheckRewind(d Data, fork wal.LSN, earlier []Record) error {
 	for _, e := range earlier {
 		appliesToData := e.ID == r.ID && e.isOnTimeline(d)

@@ -20,7 +20,8 @@ const (
 	Any
 )
 
-// QuorumRuleOf returns the rule that follows from corosync.conf.
+// QuorumRuleOf returns the rule that follows from corosync.conf. It does not add up unequal votes, and assumes Any for
+// them. Too wide a rule only makes an election wait for more nodes, whereas too narrow a one trusts an outdated record.
 func QuorumRuleOf(c *conf.Corosync) QuorumRule {
 	for _, votes := range c.Votes() {
 		if votes != 1 {
@@ -59,7 +60,8 @@ func (c Cluster) MayHaveLaterRecord(rule QuorumRule) []string {
 	return nil // any two majorities share a node
 }
 
-// PermitsSuccessor reports whether another node could be promoted under a record without a report from its primary.
+// PermitsSuccessor reports whether another node could be promoted under a record without a report from its primary. If
+// not, the primary that writes the record gets the sole claim.
 func (c Cluster) PermitsSuccessor(r Record) bool {
 	if !r.HasLonePrimary() {
 		return true
@@ -77,7 +79,8 @@ func (c Cluster) HasOtherCopy(node string) bool {
 }
 
 // SettledMembership returns a text that identifies the membership in the output of "corosync-quorumtool -s". It returns
-// "" unless that membership has quorum, the CIB reflects it, and all lost nodes have been fenced.
+// "" unless that membership has quorum, the CIB reflects it, and all lost nodes have been fenced. No node outside such
+// a membership can change the record, so a node that finds the same text later has missed no change.
 func (c Cluster) SettledMembership(output string) string {
 	if c.hasUncleanNode() {
 		return ""
@@ -99,7 +102,7 @@ func (c Cluster) SettledMembership(output string) string {
 }
 
 // LacksDeviceVote reports whether the output of "corosync-quorumtool -s" shows that this node gets no vote from the
-// quorum device, and would need it after the loss of one node.
+// quorum device, and would need it after the loss of one node. It could then not take over from a failed primary.
 func LacksDeviceVote(output string) bool {
 	values := quorumValues(output)
 	nodes, _ := strconv.Atoi(values["Nodes"])

@@ -88,7 +88,8 @@ func ParseRecord(text string) (r Record, err error) {
 
 func (r Record) String() string { return formatFields(r.fields()) }
 
-// Decision returns the text of the record without Confirmed. It is the same throughout a generation.
+// Decision returns the text of the record without Confirmed. It is the same throughout a generation, so it identifies a
+// record although the primary keeps raising that position.
 func (r Record) Decision() string {
 	r.Confirmed = 0
 	return r.String()
@@ -107,9 +108,10 @@ func (r Record) Names(node string) bool {
 }
 
 // Supersedes reports whether r, a node's copy, is a later version of the record in the CIB. That happens if the CIB has
-// been replaced by an older one.
+// been replaced by an older one, as when the CIB of another partition has won.
 //
 // Two partitions can count their generations separately, so those decide only between records of the same timeline.
+// Overrides comes first, because a forced promotion can choose a node on an earlier timeline.
 func (r Record) Supersedes(inCIB Record) bool {
 	if inCIB.ID != "" && inCIB.ID != r.ID { // the resource was created again, or its record was reset
 		return false

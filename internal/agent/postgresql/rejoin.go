@@ -76,6 +76,7 @@ func (r Record) PlanRejoin(d Data, up Upstream) Rejoin {
 	case index < 0, isOnLastTimeline && d.End > up.End:
 		return copyBecause("the node's data has a history that the primary does not know")
 	}
+	// The data is on a timeline of the primary's history. WAL beyond the point where that history leaves it must go.
 	if hasDiverged := !isOnLastTimeline && d.End > up.History[index+1].Begin; hasDiverged {
 		fork := up.History[index+1].Begin
 		if fork < up.Oldest {
@@ -84,6 +85,7 @@ func (r Record) PlanRejoin(d Data, up Upstream) Rejoin {
 		reason := fmt.Sprintf("the node has WAL after %s that the primary lacks", fork)
 		return Rejoin{Method: Rewind, Fork: fork, Reason: reason}
 	}
+	// The data is a prefix of the primary's. It can follow if the primary can still send all WAL after its end.
 	needsPartialFile := slices.ContainsFunc(up.Partial, func(t wal.Timeline) bool { return d.End < t.Begin })
 	if d.End < up.Oldest || needsPartialFile {
 		return copyBecause("the primary no longer has the WAL from %s on", d.End)
@@ -91,7 +93,8 @@ func (r Record) PlanRejoin(d Data, up Upstream) Rejoin {
 	return Rejoin{Method: Follow}
 }
 
-// CheckRestored returns an error unless data that was restored from a backup is a prefix of the primary's.
+// CheckRestored returns an error unless data that was restored from a backup is a prefix of the primary's. A standby
+// would otherwise append the primary's WAL to a different history.
 func (r Record) CheckRestored(d Data, up Upstream) error {
 	d.Overrides = r.Overrides // a backup has no origin, so only its history counts
 	if plan := r.PlanRejoin(d, up); plan.Method != Follow {

@@ -26,11 +26,12 @@ const (
 	// ActionRecall returns the node's copy of the record, provided that its server could be released. It changes
 	// nothing.
 	ActionRecall = "recall"
-	// ActionForceRelease is like ActionRelease, but relies on the administrator's choice of the node.
+	// ActionForceRelease releases a server without an election. It relies on the administrator's choice of the node.
 	ActionForceRelease = "force-release"
 )
 
-// Deletion has what the CIB can no longer tell. Its JSON form is a part of the API.
+// Deletion has the record and the reports, which the CIB loses with the resource and its instances. Its JSON form is a
+// part of the API.
 type Deletion struct {
 	// Record is the last record in the CIB.
 	Record string `json:"record"`
@@ -78,7 +79,8 @@ func (r Record) Released() Record {
 	return r
 }
 
-// SetDeletion adds the last record, and the reports and the later records of the other nodes.
+// SetDeletion gives the cluster the record and the reports that an election needs after the resource has been deleted.
+// The latest of all nodes' records applies, because the one from the CIB may have been out of date.
 func (c *Cluster) SetDeletion(last Record, others map[string]Release) {
 	c.Record = last
 	for at, n := range c.Nodes {
@@ -88,7 +90,7 @@ func (c *Cluster) SetDeletion(last Record, others map[string]Release) {
 }
 
 // CheckRelease returns an error unless the candidate is the recorded primary, and the cluster would promote it again as
-// it is.
+// it is. A released server accepts writes alone, so any commit that it lacks would be lost.
 func (e Election) CheckRelease() error {
 	// Fencing proves only that absent nodes are off, so it may have been removed first.
 	hasAbsentNode := slices.ContainsFunc(e.Nodes, func(n Node) bool { return !n.Online })

@@ -33,7 +33,8 @@ func (e Election) CanResume(verdict Verdict, checkpoint wal.LSN) bool {
 	return isRecordedShutdown || isShownByReports
 }
 
-// knowsAllWAL reports whether every node has reported the end of its WAL, or an empty directory.
+// knowsAllWAL reports whether every node has reported the end of its WAL, or an empty directory. The synchronous set is
+// not enough here: any standby can have WAL that was never acknowledged, and would append the resumed primary's to it.
 func (e Election) knowsAllWAL() bool {
 	for _, n := range e.Nodes {
 		if d := e.report(n.Name); !d.IsDatabase() && d.Kind != Empty {

@@ -24,7 +24,8 @@ const (
 // connection is best.
 const fetchPenalty = 5
 
-// StandbyScore returns the score of a standby that follows a running primary.
+// StandbyScore returns the score of a standby that follows a running primary. The scheduler chooses the target of a
+// switchover or failover by it, so only a standby that is expected to win the election is eligible.
 func StandbyScore(r Record, n Node, maxLag Size) int {
 	s := n.Status
 	canSucceed := r.Asynchronous || slices.Contains(r.Standbys, n.Name) // without the primary's report
@@ -46,7 +47,8 @@ func StandbyScore(r Record, n Node, maxLag Size) int {
 	return LaggingScore
 }
 
-// Score returns the candidate's score while there is no primary.
+// Score returns the candidate's score while there is no primary. verdict is that of a forecast. A refused candidate is
+// ineligible, because the scheduler would otherwise choose a promotion that fails.
 func (e Election) Score(verdict Verdict, maxLag Size) int {
 	node := e.Node(e.Candidate)
 	unchanged := node.Score
@@ -57,9 +59,9 @@ func (e Election) Score(verdict Verdict, maxLag Size) int {
 	switch verdict.Outcome {
 	case Refused:
 		return IneligibleScore
-	case Undecided:
+	case Undecided: // nothing new is known, and the scheduler can plan the promotion with the standby's score
 		return unchanged
-	case Forced:
+	case Forced: // the scheduler must choose the node that the administrator has named
 		return PrimaryScore
 	case Behind:
 		penalty = fetchPenalty
@@ -70,7 +72,7 @@ func (e Election) Score(verdict Verdict, maxLag Size) int {
 		return FailedScore - penalty
 	case node.Status.IsLowOnSpace, !node.Status.IsSound():
 		return UnsoundScore - penalty
-	case e.Candidate == e.Record.Primary:
+	case e.Candidate == e.Record.Primary: // the role stays where it was, and only this node can resume
 		return PrimaryScore
 	case e.yieldsToLastPrimary():
 		return unchanged

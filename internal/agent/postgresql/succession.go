@@ -44,7 +44,7 @@ func (e Election) succeedPrimary() Verdict {
 // knowsRecordIsLatest reports whether the candidate knows that no node has a later record, whichever nodes are absent.
 func (e Election) knowsRecordIsLatest() bool {
 	// No other node can be promoted without a node that runs alone, so its record cannot be outdated.
-	ranAlone := e.WroteRecord && e.Record.Primary == e.Candidate && e.Record.HasLonePrimary()
+	ranAlone := e.HasSoleClaim && e.Record.Primary == e.Candidate && e.Record.HasLonePrimary()
 	return ranAlone || e.Node(e.Candidate).Status.HasCurrentRecord
 }
 
@@ -134,8 +134,9 @@ func (e Election) coversAllCommits(end wal.LSN) (Verdict, bool) {
 	return verdict, false
 }
 
-// hasEnoughReports is like coversAllCommits, but assumes that no node's data has gone back in time. Each of three
-// sources is enough: the last primary, the record of its shutdown, or all members of its synchronous set.
+// hasEnoughReports reports whether every acknowledged commit lies before end, assuming that no node's data has gone
+// back in time. If not, it returns the verdict. Each of three sources is enough: the last primary, the record of its
+// shutdown, or all members of its synchronous set.
 func (e Election) hasEnoughReports(end wal.LSN) (Verdict, bool) {
 	r := e.Record
 	coversShutdown := r.Final != 0 && end > r.Final

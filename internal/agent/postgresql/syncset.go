@@ -59,7 +59,8 @@ func (c Cluster) WantedStandbys(mode Mode, senders []Sender, alone time.Duration
 			wanted = append(wanted, n.Name)
 		}
 	}
-	// With an empty set, commits would not wait, and no other node could take over.
+	// With an empty set, commits would not wait, and no other node could take over. The mode Always therefore keeps
+	// the old set, and IfPossible does so while a member may be about to reconnect.
 	mayReconnect := alone < reconnectTime && c.hasRunningMember()
 	if len(wanted) == 0 && (mode == Always || mayReconnect) {
 		return c.Record.Standbys
@@ -128,6 +129,7 @@ func (c Cluster) IsLeavingSyncSet(node string) bool {
 }
 
 // CommitsWaitFor reports whether a disconnected standby is in the synchronous set, and no other member is streaming.
+// The primary then acknowledges no commit until a member reconnects, or the set changes.
 func (c Cluster) CommitsWaitFor(node string) bool {
 	confirmsInstead := func(member string) bool { return member != node && c.Node(member).Status.State == Streaming }
 	return slices.Contains(c.Record.Standbys, node) && !slices.ContainsFunc(c.Record.Standbys, confirmsInstead)
@@ -169,7 +171,8 @@ func PlanSyncChange(recorded, wanted []string) SyncChange {
 	return SyncChange{Before: union, NeedsHandover: removesMember}
 }
 
-// ConfirmsOnly reports whether no connection but those of the given nodes can confirm a commit.
+// ConfirmsOnly reports whether no connection but those of the given nodes can confirm a commit. The setting alone does
+// not show that, because the connection of a removed standby keeps counting until its process has reloaded it.
 func ConfirmsOnly(nodes []string, senders []Sender) bool {
 	return !slices.ContainsFunc(senders, func(s Sender) bool { return s.Counts && !s.belongsTo(nodes) })
 }

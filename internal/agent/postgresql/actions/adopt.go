@@ -29,12 +29,13 @@ func (i *instance) readStoppedCluster(ctx context.Context) (*view, error) {
 	return v, v.CheckStopped()
 }
 
-// inspectForAdoption completes the description of a server whose resource exists.
+// inspectForAdoption completes the description of a server whose resource exists. The highest timeline includes that of
+// this node's copy of the record, so that the adopted data gets an ID that no earlier primary has used.
 func (i *instance) inspectForAdoption(ctx context.Context, found *postgresql.Installation) (err error) {
 	s := i.newServer()
 	found.HighestTimeline = max(found.HighestTimeline, i.recordCopy().record().Timeline.ID)
 	if version := s.DataVersion(); version != "" && version != found.Version {
-		// pg_controldata does not always notice that.
+		// The data belongs to another major version than the programs, which pg_controldata does not always notice.
 		found.Kind = postgresql.Incomplete
 		found.IsRestored = false
 	}
@@ -44,26 +45,19 @@ func (i *instance) inspectForAdoption(ctx context.Context, found *postgresql.Ins
 	return err
 }
 
-// recoverData runs ActionRecover. If an earlier call has begun the recovery, it only waits for that one.
+// recoverData runs ActionRecover, which brings the data to a clean shutdown on a new timeline, and updates found. A
+// recovery can outlast any action, so the command repeats this one, and a later call only waits.
 func (i *instance) recoverData(ctx context.Context, found *postgresql.Installation) error {
-	used, err := strconv.ParseUint(i.param(postgresql.TimelineParameter), 10, 32)
+	highestUsedTimeline, err := strconv.ParseUint(i.param(postgresql.TimelineParameter), 10, 32)
 	if err != nil {
 		return fmt.Errorf("the parameter %s is invalid: %w", postgresql.TimelineParameter, err)
 	}
 	s := i.newServer()
 	if !s.Recovery.IsRunning() {
-		if _, err := i.readStoppedCluster(ctx); err != nil {
+		if err := i.prepareRecovery(ctx, *found); err != nil {
 			return err
 		}
-		if _, err := i.prepare(ctx, *found); err != nil {
-			return err
-		}
-		if o, _ := i.origin(); o.IsRewinding && found.IsRestored { // the restore has replaced that data
-			if err := i.storeFile(originFile, origin{}); err != nil {
-				return err
-			}
-		}
-		if err := s.Recovery.Begin(ctx, uint32(used)); err != nil {
+		if err := s.Recovery.Begin(ctx, uint32(highestUsedTimeline)); err != nil {
 			return err
 		}
 	}
@@ -81,7 +75,23 @@ func (i *instance) recoverData(ctx context.Context, found *postgresql.Installati
 	return err
 }
 
-// adoptData runs ActionAdopt.
+// prepareRecovery stops this node's server for ActionRecover, provided that the cluster runs no instance.
+func (i *instance) prepareRecovery(ctx context.Context, found postgresql.Installation) error {
+	if _, err := i.readStoppedCluster(ctx); err != nil {
+		return err
+	}
+	if _, err := i.prepare(ctx, found); err != nil {
+		return err
+	}
+	// The restore has replaced the data of an interrupted rewind. With that mark, it would still count as incomplete.
+	if o, _ := i.origin(); o.IsRewinding && found.IsRestored {
+		return i.storeFile(originFile, origin{})
+	}
+	return nil
+}
+
+// adoptData runs ActionAdopt, which records this node as a cleanly stopped primary. That leaves all other data behind,
+// so it fails if the database or the recovered data has changed since the command has inspected them.
 func (i *instance) adoptData(ctx context.Context, found postgresql.Installation) error {
 	v, err := i.readStoppedCluster(ctx)
 	if err != nil {
@@ -111,11 +121,12 @@ func (i *instance) adoptData(ctx context.Context, found postgresql.Installation)
 		return err
 	}
 	// No other node can be promoted under this record, so this one may start without an absent peer.
-	return errors.Join(i.storeFile(recordFile, i.recordCopy().with(next, true)),
+	return errors.Join(i.storeFile(recordFile, i.recordCopy().with(next, soleClaim)),
 		i.storeFile(originFile, origin{RecordID: next.ID, Overrides: next.Overrides}))
 }
 
-// acceptAdoption stores the record of another node's adoption, before this node's data is moved aside.
+// acceptAdoption stores the record of another node's adoption, before this node's data is moved aside. That ends any
+// sole claim of this node, under which it could start alone with its old record. The result says which files stay.
 func (i *instance) acceptAdoption(ctx context.Context, found postgresql.Installation) (server.Keep, error) {
 	v, err := i.readStoppedCluster(ctx)
 	if err != nil {
@@ -124,8 +135,9 @@ func (i *instance) acceptAdoption(ctx context.Context, found postgresql.Installa
 	if !v.Record.HasPrimary() || v.Record.Primary == i.node() {
 		return server.Keep{}, errors.New("the record names no other node whose data has been adopted")
 	}
+	// Without a system identifier, nothing shows that the configuration files are those of this database.
 	keep := server.Keep{Configuration: v.Record.KeepsConfiguration(found.Data()) && found.System != ""}
-	return keep, i.storeFile(recordFile, i.recordCopy().with(v.Record, false))
+	return keep, i.storeFile(recordFile, i.recordCopy().with(v.Record, noNewClaim))
 }
 
 // isRestored reports whether an administrator has restored a backup into the data directory for a recovery. A start as

@@ -62,7 +62,8 @@ func (i *instance) readModel(ctx context.Context) (*model.Cluster, error) {
 	return model.Unpack(doc, time.Now().Unix())
 }
 
-// readCluster reads the CIB. If this node has a later record than the CIB, the view has that one.
+// readCluster reads the CIB. If this node has a later record than the CIB, the view has that one. An election under the
+// older record would not know where the latest commits are.
 func (i *instance) readCluster(ctx context.Context) (*view, error) {
 	unpacked, err := i.readModel(ctx)
 	if err != nil {
@@ -156,16 +157,23 @@ func (i *instance) report(ctx context.Context, v *view, s postgresql.Status, sco
 	return i.setScore(ctx, v, score)
 }
 
-// election returns the election with this node as the candidate. binding is as in postgresql.Election.
-func (i *instance) election(v *view, binding bool) postgresql.Election {
+// bindingElection returns the election that can permit this node's promotion. It counts only sealed reports.
+func (i *instance) bindingElection(v *view) postgresql.Election {
+	e := i.unsealedElection(v)
+	e.Binding = true
+	return e
+}
+
+// unsealedElection returns the election with this node as the candidate, in which unsealed reports count too. Those can
+// still change, so its verdict is only a forecast, unless all instances are stopped.
+func (i *instance) unsealedElection(v *view) postgresql.Election {
 	c := i.recordCopy()
 	return postgresql.Election{
-		Cluster:     v.Cluster,
-		Candidate:   i.node(),
-		Quorum:      i.quorumRule(),
-		Binding:     binding,
-		WroteRecord: c.Written && c.record().Decision() == v.Record.Decision(),
-		HasFailed:   i.hasFailedPromotion(v.Record),
-		From:        i.params.From,
+		Cluster:      v.Cluster,
+		Candidate:    i.node(),
+		Quorum:       i.quorumRule(),
+		HasSoleClaim: c.HasSoleClaim && c.record().Decision() == v.Record.Decision(),
+		HasFailed:    i.hasFailedPromotion(v.Record),
+		From:         i.params.From,
 	}
 }

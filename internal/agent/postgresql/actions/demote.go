@@ -11,14 +11,14 @@ import (
 	"gpcs/internal/agent/postgresql/server"
 )
 
-// demote shuts the primary down, which sends its last WAL to the standbys, and starts it as a standby; see
-// keepsUnlogged for the exception. The shutdown needs no cluster, so it also works without quorum.
+// demote shuts the primary down, which sends its last WAL to the standbys. It then records the shutdown, and reports
+// its data for the election. The shutdown needs no cluster, so it also works without quorum.
 func (i *instance) demote(ctx context.Context) error {
-	wasHealthy := i.isRunningPrimary()
+	wasRunningPrimary := i.isRunningPrimary()
 	if i.isRunningStandby() {
 		return nil
 	}
-	if wasHealthy {
+	if wasRunningPrimary {
 		i.disconnectAbsentStandbys(ctx)
 	}
 	if err := i.shutDown(ctx); err != nil || i.session == nil {
@@ -28,6 +28,7 @@ func (i *instance) demote(ctx context.Context) error {
 		return err
 	}
 	control, controlErr := i.server.Data.ReadControl(ctx)
+	// Whoever starts the server from here on must not get a second primary.
 	if err := i.server.Data.MarkStandby(); err != nil {
 		i.logf("%v", err) // the next start tries again
 	}
@@ -36,14 +37,16 @@ func (i *instance) demote(ctx context.Context) error {
 		return i.tolerate(err)
 	}
 	if v.isDeleted() {
-		i.releaseOrphan(ctx, v, wasHealthy)
+		i.releaseOrphan(ctx, v, wasRunningPrimary)
 		return i.leaveServerStopped()
 	}
 	var recordErr error
-	if controlErr == nil && control.IsShutDown() {
+	if controlErr == nil && control.IsShutDown() { // after a crash, the last checkpoint is not the end of the WAL
 		recordErr = i.recordShutdown(ctx, v, control)
 	}
-	if wasHealthy && !i.isAboutToStop() && !i.keepsUnlogged(ctx, v.Record) {
+	// As a standby, the server can pass its last WAL on to the successor, and then follow it. A start would empty its
+	// unlogged tables, so it stays stopped if it may resume with them.
+	if wasRunningPrimary && !i.isAboutToStop() && !i.keepsUnlogged(ctx, v.Record) {
 		if err := i.startStandby(ctx); err != nil {
 			i.logf("%v", err) // the next notification or monitor tries again, and reports the result
 		}
@@ -84,7 +87,8 @@ func (i *instance) isAboutToStop() bool {
 	return isBeforeStop && slices.Contains(strings.Fields(i.meta("notify_stop_uname")), i.node())
 }
 
-// disconnectAbsentStandbys ends the connections for which a shutdown would wait in vain.
+// disconnectAbsentStandbys ends the connections of the nodes whose instances do not follow this primary, such as lost
+// nodes. A shutdown waits until each connection has received the last WAL, and clients cannot write in that time.
 func (i *instance) disconnectAbsentStandbys(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()

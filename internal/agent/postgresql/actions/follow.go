@@ -17,9 +17,12 @@ const (
 	connectTime = 2 * time.Second
 	// quietTime is how long it tries before its status quotes the server's log.
 	quietTime = 15 * time.Second
+	// streamingWait is how long an action waits for a new connection, so that it can publish the state Streaming.
+	streamingWait = time.Second
 )
 
-// follow makes the instance a standby of the running primary.
+// follow takes the next step towards streaming from the running primary, and publishes the status and the score. It
+// connects the server if that is known to be safe. Otherwise it starts a job, and a later call uses the result.
 func (i *instance) follow(ctx context.Context, v *view) error {
 	primary, err := i.peer(v.Record, v.Record.Primary)
 	if err != nil {
@@ -61,22 +64,13 @@ func (i *instance) follow(ctx context.Context, v *view) error {
 		status.DelaysReplay = true
 		status.Note = ""
 	case isConnecting:
-		// The job finds out whether the data must be rewound or copied.
-		needsJob := !isAttached || waited > connectTime
-		if needsJob && job.isDue(v.Record) && !v.me.IsUnmanaged {
-			if err := i.startJob(v, taskRejoin, postgresql.Connecting); err != nil {
-				return err
-			}
-		}
-		if job.isRejoinFor(v.Record) && job.Error != "" {
-			status.State = postgresql.Stuck
-			status.Note = job.Error
-		} else if isAttached && waited > quietTime && status.Note == "" {
-			status.Note = i.server.Log.ConnectionProblem()
+		status, err = i.pursueConnection(v, status, job, isAttached, waited)
+		if err != nil {
+			return err
 		}
 	case job.Task != taskRejoin && job.Error != "": // a failed rejoin no longer matters to a connected standby
 		status.Note = job.Error
-	case !job.isActive && job.Task != "":
+	case !job.isActive && job.Task != "": // the job has ended, and has nothing more to report
 		cleanupErr = i.runDir.remove(jobFile)
 	}
 	isSteady := status.State == postgresql.Streaming && !job.isActive
@@ -88,6 +82,26 @@ func (i *instance) follow(ctx context.Context, v *view) error {
 		return err
 	}
 	return i.setScore(ctx, v, postgresql.StandbyScore(v.Record, *v.me, i.params.MaxLag))
+}
+
+// pursueConnection handles a standby that has not been streaming for the time waited. It starts a job that finds out
+// whether the data must be rewound or copied, and returns the status with the known cause. last is the latest job.
+func (i *instance) pursueConnection(v *view, status postgresql.Status, last job, isAttached bool,
+	waited time.Duration) (postgresql.Status, error) {
+	// An attached server normally connects by itself. It cannot if the primary no longer has the WAL that it needs.
+	needsJob := !isAttached || waited > connectTime
+	if needsJob && last.isDue(v.Record) && !v.me.IsUnmanaged {
+		if err := i.startJob(v, taskRejoin, postgresql.Connecting); err != nil {
+			return status, err
+		}
+	}
+	if last.isRejoinFor(v.Record) && last.Error != "" {
+		status.State = postgresql.Stuck
+		status.Note = last.Error
+	} else if isAttached && waited > quietTime && status.Note == "" {
+		status.Note = i.server.Log.ConnectionProblem()
+	}
+	return status, nil
 }
 
 // reportStuck publishes why the instance cannot follow the primary.
@@ -111,6 +125,7 @@ func (i *instance) isAttached(ctx context.Context, primary server.Peer) (isAttac
 // shows that, or a job has just compared the histories. PostgreSQL itself compares only timeline IDs and positions.
 func (i *instance) attach(ctx context.Context, v *view, primary server.Peer) (isAttached bool, err error) {
 	job := i.currentJob()
+	// A job's comparison permits one connection. It says nothing about the data that the server has afterwards.
 	isApproved := job.isRejoinFor(v.Record) && job.IsDone && !job.IsUsed
 	data, _ := i.identify(ctx)
 	if err := i.checkOwnership(v, data); err != nil || !data.IsUsed() {
@@ -133,7 +148,7 @@ func (i *instance) attach(ctx context.Context, v *view, primary server.Peer) (is
 	if err := i.connect(v, primary); err != nil {
 		return false, err
 	}
-	_, err = server.PollFor(ctx, time.Second, func() (bool, error) {
+	_, err = server.PollFor(ctx, streamingWait, func() (bool, error) {
 		state, _ := i.server.SQL.ReadStandby(ctx) // the caller reports an error
 		return state.Streaming, nil
 	})
@@ -160,13 +175,11 @@ func (i *instance) readStandby(ctx context.Context, v *view) (postgresql.Status,
 	state, err := i.server.SQL.ReadStandby(ctx)
 	refusal, lasted := i.refusal(ctx, err)
 	if err != nil {
-		switch availability := i.server.Sessions.Ping(ctx); {
-		case refusal == postgresql.Stopping && lasted > postgresql.RefusalTime && i.session.ExpectsServer:
-			return postgresql.Status{}, errors.New("PostgreSQL was told to stop outside the cluster")
-		case availability == server.Silent && i.session.ExpectsServer:
-			silence := fmt.Errorf("PostgreSQL does not respond: %w", err)
-			return postgresql.Status{}, errors.Join(i.server.Processes.CheckAlive(), silence)
-		case availability != server.Accepting: // it is still recovering
+		availability := i.server.Sessions.Ping(ctx)
+		if err := i.checkUnqueryableStandby(err, availability, refusal, lasted); err != nil {
+			return postgresql.Status{}, err
+		}
+		if availability != server.Accepting { // it is still recovering
 			return postgresql.Status{State: postgresql.Connecting}, nil
 		}
 	}
@@ -192,13 +205,30 @@ func (i *instance) readStandby(ctx context.Context, v *view) (postgresql.Status,
 	case state.Streaming:
 		status.State = postgresql.Streaming
 		status.Lag = postgresql.RoundLag(int64(state.Known-state.Replayed), i.params.MaxLag)
-	case state.IsHeld() && !state.ReplayNeedsRestart():
+	case state.IsHeld() && !state.ReplayNeedsRestart(): // it does not reconnect until its replay continues
 		return i.releaseForReconnect(ctx, v, state, status)
 	}
 	return status, nil
 }
 
-// startWatch makes sure that a server that is started by hand in place of this one gets its upstream.
+// checkUnqueryableStandby returns an error if a standby whose query has failed needs a recovery by the cluster. That is
+// so only if it is stuck in a shutdown, or does not respond at all. One that refuses sessions may still be
+// recovering, which a restart would only prolong. lasted is for how long it has refused them in the same way.
+func (i *instance) checkUnqueryableStandby(queryErr error, availability server.Availability,
+	refusal postgresql.Refusal, lasted time.Duration) error {
+	switch {
+	case !i.session.ExpectsServer: // a job may have stopped it
+		return nil
+	case refusal == postgresql.Stopping && lasted > postgresql.RefusalTime:
+		return errors.New("PostgreSQL was told to stop outside the cluster")
+	case availability == server.Silent:
+		return errors.Join(i.server.Processes.CheckAlive(), fmt.Errorf("PostgreSQL does not respond: %w", queryErr))
+	}
+	return nil
+}
+
+// startWatch makes sure that a server that is started by hand in place of this one gets its upstream. The agent hides
+// that setting from other servers, because a copy of the database could confirm commits in this node's name.
 func (i *instance) startWatch() {
 	if i.isActive(watchProcess) {
 		return
@@ -234,15 +264,16 @@ func (i *instance) awaitsDelay(ctx context.Context, v *view) bool {
 	return err == nil && state.IsDelayed
 }
 
-// restartReason returns why a standby must restart, or "". One that is not sound may not start again, so it restarts
-// only if the primary has raised a limit.
+// restartReason returns why a standby must restart, or "". A standby with a problem in its configuration or data may
+// not start again, so it restarts only if it can no longer replay anyway.
 func restartReason(state server.StandbyState, status postgresql.Status) string {
 	switch {
-	case state.IsOutgrown:
+	case state.IsOutgrown: // PostgreSQL has paused the replay, and a start raises the limit
 		return "the primary has raised a limit that must not be lower on a standby"
 	case state.HasTarget && status.IsSound():
 		return "a recovery target would end the replay"
 	case state.IsStartedByHand && status.IsSound():
+		// It lacks the settings that the agent enforces. With its own restore_command, it could advance after a seal.
 		return "PostgreSQL was started outside the cluster"
 	}
 	return ""

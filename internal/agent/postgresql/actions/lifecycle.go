@@ -88,10 +88,13 @@ func (i *instance) tolerate(err error) error {
 // startTime is how long an action waits for the server to accept connections.
 const startTime = 2 * time.Second
 
-// launch configures and starts the stopped server in the role that its data directory has. settings are as for
-// Lifecycle.Start.
+// abortAtOnce is the limit with which Lifecycle.Stop does not wait for a clean shutdown.
+const abortAtOnce time.Duration = 0
+
+// launch configures and starts the stopped server in the role that its data directory has. Each of the settings has the
+// form name=value, and is added to the server's command line.
 func (i *instance) launch(ctx context.Context, settings ...string) error {
-	if err := i.server.Lifecycle.Stop(ctx, 0); err != nil { // a killed server can leave processes
+	if err := i.server.Lifecycle.Stop(ctx, abortAtOnce); err != nil { // a killed server can leave processes
 		return err
 	}
 	control, err := i.server.Data.ReadControl(ctx)
@@ -111,7 +114,7 @@ func (i *instance) launch(ctx context.Context, settings ...string) error {
 // launchStandby starts the stopped server as a standby without an upstream.
 func (i *instance) launchStandby(ctx context.Context) error {
 	err := errors.Join(
-		i.server.Lifecycle.Stop(ctx, 0),
+		i.server.Lifecycle.Stop(ctx, abortAtOnce),
 		i.server.Data.MarkStandby(),
 		i.server.Slots.RemoveStandbySlots(),
 		i.server.Stash.Restore(),
@@ -164,7 +167,7 @@ func (i *instance) stop(ctx context.Context) error {
 }
 
 // leaveCluster deletes the attributes of a stopped instance. The status goes last, because saveMembership reads it.
-// wasPrimary is as for releaseOrphan.
+// wasPrimary is true if the server ran as the primary until this action.
 func (i *instance) leaveCluster(ctx context.Context, wasPrimary bool) error {
 	if err := i.setAttribute(ctx, i.scoreAttribute(), ""); err != nil {
 		return err

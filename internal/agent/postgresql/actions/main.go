@@ -1,6 +1,3 @@
-// Package actions implements the OCF actions of the agent ocf:gpcs:postgresql. It gathers the facts from the CIB and
-// the local server, lets package postgresql decide, and applies the result. Work of unbounded duration runs as a job in
-// a separate process.
 package actions
 
 import (

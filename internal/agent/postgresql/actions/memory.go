@@ -22,10 +22,10 @@ const (
 // recordCopy is the last record that this node has seen. It replaces an older one in the CIB.
 type recordCopy struct {
 	Record string `json:"record"`
-	// Written is true if this node wrote it, the cluster acknowledged that, and no other node can be promoted under it.
-	// The node may then start without its absent peers. writeRecord and an adoption set the flag. withdrawSoleClaim
-	// clears it, and so does any other record that the node sees.
-	Written bool `json:"written,omitempty"`
+	// HasSoleClaim is true if this node wrote it, the cluster acknowledged that, and no other node can be promoted
+	// under it. The node may then start without its absent peers. writeRecord and an adoption set the flag.
+	// withdrawSoleClaim clears it, and so does any other record that the node sees.
+	HasSoleClaim bool `json:"written,omitempty"`
 	// Earlier has the last records that this node has seen of earlier timelines; see postgresql.Record.CheckRewind.
 	Earlier []string `json:"earlier,omitempty"`
 }
@@ -35,17 +35,27 @@ func (c recordCopy) record() postgresql.Record {
 	return r
 }
 
-// with returns the copy that replaces c when the node sees a record. isWritten sets Written, which otherwise survives
-// only a change of the confirmed position.
-func (c recordCopy) with(r postgresql.Record, isWritten bool) recordCopy {
+// claim says whether a node may later trust its copy of a record while the other nodes are absent.
+type claim int
+
+const (
+	// noNewClaim keeps a sole claim only if nothing but the confirmed position has changed.
+	noNewClaim claim = iota
+	// soleClaim is for a record that this node has just written, and under which no other node can be promoted.
+	soleClaim
+)
+
+// with returns the copy that replaces c when the node sees a record.
+func (c recordCopy) with(r postgresql.Record, newClaim claim) recordCopy {
 	const maxEarlier = 16
 	old := c.record()
+	// A promotion resets the lowest position, but checkRewind still needs that of the old timeline.
 	if old.Timeline != r.Timeline && old.Lowest() != 0 {
 		kept := c.Earlier[max(len(c.Earlier)-maxEarlier+1, 0):]
 		c.Earlier = append(kept, c.Record)
 	}
-	staysWritten := c.Written && old.Decision() == r.Decision()
-	c.Written = isWritten || staysWritten
+	keepsClaim := c.HasSoleClaim && old.Decision() == r.Decision()
+	c.HasSoleClaim = newClaim == soleClaim || keepsClaim
 	c.Record = r.String()
 	return c
 }
@@ -53,7 +63,7 @@ func (c recordCopy) with(r postgresql.Record, isWritten bool) recordCopy {
 // checkRewind returns an error if a rewind would undo commits that the cluster has promised to keep.
 func (i *instance) checkRewind(r postgresql.Record, data postgresql.Data, fork wal.LSN) error {
 	var earlier []postgresql.Record
-	for _, text := range i.recordCopy().with(r, false).Earlier {
+	for _, text := range i.recordCopy().with(r, noNewClaim).Earlier {
 		earlier = append(earlier, recordCopy{Record: text}.record())
 	}
 	if err := r.CheckRewind(data, fork, earlier); err != nil {

@@ -12,7 +12,8 @@ import (
 	"gpcs/internal/agent/postgresql/server"
 )
 
-// monitorPrimary checks a server that accepts writes.
+// monitorPrimary checks a server that accepts writes. One that the cluster has not promoted is a failure, because the
+// record does not cover its commits.
 func (i *instance) monitorPrimary(ctx context.Context) error {
 	if !i.isPromoted() {
 		return failure{failedPromoted, errors.New("PostgreSQL runs as a primary, but the cluster has not promoted it")}
@@ -39,8 +40,9 @@ func (i *instance) restorePrimaryAttributes(ctx context.Context) error {
 	return nil
 }
 
-// notifyPrimary handles a notification on the primary. It does not query a server that has failed. If that hangs, the
-// failure can expire before its recovery begins.
+// notifyPrimary handles a notification on the primary. It does not query a server whose monitor has failed, because the
+// query can hang, and the recovery waits for the notification. If the resource's failure-timeout passed in that time,
+// the failed primary would stay in place.
 func (i *instance) notifyPrimary(ctx context.Context, event string) error {
 	if i.currentJob().isRestarting() || i.session.HasFailed || !i.server.Processes.IsRunning() {
 		return nil
@@ -50,8 +52,11 @@ func (i *instance) notifyPrimary(ctx context.Context, event string) error {
 		ctx, cancel := context.WithTimeout(ctx, i.timeout()/2)
 		defer cancel()
 		return i.server.SQL.Checkpoint(ctx)
-	case event == "post-promote" && !i.currentJob().isActive: // pg_rewind needs it
-		return i.startJob(&view{}, taskCheckpoint, postgresql.Primary)
+	case event == "post-promote" && !i.currentJob().isActive:
+		// The control file shows the new timeline only after a checkpoint. pg_rewind reads it from there, so the old
+		// primary cannot rejoin before that.
+		withoutRecord := &view{} // a checkpoint does not depend on the record
+		return i.startJob(withoutRecord, taskCheckpoint, postgresql.Primary)
 	case event == "post-stop": // commits may be waiting for the standby that has stopped
 		return i.tendPrimary(ctx)
 	}
@@ -77,7 +82,7 @@ func (i *instance) tendPrimary(ctx context.Context) error {
 		return errors.New("the record has been reset, so the cluster chooses its primary again")
 	case v.Record.Primary != i.node(): // any further commit would be lost, so the stop cannot wait for the cluster
 		replaced := fmt.Errorf("the cluster has promoted %s instead", v.Record.Primary)
-		return errors.Join(replaced, i.server.Lifecycle.Stop(ctx, 0))
+		return errors.Join(replaced, i.server.Lifecycle.Stop(ctx, abortAtOnce))
 	}
 	if taken, err := i.takeRequest(ctx, v); taken || err != nil {
 		return err

@@ -22,7 +22,7 @@ func (i *instance) promote(ctx context.Context) error {
 	switch {
 	case i.session == nil:
 		return failure{notRunning, errors.New("the instance is not started")}
-	case i.session.IsPrimary:
+	case i.session.IsPrimary: // the scheduler can promote a running primary again after a reload
 		return i.server.Processes.CheckAlive()
 	}
 	v, verdict, err := i.elect(ctx)
@@ -95,7 +95,7 @@ func (i *instance) elect(ctx context.Context) (*view, postgresql.Verdict, error)
 				return false, err
 			}
 		}
-		verdict = i.election(v, true).Decide()
+		verdict = i.bindingElection(v).Decide()
 		return verdict.Outcome != postgresql.Undecided, nil
 	})
 	if err != nil {
@@ -109,7 +109,7 @@ func (i *instance) elect(ctx context.Context) (*view, postgresql.Verdict, error)
 	return v, verdict, nil
 }
 
-// timelines returns the local WAL and the ID of its highest timeline.
+// timelines returns the local WAL and the ID of its highest timeline. PostgreSQL gives a new timeline the next ID.
 func (i *instance) timelines(ctx context.Context) (log wal.Log, highest uint32, err error) {
 	control, err := i.server.Data.ReadControl(ctx)
 	if err != nil {
@@ -120,13 +120,14 @@ func (i *instance) timelines(ctx context.Context) (log wal.Log, highest uint32, 
 	return log, slices.Max(append(ids, log.CheckpointTimeline)), err
 }
 
-// recordPromotion stores this node as the primary, with the timeline that its promotion will begin.
+// recordPromotion stores this node as the primary, with the timeline that its promotion will begin. The record comes
+// before the promotion, so that no other node begins a timeline with the same ID if this one crashes in between.
 func (i *instance) recordPromotion(ctx context.Context, v *view, verdict postgresql.Verdict) error {
 	_, highest, err := i.timelines(ctx)
 	if err != nil {
 		return err
 	}
-	election := i.election(v, true)
+	election := i.bindingElection(v)
 	timeline := i.chooseTimeline(ctx, v.Record, verdict, highest)
 	next := election.Promotion(verdict, i.params.Mode, timeline)
 	next.Port, err = i.server.Processes.Port()
@@ -139,7 +140,8 @@ func (i *instance) recordPromotion(ctx context.Context, v *view, verdict postgre
 	return i.recordPrimary(ctx, v, verdict, next)
 }
 
-// recordPrimary stores a record that names this node as the primary, and makes it the origin of the data.
+// recordPrimary stores a record that names this node as the primary, and makes it the origin of the data. Without that
+// origin, the data could count as written outside the cluster once another node is the primary, and be replaced.
 func (i *instance) recordPrimary(ctx context.Context, v *view, verdict postgresql.Verdict,
 	next postgresql.Record) error {
 	if err := i.assertElected(v, verdict); err != nil {
@@ -188,7 +190,7 @@ func (i *instance) completePromotion(ctx context.Context, v *view) error {
 		return err
 	}
 	if err := v.Record.CheckFork(history); err != nil {
-		return errors.Join(err, i.server.Lifecycle.Stop(ctx, 0))
+		return errors.Join(err, i.server.Lifecycle.Stop(ctx, abortAtOnce))
 	}
 	completed := v.Record
 	completed.Timeline = history.Last()

@@ -11,7 +11,8 @@ import (
 
 // This file changes the record in the CIB, and keeps this node's copy of it current.
 
-// syncCluster reads the CIB, and brings the older of its record and this node's copy up to date.
+// syncCluster reads the CIB, and brings the older of its record and this node's copy up to date. The CIB can go back in
+// time, as when that of another partition wins. The nodes' copies are then all that is left of the latest record.
 func (i *instance) syncCluster(ctx context.Context) (*view, error) {
 	v, err := i.readCluster(ctx)
 	if err != nil || v.isDeleted() { // a deleted resource must not get its record back
@@ -21,12 +22,13 @@ func (i *instance) syncCluster(ctx context.Context) (*view, error) {
 		return i.restoreRecord(ctx, v)
 	}
 	if v.Record.HasPrimary() && i.recordCopy().Record != v.Record.String() {
-		i.keepCopy(v.Record, false)
+		i.keepCopy(v.Record, noNewClaim)
 	}
 	return v, nil
 }
 
-// restoreRecord replaces the outdated record in the CIB with that of the view.
+// restoreRecord replaces the outdated or damaged record in the CIB with this node's copy, which the view has. A node
+// without that copy could otherwise win an election under the old record, although it lacks later commits.
 func (i *instance) restoreRecord(ctx context.Context, v *view) (*view, error) {
 	i.logf("the CIB has an outdated record; restoring this node's copy")
 	err := i.replaceRecord(ctx, v, v.Record)
@@ -38,10 +40,10 @@ func (i *instance) restoreRecord(ctx context.Context, v *view) (*view, error) {
 	return v, err
 }
 
-// keepCopy stores a record on this node's disk. isWritten is as for recordCopy.with. An error is only logged, because
-// the CIB has the record, and each syncCluster tries again.
-func (i *instance) keepCopy(r postgresql.Record, isWritten bool) {
-	if err := i.storeFile(recordFile, i.recordCopy().with(r, isWritten)); err != nil {
+// keepCopy stores a record on this node's disk, from where it can replace an outdated one in the CIB. An error is only
+// logged, because the CIB has the record, and each syncCluster tries again.
+func (i *instance) keepCopy(r postgresql.Record, newClaim claim) {
+	if err := i.storeFile(recordFile, i.recordCopy().with(r, newClaim)); err != nil {
 		i.logf("cannot keep a copy of the record: %v", err)
 	}
 }
@@ -91,8 +93,10 @@ func (i *instance) writeRecord(ctx context.Context, v *view, r postgresql.Record
 	if err := i.updateSession(func(s *session) { s.Written = "" }); err != nil {
 		return err
 	}
-	permitsSuccessor := v.PermitsSuccessor(r)
-	if permitsSuccessor {
+	// A claim is withdrawn before the record changes, and is made only afterwards. A crash thus leaves no false one.
+	newClaim := soleClaim
+	if v.PermitsSuccessor(r) {
+		newClaim = noNewClaim
 		if err := i.withdrawSoleClaim(); err != nil {
 			return err
 		}
@@ -102,7 +106,7 @@ func (i *instance) writeRecord(ctx context.Context, v *view, r postgresql.Record
 	}
 	i.logf("recorded %s", r)
 	v.Record = r
-	i.keepCopy(r, !permitsSuccessor)
+	i.keepCopy(r, newClaim)
 	return i.updateSession(func(s *session) { s.Written = r.Decision() })
 }
 
@@ -119,11 +123,11 @@ func (i *instance) isRecordedPrimary(v *view) bool {
 // otherwise start alone later, and trust its outdated copy of the record.
 func (i *instance) withdrawSoleClaim() error {
 	c := i.recordCopy()
-	// A file that release 0.4.0 has stored can have Written with any record. Elections ignore the flag unless the
+	// A file that release 0.4.0 has stored can have the claim with any record. Elections ignore the flag unless the
 	// primary ran alone, so it is left as it is, and a full disk does not prevent the seal.
-	if !c.Written || !c.record().HasLonePrimary() {
+	if !c.HasSoleClaim || !c.record().HasLonePrimary() {
 		return nil
 	}
-	c.Written = false
+	c.HasSoleClaim = false
 	return i.storeFile(recordFile, c)
 }

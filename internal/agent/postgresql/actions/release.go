@@ -25,7 +25,8 @@ func isConfigured(c *model.Cluster, primitive string) bool {
 }
 
 // releaseOrphan finishes an instance that has outlived its resource. wasPrimary is true if it ran as the primary until
-// this action. A server that was stopped in maintenance mode may have been replaced by hand.
+// this action. Only then is its server released: one that was stopped in maintenance mode may have been replaced by
+// hand.
 func (i *instance) releaseOrphan(ctx context.Context, v *view, wasPrimary bool) {
 	err := i.keepReleasedRecord(v.Record)
 	isReleased := err == nil && wasPrimary && v.MayReleaseRunning(i.node())
@@ -45,12 +46,12 @@ func (i *instance) keepReleasedRecord(r postgresql.Record) error {
 	if !r.HasPrimary() {
 		return nil
 	}
-	return i.storeFile(recordFile, i.recordCopy().with(r.Released(), false))
+	return i.storeFile(recordFile, i.recordCopy().with(r.Released(), noNewClaim))
 }
 
 // releaseActions has the actions that print a postgresql.Release.
 var releaseActions = map[string]func(*instance, context.Context) (postgresql.Release, error){
-	postgresql.ActionLeave:        (*instance).release,
+	postgresql.ActionLeave:        (*instance).leave,
 	postgresql.ActionRelease:      (*instance).release,
 	postgresql.ActionRecall:       (*instance).recall,
 	postgresql.ActionForceRelease: (*instance).forceRelease,
@@ -128,37 +129,56 @@ func errStillManaged(primitive string) error {
 	return fmt.Errorf("the cluster still manages '%s'", primitive)
 }
 
-// release runs ActionLeave or ActionRelease.
-func (i *instance) release(ctx context.Context) (result postgresql.Release, err error) {
-	v, err := i.readDeletedCluster(ctx)
+// leave runs ActionLeave on a node that is not the recorded primary. It returns the node's record and report, which the
+// command passes on to the primary's election. It also gives up the node's right to succeed that primary.
+func (i *instance) leave(ctx context.Context) (result postgresql.Release, err error) {
+	v, err := i.readDeletedClusterWithReport(ctx)
 	if err != nil {
 		return result, err
 	}
+	result = postgresql.Release{Record: v.Record.String(), Status: v.me.Status.String()}
+	return result, i.keepReleasedRecord(v.Record)
+}
+
+// release runs ActionRelease on the recorded primary. It releases the server only if that would win an election, so
+// that the administrator is not handed a database that lacks commits. It does not start the server.
+func (i *instance) release(ctx context.Context) (result postgresql.Release, err error) {
+	v, err := i.readDeletedClusterWithReport(ctx)
+	if err != nil {
+		return result, err
+	}
+	if i.server.Processes.Exist() {
+		return result, errors.New("its server has been started outside the cluster")
+	}
+	// All instances are stopped, so their reports are final without a seal.
+	if err := i.unsealedElection(v).CheckRelease(); err != nil {
+		return result, err
+	}
+	return i.releaseServer(ctx, v.Record)
+}
+
+// readDeletedClusterWithReport adds the status that this node's instance would publish to the result of
+// readDeletedCluster. It fails if another resource has taken over the data directory.
+func (i *instance) readDeletedClusterWithReport(ctx context.Context) (*view, error) {
+	v, err := i.readDeletedCluster(ctx)
+	if err != nil {
+		return nil, err
+	}
 	data, _, _ := i.describe(ctx, v.Record) // the kind shows an error
 	if err := i.refuseRival(i.configuredRival(ctx, v, data)); err != nil {
-		return result, err
+		return nil, err
 	}
 	v.me.Status = postgresql.Status{
 		State:            postgresql.Waiting,
 		Data:             data,
 		HasCurrentRecord: i.hasSavedMembership(ctx, v),
 	}
-	if i.Action == postgresql.ActionLeave {
-		result = postgresql.Release{Record: v.Record.String(), Status: v.me.Status.String()}
-		return result, i.keepReleasedRecord(v.Record)
-	}
-	if i.server.Processes.Exist() {
-		return result, errors.New("its server has been started outside the cluster")
-	}
-	// All instances are stopped, so their reports are final without a seal.
-	if err := i.election(v, false).CheckRelease(); err != nil {
-		return result, err
-	}
-	return i.releaseServer(ctx, v.Record)
+	return v, nil
 }
 
-// readDeletedCluster returns the cluster with the latest record, provided that the resource is gone and has no instance
-// here.
+// readDeletedCluster returns the cluster of a deleted resource. The CIB no longer has its record or any report, so the
+// command passes them in a parameter. A later copy of the record on any node takes precedence. It fails if the resource
+// is configured again or still has an instance here, because the cluster then decides about the server.
 func (i *instance) readDeletedCluster(ctx context.Context) (*view, error) {
 	var deletion postgresql.Deletion
 	if err := json.Unmarshal([]byte(i.param(postgresql.DeletionParameter)), &deletion); err != nil {

@@ -129,7 +129,8 @@ func (i *instance) releaseForReconnect(ctx context.Context, v *view, state serve
 		}
 		status.Note = "it reconnects only after its replay has caught up, which waits for " + cause
 	}
-	waited, err := i.disconnectedFor(true)
+	const isDisconnected = true
+	waited, err := i.disconnectedFor(isDisconnected)
 	if err != nil {
 		return status, err
 	}

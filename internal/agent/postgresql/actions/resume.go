@@ -36,7 +36,8 @@ func (i *instance) shutdownWithUnloggedData(ctx context.Context) (control server
 }
 
 // resumedRecord returns the record under which the elected candidate starts without a recovery, or false if it is
-// promoted as usual.
+// promoted as usual. A resumed primary begins no new timeline, so nothing would show a fork. It therefore resumes only
+// if that saves unlogged data, and if neither a node nor the archive has WAL from after its shutdown.
 func (i *instance) resumedRecord(ctx context.Context, v *view, verdict postgresql.Verdict) (postgresql.Record, bool) {
 	isFirstStart := !v.Record.HasPrimary()
 	if !isFirstStart && v.Record.Primary != i.node() {
@@ -46,7 +47,7 @@ func (i *instance) resumedRecord(ctx context.Context, v *view, verdict postgresq
 	if !ok || control.HasMinimalWAL() { // prepareCandidate refuses the latter at a first start
 		return postgresql.Record{}, false
 	}
-	e := i.election(v, true)
+	e := i.bindingElection(v)
 	if !e.CanResume(verdict, control.Checkpoint()) {
 		i.logf("emptying the unlogged tables, because another node may have WAL from after this node's shutdown")
 		return postgresql.Record{}, false
@@ -63,7 +64,8 @@ func (i *instance) resumedRecord(ctx context.Context, v *view, verdict postgresq
 	return v.Record.Resumed(), true
 }
 
-// resume records that the primary runs again, and starts its server on the same timeline.
+// resume records that the primary runs again, and starts its server on the same timeline. The record comes first,
+// because its final position would let another node take over without the commits that follow.
 func (i *instance) resume(ctx context.Context, v *view, verdict postgresql.Verdict, next postgresql.Record) error {
 	if err := errors.Join(i.cancelJob(ctx), i.kill(ctx, archiveProcess)); err != nil {
 		return err

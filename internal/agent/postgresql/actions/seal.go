@@ -12,12 +12,17 @@ import (
 // This file seals an instance before a promotion. A sealed instance confirms no further commit under the current
 // record, so its report stays true even if the old primary is still running.
 
+// disconnectTime is how long a standby may take to end its connection before its server is stopped instead.
+const disconnectTime = 5 * time.Second
+
 // isSealed reports whether this instance must not follow a primary under the current record.
 func (i *instance) isSealed(v *view) bool {
 	return i.session.Sealed && i.session.SealedAt == v.Record.Generation
 }
 
-// seal disconnects the standby, and publishes its final position under the current record.
+// seal disconnects the standby, and then publishes the end of its WAL as a sealed report. In the other order, the
+// standby could confirm a commit that its report does not show, and the election would promote a node without that
+// commit.
 func (i *instance) seal(ctx context.Context, v *view) error {
 	if v.HasOtherCopy(i.node()) { // the sealed report of a lone primary lets another node take over
 		if err := i.withdrawSoleClaim(); err != nil {
@@ -37,6 +42,7 @@ func (i *instance) seal(ctx context.Context, v *view) error {
 		if replacesData { // the node has no position to report
 			return i.reportJob(ctx, v, job)
 		}
+		// The job has not touched the data. It must not go on to do so once the position has been reported.
 		if err := i.cancelJob(ctx); err != nil {
 			return err
 		}
@@ -59,13 +65,13 @@ func (i *instance) disconnect(ctx context.Context, v *view) error {
 	err := i.server.Upstream.Detach()
 	if err == nil {
 		var isDone bool
-		isDone, err = server.PollFor(ctx, 5*time.Second, func() (bool, error) { return i.hasDisconnected(ctx, v) })
+		isDone, err = server.PollFor(ctx, disconnectTime, func() (bool, error) { return i.hasDisconnected(ctx, v) })
 		if isDone {
 			return nil
 		}
 	}
 	i.logf("stopping PostgreSQL, because it does not disconnect: %v", err)
-	if err := i.server.Lifecycle.Stop(ctx, 0); err != nil {
+	if err := i.server.Lifecycle.Stop(ctx, abortAtOnce); err != nil {
 		return err
 	}
 	return i.leaveServerStopped()

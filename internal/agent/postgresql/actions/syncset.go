@@ -14,7 +14,13 @@ import (
 // This file has the steps with which the primary changes its synchronous set, and raises the lowest position. Each
 // monitor begins again from the record, so a change can be interrupted after any step.
 
-// adaptStandbys takes the next steps from the recorded synchronous set to the wanted one; see postgresql.SyncChange.
+// handoverWait is how long one monitor waits for the handover to a new synchronous set. The next one continues.
+const handoverWait = time.Second
+
+// adaptStandbys takes the next steps from the recorded synchronous set to the wanted one. postgresql.PlanSyncChange
+// chooses them so that a recorded set with members always has every acknowledged commit, on which an election relies. A
+// further standby is recorded before it may confirm commits. One that leaves stays recorded until a remaining member
+// has the commits that it has confirmed.
 func (i *instance) adaptStandbys(ctx context.Context, v *view, state server.PrimaryState) error {
 	hasStandby := slices.ContainsFunc(state.Senders, func(s postgresql.Sender) bool {
 		return s.Streaming && strings.HasPrefix(s.Name, postgresql.NamePrefix)
@@ -107,12 +113,16 @@ func (i *instance) makeCommitsWait(v *view, nodes []string) error {
 	return i.server.Settings.WaitFor(nodes)
 }
 
-// awaitHandover waits briefly until the given nodes have every acknowledged commit, and confirm all further ones.
+// awaitHandover waits briefly until the given nodes have every acknowledged commit, and confirm all further ones. It
+// reports whether they do, so that they may be recorded as the synchronous set.
+//
+// needsCheckpoint is true if commits did not wait before. PostgreSQL's checkpointer makes them wait, so only a
+// checkpoint after the change of the setting shows that they do. That checkpoint is the barrier, and runs as a job.
 func (i *instance) awaitHandover(ctx context.Context, v *view, nodes []string, needsCheckpoint bool) (bool, error) {
 	// mark is the first reading after which only the nodes can confirm a commit. All other commits precede its
 	// position.
 	var mark *server.PrimaryState
-	return server.PollFor(ctx, time.Second, func() (bool, error) {
+	return server.PollFor(ctx, handoverWait, func() (bool, error) {
 		job := i.currentJob()
 		state, err := i.server.SQL.ReadPrimary(ctx)
 		if err != nil {
@@ -132,7 +142,8 @@ func (i *instance) awaitHandover(ctx context.Context, v *view, nodes []string, n
 	})
 }
 
-// endBarrier forgets a finished checkpoint of awaitHandover, so that it cannot count for a later change.
+// endBarrier forgets the finished checkpoint of awaitHandover. In a later change, it would wrongly show that commits
+// wait.
 func (i *instance) endBarrier() error {
 	if job := i.currentJob(); job.Task == taskBarrier && !job.isActive {
 		return i.runDir.remove(jobFile)
@@ -166,7 +177,7 @@ func (i *instance) confirmPosition(ctx context.Context, v *view, state server.Pr
 			return err
 		}
 		v.Record = next
-		i.keepCopy(next, false)
+		i.keepCopy(next, noNewClaim)
 	}
 	return i.updateSession(func(s *session) { s.Sample = 0 })
 }
