@@ -123,7 +123,7 @@ func (ids Identities) nodeBehind(device string, bmc BMC, readers []string) (foun
 }
 
 // nodeWithDigest returns the node whose machine has a GUID with the given digest. It returns "" if no node has one, or
-// if several do.
+// if several do. A GUID that two machines share does not show which of them a BMC controls.
 func (ids Identities) nodeWithDigest(digest string) (found string) {
 	if digest == "" {
 		return ""

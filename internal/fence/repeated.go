@@ -33,6 +33,7 @@ func (r Record) isReset() bool {
 
 // CountRepeated returns the number of automatic resets of a node, proven or not, within the period that ends with its
 // latest reset. It returns 0 if an administrator requested that latest reset. unstored holds newer records than doc.
+// The brake for fencing loops uses the count. An administrator's reset is deliberate, so it is not a sign of a loop.
 func CountRepeated(doc *cib.Document, node string, period time.Duration, unstored ...Record) (count int) {
 	resets := slices.DeleteFunc(append(Records(doc), unstored...), func(r Record) bool {
 		return !r.isReset() || !strings.EqualFold(r.Target, node)

@@ -342,7 +342,7 @@ func (c *Core) tick(ev Tick) {
 }
 
 // receive passes a message to its handler. It drops messages from a daemon that is not reachable, or that has been
-// replaced by a new incarnation.
+// replaced by a new incarnation. Such a message can still be queued, and must not count as that of the present daemon.
 func (c *Core) receive(from Peer, m *Message) {
 	p := c.peers[from.ID]
 	if p == nil || !p.up || p.Incarnation != from.Incarnation {

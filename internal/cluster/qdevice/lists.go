@@ -56,7 +56,7 @@ func (c *Core) startCheck(timeout time.Duration) {
 // Checked handles the result of a Check effect. It sends the lists that were waiting for the result, or else reports a
 // changed result by itself.
 func (c *Core) Checked(now time.Duration, number int, pass bool) []Effect {
-	if !c.checkRunning || number != c.checkNumber {
+	if !c.checkRunning || number != c.checkNumber { // the check was abandoned or replaced, so its result is out of date
 		return c.finish(now)
 	}
 	before := c.checkResult

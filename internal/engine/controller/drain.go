@@ -108,7 +108,8 @@ func (t *drainTracker) actionDone(a *graph.Action) {
 	})
 }
 
-// sendDrains emits an order for each member whose drains have changed, or were sent in an earlier view.
+// sendDrains emits an order for each member whose drains have changed. It also repeats the orders of an earlier view,
+// because an order expires with its view.
 func (c *Controller) sendDrains() {
 	t := &c.drains
 	if len(t.active) == 0 && len(t.sent) == 0 {

@@ -85,8 +85,9 @@ func (c *fenceCoordinator) storedMembershipID(id string) string {
 
 // markFenced returns the operations that mark a node as fenced in the status section. membershipID identifies the
 // fenced daemon. The node counts as down until another daemon joins, even if the view still contains it. switchOn lists
-// the devices that still have to power the node on, so that any later DC can finish the reboot. joining is as for
-// unlessRejoined.
+// the devices that still have to power the node on, so that any later DC can finish the reboot. The operations fail if
+// the node has rejoined meanwhile. joining is the ID of a membership that does not count as such a join, because this
+// DC may have submitted it before the fencing.
 func markFenced(doc *cib.Document, id, name, membershipID, joining string, switchOn []string) []cib.Op {
 	state := cib.NewElement("node_state", "id", id,
 		"uname", name, "in_ccm", "false", "crmd", "offline", "join", "down", "expected", "down", "fenced", membershipID,

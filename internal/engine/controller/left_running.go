@@ -17,17 +17,18 @@ import (
 // no wait proves that it has reset itself. This file has the DC's part in those records.
 
 // leftRunningChanges returns the operations that remove the records which have ended. Without fencing, they also
-// maintain a record for each node that has gone offline with unmanaged resources, and has not written one.
+// maintain a lost record for each node that has gone offline with unmanaged resources, and has not written one. Nothing
+// stops those resources there, and after a refresh or a cold start only the record shows that they may be running.
 func (c *Controller) leftRunningChanges(now time.Time) []cib.Op {
 	var ended, added []leftrunning.Record
 	for _, r := range leftrunning.Stored(c.doc) {
 		n := c.view.named(r.Node)
 		isRemoved := !n.isClusterNode() && !r.IsConfigured(c.doc)
 		switch {
-		case isRemoved, r.IsFenced(c.doc):
+		case isRemoved, r.IsFenced(c.doc): // the node is no longer the cluster's concern, or runs nothing
 			ended = append(ended, r)
 		case !r.IsLost: // the node has written the record, and removes it itself
-		case n.Online:
+		case n.Online: // its own history shows again what it runs
 			ended = append(ended, r)
 		default: // a lost node may be off, so a resource that is managed again is recovered
 			if unmanaged := c.unmanagedOn(n, r.IDs()); len(unmanaged) < len(r.IDs()) {

@@ -69,8 +69,8 @@ type sentAction struct {
 	inherited bool
 }
 
-// actionDone removes an action from c.inFlight and passes the outcome to its transition. If that is not the current
-// transition, it requests a new scheduler run, because related actions may have been withheld.
+// actionDone ends an action that has a result, or whose result is no longer awaited. A notification counts as delivered
+// in both cases.
 func (c *Controller) actionDone(key string, outcome stepOutcome) {
 	if f := c.inFlight[key]; f != nil {
 		c.series.actionDone(f.act, wasDelivered)
@@ -78,8 +78,8 @@ func (c *Controller) actionDone(key string, outcome stepOutcome) {
 	}
 }
 
-// actionLost is like actionDone for an action that may not have reached a member, or that its next daemon may still
-// run. If the action was announced, its post-notifications are left to the next transition.
+// actionLost ends an action in flight that may not have reached a member, or that its next daemon may still run. If
+// the action was announced, its post-notifications are left to the next transition.
 func (c *Controller) actionLost(key string, outcome stepOutcome) {
 	f := c.inFlight[key]
 	c.series.actionDone(f.act, mayBeUndelivered)
@@ -90,7 +90,8 @@ func (c *Controller) actionLost(key string, outcome stepOutcome) {
 	c.removeAction(key, outcome)
 }
 
-// removeAction is the part that actionDone and actionLost have in common.
+// removeAction forgets an action that is no longer in flight, and passes the outcome to its transition. If that is not
+// the current one, the scheduler runs again, because the current one may have withheld actions until this result.
 func (c *Controller) removeAction(key string, outcome stepOutcome) {
 	f := c.inFlight[key]
 	if f == nil {

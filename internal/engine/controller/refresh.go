@@ -184,7 +184,10 @@ func (r Refresh) forgetFailures(nodeID, rsc string, failCounts []string) []cib.O
 	return ops
 }
 
-// matches reports whether r selects the history of a resource that has the given fail count attributes.
+// matches reports whether r selects the history of a resource that has the given fail count attributes. A plain refresh
+// selects every history. A cleanup, or a refresh of one operation, needs a matching fail count or entry, so that other
+// resources are not probed again. Either is enough: a fail count without an entry still counts towards
+// migration-threshold, and the status still shows an entry without a fail count.
 func (r Refresh) matches(history *cib.Element, failCounts []string) bool {
 	if !r.Failed && r.Operation == "" {
 		return true

@@ -123,7 +123,8 @@ const (
 	mayBeUndelivered
 )
 
-// actionDone notes that an action is no longer in flight.
+// actionDone notes that an action is no longer in flight. A series stays open if one of its members may not have
+// arrived, so that the next transition completes it. It remembers which notifications have a result.
 func (o *openSeries) actionDone(a *graph.Action, d delivery) {
 	for _, s := range o.byPrimitive {
 		if !s.concerns(a) {

@@ -70,7 +70,8 @@ func hasUncheckedAccess(doc *cib.Document, id string) bool {
 // because no device has acted.
 func (c *fenceCoordinator) recordAccess(now time.Time, f *fencing, p fence.Proven) {
 	ops := fence.ClearPending(c.doc, c.newRecord(now, f))
-	// The agent lacks the files that a real unfencing writes, so this node could not fence another one.
+	// A real unfencing writes files on the target that a reboot removes, and without which the target cannot fence
+	// another node. If they are missing, a real unfencing follows once no resource there depends on the storage.
 	if p.IsUnprepared {
 		c.logf("%s has access to its storage, but the monitor of its fence agent fails. "+
 			"It is unfenced again once no resource that requires unfencing is active there", f.request.Target)

@@ -120,8 +120,11 @@ func isReadable(d fence.Device) bool {
 	return isManagedPowerDevice && (d.Testable || d.OffMeansNoPower())
 }
 
-// possibleReadings returns the readings of the members that a device may fence. due holds those that each round takes.
-// inTurn holds those that were "on" or keep failing.
+// possibleReadings returns the readings that a device could be asked for: one for each member that it may fence.
+//
+// Each round takes all of due. Those have no usable answer yet, or were "off" although the member is running. A round
+// takes no more than one of inTurn. Those were "on", and are only checked again, or they keep failing. A failure ends a
+// round, so such a reading would otherwise keep the following members from being read.
 func (c *Core) possibleReadings(d fence.Device) (due, inTurn []fence.PowerReading) {
 	config := fence.ConfigOf(d)
 	for _, n := range c.cluster.View.Nodes {

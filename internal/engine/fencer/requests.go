@@ -75,7 +75,7 @@ func (c *Core) handleAnswer(now time.Time, a controller.FenceAnswer) {
 	switch r := c.requestByID(a.ID); {
 	case r == nil:
 		c.forwardAnswer(a)
-	case a.Error == controller.NotDC:
+	case a.Error == controller.NotDC: // the DC has changed, which is no reason to fail the request
 		r.retryAt = now.Add(notDCRetryDelay)
 	default:
 		c.Withdraw(a.ID)

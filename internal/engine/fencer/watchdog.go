@@ -77,7 +77,8 @@ func (j *job) waitForLostTarget(now time.Time, target controller.Node) {
 	}
 }
 
-// endWatchdogWait replies to a watchdog job that is due. The job succeeds only if its target has stayed lost.
+// endWatchdogWait replies to a watchdog job that is due. The job succeeds only if its target has stayed lost. A target
+// that was a member during the wait may have had a lease and fed its watchdog, so the wait proves no reset.
 func (c *Core) endWatchdogWait(now time.Time, j *job) {
 	switch {
 	case j.watchdog.hasReturned:

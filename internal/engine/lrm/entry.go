@@ -167,7 +167,8 @@ func (e *Entry) setLast(res *ophistory.Result) {
 	e.Released = false
 }
 
-// endFlight records that the operation in flight has its result. It stays in flight if its processes are unkillable.
+// endFlight records that the operation in flight has its result. It stays in flight if its processes have survived
+// SIGKILL. The next daemon then adopts them, instead of running a second agent that they could contradict.
 func (e *Entry) endFlight(isUnkillable bool) {
 	if !isUnkillable {
 		e.InFlight = nil

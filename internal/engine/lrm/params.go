@@ -97,8 +97,9 @@ func (j *job) chooseProbeOutcome(second ophistory.Outcome) ophistory.Outcome {
 	return *j.firstOutcome
 }
 
-// withParams returns the meta attributes of attrs, and the resource parameters of params. It returns attrs if params is
-// nil.
+// withParams replaces the resource parameters in an operation's attrs with those in params, and keeps its meta
+// attributes. An agent finds a running service only with the parameters that have started it, which may no longer be
+// the configured ones. If params is nil, those are unknown, and attrs is returned unchanged.
 func withParams(attrs, params []value.Attr) []value.Attr {
 	if params == nil {
 		return attrs

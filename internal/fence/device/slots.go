@@ -101,7 +101,8 @@ func (h *handle) acquire(parent context.Context) (context.Context, error) {
 }
 
 // add registers a use and cancels those that yield to it. It returns the test or reading that has to end first, or nil.
-// A limit of 0 means no limit.
+// A limit of 0 means no limit. A device may accept only a few sessions, so a test or a reading must never take the one
+// that another use needs, and a query must not delay a fencing.
 func (s *slots) add(own *use, limit int) (displaced *use, err error) {
 	if own.purpose.yieldsToAll() && len(s.uses) > 0 {
 		return nil, errBusy

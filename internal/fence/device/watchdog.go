@@ -19,7 +19,8 @@ func (r *Runner) queryWatchdog(d fence.Device, action string) result {
 	return failure(fmt.Sprintf("%s does not support the action %q", d.Agent, action))
 }
 
-// monitorWatchdog fails if a fence_watchdog device lists this node although the node does not use SBD.
+// monitorWatchdog fails if a fence_watchdog device lists this node although the node does not use SBD. Such a node
+// would not reset itself, so the device could not fence it.
 func (r *Runner) monitorWatchdog(d fence.Device) result {
 	isListed := r.Node != "" && d.CanFence(r.Node) == fence.Yes
 	if !isListed {
