@@ -117,6 +117,11 @@ func (c Cluster) Node(name string) Node {
 	return Node{Name: name}
 }
 
+// HasNode reports whether the cluster has a node with the given name.
+func (c Cluster) HasNode(name string) bool {
+	return slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Name == name })
+}
+
 // HasRunningPrimary reports whether the recorded primary is online and in that role. A demotion records the shutdown
 // before it publishes its status, so the status alone can be out of date.
 func (c Cluster) HasRunningPrimary() bool {

@@ -105,6 +105,7 @@ type peersPart interface {
 	CheckConnection(ctx context.Context, peer server.Peer) error
 	CanReach(ctx context.Context, peer server.Peer) bool
 	Register(ctx context.Context, primary server.Peer, node string) (server.PeerState, error)
+	HasOtherWAL(ctx context.Context, primary server.Peer, timeline uint32, end wal.LSN) (bool, error)
 	AwaitSession(ctx context.Context, primary server.Peer) error
 }
 

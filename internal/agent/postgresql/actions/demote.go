@@ -47,7 +47,7 @@ func (i *instance) demote(ctx context.Context) error {
 	// As a standby, the server can pass its last WAL on to the successor, and then follow it. A start would empty its
 	// unlogged tables, so it stays stopped if it may resume with them.
 	if wasRunningPrimary && !i.isAboutToStop() && !i.keepsUnlogged(ctx, v.Record) {
-		if err := i.startStandby(ctx); err != nil {
+		if err := i.restartAsStandby(ctx); err != nil {
 			i.logf("%v", err) // the next notification or monitor tries again, and reports the result
 		}
 	} else if err := i.leaveServerStopped(); err != nil {
@@ -104,4 +104,13 @@ func (i *instance) disconnectAbsentStandbys(ctx context.Context) {
 	}
 	i.leaveWorkToSuccessor(v)
 	_ = i.server.SQL.DisconnectAllBut(ctx, present) // the shutdown then takes longer
+}
+
+// restartAsStandby starts the server that this action has shut down as the primary. Its WAL is the database's, so the
+// next primary's commits need not wait for a comparison.
+func (i *instance) restartAsStandby(ctx context.Context) error {
+	if err := i.startStandby(ctx); err != nil {
+		return err
+	}
+	return i.updateSession(func(s *session) { s.MustCompareWAL = false })
 }

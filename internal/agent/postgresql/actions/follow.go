@@ -138,7 +138,7 @@ func (i *instance) attach(ctx context.Context, v *view, primary server.Peer) (is
 		if err := i.useJob(job); err != nil {
 			return false, err
 		}
-	} else if data, _, _ := i.describe(ctx, v.Record); !v.Record.CanFollowAtOnce(data) {
+	} else if !i.canFollowAtOnce(ctx, v.Record, primary) {
 		return false, i.disconnect(ctx, v) // it may still be set to follow an earlier primary
 	}
 	// Other nodes must not count on the sealed report once this one can confirm commits.
@@ -155,13 +155,32 @@ func (i *instance) attach(ctx context.Context, v *view, primary server.Peer) (is
 	return true, err
 }
 
+// canFollowAtOnce reports whether the data is known to be a prefix of the primary's without a job. Its timeline and
+// position show that only if no other server has written to it, so the WAL itself is compared after each start.
+func (i *instance) canFollowAtOnce(ctx context.Context, r postgresql.Record, primary server.Peer) bool {
+	data, _, _ := i.describe(ctx, r)
+	if !r.CanFollowAtOnce(data) {
+		return false
+	}
+	if !i.session.MustCompareWAL {
+		return true
+	}
+	ctx, cancel := context.WithTimeout(ctx, connectTime)
+	defer cancel()
+	differs, err := i.server.Peers.HasOtherWAL(ctx, primary, data.Timeline.ID, data.End)
+	return err == nil && !differs // the job tries again, and reports an error
+}
+
 // connect makes the server stream from the primary under this node's name, with which it can confirm commits.
 func (i *instance) connect(v *view, primary server.Peer) error {
 	if err := i.assertMayFollow(v); err != nil {
 		return err
 	}
 	err := i.server.Upstream.Follow(primary, i.node())
-	return errors.Join(err, i.updateSession(func(s *session) { s.DisconnectedSince = time.Time{} }))
+	return errors.Join(err, i.updateSession(func(s *session) {
+		s.DisconnectedSince = time.Time{}
+		s.MustCompareWAL = false
+	}))
 }
 
 // readStandby returns the status of a standby that is set to follow the primary. It also restarts a server whose

@@ -73,6 +73,9 @@ type session struct {
 	RolePassword string
 	// HasReadScore is true once the instance has set its postgresql.ReadAttribute.
 	HasReadScore bool
+	// MustCompareWAL is true if the server may have run outside the cluster since it was last the primary or followed
+	// one. Each start of a stopped standby sets it. A demotion or a connection to the primary clears it.
+	MustCompareWAL bool
 }
 
 var errUnreachable = errors.New("the instance is started, but the agent cannot manage it")

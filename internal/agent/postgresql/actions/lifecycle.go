@@ -36,9 +36,6 @@ func (i *instance) start(ctx context.Context) error {
 		return err
 	}
 	i.adoptService(ctx, v.Record)
-	if err := i.markOutsidePrimary(v.Record, data); err != nil {
-		return err
-	}
 	// Before the first promotion, it is unknown which directories hold the database, so none is touched.
 	// While no primary runs, awaitPrimary starts the server, and reports the position even if that fails.
 	keepsData := data.IsUsed() && v.me.Request != postgresql.Rebuild
@@ -132,6 +129,7 @@ func (i *instance) startStandby(ctx context.Context) error {
 		sessionErr := i.updateSession(func(s *session) {
 			s.PeerHosts = "" // the names are resolved again for each start
 			s.ExpectsServer = false
+			s.MustCompareWAL = true
 		})
 		if err := errors.Join(sessionErr, i.launchStandby(ctx)); err != nil {
 			return err

@@ -111,14 +111,26 @@ func (i *instance) originIn(dir string) (o origin, err error) {
 	return o, nil
 }
 
-// markOutsidePrimary makes sure that data is replaced by a copy if it was last written by a primary that the cluster
-// has not promoted, as on a clone of the first primary's machine. Its WAL can differ from the database's although its
-// timeline and position fit. This must come before a start as a standby, after which the data no longer shows that.
-func (i *instance) markOutsidePrimary(r postgresql.Record, data postgresql.Data) error {
-	if !r.HasPrimary() || r.Primary == i.node() || data.Kind != postgresql.OfPrimary {
+// markOutsidePrimary keeps data out of all elections if it was last written on the recorded timeline by another server
+// than the recorded primary, as after a start without standby.signal. Its position can be the highest although it
+// lacks the primary's commits. This must come before a start as a standby, after which the data no longer shows that.
+func (i *instance) markOutsidePrimary(ctx context.Context, v *view) error {
+	r := v.Record
+	// A renamed node has the primary's own data.
+	isPrimaryAnotherNode := r.Primary != i.node() && v.HasNode(r.Primary)
+	if !isPrimaryAnotherNode || i.server.Processes.IsRunning() {
 		return nil
 	}
-	if o, _ := i.origin(); o.RecordID == r.ID {
+	// A new copy has the primary's control file until its first start.
+	isBeingReplaced := i.currentJob().isActive || i.checkFinished() != nil || i.server.Data.AwaitsFirstStart()
+	if isBeingReplaced {
+		return nil
+	}
+	data, control, _ := i.server.Data.Identify(ctx) // the kind shows an error
+	if data.Kind != postgresql.OfPrimary || r.IsForeign(data) {
+		return nil
+	}
+	if i.server.Data.WAL(control).CheckpointTimeline != r.Timeline.ID { // an earlier primary, which no election counts
 		return nil
 	}
 	return i.markLeftBehind(r)

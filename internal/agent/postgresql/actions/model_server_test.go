@@ -370,6 +370,15 @@ func (m modelServer) Register(_ context.Context, primary server.Peer, _ string) 
 	return server.PeerState{Upstream: upstream, System: systemID, IsRewindSource: true}, nil
 }
 
+func (m modelServer) HasOtherWAL(_ context.Context, primary server.Peer, _ uint32, end wal.LSN) (bool, error) {
+	d, err := m.remote(primary)
+	if err != nil {
+		return false, err
+	}
+	at := slices.IndexFunc(m.node.data.log, func(r *walRecord) bool { return positionOf(r.index+1) == end })
+	return at >= 0 && !d.holds(m.node.data.log[at]), nil
+}
+
 func (m modelServer) Rewind(_ context.Context, primary server.Peer, progress func(int64)) error {
 	source, err := m.remote(primary)
 	if err != nil {

@@ -114,3 +114,51 @@ func TestJoin_CopiesDataThatWasWrittenOutsideTheCluster(t *testing.T) {
 		})
 	}
 }
+
+// writeOutside does what a start of a stopped standby without its signal file does.
+func (n *node) writeOutside(records int) {
+	for range records {
+		n.data.write(n.data.last().timeline)
+	}
+	n.data.state, n.data.checkpoint, n.data.isStandby = "shut down", len(n.data.log)-1, false
+}
+
+func TestJoin_CopiesStandbyThatHasRunAsPrimary(t *testing.T) {
+	for name, disguise := range map[string]func(*world, *node){
+		"as it was shut down":        func(*world, *node) {},
+		"after a start as a standby": func(_ *world, b *node) { b.data.state = "shut down in recovery" },
+		"after a switchover":         func(w *world, _ *node) { w.restartInstance(w.nodes[0]) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			runOnThree(t, func(w *world, _, b, _ *node) {
+				w.wait(5 * time.Second)
+				w.stopInstances(b)
+				b.writeOutside(3)
+				w.wait(5 * time.Second)
+				disguise(w, b)
+				b.bannedUntil = time.Now()
+				w.require("the standbys", recoveryTime, w.isHealthy)
+			})
+		})
+	}
+}
+
+// restartInstance stops and starts the instance of one node, and waits for a commit.
+func (w *world) restartInstance(n *node) {
+	w.stopInstances(n)
+	n.bannedUntil = time.Now()
+	w.requireCommit()
+}
+
+// b has more WAL than the primary, but lacks its last commits.
+func TestElection_IgnoresStandbyThatHasRunAsPrimary(t *testing.T) {
+	runOnThree(t, func(w *world, a, b, c *node) {
+		w.wait(5 * time.Second)
+		w.stopInstances(b)
+		w.wait(5 * time.Second)
+		w.stopInstances(a, c)
+		b.writeOutside(len(a.data.log))
+		a.bannedUntil, b.bannedUntil, c.bannedUntil = time.Now(), time.Now(), time.Now()
+		w.requireCommit()
+	})
+}

@@ -93,7 +93,10 @@ func (w *worker) rejoin(ctx context.Context) error {
 			"'pcs postgresql rebuild %s %s' moves it aside",
 			w.server.DataDir, dataErr, w.primitive(), w.node())
 	}
-	plan := record.PlanRejoin(data, upstream.Upstream)
+	plan, err := w.verifyPlan(ctx, primary, data, record.PlanRejoin(data, upstream.Upstream))
+	if err != nil {
+		return err
+	}
 	if plan.Method == postgresql.Rewind {
 		if err := w.checkRewind(record, data, plan.Fork); err != nil {
 			return err
@@ -116,6 +119,28 @@ func (w *worker) rejoin(ctx context.Context) error {
 		return w.copy(ctx, primary, plan.Reason)
 	}
 	return nil
+}
+
+// verifyPlan replaces a plan by a copy if the WAL that it would keep is not the primary's. A server that was started
+// outside the cluster, or a clone of a node, writes other records on the same timeline.
+func (w *worker) verifyPlan(ctx context.Context, primary server.Peer, data postgresql.Data,
+	plan postgresql.Rejoin) (postgresql.Rejoin, error) {
+	if plan.Method == postgresql.Copy {
+		return plan, nil
+	}
+	keptEnd := data.End
+	if plan.Method == postgresql.Rewind {
+		keptEnd = plan.Fork
+	}
+	differs, err := w.server.Peers.HasOtherWAL(ctx, primary, data.Timeline.ID, keptEnd)
+	if err != nil {
+		return plan, fmt.Errorf("cannot compare the WAL with the primary's: %w", err)
+	}
+	if differs {
+		reason := fmt.Sprintf("the node's WAL before %s differs from the primary's, so it may have other commits", keptEnd)
+		return postgresql.Rejoin{Method: postgresql.Copy, Reason: reason}, nil
+	}
+	return plan, nil
 }
 
 // canRewindAgain reports whether a failed rewind has left the data unchanged, and may succeed in a later attempt.

@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"net"
@@ -18,6 +19,7 @@ import (
 type Peers struct {
 	*installation
 	processes   *Processes
+	data        *Data
 	credentials *Credentials
 	sessions    *Sessions
 }
@@ -123,6 +125,28 @@ func (p *Peers) Register(ctx context.Context, primary Peer, node string) (PeerSt
 		}
 	}
 	return state, err
+}
+
+// HasOtherWAL reports whether the primary's WAL differs from this node's just before a position on a timeline. It
+// returns false if either of them lacks that WAL.
+func (p *Peers) HasOtherWAL(ctx context.Context, primary Peer, timeline uint32, end wal.LSN) (bool, error) {
+	control, err := p.data.ReadControl(ctx)
+	if err != nil {
+		return false, err
+	}
+	own, err := p.data.WAL(control).SampleBefore(timeline, end)
+	if err != nil || len(own.Bytes) == 0 {
+		return false, err
+	}
+	// A promotion copies the beginning of its file to the new timeline, and may rename the old file to NAME.partial.
+	// Earlier timelines can have other WAL at this position.
+	const timelineDigits = 8
+	pattern := "^[0-9A-F]{8}" + own.File[timelineDigits:] + "([.]partial)?$"
+	query := fmt.Sprintf(`select bool_and(encode(sha256(pg_read_binary_file('pg_wal/' || name, %d, %d, true)), 'hex') <> '%x')
+	from pg_ls_dir('pg_wal', true, false) name where name ~ %s and name >= %s collate "C"`,
+		own.Offset, len(own.Bytes), sha256.Sum256(own.Bytes), literal(pattern), literal(own.File))
+	differs, err := p.sessions.psql(ctx, p.credentials.senderConninfo(primary), query)
+	return differs == "t", err
 }
 
 // CheckConnection returns an error unless this node can log in to a peer.

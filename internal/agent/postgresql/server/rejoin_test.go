@@ -112,6 +112,44 @@ func TestApplyArchivePlan_ArchivesInheritedFiles(t *testing.T) {
 	})
 }
 
+// With archiving, a shutdown begins a new file, so both servers end at the same position.
+func TestHasOtherWAL_FindsWritesOnTheSameTimeline(t *testing.T) {
+	forEachVersion(t, func(t *testing.T, a *Server) {
+		p := newServerPair(t, a, "archive_mode = on\narchive_command = 'true'\n")
+		expect := func(when string, from, to *Server, want bool) {
+			t.Helper()
+			data, err := from.Data.Describe(p.ctx, 0)
+			check(t, err)
+			if got, err := from.Peers.HasOtherWAL(p.ctx, socketOf(to), data.Timeline.ID, data.End); got != want || err != nil {
+				t.Errorf("%s, HasOtherWAL(%s) = %t, %v, want %t", when, data.End, got, err, want)
+			}
+		}
+		p.sql(a, "create table public.shared ()")
+		p.await(p.b, "select to_regclass('public.shared') is not null")
+		check(t, p.b.Lifecycle.Stop(p.ctx, time.Minute))
+		p.sql(a, "create table public.later ()")
+		expect("for a standby that is behind", p.b, a, false)
+
+		check(t, p.b.Data.MarkPrimary(), p.b.Lifecycle.Start(p.ctx, time.Minute))
+		p.sql(p.b, "create table public.outside ()")
+		check(t, p.b.Lifecycle.Stop(p.ctx, time.Minute), a.Lifecycle.Stop(p.ctx, time.Minute))
+		check(t, a.Lifecycle.Start(p.ctx, time.Minute))
+		expect("after a start as a primary", p.b, a, true)
+	})
+}
+
+func TestHasOtherWAL_AcceptsFormerPrimary(t *testing.T) {
+	forEachVersion(t, func(t *testing.T, a *Server) {
+		p := newServerPair(t, a, "archive_mode = on\narchive_command = 'true'\n")
+		check(t, a.Lifecycle.Stop(p.ctx, time.Minute), p.b.Lifecycle.Promote(p.ctx))
+		data, err := a.Data.Describe(p.ctx, 0)
+		check(t, err)
+		if got, err := a.Peers.HasOtherWAL(p.ctx, socketOf(p.b), data.Timeline.ID, data.End); got || err != nil {
+			t.Errorf("HasOtherWAL(%s) = %t, %v, want false", data.End, got, err)
+		}
+	})
+}
+
 func TestRewind_WaitsForConnectionAndKeepsOwnFiles(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, a *Server) {
 		p := newServerPair(t, a, "max_connections = 6\nsuperuser_reserved_connections = 5\nlog_directory = 'journal'\n")

@@ -89,7 +89,7 @@ func assemble(in *installation, credentials *Credentials, root paths.Root) *Serv
 	s.Config = &Config{in}
 
 	s.Sessions = &Sessions{in, s.Processes}
-	s.Peers = &Peers{in, s.Processes, credentials, s.Sessions}
+	s.Peers = &Peers{in, s.Processes, s.Data, credentials, s.Sessions}
 	s.SQL = &SQL{in, s.Processes, s.Data, s.Sessions}
 	s.Access = &Access{in, s.Processes, s.Config, credentials, s.Sessions}
 	s.Slots = &Slots{in, credentials, s.Sessions}

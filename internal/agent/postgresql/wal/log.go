@@ -3,6 +3,7 @@ package wal
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"slices"
 	"strconv"
@@ -106,4 +107,33 @@ func (l Log) newestHistory() (History, error) {
 		}
 	}
 	return l.History(l.CheckpointTimeline)
+}
+
+// Sample is a part of a WAL file.
+type Sample struct {
+	File   string
+	Offset int64
+	Bytes  []byte
+}
+
+// SampleBefore returns the last bytes that a timeline has before a position, as far as they are in one file. Records
+// have times, checksums and links to their predecessors, so two servers that have written on their own differ there.
+// The sample is empty if the position begins a file, or if the log no longer has that file.
+func (l Log) SampleBefore(timeline uint32, end LSN) (Sample, error) {
+	const maxSize = 64 << 10
+	size := min(end-l.SegmentSize.Floor(end), maxSize)
+	s := Sample{File: l.SegmentSize.File(timeline, end), Offset: int64(end - size - l.SegmentSize.Floor(end))}
+	file, err := l.Dir.Open(s.File)
+	if errors.Is(err, fs.ErrNotExist) {
+		return s, nil
+	} else if err != nil {
+		return s, err
+	}
+	defer file.Close()
+	content, ok := file.(io.ReaderAt)
+	if !ok {
+		return s, errors.ErrUnsupported
+	}
+	s.Bytes, err = io.ReadAll(io.NewSectionReader(content, s.Offset, int64(size)))
+	return s, err
 }
