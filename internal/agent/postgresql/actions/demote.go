@@ -41,7 +41,12 @@ func (i *instance) demote(ctx context.Context) error {
 		return i.leaveServerStopped()
 	}
 	var recordErr error
-	if controlErr == nil && control.IsShutDown() { // after a crash, the last checkpoint is not the end of the WAL
+	// After a crash, the last checkpoint is not the end of the WAL.
+	isShutDown := controlErr == nil && control.IsShutDown()
+	// The position proves something only if this server has been the recorded primary until now. A running primary has,
+	// even if the result of its last write of the record is unknown.
+	wasRecordedPrimary := i.isRecordedPrimary(v) || (wasRunningPrimary && v.Record.Primary == i.node())
+	if isShutDown && wasRecordedPrimary && v.Quorate {
 		recordErr = i.recordShutdown(ctx, v, control)
 	}
 	// As a standby, the server can pass its last WAL on to the successor, and then follow it. A start would empty its
@@ -59,11 +64,8 @@ func (i *instance) demote(ctx context.Context) error {
 }
 
 // recordShutdown stores the position of the last WAL record after a clean shutdown. Any node that has that record can
-// then take over without this one. Under a record that this instance has not written, the position would prove nothing.
+// then take over without this one.
 func (i *instance) recordShutdown(ctx context.Context, v *view, control server.Control) error {
-	if !v.Quorate || !i.isRecordedPrimary(v) {
-		return nil
-	}
 	next := v.Record
 	next.Final = control.Checkpoint()
 	return i.writeRecord(ctx, v, next)

@@ -2,6 +2,7 @@ package actions
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -329,3 +330,21 @@ func TestNotify_RepeatedPromotionDisconnectsNoStandby(t *testing.T) {
 		}
 	})
 }
+
+func TestDemote_RecordsShutdownAfterWriteWithUnknownResult(t *testing.T) {
+	runOnThree(t, func(w *world, a, _, _ *node) {
+		w.wait(5 * time.Second)
+		w.isHeldBack, a.bannedUntil = true, time.Now().Add(forever)
+		w.require("the demotion", time.Minute, func() bool {
+			for name, text := range a.runFiles {
+				a.runFiles[name] = writtenField.ReplaceAll(text, []byte(`"Written":""`))
+			}
+			return a.role != promoted
+		})
+		if w.isHeldBack = false; w.recorded.Final == 0 {
+			w.failf("the record %s lacks the position of the shutdown", w.recorded)
+		}
+	})
+}
+
+var writtenField = regexp.MustCompile(`"Written":"[^"]*"`)
