@@ -47,8 +47,8 @@ type Installation struct {
 	Checkpoint string `json:"checkpoint,omitempty"`
 	// UnloggedBytes is the size of the unlogged tables, which a start as a standby empties.
 	UnloggedBytes int64 `json:"unlogged_bytes,omitempty"`
-	// KeepsUnlogged is true if the first start in the cluster would keep their rows. Release 0.5.0 empties them, and so
-	// does PostgreSQL after a crash.
+	// KeepsUnlogged is true if the first start in the cluster would keep their rows. It does not after a crash, in an
+	// adoption, if the archive has later WAL, or with release 0.5.0.
 	KeepsUnlogged bool `json:"keeps_unlogged,omitempty"`
 	// HighestTimeline is the highest timeline ID in the data directory, or in the node's copy of the record.
 	HighestTimeline uint32 `json:"highest_timeline,omitempty"`

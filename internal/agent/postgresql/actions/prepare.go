@@ -84,7 +84,7 @@ func (i *instance) inspect(ctx context.Context) (found postgresql.Installation, 
 	if control, err := s.Data.ReadControl(ctx); err == nil {
 		found.Checkpoint, found.HasMinimalWAL = control["Time of latest checkpoint"], control.HasMinimalWAL()
 		found.HighestTimeline, found.IsRecovering = s.Data.HighestTimeline(control), s.Recovery.IsRunning()
-		found.KeepsUnlogged = found.IsRunning || control.IsShutDown()
+		found.KeepsUnlogged = i.wouldKeepUnlogged(ctx, found, control)
 		// An interrupted rewind leaves a backup label too.
 		found.IsRestored = i.isRestored() || (s.Data.IsRestored() && i.checkFinished() == nil)
 		if found.IsRestored {

@@ -77,7 +77,11 @@ func (i *instance) resume(ctx context.Context, v *view, verdict postgresql.Verdi
 	if err := i.startPrimary(ctx, v); err != nil {
 		return errors.Join(err, i.noteFailedPromotion(v.Record))
 	}
-	return i.openForWrites(ctx, v, former)
+	if err := i.openForWrites(ctx, v, former); err != nil {
+		return err
+	}
+	// Without a fork, no consumer can be ahead of the primary.
+	return i.updateSession(func(s *session) { s.AwaitedSlots = "" })
 }
 
 // startPrimary starts the stopped server outside recovery. Its commits wait until openForWrites.
@@ -115,4 +119,19 @@ func (i *instance) startPrimary(ctx context.Context, v *view) error {
 	next := v.Record
 	next.Port = port // the standbys would try the old one
 	return i.writeRecord(ctx, v, next)
+}
+
+// wouldKeepUnlogged reports whether an inspected server has unlogged tables, and would resume with them.
+func (i *instance) wouldKeepUnlogged(ctx context.Context, found postgresql.Installation, control server.Control) bool {
+	switch {
+	case found.UnloggedBytes == 0:
+		return false
+	case i.isForExistingResource(): // an adoption begins a new timeline
+		return false
+	case found.IsRunning: // its shutdown will write WAL that no archive has
+		return true
+	}
+	ctx, cancel := context.WithTimeout(ctx, postgresql.LookupTimeout)
+	defer cancel()
+	return control.IsShutDown() && !i.server.Timelines.IsContinuedInArchive(ctx, control)
 }
