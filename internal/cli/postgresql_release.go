@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/grammar"
@@ -46,6 +47,9 @@ func releaseDatabase(ctx context.Context, c *console.Call) error {
 	}
 	refusal := func(err error) error {
 		return console.Fail("cannot release '%s' on this node: %s", instance.ID, printable.Line(err.Error()))
+	}
+	if os.Geteuid() != 0 {
+		return refusal(errors.New("only root can change the server's files. Run the command as root"))
 	}
 	if state, err := c.LocalState(ctx); err == nil && state.Running {
 		instance.Node = state.Node // the agent then checks the live CIB

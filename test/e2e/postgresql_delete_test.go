@@ -55,7 +55,8 @@ func TestPostgreSQLRename_KeepsAllRows(t *testing.T) {
 	sh(t, r.Cluster, "node1", "set -e\ninstall -d -o postgres -g postgres /run/postgresql\n"+serverControl+"start\n"+postgresqlSchema+
 		"\npcs postgresql create db --wait")
 	r.query("node1", "create unlogged table cache as select 1 n; insert into numbers values (1)")
-	sh(t, r.Cluster, "node1", `pcs cluster cib | sed 's/id="db"/id="shop"/' >/tmp/new.xml && pcs cluster cib-push /tmp/new.xml --config`)
+	sh(t, r.Cluster, "node1", `pcs cluster cib | sed 's/id="db"/id="shop"/' >/tmp/new.xml && `+
+		`pcs cluster cib-push /tmp/new.xml --config >/tmp/output 2>&1 && ! grep writable /tmp/output`)
 	r.await(func() error {
 		_, err := r.Sh("node1", "pcs postgresql status shop | grep 'node2: *standby, streaming, synchronous'")
 		return err
@@ -64,6 +65,10 @@ func TestPostgreSQLRename_KeepsAllRows(t *testing.T) {
 		t.Errorf("the unlogged and the logged table have %s rows, want 1|1", got)
 	}
 	sh(t, r.Cluster, "node1", "! pcs status | grep 'Failed Resource Actions'")
+
+	// An adoption empties the table, so it must say that.
+	sh(t, r.Cluster, "node1", "pcs resource disable db-clone --wait")
+	r.expect("node1", "pcs postgresql adopt shop node1", 1, "are emptied, now and at every failover")
 }
 
 // The cluster cannot release a server in these cases, so the administrator chooses one.
@@ -76,7 +81,7 @@ func TestPostgreSQLRelease_PreparesTheLocalServer(t *testing.T) {
 	release := func(row int) {
 		t.Helper()
 		r.expect("node2", "pcs postgresql release db", 1, "knows of is node2")
-		r.expect("node2", "pcs postgresql release other --yes", 1, "no record of a database")
+		r.expect("node2", "pcs postgresql release other --yes", 1, "Use one of these IDs: db")
 		r.expect("node2", "pcs postgresql release db --yes", 0, "run 'pg_ctlcluster 15 main start' on this node")
 		sh(t, r.Cluster, "node2", serverControl+"start")
 		r.query("node2", fmt.Sprintf("insert into numbers values (%d)", row))
@@ -94,5 +99,45 @@ func TestPostgreSQLRelease_PreparesTheLocalServer(t *testing.T) {
 	release(2)
 	if got := r.query("node2", "select count(*) from numbers"); got != "2" {
 		t.Errorf("the released server has %s rows, want 2", got)
+	}
+}
+
+// The administrator releases a standby that lacks rows, and then looks at the last primary's data.
+func TestPostgreSQLRelease_OfStandbyShowsTheFork(t *testing.T) {
+	tier.Full(t) // runs alone, because the database servers need all the CPU time
+	postgresqlPrograms(t)
+	r := newDatabaseNodes(t, "", "node3")
+	sh(t, r.Cluster, "node1", "set -e\ninstall -d -o postgres -g postgres /run/postgresql\n"+serverControl+"start\n"+postgresqlSchema+
+		"\npcs postgresql create db --wait\npcs node standby node2 --wait")
+	r.query("node1", "insert into numbers values (1)")
+	sh(t, r.Cluster, "node1", "set -e; pcs resource disable db-clone --wait; pcs node unstandby node2; pcs cluster cib >/tmp/new.xml\n"+
+		"pcs -f /tmp/new.xml resource delete db; cibadmin --replace --xml-file /tmp/new.xml")
+	r.expect("node2", "pcs postgresql release db --yes", 0, "knows of is node1")
+	sh(t, r.Cluster, "node2", serverControl+"start")
+	r.query("node2", "insert into numbers select generate_series(2, 100000)")
+	sh(t, r.Cluster, "node1", serverControl+"start")
+	r.expect("node1", "pcs postgresql create db --yes", 1, "may have commits that node2")
+}
+
+// The standby is started without its signal file. With archiving, both servers then shut down at the same position.
+func TestPostgreSQLJoin_CopiesStandbyThatHasRunAsPrimary(t *testing.T) {
+	tier.Full(t) // runs alone, because the database servers need all the CPU time
+	postgresqlPrograms(t)
+	r := newDatabaseNodes(t, "", "node3")
+	for _, node := range []string{"node1", "node2"} {
+		sh(t, r.Cluster, node, `printf "archive_mode = on\narchive_command = 'true'\n" >>/etc/postgresql/15/main/postgresql.conf`)
+	}
+	sh(t, r.Cluster, "node1", "set -e\ninstall -d -o postgres -g postgres /run/postgresql\n"+serverControl+"start\n"+postgresqlSchema+
+		"\npcs postgresql create db --wait\npcs node standby node2 --wait")
+	r.query("node1", "insert into numbers values (1)")
+	sh(t, r.Cluster, "node2", "rm /var/lib/postgresql/15/main/standby.signal && "+serverControl+"start")
+	r.query("node2", "set synchronous_commit = local; insert into numbers values (-1)")
+	// A start as a standby hides what the data has been.
+	sh(t, r.Cluster, "node2", "set -e\n"+serverControl+"stop\ntouch /var/lib/postgresql/15/main/standby.signal\n"+
+		serverControl+"start\n"+serverControl+"stop")
+	sh(t, r.Cluster, "node1", "pcs postgresql restart db node1 && pcs node unstandby node2")
+	r.awaitStatus("node1", "node2: standby, streaming, synchronous")
+	if got := r.query("node2", "select string_agg(n::text, ' ') from numbers"); got != "1" {
+		t.Errorf("the standby has the rows %q, want those of the primary: 1", got)
 	}
 }

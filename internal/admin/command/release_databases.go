@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"time"
 
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/api/client"
@@ -13,6 +14,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/dbrecord"
+	"gpcs/internal/cib/edit"
 	"gpcs/internal/cib/model"
 )
 
@@ -22,9 +24,40 @@ const (
 	CodeNotReleased = "POSTGRESQL_NOT_RELEASED"
 )
 
-// ReleaseAdvice returns the sentence that ends a warning with CodeNotReleased.
-func ReleaseAdvice(primitive string) string {
-	return fmt.Sprintf("To get a writable server afterwards, run 'pcs postgresql release %s' on the node with the latest data", primitive)
+// ReleaseAdvice returns the sentence that ends a warning with CodeNotReleased. doc must still have the database.
+func ReleaseAdvice(doc *cib.Document, primitive string, now time.Time) string {
+	line := NewLine("postgresql", "release", primitive).Pairs("", serverLocations(doc, now)[primitive])
+	return fmt.Sprintf("To get a writable server afterwards, run '%s' on the node with the latest data", line)
+}
+
+// serverLocations returns, by the ID of each database, those parameters that locate its servers and are set.
+func serverLocations(doc *cib.Document, now time.Time) map[string]edit.Pairs {
+	c, err := model.Unpack(doc.Copy(), now.Unix())
+	if err != nil {
+		return nil // the cluster cannot run that configuration
+	}
+	locations := map[string]edit.Pairs{}
+	for _, r := range postgresql.Resources(c) {
+		var params edit.Pairs
+		for _, name := range []string{"pgdata", "bindir", "system_user"} {
+			if value := c.Params(r, nil).Get(name); value != "" {
+				params = params.With(name, value)
+			}
+		}
+		locations[r.ConfiguredID()] = params
+	}
+	return locations
+}
+
+// isRenamed reports whether a change that deletes a database adds one with the same servers.
+func isRenamed(primitive string, before, after *cib.Document, now time.Time) bool {
+	old := serverLocations(before, now)
+	for id, location := range serverLocations(after, now) {
+		if _, existed := old[id]; !existed && slices.Equal(location, old[primitive]) {
+			return true
+		}
+	}
+	return false
 }
 
 // releaseLevel is the first feature level whose agent releases a primary.
@@ -43,7 +76,8 @@ func ReleaseDatabases(ctx context.Context, env Env, before, after *cib.Document)
 	}
 	for _, r := range postgresql.Resources(c) {
 		state, _ := postgresql.ReadCluster(c, r.ConfiguredID()) // a damaged record names no primary
-		if slices.Contains(deleted, state.Primitive) && state.Record.HasPrimary() {
+		hadPrimary := slices.Contains(deleted, state.Primitive) && state.Record.HasPrimary()
+		if hadPrimary && !isRenamed(state.Primitive, before, after, env.Clock()) {
 			out = append(out, deletedDatabase{state, env, c, r}.release(ctx))
 		}
 	}
@@ -58,12 +92,16 @@ type deletedDatabase struct {
 	resource *model.Resource
 }
 
+func (d deletedDatabase) advice() string {
+	return ReleaseAdvice(d.model.Document(), d.Primitive, d.env.Clock())
+}
+
 func (d deletedDatabase) release(ctx context.Context) report.Report {
 	primary := d.Record.Primary
 	payload := report.Payload{"resource_id": d.Primitive, "node": primary}
 	if d.HasRunningPrimary() && d.Node(primary).IsUnmanaged {
 		return report.NewWarning(CodeNotReleased, fmt.Sprintf("The last known primary of '%s' is %s, but the cluster is not managing it. It can "+
-			"be started as a writable server only if it is still running when the cluster stops it. %s", d.Primitive, primary, ReleaseAdvice(d.Primitive))).With(payload)
+			"be started as a writable server only if it is still running when the cluster stops it. %s", d.Primitive, primary, d.advice())).With(payload)
 	}
 	if d.HasRunningPrimary() && d.Quorate { // the agent releases it
 		text := fmt.Sprintf("The data of '%s' is on its primary %s. The other servers stay read-only. Once the cluster has stopped "+
@@ -76,7 +114,7 @@ func (d deletedDatabase) release(ctx context.Context) report.Report {
 	result, err := d.releaseStopped(ctx)
 	if err != nil {
 		return report.NewWarning(CodeNotReleased, printable.Line(fmt.Sprintf("The last primary of '%s' was %s, but it cannot be "+
-			"started as a writable server: %s. %s", d.Primitive, primary, client.Reason(err), ReleaseAdvice(d.Primitive)))).With(payload)
+			"started as a writable server: %s. %s", d.Primitive, primary, client.Reason(err), d.advice()))).With(payload)
 	}
 	text := fmt.Sprintf("The data of '%s' is on its last primary %s. The other servers stay read-only. %s",
 		d.Primitive, primary, result.StartAdvice(primary))

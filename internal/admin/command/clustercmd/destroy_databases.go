@@ -35,7 +35,7 @@ func deleteDatabases(ctx context.Context, env command.Env, doc *cib.Document) {
 	}
 	for _, id := range ids {
 		env.Report(report.NewWarning(command.CodeNotReleased, fmt.Sprintf("'%s' could not be deleted first, so none of its servers "+
-			"accepts writes outside the cluster. %s", id, command.ReleaseAdvice(id))).With(report.Payload{"resource_id": id}))
+			"accepts writes outside the cluster. %s", id, command.ReleaseAdvice(doc, id, env.Clock()))).With(report.Payload{"resource_id": id}))
 	}
 }
 
@@ -66,6 +66,6 @@ func WarnOfUnreleasedDatabases(ctx context.Context, env command.Env) {
 				"node is stopped. ", record.Primary)
 			payload["node"] = record.Primary
 		}
-		env.Advise(report.NewWarning(command.CodeNotReleased, printable.Line(text+command.ReleaseAdvice(id))).With(payload))
+		env.Advise(report.NewWarning(command.CodeNotReleased, printable.Line(text+command.ReleaseAdvice(doc, id, env.Clock()))).With(payload))
 	}
 }

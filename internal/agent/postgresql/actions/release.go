@@ -5,7 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/cib/model"
@@ -79,7 +83,7 @@ func (i *instance) recall(ctx context.Context) (result postgresql.Release, err e
 	case i.session != nil:
 		return result, errStillManaged(i.primitive())
 	case !record.HasPrimary():
-		return result, fmt.Errorf("%s has no record of a database with that ID", i.server.Dir)
+		return result, fmt.Errorf("this node has no record of a database with that ID. %s", i.knownDatabases())
 	case dataErr != nil:
 		return result, dataErr
 	case !data.IsUsed() || record.IsForeign(data):
@@ -112,7 +116,48 @@ func (i *instance) forceRelease(ctx context.Context) (postgresql.Release, error)
 	if err := i.markLeftBehind(record); err != nil {
 		return postgresql.Release{}, err
 	}
+	if record.Primary != i.node() {
+		if err := i.leaveTimeline(ctx, record); err != nil {
+			return postgresql.Release{}, err
+		}
+	}
 	return i.releaseServer(ctx, record)
+}
+
+// leaveTimeline promotes a standby without clients, and shuts it down again. If it wrote on the primary's timeline
+// instead, a later first start could take the primary's data for a prefix of its own.
+func (i *instance) leaveTimeline(ctx context.Context, r postgresql.Record) error {
+	if data, err := i.identify(ctx); err != nil || data.Kind != postgresql.OfStandby {
+		return err
+	}
+	s := i.newServer()
+	if target, err := s.Config.RecoveryTarget(ctx); err != nil {
+		return err
+	} else if target != "" {
+		return fmt.Errorf("its configuration has %s, which would discard later commits. Remove that setting", target)
+	}
+	if err := s.Recovery.Begin(ctx, r.Timeline.ID); err != nil {
+		return err
+	}
+	for {
+		isDone, err := s.Recovery.Finish(ctx, recoveryWait, shutdownTime)
+		if isDone || err != nil || ctx.Err() != nil {
+			return errors.Join(err, ctx.Err())
+		}
+	}
+}
+
+// knownDatabases returns a sentence that names the resources of which this node has a record.
+func (i *instance) knownDatabases() string {
+	files, _ := fs.Glob(os.DirFS(filepath.Dir(i.server.Dir)), "*/"+recordFile) // the pattern is valid
+	if len(files) == 0 {
+		return "If the resource had system_user, pass it"
+	}
+	var ids []string
+	for _, file := range files {
+		ids = append(ids, filepath.Dir(file))
+	}
+	return "Use one of these IDs: " + strings.Join(ids, ", ")
 }
 
 // releaseServer lets the stopped server start outside the cluster, as a primary whose commits wait for no standby.
