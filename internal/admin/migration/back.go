@@ -265,6 +265,7 @@ var ownOptions = map[string]ownOption{
 	option.CrashDetection:          {Differs, "only the next monitor would notice a crash", "false"},
 	option.TrustPowerStatus:        {Differs, "a node that is off would be replaced only after the token timeout", "false"},
 	option.FencingPowerCheck:       {Differs, "a node that is off would be replaced only after the token timeout", "false"},
+	option.Takeover:                {Differs, "all resources would wait for the fencing of a lost node", "fencing"},
 	option.StatelessRequires:       {Differs, "resources without data would wait for the fencing of a lost node", "fencing"},
 	option.CorosyncTimeouts:        {Differs, "a silent node would be lost after Corosync's timeouts", "true"},
 	option.FencingStandbyThreshold: {Differs, "a node could be fenced again and again", "0"},

@@ -38,6 +38,7 @@ func Properties() []Property {
 				"A migration from Pacemaker without fencing sets this property."},
 		crashDetectionProperty(),
 		powerCheckProperty(),
+		takeoverProperty(),
 		statelessRequiresProperty(),
 	}, fencingStandbyProperties())
 }

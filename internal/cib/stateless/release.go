@@ -16,12 +16,12 @@ import (
 const releasesAttr = "releases"
 
 // Releasable returns the primitives that the other nodes may start once the lease of the named node has ended, although
-// that node is not fenced yet. The result is empty unless the property option.StatelessRequires is "quorum". Like the
+// that node is not fenced yet. The result is empty unless option.ReleasesStateless is true. Like the
 // release of the virtual IPs, it does not evaluate rules for the current time.
 //
 // Related resources are releasable together or not at all. A virtual IP therefore waits with its database.
 func Releasable(doc *cib.Document, node string) (ids []string) {
-	if option.Read(doc, 0).Choice(option.StatelessRequires) != "quorum" || !option.DropsWhenIsolated(doc, node) {
+	if !option.ReleasesStateless(doc) || !option.DropsWhenIsolated(doc, node) {
 		return nil
 	}
 	read, sets, waits := option.NewReader(doc), related.Of(doc), map[string]bool{}
