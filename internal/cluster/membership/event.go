@@ -87,6 +87,8 @@ type Device struct {
 	// Refused is true if the qnetd server has denied its vote to the installed view. That overrides any vote that
 	// another member received earlier.
 	Refused bool `json:"-"`
+	// Exclusive is true if the vote proves that no node outside Ring still has a lease from an earlier vote.
+	Exclusive bool `json:"-"`
 	// For is the time for which the vote stays valid, unless a later event withdraws it. It is not sent to peers.
 	For time.Duration `json:"-"`
 }

@@ -21,6 +21,8 @@ type LeaseTerms struct {
 	// DeviceRefused is true if the quorum device has denied its vote to this view.
 	// A vote that another member still reports does not count then.
 	DeviceRefused bool
+	// DeviceExclusive is true if the view may rely on an exclusive vote; see Device.Exclusive. Package node sets it.
+	DeviceExclusive bool
 	// Revoked ends the lease regardless of grants, because this node knows that it is excluded. That matters if its
 	// clock stopped during a pause.
 	Revoked bool
@@ -33,7 +35,7 @@ func (t LeaseTerms) Equal(o LeaseTerms) bool {
 	switch {
 	case t.View != o.View, t.Tolerance != o.Tolerance:
 		return false
-	case t.DeviceRefused != o.DeviceRefused, t.Revoked != o.Revoked:
+	case t.DeviceRefused != o.DeviceRefused, t.DeviceExclusive != o.DeviceExclusive, t.Revoked != o.Revoked:
 		return false
 	}
 	return t.VoteChange == o.VoteChange && t.Memory.Equal(&o.Memory) && t.Votes.Equal(o.Votes)
