@@ -79,7 +79,7 @@ func (c *Cluster) configureDevice() bool {
 		c.stepDevice(func(now time.Duration) []qdevice.Effect { return core.Configure(now, cfg) })
 		return true
 	}
-	c.device.core = qdevice.New(c.opt.Machine.SinceBoot(), cfg)
+	c.device.core = qdevice.New(c.opt.Machine.SinceBoot(), cfg, c.leaseFile.Expiry)
 	c.tickDevice()
 	if v := c.core.View(); v != nil {
 		c.notifyDevice(v)

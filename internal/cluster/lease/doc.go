@@ -16,7 +16,8 @@
 //
 // With a tie breaker, changed votes or a quorum device, a quorum in one view need not share a node with a quorum in the
 // next. When a node stops applying the old rule, it therefore assumes that any absent node may hold a lease for one
-// more tolerance.
+// more tolerance. An exclusive vote of the quorum device is the exception, because it proves that such a lease has
+// ended. test/safety/models/vote.pml checks that.
 //
 // Start reading at Holder.Check for this node's lease, and at Holder.Give for the grants to its peers. The terms of a
 // lease are the view and the quorum rules under which grants count.

@@ -22,7 +22,7 @@ type givenGrants struct {
 	// ruleDroppedAt is the last time at which SetTerms dropped a quorum rule, or 0; see dropsQuorumRule.
 	ruleDroppedAt time.Duration
 	// formerQuorumUntil is the end of any lease under a dropped rule, going by this node's tolerance at the time of the
-	// drop. It never decreases.
+	// drop. After an exclusive vote, it is at least the time at which the view was installed. It never decreases.
 	formerQuorumUntil time.Duration
 }
 

@@ -76,9 +76,13 @@ func (h *Holder) Terms() *membership.LeaseTerms { return &h.terms }
 func (h *Holder) SetTerms(t membership.LeaseTerms, now time.Duration) (urgent bool) {
 	old := h.terms
 	h.terms = t
-	if dropsQuorumRule(&old, &t) {
+	switch {
+	case dropsQuorumRule(&old, &t):
 		h.ruleDroppedAt = now
 		h.formerQuorumUntil = max(h.formerQuorumUntil, now+h.tolerance)
+	case entersViewByDevice(&old, &t):
+		// The exclusive vote proves that the other lease has ended, but not when. The guard time therefore begins now.
+		h.formerQuorumUntil = max(h.formerQuorumUntil, now)
 	}
 	if t.View != old.View {
 		h.enterView(now)
@@ -92,16 +96,20 @@ func (h *Holder) SetTerms(t membership.LeaseTerms, now time.Duration) (urgent bo
 // dropsQuorumRule reports whether a quorum under the terms next need not share a node with a quorum under the terms
 // old. An absent node may then hold a lease that no member has granted.
 func dropsQuorumRule(old, next *membership.LeaseTerms) bool {
-	isNewView := next.View != old.View
 	switch {
-	case isNewView && next.View.Quorum.Device && !next.View.Quorum.Majority:
-		// The quorum device reassigns its vote as soon as a daemon exits, but that node's stored lease continues.
+	case entersViewByDevice(old, next) && !next.DeviceExclusive:
+		// The quorum device may reassign its vote as soon as a daemon exits, but that node's stored lease continues.
 		return true
 	case next.Votes.DropsRule(old.Memory, next.Memory):
 		return true // the earlier tie breaker or expected votes no longer restrict quorum
 	default:
 		return old.VoteChange != nil && old.VoteChange != next.VoteChange // nor do the earlier quorum settings
 	}
+}
+
+// entersViewByDevice reports whether next has a new view whose quorum depends on the quorum device's vote.
+func entersViewByDevice(old, next *membership.LeaseTerms) bool {
+	return next.View != old.View && next.View.Quorum.Device && !next.View.Quorum.Majority
 }
 
 // enterView applies the grants that arrived ahead of the view in h.terms. If the view is quorate, a node without a

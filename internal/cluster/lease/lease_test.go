@@ -259,6 +259,31 @@ func TestHolder_ReportsLeasesOfFormerQuorums(t *testing.T) {
 	}
 }
 
+func TestHolder_ExclusiveVoteSavesSecondTolerance(t *testing.T) {
+	for _, tc := range []struct {
+		name       string
+		exclusive  bool
+		voteChange *quorum.Change // confirmed by the same view
+		want       time.Duration
+	}{
+		{"ordinary vote", false, nil, tolerance},
+		{"exclusive vote", true, nil, 0},
+		{"exclusive vote and another dropped rule", true, &quorum.Change{}, tolerance},
+	} {
+		pair, alone := terms(5, 2, 1, 2), terms(6, 2, 1)
+		pair.VoteChange = tc.voteChange
+		alone.View.Quorum.Device, alone.DeviceExclusive = true, tc.exclusive
+		h := holder(pair)
+		h.Announce(2, tolerance, start)
+		h.Give(peer(2), start, start)
+		h.SetTerms(alone, start+300*ms)
+		given := h.Given(start + 300*ms)
+		if given[0] != tc.want || given[2] != 700*ms {
+			t.Errorf("%s: Given() = %v, want %v for all nodes and 700ms for node 2", tc.name, given, tc.want)
+		}
+	}
+}
+
 func TestHolder_WaitsForWhatWasGranted(t *testing.T) {
 	for _, tc := range []struct {
 		name   string

@@ -15,6 +15,11 @@ type deviceVote struct {
 	expiry time.Time
 }
 
+// isExclusiveFor reports whether this node holds an exclusive vote for the members of view, which may be nil.
+func (v *deviceVote) isExclusiveFor(view *membership.View) bool {
+	return view != nil && v.state.Votes && v.state.Exclusive && v.state.Ring == view.Ring
+}
+
 // withdrawal returns the event that must be processed before ev if the vote has expired. The boolean is false otherwise.
 func (v *deviceVote) withdrawal(ev membership.Event, now time.Time) (membership.Device, bool) {
 	switch ev := ev.(type) {

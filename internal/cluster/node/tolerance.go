@@ -50,6 +50,9 @@ type tolerance struct {
 	byProperties Cause
 	properties   *cib.Element
 	resources    stateless.Finder
+	// takesOverAtLease is true if properties has takeover=lease. Only then does an exclusive vote of the quorum device
+	// save the wait for a second tolerance.
+	takesOverAtLease bool
 }
 
 // read updates t from a CIB, and reports whether t.defaults has changed.
@@ -57,6 +60,7 @@ func (t *tolerance) read(doc *cib.Document) bool {
 	if properties := doc.Find("crm_config"); properties != t.properties || properties == nil {
 		// A rule can change a property without a new CIB, so the more careful of both results applies.
 		t.properties, t.byProperties = properties, max(causeByProperties(doc, false), causeByProperties(doc, true))
+		t.takesOverAtLease = option.TakesOverAtLease(doc)
 	}
 	was := t.defaults
 	if t.defaults = (Defaults{Cause: t.byProperties}); t.byProperties == NoData {
@@ -103,6 +107,7 @@ func (c *Core) dataTolerance() time.Duration {
 func (c *Core) updateLeaseTerms() {
 	terms := c.LeaseTerms()
 	terms.Tolerance = c.ownTolerance()
+	terms.DeviceExclusive = c.tolerance.takesOverAtLease && c.deviceVote.isExclusiveFor(terms.View)
 	c.absences.heartbeats.SetLeaseTerms(terms)
 }
 

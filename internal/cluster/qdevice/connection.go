@@ -126,6 +126,9 @@ func (c *Core) receiveEstablished(now time.Duration, m *wire.Message) {
 		c.handleVote(now, sentAt, vote, ring)
 	case m.Type == wire.VoteInfo:
 		c.handleVote(now, unsolicited, vote, ring)
+		if vote == wire.ACK && ring == c.ring && c.holdsVoteForRing() {
+			c.isExclusive = m.Has(wire.Exclusive)
+		}
 		c.scheduleVoteReply(now, vote, seq)
 	default:
 		c.fail(now, errUnexpected)
@@ -152,11 +155,12 @@ func (c *Core) hangUp() {
 }
 
 // disconnectCleanly closes the connection deliberately. It first shortens the silence timeout on a gpcs server, so that
-// other nodes can get the vote as soon as this node has stopped its resources.
+// other nodes can get the vote as soon as this node has stopped its resources. The vote must already be released.
 func (c *Core) disconnectCleanly(now time.Duration) {
 	if c.gpcsServer {
 		silenceMS := max((c.stoppedBy() - now).Milliseconds(), wire.ShortestSilence)
-		c.send(c.newMessage(wire.SetOption).U32(wire.Silence, uint32(silenceMS)))
+		m := c.newMessage(wire.SetOption).U32(wire.Silence, uint32(silenceMS))
+		c.send(m.Flag(wire.LeasePromise, c.makesPromises() && !c.hasStoredLease(now)))
 	}
 	c.hangUp()
 }

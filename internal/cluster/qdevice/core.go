@@ -12,6 +12,8 @@ import (
 // concurrent use.
 type Core struct {
 	cfg Config
+	// storedLeaseEnd returns the end of the membership lease in this node's lease file, or 0.
+	storedLeaseEnd func() time.Duration
 	// view is the installed view. It is nil before the first one, and the client does not connect until then.
 	view *membership.View
 	// ring and members identify the membership for which this node requests the vote. Only enterRing sets them. They
@@ -45,9 +47,10 @@ type Core struct {
 	warning  string
 }
 
-// New returns a client that is not connected yet.
-func New(now time.Duration, cfg Config) *Core {
-	return &Core{cfg: cfg, connection: connection{firstAttempt: true}, ringChangedAt: now}
+// New returns a client that is not connected yet. storedLeaseEnd must return the end of the membership lease in this
+// node's lease file, or 0 if there is none. It must not block.
+func New(now time.Duration, cfg Config, storedLeaseEnd func() time.Duration) *Core {
+	return &Core{cfg: cfg, storedLeaseEnd: storedLeaseEnd, connection: connection{firstAttempt: true}, ringChangedAt: now}
 }
 
 // Entered handles the installation of a view on this node.

@@ -32,6 +32,8 @@ type fixture struct {
 	warning string
 	// gpcsServer makes the server accept the wire.Silence option.
 	gpcsServer bool
+	// storedLeaseEnd is the content of the lease file.
+	storedLeaseEnd time.Duration
 }
 
 func newFixture(t *testing.T, change func(*Config)) *fixture {
@@ -41,7 +43,7 @@ func newFixture(t *testing.T, change func(*Config)) *fixture {
 	if change != nil {
 		change(&st.cfg)
 	}
-	st.core = New(0, st.cfg)
+	st.core = New(0, st.cfg, func() time.Duration { return st.storedLeaseEnd })
 	return st
 }
 
@@ -83,6 +85,9 @@ func describeMessage(m *wire.Message) string {
 		if _, ok := m.Get(o.key); ok {
 			text += fmt.Sprintf(" %s=%d", o.name, m.Number(o.key))
 		}
+	}
+	if m.Has(wire.LeasePromise) {
+		text += " promise"
 	}
 	if nodes := m.GetNodes(); nodes != nil {
 		text += fmt.Sprint(" ", nodes)
@@ -454,7 +459,7 @@ func TestCore_LeaveShortensSilence(t *testing.T) {
 	st.sendVoteInfo(1, wire.ACK, 5, 1)
 	st.effects = nil
 	st.do(st.core.Leave(st.now))
-	st.want("with the vote", "6:7 silence=250", "hang up")
+	st.want("with the vote", "6:7 silence=250 promise", "hang up")
 	st.tick(10 * s)
 	st.want("after leaving")
 	if st.vote != (membership.Device{}) {

@@ -15,6 +15,7 @@
 //   - The silence timeout is how long the server counts a node as connected after its last message. The lease in this
 //     package is that guarantee, and not the membership lease.
 //   - The vote is contested if corosync-qnetd could give it to absent nodes without telling this one; see lms.go.
+//   - The vote is exclusive if the server knows that no other node still has a membership lease from it; see promise.go.
 //   - A check is one run of the heuristics commands.
 //
 // # Where to start reading

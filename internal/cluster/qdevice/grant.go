@@ -17,6 +17,9 @@ type grant struct {
 	// heldRing is the ring of the last vote that this node acquired. It differs from Core.ring after a membership
 	// change, and it is kept when held is cleared.
 	heldRing wire.Ring
+	// isExclusive is true if the server marked its last ACK for heldRing with wire.Exclusive. It has no meaning unless
+	// held is true.
+	isExclusive bool
 	// verdict is the server's ACK or NACK for the current ring. A new ring or a lost connection makes it undecided.
 	verdict wire.Vote
 	// lastVerdictAt is when the last ACK or NACK arrived, for any ring.
@@ -39,6 +42,8 @@ type grant struct {
 	// replySeq is the sequence number of the VoteInfo that still needs a reply, or 0. The reply is due at replyAt.
 	replySeq uint32
 	replyAt  time.Duration
+	// replyAwaitsLease is true if that reply must also wait for the end of the stored lease; see promise.go.
+	replyAwaitsLease bool
 }
 
 // undecided is the value of grant.verdict until the server has sent an ACK or a NACK for the current ring.
@@ -123,6 +128,7 @@ func (c *Core) handleUncontestedACK(now time.Duration, wasRefused bool) {
 func (c *Core) acquireVote() {
 	c.held = true
 	c.heldRing = c.ring
+	c.isExclusive = false
 	c.usableAt = 0
 }
 
@@ -131,6 +137,7 @@ func (c *Core) acquireVote() {
 func (c *Core) scheduleVoteReply(now time.Duration, v wire.Vote, seq uint32) {
 	c.replySeq = seq
 	c.replyAt = now
+	c.replyAwaitsLease = v == wire.NACK && c.gpcsServer && c.makesPromises()
 	if v == wire.NACK && c.releasedAt > 0 {
 		c.replyAt = c.stoppedBy()
 	}
@@ -139,7 +146,9 @@ func (c *Core) scheduleVoteReply(now time.Duration, v wire.Vote, seq uint32) {
 
 // sendVoteReplyIfDue sends the reply that scheduleVoteReply has scheduled, once its time has come.
 func (c *Core) sendVoteReplyIfDue(now time.Duration) {
-	if c.replySeq > 0 && now >= c.replyAt {
+	// A restarted daemon cannot withdraw the lease that it has inherited, although it has never held the vote.
+	awaitsLease := c.replyAwaitsLease && c.hasStoredLease(now)
+	if c.replySeq > 0 && now >= c.replyAt && !awaitsLease {
 		c.send(wire.New(wire.VoteInfoReply, c.replySeq))
 		c.replySeq = 0
 	}
@@ -216,6 +225,7 @@ func (c *Core) publishVote(now time.Duration) {
 	if c.held && now < c.voteExpiry() {
 		until = c.voteExpiry()
 		d.Votes = true
+		d.Exclusive = c.isExclusive
 		d.Ring = membership.Ballot{Counter: c.heldRing.Seq, Node: c.heldRing.Node}
 	}
 	if c.published.Votes && !d.Votes {

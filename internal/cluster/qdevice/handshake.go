@@ -100,6 +100,7 @@ func (c *Core) handleInitReply(now time.Duration, m *wire.Message) {
 	c.firstAttempt = false
 	c.serverOptions = uint16List(m, wire.Options)
 	if now >= c.leaseEnd { // the previous connection's lease has ended, so other nodes may have had the vote since
+		c.held = false // after a stall, this reply can precede the tick that ends the vote
 		c.heldAtDisconnect = false
 	}
 	c.startLease(m)

@@ -20,6 +20,8 @@ type lease struct {
 	// gpcsServer is true if the server supports wire.Silence. Such a server also remembers the vote holders across a
 	// restart. The field is set from each InitReply.
 	gpcsServer bool
+	// hasPromised is true if the last silence timeout was sent with a wire.LeasePromise; see promise.go.
+	hasPromised bool
 	// unacked holds the requests that the server has not replied to, oldest first.
 	unacked []pendingRequest
 	// lastRequestAt is when the last request was sent. handleVote resets it to 0 to make the next request due.
@@ -81,6 +83,7 @@ func (c *Core) desiredSilence(gpcsServer bool) time.Duration {
 func (c *Core) prepareLease(now time.Duration, m *wire.Message) {
 	c.silence = time.Duration(m.Number(wire.Heartbeat)) * time.Millisecond * 3 / 2
 	c.requestedSilence = 0
+	c.hasPromised = false
 	c.unacked = nil
 	c.lastRequestAt = now
 	// The server replaces the previous connection's timeout as soon as m arrives, even if its reply is lost. Only that
@@ -141,7 +144,9 @@ func (c *Core) tickLease(now time.Duration) {
 		c.fail(now, errSilent)
 		return
 	}
-	if want := c.desiredSilence(c.gpcsServer); want != c.silence && c.requestedSilence == 0 {
+	want := c.desiredSilence(c.gpcsServer)
+	owesPromise := c.gpcsServer && !c.hasPromised && c.canPromise(now, want)
+	if (want != c.silence || owesPromise) && c.requestedSilence == 0 {
 		c.requestSilence(now, want)
 	}
 	due := c.leaseEnd - c.safeSilence()*3/4 // renew while three quarters of the lease remain
@@ -177,6 +182,7 @@ func (c *Core) requestSilence(now, want time.Duration) {
 	m := c.newMessage(wire.SetOption).U32(wire.Heartbeat, uint32(c.heartbeat().Milliseconds()))
 	if c.gpcsServer {
 		m.U32(wire.Silence, uint32(want.Milliseconds()))
+		c.addPromise(now, m, want)
 	}
 	c.sendRequest(now, m)
 }

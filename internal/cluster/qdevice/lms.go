@@ -45,6 +45,7 @@ func (c *Core) handleContestedACK(now, sentAt time.Duration) {
 	if now >= c.usableAt {
 		c.held = true
 		c.heldRing = c.ring
+		c.isExclusive = false
 	}
 	c.renewBy = sentAt + c.longLease()
 }

@@ -88,7 +88,7 @@ func newWorld(seed uint64, size int, algorithm wire.Algorithm, corosyncQnetd boo
 	for _, id := range w.cfg.Nodes {
 		cfg := w.cfg
 		cfg.Self = id
-		w.nodes = append(w.nodes, &node{id: id, core: New(0, cfg), at: -1})
+		w.nodes = append(w.nodes, &node{id: id, core: New(0, cfg, func() time.Duration { return 0 }), at: -1})
 	}
 	w.regroup()
 	return w

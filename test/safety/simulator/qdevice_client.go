@@ -39,7 +39,8 @@ func newQdeviceClient(d *daemon) *qdeviceClient {
 	if w.qnetd == nil {
 		return nil
 	}
-	return &qdeviceClient{d: d, core: qdevice.New(w.now, d.conf.qdevice(d.self.ID, d.judge.Tolerance()))}
+	storedLeaseEnd := func() time.Duration { return d.h.leaseExpiry }
+	return &qdeviceClient{d: d, core: qdevice.New(w.now, d.conf.qdevice(d.self.ID, d.judge.Tolerance()), storedLeaseEnd)}
 }
 
 // syncView passes a newly installed view to the core. It is called after the effects of the view change.

@@ -35,6 +35,9 @@ type Client struct {
 	cluster        *Cluster
 	lastReceivedAt time.Duration // when the last message arrived
 	disconnected   bool          // the connection has ended, but the client has not been removed yet
+	// earlierDeadline is when the connection that this one has replaced would have been considered lost, or 0. resume
+	// sets it, and a SetOption with a silence timeout clears it.
+	earlierDeadline time.Duration
 	// seq is the sequence number of the last VoteInfo. Replies to earlier ones are ignored.
 	seq uint32
 	// awaitingReply is set with each VoteInfo. The client's reply clears it, and so does a new decision of ffsplit.

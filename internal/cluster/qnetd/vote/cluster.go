@@ -24,13 +24,19 @@ type Cluster struct {
 	// winner holds the members of the partition that decideFFSplit selected last, or nil if none qualified.
 	winner []uint32
 	// holders holds the members of the partition that ffsplit last granted the vote to, in this run of the server or
-	// the previous one. Only grantVote changes it, so it outlasts a revocation.
+	// the previous one. Only recordGrant changes it, so it outlasts a revocation.
 	holders []uint32
 	// previousHolders holds the nodes that held the vote when the previous run of the server ended, or nil if that is
 	// unknown. It never changes.
 	previousHolders []uint32
 	// seen holds the nodes that have connected since this Cluster was created. No node is ever removed from it.
 	seen []uint32
+	// earlierHolders holds the nodes that have had the vote since it last went to all configured nodes, as far as the
+	// server knows. Only recordGrant changes it.
+	earlierHolders []uint32
+	// hasPromised is true for the nodes whose last silence timeout came with a wire.LeasePromise. An entry outlasts its
+	// client, but not this run of the server: a node that has not connected may run any release, and hold any lease.
+	hasPromised map[uint32]bool
 	// recheckAt is when tick must run ffsplit again, or 0.
 	recheckAt time.Duration
 }
@@ -40,6 +46,7 @@ func (c *Cluster) add(client *Client) {
 	if !slices.Contains(c.seen, client.ID) {
 		c.seen = append(c.seen, client.ID)
 	}
+	c.hasPromised[client.ID] = false // the node may run another release now, and has announced a new timeout
 	c.Clients = append(c.Clients, client)
 	slices.SortFunc(c.Clients, func(x, y *Client) int { return cmp.Compare(x.ID, y.ID) })
 	client.cluster = c

@@ -223,6 +223,8 @@ func (a *Core) addCluster(name string, algorithm wire.Algorithm, tie wire.TieBre
 		skipStartupWait: a.SkipStartupWait,
 		previousHolders: a.PreviousHolders[name],
 		holders:         a.PreviousHolders[name],
+		earlierHolders:  a.PreviousHolders[name],
+		hasPromised:     map[uint32]bool{},
 	}
 	return a.clusters[name]
 }

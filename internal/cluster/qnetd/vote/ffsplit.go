@@ -44,12 +44,15 @@ func (c *Cluster) grantVote(now time.Duration) (out []Send) {
 		c.recheckAt = now // the next decision sends the NACKs again
 		return nil
 	}
-	if c.winner != nil {
-		c.holders = c.winner
+	if c.winner == nil {
+		return nil
 	}
+	c.recordGrant()
 	for _, client := range c.Clients {
 		if slices.Contains(c.winner, client.ID) {
-			out = append(out, client.voteInfo(wire.ACK))
+			ack := client.voteInfo(wire.ACK)
+			ack.Message.Flag(wire.Exclusive, c.isExclusive())
+			out = append(out, ack)
 		}
 	}
 	return out

@@ -76,6 +76,8 @@ func (c *Cluster) handleSetOption(from *Client, m *wire.Message) []Send {
 	}
 	if value, ok := m.Get(wire.Silence); ok {
 		from.Silence = milliseconds(m, wire.Silence)
+		from.earlierDeadline = 0 // the node uses this connection, and must not delay its peer when it leaves
+		c.hasPromised[from.ID] = m.Has(wire.LeasePromise)
 		out.Add(wire.Silence, value)
 	}
 	return []Send{{from.conn, out}}

@@ -54,7 +54,12 @@ func (a *Core) Disconnected(now time.Duration, conn Conn, byClient bool) time.Du
 		return 0
 	}
 	c.disconnected = true
-	return max(0, c.lastReceivedAt+c.silenceTimeout()-now)
+	return max(0, c.deadline()-now)
+}
+
+// deadline returns when the client has released the vote, unless it sends another message.
+func (c *Client) deadline() time.Duration {
+	return max(c.lastReceivedAt+c.silenceTimeout(), c.earlierDeadline)
 }
 
 // isAlive reports whether the client is probably still using its connection. A client that announced a silence timeout
@@ -68,6 +73,9 @@ func (c *Client) isAlive(now time.Duration) bool {
 
 // resume replaces old, an earlier connection of the same node, with c. The node may still be using the vote, so c takes
 // over the node lists and the votes of old, and keeps only what describes the new connection.
+//
+// A shorter silence timeout does not end the vote earlier. The Init may be from a restarted daemon that has inherited a
+// longer lease, or from an abandoned connection of a node that still counts on the timeout of old.
 func (c *Client) resume(now time.Duration, old *Client) {
 	fresh := *c
 	*c = *old
@@ -78,6 +86,9 @@ func (c *Client) resume(now time.Duration, old *Client) {
 	c.MaxSilence = fresh.MaxSilence
 	c.lastReceivedAt = now
 	c.disconnected = false
+	if old.announcesSilence() {
+		c.earlierDeadline = old.deadline()
+	}
 	old.cluster.remove(old)
 	old.cluster = nil // further messages on the old connection are refused
 }

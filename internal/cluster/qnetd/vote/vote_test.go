@@ -20,6 +20,8 @@ type cluster struct {
 	votes     map[uint32]wire.Vote // the last ACK or NACK that each node received
 	mute      map[uint32]bool      // nodes that do not reply to VoteInfo
 	log       []string
+	// isExclusive is true if the last ACK was marked as exclusive.
+	isExclusive bool
 }
 
 func newCluster(t *testing.T, algorithm wire.Algorithm) *cluster {
@@ -45,6 +47,9 @@ func (c *cluster) deliver(out []Send) {
 			c.log = append(c.log, fmt.Sprintf("%d: %v", node, wire.Code(s.Message.Number(wire.ErrorCode))))
 		case vote == wire.ACK || vote == wire.NACK:
 			c.votes[node] = vote
+		}
+		if vote == wire.ACK {
+			c.isExclusive = s.Message.Has(wire.Exclusive)
 		}
 		if s.Message.Type == wire.VoteInfo {
 			c.log = append(c.log, fmt.Sprintf("%d: %v", node, vote))

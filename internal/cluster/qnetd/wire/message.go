@@ -29,6 +29,8 @@ type Option struct {
 
 // sizes holds the required length in bytes of each fixed-size option. Other options may have any length.
 var sizes = map[Key]int{
+	LeasePromise: 0, Exclusive: 0,
+
 	TLSSupported: 1, NeedCertificate: 1, NodeStateKey: 1, ListTypeKey: 1, VoteKey: 1, Quorate: 1, HeuristicsKey: 1,
 	KeepActivePartition: 1,
 
@@ -48,6 +50,14 @@ func New(t Type, seq uint32) *Message { return (&Message{Type: t}).U32(Seq, seq)
 func (m *Message) Add(k Key, value []byte) *Message {
 	m.Options = append(m.Options, Option{k, value})
 	return m
+}
+
+// Flag appends an option without a value if isSet is true.
+func (m *Message) Flag(k Key, isSet bool) *Message {
+	if !isSet {
+		return m
+	}
+	return m.Add(k, nil)
 }
 
 // U8 appends an option of one byte.

@@ -74,6 +74,17 @@ const Silence Key = 0x4701
 // longer Silence. A restarted server needs this bound, because it does not know the timeouts from its previous run.
 const ClusterMaxSilence Key = 0x4702
 
+// LeasePromise is a gpcs extension that can accompany Silence in SetOption, and has no value. The client promises that
+// its stored membership lease does not depend on the vote once that timeout has passed, or once it has replied to a
+// NACK. That holds even if its daemon is killed. The next Silence without this option retracts the promise.
+//
+// An Init always retracts it. The Init of an abandoned connection can arrive late, when its promise is no longer true.
+const LeasePromise Key = 0x4703
+
+// Exclusive is a gpcs extension in a VoteInfo with an ACK, and has no value. It states that all other nodes have
+// released the vote under a LeasePromise, so none of them still has a lease from it.
+const Exclusive Key = 0x4704
+
 // Bounds of Silence in milliseconds. The server rejects other values with InvalidHeartbeat.
 const (
 	ShortestSilence = 100
