@@ -77,7 +77,8 @@ func runQnetd(ctx context.Context, debug bool, args []string) error {
 		displayAddress = "*"
 	}
 	srv := qnetd.New(qnetd.Options{Log: log, TLS: support, Secure: secure, MaxClients: o.maxClients, KeepActive: o.keepActive,
-		Holders: root.QnetdHolders(), Address: net.JoinHostPort(displayAddress, strconv.Itoa(o.port))})
+		Holders: root.QnetdHolders(), Nonces: root.QnetdNonces(),
+		Address: net.JoinHostPort(displayAddress, strconv.Itoa(o.port))})
 	log.Info("gpcsd qnetd is listening", "version", version.Current().String(), "address", listener.Addr())
 	notify(daemon.SdNotifyReady)
 	go func() {

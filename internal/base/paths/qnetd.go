@@ -9,3 +9,6 @@ func (r Root) QnetdSocket() string { return r.Join("/run/corosync-qnetd/corosync
 // QnetdHolders returns the path of the file in which the qnetd server records which nodes hold the vote, so that it
 // still knows them after a restart.
 func (r Root) QnetdHolders() string { return r.Join("/var/lib/gpcs/qnetd.json") }
+
+// QnetdNonces returns the directory in which the qnetd server stores the nonces of its clusters' databases.
+func (r Root) QnetdNonces() string { return r.Join("/var/lib/gpcs/qnetd-nonces") }

@@ -30,7 +30,7 @@ const (
 
 // Maximum durations of a request. A read fails at once if the node has lost its connection to the witness.
 const (
-	ReadTimeout  = time.Second
+	ReadTimeout  = 2 * time.Second
 	WriteTimeout = 4 * time.Second
 )
 

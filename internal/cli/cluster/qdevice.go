@@ -93,7 +93,7 @@ func newQdeviceDestroy() *subcommand.Command {
 	return subcommand.New(command.Descriptor{
 		Name:       "qdevice destroy",
 		Usage:      "<device model>",
-		Summary:    "Stop and disable the qnetd server, and delete its certificates.",
+		Summary:    "Stop and disable the qnetd server, and delete its certificates and the nonces of databases.",
 		Syntax:     command.Options(opt.Force.WithHelp("Continue even if clusters are using the server.")),
 		Examples:   []string{"net"},
 		Permission: auth.Super,
@@ -163,7 +163,6 @@ func qdeviceDestroy(ctx context.Context, c *console.Call) error {
 	if err := checkQdeviceModel(c, 1); err != nil {
 		return err
 	}
-	store := c.Root.QnetdStore()
 	if err := checkQdeviceUnused(ctx, c); err != nil {
 		return err
 	}
@@ -172,8 +171,11 @@ func qdeviceDestroy(ctx context.Context, c *console.Call) error {
 			return err
 		}
 	}
-	if err := os.RemoveAll(store); err != nil {
-		return console.Fail("Unable to destroy quorum device 'net': %s", console.PathReason(err))
+	// A later server on this host must not have the nonces, which become stale while the clusters use another witness.
+	for _, dir := range []string{c.Root.QnetdNonces(), c.Root.QnetdStore()} {
+		if err := os.RemoveAll(dir); err != nil {
+			return console.Fail("Unable to destroy quorum device 'net': %s", console.PathReason(err))
+		}
 	}
 	c.Report(report.NewInfo("QDEVICE_DESTROY_SUCCESS", "Quorum device 'net' configuration files removed"))
 	return nil

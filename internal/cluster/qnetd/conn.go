@@ -24,6 +24,7 @@ type conn struct {
 	peer        vote.Peer
 	initialized bool // the client has completed Init; guarded by Server.mu
 	queue       chan *wire.Message
+	first       *wire.Message // the client's first message, or nil before it has arrived
 }
 
 // send queues a message. If the queue is full because the client is not reading, it closes the connection.
@@ -47,6 +48,11 @@ func (s *Server) serveNode(ctx context.Context, plain net.Conn) {
 	defer context.AfterFunc(ctx, func() { _ = plain.Close() })()
 	s.register(c)
 	err := s.serveStreams(c)
+	if errors.Is(err, errNonceConnection) {
+		s.unregister(ctx, c, err)
+		s.serveNonce(ctx, plain, c.first)
+		return
+	}
 	_ = plain.Close()
 	if ctx.Err() == nil { // do not log every connection when the server shuts down
 		s.logDisconnect(c, err)
@@ -140,6 +146,12 @@ func (s *Server) exchange(c *conn, stream net.Conn) error {
 		m, err := s.readMessage(c, stream)
 		if err != nil {
 			return err
+		}
+		if c.first == nil {
+			c.first = m
+			if s.opensNonceConnection(m) {
+				return errNonceConnection
+			}
 		}
 		if wantsTLS, err := s.handleMessage(c, m); err != nil || wantsTLS {
 			return err

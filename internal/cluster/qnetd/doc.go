@@ -3,6 +3,6 @@
 // cluster is partitioned, the server grants its vote to one partition.
 //
 // This package handles the connections and their limits, the corosync-qnetd-tool socket, and the file that preserves
-// the vote holders across a restart. Package vote makes the decisions, package wire encodes the protocol, and package
-// certs manages the certificates.
+// the vote holders across a restart. Package vote makes the decisions, package wire encodes the protocol, package
+// certs manages the certificates, and package noncestore keeps the nonces of the clusters' databases.
 package qnetd

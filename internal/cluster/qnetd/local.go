@@ -59,7 +59,7 @@ func (s *Server) command(line string) (string, error) {
 	case "status":
 		return s.status(verbose), nil
 	case "list":
-		return s.core.List(verbose, cluster), nil
+		return s.core.List(verbose, cluster) + s.listNonces(cluster), nil
 	case "shutdown":
 		s.Log.Info("qnetd server shutting down at the request of corosync-qnetd-tool")
 		s.shutdown()

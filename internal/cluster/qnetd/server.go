@@ -18,6 +18,7 @@ import (
 
 	"gpcs/internal/base/atomicfile"
 	"gpcs/internal/base/connlimit"
+	"gpcs/internal/cluster/qnetd/noncestore"
 	"gpcs/internal/cluster/qnetd/vote"
 	"gpcs/internal/cluster/qnetd/wire"
 )
@@ -42,6 +43,7 @@ type Options struct {
 	// MaxClients is the maximum number of connected nodes, or 0 for no limit.
 	MaxClients int
 	Holders    string // path of the file that preserves the vote holders across a restart
+	Nonces     string // directory of the databases' nonces, or "" if the server stores none
 	Address    string // listen address for status output, such as "*:5403"
 }
 
@@ -50,6 +52,7 @@ type Server struct {
 	Options
 	startedAt time.Time
 	shutdown  context.CancelFunc // makes Serve return
+	nonces    *noncestore.Store
 
 	mu       sync.Mutex // guards the following
 	core     *vote.Core
@@ -60,7 +63,7 @@ type Server struct {
 
 // New returns a server that has loaded the saved vote holders. Call Serve to start it.
 func New(o Options) *Server {
-	s := &Server{Options: o, startedAt: time.Now(), conns: map[vote.Conn]*conn{}}
+	s := &Server{Options: o, startedAt: time.Now(), conns: map[vote.Conn]*conn{}, nonces: noncestore.New(o.Nonces, o.Log)}
 	text, err := os.ReadFile(o.Holders)
 	if err == nil {
 		err = json.Unmarshal(text, &s.holders)
@@ -77,6 +80,7 @@ func New(o Options) *Server {
 // the tool requests a shutdown. It closes both listeners.
 func (s *Server) Serve(ctx context.Context, nodes, local net.Listener) error {
 	ctx, s.shutdown = context.WithCancel(ctx)
+	defer s.nonces.Wait()
 	var work sync.WaitGroup
 	defer work.Wait()
 	defer s.shutdown()

@@ -27,10 +27,12 @@ import (
 
 // testServer is a running qnetd server.
 type testServer struct {
-	t       *testing.T
-	store   certs.Store
-	holders string
-	key     *rsa.PrivateKey
+	t         *testing.T
+	store     certs.Store
+	holders   string
+	nonces    string
+	key       *rsa.PrivateKey
+	configure func(*Options) // if set, start calls it
 
 	server *Server
 	nodes  string // address to which cluster nodes connect
@@ -40,6 +42,7 @@ type testServer struct {
 func newTestServer(t *testing.T) *testServer {
 	t.Helper()
 	a := &testServer{t: t, store: certs.Store(t.TempDir()), holders: filepath.Join(t.TempDir(), "holders.json")}
+	a.nonces = filepath.Join(t.TempDir(), "nonces")
 	if err := a.store.Ensure(t.Context(), time.Now()); err != nil {
 		t.Fatal(err)
 	}
@@ -58,7 +61,12 @@ func (a *testServer) start() {
 	if err != nil {
 		a.t.Fatal(err)
 	}
-	a.server = New(Options{Log: slog.New(slog.DiscardHandler), TLS: wire.TLSAvailable, Secure: secure, Holders: a.holders, Address: "*:5403"})
+	options := Options{Log: slog.New(slog.DiscardHandler), TLS: wire.TLSAvailable, Secure: secure, Holders: a.holders,
+		Nonces: a.nonces, Address: "*:5403"}
+	if a.configure != nil {
+		a.configure(&options)
+	}
+	a.server = New(options)
 	nodes, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		a.t.Fatal(err)

@@ -10,6 +10,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/base/bounded"
+	"gpcs/internal/cib/nonce"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/tools/tool"
 	"gpcs/internal/cluster/qdevice"
@@ -22,6 +23,7 @@ shutdown|H     Stop the quorum device client on this node.
 status|s       Show the state of the quorum device client.
 verbose|v      Show more details.
 socket|p=PATH  Query the corosync-qdevice that listens on this socket.
+nonce=REQUEST  Send a request of the PostgreSQL agent to the qnetd server. Only for use by that agent.
 `
 
 // qdeviceTool implements corosync-qdevice-tool(8), which shows or stops this node's quorum device client. With -p, it
@@ -29,6 +31,9 @@ socket|p=PATH  Query the corosync-qdevice that listens on this socket.
 func qdeviceTool(ctx context.Context, t *tool.Invocation) int {
 	if err := t.Parse(qdeviceToolOptions); err != nil {
 		return t.UsageErrorWithStatus(tool.ExitError, err)
+	}
+	if request, ok := t.Option(nonce.ToolOption); ok {
+		return sendNonceRequest(ctx, t, request)
 	}
 	command := t.LastOf("shutdown", "status")
 	if command == "" || len(t.Operands) > 0 {
