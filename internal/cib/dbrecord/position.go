@@ -52,6 +52,14 @@ func Selector(name, text string) string {
 	return fmt.Sprintf("nvpair[@id='%s'][@value='%s' or starts-with(@value, '%s')]", name, decision, decision+positionWord)
 }
 
+// selectedDecision returns the decision that the Selector at the end of a path requires, or "" if it has none.
+func selectedDecision(path string) string {
+	_, selector, _ := strings.CutLast(path, "nvpair[@id='"+SetID)
+	_, rest, _ := strings.Cut(selector, "[@value='")
+	decision, _, _ := strings.Cut(rest, "'")
+	return decision
+}
+
 // positions returns the records in the status section by name.
 func positions(doc *cib.Document) map[string]string {
 	records := map[string]string{}

@@ -1,6 +1,6 @@
 // Package dbrecord stores and protects the records in which the agent ocf:gpcs:postgresql notes where the acknowledged
 // commits of each database are. A record is a cluster property whose value is a list of NAME=VALUE words. This package
-// interprets only the words id and confirmed. It does no I/O.
+// interprets only the words that the DC needs. It does no I/O.
 package dbrecord
 
 import (

@@ -11,6 +11,9 @@ import (
 const (
 	// AttributePrefix precedes the ID of the primitive in the name of the attribute.
 	AttributePrefix = "gpcs-postgresql-"
+	// NonceAttributePrefix precedes the ID of the primitive in the name of a second attribute. It has the nonce of the
+	// latest record that the node knows, and outlives a stop of the instance.
+	NonceAttributePrefix = "gpcs-nonce-"
 	// StateField is the name of the word that holds the State.
 	StateField = "state"
 	// NoteSeparator precedes the note, which is the rest of the value.

@@ -40,6 +40,9 @@ type Core struct {
 	ballotSeq int64
 	// digest caches the digest of doc. setCIB clears it, and Stamp computes it on demand.
 	digest string
+	// requiredLevel caches the result of RequiredLevel for the CIB levelOf.
+	requiredLevel int
+	levelOf       *cib.Document
 	// recent lists the latest requests that were applied to doc, oldest first. It prevents a repeated request from
 	// being applied twice.
 	recent []Applied

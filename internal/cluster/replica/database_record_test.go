@@ -85,6 +85,95 @@ func TestRecord_NeedsDisksOfHalfOfAllNodes(t *testing.T) {
 	}
 }
 
+// replaceRecord writes a record as the agent does. The request's ID is the new text.
+func (s *testCluster) replaceRecord(node uint32, old, text string) {
+	name := dbrecord.Name("db")
+	s.log.Reset()
+	s.step(node, Submit{txn.Request{ID: text, Ops: []cib.Op{{Kind: cib.Replace,
+		Path: "/cib/configuration/crm_config/cluster_property_set/" + dbrecord.Selector(name, old),
+		XML:  fmt.Sprintf(`<nvpair id=%q name=%[1]q value=%q/>`, name, text)}}}})
+}
+
+// newPair returns a pair with a quorum device that has stored a record.
+func newPair(t *testing.T, record string) *testCluster {
+	s := newTestCluster(t, command(t, "cluster nodes=2 device_votes=1"))
+	s.run(command(t, "view 1 2"))
+	s.settle()
+	s.cores[1].view.Level = dbrecord.NonceLevel
+	s.writeRecord(1, record)
+	s.settle()
+	return s
+}
+
+func TestRecord_NeedsBothDisksOrSwappedNonce(t *testing.T) {
+	const old = "generation=1 nonce=4-a"
+	// Each fault gets the write, and decides when it is submitted.
+	faults := map[string]func(s *testCluster, write func()){
+		"absent peer": func(s *testCluster, write func()) {
+			s.run(command(t, "view 1"))
+			s.settle()
+			write()
+			s.settle()
+		},
+		"peer lost after the DC has applied the write": func(s *testCluster, write func()) {
+			write()
+			s.run(command(t, "view 1"))
+			s.settle()
+			s.settle()
+		},
+		"failed disk": func(s *testCluster, write func()) {
+			write()
+			s.settle(2)
+		},
+	}
+	for next, fitsOneDisk := range map[string]bool{
+		"generation=2 nonce=4-a":                false,
+		"generation=2 nonce=4-b":                false, // a renewal, whose swap follows the write
+		"generation=2":                          false,
+		"generation=2 nonce=5-b":                true,
+		"overrides=1 generation=2":              true,
+		"generation=1 nonce=4-a confirmed=0/10": true,
+	} {
+		for name, fault := range faults {
+			t.Run(next+", "+name, func(t *testing.T) {
+				s := newPair(t, old)
+				fault(s, func() { s.replaceRecord(1, old, next) })
+				s.expectAnswer(next, fitsOneDisk)
+			})
+		}
+		t.Run(next, func(t *testing.T) {
+			s := newPair(t, old)
+			s.replaceRecord(1, old, next)
+			s.settle()
+			s.expectAnswer(next, true)
+		})
+	}
+}
+
+func TestRecord_FirstNonceNeedsAllNodesAtItsLevel(t *testing.T) {
+	const old, next = "generation=1", "generation=2 nonce=1-a"
+	for _, c := range []struct {
+		view   string
+		level  int
+		wantOK bool
+	}{
+		{"1 2", dbrecord.NonceLevel, true},
+		{"1 2", dbrecord.NonceLevel - 1, false},
+		{"1", dbrecord.NonceLevel, false},
+	} {
+		s := newPair(t, old)
+		s.run(command(t, "view "+c.view))
+		s.settle()
+		s.cores[1].view.Level = c.level
+		s.replaceRecord(1, old, next)
+		s.settle()
+		s.expectAnswer(next, c.wantOK)
+		if got := s.cores[1].RequiredLevel(); (got == dbrecord.NonceLevel) != c.wantOK {
+			t.Errorf("%+v: RequiredLevel() = %d, want %d only if the nonce is stored", c, got, dbrecord.NonceLevel)
+		}
+	}
+}
+
 func TestRecord_PositionSurvivesReplacementOfCIB(t *testing.T) {
 	const latest = "generation=1 confirmed=0/20"
 	s := newTestCluster(t, command(t, "cluster nodes=2 device_votes=1"))

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -45,10 +46,10 @@ type dcState struct {
 // entry is a change or a read that not enough members have acknowledged yet.
 type entry struct {
 	id            string
-	seq           int64 // sequence number that members must acknowledge
-	needsDisk     bool  // an acknowledgement counts only if the member has the change on disk
-	isRecord      bool  // the change is the decision in a database record; see isRecordDurable
-	minDurableSeq int64 // for a read: the sequence number up to which the configuration must be on disk
+	seq           int64      // sequence number that members must acknowledge
+	needsDisk     bool       // an acknowledgement counts only if the member has the change on disk
+	record        recordRule // see isRecordDurable
+	minDurableSeq int64      // for a read: the sequence number up to which the configuration must be on disk
 	version       cib.Version
 	read          *cib.Document // the result of a read; nil for a change
 	waiters       []uint32      // nodes that wait for the response
@@ -135,7 +136,7 @@ func (c *Core) serve(from uint32, id string, change *txn.Request, now time.Time)
 		return
 	}
 	if v, done := c.appliedVersion(id); done {
-		e := &entry{id: id, needsDisk: true, isRecord: dbrecord.IsWrite(change.Ops), version: v, waiters: []uint32{from}}
+		e := &entry{id: id, needsDisk: true, record: recordRuleOf(change.Ops), version: v, waiters: []uint32{from}}
 		c.confirm(e, v.NumUpdates == 0 && change.Client != controllerClient && !change.Automatic)
 		return
 	}
@@ -159,8 +160,10 @@ func (c *Core) serveChange(from uint32, id string, change *txn.Request, now time
 	if err == nil && c.holdForReservation(heldRequest{from, id, change}, next) {
 		return
 	}
+	record := notRecord
 	if err == nil && isRecord {
-		err = c.checkRecordStorable()
+		record = recordRuleOf(change.Ops)
+		err = cmp.Or(c.checkRecordStorable(record), c.checkNonceLevel(next))
 	}
 	if err != nil {
 		c.sendResult(from, Message{ID: id, Error: err.Error(), Code: codeOf(err)})
@@ -177,7 +180,7 @@ func (c *Core) serveChange(from uint32, id string, change *txn.Request, now time
 		c.queue(&entry{id: id, version: c.doc.Version(), waiters: []uint32{from}})
 		return
 	}
-	e := &entry{id: id, isRecord: isRecord, version: next.Version(), waiters: []uint32{from}}
+	e := &entry{id: id, record: record, version: next.Version(), waiters: []uint32{from}}
 	c.commit(e, next, By{At: now.UnixMilli(), User: change.User, Client: change.Client, Origin: change.Origin,
 		Command: change.Command, Reason: change.Reason, Undoes: change.Undoes, Invocation: change.Invocation,
 		Automatic: change.Automatic})
@@ -305,7 +308,7 @@ func (c *Core) isAcknowledged(e *entry) bool {
 	switch {
 	case e.needsDisk:
 		stored := func(id uint32) bool { return c.dc.progress[id].durable >= e.seq }
-		return c.isStoredEnough(stored) && (!e.isRecord || c.isRecordDurable(stored))
+		return c.isStoredEnough(stored) && c.isRecordDurable(e.record, stored)
 	case e.read != nil && c.checkStorable() == nil:
 		return c.isStoredEnough(func(id uint32) bool { return applied(id) && c.dc.progress[id].durable >= e.minDurableSeq })
 	}
@@ -332,7 +335,7 @@ func (c *Core) completePending() {
 	unapplied := false // true from the first entry that too few members have applied, because the entries are in order
 	for _, e := range c.dc.pending {
 		if !unapplied && c.isAcknowledged(e) || e.needsDisk && c.checkStorable() != nil ||
-			e.isRecord && c.checkRecordStorable() != nil {
+			c.checkRecordStorable(e.record) != nil {
 			done = append(done, e)
 		} else {
 			left, unapplied = append(left, e), unapplied || !e.needsDisk && e.read == nil
