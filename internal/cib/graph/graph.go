@@ -29,7 +29,13 @@ const (
 	ClearFailCount = "clear_failcount"
 	DeleteHistory  = "lrm_delete"
 	Maintenance    = "maintenance_nodes" // a pseudo action; see NeedsCIBUpdate
+	// Release is a pseudo action that stands for the end of a lost node's lease. The node has then stopped the
+	// primitives that its attribute ReleasedAttr lists. It takes the place of the node's fencing for those.
+	Release = "release"
 )
+
+// ReleasedAttr is the attribute of a Release that lists its primitives, separated by spaces.
+const ReleasedAttr = "CRM_meta_released"
 
 // Graph is one transition.
 type Graph struct {
@@ -100,8 +106,8 @@ func (r Resource) RemoteConnection() bool {
 }
 
 // NeedsCIBUpdate reports whether a is a pseudo action whose effect must be recorded in the CIB before the transition
-// continues. There are two such actions: fencing a guest node by stopping its host resource, and changing the
-// maintenance state of remote nodes.
+// continues. There are three such actions: fencing a guest node by stopping its host resource, changing the
+// maintenance state of remote nodes, and the release by a lost node.
 func (a *Action) NeedsCIBUpdate() bool {
-	return a.Kind == Pseudo && (a.Operation == Fence || a.Operation == Maintenance)
+	return a.Kind == Pseudo && (a.Operation == Fence || a.Operation == Maintenance || a.Operation == Release)
 }

@@ -77,7 +77,8 @@ type Node struct {
 	hidden            bool // bundle node whose connection resource has not been created yet
 	BundleOnly        bool // only the bundle's own primitive may run on the node
 
-	released map[string]bool // see Resource.RequiresOf
+	// Released and Releasing hold the IDs of primitives. See HasReleased and Releases.
+	Released, Releasing []string
 
 	// The remaining fields are set only for a node that was fenced repeatedly. See fencing_standby.go.
 	Brake           fencingstandby.Brake

@@ -120,6 +120,11 @@ func resourceElement(o Op, entries []*cib.Element) *cib.Element {
 	return rsc
 }
 
+// NewHistory returns an lrm_resource element that has only the given result.
+func NewHistory(node string, r Result) *cib.Element {
+	return resourceElement(r.Op, Record(node, r, Agent{}))
+}
+
 func nodeState(n Node, o Op, entries []*cib.Element) *cib.Element {
 	state := cib.NewElement("node_state", "id", n.ID, "uname", n.Name, "crm-debug-origin", origin)
 	if o.Node != "" {

@@ -34,7 +34,9 @@ func statelessRequiresProperty() Property {
 
 // TakesOverAtLease reports whether the property Takeover is "lease". Time-based rules are not evaluated for the current
 // time, so that all nodes get the same result from one CIB.
-func TakesOverAtLease(doc *cib.Document) bool { return Read(doc, 0).Choice(Takeover) == TakeoverAtLease }
+func TakesOverAtLease(doc *cib.Document) bool {
+	return Read(doc, 0).Choice(Takeover) == TakeoverAtLease
+}
 
 // ReleasesStateless reports whether a node gives up its resources without data at the end of its lease.
 func ReleasesStateless(doc *cib.Document) bool {

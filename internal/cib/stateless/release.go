@@ -68,8 +68,8 @@ func Announce(state *cib.Element, ids []string) []cib.Op {
 	return []cib.Op{cib.ModifyStatus(change)}
 }
 
-// ReleasedBy returns the set of primitives that need not wait for the fencing of the lost member with the given
-// node_state. Both the member's announcement and the current configuration must allow that.
+// ReleasedBy returns the set of primitives that the lost member with the given node_state stops at the end of its lease.
+// Both the member's announcement and the current configuration must allow that.
 //
 // The member must also have announced a watchdog. It does so only if it cannot keep its lease in a minority, and the
 // watchdog limits how long a hung daemon keeps its virtual IPs.
@@ -80,7 +80,9 @@ func ReleasedBy(doc *cib.Document, state *cib.Element) map[string]bool {
 	}
 	released := map[string]bool{}
 	for _, id := range Releasable(doc, cib.NodeName(state)) {
-		released[id] = slices.Contains(announced, id)
+		if slices.Contains(announced, id) {
+			released[id] = true
+		}
 	}
 	return released
 }

@@ -94,6 +94,8 @@ type Controller struct {
 
 	// confirmation shows that no other DC has replaced this one, before a recovery without a proof or a remote fencing.
 	confirmation viewConfirmation
+	// releasing holds the IDs of the nodes for which the latest transition has a release. deferReleases sets it.
+	releasing []string
 	// migrations holds the live migrations whose outcome on the target is unknown. It survives a change of the DC.
 	migrations map[migration]migrationState
 
@@ -262,7 +264,11 @@ func (c *Controller) flushEffects() []Effect {
 // partitioned DC may receive the other partition's CIB before the view that goes with it. The changes that it derives
 // from that CIB must not reach the next DC.
 func (c *Controller) submitInView(ops ...cib.Op) int {
-	return c.submitRequest(noStep, txn.Request{View: c.ballot(), Ops: ops})
+	return c.submitRequest(noStep, c.requestInView(ops))
+}
+
+func (c *Controller) requestInView(ops []cib.Op) txn.Request {
+	return txn.Request{View: c.ballot(), Ops: ops}
 }
 
 // ballot returns the value of txn.Request.View for the current view.
@@ -337,6 +343,7 @@ func (c *Controller) advance(now time.Time) []Effect {
 		c.decide(now)
 	}
 
+	c.confirmReleases(now)
 	c.storeSeries(now)
 	c.sendDrains()
 	c.requestWake(now)
@@ -357,6 +364,9 @@ func (c *Controller) requestWake(now time.Time) {
 	}
 	wakeBy(c.notBefore)
 	c.fencing.deadlines(wakeBy)
+	for _, at := range c.releaseTimes() {
+		wakeBy(at)
+	}
 	wakeBy(c.configAttempt.retryAt())
 	wakeBy(c.series.retryAt)
 	for _, f := range c.inFlight {

@@ -78,6 +78,7 @@ func (c *Controller) beginTransition(now time.Time, g *graph.Graph, drainGates m
 		}
 		return announced.replaced[a] || reconciled.withholds(a)
 	})
+	c.deferReleases(g)
 	c.deferAnnouncements(announced)
 	c.deferForDrains(drainGates)
 	c.promoteAfterReconnection(now, g)

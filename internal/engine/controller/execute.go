@@ -86,6 +86,9 @@ func (c *Controller) startAction(now time.Time, tr *transition.Transition, a *gr
 	executor := c.view.executingNode(a)
 	needsExecutor := a.Operation != graph.Fence && a.Operation != graph.ClearFailCount
 	switch {
+	case a.Operation == graph.Release:
+		c.recordRelease(now, current, a)
+		return
 	case a.NeedsCIBUpdate():
 		c.recordPseudoAction(now, current, a)
 		return

@@ -49,9 +49,11 @@ func (c *Controller) announceFencing(g *graph.Graph, r reconciliation) announcem
 	}
 	all := announcements{added: map[*graph.Action]bool{}, replaced: map[*graph.Action]bool{}}
 	before := precedenceOf(g)
+	releases := releaseActions(g)
 	for _, root := range slices.Sorted(maps.Keys(bySet)) {
 		actions := bySet[root]
-		if !r.isBusy(actions[0]) && !isEntangled(actions, fencings, before) {
+		ends := endsOfInstances(fencings, releases, func(id string) bool { return related.root(id) == root })
+		if !r.isBusy(actions[0]) && !isEntangled(actions, ends, before) {
 			continue // the scheduler's notifications wait for nothing else
 		}
 		originals := slices.DeleteFunc(actions, func(a *graph.Action) bool { return !isNotification(a) })
@@ -60,13 +62,26 @@ func (c *Controller) announceFencing(g *graph.Graph, r reconciliation) announcem
 			aboutNode := slices.DeleteFunc(slices.Clone(originals), func(a *graph.Action) bool {
 				return !recipients[instancePath(a)] || !slices.Contains(notifiedNodes(a), node)
 			})
-			all.add(g, root, fencings[node], aboutNode)
+			all.add(g, root, ends[node], aboutNode)
 		}
 		for _, a := range originals {
 			all.replaced[a] = true
 		}
 	}
 	return all
+}
+
+// endsOfInstances returns the action that ends the instances of one set of related resources on each fenced node. That
+// is the node's release if it has a primitive of the set, and its fencing otherwise. The other functions in this file
+// treat such a release as a fencing.
+func endsOfInstances(fencings, releases map[string]*graph.Action, isInSet func(string) bool) map[string]*graph.Action {
+	ends := maps.Clone(fencings)
+	for node, release := range releases {
+		if slices.ContainsFunc(releasedPrimitives(release), isInSet) {
+			ends[node] = release
+		}
+	}
+	return ends
 }
 
 // isAnnouncement reports whether an action is a notification of a stop or a demotion.
@@ -111,10 +126,11 @@ func isEntangled(actions []*graph.Action, fencings map[string]*graph.Action, bef
 	return len(awaited) > 1 || (len(awaited) == 1 && namesOther)
 }
 
-// precedingFencings returns the fencings by a device for which an action waits, directly or indirectly.
+// precedingFencings returns the releases and the fencings by a device for which an action waits, directly or indirectly.
 func precedingFencings(a *graph.Action, fencings map[string]*graph.Action, before precedence) (found []*graph.Action) {
 	before.anyPredecessor(a.ID, func(b *graph.Action) bool {
-		if b.Kind == graph.Cluster && fencings[b.Node] == b {
+		isByGuestStop := b.Kind == graph.Pseudo && isFencing(b)
+		if fencings[b.Node] == b && !isByGuestStop {
 			found = append(found, b)
 		}
 		return false // visit all predecessors

@@ -142,7 +142,8 @@ func (c *Controller) awaitRelease(now time.Time, g *graph.Graph) {
 }
 
 // orderAfterFencing makes the starts and promotions in g wait for a fencing, and reports whether any did not already.
-// Fence devices, remote connections and resources with requires=nothing do not wait.
+// Fence devices, remote connections and resources with requires=nothing do not wait. Neither do the resources that
+// wait for the release by the same node.
 func (c *Controller) orderAfterFencing(now time.Time, g *graph.Graph, fencing *graph.Action) (isChanged bool) {
 	read := option.NewReader(c.doc)
 	requiresNothing := map[string]bool{} // by primitive
@@ -150,9 +151,11 @@ func (c *Controller) orderAfterFencing(now time.Time, g *graph.Graph, fencing *g
 		meta := read.Inherited(p, cib.MetaAttributes, read.At(now.Unix()))
 		requiresNothing[cib.ID(p)] = strings.EqualFold(meta.Get("requires"), "nothing")
 	}
+	release := releaseActions(g)[fencing.Node]
 	for _, s := range g.Synapses {
 		a := s.Actions[0]
-		if !isOperation(a, ophistory.Start, ophistory.Promote) {
+		awaitsRelease := release != nil && slices.Contains(s.Inputs, release.ID)
+		if !isOperation(a, ophistory.Start, ophistory.Promote) || awaitsRelease {
 			continue
 		}
 		isExempt := a.Rsc.Class == "stonith" || a.Rsc.RemoteConnection() || requiresNothing[primitiveOf(a.Rsc.ID)]

@@ -18,6 +18,7 @@ import (
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/promotionclaim"
 	"gpcs/internal/cib/remotenode"
+	"gpcs/internal/cib/stateless"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/fence"
@@ -321,6 +322,9 @@ func stateFacts(doc *cib.Document, state *cib.Element) (facts []fact) {
 	name := cib.NodeName(state)
 	add := func(text string) {
 		facts = append(facts, fact{begins: name + " " + text, version: cib.Incarnation(state)})
+	}
+	if released := stateless.Released(state); released != nil {
+		add(fmt.Sprint("has released ", released))
 	}
 	switch {
 	case isFenced(doc, state):

@@ -197,9 +197,9 @@ func (gb *graphBuilder) export(a *action) *graph.Action {
 	if r != nil && r.HistoryName != "" && r.HistoryName != r.ID {
 		ga.InternalKey, ga.Key = a.key, historyKey(a)
 	}
-	if a.node != nil && (ga.Kind != graph.Pseudo || a.task == graph.Fence) {
+	if a.node != nil && (ga.Kind != graph.Pseudo || a.task == graph.Fence || a.task == graph.Release) {
 		ga.Node, ga.NodeID = a.node.Name, a.node.ID
-		if a.task != graph.Fence {
+		if ga.Kind != graph.Pseudo && a.task != graph.Fence {
 			ga.Router = gb.routerOf(a)
 		}
 	}

@@ -168,6 +168,10 @@ func (ab *actionBuilder) orderVsFencing(fence *action) {
 			if ab.nativeRules() && fence.node.Kind == model.GuestNode && r.IsRemoteConnection && r.ContainedBy == nil {
 				return
 			}
+			if fence.node.Releases(r.ConfiguredID()) {
+				ab.orderVsRelease(r, ab.releaseAction(fence.node))
+				return
+			}
 			requires := r.RequiresOf(fence.node.Node)
 			for _, a := range slices.Backward(r.actions) {
 				needs := a.needs
@@ -193,6 +197,7 @@ func (r *resource) probedOn(n *node) bool {
 }
 
 // stopsVsFencing turns the stops and demotes of r on the fenced node into pseudo-actions, because fencing implies them.
+// fence is the node's fencing or its release.
 func (ab *actionBuilder) stopsVsFencing(r *resource, fence *action) {
 	n := fence.node
 	implied := r.RequiresOf(n.Node) >= model.RequiresFencing || n.Kind == model.GuestNode

@@ -197,7 +197,7 @@ func (t *Transition) isCancelled(s *graph.Synapse) bool {
 		return false
 	}
 	return t.priority == Always || slices.ContainsFunc(s.Actions, func(a *graph.Action) bool {
-		return a.Kind != graph.Pseudo || a.Operation == graph.Maintenance
+		return a.Kind != graph.Pseudo || a.Operation == graph.Maintenance || a.Operation == graph.Release
 	})
 }
 
