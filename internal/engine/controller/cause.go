@@ -135,7 +135,7 @@ func attributeCause(node, attribute, value, change string) Cause {
 	case ophistory.IsInternalAttribute(attribute): // only the cluster sets these, when a node joins
 		cause.Kind = CauseNodeState
 		cause.Node = node
-	case strings.HasPrefix(attribute, "master-"):
+	case strings.HasPrefix(attribute, "master-"), strings.HasPrefix(attribute, dbstatus.NonceAttributePrefix):
 		cause.Kind = CausePromotionScore
 	case isDatabase: // like a score, it follows the start, stop or loss of an instance
 		cause.Kind = CausePromotionScore

@@ -23,7 +23,8 @@ func (t *drainTracker) recordAttributeChanges(nodeID, before, after string) {
 	for name := range all {
 		switch {
 		case was[name] == is[name]:
-		case strings.HasPrefix(name, "master-"), strings.HasPrefix(name, dbstatus.AttributePrefix):
+		case strings.HasPrefix(name, "master-"), strings.HasPrefix(name, dbstatus.AttributePrefix),
+			strings.HasPrefix(name, dbstatus.NonceAttributePrefix):
 			// These also change during a planned move.
 		case name == "shutdown", name == "standby":
 			t.requested = true
