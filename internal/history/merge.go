@@ -80,6 +80,7 @@ func (r *Record) completeness() int {
 	}
 	if r.Members != nil {
 		weight += len(r.Gone) + len(r.Joined) + len(r.Left) + len(r.Fenced) + len(r.DuringFencingOf) + b2i(r.IsDrill)
+		weight += b2i(r.DeviceVote != "")
 	}
 	return weight
 }

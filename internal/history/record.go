@@ -114,11 +114,22 @@ type Members struct {
 	// IsDrill is true if a drill was injecting a fault on a node in Gone.
 	IsDrill bool `json:"drill,omitempty"`
 	Quorate bool `json:"quorate"`
+	// DeviceVote is set if the members are unchanged, and the view has gained or lost the quorum device's vote.
+	DeviceVote VoteChange `json:"device_vote,omitempty"`
 	// Previous is the ID of the view that the recording node was in before this one.
 	Previous string   `json:"previous,omitempty"`
 	Heard    []string `json:"heard,omitempty"`  // the nodes in Gone whose heartbeats still arrived
 	Silent   int64    `json:"silent,omitempty"` // ms since a lost node was last heard
 }
+
+// VoteChange is a change of the quorum device's vote.
+type VoteChange string
+
+// Changes of the quorum device's vote.
+const (
+	VoteGained VoteChange = "gained"
+	VoteLost   VoteChange = "lost"
+)
 
 // Decision describes a transition: what the scheduler decided, and how the transition ended.
 type Decision struct {

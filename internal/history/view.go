@@ -36,6 +36,7 @@ func (r *Recorder) View(v ViewChange, by Attribution) Record {
 	var causes []string
 	if v.Before != nil {
 		m.Previous = ViewID(v.Before.Ballot)
+		m.DeviceVote = v.deviceVoteChange()
 		for _, id := range v.Before.IDs() {
 			if v.View.Has(id) {
 				if v.CIB != nil && v.isReplaced(id) && !v.isBeingFenced(id) {
@@ -73,6 +74,19 @@ func (r *Recorder) View(v ViewChange, by Attribution) Record {
 	}
 	by.View, by.Order = rec.ID, 0
 	return by.stamped(rec)
+}
+
+// deviceVoteChange returns how the quorum device's vote has changed, or "". The first view of other members never has
+// the vote, which is no loss: the device has yet to decide about them.
+func (v ViewChange) deviceVoteChange() VoteChange {
+	hadVote, hasVote := v.Before.Quorum.Device, v.View.Quorum.Device
+	switch {
+	case hadVote == hasVote, !slices.Equal(v.Before.Members, v.View.Members), v.Before.Ring != v.View.Ring:
+		return ""
+	case hasVote:
+		return VoteGained
+	}
+	return VoteLost
 }
 
 // isReplaced reports whether a member of both views has another daemon now.
@@ -129,6 +143,12 @@ func (m *Members) Summary() string {
 	}
 	if len(m.Joined) > 0 {
 		list = append(list, report.JoinAnd(m.Joined)+" joined the cluster")
+	}
+	switch m.DeviceVote {
+	case VoteGained:
+		list = append(list, "the quorum device voted for "+report.JoinAnd(m.Members))
+	case VoteLost:
+		list = append(list, report.JoinAnd(m.Members)+" lost the quorum device's vote")
 	}
 	if len(list) == 0 {
 		list = append(list, "the members are "+report.JoinAnd(m.Members))
