@@ -190,6 +190,8 @@ type Result struct {
 	Output []string `json:"output,omitempty"`
 	// Vanished is true for a probe that has not found a resource which was running before its node rejoined.
 	Vanished bool `json:"vanished,omitempty"`
+	// Released is true for the stop that records the release of a resource by a lost node, at the end of its lease.
+	Released bool `json:"released,omitempty"`
 	// FollowsGap is true in a partial history if earlier actions of the resource on other nodes may be missing.
 	FollowsGap bool `json:"-"`
 	// Disconnected is true for the stop that records the loss of a connection to a remote or guest node, if the connection
