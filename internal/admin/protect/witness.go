@@ -49,7 +49,7 @@ func (p *planner) planWitness() error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", n.Name, err)
 		}
-		p.Speed.SetDeviceTimeout(c)
+		p.normalizeTiming(c)
 		switch {
 		case first == nil:
 			first = c.Bytes()
