@@ -99,8 +99,10 @@ func (c *Core) handleInitReply(now time.Duration, m *wire.Message) {
 	c.connectedAt = now
 	c.firstAttempt = false
 	c.serverOptions = uint16List(m, wire.Options)
-	if now >= c.leaseEnd { // the previous connection's lease has ended, so other nodes may have had the vote since
-		c.held = false // after a stall, this reply can precede the tick that ends the vote
+	// The new connection must not extend a vote that other nodes may have had since. After a stall, this reply can
+	// precede the tick that ends the vote. If the clock has stopped too, only the server knows that it has ended.
+	if now >= c.leaseEnd || m.Has(wire.VoteLost) {
+		c.held = false
 		c.heldAtDisconnect = false
 	}
 	c.startLease(m)

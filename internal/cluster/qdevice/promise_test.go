@@ -125,6 +125,25 @@ func TestCore_VoteIsExclusiveOnlyByLastACKForItsRing(t *testing.T) {
 
 // The server may have given the vote to the peer during the stall, before this node's Init arrived.
 func TestCore_InitReplyAfterStallDoesNotReviveVote(t *testing.T) {
+	st := reconnectingHolder(t)
+	st.now += 3 * s
+	if st.receive(st.initReply()); st.vote.Votes {
+		t.Errorf("vote after the stall = %+v, want none", st.vote)
+	}
+}
+
+// The node's clock has stopped during a pause.
+func TestCore_InitReplyEndsVoteThatOthersHave(t *testing.T) {
+	for _, isLost := range []bool{false, true} {
+		st := reconnectingHolder(t)
+		if st.receive(st.initReply().Flag(wire.VoteLost, isLost)); st.vote.Votes == isLost {
+			t.Errorf("vote after an InitReply with VoteLost = %t: %+v", isLost, st.vote)
+		}
+	}
+}
+
+// reconnectingHolder returns a client that still holds the vote, and has sent the Init of a new connection.
+func reconnectingHolder(t *testing.T) *fixture {
 	st := connectedPair(t, nil)
 	st.sendVoteInfo(1, wire.ACK, 5, 1)
 	st.do(st.core.Lost(st.now, st.conn, io.ErrUnexpectedEOF))
@@ -135,8 +154,5 @@ func TestCore_InitReplyAfterStallDoesNotReviveVote(t *testing.T) {
 	if !st.vote.Votes {
 		t.Fatal("the client did not keep the vote while it reconnected")
 	}
-	st.now += 3 * s
-	if st.receive(st.initReply()); st.vote.Votes {
-		t.Errorf("vote after the stall = %+v, want none", st.vote)
-	}
+	return st
 }

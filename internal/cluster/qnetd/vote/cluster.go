@@ -26,6 +26,8 @@ type Cluster struct {
 	// holders holds the members of the partition that ffsplit last granted the vote to, in this run of the server or
 	// the previous one. Only recordGrant changes it, so it outlasts a revocation.
 	holders []uint32
+	// hasGranted is true once holders comes from a grant of this run. Only recordGrant sets it.
+	hasGranted bool
 	// previousHolders holds the nodes that held the vote when the previous run of the server ended, or nil if that is
 	// unknown. It never changes.
 	previousHolders []uint32
@@ -74,6 +76,12 @@ func (c *Cluster) client(id uint32) *Client {
 		return c.Clients[i]
 	}
 	return nil
+}
+
+// hasGrantedToOthers reports whether the last vote of ffsplit has gone to a partition without the node. The saved
+// holders do not count, because a file from a backup would make the true holder give up its vote.
+func (c *Cluster) hasGrantedToOthers(id uint32) bool {
+	return c.hasGranted && !slices.Contains(c.holders, id)
 }
 
 // keepsActive reports whether the partition that last held the vote wins a tie. The server or all clients must ask for

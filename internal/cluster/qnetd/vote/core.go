@@ -151,7 +151,8 @@ func (a *Core) handleInit(now time.Duration, c *Client, m *wire.Message) ([]Send
 	if validSilence(m) {
 		code = a.join(now, c, wire.Algorithm(m.Number(wire.AlgorithmUsed)), tie)
 	}
-	return []Send{{c.conn, initReply(m, code)}}, nil
+	hasLostVote := code == wire.NoError && c.cluster.hasGrantedToOthers(c.ID)
+	return []Send{{c.conn, initReply(m, code).Flag(wire.VoteLost, hasLostVote)}}, nil
 }
 
 // initReply returns the reply to the Init message m. Echoing the Silence option identifies this server as gpcs.

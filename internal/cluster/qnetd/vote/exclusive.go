@@ -8,6 +8,7 @@ import "slices"
 // recordGrant records that the vote goes to c.winner, which must not be nil.
 func (c *Cluster) recordGrant() {
 	c.holders = c.winner
+	c.hasGranted = true
 	if slices.Equal(c.winner, c.Clients[0].Config) {
 		c.earlierHolders = nil // the nodes' own rule for changed votes covers a node that has been removed
 	}

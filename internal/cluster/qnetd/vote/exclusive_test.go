@@ -109,3 +109,23 @@ func TestCore_KeepsLaterDeadlineOverReconnection(t *testing.T) {
 		t.Errorf("wait after the node has confirmed the shorter timeout = %v, want 1s", got)
 	}
 }
+
+func TestCore_TellsReconnectingNodeThatOthersHaveVote(t *testing.T) {
+	restarted := newCluster(t, wire.FFSplit)
+	restarted.server.PreviousHolders = map[string][]uint32{"hacl": {1}}
+	for _, tc := range []struct {
+		name string
+		c    *cluster
+		node uint32
+		want bool
+	}{
+		{"the holder", partitionedWithSilence(t, time.Second), 1, false},
+		{"its peer", partitionedWithSilence(t, time.Second), 2, true},
+		{"the peer of a saved holder", restarted, 2, false},
+	} {
+		tc.c.server.Disconnected(tc.c.now, Conn(tc.node), true)
+		if tc.c.reconnect(11, tc.node, time.Second); tc.c.hasLostVote != tc.want {
+			t.Errorf("%s: VoteLost = %t, want %t", tc.name, tc.c.hasLostVote, tc.want)
+		}
+	}
+}

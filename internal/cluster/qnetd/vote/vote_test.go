@@ -22,6 +22,8 @@ type cluster struct {
 	log       []string
 	// isExclusive is true if the last ACK was marked as exclusive.
 	isExclusive bool
+	// hasLostVote is true if the last InitReply had the option VoteLost.
+	hasLostVote bool
 }
 
 func newCluster(t *testing.T, algorithm wire.Algorithm) *cluster {
@@ -47,6 +49,9 @@ func (c *cluster) deliver(out []Send) {
 			c.log = append(c.log, fmt.Sprintf("%d: %v", node, wire.Code(s.Message.Number(wire.ErrorCode))))
 		case vote == wire.ACK || vote == wire.NACK:
 			c.votes[node] = vote
+		}
+		if s.Message.Type == wire.InitReply {
+			c.hasLostVote = s.Message.Has(wire.VoteLost)
 		}
 		if vote == wire.ACK {
 			c.isExclusive = s.Message.Has(wire.Exclusive)

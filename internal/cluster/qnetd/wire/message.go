@@ -29,7 +29,7 @@ type Option struct {
 
 // sizes holds the required length in bytes of each fixed-size option. Other options may have any length.
 var sizes = map[Key]int{
-	LeasePromise: 0, Exclusive: 0,
+	LeasePromise: 0, Exclusive: 0, VoteLost: 0,
 
 	TLSSupported: 1, NeedCertificate: 1, NodeStateKey: 1, ListTypeKey: 1, VoteKey: 1, Quorate: 1, HeuristicsKey: 1,
 	KeepActivePartition: 1,

@@ -85,6 +85,10 @@ const LeasePromise Key = 0x4703
 // released the vote under a LeasePromise, so none of them still has a lease from it.
 const Exclusive Key = 0x4704
 
+// VoteLost is a gpcs extension in InitReply, and has no value. It states that the server has given the vote to other
+// nodes. A client whose clock has stopped during a pause cannot know that.
+const VoteLost Key = 0x4705
+
 // Bounds of Silence in milliseconds. The server rejects other values with InvalidHeartbeat.
 const (
 	ShortestSilence = 100
