@@ -19,6 +19,9 @@ type QuorumDevice struct {
 	Secure     bool          `json:"secure"`          // whether the connection uses TLS
 	Heartbeat  time.Duration `json:"heartbeat"`       // the interval announced to the server
 
+	// Address is the IP address and port of the server while the node is connected.
+	Address string `json:"address,omitempty"`
+
 	Connected time.Time `json:"connected,omitzero"`
 	LastEcho  time.Time `json:"last_echo,omitzero"`
 	LastVote  time.Time `json:"last_vote,omitzero"`

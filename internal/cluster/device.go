@@ -145,6 +145,9 @@ func (c *Cluster) stepDevice(step func(now time.Duration) []qdevice.Effect) {
 		}
 	}
 	status := d.core.Status(c.opt.Machine.SinceBoot(), time.Now())
+	if status.State == qdevice.Connected {
+		status.Address = d.client.ServerAddress()
+	}
 	d.status.Store(&status)
 }
 

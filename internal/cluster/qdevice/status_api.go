@@ -11,7 +11,7 @@ func (s Status) API() *api.QuorumDevice {
 		Config: s.Config.toAPI(),
 		Ring:   api.Ring(s.Ring), Members: s.Members, Quorate: s.Quorate, Expected: s.Expected,
 		State: string(s.State), Error: s.Warning, Votes: s.Votes, Heuristics: uint8(s.Checks), Secure: s.Secure,
-		Heartbeat: s.Heartbeat, Connected: s.Connected, LastEcho: s.LastEcho, LastVote: s.LastVote,
+		Heartbeat: s.Heartbeat, Connected: s.Connected, LastEcho: s.LastEcho, LastVote: s.LastVote, Address: s.Address,
 	}
 }
 
@@ -21,7 +21,7 @@ func StatusFromAPI(d *api.QuorumDevice) Status {
 		Config: configFromAPI(d.Config),
 		Ring:   wire.Ring(d.Ring), Members: d.Members, Quorate: d.Quorate, Expected: d.Expected,
 		State: State(d.State), Warning: d.Error, Votes: d.Votes, Checks: wire.Heuristics(d.Heuristics),
-		Secure:    d.Secure,
+		Secure: d.Secure, Address: d.Address,
 		Heartbeat: d.Heartbeat, Connected: d.Connected, LastEcho: d.LastEcho, LastVote: d.LastVote,
 	}
 }

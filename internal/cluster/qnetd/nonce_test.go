@@ -48,7 +48,7 @@ func (a *testServer) must(err error) {
 func (g *agent) expect(r nonce.Request, outcome nonce.Outcome, stored string) nonce.Reply {
 	g.server.t.Helper()
 	device := g.device
-	device.Config.Host = g.server.nodes
+	device.Address = g.server.nodes
 	got := client.SendNonce(g.server.t.Context(), machine.Local, g.root, device, r)
 	if got.Outcome != outcome || got.Nonce != stored {
 		g.server.t.Fatalf("SendNonce(%+v) = %+v, want %s with the nonce %q", r, got, outcome, stored)

@@ -54,6 +54,14 @@ func (c *Client) Close() {
 	c.work.Wait()
 }
 
+// ServerAddress returns the IP address and port of the current connection's server, or "" if no connection is open.
+func (c *Client) ServerAddress() string {
+	if c.current == nil || c.current.address.Load() == nil {
+		return ""
+	}
+	return *c.current.address.Load()
+}
+
 // Do executes an effect. It ignores qdevice.Vote and qdevice.Warning, which the caller handles.
 func (c *Client) Do(e qdevice.Effect) {
 	switch e := e.(type) {

@@ -33,6 +33,8 @@ type connection struct {
 	post      func(Event)
 	cancel    context.CancelFunc
 	abandoned atomic.Bool // set when the connection is abandoned; suppresses further events
+	// address is the server's IP address and port, or nil until the connection is open.
+	address atomic.Pointer[string]
 	// secured passes the connection to use after the PreinitReply from the writer goroutine to the reader goroutine. A
 	// TLS handshake may follow that reply, so the reader must not consume any bytes until the writer provides the
 	// stream.
@@ -54,6 +56,9 @@ func (c *Client) dial(e qdevice.Dial) {
 	c.work.Go(func() {
 		defer cancel()
 		conn, err := connect(ctx, c.machine, e)
+		if err == nil {
+			l.address.Store(new(conn.RemoteAddr().String()))
+		}
 		l.postIfActive(func(core Core, now time.Duration) []qdevice.Effect { return core.Dialed(now, l.number, err) })
 		if err != nil {
 			return

@@ -1,6 +1,7 @@
 package conn
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -25,7 +26,8 @@ const readConnectTimeout = time.Second
 // connection of its own, so that it cannot delay a vote or a heartbeat; see wire.NonceConnection.
 func SendNonce(ctx context.Context, m machine.Network, root paths.Root, device qdevice.Status,
 	r nonce.Request) nonce.Reply {
-	dial := qdevice.Dial{Host: device.Config.Host, IPVersion: device.Config.IPVersion}
+	// The address needs no name server, which may have failed together with the other node.
+	dial := qdevice.Dial{Host: cmp.Or(device.Address, device.Config.Host), IPVersion: device.Config.IPVersion}
 	if r.Op == nonce.Read {
 		dial.Timeout = readConnectTimeout
 	}
