@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/cib/agentoutput"
 	"gpcs/internal/cib/cause"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/stateless"
 	"gpcs/internal/fence"
 )
 
@@ -28,6 +29,9 @@ func (r *Recorder) actions(before, after *cib.Document, diff *cib.Element, by At
 		recorded := map[string]bool{}
 		oldEntries, _ := entries(before, p)
 		newEntries, device := entries(after, p)
+		if isReleased(after, p) && !isActive(before, p) {
+			continue // the release has changed nothing
+		}
 		if slices.Contains(joined, p.node) {
 			if len(oldEntries) == 0 {
 				list = append(list, r.survival(p, newEntries, after, by)...)
@@ -124,6 +128,7 @@ func (r *Recorder) action(id string, p historyKey, h *cib.HistoryEntry, doc *cib
 	k, hasKey := cib.ParseTransitionKey(h.TransitionKey)
 	e.Disconnected = hasKey && k.UUID == cib.NoTransition && h.Task == ophistory.Stop && e.OK &&
 		cib.Value(cib.History(doc, p.node, p.resource), "type") == "remote"
+	e.Released = h.Task == ophistory.Stop && isReleased(doc, p)
 	rec.Text = e.Summary(rec.Node)
 	// A recurring monitor that fails later was not caused by the transition that started it.
 	if hasKey && k.UUID != cib.NoTransition && (h.IntervalMS == 0 || e.OK) {
@@ -133,7 +138,22 @@ func (r *Recorder) action(id string, p historyKey, h *cib.HistoryEntry, doc *cib
 		rec.At = h.LastChange*1000 + h.ExecTimeMS
 		return rec
 	}
+	if e.Released && by.View != "" {
+		rec.Cause = []string{by.View} // it lacks the node
+	}
 	return by.stamped(rec)
+}
+
+// isReleased reports whether the DC has recorded that a lost node has released a resource.
+func isReleased(doc *cib.Document, p historyKey) bool {
+	history := cib.History(doc, p.node, p.resource)
+	return history != nil && stateless.IsReleased(cib.NodeState(doc, p.node), history)
+}
+
+// isActive reports whether a resource may be active on a node.
+func isActive(doc *cib.Document, p historyKey) bool {
+	history := cib.History(doc, p.node, p.resource)
+	return history != nil && cib.MayBeActive(history)
 }
 
 // Summary returns the text of the record for a result on the given node.
@@ -142,6 +162,8 @@ func (e *Result) Summary(node string) string {
 	switch {
 	case e.Vanished:
 		return e.Resource + " no longer ran on " + node
+	case e.Released:
+		return node + " gave up " + e.Resource + ", because its lease had ended"
 	case e.Disconnected:
 		return node + " lost its connection to " + e.Resource + ", which was unmanaged or in maintenance"
 	case e.foundActive():

@@ -17,6 +17,7 @@ const estimateSamples = 10
 var outageNames = map[downtime.Kind][2]string{
 	downtime.PlannedMove:      {"planned move or restart", "planned moves or restarts"},
 	downtime.FencedNodeLoss:   {"failover with fencing", "failovers with fencing"},
+	downtime.ReleasedNodeLoss: {"failover at the end of a lease", "failovers at the end of a lease"},
 	downtime.UnfencedNodeLoss: {"failover without fencing", "failovers without fencing"},
 }
 
@@ -56,6 +57,8 @@ func (h *History) EstimateDowntime(resources []string, kind downtime.Kind, inclu
 type outageFacts struct {
 	records map[string]*Record
 	fenced  []string // the nodes that a device fenced
+	// releases holds the records of the resources that a lost node gave up.
+	releases []*Record
 	// lostNode is true if a node was lost or fenced.
 	lostNode bool
 	// irregular is true if an action or a fencing attempt failed, a user confirmed a fencing, or a resource ran twice.
@@ -67,6 +70,8 @@ func (s *EventGroup) outageFacts() outageFacts {
 	s.each(func(r *Record) {
 		f.records[r.ID] = r
 		switch {
+		case r.Kind == Action && r.Released:
+			f.releases = append(f.releases, r)
 		case r.Kind == Action:
 			f.irregular = f.irregular || !r.OK && !r.foundActive()
 		case r.Kind == View:
@@ -92,6 +97,8 @@ func (f outageFacts) classify(o Outage) downtime.Kind {
 		return downtime.PlannedMove
 	case cause.Kind == Action || !f.lostNode:
 		return 0
+	case slices.ContainsFunc(f.releases, func(r *Record) bool { return r.isReleaseOf(&o) }):
+		return downtime.ReleasedNodeLoss
 	case slices.Contains(f.fenced, o.Node):
 		return downtime.FencedNodeLoss
 	}

@@ -15,8 +15,8 @@ type Failover struct {
 
 	// Detection is the time to detect the failure, measured from the node's last message or the last successful monitor.
 	Detection int64
-	// Fencing is the time from detection until the node was fenced. Without fencing, the phase ends when the node's
-	// lease has expired and the DC schedules the recovery.
+	// Fencing is the time from detection until the node was fenced. Without fencing, and if only released resources
+	// were recovered, the phase ends when the node's lease has expired and the DC schedules the recovery.
 	Fencing int64
 	// Scheduling is the time from the end of the Fencing phase until the first action began.
 	Scheduling int64
@@ -69,6 +69,8 @@ func (s *EventGroup) milestones(f Failover) (fenced, firstAction, lastStop int64
 		case r.Kind == Transition && len(r.Moves) > 0:
 			planned = min(planned, r.At)
 		case r.Kind != Action || r.Fences:
+		case r.Released:
+			fenced = max(fenced, r.At)
 		case r.Operation == ophistory.Stop || r.Operation == ophistory.Demote:
 			begins, lastStop = append(begins, r.At-r.ExecMS), max(lastStop, r.At)
 		case r.Operation == ophistory.Start || r.Operation == ophistory.Promote:

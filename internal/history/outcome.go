@@ -166,6 +166,7 @@ func (s *EventGroup) endsLater(o Outage) bool {
 func (f *resourceOutcome) addAction(r *Record, root bool) {
 	switch {
 	case r.foundActive(), r.Vanished:
+	case r.Released: // like a fencing, it is part of the loss of the node
 	case !r.OK:
 		if !root {
 			f.failures = append(f.failures, r)
@@ -234,7 +235,7 @@ func (s *EventGroup) unrecoveredText(o *Outage) string {
 		text += " as far as the archive shows"
 	}
 	switch {
-	case s.awaitsFencing(o.Node):
+	case s.awaitsFencing(o.Node) && !s.hasReleased(o):
 		return text + ", and may still run on " + o.Node
 	case o.cloned:
 		return "lost its instance on " + o.Node
@@ -252,4 +253,13 @@ func sameNodes(a, b []string) bool {
 // appendOnce appends a node to a list, and removes an earlier occurrence of it.
 func appendOnce(list []string, node string) []string {
 	return append(slices.DeleteFunc(list, func(n string) bool { return n == node }), node)
+}
+
+// hasReleased reports whether the group has the release of the resource of an outage by its lost node.
+func (s *EventGroup) hasReleased(o *Outage) bool {
+	return s.Has(func(r *Record) bool { return r.isReleaseOf(o) })
+}
+
+func (r *Record) isReleaseOf(o *Outage) bool {
+	return r.Kind == Action && r.Result != nil && r.Released && r.Resource == o.Resource && r.Node == o.Node
 }

@@ -9,6 +9,7 @@ const (
 	PlannedMove      Kind = iota + 1 // the cluster stopped the healthy resource and started it again
 	FencedNodeLoss                   // the resource's node was lost or fenced on request, and a device fenced it
 	UnfencedNodeLoss                 // the resource's node was lost while fencing was disabled
+	ReleasedNodeLoss                 // the resource's node was lost, and gave it up at the end of its lease
 )
 
 // Expected holds the IDs of the resources that a plan interrupts, by the kind of outage.

@@ -51,7 +51,7 @@ func (p Forecaster) Change(before, after *cib.Document) (*Outlook, error) {
 	}
 	out := &Outlook{End: end}
 	out.Endless = !f.Stable && !slices.ContainsFunc(slices.Collect(maps.Keys(f.Fencing)), f.cannotFence)
-	w := &describer{old: old.End, new: f.End, fencing: f.Fencing, requested: p.Requested,
+	w := &describer{old: old.End, new: f.End, fencing: f.Fencing, requested: p.Requested, released: f.Released,
 		prerequisites: readPrerequisites(after), decisions: f.Decisions}
 	own, pending := splitDecisions(withImpliedStops(p.withRequestedFencing(f), f), withImpliedStops(old.Decisions, old))
 	// A resource that is blocked in the idle cluster is not an effect of the change.
@@ -95,7 +95,7 @@ func (p Forecaster) Change(before, after *cib.Document) (*Outlook, error) {
 	if len(deferred) > 0 {
 		out.Changes = append(out.Changes, "The last steps for "+strings.Join(deferred, ", ")+DeferredText)
 	}
-	out.Outages = expectedOutages(own, old.End, f.End)
+	out.Outages = expectedOutages(own, old.End, f)
 	return out, nil
 }
 
@@ -229,6 +229,7 @@ type describer struct {
 	old, new      *model.Cluster // stable state without and with the change
 	fencing       map[string]fence.TargetReadiness
 	requested     map[string]RequestedFencing
+	released      map[string][]string
 	prerequisites map[string][]prerequisite
 	decisions     []sched.Decision // all decisions with the change
 }
@@ -254,15 +255,26 @@ func (w *describer) name(id string) string {
 	return fmt.Sprintf("%s (of %s)", id, r.Top().ID)
 }
 
-// sentences describes a decision. For a fencing, it adds whether the fencing can succeed, if that is known.
+// sentences describes a decision. For a fencing, it adds whether the fencing can succeed, if that is known, and which
+// resources do not wait for it.
 func (w *describer) sentences(d sched.Decision) []string {
-	if readiness, known := w.fencing[d.Resource]; known && d.Fences() {
-		if _, requested := w.requested[d.Resource]; requested && readiness.Readiness == fence.Failing {
-			return []string{w.sentence(d), "Fencing of " + d.Resource + " would probably fail. The rest of this plan applies only if it succeeds."}
-		}
-		return []string{w.sentence(d), describeReadiness(readiness)}
+	sentences := []string{w.sentence(d)}
+	if !d.Fences() {
+		return sentences
 	}
-	return []string{w.sentence(d)}
+	node := d.Resource
+	readiness, isKnown := w.fencing[node]
+	_, isRequested := w.requested[node]
+	switch {
+	case isKnown && isRequested && readiness.Readiness == fence.Failing:
+		sentences = append(sentences, "Fencing of "+node+" would probably fail. The rest of this plan applies only if it succeeds.")
+	case isKnown:
+		sentences = append(sentences, describeReadiness(readiness))
+	}
+	if released := w.released[node]; released != nil {
+		sentences = append(sentences, fmt.Sprintf("%s would not wait for that, but only for the end of the lease of %s.", joinNames(released), node))
+	}
+	return sentences
 }
 
 func (w *describer) sentence(d sched.Decision) string {

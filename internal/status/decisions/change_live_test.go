@@ -126,6 +126,22 @@ func TestForecaster_FailedFencingBlocksRecovery(t *testing.T) {
 	}
 }
 
+// releasingCluster is like fencedCluster, but n1 gives up its resources at the end of its lease.
+func releasingCluster(t *testing.T) *cib.Document {
+	doc := replaced(t, fencedCluster(t), `<nvpair id="o1"`, `<nvpair id="t" name="takeover" value="lease"/><nvpair id="o1"`)
+	return replaced(t, doc, `<node_state id="1"`, `<node_state watchdog="15000" releases="ip web" id="1"`)
+}
+
+func TestChange_NamesResourcesThatSkipFencing(t *testing.T) {
+	before := releasingCluster(t)
+	after := before.Copy()
+	decisions.NodeLost("n1")(after, now)
+	const want = "ip and web would not wait for that, but only for the end of the lease of n1."
+	if o, err := decisions.Change(before, after, now); err != nil || !slices.Contains(o.Changes, want) {
+		t.Errorf("Change() = %+v, %v, want %q", o, err, want)
+	}
+}
+
 func TestChange_ExpectsComparableOutages(t *testing.T) {
 	fenced, unfenced := fencedCluster(t), settled(t, twoNodeCIB(t, ipAndWeb, secondNode))
 	for kind, c := range map[downtime.Kind]struct {
@@ -134,6 +150,7 @@ func TestChange_ExpectsComparableOutages(t *testing.T) {
 	}{
 		downtime.PlannedMove:      {unfenced, decisions.NodesStop([]string{"n1"})},
 		downtime.FencedNodeLoss:   {fenced, decisions.NodeLost("n1")},
+		downtime.ReleasedNodeLoss: {releasingCluster(t), decisions.NodeLost("n1")},
 		downtime.UnfencedNodeLoss: {unfenced, decisions.NodeLost("n1")},
 	} {
 		after := c.before.Copy()

@@ -1,6 +1,7 @@
 package decisions
 
 import (
+	"maps"
 	"slices"
 
 	"gpcs/internal/cib/model"
@@ -9,11 +10,11 @@ import (
 )
 
 // expectedOutages returns the resources that the decisions interrupt, by the kind of earlier outage that is comparable.
-// before and after are the stable states without and with the change. It omits a resource if no kind is comparable: the
+// before is the stable state without the change, and f the forecast with it. It omits a resource if no kind is comparable: the
 // resource is already down or has failed, or it waits for the recovery of another node.
-func expectedOutages(decisions []sched.Decision, before, after *model.Cluster) downtime.Expected {
+func expectedOutages(decisions []sched.Decision, before *model.Cluster, f *Forecast) downtime.Expected {
 	lost := func(n *model.Node) bool {
-		next := after.Node(n.Name)
+		next := f.End.Node(n.Name)
 		return n.Online && next != nil && !next.Online
 	}
 	fences := slices.ContainsFunc(decisions, func(d sched.Decision) bool { return d.Fences() })
@@ -25,10 +26,13 @@ func expectedOutages(decisions []sched.Decision, before, after *model.Cluster) d
 			onLostNode[r.ConfiguredID()] = true
 		}
 	}
+	released := slices.Concat(slices.Collect(maps.Values(f.Released))...)
 	out := downtime.Expected{}
 	for _, d := range decisions {
 		switch id := baseID(d.Resource); {
 		case d.IsAboutNode() || d.Blocked || !wasServing[id] || d.Change == "Stop":
+		case onLostNode[id] && slices.Contains(released, id):
+			out.Add(id, downtime.ReleasedNodeLoss)
 		case onLostNode[id] && fences:
 			out.Add(id, downtime.FencedNodeLoss)
 		case onLostNode[id]:

@@ -27,6 +27,8 @@ type Forecast struct {
 	// Fencing holds, for each node that has to be fenced, whether that can succeed. It is empty unless
 	// Forecaster.Fencing is set.
 	Fencing map[string]fence.TargetReadiness
+	// Released holds, for each lost node, the active primitives that it gives up before it is fenced.
+	Released map[string][]string
 
 	blocked []sched.Decision // the decisions that remain blocked in the final state
 }
@@ -55,7 +57,7 @@ func Settle(doc *cib.Document, nowS int64) (*Forecast, error) {
 // Settle repeatedly runs the scheduler on doc and simulates the resulting actions until nothing is left to do. It
 // updates doc in place.
 func (p Forecaster) Settle(doc *cib.Document) (*Forecast, error) {
-	f, idle := &Forecast{Fencing: map[string]fence.TargetReadiness{}}, 0
+	f, idle := &Forecast{Fencing: map[string]fence.TargetReadiness{}, Released: map[string][]string{}}, 0
 	isIdle := false // whether a real cluster would have become idle by now
 	for range maxRounds {
 		r, err := sched.Schedule(doc, sched.Options{Now: p.Now.Unix()})
@@ -68,6 +70,7 @@ func (p Forecaster) Settle(doc *cib.Document) (*Forecast, error) {
 			return f, nil
 		}
 		p.checkFencing(doc, r.Graph, f.Fencing)
+		f.addReleases(r.Cluster)
 		stalls := func(a *graph.Action) bool { return isFencing(a) && f.cannotFence(a.Node) }
 		walk := simulate.RunLive(doc, r.Graph, func(id string) bool { return r.Cluster.Named(id) != nil }, p.Now.Unix(), stalls)
 		if !walk.Complete {
@@ -99,6 +102,17 @@ func mayCauseNextRun(c *model.Cluster, a *graph.Action) bool {
 	r := c.Named(a.Rsc.ID)
 	isPlain := a.Operation == "start" || a.Operation == "stop" || a.Operation == "monitor"
 	return !isPlain || r == nil || r.Top().Promotable || r.IsRemoteConnection
+}
+
+// addReleases adds the active primitives that the lost nodes of c are going to release.
+func (f *Forecast) addReleases(c *model.Cluster) {
+	for _, n := range c.Nodes {
+		for _, r := range n.Active {
+			if id := r.ConfiguredID(); n.Releases(id) && !slices.Contains(f.Released[n.Name], id) {
+				f.Released[n.Name] = append(f.Released[n.Name], id)
+			}
+		}
+	}
 }
 
 // checkFencing adds the readiness of each node that a transition fences to found.

@@ -22,6 +22,9 @@ func (e *explainer) explainNode(name string) *Chain {
 	chain := &Chain{Resource: n.Name, State: describeNode(n, e.activeOn(n))}
 	chain.Details = e.failureDetails(func(f status.Failure) bool { return strings.EqualFold(f.Node, n.Name) })
 	chain.Details = append(chain.Details, e.fencingDetails(n)...)
+	if len(n.Released) > 0 {
+		chain.Details = append(chain.Details, "its lease has ended, so it has given up "+joinNames(n.Released))
+	}
 	for _, d := range e.result.Summary {
 		r := e.c.Resource(d.Resource)
 		if !d.IsAboutNode() && r != nil && (onNode(r, n) || e.assignedTo(r, n)) {

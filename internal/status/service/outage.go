@@ -19,6 +19,10 @@ func (j *judge) outage(missing []part) verdict {
 		return newVerdict(api.ServiceDown, true, "%s is not running, and the scheduler has failed", missing[0].id)
 	}
 	if r := findInstance(missing, func(r *model.Resource) bool { return uncleanNodeOf(r) != nil }); r != nil {
+		if n := uncleanNodeOf(r); n.Releases(r.ConfiguredID()) {
+			return newVerdict(api.ServiceDown, true, "its recovery waits for the end of the lease of %s", n.Name).
+				withRemedy("wait a few seconds for the automatic recovery")
+		}
 		return j.awaitingFencing(uncleanNodeOf(r))
 	}
 	if r := findInstance(missing, func(r *model.Resource) bool { return r.Failed && len(r.RunningOn) > 0 }); r != nil {
@@ -30,7 +34,10 @@ func (j *judge) outage(missing []part) verdict {
 	if p, found := ownProblem(a.Diagnoses, missing); found {
 		return verdictOf(p)
 	}
-	if at := slices.IndexFunc(j.c.Nodes, func(n *model.Node) bool { return n.Unclean }); at >= 0 && j.c.Config.Fencing {
+	holdsRecoveryUp := func(n *model.Node) bool {
+		return n.Unclean && slices.ContainsFunc(missing, func(p part) bool { return !n.HasReleased(p.id) && !n.Releases(p.id) })
+	}
+	if at := slices.IndexFunc(j.c.Nodes, holdsRecoveryUp); at >= 0 && j.c.Config.Fencing {
 		return j.awaitingFencing(j.c.Nodes[at])
 	}
 	if r := findInstance(missing, j.awaitsProbe); r != nil {

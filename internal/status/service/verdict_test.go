@@ -10,6 +10,8 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/stateless"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/fence"
 	"gpcs/internal/status/decisions"
 )
@@ -143,6 +145,19 @@ func TestAssess_GroupsResources(t *testing.T) {
 
 func TestAssess_States(t *testing.T) {
 	fenced := []string{"stonith-enabled", "true"}
+	releasing := []string{"stonith-enabled", "true", "takeover", "lease"}
+	announce := func(doc *cib.Document, _ time.Time) {
+		cib.NodeState(doc, "1").CreateAttr("watchdog", "15000")
+		cib.NodeState(doc, "1").CreateAttr("releases", "vip web")
+	}
+	release := func(doc *cib.Document, now time.Time) {
+		ops := stateless.RecordRelease(doc, cib.NodeState(doc, "1"), []string{"vip", "web"}, now.Unix())
+		next, err := txn.Apply(doc, txn.Request{Ops: ops}, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		*doc = *next.Copy()
+	}
 	site := vip("vip") + web()
 	device := func(hosts string) string {
 		return `<primitive id="bmc" class="stonith" type="fence_ipmilan">` + pairs("instance_attributes", "bmc", "pcmk_host_list", hosts) + `</primitive>`
@@ -178,6 +193,10 @@ func TestAssess_States(t *testing.T) {
 			after: events(decisions.NodeAttribute("n2", "standby", "off"))}, "web down the cluster is starting"},
 		"awaits the fencing": {scenario{properties: fenced, resources: site + device("n1 n2"), constraints: together,
 			after: events(decisions.NodeLost("n1"))}, "web down! its recovery waits for the fencing of n1"},
+		"awaits the release": {scenario{properties: releasing, resources: site + device("n1 n2"), constraints: together,
+			after: events(announce, decisions.NodeLost("n1"))}, "web down! its recovery waits for the end of the lease of n1"},
+		"released": {scenario{properties: releasing, resources: site + device("n1 n2"), constraints: together,
+			after: events(announce, decisions.NodeLost("n1"), release)}, "web down the cluster is starting"},
 		"minority": {scenario{nodes: 3, after: events(decisions.NodeLost("n1"), decisions.NodeLost("n2"), decisions.Quorum(false))},
 			"web unknown! this node has no quorum"},
 		"not promoted":        {scenario{resources: promotable}, "db down! db is not promoted"},
