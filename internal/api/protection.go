@@ -28,6 +28,9 @@ type WatchdogState struct {
 	Armed      string `json:"armed,omitempty"`     // the device that is armed now
 	// CanSetTimeout is true if the node supports ArmRequest.SetTimeout.
 	CanSetTimeout bool `json:"can_set_timeout,omitempty"`
+	// CanRelease is false if the node announces no releasable resources with takeover=lease, because gpcsd or its armed
+	// watchdog process is from release 0.5. That process is replaced when cluster services stop and start.
+	CanRelease bool `json:"can_release,omitempty"`
 	// RequestedTimeoutS is the configured timeout if it is also the one that the armed device was asked for, and otherwise 0.
 	RequestedTimeoutS int `json:"requested_timeout_s,omitempty"`
 	// Problem is the reason why the configuration cannot be read or the armed watchdog does not work.

@@ -7,7 +7,7 @@ import (
 	"gpcs/internal/fence/sbd"
 )
 
-// SelfFenceTick is the interval at which SelfFence.Step must be called.
+// SelfFenceTick is the maximum interval at which SelfFence.Step must be called.
 const SelfFenceTick = 50 * time.Millisecond
 
 // MaxDisks is the maximum number of SBD disks of a node.

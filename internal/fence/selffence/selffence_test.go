@@ -253,6 +253,7 @@ func TestFeeder_DoesNotAllocate(t *testing.T) {
 	allocations := testing.AllocsPerRun(1, func() {
 		s.lastFeed.store(time.Minute)
 		f.lease.SetExpiry(time.Minute + 3*time.Second)
+		s.tolerance.store(3 * time.Second)
 		for now := time.Minute; now < 2*time.Minute; now += fence.SelfFenceTick {
 			f.step(now)
 		}

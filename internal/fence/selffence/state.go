@@ -97,6 +97,13 @@ type record struct {
 	// appliedTimeout is the timeout that the watchdog process has last passed to the device, which may have rounded it.
 	// A process of release 0.4 leaves it at 0.
 	appliedTimeout duration
+
+	// mustRelease is fence.ReleaseEvidence.MustRelease. Session.SetMustRelease sets and clears it. It keeps its value if
+	// the daemon hangs or dies.
+	mustRelease atomic.Bool
+	// checksRelease is set by a watchdog process that acts on mustRelease, before it opens the device. A process of release
+	// 0.5 leaves it false.
+	checksRelease atomic.Bool
 }
 
 // notIdle is the value of record.idle while resources may be active. Any other value is the time at which the daemon

@@ -32,6 +32,8 @@ type feeder struct {
 	policy fence.SelfFenceConfig
 	// lastAction is the decision of the previous tick.
 	lastAction fence.SelfFenceAction
+	// release times the daemon's release of its resources.
+	release fence.ReleaseCheck
 }
 
 // newFeeder returns a feeder that continues from the state in s. If the node has disks, one of them must have been
@@ -59,6 +61,7 @@ func runWatchdog(m machine.Machine, root paths.Root, s *state) error {
 		return err
 	}
 	f := newFeeder(s, lease, watchdog.OpenMachine(m, root))
+	s.checksRelease.Store(true)
 	if m.HasKernel() {
 		debug.SetGCPercent(-1)
 		takeRealTimePriority()
@@ -72,7 +75,7 @@ func runWatchdog(m machine.Machine, root paths.Root, s *state) error {
 		if s.ended.Load() {
 			return nil
 		}
-		m.Nanosleep(fence.SelfFenceTick)
+		m.Nanosleep(f.release.Sleep())
 	}
 }
 
@@ -106,6 +109,10 @@ func (f *feeder) step(now time.Duration) {
 	}
 	if f.disarmRequested.Load() && !evidence.Ordered {
 		f.disarmAndEnd()
+		return
+	}
+	if f.release.IsOverdue(now, f.releaseEvidence(now, &evidence)) {
+		f.runTimeoutAction()
 		return
 	}
 

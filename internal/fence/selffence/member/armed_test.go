@@ -109,7 +109,8 @@ func TestService_ArmsRunningNodeAndChangesTimeout(t *testing.T) {
 	f, fake := newService(t)
 	fake.hasLease = true
 	root := f.opts.Root
-	want := api.WatchdogState{IsEnabled: true, Configured: watchdog.Default, Armed: watchdog.Default, CanSetTimeout: true}
+	want := api.WatchdogState{IsEnabled: true, Configured: watchdog.Default, Armed: watchdog.Default, CanSetTimeout: true,
+		CanRelease: true}
 	check := func(step string) {
 		t.Helper()
 		got := State(t.Context(), root, f)

@@ -17,7 +17,8 @@ import (
 // services are stopped.
 func State(ctx context.Context, root paths.Root, f *Service) api.WatchdogState {
 	settings, loadErr := watchdog.Load(root)
-	s := api.WatchdogState{Watchdogs: watchdog.Candidates(ctx, root), IsEnabled: settings.Enabled, CanSetTimeout: true}
+	s := api.WatchdogState{Watchdogs: watchdog.Candidates(ctx, root), IsEnabled: settings.Enabled, CanSetTimeout: true,
+		CanRelease: true}
 	if settings.Enabled {
 		s.Configured, _ = watchdog.Locate(root, settings.Device) // the session warns about a missing watchdog
 		s.TimeoutS = seconds(settings.Timeout)
@@ -36,6 +37,7 @@ func State(ctx context.Context, root paths.Root, f *Service) api.WatchdogState {
 	s.TimeoutS = max(s.TimeoutS, seconds(session.Timeout()))
 	s.HasDisks = s.HasDisks || session.Disks() > 0
 	s.CanSetTimeout = session.CanSetTimeout()
+	s.CanRelease = session.ChecksRelease()
 	if session.RequestedTimeout() == settings.Timeout {
 		s.RequestedTimeoutS = seconds(settings.Timeout)
 	}
