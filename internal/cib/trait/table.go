@@ -83,7 +83,7 @@ var table = []row{
 
 	// Virtual IPs and their routes.
 
-	{heartbeat, "IPaddr2", Stateless | VirtualIP | Network, &Details{AddressParameter: "ip"}},
+	{heartbeat, "IPaddr2", Stateless | Processless | VirtualIP | Network, &Details{AddressParameter: "ip"}},
 	{heartbeat, "IPaddr", Stateless | OutlastsLease | VirtualIP | Network, &Details{AddressParameter: "ip"}},
 	{heartbeat, "IPv6addr", Stateless | OutlastsLease | VirtualIP | Network, &Details{AddressParameter: "ipv6addr"}},
 	{heartbeat, "VIPArip", Stateless | OutlastsLease, nil},
@@ -97,9 +97,9 @@ var table = []row{
 	{heartbeat, "ocivip", Stateless | OutlastsLease, nil},
 	{heartbeat, "openstack-floating-ip", Stateless | OutlastsLease, nil},
 	{heartbeat, "openstack-virtual-ip", Stateless | OutlastsLease, nil},
-	{heartbeat, "IPsrcaddr", Stateless | Network | UsesVirtualIP, &Details{AddressParameter: "ipaddress"}},
-	{heartbeat, "Route", Stateless | Network, nil},
-	{heartbeat, "SendArp", Stateless | Network, nil},
+	{heartbeat, "IPsrcaddr", Stateless | Processless | Network | UsesVirtualIP, &Details{AddressParameter: "ipaddress"}},
+	{heartbeat, "Route", Stateless | Processless | Network, nil},
+	{heartbeat, "SendArp", Stateless | Processless | Network, nil},
 	{heartbeat, "portblock", Network, nil},
 
 	// Web servers and load balancers.
@@ -169,32 +169,32 @@ var table = []row{
 
 	// Checks and notifications.
 
-	{gpcs, "check", Stateless, nil},
-	{pacemaker, "ping", Stateless | Inert | PingsHosts | PerNode, &Details{Attribute: "pingd"}},
+	{gpcs, "check", Stateless | Processless, nil},
+	{pacemaker, "ping", Stateless | Processless | Inert | PingsHosts | PerNode, &Details{Attribute: "pingd"}},
 	{heartbeat, "pingd", Stateless | Inert | PingsHosts | PerNode, &Details{Attribute: "pingd"}},
-	{heartbeat, "ethmonitor", Stateless | Inert | ChecksInterface | PerNode,
+	{heartbeat, "ethmonitor", Stateless | Processless | Inert | ChecksInterface | PerNode,
 		&Details{Attribute: "ethmonitor-{interface}", InterfaceParameters: list{"interface"}}},
-	{pacemaker, "ifspeed", Stateless | ChecksInterface, &Details{Attribute: "ifspeed", InterfaceParameters: list{"iface", "ip"}}},
-	{pacemaker, "attribute", Stateless, &Details{Attribute: "opa-{id}"}},
+	{pacemaker, "ifspeed", Stateless | Processless | ChecksInterface, &Details{Attribute: "ifspeed", InterfaceParameters: list{"iface", "ip"}}},
+	{pacemaker, "attribute", Stateless | Processless, &Details{Attribute: "opa-{id}"}},
 	{heartbeat, "ClusterMon", Stateless, nil},
 	{pacemaker, "ClusterMon", Stateless, nil},
-	{pacemaker, "HealthCPU", Stateless, nil},
-	{pacemaker, "HealthIOWait", Stateless, nil},
-	{pacemaker, "HealthSMART", Stateless, nil},
-	{heartbeat, "SysInfo", Stateless, nil},
-	{pacemaker, "SysInfo", Stateless, nil},
+	{pacemaker, "HealthCPU", Stateless | Processless, nil},
+	{pacemaker, "HealthIOWait", Stateless | Processless, nil},
+	{pacemaker, "HealthSMART", Stateless | Processless, nil},
+	{heartbeat, "SysInfo", Stateless | Processless, nil},
+	{pacemaker, "SysInfo", Stateless | Processless, nil},
 	{heartbeat, "MailTo", Inert, nil},
 	{heartbeat, "azure-events-az", ReportsHealth, nil},
 	{heartbeat, "storage-mon", ReportsHealth, nil},
 
 	// Test agents.
 
-	{heartbeat, "Delay", Stateless | Inert, nil},
-	{heartbeat, "Dummy", Stateless | Inert, nil},
-	{pacemaker, "Dummy", Stateless | Inert | HarmlessProbe, nil},
-	{heartbeat, "Stateful", Stateless | Inert | SwitchoverTested, nil},
-	{pacemaker, "Stateful", Stateless | Inert | SwitchoverTested, nil},
-	{heartbeat, "dummypy", Stateless, nil},
+	{heartbeat, "Delay", Stateless | Processless | Inert, nil},
+	{heartbeat, "Dummy", Stateless | Processless | Inert, nil},
+	{pacemaker, "Dummy", Stateless | Processless | Inert | HarmlessProbe, nil},
+	{heartbeat, "Stateful", Stateless | Processless | Inert | SwitchoverTested, nil},
+	{pacemaker, "Stateful", Stateless | Processless | Inert | SwitchoverTested, nil},
+	{heartbeat, "dummypy", Stateless | Processless, nil},
 
 	// Families of cloud agents.
 

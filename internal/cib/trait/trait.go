@@ -11,6 +11,8 @@ const (
 	Stateless Set = 1 << iota
 	// OutlastsLease marks a virtual IP that only its agent can remove. gpcsd itself removes IPaddr2 addresses.
 	OutlastsLease
+	// Processless marks a Stateless agent that leaves no process running. At the end of the lease, nothing has to be killed.
+	Processless
 	// StopsBeforeDeletion means that a resource must stop while it is still configured, even if the deletion is forced.
 	StopsBeforeDeletion
 	// StopsAfterUsers means that a resource cannot stop while another resource uses it.

@@ -26,6 +26,7 @@ const (
 	CutOff
 	// MissedReset is like Survived, for a node with active resources whose watchdog the cluster has relied on. That happens if a
 	// hypervisor stops the node's clock. The node must reset, because even a stop would write outdated data to a shared disk.
+	// Resources that the node has only just killed count as active, so that the result does not depend on how fast they stop.
 	MissedReset
 )
 
@@ -49,7 +50,7 @@ func JudgeOwnFencing(doc *cib.Document, v controller.View, readRecord func() lrm
 			return BootedDuringFencing
 		case isCutOff:
 			return CutOff
-		case record.HasActive && fence.WasFencedByWatchdog(doc, n.Name):
+		case (record.HasActive || record.HasKilled) && fence.WasFencedByWatchdog(doc, n.Name):
 			return MissedReset
 		default:
 			return Survived

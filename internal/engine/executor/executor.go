@@ -220,6 +220,11 @@ func (e *Executor) Withdraw() []string {
 	return withdrawn
 }
 
+// Killed stops the resources that runner.Runner.Release has ended; see lrm.Core.Killed.
+func (e *Executor) Killed(resources []lrm.KilledResource) {
+	e.step(func(c *lrm.Core, now lrm.Now) []lrm.Effect { return c.Killed(now, resources) })
+}
+
 // LeaseLost records that this node has lost its lease; see lrm.Core.LeaseLost.
 func (e *Executor) LeaseLost() {
 	e.step(func(c *lrm.Core, _ lrm.Now) []lrm.Effect { c.LeaseLost(); return nil })

@@ -44,6 +44,8 @@ type Core struct {
 	// withdrawn holds the resources whose virtual IP or remote connection was lost together with the lease. Withdrawn
 	// and RunMonitorsNow add them, and Recheck removes them.
 	withdrawn map[string]bool
+	// hasKilled is set by Killed, and cleared when the node joins.
+	hasKilled bool
 
 	// nodeID and membershipID identify this node, and the membership in which it last reported the operation record.
 	// Both are "" before the first join.
@@ -113,6 +115,8 @@ func (c *Core) Do(now Now, op ophistory.Op) (int, []Effect) {
 	case op.Operation == ophistory.Cancel:
 		c.cancelRecurring(r, func(t *recurring) bool { return t.is(op.CancelTarget(), op.IntervalMS) })
 		c.report(j.successWithoutAgent(now))
+	case op.IntervalMS > 0 && r.needsKilledResource(op):
+		c.report(cancelledResult(op, j.callID))
 	case op.IntervalMS > 0:
 		c.addRecurring(now, r, j)
 	default:

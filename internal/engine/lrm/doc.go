@@ -20,7 +20,8 @@
 //   - A pause is a restart of gpcsd during which the node keeps its lease. The new daemon resumes a resource by taking
 //     its history from the entry. A resource is in doubt if it must be probed instead.
 //   - A cleanup is any deletion of history by an administrator, including a refresh.
-//   - A virtual IP is withdrawn when the node removes it because its lease has ended.
+//   - A virtual IP is withdrawn when the node removes it because its lease has ended. A resource that the node has
+//     promised to release is killed then.
 //
 // # Where to start reading
 //

@@ -70,12 +70,13 @@ type RecordState struct {
 	// MembershipID is the membership in which this daemon last submitted the record, or "" if it never has.
 	MembershipID string
 	HasActive    bool // a resource may be active
+	HasKilled    bool // resources were killed at the end of the lease, and the node has not joined since
 	cutOffBy     string
 }
 
 // RecordState returns the state of the operation record.
 func (c *Core) RecordState() RecordState {
-	s := RecordState{MembershipID: c.membershipID, cutOffBy: c.cutOffBy}
+	s := RecordState{MembershipID: c.membershipID, HasKilled: c.hasKilled, cutOffBy: c.cutOffBy}
 	for _, r := range c.resources {
 		s.HasActive = s.HasActive || r.entry.MayBeActive()
 	}
@@ -114,6 +115,7 @@ func (c *Core) join(now Now, state *cib.Element, membershipID string) {
 	record := &ophistory.NodeRecord{Run: c.services.RunID, IsPause: isFirstJoin && c.hasKeptLease(now)}
 
 	c.membershipID = membershipID
+	c.hasKilled = false
 	c.cutOffBy = fence.CutOffBy(c.doc, cib.NodeName(state))
 	c.reader = nil // another partition's CIB may have the same version
 	// The DC may have kept results that the record lacks, such as those of stopped resources.

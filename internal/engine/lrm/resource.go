@@ -55,6 +55,9 @@ type resource struct {
 	// interruptedMonitor is the Entry.healthyMonitor of the previous daemon or connection, until the next result.
 	interruptedMonitor *ophistory.Op
 
+	// wasKilled is set by Killed, and cleared when a start begins or a probe finds the resource active.
+	wasKilled bool
+
 	// earlyRuns holds the times at which RunMonitorEarly has recently run a monitor. It outlasts a restart of the
 	// resource.
 	earlyRuns []time.Time
@@ -100,9 +103,13 @@ func (c *Core) beginJob(now Now, r *resource, j *job) {
 		}
 		j.op.Operation = ophistory.Monitor // a probe replaces the pending operation with the real state
 	}
+	if j.recurring == nil && r.needsKilledResource(j.op) {
+		j.op.Operation = ophistory.Monitor
+	}
 	switch j.op.Operation {
 	case ophistory.Start, ophistory.MigrateFrom:
 		r.lastStart = j
+		r.wasKilled = false
 	case ophistory.Demote:
 		j.op.Attrs = withFormerClone(j.op.Attrs, r.lastParams())
 	case ophistory.Stop:
@@ -186,6 +193,8 @@ func (c *Core) handleOutcome(now Now, r *resource, j *job, out ophistory.Outcome
 	case j.monitor != nil:
 		c.finishRerun(now, r, j, out)
 		return false
+	case c.probeAfterRefusal(r, j, out):
+		return true
 	}
 	// A probe that does not find the resource gets up to two more runs before its result counts.
 	if j.firstOutcome != nil {
@@ -207,6 +216,9 @@ func (c *Core) finish(now Now, r *resource, j *job, out ophistory.Outcome) {
 	r.followEarlyRecovery(now, j, &res)
 	c.restoreHistory(r, j, &res)
 	r.updateParams(res)
+	if j.op.Probe() && out.Active() {
+		r.wasKilled = false
+	}
 	if j.op.Probe() && notRunning(out) {
 		// The history was cleaned up and the resource is stopped. Monitors from before the cleanup would report that as
 		// a failure.

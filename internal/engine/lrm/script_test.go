@@ -41,6 +41,7 @@ import (
 //	lease expired|held       the node lacks its lease at the moment, or has it
 //	lease lost               the core is told that the lease has ended at some time
 //	withdraw [RSC]           the virtual IPs are removed, because the lease has ended
+//	killed RSC               the node has killed the resource, because the lease has ended
 //	recheck                  the lease is back, so the withdrawn resources are probed
 //	notice RSC               the state of the resource is known to have changed
 //	disconnect               a remote node loses the cluster's connection
@@ -50,7 +51,7 @@ import (
 // Operations. OP is an action such as start, or "probe", or "cancel" for a monitor:
 //
 //	request OP RSC [interval=10s] [start-delay=0s] [NAME=VALUE...]  NAME is a parameter, or meta.NAME
-//	end RSC OUTCOME          the agent exits: ok, error, not-running, promoted, timeout, lost or cancelled
+//	end RSC OUTCOME          the agent exits: ok, error, not-running, promoted, timeout, lost, refused or cancelled
 //	do OP RSC OUTCOME ...    request, then end
 //	unkillable RSC           the agent has timed out, and has survived SIGKILL
 //
@@ -125,6 +126,7 @@ var outcomes = map[string]ophistory.Outcome{
 	"promoted":    {RC: ophistory.RCPromoted},
 	"timeout":     {RC: ophistory.RCError, Status: cib.ExecTimeout},
 	"lost":        {RC: ophistory.RCError, Status: cib.ExecError},
+	"refused":     ophistory.NotStarted("released"),
 	"cancelled":   {Status: cib.ExecCancelled},
 }
 
@@ -187,6 +189,9 @@ func (n *scriptNode) execute(command string, args []string) {
 	case "withdraw":
 		n.now.Epoch++
 		n.core.Withdrawn(args)
+	case "killed":
+		n.now.Epoch++
+		n.perform(n.core.Killed(n.now, []KilledResource{{ID: args[0]}}))
 	case "recheck":
 		n.perform(n.core.Recheck(n.now))
 	case "notice":

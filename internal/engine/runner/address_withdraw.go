@@ -5,12 +5,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 )
 
-// Epoch returns a counter that increases whenever ReleaseAddresses or Withdraw starts to remove this node's virtual IPs.
-// See Request.Epoch.
+// Epoch returns a counter that increases whenever Release, ReleaseAddresses or Withdraw starts to remove this node's
+// virtual IPs. See Request.Epoch.
 func (r *Runner) Epoch() int64 { return r.addresses.currentEpoch() }
 
 // currentEpoch implements Runner.Epoch.
@@ -18,6 +17,35 @@ func (a *addresses) currentEpoch() int64 {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.epoch
+}
+
+// advanceEpoch makes all pending starts fail.
+func (a *addresses) advanceEpoch() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.epoch++
+}
+
+// release removes the address of one resource, even an unmanaged one, and calls removed if that succeeds. If the address is
+// being changed, release returns at once and continues in the background.
+func (a *addresses) release(rsc string, removed func()) {
+	h := a.entry(rsc)
+	a.releases.Add(1)
+	removeLocked := func() {
+		defer a.releases.Add(-1)
+		defer a.unlock(h)
+		if a.withdrawLocked(h) == nil {
+			removed()
+		}
+	}
+	if h.mu.TryLock() {
+		removeLocked()
+		return
+	}
+	go func() {
+		h.mu.Lock()
+		removeLocked()
+	}()
 }
 
 // beginWithdrawal advances the epoch, so that all pending starts fail. It returns the addresses of managed resources.
@@ -28,8 +56,7 @@ func (a *addresses) beginWithdrawal() map[string]*virtualIP {
 	all := maps.Clone(a.byRsc)
 	if unmanaged := a.unmanaged.Load(); unmanaged != nil {
 		maps.DeleteFunc(all, func(rsc string, _ *virtualIP) bool {
-			name, _, _ := strings.Cut(rsc, ":") // strip the clone instance number
-			return (*unmanaged)[name]
+			return (*unmanaged)[primitiveOf(rsc)]
 		})
 	}
 	return all

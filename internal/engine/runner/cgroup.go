@@ -25,7 +25,8 @@ import (
 // the daemon's own cgroup, PID namespace and root directory. A restarted daemon therefore finds it again, and two nodes
 // on one machine never share it. On a nil *cgroups, open, killAll, processes and remove do nothing.
 type cgroups struct {
-	base string
+	base   string
+	mounts []*mountinfo.Info // of the type cgroup2
 }
 
 // initialPIDNamespace is the inode number of the initial PID namespace.
@@ -35,7 +36,7 @@ const initialPIDNamespace = 0xEFFFFFFC
 const termGrace = 300 * time.Millisecond
 
 func openCgroups(root paths.Root) (*cgroups, error) {
-	mounts, err := mountinfo.GetMounts(nil)
+	mounts, err := mountinfo.GetMounts(mountinfo.FSTypeFilter("cgroup2"))
 	if err != nil {
 		return nil, err
 	}
@@ -51,7 +52,7 @@ func openCgroups(root paths.Root) (*cgroups, error) {
 	if err := os.MkdirAll(base, 0o755); err != nil {
 		return nil, fmt.Errorf("create cgroup: %w", err)
 	}
-	c := &cgroups{base: base}
+	c := &cgroups{base: base, mounts: mounts}
 	return c, c.ensureUsable()
 }
 
@@ -101,6 +102,11 @@ func ownCgroup(mounts []*mountinfo.Info, self string) (string, error) {
 	if path == "" {
 		return "", errors.New("the process is not in a cgroup2 hierarchy")
 	}
+	return cgroupDir(mounts, path)
+}
+
+// cgroupDir returns the directory of the cgroup that has the given path within the cgroup2 hierarchy.
+func cgroupDir(mounts []*mountinfo.Info, path string) (string, error) {
 	for _, m := range mounts {
 		if m.FSType != "cgroup2" {
 			continue
@@ -109,7 +115,7 @@ func ownCgroup(mounts []*mountinfo.Info, self string) (string, error) {
 			return filepath.Join(m.Mountpoint, rel), nil
 		}
 	}
-	return "", errors.New("no cgroup2 mount contains the process's own cgroup")
+	return "", fmt.Errorf("no cgroup2 mount contains the cgroup %s", path)
 }
 
 func baseName(root paths.Root) string {

@@ -106,13 +106,18 @@ func (r *Runner) run(ctx context.Context, c command) ophistory.Outcome {
 // value if the agent will never run. ctx applies only until then.
 func (r *Runner) runProcess(ctx context.Context, c command, out *output, started chan<- process) ophistory.Outcome {
 	var p process
-	child, err := r.startProcess(ctx, c, out, func(pid int) {
-		p = findProcess(r.opts.Machine, pid)
-		r.recordProcess(c, p)
+	var child machine.Child
+	var err error
+	isLaunched := r.guardLaunch(c, func() (isInCgroup bool) {
+		child, isInCgroup, err = r.startProcess(ctx, c, out, func(pid int) {
+			p = findProcess(r.opts.Machine, pid)
+			r.recordProcess(c, p)
+		})
+		return isInCgroup
 	})
-	if err != nil {
+	if !isLaunched || err != nil {
 		started <- process{}
-		if ctx.Err() != nil {
+		if !isLaunched || ctx.Err() != nil {
 			return cancelled()
 		}
 		return startFailed(c, err)
@@ -134,7 +139,9 @@ func (r *Runner) runProcess(ctx context.Context, c command, out *output, started
 
 // startProcess starts the command, outside the resource's cgroup if necessary. If it succeeds, it has called
 // record with the agent's process ID. An agent without a status file runs only after that call.
-func (r *Runner) startProcess(ctx context.Context, c command, out *output, record func(pid int)) (machine.Child, error) {
+func (r *Runner) startProcess(
+	ctx context.Context, c command, out *output, record func(pid int),
+) (_ machine.Child, isInCgroup bool, _ error) {
 	dir, err := r.cgroups.open(c.rsc)
 	if err != nil {
 		r.log.Warn("failed to create resource cgroup", "rsc", c.rsc, "err", err)
@@ -156,7 +163,7 @@ func (r *Runner) startProcess(ctx context.Context, c command, out *output, recor
 			record(child.PID())
 		}
 		if cgroup == nil || !isCgroupError(err) {
-			return child, err
+			return child, cgroup != nil || !r.opts.Machine.HasKernel(), err
 		}
 		r.log.Warn("failed to start agent in the resource cgroup; retrying without the cgroup", "rsc", c.rsc, "err", err)
 	}

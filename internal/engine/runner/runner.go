@@ -61,7 +61,8 @@ type Request struct {
 	Timeout    time.Duration
 	Attrs      []value.Attr // parameters by their own names, meta attributes as CRM_meta_NAME
 	// Epoch is the value of Runner.Epoch at the time when the action was requested. The start of a virtual IP or of a
-	// remote node connection is rejected if a withdrawal has happened since then.
+	// remote node connection is rejected if a withdrawal has happened since then. So is any activation of a resource that
+	// the node has promised to release.
 	Epoch int64
 	// Closing Abort kills the agent's process group. The outcome is then Cancelled.
 	Abort <-chan struct{}
@@ -93,12 +94,14 @@ type Runner struct {
 	idle      idleCounter
 	metadata  *MetadataCache // nil until NewMetadataCache is called
 	crashes   *watch.Watcher // nil if nothing is watched
+	holdings  holdings
 
 	startedDevices sync.Map // IDs of the started fence devices
 	up             sync.Map // IDs of the resources that were started and have not failed or stopped since
 	failedRuns     sync.Map // maps an operation key to its failedRun, until JournalText reads it
 	logWatches     sync.Map // maps a logKey to its *logWatch
 	usualOutput    sync.Map // maps a usualKey to its text
+	unitCgroups    sync.Map // maps a resource ID to its service.unitCgroup, until findService reads it
 }
 
 // New returns a Runner. It creates the directories that agents expect and checks whether cgroups are usable. If they
@@ -178,7 +181,7 @@ func (r *Runner) Run(ctx context.Context, req Request) ophistory.Outcome {
 	began := time.Now()
 	r.markLogFiles(req)
 	r.forgetCrashes(req)
-	out := r.runAction(ctx, req, attrs, secretErr)
+	out := r.runTracked(req, func() ophistory.Outcome { return r.runAction(ctx, req, attrs, secretErr) })
 	r.watchForCrashes(req, out)
 	r.addresses.roles.trackSource(req, out)
 	r.rememberFailure(req, attrs, began, out)

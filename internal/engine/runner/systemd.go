@@ -37,7 +37,9 @@ func (r *Runner) runSystemd(ctx context.Context, req Request) ophistory.Outcome 
 	m := &manager{connect: connectSystemd, log: r.log.With("rsc", req.Rsc.ID, "op", req.Action)}
 	defer m.close()
 	u := unit{manager: m, name: unitName(req.Rsc.Type), overrides: r.overrides, jobCheck: time.Second}
-	return u.runWithin(ctx, req.Action, req.Timeout)
+	out := u.runWithin(ctx, req.Action, req.Timeout)
+	r.recordUnitCgroup(ctx, req, u, out)
+	return out
 }
 
 // unitName appends ".service" to name unless it already has a unit type suffix.
