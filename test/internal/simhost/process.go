@@ -46,6 +46,7 @@ type Process struct {
 	handles  bool     // SIGTERM only ends ctx
 	record   *os.File // see launch.Cmd.CreateRecord; may be nil
 	open     map[closer]bool
+	cgroup   string // the resource whose agent is this process or has created it, or ""
 }
 
 // closer is a socket, a mapping or a device. The caller of closeLocked holds World.mu.
@@ -167,6 +168,7 @@ func (p *Process) Start(ctx context.Context, cmd *launch.Cmd) (_ machine.Child, 
 		return nil, context.Canceled
 	}
 	started := p.Host.newProcess()
+	started.cgroup = environment(cmd.Env)["OCF_RESOURCE_INSTANCE"]
 	if cmd.CreateRecord != nil {
 		started.record = must(cmd.CreateRecord())
 		fmt.Fprintf(started.record, "launch\npid %d %s\n", started.info.PID, started.info.StartTime)

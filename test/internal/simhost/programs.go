@@ -58,6 +58,7 @@ func RunQnetd(p *Process, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
-	options := qnetd.Options{Log: log, TLS: wire.TLSAvailable, Secure: secure, Holders: root.QnetdHolders(), Address: "*:5403"}
+	options := qnetd.Options{Log: log, TLS: wire.TLSAvailable, Secure: secure, Holders: root.QnetdHolders(),
+		Nonces: root.QnetdNonces(), Address: "*:5403"}
 	return qnetd.New(options).Serve(p.Context(), nodes, local)
 }
