@@ -128,7 +128,8 @@ func New(opt Options) (*Cluster, error) {
 	c.core = node.New(node.Config{
 		Self: c.self, Nodes: opt.Config.ids(), Quorum: opt.Config.quorum(), Memory: mem.quorum(), Floor: floor, Recent: meta.Recent,
 		Timing: opt.Config.timing(), LongestGrant: mem.LongestGrant, Window: opt.Config.windowTicks(), Name: c.name, Unshared: meta.Unshared,
-		Features: opt.Features, FileID: opt.Config.fileID(), Heartbeats: c.mesh,
+		Features: opt.Features, FileID: opt.Config.fileID(),
+		Heartbeats:     &exclusionWatcher{Heartbeats: c.mesh, onExcluded: opt.OnExcluded},
 		BallotDeferred: meta.BallotDeferred, Fallback: meta.Fallback, IsUnstored: opt.IsUnstored, InheritedLease: c.inheritLease(),
 		IsUnreserved: mem.isUnreserved,
 	}, doc, meta.Lineage)

@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"gpcs/internal/cluster/link"
+	"gpcs/internal/cluster/membership"
+	"gpcs/internal/cluster/node"
 )
 
 // inheritLease passes the lease of an earlier daemon on this node to the mesh, and returns the time left.
@@ -29,12 +31,29 @@ func (c *Cluster) surrenderLease() {
 	c.leaseFile.SetExpiry(min(c.leaseFile.Expiry(), c.opt.Machine.SinceBoot()))
 }
 
-// releaseIfLeaseLost removes the virtual IPs if e reports the loss of the lease. It runs in the heartbeat thread, which
-// has real-time priority, because the loop may be busy and the DC waits only for lease.Guard.
+// releaseIfLeaseLost calls Options.OnLeaseLost if e reports the loss of the lease. It runs in the heartbeat thread, which
+// has a high priority, because the loop may be busy and the DC waits only for lease.Guard.
 func (c *Cluster) releaseIfLeaseLost(e link.Event) {
-	if change, ok := e.(link.Lease); ok && !change.Held && c.opt.ReleaseVirtualIPs != nil {
-		c.opt.ReleaseVirtualIPs()
+	if change, ok := e.(link.Lease); ok && !change.Held && c.opt.OnLeaseLost != nil {
+		c.opt.OnLeaseLost()
 	}
+}
+
+// exclusionWatcher passes the core's calls on to the mesh, and reports an exclusion first. After a pause that has stopped
+// its clock, a node still has its lease. It could join the next view before the heartbeat thread has ended that lease.
+type exclusionWatcher struct {
+	node.Heartbeats
+	onExcluded func() // may be nil
+	isRevoked  bool   // as of the latest terms
+}
+
+// SetLeaseTerms implements node.Heartbeats.
+func (w *exclusionWatcher) SetLeaseTerms(t membership.LeaseTerms) {
+	if t.Revoked && !w.isRevoked && w.onExcluded != nil {
+		w.onExcluded()
+	}
+	w.isRevoked = t.Revoked
+	w.Heartbeats.SetLeaseTerms(t)
 }
 
 // noteLoopRan informs the heartbeat thread and other processes that the event loop is making progress. extraSleep

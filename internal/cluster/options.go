@@ -111,9 +111,12 @@ type Options struct {
 	// Receive is called with each message that a node has sent with Send. Calls are sequential, and in order for each
 	// sender. Receive may block, which delays later messages.
 	Receive func(from uint32, kind string, payload []byte)
-	// ReleaseVirtualIPs is called by the heartbeat thread when this node loses its lease. It must remove the virtual
-	// IPs without blocking on anything else. State reports the loss shortly afterwards. It may be nil.
-	ReleaseVirtualIPs func()
+	// OnLeaseLost is called by the heartbeat thread when this node loses its lease. It must release the node's resources
+	// without blocking on anything else. State reports the loss shortly afterwards. It may be nil.
+	OnLeaseLost func()
+	// OnExcluded is called when this node learns that a later view has excluded it; see membership.LeaseTerms.Revoked. It
+	// runs in the loop, so the node joins no view before it has returned. It may be nil.
+	OnExcluded func()
 	// OnEdit is called when the configuration has changed, before it is published or stored, and again when it is confirmed; see
 	// replica.Core.BeforeUnconfirmed. It runs in the loop. It may be nil.
 	OnEdit func(doc *cib.Document, isConfirmed bool)

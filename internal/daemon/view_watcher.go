@@ -95,9 +95,10 @@ func (w *viewWatcher) submitLedger(ctx context.Context) {
 	})
 }
 
-// releaseVirtualIPs removes this node's virtual IPs. It runs in the heartbeat thread, and leaves the slower cleanup to
-// withdraw.
-func releaseVirtualIPs(policy *release.Policy, agents *runner.Runner) {
+// releaseAtLeaseEnd kills the resources that this node has promised to release, and removes its other virtual IPs. It runs in
+// the heartbeat thread, and leaves the slower cleanup to withdraw.
+func releaseAtLeaseEnd(policy *release.Policy, agents *runner.Runner) {
+	agents.Release() // if that fails, the watchdog process resets the machine
 	if policy.MustWithdraw() {
 		agents.ReleaseAddresses()
 	}

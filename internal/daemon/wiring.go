@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"runtime"
+	"slices"
 	"time"
 
 	filerunner "gpcs/internal/admin/files/runner"
@@ -46,6 +47,7 @@ import (
 	"gpcs/internal/engine/virtualip"
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/selffence/member"
+	"gpcs/internal/fence/watchdog"
 	"gpcs/internal/history"
 	"gpcs/internal/history/incident/incidentd"
 	"gpcs/internal/history/recorder"
@@ -119,7 +121,8 @@ func (i *instance) newCluster(d *Daemon, in startInput, events *queue.Queue[any]
 				i.awaitLastWrites(in.disk)
 			}
 		},
-		ReleaseVirtualIPs: func() { releaseVirtualIPs(i.resources.policy, i.resources.runner) }})
+		OnLeaseLost: func() { releaseAtLeaseEnd(i.resources.policy, i.resources.runner) },
+		OnExcluded:  func() { i.resources.releases.Excluded() }})
 }
 
 // addSelfFencing creates the self-fencing component without arming the watchdog.
@@ -163,7 +166,12 @@ func (i *instance) addServices(d *Daemon, events *queue.Queue[any], wasDownBrief
 		Requested: func(on bool) { d.life.applyOrLog(lifecycle.Evacuation{Requested: on && !i.isRebooting.Load()}) }})
 	r.guard.cluster, r.guard.executor, r.guard.evacuator = i.cluster, r.executor, r.evacuator
 	r.refresher = refresh.New(refresh.Options{Log: i.log, NodeName: n.name, Cluster: i.cluster})
-	r.releases = release.New(i.cluster, i.log, n.id, n.name)
+	record, _ := executor.NewStore(n.root).Load() // the executor has logged the error
+	r.releases = release.New(release.Options{Root: n.root, Log: i.log, NodeID: n.inCIB().ID, NodeName: n.name, Cluster: i.cluster,
+		Runner: r.runner, Watchdog: i.fencing.watchdog, Record: record, Stop: r.executor.Killed,
+		Reset: func() error {
+			return watchdog.OpenMachine(n.machine, n.root).Reset(i.fencing.watchdog.LateAction(), nil)
+		}})
 	r.virtualIPs = virtualip.New(virtualip.Options{Log: i.log, NodeName: n.name, Cluster: i.cluster, Runner: r.runner,
 		Monitor: r.executor.RunMonitorsNow, Evacuated: r.evacuator.Evacuated, Refresh: r.refresher.Refresh})
 	i.fencing.requests = request.New(ctx, request.Options{Log: n.logAs(logging.Fenced), NodeName: n.name,
@@ -250,7 +258,7 @@ func (i *instance) addControl(resumed bool, actionLimit int) {
 		FlushAttributes: i.attributes.service.Flush,
 		RecordSubmitted: func() { r.record.submitted(); i.reporting.notices.Refresh() },
 		JoinChanges: func(doc *cib.Document) []cib.Op {
-			return append(r.evacuator.JoinChanges(), i.status.JoinChanges(doc)...)
+			return slices.Concat(r.evacuator.JoinChanges(), i.status.JoinChanges(doc), r.releases.JoinChanges(doc))
 		},
 		RemoteChanges: i.status.RemoteChanges})
 	c.starter = operations.NewStarter(operations.StarterOptions{Log: i.log, Node: n.inCIB(), UUID: n.uuid,

@@ -3,6 +3,8 @@ package release
 import (
 	"fmt"
 	"log/slog"
+	"os"
+	"os/exec"
 	"syscall"
 	"testing"
 
@@ -88,6 +90,9 @@ func TestPolicy_IgnoresQuorumWithoutConfirmation(t *testing.T) {
 }
 
 func TestPolicy_FailedSaveKeepsNoAddressAfterRestart(t *testing.T) {
+	if !isOwnProcess(t) {
+		return
+	}
 	maintenance, err := cib.Parse([]byte(`<cib><configuration><crm_config><cluster_property_set id="o"><nvpair id="m"
 		name="maintenance-mode" value="true"/></cluster_property_set></crm_config></configuration><status/></cib>`))
 	if err != nil {
@@ -114,4 +119,18 @@ func withFullDisk(t *testing.T, f func()) {
 	if err := syscall.Setrlimit(syscall.RLIMIT_FSIZE, &limit); err != nil {
 		t.Fatal(err)
 	}
+}
+
+// isOwnProcess reports whether the test has a process to itself. If not, it runs the test in one. The limit of withFullDisk would
+// also break the log that "go test" keeps of the opened files.
+func isOwnProcess(t *testing.T) bool {
+	if os.Getenv("GPCS_TEST_PROCESS") == t.Name() {
+		return true
+	}
+	cmd := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
+	cmd.Env = append(os.Environ(), "GPCS_TEST_PROCESS="+t.Name())
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Errorf("%v:\n%s", err, out)
+	}
+	return false
 }

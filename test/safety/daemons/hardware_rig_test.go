@@ -42,6 +42,7 @@ type rig struct {
 	log     strings.Builder
 	holders []string // the hosts that have the virtual IP
 	resetAt map[*simhost.Host]time.Time
+	program simhost.Program // runs the commands of all hosts; nil unless a test has installed an agent
 }
 
 // runRig boots a pair, waits until the virtual IP is up, and runs script. A protected pair has watchdogs and a witness.
@@ -70,7 +71,15 @@ func runRig(t *testing.T, isProtected bool, script func(*rig)) {
 }
 
 func (r *rig) addHost(name string) *simhost.Host {
-	h := r.world.AddHost(name, func(*simhost.Process, simhost.Command) (string, int) { return "", 1 })
+	h := r.world.AddHost(name, func(p *simhost.Process, c simhost.Command) (string, int) {
+		r.mu.Lock()
+		program := r.program
+		r.mu.Unlock()
+		if program == nil {
+			return "", 1
+		}
+		return program(p, c)
+	})
 	h.AddWatchdog()
 	h.OnReboot(func() {
 		r.world.Quietly(h.PowerOff)
