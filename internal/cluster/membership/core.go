@@ -47,6 +47,8 @@ type Core struct {
 	// stalled is true from a Stalled event until the next view is installed. Meanwhile, this node's hellos report no
 	// view.
 	stalled bool
+	// leaving is the value of the last Leaving event.
+	leaving bool
 	// left is set by a Leave event and never cleared. The core then only repeats its Bye.
 	left bool
 	// stalledBallot is the value of promised at the last stall. A Prepare or Install with this or a lower ballot is
@@ -190,6 +192,8 @@ func (c *Core) handle(ev Event) {
 		c.broadcastHello()
 	case Lease:
 		c.setLease(ev.Held)
+	case Leaving:
+		c.setLeaving(ev.Now)
 	case Leave:
 		c.leave()
 	case Adjust:
@@ -275,7 +279,7 @@ func (c *Core) onStall() {
 func (c *Core) leave() {
 	for _, p := range c.byID {
 		if p.up || p.hasLeft() {
-			c.send(p.Peer, Message{Kind: Bye})
+			c.send(p.Peer, c.bye())
 		}
 	}
 	c.closeView()
@@ -285,7 +289,7 @@ func (c *Core) leave() {
 // stepAfterLeave repeats the Bye on each new stream, because it may have been lost with the previous one.
 func (c *Core) stepAfterLeave(ev Event) []Effect {
 	if r, ok := ev.(Reach); ok && r.Up {
-		return []Effect{Send{To: r.Peer, Message: &Message{Kind: Bye}}}
+		return []Effect{Send{To: r.Peer, Message: new(c.bye())}}
 	}
 	return nil
 }
@@ -367,6 +371,7 @@ func (c *Core) receive(from Peer, m *Message) {
 			c.recount.override = m.Override
 		}
 	case Bye:
+		c.acceptCededVote(p, m)
 		c.onBye(p)
 	}
 }

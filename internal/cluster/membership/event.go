@@ -105,6 +105,10 @@ type Configure struct {
 // returned Adopt, Entered or Opened, because the next proposal must start from the resulting CIB.
 type EffectsDone struct{}
 
+// Leaving reports that this node has stopped its resources and is about to leave, or that it stays after all. The caller
+// should send Leave only once Core.IsCeding is false.
+type Leaving struct{ Now bool }
+
 // Leave makes this node leave the cluster cleanly.
 type Leave struct{}
 
@@ -116,6 +120,7 @@ func (EffectsDone) event() {}
 func (Impair) event()      {}
 func (Lease) event()       {}
 func (Leave) event()       {}
+func (Leaving) event()     {}
 func (Adjust) event()      {}
 func (Device) event()      {}
 

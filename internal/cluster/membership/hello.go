@@ -21,6 +21,7 @@ func (c *Core) viewStatus() Message {
 		InfersHellos: c.isLargeCluster(),
 		WasInView:    c.view != nil,
 		Restarting:   c.isRestarting(),
+		Leaving:      c.leaving,
 		Vote:         c.device,
 		Features:     c.cfg.Features,
 		FileID:       c.cfg.FileID,

@@ -2,10 +2,10 @@ package membership
 
 import "slices"
 
-// With a tie breaker or lowered expected votes, each view changes what counts as a quorum. A member that lost the new
-// quorum memory in a power failure could help a second partition to reach quorum under the previous memory. A partition
-// therefore needs quorum under both (see quorum.Memory.Before) until the DC *settles* the new one. No message waits for
-// a disk: a slow disk only delays the settlement.
+// With a tie breaker, lowered expected votes or a ceded vote, a view changes what counts as a quorum. A member that lost
+// the new quorum memory in a power failure could help a second partition to reach quorum under the previous memory. A
+// partition therefore needs quorum under both (see quorum.Memory.Before) until the DC *settles* the new one. No message
+// waits for a disk: a slow disk only delays the settlement.
 
 // settleIfStored settles the memory on the DC of an open view if no member can revert to a dangerous one. It reports
 // whether it did. A member whose disk still has the previous memory could use it after a power failure, and give a

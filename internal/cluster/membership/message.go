@@ -50,8 +50,10 @@ type Message struct {
 	// Settled is set in a hello from the DC if the view is open and its quorum memory is settled; see memory.go.
 	Settled bool `json:"opened,omitempty"`
 	// Stored is set in a hello while the sender's quorum memory is not settled. It is the last view whose quorum memory
-	// is on the sender's disk.
+	// is on the sender's disk. It is also set in a bye if the sender has ceded its vote.
 	Stored Ballot `json:"stored,omitzero"`
+	// Leaving is set in a hello if the sender is about to leave; see cede.go.
+	Leaving bool `json:"leaving,omitempty"`
 	// WasInView is set in a hello if the sender has installed a view since its daemon started.
 	WasInView bool `json:"seasoned,omitempty"`
 	// Restarting is set in a hello and a promise if the daemon has restarted without a reboot and has no view yet.

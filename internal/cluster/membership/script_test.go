@@ -32,6 +32,8 @@ type testCluster struct {
 	cut         map[[2]uint32]bool
 	savedMemory map[uint32]quorum.Memory // quorum memory that survives a restart of the daemon
 	dropKind    map[uint32]Kind          // kind of message that is dropped, by sender
+	disk        map[uint32]quorum.Memory // quorum memory that survives a boot
+	isDiskFull  map[uint32]bool
 	queue       []envelope
 	log         strings.Builder
 }
@@ -44,7 +46,8 @@ type envelope struct {
 func newTestCluster(t *testing.T, d *datadriven.TestData) *testCluster {
 	s := &testCluster{t: t, cores: map[uint32]*Core{}, self: map[uint32]Peer{}, stamp: map[uint32]Stamp{},
 		features: map[uint32]Features{}, cut: map[[2]uint32]bool{},
-		savedMemory: map[uint32]quorum.Memory{}, dropKind: map[uint32]Kind{}}
+		savedMemory: map[uint32]quorum.Memory{}, dropKind: map[uint32]Kind{},
+		disk: map[uint32]quorum.Memory{}, isDiskFull: map[uint32]bool{}}
 	n := 3
 	d.MaybeScanArgs(t, "nodes", &n)
 	s.large = 16
@@ -57,6 +60,7 @@ func newTestCluster(t *testing.T, d *datadriven.TestData) *testCluster {
 		s.cfg.WaitForAll = &on
 	}
 	s.quiet = d.HasArg("quiet")
+	s.cfg.Downscale = d.HasArg("allow_downscale")
 	d.MaybeScanArgs(t, "device_votes", &s.cfg.DeviceVotes)
 	for id := uint32(1); id <= uint32(n); id++ {
 		s.ids = append(s.ids, id)
@@ -131,9 +135,12 @@ func (s *testCluster) step(id uint32, ev Event) {
 			s.step(id, EffectsDone{})
 		}
 		for _, e := range effects {
-			if e, ok := e.(Entered); ok {
+			if e, ok := e.(Entered); ok && !s.isDiskFull[id] {
 				s.step(id, MemoryStored{View: e.View.Ballot})
 			}
+		}
+		if !s.isDiskFull[id] {
+			s.disk[id] = s.cores[id].Memory()
 		}
 	}()
 	for _, e := range effects {
@@ -203,6 +210,18 @@ func (s *testCluster) run(d *datadriven.TestData) {
 		case "restart": // restarts only the daemon, so the quorum memory is kept
 			s.savedMemory[s.node(arg.Key)] = s.cores[s.node(arg.Key)].Memory()
 			s.start(s.node(arg.Key))
+		case "boot": // keeps only the quorum memory on disk
+			s.savedMemory[s.node(arg.Key)] = s.disk[s.node(arg.Key)].AfterBoot()
+			s.start(s.node(arg.Key))
+		case "disk": // node=full or node=free
+			s.isDiskFull[s.node(arg.Key)] = arg.Vals[0] == "full"
+		case "leaving": // node, or node=no
+			s.step(s.node(arg.Key), Leaving{Now: len(arg.Vals) == 0})
+		case "ceding":
+			fmt.Fprintf(&s.log, "%s is ceding: %v\n", arg.Key, s.cores[s.node(arg.Key)].IsCeding())
+		case "alone": // shows whether the node would keep its lease without its peers
+			terms, self := s.cores[s.node(arg.Key)].LeaseTerms(), []uint32{s.node(arg.Key)}
+			fmt.Fprintf(&s.log, "%s has a lease alone: %v; with the device: %v\n", arg.Key, terms.IsQuorum(self, false), terms.IsQuorum(self, true))
 		case "lose": // node=kind
 			s.dropKind[s.node(arg.Key)] = Kind(arg.Vals[0])
 		case "promised": // node-proposer=ballot
@@ -289,7 +308,7 @@ func (s *testCluster) run(d *datadriven.TestData) {
 	s.deliver()
 }
 
-var quietLines = regexp.MustCompile(`(?m)^\d+ (opened|has a lease|lists) .*\n`)
+var quietLines = regexp.MustCompile(`(?m)^\d+ (opened|has a lease|lists|is ceding:) .*\n`)
 
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {

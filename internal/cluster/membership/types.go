@@ -115,6 +115,9 @@ func (v *View) String() string {
 	if v.Override.Expected > 0 {
 		q += fmt.Sprintf(" expecting=%d", v.Override.Expected)
 	}
+	if id := v.Quorum.Memory.CededBy; id != 0 {
+		q += fmt.Sprintf(" ceded-by=%d", id)
+	}
 	if v.Level > 0 {
 		q += fmt.Sprintf(" level=%d", v.Level)
 	}

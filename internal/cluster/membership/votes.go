@@ -20,7 +20,7 @@ func (c *Core) adjust(o quorum.Override) {
 // needsRecount reports whether this node is the DC and must form a new view with the same members, because the votes
 // have changed.
 func (c *Core) needsRecount() bool {
-	return c.isDC() && (c.recount.isDue() || c.deviceVoteChanged())
+	return c.isDC() && (c.recount.isDue() || c.deviceVoteChanged() || c.cedingMemberChanged())
 }
 
 // buildView returns the view for a proposal that all members have promised to. chooseBestCIB must have run.
@@ -84,6 +84,7 @@ func (c *Core) nextOverride(pr *proposal) quorum.Override {
 	if override.IsZero() && c.onlyCleanDepartures(pr) {
 		override.Expected = c.cfg.Quorum.Downscaled(ids(pr.members))
 	}
+	override.CededBy = c.cedingMember(pr.members)
 	return override
 }
 

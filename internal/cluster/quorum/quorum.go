@@ -26,6 +26,8 @@ type Memory struct {
 	// Booted is true if this state was saved before the last boot. Such state is never used to gain quorum. It can
 	// still prevent quorum, because other nodes may be quorate with the lowered expected votes that it records.
 	Booted bool `json:"booted,omitempty"`
+	// CededBy is the node of a pair that has ceded its vote to its peer, or 0. See cede.go.
+	CededBy uint32 `json:"ceded_by,omitempty"`
 	// Before is the previous Memory. Settled removes it once all members of the view are known to have the new value.
 	// Until then, other nodes may act on the previous value, so a partition needs quorum under both.
 	Before *Memory `json:"before,omitempty"`
@@ -37,7 +39,7 @@ func (m *Memory) Equal(o *Memory) bool {
 		return m == o
 	}
 	return m.Expected == o.Expected && m.Tracked == o.Tracked && m.SeenAll == o.SeenAll && m.Round == o.Round && m.Booted == o.Booted &&
-		slices.Equal(m.Last, o.Last) && slices.Equal(m.BaseCIB, o.BaseCIB) && m.Before.Equal(o.Before)
+		m.CededBy == o.CededBy && slices.Equal(m.Last, o.Last) && slices.Equal(m.BaseCIB, o.BaseCIB) && m.Before.Equal(o.Before)
 }
 
 // Settled returns m without Before. Call it when all members of the view are known to have m.
@@ -46,11 +48,11 @@ func (m Memory) Settled() Memory {
 	return m
 }
 
-// containsEquivalent reports whether m or one of its predecessors has the same members, expected votes and boot state
-// as o.
+// containsEquivalent reports whether m or one of its predecessors has the same members, expected votes, ceded vote
+// and boot state as o.
 func (m *Memory) containsEquivalent(o Memory) bool {
 	for ; m != nil; m = m.Before {
-		if m.Expected == o.Expected && m.Booted == o.Booted && slices.Equal(m.Last, o.Last) {
+		if m.Expected == o.Expected && m.Booted == o.Booted && m.CededBy == o.CededBy && slices.Equal(m.Last, o.Last) {
 			return true
 		}
 	}
@@ -59,12 +61,12 @@ func (m *Memory) containsEquivalent(o Memory) bool {
 
 // NeedsDisks reports whether all members must have m on disk before its predecessors may be dropped. A member that
 // reboots without m has an earlier state, which AfterBoot has made unable to win a tie. That is harmless unless the
-// expected votes were changed, or an absent node still has an earlier state with which it can win one. hasLeft reports
-// whether a node has left cleanly, which has the same effect on its state as a reboot.
+// expected votes were changed, a vote was ceded or taken back, or an absent node still has an earlier state with which
+// it can win a tie. hasLeft reports whether a node has left cleanly, which has the same effect on its state as a reboot.
 func (m Memory) NeedsDisks(hasLeft func(id uint32) bool) bool {
 	mayWinTie := func(id uint32) bool { return !slices.Contains(m.Last, id) && !hasLeft(id) }
 	for b := m.Before; b != nil; b = b.Before {
-		if m.Expected > 0 || b.Expected > 0 || slices.ContainsFunc(b.Last, mayWinTie) {
+		if m.Expected > 0 || b.Expected > 0 || m.CededBy != b.CededBy || slices.ContainsFunc(b.Last, mayWinTie) {
 			return true
 		}
 	}
@@ -84,7 +86,7 @@ func (c Config) DropsRule(before, m Memory) bool {
 
 // dependsOnMemory reports whether the quorum decision can differ between the saved states before and m.
 func (c Config) dependsOnMemory(before, m Memory) bool {
-	return c.TieBreaker != nil || before.Expected > 0 || m.Expected > 0
+	return c.TieBreaker != nil || before.Expected > 0 || m.Expected > 0 || before.CededBy != m.CededBy
 }
 
 // AfterBoot returns the saved quorum state as it applies after the node has rebooted.
@@ -104,11 +106,13 @@ func (m Memory) AfterRestart(cibKey []int64) Memory {
 	return m
 }
 
-// Override is a change of the quorum rules at run time, made by an administrator, by last_man_standing or by
-// allow_downscale.
+// Override is a change of the quorum rules at run time, made by an administrator, by last_man_standing, by
+// allow_downscale or by a node that leaves.
 type Override struct {
 	Expected int  `json:"expected,omitempty"` // new expected votes; 0 leaves them unchanged
-	Unblock  bool `json:"unblock,omitempty"`  // stop waiting for all nodes under wait_for_all
+	Unblock  bool `json:"unblock,omitempty"`  // stop waiting for all nodes under wait_for_all, or for Outcome.AwaitsPeer
+	// CededBy is the member that cedes its vote to its peer, or 0.
+	CededBy uint32 `json:"ceded_by,omitempty"`
 }
 
 // IsZero reports whether the override changes nothing.
@@ -122,12 +126,15 @@ type Outcome struct {
 	Total    int  `json:"total"`  // votes of the members and the device
 	Needed   int  `json:"needed"` // minimum votes for quorum
 	// Majority is true if any set of members that has Needed votes overlaps every other possible quorum. It is false
-	// under two_node, for a partition that won a tie, and if the expected votes are below the configured total.
+	// under two_node, for a partition that won a tie or has a ceded vote, and if the expected votes are below the
+	// configured total.
 	Majority bool `json:"majority"`
 	// WaitsForAll is true if wait_for_all is in effect and not yet satisfied.
 	WaitsForAll bool `json:"waits,omitempty"`
 	// Withheld is true if the members have enough votes, but lack quorum because of Change.MaySplit.
 	Withheld bool `json:"withheld,omitempty"`
+	// AwaitsPeer is true if the only member lacks quorum, whatever its votes, because it has ceded its vote to its peer.
+	AwaitsPeer bool `json:"awaits_peer,omitempty"`
 	// Device is true if Total includes the quorum device's votes.
 	Device bool `json:"device,omitempty"`
 	// ShrinkTo is the number of votes to expect if the view still exists after last_man_standing_window. It is 0 if the
@@ -176,6 +183,12 @@ func (c Config) IsQuorum(members []uint32, m Memory, device bool) bool {
 			return false
 		}
 	}
+	switch {
+	case c.awaitsPeer(members, m):
+		return false
+	case c.hasCededVote(members, m):
+		return true
+	}
 	lowered := m.Expected > 0 && m.Expected < max(c.configuredExpected(), c.allVotes(), m.Tracked)
 	if blank := (Memory{Tracked: m.Tracked}); m.Booted && (!lowered || !c.IsQuorum(members, blank, device)) {
 		return c.IsQuorum(members, blank, device)
@@ -209,7 +222,11 @@ func (c Config) winsTie(members []uint32, m Memory, total, expected int) bool {
 // changes lists the changes of the settings that no quorate view has confirmed yet. They can withhold quorum, unless
 // override sets the expected votes.
 func (c Config) Evaluate(members []uint32, m Memory, device bool, override Override, changes ...Change) Outcome {
-	remembered := m
+	remembered, keepsCededVote := m, c.keepsCededVote(members, m)
+	isForcedAlone := len(members) == 1 && (override.Expected > 0 || override.Unblock)
+	if isForcedAlone && !keepsCededVote { // the override states that the peer does not run
+		m = m.Unceded()
+	}
 	if override.Expected > 0 {
 		m.Expected, m.Last, m.Booted = override.Expected, members, false
 	}
@@ -229,6 +246,11 @@ func (c Config) Evaluate(members []uint32, m Memory, device bool, override Overr
 		slices.ContainsFunc(changes, func(ch Change) bool { return !ch.Old.Equal(c) && ch.MaySplit(members, device) })
 	o.Quorate, o.WaitsForAll = enough && seen && !o.Withheld, !seen
 	o.Majority = !c.twoNode(expected) && expected >= c.allVotes() && c.Total(members) >= o.Needed
+	o.AwaitsPeer = !o.Quorate && c.awaitsPeerUnderAny(members, remembered)
+	cededBy := override.CededBy
+	if keepsCededVote {
+		cededBy, o.Needed = m.CededBy, min(o.Needed, c.Total(members))
+	}
 	if c.lastManStanding() && o.Quorate && total < expected && c.Total(m.Last) > total && (total > 1 || c.autoTieBreaker()) {
 		o.ShrinkTo = total
 		if c.Downscale {
@@ -241,14 +263,18 @@ func (c Config) Evaluate(members []uint32, m Memory, device bool, override Overr
 	if o.Quorate && override.Expected > 0 {
 		before = remembered // a member that misses this view still expects the earlier number of votes
 	}
-	o.Memory = c.nextMemory(o, before, members, seen)
+	if !o.Quorate { // an override that yields no quorum must not let a node forget that it has ceded its vote
+		before.CededBy, before.Before = remembered.CededBy, remembered.Before
+	}
+	o.Memory = c.nextMemory(o, before, members, seen, cededBy)
 	o.Flags = c.flags(o)
 	return o
 }
 
-// nextMemory returns the quorum state that the members save after an evaluation with outcome o.
-func (c Config) nextMemory(o Outcome, m Memory, members []uint32, seen bool) Memory {
-	next := Memory{SeenAll: c.waitForAll() && seen, Last: m.Last, Round: m.Round, BaseCIB: m.BaseCIB}
+// nextMemory returns the quorum state that the members save after an evaluation with outcome o. cededBy is its
+// CededBy if o has quorum.
+func (c Config) nextMemory(o Outcome, m Memory, members []uint32, seen bool, cededBy uint32) Memory {
+	next := Memory{SeenAll: c.waitForAll() && seen, Last: m.Last, Round: m.Round, BaseCIB: m.BaseCIB, CededBy: m.CededBy}
 	if c.tracksExpected() {
 		next.Tracked = max(m.Tracked, o.Expected)
 	}
@@ -261,8 +287,10 @@ func (c Config) nextMemory(o Outcome, m Memory, members []uint32, seen bool) Mem
 		if o.Expected != c.configuredExpected() || c.tracksExpected() {
 			next.Expected = o.Expected
 		}
-		next.Last, next.Round = slices.Clone(members), m.Round+1
-		if c.dependsOnMemory(m, next) && m.Round > 0 && !(&m).containsEquivalent(next) {
+		next.Last, next.Round, next.CededBy = slices.Clone(members), m.Round+1, cededBy
+		isNewRule := c.dependsOnMemory(m, next) && m.Round > 0 && !(&m).containsEquivalent(next)
+		// A change of the ceded vote keeps m even if a predecessor has the new value. The peer may have settled m.
+		if isNewRule || m.CededBy != next.CededBy {
 			next.Before = &m
 		}
 	case m.Booted:
