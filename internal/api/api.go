@@ -191,6 +191,11 @@ type Quorum struct {
 	TieWinner uint32 `json:"tie_winner,omitempty"`
 	// AwaitsDevice is true while the quorum device has not yet voted on a new membership.
 	AwaitsDevice bool `json:"awaits_device,omitempty"`
+	// CanCede is true if the members are a pair in which either node keeps quorum if the other one stops cleanly, also
+	// without the quorum device. The node that stops then cedes its vote.
+	CanCede bool `json:"can_cede,omitempty"`
+	// AwaitsPeer is true if this node has no quorum without its peer, because it has ceded its vote.
+	AwaitsPeer bool `json:"awaits_peer,omitempty"`
 }
 
 // Timing holds the timeouts that decide when a silent node is lost.
@@ -253,7 +258,7 @@ type ClusterCommand struct {
 	// is also valid for a start.
 	Component string `json:"component,omitempty"`
 	// Force lets a stop disarm the watchdog under unmanaged resources, even if a node that could take over does not learn
-	// of them.
+	// of them. It also lets a node leave although it could not cede its vote.
 	Force bool `json:"force,omitempty"`
 	// Unit is true if the systemd unit of Component sent the command. That unit waits for the response, so the daemon
 	// must not wait for the unit.
@@ -271,6 +276,9 @@ type ClusterCommand struct {
 
 // StopDisarmsWatchdog begins the error of a stop that needs ClusterCommand.Force.
 const StopDisarmsWatchdog = "the stop would disarm the watchdog of"
+
+// VoteNotCeded is part of the error of a stop that would cost the peer its quorum. ClusterCommand.Force overrides it.
+const VoteNotCeded = "the other node would lose quorum, because the quorum device is down and this node could not cede its vote"
 
 // KillNode makes a member terminate its cluster services as if it had crashed, so that it is fenced.
 const KillNode = "kill-node"

@@ -25,6 +25,7 @@ func (c *Cluster) snapshot() State {
 	} else {
 		s.Quorum = s.View.Quorum
 	}
+	s.CanCede = c.core.CanCede()
 	if s.Open {
 		s.DC = s.View.DC
 	}
@@ -55,6 +56,9 @@ func (c *Cluster) snapshot() State {
 	}
 	if s.Quorum.Withheld {
 		s.Warnings = append(s.Warnings, s.voteChangeWarning())
+	}
+	if s.View != nil && s.Quorum.AwaitsPeer { // before its first view, the node may still find its peer
+		s.Warnings = append(s.Warnings, s.awaitsPeerWarning())
 	}
 	slices.Sort(s.Warnings)
 	return s

@@ -37,6 +37,8 @@ type State struct {
 	Suspects []uint32
 	// TieWinner is the member whose partition stays quorate after an even split, or 0 if there is none.
 	TieWinner uint32
+	// CanCede is true if the members are a pair in which a node that leaves can cede its vote; see Cluster.CedeVote.
+	CanCede bool
 	// Jitter holds the measured heartbeat delays and the shortest token that would tolerate them.
 	Jitter link.Jitter
 	// ActiveLinks is true if totem.link_mode is active. Addresses holds this node's address on each link, and is empty
@@ -133,7 +135,8 @@ func (s State) Fill(out *api.State) {
 		Reason: timingReasons[s.Defaults.Cause], Resource: s.Defaults.Resource, TokenSet: s.TokenSet}
 	q := s.Quorum
 	out.Quorum = api.Quorum{Expected: q.Expected, HighestExpected: q.Highest, Total: q.Total, Needed: q.Needed, Flags: q.Flags,
-		WaitsForAll: q.WaitsForAll, Device: q.Device, TieWinner: s.TieWinner, AwaitsDevice: s.View != nil && s.View.AwaitsDevice}
+		WaitsForAll: q.WaitsForAll, Device: q.Device, TieWinner: s.TieWinner, AwaitsDevice: s.View != nil && s.View.AwaitsDevice,
+		CanCede: s.CanCede, AwaitsPeer: s.View != nil && q.AwaitsPeer}
 	if s.Device != nil {
 		out.Device = s.Device.API()
 	}

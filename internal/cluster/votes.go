@@ -42,7 +42,8 @@ func (s State) voteChangeWarning() string {
 		nodes, min(s.Quorum.Expected, 2*s.Quorum.Total-1))
 }
 
-// Unblock stops waiting for all nodes under wait_for_all, like "pcs quorum unblock".
+// Unblock stops waiting for all nodes under wait_for_all, or for the peer to which this node has ceded its vote, like
+// "pcs quorum unblock".
 func (c *Cluster) Unblock(ctx context.Context) error {
 	return c.applyOverride(ctx, quorum.Override{Unblock: true})
 }

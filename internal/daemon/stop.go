@@ -31,12 +31,20 @@ const drainTimeout = 2 * time.Second
 // components "pacemaker" and "corosync". The second step includes the first, as it does under systemd. A node that left
 // with managed resources would be fenced, or the resources would run twice.
 func (d *Daemon) stopServices(ctx context.Context, c api.ClusterCommand) error {
+	return d.evacuateAndLeave(ctx, c, c.Force || c.Unit) // systemd continues a shutdown whatever the result
+}
+
+// evacuateAndLeave implements stopServices. For mustLeave, see cedeVote.
+func (d *Daemon) evacuateAndLeave(ctx context.Context, c api.ClusterCommand, mustLeave bool) error {
 	for {
-		if err := d.evacuate(ctx, c.Force); err != nil || c.Component == "pacemaker" {
+		if err := d.evacuate(ctx, c.Force); err != nil {
 			return err
 		}
+		if d.awaitRecords(ctx, c); c.Component == "pacemaker" {
+			return nil
+		}
 		d.awaitMembers(ctx)
-		if err := d.withCommandLock(d.leaveIfEvacuated); !errors.Is(err, errActiveAgain) {
+		if err := d.withCommandLock(func() error { return d.leaveIfEvacuated(mustLeave) }); !errors.Is(err, errActiveAgain) {
 			return err
 		}
 	}
@@ -60,9 +68,9 @@ func (d *Daemon) awaitMembers(ctx context.Context) {
 // errActiveAgain reports that a resource became active or managed on this node after the node was evacuated.
 var errActiveAgain = errors.New("managed resources are active on the evacuated node")
 
-// leaveIfEvacuated is like leave, but changes nothing unless the evacuation still holds. The caller must hold
-// d.commands.
-func (d *Daemon) leaveIfEvacuated() error {
+// leaveIfEvacuated is like leave, but changes nothing unless the evacuation still holds. For mustLeave, see cedeVote.
+// The caller must hold d.commands.
+func (d *Daemon) leaveIfEvacuated(mustLeave bool) error {
 	switch i := d.current(); {
 	case d.ctx.Err() != nil: // the other nodes expect the next daemon
 		return evacuation.ErrInterrupted
@@ -71,6 +79,10 @@ func (d *Daemon) leaveIfEvacuated() error {
 		return evacuation.ErrStarted
 	case !i.resources.evacuator.Evacuated() || !i.resources.guard.mayLeave():
 		return errActiveAgain
+	default:
+		if err := d.cedeVote(i, mustLeave); err != nil {
+			return err
+		}
 	}
 	return d.leave()
 }
@@ -78,7 +90,8 @@ func (d *Daemon) leaveIfEvacuated() error {
 // depart stops this node's resources and then leaves the cluster.
 func (d *Daemon) depart() {
 	d.work.Go(func() {
-		if err := d.stopServices(d.ctx, api.ClusterCommand{}); err != nil {
+		const mustLeave = true
+		if err := d.evacuateAndLeave(d.ctx, api.ClusterCommand{}, mustLeave); err != nil {
 			d.log.Error("failed to stop cluster services", "err", err)
 		}
 	})
@@ -101,7 +114,7 @@ func (d *Daemon) evacuate(ctx context.Context, force bool) error {
 			if err := d.checkUnsupervised(); err != nil || d.current() != nil || !state.WantsToRun() {
 				return err
 			}
-			return d.leaveIfEvacuated() // a pending retry would start resources after the stop has succeeded
+			return d.leaveIfEvacuated(force) // a pending retry would start resources after the stop has succeeded
 		})
 		if attempt == nil {
 			return err

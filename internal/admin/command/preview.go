@@ -33,7 +33,7 @@ func AssumeStop(ctx context.Context, env Env, nodes []string) error {
 	env.Assume(decisions.NodesStop(nodes))
 	lost, frozen, tally := false, false, PreviewTally(ctx, env)
 	env.Assume(func(doc *cib.Document, now time.Time) {
-		lost = tally.LosesQuorum(doc, nodes, now)
+		lost = tally.StopLosesQuorum(doc, nodes, now)
 		c, err := model.Unpack(doc.Copy(), now.Unix())
 		frozen = err == nil && c.Config.NoQuorumPolicy == model.QuorumFreeze
 	})

@@ -117,7 +117,7 @@ func (r *nodeRemoval) checkTieBreaker(ctx context.Context, cluster *conf.Corosyn
 // checkQuorum returns an error report if the removal would cause a loss of quorum, or if that cannot be determined. It
 // queries the leaving nodes. If none of them is in a quorate partition, the removal cannot affect quorum.
 func (r *nodeRemoval) checkQuorum(ctx context.Context) report.List {
-	loss, unknown := askQuorumLoss(ctx, r.targets, r.leaving)
+	loss, unknown := askQuorumLoss(ctx, r.targets, r.leaving, LosesQuorum)
 	var out report.List
 	for _, u := range unknown {
 		out = append(out, report.NewWarning("NODE_COMMUNICATION_ERROR", u.err.Error()))

@@ -120,6 +120,16 @@ func stopRequest(component string) func(context.Context, *client.Target) (string
 	return retryOnTimeout("cluster_stop", url.Values{"component": {component}, "force": {"1"}})
 }
 
+// forcedStopRequest is like stopRequest, but sets api.ClusterCommand.Force.
+func forcedStopRequest(component string) func(context.Context, *client.Target) (string, error) {
+	return retryOnTimeout("cluster_stop", url.Values{"component": {component}, "force": {"1"}, "force_disarm": {"1"}})
+}
+
+// IsVoteNotCeded reports whether a node has refused to leave because its peer would lose quorum.
+func IsVoteNotCeded(err error) bool {
+	return err != nil && strings.Contains(err.Error(), api.VoteNotCeded)
+}
+
 // ForcedDisarmWarning returns the warning for a forced stop of node. ok is false unless err is the refusal that
 // api.ClusterCommand.Force overrides.
 func ForcedDisarmWarning(node string, err error) (text string, ok bool) {
@@ -135,7 +145,7 @@ func (e *Env) stopResources(ctx context.Context, t *client.Target) (string, erro
 	if !isRefused || !e.Force {
 		return text, err
 	}
-	text, err = retryOnTimeout("cluster_stop", url.Values{"component": {"pacemaker"}, "force": {"1"}, "force_disarm": {"1"}})(ctx, t)
+	text, err = forcedStopRequest("pacemaker")(ctx, t)
 	return text + "Warning: " + warning, err
 }
 
@@ -166,13 +176,14 @@ func (e *Env) Stop(ctx context.Context, cluster, nodes []string, beforeLeaving f
 			if beforeLeaving != nil {
 				beforeLeaving(ctx)
 			}
-			return s.leave(ctx, failed)
+			return s.leave(ctx, failed, e.Force)
 		}},
 	}}, nil
 }
 
-// leave stops corosync on the nodes that have stopped their resources.
-func (s services) leave(ctx context.Context, failed map[string]string) error {
+// leave stops corosync on the nodes that have stopped their resources. With force, a node leaves even if it cannot cede
+// its vote.
+func (s services) leave(ctx context.Context, failed map[string]string, force bool) error {
 	var reachable []string
 	for _, n := range s.names {
 		if failure, hasFailed := failed[n]; hasFailed {
@@ -186,6 +197,9 @@ func (s services) leave(ctx context.Context, failed map[string]string) error {
 	err := s.all(ctx, reachable, "unable to stop all nodes", func(ctx context.Context, t *client.Target) (text string, err error) {
 		err = client.AwaitDaemon(ctx, func() (err error) {
 			text, err = stopRequest("corosync")(ctx, t)
+			if force && IsVoteNotCeded(err) {
+				text, err = forcedStopRequest("corosync")(ctx, t)
+			}
 			return err
 		})
 		return text, err
@@ -202,7 +216,7 @@ func (e *Env) checkQuorumKept(ctx context.Context, nodes []string) error {
 	for _, n := range nodes {
 		targets = append(targets, e.Peers.Host(n, e.Known.Hosts[n]))
 	}
-	loss, unknown := askQuorumLoss(ctx, targets, nodes)
+	loss, unknown := askQuorumLoss(ctx, targets, nodes, StopLosesQuorum)
 	switch loss {
 	case quorumLost:
 		return pcsErrorf("Stopping the node(s) will cause a loss of the quorum, use --force to override")

@@ -39,6 +39,10 @@ func stopComponent(ctx context.Context, c *console.Call, component string, force
 	if warning, isRefused := rollout.ForcedDisarmWarning(state.Node, err); isRefused && force {
 		c.Report(report.NewWarning("NODE_IN_MAINTENANCE", warning))
 		request.Force = true
+		err = c.RunOnLocalNode(ctx, request, failure)
+	}
+	if force && rollout.IsVoteNotCeded(err) {
+		request.Force = true
 		return c.RunOnLocalNode(ctx, request, failure)
 	}
 	return err
@@ -55,7 +59,7 @@ func stopLocal(ctx context.Context, c *console.Call, force bool) error {
 	}
 	if !force {
 		state, err := c.LocalState(ctx)
-		if err == nil && state.Running && state.View.Quorate && rollout.LosesQuorum(state, []string{state.Node}) {
+		if err == nil && state.Running && state.View.Quorate && rollout.StopLosesQuorum(state, []string{state.Node}) {
 			return console.Fail("Stopping the node will cause a loss of the quorum, use --force to override")
 		}
 		if err != nil && !errors.Is(err, console.ErrNoDaemon) {

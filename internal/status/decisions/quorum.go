@@ -21,6 +21,7 @@ type Tally struct {
 	Needed      int
 	TieWinner   string // the node whose partition wins an even split; empty without auto_tie_breaker
 	WaitsForAll bool   // wait_for_all is not satisfied yet
+	CanCede     bool   // one node of this pair can stop cleanly without the quorum device
 	// WithoutDeviceVote lists the members that do not receive the quorum device's vote themselves.
 	WithoutDeviceVote []string
 }
@@ -87,6 +88,12 @@ func inMembership(doc *cib.Document, node string) bool {
 // LosesQuorum reports whether the cluster has quorum in doc, and would lose it without the given nodes.
 func (t *Tally) LosesQuorum(doc *cib.Document, leaving []string, now time.Time) bool {
 	return cib.HasQuorum(doc) && t.quorateWithout(doc, nil, now) && !t.quorateWithout(doc, leaving, now)
+}
+
+// StopLosesQuorum is like LosesQuorum for a clean stop, in which one node of a pair can cede its vote to the other.
+func (t *Tally) StopLosesQuorum(doc *cib.Document, leaving []string, now time.Time) bool {
+	isCeded := t != nil && t.CanCede && len(leaving) == 1
+	return !isCeded && t.LosesQuorum(doc, leaving, now)
 }
 
 // Lose returns an event in which a node fails.

@@ -120,6 +120,8 @@ func (e *explainer) noQuorum(consequence string) *Cause {
 	case e.votes.WaitForAll && missing != nil:
 		cause.Text = "no resources start until all nodes have joined at least once since the cluster started (wait_for_all); offline nodes: " +
 			strings.Join(missing, ", ") + "; if those nodes are running, 'pcs doctor' shows why they cannot join"
+	case e.votes.AwaitsPeer:
+		cause.Text += "; this node left the cluster while the quorum device was down, so it has no quorum without its peer, see 'pcs status'"
 	case e.votes.DeviceRefused:
 		cause.Text += "; the quorum device does not vote for this partition, see 'pcs quorum device status'"
 	}

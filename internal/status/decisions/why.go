@@ -32,6 +32,7 @@ var ErrNoResource = errors.New("no such resource")
 // Votes holds the quorum state of a running cluster that is not recorded in the CIB.
 type Votes struct {
 	WaitForAll    bool // quorum is withheld until all nodes have joined once (wait_for_all)
+	AwaitsPeer    bool // this node has ceded its vote to its peer, and has no quorum without it
 	DeviceRefused bool // a quorum device is configured but does not vote for this partition
 }
 

@@ -38,7 +38,8 @@ func Votes(state api.State, now time.Time) status.Votes {
 
 // ExplainVotes returns the quorum details that package decisions needs from a node's state.
 func ExplainVotes(state api.State) decisions.Votes {
-	return decisions.Votes{WaitForAll: state.Quorum.WaitsForAll, DeviceRefused: slices.Contains(state.Quorum.Flags, "Qdevice") && !state.Quorum.Device}
+	return decisions.Votes{WaitForAll: state.Quorum.WaitsForAll, DeviceRefused: slices.Contains(state.Quorum.Flags, "Qdevice") && !state.Quorum.Device,
+		AwaitsPeer: state.Quorum.AwaitsPeer}
 }
 
 // Tally returns the vote counts needed to predict whether a change would lose quorum. It returns nil if cluster
@@ -48,7 +49,8 @@ func Tally(state api.State) *decisions.Tally {
 	if !state.Running || q.Needed == 0 {
 		return nil
 	}
-	t := &decisions.Tally{Votes: map[string]int{}, Total: q.Total, Expected: q.Expected, Needed: q.Needed, WaitsForAll: q.WaitsForAll}
+	t := &decisions.Tally{Votes: map[string]int{}, Total: q.Total, Expected: q.Expected, Needed: q.Needed, WaitsForAll: q.WaitsForAll,
+		CanCede: q.CanCede}
 	memberVotes := 0
 	for _, m := range state.View.Members {
 		t.Votes[m.Name] = m.Votes

@@ -25,7 +25,7 @@ func AwaitHandover(ctx context.Context, env command.Env, nodes []string) {
 		return
 	}
 	doc, err := env.LiveCIB(ctx)
-	if err != nil || !rollout.LosesQuorum(state, nodes) {
+	if err != nil || !rollout.StopLosesQuorum(state, nodes) {
 		return
 	}
 	if c, err := model.Unpack(doc.Copy(), env.Clock().Unix()); err != nil || c.Config.NoQuorumPolicy != model.QuorumFreeze {

@@ -126,7 +126,10 @@ func UnjoinedNodes(ctx context.Context, env command.Env) ([]string, error) {
 		return nil, command.Errorf("COROSYNC_QUORUM_GET_STATUS_ERROR", nil, "unable to check quorum status")
 	case err != nil:
 		return nil, err
-	case !state.Quorum.WaitsForAll:
+	case state.Quorum.AwaitsPeer && !state.Quorum.Device:
+		return nil, command.Errorf(code, nil, "this node lacks the quorum device's vote, so unblocking would not give it quorum. "+
+			"Start its peer, or restore the quorum device; see 'pcs quorum device status'")
+	case !state.Quorum.WaitsForAll && !state.Quorum.AwaitsPeer:
 		return nil, command.Errorf(code, nil, "cluster is not waiting for nodes to establish quorum")
 	}
 	var absent []string

@@ -1,0 +1,86 @@
+package daemons
+
+import (
+	"testing"
+	"time"
+
+	"gpcs/internal/api"
+)
+
+// runWithoutWitness boots a protected pair, powers its witness off, and runs script once both nodes have lost the vote.
+func runWithoutWitness(t *testing.T, script func(*scenario)) {
+	simulate(t, layout{members: 2, isProtected: true, lacksDatabase: true}, func(c *cluster) {
+		done := make(chan struct{})
+		go func() {
+			defer close(done)
+			s := &scenario{c, t}
+			s.settle()
+			s.powerOff(s.witness)
+			s.awaitState("node1", "no vote from the witness", func(state api.State) bool { return !state.Quorum.Device })
+			script(s)
+		}()
+		<-done
+	})
+}
+
+// keepsRunningAlone checks that a node takes over solo, and then outlasts its watchdog without an agent call.
+func (s *scenario) keepsRunningAlone(name string) {
+	s.t.Helper()
+	s.awaitActive("solo", name)
+	s.must(name, "pcs status wait 60")
+	s.takeCalls()
+	time.Sleep(protectedWatchdogWait)
+	s.awaitPartition(true, name)
+	if calls := s.takeCalls(); len(calls) > 0 {
+		s.t.Errorf("agent calls while %s runs alone = %q, want none", name, calls)
+	}
+}
+
+func TestCede_NodesStopInTurn(t *testing.T) {
+	runWithoutWitness(t, func(s *scenario) {
+		s.expectOmits("node1", "pcs plan cluster stop node2", "quorum")
+		s.expectOmits("node1", "pcs cluster stop node2", "Warning")
+		s.keepsRunningAlone("node1")
+		s.must("node2", "pcs cluster start")
+		s.awaitPartition(true, "node1", "node2")
+		s.expectOmits("node1", "pcs cluster stop", "Warning")
+		s.keepsRunningAlone("node2")
+	})
+}
+
+func TestCede_NodeWaitsForItsPeer(t *testing.T) {
+	runWithoutWitness(t, func(s *scenario) {
+		s.must("node2", "pcs cluster stop")
+		s.powerOff(s.node("node1"))
+		s.must("node2", "pcs cluster start")
+		s.awaitOutput("node2", "pcs status", "node2 has no quorum until it reaches node1", "pcs quorum unblock")
+		s.expectRefusal("node2", "pcs quorum unblock --yes", "lacks the quorum device's vote")
+		s.boot(s.witness)
+		s.awaitState("node2", "the witness's vote", func(state api.State) bool { return state.Quorum.Device })
+		s.awaitPartition(false, "node2")
+		s.must("node2", "pcs quorum unblock --yes")
+		s.keepsRunningAlone("node2")
+	})
+}
+
+func TestCede_NotWhenBothNodesStop(t *testing.T) {
+	runWithoutWitness(t, func(s *scenario) {
+		s.must("node1", "pcs cluster stop --pacemaker")
+		s.must("node2", "pcs cluster stop")
+		s.powerOff(s.node("node1"))
+		s.boot(s.witness)
+		s.must("node2", "pcs cluster start")
+		s.awaitPartition(true, "node2")
+	})
+}
+
+func TestCede_FailedDiskKeepsNodeInCluster(t *testing.T) {
+	runWithoutWitness(t, func(s *scenario) {
+		s.must("node2", "pcs cluster stop --pacemaker")
+		s.world.Quietly(func() { s.locked(func() { s.node("node2").SetDiskFailed(true) }) })
+		s.expectRefusal("node2", "pcs cluster stop", api.VoteNotCeded)
+		s.awaitPartition(true, "node1", "node2")
+		s.must("node2", "pcs cluster stop --force")
+		s.awaitPartition(false, "node1")
+	})
+}
