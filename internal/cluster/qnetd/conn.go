@@ -25,6 +25,8 @@ type conn struct {
 	initialized bool // the client has completed Init; guarded by Server.mu
 	queue       chan *wire.Message
 	first       *wire.Message // the client's first message, or nil before it has arrived
+	// withheld holds the messages that wait until a grant of the client's cluster is saved. Server.mu guards it.
+	withheld []*wire.Message
 }
 
 // send queues a message. If the queue is full because the client is not reading, it closes the connection.

@@ -3,20 +3,15 @@ package qnetd
 import (
 	"context"
 	"crypto/tls"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
 	"maps"
 	"net"
-	"os"
-	"reflect"
 	"slices"
 	"sync"
 	"time"
 
-	"gpcs/internal/base/atomicfile"
 	"gpcs/internal/base/connlimit"
 	"gpcs/internal/cluster/qnetd/noncestore"
 	"gpcs/internal/cluster/qnetd/vote"
@@ -53,25 +48,27 @@ type Server struct {
 	startedAt time.Time
 	shutdown  context.CancelFunc // makes Serve return
 	nonces    *noncestore.Store
+	saves     sync.WaitGroup // the goroutine that runs saveHolders
+	// writeHolders is a field so that tests can delay it.
+	writeHolders func(name string, h holders) error
 
 	mu       sync.Mutex // guards the following
 	core     *vote.Core
 	conns    map[vote.Conn]*conn
 	lastConn vote.Conn
-	holders  map[string][]uint32 // the vote holders that were last saved
+	holders  holdersState
 }
 
 // New returns a server that has loaded the saved vote holders. Call Serve to start it.
 func New(o Options) *Server {
 	s := &Server{Options: o, startedAt: time.Now(), conns: map[vote.Conn]*conn{}, nonces: noncestore.New(o.Nonces, o.Log)}
-	text, err := os.ReadFile(o.Holders)
-	if err == nil {
-		err = json.Unmarshal(text, &s.holders)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	s.writeHolders = writeHolders
+	saved, err := loadHolders(o.Holders)
+	if err != nil {
 		o.Log.Warn("failed to load vote state; partitioned clusters will get the vote after a delay", "err", err)
 	}
-	s.core = &vote.Core{TLS: o.TLS, KeepActive: o.KeepActive, PreviousHolders: maps.Clone(s.holders),
+	s.holders = holdersState{current: saved, saved: saved, unsaved: map[string]bool{}}
+	s.core = &vote.Core{TLS: o.TLS, KeepActive: o.KeepActive, PreviousHolders: maps.Clone(saved),
 		NeedCertificate: o.Secure != nil && o.Secure.ClientAuth == tls.RequireAnyClientCert}
 	return s
 }
@@ -81,6 +78,7 @@ func New(o Options) *Server {
 func (s *Server) Serve(ctx context.Context, nodes, local net.Listener) error {
 	ctx, s.shutdown = context.WithCancel(ctx)
 	defer s.nonces.Wait()
+	defer s.saves.Wait()
 	var work sync.WaitGroup
 	defer work.Wait()
 	defer s.shutdown()
@@ -125,39 +123,32 @@ func (s *Server) accept(ctx context.Context, l net.Listener, serve func(net.Conn
 	}
 }
 
-// step calls decide with s.mu held and sends the resulting messages. It saves a change of the vote holders to disk
-// before any client learns of it.
+// step calls decide with s.mu held and sends the resulting messages. It never waits for the disk.
 func (s *Server) step(decide func(now time.Duration) []vote.Send) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	out := decide(time.Since(s.startedAt))
 	isVoteInfo := func(o vote.Send) bool { return o.Message.Type == wire.VoteInfo }
 	if slices.ContainsFunc(out, isVoteInfo) { // ffsplit grants the vote only in such a message
-		if holders := s.core.Holders(); !reflect.DeepEqual(holders, s.holders) {
-			s.saveHoldersLocked(holders)
-		}
+		s.recordHoldersLocked(s.core.Holders())
 	}
 	for _, send := range out {
 		if c := s.conns[send.To]; c != nil {
-			c.send(send.Message)
+			s.sendLocked(c, send.Message)
 		}
 	}
 }
 
-// saveHoldersLocked logs the clusters whose vote has moved, and writes the file of the vote holders.
-func (s *Server) saveHoldersLocked(holders map[string][]uint32) {
-	for cluster, nodes := range holders {
-		if !reflect.DeepEqual(nodes, s.holders[cluster]) {
-			s.Log.Info("vote granted", "cluster", cluster, "nodes", nodes)
-		}
+// sendLocked sends a message, or withholds it while the cluster has an unsaved grant. To the client, that is a delay in
+// the network, which keeps the order of the messages.
+func (s *Server) sendLocked(c *conn, m *wire.Message) {
+	cluster, _ := s.core.Identify(c.number)
+	switch {
+	case len(c.withheld) >= maxQueue:
+		_ = c.plain.Close()
+	case len(c.withheld) > 0 || s.holders.unsaved[cluster]:
+		c.withheld = append(c.withheld, m)
+	default:
+		c.send(m)
 	}
-	text, err := json.Marshal(holders)
-	if err == nil {
-		err = atomicfile.Write(s.Holders, append(text, '\n'), 0o600)
-	}
-	if err != nil { // retried at the next change; without the file, a restarted server delays its vote
-		s.Log.Error("failed to save vote state", "err", err)
-		_ = os.Remove(s.Holders) // a missing file is safer than a stale one
-	}
-	s.holders = holders
 }

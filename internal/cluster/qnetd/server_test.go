@@ -34,6 +34,8 @@ type testServer struct {
 	key       *rsa.PrivateKey
 	configure func(*Options) // if set, start calls it
 
+	disk sync.Mutex // held by a test to make the file of the vote holders hang
+
 	server *Server
 	nodes  string // address to which cluster nodes connect
 	stop   func()
@@ -67,6 +69,11 @@ func (a *testServer) start() {
 		a.configure(&options)
 	}
 	a.server = New(options)
+	a.server.writeHolders = func(name string, h holders) error {
+		a.disk.Lock()
+		defer a.disk.Unlock()
+		return writeHolders(name, h)
+	}
 	nodes, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		a.t.Fatal(err)
