@@ -404,7 +404,7 @@ func (e *engine) recorded(ended []string) {
 // leave asks the cluster to stop this node's resources. The daemon exits when the DC releases it.
 func (e *engine) leave(d *daemon) {
 	if e == nil {
-		d.leave()
+		d.cedeAndLeave()
 		return
 	}
 	e.leaving = true

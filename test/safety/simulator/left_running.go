@@ -50,7 +50,7 @@ func (e *engine) released() {
 				h.w.stats.LeftRunning++
 			}
 			e.executor.step((*lrm.Core).Left)
-			e.d.leave()
+			e.d.cedeAndLeave()
 		}
 	})
 }
