@@ -1,6 +1,6 @@
 // Package stateless decides which resources have no data, so that running them on two nodes for a moment does no damage.
 // A cluster without fencing replaces a silent node sooner while it has only such resources. A cluster with watchdogs
-// can recover them before the fencing has ended; see Releasable.
+// can recover them, and synchronous databases, before the fencing has ended; see Releasable.
 //
 // The decision depends only on the agent. A resource agent without trait.Stateless counts as having data.
 package stateless

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/dbrecord"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/related"
 	"gpcs/internal/cib/trait"
@@ -16,38 +17,80 @@ import (
 const releasesAttr = "releases"
 
 // Releasable returns the primitives that the other nodes may start once the lease of the named node has ended, although
-// that node is not fenced yet. The result is empty unless option.ReleasesStateless is true. Like the
-// release of the virtual IPs, it does not evaluate rules for the current time.
+// that node is not fenced yet. Those are the resources without data, and with takeover=lease the databases for which
+// cannotCommitAlone is true. The result is empty unless option.ReleasesStateless is true. Like the release of the virtual
+// IPs, it does not evaluate rules for the current time.
 //
-// Related resources are releasable together or not at all. A virtual IP therefore waits with its database.
-func Releasable(doc *cib.Document, node string) (ids []string) {
+// Related resources are releasable together or not at all. A virtual IP therefore waits with its file system.
+func Releasable(doc *cib.Document, node string) []string {
 	if !option.ReleasesStateless(doc) || !option.DropsWhenIsolated(doc, node) {
 		return nil
 	}
+	releasable, _ := classify(doc, func(database string) bool {
+		return option.TakesOverAtLease(doc) && cannotCommitAlone(doc, database)
+	})
+	return releasable
+}
+
+// NeverReleasable returns the primitives that wait for a fencing even with takeover=lease, and whatever the records of
+// the databases say.
+func NeverReleasable(doc *cib.Document) []string {
+	_, waiting := classify(doc, func(string) bool { return true })
+	return waiting
+}
+
+// cannotCommitAlone reports whether a replaced primary of a database can acknowledge no commit, even if it has been
+// paused and has missed its release. Its commits wait for a standby, and only a change of the record ends that wait.
+// The witness's nonce prevents that change in a pair, and the need for a majority does in an odd number of nodes. The
+// CIB does not show other quorum rules, so the agent checks those.
+func cannotCommitAlone(doc *cib.Document, database string) bool {
+	members := len(slices.DeleteFunc(slices.Clone(cib.Nodes(doc)), cib.IsRemoteEntry))
+	needsMajority := members >= 3 && members%2 == 1
+	return dbrecord.IsSynchronous(doc, database) && (dbrecord.HasNonce(doc, database) || needsMajority)
+}
+
+// classify divides the primitives other than fence devices into the releasable ones and the others. isReleasable decides
+// that for the PostgreSQL databases, which have data.
+func classify(doc *cib.Document, isReleasable func(database string) bool) (releasable, waiting []string) {
 	read, sets, waits := option.NewReader(doc), related.Of(doc), map[string]bool{}
 	for _, e := range cib.TopResources(doc) {
 		if cib.IsTag(e, "bundle", "master") {
 			waits[sets.Root(cib.ID(e))] = true
 		}
 	}
+	databases := slices.DeleteFunc(dbrecord.Primitives(doc), func(id string) bool { return !isReleasable(id) })
+	var ids []string
 	for _, p := range cib.AllPrimitives(doc) {
+		id := cib.ID(p)
 		if merged, _ := read.Primitive(p); cib.AgentClass(merged) != "stonith" {
-			ids = append(ids, cib.ID(p))
+			ids = append(ids, id)
 		}
-		if needsFencing(read, p) {
-			waits[sets.Root(cib.ID(p))] = true
+		mayLoseData := mayHaveData(read, p) && !slices.Contains(databases, id)
+		if mayLoseData || needsFencing(read, p) {
+			waits[sets.Root(id)] = true
 		}
 	}
-	return slices.DeleteFunc(ids, func(id string) bool { return waits[sets.Root(id)] })
+	for _, id := range ids {
+		if waits[sets.Root(id)] {
+			waiting = append(waiting, id)
+		} else {
+			releasable = append(releasable, id)
+		}
+	}
+	return releasable, waiting
 }
 
-// needsFencing reports whether a primitive keeps itself and all related resources waiting for a fencing.
+// mayHaveData reports whether the agent of a primitive may have data, or the primitive has a promoted role.
+func mayHaveData(read *option.Reader, p *cib.Element) bool {
+	merged, _ := read.Primitive(p)
+	return hasData(merged) || value.True(read.Inherited(p, cib.MetaAttributes, read.At(0)).Get("promotable"))
+}
+
+// needsFencing reports whether a primitive waits for a fencing for a reason other than its own data.
 func needsFencing(read *option.Reader, p *cib.Element) bool {
 	merged, _ := read.Primitive(p)
 	meta := read.Inherited(p, cib.MetaAttributes, read.At(0))
 	switch agent := cib.AgentOf(merged); {
-	case hasData(merged), value.True(meta.Get("promotable")):
-		return true
 	case agent.Type == trait.Remote.Type, meta.Get("remote-node") != "": // that node may run resources with data
 		return true
 	case agent.Has(trait.OutlastsLease), !read.Managed(p): // the end of the lease does not remove these
@@ -72,7 +115,7 @@ func Announce(state *cib.Element, ids []string) []cib.Op {
 // Both the member's announcement and the current configuration must allow that.
 //
 // The member must also have announced a watchdog. It does so only if it cannot keep its lease in a minority, and the
-// watchdog limits how long a hung daemon keeps its virtual IPs.
+// watchdog process resets it if its daemon does not stop the resources.
 func ReleasedBy(doc *cib.Document, state *cib.Element) map[string]bool {
 	announced := strings.Fields(cib.Value(state, releasesAttr))
 	if len(announced) == 0 || cib.WatchdogTimeoutMS(state) <= 0 || hasFailedStop(state) {
