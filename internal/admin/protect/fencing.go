@@ -39,11 +39,9 @@ func (p *planner) planFencing() error {
 	if !option.Read(after, p.Now.Unix()).Flag("fencing-enabled") {
 		return errors.New("a rule or another property set keeps fencing disabled. See 'pcs property config' and 'pcs cluster cib scope=crm_config'")
 	}
-	if p.Speed != Unchanged && skipsFencing(after) != (p.Speed == Fast) {
-		return fmt.Errorf("a rule or another property set overrides %s. See 'pcs cluster cib scope=crm_config'", option.StatelessRequires)
-	}
 	if p.Method == ByWatchdog {
-		p.noteTimes(after)
+		p.noteTakeover(after)
+		p.noteFast()
 	}
 	if err := p.checkFenceable(after); err != nil || len(pairs) == 0 {
 		return err
@@ -70,9 +68,9 @@ func (p *planner) configuredWait() time.Duration {
 	return time.Duration(ms) * time.Millisecond
 }
 
-// wantedWait returns stonith-watchdog-timeout at the end of the plan. Only Fast shortens it.
+// wantedWait returns stonith-watchdog-timeout at the end of the plan. Only Fast with a watchdog timeout shortens it.
 func (p *planner) wantedWait() time.Duration {
-	if p.Speed == Fast {
+	if p.Speed == Fast && p.WatchdogTimeout != 0 {
 		return fence.MinWatchdogWait(p.longestTimeout)
 	}
 	return max(fence.MinWatchdogWait(p.longestTimeout), p.configuredWait())
@@ -87,12 +85,7 @@ func (p *planner) fencingProperties() (pairs edit.Pairs) {
 	if p.Method == ByWatchdog && p.configuredWait() != p.wantedWait() {
 		pairs = append(pairs, p.waitProperty())
 	}
-	switch {
-	case p.Speed == Fast && !skipsFencing(p.CIB):
-		pairs = append(pairs, edit.Pair{Name: option.StatelessRequires, Value: "quorum"})
-	case p.Speed == NotFast && skipsFencing(p.CIB):
-		pairs = append(pairs, edit.Pair{Name: option.StatelessRequires})
-	}
+	pairs = append(pairs, p.takeoverProperties()...)
 	if !option.Read(p.CIB, p.Now.Unix()).Flag("fencing-enabled") {
 		pairs = append(pairs, edit.Pair{Name: "stonith-enabled", Value: "true"})
 	}

@@ -6,7 +6,7 @@
 //  1. The witness gets a vote. From then on, only one partition can have quorum.
 //  2. no-quorum-policy stops the resources in the other partition.
 //  3. The watchdogs are armed, so that a node without quorum also stops if it hangs.
-//  4. Fencing is enabled, so that the survivor waits for that.
+//  4. Fencing is enabled, so that the survivor waits for that, or for the release of the resources that allow it.
 package protect
 
 import (
@@ -66,8 +66,9 @@ const (
 	EnableFencing Kind = "enable-fencing"
 )
 
-// The kinds of steps that only a Speed adds. fast.go explains their order.
+// The kinds of steps that only a Speed adds. timeouts.go explains their order.
 const (
+	SetToken           Kind = "set-token"
 	SetDeviceTimeout   Kind = "set-quorum-device-timeout"
 	SetWatchdogTimeout Kind = "set-watchdog-timeout"
 	ExtendWait         Kind = "extend-watchdog-wait"
@@ -126,7 +127,7 @@ func Decide(f Facts) (Plan, error) {
 func decide(f Facts) (*planner, error) {
 	p := &planner{Facts: f, Plan: Plan{Steps: []Step{}, Notes: []string{}}}
 	for _, part := range []func() error{p.checkMembers, p.chooseMethod, p.checkVotes, p.checkFast, p.planWitness, p.planPolicy,
-		p.planDeviceTimeout(Fast), p.planWatchdogs, p.planDeviceTimeout(NotFast), p.planFencing} {
+		p.planWatchdogs, p.planDeviceTimeout, p.planToken, p.planFencing} {
 		if err := part(); err != nil {
 			return nil, err
 		}

@@ -32,7 +32,7 @@ func newWorld(count int) *world {
 	file += "}\nquorum {\n provider: corosync_votequorum\n" + map[int]string{2: " two_node: 1\n"}[count] + "}\n"
 	for _, m := range view.Members {
 		w.Nodes = append(w.Nodes, Node{Name: m.Name, Corosync: []byte(file), State: api.State{Running: true, Enabled: true, View: view},
-			Watchdog: api.WatchdogState{Watchdogs: []api.Watchdog{{Device: "/dev/watchdog"}}}})
+			Watchdog: api.WatchdogState{Watchdogs: []api.Watchdog{{Device: "/dev/watchdog"}}, CanRelease: true}})
 	}
 	return w
 }
@@ -139,7 +139,7 @@ func TestDecide(t *testing.T) {
 		{"done", 2, func(w *world) {
 			w.vote()
 			w.arm(2)
-			w.properties = map[string]string{"stonith-watchdog-timeout": "30s", "have-watchdog": "true"}
+			w.properties = map[string]string{"stonith-watchdog-timeout": "30s", "have-watchdog": "true", "takeover": "lease"}
 		}, "", ""},
 		{"softdog", 2, func(w *world) { w.Nodes[1].Watchdog.Watchdogs = []api.Watchdog{{Module: "softdog", IsSoftware: true}} }, witness + rest,
 			"of n2 is softdog"},

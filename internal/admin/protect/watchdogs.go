@@ -56,9 +56,9 @@ func (p *planner) planWatchdogs() error {
 }
 
 // planStartDelay adds SBD_DELAY_START to the steps that write an SBD configuration. A node that rejoins before its fencing has
-// ended makes that fencing fail.
+// ended makes that fencing fail. The delay is that of the default tolerance, so that NotFast need not change it.
 func (p *planner) planStartDelay() {
-	delayS := uint16(min(p.takeoverTime()/time.Second+2, maxStartDelayS))
+	delayS := uint16(min(p.takeoverTime(NotFast)/time.Second+2, maxStartDelayS))
 	var delayed []string
 	for i, s := range p.Steps {
 		p.Steps[i].Arm.StartDelayS = delayS
@@ -101,7 +101,7 @@ func (p *planner) chooseWatchdog(n Node) (api.Watchdog, time.Duration, error) {
 			if len(problems) > 0 {
 				p.note("On %s, %s.", n.Name, strings.Join(problems, ", and "))
 			}
-			return w, p.timeoutFor(p.Speed, 0), nil
+			return w, cmp.Or(p.WatchdogTimeout, DefaultWatchdogTimeout), nil
 		}
 		problems = append(problems, cmp.Or(w.Device, w.Module)+" is not used, because "+w.Problem)
 	}
@@ -125,19 +125,15 @@ func armText(w api.Watchdog) string {
 // maxStartDelayS keeps a start of the cluster at boot within the timeout of its systemd units.
 const maxStartDelayS = 270
 
-// takeoverTime returns how long the watchdog fencing of a silent node takes: one tolerance until it is lost, another until its
-// lease has ended for certain, and then stonith-watchdog-timeout.
-func (p *planner) takeoverTime() time.Duration {
-	return p.takeoverAfter(p.wantedWait())
-}
-
-func (p *planner) takeoverAfter(wait time.Duration) time.Duration {
-	return (2*p.corosync.Timing(true).Tolerance() + wait).Round(time.Second)
+// takeoverTime returns how long the watchdog fencing of a silent node can take at a speed: one tolerance until it is lost,
+// another until its lease has ended for certain, and then stonith-watchdog-timeout.
+func (p *planner) takeoverTime(speed Speed) time.Duration {
+	return (2*p.toleranceAt(speed) + p.wantedWait()).Round(time.Second)
 }
 
 // noteLimits says what watchdog fencing cannot do. software lists the nodes that use softdog.
 func (p *planner) noteLimits(software []string) {
-	p.note("A node that loses quorum resets itself. The others take over up to %v after they have last heard it.", p.takeoverTime())
+	p.note("A node that loses quorum resets itself. The others take over up to %v after they have last heard it.", p.takeoverTime(p.Speed))
 	if len(software) > 0 {
 		p.note("The only usable watchdog of %s is softdog, a timer in the node's own kernel. It cannot reset a node whose kernel hangs. "+
 			"Prefer a real watchdog, or one that the hypervisor emulates.", strings.Join(software, " and "))

@@ -88,7 +88,9 @@ func (e *Env) protectionStep(ctx context.Context, f protect.Facts, s protect.Ste
 	case protect.ArmWatchdog, protect.SetWatchdogTimeout:
 		return e.onEach(ctx, s.Hosts, func(ctx context.Context, t *client.Target) error { return t.ArmWatchdog(ctx, s.Arm) })
 	case protect.SetDeviceTimeout:
-		return e.setDeviceTimeout(ctx, s.Hosts, f.Speed)
+		return e.changeTiming(ctx, s.Hosts, protect.RestoreDeviceTimeout)
+	case protect.SetToken:
+		return e.changeTiming(ctx, s.Hosts, f.Speed.SetToken)
 	}
 	next, err := protect.WithWitness(f.Nodes[0].Corosync, f.Witness.Address)
 	if err != nil {
@@ -114,8 +116,8 @@ func (e *Env) protectionStep(ctx context.Context, f protect.Facts, s protect.Ste
 	return e.addWitness(ctx, f.Nodes[0].Corosync, next)
 }
 
-// setDeviceTimeout changes the timeout of the quorum device, and fails if a node does not get the vote again.
-func (e *Env) setDeviceTimeout(ctx context.Context, names []string, speed protect.Speed) error {
+// changeTiming changes a timeout in corosync.conf, and fails if a node does not get the quorum device's vote again.
+func (e *Env) changeTiming(ctx context.Context, names []string, change func(*conf.Corosync) bool) error {
 	nodes, err := e.ProtectionFacts(ctx, names) // an earlier step may have changed corosync.conf
 	if err != nil {
 		return err
@@ -124,7 +126,7 @@ func (e *Env) setDeviceTimeout(ctx context.Context, names []string, speed protec
 	if err != nil {
 		return err
 	}
-	speed.SetDeviceTimeout(next)
+	change(next)
 	quiet, hasVote := e.watchingVote()
 	p, err := quiet.ChangeDevice(ctx, nodes[0].Corosync, next, false)
 	if err != nil {

@@ -24,7 +24,7 @@ import (
 type Protect struct {
 	Witness         string
 	WatchdogTimeout time.Duration // 0 selects the default
-	// Fast selects the settings for a faster takeover, and NoFast reverts them. With neither, the cluster keeps its settings.
+	// Fast shortens the tolerance, and NoFast restores the default timeouts. With neither, the cluster keeps its settings.
 	Fast, NoFast bool
 	// Review, if set, is called with the plan, and shows its notes. If it returns an error, nothing is changed.
 	Review func(protect.Plan) error `json:"-"`
@@ -192,10 +192,9 @@ func checkWatchdogTimeout(d time.Duration) error {
 
 var _ = command.Declare(command.Plain, func(r *Protect) command.Descriptor {
 	const witnessHelp = "A host outside the cluster on which gpcs is running. It decides which half of a split continues."
-	const timeoutHelp = "Reset a node that has been without quorum for this long. A takeover waits twice as long. " +
-		"The default is 15s, or 8s with --fast."
-	const fastHelp = "Shorten the timeouts, and start services without data before a lost node is fenced. Shorter outages then " +
-		"reset a node, and a hung gpcsd keeps its virtual IPs until the reset."
+	const timeoutHelp = "Reset a node that has been without quorum for this long. Resources that need the reset wait twice as long. " +
+		"The default is 15s."
+	const fastHelp = "Take over from a node that has been silent for 3 s instead of 6.6 s. A stall of that length then causes a takeover."
 	const noFastHelp = "Return from the fast settings to the defaults."
 	return command.Descriptor{
 		Name: "cluster protect",
@@ -203,8 +202,8 @@ var _ = command.Declare(command.Plain, func(r *Protect) command.Descriptor {
 			"[--output-format text|json]",
 		Summary: "Give a running cluster working fencing, with a witness and watchdogs or with its fence devices.",
 		Details: "The command looks at the nodes, shows its plan and asks for confirmation. Resources keep running. " +
-			"If the command is interrupted, run it again. " +
-			"Without --fast or --no-fast, it changes nothing in a cluster that is already protected.",
+			"If the command is interrupted, run it again. With watchdogs, it sets the cluster property takeover=lease, unless that " +
+			"property has a value. Without --fast or --no-fast, it changes no timeout of a cluster that is already protected.",
 		Examples:   []string{"--witness node3 -u hacluster", "--yes", "--fast"},
 		Permission: auth.Super, Plan: command.PlanNodes, NotInPcs: true, Prose: true,
 		Syntax: command.Syntax{command.Irregular(0, r.parse, r.print).AtMost(0), command.Accepts(opt.Witness.WithHelp(witnessHelp),
