@@ -12,22 +12,23 @@ import (
 
 const protectWithWitness = "pcs cluster protect --witness node3 -u hacluster -p hacluster --yes"
 
-// fastPair is a pair with the settings of --fast. The node active has the site and the resource "data", which requires fencing.
-type fastPair struct {
+// protectedPair is a pair with takeover=lease, and a short watchdog timeout that saves the tests time.
+// The node active has the site and the resource "data", which requires fencing.
+type protectedPair struct {
 	*failover.Cluster
 	t             *testing.T
 	active, other string
 }
 
-func newFastPair(t *testing.T) fastPair {
+func newProtectedPair(t *testing.T) protectedPair {
 	t.Helper()
 	slowTier(t)
-	p := fastPair{Cluster: newPair(t), t: t}
+	p := protectedPair{Cluster: newPair(t), t: t}
 	p.active = activeNode(t, p.Cluster)
 	p.other = map[string]string{"node1": "node2", "node2": "node1"}[p.active]
 	sh(t, p.Cluster, "node1", fmt.Sprintf(`set -e; pcs resource defaults update resource-stickiness=100
 pcs resource create data ocf:pacemaker:Dummy meta requires=fencing; pcs constraint location data prefers %s
-%s --fast; pcs status wait 60`, p.active, protectWithWitness))
+%s --watchdog-timeout 8s; pcs status wait 60`, p.active, protectWithWitness))
 	eventually(t, func() error { // each node announces its services without data after the change
 		_, err := p.Sh(p.other, `cibadmin --query --xpath "//node_state[@uname='`+p.active+`'][contains(@releases, 'virtual_ip')]"`)
 		return err
@@ -35,7 +36,7 @@ pcs resource create data ocf:pacemaker:Dummy meta requires=fencing; pcs constrai
 	return p
 }
 
-func (p fastPair) awaitVotes() {
+func (p protectedPair) awaitVotes() {
 	for _, node := range p.Nodes() {
 		eventually(p.t, func() error {
 			if s, err := p.State(node); err != nil || s.Device == nil || !s.Device.Votes {
@@ -46,13 +47,13 @@ func (p fastPair) awaitVotes() {
 	}
 }
 
-func (p fastPair) isFenced() bool {
+func (p protectedPair) isFenced() bool {
 	return strings.Contains(sh(p.t, p.Cluster, p.other, "pcs stonith ledger"), "watchdog time over")
 }
 
 // takeOver applies a fault to the active node, and checks whether the site moves before the end of the fencing. It then waits
 // for the resource with data, and checks that the site has stayed up.
-func (p fastPair) takeOver(wantEarly bool, fault func(node string) (time.Time, error)) {
+func (p protectedPair) takeOver(wantEarly bool, fault func(node string) (time.Time, error)) {
 	p.t.Helper()
 	begin, err := fault(p.active)
 	if err != nil {
@@ -87,15 +88,15 @@ func (p fastPair) takeOver(wantEarly bool, fault func(node string) (time.Time, e
 }
 
 // running returns a fault that runs a script on the node.
-func (p fastPair) running(script string) func(string) (time.Time, error) {
+func (p protectedPair) running(script string) func(string) (time.Time, error) {
 	return func(node string) (time.Time, error) {
 		_, err := p.Sh(node, script)
 		return time.Now(), err
 	}
 }
 
-func TestProtectFast_ToleratesOutagesAndSurvivesPowerLoss(t *testing.T) {
-	p := newFastPair(t)
+func TestTakeover_ToleratesOutagesAndSurvivesPowerLoss(t *testing.T) {
+	p := newProtectedPair(t)
 	site := watchSite(p.Client)
 	if _, err := p.Kill("node3"); err != nil {
 		t.Fatal(err)
@@ -122,8 +123,8 @@ func TestProtectFast_ToleratesOutagesAndSurvivesPowerLoss(t *testing.T) {
 	p.takeOver(true, p.Kill)
 }
 
-func TestProtectFast_PartitionNeverHasTwoOwners(t *testing.T) {
-	p := newFastPair(t)
+func TestTakeover_PartitionNeverHasTwoOwners(t *testing.T) {
+	p := newProtectedPair(t)
 	owners := watchOwners(t, p.Cluster)
 	p.takeOver(true, func(node string) (time.Time, error) {
 		at, err := p.Cut(node)
@@ -139,12 +140,12 @@ func TestProtectFast_PartitionNeverHasTwoOwners(t *testing.T) {
 	}
 }
 
-// The manual's shortest setting, with a group that depends on a clone. The lost node then boots into its start delay.
-func TestProtectFast_ShortToken(t *testing.T) {
-	p := newFastPair(t)
+// With --fast, and with a group that depends on a clone. The lost node then boots into its start delay.
+func TestTakeover_Fast(t *testing.T) {
+	p := newProtectedPair(t)
 	sh(t, p.Cluster, "node1", `set -e; pcs constraint delete colocation-web_server-virtual_ip-INFINITY order-virtual_ip-web_server-mandatory
 pcs resource group add site virtual_ip web_server; pcs resource create base ocf:pacemaker:Dummy clone interleave=true --wait
-pcs constraint order base-clone then site; pcs cluster config update totem token=900; pcs status wait 60`)
+pcs constraint order base-clone then site; pcs cluster protect --fast --yes; pcs status wait 60`)
 	time.Sleep(7 * time.Second) // the leases that were granted under the old token must end
 	p.takeOver(true, p.Kill)
 	if err := p.Boot(p.active); err != nil {
@@ -158,18 +159,18 @@ pcs constraint order base-clone then site; pcs cluster config update totem token
 	})
 }
 
-func TestProtectFast_HungDaemonIsReset(t *testing.T) {
-	p := newFastPair(t)
+func TestTakeover_HungDaemonIsReset(t *testing.T) {
+	p := newProtectedPair(t)
 	p.takeOver(true, p.running("kill -STOP $(pgrep -xo gpcsd)"))
 }
 
-func TestProtectFast_KilledServicesWaitForFencing(t *testing.T) {
-	p := newFastPair(t)
+func TestTakeover_KilledServicesWaitForFencing(t *testing.T) {
+	p := newProtectedPair(t)
 	p.takeOver(false, p.running("pcs cluster kill"))
 }
 
-// Each run is killed as soon as it begins its second step, until a run has only one step left.
-func TestProtectFast_ChangesProtectedClusterStepByStep(t *testing.T) {
+// The first run is killed as soon as it begins its step.
+func TestProtect_FastChangesOnlyTheToken(t *testing.T) {
 	slowTier(t)
 	c := newPair(t)
 	site := watchSite(c.Client)
@@ -179,9 +180,7 @@ func TestProtectFast_ChangesProtectedClusterStepByStep(t *testing.T) {
 	change := func(option string) string {
 		command := "pcs cluster protect --yes " + option
 		t.Log(sh(t, c, "node1", "pcs plan -- cluster protect "+option+" 2>&1"))
-		for range 4 {
-			must(t, c, "node1", "sh", "-c", interruptAt, "sh", "KILL", "Step 2 of", command)
-		}
+		must(t, c, "node1", "sh", "-c", interruptAt, "sh", "KILL", "Step 1 of", command)
 		sh(t, c, "node2", command)
 		if out := sh(t, c, "node1", command+"; pcs cluster protect"); strings.Count(out, "Nothing was changed") != 2 {
 			t.Errorf("further runs after %s have steps:\n%s", option, out)
@@ -189,7 +188,7 @@ func TestProtectFast_ChangesProtectedClusterStepByStep(t *testing.T) {
 		return sh(t, c, "node2", settings)
 	}
 	fast := change("--fast")
-	for _, want := range []string{"SBD_WATCHDOG_TIMEOUT=8", "SBD_DELAY_START=31", "timeout: 4000", "watchdog-timeout=16s", `watchdog="8000"`} {
+	for _, want := range []string{"token: 1360", "SBD_WATCHDOG_TIMEOUT=15", "takeover=lease", "SBD_DELAY_START=45"} {
 		if !strings.Contains(fast, want) {
 			t.Errorf("the settings of --fast lack %s:\n%s", want, fast)
 		}
