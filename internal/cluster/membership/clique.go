@@ -7,7 +7,7 @@ package membership
 // It scans each peer's sorted Reach list in parallel with set.
 func (c *Core) allConnected(set []Peer) bool {
 	// The levels that all nodes so far support are those from lowest to highest.
-	lowest, highest := c.cfg.Features.Oldest, c.cfg.Features.Level
+	lowest, highest := c.Features().Oldest, c.Features().Level
 	for _, p := range set[1:] {
 		h := c.peers[p.ID].hello
 		lowest = max(lowest, h.Features.Oldest)

@@ -26,6 +26,9 @@ type Config struct {
 	LargeCluster int
 	// Features are the feature levels that this node supports.
 	Features Features
+	// RequiredLevel returns the lowest feature level of a node that may share this node's CIB. It is called during a
+	// step, and may be nil.
+	RequiredLevel func() int
 	// FileID is a hash of the configuration.
 	FileID uint64
 	// Stamp identifies this node's current CIB. It is called during a step and must have no side effects.

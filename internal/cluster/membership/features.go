@@ -10,15 +10,21 @@ type Features struct {
 	Name   string `json:"name,omitempty"`   // the node's name, if corosync.conf gives none
 }
 
-// Features returns this node's features.
-func (c *Core) Features() Features { return c.cfg.Features }
+// Features returns this node's features. Oldest rises while its CIB has content that older releases would mishandle.
+func (c *Core) Features() Features {
+	f := c.cfg.Features
+	if c.cfg.RequiredLevel != nil {
+		f.Oldest = max(f.Oldest, min(c.cfg.RequiredLevel(), f.Level))
+	}
+	return f
+}
 
 // compatibleWith reports whether f and o have a feature level in common.
 func (f Features) compatibleWith(o Features) bool { return f.Level >= o.Oldest && o.Level >= f.Oldest }
 
 // isCompatible reports whether the sender of a hello has a feature level in common with this node.
 func (c *Core) isCompatible(hello *Message) bool {
-	return c.cfg.Features.compatibleWith(hello.Features)
+	return c.Features().compatibleWith(hello.Features)
 }
 
 // isIncompatible reports whether a peer is known to have no feature level in common with this node.
@@ -53,11 +59,11 @@ func (c *Core) IncompatiblePeers() []IncompatiblePeer {
 // negotiate sets the feature level, the feature sets and the names in the view of a proposal that all members have
 // promised to. All members support that level, because candidates are pairwise compatible.
 func (c *Core) negotiate(v *View, pr *proposal) {
-	all := map[uint32]Features{c.cfg.Self.ID: c.cfg.Features}
+	all := map[uint32]Features{c.cfg.Self.ID: c.Features()}
 	for id, promise := range pr.promises {
 		all[id] = promise.Features
 	}
-	v.Level = c.cfg.Features.Level
+	v.Level = c.Features().Level
 	v.Sets = map[uint32]string{}
 	v.Names = map[uint32]string{}
 	for id, f := range all {

@@ -23,7 +23,7 @@ func (c *Core) viewStatus() Message {
 		Restarting:   c.isRestarting(),
 		Leaving:      c.leaving,
 		Vote:         c.device,
-		Features:     c.cfg.Features,
+		Features:     c.Features(),
 		FileID:       c.cfg.FileID,
 		Impaired:     c.impaired && c.view != nil,
 		Corosync:     c.corosyncNodes,

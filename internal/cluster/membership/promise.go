@@ -53,7 +53,7 @@ func (c *Core) promise(p *peer, prepare *Message) {
 		Memory:     c.memory,
 		View:       c.view,
 		Restarting: c.isRestarting(),
-		Features:   c.cfg.Features,
+		Features:   c.Features(),
 		VotesID:    c.cfg.Quorum.ID(),
 		VoteChange: c.voteChange,
 	}})
