@@ -38,7 +38,7 @@ func main() {
 	}
 	if actions.IsProgram(os.Args[0]) && len(os.Args) > 1 {
 		os.Exit(actions.Call{Program: os.Args[0], Action: os.Args[1], Getenv: os.Getenv, Root: paths.FromEnv(),
-			Stdout: os.Stdout, Stderr: os.Stderr, Tool: runToolForAgent}.Run(ctx))
+			Stdout: os.Stdout, Stderr: os.Stderr, Tool: runToolForAgent, FeatureLevel: clusterFeatureLevel}.Run(ctx))
 	}
 	if len(os.Args) == 2 && os.Args[1] == runner.WorkerFlag {
 		os.Exit(worker.Main(ctx, paths.FromEnv(), os.Stdin, os.Stdout, os.Stderr))
@@ -66,6 +66,13 @@ func runToolForAgent(ctx context.Context, name string, args ...string) (string, 
 	env := console.Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: os.Stderr, Root: paths.FromEnv()}
 	status, _ := cli.RunTool(ctx, env, name, args)
 	return out.String(), status
+}
+
+// clusterFeatureLevel returns the feature level that all members use, or 0 if the daemon does not report it.
+func clusterFeatureLevel(ctx context.Context) int {
+	call := console.Call{Env: console.Env{Stderr: os.Stderr, Root: paths.FromEnv()}, CommandLine: &console.CommandLine{}}
+	state, _ := call.LocalState(ctx) // an error leaves it zero
+	return state.View.Level
 }
 
 // exitGracePeriod is how long a command may take to exit by itself after a signal.

@@ -27,6 +27,9 @@ type Node struct {
 	// Unclean is true if the node is lost, and has not been fenced yet. Its server may be running, and the node may
 	// regain quorum with the record that it has.
 	Unclean bool
+	// HasReleased is true if the node is Unclean, its lease has ended, and it has promised to kill a primary then. A
+	// paused node cannot keep that promise, so no commit may depend on it; see CheckReleases.
+	HasReleased bool
 	// KeepsInstance is true if the node has stopped cluster services and left its instance running.
 	KeepsInstance bool
 	// Started is true if the node is online, and the cluster considers its instance active.
@@ -38,6 +41,8 @@ type Node struct {
 	Status      Status
 	Request     Request
 	Score       int
+	// NonceMark is the value of the node's NonceAttribute.
+	NonceMark string
 }
 
 // Resources returns each configured resource that uses this agent. The model has one for each instance of a clone, of
@@ -87,6 +92,7 @@ func readNode(n *model.Node, primitive string) Node {
 		Name:          n.Name,
 		Online:        n.Online && !n.Unclean,
 		Unclean:       n.Unclean,
+		HasReleased:   n.Unclean && n.HasReleased(primitive),
 		KeepsInstance: n.LeftRunning && slices.ContainsFunc(n.Active, isInstance),
 	}
 	if !node.Online {
@@ -94,6 +100,7 @@ func readNode(n *model.Node, primitive string) Node {
 	}
 	node.Status = ParseStatus(n.Attributes.Get(StatusAttribute(primitive)))
 	node.Request = Request(n.Attributes.Get(RequestAttribute(primitive)))
+	node.NonceMark = n.Attributes.Get(NonceAttribute(primitive))
 	node.Score = model.ParseScore(n.Attributes.Get("master-" + primitive))
 	for _, r := range n.Active {
 		if isInstance(r) {
@@ -132,6 +139,25 @@ func (c Cluster) HasRunningPrimary() bool {
 func (c Cluster) hasUncleanNode() bool {
 	return slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Unclean })
 }
+
+// awaitsFencing reports whether the database must wait until a lost node has been fenced.
+func (n Node) awaitsFencing() bool { return n.Unclean && !n.HasReleased }
+
+// CheckReleases clears Node.HasReleased unless the record protects all commits from a node that is still running. Such a
+// node cannot commit without its sealed standby. It cannot remove that standby from the record either, because it would
+// need a swap at the witness, or a majority that knows the later record.
+func (c *Cluster) CheckReleases(rule QuorumRule) {
+	hasOneSuccessor := c.Record.Nonce != "" && len(c.Nodes) == 2 || rule == Majority
+	if hasOneSuccessor && !c.Record.Asynchronous {
+		return
+	}
+	for at := range c.Nodes {
+		c.Nodes[at].HasReleased = false
+	}
+}
+
+// AwaitsFencingOfPrimary reports whether no node can be promoted until the recorded primary has been fenced.
+func (c Cluster) AwaitsFencingOfPrimary() bool { return c.Node(c.Record.Primary).awaitsFencing() }
 
 // IsPrimaryUnaccounted reports whether the recorded primary is lost but not yet fenced, and may thus still be running.
 func (c Cluster) IsPrimaryUnaccounted() bool { return c.Node(c.Record.Primary).Unclean }

@@ -21,6 +21,8 @@ type Election struct {
 	// HasSoleClaim is true if the candidate has written the record, has seen the cluster acknowledge that, and has done
 	// nothing since that lets another node take over. It may then be promoted while the other nodes are absent.
 	HasSoleClaim bool
+	// Witness is needed only if NeedsSwap is true for the candidate.
+	Witness Witness
 	// HasFailed is true if a promotion of the candidate has failed under this record. It only lowers the score.
 	HasFailed bool
 	// From is the parameter "from": the node that the administrator prefers among equal ones at the first start.
@@ -95,14 +97,21 @@ func (e Election) Decide() Verdict {
 		verdict = e.chooseFirstPrimary()
 	}
 	isForced := e.Node(e.Candidate).Request == ForcePromotion(e.Record)
-	if verdict.Outcome == Refused && isForced {
-		return e.forcedVerdict()
+	switch {
+	case verdict.Outcome != Refused || !isForced:
+		return verdict
+	case e.IsPrimaryUnaccounted(): // a released primary that is only paused may be able to commit alone
+		return e.awaitFencing()
 	}
-	return verdict
+	return e.forcedVerdict()
 }
 
-// excludesOtherPrimary reports whether it is certain that no other node runs as the primary. If not, it returns the
-// verdict.
+func (e Election) awaitFencing() Verdict {
+	return postpone("the primary %s has not been fenced yet", e.Record.Primary)
+}
+
+// excludesOtherPrimary reports whether no other node runs as the primary, apart from a lost one that has released its
+// instance. If not, it returns the verdict.
 func (e Election) excludesOtherPrimary() (Verdict, bool) {
 	last := e.Record.Primary
 	switch {
@@ -112,8 +121,8 @@ func (e Election) excludesOtherPrimary() (Verdict, bool) {
 		return refuse("the cluster has no quorum"), false
 	case e.IsPrimaryLeftRunning():
 		return refuse("the primary may still be running on %s, which has stopped cluster services", last), false
-	case e.IsPrimaryUnaccounted():
-		return postpone("the primary %s has not been fenced yet", last), false
+	case e.AwaitsFencingOfPrimary():
+		return e.awaitFencing(), false
 	}
 	for _, n := range e.Nodes {
 		claimsRole := n.Status.State == Primary || n.Status.State == Promoting
@@ -165,6 +174,7 @@ func (e Election) Promotion(verdict Verdict, mode Mode, timeline uint32) Record 
 		ID:           e.Record.ID,
 		Generation:   e.Record.Generation,
 		Overrides:    e.Record.Overrides,
+		Nonce:        e.Record.Nonce,
 		Port:         e.Record.Port,
 		System:       own.System,
 		Primary:      e.Candidate,

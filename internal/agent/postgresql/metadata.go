@@ -79,6 +79,13 @@ synchronous, and are promoted only by force.</longdesc>
       <shortdesc lang="en">Standbys that never take over</shortdesc>
       <content type="string"/>
     </parameter>
+    <parameter name="` + WitnessParameter + `" reloadable="1">
+      <longdesc lang="en">Whether a node of a pair needs the consent of the gpcs quorum device before it continues alone. That
+protects commits from a paused node, and lets the last primary start alone. Turn it off only before a downgrade. A change
+takes effect while both instances are running.</longdesc>
+      <shortdesc lang="en">Let the witness of a pair guard the record</shortdesc>
+      <content type="boolean" default="true"/>
+    </parameter>
     <parameter name="sslmode" reloadable="1">
       <longdesc lang="en">How a node secures its connections to the others, as in libpq. With any value but prefer, the servers
 refuse replication without TLS. With verify-full, each certificate must name the node's address on the first cluster link.</longdesc>

@@ -8,7 +8,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"gpcs/internal/cib/value"
 )
+
+// WitnessParameter is false if the record is to have no nonce, as before a downgrade.
+const WitnessParameter = "use_witness"
 
 // Mode is the value of the parameter synchronous.
 type Mode string
@@ -45,6 +50,7 @@ type Params struct {
 	MaxWALKeep     Size // 0 if it is not set; see DefaultMaxWALKeep
 	MaxLoss        Size // 0 for no limit
 	TLS            TLS
+	UsesWitness    bool
 }
 
 // ParseParams parses and validates the parameters that get returns. After an error, the fields that locate the server
@@ -75,6 +81,11 @@ func ParseParams(get func(name string) string) (p Params, err error) {
 	p.MaxLag = size("max_lag", defaultMaxLag)
 	p.MaxWALKeep = size("max_wal_keep", "")
 	p.MaxLoss = size("max_loss", "")
+	usesWitness, isBool := value.Bool(cmp.Or(get(WitnessParameter), "true"))
+	if !isBool {
+		problems = append(problems, fmt.Errorf("%s must be true or false, not %q", WitnessParameter, get(WitnessParameter)))
+	}
+	p.UsesWitness = usesWitness || !isBool
 	p.TLS, err = parseTLS(get)
 	if err != nil {
 		problems = append(problems, err)

@@ -30,6 +30,9 @@ type Record struct {
 	// with another Data.Overrides may have commits that the database has lost. No election counts it, and it is never
 	// rewound.
 	Overrides int64
+	// Nonce is also stored by the witness of a pair, and is "" in other clusters. A write that may not reach the peer
+	// must first swap it there for a new one; see nonce.go.
+	Nonce Nonce
 
 	System string // PostgreSQL's system identifier
 	Port   int64  // of Primary
@@ -61,18 +64,19 @@ type Record struct {
 
 func (r *Record) fields() []field {
 	return []field{
-		{"primary", &r.Primary},
+		{dbrecord.PrimaryField, &r.Primary},
 		{"standbys", &r.Standbys},
-		{"asynchronous", &r.Asynchronous},
+		{dbrecord.AsynchronousField, &r.Asynchronous},
 		{"timeline", &r.Timeline},
 		{"parent", &r.Parent},
 		{"final", &r.Final},
 		{"system", &r.System},
 		{"port", &r.Port},
-		{"overrides", &r.Overrides},
+		{dbrecord.OverridesField, &r.Overrides},
 		{"generation", &r.Generation},
 		{"id", &r.ID},
 		{"pending", &r.IsPending},
+		{dbrecord.NonceField, (*string)(&r.Nonce)},
 		{"confirmed", &r.Confirmed},
 	}
 }
@@ -111,7 +115,8 @@ func (r Record) Names(node string) bool {
 // been replaced by an older one, as when the CIB of another partition has won.
 //
 // Two partitions can count their generations separately, so those decide only between records of the same timeline.
-// Overrides comes first, because a forced promotion can choose a node on an earlier timeline.
+// Overrides comes first, because a forced promotion can choose a node on an earlier timeline. A write that was never
+// acknowledged can have the generation of one that the peer has made after a swap, so the swaps precede the generation.
 func (r Record) Supersedes(inCIB Record) bool {
 	if inCIB.ID != "" && inCIB.ID != r.ID { // the resource was created again, or its record was reset
 		return false
@@ -119,10 +124,20 @@ func (r Record) Supersedes(inCIB Record) bool {
 	order := cmp.Or(
 		cmp.Compare(r.Overrides, inCIB.Overrides),
 		cmp.Compare(r.establishedTimeline(), inCIB.establishedTimeline()),
+		r.compareSwaps(inCIB),
 		cmp.Compare(r.Generation, inCIB.Generation),
-		cmp.Compare(r.Confirmed, inCIB.Confirmed),
 	)
-	return order > 0
+	// Of two decisions with the same swaps and generation, only one can have been acknowledged, and every CIB has it.
+	isRivalDecision := r.Nonce != "" && r.Decision() != inCIB.Decision()
+	return order > 0 || order == 0 && r.Confirmed > inCIB.Confirmed && !isRivalDecision
+}
+
+// compareSwaps orders two records by their numbers of swaps. It returns 0 unless both have a nonce.
+func (r Record) compareSwaps(other Record) int {
+	if r.Nonce == "" || other.Nonce == "" {
+		return 0
+	}
+	return cmp.Compare(r.Nonce.Swaps(), other.Nonce.Swaps())
 }
 
 // establishedTimeline returns the ID of the last timeline that is known to exist. Only a forced promotion lowers it.

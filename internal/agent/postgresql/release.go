@@ -87,6 +87,11 @@ func (c *Cluster) SetDeletion(last Record, others map[string]Release) {
 		c.Record = c.Record.Latest(others[n.Name].Record)
 		c.Nodes[at].Status = ParseStatus(others[n.Name].Status)
 	}
+	for at, n := range c.Nodes {
+		if others[n.Name].Record != "" { // its copy has just been compared
+			c.Nodes[at].NonceMark = c.Record.NonceMark()
+		}
+	}
 }
 
 // CheckRelease returns an error unless the candidate is the recorded primary, and the cluster would promote it again as

@@ -75,6 +75,9 @@ type Status struct {
 	// password.
 	Password        string
 	HasRolePassword bool
+	// Witness is set on a primary whose database should have a nonce. WitnessReason has any details for a person.
+	Witness       WitnessProblem
+	WitnessReason string
 	// Note says why the instance waits or is stuck. On a primary, it names a setting that endangers commits.
 	Note string
 	// IsAdvice is true if the note concerns a setting, and not a step that has failed.
@@ -145,6 +148,8 @@ func (s *Status) fields() []field {
 		{"archive-failing", &s.IsArchiveFailing},
 		{"login", &s.Password},
 		{"login-set", &s.HasRolePassword},
+		{"witness", (*string)(&s.Witness)},
+		{"witness-reason", &s.WitnessReason},
 		{"sealed", &s.Sealed},
 		{"sealed-at", &s.SealedAt},
 		{"data", (*string)(&s.Data.Kind)},

@@ -24,8 +24,8 @@ func (e Election) succeedPrimary() Verdict {
 	if e.Node(r.Primary).Status.Data.Kind == Restored { // a standby would undo the recovery
 		return refuse("the last primary %s now holds a restored backup", r.Primary)
 	}
-	if nodes := e.MayHaveLaterRecord(e.Quorum); len(nodes) > 0 && !e.knowsRecordIsLatest() {
-		return e.withoutReports(nodes, "%s may have accepted commits while %s was down", list(nodes), e.Candidate)
+	if verdict, ok := e.hasLatestRecord(); !ok {
+		return verdict
 	}
 	for _, n := range e.Nodes {
 		if d := e.report(n.Name); r.isPromotedOutside(d) {
@@ -39,6 +39,25 @@ func (e Election) succeedPrimary() Verdict {
 		return e.decideOffTimeline()
 	}
 	return e.comparePositions()
+}
+
+// hasLatestRecord reports whether no node has a later record. If not, it returns the verdict. The witness's reply only
+// forecasts the swap, which decides when the promotion is recorded.
+func (e Election) hasLatestRecord() (Verdict, bool) {
+	if e.NeedsSwap(e.Candidate) && !e.Witness.Confirms(e.Record) {
+		return e.withoutReports(e.Peers(e.Candidate), "%s", e.WitnessObjection(e.Candidate, e.Witness)), false
+	}
+	nodes := e.MayHaveLaterRecord(e.Quorum)
+	// The witness can have returned from a backup. It therefore vouches only for the last primary, and only if the peer
+	// is not about to compare its own copy.
+	isConfirmed := e.Witness.Confirms(e.Record) && !slices.ContainsFunc(nodes, e.willReport)
+	switch {
+	case len(nodes) == 0, e.knowsRecordIsLatest(), isConfirmed && e.Record.Primary == e.Candidate:
+		return Verdict{}, true
+	case isConfirmed:
+		return refuse("%s is a standby, and has not met the last primary %s since it booted", e.Candidate, e.Record.Primary), false
+	}
+	return e.withoutReports(nodes, "%s may have accepted commits while %s was down", list(nodes), e.Candidate), false
 }
 
 // knowsRecordIsLatest reports whether the candidate knows that no node has a later record, whichever nodes are absent.

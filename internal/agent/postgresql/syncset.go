@@ -78,7 +78,7 @@ func (c Cluster) belongsInSyncSet(n Node, senders []Sender) bool {
 		return s.Name == StandbyName(n.Name) && s.Streaming
 	})
 	switch {
-	case isMember && n.Unclean:
+	case isMember && n.awaitsFencing():
 		return true // until it is fenced, a lost node could regain quorum with the old record
 	case n.IsReporting, !isConnected:
 		return false

@@ -117,6 +117,10 @@ func (i *instance) adoptData(ctx context.Context, found postgresql.Installation)
 	if next.ID == "" {
 		next.ID = postgresql.NewRecordID(rand.Text())
 	}
+	next.Nonce, err = i.overwriteNonce(ctx, v)
+	if err != nil {
+		return err
+	}
 	if err := i.replaceRecord(ctx, v, next); err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -35,6 +36,17 @@ func (i *instance) tool(ctx context.Context, name string, args ...string) (outpu
 	return output, err
 }
 
+// featureLevel calls FeatureLevel as root.
+func (i *instance) featureLevel(ctx context.Context) (level int) {
+	ctx, cancel := context.WithTimeout(ctx, toolTimeout)
+	defer cancel()
+	_ = server.AsRoot(func() error { // an error leaves the level unknown
+		level = i.FeatureLevel(ctx)
+		return nil
+	})
+	return level
+}
+
 // view is the cluster as one action sees it. Changes that the action makes are applied to it.
 type view struct {
 	postgresql.Cluster
@@ -44,7 +56,20 @@ type view struct {
 	// me is this node's element of Nodes.
 	me    *postgresql.Node
 	model *model.Cluster
+	// witness is zero until consultWitness has needed it.
+	witness postgresql.Witness
 }
+
+// storedRecord returns the record in the CIB, which is zero if it is damaged.
+func (v *view) storedRecord() postgresql.Record {
+	if r, err := postgresql.ParseRecord(v.stored); err == nil {
+		return r
+	}
+	return postgresql.Record{}
+}
+
+// isRecordInCIB reports whether the CIB has the view's record, and not an earlier one.
+func (v *view) isRecordInCIB() bool { return v.storedRecord().Decision() == v.Record.Decision() }
 
 // errNoCluster marks an error in reaching the cluster, which says nothing about the database.
 var errNoCluster = errors.New("the cluster does not respond")
@@ -78,6 +103,9 @@ func (i *instance) readCluster(ctx context.Context) (*view, error) {
 	if own, err := postgresql.ParseRecord(i.recordCopy().Record); err == nil && own.Supersedes(v.Record) {
 		v.Record = own
 	}
+	if slices.ContainsFunc(v.Nodes, func(n postgresql.Node) bool { return n.HasReleased }) {
+		v.CheckReleases(i.quorumRule())
+	}
 	for index := range v.Nodes {
 		if v.Nodes[index].Name == i.node() {
 			v.me = &v.Nodes[index]
@@ -106,6 +134,10 @@ func (i *instance) setAttribute(ctx context.Context, name, value string) error {
 // publish completes a status with the fields that do not depend on the instance's activity, and sets the attribute,
 // unless the CIB already has that value.
 func (i *instance) publish(ctx context.Context, v *view, s postgresql.Status) error {
+	// The mark comes first, because an election that finds the report without it needs the witness.
+	if err := i.publishNonceMark(ctx, v); err != nil {
+		return err
+	}
 	if i.isSealed(v) {
 		s.Sealed = true
 		s.SealedAt = i.session.SealedAt
@@ -169,6 +201,7 @@ func (i *instance) bindingElection(v *view) postgresql.Election {
 func (i *instance) unsealedElection(v *view) postgresql.Election {
 	c := i.recordCopy()
 	return postgresql.Election{
+		Witness:      v.witness,
 		Cluster:      v.Cluster,
 		Candidate:    i.node(),
 		Quorum:       i.quorumRule(),

@@ -75,6 +75,23 @@ var destructiveFaults = []fault{
 	}},
 }
 
+// witnessFaults concern a pair whose witness stores nonces.
+var witnessFaults = []fault{
+	{"pause", func(w *world, n *node) { w.pause(n, w.upTo(20*time.Second)) }},
+	{"pause until the peer fails", func(w *world, n *node) {
+		w.pause(n, forever)
+		w.wait(w.upTo(15 * time.Second))
+		w.powerOff(w.peerOf(n), w.upTo(30*time.Second))
+		w.resume(n, 0)
+	}},
+	{"return without a reset", (*world).partitionBriefly},
+	{"failed system disk", (*world).failSystemDisk},
+	{"full witness", func(w *world, _ *node) { w.witness.isFull = true }},
+	{"unreachable witness", func(w *world, _ *node) { w.witness.isDown = true }},
+	{"erased witness", func(w *world, _ *node) { w.witness.erase() }},
+	{"reverted witness", func(w *world, _ *node) { w.revertWitnessHarmlessly() }},
+}
+
 // injectFaults is the script of a random history.
 func injectFaults(w *world) {
 	w.isLossy, w.isReckless = w.oneIn(3), w.oneIn(2)
@@ -84,7 +101,13 @@ func injectFaults(w *world) {
 	} else {
 		w.keepsRunningCIB = w.size == 2 && w.maxLoss == "" && w.oneIn(2)
 	}
+	if w.storesNonces {
+		choices = slices.Concat(choices, witnessFaults, witnessFaults[:2])
+	}
 	for range 8 {
+		if w.storesNonces && w.oneIn(2) {
+			w.witness.isFull, w.witness.isDown = false, false
+		}
 		for _, n := range w.nodes {
 			if n.snapshot == nil || w.oneIn(3) {
 				n.snapshot = n.volume.clone()
@@ -113,6 +136,7 @@ func runHistory(t *testing.T, dir string, seed uint64) *world {
 		s.maxLoss = "1MB"
 	}
 	s.hasUnloggedTable, s.password = seed%5 >= 3, []string{"", exposedPassword, "chosen", exposedPassword}[seed/2%4]
+	s.storesNonces, s.releases = s.size == 2 && seed/6%4 != 3, seed/6%3 != 2
 	return run(t, dir, s, injectFaults)
 }
 
@@ -159,6 +183,11 @@ var procedures = map[string]func(*world){
 		w.requireCommit()
 		w.restartInstances()
 	},
+	"first nonce": (*world).requireNonce,
+	"failover with a nonce": func(w *world) {
+		w.requireNonce()
+		w.powerOff(w.named("a"), 6*time.Second)
+	},
 	"new password": (*world).requireNewPassword,
 	"lost standby": func(w *world) { w.powerOff(w.named("b"), 6*time.Second) },
 }
@@ -170,10 +199,15 @@ func TestCrashAfterEachStep(t *testing.T) {
 			if strings.HasPrefix(name, "first start") || name == "lost standby" || name == "restart with an unlogged table" {
 				setups[0].size, setups[0].mode = 2, postgresql.IfPossible
 			}
+			if strings.HasSuffix(name, "nonce") {
+				setups[0] = setup{seed: *firstSeed, size: 2, mode: postgresql.IfPossible}
+			}
 			for i := uint64(0); *exhaustive && i < 6; i++ {
 				setups = append(setups, setupFor(*firstSeed+i))
 			}
 			for _, s := range setups {
+				s.storesNonces = s.size == 2 && strings.HasSuffix(name, "nonce")
+				s.releases = s.storesNonces
 				s.hasUnloggedTable = name == "first start with an unlogged table"
 				if s.isNew = strings.HasPrefix(name, "first start"); name == "new password" {
 					s.password = exposedPassword

@@ -2,6 +2,7 @@ package actions
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -21,6 +22,8 @@ type host interface {
 	// writeFile replaces a file atomically and durably.
 	writeFile(name string, text []byte) error
 	removeAll(name string) error
+	// randomText is crypto/rand.Text.
+	randomText() string
 
 	spawn(i *instance, b background, input any) error
 	isActive(d runDir, b background) bool
@@ -44,6 +47,8 @@ func (h linuxHost) writeFile(name string, text []byte) error {
 	return atomicfile.Write(name, text, 0o600)
 }
 func (linuxHost) removeAll(name string) error { return os.RemoveAll(name) }
+
+func (linuxHost) randomText() string { return rand.Text() }
 
 func (linuxHost) assumeOwner(owner server.Owner) error { return owner.Assume() }
 

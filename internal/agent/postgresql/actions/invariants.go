@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/base/invariant"
+	"gpcs/internal/cib/dbrecord"
 )
 
 // This file has the assertions that guard the steps with which a commit could be lost. Only a bug in the agent can
@@ -35,6 +36,14 @@ func assertMayReplaceRecord(v *view, next postgresql.Record) error {
 	isDamaged := err != nil
 	isLater := next.Generation > inCIB.Generation || next.Supersedes(inCIB)
 	return assert(isLater || isDamaged, "the record is replaced only by a later one")
+}
+
+// assertNeedsPeer guards a write that has a nonce or removes one, and follows no swap. The DC must not acknowledge it on
+// one disk.
+func assertNeedsPeer(v *view, next postgresql.Record) error {
+	next.Generation = v.Record.Generation + 1
+	return assert(dbrecord.NeedsMajority(v.stored, next.String()) && v.IsRecordShared(v.me.Name),
+		"a write without a swap needs the disk of a peer that has compared its record")
 }
 
 // assertElected guards the record with which this node becomes the primary.

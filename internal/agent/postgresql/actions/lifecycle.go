@@ -18,6 +18,11 @@ func (i *instance) start(ctx context.Context) error {
 			return err
 		}
 	}
+	if i.isPromoted() && !i.server.Processes.IsRunning() { // the node has killed it at the end of its lease
+		if err := i.endSession(ctx); err != nil {
+			return err
+		}
+	}
 	if i.isPromoted() || i.acceptsWrites() {
 		return errors.New("PostgreSQL is already running as a primary")
 	}
@@ -47,6 +52,15 @@ func (i *instance) start(ctx context.Context) error {
 	return i.tolerate(i.tendStandby(ctx, v))
 }
 
+// endSession removes what is left of an instance that the cluster has recorded as stopped without running its stop.
+func (i *instance) endSession(ctx context.Context) error {
+	if err := i.shutDown(ctx); err != nil {
+		return err
+	}
+	i.session = nil
+	return i.runDir.remove("")
+}
+
 // acceptsWrites reports whether the server is running, and is not a standby.
 func (i *instance) acceptsWrites() bool {
 	return i.server.Processes.IsRunning() && !i.server.Data.IsStandby()
@@ -72,10 +86,10 @@ func (i *instance) checkOwnership(v *view, data postgresql.Data) error {
 		postgresql.AdoptionAdvice(i.primitive(), i.node()), i.primitive(), i.node())
 }
 
-// tolerate drops an error in reaching the cluster, and a step that an assertion has refused. Neither says anything
-// about the server, so it must not cause a recovery. The next monitor repeats the work.
+// tolerate drops an error in reaching the cluster, and a step that the witness or an assertion has refused. None of
+// them says anything about the server, so they must not cause a recovery. The next monitor repeats the work.
 func (i *instance) tolerate(err error) error {
-	if errors.Is(err, errNoCluster) || errors.Is(err, errInvariant) {
+	if errors.Is(err, errNoCluster) || errors.Is(err, errNoSwap) || errors.Is(err, errInvariant) {
 		i.logf("%v", err)
 		return nil
 	}
@@ -180,6 +194,9 @@ func (i *instance) leaveCluster(ctx context.Context, wasPrimary bool) error {
 		i.logf("%v", err)
 	case v.isDeleted():
 		i.releaseOrphan(ctx, v, wasPrimary)
+		if err := i.publishNonceMark(ctx, v); err != nil { // the CIB has no record, so this deletes the mark
+			i.logf("%v", err)
+		}
 	default:
 		if err := i.saveMembership(ctx, v); err != nil {
 			i.logf("%v", err) // the next start may then wait for absent nodes

@@ -44,6 +44,8 @@ type Call struct {
 	Root           paths.Root
 	Stdout, Stderr io.Writer
 	Tool           ocf.Program // runs Pacemaker tools
+	// FeatureLevel returns the feature level that all members of the cluster use, or 0 if it is unknown.
+	FeatureLevel func(context.Context) int
 
 	host host // nil for linuxHost
 }

@@ -14,8 +14,12 @@ func (i *instance) lastingFile(kind string) (dir runDir, name string) {
 }
 
 // membership returns a text that identifies the current membership. It returns "" if a node outside that membership may
-// be able to change the record.
+// be able to change the record. With a nonce, the witness shows such a change, so all memberships until the next boot
+// count as one.
 func (i *instance) membership(ctx context.Context, v *view) string {
+	if v.Record.Nonce != "" {
+		return v.Record.ID + " nonce"
+	}
 	output, _ := i.tool(ctx, "corosync-quorumtool", "-s") // after an error, the output identifies no membership
 	return v.SettledMembership(output)
 }

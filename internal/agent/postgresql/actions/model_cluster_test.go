@@ -11,6 +11,7 @@ import (
 
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/nonce"
 )
 
 // This file models membership, fencing and the CIB, and the Pacemaker tools through which the agent uses them.
@@ -38,6 +39,8 @@ type member struct {
 	dueAt                              time.Time
 	attributes                         map[string]string
 	stored                             storedRecord
+	// hasReleased is true for an unclean node whose instance the CIB shows as stopped.
+	hasReleased bool
 }
 
 // storedRecord is the record in the CIB on a node's disk.
@@ -48,6 +51,8 @@ type storedRecord struct {
 
 func isMember(n *node) bool { return n.isMember }
 func isSilent(n *node) bool { return n.isMember && n.isPartitioned }
+
+func awaitsFencing(n *node) bool { return n.isUnclean && !n.hasReleased }
 
 func (n *node) status() postgresql.Status {
 	return postgresql.ParseStatus(n.attributes[postgresql.StatusAttribute(resourceID)])
@@ -71,10 +76,15 @@ func (w *world) runMembership(p *process) {
 				w.logf("%s is lost", n.name)
 				n.isMember, n.isUnclean, n.dueAt = false, true, time.Now().Add(w.upTo(3*time.Second))
 				w.ring++
+			case awaitsFencing(n) && w.releases && w.hasQuorum() && w.find(isSilent) == nil:
+				w.release(n)
+			case n.isUnclean && isDue && n.isPaused && w.hasQuorum() && w.find(isSilent) == nil:
+				w.logf("%s counts as fenced", n.name) // its watchdog has stopped too
+				n.isUnclean, n.hasReleased, w.hasFenced = false, false, true
 			case n.isUnclean && isDue && w.hasQuorum() && w.find(isSilent) == nil:
 				w.logf("%s is fenced", n.name)
 				w.powerOff(n, w.upTo(10*time.Second))
-				n.isUnclean, n.resource, w.hasFenced = false, resource{}, true
+				n.isUnclean, n.hasReleased, n.resource, w.hasFenced = false, false, resource{}, true
 			case !n.isUp && time.Now().After(n.bootAt) && w.find(isSilent) == nil:
 				w.boot(n)
 			}
@@ -84,16 +94,22 @@ func (w *world) runMembership(p *process) {
 
 func (w *world) boot(n *node) {
 	w.logf("%s boots", n.name)
+	n.isUp, n.resource = true, resource{}
+	w.admit(n, map[string]string{})
+	w.startProcess(n, "monitors", w.runMonitors)
+}
+
+// admit makes a node a member, and chooses the CIB.
+func (w *world) admit(n *node, attributes map[string]string) {
 	winner := n.stored
 	if running := w.find(isMember); running != nil && (running.stored.version > winner.version || w.keepsRunningCIB) {
 		winner = running.stored
 	}
-	n.isUp, n.resource, n.member = true, resource{}, member{isMember: true, attributes: map[string]string{}}
+	n.member = member{isMember: true, attributes: attributes}
 	for _, other := range w.nodesThat(isMember) {
 		other.stored = winner
 	}
 	w.ring++
-	w.startProcess(n, "monitors", w.runMonitors)
 }
 
 // renderCIB returns the CIB as a node sees it.
@@ -106,6 +122,8 @@ func (w *world) renderCIB(viewer *node) string {
 		case n == viewer || n.isMember && viewer.isMember:
 			states.WriteString(`in_ccm="true" crmd="online" join="member" expected="member">`)
 			n.renderState(&states)
+		case n.hasReleased:
+			states.WriteString(releasedState)
 		case n.isUnclean || n.isMember:
 			states.WriteString(`in_ccm="false" crmd="offline" join="down" expected="member">`)
 		default:
@@ -147,9 +165,13 @@ func (n *node) renderState(out *strings.Builder) {
 func (p *process) runTool(ctx context.Context, name string, args ...string) (output string, status int) {
 	w, n := p.w, p.node
 	p.yield()
-	p.await(time.Minute, func() bool { return w.find(isSilent) == nil || ctx.Err() != nil })
+	if name == nonce.Tool {
+		return p.askWitness(args[0]), 0
+	}
+	hasTimedOut := func() bool { return ctx.Err() != nil && !p.wasPaused }
+	p.await(time.Minute, func() bool { return w.find(isSilent) == nil || hasTimedOut() })
 	isQuorate := n.isMember && w.hasQuorum()
-	isLost := ctx.Err() != nil || w.isLossy && w.oneIn(30)
+	isLost := hasTimedOut() || w.isLossy && w.oneIn(30)
 	p.wasDisturbed = p.wasDisturbed || isLost || !isQuorate
 	options := map[string]string{}
 	for _, arg := range args {
@@ -204,13 +226,20 @@ func (p *process) replaceRecord(options map[string]string) bool {
 	if old, _ := postgresql.ParseRecord(p.node.stored.text); old.Decision() == next.Decision() && old.Confirmed > next.Confirmed {
 		return false
 	}
+	if !w.hasDisksFor(p.node, text) {
+		w.logf("the DC refuses %s", text)
+		return false
+	}
+	isOutdated := p.node.record().Decision() == next.Decision() && next.Decision() != w.recorded.Decision()
 	w.version++
 	for _, n := range w.nodes {
 		if n == p.node || n.isMember && p.node.isMember {
 			n.stored = storedRecord{text, w.version}
 		}
 	}
-	w.judgeRecord(text)
+	if !isOutdated { // a replaced primary may still raise the position in its own record
+		w.judgeRecord(text)
+	}
 	p.endStep("RECORD " + text)
 	return true
 }

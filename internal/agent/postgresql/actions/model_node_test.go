@@ -39,6 +39,12 @@ type node struct {
 	cannotStart, forksEarly, isSlow, isCut bool
 	// hasRefusedFiles is true if the node has kept WAL files that the archive has refused.
 	hasRefusedFiles bool
+
+	// isPaused stops all processes and the server. pauses is closed when a pause begins, and replaced when it ends.
+	isPaused bool
+	pauses   chan struct{}
+	// frozenCIB is the record that the node has after a reboot, if its disk has failed. Otherwise it is nil.
+	frozenCIB *storedRecord
 }
 
 // volume is the home directory of the database's owner.
@@ -76,6 +82,12 @@ func (w *world) powerOff(n *node, downtime time.Duration) {
 	w.partition(n)
 	n.isUp, n.server, n.bootAt = false, nil, time.Now().Add(downtime)
 	clear(n.runFiles)
+	if n.isPaused {
+		n.isPaused, n.pauses = false, make(chan struct{})
+	}
+	if n.frozenCIB != nil {
+		n.stored, n.frozenCIB = *n.frozenCIB, nil
+	}
 }
 
 // runAgent runs the real agent in this process. A panic, as of a violated assertion, fails the run with its seed.
@@ -88,7 +100,7 @@ func (p *process) runAgent(action string, environ map[string]string) (code int) 
 	}()
 	p.environ = environ
 	code = Call{Action: action, Getenv: func(name string) string { return environ[name] }, Root: p.node.root,
-		Stdout: p, Stderr: p, Tool: p.runTool, host: p}.Run(p.ctx)
+		Stdout: p, Stderr: p, Tool: p.runTool, FeatureLevel: p.featureLevel, host: p}.Run(p.ctx)
 	p.yield()
 	return code
 }

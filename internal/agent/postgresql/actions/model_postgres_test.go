@@ -131,7 +131,7 @@ func (w *world) runServers(p *process) {
 	for {
 		p.sleep(w.upTo(40 * time.Millisecond))
 		for _, n := range w.nodes {
-			if n.server != nil {
+			if n.server != nil && !n.isPaused {
 				w.advanceServer(n, n.server)
 			}
 		}

@@ -65,7 +65,7 @@ func newWorld(dir string, s setup) *world {
 	w.admin = w.newProcess(nil, "admin")
 	for i, name := range []string{"a", "b", "c"}[:s.size] {
 		n := &node{name: name, address: fmt.Sprint("127.0.0.", i+1), root: paths.Root(filepath.Join(dir, name)),
-			runFiles: map[string][]byte{}, jobs: map[background]*process{}}
+			runFiles: map[string][]byte{}, jobs: map[background]*process{}, pauses: make(chan struct{})}
 		n.agentFiles, n.stored.text = map[string][]byte{}, "id=model"
 		w.nodes = append(w.nodes, n)
 		w.boot(n)
@@ -162,8 +162,9 @@ func (w *world) isHealthy() bool {
 func (w *world) heal() {
 	w.logf("all faults end")
 	w.isLossy, w.isReckless, w.crashAt = false, false, 0
+	w.witness.isFull, w.witness.isDown = false, false
 	for _, n := range w.nodes {
-		if n.isPartitioned {
+		if n.frozenCIB = nil; n.isPartitioned {
 			w.powerOff(n, 0)
 		}
 		n.cannotStart, n.forksEarly, n.isSlow, n.isCut = false, false, false, false
@@ -181,6 +182,9 @@ func (w *world) heal() {
 	}
 	w.require("a healthy cluster", recoveryTime, w.isHealthy)
 	w.requireCommit()
+	if w.storesNonces && !w.witness.isTurnedOff && !w.witness.isNodeOutdated {
+		w.requireNonce()
+	}
 	if w.password == exposedPassword && w.key != nil && !w.rejectsPassword && !w.isUnmanaged {
 		w.requireNewPassword()
 	}

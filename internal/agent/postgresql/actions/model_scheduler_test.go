@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/cib/model"
 )
 
@@ -59,6 +60,9 @@ func (p *process) execute(action string, meta map[string]string) {
 	environ := map[string]string{"OCF_RESOURCE_INSTANCE": resourceID, param + "replication_password": w.password,
 		param + "synchronous": string(w.mode), param + "max_loss": w.maxLoss, metaParam + "on_node": n.name,
 		metaParam + "notify": "true", metaParam + "promoted_max": "1", metaParam + "timeout": actionTimeoutsMS[action]}
+	if w.witness.isTurnedOff {
+		environ[param+postgresql.WitnessParameter] = "false"
+	}
 	for name, value := range meta {
 		environ[metaParam+name] = value
 	}
@@ -128,7 +132,11 @@ func (p *process) executeOn(nodes []*node, action string, meta map[string]string
 		}
 	}
 	for _, q := range running {
-		p.join(q)
+		select {
+		case <-q.ctx.Done():
+		case <-q.node.pauses:
+		}
+		p.yield()
 	}
 }
 
@@ -136,7 +144,7 @@ func (w *world) runScheduler(p *process) {
 	for {
 		p.sleep(w.upTo(400 * time.Millisecond))
 		w.isIdle = false
-		if w.find(isSilent) != nil || w.hasQuorum() && w.find(func(n *node) bool { return n.isUnclean }) != nil {
+		if w.find(isSilent) != nil || w.hasQuorum() && w.find(awaitsFencing) != nil {
 			continue
 		}
 		t := w.plan()

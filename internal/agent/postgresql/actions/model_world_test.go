@@ -43,6 +43,7 @@ type world struct {
 	hasRemovedPassword bool
 
 	archive modelArchive
+	witness modelWitness
 
 	trace     []string
 	violation string
@@ -62,10 +63,15 @@ type setup struct {
 	hasUnloggedTable bool
 	// password is the parameter replication_password.
 	password string
+	// storesNonces is true if the quorum device of a pair is gpcs's own.
+	storesNonces bool
+	// releases is true if a node kills its primary at the end of its lease, and the cluster then continues without fencing.
+	releases bool
 }
 
 func (s setup) String() string {
-	return fmt.Sprintf("seed %d, %d nodes, synchronous=%s, max_loss=%s", s.seed, s.size, s.mode, s.maxLoss)
+	return fmt.Sprintf("seed %d, %d nodes, synchronous=%s, max_loss=%s, nonces=%t, releases=%t",
+		s.seed, s.size, s.mode, s.maxLoss, s.storesNonces, s.releases)
 }
 
 func (w *world) logf(format string, args ...any) {
@@ -112,6 +118,8 @@ type process struct {
 	environ map[string]string
 	// wasDisturbed is true if the cluster has failed one of its requests, or had no quorum.
 	wasDisturbed bool
+	// wasPaused is true once its node has been paused. Its clock has stopped then, so its timeouts no longer apply.
+	wasPaused bool
 }
 
 func (w *world) newProcess(n *node, name string) *process {
@@ -138,6 +146,10 @@ func (p *process) isAlive() bool { return p != nil && p.ctx.Err() == nil }
 // sleep waits for the first instant of the process after d. It does not return if the process has been killed.
 func (p *process) sleep(d time.Duration) {
 	time.Sleep(d + slotPeriod - (time.Since(p.w.began)+d+slotPeriod-p.slot)%slotPeriod)
+	for p.isAlive() && p.node != nil && p.node.isPaused {
+		p.wasPaused = true
+		time.Sleep(500 * slotPeriod)
+	}
 	if !p.isAlive() {
 		runtime.Goexit()
 	}

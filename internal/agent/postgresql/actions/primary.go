@@ -106,6 +106,9 @@ func (i *instance) manageStandbys(ctx context.Context, v *view, state server.Pri
 		// These two keep their values while the server cannot be queried.
 		IsOpen: v.me.Status.IsOpen,
 		Slots:  v.me.Status.Slots,
+		// Only a monitor asks the witness, because a transition waits for a notification.
+		Witness:       v.me.Status.Witness,
+		WitnessReason: v.me.Status.WitnessReason,
 	}
 	problem := queryErr
 	var in postgresql.Inspection
@@ -127,6 +130,14 @@ func (i *instance) manageStandbys(ctx context.Context, v *view, state server.Pri
 		unsafe = i.secureSubscriptions(ctx, v, state.CommitSettings)
 		status.IsOpen = in.ClientProblem() == ""
 		status.Unreachable = i.unreachableStandbys(ctx, v, state.Senders)
+	}
+	if i.Action == "monitor" {
+		w, err := i.tendNonce(ctx, v)
+		if errors.Is(err, errReplaced) { // its clients would read outdated rows
+			return errors.Join(err, i.server.Lifecycle.Stop(ctx, abortAtOnce))
+		}
+		status.SetWitness(w, v.Record)
+		problem = errors.Join(problem, err)
 	}
 	switch job := i.currentJob(); {
 	case errors.Is(problem, errNoCluster): // the status could not be published either

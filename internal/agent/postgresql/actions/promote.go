@@ -95,6 +95,7 @@ func (i *instance) elect(ctx context.Context) (*view, postgresql.Verdict, error)
 				return false, err
 			}
 		}
+		i.consultWitness(ctx, v)
 		verdict = i.bindingElection(v).Decide()
 		return verdict.Outcome != postgresql.Undecided, nil
 	})
@@ -157,7 +158,12 @@ func (i *instance) recordPrimary(ctx context.Context, v *view, verdict postgresq
 	if err := i.writeRecord(ctx, v, next); err != nil {
 		return err
 	}
-	wanted := origin{RecordID: next.ID, Overrides: next.Overrides}
+	return i.storeOrigin(next)
+}
+
+// storeOrigin makes a record that names this node as the primary the origin of the data.
+func (i *instance) storeOrigin(r postgresql.Record) error {
+	wanted := origin{RecordID: r.ID, Overrides: r.Overrides}
 	if stored, _ := i.origin(); stored != wanted {
 		return i.storeFile(originFile, wanted)
 	}

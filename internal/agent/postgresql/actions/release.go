@@ -35,6 +35,7 @@ func (i *instance) releaseOrphan(ctx context.Context, v *view, wasPrimary bool) 
 	err := i.keepReleasedRecord(v.Record)
 	isReleased := err == nil && wasPrimary && v.MayReleaseRunning(i.node())
 	if isReleased {
+		i.deleteNonce(ctx, v, v.Record.Nonce)
 		_, err = i.server.Service.Release(ctx)
 	}
 	if err != nil {
@@ -195,10 +196,12 @@ func (i *instance) release(ctx context.Context) (result postgresql.Release, err 
 	if i.server.Processes.Exist() {
 		return result, errors.New("its server has been started outside the cluster")
 	}
+	i.consultWitness(ctx, v)
 	// All instances are stopped, so their reports are final without a seal.
 	if err := i.unsealedElection(v).CheckRelease(); err != nil {
 		return result, err
 	}
+	i.deleteNonce(ctx, v, v.Record.Nonce)
 	return i.releaseServer(ctx, v.Record)
 }
 

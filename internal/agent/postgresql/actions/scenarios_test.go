@@ -19,12 +19,19 @@ func runOnThree(t *testing.T, script func(w *world, a, b, c *node)) {
 	})
 }
 
-// runOnAll runs a script with each size and mode.
+// runOnAll runs a script with each size and mode. A pair also runs with a nonce.
 func runOnAll(t *testing.T, script func(w *world, a, b *node)) {
 	t.Helper()
 	dir := t.TempDir()
 	for i := range uint64(6) {
 		run(t, dir, setupFor(*firstSeed+i), func(w *world) { script(w, w.nodes[0], w.nodes[1]) })
+		if s := setupFor(*firstSeed + i); s.size == 2 {
+			s.storesNonces, s.releases = true, true
+			run(t, dir, s, func(w *world) {
+				w.requireNonce()
+				script(w, w.nodes[0], w.nodes[1])
+			})
+		}
 	}
 }
 

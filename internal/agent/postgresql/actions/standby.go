@@ -126,6 +126,7 @@ func (i *instance) startForElection(ctx context.Context, v *view) (isHeldBack bo
 // scheduler thus chooses a node whose promotion is likely to be allowed. The note tells the administrator why this node
 // is refused.
 func (i *instance) forecast(ctx context.Context, v *view) (postgresql.Verdict, error) {
+	i.consultWitness(ctx, v)
 	election := i.unsealedElection(v)
 	verdict := election.Decide()
 	status := v.me.Status
