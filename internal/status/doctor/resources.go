@@ -21,7 +21,12 @@ func checkStatus(c *model.Cluster, diagnoses []decisions.Diagnosis) []finding.Fi
 	var found []finding.Finding
 	for _, n := range c.Nodes {
 		if n.Unclean {
-			found = append(found, finding.NodeUnclean.Errorf("Recovery is waiting for %s to be fenced", n.Name).OnNodes(n.Name).
+			title := "Recovery is waiting for %s to be fenced"
+			waits := func(r *model.Resource) bool { return !n.Releases(r.ConfiguredID()) && r.Class != "stonith" }
+			if len(n.Released)+len(n.Releasing) > 0 && !slices.ContainsFunc(n.Active, waits) {
+				title = "%s is lost, and has not been fenced yet"
+			}
+			found = append(found, finding.NodeUnclean.Errorf(title, n.Name).OnNodes(n.Name).
 				WithEvidence("the node is unclean").WithFix("pcs stonith history show %s", shellWord(n.Name)))
 		}
 	}
