@@ -2,10 +2,14 @@ package cluster
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/dbrecord"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster/membership"
 )
 
@@ -65,6 +69,30 @@ func TestRollingUpgrade(t *testing.T) {
 	}
 	must(t, l.nodes[3].Leave(t.Context()))
 	l.await(1, "no warnings", func(s State) bool { return len(s.Warnings) == 0 })
+}
+
+// A node of an older level would promote a database without a swap at the witness.
+func TestRollingUpgrade_RefusesOlderNodeWhileRecordHasNonce(t *testing.T) {
+	l := newLab(t, 3, 1)
+	current := membership.Features{Level: dbrecord.NonceLevel, Oldest: dbrecord.NonceLevel - 1}
+	l.features = map[uint32]membership.Features{1: current, 2: current, 3: current}
+	l.form(1, 2, 3)
+	writeRecord := func(text string) {
+		xml := fmt.Sprintf(`<crm_config><cluster_property_set id=%q><nvpair id=%q name=%[2]q value=%q/>`+
+			`</cluster_property_set></crm_config>`, dbrecord.SetID, dbrecord.Name("db"), text)
+		_, err := l.nodes[1].Submit(t.Context(), txn.Request{Ops: []cib.Op{{Kind: cib.Modify, XML: xml}}})
+		must(t, err)
+	}
+	writeRecord("generation=1 nonce=1-a")
+	must(t, l.nodes[3].Leave(t.Context()))
+	l.nodes[3].stop()
+	l.features[3] = membership.Features{Level: current.Oldest, Oldest: current.Oldest}
+	l.start(3)
+	l.await(1, "that node 3 is too old", func(s State) bool {
+		return members(1, 2)(s) && strings.Contains(strings.Join(s.Warnings, " "), "node3 cannot join the cluster")
+	})
+	writeRecord("generation=2")
+	l.await(1, "the older node", members(1, 2, 3))
 }
 
 // Every field of cib.lineage in format 1 (see docs/operate/upgrade.md) survives decoding and encoding.

@@ -137,7 +137,8 @@ func New(cfg Config, doc *cib.Document, lineage membership.Lineage) *Core {
 		Self: cfg.Self, Nodes: cfg.Nodes, Quorum: cfg.Quorum, Memory: cfg.Memory, Window: cfg.Window, Floor: max(cfg.Floor, lineage.Ballot.Counter),
 		Stamp: c.replicaCore.Stamp, IsReserved: c.journal.isReserved, Features: cfg.Features, FileID: cfg.FileID,
 		LargeCluster: cmp.Or(cfg.LargeCluster, defaultLargeCluster), Tolerance: cfg.Heartbeats.Tolerance,
-		LeaseTicks: membership.Ticks(cfg.InheritedLease),
+		RequiredLevel: c.replicaCore.RequiredLevel,
+		LeaseTicks:    membership.Ticks(cfg.InheritedLease),
 		Hears: func(id uint32) bool {
 			silence, heard := cfg.Heartbeats.Silence(id)
 			return heard && silence < cfg.Heartbeats.Tolerance()
