@@ -151,9 +151,12 @@ func (d *Database) HasFailed(node string) bool {
 	})
 }
 
-// Risk returns the reason why the agent refuses to promote a node. It returns an error if a forced promotion is
-// unnecessary or impossible.
+// Risk returns the reason why the agent refuses to promote a node, or to let the primary continue alone. It returns an
+// error if a forced promotion is unnecessary or impossible.
 func (d *Database) Risk(node string) (string, error) {
+	if s := d.Node(node).Status; s.State == postgresql.Primary && d.IsHeldUpByWitness(s.Witness) {
+		return d.DescribeWitness(node, s.Witness), nil
+	}
 	for _, n := range d.Nodes {
 		switch {
 		case n.Status.State == postgresql.Primary || n.Status.State == postgresql.Promoting:

@@ -221,18 +221,23 @@ func (s *Status) SetWitness(w Witness, r Record) {
 
 // WitnessObjection says why the witness does not let a node continue without its peers.
 func (c Cluster) WitnessObjection(node string, w Witness) string {
-	peers := list(c.Peers(node))
 	if w.IsAhead(c.Record) {
-		return fmt.Sprintf("the witness shows that %s has continued without %s", peers, node)
+		return fmt.Sprintf("the witness shows that %s has continued without %s", list(c.Peers(node)), node)
 	}
+	return c.DescribeWitness(node, w.Problem(c.Record))
+}
+
+// DescribeWitness says what a problem with the witness means for a node without its peers.
+func (c Cluster) DescribeWitness(node string, problem WitnessProblem) string {
 	cause := map[WitnessProblem]string{
 		WitnessUnsupported: "has been removed, or stores no nonces",
 		WitnessUnreachable: "does not respond",
 		WitnessCannotStore: "cannot write to its disk",
 		WitnessLost:        "has lost the database's nonce",
 		WitnessStale:       "has an outdated nonce for the database",
-	}[w.Problem(c.Record)]
-	return fmt.Sprintf("the witness %s, so it cannot confirm that %s has not continued without %s", cause, peers, node)
+	}[problem]
+	return fmt.Sprintf("the witness %s, so it cannot confirm that %s has not continued without %s",
+		cause, list(c.Peers(node)), node)
 }
 
 // IsHeldUpByWitness reports whether the running primary cannot change its synchronous set because of a problem with the

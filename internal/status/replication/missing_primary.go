@@ -40,7 +40,7 @@ func (r *reader) explainMissingPrimary() {
 	case !c.Quorate:
 		p.Detail = "the cluster has no quorum"
 		p.Steps = r.startSteps(r.offlineNodes())
-	case c.IsPrimaryUnaccounted():
+	case c.AwaitsFencingOfPrimary(), c.IsPrimaryUnaccounted() && eligible == nil && r.refusals() == "":
 		p.Detail = "the last primary " + db.LastPrimary + " is lost, and has not been fenced yet"
 		p.Steps = []string{"wait for the fencing; 'pcs stonith history show " + db.LastPrimary + "' shows the attempts"}
 	case eligible != nil:

@@ -213,6 +213,12 @@ func (a *adoption) record(ctx context.Context, recovered postgresql.Installation
 		return a.failure(client.Reason(err))
 	}
 	a.task.progress("The data on %s is now the database, on timeline %d", a.Node, recovered.Timeline)
+	if before := a.task.Record; before.Nonce != "" {
+		if err := a.task.refresh(ctx); err != nil {
+			return err
+		}
+		a.task.warnIfNonceDropped(before, a.Node)
+	}
 	return nil
 }
 

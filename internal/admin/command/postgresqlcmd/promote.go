@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"gpcs/internal/admin/command"
@@ -85,7 +86,8 @@ func (r ForcePromotion) confirm(ctx context.Context, t *Task, reason string) err
 
 // promote sends the request, and waits for a primary.
 func (t *Task) promote(ctx context.Context, node string) error {
-	overrides := t.Record.Overrides
+	before := t.Record
+	isRunningPrimary := t.Primary() == node // it only waits for the witness
 	if err := t.send(ctx, node, postgresql.ForcePromotion(t.Record)); err != nil {
 		return err
 	}
@@ -94,6 +96,9 @@ func (t *Task) promote(ctx context.Context, node string) error {
 		if !t.Node(node).Started {
 			return false, fmt.Errorf("the cluster has stopped the instance. See 'pcs why %s'", t.Top)
 		}
+		if isRunningPrimary && t.Record.Generation == before.Generation {
+			return false, nil
+		}
 		return t.Primary() != "" && len(t.now.Running(t.Primitive).Promoted().On(t.Primary())) > 0, nil
 	})
 	switch {
@@ -101,12 +106,22 @@ func (t *Task) promote(ctx context.Context, node string) error {
 		return t.abandon(ctx, node, err)
 	case t.Primary() != node:
 		return t.abandon(ctx, node, fmt.Errorf("the cluster has promoted %s instead", t.Primary()))
-	case t.Record.Overrides == overrides:
+	case t.Record.Overrides == before.Overrides:
 		t.progress("'%s' is promoted on %s. The missing nodes came back in time, so no commit is lost", t.Primitive, node)
 	default:
 		t.progress("'%s' is promoted on %s", t.Primitive, node)
+		t.warnIfNonceDropped(before, node)
 	}
 	return nil
+}
+
+// warnIfNonceDropped warns if a forced promotion or an adoption could not overwrite the nonce at the witness. before is the
+// record that it has replaced.
+func (t *Task) warnIfNonceDropped(before postgresql.Record, node string) {
+	if before.Nonce != "" && t.Record.Nonce == "" && t.IsAlone(node) {
+		t.env.Report(report.NewWarning("POSTGRESQL_WITNESS_NOT_UPDATED", fmt.Sprintf("The witness could not store this change. "+
+			"Start %s only while %s is online, or it may serve its old data", strings.Join(t.Peers(node), " and "), node)))
+	}
 }
 
 var _ = command.Declare(command.Recovery, func(r *ForcePromotion) command.Descriptor {
@@ -116,8 +131,8 @@ var _ = command.Declare(command.Recovery, func(r *ForcePromotion) command.Descri
 		Usage:   "<resource id> <node> [--accept-data-loss] [--wait=n]",
 		Summary: "Promote a PostgreSQL standby that may lack acknowledged commits.",
 		Details: "Use it only if the cluster waits for nodes that will not return. Without --accept-data-loss, the command " +
-			"says what may be lost, and prompts on a terminal. It is refused if there is a primary, or if the last one has " +
-			"not been fenced.",
+			"says what may be lost, and prompts on a terminal. It is refused if the last primary has not been fenced. " +
+			"It is also refused if there is a primary, unless that node waits for a failed witness before it continues alone.",
 		Examples:   []string{"db node2", "db node2 --accept-data-loss"},
 		Permission: auth.Write, Plan: command.PlanEffects, Prose: true,
 		Syntax: command.Syntax{command.Arg(&r.ID), command.Arg(&r.Node),
