@@ -29,6 +29,7 @@ func (p *Plan) nextRun(d Device) (Run, bool) {
 	} else {
 		r.DelayMS = p.takeDelay(r.Device)
 	}
+	r.OnlyIfNotCutOff = p.mayHaveLostRace(r)
 	// A claim is for the success of an agent, and a watchdog job runs none.
 	isLastOfLevel := p.device == len(p.levels[p.level])-1
 	if p.isTakingDown() && isLastOfLevel && !d.isWatchdog() {

@@ -42,6 +42,9 @@ type Job struct {
 	// replies OK and Unchanged unless OnlyIfOn fails. An agent that is paused with its machine could otherwise undo a
 	// later fencing.
 	CheckOnly bool `json:"check_only,omitempty"`
+	// OnlyIfNotCutOff makes the executor read its own status first. If the device reports it as off, the executor does
+	// not act, and replies LostRace; see race.go.
+	OnlyIfNotCutOff bool `json:"only_if_not_cut_off,omitempty"`
 }
 
 // Run tells the caller to send a job to the member Node. The caller passes Seq and the reply to Plan.HandleReply.
@@ -145,6 +148,8 @@ type Reply struct {
 	PoweredOff bool `json:"powered_off,omitempty"`
 	// CutOff is true if Job.OnlyIfOn prevented an unfencing.
 	CutOff bool `json:"cut_off,omitempty"`
+	// LostRace is true if Job.OnlyIfNotCutOff prevented a fencing.
+	LostRace bool `json:"lost_race,omitempty"`
 	// Unchanged is true if Job.CheckOnly made an unfencing unnecessary.
 	Unchanged bool `json:"unchanged,omitempty"`
 	// IsUnprepared is true if the target has access, but cannot use the device for fencing until it is unfenced again.

@@ -200,6 +200,8 @@ func (p *Plan) handleFailure(now time.Time, r Reply) []Effect {
 		return p.end(Ended{Spared: true, Aborted: true, Failures: p.failures})
 	case r.CutOff: // the target must stop its resources before any device unfences it
 		return p.end(Ended{CutOff: true, Failures: p.failures})
+	case r.LostRace: // another device would take down the only node that has its storage
+		return p.end(Ended{Failures: p.failures})
 	case r.Unfit, r.Unavailable: // the device did not run, so the cause stays as it is
 	case r.TimedOut:
 		p.cause = TimedOut

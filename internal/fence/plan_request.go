@@ -64,6 +64,9 @@ type Request struct {
 	OutdatedKeys []string
 	// CheckOnly is true if the target of an unfencing has kept its resources; see Job.CheckOnly.
 	CheckOnly bool
+	// OwnFabrics is set if the target may be fencing the only member at the same time. It lists the devices that have
+	// unfenced that member, and so must report it as on.
+	OwnFabrics []string
 }
 
 // OutdatedReason is the Reply.Reason of a job that was valid when it arrived, but no longer when it was due.

@@ -199,6 +199,9 @@ func (c *fenceCoordinator) newPlanRequest(now time.Time, f *fencing, delayMS int
 	r.LeaseEnd = target.LeaseEnd
 	isByScheduler := len(f.waiters) == 0
 	r.Member = target.Online && isByScheduler && c.mayFenceOnlyMembers(now)
+	if isByScheduler && !target.Online {
+		r.OwnFabrics = c.ownFabrics()
+	}
 	return r
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"gpcs/internal/cib"
 	"gpcs/internal/fence"
 )
 
@@ -48,6 +49,17 @@ func (c *fenceCoordinator) yields(now time.Time) bool {
 	hasPriorityDelay := c.options(now).Milliseconds("priority-fencing-delay") != 0
 	hasDeviceDelay := func(n Node) bool { return c.hasDeviceDelay(now, n.Name) }
 	return !hasPriorityDelay && !slices.ContainsFunc(c.view.Nodes, hasDeviceDelay)
+}
+
+// ownFabrics returns fence.Request.OwnFabrics. A device also reports a node as off that it has not unfenced since the
+// node joined. Such a node must still be able to fence its peer.
+func (c *fenceCoordinator) ownFabrics() []string {
+	self := c.selfName()
+	isAloneInPair := len(c.view.Nodes) == 2 && !c.view.hasMajority()
+	if !isAloneInPair || unfencedAt(cib.NodeStateByName(c.doc, self)) == "" {
+		return nil
+	}
+	return fence.UnfencingDevices(c.doc, self)
 }
 
 // hasDeviceDelay reports whether a fence device has a delay among the parameters that apply on a node.

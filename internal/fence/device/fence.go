@@ -119,6 +119,9 @@ func (h *handle) checkJob(ctx context.Context, j Job) (bool, fence.Reply) {
 	if j.OnlyIfOn {
 		return h.checkAccess(ctx, j)
 	}
+	if j.OnlyIfNotCutOff {
+		return h.checkRace(ctx)
+	}
 	return true, fence.Reply{}
 }
 
