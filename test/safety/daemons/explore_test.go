@@ -20,6 +20,7 @@ var (
 	firstSeed = flag.Uint64("from", 1, "first seed of TestExplore")
 	limit     = flag.Duration("for", 0, "time after which TestExplore starts no history")
 	until     = flag.String("until", "", "end TestExplore at the first violation that this line \"expect\" would match")
+	onLayout  = flag.String("layout", "", "make TestExplore skip the seeds of other layouts")
 )
 
 // A generated history can show a known issue, so this test checks only the rule that has none.
@@ -43,12 +44,19 @@ func TestExplore(t *testing.T) {
 	if *limit == 0 {
 		t.SkipNow() // a tool, which has nothing to check without -for
 	}
+	if _, isKnown := layouts[*onLayout]; *onLayout != "" && !isKnown {
+		t.Fatalf("unknown layout %q", *onLayout)
+	}
 	var counts oracle.Counts
 	var tally causes.Tally
-	found, seed := map[oracle.Rule]int{}, *firstSeed
+	found, seed, runs := map[oracle.Rule]int{}, *firstSeed, 0
 	wanted, isFound := histories.History{Expect: histories.Split(*until)}, false
 	for began := time.Now(); time.Since(began) < *limit && !isFound; seed++ {
 		h := generate(seed)
+		if *onLayout != "" && h.Layout[0] != *onLayout {
+			continue
+		}
+		runs++
 		running := finding{h, &trace{}}.save("running") // a panic in a daemon ends the process, and leaves this file
 		o := mustRun(t, h)
 		check(errors.Join(os.Remove(running), os.Remove(strings.TrimSuffix(running, ".history")+".trace")))
@@ -63,7 +71,7 @@ func TestExplore(t *testing.T) {
 			}
 		}
 	}
-	t.Logf("summary: %d whole-daemon histories with %v", seed-*firstSeed, counts)
+	t.Logf("summary: %d whole-daemon histories with %v", runs, counts)
 	t.Logf("summary: the causes in pcs history were %v", tally)
 	for _, rule := range slices.Sorted(maps.Keys(found)) {
 		t.Logf("summary: %d histories break %s", found[rule], rule)
