@@ -255,7 +255,9 @@ func (f *outageTracker) applyAction(r *Record) {
 			f.markRunning(s, r)
 		}
 	case ophistory.Demote, ophistory.Stop:
-		if r.Operation == ophistory.Stop || s.promoted {
+		if l, isLost := f.departed[r.Node]; isLost && r.Released { // as for a fencing, the outage has begun with the loss
+			f.markStopped(r.Resource, s, r.Node, l.at, false, l.id)
+		} else if r.Operation == ophistory.Stop || s.promoted {
 			f.markStopped(r.Resource, s, r.Node, r.At-r.ExecMS, false, r.ID)
 		}
 	case ophistory.Monitor:

@@ -17,7 +17,9 @@ func TestRelease_IsPartOfTheLossOfItsNode(t *testing.T) {
 	p.decide("", []string{p.at("08:00:00").members(0, 1, 2, 3)}, "Start web  node1")
 	p.result(1, "web", "start", 0, 100, 0)
 
-	p.decide("", []string{p.at("08:10:06.600").members(6600, 2, 3)}, "Move web node1 node2")
+	view := p.at("08:10:06.600").members(6600, 2, 3)
+	p.list[len(p.list)-1].Quorate = false // as in a pair, until the witness has voted
+	p.decide("", []string{view}, "Move web node1 node2")
 	p.at("08:10:07.400")
 	p.apply(p.by(), stateless.RecordRelease(p.doc, cib.NodeState(p.doc, "1"), []string{"idle", "web"}, p.now/1000)...)
 	p.at("08:10:07.600").result(2, "web", "start", 0, 100, 0)
