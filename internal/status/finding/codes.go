@@ -258,6 +258,9 @@ const (
 	ConsumerStalled Code = "consumer-stalled"
 	// RestartPending (note): A changed setting or an upgraded package takes effect only after a restart.
 	RestartPending Code = "restart-pending"
+	// WitnessUnusable (note, warning): The witness cannot store the nonce of a database, has lost it, or has an outdated one. Neither
+	// node of the pair can then continue alone. The finding is a note if the witness stores no nonces, which only delays a takeover.
+	WitnessUnusable Code = "witness-unusable"
 )
 
 // Findings that only the status, `pcs why` and the web UI show.
@@ -299,5 +302,5 @@ var DoctorCodes = []Code{
 	ReplicaUnready, ResourceFailed, ConsumerStalled, SlotAtRisk, SlotLost, SlotUnused,
 	ResourceNotPromoted, ResourceStopped, ResourceWaiting, RestartPending, RuleIneffective, RunningOutside, SecretMissing,
 	SELinuxDenial, ServiceDuplicated, ServiceUnreachable, StandbyMissing, TCPBlocked, TimeoutUnsafe, UDPBlocked, UnitEnabled, UnitUnusable, ValidationFailed, VersionDiffers,
-	VirtualIPConflict, VirtualIPNoInterface, VotesMismatch,
+	VirtualIPConflict, VirtualIPNoInterface, VotesMismatch, WitnessUnusable,
 }

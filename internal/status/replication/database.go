@@ -98,6 +98,7 @@ func (r *reader) read() Database {
 		r.explainMissingPrimary()
 	} else {
 		r.assessFailover()
+		r.checkWitness()
 	}
 	r.checkInstances()
 	r.checkReportingNodes()

@@ -48,6 +48,8 @@ func (r *reader) assessFailover() {
 		return
 	case slices.ContainsFunc(ready, func(node string) bool { return status(node).LacksVote }):
 		obstacle = "the quorum device does not vote"
+	case r.witnessObstacle() != "":
+		obstacle = r.witnessObstacle()
 	case len(missing) > 0:
 		obstacle = "the latest commits may be on " + list(missing) + ", which cannot be compared"
 	default:

@@ -26,6 +26,9 @@ const (
 	ArchiveFailing ProblemKind = "archive-failing"
 	RestartPending ProblemKind = "restart-pending"
 
+	WitnessUnusable    ProblemKind = "witness-unusable"
+	WitnessUnsupported ProblemKind = "witness-unsupported" // the witness stores no nonces, and the record has none
+
 	SlotAtRisk      ProblemKind = "slot-at-risk"
 	SlotPending     ProblemKind = "slot-pending" // a standby is about to get a copy of a slot
 	SlotLost        ProblemKind = "slot-lost"
@@ -48,6 +51,9 @@ var findings = map[ProblemKind]finding.Finding{
 	LowSpace:       {Code: finding.DatabaseDiskLow, Severity: finding.Warning},
 	ArchiveFailing: {Code: finding.ArchiveFailing, Severity: finding.Warning},
 	RestartPending: {Code: finding.RestartPending, Severity: finding.Note},
+
+	WitnessUnusable:    {Code: finding.WitnessUnusable, Severity: finding.Warning},
+	WitnessUnsupported: {Code: finding.WitnessUnusable, Severity: finding.Note},
 
 	SlotAtRisk:        {Code: finding.SlotAtRisk, Severity: finding.Warning},
 	SlotPending:       {Code: finding.SlotAtRisk, Severity: finding.Note},

@@ -170,7 +170,8 @@ func (a *riskAnalysis) databaseRisk(db *replication.Database) (verdict, bool) {
 		return i.State == replication.Failed || i.State == postgresql.Stuck || a.isLost(a.c.Node(i.Node))
 	}
 	isDamage := func(p replication.Problem) bool {
-		return slices.Contains([]replication.ProblemKind{replication.DamagedRecord, replication.ReplicaStuck, replication.ReplicaUnready}, p.Kind)
+		return slices.Contains([]replication.ProblemKind{replication.DamagedRecord, replication.ReplicaStuck, replication.ReplicaUnready,
+			replication.WitnessUnusable}, p.Kind)
 	}
 	v := newVerdict(api.ServiceAtRisk, slices.ContainsFunc(db.Instances, isBroken) || slices.ContainsFunc(db.Problems, isDamage), "%s", db.Summary)
 	v.isRecovering = hasRejoiningStandby(db)
