@@ -130,10 +130,18 @@ func (r UpdateQuorumDevice) Run(ctx context.Context, env command.Env) error {
 	if err != nil {
 		return err
 	}
+	before := cluster.Device()
 	if err := r.Apply(env, cluster); err != nil {
 		return err
 	}
-	return r.RollOut(ctx, env, func(e *rollout.Env) (*rollout.Plan, error) { return e.ChangeDevice(ctx, base, cluster, false) })
+	isChanged := func(option string) bool { return before.ModelOpts[option] != cluster.Device().ModelOpts[option] }
+	return r.RollOut(ctx, env, func(e *rollout.Env) (*rollout.Plan, error) {
+		plan := func() (*rollout.Plan, error) { return e.ChangeDevice(ctx, base, cluster, false) }
+		if isChanged("host") || isChanged("port") || isChanged("tls") {
+			return changingWitness(ctx, env, e, plan)
+		}
+		return plan()
+	})
 }
 
 // Apply sets the options in a parsed corosync.conf and does not store it.
@@ -179,7 +187,7 @@ func (r RemoveQuorumDevice) Run(ctx context.Context, env command.Env) error {
 		return err
 	}
 	return r.RollOut(ctx, env, func(e *rollout.Env) (*rollout.Plan, error) {
-		return e.RemoveDevice(ctx, base, cluster)
+		return changingWitness(ctx, env, e, func() (*rollout.Plan, error) { return e.RemoveDevice(ctx, base, cluster) })
 	})
 }
 
