@@ -10,6 +10,7 @@
 //   - election.go has Election.Decide, which says who may be promoted. It continues in succession.go, or in
 //     first_primary.go for a new database. quorum.go says whether the record can be out of date, and lowest.go guards
 //     against data that has gone back in time.
+//   - nonce.go decides when a node of a pair may change the record without its peer.
 //   - syncset.go chooses the synchronous set, and orders the steps of a change.
 //   - rejoin.go decides how a node becomes a standby, and score.go ranks the candidates for the scheduler.
 //   - resume.go, adoption.go and release.go have the other ways in which a server comes to accept writes.
@@ -33,6 +34,8 @@
 //   - A record is current if no node can have a later one. With a quorum device, quorum alone does not show that.
 //   - A node has the sole claim if it has written a record under which no other node can be promoted without its help.
 //     Its copy is then current, whichever nodes are absent.
+//   - The nonce is a random value that the record of a pair shares with the witness. A node swaps it there before it
+//     continues alone. A node's mark shows its peer that no swap is needed, and its claim identifies its own swaps.
 //   - A position is an LSN, and a fork is the position at which a timeline leaves its parent. The final position is
 //     that of the primary's last WAL record after a clean shutdown. No node is promoted below the lowest position,
 //     except by force.
@@ -53,5 +56,6 @@
 //   - A node rejoins by making its data a prefix of the primary's, with a rewind or a copy if necessary.
 //   - An adoption makes one node's data the database, on an administrator's order. Like a forced promotion, it leaves
 //     all other data behind: no election counts that data again.
-//   - A release lets the server of a deleted resource run outside the cluster.
+//   - A release lets the server of a deleted resource run outside the cluster. That is unrelated to a lost node that
+//     has released its instance at the end of its lease.
 package postgresql

@@ -17,7 +17,8 @@
 //  5. follow.go on the other nodes, with worker.go for a rewind or a copy.
 //  6. primary.go and syncset.go, in each monitor of the new primary.
 //
-// record.go changes the record, and invariants.go asserts the rules just before the steps that rely on them.
+// record.go changes the record, nonce.go has the steps at the witness, and invariants.go asserts the rules just before
+// the steps that rely on them.
 //
 // # Terms
 //
