@@ -91,7 +91,7 @@ func (b *benchmark) withNodes(s setup, bin string, use func(*cluster) error) (er
 	}
 	c := &cluster{setup: s, product: stacks[s.stack]}
 	if s.isPair() {
-		options.Nodes, options.Watchdog = 3, true
+		options.Nodes, options.Watchdog = 3, s.stack == stackGPCS
 	}
 	if c.product == (gpcs{}) {
 		options.BinDir = bin

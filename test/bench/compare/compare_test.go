@@ -2,6 +2,8 @@ package main
 
 import (
 	"errors"
+	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -163,5 +165,32 @@ func TestLongestPause_IgnoresTakeover(t *testing.T) {
 		if got := longestPause(writes, change, time.Unix(tt.end, 0)); got != time.Duration(tt.want)*time.Second {
 			t.Errorf("longestPause(%v, end %d) = %v, want %d s", tt.writes, tt.end, got, tt.want)
 		}
+	}
+}
+
+func TestResume_KeepsSamplesAndFailures(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "results")
+	resume := func() *benchmark {
+		b := &benchmark{rounds: 3, selection: regexp.MustCompile("pair/(protect|fast)/primary")}
+		if err := b.results.resume(file); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { b.results.file.Close() })
+		return b
+	}
+	first := resume()
+	first.results.add("pair/protect/primary", 8)
+	first.results.fail("pair/fast/primary", errors.New("lost write"))
+	resume().results.add("pair/protect/primary", 9)
+
+	b := resume()
+	if got, want := b.results.summarize("pair/protect/primary"), (summary{median: 8.5, maximum: 9, count: 2}); got != want {
+		t.Errorf("after two runs, summarize() = %+v, want %+v", got, want)
+	}
+	if err := b.results.err(); err == nil || !strings.Contains(err.Error(), "lost write") {
+		t.Errorf("results.err() = %v, want the failure of the first run", err)
+	}
+	if err := b.checkPairsComplete(); err == nil || !strings.Contains(err.Error(), "lacks 1 rounds") {
+		t.Errorf("checkPairsComplete() = %v, want one missing round", err)
 	}
 }

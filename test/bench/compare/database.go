@@ -64,9 +64,6 @@ var databaseSetups = []setup{
 }
 
 func databaseCell(s setup, fault string) string {
-	if s.isPair() {
-		return pairCell(s, "postgresql")
-	}
 	return path.Join("postgresql", s.stack, s.fencing, fault)
 }
 
@@ -88,10 +85,15 @@ func (b *benchmark) measureDatabases() {
 
 // withDatabase boots the nodes for a cluster that is to run PostgreSQL, calls use, and removes them.
 func (b *benchmark) withDatabase(s setup, use func(*database) error) error {
-	if _, err := os.Stat(filepath.Join(b.root, "usr/bin/patroni")); err != nil && !s.isPair() {
+	if _, err := os.Stat(filepath.Join(b.root, "usr/bin/patroni")); err != nil && s.stack != stackGPCS {
 		return fmt.Errorf("%w. Remove %s, so that 'make bench-compare' creates it with Patroni and PostgreSQL", err, b.root)
 	}
-	return b.withNodes(s, b.bin, func(c *cluster) error { return use(&database{c, databaseStacks[s.stack]}) })
+	manager := databaseStacks[s.stack]
+	if p, isPatroni := manager.(patroni); isPatroni {
+		p.senderTimeout = b.senderTimeout
+		manager = p
+	}
+	return b.withNodes(s, b.bin, func(c *cluster) error { return use(&database{c, manager}) })
 }
 
 func (b *benchmark) measureDatabase(s setup, fault string) error {
@@ -111,7 +113,7 @@ func (b *benchmark) measureDatabase(s setup, fault string) error {
 			if outage, rejoin, primary, err = d.measureRound(w, fault, primary); err != nil {
 				return fmt.Errorf("round %d: %w", round+1, err)
 			}
-			if b.results.add(databaseCell(s, fault), outage.Seconds()); fault == powerLoss && !s.isPair() {
+			if b.results.add(databaseCell(s, fault), outage.Seconds()); fault == powerLoss {
 				b.results.add(databaseCell(s, redundancy), rejoin.Seconds())
 			}
 		}

@@ -25,18 +25,12 @@ var (
 )
 
 func failoverCell(s setup, fault string) string {
-	if s.isPair() {
-		return pairCell(s, "site")
-	}
 	return path.Join("failover", s.stack, s.token, s.fencing, fault)
 }
 
 // rowApplies reports whether a fault is measured in a setup. A planned move fences no node. After a partition of two
 // nodes, either node may survive. With the long token, every other failover takes more than a minute.
 func (b *benchmark) rowApplies(s setup, fault string) bool {
-	if s.isPair() {
-		return fault == powerLoss
-	}
 	if s.token == tokenLong {
 		return s.stack == stackGPCS && s.fencing != unfenced && fault == powerLoss
 	}

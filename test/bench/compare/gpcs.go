@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"os/exec"
 
 	"gpcs/test/internal/failover"
 )
@@ -17,10 +16,7 @@ func (g gpcs) create(c *cluster) error {
 	if c.checkInterval > 0 {
 		return g.followCheck(c)
 	}
-	if err := g.configureSite(c); err != nil {
-		return err
-	}
-	return c.protect()
+	return g.configureSite(c)
 }
 
 func (g gpcs) form(c *cluster) error {
@@ -53,14 +49,4 @@ func (gpcs) checkSettled(c *cluster) error {
 		return fmt.Errorf("%v are not all online", c.Nodes())
 	}
 	return c.AwaitIdle(c.Nodes()[0], timeout)
-}
-
-// buildRelease builds the programs of a commit in dir, with that commit's own build script.
-func buildRelease(commit, dir string) error {
-	const script = `mkdir "$2/source" && git archive -o "$2/source.tar" "$1" && tar -xf "$2/source.tar" -C "$2/source" &&
-		chmod 755 "$2" && CGO_ENABLED=0 "$2/source/scripts/build" "$2"`
-	if output, err := exec.Command("sh", "-c", script, "sh", commit, dir).CombinedOutput(); err != nil {
-		return fmt.Errorf("build release %s: %w\n%s", commit, err, output)
-	}
-	return nil
 }

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"gpcs/test/internal/failover"
 )
 
 // idleWindow is the duration of one round. It equals the interval of the web server's monitor.
@@ -46,7 +48,7 @@ func (b *benchmark) measureIdle(fencing string) {
 		dir, err := os.MkdirTemp("", "gpcs-release-")
 		if err == nil {
 			defer os.RemoveAll(dir)
-			bins[stackRelease], err = dir, buildRelease(b.release, dir)
+			bins[stackRelease], err = dir, failover.BuildRelease(b.release, dir)
 		}
 		if err != nil {
 			b.results.fail(idleCell(setupOf(stackRelease)), err)

@@ -11,7 +11,7 @@
 //	failover/STACK/TOKEN/FENCING/FAULT
 //	postgresql/STACK/FENCING/FAULT
 //	pgbench/STACK
-//	pair/MODE/SERVICE
+//	pair/MODE/ROLE
 //	check/STACK/INTERVAL
 //	crash/STACK/KIND
 //	idle/STACK/FENCING
@@ -30,9 +30,10 @@
 // patroni or patroni-shortest. They need 16 GiB of free space in /run/gpcs-sandbox. The options -scale and -rate change
 // the size and the load.
 //
-// The pair cells are two gpcs nodes and a witness after "pcs cluster protect". MODE is protect or fast, and SERVICE is
-// site or postgresql. If their pattern begins with "pair", they also run without GPCS_STACK_ROOT,
-// with the nginx, resource agents and PostgreSQL of the host.
+// The pair cells are two nodes and a witness. MODE is protect or fast for gpcs after "pcs cluster protect", or patroni or
+// patroni-shortest. ROLE is primary or standby, and names the node that loses power. With gpcs, that node also has the web
+// site. Patterns that begin with "pair/protect" or "pair/fast" also run without GPCS_STACK_ROOT, with the nginx, resource
+// agents and PostgreSQL of the host. The options -resume and -limit divide the pair cells into several runs.
 //
 // A cell that fails is marked in the table, and the other cells are still measured. The exit status is then 1.
 package main
@@ -48,6 +49,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"gpcs/test/internal/failover"
 	"gpcs/test/releases"
@@ -61,6 +63,8 @@ type benchmark struct {
 	rounds, nodes int
 	scale, rate   int // pgbench's scale factor, and its transactions per second
 	serial        bool
+	senderTimeout time.Duration  // wal_sender_timeout of Patroni's servers, or 0
+	deadline      time.Time      // after which no round of a pair begins, or zero
 	release       string         // commit of the earlier release that is the baseline for the idle cost
 	selection     *regexp.Regexp // matches the names of the cells to measure
 	root, bin     string         // absolute paths of the nodes' root directory and of this tree's programs
@@ -89,6 +93,9 @@ func parseArguments() (*benchmark, error) {
 	flag.IntVar(&b.rate, "rate", 200, "pgbench's transactions per second")
 	flag.BoolVar(&b.serial, "serial", true, "measure the failovers of one cluster at a time; false is quicker, but lengthens them")
 	flag.StringVar(&b.release, "release", releases.Last().Commit, "commit of the gpcs release to use as the baseline for idle CPU and memory use")
+	flag.DurationVar(&b.senderTimeout, "wal-sender-timeout", 0, "wal_sender_timeout of Patroni's servers (default: PostgreSQL's)")
+	file := flag.String("resume", "", "file that keeps the results of the pair cells; only the missing rounds are measured")
+	limit := flag.Duration("limit", 0, "with -resume, begin no round after this time (default no limit)")
 	flag.Parse()
 	if b.rounds < 1 || b.scale < 1 || b.rate < 1 || b.nodes < 2 {
 		return nil, errors.New("-rounds, -scale and -rate must be at least 1, and -nodes at least 2")
@@ -97,7 +104,20 @@ func parseArguments() (*benchmark, error) {
 	if b.selection, err = regexp.Compile(strings.Join(flag.Args(), "|")); err != nil {
 		return nil, fmt.Errorf("invalid pattern: %w", err)
 	}
-	needsRoot := flag.NArg() == 0 || slices.ContainsFunc(flag.Args(), func(p string) bool { return !strings.HasPrefix(p, "pair") })
+	switch {
+	case *file == "" && *limit > 0:
+		return nil, errors.New("-limit needs -resume")
+	case *file != "" && !selectsOnly("pair"):
+		return nil, errors.New("-resume needs patterns that begin with \"pair\"")
+	case *file != "":
+		if err := b.results.resume(*file); err != nil {
+			return nil, err
+		}
+	}
+	if *limit > 0 {
+		b.deadline = time.Now().Add(*limit)
+	}
+	needsRoot := !selectsOnly("pair/"+protected, "pair/"+protectedFast)
 	if root := os.Getenv(stackEnv); root != "" {
 		if b.root, err = filepath.Abs(root); err != nil {
 			return nil, err
@@ -112,6 +132,13 @@ func parseArguments() (*benchmark, error) {
 		return nil, fmt.Errorf("%w; run 'make build'", err)
 	}
 	return b, nil
+}
+
+// selectsOnly reports whether there are patterns, and each begins with one of the prefixes.
+func selectsOnly(prefixes ...string) bool {
+	return flag.NArg() > 0 && !slices.ContainsFunc(flag.Args(), func(pattern string) bool {
+		return !slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(pattern, prefix) })
+	})
 }
 
 func (b *benchmark) run() error {
@@ -132,7 +159,7 @@ func (b *benchmark) run() error {
 	}
 	fmt.Println(b.describeRun(machine.stop()))
 	b.printTables(os.Stdout)
-	return b.results.err()
+	return errors.Join(b.results.err(), b.checkPairsComplete())
 }
 
 // selected reports whether the named cell is to be measured.

@@ -7,14 +7,17 @@ import (
 	"time"
 
 	"gpcs/internal/sandbox"
+	"gpcs/test/testutil/wait"
 )
 
-// patroni implements databaseStack for Patroni, with an etcd member on each node. etcd has its default timeouts.
+// patroni implements databaseStack for Patroni, with an etcd member on each host. etcd has its default timeouts.
 type patroni struct {
 	// shortest selects shortestTimeouts instead of Patroni's defaults.
 	shortest bool
 	// hasSlowArchive adds the archive of moveWithArchive.
 	hasSlowArchive bool
+	// senderTimeout is PostgreSQL's wal_sender_timeout, or 0 for its default.
+	senderTimeout time.Duration
 }
 
 // shortestTimeouts are the minimums in Config._validate_and_adjust_timeouts of Patroni's config.py. Patroni raises any
@@ -56,8 +59,8 @@ postgresql:
 `
 
 func (p patroni) create(c *cluster) error {
-	for i, node := range c.Nodes() {
-		conf := p.configuration(node, sandbox.Address(i+1), p.addresses(c))
+	for i, node := range c.Sandbox.Nodes() {
+		conf := p.configuration(node, sandbox.Address(i+1), etcdAddresses(c))
 		if err := c.run(node, "echo '"+conf+"' >"+patroniFile); err != nil {
 			return err
 		}
@@ -68,12 +71,15 @@ func (p patroni) create(c *cluster) error {
 	return nil
 }
 
-// configuration returns the content of patroniFile for a node. members holds the addresses of all nodes.
+// configuration returns the content of patroniFile for a node. members holds the addresses of all etcd members.
 func (p patroni) configuration(node, address string, members []string) string {
 	endpoints := strings.Join(members, ":2379,") + ":2379"
 	settings := strings.ReplaceAll(strings.Join(replicationSettings, ", "), "=", ": ")
 	if p.hasSlowArchive {
 		settings += `, archive_mode: "on", archive_command: sleep 10`
+	}
+	if p.senderTimeout > 0 {
+		settings += fmt.Sprint(", wal_sender_timeout: ", p.senderTimeout.Milliseconds())
 	}
 	var timeouts string
 	if p.shortest {
@@ -82,18 +88,42 @@ func (p patroni) configuration(node, address string, members []string) string {
 	return fmt.Sprintf(patroniConf, node, address, endpoints, settings, timeouts)
 }
 
-func (p patroni) rejoin(c *cluster, node string) error {
+// rejoin starts etcd on a host, and Patroni unless the host is the witness.
+func (patroni) rejoin(c *cluster, host string) error {
 	var members []string
-	addresses := p.addresses(c)
-	for i, name := range c.Nodes() {
+	hosts, addresses := c.Sandbox.Nodes(), etcdAddresses(c)
+	for i, name := range hosts {
 		members = append(members, fmt.Sprintf("%s=http://%s:2380", name, addresses[i]))
 	}
-	etcd := fmt.Sprintf("etcd --name %[1]s --data-dir /var/lib/etcd/compare --initial-cluster %[3]s "+
+	script := "cd / && " + background(fmt.Sprintf("etcd --name %[1]s --data-dir /var/lib/etcd/compare --initial-cluster %[3]s "+
 		"--listen-peer-urls http://%[2]s:2380 --initial-advertise-peer-urls http://%[2]s:2380 "+
 		"--listen-client-urls http://%[2]s:2379 --advertise-client-urls http://%[2]s:2379",
-		node, addresses[slices.Index(c.Nodes(), node)], strings.Join(members, ","))
-	return c.run(node, "cd / && "+background(etcd)+" && "+
-		background("runuser -u postgres -- patroni "+patroniFile))
+		host, addresses[slices.Index(hosts, host)], strings.Join(members, ",")))
+	if host != c.QnetdNode {
+		script += " && " + background("runuser -u postgres -- patroni "+patroniFile)
+	}
+	return c.run(host, script)
+}
+
+// moveEtcdLeader makes a host the leader of etcd. A new leader renews all leases, so the loss of the old one together
+// with Patroni's primary would prolong the failover.
+func moveEtcdLeader(c *cluster, host string) error {
+	// Only the leader accepts the request.
+	const script = `call() { curl --silent --max-time 10 --data "$3" http://$1:2379/v3/maintenance/$2; }
+		id=$(call %[1]s status {} | sed 's/.*"member_id":"\([0-9]*\)".*/\1/')
+		for member in %[2]s; do call $member transfer-leadership '{"targetID": "'$id'"}'; done
+		call %[1]s status {} | grep '"leader":"'$id'"'`
+	addresses := etcdAddresses(c)
+	own := addresses[slices.Index(c.Sandbox.Nodes(), host)]
+	return wait.Poll(timeout, time.Second, func() error { return c.run(host, fmt.Sprintf(script, own, strings.Join(addresses, " "))) })
+}
+
+// etcdAddresses returns the addresses of all hosts, including the witness, which is the last one.
+func etcdAddresses(c *cluster) (addresses []string) {
+	for i := range c.Sandbox.Nodes() {
+		addresses = append(addresses, sandbox.Address(i+1))
+	}
+	return addresses
 }
 
 // checkSettled checks that Patroni considers each node to be the primary or a candidate for a failover.
@@ -106,12 +136,7 @@ func (patroni) switchOver(c *cluster, from, to string) error {
 }
 
 // addresses returns all nodes. A client that tries them in turn finds a new primary sooner than a load balancer would.
-func (patroni) addresses(c *cluster) (addresses []string) {
-	for i := range c.Nodes() {
-		addresses = append(addresses, sandbox.Address(i+1))
-	}
-	return addresses
-}
+func (patroni) addresses(c *cluster) []string { return etcdAddresses(c)[:len(c.Nodes())] }
 
 // period returns Patroni's loop_wait.
 func (p patroni) period() time.Duration {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -17,6 +18,7 @@ type results struct {
 	mu       sync.Mutex
 	samples  map[string][]float64 // by key
 	failures map[string]error     // by cell
+	file     *os.File             // see resume; may be nil
 }
 
 func (r *results) add(key string, sample float64) {
@@ -27,6 +29,7 @@ func (r *results) add(key string, sample float64) {
 		r.samples = map[string][]float64{}
 	}
 	r.samples[key] = append(r.samples[key], sample)
+	r.saveLocked(entry{Key: key, Sample: sample})
 }
 
 // fail marks a cell as failed. It does nothing if err is nil.
@@ -41,6 +44,7 @@ func (r *results) fail(cell string, err error) {
 		r.failures = map[string]error{}
 	}
 	r.failures[cell] = errors.Join(r.failures[cell], err)
+	r.saveLocked(entry{Key: cell, Failure: err.Error()})
 }
 
 // summary describes the samples of one key.

@@ -12,6 +12,7 @@ var labels = map[string]string{
 	tokenDefault: "default", tokenLong: "30 s",
 	unfenced: "none", fencingAgent: "`fence_ipmilan`", fencingBuiltin: "built-in IPMI",
 	protected: "`pcs cluster protect`", protectedFast: "`pcs cluster protect --fast`",
+	stackPatroni: "Patroni", stackPatroniShortest: "Patroni, shortest timeouts",
 	redundancy: "From the old primary's boot to full redundancy",
 }
 
@@ -81,7 +82,7 @@ func (b *benchmark) printTables(w io.Writer) {
 	b.failoverTable().print(w, "Failover time")
 	b.databaseTable().print(w, "Time without writes to PostgreSQL")
 	b.pgbenchTable().print(w, "Power loss of a PostgreSQL primary under pgbench")
-	b.pairTable().print(w, "Power loss in a pair with a witness and watchdogs")
+	b.pairTable().print(w, "Power loss in a pair with a witness")
 	b.checkTable().print(w, "Time to follow a failed check")
 	b.crashTable().print(w, "Time to recover a killed nginx")
 	b.workloadTable().print(w, "Resource starts and commands")

@@ -1,0 +1,50 @@
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log"
+	"os"
+)
+
+// entry is a line in the file of the option -resume. It has either a sample or the error of a failed cell.
+type entry struct {
+	Key     string  `json:"key"`
+	Sample  float64 `json:"sample,omitempty"`
+	Failure string  `json:"failure,omitempty"`
+}
+
+// resume adds the results in a file, which need not exist, and appends all further results to it. Failures are kept
+// too, so that a repeated command cannot hide a lost write. The file stays open until the process exits.
+func (r *results) resume(name string) error {
+	file, err := os.OpenFile(name, os.O_CREATE|os.O_RDWR|os.O_APPEND, 0o644)
+	if err != nil {
+		return err
+	}
+	for decoder := json.NewDecoder(file); ; {
+		var e entry
+		switch err := decoder.Decode(&e); {
+		case errors.Is(err, io.EOF):
+			r.file = file
+			return nil
+		case err != nil:
+			return errors.Join(fmt.Errorf("read %s: %w", name, err), file.Close())
+		case e.Failure != "":
+			r.fail(e.Key, errors.New(e.Failure))
+		default:
+			r.add(e.Key, e.Sample)
+		}
+	}
+}
+
+// saveLocked appends an entry to the file of resume, if there is one.
+func (r *results) saveLocked(e entry) {
+	if r.file == nil {
+		return
+	}
+	if err := json.NewEncoder(r.file).Encode(e); err != nil {
+		log.Printf("save the result of %s: %v", e.Key, err)
+	}
+}
