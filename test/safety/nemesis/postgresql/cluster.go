@@ -30,6 +30,9 @@ type cluster struct {
 	layout
 	programs string // the directory of PostgreSQL's programs
 	shared   string // the host's path of sandbox.SharedMount
+	imageDir string // holds the images of the state disks in a soak, and is "" otherwise
+
+	oldHosts map[string]bool // the hosts that have the last release
 }
 
 // hostPath returns the path of a file on a node's disk, whether or not the node is running.
@@ -109,11 +112,12 @@ func (c *cluster) saveLogs() error {
 	if text, readErr := os.ReadFile(filepath.Join(c.shared, "archive.log")); readErr == nil {
 		err = os.WriteFile(filepath.Join(dir, "archive.log"), text, 0o600)
 	}
-	for _, node := range c.Nodes() {
+	for _, node := range c.Sandbox.Nodes() {
 		status, _ := c.Sh(node, "timeout 10 pcs status --full; timeout 10 pcs history") // the node may be off
 		err = errors.Join(err, os.WriteFile(filepath.Join(dir, node+"-status.txt"), []byte(status), 0o600))
 		files, _ := filepath.Glob(c.hostPath(node, c.logs)) // the pattern is valid
-		files = append(files, c.DiskPath(node, "/var/log/gpcsd.log"), c.hostPath(node, agentDir, "postgresql.log"))
+		files = append(files, c.DiskPath(node, "/var/log/gpcsd.log"), c.DiskPath(node, "/var/log/gpcsd-qnetd.log"),
+			c.hostPath(node, agentDir, "postgresql.log"))
 		for _, file := range files {
 			if text, readErr := os.ReadFile(file); readErr == nil {
 				err = errors.Join(err, os.WriteFile(filepath.Join(dir, node+"-"+filepath.Base(file)), text, 0o600))

@@ -10,7 +10,6 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"gpcs/internal/agent/postgresql"
-	"gpcs/test/internal/failover"
 	"gpcs/test/testutil/wait"
 )
 
@@ -128,7 +127,7 @@ func isConnectionLimit(err error) bool {
 
 // commitAsApplication commits through the virtual IP, from outside the cluster and without privileges.
 func (r *run) commitAsApplication() error {
-	config, err := pgconn.ParseConfig("host=" + failover.VIP +
+	config, err := pgconn.ParseConfig("host=" + r.databaseIP() +
 		" port=5432 user=app password=app dbname=postgres sslmode=disable connect_timeout=2")
 	if err != nil {
 		return err

@@ -28,6 +28,14 @@ type run struct {
 	actions int // of the administrator
 	rounds  int
 
+	plays      map[string]int // the completed rounds of each scenario
+	recoveries []time.Duration
+
+	// These are used only in a pair.
+	addresses        addressWatch
+	tolerance        time.Duration
+	takesOverByLease bool
+
 	failures   []scenario // the selected singleFailures
 	savedCIBs  []string
 	snapshots  map[string]time.Time // when each node's snapshot was taken
@@ -42,26 +50,30 @@ type run struct {
 	err         error  // of the round's steps
 }
 
-// inject plays rounds until it has reached the number of steps, and has played each scenario.
-func (r *run) inject(scenarios []scenario) error {
+// inject plays rounds until it has reached the number of steps, and has played each scenario often enough.
+func (r *run) inject(scenarios []scenario) (err error) {
 	if r.isTuned() {
 		if err := r.takeBaseBackup(); err != nil {
 			return err
 		}
 	}
-	var times []time.Duration
+	defer func() { r.printCounts(err != nil) }()
+	began, each := time.Now(), max(r.each, 1)
+	if r.beginsWithRelease {
+		if err := r.upgradeUnderFaults(each); err != nil {
+			return fmt.Errorf("upgrade from the last release: %w", err)
+		}
+	}
+	isMissing := func(s scenario) bool { return r.plays[s.name] < each }
 	var order []int
-	for began := time.Now(); r.stepsDone() < r.steps || len(times) < len(scenarios); {
+	for len(scenarios) > 0 && r.stepsDone() < r.steps || slices.ContainsFunc(scenarios, isMissing) {
 		if len(order) == 0 {
 			order = r.random.Perm(len(scenarios))
 		}
-		s := scenarios[order[0]]
-		order = order[1:]
-		recovery, err := r.playRound(s)
-		if err != nil {
-			return fmt.Errorf("%s, after %d steps: %w", s.name, r.stepsDone(), err)
+		if err := r.playCounted(scenarios[order[0]]); err != nil {
+			return err
 		}
-		times = append(times, recovery.Round(100*time.Millisecond))
+		order = order[1:]
 		if r.timeLimit > 0 && time.Since(began) > r.timeLimit {
 			break
 		}
@@ -74,15 +86,38 @@ func (r *run) inject(scenarios []scenario) error {
 			r.report(r.VerifyHistory(node))
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(r.counts)) {
-		fmt.Printf("%5d %s\n", r.counts[name], name)
+	return nil
+}
+
+// playCounted plays a round, and records it for printCounts.
+func (r *run) playCounted(s scenario) error {
+	recovery, err := r.playRound(s)
+	if err != nil {
+		return fmt.Errorf("%s, after %d steps: %w", s.name, r.stepsDone(), err)
 	}
-	slices.Sort(times)
+	r.plays[s.name]++
+	r.recoveries = append(r.recoveries, recovery.Round(100*time.Millisecond))
+	return nil
+}
+
+func (r *run) printCounts(isAborted bool) {
+	for _, table := range []struct {
+		heading string
+		counts  map[string]int
+	}{{"Completed rounds", r.plays}, {"Faults", r.counts}} {
+		fmt.Println(table.heading + ":")
+		for _, name := range slices.Sorted(maps.Keys(table.counts)) {
+			fmt.Printf("%5d %s\n", table.counts[name], name)
+		}
+	}
+	times := slices.Sorted(slices.Values(r.recoveries))
+	if isAborted {
+		return
+	}
 	fmt.Printf("%d violations in %d steps (%d faults, %d actions of the administrator), %d rounds and %d commits\n",
 		len(r.violations), r.stepsDone(), r.faults, r.actions, len(times), len(r.clients.log()))
 	fmt.Printf("full redundancy after %v (median), %v at most; the nodes used %v of CPU time\n",
 		times[len(times)/2], times[len(times)-1], r.CPUTime().Round(time.Second))
-	return nil
 }
 
 // stepsDone counts the faults. With an administrator, it counts the actions, and the faults of a round as one step.
@@ -97,6 +132,9 @@ func (r *run) stepsDone() int {
 func (r *run) playRound(s scenario) (time.Duration, error) {
 	r.logf("== %s, with the primary %s, after %d steps", s.name, r.primary, r.stepsDone())
 	r.change, r.lastOff, r.permitted = "", "", permittedLoss{}
+	if r.isProtected {
+		r.check(r.readTiming())
+	}
 	if r.hasAdmin {
 		r.check(r.saveCIB())
 	} else if r.dropsWrites {
@@ -106,7 +144,11 @@ func (r *run) playRound(s scenario) (time.Duration, error) {
 	s.play(r)
 	r.rounds++
 	began := time.Now()
-	if err := errors.Join(r.err, r.recover(), r.ctx.Err()); err != nil {
+	err := errors.Join(r.err, r.recover(), r.ctx.Err())
+	if r.isProtected {
+		r.report(r.checkAddresses())
+	}
+	if err != nil {
 		return 0, err
 	}
 	recovery := time.Since(began)
@@ -162,6 +204,11 @@ func (r *run) recover() error {
 		}
 		if violation = errors.Join(violation, checkOneWriter(log)); violation != nil || r.ctx.Err() != nil {
 			return nil
+		}
+		if r.isProtected {
+			if err := r.checkPair(); err != nil {
+				return err
+			}
 		}
 		if r.primary, err = r.checkRedundancy(); err != nil {
 			return err

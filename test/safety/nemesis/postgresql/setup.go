@@ -25,7 +25,7 @@ func newCluster(o options) (_ *cluster, err error) {
 	if len(installed) == 0 {
 		return nil, errors.New("PostgreSQL is not installed; 'scripts/setup pg_ctlcluster' installs it")
 	}
-	c := &cluster{options: o, programs: cmp.Or(o.postgres, installed[len(installed)-1])}
+	c := &cluster{options: o, programs: cmp.Or(o.postgres, installed[len(installed)-1]), oldHosts: map[string]bool{}}
 	if c.layout, err = newLayout(cmp.Or(o.layoutName, plainLayout), c.programs); err != nil {
 		return nil, err
 	}
@@ -44,7 +44,7 @@ func newCluster(o options) (_ *cluster, err error) {
 		c.QnetdNode, mode = "node3", postgresql.IfPossible
 	}
 	c.mode = cmp.Or(c.mode, mode)
-	for _, step := range []func() error{c.createArchive, c.installNodes, c.createCluster, c.createResource} {
+	for _, step := range []func() error{c.createArchive, c.installNodes, c.installRelease, c.createCluster, c.createResource} {
 		if err := step(); err != nil {
 			return c, err
 		}
@@ -52,18 +52,36 @@ func newCluster(o options) (_ *cluster, err error) {
 	return c, nil
 }
 
-func (c *cluster) remove() error { return errors.Join(c.Down(), os.RemoveAll(c.shared)) }
+func (c *cluster) remove() error {
+	return errors.Join(c.Down(), os.RemoveAll(c.shared), os.RemoveAll(c.imageDir))
+}
 
 func (c *cluster) installNodes() error {
 	for _, node := range c.Nodes() {
 		if _, err := c.Sh(node, c.install); err != nil {
 			return err
 		}
-		if c.dropsWrites {
-			_, err := c.Kill(node)
-			if err = errors.Join(err, c.UseStateImage(node), c.Boot(node)); err != nil {
-				return err
-			}
+	}
+	if c.dropsWrites {
+		return c.useStateImages()
+	}
+	return nil
+}
+
+// useStateImages makes each host lose its unflushed writes in a power loss.
+func (c *cluster) useStateImages() (err error) {
+	if c.soakTime > 0 {
+		if c.imageDir, err = os.MkdirTemp("/var/tmp", "nemesis-disks-"); err != nil {
+			return err
+		}
+	}
+	for _, host := range c.Sandbox.Nodes() {
+		_, err := c.Kill(host)
+		if c.imageDir != "" {
+			err = errors.Join(err, c.putImageOnDisk(host))
+		}
+		if err = errors.Join(err, c.UseStateImage(host), c.Boot(host)); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -83,7 +101,10 @@ func (c *cluster) createCluster() error {
 		return err
 	}
 	if c.isProtected {
-		return c.configure("pcs cluster protect --fast --yes --witness " + c.QnetdNode + " -u hacluster -p " + sandbox.Password)
+		if err := c.protect(); err != nil {
+			return err
+		}
+		return c.Resources()
 	}
 	if err := c.FenceByBMC("", ""); err != nil {
 		return err
@@ -94,9 +115,12 @@ func (c *cluster) createCluster() error {
 
 func (c *cluster) createResource() error {
 	params := fmt.Sprintf(" bindir=%s synchronous=%s max_wal_keep=64MB", c.programs, c.mode)
-	if c.isTuned() {
-		return c.configure("pcs postgresql create "+resource+" ip="+failover.VIP+params,
-			"pcs resource meta "+resource+"-clone failure-timeout=10s")
+	create := "pcs postgresql create " + resource + " ip=" + c.databaseIP() + params
+	switch {
+	case c.isProtected && !c.hasAdmin:
+		return c.configure(create)
+	case c.isTuned():
+		return c.configure(create, "pcs resource meta "+resource+"-clone failure-timeout=10s")
 	}
 	return c.configure("pcs resource create " + resource + " ocf:gpcs:postgresql pgdata=" + disk + "/" + dataDir + params +
 		" promotable meta notify=true failure-timeout=10s --future")

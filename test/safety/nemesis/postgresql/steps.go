@@ -55,7 +55,7 @@ func (r *run) pause(limit time.Duration) { time.Sleep(time.Duration(r.random.Int
 // await waits for a condition that may never become true.
 func (r *run) await(limit time.Duration, isMet func() bool) bool {
 	return wait.Poll(limit, 2*time.Millisecond, func() error {
-		if !isMet() {
+		if r.ctx.Err() == nil && !isMet() {
 			return errors.New("not yet")
 		}
 		return nil
@@ -75,8 +75,8 @@ func (r *run) awaitWriter(limit time.Duration) (node string) {
 // takeoverTime is how long a scenario waits for a takeover that may be refused.
 const takeoverTime = 15 * time.Second
 
-// watchdogTime is how much longer the protected pair waits after the loss of a node, and after a boot.
-const watchdogTime = 30 * time.Second
+// watchdogTime is how much longer the protected pair can wait after the loss of a node, and after a boot.
+const watchdogTime = 45 * time.Second
 
 func (r *run) takeoverTime() time.Duration {
 	if r.isProtected {
@@ -127,11 +127,10 @@ func (r *run) partition(node string) {
 
 // freeze stops all processes of a node until the end of the round.
 func (r *run) freeze(node string) {
-	if r.Pause(node) == nil {
+	if r.isProtected {
+		r.pauseHost(node)
+	} else if r.Pause(node) == nil {
 		r.note("pause", node)
-		if r.isProtected {
-			r.try(node, "kill -CONT 1") // init emulates the watchdog
-		}
 		r.repairs = append(r.repairs, func() error {
 			_ = r.Resume(node) // it may have been fenced
 			return nil
