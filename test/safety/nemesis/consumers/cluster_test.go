@@ -89,7 +89,7 @@ func newCluster(t *testing.T, isPair bool) *cluster {
 	c.check(c.Form(failover.Layout{}))
 	options := "max_wal_keep=512MB"
 	if isPair {
-		c.sh("node1", "pcs cluster protect --fast --yes --witness "+c.outside+" -u hacluster -p "+sandbox.Password)
+		c.sh("node1", "pcs cluster protect --yes --witness "+c.outside+" -u hacluster -p "+sandbox.Password)
 		options += " synchronous=if-possible"
 	} else {
 		c.check(c.FenceByBMC("", ""))

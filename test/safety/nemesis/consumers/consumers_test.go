@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"gpcs/internal/sandbox"
 	"gpcs/internal/status/replication"
 	"gpcs/test/internal/dbclient"
 	"gpcs/test/internal/failover"
@@ -19,7 +18,7 @@ import (
 )
 
 var (
-	rounds   = flag.Int("rounds", 4, "number of failovers and switchovers")
+	rounds   = flag.Int("rounds", len(faults), "number of failovers and switchovers")
 	restores = flag.Int("restores", 1, "number of restores into the cluster")
 	seed     = flag.Uint64("seed", 1, "seed for the order of the faults, and for the times of the restores")
 	keeps    = flag.Bool("keep", false, "leave the sandbox running after a failure")
@@ -86,10 +85,12 @@ func play(t *testing.T, isPair bool) {
 	r.awaitRedundancy()
 	for round := range *rounds {
 		began, old := time.Now(), r.primary
-		fault := r.changePrimary(round)
+		time.Sleep(time.Duration(r.random.Int64N(int64(2 * time.Second)))) // to hit different phases of the monitors
+		fault := faults[(round+int(*seed))%len(faults)]
+		fault.inject(r, old)
 		r.awaitRedundancy()
 		r.checkSubscriber()
-		t.Logf("round %d: %s of %s; all standbys and consumers follow %s after %.0f s", round+1, fault, old, r.primary, time.Since(began).Seconds())
+		t.Logf("round %d: %s of %s; all standbys and consumers follow %s after %.0f s", round+1, fault.name, old, r.primary, time.Since(began).Seconds())
 		if round%10 == 2 {
 			r.sh(r.primary, asOwner("pgbackrest --stanza=db --type=diff backup"))
 		}
@@ -99,29 +100,6 @@ func play(t *testing.T, isPair bool) {
 	r.checkAllCopies()
 	t.Logf("%d acknowledged commits; pg_receivewal was beyond the fork %d times", len(r.writer.Acknowledged()), r.repairs)
 	r.checkRestores()
-}
-
-// changePrimary makes another node the primary, and brings the old one back.
-func (r *run) changePrimary(round int) (fault string) {
-	old := r.primary
-	time.Sleep(time.Duration(r.random.Int64N(int64(2 * time.Second)))) // to hit different phases of the monitors
-	switch fault = []string{"switchover", "power loss", "switchover", "partition"}[(round+int(*seed))%4]; fault {
-	case "switchover":
-		if output := r.sh(old, "pcs resource switchover db-clone 2>&1"); strings.Contains(output, "Warning") {
-			r.t.Errorf("the switchover warns:\n%s", output)
-		}
-		return fault
-	case "partition": // consumers on the old primary's side get WAL that no standby has
-		r.sh(old, fmt.Sprintf(`nft 'add table ip cut; add chain ip cut in { type filter hook input priority 0; };
-			add rule ip cut in ip saddr != %s tcp dport 5432 drop'`, sandbox.Address(len(r.Sandbox.Nodes()))))
-		r.sh(old, psql("set synchronous_commit = local; insert into filler select md5(g::text) from generate_series(1, 30000) g"))
-		fault = "power loss after a partition"
-	}
-	_, err := r.Kill(old)
-	r.check(err)
-	r.awaitWrite()
-	r.check(r.Boot(old))
-	return fault
 }
 
 func (r *run) awaitWrite() {
@@ -138,6 +116,7 @@ func (r *run) awaitWrite() {
 func (r *run) awaitRedundancy() {
 	isRepaired := false
 	r.await("full redundancy", func() error {
+		r.bootFencedNodes()
 		d, err := r.status()
 		if err != nil {
 			return err
