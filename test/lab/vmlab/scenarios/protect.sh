@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2154 # common.sh sets the variables
 # The steps of the scenarios protect-softdog and protect-watchdog. The tutorial's pair gets node3 as its witness. A
 # file system on a shared disk then shows which node writes.
+. "$here/image.sh"
 
 recovered() { must "both nodes are online, and one writes" within 300 eval 'one_is_writing && both_online node1'; }
 writing_node() { if is_writing node1; then echo node1; else echo node2; fi; }
@@ -15,9 +16,12 @@ poll_site() {
     done
 }
 
+install_postgresql() { install_in_image postgresql; }
+
 # protect_pair IDENTITY runs the tutorial and then "pcs cluster protect", which must choose a watchdog with that identity.
 protect_pair() {
-    boot_nodes 3
+    must "the image with PostgreSQL is built" derive_image postgresql install_postgresql
+    boot_nodes 3 postgresql
     setup_cluster
     must "the cluster starts without fencing" on node1 'pcs cluster start --all --wait=180; pcs cluster enable --all
         pcs property set stonith-enabled=false no-quorum-policy=ignore'
@@ -93,24 +97,109 @@ drill_fencing() {
     recovered
 }
 
-# change_timeouts shortens the timeout of the armed watchdogs, and restores it.
-change_timeouts() {
+# change_speed checks that --fast and --no-fast keep the scenario's own token, and the timeout of the watchdogs.
+change_speed() {
+    local option
     step "pcs cluster protect --fast and --no-fast"; mark
-    check "--fast succeeds" on node1 'pcs cluster protect --fast --yes'
-    check "both watchdogs have 8 s" on_both 'grep -qx 8 /sys/class/watchdog/watchdog0/timeout'
-    sleep 10 # longer than that timeout
-    check "--no-fast succeeds" on node1 'pcs cluster protect --no-fast --yes'
-    check "both watchdogs have 15 s" on_both 'grep -qx 15 /sys/class/watchdog/watchdog0/timeout'
+    for option in --fast --no-fast; do
+        check "$option succeeds" on node1 "pcs cluster protect $option --yes"
+        check "both nodes keep the token" on_both "grep -qx '[[:space:]]*token: $TOKEN' /etc/corosync/corosync.conf"
+        check "both watchdogs have 15 s" on_both 'grep -qx 15 /sys/class/watchdog/watchdog0/timeout'
+    done
     check "no node is reset and nothing moves" undisturbed
 }
 
+## PostgreSQL
+
+# sql NODE STATEMENT runs a statement through the node's local socket. The timeout sends no request to cancel, because
+# PostgreSQL acknowledges a commit whose wait for the standby is cancelled.
+sql() { on "$1" "cd /; runuser -u postgres -- timeout -s KILL 20 psql -XAtq -c \"$2\""; }
+is_primary() { [ "$(sql "$1" 'select pg_is_in_recovery()')" = f ]; }
+primary_node() { if is_primary node1; then echo node1; else echo node2; fi; }
+is_redundant() { on node1 'pcs postgresql status' | grep 'streaming, synchronous' && both_online node1 && settle node1; }
+reaches_primary() { on node3 "psql -XAtq postgresql://shop:secret@192.168.1.101/postgres?connect_timeout=5 -c 'create temporary table t ()'"; }
+
+# add_row NODE inserts a new row, and records its name if the node acknowledges the commit.
+add_row() {
+    local row=$1-$EPOCHREALTIME
+    sql "$1" "insert into rows values ('$row')" && echo "$row" >>"$work/rows"
+}
+
+has_all_rows() {
+    sql "$1" 'table rows' | sort | comm -13 - <(sort "$work/rows") >"$work/lost"
+    detail "$(wc -l <"$work/rows") rows acknowledged, $(wc -l <"$work/lost") of them missing on $1"
+    [ ! -s "$work/lost" ]
+}
+
+database_recovered() {
+    must "the database is redundant" within 600 is_redundant
+    check "no acknowledged row is missing" within 60 eval 'has_all_rows node1 && has_all_rows node2' || detail "$(cat "$work/lost")"
+}
+
+create_database() {
+    step "PostgreSQL"
+    on_both "echo 'host all all samenet scram-sha-256' | tee -a /etc/postgresql/*/main/pg_hba.conf"
+    must "node1 has a table" sql node1 "create role shop login password 'secret'; create table rows (name text)"
+    must "node1 has a row" add_row node1
+    LIMIT=900 must "the cluster takes it over" on node1 'pcs postgresql create db ip=192.168.1.101 --yes --wait=800'
+    database_recovered
+}
+
+# stop_clock NODE pauses a machine with its clocks and its watchdog, until its peer has acknowledged a row alone.
+stop_clock() {
+    vmlab qmp "$1" '{"execute": "stop"}'
+    must "$(peer_of "$1") acknowledges a row" within 240 add_row "$(peer_of "$1")"
+}
+
+# outdate_paused_node NODE powers the peer off before the node resumes. The node has noticed no pause, and gets the vote
+# of the witness. It must not acknowledge a row, because it lacks that of its peer.
+outdate_paused_node() {
+    local peer
+    peer=$(peer_of "$1")
+    step "$1 is paused with its clock stopped, and $peer takes over and loses its power; the primary is $(primary_node)"; mark
+    stop_clock "$1"
+    vmlab kill "$peer"
+    vmlab qmp "$1" '{"execute": "cont"}'
+    check "$1 acknowledges no row" not within 180 add_row "$1"
+    detail "$1: $(events_of "$1")"
+    vmlab boot "$peer"
+    database_recovered
+}
+
+# resume_replaced_primary leaves the new primary on. Clients must reach it, although the old one resumes with the address.
+resume_replaced_primary() {
+    local old new
+    old=$(primary_node); new=$(peer_of "$old")
+    step "the primary $old is paused with its clock stopped, and resumes after the takeover"; mark
+    stop_clock "$old"
+    vmlab qmp "$old" '{"execute": "cont"}'
+    check "$old acknowledges no row" not add_row "$old"
+    check "a client reaches a primary" within 60 reaches_primary
+    check "$new is still the primary" add_row "$new"
+    check "$new is not reset" untouched "$new"
+    vmlab wait "$old"
+    database_recovered
+}
+
+# pause_database comes before the file system is exposed to a pause, and stops it meanwhile.
+pause_database() {
+    must "the file system stops" on node1 'pcs resource disable data --wait=120'
+    create_database
+    resume_replaced_primary
+    outdate_paused_node "$(primary_node)"
+    outdate_paused_node "$(peer_of "$(primary_node)")"
+    must "the file system starts" on node1 'pcs resource enable data --wait=120'
+    recovered
+}
+
 inject_faults() {
-    change_timeouts
+    change_speed
     drill_fencing
     stop_in_maintenance "$(writing_node)"
     lose_witness
     cut_writer
     power_off_writer
+    pause_database
     pause_writer process # the pauses come last, because a late write can damage the file system
     pause_writer guest
 }
