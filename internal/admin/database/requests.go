@@ -154,8 +154,13 @@ func (d *Database) HasFailed(node string) bool {
 // Risk returns the reason why the agent refuses to promote a node, or to let the primary continue alone. It returns an
 // error if a forced promotion is unnecessary or impossible.
 func (d *Database) Risk(node string) (string, error) {
-	if s := d.Node(node).Status; s.State == postgresql.Primary && d.IsHeldUpByWitness(s.Witness) {
-		return d.DescribeWitness(node, s.Witness), nil
+	own := d.Node(node).Status
+	if own.State == postgresql.Primary && d.IsHeldUpByWitness(own.Witness) {
+		return d.DescribeWitness(node, own.Witness), nil
+	}
+	needsWitness := own.State == postgresql.Primary && own.Witness != "" && d.Record.Nonce != ""
+	if peers := d.Peers(node); needsWitness && len(peers) == 1 && d.Node(peers[0]).Unclean {
+		return "", fmt.Errorf("%s has not been fenced yet. Try again afterwards", peers[0])
 	}
 	for _, n := range d.Nodes {
 		switch {

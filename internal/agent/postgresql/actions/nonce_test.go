@@ -153,7 +153,11 @@ func TestNonce_WitnessProblemBlocksUntilForced(t *testing.T) {
 					}
 					w.lose(w.peerOf(n))
 					w.requireNoCommit(30 * time.Second)
-					w.requireNote(n, "so it cannot confirm that "+w.peerOf(n).name+" has not continued")
+					if n != a {
+						w.requireNote(n, "so it cannot confirm that a has not continued")
+					} else if s := a.status(); s.Witness != problem || s.Note != "" {
+						w.failf("the status of a is %q, want the problem %q and no note", s, problem)
+					}
 					w.isForcing = true
 					w.request(n, postgresql.ForcePromotion(w.recorded))
 					if w.requireCommit(); n == a { // the scheduler has already planned the promotion of b, which fails

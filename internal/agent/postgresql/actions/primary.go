@@ -118,7 +118,10 @@ func (i *instance) manageStandbys(ctx context.Context, v *view, state server.Pri
 		status.FullSinceMS = i.fullSince(state)
 		in = i.inspectRunning(ctx, v, state.Live)
 		status.Slots, problem = i.tendPrimarySlots(ctx, v, state)
-		problem = errors.Join(problem, i.adaptStandbys(ctx, v, state))
+		// Status.Witness already says why the witness refuses, and a note would blame the server.
+		if err := i.adaptStandbys(ctx, v, state); !errors.Is(err, errNoSwap) || status.Witness == "" {
+			problem = errors.Join(problem, err)
+		}
 		problem = errors.Join(problem, i.server.Settings.Reassert(state.Live))
 		problem = errors.Join(problem, i.dropSlots(ctx, v, state))
 		if err := i.confirmPosition(ctx, v, state); errors.Is(err, errInvariant) {
