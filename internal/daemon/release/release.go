@@ -210,8 +210,11 @@ func (a *Announcer) wanted(doc *cib.Document) []string {
 // announce makes ids the announcement and then the promise.
 func (a *Announcer) announce(ctx context.Context, ids []string) {
 	c := a.opts.Cluster
-	if !c.HoldsLease() {
-		return // the other nodes may be acting on the announcement that they have
+	switch s := c.CachedState(); {
+	case !c.HoldsLease(): // the other nodes may be acting on the announcement that they have
+		return
+	case s.View == nil: // the lease is inherited and may end before the first view, so a new promise would only kill resources
+		return
 	}
 	if !a.promise.extend(ids) {
 		ids = nil

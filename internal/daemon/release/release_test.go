@@ -191,7 +191,9 @@ func TestAnnouncer_ChangesNothingWithoutLease(t *testing.T) {
 		a := n.start()
 		n.lacksLease = true
 		n.expect("before the first lease", "", "")
-		n.lacksLease = false
+		n.lacksLease, n.state.View = false, nil
+		n.expect("with an inherited lease", "", "")
+		n.setPeerOnline(true)
 		n.expect("with the lease", allAnnounced, allPromised)
 		n.lacksLease = true
 		a.Retract(t.Context())
