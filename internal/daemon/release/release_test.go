@@ -57,7 +57,7 @@ func newTestNode(t *testing.T, properties ...string) *testNode {
 }
 
 // leaseProperties make the resources without data releasable.
-var leaseProperties = []string{"takeover=lease", "stateless-requires=quorum"}
+var leaseProperties = []string{"takeover=lease"}
 
 func (n *testNode) setPeerOnline(isOnline bool) {
 	n.state.Open = true

@@ -25,6 +25,7 @@ func TestJudgeOwnFencing(t *testing.T) {
 		"a member got a false success":      {"20-3", "", joined, Survived},
 		"its watchdog did not fire":         {"20-3", waited, joined, MissedReset},
 		"the same without resources":        {"20-3", waited, lrm.RecordState{MembershipID: "20-3"}, Survived},
+		"the same after a release":          {"20-3", waited, lrm.RecordState{MembershipID: "20-3", HasKilled: true}, MissedReset},
 		"its watchdog has reset it":         {"10-1", waited, joined, NotFenced},
 		"a member was cut off":              {"20-3", cutOff, joined, CutOff},
 		"an earlier daemon was cut off":     {"10-1", cutOff, inherited, CutOff},

@@ -36,7 +36,7 @@ func runSite(t *testing.T, script func(*site)) {
 		r.pcs(r.a, "resource defaults update resource-stickiness=100")
 		r.pcs(r.a, "resource group add site vip")
 		r.pcs(r.a, "resource create web ocf:heartbeat:nginx op monitor interval=10s --group site")
-		r.pcs(r.a, "property set takeover=lease stateless-requires=quorum")
+		r.pcs(r.a, "property set takeover=lease")
 		s.awaitServer(r.a)
 		time.Sleep(5 * time.Second)
 		s.expectAnnouncement(r.a, "vip web")

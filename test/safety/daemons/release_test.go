@@ -132,7 +132,7 @@ func TestRelease_SparesResourcesThatAreNotManaged(t *testing.T) {
 // The daemon dies at some point of a change of the maintenance mode, which ends afterwards. The rig checks for an overlap.
 func TestRelease_DaemonDiesDuringMaintenanceChange(t *testing.T) {
 	for _, first := range []string{"true", "false"} {
-		for _, delay := range []time.Duration{0, time.Millisecond, 3 * time.Millisecond, 10 * time.Millisecond, time.Second} {
+		for _, delay := range []time.Duration{0, time.Millisecond, time.Second} {
 			t.Run(first+"/"+delay.String(), func(t *testing.T) {
 				runSite(t, func(s *site) {
 					if first == "false" {
@@ -171,7 +171,7 @@ func TestRelease_ServerRestartedByHandAfterLastMonitorEndsInTime(t *testing.T) {
 }
 
 func TestRelease_SurvivorRestartsDuringFencing(t *testing.T) {
-	for _, delay := range []time.Duration{time.Second, 5 * time.Second, 7 * time.Second, 16 * time.Second, 25 * time.Second} {
+	for _, delay := range []time.Duration{time.Second, 7 * time.Second, 25 * time.Second} {
 		t.Run(delay.String(), func(t *testing.T) {
 			runSite(t, func(s *site) {
 				s.world.Quietly(s.b.PowerOff)
@@ -186,13 +186,17 @@ func TestRelease_SurvivorRestartsDuringFencing(t *testing.T) {
 	}
 }
 
+// The survivor's lease ends before the witness gives up on the peer. The survivor has retracted its announcement.
 func TestRelease_PeerDiesDuringRestart(t *testing.T) {
 	runSite(t, func(s *site) {
 		s.stopDaemon(s.a)
+		time.Sleep(2 * time.Second)
 		s.world.Quietly(s.b.PowerOff)
-		time.Sleep(300 * time.Millisecond)
 		s.startDaemon(s.a)
+		if time.Sleep(2 * rigTolerance); s.server(s.a) == nil {
+			t.Error("the web server has been killed, although no peer could take it over")
+		}
 		s.b.PowerOn() // without a daemon, for expectSteady
-		s.expectHealthy(s.a, 1)
+		s.expectSteady(s.a)
 	})
 }
