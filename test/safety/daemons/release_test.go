@@ -1,6 +1,7 @@
 package daemons
 
 import (
+	"strings"
 	"testing"
 	"time"
 )
@@ -193,10 +194,12 @@ func TestRelease_PeerDiesDuringRestart(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		s.world.Quietly(s.b.PowerOff)
 		s.startDaemon(s.a)
-		if time.Sleep(2 * rigTolerance); s.server(s.a) == nil {
-			t.Error("the web server has been killed, although no peer could take it over")
-		}
 		s.b.PowerOn() // without a daemon, for expectSteady
 		s.expectSteady(s.a)
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if log := s.log.String(); !strings.Contains(log, "membership lease lost") || strings.Contains(log, "killed the resources") {
+			s.t.Error("want the lease to end without a kill, because no peer could take over")
+		}
 	})
 }
