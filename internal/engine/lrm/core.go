@@ -116,7 +116,9 @@ func (c *Core) Do(now Now, op ophistory.Op) (int, []Effect) {
 		c.cancelRecurring(r, func(t *recurring) bool { return t.is(op.CancelTarget(), op.IntervalMS) })
 		c.report(j.successWithoutAgent(now))
 	case op.IntervalMS > 0 && r.needsKilledResource(op):
-		c.report(cancelledResult(op, j.callID))
+		// beginJob cancels it after the stop. The DC would order it again at once until it has the result of that stop.
+		j.isRefused = true
+		c.schedule(now, noDelay, r, j)
 	case op.IntervalMS > 0:
 		c.addRecurring(now, r, j)
 	default:

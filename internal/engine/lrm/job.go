@@ -29,6 +29,8 @@ type job struct {
 	notificationID string
 	restore        []string // the items of the RestoreAttr that has been removed from op
 
+	// isRefused is true for a recurring operation of a killed resource. The job only reports it as cancelled.
+	isRefused bool
 	// isSilent is true if the outcome is discarded; see resumeMonitors.
 	isSilent bool
 	// adopted is true if an earlier daemon started the agent. Only Restore creates such a job, and never queues it.

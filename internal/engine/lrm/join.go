@@ -294,7 +294,7 @@ func (c *Core) pendingJob(r *resource) (latest *job) {
 	}
 	consider := func(j *job) {
 		// An unkillable job already has its result.
-		isPending := j.recurring == nil && j.op.RecordsPending() && !j.unkillable
+		isPending := j.recurring == nil && j.op.RecordsPending() && !j.unkillable && !j.isRefused
 		if isPending && (latest == nil || j.callID > latest.callID) {
 			latest = j
 		}

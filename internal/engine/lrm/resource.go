@@ -93,6 +93,10 @@ func (c *Core) runNext(now Now, r *resource) {
 
 // beginJob starts the agent of a job, or completes the job if it needs no agent or must not run.
 func (c *Core) beginJob(now Now, r *resource, j *job) {
+	if j.isRefused {
+		c.report(cancelledResult(j.op, j.callID))
+		return
+	}
 	j.began = now
 	c.takeRestoreRequest(r, j)
 	if ophistory.Activates(j.op.Operation) && j.hasOutlivedLease(now) {
