@@ -213,8 +213,8 @@ func (a *Announcer) announce(ctx context.Context, ids []string) {
 	switch s := c.CachedState(); {
 	case !c.HoldsLease(): // the other nodes may be acting on the announcement that they have
 		return
-	case s.View == nil: // the lease is inherited and may end before the first view, so a new promise would only kill resources
-		return
+	case len(ids) > 0 && (s.View == nil || !s.View.Quorum.Quorate):
+		return // the lease is left from an earlier view and may soon end, so a new promise would only kill resources
 	}
 	if !a.promise.extend(ids) {
 		ids = nil
