@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/sandbox"
 	"gpcs/test/internal/failover"
 	"gpcs/test/testutil/tier"
+	"gpcs/test/testutil/wait"
 )
 
 // A primary with many sessions is partitioned, and later paused, for longer than its lease. Each time, it kills its server without
@@ -74,14 +75,18 @@ func TestRelease_PrimaryIsKilledAndReturnsAsStandby(t *testing.T) {
 	}
 }
 
-// Without the watchdog process's check, the node would keep the address until its watchdog fires.
-func TestRelease_HungDaemonNeverLeavesTwoOwners(t *testing.T) {
+// Without the watchdog process's check, the node would keep serving until its watchdog fires.
+func TestRelease_HungDaemonIsResetBeforeTakeover(t *testing.T) {
 	tier.Full(t)
 	p := newProtectedPair(t)
-	owners := watchOwners(t, p.Cluster)
-	p.takeOver(true, p.running("kill -STOP $(pgrep -xo gpcsd)"))
-	events, err := owners.Stop()
-	if _, twice := failover.HeldTwice(events); err != nil || twice {
-		t.Errorf("want one owner of the virtual IP at a time: %+v, %v", events, err)
+	sh(t, p.Cluster, p.active, "kill -STOP $(pgrep -xo gpcsd)")
+	if err := wait.Poll(time.Minute, 10*time.Millisecond, func() error {
+		_, err := p.Sh(p.other, "ip -o address | grep -F "+failover.VIP)
+		return err
+	}); err != nil {
+		t.Fatal(err)
+	}
+	if state, err := p.Sandbox.State(p.active); err != nil || state != sandbox.Off {
+		t.Errorf("%s is %s, %v when its peer adds the virtual IP, want it off", p.active, state, err)
 	}
 }
