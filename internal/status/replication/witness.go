@@ -66,6 +66,10 @@ func (r *reader) checkWitness() {
 	case problem == postgresql.WitnessUnsupported:
 		p.Kind = WitnessUnsupported
 	}
+	if r.cluster.IsHeldUpByWitness(problem) {
+		p.Steps = append(p.Steps, fmt.Sprintf("only if the other node is lost for good, give up any commits that only it has: "+
+			"pcs postgresql promote %s %s --accept-data-loss", r.db.ID, r.db.Primary))
+	}
 	r.report(p)
 }
 
