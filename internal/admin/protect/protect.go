@@ -38,6 +38,8 @@ type Witness struct {
 	Name    string // empty if there is none
 	Address string // for corosync.conf
 	IsKnown bool   // this node has a token for it
+	// IsReinstalled is true if the host has another certificate than at the last login, or rejects the token of that login.
+	IsReinstalled bool
 }
 
 // Facts is the input of Decide.

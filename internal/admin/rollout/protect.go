@@ -46,15 +46,25 @@ func explainOldRelease(t *client.Target, err error) error {
 }
 
 // Witness describes the host with the given name or address, which may be empty.
-func (e *Env) Witness(host string) protect.Witness {
+func (e *Env) Witness(ctx context.Context, host string) protect.Witness {
 	w := protect.Witness{Name: host, Address: host}
 	if server, _ := e.QnetdServer(host); server != nil {
-		w.IsKnown = true
+		w.IsReinstalled = rejectsCredentials(ctx, server)
+		w.IsKnown = !w.IsReinstalled
 		if dests := e.Known.Hosts[server.Name].Dests; len(dests) > 0 {
 			w.Address = dests[0].Addr // the nodes may be unable to resolve the name
 		}
 	}
 	return w
+}
+
+// rejectsCredentials reports whether a known host has another certificate now, or no longer accepts this node's token.
+func rejectsCredentials(ctx context.Context, host *client.Target) bool {
+	ctx, cancel := context.WithTimeout(ctx, stateTimeout)
+	defer cancel()
+	_, err := host.State(ctx)
+	f, failed := errors.AsType[*client.Failure](err)
+	return failed && (f.Layer == client.LayerPin || f.Layer == client.LayerToken)
 }
 
 // Protect returns the plan for the steps of protect.Decide. others implements the steps that do not act on nodes. No completed step is
@@ -92,7 +102,7 @@ func (e *Env) protectionStep(ctx context.Context, f protect.Facts, s protect.Ste
 	case protect.SetToken:
 		return e.changeTiming(ctx, s.Hosts, f.Speed.SetToken)
 	}
-	next, err := protect.WithWitness(f.Nodes[0].Corosync, f.Witness.Address)
+	next, err := f.Witness.ApplyTo(f.Nodes[0].Corosync)
 	if err != nil {
 		return err
 	}
@@ -102,8 +112,7 @@ func (e *Env) protectionStep(ctx context.Context, f protect.Facts, s protect.Ste
 		if err := e.Conclude(unknown); err != nil {
 			return err
 		}
-		request := api.WitnessRequest{Cluster: next.ClusterName(),
-			MayBeConnected: slices.ContainsFunc(f.Nodes, func(n protect.Node) bool { return n.State.Device != nil })}
+		request := api.WitnessRequest{Cluster: next.ClusterName(), MayBeConnected: slices.ContainsFunc(f.Nodes, f.Witness.IsUsedBy)}
 		return explainOldRelease(server, server.SetUpWitness(ctx, request))
 	case protect.TestWitness:
 		return e.onEach(ctx, s.Hosts, func(ctx context.Context, t *client.Target) error {

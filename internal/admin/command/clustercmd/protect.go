@@ -66,7 +66,8 @@ func (r Protect) Run(ctx context.Context, env command.Env) error {
 	}
 	return env.RunRollout(ctx, func(e *rollout.Env) (*rollout.Plan, error) {
 		p := e.Protect(facts, plan.Steps, map[protect.Kind]func(context.Context) error{
-			protect.LogIn: func(ctx context.Context) error { return logInAndReload(ctx, env, e, login) },
+			protect.LogIn:       func(ctx context.Context) error { return logInAndReload(ctx, env, e, login) },
+			protect.RenewNonces: func(ctx context.Context) error { return awaitNonces(ctx, env, e) },
 			protect.RestorePolicy: func(ctx context.Context) error {
 				return env.EditCIB(ctx, func(doc *cib.Document) report.List { return notProtected(protect.RemoveQuorumPolicy(doc, env.Clock())) })
 			},
@@ -88,7 +89,7 @@ func (r Protect) Run(ctx context.Context, env command.Env) error {
 func (Protect) AffectsResources() bool { return false }
 
 func (r Protect) gather(ctx context.Context, env command.Env, e *rollout.Env) (f protect.Facts, err error) {
-	f = protect.Facts{Now: env.Clock(), Witness: e.Witness(r.Witness), WatchdogTimeout: r.WatchdogTimeout}
+	f = protect.Facts{Now: env.Clock(), Witness: e.Witness(ctx, r.Witness), WatchdogTimeout: r.WatchdogTimeout}
 	switch {
 	case r.Fast:
 		f.Speed = protect.Fast
@@ -141,6 +142,11 @@ func (r Protect) login(env command.Env, plan protect.Plan) (login rollout.Login,
 
 // logInAndReload logs in to hosts, and gives e their tokens.
 func logInAndReload(ctx context.Context, env command.Env, e *rollout.Env, login rollout.Login) error {
+	for name := range login.Hosts {
+		if known, ok := e.Known.Hosts[name]; ok { // a reinstalled host keeps the address that "pcs host auth" has stored
+			login.Hosts[name] = auth.Host{Dests: known.Dests}
+		}
+	}
 	if err := e.LogIn(ctx, LocalCluster(env), login); err != nil {
 		return err
 	}
