@@ -41,6 +41,9 @@ type ownLease struct {
 	// acquireBy is the deadline for acquiring a lease in the installed quorate view, or 0. enterView sets it, and Check
 	// clears it when it returns Acquired or Lost.
 	acquireBy time.Duration
+	// wasRevoked is set by SetTerms when it revokes a held lease, and cleared by the next Check. The node may install
+	// another view before then, which must not continue that lease.
+	wasRevoked bool
 	// lastCheck is the time of the last Check. A gap of one tolerance means that this node has stalled.
 	lastCheck time.Duration
 
@@ -137,10 +140,12 @@ func (h *Holder) Held() bool { return h.held }
 func (h *Holder) Check(now time.Duration, responsive bool) Change {
 	stalled := h.lastCheck != 0 && now-h.lastCheck >= h.tolerance
 	h.lastCheck = now
+	isRevoked := h.terms.Revoked || h.wasRevoked
+	h.wasRevoked = false
 
 	var until time.Duration // stays 0 if this node may not have a lease
 	switch {
-	case !responsive, h.terms.Revoked:
+	case !responsive, isRevoked:
 	case h.held && h.isOnlyNode():
 		until = now + h.tolerance
 	case h.held && stalled: // the peers may have excluded this node meanwhile

@@ -76,6 +76,7 @@ func (h *Holder) Terms() *membership.LeaseTerms { return &h.terms }
 func (h *Holder) SetTerms(t membership.LeaseTerms, now time.Duration) (urgent bool) {
 	old := h.terms
 	h.terms = t
+	h.wasRevoked = h.wasRevoked || (t.Revoked && h.held)
 	switch {
 	case dropsQuorumRule(&old, &t):
 		h.ruleDroppedAt = now

@@ -259,6 +259,19 @@ func TestHolder_ReportsLeasesOfFormerQuorums(t *testing.T) {
 	}
 }
 
+func TestHolder_RevocationOutlastsNextView(t *testing.T) {
+	excluded := terms(5, 3, 1, 2, 3)
+	h := holder(excluded)
+	h.Receive(peer(2), grant(5), start)
+	wantChange(t, h, start, Acquired)
+	excluded.Revoked = true
+	h.SetTerms(excluded, start)
+	h.SetTerms(terms(7, 3, 1, 2, 3), start)
+	wantChange(t, h, start+ms, Lost)
+	h.SetTerms(terms(8, 3, 1, 2, 3), start+2*ms)
+	wantChange(t, h, start+2*ms, Acquired)
+}
+
 func TestHolder_ExclusiveVoteSavesSecondTolerance(t *testing.T) {
 	for _, tc := range []struct {
 		name       string

@@ -23,6 +23,8 @@ type Core struct {
 	// view is the view that was installed last. Only enter sets it, and always to a higher ballot. It is nil only
 	// before the first view.
 	view *View
+	// lastQuorateBallot is the ballot of the last quorate view that this daemon has installed, or zero. Only enter sets it.
+	lastQuorateBallot Ballot
 	// phase is the state of the installed view on this node. If it is not closed, view is not nil and
 	// has the promised ballot.
 	phase viewPhase

@@ -58,9 +58,33 @@ func (c *Core) LeaseTerms() LeaseTerms {
 		Memory:        c.memory,
 		VoteChange:    c.voteChange,
 		DeviceRefused: c.device.Refused,
-		// Without a majority, as under two_node, another quorate view does not prove that this one has lost.
-		Revoked: c.view != nil && c.view.Quorum.Majority && c.excludedByPeer(),
+		Revoked:       c.isRevoked(),
 	}
+}
+
+// isRevoked returns LeaseTerms.Revoked.
+func (c *Core) isRevoked() bool {
+	switch {
+	case c.view != nil && c.view.Quorum.Majority:
+		return c.excludedByPeer()
+	case c.hadQuorum():
+		return false // as under two_node, another quorate view does not prove that this one has lost
+	}
+	// A resumed node of a pair forms a view of its own as soon as its peer drops it, before the peer's hello arrives.
+	// Its lease continues in that view, as an inherited lease does before the first one.
+	isPairWithDevice := c.hasDevice() && len(c.cfg.Nodes) == 2
+	mayHoldLease := !c.isolated && (!c.lastQuorateBallot.IsZero() || c.cfg.LeaseTicks > 0)
+	return isPairWithDevice && mayHoldLease && c.replacedByPeer()
+}
+
+// replacedByPeer reports whether the peer has quorum alone, in a view that is later than this node's last quorate view.
+func (c *Core) replacedByPeer() bool {
+	for p := range c.reachablePeers() {
+		if h := p.hello; h != nil && h.Quorate && h.Size == 1 && h.Ballot.Compare(c.lastQuorateBallot) > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // setLease records that this node acquired or lost its lease. Losing the lease closes a quorate view, because the lease

@@ -37,3 +37,32 @@ func TestLeaseTerms_LaterViewOfOtherNodesRevokesLease(t *testing.T) {
 		})
 	}
 }
+
+// Node 2 is paused with a stopped clock. It resumes, loses its peer and forms views of its own before it hears that peer.
+func TestLeaseTerms_PeerThatIsQuorateAloneRevokesLeaseInPair(t *testing.T) {
+	for _, state := range []string{"held", "away"} {
+		s := newTestCluster(t, &datadriven.TestData{CmdArgs: []datadriven.CmdArg{
+			{Key: "nodes", Vals: []string{"2"}}, {Key: "device_votes", Vals: []string{"1"}}}})
+		s.start(1)
+		s.start(2)
+		s.deliver()
+		s.device(2, "held")
+		s.link(1, 2, false)
+		s.device(2, state)
+		s.device(1, "on")
+		s.deliver()
+		survivor, paused := s.cores[1], s.cores[2]
+		if !survivor.View().Quorum.Quorate || paused.View().Quorum.Quorate || paused.LeaseTerms().Revoked {
+			t.Fatalf("%s: views = %v and %v, want only the first one to be quorate", state, survivor.View(), paused.View())
+		}
+
+		paused.Step(Reach{s.self[1], true})
+		survivor.Step(Reach{s.self[2], true})
+		paused.Step(Receive{From: s.self[1], Message: new(survivor.hello())})
+		survivor.Step(Receive{From: s.self[2], Message: new(paused.hello())})
+		if !paused.LeaseTerms().Revoked || survivor.LeaseTerms().Revoked {
+			t.Errorf("%s: Revoked = %t on the paused node and %t on its peer, want true and false",
+				state, paused.LeaseTerms().Revoked, survivor.LeaseTerms().Revoked)
+		}
+	}
+}

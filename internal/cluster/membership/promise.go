@@ -108,6 +108,9 @@ func (c *Core) hasPromiseLapsed() bool {
 // checkEntry must have accepted v.
 func (c *Core) enter(v *View, document []byte) {
 	c.view = v
+	if v.Quorum.Quorate {
+		c.lastQuorateBallot = v.Ballot
+	}
 	c.phase = phaseInstalled
 	c.memory = v.Quorum.Memory
 	c.updateVoteChange()
