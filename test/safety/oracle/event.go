@@ -25,6 +25,11 @@ type Event struct {
 	// Tolerated is the longest silence that the cluster must tolerate. In a Fault, it replaces a higher Cluster.Tolerated.
 	Tolerated time.Duration `json:"tolerated,omitempty"`
 
+	// StopsClock is true in a Pause that stops the machine's clocks and its watchdog. LongestLease, in the Resume after
+	// such a pause, is the longest time for which the node can renew its lease without its peers and the qnetd server.
+	StopsClock   bool          `json:"stops_clock,omitempty"`
+	LongestLease time.Duration `json:"longest_lease,omitempty"`
+
 	// Began is when a client sent its request. At is when it got the response, or gave up.
 	Began   time.Duration `json:"began,omitempty"`
 	Outcome Outcome       `json:"outcome,omitempty"`
@@ -56,6 +61,9 @@ const (
 	StorageOn  Kind = "storage-on"
 	DaemonDown Kind = "daemon-down" // gpcsd on Node is dead or paused
 	DaemonUp   Kind = "daemon-up"
+	Pause      Kind = "pause" // the machine Node is paused, with its resources; see pauses.go
+	Resume     Kind = "resume"
+	Exchange   Kind = "exchange" // since its Resume, Node has heard from a peer that has quorum without it
 )
 
 // What the test does.
@@ -120,6 +128,10 @@ type Cluster struct {
 	Reaction time.Duration `json:"reaction,omitempty"`
 	// StopTime, if not 0, is how long any other resource may stay on two nodes without fencing, while both daemons run.
 	StopTime time.Duration `json:"stop_time,omitempty"`
+	// Guard is the time from the end of a lease to the release of the resources, and ResetTime that to the reset by the
+	// watchdog. They matter only after a Pause.
+	Guard     time.Duration `json:"guard,omitempty"`
+	ResetTime time.Duration `json:"reset_time,omitempty"`
 }
 
 // Resource describes a resource, or the promoted role of one.
@@ -129,6 +141,8 @@ type Resource struct {
 	IsExclusive bool `json:"exclusive,omitempty"`
 	// IsAddress is true for a built-in virtual IP.
 	IsAddress bool `json:"address,omitempty"`
+	// IsReleased is true if a node gives the resource up with its lease, so that its peer does not wait for the fencing.
+	IsReleased bool `json:"released,omitempty"`
 	// After lists the resources that must stop only after this one, and With those on whose placement it depends.
 	After []string `json:"after,omitempty"`
 	With  []string `json:"with,omitempty"`

@@ -15,7 +15,7 @@ func parse(t *testing.T, c Cluster, script string) []Event {
 	c.Members, c.Tolerated, c.Recovery, c.Reaction = []string{"n1", "n2", "n3"}, 5*time.Second, time.Minute, time.Second
 	role := Promoted("db")
 	events := []Event{{Kind: Setup, Cluster: &c}, {Kind: Config, Resources: []Resource{{Name: "db"}, {Name: role, IsExclusive: true},
-		{Name: "ip", IsExclusive: true, IsAddress: true, After: []string{role}, With: []string{role}},
+		{Name: "ip", IsExclusive: true, IsAddress: true, IsReleased: true, After: []string{role}, With: []string{role}},
 		{Name: "web", IsExclusive: true, After: []string{"ip"}, With: []string{"ip"}}, {Name: "solo", IsExclusive: true, Guest: "guest"}}}}
 	const start = "0 active n1 db; 0 active n2 db; 0 active n1 db/promoted; 0 active n1 ip; 0 active n1 web; 0 active n2 solo; 0 rest;"
 	for line := range strings.SplitSeq(start+script, ";") {
@@ -53,6 +53,8 @@ func parse(t *testing.T, c Cluster, script string) []Event {
 			e.Name = map[string]string{"alert": AlertPrefix}[words[2]] + words[3]
 		case DaemonDown:
 			e.Name = words[3]
+		case Pause, Resume:
+			e.StopsClock, e.LongestLease = words[3] == "stopped", 6*time.Second
 		case Waiver:
 			e.Resource = words[2]
 		}
@@ -70,6 +72,9 @@ func rulesOf(violations []Violation) (rules []Rule) {
 
 func TestJudge(t *testing.T) {
 	fenced, unfenced := Cluster{Fencing: true}, Cluster{}
+	pair := Cluster{Fencing: true, Guard: time.Second, ResetTime: 15 * time.Second}
+	const paused, frozen = "1 pause n1; 9 active n2 ip; 20 resume n1;", "1 pause n1 stopped; 9 active n2 ip; 20 resume n1;"
+	const frozenWeb = "1 pause n1 stopped; 9 active n2 web; 20 resume n1;"
 	const longCut = "1 fault silence n1,n2; 20 fault-end n1,n2;"
 	for name, c := range map[string]struct {
 		Cluster
@@ -95,6 +100,21 @@ func TestJudge(t *testing.T) {
 		"address in a split brain":         {Cluster{MaySplit: true}, "1 fault silence n1; 9 active n2 ip", ""},
 		"address is removed in time":       {unfenced, "1 fault silence n1; 1 daemon-down n1; 9 active n2 ip; 10 daemon-up n1; 10.5 inactive n1 ip", ""},
 		"address is removed late":          {unfenced, "1 fault silence n1; 1 daemon-down n1; 9 active n2 ip; 10 daemon-up n1; 12 inactive n1 ip", ActiveTwice},
+
+		"release after a pause":            {pair, paused + "21 inactive n1 ip", ""},
+		"late release after a pause":       {pair, paused + "21.1 inactive n1 ip", ActiveTwice},
+		"overlap without a pause":          {pair, "1 daemon-down n1; 9 active n2 ip", ActiveTwice},
+		"overlap long after a pause":       {pair, "1 pause n1 stopped; 2 resume n1; 4.1 active n2 ip", ActiveTwice},
+		"pause of a third node":            {pair, "1 pause n3; 9 active n2 ip", ActiveTwice},
+		"data in a pause":                  {pair, "1 pause n1; 9 active n2 web", ActiveTwice},
+		"release after a stopped clock":    {pair, frozen + "27 inactive n1 ip", ""},
+		"late release by a stopped clock":  {pair, frozen + "27.1 inactive n1 ip", ActiveTwice},
+		"release after an exchange":        {pair, frozen + "21 exchange n1; 22 inactive n1 ip", ""},
+		"late release after an exchange":   {pair, frozen + "21 exchange n1; 22.1 inactive n1 ip", ActiveTwice},
+		"second pause delays the release":  {pair, frozen + "21 pause n1 stopped; 22 resume n1; 28 inactive n1 ip", ""},
+		"second pause after the deadline":  {pair, frozen + "28 pause n1 stopped", ActiveTwice},
+		"reset after a stopped clock":      {pair, frozenWeb + "42 power-off n1", ""},
+		"late reset after a stopped clock": {pair, frozenWeb + "42.1 power-off n1", ActiveTwice},
 
 		"kept change":       {fenced, "1 change kept a; 2 stored a", ""},
 		"lost change":       {fenced, "1 change kept a; 2 stored - a", LostChange},

@@ -82,6 +82,8 @@ func (o *overlaps) isPermitted(s *state, pair [2]instance, now time.Duration) bo
 	switch {
 	case slices.Contains(o.waived, "") || slices.Contains(o.waived, resource):
 		return true
+	case o.isExplainedByPause(s, pair, now):
+		return true
 	case s.cluster.Fencing || !o.hasSevereFault:
 		return false
 	case s.cluster.MaySplit || !s.resources[resource].IsAddress && s.cluster.StopTime == 0:

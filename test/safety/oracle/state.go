@@ -24,6 +24,7 @@ type nodeState struct {
 	wasFenced     bool // since its boot
 	// leftAt and joinedAt are when cluster services were last stopped and started. daemonUpAt is when gpcsd last resumed.
 	leftAt, joinedAt, daemonUpAt time.Duration
+	pauses                       pauses
 }
 
 func (s *state) node(name string) *nodeState {
@@ -54,6 +55,7 @@ func (s *state) add(e Event) {
 		if !n.hasLeft {
 			n.leftAt = e.At
 		}
+		n.pauses = pauses{}
 		n.isOff, n.awaitsFencing = true, !n.wasFenced && (!n.hasLeft || s.runsResource(e.Node))
 		s.active = slices.DeleteFunc(s.active, func(i instance) bool { return i.node == e.Node })
 	case Fence:
@@ -73,6 +75,8 @@ func (s *state) add(e Event) {
 		n.hasLeft, n.leftAt = true, e.At
 	case StorageOff, StorageOn:
 		s.node(e.Node).isCutOff = e.Kind == StorageOff
+	case Pause, Resume, Exchange:
+		s.node(e.Node).pauses.add(e, s.cluster)
 	case DaemonDown:
 		s.node(e.Node).isDaemonDown = true
 	case DaemonUp:
