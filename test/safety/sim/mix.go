@@ -13,9 +13,9 @@ import (
 // namedMixes holds the predefined mixes, whose names -mix accepts in place of a list of weights.
 var namedMixes = map[string]string{
 	// The default mix spends most of its time on the kinds of history that are fast to simulate.
-	"default": "core=173,qdevice=50,disks=50,harmless=20,engine=4,workloads=4,stress=2,remote=1",
-	// Of 20,000 histories, 2,000 have remote nodes and 6,500 more have engines.
-	"release": "core=115,harmless=20,remote=20,fencing=10,disks=8,watchdogs=5,qdevice=8,workloads=8,engine=5,stress=1",
+	"default": "core=173,qdevice=50,pair=20,disks=50,harmless=20,engine=4,workloads=4,stress=2,remote=1",
+	// Of 20,000 histories, 2,000 have remote nodes and 7,500 more have engines.
+	"release": "core=105,harmless=20,remote=20,fencing=10,pair=10,disks=8,watchdogs=5,qdevice=8,workloads=8,engine=5,stress=1",
 	"all":     evenMix(),
 }
 

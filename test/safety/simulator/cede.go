@@ -16,7 +16,7 @@ func (d *daemon) cedeAndLeave() {
 		d.leave()
 		return
 	}
-	d.applyEffects(d.core.StepView(membership.Leaving{Now: true}, d.h.w.wall()))
+	d.applyEffects(d.core.StepView(membership.Leaving{Now: true}, d.h.wall()))
 	d.leaveWhenCeded(d.h.w.now + cedeTimeout + d.judge.Tolerance())
 }
 

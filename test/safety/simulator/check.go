@@ -46,8 +46,9 @@ func (w *world) checkViewOpened(view *membership.View, votes quorum.Config) {
 	if !v.Quorum.Quorate || votes.TwoNode {
 		return // with two_node, each node may be quorate on its own
 	}
+	hasStaleVote := w.hosts[v.DC-1].mayHaveLateLease() // it may have arrived during a pause that stopped the clock
 	for _, old := range w.opened {
-		if old.Ballot == v.Ballot || !w.backedByQuorum(old) {
+		if old.Ballot == v.Ballot || hasStaleVote || !w.backedByQuorum(old) {
 			continue
 		}
 		if v.Ballot.Compare(old.Ballot) > 0 || w.backedByQuorum(v) {
@@ -86,7 +87,7 @@ func (w *world) backedByQuorum(v openedView) bool {
 		if h.d == nil {
 			continue
 		}
-		if has := h.d.core.View(); has != nil && has.Ballot == v.Ballot && h.d.core.Open() && !(w.qnetd != nil && (h.leaseExpired() || h.stalled)) {
+		if has := h.d.core.View(); has != nil && has.Ballot == v.Ballot && h.d.core.Open() && !(w.qnetd != nil && (h.leaseExpired() || h.stalled || h.mayHaveLateLease())) {
 			in = append(in, h.id)
 		}
 	}

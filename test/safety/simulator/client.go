@@ -118,16 +118,16 @@ func (k *call) submit() {
 		}
 		d.calls[k.id] = k
 		if k.kind == kindRead {
-			d.inLoop(func() { d.applyEffects(d.core.StepReplica(replica.Read{ID: k.id}, w.wall())) })
+			d.inLoop(func() { d.applyEffects(d.core.StepReplica(replica.Read{ID: k.id}, d.h.wall())) })
 			return
 		}
-		d.inLoop(func() { d.applyEffects(d.core.StepReplica(replica.Submit{Request: k.request()}, w.wall())) })
+		d.inLoop(func() { d.applyEffects(d.core.StepReplica(replica.Submit{Request: k.request()}, d.h.wall())) })
 	})
 	d.after(w.between(2*token, 12*token), timer, func() {
 		if c.current == k {
 			w.logf("client %d cancels %s", c.n, k.id)
 			delete(d.calls, k.id)
-			d.inLoop(func() { d.applyEffects(d.core.StepReplica(replica.Cancel{ID: k.id}, w.wall())) })
+			d.inLoop(func() { d.applyEffects(d.core.StepReplica(replica.Cancel{ID: k.id}, d.h.wall())) })
 			c.finishCall()
 		}
 	})

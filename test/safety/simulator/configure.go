@@ -315,7 +315,7 @@ func (d *daemon) reload() {
 		return
 	}
 	d.h.w.logf("%s: loads configuration %d", d.h.name, c.version)
-	d.judge.Reconfigured(d.h.w.grace(c), d.h.w.now)
+	d.judge.Reconfigured(d.h.w.grace(c), d.h.now())
 	d.conf = c
 	for _, h := range d.h.w.hosts {
 		switch known := d.peers[h.index] != nil; {
@@ -332,7 +332,7 @@ func (d *daemon) reload() {
 		}
 	}
 	d.applyEffects(d.core.Configure(membership.Configure{Nodes: c.nodes, Quorum: c.votes, Window: lastManStandingTicks, FileID: c.id()},
-		d.h.w.timing(c), d.h.w.wall()))
+		d.h.w.timing(c), d.h.wall()))
 	d.qdevice.configure()
 }
 

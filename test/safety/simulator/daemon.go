@@ -47,6 +47,8 @@ type daemon struct {
 	selfFence  *selfFenceClient // nil without SBD
 
 	isUnreserved bool // true if the disk was full or hung when the daemon started
+	// mustRevoke is true from a hello that shows this node's exclusion until its lease is revoked or lost.
+	mustRevoke bool
 }
 
 // lastManStandingTicks is last_man_standing_window, in ticks.
@@ -86,14 +88,14 @@ func newDaemon(h *host) *daemon {
 	}
 	longestGrant := cmp.Or(h.runLongestGrant, h.longestGrant)
 	d.judge = link.NewDetector(link.DetectorConfig{Self: d.self, Peers: others, Tolerance: w.timing(d.conf).Fenced, Grace: w.grace(d.conf),
-		InheritedGrant: cmp.Or(longestGrant, d.conf.tolerance)}, w.now)
+		InheritedGrant: cmp.Or(longestGrant, d.conf.tolerance)}, h.now())
 	if h.leaseExpiry != 0 {
-		d.judge.Lease().Inherit(h.leaseExpiry, w.now)
+		d.judge.Lease().Inherit(h.leaseExpiry, h.now())
 	}
 	d.core = node.New(node.Config{Self: d.self, Nodes: d.conf.nodes, Quorum: d.conf.votes, Memory: h.memory,
 		Floor: floor, IsUnreserved: d.isUnreserved,
 		Heartbeats: heartbeats{d}, Features: h.features(), Timing: w.timing(d.conf), LongestGrant: longestGrant,
-		BallotDeferred: saved.BallotDeferred, Fallback: saved.Fallback, IsUnstored: h.unstored != nil, InheritedLease: h.leaseExpiry - w.now,
+		BallotDeferred: saved.BallotDeferred, Fallback: saved.Fallback, IsUnstored: h.unstored != nil, InheritedLease: h.leaseExpiry - h.now(),
 		Window: lastManStandingTicks, Recent: saved.Recent, Unshared: saved.Unshared, LargeCluster: w.largeCluster, FileID: d.conf.id(),
 		Name: func(id uint32) string { return w.hosts[id-1].name }}, doc, saved.Lineage)
 	if w.plan != nil {
@@ -128,7 +130,7 @@ func (d *daemon) exit() {
 	}
 }
 
-func (d *daemon) noteLoopRan() { d.judge.LoopRan(d.h.w.now, max(d.judge.Tolerance(), loopLimit)) }
+func (d *daemon) noteLoopRan() { d.judge.LoopRan(d.h.now(), max(d.judge.Tolerance(), loopLimit)) }
 
 func (d *daemon) tick() {
 	d.noteLoopRan()
@@ -137,16 +139,16 @@ func (d *daemon) tick() {
 		return
 	}
 	d.after(tick, timer, d.ticking)
-	d.applyEffects(d.core.Tick(0, d.h.w.wall()))
+	d.applyEffects(d.core.Tick(0, d.h.wall()))
 	d.qdevice.tick()
 }
 
 // tickAligned runs the periodic step of the state machines, as package cluster does. Ticks are aligned to the wall
 // clock, so all nodes send their hellos at the same time. An idle node runs two steps at once.
 func (d *daemon) tickAligned() {
-	common := int(d.h.w.wall().Add(d.h.clockOffset+tick/2).UnixNano() / int64(tick) % (1 << 30))
+	common := int(d.h.wall().Add(d.h.clockOffset+tick/2).UnixNano() / int64(tick) % (1 << 30))
 	for n := max(d.steps, 1); n > 0 && d.h.d == d; n-- {
-		d.applyEffects(d.core.Tick(common-n+1, d.h.w.wall()))
+		d.applyEffects(d.core.Tick(common-n+1, d.h.wall()))
 		d.qdevice.tick()
 	}
 	if d.steps = 1; d.core.Idle() {
@@ -160,7 +162,7 @@ func (d *daemon) beat() {
 	w := d.h.w
 	interval := d.judge.Interval()
 	if d.nextBeat != 0 {
-		d.judge.RecordDelay(w.now-d.nextBeat, w.now)
+		d.judge.RecordDelay(d.h.now()-d.nextBeat, d.h.now())
 	}
 	d.scheduleBeat(interval)
 	d.check()
@@ -176,37 +178,37 @@ func (d *daemon) beat() {
 
 // scheduleBeat replaces the timer for the next heartbeats.
 func (d *daemon) scheduleBeat(delay time.Duration) {
-	d.nextBeat = d.h.w.now + delay
-	d.beatAlarm.set(&d.process, d.h.w.wall().Add(delay), d.beating)
+	d.nextBeat = d.h.now() + delay
+	d.beatAlarm.set(&d.process, d.h.wall().Add(delay), d.beating)
 }
 
 // check runs the failure detector, and sends the additional heartbeats to overdue peers.
 func (d *daemon) check() {
-	w := d.h.w
-	events := d.judge.Check(w.now)
+	now := d.h.now()
+	events := d.judge.Check(now)
 	if expiry := d.judge.Lease().Expiry(); !d.h.stopped && expiry != d.h.leaseExpiry {
 		d.h.leaseExpiry = expiry
-		d.h.detailf("lease expires in %v", expiry-w.now)
+		d.h.detailf("lease expires in %v", expiry-now)
 	}
-	for id := range d.judge.Overdue(w.now) {
+	for id := range d.judge.Overdue(now) {
 		d.sendHeartbeat(d.peers[id-1])
 	}
-	if interval := d.judge.Interval(); d.nextBeat > w.now+interval {
+	if interval := d.judge.Interval(); d.nextBeat > now+interval {
 		d.scheduleBeat(0)
 	}
-	if at := d.judge.Next(w.now); at < d.nextBeat {
-		d.checkAlarm.set(&d.process, w.wall().Add(at-w.now), d.checking)
+	if at := d.judge.Next(now); at < d.nextBeat {
+		d.checkAlarm.set(&d.process, d.h.wall().Add(at-now), d.checking)
 	}
 	d.handleLinkEvents(events)
 	d.followTolerance()
 }
 
 func (d *daemon) sendHeartbeat(p *peer) {
-	if !d.judge.Responsive(d.h.w.now) {
+	if !d.judge.Responsive(d.h.now()) {
 		return
 	}
 	d.sendSeq[p.host.index]++
-	d.h.w.sendDatagram(d.h, p.host, packet{from: d.self, beat: d.judge.NextHeartbeat(p.host.id, d.h.w.now), seq: d.sendSeq[p.host.index]})
+	d.h.w.sendDatagram(d.h, p.host, packet{from: d.self, beat: d.judge.NextHeartbeat(p.host.id, d.h.now()), seq: d.sendSeq[p.host.index]})
 }
 
 // handlePacket handles a datagram unless it is a duplicate.
@@ -220,13 +222,13 @@ func (d *daemon) handlePacket(p packet) {
 	case w.Accept(p.seq):
 		d.handleHeartbeat(p.from, p.beat)
 	case d.h.w.opt.Mutant == noReplayWindow:
-		p.beat.Sent, p.beat.Acked = d.h.w.now, d.h.w.now // otherwise the replayed heartbeat could not keep the peer up
+		p.beat.Sent, p.beat.Acked = d.h.now(), d.h.now() // otherwise the replayed heartbeat could not keep the peer up
 		d.handleHeartbeat(p.from, p.beat)
 	}
 }
 
 func (d *daemon) handleHeartbeat(from membership.Peer, b link.Heartbeat) {
-	events, answer := d.judge.ReceiveHeartbeat(from, b, d.h.w.now)
+	events, answer := d.judge.ReceiveHeartbeat(from, b, d.h.now())
 	if v := d.core.View(); v != nil && v.Quorum.Quorate && !d.judge.Lease().Held() {
 		d.after(d.h.w.between(0, beat/10), timer, d.checking) // the heartbeat thread polls more often after a new view
 	}
@@ -280,7 +282,8 @@ func (d *daemon) connected(p membership.Peer) {
 func (d *daemon) receive(from membership.Peer, f frame) {
 	d.handlingResult = f.message.Replica != nil && f.message.Replica.Kind == replica.Result
 	d.resultQuorate = f.quorate
-	d.applyEffects(d.core.Receive(from, f.message, d.h.w.wall()))
+	d.noteExchange(f.message)
+	d.applyEffects(d.core.Receive(from, f.message, d.h.wall()))
 	d.handlingResult = false
 }
 
@@ -303,6 +306,7 @@ func (d *daemon) applyEffects(effects []node.Effect) {
 		case membership.Opened:
 			w.logf("%s: opened view %s", d.h.name, e.View.Ballot)
 			w.checkViewOpened(e.View, d.conf.votes)
+			w.checkStoredLeases(d)
 			d.engine.stateChanged()
 		case membership.Closed:
 			d.engine.stateChanged()
@@ -349,6 +353,7 @@ func (d *daemon) sendMessage(e node.Send) {
 
 func (d *daemon) entered(v *membership.View) {
 	d.h.w.checkViewEntered(d.h, v)
+	d.checkRevoked(v)
 	for _, p := range d.peers {
 		if p != nil && !v.Has(p.host.id) && !v.AwaitsDevice {
 			p.outbox.waiting = nil
@@ -376,14 +381,14 @@ func (d *daemon) writeMemory(r node.Remember) {
 		}
 		if h.diskFull {
 			d.remembered = r.N
-			d.inLoop(func() { d.applyEffects(d.core.Remembered(r, false, w.wall())) })
+			d.inLoop(func() { d.applyEffects(d.core.Remembered(r, false, d.h.wall())) })
 			d.after(time.Second, timer, func() { d.writeMemory(r) })
 			return
 		}
 		if d.remembered, h.ballots, h.longestGrant = r.N, r.Ballots, r.LongestGrant; r.Votes != nil {
 			h.savedMemory = *r.Votes
 		}
-		d.inLoop(func() { d.applyEffects(d.core.Remembered(r, true, w.wall())) })
+		d.inLoop(func() { d.applyEffects(d.core.Remembered(r, true, d.h.wall())) })
 	})
 }
 
@@ -408,7 +413,7 @@ func (d *daemon) save() {
 		d.after(diskHangTimeout, timer, func() {
 			d.h.unstored = &last
 			d.h.writesFailUntil = max(d.h.writesFailUntil, w.now+took-diskHangTimeout)
-			d.inLoop(func() { d.applyEffects(d.core.StepReplica(replica.Stored{Err: "the disk hangs"}, w.wall())) })
+			d.inLoop(func() { d.applyEffects(d.core.StepReplica(replica.Stored{Err: "the disk hangs"}, d.h.wall())) })
 		})
 	}
 	d.after(took, arrival, func() {
@@ -421,7 +426,7 @@ func (d *daemon) save() {
 			d.h.persist(last)
 		}
 		w.logf("%s: stored #%d %s %s", d.h.name, last.N, last.Doc.Version(), stored.Err)
-		d.inLoop(func() { d.applyEffects(d.core.StepReplica(stored, w.wall())) })
+		d.inLoop(func() { d.applyEffects(d.core.StepReplica(stored, d.h.wall())) })
 		d.save()
 	})
 }
@@ -445,8 +450,8 @@ func (d *daemon) reply(r replica.Reply) {
 // leave announces the node's departure and then terminates the daemon.
 func (d *daemon) leave() {
 	d.h.w.logf("%s leaves", d.h.name)
-	d.h.leaseExpiry = min(d.h.leaseExpiry, d.h.w.now)
-	d.applyEffects(d.core.StepView(membership.Leave{}, d.h.w.wall()))
+	d.h.leaseExpiry = min(d.h.leaseExpiry, d.h.now())
+	d.applyEffects(d.core.StepView(membership.Leave{}, d.h.wall()))
 	d.qdevice.leave()
 	d.selfFence.stop()
 	d.h.memory, d.h.stopped, d.h.seenAll = d.h.memory.AfterBoot(), true, false

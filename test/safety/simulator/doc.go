@@ -23,6 +23,9 @@
 // fence devices, SBD, a quorum device (cluster/qdevice and cluster/qnetd/vote), or remote nodes (remote/connection and
 // remote/orders).
 //
+// The kind "pair" has two nodes, a witness, watchdogs and takeover=lease. Its faults include a pause that stops a node's
+// clocks (clock.go), and restarts of the daemons and of qnetd just after a vote.
+//
 // The nodes have the feature level of this release. In some histories, the nodes in the layout option "outdated" have that of
 // the previous release, until the step "upgrade" restarts them. With the option "database", the clients also raise the
 // confirmed position in a database's record. A node that is stopped in maintenance leaves its resources running.

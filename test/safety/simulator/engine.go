@@ -99,11 +99,11 @@ func (e *engine) step(effects []controller.Effect) {
 				w.fail("%s: the orderings of transition %d form a loop", e.d.h.name, f.Number)
 			}
 		case controller.Wake:
-			e.wake.set(&e.d.process, f.At, func() { e.step(e.ctl.Tick(w.wall())) })
+			e.wake.set(&e.d.process, f.At, func() { e.step(e.ctl.Tick(e.d.h.wall())) })
 		case controller.Submit:
 			e.submit(f.Request, func(err error) {
 				if e.syncCIB() { // as in package daemon, the controller must see the change before it decides again
-					e.step(e.ctl.Submitted(w.wall(), f.Seq, err))
+					e.step(e.ctl.Submitted(e.d.h.wall(), f.Seq, err))
 				}
 			})
 		case controller.Query:
@@ -136,7 +136,7 @@ func (e *engine) send(f controller.Execute) {
 	}
 	if !d.sendCommand(f.Node, c) {
 		d.after(0, timer, func() {
-			e.step(e.ctl.Failed(d.h.w.wall(), f.Key, fmt.Errorf("node %d cannot be reached", f.Node)))
+			e.step(e.ctl.Failed(d.h.wall(), f.Key, fmt.Errorf("node %d cannot be reached", f.Node)))
 		})
 	}
 }
@@ -161,7 +161,7 @@ func (e *engine) submitForReply(r txn.Request, done func(replica.Reply)) {
 		d.calls[r.ID] = &call{id: r.ID, done: func(reply replica.Reply) {
 			d.after(0, timer, func() { done(reply) })
 		}}
-		d.inLoop(func() { d.applyEffects(d.core.StepReplica(replica.Submit{Request: r}, d.h.w.wall())) })
+		d.inLoop(func() { d.applyEffects(d.core.StepReplica(replica.Submit{Request: r}, d.h.wall())) })
 	})
 }
 
@@ -190,7 +190,7 @@ func (e *engine) stateChanged() {
 			e.d.h.traceView(e.view)
 			e.offerLedger()
 			e.syncRecord()
-			e.step(e.ctl.View(e.d.h.w.wall(), e.view))
+			e.step(e.ctl.View(e.d.h.wall(), e.view))
 		}
 	})
 }
@@ -259,10 +259,10 @@ func (e *engine) syncCIB() bool {
 	}
 	e.router.step(func(c *connection.Core, now time.Time) []connection.Effect { return c.Document(now, doc) })
 	e.syncRecord()
-	e.step(e.ctl.Document(e.d.h.w.wall(), doc))
+	e.step(e.ctl.Document(e.d.h.wall(), doc))
 	e.removeOwnRecords()
 	if e.leaving && !e.shutdownPending && !controller.WantsToLeave(doc, fmt.Sprint(e.d.h.id)) {
-		e.setShutdown(fmt.Sprint(e.d.h.w.wall().Unix())) // repeat the request, as package daemon does
+		e.setShutdown(fmt.Sprint(e.d.h.wall().Unix())) // repeat the request, as package daemon does
 	}
 	return true
 }
@@ -293,11 +293,11 @@ func (d *daemon) handleCommand(c command) {
 		return
 	case c.finished != nil:
 		if e.syncCIB() {
-			e.step(e.ctl.Finished(w.wall(), c.finished))
+			e.step(e.ctl.Finished(e.d.h.wall(), c.finished))
 		}
 		return
 	case c.act == nil:
-		e.step(e.ctl.Refused(w.wall(), c.key))
+		e.step(e.ctl.Refused(e.d.h.wall(), c.key))
 		return
 	}
 	present := coordinator.AcceptingView(d.core.Status(), d.h.holdsLease(), d.judge.AgreedTolerance(), c.from, c.act)
@@ -392,7 +392,7 @@ func (e *engine) recorded(ended []string) {
 	c := command{from: e.d.self.ID, finished: ended}
 	if v := e.d.core.View(); v != nil && c.finished != nil {
 		if v.DC == e.d.self.ID {
-			e.d.after(0, timer, func() { e.d.handleCommand(c) })
+			e.d.after(e.localResultDelay(), timer, func() { e.d.handleCommand(c) })
 		} else {
 			e.d.sendCommand(v.DC, c)
 		}
@@ -409,7 +409,7 @@ func (e *engine) leave(d *daemon) {
 	}
 	e.leaving = true
 	d.h.w.causeLeave(d.h)
-	e.setShutdown(fmt.Sprint(d.h.w.wall().Unix()))
+	e.setShutdown(fmt.Sprint(d.h.wall().Unix()))
 }
 
 // cancelLeave withdraws the request to leave.

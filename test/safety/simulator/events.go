@@ -10,6 +10,8 @@ type event struct {
 	do   func()
 	p    *process  // the owning process, or nil
 	kind eventKind // used only if p is not nil
+	// dueAt is the time of the event on the clock of p's host.
+	dueAt time.Duration
 }
 
 func (e event) before(o event) bool { return e.at < o.at || (e.at == o.at && e.seq < o.seq) }
@@ -20,7 +22,7 @@ type alarm int
 func (a *alarm) set(p *process, at time.Time, do func()) {
 	*a++
 	this := *a
-	p.after(at.Sub(p.h.w.wall()), timer, func() {
+	p.after(at.Sub(p.h.wall()), timer, func() {
 		if *a == this {
 			do()
 		}

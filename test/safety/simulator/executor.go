@@ -32,7 +32,7 @@ type executor struct {
 
 func (e *executor) step(ev func(c *lrm.Core, now lrm.Now) []lrm.Effect) {
 	w, h := e.h.w, e.h
-	for _, f := range ev(e.core, lrm.Now{Time: w.wall(), Epoch: e.epoch, NoLease: !h.mayActivate()}) {
+	for _, f := range ev(e.core, lrm.Now{Time: h.wall(), Epoch: e.epoch, NoLease: !h.mayActivate()}) {
 		h.traceExecutor(f)
 		switch f := f.(type) {
 		case lrm.Run:
@@ -111,7 +111,10 @@ func (e *executor) run(r lrm.Run) {
 		})
 		return
 	}
-	refused := func() bool { return w.plan.isVirtualIP[rsc] && r.Op.Operation == ophistory.Start && r.Epoch < e.epoch }
+	refused := func() bool {
+		endsWithLease := w.plan.isVirtualIP[rsc] || e.h.killsWithLease(rsc)
+		return endsWithLease && r.Op.Operation == ophistory.Start && r.Epoch < e.epoch
+	}
 	if refused() {
 		e.after(0, timer, func() { e.ended(r.ID, ophistory.NotStarted("isolated")) })
 		return
@@ -164,6 +167,7 @@ func (e *executor) withdraw() {
 		maxDelay = 25 * time.Millisecond
 	}
 	e.after(w.between(500*time.Microsecond, maxDelay), timer, func() {
+		e.killPromised()
 		var gone []string
 		for _, rsc := range w.plan.virtualIPs {
 			if m.active[rsc] {

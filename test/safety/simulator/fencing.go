@@ -59,7 +59,7 @@ func (f *fencerDriver) step(ev func(c *fencer.Core, now time.Time) []fencer.Effe
 	s := coordinator.FencerCluster(d.core.Status(), f.e.currentView(), d.h.holdsLease())
 	s.Doc, s.Suspects = d.core.Document(), d.suspects
 	w.fences.departed[d.h] = departedFile{states: controller.Departed(s.Doc, s.View), boots: d.h.boots}
-	now := w.wall()
+	now := d.h.wall()
 	effects := f.core.Cluster(now, s)
 	for effects = append(effects, ev(f.core, now)...); len(effects) > 0; effects = effects[1:] {
 		d.h.traceFencer(effects[0])
@@ -99,7 +99,7 @@ func (f *fencerDriver) step(ev func(c *fencer.Core, now time.Time) []fencer.Effe
 
 func (d *daemon) expel(e fencer.Expel) {
 	w := d.h.w
-	events := d.judge.Expel(membership.Peer{ID: e.ID, Incarnation: e.Incarnation}, e.IfSilent, w.now)
+	events := d.judge.Expel(membership.Peer{ID: e.ID, Incarnation: e.Incarnation}, e.IfSilent, d.h.now())
 	if len(events) > 0 {
 		w.fences.noteExpulsion(d.h, w.hosts[e.ID-1])
 	}
@@ -143,7 +143,7 @@ func (f *fencerDriver) report(r fencer.Report) {
 	if agents, ok := r.Event.([]controller.RunningAgent); ok {
 		f.hasAgents = len(agents) > 0
 	}
-	d.after(0, timer, func() { f.e.step(r.Deliver(f.e.ctl, w.wall())) })
+	d.after(0, timer, func() { f.e.step(r.Deliver(f.e.ctl, f.e.d.h.wall())) })
 }
 
 // handleControllerEffect forwards a controller effect to the fencer.
@@ -162,7 +162,7 @@ func (f *fencerDriver) handleControllerEffect(e controller.Effect) {
 			if w.opt.Mutant == recoverRemoteWithoutProof && !w.hostNamed(plan.Request.Target).isRemote() {
 				break
 			}
-			f.e.step(f.e.ctl.Proven(w.wall(), plan.Seq, fence.Proven{Proof: "none"}))
+			f.e.step(f.e.ctl.Proven(f.e.d.h.wall(), plan.Seq, fence.Proven{Proof: "none"}))
 		}
 		w.trigger(onFencing, f.e.d.h)
 		if plan.Request.Action == fence.On {
@@ -251,6 +251,11 @@ func (e *engine) restartIfFenced(doc *cib.Document) bool {
 	verdict := coordinator.JudgeOwnFencing(doc, e.currentView(), e.executor.core.RecordState)
 	if verdict == coordinator.NotFenced {
 		return false
+	}
+	if verdict == coordinator.MissedReset && h.clock.lag > 0 {
+		h.w.logf("%s: recorded as fenced by its watchdog, which had stopped with its clock; resetting", h.name)
+		h.reset()
+		return true
 	}
 	h.w.logf("%s: recorded as fenced but still running (verdict %d); restarting", h.name, verdict)
 	for _, rsc := range h.w.plan.virtualIPs {

@@ -45,6 +45,9 @@ var watchdogFaults = append([]weighted{{5, "isolated-crash-loop"}}, fencingFault
 
 var qnetdFaults = []weighted{{8, "block-qnetd"}, {8, "partition-qnetd"}, {16, "qnetd"}, {4, "partition-restart-qnetd"}, {8, "heuristics"}}
 
+// pairFaults adds the faults that test the end of a lease to those of a cluster with watchdogs.
+var pairFaults = append([]weighted{{12, "stop-clock"}, {6, "restart"}, {3, "pause"}}, watchdogFaults...)
+
 var remoteFaults = []weighted{{32, "remote"}, {10, "remote-cut"}, {4, "remote-agent"}}
 
 var upgrades = []weighted{{1, "upgrade"}, {2, "upgrade for=short"}}
@@ -139,7 +142,9 @@ func (g *generator) faults() []weighted {
 	switch w := g.w; {
 	case hasRemotes(w) && !g.oneIn(4):
 		return remoteFaults
-	case hasQnetd(w) && g.oneIn(2):
+	case w.opt.Pair && !g.oneIn(3):
+		return pairFaults
+	case hasQnetd(w) && (w.opt.Pair || g.oneIn(2)):
 		return qnetdFaults
 	case w.opt.Watchdogs:
 		return watchdogFaults
@@ -224,6 +229,8 @@ func (g *generator) faultAfter(event string) (text string, least, most time.Dura
 		return fmt.Sprint("restart it for=", w.drawDuration(0, grace))
 	}
 	switch isFencing := w.opt.Fencing; {
+	case event == onVote && w.opt.Pair && g.oneIn(4):
+		return g.faultAroundVote(), 0, []time.Duration{time.Millisecond, token / 3}[w.choices.IntN(2)]
 	case event == onViewEntry && !isFencing && !w.opt.Remote && g.oneIn(40):
 		return crash(), 0, 6 * time.Millisecond
 	case event == onResponse && !isFencing && g.oneIn(10) && (!w.opt.Remote || g.oneIn(4)):
@@ -238,6 +245,19 @@ func (g *generator) faultAfter(event string) (text string, least, most time.Dura
 		return "confirm it", 2 * token, 6 * token
 	}
 	return "", 0, 0
+}
+
+// faultAroundVote returns a restart of qnetd or of either node's daemon, or a stopped clock.
+func (g *generator) faultAroundVote() string {
+	w := g.w
+	node, downtime := w.hosts[w.choices.IntN(len(w.hosts))].name, w.drawDuration(0, w.conf.tolerance)
+	switch w.choices.IntN(5) {
+	case 0, 1:
+		return fmt.Sprint("qnetd fault=daemon for=", downtime)
+	case 2:
+		return "stop-clock " + node
+	}
+	return fmt.Sprint("restart ", node, " for=", downtime)
 }
 
 func (g *generator) history() histories.History {

@@ -13,13 +13,15 @@ type guarantee struct {
 }
 
 func isCore(w *world) bool        { return w.plan == nil }
-func isFencingKind(w *world) bool { return w.opt.Fencing }
+func isFencingKind(w *world) bool { return w.opt.Fencing && !w.opt.Pair }
+func isQnetdKind(w *world) bool   { return w.qnetd != nil && !w.opt.Pair }
 
 var guarantees = []guarantee{
 	{"disk-loss", isCore, (*world).checkDiskLoss, true},
 	{"qnetd-loss", hasQnetd, (*world).checkQnetdLossIsHarmless, false},
-	{"partition-winner", hasQnetd, (*world).checkPartitionWinner, false},
-	{"survivors", hasQnetd, (*world).checkSurvivorsKeepQuorum, false},
+	{"partition-winner", isQnetdKind, (*world).checkPartitionWinner, false},
+	{"survivors", isQnetdKind, (*world).checkSurvivorsKeepQuorum, false},
+	{"takeover-time", isPair, (*world).checkTakeoverTime, false},
 	{"router-failover", hasRemotes, (*world).checkRouterFailover, false},
 	{"live-migration", hasWorkloads, (*world).checkLiveMigration, false},
 	{"maintenance-mode", hasWorkloads, (*world).checkMaintenanceMode, false},

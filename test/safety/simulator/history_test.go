@@ -38,7 +38,7 @@ func TestReplay_Files(t *testing.T) {
 
 // The text of a generated history must repeat the history exactly. That also shows that the simulator is deterministic.
 func TestReplay_RepeatsGeneratedHistory(t *testing.T) {
-	for i, opt := range []Options{{}, {Fencing: true}, {Harmless: true}, {QuorumDevice: true}, {Disks: true}} {
+	for i, opt := range []Options{{}, {Fencing: true}, {Harmless: true}, {QuorumDevice: true}, {Disks: true}, {Pair: true}} {
 		var generated, replayed bytes.Buffer
 		opt.Seed, opt.Trace, opt.Verbose = uint64(i), &generated, true
 		h, _, _ := Generate(opt) // other tests check for violations

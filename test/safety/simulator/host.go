@@ -81,6 +81,7 @@ type host struct {
 	watcher             *mailboxWatcher
 	stallDuration       time.Duration // duration of the current or most recent stall
 	resumed             time.Duration // when the most recent stall ended
+	clock               clock
 }
 
 // deferredEvent is an event that waits for the end of a stall.
@@ -105,7 +106,7 @@ func newHost(w *world, id uint32, doc *cib.Document) *host {
 }
 
 // timeOfDay returns the host's wall clock in seconds since the Unix epoch.
-func (h *host) timeOfDay() int64 { return h.w.wall().Add(h.clockOffset).Unix() }
+func (h *host) timeOfDay() int64 { return h.wall().Add(h.clockOffset).Unix() }
 
 func hostName(id uint32) string { return fmt.Sprintf("n%d", id) }
 
@@ -189,7 +190,7 @@ func (h *host) powerOff() {
 		}
 	}
 	h.power, h.stalled, h.backlog, h.memory = false, false, nil, h.savedMemory.AfterBoot()
-	h.unstored = nil
+	h.unstored, h.clock = nil, clock{}
 	h.machine.off()
 	if h.runBallots, h.runLongestGrant = 0, 0; h.lastBallot.Counter > h.ballots {
 		h.lastBallot = membership.Ballot{} // the reservation did not reach the disk; only the peers remember these ballots
@@ -213,12 +214,16 @@ func (h *host) loseDisk() {
 	h.incarnation = 0
 }
 
-func (h *host) stall(d time.Duration) {
+func (h *host) stall(d time.Duration) { h.stallWith(runningClock, d) }
+
+// stallWith pauses the machine for d, and stops its clocks too if stopsClock is true.
+func (h *host) stallWith(stopsClock bool, d time.Duration) {
 	if h.stalled || !h.power {
 		return
 	}
 	h.w.logf("%s stalls for %v", h.name, d)
 	h.stalled, h.stallEnd, h.stallDuration = true, h.w.now+d, d
+	h.beginPause(stopsClock)
 	for _, inside := range h.w.remotes {
 		if inside.parent == h {
 			inside.stall(d)
@@ -243,6 +248,7 @@ func (h *host) resume() {
 		h.report(oracle.DaemonUp)
 	}
 	h.stalled, h.resumed = false, h.w.now
+	h.endPause()
 	h.resumeAgents()
 	list := h.backlog
 	h.backlog = nil

@@ -15,6 +15,7 @@ const CoreKind = "core"
 // Kinds lists all kinds. A kind comes before the kinds that it implies.
 var Kinds = []Kind{
 	{"harmless", "outages below the tolerance, failing disks and orderly actions, with fencing", func(o *Options) *bool { return &o.Harmless }},
+	{"pair", "two nodes with a witness and watchdogs, which take over at the end of the lease", func(o *Options) *bool { return &o.Pair }},
 	{"disks", "fencing by SBD with shared disks", func(o *Options) *bool { return &o.Disks }},
 	{"watchdogs", "fencing by SBD without disks", func(o *Options) *bool { return &o.Watchdogs }},
 	{"fencing", "small clusters whose fence devices fail, falsely report success or are slow", func(o *Options) *bool { return &o.Fencing }},

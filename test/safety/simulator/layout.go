@@ -14,8 +14,8 @@ import (
 // layoutOptions lists the options of a layout line. The seed determines the timing, and the details that have no option: the
 // parameters of the stressors and of the remote connections.
 const layoutOptions = "seed nodes spares tolerance weighted weight tie-breaker last-man-standing wait-for-all two-node large-cluster " +
-	"clients fencing unprobed policy devices delay protected action-off trusted sbd disks delay-start stressor remotes guest bundle " +
-	"algorithm tie keep-active timeout heuristics upstream tls outdated database"
+	"clients fencing unprobed policy devices delay protected action-off trusted sbd watchdog disks delay-start stressor remotes guest bundle " +
+	"algorithm tie keep-active timeout heuristics upstream outdated-qnetd takeover tls outdated database"
 
 // newWorld returns a cluster whose machines have not booted yet.
 func newWorld(opt Options) *world {
@@ -62,6 +62,9 @@ func (w *world) setOptions(opt Options) {
 		sbd := w.settings.choice("sbd", []int{0, 1, 2, 0, 1, 0}[opt.Seed%6], "none", "watchdogs", "disks")
 		opt.Fencing, opt.Watchdogs, opt.Disks = true, sbd == 1, sbd == 2
 	}
+	if opt.Pair {
+		opt.Watchdogs, opt.QuorumDevice = true, true
+	}
 	opt.Fencing = opt.Fencing || opt.Disks || opt.Watchdogs
 	opt.Engine = opt.Engine || opt.Fencing || opt.Stress || opt.Remote || opt.QuorumDevice || opt.Workloads
 	w.opt = opt
@@ -76,6 +79,9 @@ func (w *world) pickClusterSize() int {
 	}
 	w.reconfigures = !opt.Engine && (opt.Seed%11 == 2 || opt.Seed%11 == 5)
 	switch {
+	case opt.Pair:
+		w.setUpQuorumDevice(2)
+		return 2
 	case opt.Harmless:
 		n = 2 + w.rnd.IntN(3)
 		w.reconfigures = n > 2

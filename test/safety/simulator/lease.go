@@ -19,31 +19,34 @@ type heartbeats struct{ d *daemon }
 var _ node.Heartbeats = heartbeats{}
 
 func (h heartbeats) SetLeaseTerms(t membership.LeaseTerms) {
-	if h.d.judge.SetTerms(t, h.d.h.w.now) {
+	if t.Revoked && !h.d.judge.Lease().Terms().Revoked {
+		h.d.excluded()
+	}
+	if h.d.judge.SetTerms(t, h.d.h.now()) {
 		h.d.beatSoon()
 	}
 }
 
 func (h heartbeats) SetDeviceVote(left time.Duration) {
-	if now := h.d.h.w.now; h.d.judge.Lease().SetDeviceVote(now+left, now) {
+	if now := h.d.h.now(); h.d.judge.Lease().SetDeviceVote(now+left, now) {
 		h.d.beatSoon()
 	}
 }
 
 func (h heartbeats) GrantedLeases() map[uint32]time.Duration {
-	return h.d.judge.Lease().Given(h.d.h.w.now)
+	return h.d.judge.Lease().Given(h.d.h.now())
 }
 
 func (h heartbeats) Silence(id uint32) (time.Duration, bool) {
 	heard := h.d.judge.LastHeard(id)
-	return h.d.h.w.now - heard, heard != 0
+	return h.d.h.now() - heard, heard != 0
 }
 
 func (h heartbeats) IsGranting(id uint32) bool { return h.d.judge.IsGranting(id) }
 
 func (h heartbeats) Tolerance() time.Duration { return h.d.judge.Tolerance() }
 
-func (h heartbeats) LongestGrant() time.Duration { return h.d.judge.Lease().LongestGrant(h.d.h.w.now) }
+func (h heartbeats) LongestGrant() time.Duration { return h.d.judge.Lease().LongestGrant(h.d.h.now()) }
 
 // beatSoon checks the lease and sends heartbeats ahead of the next interval.
 func (d *daemon) beatSoon() {
@@ -74,7 +77,7 @@ func (d *daemon) followTolerance() {
 		return
 	}
 	suspects := slices.DeleteFunc(v.IDs(), func(id uint32) bool {
-		return id == d.self.ID || d.core.HasLeft(id) || d.h.w.now-d.judge.LastHeard(id) < suspicionTime
+		return id == d.self.ID || d.core.HasLeft(id) || d.h.now()-d.judge.LastHeard(id) < suspicionTime
 	})
 	if !slices.Equal(suspects, d.suspects) {
 		d.suspects = suspects
@@ -87,13 +90,14 @@ func (d *daemon) followTolerance() {
 func (d *daemon) leaseChanged(e link.Lease) {
 	d.h.w.logf("%s: lease held: %v", d.h.name, e.Held)
 	if !e.Held {
+		d.mustRevoke = false
 		d.engine.withdraw()
 	}
 	d.stepView(membership.Lease{Held: e.Held})
 }
 
 // holdsLease reports whether the lease that is stored in /run is valid.
-func (h *host) holdsLease() bool { return h.w.now < h.leaseExpiry }
+func (h *host) holdsLease() bool { return h.now() < h.leaseExpiry }
 
 // mayActivate reports whether the node may begin a start or promote operation. Remote nodes have no lease.
 func (h *host) mayActivate() bool {
@@ -104,11 +108,11 @@ func (h *host) mayActivate() bool {
 // that the node has released its virtual IPs.
 func (w *world) checkLeases(holder *daemon) {
 	own := holder.core.View()
-	if own == nil || !holder.h.holdsLease() {
+	if own == nil || !holder.h.holdsLease() || holder.h.mayHaveLateLease() {
 		return
 	}
 	for _, h := range w.hosts {
-		if h.d == nil || !h.d.core.Open() {
+		if h.d == nil || !h.d.core.Open() || h.mayHaveLateLease() {
 			continue
 		}
 		v := h.d.core.View()
@@ -118,8 +122,8 @@ func (w *world) checkLeases(holder *daemon) {
 		if v.Quorum.Device && !v.Quorum.Majority && h.leaseExpired() {
 			continue // the vote may have passed to the holder, whose view can have a lower ballot although it is later
 		}
-		if by := h.d.core.Status().Absent[holder.self.ID].ReleasedBy; w.wall().After(by) {
-			w.fail("%s still holds its lease in %s, but the DC of %s assumes that the lease expired %v ago", holder.h.name, own, v, w.wall().Sub(by))
+		if by := h.d.core.Status().Absent[holder.self.ID].ReleasedBy; h.wall().After(by) {
+			w.fail("%s still holds its lease in %s, but the DC of %s assumes that the lease expired %v ago", holder.h.name, own, v, h.wall().Sub(by))
 		}
 	}
 }

@@ -94,7 +94,7 @@ func (w *world) pauseBeforeLeaseExpiry(s *step, groups []int) *host {
 	again = func() {
 		switch {
 		case h.d != d || w.now > end:
-		case d.judge.Next(w.now) > w.now+2*time.Millisecond: // no peer is about to time out
+		case d.judge.Next(h.now()) > h.now()+2*time.Millisecond: // no peer is about to time out
 			w.unlessHealed(time.Millisecond, again)
 		default:
 			w.pause(h, w.between(maxCoveredStall/4, maxCoveredStall))

@@ -279,7 +279,7 @@ func (d *daemon) maintainStream(p *peer) {
 	if p.dialPending || d.peers[p.host.index] != p {
 		return
 	}
-	heard, waits := d.judge.HeardIncarnation(p.host.id, d.h.w.now), d.judge.AwaitsRestart(p.host.id)
+	heard, waits := d.judge.HeardIncarnation(p.host.id, d.h.now()), d.judge.AwaitsRestart(p.host.id)
 	connected := p.conn != nil && (heard == 0 || p.identity.Incarnation == heard)
 	dials := d.self.ID < p.host.id && heard != 0
 	if connected || (heard == 0 && !waits) || (!dials && !waits) {
@@ -300,7 +300,7 @@ func (d *daemon) dial(p *peer, adopt bool) {
 		return
 	case !w.bothWays(d.h, p.host) || p.host.stalled || !w.streamsPass(d.h, p.host):
 	case other == nil:
-		d.judge.ConnectionRefused(p.host.id, w.now)
+		d.judge.ConnectionRefused(p.host.id, d.h.now())
 	case adopt && other.peers[d.h.index] != nil: // a peer that has not loaded this node's configuration rejects it
 		c := &conn{ends: [2]endpoint{d, other}}
 		seen := p.outbox.seenFrom(other.self.Incarnation)
@@ -355,7 +355,7 @@ func (d *daemon) streamClosed(p *peer, c *conn) {
 	c.close(d)
 	if p.conn == c {
 		p.conn = nil
-		d.judge.StreamClosed(c.remotePeer(d), d.h.w.now)
+		d.judge.StreamClosed(c.remotePeer(d), d.h.now())
 	}
 	d.maintainStream(p)
 }

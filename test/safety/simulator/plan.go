@@ -21,9 +21,11 @@ type plan struct {
 	clones      []string // resources that must be active on every node
 	fences      bool     // whether fencing is enabled
 	unprobed    bool     // whether the resource "unprobed" is configured
-	stressors   *stressors
-	remotes     *remoteSetup
-	workloads   *workloads
+	// takesOverAtLease is true if the cluster property takeover is "lease".
+	takesOverAtLease bool
+	stressors        *stressors
+	remotes          *remoteSetup
+	workloads        *workloads
 }
 
 func newPlan(w *world) *plan {
@@ -37,9 +39,13 @@ func newPlan(w *world) *plan {
 	}
 	if w.opt.Fencing || w.opt.QuorumDevice { // a minimal configuration, so that many seeds can be run
 		// As in Pacemaker, an unfencing restarts the resources that are known to be active, and each join causes an unfencing.
-		withUnprobed := (!fences || w.fences.layout != storageFabric) && w.hasUnprobed()
-		return &plan{unprobed: withUnprobed, fences: fences, virtualIPs: []string{"vip"},
-			isVirtualIP: map[string]bool{"vip": true}, single: []string{"vip", "db"}}
+		withUnprobed := (!fences || w.fences.layout != storageFabric) && !w.opt.Pair && w.hasUnprobed()
+		single := []string{"vip", "db"}
+		if w.opt.Pair {
+			single = append(single, site)
+		}
+		return &plan{unprobed: withUnprobed, fences: fences, takesOverAtLease: w.takesOverAtLease(), virtualIPs: []string{"vip"},
+			isVirtualIP: map[string]bool{"vip": true}, single: single}
 	}
 	var b *stressors
 	if w.opt.Stress {
@@ -83,6 +89,9 @@ func (p *plan) configure(doc *cib.Document, hosts int, f *fenceState) {
 		options, devices = append(options, f.options()...), f.resources()
 		f.topology(doc)
 	}
+	if p.takesOverAtLease {
+		options = append(options, [2]string{"takeover", "lease"})
+	}
 	for _, o := range options {
 		set.AddChild(cib.NewElement("nvpair", "id", "cib-bootstrap-options-"+o[0], "name", o[0], "value", o[1]))
 	}
@@ -94,7 +103,14 @@ func (p *plan) configure(doc *cib.Document, hosts int, f *fenceState) {
 	if f != nil {
 		vip = strings.Replace(vip, "<operations>", `<meta_attributes id="vip-m"><nvpair id="vip-p" name="priority" value="10"/></meta_attributes><operations>`, 1)
 	}
-	resources := append(devices, vip, primitive("db", "Dummy"))
+	db := primitive("db", "Dummy")
+	if f != nil && p.takesOverAtLease { // db stands for the resources that only a reset stops
+		db = strings.Replace(db, "<operations>", meta("db", "requires", "fencing")+"<operations>", 1)
+	}
+	resources := append(devices, vip, db)
+	if p.isSingle(site) {
+		resources = append(resources, primitive(site, "Dummy"))
+	}
 	if len(p.clones) > 0 {
 		resources = append(resources, `<group id="web">`+primitive("ip", "IPaddr2")+primitive("app", "Dummy")+`</group>`,
 			`<clone id="pings">`+primitive("ping", "Dummy")+`</clone>`)

@@ -43,10 +43,13 @@ func (f *fenceState) checkProof(d *daemon, on *host, rsc string) {
 	if held.on == nil || held.on == on || held.on.remote.launcher != "" || !f.w.plan.isSingle(rsc) || d.core.View().Has(held.on.id) {
 		return
 	}
+	if f.w.isReleased(rsc) {
+		return // the end of the lease is enough, and the oracle finds a start that is too early
+	}
 	// The DC must have the proof. This node's CIB can lag behind, if its loop is stalled or it has missed a patch.
 	records := slices.Concat(fence.Records(d.core.Document()), f.w.hosts[d.core.View().DC-1].ledger.list)
 	for _, r := range records {
-		since := f.w.wall().Add(held.since - f.w.now).UnixMilli()
+		since := f.w.wall().Add(held.since - f.w.now - f.w.longestClockLag).UnixMilli() // the record has its writer's time
 		if r.Target == held.on.name && r.State == fence.Success && r.Action != fence.On && r.CompletedMS >= since && r.Proof != "" {
 			f.w.stats.Proofs++
 			return

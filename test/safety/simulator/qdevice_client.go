@@ -21,6 +21,8 @@ type qdeviceClient struct {
 	lastError   string
 	deviceState membership.Device
 	refused     bool // true if the last vote from qnetd was NACK
+	// isOutdated is true if the daemon runs the previous release, which neither reads its lease file nor knows exclusive votes.
+	isOutdated bool
 }
 
 // qnetdConn is a connection, or a connection attempt, to qnetd.
@@ -39,8 +41,16 @@ func newQdeviceClient(d *daemon) *qdeviceClient {
 	if w.qnetd == nil {
 		return nil
 	}
-	storedLeaseEnd := func() time.Duration { return d.h.leaseExpiry }
-	return &qdeviceClient{d: d, core: qdevice.New(w.now, d.conf.qdevice(d.self.ID, d.judge.Tolerance()), storedLeaseEnd)}
+	p := &qdeviceClient{d: d, isOutdated: d.h.isOutdated}
+	p.core = qdevice.New(d.h.now(), d.conf.qdevice(d.self.ID, d.judge.Tolerance()), p.storedLeaseEnd)
+	return p
+}
+
+func (p *qdeviceClient) storedLeaseEnd() time.Duration {
+	if p.isOutdated {
+		return 0
+	}
+	return p.d.h.leaseExpiry
 }
 
 // syncView passes a newly installed view to the core. It is called after the effects of the view change.
@@ -50,25 +60,25 @@ func (p *qdeviceClient) syncView() {
 	}
 	if v := p.d.core.View(); v != p.seen {
 		p.seen = v
-		p.step(p.core.Entered(p.d.h.w.now, v))
+		p.step(p.core.Entered(p.d.h.now(), v))
 	}
 }
 
 func (p *qdeviceClient) tick() {
 	if p != nil && !p.d.dead {
-		p.step(p.core.Tick(p.d.h.w.now))
+		p.step(p.core.Tick(p.d.h.now()))
 	}
 }
 
 func (p *qdeviceClient) configure() {
 	if p != nil {
-		p.step(p.core.Configure(p.d.h.w.now, p.d.conf.qdevice(p.d.self.ID, p.d.judge.Tolerance())))
+		p.step(p.core.Configure(p.d.h.now(), p.d.conf.qdevice(p.d.self.ID, p.d.judge.Tolerance())))
 	}
 }
 
 func (p *qdeviceClient) leave() {
 	if p != nil {
-		p.step(p.core.Leave(p.d.h.w.now))
+		p.step(p.core.Leave(p.d.h.now()))
 	}
 }
 
@@ -112,12 +122,13 @@ func (p *qdeviceClient) do(e qdevice.Effect) {
 	case qdevice.Check:
 		took := w.between(time.Millisecond, token/4)
 		d.after(min(took, e.Timeout), timer, func() {
-			p.step(p.core.Checked(w.now, e.Number, !d.h.heuristicsFail))
+			p.step(p.core.Checked(d.h.now(), e.Number, !d.h.heuristicsFail))
 		})
 	case qdevice.Vote:
-		w.logf("%s: quorum device: vote=%v ring=%s decides=%v for=%v", d.h.name, e.Votes, e.Ring, e.Decides, e.For)
+		w.logf("%s: quorum device: vote=%v ring=%s decides=%v exclusive=%v for=%v", d.h.name, e.Votes, e.Ring, e.Decides, e.Exclusive, e.For)
+		e.Exclusive = e.Exclusive && !p.isOutdated
 		p.deviceState = p.mutateDevice(e.Device)
-		d.applyEffects(d.core.StepView(p.deviceState, w.wall()))
+		d.applyEffects(d.core.StepView(p.deviceState, d.h.wall()))
 	case qdevice.Warning:
 		w.logf("%s: quorum device error: %q", d.h.name, e.Text)
 		p.lastError = e.Text
@@ -142,15 +153,15 @@ func (l *qnetdConn) dial(deadline time.Duration) {
 	switch {
 	case p.conn != l:
 	case w.now >= deadline:
-		p.step(p.core.Dialed(w.now, l.id, errors.New("connection timed out")))
+		p.step(p.core.Dialed(d.h.now(), l.id, errors.New("connection timed out")))
 	case !w.bothWays(d.h, a.h) || a.h.stalled:
 		d.after(min(100*time.Millisecond, deadline-w.now), timer, func() { l.dial(deadline) })
 	case a.server == nil:
-		p.step(p.core.Dialed(w.now, l.id, errors.New("connection refused")))
+		p.step(p.core.Dialed(d.h.now(), l.id, errors.New("connection refused")))
 	default:
 		l.session = a.server.accept(l)
 		l.conn = l.session.conn
-		p.step(p.core.Dialed(w.now, l.id, nil))
+		p.step(p.core.Dialed(d.h.now(), l.id, nil))
 	}
 }
 
@@ -162,24 +173,24 @@ func (l *qnetdConn) finishTLS() {
 	case !w.bothWays(d.h, w.qnetd.h) || w.qnetd.h.stalled || !l.session.secure:
 		d.after(100*time.Millisecond, timer, l.finishTLS)
 	default:
-		p.step(p.core.Secured(w.now, l.id, nil))
+		p.step(p.core.Secured(d.h.now(), l.id, nil))
 	}
 }
 
 func (l *qnetdConn) program() *process { return &l.p.d.process }
 
 func (l *qnetdConn) handleFrame(_ *conn, f frame) {
-	p, w := l.p, l.p.d.h.w
+	p := l.p
 	switch {
 	case p.conn != l:
 	case f.kind == frameEnd:
 		p.hangUp()
-		p.step(p.core.Lost(w.now, l.id, errors.New("connection closed")))
+		p.step(p.core.Lost(p.d.h.now(), l.id, errors.New("connection closed")))
 	default:
 		l.mutateIncoming(f.vote)
 		v := p.d.core.View()
 		needsVote := p.deviceState.Votes && v != nil && !v.Quorum.Majority
-		p.step(p.core.Received(w.now, l.id, f.vote))
+		p.step(p.core.Received(p.d.h.now(), l.id, f.vote))
 		if f.vote.Type == wire.VoteInfo {
 			if l.revokedBy = 0; needsVote && !p.deviceState.Votes {
 				l.revokedBy = uint32(f.vote.Number(wire.Seq))

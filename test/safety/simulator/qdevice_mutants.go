@@ -59,7 +59,7 @@ func (l *qnetdConn) mutateIncoming(m *wire.Message) {
 		}
 	case useAtOnce:
 		if vote == wire.ACK && v != nil && ring == (wire.Ring{Node: v.Ring.Node, Seq: v.Ring.Counter}) {
-			p.d.applyEffects(p.d.core.StepView(membership.Device{Votes: true, Ring: v.Ring, Decides: true, For: token}, p.d.h.w.wall()))
+			p.d.applyEffects(p.d.core.StepView(membership.Device{Votes: true, Ring: v.Ring, Decides: true, For: token}, p.d.h.wall()))
 		}
 	}
 }

@@ -32,12 +32,17 @@ func (w *world) setUpQuorumDevice(n int) {
 		d.heuristics = qdevice.Always
 	}
 	w.conf.votes.DeviceVotes = 1
-	if o.choice("algorithm", w.rnd.IntN(4)/3, "ffsplit", "lms") == 1 {
+	drawnAlgorithm, oneInUpstream := w.rnd.IntN(4)/3, 2
+	if w.opt.Pair { // mostly as 'pcs cluster protect' sets it up
+		drawnAlgorithm, oneInUpstream = 0, 8
+	}
+	if o.choice("algorithm", drawnAlgorithm, "ffsplit", "lms") == 1 {
 		d.algorithm, w.conf.votes.DeviceVotes = wire.LMS, n-1
 	}
 	w.conf.device = d
-	w.qnetd = &qnetdHost{upstream: o.flag("upstream", w.chance(2)),
-		tls: []wire.TLS{wire.TLSUnsupported, wire.TLSAvailable, wire.TLSRequired}[o.choice("tls", w.rnd.IntN(3), "off", "on", "required")]}
+	w.qnetd = &qnetdHost{upstream: o.flag("upstream", w.chance(oneInUpstream)),
+		isOutdated: o.flag("outdated-qnetd", w.opt.Pair && w.opt.Seed%10 == 9),
+		tls:        []wire.TLS{wire.TLSUnsupported, wire.TLSAvailable, wire.TLSRequired}[o.choice("tls", w.rnd.IntN(3), "off", "on", "required")]}
 }
 
 // qdevice returns the configuration of a node's quorum device client, as package daemon would build it.

@@ -14,7 +14,9 @@ type qnetdHost struct {
 	h *host
 	// upstream is true if the server behaves like corosync-qnetd. That server ignores gpcs's protocol extensions and
 	// forgets on restart which nodes held its vote.
-	upstream     bool
+	upstream bool
+	// isOutdated is true if the server runs the previous release, which ignores a node's promise about its lease.
+	isOutdated   bool
 	tls          wire.TLS
 	server       *qnetdProcess       // nil while the server is down
 	savedHolders map[string][]uint32 // vote holders by cluster name, as saved on disk
@@ -152,6 +154,9 @@ func (s *qnetdSession) receive(f frame) {
 	if q.a.upstream {
 		m = withoutExtensions(m)
 	}
+	if q.a.isOutdated || s.client.p.isOutdated {
+		m = withoutOption(m, wire.LeasePromise)
+	}
 	peer := vote.Peer{Address: "192.0.2.1", Secure: s.secure}
 	if s.secure {
 		peer.Name = clusterName
@@ -180,6 +185,10 @@ func (q *qnetdProcess) send(list []vote.Send) {
 		if m.Message.Type == wire.VoteInfo {
 			_, node := q.core.Identify(s.number)
 			q.h.w.logf("qnetd: %v to node %d", wire.Vote(m.Message.Number(wire.VoteKey)), node)
+			q.h.w.trigger(onVote, s.client.p.d.h)
+		}
+		if q.a.isOutdated || q.a.upstream || s.client.p.isOutdated {
+			m.Message = withoutOption(m.Message, wire.VoteLost)
 		}
 		q.h.detailf("sends %v on connection %d", *m.Message, s.number)
 		s.conn.send(s, frame{kind: frameVote, vote: m.Message})
@@ -195,4 +204,10 @@ func withoutExtensions(m *wire.Message) *wire.Message {
 		}
 	}
 	return out
+}
+
+// withoutOption returns m without an option that the previous release does not know.
+func withoutOption(m *wire.Message, k wire.Key) *wire.Message {
+	isOption := func(o wire.Option) bool { return o.Key == k }
+	return &wire.Message{Type: m.Type, Options: slices.DeleteFunc(slices.Clone(m.Options), isOption)}
 }

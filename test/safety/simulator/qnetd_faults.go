@@ -44,6 +44,9 @@ func (w *world) qnetdFails(s *step) {
 		w.unlessHealed(d, func() { w.qnetd.messageDelay = 0 })
 	default:
 		w.crashQnetd(fault == "daemon", d)
+		if s.flag("erase", w.opt.Pair && w.choices.IntN(3) == 0) { // the host is replaced
+			w.qnetd.savedHolders = nil
+		}
 	}
 }
 

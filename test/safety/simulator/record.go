@@ -34,7 +34,7 @@ func (e *executor) restore(uuid string) {
 	for _, rsc := range slices.Sorted(maps.Keys(e.h.machine.record)) {
 		entries = append(entries, e.h.machine.record[rsc])
 	}
-	e.core.Restore(lrm.Now{Time: e.h.w.wall()}, entries)
+	e.core.Restore(lrm.Now{Time: e.h.wall()}, entries)
 	e.after(0, timer, func() { e.step((*lrm.Core).Tick) })
 }
 

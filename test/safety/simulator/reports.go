@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cluster/lease"
 	"gpcs/test/safety/oracle"
 )
 
@@ -30,7 +31,8 @@ func (h *host) report(kind oracle.Kind) { h.w.report(oracle.Event{Kind: kind, No
 // reportSetup describes the cluster to the oracle. Call it first, and whenever corosync.conf changes.
 func (w *world) reportSetup() {
 	w.report(oracle.Event{Kind: oracle.Setup, Cluster: &oracle.Cluster{Members: namesOf(w.members()), Fencing: w.fences != nil,
-		MaySplit: w.conf.votes.TwoNode, Tolerated: w.toleratedSilence(), Recovery: settleLimit, Reaction: releaseTime}})
+		MaySplit: w.conf.votes.TwoNode, Tolerated: w.toleratedSilence(), Recovery: settleLimit, Reaction: releaseTime,
+		Guard: lease.Guard(w.longestTolerance()), ResetTime: w.resetTime()}})
 }
 
 // toleratedSilence returns the longest silence that must cause no action. It is slightly below the shortest tolerance of any
@@ -46,7 +48,7 @@ func (h *host) reportResource(kind oracle.Kind, rsc, action string) {
 	isExclusive := w.plan.isSingle(rsc) || rsc == unprobed
 	if was, isKnown := w.described[rsc]; !isKnown || was != isExclusive {
 		w.described[rsc] = isExclusive
-		r := oracle.Resource{Name: rsc, IsExclusive: isExclusive, IsAddress: w.plan.isVirtualIP[rsc]}
+		r := oracle.Resource{Name: rsc, IsExclusive: isExclusive, IsAddress: w.plan.isVirtualIP[rsc], IsReleased: w.isReleased(rsc)}
 		if rsc == "app" && slices.Contains(w.plan.single, "ip") { // the group web
 			r.After, r.With = []string{"ip"}, []string{"ip"}
 		}

@@ -43,7 +43,7 @@ func isConnection(rsc graph.Resource) bool {
 
 func (r *router) step(ev func(c *connection.Core, now time.Time) []connection.Effect) {
 	d, w := r.e.d, r.e.d.h.w
-	for _, f := range ev(r.core, w.wall()) {
+	for _, f := range ev(r.core, r.e.d.h.wall()) {
 		switch f := f.(type) {
 		case connection.Dial:
 			l := &remoteConn{r: r, id: f.ID}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"gpcs/internal/cib"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/sbd"
@@ -53,6 +54,7 @@ func newSBD(w *world) *sbdSetup {
 		s.Watchdog, s.MsgWait = 5*time.Second, 10*time.Second
 	}
 	if w.opt.Watchdogs {
+		s.Watchdog = max(w.settings.duration("watchdog", s.Watchdog, s.Watchdog), token)
 		return s
 	}
 	for i := range w.settings.number("disks", []int{1, 2, 2, 3}[w.rnd.IntN(4)], 1, 1, 3) {
@@ -99,7 +101,7 @@ func (d *sharedDisk) request(h *host, do func(), then func(ok bool), done func()
 	w.after(diskTimeout, func() { report(false) })
 }
 
-// watchdog is a machine's hardware watchdog. It keeps running even if the machine stalls.
+// watchdog is a machine's hardware watchdog. It keeps running even if the machine stalls, unless its clock stops.
 type watchdog struct {
 	armed   bool
 	fed     time.Duration // when it was last fed
@@ -114,7 +116,7 @@ func (h *host) feedWatchdog() {
 	}
 	h.watchdog.armed, h.watchdog.fed = true, w.now
 	fed, boots := w.now, h.boots
-	w.after(timeout, func() {
+	h.afterOnClock(timeout, func() {
 		if h.boots == boots && h.watchdog.armed && h.watchdog.fed == fed {
 			w.logf("%s is reset by its watchdog", h.name)
 			h.reset()
@@ -137,13 +139,16 @@ type selfFencer struct {
 	config   fence.SelfFenceConfig
 	evidence fence.Evidence
 	last     fence.SelfFenceAction
+	release  fence.ReleaseCheck
+	// hasPromised is true once a daemon has promised to release the resources with the lease; see release.go.
+	hasPromised bool
 }
 
 // arm starts the watchdog process of a machine.
 func (s *sbdSetup) arm(h *host) {
-	p := &selfFencer{h: h, core: fence.SelfFence{LastFeed: s.w.now},
+	p := &selfFencer{h: h, core: fence.SelfFence{LastFeed: h.now()},
 		config:   fence.SelfFenceConfig{Timeouts: s.Timeouts, Disks: len(s.disks)},
-		evidence: fence.Evidence{PriorExpiry: max(h.leaseExpiry, s.w.now)}}
+		evidence: fence.Evidence{PriorExpiry: max(h.leaseExpiry, h.now())}}
 	h.watchdog.process = p
 	h.feedWatchdog()
 	p.step()
@@ -161,8 +166,14 @@ func (p *selfFencer) step() {
 	if h.watchdog.process != p {
 		return
 	}
-	w.after(fence.SelfFenceTick, p.step)
+	isReleaseOverdue := !h.stalled && p.isReleaseOverdue()
+	w.after(p.release.Sleep(), p.step)
 	if h.stalled {
+		return
+	}
+	if isReleaseOverdue {
+		w.logf("%s resets itself, because it has not released its resources", h.name)
+		h.reset()
 		return
 	}
 	p.evidence.LeaseExpiry = h.leaseExpiry
@@ -170,9 +181,9 @@ func (p *selfFencer) step() {
 		copy(p.evidence.DiskRead[:], h.watcher.read)
 	}
 	if w.opt.Mutant == feedAlways {
-		p.evidence.Idle = w.now
+		p.evidence.Idle = h.now()
 	}
-	action := p.core.Step(w.now, &p.config, &p.evidence)
+	action := p.core.Step(h.now(), &p.config, &p.evidence)
 	switch {
 	case action == fence.Feed:
 		h.feedWatchdog()
@@ -193,6 +204,9 @@ type selfFenceClient struct {
 	fenced  bool
 	// announcing is true while the request that advertises this node's watchdog to the cluster is in flight.
 	announcing bool
+	// releasable is the result of stateless.Releasable for configuration.
+	configuration *cib.Element
+	releasable    []string
 }
 
 func newSelfFenceClient(d *daemon) *selfFenceClient {
@@ -219,6 +233,7 @@ func (f *selfFenceClient) publish() {
 	}
 	if len(f.s.disks) == 0 && !f.announcing && d.core.Open() {
 		f.announce()
+		f.announceRelease()
 	}
 }
 
@@ -467,4 +482,12 @@ func (s *sbdSetup) heal() {
 		d.slow = 0
 		clear(d.lost)
 	}
+}
+
+// resetTime returns the longest time from the end of a node's lease to its reset, or 0 without SBD.
+func (w *world) resetTime() time.Duration {
+	if w.fences == nil || w.fences.sbd == nil {
+		return 0
+	}
+	return w.fences.sbd.Watchdog
 }

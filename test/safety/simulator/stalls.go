@@ -18,7 +18,7 @@ func (d *daemon) inLoop(step func()) {
 }
 
 func (d *daemon) stepView(ev membership.Event) {
-	d.inLoop(func() { d.applyEffects(d.core.StepView(ev, d.h.w.wall())) })
+	d.inLoop(func() { d.applyEffects(d.core.StepView(ev, d.h.wall())) })
 }
 
 // stallLoop blocks a daemon's membership loop. Its heartbeat thread keeps running.

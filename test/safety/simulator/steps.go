@@ -28,6 +28,7 @@ func hasEngine(w *world) bool    { return w.plan != nil }
 func hasFencing(w *world) bool   { return w.fences != nil }
 func hasDevices(w *world) bool   { return w.fences != nil && w.fences.sbd == nil }
 func hasDisks(w *world) bool     { return w.opt.Disks }
+func isPair(w *world) bool       { return w.opt.Pair }
 func hasQnetd(w *world) bool     { return w.qnetd != nil }
 func lacksQnetd(w *world) bool   { return w.qnetd == nil }
 func hasRemotes(w *world) bool   { return len(w.remotes) > 0 }
@@ -63,6 +64,7 @@ func init() {
 		{"upgrade", node, "for", hasUpgrades, (*world).upgradeStep, "like restart, and raise the feature level of an outdated node"},
 		{"crash-loop", node, "times", nil, (*world).crashLoop, "restart the daemon again and again"},
 		{"pause", node, "for", nil, (*world).pauseStep, "stall the machine"},
+		{"stop-clock", node, "for", isPair, (*world).stopClock, "pause the machine together with its clocks and its watchdog"},
 		{"stall-loop", node, "for", lacksQnetd, (*world).stallLoop, "stall the membership loop, but not the heartbeats"},
 		{"power-cut", node, "for", nil, (*world).powerCut, "cut the mains of the machine and its BMC"},
 		{"blackout", "", "", nil, (*world).blackout, "cut the mains of all nodes"},
@@ -90,7 +92,7 @@ func init() {
 		{"block-qnetd", "", "nodes direction for", hasQnetd, (*world).blockQnetd, "drop the traffic between qnetd and some nodes"},
 		{"partition-qnetd", "", "nodes reached-by for pause", hasQnetd, (*world).partitionWithQnetd, "partition the nodes and qnetd"},
 		{"partition-restart-qnetd", "", "nodes for", hasQnetd, (*world).restartQnetdDuringPartition, "restart qnetd during a partition"},
-		{"qnetd", "", "fault for", hasQnetd, (*world).qnetdFails, "make qnetd fail"},
+		{"qnetd", "", "fault for erase " + triggerOptions, hasQnetd, (*world).qnetdFails, "make qnetd fail"},
 		{"heuristics", node, "for", hasQnetd, (*world).failHeuristics, "make the heuristics fail"},
 
 		{"remote", remote, "fault for", hasRemotes, (*world).remoteFails, "make a remote node, or its router, fail"},

@@ -7,19 +7,21 @@ import (
 )
 
 // The events for which a step can wait. Their subject is the node that enters the view, the DC that has responded to a client or
-// has ordered the fencing, the node that runs the agent, or the node whose fencing has failed.
+// has ordered the fencing, the node that runs the agent, the node whose fencing has failed, or the node to which qnetd
+// sends an ACK or a NACK.
 const (
 	onViewEntry     = "view-entry"
 	onResponse      = "response"
 	onFencing       = "fencing"
 	onFenceAgent    = "fence-agent"
 	onFailedFencing = "failed-fencing"
+	onVote          = "vote"
 )
 
 const triggerOptions = "when skip after"
 
-const triggerHelp = `A NODE is n1, n2 and so on, or dc. A step with a NODE can wait for an event in the background:
-  when=   view-entry, response, fencing, fence-agent or failed-fencing; the NODE "it" is the subject of the event
+const triggerHelp = `A NODE is n1, n2 and so on, or dc. A step with a NODE, and the step qnetd, can wait for an event in the background:
+  when=   view-entry, response, fencing, fence-agent, failed-fencing or vote; the NODE "it" is the subject of the event
   skip=   the number of such events to ignore first
   after=  a delay after the event
 `
@@ -33,7 +35,7 @@ type armedStep struct {
 }
 
 func (w *world) arm(s *step) {
-	event := s.oneOf("when", onViewEntry, onResponse, onFencing, onFenceAgent, onFailedFencing)
+	event := s.oneOf("when", onViewEntry, onResponse, onFencing, onFenceAgent, onFailedFencing, onVote)
 	w.armed = append(w.armed, &armedStep{s, event, s.number("skip", 0, 0, 0, math.MaxInt), s.duration("after", 0, 0)})
 }
 

@@ -40,6 +40,8 @@ type Options struct {
 	Remote bool
 	// QuorumDevice simulates small clusters with a quorum device and without fencing. It implies Engine.
 	QuorumDevice bool
+	// Pair simulates two nodes with a quorum device, diskless SBD and takeover=lease. It implies Watchdogs and QuorumDevice.
+	Pair bool
 	// Workloads adds a promotable clone, live migration, maintenance and a random no-quorum-policy. It implies Engine.
 	Workloads bool
 	// Harmless simulates mostly faults below the tolerance and orderly actions, with realistic timing. It implies Fencing.
@@ -144,7 +146,8 @@ type world struct {
 	healings     int // the number of calls of healAll
 	// isFinished is true once the final state has been checked. isUnsettled is true if a later check has left the cluster so.
 	isFinished, isUnsettled bool
-	mayLoseDisks            bool // set by checkDiskLoss, which may replace the disks of a majority
+	mayLoseDisks            bool          // set by checkDiskLoss, which may replace the disks of a majority
+	longestClockLag         time.Duration // the most by which any host's clock has lagged
 	oracle                  oracle.Oracle
 	described               map[string]bool // for each resource that the oracle knows, whether it is exclusive
 
@@ -220,7 +223,7 @@ func (w *world) runUntil(end time.Duration, stop func() bool) bool {
 		e, _ := w.events.next()
 		w.now = e.at
 		if e.p != nil {
-			e.p.runOrDefer(e.kind, e.do)
+			e.p.handle(e)
 		} else {
 			e.do()
 		}
