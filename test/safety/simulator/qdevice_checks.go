@@ -91,11 +91,6 @@ func (w *world) checkPartitionWinner() {
 	w.fault(oracle.Loss, untilRest, w.lossOfAllExcept(winner))
 	w.checkTakeover(winner)
 	w.logf("the partition ends")
-	// The loser may reach qnetd just before it reaches the winner. Without keep_active_partition_tie_breaker, qnetd must
-	// then move the vote if the tie breaker prefers the loser.
-	if !w.conf.device.keepActive && !slices.Equal(w.winner(parts, w.conf.nodes), winner) {
-		w.cause(oracle.Scope{Nodes: namesOf(w.members())})
-	}
 	clear(w.net.blocked)
 	w.awaitRest()
 }
