@@ -68,6 +68,9 @@ func (c *Core) nextDeadline() int {
 		if p.hello == nil {
 			continue
 		}
+		if c.isSilentSinceIsolation(p) {
+			return c.nowTick // even a repeated hello ends the silence
+		}
 		until = min(until, p.helloTick+c.helloTimeout(p)+1)
 		if p.skipUntilTick > c.nowTick {
 			until = min(until, p.skipUntilTick)

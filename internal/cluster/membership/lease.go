@@ -103,12 +103,15 @@ func (c *Core) setLease(held bool) {
 	}
 }
 
-// isSilentSinceIsolation reports whether a peer has sent no message for too long since this node lost its lease and
-// closed its view. The peer's last hello is then out of date, although its heartbeats may still arrive. If this node
+// isSilentSinceIsolation reports whether a peer has sent no message for too long since this node lost its lease.
+// The peer's last hello is then out of date, although its heartbeats may still arrive. If this node
 // kept counting on the peer, it could wait for that peer's proposal or Install for a long time. It needs a view soon,
 // because only a DC can apply no-quorum-policy to its resources.
+//
+// The peer stays silent once a view has left it out. Otherwise this node would close that view at once to propose to it.
 func (c *Core) isSilentSinceIsolation(p *peer) bool {
-	if !c.isolated || !c.phase.closed() {
+	isInValidView := !c.phase.closed() && c.isMember(p.Peer)
+	if !c.isolated || isInValidView {
 		return false
 	}
 	return p.lastMessageTick <= c.leaseLostTick && c.nowTick-c.leaseLostTick > c.responseTicks()
