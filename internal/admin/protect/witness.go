@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"net"
 	"net/netip"
 	"slices"
 	"strings"
@@ -46,8 +45,8 @@ func (w Witness) IsUsedBy(n Node) bool {
 	if n.State.Device == nil {
 		return false
 	}
-	host, _, _ := net.SplitHostPort(n.State.Device.Config.Host)
-	return w.isHost(host)
+	host, _, _ := strings.CutLast(n.State.Device.Config.Host, ":") // it ends with the port
+	return w.isHost(strings.Trim(host, "[]"))
 }
 
 // ApplyTo is like WithWitness, but makes a device on another host use the witness instead.
