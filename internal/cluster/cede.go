@@ -18,10 +18,6 @@ const (
 	cedePollInterval = 10 * time.Millisecond
 )
 
-// PeerNeedsVote reports whether this node is one of a pair whose other node keeps quorum after a clean departure only
-// if this node calls CedeVote first.
-func (c *Cluster) PeerNeedsVote(ctx context.Context) bool { return c.holds(ctx, c.core.PeerNeedsVote) }
-
 // CedeVote announces that this node is about to leave. If its peer would then lose quorum, it waits until this node has
 // ceded its vote; see package quorum. Unless Leave follows, the caller must call KeepVote, also after an error.
 func (c *Cluster) CedeVote(ctx context.Context) error {

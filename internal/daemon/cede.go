@@ -16,10 +16,10 @@ const (
 	shortRecordTimeout = 10 * time.Second
 )
 
-// awaitRecords keeps an evacuated node in a pair without its witness until the peer's databases can commit alone.
+// awaitRecords keeps an evacuated node in a pair until the peer's databases can commit alone.
 func (d *Daemon) awaitRecords(ctx context.Context, c api.ClusterCommand) {
 	i := d.current()
-	if i == nil || !i.cluster.PeerNeedsVote(ctx) {
+	if i == nil {
 		return
 	}
 	timeout := recordTimeout
@@ -29,7 +29,7 @@ func (d *Daemon) awaitRecords(ctx context.Context, c api.ClusterCommand) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	if pending := evacuation.AwaitRecords(ctx, i.cluster, i.node.name, i.control.dc.WaitIdle); len(pending) > 0 {
-		d.log.Warn("databases may not commit until this node or the witness returns", "databases", pending)
+		d.log.Warn("databases have not recorded this departure; they need the witness to continue", "databases", pending)
 	}
 }
 

@@ -63,6 +63,11 @@ func TestWitnessNonce_DiskFaults(t *testing.T) {
 		eventuallyPrints(t, c, "node2", command, "the witness cannot store the database's nonce")
 	}
 	eventuallyPrints(t, c, "node3", "pcs qdevice status net", "read-only file system")
+	// A clean stop of the standby does not need the witness.
+	sh(t, c, "node2", "pcs cluster stop")
+	sh(t, c, "node1", `timeout 5 su postgres -c "psql --command='create table alone ()'"`)
+	sh(t, c, "node2", "pcs cluster start --wait=60")
+	eventuallyPrints(t, c, "node2", "pcs postgresql status db", "streaming, synchronous")
 
 	sh(t, c, "node3", "set -e; mount -o remount,rw "+nonceDirectory+"; for f in "+nonceDirectory+"/*; do echo damage >$f; done")
 	eventuallyPrints(t, c, "node3", "cat "+nonceDirectory+"/*", "nonce ")

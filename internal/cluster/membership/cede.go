@@ -54,12 +54,6 @@ func (c *Core) cedingMember(members []Peer) uint32 {
 // CanCede reports whether the members of the installed view are a pair in which a vote can be ceded.
 func (c *Core) CanCede() bool { return c.cedingPeer(c.members()) != nil }
 
-// PeerNeedsVote reports whether this node would cede its vote if it were the only one to leave now.
-func (c *Core) PeerNeedsVote() bool {
-	p := c.cedingPeer(c.members())
-	return p != nil && c.needsCededVote(p.ID, p.hello.Vote)
-}
-
 // cedingMemberChanged reports whether the installed view must be replaced, because a member should cede its vote or
 // take it back.
 func (c *Core) cedingMemberChanged() bool {

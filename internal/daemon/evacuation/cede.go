@@ -13,7 +13,7 @@ import (
 	"gpcs/internal/cib/model"
 )
 
-// This file has the conditions under which an evacuated node leaves a pair whose witness is down.
+// This file has the conditions under which an evacuated node leaves a pair with a witness.
 
 // recordDelay is how long after the DC has become idle a primary can still change its record. Its monitor repeats a
 // change that has failed in a notification.
@@ -32,10 +32,14 @@ func IsPeerDone(doc *cib.Document, node string, now time.Time) bool {
 	})
 }
 
-// AwaitRecords waits until no database on another node has to change its record because node is leaving. Without the
-// witness, such a change needs the disks of both nodes, and commits would wait for node until it returns. The wait also
+// AwaitRecords waits until no database on another node has to change its record because node is leaving. While node
+// is a member, that change needs only the disks of both nodes. Afterwards it needs the witness, which may be down or unable
+// to store, and commits would then wait for node until it returns. The wait also
 // ends with ctx, or recordDelay after waitIdle has returned. The result lists the databases that are not ready.
 func AwaitRecords(ctx context.Context, c Cluster, node string, waitIdle func(context.Context) error) []string {
+	if len(pendingRecords(c.Document(), node, time.Now())) == 0 {
+		return nil
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	docs, unwatch := c.WatchDocument()
@@ -59,19 +63,25 @@ func AwaitRecords(ctx context.Context, c Cluster, node string, waitIdle func(con
 	}
 }
 
-// pendingRecords returns the databases that run on a node that stays, and whose record still depends on node.
+// pendingRecords returns the databases that run on a node that stays, and whose record has a nonce and still depends on node.
 func pendingRecords(doc *cib.Document, node string, now time.Time) (ids []string) {
-	if len(dbrecord.Primitives(doc)) == 0 {
+	if !dbrecord.HasAnyNonce(doc) {
 		return nil
 	}
 	c, err := model.Unpack(doc.Copy(), now.Unix())
 	if err != nil {
 		return nil
 	}
-	stays := func(n postgresql.Node) bool { return n.Name != node && n.Started && !c.Node(n.Name).ShuttingDown }
+	canChangeRecord := func(n postgresql.Node) bool {
+		stays := n.Name != node && !c.Node(n.Name).ShuttingDown
+		return stays && n.Started && !n.IsUnmanaged
+	}
 	for _, r := range postgresql.Resources(c) {
 		db, err := postgresql.ReadCluster(c, r.ConfiguredID())
-		if err != nil || !slices.ContainsFunc(db.Nodes, stays) {
+		if err != nil || db.Record.Nonce == "" || !slices.ContainsFunc(db.Nodes, canChangeRecord) {
+			continue
+		}
+		if db.Node(node).Started { // the node leaves its instance running, so the record stays as it is
 			continue
 		}
 		keepsSet := cmp.Or(postgresql.Mode(c.Params(r, nil).Get("synchronous")), postgresql.Always) == postgresql.Always

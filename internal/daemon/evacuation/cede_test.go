@@ -18,6 +18,7 @@ type leftPair struct {
 	record                       postgresql.Record
 	mode                         postgresql.Mode
 	isPeerStopped, isPeerLeaving bool
+	lacksNonce, isInMaintenance  bool
 }
 
 func (p leftPair) document(t *testing.T) *cib.Document {
@@ -31,17 +32,21 @@ func (p leftPair) document(t *testing.T) *cib.Document {
 	if p.isPeerLeaving {
 		shutdown = "1"
 	}
+	if !p.lacksNonce {
+		p.record.Nonce = "1-a-b"
+	}
 	doc, err := cib.Parse(fmt.Appendf(nil, `<cib have-quorum="1"><configuration>
-		<crm_config><cluster_property_set id=%q><nvpair id=%[2]q name=%[2]q value=%q/></cluster_property_set></crm_config>
+		<crm_config><cluster_property_set id=%q><nvpair id=%[2]q name=%[2]q value=%q/>
+			<nvpair id="m" name="maintenance-mode" value="%[8]t"/></cluster_property_set></crm_config>
 		<nodes><node id="1" uname="node1"/><node id="2" uname="node2"/></nodes>
 		<resources><clone id="db-clone"><primitive id="db" class="ocf" provider="gpcs" type="postgresql">
-			<instance_attributes id="params"><nvpair id="mode" name="synchronous" value=%q/></instance_attributes>
+			<instance_attributes id="params"><nvpair id="mode" name="synchronous" value=%[4]q/></instance_attributes>
 		</primitive></clone></resources><constraints/></configuration>
 		<status><node_state id="1" uname="node1" %[5]s/><node_state id="2" uname="node2" %[5]s>
 			<transient_attributes id="2"><instance_attributes id="status-2">
 				<nvpair id="status-2-shutdown" name="shutdown" value=%q/></instance_attributes></transient_attributes>
 			<lrm id="2"><lrm_resources>%s</lrm_resources></lrm></node_state></status></cib>`,
-		dbrecord.SetID, dbrecord.Name("db"), p.record.String(), p.mode, online, shutdown, history))
+		dbrecord.SetID, dbrecord.Name("db"), p.record.String(), p.mode, online, shutdown, history, p.isInMaintenance))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,6 +67,8 @@ func TestPendingRecords(t *testing.T) {
 		"the peer is not promoted yet":  {leftPair{record: postgresql.Record{Primary: "node1"}}, true},
 		"the promotion is not complete": {leftPair{record: postgresql.Record{Primary: "node2", IsPending: true}}, true},
 		"the database is stopped":       {leftPair{record: waitsForNode1, mode: ifPossible, isPeerStopped: true}, false},
+		"no witness is needed":          {leftPair{record: waitsForNode1, mode: ifPossible, lacksNonce: true}, false},
+		"no monitor runs":               {leftPair{record: waitsForNode1, mode: ifPossible, isInMaintenance: true}, false},
 		"the peer leaves too":           {leftPair{record: waitsForNode1, mode: ifPossible, isPeerLeaving: true}, false},
 	} {
 		if got := pendingRecords(test.pair.document(t), "node1", time.Now()); len(got) > 0 != test.want {
