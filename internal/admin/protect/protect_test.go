@@ -78,7 +78,7 @@ func (w *world) editFiles(old, text string) {
 func (w *world) vote() {
 	w.storeWitness(len(w.Nodes))
 	for i := range w.Nodes {
-		w.Nodes[i].State.Device = &api.QuorumDevice{Votes: true}
+		w.Nodes[i].State.Device = &api.QuorumDevice{Votes: true, State: "Connected"}
 	}
 }
 
@@ -129,6 +129,7 @@ func TestDecide(t *testing.T) {
 		{"freeze stays", 2, func(w *world) { w.properties["no-quorum-policy"] = "freeze" }, witness + rest, ""},
 		{"file stored on one node", 2, func(w *world) { w.storeWitness(1) }, witness + rest, ""},
 		{"file not reloaded", 2, func(w *world) { w.storeWitness(2) }, witness + rest, ""},
+		{"vote has outlasted the witness", 2, func(w *world) { w.vote(); w.Nodes[1].State.Device.State = "Connect failed" }, witness + rest, ""},
 		{"one node armed", 2, func(w *world) { w.vote(); w.arm(1) }, "arm-watchdog enable-fencing", "On n2, cluster services start"},
 		{"armed but not enabled", 2, func(w *world) { w.vote(); w.arm(2); w.Nodes[1].Watchdog.IsEnabled = false }, "arm-watchdog enable-fencing", ""},
 		{"wait too short", 2, func(w *world) {

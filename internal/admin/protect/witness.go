@@ -12,6 +12,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib/dbrecord"
+	"gpcs/internal/cluster/qdevice"
 	"gpcs/internal/conf"
 )
 
@@ -86,7 +87,10 @@ func (p *planner) planWitness() error {
 				"Otherwise run 'pcs cluster sync' on the node with the correct file", p.names[0], n.Name)
 		}
 	}
-	voteless := slices.IndexFunc(p.Nodes, func(n Node) bool { return n.State.Device == nil || !n.State.Device.Votes })
+	voteless := slices.IndexFunc(p.Nodes, func(n Node) bool { // a vote outlasts its connection by some seconds
+		d := n.State.Device
+		return d == nil || !d.Votes || d.State != string(qdevice.Connected)
+	})
 	switch {
 	case w.Name == "" && device == nil, voteless < 0 && isStored:
 		return nil
