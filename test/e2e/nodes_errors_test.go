@@ -52,6 +52,7 @@ func TestNodeAdd_PeerDies(t *testing.T) {
 	admin, added := c.Nodes()[0], c.Nodes()[3]
 	old := c.Nodes()[:3]
 	must(t, c, admin, "pcs", "cluster", "node", "remove", added)
+	delayS := 60 // each command changes it, because one without effect fails if the node has lost quorum
 	for _, victim := range []string{added, old[2]} {
 		wait := killOnLog(t, c, victim, added, `msg="file put"`) // the keys are sent first
 		r := runOn(t, c, admin, "pcs", "cluster", "node", "add", added, "--request-timeout=3")
@@ -64,7 +65,8 @@ func TestNodeAdd_PeerDies(t *testing.T) {
 		for _, n := range old {
 			if n != victim {
 				confs[sh(t, c, n, "cat /etc/corosync/corosync.conf")] = true
-				must(t, c, n, "pcs", "property", "set", "cluster-delay=60s")
+				delayS++
+				must(t, c, n, "pcs", "property", "set", fmt.Sprintf("cluster-delay=%ds", delayS))
 			}
 		}
 		if len(confs) != 1 {

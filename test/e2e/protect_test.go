@@ -79,9 +79,7 @@ func TestProtect_PairSurvivesPartition(t *testing.T) {
 	if _, twice := failover.HeldTwice(events); err != nil || twice || survivor == victim {
 		t.Errorf("want the virtual IP only on the other node after it has left %s: %+v, %v", victim, events, err)
 	}
-	if out := sh(t, c, survivor, "pcs stonith ledger"); !strings.Contains(out, "of "+victim+": watchdog time over") {
-		t.Errorf("the ledger lacks the watchdog fencing:\n%s", out)
-	}
+	eventuallyPrints(t, c, survivor, "pcs stonith ledger", "of "+victim+": watchdog time over")
 }
 
 // interruptAt runs $3, and sends it the signal $1 as soon as it prints a line that starts with $2.
