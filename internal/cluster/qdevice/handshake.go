@@ -79,6 +79,7 @@ func (c *Core) sendInit(now time.Duration) {
 		U32(wire.Heartbeat, uint32(c.heartbeat().Milliseconds())).
 		TieBreaker(c.cfg.TieBreaker).
 		Ring(c.ring).
+		Flag(wire.SwapsNonces, true).
 		U32(wire.Silence, uint32(c.desiredSilence(gpcsServer).Milliseconds())).
 		U32(wire.ClusterMaxSilence, uint32(min(c.longLease().Milliseconds(), wire.LongestSilence)))
 	c.prepareLease(now, m)

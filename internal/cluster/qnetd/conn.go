@@ -180,6 +180,7 @@ func (s *Server) readMessage(c *conn, stream net.Conn) (*wire.Message, error) {
 // handleMessage passes a message to the core. It reports whether the core has accepted a request for TLS. After an
 // error, the caller must close the connection.
 func (s *Server) handleMessage(c *conn, m *wire.Message) (wantsTLS bool, err error) {
+	s.noteIgnoredNonce(c, m)
 	s.step(func(now time.Duration) (out []vote.Send) {
 		if m.Type == wire.Init {
 			err = s.checkLimitsLocked(c)

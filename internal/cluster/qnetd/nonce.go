@@ -76,6 +76,20 @@ func (s *Server) exchangeNonce(ctx context.Context, plain net.Conn, preinit *wir
 	}
 }
 
+// noteIgnoredNonce sets vote.Peer.IgnoresNonce if m is the Init of a gpcs node that does not swap nonces. Corosync nodes
+// cannot run the PostgreSQL agent. The caller must not hold s.mu, because the disk may hang.
+func (s *Server) noteIgnoredNonce(c *conn, m *wire.Message) {
+	isOlderNode := m.Type == wire.Init && m.Has(wire.Silence) && !m.Has(wire.SwapsNonces)
+	if !isOlderNode || s.Nonces == "" || c.peer.Name == "" || !s.nonces.HasCluster(c.peer.Name) {
+		return
+	}
+	s.Log.Warn("a database of this cluster has a nonce, so this node gets no vote without its peer; upgrade gpcs on the node",
+		"cluster", c.peer.Name, "node", m.Number(wire.NodeID), "from", c.peer.Address)
+	s.mu.Lock() // checkLimitsLocked reads c.peer from other goroutines
+	defer s.mu.Unlock()
+	c.peer.IgnoresNonce = true
+}
+
 // listNonces returns the section of 'corosync-qnetd-tool -l' about the databases of one cluster, or of all clusters if
 // only is empty. The section is empty if no agent uses the server.
 func (s *Server) listNonces(only string) string {

@@ -168,3 +168,36 @@ func TestNonce_DelayedSwapNeedsALiveClient(t *testing.T) {
 		t.Fatalf("the swap of a client that still waits = %+v, want Done", reply)
 	}
 }
+
+// Node 1 runs release 0.5.0, and would win the tie.
+func TestNonce_OlderNodeGetsNoVoteAlone(t *testing.T) {
+	for _, tc := range []struct {
+		name              string
+		nonceOf           string // a cluster
+		secondSwapsNonces bool
+		winner            uint32
+	}{
+		{"its peer relies on the nonce", "hacl", true, 2},
+		{"the cluster has no nonce", "other", true, 1},
+		{"both nodes ignore the nonce", "hacl", false, 1},
+	} {
+		a := newTestServer(t)
+		a.newAgent(tc.nonceOf).expect(swapNonce("", "a"), nonce.Done, "a")
+		nodes := map[uint32]node{}
+		for id, swaps := range map[uint32]bool{1: false, 2: tc.secondSwapsNonces} {
+			n, err := a.connect("hacl", id, a.certificate("hacl"), func(init *wire.Message) {
+				init.U32(wire.Silence, 30000).Flag(wire.SwapsNonces, swaps)
+			})
+			a.must(err)
+			defer n.Close()
+			nodes[id] = n
+		}
+		for id, n := range nodes {
+			a.must(n.report(id))
+		}
+		loser := 3 - tc.winner
+		if got := nodes[loser].vote(loser) + " " + nodes[tc.winner].vote(tc.winner); got != "NACK ACK" {
+			t.Errorf("%s: the votes of nodes %d and %d are %s, want NACK ACK", tc.name, loser, tc.winner, got)
+		}
+	}
+}

@@ -142,7 +142,7 @@ func (n node) readUntil(t wire.Type) (*wire.Message, error) {
 }
 
 // connect connects a node over TLS and completes the handshake.
-func (a *testServer) connect(cluster string, id uint32, cert tls.Certificate) (node, error) {
+func (a *testServer) connect(cluster string, id uint32, cert tls.Certificate, extend ...func(init *wire.Message)) (node, error) {
 	c, err := net.Dial("tcp", a.nodes)
 	if err != nil {
 		return node{}, err
@@ -158,9 +158,12 @@ func (a *testServer) connect(cluster string, id uint32, cert tls.Certificate) (n
 		return n, err
 	}
 	n.Conn = tls.Client(c, &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{cert}})
-	err = n.send(wire.New(wire.Init, 3).U32(wire.NodeID, id).U16(wire.AlgorithmUsed, uint16(wire.FFSplit)).U32(wire.Heartbeat, 8000).
-		TieBreaker(wire.TieBreaker{Mode: wire.Lowest}).Ring(wire.Ring{Node: id}))
-	if err != nil {
+	init := wire.New(wire.Init, 3).U32(wire.NodeID, id).U16(wire.AlgorithmUsed, uint16(wire.FFSplit)).U32(wire.Heartbeat, 8000).
+		TieBreaker(wire.TieBreaker{Mode: wire.Lowest}).Ring(wire.Ring{Node: id})
+	for _, add := range extend {
+		add(init)
+	}
+	if err := n.send(init); err != nil {
 		return n, err
 	}
 	m, err := n.readUntil(wire.InitReply)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -70,6 +71,13 @@ func New(dir string, log *slog.Logger) *Store {
 
 // Wait waits for the disk accesses in progress. No request may be in progress.
 func (s *Store) Wait() { s.accesses.Wait() }
+
+// HasCluster reports whether the store may have a nonce of a cluster. It reads the directory.
+func (s *Store) HasCluster(cluster string) bool {
+	names, err := listFiles(s.dir)
+	prefix := file{cluster: strings.ToLower(cluster)}.clusterPrefix()
+	return err != nil || slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, prefix) })
+}
 
 // NewTicket returns a ticket that is later than all earlier ones.
 func (s *Store) NewTicket() Ticket { return Ticket(s.lastTicket.Add(1)) }

@@ -39,6 +39,8 @@ type Cluster struct {
 	// hasPromised is true for the nodes whose last silence timeout came with a wire.LeasePromise. An entry outlasts its
 	// client, but not this run of the server: a node that has not connected may run any release, and hold any lease.
 	hasPromised map[uint32]bool
+	// ignoresNonce holds Peer.IgnoresNonce of each node's last connection. An entry outlasts its client.
+	ignoresNonce map[uint32]bool
 	// recheckAt is when tick must run ffsplit again, or 0.
 	recheckAt time.Duration
 }
@@ -49,6 +51,7 @@ func (c *Cluster) add(client *Client) {
 		c.seen = append(c.seen, client.ID)
 	}
 	c.hasPromised[client.ID] = false // the node may run another release now, and has announced a new timeout
+	c.ignoresNonce[client.ID] = client.IgnoresNonce
 	c.Clients = append(c.Clients, client)
 	slices.SortFunc(c.Clients, func(x, y *Client) int { return cmp.Compare(x.ID, y.ID) })
 	client.cluster = c

@@ -44,6 +44,9 @@ type Peer struct {
 	Address string
 	Secure  bool   // the connection uses TLS
 	Name    string // common name in the client's certificate; "" if it presented none
+	// IgnoresNonce is true if the server stores a nonce for the client's cluster, and the client would promote that
+	// database without a swap. The caller sets it before it passes the client's Init.
+	IgnoresNonce bool
 }
 
 // Bounds of the heartbeat interval (see corosync-qnetd(8)), and the read timeout until a client has completed Init.
@@ -226,6 +229,7 @@ func (a *Core) addCluster(name string, algorithm wire.Algorithm, tie wire.TieBre
 		holders:         a.PreviousHolders[name],
 		earlierHolders:  a.PreviousHolders[name],
 		hasPromised:     map[uint32]bool{},
+		ignoresNonce:    map[uint32]bool{},
 	}
 	return a.clusters[name]
 }

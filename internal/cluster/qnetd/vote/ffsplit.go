@@ -88,7 +88,7 @@ func (c *Cluster) choosePartition() []uint32 {
 		}
 		isHalf := 2*len(client.Members) == len(configured)
 		isSame := func(p partition) bool { return slices.Equal(p.members, client.Members) }
-		if isHalf && !slices.ContainsFunc(halves, isSame) {
+		if isHalf && !slices.ContainsFunc(halves, isSame) && !c.mayBypassNonce(client.Members, configured) {
 			halves = append(halves, partitionOf(client.Members, c.Clients))
 		}
 	}
@@ -100,6 +100,15 @@ func (c *Cluster) choosePartition() []uint32 {
 		return halves[0].members
 	}
 	return c.breakTie(halves, configured)
+}
+
+// mayBypassNonce reports whether a half could promote a database without a swap, while another node may rely on the
+// nonce. The server would then still confirm that node's outdated record, and the half's commits would be lost. If all
+// nodes ignore the nonce, it is a leftover, and must not keep them from failing over.
+func (c *Cluster) mayBypassNonce(half, configured []uint32) bool {
+	ignores := func(id uint32) bool { return c.ignoresNonce[id] }
+	mayRely := func(id uint32) bool { return !c.ignoresNonce[id] }
+	return slices.ContainsFunc(half, ignores) && slices.ContainsFunc(configured, mayRely)
 }
 
 // breakTie returns the members of the half that wins among equally good ones, or nil if none wins. Preferring the

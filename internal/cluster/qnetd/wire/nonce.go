@@ -10,3 +10,7 @@ const NonceConnection Key = 0x4780
 
 // MaxNonceBytes is the maximum number of bytes that either end reads from the TLS stream of a nonce connection.
 const MaxNonceBytes = 32768
+
+// SwapsNonces is a gpcs extension in Init, and has no value. It states that the node swaps the nonce of a database before it
+// continues alone. Release 0.5.0 does not.
+const SwapsNonces Key = 0x4781
