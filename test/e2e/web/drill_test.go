@@ -29,6 +29,7 @@ func TestDrill_FormProgressAndReport(t *testing.T) {
 func TestDrill_FencingNeedsConsent(t *testing.T) {
 	tier.Slow(t)
 	s := adminSession(t, "node1")
+	s.awaitText("node2") // the dialog needs the status, which is loaded after the login
 	const isValid = `String(document.querySelector("dialog.plan[open] .danger-zone input")?.checkValidity())`
 	for scenario, want := range map[string]string{"fence": "false", "standby": "undefined"} {
 		evaluate[bool](s, `import("./plan.js").then((m) => (m.previewCommand("cluster.drill_start", {scenarios: ["`+scenario+`"]}, {title: "Drill"}), true))`)
