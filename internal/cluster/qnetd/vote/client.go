@@ -33,6 +33,7 @@ type Client struct {
 	conn Conn
 	// cluster is nil until Init succeeds, and again after the client has been replaced or evicted.
 	cluster        *Cluster
+	connectedAt    time.Duration // when Init succeeded on this connection
 	lastReceivedAt time.Duration // when the last message arrived
 	disconnected   bool          // the connection has ended, but the client has not been removed yet
 	// earlierDeadline is when the connection that this one has replaced would have been considered lost, or 0. resume

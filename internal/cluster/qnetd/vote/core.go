@@ -213,6 +213,7 @@ func (a *Core) join(now time.Duration, c *Client, algorithm wire.Algorithm, tie 
 		}
 		c.resume(now, old)
 	}
+	c.connectedAt = now
 	cluster.add(c)
 	return wire.NoError
 }

@@ -16,12 +16,13 @@ func (c *Cluster) decideFFSplit(now time.Duration) (wire.Vote, []Send) {
 	if !c.reportsAgree() {
 		return wire.WaitForReply, nil // a later node list triggers the decision
 	}
-	winner := c.choosePartition()
+	winner, validUntil := c.choosePartition(now)
 	if until := c.startupWaitEnd(c.Clients[0].Config, winner); until > now {
 		c.recheckAt = until
 		return wire.WaitForReply, nil
 	}
 	c.winner = winner
+	c.recheckAt = validUntil
 	c.grantPending = true
 	var out []Send
 	for _, client := range c.Clients {
@@ -78,13 +79,13 @@ func (c *Cluster) reportsAgree() bool {
 
 // choosePartition returns the members of the partition that should get the vote, or nil if no partition qualifies. A
 // partition qualifies if it has at least half of the configured nodes. reportsAgree must be true. A smaller one could
-// not reach quorum with the single vote of ffsplit.
-func (c *Cluster) choosePartition() []uint32 {
+// not reach quorum with the single vote of ffsplit. validUntil is when the choice must be made again, or 0.
+func (c *Cluster) choosePartition(now time.Duration) (members []uint32, validUntil time.Duration) {
 	configured := c.Clients[0].Config
 	var halves []partition
 	for _, client := range c.Clients {
 		if 2*len(client.Members) > len(configured) {
-			return client.Members
+			return client.Members, 0
 		}
 		isHalf := 2*len(client.Members) == len(configured)
 		isSame := func(p partition) bool { return slices.Equal(p.members, client.Members) }
@@ -95,11 +96,11 @@ func (c *Cluster) choosePartition() []uint32 {
 	halves = best(halves)
 	switch len(halves) {
 	case 0:
-		return nil
+		return nil, 0
 	case 1:
-		return halves[0].members
+		return halves[0].members, 0
 	}
-	return c.breakTie(halves, configured)
+	return c.breakTie(now, halves, configured)
 }
 
 // mayBypassNonce reports whether a half could promote a database without a swap, while another node may rely on the
@@ -112,18 +113,37 @@ func (c *Cluster) mayBypassNonce(half, configured []uint32) bool {
 }
 
 // breakTie returns the members of the half that wins among equally good ones, or nil if none wins. Preferring the
-// current holders avoids a needless move of the resources.
-func (c *Cluster) breakTie(halves []partition, configured []uint32) []uint32 {
-	if c.keepsActive() {
-		if active := containingAny(halves, c.holders); len(active) == 1 {
-			return active[0].members
+// current holders avoids a needless move of the resources. validUntil is when that preference ends, or 0.
+func (c *Cluster) breakTie(
+	now time.Duration, halves []partition, configured []uint32,
+) (members []uint32, validUntil time.Duration) {
+	var preferred []uint32 // stays nil if the tie-breaker node is in neither half
+	for _, half := range containingAny(halves, []uint32{c.TieBreaker.Of(configured)}) {
+		preferred = half.members
+	}
+	active := containingAny(halves, c.holders)
+	mergeEnd := c.mergeWaitEnd(preferred)
+	switch {
+	case len(active) != 1:
+		return preferred, 0
+	case c.keepsActive(), slices.Equal(active[0].members, preferred):
+		return active[0].members, 0
+	case now < mergeEnd:
+		return active[0].members, mergeEnd
+	}
+	return preferred, 0
+}
+
+// mergeWaitEnd returns the time until which a half that has just connected may still merge with the other one. At the
+// end of a partition, nodes can reach the server just before they reach their peers. Moving the vote to them would stop
+// the resources of the other half for nothing. The wait is their silence timeout, which corosync-qdevice does not have.
+func (c *Cluster) mergeWaitEnd(half []uint32) (until time.Duration) {
+	for _, client := range c.Clients {
+		if slices.Contains(half, client.ID) {
+			until = max(until, client.connectedAt+client.Silence)
 		}
 	}
-	preferred := containingAny(halves, []uint32{c.TieBreaker.Of(configured)})
-	if len(preferred) == 0 {
-		return nil // the tie-breaker node is in neither partition
-	}
-	return preferred[0].members
+	return until
 }
 
 // startupWaitEnd returns the time before which winner must not get the vote, or 0 if no wait is needed.

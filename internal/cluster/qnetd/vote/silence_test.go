@@ -110,3 +110,24 @@ func TestCore_WaitsForMaxSilenceAfterRestart(t *testing.T) {
 	c.deliver(c.server.Tick(12 * time.Second))
 	c.want("after the maximum silence timeout", 1)
 }
+
+// Without keep_active_partition_tie_breaker, the tie-breaker node wins only if the partition outlasts its silence
+// timeout.
+func TestFFSplit_ReturningNodeGetsTimeToMerge(t *testing.T) {
+	const silence = 1250 * time.Millisecond
+	c := twoNodeCluster(t)
+	c.remove(1)
+	c.form(2, wire.Undefined, []uint32{2}, 2)
+	c.connect(1)
+	c.send(1, wire.New(wire.SetOption, 3).U32(wire.Silence, uint32(silence.Milliseconds())))
+	c.send(1, list(wire.InitialConfig, 0, []uint32{1, 2}))
+	c.form(3, wire.Undefined, []uint32{1}, 1)
+	c.want("node 1 has reached only the server", 2)
+
+	c.now += silence - time.Millisecond
+	c.deliver(c.server.Tick(c.now))
+	c.want("just before the timeout", 2)
+	c.now += time.Millisecond
+	c.deliver(c.server.Tick(c.now))
+	c.want("the partition has lasted", 1)
+}
