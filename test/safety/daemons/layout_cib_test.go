@@ -84,7 +84,8 @@ func (l layout) cib(alertPath string) string {
 	case l.isUnfenced:
 		properties = pairs("cluster_property_set", "cib-bootstrap-options", "stonith-enabled", "false")
 	case l.isProtected:
-		properties = pairs("cluster_property_set", "cib-bootstrap-options", "stonith-watchdog-timeout", protectedWatchdogWait.String())
+		properties = pairs("cluster_property_set", "cib-bootstrap-options", "stonith-watchdog-timeout", protectedWatchdogWait.String(),
+			"takeover", "lease")
 	default:
 		resources = `<primitive id="fence" class="stonith" type="` + fenceAgent + `">` + device + `</primitive>` + resources
 	}
