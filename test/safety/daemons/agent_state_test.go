@@ -1,6 +1,7 @@
 package daemons
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -58,7 +59,7 @@ func (c *cluster) record(what call) (end func()) {
 
 // reportCallLocked tells the oracle that an action begins. The agent may see a resource before the test has read it from the CIB.
 func (r agentRun) reportCallLocked() {
-	r.c.observeAddressLocked(r.n)
+	r.c.observeAddressesLocked(r.n)
 	described, isKnown := r.c.agents.resources[r.rsc]
 	if isClone := r.env[metaPrefix+"clone_max"] != ""; !isKnown || isClone && described.IsExclusive {
 		described.Name, described.IsExclusive = r.rsc, !isClone
@@ -97,6 +98,9 @@ func (c *cluster) describeLocked(resources ...oracle.Resource) {
 // setInstanceLocked changes the state of a service. nil ends it.
 func (c *cluster) setInstanceLocked(n *node, rsc string, i *instance) {
 	delete(n.vanished, rsc)
+	if old := n.instances[rsc]; i == nil && old != nil && old.server != nil {
+		old.server.Terminate()
+	}
 	if n.instances[rsc] = i; i == nil {
 		delete(n.instances, rsc)
 	}
@@ -105,23 +109,30 @@ func (c *cluster) setInstanceLocked(n *node, rsc string, i *instance) {
 	c.emitLocked(oracle.Event{Kind: kinds[i != nil && i.isPromoted], Node: n.Name, Resource: oracle.Promoted(rsc)})
 }
 
-// observeAddressLocked reports a change of the virtual IP as a call, because the daemon runs no agent for it. A stop
+// observeAddressesLocked reports each change of a virtual IP as a call, because the daemon runs no agent for it. A stop
 // looks the same as a withdrawal.
-func (c *cluster) observeAddressLocked(n *node) {
-	has := slices.Contains(n.VirtualIPs(), virtualIP)
-	if has == (n.instances[addressResource] != nil) {
-		return
+func (c *cluster) observeAddressesLocked(n *node) {
+	for _, rsc := range slices.Sorted(maps.Keys(virtualIPs)) {
+		switch has, had := slices.Contains(n.VirtualIPs(), virtualIPs[rsc]), n.instances[rsc] != nil; {
+		case has && !had:
+			c.note("%s %s %s", n.Name, rsc, oracle.Start)
+			c.emitLocked(oracle.Event{Kind: oracle.Call, Node: n.Name, Resource: rsc, Name: oracle.Start})
+			c.setInstanceLocked(n, rsc, &instance{})
+			c.agents.lastChange = time.Now()
+		case had && !has:
+			c.withdrawLocked(n, rsc)
+		}
 	}
-	action, i := oracle.Withdraw, (*instance)(nil)
-	if has {
-		action, i = oracle.Start, &instance{}
+}
+
+// withdrawLocked reports that a daemon has ended a resource without its agent.
+func (c *cluster) withdrawLocked(n *node, rsc string) {
+	c.note("%s %s %s", n.Name, rsc, oracle.Withdraw)
+	if c.admin.isConfirmed && n.IsOn() && !n.isCutOff && !c.admin.config.manages(rsc, n) {
+		c.breachLocked(dropsAddress, "%s has removed or killed the unmanaged resource %s", n.Name, rsc)
 	}
-	c.note("%s %s %s", n.Name, addressResource, action)
-	if !has && c.admin.isConfirmed && n.IsOn() && !n.isCutOff && !c.admin.config.manages(addressResource, n) {
-		c.breachLocked(dropsAddress, "%s has removed the unmanaged virtual IP", n.Name)
-	}
-	c.emitLocked(oracle.Event{Kind: oracle.Call, Node: n.Name, Resource: addressResource, Name: action})
-	c.setInstanceLocked(n, addressResource, i)
+	c.emitLocked(oracle.Event{Kind: oracle.Call, Node: n.Name, Resource: rsc, Name: oracle.Withdraw})
+	c.setInstanceLocked(n, rsc, nil)
 	c.agents.lastChange = time.Now()
 }
 

@@ -34,6 +34,7 @@ type instance struct {
 	// mayBeOutdated is true if the cluster may have lost the instance's history. As in Pacemaker, the next probe then assumes that it
 	// has the configured parameter.
 	mayBeOutdated bool
+	server        *simhost.Process // nil unless the agent is webServerAgent
 }
 
 // call is a run of an agent, other than a monitor.
@@ -164,6 +165,10 @@ func (r agentRun) beginLocked() (fails bool) {
 		r.c.checkActivationLocked(r.n, r.rsc)
 	}
 	switch i := r.n.instances[r.rsc]; {
+	case r.agent == webServerAgent && (r.action == oracle.Migrate || r.action == ophistory.Promote):
+		return true // the real agent does not implement these
+	case r.agent == webServerAgent && r.action == ophistory.Start && i == nil:
+		r.startServerLocked()
 	case r.action == ophistory.Start && i == nil:
 		r.c.setInstanceLocked(r.n, r.rsc, &instance{mode: r.env["OCF_RESKEY_mode"]})
 	case r.action == ophistory.Promote && i != nil:

@@ -113,7 +113,7 @@ func newCluster(dir string, l layout, t *trace) *cluster {
 		c.startDaemon(c.witness)
 	}
 	c.world.OnAddress(func(h *simhost.Host, _ netip.Addr, _ bool) {
-		c.locked(func() { c.observeAddressLocked(c.node(h.Name)) })
+		c.locked(func() { c.observeAddressesLocked(c.node(h.Name)) })
 	})
 	var members []*simhost.Host
 	for _, n := range c.nodes[:l.members] {
@@ -133,8 +133,8 @@ func (c *cluster) addNode(name string, isMember bool) *node {
 	files := map[string]string{root.PacemakerAuthkey(): strings.Repeat("r", 256), root.Join("/usr/sbin/" + fenceAgent): "", filepath.Join(c.dir, alertAgent): "",
 		root.Join("/etc/passwd"): fmt.Sprintf("hacluster:x:%d:%d::/:\n", os.Getuid(), os.Getgid()),
 		root.Join("/etc/group"):  fmt.Sprintf("haclient:x:%d:\n", os.Getgid())}
-	for _, agent := range []string{serviceAgent, databaseAgent, machineAgent} {
-		files[filepath.Join(root.OCFDir("sim"), agent)] = ""
+	for _, agent := range []string{serviceAgent, databaseAgent, machineAgent, webServerAgent} {
+		files[filepath.Join(root.OCFDir(providerOf(agent)), agent)] = ""
 	}
 	if isMember {
 		files[root.CorosyncConf()], files[root.CorosyncAuthkey()], files[root.CIB()] = c.corosyncConf(c.memberIDs()), clusterKey, c.cib(filepath.Join(c.dir, alertAgent))

@@ -170,7 +170,7 @@ func (c *configuration) describe() (list []oracle.Resource) {
 	walk(c.doc.Section("resources"), func(e *cib.Element) {
 		if id := cib.ID(e); e.Tag == "primitive" {
 			isClone := e.Parent().Tag == "clone" || e.Parent().Parent().Tag == "clone"
-			byName[id] = &oracle.Resource{Name: id, IsExclusive: !isClone, IsAddress: id == addressResource,
+			byName[id] = &oracle.Resource{Name: id, IsExclusive: !isClone, IsAddress: isVirtualIP(id),
 				Guest: c.settings[setting{"resources", id, "remote-node"}]}
 			byName[oracle.Promoted(id)] = &oracle.Resource{Name: oracle.Promoted(id), IsExclusive: true}
 		}
@@ -213,6 +213,7 @@ func (c *configuration) describe() (list []oracle.Resource) {
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		list = append(list, *byName[name])
 	}
+	c.markReleased(list)
 	return list
 }
 

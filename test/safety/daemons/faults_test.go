@@ -216,6 +216,7 @@ func (c *cluster) hang(n *node, length time.Duration) {
 				id, n.isHung = c.beginFaultLocked(oracle.Loss, n.Name+" hangs", 0, n), true
 				c.injectLossLocked(n)
 				c.emitLocked(oracle.Event{Kind: oracle.DaemonDown, Node: n.Name})
+				c.emitLocked(oracle.Event{Kind: oracle.Pause, Node: n.Name})
 				n.Hang()
 			}
 		})

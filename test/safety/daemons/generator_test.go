@@ -88,6 +88,7 @@ func (g *generator) randomLayout() histories.Line {
 	}
 	hasDatabase, extra := !g.oneIn(3) && name != "tutorial-pair", pick(g, "", "", "", "remote", "guest")
 	add(!layouts[name].fabric && !g.oneIn(4), "ip")
+	add(layouts[name].isProtected && !g.oneIn(6), "site")
 	add(hasDatabase, "database")
 	add(hasDatabase && g.oneIn(3), "permanent-scores")
 	add(hasDatabase && g.oneIn(4), "scoring-monitor")
@@ -294,11 +295,18 @@ func (g *generator) value(name string) string {
 	case "node":
 		return map[bool]string{true: remoteNode, false: "{member}"}[g.remote && g.oneIn(3)]
 	case "primitive":
+		if g.hasSite {
+			return usually("solo", "fs", "web", database, siteServerResource, siteServerResource)
+		}
 		return usually("solo", "solo", "fs", "web", database)
 	case "resource":
 		return pick(g, "{primitive}", "{primitive}", "{top}", map[bool]string{true: "vm", false: "{primitive}"}[g.guest])
 	case "top":
-		return usually("solo", "app", strings.Replace(database, "db", "db-clone", 1))
+		tops := []string{"solo", "app", strings.Replace(database, "db", "db-clone", 1)}
+		if g.hasSite {
+			tops = append(tops, siteGroup, siteGroup)
+		}
+		return usually(tops...)
 	case "new":
 		return fmt.Sprint("new", g.serial)
 	case "creation":

@@ -15,8 +15,16 @@ func pairs(tag, id string, values ...string) string {
 }
 
 func primitive(id, agent, content, moreOperations string) string {
-	return fmt.Sprintf(`<primitive id="%s" class="ocf" provider="sim" type="%s">%s%s<operations><op id="%[1]s-monitor" name="monitor" interval="%[5]s" timeout="10s"/>`+
-		`%s</operations></primitive>`, id, agent, pairs("instance_attributes", id+"-params", "mode", firstMode), content, monitorInterval, moreOperations)
+	return fmt.Sprintf(`<primitive id="%s" class="ocf" provider="%s" type="%s">%s%s<operations>`+
+		`<op id="%[1]s-monitor" name="monitor" interval="%[6]s" timeout="10s"/>%s</operations></primitive>`,
+		id, providerOf(agent), agent, pairs("instance_attributes", id+"-params", "mode", firstMode), content,
+		monitorInterval, moreOperations)
+}
+
+func addressPrimitive(id string) string {
+	return fmt.Sprintf(`<primitive id="%s" class="ocf" provider="heartbeat" type="IPaddr2">%s<operations>`+
+		`<op id="%[1]s-monitor" name="monitor" interval="4s" timeout="10s"/></operations></primitive>`,
+		id, pairs("instance_attributes", id+"-params", "ip", virtualIPs[id].String(), "cidr_netmask", "24"))
 }
 
 func prefers(rsc, node string, score int) string {
@@ -33,6 +41,9 @@ func (l layout) cib(alertPath string) string {
 		nodes += fmt.Sprintf(`<node id="%d" uname="%s"/>`, i+1, name)
 		fenced = append(fenced, name)
 		constraints += prefers("solo", name, 10*(i+1))
+		if l.hasSite {
+			constraints += prefers(siteGroup, name, 10*(l.members-i))
+		}
 		if l.remote {
 			constraints += prefers(remoteNode, name, 10*(l.members-i))
 		}
@@ -55,12 +66,13 @@ func (l layout) cib(alertPath string) string {
 			`<rsc_order id="app-after-db" first="db-clone" first-action="promote" then="app" then-action="start"/>`
 	}
 	if l.hasAddress {
-		address = `<primitive id="ip" class="ocf" provider="heartbeat" type="IPaddr2">` +
-			pairs("instance_attributes", "ip-params", "ip", virtualIP.String(), "cidr_netmask", "24") +
-			`<operations><op id="ip-monitor" name="monitor" interval="4s" timeout="10s"/></operations></primitive>`
+		address = addressPrimitive(addressResource)
 	}
 	resources += `<group id="app">` + primitive("fs", serviceAgent, "", "") + address + primitive("web", serviceAgent, "", "") + `</group>` +
 		primitive("solo", serviceAgent, pairs("meta_attributes", "solo-meta", "resource-stickiness", map[bool]string{true: "100", false: "0"}[l.stickySolo]), soloStart)
+	if l.hasSite {
+		resources += siteResources()
+	}
 	if l.remote {
 		fenced = append(fenced, remoteNode)
 		resources += `<primitive id="far" class="ocf" provider="pacemaker" type="remote">` +

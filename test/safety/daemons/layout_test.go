@@ -24,6 +24,7 @@ type layout struct {
 
 	remote, guest   bool
 	hasAddress      bool // the group has a virtual IP
+	hasSite         bool // see layout_site_test.go
 	lacksDatabase   bool
 	permanentScores bool
 	token           time.Duration // zero means the default
@@ -47,7 +48,13 @@ const (
 	startDelay      = 10 * time.Second
 )
 
-var virtualIP = netip.MustParseAddr("192.0.2.100")
+// virtualIPs holds the addresses of the virtual IPs, by resource.
+var virtualIPs = map[string]netip.Addr{
+	addressResource:     netip.MustParseAddr("192.0.2.100"),
+	siteAddressResource: netip.MustParseAddr("192.0.2.101"),
+}
+
+func isVirtualIP(rsc string) bool { return virtualIPs[rsc].IsValid() }
 
 // layouts holds the layouts by their names in history files.
 var layouts = map[string]layout{
@@ -69,7 +76,7 @@ func parseLayout(line histories.Line) (l layout, err error) {
 	hasDatabase := false
 	flags := map[string]*bool{"database": &hasDatabase, "ip": &l.hasAddress, "remote": &l.remote, "guest": &l.guest, "sticky": &l.stickySolo,
 		"permanent-scores": &l.permanentScores, "scoring-monitor": &l.scoringMonitor, "delayed-start": &l.delayedStart,
-		"late-arrival": &l.lateArrival}
+		"late-arrival": &l.lateArrival, "site": &l.hasSite}
 	for _, word := range line[1:] {
 		switch name, value, _ := strings.Cut(word, "="); {
 		case name == "token":

@@ -14,7 +14,7 @@ const (
 	wrongStatus   oracle.Rule = "wrong-status"   // the status differs from the agents' state
 	wrongCause    oracle.Rule = "wrong-cause"    // pcs history blames something that did not happen
 	startsOutside oracle.Rule = "starts-outside" // a resource starts on a node that has left, or has lost its lease
-	dropsAddress  oracle.Rule = "drops-address"  // a node removes a virtual IP that it knows to be unmanaged
+	dropsAddress  oracle.Rule = "drops-address"  // a node removes a virtual IP, or kills a server, that it knows to be unmanaged
 	unexpected    oracle.Rule = "unexpected"     // a daemon has failed, or an assertion of a scripted test
 )
 

@@ -227,7 +227,8 @@ func (c *cluster) shownInstancesLocked(resources *cib.Element) (shown []string) 
 	}
 	walk(resources, func(e *cib.Element) {
 		agent := e.SelectAttrValue("resource_agent", "")
-		if e.Tag != "resource" || !strings.HasPrefix(agent, "ocf:sim:") && cib.ID(e) != addressResource {
+		isSimulated := strings.HasPrefix(agent, "ocf:sim:") || cib.ID(e) == siteServerResource || isVirtualIP(cib.ID(e))
+		if e.Tag != "resource" || !isSimulated {
 			return
 		}
 		for _, on := range e.SelectElements("node") {

@@ -121,7 +121,7 @@ func (p *stepParser) readArguments() {
 // resource returns the first argument, which must be a resource that a simulated agent runs.
 func (p *stepParser) resource() string {
 	name := p.arg(0)
-	if name == addressResource || name == remoteNode {
+	if isVirtualIP(name) || name == remoteNode {
 		p.failf("%s has no simulated agent", name)
 	}
 	return name
