@@ -21,6 +21,7 @@ func (c *Cluster) loop(ctx context.Context) error {
 	for {
 		select {
 		case <-ctx.Done():
+			c.publish() // the daemon saves the departures that no view shows yet
 			return nil
 		case <-clock.timer.C:
 			if clock.resting() {

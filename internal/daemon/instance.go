@@ -204,6 +204,7 @@ func (i *instance) start(d *Daemon) {
 	})
 	go func() {
 		_ = i.life.group.Wait() // each component's error has been logged
+		i.fencing.service.SaveDeparted()
 		i.resources.runner.Close()
 		close(i.life.done)
 	}()

@@ -100,6 +100,19 @@ func (a *absences) dispensable(v *membership.View, isQuorum func(ids []uint32) b
 	return list
 }
 
+// leftMembers returns the members of v that have announced a clean departure. v may be nil.
+func (a *absences) leftMembers(v *membership.View) (list []membership.Peer) {
+	if v == nil {
+		return nil
+	}
+	for _, m := range v.Members {
+		if lost := a.lost[m.ID]; lost.Left && lost.LeftAs == m.Incarnation {
+			list = append(list, m)
+		}
+	}
+	return list
+}
+
 // noteEntered records the installation of a view.
 func (a *absences) noteEntered(v *membership.View, self uint32, now time.Time) {
 	before, previous, fenceAfter := a.installed, a.inherited, a.startedAt.Add(a.heartbeats.Tolerance())

@@ -52,6 +52,8 @@ type Status struct {
 	Dispensable []uint32
 	// Absent describes the configured nodes outside the view, by node id.
 	Absent map[uint32]Absence
+	// LeftMembers lists the members of View that have announced a clean departure. The next view lacks them.
+	LeftMembers []membership.Peer
 	// Freeze lists the nodes that keep this partition from fencing and from starting resources.
 	Freeze Freeze
 	// ListenUntil is the time before which the partition must do neither, because an absent node that this daemon has
@@ -74,6 +76,7 @@ func (c *Core) Status() Status {
 		terms := c.LeaseTerms()
 		s.Dispensable = c.absences.dispensable(s.View, func(ids []uint32) bool { return terms.IsQuorum(ids, false) })
 	}
+	s.LeftMembers = c.absences.leftMembers(s.View)
 	for _, id := range c.nodes {
 		if id == c.self.ID || s.View.Has(id) {
 			continue

@@ -27,10 +27,17 @@ func Departed(doc *cib.Document, v View) []*cib.Element {
 	var departed []*cib.Element
 	for _, state := range cib.NodeStates(doc) {
 		isSelf := cib.ID(state) == idText(v.Self)
-		if isSelf || cib.IsRemoteState(state) || !cib.RecordedDown(state) {
+		if isSelf || cib.IsRemoteState(state) {
 			continue
 		}
 		n := v.node(cib.ID(state))
+		if isDepartureUnrecorded(state, n) {
+			departed = append(departed, asStopped(doc, state, n))
+			continue
+		}
+		if !cib.RecordedDown(state) {
+			continue
+		}
 		hasRejoined := n.Online && !isFenced(state, n.Incarnation)
 		isTarget := func(r fence.Record) bool { return r.Target == n.Name }
 		switch {
@@ -44,6 +51,42 @@ func Departed(doc *cib.Document, v View) []*cib.Element {
 		}
 	}
 	return departed
+}
+
+// isDepartureUnrecorded reports whether the member that a node_state shows has left cleanly. The DC records that only in
+// an open view, which may first have to wait for the quorum device. The departure of an earlier daemon says nothing
+// about the resources that a later one has started.
+func isDepartureUnrecorded(state *cib.Element, n Node) bool {
+	recorded := recordedMembership(state)
+	hasLeft := !n.Online && n.Left && isOfIncarnation(cib.Incarnation(state), n.LeftAs)
+	hasLaterDaemon := n.Unrecorded.Since > recorded.Since && n.Unrecorded.Incarnation != n.LeftAs
+	return cib.RecordedUp(state) && hasLeft && !hasLaterDaemon
+}
+
+// asStopped returns a copy of a member's node_state with the changes that offlineChanges makes after its departure.
+func asStopped(doc *cib.Document, state *cib.Element, n Node) *cib.Element {
+	stopped := cib.CopyElement(state)
+	for _, a := range offlineState(doc, state, n).Attr {
+		stopped.CreateAttr(a.Key, a.Value)
+	}
+	for _, attributes := range stopped.SelectElements("transient_attributes") {
+		stopped.RemoveChild(attributes)
+	}
+	return stopped
+}
+
+// AfterDepartures returns v as it is after the members with the given IDs have left cleanly.
+func (v View) AfterDepartures(ids []uint32) View {
+	if len(ids) == 0 {
+		return v
+	}
+	v.Nodes = slices.Clone(v.Nodes)
+	for i, n := range v.Nodes {
+		if slices.Contains(ids, n.ID) {
+			v.Nodes[i] = Node{ID: n.ID, Name: n.Name, Left: true, LeftAs: n.Incarnation, Unrecorded: n.Unrecorded}
+		}
+	}
+	return v
 }
 
 // asLost returns a copy of a fenced node's node_state in which the node is unclean.

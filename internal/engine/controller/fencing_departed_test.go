@@ -44,6 +44,45 @@ func TestDeparted(t *testing.T) {
 	}
 }
 
+func TestDeparted_IncludesDepartureThatDCHasNotRecorded(t *testing.T) {
+	doc, err := cib.Parse([]byte(`<cib><configuration/><status>
+		<node_state id="2" uname="n2" in_ccm="true" crmd="online" expected="member" incarnation="7-3">
+		<transient_attributes id="2"/><lrm id="2"/></node_state></status></cib>`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, tc := range []struct {
+		name        string
+		peer        Node
+		leftMembers []uint32
+		wantStopped bool
+	}{
+		{"the view lacks the node", Node{Left: true, LeftAs: 7}, nil, true},
+		{"the view still has the node", Node{Online: true, Incarnation: 7}, []uint32{2}, true},
+		{"it was the DC", Node{Left: true, LeftAs: 7, Unrecorded: Membership{7, 5}}, nil, true},
+		{"a member", Node{Online: true, Incarnation: 7}, nil, false},
+		{"a lost node", Node{}, nil, false},
+		{"an earlier daemon has left", Node{Left: true, LeftAs: 6}, nil, false},
+		{"a daemon that the CIB does not show has left", Node{Online: true, Incarnation: 8}, []uint32{2}, false},
+		{"a later daemon may have been admitted", Node{Left: true, LeftAs: 7, Unrecorded: Membership{8, 5}}, nil, false},
+	} {
+		tc.peer.ID, tc.peer.Name = 2, "n2"
+		got := Departed(doc, View{Self: 1, Nodes: []Node{node(1), tc.peer}}.AfterDepartures(tc.leftMembers))
+		if (len(got) == 1) != tc.wantStopped {
+			t.Errorf("%s: Departed() = %v, want the node = %t", tc.name, got, tc.wantStopped)
+		}
+		for _, state := range got {
+			isStopped := cib.RecordedDown(state) && cib.ExpectedDown(state)
+			if !isStopped || state.SelectElement("transient_attributes") != nil || state.SelectElement("lrm") == nil {
+				t.Errorf("%s: Departed() = %s, want a stopped node with only its history", tc.name, cib.Print(state))
+			}
+		}
+	}
+	if !cib.RecordedUp(cib.NodeState(doc, "2")) {
+		t.Error("Departed() modified the CIB")
+	}
+}
+
 func TestDeparted_IncludesNodeThatIsBeingFenced(t *testing.T) {
 	b, _ := newFenceBed(t, fenceThenStart())
 	for _, quorate := range []bool{true, false} {

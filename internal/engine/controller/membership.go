@@ -187,9 +187,8 @@ func deleteUnlessCurrent(want *cib.Element, part string) cib.Op {
 // offlineChanges returns the operations that mark a node as offline. have is its node_state, or nil. The node counts as
 // unclean as long as its attribute "expected" is "member". A node that was never seen has no node_state and gets none.
 func offlineChanges(doc *cib.Document, have *cib.Element, n Node) []cib.Op {
-	want := cib.NewElement("node_state", "id", n.cibID(), "uname", n.Name,
-		"in_ccm", "false", "crmd", "offline", "join", "down")
 	if mayHaveBeenAdmitted(have, n) {
+		want := newOfflineState(n)
 		want.CreateAttr("expected", "member")
 		want.CreateAttr("incarnation", n.Unrecorded.id())
 		return markOffline(n, want)
@@ -206,16 +205,29 @@ func offlineChanges(doc *cib.Document, have *cib.Element, n Node) []cib.Op {
 		}
 		return []cib.Op{{Kind: cib.Delete, Path: cib.NodeStatePath(n.cibID()) + "[not(@in_ccm)]"}}
 	}
+	want := offlineState(doc, have, n)
+	if hasAttributes(have, want) {
+		return nil
+	}
+	return markOffline(n, want)
+}
+
+// newOfflineState returns a node_state with the attributes that all offline nodes have.
+func newOfflineState(n Node) *cib.Element {
+	return cib.NewElement("node_state", "id", n.cibID(), "uname", n.Name,
+		"in_ccm", "false", "crmd", "offline", "join", "down")
+}
+
+// offlineState returns the attributes that the node_state have must get, now that its node is offline.
+func offlineState(doc *cib.Document, have *cib.Element, n Node) *cib.Element {
+	want := newOfflineState(n)
 	if n.Left {
 		want.CreateAttr("expected", "down")
 	}
 	if value, isNeeded := leftInMaintenance(doc, have, n); isNeeded {
 		want.CreateAttr(cib.LeftInMaintenance, value)
 	}
-	if hasAttributes(have, want) {
-		return nil
-	}
-	return markOffline(n, want)
+	return want
 }
 
 // leftInMaintenance returns the value of cib.LeftInMaintenance for an offline node, and whether it has to be written.

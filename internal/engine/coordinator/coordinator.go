@@ -111,6 +111,9 @@ func FencerCluster(s node.Status, v controller.View, holdsLease bool) fencer.Clu
 	if s.Open {
 		c.DC = s.View.DC
 	}
+	for _, m := range s.LeftMembers {
+		c.LeftMembers = append(c.LeftMembers, m.ID)
+	}
 	return c
 }
 

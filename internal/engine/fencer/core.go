@@ -32,6 +32,8 @@ type Cluster struct {
 	Suspects []uint32
 	// Dispensable lists the members that may be expelled if they are off, because the others have quorum without them.
 	Dispensable []uint32
+	// LeftMembers lists the IDs of the members that have announced a clean departure since View was installed.
+	LeftMembers []uint32
 }
 
 // Core is the fencer's state machine. It is not safe for concurrent use. Create one with New.

@@ -58,7 +58,7 @@ func (f *fencerDriver) step(ev func(c *fencer.Core, now time.Time) []fencer.Effe
 	d, w := f.e.d, f.e.d.h.w
 	s := coordinator.FencerCluster(d.core.Status(), f.e.currentView(), d.h.holdsLease())
 	s.Doc, s.Suspects = d.core.Document(), d.suspects
-	w.fences.departed[d.h] = departedFile{states: controller.Departed(s.Doc, s.View), boots: d.h.boots}
+	w.fences.departed[d.h] = departedFile{states: controller.Departed(s.Doc, s.View.AfterDepartures(s.LeftMembers)), boots: d.h.boots}
 	now := d.h.wall()
 	effects := f.core.Cluster(now, s)
 	for effects = append(effects, ev(f.core, now)...); len(effects) > 0; effects = effects[1:] {

@@ -16,6 +16,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cluster/leasefile"
 	"gpcs/internal/engine/controller"
+	"gpcs/internal/engine/fencer"
 )
 
 // departedFile keeps the result of controller.Departed in /run, where it survives a daemon restart but not a reboot.
@@ -23,7 +24,7 @@ type departedFile struct {
 	root paths.Root
 	log  *slog.Logger
 
-	// states and text are the last value given to update, and its XML. Both are nil before the first call.
+	// states and text are the entries that update has last found, and their XML. Both are nil before the first call.
 	states []*cib.Element
 	text   []byte
 }
@@ -32,7 +33,8 @@ func departedPath(root paths.Root) string { return filepath.Join(root.RunDir(), 
 
 // update writes the file if the entries have changed. If that fails, it removes the file:
 // a missing entry causes unnecessary fencing, but a stale one can prevent necessary fencing.
-func (f *departedFile) update(states []*cib.Element) {
+func (f *departedFile) update(cluster fencer.Cluster) {
+	states := controller.Departed(cluster.Doc, cluster.View.AfterDepartures(cluster.LeftMembers))
 	if f.text != nil && slices.Equal(states, f.states) {
 		return
 	}
@@ -50,6 +52,14 @@ func (f *departedFile) update(states []*cib.Element) {
 		err = errors.Join(err, ForgetDeparted(f.root))
 		f.log.Warn("cannot save the departed nodes; they will be fenced if gpcsd restarts", "err", err)
 	}
+}
+
+// SaveDeparted brings the saved entries of departed nodes up to date. Call it when the membership loop has ended. That
+// loop outlasts Run, and a node that leaves meanwhile does not repeat its announcement to the next daemon.
+func (s *Service) SaveDeparted() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.departed.update(s.opt.Node.Cluster())
 }
 
 // ForgetDeparted removes the saved entries of departed nodes. Call it when cluster services have been stopped.

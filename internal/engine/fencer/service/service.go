@@ -171,7 +171,7 @@ func (s *Service) step(event func(now time.Time) []fencer.Effect) {
 		return
 	}
 	cluster, now := s.opt.Node.Cluster(), time.Now()
-	s.departed.update(controller.Departed(cluster.Doc, cluster.View))
+	s.departed.update(cluster)
 	effects := s.core.Cluster(now, cluster)
 	effects = append(effects, event(now)...)
 	for len(effects) > 0 {
