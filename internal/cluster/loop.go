@@ -102,10 +102,28 @@ func (c *Cluster) handle(item any) {
 		c.publish()
 	case link.Corosync:
 		c.applyEffects(c.core.HearCorosync(e.ID, time.Now()))
+	case link.OtherNodeIDs:
+		c.onOtherNodeIDs()
 	case link.Frame:
 		c.receive(e)
 	}
 }
+
+// onOtherNodeIDs reports a different configuration if a member has fallen silent. That member may have restarted with
+// changed node IDs. It then has no stream on which its hellos could show the difference, and each node would lose the
+// other. While all members are heard, the sender is an outsider, such as a removed node.
+func (c *Cluster) onOtherNodeIDs() {
+	isSilent := func(id uint32) bool {
+		silence, wasHeard := c.mesh.Silence(id)
+		return id != c.self.ID && wasHeard && silence > silentIntervals*c.mesh.Interval()
+	}
+	if v := c.core.View(); v != nil && c.opt.OnConfigMismatch != nil && slices.ContainsFunc(v.IDs(), isSilent) {
+		c.opt.OnConfigMismatch()
+	}
+}
+
+// silentIntervals is the number of heartbeat intervals after which onOtherNodeIDs regards a member as silent.
+const silentIntervals = 2
 
 func (c *Cluster) receive(f link.Frame) {
 	m, err := c.decoder.decode(f)

@@ -27,6 +27,10 @@ type Stalled struct{}
 // been lost.
 type Connected struct{ Peer membership.Peer }
 
+// OtherNodeIDs reports a datagram with the cluster key whose sender or receiver does not have that ID in this node's
+// configuration. No stream with its sender is possible. The event is repeated while such datagrams arrive.
+type OtherNodeIDs struct{}
+
 // Frame is a message that a peer sent with Send.
 type Frame struct {
 	From    membership.Peer
@@ -40,10 +44,11 @@ type App struct {
 	Payload []byte
 }
 
-func (Up) event()        {}
-func (Down) event()      {}
-func (Resumed) event()   {}
-func (Stalled) event()   {}
-func (Connected) event() {}
-func (Frame) event()     {}
-func (App) event()       {}
+func (Up) event()           {}
+func (Down) event()         {}
+func (Resumed) event()      {}
+func (Stalled) event()      {}
+func (Connected) event()    {}
+func (OtherNodeIDs) event() {}
+func (Frame) event()        {}
+func (App) event()          {}

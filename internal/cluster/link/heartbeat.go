@@ -182,8 +182,11 @@ func arrivalTime(ago, before, now time.Duration) time.Duration { return min(max(
 // datagrams that fail authentication or are replays.
 func (m *Mesh) handleDatagramLocked(link int, b []byte, now time.Duration) []Event {
 	h, err := parseHeader(b)
-	if err != nil || h.to != m.opt.Self.ID || int(h.link) != link {
+	if err != nil || int(h.link) != link {
 		return nil
+	}
+	if h.to != m.opt.Self.ID || m.peers[h.from.ID] == nil {
+		return m.handleOtherNodeIDsLocked(h, b, now)
 	}
 	p, body := m.unseal(h, b, now)
 	if p == nil {
@@ -197,6 +200,23 @@ func (m *Mesh) handleDatagramLocked(link int, b []byte, now time.Duration) []Eve
 		m.handleProbeLocked(p, link, body, now)
 	}
 	return nil
+}
+
+// otherNodeIDsInterval is the minimum time between two checks of datagrams with unknown node IDs. Each check derives a
+// key, which is too slow for every datagram.
+const otherNodeIDsInterval = 250 * time.Millisecond
+
+// handleOtherNodeIDsLocked returns OtherNodeIDs if a datagram with unknown node IDs is authentic. The datagram may be a
+// replay, so it changes nothing else.
+func (m *Mesh) handleOtherNodeIDsLocked(h header, b []byte, now time.Duration) []Event {
+	if now < m.nextNodeIDsCheck {
+		return nil
+	}
+	m.nextNodeIDsCheck = now + otherNodeIDsInterval
+	if _, err := m.buffers.open(m.keys.ciphersFor(h.from), h, b); err != nil {
+		return nil
+	}
+	return []Event{OtherNodeIDs{}}
 }
 
 // unseal authenticates and decrypts a datagram, and returns its sender and body. It returns nil for a datagram that is

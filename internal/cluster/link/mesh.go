@@ -109,6 +109,8 @@ type Mesh struct {
 	// lastRead is the time at which readAllLocked last finished. It is the lower bound for the arrival time of unread
 	// datagrams.
 	lastRead time.Duration
+	// nextNodeIDsCheck is the time before which handleOtherNodeIDsLocked drops datagrams unchecked.
+	nextNodeIDsCheck time.Duration
 	// fastPollUntil is the time until which the heartbeat thread reads several times per interval. It is extended
 	// whenever a peer is changing state or the lease needs prompt replies.
 	fastPollUntil time.Duration
