@@ -169,8 +169,11 @@ func (c Config) withDefaults() Config {
 }
 
 func (c Config) timing() node.Timing {
-	return node.Timing{Fenced: c.Fenced.Tolerance(), Unfenced: c.Unfenced.Tolerance(), Listen: c.ListenTime}
+	return node.Timing{Fenced: c.Fenced.Tolerance(), Unfenced: c.Unfenced.Tolerance(), Grace: c.grace(), Listen: c.ListenTime}
 }
+
+// grace returns how long a member's daemon may take to restart, if that is longer than the tolerance.
+func (c Config) grace() time.Duration { return 3 * c.Unfenced.Token }
 
 // fileID returns a hash of the configuration. Nodes exchange it in hellos to detect different copies of corosync.conf.
 func (c Config) fileID() uint64 {
@@ -214,7 +217,7 @@ func (c Config) quorum() quorum.Config {
 
 // linkConfig returns the part of the configuration that package link needs.
 func (c Config) linkConfig(key []byte) link.Change {
-	out := link.Change{Key: key, Grace: 3 * c.Unfenced.Token, Ports: c.Ports, Active: c.ActiveLinks, Priorities: c.Priorities,
+	out := link.Change{Key: key, Grace: c.grace(), Ports: c.Ports, Active: c.ActiveLinks, Priorities: c.Priorities,
 		IPVersion: c.IPVersion}
 	for _, n := range c.Nodes {
 		out.Nodes = append(out.Nodes, link.Node{ID: n.ID, Name: cmp.Or(n.Name, fmt.Sprint(n.ID)), Addresses: n.Addresses})

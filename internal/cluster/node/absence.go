@@ -21,6 +21,9 @@ type Absence struct {
 	// FenceAfter is the earliest time at which the node may be fenced without evidence that it is off. It is normally
 	// in the past, because the node was silent for one tolerance before it was excluded.
 	FenceAfter time.Time
+	// RejoinBy is set only for a node that was lost while this node's daemon restarted within its lease. It is when the
+	// previous daemon would have given up on that node at the latest, including the grace period of a restart.
+	RejoinBy time.Time
 	// LastView is the counter of the last installed view that contained the node, or 0. It lets a reader detect that
 	// the node was in a view that never opened, or that the reader missed.
 	LastView uint64
@@ -45,6 +48,10 @@ type absences struct {
 	overdue []uint32
 	// inherited lists the members of the previous daemon's last view, if only the daemon has restarted.
 	inherited []uint32
+	// hasInheritedLease is true if the previous daemon's lease was still valid when this daemon started.
+	hasInheritedLease bool
+	// grace is Timing.Grace when this daemon started.
+	grace time.Duration
 	// startedAt is the time of the first tick. No absent node is fenced before sparedUntil, unless it is seen to be off.
 	startedAt, sparedUntil time.Time
 	// grantEnds holds, for each node, the latest expiry of the leases that members of the installed view granted to it.
@@ -58,6 +65,8 @@ func newAbsences(cfg Config) absences {
 	a := absences{heartbeats: cfg.Heartbeats, lost: map[uint32]Absence{}, lastViews: map[uint32]uint64{}}
 	if !cfg.Memory.Booted {
 		a.inherited = cfg.Memory.Last
+		a.hasInheritedLease = cfg.InheritedLease > 0
+		a.grace = cfg.Timing.Grace
 	}
 	return a
 }
@@ -130,6 +139,9 @@ func (a *absences) noteEntered(v *membership.View, self uint32, now time.Time) {
 		if a.noteLost(id, now); !a.lost[id].Left {
 			lost := a.lost[id]
 			lost.FenceAfter = later(lost.FenceAfter, fenceAfter)
+			if before == nil && a.hasInheritedLease {
+				lost.RejoinBy = later(a.startedAt, lost.LastHeard).Add(max(a.heartbeats.Tolerance(), a.grace))
+			}
 			a.lost[id] = lost
 		}
 	}

@@ -141,3 +141,49 @@ func TestAbsences_DepartureLastsUntilAnotherIncarnationJoins(t *testing.T) {
 		}
 	}
 }
+
+func TestAbsences_RejoinByNeedsInheritedLease(t *testing.T) {
+	started := time.Unix(1000, 0)
+	members := quorum.Memory{Last: []uint32{1, 2, 3}}
+	for _, tc := range []struct {
+		name         string
+		memory       quorum.Memory
+		lease, grace time.Duration
+		heardAfter   time.Duration // 0 if this daemon has never heard node 3
+		want         time.Duration // since the start; 0 if there is no deadline
+	}{
+		{"a short restart", members, 500 * ms, 0, 0, time.Second},
+		{"the grace period is longer", members, 500 * ms, 3 * time.Second, 0, 3 * time.Second},
+		{"the node was heard after the start", members, 500 * ms, 0, 400 * ms, 1400 * ms},
+		{"the lease had ended", members, -ms, 0, 0, 0},
+		{"the node was not a member", quorum.Memory{Last: []uint32{1, 2}}, 500 * ms, 0, 0, 0},
+		{"a boot", quorum.Memory{Last: members.Last, Booted: true}, 500 * ms, 0, 0, 0},
+	} {
+		heartbeats := &fakeHeartbeats{neverHeard: tc.heardAfter == 0, silence: 500*ms - tc.heardAfter}
+		a := newAbsences(Config{Heartbeats: heartbeats, Memory: tc.memory, InheritedLease: tc.lease, Timing: Timing{Grace: tc.grace}})
+		a.startedAt = started
+		a.noteEntered(viewOf(2), 1, started.Add(500*ms))
+		var want time.Time
+		if tc.want > 0 {
+			want = started.Add(tc.want)
+		}
+		if got := a.describe(3, true).RejoinBy; !got.Equal(want) {
+			t.Errorf("%s: RejoinBy = %v, want %v", tc.name, got, want)
+		}
+		a.noteEntered(viewOf(3), 1, started.Add(time.Minute))
+		a.noteEntered(viewOf(2), 1, started.Add(time.Hour))
+		if got := a.describe(3, true).RejoinBy; !got.IsZero() {
+			t.Errorf("%s: after the node has joined, RejoinBy = %v, want none", tc.name, got)
+		}
+	}
+}
+
+func TestAbsences_LeftMembers(t *testing.T) {
+	a := newAbsences(Config{Heartbeats: &fakeHeartbeats{}})
+	v := &membership.View{Members: []membership.Peer{{ID: 1, Incarnation: 5}, {ID: 2, Incarnation: 6}, {ID: 3, Incarnation: 7}}}
+	a.lost[2] = Absence{Left: true, LeftAs: 6}
+	a.lost[3] = Absence{Left: true, LeftAs: 8} // the member may have left resources running
+	if got, want := a.leftMembers(v), v.Members[1:2]; !slices.Equal(got, want) {
+		t.Errorf("leftMembers() = %v, want %v", got, want)
+	}
+}

@@ -13,6 +13,8 @@ type Timing struct {
 	// Fenced and Unfenced are tolerances: how long a silent member stays a member. Fenced has Corosync's defaults.
 	// Unfenced has the short defaults of a cluster without fencing and without data.
 	Fenced, Unfenced time.Duration
+	// Grace is how long a member's daemon may take to restart, if that is longer than the tolerance.
+	Grace time.Duration
 	// Listen is the time within which a node that runs Corosync is heard.
 	Listen time.Duration
 }

@@ -22,6 +22,9 @@ func (c *fenceCoordinator) causeOf(a *graph.Action) *cause.Cause {
 	if why.Event == "" && why.Kind != cause.NodeLost { // the view that lost the node has a record of its own
 		why.Event = cib.TransitionID(c.cfg.UUID, c.transitionNum)
 	}
+	if why.Is(cause.NodeUnseen) && c.view.node(a.NodeID).wasLostDuringRestart() {
+		why.Kind = cause.NodeLost // the cluster has not just started
+	}
 	return &why
 }
 

@@ -51,15 +51,25 @@ func (c *fenceCoordinator) resumeShutdowns() {
 
 // unseenUntil returns the deadline by which unseen nodes must join to avoid being fenced (startup-fencing). It returns
 // the zero time if there is no reason to wait.
-func (c *Controller) unseenUntil(now time.Time) time.Time {
+//
+// dc-deadtime gives the nodes of a starting cluster the time to boot. A node that was a member a moment ago gets only
+// the time that it would have had without the restart of this daemon.
+func (c *Controller) unseenUntil(now time.Time) (latest time.Time) {
 	o := c.options(now)
 	if !o.fencing || !o.Flag("startup-fencing") || c.firstViewAt.IsZero() {
 		return time.Time{}
 	}
 	for _, n := range c.view.Nodes {
-		if c.isUnseen(n) && !n.isUnknown() {
-			return c.firstViewAt.Add(o.Duration("dc-deadtime"))
+		if !c.isUnseen(n) || n.isUnknown() {
+			continue
+		}
+		deadline := c.firstViewAt.Add(o.Duration("dc-deadtime"))
+		if n.wasLostDuringRestart() && n.RejoinBy.Before(deadline) {
+			deadline = n.RejoinBy
+		}
+		if deadline.After(latest) {
+			latest = deadline
 		}
 	}
-	return time.Time{}
+	return latest
 }

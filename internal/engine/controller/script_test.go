@@ -62,6 +62,7 @@ import (
 //	    unrecorded=NODES  have booted and joined, and were lost with a DC that had not replicated their join
 //	    released-after=D  the lost nodes have removed their virtual IPs after the duration D
 //	    fence-after=D     the lost nodes must not be fenced for D
+//	    rejoin-within=D   the absent nodes were members until the DC's daemon restarted, and have D to join
 //	    listening=D       the members listen for Corosync for D
 //	    dc=NODE, no-quorum, frozen, links-down
 //	cold-start        Stop all nodes. The CIB loses the state of the nodes.
@@ -272,6 +273,13 @@ func (c *cluster) changeMembers(a *arguments) {
 		n.Left, n.LastView = false, c.view.Number-1
 		n.Unrecorded = controller.Membership{Incarnation: n.daemon, Since: n.LastView}
 	})
+	if rejoinBy := a.after(c.now, "rejoin-within"); !rejoinBy.IsZero() {
+		for _, n := range c.nodes {
+			if !n.Online {
+				n.RejoinBy = rejoinBy
+			}
+		}
+	}
 }
 
 func (c *cluster) coldStart(*arguments) {

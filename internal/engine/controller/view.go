@@ -21,9 +21,9 @@ type Node struct {
 	Restarted   bool   // this daemon has replaced another one without a reboot
 	Left        bool   // the node is offline because it left cleanly
 	LeftAs      uint64 // the incarnation that left
-	// FenceAfter, LeaseEnd, ReleasedBy and LastView describe a node that is not online; see Absence in cluster/node.
-	FenceAfter, LeaseEnd, ReleasedBy time.Time
-	LastView                         uint64
+	// These times and LastView describe a node that is not online; see Absence in cluster/node.
+	FenceAfter, LeaseEnd, ReleasedBy, RejoinBy time.Time
+	LastView                                   uint64
 	// Unrecorded is a membership of the node that the CIB may not show; see View in cluster/membership.
 	Unrecorded Membership
 	// RunsCorosync is true if this node receives the packets of Corosync from the node.
@@ -128,6 +128,9 @@ func (n Node) hasStayedSince(was Node) bool {
 // isUnknown reports whether the node has never been a member and has no name. As in Pacemaker, it has no CIB entry
 // until it joins, so it is not subject to startup fencing.
 func (n Node) isUnknown() bool { return n.Unnamed && !n.Online }
+
+// wasLostDuringRestart reports whether the node was a member until this node's daemon restarted, and has not joined since.
+func (n Node) wasLostDuringRestart() bool { return !n.RejoinBy.IsZero() }
 
 // membershipID identifies one uninterrupted membership of one daemon, as INCARNATION-SINCE. The history from a
 // different membership says nothing reliable about the node's current state.

@@ -85,6 +85,7 @@ func View(s node.Status, nodes []Node) controller.View {
 		n := controller.Node{ID: node.ID, Name: node.Name, Unnamed: node.Unnamed, Left: absent.Left, FenceAfter: absent.FenceAfter,
 			LeaseEnd: absent.LeaseEnd, ReleasedBy: absent.ReleasedBy, LastView: absent.LastView, RunsCorosync: slices.Contains(s.Freeze.Heard, node.ID)}
 		n.LeftAs = absent.LeftAs
+		n.RejoinBy = absent.RejoinBy
 		if slices.Contains(s.Freeze.Corosync, node.ID) {
 			v.Frozen = "node " + node.Name + " was running Corosync instead of gpcs"
 		} else if slices.Contains(s.Freeze.Incompatible, node.ID) {

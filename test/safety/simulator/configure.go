@@ -25,12 +25,12 @@ type configuration struct {
 // fencing until it has a view.
 func (w *world) timing(c *configuration) node.Timing {
 	if w.plan != nil && w.fences == nil {
-		return node.Timing{Fenced: 3 * c.tolerance, Unfenced: c.tolerance}
+		return node.Timing{Fenced: 3 * c.tolerance, Unfenced: c.tolerance, Grace: w.grace(c)}
 	}
 	if w.opt.Harmless {
-		return node.Timing{Fenced: c.tolerance, Unfenced: time.Second}
+		return node.Timing{Fenced: c.tolerance, Unfenced: time.Second, Grace: w.grace(c)}
 	}
-	return node.Timing{Fenced: c.tolerance, Unfenced: c.tolerance}
+	return node.Timing{Fenced: c.tolerance, Unfenced: c.tolerance, Grace: w.grace(c)}
 }
 
 // grace returns the time that a daemon has to restart, if that is longer than the tolerance.
