@@ -53,8 +53,8 @@ type Options struct {
 	// Inbox receives the values of cluster.Options.OnEvent. The recorder also queues its own events there, so that all
 	// events are recorded in order.
 	Inbox *queue.Queue[any]
-	// Recorded is called for each new CIB, once Revert can undo its change. live is true if the change was made just now. It
-	// must not block.
+	// Recorded is called for each new CIB, once Revert can undo its change. live is true if the configuration was
+	// changed just now. It must not block.
 	Recorded func(doc *cib.Document, live bool)
 	// Added is called with the new records, including those of other members. It must not block, and may be nil.
 	Added func([]history.Record)
@@ -299,9 +299,11 @@ func (r *Recorder) recordChange(c replica.Changed) {
 	records := r.builder.Document(r.doc, c.Doc, by)
 	r.store.Add(records...)
 	r.unconfirmed.update(r.doc, c.Doc, records)
-	r.opts.Recorded(c.Doc, !by.Replaced)
+	// After a restart, the first change usually concerns only the status. Its configuration can be of any age.
+	hasNewConfig := r.doc != nil && configVersion(r.doc) != configVersion(c.Doc)
+	r.opts.Recorded(c.Doc, hasNewConfig && !by.Replaced)
 	switch {
-	case r.doc == nil || configVersion(r.doc) != configVersion(c.Doc):
+	case r.doc == nil || hasNewConfig:
 		r.saveConfig(c.Doc, by)
 	case c.By.Command != "" && c.By.Client == "crm_resource" && c.By.Command != r.cleanupCommand:
 		// One command clears a resource's operation history node by node. Record the command only once.
