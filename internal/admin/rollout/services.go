@@ -87,7 +87,7 @@ func (s services) plan(description string, do func(context.Context) error) *Plan
 func (e *Env) Start(nodes []string, wait time.Duration) *Plan {
 	s := e.services(nodes)
 	p := s.plan("start the cluster", func(ctx context.Context) error {
-		return s.all(ctx, nodes, "unable to start all nodes", Remote("cluster_start", startTimeout(e.Peers, len(nodes)), nil))
+		return s.all(ctx, nodes, "unable to start all nodes", startRequest(startTimeout(e.Peers, len(nodes))))
 	})
 	p.Then[0] = e.withNetworkCheck(p.Then[0], e.clusterOf(nodes))
 	if wait >= 0 {
@@ -113,6 +113,17 @@ func (e *Env) SetAutostart(nodes []string, on bool) *Plan {
 	return s.plan("do not start the cluster at boot", func(ctx context.Context) error {
 		return s.all(ctx, nodes, "unable to disable all nodes", Remote("cluster_disable", 0, nil))
 	})
+}
+
+// startRequest returns a request that starts cluster services. Like a stop, it is repeated if gpcsd restarts meanwhile.
+func startRequest(timeout time.Duration) func(context.Context, *client.Target) (string, error) {
+	return func(ctx context.Context, t *client.Target) (text string, err error) {
+		err = client.AcrossRestarts(ctx, func() (err error) {
+			text, err = t.RemoteWithin(ctx, timeout, "cluster_start", nil)
+			return err
+		})
+		return text, err
+	}
 }
 
 // stopRequest returns a request that stops a component of cluster services. The request is retried if it times out.

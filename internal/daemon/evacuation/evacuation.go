@@ -349,6 +349,8 @@ func (e *Evacuator) Cancel() error {
 	}
 	a.cancel(ErrStarted)
 	<-a.exited
+	// The DC moves resources back as soon as the request is withdrawn. The next daemon must not resume the stop then.
+	e.opts.Requested(false)
 	e.opts.Scores.Discard()
 	e.evacuated.Store(false) // first, so that this node accepts the DC's next start
 	e.opts.Announcement.Withdraw()
@@ -356,7 +358,7 @@ func (e *Evacuator) Cancel() error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.attempt = nil
-	if e.opts.Requested(false); err != nil {
+	if err != nil {
 		return fmt.Errorf("cancel shutdown request: %w. Repeat the command if this node gets no resources", err)
 	}
 	return nil
