@@ -22,7 +22,7 @@ type Fault struct {
 	IsRequested bool
 	// Operation of Resource was made to fail on Node.
 	Resource, Operation, Node string
-	// Evacuates is true if the failure puts Node into standby, or restarts a guest node.
+	// Evacuates is true if the failure puts Node into standby, has on-fail=fence, or restarts a guest node.
 	Evacuates bool
 }
 

@@ -153,7 +153,7 @@ func (c *cluster) beginRequestLocked(r request) {
 		c.injectAbsencesLocked()
 		for _, n := range targets {
 			if n.services == stopped {
-				n.services = uncertain
+				n.services, n.isJoining = uncertain, true
 			}
 			c.emitLocked(oracle.Event{Kind: oracle.Join, Node: n.Name})
 			scope.Nodes = append(scope.Nodes, n.Name)
@@ -331,6 +331,7 @@ func (c *cluster) explainFailuresLocked(resources ...string) {
 		for _, onFail := range c.admin.config.responses(f.rsc) {
 			if onFail != f.onFail && slices.Contains(resources, f.rsc) {
 				c.explainLocked("on-fail="+onFail, f.scope(onFail))
+				c.injectFailureLocked(f) // pcs history may blame the old failure again
 			}
 		}
 	}

@@ -34,8 +34,10 @@ func (c *cluster) injectAbsencesLocked() {
 }
 
 func (c *cluster) injectFailureLocked(f failure) {
-	c.injectLocked(causes.Fault{Resource: f.rsc, Operation: f.action, Node: f.node.Name,
-		Evacuates: f.node.Name == guestNode && len(f.scope(f.onFail).Resources) > 1 || f.onFail == "standby" || slices.Contains(c.admin.config.responses(f.rsc), "standby")})
+	restartsGuest := f.node.Name == guestNode && len(f.scope(f.onFail).Resources) > 1
+	responses := append(c.admin.config.responses(f.rsc), f.onFail)
+	evacuates := restartsGuest || slices.Contains(responses, "standby") || f.onFail == "fence"
+	c.injectLocked(causes.Fault{Resource: f.rsc, Operation: f.action, Node: f.node.Name, Evacuates: evacuates})
 }
 
 // noteRecoveryLocked notes that the faults so far explain no later event.

@@ -83,6 +83,9 @@ func (c *cluster) endChangeLocked(ch *change, after *configuration, ok bool) {
 
 // outcomeLocked returns Kept if a node certainly was in a partition with a majority.
 func (c *cluster) outcomeLocked(on *node) oracle.Outcome {
+	if on.isJoining && len(c.faults.touched) > 0 { // the tolerance applies only to a node that has joined
+		return oracle.Replaceable
+	}
 	healthy := slices.DeleteFunc(c.runningMembersLocked(), func(n *node) bool { return c.faults.touched[n] > c.tolerated() })
 	if slices.Contains(healthy, on) && 2*len(healthy) > len(c.admin.members) {
 		return oracle.Kept

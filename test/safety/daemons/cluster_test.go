@@ -64,10 +64,13 @@ type node struct {
 	// downtime replaces restartDelay for the next restart, if it is longer.
 	downtime time.Duration
 	services services
-	// mayStop is true from a failed stop until the next start. The node may still complete it.
-	mayStop bool
+	// mayStop is true from a failed stop until the next start, by a command or at boot. The node may still complete it.
+	// isShuttingDown is true if the node was still trying when it was last asked.
+	mayStop, isShuttingDown bool
 	// mayStart is true if the node could not tell at its boot whether cluster services are enabled. Its next daemon can.
 	mayStart bool
+	// isJoining is true from a start of cluster services by a command until the cluster is next at rest.
+	isJoining bool
 	// hasSeenAll is true if the cluster has been at rest with all members since this node's cluster services started.
 	hasSeenAll bool
 	instances  map[string]*instance // the running services, by resource
@@ -263,7 +266,8 @@ func (c *cluster) boot(n *node) {
 		c.emitLocked(oracle.Event{Kind: oracle.PowerOn, Node: n.Name})
 		c.agents.lastChange = time.Now()
 		if _, err := os.Stat(systemd.EnabledMarker(n.Root())); !errors.Is(err, fs.ErrNotExist) || !n.isMember {
-			if n.services, n.leftRunning = running, nil; err != nil && n.isMember { // its disk has failed
+			n.services, n.leftRunning, n.mayStop = running, nil, false
+			if err != nil && n.isMember { // its disk has failed
 				n.services, n.mayStart = uncertain, true
 			}
 			c.injectAbsencesLocked()

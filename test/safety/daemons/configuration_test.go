@@ -53,7 +53,8 @@ func (c *configuration) addChildren(section, owner string, parent *cib.Element) 
 		value := func(name string) string { return e.SelectAttrValue(name, "") }
 		switch {
 		case e.Tag == "nvpair":
-			if !strings.HasPrefix(value("name"), "master-") && !slices.Contains(automaticProperties, value("name")) {
+			isScore := strings.HasPrefix(strings.TrimPrefix(value("name"), "replaced-"), "master-")
+			if !isScore && !slices.Contains(automaticProperties, value("name")) {
 				c.settings[setting{section, owner, value("name")}] = value("value")
 			}
 		case e.Tag == "op":

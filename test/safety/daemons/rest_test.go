@@ -47,7 +47,7 @@ func (c *cluster) settle() bool {
 		c.endFaultLocked(c.beginFaultLocked(oracle.Impairment, "the witness is still off", 0))
 	}
 	for _, n := range members {
-		n.hasSeenAll = n.hasSeenAll || isComplete
+		n.hasSeenAll, n.isJoining = n.hasSeenAll || isComplete, false
 	}
 	if isComplete {
 		c.noteRecoveryLocked()
@@ -168,6 +168,7 @@ func (c *cluster) resolveServices(n *node) (problem string) {
 	status, _ := c.pcs(n, "status")
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	n.isShuttingDown = strings.Contains(status, "Pacemaker daemons are shutting down")
 	switch {
 	case err != nil || state.Starting:
 		return n.Name + " is starting"

@@ -100,7 +100,7 @@ func (c *cluster) runSteps(steps []step, hasClients bool) bool {
 		switch {
 		case s.settles && i+1 < len(steps) && !c.settle():
 			return false
-		case s.isInput && hasClients:
+		case s.isInput && hasClients && !s.reboots:
 			c.runWithClients(s)
 		case !s.settles:
 			s.run(c)

@@ -189,10 +189,24 @@ func (c *cluster) addNodeLocked(t *truth, n *node, config *configuration, config
 		addXML(history, `<lrm_resource id="%s" %s><lrm_rsc_op id="%[1]s_last_0" operation="monitor" interval="0" call-id="1" op-status="0" rc-code="%[3]d" `+
 			`transition-key="1:1:%[3]d:%s"/></lrm_resource>`, rsc, agent, code, cib.NoTransition)
 	}
+	var attributes []string
 	if i := instances["db"]; i != nil && !c.permanentScores {
 		score := cmp.Or(n.score, map[bool]string{true: "1000", false: fmt.Sprint(50 - slices.Index(c.nodes, n))}[i.isPromoted])
-		addXML(state, `<transient_attributes id="%s">%s</transient_attributes>`, id, pairs("instance_attributes", "status-"+id, "master-db", score))
+		attributes = append(attributes, "master-db", score)
 	}
+	if c.awaitsBlockedStopLocked(n) {
+		attributes = append(attributes, "shutdown", "1")
+	}
+	addXML(state, `<transient_attributes id="%s">%s</transient_attributes>`, id,
+		pairs("instance_attributes", "status-"+id, attributes...))
+}
+
+// awaitsBlockedStopLocked reports whether a node continues a stop whose command has failed, because resources are still
+// active on one of the command's nodes. The scheduler then checks that those resources really cannot stop.
+func (c *cluster) awaitsBlockedStopLocked(n *node) bool {
+	isStopping := func(n *node) bool { return n.mayStop && n.isShuttingDown }
+	isBlocked := func(n *node) bool { return isStopping(n) && len(n.instances) > 0 }
+	return isStopping(n) && slices.ContainsFunc(c.nodes, isBlocked)
 }
 
 func hasMonitor(configured *model.Cluster, r *model.Resource, i *instance) bool {

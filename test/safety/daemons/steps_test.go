@@ -34,6 +34,7 @@ type step struct {
 	// isTolerable is true for a fault that must change no agent call. isInput is true for a command or a failing service.
 	isTolerable, isInput, settles bool
 	isSevere                      bool
+	reboots                       bool // the step takes nodes down after its command has ended
 }
 
 // stepParser reads one line.
@@ -198,7 +199,7 @@ func (p *stepParser) command(shell string) step {
 	if isBackground {
 		return step{isInput: true, run: func(c *cluster) { c.inBackground(func() { run(c) }) }}
 	}
-	return step{isInput: true, run: run}
+	return step{isInput: true, reboots: slices.Contains(line, "reboot"), run: run}
 }
 
 func (p *stepParser) renumber() step {
