@@ -205,6 +205,13 @@ func (t Truth) judgeFencing(h *history.History, r *history.Record) verdict {
 	return rightIf(t.injected(r, func(f Fault) bool { return slices.Contains(f.Nodes, c.Node) || slices.Contains(f.Peers, c.Node) }))
 }
 
+// isFencedForFailure reports whether a group shows that a node was fenced because an operation had failed there.
+func isFencedForFailure(group *history.EventGroup, node string) bool {
+	return group.Has(func(r *history.Record) bool {
+		return isFencing(r) && r.Target == node && r.Because.Is(cause.OperationFailed)
+	})
+}
+
 // judgeOutage judges the root of the group as the cause of an outage. began is the record that shows its beginning.
 func (t Truth) judgeOutage(h *history.History, group *history.EventGroup, began *history.Record, o history.Outage) verdict {
 	root := group.Root
@@ -212,6 +219,8 @@ func (t Truth) judgeOutage(h *history.History, group *history.EventGroup, began 
 	switch _, lost := root.FaultSubjects(); {
 	case began.Kind == history.Action && began.Vanished:
 		return rightIf(t.injected(began, func(f Fault) bool { return slices.Contains(f.Nodes, began.Node) }))
+	case root.Edit != nil && isFencedForFailure(group, o.Node): // Judge checks the cause of that fencing separately
+		return right
 	case root.Edit != nil: // a command explains only the stops that it has asked for
 		isKilled := t.injected(began, func(f Fault) bool { return f.IsRequested && slices.Contains(f.Nodes, o.Node) })
 		return rightIf(t.MayStop(root.Command, o.Resource) && (!isByNodeFault || isKilled))
