@@ -69,7 +69,7 @@ func asStopped(doc *cib.Document, state *cib.Element, n Node) *cib.Element {
 	for _, a := range offlineState(doc, state, n).Attr {
 		stopped.CreateAttr(a.Key, a.Value)
 	}
-	for _, attributes := range stopped.SelectElements("transient_attributes") {
+	if attributes := cib.TransientSets(stopped); attributes != nil {
 		stopped.RemoveChild(attributes)
 	}
 	return stopped
