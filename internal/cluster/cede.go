@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// cedeTimeout, plus the tolerance for an outage, limits the wait for a view and for this node's disk.
+	// cedeTimeout, plus twice the tolerance for an outage, limits the wait for the device, a view and this node's disk.
 	cedeTimeout = diskHangTimeout
 	// maxCedeTimeout keeps a stop within the timeout of corosync.service.
 	maxCedeTimeout   = 15 * time.Second
@@ -21,15 +21,29 @@ const (
 // CedeVote announces that this node is about to leave. If its peer would then lose quorum, it waits until this node has
 // ceded its vote; see package quorum. Unless Leave follows, the caller must call KeepVote, also after an error.
 func (c *Cluster) CedeVote(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, min(cedeTimeout+c.mesh.Tolerance(), maxCedeTimeout))
-	defer cancel()
 	c.setLeaving(true)
-	for c.holds(ctx, c.core.IsCeding) && ctxtime.Sleep(ctx, cedePollInterval) {
+	c.inbox.Put(c.probeDevice)
+	waitCtx, cancel := context.WithTimeout(ctx, min(cedeTimeout+2*c.mesh.Tolerance(), maxCedeTimeout))
+	defer cancel()
+	mustWait := func() bool { return c.core.IsCeding() || c.mayHaveToCede() }
+	for c.holds(waitCtx, mustWait) && ctxtime.Sleep(waitCtx, cedePollInterval) {
 	}
-	if ctx.Err() != nil {
+	if waitCtx.Err() != nil && c.holds(ctx, c.core.IsCeding) {
 		return errors.New("the change was not stored in time")
 	}
 	return nil
+}
+
+func (c *Cluster) probeDevice() {
+	if core := c.device.core; core != nil {
+		c.stepDevice(core.Probe)
+	}
+}
+
+// mayHaveToCede reports whether the peer may rely on the vote of a server that no longer answers.
+func (c *Cluster) mayHaveToCede() bool {
+	device := c.device.core
+	return device != nil && c.core.PeerReliesOnDevice() && device.IsProbing(c.opt.Machine.SinceBoot())
 }
 
 // KeepVote ends the effect of CedeVote, because this node stays in the cluster.

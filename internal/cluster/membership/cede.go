@@ -54,6 +54,15 @@ func (c *Core) cedingMember(members []Peer) uint32 {
 // CanCede reports whether the members of the installed view are a pair in which a vote can be ceded.
 func (c *Core) CanCede() bool { return c.cedingPeer(c.members()) != nil }
 
+// PeerReliesOnDevice reports whether the peer stays, and only the device's vote keeps this node from ceding its own.
+func (c *Core) PeerReliesOnDevice() bool {
+	p := c.cedingPeer(c.members())
+	if p == nil || p.hello.Leaving {
+		return false
+	}
+	return c.needsCededVote(p.ID, Device{}) && !c.needsCededVote(p.ID, p.hello.Vote)
+}
+
 // cedingMemberChanged reports whether the installed view must be replaced, because a member should cede its vote or
 // take it back.
 func (c *Core) cedingMemberChanged() bool {

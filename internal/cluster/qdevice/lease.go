@@ -26,6 +26,10 @@ type lease struct {
 	unacked []pendingRequest
 	// lastRequestAt is when the last request was sent. handleVote resets it to 0 to make the next request due.
 	lastRequestAt time.Duration
+	// lastAnsweredAt is when the latest request that has a reply was sent.
+	lastAnsweredAt time.Duration
+	// probedAt is the time of the last Probe.
+	probedAt time.Duration
 
 	echoSeq    uint32 // sequence number of the last echo request
 	lastEchoAt time.Duration
@@ -133,6 +137,7 @@ func (c *Core) acknowledge(m *wire.Message) (sentAt time.Duration) {
 	}
 	request := c.unacked[i]
 	c.leaseEnd = max(c.leaseEnd, request.leaseEnd)
+	c.lastAnsweredAt = request.sentAt
 	c.unacked = slices.Delete(c.unacked, 0, i+1)
 	return request.sentAt
 }
@@ -153,7 +158,8 @@ func (c *Core) tickLease(now time.Duration) {
 	if c.contested() {                      // the vote needs a confirmation within the grace period
 		due = min(due, c.lastRequestAt+c.gracePeriod()/4)
 	}
-	if len(c.unacked) == 0 && now >= due {
+	owesProbe := c.lastAnsweredAt < c.probedAt
+	if len(c.unacked) == 0 && (now >= due || owesProbe) {
 		c.sendHeartbeat(now)
 	}
 }

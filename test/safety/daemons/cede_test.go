@@ -7,19 +7,26 @@ import (
 	"gpcs/internal/api"
 )
 
-// runWithoutWitness boots a protected pair, powers its witness off, and runs script once both nodes have lost the vote.
-func runWithoutWitness(t *testing.T, script func(*scenario)) {
+// runOnPair boots a protected pair, and runs script once it has settled.
+func runOnPair(t *testing.T, script func(*scenario)) {
 	simulate(t, layout{members: 2, isProtected: true, lacksDatabase: true}, func(c *cluster) {
 		done := make(chan struct{})
 		go func() {
 			defer close(done)
 			s := &scenario{c, t}
 			s.settle()
-			s.powerOff(s.witness)
-			s.awaitState("node1", "no vote from the witness", func(state api.State) bool { return !state.Quorum.Device })
 			script(s)
 		}()
 		<-done
+	})
+}
+
+// runWithoutWitness powers the witness of a protected pair off, and runs script once both nodes have lost the vote.
+func runWithoutWitness(t *testing.T, script func(*scenario)) {
+	runOnPair(t, func(s *scenario) {
+		s.powerOff(s.witness)
+		s.awaitState("node1", "no vote from the witness", func(state api.State) bool { return !state.Quorum.Device })
+		script(s)
 	})
 }
 
@@ -46,6 +53,20 @@ func TestCede_NodesStopInTurn(t *testing.T) {
 		s.expectOmits("node1", "pcs cluster stop", "Warning")
 		s.keepsRunningAlone("node2")
 	})
+}
+
+func TestCede_BeforeLossOfWitnessIsNoticed(t *testing.T) {
+	for _, delay := range []time.Duration{0, time.Second, 3 * time.Second} {
+		t.Run(delay.String(), func(t *testing.T) {
+			runOnPair(t, func(s *scenario) {
+				s.must("node2", "pcs cluster stop --pacemaker")
+				s.powerOff(s.witness)
+				time.Sleep(delay)
+				s.must("node2", "pcs cluster stop")
+				s.keepsRunningAlone("node1")
+			})
+		})
+	}
 }
 
 func TestCede_NodeWaitsForItsPeer(t *testing.T) {
