@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2154 # common.sh sets the variables
-# The steps of the scenarios protect-softdog and protect-watchdog. The tutorial's pair gets node3 as its witness. A
-# file system on a shared disk then shows which node writes.
-. "$here/image.sh"
+# The steps of the scenarios protect-*. The tutorial's pair gets node3 as its witness. A file system on a shared disk
+# then shows which node writes.
 
 recovered() { must "both nodes are online, and one writes" within 300 eval 'one_is_writing && both_online node1'; }
 writing_node() { if is_writing node1; then echo node1; else echo node2; fi; }
@@ -16,12 +15,8 @@ poll_site() {
     done
 }
 
-install_postgresql() { install_in_image postgresql; }
-
 # protect_pair IDENTITY runs the tutorial and then "pcs cluster protect", which must choose a watchdog with that identity.
 protect_pair() {
-    must "the image with PostgreSQL is built" derive_image postgresql install_postgresql
-    boot_nodes 3 postgresql
     setup_cluster
     must "the cluster starts without fencing" on node1 'pcs cluster start --all --wait=180; pcs cluster enable --all
         pcs property set stonith-enabled=false no-quorum-policy=ignore'
@@ -35,6 +30,9 @@ protect_pair() {
     check "none of $(wc -l <"$work/requests") requests is lost" not grep -qvx 0 "$work/requests"
     check "no node is reset" untouched node1 node2
     check "both nodes use the $1" on_both "cd /sys/class/watchdog/watchdog0; grep -qx '$1' identity; grep -qx active state"
+}
+
+create_file_system() {
     must "the file system resource is created" on node1 "mkdir -p /tmp/seed; touch /tmp/seed/log
         mkfs.ext4 -q -d /tmp/seed $SHARED1 200M
         pcs resource create data ocf:heartbeat:Filesystem device=$SHARED1 directory=/data fstype=ext4"
@@ -109,97 +107,14 @@ change_speed() {
     check "no node is reset and nothing moves" undisturbed
 }
 
-## PostgreSQL
-
-# sql NODE STATEMENT runs a statement through the node's local socket. The timeout sends no request to cancel, because
-# PostgreSQL acknowledges a commit whose wait for the standby is cancelled.
-sql() { on "$1" "cd /; runuser -u postgres -- timeout -s KILL 20 psql -XAtq -c \"$2\""; }
-is_primary() { [ "$(sql "$1" 'select pg_is_in_recovery()')" = f ]; }
-primary_node() { if is_primary node1; then echo node1; else echo node2; fi; }
-is_redundant() { on node1 'pcs postgresql status' | grep 'streaming, synchronous' && both_online node1 && settle node1; }
-reaches_primary() { on node3 "psql -XAtq postgresql://shop:secret@192.168.1.101/postgres?connect_timeout=5 -c 'create temporary table t ()'"; }
-
-# add_row NODE inserts a new row, and records its name if the node acknowledges the commit.
-add_row() {
-    local row=$1-$EPOCHREALTIME
-    sql "$1" "insert into rows values ('$row')" && echo "$row" >>"$work/rows"
-}
-
-has_all_rows() {
-    sql "$1" 'table rows' | sort | comm -13 - <(sort "$work/rows") >"$work/lost"
-    detail "$(wc -l <"$work/rows") rows acknowledged, $(wc -l <"$work/lost") of them missing on $1"
-    [ ! -s "$work/lost" ]
-}
-
-database_recovered() {
-    must "the database is redundant" within 600 is_redundant
-    check "no acknowledged row is missing" within 60 eval 'has_all_rows node1 && has_all_rows node2' || detail "$(cat "$work/lost")"
-}
-
-create_database() {
-    step "PostgreSQL"
-    on_both "echo 'host all all samenet scram-sha-256' | tee -a /etc/postgresql/*/main/pg_hba.conf"
-    must "node1 has a table" sql node1 "create role shop login password 'secret'; create table rows (name text)"
-    must "node1 has a row" add_row node1
-    LIMIT=900 must "the cluster takes it over" on node1 'pcs postgresql create db ip=192.168.1.101 --yes --wait=800'
-    database_recovered
-}
-
-# stop_clock NODE pauses a machine with its clocks and its watchdog, until its peer has acknowledged a row alone.
-stop_clock() {
-    vmlab qmp "$1" '{"execute": "stop"}'
-    must "$(peer_of "$1") acknowledges a row" within 240 add_row "$(peer_of "$1")"
-}
-
-# outdate_paused_node NODE powers the peer off before the node resumes. The node has noticed no pause, and gets the vote
-# of the witness. It must not acknowledge a row, because it lacks that of its peer.
-outdate_paused_node() {
-    local peer
-    peer=$(peer_of "$1")
-    step "$1 is paused with its clock stopped, and $peer takes over and loses its power; the primary is $(primary_node)"; mark
-    stop_clock "$1"
-    vmlab kill "$peer"
-    vmlab qmp "$1" '{"execute": "cont"}'
-    check "$1 acknowledges no row" not within 180 add_row "$1"
-    detail "$1: $(events_of "$1")"
-    vmlab boot "$peer"
-    database_recovered
-}
-
-# resume_replaced_primary leaves the new primary on. Clients must reach it, although the old one resumes with the address.
-resume_replaced_primary() {
-    local old new
-    old=$(primary_node); new=$(peer_of "$old")
-    step "the primary $old is paused with its clock stopped, and resumes after the takeover"; mark
-    stop_clock "$old"
-    vmlab qmp "$old" '{"execute": "cont"}'
-    check "$old acknowledges no row" not add_row "$old"
-    check "a client reaches a primary" within 60 reaches_primary
-    check "$new is still the primary" add_row "$new"
-    check "$new is not reset" untouched "$new"
-    vmlab wait "$old"
-    database_recovered
-}
-
-# pause_database comes before the file system is exposed to a pause, and stops it meanwhile.
-pause_database() {
-    must "the file system stops" on node1 'pcs resource disable data --wait=120'
-    create_database
-    resume_replaced_primary
-    outdate_paused_node "$(primary_node)"
-    outdate_paused_node "$(peer_of "$(primary_node)")"
-    must "the file system starts" on node1 'pcs resource enable data --wait=120'
-    recovered
-}
-
 inject_faults() {
+    create_file_system
     change_speed
     drill_fencing
     stop_in_maintenance "$(writing_node)"
     lose_witness
     cut_writer
     power_off_writer
-    pause_database
     pause_writer process # the pauses come last, because a late write can damage the file system
     pause_writer guest
 }
