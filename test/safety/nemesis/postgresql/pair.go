@@ -3,11 +3,9 @@ package main
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
-	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/cluster/lease"
 	"gpcs/internal/sandbox"
 	"gpcs/test/internal/failover"
@@ -24,7 +22,8 @@ const (
 	// machine, and is shorter than the wait for a watchdog.
 	leaseSlack = 15 * time.Second
 
-	endMaintenance = "timeout 10 pcs property set maintenance-mode=false && timeout 10 pcs node unmaintenance --all"
+	findMaintenance = `cibadmin --query --xpath "//nvpair[starts-with(@name, 'maintenance')][@value='true' or @value='on']"`
+	endMaintenance  = "timeout 10 pcs property set maintenance-mode=false && timeout 10 pcs node unmaintenance --all"
 )
 
 func (c *cluster) databaseIP() string {
@@ -74,11 +73,7 @@ func (r *run) checkPair() error {
 			return fmt.Errorf("%s lacks the vote of the witness", node)
 		}
 	}
-	v, err := r.view("node1")
-	if err != nil {
-		return err
-	}
-	if slices.ContainsFunc(v.Nodes, func(n postgresql.Node) bool { return n.IsUnmanaged }) {
+	if _, err := r.Sh("node1", findMaintenance); err == nil {
 		return errors.Join(errors.New("the maintenance has not ended"), r.configure(endMaintenance))
 	}
 	if err := failover.Get(r.Client, failover.VIP).Err; err != nil {
