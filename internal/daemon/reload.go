@@ -61,6 +61,9 @@ func (d *Daemon) reload(broadcast bool) error {
 		sameHost := func(a, b string) bool { return client.SameHost(d.opts.Machine, a, b) }
 		err = loadconf.CheckReload(i.config.active.cfg, cfg, onlineIDs(i.cluster.State()), sameHost)
 	}
+	if state := i.cluster.State(); err == nil && broadcast { // otherwise another node has already changed
+		err = loadconf.CheckRenumbering(i.config.active.cfg, cfg, onlineIDs(state), state.Quorum)
+	}
 	if err != nil {
 		return fmt.Errorf("reload failed; keeping the current configuration: %w", err)
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"gpcs/internal/cluster"
+	"gpcs/internal/cluster/quorum"
 )
 
 // CheckReload returns an error if a change from running to next could separate the online members. Corosync does not
@@ -30,6 +31,28 @@ func CheckReload(running, next cluster.Config, online []uint32, sameHost func(a,
 			case running.Ports[link] != next.Ports[link]:
 				return fmt.Errorf("the port of link %d %s", link, hint)
 			}
+		}
+	}
+	return nil
+}
+
+// CheckRenumbering returns an error if new node IDs would cost the cluster the quorum that q describes. A member with a
+// new ID counts as a new voter, so the others need quorum without it. In a pair, that takes the quorum device's vote.
+func CheckRenumbering(running, next cluster.Config, online []uint32, q quorum.Outcome) error {
+	lacksDeviceVote := running.Device != nil && !q.Device
+	if !q.Quorate || !lacksDeviceVote {
+		return nil
+	}
+	votes := q.Total
+	for _, was := range running.Nodes {
+		keepsName := slices.ContainsFunc(next.Nodes, func(n cluster.Node) bool { return n.Name != "" && n.Name == was.Name })
+		keepsID := slices.ContainsFunc(next.Nodes, func(n cluster.Node) bool { return n.ID == was.ID })
+		if !keepsName || keepsID || !slices.Contains(online, was.ID) {
+			continue
+		}
+		if votes -= was.Votes; votes < q.Needed {
+			return fmt.Errorf("with a new ID for %s, the cluster would lose quorum, because the quorum device does not vote. "+
+				"Undo the change on all nodes, and repeat it when 'pcs quorum status' shows that vote", was.Name)
 		}
 	}
 	return nil
