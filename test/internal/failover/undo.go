@@ -54,7 +54,7 @@ func (c *Cluster) VerifyHistory(node string) error {
 }
 
 func (c *Cluster) findChange(node, name string) (id string, err error) {
-	text, err := c.Sh(node, "pcs history --output-format=json --since 20min")
+	text, err := c.Sh(node, "pcs history --output-format=json --since 1d")
 	if err != nil {
 		return "", err
 	}
