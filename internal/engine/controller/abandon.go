@@ -64,14 +64,22 @@ func (c *Controller) abandonDisplaced(rsc string, result opResult) {
 // abandonCleanedUp stops waiting for the actions of a resource whose history on a node was removed (rsc is
 // "node/resource"). Their results may have been removed too. The probes that follow run after these actions and reveal
 // their effect.
+//
+// A stop or demotion stays in flight until its result or Finished. The scheduler no longer sees the resource as active,
+// so it would otherwise stop what that resource still uses.
 func (c *Controller) abandonCleanedUp(rsc string) {
-	c.abandon("history of "+rsc+" was removed", func(key string, a *graph.Action) bool {
+	reason := "history of " + rsc + " was removed"
+	c.abandon(reason, func(key string, a *graph.Action) bool {
 		if instancePath(a) != rsc {
 			return false
 		}
 		// A monitor result is valid without the earlier history, and a notification result carries no state.
 		if a.Operation != ophistory.Monitor && a.Operation != ophistory.Notify {
 			c.unreliableResults[key] = true
+		}
+		if a.Operation == ophistory.Stop || a.Operation == ophistory.Demote {
+			c.abortTransition(reason)
+			return false
 		}
 		return true
 	})

@@ -111,10 +111,11 @@ func (c *Controller) probesNode(nodeID string) bool {
 // expected.
 func (c *Controller) handleResult(doc *cib.Document, resultPath string, result opResult) {
 	switch f := c.inFlight[result.key]; {
-	case f != nil:
-		c.handleAwaitedResult(f, resultPath, result)
 	case c.unreliableResults[result.key] && result.ok:
 		c.deleteStaleResult(doc, resultPath, result)
+		c.actionDone(result.key, stepFailed)
+	case f != nil:
+		c.handleAwaitedResult(f, resultPath, result)
 	case c.isHarmlessRepeat(result):
 	default: // the transition was planned without this result, such as the failure of a recurring monitor
 		c.addReason(reason{path: resultPath})
