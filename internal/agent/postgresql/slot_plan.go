@@ -51,7 +51,8 @@ func (c SlotComparison) Plan() SlotPlan {
 		original, hasOriginal := findSlot(c.Primary, local.Name)
 		hasOriginal = hasOriginal && original.IsLogical == local.IsLogical
 		origin, isKnown := c.Origins[local.Name]
-		hasOwnConsumer := local.IsActive && !local.IsSynced
+		// The server itself holds a slot while it synchronizes or invalidates it.
+		hasOwnConsumer := local.IsActive && !local.IsSynced && !local.IsInvalid
 		isOwn := hasOwnConsumer || (isKnown && origin == ownSlot)
 		isReplaced := original.HasFailover || local.Restart <= c.Timeline.Begin
 		if hasOriginal && c.canContinue(local, original) {

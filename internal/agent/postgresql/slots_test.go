@@ -41,6 +41,8 @@ func TestSlotComparison_Plan(t *testing.T) {
 		{name: "consumer of the standby is gone", local: []Slot{physical(200)}, origins: SlotOrigins{"s": ownSlot}, want: "unused origin 0"},
 		{name: "logical slot without a successor", local: failover, want: "unused"},
 		{name: "logical slot with a successor", local: failover, primary: failover, want: "drop s"},
+		{name: "server is invalidating the slot", local: with(failover[0], func(s *Slot) { s.IsActive, s.IsInvalid = true, true }),
+			primary: failover, want: "drop s"},
 		{name: "successor is invalid", local: failover, primary: with(failover[0], func(s *Slot) { s.IsInvalid = true }), want: "unused"},
 		{name: "consumer has created its slot again", local: []Slot{logical}, primary: []Slot{logical}, want: "drop s"},
 		{name: "newer slot with the same name", local: with(logical, func(s *Slot) { s.Restart = far }), primary: []Slot{logical}, want: "unused"},
