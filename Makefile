@@ -201,7 +201,7 @@ nemesis-consumers: ## Change the primary ROUNDS times under pgBackRest, pg_recei
 	GPCS_STACK_ROOT='$(STACK_ROOT)' $(GO) test ./test/safety/nemesis/consumers -v -timeout 3h -rounds $(or $(ROUNDS),30) -restores 5 $(ARGS)
 
 nemesis-verdict: build ## Inject FAULTS, and compare the verdicts and messages with real clients (root)
-	scripts/setup nginx pg_ctlcluster
+	scripts/setup pg_ctlcluster
 	$(GO) run ./test/safety/nemesis/verdict -faults $(FAULTS) $(ARGS)
 
 nemesis-files: build ## Cut the power after each step of a copy of files, and check the files (root)
