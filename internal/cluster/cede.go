@@ -22,28 +22,15 @@ const (
 // ceded its vote; see package quorum. Unless Leave follows, the caller must call KeepVote, also after an error.
 func (c *Cluster) CedeVote(ctx context.Context) error {
 	c.setLeaving(true)
-	c.inbox.Put(c.probeDevice)
 	waitCtx, cancel := context.WithTimeout(ctx, min(cedeTimeout+2*c.mesh.Tolerance(), maxCedeTimeout))
 	defer cancel()
-	mustWait := func() bool { return c.core.IsCeding() || c.mayHaveToCede() }
+	mustWait := func() bool { return c.core.IsCeding() || c.core.MayHaveToCede() }
 	for c.holds(waitCtx, mustWait) && ctxtime.Sleep(waitCtx, cedePollInterval) {
 	}
 	if waitCtx.Err() != nil && c.holds(ctx, c.core.IsCeding) {
 		return errors.New("the change was not stored in time")
 	}
 	return nil
-}
-
-func (c *Cluster) probeDevice() {
-	if core := c.device.core; core != nil {
-		c.stepDevice(core.Probe)
-	}
-}
-
-// mayHaveToCede reports whether the peer may rely on the vote of a server that no longer answers.
-func (c *Cluster) mayHaveToCede() bool {
-	device := c.device.core
-	return device != nil && c.core.PeerReliesOnDevice() && device.IsProbing(c.opt.Machine.SinceBoot())
 }
 
 // KeepVote ends the effect of CedeVote, because this node stays in the cluster.

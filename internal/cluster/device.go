@@ -107,6 +107,7 @@ func (c *Cluster) tickDevice() {
 	if c.device.trialEnd > 0 && c.opt.Machine.SinceBoot() >= c.device.trialEnd {
 		c.applyVotes()
 	}
+	c.device.core.SetProbing(c.opt.Machine.SinceBoot(), c.core.IsPeerLeaving())
 	if due := c.device.core.Tick(c.opt.Machine.SinceBoot()); len(due) > 0 {
 		c.stepDevice(func(time.Duration) []qdevice.Effect { return due })
 	}

@@ -54,10 +54,17 @@ func (c *Core) cedingMember(members []Peer) uint32 {
 // CanCede reports whether the members of the installed view are a pair in which a vote can be ceded.
 func (c *Core) CanCede() bool { return c.cedingPeer(c.members()) != nil }
 
-// PeerReliesOnDevice reports whether the peer stays, and only the device's vote keeps this node from ceding its own.
-func (c *Core) PeerReliesOnDevice() bool {
+// IsPeerLeaving reports whether this node must confirm that it still reaches the device, because its peer is leaving.
+func (c *Core) IsPeerLeaving() bool {
 	p := c.cedingPeer(c.members())
-	if p == nil || p.hello.Leaving {
+	return p != nil && p.hello.Leaving
+}
+
+// MayHaveToCede reports whether only a vote of the device that the peer has yet to confirm keeps this node from ceding
+// its own. That ends with the confirmation, or when the peer's vote lapses.
+func (c *Core) MayHaveToCede() bool {
+	p := c.cedingPeer(c.members())
+	if p == nil || p.hello.Leaving || p.hello.Vote.Confirmed {
 		return false
 	}
 	return c.needsCededVote(p.ID, Device{}) && !c.needsCededVote(p.ID, p.hello.Vote)

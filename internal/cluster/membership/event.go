@@ -87,6 +87,8 @@ type Device struct {
 	Ring  Ballot `json:"ring,omitzero"`
 	// Decides is true if the qnetd server is reachable and has not denied its vote to the installed view.
 	Decides bool `json:"decides,omitempty"`
+	// Confirmed is true if the server has replied since this node learned that its peer is leaving; see cede.go.
+	Confirmed bool `json:"confirmed,omitempty"`
 	// Refused is true if the qnetd server has denied its vote to the installed view. That overrides any vote that
 	// another member received earlier.
 	Refused bool `json:"-"`

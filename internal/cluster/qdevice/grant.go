@@ -226,6 +226,7 @@ func (c *Core) publishVote(now time.Duration) {
 		until = c.voteExpiry()
 		d.Votes = true
 		d.Exclusive = c.isExclusive
+		d.Confirmed = c.isProbing && !c.owesProbe()
 		d.Ring = membership.Ballot{Counter: c.heldRing.Seq, Node: c.heldRing.Node}
 	}
 	if c.published.Votes && !d.Votes {

@@ -28,8 +28,9 @@ type lease struct {
 	lastRequestAt time.Duration
 	// lastAnsweredAt is when the latest request that has a reply was sent.
 	lastAnsweredAt time.Duration
-	// probedAt is the time of the last Probe.
-	probedAt time.Duration
+	// isProbing is the value of the last SetProbing, and probedAt is when it last became true.
+	isProbing bool
+	probedAt  time.Duration
 
 	echoSeq    uint32 // sequence number of the last echo request
 	lastEchoAt time.Duration
@@ -158,8 +159,7 @@ func (c *Core) tickLease(now time.Duration) {
 	if c.contested() {                      // the vote needs a confirmation within the grace period
 		due = min(due, c.lastRequestAt+c.gracePeriod()/4)
 	}
-	owesProbe := c.lastAnsweredAt < c.probedAt
-	if len(c.unacked) == 0 && (now >= due || owesProbe) {
+	if len(c.unacked) == 0 && (now >= due || c.owesProbe()) {
 		c.sendHeartbeat(now)
 	}
 }

@@ -69,6 +69,17 @@ func TestCede_BeforeLossOfWitnessIsNoticed(t *testing.T) {
 	}
 }
 
+// The node that leaves still reaches the witness, so only its peer can find out that the vote will lapse.
+func TestCede_BeforePeerNoticesLossOfWitness(t *testing.T) {
+	runOnPair(t, func(s *scenario) {
+		s.must("node2", "pcs cluster stop --pacemaker")
+		s.inBackground(func() { s.cut(s.node("node1"), []*node{s.witness}, 2*time.Minute) })
+		time.Sleep(time.Millisecond)
+		s.must("node2", "pcs cluster stop")
+		s.keepsRunningAlone("node1")
+	})
+}
+
 func TestCede_NodeWaitsForItsPeer(t *testing.T) {
 	runWithoutWitness(t, func(s *scenario) {
 		s.must("node2", "pcs cluster stop")

@@ -17,20 +17,13 @@ func (d *daemon) cedeAndLeave() {
 		return
 	}
 	d.applyEffects(d.core.StepView(membership.Leaving{Now: true}, d.h.wall()))
-	if p := d.qdevice; p != nil {
-		p.step(p.core.Probe(d.h.now()))
-	}
 	d.leaveWhenCeded(d.h.w.now + cedeTimeout + 2*d.judge.Tolerance())
-}
-
-func (d *daemon) mayHaveToCede() bool {
-	return d.qdevice != nil && d.core.PeerReliesOnDevice() && d.qdevice.core.IsProbing(d.h.now())
 }
 
 func (d *daemon) leaveWhenCeded(deadline time.Duration) {
 	switch {
 	case d.h.stopped: // a repeated request has overtaken this one
-	case (d.core.IsCeding() || d.mayHaveToCede()) && d.h.w.now < deadline:
+	case (d.core.IsCeding() || d.core.MayHaveToCede()) && d.h.w.now < deadline:
 		d.after(beat, timer, func() { d.leaveWhenCeded(deadline) })
 	default:
 		d.leave()

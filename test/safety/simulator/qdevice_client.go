@@ -66,6 +66,7 @@ func (p *qdeviceClient) syncView() {
 
 func (p *qdeviceClient) tick() {
 	if p != nil && !p.d.dead {
+		p.core.SetProbing(p.d.h.now(), p.d.core.IsPeerLeaving())
 		p.step(p.core.Tick(p.d.h.now()))
 	}
 }
