@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/digest"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/remotenode"
 	"gpcs/internal/cib/value"
@@ -49,7 +50,27 @@ func Changes(doc *cib.Document, n Node, r Result, a Agent, nowS int64) []cib.Op 
 			ops = append(ops, ForgetRecovered(n.ID, r.Op.Rsc.ID))
 		}
 	}
-	return ops
+	return append(ops, forgetReplacedMonitor(doc, n, r)...)
+}
+
+// forgetReplacedMonitor returns the operation that deletes the entry of a recurring operation whose successor, with other
+// parameters, has failed. A failure has its own entry, so the scheduler would otherwise replace the operation again and
+// again.
+func forgetReplacedMonitor(doc *cib.Document, n Node, r Result) []cib.Op {
+	if doc == nil || r.Op.IntervalMS == 0 || !r.Failed() {
+		return nil
+	}
+	e := cib.FindEntry(doc, n.ID, r.Op.Rsc.ID, r.Op.Key())
+	if e == nil {
+		return nil
+	}
+	old := cib.ReadRawEntry(e)
+	if old.Digest == digest.Operation(r.Op.Attrs, r.Op.IntervalMS) {
+		return nil
+	}
+	// The transition key keeps the request from deleting a later result with the same ID.
+	entry := fmt.Sprintf("/lrm_rsc_op[@id='%s' and @transition-key='%s']", r.Op.Key(), old.TransitionKey)
+	return []cib.Op{{Kind: cib.Delete, Path: cib.HistoryPath(n.ID, r.Op.Rsc.ID) + entry}}
 }
 
 // isRealFailure is like Failed, but is false for a probe that has found the resource active.
