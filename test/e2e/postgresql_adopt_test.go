@@ -256,8 +256,8 @@ touch `+hold)
 }
 
 // In a pair with a quorum device, the adopted node starts alone. Its peer ran alone before, and returns with a later record
-// and a CIB with a higher version. If it returns while the adopted node is down, it serves its old data until the
-// nodes meet. The adopted data must win in both cases, and also if the CIB gets the peer's record back.
+// and a CIB with a higher version. If it returns while the adopted node is down, the witness keeps it from serving its old
+// data. The adopted data must win in both cases, and also if the CIB gets the peer's record back.
 func TestPostgreSQLAdopt_PeerReturnsWithNewerCIB(t *testing.T) {
 	tier.Full(t) // runs alone, because the database servers need all the CPU time
 	t.Run("joins", func(t *testing.T) { adoptWithoutPeer(t, false) })
@@ -278,7 +278,7 @@ func adoptWithoutPeer(t *testing.T, peerStartsAlone bool) {
 		t.Fatal(err)
 	}
 	r.bootAndAwait("node2")
-	r.awaitStatus("node2", "node1 may have accepted commits")
+	r.awaitStatus("node2", "the witness shows that node1 has continued without node2")
 	sh(t, r.Cluster, "node2", "pcs resource disable db-clone --wait")
 	r.expect("node2", "pcs postgresql adopt db node2 --yes --wait", 0, "node1 is offline", "The primary is on node2")
 	r.query("node2", "insert into numbers values (4)")
@@ -288,7 +288,7 @@ func adoptWithoutPeer(t *testing.T, peerStartsAlone bool) {
 			t.Fatal(err)
 		}
 		r.bootAndAwait("node1")
-		r.awaitStatus("node1", "the primary is on node1")
+		r.awaitStatus("node1", "db has no primary: the witness")
 		r.bootAndAwait("node2")
 	} else {
 		r.bootAndAwait("node1")
