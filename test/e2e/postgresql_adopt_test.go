@@ -256,8 +256,8 @@ touch `+hold)
 }
 
 // In a pair with a quorum device, the adopted node starts alone. Its peer ran alone before, and returns with a later record
-// and a CIB with a higher version. If it returns while the adopted node is down, the witness keeps it from serving its old
-// data. The adopted data must win in both cases, and also if the CIB gets the peer's record back.
+// and a CIB with a higher version. If the peer returns while the adopted node is down, it must not be promoted. The
+// adopted data must win in both cases, and also if the CIB gets the peer's record back.
 func TestPostgreSQLAdopt_PeerReturnsWithNewerCIB(t *testing.T) {
 	tier.Full(t) // runs alone, because the database servers need all the CPU time
 	t.Run("joins", func(t *testing.T) { adoptWithoutPeer(t, false) })
@@ -288,7 +288,11 @@ func adoptWithoutPeer(t *testing.T, peerStartsAlone bool) {
 			t.Fatal(err)
 		}
 		r.bootAndAwait("node1")
-		r.awaitStatus("node1", "db has no primary: the witness")
+		r.awaitStatus("node1", "db has no primary: the witness shows that node2 has continued without node1")
+		sh(t, r.Cluster, "node1", "pcs status wait 60")
+		if got := r.query("node1", "select pg_is_in_recovery()"); got != "t" {
+			t.Errorf("pg_is_in_recovery() on the outdated node1 = %q, want t", got)
+		}
 		r.bootAndAwait("node2")
 	} else {
 		r.bootAndAwait("node1")
