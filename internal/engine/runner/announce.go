@@ -8,12 +8,14 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"net/netip"
 	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"gpcs/internal/agent/builtin"
+	"gpcs/internal/base/inet"
 	"gpcs/internal/base/machine"
 )
 
@@ -125,19 +127,8 @@ func neighbourAdvertisement(ip [16]byte, option []byte) []byte {
 	return append(head, icmp...)
 }
 
-// icmpChecksum returns the ICMPv6 checksum (RFC 4443, section 2.3) over the RFC 8200 pseudo-header and msg. The
-// checksum field in msg must be 0.
-func icmpChecksum(src, dst [16]byte, msg []byte) uint16 {
-	data := append(append(src[:], dst[:]...), 0, 0, 0, byte(len(msg)), 0, 0, 0, unix.IPPROTO_ICMPV6)
-	data = append(data, msg...)
-	var sum uint32
-	for i := 0; i+1 < len(data); i += 2 {
-		sum += uint32(data[i])<<8 | uint32(data[i+1])
-	}
-	for sum > 0xffff {
-		sum = sum>>16 + sum&0xffff
-	}
-	return ^uint16(sum)
+func icmpChecksum(src, dst [16]byte, message []byte) uint16 {
+	return inet.Checksum(netip.AddrFrom16(src), netip.AddrFrom16(dst), unix.IPPROTO_ICMPV6, message)
 }
 
 // Parameters of IPv4 address conflict detection (RFC 5227, section 2.1).
