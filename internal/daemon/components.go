@@ -46,18 +46,19 @@ type controlComponents struct {
 
 // resourceComponents run this node's resources, and move them away before the node leaves.
 type resourceComponents struct {
-	runner     *runner.Runner
-	metadata   *runner.MetadataCache
-	executor   *executor.Executor
-	policy     *release.Policy
-	record     *recordKeeper
-	refresher  *refresh.Service
-	virtualIPs *virtualip.Supervisor
-	health     *healthd.Service
-	evacuator  *evacuation.Evacuator
-	announcer  *evacuation.Announcer
-	guard      *departureGuard
-	releases   *release.Announcer
+	runner      *runner.Runner
+	metadata    *runner.MetadataCache
+	executor    *executor.Executor
+	policy      *release.Policy
+	record      *recordKeeper
+	refresher   *refresh.Service
+	virtualIPs  *virtualip.Supervisor
+	connections *virtualip.Connections
+	health      *healthd.Service
+	evacuator   *evacuation.Evacuator
+	announcer   *evacuation.Announcer
+	guard       *departureGuard
+	releases    *release.Announcer
 }
 
 // fencingComponents fence other nodes and this node.
@@ -116,6 +117,7 @@ func (i *instance) components(d *Daemon) []component {
 		{"capacity reporter", i.control.capacity.Run},
 		{"virtual IP watcher", i.resources.virtualIPs.Watch},
 		{"virtual IP recovery", i.resources.virtualIPs.ClearLinkFailures},
+		{"virtual IP connections", i.resources.connections.Run},
 		{"release announcement", i.resources.releases.Run},
 		{"health endpoints", i.resources.health.Run},
 		{"health endpoint confirmation", i.resources.health.Confirm},

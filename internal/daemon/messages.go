@@ -7,6 +7,7 @@ import (
 	"gpcs/internal/daemon/jobs"
 	"gpcs/internal/engine/attr/attrd"
 	"gpcs/internal/engine/health/healthd"
+	"gpcs/internal/engine/virtualip"
 	"gpcs/internal/history/recorder"
 	"gpcs/internal/status/service/clienttest"
 	"gpcs/internal/status/warnings"
@@ -34,6 +35,7 @@ func (i *instance) messageHandlers(d *Daemon) map[string]messageHandler {
 		warnings.Kind:             i.reporting.warnings.HandleMessage,
 		warnings.KindNotices:      i.reporting.notices.HandleMessage,
 		clienttest.Kind:           i.reporting.clientTests.HandleMessage,
+		virtualip.KindConnections: i.resources.connections.HandleMessage,
 		filewatch.Kind:            i.reporting.files.HandleMessage,
 		attrd.KindDampen:          i.attributes.service.HandleDampen,
 		attrd.KindPrivate:         i.attributes.service.HandlePrivate,

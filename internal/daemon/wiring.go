@@ -174,6 +174,11 @@ func (i *instance) addServices(d *Daemon, events *queue.Queue[any], wasDownBrief
 		}})
 	r.virtualIPs = virtualip.New(virtualip.Options{Log: i.log, NodeName: n.name, Cluster: i.cluster, Runner: r.runner,
 		Monitor: r.executor.RunMonitorsNow, Evacuated: r.evacuator.Evacuated, Refresh: r.refresher.Refresh})
+	r.connections = virtualip.NewConnections(virtualip.ConnectionOptions{Log: i.log, Cluster: i.cluster,
+		Served: r.runner.ServedAddresses})
+	if n.machine.HasKernel() {
+		r.runner.SetConnectionEnder(r.connections)
+	}
 	i.fencing.requests = request.New(ctx, request.Options{Log: n.logAs(logging.Fenced), NodeName: n.name,
 		Cluster: i.cluster, Fencer: i.fencing.service, Devices: i.fencing.service.Devices})
 	i.reporting.recorder = recorder.New(ctx, recorder.Options{Root: n.root, Log: i.log, NodeID: n.id, NodeName: n.name,

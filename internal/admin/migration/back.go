@@ -259,6 +259,7 @@ var ownOptions = map[string]ownOption{
 	option.HealthDrainTime:         {Differs, "a planned stop would not wait for the load balancer", "0"},
 	option.FollowCheck:             {Lost, "the resource would no longer follow the check", ""},
 	option.ClientTest:              {Differs, "no node would test the service as a client", option.ClientTestNone},
+	option.EndConnections:          {Differs, "clients could keep waiting after a virtual IP has moved", "false"},
 	option.FailureThreshold:        {Differs, "the first failed monitor would cause a recovery", "1"},
 	option.KillLeftovers:           {Differs, "leftover processes would not be killed before a start", "false"},
 	option.MonitorOnCrash:          {Differs, "only the next monitor would notice a crash", "false"},

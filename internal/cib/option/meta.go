@@ -63,6 +63,7 @@ func MetaAttributes() []Property {
 		monitorOnCrashAttribute(),
 		trustPowerStatusAttribute(),
 		clientTestAttribute(),
+		endConnectionsAttribute(),
 	}, HealthMetaAttributes()...)
 }
 

@@ -24,6 +24,8 @@ type addresses struct {
 	dir      string // directory of the state files for the next daemon
 	state    string // the agents' run state directory
 	announce *announcer
+	// connections is nil on a remote node.
+	connections ConnectionEnder
 	// grace is how long an address or its interface may be down before monitors report a failure. It is also how long
 	// an interface must stay up before it is considered recovered.
 	grace time.Duration
@@ -115,7 +117,7 @@ func (a *addresses) run(ctx context.Context, req Request, cfg builtin.Address, p
 	h := a.entry(req.Rsc.ID)
 	switch req.Action {
 	case ophistory.Stop:
-		return a.stop(h, cfg)
+		return a.stop(ctx, h, cfg)
 	case "meta-data":
 		return ophistory.Outcome{Stdout: builtin.IPaddr2Metadata}
 	case ophistory.Start, ophistory.Monitor, "status", "validate-all":
@@ -183,7 +185,11 @@ func (a *addresses) start(ctx context.Context, req Request, h *virtualIP, cfg bu
 	h.mu.Lock()
 	a.markStarted(h)
 	sending := a.announceLocked(h, iface, cfg.ARPCount)
+	ownsConnections := a.ownsConnections(h, cfg)
 	a.unlock(h)
+	if ownsConnections {
+		a.connections.Started(h.rsc, cfg.IP)
+	}
 	if sending != nil && cfg.Foreground {
 		sending.wait(ctx)
 	}
@@ -295,12 +301,15 @@ func (a *addresses) remove(cfg builtin.Address) error {
 	return nil
 }
 
-func (a *addresses) stop(h *virtualIP, cfg builtin.Address) ophistory.Outcome {
+func (a *addresses) stop(ctx context.Context, h *virtualIP, cfg builtin.Address) ophistory.Outcome {
+	removed := a.endConnections(ctx, h)
 	h.mu.Lock()
-	defer a.unlock(h)
-	if err := a.removeLocked(h, cfg); err != nil {
+	err := a.removeLocked(h, cfg)
+	a.unlock(h)
+	if err != nil {
 		return failed("%v", err)
 	}
+	removed()
 	return ophistory.Outcome{}
 }
 

@@ -1,5 +1,6 @@
 // Package virtualip connects the agent runner's supervision of virtual IPs to the cluster. It tells the runner which
-// addresses it may restore, and clears the failures of an address whose network interface has recovered.
+// addresses it may restore, and clears the failures of an address whose network interface has recovered. It also ends the
+// TCP connections of an address that leaves its node.
 package virtualip
 
 import (
