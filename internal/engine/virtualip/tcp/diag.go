@@ -57,37 +57,36 @@ func (s Socket) Connection() tcplist.Connection {
 	return tcplist.NewConnection(binary.BigEndian.Uint16(s.id[:]), remote)
 }
 
-// request returns a request with a struct inet_diag_req_v2.
-func request(kind, flags int, s Socket, extensions uint8) *nl.NetlinkRequest {
-	body := binary.NativeEndian.AppendUint32([]byte{s.family, unix.IPPROTO_TCP, extensions, 0}, awaitedStates)
-	r := nl.NewNetlinkRequest(kind, flags)
-	r.AddRawData(append(body, s.id[:]...))
-	return r
-}
-
-// dump calls visit for each socket of the families that can use the addresses, with the kernel's message about it.
-func dump(addresses []netip.Addr, extensions uint8, visit func(s Socket, message []byte)) error {
-	families := []uint8{unix.AF_INET6} // an IPv6 socket can also have an IPv4 address
-	if slices.ContainsFunc(addresses, netip.Addr.Is4) {
-		families = append(families, unix.AF_INET)
-	}
-	for _, family := range families {
-		r := request(nl.SOCK_DIAG_BY_FAMILY, unix.NLM_F_DUMP, Socket{family: family}, extensions)
-		err := r.ExecuteIter(unix.NETLINK_SOCK_DIAG, nl.SOCK_DIAG_BY_FAMILY, func(message []byte) bool {
-			visit(Socket{family: family, id: [idLength]byte(message[offsetID:])}, message)
-			return true
-		})
-		if err != nil {
-			return fmt.Errorf("list TCP sockets: %w", err)
-		}
+// dump calls visit for each socket, with the kernel's message about it. The kernel walks its whole hash table for each
+// request, and only TCPDIAG_GETSOCK lists IPv4 and IPv6 sockets in one walk.
+func dump(extensions uint8, visit func(s Socket, message []byte)) error {
+	const tcpDiagGetSock = 18
+	r := nl.NewNetlinkRequest(tcpDiagGetSock, unix.NLM_F_DUMP)
+	// This is a struct inet_diag_req. Its ID and its last field are unused.
+	body := append([]byte{unix.AF_UNSPEC, 0, 0, extensions}, make([]byte, idLength)...)
+	r.AddRawData(binary.NativeEndian.AppendUint32(binary.NativeEndian.AppendUint32(body, awaitedStates), 0))
+	err := r.ExecuteIter(unix.NETLINK_SOCK_DIAG, tcpDiagGetSock, func(message []byte) bool {
+		visit(Socket{family: message[0], id: [idLength]byte(message[offsetID:])}, message)
+		return true
+	})
+	if err != nil {
+		return fmt.Errorf("list TCP sockets: %w", err)
 	}
 	return nil
+}
+
+// destroyRequest returns a request with a struct inet_diag_req_v2.
+func destroyRequest(s Socket) *nl.NetlinkRequest {
+	body := binary.NativeEndian.AppendUint32([]byte{s.family, unix.IPPROTO_TCP, 0, 0}, awaitedStates)
+	r := nl.NewNetlinkRequest(nl.SOCK_DESTROY, 0)
+	r.AddRawData(append(body, s.id[:]...))
+	return r
 }
 
 // List returns the sockets of the addresses, also of those that have been removed from their interfaces. Its cost
 // depends on total, which includes the sockets of all other addresses.
 func List(addresses ...netip.Addr) (list []Socket, total int, err error) {
-	err = dump(addresses, 0, func(s Socket, _ []byte) {
+	err = dump(0, func(s Socket, _ []byte) {
 		if total++; slices.Contains(addresses, s.LocalIP()) {
 			list = append(list, s)
 		}
@@ -99,7 +98,7 @@ func List(addresses ...netip.Addr) (list []Socket, total int, err error) {
 // unless this node also has the server's socket.
 func ListOrphanedClients(address netip.Addr, connections tcplist.Set) (list []Socket, err error) {
 	clients, servers := map[tcplist.Connection]Socket{}, tcplist.Set{}
-	err = dump([]netip.Addr{address}, 0, func(s Socket, _ []byte) {
+	err = dump(0, func(s Socket, _ []byte) {
 		c := s.Connection()
 		if s.LocalIP() == address {
 			servers.Add(c)
@@ -131,7 +130,7 @@ func Reset(ctx context.Context, sockets []Socket) error {
 		if ctx.Err() != nil {
 			break
 		}
-		if err := kernel.Send(request(nl.SOCK_DESTROY, 0, s, 0)); err != nil { // the kernel acts within the call
+		if err := kernel.Send(destroyRequest(s)); err != nil { // the kernel acts within the call
 			return fmt.Errorf("reset TCP sockets: %w", err)
 		}
 	}

@@ -51,7 +51,7 @@ func parseTraffic(message []byte) traffic {
 
 func busySockets(address netip.Addr) (map[Socket]traffic, error) {
 	busy := map[Socket]traffic{}
-	err := dump([]netip.Addr{address}, 1<<(netlink.INET_DIAG_INFO-1), func(s Socket, message []byte) {
+	err := dump(1<<(netlink.INET_DIAG_INFO-1), func(s Socket, message []byte) {
 		if s.LocalIP() != address {
 			return
 		}
