@@ -25,6 +25,7 @@ import (
 	"gpcs/internal/base/version"
 	"gpcs/internal/cib/rule"
 	gpcsd "gpcs/internal/daemon"
+	"gpcs/internal/daemon/jobs/update"
 	"gpcs/internal/fence/sbd/volume"
 	"gpcs/internal/fence/selffence"
 	"gpcs/internal/history"
@@ -44,6 +45,10 @@ func main() {
 	}
 	if len(os.Args) == 3 && os.Args[1] == volume.HelperCommand {
 		volume.ServeHelper(os.Args[2], os.Stdin, os.Stdout)
+		return
+	}
+	if len(os.Args) == 3 && os.Args[1] == update.SupervisorCommand {
+		exitOnError(update.Supervise(paths.FromEnv(), os.Args[2]))
 		return
 	}
 	volume.UseHelpers()

@@ -24,6 +24,15 @@ func (d *Daemon) RebootHosts(ctx context.Context) ([]api.RebootHost, error) {
 	return i.jobs.Hosts(ctx), nil
 }
 
+// UpdateOutput returns the end of the output of a rolling reboot's update that is running or has failed.
+func (d *Daemon) UpdateOutput(ctx context.Context) (api.UpdateOutput, error) {
+	i, err := d.running()
+	if err != nil {
+		return api.UpdateOutput{}, err
+	}
+	return i.jobs.UpdateOutput(ctx)
+}
+
 // ControlReboot starts, resumes or aborts a rolling reboot.
 func (d *Daemon) ControlReboot(ctx context.Context, r api.RebootRequest) error {
 	i, err := d.running()

@@ -96,6 +96,7 @@ func TestOpenAPI_SchemasMatchWireTypes(t *testing.T) {
 		"FileRequest": api.FileRequest{}, "FileResponse": api.FileResponse{},
 		"NodeFacts": api.NodeFacts{}, "ProbeRequest": api.ProbeRequest{}, "ProbeResult": api.ProbeResult{}, "Repair": api.Repair{},
 		"Readiness": api.Readiness{}, "RebootRequest": api.RebootRequest{}, "RebootHost": api.RebootHost{},
+		"UpdateOutput":       api.UpdateOutput{},
 		"DrillRequest":       api.DrillRequest{},
 		"FenceDeviceRequest": api.FenceDeviceRequest{}, "FenceDeviceResult": api.FenceDeviceResult{},
 		"FenceRequest": api.FenceRequest{}, "Idle": api.Idle{}, "Status": api.StatusResponse{}, "Config": api.Config{},

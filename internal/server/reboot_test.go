@@ -14,6 +14,22 @@ func (recordingCluster) RebootHosts(context.Context) ([]api.RebootHost, error) {
 
 func (recordingCluster) ControlReboot(context.Context, api.RebootRequest) error { return nil }
 
+func (recordingCluster) UpdateOutput(context.Context) (api.UpdateOutput, error) {
+	return api.UpdateOutput{Node: "n1", Output: "E: broken packages"}, nil
+}
+
+func TestReboot_UpdateNeedsFullPermissionWithoutACLs(t *testing.T) {
+	n, restricted := restrictedNode(t)
+	for _, caller := range []testCaller{{cookie: n.tokens["writer"]}, restricted} {
+		if w := n.do(caller, "POST", api.PathReboot, `{"do":"start","update":"true"}`); w.Code != http.StatusForbidden {
+			t.Errorf("POST %s = %d %s, want status 403", api.PathReboot, w.Code, w.Body)
+		}
+		if w := n.do(caller, "GET", api.PathRebootOutput, ""); w.Code != http.StatusForbidden {
+			t.Errorf("GET %s = %d %s, want status 403", api.PathRebootOutput, w.Code, w.Body)
+		}
+	}
+}
+
 func TestReboot_OnlyTheDaemonWritesTheRecord(t *testing.T) {
 	n, restricted := restrictedNode(t)
 	for _, c := range []struct {

@@ -39,10 +39,13 @@ func (s *Snapshot) checkCluster(job *rebootjob.Job) error {
 		return fmt.Errorf("node %s has left the cluster. See 'pcs why %s'", name, name)
 	}
 	current := job.Current()
+	if job.HasUpdate && s.State.View.Level < UpdateLevel {
+		return errors.New("an update needs gpcs 0.6.0 or later on all nodes. See 'pcs version'")
+	}
 	for _, name := range job.Members {
 		isCurrent := current != nil && current.Name == name
 		switch n := s.Model.Node(name); {
-		case isCurrent && current.Phase == rebootjob.PhaseRebooting:
+		case mayBeAbsent(job, name):
 		case isCurrent && current.Phase == rebootjob.PhaseRecovering: // the node's shutdown request may still be in the CIB
 		case n != nil && n.ShuttingDown:
 			return fmt.Errorf("node %s is leaving the cluster. Wait until it has left", name)
@@ -59,11 +62,17 @@ func (s *Snapshot) checkCluster(job *rebootjob.Job) error {
 // absentMember returns a node that has left the cluster unexpectedly during the job, or "".
 func (c Cluster) absentMember(job *rebootjob.Job) string {
 	for _, name := range job.Members {
-		if !c.IsMember(name) && rebootingNode(job, name) == nil {
+		if !c.IsMember(name) && !mayBeAbsent(job, name) {
 			return name
 		}
 	}
 	return ""
+}
+
+// mayBeAbsent reports whether a running job expects that a node leaves the cluster. An update may restart gpcsd.
+func mayBeAbsent(job *rebootjob.Job, node string) bool {
+	n := job.Current()
+	return n != nil && n.Name == node && (n.Phase == rebootjob.PhaseRebooting || n.Phase == rebootjob.PhaseUpdating)
 }
 
 // QuorumLoss records that the cluster lost quorum during a job because a node was lost. The job cannot be halted
@@ -160,10 +169,17 @@ func CheckDeparture(c Cluster, hosts []api.RebootHost, jobID, name string) error
 		return err
 	}
 	job := rebootjob.Read(c.Doc)
-	switch {
-	case !IsDue(job, name, host.BootID) || job.ID != jobID:
-		return errors.New("the rolling reboot was stopped")
-	case c.hasExpired(job):
+	if !IsDue(job, name, host.BootID) || job.ID != jobID {
+		return errStopped
+	}
+	return checkDrained(c, hosts, job, name)
+}
+
+var errStopped = errors.New("the rolling reboot was stopped")
+
+// checkDrained returns nil if a node is still drained, and the cluster can do without it.
+func checkDrained(c Cluster, hosts []api.RebootHost, job *rebootjob.Job, name string) error {
+	if c.hasExpired(job) {
 		return staleError(job)
 	}
 	s, err := c.Unpack()

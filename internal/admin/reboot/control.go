@@ -29,6 +29,10 @@ func Control(c Cluster, hosts []api.RebootHost, r api.RebootRequest, id string) 
 		return nil, fmt.Errorf("unknown action %q: expected start, resume or abort", r.Do)
 	case r.Do != api.RebootStart && len(r.Nodes) > 0:
 		return nil, errors.New("nodes can be specified only when starting a rolling reboot")
+	case r.Do == api.RebootAbort && r.Update != "":
+		return nil, errors.New("an update can be specified only when starting or resuming a rolling reboot")
+	case r.Update != "" && CheckUpdateCommand(r.Update) != nil:
+		return nil, CheckUpdateCommand(r.Update)
 	case r.TimeoutS != 0 && (timeout < MinTimeout || timeout > MaxTimeout):
 		return nil, errors.New("the timeout must be from 10 seconds to 24 hours")
 	case r.Do == api.RebootStart && job.Unfinished():
@@ -80,6 +84,9 @@ func resume(c Cluster, hosts []api.RebootHost, r api.RebootRequest, job *rebootj
 		if !c.IsMember(n.Name) {
 			return nil, fmt.Errorf("node %s is offline. Start it, or run 'pcs cluster reboot --abort'", n.Name)
 		}
+		if err := checkResumedUpdate(hosts, r, job); err != nil {
+			return nil, err
+		}
 		host, err := findHost(hosts, n.Name)
 		switch {
 		case n.Phase == rebootjob.PhaseRecovering && !n.OwnStandby:
@@ -108,6 +115,7 @@ func activate(c Cluster, hosts []api.RebootHost, r api.RebootRequest, job *reboo
 		return err
 	}
 	job.State, job.Error, job.User = rebootjob.Running, "", r.User
+	job.HasUpdate = job.HasUpdate || r.Update != ""
 	job.Members, job.Failures, job.Outages = c.Members(), s.Failures(), slices.Compact(slices.Sorted(slices.Values(r.Outages)))
 	if err := s.checkCluster(job); err != nil {
 		return err
@@ -125,13 +133,14 @@ func activate(c Cluster, hosts []api.RebootHost, r api.RebootRequest, job *reboo
 	return errors.Join(problems...)
 }
 
+// abort returns the step that ends a job and its standby. A node whose update may be running stays in standby.
 func abort(c Cluster, job *rebootjob.Job, user string) *Step {
 	edited := c.Doc.Copy()
 	for i, n := range job.Nodes {
-		if n.OwnStandby {
+		if n.OwnStandby && n.Update != rebootjob.UpdateRunning {
 			UnsetStandby(edited, n.Name)
-			job.Nodes[i].OwnStandby = false
 		}
+		job.Nodes[i].OwnStandby = false
 	}
 	job.State, job.Error = rebootjob.Aborted, ""
 	step := c.step(job, edited, "abort")

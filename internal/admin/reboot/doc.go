@@ -8,6 +8,14 @@
 //	rebooting  -> recovering  [Rejoin] on the node itself, once it has a new boot ID
 //	recovering -> done        [Next], once the standby is removed and the resources run again
 //
+// If the job has an update, the phase "updating" comes between "draining" and "rebooting":
+//
+//	draining   -> updating    [Next], unless the update has already succeeded on the node
+//	updating                  [FinishUpdate] on the node itself records the result, and halts the job after a failure
+//	updating   -> rebooting   [Next], once the update has succeeded and the node is still drained
+//
+// While an update is running, the job neither ends the node's standby nor can be resumed.
+//
 // Only the first node that is not done can leave the "pending" phase, so only one node is ever in progress.
 //
 // Package drill builds its job on the same cluster view, checks and steps.

@@ -18,6 +18,9 @@ func HoldsStandby(job *rebootjob.Job) bool {
 // releaseStandby returns the step that ends the standby of a halted job if a service is down because of it, or else
 // nil. The job stays halted. If it is resumed, it drains the node again unless the node has rebooted.
 func releaseStandby(c Cluster, job *rebootjob.Job) *Step {
+	if job.Updating() != nil {
+		return nil // the service would start while its programs are being replaced
+	}
 	s, err := c.Unpack()
 	if err != nil {
 		return nil // the scheduler could not start anything either

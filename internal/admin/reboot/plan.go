@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"gpcs/internal/admin/node"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/rebootjob"
@@ -22,6 +23,12 @@ type NodePlan struct {
 	Return *decisions.Outlook
 	// Outages lists the services that no other node can run while the node is drained.
 	Outages []string
+	// Updates is true if the node runs the update before it reboots.
+	Updates bool
+	// LastUpdate is the state of the update on the node before the request.
+	LastUpdate rebootjob.UpdateState
+	// KeepsStandby is true if an abort leaves the node in standby, because its update may be running.
+	KeepsStandby bool
 }
 
 // Plan simulates a rolling reboot. job is the job that Control produced. The result is in the order of execution.
@@ -36,6 +43,9 @@ func Plan(c Cluster, job *rebootjob.Job) ([]NodePlan, error) {
 	isNew := !rebootjob.Read(c.Doc).Unfinished()
 	remaining := slices.DeleteFunc(slices.Clone(job.Nodes), func(n rebootjob.Node) bool { return n.Phase == rebootjob.PhaseDone })
 	if job.State == rebootjob.Aborted {
+		if n := rebootjob.Read(c.Doc).Updating(); n != nil && node.InStandby(c.Doc, n.Name) {
+			return []NodePlan{{Node: n.Name, LastUpdate: n.Update, KeepsStandby: true}}, nil
+		}
 		remaining = slices.DeleteFunc(rebootjob.Read(c.Doc).Nodes, func(n rebootjob.Node) bool { return !n.OwnStandby })
 	}
 	for _, n := range remaining {
@@ -56,6 +66,7 @@ func Plan(c Cluster, job *rebootjob.Job) ([]NodePlan, error) {
 		if err != nil {
 			return nil, err
 		}
+		plan.Updates, plan.LastUpdate = plan.Drain != nil && job.NeedsUpdate(next), next.Update
 		plans = append(plans, plan)
 	}
 	return plans, nil
@@ -144,11 +155,17 @@ func (s *simulation) visit(n rebootjob.Node, reboots bool) (plan NodePlan, err e
 
 // Action returns a description of the node's steps.
 func (p NodePlan) Action() string {
+	work := "reboot"
+	if p.Updates {
+		work = "update, reboot"
+	}
 	switch {
+	case p.KeepsStandby:
+		return "keep in standby"
 	case p.Drain != nil && p.Return != nil:
-		return "put in standby, reboot, take out of standby"
+		return "put in standby, " + work + ", take out of standby"
 	case p.Drain != nil:
-		return "reboot, keep in standby"
+		return work + ", keep in standby"
 	case p.Return != nil:
 		return "take out of standby"
 	}

@@ -58,7 +58,11 @@ func Halt(c Cluster, reason error) *Step {
 	if job == nil || job.State != rebootjob.Running {
 		return nil
 	}
-	job.State, job.Error = rebootjob.Halted, reason.Error()
+	return halt(c, job, reason.Error())
+}
+
+func halt(c Cluster, job *rebootjob.Job, reason string) *Step {
+	job.State, job.Error = rebootjob.Halted, reason
 	return c.step(job, nil, "halted: %s", job.Error)
 }
 
@@ -117,6 +121,8 @@ func (s *Snapshot) advance(job *rebootjob.Job) (step *Step, awaited string, err 
 		return s.beginDrain(job, n)
 	case n.Phase == rebootjob.PhaseDraining:
 		return s.finishDrain(job, n)
+	case n.Phase == rebootjob.PhaseUpdating:
+		return s.awaitUpdate(job, n)
 	case n.Phase == rebootjob.PhaseRebooting && s.IsMember(n.Name):
 		return nil, n.Name + " to reboot", nil
 	case n.Phase == rebootjob.PhaseRebooting:
@@ -174,12 +180,16 @@ func (s *Snapshot) finishDrain(job *rebootjob.Job, n *rebootjob.Node) (*Step, st
 	if !s.Idle {
 		return nil, awaitedIdle, nil
 	}
+	if job.NeedsUpdate(*n) {
+		n.Phase, n.Update = rebootjob.PhaseUpdating, rebootjob.UpdateRunning
+		return s.step(job, nil, "update %s", n.Name), "", nil
+	}
 	n.Phase = rebootjob.PhaseRebooting
 	return s.step(job, nil, "reboot %s", n.Name), "", nil
 }
 
 func (s *Snapshot) recover(job *rebootjob.Job, n *rebootjob.Node) (*Step, string) {
-	if node := s.Model.Node(n.Name); node == nil || !node.Online || node.Pending || node.ShuttingDown {
+	if !s.isOnline(n.Name) {
 		return nil, n.Name + " to come online"
 	}
 	if !s.Idle {
@@ -202,6 +212,12 @@ func (s *Snapshot) recover(job *rebootjob.Job, n *rebootjob.Node) (*Step, string
 	return s.step(job, nil, "%s is done", n.Name), ""
 }
 
+// isOnline reports whether a node has joined the cluster, and is not leaving it.
+func (s *Snapshot) isOnline(name string) bool {
+	n := s.Model.Node(name)
+	return n != nil && n.Online && !n.Pending && !n.ShuttingDown
+}
+
 // SetStandby puts a node in standby. It returns false if the node is in standby already.
 func SetStandby(doc *cib.Document, name string) bool {
 	return !node.InStandby(doc, name) && !node.SetAttributes(doc, name, edit.Pairs{{Name: "standby", Value: rebootjob.Standby}}, false).Failed()
@@ -220,7 +236,7 @@ func Warning(job *rebootjob.Job) string {
 		return ""
 	}
 	if job.State == rebootjob.Halted {
-		return fmt.Sprintf("The rolling reboot by %s is halted: %s. Run 'pcs cluster reboot --resume' or 'pcs cluster reboot --abort'", job.User, job.Error)
+		return fmt.Sprintf("The rolling reboot by %s is halted: %s", job.User, HaltReason(job))
 	}
 	progress := ""
 	if n := job.Current(); n != nil {

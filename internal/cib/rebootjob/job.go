@@ -37,9 +37,21 @@ type Phase string
 const (
 	PhasePending    Phase = "pending"
 	PhaseDraining   Phase = "draining"   // the node is in standby, and its resources are moving away
+	PhaseUpdating   Phase = "updating"   // the node may run the update; only in a job that has one
 	PhaseRebooting  Phase = "rebooting"  // the node may leave the cluster and reboot
 	PhaseRecovering Phase = "recovering" // the node has rejoined with a new boot ID
 	PhaseDone       Phase = "done"
+)
+
+// UpdateState is the state of the update on one node. It is empty until the update is due.
+type UpdateState string
+
+// The states of an update. The DC sets UpdateRunning before the node starts the command, and only the node replaces it
+// with a result. The command therefore runs only in that state.
+const (
+	UpdateRunning   UpdateState = "running"
+	UpdateFailed    UpdateState = "failed"
+	UpdateSucceeded UpdateState = "succeeded"
 )
 
 // Job is the record of a rolling reboot. Only Request.Reboot changes it. Package admin/reboot implements the
@@ -54,6 +66,8 @@ type Job struct {
 	Updated time.Time     // time of the last step, by the clock of the node that performed the step
 	Timeout time.Duration // maximum time between two steps
 	Nodes   []Node        // in the order in which they are rebooted
+	// HasUpdate is true if each node runs a command before it reboots. The command is not in the CIB.
+	HasUpdate bool `json:",omitzero"`
 
 	Members  []string // the nodes that were online when the job was started or resumed
 	Failures []string // the resource failures that existed when the job was started or resumed
@@ -69,6 +83,7 @@ type Node struct {
 	BootID string // the kernel's boot ID before the reboot
 	// OwnStandby is true while the node is in standby because the job put it there.
 	OwnStandby bool
+	Update     UpdateState `json:",omitzero"`
 }
 
 // Unfinished reports whether the job is running or halted. j may be nil.
@@ -80,6 +95,31 @@ func (j *Job) Unfinished() bool {
 func (j *Job) Current() *Node {
 	if i := slices.IndexFunc(j.Nodes, func(n Node) bool { return n.Phase != PhaseDone }); i >= 0 {
 		return &j.Nodes[i]
+	}
+	return nil
+}
+
+// NeedsUpdate reports whether the update must still succeed on a node before the job reboots it.
+func (j *Job) NeedsUpdate(n Node) bool {
+	isBeforeReboot := n.Phase == PhasePending || n.Phase == PhaseDraining || n.Phase == PhaseUpdating
+	return j.HasUpdate && isBeforeReboot && n.Update != UpdateSucceeded
+}
+
+// IncompleteUpdate returns the node whose update is running or has failed, or nil. j may be nil.
+func (j *Job) IncompleteUpdate() *Node {
+	if j == nil {
+		return nil
+	}
+	if n := j.Current(); n != nil && n.Phase == PhaseUpdating && n.Update != UpdateSucceeded {
+		return n
+	}
+	return nil
+}
+
+// Updating returns the node whose result an unfinished job is waiting for, or nil. j may be nil.
+func (j *Job) Updating() *Node {
+	if n := j.IncompleteUpdate(); n != nil && n.Update == UpdateRunning && j.Unfinished() {
+		return n
 	}
 	return nil
 }
@@ -98,10 +138,12 @@ func Read(d *cib.Document) *Job {
 	j := &Job{ID: text("job"), State: State(text("state")), User: text("user"), Error: text("error"),
 		Started: time.Unix(number("started"), 0), Updated: time.Unix(number("updated"), 0), Timeout: value.Seconds(number("timeout")),
 		Members: strings.Fields(text("members")), Failures: strings.Fields(text("failures")),
-		Outages: strings.Fields(text("outages")), Expected: strings.Fields(text("expected"))}
+		Outages: strings.Fields(text("outages")), Expected: strings.Fields(text("expected")),
+		HasUpdate: text("update") == "true"}
 	for _, n := range e.ChildElements() {
 		j.Nodes = append(j.Nodes, Node{Name: n.SelectAttrValue("node", ""), Phase: Phase(n.SelectAttrValue("phase", "")),
-			BootID: n.SelectAttrValue("boot-id", ""), OwnStandby: n.SelectAttrValue("own-standby", "") == "true"})
+			BootID: n.SelectAttrValue("boot-id", ""), OwnStandby: n.SelectAttrValue("own-standby", "") == "true",
+			Update: UpdateState(n.SelectAttrValue("update", ""))})
 	}
 	return j
 }
@@ -119,9 +161,17 @@ func (j *Job) element() *cib.Element {
 		"started", seconds(j.Started.Unix()), "updated", seconds(j.Updated.Unix()), "timeout", seconds(int64(j.Timeout/time.Second)),
 		"members", strings.Join(j.Members, " "), "failures", strings.Join(j.Failures, " "),
 		"outages", strings.Join(j.Outages, " "), "expected", strings.Join(j.Expected, " "))
+	// Without an update, the record is the same as in release 0.5.
+	if j.HasUpdate {
+		e.CreateAttr("update", "true")
+	}
 	for i, n := range j.Nodes {
-		e.AddChild(cib.NewElement("reboot_step", "id", Tag+"-"+strconv.Itoa(i+1), "node", n.Name, "phase", string(n.Phase),
-			"boot-id", n.BootID, "own-standby", strconv.FormatBool(n.OwnStandby)))
+		step := cib.NewElement("reboot_step", "id", Tag+"-"+strconv.Itoa(i+1), "node", n.Name, "phase", string(n.Phase),
+			"boot-id", n.BootID, "own-standby", strconv.FormatBool(n.OwnStandby))
+		if n.Update != "" {
+			step.CreateAttr("update", string(n.Update))
+		}
+		e.AddChild(step)
 	}
 	return e
 }

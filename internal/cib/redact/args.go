@@ -57,7 +57,7 @@ func Args(program string, args []string) []string {
 // secretOptionsOf returns the options whose values are secret in a command line.
 func secretOptionsOf(program string, args []string) []string {
 	if program == "pcs" || program == "gpcs" {
-		return []string{"-p", "--token"}
+		return []string{"-p", "--token", "--update"}
 	}
 	for _, arg := range args {
 		if strings.HasPrefix(arg, "--") {

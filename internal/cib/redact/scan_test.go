@@ -62,6 +62,8 @@ func TestArgs(t *testing.T) {
 		"pcs|host|auth|n1|-u|hacluster|-p|hacluster":                "pcs|host|auth|n1|-u|hacluster|-p|*",
 		"pcs|resource|create|a|X|opts=a=b password=c d|pw=1":        "pcs|resource|create|a|X|opts=a=b password=*|pw=*",
 		"pcs|resource|create|postgres|X|password=postgres":          "pcs|resource|create|postgres|X|password=*",
+		"pcs|cluster|reboot|--rolling|--update|apt-get upgrade":     "pcs|cluster|reboot|--rolling|--update|*",
+		"pcs|cluster|reboot|--resume|--update=X=1 ./patch":          "pcs|cluster|reboot|--resume|--update=*",
 		"pcs|quorum|update|token=3000":                              "pcs|quorum|update|token=3000",
 		"pcs|alert|recipient|add|a|value=https://chat/T1/B2":        "pcs|alert|recipient|add|a|value=https://chat/*",
 		"crm_resource|-r|a|-p|passwd|-v|abc":                        "crm_resource|-r|a|-p|passwd|-v|*",

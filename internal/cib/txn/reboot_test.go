@@ -12,8 +12,11 @@ import (
 
 func testRebootJob() *rebootjob.Job {
 	return &rebootjob.Job{ID: "j", State: rebootjob.Halted, User: "root", Error: "<why>", Started: time.Unix(10, 0), Updated: time.Unix(20, 0),
-		Timeout: time.Minute, Members: []string{"a", "b"}, Failures: []string{"f"}, Outages: []string{"o"}, Expected: []string{"web=1"},
-		Nodes: []rebootjob.Node{{Name: "a", Phase: rebootjob.PhaseDraining, BootID: "1", OwnStandby: true}, {Name: "b", Phase: rebootjob.PhasePending, BootID: "2"}}}
+		HasUpdate: true, Timeout: time.Minute, Members: []string{"a", "b"}, Failures: []string{"f"},
+		Outages: []string{"o"}, Expected: []string{"web=1"},
+		Nodes: []rebootjob.Node{{Name: "a", Phase: rebootjob.PhaseDraining, BootID: "1", OwnStandby: true,
+			Update: rebootjob.UpdateFailed},
+			{Name: "b", Phase: rebootjob.PhasePending, BootID: "2"}}}
 }
 
 func emptyCIB(t *testing.T) *cib.Document {

@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"gpcs/internal/admin/command/nodecmd"
@@ -83,17 +84,49 @@ func showReboot(ctx context.Context, c *console.Call, r nodecmd.ShowReboot) erro
 		return followReboot(ctx, c)
 	}
 	for _, n := range job.Nodes {
-		fmt.Fprintf(c.Stdout, "  %s: %s\n", n.Name, n.Phase)
+		fmt.Fprintf(c.Stdout, "  %s: %s\n", n.Name, describePhase(n))
 	}
+	printUpdateOutput(ctx, c, job)
 	return rebootResult(job)
+}
+
+// describePhase returns the phase of a node, or the result of its update if that is the latest news.
+func describePhase(n rebootjob.Node) string {
+	if n.Phase == rebootjob.PhaseUpdating && n.Update != rebootjob.UpdateRunning {
+		return "update " + string(n.Update)
+	}
+	return string(n.Phase)
+}
+
+// printUpdateOutput prints the end of the output of an update that is running or has failed.
+func printUpdateOutput(ctx context.Context, c *console.Call, job *rebootjob.Job) {
+	n := job.IncompleteUpdate()
+	if n == nil {
+		return
+	}
+	var update api.UpdateOutput
+	daemon, err := c.Local()
+	if err == nil {
+		update, err = daemon.UpdateOutput(ctx)
+	}
+	switch {
+	case err != nil:
+		fmt.Fprintf(c.Stdout, "Cannot show the output of the update: %s. It is in %s on %s.\n",
+			console.ErrorReason(err), api.UpdateLog, n.Name)
+	case update.Node == n.Name && update.Output != "":
+		fmt.Fprintf(c.Stdout, "The output of the update on %s ends with these lines. See %s there.\n", n.Name,
+			api.UpdateLog)
+		for _, line := range printable.Lines(strings.Split(update.Output, "\n")) {
+			fmt.Fprintf(c.Stdout, "  | %s\n", line)
+		}
+	}
 }
 
 // rebootResult returns an error if a job is halted or aborted.
 func rebootResult(job *rebootjob.Job) error {
 	switch job.State {
 	case rebootjob.Halted:
-		return console.Fail("the rolling reboot is halted: %s. Run 'pcs cluster reboot --resume' or 'pcs cluster reboot --abort'",
-			printable.Line(job.Error))
+		return console.Fail("the rolling reboot is halted: %s", printable.Line(reboot.HaltReason(job)))
 	case rebootjob.Aborted:
 		return console.Fail("the rolling reboot was aborted")
 	}
@@ -114,7 +147,7 @@ func followReboot(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
-	printed := map[string]rebootjob.Phase{}
+	printed, mayReboot := map[string]string{}, false
 	for lastRead := time.Now(); ; {
 		job, err := readRebootJob(ctx, c)
 		switch {
@@ -123,15 +156,16 @@ func followReboot(ctx context.Context, c *console.Call) error {
 		case err == nil && job == nil:
 			return console.Fail("the rolling reboot is no longer recorded in the CIB. See 'pcs history'")
 		case err == nil:
-			lastRead = time.Now()
+			lastRead, mayReboot = time.Now(), isAboutToReboot(job, state.Node)
 			printPhases(c, job, printed)
 			if job.State == rebootjob.Done {
 				fmt.Fprintln(c.Stdout, "The rolling reboot is done.")
 			}
 			if job.State != rebootjob.Running {
+				printUpdateOutput(ctx, c, job)
 				return rebootResult(job)
 			}
-		case printed[state.Node] == rebootjob.PhaseDraining || printed[state.Node] == rebootjob.PhaseRebooting:
+		case mayReboot:
 			fmt.Fprintln(c.Stdout, "This node has left the cluster to reboot. The rolling reboot continues.")
 			return console.ExitError{Code: exitRebootContinues}
 		case time.Since(lastRead) > rebootReadTimeout:
@@ -141,12 +175,21 @@ func followReboot(ctx context.Context, c *console.Call) error {
 	}
 }
 
+// isAboutToReboot reports whether a node is in progress, and its reboot is the next reason for it to leave the cluster.
+// Until its update has succeeded, the reason is a restart of gpcsd.
+func isAboutToReboot(job *rebootjob.Job, node string) bool {
+	n := job.Current()
+	return n != nil && n.Name == node && !job.NeedsUpdate(*n) &&
+		n.Phase != rebootjob.PhasePending && n.Phase != rebootjob.PhaseRecovering
+}
+
 // printPhases prints each node's reboot phase if it differs from the one in the map printed, and updates that map.
-func printPhases(c *console.Call, job *rebootjob.Job, printed map[string]rebootjob.Phase) {
+func printPhases(c *console.Call, job *rebootjob.Job, printed map[string]string) {
 	for _, n := range job.Nodes {
-		if n.Phase != rebootjob.PhasePending && n.Phase != printed[n.Name] {
-			fmt.Fprintf(c.Stdout, "%s %s: %s\n", c.Clock().Format(time.TimeOnly), n.Name, n.Phase)
+		phase := describePhase(n)
+		if n.Phase != rebootjob.PhasePending && phase != printed[n.Name] {
+			fmt.Fprintf(c.Stdout, "%s %s: %s\n", c.Clock().Format(time.TimeOnly), n.Name, phase)
 		}
-		printed[n.Name] = n.Phase
+		printed[n.Name] = phase
 	}
 }

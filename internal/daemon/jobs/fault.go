@@ -51,6 +51,9 @@ func (s *Service) checkFaults(r api.DrillRequest) error {
 	if len(r.Nodes) > 0 && !slices.Contains(r.Nodes, s.opts.NodeName) {
 		return nil
 	}
+	if err := s.opts.Host.updates.CheckIdle(); err != nil {
+		return err
+	}
 	c, state := s.observe(s.opts.Cluster.Document())
 	snapshot, err := c.Unpack()
 	if err != nil {

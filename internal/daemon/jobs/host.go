@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/admin/systemd"
 	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
+	"gpcs/internal/daemon/jobs/update"
 )
 
 // Host holds this host's state for rolling reboots and drills. It outlives cluster services, which are stopped when the host
@@ -21,6 +22,7 @@ type Host struct {
 	enabled func() bool
 
 	rebootPermits, drillPermits permits
+	updates                     *update.Host
 
 	mu      sync.Mutex // guards the following fields
 	job     string     // ID of the job whose permit was used last
@@ -29,7 +31,7 @@ type Host struct {
 
 // NewHost returns the host whose files are under root. enabled reports whether cluster services start at boot.
 func NewHost(m machine.Machine, root paths.Root, enabled func() bool) *Host {
-	return &Host{machine: m, root: root, enabled: enabled,
+	return &Host{machine: m, root: root, enabled: enabled, updates: update.NewHost(m, root),
 		rebootPermits: permits{file: filepath.Join(root.RunDir(), "reboot-permit")},
 		drillPermits:  permits{file: filepath.Join(root.RunDir(), "drill-permit")}}
 }
@@ -48,6 +50,9 @@ func (h *Host) bootID() (string, error) {
 
 // check returns an error if this host cannot reboot and rejoin the cluster unattended.
 func (h *Host) check() error {
+	if err := h.updates.CheckIdle(); err != nil {
+		return err
+	}
 	if !h.enabled() {
 		return errors.New("cluster services do not start at boot on that node. Run 'pcs cluster enable --all'")
 	}
@@ -61,6 +66,10 @@ func (h *Host) usePermit(job string) (bool, error) {
 	defer h.mu.Unlock()
 	if job != "" && job == h.job {
 		return false, h.failure
+	}
+	// The record is not enough. A DC of release 0.5 that has joined meanwhile removes the update from it.
+	if status, _ := h.updates.Status(); h.updates.IsPermitted(job) && !status.Succeeded(job) {
+		return false, errors.New("it has not run the update. Check 'pcs version', and repeat the command with --update")
 	}
 	switch permitted, err := h.rebootPermits.use(job); {
 	case err != nil:

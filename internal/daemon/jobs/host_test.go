@@ -46,3 +46,18 @@ func TestHost_RefusesAlternateRoot(t *testing.T) {
 		t.Errorf("check = %v, want a refusal", err)
 	}
 }
+
+// A DC of release 0.5 drops the update from the record, and goes straight to the reboot.
+func TestHost_DoesNotRebootWithoutItsUpdate(t *testing.T) {
+	root := paths.Root(t.TempDir())
+	host := NewHost(machine.Local, root, nil)
+	err := errors.Join(os.MkdirAll(root.RunDir(), 0o755), host.rebootPermits.add("job"),
+		host.updates.Permit("job", "", "true"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	begin, err := host.usePermit("job")
+	if begin || err == nil || !strings.Contains(err.Error(), "has not run the update") {
+		t.Errorf("usePermit = %t, %v, want a refusal", begin, err)
+	}
+}

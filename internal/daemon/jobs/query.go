@@ -23,14 +23,26 @@ type hostQuery struct {
 	ID        string   `json:"id"`
 	Job       string   `json:"job,omitempty"`
 	Permitted []string `json:"permitted,omitempty"`
+	// Update, if set, gives hosts the command that Job may run.
+	Update *updatePermit `json:"update,omitempty"`
+	// OutputOf, if set, requests the output of Job's update from that node instead.
+	OutputOf string `json:"output_of,omitempty"`
 	// Drill, if set, requests a drill.Host instead.
 	Drill *drillQuery `json:"drill,omitempty"`
 }
 
+// updatePermit holds the arguments of update.Host.Permit for the nodes that have yet to run the update.
+type updatePermit struct {
+	Nodes    []string `json:"nodes"`
+	Command  string   `json:"command,omitempty"`
+	Previous string   `json:"previous,omitempty"`
+}
+
 type hostResponse struct {
-	ID    string         `json:"id"`
-	Host  api.RebootHost `json:"host"`
-	Drill *drill.Host    `json:"drill,omitempty"`
+	ID     string         `json:"id"`
+	Host   api.RebootHost `json:"host"`
+	Drill  *drill.Host    `json:"drill,omitempty"`
+	Output string         `json:"output,omitempty"`
 }
 
 // queryTimeout is how long to wait for all members to respond to a hostQuery.
@@ -84,9 +96,12 @@ func (s *Service) HandleQuery(from uint32, payload []byte) {
 	}
 	go func() {
 		response := hostResponse{ID: query.ID}
-		if query.Drill != nil {
+		switch {
+		case query.Drill != nil:
 			response.Drill = s.describeDrillHost(*query.Drill)
-		} else {
+		case query.OutputOf == s.opts.NodeName:
+			response.Host.Node, response.Output = s.opts.NodeName, s.opts.Host.updates.Output(query.Job)
+		default:
 			response.Host = s.describeRebootHost(query)
 		}
 		_ = s.opts.Cluster.SendJSON(s.ctx, from, KindHost, response) // the requester reports a missing response
@@ -99,6 +114,9 @@ func (s *Service) describeRebootHost(query hostQuery) api.RebootHost {
 	var err error
 	if host.BootID, err = s.opts.Host.bootID(); err == nil {
 		err = s.opts.Host.check()
+	}
+	if u := query.Update; err == nil && u != nil && slices.Contains(u.Nodes, host.Node) {
+		err = s.opts.Host.updates.Permit(query.Job, u.Previous, u.Command)
 	}
 	if err == nil && slices.Contains(query.Permitted, host.Node) {
 		err = s.opts.Host.rebootPermits.add(query.Job)

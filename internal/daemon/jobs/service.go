@@ -4,7 +4,8 @@
 // A host reboots only if two conditions hold. The record in the CIB must name the host's current boot ID, and the host
 // must hold a permit for the job. A permit is a file in /run that the host writes when a user with the full permission
 // starts or resumes the job, and removes before it leaves the cluster. A record from any other source therefore reboots
-// nothing. A drill needs a permit in the same way.
+// nothing. A drill needs a permit in the same way. The permit for an update is its command, which package update
+// stores.
 package jobs
 
 import (
@@ -12,7 +13,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"log/slog"
-	"slices"
 	"sync"
 	"time"
 
@@ -57,8 +57,9 @@ type Service struct {
 	ctx     context.Context
 	opts    Options
 	queries sync.Map // maps the ID of a host query to the channel that receives the responses
-	// quorumLoss is used only by Run.
+	// quorumLoss and revokedJob are used only by Run.
 	quorumLoss reboot.QuorumLoss
+	revokedJob string // ID of the last job whose update command was deleted
 	drill      drillState
 }
 
@@ -87,7 +88,7 @@ func (s *Service) Run(ctx context.Context) error {
 		switch job := rebootjob.Read(doc); {
 		case drilling:
 			s.advanceDrill(ctx)
-		case job != nil && job.State == rebootjob.Running:
+		case job != nil && job.State == rebootjob.Running, job.Updating() != nil:
 			s.advanceReboot(ctx)
 		case reboot.HoldsStandby(job):
 			s.advanceReboot(ctx)
@@ -97,6 +98,7 @@ func (s *Service) Run(ctx context.Context) error {
 			case <-time.After(haltedInterval):
 			}
 		default:
+			s.revokeUpdate(job)
 			select {
 			case <-ctx.Done():
 			case <-docs:
@@ -127,7 +129,7 @@ func (s *Service) advanceReboot(ctx context.Context) {
 		return
 	}
 	if step == nil {
-		step = s.ownStep(c)
+		step = s.ownStep(ctx, c)
 	}
 	if step == nil && state.IsDC() {
 		step = reboot.Next(c)
@@ -160,13 +162,16 @@ func (s *Service) settledDocument(ctx context.Context) (doc *cib.Document, idle 
 	return doc, err == nil && doc.Version() == before
 }
 
-// ownStep performs this node's part of the "rebooting" phase.
-func (s *Service) ownStep(c reboot.Cluster) *reboot.Step {
+// ownStep performs this node's part of the phases "updating" and "rebooting".
+func (s *Service) ownStep(ctx context.Context, c reboot.Cluster) *reboot.Step {
 	bootID, err := s.opts.Host.bootID()
 	if err != nil {
 		return nil // the job times out if it is waiting for this node
 	}
 	job := rebootjob.Read(c.Doc)
+	if n := job.Updating(); n != nil && n.Name == s.opts.NodeName {
+		return s.advanceUpdate(ctx, c, job, n, bootID)
+	}
 	if !reboot.IsDue(job, s.opts.NodeName, bootID) {
 		return reboot.Rejoin(c, s.opts.NodeName, bootID)
 	}
@@ -189,9 +194,16 @@ func (s *Service) submit(ctx context.Context, step *reboot.Step) error {
 	return err
 }
 
-// CheckDeparture returns nil if this node may leave the cluster for a job. It reads the DC's CIB, so it sees every abort
-// that has been acknowledged.
+// CheckDeparture returns nil if this node may leave the cluster for a job.
 func (s *Service) CheckDeparture(ctx context.Context, jobID string) error {
+	return s.checkWithDC(ctx, jobID, reboot.CheckDeparture)
+}
+
+// nodeCheck is a node's last check before it acts for a job.
+type nodeCheck func(c reboot.Cluster, hosts []api.RebootHost, jobID, node string) error
+
+// checkWithDC runs a check for this node. It reads the DC's CIB, so it sees every abort that has been acknowledged.
+func (s *Service) checkWithDC(ctx context.Context, jobID string, check nodeCheck) error {
 	ctx, cancel := context.WithTimeout(ctx, submitTimeout)
 	defer cancel()
 	hosts := s.Hosts(ctx)
@@ -200,7 +212,7 @@ func (s *Service) CheckDeparture(ctx context.Context, jobID string) error {
 		return err
 	}
 	c, _ := s.observe(doc)
-	return reboot.CheckDeparture(c, hosts, jobID, s.opts.NodeName)
+	return check(c, hosts, jobID, s.opts.NodeName)
 }
 
 // maxAttempts is the maximum number of times that Control tries a request that conflicts with other changes.
@@ -220,6 +232,25 @@ func retryConflicts(try func() error) (err error) {
 	return err
 }
 
+// permitQuery returns the query that gives the pending nodes of a job their permits. previous is the record that job
+// replaces, or nil. If command is empty, a job with an update keeps the command of that record.
+func permitQuery(job, previous *rebootjob.Job, command string) hostQuery {
+	query, update := hostQuery{Job: job.ID}, &updatePermit{Command: command}
+	if previous.Unfinished() {
+		update.Previous = previous.ID
+	}
+	for _, n := range job.Nodes {
+		if n.Phase != rebootjob.PhasePending {
+			continue
+		}
+		query.Permitted = append(query.Permitted, n.Name)
+		if job.NeedsUpdate(n) {
+			query.Update, update.Nodes = update, append(update.Nodes, n.Name)
+		}
+	}
+	return query
+}
+
 func (s *Service) tryControl(ctx context.Context, r api.RebootRequest) error {
 	var hosts []api.RebootHost
 	if r.Do != api.RebootAbort {
@@ -233,10 +264,7 @@ func (s *Service) tryControl(ctx context.Context, r api.RebootRequest) error {
 	step, err := reboot.Control(c, hosts, r, rand.Text())
 	if job := step.Job(); err == nil && job.State == rebootjob.Running {
 		// Only a valid request may add permits. The second check fails if a node could not store its permit.
-		query := hostQuery{Job: job.ID}
-		for _, n := range slices.DeleteFunc(slices.Clone(job.Nodes), func(n rebootjob.Node) bool { return n.Phase != rebootjob.PhasePending }) {
-			query.Permitted = append(query.Permitted, n.Name)
-		}
+		query := permitQuery(job, rebootjob.Read(doc), r.Update)
 		step, err = reboot.Control(c, s.queryHosts(ctx, query), r, job.ID)
 	}
 	if err != nil {

@@ -60,7 +60,8 @@ func MaskParams(name string, value any) any {
 	switch v := value.(type) {
 	case map[string]any:
 		for key, item := range v {
-			if name == "secrets" { // the keys of this object are arbitrary variable names
+			// The keys of "secrets" are arbitrary variable names, and "update" is an arbitrary shell command.
+			if name == "secrets" || name == "" && key == "update" {
 				v[key] = redact.Mark
 			} else {
 				v[key] = MaskParams(key, item)

@@ -10,6 +10,7 @@ const pageURL = "#/nodes/reboot";
 export const phases = {
   pending: ["Waiting"],
   draining: ["Moving resources away", "info"],
+  updating: ["Running the update", "info"],
   rebooting: ["Rebooting", "info"],
   recovering: ["Waiting for resources", "info"],
   done: ["Rebooted", "good"],

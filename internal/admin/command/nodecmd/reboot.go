@@ -17,6 +17,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
+	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/strict"
 )
 
@@ -24,6 +25,7 @@ import (
 type RollingReboot struct {
 	Do      string   // api.RebootStart, api.RebootResume or api.RebootAbort
 	Nodes   []string // nodes to reboot, for api.RebootStart; empty means all nodes
+	Update  string   // shell command that each node runs before it reboots; see api.RebootRequest
 	Timeout time.Duration
 	// Review, if set, is called with the plan. If it returns an error, nothing is changed.
 	Review func([]reboot.NodePlan) error `json:"-"`
@@ -34,7 +36,7 @@ func (r RollingReboot) Run(ctx context.Context, env command.Env) error {
 	if env.DryRunOnFile() {
 		return command.Errorf(codeRebootRefused, nil, "a rolling reboot can be planned only on a running cluster")
 	}
-	request := api.RebootRequest{Do: r.Do, Nodes: r.Nodes, TimeoutS: int32(r.Timeout / time.Second)}
+	request := api.RebootRequest{Do: r.Do, Nodes: r.Nodes, Update: r.Update, TimeoutS: int32(r.Timeout / time.Second)}
 	plans, err := planReboot(ctx, env, request)
 	if err != nil {
 		return err
@@ -44,6 +46,7 @@ func (r RollingReboot) Run(ctx context.Context, env command.Env) error {
 		if r.Do == api.RebootStart {
 			request.Nodes = append(request.Nodes, p.Node)
 		}
+		warnAboutUpdate(env, p)
 		if len(p.Outages) > 0 {
 			request.Outages = append(request.Outages, p.Outages...)
 			env.Report(report.NewWarning("ROLLING_REBOOT_OUTAGE",
@@ -59,6 +62,19 @@ func (r RollingReboot) Run(ctx context.Context, env command.Env) error {
 		}
 	}
 	return env.ControlReboot(ctx, request, plans)
+}
+
+// warnAboutUpdate warns if a node repeats its update, or is left with one that is running.
+func warnAboutUpdate(env command.Env, p reboot.NodePlan) {
+	switch {
+	case p.Updates && p.LastUpdate == rebootjob.UpdateFailed:
+		env.Report(report.NewWarning("ROLLING_REBOOT_UPDATE_REPEATS",
+			fmt.Sprintf("The update has failed on %s, and runs there again from the beginning", p.Node)))
+	case p.KeepsStandby:
+		env.Report(report.NewWarning("ROLLING_REBOOT_UPDATE_RUNS",
+			fmt.Sprintf("The update on %s may still be running, so "+
+				"the node stays in standby. After the update has ended, run 'pcs node unstandby %[1]s'", p.Node)))
+	}
 }
 
 // warnAboutReboot names the resources that could not start again, and the databases that lose unlogged rows, or accept
@@ -106,29 +122,39 @@ func planReboot(ctx context.Context, env command.Env, request api.RebootRequest)
 
 var _ = command.Declare(command.Plain, func(r *RollingReboot) command.Descriptor {
 	timeout := param.Seconds("timeout", &r.Timeout).Optional()
+	const updateHelp = "Run this shell command as root on each node while it is in standby, before it reboots. " +
+		"The command gets no input, and must exit with status 0. When resuming, it replaces the earlier command."
+	update := param.Text("update", &r.Update).Optional().Label("Update command").Help(updateHelp)
 	return command.Descriptor{
-		Name:    "cluster reboot",
-		Usage:   "(--rolling [<node>...] | --resume | --abort | --status) [--step-timeout <time>] [--yes] [--follow]",
+		Name: "cluster reboot",
+		Usage: "(--rolling [<node>...] | --resume | --abort | --status) [--update <command>] " +
+			"[--step-timeout <time>] [--yes] [--follow]",
 		Summary: "Reboot all nodes or the named nodes, one at a time.",
 		Details: "Each node is drained, rebooted and returned to service before the next one begins. The command " +
 			"shows its plan, asks for confirmation and prints the progress. The rolling reboot continues if the " +
 			"command is interrupted, and halts at the first failure.",
-		Examples: []string{"--rolling", "--rolling node2 node3 --step-timeout 30min --yes", "--status --follow",
-			"--abort"},
+		Examples: []string{"--rolling", "--rolling node2 node3 --step-timeout 30min --yes",
+			"--rolling --update 'apt-get update && apt-get -y upgrade'", "--status --follow", "--abort"},
 		Permission: auth.Full, Plan: command.PlanEffects, NotInPcs: true,
 		Syntax: command.Syntax{command.Irregular(0, r.parse, r.print), command.Accepts(
 			opt.Rolling.WithHelp("Start a rolling reboot. The order is chosen so that few resources move."),
 			opt.Resume.WithHelp("Continue a halted rolling reboot."),
-			opt.Abort.WithHelp("End the rolling reboot, and clear the standby mode that it has set."),
-			opt.Status.WithHelp("Show the progress. The exit status is 1 if the rolling reboot is halted or aborted."),
+			opt.Abort.WithHelp("End the rolling reboot, and clear the standby mode that it has set. "+
+				"A running update continues, and its node stays in standby."),
+			opt.Status.WithHelp("Show the progress, and the output of an update that is running or has failed. "+
+				"The exit status is 1 if the rolling reboot is halted or aborted."),
 			opt.Follow.WithHelp("With --status, print the progress until the rolling reboot ends."),
+			opt.Update.WithHelp(updateHelp),
 			opt.StepTimeout.WithHelp(
-				"Halt if a step, such as the reboot of a node, exceeds this timeout. The default is 15min."),
+				"Halt if a step, such as the update or the reboot of a node, exceeds this timeout. "+
+					"The default is 15min."),
 			opt.Yes)},
 		API: []command.API{
 			command.NewAPI("cluster.reboot_start", auth.Full,
-				command.SetParam(&r.Do, api.RebootStart), param.List("nodes", &r.Nodes).Optional(), timeout).RequireWholeCIB(),
-			command.NewAPI("cluster.reboot_resume", auth.Full, command.SetParam(&r.Do, api.RebootResume), timeout).RequireWholeCIB(),
+				command.SetParam(&r.Do, api.RebootStart), param.List("nodes", &r.Nodes).Optional(),
+				update, timeout).RequireWholeCIB(),
+			command.NewAPI("cluster.reboot_resume", auth.Full,
+				command.SetParam(&r.Do, api.RebootResume), update, timeout).RequireWholeCIB(),
 			command.NewAPI("cluster.reboot_abort", auth.Full, command.SetParam(&r.Do, api.RebootAbort)).RequireWholeCIB(),
 		},
 	}
@@ -156,8 +182,14 @@ func (r *RollingReboot) parse(_ context.Context, in *command.Input) (err error) 
 		return grammar.Fail("--follow requires --status")
 	case in.Has("--step-timeout") && r.Do != api.RebootStart && r.Do != api.RebootResume:
 		return grammar.Fail("--step-timeout requires --rolling or --resume")
+	case in.Has("--update") && r.Do != api.RebootStart && r.Do != api.RebootResume:
+		return grammar.Fail("--update requires --rolling or --resume")
 	case r.Do == "":
 		return in.ResultIn(ShowReboot{Follow: in.Has("--follow")})
+	}
+	r.Update, _ = in.Value("--update")
+	if err := reboot.CheckUpdateCommand(r.Update); err != nil && in.Has("--update") {
+		return grammar.Fail("%v", err)
 	}
 	r.Timeout, err = in.Duration("--step-timeout", stepTimeouts)
 	return err
@@ -165,5 +197,6 @@ func (r *RollingReboot) parse(_ context.Context, in *command.Input) (err error) 
 
 func (r *RollingReboot) print(l command.Line) command.Line {
 	return l.Arg(r.Nodes...).Flag(command.Choose(r.Do == api.RebootStart, "--rolling", "--"+r.Do), true).
+		Option("--update", r.Update).
 		Option("--step-timeout", command.Choose(r.Timeout > 0, strconv.Itoa(int(r.Timeout/time.Second))+"s", ""))
 }

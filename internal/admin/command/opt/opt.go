@@ -206,6 +206,7 @@ var (
 	Strict          = flag("strict")
 	To              = valued("to", "time")
 	Until           = valued("until", "time").exact()
+	Update          = valued("update", "command").exact()
 	User            = valued("user", "user").exact()
 	Verify          = flag("verify")
 	WatchdogTimeout = valued("watchdog-timeout", "time").exact()
