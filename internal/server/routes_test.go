@@ -46,6 +46,7 @@ POST     full  -       /api/gpcs/v1/doctor/probe readiness repair
 POST     write -       /api/gpcs/v1/postgresql/inspect prepare release
 POST     full  -       /api/gpcs/v1/files/read change
 GET      read  -       /api/gpcs/v1/reboot/hosts
+GET      full  -       /api/gpcs/v1/reboot/output
 POST     full  -       /api/gpcs/v1/reboot
 GET      read  -       /api/gpcs/v1/watchdog
 POST     full  -       /api/gpcs/v1/watchdog /api/gpcs/v1/witness /api/gpcs/v1/witness/test
