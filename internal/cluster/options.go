@@ -147,7 +147,7 @@ func (o *Options) complete() error {
 		o.Features = membership.Features{Level: FeatureLevel, Oldest: OldestLevel, Set: o.FeatureSet}
 	}
 	if o.Document == nil {
-		o.Document = cib.New(o.Schema, o.FeatureSet)
+		o.Document = cib.NewCluster(o.Schema, o.FeatureSet)
 	}
 	if len(o.Key) == 0 {
 		return errors.New("the cluster key is empty")

@@ -24,7 +24,8 @@ func MetaAttributes() []Property {
 		{Name: "maintenance", Type: "boolean", Default: "false", Summary: "Whether the resource is in maintenance mode",
 			Description: "If true, the cluster runs no actions for the resource and pauses its monitors."},
 		{Name: "resource-stickiness", Type: "score", Summary: "Score added to the node on which the resource is running",
-			Description: "How strongly the resource prefers to stay on its current node. The default is 1 for clone instances and 0 for other resources."},
+			Description: "How strongly the resource prefers to stay on its current node. The default is 1 for clone " +
+				"instances and 0 for other resources. A new cluster has a resource default of 1."},
 		{Name: "requires", Type: "select", Values: []string{"nothing", "quorum", "fencing", "unfencing"}, Summary: "Condition for starting the resource",
 			Description: "'nothing' lets the resource always start. 'quorum' requires quorum. 'fencing' also requires that " +
 				"failed nodes have been fenced. 'unfencing' also requires that the resource's own node has been unfenced."},

@@ -53,7 +53,7 @@ func (c *Core) restoreLineage() {
 	if v := c.doc.Version(); v.AdminEpoch == 0 && v.Epoch == 0 && c.lineage.Agreed.Epoch > 0 {
 		c.lineage, c.fallback, c.recent, c.unshared = membership.Lineage{}, membership.Lineage{}, nil, nil
 	}
-	if c.isBlank() && len(settingsOf(c.doc)) > 0 {
+	if c.isBlank() && isConfigured(c.doc) {
 		c.lineage.Agreed = c.doc.Version()
 		c.lineage.Agreed.NumUpdates = 1 // keep the lineage nonzero even at epoch 0, because zero means a blank CIB
 	}
@@ -97,7 +97,7 @@ func (c *Core) revertUnconfirmedBallot() {
 // changed, in which case the caller must store the CIB.
 func (c *Core) raiseOnChange(edit bool) bool {
 	switch {
-	case c.isBlank() && (!edit || len(settingsOf(c.doc)) == 0):
+	case c.isBlank() && (!edit || !isConfigured(c.doc)):
 	case !c.view.Quorum.Quorate:
 		if edit && c.lineage.Ballot.IsZero() {
 			c.lineage.Agreed = c.doc.Version()

@@ -44,7 +44,9 @@ func newTestCluster(t *testing.T, d *datadriven.TestData) *testCluster {
 	d.MaybeScanArgs(t, "device_votes", &s.cfg.DeviceVotes)
 	for id := range s.cfg.Votes {
 		doc := cib.New("pacemaker-3.9", "3.16.2")
-		if !d.HasArg("blank") {
+		if d.HasArg("blank") {
+			doc = cib.NewCluster("pacemaker-3.9", "3.16.2")
+		} else {
 			doc.Section("resources").AddChild(cib.NewElement("template", "id", "configured", "class", "ocf", "type", "Dummy"))
 		}
 		s.cores[id] = New(Config{Self: id, Quorum: s.cfg, Retry: 10,

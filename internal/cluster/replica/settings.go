@@ -12,7 +12,7 @@ import (
 
 // settings is the part of a CIB's configuration that administrators write, without the cluster's own
 // bookkeeping. It maps the path of each element, as cib.Diff writes it, to the element's attributes and text.
-// Empty containers have no entry, so the map is empty for a CIB that was never configured.
+// Empty containers have no entry.
 type settings map[string]string
 
 const configurationPath = "/cib/configuration"
@@ -29,6 +29,13 @@ func settingsOf(doc *cib.Document) settings {
 		s.add(configurationPath, configuration)
 	}
 	return s
+}
+
+// isConfigured reports whether a CIB has settings other than those with which every new cluster starts. A node that has
+// lost its disk has those too, and they must not give its CIB precedence over the cluster's.
+func isConfigured(doc *cib.Document) bool {
+	s := settingsOf(doc)
+	return len(s) > 0 && !s.equal(settingsOf(cib.NewCluster("", "")))
 }
 
 // add adds an element and its descendants. It reports whether any of them is a setting.

@@ -119,6 +119,13 @@ func (c *cluster) start(ctx context.Context) error {
 	if err := nodes.Wait(); err != nil {
 		return err
 	}
+	if _, err := c.awaitIdle(ctx); err != nil || !c.stack.isGpcs() {
+		return err
+	}
+	// Both stacks must start from the same CIB, and Debian builds Pacemaker without a default stickiness.
+	if _, err := c.output(ctx, c.members[0], "cibadmin", "--delete", "--xml-text", "<rsc_defaults/>"); err != nil {
+		return err
+	}
 	_, err := c.awaitIdle(ctx)
 	return err
 }
