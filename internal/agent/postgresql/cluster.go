@@ -38,9 +38,12 @@ type Node struct {
 	IsUnmanaged bool
 	// IsReporting is true if the parameter reporting_nodes names the node.
 	IsReporting bool
-	Status      Status
-	Request     Request
-	Score       int
+	// IsStopping is true if a notification has announced the stop of the instance. The CIB does not show that, so only
+	// the primary sets it.
+	IsStopping bool
+	Status     Status
+	Request    Request
+	Score      int
 	// NonceMark is the value of the node's NonceAttribute.
 	NonceMark string
 }

@@ -82,8 +82,8 @@ func (c Cluster) belongsInSyncSet(n Node, senders []Sender) bool {
 		return true // until it is fenced, a lost node could regain quorum with the old record
 	case n.IsReporting, !isConnected:
 		return false
-	case n.Request == Rebuild:
-		return false // it is about to move its data aside
+	case n.isLeaving():
+		return false // commits would wait from its disconnection until the next change of the set
 	case n.Status.State == Streaming:
 		return true
 	}
@@ -92,9 +92,19 @@ func (c Cluster) belongsInSyncSet(n Node, senders []Sender) bool {
 	return isMember && n.Started
 }
 
-// hasRunningMember reports whether a member of the synchronous set has an instance that publishes a status.
+// isLeaving reports whether a standby is about to stop its server on purpose. An unmanaged one takes no request.
+func (n Node) isLeaving() bool {
+	hasRequest := n.Request == Restart || n.Request == Rebuild
+	return n.IsStopping || hasRequest && !n.IsUnmanaged
+}
+
+// hasRunningMember reports whether a member of the synchronous set has an instance that publishes a status, and that is
+// not about to leave.
 func (c Cluster) hasRunningMember() bool {
-	return slices.ContainsFunc(c.Record.Standbys, func(member string) bool { return c.Node(member).Status.State != "" })
+	return slices.ContainsFunc(c.Record.Standbys, func(member string) bool {
+		n := c.Node(member)
+		return n.Status.State != "" && !n.isLeaving()
+	})
 }
 
 // withoutFragile removes the standbys that would stop in a failover, provided that a streaming one remains. A failover
@@ -117,15 +127,26 @@ func (c Cluster) WantsAsynchronous(mode Mode) bool {
 	return c.Record.Asynchronous && c.hasUncleanNode()
 }
 
-// IsLeavingSyncSet reports whether a node that is to be rebuilt should first wait for the primary to remove it from the
-// synchronous set. No failover is possible while a member of that set has no data. The wait is pointless unless another
-// standby can take the node's place.
-func (c Cluster) IsLeavingSyncSet(node string) bool {
+// leaveTime is how long the last synchronous standby waits for the primary to continue without it. A primary of release
+// 0.5.0 never does, and neither does one that cannot change its record.
+const leaveTime = 10 * time.Second
+
+// IsLeavingSyncSet reports whether a standby should wait with its request until the primary has removed it from the
+// synchronous set. waited is the time since it has first seen the request.
+func (c Cluster) IsLeavingSyncSet(node string, mode Mode, waited time.Duration) bool {
+	leaver := c.Node(node)
 	canReplace := func(n Node) bool {
-		isEligible := n.Status.State == Streaming && n.Request != Rebuild && !n.IsReporting
+		isEligible := n.Status.State == Streaming && !n.isLeaving() && !n.IsReporting
 		return isEligible && n.Name != node
 	}
-	return slices.Contains(c.Record.Standbys, node) && slices.ContainsFunc(c.Nodes, canReplace)
+	switch {
+	case !leaver.isLeaving(), !c.HasRunningPrimary(), !slices.Contains(c.Record.Standbys, node):
+		return false
+	case slices.ContainsFunc(c.Nodes, canReplace):
+		// No failover is possible while a member has no data. A restart matters only if no other member confirms commits.
+		return leaver.Request == Rebuild || c.CommitsWaitFor(node) && waited < leaveTime
+	}
+	return mode == IfPossible && leaver.Status.State == Streaming && waited < leaveTime
 }
 
 // CommitsWaitFor reports whether a disconnected standby is in the synchronous set, and no other member is streaming.

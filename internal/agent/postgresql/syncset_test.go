@@ -19,6 +19,11 @@ func TestWantedStandbys(t *testing.T) {
 	rebuilding, fragile := streaming("b"), streaming("b")
 	fragile.Status.HasConfigError = true
 	rebuilding.Request = Rebuild
+	restarting, stopping := streaming("b"), streaming("b")
+	restarting.Request, stopping.IsStopping = Restart, true
+	unmanaged := restarting
+	unmanaged.IsUnmanaged = true
+	lostWhileStopping := Node{Name: "b", Unclean: true, IsStopping: true}
 	for _, tt := range []struct {
 		name                string
 		mode                Mode
@@ -39,6 +44,13 @@ func TestWantedStandbys(t *testing.T) {
 		{"it is not fenced yet", IfPossible, Node{Name: "b", Unclean: true}, "b", "", time.Hour, "b"},
 		{"it is reconnecting", IfPossible, connecting, "b", "", time.Second, "b"},
 		{"it does not reconnect", IfPossible, connecting, "b", "", time.Minute, ""},
+		{"one is about to stop", Always, stopping, "b c", "b c", 0, "c"},
+		{"the last one is about to stop", Always, stopping, "b", "b", 0, "b"},
+		{"it is about to stop, if possible", IfPossible, stopping, "b", "b", 0, ""},
+		{"it is lost before its stop", IfPossible, lostWhileStopping, "b", "b", 0, "b"},
+		{"it is about to restart", IfPossible, restarting, "b", "b", 0, ""},
+		{"it is about to be rebuilt", IfPossible, rebuilding, "b", "b", 0, ""},
+		{"it takes no request", IfPossible, unmanaged, "b", "b", 0, "b"},
 		{"asynchronous", Never, streaming("b"), "", "b c", 0, ""},
 	} {
 		c := Cluster{Record: Record{Standbys: strings.Fields(tt.recorded)}, Nodes: []Node{tt.b, streaming("c")}}
@@ -48,6 +60,37 @@ func TestWantedStandbys(t *testing.T) {
 		}
 		if got := strings.Join(c.WantedStandbys(tt.mode, senders, tt.alone), " "); got != tt.want {
 			t.Errorf("%s: wanted standbys %q, want %q", tt.name, got, tt.want)
+		}
+	}
+}
+
+func TestIsLeavingSyncSet(t *testing.T) {
+	for _, tt := range []struct {
+		name     string
+		mode     Mode
+		request  Request
+		recorded string
+		c        State
+		waited   time.Duration
+		want     bool
+	}{
+		{"no request", IfPossible, "", "b", "", 0, false},
+		{"the last one restarts", IfPossible, Restart, "b", "", 0, true},
+		{"the last one is rebuilt", IfPossible, Rebuild, "b", "", 0, true},
+		{"it has been removed", IfPossible, Restart, "", "", 0, false},
+		{"the primary keeps it", IfPossible, Restart, "b", "", time.Minute, false},
+		{"it is never removed", Always, Restart, "b", "", 0, false},
+		{"another member confirms commits", Always, Restart, "b c", Streaming, 0, false},
+		{"another standby is about to join", Always, Restart, "b", Streaming, 0, true},
+		{"a member without data blocks a failover", Always, Rebuild, "b c", Streaming, time.Hour, true},
+	} {
+		c := Cluster{Record: Record{Primary: "a", Standbys: strings.Fields(tt.recorded)}, Nodes: []Node{
+			{Name: "a", Status: Status{State: Primary}},
+			{Name: "b", Status: Status{State: Streaming}, Request: tt.request},
+			{Name: "c", Status: Status{State: tt.c}},
+		}}
+		if got := c.IsLeavingSyncSet("b", tt.mode, tt.waited); got != tt.want {
+			t.Errorf("%s: IsLeavingSyncSet = %t, want %t", tt.name, got, tt.want)
 		}
 	}
 }

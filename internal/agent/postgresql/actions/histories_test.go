@@ -188,6 +188,11 @@ var procedures = map[string]func(*world){
 		w.requireNonce()
 		w.powerOff(w.named("a"), 6*time.Second)
 	},
+	"stop of the standby with a nonce": func(w *world) {
+		w.requireNonce()
+		w.named("b").bannedUntil = time.Now().Add(3 * time.Second)
+		w.wait(3 * time.Second)
+	},
 	"new password": (*world).requireNewPassword,
 	"lost standby": func(w *world) { w.powerOff(w.named("b"), 6*time.Second) },
 }

@@ -58,6 +58,12 @@ type session struct {
 	SampledAt time.Time
 	// Refusal measures for how long logins have failed, and Replay for how long the replay has not advanced.
 	Refusal, Replay observation
+	// Request measures for how long an administrator's request has been waiting.
+	Request observation
+	// Stopping has the nodes whose stop was announced to this primary at StoppingAt. The notification after the stop
+	// clears it, and so does a promotion.
+	Stopping   postgresql.Names
+	StoppingAt time.Time
 	// Stall is updated by the primary's monitor, and cleared by a promotion.
 	Stall postgresql.Stall
 	// Full measures for how long the primary has had no free connection. A promotion clears it.

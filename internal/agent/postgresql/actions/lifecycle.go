@@ -260,11 +260,14 @@ func (i *instance) reload(ctx context.Context) error {
 // notify does at once what the next monitor would do, and seals the standbys before a promotion.
 func (i *instance) notify(ctx context.Context) error {
 	event := i.meta("notify_type") + "-" + i.meta("notify_operation")
-	if i.session == nil || event == "pre-start" || event == "pre-stop" {
+	if i.session == nil || event == "pre-start" {
 		return nil
 	}
 	if i.session.IsPrimary {
 		return i.notifyPrimary(ctx, event)
+	}
+	if event == "pre-stop" {
+		return nil
 	}
 	if i.acceptsWrites() { // the cluster has not promoted it, so its monitor fails
 		return nil

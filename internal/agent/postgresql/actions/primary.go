@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"gpcs/internal/agent/postgresql"
@@ -57,8 +58,10 @@ func (i *instance) notifyPrimary(ctx context.Context, event string) error {
 		// primary cannot rejoin before that.
 		withoutRecord := &view{} // a checkpoint does not depend on the record
 		return i.startJob(withoutRecord, taskCheckpoint, postgresql.Primary)
-	case event == "post-stop": // commits may be waiting for the standby that has stopped
-		return i.tendPrimary(ctx)
+	case event == "pre-stop": // the standbys leave the synchronous set while they still confirm commits
+		return errors.Join(i.expectStops(strings.Fields(i.meta("notify_stop_uname"))), i.tendPrimary(ctx))
+	case event == "post-stop": // commits may be waiting for a standby whose stop was not announced
+		return errors.Join(i.expectStops(nil), i.tendPrimary(ctx))
 	}
 	return nil
 }

@@ -220,6 +220,7 @@ func (i *instance) openForWrites(ctx context.Context, v *view, former postgresql
 		s.AwaitedSlots = postgresql.NamesOf(i.server.Slots.ConsumerNames())
 		// These measurements are from the time as a standby, or from an earlier time as the primary.
 		s.DisconnectedSince = time.Time{}
+		s.Stopping = ""
 		s.Sample = 0
 		s.Refusal = observation{}
 		s.HasFailed = false

@@ -163,12 +163,16 @@ func (i *instance) awaitForecast(ctx context.Context, v *view) error {
 // later.
 func (i *instance) takeRequest(ctx context.Context, v *view) (bool, error) {
 	followsPrimary := !i.session.IsPrimary && v.HasRunningPrimary() && v.Record.Primary != i.node()
-	var err error
+	var waited time.Duration
+	err := i.updateSession(func(s *session) { waited = s.Request.observe(string(v.me.Request)) })
+	if err != nil {
+		return false, err
+	}
 	switch request := v.me.Request; {
 	case request == "", request == postgresql.ForcePromotion(v.Record): // the latter is for the election
 		return false, nil
-	case request == postgresql.Rebuild && v.HasRunningPrimary() && v.IsLeavingSyncSet(i.node()):
-		return false, nil // no failover is possible while a member has no data, so a later monitor takes it
+	case v.IsLeavingSyncSet(i.node(), i.params.Mode, waited):
+		return false, nil // a later monitor takes it
 	case request == postgresql.Restart && i.session.IsPrimary: // it keeps its role and its score
 		return true, i.startRequestedJob(ctx, v, taskRestart, postgresql.Primary)
 	case request == postgresql.Restart && i.server.Processes.IsRunning():

@@ -36,6 +36,7 @@ func (i *instance) adaptStandbys(ctx context.Context, v *view, state server.Prim
 	if err != nil {
 		return err
 	}
+	i.markStopping(v)
 	wanted := v.WantedStandbys(i.params.Mode, state.Senders, alone)
 	change := postgresql.PlanSyncChange(v.Record.Standbys, wanted)
 
@@ -65,6 +66,26 @@ func (i *instance) adaptStandbys(ctx context.Context, v *view, state server.Prim
 		return err
 	}
 	return errors.Join(i.recordStandbys(ctx, v, wanted), i.endBarrier())
+}
+
+// stopTime is how long the primary expects an announced stop. The stop can wait for other resources, but nothing tells
+// the primary if the cluster has dropped it.
+const stopTime = 30 * time.Second
+
+// expectStops replaces the nodes whose instances are about to stop. Without that note, a monitor before the stop would
+// add them to the synchronous set again.
+func (i *instance) expectStops(nodes []string) error {
+	return i.updateSession(func(s *session) {
+		s.Stopping = postgresql.NamesOf(nodes)
+		s.StoppingAt = time.Now()
+	})
+}
+
+// markStopping sets Node.IsStopping in the view.
+func (i *instance) markStopping(v *view) {
+	for at, n := range v.Nodes {
+		v.Nodes[at].IsStopping = i.session.Stopping.Has(n.Name) && !isDue(i.session.StoppingAt, stopTime)
+	}
 }
 
 // withdrawOverriddenSet records an empty set if someone has made the server acknowledge commits without the recorded
