@@ -8,6 +8,10 @@ const (
 	PathDatabasePrepare = "/api/gpcs/v1/postgresql/prepare"
 )
 
+// PathDatabaseCheckpoint is called on the primary's node before a switchover: POST DatabaseRequest ->
+// postgresql.Installation. Its timeout is DatabaseInspectTimeout.
+const PathDatabaseCheckpoint = "/api/gpcs/v1/postgresql/checkpoint"
+
 // The timeouts of those routes. A preparation includes the shutdown of a server.
 const (
 	DatabaseInspectTimeout = time.Minute

@@ -187,6 +187,7 @@ var openAPIExamples = map[string]struct{ path, body string }{
 	"probeNetwork":         {body: `{"nodes":["n1"],"round":1}`},
 	"repairNode":           {body: `{"do":"open-firewall"}`},
 	"inspectDatabase":      {body: `{"resource":"db"}`},
+	"checkpointDatabase":   {body: `{"resource":"db"}`},
 	"prepareDatabase":      {body: `{"resource":"db","move_aside":true,"system":"7"}`},
 	"releaseDatabase":      {body: `{"resource":"db","step":"leave","deletion":{"record":"primary=a"}}`},
 	"readFiles":            {body: `{"resource":"web","action":"list"}`},

@@ -43,7 +43,7 @@ POST     full  session /api/gpcs/v1/fence
 GET      full  session /api/gpcs/v1/report
 GET      full  -       /api/gpcs/v1/doctor/facts
 POST     full  -       /api/gpcs/v1/doctor/probe readiness repair
-POST     write -       /api/gpcs/v1/postgresql/inspect prepare release
+POST     write -       /api/gpcs/v1/postgresql/inspect checkpoint prepare release
 POST     full  -       /api/gpcs/v1/files/read change
 GET      read  -       /api/gpcs/v1/reboot/hosts
 GET      full  -       /api/gpcs/v1/reboot/output

@@ -42,9 +42,13 @@ func TestPostgreSQLCreate_ReplacesUsedDataOnlyWithConsent(t *testing.T) {
 	sh(t, c, "node2", `su - postgres -c "psql -Atc 'table cache'" | grep -x 1 && pcs status wait 60`)
 	sh(t, c, "node1", "echo no | script -qc 'pcs resource switchover db-clone' /dev/null | grep Canceled")
 	sh(t, c, "node1", "pcs plan -- node standby node2 2>&1 | grep 'unlogged tables.*away from node2'")
+	const countCheckpoints = "grep -c 'checkpoint starting: immediate' /var/log/postgresql/postgresql-15-main.log"
+	checkpoints := sh(t, c, "node2", countCheckpoints+" || true")
 	if r := runOn(t, c, "node1", "pcs", "resource", "switchover", "db-clone"); r.Code != 0 || !strings.Contains(r.Stderr, "away from node2") {
 		t.Errorf("the switchover has status %d, want 0 and a warning about unlogged tables:\n%s", r.Code, r.Stderr)
 	}
+	// The command requests one checkpoint, and the notification before the demotion another.
+	sh(t, c, "node2", "test $("+countCheckpoints+") -ge $(("+checkpoints+" + 2))")
 }
 
 // The replaced database is a mount point, and has its WAL and a tablespace on other mount points.

@@ -24,6 +24,13 @@ const CodeUnloggedTables = "POSTGRESQL_UNLOGGED_TABLES"
 // primaryInspectTimeout is short, because the command may be meant to evacuate a node that does not respond.
 const primaryInspectTimeout = 5 * time.Second
 
+// DatabaseRequestFor returns the request that selects the server of a database on one of its nodes.
+func DatabaseRequestFor(d *database.Database) api.DatabaseRequest {
+	params, _ := d.Locate(nil)
+	get := func(name string) string { value, _ := params.Get(name); return value }
+	return api.DatabaseRequest{Resource: d.Primitive, PGData: get("pgdata"), BinDir: get("bindir"), User: get("system_user")}
+}
+
 // InspectPrimary asks the node of a database's running primary what a restart or a demotion would do to it.
 func InspectPrimary(ctx context.Context, env Env, d *database.Database) (found postgresql.Installation, err error) {
 	if env.DryRunOnFile() {
@@ -35,10 +42,7 @@ func InspectPrimary(ctx context.Context, env Env, d *database.Database) (found p
 	}
 	ctx, cancel := context.WithTimeout(ctx, primaryInspectTimeout)
 	defer cancel()
-	params, _ := d.Locate(nil)
-	get := func(name string) string { value, _ := params.Get(name); return value }
-	found, err = target.InspectDatabase(ctx,
-		api.DatabaseRequest{Resource: d.Primitive, PGData: get("pgdata"), BinDir: get("bindir"), User: get("system_user")})
+	found, err = target.InspectDatabase(ctx, DatabaseRequestFor(d))
 	switch {
 	case err != nil:
 		return found, errors.New(client.Reason(err))

@@ -18,6 +18,10 @@ const (
 	SystemParameter = "system"
 )
 
+// ActionCheckpoint makes the running primary write a checkpoint. gpcsd runs it before a switchover. It prints an
+// Installation that has only a Problem.
+const ActionCheckpoint = "checkpoint"
+
 // ErrMinimalWAL says why data with Installation.HasMinimalWAL cannot become the database. Every server starts as a
 // standby.
 var ErrMinimalWAL = errors.New("PostgreSQL was last started with wal_level=minimal, so it cannot replicate. " +

@@ -14,6 +14,12 @@ func (t *Target) InspectDatabase(ctx context.Context, r api.DatabaseRequest) (fo
 	return found, err
 }
 
+// CheckpointDatabase makes the primary on the node write a checkpoint, and waits for it.
+func (t *Target) CheckpointDatabase(ctx context.Context, r api.DatabaseRequest) error {
+	var found postgresql.Installation
+	return t.call(ctx, http.MethodPost, api.PathDatabaseCheckpoint, api.DatabaseInspectTimeout, r, &found)
+}
+
 // PrepareDatabase stops a PostgreSQL server that the cluster does not manage, and keeps it from starting at boot.
 func (t *Target) PrepareDatabase(ctx context.Context, r api.DatabaseRequest) (found postgresql.Installation, err error) {
 	err = t.call(ctx, http.MethodPost, api.PathDatabasePrepare, api.DatabasePrepareTimeout, r, &found)

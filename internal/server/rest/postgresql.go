@@ -16,12 +16,14 @@ import (
 	"gpcs/internal/server/core"
 )
 
-// DatabaseRoutes returns the routes that the creation, adoption and deletion of a database call on each node. They run programs
-// that the request selects, so they need the same rights as the creation of any resource.
+// DatabaseRoutes returns the routes that the creation, adoption, switchover and deletion of a database call on a node.
+// They run programs that the request selects, so they need the same rights as the creation of any resource.
 func (s *Server) DatabaseRoutes() []core.Route {
 	return []core.Route{
 		{Methods: core.MethodPost, Pattern: api.PathDatabaseInspect, Need: auth.Write, Format: formatNative,
 			Handle: s.native(jsonHandler(s.inspectDatabase))},
+		{Methods: core.MethodPost, Pattern: api.PathDatabaseCheckpoint, Need: auth.Write, Format: formatNative,
+			Handle: s.native(jsonHandler(s.checkpointDatabase))},
 		{Methods: core.MethodPost, Pattern: api.PathDatabasePrepare, Need: auth.Write, Format: formatNative,
 			Handle: s.native(jsonHandler(s.prepareDatabase))},
 		{Methods: core.MethodPost, Pattern: api.PathDatabaseRelease, Need: auth.Write, Format: formatNative,
@@ -29,13 +31,28 @@ func (s *Server) DatabaseRoutes() []core.Route {
 	}
 }
 
+var errOnlyForPreparation = &api.Error{Code: api.CodeInvalid, Message: "step or move_aside applies only to a preparation"}
+
 func (s *Server) inspectDatabase(r *http.Request, user auth.User, request api.DatabaseRequest) (any, error) {
 	if request.MoveAside || request.Step != "" {
-		return nil, &api.Error{Code: api.CodeInvalid, Message: "step or move_aside applies only to a preparation"}
+		return nil, errOnlyForPreparation
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), api.DatabaseInspectTimeout)
 	defer cancel()
 	return s.runDatabaseAction[postgresql.Installation](ctx, user, request, postgresql.ActionInspect)
+}
+
+func (s *Server) checkpointDatabase(r *http.Request, user auth.User, request api.DatabaseRequest) (any, error) {
+	if request.MoveAside || request.Step != "" {
+		return nil, errOnlyForPreparation
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), api.DatabaseInspectTimeout)
+	defer cancel()
+	found, err := s.runDatabaseAction[postgresql.Installation](ctx, user, request, postgresql.ActionCheckpoint)
+	if err == nil && found.Problem != "" {
+		err = &api.Error{Code: api.CodeConflict, Message: found.Problem}
+	}
+	return found, err
 }
 
 // prepareDatabase continues if the client disconnects, so that no directory is left half moved.

@@ -54,6 +54,7 @@ func (r SwitchOver) Run(ctx context.Context, env command.Env) error {
 	if err := r.reviewLosses(ctx, env); err != nil {
 		return err
 	}
+	r.checkpoint(ctx, env)
 	plan, doc, err := r.prepareWithSlots(ctx, env)
 	if err != nil {
 		return err

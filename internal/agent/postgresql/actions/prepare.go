@@ -21,18 +21,22 @@ func (i *instance) newServer() *server.Server {
 
 func (c Call) isPreparation() bool {
 	return slices.Contains([]string{postgresql.ActionInspect, postgresql.ActionPrepare, postgresql.ActionMoveAside,
-		postgresql.ActionRecover, postgresql.ActionAdopt}, c.Action)
+		postgresql.ActionRecover, postgresql.ActionAdopt, postgresql.ActionCheckpoint}, c.Action)
 }
 
 // runPreparation runs one of the actions that print a postgresql.Installation.
 func (c Call) runPreparation(ctx context.Context, params postgresql.Params) error {
 	var found postgresql.Installation
 	i, err := openAsOwner(ctx, c, params)
-	if err == nil {
+	if err == nil && c.Action != postgresql.ActionCheckpoint {
 		found, err = i.inspect(ctx)
 	}
 	switch {
 	case err != nil || c.Action == postgresql.ActionInspect:
+	case c.Action == postgresql.ActionCheckpoint && !i.isRunningPrimary():
+		err = errors.New("the cluster does not run the primary on this node")
+	case c.Action == postgresql.ActionCheckpoint:
+		err = i.server.SQL.Checkpoint(ctx)
 	case c.Action == postgresql.ActionRecover:
 		err = i.recoverData(ctx, &found)
 	case c.Action == postgresql.ActionAdopt:
