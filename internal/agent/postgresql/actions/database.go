@@ -113,6 +113,7 @@ type sqlPart interface {
 	RunsUnused(ctx context.Context) bool
 	ReadPrimary(ctx context.Context) (state server.PrimaryState, err error)
 	ReadStandby(ctx context.Context) (server.StandbyState, error)
+	ReadProgress(ctx context.Context) (server.Progress, error)
 	ReleaseReplay(ctx context.Context) error
 	PrepareForStandbys(ctx context.Context, password string, nodes []string) error
 	SynchronizeSubscription(ctx context.Context, database, name string) error

@@ -149,7 +149,7 @@ func (i *instance) attach(ctx context.Context, v *view, primary server.Peer) (is
 		return false, err
 	}
 	_, err = server.PollFor(ctx, streamingWait, func() (bool, error) {
-		state, _ := i.server.SQL.ReadStandby(ctx) // the caller reports an error
+		state, _ := i.server.SQL.ReadProgress(ctx) // the caller reports an error
 		return state.Streaming, nil
 	})
 	return true, err

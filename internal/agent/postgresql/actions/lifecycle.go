@@ -279,6 +279,8 @@ func (i *instance) notify(ctx context.Context) error {
 	case event == "pre-demote":
 		i.updateSlotsNow(ctx, v)
 		return i.reassess(ctx, v)
+	case event == "post-demote" && v.Record.Final != 0 && strings.TrimSpace(i.meta("notify_promote_uname")) != "":
+		return nil // the notification before that promotion reports the data, and sets the score
 	case event == "pre-promote" && !i.announcesRunningPrimary(v):
 		err = i.seal(ctx, v)
 	default:

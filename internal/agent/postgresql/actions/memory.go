@@ -177,7 +177,7 @@ func (i *instance) describe(ctx context.Context, r postgresql.Record) (d postgre
 	var replayed wal.LSN
 	if i.server.Processes.IsRunning() {
 		short, cancel := context.WithTimeout(ctx, time.Second)
-		state, _ := i.server.SQL.ReadStandby(short) // without an answer, the search begins at the checkpoint
+		state, _ := i.server.SQL.ReadProgress(short) // without an answer, the search begins at the checkpoint
 		cancel()
 		replayed = state.Replayed
 	}

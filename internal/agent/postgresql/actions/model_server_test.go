@@ -312,6 +312,11 @@ func (m modelServer) ReadStandby(ctx context.Context) (state server.StandbyState
 	return state, err
 }
 
+func (m modelServer) ReadProgress(ctx context.Context) (server.Progress, error) {
+	state, err := m.ReadStandby(ctx)
+	return server.Progress{Streaming: state.Streaming, Replayed: state.Replayed}, err
+}
+
 func (m modelServer) ReleaseReplay(ctx context.Context) error {
 	return m.query(ctx, func(s *postmaster) {
 		switch s.hold {

@@ -1,9 +1,11 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -86,12 +88,30 @@ func (c *Config) RecoveryTarget(ctx context.Context) (string, error) {
 
 // value returns the value of a setting according to the configuration files. It fails if they have an error.
 func (c *Config) value(ctx context.Context, name string) (string, error) {
+	return run(c.valueCommand(ctx, name))
+}
+
+// values is like value for several settings. PostgreSQL prints only one for each call, so the calls run at once.
+func (c *Config) values(ctx context.Context, names []string) (values map[string]string, firstErr error) {
+	waits := make([]func() (string, error), len(names))
+	for i, name := range names {
+		waits[i] = start(c.valueCommand(ctx, name))
+	}
+	values = map[string]string{}
+	for i, name := range names {
+		value, err := waits[i]()
+		values[name], firstErr = value, cmp.Or(firstErr, err)
+	}
+	return values, firstErr
+}
+
+func (c *Config) valueCommand(ctx context.Context, name string) *exec.Cmd {
 	// Without a prefix, the messages have no time, and the status that quotes them stays the same.
 	args := []string{"-C", name, "-D", c.DataDir, "-c", "config_file=" + c.configFile(), "-c", "log_line_prefix="}
 	for _, setting := range recoverySettings {
 		args = append(args, "-c", setting)
 	}
-	return run(c.command(ctx, "postgres", args...))
+	return c.command(ctx, "postgres", args...)
 }
 
 // recoverySettings make a standby replay all of its WAL, and no other. A restore leaves a target in the configuration.

@@ -140,7 +140,11 @@ func (in *installation) command(ctx context.Context, program string, args ...str
 }
 
 // run runs a command and returns its standard output. The error contains its standard error.
-func run(cmd *exec.Cmd) (string, error) {
+func run(cmd *exec.Cmd) (string, error) { return start(cmd)() }
+
+// start starts a command. The caller must call wait, whose results are those of run. Several commands can thus run at
+// once without goroutines, which AsRoot does not permit.
+func start(cmd *exec.Cmd) (wait func() (string, error)) {
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout = &stdout
 	if cmd.Stderr == nil {
@@ -149,15 +153,17 @@ func run(cmd *exec.Cmd) (string, error) {
 		cmd.Stderr = io.MultiWriter(cmd.Stderr, &stderr)
 	}
 	err := AsRoot(cmd.Start)
-	if err == nil {
-		err = cmd.Wait()
+	return func() (string, error) {
+		if err == nil {
+			err = cmd.Wait()
+		}
+		if message := strings.Join(strings.Fields(stderr.String()), " "); err != nil && message != "" {
+			err = programError{message, err}
+		} else if err != nil {
+			err = fmt.Errorf("%s: %w", filepath.Base(cmd.Path), err)
+		}
+		return strings.TrimSpace(stdout.String()), err
 	}
-	if message := strings.Join(strings.Fields(stderr.String()), " "); err != nil && message != "" {
-		err = programError{message, err}
-	} else if err != nil {
-		err = fmt.Errorf("%s: %w", filepath.Base(cmd.Path), err)
-	}
-	return strings.TrimSpace(stdout.String()), err
 }
 
 // programError is the message of a program that has failed.

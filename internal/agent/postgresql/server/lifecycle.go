@@ -147,13 +147,10 @@ func (l *Lifecycle) Configure(ctx context.Context, p postgresql.Params,
 	if err := l.archive.keepUnarchivedAtStart(ctx, p); err != nil {
 		return nil, err
 	}
-	configured := map[string]string{}
 	names := slices.AppendSeq([]string{"listen_addresses", "wal_level", "unix_socket_directories"}, maps.Keys(limits))
-	for _, name := range names {
-		configured[name], err = l.config.value(ctx, name)
-		if err != nil {
-			return nil, err
-		}
+	configured, err := l.config.values(ctx, names)
+	if err != nil {
+		return nil, err
 	}
 	enforced = append([]string{"hot_standby=on", "wal_log_hints=on"}, recoverySettings...)
 	if configured["wal_level"] == "minimal" {

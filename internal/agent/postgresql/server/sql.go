@@ -114,8 +114,7 @@ func (q *SQL) ReadStandby(ctx context.Context) (StandbyState, error) {
 	}
 	// pg_file_settings would log each path in manualFile, which resolves only for another process.
 	err := q.sessions.queryJSON(ctx, q.sessions.localConninfo(), `set log_min_messages = fatal; select to_json(t) from (select
-	exists (select from pg_stat_wal_receiver where status = 'streaming') as "Streaming",
-	pg_last_wal_replay_lsn() - '0/0' as "Replayed", pg_is_wal_replay_paused() as "IsPaused",
+	`+progressColumns+`, pg_is_wal_replay_paused() as "IsPaused",
 	greatest(pg_last_wal_receive_lsn(), (select latest_end_lsn from pg_stat_wal_receiver)) - '0/0' as "Known",
 	exists (select from pg_settings where name ~ '^recovery_target(_lsn|_name|_time|_xid)?$' and setting <> '') as "HasTarget",
 	exists (select from pg_stat_activity where wait_event = 'RecoveryApplyDelay') as "IsDelayed",
@@ -133,6 +132,22 @@ func (q *SQL) ReadStandby(ctx context.Context) (StandbyState, error) {
 	}
 	return state.StandbyState, err
 }
+
+// Progress is the part of a StandbyState that can be read without the server's settings and configuration files.
+type Progress struct {
+	Streaming bool
+	Replayed  wal.LSN
+}
+
+// ReadProgress is like ReadStandby, but takes much less time. Clients wait for several such queries in a switchover.
+func (q *SQL) ReadProgress(ctx context.Context) (progress Progress, err error) {
+	err = q.sessions.queryJSON(ctx, q.sessions.localConninfo(), `select to_json(t) from (select `+progressColumns+`) t`,
+		&progress)
+	return progress, err
+}
+
+const progressColumns = `exists (select from pg_stat_wal_receiver where status = 'streaming') as "Streaming",
+	pg_last_wal_replay_lsn() - '0/0' as "Replayed"`
 
 // ReleaseReplay ends the transactions on a standby, and a pause. The standby must have no recovery target, at which the
 // end of a pause would promote it.
