@@ -190,9 +190,15 @@ func (n New) addAddress(doc *cib.Document, clone string, agent metadata.Agent, i
 		out = append(out, n.locate(doc, id, now)...)
 	}
 	order := edit.Pairs{{Name: "first-action", Value: "promote"}, {Name: "then-action", Value: "start"}, {Name: "symmetrical", Value: "false"}}
-	return slices.Concat(out,
+	out = slices.Concat(out,
 		constraint.AddColocation(doc, constraint.NewColocation{Resource: id, With: clone, WithRole: "Promoted", Score: "INFINITY"}, false),
 		constraint.AddOrder(doc, clone, id, order, false))
+	if agentParams, _ := n.params(); len(agentParams.PgBouncers) > 0 { // their last transactions need the address
+		stopLast := edit.Pairs{{Name: "first-action", Value: "demote"}, {Name: "then-action", Value: "stop"},
+			{Name: "kind", Value: "Optional"}, {Name: "symmetrical", Value: "false"}}
+		out = append(out, constraint.AddOrder(doc, clone, id, stopLast, false)...)
+	}
+	return out
 }
 
 // removePermanentScores removes the promotion scores that an agent such as pgsqlms has left. They would apply whenever

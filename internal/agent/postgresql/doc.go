@@ -1,8 +1,8 @@
 // Package postgresql contains the decisions of the agent ocf:gpcs:postgresql, and the formats in which its instances
 // share their state through the CIB. It performs no I/O. DESIGN.md explains why no acknowledged commit is lost.
 //
-// The subpackage wal reads the write-ahead log, server operates the local PostgreSQL, and actions implements the OCF
-// actions.
+// The subpackage wal reads the write-ahead log, server operates the local PostgreSQL, pgbouncer is a client of
+// PgBouncer, and actions implements the OCF actions.
 //
 // # Where to start reading
 //
@@ -14,6 +14,7 @@
 //   - syncset.go chooses the synchronous set, and orders the steps of a change.
 //   - rejoin.go decides how a node becomes a standby, and score.go ranks the candidates for the scheduler.
 //   - resume.go, adoption.go and release.go have the other ways in which a server comes to accept writes.
+//   - pgbouncer.go has the Pause of the connection pools around a planned demotion.
 //
 // # Terms
 //

@@ -103,6 +103,13 @@ directory of system_user. If this parameter is set, the default of sslmode is ve
       <shortdesc lang="en">Certificate authorities for replication</shortdesc>
       <content type="string"/>
     </parameter>
+    <parameter name="` + PgBouncerParameter + `" reloadable="1">
+      <longdesc lang="en">The PgBouncer processes, as HOST or HOST:PORT and separated by commas, that are paused
+for up to 5 seconds while the primary moves to another node as planned. Each one needs the user gpcs in admin_users, and
+the line in the agent's file pgbouncer-user.txt in its auth_file. The default port is 6432.</longdesc>
+      <shortdesc lang="en">PgBouncers to pause in a switchover</shortdesc>
+      <content type="string"/>
+    </parameter>
   </parameters>
   <actions>
     <action name="start" timeout="60s"/>

@@ -51,6 +51,7 @@ type Params struct {
 	MaxLoss        Size // 0 for no limit
 	TLS            TLS
 	UsesWitness    bool
+	PgBouncers     []string // see ParsePgBouncers
 }
 
 // ParseParams parses and validates the parameters that get returns. After an error, the fields that locate the server
@@ -87,6 +88,10 @@ func ParseParams(get func(name string) string) (p Params, err error) {
 	}
 	p.UsesWitness = usesWitness || !isBool
 	p.TLS, err = parseTLS(get)
+	if err != nil {
+		problems = append(problems, err)
+	}
+	p.PgBouncers, err = ParsePgBouncers(get(PgBouncerParameter))
 	if err != nil {
 		problems = append(problems, err)
 	}

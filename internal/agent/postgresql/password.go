@@ -42,12 +42,15 @@ func NewPasswords(parameter string, clusterKey []byte, primitive string) Passwor
 	if len(clusterKey) == 0 {
 		return Passwords{Exposed: parameter}
 	}
-	derive := func(purpose string) string {
-		mac := hmac.New(sha256.New, clusterKey)
-		mac.Write([]byte("gpcs postgresql " + purpose + " " + primitive))
-		return base64.RawURLEncoding.EncodeToString(mac.Sum(nil))
-	}
+	derive := func(purpose string) string { return deriveSecret(clusterKey, purpose, primitive) }
 	return Passwords{Wanted: derive("password"), Fingerprint: derive("fingerprint")[:8], Exposed: parameter}
+}
+
+// deriveSecret returns a text that reveals neither the cluster key nor the secret for another purpose.
+func deriveSecret(clusterKey []byte, purpose, primitive string) string {
+	mac := hmac.New(sha256.New, clusterKey)
+	mac.Write([]byte("gpcs postgresql " + purpose + " " + primitive))
+	return base64.RawURLEncoding.EncodeToString(mac.Sum(nil))
 }
 
 // Initial returns the password that a node uses until it knows better. stored is the one that it has used last, or "".

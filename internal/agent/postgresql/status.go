@@ -78,6 +78,8 @@ type Status struct {
 	// Witness is set on a primary whose database should have a nonce. WitnessReason has any details for a person.
 	Witness       WitnessProblem
 	WitnessReason string
+	// PgBouncerProblem says which PgBouncers this node could not pause or resume, and why.
+	PgBouncerProblem string
 	// Note says why the instance waits or is stuck. On a primary, it names a setting that endangers commits.
 	Note string
 	// IsAdvice is true if the note concerns a setting, and not a step that has failed.
@@ -150,6 +152,7 @@ func (s *Status) fields() []field {
 		{"login-set", &s.HasRolePassword},
 		{"witness", (*string)(&s.Witness)},
 		{"witness-reason", &s.WitnessReason},
+		{"pgbouncer", &s.PgBouncerProblem},
 		{"sealed", &s.Sealed},
 		{"sealed-at", &s.SealedAt},
 		{"data", (*string)(&s.Data.Kind)},

@@ -14,6 +14,9 @@ const (
 	// NonceAttributePrefix precedes the ID of the primitive in the name of a second attribute. It has the nonce of the
 	// latest record that the node knows, and outlives a stop of the instance.
 	NonceAttributePrefix = "gpcs-nonce-"
+	// PauseAttributePrefix precedes the ID of the primitive in the name of a third attribute. It has the PgBouncers that
+	// the agent has yet to resume.
+	PauseAttributePrefix = "gpcs-pgbouncer-"
 	// StateField is the name of the word that holds the State.
 	StateField = "state"
 	// NoteSeparator precedes the note, which is the rest of the value.

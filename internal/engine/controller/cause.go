@@ -135,7 +135,8 @@ func attributeCause(node, attribute, value, change string) Cause {
 	case ophistory.IsInternalAttribute(attribute): // only the cluster sets these, when a node joins
 		cause.Kind = CauseNodeState
 		cause.Node = node
-	case strings.HasPrefix(attribute, "master-"), strings.HasPrefix(attribute, dbstatus.NonceAttributePrefix):
+	case strings.HasPrefix(attribute, "master-"), strings.HasPrefix(attribute, dbstatus.NonceAttributePrefix),
+		strings.HasPrefix(attribute, dbstatus.PauseAttributePrefix):
 		cause.Kind = CausePromotionScore
 	case isDatabase: // like a score, it follows the start, stop or loss of an instance
 		cause.Kind = CausePromotionScore

@@ -24,7 +24,8 @@ func (t *drainTracker) recordAttributeChanges(nodeID, before, after string) {
 		switch {
 		case was[name] == is[name]:
 		case strings.HasPrefix(name, "master-"), strings.HasPrefix(name, dbstatus.AttributePrefix),
-			strings.HasPrefix(name, dbstatus.NonceAttributePrefix):
+			strings.HasPrefix(name, dbstatus.NonceAttributePrefix),
+			strings.HasPrefix(name, dbstatus.PauseAttributePrefix):
 			// These also change during a planned move.
 		case name == "shutdown", name == "standby":
 			t.requested = true

@@ -256,6 +256,8 @@ const (
 	SlotUnused Code = "slot-unused"
 	// ConsumerStalled (warning): The consumer of a physical slot has not continued on the new primary, and may be beyond the fork.
 	ConsumerStalled Code = "consumer-stalled"
+	// PgBouncerUnusable (warning): A node cannot pause or resume a PgBouncer, or the virtual IP would stop before the pause.
+	PgBouncerUnusable Code = "pgbouncer-unusable"
 	// RestartPending (note): A changed setting or an upgraded package takes effect only after a restart.
 	RestartPending Code = "restart-pending"
 	// WitnessUnusable (note, warning): The witness cannot store the nonce of a database, has lost it, or has an outdated one. Neither
@@ -298,6 +300,7 @@ var DoctorCodes = []Code{
 	Maintenance, MonitorMissing, MTUTooLarge, NameLoopback, NameMismatch, NameUnresolved, NoFailoverTarget, NoQuorum,
 	NoRoute, NodeInCluster, NodeNotAuthenticated, NodeRunsCorosync, NodeStandby, NodeStopped, NodeTooOld, NodeUnclean,
 	NodeUnfenceable, NodeUnknown, NodeUnreachable, NodeWarning, OptionIgnored, OrderCycle, PacketLoss, PartlyReachable, ProgramMissing,
+	PgBouncerUnusable,
 	QuorumAtRisk, QuorumDeviceDependent, QuorumIgnored, RecoveryLimited, RecoveryUnsafe, ReplicaLagging, ReplicaStuck, ReplicaUnpromotable,
 	ReplicaUnready, ResourceFailed, ConsumerStalled, SlotAtRisk, SlotLost, SlotUnused,
 	ResourceNotPromoted, ResourceStopped, ResourceWaiting, RestartPending, RuleIneffective, RunningOutside, SecretMissing,

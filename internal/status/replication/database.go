@@ -103,6 +103,7 @@ func (r *reader) read() Database {
 	r.checkInstances()
 	r.checkReportingNodes()
 	r.checkSlots()
+	r.checkPgBouncers()
 	if !r.isManaged() {
 		r.db.Summary += ". These states may be outdated while the database is unmanaged"
 	}

@@ -29,6 +29,8 @@ const (
 	WitnessUnusable    ProblemKind = "witness-unusable"
 	WitnessUnsupported ProblemKind = "witness-unsupported" // the witness stores no nonces, and the record has none
 
+	PgBouncerUnusable ProblemKind = "pgbouncer-unusable" // a switchover would fail transactions of a PgBouncer
+
 	SlotAtRisk      ProblemKind = "slot-at-risk"
 	SlotPending     ProblemKind = "slot-pending" // a standby is about to get a copy of a slot
 	SlotLost        ProblemKind = "slot-lost"
@@ -54,6 +56,8 @@ var findings = map[ProblemKind]finding.Finding{
 
 	WitnessUnusable:    {Code: finding.WitnessUnusable, Severity: finding.Warning},
 	WitnessUnsupported: {Code: finding.WitnessUnusable, Severity: finding.Note},
+
+	PgBouncerUnusable: {Code: finding.PgBouncerUnusable, Severity: finding.Warning},
 
 	SlotAtRisk:        {Code: finding.SlotAtRisk, Severity: finding.Warning},
 	SlotPending:       {Code: finding.SlotAtRisk, Severity: finding.Note},

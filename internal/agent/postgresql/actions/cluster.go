@@ -147,6 +147,7 @@ func (i *instance) publish(ctx context.Context, v *view, s postgresql.Status) er
 	s.HasBacklog = i.server.Data.HasBacklogFile()
 	s.Password = i.passwords.Fingerprint
 	s.HasRolePassword = i.hasRolePassword()
+	s.PgBouncerProblem = i.lastPgBouncerCheck().Problem
 
 	before := v.me.Status
 	v.me.Status = s // without a status, this instance would count as one that may have a later record

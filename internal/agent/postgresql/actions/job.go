@@ -124,7 +124,7 @@ func (i *instance) spawnJob(j job) error {
 // cancelJob kills all background work, and forgets it. The file origin.json tells what the job has left unfinished.
 func (i *instance) cancelJob(ctx context.Context) error {
 	err := i.kill(ctx, jobProcess)
-	for _, round := range []background{archiveProcess, slotProcess, watchProcess} {
+	for _, round := range []background{archiveProcess, slotProcess, watchProcess, checkProcess} {
 		if i.isActive(round) {
 			err = errors.Join(err, i.kill(ctx, round))
 		}

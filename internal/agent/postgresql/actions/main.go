@@ -106,6 +106,7 @@ func (c Call) run(ctx context.Context) (int, error) {
 	backgroundAction, isBackground := map[string]func(*instance, context.Context) error{
 		jobAction: (*instance).runJob, archiveProcess.action: (*instance).runArchiveRound,
 		slotProcess.action: (*instance).runSlotRound, watchProcess.action: (*instance).runWatch,
+		resumeProcess.action: (*instance).runResume, checkProcess.action: (*instance).runPgBouncerCheck,
 	}[c.Action]
 	if isBackground {
 		action, ok = backgroundAction, true

@@ -15,12 +15,14 @@ import (
 // syncCluster reads the CIB, and brings the older of its record and this node's copy up to date. The CIB can go back in
 // time, as when that of another partition wins. The nodes' copies are then all that is left of the latest record.
 //
-// Each action calls it before it starts a standby or reports the data, so it also calls markOutsidePrimary.
+// Each action calls it before it starts a standby or reports the data, so it also calls markOutsidePrimary. Any
+// instance can end a pause of PgBouncer, so it calls tendPgBouncers too.
 func (i *instance) syncCluster(ctx context.Context) (*view, error) {
 	v, err := i.readCluster(ctx)
 	if err != nil || v.isDeleted() { // a deleted resource must not get its record back
 		return v, err
 	}
+	i.tendPgBouncers(v)
 	if err := i.markOutsidePrimary(ctx, v); err != nil {
 		return v, err
 	}
