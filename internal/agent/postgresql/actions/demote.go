@@ -19,6 +19,7 @@ func (i *instance) demote(ctx context.Context) error {
 		return nil
 	}
 	if wasRunningPrimary {
+		i.pausePgBouncers(ctx)
 		i.disconnectAbsentStandbys(ctx)
 	}
 	if err := i.shutDown(ctx); err != nil || i.session == nil {
