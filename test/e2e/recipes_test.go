@@ -42,7 +42,7 @@ func TestRecipe_KeepsAcknowledgedWrites(t *testing.T) {
 // Each database page is a recipe, the sequel of one, or has its own test.
 func TestRecipe_EveryPageIsRun(t *testing.T) {
 	run := []string{readmePage, postgresqlFailuresPage, postgresqlTwoNodesPage}
-	run = append(run, postgresqlBackupsPage, postgresqlStandbysPage)
+	run = append(run, postgresqlBackupsPage, postgresqlStandbysPage, pgBouncerPage)
 	run = append(run, postgresqlRecoveryPage, postgresqlUpgradePage, patroniPage)
 	for id, recipe := range recipes {
 		run = append(append(run, id), recipe.sequels...)
