@@ -41,6 +41,11 @@
 //	           peak memory while that command replaces one file of 64 MiB or 1 GiB
 //	files-watch
 //	           CPU use without files and with 20,000 unchanged ones, for WINDOW minutes (default 3) each
+//	waiting    on a protected pair, when 100 waiting clients get their errors in a switchover and
+//	           after a power loss; ROUNDS (default 20) applies
+//	connections
+//	           on a protected pair, the cost of sharing up to 100,000 connections of a virtual IP,
+//	           and the time to end them
 //	engine     scheduler CPU time of gpcs and of Pacemaker's crm_simulate on generated
 //	           clusters; needs no nodes
 //	fencing    50 partitions of two nodes with BMCs: which node survives, and the times for
@@ -117,6 +122,8 @@ var optional = []benchmark{
 	{"files-memory", withFiles(copyLargeFile)},
 	{"files-watch", withFiles(watchFiles)},
 	{"busy", func() error { return busy(30 * time.Minute) }},
+	{"waiting", func() error { return onPair(waitingClients) }},
+	{"connections", func() error { return onPair(connections) }},
 	{"ipmi-inside", ipmiInside},
 }
 
@@ -129,6 +136,13 @@ func main() {
 	}
 	if len(os.Args) == 2 && os.Args[1] == directCommand { // started on a node by callDirectly
 		if err := callAgents(); err != nil {
+			fmt.Fprintln(os.Stderr, err)
+			os.Exit(1)
+		}
+		return
+	}
+	if len(os.Args) == 3 && connectionRoles[os.Args[1]] != nil { // started by the connections benchmark
+		if err := connectionRoles[os.Args[1]](os.Args[2]); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)
 		}

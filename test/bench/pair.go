@@ -1,0 +1,72 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"gpcs/internal/sandbox"
+	"gpcs/test/internal/failover"
+	"gpcs/test/testutil/wait"
+)
+
+const witness = "node3"
+
+// onPair runs a benchmark on two nodes that "pcs cluster protect" has given a witness and watchdogs.
+func onPair(run func(c *failover.Cluster) error) (err error) {
+	c, err := failover.Up(sandbox.Options{Name: sandboxes.NewName(), BinDir: "bin", Nodes: 3, Watchdog: true})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, c.Down()) }()
+	c.QnetdNode = witness
+	if err := c.Form(failover.Layout{}); err != nil {
+		return err
+	}
+	if _, err := c.Sh("node1", "pcs cluster protect --yes --witness "+witness+" -u hacluster -p "+sandbox.Password); err != nil {
+		return err
+	}
+	// The delay keeps a node from rejoining during the takeover. The benchmarks boot a node only after that.
+	for _, node := range c.Nodes() {
+		if _, err := c.Sh(node, "sed -i 's/^SBD_DELAY_START=.*/SBD_DELAY_START=no/' /etc/*/sbd"); err != nil {
+			return err
+		}
+	}
+	return run(c)
+}
+
+func peerOf(c *failover.Cluster, node string) string {
+	return c.Nodes()[1-slices.Index(c.Nodes(), node)]
+}
+
+// awaitAddresses calls move, and returns the time at which a node has got each of the addresses.
+func awaitAddresses(c *failover.Cluster, node string, addresses []string, move func() error) (map[string]time.Time, error) {
+	network, err := c.Network(node)
+	if err != nil {
+		return nil, err
+	}
+	defer network.Close()
+	watches := map[string]*failover.Owners{}
+	for _, address := range addresses {
+		if watches[address], err = failover.WatchOwners([]*sandbox.Network{network}, address, failover.SlowPoll); err != nil {
+			return nil, err
+		}
+		defer watches[address].Stop()
+	}
+	if err := move(); err != nil {
+		return nil, err
+	}
+	arrivals := map[string]time.Time{}
+	return arrivals, wait.Poll(waitTimeout, 100*time.Millisecond, func() error {
+		for address, w := range watches {
+			events := w.Events()
+			at := slices.IndexFunc(events, func(e failover.OwnerEvent) bool { return e.Has })
+			if at < 0 {
+				return fmt.Errorf("%s does not have %s", node, address)
+			}
+			arrivals[address] = events[at].At
+		}
+		return nil
+	})
+}
