@@ -60,7 +60,8 @@ func (h *Host) Permit(job, previous, command string) error {
 	return nil
 }
 
-// Revoke deletes the command of a job, if there is one. It does not affect a running update.
+// Revoke deletes the command of a job, if there is one, and the earlier commands that it has replaced. It does not affect
+// a running update.
 func (h *Host) Revoke(job string) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -68,5 +69,5 @@ func (h *Host) Revoke(job string) error {
 	if i < 0 {
 		return nil
 	}
-	return writeJSON(commandsFile(h.root), slices.Delete(all, i, i+1))
+	return writeJSON(commandsFile(h.root), all[i+1:])
 }

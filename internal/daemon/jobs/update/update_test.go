@@ -131,6 +131,15 @@ func TestHost_ResumedJobInheritsCommandUntilRevoked(t *testing.T) {
 	}
 }
 
+func TestHost_RevokeDeletesReplacedCommands(t *testing.T) {
+	h := newTestHost(t)
+	h.must(errors.Join(h.Permit("job", "", "false"), h.Permit("resumed", "job", "true"), h.Permit("next", "", "true")))
+	if h.must(h.Revoke("resumed")); h.IsPermitted("job") || !h.IsPermitted("next") {
+		t.Errorf("the replaced command is kept: %t, and the later one: %t; want only the later one",
+			h.IsPermitted("job"), h.IsPermitted("next"))
+	}
+}
+
 func TestHost_UpdateOutlivesKilledSupervisor(t *testing.T) {
 	h := newTestHost(t)
 	supervisor, release := h.startBlocked("job")
