@@ -125,12 +125,24 @@ func TestVirtualIP_MoveEndsOnlyItsConnections(t *testing.T) {
 		t.Errorf("the connection to the address that has stayed: %v", err)
 	}
 
-	sh(t, c.Cluster, "node1", "pcs resource meta moving end-connections=false")
-	kept := c.connect(c.Client, movingIPv4)
-	sh(t, c.Cluster, "node1", "pcs resource restart moving")
-	if err := roundTrip(kept); err != nil {
-		t.Errorf("after a restart with end-connections=false: %v", err)
+	kept := c.waitingClients("node1", "node2")
+	for _, command := range []string{
+		"pcs resource restart moving",
+		"pcs resource update v4 arp_count=3 --wait=60",
+		"pcs resource meta v4 end-connections=false; pcs resource meta v6 end-connections=false; " +
+			"pcs resource disable moving --wait=60; pcs resource enable moving --wait=60",
+	} {
+		sh(t, c.Cluster, "node1", command)
+		for _, conn := range kept {
+			if err := roundTrip(conn); err != nil {
+				t.Fatalf("after %q: %v", command, err)
+			}
+		}
 	}
+
+	sh(t, c.Cluster, "node1", "pcs resource meta v4 end-connections=; pcs resource meta v6 end-connections=")
+	sh(t, c.Cluster, "node1", "pcs resource update v4 ip=192.168.1.102 --wait=60; pcs resource delete v6")
+	c.wantErrors(kept)
 }
 
 // The firewalls drop what connection tracking takes for invalid, as ufw and firewalld do.
@@ -149,13 +161,35 @@ func TestVirtualIP_TakeoverEndsConnectionsOfLostNode(t *testing.T) {
 	c.wantErrors(waiting)
 }
 
-// The old node's resets cannot leave it.
-func TestVirtualIP_TakeoverEndsConnectionsAfterLostResets(t *testing.T) {
+// The old node's resets cannot leave it. That is also so for a client that connects just before the removal.
+func TestVirtualIP_NextStartEndsConnectionsAfterLostResets(t *testing.T) {
 	slowTier(t)
 	c := newEchoCluster(t)
-	sh(t, c.Cluster, "node1", `nft 'add table inet guard; add chain inet guard out { type filter hook output priority 0; }
-		add rule inet guard out tcp sport 7000 tcp flags rst drop'`)
+	const dropResets = `nft 'add table inet guard; add chain inet guard out { type filter hook output priority 0; }
+		add rule inet guard out tcp sport 7000 tcp flags & rst == rst drop'`
 	waiting := c.waitingClients()
-	sh(t, c.Cluster, "node1", "pcs resource ban moving node1 --wait=60")
+	sh(t, c.Cluster, "node1", dropResets+"; pcs resource disable moving --wait=60; nft delete table inet guard")
+	sh(t, c.Cluster, "node1", "pcs resource enable moving --wait=60")
+	c.wantErrors(waiting)
+
+	waiting = c.waitingClients()
+	sh(t, c.Cluster, "node1", dropResets+"; pcs resource ban moving node1 --wait=60")
+	c.wantErrors(waiting)
+}
+
+// A database waits for its primary in this way if the standby lacks commits.
+func TestVirtualIP_RebootedHolderEndsItsOldConnections(t *testing.T) {
+	slowTier(t)
+	c := newEchoCluster(t)
+	sh(t, c.Cluster, "node1", "pcs resource ban moving node2 --wait=60")
+	waiting := c.waitingClients("node2")
+	time.Sleep(sharingTime)
+	if _, err := c.Kill("node1"); err != nil {
+		t.Fatal(err)
+	}
+	if err := c.Boot("node1"); err != nil {
+		t.Fatal(err)
+	}
+	sh(t, c.Cluster, "node1", "ip address add fd00::10/64 dev eth0 nodad && pcs resource cleanup")
 	c.wantErrors(waiting)
 }

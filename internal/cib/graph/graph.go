@@ -87,6 +87,10 @@ type Resource struct {
 	Type     string // "IPaddr2"
 }
 
+// ReturningAddress is an attribute that the DC adds to the stop of a virtual IP whose resource is expected to start on the
+// same node again. Its value is the parameter ip of that start. The stop keeps the connections of that address.
+const ReturningAddress = "CRM_meta_gpcs_returning_address"
+
 // Value returns the value of a named attribute, or "".
 func Value(attrs []value.Attr, name string) string {
 	for _, a := range attrs {

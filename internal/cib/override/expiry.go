@@ -22,6 +22,8 @@ type Expiry struct {
 	Seconds int64 `json:"seconds,omitempty"`
 	Step    Step  `json:"step,omitempty"`
 	Owner   Owner `json:"owner,omitzero"`
+	// IsRestart applies to a Claim; see MarkRestart.
+	IsRestart bool `json:"restart,omitempty"`
 }
 
 // RequestExpiry attaches an expiry to an edit of d. The client that submits the edit sends it as an operation. A later

@@ -37,6 +37,8 @@ type Record struct {
 	// Owner is set instead of Duration and Until; see IsOwned. IsAbandoned is true once its node has reported its exit.
 	Owner       Owner
 	IsAbandoned bool
+	// IsRestart is true if the owner is to start the resources again that the override stops.
+	IsRestart bool
 	// Hold, if not empty, describes a condition that must be met before the override can end. Only Current sets it.
 	Hold string
 	// settings holds the values that the override has changed.
@@ -115,7 +117,7 @@ func readRecord(e *cib.Element) Record {
 		OverrideTarget: OverrideTarget{Kind: cib.Value(e, "kind"), Target: cib.Value(e, "target"), Node: cib.Value(e, "on")},
 		User:           cib.Value(e, "user"), Reason: cib.Value(e, "reason"), Change: number("change"),
 		Duration: value.Seconds(max(0, number("for"))), Until: time.Unix(number("until"), 0),
-		Owner: readOwner(e), IsAbandoned: value.True(cib.Value(e, "abandoned")),
+		Owner: readOwner(e), IsAbandoned: value.True(cib.Value(e, "abandoned")), IsRestart: value.True(cib.Value(e, "restart")),
 	}
 	for _, s := range e.SelectElements("setting") {
 		r.settings = append(r.settings, setting{element: cib.Value(s, "element"), after: cib.Value(s, "after"),

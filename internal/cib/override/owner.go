@@ -41,6 +41,15 @@ func WithOwner(ops []cib.Op, owner func() Owner) ([]cib.Op, error) {
 	return others, err
 }
 
+// MarkRestart notes that the Claim in an edit of d is that of a restart. It does nothing to an edit without a Claim.
+func MarkRestart(d *cib.Document) {
+	for _, x := range RequestedExpiries(d) {
+		if x.IsRestart = true; x.Step == Claim {
+			RequestExpiry(d, x)
+		}
+	}
+}
+
 // IsOwned reports whether the override ends with a command, instead of at a deadline.
 func (r Record) IsOwned() bool { return r.Owner != Owner{} }
 
@@ -48,7 +57,8 @@ func (r Record) IsOwned() bool { return r.Owner != Owner{} }
 // configurations around the request.
 func applyStep(records []Record, x Expiry, request txn.Request, before, after *configuration) (next, changed []Record) {
 	if x.Step == Claim && x.Owner.Node != "" {
-		changed = claimed(Record{Owner: x.Owner, User: xmlText(request.User), Reason: xmlText(request.Reason)}, before, after)
+		record := Record{Owner: x.Owner, IsRestart: x.IsRestart, User: xmlText(request.User), Reason: xmlText(request.Reason)}
+		changed = claimed(record, before, after)
 		return append(records, changed...), changed
 	}
 	for _, r := range records {
@@ -113,5 +123,8 @@ func (r Record) writeOwner(e *cib.Element) {
 	e.CreateAttr("owner-start-time", r.Owner.StartTime)
 	if r.IsAbandoned {
 		e.CreateAttr("abandoned", "true")
+	}
+	if r.IsRestart {
+		e.CreateAttr("restart", "true")
 	}
 }

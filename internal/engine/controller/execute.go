@@ -216,7 +216,8 @@ func (c *Controller) pseudoActionChanges(now time.Time, a *graph.Action) (ops []
 
 // execute emits the effect that sends an action to its node.
 func (c *Controller) execute(tr *transition.Transition, a *graph.Action) {
-	c.out = append(c.out, Execute{Node: c.view.executingNode(a).ID, View: c.view.Number, Key: tr.Key(a), Act: a})
+	act := c.withReturningAddress(tr, a)
+	c.out = append(c.out, Execute{Node: c.view.executingNode(a).ID, View: c.view.Number, Key: tr.Key(a), Act: act})
 }
 
 // abortWithCause is like abortTransition, but also records the text as a Cause. It is for changes that have no history

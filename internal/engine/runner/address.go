@@ -117,7 +117,7 @@ func (a *addresses) run(ctx context.Context, req Request, cfg builtin.Address, p
 	h := a.entry(req.Rsc.ID)
 	switch req.Action {
 	case ophistory.Stop:
-		return a.stop(ctx, h, cfg)
+		return a.stop(ctx, req, h, cfg)
 	case "meta-data":
 		return ophistory.Outcome{Stdout: builtin.IPaddr2Metadata}
 	case ophistory.Start, ophistory.Monitor, "status", "validate-all":
@@ -301,8 +301,8 @@ func (a *addresses) remove(cfg builtin.Address) error {
 	return nil
 }
 
-func (a *addresses) stop(ctx context.Context, h *virtualIP, cfg builtin.Address) ophistory.Outcome {
-	removed := a.endConnections(ctx, h)
+func (a *addresses) stop(ctx context.Context, req Request, h *virtualIP, cfg builtin.Address) ophistory.Outcome {
+	removed := a.endConnections(ctx, req, h)
 	h.mu.Lock()
 	err := a.removeLocked(h, cfg)
 	a.unlock(h)

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 
 	"gpcs/internal/agent/builtin"
+	"gpcs/internal/cib/graph"
 )
 
 // ConnectionEnder ends the TCP connections of the built-in virtual IPs. The runner holds no lock during its calls, so it
@@ -12,9 +13,18 @@ import (
 type ConnectionEnder interface {
 	// Started is called after an address has been added and announced. It must not block.
 	Started(rsc string, address netip.Addr)
-	// Stopping is called before a stop removes an address. isUsable is false if the address or its interface has failed.
-	// The runner calls the result after the removal.
-	Stopping(ctx context.Context, rsc string, address netip.Addr, isUsable bool) (removed func())
+	// Stopping is called before a stop removes an address. The runner calls the result after the removal.
+	Stopping(ctx context.Context, stop AddressStop) (removed func())
+}
+
+// AddressStop describes the stop of a virtual IP.
+type AddressStop struct {
+	Resource string
+	Address  netip.Addr
+	// IsUsable is false if the address or its interface has failed.
+	IsUsable bool
+	// IsRestart is true if the address is expected to start on this node again.
+	IsRestart bool
 }
 
 // SetConnectionEnder must be called before the first action.
@@ -42,7 +52,7 @@ func (a *addresses) ownsConnections(h *virtualIP, cfg builtin.Address) bool {
 }
 
 // endConnections prepares the removal of an address, and returns the function to call after it.
-func (a *addresses) endConnections(ctx context.Context, h *virtualIP) (removed func()) {
+func (a *addresses) endConnections(ctx context.Context, req Request, h *virtualIP) (removed func()) {
 	h.mu.Lock()
 	cfg, ownsConnections, isUsable := h.cfg, a.ownsConnections(h, h.cfg), h.started && h.faultSince.IsZero()
 	h.started = false
@@ -50,7 +60,8 @@ func (a *addresses) endConnections(ctx context.Context, h *virtualIP) (removed f
 	if !ownsConnections || a.hasSeveralCopies(cfg) {
 		return func() {}
 	}
-	return a.connections.Stopping(ctx, h.rsc, cfg.IP, isUsable)
+	returning, _ := netip.ParseAddr(graph.Value(req.Attrs, graph.ReturningAddress)) // most stops have none
+	return a.connections.Stopping(ctx, AddressStop{Resource: h.rsc, Address: cfg.IP, IsUsable: isUsable, IsRestart: returning == cfg.IP})
 }
 
 // hasSeveralCopies reports whether several interfaces have the address, so that its connections can outlast a stop.

@@ -15,6 +15,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cluster"
+	"gpcs/internal/engine/runner"
 	"gpcs/internal/engine/virtualip/tcp"
 	"gpcs/internal/engine/virtualip/tcplist"
 )
@@ -59,24 +60,18 @@ type ConnectionOptions struct {
 // Connections implements runner.ConnectionEnder.
 type Connections struct {
 	opts ConnectionOptions
-	// events passes starts and stops to Run, in their order.
-	events *queue.Queue[addressEvent]
+	// steps passes work to Run, which owns the sharer. The messages about an address are thus sent in order.
+	steps *queue.Queue[func(context.Context, *sharer)]
+	// background has the tickles and the resets that are running.
+	background sync.WaitGroup
 
 	mu       sync.Mutex
 	received tcplist.Store // guarded by mu
 }
 
-// addressEvent is the start or the stop of an address on this node.
-type addressEvent struct {
-	address netip.Addr
-	isStart bool
-	// ended has the sockets that a stop has reset, and remaining has those that it has found after the removal.
-	ended, remaining []tcp.Socket
-}
-
 // NewConnections returns a Connections whose Run must be called.
 func NewConnections(opts ConnectionOptions) *Connections {
-	return &Connections{opts: opts, events: queue.New[addressEvent]()}
+	return &Connections{opts: opts, steps: queue.New[func(context.Context, *sharer)]()}
 }
 
 func (c *Connections) isEnabled(rsc string) bool {
@@ -85,37 +80,71 @@ func (c *Connections) isEnabled(rsc string) bool {
 
 // Started implements runner.ConnectionEnder.
 func (c *Connections) Started(rsc string, address netip.Addr) {
-	if c.isEnabled(rsc) {
-		c.events.Put(addressEvent{address: address, isStart: true})
+	if !c.isEnabled(rsc) {
+		return
+	}
+	c.mu.Lock()
+	hasList := c.received.Has(address)
+	c.mu.Unlock()
+	c.steps.Put(func(ctx context.Context, s *sharer) {
+		s.forget(address)
+		if !hasList { // this node may have been down, or may itself be the previous holder after a reboot
+			s.sendToAll(ctx, tcplist.Update{Address: address, Requests: true})
+		}
+		c.background.Go(func() { c.tickleInherited(ctx, address) })
+	})
+}
+
+// Stopping implements runner.ConnectionEnder. A restart keeps the connections. If the address then starts on another node
+// instead, that node ends them.
+func (c *Connections) Stopping(ctx context.Context, stop runner.AddressStop) (removed func()) {
+	if !c.isEnabled(stop.Resource) {
+		return func() {}
+	}
+	var ended []tcp.Socket
+	if !stop.IsRestart {
+		ended = c.resetClients(ctx, stop)
+	}
+	return func() {
+		remaining, _, _ := tcp.List(stop.Address) // clients have connected until the removal
+		// A reset is lost if the interface has failed, so the next holder also gets the connections that had one.
+		last := tcplist.Set{}
+		for _, socket := range slices.Concat(ended, remaining) {
+			last.Add(socket.Connection())
+		}
+		c.mu.Lock()
+		c.received.Apply(tcplist.Snapshot(stop.Address, last)) // the next holder may be this node
+		c.mu.Unlock()
+		c.steps.Put(func(ctx context.Context, s *sharer) {
+			s.handOver(ctx, stop.Address, last)
+			if !stop.IsRestart { // this only frees the server's resources
+				c.background.Go(func() { _ = tcp.Reset(ctx, remaining) })
+			}
+		})
 	}
 }
 
-// Stopping implements runner.ConnectionEnder. No error fails the stop, because the node would be fenced for that.
-func (c *Connections) Stopping(ctx context.Context, rsc string, address netip.Addr, isUsable bool) (removed func()) {
-	if !c.isEnabled(rsc) {
-		return func() {}
-	}
-	if isUsable {
+// resetClients waits briefly for running requests, resets the sockets of an address, and returns them. No error fails the
+// stop, because the node would be fenced for that.
+func (c *Connections) resetClients(ctx context.Context, stop runner.AddressStop) []tcp.Socket {
+	if stop.IsUsable {
 		waitCtx, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
-		_ = tcp.AwaitRequests(waitCtx, address) // List then fails too
+		_ = tcp.AwaitRequests(waitCtx, stop.Address) // List then fails too
 	}
 	ctx, cancel := context.WithTimeout(ctx, resetTimeout)
 	defer cancel()
-	ended, _, err := tcp.List(address)
+	sockets, _, err := tcp.List(stop.Address)
 	if err == nil {
-		err = tcp.Reset(ctx, ended)
+		err = tcp.Reset(ctx, sockets)
 	}
 	if err != nil {
-		c.opts.Log.Warn("failed to end the connections of a virtual IP; clients may keep waiting", "rsc", rsc, "err", err)
+		c.opts.Log.Warn("failed to end the connections of a virtual IP; clients may keep waiting", "rsc", stop.Resource, "err", err)
 	}
-	return func() {
-		remaining, _, _ := tcp.List(address) // clients have connected until the removal
-		c.events.Put(addressEvent{address: address, ended: ended, remaining: remaining})
-	}
+	return sockets
 }
 
-// HandleMessage stores a list from another node.
+// HandleMessage stores a list from another node, or responds to its request for one.
 func (c *Connections) HandleMessage(from uint32, payload []byte) {
 	update, err := tcplist.Decode(payload)
 	if err != nil {
@@ -124,13 +153,17 @@ func (c *Connections) HandleMessage(from uint32, payload []byte) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.received.Apply(update)
+	if !update.Requests {
+		c.received.Apply(update)
+		return
+	}
+	reply := tcplist.Update{Address: update.Address, Added: slices.Collect(maps.Keys(c.received.Take(update.Address)))}
+	c.steps.Put(func(ctx context.Context, s *sharer) { s.send(ctx, from, reply.Messages()) })
 }
 
 // Run shares the connections of this node's addresses, and ends those of their previous holders, until ctx ends.
 func (c *Connections) Run(ctx context.Context) error {
-	var background sync.WaitGroup
-	defer background.Wait()
+	defer c.background.Wait()
 	s := newSharer(c.opts)
 	for {
 		interval := s.shareChanges(ctx)
@@ -138,17 +171,10 @@ func (c *Connections) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-time.After(c.opts.Cluster.UntilBeat(interval)):
-		case <-c.events.Ready():
+		case <-c.steps.Ready():
 		}
-		for _, e := range c.events.Take() {
-			if e.isStart {
-				s.forget(e.address)
-				background.Go(func() { c.tickleInherited(ctx, e.address) })
-				continue
-			}
-			// A reset is lost if the interface has failed, so the next holder also gets the connections that had one.
-			s.handOver(ctx, e.address, slices.Concat(e.ended, e.remaining))
-			background.Go(func() { _ = tcp.Reset(ctx, e.remaining) }) // this only frees the server's resources
+		for _, step := range c.steps.Take() {
+			step(ctx, s)
 		}
 	}
 }
@@ -165,7 +191,7 @@ func (c *Connections) tickleInherited(ctx context.Context, address netip.Addr) {
 		more := c.received.Take(address)
 		c.mu.Unlock()
 		if len(inherited) == 0 && len(more) > 0 {
-			c.opts.Log.Info("ending the connections that a virtual IP had on another node", "address", address.String(),
+			c.opts.Log.Info("checking for clients that wait on old connections of a virtual IP", "address", address.String(),
 				"connections", len(more))
 		}
 		if maps.Copy(inherited, more); len(inherited) == 0 {

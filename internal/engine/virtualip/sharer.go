@@ -39,6 +39,8 @@ type sharer struct {
 	// informed has the members that have got every message. Any other member needs whole lists.
 	informed map[recipient]bool
 
+	// served has the virtual IPs of the previous scan, by resource.
+	served map[string]netip.Addr
 	// enabled caches the meta attribute of each resource in doc.
 	enabled map[string]bool
 	doc     *cib.Document
@@ -68,21 +70,24 @@ func recipientsIn(s cluster.State) (list []recipient) {
 	return list
 }
 
-// addresses returns the virtual IPs whose connections are shared.
+// addresses returns the virtual IPs whose connections are shared. It skips a new one once, because the first list replaces
+// the previous holder's, which Connections.Started may be about to request.
 func (s *sharer) addresses() (list []netip.Addr) {
 	if doc := s.opts.Cluster.Document(); doc != s.doc {
 		s.doc = doc
 		s.enabled = map[string]bool{}
 	}
 	var reader *option.Reader
-	for rsc, address := range s.opts.Served() {
+	before := s.served
+	s.served = s.opts.Served()
+	for rsc, address := range s.served {
 		if _, isKnown := s.enabled[rsc]; !isKnown {
 			if reader == nil {
 				reader = option.NewReader(s.doc)
 			}
 			s.enabled[rsc] = reader.EndsConnections(rsc, time.Now().Unix())
 		}
-		if s.enabled[rsc] {
+		if s.enabled[rsc] && before[rsc] == address {
 			list = append(list, address)
 		}
 	}
@@ -114,9 +119,9 @@ func (s *sharer) shareChanges(ctx context.Context) (interval time.Duration) {
 	informed := map[recipient]bool{}
 	for _, r := range recipients {
 		if s.informed[r] {
-			informed[r] = s.send(ctx, r, changes)
+			informed[r] = s.send(ctx, r.id, changes)
 		} else {
-			informed[r] = s.send(ctx, r, snapshots(lists))
+			informed[r] = s.send(ctx, r.id, snapshots(lists))
 		}
 	}
 	s.shared, s.informed = lists, informed
@@ -161,23 +166,23 @@ func (s *sharer) report(problem string, args ...any) {
 func (s *sharer) forget(address netip.Addr) { delete(s.shared, address) }
 
 // handOver adds the last connections of a stopped address to its list.
-func (s *sharer) handOver(ctx context.Context, address netip.Addr, sockets []tcp.Socket) {
-	last := tcplist.Set{}
-	for _, socket := range sockets {
-		last.Add(socket.Connection())
-	}
-	messages := tcplist.Update{Address: address, Added: last.Without(s.shared[address])}.Messages()
+func (s *sharer) handOver(ctx context.Context, address netip.Addr, last tcplist.Set) {
+	s.sendToAll(ctx, tcplist.Update{Address: address, Added: last.Without(s.shared[address])})
 	s.forget(address)
+}
+
+func (s *sharer) sendToAll(ctx context.Context, u tcplist.Update) {
+	messages := u.Messages()
 	for _, r := range recipientsIn(s.opts.Cluster.CachedState()) {
-		s.send(ctx, r, messages)
+		s.send(ctx, r.id, messages)
 	}
 }
 
 // send sends messages at a limited rate, and reports whether it has sent all of them.
-func (s *sharer) send(ctx context.Context, to recipient, messages [][]byte) bool {
+func (s *sharer) send(ctx context.Context, to uint32, messages [][]byte) bool {
 	for _, message := range messages {
-		isSilent := time.Since(s.opts.Cluster.LastAcknowledged(to.id)) > maxPeerSilence
-		if isSilent || s.opts.Cluster.Send(ctx, to.id, KindConnections, message) != nil {
+		isSilent := time.Since(s.opts.Cluster.LastAcknowledged(to)) > maxPeerSilence
+		if isSilent || s.opts.Cluster.Send(ctx, to, KindConnections, message) != nil {
 			return false
 		}
 		ctxtime.Sleep(ctx, time.Duration(len(message))*time.Second/sendBytesPerSecond)

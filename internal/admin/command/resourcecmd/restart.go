@@ -19,6 +19,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/override"
 )
 
 // RestartResource stops a resource and starts it again. It restores the configuration even if the stop times out.
@@ -78,7 +79,11 @@ func (r RestartResource) Run(ctx context.Context, env command.Env) error {
 	isStopped := func(now *command.Snapshot) bool {
 		return len(now.Active(r.ID).On(r.Node)) == 0 && r.isSettled(affected, now) && !awaitsProbe(affected, now)
 	}
-	err = env.Temporarily(ctx, command.Quietly(stop), command.Quietly(start), func() { stopped, stopErr = r.await(ctx, env, isStopped) })
+	interrupt := func(doc *cib.Document) report.List {
+		override.MarkRestart(doc)
+		return stop(doc)
+	}
+	err = env.Temporarily(ctx, command.Quietly(interrupt), command.Quietly(start), func() { stopped, stopErr = r.await(ctx, env, isStopped) })
 	if err := cmp.Or(err, stopErr); err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ const (
 	kindRemove  = 1
 	kindAdd     = 2
 	kindReplace = 3
+	kindRequest = 4
 
 	// messageConnections limits a message to 20 KiB, so that it delays no other message noticeably.
 	messageConnections = 1024
@@ -21,6 +22,9 @@ const (
 
 // Messages returns the messages that carry the update, in order. An update without an effect has none.
 func (u Update) Messages() (messages [][]byte) {
+	if u.Requests {
+		messages = append(messages, encode(kindRequest, u.Address, nil))
+	}
 	for part := range slices.Chunk(u.Removed, messageConnections) { // first, to make room
 		messages = append(messages, encode(kindRemove, u.Address, part))
 	}
@@ -55,7 +59,7 @@ func Decode(message []byte) (u Update, err error) {
 	kind, length, body := message[0], int(message[1]), message[headerLength:]
 	address, isAddress := netip.AddrFromSlice(body[:length])
 	entries := body[length:]
-	if !isAddress || kind < kindRemove || kind > kindReplace || len(entries)%(portsLength+length) != 0 {
+	if !isAddress || kind < kindRemove || kind > kindRequest || len(entries)%(portsLength+length) != 0 {
 		return Update{}, errMalformed
 	}
 	var list []Connection
@@ -67,5 +71,5 @@ func Decode(message []byte) (u Update, err error) {
 	if kind == kindRemove {
 		return Update{Address: address, Removed: list}, nil
 	}
-	return Update{Address: address, Replaces: kind == kindReplace, Added: list}, nil
+	return Update{Address: address, Requests: kind == kindRequest, Replaces: kind == kindReplace, Added: list}, nil
 }

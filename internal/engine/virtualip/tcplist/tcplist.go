@@ -52,6 +52,8 @@ func (s Set) Without(other Set) (list []Connection) {
 // Update changes the list of one address.
 type Update struct {
 	Address netip.Addr
+	// Requests is true if the sender has got the address, and the receiver must send its list of that address.
+	Requests bool
 	// Replaces is true if the receiver must first discard its list of the address.
 	Replaces       bool
 	Added, Removed []Connection
@@ -97,6 +99,9 @@ func (s *Store) Apply(u Update) {
 	s.lists[u.Address] = list
 	s.size += len(list)
 }
+
+// Has reports whether the store has connections of an address.
+func (s *Store) Has(address netip.Addr) bool { return len(s.lists[address]) > 0 }
 
 // Take removes and returns the list of an address, or nil.
 func (s *Store) Take(address netip.Addr) Set {
