@@ -47,7 +47,7 @@ func (s *Snapshot) awaitUpdate(job *rebootjob.Job, n *rebootjob.Node) (*Step, st
 
 // FinishUpdate returns the step that records the result of the update on a node, or nil if no such step is due. failure
 // is nil if the update has succeeded. Its text is stored in the CIB, so it must contain neither the command nor its
-// output. A job that was halted meanwhile stays halted.
+// output. A job that was halted or aborted meanwhile stays so.
 func FinishUpdate(c Cluster, name string, failure error) *Step {
 	job := rebootjob.Read(c.Doc)
 	n := job.Updating()
@@ -64,7 +64,7 @@ func FinishUpdate(c Cluster, name string, failure error) *Step {
 	switch {
 	case job.State == rebootjob.Halted:
 		job.Error += ". The " + result
-	case failure != nil:
+	case job.State == rebootjob.Running && failure != nil:
 		return halt(c, job, "the "+result)
 	}
 	return c.step(job, nil, "the %s", result)

@@ -203,6 +203,15 @@ func TestControl_AbortKeepsStandbyOnlyDuringUpdate(t *testing.T) {
 	}
 }
 
+func TestFinishUpdate_RecordsResultAfterAbort(t *testing.T) {
+	w := newUpdatingWorld(t)
+	w.must(w.control(api.RebootRequest{Do: api.RebootAbort}))
+	w.finishUpdate("n1", errExit)
+	if got := rebootjob.Read(w.Doc).Nodes[0].Update; got != rebootjob.UpdateFailed || w.summary() != "n1(standby) n2 n3 aborted" {
+		t.Errorf("the update is %q, and the job is %q; want the failure in an aborted job", got, w.summary())
+	}
+}
+
 func TestControl_RefusesUpdate(t *testing.T) {
 	w := newWorld(t, 3)
 	w.State.View.Level = UpdateLevel

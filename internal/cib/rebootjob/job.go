@@ -116,9 +116,9 @@ func (j *Job) IncompleteUpdate() *Node {
 	return nil
 }
 
-// Updating returns the node whose result an unfinished job is waiting for, or nil. j may be nil.
+// Updating returns the node whose update has no result yet, or nil. An update outlasts an abort. j may be nil.
 func (j *Job) Updating() *Node {
-	if n := j.IncompleteUpdate(); n != nil && n.Update == UpdateRunning && j.Unfinished() {
+	if n := j.IncompleteUpdate(); n != nil && n.Update == UpdateRunning {
 		return n
 	}
 	return nil

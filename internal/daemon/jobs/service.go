@@ -88,7 +88,7 @@ func (s *Service) Run(ctx context.Context) error {
 		switch job := rebootjob.Read(doc); {
 		case drilling:
 			s.advanceDrill(ctx)
-		case job != nil && job.State == rebootjob.Running, job.Updating() != nil:
+		case job != nil && job.State == rebootjob.Running, s.awaitsUpdate(job):
 			s.advanceReboot(ctx)
 		case reboot.HoldsStandby(job):
 			s.advanceReboot(ctx)

@@ -10,6 +10,13 @@ import (
 	"gpcs/internal/cib/rebootjob"
 )
 
+// awaitsUpdate reports whether this node has a part in an update that has no result yet. After an abort, only the updating
+// node has. job may be nil.
+func (s *Service) awaitsUpdate(job *rebootjob.Job) bool {
+	n := job.Updating()
+	return n != nil && (job.Unfinished() || n.Name == s.opts.NodeName)
+}
+
 // advanceUpdate performs this node's part of the "updating" phase. It starts the update, or returns the step that
 // records its result. job is the job in c, and n is this node's entry.
 func (s *Service) advanceUpdate(ctx context.Context, c reboot.Cluster, job *rebootjob.Job, n *rebootjob.Node,

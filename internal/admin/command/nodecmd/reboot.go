@@ -73,7 +73,8 @@ func warnAboutUpdate(env command.Env, p reboot.NodePlan) {
 	case p.KeepsStandby:
 		env.Report(report.NewWarning("ROLLING_REBOOT_UPDATE_RUNS",
 			fmt.Sprintf("The update on %s may still be running, so "+
-				"the node stays in standby. After the update has ended, run 'pcs node unstandby %[1]s'", p.Node)))
+				"the node stays in standby. Once 'pcs cluster reboot --status' shows its result, run 'pcs node unstandby %[1]s'",
+				p.Node)))
 	}
 }
 
