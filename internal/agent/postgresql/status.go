@@ -80,6 +80,8 @@ type Status struct {
 	WitnessReason string
 	// PgBouncerProblem says which PgBouncers this node could not pause or resume, and why.
 	PgBouncerProblem string
+	// Unresumed lists the PgBouncers that this node has failed to resume, and that no other node has resumed.
+	Unresumed string
 	// Note says why the instance waits or is stuck. On a primary, it names a setting that endangers commits.
 	Note string
 	// IsAdvice is true if the note concerns a setting, and not a step that has failed.
@@ -153,6 +155,7 @@ func (s *Status) fields() []field {
 		{"witness", (*string)(&s.Witness)},
 		{"witness-reason", &s.WitnessReason},
 		{"pgbouncer", &s.PgBouncerProblem},
+		{"unresumed", &s.Unresumed},
 		{"sealed", &s.Sealed},
 		{"sealed-at", &s.SealedAt},
 		{"data", (*string)(&s.Data.Kind)},

@@ -18,7 +18,13 @@ func (r *reader) checkPgBouncers() {
 	}
 	id := r.db.ID
 	for _, i := range r.db.Instances {
-		if problem := r.cluster.Node(i.Node).Status.PgBouncerProblem; problem != "" {
+		status := r.cluster.Node(i.Node).Status
+		if status.Unresumed != "" {
+			r.report(Problem{Kind: PgBouncerUnusable, Node: i.Node,
+				Summary: fmt.Sprintf("PgBouncer may still be paused, so the clients of %s may be waiting", id),
+				Detail:  fmt.Sprintf("%s has failed to resume %s, and keeps trying", i.Node, printable.Line(status.Unresumed)),
+				Steps:   []string{"run RESUME on PgBouncer's admin console, and check that the nodes can connect to its port"}})
+		} else if problem := status.PgBouncerProblem; problem != "" {
 			r.report(Problem{Kind: PgBouncerUnusable, Node: i.Node,
 				Summary: fmt.Sprintf("%s cannot pause or resume PgBouncer from %s", id, i.Node),
 				Detail:  printable.Line(problem),

@@ -48,3 +48,17 @@ func TestRead_PgBouncerProblems(t *testing.T) {
 		}
 	}
 }
+
+func TestRead_NamesUnresumedPgBouncer(t *testing.T) {
+	cluster := replicationtest.Healthy()
+	cluster.Params = append(cluster.Params, "pgbouncer=app")
+	cluster.Nodes[1].Status.Unresumed = "app:6432"
+	m, err := model.Unpack(cluster.CIB(), 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	problems := Read(m)[0].Problems
+	if len(problems) != 1 || !strings.Contains(problems[0].Text(), "n2 has failed to resume app:6432") {
+		t.Errorf("the problems are %+v, want only the pause", problems)
+	}
+}

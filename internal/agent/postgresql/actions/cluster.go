@@ -148,6 +148,7 @@ func (i *instance) publish(ctx context.Context, v *view, s postgresql.Status) er
 	s.Password = i.passwords.Fingerprint
 	s.HasRolePassword = i.hasRolePassword()
 	s.PgBouncerProblem = i.lastPgBouncerCheck().Problem
+	s.Unresumed = strings.Join(i.unresumedPgBouncers(), ",")
 
 	before := v.me.Status
 	v.me.Status = s // without a status, this instance would count as one that may have a later record

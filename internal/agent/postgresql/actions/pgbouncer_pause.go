@@ -24,6 +24,9 @@ var resumeProcess = background{"resume-pgbouncer", "pgbouncer-resume"}
 // pauseFile has this node's copy of the latest postgresql.Pause. It outlives a reboot.
 const pauseFile = "pgbouncer-pause.json"
 
+// unresumedFile has the part of a postgresql.Pause that this node's last RESUME has left.
+const unresumedFile = "pgbouncer-unresumed"
+
 // pgBouncerLoginTime limits the login to a PgBouncer and its checks, and thus the delay of a demotion if it hangs.
 const pgBouncerLoginTime = time.Second
 
@@ -248,12 +251,26 @@ func (i *instance) resumePgBouncers(ctx context.Context, pause postgresql.Pause)
 	}
 	left := pause.Only(failed)
 	i.keepPause(left)
+	_ = i.runDir.store(unresumedFile, left) // only the status depends on it
 	// This node's attribute may have announced a later pause meanwhile.
 	if len(failed) < len(pause.Pending) && i.storedPause().SinceMS <= left.SinceMS {
 		if err := i.publishPause(ctx, left, i.node()); err != nil {
 			i.logf("%v", err) // the other nodes then repeat the RESUME
 		}
 	}
+}
+
+// unresumedPgBouncers returns the addresses of the latest pause whose RESUME has failed.
+func (i *instance) unresumedPgBouncers() []string {
+	if len(i.params.PgBouncers) == 0 {
+		return nil
+	}
+	var left postgresql.Pause
+	i.runDir.load(unresumedFile, &left)
+	if latest := left.Merge(i.storedPause()); latest.SinceMS == left.SinceMS {
+		return latest.Only(i.params.PgBouncers).Pending
+	}
+	return nil
 }
 
 // readModelWithin is like readModel, with a shorter timeout.
