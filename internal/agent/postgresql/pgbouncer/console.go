@@ -39,6 +39,8 @@ type Console struct {
 	frontend *pgproto3.Frontend
 	// isBusy is true while a command has no response.
 	isBusy bool
+	// maxLoginWait is how long Pause waits for a moment in which PgBouncer is not opening a server connection.
+	maxLoginWait time.Duration
 }
 
 // Open logs in to the PgBouncer at an address of the form HOST:PORT. It uses TLS if PgBouncer offers it.
@@ -61,7 +63,7 @@ func Open(ctx context.Context, address, password string) (*Console, error) {
 	if err != nil {
 		return nil, errors.Join(err, conn.Close(ctx))
 	}
-	return &Console{conn: hijacked.Conn, frontend: hijacked.Frontend}, nil
+	return &Console{conn: hijacked.Conn, frontend: hijacked.Frontend, maxLoginWait: 300 * time.Millisecond}, nil
 }
 
 var errSeveralHosts = errors.New("its name has several addresses, so RESUME could reach another host than PAUSE. " +
@@ -127,8 +129,11 @@ func isRefused(err error, text string) bool {
 	return ok && strings.Contains(string(refusal), text)
 }
 
-// run executes a command. It returns the second column of each row under the first.
-func (c *Console) run(ctx context.Context, command string) (values map[string]string, err error) {
+// row has the values of one row of a result, by the names of their columns.
+type row map[string]string
+
+// run executes a command, and returns its result.
+func (c *Console) run(ctx context.Context, command string) (rows []row, err error) {
 	if ctx.Err() != nil {
 		return nil, ErrTimeout
 	}
@@ -138,7 +143,7 @@ func (c *Console) run(ctx context.Context, command string) (values map[string]st
 	if err := c.frontend.Flush(); err != nil {
 		return nil, rootCause(ctx, err)
 	}
-	values = map[string]string{}
+	var columns []string
 	var refusal error
 	for {
 		message, err := c.frontend.Receive()
@@ -146,15 +151,21 @@ func (c *Console) run(ctx context.Context, command string) (values map[string]st
 			return nil, rootCause(ctx, err)
 		}
 		switch m := message.(type) {
-		case *pgproto3.DataRow:
-			if len(m.Values) >= 2 {
-				values[string(m.Values[0])] = string(m.Values[1])
+		case *pgproto3.RowDescription:
+			for _, field := range m.Fields {
+				columns = append(columns, string(field.Name))
 			}
+		case *pgproto3.DataRow:
+			r := row{}
+			for at := range min(len(columns), len(m.Values)) {
+				r[columns[at]] = string(m.Values[at])
+			}
+			rows = append(rows, r)
 		case *pgproto3.ErrorResponse:
 			refusal = commandError(m.Message)
 		case *pgproto3.ReadyForQuery:
 			c.isBusy = false
-			return values, refusal
+			return rows, refusal
 		}
 	}
 }
@@ -165,7 +176,11 @@ func (c *Console) CheckSetup(ctx context.Context, virtualIPs []netip.Addr) error
 	if slices.Contains(virtualIPs, c.conn.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap()) {
 		return errors.New("it is a virtual IP, so RESUME could reach another host than PAUSE. List each host instead")
 	}
-	settings, err := c.run(ctx, "SHOW CONFIG")
+	rows, err := c.run(ctx, "SHOW CONFIG")
+	settings := map[string]string{}
+	for _, r := range rows {
+		settings[r["key"]] = r["value"]
+	}
 	isSeparator := func(r rune) bool { return r == ',' || r == ' ' || r == '\t' }
 	switch {
 	case err != nil:
@@ -198,6 +213,9 @@ func (c *Console) CheckNotPaused(ctx context.Context) error {
 // It pauses the whole process. During the pause of a single database, PgBouncer opens and closes server connections for
 // min_pool_size and for new users. It takes those for failed logins, and then refuses clients.
 func (c *Console) Pause(ctx context.Context) error {
+	if err := c.awaitLogins(ctx); err != nil {
+		return err
+	}
 	// If the command has not arrived when the connection ends, the kernel must not deliver it after a RESUME.
 	if err := c.socket().SetLinger(0); err != nil {
 		return err
@@ -207,6 +225,20 @@ func (c *Console) Pause(ctx context.Context) error {
 		_ = c.socket().SetLinger(-1) // it only keeps a warning out of PgBouncer's log
 	}
 	return err
+}
+
+// awaitLogins returns once PgBouncer is not opening a server connection, or after c.maxLoginWait. PAUSE closes such
+// a connection, and takes that for a failed login. After RESUME, the pool then refuses new transactions until a login has
+// succeeded. No command makes the check and the pause atomic, so a login can still begin within one round trip.
+func (c *Console) awaitLogins(ctx context.Context) error {
+	const pollInterval = 2 * time.Millisecond
+	isLoggingIn := func(pool row) bool { return pool["sv_login"] != "0" }
+	for deadline := time.Now().Add(c.maxLoginWait); time.Now().Before(deadline); time.Sleep(pollInterval) {
+		if pools, err := c.run(ctx, "SHOW POOLS"); !slices.ContainsFunc(pools, isLoggingIn) {
+			return err
+		}
+	}
+	return nil
 }
 
 // Resume ends the pause of the whole process, if there is one. A database that is paused by name stays paused.

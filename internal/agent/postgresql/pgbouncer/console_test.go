@@ -9,7 +9,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -60,6 +62,8 @@ type instance struct {
 	t       *testing.T
 	address string
 	process *os.Process
+	// logins delays the server's new sessions while it is locked.
+	logins *sync.Mutex
 }
 
 // start runs a PgBouncer. The settings override those of the manual.
@@ -72,9 +76,12 @@ func start(t *testing.T, settings string) instance {
 	server, err := net.Listen("tcp", "127.0.0.1:0")
 	check(t, err)
 	t.Cleanup(func() { server.Close() })
+	logins := new(sync.Mutex)
 	go func() {
 		for conn, err := server.Accept(); err == nil; conn, err = server.Accept() {
+			logins.Lock()
 			go serveSession(conn)
+			logins.Unlock()
 		}
 	}()
 	// The server's listener reserves the port number, so no parallel test uses it on the second address.
@@ -104,7 +111,7 @@ server_tls_sslmode = disable
 	}
 	check(t, cmd.Start())
 	t.Cleanup(func() { _, _ = cmd.Process.Kill(), cmd.Wait() })
-	b := instance{t, fmt.Sprint("127.0.0.2:", port), cmd.Process}
+	b := instance{t, fmt.Sprint("127.0.0.2:", port), cmd.Process, logins}
 	wait.NoError(t, func() error {
 		conn, err := net.Dial("tcp", b.address)
 		if err == nil {
@@ -189,6 +196,48 @@ func TestPause_EndsWaitWhenClientDisconnects(t *testing.T) {
 	check(t, <-paused)
 }
 
+// beginLogin makes PgBouncer open a server connection, which stays incomplete until b.logins is unlocked. The channel
+// gets the result of the query that needs the connection.
+func (b instance) beginLogin() <-chan error {
+	running, waiting, console := b.connect("select"), b.connect("select"), b.open()
+	check(b.t, running.Exec(b.t.Context(), "begin").Close()) // takes the only server connection
+	b.logins.Lock()
+	result := inBackground(func() error { return waiting.Exec(b.t.Context(), "begin").Close() })
+	wait.Until(b.t, "the login", func() bool {
+		pools, err := console.run(b.t.Context(), "SHOW POOLS")
+		check(b.t, err)
+		return slices.ContainsFunc(pools, func(pool row) bool { return pool["sv_login"] == "1" })
+	})
+	check(b.t, running.Conn().Close())
+	return inBackground(func() error { return errors.Join(<-result, waiting.Conn().Close()) })
+}
+
+// If PAUSE interrupted the login, PgBouncer would refuse the next query for server_login_retry.
+func TestPause_WaitsForLogin(t *testing.T) {
+	b := start(t, "")
+	idle, console := b.connect("select"), b.open()
+	console.maxLoginWait = time.Hour
+	waiting := b.beginLogin()
+	paused := inBackground(func() error { return console.Pause(t.Context()) })
+	<-briefly(t).Done()
+	b.logins.Unlock()
+	check(t, errors.Join(<-paused, console.Resume(t.Context())))
+	if err := idle.Exec(t.Context(), "select").Close(); err != nil {
+		t.Fatalf("a query after the pause returns %v, want no error", err)
+	}
+	check(t, <-waiting)
+}
+
+func TestPause_GivesUpWaitingForLogin(t *testing.T) {
+	b := start(t, "server_connect_timeout = 3600")
+	b.beginLogin()
+	defer b.logins.Unlock()
+	check(t, b.open().Pause(t.Context()))
+	if !b.isPaused() {
+		t.Error("PgBouncer is not paused")
+	}
+}
+
 // An idle session keeps its server connection. The pause must outlast the timeout, to protect the other clients.
 func TestPause_TimesOutWithSessionPoolingAndStays(t *testing.T) {
 	b := start(t, "pool_mode = session")
@@ -231,6 +280,7 @@ func TestResume_WorksWithFullClientLimit(t *testing.T) {
 func TestConsole_GivesUpOnHungProcess(t *testing.T) {
 	b := start(t, "")
 	console := b.open()
+	console.maxLoginWait = 0 // the first command is then PAUSE
 	check(t, b.process.Signal(syscall.SIGSTOP))
 	if _, err := Open(briefly(t), b.address, password); !errors.Is(err, ErrTimeout) {
 		t.Errorf("Open = %v, want %v", err, ErrTimeout)
