@@ -59,3 +59,20 @@ func TestLeaving_RestartDoesNotWaitForeverForPrimary(t *testing.T) {
 		w.require("the restart", 20*time.Second, func() bool { return b.server != original })
 	})
 }
+
+// In a node standby, the old primary's instance stops between the demotion and the promotion. Clients wait meanwhile.
+func TestLeaving_SuccessorOfStoppedPrimaryReportsOnlyForPromotion(t *testing.T) {
+	runOnPair(t, func(w *world, a, b *node) {
+		before := len(w.trace)
+		a.bannedUntil = time.Now().Add(forever)
+		w.require("the promotion", time.Minute, func() bool { return b.role == promoted })
+		for _, line := range w.trace[before:] {
+			isEarly := strings.Contains(line, b.name+" post-demote:") || strings.Contains(line, b.name+" post-stop:")
+			if isEarly && !strings.HasSuffix(line, "write record.json") { // every action keeps a copy of a new record
+				w.failf("this step has delayed the promotion: %s", line)
+			}
+		}
+		w.requireCommit()
+		w.requireNoFailure()
+	})
+}

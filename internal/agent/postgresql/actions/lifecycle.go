@@ -279,7 +279,7 @@ func (i *instance) notify(ctx context.Context) error {
 	case event == "pre-demote":
 		i.updateSlotsNow(ctx, v)
 		return i.reassess(ctx, v)
-	case event == "post-demote" && v.Record.Final != 0 && strings.TrimSpace(i.meta("notify_promote_uname")) != "":
+	case (event == "post-demote" || event == "post-stop") && i.announcesHandover(v):
 		return nil // the notification before that promotion reports the data, and sets the score
 	case event == "pre-promote" && !i.announcesRunningPrimary(v):
 		err = i.seal(ctx, v)
@@ -292,6 +292,11 @@ func (i *instance) notify(ctx context.Context) error {
 		return err
 	}
 	return i.awaitForecast(ctx, v)
+}
+
+// announcesHandover reports whether the primary has shut down cleanly, and the current transition promotes a node.
+func (i *instance) announcesHandover(v *view) bool {
+	return v.Record.Final != 0 && strings.TrimSpace(i.meta("notify_promote_uname")) != ""
 }
 
 // announcesRunningPrimary reports whether a notification announces the promotion of the node that is the primary
