@@ -10,5 +10,9 @@
 //
 //	LAB_SUITE=trixie go test -v -timeout 1h -artifacts -run TestPair ./test/lab -args -lab
 //
+// The TestPatchDay tests measure rolling updates under pgbench, with gpcs and with Patroni. They log each round:
+//
+//	go test -v -timeout 3h -artifacts -run TestPatchDay ./test/lab -args -lab -rounds 20
+//
 // The containers share this machine's page cache, so a simulated power loss does not lose unsynchronized writes.
 package lab

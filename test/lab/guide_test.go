@@ -36,6 +36,14 @@ systemd-run python3 /root/chat.py`
 // The loss is reported to the recipient of the alert.
 func TestGuide(t *testing.T) {
 	p := bootPair(t, 3, prepareDisk)
+	p.followGuide(labBlocks(t, "../..", guidePage))
+	p.wantSafe()
+	p.awaitOutput(witness, "cat "+chatLog, "node1 was lost")
+	p.run(witness, "cat "+chatLog)
+}
+
+// followGuide runs blocks of the guide on new hosts.
+func (p *pair) followGuide(blocks []*docs.Block) {
 	p.copyRepository()
 	for _, n := range p.names {
 		p.on(n, "rm "+repositoryDir+"/apt/InRelease") // the guide's repository is unsigned
@@ -43,18 +51,15 @@ func TestGuide(t *testing.T) {
 	}
 	p.on(witness, startChat)
 
-	for _, b := range labBlocks(t, "../..", guidePage) {
+	for _, b := range blocks {
 		for _, action := range b.Before {
 			p.actAsGuideSays(action)
 		}
-		b.Text = strings.ReplaceAll(b.Text, guideChatURL, chatURL)
+		b.Text = strings.NewReplacer(guideChatURL, chatURL, "PASSWORD'", "shop'", ":PASSWORD", ":shop").Replace(b.Text)
 		for _, host := range p.hostsOf(b) {
 			p.typeBlock(host, b)
 		}
 	}
-	p.wantSafe()
-	p.awaitOutput(witness, "cat "+chatLog, "node1 was lost")
-	p.run(witness, "cat "+chatLog)
 }
 
 // hostsOf returns the hosts on which a lab block runs.
