@@ -24,15 +24,16 @@ type Access struct {
 
 // AllowReplication lets Role log in from the given addresses. live is the zero Live if the server cannot be
 // asked. pg_hba.conf cannot include a file before PostgreSQL 16.
-func (a *Access) AllowReplication(ctx context.Context, live Live, from []netip.Addr) (err error) {
+func (a *Access) AllowReplication(ctx context.Context, live Live, from []netip.Addr) error {
 	file, kind := live.RulesFile, "host"
 	if file == "" {
-		file, err = a.config.value(ctx, "hba_file")
+		configured, err := a.config.startSettings(ctx)
 		if err != nil {
 			return err
 		}
+		file = configured["hba_file"]
 		if a.credentials.tls.IsRequired() {
-			value, _ := a.config.value(ctx, "ssl") // the same files have just been read
+			value, _ := a.config.value(ctx, "ssl") // Inspect reports an error
 			live.HasTLS = value == "on"
 		}
 	} else if mayBeOpen(file) {

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -89,20 +88,6 @@ func (c *Config) RecoveryTarget(ctx context.Context) (string, error) {
 // value returns the value of a setting according to the configuration files. It fails if they have an error.
 func (c *Config) value(ctx context.Context, name string) (string, error) {
 	return run(c.valueCommand(ctx, name))
-}
-
-// values is like value for several settings. PostgreSQL prints only one for each call, so the calls run at once.
-func (c *Config) values(ctx context.Context, names []string) (values map[string]string, firstErr error) {
-	waits := make([]func() (string, error), len(names))
-	for i, name := range names {
-		waits[i] = start(c.valueCommand(ctx, name))
-	}
-	values = map[string]string{}
-	for i, name := range names {
-		value, err := waits[i]()
-		values[name], firstErr = value, cmp.Or(firstErr, err)
-	}
-	return values, firstErr
 }
 
 func (c *Config) valueCommand(ctx context.Context, name string) *exec.Cmd {

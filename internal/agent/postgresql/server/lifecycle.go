@@ -147,8 +147,7 @@ func (l *Lifecycle) Configure(ctx context.Context, p postgresql.Params,
 	if err := l.archive.keepUnarchivedAtStart(ctx, p); err != nil {
 		return nil, err
 	}
-	names := slices.AppendSeq([]string{"listen_addresses", "wal_level", "unix_socket_directories"}, maps.Keys(limits))
-	configured, err := l.config.values(ctx, names)
+	configured, err := l.config.startSettings(ctx)
 	if err != nil {
 		return nil, err
 	}
