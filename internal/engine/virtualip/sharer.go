@@ -39,6 +39,8 @@ type sharer struct {
 	// informed has the members that have got every message. Any other member needs whole lists.
 	informed map[recipient]bool
 
+	// activity has the results of tcp.Activity before the last two scans.
+	activity [2]string
 	// served has the virtual IPs of the previous scan, by resource.
 	served map[string]netip.Addr
 	// enabled caches the meta attribute of each resource in doc.
@@ -102,6 +104,10 @@ func (s *sharer) shareChanges(ctx context.Context) (interval time.Duration) {
 		clear(s.shared)
 		return minScanInterval
 	}
+	activity := tcp.Activity()
+	if s.isCurrent(activity, addresses, recipients) {
+		return minScanInterval
+	}
 	sockets, total, err := tcp.List(addresses...)
 	if err != nil {
 		s.report("failed to list the connections of virtual IPs; clients may keep waiting after a failover", "err", err)
@@ -124,8 +130,16 @@ func (s *sharer) shareChanges(ctx context.Context) (interval time.Duration) {
 			informed[r] = s.send(ctx, r.id, snapshots(lists))
 		}
 	}
-	s.shared, s.informed = lists, informed
+	s.shared, s.informed, s.activity = lists, informed, [2]string{activity, s.activity[0]}
 	return max(minScanInterval, time.Duration(total)*intervalPerSocket)
+}
+
+// isCurrent reports whether a scan would have nothing to send. The kernel counts a connection just before it lists it, so one
+// scan after a change is not enough.
+func (s *sharer) isCurrent(activity string, addresses []netip.Addr, recipients []recipient) bool {
+	return activity != "" && s.activity == [2]string{activity, activity} &&
+		!slices.ContainsFunc(addresses, func(address netip.Addr) bool { return s.shared[address] == nil }) &&
+		!slices.ContainsFunc(recipients, func(r recipient) bool { return !s.informed[r] })
 }
 
 func snapshots(lists map[netip.Addr]tcplist.Set) (messages [][]byte) {

@@ -57,6 +57,14 @@ func ownAddress(number byte) netip.Addr {
 	return netip.AddrFrom4([4]byte{127, 100 + number, byte(os.Getpid() >> 8), byte(os.Getpid())})
 }
 
+func TestActivity_ChangesWithNewConnection(t *testing.T) {
+	before := Activity()
+	connect(t, ownAddress(9))
+	if after := Activity(); after == before || after == "" {
+		t.Errorf("Activity() = %q before and %q after a new connection", before, after)
+	}
+}
+
 func needRoot(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("NOT RUN: needs root")
