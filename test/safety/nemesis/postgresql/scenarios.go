@@ -154,6 +154,24 @@ var scenarios = []scenario{
 			r.pause(2 * time.Second)
 		}
 	}},
+	// The primary removes the standby from the synchronous set while both are members.
+	{"during-standby-stop", func(r *run) {
+		standby := r.standby()
+		if r.random.IntN(3) == 0 {
+			r.request(standby, postgresql.Restart)
+			r.pause(3 * time.Second)
+		} else {
+			r.try(standby, "pcs node standby "+standby+" --for 5s")
+			r.pause(800 * time.Millisecond)
+		}
+		if r.random.IntN(2) == 0 {
+			r.powerOff("power loss during the stop of a standby", r.primary)
+		} else {
+			r.partition(r.primary)
+		}
+		r.awaitWriter(r.takeoverTime() / 2)
+		r.pause(r.takeoverTime() / 2)
+	}},
 	{"during-switchover", func(r *run) {
 		r.try(r.standby(), "setsid timeout 30 pcs resource switchover "+resource+"-clone >/dev/null 2>&1 </dev/null &")
 		r.pause(2 * time.Second)
