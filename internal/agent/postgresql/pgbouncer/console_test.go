@@ -26,6 +26,9 @@ import (
 
 const password = "secret_-0"
 
+// host is a loopback address that no other process uses, so that its ports are free.
+var host = fmt.Sprintf("127.99.%d.%d", byte(os.Getpid()>>8), byte(os.Getpid()))
+
 func check(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
@@ -84,7 +87,7 @@ func start(t *testing.T, settings string) instance {
 			logins.Unlock()
 		}
 	}()
-	// The server's listener reserves the port number, so no parallel test uses it on the second address.
+	// The server's listener reserves the port number, so no parallel test uses it on host.
 	port := server.Addr().(*net.TCPAddr).Port
 	dir, err := os.MkdirTemp("", "pgbouncer") // unlike with t.TempDir, another user can reach it
 	check(t, err)
@@ -92,16 +95,16 @@ func start(t *testing.T, settings string) instance {
 	config := fmt.Sprintf(`[databases]
 app = host=127.0.0.1 port=%d
 [pgbouncer]
-listen_addr = 127.0.0.2
+listen_addr = %[4]s
 listen_port = %[1]d
 unix_socket_dir =
 auth_type = scram-sha-256
-auth_file = %s/users
+auth_file = %[2]s/users
 admin_users = admin, gpcs
 pool_mode = transaction
 server_tls_sslmode = disable
-%s
-`, port, dir, settings)
+%[3]s
+`, port, dir, settings, host)
 	check(t, errors.Join(os.Chmod(dir, 0o755), os.WriteFile(filepath.Join(dir, "ini"), []byte(config), 0o644),
 		os.WriteFile(filepath.Join(dir, "users"), []byte(AuthLine(password)), 0o644)))
 	cmd := exec.Command(program, filepath.Join(dir, "ini"))
@@ -111,7 +114,7 @@ server_tls_sslmode = disable
 	}
 	check(t, cmd.Start())
 	t.Cleanup(func() { _, _ = cmd.Process.Kill(), cmd.Wait() })
-	b := instance{t, fmt.Sprint("127.0.0.2:", port), cmd.Process, logins}
+	b := instance{t, fmt.Sprint(host, ":", port), cmd.Process, logins}
 	wait.NoError(t, func() error {
 		conn, err := net.Dial("tcp", b.address)
 		if err == nil {
@@ -298,7 +301,7 @@ func TestCheckSetup_NamesProblem(t *testing.T) {
 	for _, tt := range []struct{ settings, virtualIP, want string }{
 		{"admin_users = gpcs2\nstats_users = gpcs", "192.0.2.1", "admin_users lacks gpcs"},
 		{"so_reuseport = 1", "192.0.2.1", "so_reuseport"},
-		{"", "127.0.0.2", "virtual IP"},
+		{"", host, "virtual IP"},
 	} {
 		t.Run(tt.want, func(t *testing.T) {
 			err := start(t, tt.settings).open().CheckSetup(t.Context(), []netip.Addr{netip.MustParseAddr(tt.virtualIP)})
