@@ -85,7 +85,9 @@ func (s *Service) Run(ctx context.Context) error {
 		if !drilling && (first || s.drill.active != "") {
 			s.endDrill(ctx)
 		}
-		switch job := rebootjob.Read(doc); {
+		job := rebootjob.Read(doc)
+		s.revokeUpdate(job)
+		switch {
 		case drilling:
 			s.advanceDrill(ctx)
 		case job != nil && job.State == rebootjob.Running, s.awaitsUpdate(job):
@@ -98,7 +100,6 @@ func (s *Service) Run(ctx context.Context) error {
 			case <-time.After(haltedInterval):
 			}
 		default:
-			s.revokeUpdate(job)
 			select {
 			case <-ctx.Done():
 			case <-docs:
