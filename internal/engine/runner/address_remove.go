@@ -15,6 +15,7 @@ import (
 // removeAddress removes the address from cfg.NIC or, if that is empty, from any interface that has it. In the latter
 // case it skips the loopback interface, on which LVS keeps addresses.
 func (a *addresses) removeAddress(cfg builtin.Address) error {
+	roles := a.roles.copy()
 	addrs, err := a.network.listAddrs(nil, family(cfg))
 	if err != nil {
 		return fmt.Errorf("list addresses: %w", err)
@@ -32,7 +33,7 @@ func (a *addresses) removeAddress(cfg builtin.Address) error {
 		if cfg.NIC != "" && !named || cfg.NIC == "" && at.Flags&net.FlagLoopback != 0 && !cfg.IP.IsLoopback() {
 			continue
 		}
-		err = a.deleteAddr(link, addr, addrs)
+		err = a.deleteAddr(link, addr, roles.mayTakeOthers(addr, addrs))
 		if err != nil && !errors.Is(err, unix.EADDRNOTAVAIL) && !errors.Is(err, unix.ENODEV) {
 			return fmt.Errorf("unable to remove IP %s from interface %s: %w", cfg.IP, at.Name, err)
 		}
@@ -43,10 +44,10 @@ func (a *addresses) removeAddress(cfg builtin.Address) error {
 	return nil
 }
 
-// deleteAddr removes one of all addresses, and keeps the others.
-func (a *addresses) deleteAddr(link netlink.Link, addr netlink.Addr, all []netlink.Addr) error {
+// deleteAddr removes an address, and keeps the others.
+func (a *addresses) deleteAddr(link netlink.Link, addr netlink.Addr, mayTakeOthers bool) error {
 	target := &netlink.Addr{IPNet: addr.IPNet}
-	if a.roles.mayTakeOthers(addr, all) && a.deleteAlone(link, target) == nil {
+	if mayTakeOthers && a.deleteAlone(link, target) == nil {
 		return nil
 	}
 	return a.network.AddrDel(link, target) // the removal matters more than the other addresses
@@ -71,12 +72,13 @@ func (a *addresses) removeBeforeAgent(h *virtualIP) {
 	if !h.up {
 		return
 	}
+	roles := a.roles.copy()
 	var addrs []netlink.Addr
 	_ = inNetworkNamespace(h.cfg.Namespace, func() (err error) { // after an error, the agent removes the address
 		addrs, err = a.network.listAddrs(nil, netlink.FAMILY_V4)
 		return err
 	})
-	takesOthers := func(addr netlink.Addr) bool { return sameIP(addr.IP, h.cfg.IP) && a.roles.mayTakeOthers(addr, addrs) }
+	takesOthers := func(addr netlink.Addr) bool { return sameIP(addr.IP, h.cfg.IP) && roles.mayTakeOthers(addr, addrs) }
 	if slices.ContainsFunc(addrs, takesOthers) {
 		_ = a.removeLocked(h, h.cfg) // it is repeated after the agent's stop
 	}

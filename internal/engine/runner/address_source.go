@@ -32,6 +32,19 @@ type addressRoles struct {
 	sources sync.Map // the netip.Addr of each IPsrcaddr resource that runs, by resource ID
 }
 
+// copy returns the current roles. It must precede the dump to which they are applied. Otherwise, a virtual IP that a
+// concurrent stop has removed since the dump would count as an address of the node.
+func (r *addressRoles) copy() *addressRoles {
+	copied := new(addressRoles)
+	for id, ip := range r.virtual.Range {
+		copied.virtual.Store(id, ip)
+	}
+	for id, ip := range r.sources.Range {
+		copied.sources.Store(id, ip)
+	}
+	return copied
+}
+
 func containsValue(m *sync.Map, ip net.IP) bool {
 	for _, value := range m.Range {
 		if sameIP(ip, value.(netip.Addr)) {
@@ -132,7 +145,7 @@ func (a *addresses) yieldToOwn(h *virtualIP, s inspection) {
 	}
 	err := a.network.AddrAdd(s.iface.link, standIn)
 	if err == nil || errors.Is(err, unix.EEXIST) {
-		err = errors.Join(a.deleteAddr(s.iface.link, *s.found, s.addrs), a.add(s.iface, h.cfg),
+		err = errors.Join(a.deleteAddr(s.iface.link, *s.found, a.roles.mayTakeOthers(*s.found, s.addrs)), a.add(s.iface, h.cfg),
 			a.network.AddrDel(s.iface.link, standIn))
 	}
 	if err == nil && containsValue(&a.roles.sources, s.found.IP) {
