@@ -146,7 +146,7 @@ func printEnd(c *failover.Cluster, event string, clients []*bufio.Scanner, apply
 	return c.AwaitIdle(peerOf(c, owner), waitTimeout)
 }
 
-// cost is what a node has used since it started.
+// cost has the total CPU time and the current memory of a node's gpcsd, and the node's total received traffic.
 type cost struct{ cpuNanoseconds, rssKiB, receivedBytes int64 }
 
 func readCost(c *failover.Cluster, node string) (used cost, err error) {
@@ -158,7 +158,7 @@ func readCost(c *failover.Cluster, node string) (used cost, err error) {
 	return used, err
 }
 
-// printCost prints the use of both daemons. No client sends to the peer, so its traffic is that of the cluster.
+// printCost prints the use of both daemons. No client sends to the peer, so it receives only cluster traffic.
 func printCost(c *failover.Cluster, load string) error {
 	time.Sleep(costWindow / 2) // the first list has been sent by then
 	holder, err := c.Owner()

@@ -44,7 +44,7 @@ func serveConnections(port string) error {
 }
 
 func awaitEnd(conn net.Conn) {
-	_, _ = io.ReadFull(conn, make([]byte, 1)) // nobody sends anything
+	_, _ = io.ReadFull(conn, make([]byte, 1)) // the connections carry no data
 	_ = conn.Close()
 }
 

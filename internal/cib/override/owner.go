@@ -41,7 +41,7 @@ func WithOwner(ops []cib.Op, owner func() Owner) ([]cib.Op, error) {
 	return others, err
 }
 
-// MarkRestart notes that the Claim in an edit of d is that of a restart. It does nothing to an edit without a Claim.
+// MarkRestart marks the Claim in an edit of d as a restart. It does nothing to an edit without a Claim.
 func MarkRestart(d *cib.Document) {
 	for _, x := range RequestedExpiries(d) {
 		if x.IsRestart = true; x.Step == Claim {

@@ -161,7 +161,7 @@ func (c *Connections) HandleMessage(from uint32, payload []byte) {
 	c.steps.Put(func(ctx context.Context, s *sharer) { s.send(ctx, from, reply.Messages()) })
 }
 
-// Run shares the connections of this node's addresses, and ends those of their previous holders, until ctx ends.
+// Run shares the connections of this node's addresses, and ends the previous holders' connections, until ctx ends.
 func (c *Connections) Run(ctx context.Context) error {
 	defer c.background.Wait()
 	s := newSharer(c.opts)

@@ -137,9 +137,10 @@ func (s *sharer) shareChanges(ctx context.Context) (interval time.Duration) {
 // isCurrent reports whether a scan would have nothing to send. The kernel counts a connection just before it lists it, so one
 // scan after a change is not enough.
 func (s *sharer) isCurrent(activity string, addresses []netip.Addr, recipients []recipient) bool {
-	return activity != "" && s.activity == [2]string{activity, activity} &&
-		!slices.ContainsFunc(addresses, func(address netip.Addr) bool { return s.shared[address] == nil }) &&
-		!slices.ContainsFunc(recipients, func(r recipient) bool { return !s.informed[r] })
+	isQuiet := activity != "" && s.activity == [2]string{activity, activity}
+	hasNewAddress := slices.ContainsFunc(addresses, func(address netip.Addr) bool { return s.shared[address] == nil })
+	hasNewRecipient := slices.ContainsFunc(recipients, func(r recipient) bool { return !s.informed[r] })
+	return isQuiet && !hasNewAddress && !hasNewRecipient
 }
 
 func snapshots(lists map[netip.Addr]tcplist.Set) (messages [][]byte) {

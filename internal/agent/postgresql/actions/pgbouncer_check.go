@@ -27,7 +27,7 @@ const authLineFile = "pgbouncer-user.txt"
 type pgBouncerCheck struct {
 	Addresses []string
 	StartedAt time.Time
-	// Problem is that of the last completed check, or "".
+	// Problem says why the last completed check has failed, or is "".
 	Problem string
 }
 

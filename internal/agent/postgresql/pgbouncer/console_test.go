@@ -69,7 +69,7 @@ type instance struct {
 	logins *sync.Mutex
 }
 
-// start runs a PgBouncer. The settings override those of the manual.
+// start runs a PgBouncer. The settings override the manual's values.
 func start(t *testing.T, settings string) instance {
 	t.Parallel()
 	const program = "/usr/sbin/pgbouncer"

@@ -142,7 +142,7 @@ func (in *installation) command(ctx context.Context, program string, args ...str
 // run runs a command and returns its standard output. The error contains its standard error.
 func run(cmd *exec.Cmd) (string, error) { return start(cmd)() }
 
-// start starts a command. The caller must call wait, whose results are those of run. Several commands can thus run at
+// start starts a command. The caller must call wait, which returns the same results as run. Several commands can thus run at
 // once without goroutines, which AsRoot does not permit.
 func start(cmd *exec.Cmd) (wait func() (string, error)) {
 	var stdout, stderr bytes.Buffer

@@ -21,7 +21,7 @@ const (
 	droppedNotice = "[earlier output was dropped]\n"
 )
 
-// logHeader returns the first line of the log, which tells the output of one job from that of an earlier one.
+// logHeader returns the first line of the log, which names the job that has written the output.
 func logHeader(job string) string { return "Update of the rolling reboot " + job + "\n" }
 
 // logWriter keeps the latest output of an update in memory and in the log. It ignores errors of the disk, which must

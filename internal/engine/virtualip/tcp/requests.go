@@ -20,7 +20,7 @@ const (
 	requestPollInterval = 10 * time.Millisecond
 )
 
-// traffic is what the kernel knows about the recent data of a socket.
+// traffic has the kernel's statistics for a socket.
 type traffic struct {
 	unix.TCPInfo
 	unacknowledged uint32 // bytes that the server has written, and the client has not acknowledged

@@ -25,7 +25,7 @@ func (u Update) Messages() (messages [][]byte) {
 	if u.Requests {
 		messages = append(messages, encode(kindRequest, u.Address, nil))
 	}
-	for part := range slices.Chunk(u.Removed, messageConnections) { // first, to make room
+	for part := range slices.Chunk(u.Removed, messageConnections) { // removals come first, because the store has a limit
 		messages = append(messages, encode(kindRemove, u.Address, part))
 	}
 	if u.Replaces {
