@@ -60,6 +60,8 @@ func (a *addresses) endConnections(ctx context.Context, req Request, h *virtualI
 	if !ownsConnections || a.hasSeveralCopies(cfg) {
 		return func() {}
 	}
+	ctx, cancel := context.WithTimeout(ctx, req.Timeout/2) // the removal needs the rest
+	defer cancel()
 	returning, _ := netip.ParseAddr(graph.Value(req.Attrs, graph.ReturningAddress)) // most stops have none
 	return a.connections.Stopping(ctx, AddressStop{Resource: h.rsc, Address: cfg.IP, IsUsable: isUsable, IsRestart: returning == cfg.IP})
 }
