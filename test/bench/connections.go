@@ -45,7 +45,7 @@ func connections(c *failover.Cluster) error {
 				return err
 			}
 			return printEnd(c, "move", clients, func(node string) error {
-				_, err := c.Sh(node, "pcs resource move ip "+peerOf(c, node))
+				_, err := c.Sh(node, "pcs resource move ip "+c.Peer(node))
 				return err
 			})
 		}))
@@ -128,7 +128,7 @@ func printEnd(c *failover.Cluster, event string, clients []*bufio.Scanner, apply
 		return err
 	}
 	begin := time.Now()
-	arrivals, err := awaitAddresses(c, peerOf(c, owner), []string{failover.VIP}, func() error { return apply(owner) })
+	arrivals, err := awaitAddresses(c, c.Peer(owner), []string{failover.VIP}, func() error { return apply(owner) })
 	if err != nil {
 		return err
 	}
@@ -143,7 +143,7 @@ func printEnd(c *failover.Cluster, event string, clients []*bufio.Scanner, apply
 	}
 	fmt.Printf("  = %s: the address arrives after %d ms, and the last client has its error after %d ms\n",
 		event, ms(arrivals[failover.VIP].Sub(begin)), last-begin.UnixMilli())
-	return c.AwaitIdle(peerOf(c, owner), waitTimeout)
+	return c.AwaitIdle(c.Peer(owner), waitTimeout)
 }
 
 // cost has the total CPU time and the current memory of a node's gpcsd, and the node's total received traffic.
@@ -165,7 +165,7 @@ func printCost(c *failover.Cluster, load string) error {
 	if err != nil {
 		return err
 	}
-	peer := peerOf(c, holder)
+	peer := c.Peer(holder)
 	holderBefore, err1 := readCost(c, holder)
 	peerBefore, err2 := readCost(c, peer)
 	time.Sleep(costWindow)

@@ -11,8 +11,6 @@ import (
 	"gpcs/test/testutil/wait"
 )
 
-const witness = "node3"
-
 // onPair runs a benchmark on two nodes that "pcs cluster protect" has given a witness and watchdogs.
 func onPair(run func(c *failover.Cluster) error) (err error) {
 	c, err := failover.Up(sandbox.Options{Name: sandboxes.NewName(), BinDir: "bin", Nodes: 3, Watchdog: true})
@@ -20,11 +18,7 @@ func onPair(run func(c *failover.Cluster) error) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, c.Down()) }()
-	c.QnetdNode = witness
-	if err := c.Form(failover.Layout{}); err != nil {
-		return err
-	}
-	if _, err := c.Sh("node1", "pcs cluster protect --yes --witness "+witness+" -u hacluster -p "+sandbox.Password); err != nil {
+	if err := c.FormPair(""); err != nil {
 		return err
 	}
 	// The delay keeps a node from rejoining during the takeover. The benchmarks boot a node only after that.
@@ -34,10 +28,6 @@ func onPair(run func(c *failover.Cluster) error) (err error) {
 		}
 	}
 	return run(c)
-}
-
-func peerOf(c *failover.Cluster, node string) string {
-	return c.Nodes()[1-slices.Index(c.Nodes(), node)]
 }
 
 // awaitAddresses calls move, and returns the time at which a node has got each of the addresses.

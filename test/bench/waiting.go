@@ -67,7 +67,7 @@ func createServices(c *failover.Cluster) error {
 			return err
 		}
 		_, err = c.Sh(node, fmt.Sprintf("pcs resource create ip-%[1]s IPaddr2 ip=%[2]s --disabled && "+
-			"pcs constraint location ip-%[1]s avoids %[3]s && pcs resource enable ip-%[1]s", node, stayingIPs[node], peerOf(c, node)))
+			"pcs constraint location ip-%[1]s avoids %[3]s && pcs resource enable ip-%[1]s", node, stayingIPs[node], c.Peer(node)))
 		if err != nil {
 			return err
 		}
@@ -114,7 +114,7 @@ func waitingRound(c *failover.Cluster, isPlanned bool) (map[string]time.Duration
 	if err != nil {
 		return nil, err
 	}
-	next := peerOf(c, old)
+	next := c.Peer(old)
 	staying := []string{next}
 	if isPlanned {
 		staying = append(staying, old)

@@ -6,7 +6,6 @@ import (
 	"path"
 	"time"
 
-	"gpcs/test/internal/failover"
 	"gpcs/test/testutil/wait"
 )
 
@@ -43,11 +42,12 @@ func (b *benchmark) measureChecks() {
 			s := setup{stack, tokenDefault, unfenced}
 			b.results.fail(cell, b.withCheckedCluster(s, interval, b.bin, func(c *cluster) error {
 				for round := range b.rounds {
-					took, err := c.measureFailedCheck()
+					old, o, err := c.measureFailedCheck()
 					if err != nil {
 						return fmt.Errorf("round %d: %w", round+1, err)
 					}
-					b.results.add(cell, took.Seconds())
+					b.results.add(cell, o.untilMoved(old).Seconds())
+					b.results.addHang(cell, o)
 				}
 				return nil
 			}))
@@ -55,63 +55,40 @@ func (b *benchmark) measureChecks() {
 	}
 }
 
-// measureFailedCheck breaks the check of the active node, and returns the time until another node serves the web site.
+// measureFailedCheck breaks the check of the active node, and waits until another node serves the web site.
 // The fault comes half an interval after a run of the check, so that the phase of the runs favours neither stack.
-func (c *cluster) measureFailedCheck() (time.Duration, error) {
+func (c *cluster) measureFailedCheck() (active string, o outage, err error) {
 	for _, node := range c.Nodes() {
 		if err := c.awaitCheckRuns(node, checkRise+1); err != nil {
-			return 0, err
+			return "", o, err
 		}
 	}
 	if err := c.awaitSettled(); err != nil {
-		return 0, err
+		return "", o, err
 	}
-	active, err := c.AwaitSite(timeout)
+	visitors := visitSite(c.Client)
+	defer visitors.stop()
+	if active, err = visitors.awaitSteady(); err != nil {
+		return "", o, err
+	}
+	broken, err := c.Path(active, brokenFile)
+	if err == nil {
+		err = c.awaitCheckRuns(active, 1)
+	}
 	if err != nil {
-		return 0, err
-	}
-	broken, err := c.Path(active.Body, brokenFile)
-	if err != nil {
-		return 0, err
-	}
-	site := failover.WatchSite(c.Client, failover.VIP)
-	defer site.Stop()
-	if err := c.awaitCheckRuns(active.Body, 1); err != nil {
-		return 0, err
+		return "", o, err
 	}
 	previous := time.Now()
-	if err := c.awaitCheckRuns(active.Body, 1); err != nil {
-		return 0, err
+	if err := c.awaitCheckRuns(active, 1); err != nil {
+		return "", o, err
 	}
 	if gap := time.Since(previous); gap > 3*c.checkInterval { // older keepalived releases round to seconds
-		return 0, fmt.Errorf("the check ran again after %v, want %v", gap, c.checkInterval)
+		return "", o, fmt.Errorf("the check ran again after %v, want %v", gap, c.checkInterval)
 	}
 	time.Sleep(c.checkInterval / 2)
-	begin := time.Now()
-	if err := os.WriteFile(broken, nil, 0o644); err != nil {
-		return 0, err
-	}
 	defer os.Remove(broken)
-	var took time.Duration
-	err = wait.Poll(timeout, 100*time.Millisecond, func() (err error) {
-		took, err = takeoverTime(site.Requests(), active.Body, begin)
-		return err
-	})
-	return took, err
-}
-
-// takeoverTime returns the time from begin to the first response of a node other than old.
-func takeoverTime(requests []failover.Request, old string, begin time.Time) (time.Duration, error) {
-	var first time.Time
-	for _, r := range requests {
-		if r.Err == nil && r.Body != old && (first.IsZero() || r.End.Before(first)) {
-			first = r.End
-		}
-	}
-	if first.Before(begin) {
-		return 0, fmt.Errorf("no other node has taken over the web site from %s after its check failed", old)
-	}
-	return first.Sub(begin), nil
+	o, err = visitors.measure(active, func() error { return os.WriteFile(broken, nil, 0o644) })
+	return active, o, err
 }
 
 // awaitCheckRuns returns as soon as the check has run count more times on a node.

@@ -100,7 +100,7 @@ func (b *benchmark) withNodes(s setup, bin string, use func(*cluster) error) (er
 		return err
 	}
 	if s.isPair() {
-		c.QnetdNode = witness
+		c.QnetdNode = failover.Witness
 	}
 	defer func() { err = errors.Join(err, c.Down()) }()
 	if err := c.onAllNodes(disableSBD + " && " + prepareNode); err != nil {

@@ -6,39 +6,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
-
-	"gpcs/test/internal/dbclient"
-	"gpcs/test/internal/failover"
 )
-
-func TestDowntime(t *testing.T) {
-	// Each letter is a request, 10 ms after the previous one. It names the node that responded, and "-" is a lost request.
-	tests := []struct {
-		requests string
-		want     time.Duration // 0 for an error
-	}{
-		{"aa---bb", 40 * time.Millisecond},
-		{"ab", 10 * time.Millisecond},
-		{"a-a--b-b", 30 * time.Millisecond},
-		{"aa---", 0},
-		{"---bb", 0},
-		{"a-bab", 0},
-	}
-	for _, tt := range tests {
-		var requests []failover.Request
-		for i, node := range tt.requests {
-			r := failover.Request{End: time.UnixMilli(int64(10 * i)), Body: string(node)}
-			if node == '-' {
-				r.Body, r.Err = "", errors.New("lost")
-			}
-			requests = append(requests, r)
-		}
-		if got, err := downtime(requests, "a"); got != tt.want || (err != nil) != (tt.want == 0) {
-			t.Errorf("downtime(%q) = %v, %v, want %v", tt.requests, got, err, tt.want)
-		}
-	}
-}
 
 func TestSumUsage_AddsDaemonsAndIgnoresAgents(t *testing.T) {
 	before := map[int]usage{1: {cpu: 10}, 2: {cpu: 20}, 3: {cpu: 30}, 4: {cpu: 40}}
@@ -99,11 +67,12 @@ func TestPrintTables_ShowsPatroniConfigurationsSeparately(t *testing.T) {
 	} {
 		b.results.add(key, sample)
 	}
+	b.results.addHang("postgresql/patroni/unfenced/power", outage{})
 	b.results.fail("pgbench/patroni", errors.New("lost write"))
 	var output strings.Builder
 	b.printTables(&output)
 	for _, want := range []string{
-		"| Power loss | 2.00 s (2.00) | not run | not run | 30.00 s (30.00) | 20.00 s (20.00) | n/a | 15.00 | 10.00 |\n",
+		"| Power loss | 2.00 s (2.00) | not run | not run | 30.00 s (30.00), **a client hung** in 1 of 1 rounds | 20.00 s (20.00) | n/a | 15.00 | 10.00 |\n",
 		"| Time without writes | 3.00 s (3.00) | **failed** | 21.00 s (21.00) |\n",
 	} {
 		if !strings.Contains(output.String(), want) {
@@ -138,32 +107,6 @@ func TestPgbenchRun_Acknowledged(t *testing.T) {
 	} {
 		if got, err := (pgbenchRun{output: output}).acknowledged(); (err != nil) != (want < 0) || err == nil && got != want {
 			t.Errorf("acknowledged() of %q = %d, %v, want %d", output, got, err, want)
-		}
-	}
-}
-
-func TestLongestPause_IgnoresTakeover(t *testing.T) {
-	// The times are in seconds. The fault is at 20, and the takeover ends at 51.
-	tests := []struct {
-		writes    []int64
-		end, want int64
-	}{
-		{[]int64{1, 15, 16, 18, 20, 50, 51, 52}, 52, 2}, // the first gap ends before the window
-		{[]int64{12, 18, 20, 50, 51, 52}, 52, 6},
-		{[]int64{19, 20, 50, 51, 54}, 54, 3},
-		{[]int64{19, 20, 50, 51, 52}, 59, 7}, // the writes have stalled
-	}
-	for _, tt := range tests {
-		var writes []dbclient.Write
-		change := takeover{begin: time.Unix(20, 0)}
-		for i, at := range tt.writes {
-			writes = append(writes, dbclient.Write{Number: i, At: time.Unix(at, 0)})
-			if at >= 20 && at <= 51 {
-				change.writes = append(change.writes, writes[i])
-			}
-		}
-		if got := longestPause(writes, change, time.Unix(tt.end, 0)); got != time.Duration(tt.want)*time.Second {
-			t.Errorf("longestPause(%v, end %d) = %v, want %d s", tt.writes, tt.end, got, tt.want)
 		}
 	}
 }

@@ -52,18 +52,22 @@ func (b *benchmark) measureCrashes() {
 // measureKills kills nginx on the active node in each round. The kills are spread evenly over the monitor's interval,
 // which begins when nginx has started.
 func (b *benchmark) measureKills(cell string, client *sandbox.Network, run func(node, script string) error) error {
+	started := time.Now()
 	for round := range b.rounds {
 		phase := monitorInterval * time.Duration(2*round+1) / time.Duration(2*b.rounds)
-		time.Sleep(phase + (crashSpacing - phase + monitorInterval - 1).Truncate(monitorInterval))
-		active := failover.Get(client, failover.VIP)
-		if active.Err != nil {
-			return fmt.Errorf("round %d: %w", round+1, active.Err)
+		visitors := visitSite(client)
+		time.Sleep(time.Until(started.Add(phase + (crashSpacing - phase + monitorInterval - 1).Truncate(monitorInterval))))
+		active, err := visitors.awaitSteady()
+		var o outage
+		if err == nil {
+			o, err = visitors.measure("", func() error { return run(active, failover.KillNginx) })
 		}
-		outage, err := failover.MeasureOutage(client, timeout, func() error { return run(active.Body, failover.KillNginx) })
+		visitors.stop()
 		if err != nil {
-			return fmt.Errorf("round %d, on %s: %w", round+1, active.Body, err)
+			return fmt.Errorf("round %d, on %s: %w", round+1, active, err)
 		}
-		b.results.add(cell, outage.Gap().Seconds())
+		b.results.addOutage(cell, o)
+		started = o.end.Add(-steadyTime)
 	}
 	return nil
 }

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"gpcs/test/internal/dbclient"
 	"gpcs/test/testutil/wait"
 )
 
@@ -24,9 +23,6 @@ const (
 
 	// redundancy names the cells for the time from the boot of a failed primary until it could take over again.
 	redundancy = "redundancy"
-
-	// steadyWrites is the number of successive acknowledged writes after which an outage has ended.
-	steadyWrites = 40
 )
 
 // replicationSettings shorten the recovery of the stacks that do not choose these settings themselves.
@@ -41,7 +37,7 @@ type databaseStack interface {
 	// checkSettled returns nil if the product has nothing left to do, and could promote every standby.
 	checkSettled(c *cluster) error
 	switchOver(c *cluster, from, to string) error
-	// addresses returns the IP addresses at which a client looks for the primary.
+	// addresses returns the IP addresses at which the primary can be.
 	addresses(c *cluster) []string
 	// period returns the interval of the timer on whose phase the time of a failover depends.
 	period() time.Duration
@@ -85,15 +81,24 @@ func (b *benchmark) measureDatabases() {
 
 // withDatabase boots the nodes for a cluster that is to run PostgreSQL, calls use, and removes them.
 func (b *benchmark) withDatabase(s setup, use func(*database) error) error {
-	if _, err := os.Stat(filepath.Join(b.root, "usr/bin/patroni")); err != nil && s.stack != stackGPCS {
-		return fmt.Errorf("%w. Remove %s, so that 'make bench-compare' creates it with Patroni and PostgreSQL", err, b.root)
+	if _, err := os.Stat(filepath.Join(b.root, "usr/sbin/haproxy")); err != nil && s.stack != stackGPCS {
+		return fmt.Errorf("%w. Remove %s, so that 'make bench-compare' creates it with all programs", err, b.root)
 	}
-	manager := databaseStacks[s.stack]
-	if p, isPatroni := manager.(patroni); isPatroni {
+	return b.withNodes(s, b.bin, func(c *cluster) error {
+		d := &database{cluster: c, manager: databaseStacks[s.stack]}
+		p, isPatroni := d.manager.(patroni)
+		if !isPatroni {
+			d.address = d.manager.addresses(c)[0]
+			return use(d)
+		}
 		p.senderTimeout = b.senderTimeout
-		manager = p
-	}
-	return b.withNodes(s, b.bin, func(c *cluster) error { return use(&database{c, manager}) })
+		d.manager, d.address = p, haproxyAddress
+		stop, err := startHAProxy(c, b.root, p.checks(), p.addresses(c))
+		if err != nil {
+			return err
+		}
+		return errors.Join(use(d), stop())
+	})
 }
 
 func (b *benchmark) measureDatabase(s setup, fault string) error {
@@ -102,29 +107,41 @@ func (b *benchmark) measureDatabase(s setup, fault string) error {
 		if err != nil {
 			return fmt.Errorf("create the database: %w", err)
 		}
-		w := d.startWriter()
-		defer w.Stop()
 		for round := range b.rounds {
-			if err := d.hinder(fault, primary); err != nil {
+			if primary, err = b.measureDatabaseRound(d, fault, primary, round); err != nil {
 				return fmt.Errorf("round %d: %w", round+1, err)
-			}
-			d.shiftPhase(round, b.rounds)
-			var outage, rejoin time.Duration
-			if outage, rejoin, primary, err = d.measureRound(w, fault, primary); err != nil {
-				return fmt.Errorf("round %d: %w", round+1, err)
-			}
-			if b.results.add(databaseCell(s, fault), outage.Seconds()); fault == powerLoss {
-				b.results.add(databaseCell(s, redundancy), rejoin.Seconds())
 			}
 		}
 		return nil
 	})
 }
 
+// measureDatabaseRound applies a fault to the primary, makes that node rejoin, and returns the new primary.
+func (b *benchmark) measureDatabaseRound(d *database, fault, old string, round int) (string, error) {
+	writers := d.startWriters()
+	defer writers.stop()
+	if err := d.hinder(fault, old); err != nil {
+		return "", err
+	}
+	d.shiftPhase(round, b.rounds)
+	t, err := d.failOver(writers, fault, old, old)
+	if err != nil {
+		return "", err
+	}
+	b.results.addOutage(databaseCell(d.setup, fault), t.outage)
+	rejoin, err := d.restore(fault, old, t.primary, t.begin)
+	if err == nil && fault == powerLoss {
+		b.results.add(databaseCell(d.setup, redundancy), rejoin.Seconds())
+	}
+	return t.primary, err
+}
+
 // database is a cluster that runs PostgreSQL.
 type database struct {
 	*cluster
 	manager databaseStack
+	address string // to which the clients connect
+	numbers numbers
 }
 
 // create starts the database, creates the client's account and table, and returns the primary.
@@ -140,11 +157,6 @@ func (d *database) create() (primary string, err error) {
 	}
 	_, err = d.query(primary, "create user app password 'app'; create table numbers (n bigint primary key); grant all on numbers to app")
 	return primary, err
-}
-
-// startWriter starts the client whose writes are measured.
-func (d *database) startWriter() *dbclient.Writer {
-	return dbclient.Start(d.Client.Dial, dbclient.PostgreSQL(d.manager.addresses(d.cluster)...))
 }
 
 // shiftPhase sleeps for a part of the product's period, so that the faults hit different phases of its timer.
@@ -173,42 +185,27 @@ func (d *database) awaitPrimary() (primary string, err error) {
 	return primary, err
 }
 
-// measureRound applies a fault to the primary. It returns the longest time without a write, the time that the old primary
-// takes to rejoin, and the new primary. A lost acknowledged write is an error.
-func (d *database) measureRound(w *dbclient.Writer, fault, old string) (outage, rejoin time.Duration, primary string, err error) {
-	t, err := d.failOver(w, fault, old)
-	if err != nil {
-		return 0, 0, "", err
-	}
-	rejoin, err = d.restore(fault, old, t.primary, t.begin)
-	return dbclient.LongestGap(t.writes), rejoin, t.primary, err
-}
-
-// takeover describes a change of the primary.
+// takeover describes the outage of a database.
 type takeover struct {
-	begin   time.Time // just before the fault was injected
-	primary string    // the new primary
-	// writes holds the acknowledged writes from the last one before begin until they were steady again.
-	writes []dbclient.Write
+	outage
+	primary string // the primary afterwards
 }
 
-// failOver applies a fault to the primary, and waits until another node accepts writes. A lost acknowledged write is an
-// error.
-func (d *database) failOver(w *dbclient.Writer, fault, old string) (takeover, error) {
-	before, err := awaitSteadyWrites(w, len(w.Acknowledged()), 0)
+// failOver applies a fault to the node victim, and waits until the writers work again on another node. A lost
+// acknowledged write is an error.
+func (d *database) failOver(writers *pool, fault, victim, primary string) (t takeover, err error) {
+	old, err := writers.awaitSteady()
 	if err != nil {
-		return takeover{}, err
+		return t, err
 	}
-	begin := time.Now()
-	if err := d.inject(fault, old); err != nil {
-		return takeover{}, err
+	if victim != primary {
+		old = ""
 	}
-	writes, err := awaitSteadyWrites(w, len(before)-1, 1)
-	if err != nil {
-		return takeover{}, err
+	if t.outage, err = writers.measure(old, func() error { return d.inject(fault, victim) }); err != nil {
+		return t, err
 	}
-	primary, err := d.checkTakeover(old, writes)
-	return takeover{begin, primary, writes[len(before)-1:]}, err
+	t.primary, err = d.checkTakeover(victim)
+	return t, err
 }
 
 func (d *database) inject(fault, primary string) (err error) {
@@ -223,35 +220,24 @@ func (d *database) inject(fault, primary string) (err error) {
 	return err
 }
 
-// awaitSteadyWrites waits until the acknowledged writes from index start on have at least minOutages outages, and end
-// with steadyWrites successive ones. It returns all acknowledged writes.
-func awaitSteadyWrites(w *dbclient.Writer, start, minOutages int) (writes []dbclient.Write, err error) {
-	err = wait.Poll(timeout, 100*time.Millisecond, func() error {
-		writes = w.Acknowledged()
-		recent := writes[start:]
-		if len(recent) < steadyWrites || len(dbclient.Outages(recent)) < minOutages ||
-			len(dbclient.Outages(recent[len(recent)-steadyWrites:])) > 0 {
-			return errors.Join(errors.New("the client's writes have not resumed"), w.LastError())
-		}
-		return nil
-	})
-	return writes, err
-}
-
 // checkTakeover checks that a node other than old is the primary and has all acknowledged writes. It returns that node.
-func (d *database) checkTakeover(old string, writes []dbclient.Write) (string, error) {
+func (d *database) checkTakeover(old string) (string, error) {
+	acknowledged := d.numbers.listAcknowledged()
 	for _, node := range d.Nodes() {
 		if node == old {
 			continue
 		}
 		output, _ := d.query(node, "select n from numbers where not pg_is_in_recovery()")
-		stored := strings.Fields(output)
+		stored := map[string]bool{}
+		for number := range strings.FieldsSeq(output) {
+			stored[number] = true
+		}
 		if len(stored) == 0 {
 			continue
 		}
-		for _, write := range writes {
-			if !slices.Contains(stored, fmt.Sprint(write.Number)) {
-				return "", fmt.Errorf("the new primary %s lacks the acknowledged write %d", node, write.Number)
+		for _, number := range acknowledged {
+			if !stored[fmt.Sprint(number)] {
+				return "", fmt.Errorf("the new primary %s lacks the acknowledged write %d", node, number)
 			}
 		}
 		return node, nil

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/internal/failover"
 	"gpcs/test/testutil/wait"
 )
 
@@ -88,7 +87,7 @@ func (b *benchmark) measureSetup(s setup) {
 		err := b.withCluster(s, b.bin, func(c *cluster) error {
 			for ; len(pending) > 0; pending = pending[1:] {
 				fault = pending[0]
-				if err := b.measureFault(c, fault); err != nil {
+				if err := b.measureFault(c, failoverCell(s, fault), fault); err != nil {
 					return err
 				}
 			}
@@ -99,74 +98,42 @@ func (b *benchmark) measureSetup(s setup) {
 	}
 }
 
-func (b *benchmark) measureFault(c *cluster, fault string) error {
-	for round := range b.rounds {
-		// Spread the faults over one second, so that they hit different phases of the periodic timers.
-		time.Sleep(time.Duration(round) * 1070 * time.Millisecond / time.Duration(b.rounds))
-		active, err := c.AwaitSite(timeout)
-		if err != nil {
-			return err
-		}
-		begin := time.Now()
-		downtime, err := c.measureDowntime(fault, active.Body)
+// measureFault measures the outage of the web site in the missing rounds of a cell.
+func (b *benchmark) measureFault(c *cluster, cell, fault string) error {
+	for round := range b.roundsOf(cell) {
+		active, o, err := c.measureSite(fault, time.Duration(round)*1070*time.Millisecond/time.Duration(b.rounds))
 		if err == nil {
-			b.results.add(failoverCell(c.setup, fault), downtime.Seconds())
-			err = c.restore(fault, active.Body, begin)
+			b.results.addOutage(cell, o)
+			err = c.restore(fault, active, o.begin)
 		}
 		if err != nil {
-			return fmt.Errorf("round %d, on %s: %w", round+1, active.Body, err)
+			return fmt.Errorf("round %d, on %s: %w", round+1, active, err)
 		}
 	}
 	return nil
 }
 
-// measureDowntime applies a fault to the active node and waits until another node serves the web site.
-func (c *cluster) measureDowntime(fault, active string) (time.Duration, error) {
-	site := failover.WatchSite(c.Client, failover.VIP)
-	time.Sleep(10 * failover.RequestInterval) // record some responses from before the fault
-	var err error
-	switch fault {
-	case powerLoss:
-		_, err = c.Kill(active)
-	case partition:
-		_, err = c.Cut(active)
-	case plannedMove:
-		err = c.product.drain(c, active)
+// measureSite applies a fault to the active node, and waits until another node serves the web site. delay lets the
+// faults hit different phases of the periodic timers.
+func (c *cluster) measureSite(fault string, delay time.Duration) (active string, o outage, err error) {
+	visitors := visitSite(c.Client)
+	defer visitors.stop()
+	if active, err = visitors.awaitSteady(); err != nil {
+		return active, o, err
 	}
-	if err == nil {
-		err = wait.Poll(timeout, 100*time.Millisecond, func() error {
-			_, err := downtime(site.Requests(), active)
-			return err
-		})
-	}
-	requests := site.Stop()
-	if err != nil {
-		return 0, err
-	}
-	return downtime(requests, active)
-}
-
-// downtime returns the time from the last response of the old node to the first response of another node.
-func downtime(requests []failover.Request, old string) (time.Duration, error) {
-	var last, first time.Time
-	for _, r := range requests {
-		switch {
-		case r.Err != nil:
-		case r.Body == old && r.End.After(last):
-			last = r.End
-		case r.Body != old && (first.IsZero() || r.End.Before(first)):
-			first = r.End
+	time.Sleep(delay)
+	o, err = visitors.measure(active, func() (err error) {
+		switch fault {
+		case powerLoss:
+			_, err = c.Kill(active)
+		case partition:
+			_, err = c.Cut(active)
+		case plannedMove:
+			err = c.product.drain(c, active)
 		}
-	}
-	switch {
-	case last.IsZero():
-		return 0, fmt.Errorf("%s did not serve the web site before the fault", old)
-	case first.IsZero():
-		return 0, fmt.Errorf("no other node has taken over the web site from %s", old)
-	case first.Before(last):
-		return 0, fmt.Errorf("%s still responded after another node had taken over", old)
-	}
-	return first.Sub(last), nil
+		return err
+	})
+	return active, o, err
 }
 
 // restore returns a node to the cluster after a fault. since is a time before the fault was injected.

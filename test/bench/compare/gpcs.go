@@ -10,6 +10,9 @@ import (
 type gpcs struct{ cibStack }
 
 func (g gpcs) create(c *cluster) error {
+	if c.isPair() {
+		return c.createPair()
+	}
 	if err := g.form(c); err != nil {
 		return err
 	}

@@ -13,7 +13,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/internal/dbclient"
 	"gpcs/test/testutil/wait"
 )
 
@@ -89,17 +88,10 @@ func (b *benchmark) measureLoadedDatabase(d *database) error {
 	}
 	log.Printf("%s: filled the database in %.0f s", loadedCell(d.setup), time.Since(begin).Seconds())
 
-	l := loadedDatabase{d, d.startWriter(), startPgbench(d, b.root, b.rate), b.scale, b.rate}
-	defer l.writer.Stop()
+	l := loadedDatabase{d, startPgbench(d, b.root, b.rate), b.scale, b.rate}
 	defer l.load.stop()
 	for round := range b.rounds {
-		if err = l.awaitLoad(primary); err == nil {
-			d.shiftPhase(round, b.rounds)
-			primary, err = l.measurePowerLoss(primary, func(quantity string, sample float64) {
-				b.results.add(path.Join(loadedCell(d.setup), quantity), sample)
-			})
-		}
-		if err != nil {
+		if primary, err = b.measureLoadedRound(l, primary, round); err != nil {
 			return fmt.Errorf("round %d: %w", round+1, err)
 		}
 	}
@@ -186,10 +178,9 @@ func (d *database) runSlow(node string, argv ...string) error {
 	return nil
 }
 
-// loadedDatabase is a database to which both pgbench and the measured client write.
+// loadedDatabase is a database to which both pgbench and the measured clients write.
 type loadedDatabase struct {
 	*database
-	writer      *dbclient.Writer
 	load        *pgbench
 	scale, rate int
 }
@@ -245,8 +236,14 @@ func (l loadedDatabase) awaitLoad(primary string) error {
 	return nil
 }
 
-// measurePowerLoss powers off the primary and makes it rejoin. It passes the figures to record, and returns the new primary.
-func (l loadedDatabase) measurePowerLoss(old string, record func(quantity string, sample float64)) (string, error) {
+// measureLoadedRound powers off the primary and makes it rejoin. It returns the new primary.
+func (b *benchmark) measureLoadedRound(l loadedDatabase, old string, round int) (string, error) {
+	writers := l.startWriters()
+	defer writers.stop()
+	if err := l.awaitLoad(old); err != nil {
+		return "", err
+	}
+	l.shiftPhase(round, b.rounds)
 	size, err := l.queryPrimary(old, "pg_database_size(current_database())")
 	if err != nil {
 		return "", err
@@ -254,7 +251,7 @@ func (l loadedDatabase) measurePowerLoss(old string, record func(quantity string
 	if size < minimumSize(l.scale) {
 		return "", fmt.Errorf("the database has %d MiB, want at least %d", size>>20, minimumSize(l.scale)>>20)
 	}
-	t, err := l.failOver(l.writer, powerLoss, old)
+	t, err := l.failOver(writers, powerLoss, old, old)
 	if err != nil {
 		return "", err
 	}
@@ -266,15 +263,19 @@ func (l loadedDatabase) measurePowerLoss(old string, record func(quantity string
 	if err != nil {
 		return "", fmt.Errorf("before the fault: %w", err)
 	}
+	record := func(quantity string, sample float64) { b.results.add(path.Join(loadedCell(l.setup), quantity), sample) }
 	record(quantitySize, float64(size)/(1<<20))
 	record(quantityRate, rate)
-	record(quantityOutage, dbclient.LongestGap(t.writes).Seconds())
+	b.results.addOutage(path.Join(loadedCell(l.setup), quantityOutage), t.outage)
 	rejoin, err := l.restore(powerLoss, old, t.primary, t.begin)
 	if err != nil {
 		return "", err
 	}
 	record(redundancy, rejoin.Seconds())
-	record(quantityPause, longestPause(l.writer.Acknowledged(), t, time.Now()).Seconds())
+	// This shows how much of an outage the load alone could explain.
+	traces, _ := writers.snapshot()
+	pause := max(longestGap(traces, t.begin.Add(-loadWindow), t.begin), longestGap(traces, t.end, time.Now()))
+	record(quantityPause, pause.Seconds())
 	return t.primary, nil
 }
 
@@ -304,17 +305,6 @@ func (l loadedDatabase) awaitRestart(t takeover) error {
 		err = fmt.Errorf("the new primary %s has only %d of pgbench's %d acknowledged transactions", t.primary, stored, acknowledged)
 	}
 	return err
-}
-
-// longestPause returns the longest time without an acknowledged write from one loadWindow before a takeover until end,
-// except during the takeover. It shows how much of an outage the load alone could explain.
-func longestPause(writes []dbclient.Write, t takeover, end time.Time) time.Duration {
-	first, last := slices.Index(writes, t.writes[0]), slices.Index(writes, t.writes[len(t.writes)-1])
-	start := first
-	for start > 0 && writes[start].At.After(t.begin.Add(-loadWindow)) {
-		start--
-	}
-	return max(dbclient.LongestGap(writes[start:first+1]), dbclient.LongestGap(writes[last:]), end.Sub(writes[len(writes)-1].At))
 }
 
 func (b *benchmark) pgbenchTable() *table {

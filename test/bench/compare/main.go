@@ -11,7 +11,7 @@
 //	failover/STACK/TOKEN/FENCING/FAULT
 //	postgresql/STACK/FENCING/FAULT
 //	pgbench/STACK
-//	pair/MODE/ROLE
+//	pair/MODE/EVENT
 //	check/STACK/INTERVAL
 //	crash/STACK/KIND
 //	idle/STACK/FENCING
@@ -30,10 +30,9 @@
 // patroni or patroni-shortest. They need 16 GiB of free space in /run/gpcs-sandbox. The options -scale and -rate change
 // the size and the load.
 //
-// The pair cells are two nodes and a witness. MODE is protect or fast for gpcs after "pcs cluster protect", or patroni or
-// patroni-shortest. ROLE is primary or standby, and names the node that loses power. With gpcs, that node also has the web
-// site. Patterns that begin with "pair/protect" or "pair/fast" also run without GPCS_STACK_ROOT, with the nginx, resource
-// agents and PostgreSQL of the host. The options -resume and -limit divide the pair cells into several runs.
+// The pair cells are two nodes and a witness. MODE is protect or fast for gpcs after "pcs cluster protect", or patroni,
+// patroni-shortest or keepalived. EVENT is site, primary or standby for the power loss of that node, move for a planned
+// move of the web site, or switchover. The options -resume and -limit divide the pair cells into several runs.
 //
 // A cell that fails is marked in the table, and the other cells are still measured. The exit status is then 1.
 package main
@@ -117,13 +116,12 @@ func parseArguments() (*benchmark, error) {
 	if *limit > 0 {
 		b.deadline = time.Now().Add(*limit)
 	}
-	needsRoot := !selectsOnly("pair/"+protected, "pair/"+protectedFast)
-	if root := os.Getenv(stackEnv); root != "" {
-		if b.root, err = filepath.Abs(root); err != nil {
-			return nil, err
-		}
-	} else if needsRoot {
+	root := os.Getenv(stackEnv)
+	if root == "" {
 		return nil, fmt.Errorf("%s is not set. Set it to a directory that scripts/stack-root has created", stackEnv)
+	}
+	if b.root, err = filepath.Abs(root); err != nil {
+		return nil, err
 	}
 	if b.bin, err = filepath.Abs("bin"); err != nil {
 		return nil, err
@@ -134,11 +132,9 @@ func parseArguments() (*benchmark, error) {
 	return b, nil
 }
 
-// selectsOnly reports whether there are patterns, and each begins with one of the prefixes.
-func selectsOnly(prefixes ...string) bool {
-	return flag.NArg() > 0 && !slices.ContainsFunc(flag.Args(), func(pattern string) bool {
-		return !slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(pattern, prefix) })
-	})
+// selectsOnly reports whether there are patterns, and each begins with the prefix.
+func selectsOnly(prefix string) bool {
+	return flag.NArg() > 0 && !slices.ContainsFunc(flag.Args(), func(pattern string) bool { return !strings.HasPrefix(pattern, prefix) })
 }
 
 func (b *benchmark) run() error {

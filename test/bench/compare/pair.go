@@ -4,41 +4,39 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"slices"
-	"time"
 
-	"gpcs/internal/sandbox"
-	"gpcs/test/internal/dbclient"
 	"gpcs/test/internal/failover"
-	"gpcs/test/testutil/wait"
 )
 
 // The values of setup.fencing for two nodes and a witness. For gpcs, they select "pcs cluster protect" without and with
-// --fast. Patroni has only the first. Its witness is the third member of etcd.
+// --fast. The other stacks have only the first. Patroni's witness is the third member of etcd, and keepalived uses none.
 const (
 	protected     = "protect"
 	protectedFast = "fast"
 )
 
 const (
-	witness        = "node3"
 	pairDatabaseIP = "192.168.1.101"
+	// switchoverScale is pgbench's scale factor in a pair.
+	switchoverScale = 10
 )
 
-// The last parts of the names of a pair's results. lostSite is measured in the cells of the other two.
+// The events in a pair, in addition to plannedMove of the web site.
 const (
+	lostSite    = "site"
 	lostPrimary = "primary"
 	lostStandby = "standby"
-	lostSite    = "site"
+	switchover  = "switchover"
 )
 
 var (
-	lostRoles  = []string{lostPrimary, lostStandby}
+	pairEvents = []string{lostSite, plannedMove, lostPrimary, lostStandby, switchover}
 	pairSetups = []setup{
 		{stackGPCS, tokenDefault, protected},
 		{stackGPCS, tokenDefault, protectedFast},
 		{stackPatroni, tokenDefault, protected},
 		{stackPatroniShortest, tokenDefault, protected},
+		{stackKeepalived, tokenDefault, protected},
 	}
 )
 
@@ -55,43 +53,54 @@ func (s setup) pairMode() string {
 	return s.stack
 }
 
-func pairCell(s setup, role string) string { return path.Join("pair", s.pairMode(), role) }
+// hasEvent reports whether an event is measured in a pair. --fast does not affect a planned change.
+func (s setup) hasEvent(event string) bool {
+	switch {
+	case s.fencing == protectedFast && (event == plannedMove || event == switchover):
+		return false
+	case event == lostSite || event == plannedMove:
+		return stacks[s.stack] != nil
+	}
+	return databaseStacks[s.stack] != nil
+}
 
-// measurePairs measures power losses in two nodes with a witness. Pacemaker has no such cells, because the watchdog of a
-// sandbox node is a named pipe, and sbd needs a device.
+func pairCell(s setup, event string) string { return path.Join("pair", s.pairMode(), event) }
+
+// measurePairs measures two nodes with a witness. Pacemaker has no such cells, because the watchdog of a sandbox node is
+// a named pipe, and sbd needs a device. The planned changes ignore -serial, because they consist of work, not of timeouts.
 func (b *benchmark) measurePairs() {
-	var jobs []func()
+	var planned, losses []func()
 	for _, s := range pairSetups {
-		jobs = append(jobs, func() {
-			for _, role := range lostRoles {
-				if cell := pairCell(s, role); b.needsRound(cell) {
-					b.results.fail(cell, b.withDatabase(s, func(d *database) error { return b.measurePair(d, role) }))
-				}
-			}
-		})
+		planned = append(planned, func() { b.measurePair(s, plannedMove, switchover) })
+		losses = append(losses, func() { b.measurePair(s, lostSite, lostPrimary, lostStandby) })
 	}
-	runJobs(jobs, b.serial)
+	runJobs(planned, true)
+	runJobs(losses, b.serial)
 }
 
-// missingRounds returns how many rounds a pair's cell still lacks. A cell that has failed lacks none.
-func (b *benchmark) missingRounds(cell string) int {
-	s := b.results.summarize(cell)
-	if !b.selected(cell) || s.failed {
-		return 0
+// measurePair measures each event on a new cluster.
+func (b *benchmark) measurePair(s setup, events ...string) {
+	for _, event := range events {
+		cell := pairCell(s, event)
+		if !s.hasEvent(event) || !b.needsRound(cell) {
+			continue
+		}
+		if fault := map[string]string{lostSite: powerLoss, plannedMove: plannedMove}[event]; fault != "" {
+			b.results.fail(cell, b.withCluster(s, b.bin, func(c *cluster) error { return b.measureFault(c, cell, fault) }))
+		} else {
+			b.results.fail(cell, b.withDatabase(s, func(d *database) error { return b.measurePairDatabase(d, event) }))
+		}
 	}
-	return max(0, b.rounds-s.count)
-}
-
-func (b *benchmark) needsRound(cell string) bool {
-	return b.missingRounds(cell) > 0 && (b.deadline.IsZero() || time.Now().Before(b.deadline))
 }
 
 // checkPairsComplete returns an error if -limit has ended the run early.
 func (b *benchmark) checkPairsComplete() error {
 	missing := 0
 	for _, s := range pairSetups {
-		for _, role := range lostRoles {
-			missing += b.missingRounds(pairCell(s, role))
+		for _, event := range pairEvents {
+			if s.hasEvent(event) {
+				missing += b.missingRounds(pairCell(s, event))
+			}
 		}
 	}
 	if missing > 0 {
@@ -100,94 +109,76 @@ func (b *benchmark) checkPairsComplete() error {
 	return nil
 }
 
-func (b *benchmark) measurePair(d *database, role string) error {
+func (b *benchmark) measurePairDatabase(d *database, event string) error {
 	primary, err := d.create()
 	if err != nil {
 		return fmt.Errorf("create the database: %w", err)
 	}
-	w := d.startWriter()
-	defer w.Stop()
-	for cell := pairCell(d.setup, role); b.needsRound(cell); {
-		round := b.results.summarize(cell).count
-		if primary, err = b.measurePairRound(d, w, role, primary, round); err != nil {
+	prepare := func(round int) (err error) {
+		primary, err = d.separateRoles(primary, round)
+		return err
+	}
+	if event == switchover {
+		if err := d.fill(primary, switchoverScale); err != nil {
+			return fmt.Errorf("fill the database: %w", err)
+		}
+		l := loadedDatabase{d, startPgbench(d, b.root, b.rate), switchoverScale, b.rate}
+		defer l.load.stop()
+		prepare = func(int) error { return l.awaitLoad(primary) }
+	}
+	for round := range b.roundsOf(pairCell(d.setup, event)) {
+		if err = prepare(round); err == nil {
+			primary, err = b.measurePairRound(d, event, primary, round)
+		}
+		if err != nil {
 			return fmt.Errorf("round %d: %w", round+1, err)
 		}
 	}
 	return nil
 }
 
-// measurePairRound cuts the power of the node with a role, boots that node again, and returns the primary.
-func (b *benchmark) measurePairRound(d *database, w *dbclient.Writer, role, primary string, round int) (_ string, err error) {
-	hasSite := d.stack == stackGPCS
-	// The survivor of a round is both the primary and the DC. A switchover separates these roles.
-	if hasSite && round%2 == 1 {
-		if err := d.manager.switchOver(d.cluster, primary, d.peer(primary)); err != nil {
-			return "", err
-		}
-		if primary, err = d.awaitPrimary(); err != nil {
-			return "", err
-		}
+// separateRoles prepares a power loss, and returns the primary. With gpcs, the survivor of a round is both the primary
+// and the DC, so every second round begins with a switchover. With Patroni, the witness becomes the leader of etcd.
+func (d *database) separateRoles(primary string, round int) (string, error) {
+	switch {
+	case d.stack != stackGPCS:
+		return primary, moveEtcdLeader(d.cluster, failover.Witness)
+	case round%2 == 0:
+		return primary, nil
 	}
-	if !hasSite {
-		if err := moveEtcdLeader(d.cluster, witness); err != nil {
-			return "", err
-		}
+	err := d.manager.switchOver(d.cluster, primary, d.Peer(primary))
+	primary, awaitErr := d.awaitPrimary()
+	return primary, errors.Join(err, awaitErr)
+}
+
+// measurePairRound measures one event, restores the pair, and returns the primary.
+func (b *benchmark) measurePairRound(d *database, event, primary string, round int) (string, error) {
+	fault, victim := powerLoss, primary
+	switch event {
+	case lostStandby:
+		victim = d.Peer(primary)
+	case switchover:
+		fault = plannedMove
 	}
-	victim := primary
-	if role == lostStandby {
-		victim = d.peer(primary)
-	}
-	var site *failover.Site
-	if hasSite {
-		if err := d.moveSite(victim); err != nil {
-			return "", err
-		}
-		site = failover.WatchSite(d.Client, failover.VIP)
-		defer site.Stop()
-	}
+	writers := d.startWriters()
+	defer writers.stop()
 	d.shiftPhase(round, b.rounds)
-	t, err := d.failOver(w, powerLoss, victim)
+	t, err := d.failOver(writers, fault, victim, primary)
 	if err != nil {
 		return "", err
 	}
-	if hasSite {
-		var outage time.Duration
-		err := wait.Poll(timeout, 100*time.Millisecond, func() (err error) {
-			outage, err = downtime(site.Requests(), victim)
-			return err
-		})
-		if err != nil {
-			return "", err
-		}
-		site.Stop()
-		b.results.add(pairCell(d.setup, lostSite), outage.Seconds())
-	}
-	b.results.add(pairCell(d.setup, role), dbclient.LongestGap(t.writes).Seconds())
-	_, err = d.restore(powerLoss, victim, t.primary, t.begin)
+	b.results.addOutage(pairCell(d.setup, event), t.outage)
+	_, err = d.restore(fault, victim, t.primary, t.begin)
 	return t.primary, err
-}
-
-func (c *cluster) peer(node string) string { return c.Nodes()[1-slices.Index(c.Nodes(), node)] }
-
-// moveSite makes a node serve the web site.
-func (c *cluster) moveSite(node string) error {
-	active, err := c.AwaitSite(timeout)
-	if err == nil && active.Body != node {
-		err = errors.Join(c.run(node, "pcs resource move virtual_ip "+node), c.awaitSettled())
-	}
-	return err
 }
 
 // createPair sets up the cluster and the web site of docs/start/guide.md.
 func (c *cluster) createPair() error {
-	if err := c.Form(failover.Layout{}); err != nil {
-		return err
-	}
-	command := "pcs cluster protect --yes --witness " + witness + " -u hacluster -p " + sandbox.Password
+	var options string
 	if c.fencing == protectedFast {
-		command += " --fast"
+		options = "--fast"
 	}
-	if err := c.run(c.Nodes()[0], command); err != nil {
+	if err := c.FormPair(options); err != nil {
 		return err
 	}
 	return c.Resources()
@@ -195,21 +186,17 @@ func (c *cluster) createPair() error {
 
 func (b *benchmark) pairTable() *table {
 	t := &table{results: &b.results, header: []string{
-		"Configuration", "Web site", "Commits, primary lost", "Commits, standby lost",
-		"Primary lost, compared with `protect`", "Standby lost, compared with `protect`",
+		"Configuration", "Web site, power loss", "Web site, planned move", "Commits, primary lost", "Commits, standby lost",
+		"Commits, switchover under pgbench",
 	}}
 	for _, s := range pairSetups {
 		t.text(labels[s.pairMode()])
-		if s.stack == stackGPCS {
-			t.figure(seconds, pairCell(s, lostSite))
-		} else {
-			t.text("n/a: only PostgreSQL")
-		}
-		for _, role := range lostRoles {
-			t.figure(seconds, pairCell(s, role))
-		}
-		for _, role := range lostRoles {
-			t.ratio(pairCell(s, role), pairCell(pairSetups[0], role))
+		for _, event := range pairEvents {
+			if s.hasEvent(event) {
+				t.figure(seconds, pairCell(s, event))
+			} else {
+				t.text("n/a")
+			}
 		}
 		t.endRow()
 	}

@@ -135,7 +135,6 @@ func (patroni) switchOver(c *cluster, from, to string) error {
 	return c.run(to, "patronictl --config-file "+patroniFile+" switchover --force --leader "+from+" --candidate "+to)
 }
 
-// addresses returns all nodes. A client that tries them in turn finds a new primary sooner than a load balancer would.
 func (patroni) addresses(c *cluster) []string { return etcdAddresses(c)[:len(c.Nodes())] }
 
 // period returns Patroni's loop_wait.
@@ -144,4 +143,12 @@ func (p patroni) period() time.Duration {
 		return time.Second
 	}
 	return 10 * time.Second
+}
+
+// checks returns the timing of HAProxy's checks.
+func (p patroni) checks() string {
+	if p.shortest {
+		return quickChecks
+	}
+	return sampleChecks
 }

@@ -10,18 +10,13 @@ import (
 	"time"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/internal/dbclient"
 )
 
 const (
 	pgbenchClients = 4
 
-	// pgbenchConninfo takes an IP address. Its timeouts make pgbench exit 2 s after its server has lost power.
-	pgbenchConninfo = "host=%s user=app password=app dbname=postgres sslmode=disable connect_timeout=2 " +
-		"tcp_user_timeout=2000 keepalives_idle=1 keepalives_interval=1"
-
-	// primarySearchInterval is the timeout for a login while pgbench has no server, and the pause in a search of all nodes.
-	primarySearchInterval = 250 * time.Millisecond
+	// restartInterval is the pause between two attempts to find a server for pgbench.
+	restartInterval = 250 * time.Millisecond
 )
 
 // pgbench keeps the program pgbench running against the primary. The program cannot reconnect, so it is restarted
@@ -45,25 +40,15 @@ func startPgbench(d *database, root string, rate int) *pgbench {
 	ctx, cancel := context.WithCancel(context.Background())
 	p := &pgbench{cancel: cancel}
 	p.running.Go(func() {
-		// libpq would wait for its connect_timeout at a lost node, once for each client. Find the primary first.
-		addresses := d.manager.addresses(d.cluster)
-		for i := 0; ctx.Err() == nil; i++ {
-			if address := addresses[i%len(addresses)]; acceptsWrites(ctx, d.Client, address) {
+		for ; ctx.Err() == nil; time.Sleep(restartInterval) {
+			// A login takes less CPU time from the takeover than a start of pgbench would.
+			if conn, err := d.connect(ctx); err == nil && conn.Close(ctx) == nil {
 				p.run(ctx, d.Sandbox, "chroot", root, postgresqlBin+"/pgbench", "--no-vacuum", fmt.Sprint("--client=", pgbenchClients),
-					fmt.Sprint("--rate=", rate), "--time=86400", fmt.Sprintf(pgbenchConninfo, address))
+					fmt.Sprint("--rate=", rate), "--time=86400", d.conninfo())
 			}
-			time.Sleep(primarySearchInterval / time.Duration(len(addresses)))
 		}
 	})
 	return p
-}
-
-// acceptsWrites reports whether a primary accepts a login at an IP address.
-func acceptsWrites(ctx context.Context, client *sandbox.Network, address string) bool {
-	ctx, cancel := context.WithTimeout(ctx, primarySearchInterval)
-	defer cancel()
-	session, err := dbclient.PostgreSQL(address)(ctx, client.Dial)
-	return err == nil && session.Close() == nil
 }
 
 // run runs a command on the client until it exits or ctx is canceled, and records the run.

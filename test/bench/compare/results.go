@@ -32,6 +32,21 @@ func (r *results) add(key string, sample float64) {
 	r.saveLocked(entry{Key: key, Sample: sample})
 }
 
+// quantityHung has a sample for each round in which a client hung.
+const quantityHung = "hung"
+
+// addOutage adds the duration of an outage, and notes a client that hangs.
+func (r *results) addOutage(key string, o outage) {
+	r.add(key, o.duration().Seconds())
+	r.addHang(key, o)
+}
+
+func (r *results) addHang(key string, o outage) {
+	if o.hasHung() {
+		r.add(key+"/"+quantityHung, 1)
+	}
+}
+
 // fail marks a cell as failed. It does nothing if err is nil.
 func (r *results) fail(cell string, err error) {
 	if err == nil {

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"log"
 	"os"
+	"time"
 )
 
 // entry is a line in the file of the option -resume. It has either a sample or the error of a failed cell.
@@ -46,5 +48,29 @@ func (r *results) saveLocked(e entry) {
 	}
 	if err := json.NewEncoder(r.file).Encode(e); err != nil {
 		log.Printf("save the result of %s: %v", e.Key, err)
+	}
+}
+
+// missingRounds returns how many rounds a cell still lacks. A cell that has failed lacks none.
+func (b *benchmark) missingRounds(cell string) int {
+	s := b.results.summarize(cell)
+	if !b.selected(cell) || s.failed {
+		return 0
+	}
+	return max(0, b.rounds-s.count)
+}
+
+func (b *benchmark) needsRound(cell string) bool {
+	return b.missingRounds(cell) > 0 && (b.deadline.IsZero() || time.Now().Before(b.deadline))
+}
+
+// roundsOf yields the numbers of the rounds that a cell still needs. Each round must add a sample to the cell.
+func (b *benchmark) roundsOf(cell string) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		for b.needsRound(cell) {
+			if !yield(b.results.summarize(cell).count) {
+				return
+			}
+		}
 	}
 }

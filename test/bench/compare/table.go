@@ -12,7 +12,7 @@ var labels = map[string]string{
 	tokenDefault: "default", tokenLong: "30 s",
 	unfenced: "none", fencingAgent: "`fence_ipmilan`", fencingBuiltin: "built-in IPMI",
 	protected: "`pcs cluster protect`", protectedFast: "`pcs cluster protect --fast`",
-	stackPatroni: "Patroni", stackPatroniShortest: "Patroni, shortest timeouts",
+	stackKeepalived: "keepalived", stackPatroni: "Patroni", stackPatroniShortest: "Patroni, shortest timeouts",
 	redundancy: "From the old primary's boot to full redundancy",
 }
 
@@ -41,11 +41,13 @@ func (t *table) text(cells ...string) { t.pending = append(t.pending, cells...) 
 func (t *table) figure(format, key string) {
 	s := t.results.summarize(key)
 	t.used = t.used || s.failed || s.count > 0
-	switch {
+	switch hung := t.results.summarize(key + "/" + quantityHung).count; {
 	case s.failed:
 		t.text("**failed**")
 	case s.count == 0:
 		t.text(notRun)
+	case hung > 0:
+		t.text(fmt.Sprintf(format+", **a client hung** in %d of %d rounds", s.median, s.maximum, hung, s.count))
 	default:
 		t.text(fmt.Sprintf(format, s.median, s.maximum))
 	}
@@ -82,7 +84,7 @@ func (b *benchmark) printTables(w io.Writer) {
 	b.failoverTable().print(w, "Failover time")
 	b.databaseTable().print(w, "Time without writes to PostgreSQL")
 	b.pgbenchTable().print(w, "Power loss of a PostgreSQL primary under pgbench")
-	b.pairTable().print(w, "Power loss in a pair with a witness")
+	b.pairTable().print(w, "Outages in a pair with a witness")
 	b.checkTable().print(w, "Time to follow a failed check")
 	b.crashTable().print(w, "Time to recover a killed nginx")
 	b.workloadTable().print(w, "Resource starts and commands")

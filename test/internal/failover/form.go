@@ -62,6 +62,22 @@ func (c *Cluster) Form(l Layout) error {
 	return c.AwaitOnline(setupTimeout, c.members(l)...)
 }
 
+// Witness is the host that FormPair makes the witness.
+const Witness = "node3"
+
+// FormPair creates the cluster of docs/start/guide.md on three hosts with watchdogs. options holds more arguments for
+// "pcs cluster protect".
+func (c *Cluster) FormPair(options string) error {
+	c.QnetdNode = Witness
+	if err := c.Form(Layout{}); err != nil {
+		return err
+	}
+	return c.runQuietly("pcs cluster protect --yes --witness " + Witness + " -u hacluster -p " + sandbox.Password + " " + options)
+}
+
+// Peer returns the other member of a cluster of two nodes.
+func (c *Cluster) Peer(node string) string { return c.Nodes()[1-slices.Index(c.Nodes(), node)] }
+
 // SetUpQnetd creates the certificates of a qnetd server on a node, and starts the server.
 func (c *Cluster) SetUpQnetd(node string) error {
 	if _, err := c.Sh(node, "pcs qdevice setup model net"); err != nil {
