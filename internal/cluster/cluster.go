@@ -111,7 +111,7 @@ func New(opt Options) (*Cluster, error) {
 	}
 	c.memory, c.self = mem, membership.Peer{ID: opt.Self, Incarnation: mem.Incarnation}
 	doc := opt.Document.Copy()
-	clearStatus(doc)
+	clearStatus(doc, opt.IsResumed)
 	for _, state := range opt.Departed {
 		doc.Section("status").AddChild(cib.CopyElement(state))
 	}
@@ -159,10 +159,10 @@ func (c *Cluster) meshOptions() link.Options {
 }
 
 // clearStatus removes the status and the DC, which date from before this daemon started. It keeps expiries and the record
-// of an unconfirmed change, because they belong to the configuration. It also keeps an unfinished rolling reboot, but halts
-// it: the CIB file may be old or come from a backup. If the node joins a running cluster, it gets that cluster's reboot
-// record. A drill is treated similarly.
-func clearStatus(doc *cib.Document) {
+// of an unconfirmed change, because they belong to the configuration. It also keeps an unfinished rolling reboot. After a
+// start of cluster services it halts that job, because the CIB file may be old or come from a backup. If the node joins a
+// running cluster, it gets that cluster's reboot record. A restart of gpcsd, which an update causes, only interrupts a drill.
+func clearStatus(doc *cib.Document, isResumed bool) {
 	cib.ClearDC(doc)
 	drilljob.Interrupt(doc)
 	status, job := doc.Section("status"), rebootjob.Read(doc)
@@ -174,7 +174,7 @@ func clearStatus(doc *cib.Document) {
 	if !job.Unfinished() {
 		return
 	}
-	if job.State == rebootjob.Running {
+	if job.State == rebootjob.Running && !isResumed {
 		job.State, job.Error = rebootjob.Halted, "the cluster was restarted from a saved CIB"
 	}
 	rebootjob.Write(doc, job)

@@ -14,6 +14,7 @@ import (
 
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cluster/lostchanges"
 	"gpcs/test/testutil/wait"
 )
@@ -268,9 +269,20 @@ func awaitLink(t *testing.T, c *Cluster, link int, up bool) {
 func TestClearStatus_RemovesDCAndQuorum(t *testing.T) {
 	doc, err := cib.Parse([]byte(`<cib epoch="3" num_updates="0" admin_epoch="0" dc-uuid="2" have-quorum="1"><configuration/><status/></cib>`))
 	must(t, err)
-	clearStatus(doc)
+	clearStatus(doc, false)
 	if dc, quorate := cib.DCNodeID(doc), cib.HasQuorum(doc); dc != "" || quorate {
 		t.Errorf("DC = %q, quorum = %t, want none", dc, quorate)
+	}
+}
+
+func TestClearStatus_HaltsRollingRebootUnlessResumed(t *testing.T) {
+	for isResumed, want := range map[bool]rebootjob.State{false: rebootjob.Halted, true: rebootjob.Running} {
+		doc, err := cib.Parse([]byte(`<cib epoch="3" num_updates="0" admin_epoch="0"><configuration/><status/></cib>`))
+		must(t, err)
+		rebootjob.Write(doc, &rebootjob.Job{ID: "job", State: rebootjob.Running, Timeout: time.Minute})
+		if clearStatus(doc, isResumed); rebootjob.Read(doc).State != want {
+			t.Errorf("after clearStatus(doc, %t), the job is %s, want %s", isResumed, rebootjob.Read(doc).State, want)
+		}
 	}
 }
 

@@ -99,6 +99,8 @@ type Options struct {
 	Lineage  []byte
 	// IsUnstored is true if Document and Lineage are from LoadUnstored, and so have yet to be written to disk.
 	IsUnstored bool
+	// IsResumed is true if the previous daemon exited while cluster services were running.
+	IsResumed bool
 	// Status holds the elements of the status section that a daemon has just left; see package cib/snapshot.
 	Status []*cib.Element
 	// Departed holds the node_state elements of nodes that had left cleanly or been fenced before this daemon started.

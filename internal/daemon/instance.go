@@ -124,7 +124,7 @@ func newInstance(d *Daemon, resumed bool) (_ *instance, err error) {
 	i.status = runstatus.New(runstatus.Options{Root: i.node.root, Log: i.log, Node: i.node.inCIB(), RunID: i.node.runID,
 		Resumed: resumed, WasDownBriefly: wasDownBriefly})
 	events := queue.New[any]()
-	i.cluster, err = i.newCluster(d, in, events)
+	i.cluster, err = i.newCluster(d, in, events, resumed)
 	if errors.Is(err, cluster.ErrLineage) {
 		err = fmt.Errorf("%w; remove %s and start again. "+
 			"The configuration of the other nodes then takes precedence over this node's", err, in.disk.LineageFile())

@@ -108,11 +108,11 @@ func (i *instance) addExecutor(doc *cib.Document, noCgroups bool) (err error) {
 }
 
 // newCluster creates the component for membership and CIB replication. events receives its events for the history.
-func (i *instance) newCluster(d *Daemon, in startInput, events *queue.Queue[any]) (*cluster.Cluster, error) {
+func (i *instance) newCluster(d *Daemon, in startInput, events *queue.Queue[any], resumed bool) (*cluster.Cluster, error) {
 	n, active := i.node, i.config.active
 	return cluster.New(cluster.Options{Root: n.root, Log: n.logAs(logging.Corosync), Self: n.id, Host: n.host,
 		Config: active.cfg, Key: active.key, Document: in.cib.Doc, Lineage: in.cib.Lineage, IsUnstored: in.isUnstored, Store: in.disk,
-		Status: i.status.Status(), Departed: i.fencing.service.RestoreDeparted(in.cib.Doc),
+		IsResumed: resumed, Status: i.status.Status(), Departed: i.fencing.service.RestoreDeparted(in.cib.Doc),
 		Schema: version.Schema, FeatureSet: version.Features, Machine: n.machine,
 		Dial: d.dial, Receive: i.receive, OnConfigMismatch: d.reloadInBackground, OnEvent: events.Put,
 		OnEdit: func(doc *cib.Document, isConfirmed bool) { i.resources.policy.Update(doc, isConfirmed) },

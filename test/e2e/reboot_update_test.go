@@ -43,13 +43,15 @@ func wantUpdateRuns(t *testing.T, c *failover.Cluster, node string, want int) {
 	}
 }
 
-// Each update restarts gpcsd. The second node is then the DC, and its update also kills the new daemon.
+// Each update restarts gpcsd. On the first node, the new daemon forms a view alone before it finds the other. The second
+// node is then the DC, and its update also kills the new daemon.
 func TestRollingReboot_UpdateRestartsGpcsd(t *testing.T) {
 	slowTier(t)
 	c := newUpdateCluster(t)
 	const inStandby = `crm_attribute -N "$(uname -n)" -n standby -Gq | grep -x yes || exit 9` + "\n"
 	restartGpcsd := strings.Replace(killGpcsd, "kill -9", "kill", 1) + "pcs status wait 60\n"
-	setUpdateAction(t, c, "node2", inStandby+restartGpcsd)
+	setUpdateAction(t, c, "node2", inStandby+dropIncoming("")+"\n"+restartGpcsd+
+		"until pcs status | grep 'DC: node2'; do sleep 0.1; done; sleep 1; "+openFirewall)
 	setUpdateAction(t, c, "node1", inStandby+restartGpcsd+killGpcsd)
 	awaitRebootOutput(t, c, "node1", "pcs plan -- cluster reboot --rolling --update true",
 		"1. node2: put in standby, update, reboot")

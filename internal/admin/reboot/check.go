@@ -59,6 +59,12 @@ func (s *Snapshot) checkCluster(job *rebootjob.Job) error {
 	return nil
 }
 
+// LacksMember reports whether a node is absent that the rolling reboot needs.
+func (c Cluster) LacksMember() bool {
+	job := rebootjob.Read(c.Doc)
+	return job != nil && c.absentMember(job) != ""
+}
+
 // absentMember returns a node that has left the cluster unexpectedly during the job, or "".
 func (c Cluster) absentMember(job *rebootjob.Job) string {
 	for _, name := range job.Members {

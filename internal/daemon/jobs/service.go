@@ -56,6 +56,7 @@ type Options struct {
 type Service struct {
 	ctx     context.Context
 	opts    Options
+	started time.Time
 	queries sync.Map // maps the ID of a host query to the channel that receives the responses
 	// quorumLoss and revokedJob are used only by Run.
 	quorumLoss reboot.QuorumLoss
@@ -64,13 +65,18 @@ type Service struct {
 }
 
 // New returns a service for cluster services that run until ctx ends.
-func New(ctx context.Context, opts Options) *Service { return &Service{ctx: ctx, opts: opts} }
+func New(ctx context.Context, opts Options) *Service {
+	return &Service{ctx: ctx, opts: opts, started: time.Now()}
+}
 
 const (
 	// pollInterval is the time between two checks of a running job.
 	pollInterval = 500 * time.Millisecond
 	// haltedInterval is the maximum time between two checks of a halted job that has a node in standby.
 	haltedInterval = 5 * time.Second
+	// joinTime is how long a new daemon waits for the other members before it acts for a rolling reboot. To keep its
+	// lease, it may form a view before it has found them. An update that restarts gpcsd would then halt the job.
+	joinTime = 10 * time.Second
 	// submitTimeout limits the CIB update of one step.
 	submitTimeout = 30 * time.Second
 )
@@ -125,6 +131,9 @@ func (s *Service) advanceReboot(ctx context.Context) {
 		doc, idle = s.settledDocument(ctx)
 	}
 	c, state := s.observe(doc)
+	if c.Now.Sub(s.started) < joinTime && c.LacksMember() {
+		return
+	}
 	step := s.quorumLoss.Observe(c)
 	if c.Idle = idle; !state.Open || !state.Quorate() {
 		return
