@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"gpcs/test/internal/failover"
 )
@@ -35,6 +36,19 @@ func buildImages(t *testing.T, c *failover.Cluster) {
 	}
 }
 
+// containerTimeout replaces the default timeout of operations, and stepTimeout. podman copies and flushes the whole image
+// for each container, which has taken 20 s next to other tests.
+const containerTimeout = 2 * time.Minute
+
+// newContainerCluster creates a cluster of three nodes that have the image.
+func newContainerCluster(t *testing.T) *failover.Cluster {
+	t.Helper()
+	c := newCluster(t, 3)
+	buildImages(t, c)
+	sh(t, c, "node1", fmt.Sprintf("pcs resource op defaults update timeout=%.0fs", containerTimeout.Seconds()))
+	return c
+}
+
 // replicaLine matches a replica in the status output. It captures the state and the container's node.
 var replicaLine = regexp.MustCompile(`(?m)^    \* .*\t\(.*\):\t ([A-Z]\w+)(?: (node\d))?`)
 
@@ -42,7 +56,7 @@ var replicaLine = regexp.MustCompile(`(?m)^    \* .*\t\(.*\):\t ([A-Z]\w+)(?: (n
 // has the first state.
 func awaitReplicas(t *testing.T, c *failover.Cluster, by, bundle string, want ...string) (node string) {
 	t.Helper()
-	eventually(t, func() error {
+	within(t, containerTimeout, func() error {
 		var got []string
 		output := sh(t, c, by, "pcs resource status "+bundle)
 		for _, m := range replicaLine.FindAllStringSubmatch(output, -1) {
@@ -65,7 +79,7 @@ func killContainer(t *testing.T, c *failover.Cluster, node, bundle, followUp str
 	running := func() string { return sh(t, c, node, "podman ps -q --filter name=^"+bundle+"-") }
 	before := running()
 	sh(t, c, node, "podman kill "+before+followUp)
-	eventually(t, func() error {
+	within(t, 50*time.Second, func() error { // the container's monitor would notice it after a minute
 		if now := running(); now == "" || now == before {
 			return fmt.Errorf("%s has no new container on %s", bundle, node)
 		}
@@ -78,8 +92,7 @@ func killContainer(t *testing.T, c *failover.Cluster, node, bundle, followUp str
 func TestBundle_RecoversPromotableResource(t *testing.T) {
 	slowTier(t)
 	needPodman(t)
-	c := newCluster(t, 3)
-	buildImages(t, c)
+	c := newContainerCluster(t)
 	bundles := []string{"bridge", "host"}
 	for i, options := range []string{
 		`run-command="/usr/sbin/gpcsd remote" network ip-range-start=192.168.1.50 host-netmask=24`, "network=host network control-port=3122",
@@ -124,8 +137,7 @@ func TestBundle_WithoutResource(t *testing.T) {
 	slowTier(t)
 	needPodman(t)
 	needAgents(t, "/usr/lib/ocf/resource.d/heartbeat/docker")
-	c := newCluster(t, 3)
-	buildImages(t, c)
+	c := newContainerCluster(t)
 	for _, node := range c.Nodes() {
 		sh(t, c, node, dockerByPodman+`
 mkdir -p /srv/site; hostname >/srv/site/index.html`)
@@ -152,7 +164,7 @@ mkdir -p /srv/site; hostname >/srv/site/index.html`)
 	}
 	other := slices.DeleteFunc(slices.Clone(c.Nodes()), func(n string) bool { return n == victim })[0]
 	for engine := range ports {
-		eventually(t, func() error {
+		within(t, containerTimeout, func() error {
 			if node := awaitReplicas(t, c, other, engine, "Started", "Started"); node == victim {
 				return fmt.Errorf("%s is still shown as running on %s", engine, victim)
 			}

@@ -203,7 +203,13 @@ func sh(t *testing.T, c *failover.Cluster, node, line string) string {
 // eventually calls f until it returns nil, and fails the test if that takes longer than stepTimeout.
 func eventually(t *testing.T, f func() error) {
 	t.Helper()
-	if err := wait.Poll(stepTimeout, 50*time.Millisecond, f); err != nil {
+	within(t, stepTimeout, f)
+}
+
+// within is like eventually, with another timeout.
+func within(t *testing.T, timeout time.Duration, f func() error) {
+	t.Helper()
+	if err := wait.Poll(timeout, 50*time.Millisecond, f); err != nil {
 		t.Fatal(err)
 	}
 }
