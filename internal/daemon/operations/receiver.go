@@ -37,6 +37,8 @@ type Cluster interface {
 type Accepted struct {
 	mu       sync.Mutex
 	commands ophistory.Commands
+	// inquorateViews has the view of each unfinished command for a remote node that was accepted without quorum, by key.
+	inquorateViews map[string]membership.Ballot
 }
 
 func (a *Accepted) accept(c ophistory.Command, currentView uint64) (ophistory.Op, ophistory.Disposition) {
@@ -49,6 +51,39 @@ func (a *Accepted) finish(keys []string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.commands.Finish(keys)
+	for _, key := range keys {
+		delete(a.inquorateViews, key)
+	}
+}
+
+func (a *Accepted) markInquorate(key string, view membership.Ballot) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.inquorateViews == nil {
+		a.inquorateViews = map[string]membership.Ballot{}
+	}
+	a.inquorateViews[key] = view
+}
+
+// bindToView keeps a partition's failures to reach a remote node out of later views. A node that is cut off closes its
+// connections, so the stops that it then orders fail. Another member may have connected meanwhile, and such a failure
+// would block the resource or get the remote node fenced.
+//
+// It cancels those results in batch whose view is not the current one. If any remain, it returns the value for
+// txn.Request.View. current may be nil.
+func (a *Accepted) bindToView(batch []ophistory.Result, current *membership.View) (view string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for i, r := range batch {
+		switch issuedIn, isInquorate := a.inquorateViews[r.Op.TransitionKey]; {
+		case !isInquorate || r.Status != cib.ExecNotConnected || r.CallID != 0: // with a call ID, the agent has run
+		case current != nil && current.Ballot == issuedIn:
+			view = issuedIn.String()
+		default:
+			batch[i].Outcome = ophistory.Outcome{RC: ophistory.RCUnknown, Status: cib.ExecCancelled}
+		}
+	}
+	return view
 }
 
 func (a *Accepted) notInProgress(keys []string) []string {
@@ -95,6 +130,9 @@ func (r *Receiver) Accept(from uint32, c ophistory.Command) bool {
 	case ophistory.CancelMonitor:
 		r.opts.Starter.cancelMonitor(op)
 	case ophistory.Execute:
+		if op.Node != "" && !status.Quorate() {
+			r.opts.Accepted.markInquorate(c.Key, status.View.Ballot)
+		}
 		r.opts.Starter.start(membership.Ballot{Counter: c.View, Node: from}, op)
 	}
 	return true

@@ -108,6 +108,7 @@ func (w *ResultWriter) submitResults(ctx context.Context, id string, batch []oph
 	agent := func(op ophistory.Op) ophistory.Agent { return w.opts.Metadata.Cached(op.Rsc) }
 	for ctx.Err() == nil {
 		r := txn.Request{ID: id, Origin: w.opts.Node.Name, Client: "crmd", User: "hacluster", Automatic: true}
+		r.View = w.opts.Accepted.bindToView(batch, w.opts.Cluster.CachedState().View)
 		doc := w.opts.Cluster.Document()
 		r.Ops = slices.Concat(w.opts.StartState.Changes(doc, batch), remoteStartStates(doc, batch),
 			ophistory.Batch(doc, w.opts.Node, batch, agent, time.Now().Unix()))
