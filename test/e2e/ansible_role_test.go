@@ -144,7 +144,7 @@ tar -c etc | base64 -w0`)
 // The first run of the role creates the cluster, and the second changes nothing. Later runs add SBD and a quorum
 // device. Finally the cluster is destroyed.
 func TestAnsible_HAClusterRole(t *testing.T) {
-	slowTier(t)
+	fullTier(t)
 	c := newNodesWith(t, sandbox.Options{Nodes: 3, Watchdog: true})
 	c.QnetdNode = "node3"
 	p := &playbook{Cluster: c, t: t}

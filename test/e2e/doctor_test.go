@@ -175,7 +175,7 @@ func TestDoctor_FindsSwappedBMCs(t *testing.T) {
 }
 
 func TestDoctor_NamesTheCauseOfEachMistake(t *testing.T) {
-	slowTier(t)
+	fullTier(t)
 	c := newNodesWith(t, sandbox.Options{Nodes: 3, BMC: true})
 	wantOutput := func(line, want string) {
 		t.Helper()

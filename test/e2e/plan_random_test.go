@@ -29,7 +29,7 @@ var (
 // For each random command or fault, the resources end up on the nodes and in the roles that the plan predicted, and a
 // command fails only if its plan said so. The result is read from the agents' state files, not from the CIB.
 func TestPlan_PredictsRandomSteps(t *testing.T) {
-	slowTier(t)
+	fullTier(t)
 	c := newCluster(t, 3)
 	must(t, c, "node1", "pcs", "cluster", "disable", "--all")
 	// On a loaded host, the default timeout causes membership changes that are not part of any step.

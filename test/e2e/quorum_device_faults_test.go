@@ -445,7 +445,7 @@ func (n corosyncNodes) setQnetd(on bool) {
 // Under random faults of two nodes and their qnetd server, the expected partition stays quorate, and the virtual
 // IP never has two owners. The test covers each combination of gpcs and Corosync programs.
 func TestQuorumDevice_SurvivesRandomFaults(t *testing.T) {
-	slowTier(t)
+	fullTier(t)
 	for name, program := range qnetdCommands(t) {
 		t.Run("gpcs with "+name, func(t *testing.T) {
 			t.Parallel()

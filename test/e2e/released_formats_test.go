@@ -18,7 +18,7 @@ var storedMembers = []string{"node1", "node2", "node3"}
 // Data stored by release cd97f134 still works without any manual step: the history, secrets, quorum device certificates
 // and remote node configuration.
 func TestStoredByARelease_Format2(t *testing.T) {
-	slowTier(t)
+	fullTier(t)
 	c := startStored(t, binDir, format2)
 	checkStored(t, c, format2)
 	checkUndo(t, c)
@@ -26,19 +26,19 @@ func TestStoredByARelease_Format2(t *testing.T) {
 
 // Release 0.2.0 also stored named tokens, permissions, overrides and exported configurations.
 func TestStoredByARelease_Format3(t *testing.T) {
-	slowTier(t)
+	fullTier(t)
 	checkStoredWithBackups(t, format3, "c22")
 }
 
 // Release 0.3.0 also stored a check with its follower, a health port, both brakes, an accepted finding and a drill.
 func TestStoredByARelease_Format4(t *testing.T) {
-	slowTier(t)
+	fullTier(t)
 	checkStoredWithBackups(t, format4, "c36")
 }
 
 // Release 0.4.0 also stored an open incident and a built-in alert.
 func TestStoredByARelease_Format5(t *testing.T) {
-	slowTier(t)
+	fullTier(t)
 	checkStoredWithBackups(t, format5, "c39")
 }
 

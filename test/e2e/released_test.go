@@ -27,7 +27,7 @@ const (
 
 // Nodes can start with the files of an earlier release, without manual steps or data loss.
 func TestStoredByARelease_Format1(t *testing.T) {
-	slowTier(t)
+	fullTier(t)
 	c := storedNodes(t, binDir, format1, 3)
 	checkFormat1(t, c)
 	for i := range strings.Count(releasedOutput(t, format1, "checkpoints.txt"), "\n") {

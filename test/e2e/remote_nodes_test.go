@@ -191,7 +191,7 @@ func TestRemoteNode_SurvivesRouterLoss(t *testing.T) {
 // Under random faults of members, remote nodes and their links, the virtual IP is never on two hosts, and the cluster
 // recovers.
 func TestRemoteNode_SurvivesRandomFaults(t *testing.T) {
-	slowTier(t)
+	fullTier(t)
 	f := newRemoteCluster(t, 2)
 	random := newRandom(t)
 	for round := range *remoteRounds {

@@ -24,6 +24,12 @@ func slowTier(t *testing.T) {
 	t.Parallel()
 }
 
+// fullTier marks a test that .ci/run has no time for, and that runs in parallel with others.
+func fullTier(t *testing.T) {
+	tier.Full(t)
+	t.Parallel()
+}
+
 // newRandom returns a generator that is seeded by the -seed flag.
 func newRandom(t *testing.T) *rand.Rand {
 	t.Logf("-seed %d", *seed)

@@ -18,7 +18,7 @@ import (
 // The nodes are upgraded one at a time. The cluster stays at the old feature level until the last node has the new
 // gpcsd, and both versions replicate each change. Downgrading a node lowers the level again.
 func TestUpgrade_Rolling(t *testing.T) {
-	slowTier(t)
+	fullTier(t)
 	newer := buildNextGpcsd(t)
 	c := newTutorialCluster(t, 3)
 	work := func(level int) {

@@ -26,7 +26,7 @@ var (
 // After many random changes, a tab that stayed open shows the same content as a new tab, and its table agrees with
 // "pcs status".
 func TestSoak_OpenTabStaysCurrent(t *testing.T) {
-	tier.Slow(t)
+	tier.Full(t)
 	s := adminSession(t, "node1")
 	sh(t, "node1", "for i in 1 2 3 4; do pcs resource create r$i ocf:heartbeat:Dummy; done")
 	defer func() {
