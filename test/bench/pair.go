@@ -21,12 +21,6 @@ func onPair(run func(c *failover.Cluster) error) (err error) {
 	if err := c.FormPair(""); err != nil {
 		return err
 	}
-	// The delay keeps a node from rejoining during the takeover. The benchmarks boot a node only after that.
-	for _, node := range c.Nodes() {
-		if _, err := c.Sh(node, "sed -i 's/^SBD_DELAY_START=.*/SBD_DELAY_START=no/' /etc/*/sbd"); err != nil {
-			return err
-		}
-	}
 	return run(c)
 }
 

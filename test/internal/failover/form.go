@@ -66,13 +66,19 @@ func (c *Cluster) Form(l Layout) error {
 const Witness = "node3"
 
 // FormPair creates the cluster of docs/start/guide.md on three hosts with watchdogs. options holds more arguments for
-// "pcs cluster protect".
+// "pcs cluster protect". A booted node does not wait for SBD_DELAY_START, so boot a lost node only after the takeover.
 func (c *Cluster) FormPair(options string) error {
 	c.QnetdNode = Witness
 	if err := c.Form(Layout{}); err != nil {
 		return err
 	}
-	return c.runQuietly("pcs cluster protect --yes --witness " + Witness + " -u hacluster -p " + sandbox.Password + " " + options)
+	err := c.runQuietly("pcs cluster protect --yes --witness " + Witness + " -u hacluster -p " + sandbox.Password + " " + options)
+	for _, node := range c.Nodes() {
+		if err == nil {
+			_, err = c.Sh(node, "sed -i 's/^SBD_DELAY_START=.*/SBD_DELAY_START=no/' /etc/*/sbd")
+		}
+	}
+	return err
 }
 
 // Peer returns the other member of a cluster of two nodes.
