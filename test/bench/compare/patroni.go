@@ -1,7 +1,9 @@
 package main
 
 import (
+	"errors"
 	"fmt"
+	"log"
 	"slices"
 	"strings"
 	"time"
@@ -131,8 +133,16 @@ func (patroni) checkSettled(c *cluster) error {
 	return c.onAllNodes("curl --fail --silent --show-error --output /dev/null http://127.0.0.1:8008/read-only-quorum")
 }
 
+// switchOver repeats a request that Patroni refuses. The exit status of patronictl does not show that.
 func (patroni) switchOver(c *cluster, from, to string) error {
-	return c.run(to, "patronictl --config-file "+patroniFile+" switchover --force --leader "+from+" --candidate "+to)
+	return wait.Poll(timeout, time.Second, func() error {
+		output, err := c.Sh(to, "patronictl --config-file "+patroniFile+" switchover --force --leader "+from+" --candidate "+to)
+		if _, refusal, isRefused := strings.Cut(output, "Switchover failed"); isRefused {
+			log.Printf("Patroni has refused a switchover%s", refusal)
+			return errors.New("the switchover is refused")
+		}
+		return err
+	})
 }
 
 func (patroni) addresses(c *cluster) []string { return etcdAddresses(c)[:len(c.Nodes())] }
