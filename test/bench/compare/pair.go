@@ -30,7 +30,7 @@ const (
 )
 
 var (
-	pairEvents = []string{lostSite, plannedMove, lostPrimary, lostStandby, switchover}
+	pairEvents = []string{lostPrimary, lostStandby, switchover, lostSite, plannedMove}
 	pairSetups = []setup{
 		{stackGPCS, tokenDefault, protected},
 		{stackGPCS, tokenDefault, protectedFast},
@@ -185,13 +185,15 @@ func (c *cluster) createPair() error {
 }
 
 func (b *benchmark) pairTable() *table {
-	t := &table{results: &b.results, header: []string{
-		"Configuration", "Web site, power loss", "Web site, planned move", "Commits, primary lost", "Commits, standby lost",
-		"Commits, switchover under pgbench",
-	}}
+	t := &table{results: &b.results, header: []string{"Event"}}
 	for _, s := range pairSetups {
-		t.text(labels[s.pairMode()])
-		for _, event := range pairEvents {
+		t.header = append(t.header, labels[s.pairMode()])
+	}
+	names := map[string]string{lostPrimary: "PostgreSQL, power loss of the primary", lostStandby: "PostgreSQL, power loss of the standby",
+		switchover: "PostgreSQL, switchover", lostSite: "Web site, power loss", plannedMove: "Web site, planned move"}
+	for _, event := range pairEvents {
+		t.text(names[event])
+		for _, s := range pairSetups {
 			if s.hasEvent(event) {
 				t.figure(seconds, pairCell(s, event))
 			} else {
