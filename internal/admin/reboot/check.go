@@ -59,10 +59,10 @@ func (s *Snapshot) checkCluster(job *rebootjob.Job) error {
 	return nil
 }
 
-// LacksMember reports whether a node is absent that the rolling reboot needs.
+// LacksMember reports whether a running job needs a node that is absent.
 func (c Cluster) LacksMember() bool {
 	job := rebootjob.Read(c.Doc)
-	return job != nil && c.absentMember(job) != ""
+	return job != nil && job.State == rebootjob.Running && c.absentMember(job) != ""
 }
 
 // absentMember returns a node that has left the cluster unexpectedly during the job, or "".
