@@ -47,7 +47,11 @@ func newService(t *testing.T) (*Service, *fakeCluster) {
 		</cluster_property_set></crm_config></configuration>
 		<status><node_state id="1" uname="n1" crmd="online" watchdog="1"/></status></cib>`))
 	must(t, err)
-	root, c, log := paths.Root(t.TempDir()), &fakeCluster{doc: doc}, slog.New(slog.DiscardHandler)
+	// Run does not wait for the watchers of disks, which may hang. Their last write would fail the removal of t.TempDir.
+	dir, err := os.MkdirTemp("", "gpcs-member-")
+	must(t, err)
+	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	root, c, log := paths.Root(dir), &fakeCluster{doc: doc}, slog.New(slog.DiscardHandler)
 	filetest.Write(t, root.Join(watchdog.Default), "", 0o600)
 	f := New(Options{Root: root, Log: log, FenceLog: log, NodeID: "1", NodeName: "n1", Cluster: c, Group: &errgroup.Group{},
 		Warn: func(string) {}, Waiting: func(string) {}, Idle: func() bool { return true }})
