@@ -25,12 +25,15 @@ import (
 // event is one line of go test -json (cmd/test2json).
 type event struct {
 	Action, Package, Test, Output string
+	// OutputType begins with "error" for the lines of t.Error and t.Fatal.
+	OutputType string
 }
 
 // reporter buffers each test's output until the test ends, and prints it only if the test failed.
 type reporter struct {
 	out     io.Writer
 	output  map[[2]string][]string // by package and test
+	errors  map[[2]string][]string // the lines of output that report errors
 	results []result
 	// hasResults and hasFailures contain each package or test, in the form of result.name, below which a result or a
 	// failure has been recorded.
@@ -38,7 +41,8 @@ type reporter struct {
 }
 
 func newReporter(out io.Writer) *reporter {
-	return &reporter{out: out, output: map[[2]string][]string{}, hasResults: map[string]bool{}, hasFailures: map[string]bool{}}
+	return &reporter{out: out, output: map[[2]string][]string{}, errors: map[[2]string][]string{},
+		hasResults: map[string]bool{}, hasFailures: map[string]bool{}}
 }
 
 // skipPrefix marks the reason in the output of a skipped test.
@@ -138,11 +142,14 @@ func (r *reporter) handleEvent(e event) {
 		} else {
 			r.output[test] = append(r.output[test], e.Output)
 		}
+		if strings.HasPrefix(e.OutputType, "error") {
+			r.errors[test] = append(r.errors[test], e.Output)
+		}
 	case "fail":
 		for other, lines := range r.output {
 			// If the whole package fails, also print the output of the tests that were still running.
 			if other == test || e.Test == "" && other[0] == e.Package {
-				r.printFailure(lines)
+				r.printFailure(lines, r.errors[other])
 				delete(r.output, other)
 			}
 		}
@@ -180,19 +187,18 @@ func (r *reporter) record(e event, o outcome, reason string) {
 	}
 }
 
-// If a failed test prints more than longOutput lines, its first repeatedLines lines are printed again at the end.
+// If a failed test prints more than longOutput lines, up to repeatedLines lines of its errors are printed again.
 const (
 	longOutput    = 40
 	repeatedLines = 10
 )
 
 // printFailure prints the output of a failed test. Whole-node tests print their nodes' logs after the error, so the
-// start of a long output is repeated before its last line, where an excerpt of a CI log includes it.
-func (r *reporter) printFailure(lines []string) {
+// errors of a long output are repeated before its last line, where an excerpt of a CI log includes them.
+func (r *reporter) printFailure(lines, errorLines []string) {
 	lines = slices.DeleteFunc(lines, func(line string) bool { return strings.HasPrefix(line, "=== ") })
 	if len(lines) > longOutput {
-		start := append([]string{"    The output began with:\n"}, lines[:repeatedLines]...)
-		lines = slices.Insert(lines, len(lines)-1, start...)
+		lines = slices.Insert(lines, len(lines)-1, errorLines[:min(len(errorLines), repeatedLines)]...)
 	}
 	fmt.Fprint(r.out, strings.Join(lines, ""))
 }

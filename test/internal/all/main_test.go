@@ -38,11 +38,21 @@ NOT RUN: p TestPartly/part: the part that needs promtool
 	}
 }
 
-func TestReporter_RepeatsStartOfLongFailure(t *testing.T) {
+func TestReporter_RepeatsErrorsOfLongFailure(t *testing.T) {
 	var out strings.Builder
-	lines := slices.Concat([]string{"=== RUN   TestBad\n", "the error\n"}, slices.Repeat([]string{"log\n"}, longOutput), []string{"--- FAIL\n"})
-	(&reporter{out: &out}).printFailure(lines)
-	want := "log\n    The output began with:\nthe error\n" + strings.Repeat("log\n", repeatedLines-1) + "--- FAIL\n"
+	r := newReporter(&out)
+	emit := func(kind, text string, count int) {
+		for range count {
+			r.handleEvent(event{Action: "output", Package: "p", Test: "TestBad", OutputType: kind, Output: text})
+		}
+	}
+	emit("", "progress\n", repeatedLines)
+	emit("error", "the error\n", 1)
+	emit("error-continue", "detail\n", repeatedLines)
+	emit("", "log\n", longOutput)
+	emit("frame", "--- FAIL\n", 1)
+	r.handleEvent(event{Action: "fail", Package: "p", Test: "TestBad"})
+	want := "log\nthe error\n" + strings.Repeat("detail\n", repeatedLines-1) + "--- FAIL\n"
 	if !strings.HasSuffix(out.String(), want) {
 		t.Errorf("got\n%swant the suffix\n%s", &out, want)
 	}
