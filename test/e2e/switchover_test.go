@@ -152,14 +152,20 @@ pcs resource enable db-clone`) // only now, or another node could be promoted an
 	onAll("touch /run/stale")
 	sh(t, c, "node1", "touch /run/fail")
 	r := runOn(t, c, "node1", "pcs", "resource", "switchover", "db-clone", "node1")
-	if t.Log(r.Stderr); r.Code != 1 || !strings.Contains(r.Stderr, "is promoted on node3") || !strings.Contains(r.Stderr, "the disk is full") {
-		t.Errorf("status %d, want 1 with the primary node3 and the agent's reason", r.Code)
+	// If the constraints end before the failed instance has stopped, the scheduler moves that instance to node3. Like
+	// Pacemaker's, it does not promote a failed instance in the same transition, so it promotes node2.
+	primary := "node3"
+	if sh(t, c, "node2", "cat /run/role") == "promoted" {
+		primary = "node2"
+	}
+	if r.Code != 1 || !strings.Contains(r.Stderr, "is promoted on "+primary) || !strings.Contains(r.Stderr, "the disk is full") {
+		t.Errorf("status %d, want 1 with the primary %s and the agent's reason:\n%s", r.Code, primary, r.Stderr)
 	}
 	if err := noSwitchoverConstraint(t, c, "node1"); err != nil {
 		t.Error(err)
 	}
-	onAll("rm -f /run/stale /run/fail /run/promoting")
-	sh(t, c, "node1", "pcs resource cleanup db-clone")
+	sh(t, c, "node1", "rm /run/fail && pcs resource cleanup db-clone && pcs status wait 30") // the scores still favor node3
+	onAll("rm -f /run/stale /run/promoting")
 	awaitScores("node3")
 
 	t.Log("the target, which runs the command, loses power during the promotion")
