@@ -33,9 +33,12 @@ func (t traffic) isBusy() bool {
 	return t.unacknowledged > 0 || isRecent && t.Last_data_recv <= t.Last_data_sent
 }
 
-// hasReplied reports whether the client has got a reply since earlier. It may already have sent its next request.
+// hasReplied reports whether the client has got a reply since earlier. A busy client acknowledges each reply only with
+// its next request, so a quick server always has unacknowledged bytes.
 func (t traffic) hasReplied(earlier traffic) bool {
-	return t.Bytes_acked > earlier.Bytes_acked && t.unacknowledged == 0
+	isAcknowledged := t.Bytes_acked >= earlier.Bytes_acked+uint64(max(1, earlier.unacknowledged))
+	hasNewRequest := t.Bytes_received > earlier.Bytes_received
+	return isAcknowledged && (t.unacknowledged == 0 || hasNewRequest)
 }
 
 func parseTraffic(message []byte) traffic {

@@ -163,3 +163,25 @@ func TestTraffic_IsBusy(t *testing.T) {
 		}
 	}
 }
+
+func TestTraffic_HasReplied(t *testing.T) {
+	counts := func(received, acknowledged uint64, unacknowledged uint32) traffic {
+		return traffic{unix.TCPInfo{Bytes_received: received, Bytes_acked: acknowledged}, unacknowledged}
+	}
+	for name, tc := range map[string]struct {
+		earlier, later traffic
+		want           bool
+	}{
+		"no reply":                       {counts(9, 0, 0), counts(9, 0, 0), false},
+		"upload":                         {counts(9, 0, 0), counts(900, 0, 0), false},
+		"reply on its way":               {counts(9, 0, 0), counts(9, 0, 50), false},
+		"acknowledged reply":             {counts(9, 0, 0), counts(9, 50, 0), true},
+		"next request has its reply too": {counts(9, 0, 50), counts(18, 50, 50), true},
+		"download":                       {counts(9, 0, 500), counts(9, 900, 500), false},
+		"download with flow control":     {counts(9, 0, 500), counts(18, 100, 500), false},
+	} {
+		if got := tc.later.hasReplied(tc.earlier); got != tc.want {
+			t.Errorf("%s: hasReplied() = %t, want %t", name, got, tc.want)
+		}
+	}
+}
