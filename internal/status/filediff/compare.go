@@ -80,9 +80,15 @@ func compare(d *api.FileDifference, name string, copies []copyOnNode) {
 			d.Nodes = append(d.Nodes, c.node)
 		}
 	}
+	// If a manifest lists only selected files of a directory, a node without such files may still have the directory.
+	isUnlisted := slices.ContainsFunc(copies, func(c copyOnNode) bool { return c.Own == unlistedDirectory })
 	var missing []string
-	for _, c := range copies {
-		if c.Digest == "" && (c.Name == "" || c.Name == name) { // any other copy without a digest is a blank file
+	for i, c := range copies {
+		switch {
+		case c.Digest != "", c.IsDirectory:
+		case isUnlisted:
+			copies[i].IsDirectory, copies[i].Own = true, unlistedDirectory
+		case c.Name == "", c.Name == name: // any other copy without a digest is a blank file
 			missing = append(missing, c.node)
 		}
 	}

@@ -49,6 +49,8 @@ func TestCompare_NamesFilesAndNodes(t *testing.T) {
 		{[]entries{{"": "/", "/m": "left-out"}, {"": "/", "/m": "/", "/m/a": "1"}}, ""},
 		{[]entries{{"/a": "1", "/d/b": "1", "/c": "blank"}, {"/a": "1"}}, "/r/d/b is missing on n1"},
 		{[]entries{{"/a": "1", "/b": "1"}, {"/a": "1", "/b": "blank"}}, "/r/b differs between n0 and n1"},
+		{[]entries{{"/b": "1"}, {"/b": "blank"}}, "/r/b differs between n0 and n1"},
+		{[]entries{{"/b": "1"}, {}}, "/r/b is missing on n1"},
 		{[]entries{large("1"), large("1")}, ""},
 		{[]entries{large("1"), large("2")}, "the content of /r/big differs between n0 and n1"},
 	} {

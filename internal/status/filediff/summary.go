@@ -15,6 +15,9 @@ import (
 // maxNodes limits the size of a summary. The directories that do not fit have only a digest.
 const maxNodes = 400
 
+// unlistedDirectory is FileNode.Own of a directory that has no entry in its manifest.
+var unlistedDirectory = digest("")
+
 // item is a node of the complete hash tree.
 type item struct {
 	api.FileNode
