@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"gpcs/internal/api"
+	"gpcs/internal/cib"
 	"gpcs/internal/cib/cause"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/fence"
@@ -161,7 +162,7 @@ func (h *History) changeBefore(fault *Record) *Record {
 			if r.creates(baseID(fault.Resource)) { // it has worked since, and an undo would delete it
 				return nil
 			}
-			if r.mayAffectAgents() {
+			if r.mayHaveCaused(fault.Result) {
 				return r
 			}
 		}
@@ -169,11 +170,25 @@ func (h *History) changeBefore(fault *Record) *Record {
 	return nil
 }
 
-// mayAffectAgents reports whether the change has altered anything in a resource other than its meta attributes, which only the cluster reads.
-func (e *Edit) mayAffectAgents() bool {
-	return e.More > 0 || slices.ContainsFunc(e.Parts, func(p Part) bool {
-		return strings.Contains(p.Path, "/resources/") && !strings.Contains(p.Path, "/meta_attributes")
-	})
+// mayHaveCaused reports whether the change has altered anything on which the failed operation depends.
+func (e *Edit) mayHaveCaused(failure *Result) bool {
+	return e.More > 0 || slices.ContainsFunc(e.Parts, func(p Part) bool { return p.mayHaveCaused(failure) })
+}
+
+func (p Part) mayHaveCaused(failure *Result) bool {
+	_, operation, isOperation := strings.Cut(p.Path, "/operations")
+	switch {
+	case !strings.Contains(p.Path, "/resources/"):
+		return false
+	case strings.Contains(p.Path, "/meta_attributes"), strings.Contains(p.Path, "/utilization"): // only the cluster reads these
+		return false
+	case !isOperation:
+		return p.Name != "description"
+	case p.Name == "timeout" && cib.ExecStatus(failure.Status) != cib.ExecTimeout:
+		return false
+	}
+	// The path has only the operation's ID, in which pcs and crmsh include its name.
+	return strings.Contains(operation+p.Old+p.New, failure.Operation)
 }
 
 // creates reports whether the change adds the given primitive.
