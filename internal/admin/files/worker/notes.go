@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -15,10 +14,6 @@ import (
 
 // packagedDirectories hold the files that the installation of a package provides on each node.
 var packagedDirectories = []string{"/lib", "/lib64", "/usr/lib", "/usr/lib64", "/usr/share", "/var/lib/httpd", "/etc/crypto-policies"}
-
-// references matches the directives of the web servers and of HAProxy that name further configuration, certificates or content.
-const references = `(?mi)^[^#\n]*?\b(?:include|IncludeOptional|ssl_certificate|ssl_certificate_key|SSLCertificate\w*File|crt|root|DocumentRoot)` +
-	`[ \t]+["']?(/[^\s;"'$*%]*)`
 
 // notes reports the links and includes that lead out of the resource's files, and the files that cannot be copied.
 func (r *resource) notes(ctx context.Context, m *api.FileManifest) (notes []string) {
@@ -57,15 +52,14 @@ func (r *resource) notes(ctx context.Context, m *api.FileManifest) (notes []stri
 			}
 		}
 	}
-	directive := regexp.MustCompile(references)
 	for _, e := range m.Entries {
 		isUnused := strings.HasSuffix(path.Dir(e.Path), "-available") && !linked[e.Path] || path.Base(e.Path) == "snakeoil.conf" // as on Debian
 		if r.Server == "" || r.database != nil || e.Kind != api.KindFile || !files.Contains("/etc", e.Path) || e.Size > maxConfigSize || isUnused {
 			continue
 		}
 		text, _ := r.tree.Read([]api.FilePiece{{Path: e.Path, Length: e.Size}}) // it may have changed
-		for _, match := range directive.FindAllSubmatch(text, -1) {
-			if name := path.Clean(string(match[1])); isOutside(name) && name != "/" {
+		for _, name := range r.references(text) {
+			if isOutside(name) && name != "/" {
 				add("%s names %s", e.Path, name)
 			}
 		}
