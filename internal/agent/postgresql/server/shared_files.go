@@ -101,16 +101,8 @@ func (s *SharedFiles) TestFiles(ctx context.Context) (isComplete bool, err error
 		return false, err
 	}
 	if ssl, _ := s.config.value(ctx, "ssl"); ssl == "on" { // "postgres -C" opens no certificate
-		for _, setting := range []string{"ssl_cert_file", "ssl_key_file"} {
-			name, _ := s.config.value(ctx, setting) // the configuration has just been read
-			if !filepath.IsAbs(name) {
-				name = s.inData(name)
-			}
-			f, err := os.Open(name)
-			if err != nil {
-				return false, fmt.Errorf("ssl is on, but the %s of this node is unusable: %w", setting, err)
-			}
-			_ = f.Close()
+		if err := s.checkTLSFiles(ctx); err != nil {
+			return false, fmt.Errorf("ssl is on, but %w", err)
 		}
 	}
 	for _, dir := range s.config.list(ctx, "unix_socket_directories") {
