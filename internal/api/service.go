@@ -1,6 +1,9 @@
 package api
 
-import "strings"
+import (
+	"cmp"
+	"strings"
+)
 
 // ServiceState says whether a service works, and whether it would survive a failure.
 type ServiceState string
@@ -79,6 +82,10 @@ type ClientTest struct {
 	Service string `json:"service"`
 	Target  string `json:"target"` // a URL without its query, or a host and a port
 	Node    string `json:"node"`   // the node that runs the test
+	// Site is the HTTPS URL to which Target redirects, if the test has requested it from the same address.
+	Site string `json:"site,omitempty"`
+	// Untested says why the test has passed without reaching the site behind Target. It is empty otherwise.
+	Untested string `json:"untested,omitempty"`
 	// Placement identifies the starts and promotions of the service that the result applies to.
 	Placement string `json:"placement,omitempty"`
 	// Error is empty if the test passes. FailingSinceMS is the time of the first failed attempt, in Unix ms.
@@ -89,6 +96,9 @@ type ClientTest struct {
 	// IsOutdated is true for a failure that no node could confirm or refute since.
 	IsOutdated bool `json:"outdated,omitempty"`
 }
+
+// Subject returns what the test has used.
+func (t ClientTest) Subject() string { return cmp.Or(t.Site, t.Target) }
 
 // Headline returns the name and the state of a service, with its nodes and addresses.
 func (s ServiceVerdict) Headline() string {
@@ -122,7 +132,7 @@ func (w Witness) Headline() string {
 type StartObstacle struct {
 	Resource string `json:"resource"`
 	Node     string `json:"node"`
-	Kind     string `json:"kind"` // ProblemInvalid, ProblemProgram or ProblemUnit
+	Kind     string `json:"kind"` // a constant such as ProblemInvalid, other than ProblemRunning
 	// IsGeneric is true if the agent's exit code says neither "not installed" nor "not configured". IsActive is true if the resource
 	// nevertheless runs on the node.
 	IsGeneric bool `json:"generic,omitempty"`

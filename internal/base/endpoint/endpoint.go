@@ -51,13 +51,24 @@ func AwaitClose(ctx context.Context, m machine.Network, address string) error {
 	return err
 }
 
-// Get requests a URL without a proxy, and follows no redirect. It opens a new connection, because a server that accepts no
-// connections may still serve an old one.
-func Get(ctx context.Context, m machine.Network, target string, verifiesTLS bool) error {
+// Request describes an HTTP request.
+type Request struct {
+	URL         string
+	VerifiesTLS bool
+	// Host, if set, is the host to connect to. The request still names the host of URL.
+	Host string
+}
+
+// Get sends a request without a proxy. It returns the target of a redirect instead of following it, or else nil. It opens a new
+// connection, because a server that accepts no connections may still serve an old one.
+func Get(ctx context.Context, m machine.Network, r Request) (redirect *url.URL, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	// A Transport lets a connection attempt outlive its request. With a server that hangs, attempts would pile up.
 	dial := func(_ context.Context, network, address string) (net.Conn, error) {
+		if _, port, err := net.SplitHostPort(address); err == nil && r.Host != "" {
+			address = net.JoinHostPort(r.Host, port)
+		}
 		conn, err := m.Dial(ctx, &net.Dialer{}, network, address)
 		if err == nil {
 			context.AfterFunc(ctx, func() { _ = conn.Close() })
@@ -65,15 +76,18 @@ func Get(ctx context.Context, m machine.Network, target string, verifiesTLS bool
 		return conn, err
 	}
 	client := http.Client{
-		Transport: &http.Transport{DialContext: dial, TLSClientConfig: &tls.Config{InsecureSkipVerify: !verifiesTLS},
+		Transport: &http.Transport{DialContext: dial, TLSClientConfig: &tls.Config{InsecureSkipVerify: !r.VerifiesTLS},
 			DisableKeepAlives: true, DisableCompression: true, MaxResponseHeaderBytes: maxResponse},
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+		CheckRedirect: func(next *http.Request, _ []*http.Request) error {
+			redirect = next.URL
+			return http.ErrUseLastResponse
+		},
 	}
-	err := getStatus(ctx, &client, target)
-	if withURL := (*url.Error)(nil); errors.As(err, &withURL) {
-		return withURL.Err
+	err = getStatus(ctx, &client, r.URL)
+	if withURL, ok := errors.AsType[*url.Error](err); ok {
+		return nil, withURL.Err
 	}
-	return err
+	return redirect, err
 }
 
 func getStatus(ctx context.Context, client *http.Client, target string) error {

@@ -21,7 +21,10 @@ type checkProbe func(context.Context) error
 func (r *Runner) newProbe(rsc string, cfg builtin.Check) checkProbe {
 	switch {
 	case cfg.URL != "":
-		return withTimeout(cfg.Timeout, func(ctx context.Context) error { return endpoint.Get(ctx, r.opts.Machine, cfg.URL, cfg.VerifyTLS) })
+		return withTimeout(cfg.Timeout, func(ctx context.Context) error {
+			_, err := endpoint.Get(ctx, r.opts.Machine, endpoint.Request{URL: cfg.URL, VerifiesTLS: cfg.VerifyTLS})
+			return err
+		})
 	case cfg.TCP != "":
 		return withTimeout(cfg.Timeout, func(ctx context.Context) error { return endpoint.Connect(ctx, r.opts.Machine, cfg.TCP) })
 	}

@@ -28,7 +28,7 @@ func checkClientTests(in Cluster) (found []finding.Finding) {
 			f = finding.ServiceUnreachable.Errorf("%s runs, but no longer responds to another node", s.Name).
 				WithFix("check the service, its log and the firewall on %s", joinNames(s.Nodes))
 		}
-		found = append(found, f.ForResource(s.Name).OnNodes(s.Nodes...).WithEvidence("%s cannot use %s: %s", s.Test.Node, s.Test.Target, s.Test.Error))
+		found = append(found, f.ForResource(s.Name).OnNodes(s.Nodes...).WithEvidence("%s cannot use %s: %s", s.Test.Node, s.Test.Subject(), s.Test.Error))
 	}
 	return found
 }

@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/base/printable"
+	"gpcs/internal/cib/option"
 )
 
 // maxCalmLines is the maximum number of services that Lines lists although they are up or stopped.
@@ -33,10 +34,17 @@ func Lines(services []api.ServiceVerdict) (lines []string) {
 			lines = append(lines, "    next: "+s.Remedy)
 		}
 		if t := s.Test; t != nil && t.Error == "" && s.State.Works() {
-			lines = append(lines, "    test: "+t.Node+" can use "+t.Target)
+			lines = append(lines, "    test: "+describePass(*t))
 		}
 	}
 	return printable.Lines(lines)
+}
+
+func describePass(t api.ClientTest) string {
+	if t.Untested != "" {
+		return fmt.Sprintf("%s reaches %s, but the site is not tested: %s. Set %s to its URL", t.Node, t.Target, t.Untested, option.ClientTest)
+	}
+	return t.Node + " can use " + t.Subject()
 }
 
 // DownNames returns the names of the services that are down, unless that is planned or about to end.

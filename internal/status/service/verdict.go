@@ -178,17 +178,17 @@ func (j *judge) withClientTest(v verdict, test *api.ClientTest, parts []part) ve
 		v.state = api.ServiceAtRisk
 	case test.Error == "":
 	case test.IsOutdated && v.state.Works():
-		return newVerdict(api.ServiceUnknown, true, "%s could not use %s (%s), and no other node has repeated that test yet", test.Node, test.Target, test.Error).
+		return newVerdict(api.ServiceUnknown, true, "%s could not use %s (%s), and no other node has repeated that test yet", test.Node, test.Subject(), test.Error).
 			withRemedy("check the service from a client; the test continues when a second node is online")
 	case test.IsOutdated:
 	case !test.HasPassed && v.state.Works():
-		return newVerdict(api.ServiceUnknown, false, "it runs, but %s has never reached %s: %s", test.Node, test.Target, test.Error).
+		return newVerdict(api.ServiceUnknown, false, "it runs, but %s has never reached %s: %s", test.Node, test.Subject(), test.Error).
 			withRemedy(UnconfirmedTestRemedy(*test))
 	case test.HasPassed && v.state.Works():
-		return newVerdict(api.ServiceDown, true, "it runs on %s, but %s cannot use %s: %s", joinNames(nodesOf(parts)), test.Node, test.Target, test.Error).
+		return newVerdict(api.ServiceDown, true, "it runs on %s, but %s cannot use %s: %s", joinNames(nodesOf(parts)), test.Node, test.Subject(), test.Error).
 			withRemedy("check the service, its log and the firewall on " + joinNames(nodesOf(parts)) + "; the cluster's monitors have found no failure")
 	case test.HasPassed:
-		v.state, v.reason = api.ServiceDown, fmt.Sprintf("%s cannot use %s (%s), and %s", test.Node, test.Target, test.Error, v.reason)
+		v.state, v.reason = api.ServiceDown, fmt.Sprintf("%s cannot use %s (%s), and %s", test.Node, test.Subject(), test.Error, v.reason)
 	}
 	return v
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"net/http"
 	"net/url"
 	"os"
 	"strings"
@@ -37,13 +36,14 @@ type run struct {
 	dueAt        time.Time
 	failures     int // in a row
 	failingSince time.Time
+	reach        reach // of the last attempt
 	err          error
 }
 
 // attempt uses the service once.
 func (r *run) attempt(ctx context.Context, m machine.Network) {
 	began := time.Now()
-	if r.err = use(ctx, m, r.test); r.err == nil {
+	if r.reach, r.err = use(ctx, m, r.test); r.err == nil {
 		r.failures = 0
 	} else if r.failures++; r.failures == 1 {
 		r.failingSince = began
@@ -57,30 +57,38 @@ func (r *run) attempt(ctx context.Context, m machine.Network) {
 // the service's own. A success on the service's own node does not set that.
 func (r *run) result(node string, hasPassed bool) (api.ClientTest, bool) {
 	result := api.ClientTest{Service: r.test.Service, Target: r.test.PublicTarget(), Node: node, Placement: r.test.Placement, HasPassed: hasPassed}
+	result.Site, result.Untested = r.reach.site, r.reach.untested
 	if r.failures >= minFailures {
 		result.Error, result.FailingSinceMS = printable.Line(r.err.Error()), r.failingSince.UnixMilli()
 	}
 	return result, r.failures >= minFailures || r.failures == 0
 }
 
-// use makes one request.
-func use(ctx context.Context, m machine.Network, t service.Test) (err error) {
+// use makes one attempt.
+func use(ctx context.Context, m machine.Network, t service.Test) (reached reach, err error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	if strings.Contains(t.Target, "://") {
-		u, _ := url.Parse(t.Target) // service.Tests has accepted it
-		// A certificate rarely lists an address.
-		err = endpoint.Get(ctx, m, t.Target, net.ParseIP(u.Hostname()) == nil)
-	} else if t.IsAutomatic {
+	u, _ := url.Parse(t.Target) // service.Tests has accepted each URL
+	switch isURL := strings.Contains(t.Target, "://"); {
+	case isURL && t.IsAutomatic:
+		reached, err = visitSite(ctx, m, u)
+	case isURL:
+		hasName := net.ParseIP(u.Hostname()) == nil // a certificate rarely lists an address
+		_, err = endpoint.Get(ctx, m, endpoint.Request{URL: t.Target, VerifiesTLS: hasName})
+	case t.IsAutomatic:
 		err = endpoint.AwaitClose(ctx, m, t.Target)
-	} else {
+	default:
 		err = endpoint.Connect(ctx, m, t.Target)
 	}
-	var status endpoint.StatusError
+	return reached, shorten(ctx, err)
+}
+
+// shorten returns the cause of a failed attempt, or nil.
+func shorten(ctx context.Context, err error) error {
 	var call *os.SyscallError
 	var operation *net.OpError
 	switch {
-	case err == nil, t.IsAutomatic && errors.As(err, &status) && status < http.StatusInternalServerError:
+	case err == nil:
 		return nil
 	case ctx.Err() != nil, os.IsTimeout(err):
 		return fmt.Errorf("no response within %v", timeout)

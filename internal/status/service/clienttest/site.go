@@ -1,0 +1,62 @@
+package clienttest
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"net/http/httptrace"
+	"net/url"
+	"sync/atomic"
+	"time"
+
+	"gpcs/internal/base/endpoint"
+	"gpcs/internal/base/machine"
+	"gpcs/internal/base/printable"
+)
+
+// connectTimeout limits the connection to a redirect's port, which a firewall may close if a load balancer serves HTTPS.
+const connectTimeout = timeout / 2
+
+// reach says how far an attempt got. See the fields of api.ClientTest with the same names.
+type reach struct{ site, untested string }
+
+// visitSite is the automatic test of a web server. It follows a redirect to HTTPS, but connects only to the host of home.
+func visitSite(ctx context.Context, m machine.Network, home *url.URL) (reach, error) {
+	redirect, err := endpoint.Get(ctx, m, endpoint.Request{URL: home.String()})
+	switch {
+	case errors.Is(err, io.EOF): // nginx's "return 444"
+		return reach{untested: "the server drops requests that name no site"}, nil
+	case err != nil, redirect == nil:
+		return reach{}, unlessClientError(err)
+	case redirect.Scheme != "https", redirect.Path != home.Path && redirect.Path != "":
+		return reach{}, nil // the site itself has sent it, for example to a login page
+	}
+	site := url.URL{Scheme: redirect.Scheme, Host: redirect.Host, Path: home.Path}
+	isConnected, err := getIfConnected(ctx, m, endpoint.Request{URL: site.String(), Host: home.Hostname()})
+	name := printable.Line(site.String())
+	if !isConnected || errors.Is(err, io.EOF) {
+		return reach{untested: "it redirects to " + name + ", which this address does not serve to the test"}, nil
+	}
+	return reach{site: name}, unlessClientError(err)
+}
+
+// getIfConnected is like endpoint.Get, and also reports whether the TLS handshake has succeeded within connectTimeout.
+func getIfConnected(ctx context.Context, m machine.Network, r endpoint.Request) (bool, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	timer := time.AfterFunc(connectTimeout, cancel)
+	defer timer.Stop()
+	var isConnected atomic.Bool
+	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { isConnected.Store(timer.Stop()) }}
+	_, err := endpoint.Get(httptrace.WithClientTrace(ctx, trace), m, r)
+	return isConnected.Load(), err
+}
+
+// unlessClientError returns nil for a status that blames the request. The request is a guess, and the server has responded.
+func unlessClientError(err error) error {
+	if status, ok := errors.AsType[endpoint.StatusError](err); ok && status < http.StatusInternalServerError {
+		return nil
+	}
+	return err
+}

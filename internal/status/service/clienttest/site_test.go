@@ -1,0 +1,47 @@
+package clienttest
+
+import (
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"gpcs/internal/base/machine"
+	"gpcs/internal/status/service"
+)
+
+func TestUse_FollowsRedirectToHTTPSOnItsOwnAddress(t *testing.T) {
+	secure := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.TLS.ServerName != "good.invalid" || !strings.HasPrefix(r.Host, "good.invalid:") {
+			w.WriteHeader(http.StatusBadGateway)
+		}
+	}))
+	defer secure.Close()
+	_, port, _ := net.SplitHostPort(secure.Listener.Addr().String())
+	good, bad := "https://good.invalid:"+port+"/", "https://bad.invalid:"+port+"/"
+	for _, tc := range []struct {
+		location, wantSite string // without a location, the server drops the request
+		isUntested, fails  bool
+	}{
+		{location: good + "?token=secret", wantSite: good},
+		{location: bad, wantSite: bad, fails: true},
+		{location: bad + "login"},
+		{location: "/login"},
+		{location: "https://balancer.invalid:OWN/", isUntested: true}, // that port does not speak TLS
+		{isUntested: true},
+	} {
+		plain := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if tc.location == "" {
+				panic(http.ErrAbortHandler)
+			}
+			_, own, _ := net.SplitHostPort(r.Host)
+			http.Redirect(w, r, strings.Replace(tc.location, "OWN", own, 1), http.StatusMovedPermanently)
+		}))
+		got, err := use(t.Context(), machine.Or(nil), service.Test{Target: plain.URL + "/", IsAutomatic: true})
+		plain.Close()
+		if got.site != tc.wantSite || (got.untested != "") != tc.isUntested || (err != nil) != tc.fails {
+			t.Errorf("use() = %+v, %v; want %+v", got, err, tc)
+		}
+	}
+}
