@@ -143,6 +143,12 @@ const (
 	ProblemUnit    = "unit"    // systemd cannot load the unit
 )
 
+// The further values of StartObstacle.Kind.
+const (
+	ProblemInterface = "interface" // no interface is suitable for a virtual IP
+	ProblemSpace     = "space"     // gpcsd could not record the start
+)
+
 // FileFact describes a file whose path is the value of a resource parameter.
 type FileFact struct {
 	Resource  string `json:"resource"`

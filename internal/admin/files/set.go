@@ -23,6 +23,8 @@ type Set struct {
 	Paths    []string
 	Excludes []string // patterns of path.Match
 	Mounts   []string // the mount points of the cluster's file systems
+	// VirtualIPs has the addresses that the cluster can add to a node.
+	VirtualIPs []string
 
 	Server  trait.Server
 	Unit    string // the systemd unit, or ""
@@ -97,6 +99,7 @@ func SetsOn(c *model.Cluster, doc *cib.Document, node string) (sets []Set) {
 		r := resources[need.Resource]
 		s := defaults(r.Agent(), c.Params(r, n))
 		s.Resource, s.Mounts, s.IsActive = need.Resource, needs.MountPoints(), active[need.Resource]
+		s.VirtualIPs = needs.Addresses()
 		for _, rule := range rules {
 			switch {
 			case rule.Resource != s.Resource:

@@ -13,8 +13,6 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/api"
 	"gpcs/internal/base/bounded"
@@ -146,23 +144,6 @@ func (n Node) inspectFile(path string, needs doctor.Needs, key []byte) api.FileF
 		return api.FileFact{}
 	}
 	return api.FileFact{Digest: digest(key, content)}
-}
-
-// disks describes the file systems that hold the CIB, the daemon's state and the logs, without duplicates.
-func (n Node) disks() []api.DiskFact {
-	var disks []api.DiskFact
-	seen := map[uint64]bool{}
-	for _, dir := range []string{n.Root.CIBDir(), n.Root.StateDir(), n.Root.Join("/var/log")} {
-		var file unix.Stat_t
-		var system unix.Statfs_t
-		if unix.Stat(dir, &file) != nil || seen[uint64(file.Dev)] || unix.Statfs(dir, &system) != nil || system.Blocks == 0 {
-			continue
-		}
-		seen[uint64(file.Dev)] = true
-		disks = append(disks, api.DiskFact{Path: dir, FreeBytes: int64(system.Bavail) * int64(system.Bsize),
-			NoInodes: system.Files > 0 && system.Ffree == 0, ReadOnly: system.Flags&unix.ST_RDONLY != 0})
-	}
-	return disks
 }
 
 func exists(name string) bool {

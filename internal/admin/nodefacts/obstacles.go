@@ -11,9 +11,11 @@ import (
 	"syscall"
 
 	"gpcs/internal/api"
+	"gpcs/internal/base/machine"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/trait"
+	"gpcs/internal/engine/runner"
 	"gpcs/internal/status/doctor"
 )
 
@@ -86,6 +88,26 @@ func (p StartPlan) Validate(ctx context.Context, cluster Cluster, id string) (re
 	t.Probe, t.Stopped = false, false
 	tests := []doctor.ResourceTest{t}
 	return combine(p.node.testUnits(ctx, tests), p.node.testAgents(ctx, cluster, tests)), true
+}
+
+// HostObstacles returns the obstacles that the kernel can report without an agent: a full /run, and virtual IPs without an
+// interface.
+func (p StartPlan) HostObstacles() (list []api.StartObstacle) {
+	add := func(resource, kind string) {
+		list = append(list, api.StartObstacle{Resource: resource, Node: p.node.Name, Kind: kind, IsWatched: true})
+	}
+	if p.node.IsRunDirFull() {
+		for _, need := range p.needs.Agents {
+			add(need.Resource, api.ProblemSpace)
+		}
+	}
+	for _, ip := range p.needs.VirtualIPs {
+		isHere := slices.Contains(ip.ActiveOn, p.node.Name) // its monitor reports a lost interface
+		if !isHere && !ip.AwaitsInterface && !runner.HasInterfaceFor(machine.Or(p.node.Machine), ip.Address) {
+			add(ip.Resource, api.ProblemInterface)
+		}
+	}
+	return list
 }
 
 // Obstacles returns the first obstacle of each resource that lacks a prerequisite on this node, or that has failed a test in tested.

@@ -204,7 +204,7 @@ func (n Node) probeVirtualIPs(ctx context.Context) ([]api.VirtualIPFact, error) 
 	for i, use := range uses {
 		fact := api.VirtualIPFact{Resource: ips[i].Resource, Address: ips[i].IP.String(), Held: use.Held, Responders: use.Responders,
 			ActiveOn: ips[i].ActiveOn}
-		if use.Unplaceable != nil {
+		if use.Unplaceable != nil && !ips[i].AwaitsInterface {
 			fact.Problem = use.Unplaceable.Error()
 		}
 		facts = append(facts, fact)

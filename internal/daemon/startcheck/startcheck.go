@@ -1,5 +1,5 @@
-// Package startcheck knows which resources could not start on this node. It remembers what "pcs doctor" has found, and repeats the test
-// of a web server by itself. The results only inform verdicts and warnings.
+// Package startcheck knows which resources could not start on this node. It remembers what "pcs doctor" has found, and by itself
+// tests web servers, the interfaces of virtual IPs and the room in /run. The results only inform verdicts and warnings.
 //
 // Pacemaker never runs validate-all unasked. Doing so assumes that the action is harmless at any time. That holds for the agent of nginx,
 // which runs "nginx -t", and for that of Apache, which validates before every action anyway. No other agent is run in the background.
@@ -18,12 +18,15 @@ import (
 	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/trait"
 	"gpcs/internal/status/doctor"
 	"gpcs/internal/status/service"
 )
 
 const (
-	// interval is the time between two looks at the files. idleInterval replaces it while nothing is watched or remembered.
+	// interval is the time between two looks at the files. idleInterval replaces it while no web server is watched and nothing
+	// is remembered. It is also the minimum time between two tests of the host.
 	interval     = 2 * time.Second
 	idleInterval = 10 * time.Second
 	// A test is repeated after one of these times even if no watched file has changed, because a configuration can name other files.
@@ -35,6 +38,8 @@ const (
 	maxAge = 24 * time.Hour
 	// planningShare limits the time spent on reading a large CIB that keeps changing, to one part in this many.
 	planningShare = 100
+	// hostShare likewise limits the tests of a host with many virtual IPs.
+	hostShare = 2000
 )
 
 // Options configures a Watcher.
@@ -65,11 +70,13 @@ type Watcher struct {
 	// Only step uses these fields.
 	plan       plan
 	nextPlanAt time.Time
+	nextHostAt time.Time
 	config     cib.Version // without num_updates
-	hasServers bool
+	mayWatch   bool        // the configuration has a web server or a virtual IP
 
 	mu        sync.Mutex // guards the following
 	results   map[string]result
+	host      []api.StartObstacle // see nodefacts.StartPlan.HostObstacles
 	published []api.StartObstacle
 }
 
@@ -128,6 +135,7 @@ func (w *Watcher) step(ctx context.Context) time.Duration {
 	for _, id := range w.plan.watched {
 		w.retest(ctx, id)
 	}
+	w.testHost()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	maps.DeleteFunc(w.results, func(id string, r result) bool {
@@ -136,18 +144,46 @@ func (w *Watcher) step(ctx context.Context) time.Duration {
 	if list := w.obstacles(w.plan); !slices.Equal(list, w.published) {
 		w.publish(list)
 	}
+	if len(w.plan.watched)+len(w.results) == 0 {
+		return idleInterval
+	}
 	return interval
+}
+
+// testHost repeats the tests of the host if that is due.
+func (w *Watcher) testHost() {
+	began := time.Now()
+	if began.Before(w.nextHostAt) {
+		return
+	}
+	found := w.plan.HostObstacles()
+	w.nextHostAt = began.Add(max(idleInterval, hostShare*time.Since(began)))
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.host = found
 }
 
 // hasWork is a quick check of whether anything may be watched, or is remembered.
 func (w *Watcher) hasWork(doc *cib.Document) bool {
 	v := doc.Version()
 	if v = (cib.Version{AdminEpoch: v.AdminEpoch, Epoch: v.Epoch}); v != w.config {
-		w.config, w.hasServers = v, service.MayWatch(doc.Copy())
+		own := doc.Copy()
+		w.config, w.mayWatch = v, service.MayWatch(own) || hasVirtualIP(own)
+	}
+	if w.mayWatch || w.opts.Node.IsRunDirFull() {
+		return true
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.hasServers || len(w.results) > 0
+	return len(w.results)+len(w.host) > 0
+}
+
+func hasVirtualIP(doc *cib.Document) bool {
+	read := option.NewReader(doc)
+	return slices.ContainsFunc(cib.AllPrimitives(doc), func(p *cib.Element) bool {
+		merged, _ := read.Primitive(p) // the scheduler reports a missing template
+		return cib.AgentOf(merged).Has(trait.VirtualIP)
+	})
 }
 
 // retest tests a watched resource if that is due. The last result stands until a test is complete.
@@ -193,9 +229,10 @@ func (w *Watcher) Remember(node nodefacts.Node, tested api.Readiness) {
 	if err != nil {
 		return // the doctor reports the error
 	}
-	found := p.Obstacles(tested)
+	found, host := p.Obstacles(tested), p.HostObstacles()
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	w.host = host
 	maps.DeleteFunc(w.results, func(id string, r result) bool {
 		mayBeUntested := len(tested.Skipped) > 0 && r.obstacle.Kind == api.ProblemInvalid && !slices.Contains(tested.Valid, id)
 		return r.isFailure() && !mayBeUntested
@@ -207,14 +244,15 @@ func (w *Watcher) Remember(node nodefacts.Node, tested api.Readiness) {
 }
 
 // obstacles returns the obstacles that the administrator has not accepted. The caller holds w.mu.
-func (w *Watcher) obstacles(p plan) (list []api.StartObstacle) {
+func (w *Watcher) obstacles(p plan) []api.StartObstacle {
+	list := slices.Clone(w.host)
 	for _, id := range slices.Sorted(maps.Keys(w.results)) {
-		if r := w.results[id]; r.isFailure() && !doctor.IsAccepted(p.doc, r.obstacle) {
+		if r := w.results[id]; r.isFailure() {
 			r.obstacle.IsWatched = slices.Contains(p.watched, id)
 			list = append(list, r.obstacle)
 		}
 	}
-	return list
+	return slices.DeleteFunc(list, func(o api.StartObstacle) bool { return doctor.IsAccepted(p.doc, o) })
 }
 
 // publish passes the obstacles on, and logs the new ones. The caller holds w.mu.

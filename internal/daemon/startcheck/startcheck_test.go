@@ -148,3 +148,23 @@ func TestWatcher_RemembersDoctorWithoutRunningAgent(t *testing.T) {
 	remember(invalid)
 	f.expect("expired", maxAge, "web validate-all")
 }
+
+func TestWatcher_NoticesMissingInterface(t *testing.T) {
+	f := newFixture(t)
+	f.expect("first step", 0, "web validate-all")
+	useInterface := func(name string) {
+		f.configure("", "1")
+		address, err := cib.Parse([]byte(`<cib><primitive id="ip" class="ocf" provider="heartbeat" type="IPaddr2">
+			<instance_attributes id="n"><nvpair id="n1" name="ip" value="192.0.2.1"/><nvpair id="n2" name="cidr_netmask" value="32"/>
+			<nvpair id="n3" name="nic" value="` + name + `"/></instance_attributes></primitive></cib>`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		f.doc.Section("resources").AddChild(address.Root().SelectElement("primitive").Copy())
+		f.nextHostAt = time.Time{}
+	}
+	useInterface("gpcs-absent")
+	f.expect("missing", 0, "", "ip watched=true")
+	useInterface("lo")
+	f.expect("present", 0, "")
+}

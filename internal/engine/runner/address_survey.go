@@ -22,6 +22,12 @@ type AddressUse struct {
 	Unplaceable error    // why a start on this host would find no interface
 }
 
+// HasInterfaceFor reports whether a start of the address on this host would find an interface. It sends nothing.
+func HasInterfaceFor(m machine.Network, address builtin.Address) bool {
+	_, err := network{m.Interfaces()}.locate(address)
+	return err == nil
+}
+
 // SurveyAddresses sends ARP probes, waits for replies, and returns which hosts hold each address. It changes nothing:
 // hosts do not update their caches from an ARP probe (RFC 5227).
 func SurveyAddresses(ctx context.Context, m machine.Network, list []builtin.Address, wait time.Duration) ([]AddressUse, error) {

@@ -142,6 +142,16 @@ func TestCheckQuorum_LossOfOneNode(t *testing.T) {
 	}
 }
 
+func TestNeedsOf_EarlierResourceMayCreateInterface(t *testing.T) {
+	address := primitive("ip", "IPaddr2", pairs("instance_attributes", "ip", "ip=192.0.2.1", "nic=vlan7"))
+	for agent, want := range map[string]bool{"iface-vlan": true, "IPaddr2": true, "Filesystem": false, "nginx": false} {
+		c := unpack(t, setup{resources: `<group id="g">` + primitive("first", agent, "") + address + `</group>`}.cluster(t))
+		if got := NeedsOf(c, "a").VirtualIPs; len(got) != 1 || got[0].AwaitsInterface != want {
+			t.Errorf("after %s: VirtualIPs = %+v, want AwaitsInterface = %t", agent, got, want)
+		}
+	}
+}
+
 func TestNeedsOf_OmitsRuntimeFilesSecretsAndBannedResources(t *testing.T) {
 	in := setup{resources: primitive("fs", "Filesystem", pairs("instance_attributes", "fs", "directory=/srv/data")) +
 		primitive("web", "nginx", pairs("instance_attributes", "web", "configfile=/etc/web.conf", "pidfile=/etc/web.pid", "extra=/run/x",

@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/redact"
+	"gpcs/internal/cib/trait"
 	"gpcs/internal/cib/value"
 )
 
@@ -27,6 +28,7 @@ type Needs struct {
 	Standby     bool     // the node is in standby
 	Disabled    []string // the disabled resources
 	mountPoints []string // of all Filesystem resources
+	addresses   []string // of all virtual IP resources
 }
 
 // AgentNeed identifies an agent that must be installed for a resource.
@@ -46,6 +48,8 @@ type ProgramNeed struct {
 type VirtualIP struct {
 	Resource string
 	ActiveOn []string // the nodes on which the cluster runs the resource
+	// AwaitsInterface is true if a resource that starts earlier, and does not run on the node, may create the interface.
+	AwaitsInterface bool
 	builtin.Address
 }
 
@@ -57,11 +61,15 @@ func NeedsOf(c *model.Cluster, node string) Needs {
 		return needs
 	}
 	needs.Standby = value.True(n.Attributes.Get("standby")) // the model sets Standby only for a node that has a status
-	placement := placementOf(c, readDependencies(c))
+	deps := readDependencies(c)
+	placement := placementOf(c, deps)
 	for _, r := range primitives(c) {
 		params := c.Params(r, n)
 		if dir := mountPoint(r, params); dir != "" {
 			needs.mountPoints = append(needs.mountPoints, dir)
+		}
+		if address, ok := addressOf(r, params); ok {
+			needs.addresses = append(needs.addresses, address.String())
 		}
 		managed := isManagedOn(c, r, n) && !value.True(n.Attributes.Get("maintenance"))
 		switch {
@@ -75,9 +83,20 @@ func NeedsOf(c *model.Cluster, node string) Needs {
 			}
 		}
 	}
+	for i, ip := range needs.VirtualIPs {
+		needs.VirtualIPs[i].AwaitsInterface = slices.ContainsFunc(reachable(c.Find(ip.Resource), deps.after), func(d dependency) bool {
+			isHere := func(r *model.Resource) bool { return r.ConfiguredID() == d.on.ConfiguredID() }
+			return mayProvideInterface(d.on) && !slices.ContainsFunc(n.Active, isHere)
+		})
+	}
 	needs.Files = slices.DeleteFunc(needs.Files, func(f api.FileFact) bool { return needs.IsVolatile(f.Path) })
 	needs.Programs = slices.DeleteFunc(needs.Programs, func(p ProgramNeed) bool { return needs.IsVolatile(p.Alternatives[0]) })
 	return needs
+}
+
+// mayProvideInterface reports whether r may add an interface or a network to its node, as a VLAN, a tunnel or an address does.
+func mayProvideInterface(r *model.Resource) bool {
+	return !r.IsFenceDevice && !r.IsCheck() && !r.Has(trait.Storage|trait.WebServer|trait.Inert) && r.Agent() != trait.PostgreSQL
 }
 
 // addResource adds the prerequisites of r. If the cluster does not manage r, the administrator may be replacing its
@@ -130,6 +149,9 @@ func (n Needs) IsVolatile(file string) bool {
 
 // MountPoints returns the directories on which the cluster mounts file systems.
 func (n Needs) MountPoints() []string { return n.mountPoints }
+
+// Addresses returns the addresses of all virtual IP resources.
+func (n Needs) Addresses() []string { return n.addresses }
 
 // MentionsMount reports whether a text contains the mount point of a file system that the cluster mounts.
 func (n Needs) MentionsMount(text string) bool {

@@ -122,14 +122,18 @@ func (t *ResourceTest) addAbsent(c *model.Cluster, n *model.Node, state nodeStat
 // binds the addresses in its configuration.
 func (t ResourceTest) Explains(output string) bool {
 	mentions := func(text string) bool { return strings.Contains(output, text) }
-	return mentions("assign requested address") || slices.ContainsFunc(t.Addresses, mentions)
+	// Without Addresses, the absent resource may provide any address.
+	if _, isForeign := ForeignListener(output, slices.Collect(maps.Keys(t.VirtualIPs))); isForeign && len(t.Addresses) > 0 {
+		return false
+	}
+	return mentions(bindFailure) || slices.ContainsFunc(t.Addresses, mentions)
 }
 
 // MissingAddress returns the virtual IP resource whose address the service failed to bind according to output, or "".
 func (t ResourceTest) MissingAddress(output string) string {
 	for line := range strings.Lines(output) {
 		for _, address := range slices.Sorted(maps.Keys(t.VirtualIPs)) {
-			if strings.Contains(line, "assign requested address") && containsAddress(line, address) {
+			if strings.Contains(line, bindFailure) && containsAddress(line, address) {
 				return t.VirtualIPs[address]
 			}
 		}

@@ -39,9 +39,11 @@ func (list obstacles) find(resource, node string) (api.StartObstacle, bool) {
 }
 
 var obstacleReasons = map[string]string{
-	api.ProblemInvalid: "its agent rejects its configuration there",
-	api.ProblemProgram: "its software is missing there",
-	api.ProblemUnit:    "systemd cannot load its unit there",
+	api.ProblemInvalid:   "its agent rejects its configuration there",
+	api.ProblemProgram:   "its software is missing there",
+	api.ProblemUnit:      "systemd cannot load its unit there",
+	api.ProblemInterface: "no interface there is suitable for its address",
+	api.ProblemSpace:     "/run is full there",
 }
 
 // DescribeObstacle returns o as a clause.

@@ -14,6 +14,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/base/launch"
 	"gpcs/internal/cib/trait"
+	"gpcs/internal/status/doctor"
 )
 
 // This file tests and reloads the service. Nothing in it may start a service: only the cluster decides where one runs.
@@ -121,8 +122,12 @@ func (r *resource) testServer(ctx context.Context) (warning string, err error) {
 		return "", nil
 	}
 	output, err := runProgram(ctx, args...)
+	listener, isForeign := doctor.ForeignListener(output, r.VirtualIPs)
 	switch {
 	case err == nil:
+	case isForeign:
+		return "", fmt.Errorf("%s is neither an address of this node nor a virtual IP, so the server could not start here. "+
+			"Listen on all addresses, or exclude the file with 'pcs resource files exclude': %w", listener, err)
 	case !r.IsActive && strings.Contains(output, "syntax is ok") && strings.Contains(output, "(99: "):
 		return "", nil // nginx also tries to bind its addresses, and the virtual IP is on another node
 	case !r.IsActive && slices.ContainsFunc(r.Mounts, func(dir string) bool { return strings.Contains(output, dir) }):
