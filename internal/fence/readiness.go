@@ -34,17 +34,18 @@ type DeviceReadiness struct {
 	Test      Test // the test that decides Ready or Failing
 }
 
-// ReadinessOf returns the readiness of each target. members lists all cluster nodes, and tests may be nil. As in a
+// ReadinessOf returns the readiness of each target. members lists the nodes that can fence, and tests may be nil. As in a
 // Plan, one level must succeed with all of its devices. A device that lists its targets only at run time is assumed to
 // be able to fence every target. now is in seconds since 1970.
 func ReadinessOf(doc *cib.Document, members, targets []string, tests []DeviceTests, now int64) []TargetReadiness {
 	devices := DevicesOf(doc, now)
-	byWatchdogs := ByWatchdogs(doc, now)
+	byWatchdogs, configured := ByWatchdogs(doc, now), cib.ClusterNodeNames(doc)
 	wait := option.Read(doc, now).Get("fencing-watchdog-timeout")
 	var list []TargetReadiness
 	for _, target := range targets {
 		c := readinessCheck{doc: doc, devices: devices, tests: tests, target: target}
-		isClusterNode := slices.Contains(members, target) // the cluster does not rely on the watchdog of a remote node
+		// The cluster relies on the watchdog of a cluster node, even one that is already lost, but not on that of a remote node.
+		isClusterNode := slices.Contains(members, target) || slices.Contains(configured, target)
 		if byWatchdogs && isClusterNode && devices.WatchdogCovers(target) {
 			c.waitTooShort = isWaitTooShort(doc, target, wait)
 			c.watchdog = !c.waitTooShort

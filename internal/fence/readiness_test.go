@@ -65,5 +65,8 @@ func TestReadinessOf(t *testing.T) {
 		if got.Readiness != c.want || (got.Reason != "") != (c.want == Unfenceable) || !strings.Contains(got.Reason, c.reason) {
 			t.Errorf("%s: ReadinessOf(n1) = %+v, want readiness %d and the reason %q", name, got, c.want, c.reason)
 		}
+		if lost := ReadinessOf(doc, members[1:], members[:1], TestsByDevice(doc, members, c.tests, 0), 0)[0]; lost.Readiness != c.want {
+			t.Errorf("%s: ReadinessOf(n1) = %+v after its loss, want readiness %d", name, lost, c.want)
+		}
 	}
 }

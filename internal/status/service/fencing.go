@@ -18,7 +18,7 @@ func (j *judge) fencingObstacle(target *model.Node) string {
 	}
 	var members []string
 	for _, n := range j.c.Nodes {
-		if n.Kind == model.Member && (n.Online || n == target) { // the target's own watchdog counts only for a member
+		if n.Kind == model.Member && n.Online {
 			members = append(members, n.Name)
 		}
 	}
