@@ -7,6 +7,7 @@ import (
 	"gpcs/internal/admin/nodefacts"
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
+	"gpcs/internal/status/decisions"
 	"gpcs/internal/status/nodestate"
 	"gpcs/internal/status/service"
 )
@@ -27,7 +28,7 @@ func (v *verdicts) current(doc *cib.Document) (_ []api.ServiceVerdict, isCurrent
 	state := api.State{Running: true, Fencing: fenceTests(i.fencing.service), ClientTests: i.reporting.clientTests.Results(),
 		StartObstacles: i.reporting.clientTests.Obstacles(), FileDifferences: i.reporting.files.Differences(), Outages: i.reporting.incidents.Outages()}
 	i.cluster.State().Fill(&state)
-	inputs, _ := json.Marshal([]any{nodestate.Tally(state), nodestate.Witness(state), state.Fencing, state.ClientTests,
+	inputs, _ := json.Marshal([]any{decisions.TallyOf(state), nodestate.Witness(state), state.Fencing, state.ClientTests,
 		state.StartObstacles, state.FileDifferences, state.Outages}) // plain data
 	key := string(inputs)
 	if isCurrent = doc == v.doc && key == v.state; isCurrent || began.Before(v.notBefore) {

@@ -8,7 +8,6 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/status/decisions"
-	"gpcs/internal/status/nodestate"
 )
 
 // PreviewTally returns the vote counts for a preview. It returns nil if the preview is of a file, or if the local
@@ -21,7 +20,7 @@ func PreviewTally(ctx context.Context, env Env) *decisions.Tally {
 	if err != nil {
 		return nil
 	}
-	tally := nodestate.Tally(state)
+	tally := decisions.TallyOf(state)
 	if tally == nil && env.DryRunOnPacemaker() {
 		env.Report(report.NewWarning("", "Corosync's votes are unknown, so the plan assumes one vote for each node and no quorum device"))
 	}

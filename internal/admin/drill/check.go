@@ -176,7 +176,7 @@ func (r *run) readiness(node string) fence.TargetReadiness {
 
 // couldWinSplit reports whether a node that is partitioned from all others could still fence them.
 func (r *run) couldWinSplit(node string) bool {
-	t := nodestate.Tally(r.State)
+	t := decisions.TallyOf(r.State)
 	votes := t.Votes[node] + t.DeviceVotes
 	return votes >= t.Needed || 2*votes >= t.Expected || r.Model.Config.NoQuorumPolicy == model.QuorumIgnore
 }

@@ -15,6 +15,7 @@ import (
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/engine/simulate"
 	"gpcs/internal/status/decisions"
+	"gpcs/internal/status/forecast"
 )
 
 // placement maps each running service to the sorted names of its nodes. It leaves out fence devices.
@@ -22,12 +23,12 @@ type placement map[string][]string
 
 func placementOf(c *model.Cluster) placement {
 	p := placement{}
-	reboot.VisitServices(c, func(service string, r *model.Resource, node string) {
-		if !r.IsFenceDevice && !slices.Contains(p[service], node) {
-			p[service] = append(p[service], node)
-			slices.Sort(p[service])
+	for service, node := range forecast.Services(c) {
+		if name := service.Name(); !service.Instance.IsFenceDevice && !slices.Contains(p[name], node) {
+			p[name] = append(p[name], node)
+			slices.Sort(p[name])
 		}
-	})
+	}
 	return p
 }
 
@@ -66,88 +67,79 @@ func monitorInterval(c *model.Cluster, r *model.Resource) (shortest time.Duratio
 	return shortest
 }
 
-// simulation is a CIB on which the real scheduler runs and all actions succeed.
-type simulation struct {
-	doc      *cib.Document
-	model    *model.Cluster // unpacked from doc
-	now      time.Time
-	resource string // for the kill scenario
+// present returns the state from which the drill's faults are predicted. checkStep covers the fencing.
+func (r *run) present() *forecast.State {
+	return forecast.New(r.Doc, r.Model, forecast.Facts{Now: r.Now, Votes: decisions.TallyOf(r.State)})
 }
 
-func (r *run) simulation() *simulation {
-	return &simulation{doc: r.Doc.Copy(), model: r.Model, now: r.Now, resource: r.job.Resource}
-}
-
-func (s *simulation) settle() (*decisions.Forecast, error) {
-	f, err := decisions.Settle(s.doc, s.now.Unix())
+// requireStable passes on the result of a prediction. It fails if the cluster would not settle.
+func requireStable(state *forecast.State, err error) (*forecast.State, error) {
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("simulate the drill: %w", err)
-	case !f.Stable:
+	case !state.Path.Stable:
 		return nil, errors.New("the cluster would not reach a stable state. See 'pcs doctor'")
 	}
-	s.model = f.End
-	return f, nil
+	return state, nil
 }
 
-// inject simulates the fault of a step and the recovery, and sets step.Services. It fails if the cluster would not
-// recover every service.
-func (s *simulation) inject(step *drilljob.Step) error {
-	before := placementOf(s.model)
+// predictFault returns the state after the fault of a step and the recovery, and sets step.Services. It fails if the cluster
+// would not recover every service.
+func (r *run) predictFault(from *forecast.State, step *drilljob.Step) (state *forecast.State, err error) {
 	switch step.Scenario {
 	case drilljob.Standby:
-		reboot.SetStandby(s.doc, step.Node)
+		state, err = requireStable(from.After(func(doc *cib.Document, _ time.Time) { reboot.SetStandby(doc, step.Node) }))
 	case drilljob.Kill:
-		if err := s.failMonitor(step.Node); err != nil {
-			return err
-		}
+		state, err = r.predictKill(from, step.Node)
 	default:
-		decisions.NodeLost(step.Node)(s.doc, s.now)
+		state, err = requireStable(from.Lose(step.Node))
 	}
-	f, err := s.settle()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if step.Scenario == drilljob.Kill && !restartsWithoutFencing(f, s.resource) {
-		return fmt.Errorf("the cluster would not simply restart %s after a failure on %s. Check its on-fail and "+
-			"migration-threshold options, or leave out the kill scenario", s.resource, step.Node)
-	}
-	after := placementOf(s.model)
-	var lost []string
+	before, after := placementOf(from.Cluster), placementOf(state.Cluster)
 	step.Services = nil
 	for _, service := range slices.Sorted(maps.Keys(before)) {
 		if slices.Contains(before[service], step.Node) || !slices.Equal(before[service], after[service]) {
 			step.Services = append(step.Services,
 				drilljob.Placement{Service: service, Before: before[service], Expected: after[service]})
 		}
-		if len(after[service]) == 0 {
-			lost = append(lost, service)
-		}
 	}
-	if len(lost) > 0 {
-		return fmt.Errorf("no other node could run %s in the %s scenario on %s. See 'pcs plan -- node standby %[3]s'",
-			reboot.DescribeServices(lost), step.Scenario, step.Node)
+	if lost := unservedServices(state); len(lost) > 0 {
+		return nil, fmt.Errorf("no other node could run %s in the %s scenario on %s. See 'pcs plan -- node standby %[3]s'",
+			forecast.DescribeServices(lost), step.Scenario, step.Node)
 	}
-	return nil
+	return state, nil
 }
 
-// failMonitor simulates the monitor that detects the killed resource, which must be active on node.
-func (s *simulation) failMonitor(node string) error {
-	r := Instance(s.model, s.resource, node)
-	interval := monitorInterval(s.model, r)
+// unservedServices returns the names of the services that a state has lost, without fence devices.
+func unservedServices(state *forecast.State) []string {
+	return forecast.Names(slices.DeleteFunc(state.Unserved(), func(s forecast.Service) bool { return s.Instance.IsFenceDevice }))
+}
+
+// predictKill returns the state after the monitor has detected the killed resource, which must be active on node.
+func (r *run) predictKill(from *forecast.State, node string) (*forecast.State, error) {
+	id := r.job.Resource
+	instance := Instance(from.Cluster, id, node)
+	interval := monitorInterval(from.Cluster, instance)
 	if interval == 0 {
-		return fmt.Errorf("resource %s has no recurring monitor for its role on %s, so the cluster would not detect "+
-			"its failure. Add one with 'pcs resource op add'", s.resource, node)
+		return nil, fmt.Errorf("resource %s has no recurring monitor for its role on %s, so the cluster would not detect "+
+			"its failure. Add one with 'pcs resource op add'", id, node)
 	}
-	spec := fmt.Sprintf("%s_monitor_%d@%s=%d", r.NameInHistory(), interval.Milliseconds(), node, ophistory.RCNotRunning)
+	spec := fmt.Sprintf("%s_monitor_%d@%s=%d", instance.NameInHistory(), interval.Milliseconds(), node, ophistory.RCNotRunning)
 	agent := func(string) (simulate.Agent, bool) {
-		return simulate.Agent{Class: r.Class, Provider: r.Provider, Type: r.Type}, true
+		return simulate.Agent{Class: instance.Class, Provider: instance.Provider, Type: instance.Type}, true
 	}
-	_, errs := simulate.Inject(s.doc, []simulate.Event{{Kind: "op-inject", Value: spec}}, agent, s.now.Unix())
-	if len(errs) > 0 {
-		return fmt.Errorf("simulate the failure of %s: %s", s.resource, errs[0])
+	doc := from.Doc.Copy()
+	if _, errs := simulate.Inject(doc, []simulate.Event{{Kind: "op-inject", Value: spec}}, agent, r.Now.Unix()); len(errs) > 0 {
+		return nil, fmt.Errorf("simulate the failure of %s: %s", id, errs[0])
 	}
-	return nil
+	state, err := requireStable(from.With(doc))
+	if err == nil && !restartsWithoutFencing(state.Path, id) {
+		return nil, fmt.Errorf("the cluster would not simply restart %s after a failure on %s. Check its on-fail and "+
+			"migration-threshold options, or leave out the kill scenario", id, node)
+	}
+	return state, err
 }
 
 // restartsWithoutFencing reports whether a forecast stops the resource and fences no node.
@@ -159,25 +151,16 @@ func restartsWithoutFencing(f *decisions.Forecast, resource string) bool {
 	return slices.ContainsFunc(f.Actions, stops) && !slices.ContainsFunc(f.Actions, fences)
 }
 
-// complete simulates a whole step: inject, followed by the return of the node.
-func (s *simulation) complete(step *drilljob.Step) error {
-	attributes := cib.Transient(cib.NodeStateByName(s.doc.Copy(), step.Node))
-	scores := promotedScores(s.model)
-	if err := s.inject(step); err != nil {
-		return err
+// predictStep is like predictFault, but returns the state after the return of the node.
+func (r *run) predictStep(from *forecast.State, step *drilljob.Step) (*forecast.State, error) {
+	state, err := r.predictFault(from, step)
+	switch {
+	case err != nil:
+		return nil, err
+	case step.Scenario == drilljob.Standby:
+		return requireStable(state.After(func(doc *cib.Document, _ time.Time) { reboot.UnsetStandby(doc, step.Node) }))
+	case step.Scenario == drilljob.Kill:
+		return requireStable(state.After(decisions.Cleanup(r.job.Resource, step.Node, false)))
 	}
-	switch step.Scenario {
-	case drilljob.Standby:
-		reboot.UnsetStandby(s.doc, step.Node)
-	case drilljob.Kill:
-		decisions.Cleanup(s.resource, step.Node, false)(s.doc, s.now)
-	default:
-		decisions.NodesStart([]string{step.Node})(s.doc, s.now)
-		for _, pair := range attributes { // the node is expected to regain its promotion scores and other attributes
-			decisions.NodeAttribute(step.Node, cib.Name(pair), cib.PairValue(pair))(s.doc, s.now)
-		}
-	}
-	s.handOverScores(scores, promotedScores(s.model))
-	_, err := s.settle()
-	return err
+	return requireStable(state.Rejoin(step.Node))
 }

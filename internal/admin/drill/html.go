@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"gpcs/internal/admin/reboot"
 	"gpcs/internal/cib/drilljob"
+	"gpcs/internal/status/forecast"
 )
 
 //go:embed report.css
@@ -153,7 +153,7 @@ func (p *reportPage) addServices(step drilljob.Step) {
 	p.add("<table>\n<tr><th>Service</th><th>Before</th><th>Expected</th><th>Actual</th></tr>")
 	for _, s := range step.Services {
 		p.add("<tr><td>%s</td><td>%s</td><td>%s</td>",
-			reboot.DescribeServices([]string{s.Service}), nodeList(s.Before), nodeList(s.Expected))
+			forecast.DescribeServices([]string{s.Service}), nodeList(s.Before), nodeList(s.Expected))
 		switch {
 		case !hasResult(step):
 			p.add("<td>-</td></tr>")

@@ -10,11 +10,11 @@ import (
 	"strings"
 	"time"
 
-	"gpcs/internal/admin/reboot"
 	"gpcs/internal/api"
 	"gpcs/internal/cib/drilljob"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/trait"
+	"gpcs/internal/status/forecast"
 )
 
 // cutDuration returns the time after which a cut ends by itself. It leaves the cluster a minute to fence the node.
@@ -95,14 +95,14 @@ func (r *run) requestedSteps(request api.DrillRequest) (steps []drilljob.Step, e
 // orderSteps simulates the steps and adds them to the job. A fault on an idle node proves little, so the next step is
 // always on the node with the most services. A kill is left out if the resource never runs on its node.
 func (r *run) orderSteps(steps []drilljob.Step) error {
-	sim := r.simulation()
-	if _, err := sim.settle(); err != nil {
+	state, err := requireStable(r.present().After())
+	if err != nil {
 		return err
 	}
 	for {
-		services, next := placementOf(sim.model), -1
+		services, next := placementOf(state.Cluster), -1
 		for i, s := range steps {
-			possible := s.Scenario != drilljob.Kill || Instance(sim.model, r.job.Resource, s.Node) != nil
+			possible := s.Scenario != drilljob.Kill || Instance(state.Cluster, r.job.Resource, s.Node) != nil
 			if possible && (next < 0 || services.load(s.Node) > services.load(steps[next].Node)) {
 				next = i
 			}
@@ -112,7 +112,7 @@ func (r *run) orderSteps(steps []drilljob.Step) error {
 		}
 		step := steps[next]
 		steps = slices.Delete(steps, next, next+1)
-		if err := sim.complete(&step); err != nil {
+		if state, err = r.predictStep(state, &step); err != nil {
 			return err
 		}
 		step.Observer = r.chooseObserver(step)
@@ -164,7 +164,8 @@ func (r *run) noteScenarios(tolerance time.Duration) {
 	if r.hasScenario(drilljob.Cut) || r.hasScenario(drilljob.Fence) {
 		r.addNote("A fenced node is not shut down. Data that it has not written to disk or replicated is lost.")
 	}
-	if len(promotedScores(r.Model)) > 0 && len(r.job.Steps) > 1 {
+	isPromoted := func(k *model.Resource) bool { return k.Role == model.RolePromoted }
+	if slices.ContainsFunc(r.Model.All, isPromoted) && len(r.job.Steps) > 1 {
 		r.addNote("Agents decide where the promoted role goes. The plan assumes that it stays on each new node, so any step may move it.")
 	}
 	switch {
@@ -192,7 +193,7 @@ func (r *run) noteCoverage() {
 		})
 		if len(untested) > 0 {
 			r.addNote("The plan never runs %s on %s. To test that, move the resources there and repeat the drill.",
-				reboot.DescribeServices(untested), node)
+				forecast.DescribeServices(untested), node)
 		}
 	}
 }

@@ -8,11 +8,13 @@ import (
 	"time"
 
 	"gpcs/internal/admin/reboot"
+	"gpcs/internal/cib"
 	"gpcs/internal/cib/drilljob"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/fence"
 	"gpcs/internal/status/decisions"
+	"gpcs/internal/status/forecast"
 )
 
 // rescueDelay is how long a service may be unavailable in an idle cluster after a surprise before the drill acts.
@@ -157,7 +159,7 @@ func (r *run) standbyKeepsServiceDown() bool {
 	down := r.KeptDownByStandby(r.job.Standby)
 	return slices.ContainsFunc(r.step.Services, func(p drilljob.Placement) bool {
 		// An agent may need some time to set the promotion score on another node.
-		return slices.Contains(down, p.Service) && !strings.HasSuffix(p.Service, reboot.PromotedSuffix)
+		return slices.Contains(down, p.Service) && !strings.HasSuffix(p.Service, forecast.PromotedSuffix)
 	})
 }
 
@@ -205,13 +207,14 @@ func (r *run) suspect(failures []reboot.Failure) string {
 
 // canEvacuate reports whether all services would run if node were in standby and the failures were cleared.
 func (r *run) canEvacuate(node string, failures []reboot.Failure) bool {
-	sim := r.simulation()
+	events := []decisions.Event{func(doc *cib.Document, _ time.Time) { reboot.SetStandby(doc, node) }}
 	for _, f := range failures {
-		decisions.Cleanup(f.Resource, f.Node, false)(sim.doc, sim.now)
+		events = append(events, decisions.Cleanup(f.Resource, f.Node, false))
 	}
-	if sim.inject(&drilljob.Step{Node: node, Scenario: drilljob.Standby}) != nil {
+	state, err := requireStable(r.present().After(events...))
+	if err != nil || len(unservedServices(state)) > 0 {
 		return false
 	}
-	after := placementOf(sim.model)
+	after := placementOf(state.Cluster)
 	return !slices.ContainsFunc(r.step.Services, func(p drilljob.Placement) bool { return len(after[p.Service]) == 0 })
 }

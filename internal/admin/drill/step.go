@@ -10,6 +10,7 @@ import (
 
 	"gpcs/internal/admin/reboot"
 	"gpcs/internal/cib/drilljob"
+	"gpcs/internal/status/forecast"
 )
 
 const (
@@ -142,7 +143,8 @@ func (r *run) arm() (*reboot.Step, string, error) {
 		return nil, awaited, nil
 	}
 	// These checks only delay the step: a replica may not be ready for promotion yet, or a device test may be outdated.
-	if err := cmp.Or(r.checkStep(step.Node, step.Scenario), r.simulation().inject(step)); err != nil {
+	_, forecastErr := r.predictFault(r.present(), step)
+	if err := cmp.Or(r.checkStep(step.Node, step.Scenario), forecastErr); err != nil {
 		return nil, "this to change: " + err.Error(), nil
 	}
 	if r.waited() > r.timeout() {
@@ -212,7 +214,7 @@ func (r *run) awaitRecovery() (*reboot.Step, string, error) {
 	}
 	r.recordPlacement()
 	// The forecast is not binding if agents choose the promoted node, or if the fenced node is back already.
-	promotes := func(p drilljob.Placement) bool { return strings.HasSuffix(p.Service, reboot.PromotedSuffix) }
+	promotes := func(p drilljob.Placement) bool { return strings.HasSuffix(p.Service, forecast.PromotedSuffix) }
 	binding := !slices.ContainsFunc(step.Services, promotes) && !(step.Scenario.Fences() && node.Online)
 	for _, p := range step.Services {
 		if binding && !slices.Equal(p.Actual, p.Expected) {
@@ -233,7 +235,7 @@ func (r *run) missing(want func(drilljob.Placement) int) string {
 			names = append(names, p.Service)
 		}
 	}
-	return reboot.DescribeServices(names)
+	return forecast.DescribeServices(names)
 }
 
 func (r *run) recordPlacement() {

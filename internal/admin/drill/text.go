@@ -6,9 +6,9 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"gpcs/internal/admin/reboot"
 	"gpcs/internal/base/printable"
 	"gpcs/internal/cib/drilljob"
+	"gpcs/internal/status/forecast"
 )
 
 // Action describes the fault of a step.
@@ -43,7 +43,7 @@ func Expectation(step drilljob.Step) string {
 			}
 			return slices.Equal(p.Expected, nodes)
 		})
-		parts = append(parts, reboot.DescribeServices(names)+" on "+nodeList(nodes))
+		parts = append(parts, forecast.DescribeServices(names)+" on "+nodeList(nodes))
 	}
 	if len(parts) == 0 {
 		return "no service is affected"
@@ -89,7 +89,7 @@ func describePlacement(step drilljob.Step) string {
 	case len(step.Services) == 0:
 		return "no services"
 	case i >= 0:
-		return reboot.DescribeServices([]string{step.Services[i].Service}) + " on " + nodeList(step.Services[i].Actual)
+		return forecast.DescribeServices([]string{step.Services[i].Service}) + " on " + nodeList(step.Services[i].Actual)
 	}
 	return "as expected"
 }

@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/unconfirmed"
+	"gpcs/internal/status/forecast"
 )
 
 // CheckSettings returns an error if the cluster lacks quorum, or is in a mode in which no job may move resources.
@@ -193,7 +194,7 @@ func checkDrained(c Cluster, hosts []api.RebootHost, job *rebootjob.Job, name st
 		return err
 	}
 	if active := s.activeOn(name); len(active) > 0 {
-		return fmt.Errorf("%s became active on %s again", DescribeServices(active), name)
+		return fmt.Errorf("%s became active on %s again", forecast.DescribeServices(active), name)
 	}
 	if !node.InStandby(c.Doc, name) {
 		return fmt.Errorf("node %s was taken out of standby", name)

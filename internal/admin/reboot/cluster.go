@@ -12,7 +12,8 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/rebootjob"
-	"gpcs/internal/status/nodestate"
+	"gpcs/internal/status/decisions"
+	"gpcs/internal/status/forecast"
 )
 
 // Cluster is the state of the cluster as one node sees it at a point in time. The functions of this package do not
@@ -55,19 +56,15 @@ func (c Cluster) IsMember(node string) bool { return slices.Contains(c.Members()
 // KeepsQuorum reports whether the cluster stays quorate if node leaves. The quorum device's vote is counted only if the
 // local node and all remaining hosts receive that vote. hosts may be nil.
 func (c Cluster) KeepsQuorum(node string, hosts []api.RebootHost) bool {
-	t := nodestate.Tally(c.State)
+	t := decisions.TallyOf(c.State)
 	others := slices.DeleteFunc(c.Members(), func(name string) bool { return name == node })
 	if t == nil || len(others) == 0 {
 		return false
 	}
-	votes := t.DeviceVotesFor(others)
 	if slices.ContainsFunc(hosts, func(h api.RebootHost) bool { return h.Node != node && !h.DeviceVote }) {
-		votes = 0
+		t.DeviceVotes = 0
 	}
-	for _, name := range others {
-		votes += t.Votes[name]
-	}
-	return votes >= t.Needed || 2*votes == t.Expected && slices.Contains(others, t.TieWinner)
+	return t.IsQuorate(nil, others, c.State.View.Quorate)
 }
 
 // activeOn returns the IDs of the resources that are active on a node.
@@ -114,44 +111,18 @@ func describeFailure(token string) string {
 	return fmt.Sprintf("resource %s failed on %s. See 'pcs why %[1]s'", f.Resource, f.Node)
 }
 
-// PromotedSuffix is appended to the name of a service to name its promoted role.
-const PromotedSuffix = "/promoted"
-
-// services counts running instances by service. A service is a primitive, the promoted role of a primitive, or the
-// implicit resources of a bundle.
+// services counts running instances by the name of their forecast.Service.
 type services map[string]int
 
 // runningServices returns the services on a node, or in the whole cluster if node is empty.
 func runningServices(c *model.Cluster, node string) services {
 	running := services{}
-	VisitServices(c, func(service string, _ *model.Resource, on string) {
+	for service, on := range forecast.Services(c) {
 		if node == "" || on == node {
-			running[service]++
-		}
-	})
-	return running
-}
-
-// VisitServices calls visit for each instance of a service that runs on an online node and has not failed.
-func VisitServices(c *model.Cluster, visit func(service string, r *model.Resource, node string)) {
-	for _, r := range c.All {
-		if r.Kind != model.Primitive || r.Removed || r.StartPending || r.Failed && !r.FailureIgnored {
-			continue
-		}
-		name := r.ConfiguredID()
-		if top := r.Top(); top.Kind == model.Bundle && (top.InnerClone == nil || !r.Within(top.InnerClone)) {
-			name = top.ID
-		}
-		for _, n := range r.RunningOn {
-			if !n.Online {
-				continue
-			}
-			visit(name, r, n.Name)
-			if r.Role == model.RolePromoted {
-				visit(name+PromotedSuffix, r, n.Name)
-			}
+			running[service.Name()]++
 		}
 	}
+	return running
 }
 
 // lostIn returns the services that are running in s but are no longer running in after, sorted by name.
@@ -177,18 +148,8 @@ func (s *Snapshot) missing(job *rebootjob.Job, drained bool) (names []string) {
 }
 
 func (s *Snapshot) isEnabled(service string) bool {
-	id := strings.TrimSuffix(service, PromotedSuffix)
+	id := strings.TrimSuffix(service, forecast.PromotedSuffix)
 	return slices.ContainsFunc(s.Model.All, func(r *model.Resource) bool {
 		return r.ConfiguredID() == id && !r.Removed && r.TargetRole != model.RoleStopped
 	})
-}
-
-// DescribeServices formats service names for use in a message. It truncates long lists.
-func DescribeServices(names []string) string {
-	const limit = 10
-	text := strings.Join(names[:min(len(names), limit)], ", ")
-	if len(names) > limit {
-		text += fmt.Sprintf(" and %d more", len(names)-limit)
-	}
-	return strings.ReplaceAll(text, PromotedSuffix, " (promoted role)")
 }

@@ -8,6 +8,7 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/status/decisions"
+	"gpcs/internal/status/forecast"
 )
 
 // HoldsStandby reports whether a job is halted, and still has a node in standby. job may be nil.
@@ -33,8 +34,8 @@ func releaseStandby(c Cluster, job *rebootjob.Job) *Step {
 	edited := c.Doc.Copy()
 	UnsetStandby(edited, n.Name)
 	n.OwnStandby = false
-	job.Error += ". Node " + n.Name + " was taken out of standby to run " + DescribeServices(down)
-	return c.step(job, edited, "return %s to service, because no other node can run %s", n.Name, DescribeServices(down))
+	job.Error += ". Node " + n.Name + " was taken out of standby to run " + forecast.DescribeServices(down)
+	return c.step(job, edited, "return %s to service, because no other node can run %s", n.Name, forecast.DescribeServices(down))
 }
 
 // KeptDownByStandby returns the services that can run only if a job ends its standby of a node. It returns nil if the
@@ -57,8 +58,8 @@ func (s *Snapshot) KeptDownByStandby(name string) []string {
 	// An instance gets its promotion score only when it runs, so the simulation may not promote it.
 	for _, r := range s.Model.All {
 		id := r.ConfiguredID()
-		if s.Idle && r.Promotable && r.TargetRole != model.RoleUnpromoted && with[id+PromotedSuffix] == 0 && without[id] > with[id] {
-			down = append(down, id+PromotedSuffix)
+		if s.Idle && r.Promotable && r.TargetRole != model.RoleUnpromoted && with[id+forecast.PromotedSuffix] == 0 && without[id] > with[id] {
+			down = append(down, id+forecast.PromotedSuffix)
 		}
 	}
 	for _, r := range postgresql.Resources(s.Model) {

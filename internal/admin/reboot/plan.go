@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
 	"gpcs/internal/admin/node"
@@ -12,6 +11,7 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/status/decisions"
+	"gpcs/internal/status/forecast"
 )
 
 // NodePlan is the predicted effect of a rolling reboot on one node.
@@ -36,10 +36,6 @@ type NodePlan struct {
 // For a new job, Plan chooses that order. It always takes the node with the fewest resources to move, so that resources
 // move to nodes that are already done. In a tie, the local node goes last.
 func Plan(c Cluster, job *rebootjob.Job) ([]NodePlan, error) {
-	sim := &simulation{doc: c.Doc.Copy(), now: c.Now}
-	if _, err := sim.apply(func(*cib.Document) {}); err != nil {
-		return nil, err
-	}
 	isNew := !rebootjob.Read(c.Doc).Unfinished()
 	remaining := slices.DeleteFunc(slices.Clone(job.Nodes), func(n rebootjob.Node) bool { return n.Phase == rebootjob.PhaseDone })
 	if job.State == rebootjob.Aborted {
@@ -48,23 +44,22 @@ func Plan(c Cluster, job *rebootjob.Job) ([]NodePlan, error) {
 		}
 		remaining = slices.DeleteFunc(rebootjob.Read(c.Doc).Nodes, func(n rebootjob.Node) bool { return !n.OwnStandby })
 	}
-	for _, n := range remaining {
-		if n.OwnStandby {
-			sim.assumePromotable(n.Name)
-		}
+	state, err := settled(c, remaining)
+	if err != nil {
+		return nil, fmt.Errorf("simulate the rolling reboot: %w", err)
 	}
 	var plans []NodePlan
 	for len(remaining) > 0 {
 		next := remaining[0]
 		if isNew {
 			next = slices.MinFunc(remaining, func(a, b rebootjob.Node) int {
-				return cmp.Compare(sim.cost(a.Name, c.State.Node), sim.cost(b.Name, c.State.Node))
+				return cmp.Compare(cost(state.Cluster, a.Name, c.State.Node), cost(state.Cluster, b.Name, c.State.Node))
 			})
 		}
 		remaining = slices.DeleteFunc(remaining, func(n rebootjob.Node) bool { return n == next })
-		plan, err := sim.visit(next, job.State == rebootjob.Running && next.Phase == rebootjob.PhasePending)
-		if err != nil {
-			return nil, err
+		plan := NodePlan{Node: next.Name}
+		if state, err = plan.visit(state, next, job.State == rebootjob.Running && next.Phase == rebootjob.PhasePending); err != nil {
+			return nil, fmt.Errorf("simulate the rolling reboot: %w", err)
 		}
 		plan.Updates, plan.LastUpdate = plan.Drain != nil && job.NeedsUpdate(next), next.Update
 		plans = append(plans, plan)
@@ -72,52 +67,26 @@ func Plan(c Cluster, job *rebootjob.Job) ([]NodePlan, error) {
 	return plans, nil
 }
 
-// simulation holds a CIB on which all actions are assumed to succeed. Nodes stay online, so each keeps the promotion
-// scores and other attributes that it is expected to regain after a reboot.
-type simulation struct {
-	doc   *cib.Document
-	now   time.Time
-	model *model.Cluster // unpacked from doc
-}
-
-// apply edits the simulated CIB and returns the predicted effect on the cluster.
-func (s *simulation) apply(edit func(*cib.Document)) (*decisions.Outlook, error) {
-	after := s.doc.Copy()
-	edit(after)
-	outlook, err := decisions.Change(s.doc, after, s.now)
+// settled returns the state from which the remaining nodes are visited. In the forecast, nodes stay online, so each keeps the
+// attributes that it is expected to regain after a reboot.
+func settled(c Cluster, remaining []rebootjob.Node) (*forecast.State, error) {
+	present, err := c.Unpack()
 	if err != nil {
-		return nil, fmt.Errorf("simulate the rolling reboot: %w", err)
+		return nil, err
 	}
-	forecast, err := decisions.Settle(after, s.now.Unix())
-	if err != nil {
-		return nil, fmt.Errorf("simulate the rolling reboot: %w", err)
-	}
-	s.doc, s.model = after, forecast.End
-	return outlook, nil
-}
-
-// assumePromotable gives a node that is already drained the lowest promotion score for each clone that is promoted
-// elsewhere. The agent sets the real score only after its instance has started again.
-func (s *simulation) assumePromotable(node string) {
-	n := s.model.Node(node)
-	if n == nil {
-		return
-	}
-	for _, r := range s.model.All {
-		isInstance := func(k *model.Resource) bool { return k.ConfiguredID() == r.ConfiguredID() }
-		if r.Kind != model.Primitive || r.Role != model.RolePromoted || slices.ContainsFunc(n.Active, isInstance) {
-			continue
-		}
-		name := "master-" + r.ConfiguredID()
-		if score, _ := strconv.Atoi(n.Attributes.Get(name)); score <= 0 {
-			decisions.NodeAttribute(node, name, "1")(s.doc, s.now)
+	state := forecast.New(c.Doc, present.Model, forecast.Facts{Now: c.Now})
+	var events []decisions.Event
+	for _, n := range remaining {
+		if n.OwnStandby {
+			events = append(events, state.RegainScores(n.Name))
 		}
 	}
+	return state.After(events...)
 }
 
 // cost ranks a node by how many resources must move to drain it. Unpromoted clone instances stop and do not count.
-func (s *simulation) cost(node, local string) (cost int) {
-	if n := s.model.Node(node); n != nil {
+func cost(c *model.Cluster, node, local string) (cost int) {
+	if n := c.Node(node); n != nil {
 		for _, r := range n.Active {
 			if r.Number < 0 && r.Top().Kind != model.Clone && !r.IsFenceDevice || r.Role == model.RolePromoted {
 				cost += 2
@@ -130,27 +99,35 @@ func (s *simulation) cost(node, local string) (cost int) {
 	return cost
 }
 
-// visit simulates the remaining steps for one node: the drain if reboots is true, and the return from standby if the
-// job set that standby.
-func (s *simulation) visit(n rebootjob.Node, reboots bool) (plan NodePlan, err error) {
-	plan.Node = n.Name
+// visit predicts the remaining steps for one node: the drain if reboots is true, and the return from standby if the job set
+// that standby. It returns the state after them.
+func (p *NodePlan) visit(state *forecast.State, n rebootjob.Node, reboots bool) (_ *forecast.State, err error) {
 	if reboots {
-		before := s.model
-		if plan.Drain, err = s.apply(func(doc *cib.Document) { n.OwnStandby = SetStandby(doc, n.Name) || n.OwnStandby }); err != nil {
-			return plan, err
+		drain := func(doc *cib.Document, _ time.Time) { n.OwnStandby = SetStandby(doc, n.Name) || n.OwnStandby }
+		if state, p.Drain, err = advance(state, drain); err != nil {
+			return nil, err
 		}
-		plan.Outages = runningServices(before, "").lostIn(runningServices(s.model, ""))
-		decisions.ScoresOfSwitchover(before, s.model)(s.doc)
+		p.Outages = forecast.Names(state.Unserved())
 	}
 	if n.OwnStandby {
-		plan.Return, err = s.apply(func(doc *cib.Document) {
+		state, p.Return, err = advance(state, func(doc *cib.Document, now time.Time) {
 			if reboots {
-				decisions.Cleanup("", n.Name, false)(doc, s.now) // a node rejoins without fail counts
+				decisions.Cleanup("", n.Name, false)(doc, now) // a node rejoins without fail counts
 			}
 			UnsetStandby(doc, n.Name)
 		})
 	}
-	return plan, err
+	return state, err
+}
+
+// advance returns the state after an event, and the description of the way there.
+func advance(state *forecast.State, event decisions.Event) (*forecast.State, *decisions.Outlook, error) {
+	next, err := state.After(event)
+	if err != nil {
+		return nil, nil, err
+	}
+	outlook, err := next.Outlook()
+	return next, outlook, err
 }
 
 // Action returns a description of the node's steps.

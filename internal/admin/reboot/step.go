@@ -13,6 +13,7 @@ import (
 	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/status/decisions"
+	"gpcs/internal/status/forecast"
 )
 
 // Step is one update of a job's record in the CIB.
@@ -143,15 +144,16 @@ func (s *Snapshot) beginDrain(job *rebootjob.Job, n *rebootjob.Node) (*Step, str
 	}
 	edited := s.Doc.Copy()
 	n.OwnStandby = SetStandby(edited, n.Name) || n.OwnStandby
-	forecast, err := decisions.Settle(edited.Copy(), s.Now.Unix())
+	// Unlike the plan, this check guesses no promotion scores.
+	drained, err := decisions.Settle(edited.Copy(), s.Now.Unix())
 	if err != nil {
 		return nil, "", fmt.Errorf("simulate the drain of %s: %w", n.Name, err)
 	}
-	before, after := runningServices(s.Model, ""), runningServices(forecast.End, "")
+	before, after := runningServices(s.Model, ""), runningServices(drained.End, "")
 	// A replica on the previous node may not be ready for promotion yet, so an unplanned outage only delays the job.
 	unplanned := slices.DeleteFunc(before.lostIn(after), func(name string) bool { return slices.Contains(job.Outages, name) })
 	if len(unplanned) > 0 {
-		return nil, fmt.Sprintf("a node other than %s that can run %s", n.Name, DescribeServices(unplanned)), nil
+		return nil, fmt.Sprintf("a node other than %s that can run %s", n.Name, forecast.DescribeServices(unplanned)), nil
 	}
 	local := runningServices(s.Model, n.Name)
 	for _, name := range slices.Sorted(maps.Keys(before)) {
@@ -172,10 +174,10 @@ func (s *Snapshot) finishDrain(job *rebootjob.Job, n *rebootjob.Node) (*Step, st
 		return nil, "", fmt.Errorf("node %s was taken out of standby", n.Name)
 	}
 	if active := s.activeOn(n.Name); len(active) > 0 {
-		return nil, fmt.Sprintf("%s to stop on %s", DescribeServices(active), n.Name), nil
+		return nil, fmt.Sprintf("%s to stop on %s", forecast.DescribeServices(active), n.Name), nil
 	}
 	if missing := s.missing(job, true); len(missing) > 0 {
-		return nil, DescribeServices(missing) + " to run on another node", nil
+		return nil, forecast.DescribeServices(missing) + " to run on another node", nil
 	}
 	if !s.Idle {
 		return nil, awaitedIdle, nil
@@ -203,7 +205,7 @@ func (s *Snapshot) recover(job *rebootjob.Job, n *rebootjob.Node) (*Step, string
 	}
 	// A node that the administrator keeps in standby cannot take its resources back.
 	if missing := s.missing(job, node.InStandby(s.Doc, n.Name)); len(missing) > 0 {
-		return nil, DescribeServices(missing) + " to run again"
+		return nil, forecast.DescribeServices(missing) + " to run again"
 	}
 	if awaited := database.Awaited(s.Model, func(node string) bool { return node == n.Name }); awaited != "" {
 		return nil, awaited

@@ -14,11 +14,14 @@ import (
 	"gpcs/internal/base/lazyregexp"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/model"
 	"gpcs/internal/history/store"
 	"gpcs/internal/server/core"
 	"gpcs/internal/server/library"
 	"gpcs/internal/status/decisions"
+	"gpcs/internal/status/forecast"
 	"gpcs/internal/status/nodestate"
+	"gpcs/internal/status/service"
 )
 
 // parseCommandRequest converts the body of a "plan" or "do" request to a library command and its call parameters.
@@ -145,16 +148,31 @@ func (s *Server) whatIf(r *http.Request, user auth.User, request api.WhatIf) (an
 	if cib.NodeStateByName(doc, request.Lost) == nil {
 		return nil, &api.Error{Code: api.CodeNotFound, Message: fmt.Sprintf("node '%s' is not in the cluster", request.Lost)}
 	}
-	now, state, after := s.Now(), s.Cluster.State(), doc.Copy()
-	nodestate.Tally(state).Lose(request.Lost)(after, now)
-	forecaster := decisions.Forecaster{Now: now, Fencing: &decisions.FencingFacts{Tests: nodestate.FenceTests(state, doc, now), Tested: doc}}
-	outlook, err := forecaster.Change(doc, after)
+	state, _, err := s.ReadableState(r.Context(), user)
 	if err != nil {
 		return nil, err
 	}
-	stopped, err := forecaster.LeftStopped(doc, outlook.End)
+	now := s.Now()
+	in := nodestate.Services(state, doc, now)
+	c, err := model.Unpack(doc.Copy(), now.Unix())
 	if err != nil {
 		return nil, err
+	}
+	fencing := &decisions.FencingFacts{Tests: in.FenceTests, Tested: doc}
+	after, err := forecast.New(doc, c, forecast.Facts{Now: now, Votes: in.Tally, Fencing: fencing}).Lose(request.Lost)
+	if err != nil {
+		return nil, err
+	}
+	outlook, err := after.Outlook()
+	if err != nil {
+		return nil, err
+	}
+	stopped, err := after.Forecaster().LeftStopped(doc, outlook.End)
+	if err != nil {
+		return nil, err
+	}
+	for _, o := range service.ObstaclesOnPath(in.StartObstacles, after.Path) {
+		stopped = append(stopped, service.DescribeObstacle(o)+". To fix that, "+service.ObstacleRemedy(o)+".")
 	}
 	var downtimes []string
 	if p, err := s.historyFor(r.Context(), user); err == nil {

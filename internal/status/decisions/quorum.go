@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 )
@@ -24,6 +25,34 @@ type Tally struct {
 	CanCede     bool   // one node of this pair can stop cleanly without the quorum device
 	// WithoutDeviceVote lists the members that do not receive the quorum device's vote themselves.
 	WithoutDeviceVote []string
+}
+
+// TallyOf returns the vote counts needed to predict whether a change would lose quorum. It returns nil if cluster
+// services are not running.
+func TallyOf(state api.State) *Tally {
+	q := state.Quorum
+	if !state.Running || q.Needed == 0 {
+		return nil
+	}
+	t := &Tally{Votes: map[string]int{}, Total: q.Total, Expected: q.Expected, Needed: q.Needed, WaitsForAll: q.WaitsForAll,
+		CanCede: q.CanCede}
+	memberVotes := 0
+	for _, m := range state.View.Members {
+		t.Votes[m.Name] = m.Votes
+		if m.Online {
+			memberVotes += m.Votes
+		}
+		if m.LacksDeviceVote {
+			t.WithoutDeviceVote = append(t.WithoutDeviceVote, m.Name)
+		}
+		if q.TieWinner != 0 && m.ID == q.TieWinner {
+			t.TieWinner = m.Name
+		}
+	}
+	if q.Device {
+		t.DeviceVotes = q.Total - memberVotes
+	}
+	return t
 }
 
 // DeviceVotesFor returns the votes that the quorum device would give to a partition of the given nodes.

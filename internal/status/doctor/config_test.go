@@ -168,3 +168,12 @@ func TestNeedsOf_OmitsRuntimeFilesSecretsAndBannedResources(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckFailover_CountsPromotedRole(t *testing.T) {
+	db := `<clone id="db-clone">` + pairs("meta_attributes", "db-clone", "promotable=true") + primitive("db", "Replicated", "") + `</clone>`
+	in := setup{resources: db, nodeA: pairs("instance_attributes", "a", "master-db=10")}.cluster(t)
+	found := slices.Collect(CheckFailover(in))
+	if len(found) != 1 || found[0].Summary != "If a is lost, no node can run db (promoted role)" {
+		t.Errorf("CheckFailover() = %+v, want one finding about the promoted role", found)
+	}
+}

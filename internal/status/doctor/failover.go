@@ -9,11 +9,13 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/status/decisions"
 	"gpcs/internal/status/finding"
+	"gpcs/internal/status/forecast"
 	"gpcs/internal/status/remedy"
+	"gpcs/internal/status/replication"
 )
 
 // CheckFailover simulates the loss of each node that runs resources, and yields a finding if resources would then stay
-// stopped. It assumes that quorum is kept and that fencing succeeds, which CheckConfiguration covers. For a stopped
+// stopped or unpromoted. CheckConfiguration covers the fencing, and a node without which quorum is lost. For a stopped
 // cluster, it first simulates a start of all nodes. Each node takes several scheduler runs, so the findings are yielded
 // one by one and a caller with a deadline can stop early.
 func CheckFailover(in Cluster) iter.Seq[finding.Finding] {
@@ -30,52 +32,63 @@ func simulateLosses(in Cluster, nodes []string) iter.Seq[finding.Finding] {
 		if len(members) < 2 || in.State != nil && !in.State.View.Quorate {
 			return
 		}
-		doc := in.CIB.Copy()
-		if in.State == nil {
-			for _, state := range cib.NodeStates(doc) {
-				state.Parent().RemoveChild(state)
-			}
-			decisions.NodesStart(members)(doc, in.Now)
-			decisions.Quorum(true)(doc, in.Now)
-		}
-		before, err := decisions.Settle(doc, in.Now.Unix())
+		before, err := settledState(in)
 		if err != nil {
 			yield(Incomplete("the scheduler failed: " + err.Error()))
 			return
 		}
-		if before.End.Config.Maintenance {
+		c := before.Cluster
+		if c.Config.Maintenance {
 			return
 		}
 		for _, name := range nodes {
-			if n := before.End.Node(name); n == nil || !n.Online || len(n.Active) == 0 {
+			if n := c.Node(name); n == nil || !n.Online || len(n.Active) == 0 {
 				continue
 			}
-			if f, bad := checkLoss(in, doc.Copy(), before.End, name); bad && !yield(f) {
+			if !before.KeepsQuorumWithout(name) && c.Config.NoQuorumPolicy != model.QuorumIgnore {
+				continue
+			}
+			if f, bad := checkLoss(in, before, name); bad && !yield(f) {
 				return
 			}
 		}
 	}
 }
 
-// checkLoss simulates the loss of a node. It returns a finding and true if resources would stay stopped. It modifies doc.
-func checkLoss(in Cluster, doc *cib.Document, before *model.Cluster, node string) (finding.Finding, bool) {
-	decisions.NodesOff([]string{node})(doc, in.Now)
-	after, err := decisions.Settle(doc, in.Now.Unix())
+// settledState returns the state of the cluster once it is idle. A stopped cluster is started first.
+func settledState(in Cluster) (*forecast.State, error) {
+	doc := in.CIB.Copy()
+	if in.State == nil {
+		for _, state := range cib.NodeStates(doc) {
+			state.Parent().RemoveChild(state)
+		}
+		decisions.NodesStart(in.Corosync.NodeNames())(doc, in.Now)
+		decisions.Quorum(true)(doc, in.Now)
+	}
+	c, err := model.Unpack(doc.Copy(), in.Now.Unix())
+	if err != nil {
+		return nil, err
+	}
+	return forecast.New(doc, c, forecast.Facts{Now: in.Now, Votes: in.votes()}).After()
+}
+
+// checkLoss simulates the loss of a node. It returns a finding and true if resources would stay stopped or unpromoted.
+func checkLoss(in Cluster, before *forecast.State, node string) (finding.Finding, bool) {
+	after, err := before.SwitchOff(node)
 	if err != nil {
 		return Incomplete("the scheduler failed: " + err.Error()), true
 	}
-	was, is := activeResources(before), activeResources(after.End)
-	var lost []string
+	var lost, names []string    // the IDs of the resources, and their names as services
 	var first []decisions.Cause // the causes of lost[0]
 	var others []string         // the evidence for the next resources
 	var state *decisions.Assessment
-	for _, r := range primitives(before) {
-		id := r.ConfiguredID()
-		if !was[id] || is[id] || !r.Managed || r.IsFenceDevice {
+	for _, service := range after.Unserved() {
+		id, r := service.ID, service.Instance
+		if !r.Managed || r.IsFenceDevice || slices.Contains(lost, id) || service.IsPromotedRole && lacksStandby(before.Cluster, id) {
 			continue
 		}
 		if state == nil {
-			if state, err = decisions.Assess(doc, in.Now); err != nil {
+			if state, err = decisions.Assess(after.Doc.Copy(), in.Now); err != nil {
 				return Incomplete("the scheduler failed: " + err.Error()), true
 			}
 		}
@@ -83,7 +96,8 @@ func checkLoss(in Cluster, doc *cib.Document, before *model.Cluster, node string
 		if len(causes) > 0 && isReportedElsewhere(decisions.RootCause(causes).Kind) {
 			continue
 		}
-		if lost = append(lost, id); len(lost) == 1 {
+		lost, names = append(lost, id), append(names, forecast.DescribeServices([]string{service.Name()}))
+		if len(lost) == 1 {
 			first = causes
 		} else if len(causes) > 0 && len(others) < maxCauses {
 			others = append(others, id+": "+causes[0].Sentence())
@@ -92,7 +106,7 @@ func checkLoss(in Cluster, doc *cib.Document, before *model.Cluster, node string
 	if len(lost) == 0 {
 		return finding.Finding{}, false
 	}
-	f := finding.NoFailoverTarget.Warningf("If %s is lost, no node can run %s", node, joinNames(lost)).OnNodes(node).ForResource(lost[0])
+	f := finding.NoFailoverTarget.Warningf("If %s is lost, no node can run %s", node, joinNames(names)).OnNodes(node).ForResource(lost[0])
 	f.Resources = lost
 	advice := remedy.Advise("if %s should fail over, allow it on another node; if not, run: pcs doctor --accept %s --reason TEXT",
 		lost[0], acceptancesOf(f))
@@ -117,12 +131,8 @@ func isReportedElsewhere(kind decisions.CauseKind) bool {
 	return kind.IsChosen() || kind == decisions.NodeFailed
 }
 
-func activeResources(c *model.Cluster) map[string]bool {
-	active := map[string]bool{}
-	for _, r := range c.All {
-		if r.Kind == model.Primitive && len(r.RunningOn) > 0 {
-			active[r.ConfiguredID()] = true
-		}
-	}
-	return active
+// lacksStandby reports whether a resource is a PostgreSQL database that cannot fail over. checkReplication says why.
+func lacksStandby(c *model.Cluster, id string) bool {
+	db := replication.Find(replication.Read(c), id)
+	return db != nil && !db.CanFailOver
 }

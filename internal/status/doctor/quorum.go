@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/conf"
+	"gpcs/internal/status/decisions"
 	"gpcs/internal/status/finding"
 	"gpcs/internal/status/remedy"
 )
@@ -34,12 +35,15 @@ func checkQuorum(in Cluster, c *model.Cluster) []finding.Finding {
 	if ignored || q.Needed == 0 || !in.State.View.Quorate || len(members) < 2 || slices.ContainsFunc(members, func(m api.Member) bool { return in.IsRebooting(m.Name) }) {
 		return found
 	}
+	votes := in.votes()
 	for _, m := range members {
-		if !slices.ContainsFunc(members, func(other api.Member) bool { return other.Online && other.ID != m.ID }) {
-			continue // no node would be left to need quorum
+		var others []string
+		for _, other := range members {
+			if other.Online && other.ID != m.ID {
+				others = append(others, other.Name)
+			}
 		}
-		left := q.Total - m.Votes
-		if m.Online && left < q.Needed && !(2*left == q.Expected && winsTieWithout(in.Corosync.Quorum(), members, m)) {
+		if m.Online && others != nil && !votes.IsQuorate(nil, others, true) { // the last node leaves nobody who needs quorum
 			found = append(found, finding.QuorumAtRisk.Warningf("The cluster would lose quorum if one node failed").OnNodes(m.Name).
 				WithEvidence("the partition has %d of %d votes, and needs %d", q.Total, q.Expected, q.Needed).
 				WithFix("%s", moreVotes(in)))
@@ -48,21 +52,32 @@ func checkQuorum(in Cluster, c *model.Cluster) []finding.Finding {
 	return found
 }
 
-// winsTieWithout reports whether the remaining members would win a tie through auto_tie_breaker if the given member
-// were lost.
-func winsTieWithout(q conf.Quorum, members []api.Member, lost api.Member) bool {
-	if !q.AutoTieBreaker {
-		return false
+// votes returns the votes of a running cluster, or nil.
+func (in Cluster) votes() *decisions.Tally {
+	if in.State == nil {
+		return nil
 	}
-	survives := func(m api.Member) bool { return m.Online && m.ID != lost.ID }
+	state := *in.State
+	state.Running = true
+	if state.Quorum.TieWinner == 0 { // the state of a Pacemaker cluster lacks it
+		state.Quorum.TieWinner = tieWinner(in.Corosync.Quorum(), state.View.Members)
+	}
+	return decisions.TallyOf(state)
+}
+
+// tieWinner returns the ID of the node whose partition wins an even split, or 0 without auto_tie_breaker.
+func tieWinner(q conf.Quorum, members []api.Member) uint32 {
+	if !q.AutoTieBreaker || len(members) == 0 {
+		return 0
+	}
 	switch q.AutoTieBreakerNode {
 	case "", "lowest":
-		return survives(members[0])
+		return members[0].ID
 	case "highest":
-		return survives(members[len(members)-1])
+		return members[len(members)-1].ID
 	}
 	first, _ := value.Int(strings.Fields(q.AutoTieBreakerNode + " 0")[0])
-	return slices.ContainsFunc(members, func(m api.Member) bool { return int64(m.ID) == first && survives(m) })
+	return uint32(first)
 }
 
 // moreVotes returns the advice for a cluster whose quorum depends on one node.

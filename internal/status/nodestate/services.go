@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cluster/qdevice"
+	"gpcs/internal/status/decisions"
 	"gpcs/internal/status/doctor"
 	"gpcs/internal/status/finding"
 	"gpcs/internal/status/service"
@@ -16,7 +17,7 @@ import (
 
 // Services returns the input for the verdicts of package service.
 func Services(state api.State, doc *cib.Document, now time.Time) service.Cluster {
-	in := service.Cluster{CIB: doc, Now: now, Tally: Tally(state), FenceTests: FenceTests(state, doc, now), ClientTests: state.ClientTests,
+	in := service.Cluster{CIB: doc, Now: now, Tally: decisions.TallyOf(state), FenceTests: FenceTests(state, doc, now), ClientTests: state.ClientTests,
 		StartObstacles: state.StartObstacles, FileDifferences: doctor.WithoutAcceptedFiles(doc, state.FileDifferences), Outages: state.Outages}
 	if d := state.Device; d != nil {
 		in.Witness = hostOf(d)

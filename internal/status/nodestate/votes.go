@@ -41,31 +41,3 @@ func ExplainVotes(state api.State) decisions.Votes {
 	return decisions.Votes{WaitForAll: state.Quorum.WaitsForAll, DeviceRefused: slices.Contains(state.Quorum.Flags, "Qdevice") && !state.Quorum.Device,
 		AwaitsPeer: state.Quorum.AwaitsPeer}
 }
-
-// Tally returns the vote counts needed to predict whether a change would lose quorum. It returns nil if cluster
-// services are not running.
-func Tally(state api.State) *decisions.Tally {
-	q := state.Quorum
-	if !state.Running || q.Needed == 0 {
-		return nil
-	}
-	t := &decisions.Tally{Votes: map[string]int{}, Total: q.Total, Expected: q.Expected, Needed: q.Needed, WaitsForAll: q.WaitsForAll,
-		CanCede: q.CanCede}
-	memberVotes := 0
-	for _, m := range state.View.Members {
-		t.Votes[m.Name] = m.Votes
-		if m.Online {
-			memberVotes += m.Votes
-		}
-		if m.LacksDeviceVote {
-			t.WithoutDeviceVote = append(t.WithoutDeviceVote, m.Name)
-		}
-		if q.TieWinner != 0 && m.ID == q.TieWinner {
-			t.TieWinner = m.Name
-		}
-	}
-	if q.Device {
-		t.DeviceVotes = q.Total - memberVotes
-	}
-	return t
-}

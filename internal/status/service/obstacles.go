@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/trait"
+	"gpcs/internal/status/decisions"
 )
 
 // obstacles lists the reasons why resources would fail to start.
@@ -24,6 +25,11 @@ func Obstacles(list []api.StartObstacle) []api.StartObstacle {
 			return other.Resource == o.Resource && other.IsGeneric && other.IsActive
 		})
 	})
+}
+
+// ObstaclesOnPath returns those of list that would make a start in a forecast fail.
+func ObstaclesOnPath(list []api.StartObstacle, path *decisions.Forecast) []api.StartObstacle {
+	return slices.DeleteFunc(Obstacles(list), func(o api.StartObstacle) bool { return !starts(path, o.Resource, o.Node) })
 }
 
 // watched returns the obstacles that end by themselves after a repair. Only those may change a verdict.

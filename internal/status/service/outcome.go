@@ -5,13 +5,11 @@ import (
 	"slices"
 
 	"gpcs/internal/api"
-	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/ophistory"
-	"gpcs/internal/cib/trait"
 	"gpcs/internal/status/decisions"
-	"gpcs/internal/status/replication"
+	"gpcs/internal/status/forecast"
 )
 
 // outcome is the state in which the cluster settles after the loss of a node or a change.
@@ -22,29 +20,19 @@ type outcome struct {
 	assessment func() *decisions.Assessment
 }
 
-// settle returns the outcome of doc, or nil if the simulation fails. It changes doc.
-func (j *judge) settle(doc *cib.Document) *outcome {
-	j.electReplicas(doc)
-	forecast, err := decisions.Settle(doc, j.Now.Unix())
+// present returns the state from which the verdict's forecasts begin.
+func (j *judge) present() *forecast.State {
+	return forecast.New(j.CIB, j.c, forecast.Facts{Now: j.Now, Votes: j.Tally})
+}
+
+// outcomeOf takes the result of a prediction. It returns nil if that has failed.
+func (j *judge) outcomeOf(state *forecast.State, err error) *outcome {
 	if err != nil {
 		return nil
 	}
-	o := &outcome{forecast: forecast, assessment: lazyAssessment(doc, j.Now)}
-	o.parts, o.positions = partsOf(forecast.End)
+	o := &outcome{forecast: state.Path, assessment: lazyAssessment(state.Doc, j.Now)}
+	o.parts, o.positions = partsOf(state.Cluster)
 	return o
-}
-
-// electReplicas simulates the agents whose replicas get a promotion score only once the primary is gone.
-func (j *judge) electReplicas(doc *cib.Document) {
-	for _, n := range j.c.Nodes {
-		for _, r := range n.Active {
-			db := cmp.Or(replication.Find(j.databases, r.ConfiguredID()), &replication.Database{})
-			canTakeOver := slices.ContainsFunc(db.Instances, func(i replication.Instance) bool { return i.Node == n.Name && i.CanTakeOver })
-			if score, _ := r.PromotionScoreOn(n); score <= 0 && (canTakeOver || r.Has(trait.Elects)) {
-				decisions.NodeAttribute(n.Name, "master-"+r.ConfiguredID(), "1")(doc, j.Now)
-			}
-		}
-	}
 }
 
 // risk returns why one of parts would not serve clients in o, and whether there is a reason. It omits the causes that concern the
@@ -94,7 +82,7 @@ func needsRepair(c decisions.Cause) bool {
 func (o *outcome) obstructedStart(p part, known obstacles) (found api.StartObstacle, exists bool) {
 	for _, node := range p.servingNodes() {
 		obstacle, isObstructed := known.find(p.id, node)
-		if !isObstructed || !o.starts(p.id, node) {
+		if !isObstructed || !starts(o.forecast, p.id, node) {
 			return api.StartObstacle{}, false
 		}
 		found, exists = cmp.Or(found, obstacle), true
@@ -102,9 +90,9 @@ func (o *outcome) obstructedStart(p part, known obstacles) (found api.StartObsta
 	return found, exists
 }
 
-// starts reports whether the cluster starts a resource on a node on its way to o.
-func (o *outcome) starts(id, node string) bool {
-	return slices.ContainsFunc(o.forecast.Actions, func(a *graph.Action) bool {
+// starts reports whether the cluster starts a resource on a node in a forecast.
+func starts(path *decisions.Forecast, id, node string) bool {
+	return slices.ContainsFunc(path.Actions, func(a *graph.Action) bool {
 		return a.Operation == ophistory.Start && a.Node == node && a.Rsc != nil && model.BaseName(a.Rsc.ID) == id
 	})
 }

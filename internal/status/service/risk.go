@@ -35,11 +35,9 @@ type loss struct {
 
 func newRiskAnalysis(j *judge) *riskAnalysis {
 	a := &riskAnalysis{judge: j, isTooLarge: len(j.c.Nodes)*len(j.c.Nodes)*len(j.c.All) > maxSimulationWork}
-	var members, online, targets []string
+	present := j.present()
+	var online, targets []string
 	for _, n := range j.c.Nodes {
-		if n.Kind == model.Member {
-			members = append(members, n.Name)
-		}
 		if n.Kind == model.Member && n.Online {
 			online = append(online, n.Name)
 		}
@@ -51,11 +49,11 @@ func newRiskAnalysis(j *judge) *riskAnalysis {
 	for _, readiness := range facts.Readiness(j.CIB, j.Now.Unix(), targets...) {
 		l := &loss{node: j.c.Node(readiness.Target)}
 		l.survivors = slices.DeleteFunc(slices.Clone(online), func(name string) bool { return name == l.node.Name })
-		l.losesQuorum = !j.Tally.IsQuorate(members, l.survivors, j.c.Quorate)
+		l.losesQuorum = !present.KeepsQuorumWithout(l.node.Name)
 		if j.c.Config.Fencing && decisions.FencingObstacle(readiness) != "" {
 			l.unfenceable = readiness
 		}
-		l.outcome = lazy(func() *outcome { return a.simulate(l) })
+		l.outcome = lazy(func() *outcome { return j.outcomeOf(present.SwitchOff(l.node.Name)) })
 		a.losses = append(a.losses, l)
 	}
 	return a
@@ -188,18 +186,4 @@ func (a *riskAnalysis) archiveRisk(parts []part) (verdict, bool) {
 		}
 	}
 	return verdict{}, false
-}
-
-// simulate returns the outcome of a loss whose fencing succeeds, or nil.
-func (a *riskAnalysis) simulate(l *loss) *outcome {
-	doc := a.CIB.Copy()
-	if l.node.Kind == model.Member {
-		decisions.NodesOff([]string{l.node.Name})(doc, a.Now)
-	} else { // a simulated cluster would connect to the node again
-		decisions.NodeAttribute(l.node.Name, "standby", "on")(doc, a.Now)
-	}
-	if l.losesQuorum {
-		decisions.Quorum(false)(doc, a.Now)
-	}
-	return a.settle(doc)
 }

@@ -30,7 +30,7 @@ func Threats(in Cluster, changed *cib.Document) (found []finding.Finding) {
 	if !j.knowsFault() {
 		return nil
 	}
-	after := j.settle(changed.Copy())
+	after := j.outcomeOf(j.present().With(changed.Copy()))
 	if after == nil {
 		return nil
 	}

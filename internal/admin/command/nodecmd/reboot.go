@@ -19,6 +19,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/strict"
+	"gpcs/internal/status/forecast"
 )
 
 // RollingReboot starts, resumes or aborts a rolling reboot. It does not wait for the reboots.
@@ -50,7 +51,7 @@ func (r RollingReboot) Run(ctx context.Context, env command.Env) error {
 		if len(p.Outages) > 0 {
 			request.Outages = append(request.Outages, p.Outages...)
 			env.Report(report.NewWarning("ROLLING_REBOOT_OUTAGE",
-				fmt.Sprintf("No other node can run %s while %s reboots", reboot.DescribeServices(p.Outages), p.Node)))
+				fmt.Sprintf("No other node can run %s while %s reboots", forecast.DescribeServices(p.Outages), p.Node)))
 		}
 	}
 	if r.Do == api.RebootStart {
