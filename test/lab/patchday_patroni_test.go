@@ -63,12 +63,14 @@ const haproxySettings = `listen primary
 
 // scriptedSwitchover runs on the witness, with the old and the new primary in $old and $new. It is Patroni's best case:
 // the pause includes neither the checkpoint, nor the start and the polling of patronictl, nor HAProxy's checks.
+// The route /primary succeeds shortly before the server accepts writes, so the script also asks the server.
 const scriptedSwitchover = `set -e
 console() { psql -Xc "$1" postgresql://gpcs:secret@` + witnessIP + `:6432/pgbouncer; }
 psql -Xc CHECKPOINT postgresql://postgres:secret@$old/postgres
 console PAUSE
 curl -sS --data '{"leader": "'$old'", "candidate": "'$new'"}' http://$old:8008/switchover &
 until curl -sf -o /dev/null http://$new:8008/primary; do sleep 0.05; done
+until psql -Xq "postgresql://postgres:secret@$new/postgres?target_session_attrs=read-write" -c '' 2>/dev/null; do sleep 0.02; done
 echo "set server primary/$old health down; set server primary/$new health up" | socat - /run/haproxy/admin.sock
 console RESUME
 wait`
