@@ -12,7 +12,6 @@ import (
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/txn"
-	"gpcs/internal/status/decisions"
 	"gpcs/internal/status/forecast"
 )
 
@@ -144,12 +143,11 @@ func (s *Snapshot) beginDrain(job *rebootjob.Job, n *rebootjob.Node) (*Step, str
 	}
 	edited := s.Doc.Copy()
 	n.OwnStandby = SetStandby(edited, n.Name) || n.OwnStandby
-	// Unlike the plan, this check guesses no promotion scores.
-	drained, err := decisions.Settle(edited.Copy(), s.Now.Unix())
+	drained, err := forecast.New(s.Doc, s.Model, forecast.Facts{Now: s.Now}).With(edited.Copy())
 	if err != nil {
 		return nil, "", fmt.Errorf("simulate the drain of %s: %w", n.Name, err)
 	}
-	before, after := runningServices(s.Model, ""), runningServices(drained.End, "")
+	before, after := runningServices(s.Model, ""), runningServices(drained.Cluster, "")
 	// A replica on the previous node may not be ready for promotion yet, so an unplanned outage only delays the job.
 	unplanned := slices.DeleteFunc(before.lostIn(after), func(name string) bool { return slices.Contains(job.Outages, name) })
 	if len(unplanned) > 0 {
