@@ -44,7 +44,7 @@ func ReadinessOf(doc *cib.Document, members, targets []string, tests []DeviceTes
 	var list []TargetReadiness
 	for _, target := range targets {
 		c := readinessCheck{doc: doc, devices: devices, tests: tests, target: target}
-		// The cluster relies on the watchdog of a cluster node, even one that is already lost, but not on that of a remote node.
+		// A cluster node's watchdog counts even if the node is already lost. A remote node's watchdog never counts.
 		isClusterNode := slices.Contains(members, target) || slices.Contains(configured, target)
 		if byWatchdogs && isClusterNode && devices.WatchdogCovers(target) {
 			c.waitTooShort = isWaitTooShort(doc, target, wait)

@@ -103,7 +103,7 @@ func (p StartPlan) HostObstacles() (list []api.StartObstacle) {
 	}
 	for _, ip := range p.needs.VirtualIPs {
 		isHere := slices.Contains(ip.ActiveOn, p.node.Name) // its monitor reports a lost interface
-		if !isHere && !ip.AwaitsInterface && !runner.HasInterfaceFor(machine.Or(p.node.Machine), ip.Address) {
+		if !isHere && !ip.AwaitsInterface && runner.LacksInterfaceFor(machine.Or(p.node.Machine), ip.Address) {
 			add(ip.Resource, api.ProblemInterface)
 		}
 	}

@@ -22,10 +22,11 @@ type AddressUse struct {
 	Unplaceable error    // why a start on this host would find no interface
 }
 
-// HasInterfaceFor reports whether a start of the address on this host would find an interface. It sends nothing.
-func HasInterfaceFor(m machine.Network, address builtin.Address) bool {
+// LacksInterfaceFor reports whether a start of the address on this host would find no interface. It returns false if that is
+// unknown, and sends nothing.
+func LacksInterfaceFor(m machine.Network, address builtin.Address) bool {
 	_, err := network{m.Interfaces()}.locate(address)
-	return err == nil
+	return errors.Is(err, errNoRoute) || errors.Is(err, errLinkDown)
 }
 
 // SurveyAddresses sends ARP probes, waits for replies, and returns which hosts hold each address. It changes nothing:

@@ -43,7 +43,7 @@ func checkQuorum(in Cluster, c *model.Cluster) []finding.Finding {
 				others = append(others, other.Name)
 			}
 		}
-		if m.Online && others != nil && !votes.IsQuorate(nil, others, true) { // the last node leaves nobody who needs quorum
+		if m.Online && others != nil && !votes.IsQuorate(nil, others, true) { // without other nodes, quorum is irrelevant
 			found = append(found, finding.QuorumAtRisk.Warningf("The cluster would lose quorum if one node failed").OnNodes(m.Name).
 				WithEvidence("the partition has %d of %d votes, and needs %d", q.Total, q.Expected, q.Needed).
 				WithFix("%s", moreVotes(in)))

@@ -27,7 +27,7 @@ func Obstacles(list []api.StartObstacle) []api.StartObstacle {
 	})
 }
 
-// ObstaclesOnPath returns those of list that would make a start in a forecast fail.
+// ObstaclesOnPath returns the obstacles that would make a start in a forecast fail.
 func ObstaclesOnPath(list []api.StartObstacle, path *decisions.Forecast) []api.StartObstacle {
 	return slices.DeleteFunc(Obstacles(list), func(o api.StartObstacle) bool { return !starts(path, o.Resource, o.Node) })
 }
