@@ -45,6 +45,7 @@ const (
 	ClockSkew Code = "clock-skew"
 	// DiskFull (warning, error): The file system of the CIB, the daemon's state or `/var/log` has less than 100 MiB
 	// free. The finding is an error if the file system has less than 10 MiB free, has no free inodes, or is read-only.
+	// It is also an error if `/run` has less than 1 MiB free.
 	DiskFull Code = "disk-full"
 	// CertificateExpiring (warning, error): The node's TLS certificate expires within 30 days, or has expired.
 	CertificateExpiring Code = "certificate-expiring"
@@ -77,7 +78,8 @@ const (
 	// VirtualIPConflict (error, warning): A virtual IP is the link address of a node, is on two nodes, or is used by a
 	// host outside the cluster. The finding is a warning if two resources have the same address.
 	VirtualIPConflict Code = "virtual-ip-conflict"
-	// VirtualIPNoInterface (error): No interface of a node is in the network of a virtual IP.
+	// VirtualIPNoInterface (error): No interface of a node is in the network of a virtual IP, and no resource that
+	// starts earlier could create one.
 	VirtualIPNoInterface Code = "virtual-ip-no-interface"
 )
 
@@ -224,8 +226,8 @@ const (
 	// NodeUnknown (warning): A location constraint or a fencing level names a node that does not exist, or the CIB has
 	// a node that `corosync.conf` lacks.
 	NodeUnknown Code = "node-unknown"
-	// NoFailoverTarget (warning): The scheduler finds no node for a resource after the simulated loss of one node, and
-	// not because another node is down or in standby.
+	// NoFailoverTarget (warning): The scheduler finds no node for a resource or its promoted role after the simulated
+	// loss of one node, and not because another node is down or in standby.
 	NoFailoverTarget Code = "no-failover-target"
 )
 
