@@ -38,8 +38,9 @@ const (
 	maxAge = 24 * time.Hour
 	// planningShare limits the time spent on reading a large CIB that keeps changing, to one part in this many.
 	planningShare = 100
-	// hostShare likewise limits the tests of a host with many virtual IPs.
-	hostShare = 2000
+	// hostShare likewise limits the tests of a host with many virtual IPs. maxHostPause applies if the host has stalled in a test.
+	hostShare    = 2000
+	maxHostPause = 2 * time.Minute
 )
 
 // Options configures a Watcher.
@@ -157,7 +158,7 @@ func (w *Watcher) testHost() {
 		return
 	}
 	found := w.plan.HostObstacles()
-	w.nextHostAt = began.Add(max(idleInterval, hostShare*time.Since(began)))
+	w.nextHostAt = began.Add(min(max(idleInterval, hostShare*time.Since(began)), maxHostPause))
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.host = found
