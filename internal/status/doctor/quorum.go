@@ -59,7 +59,9 @@ func (in Cluster) votes() *decisions.Tally {
 	}
 	state := *in.State
 	state.Running = true
-	if state.Quorum.TieWinner == 0 { // the state of a Pacemaker cluster lacks it
+	// The state of a Pacemaker cluster lacks the following two fields. Its total includes the device's votes, if there are any.
+	state.Quorum.Device = state.Quorum.Device || in.Corosync.Device() != nil
+	if state.Quorum.TieWinner == 0 {
 		state.Quorum.TieWinner = tieWinner(in.Corosync.Quorum(), state.View.Members)
 	}
 	return decisions.TallyOf(state)
