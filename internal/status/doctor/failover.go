@@ -15,7 +15,7 @@ import (
 )
 
 // CheckFailover simulates the loss of each node that runs resources, and yields a finding if resources would then stay
-// stopped or unpromoted. CheckConfiguration covers the fencing, and a node without which quorum is lost. For a stopped
+// stopped or unpromoted. It leaves quorum and fencing to CheckConfiguration, so that they hide nothing. For a stopped
 // cluster, it first simulates a start of all nodes. Each node takes several scheduler runs, so the findings are yielded
 // one by one and a caller with a deadline can stop early.
 func CheckFailover(in Cluster) iter.Seq[finding.Finding] {
@@ -45,9 +45,6 @@ func simulateLosses(in Cluster, nodes []string) iter.Seq[finding.Finding] {
 			if n := c.Node(name); n == nil || !n.Online || len(n.Active) == 0 {
 				continue
 			}
-			if !before.KeepsQuorumWithout(name) && c.Config.NoQuorumPolicy != model.QuorumIgnore {
-				continue
-			}
 			if f, bad := checkLoss(in, before, name); bad && !yield(f) {
 				return
 			}
@@ -69,12 +66,12 @@ func settledState(in Cluster) (*forecast.State, error) {
 	if err != nil {
 		return nil, err
 	}
-	return forecast.New(doc, c, forecast.Facts{Now: in.Now, Votes: in.votes()}).After()
+	return forecast.New(doc, c, forecast.Facts{Now: in.Now}).After()
 }
 
 // checkLoss simulates the loss of a node. It returns a finding and true if resources would stay stopped or unpromoted.
 func checkLoss(in Cluster, before *forecast.State, node string) (finding.Finding, bool) {
-	after, err := before.SwitchOff(node)
+	after, err := before.After(decisions.NodesOff([]string{node}))
 	if err != nil {
 		return Incomplete("the scheduler failed: " + err.Error()), true
 	}
@@ -84,7 +81,8 @@ func checkLoss(in Cluster, before *forecast.State, node string) (finding.Finding
 	var state *decisions.Assessment
 	for _, service := range after.Unserved() {
 		id, r := service.ID, service.Instance
-		if !r.Managed || r.IsFenceDevice || slices.Contains(lost, id) || service.IsPromotedRole && lacksStandby(before.Cluster, id) {
+		isReported := slices.Contains(lost, id) || service.IsPromotedRole && lacksStandby(before.Cluster, id)
+		if isReported || !r.Managed || r.IsFenceDevice {
 			continue
 		}
 		if state == nil {

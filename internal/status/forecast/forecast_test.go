@@ -40,7 +40,7 @@ func primaryOf(s *State) string {
 	return ""
 }
 
-// The verdict and the doctor use SwitchOff. Drills and the web UI use Lose.
+// The verdict uses SwitchOff. Drills and the web UI use Lose.
 func TestState_LoseAndSwitchOffAgree(t *testing.T) {
 	unscored := replicationtest.Healthy()
 	unscored.Nodes[1].Score, unscored.Nodes[2].Score = -1, -1
