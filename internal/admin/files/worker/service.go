@@ -125,7 +125,7 @@ func (r *resource) testServer(ctx context.Context) (warning string, err error) {
 	listener, isForeign := doctor.ForeignListener(output, r.VirtualIPs)
 	switch {
 	case err == nil:
-	case isForeign:
+	case isForeign && len(r.VirtualIPs) > 0: // without any, an agent that gpcs does not know may add the address
 		return "", fmt.Errorf("%s is neither an address of this node nor a virtual IP, so the server could not start here. "+
 			"Listen on all addresses, or exclude the file with 'pcs resource files exclude': %w", listener, err)
 	case !r.IsActive && strings.Contains(output, "syntax is ok") && strings.Contains(output, "(99: "):
