@@ -93,3 +93,15 @@ func TestWatched_OnlyWebServersWithClientTests(t *testing.T) {
 		}
 	}
 }
+
+func TestObstaclesOnPath_NamesOnlyPlannedStarts(t *testing.T) {
+	doc := scenario{}.build(t)
+	standby("n1")(doc, now)
+	path, err := decisions.Settle(doc, now.Unix())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := ObstaclesOnPath(obstacles{rejects("n1", true), rejects("n2", false)}, path); len(got) != 1 || got[0].Node != "n2" {
+		t.Errorf("ObstaclesOnPath() = %+v, want only the obstacle on n2", got)
+	}
+}
