@@ -27,6 +27,8 @@ type Test struct {
 	// IsAutomatic is true if Target is a guess. Any response below the HTTP status 500 then shows that a web server works.
 	// A database must close a connection that its client has closed.
 	IsAutomatic bool
+	// MayDropRequests is true if the web server is nginx, which can close a connection without a response on purpose.
+	MayDropRequests bool
 	// Placement changes whenever the service starts, moves or is promoted. Earlier results then no longer apply.
 	Placement string
 	Testers   []string // the nodes that run the test
@@ -70,6 +72,9 @@ func testOf(c *model.Cluster, doc *cib.Document, d definition) (Test, bool) {
 	t := Test{Service: d.name, Target: d.testSetting(doc, c.Now)}
 	if t.IsAutomatic = t.Target == option.ClientTestAuto; t.IsAutomatic {
 		t.Target = automaticTarget(c, parts)
+		t.MayDropRequests = slices.ContainsFunc(parts, func(p part) bool {
+			return p.instances[0].Agent().Details().Files.Server == trait.ServerNginx
+		})
 	}
 	if !option.IsClientTestTarget(t.Target) {
 		return Test{}, false

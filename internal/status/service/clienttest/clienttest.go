@@ -4,6 +4,7 @@
 package clienttest
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"log/slog"
@@ -103,7 +104,7 @@ func (t *Tester) step(ctx context.Context, tests []service.Test) (delay time.Dur
 		}
 		r := t.runs[key]
 		if r == nil || r.test.Placement != test.Placement || r.test.Target != test.Target {
-			r = &run{}
+			r = &run{knownSite: cmp.Or(r, &run{}).knownSite} // the site must also respond after a move
 		}
 		if runs[key], r.test = r, test; !time.Now().Before(r.dueAt) {
 			attempts.Go(func() { r.attempt(ctx, machine.Or(t.opts.Machine)) })

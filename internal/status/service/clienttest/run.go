@@ -1,6 +1,7 @@
 package clienttest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -36,14 +37,17 @@ type run struct {
 	dueAt        time.Time
 	failures     int // in a row
 	failingSince time.Time
-	reach        reach // of the last attempt
+	reach        reach  // of the last attempt
+	knownSite    string // the last site that an attempt has reached
 	err          error
 }
 
 // attempt uses the service once.
 func (r *run) attempt(ctx context.Context, m machine.Network) {
 	began := time.Now()
-	if r.reach, r.err = use(ctx, m, r.test); r.err == nil {
+	r.reach, r.err = use(ctx, m, r.test, r.knownSite)
+	r.knownSite = cmp.Or(r.reach.site, r.knownSite)
+	if r.err == nil {
 		r.failures = 0
 	} else if r.failures++; r.failures == 1 {
 		r.failingSince = began
@@ -64,15 +68,15 @@ func (r *run) result(node string, hasPassed bool) (api.ClientTest, bool) {
 	return result, r.failures >= minFailures || r.failures == 0
 }
 
-// use makes one attempt.
-func use(ctx context.Context, m machine.Network, t service.Test) (reached reach, err error) {
+// use makes one attempt. See visitSite for knownSite.
+func use(ctx context.Context, m machine.Network, t service.Test, knownSite string) (reached reach, err error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	u, _ := url.Parse(t.Target) // service.Tests has accepted each URL
 	switch isURL := strings.Contains(t.Target, "://"); {
 	case isURL && t.IsAutomatic:
-		reached, err = visitSite(ctx, m, u)
+		reached, err = visitSite(ctx, m, t, knownSite)
 	case isURL:
+		u, _ := url.Parse(t.Target)                 // service.Tests has accepted it
 		hasName := net.ParseIP(u.Hostname()) == nil // a certificate rarely lists an address
 		_, err = endpoint.Get(ctx, m, endpoint.Request{URL: t.Target, VerifiesTLS: hasName})
 	case t.IsAutomatic:

@@ -3,6 +3,7 @@ package clienttest
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptrace"
@@ -13,6 +14,7 @@ import (
 	"gpcs/internal/base/endpoint"
 	"gpcs/internal/base/machine"
 	"gpcs/internal/base/printable"
+	"gpcs/internal/status/service"
 )
 
 // connectTimeout limits the connection to a redirect's port, which a firewall may close if a load balancer serves HTTPS.
@@ -21,12 +23,15 @@ const connectTimeout = timeout / 2
 // reach says how far an attempt got. See the fields of api.ClientTest with the same names.
 type reach struct{ site, untested string }
 
-// visitSite is the automatic test of a web server. It follows a redirect to HTTPS, but connects only to the host of home.
-func visitSite(ctx context.Context, m machine.Network, home *url.URL) (reach, error) {
-	redirect, err := endpoint.Get(ctx, m, endpoint.Request{URL: home.String()})
+// visitSite is the automatic test of a web server. It follows a redirect to HTTPS, but connects only to the host of the target.
+// knownSite is a site that has responded on that host before, or "". It must keep responding while the redirect leads to it.
+func visitSite(ctx context.Context, m machine.Network, t service.Test, knownSite string) (reach, error) {
+	isDropped := func(err error) bool { return t.MayDropRequests && errors.Is(err, io.EOF) }
+	home, _ := url.Parse(t.Target) // service.Tests has accepted it
+	redirect, err := endpoint.Get(ctx, m, endpoint.Request{URL: t.Target})
 	switch {
-	case errors.Is(err, io.EOF): // nginx's "return 444"
-		return reach{untested: "the server drops requests that name no site"}, nil
+	case isDropped(err):
+		return reach{untested: "nginx closes the connection without a response, as it does for 'return 444'"}, nil
 	case err != nil, redirect == nil:
 		return reach{}, unlessClientError(err)
 	case redirect.Scheme != "https", redirect.Path != home.Path && redirect.Path != "":
@@ -35,8 +40,11 @@ func visitSite(ctx context.Context, m machine.Network, home *url.URL) (reach, er
 	site := url.URL{Scheme: redirect.Scheme, Host: redirect.Host, Path: home.Path}
 	isConnected, err := getIfConnected(ctx, m, endpoint.Request{URL: site.String(), Host: home.Hostname()})
 	name := printable.Line(site.String())
-	if !isConnected || errors.Is(err, io.EOF) {
+	switch {
+	case isDropped(err), !isConnected && name != knownSite:
 		return reach{untested: "it redirects to " + name + ", which this address does not serve to the test"}, nil
+	case errors.Is(err, context.Canceled):
+		return reach{site: name}, fmt.Errorf("no connection within %v", connectTimeout)
 	}
 	return reach{site: name}, unlessClientError(err)
 }

@@ -21,15 +21,16 @@ func TestUse_FollowsRedirectToHTTPSOnItsOwnAddress(t *testing.T) {
 	_, port, _ := net.SplitHostPort(secure.Listener.Addr().String())
 	good, bad := "https://good.invalid:"+port+"/", "https://bad.invalid:"+port+"/"
 	for _, tc := range []struct {
-		location, wantSite string // without a location, the server drops the request
-		isUntested, fails  bool
+		location, wantSite         string // without a location, the server drops the request
+		isNginx, isUntested, fails bool
 	}{
 		{location: good + "?token=secret", wantSite: good},
 		{location: bad, wantSite: bad, fails: true},
 		{location: bad + "login"},
 		{location: "/login"},
 		{location: "https://balancer.invalid:OWN/", isUntested: true}, // that port does not speak TLS
-		{isUntested: true},
+		{isNginx: true, isUntested: true},
+		{fails: true}, // as with an Apache whose workers crash
 	} {
 		plain := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if tc.location == "" {
@@ -38,10 +39,27 @@ func TestUse_FollowsRedirectToHTTPSOnItsOwnAddress(t *testing.T) {
 			_, own, _ := net.SplitHostPort(r.Host)
 			http.Redirect(w, r, strings.Replace(tc.location, "OWN", own, 1), http.StatusMovedPermanently)
 		}))
-		got, err := use(t.Context(), machine.Or(nil), service.Test{Target: plain.URL + "/", IsAutomatic: true})
+		got, err := use(t.Context(), machine.Or(nil), service.Test{Target: plain.URL + "/", IsAutomatic: true, MayDropRequests: tc.isNginx}, "")
 		plain.Close()
 		if got.site != tc.wantSite || (got.untested != "") != tc.isUntested || (err != nil) != tc.fails {
 			t.Errorf("use() = %+v, %v; want %+v", got, err, tc)
 		}
+	}
+}
+
+func TestRun_SiteThatHasRespondedMustKeepResponding(t *testing.T) {
+	secure := httptest.NewTLSServer(http.NotFoundHandler())
+	plain := httptest.NewServer(http.RedirectHandler(secure.URL+"/", http.StatusMovedPermanently))
+	defer plain.Close()
+	r := run{test: service.Test{Target: plain.URL + "/", IsAutomatic: true}}
+	if r.attempt(t.Context(), machine.Or(nil)); r.err != nil {
+		t.Errorf("attempt with HTTPS: %v, want a success", r.err)
+	}
+	secure.Close()
+	for range minFailures {
+		r.attempt(t.Context(), machine.Or(nil))
+	}
+	if result, _ := r.result("n", true); result.Error == "" || result.Site != secure.URL+"/" {
+		t.Errorf("result without HTTPS = %+v, want a failure of the site", result)
 	}
 }
