@@ -238,6 +238,7 @@ func (p *Plan) Warnings() (texts []string) {
 	if drawback := p.before.drawback(p.To); drawback != "" {
 		texts = append(texts, fmt.Sprintf("On %s, %s.", p.To, drawback))
 	}
+	texts = append(texts, p.hostWarnings()...)
 	if drainTime := p.drainTime(); drainTime > 0 {
 		texts = append(texts, fmt.Sprintf("The health endpoint on %s drains for %v first. A load balancer has no node "+
 			"for new requests during that time, which the reported outage does not include.", p.From, drainTime))

@@ -51,6 +51,18 @@ func (s *service) drawback(node string) string {
 	return ""
 }
 
+// hostWarnings names what the target's host lacks.
+func (p *Plan) hostWarnings() (texts []string) {
+	if db := replication.Find(replication.Read(p.before.cluster), p.Resource); db != nil {
+		for _, problem := range db.Problems {
+			if problem.Kind == replication.ReplicaDiffers && problem.Node == p.To {
+				texts = append(texts, problem.Text()+".")
+			}
+		}
+	}
+	return texts
+}
+
 // PendingSlots names the replication slots that the target is about to get, or returns "".
 func (p *Plan) PendingSlots() string {
 	target := p.before.on(p.To)

@@ -36,6 +36,8 @@ type Node struct {
 	Started bool
 	// IsUnmanaged is true if the cluster has been told to leave the instance alone.
 	IsUnmanaged bool
+	// IsInMaintenance is true if maintenance mode applies to the instance, which is then unmanaged too.
+	IsInMaintenance bool
 	// IsReporting is true if the parameter reporting_nodes names the node.
 	IsReporting bool
 	// IsStopping is true if a notification has announced the stop of the instance. The CIB does not show that, so only
@@ -109,6 +111,7 @@ func readNode(n *model.Node, primitive string) Node {
 		if isInstance(r) {
 			node.Started = true
 			node.IsUnmanaged = !r.Managed
+			node.IsInMaintenance = r.Maintenance
 		}
 	}
 	return node

@@ -2,6 +2,7 @@ package postgresql
 
 import (
 	"cmp"
+	"crypto/x509"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -23,6 +24,9 @@ type Inspection struct {
 	HasClientRule bool
 	IsReadOnly    bool // default_transaction_read_only
 	NeedsTLS      bool // see TLS.IsRequired
+	HasTLS        bool // ssl
+	// Certificate is the one in ssl_cert_file. It is nil if it is unused, or cannot be parsed.
+	Certificate *x509.Certificate
 	// VirtualIPs has the addresses that move with the primary.
 	VirtualIPs []netip.Addr
 	// LacksSlots is true if max_replication_slots leaves no room for the other nodes.

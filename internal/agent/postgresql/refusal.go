@@ -49,9 +49,12 @@ func (c Cluster) HasPrimaryFailed(refusal Refusal, lasted time.Duration) bool {
 		return lasted > RecoveryStallTime
 	case Damaged:
 		// Unless the same login works on a standby, the cause may be replicated, and may affect only the agent.
-		return lasted > RefusalTime && slices.ContainsFunc(c.Nodes, func(n Node) bool {
-			return n.Status.State == Streaming && n.Score > 0
-		})
+		return lasted > RefusalTime && c.hasSuccessor()
 	}
 	return false
+}
+
+// hasSuccessor reports whether a standby is ready to take over.
+func (c Cluster) hasSuccessor() bool {
+	return slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Status.State == Streaming && n.Score > 0 })
 }

@@ -41,3 +41,33 @@ func (s Stall) ReportedSinceMS(now time.Time) int64 {
 	}
 	return s.Since.UnixMilli()
 }
+
+// WALStall is a time during which the primary tries to write WAL, and flushes none. The zero value means that it makes
+// progress, or has nothing to write.
+type WALStall struct {
+	Flushed wal.LSN
+	Since   time.Time // when a process was first seen to wait at that position
+}
+
+// Next returns the stall after another reading. The positions alone do not show a stall, because the WAL of an open
+// transaction can stay in memory for a long time.
+func (s WALStall) Next(flushed, inserted wal.LSN, isWriting bool, now time.Time) WALStall {
+	switch {
+	case !isWriting, inserted <= flushed:
+		return WALStall{}
+	case s.Since.IsZero(), s.Since.After(now), flushed != s.Flushed:
+		return WALStall{flushed, now}
+	}
+	return s
+}
+
+// ReportedSinceMS returns the value of Status.WALStalledSinceMS.
+func (s WALStall) ReportedSinceMS(now time.Time) int64 {
+	return Stall{Since: s.Since}.ReportedSinceMS(now)
+}
+
+// HasWALFailed reports whether a primary is to be recovered for its stall. A backup can freeze a file system for a while,
+// so the stall must outlast the monitor's timeout. A restart on the same disk would not help.
+func (c Cluster) HasWALFailed(s WALStall, monitorTimeout time.Duration, now time.Time) bool {
+	return !s.Since.IsZero() && now.Sub(s.Since) > monitorTimeout && c.hasSuccessor()
+}

@@ -57,9 +57,17 @@ type Status struct {
 	Unreachable string
 	// StalledSinceMS is the beginning of the primary's Stall in Unix ms, or 0. Only the verdict on the service uses it.
 	StalledSinceMS int64
+	// WALStalledSinceMS is likewise the beginning of the primary's WALStall.
+	WALStalledSinceMS int64
 	// FullSinceMS is since when the primary has had no free connection for ordinary users, in Unix ms, or 0. Only the
 	// verdict uses it.
 	FullSinceMS int64
+	// Lacks has what the databases need and a standby's host lacks. Provides has those of the standbys' entries that the
+	// primary's host does not lack. Neither affects a score.
+	Lacks, Provides Needs
+	// Unexamined is a database whose needs the standby has repeatedly failed to read, or "".
+	Unexamined  string
+	Certificate Certificate
 	// DelaysReplay is true if the standby has a recovery_min_apply_delay.
 	DelaysReplay bool
 	Slots        SlotStatus
@@ -144,6 +152,7 @@ func (s *Status) fields() []field {
 		{"open", &s.IsOpen},
 		{"unreachable", &s.Unreachable},
 		{"stalled-since", &s.StalledSinceMS},
+		{"wal-stalled-since", &s.WALStalledSinceMS},
 		{"full-since", &s.FullSinceMS},
 		{"request", &s.Result.Serial},
 		{"request-done", &s.Result.IsDone},
@@ -166,6 +175,12 @@ func (s *Status) fields() []field {
 		{"served", &s.Data.IsServed},
 		{"ancestors", (*string)(&s.Data.Ancestors)},
 		{"delayed", &s.DelaysReplay},
+		{"lacks", (*string)(&s.Lacks)},
+		{"provides", (*string)(&s.Provides)},
+		{"unexamined", &s.Unexamined},
+		{"tls", (*string)(&s.Certificate.State)},
+		{"tls-issuer", &s.Certificate.Issuer},
+		{"tls-names", &s.Certificate.Names},
 	}, s.Slots.fields()...)
 }
 

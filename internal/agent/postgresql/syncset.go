@@ -82,6 +82,8 @@ func (c Cluster) belongsInSyncSet(n Node, senders []Sender) bool {
 		return true // until it is fenced, a lost node could regain quorum with the old record
 	case n.IsReporting, !isConnected:
 		return false
+	case c.Node(c.Record.Primary).IsInMaintenance:
+		return isMember // the standbys' statuses may be outdated, so none joins or leaves because of its status
 	case n.isLeaving():
 		return false // commits would wait from its disconnection until the next change of the set
 	case n.Status.State == Streaming:

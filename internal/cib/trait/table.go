@@ -36,7 +36,8 @@ var table = []row{
 	// Databases and other replicated services.
 
 	// A demotion after the deletion would store the deleted record again.
-	{gpcs, "postgresql", OwnsProperties | StopsBeforeDeletion | DemotionRestarts | SwitchoverTested | PublishesLag | NegativeScores,
+	{gpcs, "postgresql", OwnsProperties | StopsBeforeDeletion | DemotionRestarts | TendsInMaintenance | SwitchoverTested |
+		PublishesLag | NegativeScores,
 		&Details{Units: postgresqlUnits, Files: Files{Server: ServerPostgreSQL}}},
 	// The agent reads its meta attributes from the CIB. Its stop fails after the deletion, and each node that runs it is fenced.
 	{heartbeat, "pgsqlms", StopsBeforeDeletion | SwitchoverTested | ManagesPGData | OnlyPromotable | NeedsNotifyIfPromotable,

@@ -21,6 +21,9 @@ const (
 	OwnsProperties
 	// DemotionRestarts means that a demotion restarts the service with the current parameters.
 	DemotionRestarts
+	// TendsInMaintenance means that the monitor of the promoted instance must continue in maintenance mode. The agent then
+	// reports no failure.
+	TendsInMaintenance
 	// RunsDLM marks the agent of the distributed lock manager (DLM).
 	RunsDLM
 	// NeedsDLM means that a resource cannot start without the DLM, whatever its parameters are.

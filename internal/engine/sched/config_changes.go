@@ -106,7 +106,7 @@ func agentChanged(r *resource, e *cib.Element) bool {
 
 func (cb *constraintBuilder) checkEntry(r *resource, n *node, h *cib.HistoryEntry) {
 	switch {
-	case h.IntervalMS > 0 && (r.Maintenance || n.Maintenance):
+	case h.IntervalMS > 0 && (r.Maintenance || n.Maintenance) && !cb.keepsMonitorInMaintenance(r):
 		cb.scheduleCancel(r, n, h)
 	case h.Task == ophistory.Demote && ophistory.PrecedesRestart(h):
 		cb.forceRestart(r, &cib.HistoryEntry{Task: ophistory.Start}, n)

@@ -5,6 +5,7 @@ import (
 
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/trait"
 )
 
 // This file schedules and cancels recurring operations.
@@ -18,13 +19,13 @@ type recurringOp struct {
 
 // recurring creates the recurring operations of r for its assigned node and next role.
 func (ab *actionBuilder) recurring(r *resource) {
-	if r.Blocked || r.Maintenance {
+	if r.Blocked || r.Maintenance && !ab.keepsMonitorInMaintenance(r) {
 		return
 	}
 	n := r.assignedTo
 	var start *action
 	switch {
-	case n == nil, n.Maintenance:
+	case n == nil, n.Maintenance && !ab.keepsMonitorInMaintenance(r):
 	case r.NextRole != model.RoleStopped || !r.Managed:
 		start = ab.rscAction(r, ophistory.Start, n, true)
 	}
@@ -40,6 +41,12 @@ func (ab *actionBuilder) recurring(r *resource) {
 			ab.recurWhereStopped(r, n, op)
 		}
 	}
+}
+
+// keepsMonitorInMaintenance reports whether r is exempt from the rule that maintenance mode ends all monitors. Pacemaker has no
+// such exemption, and no agent that needs it.
+func (ws *workspace) keepsMonitorInMaintenance(r *resource) bool {
+	return r.Role == model.RolePromoted && r.Has(trait.TendsInMaintenance) && ws.nativeRules()
 }
 
 // recurringOp converts a configured operation. It returns false if the operation is not recurring, is disabled, or is

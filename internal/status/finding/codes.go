@@ -233,7 +233,7 @@ const (
 
 // Findings about PostgreSQL replication.
 const (
-	// CommitsBlocked (error): The primary waits for a synchronous standby, and none is streaming.
+	// CommitsBlocked (error): The primary waits for a synchronous standby and none is streaming, or it cannot write its WAL.
 	CommitsBlocked Code = "commits-blocked"
 	// StandbyMissing (warning): Only the primary has the latest commits.
 	StandbyMissing Code = "standby-missing"
@@ -241,7 +241,8 @@ const (
 	ReplicaStuck Code = "replica-stuck"
 	// ReplicaLagging (warning): A standby has at least `max_lag` of WAL left to replay.
 	ReplicaLagging Code = "replica-lagging"
-	// ReplicaUnready (warning): A standby would be a poor primary, for example because of an invalid setting or a closed port.
+	// ReplicaUnready (note, warning): A standby would be a poor primary, for example because of an invalid setting, a closed port
+	// or a missing library. The finding is a note if a database could not be examined there.
 	ReplicaUnready Code = "replica-unready"
 	// DatabaseUnsafe (warning, error): The primary has a setting that can lose commits, or cannot manage its standbys.
 	// The finding is an error if the cluster's record of the database is damaged.

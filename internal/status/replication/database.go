@@ -99,6 +99,7 @@ func (r *reader) read() Database {
 	} else {
 		r.assessFailover()
 		r.checkWitness()
+		r.checkHosts()
 	}
 	r.checkInstances()
 	r.checkReportingNodes()

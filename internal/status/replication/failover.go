@@ -117,6 +117,9 @@ func (r *reader) reportBlockedCommits() {
 
 // standbySteps returns the steps that give the primary a streaming standby.
 func (r *reader) standbySteps() []string {
+	if r.cluster.Node(r.db.Primary).IsInMaintenance {
+		return []string{"end the maintenance, so that a standby can join the synchronous set"}
+	}
 	steps := r.startSteps(r.nodesWhere(func(i Instance) bool { return i.Role == RoleNone && !i.Reporting }))
 	if stuck := r.nodesWhere(func(i Instance) bool { return i.State == postgresql.Stuck }); stuck != nil {
 		steps = append(steps, "correct what keeps "+list(stuck)+" from rejoining")

@@ -2,9 +2,11 @@ package replication
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"gpcs/internal/agent/postgresql"
+	"gpcs/internal/base/printable"
 	"gpcs/internal/status/finding"
 	"gpcs/internal/status/remedy"
 )
@@ -16,12 +18,15 @@ type ProblemKind string
 const (
 	NoPrimary      ProblemKind = "no-primary"
 	CommitsBlocked ProblemKind = "commits-blocked"
+	WALStalled     ProblemKind = "wal-stalled"
 	DamagedRecord  ProblemKind = "damaged-record"
 	NoStandby      ProblemKind = "no-standby"      // only the primary has the latest commits
 	PrimaryWarning ProblemKind = "primary-warning" // the primary has a note, for example about an unsafe setting
 	ReplicaStuck   ProblemKind = "replica-stuck"
 	ReplicaLagging ProblemKind = "replica-lagging"
 	ReplicaUnready ProblemKind = "replica-unready" // the standby streams, but would be a poor primary
+	ReplicaDiffers ProblemKind = "replica-differs" // the standby would be promoted, but its host lacks something
+	Unexamined     ProblemKind = "unexamined"      // it is unknown whether the standby's host has what a database needs
 	LowSpace       ProblemKind = "low-space"
 	ArchiveFailing ProblemKind = "archive-failing"
 	RestartPending ProblemKind = "restart-pending"
@@ -44,12 +49,15 @@ const (
 var findings = map[ProblemKind]finding.Finding{
 	NoPrimary:      {Code: finding.ResourceNotPromoted, Severity: finding.Error},
 	CommitsBlocked: {Code: finding.CommitsBlocked, Severity: finding.Error},
+	WALStalled:     {Code: finding.CommitsBlocked, Severity: finding.Error},
 	DamagedRecord:  {Code: finding.DatabaseUnsafe, Severity: finding.Error},
 	NoStandby:      {Code: finding.StandbyMissing, Severity: finding.Warning},
 	PrimaryWarning: {Code: finding.DatabaseUnsafe, Severity: finding.Warning},
 	ReplicaStuck:   {Code: finding.ReplicaStuck, Severity: finding.Warning},
 	ReplicaLagging: {Code: finding.ReplicaLagging, Severity: finding.Warning},
 	ReplicaUnready: {Code: finding.ReplicaUnready, Severity: finding.Warning},
+	ReplicaDiffers: {Code: finding.ReplicaUnready, Severity: finding.Warning},
+	Unexamined:     {Code: finding.ReplicaUnready, Severity: finding.Note},
 	LowSpace:       {Code: finding.DatabaseDiskLow, Severity: finding.Warning},
 	ArchiveFailing: {Code: finding.ArchiveFailing, Severity: finding.Warning},
 	RestartPending: {Code: finding.RestartPending, Severity: finding.Note},
@@ -83,6 +91,14 @@ func (p Problem) Text() string { return p.Summary + ": " + p.Detail }
 
 // Advice returns the steps as one text.
 func (p Problem) Advice() string { return strings.Join(p.Steps, "; or ") }
+
+// Problem returns the first problem of a kind, and whether there is one.
+func (d Database) Problem(kind ProblemKind) (Problem, bool) {
+	if at := slices.IndexFunc(d.Problems, func(p Problem) bool { return p.Kind == kind }); at >= 0 {
+		return d.Problems[at], true
+	}
+	return Problem{}, false
+}
 
 // Findings returns the problems of the database.
 func (d Database) Findings() (list []finding.Finding) {
@@ -130,6 +146,11 @@ func (r *reader) checkInstances() {
 			Detail: "the server stops when it cannot write its WAL, so this node is promoted only if no other can be",
 			Steps:  []string{"enlarge the disk of the data or of the WAL, or free space on it without deleting anything in the data directory"}})
 	}
+	if node := r.db.Primary; r.cluster.Node(node).Status.WALStalledSinceMS != 0 {
+		r.report(Problem{Kind: WALStalled, Node: node, Summary: "Commits of " + id + " are blocked",
+			Detail: "the primary on " + node + " cannot write its WAL",
+			Steps:  []string{"check the disk of the WAL on " + node + ", and whether a backup has frozen its file system"}})
+	}
 	if node := r.db.Primary; node != "" && r.cluster.Node(node).Status.IsArchiveFailing {
 		r.report(Problem{Kind: ArchiveFailing, Node: node, Summary: fmt.Sprintf("The WAL archive of %s is failing on %s", id, node),
 			Detail: "no waiting WAL file has been archived for over a minute, so a restore would lack the latest commits, and the WAL fills the disks",
@@ -138,5 +159,21 @@ func (r *reader) checkInstances() {
 	if nodes := r.nodesWhere(func(i Instance) bool { return i.NeedsRestart }); nodes != nil {
 		r.report(Problem{Kind: RestartPending, Summary: id + " needs a restart on " + list(nodes),
 			Detail: "a changed setting or an upgraded package takes effect only after a restart", Steps: []string{"pcs postgresql restart " + id}})
+	}
+}
+
+// checkHosts reports the standbys whose hosts lack something that the primary's host has.
+func (r *reader) checkHosts() {
+	for _, node := range r.nodesWhere(func(i Instance) bool { return i.State == postgresql.Streaming && !i.Reporting }) {
+		if clauses := r.cluster.Differences(node); clauses != nil {
+			r.report(Problem{Kind: ReplicaDiffers, Node: node, Summary: fmt.Sprintf("%s could fail some clients on %s", r.db.ID, node),
+				Detail: printable.Line(strings.Join(clauses, "; ")),
+				Steps:  []string{"give " + node + " the same packages, locales and TLS settings as " + r.db.Primary}})
+		}
+		if database := printable.Line(r.cluster.Node(node).Status.Unexamined); database != "" {
+			r.report(Problem{Kind: Unexamined, Node: node, Summary: fmt.Sprintf("It is unknown whether %s has what %s needs", node, r.db.ID),
+				Detail: "the agent could not examine the database " + database + " there",
+				Steps:  []string{"check on " + node + " that the server's system user can log in to that database through the local socket"}})
+		}
 	}
 }

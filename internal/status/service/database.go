@@ -14,8 +14,13 @@ func (j *judge) blockedCommits(db *replication.Database) (v verdict, isBlocked b
 	if db == nil {
 		return verdict{}, false
 	}
-	var sinceMS int64
 	c, err := postgresql.ReadCluster(j.c, db.ID)
+	if problem, exists := db.Problem(replication.WALStalled); exists {
+		v = newVerdict(api.ServiceDown, true, "commits are blocked: %s", problem.Detail).withRemedy(problem.Advice())
+		v.blockedSinceMS = c.Node(db.Primary).Status.WALStalledSinceMS
+		return v, true
+	}
+	var sinceMS int64
 	if err == nil && db.Primary != "" && len(c.Record.Standbys) > 0 {
 		sinceMS = c.Node(db.Primary).Status.StalledSinceMS
 	}
@@ -29,13 +34,24 @@ func (j *judge) blockedCommits(db *replication.Database) (v verdict, isBlocked b
 		v = newVerdict(api.ServiceDown, true, "commits are blocked: the primary on %s gets no confirmation from %s", db.Primary, standbys).
 			withRemedy("check the network, the firewall and the disk of " + standbys + ", and run 'pcs postgresql status " + db.ID + "'")
 	case db.CommitsBlocked:
-		problem := db.Problems[slices.IndexFunc(db.Problems, func(p replication.Problem) bool { return p.Kind == replication.CommitsBlocked })]
+		problem, _ := db.Problem(replication.CommitsBlocked)
 		v = newVerdict(api.ServiceDown, true, "commits are blocked: %s", problem.Detail).withRemedy(problem.Advice())
 	default:
 		return verdict{}, false
 	}
 	v.blockedSinceMS = sinceMS
 	return v, true
+}
+
+// blockedInMaintenance returns the verdict on a service in maintenance mode whose primary has seen its commits wait, and whether it has.
+// The standbys' states are outdated then, so they alone do not count.
+func (j *judge) blockedInMaintenance(parts []part) (verdict, bool) {
+	for _, p := range parts {
+		if v, _ := j.blockedCommits(replication.Find(j.databases, p.id)); v.blockedSinceMS != 0 {
+			return v, true
+		}
+	}
+	return verdict{}, false
 }
 
 // exhaustedConnections returns the verdict on a database that refuses new clients, and whether it does. db may be nil. The client test

@@ -153,3 +153,24 @@ func TestPause_OnlyInLargeCluster(t *testing.T) {
 		}
 	}
 }
+
+func TestAssess_UnwritableWALIsAnOutageEvenInMaintenance(t *testing.T) {
+	for _, meta := range []string{"maintenance=false", "maintenance=true"} {
+		v := assessDatabase(t, func(c *replicationtest.Cluster) {
+			c.Nodes[0].Status.WALStalledSinceMS, c.Meta = 7, append(c.Meta, meta)
+		})
+		if v.State != api.ServiceDown || v.BlockedSinceMS != 7 || !strings.HasSuffix(v.Reason, "n1 cannot write its WAL") {
+			t.Errorf("with %s: verdict = %+v, want an outage that names the WAL", meta, v)
+		}
+	}
+}
+
+func TestAssess_StandbyWithoutLibraryIsARisk(t *testing.T) {
+	v := assessDatabase(t, func(c *replicationtest.Cluster) {
+		c.Nodes[0].Status.Provides, c.Nodes[2].Status.Lacks = "x+is+missing=shop", "x+is+missing=shop"
+	})
+	const want = "if n1 is lost, db could fail some clients on n3: for the database shop, x is missing"
+	if v.State != api.ServiceAtRisk || !v.IsFault || v.Reason != want {
+		t.Errorf("verdict = %+v, want the risk %q", v, want)
+	}
+}

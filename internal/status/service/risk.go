@@ -162,7 +162,11 @@ func (a *riskAnalysis) membershipRemedy() string {
 // databaseRisk returns the risk that the loss of its primary poses to a database, and whether there is one.
 func (a *riskAnalysis) databaseRisk(db *replication.Database) (verdict, bool) {
 	if db.CanFailOver && !db.NeedsEveryServer {
-		return verdict{}, false
+		problem, exists := db.Problem(replication.ReplicaDiffers)
+		if !exists {
+			return verdict{}, false
+		}
+		return newVerdict(api.ServiceAtRisk, true, "if %s is lost, %s", db.Primary, problem.Text()).withRemedy(problem.Advice()), true
 	}
 	isBroken := func(i replication.Instance) bool {
 		return i.State == replication.Failed || i.State == postgresql.Stuck || a.isLost(a.c.Node(i.Node))

@@ -129,6 +129,9 @@ func (j *judge) availability(d definition, parts []part) verdict {
 	case parts == nil:
 		return newVerdict(api.ServiceStopped, false, "%s is disabled", d.parts[slices.IndexFunc(d.parts, func(p part) bool { return !p.isEnabled() })].id)
 	case j.c.Config.Maintenance || j.isUnmonitored(parts):
+		if v, isBlocked := j.blockedInMaintenance(parts); isBlocked {
+			return v
+		}
 		return newVerdict(api.ServiceUnknown, false, "the cluster does not monitor or recover it during the maintenance")
 	case j.c.Config.StopAll:
 		return newVerdict(api.ServiceStopped, false, "stop-all-resources is set")

@@ -114,6 +114,7 @@ type sqlPart interface {
 	ReadPrimary(ctx context.Context) (state server.PrimaryState, err error)
 	ReadStandby(ctx context.Context) (server.StandbyState, error)
 	ReadProgress(ctx context.Context) (server.Progress, error)
+	FindLacks(ctx context.Context, database string) (clauses []string, err error)
 	ReleaseReplay(ctx context.Context) error
 	PrepareForStandbys(ctx context.Context, password string, nodes []string) error
 	SynchronizeSubscription(ctx context.Context, database, name string) error

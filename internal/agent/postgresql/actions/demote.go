@@ -22,7 +22,7 @@ func (i *instance) demote(ctx context.Context) error {
 		i.pausePgBouncers(ctx)
 		i.disconnectAbsentStandbys(ctx)
 	}
-	if err := i.shutDown(ctx); err != nil || i.session == nil {
+	if err := i.shutDownForDemotion(ctx); err != nil || i.session == nil {
 		return err
 	}
 	if err := i.updateSession(func(s *session) { s.IsPrimary = false }); err != nil {
@@ -62,6 +62,18 @@ func (i *instance) demote(ctx context.Context) error {
 	data, _, _ := i.describe(ctx, v.Record) // the kind shows an error
 	status := postgresql.Status{State: postgresql.Waiting, Data: data}
 	return i.tolerate(errors.Join(recordErr, i.publish(ctx, v, status)))
+}
+
+// shutDownForDemotion is like shutDown, but soon gives up on processes that hang in a failed disk. The stop that follows waits for
+// them again, and only its failure gets the node fenced.
+func (i *instance) shutDownForDemotion(ctx context.Context) error {
+	const killTime = 15 * time.Second
+	if i.hasFailedDisk() {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, killTime)
+		defer cancel()
+	}
+	return i.shutDown(ctx)
 }
 
 // recordShutdown stores the position of the last WAL record after a clean shutdown. Any node that has that record can

@@ -45,17 +45,30 @@ func (i *instance) refusal(ctx context.Context, queryErr error) (refusal postgre
 	return refusal, lasted
 }
 
-// stalledSince returns the value of Status.StalledSinceMS after a reading of the primary.
-func (i *instance) stalledSince(state server.PrimaryState) int64 {
+// noteOutages adds to a status for how long the primary has failed its clients, given a reading of it.
+func (i *instance) noteOutages(state server.PrimaryState, status *postgresql.Status) {
 	var stall postgresql.Stall
 	now := time.Now()
 	if state.StandbyNames != "" {
 		stall = i.session.Stall.Next(state.Flushed, state.Senders, now)
 	}
-	if i.updateSession(func(s *session) { s.Stall = stall }) != nil {
-		return 0
+	walStall := i.session.WALStall.Next(state.Flushed, state.Inserted, state.IsWritingWAL, now)
+	if i.updateSession(func(s *session) { s.Stall, s.WALStall = stall, walStall }) != nil {
+		stall, walStall = postgresql.Stall{}, postgresql.WALStall{}
 	}
-	return stall.ReportedSinceMS(now)
+	status.StalledSinceMS = stall.ReportedSinceMS(now)
+	status.WALStalledSinceMS = walStall.ReportedSinceMS(now)
+	status.FullSinceMS = i.fullSince(state)
+}
+
+// checkWAL returns an error if the primary is to be recovered because it cannot write its WAL.
+func (i *instance) checkWAL(v *view, state server.PrimaryState) error {
+	now := time.Now()
+	stall := i.session.WALStall.Next(state.Flushed, state.Inserted, state.IsWritingWAL, now)
+	if i.Action != "monitor" || !v.HasWALFailed(stall, i.configuredTimeout(), now) {
+		return nil
+	}
+	return fmt.Errorf("PostgreSQL has been unable to write its WAL for %v", now.Sub(stall.Since).Round(time.Second))
 }
 
 // fullSince returns the value of Status.FullSinceMS after a reading of the primary. It ignores a short peak.
@@ -95,6 +108,8 @@ func (i *instance) assessStandby(ctx context.Context, v *view, state server.Stan
 	if err != nil {
 		i.logf("%v", err)
 	}
+	status.Certificate = i.describeCertificate(in)
+	i.surveyStandby(ctx, state, status)
 	// A seal stops a server whose replay is held up, and one with an error in its files would not start again.
 	wouldStayStopped := in.FileError != "" && state.IsHeld()
 	status.HasConfigError = state.ConfigError != "" || wouldStayStopped

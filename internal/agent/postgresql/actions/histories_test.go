@@ -48,6 +48,15 @@ var faults = []fault{
 			w.logf("%s waits for %s", n.name, n.server.hold)
 		}
 	}},
+	{"work on a server in maintenance mode", func(w *world, n *node) {
+		w.isInMaintenance = true
+		w.wait(w.upTo(5 * time.Second))
+		if n.isCut = w.oneIn(2); !n.isCut {
+			n.server = nil
+		}
+		w.wait(w.upTo(25 * time.Second))
+		w.isInMaintenance = false
+	}},
 	{"taking turns", func(w *world, n *node) {
 		for _, other := range w.nodes {
 			other.bootAt = time.Now()

@@ -64,8 +64,9 @@ type session struct {
 	// clears it, and so does a promotion.
 	Stopping   postgresql.Names
 	StoppingAt time.Time
-	// Stall is updated by the primary's monitor, and cleared by a promotion.
-	Stall postgresql.Stall
+	// Stall and WALStall are updated by the primary's monitor, and cleared by a promotion.
+	Stall    postgresql.Stall
+	WALStall postgresql.WALStall
 	// Full measures for how long the primary has had no free connection. A promotion clears it.
 	Full observation
 	// AwaitedSlots has the slots whose consumers have not continued since PromotedAt.

@@ -159,7 +159,16 @@ func (i *instance) startStandby(ctx context.Context) error {
 
 // shutDown ends any job and stops the server. A clean shutdown may take two thirds of the action's timeout.
 func (i *instance) shutDown(ctx context.Context) error {
-	return errors.Join(i.cancelJob(ctx), i.server.Service.Stop(ctx, i.timeout()*2/3))
+	limit := i.timeout() * 2 / 3
+	if i.hasFailedDisk() { // a clean shutdown has to write WAL
+		limit = abortAtOnce
+	}
+	return errors.Join(i.cancelJob(ctx), i.server.Service.Stop(ctx, limit))
+}
+
+// hasFailedDisk reports whether the primary's monitor has failed while the server could not write its WAL.
+func (i *instance) hasFailedDisk() bool {
+	return i.isPromoted() && i.session.HasFailed && !i.session.WALStall.Since.IsZero()
 }
 
 // stop succeeds as soon as no process is left, whatever the state of the data or of the cluster. A failed stop would

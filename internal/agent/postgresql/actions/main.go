@@ -64,14 +64,17 @@ func (c Call) logf(format string, args ...any) {
 	fmt.Fprintf(c.Stderr, "INFO: %s\n", fmt.Sprintf(format, args...))
 }
 
-// timeout returns the time after which the action gives up, shortly before the cluster would kill it.
-func (c Call) timeout() time.Duration {
+// configuredTimeout returns the time after which the cluster would kill the action.
+func (c Call) configuredTimeout() time.Duration {
 	ms, err := strconv.Atoi(c.meta("timeout"))
 	if err != nil || ms <= 0 {
 		return time.Minute
 	}
-	return time.Duration(ms) * time.Millisecond * 19 / 20
+	return time.Duration(ms) * time.Millisecond
 }
+
+// timeout returns the time after which the action gives up, shortly before the cluster would kill it.
+func (c Call) timeout() time.Duration { return c.configuredTimeout() * 19 / 20 }
 
 // Run runs the action and returns the exit code.
 func (c Call) Run(ctx context.Context) int {
@@ -97,7 +100,7 @@ func (c Call) run(ctx context.Context) (int, error) {
 	action, ok := map[string]func(*instance, context.Context) error{
 		"start":        (*instance).start,
 		"stop":         (*instance).stop,
-		"monitor":      (*instance).monitor,
+		"monitor":      (*instance).monitorUnlessExcused,
 		"notify":       (*instance).notify,
 		"promote":      (*instance).promote,
 		"demote":       (*instance).demote,

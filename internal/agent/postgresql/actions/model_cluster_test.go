@@ -27,6 +27,8 @@ type cluster struct {
 	keepsRunningCIB bool
 	// isUnmanaged is shown in the CIB. The model of the scheduler ignores it.
 	isUnmanaged bool
+	// isInMaintenance is shown in the CIB too. It ends the transitions, and all monitors but the primary's.
+	isInMaintenance bool
 	// isDeleted is true while the CIB has neither the resource nor its record.
 	isDeleted bool
 	scheduler
@@ -142,10 +144,11 @@ func (w *world) renderCIB(viewer *node) string {
 	return fmt.Sprintf(`<cib have-quorum="%d"><configuration><crm_config><cluster_property_set id="gpcs-postgresql">`+
 		`<nvpair id="gpcs-postgresql-db" name="gpcs-postgresql-db" value="%s"/></cluster_property_set></crm_config>`+
 		`<nodes>%s</nodes><resources><primitive id="fence" class="stonith" type="fence_ipmilan"/>`+
-		`<master id="db-clone"><meta_attributes id="m"><nvpair id="m-1" name="is-managed" value="%t"/></meta_attributes>`+
+		`<master id="db-clone"><meta_attributes id="m"><nvpair id="m-1" name="is-managed" value="%t"/>`+
+		`<nvpair id="m-2" name="maintenance" value="%t"/></meta_attributes>`+
 		`<primitive %s><instance_attributes id="p"><nvpair id="p-1" name="reporting_nodes" value="%s"/>`+
 		`<nvpair id="p-2" name="replication_password" value="%s"/></instance_attributes></primitive></master></resources></configuration><status>%s</status></cib>`,
-		quorum, viewer.stored.text, &nodes, !w.isUnmanaged, primitiveAttributes, w.reporting, w.password, &states)
+		quorum, viewer.stored.text, &nodes, !w.isUnmanaged, w.isInMaintenance, primitiveAttributes, w.reporting, w.password, &states)
 }
 
 const primitiveAttributes = `id="db" class="ocf" provider="gpcs" type="postgresql"`

@@ -99,6 +99,8 @@ type postmaster struct {
 	// isHung makes each login of the agent wait, as behind a lock on a catalog.
 	isHung bool
 	isFull bool // only the reserved connections are free
+	// isDiskFrozen keeps the server from writing WAL, although clients want to commit.
+	isDiskFrozen bool
 
 	isStartedByHand bool
 
@@ -170,7 +172,7 @@ func (w *world) advanceServer(n *node, s *postmaster) {
 // commit lets clients write to any server that accepts writes, wherever the virtual IP is.
 func (w *world) commit(n *node, s *postmaster) {
 	const clients = 4
-	if len(s.waiting) < clients && w.oneIn(3) {
+	if len(s.waiting) < clients && w.oneIn(3) && !s.isDiskFrozen {
 		s.waiting, n.data.hasUnloggedRows = append(s.waiting, n.data.write(n.data.last().timeline)), w.hasUnloggedTable
 	}
 	isConfirming := func(other *node) bool {

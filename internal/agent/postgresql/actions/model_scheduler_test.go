@@ -115,7 +115,9 @@ func (w *world) runMonitors(p *process) {
 			interval = 2 * time.Second
 		}
 		p.sleep(interval - w.upTo(interval/4))
-		p.executeOn([]*node{p.node}, "monitor", map[string]string{"interval": "3000"})
+		if !p.w.isInMaintenance || p.node.role == promoted {
+			p.executeOn([]*node{p.node}, "monitor", map[string]string{"interval": "3000"})
+		}
 	}
 }
 
@@ -144,6 +146,9 @@ func (w *world) runScheduler(p *process) {
 	for {
 		p.sleep(w.upTo(400 * time.Millisecond))
 		w.isIdle = false
+		if w.isInMaintenance {
+			continue
+		}
 		if w.find(isSilent) != nil || w.hasQuorum() && w.find(awaitsFencing) != nil {
 			continue
 		}

@@ -298,6 +298,9 @@ func (m modelServer) ReadPrimary(ctx context.Context) (state server.PrimaryState
 	err = m.query(ctx, func(s *postmaster) {
 		end := m.node.data.end()
 		state = server.PrimaryState{Live: s.asLive(), Flushed: end, Inserted: end, Senders: m.w.senders(m.node), IsFull: s.isFull}
+		if state.IsWritingWAL = s.isDiskFrozen; s.isDiskFrozen {
+			state.Inserted++
+		}
 	})
 	return state, err
 }
@@ -311,6 +314,8 @@ func (m modelServer) ReadStandby(ctx context.Context) (state server.StandbyState
 	})
 	return state, err
 }
+
+func (modelServer) FindLacks(context.Context, string) ([]string, error) { return nil, nil }
 
 func (m modelServer) ReadProgress(ctx context.Context) (server.Progress, error) {
 	state, err := m.ReadStandby(ctx)

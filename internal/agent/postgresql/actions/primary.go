@@ -79,6 +79,8 @@ func (i *instance) tendPrimary(ctx context.Context) error {
 		return err
 	}
 	switch {
+	case v.me.IsInMaintenance:
+		return i.tendInMaintenance(ctx, v, state, queryErr)
 	case v.HasPrimaryFailed(refusal, lasted):
 		return fmt.Errorf("PostgreSQL has opened no session for %v: %w", lasted.Round(time.Second), queryErr)
 	case !v.Record.HasPrimary(): // someone has replaced the record by a new one
@@ -86,6 +88,9 @@ func (i *instance) tendPrimary(ctx context.Context) error {
 	case v.Record.Primary != i.node(): // any further commit would be lost, so the stop cannot wait for the cluster
 		replaced := fmt.Errorf("the cluster has promoted %s instead", v.Record.Primary)
 		return errors.Join(replaced, i.server.Lifecycle.Stop(ctx, abortAtOnce))
+	}
+	if err := i.checkWAL(v, state); err != nil { // after a failed query, state shows no stall
+		return err
 	}
 	if taken, err := i.takeRequest(ctx, v); taken || err != nil {
 		return err
@@ -117,9 +122,9 @@ func (i *instance) manageStandbys(ctx context.Context, v *view, state server.Pri
 	var in postgresql.Inspection
 	var unsafe postgresql.Settings
 	if queryErr == nil {
-		status.StalledSinceMS = i.stalledSince(state)
-		status.FullSinceMS = i.fullSince(state)
+		i.noteOutages(state, &status)
 		in = i.inspectRunning(ctx, v, state.Live)
+		status.Certificate = i.describeCertificate(in)
 		status.Slots, problem = i.tendPrimarySlots(ctx, v, state)
 		// Status.Witness already says why the witness refuses, and a note would blame the server.
 		if err := i.adaptStandbys(ctx, v, state); !errors.Is(err, errNoSwap) || status.Witness == "" {
@@ -136,6 +141,7 @@ func (i *instance) manageStandbys(ctx context.Context, v *view, state server.Pri
 		unsafe = i.secureSubscriptions(ctx, v, state.CommitSettings)
 		status.IsOpen = in.ClientProblem() == ""
 		status.Unreachable = i.unreachableStandbys(ctx, v, state.Senders)
+		status.Provides = i.surveyPrimary(ctx, v)
 	}
 	if i.Action == "monitor" {
 		w, err := i.tendNonce(ctx, v)

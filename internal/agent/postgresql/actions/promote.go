@@ -225,6 +225,7 @@ func (i *instance) openForWrites(ctx context.Context, v *view, former postgresql
 		s.Refusal = observation{}
 		s.HasFailed = false
 		s.Stall = postgresql.Stall{}
+		s.WALStall = postgresql.WALStall{}
 		s.Full = observation{}
 	})
 	if err != nil {

@@ -101,6 +101,11 @@ func (a *Access) Inspect(ctx context.Context, live Live) (in postgresql.Inspecti
 	} else {
 		in.PeerError = a.credentials.rootCertProblem()
 	}
+	var tlsErr error
+	if in.HasTLS = live.HasTLS; in.HasTLS {
+		files := a.locateTLS(live.TLSFiles)
+		in.Certificate, tlsErr = files.parseCertificate(), files.check()
+	}
 	const prefix = "PostgreSQL would not start again: "
 	switch {
 	case live.ConfigError != "":
@@ -110,6 +115,8 @@ func (a *Access) Inspect(ctx context.Context, live Live) (in postgresql.Inspecti
 		in.FileError = prefix + "it cannot read " + live.RulesFile
 	case live.Rules.Error != "":
 		in.FileError = prefix + live.Rules.Error
+	case tlsErr != nil:
+		in.FileError = prefix + tlsErr.Error()
 	case live.HasUnappliedValue:
 		if err := a.config.Check(ctx); err != nil {
 			in.FileError = prefix + err.Error()

@@ -16,19 +16,30 @@ import (
 	"gpcs/internal/base/bounded"
 )
 
-// checkTLSFiles returns an error if PostgreSQL would refuse its certificate, its key or its list of authorities.
-func (s *SharedFiles) checkTLSFiles(ctx context.Context) error {
-	file := func(setting string) string {
-		name, _ := s.config.value(ctx, setting) // the configuration has just been read
+// tlsSettings holds the values of ssl_cert_file, ssl_key_file and ssl_ca_file.
+type tlsSettings struct {
+	Certificate, Key, Authorities string
+	HasPassphraseCommand          bool
+}
+
+// configuredTLS returns the settings in the files. The configuration must be readable.
+func (c *Config) configuredTLS(ctx context.Context) tlsSettings {
+	value := func(setting string) string {
+		text, _ := c.value(ctx, setting)
+		return text
+	}
+	return tlsSettings{value("ssl_cert_file"), value("ssl_key_file"), value("ssl_ca_file"), value("ssl_passphrase_command") != ""}
+}
+
+func (in *installation) locateTLS(s tlsSettings) tlsFiles {
+	locate := func(name string) string {
 		if name != "" && !filepath.IsAbs(name) {
-			return s.inData(name)
+			return in.inData(name)
 		}
 		return name
 	}
-	command, _ := s.config.value(ctx, "ssl_passphrase_command")
-	files := tlsFiles{certificate: file("ssl_cert_file"), key: file("ssl_key_file"), authorities: file("ssl_ca_file"),
-		hasPassphraseCommand: command != "", ownerID: s.Owner.credential.Uid}
-	return files.check()
+	return tlsFiles{certificate: locate(s.Certificate), key: locate(s.Key), authorities: locate(s.Authorities),
+		hasPassphraseCommand: s.HasPassphraseCommand, ownerID: in.Owner.credential.Uid}
 }
 
 // tlsFiles holds a server's settings for TLS. Only authorities may be empty.
@@ -38,7 +49,18 @@ type tlsFiles struct {
 	ownerID                       uint32
 }
 
-// check reports only certain faults. OpenSSL knows more algorithms than Go, so content that Go cannot parse passes.
+// parseCertificate returns the server's own certificate, or nil.
+func (f tlsFiles) parseCertificate() *x509.Certificate {
+	block, err := readPEM(f.certificate, "CERTIFICATE")
+	if err != nil {
+		return nil // check reports it
+	}
+	certificate, _ := x509.ParseCertificate(block.Bytes)
+	return certificate
+}
+
+// check returns an error if PostgreSQL would refuse one of the files. It reports only certain faults.
+// OpenSSL knows more algorithms than Go, so content that Go cannot parse passes.
 func (f tlsFiles) check() error {
 	unusable := func(setting string, err error) error {
 		return fmt.Errorf("the %s of this node is unusable: %w", setting, err)

@@ -94,8 +94,8 @@ func TestRefusal_ClassifiesLogins(t *testing.T) {
 		}
 		check(t, s.Lifecycle.Start(ctx, time.Minute))
 		stranger := New(Options{Layout: s.Layout, Owner: Owner{Name: "stranger"}})
-		if stranger.Sessions.loginError(ctx, "postgres") != "28000" || s.Sessions.loginError(ctx, "postgres") != "" {
-			t.Errorf("the logins fail with %q and %q", stranger.Sessions.loginError(ctx, "postgres"), s.Sessions.loginError(ctx, "postgres"))
+		if stranger.Sessions.login(ctx, "postgres").Code != "28000" || s.Sessions.login(ctx, "postgres").Code != "" {
+			t.Errorf("the logins fail with %q and %q", stranger.Sessions.login(ctx, "postgres").Code, s.Sessions.login(ctx, "postgres").Code)
 		}
 		catalog := s.inData("base", "5", "pg_filenode.map")
 		check(t, os.Rename(catalog, catalog+".away"))

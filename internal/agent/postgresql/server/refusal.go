@@ -17,10 +17,9 @@ func (s *Sessions) Refusal(ctx context.Context) (refusal postgresql.Refusal, pro
 	if s.processes.isStopping() {
 		return postgresql.Stopping, ""
 	}
-	const unknownDatabase, closedDatabase = "3D000", "55000"
-	code := s.loginError(ctx, "postgres")
-	if code == unknownDatabase || code == closedDatabase { // an administrator may have done that to this one database
-		code = s.loginError(ctx, "template1")
+	code := s.login(ctx, "postgres").Code
+	if isAdministrative(code) {
+		code = s.login(ctx, "template1").Code
 	}
 	refusal = postgresql.RefusalOf(code)
 	if refusal == postgresql.Recovering {
@@ -29,15 +28,20 @@ func (s *Sessions) Refusal(ctx context.Context) (refusal postgresql.Refusal, pro
 	return refusal, progress
 }
 
-// loginError returns the SQLSTATE with which a login fails, or "". psql prints only a message, in the server's
-// language.
-func (s *Sessions) loginError(ctx context.Context, database string) string {
+// isAdministrative reports whether the SQLSTATE of a login means that this one database has been dropped or closed.
+func isAdministrative(code string) bool {
+	const unknownDatabase, closedDatabase = "3D000", "55000"
+	return code == unknownDatabase || code == closedDatabase
+}
+
+// login returns the error with which the server refuses a login, or the zero value. psql prints no SQLSTATE for a login.
+func (s *Sessions) login(ctx context.Context, database string) (refusal pgproto3.ErrorResponse) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	f := s.processes.readPIDFile()
 	conn, err := new(net.Dialer).DialContext(ctx, "unix", f.socketDir+"/.s.PGSQL."+f.port)
 	if err != nil {
-		return ""
+		return refusal
 	}
 	defer conn.Close()
 	deadline, _ := ctx.Deadline()
@@ -50,11 +54,11 @@ func (s *Sessions) loginError(ctx context.Context, database string) string {
 		message, _ := client.Receive() // nil after an error
 		switch m := message.(type) {
 		case *pgproto3.ErrorResponse:
-			return m.Code
+			return *m
 		case *pgproto3.AuthenticationOk, *pgproto3.ParameterStatus, *pgproto3.NoticeResponse, *pgproto3.BackendKeyData:
 		default:
-			return ""
+			return refusal
 		}
 	}
-	return ""
+	return refusal
 }

@@ -20,13 +20,16 @@ const sessionOptions = "-c synchronous_commit=local -c search_path=pg_catalog -c
 	"-c default_transaction_read_only=off -c default_transaction_isolation=read\\ committed " +
 	"-c standard_conforming_strings=on"
 
+// connectionFailed is the exit status of psql without a connection.
+const connectionFailed = 2
+
 // psql runs statements, which it passes on standard input, so that the process list does not show them.
 func (s *Sessions) psql(ctx context.Context, conninfo, statements string, args ...string) (string, error) {
-	const connectionFailed, tooManyConnections = 2, "53300"
+	const tooManyConnections = "53300"
 	output, err := s.runPSQL(ctx, conninfo, statements, args)
 	exit, hasExited := errors.AsType[*exec.ExitError](err)
 	hasNoConnection := hasExited && exit.ExitCode() == connectionFailed
-	if hasNoConnection && conninfo == s.localConninfo() && s.loginError(ctx, "postgres") == tooManyConnections {
+	if hasNoConnection && conninfo == s.localConninfo() && s.login(ctx, "postgres").Code == tooManyConnections {
 		// Superusers have taken the reserved connections too. This session counts towards max_wal_senders instead.
 		return s.runPSQL(ctx, conninfo+" replication=database", statements, args)
 	}

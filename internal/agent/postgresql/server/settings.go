@@ -156,6 +156,7 @@ type Live struct {
 	Addresses       string // listen_addresses
 	IsReadOnly      bool   // the files set default_transaction_read_only
 	HasTLS          bool   // ssl
+	TLSFiles        tlsSettings
 	RulesFile       string
 	Rules           *Rules // nil if RulesFile is unreadable
 }

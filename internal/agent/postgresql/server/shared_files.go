@@ -101,7 +101,7 @@ func (s *SharedFiles) TestFiles(ctx context.Context) (isComplete bool, err error
 		return false, err
 	}
 	if ssl, _ := s.config.value(ctx, "ssl"); ssl == "on" { // "postgres -C" opens no certificate
-		if err := s.checkTLSFiles(ctx); err != nil {
+		if err := s.locateTLS(s.config.configuredTLS(ctx)).check(); err != nil {
 			return false, fmt.Errorf("ssl is on, but %w", err)
 		}
 	}
@@ -139,17 +139,7 @@ func (s *SharedFiles) checkLibraries(ctx context.Context) error {
 	}
 	searchPath, _ := s.config.value(ctx, "dynamic_library_path") // the configuration has just been read
 	for _, library := range libraries {
-		dirs := filepath.SplitList(searchPath)
-		if strings.Contains(library, "/") {
-			dirs = []string{""}
-		}
-		if !slices.ContainsFunc(dirs, func(dir string) bool {
-			name := strings.Replace(filepath.Join(dir, library), "$libdir", libdir, 1)
-			if !filepath.IsAbs(name) {
-				name = s.inData(name)
-			}
-			return exists(name) || exists(name+".so")
-		}) {
+		if !s.hasLibrary(library, libdir, searchPath) {
 			return fmt.Errorf("the library %s is to be preloaded, but is not installed on this node", library)
 		}
 	}

@@ -30,6 +30,8 @@ const isChanged = `(source = 'configuration file' or lower(name) in (select lowe
 func (q *SQL) commonColumns() string {
 	return `exists (select from pg_settings where pending_restart and name not like 'recovery_target%' and ` + isChanged + `) as "NeedsRestart",
 	current_setting('listen_addresses') as "Addresses", current_setting('hba_file') as "RulesFile", current_setting('ssl')::bool as "HasTLS",
+	json_build_object('Certificate', current_setting('ssl_cert_file'), 'Key', current_setting('ssl_key_file'),
+		'Authorities', current_setting('ssl_ca_file'), 'HasPassphraseCommand', length(current_setting('ssl_passphrase_command')) > 0) as "TLSFiles",
 	exists (select from pg_file_settings where error is not null) as "HasUnappliedValue",
 	(select setting ~* '^(on|t|y|1)' from pg_file_settings where lower(name) = 'default_transaction_read_only'
 		order by seqno desc limit 1) as "IsReadOnly",
@@ -55,6 +57,8 @@ type PrimaryState struct {
 	CommitSettings postgresql.Settings
 	// IsFull is true if only the reserved connections are left, so that an ordinary user cannot log in.
 	IsFull bool
+	// IsWritingWAL is true if a process writes or flushes WAL, or waits for its turn to do so.
+	IsWritingWAL bool
 }
 
 // ReadPrimary queries a primary. It reads the position after the senders.
@@ -70,6 +74,7 @@ func (q *SQL) ReadPrimary(ctx context.Context) (state PrimaryState, err error) {
 	(select count(*) from pg_stat_activity where backend_type = 'client backend' and pid <> pg_backend_pid())
 		>= current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
 		- coalesce(current_setting('reserved_connections', true)::int, 0) as "IsFull",
+	exists (select from pg_stat_activity where wait_event ~* '^wal(init)?(write|sync)$') as "IsWritingWAL",
 	array(select sign(greatest(case when next ~ '^[0-9]{1,9}$' then next else setting end::int, case name when 'max_wal_senders' then 10 end)
 		- setting::int)::int from pg_settings s, coalesce((select f.setting from pg_file_settings f where lower(f.name) = s.name
 		order by seqno desc limit 1), boot_val) next
@@ -97,6 +102,8 @@ type StandbyState struct {
 	IsDelayed, IsBlocked bool
 	// HasDelay is true if recovery_min_apply_delay is set.
 	HasDelay bool
+	// Databases has those that permit connections.
+	Databases []string
 }
 
 // IsHeld reports whether the replay waits for a query, a delay or the end of a pause. The server then neither ends its
@@ -119,6 +126,7 @@ func (q *SQL) ReadStandby(ctx context.Context) (StandbyState, error) {
 	exists (select from pg_settings where name ~ '^recovery_target(_lsn|_name|_time|_xid)?$' and setting <> '') as "HasTarget",
 	exists (select from pg_stat_activity where wait_event = 'RecoveryApplyDelay') as "IsDelayed",
 	current_setting('recovery_min_apply_delay') <> '0' as "HasDelay",
+	array(select datname from pg_database where datallowconn and datconnlimit <> -2 order by 1) as "Databases",
 	exists (select from pg_stat_activity where backend_type = 'startup'
 		and (wait_event_type in ('Lock', 'BufferPin') or wait_event like 'RecoveryConflict%')) as "IsBlocked",
 	(select json_object_agg(name, setting) from pg_settings where name like 'max%') as "Settings", `+q.commonColumns()+`) t`+rulesQuery, &state)

@@ -1,0 +1,33 @@
+package actions
+
+import (
+	"testing"
+	"time"
+)
+
+func TestPrimary_FrozenDiskIsNamedAtOnceAndRecoveredLate(t *testing.T) {
+	runOnPair(t, func(w *world, a, _ *node) {
+		frozen, isReported := a.server, func() bool { return a.status().WALStalledSinceMS != 0 }
+		frozen.isDiskFrozen = true
+		w.require("a report", 8*time.Second, isReported)
+		w.wait(45 * time.Second) // as in a backup
+		frozen.isDiskFrozen = false
+		w.require("the end of the report", 5*time.Second, func() bool { return !isReported() })
+
+		frozen.isDiskFrozen = true
+		w.wait(55 * time.Second)
+		w.requireNoFailure()
+		w.require("a recovery", time.Minute, func() bool { return a.server != frozen })
+		w.requireCommit()
+	})
+}
+
+func TestPrimary_FrozenDiskIsNoFailureWithoutSuccessor(t *testing.T) {
+	runOnPair(t, func(w *world, a, b *node) {
+		w.stopInstances(b)
+		a.server.isDiskFrozen = true
+		w.wait(2 * time.Minute)
+		w.requireNoFailure()
+		a.server.isDiskFrozen = false
+	})
+}
