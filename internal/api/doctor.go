@@ -141,6 +141,8 @@ const (
 	ProblemProgram = "program" // a program is missing
 	ProblemRunning = "running" // the service runs, but the cluster has not started it
 	ProblemUnit    = "unit"    // systemd cannot load the unit
+	// ProblemUnitNeeds means that the unit's user, working directory or environment file is missing.
+	ProblemUnitNeeds = "unit-needs"
 )
 
 // The further values of StartObstacle.Kind.

@@ -125,8 +125,10 @@ func (p StartPlan) Obstacles(tested api.Readiness) (list []api.StartObstacle) {
 	}
 	for _, problem := range tested.Problems {
 		isGeneric := problem.Kind == api.ProblemInvalid && problem.ExitCode != ophistory.RCInstalled && problem.ExitCode != ophistory.RCConfigured
-		// The absence of a dependency can explain a missing program or a generic error.
-		if problem.Kind != api.ProblemRunning && !(problem.Uncertain && (isGeneric || problem.Kind == api.ProblemProgram)) {
+		// The absence of a dependency can explain a missing file or a generic error.
+		isAboutFiles := problem.Kind == api.ProblemProgram || problem.Kind == api.ProblemUnitNeeds
+		isExplained := problem.Uncertain && (isGeneric || isAboutFiles)
+		if problem.Kind != api.ProblemRunning && !isExplained {
 			add(api.StartObstacle{Resource: problem.Resource, Kind: problem.Kind, IsGeneric: isGeneric, IsActive: problem.Active})
 		}
 	}

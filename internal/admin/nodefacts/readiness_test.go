@@ -142,8 +142,16 @@ func TestReadiness_Units(t *testing.T) {
 		{"LoadState=bad-setting", false, "unit uncertain=false the unit's load state is bad-setting"},
 		{"LoadState=loaded\nActiveState=active", false, "running uncertain=false app.service is active"},
 		{"LoadState=loaded\nActiveState=active", true, ""},
+		{"EnvironmentFiles=/etc/a (ignore_errors=yes)\nEnvironmentFiles=/etc/b (ignore_errors=no)", false,
+			"unit-needs uncertain=false the environment file /etc/b does not exist"},
+		{"EnvironmentFiles=/run/app.env (ignore_errors=no)\nWorkingDirectory=!/opt/app\nUser=root\nGroup=1234", false, ""},
+		{"WorkingDirectory=/opt/app", false, "unit-needs uncertain=false the working directory /opt/app does not exist"},
+		{"WorkingDirectory=/var/lib/app\nStateDirectory=app\nUser=app\nDynamicUser=yes", false, ""},
+		{"User=app", false, "unit-needs uncertain=false the user app does not exist"},
+		{"User=root\nGroup=app", false, "unit-needs uncertain=false the group app does not exist"},
 	} {
 		files := map[string]string{"/run/systemd/system/x": "", "/usr/bin/systemctl": "#!/bin/sh\necho '" + test.properties + "'\n"}
+		files["/usr/bin/getent"] = "#!/bin/sh\ntest $3 = root || exit 2\n"
 		cluster := &fakeCluster{docs: []*cib.Document{parseCIB(t, `<primitive id="app" class="systemd" type="app"/>`, test.started)}}
 		if got := readiness(t, files, cluster); got != test.want {
 			t.Errorf("%q: result = %q, want %q", test.properties, got, test.want)

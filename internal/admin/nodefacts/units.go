@@ -78,7 +78,7 @@ func (n Node) testUnits(ctx context.Context, tests []doctor.ResourceTest) api.Re
 	if len(tests) == 0 || !n.hasSystemd() {
 		return api.Readiness{}
 	}
-	args := []string{"show", "--property=LoadState,ActiveState,ExecStart,RootDirectory,RootImage", "--"}
+	args := []string{"show", "--property=LoadState,ActiveState,ExecStart,RootDirectory,RootImage," + unitNeedsProperties, "--"}
 	for _, t := range tests {
 		args = append(args, t.Unit)
 	}
@@ -95,6 +95,9 @@ func (n Node) testUnits(ctx context.Context, tests []doctor.ResourceTest) api.Re
 	for i, t := range tests {
 		if p, bad := n.judgeUnit(t, unitProperties(blocks[i]), needs); bad {
 			result.Problems = append(result.Problems, p)
+		} else if missing := n.missingForUnit(ctx, blocks[i], needs); missing != "" {
+			result.Problems = append(result.Problems, api.ResourceProblem{Resource: t.Resource, Unit: t.Unit, Kind: api.ProblemUnitNeeds,
+				Detail: missing + " does not exist", Uncertain: t.AwaitsFiles})
 		}
 	}
 	return result

@@ -114,6 +114,7 @@ func acceptancesOf(f finding.Finding) string {
 func IsAccepted(doc *cib.Document, o api.StartObstacle) bool {
 	all := readAcceptances(doc)
 	codes := map[string][]finding.Code{api.ProblemInvalid: {finding.ValidationFailed}, api.ProblemUnit: {finding.UnitUnusable},
-		api.ProblemProgram: {finding.ProgramMissing, finding.AgentMissing}, api.ProblemInterface: {finding.VirtualIPNoInterface}}
+		api.ProblemProgram:   {finding.ProgramMissing, finding.AgentMissing},
+		api.ProblemUnitNeeds: {finding.UnitUnusable}, api.ProblemInterface: {finding.VirtualIPNoInterface}}
 	return slices.ContainsFunc(codes[o.Kind], func(code finding.Code) bool { return all[Acceptance{code, o.Resource}.Key()] != "" })
 }

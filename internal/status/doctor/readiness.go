@@ -66,6 +66,9 @@ func problemFinding(p api.ResourceProblem) finding.Finding {
 	case api.ProblemUnit:
 		return finding.UnitUnusable.Errorf("systemd cannot load %s, so %s cannot start", p.Unit, p.Resource).
 			WithFix("on the node: systemctl status %s", shellWord(p.Unit))
+	case api.ProblemUnitNeeds:
+		return finding.UnitUnusable.Errorf("%s lacks a prerequisite, so %s cannot start", p.Unit, p.Resource).
+			WithFix("create it on the node, as on the others; 'systemctl cat %s' shows the unit", shellWord(p.Unit))
 	case api.ProblemProgram:
 		return programMissing(p.Resource)
 	}

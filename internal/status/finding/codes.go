@@ -98,7 +98,8 @@ const (
 	// AgentMismatch (warning, note): Compared with the agent's metadata, a parameter is unknown or missing, an action
 	// is not supported, or a timeout is too short.
 	AgentMismatch Code = "agent-mismatch"
-	// UnitUnusable (error): The unit of a resource is masked, or systemd cannot load it.
+	// UnitUnusable (warning, error): The unit of a resource is masked, systemd cannot load it, or its user, group, working
+	// directory or environment file is missing.
 	UnitUnusable Code = "unit-unusable"
 	// ServiceDuplicated (warning): Two resources that can share a node manage the same unit or init script.
 	ServiceDuplicated Code = "service-duplicated"

@@ -48,6 +48,7 @@ var obstacleReasons = map[string]string{
 	api.ProblemInvalid:   "its agent rejects its configuration there",
 	api.ProblemProgram:   "its software is missing there",
 	api.ProblemUnit:      "systemd cannot load its unit there",
+	api.ProblemUnitNeeds: "a user, directory or file of its unit is missing there",
 	api.ProblemInterface: "no interface there is suitable for its address",
 	api.ProblemSpace:     "/run is full there",
 }
@@ -69,12 +70,12 @@ func ObstacleRemedy(o api.StartObstacle) string {
 	return fmt.Sprintf("run 'pcs doctor' to see the error, and correct it on %s", o.Node)
 }
 
-// Watched returns the IDs of the resources whose configuration each node tests by itself: the web servers of the services whose
-// client test is not turned off.
+// Watched returns the IDs of the resources whose configuration each node tests by itself: the web servers and systemd units of the
+// services whose client test is not turned off.
 func Watched(c *model.Cluster, doc *cib.Document) (ids []string) {
 	for _, d := range define(c) {
 		for _, p := range d.parts {
-			if p.has(trait.WebServer) && d.testSetting(doc, c.Now) != option.ClientTestNone {
+			if isTestable(p.instances[0].Agent()) && d.testSetting(doc, c.Now) != option.ClientTestNone {
 				ids = append(ids, p.id)
 			}
 		}
@@ -85,8 +86,13 @@ func Watched(c *model.Cluster, doc *cib.Document) (ids []string) {
 // MayWatch is a quick check of the configuration. If it returns false, Watched returns nothing.
 func MayWatch(doc *cib.Document) bool {
 	read := option.NewReader(doc)
-	return MayHaveTests(doc) && slices.ContainsFunc(cib.AllPrimitives(doc), func(p *cib.Element) bool {
+	return slices.ContainsFunc(cib.AllPrimitives(doc), func(p *cib.Element) bool {
 		merged, _ := read.Primitive(p)
-		return cib.AgentOf(merged).Has(trait.WebServer)
+		return isTestable(cib.AgentOf(merged))
 	})
+}
+
+// isTestable reports whether the test of a resource is harmless at any time.
+func isTestable(agent trait.Agent) bool {
+	return agent.Has(trait.WebServer) || agent.Standard == "systemd"
 }
