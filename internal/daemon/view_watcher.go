@@ -64,16 +64,16 @@ func (w *viewWatcher) run(ctx context.Context) error {
 				if a.View.LinksDown = runner.Disconnected(w.network, s.Addresses); a.View.LinksDown && a.MemberLost {
 					w.log.Warn("no cluster link has a carrier", "addresses", s.Addresses)
 				}
-				w.enterView(ctx, *a.View)
+				w.enterView(ctx, s, *a.View)
 			}
 		}
 	}
 }
 
-func (w *viewWatcher) enterView(ctx context.Context, v controller.View) {
+func (w *viewWatcher) enterView(ctx context.Context, s cluster.State, v controller.View) {
 	w.alerts.ViewChanged(v)
 	w.submitLedger(ctx)
-	w.attributes.ViewChanged(ctx, v)
+	w.attributes.ViewChanged(ctx, s)
 	w.driver.ViewChanged(ctx, v)
 }
 

@@ -139,10 +139,10 @@ func (i *instance) addSelfFencing(d *Daemon) {
 
 // addWarnings creates the component that exchanges warnings with the other nodes.
 func (i *instance) addWarnings(host *management.Warnings) {
-	i.reporting.warnings = warnings.New(warnings.Options{Root: i.node.root, Log: i.log, NodeID: i.node.id,
-		Cluster: i.cluster, View: i.views.of, Host: host.List, Devices: i.fencing.watchdog.DeviceWarnings,
+	i.reporting.warnings = warnings.New(warnings.Options{Root: i.node.root, Log: i.log,
+		Cluster: i.cluster, Host: host.List, Devices: i.fencing.watchdog.DeviceWarnings,
 		Timeouts: i.fencing.watchdog.TimeoutWarnings})
-	i.reporting.notices = warnings.NewNotices(warnings.Options{Log: i.log, NodeID: i.node.id, Cluster: i.cluster, View: i.views.of},
+	i.reporting.notices = warnings.NewNotices(warnings.Options{Log: i.log, Cluster: i.cluster},
 		func() []string { return i.resources.executor.Unprobed() },
 		func() []string { return i.resources.health.Draining() })
 }
@@ -185,10 +185,10 @@ func (i *instance) addServices(d *Daemon, events *queue.Queue[any], wasDownBrief
 		UUID: n.uuid, Limit: d.opts.History, Cluster: i.cluster, Loaded: i.cluster.Document(), Inbox: events, Group: group,
 		Recorded: func(doc *cib.Document, live bool) { i.undo.Observe(doc, live) },
 		Added:    func(records []history.Record) { i.reporting.incidents.Observe(records) }})
-	i.reporting.clientTests = clienttest.New(clienttest.Options{Log: i.log, Machine: n.machine, NodeName: n.name, Cluster: i.cluster, View: i.views.of})
+	i.reporting.clientTests = clienttest.New(clienttest.Options{Log: i.log, Machine: n.machine, NodeName: n.name, Cluster: i.cluster})
 	i.reporting.startChecks = startcheck.New(startcheck.Options{Log: i.log, Node: nodefacts.Node{Root: n.root, Machine: n.machine, Name: n.name},
 		Cluster: d, Document: i.cluster.Document, Publish: i.reporting.clientTests.SetObstacles})
-	i.reporting.files = filewatch.New(filewatch.Options{Log: i.log, NodeName: n.name, Cluster: i.cluster, View: i.views.of,
+	i.reporting.files = filewatch.New(filewatch.Options{Log: i.log, NodeName: n.name, Cluster: i.cluster,
 		Worker: filerunner.Process(n.root, n.machine)})
 	i.reporting.incidents = incidentd.New(incidentd.Options{Log: i.log, Machine: n.machine, ClusterName: n.clusterName, NodeName: n.name,
 		Cluster: i.cluster, History: i.reporting.recorder, SetWarnings: i.reporting.warnings.SetMessages, Services: (&verdicts{instance: i}).current})

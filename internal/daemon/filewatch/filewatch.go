@@ -4,7 +4,6 @@ package filewatch
 
 import (
 	"context"
-	"encoding/json"
 	"log/slog"
 	"maps"
 	"reflect"
@@ -16,8 +15,7 @@ import (
 	"gpcs/internal/admin/files/runner"
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
-	"gpcs/internal/cluster"
-	"gpcs/internal/engine/controller"
+	"gpcs/internal/cluster/board"
 	"gpcs/internal/status/filediff"
 )
 
@@ -41,9 +39,8 @@ const (
 
 // Cluster is the part of cluster.Cluster that a Watcher uses.
 type Cluster interface {
-	CachedState() cluster.State
+	board.Cluster
 	Document() *cib.Document
-	SendJSON(ctx context.Context, to uint32, kind string, message any) error
 }
 
 // Options configures a Watcher.
@@ -51,9 +48,7 @@ type Options struct {
 	Log      *slog.Logger
 	NodeName string
 	Cluster  Cluster
-	// View converts a cluster state to the controller's view.
-	View   func(cluster.State) controller.View
-	Worker runner.Worker
+	Worker   runner.Worker
 }
 
 // scan is the state of one resource.
@@ -75,18 +70,16 @@ type scan struct {
 
 // Watcher watches the files for one run of cluster services.
 type Watcher struct {
-	opts Options
-	wake chan struct{}
+	opts  Options
+	peers *board.Board[[]api.FileSummary]
+	wake  chan struct{}
 
 	// Only Run uses these fields.
 	config     cib.Version // without num_updates
 	nextPlanAt time.Time
-	sent       []api.FileSummary
-	informed   controller.Audience
 
-	mu     sync.Mutex // guards the following
-	scans  map[string]*scan
-	byPeer map[uint32][]api.FileSummary
+	mu    sync.Mutex // guards the following
+	scans map[string]*scan
 	// differences caches the result of Differences for the peers in comparedPeers. comparedAt is zero after a change.
 	differences   []api.FileDifference
 	comparedPeers []uint32
@@ -95,8 +88,8 @@ type Watcher struct {
 
 // New returns a watcher without summaries.
 func New(opts Options) *Watcher {
-	return &Watcher{opts: opts, wake: make(chan struct{}, 1), informed: controller.Audience{}, scans: map[string]*scan{},
-		byPeer: map[uint32][]api.FileSummary{}}
+	return &Watcher{opts: opts, wake: make(chan struct{}, 1), scans: map[string]*scan{},
+		peers: board.New[[]api.FileSummary](opts.Cluster, Kind, opts.Log)}
 }
 
 // Run watches until ctx ends.
@@ -111,7 +104,7 @@ func (w *Watcher) Run(ctx context.Context) error {
 		if state, doc := w.opts.Cluster.CachedState(), w.opts.Cluster.Document(); state.Open && doc != nil {
 			w.plan(doc)
 			w.startScans(ctx)
-			w.share(ctx, w.opts.Cluster.CachedState())
+			w.share(ctx)
 		}
 	}
 }
@@ -255,48 +248,33 @@ func (w *Watcher) own() (summaries []api.FileSummary) {
 	return summaries
 }
 
-// share sends this node's summaries to all peers if they have changed, and otherwise to the peers that have joined.
-func (w *Watcher) share(ctx context.Context, state cluster.State) {
+// share sends this node's summaries to the peers that lack them.
+func (w *Watcher) share(ctx context.Context) {
 	w.mu.Lock()
 	current := w.own()
 	w.mu.Unlock()
-	recipients := w.informed.NewRecipients(w.opts.View(state))
-	if !reflect.DeepEqual(current, w.sent) {
-		w.sent, recipients = current, state.OnlinePeers()
-	} else if current == nil {
-		return
-	}
-	for _, id := range recipients {
-		if w.opts.Cluster.SendJSON(ctx, id, Kind, current) != nil {
-			w.informed.Missed(id)
-		}
-	}
+	w.peers.Share(ctx, current)
 }
 
 // HandleMessage processes a message of kind Kind. It does not block.
 func (w *Watcher) HandleMessage(from uint32, payload []byte) {
-	var summaries []api.FileSummary
-	if err := json.Unmarshal(payload, &summaries); err != nil {
-		w.opts.Log.Error("invalid message about files", "node", from, "err", err)
-		return
-	}
+	w.peers.Receive(from, payload)
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.byPeer[from], w.comparedAt = summaries, time.Time{}
+	w.comparedAt = time.Time{}
 }
 
 // Differences returns the differences between the online members. The caller must not change the result.
 func (w *Watcher) Differences() []api.FileDifference {
-	state := w.opts.Cluster.CachedState()
-	peers := state.OnlinePeers()
+	peers := w.opts.Cluster.CachedState().OnlinePeers()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if time.Since(w.comparedAt) < tick && slices.Equal(peers, w.comparedPeers) {
 		return w.differences
 	}
 	byNode := map[string][]api.FileSummary{w.opts.NodeName: w.own()}
-	for _, id := range peers {
-		byNode[state.Name(id)] = w.byPeer[id]
+	for _, peer := range w.peers.Peers() {
+		byNode[peer.Node] = peer.Value
 	}
 	w.differences, w.comparedPeers, w.comparedAt = filediff.Compare(byNode, time.Now()), peers, time.Now()
 	return w.differences

@@ -16,7 +16,6 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/cluster"
-	"gpcs/internal/engine/controller"
 	"gpcs/internal/status/filediff"
 )
 
@@ -49,8 +48,7 @@ func watch(t *testing.T, log slog.Handler, worker runner.Worker) *Watcher {
 	if err = errors.Join(err, jsonErr); err != nil {
 		t.Fatal(err)
 	}
-	w := New(Options{Log: slog.New(log), NodeName: "n1", Cluster: pair{doc}, Worker: worker,
-		View: func(cluster.State) controller.View { return controller.View{} }})
+	w := New(Options{Log: slog.New(log), NodeName: "n1", Cluster: pair{doc}, Worker: worker})
 	w.HandleMessage(2, message)
 	go func() { _ = w.Run(t.Context()) }()
 	return w

@@ -1,5 +1,5 @@
 // Package startcheck knows which resources could not start on this node. It remembers what "pcs doctor" has found, and by itself
-// tests web servers, the interfaces of virtual IPs and the room in /run. The results only inform verdicts and warnings.
+// tests web servers, systemd units, the interfaces of virtual IPs and the room in /run. The results only inform verdicts and warnings.
 //
 // Pacemaker never runs validate-all unasked. Doing so assumes that the action is harmless at any time. That holds for the agent of nginx,
 // which runs "nginx -t", and for that of Apache, which validates before every action anyway. No other agent is run in the background.
@@ -25,7 +25,7 @@ import (
 )
 
 const (
-	// interval is the time between two looks at the files. idleInterval replaces it while no web server is watched and nothing
+	// interval is the time between two looks at the files. idleInterval replaces it while no resource is watched and nothing
 	// is remembered. It is also the minimum time between two tests of the host.
 	interval     = 2 * time.Second
 	idleInterval = 10 * time.Second
@@ -73,7 +73,7 @@ type Watcher struct {
 	nextPlanAt time.Time
 	nextHostAt time.Time
 	config     cib.Version // without num_updates
-	mayWatch   bool        // the configuration has a web server or a virtual IP
+	mayWatch   bool        // the configuration has a web server, a unit or a virtual IP
 
 	mu        sync.Mutex // guards the following
 	results   map[string]result
@@ -241,7 +241,7 @@ func (w *Watcher) Remember(node nodefacts.Node, tested api.Readiness) {
 	for _, o := range found {
 		w.results[o.Resource] = result{obstacle: o, inputs: p.Inputs(o.Resource), at: time.Now()}
 	}
-	w.publish(w.obstacles(p)) // even without a change, because a peer may have a list from before this node's restart
+	w.publish(w.obstacles(p))
 }
 
 // obstacles returns the obstacles that the administrator has not accepted. The caller holds w.mu.

@@ -26,7 +26,7 @@ const (
 // the doctor or the metrics.
 type Notices struct{ exchange *Exchange }
 
-// NewNotices returns the notices of a node. It uses only Log, NodeID, Cluster and View of opts. unprobed returns the resources that
+// NewNotices returns the notices of a node. It uses only Log and Cluster of opts. unprobed returns the resources that
 // were active when this node rejoined, and have not been probed since. draining returns those that are being drained here.
 func NewNotices(opts Options, unprobed, draining func() []string) *Notices {
 	none := func() []string { return nil }

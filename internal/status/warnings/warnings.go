@@ -5,7 +5,6 @@ package warnings
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"log/slog"
 	"slices"
 	"sync"
@@ -13,8 +12,8 @@ import (
 
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cluster"
+	"gpcs/internal/cluster/board"
 	"gpcs/internal/cluster/lostchanges"
-	"gpcs/internal/engine/controller"
 )
 
 // Kind is the type of the message that lists all current warnings of a node.
@@ -25,19 +24,15 @@ const recheckInterval = 5 * time.Second
 
 // Cluster is the part of cluster.Cluster that the exchange uses.
 type Cluster interface {
-	CachedState() cluster.State
+	board.Cluster
 	Watch() (<-chan cluster.State, func())
-	SendJSON(ctx context.Context, to uint32, kind string, message any) error
 }
 
 // Options configures an Exchange.
 type Options struct {
 	Root    paths.Root
 	Log     *slog.Logger
-	NodeID  uint32
 	Cluster Cluster
-	// View converts a cluster state to the controller's view.
-	View func(cluster.State) controller.View
 	// Host returns the daemon's warnings that do not come from cluster services. They are sent to the peers, but List
 	// omits them, because the daemon reports them even while cluster services are stopped.
 	Host func() []string
@@ -54,6 +49,7 @@ type Options struct {
 // Exchange holds the warnings of this node and of the other members for one run of cluster services.
 type Exchange struct {
 	opts    Options
+	peers   *board.Board[[]string]
 	changed chan struct{} // wakes Run when this node's warnings may have changed
 
 	mu        sync.Mutex // guards the following
@@ -62,12 +58,11 @@ type Exchange struct {
 	messages  []string
 	health    []string
 	temporary []string
-	byPeer    map[uint32][]string
 }
 
 // New returns an exchange without warnings.
 func New(opts Options) *Exchange {
-	return &Exchange{opts: opts, changed: make(chan struct{}, 1), byPeer: map[uint32][]string{}}
+	return &Exchange{opts: opts, changed: make(chan struct{}, 1), peers: board.New[[]string](opts.Cluster, cmp.Or(opts.kind, Kind), opts.Log)}
 }
 
 // Add records a warning of this node that lasts until cluster services stop.
@@ -112,13 +107,10 @@ func (e *Exchange) Refresh() {
 func (e *Exchange) Run(ctx context.Context) error {
 	states, stop := e.opts.Cluster.Watch()
 	defer stop()
-	var online []uint32
-	var membershipWarnings, sent []string
-	informed := controller.Audience{}
+	var membershipWarnings, current []string
 	for {
 		var recheck <-chan time.Time
-		var recipients []uint32
-		if len(sent) > 0 { // poll, because nothing signals that the lost-changes warning was resolved
+		if len(current) > 0 { // poll, because nothing signals that the lost-changes warning was resolved
 			recheck = time.After(cmp.Or(e.opts.interval, recheckInterval))
 		}
 		select {
@@ -127,19 +119,10 @@ func (e *Exchange) Run(ctx context.Context) error {
 		case <-e.changed:
 		case <-recheck:
 		case s := <-states:
-			if membershipWarnings = s.LocalWarnings; s.Open {
-				online, recipients = s.OnlinePeers(), informed.NewRecipients(e.opts.View(s))
-			}
+			membershipWarnings = s.LocalWarnings
 		}
-		current := e.collect(membershipWarnings)
-		if !slices.Equal(current, sent) {
-			sent, recipients = current, online
-		}
-		for _, id := range recipients {
-			if e.opts.Cluster.SendJSON(ctx, id, cmp.Or(e.opts.kind, Kind), current) != nil {
-				informed.Missed(id) // the peer is informed when it rejoins
-			}
-		}
+		current = e.collect(membershipWarnings)
+		e.peers.Share(ctx, current)
 	}
 }
 
@@ -165,29 +148,18 @@ func LostChanges(root paths.Root) []string {
 }
 
 // HandleMessage processes a message of kind Kind. It does not block.
-func (e *Exchange) HandleMessage(from uint32, payload []byte) {
-	var list []string
-	if err := json.Unmarshal(payload, &list); err != nil {
-		e.opts.Log.Error("invalid message about warnings", "node", from, "err", err)
-		return
-	}
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.byPeer[from] = list
-}
+func (e *Exchange) HandleMessage(from uint32, payload []byte) { e.peers.Receive(from, payload) }
 
 // List returns the warnings of this node's cluster services, followed by the warnings of each online peer, labelled
 // with the peer's name.
 func (e *Exchange) List() []string {
-	members, timeouts := e.opts.Cluster.CachedState().Members, e.opts.Timeouts()
+	peers, timeouts := e.peers.Peers(), e.opts.Timeouts()
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	list := slices.Concat(e.added, e.alerts, e.messages, e.health, e.temporary, e.opts.Devices(), timeouts)
-	for _, m := range members {
-		for _, text := range e.byPeer[m.ID] {
-			if m.Online && m.ID != e.opts.NodeID {
-				list = append(list, "On "+m.Name+": "+text)
-			}
+	for _, peer := range peers {
+		for _, text := range peer.Value {
+			list = append(list, "On "+peer.Node+": "+text)
 		}
 	}
 	return list

@@ -19,7 +19,7 @@ func (c fixedCluster) CachedState() cluster.State { return cluster.State{Members
 func TestList_ShowsLatestWarningsOfOnlinePeers(t *testing.T) {
 	fixed := func(text string) func() []string { return func() []string { return []string{text} } }
 	members := []cluster.Member{{ID: 1, Name: "a", Online: true}, {ID: 2, Name: "b", Online: true}, {ID: 3, Name: "c"}}
-	e := New(Options{Log: slog.New(slog.DiscardHandler), NodeID: 1, Cluster: fixedCluster{members: members},
+	e := New(Options{Log: slog.New(slog.DiscardHandler), Cluster: fixedCluster{members: members},
 		Host: fixed("host"), Devices: fixed("device"), Timeouts: fixed("timeout")})
 	e.Add("added")
 	e.SetAlerts([]string{"replaced"})

@@ -18,6 +18,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster"
+	"gpcs/internal/cluster/board"
 	"gpcs/internal/engine/attr"
 	"gpcs/internal/engine/controller"
 )
@@ -61,13 +62,13 @@ type Service struct {
 	private attr.Private
 	pending attr.Pending
 	// informed tracks the members that have received this node's private attributes.
-	informed controller.Audience
+	informed board.Audience
 }
 
 // New returns a service with the private attributes that a previous daemon has saved.
 // ctx must end when cluster services stop.
 func New(ctx context.Context, opts Options) *Service {
-	s := &Service{ctx: ctx, opts: opts, dampened: queue.New[txn.Request](), informed: controller.Audience{}}
+	s := &Service{ctx: ctx, opts: opts, dampened: queue.New[txn.Request](), informed: board.Audience{}}
 	s.updates.added = make(chan struct{}, 1)
 	s.loadPrivate()
 	return s

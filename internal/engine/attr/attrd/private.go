@@ -9,8 +9,8 @@ import (
 
 	"gpcs/internal/base/atomicfile"
 	"gpcs/internal/cib/txn"
+	"gpcs/internal/cluster"
 	"gpcs/internal/engine/attr"
-	"gpcs/internal/engine/controller"
 )
 
 // privateMessage carries private attributes, which nodes share outside the CIB. If Name is set, the message changes one
@@ -106,10 +106,10 @@ func (s *Service) HandlePrivate(from uint32, payload []byte) {
 }
 
 // ViewChanged sends this node's private attributes to the members that are new in a view.
-func (s *Service) ViewChanged(ctx context.Context, v controller.View) {
+func (s *Service) ViewChanged(ctx context.Context, state cluster.State) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.sendPrivateLocked(ctx, s.informed.NewRecipients(v), nil)
+	s.sendPrivateLocked(ctx, s.informed.NewRecipients(state), nil)
 }
 
 // Private returns the private attributes of all members and remote nodes, by CIB node ID. They include the changes that

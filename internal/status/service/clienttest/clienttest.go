@@ -6,7 +6,6 @@ package clienttest
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"log/slog"
 	"maps"
 	"slices"
@@ -16,8 +15,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/base/machine"
 	"gpcs/internal/cib"
-	"gpcs/internal/cluster"
-	"gpcs/internal/engine/controller"
+	"gpcs/internal/cluster/board"
 	"gpcs/internal/status/service"
 )
 
@@ -26,9 +24,8 @@ const Kind = "client-tests"
 
 // Cluster is the part of cluster.Cluster that a Tester uses.
 type Cluster interface {
-	CachedState() cluster.State
+	board.Cluster
 	Document() *cib.Document
-	SendJSON(ctx context.Context, to uint32, kind string, message any) error
 }
 
 // Options configures a Tester.
@@ -37,8 +34,6 @@ type Options struct {
 	Machine  machine.Machine
 	NodeName string
 	Cluster  Cluster
-	// View converts a cluster state to the controller's view.
-	View func(cluster.State) controller.View
 }
 
 // report is the message of kind Kind.
@@ -53,26 +48,24 @@ func keyOf(t service.Test) string { return t.Service + " " + t.PublicTarget() }
 
 // Tester runs this node's client tests for one run of cluster services.
 type Tester struct {
-	opts Options
+	opts  Options
+	peers *board.Board[report]
 
 	// Only Run uses these fields.
-	plan     plan
-	runs     map[string]*run // by key
-	sent     report
-	informed controller.Audience
-	wake     chan struct{}
+	plan   plan
+	runs   map[string]*run // by key
+	logged []api.ClientTest
+	wake   chan struct{}
 
 	mu        sync.Mutex // guards the following
 	passed    map[string]bool
 	own       []api.ClientTest
 	obstacles []api.StartObstacle
-	isUnsent  bool // obstacles has been set since the last report
-	byPeer    map[uint32]report
 }
 
 // New returns a tester without results.
 func New(opts Options) *Tester {
-	return &Tester{opts: opts, informed: controller.Audience{}, passed: map[string]bool{}, byPeer: map[uint32]report{},
+	return &Tester{opts: opts, peers: board.New[report](opts.Cluster, Kind, opts.Log), passed: map[string]bool{},
 		wake: make(chan struct{}, 1)}
 }
 
@@ -130,31 +123,19 @@ func (t *Tester) step(ctx context.Context, tests []service.Test) (delay time.Dur
 	return delay
 }
 
-// share sends this node's report to all peers if it has changed, and otherwise to the peers that have joined.
+// share sends this node's report to the peers that lack it.
 func (t *Tester) share(ctx context.Context) {
-	state := t.opts.Cluster.CachedState()
 	t.mu.Lock()
 	current := report{Results: t.own, Passed: slices.Sorted(maps.Keys(t.passed)), Obstacles: t.obstacles}
-	isUnsent := t.isUnsent
-	t.isUnsent = false
 	t.mu.Unlock()
-	recipients := t.informed.NewRecipients(t.opts.View(state))
-	if !slices.Equal(current.Results, t.sent.Results) || !slices.Equal(current.Passed, t.sent.Passed) || isUnsent {
-		t.logChanges(current.Results)
-		t.sent, recipients = current, state.OnlinePeers()
-	} else if !t.plan.mayHaveTests && current.Obstacles == nil {
-		return
-	}
-	for _, id := range recipients {
-		if t.opts.Cluster.SendJSON(ctx, id, Kind, current) != nil {
-			t.informed.Missed(id)
-		}
-	}
+	t.logChanges(current.Results)
+	t.logged = current.Results
+	t.peers.Share(ctx, current)
 }
 
 func (t *Tester) logChanges(results []api.ClientTest) {
 	for _, r := range results {
-		wasFailing := slices.ContainsFunc(t.sent.Results, func(old api.ClientTest) bool { return old.Service == r.Service && old.Error != "" })
+		wasFailing := slices.ContainsFunc(t.logged, func(old api.ClientTest) bool { return old.Service == r.Service && old.Error != "" })
 		if r.Error != "" && !wasFailing {
 			t.opts.Log.Warn("client test fails", "service", r.Service, "err", r.Error)
 		} else if r.Error == "" && wasFailing {
@@ -165,14 +146,9 @@ func (t *Tester) logChanges(results []api.ClientTest) {
 
 // HandleMessage processes a message of kind Kind. It does not block.
 func (t *Tester) HandleMessage(from uint32, payload []byte) {
-	var r report
-	if err := json.Unmarshal(payload, &r); err != nil {
-		t.opts.Log.Error("invalid message about client tests", "node", from, "err", err)
-		return
-	}
+	r := t.peers.Receive(from, payload)
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.byPeer[from] = r
 	for _, key := range r.Passed {
 		t.passed[key] = true
 	}
@@ -180,12 +156,12 @@ func (t *Tester) HandleMessage(from uint32, payload []byte) {
 
 // Results returns the results of this node and of the other members.
 func (t *Tester) Results() []api.ClientTest {
-	peers := t.opts.Cluster.CachedState().OnlinePeers()
+	peers := t.peers.Peers()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	results := slices.Clone(t.own)
-	for _, id := range peers {
-		results = append(results, t.byPeer[id].Results...)
+	for _, peer := range peers {
+		results = append(results, peer.Value.Results...)
 	}
 	return results
 }
@@ -193,7 +169,7 @@ func (t *Tester) Results() []api.ClientTest {
 // SetObstacles replaces this node's start obstacles. The caller must not change the list afterwards.
 func (t *Tester) SetObstacles(list []api.StartObstacle) {
 	t.mu.Lock()
-	t.obstacles, t.isUnsent = list, true
+	t.obstacles = list
 	t.mu.Unlock()
 	select {
 	case t.wake <- struct{}{}:
@@ -203,12 +179,12 @@ func (t *Tester) SetObstacles(list []api.StartObstacle) {
 
 // Obstacles returns the start obstacles of this node and of the other members.
 func (t *Tester) Obstacles() []api.StartObstacle {
-	peers := t.opts.Cluster.CachedState().OnlinePeers()
+	peers := t.peers.Peers()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	list := slices.Clone(t.obstacles)
-	for _, id := range peers {
-		list = append(list, t.byPeer[id].Obstacles...)
+	for _, peer := range peers {
+		list = append(list, peer.Value.Obstacles...)
 	}
 	return list
 }

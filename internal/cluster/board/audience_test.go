@@ -1,8 +1,10 @@
-package controller
+package board
 
 import (
 	"slices"
 	"testing"
+
+	"gpcs/internal/cluster"
 )
 
 // This node's state is resent only to members that may have missed it. Nothing is sent when a member leaves.
@@ -23,9 +25,10 @@ func TestAudience_NewRecipients(t *testing.T) {
 		{"the send to node 3 failed", [3]uint64{1, 1, 4}, 0, []uint32{3}},
 		{"this node rejoined", [3]uint64{5, 1, 4}, 0, []uint32{2, 3}},
 	} {
-		v := View{Self: 1}
+		var v cluster.State
+		v.Self.ID = 1
 		for n, since := range step.since {
-			v.Nodes = append(v.Nodes, Node{ID: uint32(n + 1), Online: since != down, Since: since})
+			v.Members = append(v.Members, cluster.Member{ID: uint32(n + 1), Online: since != down, Since: since})
 		}
 		if got := audience.NewRecipients(v); !slices.Equal(got, step.want) {
 			t.Errorf("%s: recipients = %v, want %v", step.what, got, step.want)

@@ -1,4 +1,6 @@
-package controller
+package board
+
+import "gpcs/internal/cluster"
 
 // Audience tracks which members have received the state that this node broadcasts about itself. Sending the state to
 // all members in every view would cost one message per pair of nodes, although members that have stayed together
@@ -11,12 +13,17 @@ type audienceEntry struct{ incarnation, since, selfSince uint64 }
 
 // NewRecipients returns the members of a view that have not received this node's state, and marks them as informed. The
 // caller must call Missed for each member that it fails to reach.
-func (a Audience) NewRecipients(v View) (list []uint32) {
-	selfSince := v.self().Since
-	for _, n := range v.Nodes {
+func (a Audience) NewRecipients(s cluster.State) (list []uint32) {
+	var selfSince uint64
+	for _, n := range s.Members {
+		if n.ID == s.Self.ID {
+			selfSince = n.Since
+		}
+	}
+	for _, n := range s.Members {
 		current := audienceEntry{n.Incarnation, n.Since, selfSince}
 		switch {
-		case n.ID == v.Self:
+		case n.ID == s.Self.ID:
 		case !n.Online:
 			delete(a, n.ID)
 		case a[n.ID] != current:
