@@ -133,7 +133,7 @@ func printPlan(p *console.Planned, c *console.Call) {
 	if p.Work != nil {
 		fmt.Fprintf(c.Stdout, "On the nodes, in this order:\n%s", p.Work)
 	}
-	hasChanges := false
+	hasChanges, number := false, 0
 	for _, o := range p.Outlooks {
 		if len(o.Changes) > 0 && hasChanges {
 			fmt.Fprintln(c.Stdout, "Then:")
@@ -141,8 +141,9 @@ func printPlan(p *console.Planned, c *console.Call) {
 		c.PrintLines(o.Changes)
 		if len(o.Steps) > 0 {
 			fmt.Fprintln(c.Stdout, "In this order:")
-			for n, step := range o.Steps {
-				fmt.Fprintf(c.Stdout, "  %d. %s\n", n+1, step)
+			for _, step := range o.Steps {
+				number++
+				fmt.Fprintf(c.Stdout, "  %d. %s\n", number, step)
 			}
 		}
 		if o.Endless {
