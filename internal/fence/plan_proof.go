@@ -55,7 +55,7 @@ func (p *Plan) claim(done []string, last Run) Proven {
 	byWatchdog := slices.Contains(done, watchdogDevice)
 	switch {
 	case byWatchdog:
-		c.Proof = watchdogProof
+		c.Proof = WatchdogProof
 	case p.isUnfencing():
 		c.Proof = onReported
 	case p.verified:

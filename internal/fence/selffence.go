@@ -21,8 +21,8 @@ const WatchdogAgent = "fence_watchdog"
 // watchdogDevice is the ID of the watchdog pseudo device. The fencing topology may refer to it.
 const watchdogDevice = "watchdog"
 
-// watchdogProof is the Record.Proof of a watchdog fencing.
-const watchdogProof = "watchdog time over"
+// WatchdogProof is the Record.Proof of a watchdog fencing.
+const WatchdogProof = "watchdog time over"
 
 // WatchdogMS returns the time in ms after which a lost node has reset itself. That is stonith-watchdog-timeout, given
 // as option, with a minimum of MinWatchdogWait. The result is 0 if the node has announced no watchdog, or if the option
@@ -83,7 +83,7 @@ func ByWatchdogs(doc *cib.Document, now int64) bool {
 // WasFencedByWatchdog reports whether the node's last successful fencing only waited for its watchdog.
 func WasFencedByWatchdog(doc *cib.Document, node string) bool {
 	r, found := lastFencing(doc, node)
-	return found && r.Proof == watchdogProof
+	return found && r.Proof == WatchdogProof
 }
 
 // ByDisk reports whether agent fences through SBD's shared disks. If the target is a member, it also gets the order
@@ -99,7 +99,7 @@ func (p *Plan) isUnread(d Device) bool {
 }
 
 // IsByWatchdog reports whether the proof consists of waiting for the target's watchdog.
-func (p Proven) IsByWatchdog() bool { return p.Proof == watchdogProof }
+func (p Proven) IsByWatchdog() bool { return p.Proof == WatchdogProof }
 
 // ReliesOnSelfFencing reports whether fencing is enabled and may use watchdogs or SBD disks. now is in seconds since
 // 1970.

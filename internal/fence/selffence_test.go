@@ -37,7 +37,7 @@ func TestPlan_WaitsForWatchdog(t *testing.T) {
 		return p.HandleReply(now, run.Seq, Reply{OK: true})
 	}
 	effects := plan(Reboot, 10000)
-	if len(effects) != 2 || effects[0].(Proven).Proof != watchdogProof || !effects[1].(Ended).OK {
+	if len(effects) != 2 || effects[0].(Proven).Proof != WatchdogProof || !effects[1].(Ended).OK {
 		t.Errorf("effects = %+v, want a watchdog proof and a successful end", effects)
 	}
 	if e := plan(Reboot, 0)[0].(Ended); e.OK || !strings.Contains(e.Failures[0], "no usable fence device") {

@@ -78,10 +78,16 @@ func (r Record) WithoutDetails() Record {
 		r.Edit = &Edit{User: r.User, Client: r.Client, Origin: r.Origin, Before: r.Before, After: r.After, Lost: r.Lost,
 			Invocation: r.Invocation, Stops: r.Stops, Starts: r.Starts, IsOrderly: r.IsOrderly, Failed: r.Failed,
 			RecoveredAfter: r.RecoveredAfter}
+		if r.Kind == Command { // it has not changed the configuration, and may be a refused login
+			r.Command = hiddenRequest
+		}
 		r.Text = r.Edit.summary()
 	}
 	return r.WithoutOutput()
 }
+
+// hiddenRequest replaces the text of a command that the reader may not see.
+const hiddenRequest = "a request whose details are hidden"
 
 // WithoutOutput returns a copy of the record without the lines that an agent or its service has logged.
 func (r Record) WithoutOutput() Record {

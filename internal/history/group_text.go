@@ -252,6 +252,9 @@ func (s *EventGroup) fencingText(r *Record, attempts int) string {
 	if r.Because != nil && !s.titleStates(r.Because) {
 		after += ", because " + r.Because.String()
 	}
+	if r.Proof == fence.WatchdogProof { // nothing has observed the node, which may have no power
+		return text + ": assumed reset" + after
+	}
 	if r.Device == "" && r.Proof != "" {
 		return text + ": " + r.Proof + after
 	}

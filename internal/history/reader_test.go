@@ -51,6 +51,7 @@ func TestVisibleTo_HidesResources(t *testing.T) {
 			ReplicationDetails: &ReplicationDetails{Database: "web", InstanceState: postgresql.Stuck}}, "web on n1 " + postgresql.Stuck.Phrase()},
 		{"incident", Record{Kind: Incident, Text: "db failed"}, ""},
 		{"kind of a later release", Record{Kind: "backup", Text: "db was saved", Result: &Result{}}, ""},
+		{"refused login", Record{Kind: Command, Edit: &Edit{User: "carol", Command: "login refused"}}, "carol: " + hiddenRequest},
 		{"view", Record{Kind: View, Text: "n1 joined", Members: &Members{}}, "n1 joined"},
 		{"fencing", Record{Kind: Fencing, Text: "x", Fence: &Fence{Target: "n1", Act: "off", State: "success", Device: "bmc"}}, "n1 was fenced (off)"},
 	} {

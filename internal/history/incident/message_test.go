@@ -135,3 +135,18 @@ func TestReview_OutageBeginsWhenClientsFail(t *testing.T) {
 		}
 	}
 }
+
+func TestUnsent_ServiceThatJoinsAGroupIsNotStopped(t *testing.T) {
+	d, risk, grouped := newDC(), verdict("db", api.ServiceAtRisk), verdict("group", api.ServiceUp)
+	risk.Resources, grouped.Resources = []string{"db"}, []string{"ip", "db"}
+	d.run(20, risk)
+	d.run(60, grouped)
+	for _, m := range d.sent {
+		if body := strings.Join(m.Body(time.UTC), "\n"); strings.Contains(body, "stopped") {
+			t.Errorf("a message says that the service has stopped:\n%s", body)
+		}
+	}
+	if last := strings.Join(d.sent[len(d.sent)-1].Body(time.UTC), "\n"); !strings.Contains(last, "db is up") {
+		t.Errorf("the last message does not say that db is up:\n%s", last)
+	}
+}

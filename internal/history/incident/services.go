@@ -186,17 +186,29 @@ func (v *Reviewer) updateServices(i *api.Incident, c changes, now time.Time) (is
 	}
 	for _, s := range known {
 		if v.services[s.Name] == nil { // the recipients may still believe that it is down
-			if s.State != api.ServiceStopped {
+			next := v.successorOf(s.ServiceVerdict)
+			if s.State != next.State {
 				s.SinceMS, isUrgent = now.UnixMilli(), true
 			}
 			s.FailedTest, s.FailedOn = nil, nil
-			s.ServiceVerdict = api.ServiceVerdict{Name: s.Name, Resources: s.Resources, State: api.ServiceStopped, Reason: "it has been deleted or renamed"}
+			s.ServiceVerdict = next
 			i.Services = append(i.Services, s)
 		}
 	}
 	i.OmittedServices = max(0, len(i.Services)-maxServices)
 	i.Services = mostRelevant(i.Services)
 	return isUrgent && (i.OmittedServices == 0 || !slices.EqualFunc(known, i.Services, isSameState))
+}
+
+// successorOf returns the verdict on a service whose name no longer exists. Its resources may have joined another service, as in a group.
+func (v *Reviewer) successorOf(old api.ServiceVerdict) api.ServiceVerdict {
+	for _, s := range v.order {
+		if slices.ContainsFunc(old.Resources, func(id string) bool { return slices.Contains(s.Resources, id) }) {
+			s.Name, s.Test, s.BlockedSinceMS = old.Name, nil, 0
+			return s
+		}
+	}
+	return api.ServiceVerdict{Name: old.Name, Resources: old.Resources, State: api.ServiceStopped, Reason: "it has been deleted or renamed"}
 }
 
 func isSameState(a, b api.IncidentService) bool { return a.Name == b.Name && a.State == b.State }
