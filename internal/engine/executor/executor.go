@@ -216,7 +216,7 @@ func (e *Executor) Withdraw() []string {
 	if err != nil {
 		e.log.Error("failed to remove some virtual IPs from this isolated node", "err", err)
 	}
-	e.step(func(c *lrm.Core, _ lrm.Now) []lrm.Effect { c.Withdrawn(withdrawn); return nil })
+	e.step(func(c *lrm.Core, now lrm.Now) []lrm.Effect { c.Withdrawn(now, withdrawn); return nil })
 	return withdrawn
 }
 

@@ -44,6 +44,9 @@ type Core struct {
 	// withdrawn holds the resources whose virtual IP or remote connection was lost together with the lease. Withdrawn
 	// and RunMonitorsNow add them, and Recheck removes them.
 	withdrawn map[string]bool
+	// epoch is the latest Now.Epoch. releasingSince is when the core first saw it, or zero once it knows what the node has released.
+	epoch          int64
+	releasingSince time.Time
 	// hasKilled is set by Killed, and cleared when the node joins.
 	hasKilled bool
 
@@ -187,6 +190,7 @@ func (c *Core) Tick(now Now) []Effect { return c.advance(now) }
 
 // advance performs the work that is due, and returns the effects of the current event.
 func (c *Core) advance(now Now) []Effect {
+	c.noteEpoch(now)
 	if !now.Before(c.nextDue) {
 		c.queueDue(now)
 	}

@@ -41,7 +41,7 @@ func runMonitor(t *testing.T, op ophistory.Op, results string) (got string) {
 			c.Document(now, thresholdCIB(t, word[1:]), "1", "1-1")
 			continue
 		case word == "withdraw":
-			c.Withdrawn([]string{op.Rsc.ID})
+			c.Withdrawn(now, []string{op.Rsc.ID})
 			continue
 		case word == "timeout":
 			out = ophistory.Outcome{RC: ophistory.RCError, Status: cib.ExecTimeout}

@@ -223,6 +223,9 @@ func (c *Core) finish(now Now, r *resource, j *job, out ophistory.Outcome) {
 	if j.op.Probe() && out.Active() {
 		r.wasKilled = false
 	}
+	if j.op.Operation == ophistory.Start && !res.Failed() && !j.hasOutlivedLease(now) { // the lease is back
+		c.endRelease(now)
+	}
 	if j.op.Probe() && notRunning(out) {
 		// The history was cleaned up and the resource is stopped. Monitors from before the cleanup would report that as
 		// a failure.

@@ -40,6 +40,7 @@ import (
 //	join                     the DC admits the node, and asks for its record
 //	lease expired|held       the node lacks its lease at the moment, or has it
 //	lease lost               the core is told that the lease has ended at some time
+//	release                  the node has released resources, and has not told the core which
 //	withdraw [RSC]           the virtual IPs are removed, because the lease has ended
 //	killed RSC               the node has killed the resource, because the lease has ended
 //	recheck                  the lease is back, so the withdrawn resources are probed
@@ -188,7 +189,9 @@ func (n *scriptNode) execute(command string, args []string) {
 		}
 	case "withdraw":
 		n.now.Epoch++
-		n.core.Withdrawn(args)
+		n.core.Withdrawn(n.now, args)
+	case "release":
+		n.now.Epoch++
 	case "killed":
 		n.now.Epoch++
 		n.perform(n.core.Killed(n.now, []KilledResource{{ID: args[0]}}))

@@ -3,6 +3,7 @@ package lrm
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
@@ -13,7 +14,8 @@ import (
 
 // Withdrawn records the resources whose virtual IP was removed because this node is isolated. Their monitors continue,
 // but a "not running" result is not a failure and is not reported until Recheck.
-func (c *Core) Withdrawn(resources []string) {
+func (c *Core) Withdrawn(now Now, resources []string) {
+	c.endRelease(now)
 	for _, rsc := range resources {
 		c.withdrawn[rsc] = true
 	}
@@ -42,9 +44,23 @@ func (r *resource) unscheduledProbe() ophistory.Op {
 	}
 }
 
-// isCausedByWithdrawal reports whether the monitor j may have found a resource stopped only because its virtual IP was
-// withdrawn. A withdrawal during the run counts too, even if the resource is not in c.withdrawn at its end.
+// releaseLag is how long after a release the core may still lack the call of Withdrawn or Killed. The heartbeat thread releases the
+// resources, and another goroutine tells the core.
+const releaseLag = 2 * time.Second
+
+func (c *Core) noteEpoch(now Now) {
+	if now.Epoch != c.epoch {
+		c.epoch, c.releasingSince = now.Epoch, now.Time
+	}
+}
+
+// endRelease notes that the latest release has no effects that the core does not know.
+func (c *Core) endRelease(now Now) { c.epoch, c.releasingSince = now.Epoch, time.Time{} }
+
+// isCausedByWithdrawal reports whether the monitor j may have found a resource stopped only because the node has released it.
+// A release during the run or just before it counts too, even if the resource is not in c.withdrawn at its end.
 func (c *Core) isCausedByWithdrawal(now Now, r *resource, j *job, out ophistory.Outcome) bool {
-	wasWithdrawnDuringRun := now.Epoch != j.began.Epoch
-	return notRunning(out) && (c.withdrawn[r.rsc.ID] || wasWithdrawnDuringRun)
+	c.noteEpoch(now)
+	isNearRelease := now.Epoch != j.began.Epoch || j.began.Sub(c.releasingSince).Abs() < releaseLag
+	return notRunning(out) && (c.withdrawn[r.rsc.ID] || isNearRelease)
 }

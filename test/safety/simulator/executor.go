@@ -176,7 +176,7 @@ func (e *executor) withdraw() {
 			}
 			m.setActive(rsc, false)
 		}
-		e.core.Withdrawn(append(gone, connections...))
+		e.core.Withdrawn(lrm.Now{Time: e.h.wall(), Epoch: e.epoch}, append(gone, connections...))
 		if e.withdrawing--; e.recheckDue {
 			e.recheck()
 		}
