@@ -88,6 +88,7 @@ type volumesPart interface {
 
 type configPart interface {
 	Check(ctx context.Context) error
+	CheckRestart(ctx context.Context) error
 }
 
 type credentialsPart interface {

@@ -86,6 +86,8 @@ func (m modelServer) CheckAlive() error {
 	return errorIf(!m.IsRunning(), errors.New("PostgreSQL has stopped"))
 }
 
+func (m modelServer) CheckRestart(ctx context.Context) error { return m.Check(ctx) }
+
 func (m modelServer) Check(context.Context) error {
 	return errorIf(m.local().cannotStart, errCannotStart)
 }

@@ -42,7 +42,7 @@ func (w *worker) progress(percent int64) {
 
 // restart restarts the server in its role. It leaves a server running whose configuration would prevent the start.
 func (w *worker) restart(ctx context.Context) error {
-	if err := errors.Join(w.server.Config.Check(ctx), w.server.Access.CheckRules(ctx)); err != nil {
+	if err := errors.Join(w.server.Config.CheckRestart(ctx), w.server.Access.CheckRules(ctx)); err != nil {
 		return fmt.Errorf("the restart was refused: %w", err)
 	}
 	_ = w.server.SQL.Checkpoint(ctx) // it only shortens the shutdown

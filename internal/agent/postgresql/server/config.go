@@ -8,7 +8,9 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
+	"syscall"
 
 	"gpcs/internal/agent/postgresql"
 )
@@ -114,6 +116,25 @@ func (c *Config) Check(ctx context.Context) error {
 			dir, c.DataDir)
 	}
 	return err
+}
+
+// CheckRestart is like Check for a server that runs. It also returns an error if the kernel would refuse the shared memory. A start leaves
+// that to the kernel.
+func (c *Config) CheckRestart(ctx context.Context) error {
+	if err := c.Check(ctx); err != nil {
+		return err
+	}
+	const blockSize, alwaysOvercommit = 8192, "1\n"
+	var host syscall.Sysinfo_t
+	if policy, _ := os.ReadFile("/proc/sys/vm/overcommit_memory"); string(policy) == alwaysOvercommit || syscall.Sysinfo(&host) != nil {
+		return nil
+	}
+	value, _ := c.value(ctx, "shared_buffers") // Check has read the files
+	blocks, _ := strconv.ParseUint(value, 10, 64)
+	if need, have := blocks*blockSize, uint64(host.Totalram+host.Totalswap)*uint64(host.Unit); need > have {
+		return fmt.Errorf("shared_buffers is %d MB, but this host has only %d MB of memory and swap", need>>20, have>>20)
+	}
+	return nil
 }
 
 // list returns the items of a setting that is a list. The configuration must be free of errors.

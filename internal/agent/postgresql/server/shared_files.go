@@ -97,7 +97,7 @@ func (s *SharedFiles) OwnValues(ctx context.Context) map[string]string {
 // TestFiles returns an error for the known reasons why the server would not start with its configuration files. Only a
 // running server can test pg_hba.conf and the libraries, and isComplete is false without one.
 func (s *SharedFiles) TestFiles(ctx context.Context) (isComplete bool, err error) {
-	if err := s.config.Check(ctx); err != nil {
+	if err := s.config.CheckRestart(ctx); err != nil {
 		return false, err
 	}
 	if ssl, _ := s.config.value(ctx, "ssl"); ssl == "on" { // "postgres -C" opens no certificate
