@@ -148,6 +148,7 @@ const (
 // The further values of StartObstacle.Kind.
 const (
 	ProblemInterface = "interface" // no interface is suitable for a virtual IP
+	ProblemFirewall  = "firewall"  // the resource would start, but another node gets no connection to StartObstacle.Port
 	ProblemSpace     = "space"     // gpcsd could not record the start
 )
 

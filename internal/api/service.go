@@ -133,6 +133,7 @@ type StartObstacle struct {
 	Resource string `json:"resource"`
 	Node     string `json:"node"`
 	Kind     string `json:"kind"` // a constant such as ProblemInvalid, other than ProblemRunning
+	Port     int    `json:"port,omitempty"`
 	// IsGeneric is true if the agent's exit code says neither "not installed" nor "not configured". IsActive is true if the resource
 	// nevertheless runs on the node.
 	IsGeneric bool `json:"generic,omitempty"`

@@ -185,7 +185,8 @@ func (i *instance) addServices(d *Daemon, events *queue.Queue[any], wasDownBrief
 		UUID: n.uuid, Limit: d.opts.History, Cluster: i.cluster, Loaded: i.cluster.Document(), Inbox: events, Group: group,
 		Recorded: func(doc *cib.Document, live bool) { i.undo.Observe(doc, live) },
 		Added:    func(records []history.Record) { i.reporting.incidents.Observe(records) }})
-	i.reporting.clientTests = clienttest.New(clienttest.Options{Log: i.log, Machine: n.machine, NodeName: n.name, Cluster: i.cluster})
+	i.reporting.clientTests = clienttest.New(clienttest.Options{Log: i.log, Machine: n.machine, NodeName: n.name, Cluster: i.cluster,
+		RetestHost: func() { i.reporting.startChecks.RetestHost() }})
 	i.reporting.startChecks = startcheck.New(startcheck.Options{Log: i.log, Node: nodefacts.Node{Root: n.root, Machine: n.machine, Name: n.name},
 		Cluster: d, Document: i.cluster.Document, Publish: i.reporting.clientTests.SetObstacles})
 	i.reporting.files = filewatch.New(filewatch.Options{Log: i.log, NodeName: n.name, Cluster: i.cluster,

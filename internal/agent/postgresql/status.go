@@ -55,6 +55,11 @@ type Status struct {
 	IsOpen bool
 	// Unreachable lists the standbys to whose port the primary cannot connect, separated by spaces.
 	Unreachable string
+	// Disconnected likewise lists the standbys that claim to stream, but have long had no connection to the primary.
+	Disconnected string
+	// RefusedLogin is UsualLogins.FirstRefusal. LockedOutSinceMS is since when all usual logins have been refused, or 0.
+	RefusedLogin     string
+	LockedOutSinceMS int64
 	// StalledSinceMS is the beginning of the primary's Stall in Unix ms, or 0. Only the verdict on the service uses it.
 	StalledSinceMS int64
 	// WALStalledSinceMS is likewise the beginning of the primary's WALStall.
@@ -151,6 +156,9 @@ func (s *Status) fields() []field {
 		{"lacks-vote", &s.LacksVote},
 		{"open", &s.IsOpen},
 		{"unreachable", &s.Unreachable},
+		{"disconnected", &s.Disconnected},
+		{"refused-login", &s.RefusedLogin},
+		{"locked-out-since", &s.LockedOutSinceMS},
 		{"stalled-since", &s.StalledSinceMS},
 		{"wal-stalled-since", &s.WALStalledSinceMS},
 		{"full-since", &s.FullSinceMS},

@@ -15,7 +15,6 @@ import (
 
 	"gpcs/internal/admin/nodefacts"
 	"gpcs/internal/api"
-	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/option"
@@ -67,8 +66,10 @@ func (r result) isFailure() bool { return r.obstacle.Resource != "" }
 // Watcher holds the results for one run of cluster services.
 type Watcher struct {
 	opts Options
+	// hostRequests holds a request of RetestHost.
+	hostRequests chan struct{}
 
-	// Only step uses these fields.
+	// Only Run and its steps use these fields.
 	plan       plan
 	nextPlanAt time.Time
 	nextHostAt time.Time
@@ -82,7 +83,17 @@ type Watcher struct {
 }
 
 // New returns a watcher without results.
-func New(opts Options) *Watcher { return &Watcher{opts: opts, results: map[string]result{}} }
+func New(opts Options) *Watcher {
+	return &Watcher{opts: opts, results: map[string]result{}, hostRequests: make(chan struct{}, 1)}
+}
+
+// RetestHost makes Run test the interfaces and /run soon. It does not block.
+func (w *Watcher) RetestHost() {
+	select {
+	case w.hostRequests <- struct{}{}:
+	default:
+	}
+}
 
 // plan holds what the watcher needs from one CIB.
 type plan struct {
@@ -104,8 +115,12 @@ func newPlan(node nodefacts.Node, source *cib.Document) (plan, error) {
 // Run watches until ctx ends.
 func (w *Watcher) Run(ctx context.Context) error {
 	for delay := interval; ; {
-		if !ctxtime.Sleep(ctx, delay) {
+		select {
+		case <-ctx.Done():
 			return nil
+		case <-w.hostRequests:
+			w.nextHostAt = time.Time{}
+		case <-time.After(delay):
 		}
 		next := make(chan time.Duration, 1)
 		go func() { next <- w.step(ctx) }() // a file system that hangs must not delay a shutdown

@@ -22,10 +22,13 @@ type AddressUse struct {
 	Unplaceable error    // why a start on this host would find no interface
 }
 
-// LacksInterfaceFor reports whether a start of the address on this host would find no interface. It returns false if that is
-// unknown, and sends nothing.
+// LacksInterfaceFor reports whether a start of the address on this host would find no interface with a carrier. It returns
+// false if that is unknown, and sends nothing.
 func LacksInterfaceFor(m machine.Network, address builtin.Address) bool {
-	_, err := network{m.Interfaces()}.locate(address)
+	p, err := network{m.Interfaces()}.locate(address)
+	if err == nil && p.link.Attrs().Flags&net.FlagUp != 0 { // a start would bring the interface up
+		err = p.checkLink(address)
+	}
 	return errors.Is(err, errNoRoute) || errors.Is(err, errLinkDown)
 }
 

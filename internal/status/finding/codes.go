@@ -117,7 +117,7 @@ const (
 	// CheckFailing (warning): A check that resources can follow fails on a node.
 	CheckFailing Code = "check-failing"
 	// ServiceUnreachable (error): The resources of a service run, but its client test fails, although it has passed before.
-	// A database also gets this finding if its commits stall or all its connections are in use.
+	// A database also gets this finding if its commits stall, if all its connections are in use, or if it refuses its usual logins.
 	ServiceUnreachable Code = "service-unreachable"
 	// ClientTestUnconfirmed (warning): The client test of a service has never passed. A firewall blocks the port, or the service uses
 	// another one.

@@ -74,7 +74,7 @@ func (r *reader) readInstance(n postgresql.Node) Instance {
 		}
 	default:
 		_, maxLag := postgresql.ReplicationSettings(r.model, r.resource, node)
-		i.applyStatus(n.Status, maxLag)
+		i.applyStatus(r.correctedStatus(n), maxLag)
 	}
 	isJoining := i.Synchronous && !i.Reporting && i.State == postgresql.Streaming && n.Score <= 0 && n.Status.IsSound() && r.cluster.HasRunningPrimary()
 	i.Summary = i.describe(r.cluster.Record.HasPrimary(), isJoining)
@@ -82,6 +82,17 @@ func (r *reader) readInstance(n postgresql.Node) Instance {
 		i.Summary += ", delayed"
 	}
 	return i
+}
+
+// correctedStatus returns the status of a node, unless the primary contradicts its claim to stream.
+func (r *reader) correctedStatus(n postgresql.Node) postgresql.Status {
+	s, primary := n.Status, r.cluster.Node(r.cluster.Record.Primary).Status
+	if s.State == postgresql.Streaming && slices.Contains(strings.Fields(primary.Disconnected), n.Name) {
+		s.State = postgresql.Connecting
+		s.Note = fmt.Sprintf("its WAL receiver claims to stream, but the primary has no connection from it. If the network and the disk work, "+
+			"run 'pcs postgresql restart %s %s'", r.db.ID, n.Name)
+	}
+	return s
 }
 
 func (i *Instance) applyStatus(s postgresql.Status, maxLag postgresql.Size) {

@@ -3,6 +3,7 @@ package service
 import (
 	"cmp"
 	"fmt"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -34,8 +35,11 @@ type Test struct {
 	Testers   []string // the nodes that run the test
 	// IsLocal is true if the tester also runs the service, because it is the only member. Its requests bypass the firewall.
 	IsLocal bool
-
-	hosts []string // the nodes on which the service runs
+	Hosts   []string // the nodes on which the service runs
+	// Port is the port of Target if that is a URL on the virtual IP of AddressResource, and otherwise 0. Other servers are not tried on the
+	// nodes' own addresses, because some of them, such as MariaDB, block a host that connects without a login.
+	Port            int
+	AddressResource string
 }
 
 // Tests returns the client tests of the services that are meant to run.
@@ -79,14 +83,15 @@ func testOf(c *model.Cluster, doc *cib.Document, d definition) (Test, bool) {
 	if !option.IsClientTestTarget(t.Target) {
 		return Test{}, false
 	}
+	t.AddressResource, t.Port = t.portOnVirtualIP(c, parts)
 	if len(missingParts(parts)) == 0 {
-		t.hosts, t.Placement = nodesOf(parts), placementOf(c, doc, parts)
+		t.Hosts, t.Placement = nodesOf(parts), placementOf(c, doc, parts)
 	}
 	var others []string
 	for _, n := range c.Nodes {
 		switch {
 		case n.Kind != model.Member || !n.Online || n.Unclean:
-		case slices.Contains(t.hosts, n.Name):
+		case slices.Contains(t.Hosts, n.Name):
 			t.Testers = append(t.Testers, n.Name)
 		default:
 			others = append(others, n.Name)
@@ -97,6 +102,21 @@ func testOf(c *model.Cluster, doc *cib.Document, d definition) (Test, bool) {
 	}
 	t.Testers = t.Testers[:min(len(t.Testers), maxTesters)]
 	return t, true
+}
+
+// portOnVirtualIP returns the values of AddressResource and Port.
+func (t Test) portOnVirtualIP(c *model.Cluster, parts []part) (resource string, port int) {
+	u, err := url.Parse(t.Target)
+	if err != nil || u.Host == "" {
+		return "", 0
+	}
+	port, _ = strconv.Atoi(cmp.Or(u.Port(), map[string]string{"http": "80", "https": "443"}[u.Scheme]))
+	for _, p := range parts {
+		if slices.Contains(addresses(c, []part{p}), u.Hostname()) {
+			return p.id, port
+		}
+	}
+	return "", 0
 }
 
 // testSetting returns the value of option.ClientTest for a service. A value on one of its resources takes precedence over the resource
@@ -176,11 +196,11 @@ func (t Test) selectResult(results []api.ClientTest, outage api.IncidentService)
 	if outage.FailedTest == nil || outage.FailedTest.Target != t.PublicTarget() {
 		return selected
 	}
-	isRefuted := selected != nil && (!t.IsLocal || slices.Contains(t.hosts, outage.FailedTest.Node))
+	isRefuted := selected != nil && (!t.IsLocal || slices.Contains(t.Hosts, outage.FailedTest.Node))
 	switch {
 	case selected != nil && selected.Error != "":
 		selected.HasPassed = true
-	case !isRefuted && slices.Equal(outage.FailedOn, t.hosts):
+	case !isRefuted && slices.Equal(outage.FailedOn, t.Hosts):
 		earlier := *outage.FailedTest
 		earlier.IsOutdated, selected = true, &earlier
 	}

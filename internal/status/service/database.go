@@ -54,20 +54,29 @@ func (j *judge) blockedInMaintenance(parts []part) (verdict, bool) {
 	return verdict{}, false
 }
 
-// exhaustedConnections returns the verdict on a database that refuses new clients, and whether it does. db may be nil. The client test
-// cannot see that, because it does not log in. A service without a client test is exempt, because a pool may use all connections by design.
-func (j *judge) exhaustedConnections(d definition, db *replication.Database) (v verdict, isExhausted bool) {
+// refusedClients returns the verdict on a database that refuses new clients, and whether it does. db may be nil. The client test cannot
+// see that, because it does not log in. A service without a client test is exempt, because a pool may use all connections by design.
+func (j *judge) refusedClients(d definition, db *replication.Database) (v verdict, isRefusing bool) {
 	if db == nil || db.Primary == "" {
 		return verdict{}, false
 	}
 	c, err := postgresql.ReadCluster(j.c, db.ID)
-	if err != nil || c.Node(db.Primary).Status.FullSinceMS == 0 || d.testSetting(j.CIB, j.c.Now) == option.ClientTestNone {
+	if err != nil {
 		return verdict{}, false
 	}
-	v = newVerdict(api.ServiceDown, true, "the primary on %s refuses new clients, because all its connections are in use", db.Primary).
-		withRemedy("end the idle sessions that pg_stat_activity lists on " + db.Primary + ", and then limit the clients' pools or raise max_connections")
-	v.blockedSinceMS = c.Node(db.Primary).Status.FullSinceMS
-	return v, true
+	switch s := c.Node(db.Primary).Status; {
+	case s.FullSinceMS != 0:
+		v = newVerdict(api.ServiceDown, true, "the primary on %s refuses new clients, because all its connections are in use", db.Primary).
+			withRemedy("end the idle sessions that pg_stat_activity lists on " + db.Primary + ", and then limit the clients' pools or raise max_connections")
+		v.blockedSinceMS = s.FullSinceMS
+	case s.LockedOutSinceMS != 0:
+		v = newVerdict(api.ServiceDown, true, "the primary on %s refuses its usual clients: %s", db.Primary, s.RefusedLogin).
+			withRemedy("permit the login again on " + db.Primary + ", and reload PostgreSQL if that changes pg_hba.conf")
+		v.blockedSinceMS = s.LockedOutSinceMS
+	default:
+		return verdict{}, false
+	}
+	return v, d.testSetting(j.CIB, j.c.Now) != option.ClientTestNone
 }
 
 // hasRejoiningStandby reports whether an instance is on its way to becoming a standby that could take over.

@@ -174,3 +174,33 @@ func TestAssess_StandbyWithoutLibraryIsARisk(t *testing.T) {
 		t.Errorf("verdict = %+v, want the risk %q", v, want)
 	}
 }
+
+func TestAssess_FrozenReceiverIsAFault(t *testing.T) {
+	v := assessDatabase(t, func(c *replicationtest.Cluster) { c.Record.Standbys, c.Nodes[0].Status.Disconnected = nil, "n2 n3" })
+	if v.State != api.ServiceAtRisk || !v.IsFault {
+		t.Errorf("verdict = %+v, want a risk that needs a repair", v)
+	}
+}
+
+func TestAssess_RefusedLoginsAreAnOutageOnlyIfAllAre(t *testing.T) {
+	for sinceMS, want := range map[int64]api.ServiceState{0: api.ServiceUp, 1: api.ServiceDown} {
+		v := assessDatabase(t, func(c *replicationtest.Cluster) {
+			c.Nodes[0].Status.RefusedLogin, c.Nodes[0].Status.LockedOutSinceMS = "app is refused", sinceMS
+			c.Meta = append(c.Meta, "client-test=auto")
+		})
+		if v.State != want {
+			t.Errorf("verdict = %+v, want %s", v, want)
+		}
+	}
+}
+
+func TestAssess_IgnoresFailedTestOfNodeWithoutNetwork(t *testing.T) {
+	doc := scenario{nodes: 2}.build(t)
+	tests, _ := Tests(doc, now)
+	in := Cluster{CIB: doc,
+		ClientTests:    []api.ClientTest{{Service: "web", Target: tests[0].Target, Placement: tests[0].Placement, Node: "n2", Error: "x", HasPassed: true}},
+		StartObstacles: []api.StartObstacle{{Resource: tests[0].AddressResource, Node: "n2", Kind: api.ProblemInterface, IsWatched: true}}}
+	if got := summarize(t, in); !strings.HasPrefix(got, "web at-risk") {
+		t.Errorf("verdict = %q, want a risk", got)
+	}
+}

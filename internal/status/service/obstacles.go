@@ -55,6 +55,9 @@ var obstacleReasons = map[string]string{
 
 // DescribeObstacle returns o as a clause.
 func DescribeObstacle(o api.StartObstacle) string {
+	if o.Kind == api.ProblemFirewall {
+		return fmt.Sprintf("clients may not reach %s on %s, because port %d is filtered there, unlike where it runs", o.Resource, o.Node, o.Port)
+	}
 	text := fmt.Sprintf("%s cannot start on %s", o.Resource, o.Node)
 	if reason, isKnown := obstacleReasons[o.Kind]; isKnown {
 		text += ", because " + reason
@@ -67,6 +70,9 @@ func DescribeObstacle(o api.StartObstacle) string {
 
 // ObstacleRemedy returns the advice for o.
 func ObstacleRemedy(o api.StartObstacle) string {
+	if o.Kind == api.ProblemFirewall {
+		return fmt.Sprintf("open the TCP port %d in the firewall of %s", o.Port, o.Node)
+	}
 	return fmt.Sprintf("run 'pcs doctor' to see the error, and correct it on %s", o.Node)
 }
 

@@ -101,9 +101,19 @@ func (j *judge) describe(d definition) api.ServiceVerdict {
 		s.Nodes = nodesOf(parts)
 	}
 	if test, exists := testOf(j.c, j.CIB, d); exists {
-		s.Test = test.selectResult(j.ClientTests, j.outageOf(d.name))
+		s.Test = test.selectResult(j.credibleTests(s.Resources), j.outageOf(d.name))
 	}
 	return s
+}
+
+// credibleTests returns the results of the client tests, without the failures of nodes that are cut off from the address of a service
+// with the given resources.
+func (j *judge) credibleTests(resources []string) []api.ClientTest {
+	return slices.DeleteFunc(slices.Clone(j.ClientTests), func(t api.ClientTest) bool {
+		return t.Error != "" && slices.ContainsFunc(j.StartObstacles, func(o api.StartObstacle) bool {
+			return o.Node == t.Node && o.Kind == api.ProblemInterface && slices.Contains(resources, o.Resource)
+		})
+	})
 }
 
 // outageOf returns what an open incident knows about a service, or the zero value.
@@ -143,7 +153,7 @@ func (j *judge) availability(d definition, parts []part) verdict {
 		if v, isBlocked := j.blockedCommits(db); isBlocked { // sessions that wait for a commit can use up the connections
 			return v
 		}
-		if v, isExhausted := j.exhaustedConnections(d, db); isExhausted {
+		if v, isRefusing := j.refusedClients(d, db); isRefusing {
 			return v
 		}
 		if check, node := p.failingCheck(); check != "" {

@@ -59,6 +59,35 @@ func (i *instance) noteOutages(state server.PrimaryState, status *postgresql.Sta
 	status.StalledSinceMS = stall.ReportedSinceMS(now)
 	status.WALStalledSinceMS = walStall.ReportedSinceMS(now)
 	status.FullSinceMS = i.fullSince(state)
+	if state.Admission != nil {
+		i.noteRefusedLogins(*state.Admission, status)
+	}
+}
+
+// noteRefusedLogins adds to a status which of the usual logins the primary refuses.
+func (i *instance) noteRefusedLogins(a postgresql.Admission, status *postgresql.Status) {
+	const file = "logins"
+	var memory struct {
+		PromotedAt time.Time
+		Logins     postgresql.UsualLogins
+		LockedOut  observation
+	}
+	if i.runDir.load(file, &memory); !memory.PromotedAt.Equal(i.session.PromotedAt) {
+		memory.PromotedAt, memory.Logins = i.session.PromotedAt, nil
+	}
+	memory.Logins = memory.Logins.Next(a, time.Now())
+	var condition string
+	if memory.Logins.AreAllRefused() {
+		condition = "refused"
+	}
+	memory.LockedOut.observe(condition)
+	if err := i.runDir.store(file, memory); err != nil {
+		i.logf("%v", err)
+		return
+	}
+	if status.RefusedLogin = memory.Logins.FirstRefusal(); condition != "" {
+		status.LockedOutSinceMS = memory.LockedOut.Since.UnixMilli()
+	}
 }
 
 // checkWAL returns an error if the primary is to be recovered because it cannot write its WAL.
@@ -150,11 +179,8 @@ func (i *instance) unreachableStandbys(ctx context.Context, v *view, senders []p
 	}
 	var nodes []string
 	for _, n := range v.Nodes {
-		isConnected := slices.ContainsFunc(senders, func(s postgresql.Sender) bool {
-			return s.Name == postgresql.StandbyName(n.Name)
-		})
 		peer, err := i.peer(v.Record, n.Name)
-		isFollowing := isConnected && n.Status.State == postgresql.Streaming
+		isFollowing := isConnected(n.Name, senders) && n.Status.State == postgresql.Streaming
 		if err == nil && isFollowing && !i.server.Peers.CanReach(ctx, peer) {
 			nodes = append(nodes, n.Name)
 		}
@@ -163,6 +189,27 @@ func (i *instance) unreachableStandbys(ctx context.Context, v *view, senders []p
 		_ = i.updateSession(func(s *session) { s.ProbedAt = time.Now() }) // so it does after an error
 	}
 	return strings.Join(nodes, " ")
+}
+
+// disconnectedStandbys returns the value of Status.Disconnected. A WAL receiver that is frozen never notices the end of its connection.
+func (i *instance) disconnectedStandbys(v *view, senders []postgresql.Sender) string {
+	const minDuration = 10 * time.Second // several monitors of the standby
+	var nodes []string
+	for _, n := range v.Nodes {
+		if n.Status.State == postgresql.Streaming && !isConnected(n.Name, senders) {
+			nodes = append(nodes, n.Name)
+		}
+	}
+	names := strings.Join(nodes, " ")
+	var lasted time.Duration
+	if i.updateSession(func(s *session) { lasted = s.Disconnected.observe(names) }) != nil || lasted < minDuration {
+		return ""
+	}
+	return names
+}
+
+func isConnected(node string, senders []postgresql.Sender) bool {
+	return slices.ContainsFunc(senders, func(s postgresql.Sender) bool { return s.Name == postgresql.StandbyName(node) })
 }
 
 // isDue reports whether an interval has passed, or the clock has been set back.

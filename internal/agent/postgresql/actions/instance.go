@@ -67,6 +67,8 @@ type session struct {
 	// Stall and WALStall are updated by the primary's monitor, and cleared by a promotion.
 	Stall    postgresql.Stall
 	WALStall postgresql.WALStall
+	// Disconnected measures for how long the same standbys have claimed to stream without a connection.
+	Disconnected observation
 	// Full measures for how long the primary has had no free connection. A promotion clears it.
 	Full observation
 	// AwaitedSlots has the slots whose consumers have not continued since PromotedAt.

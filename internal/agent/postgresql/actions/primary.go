@@ -141,6 +141,7 @@ func (i *instance) manageStandbys(ctx context.Context, v *view, state server.Pri
 		unsafe = i.secureSubscriptions(ctx, v, state.CommitSettings)
 		status.IsOpen = in.ClientProblem() == ""
 		status.Unreachable = i.unreachableStandbys(ctx, v, state.Senders)
+		status.Disconnected = i.disconnectedStandbys(v, state.Senders)
 		status.Provides = i.surveyPrimary(ctx, v)
 	}
 	if i.Action == "monitor" {
@@ -162,7 +163,7 @@ func (i *instance) manageStandbys(ctx context.Context, v *view, state server.Pri
 	case job.Task == taskRestart && job.Error != "":
 		status.Note = job.Error
 	default:
-		status.Note = i.primaryAdvice(state, in, unsafe)
+		status.Note = i.primaryAdvice(state, in, unsafe, status.RefusedLogin)
 		status.IsAdvice = status.Note != ""
 	}
 	return i.report(ctx, v, status, postgresql.PrimaryScore)
@@ -171,8 +172,8 @@ func (i *instance) manageStandbys(ctx context.Context, v *view, state server.Pri
 // primaryAdvice returns the note of a primary whose steps have succeeded, or "". Unsafe settings may be deliberate and
 // last, so they hide nothing else.
 func (i *instance) primaryAdvice(state server.PrimaryState, in postgresql.Inspection,
-	unsafe postgresql.Settings) string {
-	advice := cmp.Or(in.FileError, in.PeerError, in.AddressProblem(), i.archiveAdvice())
+	unsafe postgresql.Settings, refusedLogin string) string {
+	advice := cmp.Or(in.FileError, in.PeerError, in.AddressProblem(), i.archiveAdvice(), refusedLogin)
 	if state.IsStartedByHand {
 		advice = fmt.Sprintf("PostgreSQL was started outside the cluster, and lacks some of the agent's "+
 			"settings. 'pcs postgresql restart %s %s' applies them", i.primitive(), i.node())

@@ -227,6 +227,7 @@ func (i *instance) openForWrites(ctx context.Context, v *view, former postgresql
 		s.Stall = postgresql.Stall{}
 		s.WALStall = postgresql.WALStall{}
 		s.Full = observation{}
+		s.Disconnected = observation{}
 	})
 	if err != nil {
 		return err

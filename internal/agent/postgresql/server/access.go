@@ -88,6 +88,19 @@ select json_build_object('Rules', t) from (select
 		and database <> '{replication}' and user_name <> '{` + Role + `}') as "HasClientRule" from pg_hba_file_rules) t;
 `
 
+// admissionQuery adds a postgresql.Admission after rulesQuery.
+var admissionQuery = `select json_build_object('Admission', t) from (select
+	(select json_agg(s) from (select distinct usename as "User", datname as "Database", host(client_addr) as "Address" from pg_stat_activity
+		where backend_type = 'client backend' and client_addr is not null and datname is not null and usename <> '` + Role + `'
+		limit ` + strconv.Itoa(postgresql.MaxLogins) + `) s) as "Sessions",
+	json_agg(json_build_object('Type', type, 'Address', address, 'Mask', netmask, 'Method', auth_method, 'Databases', database,
+		'Users', user_name)) as "Rules",
+	bool_and(error is null) and (pg_stat_file(current_setting('hba_file'))).modification <= pg_conf_load_time() as "AreRulesLoaded",
+	array(select rolname from pg_roles where not rolcanlogin) as "BarredUsers",
+	array(select rolname from pg_roles where rolvaliduntil < now()) as "ExpiredUsers",
+	array(select datname from pg_database where not datallowconn) as "ClosedDatabases" from pg_hba_file_rules) t;
+`
+
 // Inspect fills in the parts of an inspection that concern the server's files and sockets.
 func (a *Access) Inspect(ctx context.Context, live Live) (in postgresql.Inspection) {
 	in.Port, _ = a.processes.Port() // a server that has answered has a port
@@ -118,7 +131,7 @@ func (a *Access) Inspect(ctx context.Context, live Live) (in postgresql.Inspecti
 	case tlsErr != nil:
 		in.FileError = prefix + tlsErr.Error()
 	case live.HasUnappliedValue:
-		if err := a.config.Check(ctx); err != nil {
+		if err := a.config.CheckRestart(ctx); err != nil {
 			in.FileError = prefix + err.Error()
 		}
 	}

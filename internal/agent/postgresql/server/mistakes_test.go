@@ -81,6 +81,43 @@ func TestInspect_NamesErrorsInFiles(t *testing.T) {
 	})
 }
 
+func TestCheckRestart_RefusesMoreBuffersThanMemory(t *testing.T) {
+	if policy, _ := os.ReadFile("/proc/sys/vm/overcommit_memory"); string(policy) == "1\n" {
+		t.Skip("this kernel grants any amount of memory")
+	}
+	forEachVersion(t, func(t *testing.T, s *Server) {
+		check(t, s.Config.CheckRestart(t.Context()))
+		appendLine(t, s.configFile(), "shared_buffers = 4TB")
+		if err := s.Config.CheckRestart(t.Context()); err == nil || !strings.Contains(err.Error(), "4194304 MB") {
+			t.Errorf("CheckRestart() = %v, want an error that names the size", err)
+		}
+	})
+}
+
+func TestReadPrimary_ReadsWhatAdmitsALogin(t *testing.T) {
+	forEachVersion(t, func(t *testing.T, s *Server) {
+		check(t, os.WriteFile(s.inData("pg_hba.conf"), []byte("local all all trust\nhost all app,old 192.0.2.0/24 md5\n"), 0o600))
+		check(t, s.Lifecycle.Start(t.Context(), time.Minute))
+		_, err := s.Sessions.query(t.Context(), "create user app; create user old valid until '2000-01-01'")
+		check(t, err)
+		expect := func(user, address, want string) {
+			t.Helper()
+			state, err := s.SQL.ReadPrimary(t.Context())
+			check(t, err)
+			state.Admission.Sessions = []postgresql.Login{{User: user, Database: "postgres", Address: netip.MustParseAddr(address)}}
+			got := postgresql.UsualLogins{}.Next(*state.Admission, time.Now()).FirstRefusal()
+			if !strings.Contains(got, want) || want == "" && got != "" {
+				t.Errorf("refusal of %s from %s = %q, want %q", user, address, got, want)
+			}
+		}
+		expect("app", "192.0.2.7", "")
+		expect("app", "198.51.100.7", "no line")
+		expect("old", "192.0.2.7", "expired")
+		check(t, os.Chtimes(s.inData("pg_hba.conf"), time.Time{}, time.Now().Add(time.Hour))) // as if it were not loaded
+		expect("app", "198.51.100.7", "")
+	})
+}
+
 func TestRefusal_ClassifiesLogins(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, s *Server) {
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)

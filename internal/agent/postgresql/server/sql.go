@@ -59,6 +59,8 @@ type PrimaryState struct {
 	IsFull bool
 	// IsWritingWAL is true if a process writes or flushes WAL, or waits for its turn to do so.
 	IsWritingWAL bool
+	// Admission is nil if pg_hba.conf is unreadable.
+	Admission *postgresql.Admission
 }
 
 // ReadPrimary queries a primary. It reads the position after the senders.
@@ -79,7 +81,7 @@ func (q *SQL) ReadPrimary(ctx context.Context) (state PrimaryState, err error) {
 		- setting::int)::int from pg_settings s, coalesce((select f.setting from pg_file_settings f where lower(f.name) = s.name
 		order by seqno desc limit 1), boot_val) next
 		where pending_restart and name in ('`+strings.Join(slices.Sorted(maps.Keys(Control{}.sharedLimits())), "', '")+`')) as "LimitChanges",
-	`+slotsColumn+", "+standbySlotsColumn+", "+commitSettingsColumn+", "+q.commonColumns()+`) t`+rulesQuery, &state)
+	`+slotsColumn+", "+standbySlotsColumn+", "+commitSettingsColumn+", "+q.commonColumns()+`) t`+rulesQuery+admissionQuery, &state)
 	state.NeedsRestart = state.NeedsRestart || q.processes.runsReplacedProgram()
 	return state, err
 }

@@ -15,6 +15,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/base/machine"
 	"gpcs/internal/cib"
+	"gpcs/internal/cluster"
 	"gpcs/internal/cluster/board"
 	"gpcs/internal/status/service"
 )
@@ -34,6 +35,8 @@ type Options struct {
 	Machine  machine.Machine
 	NodeName string
 	Cluster  Cluster
+	// RetestHost is called when a test begins to fail, because the cause may be an interface of this node. It must not block.
+	RetestHost func()
 }
 
 // report is the message of kind Kind.
@@ -42,6 +45,7 @@ type report struct {
 	// Passed holds the keys of the tests that have passed on any node. It lets a node that takes over a test judge a failure.
 	Passed    []string            `json:"passed,omitempty"`
 	Obstacles []api.StartObstacle `json:"obstacles,omitempty"`
+	Ports     []portResult        `json:"ports,omitempty"`
 }
 
 func keyOf(t service.Test) string { return t.Service + " " + t.PublicTarget() }
@@ -55,12 +59,16 @@ type Tester struct {
 	plan   plan
 	runs   map[string]*run // by key
 	logged []api.ClientTest
+	prober prober
 	wake   chan struct{}
 
 	mu        sync.Mutex // guards the following
 	passed    map[string]bool
 	own       []api.ClientTest
 	obstacles []api.StartObstacle
+	// ports has the results of the prober, and filtered the obstacles on the other node that follow from them.
+	ports    []portResult
+	filtered []api.StartObstacle
 }
 
 // New returns a tester without results.
@@ -74,7 +82,11 @@ func (t *Tester) Run(ctx context.Context) error {
 	for {
 		delay := interval
 		if state, doc := t.opts.Cluster.CachedState(), t.opts.Cluster.Document(); state.Open && doc != nil {
-			delay = t.step(ctx, t.plan.update(doc, t.opts.Log))
+			tests := t.plan.update(doc, t.opts.Log)
+			var probing sync.WaitGroup
+			probing.Go(func() { t.probeNextMember(ctx, state, tests) })
+			delay = t.step(ctx, tests)
+			probing.Wait()
 			t.share(ctx)
 		}
 		select {
@@ -100,7 +112,11 @@ func (t *Tester) step(ctx context.Context, tests []service.Test) (delay time.Dur
 			r = &run{knownSite: cmp.Or(r, &run{}).knownSite} // the site must also respond after a move
 		}
 		if runs[key], r.test = r, test; !time.Now().Before(r.dueAt) {
-			attempts.Go(func() { r.attempt(ctx, machine.Or(t.opts.Machine)) })
+			attempts.Go(func() {
+				if r.attempt(ctx, machine.Or(t.opts.Machine)); r.failures == 1 {
+					t.opts.RetestHost()
+				}
+			})
 		}
 	}
 	attempts.Wait()
@@ -123,10 +139,26 @@ func (t *Tester) step(ctx context.Context, tests []service.Test) (delay time.Dur
 	return delay
 }
 
+// probeNextMember updates the results about the firewall of another member.
+func (t *Tester) probeNextMember(ctx context.Context, state cluster.State, tests []service.Test) {
+	var own []portResult
+	if member, exists := nextMember(state); exists {
+		own = t.prober.probe(ctx, machine.Or(t.opts.Machine), member, portsOf(tests))
+	}
+	all := slices.Clone(own)
+	for _, peer := range t.peers.Peers() {
+		all = append(all, peer.Value.Ports...)
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.ports, t.filtered = own, firewallObstacles(tests, own, all)
+}
+
 // share sends this node's report to the peers that lack it.
 func (t *Tester) share(ctx context.Context) {
 	t.mu.Lock()
-	current := report{Results: t.own, Passed: slices.Sorted(maps.Keys(t.passed)), Obstacles: t.obstacles}
+	current := report{Results: t.own, Passed: slices.Sorted(maps.Keys(t.passed)), Obstacles: slices.Concat(t.obstacles, t.filtered),
+		Ports: t.ports}
 	t.mu.Unlock()
 	t.logChanges(current.Results)
 	t.logged = current.Results
@@ -182,7 +214,7 @@ func (t *Tester) Obstacles() []api.StartObstacle {
 	peers := t.peers.Peers()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	list := slices.Clone(t.obstacles)
+	list := slices.Concat(t.obstacles, t.filtered)
 	for _, peer := range peers {
 		list = append(list, peer.Value.Obstacles...)
 	}

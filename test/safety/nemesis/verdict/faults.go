@@ -26,12 +26,6 @@ type fault struct {
 	// isPlanned is true if no message may be sent.
 	isPlanned              bool
 	needsWitness, needsBMC bool
-	// known lists the checks that are expected to fail, and knownInPair adds those of the pair. README.md gives the reasons.
-	known, knownInPair []check
-}
-
-func (f fault) isKnownToFail(c check, isPair bool) bool {
-	return slices.Contains(f.known, c) || isPair && slices.Contains(f.knownInPair, c)
 }
 
 // injection injects a fault, given the node on which its service is active. It returns the repair, or nil if nothing stays in place.
@@ -54,6 +48,7 @@ const (
 
 	postmaster     = "$(head -qn 1 /var/lib/postgresql/*/main/postmaster.pid)"
 	postgres       = postmaster + " $(pgrep --parent " + postmaster + ")"
+	receiver       = "--parent " + postmaster + " --full walreceiver"
 	reloadPostgres = "; kill -HUP " + postmaster + " || true"
 	denyClient     = "sed -i '/^host all app/d' " + hbaFile + reloadPostgres
 
@@ -84,8 +79,7 @@ var faults = []fault{
 	{name: "nginx-typo-standby", service: web, inject: shell(standbys, breakNginx, fixNginx)},
 	{name: "nginx-missing-standby", service: web, inject: shell(standbys, "mv /usr/sbin/nginx /root", "mv /root/nginx /usr/sbin")},
 	{name: "firewall-web", service: web, inject: firewall(active, "tcp dport 80"), isLasting: true},
-	{name: "firewall-web-standby", service: web, inject: firewall(standbys, "tcp dport 80"),
-		known: []check{checkTakeover}, knownInPair: []check{checkVerdict, checkOutage}},
+	{name: "firewall-web-standby", service: web, inject: firewall(standbys, "tcp dport 80")},
 	{name: "address-web", service: web, inject: shell(active, "ip address del "+webIP+"/24 dev eth0", "")},
 
 	{name: "address-db", service: db, inject: shell(active, "ip address del "+dbIP+"/24 dev eth0", "")},
@@ -93,11 +87,11 @@ var faults = []fault{
 	{name: "postgres-crash-standby", service: db, inject: shell(oneStandby, "kill -KILL "+postgres+" || true", "")},
 	{name: "postgres-hangs", service: db, inject: shell(active, "kill -STOP "+postgres+" || true", "")},
 	{name: "replication-dropped", service: db, inject: firewall(standbys, "tcp sport 5432 ip saddr != "+dbIP), blocksCommits: true},
+	{name: "receiver-frozen", service: db, inject: shell(standbys, "pkill -STOP "+receiver, "pkill -CONT "+receiver+" || true"), blocksCommits: true},
 	{name: "firewall-db", service: db, inject: firewall(active, "tcp dport 5432 ip daddr "+dbIP), isLasting: true},
 	{name: "firewall-db-standby", service: db, inject: firewall(standbys, "tcp dport 5432")},
 	{name: "connections-exhausted", service: db, inject: exhaustConnections, isLasting: true},
-	{name: "hba-primary", service: db, inject: shell(active, denyClient, allowClient+reloadPostgres), isLasting: true,
-		known: []check{checkVerdict, checkOutage}},
+	{name: "hba-primary", service: db, inject: shell(active, denyClient, allowClient+reloadPostgres), isLasting: true},
 	{name: "hba-standby", service: db, inject: shell(standbys, denyClient, allowClient+reloadPostgres)},
 
 	{name: "ban", service: web, inject: command(active, "pcs resource ban web NODE", "pcs resource clear web"), isPlanned: true},

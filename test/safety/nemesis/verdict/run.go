@@ -53,9 +53,9 @@ func newRun(ctx context.Context, c *cluster) (r *run, err error) {
 	return r, err
 }
 
-// inject plays the rounds, and prints their results. It returns an error if a check has failed unexpectedly.
+// inject plays the rounds, and prints their results. It returns an error if a check has failed.
 func (r *run) inject(list []fault) (err error) {
-	var agreed, expected, unexpected int
+	var agreed, disagreed int
 	counts, began := map[string]int{}, time.Now()
 	for n := 0; n < r.faults && err == nil && (r.timeLimit == 0 || time.Since(began) < r.timeLimit); n++ {
 		f := list[n%len(list)]
@@ -63,12 +63,9 @@ func (r *run) inject(list []fault) (err error) {
 			break
 		}
 		result := "agreed"
-		switch {
-		case err != nil || slices.ContainsFunc(r.failed, func(c check) bool { return !f.isKnownToFail(c, r.isPair) }):
-			unexpected, result = unexpected+1, fmt.Sprint("DISAGREED ", r.failed)
-		case r.failed != nil:
-			expected, result = expected+1, fmt.Sprint("failed as expected ", r.failed)
-		default:
+		if err != nil || r.failed != nil {
+			disagreed, result = disagreed+1, fmt.Sprint("DISAGREED ", r.failed)
+		} else {
 			agreed++
 		}
 		logf("result of %s: %s", f.name, result)
@@ -77,8 +74,8 @@ func (r *run) inject(list []fault) (err error) {
 	for _, text := range slices.Sorted(maps.Keys(counts)) {
 		fmt.Printf("%5d %s\n", counts[text], text)
 	}
-	fmt.Printf("%d faults: %d agreed, %d failed as expected, %d disagreed\n", agreed+expected+unexpected, agreed, expected, unexpected)
-	if err == nil && unexpected > 0 {
+	fmt.Printf("%d faults: %d agreed, %d disagreed\n", agreed+disagreed, agreed, disagreed)
+	if err == nil && disagreed > 0 {
 		err = errors.New("the cluster has disagreed with its clients")
 	}
 	return err
