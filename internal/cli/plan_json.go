@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -10,11 +11,13 @@ import (
 	"gpcs/internal/admin/database"
 	"gpcs/internal/api"
 	"gpcs/internal/base/report"
+	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/redact"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/history"
 	eventhistory "gpcs/internal/history"
 	"gpcs/internal/status/decisions"
+	"gpcs/internal/status/forecast"
 )
 
 // planCollector collects the reports and the error output of a planned command, for a plan in JSON format. If it is
@@ -105,11 +108,11 @@ func (h *planCollector) plan(p *console.Planned) api.Plan {
 }
 
 // completePlan computes what the cluster would do after the command has run on the copy of the CIB.
-func completePlan(ctx context.Context, c *console.Call, p *console.Planned) (err error) {
+func completePlan(ctx context.Context, c *console.Call, p *console.Planned) error {
 	if err := p.Simulate(ctx, c); err != nil {
 		return err
 	}
-	if p.Stopped, err = p.Forecaster(ctx, c).LeftStopped(p.First, p.Doc); err != nil {
+	if err := findStopped(p, p.Forecaster(ctx, c)); err != nil {
 		return console.Fail("cannot compute what the cluster would do: %v", err)
 	}
 	for _, text := range decisions.FencingLosses(p.First, p.Doc, p.Now.Unix()) {
@@ -120,4 +123,26 @@ func completePlan(ctx context.Context, c *console.Call, p *console.Planned) (err
 		p.Downtimes = history.EstimateDowntime(c, p.Outlooks)
 	}
 	return nil
+}
+
+// findStopped sets p.Stopped. A resource that only waits for the first promotion of a clone does not stay stopped.
+func findStopped(p *console.Planned, f decisions.Forecaster) (err error) {
+	if p.Stopped, err = f.LeftStopped(p.First, p.Doc); err != nil || p.Stopped == nil {
+		return err
+	}
+	before, beforeErr := model.Unpack(p.First.Copy(), p.Now.Unix())
+	after, afterErr := model.Unpack(p.Doc.Copy(), p.Now.Unix())
+	if err := cmp.Or(beforeErr, afterErr); err != nil {
+		return err
+	}
+	scored, err := forecast.New(p.Doc, after, forecast.Facts{Now: p.Now, Fencing: f.Fencing}).ScoreNewClones(before)
+	if err != nil || scored.Doc == p.Doc {
+		return err
+	}
+	stopped, err := f.LeftStopped(p.First, scored.Doc)
+	if last := p.Outlooks[len(p.Outlooks)-1]; len(stopped) < len(p.Stopped) {
+		last.Changes = append(last.Changes, "The resources that need the promoted role would start after the promotion.")
+	}
+	p.Stopped = stopped
+	return err
 }

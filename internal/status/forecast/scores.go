@@ -32,6 +32,28 @@ func (s *State) electReplicas(doc *cib.Document) (isChanged bool) {
 	return isChanged
 }
 
+// ScoreNewClones returns the state once the agents of the promotable clones that were inactive in before have set their first scores.
+// The nodes of the resulting promotions are a guess.
+func (s *State) ScoreNewClones(before *model.Cluster) (*State, error) {
+	isSettled := map[string]bool{}
+	for service := range Services(before) {
+		isSettled[service.ID] = true
+	}
+	for service := range Services(s.Cluster) {
+		isSettled[service.ID] = isSettled[service.ID] || service.IsPromotedRole
+	}
+	var scores []decisions.Event
+	for service, node := range Services(s.Cluster) {
+		if service.Instance.Promotable && !isSettled[service.ID] {
+			scores = append(scores, decisions.NodeAttribute(node, "master-"+service.ID, lowestScore))
+		}
+	}
+	if scores == nil {
+		return s, nil
+	}
+	return s.After(scores...)
+}
+
 // RegainScores returns an event for a node that is already drained in s. The node gets the lowest promotion score for each clone
 // that is promoted elsewhere. The agent sets the real score only after its instance has started again.
 func (s *State) RegainScores(node string) decisions.Event {
