@@ -91,7 +91,7 @@ var faults = []fault{
 	{name: "firewall-db", service: db, inject: firewall(active, "tcp dport 5432 ip daddr "+dbIP), isLasting: true},
 	{name: "firewall-db-standby", service: db, inject: firewall(standbys, "tcp dport 5432")},
 	{name: "connections-exhausted", service: db, inject: exhaustConnections, isLasting: true},
-	{name: "hba-primary", service: db, inject: shell(active, denyClient, allowClient+reloadPostgres), isLasting: true},
+	{name: "hba-primary", service: db, inject: denyPooledClient, isLasting: true},
 	{name: "hba-standby", service: db, inject: shell(standbys, denyClient, allowClient+reloadPostgres)},
 
 	{name: "ban", service: web, inject: command(active, "pcs resource ban web NODE", "pcs resource clear web"), isPlanned: true},
@@ -163,6 +163,18 @@ func firewall(on selector, match string) injection {
 
 func deadBMC(r *run, node string) (func() error, error) {
 	return firewall(all, "ip saddr "+sandbox.BMCAddress(slices.Index(r.Nodes(), node)+1))(r, node)
+}
+
+// denyPooledClient makes the primary refuse an application that has had a session for a while. The client's own sessions are so short that
+// the monitor may need minutes to see one.
+func denyPooledClient(r *run, node string) (func() error, error) {
+	session, err := dbclient.PostgreSQL(dbIP)(r.ctx, r.dial)
+	if err != nil {
+		return nil, err
+	}
+	defer session.Close()
+	time.Sleep(2 * primaryInterval)
+	return shell(active, denyClient, allowClient+reloadPostgres)(r, node)
 }
 
 // exhaustConnections opens sessions as the application does, until the server has refused them for a second.
