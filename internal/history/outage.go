@@ -71,10 +71,12 @@ type outageTracker struct {
 	successors map[string][]*Record // views by the ID of their previous view; several indicate a partition
 	resources  map[string]*resourceState
 	departed   map[string]loss // nodes that are not in the membership
-	outages    []*Outage
-	acted      map[string]bool // the resource IDs that occur in actions
-	anonymous  map[string]bool // the primitives of anonymous clones
-	remote     map[string]bool // the remote and guest nodes
+	// lostAt holds, for the records that confirm the end of resources on a departed node, when that node was last heard.
+	lostAt    map[*Record]int64
+	outages   []*Outage
+	acted     map[string]bool // the resource IDs that occur in actions
+	anonymous map[string]bool // the primitives of anonymous clones
+	remote    map[string]bool // the remote and guest nodes
 
 	views       map[string]*Record // the views so far, by ID
 	lastQuorate string             // ID of the last quorate view
@@ -90,7 +92,8 @@ type loss struct {
 
 func (h *History) trackOutages() *outageTracker {
 	f := &outageTracker{successors: map[string][]*Record{}, resources: map[string]*resourceState{}, departed: map[string]loss{},
-		acted: map[string]bool{}, anonymous: map[string]bool{}, remote: map[string]bool{}, views: map[string]*Record{}, isPartial: h.IsPartial}
+		lostAt: map[*Record]int64{},
+		acted:  map[string]bool{}, anonymous: map[string]bool{}, remote: map[string]bool{}, views: map[string]*Record{}, isPartial: h.IsPartial}
 	for i := range h.Records {
 		if r := &h.Records[i]; r.Kind == View && r.Members != nil && r.Previous != "" {
 			f.successors[r.Previous] = append(f.successors[r.Previous], r)
@@ -221,7 +224,7 @@ func (f *outageTracker) applyTransition(r *Record) {
 func (f *outageTracker) nodeFenced(node string, r *Record) {
 	lost := Outage{From: r.At, Cause: r.ID}
 	if l, gone := f.departed[node]; gone {
-		lost = Outage{From: l.at, Cause: l.id}
+		lost, f.lostAt[r] = Outage{From: l.at, Cause: l.id}, l.at
 	} else if connection := f.resources[node]; f.remote[node] && connection != nil && connection.outage != nil {
 		lost = *connection.outage
 	}
@@ -256,6 +259,7 @@ func (f *outageTracker) applyAction(r *Record) {
 		}
 	case ophistory.Demote, ophistory.Stop:
 		if l, isLost := f.departed[r.Node]; isLost && r.Released { // as for a fencing, the outage has begun with the loss
+			f.lostAt[r] = l.at
 			f.markStopped(r.Resource, s, r.Node, l.at, false, l.id)
 		} else if r.Operation == ophistory.Stop || s.promoted {
 			f.markStopped(r.Resource, s, r.Node, r.At-r.ExecMS, false, r.ID)

@@ -39,6 +39,10 @@ func TestRelease_IsPartOfTheLossOfItsNode(t *testing.T) {
 	if got.Ended = 0; got != want {
 		t.Errorf("Failover() = %+v, want %+v", got, want)
 	}
+	spans := []string{"web node1 Started 08:00:00.000 08:10:00.000", "web node2 Started 08:10:07.600 08:10:36.600"}
+	if got := spanLines(h.Spans(nil, 0, p.now)); !slices.Equal(got, spans) {
+		t.Errorf("Spans() = %q, want %q", got, spans)
+	}
 	estimate := h.EstimateDowntime([]string{"web"}, downtime.ReleasedNodeLoss, func(string) bool { return true })
 	if want := "web would be down for 7.6 s, based on the last failover at the end of a lease."; !slices.Equal(estimate, []string{want}) {
 		t.Errorf("EstimateDowntime() = %q, want %q", estimate, want)

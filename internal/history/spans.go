@@ -59,7 +59,7 @@ func ActiveIn(doc *cib.Document, nowUnix int64) (map[Placement]SpanState, error)
 // Spans replays the history and returns where each primitive ran between from and to, ordered by resource, start time
 // and node. initial is the state before the first record, which may be older than from.
 func (h *History) Spans(initial map[Placement]SpanState, from, to int64) []Span {
-	t := spanTracker{open: map[Placement]Span{}, from: from, overlaps: h.Overlaps()}
+	t := spanTracker{open: map[Placement]Span{}, from: from, overlaps: h.Overlaps(), lostAt: h.trackOutages().lostAt}
 	for p, state := range initial {
 		t.set(p, state, from)
 	}
@@ -81,9 +81,16 @@ type spanTracker struct {
 	open     map[Placement]Span
 	done     []Span
 	overlaps []Overlap
+	lostAt   map[*Record]int64 // see outageTracker
 }
 
 func (t *spanTracker) apply(r *Record) {
+	if at, isLost := t.lostAt[r]; isLost { // the view may have had no quorum yet, as in a pair that waits for its witness
+		t.endAll(at, func(p Placement) bool {
+			isAffected := r.Kind == Fencing && p.Node == r.Target || r.Kind == Action && p == Placement{r.Resource, r.Node}
+			return isAffected && !t.keptRunning(p, r)
+		})
+	}
 	switch {
 	case r.Kind == Action:
 		t.applyAction(r)
