@@ -46,9 +46,17 @@ type IncidentService struct {
 	Changes int   `json:"changes,omitempty"` // the number of recorded changes of its state
 	// DownReason is the last reason for which it was down for more than a few seconds, or "".
 	DownReason string `json:"down_reason,omitempty"`
+	// Outages has the last periods in which it was down. The present one begins at SinceMS, and is not listed.
+	Outages []Period `json:"outages,omitempty"`
 	// FailedTest is the client test that has failed while the service was running on the nodes FailedOn. It is nil once the service works.
 	FailedTest *ClientTest `json:"failed_test,omitempty"`
 	FailedOn   []string    `json:"failed_on,omitempty"`
+}
+
+// Period is a time span in Unix ms. The history stores this type.
+type Period struct {
+	FromMS int64 `json:"from"`
+	ToMS   int64 `json:"to"`
 }
 
 // NeedsAttention reports whether the incident awaits an acknowledgement.

@@ -10,6 +10,15 @@ type Timeline struct {
 	ToMS   int64  `json:"to"`
 	Spans  []Span `json:"spans"` // ordered by resource, then by start time
 	Gaps   []Gap  `json:"gaps,omitempty"`
+	// Outages comes from the incidents, so it includes those during which the resources kept running. It is empty for a user whom ACLs restrict.
+	Outages []ServiceOutage `json:"outages,omitempty"`
+}
+
+// ServiceOutage is a period in which clients could not use a service.
+type ServiceOutage struct {
+	Period
+	Service   string   `json:"service"`
+	Resources []string `json:"resources"`
 }
 
 // Span is a period in which a primitive had one state on one node.

@@ -133,6 +133,9 @@ func TestReview_OutageBeginsWhenClientsFail(t *testing.T) {
 		if got := d.log.Incidents(); len(got) != 1 || got[0].OutageMS != 20_000+earlierMS {
 			t.Errorf("%s: incidents = %+v, want one with an outage of 26 s", name, got)
 		}
+		if got := OutagesBetween(d.log.sorted(), 0, d.now.UnixMilli()); len(got) != 1 || got[0].ToMS-got[0].FromMS != 20_000+earlierMS {
+			t.Errorf("%s: OutagesBetween() = %+v, want the same outage", name, got)
+		}
 	}
 }
 

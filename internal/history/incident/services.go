@@ -165,6 +165,10 @@ func (v *Reviewer) updateServices(i *api.Incident, c changes, now time.Time) (is
 			if lastedMS := w.since.UnixMilli() - s.SinceMS; isOwn && lastedMS > i.OutageMS+observationSlack.Milliseconds() {
 				i.OutageMS, i.OutageAtMost = lastedMS, false
 			}
+			if isOwn {
+				const maxEarlier = 4
+				s.Outages = slices.Concat(s.Outages[max(0, len(s.Outages)-maxEarlier):], []api.Period{{FromMS: s.SinceMS, ToMS: w.since.UnixMilli()}})
+			}
 			s.SinceMS, s.Changes = w.sinceMS(c.faults), s.Changes+1
 		}
 		// A state that may pass by itself waits for the next ordinary revision, so that a flapping service does not fill the history.
@@ -256,6 +260,27 @@ func (l *Log) Outages() (list []api.IncidentService) {
 		for _, s := range r.Incident.State.Services {
 			if r.Incident.State.EndedMS == 0 && (s.State == api.ServiceDown || s.FailedTest != nil) && !l.isDuplicate(r) {
 				list = append(list, s)
+			}
+		}
+	}
+	return list
+}
+
+// OutagesBetween returns the outages of the incidents' services, limited to a period in Unix ms.
+func OutagesBetween(records []history.Record, fromMS, toMS int64) (list []api.ServiceOutage) {
+	for _, r := range records {
+		if r.Incident == nil || r.Incident.State == nil {
+			continue
+		}
+		for _, s := range r.Incident.State.Services {
+			periods := s.Outages
+			if s.State == api.ServiceDown {
+				periods = append(slices.Clip(periods), api.Period{FromMS: s.SinceMS, ToMS: cmp.Or(r.Incident.State.EndedMS, toMS)})
+			}
+			for _, p := range periods {
+				if p = (api.Period{FromMS: max(p.FromMS, fromMS), ToMS: min(p.ToMS, toMS)}); p.FromMS < p.ToMS {
+					list = append(list, api.ServiceOutage{Period: p, Service: s.Name, Resources: s.Resources})
+				}
 			}
 		}
 	}

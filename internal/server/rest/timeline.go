@@ -12,6 +12,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/history"
+	"gpcs/internal/history/incident"
 	"gpcs/internal/history/store"
 	"gpcs/internal/server/static"
 )
@@ -57,8 +58,8 @@ func (s *Server) getTimeline(w http.ResponseWriter, r *http.Request, user auth.U
 	return err
 }
 
-// spans replays the history from the last CIB that was saved before the timeline starts. It sets the timeline's gaps,
-// and moves its start to the start of the history if that is later.
+// spans replays the history from the last CIB that was saved before the timeline starts. It sets the timeline's gaps
+// and outages, and moves its start to the start of the history if that is later.
 func (p *historyView) spans(out *api.Timeline) (spans []history.Span, err error) {
 	replayFrom := time.UnixMilli(out.FromMS)
 	var initial map[history.Placement]history.SpanState
@@ -81,6 +82,9 @@ func (p *historyView) spans(out *api.Timeline) (spans []history.Span, err error)
 		out.FromMS = min(out.ToMS, max(out.FromMS, q.Oldest()))
 		h := history.History{Records: q.Records(history.Action, history.View, history.Fencing, history.Transition)}
 		spans = h.Spans(initial, out.FromMS, out.ToMS)
+		if p.restricted == nil {
+			out.Outages = incident.OutagesBetween(q.Records(history.Incident), out.FromMS, out.ToMS)
+		}
 		for _, g := range q.Gaps() {
 			if g.To > out.FromMS {
 				out.Gaps = append(out.Gaps, api.Gap{FromMS: g.From, ToMS: g.To, Text: g.Line(p.now)})

@@ -127,7 +127,8 @@ const describe = (span) => `${span.state} on ${span.node} from ${formatTime(span
 
 /**
  * downtimes returns the periods after a resource's first span in which it did not serve. A resource that has been
- * promoted serves only while it is promoted. The time since it was disabled or deleted does not count.
+ * promoted serves only while it is promoted. The time since it was disabled or deleted does not count. An outage of its
+ * service counts if the spans do not already show it.
  * @param {{id: string, spans: api.Span[]}} row
  * @param {api.Timeline} timeline
  * @returns {api.Gap[]}
@@ -144,6 +145,10 @@ function downtimes({ id, spans }, timeline) {
     const text = `${role === "Promoted" ? "Not promoted" : "Down"} from ${formatTime(since)} to ${formatTime(from)}`;
     if (from > since) list.push({ from: since, to: from, text });
     since = Math.max(since, to);
+  }
+  for (const { service, resources, from, to } of timeline.outages ?? []) {
+    if (!resources.includes(id.split(":")[0]) || list.some((d) => d.from < to && from < d.to)) continue;
+    list.push({ from, to, text: `Clients could not use ${service} from ${formatTime(from)} to ${formatTime(to)}` });
   }
   return list;
 }
