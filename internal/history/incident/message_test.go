@@ -153,3 +153,17 @@ func TestUnsent_ServiceThatJoinsAGroupIsNotStopped(t *testing.T) {
 		t.Errorf("the last message does not say that db is up:\n%s", last)
 	}
 }
+
+// After a split, the hidden account of the other side can stay open longer than the one that counts.
+func TestReview_DuplicateDoesNotAbsorbALaterFault(t *testing.T) {
+	d := newDC()
+	account := func(id, node, lost string, endedMS int64) history.Record {
+		r := newRecord(id, epoch.UnixMilli(), Observation{Node: node, Cluster: &model.Cluster{Quorate: node == "n1"}})
+		r.Incident.Split, r.Incident.State.Nodes, r.Incident.State.EndedMS = "v1", []string{lost}, endedMS
+		r.Incident.State.Services = []api.IncidentService{{ServiceVerdict: verdict("db", api.ServiceUp), SinceMS: d.now.UnixMilli()}}
+		return r
+	}
+	d.log.Add(account("i1", "n1", "n2", d.now.UnixMilli()), account("i2", "n2", "n1", 0))
+	d.run(60, verdict("db", api.ServiceAtRisk))
+	d.expectSubjects(t, "25 db is at risk")
+}

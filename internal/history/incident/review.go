@@ -90,7 +90,7 @@ func (v *Reviewer) Review(l *Log, o Observation) (records []history.Record) {
 			}
 		}
 	}
-	incidents, services := v.assignServices(incidents, faults, o)
+	incidents, services := v.assignServices(l, incidents, faults, o)
 	for n, r := range incidents {
 		if r.Incident.State.EndedMS != 0 {
 			delete(v.progress, r.ID)

@@ -96,11 +96,13 @@ func listsService(i *api.Incident, name string) bool {
 }
 
 // assignServices returns the names of the services that each open incident has to list, by incident ID. It appends an incident for
-// the services whose fault belongs to no other.
-func (v *Reviewer) assignServices(incidents []history.Record, faults map[string][]fault, o Observation) ([]history.Record, map[string][]string) {
+// the services whose fault belongs to no other. A duplicate lists none, because it sends no messages.
+func (v *Reviewer) assignServices(l *Log, incidents []history.Record, faults map[string][]fault, o Observation) ([]history.Record, map[string][]string) {
 	assigned, involved := map[string][]string{}, map[string]map[string]bool{}
+	isListing := map[string]bool{}
 	for _, r := range incidents {
 		involved[r.ID] = involvedResources(r.Incident, faults[r.ID])
+		isListing[r.ID] = r.Incident.State.EndedMS == 0 && !l.isDuplicate(r)
 	}
 	for _, s := range v.order {
 		w, isCovered := v.services[s.Name], false
@@ -109,13 +111,13 @@ func (v *Reviewer) assignServices(incidents []history.Record, faults map[string]
 			isNear := func(ms int64) bool { return w.since.Sub(time.UnixMilli(ms)).Abs() <= relatedWindow }
 			isRelated := s.IsFault && (!isCovered && isNear(i.BeganMS) || slices.ContainsFunc(faults[r.ID], func(f fault) bool { return isNear(f.At) }))
 			isInvolved := slices.ContainsFunc(s.Resources, func(id string) bool { return involved[r.ID][id] })
-			if i.EndedMS == 0 && (listsService(i, s.Name) || isInvolved || isRelated) {
+			if isListing[r.ID] && (listsService(i, s.Name) || isInvolved || isRelated) {
 				assigned[r.ID], isCovered = append(assigned[r.ID], s.Name), true
 			}
 		}
 		if !isCovered && w.mayOpen && s.IsFault && o.Now.Sub(w.troubledSince()) >= holdTime(s.State) {
 			r := openForService(w, o)
-			incidents, assigned[r.ID], isCovered = append(incidents, r), []string{s.Name}, true
+			incidents, assigned[r.ID], isListing[r.ID], isCovered = append(incidents, r), []string{s.Name}, true, true
 		}
 		w.mayOpen = w.mayOpen && !(isCovered && s.IsFault)
 	}
