@@ -2,6 +2,7 @@ package postgresql
 
 import (
 	"fmt"
+	"math"
 	"net/netip"
 	"slices"
 	"strings"
@@ -36,8 +37,11 @@ type Admission struct {
 	Rules    []LoginRule
 	// AreRulesLoaded is false if the file has changed since the server read it, or has an error. Rules is not what applies then.
 	AreRulesLoaded bool
-	// BarredUsers have NOLOGIN, ExpiredUsers are past VALID UNTIL, and ClosedDatabases permit no connections.
-	BarredUsers, ExpiredUsers, ClosedDatabases []string
+	// Users and Databases say for each existing one whether it permits logins. ExpiredUsers are past VALID UNTIL.
+	Users, Databases map[string]bool
+	ExpiredUsers     []string
+	// Opened counts the sessions that were ever opened in any database but postgres, which the agent itself uses.
+	Opened int64
 }
 
 // UsualLogin is a remembered login.
@@ -51,7 +55,7 @@ type UsualLogin struct {
 // UsualLogins is what the primary remembers, in the order in which it first saw them.
 type UsualLogins []UsualLogin
 
-// Next returns the logins after a reading. It forgets none while all are refused, because they can have no new sessions.
+// Next returns the logins after a reading. While all are refused, it forgets only those whose user or database is gone.
 func (old UsualLogins) Next(a Admission, now time.Time) UsualLogins {
 	logins := slices.Clone(old)
 	for _, session := range a.Sessions {
@@ -61,6 +65,11 @@ func (old UsualLogins) Next(a Admission, now time.Time) UsualLogins {
 			logins = append(logins, UsualLogin{Login: session, SeenAt: now})
 		}
 	}
+	logins = slices.DeleteFunc(logins, func(l UsualLogin) bool {
+		_, hasUser := a.Users[l.User]
+		_, hasDatabase := a.Databases[l.Database]
+		return !hasUser || !hasDatabase
+	})
 	for at := range logins {
 		logins[at].judge(a)
 	}
@@ -80,14 +89,68 @@ func (logins UsualLogins) AreAllRefused() bool {
 	return len(counted) > 0 && len(logins) < MaxLogins && !slices.ContainsFunc(counted, func(l UsualLogin) bool { return l.Refusal == "" })
 }
 
-// FirstRefusal returns a clause about the first login that is refused, or "".
-func (logins UsualLogins) FirstRefusal() string {
+// LastRefused returns the refused login that has had the latest session, and whether there is one.
+func (logins UsualLogins) LastRefused() (last UsualLogin, exists bool) {
 	for _, l := range logins {
-		if l.Refusal != "" {
-			return fmt.Sprintf("%q can no longer log in to %q from %s, because %s", l.User, l.Database, l.Address, l.Refusal)
+		if l.Refusal != "" && (!exists || l.SeenAt.After(last.SeenAt)) {
+			last, exists = l, true
 		}
 	}
-	return ""
+	return last, exists
+}
+
+// String returns a clause about a login that is refused.
+func (l UsualLogin) String() string {
+	return fmt.Sprintf("%q can no longer log in to %q from %s, because %s", l.User, l.Database, l.Address, l.Refusal)
+}
+
+// RefusedLogin is what a Status says about UsualLogins.LastRefused.
+type RefusedLogin struct {
+	User, Database, Address string
+	Text                    string // see UsualLogin.String
+	// LockedOutSinceMS is since when all usual logins have been refused, or 0. IsDoubtful is that of the Lockout.
+	LockedOutSinceMS int64
+	IsDoubtful       bool
+}
+
+// Lockout tracks a time in which all usual logins are refused. The monitor may not know the application, if its sessions are short. So it
+// also watches whether the server still opens sessions.
+type Lockout struct {
+	Since time.Time
+	// Opened is Admission.Opened at the end of lockoutSettleTime. IsDoubtful is true if it has grown since.
+	Opened     int64
+	IsDoubtful bool
+}
+
+// lockoutSettleTime is how long the server may need to count the sessions from before a lockout.
+const lockoutSettleTime = 3 * time.Second
+
+// InheritedLockout returns the lockout that another server has reported.
+func InheritedLockout(r RefusedLogin) Lockout {
+	return Lockout{Since: time.UnixMilli(r.LockedOutSinceMS), Opened: math.MaxInt64}
+}
+
+// Next returns the lockout after a reading.
+func (l Lockout) Next(logins UsualLogins, opened int64, now time.Time) Lockout {
+	switch {
+	case !logins.AreAllRefused():
+		return Lockout{}
+	case l.Since.IsZero() || l.Since.After(now):
+		return Lockout{Since: now, Opened: opened}
+	case now.Sub(l.Since) < lockoutSettleTime:
+		l.Opened = opened
+	}
+	l.Opened = min(l.Opened, opened) // the statistics may have been reset
+	l.IsDoubtful = l.IsDoubtful || opened > l.Opened
+	return l
+}
+
+// ReportedSinceMS returns the value of Status.LockedOutSinceMS. It waits until other clients have had the time to show up.
+func (l Lockout) ReportedSinceMS(now time.Time) int64 {
+	if l.Since.IsZero() || now.Sub(l.Since) < 2*lockoutSettleTime {
+		return 0
+	}
+	return l.Since.UnixMilli()
 }
 
 func (l *UsualLogin) judge(a Admission) {
@@ -95,9 +158,9 @@ func (l *UsualLogin) judge(a Admission) {
 		l.RuleRefusal = a.ruleRefusal(l.Login)
 	}
 	switch {
-	case slices.Contains(a.BarredUsers, l.User):
+	case !a.Users[l.User]:
 		l.Refusal = "the role has NOLOGIN"
-	case slices.Contains(a.ClosedDatabases, l.Database):
+	case !a.Databases[l.Database]:
 		l.Refusal = "the database has ALLOW_CONNECTIONS false"
 	default:
 		l.Refusal = l.RuleRefusal

@@ -11,7 +11,8 @@ var appLogin = Login{"app", "shop", netip.MustParseAddr("10.0.0.5")}
 
 // loaded returns rules for lines of the form "TYPE DATABASE USER METHOD ADDRESS [MASK]".
 func loaded(lines ...string) Admission {
-	a := Admission{AreRulesLoaded: true}
+	a := Admission{AreRulesLoaded: len(lines) > 0, Users: map[string]bool{"app": true, "exporter": true, "successor": true},
+		Databases: map[string]bool{"shop": true, "postgres": true}}
 	for _, line := range lines {
 		f := append(strings.Fields(line), "")
 		a.Rules = append(a.Rules, LoginRule{Type: f[0], Databases: f[1:2], Users: f[2:3], Method: f[3], Address: f[4], Mask: f[5]})
@@ -22,7 +23,9 @@ func loaded(lines ...string) Admission {
 func TestUsualLogins_AreRefusedOnlyIfThatIsCertain(t *testing.T) {
 	const admit = "host all app md5 10.0.0.0 255.255.255.0"
 	expired, trusted, barred := loaded(admit), loaded("host all all trust all"), loaded(admit)
-	expired.ExpiredUsers, trusted.ExpiredUsers, barred.BarredUsers = []string{"app"}, []string{"app"}, []string{"app"}
+	expired.ExpiredUsers, trusted.ExpiredUsers, barred.Users["app"] = []string{"app"}, []string{"app"}, false
+	dropped := loaded("host all other md5 all")
+	delete(dropped.Users, "app")
 	for name, tc := range map[string]struct {
 		Admission
 		want string
@@ -37,12 +40,13 @@ func TestUsualLogins_AreRefusedOnlyIfThatIsCertain(t *testing.T) {
 		"expired password":    {expired, "expired"},
 		"no password is used": {trusted, ""},
 		"NOLOGIN":             {barred, "NOLOGIN"},
-		"not loaded":          {Admission{}, ""},
+		"not loaded":          {loaded(), ""},
+		"dropped":             {dropped, ""},
 	} {
 		tc.Sessions = []Login{appLogin}
 		logins := UsualLogins{}.Next(tc.Admission, time.Time{})
-		if got := logins.FirstRefusal(); !strings.Contains(got, tc.want) || logins.AreAllRefused() != (tc.want != "") {
-			t.Errorf("%s: FirstRefusal() = %q, want %q", name, got, tc.want)
+		if got, _ := logins.LastRefused(); !strings.Contains(got.Refusal, tc.want) || logins.AreAllRefused() != (tc.want != "") {
+			t.Errorf("%s: LastRefused() = %q, want %q", name, got, tc.want)
 		}
 	}
 }
@@ -52,11 +56,27 @@ func TestUsualLogins_StayRefusedUntilAClientIsAdmitted(t *testing.T) {
 	a.Sessions = []Login{appLogin, {"exporter", "postgres", appLogin.Address}}
 	logins := UsualLogins{}.Next(a, now)
 	now = now.Add(2 * loginMemory)
-	if logins = logins.Next(Admission{}, now); !logins.AreAllRefused() {
+	if logins = logins.Next(loaded(), now); !logins.AreAllRefused() {
 		t.Errorf("logins = %+v after an edit without a reload, want the application to stay refused", logins)
 	}
 	a.Sessions = []Login{{"successor", "shop", appLogin.Address}}
-	if logins = logins.Next(a, now); logins.AreAllRefused() || logins.FirstRefusal() != "" {
+	if logins = logins.Next(a, now); len(logins) != 1 || logins[0].User != "successor" {
 		t.Errorf("logins = %+v with a new user, want the old one to be forgotten", logins)
+	}
+}
+
+func TestLockout_IsDoubtfulIfSessionsAreStillOpened(t *testing.T) {
+	logins, began := UsualLogins{{Login: appLogin, Refusal: "x"}}, time.Unix(1, 0)
+	for counts, wantDoubt := range map[[4]int64]bool{{5, 6, 6, 6}: false, {5, 5, 6, 6}: true} { // one reading every 2 s
+		var l Lockout
+		for n, opened := range counts {
+			now := began.Add(time.Duration(2*n) * time.Second)
+			if l = l.Next(logins, opened, now); (l.ReportedSinceMS(now) != 0) != (n == 3) {
+				t.Errorf("%v: reading %d reports %d, want a lockout only at the last", counts, n, l.ReportedSinceMS(now))
+			}
+		}
+		if l.IsDoubtful != wantDoubt {
+			t.Errorf("%v: IsDoubtful = %t, want %t", counts, l.IsDoubtful, wantDoubt)
+		}
 	}
 }

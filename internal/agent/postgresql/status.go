@@ -57,9 +57,8 @@ type Status struct {
 	Unreachable string
 	// Disconnected likewise lists the standbys that claim to stream, but have long had no connection to the primary.
 	Disconnected string
-	// RefusedLogin is UsualLogins.FirstRefusal. LockedOutSinceMS is since when all usual logins have been refused, or 0.
-	RefusedLogin     string
-	LockedOutSinceMS int64
+	// Refused is set if the primary refuses one of its usual logins.
+	Refused RefusedLogin
 	// StalledSinceMS is the beginning of the primary's Stall in Unix ms, or 0. Only the verdict on the service uses it.
 	StalledSinceMS int64
 	// WALStalledSinceMS is likewise the beginning of the primary's WALStall.
@@ -157,8 +156,12 @@ func (s *Status) fields() []field {
 		{"open", &s.IsOpen},
 		{"unreachable", &s.Unreachable},
 		{"disconnected", &s.Disconnected},
-		{"refused-login", &s.RefusedLogin},
-		{"locked-out-since", &s.LockedOutSinceMS},
+		{"refused-user", &s.Refused.User},
+		{"refused-database", &s.Refused.Database},
+		{"refused-address", &s.Refused.Address},
+		{"refused", &s.Refused.Text},
+		{"locked-out-since", &s.Refused.LockedOutSinceMS},
+		{"lockout-doubtful", &s.Refused.IsDoubtful},
 		{"stalled-since", &s.StalledSinceMS},
 		{"wal-stalled-since", &s.WALStalledSinceMS},
 		{"full-since", &s.FullSinceMS},

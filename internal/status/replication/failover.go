@@ -28,6 +28,11 @@ func (r *reader) assessFailover() {
 	})
 	db.CommitsBlocked = len(record.Standbys) > 0 && len(candidates) == 0 &&
 		r.nodesWhere(func(i Instance) bool { return i.Synchronous && i.State == Unknown }) == nil
+	if !db.CommitsBlocked && len(record.Standbys) > 0 && status(db.Primary).StalledSinceMS != 0 {
+		r.report(Problem{Kind: CommitsStalled, Summary: "Commits of " + db.ID + " are blocked",
+			Detail: "the primary on " + db.Primary + " gets no confirmation from " + list(record.Standbys),
+			Steps:  []string{"check the network, the firewall and the disk of " + list(record.Standbys)}})
+	}
 	var obstacle string
 	switch {
 	case db.CommitsBlocked:

@@ -89,8 +89,8 @@ func (r *reader) correctedStatus(n postgresql.Node) postgresql.Status {
 	s, primary := n.Status, r.cluster.Node(r.cluster.Record.Primary).Status
 	if s.State == postgresql.Streaming && slices.Contains(strings.Fields(primary.Disconnected), n.Name) {
 		s.State = postgresql.Connecting
-		s.Note = fmt.Sprintf("its WAL receiver claims to stream, but the primary has no connection from it. If the network and the disk work, "+
-			"run 'pcs postgresql restart %s %s'", r.db.ID, n.Name)
+		s.Note = "its process walreceiver claims to stream, but the primary has no connection from it. Check whether that process is stopped, " +
+			"or hangs in a disk"
 	}
 	return s
 }

@@ -19,6 +19,7 @@ const (
 	NoPrimary      ProblemKind = "no-primary"
 	CommitsBlocked ProblemKind = "commits-blocked"
 	WALStalled     ProblemKind = "wal-stalled"
+	CommitsStalled ProblemKind = "commits-stalled" // a synchronous standby seems to stream, but confirms nothing
 	DamagedRecord  ProblemKind = "damaged-record"
 	NoStandby      ProblemKind = "no-standby"      // only the primary has the latest commits
 	PrimaryWarning ProblemKind = "primary-warning" // the primary has a note, for example about an unsafe setting
@@ -50,6 +51,7 @@ var findings = map[ProblemKind]finding.Finding{
 	NoPrimary:      {Code: finding.ResourceNotPromoted, Severity: finding.Error},
 	CommitsBlocked: {Code: finding.CommitsBlocked, Severity: finding.Error},
 	WALStalled:     {Code: finding.CommitsBlocked, Severity: finding.Error},
+	CommitsStalled: {Code: finding.ServiceUnreachable, Severity: finding.Error},
 	DamagedRecord:  {Code: finding.DatabaseUnsafe, Severity: finding.Error},
 	NoStandby:      {Code: finding.StandbyMissing, Severity: finding.Warning},
 	PrimaryWarning: {Code: finding.DatabaseUnsafe, Severity: finding.Warning},

@@ -69,10 +69,14 @@ func (j *judge) refusedClients(d definition, db *replication.Database) (v verdic
 		v = newVerdict(api.ServiceDown, true, "the primary on %s refuses new clients, because all its connections are in use", db.Primary).
 			withRemedy("end the idle sessions that pg_stat_activity lists on " + db.Primary + ", and then limit the clients' pools or raise max_connections")
 		v.blockedSinceMS = s.FullSinceMS
-	case s.LockedOutSinceMS != 0:
-		v = newVerdict(api.ServiceDown, true, "the primary on %s refuses its usual clients: %s", db.Primary, s.RefusedLogin).
-			withRemedy("permit the login again on " + db.Primary + ", and reload PostgreSQL if that changes pg_hba.conf")
-		v.blockedSinceMS = s.LockedOutSinceMS
+	case s.Refused.LockedOutSinceMS != 0 && s.Refused.IsDoubtful:
+		v = newVerdict(api.ServiceUnknown, false, "the primary on %s still opens sessions, but refuses all the clients that it has seen: %s", db.Primary, s.Refused.Text).
+			withRemedy("check that the application can log in; if so, this ends when the monitor sees one of its sessions")
+		v.needsLogin = true
+	case s.Refused.LockedOutSinceMS != 0:
+		v = newVerdict(api.ServiceDown, true, "the primary on %s refuses its usual clients: %s", db.Primary, s.Refused.Text).
+			withRemedy("unless that is intended, permit the login again on " + db.Primary + ", and reload PostgreSQL if that changes pg_hba.conf")
+		v.blockedSinceMS = s.Refused.LockedOutSinceMS
 	default:
 		return verdict{}, false
 	}

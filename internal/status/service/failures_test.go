@@ -183,9 +183,10 @@ func TestAssess_FrozenReceiverIsAFault(t *testing.T) {
 }
 
 func TestAssess_RefusedLoginsAreAnOutageOnlyIfAllAre(t *testing.T) {
-	for sinceMS, want := range map[int64]api.ServiceState{0: api.ServiceUp, 1: api.ServiceDown} {
+	for refused, want := range map[postgresql.RefusedLogin]api.ServiceState{{Text: "x"}: api.ServiceUp, {LockedOutSinceMS: 1}: api.ServiceDown,
+		{LockedOutSinceMS: 1, IsDoubtful: true}: api.ServiceUnknown} {
 		v := assessDatabase(t, func(c *replicationtest.Cluster) {
-			c.Nodes[0].Status.RefusedLogin, c.Nodes[0].Status.LockedOutSinceMS = "app is refused", sinceMS
+			c.Nodes[0].Status.Refused = refused
 			c.Meta = append(c.Meta, "client-test=auto")
 		})
 		if v.State != want {

@@ -71,6 +71,7 @@ type verdict struct {
 	isFault        bool
 	isRecovering   bool
 	blockedSinceMS int64
+	needsLogin     bool // only a login could settle the state, and a client test does not log in
 }
 
 func newVerdict(state api.ServiceState, isFault bool, format string, args ...any) verdict {
@@ -187,7 +188,7 @@ func isOnlyPartlyUnmanaged(parts []part, r *model.Resource) bool {
 func (j *judge) withClientTest(v verdict, test *api.ClientTest, parts []part) verdict {
 	switch {
 	case test == nil, v.state == api.ServiceStopped, v.state == api.ServiceDown:
-	case test.Error == "" && v.state == api.ServiceUnknown:
+	case test.Error == "" && v.state == api.ServiceUnknown && !v.needsLogin:
 		v.state = api.ServiceAtRisk
 	case test.Error == "":
 	case test.IsOutdated && v.state.Works():

@@ -64,32 +64,6 @@ func (i *instance) noteOutages(state server.PrimaryState, status *postgresql.Sta
 	}
 }
 
-// noteRefusedLogins adds to a status which of the usual logins the primary refuses.
-func (i *instance) noteRefusedLogins(a postgresql.Admission, status *postgresql.Status) {
-	const file = "logins"
-	var memory struct {
-		PromotedAt time.Time
-		Logins     postgresql.UsualLogins
-		LockedOut  observation
-	}
-	if i.runDir.load(file, &memory); !memory.PromotedAt.Equal(i.session.PromotedAt) {
-		memory.PromotedAt, memory.Logins = i.session.PromotedAt, nil
-	}
-	memory.Logins = memory.Logins.Next(a, time.Now())
-	var condition string
-	if memory.Logins.AreAllRefused() {
-		condition = "refused"
-	}
-	memory.LockedOut.observe(condition)
-	if err := i.runDir.store(file, memory); err != nil {
-		i.logf("%v", err)
-		return
-	}
-	if status.RefusedLogin = memory.Logins.FirstRefusal(); condition != "" {
-		status.LockedOutSinceMS = memory.LockedOut.Since.UnixMilli()
-	}
-}
-
 // checkWAL returns an error if the primary is to be recovered because it cannot write its WAL.
 func (i *instance) checkWAL(v *view, state server.PrimaryState) error {
 	now := time.Now()
@@ -139,6 +113,7 @@ func (i *instance) assessStandby(ctx context.Context, v *view, state server.Stan
 	}
 	status.Certificate = i.describeCertificate(in)
 	i.surveyStandby(ctx, state, status)
+	i.inheritLockout(v)
 	// A seal stops a server whose replay is held up, and one with an error in its files would not start again.
 	wouldStayStopped := in.FileError != "" && state.IsHeld()
 	status.HasConfigError = state.ConfigError != "" || wouldStayStopped

@@ -58,6 +58,9 @@ func (i *instance) inspect(ctx context.Context) (found postgresql.Installation, 
 		if i.Action == postgresql.ActionInspect {
 			found.SizeBytes, found.UnloggedBytes = s.Data.Sizes()
 			found.RestartObstacle = s.PreparedLimit.RestartObstacle(ctx)
+			if err := s.Config.CheckRestart(ctx); err != nil {
+				found.RestartObstacle = "PostgreSQL would not start again on " + i.node() + ": " + err.Error()
+			}
 		}
 		return found, i.refuseRival(i.primitive())
 	}

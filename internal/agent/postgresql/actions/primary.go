@@ -163,7 +163,7 @@ func (i *instance) manageStandbys(ctx context.Context, v *view, state server.Pri
 	case job.Task == taskRestart && job.Error != "":
 		status.Note = job.Error
 	default:
-		status.Note = i.primaryAdvice(state, in, unsafe, status.RefusedLogin)
+		status.Note = i.primaryAdvice(state, in, unsafe, status.Refused.Text)
 		status.IsAdvice = status.Note != ""
 	}
 	return i.report(ctx, v, status, postgresql.PrimaryScore)

@@ -95,10 +95,12 @@ var admissionQuery = `select json_build_object('Admission', t) from (select
 		limit ` + strconv.Itoa(postgresql.MaxLogins) + `) s) as "Sessions",
 	json_agg(json_build_object('Type', type, 'Address', address, 'Mask', netmask, 'Method', auth_method, 'Databases', database,
 		'Users', user_name)) as "Rules",
-	bool_and(error is null) and (pg_stat_file(current_setting('hba_file'))).modification <= pg_conf_load_time() as "AreRulesLoaded",
-	array(select rolname from pg_roles where not rolcanlogin) as "BarredUsers",
+	bool_and(error is null) and (select greatest(modification, change) from pg_stat_file(current_setting('hba_file')))
+		<= pg_conf_load_time() as "AreRulesLoaded",
+	(select json_object_agg(rolname, rolcanlogin) from pg_roles) as "Users",
+	(select sum(pg_stat_get_db_sessions(oid)) from pg_database where datname <> 'postgres') as "Opened",
 	array(select rolname from pg_roles where rolvaliduntil < now()) as "ExpiredUsers",
-	array(select datname from pg_database where not datallowconn) as "ClosedDatabases" from pg_hba_file_rules) t;
+	(select json_object_agg(datname, datallowconn) from pg_database) as "Databases" from pg_hba_file_rules) t;
 `
 
 // Inspect fills in the parts of an inspection that concern the server's files and sockets.

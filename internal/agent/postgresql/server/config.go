@@ -124,7 +124,7 @@ func (c *Config) CheckRestart(ctx context.Context) error {
 	if err := c.Check(ctx); err != nil {
 		return err
 	}
-	const blockSize, alwaysOvercommit = 8192, "1\n"
+	const blockSize, alwaysOvercommit = 8192 + 128, "1\n" // each buffer also has a descriptor and an entry in a hash table
 	var host syscall.Sysinfo_t
 	if policy, _ := os.ReadFile("/proc/sys/vm/overcommit_memory"); string(policy) == alwaysOvercommit || syscall.Sysinfo(&host) != nil {
 		return nil
@@ -132,7 +132,7 @@ func (c *Config) CheckRestart(ctx context.Context) error {
 	value, _ := c.value(ctx, "shared_buffers") // Check has read the files
 	blocks, _ := strconv.ParseUint(value, 10, 64)
 	if need, have := blocks*blockSize, uint64(host.Totalram+host.Totalswap)*uint64(host.Unit); need > have {
-		return fmt.Errorf("shared_buffers is %d MB, but this host has only %d MB of memory and swap", need>>20, have>>20)
+		return fmt.Errorf("shared_buffers needs %d MB, but this host has only %d MB of memory and swap", need>>20, have>>20)
 	}
 	return nil
 }

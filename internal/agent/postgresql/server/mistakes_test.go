@@ -88,7 +88,7 @@ func TestCheckRestart_RefusesMoreBuffersThanMemory(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, s *Server) {
 		check(t, s.Config.CheckRestart(t.Context()))
 		appendLine(t, s.configFile(), "shared_buffers = 4TB")
-		if err := s.Config.CheckRestart(t.Context()); err == nil || !strings.Contains(err.Error(), "4194304 MB") {
+		if err := s.Config.CheckRestart(t.Context()); err == nil || !strings.Contains(err.Error(), "needs 4259840 MB") {
 			t.Errorf("CheckRestart() = %v, want an error that names the size", err)
 		}
 	})
@@ -105,8 +105,8 @@ func TestReadPrimary_ReadsWhatAdmitsALogin(t *testing.T) {
 			state, err := s.SQL.ReadPrimary(t.Context())
 			check(t, err)
 			state.Admission.Sessions = []postgresql.Login{{User: user, Database: "postgres", Address: netip.MustParseAddr(address)}}
-			got := postgresql.UsualLogins{}.Next(*state.Admission, time.Now()).FirstRefusal()
-			if !strings.Contains(got, want) || want == "" && got != "" {
+			last, _ := postgresql.UsualLogins{}.Next(*state.Admission, time.Now()).LastRefused()
+			if got := last.Refusal; !strings.Contains(got, want) || want == "" && got != "" {
 				t.Errorf("refusal of %s from %s = %q, want %q", user, address, got, want)
 			}
 		}
