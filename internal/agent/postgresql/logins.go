@@ -42,6 +42,8 @@ type Admission struct {
 	ExpiredUsers     []string
 	// Opened counts the sessions that were ever opened in any database but postgres, which the agent itself uses.
 	Opened int64
+	// HasLocalClients is true if one of those databases has a session through the local socket, as from a connection pool.
+	HasLocalClients bool
 }
 
 // UsualLogin is a remembered login.
@@ -117,7 +119,7 @@ type RefusedLogin struct {
 // also watches whether the server still opens sessions.
 type Lockout struct {
 	Since time.Time
-	// Opened is Admission.Opened at the end of lockoutSettleTime. IsDoubtful is true if it has grown since.
+	// Opened is Admission.Opened at the end of lockoutSettleTime. IsDoubtful is true if it has grown since, or if there were local clients.
 	Opened     int64
 	IsDoubtful bool
 }
@@ -131,12 +133,13 @@ func InheritedLockout(r RefusedLogin) Lockout {
 }
 
 // Next returns the lockout after a reading.
-func (l Lockout) Next(logins UsualLogins, opened int64, now time.Time) Lockout {
+func (l Lockout) Next(logins UsualLogins, a Admission, now time.Time) Lockout {
+	opened := a.Opened
 	switch {
 	case !logins.AreAllRefused():
 		return Lockout{}
 	case l.Since.IsZero() || l.Since.After(now):
-		return Lockout{Since: now, Opened: opened}
+		return Lockout{Since: now, Opened: opened, IsDoubtful: a.HasLocalClients}
 	case now.Sub(l.Since) < lockoutSettleTime:
 		l.Opened = opened
 	}
@@ -145,7 +148,10 @@ func (l Lockout) Next(logins UsualLogins, opened int64, now time.Time) Lockout {
 	return l
 }
 
-// ReportedSinceMS returns the value of Status.LockedOutSinceMS. It waits until other clients have had the time to show up.
+// HasLapsed reports whether the refused logins are to be forgotten, because other clients have long been at work.
+func (l Lockout) HasLapsed(now time.Time) bool { return l.IsDoubtful && now.Sub(l.Since) > loginMemory }
+
+// ReportedSinceMS returns the value of RefusedLogin.LockedOutSinceMS. It waits until other clients have had the time to show up.
 func (l Lockout) ReportedSinceMS(now time.Time) int64 {
 	if l.Since.IsZero() || now.Sub(l.Since) < 2*lockoutSettleTime {
 		return 0

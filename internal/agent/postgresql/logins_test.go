@@ -71,12 +71,15 @@ func TestLockout_IsDoubtfulIfSessionsAreStillOpened(t *testing.T) {
 		var l Lockout
 		for n, opened := range counts {
 			now := began.Add(time.Duration(2*n) * time.Second)
-			if l = l.Next(logins, opened, now); (l.ReportedSinceMS(now) != 0) != (n == 3) {
+			if l = l.Next(logins, Admission{Opened: opened}, now); (l.ReportedSinceMS(now) != 0) != (n == 3) {
 				t.Errorf("%v: reading %d reports %d, want a lockout only at the last", counts, n, l.ReportedSinceMS(now))
 			}
 		}
-		if l.IsDoubtful != wantDoubt {
-			t.Errorf("%v: IsDoubtful = %t, want %t", counts, l.IsDoubtful, wantDoubt)
+		if l.IsDoubtful != wantDoubt || l.HasLapsed(began.Add(2*loginMemory)) != wantDoubt {
+			t.Errorf("%v: lockout = %+v, want it to be doubtful and to lapse: %t", counts, l, wantDoubt)
 		}
+	}
+	if l := (Lockout{}).Next(logins, Admission{HasLocalClients: true}, began); !l.IsDoubtful {
+		t.Errorf("lockout = %+v with a local pool, want it to be doubtful", l)
 	}
 }

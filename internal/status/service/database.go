@@ -70,8 +70,8 @@ func (j *judge) refusedClients(d definition, db *replication.Database) (v verdic
 			withRemedy("end the idle sessions that pg_stat_activity lists on " + db.Primary + ", and then limit the clients' pools or raise max_connections")
 		v.blockedSinceMS = s.FullSinceMS
 	case s.Refused.LockedOutSinceMS != 0 && s.Refused.IsDoubtful:
-		v = newVerdict(api.ServiceUnknown, false, "the primary on %s still opens sessions, but refuses all the clients that it has seen: %s", db.Primary, s.Refused.Text).
-			withRemedy("check that the application can log in; if so, this ends when the monitor sees one of its sessions")
+		v = newVerdict(api.ServiceUnknown, false, "the primary on %s has other clients, but refuses all the remote ones that it has seen: %s", db.Primary, s.Refused.Text).
+			withRemedy("check that the application can log in; if so, this ends within an hour")
 		v.needsLogin = true
 	case s.Refused.LockedOutSinceMS != 0:
 		v = newVerdict(api.ServiceDown, true, "the primary on %s refuses its usual clients: %s", db.Primary, s.Refused.Text).

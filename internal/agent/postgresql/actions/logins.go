@@ -22,7 +22,9 @@ func (i *instance) noteRefusedLogins(a postgresql.Admission, status *postgresql.
 	i.runDir.load(loginsFile, &m)
 	now := time.Now()
 	m.Logins = m.Logins.Next(a, now)
-	m.Lockout = m.Lockout.Next(m.Logins, a.Opened, now)
+	if m.Lockout = m.Lockout.Next(m.Logins, a, now); m.Lockout.HasLapsed(now) {
+		m = loginMemory{}
+	}
 	if err := i.runDir.store(loginsFile, m); err != nil {
 		i.logf("%v", err)
 		return

@@ -97,6 +97,8 @@ var admissionQuery = `select json_build_object('Admission', t) from (select
 		'Users', user_name)) as "Rules",
 	bool_and(error is null) and (select greatest(modification, change) from pg_stat_file(current_setting('hba_file')))
 		<= pg_conf_load_time() as "AreRulesLoaded",
+	exists (select from pg_stat_activity where backend_type = 'client backend' and client_port = -1
+		and datname <> 'postgres') as "HasLocalClients",
 	(select json_object_agg(rolname, rolcanlogin) from pg_roles) as "Users",
 	(select sum(pg_stat_get_db_sessions(oid)) from pg_database where datname <> 'postgres') as "Opened",
 	array(select rolname from pg_roles where rolvaliduntil < now()) as "ExpiredUsers",
