@@ -48,7 +48,7 @@ func (n Node) missingForUnit(ctx context.Context, block string, needs doctor.Nee
 	return ""
 }
 
-// lacksAccount reports whether a user or group certainly does not exist. Unlike package os/user, getent also knows those of a directory
+// lacksAccount reports whether a user or group certainly does not exist. Unlike package os/user, getent also knows accounts in a directory
 // service. systemd accepts any number.
 func (n Node) lacksAccount(ctx context.Context, database, name string) bool {
 	const notFound = 2

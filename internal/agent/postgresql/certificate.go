@@ -64,7 +64,7 @@ func (in Inspection) DescribeCertificate(ownNames []string, now time.Time) Certi
 	return c
 }
 
-// sharedHostNames returns the sorted host names in a certificate that are not those of the node.
+// sharedHostNames returns the sorted host names in a certificate except the node's own.
 func sharedHostNames(cert *x509.Certificate, ownNames []string) (shared []string) {
 	firstLabel := func(name string) string {
 		label, _, _ := strings.Cut(strings.ToLower(name), ".")

@@ -54,7 +54,7 @@ type UsualLogin struct {
 	RuleRefusal, Refusal string
 }
 
-// UsualLogins is what the primary remembers, in the order in which it first saw them.
+// UsualLogins lists the logins that the primary remembers, oldest first.
 type UsualLogins []UsualLogin
 
 // Next returns the logins after a reading. While all are refused, it forgets only those whose user or database is gone.
@@ -106,11 +106,11 @@ func (l UsualLogin) String() string {
 	return fmt.Sprintf("%q can no longer log in to %q from %s, because %s", l.User, l.Database, l.Address, l.Refusal)
 }
 
-// RefusedLogin is what a Status says about UsualLogins.LastRefused.
+// RefusedLogin describes UsualLogins.LastRefused in a Status.
 type RefusedLogin struct {
 	User, Database, Address string
 	Text                    string // see UsualLogin.String
-	// LockedOutSinceMS is since when all usual logins have been refused, or 0. IsDoubtful is that of the Lockout.
+	// LockedOutSinceMS is the beginning of the Lockout, or 0. IsDoubtful is copied from it.
 	LockedOutSinceMS int64
 	IsDoubtful       bool
 }

@@ -79,7 +79,7 @@ func (p *prober) probe(ctx context.Context, m machine.Network, member cluster.Me
 	return results
 }
 
-// isPortFiltered reports whether a connection gets no response, or an ICMP error such as that of firewalld.
+// isPortFiltered reports whether a connection gets no response, or an ICMP error, as firewalld sends.
 func isPortFiltered(ctx context.Context, m machine.Network, address string) bool {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
