@@ -64,6 +64,8 @@ func (i *instance) noteOutages(state server.PrimaryState, status *postgresql.Sta
 	}
 }
 
+var errWALStalled = errors.New("PostgreSQL has been unable to write its WAL")
+
 // checkWAL returns an error if the primary is to be recovered because it cannot write its WAL.
 func (i *instance) checkWAL(v *view, state server.PrimaryState) error {
 	now := time.Now()
@@ -71,7 +73,7 @@ func (i *instance) checkWAL(v *view, state server.PrimaryState) error {
 	if i.Action != "monitor" || !v.HasWALFailed(stall, i.configuredTimeout(), now) {
 		return nil
 	}
-	return fmt.Errorf("PostgreSQL has been unable to write its WAL for %v", now.Sub(stall.Since).Round(time.Second))
+	return fmt.Errorf("%w for %v", errWALStalled, now.Sub(stall.Since).Round(time.Second))
 }
 
 // fullSince returns the value of Status.FullSinceMS after a reading of the primary. It ignores a short peak.

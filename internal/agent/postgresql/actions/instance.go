@@ -40,6 +40,8 @@ type session struct {
 	IsPrimary bool
 	// HasFailed is true if the primary's last monitor has failed.
 	HasFailed bool
+	// HasFailedDisk is true if that monitor has failed with errWALStalled.
+	HasFailedDisk bool
 	// Written is the Decision of the last record whose storage the cluster has acknowledged to this instance.
 	// writeRecord clears it before each attempt, and sets it afterwards.
 	Written string

@@ -166,10 +166,9 @@ func (i *instance) shutDown(ctx context.Context) error {
 	return errors.Join(i.cancelJob(ctx), i.server.Service.Stop(ctx, limit))
 }
 
-// hasFailedDisk reports whether the primary's monitor has failed while the server could not write its WAL.
-func (i *instance) hasFailedDisk() bool {
-	return i.isPromoted() && i.session.HasFailed && !i.session.WALStall.Since.IsZero()
-}
+// hasFailedDisk reports whether the primary's monitor has failed because the server could not write its WAL. session.WALStall does not
+// show that, because one reading of a busy server can set it.
+func (i *instance) hasFailedDisk() bool { return i.isPromoted() && i.session.HasFailedDisk }
 
 // stop succeeds as soon as no process is left, whatever the state of the data or of the cluster. A failed stop would
 // get the node fenced.

@@ -24,7 +24,9 @@ func (i *instance) monitorPrimary(ctx context.Context) error {
 		return i.restorePrimaryAttributes(ctx)
 	}
 	err := i.tolerate(i.tendPrimary(ctx))
-	_ = i.updateSession(func(s *session) { s.HasFailed = err != nil }) // without it, the recovery only takes longer
+	_ = i.updateSession(func(s *session) { // without it, the recovery only takes longer
+		s.HasFailed, s.HasFailedDisk = err != nil, errors.Is(err, errWALStalled)
+	})
 	if err != nil {
 		return failure{failedPromoted, err}
 	}

@@ -223,7 +223,7 @@ func (i *instance) openForWrites(ctx context.Context, v *view, former postgresql
 		s.Stopping = ""
 		s.Sample = 0
 		s.Refusal = observation{}
-		s.HasFailed = false
+		s.HasFailed, s.HasFailedDisk = false, false
 		s.Stall = postgresql.Stall{}
 		s.WALStall = postgresql.WALStall{}
 		s.Full = observation{}

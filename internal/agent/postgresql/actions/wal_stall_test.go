@@ -3,6 +3,8 @@ package actions
 import (
 	"testing"
 	"time"
+
+	"gpcs/internal/agent/postgresql"
 )
 
 func TestPrimary_FrozenDiskIsNamedAtOnceAndRecoveredLate(t *testing.T) {
@@ -30,4 +32,12 @@ func TestPrimary_FrozenDiskIsNoFailureWithoutSuccessor(t *testing.T) {
 		w.requireNoFailure()
 		a.server.isDiskFrozen = false
 	})
+}
+
+// A clean shutdown sends the last WAL to the standbys, so another failure must not skip it.
+func TestHasFailedDisk_IsFalseForABusyServer(t *testing.T) {
+	busy := postgresql.WALStall{}.Next(1, 2, true, time.Now())
+	if i := (instance{session: &session{IsPrimary: true, HasFailed: true, WALStall: busy}}); i.hasFailedDisk() {
+		t.Error("hasFailedDisk() = true after one reading with a pending write, want false")
+	}
 }
