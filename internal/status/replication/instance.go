@@ -89,8 +89,8 @@ func (r *reader) correctedStatus(n postgresql.Node) postgresql.Status {
 	s, primary := n.Status, r.cluster.Node(r.cluster.Record.Primary).Status
 	if s.State == postgresql.Streaming && slices.Contains(strings.Fields(primary.Disconnected), n.Name) {
 		s.State = postgresql.Connecting
-		s.Note = "its process walreceiver claims to stream, but the primary has no connection from it. Check whether that process is stopped, " +
-			"or hangs in a disk"
+		s.Note = "its process walreceiver claims to stream, but the primary has no connection from it. The cause is unknown. " +
+			"Check the network, the disk, and whether that process is stopped"
 	}
 	return s
 }
