@@ -66,8 +66,8 @@ type Status struct {
 	// FullSinceMS is since when the primary has had no free connection for ordinary users, in Unix ms, or 0. Only the
 	// verdict uses it.
 	FullSinceMS int64
-	// Lacks has what the databases need and a standby's host lacks. Provides has those of the standbys' entries that the
-	// primary's host does not lack. Neither affects a score.
+	// Lacks lists the needs of the databases that a standby's host does not meet. Provides lists which of them the primary's
+	// host meets. Neither affects a score.
 	Lacks, Provides Needs
 	// Unexamined is a database whose needs the standby has repeatedly failed to read, or "".
 	Unexamined  string
