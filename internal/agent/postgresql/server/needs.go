@@ -13,8 +13,9 @@ import (
 
 // This file finds out what a database needs and this host lacks.
 
-// needsQuery reads what the catalogs of one database name. It writes nothing, and loads neither a library nor a dictionary.
-// Only the use of a collation shows whether its locale exists, so the last error is a part of the result.
+// needsQuery reads what the catalogs of one database name. It writes nothing, and loads none of the libraries and dictionaries.
+// Only the use of a collation shows whether its locale exists, so the last error is a part of the result. psql 18 forgets
+// the errors in \gexec.
 const needsQuery = `select to_json(t) from (select
 	(select setting from pg_config where name = 'PKGLIBDIR') as "LibraryDir",
 	(select setting from pg_config where name = 'SHAREDIR') as "ShareDir",
@@ -32,9 +33,12 @@ const needsQuery = `select to_json(t) from (select
 		from (select * from pg_database where datname = current_database() offset 0) d,
 		pg_database_collation_actual_version(oid) actual where actual <> datcollversion) as "Versions") t;
 \set ON_ERROR_STOP off
-\o /dev/null
-select format('select ''a'' < ''b'' collate %s', oid::regcollation) from ` + usedCollations + ` order by oid \gexec
-\o
+select exists (select from ` + usedCollations + `) as has_collations \gset
+\if :has_collations
+do $$ declare name regcollation; begin
+	for name in select oid from ` + usedCollations + ` order by oid loop execute format('select ''a'' < ''b'' collate %s', name); end loop;
+end $$;
+\endif
 select json_build_object('Collations', array(select format('the collation %s has the version %s instead of %s',
 	collname, actual, collversion) from ` + usedCollations + `, pg_collation_actual_version(oid) actual
 	where actual <> collversion order by 1));
