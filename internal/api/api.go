@@ -96,7 +96,9 @@ type State struct {
 	// Warnings describes, in whole sentences, the conditions that need an administrator's attention. Examples are a
 	// damaged cib.xml that was replaced, a full disk, and the saved changes of a partition whose CIB was discarded.
 	Warnings []string `json:"warnings,omitempty"`
-	Watchdog string   `json:"watchdog,omitempty"` // the watchdog device used for self-fencing, if any
+	// Findings holds the same warnings with their codes and subjects. Use State.Warn to add to both.
+	Findings []Finding `json:"findings,omitempty"`
+	Watchdog string    `json:"watchdog,omitempty"` // the watchdog device used for self-fencing, if any
 	// Fencing holds the results of the fence device tests of all online members.
 	Fencing []FenceTest `json:"fencing,omitempty"`
 	// ToleratedFailures covers this node and the remote nodes that it is or was connected to.
@@ -111,7 +113,9 @@ type State struct {
 	FileDifferences []FileDifference `json:"file_differences,omitempty"`
 	// Outages holds the services that an open incident lists as down, or whose client test it has not seen pass again.
 	Outages []IncidentService `json:"outages,omitempty"`
-	// IsRestricted is true if ACLs apply to the caller, so that ClientTests, StartObstacles, FileDifferences, Outages and Incidents
+	// ResourceErrors holds the errors of "pcs doctor" that the members have found in the background, and the checks that could not run.
+	ResourceErrors []Finding `json:"resource_errors,omitempty"`
+	// IsRestricted is true if ACLs apply to the caller, so that ClientTests, StartObstacles, ResourceErrors, FileDifferences, Outages and Incidents
 	// are omitted.
 	IsRestricted bool `json:"restricted,omitempty"`
 	// Incidents holds the newest incidents that await an acknowledgement, and the newest of all, in chronological order.

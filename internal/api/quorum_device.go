@@ -19,6 +19,8 @@ type QuorumDevice struct {
 	Secure     bool          `json:"secure"`          // whether the connection uses TLS
 	Heartbeat  time.Duration `json:"heartbeat"`       // the interval announced to the server
 
+	// HasPromised is true if the server can prove to the peer that this node's lease has ended, which shortens a takeover.
+	HasPromised bool `json:"lease_promised,omitempty"`
 	// Address is the IP address and port of the server while the node is connected.
 	Address string `json:"address,omitempty"`
 

@@ -65,6 +65,8 @@ type ServiceVerdict struct {
 	Addresses []string `json:"addresses,omitempty"` // its virtual IPs
 	// Test is the result of the client test that the verdict has considered, or nil.
 	Test *ClientTest `json:"client_test,omitempty"`
+	// Takeover is set if the service is up, and runs on one node.
+	Takeover *Takeover `json:"takeover,omitempty"`
 
 	// Only the DC's incidents need the remaining fields.
 
@@ -82,7 +84,7 @@ type ClientTest struct {
 	Service string `json:"service"`
 	Target  string `json:"target"` // a URL without its query, or a host and a port
 	Node    string `json:"node"`   // the node that runs the test
-	// Site is the HTTPS URL to which Target redirects, if the test has requested it from the same address.
+	// Site is the URL that the test has requested from the address of Target, if it has a name or was reached by a redirect to HTTPS.
 	Site string `json:"site,omitempty"`
 	// Untested says why the test has passed without reaching the site behind Target. It is empty otherwise.
 	Untested string `json:"untested,omitempty"`

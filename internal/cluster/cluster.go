@@ -241,7 +241,7 @@ func (c *Cluster) State() State {
 	s.setReach(reports, unchangedFor > c.mesh.Interval()+gossipDelay)
 	// After a stall, a caller may run before the heartbeat thread has noticed that the lease expired.
 	s.Isolated = s.Isolated || s.leased && !c.HoldsLease()
-	s.Warnings = slices.Concat(s.Warnings, s.keyWarnings(c.mesh.KeyMismatches()), c.mesh.OwnProblems(), s.linkWarnings())
+	s.Warnings = slices.Concat(s.Warnings, s.keyWarnings(c.mesh.KeyMismatches()), c.mesh.OwnProblems())
 	return s
 }
 

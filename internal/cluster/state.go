@@ -45,7 +45,7 @@ type State struct {
 	// for a link that is not configured.
 	ActiveLinks   bool
 	Addresses     []string
-	Warnings      []string // warnings for the administrator, as whole sentences
+	Warnings      []string // warnings for the administrator, as whole sentences; Fill adds those about links
 	LocalWarnings []string // the subset of Warnings that other nodes cannot detect themselves
 }
 
@@ -152,7 +152,8 @@ func (s State) Fill(out *api.State) {
 	if j := s.Jitter; j.Over > 0 {
 		out.Jitter = &api.Jitter{LateMS: j.Worst.Milliseconds(), OverS: int64(j.Over.Seconds()), TokenMS: j.Token.Milliseconds()}
 	}
-	out.Warnings = append(out.Warnings, s.Warnings...)
+	out.Warn(api.Warnings(s.Warnings...)...)
+	out.Warn(s.linkWarnings()...)
 }
 
 // watched holds a value that can be watched. Each watcher receives the newest value, never a backlog.

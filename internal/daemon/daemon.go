@@ -327,15 +327,13 @@ func (d *Daemon) State() api.State {
 		if c, err := conf.ParseCorosync(data); err == nil {
 			s.ClusterName = c.ClusterName()
 		} else {
-			s.Warnings = append(s.Warnings, d.opts.Root.CorosyncConf()+" cannot be read: "+err.Error())
+			s.Warn(api.Finding{Text: d.opts.Root.CorosyncConf() + " cannot be read: " + err.Error()})
 		}
 	}
 	d.mu.Lock()
 	i := d.instance
 	s.Starting = i == nil && d.isStarting
-	if text := d.whyNotRunningLocked(); text != "" {
-		s.Warnings = append(s.Warnings, text)
-	}
+	s.Warn(api.Warnings(d.whyNotRunningLocked())...)
 	d.mu.Unlock()
 	if i != nil {
 		s.Running = !i.resources.evacuator.Evacuated()
@@ -349,26 +347,22 @@ func (d *Daemon) State() api.State {
 		s.ToleratedFailures = i.reporting.recorder.ToleratedFailures()
 		s.Notices, s.ClientTests = i.reporting.notices.List(), i.reporting.clientTests.Results()
 		s.StartObstacles, s.Outages = i.reporting.clientTests.Obstacles(), i.reporting.incidents.Outages()
-		s.FileDifferences = i.reporting.files.Differences()
+		s.FileDifferences, s.ResourceErrors = i.reporting.files.Differences(), i.reporting.clientTests.Errors()
 		s.Incidents, s.UnacknowledgedIncidents = i.reporting.incidents.Summary()
-		s.Warnings = append(s.Warnings, i.reporting.warnings.List()...)
-		if text := temporary.RollbackWarning(i.cluster.Document(), s.Warnings); text != "" {
-			s.Warnings = append(s.Warnings, text)
-		}
-		if text := reboot.Warning(rebootjob.Read(i.cluster.Document())); text != "" {
-			s.Warnings = append(s.Warnings, text)
-		}
+		s.Warn(i.reporting.warnings.List()...)
+		s.Warn(temporary.RollbackWarnings(i.cluster.Document(), s.Warnings)...)
+		s.Warn(api.Warnings(reboot.Warning(rebootjob.Read(i.cluster.Document())))...)
 		if doc := i.cluster.Document(); drilljob.IsRunningIn(doc) {
-			s.Warnings = append(s.Warnings, drill.Warning(drilljob.Read(doc)))
+			s.Warn(api.Warnings(drill.Warning(drilljob.Read(doc)))...)
 		}
 		s.Private = i.attributes.service.Private()
 		s.Watchdog = i.fencing.watchdog.Device()
 	}
 	if s.InvariantViolations = invariant.Violations(); s.InvariantViolations > 0 {
-		s.Warnings = append(s.Warnings, "gpcsd on "+s.Node+" has detected a bug in gpcs and has continued. Report the entries of "+
-			"'journalctl -u gpcsd --grep invariant', and restart gpcsd there")
+		s.Warn(api.Finding{Text: "gpcsd on " + s.Node + " has detected a bug in gpcs and has continued. Report the entries of " +
+			"'journalctl -u gpcsd --grep invariant', and restart gpcsd there"})
 	}
-	s.Warnings = append(s.Warnings, d.hostWarnings.List()...)
-	s.Warnings = append(s.Warnings, warnings.LostChanges(d.opts.Root)...)
+	s.Warn(api.Warnings(d.hostWarnings.List()...)...)
+	s.Warn(api.Warnings(warnings.LostChanges(d.opts.Root)...)...)
 	return s
 }

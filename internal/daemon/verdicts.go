@@ -27,9 +27,10 @@ func (v *verdicts) current(doc *cib.Document) (_ []api.ServiceVerdict, isCurrent
 	i, began := v.instance, time.Now()
 	state := api.State{Running: true, Fencing: fenceTests(i.fencing.service), ClientTests: i.reporting.clientTests.Results(),
 		StartObstacles: i.reporting.clientTests.Obstacles(), FileDifferences: i.reporting.files.Differences(), Outages: i.reporting.incidents.Outages()}
+	state.ResourceErrors = i.reporting.clientTests.Errors()
 	i.cluster.State().Fill(&state)
 	inputs, _ := json.Marshal([]any{decisions.TallyOf(state), nodestate.Witness(state), state.Fencing, state.ClientTests,
-		state.StartObstacles, state.FileDifferences, state.Outages}) // plain data
+		state.StartObstacles, state.FileDifferences, state.Outages, state.ResourceErrors}) // plain data
 	key := string(inputs)
 	if isCurrent = doc == v.doc && key == v.state; isCurrent || began.Before(v.notBefore) {
 		return v.services, isCurrent

@@ -188,7 +188,7 @@ func (i *instance) addServices(d *Daemon, events *queue.Queue[any], wasDownBrief
 	i.reporting.clientTests = clienttest.New(clienttest.Options{Log: i.log, Machine: n.machine, NodeName: n.name, Cluster: i.cluster,
 		RetestHost: func() { i.reporting.startChecks.RetestHost() }})
 	i.reporting.startChecks = startcheck.New(startcheck.Options{Log: i.log, Node: nodefacts.Node{Root: n.root, Machine: n.machine, Name: n.name},
-		Cluster: d, Document: i.cluster.Document, Publish: i.reporting.clientTests.SetObstacles})
+		Cluster: d, Document: i.cluster.Document, Publish: i.reporting.clientTests.SetHostChecks})
 	i.reporting.files = filewatch.New(filewatch.Options{Log: i.log, NodeName: n.name, Cluster: i.cluster,
 		Worker: filerunner.Process(n.root, n.machine)})
 	i.reporting.incidents = incidentd.New(incidentd.Options{Log: i.log, Machine: n.machine, ClusterName: n.clusterName, NodeName: n.name,

@@ -18,10 +18,16 @@ func (s *EventGroup) Has(match func(*Record) bool) bool {
 }
 
 // Filter selects records. A record must match at least one value of each field. An empty field matches all records.
-type Filter struct{ Nodes, Resources, Users, Kinds []string }
+type Filter struct {
+	Nodes, Resources, Users, Kinds []string
+	SinceMS                        int64 // Unix ms
+}
 
 // Matches reports whether the filter selects r.
 func (f Filter) Matches(r *Record) bool {
+	if r.At < f.SinceMS {
+		return false
+	}
 	for _, criterion := range []struct {
 		values []string
 		is     func(string) bool

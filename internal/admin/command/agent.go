@@ -15,6 +15,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cib/redact"
+	"gpcs/internal/status/doctor"
 )
 
 // ResolveAgent returns the full name of a resource agent. name is a full name, or the type of an OCF agent that only
@@ -136,6 +137,10 @@ func (v Validation) Check(ctx context.Context, env Env, a metadata.Agent) resour
 		r, done := results[key]
 		if !done {
 			r.ok, r.output = env.Agents().Check(ctx, a.Name, assignments)
+			if !r.ok && v != RequireValidation { // the virtual IP may be on another node
+				doc, err := env.ReadCIB(ctx)
+				r.ok = err == nil && doctor.LacksOnlyVirtualIP(r.output, doc, env.Clock())
+			}
 			r.output = secretsOf(env, a.Name, params).AgentOutput(r.output)
 			results[key] = r
 		}

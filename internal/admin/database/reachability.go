@@ -106,7 +106,7 @@ func (d *Database) ClientProblem() (problem string, isNotListening bool) {
 	switch s := d.Node(d.Primary()).Status; {
 	case s.IsOpen || len(postgresql.VirtualIPs(d.model, d.Primitive)) == 0:
 		return "", false
-	case s.MissesVirtualIP():
+	case s.NoteKind == postgresql.MissesVirtualIP:
 		return s.Note, true
 	}
 	return "check pg_hba.conf, listen_addresses and default_transaction_read_only on " + d.Primary(), false

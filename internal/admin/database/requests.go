@@ -93,7 +93,7 @@ func (d *Database) AwaitsPrimaryRestart(node string) bool {
 // HasOtherPort reports whether a streaming standby cannot take over, because its port is not the primary's.
 func (d *Database) HasOtherPort(node string) bool {
 	s := d.Node(node).Status
-	return s.State == postgresql.Streaming && !s.Busy && s.HasOtherPort()
+	return s.State == postgresql.Streaming && !s.Busy && s.NoteKind == postgresql.OtherPort
 }
 
 // HasStatusGap reports whether the CIB lacks the quorum, or the state of an instance, that an earlier one had. That is so for a

@@ -55,16 +55,9 @@ func Instance(c *model.Cluster, resource, node string) *model.Resource {
 }
 
 // monitorInterval returns the shortest interval at which an instance is monitored in its current role, or 0.
-func monitorInterval(c *model.Cluster, r *model.Resource) (shortest time.Duration) {
-	for _, op := range c.Ops(r) {
-		interval := time.Duration(op.IntervalMS) * time.Millisecond
-		applies := op.Name == ophistory.Monitor && op.Enabled && interval > 0 &&
-			(op.Role() == model.RolePromoted) == (r.Role == model.RolePromoted) && op.Role() != model.RoleStopped
-		if applies && (shortest == 0 || interval < shortest) {
-			shortest = interval
-		}
-	}
-	return shortest
+func monitorInterval(c *model.Cluster, r *model.Resource) time.Duration {
+	op, _ := forecast.Monitor(c, r)
+	return time.Duration(op.IntervalMS) * time.Millisecond
 }
 
 // present returns the state from which the drill's faults are predicted. checkStep covers the fencing.

@@ -71,7 +71,9 @@ func (n Node) needs() doctor.Needs {
 
 // Facts collects the "pcs doctor" data that is read from local files. It blocks if a file system hangs.
 func (n Node) Facts() api.NodeFacts {
-	facts := api.NodeFacts{Disks: n.disks(), MachineIDs: device.MachineIDs(n.Root)}
+	needs := n.needs()
+	facts := n.resourceFacts(needs)
+	facts.Disks, facts.MachineIDs = n.disks(), device.MachineIDs(n.Root)
 	key, err := bounded.ReadFile(n.Root.CorosyncAuthkey(), conf.MaxKey)
 	if err == nil {
 		facts.KeyDigest = digest(key, nil)
@@ -85,14 +87,18 @@ func (n Node) Facts() api.NodeFacts {
 			facts.UnsafeTimeouts = append(facts.UnsafeTimeouts, r.Text)
 		}
 	}
-	needs := n.needs()
-	facts.Standby, facts.DisabledResources = needs.Standby, needs.Disabled
-	facts.MissingAgents, facts.MissingPrograms, facts.MissingSecrets = n.missingAgents(needs), n.missingPrograms(needs), n.missingSecrets(needs)
-	facts.MissingAlertAgents = n.missingAlertAgents()
-	facts.EnabledUnits, facts.MaskedUnits = n.enabledUnits(needs), n.maskedUnits(needs)
-	facts.Files, facts.BootMounts, facts.ForeignMounts = n.files(needs, key), n.bootMounts(needs), n.foreignMounts(needs)
-	facts.AgentFiles = n.agentFiles(needs, key)
+	facts.MissingAlertAgents, facts.Files, facts.AgentFiles = n.missingAlertAgents(), n.files(needs, key), n.agentFiles(needs, key)
 	return facts
+}
+
+// resourceFacts returns the facts about the resources' prerequisites that need no comparison with other nodes.
+func (n Node) resourceFacts(needs doctor.Needs) api.NodeFacts {
+	return api.NodeFacts{
+		Standby: needs.Standby, DisabledResources: needs.Disabled,
+		MissingAgents: n.missingAgents(needs), MissingPrograms: n.missingPrograms(needs), MissingSecrets: n.missingSecrets(needs),
+		EnabledUnits: n.enabledUnits(needs), MaskedUnits: n.maskedUnits(needs),
+		BootMounts: n.bootMounts(needs), ForeignMounts: n.foreignMounts(needs),
+	}
 }
 
 func (n Node) missingSecrets(needs doctor.Needs) []api.ResourceFact {

@@ -19,10 +19,14 @@ import (
 	"gpcs/internal/cib/override"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/cib/unconfirmed"
+	"gpcs/internal/status/finding"
 )
 
 // Change is a temporary change with a deadline. A change with an owner gets its deadline when the owner is gone.
 type Change struct {
+	// Code is the code of the warnings of End, or "".
+	Code finding.Code
+
 	// key identifies the change and its deadline.
 	key string
 	// The change was made in the CIB version epoch, lasts for duration, and ends at until. If until is zero, the duration

@@ -8,12 +8,14 @@ import (
 	"time"
 
 	"gpcs/internal/admin/deletion"
+	"gpcs/internal/api"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/override"
 	"gpcs/internal/cib/stopmark"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/cib/unconfirmed"
+	"gpcs/internal/status/finding"
 )
 
 // rollbacks returns the change that awaits confirmation, if there is one.
@@ -23,7 +25,7 @@ func rollbacks(doc *cib.Document) []Change {
 		return nil
 	}
 	epoch, _ := strconv.ParseInt(strings.TrimPrefix(u.Changes[len(u.Changes)-1], "c"), 10, 64)
-	return []Change{{key: "rollback " + u.Numbers(" "), epoch: epoch, duration: u.Within, until: u.Until,
+	return []Change{{Code: finding.ChangeUnconfirmed, key: "rollback " + u.Numbers(" "), epoch: epoch, duration: u.Within, until: u.Until,
 		undo: func(doc *cib.Document, now time.Time, h History) (undo, error) { return rollback(doc, u, now, h) }}}
 }
 
@@ -100,18 +102,20 @@ func staleMarks(doc *cib.Document, marked []string) []Change {
 	}}}
 }
 
-// RollbackWarning returns the warning for the change in doc that awaits confirmation. It returns "" if there is none, or if one
+// RollbackWarnings returns the warning for the change in doc that awaits confirmation. It returns nil if there is none, or if one
 // of the warnings from Change.End is about that change.
-func RollbackWarning(doc *cib.Document, warnings []string) string {
+func RollbackWarnings(doc *cib.Document, warnings []string) []api.Finding {
+	f := api.Finding{Code: string(finding.ChangeUnconfirmed)}
 	switch u := unconfirmed.Read(doc); {
 	case u == nil:
-		return ""
+		return nil
 	case u.Failed != "":
-		return u.String() + " was not confirmed in time, and the cluster could not roll it back: " + strings.ReplaceAll(u.Failed, "\n", ". ") +
+		f.Text = u.String() + " was not confirmed in time, and the cluster could not roll it back: " + strings.ReplaceAll(u.Failed, "\n", ". ") +
 			". Correct the configuration, then run 'pcs apply --confirm'"
 	case strings.Contains(strings.Join(warnings, "\n"), u.String()):
-		return ""
+		return nil
 	default:
-		return u.String() + " will be rolled back at " + u.Until.Format(time.TimeOnly) + " unless it is confirmed: pcs apply --confirm"
+		f.Text = u.String() + " will be rolled back at " + u.Until.Format(time.TimeOnly) + " unless it is confirmed: pcs apply --confirm"
 	}
+	return []api.Finding{f}
 }

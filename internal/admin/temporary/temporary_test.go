@@ -2,6 +2,7 @@ package temporary
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -145,8 +146,8 @@ func TestChange_WaitsForNodeThatMayRunUnmanagedResources(t *testing.T) {
 			if err != nil || (request == nil) != waits {
 				t.Errorf("%s with n1 %s: End() = %v, %v, want it to wait: %t", name, state, request, err, waits)
 			}
-			if name == "unconfirmed" && (RollbackWarning(doc, []string{warning}) == "") != waits {
-				t.Errorf("n1 %s: the warnings are %q and %q, want exactly one", state, warning, RollbackWarning(doc, []string{warning}))
+			if name == "unconfirmed" && (RollbackWarnings(doc, []string{warning}) == nil) != waits {
+				t.Errorf("n1 %s: the warnings are %q and %v, want exactly one", state, warning, RollbackWarnings(doc, []string{warning}))
 			}
 		}
 	}
@@ -156,8 +157,8 @@ func TestChange_RecordsFailedRollback(t *testing.T) {
 	doc := apply(t, []cib.Op{disable, unconfirmedC2})
 	request, _, _ := new(Timer).changes(doc)[0].End(doc, start, revertFunc(func(*cib.Document) (*cib.Document, error) { return nil, errors.New("conflict") }))
 	doc, err := override.Apply(doc, *request, start)
-	if err != nil || len(new(Timer).changes(doc)) > 0 || !strings.Contains(RollbackWarning(doc, nil), "could not roll it back: conflict") {
-		t.Errorf("after the failure (%v), %d changes are left, and the warning is %q", err, len(new(Timer).changes(doc)), RollbackWarning(doc, nil))
+	if err != nil || len(new(Timer).changes(doc)) > 0 || !strings.Contains(fmt.Sprint(RollbackWarnings(doc, nil)), "could not roll it back: conflict") {
+		t.Errorf("after the failure (%v), %d changes are left, and the warning is %v", err, len(new(Timer).changes(doc)), RollbackWarnings(doc, nil))
 	}
 }
 

@@ -36,23 +36,20 @@ type Inspection struct {
 	IsStalled bool
 }
 
-// The beginnings of the notes by which commands recognize two obstacles.
+// NoteKind identifies the notes to which commands react.
+type NoteKind string
+
+// The kinds of notes. Any other note has the kind "".
 const (
-	notListening = "PostgreSQL does not listen on the virtual IP "
-	otherPort    = "PostgreSQL listens on port "
+	MissesVirtualIP NoteKind = "virtual-ip" // the note is Inspection.AddressProblem
+	OtherPort       NoteKind = "port"       // a standby is unready, because its port is not the primary's
 )
-
-// MissesVirtualIP reports whether the status has an Inspection.AddressProblem.
-func (s Status) MissesVirtualIP() bool { return strings.HasPrefix(s.Note, notListening) }
-
-// HasOtherPort reports whether a standby is unready because its port is not the primary's.
-func (s Status) HasOtherPort() bool { return s.IsUnready && strings.HasPrefix(s.Note, otherPort) }
 
 // AddressProblem names a virtual IP on which the server does not listen, or returns "".
 func (in Inspection) AddressProblem() string {
 	for _, ip := range in.VirtualIPs {
 		if !slices.Contains(in.Listening, ip) && !listensOnAll(in.Listening, ip) {
-			return fmt.Sprintf(notListening+"%s. Set listen_addresses = '*', and restart it", ip)
+			return fmt.Sprintf("PostgreSQL does not listen on the virtual IP %s. Set listen_addresses = '*', and restart it", ip)
 		}
 	}
 	return ""
@@ -71,7 +68,7 @@ func (in Inspection) ClientProblem() string {
 
 // Obstacle says why the standby on a node would be a poor primary, or returns "". A switchover to such a standby is
 // refused, and it is the last choice in a failover.
-func (c Cluster) Obstacle(node string, in Inspection) string {
+func (c Cluster) Obstacle(node string, in Inspection) (note string, kind NoteKind) {
 	primary := c.Node(c.Record.Primary).Status
 	suspects := "listen_addresses and the firewall"
 	if in.NeedsTLS {
@@ -79,20 +76,20 @@ func (c Cluster) Obstacle(node string, in Inspection) string {
 	}
 	switch {
 	case in.FileError != "" || in.PeerError != "":
-		return cmp.Or(in.FileError, in.PeerError)
+		return cmp.Or(in.FileError, in.PeerError), ""
 	case in.LacksSlots:
 		return "all replication slots are in use, so no node could follow this one. Drop a slot, " +
-			"or raise max_replication_slots"
+			"or raise max_replication_slots", ""
 	case in.IsStalled:
-		return fmt.Sprintf("the replay has not advanced for %v", ReplayStallTime)
+		return fmt.Sprintf("the replay has not advanced for %v", ReplayStallTime), ""
 	case slices.Contains(strings.Fields(primary.Unreachable), node) && in.Port == c.Record.Port:
-		return fmt.Sprintf("%s cannot connect to port %d of this node. Check %s", c.Record.Primary, in.Port, suspects)
+		return fmt.Sprintf("%s cannot connect to port %d of this node. Check %s", c.Record.Primary, in.Port, suspects), ""
 	case !primary.IsOpen: // clients may use a local connection pool
-		return ""
+		return "", ""
 	case in.Port != c.Record.Port && len(in.VirtualIPs) > 0:
-		return fmt.Sprintf(otherPort+"%d, but clients use the primary's port %d", in.Port, c.Record.Port)
+		return fmt.Sprintf("PostgreSQL listens on port %d, but clients use the primary's port %d", in.Port, c.Record.Port), OtherPort
 	}
-	return in.ClientProblem()
+	return in.ClientProblem(), ""
 }
 
 // IsSound reports whether nothing is known that would make the instance a poor primary.

@@ -29,7 +29,7 @@ func TestCluster_Obstacle(t *testing.T) {
 		c := Cluster{Record: Record{Primary: "a", Port: 5432}, Nodes: []Node{{Name: "a", Status: Status{IsOpen: true}}}}
 		in := Inspection{Listening: addresses("0.0.0.0"), Port: 5432, HasClientRule: true, VirtualIPs: addresses("192.0.2.100")}
 		tt.change(&in, &c.Nodes[0].Status)
-		if got := c.Obstacle("b", in); !strings.Contains(got, tt.want) || tt.want == "" && got != "" {
+		if got, _ := c.Obstacle("b", in); !strings.Contains(got, tt.want) || tt.want == "" && got != "" {
 			t.Errorf("%s: obstacle %q, want %q", tt.name, got, tt.want)
 		}
 	}

@@ -95,7 +95,8 @@ type Status struct {
 	// Unresumed lists the PgBouncers that this node has failed to resume, and that no other node has resumed.
 	Unresumed string
 	// Note says why the instance waits or is stuck. On a primary, it names a setting that endangers commits.
-	Note string
+	Note     string
+	NoteKind NoteKind
 	// IsAdvice is true if the note concerns a setting, and not a step that has failed.
 	IsAdvice bool
 
@@ -148,6 +149,7 @@ func (s *Status) fields() []field {
 		{"lowers-limit", &s.LowersLimit},
 		{"raises-limit", &s.RaisesLimit},
 		{"busy", &s.Busy},
+		{"note-kind", (*string)(&s.NoteKind)},
 		{"advice", &s.IsAdvice},
 		{"current", &s.HasCurrentRecord},
 		{"unready", &s.IsUnready},

@@ -2,6 +2,7 @@
 package endpoint
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -57,6 +58,8 @@ type Request struct {
 	VerifiesTLS bool
 	// Host, if set, is the host to connect to. The request still names the host of URL.
 	Host string
+	// Name, if set, replaces the host of URL in the header Host.
+	Name string
 }
 
 // Get sends a request without a proxy. It returns the target of a redirect instead of following it, or else nil. It opens a new
@@ -83,18 +86,19 @@ func Get(ctx context.Context, m machine.Network, r Request) (redirect *url.URL, 
 			return http.ErrUseLastResponse
 		},
 	}
-	err = getStatus(ctx, &client, r.URL)
+	err = getStatus(ctx, &client, r)
 	if withURL, ok := errors.AsType[*url.Error](err); ok {
 		return nil, withURL.Err
 	}
 	return redirect, err
 }
 
-func getStatus(ctx context.Context, client *http.Client, target string) error {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, target, nil)
+func getStatus(ctx context.Context, client *http.Client, r Request) error {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, r.URL, nil)
 	if err != nil {
 		return err
 	}
+	request.Host = cmp.Or(r.Name, request.Host)
 	request.Header.Set("User-Agent", "gpcs-check")
 	response, err := client.Do(request)
 	if err != nil {

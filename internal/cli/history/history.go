@@ -93,8 +93,9 @@ func printEventGroups(c *console.Call, from, to time.Time) error {
 		return err
 	}
 	now, q := c.Clock(), archive.Query(from.Add(-store.CauseLookback), to) // include earlier events that may be causes
-	columns := console.Columns(c.Stdout)
-	groups := store.RenderGroups(q, filter(c), 0, func(_ *store.Excerpt, s *history.EventGroup) ([]string, bool) {
+	columns, wanted := console.Columns(c.Stdout), filter(c)
+	wanted.SinceMS = from.UnixMilli()
+	groups := store.RenderGroups(q, wanted, 0, func(_ *store.Excerpt, s *history.EventGroup) ([]string, bool) {
 		switch {
 		case s.Root.At < from.UnixMilli():
 			return nil, false

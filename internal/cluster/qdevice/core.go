@@ -148,18 +148,19 @@ func (c *Core) Status(now time.Duration, wall time.Time) Status {
 		return wall.Add(t - now)
 	}
 	s := Status{
-		Config:    c.cfg,
-		Ring:      c.ring,
-		Members:   c.members,
-		State:     c.state(),
-		Warning:   c.warning,
-		Votes:     c.published.Votes,
-		Checks:    c.checkResult,
-		Secure:    c.secure,
-		Heartbeat: c.heartbeat(),
-		Connected: at(c.connectedAt),
-		LastEcho:  at(c.lastEchoAt),
-		LastVote:  at(c.lastVerdictAt),
+		Config:      c.cfg,
+		Ring:        c.ring,
+		Members:     c.members,
+		State:       c.state(),
+		Warning:     c.warning,
+		Votes:       c.published.Votes,
+		Checks:      c.checkResult,
+		Secure:      c.secure,
+		HasPromised: c.gpcsServer && c.hasPromised,
+		Heartbeat:   c.heartbeat(),
+		Connected:   at(c.connectedAt),
+		LastEcho:    at(c.lastEchoAt),
+		LastVote:    at(c.lastVerdictAt),
 	}
 	if c.view != nil {
 		s.Quorate = c.view.Quorum.Quorate

@@ -23,6 +23,8 @@ type Status struct {
 	Votes   bool            // this node holds the device's votes
 	Checks  wire.Heuristics // last result of the heuristics
 	Secure  bool            // TLS is active
+	// HasPromised is true if the server can mark a vote as exclusive, because this node has sent it a wire.LeasePromise.
+	HasPromised bool
 	// Address is the IP address and port of the server while State is Connected. The core leaves it empty.
 	Address string
 	// Heartbeat is the heartbeat interval announced to the server.

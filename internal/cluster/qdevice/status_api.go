@@ -12,6 +12,7 @@ func (s Status) API() *api.QuorumDevice {
 		Ring:   api.Ring(s.Ring), Members: s.Members, Quorate: s.Quorate, Expected: s.Expected,
 		State: string(s.State), Error: s.Warning, Votes: s.Votes, Heuristics: uint8(s.Checks), Secure: s.Secure,
 		Heartbeat: s.Heartbeat, Connected: s.Connected, LastEcho: s.LastEcho, LastVote: s.LastVote, Address: s.Address,
+		HasPromised: s.HasPromised,
 	}
 }
 
@@ -21,7 +22,7 @@ func StatusFromAPI(d *api.QuorumDevice) Status {
 		Config: configFromAPI(d.Config),
 		Ring:   wire.Ring(d.Ring), Members: d.Members, Quorate: d.Quorate, Expected: d.Expected,
 		State: State(d.State), Warning: d.Error, Votes: d.Votes, Checks: wire.Heuristics(d.Heuristics),
-		Secure: d.Secure, Address: d.Address,
+		Secure: d.Secure, Address: d.Address, HasPromised: d.HasPromised,
 		Heartbeat: d.Heartbeat, Connected: d.Connected, LastEcho: d.LastEcho, LastVote: d.LastVote,
 	}
 }

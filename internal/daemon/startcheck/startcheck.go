@@ -1,5 +1,6 @@
 // Package startcheck knows which resources could not start on this node. It remembers what "pcs doctor" has found, and by itself
-// tests web servers, systemd units, the interfaces of virtual IPs and the room in /run. The results only inform verdicts and warnings.
+// tests web servers, systemd units, the interfaces of virtual IPs and the room in /run. It also repeats those checks of the doctor that run no
+// agent and need no other node. The results only inform verdicts and warnings.
 //
 // Pacemaker never runs validate-all unasked. Doing so assumes that the action is harmless at any time. That holds for the agent of nginx,
 // which runs "nginx -t", and for that of Apache, which validates before every action anyway. No other agent is run in the background.
@@ -9,6 +10,7 @@ import (
 	"context"
 	"log/slog"
 	"maps"
+	"reflect"
 	"slices"
 	"sync"
 	"time"
@@ -17,9 +19,8 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
-	"gpcs/internal/cib/option"
-	"gpcs/internal/cib/trait"
 	"gpcs/internal/status/doctor"
+	"gpcs/internal/status/finding"
 	"gpcs/internal/status/service"
 )
 
@@ -48,14 +49,15 @@ type Options struct {
 	Node     nodefacts.Node // without a CIB
 	Cluster  nodefacts.Cluster
 	Document func() *cib.Document // returns nil before the node has a CIB
-	// Publish receives all obstacles of this node whenever they change, and after each run of the doctor.
-	Publish func([]api.StartObstacle)
+	// Publish receives all results of this node whenever they change, and after each run of the doctor.
+	Publish func(service.HostChecks)
 }
 
 // result is the outcome of the last test of a resource.
 type result struct {
 	obstacle     api.StartObstacle // the zero value if the test has passed
 	isIncomplete bool              // the agent has not answered, so obstacle is from an earlier test
+	siteName     string
 	inputs       string
 	fingerprint  uint64
 	at           time.Time
@@ -70,16 +72,16 @@ type Watcher struct {
 	hostRequests chan struct{}
 
 	// Only Run and its steps use these fields.
-	plan       plan
-	nextPlanAt time.Time
-	nextHostAt time.Time
-	config     cib.Version // without num_updates
-	mayWatch   bool        // the configuration has a web server, a unit or a virtual IP
+	plan          plan
+	nextPlanAt    time.Time
+	nextHostAt    time.Time
+	checkedConfig cib.Version // without num_updates; the version of configErrors
 
-	mu        sync.Mutex // guards the following
-	results   map[string]result
-	host      []api.StartObstacle // see nodefacts.StartPlan.HostObstacles
-	published []api.StartObstacle
+	mu                       sync.Mutex // guards the following
+	results                  map[string]result
+	host                     []api.StartObstacle // see nodefacts.StartPlan.HostObstacles
+	configErrors, hostErrors []api.Finding
+	published                service.HostChecks
 }
 
 // New returns a watcher without results.
@@ -135,7 +137,7 @@ func (w *Watcher) Run(ctx context.Context) error {
 // step runs the tests that are due, and returns the time until its next call.
 func (w *Watcher) step(ctx context.Context) time.Duration {
 	doc := w.opts.Document()
-	if doc == nil || !w.hasWork(doc) {
+	if doc == nil {
 		return idleInterval
 	}
 	if began := time.Now(); doc != w.plan.source {
@@ -143,10 +145,13 @@ func (w *Watcher) step(ctx context.Context) time.Duration {
 			return interval
 		}
 		p, err := newPlan(w.opts.Node, doc)
+		if err == nil {
+			w.plan = p
+			w.checkConfiguration()
+		}
 		if w.nextPlanAt = began.Add(planningShare * time.Since(began)); err != nil {
 			return idleInterval // the scheduler reports the error
 		}
-		w.plan = p
 	}
 	for _, id := range w.plan.watched {
 		w.retest(ctx, id)
@@ -157,8 +162,8 @@ func (w *Watcher) step(ctx context.Context) time.Duration {
 	maps.DeleteFunc(w.results, func(id string, r result) bool {
 		return !slices.Contains(w.plan.watched, id) && (!r.isFailure() || r.inputs != w.plan.Inputs(id) || time.Since(r.at) > maxAge)
 	})
-	if list := w.obstacles(w.plan); !slices.Equal(list, w.published) {
-		w.publish(list)
+	if checks := w.checks(w.plan); !reflect.DeepEqual(checks, w.published) {
+		w.publish(checks)
 	}
 	if len(w.plan.watched)+len(w.results) == 0 {
 		return idleInterval
@@ -172,34 +177,24 @@ func (w *Watcher) testHost() {
 	if began.Before(w.nextHostAt) {
 		return
 	}
-	found := w.plan.HostObstacles()
+	found, hostErrors := w.plan.HostObstacles(), w.plan.HostErrors()
 	w.nextHostAt = began.Add(min(max(idleInterval, hostShare*time.Since(began)), maxHostPause))
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.host = found
+	w.host, w.hostErrors = found, hostErrors
 }
 
-// hasWork is a quick check of whether anything may be watched, or is remembered.
-func (w *Watcher) hasWork(doc *cib.Document) bool {
-	v := doc.Version()
-	if v = (cib.Version{AdminEpoch: v.AdminEpoch, Epoch: v.Epoch}); v != w.config {
-		own := doc.Copy()
-		w.config, w.mayWatch = v, service.MayWatch(own) || hasVirtualIP(own)
+// checkConfiguration repeats the doctor's checks if the configuration in the plan is new.
+func (w *Watcher) checkConfiguration() {
+	v := w.plan.source.Version()
+	if v = (cib.Version{AdminEpoch: v.AdminEpoch, Epoch: v.Epoch}); v == w.checkedConfig {
+		return
 	}
-	if w.mayWatch || w.opts.Node.IsRunDirFull() {
-		return true
-	}
+	found := w.plan.ConfigurationErrors()
+	w.checkedConfig, w.nextHostAt = v, time.Time{} // the change may accept an error of the host
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return len(w.results)+len(w.host) > 0
-}
-
-func hasVirtualIP(doc *cib.Document) bool {
-	read := option.NewReader(doc)
-	return slices.ContainsFunc(cib.AllPrimitives(doc), func(p *cib.Element) bool {
-		merged, _ := read.Primitive(p) // the scheduler reports a missing template
-		return cib.AgentOf(merged).Has(trait.VirtualIP)
-	})
+	w.configErrors = found
 }
 
 // retest tests a watched resource if that is due. The last result stands until a test is complete.
@@ -221,6 +216,7 @@ func (w *Watcher) retest(ctx context.Context, id string) {
 	if !isIdle || ctx.Err() != nil {
 		return
 	}
+	current.siteName = w.plan.SiteName(id)
 	if current.obstacle, current.isIncomplete = last.obstacle, len(tested.Skipped) > 0; !current.isIncomplete {
 		current.obstacle = obstacleOf(w.plan.Obstacles(tested), id)
 	}
@@ -245,10 +241,10 @@ func (w *Watcher) Remember(node nodefacts.Node, tested api.Readiness) {
 	if err != nil {
 		return // the doctor reports the error
 	}
-	found, host := p.Obstacles(tested), p.HostObstacles()
+	found, host, hostErrors := p.Obstacles(tested), p.HostObstacles(), p.HostErrors()
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.host = host
+	w.host, w.hostErrors = host, hostErrors
 	maps.DeleteFunc(w.results, func(id string, r result) bool {
 		mayBeUntested := len(tested.Skipped) > 0 && r.obstacle.Kind == api.ProblemInvalid && !slices.Contains(tested.Valid, id)
 		return r.isFailure() && !mayBeUntested
@@ -256,28 +252,36 @@ func (w *Watcher) Remember(node nodefacts.Node, tested api.Readiness) {
 	for _, o := range found {
 		w.results[o.Resource] = result{obstacle: o, inputs: p.Inputs(o.Resource), at: time.Now()}
 	}
-	w.publish(w.obstacles(p))
+	w.publish(w.checks(p))
 }
 
-// obstacles returns the obstacles that the administrator has not accepted. The caller holds w.mu.
-func (w *Watcher) obstacles(p plan) []api.StartObstacle {
-	list := slices.Clone(w.host)
+// checks returns the results, without those that the administrator has accepted. The caller holds w.mu.
+func (w *Watcher) checks(p plan) service.HostChecks {
+	c := service.HostChecks{Obstacles: slices.Clone(w.host), Errors: slices.Concat(w.configErrors, w.hostErrors), SiteNames: map[string]string{}}
 	for _, id := range slices.Sorted(maps.Keys(w.results)) {
-		if r := w.results[id]; r.isFailure() {
+		r := w.results[id]
+		if r.isFailure() {
 			r.obstacle.IsWatched = slices.Contains(p.watched, id)
-			list = append(list, r.obstacle)
+			c.Obstacles = append(c.Obstacles, r.obstacle)
+		} else if r.isIncomplete {
+			c.Errors = append(c.Errors, api.Finding{Code: string(finding.CheckIncomplete), Resource: id, Nodes: []string{w.opts.Node.Name},
+				Text: "the configuration of " + id + " could not be tested", Fix: "run 'pcs doctor' to see why"})
+		}
+		if r.siteName != "" {
+			c.SiteNames[id] = r.siteName
 		}
 	}
-	return slices.DeleteFunc(list, func(o api.StartObstacle) bool { return doctor.IsAccepted(p.doc, o) })
+	c.Obstacles = slices.DeleteFunc(c.Obstacles, func(o api.StartObstacle) bool { return doctor.IsAccepted(p.doc, o) })
+	return c
 }
 
-// publish passes the obstacles on, and logs the new ones. The caller holds w.mu.
-func (w *Watcher) publish(list []api.StartObstacle) {
-	for _, o := range list {
-		if o.IsWatched && obstacleOf(w.published, o.Resource).Resource == "" {
+// publish passes the results on, and logs the new obstacles. The caller holds w.mu.
+func (w *Watcher) publish(checks service.HostChecks) {
+	for _, o := range checks.Obstacles {
+		if o.IsWatched && obstacleOf(w.published.Obstacles, o.Resource).Resource == "" {
 			w.opts.Log.Warn("resource could not start on this node; run 'pcs doctor'", "resource", o.Resource, "kind", o.Kind)
 		}
 	}
-	w.published = list
-	w.opts.Publish(list)
+	w.published = checks
+	w.opts.Publish(checks)
 }

@@ -18,6 +18,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/status/doctor"
+	"gpcs/internal/status/service"
 )
 
 // fixture is a node on which the agent of each resource rejects a configuration that contains "typo".
@@ -28,6 +29,7 @@ type fixture struct {
 	doc       *cib.Document
 	isBusy    bool
 	obstacles []api.StartObstacle
+	checks    service.HostChecks
 }
 
 func newFixture(t *testing.T) *fixture {
@@ -39,7 +41,7 @@ func newFixture(t *testing.T) *fixture {
 	}
 	f.configure("", "1")
 	f.Watcher = New(Options{Log: slog.New(slog.DiscardHandler), Node: nodefacts.Node{Root: f.root, Name: "a"}, Cluster: f,
-		Document: func() *cib.Document { return f.doc }, Publish: func(list []api.StartObstacle) { f.obstacles = list }})
+		Document: func() *cib.Document { return f.doc }, Publish: func(c service.HostChecks) { f.obstacles, f.checks = c.Obstacles, c }})
 	return f
 }
 
@@ -167,4 +169,22 @@ func TestWatcher_NoticesMissingInterface(t *testing.T) {
 	f.expect("missing", 0, "", "ip watched=true")
 	useInterface("lo")
 	f.expect("present", 0, "")
+}
+
+func TestWatcher_RepeatsChecksOfTheDoctor(t *testing.T) {
+	f := newFixture(t)
+	f.write("/etc/nginx/nginx.conf", "http { include sites/*; }")
+	f.write("/etc/nginx/sites/a", "server { server_name shop.example; }")
+	if err := os.Remove(f.root.Join("/usr/lib/ocf/resource.d/heartbeat/App")); err != nil {
+		t.Fatal(err)
+	}
+	f.expect("first step", 0, "web validate-all")
+	if got := f.checks; len(got.Errors) != 1 || got.Errors[0].Code != "agent-missing" || got.SiteNames["web"] != "shop.example" {
+		t.Errorf("checks = %+v, want the missing agent and the name of the site", got)
+	}
+	f.write("/usr/lib/ocf/resource.d/heartbeat/App", "")
+	f.nextHostAt = time.Time{}
+	if f.expect("installed", 0, ""); f.checks.Errors != nil {
+		t.Errorf("errors = %+v after the repair, want none", f.checks.Errors)
+	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"gpcs/internal/admin/temporary"
+	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster"
@@ -29,7 +30,7 @@ type Options struct {
 	Cluster  Cluster
 	History  temporary.History
 	// SetWarnings replaces the warnings about changes that do not end. It must not block.
-	SetWarnings func([]string)
+	SetWarnings func([]api.Finding)
 }
 
 const (
@@ -114,11 +115,11 @@ func (l *Loop) endOverdue(ctx context.Context) bool {
 		return false
 	}
 	l.waiting.doc, l.waiting.changes, l.waiting.until = doc, len(due), time.Now().Add(idleInterval)
-	var warnings []string
+	var warnings []api.Finding
 	for _, change := range due {
 		request, warning, err := change.End(doc, time.Now(), l.opts.History)
 		if warning != "" {
-			warnings = append(warnings, warning)
+			warnings = append(warnings, api.Finding{Code: string(change.Code), Text: warning})
 		}
 		if request != nil {
 			request.Origin, request.View, l.waiting.doc = l.opts.NodeName, view, nil

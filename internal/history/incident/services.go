@@ -187,7 +187,7 @@ func (v *Reviewer) updateServices(i *api.Incident, c changes, now time.Time) (is
 		} else if w.State.Works() {
 			s.FailedTest, s.FailedOn = nil, nil
 		}
-		s.Test, s.BlockedSinceMS = nil, 0 // they change often, and Reason and SinceMS have their results
+		s.Test, s.Takeover, s.BlockedSinceMS = nil, nil, 0 // they change often, and Reason and SinceMS have their results
 		i.Services = append(i.Services, s)
 	}
 	for _, s := range known {
@@ -210,7 +210,7 @@ func (v *Reviewer) updateServices(i *api.Incident, c changes, now time.Time) (is
 func (v *Reviewer) successorOf(old api.ServiceVerdict) api.ServiceVerdict {
 	for _, s := range v.order {
 		if slices.ContainsFunc(old.Resources, func(id string) bool { return slices.Contains(s.Resources, id) }) {
-			s.Name, s.Test, s.BlockedSinceMS = old.Name, nil, 0
+			s.Name, s.Test, s.Takeover, s.BlockedSinceMS = old.Name, nil, nil, 0
 			return s
 		}
 	}

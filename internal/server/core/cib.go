@@ -260,9 +260,11 @@ func VisibleState(state api.State, doc, visible *cib.Document) api.State {
 	state.ToleratedFailures = slices.DeleteFunc(slices.Clone(state.ToleratedFailures),
 		func(t api.ToleratedFailures) bool { return hidden(t.Resource) })
 	state.Warnings = slices.DeleteFunc(slices.Clone(state.Warnings), hidden)
+	state.Findings = slices.DeleteFunc(slices.Clone(state.Findings), func(f api.Finding) bool { return hidden(f.Text) })
 	state.Notices = slices.DeleteFunc(slices.Clone(state.Notices), hidden)
 	state.Incidents, state.UnacknowledgedIncidents, state.IsRestricted = nil, 0, true
 	state.ClientTests, state.StartObstacles, state.FileDifferences, state.Outages = nil, nil, nil, nil
+	state.ResourceErrors = nil
 	if cib.FindResource(visible, state.Timing.Resource) == nil {
 		state.Timing.Resource = ""
 	}

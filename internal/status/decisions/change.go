@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -260,7 +261,7 @@ func (w *describer) name(id string) string {
 func (w *describer) sentences(d sched.Decision) []string {
 	sentences := []string{w.sentence(d)}
 	if !d.Fences() {
-		return sentences
+		return append(sentences, w.certainFailure(d)...)
 	}
 	node := d.Resource
 	readiness, isKnown := w.fencing[node]
@@ -275,6 +276,19 @@ func (w *describer) sentences(d sched.Decision) []string {
 		sentences = append(sentences, fmt.Sprintf("%s would not wait for that, but only for the end of the lease of %s.", joinNames(released), node))
 	}
 	return sentences
+}
+
+// certainFailure returns a sentence if a decision starts a virtual IP whose address is invalid.
+func (w *describer) certainFailure(d sched.Decision) []string {
+	r := w.new.Resource(d.Resource)
+	if r == nil || d.To == "" || d.Blocked || r.Agent().Details().AddressParameter == "" {
+		return nil
+	}
+	address := w.new.Params(r, w.new.Node(d.To)).Get(r.Agent().Details().AddressParameter)
+	if _, err := netip.ParseAddr(address); err == nil || address == "" {
+		return nil
+	}
+	return []string{fmt.Sprintf("That start would fail, because %q is not an IP address. What depends on it would stay stopped.", address)}
 }
 
 func (w *describer) sentence(d sched.Decision) string {

@@ -151,14 +151,17 @@ func checkSystem(n Node, now time.Time) []finding.Finding {
 // daemonWarnings returns the warnings of a node's daemon.
 func daemonWarnings(n Node) []finding.Finding {
 	var found []finding.Finding
-	for _, text := range appendNew(n.Facts.UnsafeTimeouts, n.Facts.State.Warnings...) {
-		if slices.ContainsFunc(n.Facts.State.View.Members, func(m api.Member) bool { return strings.HasPrefix(text, "On "+m.Name+": ") }) {
-			continue // that member reports the warning itself
+	var warnings []api.Finding
+	for _, text := range n.Facts.UnsafeTimeouts {
+		warnings = append(warnings, api.Finding{Code: string(finding.TimeoutUnsafe), Text: text})
+	}
+	for _, w := range n.Facts.State.AllFindings() {
+		if w.From == "" && !slices.Contains(n.Facts.UnsafeTimeouts, w.Text) { // another member reports its warning itself
+			warnings = append(warnings, api.Finding{Text: w.Text}) // the doctor's own checks have the other codes
 		}
-		f := finding.FromDaemon(finding.Warning, finding.NodeWarning, text)
-		if slices.Contains(n.Facts.UnsafeTimeouts, text) {
-			f.Code = finding.TimeoutUnsafe
-		}
+	}
+	for _, w := range warnings {
+		f := finding.FromDaemon(finding.Warning, w)
 		found = append(found, f.OnNodes(n.Name).WithEvidence("reported by gpcsd on %s", n.Name).
 			WithFix("%s", cmp.Or(f.Fix, "on the node: journalctl -u gpcsd")))
 	}

@@ -1,9 +1,12 @@
 package doctor
 
 import (
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/model"
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
 )
 
 // bindFailure is part of the text of EADDRNOTAVAIL.
@@ -31,4 +34,23 @@ func parseListener(word string) (netip.Addr, bool) {
 	host, _, hasPort := strings.CutLast(word, ":")
 	address, err := netip.ParseAddr(strings.Trim(host, "[]"))
 	return address, hasPort && err == nil
+}
+
+// LacksOnlyVirtualIP reports whether nginx has accepted its configuration, and has only failed to bind a virtual IP of the cluster.
+func LacksOnlyVirtualIP(output string, doc *cib.Document, now time.Time) bool {
+	if !strings.Contains(output, "syntax is ok") || !strings.Contains(output, bindFailure) {
+		return false
+	}
+	c, err := model.Unpack(doc.Copy(), now.Unix())
+	if err != nil {
+		return false
+	}
+	var virtualIPs []string
+	for _, r := range primitives(c) {
+		if address, ok := addressOf(r, c.Params(r, nil)); ok {
+			virtualIPs = append(virtualIPs, address.String())
+		}
+	}
+	_, isForeign := ForeignListener(output, virtualIPs)
+	return !isForeign
 }

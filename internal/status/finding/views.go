@@ -41,11 +41,15 @@ func (f Finding) Problem() api.Problem {
 	return p
 }
 
-// FromDaemon returns the finding for an entry of api.State.Warnings or api.State.Notices. Nodes of every release send these as plain
-// text, in which a second line or else the last of several sentences is the remedy.
-func FromDaemon(severity Severity, code Code, text string) Finding {
-	f := Finding{Code: code, Severity: severity}
-	f.Summary, f.Fix, _ = strings.Cut(text, "\n")
+// API returns f in the form in which a daemon shares it.
+func (f Finding) API() api.Finding {
+	return api.Finding{Code: string(f.Code), Nodes: f.Nodes, Resource: f.Resource, Text: f.Summary, Fix: f.Fix}
+}
+
+// FromDaemon converts a daemon's warning or notice. In its text, a second line or else the last of several sentences is the remedy.
+func FromDaemon(severity Severity, from api.Finding) Finding {
+	f := Finding{Code: cmp.Or(Code(from.Code), NodeWarning), Severity: severity, Nodes: from.Nodes, Resource: from.Resource}
+	f.Summary, f.Fix, _ = strings.Cut(from.Text, "\n")
 	f.Text, f.Summary = f.Summary, strings.TrimSuffix(f.Summary, ".")
 	if i := strings.LastIndex(f.Summary, ". "); i >= 0 && f.Fix == "" {
 		f.Summary, f.Fix, f.statesFix = f.Summary[:i], f.Summary[i+2:], true

@@ -16,8 +16,9 @@ import (
 
 // Facts holds what the CIB does not record. Only Now is required.
 type Facts struct {
-	Now   time.Time
-	Votes *decisions.Tally
+	Now    time.Time
+	Votes  *decisions.Tally
+	Timing Timing
 	// Fencing decides whether a lost node can be fenced. If it is nil, each fencing succeeds.
 	Fencing *decisions.FencingFacts
 }

@@ -1,6 +1,7 @@
 package forecast
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -80,5 +81,25 @@ func TestState_FormerPrimaryRejoinsAsCandidate(t *testing.T) {
 	onlyN1 := must(t)(rejoined.After(decisions.NodeAttribute("n2", "standby", "on"), decisions.NodeAttribute("n3", "standby", "on")))
 	if got := primaryOf(onlyN1); got != "n1" {
 		t.Errorf("the primary is on %q with the other nodes in standby, want n1", got)
+	}
+}
+
+func TestState_TakeoverWaitsForWhatTheClusterWaitsFor(t *testing.T) {
+	witnessed := &decisions.Tally{Votes: map[string]int{"n1": 2, "n2": 1, "n3": 1}, DeviceVotes: 1, Total: 5, Expected: 5, Needed: 3}
+	for name, tc := range map[string]struct {
+		votes     *decisions.Tally
+		isFencing bool
+		want      string
+	}{
+		"device":                {nil, true, "device 8000"},
+		"no fencing":            {nil, false, "lease 9000"},
+		"the witness must vote": {witnessed, false, "lease 17000"},
+	} {
+		s := present(t, replicationtest.Healthy(), tc.votes)
+		s.facts.Timing.Tolerance, s.Cluster.Config.Fencing = 8*time.Second, tc.isFencing
+		n := s.Cluster.Node("n1")
+		if got := s.Takeover(n, n.Active); fmt.Sprint(got.WaitsFor, " ", got.WaitMS) != tc.want || got.MaxRecoveryMS <= got.WaitMS {
+			t.Errorf("%s: Takeover() = %+v, want %s", name, got, tc.want)
+		}
 	}
 }

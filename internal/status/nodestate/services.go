@@ -19,8 +19,9 @@ import (
 func Services(state api.State, doc *cib.Document, now time.Time) service.Cluster {
 	in := service.Cluster{CIB: doc, Now: now, Tally: decisions.TallyOf(state), FenceTests: FenceTests(state, doc, now), ClientTests: state.ClientTests,
 		StartObstacles: state.StartObstacles, FileDifferences: doctor.WithoutAcceptedFiles(doc, state.FileDifferences), Outages: state.Outages}
+	in.Errors, in.Timing.Tolerance = state.ResourceErrors, time.Duration(state.Timing.ToleranceMS)*time.Millisecond
 	if d := state.Device; d != nil {
-		in.Witness = hostOf(d)
+		in.Witness, in.Timing.CanVoteExclusively = hostOf(d), d.HasPromised
 		if in.Tally != nil && d.State != string(qdevice.Connected) { // the vote that this node still has would end with the next view
 			in.Tally.WithoutDeviceVote = append(in.Tally.WithoutDeviceVote, state.Node)
 		}

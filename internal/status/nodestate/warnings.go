@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"gpcs/internal/api"
@@ -15,7 +14,6 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/remotenode"
-	"gpcs/internal/cib/unconfirmed"
 	"gpcs/internal/fence"
 	"gpcs/internal/status"
 	"gpcs/internal/status/finding"
@@ -25,7 +23,7 @@ import (
 // first, followed by the node's own warnings and those about quorum, fencing and remote nodes.
 func Warnings(root paths.Root, state api.State, doc *cib.Document, view *status.View) []finding.Finding {
 	found := slices.Concat(status.Warnings(doc, view.Summary.Options.Stonith, fence.ByWatchdogs(doc, view.Now.Unix())),
-		withRollbackCode(OwnWarnings(state), doc), silenceWarnings(state), waitForAllWarnings(state), view.FencingWarnings(), heldNodeWarnings(state, view),
+		OwnWarnings(state), silenceWarnings(state), waitForAllWarnings(state), view.FencingWarnings(), heldNodeWarnings(state, view),
 		view.FencingStandbyWarnings(), view.DeviceWarnings(doc, FenceTests(state, doc, view.Now)))
 	if view.Live {
 		found = slices.Concat(found, remotePrerequisiteWarnings(root, doc), view.Weaknesses)
@@ -35,20 +33,9 @@ func Warnings(root paths.Root, state api.State, doc *cib.Document, view *status.
 		found = append(found, view.ProbeWarnings()...)
 	}
 	for _, text := range state.Notices {
-		found = append(found, finding.FromDaemon(finding.Note, finding.Notice, text))
+		found = append(found, finding.FromDaemon(finding.Note, api.Finding{Code: string(finding.Notice), Text: text}))
 	}
 	return append(found, incidentWarnings(state)...)
-}
-
-// withRollbackCode gives the daemon's warning about an unconfirmed change its code. Nodes of every release send it as plain text.
-func withRollbackCode(own []finding.Finding, doc *cib.Document) []finding.Finding {
-	change := unconfirmed.Read(doc)
-	for i, f := range own {
-		if change != nil && strings.HasPrefix(f.Text, change.String()) {
-			own[i].Code = finding.ChangeUnconfirmed
-		}
-	}
-	return own
 }
 
 // incidentWarnings counts the incidents that await an acknowledgement. It omits their causes, because scripts search the status
@@ -80,19 +67,10 @@ func heldNodeWarnings(state api.State, view *status.View) (found []finding.Findi
 	return found
 }
 
-// OwnWarnings returns the warnings of the node's daemon, which sends them as text. A warning that contains a link's
-// address and diagnosis is tagged as a warning about that link.
+// OwnWarnings returns the warnings of the node's daemon.
 func OwnWarnings(state api.State) (list []finding.Finding) {
-	for _, text := range state.Warnings {
-		list = append(list, finding.FromDaemon(finding.Warning, finding.NodeWarning, text))
-	}
-	for _, l := range state.Links {
-		peer := slices.IndexFunc(state.View.Members, func(m api.Member) bool { return m.ID == l.Peer })
-		for i, text := range state.Warnings {
-			if peer >= 0 && l.Detail != "" && strings.Contains(text, "("+l.Address+")") && strings.HasSuffix(text, l.Detail) {
-				list[i].Code, list[i].Nodes = finding.LinkDown, []string{state.View.Members[peer].Name}
-			}
-		}
+	for _, f := range state.AllFindings() {
+		list = append(list, finding.FromDaemon(finding.Warning, f))
 	}
 	return list
 }

@@ -92,10 +92,9 @@ func TestWaitForAllWarnings_NamesMissingNodes(t *testing.T) {
 	}
 }
 
-func TestOwnWarnings_IdentifiesLink(t *testing.T) {
-	state := api.State{Warnings: []string{"Node n2 is unreachable on link 0 (10.0.0.2): no response", "the disk is full"},
-		View:  api.View{Members: []api.Member{{ID: 2, Name: "n2"}, {ID: 3, Name: "n3"}}},
-		Links: []api.Link{{Peer: 2, Address: "10.0.0.2", Detail: "no response"}, {Peer: 3, Address: "10.0.0.3", Detail: "no response"}}}
+func TestOwnWarnings_KeepCodesAndSubjects(t *testing.T) {
+	var state api.State
+	state.Warn(api.Finding{Code: api.CodeLinkDown, Nodes: []string{"n2"}, Text: "n2 is unreachable"}, api.Finding{Text: "the disk is full"})
 	got := OwnWarnings(state)
 	if !slices.Equal(finding.Warnings(got), state.Warnings) || got[0].Code != finding.LinkDown || got[0].Node() != "n2" || got[1].Code != finding.NodeWarning {
 		t.Errorf("OwnWarnings() = %+v, want the daemon's texts, and only the first as link-down on n2", got)

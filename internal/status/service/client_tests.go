@@ -40,6 +40,8 @@ type Test struct {
 	// nodes' own addresses, because some of them, such as MariaDB, block a host that connects without a login.
 	Port            int
 	AddressResource string
+	// WebServer is the resource that an automatic test requests. The tester sets SiteName if it finds one in its configuration.
+	WebServer, SiteName string
 }
 
 // Tests returns the client tests of the services that are meant to run.
@@ -76,6 +78,9 @@ func testOf(c *model.Cluster, doc *cib.Document, d definition) (Test, bool) {
 	t := Test{Service: d.name, Target: d.testSetting(doc, c.Now)}
 	if t.IsAutomatic = t.Target == option.ClientTestAuto; t.IsAutomatic {
 		t.Target = automaticTarget(c, parts)
+		if at := slices.IndexFunc(parts, func(p part) bool { return p.has(trait.WebServer) }); at >= 0 {
+			t.WebServer = parts[at].id
+		}
 		t.MayDropRequests = slices.ContainsFunc(parts, func(p part) bool {
 			return p.instances[0].Agent().Details().Files.Server == trait.ServerNginx
 		})

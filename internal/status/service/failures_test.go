@@ -205,3 +205,24 @@ func TestAssess_IgnoresFailedTestOfNodeWithoutNetwork(t *testing.T) {
 		t.Errorf("verdict = %q, want a risk", got)
 	}
 }
+
+func TestAssess_ErrorsOfTheDoctorAreARisk(t *testing.T) {
+	doc := scenario{resources: `<group id="site">` + vip("vip") + web() + `</group>` + primitive("other", "heartbeat:Dummy")}.build(t)
+	for resource, want := range map[string]string{
+		"web":  "site at-risk the doctor's check unit-enabled fails on n2: x\nother up",
+		"site": "site at-risk the doctor's check unit-enabled fails on n2: x\nother up",
+		"gone": "site up\nother up",
+	} {
+		in := Cluster{CIB: doc, Errors: []api.Finding{{Code: "unit-enabled", Resource: resource, Nodes: []string{"n2"}, Text: "x"}}}
+		if got := summarize(t, in); got != want {
+			t.Errorf("with an error of %s: verdicts = %q, want %q", resource, got, want)
+		}
+	}
+}
+
+func TestAssess_UnexaminedDatabaseIsNoPass(t *testing.T) {
+	v := assessDatabase(t, func(c *replicationtest.Cluster) { c.Nodes[1].Status.Unexamined = "shop" })
+	if v.State != api.ServiceAtRisk || v.IsFault {
+		t.Errorf("verdict = %+v, want a risk without an alert", v)
+	}
+}

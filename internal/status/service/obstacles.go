@@ -32,11 +32,6 @@ func ObstaclesOnPath(list []api.StartObstacle, path *decisions.Forecast) []api.S
 	return slices.DeleteFunc(Obstacles(list), func(o api.StartObstacle) bool { return !starts(path, o.Resource, o.Node) })
 }
 
-// watched returns the obstacles that end by themselves after a repair. Only those may change a verdict.
-func (list obstacles) watched() obstacles {
-	return slices.DeleteFunc(slices.Clone(list), func(o api.StartObstacle) bool { return !o.IsWatched })
-}
-
 func (list obstacles) find(resource, node string) (api.StartObstacle, bool) {
 	if at := slices.IndexFunc(list, func(o api.StartObstacle) bool { return o.Resource == resource && o.Node == node }); at >= 0 {
 		return list[at], true
@@ -73,6 +68,9 @@ func ObstacleRemedy(o api.StartObstacle) string {
 	if o.Kind == api.ProblemFirewall {
 		return fmt.Sprintf("open the TCP port %d in the firewall of %s", o.Port, o.Node)
 	}
+	if !o.IsWatched {
+		return fmt.Sprintf("run 'pcs doctor' to see the error, correct it on %s, and run the doctor again", o.Node)
+	}
 	return fmt.Sprintf("run 'pcs doctor' to see the error, and correct it on %s", o.Node)
 }
 
@@ -89,16 +87,14 @@ func Watched(c *model.Cluster, doc *cib.Document) (ids []string) {
 	return ids
 }
 
-// MayWatch is a quick check of the configuration. If it returns false, Watched returns nothing.
-func MayWatch(doc *cib.Document) bool {
-	read := option.NewReader(doc)
-	return slices.ContainsFunc(cib.AllPrimitives(doc), func(p *cib.Element) bool {
-		merged, _ := read.Primitive(p)
-		return isTestable(cib.AgentOf(merged))
-	})
-}
-
 // isTestable reports whether the test of a resource is harmless at any time.
 func isTestable(agent trait.Agent) bool {
 	return agent.Has(trait.WebServer) || agent.Standard == "systemd"
+}
+
+// HostChecks holds the results of a node's checks of itself.
+type HostChecks struct {
+	Obstacles []api.StartObstacle
+	Errors    []api.Finding     // see Cluster.Errors
+	SiteNames map[string]string // by the ID of a web server
 }

@@ -25,11 +25,12 @@ func TestAssess_ConsidersStartObstacles(t *testing.T) {
 		list obstacles
 		want string
 	}{
-		"on the successor":        {scenario{}, obstacles{rejects("n2", true)}, atRisk},
-		"generic error":           {scenario{}, obstacles{generic("n2", false)}, atRisk},
-		"strict agent":            {scenario{}, obstacles{generic("n1", true), generic("n2", false)}, "web up"},
-		"where it runs":           {scenario{}, obstacles{rejects("n1", true)}, "web up"},
-		"only the doctor knows":   {scenario{}, obstacles{rejects("n2", false)}, "web up"},
+		"on the successor": {scenario{}, obstacles{rejects("n2", true)}, atRisk},
+		"generic error":    {scenario{}, obstacles{generic("n2", false)}, atRisk},
+		"strict agent":     {scenario{}, obstacles{generic("n1", true), generic("n2", false)}, "web up"},
+		"where it runs":    {scenario{}, obstacles{rejects("n1", true)}, "web up"},
+		"only the doctor knows": {scenario{}, obstacles{rejects("n2", false)},
+			"web at-risk if n1 is lost, web cannot start on n2, because its agent rejects its configuration there (as of the last run of 'pcs doctor')"},
 		"on a third node":         {scenario{nodes: 3}, obstacles{rejects("n3", true)}, "web up"},
 		"clone that already runs": {scenario{resources: clone("c", web())}, obstacles{rejects("n2", true)}, "web up"},
 	} {
@@ -88,8 +89,8 @@ func TestWatched_OnlyWebServersWithClientTests(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := strings.Join(Watched(c, doc), " "); got != test.want || got != "" && !MayWatch(doc) {
-			t.Errorf("%s: Watched() = %q, MayWatch() = %t, want %q", name, got, MayWatch(doc), test.want)
+		if got := strings.Join(Watched(c, doc), " "); got != test.want {
+			t.Errorf("%s: Watched() = %q, want %q", name, got, test.want)
 		}
 	}
 }

@@ -22,7 +22,29 @@ type outcome struct {
 
 // present returns the state from which the verdict's forecasts begin.
 func (j *judge) present() *forecast.State {
-	return forecast.New(j.CIB, j.c, forecast.Facts{Now: j.Now, Votes: j.Tally})
+	return forecast.New(j.CIB, j.c, forecast.Facts{Now: j.Now, Votes: j.Tally, Timing: j.Timing})
+}
+
+// takeover returns the forecast for the loss of the one node on which some of the parts serve, or nil if there is no such node.
+func (j *judge) takeover(parts []part) *api.Takeover {
+	var node *model.Node
+	var moving []*model.Resource
+	for _, p := range parts {
+		nodes := p.servingNodes()
+		if len(nodes) != 1 {
+			continue
+		}
+		if node = cmp.Or(node, j.c.Node(nodes[0])); node.Name != nodes[0] {
+			return nil
+		}
+		if at := slices.IndexFunc(p.instances, func(r *model.Resource) bool { return slices.Contains(r.RunningOn, node) }); at >= 0 {
+			moving = append(moving, p.instances[at])
+		}
+	}
+	if node == nil {
+		return nil
+	}
+	return j.present().Takeover(node, moving)
 }
 
 // outcomeOf takes the result of a prediction. It returns nil if that has failed.
@@ -45,7 +67,9 @@ func (o *outcome) risk(parts []part, lost string, known obstacles) (verdict, boo
 			return newVerdict(api.ServiceAtRisk, true, "%s moves to %s, where the check %s fails", p.id, node, check), true
 		}
 		if obstacle, exists := o.obstructedStart(moved, known); exists {
-			return newVerdict(api.ServiceAtRisk, true, "%s", DescribeObstacle(obstacle)).withRemedy(ObstacleRemedy(obstacle)), true
+			v := newVerdict(api.ServiceAtRisk, true, "%s", DescribeObstacle(obstacle)).withRemedy(ObstacleRemedy(obstacle))
+			v.mayBeOutdated = !obstacle.IsWatched
+			return v, true
 		}
 		if moved.servingNodes() == nil {
 			missing = append(missing, moved)

@@ -119,8 +119,8 @@ func (a *riskAnalysis) effect(l *loss, parts []part) (verdict, bool) {
 	if after == nil {
 		return newVerdict(api.ServiceAtRisk, false, "the loss of %s cannot be simulated", name).withRemedy("run 'pcs doctor'"), true
 	}
-	v, isRisk := after.risk(parts, name, a.obstacles().watched())
-	v.reason = "if " + name + " is lost, " + v.reason
+	v, isRisk := after.risk(parts, name, a.obstacles())
+	v.reason, v.isFault = "if "+name+" is lost, "+v.reason, v.isFault && !v.mayBeOutdated
 	return v, isRisk
 }
 
@@ -163,10 +163,11 @@ func (a *riskAnalysis) membershipRemedy() string {
 func (a *riskAnalysis) databaseRisk(db *replication.Database) (verdict, bool) {
 	if db.CanFailOver && !db.NeedsEveryServer {
 		problem, exists := db.Problem(replication.ReplicaDiffers)
-		if !exists {
-			return verdict{}, false
+		if exists {
+			return newVerdict(api.ServiceAtRisk, true, "if %s is lost, %s", db.Primary, problem.Text()).withRemedy(problem.Advice()), true
 		}
-		return newVerdict(api.ServiceAtRisk, true, "if %s is lost, %s", db.Primary, problem.Text()).withRemedy(problem.Advice()), true
+		problem, exists = db.Problem(replication.Unexamined)
+		return newVerdict(api.ServiceAtRisk, false, "%s", problem.Text()).withRemedy(problem.Advice()), exists
 	}
 	isBroken := func(i replication.Instance) bool {
 		return i.State == replication.Failed || i.State == postgresql.Stuck || a.isLost(a.c.Node(i.Node))

@@ -36,6 +36,9 @@ func Lines(services []api.ServiceVerdict) (lines []string) {
 		if t := s.Test; t != nil && t.Error == "" && s.State.Works() {
 			lines = append(lines, "    test: "+describePass(*t))
 		}
+		if s.Takeover != nil {
+			lines = append(lines, "    loss: "+s.Takeover.Text)
+		}
 	}
 	return printable.Lines(lines)
 }

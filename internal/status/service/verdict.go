@@ -13,6 +13,8 @@ import (
 	"gpcs/internal/fence"
 	"gpcs/internal/status/decisions"
 	"gpcs/internal/status/filediff"
+	"gpcs/internal/status/finding"
+	"gpcs/internal/status/forecast"
 	"gpcs/internal/status/replication"
 )
 
@@ -23,9 +25,12 @@ type Cluster struct {
 	// Tally holds the votes. Witness is the host of the quorum device, or "" if there is none.
 	Tally          *decisions.Tally
 	Witness        string
+	Timing         forecast.Timing
 	FenceTests     []fence.DeviceTests
 	ClientTests    []api.ClientTest
 	StartObstacles []api.StartObstacle
+	// Errors holds the doctor's errors about resources, and the checks that could not run, as the nodes have found them in the background.
+	Errors []api.Finding
 	// FileDifferences omits those that the administrator has accepted.
 	FileDifferences []api.FileDifference
 	// Outages holds what the open incidents know. The CIB forgets a failure when it expires, and a node forgets its tests when it restarts.
@@ -51,7 +56,10 @@ func assess(in Cluster, includesRisks bool) ([]api.ServiceVerdict, error) {
 		s, parts := j.describe(d), d.requiredParts()
 		v := j.withOutage(j.withClientTest(j.availability(d, parts), s.Test, parts), s)
 		if v.state == api.ServiceUp && includesRisks {
-			v = j.withFiles(risks().of(parts), parts)
+			v = j.withErrors(j.withFiles(risks().of(parts), parts), parts)
+		}
+		if v.state == api.ServiceUp && includesRisks {
+			s.Takeover = j.takeover(parts)
 		}
 		if v.state.Urgency() > 0 {
 			v.remedy = cmp.Or(v.remedy, api.DefaultRemedy(d.name))
@@ -70,6 +78,7 @@ type verdict struct {
 	reason, remedy string
 	isFault        bool
 	isRecovering   bool
+	mayBeOutdated  bool // the reason is from the last run of the doctor, so it must not send an alert
 	blockedSinceMS int64
 	needsLogin     bool // only a login could settle the state, and a client test does not log in
 }
@@ -228,6 +237,30 @@ func (j *judge) withFiles(v verdict, parts []part) verdict {
 			v.reason += "; also, " + reason
 		}
 		v.isFault = v.isFault || filediff.NeedsAlert(d)
+	}
+	return v
+}
+
+// withErrors puts a service at risk for the first of Cluster.Errors that concerns it. That is no fault, so it sends no alert: the error may
+// be as old as the cluster, and the administrator can accept it.
+func (j *judge) withErrors(v verdict, parts []part) verdict {
+	if v.state != api.ServiceUp {
+		return v
+	}
+	for _, f := range j.Errors {
+		subject := j.c.Find(f.Resource)
+		isOwn := func(p part) bool { return p.id == f.Resource || p.instances[0].Within(subject) }
+		if subject == nil || !slices.ContainsFunc(parts, isOwn) && !(subject.IsFenceDevice && j.c.Config.Fencing) {
+			continue
+		}
+		where := ""
+		if f.Nodes != nil {
+			where = " on " + joinNames(f.Nodes)
+		}
+		if f.Code == string(finding.CheckIncomplete) {
+			return newVerdict(api.ServiceAtRisk, false, "%s%s", f.Text, where).withRemedy(f.Fix)
+		}
+		return newVerdict(api.ServiceAtRisk, false, "the doctor's check %s fails%s: %s", f.Code, where, f.Text).withRemedy("run 'pcs doctor'")
 	}
 	return v
 }

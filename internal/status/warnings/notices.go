@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"gpcs/internal/api"
 	"gpcs/internal/base/report"
 )
 
@@ -59,4 +60,6 @@ func (n *Notices) Refresh() { n.exchange.Refresh() }
 func (n *Notices) HandleMessage(from uint32, payload []byte) { n.exchange.HandleMessage(from, payload) }
 
 // List returns the notices of this node, followed by those of each online peer.
-func (n *Notices) List() []string { return append(n.exchange.opts.Host(), n.exchange.List()...) }
+func (n *Notices) List() []string {
+	return append(n.exchange.opts.Host(), api.Texts(n.exchange.List())...)
+}

@@ -6,10 +6,12 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"reflect"
 	"slices"
 	"sync"
 	"time"
 
+	"gpcs/internal/api"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cluster"
 	"gpcs/internal/cluster/board"
@@ -53,11 +55,11 @@ type Exchange struct {
 	changed chan struct{} // wakes Run when this node's warnings may have changed
 
 	mu        sync.Mutex // guards the following
-	added     []string
-	alerts    []string
-	messages  []string
-	health    []string
-	temporary []string
+	added     []api.Finding
+	alerts    []api.Finding
+	messages  []api.Finding
+	health    []api.Finding
+	temporary []api.Finding
 }
 
 // New returns an exchange without warnings.
@@ -68,26 +70,26 @@ func New(opts Options) *Exchange {
 // Add records a warning of this node that lasts until cluster services stop.
 func (e *Exchange) Add(text string) {
 	e.mu.Lock()
-	e.added = append(e.added, text)
+	e.added = append(e.added, api.Finding{Text: text})
 	e.mu.Unlock()
 	e.Refresh()
 }
 
 // SetAlerts replaces the warnings about this node's alert agents.
-func (e *Exchange) SetAlerts(list []string) { e.replace(&e.alerts, list) }
+func (e *Exchange) SetAlerts(list []string) { e.replace(&e.alerts, api.Warnings(list...)) }
 
 // SetMessages replaces the warnings about the messages of the built-in alerts.
-func (e *Exchange) SetMessages(list []string) { e.replace(&e.messages, list) }
+func (e *Exchange) SetMessages(list []string) { e.replace(&e.messages, api.Warnings(list...)) }
 
 // SetHealth replaces the warnings about this node's health endpoints.
-func (e *Exchange) SetHealth(list []string) { e.replace(&e.health, list) }
+func (e *Exchange) SetHealth(list []string) { e.replace(&e.health, api.Warnings(list...)) }
 
 // SetTemporaryChanges replaces the warnings about temporary changes that do not end.
-func (e *Exchange) SetTemporaryChanges(list []string) { e.replace(&e.temporary, list) }
+func (e *Exchange) SetTemporaryChanges(list []api.Finding) { e.replace(&e.temporary, list) }
 
-func (e *Exchange) replace(warnings *[]string, list []string) {
+func (e *Exchange) replace(warnings *[]api.Finding, list []api.Finding) {
 	e.mu.Lock()
-	changed := !slices.Equal(*warnings, list)
+	changed := !reflect.DeepEqual(*warnings, list)
 	*warnings = list
 	e.mu.Unlock()
 	if changed {
@@ -133,8 +135,13 @@ func (e *Exchange) collect(membershipWarnings []string) []string {
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return slices.Concat(membershipWarnings, e.added, e.alerts, e.messages, e.health, e.temporary, e.opts.Host(), e.opts.Devices(),
+	return slices.Concat(membershipWarnings, api.Texts(e.ownLocked()), e.opts.Host(), e.opts.Devices(),
 		LostChanges(e.opts.Root))
+}
+
+// ownLocked returns the warnings that components have set. The caller holds e.mu.
+func (e *Exchange) ownLocked() []api.Finding {
+	return slices.Concat(e.added, e.alerts, e.messages, e.health, e.temporary)
 }
 
 // LostChanges returns a warning if this node has saved configuration changes that were lost when its CIB was replaced
@@ -152,14 +159,14 @@ func (e *Exchange) HandleMessage(from uint32, payload []byte) { e.peers.Receive(
 
 // List returns the warnings of this node's cluster services, followed by the warnings of each online peer, labelled
 // with the peer's name.
-func (e *Exchange) List() []string {
+func (e *Exchange) List() []api.Finding {
 	peers, timeouts := e.peers.Peers(), e.opts.Timeouts()
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	list := slices.Concat(e.added, e.alerts, e.messages, e.health, e.temporary, e.opts.Devices(), timeouts)
+	list := slices.Concat(e.ownLocked(), api.Warnings(slices.Concat(e.opts.Devices(), timeouts)...))
 	for _, peer := range peers {
 		for _, text := range peer.Value {
-			list = append(list, "On "+peer.Node+": "+text)
+			list = append(list, api.Finding{Text: "On " + peer.Node + ": " + text, From: peer.Node})
 		}
 	}
 	return list

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"gpcs/internal/api"
 	"gpcs/internal/cluster"
 )
 
@@ -28,7 +29,7 @@ func TestList_ShowsLatestWarningsOfOnlinePeers(t *testing.T) {
 	e.HandleMessage(2, []byte(`["new"]`))
 	e.HandleMessage(2, []byte(`invalid`))
 	e.HandleMessage(3, []byte(`["offline"]`))
-	if got, want := e.List(), []string{"added", "alert", "device", "timeout", "On b: new"}; !slices.Equal(got, want) {
+	if got, want := api.Texts(e.List()), []string{"added", "alert", "device", "timeout", "On b: new"}; !slices.Equal(got, want) {
 		t.Errorf("List() = %q, want %q", got, want)
 	}
 }

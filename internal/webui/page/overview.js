@@ -42,7 +42,12 @@ export function show(root) {
     renderIfChanged(summary, [state.running, state.node, problems, services, witness, empty], () => {
       const placeholder = h("div");
       const isCalm = !empty && !services?.some(needsAttention);
-      setChildren(summary, empty ? placeholder : serviceList(services, witness), problemList(problems) ?? (isCalm && allClear()));
+      setChildren(
+        summary,
+        empty ? placeholder : serviceList(services, witness),
+        state.restricted && h("p", { class: "card muted" }, "The state of the services is not shown, because ACLs apply to you."),
+        problemList(problems) ?? (isCalm && !state.restricted && allClear()),
+      );
       if (empty)
         import("./welcome.js").then(({ welcomeCard }) => placeholder.replaceWith(welcomeCard(state)), console.error);
     });

@@ -44,7 +44,7 @@ export function serviceList(services = [], witness = undefined) {
 
 /** @param {api.Service} service */
 function serviceItem(service) {
-  const { name, state, reason, remedy, nodes = [], addresses = [], client_test: test } = service,
+  const { name, state, reason, remedy, nodes = [], addresses = [], client_test: test, takeover } = service,
     facts = [
       addresses.join(", "),
       (state === "up" || state === "at-risk") && nodes.length > 0 && "on " + nodes.map(shortNodeName).join(", "),
@@ -58,6 +58,7 @@ function serviceItem(service) {
     h("a", { href, "aria-label": `Service ${name}` }, name),
     h("span", { class: "muted" }, " ", facts.join(" · ")),
     reason && h("p", { class: isUrgent ? "service-reason" : "muted", title: isUrgent && reason }, reason, "."),
+    takeover && h("p", { class: "muted" }, "Forecast: ", takeover.text, "."),
     nextStep(remedy),
   );
   if (!isUrgent) return li;

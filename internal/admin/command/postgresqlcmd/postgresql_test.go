@@ -120,7 +120,7 @@ func TestDatabaseCommands(t *testing.T) {
 		}, "n2:restart", "ok: has restarted"},
 		"rolling restart for a new port": {postgresqlcmd.RestartDatabase{ID: "db"}, func(_ *testing.T, c *databaseCluster) {
 			c.publish("n1", postgresql.Status{State: postgresql.Primary, NeedsRestart: true}.String(), "1000")
-			moved := postgresql.Status{State: postgresql.Streaming, IsUnready: true, IsAdvice: true, Note: "PostgreSQL listens on port 5433"}
+			moved := postgresql.Status{State: postgresql.Streaming, IsUnready: true, IsAdvice: true, NoteKind: postgresql.OtherPort, Note: "PostgreSQL listens on port 5433"}
 			c.react("n2", "50", "state=restarting busy=true", moved.String(), moved.String())
 			c.react("n1", "1000", "state=primary busy=true", "state=primary")
 			c.react("n2", "900", "state=streaming")

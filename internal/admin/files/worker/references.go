@@ -1,14 +1,12 @@
 package worker
 
 import (
-	"bytes"
 	"path"
 	"regexp"
 	"slices"
 	"strings"
 
-	crossplane "github.com/nginxinc/nginx-go-crossplane"
-
+	"gpcs/internal/base/nginxconf"
 	"gpcs/internal/cib/trait"
 )
 
@@ -39,19 +37,11 @@ var nginxFileDirectives = []string{"include", "auth_basic_user_file", "ssl_certi
 
 // nginxReferences is like references. configDir is the directory of the main configuration file.
 func nginxReferences(text []byte, configDir string) (names []string) {
-	var words []string // of the current directive
-	for token := range crossplane.Lex(bytes.NewReader(text)) {
-		switch isSyntax := !token.IsQuoted; {
-		case isSyntax && strings.HasPrefix(token.Value, "#"):
-		case isSyntax && slices.Contains([]string{";", "{", "}"}, token.Value):
-			if len(words) == 2 {
-				if name := nginxPath(words[0], words[1], configDir); name != "" {
-					names = append(names, name)
-				}
+	for _, d := range nginxconf.Directives(text) {
+		if len(d.Words) == 2 {
+			if name := nginxPath(d.Words[0], d.Words[1], configDir); name != "" {
+				names = append(names, name)
 			}
-			words = nil
-		default:
-			words = append(words, token.Value)
 		}
 	}
 	return names

@@ -119,10 +119,10 @@ func (i *instance) assessStandby(ctx context.Context, v *view, state server.Stan
 	// A seal stops a server whose replay is held up, and one with an error in its files would not start again.
 	wouldStayStopped := in.FileError != "" && state.IsHeld()
 	status.HasConfigError = state.ConfigError != "" || wouldStayStopped
-	if obstacle := v.Obstacle(i.node(), in); obstacle != "" {
+	if obstacle, kind := v.Obstacle(i.node(), in); obstacle != "" {
 		status.IsUnready = true
 		status.IsAdvice = true
-		status.Note = obstacle
+		status.Note, status.NoteKind = obstacle, kind
 	} else if advice := i.archiveAdvice(); advice != "" && state.Streaming && status.Note == "" {
 		// From its time as the primary.
 		status.IsAdvice = true

@@ -167,6 +167,10 @@ func (i *instance) manageStandbys(ctx context.Context, v *view, state server.Pri
 	default:
 		status.Note = i.primaryAdvice(state, in, unsafe, status.Refused.Text)
 		status.IsAdvice = status.Note != ""
+		isHidden := state.IsStartedByHand || in.FileError != "" || in.PeerError != ""
+		if in.AddressProblem() != "" && !isHidden {
+			status.NoteKind = postgresql.MissesVirtualIP
+		}
 	}
 	return i.report(ctx, v, status, postgresql.PrimaryScore)
 }

@@ -8,7 +8,9 @@ import (
 	"context"
 	"log/slog"
 	"maps"
+	"reflect"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -45,10 +47,13 @@ type report struct {
 	// Passed holds the keys of the tests that have passed on any node. It lets a node that takes over a test judge a failure.
 	Passed    []string            `json:"passed,omitempty"`
 	Obstacles []api.StartObstacle `json:"obstacles,omitempty"`
+	Errors    []api.Finding       `json:"errors,omitempty"`
 	Ports     []portResult        `json:"ports,omitempty"`
 }
 
-func keyOf(t service.Test) string { return t.Service + " " + t.PublicTarget() }
+func keyOf(t service.Test) string {
+	return strings.TrimSpace(t.Service + " " + t.PublicTarget() + " " + t.SiteName)
+}
 
 // Tester runs this node's client tests for one run of cluster services.
 type Tester struct {
@@ -62,10 +67,10 @@ type Tester struct {
 	prober prober
 	wake   chan struct{}
 
-	mu        sync.Mutex // guards the following
-	passed    map[string]bool
-	own       []api.ClientTest
-	obstacles []api.StartObstacle
+	mu     sync.Mutex // guards the following
+	passed map[string]bool
+	own    []api.ClientTest
+	host   service.HostChecks
 	// ports has the results of the prober, and filtered the obstacles on the other node that follow from them.
 	ports    []portResult
 	filtered []api.StartObstacle
@@ -102,7 +107,11 @@ func (t *Tester) Run(ctx context.Context) error {
 func (t *Tester) step(ctx context.Context, tests []service.Test) (delay time.Duration) {
 	runs := map[string]*run{}
 	var attempts sync.WaitGroup
+	t.mu.Lock()
+	siteNames := t.host.SiteNames
+	t.mu.Unlock()
 	for _, test := range tests {
+		test.SiteName = siteNames[test.WebServer]
 		key := keyOf(test)
 		if !slices.Contains(test.Testers, t.opts.NodeName) {
 			continue
@@ -157,8 +166,8 @@ func (t *Tester) probeNextMember(ctx context.Context, state cluster.State, tests
 // share sends this node's report to the peers that lack it.
 func (t *Tester) share(ctx context.Context) {
 	t.mu.Lock()
-	current := report{Results: t.own, Passed: slices.Sorted(maps.Keys(t.passed)), Obstacles: slices.Concat(t.obstacles, t.filtered),
-		Ports: t.ports}
+	current := report{Results: t.own, Passed: slices.Sorted(maps.Keys(t.passed)), Obstacles: slices.Concat(t.host.Obstacles, t.filtered),
+		Errors: t.host.Errors, Ports: t.ports}
 	t.mu.Unlock()
 	t.logChanges(current.Results)
 	t.logged = current.Results
@@ -198,10 +207,10 @@ func (t *Tester) Results() []api.ClientTest {
 	return results
 }
 
-// SetObstacles replaces this node's start obstacles. The caller must not change the list afterwards.
-func (t *Tester) SetObstacles(list []api.StartObstacle) {
+// SetHostChecks replaces the results of this node's checks. The caller must not change them afterwards.
+func (t *Tester) SetHostChecks(checks service.HostChecks) {
 	t.mu.Lock()
-	t.obstacles = list
+	t.host = checks
 	t.mu.Unlock()
 	select {
 	case t.wake <- struct{}{}:
@@ -214,9 +223,26 @@ func (t *Tester) Obstacles() []api.StartObstacle {
 	peers := t.peers.Peers()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	list := slices.Concat(t.obstacles, t.filtered)
+	list := slices.Concat(t.host.Obstacles, t.filtered)
 	for _, peer := range peers {
 		list = append(list, peer.Value.Obstacles...)
+	}
+	return list
+}
+
+// Errors returns the errors that this node and the other members have found. All of them find those of the configuration, which are
+// listed once.
+func (t *Tester) Errors() []api.Finding {
+	peers := t.peers.Peers()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	list := slices.Clone(t.host.Errors)
+	for _, peer := range peers {
+		for _, f := range peer.Value.Errors {
+			if !slices.ContainsFunc(list, func(known api.Finding) bool { return reflect.DeepEqual(known, f) }) {
+				list = append(list, f)
+			}
+		}
 	}
 	return list
 }

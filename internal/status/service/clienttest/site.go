@@ -28,14 +28,18 @@ type reach struct{ site, untested string }
 func visitSite(ctx context.Context, m machine.Network, t service.Test, knownSite string) (reach, error) {
 	isDropped := func(err error) bool { return t.MayDropRequests && errors.Is(err, io.EOF) }
 	home, _ := url.Parse(t.Target) // service.Tests has accepted it
-	redirect, err := endpoint.Get(ctx, m, endpoint.Request{URL: t.Target})
+	var plain reach
+	if t.SiteName != "" {
+		plain.site = "http://" + t.SiteName + home.Path
+	}
+	redirect, err := endpoint.Get(ctx, m, endpoint.Request{URL: t.Target, Name: t.SiteName})
 	switch {
 	case isDropped(err):
 		return reach{untested: "nginx closes the connection without a response, as it does for 'return 444'"}, nil
 	case err != nil, redirect == nil:
-		return reach{}, unlessClientError(err)
+		return plain, unlessClientError(err)
 	case redirect.Scheme != "https", redirect.Path != home.Path && redirect.Path != "":
-		return reach{}, nil // the site itself has sent it, for example to a login page
+		return plain, nil // the site itself has sent it, for example to a login page
 	}
 	site := url.URL{Scheme: redirect.Scheme, Host: redirect.Host, Path: home.Path}
 	isConnected, err := getIfConnected(ctx, m, endpoint.Request{URL: site.String(), Host: home.Hostname()})

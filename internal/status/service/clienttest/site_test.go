@@ -63,3 +63,16 @@ func TestRun_SiteThatHasRespondedMustKeepResponding(t *testing.T) {
 		t.Errorf("result without HTTPS = %+v, want a failure of the site", result)
 	}
 }
+
+func TestUse_NamesTheSite(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Host == "shop.invalid" {
+			w.WriteHeader(http.StatusBadGateway)
+		}
+	}))
+	defer server.Close()
+	got, err := use(t.Context(), machine.Or(nil), service.Test{Target: server.URL + "/", IsAutomatic: true, SiteName: "shop.invalid"}, "")
+	if err == nil || got.site != "http://shop.invalid/" {
+		t.Errorf("use() = %+v, %v; want the failure of the named site", got, err)
+	}
+}

@@ -36,6 +36,7 @@ func (c *cluster) getPage(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	request.Host = siteName
 	response, err := (&http.Transport{DialContext: c.dial, DisableKeepAlives: true}).RoundTrip(request)
 	if err != nil {
 		return err

@@ -27,10 +27,15 @@ const (
 	// webhookAddress is in the sandbox's own network.
 	webhookAddress = sandbox.ClientAddress + ":8080"
 
+	// The site has a name, so that a test of the address alone would reach the default page instead.
+	siteName = "shop.example.com"
+	addSite  = "echo 'server { listen 80; server_name " + siteName + "; include mistake*.conf; location / { return 200; } }' >/etc/nginx/conf.d/shop.conf"
+
 	hbaFile     = "/etc/postgresql/*/main/pg_hba.conf"
 	allowClient = "sed -i '$a host all app samenet trust' " + hbaFile
-	// createSchema may be repeated until it succeeds.
+	// createSchema may be repeated until it succeeds. Each commit needs the library of an extension.
 	createSchema = `runuser -u postgres -- psql -c "create table numbers as select generate_series(1, 200000)::bigint as n; ` +
+		`create extension citext; alter table numbers add check (n::text::citext <> ''); ` +
 		`create user app in role pg_monitor; grant all on numbers to app"`
 )
 
@@ -65,7 +70,7 @@ func (c *cluster) remove() error { return errors.Join(c.Down(), os.RemoveAll(c.b
 
 // configure creates the cluster, its fencing and its services.
 func (c *cluster) configure() error {
-	if err := errors.Join(c.Form(failover.Layout{}), c.shEach(c.Nodes(), allowClient)); err != nil {
+	if err := errors.Join(c.Form(failover.Layout{}), c.shEach(c.Nodes(), allowClient+" && "+addSite)); err != nil {
 		return err
 	}
 	protect, mode := "pcs cluster protect --fast --yes --witness node3 -u hacluster -p "+sandbox.Password, "if-possible"

@@ -38,19 +38,26 @@ const (
 )
 
 const (
-	nginxMaster  = "$(cat /run/nginx.pid)"
-	nginxWorkers = "$(pgrep --parent " + nginxMaster + ")"
-	killNginx    = "kill -KILL " + nginxMaster + " " + nginxWorkers
-	breakNginx   = "echo 'typo on;' >/etc/nginx/conf.d/mistake.conf"
-	failRequests = "echo 'server { listen 80; server_name " + webIP + "; return 502; }' >/etc/nginx/conf.d/mistake.conf"
-	fixNginx     = "rm /etc/nginx/conf.d/mistake.conf"
-	reloadNginx  = "; nginx -s reload"
+	nginxMaster     = "$(cat /run/nginx.pid)"
+	nginxWorkers    = "$(pgrep --parent " + nginxMaster + ")"
+	killNginx       = "kill -KILL " + nginxMaster + " " + nginxWorkers
+	breakNginx      = "echo 'typo on;' >/etc/nginx/conf.d/mistake.conf"
+	failRequests    = "echo 'return 502;' >/etc/nginx/mistake.conf"
+	foreignListener = "echo 'server { listen 192.0.2.1:81; }' >/etc/nginx/conf.d/mistake.conf"
+	fixNginx        = "rm -f /etc/nginx/conf.d/mistake.conf /etc/nginx/mistake.conf"
+	reloadNginx     = "; nginx -s reload"
 
 	postmaster     = "$(head -qn 1 /var/lib/postgresql/*/main/postmaster.pid)"
 	postgres       = postmaster + " $(pgrep --parent " + postmaster + ")"
 	receiver       = "--parent " + postmaster + " --full walreceiver"
 	reloadPostgres = "; kill -HUP " + postmaster + " || true"
 	denyClient     = "sed -i '/^host all app/d' " + hbaFile + reloadPostgres
+
+	hideLibrary    = "mv /usr/lib/postgresql/*/lib/citext.so /root"
+	restoreLibrary = "mv /root/citext.so /usr/lib/postgresql/*/lib/"
+	keyFile        = "/etc/ssl/private/ssl-cert-snakeoil.key"
+
+	fillRun = "mount -o remount,size=8m /run && { cat /dev/zero >/run/filler || true; }"
 
 	gpcsd = "$(pgrep --parent 1 --exact --oldest gpcsd)"
 )
@@ -78,6 +85,8 @@ var faults = []fault{
 	{name: "nginx-typo-active", service: web, inject: shell(active, breakNginx, fixNginx)},
 	{name: "nginx-typo-standby", service: web, inject: shell(standbys, breakNginx, fixNginx)},
 	{name: "nginx-missing-standby", service: web, inject: shell(standbys, "mv /usr/sbin/nginx /root", "mv /root/nginx /usr/sbin")},
+	{name: "nginx-listener-standby", service: web, inject: shell(standbys, foreignListener, fixNginx)},
+	{name: "run-full-standby", service: web, inject: shell(standbys, fillRun, "rm /run/filler")},
 	{name: "firewall-web", service: web, inject: firewall(active, "tcp dport 80"), isLasting: true},
 	{name: "firewall-web-standby", service: web, inject: firewall(standbys, "tcp dport 80")},
 	{name: "address-web", service: web, inject: shell(active, "ip address del "+webIP+"/24 dev eth0", "")},
@@ -92,6 +101,8 @@ var faults = []fault{
 	{name: "firewall-db-standby", service: db, inject: firewall(standbys, "tcp dport 5432")},
 	{name: "connections-exhausted", service: db, inject: exhaustConnections, isLasting: true},
 	{name: "hba-primary", service: db, inject: denyPooledClient, isLasting: true},
+	{name: "library-standby", service: db, inject: shell(standbys, hideLibrary, restoreLibrary)},
+	{name: "key-standby", service: db, inject: shell(standbys, "chmod o+w "+keyFile, "chmod o-w "+keyFile)},
 	{name: "hba-standby", service: db, inject: shell(standbys, denyClient, allowClient+reloadPostgres)},
 
 	{name: "ban", service: web, inject: command(active, "pcs resource ban web NODE", "pcs resource clear web"), isPlanned: true},
@@ -117,7 +128,9 @@ func witness(r *run, _ string) []string       { return []string{r.QnetdNode} }
 
 func powerOff(on selector) injection {
 	return func(r *run, node string) (func() error, error) {
-		_, err := r.Kill(on(r, node)[0])
+		node = on(r, node)[0]
+		r.noteLoss(node, true)
+		_, err := r.Kill(node)
 		return func() error { return nil }, err // each round ends with a boot of the nodes that are off
 	}
 }
@@ -125,6 +138,7 @@ func powerOff(on selector) injection {
 func partition(on selector) injection {
 	return func(r *run, node string) (func() error, error) {
 		node = on(r, node)[0]
+		r.noteLoss(node, false)
 		_, err := r.Cut(node)
 		return func() error { return r.Heal(node) }, err
 	}

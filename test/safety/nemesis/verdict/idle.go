@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"gpcs/internal/base/ctxtime"
+	"gpcs/internal/sandbox"
 )
 
 // stayIdle leaves the cluster alone while its clients work, and then reboots its nodes one at a time. Neither may send a message.
@@ -16,8 +17,8 @@ func (r *run) stayIdle() error {
 	if err != nil {
 		return err
 	}
-	if !ctxtime.Sleep(r.ctx, r.idleTime) {
-		return r.ctx.Err()
+	if err := r.passTime(); err != nil {
+		return err
 	}
 	after, err := r.usage()
 	if err != nil {
@@ -38,6 +39,29 @@ func (r *run) stayIdle() error {
 	}
 	logf("no message was sent")
 	return nil
+}
+
+// passTime lets the idle time pass, under pgbench if that was requested.
+func (r *run) passTime() error {
+	const (
+		pgbench = "PGHOST=" + dbIP + " PGUSER=app PGDATABASE=postgres pgbench "
+		grant   = `runuser -u postgres -- psql -c "grant all on schema public to app"`
+	)
+	if r.hasLoad {
+		line := fmt.Sprintf("%s -iq -s 10 && { setsid env %[1]s -c 8 -R 200 -T %.0f >/root/pgbench.log 2>&1 </dev/null & }", pgbench, r.idleTime.Seconds()-5)
+		if err := errors.Join(r.shEach(r.seen[db].verdict.Nodes, grant), r.shEach([]string{sandbox.Client}, line)); err != nil {
+			return err
+		}
+	}
+	if !ctxtime.Sleep(r.ctx, r.idleTime) {
+		return r.ctx.Err()
+	}
+	if !r.hasLoad {
+		return nil
+	}
+	report, err := r.Sh(sandbox.Client, "grep -E 'actually processed|failed' /root/pgbench.log && ! grep -i abort /root/pgbench.log")
+	logf("pgbench: %s", report)
+	return err
 }
 
 // usage holds the counters of a node.

@@ -22,6 +22,7 @@ const (
 	checkMessage  check = "message"
 	checkOutage   check = "outage"
 	checkTakeover check = "takeover"
+	checkForecast check = "forecast"
 	checkRepair   check = "repair"
 	checkAlarm    check = "alarm"
 )

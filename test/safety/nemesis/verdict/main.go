@@ -22,6 +22,7 @@ type options struct {
 	faults    int
 	timeLimit time.Duration
 	idleTime  time.Duration
+	hasLoad   bool
 	seed      uint64
 	only      string
 	binDir    string
@@ -34,6 +35,7 @@ func main() {
 	flag.IntVar(&o.faults, "faults", 30, "number of faults")
 	flag.DurationVar(&o.timeLimit, "limit", 0, "begin no round after this time (default no limit)")
 	flag.DurationVar(&o.idleTime, "idle", 0, "inject no faults, but stay idle for this time, and then do a rolling reboot")
+	flag.BoolVar(&o.hasLoad, "pgbench", false, "with -idle, run pgbench at 200 transactions per second in that time")
 	flag.Uint64Var(&o.seed, "seed", uint64(time.Now().UnixNano())%1e6, "seed for the order of the faults")
 	flag.StringVar(&o.only, "only", "", "comma-separated faults to inject, in this order (default all, in random order)")
 	flag.StringVar(&o.binDir, "bin", "bin", "directory that contains gpcs and gpcsd; the run uses a copy")

@@ -37,6 +37,7 @@ type run struct {
 	verdictAt map[string]time.Time
 	actedAt   time.Time // of the last fault or repair
 	failed    []check   // in this round
+	losses    []loss    // of this round
 	isPlanned bool      // this round has had no fault so far
 }
 
@@ -86,6 +87,8 @@ func (r *run) play(f fault) error {
 	node, began := r.seen[f.service].verdict.Nodes[0], time.Now()
 	logf("== %s, with %s on %s", f.name, f.service, node)
 	r.failed, r.isPlanned, r.observer = nil, f.isPlanned, r.Nodes()[rand.IntN(len(r.Nodes()))]
+	forecasts := r.forecasts()
+	r.losses = nil
 	repair, err := f.inject(r, node)
 	if err != nil {
 		return fmt.Errorf("inject %s: %w", f.name, err)
@@ -106,6 +109,9 @@ func (r *run) play(f fault) error {
 		}
 	}
 	incidents, err := r.awaitHealth()
+	if err == nil {
+		r.checkForecasts(f, forecasts, began)
+	}
 	switch {
 	case err != nil:
 		return err
@@ -203,6 +209,7 @@ func (r *run) awaitEffect(f fault, began time.Time) {
 func (r *run) loseNode(node string) error {
 	promised := slices.DeleteFunc(slices.Clone(services), func(name string) bool { return r.seen[name].verdict.State != api.ServiceUp })
 	logf("power loss of %s, which %v must survive", node, promised)
+	r.noteLoss(node, true)
 	if _, err := r.Kill(node); err != nil {
 		return err
 	}
