@@ -8,12 +8,15 @@ import (
 )
 
 // The catalogs are replicated, but they name things that each host provides: locales, libraries and dictionaries. A
-// standby examines one database in each monitor, and publishes what its host lacks. The primary then examines the same
+// standby examines its databases in turn, and publishes what its host lacks. The primary then examines the same
 // databases, because a leftover that both hosts lack makes no difference in a failover.
 
 const (
-	// A database is examined again after one of these times.
-	afterChange  = 10 * time.Second
+	// minSpacing is the time between two examinations. Each one starts a session, which costs as much as half a monitor. A few
+	// new databases, up to maxPrompt, do not wait for it.
+	minSpacing = 12 * time.Second
+	maxPrompt  = 3
+	// Unless it may have changed, a database is examined again after one of these times.
 	afterProblem = 20 * time.Second
 	afterNothing = 10 * time.Minute // a package can be removed at any time
 
@@ -51,13 +54,21 @@ func (s Survey) Keep(databases []string) {
 
 // Next returns the database with the oldest result among those that are due, and whether one is due.
 func (s Survey) Next(databases []string, stamp string, now time.Time) (next string, isDue bool) {
+	isRecent := func(e Examination) bool { return now.Sub(time.Unix(e.AtS, 0)).Abs() < minSpacing }
+	unknown := slices.DeleteFunc(slices.Clone(databases), func(name string) bool { return s[name].AtS != 0 })
+	if len(unknown) > 0 && len(unknown) <= maxPrompt {
+		return unknown[0], true
+	}
+	if slices.ContainsFunc(slices.Collect(maps.Values(s)), isRecent) {
+		return "", false
+	}
 	for _, name := range databases {
 		last, pause := s[name], afterNothing
 		if last.Lacks != nil || last.Failures > 0 {
 			pause = afterProblem
 		}
 		if last.Stamp != stamp {
-			pause = afterChange
+			pause = 0
 		}
 		if age := now.Sub(time.Unix(last.AtS, 0)); age < pause && age >= 0 {
 			continue

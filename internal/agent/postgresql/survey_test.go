@@ -16,9 +16,9 @@ func TestSurvey_ExaminesEachDatabaseInTurn(t *testing.T) {
 	}{
 		{0, "1", "a", nil}, {time.Second, "1", "b", nil}, {2 * time.Second, "2", "", nil},
 		{time.Minute, "1", "", nil}, // nothing was replayed
-		{time.Minute, "2", "a", []string{"x"}}, {time.Minute, "2", "b", nil},
-		{time.Minute + afterProblem, "2", "a", nil},
-		{time.Minute + afterNothing, "2", "b", nil},
+		{time.Minute, "2", "a", []string{"x"}}, {time.Minute, "2", "", nil}, {time.Minute + minSpacing, "2", "b", nil},
+		{time.Minute + 2*minSpacing, "2", "a", nil},
+		{time.Minute + minSpacing + afterNothing, "2", "b", nil},
 		{0, "2", "a", nil}, // the clock was set back
 	} {
 		now := start.Add(step.after)
@@ -29,6 +29,14 @@ func TestSurvey_ExaminesEachDatabaseInTurn(t *testing.T) {
 		if isDue {
 			s.Record(got, step.lacks, nil, step.stamp, now)
 		}
+	}
+}
+
+func TestSurvey_SpacesManyNewDatabases(t *testing.T) {
+	s, databases, now := Survey{}, []string{"a", "b", "c", "d", "e"}, time.Unix(1_790_000_000, 0)
+	s.Record("a", nil, nil, "", now)
+	if got, isDue := s.Next(databases, "", now.Add(minSpacing/2)); isDue {
+		t.Errorf("Next() = %q right after an examination, want none", got)
 	}
 }
 

@@ -104,7 +104,7 @@ type StandbyState struct {
 	IsDelayed, IsBlocked bool
 	// HasDelay is true if recovery_min_apply_delay is set.
 	HasDelay bool
-	// Databases has those that permit connections.
+	// Databases has those that permit connections, without the templates.
 	Databases []string
 }
 
@@ -128,7 +128,7 @@ func (q *SQL) ReadStandby(ctx context.Context) (StandbyState, error) {
 	exists (select from pg_settings where name ~ '^recovery_target(_lsn|_name|_time|_xid)?$' and setting <> '') as "HasTarget",
 	exists (select from pg_stat_activity where wait_event = 'RecoveryApplyDelay') as "IsDelayed",
 	current_setting('recovery_min_apply_delay') <> '0' as "HasDelay",
-	array(select datname from pg_database where datallowconn and datconnlimit <> -2 order by 1) as "Databases",
+	array(select datname from pg_database where datallowconn and not datistemplate and datconnlimit <> -2 order by 1) as "Databases",
 	exists (select from pg_stat_activity where backend_type = 'startup'
 		and (wait_event_type in ('Lock', 'BufferPin') or wait_event like 'RecoveryConflict%')) as "IsBlocked",
 	(select json_object_agg(name, setting) from pg_settings where name like 'max%') as "Settings", `+q.commonColumns()+`) t`+rulesQuery, &state)

@@ -69,7 +69,7 @@ type usage struct{ ownTicks, childTicks, logLines int }
 
 func (r *run) usage() (map[string]usage, error) {
 	const line = "awk '{ print $14 + $15, $16 + $17 }' /proc/" + gpcsd + "/stat && " +
-		"cat ~postgres/gpcs/db/postgresql.log | grep -vE 'checkpoint|restartpoint|recovery restart point|Last completed' | wc -l"
+		"cat /var/log/postgresql/*.log | grep -vE 'checkpoint|restartpoint|recovery restart point|Last completed' | wc -l"
 	byNode := map[string]usage{}
 	for _, node := range r.Nodes() {
 		var u usage
