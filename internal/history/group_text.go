@@ -210,6 +210,9 @@ func (s *EventGroup) Outcome(now time.Time) []string {
 	})
 	moved := s.outcomeLines(now)
 	list = append(list, moved...)
+	for _, o := range s.CommitWaits() {
+		list = append(list, "commits of "+o.Resource+" waited for "+FormatDuration(o.Length(0)))
+	}
 	for _, o := range s.overlaps {
 		list = append(list, o.Resource+" "+o.Text())
 	}

@@ -133,6 +133,11 @@ func (s *EventGroup) RaiseOutage(i *api.Incident, now time.Time) {
 			i.OutageMS, i.OutageAtMost = o.Length(0), o.AtMost
 		}
 	}
+	for _, o := range s.CommitWaits() {
+		if o.Length(0) > i.OutageMS {
+			i.OutageMS, i.OutageAtMost = o.Length(0), false
+		}
+	}
 }
 
 // Interrupted returns the primitives whose outages began or ended in the group.

@@ -154,6 +154,12 @@ func (v *Reviewer) updateServices(i *api.Incident, c changes, now time.Time) (is
 	if v.services == nil { // the verdicts are not known, for example in an archive
 		return false
 	}
+	var waits []history.Outage
+	for _, f := range c.faults {
+		if f.Kind == history.View {
+			waits = append(waits, f.group.CommitWaits()...)
+		}
+	}
 	known := i.Services
 	i.Services = make([]api.IncidentService, 0, len(c.services))
 	for _, name := range c.services {
@@ -168,10 +174,14 @@ func (v *Reviewer) updateServices(i *api.Incident, c changes, now time.Time) (is
 				i.OutageMS, i.OutageAtMost = lastedMS, false
 			}
 			if isOwn {
-				const maxEarlier = 4
-				s.Outages = slices.Concat(s.Outages[max(0, len(s.Outages)-maxEarlier):], []api.Period{{FromMS: s.SinceMS, ToMS: w.since.UnixMilli()}})
+				s.Outages = withOutage(s.Outages, api.Period{FromMS: s.SinceMS, ToMS: w.since.UnixMilli()})
 			}
 			s.SinceMS, s.Changes = w.sinceMS(c.faults), s.Changes+1
+		}
+		for _, wait := range waits { // it can end before a verdict has shown it
+			if slices.Contains(w.Resources, wait.Resource) {
+				s.Outages = withOutage(s.Outages, api.Period{FromMS: wait.From, ToMS: wait.To})
+			}
 		}
 		// A state that may pass by itself waits for the next ordinary revision, so that a flapping service does not fill the history.
 		hasHeld := now.Sub(time.UnixMilli(s.SinceMS)) >= holdTime(w.State) || now.Sub(time.UnixMilli(i.BeganMS)) <= relatedWindow
@@ -204,6 +214,15 @@ func (v *Reviewer) updateServices(i *api.Incident, c changes, now time.Time) (is
 	i.OmittedServices = max(0, len(i.Services)-maxServices)
 	i.Services = mostRelevant(i.Services)
 	return isUrgent && (i.OmittedServices == 0 || !slices.EqualFunc(known, i.Services, isSameState))
+}
+
+// withOutage returns the last outages of a service, extended by p if that has begun after all of them.
+func withOutage(list []api.Period, p api.Period) []api.Period {
+	const maxEarlier = 4
+	if slices.ContainsFunc(list, func(known api.Period) bool { return p.FromMS < known.ToMS }) {
+		return list
+	}
+	return slices.Concat(list[max(0, len(list)-maxEarlier):], []api.Period{p})
 }
 
 // successorOf returns the verdict on a service whose name no longer exists. Its resources may have joined another service, as in a group.
