@@ -110,17 +110,23 @@ func (s *State) fenceDevices(node string) (list []fence.Device) {
 	return list
 }
 
-// lastActivationMS returns how long the start or promotion of an instance has taken, or 0 if a probe has replaced that result.
-func (s *State) lastActivationMS(n *model.Node, r *model.Resource) int64 {
-	id := r.NameInHistory()
-	last := cib.FindEntry(s.Doc, n.ID, id, ophistory.OpKey(id, "last", 0))
-	if last == nil {
-		return 0
+// lastActivationMS returns how long the start or promotion of an instance has taken, without a result that a probe has replaced.
+func (s *State) lastActivationMS(n *model.Node, r *model.Resource) (ms int64) {
+	entry := func(task string, intervalMS int64) *cib.HistoryEntry {
+		if e := cib.FindEntry(s.Doc, n.ID, r.NameInHistory(), ophistory.OpKey(r.NameInHistory(), task, intervalMS)); e != nil {
+			return cib.ReadEntry(e)
+		}
+		return &cib.HistoryEntry{}
 	}
-	if entry := cib.ReadEntry(last); entry.Task == ophistory.Start || entry.Task == ophistory.Promote {
-		return entry.ExecTimeMS
+	if last := entry("last", 0); last.Task == ophistory.Start || last.Task == ophistory.Promote {
+		ms = last.ExecTimeMS
 	}
-	return 0
+	if op, exists := Monitor(s.Cluster, r); exists && r.Role == model.RolePromoted && r.Notify {
+		// The CIB has no notifications, so the duration of a monitor stands for each of them.
+		const notifications = 4 // after the lost instance's demotion and stop, and around the promotion
+		ms += notifications * entry(ophistory.Monitor, op.IntervalMS).ExecTimeMS
+	}
+	return ms
 }
 
 // maxRecovery returns the time until instances run again if one of them hangs, and each action takes its whole timeout.
