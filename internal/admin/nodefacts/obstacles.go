@@ -34,6 +34,9 @@ func (n Node) PlanStartTests(c *model.Cluster) StartPlan {
 	return StartPlan{node: n, needs: doctor.NeedsOf(c, n.Name), tests: doctor.TestsOf(c, n.Name)}
 }
 
+// ResourceCount returns the number of resources that may run on the node.
+func (p StartPlan) ResourceCount() int { return len(p.needs.Agents) }
+
 // Inputs returns a text that changes when the parameters of a resource or its state on this node change.
 func (p StartPlan) Inputs(id string) string {
 	t := testOf(p.tests, id)

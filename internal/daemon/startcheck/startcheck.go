@@ -38,9 +38,9 @@ const (
 	maxAge = 24 * time.Hour
 	// planningShare limits the time spent on reading a large CIB that keeps changing, to one part in this many.
 	planningShare = 100
-	// hostShare likewise limits the tests of a host with many virtual IPs. maxHostPause applies if the host has stalled in a test.
-	hostShare    = 2000
-	maxHostPause = 2 * time.Minute
+	// pausePerResource likewise spaces the tests of a host with many resources. A measured time would delay them on a busy host.
+	pausePerResource = 100 * time.Millisecond
+	maxHostPause     = 2 * time.Minute
 )
 
 // Options configures a Watcher.
@@ -178,7 +178,7 @@ func (w *Watcher) testHost() {
 		return
 	}
 	found, hostErrors := w.plan.HostObstacles(), w.plan.HostErrors()
-	w.nextHostAt = began.Add(min(max(idleInterval, hostShare*time.Since(began)), maxHostPause))
+	w.nextHostAt = began.Add(min(max(idleInterval, pausePerResource*time.Duration(w.plan.ResourceCount())), maxHostPause))
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.host, w.hostErrors = found, hostErrors
