@@ -214,3 +214,16 @@ func (s *EventGroup) HasFenced() bool {
 		return r.Kind == Fencing && r.State == fence.Success && r.Because.Is(cause.NodeLost)
 	})
 }
+
+// ServiceIncidentLines describes an incident that no event has caused, as EventGroup.Lines would. It returns nil for any other record.
+func (r *Record) ServiceIncidentLines(now time.Time, columns int) []string {
+	if r.Incident == nil || r.Incident.State == nil || r.Incident.State.Event != "" {
+		return nil
+	}
+	i := r.Incident.State
+	lines := aligned(formatTime(i.BeganMS, now)+"  ", i.Cause, i.ID, columns)
+	if i.OutageMS > 0 {
+		lines = append(lines, outcomeIndent+"down for "+FormatDuration(i.OutageMS))
+	}
+	return lines
+}

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/history"
+	"gpcs/internal/history/incident"
 	"gpcs/internal/history/store"
 )
 
@@ -95,21 +97,31 @@ func printEventGroups(c *console.Call, from, to time.Time) error {
 	now, q := c.Clock(), archive.Query(from.Add(-store.CauseLookback), to) // include earlier events that may be causes
 	columns, wanted := console.Columns(c.Stdout), filter(c)
 	wanted.SinceMS = from.UnixMilli()
-	groups := store.RenderGroups(q, wanted, 0, func(_ *store.Excerpt, s *history.EventGroup) ([]string, bool) {
+	type event struct {
+		atMS  int64
+		lines []string
+	}
+	groups := store.RenderGroups(q, wanted, 0, func(_ *store.Excerpt, s *history.EventGroup) (event, bool) {
 		switch {
 		case s.Root.At < from.UnixMilli():
-			return nil, false
+			return event{}, false
 		case c.Has("--full"):
-			return s.DetailLines(now, columns), true
+			return event{s.Root.At, s.DetailLines(now, columns)}, true
 		}
-		return s.Lines(now, columns), true
+		return event{s.Root.At, s.Lines(now, columns)}, true
 	})
+	for _, r := range q.Records(history.Incident) {
+		if lines := r.ServiceIncidentLines(now, columns); lines != nil && wanted.Matches(&r) {
+			groups = append(groups, event{r.At, lines})
+		}
+	}
+	slices.SortStableFunc(groups, func(a, b event) int { return cmp.Compare(a.atMS, b.atMS) })
 	gaps := q.Gaps()
 	if err := queryError(q); err != nil {
 		return err
 	}
-	for _, lines := range groups {
-		c.PrintLines(lines)
+	for _, e := range groups {
+		c.PrintLines(e.lines)
 	}
 	for _, g := range gaps {
 		fmt.Fprintln(console.FitTerminal(c.Stdout), g.Line(now))
@@ -156,6 +168,9 @@ func showEvent(c *console.Call, format, id string) error {
 	}
 	if format == "json" {
 		return PrintJSON(c, r)
+	}
+	if r.Incident != nil && r.Incident.State != nil {
+		c.PrintLines(incident.Lines(*r.Incident.State, c.Clock().Location()))
 	}
 	for _, s := range q.GroupOf(r).Groups {
 		if s.Root.ID == r.ID || s.Has(func(other *history.Record) bool { return other.ID == r.ID }) {

@@ -167,3 +167,16 @@ func TestReview_DuplicateDoesNotAbsorbALaterFault(t *testing.T) {
 	d.run(60, verdict("db", api.ServiceAtRisk))
 	d.expectSubjects(t, "25 db is at risk")
 }
+
+func TestReview_OutageAfterAnAcknowledgementOpensAnIncident(t *testing.T) {
+	d := newDC()
+	d.run(30, verdict("db", api.ServiceAtRisk))
+	acknowledged, err := d.log.Acknowledge(api.AcknowledgeRequest{All: true, User: "root"}, "n1", d.now)
+	d.log.Add(acknowledged...)
+	d.run(5, verdict("db", api.ServiceAtRisk))
+	d.run(30, verdict("db", api.ServiceDown))
+	if got := d.log.Incidents(); err != nil || len(got) != 2 || !got[1].NeedsAttention() {
+		t.Errorf("incidents = %+v (%v), want a second one that needs attention", got, err)
+	}
+	d.expectSubjects(t, "25 db is at risk", "55 db is DOWN")
+}

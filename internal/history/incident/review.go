@@ -94,7 +94,13 @@ func (v *Reviewer) Review(l *Log, o Observation) (records []history.Record) {
 	for n, r := range incidents {
 		if r.Incident.State.EndedMS != 0 {
 			delete(v.progress, r.ID)
-		} else if next, isDue := v.update(r, changes{faults[r.ID], services[r.ID], incidents[:n], incidents[n+1:]}, o); isDue {
+			continue
+		}
+		older := slices.DeleteFunc(slices.Clone(incidents[:n]), func(other history.Record) bool {
+			ack, isAcknowledged := l.acknowledged[other.ID]
+			return isAcknowledged && ack.At < r.At // it cannot speak for a later outage
+		})
+		if next, isDue := v.update(r, changes{faults[r.ID], services[r.ID], older, incidents[n+1:]}, o); isDue {
 			records = append(records, next)
 		}
 	}

@@ -112,7 +112,9 @@ func (v *Reviewer) assignServices(l *Log, incidents []history.Record, faults map
 			isRelated := s.IsFault && (!isCovered && isNear(i.BeganMS) || slices.ContainsFunc(faults[r.ID], func(f fault) bool { return isNear(f.At) }))
 			isInvolved := slices.ContainsFunc(s.Resources, func(id string) bool { return involved[r.ID][id] })
 			if isListing[r.ID] && (listsService(i, s.Name) || isInvolved || isRelated) {
-				assigned[r.ID], isCovered = append(assigned[r.ID], s.Name), true
+				ack, isAcknowledged := l.acknowledged[r.ID]
+				isNewOutage := isAcknowledged && w.mayOpen && s.State == api.ServiceDown && w.since.UnixMilli() > ack.At // nobody would see it there
+				assigned[r.ID], isCovered = append(assigned[r.ID], s.Name), isCovered || !isNewOutage
 			}
 		}
 		if !isCovered && w.mayOpen && s.IsFault && o.Now.Sub(w.troubledSince()) >= holdTime(s.State) {

@@ -49,6 +49,9 @@ func (s *Server) getTimeline(w http.ResponseWriter, r *http.Request, user auth.U
 			base, _, _ := strings.Cut(s.Resource, ":")
 			return !slices.Contains(wanted, base)
 		})
+		out.Outages = slices.DeleteFunc(out.Outages, func(o api.ServiceOutage) bool {
+			return !slices.ContainsFunc(o.Resources, func(id string) bool { return slices.Contains(wanted, id) })
+		})
 	}
 	addSpans(&out, spans)
 	body, err := json.Marshal(out)
