@@ -118,6 +118,8 @@ type State struct {
 	// IsRestricted is true if ACLs apply to the caller, so that ClientTests, StartObstacles, ResourceErrors, FileDifferences, Outages and Incidents
 	// are omitted.
 	IsRestricted bool `json:"restricted,omitempty"`
+	// IsPartial is true if they also hide a resource, a constraint or the state of a node.
+	IsPartial bool `json:"partial,omitempty"`
 	// Incidents holds the newest incidents that await an acknowledgement, and the newest of all, in chronological order.
 	Incidents []Incident `json:"incidents,omitempty"`
 	// UnacknowledgedIncidents also counts those that Incidents omits.

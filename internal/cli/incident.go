@@ -48,6 +48,9 @@ func listIncidents(ctx context.Context, c *console.Call) error {
 	if !state.Running {
 		return console.Fail("cluster services are not running on this node. Run the command on another node, or run 'pcs history'")
 	}
+	if state.IsRestricted {
+		return console.Fail("incidents are not available to a user who is restricted by ACLs")
+	}
 	waiting := slices.DeleteFunc(append([]api.Incident{}, state.Incidents...), func(i api.Incident) bool { return !i.NeedsAttention() })
 	if format == "json" {
 		return history.PrintJSON(c, incidentList{waiting, state.UnacknowledgedIncidents})

@@ -66,6 +66,12 @@ func plan(ctx context.Context, c *console.Call) error {
 		return err
 	}
 	c.WarnIfNoStatus(before)
+	if !c.Has("-f") && !c.BesidePacemaker() {
+		state, _ := c.LocalState(ctx) // the command reports a daemon that does not respond
+		if before, err = c.ForAnalysis(state, before); err != nil {
+			return err
+		}
+	}
 	// The -f file stands in for the cluster, so the command runs as it would on a live cluster.
 	maps.Copy(wrapped.Values, c.Values)
 	delete(wrapped.Values, "-f")

@@ -37,9 +37,15 @@ func showPostgreSQLStatus(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
-	_, view, err := c.ReadView(ctx, console.Fail("cannot read the status of the databases\n  %s", console.StartHint))
+	source, view, err := c.ReadView(ctx, console.Fail("cannot read the status of the databases\n  %s", console.StartHint))
 	if err != nil {
 		return err
+	}
+	if err := console.RequireStatus(source.State, source.Doc); err != nil {
+		return err
+	}
+	if source.State.IsPartial && len(view.Databases) == 0 {
+		return console.Fail("no database is among the resources that ACLs let you read")
 	}
 	databases := append([]replication.Database{}, view.Databases...)
 	if len(c.Args) == 1 {

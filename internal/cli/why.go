@@ -74,7 +74,8 @@ func readWhyInput(ctx context.Context, c *console.Call) (in whyInput, err error)
 	if in.isLive = !isFile && !in.isPacemaker; in.isLive {
 		in.state, in.stateError = c.LocalState(ctx)
 	}
-	return in, nil
+	in.doc, err = c.ForAnalysis(in.state, in.doc)
+	return in, err
 }
 
 func whyResource(ctx context.Context, c *console.Call) error {

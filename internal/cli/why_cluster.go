@@ -67,7 +67,7 @@ func whyCluster(ctx context.Context, c *console.Call) error {
 	if len(lines) > 0 {
 		lines = append(lines, "")
 	}
-	lines = append(lines, problemLines(answer)...)
+	lines = append(lines, problemLines(answer, state.IsRestricted)...)
 	if i := answer.Incident; i != nil {
 		lines = slices.Concat(lines, []string{""}, incident.Lines(*i, c.Clock().Location()))
 		if others := state.UnacknowledgedIncidents; others > 1 || others == 1 && !i.NeedsAttention() {
@@ -87,9 +87,12 @@ func currentProblems(found, warnings []finding.Finding, state api.State) []api.P
 	return list
 }
 
-func problemLines(answer clusterExplanation) (lines []string) {
+func problemLines(answer clusterExplanation, isRestricted bool) (lines []string) {
 	problems := answer.Problems
-	if len(problems) == 0 && slices.ContainsFunc(answer.Services, func(s api.ServiceVerdict) bool { return s.IsFault || s.State == api.ServiceUnknown }) {
+	if len(problems) == 0 && isRestricted {
+		return []string{"The parts that you may read show no problem. A service can still be down"}
+	}
+	if len(problems) == 0 && slices.ContainsFunc(answer.Services, func(s api.ServiceVerdict) bool { return s.State.Urgency() > 0 }) {
 		return []string{"The cluster has detected no other problem. 'pcs doctor' also checks the configuration and the hosts"}
 	}
 	if len(problems) == 0 {

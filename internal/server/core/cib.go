@@ -246,6 +246,13 @@ func VisibleState(state api.State, doc, visible *cib.Document) api.State {
 			ids = append(ids, cib.ID(e))
 		}
 	}
+	count := func(d *cib.Document) (n int) {
+		if constraints := d.Section("constraints"); constraints != nil {
+			n = len(constraints.ChildElements())
+		}
+		return n + len(cib.NodeStates(d))
+	}
+	state.IsPartial = len(ids) > 0 || count(visible) < count(doc)
 	readable := cib.ReadAlerts(visible)
 	for _, a := range cib.ReadAlerts(doc) { // a warning about a failed delivery names the recipient's host
 		isSame := func(other cib.Alert) bool { return other.ID == a.ID && len(other.Recipients) == len(a.Recipients) }

@@ -137,7 +137,11 @@ func (s *Server) buildStatus(doc *cib.Document, state api.State, user auth.User,
 	if visible != doc {
 		g.State = core.VisibleState(state, doc, visible)
 	}
-	overview, err := decisions.Inspect(visible, decisions.Context{Votes: nodestate.ExplainVotes(state), Apply: fix.ApplyStep}, now)
+	analyzed := visible
+	if g.State.IsPartial {
+		analyzed = decisions.WithoutHiddenResources(visible)
+	}
+	overview, err := decisions.Inspect(analyzed, decisions.Context{Votes: nodestate.ExplainVotes(state), Apply: fix.ApplyStep}, now)
 	if err != nil {
 		return nil, err
 	}
