@@ -27,16 +27,17 @@ func (p StartPlan) HostErrors() []api.Finding {
 	return doctor.HostErrors(p.node.CIB, doctor.Node{Name: p.node.Name, Facts: new(p.node.resourceFacts(p.needs))})
 }
 
-// SiteName returns the name of the site that a resource serves, or "". It knows only nginx, and stays out of the file systems that the
+// Sites returns the first sites that a resource serves. It knows only nginx, and stays out of the file systems that the
 // cluster mounts.
-func (p StartPlan) SiteName(id string) string {
+func (p StartPlan) Sites(id string) []nginxconf.Site {
+	const limit = 20 // each member receives the list
 	t := testOf(p.tests, id)
 	files := trait.Agent{Standard: t.Agent.Standard, Provider: t.Agent.Provider, Type: t.Agent.Type}.Details().Files
 	if files.Server != trait.ServerNginx {
-		return ""
+		return nil
 	}
 	main, remaining := cmp.Or(t.Params.Get(files.ConfigParameter), files.Configs[0]), maxWatchedFiles
-	return nginxconf.SiteName(nginxconf.Expand(main, func(pattern string) (texts [][]byte) {
+	sites := nginxconf.Sites(nginxconf.Expand(main, func(pattern string) (texts [][]byte) {
 		if !filepath.IsAbs(pattern) {
 			pattern = filepath.Join(filepath.Dir(main), pattern)
 		}
@@ -52,4 +53,5 @@ func (p StartPlan) SiteName(id string) string {
 		}
 		return texts
 	}))
+	return sites[:min(len(sites), limit)]
 }

@@ -51,44 +51,62 @@ func expand(pattern string, read func(string) [][]byte, depth int) (list []Direc
 	return list
 }
 
-// server is a server block.
-type server struct {
-	name                         string
-	listens, isPublic, isDefault bool
+// Site is a server block with a name that clients can reach on port 80 or 443.
+type Site struct {
+	Name string `json:"name"`
+	// Addresses lists the hosts on which it listens. "*" stands for all.
+	Addresses []string `json:"addresses"`
 }
 
-// SiteName returns the name of the default server on the ports 80 and 443, or else of the first server there that has a name, or "".
-func SiteName(directives []Directive) (name string) {
-	var current server
+// ListensOn reports whether the site is served on an address.
+func (s Site) ListensOn(address string) bool {
+	return slices.Contains(s.Addresses, "*") || slices.Contains(s.Addresses, address)
+}
+
+// Sites returns the sites in the order of the configuration, but with the default servers first.
+func Sites(directives []Directive) (sites []Site) {
+	var current Site
+	var listens, isDefault bool
 	for _, d := range append(directives, Directive{[]string{"server"}, "{"}) {
 		switch {
 		case len(d.Words) == 0:
 		case d.Words[0] == "server" && d.End == "{":
-			if isSite := current.name != "" && (current.isPublic || !current.listens); isSite && current.isDefault {
-				return current.name
-			} else if isSite && name == "" {
-				name = current.name
+			if !listens {
+				current.Addresses = []string{"*"}
 			}
-			current = server{}
-		case d.Words[0] == "server_name" && current.name == "":
+			if isSite := current.Name != "" && current.Addresses != nil; isSite && isDefault {
+				sites = slices.Insert(sites, 0, current)
+			} else if isSite {
+				sites = append(sites, current)
+			}
+			current, listens, isDefault = Site{}, false, false
+		case d.Words[0] == "server_name" && current.Name == "":
 			if at := slices.IndexFunc(d.Words[1:], isHostName); at >= 0 {
-				current.name = strings.ToLower(d.Words[1+at])
+				current.Name = strings.ToLower(d.Words[1+at])
 			}
 		case d.Words[0] == "listen" && len(d.Words) > 1:
-			current.listens = true
-			if isPublicListener(d.Words[1]) {
-				current.isPublic = true
-				current.isDefault = current.isDefault || slices.Contains(d.Words, "default_server")
+			listens = true
+			if host, isWeb := webListener(d.Words[1]); isWeb {
+				current.Addresses = append(current.Addresses, host)
+				isDefault = isDefault || slices.Contains(d.Words, "default_server")
 			}
 		}
 	}
-	return name
+	return sites
 }
 
-func isPublicListener(listener string) bool {
-	isLocal := strings.HasPrefix(listener, "127.") || strings.HasPrefix(listener, "[::1]") || strings.HasPrefix(listener, "localhost")
-	port := listener[strings.LastIndex(listener, ":")+1:]
-	return !isLocal && (port == "80" || port == "443")
+// webListener returns the host of a listener, and whether its port is 80 or 443.
+func webListener(listener string) (host string, isWeb bool) {
+	host, port, hasHost := strings.CutLast(listener, ":")
+	switch {
+	case !hasHost && strings.Contains(listener, "."):
+		host, port = listener, "80"
+	case !hasHost:
+		host, port = "*", listener
+	case host == "[::]" || host == "0.0.0.0":
+		host = "*"
+	}
+	return strings.Trim(host, "[]"), port == "80" || port == "443"
 }
 
 // isHostName reports whether a server name is a plain name of the DNS. It is not for "_", a wildcard or a regular expression.

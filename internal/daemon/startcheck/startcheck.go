@@ -17,6 +17,7 @@ import (
 
 	"gpcs/internal/admin/nodefacts"
 	"gpcs/internal/api"
+	"gpcs/internal/base/nginxconf"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/status/doctor"
@@ -57,7 +58,7 @@ type Options struct {
 type result struct {
 	obstacle     api.StartObstacle // the zero value if the test has passed
 	isIncomplete bool              // the agent has not answered, so obstacle is from an earlier test
-	siteName     string
+	sites        []nginxconf.Site
 	inputs       string
 	fingerprint  uint64
 	at           time.Time
@@ -81,7 +82,9 @@ type Watcher struct {
 	results                  map[string]result
 	host                     []api.StartObstacle // see nodefacts.StartPlan.HostObstacles
 	configErrors, hostErrors []api.Finding
-	published                service.HostChecks
+	// outside holds the services that the doctor has found running outside the cluster, by resource.
+	outside   map[string]result
+	published service.HostChecks
 }
 
 // New returns a watcher without results.
@@ -216,7 +219,7 @@ func (w *Watcher) retest(ctx context.Context, id string) {
 	if !isIdle || ctx.Err() != nil {
 		return
 	}
-	current.siteName = w.plan.SiteName(id)
+	current.sites = w.plan.Sites(id)
 	if current.obstacle, current.isIncomplete = last.obstacle, len(tested.Skipped) > 0; !current.isIncomplete {
 		current.obstacle = obstacleOf(w.plan.Obstacles(tested), id)
 	}
@@ -249,6 +252,12 @@ func (w *Watcher) Remember(node nodefacts.Node, tested api.Readiness) {
 		mayBeUntested := len(tested.Skipped) > 0 && r.obstacle.Kind == api.ProblemInvalid && !slices.Contains(tested.Valid, id)
 		return r.isFailure() && !mayBeUntested
 	})
+	w.outside = map[string]result{}
+	for _, problem := range tested.Problems {
+		if problem.Kind == api.ProblemRunning && !problem.Uncertain {
+			w.outside[problem.Resource] = result{inputs: p.Inputs(problem.Resource), at: time.Now()}
+		}
+	}
 	for _, o := range found {
 		w.results[o.Resource] = result{obstacle: o, inputs: p.Inputs(o.Resource), at: time.Now()}
 	}
@@ -257,7 +266,7 @@ func (w *Watcher) Remember(node nodefacts.Node, tested api.Readiness) {
 
 // checks returns the results, without those that the administrator has accepted. The caller holds w.mu.
 func (w *Watcher) checks(p plan) service.HostChecks {
-	c := service.HostChecks{Obstacles: slices.Clone(w.host), Errors: slices.Concat(w.configErrors, w.hostErrors), SiteNames: map[string]string{}}
+	c := service.HostChecks{Obstacles: slices.Clone(w.host), Errors: slices.Concat(w.configErrors, w.hostErrors), Sites: map[string][]nginxconf.Site{}}
 	for _, id := range slices.Sorted(maps.Keys(w.results)) {
 		r := w.results[id]
 		if r.isFailure() {
@@ -267,8 +276,15 @@ func (w *Watcher) checks(p plan) service.HostChecks {
 			c.Errors = append(c.Errors, api.Finding{Code: string(finding.CheckIncomplete), Resource: id, Nodes: []string{w.opts.Node.Name},
 				Text: "the configuration of " + id + " could not be tested", Fix: "run 'pcs doctor' to see why"})
 		}
-		if r.siteName != "" {
-			c.SiteNames[id] = r.siteName
+		if r.sites != nil {
+			c.Sites[id] = r.sites
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(w.outside)) {
+		f := api.Finding{Code: string(finding.RunningOutside), Resource: id, Nodes: []string{w.opts.Node.Name},
+			Text: id + " runs outside the cluster (as of the last run of 'pcs doctor')"}
+		if r := w.outside[id]; r.inputs == p.Inputs(id) && time.Since(r.at) <= maxAge && !doctor.IsErrorAccepted(p.doc, f) {
+			c.Errors = append(c.Errors, f)
 		}
 	}
 	c.Obstacles = slices.DeleteFunc(c.Obstacles, func(o api.StartObstacle) bool { return doctor.IsAccepted(p.doc, o) })

@@ -179,12 +179,17 @@ func TestWatcher_RepeatsChecksOfTheDoctor(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.expect("first step", 0, "web validate-all")
-	if got := f.checks; len(got.Errors) != 1 || got.Errors[0].Code != "agent-missing" || got.SiteNames["web"] != "shop.example" {
+	if got := f.checks; len(got.Errors) != 1 || got.Errors[0].Code != "agent-missing" || len(got.Sites["web"]) != 1 {
 		t.Errorf("checks = %+v, want the missing agent and the name of the site", got)
 	}
 	f.write("/usr/lib/ocf/resource.d/heartbeat/App", "")
 	f.nextHostAt = time.Time{}
 	if f.expect("installed", 0, ""); f.checks.Errors != nil {
 		t.Errorf("errors = %+v after the repair, want none", f.checks.Errors)
+	}
+	for want, problems := range [][]api.ResourceProblem{nil, {{Resource: "app", Kind: api.ProblemRunning}}} {
+		if f.Remember(nodefacts.Node{Root: f.root, Name: "a", CIB: f.doc}, api.Readiness{Problems: problems}); len(f.checks.Errors) != want {
+			t.Errorf("errors = %+v after the doctor has found %+v", f.checks.Errors, problems)
+		}
 	}
 }

@@ -35,3 +35,8 @@ func unacceptedErrors(doc *cib.Document, findings []finding.Finding) (list []api
 	}
 	return list
 }
+
+// IsErrorAccepted reports whether the administrator has accepted an error about a resource.
+func IsErrorAccepted(doc *cib.Document, f api.Finding) bool {
+	return readAcceptances(doc)[Acceptance{finding.Code(f.Code), f.Resource}.Key()] != ""
+}

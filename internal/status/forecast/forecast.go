@@ -11,14 +11,17 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/fence"
 	"gpcs/internal/status/decisions"
 )
 
 // Facts holds what the CIB does not record. Only Now is required.
 type Facts struct {
-	Now    time.Time
-	Votes  *decisions.Tally
-	Timing Timing
+	Now   time.Time
+	Votes *decisions.Tally
+	// Only Takeover uses Timing and FenceTests.
+	Timing     Timing
+	FenceTests []fence.DeviceTests
 	// Fencing decides whether a lost node can be fenced. If it is nil, each fencing succeeds.
 	Fencing *decisions.FencingFacts
 }

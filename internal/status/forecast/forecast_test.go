@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/status/decisions"
 	"gpcs/internal/status/replication/replicationtest"
@@ -98,8 +99,22 @@ func TestState_TakeoverWaitsForWhatTheClusterWaitsFor(t *testing.T) {
 		s := present(t, replicationtest.Healthy(), tc.votes)
 		s.facts.Timing.Tolerance, s.Cluster.Config.Fencing = 8*time.Second, tc.isFencing
 		n := s.Cluster.Node("n1")
-		if got := s.Takeover(n, n.Active); fmt.Sprint(got.WaitsFor, " ", got.WaitMS) != tc.want || got.MaxRecoveryMS <= got.WaitMS {
+		if got := s.Takeover(n, n.Active); fmt.Sprint(got.WaitsFor, " ", got.WaitMS) != tc.want || got.MaxRecoveryMS <= got.WaitMS || got.MaxRecoveryMS > 600_000 {
 			t.Errorf("%s: Takeover() = %+v, want %s", name, got, tc.want)
 		}
+	}
+}
+
+func TestState_TakeoverCountsTheMonitorsTimeout(t *testing.T) {
+	s := present(t, replicationtest.Healthy(), nil)
+	primary := s.Cluster.Node("n1").Active[:1]
+	without := s.maxRecovery(primary)
+	operations := cib.NewElement("operations")
+	operations.AddChild(cib.NewElement("op", "id", "m", "name", "monitor", "interval", "2s", "timeout", "60s", "role", "Promoted"))
+	doc := s.Doc.Copy()
+	cib.FindResource(doc, primary[0].ConfiguredID()).AddChild(operations)
+	s = must(t)(s.With(doc))
+	if got := s.maxRecovery(s.Cluster.Node("n1").Active[:1]) - without; got != 62*time.Second {
+		t.Errorf("the monitor adds %v, want 62s", got)
 	}
 }

@@ -3,6 +3,7 @@ package forecast
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"gpcs/internal/api"
@@ -13,6 +14,7 @@ import (
 	"gpcs/internal/cib/stateless"
 	"gpcs/internal/cluster/lease"
 	"gpcs/internal/fence"
+	"gpcs/internal/status/decisions"
 )
 
 // Timing holds the facts about the running membership that decide how long a takeover waits.
@@ -43,10 +45,10 @@ func (s *State) Takeover(n *model.Node, instances []*model.Resource) *api.Takeov
 		leaseEnd += tolerance
 	}
 	fenced := &api.Takeover{Node: n.Name, WaitsFor: api.WaitsForLease, WaitMS: leaseEnd.Milliseconds()}
-	switch devices := s.fenceDevices(n.Name); {
+	switch devices, areFailing := s.fenceDevices(n.Name); {
 	case !s.Cluster.Config.Fencing:
-	case devices == nil:
-		fenced.WaitsFor = api.WaitsForWatchdog
+	case devices == nil || areFailing:
+		fenced.WaitsFor, fenced.HasFailingDevice = api.WaitsForWatchdog, areFailing
 		fenced.WaitMS += fence.WatchdogMS(s.Doc, n.Name, option.Read(s.Doc, nowS).Get("fencing-watchdog-timeout"))
 	default:
 		fenced.WaitsFor, fenced.WaitMS = api.WaitsForDevice, tolerance.Milliseconds()
@@ -60,10 +62,12 @@ func (s *State) Takeover(n *model.Node, instances []*model.Resource) *api.Takeov
 		return r.Requires >= model.RequiresFencing && !released[r.ConfiguredID()]
 	}
 	if !slices.ContainsFunc(instances, needsFencing) {
-		t.WaitsFor, t.WaitMS = api.WaitsForLease, leaseEnd.Milliseconds()
+		t.WaitsFor, t.WaitMS, t.HasFailingDevice = api.WaitsForLease, leaseEnd.Milliseconds(), false
 	}
+	t.IsStartUnknown = s.awaitsOthers(instances)
 	for _, r := range instances {
-		t.StartMS += s.lastActivationMS(n, r)
+		ms, isKnown := s.lastActivationMS(n, r)
+		t.StartMS, t.IsStartUnknown = t.StartMS+ms, t.IsStartUnknown || !isKnown
 	}
 	t.MaxRecoveryMS = s.maxRecovery(instances).Milliseconds() + fenced.WaitMS
 	t.Text = describeTakeover(t)
@@ -82,8 +86,14 @@ func describeTakeover(t api.Takeover) string {
 	case api.WaitsForDevice:
 		text += ", plus the time to fence that node"
 	}
+	if t.HasFailingDevice {
+		text += ", plus the time until its fence device has failed again"
+	}
 	if t.WaitIfOffMS != 0 {
 		text += "; or after " + total(t.WaitIfOffMS) + " if its fence device reports a power loss"
+	}
+	if t.IsStartUnknown {
+		text += "; the time to start it comes on top"
 	}
 	return text
 }
@@ -98,20 +108,46 @@ func (s *State) needsWitnessWithout(node string) bool {
 	return !alone.KeepsQuorumWithout(node)
 }
 
-// fenceDevices returns the devices that would be tried for a node, without its watchdog.
-func (s *State) fenceDevices(node string) (list []fence.Device) {
+// fenceDevices returns the devices that would be tried for a node, without its watchdog, and whether all have failed their tests.
+func (s *State) fenceDevices(node string) (list []fence.Device, areFailing bool) {
 	nowS := s.facts.Now.Unix()
 	configured := fence.DevicesOf(s.Doc, nowS).On("")
-	for _, used := range fence.ReadinessOf(s.Doc, cib.ClusterNodeNames(s.Doc), []string{node}, nil, nowS)[0].Devices {
-		if at := slices.IndexFunc(configured, func(d fence.Device) bool { return d.ID == used.ID }); at >= 0 {
+	used := (&decisions.FencingFacts{Tests: s.facts.FenceTests, Tested: s.Doc}).Readiness(s.Doc, nowS, node)[0].Devices
+	for _, u := range used {
+		if at := slices.IndexFunc(configured, func(d fence.Device) bool { return d.ID == u.ID }); at >= 0 {
 			list = append(list, configured[at])
 		}
 	}
-	return list
+	mayWork := func(d fence.DeviceReadiness) bool { return d.Readiness != fence.Failing }
+	return list, len(used) > 0 && !slices.ContainsFunc(used, mayWork)
 }
 
-// lastActivationMS returns how long the start or promotion of an instance has taken, without a result that a probe has replaced.
-func (s *State) lastActivationMS(n *model.Node, r *model.Resource) (ms int64) {
+// awaitsOthers reports whether an ordering can make one of the instances wait for a resource that is not among them.
+func (s *State) awaitsOthers(instances []*model.Resource) bool {
+	isOwn := func(member *model.Resource) bool {
+		return slices.ContainsFunc(instances, func(r *model.Resource) bool { return r.Within(member) })
+	}
+	isOther := func(member *model.Resource) bool { return !isOwn(member) }
+	for _, e := range s.Cluster.Section("constraints") {
+		if e.Tag != "rsc_order" {
+			continue
+		}
+		def := cib.ReadConstraint(e)
+		first, _ := s.Cluster.SetOf(def.First)
+		then, _ := s.Cluster.SetOf(def.Then)
+		members := slices.Concat(first.Members, then.Members) // in the order of their starts
+		for _, set := range s.Cluster.ResourceSets(cib.ResourceSets(e)) {
+			members = append(members, set.Members...)
+		}
+		if at := slices.IndexFunc(members, isOther); at >= 0 && slices.ContainsFunc(members[at:], isOwn) {
+			return true
+		}
+	}
+	return false
+}
+
+// lastActivationMS returns how long the start or promotion of an instance has taken. That is unknown once a probe has replaced the result.
+func (s *State) lastActivationMS(n *model.Node, r *model.Resource) (ms int64, isKnown bool) {
 	entry := func(task string, intervalMS int64) *cib.HistoryEntry {
 		if e := cib.FindEntry(s.Doc, n.ID, r.NameInHistory(), ophistory.OpKey(r.NameInHistory(), task, intervalMS)); e != nil {
 			return cib.ReadEntry(e)
@@ -119,14 +155,14 @@ func (s *State) lastActivationMS(n *model.Node, r *model.Resource) (ms int64) {
 		return &cib.HistoryEntry{}
 	}
 	if last := entry("last", 0); last.Task == ophistory.Start || last.Task == ophistory.Promote {
-		ms = last.ExecTimeMS
+		ms, isKnown = last.ExecTimeMS, true
 	}
 	if op, exists := Monitor(s.Cluster, r); exists && r.Role == model.RolePromoted && r.Notify {
 		// The CIB has no notifications, so the duration of a monitor stands for each of them.
 		const notifications = 4 // after the lost instance's demotion and stop, and around the promotion
 		ms += notifications * entry(ophistory.Monitor, op.IntervalMS).ExecTimeMS
 	}
-	return ms
+	return ms, isKnown
 }
 
 // maxRecovery returns the time until instances run again if one of them hangs, and each action takes its whole timeout.
@@ -142,8 +178,8 @@ func (s *State) maxRecovery(instances []*model.Resource) time.Duration {
 			actions += read.Operation(r.ConfiguredID(), task, s.facts.Now.Unix()).Timeout()
 		}
 		if op, exists := Monitor(s.Cluster, r); exists {
-			timeout := s.Cluster.OpMeta(r, nil, op.Name, op.IntervalMS, op.Element).Timeout()
-			detection = max(detection, time.Duration(op.IntervalMS)*time.Millisecond+timeout)
+			timeoutMS, _ := strconv.ParseInt(s.Cluster.OpMeta(r, nil, op.Name, op.IntervalMS, op.Element).Get("timeout"), 10, 64) // the model sets it
+			detection = max(detection, time.Duration(op.IntervalMS+timeoutMS)*time.Millisecond)
 		}
 	}
 	return detection + actions

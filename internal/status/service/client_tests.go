@@ -40,8 +40,8 @@ type Test struct {
 	// nodes' own addresses, because some of them, such as MariaDB, block a host that connects without a login.
 	Port            int
 	AddressResource string
-	// WebServer is the resource that an automatic test requests. The tester sets SiteName if it finds one in its configuration.
-	WebServer, SiteName string
+	// WebServer is the resource that an automatic test requests.
+	WebServer string
 }
 
 // Tests returns the client tests of the services that are meant to run.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"gpcs/internal/api"
+	"gpcs/internal/base/nginxconf"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/option"
@@ -95,6 +96,6 @@ func isTestable(agent trait.Agent) bool {
 // HostChecks holds the results of a node's checks of itself.
 type HostChecks struct {
 	Obstacles []api.StartObstacle
-	Errors    []api.Finding     // see Cluster.Errors
-	SiteNames map[string]string // by the ID of a web server
+	Errors    []api.Finding               // see Cluster.Errors
+	Sites     map[string][]nginxconf.Site // by the ID of a web server
 }

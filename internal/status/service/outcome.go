@@ -22,7 +22,7 @@ type outcome struct {
 
 // present returns the state from which the verdict's forecasts begin.
 func (j *judge) present() *forecast.State {
-	return forecast.New(j.CIB, j.c, forecast.Facts{Now: j.Now, Votes: j.Tally, Timing: j.Timing})
+	return forecast.New(j.CIB, j.c, forecast.Facts{Now: j.Now, Votes: j.Tally, Timing: j.Timing, FenceTests: j.FenceTests})
 }
 
 // takeover returns the forecast for the loss of the one node on which some of the parts serve, or nil if there is no such node.

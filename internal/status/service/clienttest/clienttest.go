@@ -8,14 +8,15 @@ import (
 	"context"
 	"log/slog"
 	"maps"
+	"net/url"
 	"reflect"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"gpcs/internal/api"
 	"gpcs/internal/base/machine"
+	"gpcs/internal/base/nginxconf"
 	"gpcs/internal/cib"
 	"gpcs/internal/cluster"
 	"gpcs/internal/cluster/board"
@@ -45,15 +46,14 @@ type Options struct {
 type report struct {
 	Results []api.ClientTest `json:"results,omitempty"`
 	// Passed holds the keys of the tests that have passed on any node. It lets a node that takes over a test judge a failure.
-	Passed    []string            `json:"passed,omitempty"`
-	Obstacles []api.StartObstacle `json:"obstacles,omitempty"`
-	Errors    []api.Finding       `json:"errors,omitempty"`
-	Ports     []portResult        `json:"ports,omitempty"`
+	Passed    []string                    `json:"passed,omitempty"`
+	Obstacles []api.StartObstacle         `json:"obstacles,omitempty"`
+	Errors    []api.Finding               `json:"errors,omitempty"`
+	Sites     map[string][]nginxconf.Site `json:"sites,omitempty"`
+	Ports     []portResult                `json:"ports,omitempty"`
 }
 
-func keyOf(t service.Test) string {
-	return strings.TrimSpace(t.Service + " " + t.PublicTarget() + " " + t.SiteName)
-}
+func keyOf(t service.Test) string { return t.Service + " " + t.PublicTarget() }
 
 // Tester runs this node's client tests for one run of cluster services.
 type Tester struct {
@@ -107,11 +107,7 @@ func (t *Tester) Run(ctx context.Context) error {
 func (t *Tester) step(ctx context.Context, tests []service.Test) (delay time.Duration) {
 	runs := map[string]*run{}
 	var attempts sync.WaitGroup
-	t.mu.Lock()
-	siteNames := t.host.SiteNames
-	t.mu.Unlock()
 	for _, test := range tests {
-		test.SiteName = siteNames[test.WebServer]
 		key := keyOf(test)
 		if !slices.Contains(test.Testers, t.opts.NodeName) {
 			continue
@@ -120,6 +116,7 @@ func (t *Tester) step(ctx context.Context, tests []service.Test) (delay time.Dur
 		if r == nil || r.test.Placement != test.Placement || r.test.Target != test.Target {
 			r = &run{knownSite: cmp.Or(r, &run{}).knownSite} // the site must also respond after a move
 		}
+		r.named = t.chooseSite(test)
 		if runs[key], r.test = r, test; !time.Now().Before(r.dueAt) {
 			attempts.Go(func() {
 				if r.attempt(ctx, machine.Or(t.opts.Machine)); r.failures == 1 {
@@ -138,6 +135,9 @@ func (t *Tester) step(ctx context.Context, tests []service.Test) (delay time.Dur
 		if r.failures == 0 && !r.test.IsLocal {
 			t.passed[key] = true
 		}
+		if r.err == nil && r.reach.name != "" {
+			t.passed[siteKey(r.test, r.reach.name)] = true
+		}
 		if result, isDecided := r.result(t.opts.NodeName, t.passed[key]); isDecided {
 			t.own = append(t.own, result)
 		}
@@ -146,6 +146,34 @@ func (t *Tester) step(ctx context.Context, tests []service.Test) (delay time.Dur
 		}
 	}
 	return delay
+}
+
+func siteKey(t service.Test, name string) string { return keyOf(t) + " " + name }
+
+// chooseSite returns the site that a test names, from the configuration of the node that serves it. A site that has passed keeps its
+// place if another one is added.
+func (t *Tester) chooseSite(test service.Test) (chosen namedSite) {
+	if test.WebServer == "" || len(test.Hosts) == 0 {
+		return namedSite{}
+	}
+	peers := t.peers.Peers()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	sites := t.host.Sites[test.WebServer]
+	if at := slices.IndexFunc(peers, func(p board.Entry[report]) bool { return p.Node == test.Hosts[0] }); at >= 0 {
+		sites = peers[at].Value.Sites[test.WebServer]
+	}
+	target, _ := url.Parse(test.Target) // service.Tests has accepted it
+	for _, site := range sites {
+		switch {
+		case !site.ListensOn(target.Hostname()):
+		case t.passed[siteKey(test, site.Name)]:
+			return namedSite{site.Name, true}
+		case chosen.name == "":
+			chosen.name = site.Name
+		}
+	}
+	return chosen
 }
 
 // probeNextMember updates the results about the firewall of another member.
@@ -167,7 +195,7 @@ func (t *Tester) probeNextMember(ctx context.Context, state cluster.State, tests
 func (t *Tester) share(ctx context.Context) {
 	t.mu.Lock()
 	current := report{Results: t.own, Passed: slices.Sorted(maps.Keys(t.passed)), Obstacles: slices.Concat(t.host.Obstacles, t.filtered),
-		Errors: t.host.Errors, Ports: t.ports}
+		Errors: t.host.Errors, Sites: t.host.Sites, Ports: t.ports}
 	t.mu.Unlock()
 	t.logChanges(current.Results)
 	t.logged = current.Results

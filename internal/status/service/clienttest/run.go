@@ -34,6 +34,7 @@ const (
 // run is the state of one test on this node, for one placement of its service.
 type run struct {
 	test         service.Test
+	named        namedSite
 	dueAt        time.Time
 	failures     int // in a row
 	failingSince time.Time
@@ -45,7 +46,12 @@ type run struct {
 // attempt uses the service once.
 func (r *run) attempt(ctx context.Context, m machine.Network) {
 	began := time.Now()
-	r.reach, r.err = use(ctx, m, r.test, r.knownSite)
+	r.reach, r.err = use(ctx, m, r.test, r.named.name, r.knownSite)
+	if r.err != nil && r.named.name != "" && !r.named.hasPassed { // that site may not be in service
+		untested := fmt.Sprintf("%s has never worked for it (%v)", r.named.name, r.err)
+		r.reach, r.err = use(ctx, m, r.test, "", "")
+		r.reach.untested = printable.Line(untested)
+	}
 	r.knownSite = cmp.Or(r.reach.site, r.knownSite)
 	if r.err == nil {
 		r.failures = 0
@@ -68,13 +74,14 @@ func (r *run) result(node string, hasPassed bool) (api.ClientTest, bool) {
 	return result, r.failures >= minFailures || r.failures == 0
 }
 
-// use makes one attempt. See visitSite for knownSite.
-func use(ctx context.Context, m machine.Network, t service.Test, knownSite string) (reached reach, err error) {
+// use makes one attempt. See visitSite for name and knownSite.
+func use(ctx context.Context, m machine.Network, t service.Test, name, knownSite string) (reached reach, err error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	switch isURL := strings.Contains(t.Target, "://"); {
 	case isURL && t.IsAutomatic:
-		reached, err = visitSite(ctx, m, t, knownSite)
+		reached, err = visitSite(ctx, m, t, name, knownSite)
+		reached.name = name
 	case isURL:
 		u, _ := url.Parse(t.Target)                 // service.Tests has accepted it
 		hasName := net.ParseIP(u.Hostname()) == nil // a certificate rarely lists an address

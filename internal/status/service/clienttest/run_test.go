@@ -24,7 +24,7 @@ func TestUse_AutomaticTestAcceptsClientErrors(t *testing.T) {
 		status              string
 		isAutomatic, passes bool
 	}{{"200", false, true}, {"302", false, true}, {"403", false, false}, {"403", true, true}, {"502", true, false}} {
-		_, err := use(t.Context(), machine.Or(nil), service.Test{Target: server.URL + "/" + test.status, IsAutomatic: test.isAutomatic}, "")
+		_, err := use(t.Context(), machine.Or(nil), service.Test{Target: server.URL + "/" + test.status, IsAutomatic: test.isAutomatic}, "", "")
 		if (err == nil) != test.passes {
 			t.Errorf("use(%+v) = %v", test, err)
 		}
@@ -40,7 +40,7 @@ func TestUse_DatabaseMustAcceptTheConnectionItself(t *testing.T) {
 	test := service.Test{Target: listener.Addr().String(), IsAutomatic: true}
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
-	if _, err := use(ctx, machine.Or(nil), test, ""); err == nil {
+	if _, err := use(ctx, machine.Or(nil), test, "", ""); err == nil {
 		t.Error("use() = nil for a server that hangs, want an error")
 	}
 	go func() {
@@ -49,7 +49,7 @@ func TestUse_DatabaseMustAcceptTheConnectionItself(t *testing.T) {
 			_ = conn.Close()
 		}
 	}()
-	if _, err := use(t.Context(), machine.Or(nil), test, ""); err != nil {
+	if _, err := use(t.Context(), machine.Or(nil), test, "", ""); err != nil {
 		t.Errorf("use() = %v, want nil", err)
 	}
 }

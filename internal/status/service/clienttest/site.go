@@ -21,18 +21,28 @@ import (
 const connectTimeout = timeout / 2
 
 // reach says how far an attempt got. See the fields of api.ClientTest with the same names.
-type reach struct{ site, untested string }
+type reach struct {
+	site, untested string
+	name           string // the namedSite of the request, if any
+}
+
+// namedSite is a site in the configuration of a web server. Its failure counts only if it has passed before.
+type namedSite struct {
+	name      string
+	hasPassed bool
+}
 
 // visitSite is the automatic test of a web server. It follows a redirect to HTTPS, but connects only to the host of the target.
-// knownSite is a site that has responded on that host before, or "". It must keep responding while the redirect leads to it.
-func visitSite(ctx context.Context, m machine.Network, t service.Test, knownSite string) (reach, error) {
+// hostName is the site that the request names, or "". knownSite is a site that has responded on that host before, or "".
+// It must keep responding while the redirect leads to it.
+func visitSite(ctx context.Context, m machine.Network, t service.Test, hostName, knownSite string) (reach, error) {
 	isDropped := func(err error) bool { return t.MayDropRequests && errors.Is(err, io.EOF) }
 	home, _ := url.Parse(t.Target) // service.Tests has accepted it
 	var plain reach
-	if t.SiteName != "" {
-		plain.site = "http://" + t.SiteName + home.Path
+	if hostName != "" {
+		plain.site = "http://" + hostName + home.Path
 	}
-	redirect, err := endpoint.Get(ctx, m, endpoint.Request{URL: t.Target, Name: t.SiteName})
+	redirect, err := endpoint.Get(ctx, m, endpoint.Request{URL: t.Target, Name: hostName})
 	switch {
 	case isDropped(err):
 		return reach{untested: "nginx closes the connection without a response, as it does for 'return 444'"}, nil

@@ -39,7 +39,7 @@ func TestUse_FollowsRedirectToHTTPSOnItsOwnAddress(t *testing.T) {
 			_, own, _ := net.SplitHostPort(r.Host)
 			http.Redirect(w, r, strings.Replace(tc.location, "OWN", own, 1), http.StatusMovedPermanently)
 		}))
-		got, err := use(t.Context(), machine.Or(nil), service.Test{Target: plain.URL + "/", IsAutomatic: true, MayDropRequests: tc.isNginx}, "")
+		got, err := use(t.Context(), machine.Or(nil), service.Test{Target: plain.URL + "/", IsAutomatic: true, MayDropRequests: tc.isNginx}, "", "")
 		plain.Close()
 		if got.site != tc.wantSite || (got.untested != "") != tc.isUntested || (err != nil) != tc.fails {
 			t.Errorf("use() = %+v, %v; want %+v", got, err, tc)
@@ -71,8 +71,10 @@ func TestUse_NamesTheSite(t *testing.T) {
 		}
 	}))
 	defer server.Close()
-	got, err := use(t.Context(), machine.Or(nil), service.Test{Target: server.URL + "/", IsAutomatic: true, SiteName: "shop.invalid"}, "")
-	if err == nil || got.site != "http://shop.invalid/" {
-		t.Errorf("use() = %+v, %v; want the failure of the named site", got, err)
+	for _, hasPassed := range []bool{true, false} {
+		r := run{test: service.Test{Target: server.URL + "/", IsAutomatic: true}, named: namedSite{"shop.invalid", hasPassed}}
+		if r.attempt(t.Context(), machine.Or(nil)); (r.err != nil) != hasPassed || (r.reach.untested == "") != hasPassed {
+			t.Errorf("attempt = %+v, %v; want a failure only if the site has passed (%t), and otherwise a note", r.reach, r.err, hasPassed)
+		}
 	}
 }
