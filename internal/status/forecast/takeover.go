@@ -29,6 +29,8 @@ const (
 	// longer than minToleranceForPowerCheck.
 	powerCheckTime            = time.Second
 	minToleranceForPowerCheck = 1500 * time.Millisecond
+	// notificationTime is an allowance for the notifications around a promotion, whose durations the CIB does not record.
+	notificationTime = time.Second
 )
 
 // Takeover predicts for how long instances would be down after the loss of the member that runs them. It assumes that another node can run
@@ -148,19 +150,14 @@ func (s *State) awaitsOthers(instances []*model.Resource) bool {
 
 // lastActivationMS returns how long the start or promotion of an instance has taken. That is unknown once a probe has replaced the result.
 func (s *State) lastActivationMS(n *model.Node, r *model.Resource) (ms int64, isKnown bool) {
-	entry := func(task string, intervalMS int64) *cib.HistoryEntry {
-		if e := cib.FindEntry(s.Doc, n.ID, r.NameInHistory(), ophistory.OpKey(r.NameInHistory(), task, intervalMS)); e != nil {
-			return cib.ReadEntry(e)
+	id := r.NameInHistory()
+	if e := cib.FindEntry(s.Doc, n.ID, id, ophistory.OpKey(id, "last", 0)); e != nil {
+		if last := cib.ReadEntry(e); last.Task == ophistory.Start || last.Task == ophistory.Promote {
+			ms, isKnown = last.ExecTimeMS, true
 		}
-		return &cib.HistoryEntry{}
 	}
-	if last := entry("last", 0); last.Task == ophistory.Start || last.Task == ophistory.Promote {
-		ms, isKnown = last.ExecTimeMS, true
-	}
-	if op, exists := Monitor(s.Cluster, r); exists && r.Role == model.RolePromoted && r.Notify {
-		// The CIB has no notifications, so the duration of a monitor stands for each of them.
-		const notifications = 4 // after the lost instance's demotion and stop, and around the promotion
-		ms += notifications * entry(ophistory.Monitor, op.IntervalMS).ExecTimeMS
+	if r.Role == model.RolePromoted && r.Notify {
+		ms += notificationTime.Milliseconds()
 	}
 	return ms, isKnown
 }
