@@ -4,7 +4,7 @@ import "strings"
 
 // Finding is a problem that a daemon has found. Package status/finding turns it into the form that commands show.
 type Finding struct {
-	// Code is one of those of "pcs doctor". It is "" for a warning that has no code of its own.
+	// Code is a code of "pcs doctor". It is "" for a warning that has no code of its own.
 	Code     string   `json:"code,omitempty"`
 	Nodes    []string `json:"nodes,omitempty"`
 	Resource string   `json:"resource,omitempty"`

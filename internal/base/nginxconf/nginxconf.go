@@ -32,7 +32,7 @@ func Directives(text []byte) (list []Directive) {
 	return list
 }
 
-// Expand returns the directives of the files that match a pattern, with those of their includes. read returns the content of such files.
+// Expand returns the directives of the files that match a pattern, and follows their includes. read returns the matching files.
 func Expand(pattern string, read func(pattern string) [][]byte) []Directive {
 	const maxDepth = 8 // ends a cycle
 	return expand(pattern, read, maxDepth)

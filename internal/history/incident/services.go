@@ -113,7 +113,8 @@ func (v *Reviewer) assignServices(l *Log, incidents []history.Record, faults map
 			isInvolved := slices.ContainsFunc(s.Resources, func(id string) bool { return involved[r.ID][id] })
 			if isListing[r.ID] && (listsService(i, s.Name) || isInvolved || isRelated) {
 				ack, isAcknowledged := l.acknowledged[r.ID]
-				isNewOutage := isAcknowledged && w.mayOpen && s.State == api.ServiceDown && w.since.UnixMilli() > ack.At // nobody would see it there
+				hasGoneDown := w.mayOpen && s.State == api.ServiceDown
+				isNewOutage := hasGoneDown && isAcknowledged && w.since.UnixMilli() > ack.At // an acknowledged incident would hide it
 				assigned[r.ID], isCovered = append(assigned[r.ID], s.Name), isCovered || !isNewOutage
 			}
 		}

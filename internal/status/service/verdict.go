@@ -241,7 +241,7 @@ func (j *judge) withFiles(v verdict, parts []part) verdict {
 	return v
 }
 
-// withErrors puts a service at risk for the first of Cluster.Errors that concerns it. That is no fault, so it sends no alert: the error may
+// withErrors puts a service at risk for the first of Cluster.Errors that concerns it. It sends no alert, because the error may
 // be as old as the cluster, and the administrator can accept it.
 func (j *judge) withErrors(v verdict, parts []part) verdict {
 	if v.state != api.ServiceUp {

@@ -258,7 +258,7 @@ func (t *Tester) Obstacles() []api.StartObstacle {
 	return list
 }
 
-// Errors returns the errors that this node and the other members have found. All of them find those of the configuration, which are
+// Errors returns the errors that this node and the other members have found. An error in the configuration is
 // listed once.
 func (t *Tester) Errors() []api.Finding {
 	peers := t.peers.Peers()
