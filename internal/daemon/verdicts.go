@@ -2,6 +2,8 @@ package daemon
 
 import (
 	"encoding/json"
+	"fmt"
+	"runtime/debug"
 	"time"
 
 	"gpcs/internal/admin/nodefacts"
@@ -36,13 +38,23 @@ func (v *verdicts) current(doc *cib.Document) (_ []api.ServiceVerdict, isCurrent
 		return v.services, isCurrent
 	}
 	v.doc, v.state = doc, key
-	if services, err := service.Assess(nodestate.Services(state, doc, began)); err != nil {
+	if services, err := assess(nodestate.Services(state, doc, began)); err != nil {
 		i.log.Warn("failed to judge the services", "err", err)
 	} else {
 		v.services = services
 	}
 	v.notBefore = began.Add(service.Pause(doc, time.Since(began)))
 	return v.services, true
+}
+
+// assess is like service.Assess, but turns a panic into an error. Each new DC would otherwise crash on the same CIB.
+func assess(in service.Cluster) (_ []api.ServiceVerdict, err error) {
+	defer func() {
+		if r := recover(); r != nil {
+			err = fmt.Errorf("a bug in gpcs: %v\n%s", r, debug.Stack())
+		}
+	}()
+	return service.Assess(in)
 }
 
 // rememberTests keeps what the doctor has found on this node, so that commands can warn about it.

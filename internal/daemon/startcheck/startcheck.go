@@ -11,6 +11,7 @@ import (
 	"log/slog"
 	"maps"
 	"reflect"
+	"runtime/debug"
 	"slices"
 	"sync"
 	"time"
@@ -128,13 +129,24 @@ func (w *Watcher) Run(ctx context.Context) error {
 		case <-time.After(delay):
 		}
 		next := make(chan time.Duration, 1)
-		go func() { next <- w.step(ctx) }() // a file system that hangs must not delay a shutdown
+		go func() { next <- w.guardedStep(ctx) }() // a file system that hangs must not delay a shutdown
 		select {
 		case <-ctx.Done():
 			return nil
 		case delay = <-next:
 		}
 	}
+}
+
+// guardedStep is like step, but survives a panic. All nodes check the same CIB, so one bug would otherwise end all daemons.
+func (w *Watcher) guardedStep(ctx context.Context) (delay time.Duration) {
+	defer func() {
+		if r := recover(); r != nil {
+			w.opts.Log.Error("a check of this node has failed because of a bug in gpcs", "err", r, "stack", string(debug.Stack()))
+			delay = retestPassing
+		}
+	}()
+	return w.step(ctx)
 }
 
 // step runs the tests that are due, and returns the time until its next call.

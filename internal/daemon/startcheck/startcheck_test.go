@@ -193,3 +193,11 @@ func TestWatcher_RepeatsChecksOfTheDoctor(t *testing.T) {
 		}
 	}
 }
+
+func TestWatcher_SurvivesAPanic(t *testing.T) {
+	f := newFixture(t)
+	f.opts.Publish = func(service.HostChecks) { panic("a bug") }
+	if got := f.guardedStep(t.Context()); got != retestPassing || !f.mu.TryLock() {
+		t.Errorf("guardedStep() = %v, want a long pause and a free lock", got)
+	}
+}
