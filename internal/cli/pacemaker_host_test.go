@@ -194,7 +194,7 @@ func TestPacemakerHost_ShowsFencingHistory(t *testing.T) {
 	h.setFencingHistory(event(`status="pending"`) + failed)
 	h.want("why", 0, "beta is being fenced")
 	h.setFencingHistory(succeeded + failed)
-	h.want("why", 0, "detected no problem")
+	h.want("why", 0, "detected no other problem")
 	h.want("why beta", 0, "because stonith_admin requested it on alpha")
 
 	// An earlier failure must not hide that the node is unclean again.

@@ -93,7 +93,7 @@ func problemLines(answer clusterExplanation, isRestricted bool) (lines []string)
 		return []string{"The parts that you may read show no problem. A service can still be down"}
 	}
 	if len(problems) == 0 && slices.ContainsFunc(answer.Services, func(s api.ServiceVerdict) bool { return s.State.Urgency() > 0 }) {
-		return []string{"The cluster has detected no other problem. 'pcs doctor' also checks the configuration and the hosts"}
+		return []string{"The cluster has detected no other problem. To check the configuration and the hosts too, run 'pcs doctor'"}
 	}
 	if len(problems) == 0 {
 		return []string{"The cluster has detected no problem. If a service does not work, run 'pcs doctor', which also checks the configuration and the hosts"}
