@@ -8,8 +8,10 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/base/unitname"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/filepaths"
+	"gpcs/internal/cib/leftrunning"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/trait"
@@ -116,6 +118,14 @@ func SetsOn(c *model.Cluster, doc *cib.Document, node string) (sets []Set) {
 	return sets
 }
 
+// IsLeftRunning reports whether a node has stopped its cluster services under a resource. The rest of a saved status is outdated,
+// for example after a power loss.
+func IsLeftRunning(saved *cib.Document, node, resource string) bool {
+	return slices.ContainsFunc(leftrunning.Stored(saved), func(r leftrunning.Record) bool {
+		return r.Node == node && slices.ContainsFunc(r.IDs(), func(id string) bool { return model.BaseName(id) == resource })
+	})
+}
+
 // defaults returns the set of an agent without the administrator's rules. No parameter adds a path, because the permission "write"
 // suffices to set one.
 func defaults(agent trait.Agent, params option.Values) Set {
@@ -129,10 +139,10 @@ func defaults(agent trait.Agent, params option.Values) Set {
 		s.Database = Database{params.Get("pgdata"), params.Get("bindir"), cmp.Or(params.Get("system_user"), "postgres")}
 	}
 	if isUnit(agent) && !strings.Contains(agent.Type, "/") {
-		s.Unit = doctor.UnitName(agent.Type)
-		units := []string{s.Unit}
-		if template, _, isInstance := strings.Cut(s.Unit, "@"); isInstance {
-			units = append(units, template+"@"+path.Ext(s.Unit))
+		s.Unit = unitname.Full(agent.Type)
+		units := unitname.Files(s.Unit)
+		if unitname.IsTimer(s.Unit) {
+			units = append(units, unitname.Files(unitname.DefaultJob(s.Unit))...)
 		}
 		for _, unit := range units {
 			s.Paths = append(s.Paths, unitDirectory+"/"+unit, unitDirectory+"/"+unit+".d")

@@ -37,6 +37,8 @@ func TestSetsOn_Paths(t *testing.T) {
 		{nginx, config("/etc/nginx/../shadow"), nil, "[]"},
 		{`class="systemd" type="app@a"`, "", nil,
 			"[[/etc/systemd/system/app@.service /etc/systemd/system/app@.service.d /etc/systemd/system/app@a.service /etc/systemd/system/app@a.service.d]]"},
+		{`class="systemd" type="dump.timer"`, "", nil,
+			"[[/etc/systemd/system/dump.service /etc/systemd/system/dump.service.d /etc/systemd/system/dump.timer /etc/systemd/system/dump.timer.d]]"},
 		{`class="systemd" type="../../shadow"`, "", nil, "[]"},
 		{`class="ocf" provider="gpcs" type="postgresql"`, "", nil, "[[]]"},
 		{`class="ocf" provider="heartbeat" type="Dummy"`, "", []string{"/opt/app"}, "[[/opt/app]]"},

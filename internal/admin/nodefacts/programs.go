@@ -20,27 +20,13 @@ func (n Node) missingAgents(needs doctor.Needs) []api.ResourceFact {
 	installed := map[metadata.Name]bool{}
 	for _, a := range needs.Agents {
 		if _, checked := installed[a.Agent]; !checked {
-			installed[a.Agent] = n.hasAgent(a.Agent)
+			installed[a.Agent] = catalog.Finder{Root: n.Root}.Installed(a.Agent)
 		}
 		if !installed[a.Agent] {
 			missing = append(missing, api.ResourceFact{Resource: a.Resource, Name: a.Agent.String()})
 		}
 	}
 	return missing
-}
-
-func (n Node) hasAgent(name metadata.Name) bool {
-	if (catalog.Finder{Root: n.Root}).Installed(name) {
-		return true
-	}
-	if name.Standard != "systemd" && name.Standard != "service" {
-		return false
-	}
-	// Package catalog does not find generated units or unit names that have a suffix.
-	generated, _ := filepath.Glob(n.Root.Join("/run/systemd/generator*")) // the pattern is valid
-	return slices.ContainsFunc(append(n.Root.UnitDirs(), generated...), func(dir string) bool {
-		return slices.ContainsFunc(unitFileNames(doctor.UnitName(name.Type)), func(file string) bool { return exists(filepath.Join(dir, file)) })
-	})
 }
 
 func (n Node) missingPrograms(needs doctor.Needs) []api.ResourceFact {

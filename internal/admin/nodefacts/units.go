@@ -12,6 +12,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/base/launch"
+	"gpcs/internal/base/unitname"
 	"gpcs/internal/status/doctor"
 )
 
@@ -37,14 +38,6 @@ func (n Node) enabledUnits(needs doctor.Needs) []api.UnitFact {
 	return enabled
 }
 
-// unitFileNames returns the name of a unit and, if it is an instance, the name of its template.
-func unitFileNames(unit string) []string {
-	if prefix, _, isInstance := strings.Cut(unit, "@"); isInstance {
-		return []string{unit, prefix + "@" + filepath.Ext(unit)}
-	}
-	return []string{unit}
-}
-
 func (n Node) maskedUnits(needs doctor.Needs) []api.UnitFact {
 	var masked []api.UnitFact
 	for _, u := range needs.Startable {
@@ -58,9 +51,9 @@ func (n Node) maskedUnits(needs doctor.Needs) []api.UnitFact {
 	return masked
 }
 
-// unitFile returns the file from which systemd loads a unit, or "" if there is none or if the unit is generated.
+// unitFile returns the file from which systemd loads a unit, or "" if there is none.
 func (n Node) unitFile(unit string) string {
-	for _, name := range unitFileNames(unit) {
+	for _, name := range unitname.Files(unit) {
 		for _, dir := range n.Root.UnitDirs() {
 			if file := filepath.Join(dir, name); !strings.Contains(name, "/") && exists(file) {
 				return file

@@ -76,8 +76,8 @@ func TestFind(t *testing.T) {
 		}
 	}
 	want := []string{
-		"lsb:old", "ocf:acme:Api", "ocf:acme:web", "ocf:zeta:web", "service:getty@", "service:nginx", "service:old",
-		"systemd:getty@", "systemd:nginx",
+		"lsb:old", "ocf:acme:Api", "ocf:acme:web", "ocf:zeta:web", "service:getty@", "service:nginx", "service:nginx.socket", "service:old",
+		"systemd:getty@", "systemd:nginx", "systemd:nginx.socket",
 	}
 	if d := cmp.Diff(want, names); d != "" {
 		t.Errorf("agents (-want +got):\n%s", d)
@@ -223,6 +223,24 @@ func TestMetadata_InitScriptsAndUnits(t *testing.T) {
 	}
 	if _, err := f.Metadata(ctx, metadata.Name{Standard: "service", Type: "none"}); !errors.Is(err, ErrNotInstalled) {
 		t.Errorf("Metadata(service:none) = %v, want ErrNotInstalled", err)
+	}
+}
+
+func TestMetadata_UnitsOfAllTypes(t *testing.T) {
+	f := newFinder(t, map[string]string{"etc/systemd/system/shop.service": "", "etc/systemd/system/dump@.timer": "",
+		"usr/lib/systemd/system/shop.socket": "", "run/systemd/generator/quadlet.service": "", "run/systemd/generator/srv.mount": ""})
+	for _, unit := range []string{"shop", "shop.service", "shop.socket", "dump@db.timer", "quadlet", "srv.mount"} {
+		for _, standard := range []string{"systemd", "service"} {
+			if _, err := f.Metadata(t.Context(), metadata.Name{Standard: standard, Type: unit}); err != nil {
+				t.Errorf("Metadata(%s:%s) = %v, want the unit", standard, unit, err)
+			}
+		}
+	}
+	if _, err := f.Metadata(t.Context(), metadata.Name{Standard: "systemd", Type: "shop.timer"}); !errors.Is(err, ErrNotInstalled) {
+		t.Errorf("Metadata(systemd:shop.timer) = %v, want ErrNotInstalled", err)
+	}
+	if got, want := f.units(), []string{"dump@.timer", "quadlet", "shop", "shop.socket", "srv.mount"}; !slices.Equal(got, want) {
+		t.Errorf("units() = %q, want %q", got, want)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/base/machine"
 	"gpcs/internal/base/paths"
+	"gpcs/internal/base/unitname"
 )
 
 // Finder locates and queries the agents under one root directory.
@@ -124,15 +125,12 @@ func (f Finder) Fence() []string {
 
 func (f Finder) lsb() []string { return sorted(programs(f.Root.Join(lsbDir))) }
 
-// units returns the names of the systemd services, without the ".service" suffix. Template names end in "@".
+// units returns the agent types of the systemd units. Services have no suffix, so their templates end in "@".
 func (f Finder) units() []string {
-	seen := map[string]bool{}
 	var names []string
 	for _, dir := range f.Root.UnitDirs() {
 		for _, e := range readDir(dir) {
-			name, ok := strings.CutSuffix(e.Name(), ".service")
-			if ok && !seen[name] {
-				seen[name] = true
+			if name, isListed := unitname.AgentType(e.Name()); isListed {
 				names = append(names, name)
 			}
 		}

@@ -10,6 +10,7 @@ import (
 
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/base/bounded"
+	"gpcs/internal/base/unitname"
 )
 
 // lsbMetadata builds metadata from the INIT INFO block of an init script (LSB 3.1, section 20.2). Init scripts have no
@@ -93,20 +94,14 @@ func (f Finder) unitMetadata(name metadata.Name) (metadata.Agent, error) {
 	return a, nil
 }
 
-// unitFile returns the unit file of a service. For an instance, it falls back to the template's file.
-func (f Finder) unitFile(unit string) ([]byte, error) {
-	if !isFileName(unit) {
+// unitFile returns the content of the file that defines the unit of an agent type.
+func (f Finder) unitFile(agentType string) (text []byte, err error) {
+	if !isFileName(agentType) {
 		return nil, ErrNotInstalled
 	}
-	file := unit
-	if at := strings.IndexByte(unit, '@'); at >= 0 {
-		file = unit[:at+1]
-	}
-	var err error
-	for _, dir := range f.Root.UnitDirs() {
-		for _, n := range []string{unit, file} {
-			var text []byte
-			if text, err = readDescription(dir, n+".service"); err == nil {
+	for _, file := range unitname.Files(unitname.Full(agentType)) {
+		for _, dir := range f.Root.UnitDirs() {
+			if text, err = readDescription(dir, file); err == nil {
 				return text, nil
 			}
 		}

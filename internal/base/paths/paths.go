@@ -94,7 +94,8 @@ func (r Root) DisasterRecovery() string { return r.Join("/var/lib/pcsd/disaster-
 // UnitDirs returns the systemd unit directories in order of precedence. See systemd.unit(5).
 func (r Root) UnitDirs() []string {
 	var dirs []string
-	for _, dir := range []string{"/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system"} {
+	for _, dir := range []string{"/run/systemd/generator.early", "/etc/systemd/system", "/run/systemd/system", "/run/systemd/generator",
+		"/usr/local/lib/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system", "/run/systemd/generator.late"} {
 		dirs = append(dirs, r.Join(dir))
 	}
 	return dirs

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"gpcs/internal/base/unitname"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/option"
 )
@@ -21,7 +22,7 @@ func (r *Runner) watchForCrashes(req Request, out ophistory.Outcome) {
 	}
 	switch class := req.Rsc.Class; {
 	case class == "systemd" || class == "service" && !r.hasInitScript(req.Rsc.Type):
-		r.crashes.Unit(req.Rsc.ID, unitName(req.Rsc.Type))
+		r.crashes.Unit(req.Rsc.ID, unitname.Full(req.Rsc.Type))
 	case class != "stonith" && !option.IsCheckAgent(class, req.Rsc.Provider, req.Rsc.Type): // these have no service
 		r.crashes.Processes(req.Rsc.ID, func() []int { return r.cgroups.processes(req.Rsc.ID) })
 	}

@@ -15,6 +15,7 @@ import (
 	"gpcs/internal/base/ctxtime"
 	"gpcs/internal/base/launch"
 	"gpcs/internal/base/paths"
+	"gpcs/internal/base/unitname"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/value"
@@ -104,7 +105,7 @@ func (f failedRun) journalQuery() (matches []string, from, to time.Time) {
 	case "systemd", "service":
 		// If a monitor finds a unit stopped, the unit may have failed at any time since the previous monitor.
 		interval := time.Duration(f.req.IntervalMS) * time.Millisecond
-		return []string{"--unit=" + unitName(rsc.Type)}, f.began.Add(-interval - time.Second), f.ended.Add(journalDelay)
+		return []string{"--unit=" + unitname.Full(rsc.Type)}, f.began.Add(-interval - time.Second), f.ended.Add(journalDelay)
 	}
 	return nil, from, to
 }

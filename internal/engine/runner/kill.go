@@ -8,6 +8,7 @@ import (
 	systemd "github.com/coreos/go-systemd/v22/dbus"
 	"golang.org/x/sys/unix"
 
+	"gpcs/internal/base/unitname"
 	"gpcs/internal/cib/graph"
 )
 
@@ -40,5 +41,5 @@ func (r *Runner) Kill(ctx context.Context, rsc graph.Resource) error {
 		return fmt.Errorf("connect to systemd: %w", err)
 	}
 	defer conn.Close()
-	return conn.KillUnitWithTarget(ctx, unitName(rsc.Type), systemd.All, int32(unix.SIGKILL))
+	return conn.KillUnitWithTarget(ctx, unitname.Full(rsc.Type), systemd.All, int32(unix.SIGKILL))
 }

@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"gpcs/internal/base/ctxtime"
+	"gpcs/internal/base/unitname"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
 )
@@ -36,19 +36,10 @@ func (r *Runner) runSystemd(ctx context.Context, req Request) ophistory.Outcome 
 	defer cancel()
 	m := &manager{connect: connectSystemd, log: r.log.With("rsc", req.Rsc.ID, "op", req.Action)}
 	defer m.close()
-	u := unit{manager: m, name: unitName(req.Rsc.Type), overrides: r.overrides, jobCheck: time.Second}
+	u := unit{manager: m, name: unitname.Full(req.Rsc.Type), overrides: r.overrides, jobCheck: time.Second}
 	out := u.runWithin(ctx, req.Action, req.Timeout)
 	r.recordUnitCgroup(ctx, req, u, out)
 	return out
-}
-
-// unitName appends ".service" to name unless it already has a unit type suffix.
-func unitName(name string) string {
-	switch filepath.Ext(name) {
-	case ".service", ".socket", ".mount", ".timer", ".path", ".target", ".slice", ".device", ".automount", ".swap", ".scope":
-		return name
-	}
-	return name + ".service"
 }
 
 // unit is one systemd unit under the cluster's control.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"gpcs/internal/base/unitname"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
@@ -113,7 +114,7 @@ func (m *fakeSystemd) Close() {}
 
 func (m *fakeSystemd) unit(t *testing.T) unit {
 	connect, log := func(context.Context) (systemdConn, error) { return m, m.outage() }, slog.New(slog.DiscardHandler)
-	u := unit{manager: &manager{connect: connect, log: log}, name: unitName("web"), overrides: newOverrides(t.TempDir(), connect, log),
+	u := unit{manager: &manager{connect: connect, log: log}, name: unitname.Full("web"), overrides: newOverrides(t.TempDir(), connect, log),
 		jobCheck: time.Millisecond}
 	m.file = u.overrides.file(u.name)
 	return u
@@ -257,15 +258,6 @@ func TestSystemd_OverrideForNonServiceUnits(t *testing.T) {
 		want := "[Unit]\nDescription=Cluster Controlled " + name + "\nBefore=pacemaker.service pacemaker_remote.service\n"
 		if got := overrideText(name); got != want {
 			t.Errorf("overrideText(%s) = %q, want %q", name, got, want)
-		}
-	}
-}
-
-func TestUnitNames(t *testing.T) {
-	for name, want := range map[string]string{"nginx": "nginx.service", "nginx.service": "nginx.service",
-		"data.mount": "data.mount", "a.b": "a.b.service", "vpn@east": "vpn@east.service"} {
-		if got := unitName(name); got != want {
-			t.Errorf("%s: %s, want %s", name, got, want)
 		}
 	}
 }

@@ -74,6 +74,9 @@ func (s *Server) runFileRequest(ctx context.Context, user auth.User, request api
 		return nil, &api.Error{Code: api.CodeConflict,
 			Message: fmt.Sprintf("the CIB of this node gives %q no files. Start cluster services there", request.Resource)}
 	}
+	if _, err := s.Cluster.Document(ctx, true); core.NotRunning(err) {
+		sets[0].IsActive = files.IsLeftRunning(node.CIB, node.Name, request.Resource)
+	}
 	result, err := s.FileWorker(ctx, runner.Job{Sets: sets, Request: &request})
 	if err != nil {
 		return nil, &api.Error{Code: api.CodeConflict, Message: err.Error()}

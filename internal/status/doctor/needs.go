@@ -8,6 +8,7 @@ import (
 	"gpcs/internal/agent/builtin"
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/api"
+	"gpcs/internal/base/unitname"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/redact"
@@ -115,7 +116,7 @@ func (n *Needs) addResource(r *model.Resource, params option.Values, managed boo
 		n.Programs = append(n.Programs, ProgramNeed{id, programs})
 	}
 	if managed && (r.Class == "systemd" || r.Class == "service") {
-		n.Startable = append(n.Startable, api.UnitFact{Resource: id, Unit: UnitName(r.Type), Exact: true})
+		n.Startable = append(n.Startable, api.UnitFact{Resource: id, Unit: unitname.Full(r.Type), Exact: true})
 	}
 	if dir := mountPoint(r, params); dir != "" && r.Managed && !isCloned(r) {
 		n.Mounts = append(n.Mounts, api.MountFact{Resource: id, Device: params.Get("device"), Directory: dir, Exclusive: isExclusive(params)})
@@ -167,21 +168,13 @@ func namesStaticFile(name, value string) bool {
 
 func unitsOf(r *model.Resource) []api.UnitFact {
 	if r.Class == "systemd" || r.Class == "service" || r.Class == "lsb" {
-		return []api.UnitFact{{Resource: r.ConfiguredID(), Unit: UnitName(r.Type), Exact: true}}
+		return []api.UnitFact{{Resource: r.ConfiguredID(), Unit: unitname.Full(r.Type), Exact: true}}
 	}
 	var units []api.UnitFact
 	for _, name := range r.Agent().Details().Units {
-		units = append(units, api.UnitFact{Resource: r.ConfiguredID(), Unit: UnitName(name)})
+		units = append(units, api.UnitFact{Resource: r.ConfiguredID(), Unit: unitname.Full(name)})
 	}
 	return units
-}
-
-// UnitName returns the full name of the systemd unit for an agent type.
-func UnitName(agentType string) string {
-	if slices.Contains([]string{".service", ".socket", ".mount", ".timer", ".path", ".target"}, path.Ext(agentType)) {
-		return agentType
-	}
-	return agentType + ".service"
 }
 
 // primitives returns the configured primitives, with one instance for each cloned primitive.

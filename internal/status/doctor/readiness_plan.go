@@ -9,6 +9,7 @@ import (
 
 	"gpcs/internal/agent/builtin"
 	"gpcs/internal/agent/metadata"
+	"gpcs/internal/base/unitname"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/trait"
@@ -70,7 +71,7 @@ func TestsOf(c *model.Cluster, node string) []ResourceTest {
 		// A probe would find the instance that the cluster runs under the other name.
 		t.Stopped = t.Stopped && !slices.ContainsFunc(serviceKeys(c, r, n), func(key string) bool { return running[key] })
 		if r.Class == "systemd" || r.Class == "service" {
-			t.Unit = UnitName(r.Type)
+			t.Unit = unitname.Full(r.Type)
 		}
 		if !state.active[id] {
 			t.addAbsent(c, n, state, reachable(r, deps.after, deps.with), storage.providersOf(r, t.Params))

@@ -62,8 +62,8 @@ const maxEditedSize = 4 << 20
 // temporaryPrefix begins the name of a file that is being written. The patterns with which servers include files skip it.
 const temporaryPrefix = ".gpcs-sync-"
 
-// leftovers match the files of editors and package managers, which are neither compared nor copied.
-var leftovers = []string{temporaryPrefix + "*", "*~", ".*.sw?", "*.dpkg-*", "*.ucf-*", "*.rpmnew", "*.rpmorig", "*.rpmsave"}
+// leftovers match the files of editors, package managers and certbot, which are neither compared nor copied.
+var leftovers = []string{temporaryPrefix + "*", "*~", ".*.sw?", "*.dpkg-*", "*.ucf-*", "*.rpmnew", "*.rpmorig", "*.rpmsave", ".certbot.lock"}
 
 func isLeftover(base string) bool {
 	mayMatch := base[0] == '.' || strings.HasSuffix(base, "~") || strings.Contains(base, ".dpkg-") || strings.Contains(base, ".ucf-") ||

@@ -35,6 +35,7 @@ func TestReload_TellsWhetherUnitNeedsRestart(t *testing.T) {
 	for name, c := range map[string]struct {
 		state, next          string
 		isEdited, isInactive bool // isEdited: the unit file is newer than the start
+		isEnvironmentEdited  bool
 		wantCalls, want      string
 	}{
 		"unchanged":                {state: reloadable, wantCalls: "reload", want: "false reloaded"},
@@ -42,20 +43,26 @@ func TestReload_TellsWhetherUnitNeedsRestart(t *testing.T) {
 		"edited and loaded":        {state: reloadable, isEdited: true, wantCalls: "reload", want: restartDue},
 		"drop-in deleted":          {state: outdated + dropIn, next: reloadable, wantCalls: "daemon-reload reload", want: restartDue},
 		"another unit was enabled": {state: outdated + dropIn, next: reloadable + dropIn, wantCalls: "daemon-reload reload", want: "false reloaded"},
-		"cannot reload":            {want: "true not reloaded"},
-		"inactive":                 {state: outdated, next: reloadable, isEdited: true, isInactive: true, wantCalls: "daemon-reload", want: "false "},
+		"environment edited": {state: reloadable + "EnvironmentFiles=/etc/none (ignore_errors=yes)\nEnvironmentFiles=/etc/app env (ignore_errors=no)\n",
+			isEnvironmentEdited: true, wantCalls: "reload", want: restartDue + ", because /etc/app env has changed"},
+		"environment unchanged": {state: reloadable + "EnvironmentFiles=/etc/app env (ignore_errors=no)\n", wantCalls: "reload", want: "false reloaded"},
+		"cannot reload":         {want: "true not reloaded"},
+		"inactive":              {state: outdated, next: reloadable, isEdited: true, isInactive: true, wantCalls: "daemon-reload", want: "false "},
 	} {
 		root := paths.Root(t.TempDir())
 		var now unix.Timespec
 		must(t, errors.Join(os.MkdirAll(root.Join("/usr/bin"), 0o755), os.MkdirAll(root.Join("/etc/systemd/system"), 0o755),
 			unix.ClockGettime(unix.CLOCK_MONOTONIC, &now)))
-		started := time.Duration(now.Nano()) + map[bool]time.Duration{true: -time.Second, false: time.Hour}[c.isEdited]
+		started := time.Duration(now.Nano()) + map[bool]time.Duration{true: -time.Second, false: time.Hour}[c.isEdited || c.isEnvironmentEdited]
 		common := fmt.Sprintf("FragmentPath=%s\nInactiveExitTimestampMonotonic=%d\n", unit, started.Microseconds())
-		for name, text := range map[string]string{unit: "", "/usr/bin/systemctl": fakeSystemctl, "/usr/bin/log": "",
+		for name, text := range map[string]string{unit: "", "/etc/app env": "", "/usr/bin/systemctl": fakeSystemctl, "/usr/bin/log": "",
 			"/usr/bin/state": c.state + common, "/usr/bin/next": c.next + common} {
 			must(t, os.WriteFile(root.Join(name), []byte(text), 0o755))
 		}
 		set := files.Set{Unit: "app.service", Paths: []string{unit, unit + ".d"}, IsActive: !c.isInactive}
+		if c.isEnvironmentEdited {
+			must(t, os.Remove(root.Join(unit)))
+		}
 		result := Run(t.Context(), root, jobFor(set, api.FilesReload), io.Discard)
 		log, err := os.ReadFile(root.Join("/usr/bin/log"))
 		must(t, err)

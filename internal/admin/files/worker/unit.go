@@ -23,6 +23,7 @@ type unitState struct {
 	needsDaemonReload, canReload bool
 	files                        string    // the paths of the loaded unit file and drop-ins
 	startedAt                    time.Time // zero if the unit has never started
+	environmentFiles             []string
 }
 
 func (r *resource) systemctl(ctx context.Context, args ...string) (string, error) {
@@ -30,11 +31,15 @@ func (r *resource) systemctl(ctx context.Context, args ...string) (string, error
 }
 
 func (r *resource) readUnit(ctx context.Context) (s unitState, err error) {
-	text, err := r.systemctl(ctx, "show", "--property=NeedDaemonReload,CanReload,FragmentPath,DropInPaths,InactiveExitTimestampMonotonic", "--", r.Unit)
+	text, err := r.systemctl(ctx, "show", "--property=NeedDaemonReload,CanReload,FragmentPath,DropInPaths,EnvironmentFiles,"+
+		"InactiveExitTimestampMonotonic", "--", r.Unit)
 	values := map[string]string{}
 	for line := range strings.Lines(text) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), "=")
-		values[name] = value
+		if values[name] = value; name == "EnvironmentFiles" { // one line for each file
+			file, _, _ := strings.Cut(value, " (ignore_errors=")
+			s.environmentFiles = append(s.environmentFiles, file)
+		}
 	}
 	s.needsDaemonReload, s.canReload = values["NeedDaemonReload"] == "yes", values["CanReload"] == "yes"
 	for _, name := range strings.Fields(values["FragmentPath"] + " " + values["DropInPaths"]) {
@@ -84,5 +89,22 @@ func (r *resource) reloadUnit(ctx context.Context) (response api.FileResponse, e
 	if state.files != before.files || !state.startedAt.IsZero() && changedAt.After(state.startedAt) {
 		return api.FileResponse{NeedsRestart: true, Result: "reloaded, but a restart is due, because the unit file or a drop-in has changed"}, err
 	}
+	if file := r.changedSince(state.environmentFiles, state.startedAt); file != "" {
+		return api.FileResponse{NeedsRestart: true, Result: "reloaded, but a restart is due, because " + file + " has changed"}, err
+	}
+	if r.Server == "" && !r.HasOnlyUnitFiles() {
+		return api.FileResponse{Result: "'systemctl reload' has succeeded. Files that the service reads only at its start need a restart"}, err
+	}
 	return reloaded, err
+}
+
+// changedSince returns one of the files that has been written or replaced after a unit's start, or "".
+func (r *resource) changedSince(names []string, startedAt time.Time) string {
+	for _, name := range names {
+		var info unix.Stat_t
+		if !startedAt.IsZero() && unix.Stat(r.root.Join(name), &info) == nil && time.Unix(info.Ctim.Unix()).After(startedAt) {
+			return name
+		}
+	}
+	return ""
 }
