@@ -19,8 +19,9 @@ import (
 const (
 	siteDir   = "/srv/site"
 	syncFiles = "pcs resource files sync app"
+	editFile  = "echo edit >>" + siteDir + "/1/aa && "
 	// rsyncFiles copies to an rsync daemon, which saves rsync the encryption that gpcs has.
-	rsyncFiles  = "rsync -a --fsync " + siteDir + "/ rsync://node2/copy"
+	rsyncFiles  = "rsync -a --fsync --checksum " + siteDir + "/ rsync://node2/copy"
 	startRsyncd = `printf '[copy]\npath = /srv/copy\nread only = no\nuid = 0\ngid = 0\n' >/etc/rsyncd.conf && rsync --daemon </dev/null`
 )
 
@@ -56,7 +57,7 @@ head -c 409600 /dev/urandom | split -b 4096 - %[1]s/$d/; done; sync -f /srv; pcs
 	return err
 }
 
-// copyFiles times a first copy and one without a change, in turn with rsync. The sizes also alternate, so that other load affects both.
+// copyFiles times a first copy and that of one changed file, in turn with rsync. The sizes also alternate, so that other load affects both.
 func copyFiles(c *failover.Cluster) error {
 	if _, err := exec.LookPath("rsync"); err != nil {
 		return fmt.Errorf("%w; 'scripts/setup rsync' installs it", err)
@@ -72,7 +73,7 @@ func copyFiles(c *failover.Cluster) error {
 				return errors.Join(err, clearErr)
 			}
 			for _, run := range [][2]string{{"gpcs, first copy", syncFiles}, {"rsync, first copy", rsyncFiles},
-				{"gpcs, no change", syncFiles}, {"rsync, no change", rsyncFiles}} {
+				{"gpcs, one changed file", editFile + syncFiles}, {"rsync, one changed file", rsyncFiles}} {
 				row, began := fmt.Sprintf("%d files, %s", count, run[0]), time.Now()
 				if err := runLong(c, run[1]); err != nil {
 					return err

@@ -38,6 +38,7 @@ func Changes(source, target *api.FileManifest) (changes []api.FileChange) {
 	if source.HasGrants && target.HasGrants {
 		identity = (*api.FileEntry).Identity
 	}
+	maps.DeleteFunc(byPath, func(_ string, c api.FileChange) bool { return c.Old != nil && c.New != nil && *c.Old == *c.New }) // saves time
 	for _, name := range slices.Sorted(maps.Keys(byPath)) {
 		c := byPath[name]
 		isMissingBlank := c.Old == nil && c.New.IsBlank // another file may include it

@@ -5,6 +5,8 @@ import (
 	"iter"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"gpcs/internal/admin/files"
 	"gpcs/internal/api"
 )
@@ -54,25 +56,48 @@ func (g *Group) transfer(ctx context.Context, source, target *Node, changes []ap
 	if _, err := g.call(ctx, target, api.FileRequest{Action: api.FilesBegin, Size: total}); err != nil {
 		return err
 	}
-	for b := range batches(changes) {
-		var read api.FileResponse
-		var err error
-		if b.pieces != nil {
-			read, err = g.call(ctx, source, api.FileRequest{Action: api.FilesRead, Pieces: b.pieces})
+	// The source reads the next batch while the target stores one.
+	requests := make(chan api.FileRequest)
+	relay, relayCtx := errgroup.WithContext(ctx)
+	relay.Go(func() error {
+		defer close(requests)
+		return g.readBatches(relayCtx, source, changes, requests)
+	})
+	relay.Go(func() error {
+		for r := range requests {
+			if _, err := g.call(relayCtx, target, r); err != nil {
+				return err
+			}
+			if sent, count = sent+len(r.Data), count+len(r.Changes); time.Since(lastReport) > progressInterval {
+				g.progress("%s: received %d of %d files, %d of %d MiB", target.Name, count, len(changes), sent>>20, total>>20)
+				lastReport = time.Now()
+			}
 		}
-		if err == nil {
-			_, err = g.call(ctx, target, api.FileRequest{Action: api.FilesStage, Changes: b.changes, Data: read.Data})
-		}
-		if err != nil {
-			return err
-		}
-		if sent, count = sent+len(read.Data), count+len(b.changes); time.Since(lastReport) > progressInterval {
-			g.progress("%s: received %d of %d files, %d of %d MiB", target.Name, count, len(changes), sent>>20, total>>20)
-			lastReport = time.Now()
-		}
+		return nil
+	})
+	if err := relay.Wait(); err != nil {
+		return err
 	}
 	if len(changes) > 1000 || total > 100<<20 {
 		g.progress("%s: writing %d files to the disk", target.Name, len(changes))
+	}
+	return nil
+}
+
+// readBatches reads the data of changes from the source, and sends the requests that stage them.
+func (g *Group) readBatches(ctx context.Context, source *Node, changes []api.FileChange, requests chan<- api.FileRequest) (err error) {
+	for b := range batches(changes) {
+		var read api.FileResponse
+		if b.pieces != nil {
+			if read, err = g.call(ctx, source, api.FileRequest{Action: api.FilesRead, Pieces: b.pieces}); err != nil {
+				return err
+			}
+		}
+		select {
+		case requests <- api.FileRequest{Action: api.FilesStage, Changes: b.changes, Data: read.Data}:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
 	}
 	return nil
 }

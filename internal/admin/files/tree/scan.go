@@ -233,7 +233,7 @@ func (t *Tree) digest(name string, content io.Reader) (digest string, isBlank bo
 	return hex.EncodeToString(sum.Sum(nil)[:20]), isBlank, err
 }
 
-// buffer is shared by all copies, because the package uses no goroutines.
+// buffer is shared by all copies, because only one goroutine copies.
 var buffer = make([]byte, 128<<10)
 
 func (t *Tree) copyData(to io.Writer, from io.Reader) error {

@@ -3,6 +3,7 @@ package tree
 import (
 	"archive/tar"
 	"bufio"
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -271,8 +272,9 @@ func (t *Tree) versionNames() []string {
 // Versions returns the kept versions, the oldest first.
 func (t *Tree) Versions() (versions []api.FileVersion) {
 	for _, name := range t.versionNames() {
-		if changes, err := t.readChanges(path.Join(keptDir, name)); err == nil {
-			versions = append(versions, api.FileVersion{Name: name, Changes: len(changes), Archive: path.Join(t.State.Name(), keptDir, name, dataFile)})
+		if lines, err := t.State.ReadFile(path.Join(keptDir, name, changesFile)); err == nil { // one for each change
+			versions = append(versions, api.FileVersion{Name: name, Changes: bytes.Count(lines, []byte("\n")),
+				Archive: path.Join(t.State.Name(), keptDir, name, dataFile)})
 		}
 	}
 	return versions

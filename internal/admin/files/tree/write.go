@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
 
 	"gpcs/internal/admin/files"
@@ -32,8 +33,12 @@ type write struct {
 	touched  map[string]bool // the paths that may have changed
 	prepared map[string]bool // the paths that have a temporary file
 	unlinked map[uint64]bool // the inodes that have lost a name
+	flushes  *errgroup.Group // see flush
 	warnings []string
 }
+
+// maxFlushes is the number of files that are flushed at the same time. A file system commits them together.
+const maxFlushes = 64
 
 func temporaryName(name string) string {
 	sum := sha256.Sum256([]byte(path.Base(name)))
@@ -51,9 +56,11 @@ func (t *Tree) removeTemporaries(changes []storedChange) {
 // apply writes all new files under temporary names before it replaces the first old one. A full disk therefore replaces nothing, and a
 // server sees a mixture only briefly.
 func (w *write) apply() (err error) {
-	w.prepared, w.unlinked = map[string]bool{}, map[uint64]bool{}
+	w.prepared, w.unlinked, w.flushes = map[string]bool{}, map[uint64]bool{}, &errgroup.Group{}
+	w.flushes.SetLimit(maxFlushes)
 	defer func() {
 		if err != nil {
+			_ = w.flushes.Wait() // the first error is reported
 			w.removeTemporaries(w.changes)
 		}
 	}()
@@ -74,8 +81,21 @@ func (w *write) apply() (err error) {
 				return fmt.Errorf("cannot %s: %w", files.Describe(c.FileChange), cause(err))
 			}
 		}
+		if err := w.flushes.Wait(); err != nil {
+			return err
+		}
 	}
 	return w.syncDirectories()
+}
+
+// flush writes a file to the disk in the background, and closes it. Each phase of apply ends only when its files are durable.
+func (w *write) flush(f *os.File, name string) {
+	w.flushes.Go(func() error {
+		if err := errors.Join(cause(f.Sync()), cause(f.Close())); err != nil {
+			return fmt.Errorf("write %s to the disk: %w", name, err)
+		}
+		return nil
+	})
 }
 
 func (w *write) checkSpace() error {
@@ -169,7 +189,15 @@ func (w *write) writeFile(dir *os.Root, name string, e *api.FileEntry, content i
 	if err != nil {
 		return err
 	}
-	defer f.Close()
+	if err := w.fill(f, e, content); err != nil {
+		return errors.Join(cause(err), f.Close())
+	}
+	w.flush(f, e.Path)
+	return nil
+}
+
+// fill gives a new file its content and its attributes.
+func (w *write) fill(f *os.File, e *api.FileEntry, content io.Reader) (err error) {
 	digest := e.Content
 	if w.isEdited(e.Path) || w.isExact {
 		err = w.copyData(f, content)
@@ -186,10 +214,7 @@ func (w *write) writeFile(dir *os.Root, name string, e *api.FileEntry, content i
 		return err
 	}
 	modified := unix.NsecToTimeval(time.UnixMilli(e.ModifiedMS).UnixNano())
-	if err := unix.Futimes(int(f.Fd()), []unix.Timeval{modified, modified}); err != nil {
-		return err
-	}
-	return f.Sync()
+	return unix.Futimes(int(f.Fd()), []unix.Timeval{modified, modified})
 }
 
 func (w *write) writeLink(dir *os.Root, name string, e *api.FileEntry) error {
