@@ -26,6 +26,7 @@ import (
 	"gpcs/internal/cib/rule"
 	gpcsd "gpcs/internal/daemon"
 	"gpcs/internal/daemon/jobs/update"
+	"gpcs/internal/engine/runner"
 	"gpcs/internal/fence/sbd/volume"
 	"gpcs/internal/fence/selffence"
 	"gpcs/internal/history"
@@ -49,6 +50,10 @@ func main() {
 	}
 	if len(os.Args) == 3 && os.Args[1] == update.SupervisorCommand {
 		exitOnError(update.Supervise(paths.FromEnv(), os.Args[2]))
+		return
+	}
+	if len(os.Args) > 1 && os.Args[1] == runner.TimerCommand {
+		exitOnError(runTimer(os.Args[2:]))
 		return
 	}
 	volume.UseHelpers()

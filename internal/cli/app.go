@@ -219,6 +219,7 @@ func topLevelCommands() []*subcommand.Command {
 		cluster.NewClient(),
 		cluster.NewDR(),
 		newMigrate(),
+		newApplication(),
 		newPostgreSQL(),
 		newVersion(),
 	}, history.Commands()...)

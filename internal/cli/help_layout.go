@@ -5,7 +5,7 @@ import "gpcs/internal/cli/subcommand"
 // helpSections divides the top-level commands by task. Each section starts with the commands that people use most.
 var helpSections = []subcommand.Section{
 	{Title: "Set up and operate a cluster", Commands: []string{"host", "cluster", "node", "stonith", "quorum", "qdevice", "property", "migrate"}},
-	{Title: "Run services", Commands: []string{"resource", "postgresql", "constraint", "tag", "alert"}},
+	{Title: "Run services", Commands: []string{"resource", "application", "postgresql", "constraint", "tag", "alert"}},
 	{Title: "Check the cluster and diagnose problems", Commands: []string{"status", "doctor", "why", "incident", "history", "blame", "at", "explain", "version"}},
 	{Title: "Preview, revert and save changes", Commands: []string{"plan", "apply", "undo", "config", "cib"}},
 	{Title: "Control access", Commands: []string{"acl", "pcsd", "client"}},

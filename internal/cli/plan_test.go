@@ -66,7 +66,8 @@ var wholeNodePlans = map[string]string{"undo": "plan_test.go", "cluster reboot":
 	"cluster drill": "drill_test.go", "cluster protect": "protect_test.go", "resource switchover": "switchover_test.go",
 	"postgresql restart": "recipe_postgresql_test.go", "postgresql rebuild": "recipe_postgresql_test.go",
 	"postgresql adopt":   "postgresql_adopt_test.go",
-	"postgresql promote": "recipe_postgresql_test.go", "resource files sync": "files_test.go", "resource files restore": "files_test.go"}
+	"postgresql promote": "recipe_postgresql_test.go", "resource files sync": "files_test.go", "resource files restore": "files_test.go",
+	"application create": "../lab/application_test.go"}
 
 func TestPlan_EveryCommandIsTested(t *testing.T) {
 	root, tested := newRoot(), map[*subcommand.Command]bool{}

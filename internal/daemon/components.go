@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/daemon/operations"
 	"gpcs/internal/daemon/release"
 	"gpcs/internal/daemon/startcheck"
+	"gpcs/internal/daemon/timers"
 	"gpcs/internal/daemon/tuning"
 	"gpcs/internal/engine/alert/dispatch"
 	"gpcs/internal/engine/attr/attrd"
@@ -58,6 +59,7 @@ type resourceComponents struct {
 	evacuator   *evacuation.Evacuator
 	announcer   *evacuation.Announcer
 	guard       *departureGuard
+	timers      *timers.Recorder
 	releases    *release.Announcer
 }
 

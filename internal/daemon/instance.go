@@ -125,6 +125,7 @@ func newInstance(d *Daemon, resumed bool) (_ *instance, err error) {
 		Resumed: resumed, WasDownBriefly: wasDownBriefly})
 	events := queue.New[any]()
 	i.cluster, err = i.newCluster(d, in, events, resumed)
+	i.resources.timers.Cluster = i.cluster
 	if errors.Is(err, cluster.ErrLineage) {
 		err = fmt.Errorf("%w; remove %s and start again. "+
 			"The configuration of the other nodes then takes precedence over this node's", err, in.disk.LineageFile())

@@ -29,6 +29,7 @@ import (
 	"gpcs/internal/daemon/operations"
 	"gpcs/internal/daemon/release"
 	"gpcs/internal/daemon/startcheck"
+	"gpcs/internal/daemon/timers"
 	"gpcs/internal/daemon/undo"
 	"gpcs/internal/engine/alert/dispatch"
 	"gpcs/internal/engine/attr/attrd"
@@ -39,6 +40,7 @@ import (
 	"gpcs/internal/engine/fencer"
 	"gpcs/internal/engine/fencer/request"
 	"gpcs/internal/engine/fencer/service"
+	"gpcs/internal/engine/hang"
 	"gpcs/internal/engine/health/healthd"
 	"gpcs/internal/engine/lrm"
 	"gpcs/internal/engine/peinput"
@@ -84,8 +86,12 @@ func (i *instance) addRouter() {
 // runner must be closed.
 func (i *instance) addExecutor(doc *cib.Document, noCgroups bool) (err error) {
 	n, r, log := i.node, &i.resources, i.node.logAs(logging.Execd)
+	r.timers = timers.NewRecorder(log, n.name)
 	r.runner, err = runner.New(runner.Options{Root: n.root, Machine: n.machine, Node: n.name, Log: log, NoCgroups: noCgroups,
-		Devices: i.fencing.service.Devices, DisconnectRemotes: i.remote.router.HangUp, Crashed: i.handleCrash,
+		Devices: i.fencing.service.Devices, DisconnectRemotes: i.remote.router.HangUp, Crashed: i.handleCrash, TimerRuns: r.timers,
+		CompareHealth: func(rsc string) hang.Comparison {
+			return hang.Compare(i.cluster.Document(), time.Now().Unix(), n.name, rsc)
+		},
 		Waiting: func(agents int) { i.control.capacity.SetWaitingAgents(agents) },
 		Publish: func(ctx context.Context, name, value string, dampen time.Duration) error {
 			return i.attributes.service.Publish(ctx, name, value, dampen)
@@ -96,6 +102,7 @@ func (i *instance) addExecutor(doc *cib.Document, noCgroups bool) (err error) {
 	if err != nil {
 		return err
 	}
+	r.timers.Trigger = r.runner.TimerTrigger
 	r.metadata = r.runner.NewMetadataCache(catalog.Finder{Root: n.root, Machine: n.machine}.Metadata)
 	r.guard = &departureGuard{nodeName: n.name}
 	r.executor = executor.New(executor.Options{Runner: r.runner, Log: log, Store: executor.NewStore(n.root),

@@ -5,7 +5,9 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/jobrecord"
 	"gpcs/internal/cib/redact"
+	"gpcs/internal/cib/timerrun"
 	"gpcs/internal/fence"
 )
 
@@ -81,7 +83,8 @@ func (r *Recorder) Change(before, after *cib.Document, by Attribution) []Record 
 	}
 	digest := r.digest
 	r.learn(after)
-	if by.Replaced {
+	isTimerRun := digest == r.digest && !cib.SameTree(jobrecord.Find(before, timerrun.Tag), jobrecord.Find(after, timerrun.Tag))
+	if by.Replaced || isTimerRun {
 		return nil
 	}
 	e := &Edit{User: by.User, Client: by.Client, Origin: by.Origin, Invocation: by.Invocation, Undoes: by.Undoes,

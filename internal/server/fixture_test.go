@@ -330,4 +330,7 @@ func (*fakeCluster) Acknowledge(r api.AcknowledgeRequest) ([]string, error) { re
 func (*fakeCluster) TestAlert(context.Context, api.AlertTestRequest) ([]api.AlertTestResult, error) {
 	return []api.AlertTestResult{{Recipient: "ops"}}, nil
 }
+func (*fakeCluster) ReportTimerRun(context.Context, api.TimerRun) (api.TimerRunResult, error) {
+	return api.TimerRunResult{RanOn: "node2"}, nil
+}
 func (*fakeCluster) FlushHistory(context.Context) error { return nil }

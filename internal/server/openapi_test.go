@@ -174,6 +174,7 @@ var openAPIExamples = map[string]struct{ path, body string }{
 	"refreshResources":     {body: `{"resource":"web","failed":true}`},
 	"recordCommand":        {body: `{"command":"pcs cluster stop","invocation":"1","stops":["n2"]}`},
 	"acknowledgeIncidents": {body: `{"ids": ["i1"]}`},
+	"reportTimerRun":       {body: `{"timer": "a.timer", "invocation": "1"}`},
 	"testAlert":            {body: `{"alert": "ops"}`},
 	"flushHistory":         {body: `{}`},
 	"controlReboot":        {body: `{"do":"abort"}`},

@@ -51,6 +51,7 @@ POST     full  -       /api/gpcs/v1/reboot
 GET      read  -       /api/gpcs/v1/watchdog
 POST     full  -       /api/gpcs/v1/watchdog /api/gpcs/v1/witness /api/gpcs/v1/witness/test
 POST     full  -       /api/gpcs/v1/drill /api/gpcs/v1/drill/plan
+POST     full  -       /api/gpcs/v1/timer-run
 GET      read  session /api/gpcs/v1/drill-report
 GET      login -       /api/gpcs/v1/tokens
 POST     super -       /api/gpcs/v1/tokens
@@ -512,7 +513,7 @@ var wantCommandAccess = map[string]string{
 		qdevice.qdevice_net_sign_certificate_request quorum.device_net_certificate_setup_local tag.create remove update
 		resource.create create_in_group create_as_clone ban move unmove_unban move_autoclean disable enable disable_safe group_add
 		manage unmanage cleanup refresh restart update meta delete remove_operation utilization group_remove clone unclone switchover
-		resource.follow postgresql.adopt create restart rebuild promote incident.acknowledge acknowledge_all alert.test_alert
+		application.create resource.follow postgresql.adopt create restart rebuild promote incident.acknowledge acknowledge_all alert.test_alert
 		stonith.create create_in_group update delete enable disable cleanup refresh scsi.unfence_node unfence_node_mpath`,
 	"grant": `acl.add_permission remove_permission create_role remove_role create_target remove_target create_group remove_group
 		assign_role_to_target assign_role_to_group unassign_role_from_target unassign_role_from_group permissions.set`,

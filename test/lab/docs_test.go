@@ -28,8 +28,8 @@ func TestDocs_LabCommands(t *testing.T) {
 	}
 	all := 0
 	for _, file := range files {
-		// TestMigration_ToGpcsAndBack and TestGuide run the other pages.
-		if file != migrationPage && file != migrationBackPage && file != guidePage {
+		// TestMigration_ToGpcsAndBack, TestGuide and TestApplication run the other pages.
+		if file != migrationPage && file != migrationBackPage && file != guidePage && file != applicationPage {
 			all += len(labBlocks(t, root, file))
 		}
 	}

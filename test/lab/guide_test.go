@@ -50,7 +50,11 @@ func (p *pair) followGuide(blocks []*docs.Block) {
 		p.on(n, aptWithoutUplink)
 	}
 	p.on(witness, startChat)
+	p.followBlocks(blocks)
+}
 
+// followBlocks runs blocks of the guide, or of a page that continues it.
+func (p *pair) followBlocks(blocks []*docs.Block) {
 	for _, b := range blocks {
 		for _, action := range b.Before {
 			p.actAsGuideSays(action)

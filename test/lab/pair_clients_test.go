@@ -53,9 +53,13 @@ func (c *client) since(start time.Time) []result {
 }
 
 func (p *pair) startClient(s service, request func(context.Context) error) {
+	p.startClientEvery(requestInterval, s, request)
+}
+
+func (p *pair) startClientEvery(interval time.Duration, s service, request func(context.Context) error) {
 	c := &client{}
 	p.clients[s] = c
-	p.repeat(requestInterval, func(ctx context.Context) {
+	p.repeat(interval, func(ctx context.Context) {
 		start := time.Now()
 		err := request(ctx)
 		c.mu.Lock()

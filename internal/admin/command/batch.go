@@ -151,3 +151,10 @@ func markContinued(step Change, later []BatchStep) Change {
 	}
 	return step
 }
+
+// MustOnlyEditCIB reports whether the request is a step of a batch, or a change that the cluster may roll back.
+func MustOnlyEditCIB(env Env) bool {
+	_, isBatch := OutsideBatch(env)
+	call, isCall := env.(Invocation)
+	return isBatch || isCall && call.RollsBack()
+}

@@ -2,7 +2,6 @@ package database
 
 import (
 	"fmt"
-	"net/netip"
 	"path"
 	"slices"
 	"strconv"
@@ -73,26 +72,16 @@ func Create(doc *cib.Document, n New, agent, address metadata.Agent, now time.Ti
 	out = resource.Create(doc, resource.New{ID: n.ID, Agent: agent, Attributes: n.Params,
 		Clone: &resource.Clone{Promotable: true, Meta: meta}})
 	if out.Failed() {
-		return onlyErrors(out)
+		return out.FinalErrors()
 	}
 	clone := cib.ID(cib.FindResource(doc, n.ID).Parent())
 	if out = n.locate(doc, clone, now); !out.Failed() && n.IP != "" {
 		out = n.addAddress(doc, clone, address, c.Config.Symmetric, now)
 	}
 	if out.Failed() {
-		return onlyErrors(out)
+		return out.FinalErrors()
 	}
 	return append(removePermanentScores(doc, n.ID), n.explainMode(c)...)
-}
-
-// onlyErrors drops the reports that concern the steps of Create, and the hints at --force, which the command lacks.
-func onlyErrors(reports report.List) (out report.List) {
-	for _, r := range reports {
-		if r.Override = report.Never; r.Severity == report.Error {
-			out = append(out, r)
-		}
-	}
-	return out
 }
 
 func (n New) refuse(format string, args ...any) report.List {
@@ -107,8 +96,8 @@ func (n New) check(c *model.Cluster) report.List {
 	if _, err := n.params(); err != nil {
 		return n.refuse("%v", err)
 	}
-	if _, err := n.addressParams(); n.IP != "" && err != nil {
-		return n.refuse("ip must be an IP address with an optional prefix length, such as 192.0.2.100/24, not %q", n.IP)
+	if _, err := resource.AddressParams(n.IP); n.IP != "" && err != nil {
+		return n.refuse("%v", err)
 	}
 	if expected := option.ExpectedOwn(option.HealthMetaAttributes(), option.HealthPort, n.HealthPort); expected != "" {
 		return n.refuse("health-port must be %s, not %q", expected, n.HealthPort)
@@ -157,19 +146,11 @@ func members(c *model.Cluster) (names []string) {
 	return names
 }
 
-func (n New) addressParams() (edit.Pairs, error) {
-	if prefix, err := netip.ParsePrefix(n.IP); err == nil {
-		return edit.Pairs{{Name: "ip", Value: prefix.Addr().String()}, {Name: "cidr_netmask", Value: strconv.Itoa(prefix.Bits())}}, nil
-	}
-	_, err := netip.ParseAddr(n.IP)
-	return edit.Pairs{{Name: "ip", Value: n.IP}}, err
-}
-
 // locate limits a resource and its probes to the database's nodes. The agent does not run on remote nodes.
 func (n New) locate(doc *cib.Document, id string, now time.Time) (out report.List) {
 	target, exclusive := constraint.Target{Name: id}, edit.Pairs{{Name: "resource-discovery", Value: "exclusive"}}
 	if len(n.Nodes) == 0 {
-		return constraint.AddLocationRule(doc, target, exclusive.With("score", "0"), "#kind eq cluster", false, now)
+		return resource.KeepOnClusterNodes(doc, id, now)
 	}
 	for _, node := range n.Nodes {
 		out = append(out, constraint.AddLocation(doc, constraint.NewLocation{Node: node, Score: "0", Target: target, Options: exclusive,
@@ -181,7 +162,7 @@ func (n New) locate(doc *cib.Document, id string, now time.Time) (out report.Lis
 // addAddress adds the virtual IP. Its ordering is not symmetrical, because a demotion need not wait for its stop.
 func (n New) addAddress(doc *cib.Document, clone string, agent metadata.Agent, isOptOut bool, now time.Time) report.List {
 	id := n.AddressID()
-	params, _ := n.addressParams() // check has parsed it
+	params, _ := resource.AddressParams(n.IP) // check has parsed it
 	out := resource.Create(doc, resource.New{ID: id, Agent: agent, Attributes: params})
 	if out.Failed() {
 		return out

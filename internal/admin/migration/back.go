@@ -258,6 +258,7 @@ var ownOptions = map[string]ownOption{
 	option.HealthPort:              {Lost, "nothing would respond on that port, and a load balancer would take all nodes out of service", ""},
 	option.HealthDrainTime:         {Differs, "a planned stop would not wait for the load balancer", "0"},
 	option.FollowCheck:             {Lost, "the resource would no longer follow the check", ""},
+	option.HealthCheck:             {Differs, "the resource would not be restarted if it hangs", ""},
 	option.ClientTest:              {Differs, "no node would test the service as a client", option.ClientTestNone},
 	option.EndConnections:          {Differs, "clients could keep waiting after a virtual IP has moved", "false"},
 	option.FailureThreshold:        {Differs, "the first failed monitor would cause a recovery", "1"},

@@ -74,7 +74,11 @@ func createCheck(doc *cib.Document, id string, params edit.Pairs, agent metadata
 	if out.Failed() {
 		return out
 	}
-	clone := constraint.Target{Name: cib.ID(cib.FindResource(doc, id).Parent())}
+	return append(out, KeepOnClusterNodes(doc, cib.ID(cib.FindResource(doc, id).Parent()), now)...)
+}
+
+// KeepOnClusterNodes adds a constraint that allows a resource on all cluster nodes, and keeps it and its probes off remote nodes.
+func KeepOnClusterNodes(doc *cib.Document, id string, now time.Time) report.List {
 	options := edit.Pairs{{Name: "score", Value: "0"}, {Name: "resource-discovery", Value: "exclusive"}}
-	return append(out, constraint.AddLocationRule(doc, clone, options, "#kind eq cluster", false, now)...)
+	return constraint.AddLocationRule(doc, constraint.Target{Name: id}, options, "#kind eq cluster", false, now)
 }

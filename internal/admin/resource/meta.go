@@ -10,7 +10,7 @@ import (
 )
 
 // gpcsMeta lists the meta attributes that Pacemaker does not have.
-var gpcsMeta = []string{option.KillLeftovers, option.FollowCheck, option.HealthPort, option.HealthDrainTime, option.TrustPowerStatus,
+var gpcsMeta = []string{option.KillLeftovers, option.FollowCheck, option.HealthCheck, option.HealthPort, option.HealthDrainTime, option.TrustPowerStatus,
 	option.MonitorOnCrash, option.ClientTest, option.EndConnections}
 
 // checkMeta warns of meta attributes that have no effect on a primitive. A bundle has no clone element, so the

@@ -179,15 +179,15 @@ func unfencedLockWarnings(doc *cib.Document) []configWarning {
 	return out
 }
 
-// followCheckWarnings warns about follow-check meta attributes that have no effect.
+// followCheckWarnings warns about the meta attributes follow-check and health-check that have no effect.
 func followCheckWarnings(doc *cib.Document) (out []configWarning) {
-	for _, f := range doctor.IgnoredFollowChecks(doc) {
+	for _, f := range doctor.IgnoredChecks(doc) {
 		owner := "Resource defaults"
 		if f.Resource != "" {
 			owner = "Resource '" + f.Resource + "'"
 		}
 		out = append(out, configWarning{"CHECK_NOT_FOLLOWED",
-			fmt.Sprintf("%s: %s has no effect, because %s", owner, option.FollowCheck, f.Reason),
+			fmt.Sprintf("%s: %s has no effect, because %s", owner, f.Attribute, f.Reason),
 			remedy.Advise("To fix that, %s", f.Fix)})
 	}
 	return out

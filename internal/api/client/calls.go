@@ -273,3 +273,9 @@ func (t *Target) RunPCS(ctx context.Context, form url.Values) (RunPCSResult, err
 	}
 	return out, err
 }
+
+// ReportTimerRun tells the node that the job of a timer is about to start there, or has ended.
+func (t *Target) ReportTimerRun(ctx context.Context, r api.TimerRun) (result api.TimerRunResult, err error) {
+	err = t.call(ctx, http.MethodPost, api.PathTimerRun, 0, r, &result)
+	return result, err
+}

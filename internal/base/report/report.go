@@ -190,3 +190,13 @@ func Plural(n int, word string) string {
 	}
 	return word + "s"
 }
+
+// FinalErrors returns the errors, without their hints at an override. It is for a command that consists of other ones, and lacks their options.
+func (l List) FinalErrors() (out List) {
+	for _, r := range l {
+		if r.Override = Never; r.Severity == Error {
+			out = append(out, r)
+		}
+	}
+	return out
+}

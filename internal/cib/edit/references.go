@@ -70,12 +70,12 @@ func (r *Removal) add(e *cib.Element) {
 	}
 }
 
-// addForCheck marks the meta attributes that make resources follow a deleted check, and the sets that become empty.
+// addForCheck marks the meta attributes that name a deleted check, and the sets that become empty.
 func (r *Removal) addForCheck(id string) {
 	for _, e := range cib.Resources(r.doc) {
 		for _, pair := range cib.OwnPairs(e, cib.MetaAttributes) {
 			switch {
-			case cib.Name(pair) != option.FollowCheck || cib.PairValue(pair) != id:
+			case cib.Name(pair) != option.FollowCheck && cib.Name(pair) != option.HealthCheck || cib.PairValue(pair) != id:
 			case len(pair.Parent().ChildElements()) == 1:
 				r.add(pair.Parent())
 			default:

@@ -21,6 +21,14 @@ func (r *Resource) IsCheck() bool {
 	return r.Kind == Primitive && !r.Removed && option.IsCheckAgent(r.Class, r.Provider, r.Type)
 }
 
+// HealthCheck returns the ID of the check that tests the primitive r, or "". A check does not test itself.
+func (r *Resource) HealthCheck() string {
+	if r.Kind != Primitive || r.Removed || r.IsCheck() {
+		return ""
+	}
+	return r.Meta.Get(option.HealthCheck)
+}
+
 // Verdict returns the verdict on n of the check with the given ID. It is unknown if the check does not run there.
 func (n *Node) Verdict(check string) Verdict {
 	if !slices.ContainsFunc(n.Active, func(r *Resource) bool { return r.IsCheck() && r.ConfiguredID() == check }) {

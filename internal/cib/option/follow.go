@@ -3,6 +3,9 @@ package option
 // FollowCheck is the name of the meta attribute that holds the ID of the check that a resource follows.
 const FollowCheck = "follow-check"
 
+// HealthCheck is the name of the meta attribute that holds the ID of the check that tests a primitive.
+const HealthCheck = "health-check"
+
 // The agent of a check.
 const (
 	CheckProvider = "gpcs"

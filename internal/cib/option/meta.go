@@ -61,6 +61,9 @@ func MetaAttributes() []Property {
 		{Name: FollowCheck, Type: "string", Summary: "ID of the check that the resource follows",
 			Description: "The resource runs on a node on which this ocf:gpcs:check resource passes, if there is one. " +
 				"Clones, bundles and Pacemaker ignore this attribute."},
+		{Name: HealthCheck, Type: "string", Summary: "ID of the check that tests the resource",
+			Description: "The resource is restarted if this ocf:gpcs:check resource shows that it has hung, and 'pcs resource files sync' " +
+				"updates one node after the other. Pacemaker ignores this attribute."},
 		monitorOnCrashAttribute(),
 		trustPowerStatusAttribute(),
 		clientTestAttribute(),

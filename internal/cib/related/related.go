@@ -6,10 +6,13 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/trait"
+	"gpcs/internal/cib/value"
 )
 
 // Sets is a union-find structure that partitions resources into sets of related ones. Resources are related if
-// they belong to the same group, clone or bundle, or share an ordering or colocation constraint.
+// they belong to the same group, clone or bundle, or share an ordering or colocation constraint. A virtual IP that follows a check is not
+// related to the clones among whose running instances it moves; see floats.
 type Sets struct {
 	parent  map[string]string // another member of the same set, or "" for the root
 	bundles []string
@@ -45,9 +48,13 @@ func (r Sets) join(a, b string) {
 func Of(doc *cib.Document) Sets {
 	r := Sets{parent: map[string]string{}}
 	read, named := option.NewReader(doc), map[string]bool{}
+	hasFollowers := cib.ContainsPair(doc.Find("resources"), option.FollowCheck)
 	for _, e := range cib.Constraints(doc) {
 		if cib.IsTag(e, "rsc_order", "rsc_colocation") {
 			c := cib.ReadConstraint(e)
+			if hasFollowers && floats(read, c) {
+				continue
+			}
 			ids := c.NamedIDs()
 			for _, set := range cib.ResourceSets(e) {
 				ids = append(ids, cib.SetMembers(read.Deref(set))...)
@@ -69,6 +76,27 @@ func Of(doc *cib.Document) Sets {
 		}
 	}
 	return r
+}
+
+// floats reports whether a constraint only keeps a virtual IP that follows a check on the nodes of an anonymous clone, or stops the address
+// first if both stop anyway. The check moves such an address without an action of the clone, so the address need not wait for one.
+func floats(read *option.Reader, c cib.Constraint) bool {
+	addressID, cloneID := c.Resource, c.With
+	if c.XML.Tag == "rsc_order" {
+		if addressID, cloneID = c.First, c.Then; c.Kind.Text != "Optional" || c.FirstAction.Text != "stop" {
+			return false
+		}
+	}
+	address, clone := read.Find(addressID), read.Find(cloneID)
+	if address == nil || clone == nil || address.Tag != "primitive" || address.Parent().Tag != "resources" || clone.Tag != "clone" {
+		return false
+	}
+	merged, _ := read.Primitive(address)
+	meta := func(e *cib.Element, name string) string {
+		return read.Inherited(e, cib.MetaAttributes, read.At(0)).Get(name)
+	}
+	return cib.AgentOf(merged).Has(trait.VirtualIP) && meta(address, option.FollowCheck) != "" &&
+		!value.True(meta(clone, "promotable")) && !value.True(meta(clone, "globally-unique")) && meta(clone, "clone-max") != "1"
 }
 
 // addResource joins a resource with its children, and with its template if a constraint refers to the template. named

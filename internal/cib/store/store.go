@@ -274,7 +274,7 @@ func (s *Store) checkpoint(isInterrupted func() bool) error {
 			return fmt.Errorf("parse the CIB in cib.journal: %w", err)
 		}
 	}
-	if !s.differsOnlyInPositions(doc) { // periodic updates must not displace the earlier configurations
+	if !s.differsOnlyInPositions(doc) && !s.differsOnlyInTimerRuns(doc) { // periodic updates must not displace the earlier configurations
 		if err := s.archive(); err != nil {
 			return err
 		}

@@ -13,6 +13,7 @@ import (
 	"gpcs/internal/cib/leftrunning"
 	"gpcs/internal/cib/override"
 	"gpcs/internal/cib/rebootjob"
+	"gpcs/internal/cib/timerrun"
 	"gpcs/internal/cib/unconfirmed"
 )
 
@@ -23,7 +24,7 @@ import (
 // is not saved when it changes, so no reader may rely on it being current.
 func SurvivesRestart(tag string) bool {
 	return tag == unconfirmed.Tag || tag == override.Tag || tag == rebootjob.Tag || tag == drilljob.Tag ||
-		tag == cib.NewNodesTag || tag == leftrunning.Tag || tag == dbrecord.PositionsTag
+		tag == cib.NewNodesTag || tag == leftrunning.Tag || tag == dbrecord.PositionsTag || tag == timerrun.Tag
 }
 
 // volatileAttributes are the attributes of the root element that change with the status.
@@ -31,10 +32,12 @@ var volatileAttributes = []string{"num_updates", "cib-last-written", "update-ori
 
 // checkpointed describes the cib.xml that this Store wrote last.
 type checkpointed struct {
-	version   cib.Version
-	digest    [sha256.Size]byte // see durableDigest
-	file      os.FileInfo
-	positions *cib.Element // see dbrecord.PositionsTag
+	version       cib.Version
+	digest        [sha256.Size]byte // see durableDigest
+	file          os.FileInfo
+	positions     *cib.Element      // see dbrecord.PositionsTag
+	timerRuns     *cib.Element      // see timerrun.Tag
+	configuration [sha256.Size]byte // see configurationDigest
 }
 
 // durableDigest returns a digest of all parts of a CIB that matter after a restart, except for the confirmed
@@ -69,7 +72,8 @@ func durableDigest(doc *cib.Document) (digest [sha256.Size]byte) {
 func (s *Store) rememberCheckpoint(doc *cib.Document) {
 	s.current, s.isSettled = nil, true
 	if file, err := os.Stat(s.path("cib.xml")); err == nil && doc != nil {
-		s.current = &checkpointed{doc.Version(), durableDigest(doc), file, positionsOf(doc)}
+		s.current = &checkpointed{doc.Version(), durableDigest(doc), file, positionsOf(doc), jobrecord.Find(doc, timerrun.Tag),
+			configurationDigest(doc)}
 	}
 }
 
@@ -87,8 +91,26 @@ func (s *Store) differsOnlyInPositions(doc *cib.Document) bool {
 	if c == nil || v.AdminEpoch != c.version.AdminEpoch || v.Epoch != c.version.Epoch || v.NumUpdates < c.version.NumUpdates {
 		return false
 	}
+	return s.isCheckpointIntact() && durableDigest(doc) == c.digest
+}
+
+// differsOnlyInTimerRuns reports whether doc has the configuration of cib.xml, and a timer has run since.
+func (s *Store) differsOnlyInTimerRuns(doc *cib.Document) bool {
+	return s.isCheckpointIntact() && !cib.SameTree(s.current.timerRuns, jobrecord.Find(doc, timerrun.Tag)) &&
+		configurationDigest(doc) == s.current.configuration
+}
+
+// isCheckpointIntact reports whether cib.xml is still the file that this Store wrote last.
+func (s *Store) isCheckpointIntact() bool {
 	file, err := os.Stat(s.path("cib.xml"))
-	return err == nil && os.SameFile(file, c.file) && file.ModTime().Equal(c.file.ModTime()) && durableDigest(doc) == c.digest
+	return err == nil && s.current != nil && os.SameFile(file, s.current.file) && file.ModTime().Equal(s.current.file.ModTime())
+}
+
+func configurationDigest(doc *cib.Document) (digest [sha256.Size]byte) {
+	if e := doc.FindConfiguration(); e != nil {
+		digest = sha256.Sum256(cib.Print(e))
+	}
+	return digest
 }
 
 // saveLineage durably replaces cib.lineage. The journal must be durably empty first, because its last record would

@@ -13,6 +13,7 @@ import (
 	"gpcs/internal/cib/drilljob"
 	"gpcs/internal/cib/leftrunning"
 	"gpcs/internal/cib/rebootjob"
+	"gpcs/internal/cib/timerrun"
 	"gpcs/internal/cib/unconfirmed"
 )
 
@@ -33,6 +34,7 @@ func Apply(doc *cib.Document, r Request, now string) (*cib.Document, error) {
 		unconfirmed.Guard(next, doc, r.As != nil)
 		rebootjob.Guard(next, doc, r.Reboot)
 		drilljob.Guard(next, doc, r.Drill)
+		timerrun.Guard(next, doc, r.TimerRun)
 		if !r.Automatic {
 			leftrunning.Guard(next, doc)
 		}
@@ -41,7 +43,7 @@ func Apply(doc *cib.Document, r Request, now string) (*cib.Document, error) {
 	return cib.ApplyBatch(doc, cib.Batch{
 		Ops: r.Ops, Origin: r.Origin, Client: r.Client, User: r.User,
 		Guard:    guard,
-		FullCopy: r.As != nil || r.Reboot != nil || r.Drill != nil || slices.ContainsFunc(r.Ops, namesProtectedRecord),
+		FullCopy: r.As != nil || r.Reboot != nil || r.Drill != nil || r.TimerRun != nil || slices.ContainsFunc(r.Ops, namesProtectedRecord),
 	}, now)
 }
 
@@ -49,5 +51,5 @@ func Apply(doc *cib.Document, r Request, now string) (*cib.Document, error) {
 func namesProtectedRecord(op cib.Op) bool {
 	return strings.Contains(op.XML, rebootjob.Tag) || strings.Contains(op.XML, drilljob.Tag) ||
 		strings.Contains(op.XML, unconfirmed.Tag) || strings.Contains(op.XML, leftrunning.Tag) ||
-		strings.Contains(op.XML, dbrecord.PositionsTag)
+		strings.Contains(op.XML, dbrecord.PositionsTag) || strings.Contains(op.XML, timerrun.Tag)
 }

@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/cib/drilljob"
 	"gpcs/internal/cib/rebootjob"
+	"gpcs/internal/cib/timerrun"
 )
 
 // ErrMayBeApplied is joined to the error for a request that a previous DC received and may have applied.
@@ -53,6 +54,8 @@ type Request struct {
 	Reboot *rebootjob.Job `json:"reboot,omitempty"`
 	// Drill is like Reboot, for the record of a drill.
 	Drill *drilljob.Job `json:"drill,omitempty"`
+	// TimerRun is like Reboot, for the record of one timer.
+	TimerRun *timerrun.Record `json:"timer_run,omitempty"`
 }
 
 // Stamped returns a copy of r in which the nvpair that each Op.Stamp names has now as its value. It leaves an operation

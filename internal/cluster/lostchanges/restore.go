@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/cib/dbrecord"
 	"gpcs/internal/cib/promotionclaim"
 	"gpcs/internal/cib/store"
+	"gpcs/internal/cib/timerrun"
 	"gpcs/internal/cluster/replica"
 )
 
@@ -70,7 +71,7 @@ func Restore(l replica.Lost, current *cib.Document) ([]cib.Op, error) {
 func temporaryRecords(doc *cib.Document) string {
 	var records []string
 	for _, e := range doc.Root().FindElements("status/*") {
-		if store.SurvivesRestart(e.Tag) && e.Tag != dbrecord.PositionsTag && len(e.Attr)+len(e.ChildElements()) > 0 {
+		if store.SurvivesRestart(e.Tag) && e.Tag != dbrecord.PositionsTag && e.Tag != timerrun.Tag && len(e.Attr)+len(e.ChildElements()) > 0 {
 			records = append(records, string(cib.Print(e)))
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/promotionclaim"
 	"gpcs/internal/cib/rebootjob"
+	"gpcs/internal/cib/timerrun"
 	"gpcs/internal/cib/unconfirmed"
 	"gpcs/internal/fence"
 )
@@ -83,7 +84,7 @@ func snapshotOf(doc *cib.Document, last snapshot) snapshot {
 				s.nodes[id] = readNodeSnapshot(e, was)
 			}
 		case fence.HistoryTag, unconfirmed.Tag, rebootjob.Tag, drilljob.Tag, cib.NewNodesTag, notification.Tag,
-			dbrecord.PositionsTag: // irrelevant to scheduling
+			dbrecord.PositionsTag, timerrun.Tag: // irrelevant to scheduling
 		default:
 			s.otherStatus += string(cib.Print(e))
 		}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"gpcs/internal/agent/builtin"
@@ -29,7 +30,15 @@ const publishTimeout = 5 * time.Second
 type checkLoop struct {
 	cfg    builtin.Check
 	cancel context.CancelFunc
-	done   chan struct{} // closed when the goroutine has returned
+	done   chan struct{}              // closed when the goroutine has returned
+	state  atomic.Pointer[checkState] // nil before the first run
+}
+
+// checkState is the state of a check after a run.
+type checkState struct {
+	cfg      builtin.Check
+	failure  error     // the result of the run; nil unless the verdict is a failure too
+	passedAt time.Time // the beginning of the last successful run
 }
 
 // checkLoops holds the started checks. The zero value is ready for use.
@@ -45,8 +54,21 @@ func (l *checkLoops) get(rsc string) *checkLoop {
 	return l.byRsc[rsc]
 }
 
+// failing returns the checks that fail on this node, by their configured IDs.
+func (l *checkLoops) failing() (states map[string]checkState) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	states = map[string]checkState{}
+	for rsc, loop := range l.byRsc {
+		if s := loop.state.Load(); s != nil && s.failure != nil {
+			states[model.BaseName(rsc)] = *s
+		}
+	}
+	return states
+}
+
 // start calls run in a new goroutine, unless the runner is closed. The resource must not have a goroutine yet.
-func (l *checkLoops) start(rsc string, cfg builtin.Check, run func(context.Context)) {
+func (l *checkLoops) start(rsc string, cfg builtin.Check, run func(context.Context, *checkLoop)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.closed {
@@ -60,7 +82,7 @@ func (l *checkLoops) start(rsc string, cfg builtin.Check, run func(context.Conte
 	l.byRsc[rsc] = loop
 	go func() {
 		defer close(loop.done)
-		run(ctx)
+		run(ctx, loop)
 	}()
 }
 
@@ -138,7 +160,7 @@ func (r *Runner) startCheck(rsc string, cfg builtin.Check) {
 	if err := smallfile.Write(r.checkMarker(rsc), nil, 0o600); err != nil {
 		r.log.Warn("failed to save check state; it will be lost if gpcsd restarts", "rsc", rsc, "err", err)
 	}
-	r.checks.start(rsc, cfg, func(ctx context.Context) { r.repeatCheck(ctx, rsc, cfg) })
+	r.checks.start(rsc, cfg, func(ctx context.Context, loop *checkLoop) { r.repeatCheck(ctx, rsc, loop) })
 }
 
 // stopCheck stops a check and removes its node attribute. It only logs errors, because a failed stop would get the node
@@ -164,8 +186,10 @@ func (r *Runner) publishVerdict(ctx context.Context, rsc, verdict string, dampen
 }
 
 // repeatCheck runs a check at its interval and publishes the verdict, until ctx ends.
-func (r *Runner) repeatCheck(ctx context.Context, rsc string, cfg builtin.Check) {
+func (r *Runner) repeatCheck(ctx context.Context, rsc string, loop *checkLoop) {
+	cfg := loop.cfg
 	probe := r.newProbe(rsc, cfg)
+	var passedAt time.Time
 	verdict := attr.Verdict{Rise: cfg.Rise, Fall: cfg.Fall}
 	publishFailed := false
 	for {
@@ -180,6 +204,12 @@ func (r *Runner) repeatCheck(ctx context.Context, rsc string, cfg builtin.Check)
 		default:
 			r.log.Warn("check failed", "rsc", rsc, "err", failure)
 		}
+		if failure == nil {
+			passedAt = began
+		} else if verdict.Value() != option.CheckFailed {
+			failure = nil
+		}
+		loop.state.Store(&checkState{cfg, failure, passedAt})
 		err := r.publishVerdict(ctx, rsc, verdict.Value(), cfg.Dampen)
 		if err != nil && !publishFailed && ctx.Err() == nil {
 			r.log.Warn("failed to publish check verdict; retrying", "rsc", rsc, "err", err)

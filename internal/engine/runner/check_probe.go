@@ -31,6 +31,8 @@ func (r *Runner) newProbe(rsc string, cfg builtin.Check) checkProbe {
 	return func(ctx context.Context) error { return r.runCheckCommand(ctx, rsc, cfg) }
 }
 
+var errNoResponse = errors.New("no response")
+
 // withTimeout adds a timeout to a probe. Unlike the deadline of a context, the timeout is extended if gpcsd was stalled.
 func withTimeout(timeout time.Duration, probe checkProbe) checkProbe {
 	return func(ctx context.Context) error {
@@ -43,7 +45,7 @@ func withTimeout(timeout time.Duration, probe checkProbe) checkProbe {
 			done <- ophistory.Outcome{}
 		}()
 		if _, finished := supervise(ctx, command{timeout: timeout}, done, func() {}); !finished {
-			return fmt.Errorf("no response within %v", timeout)
+			return fmt.Errorf("%w within %v", errNoResponse, timeout)
 		}
 		return err
 	}

@@ -52,16 +52,36 @@ func (o *overrides) close() {
 	o.wg.Wait()
 }
 
-func (o *overrides) file(unit string) string {
-	return filepath.Join(o.dir, unit+".d", "50-pacemaker.conf")
+// The names of the drop-ins. Those for timers sort last, so that an administrator's drop-in does not undo them.
+const (
+	overrideDropIn = "50-pacemaker.conf"
+	timerDropIn    = "zz-gpcs-timer.conf"
+	catchUpDropIn  = "zz-gpcs-catch-up.conf"
+	jobDropIn      = "zz-gpcs-job.conf"
+)
+
+func (o *overrides) file(unit string) string { return o.dropInFile(unit, overrideDropIn) }
+
+func (o *overrides) dropInFile(unit, dropIn string) string {
+	return filepath.Join(o.dir, unit+".d", dropIn)
+}
+
+func (o *overrides) hasDropIn(unit, dropIn string) bool {
+	_, err := os.Stat(o.dropInFile(unit, dropIn))
+	return err == nil
 }
 
 // add writes a unit's override, unless it exists. It does not run a daemon-reload.
 func (o *overrides) add(unit string) error {
+	return o.addDropIn(unit, overrideDropIn, overrideText(unit))
+}
+
+// addDropIn is like add, for any of the drop-ins.
+func (o *overrides) addDropIn(unit, dropIn, text string) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	delete(o.obsolete, unit)
-	file, text := o.file(unit), overrideText(unit)
+	file := o.dropInFile(unit, dropIn)
 	if data, err := os.ReadFile(file); err == nil && string(data) == text {
 		return nil
 	}
@@ -75,7 +95,7 @@ func (o *overrides) add(unit string) error {
 	return nil
 }
 
-// removeLater arranges for a unit's override to be removed within removalDelay.
+// removeLater arranges for a unit's drop-ins to be removed within removalDelay.
 func (o *overrides) removeLater(unit string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -122,9 +142,11 @@ func (o *overrides) removeObsolete() (removed bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for unit := range o.obsolete {
-		if os.Remove(o.file(unit)) == nil {
-			_ = os.Remove(filepath.Dir(o.file(unit)))
-			removed = true
+		for _, dropIn := range []string{overrideDropIn, timerDropIn, catchUpDropIn, jobDropIn} {
+			if os.Remove(o.dropInFile(unit, dropIn)) == nil {
+				_ = os.Remove(filepath.Dir(o.file(unit))) // fails while the directory has other files
+				removed = true
+			}
 		}
 	}
 	clear(o.obsolete)

@@ -21,6 +21,7 @@ import (
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/engine/crash/watch"
+	"gpcs/internal/engine/hang"
 	"gpcs/internal/fence/device"
 )
 
@@ -49,6 +50,10 @@ type Options struct {
 	// Crashed is called if the main process or the systemd unit of a monitored resource has crashed; see package
 	// crash/watch. If it is nil, nothing is watched.
 	Crashed func(rsc, cause string)
+	// CompareHealth returns what the other nodes know about the health check of a resource. If it is nil, no hang is detected.
+	CompareHealth func(rsc string) hang.Comparison
+	// TimerRuns records the runs of systemd timers. If it is nil, they are not recorded.
+	TimerRuns TimerRuns
 	// NoCgroups leaves the agents in the daemon's own cgroup.
 	NoCgroups bool
 }
@@ -101,6 +106,7 @@ type Runner struct {
 	failedRuns     sync.Map // maps an operation key to its failedRun, until JournalText reads it
 	logWatches     sync.Map // maps a logKey to its *logWatch
 	usualOutput    sync.Map // maps a usualKey to its text
+	suspicions     sync.Map // maps a resource ID to its *hang.Suspicion
 	unitCgroups    sync.Map // maps a resource ID to its service.unitCgroup, until findService reads it
 }
 
@@ -236,7 +242,7 @@ func (r *Runner) runAction(ctx context.Context, req Request, attrs []value.Attr,
 	if req.Rsc.Class != "stonith" { // a device's results are matched with the CIB's parameters, so it reads its own secrets
 		req.Attrs = attrs
 	}
-	out := run(ctx, req)
+	out := r.detectHang(ctx, req, run(ctx, req))
 	if req.Action == ophistory.Stop && req.KillsLeftovers && ctx.Err() == nil && !r.killLeftovers(req) {
 		out = survived
 	}

@@ -37,6 +37,9 @@ func (r *Runner) runSystemd(ctx context.Context, req Request) ophistory.Outcome 
 	m := &manager{connect: connectSystemd, log: r.log.With("rsc", req.Rsc.ID, "op", req.Action)}
 	defer m.close()
 	u := unit{manager: m, name: unitname.Full(req.Rsc.Type), overrides: r.overrides, jobCheck: time.Second}
+	if unitname.IsTimer(u.name) {
+		return u.withContextError(ctx, r.timerOf(u, req).run(ctx, req.Action, req.Timeout), req.Timeout)
+	}
 	out := u.runWithin(ctx, req.Action, req.Timeout)
 	r.recordUnitCgroup(ctx, req, u, out)
 	return out
@@ -57,6 +60,11 @@ func (u unit) runWithin(ctx context.Context, action string, timeout time.Duratio
 	if action == ophistory.Start && out.RC == ophistory.RCOK {
 		out = u.verifyStarted(ctx, min(minUptime, timeout/10))
 	}
+	return u.withContextError(ctx, out, timeout)
+}
+
+// withContextError returns out, unless the action was cancelled or has timed out.
+func (u unit) withContextError(ctx context.Context, out ophistory.Outcome, timeout time.Duration) ophistory.Outcome {
 	if errors.Is(ctx.Err(), context.Canceled) && out.RC != ophistory.RCOK {
 		return cancelled()
 	}

@@ -21,6 +21,7 @@ type systemdConn interface {
 	ReloadUnitContext(ctx context.Context, name, mode string, ch chan<- string) (int, error)
 	GetUnitPropertiesContext(ctx context.Context, unit string) (map[string]any, error)
 	GetUnitTypePropertiesContext(ctx context.Context, unit, unitType string) (map[string]any, error)
+	KillUnitWithTarget(ctx context.Context, name string, target systemd.Who, signal int32) error
 	ReloadContext(ctx context.Context) error
 	Close()
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	systemd "github.com/coreos/go-systemd/v22/dbus"
 	"github.com/godbus/dbus/v5"
 
 	"gpcs/internal/base/unitname"
@@ -108,6 +109,9 @@ func (m *fakeSystemd) ReloadContext(context.Context) error {
 	m.calls = append(m.calls, "daemon-reload")
 	m.stale = false
 	m.readOverride()
+	return nil
+}
+func (m *fakeSystemd) KillUnitWithTarget(context.Context, string, systemd.Who, int32) error {
 	return nil
 }
 func (m *fakeSystemd) Close() {}

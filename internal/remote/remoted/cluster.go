@@ -271,6 +271,11 @@ func (*Cluster) TestAlert(context.Context, api.AlertTestRequest) ([]api.AlertTes
 	return nil, errMembersOnly
 }
 
+// ReportTimerRun fails, because only members record the runs of timers.
+func (*Cluster) ReportTimerRun(context.Context, api.TimerRun) (api.TimerRunResult, error) {
+	return api.TimerRunResult{}, errMembersOnly
+}
+
 // FlushHistory fails, because a remote node keeps no history.
 func (*Cluster) FlushHistory(context.Context) error { return errMembersOnly }
 

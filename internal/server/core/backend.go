@@ -48,6 +48,8 @@ type Cluster interface {
 	Acknowledge(api.AcknowledgeRequest) ([]string, error)
 	// TestAlert sends a test message to each recipient of a built-in alert.
 	TestAlert(context.Context, api.AlertTestRequest) ([]api.AlertTestResult, error)
+	// ReportTimerRun records that the job of a timer is about to start on this node, or has ended.
+	ReportTimerRun(context.Context, api.TimerRun) (api.TimerRunResult, error)
 	// FlushHistory waits until all events that this node has seen can be read from its history.
 	FlushHistory(context.Context) error
 	// Follow returns a reader for the history events after the event with the ID since. If since is empty, the

@@ -125,6 +125,9 @@ func (b *Backend) Submit(ctx context.Context, user auth.User, request txn.Reques
 		return cib.Version{}, &api.Error{Code: api.CodeDenied,
 			Message: "only gpcsd may change the record of a drill. Use 'pcs cluster drill'"}
 	}
+	if request.TimerRun != nil {
+		return cib.Version{}, &api.Error{Code: api.CodeDenied, Message: "only gpcsd may change the record of a timer. Omit that field"}
+	}
 	if request.Automatic {
 		return cib.Version{}, &api.Error{Code: api.CodeDenied, Message: "only gpcsd may mark a change as automatic. Omit that field"}
 	}

@@ -60,6 +60,7 @@ func (s *Server) Routes() []core.Route {
 		{Methods: core.MethodPost, Pattern: api.PathFenceDevice, Need: auth.Write, Session: true, Handle: s.native(jsonHandler(s.fenceDevice))},
 		{Methods: core.MethodPost, Pattern: api.PathAcknowledge, Need: auth.Write, Session: true, Handle: s.native(jsonHandler(s.acknowledge))},
 		{Methods: core.MethodPost, Pattern: api.PathAlertTest, Need: auth.Write, Session: true, Handle: s.native(jsonHandler(s.testAlert))},
+		{Methods: core.MethodPost, Pattern: api.PathTimerRun, Need: auth.Full, Handle: s.native(jsonHandler(s.reportTimerRun))},
 		{Methods: core.MethodPost, Pattern: api.PathFlush, Need: auth.Read, Session: true, Handle: s.native(lenientHandler(s.flushHistory))},
 		{Methods: core.MethodGet, Pattern: api.PathIdle, Need: auth.Read, Session: true, Handle: s.native(s.idle)},
 		{Methods: core.MethodGet, Pattern: api.PathEvents, Need: auth.Read, Session: true, Handle: s.native(s.streamEvents)},

@@ -10,16 +10,17 @@ import (
 	"gpcs/internal/status/finding"
 )
 
-// IgnoredFollowCheck is a follow-check meta attribute that has no effect.
-type IgnoredFollowCheck struct {
-	Resource string // "" for a resource default
-	Reason   string // a clause without a final period
-	Fix      string // an instruction in lowercase, without a final period
+// IgnoredCheck is a meta attribute follow-check or health-check that has no effect.
+type IgnoredCheck struct {
+	Attribute string
+	Resource  string // "" for a resource default
+	Reason    string // a clause without a final period
+	Fix       string // an instruction in lowercase, without a final period
 }
 
-// IgnoredFollowChecks returns the follow-check meta attributes that name no check, or whose resource cannot follow one.
-func IgnoredFollowChecks(doc *cib.Document) (found []IgnoredFollowCheck) {
-	if !cib.ContainsPair(doc.Configuration(), option.FollowCheck) {
+// IgnoredChecks returns the meta attributes that name no check, or whose resource cannot follow one.
+func IgnoredChecks(doc *cib.Document) (found []IgnoredCheck) {
+	if !cib.ContainsPair(doc.Configuration(), option.FollowCheck, option.HealthCheck) {
 		return nil
 	}
 	read := option.NewReader(doc)
@@ -34,23 +35,25 @@ func IgnoredFollowChecks(doc *cib.Document) (found []IgnoredFollowCheck) {
 		fix = fmt.Sprintf("set it to the ID of a check (%s), or remove it", strings.Join(checks, ", "))
 	}
 	for _, owner := range append(slices.Clone(cib.Resources(doc)), doc.Find("rsc_defaults")) {
-		for _, check := range followedChecks(read, owner) {
-			switch id := cib.ID(owner); {
-			case isInCloneOrBundle(owner):
-				const reason = "clones, bundles and their members follow no checks"
-				found = append(found, IgnoredFollowCheck{id, reason, "remove it"})
-			case !slices.Contains(checks, check):
-				reason := fmt.Sprintf("%q is not a resource with the agent %s", check, option.CheckAgent)
-				found = append(found, IgnoredFollowCheck{id, reason, fix})
+		for _, attribute := range []string{option.FollowCheck, option.HealthCheck} {
+			for _, check := range namedChecks(read, owner, attribute) {
+				switch id := cib.ID(owner); {
+				case attribute == option.FollowCheck && isInCloneOrBundle(owner):
+					const reason = "clones, bundles and their members follow no checks"
+					found = append(found, IgnoredCheck{attribute, id, reason, "remove it"})
+				case !slices.Contains(checks, check):
+					reason := fmt.Sprintf("%q is not a resource with the agent %s", check, option.CheckAgent)
+					found = append(found, IgnoredCheck{attribute, id, reason, fix})
+				}
 			}
 		}
 	}
 	return found
 }
 
-// followedChecks returns the values of follow-check that an element sets itself or takes from its template. owner may
+// namedChecks returns the values of a meta attribute that an element sets itself or takes from its template. owner may
 // be nil.
-func followedChecks(read *option.Reader, owner *cib.Element) (checks []string) {
+func namedChecks(read *option.Reader, owner *cib.Element, attribute string) (checks []string) {
 	if owner == nil {
 		return nil
 	}
@@ -61,7 +64,7 @@ func followedChecks(read *option.Reader, owner *cib.Element) (checks []string) {
 		}
 		for _, set := range read.Sets(e, cib.MetaAttributes) {
 			for _, pair := range cib.Pairs(set) {
-				if cib.Name(pair) == option.FollowCheck && cib.PairValue(pair) != "" {
+				if cib.Name(pair) == attribute && cib.PairValue(pair) != "" {
 					checks = append(checks, cib.PairValue(pair))
 				}
 			}
@@ -74,14 +77,14 @@ func isInCloneOrBundle(e *cib.Element) bool {
 	return cib.IsResource(e) && (cib.IsClone(e) || cib.IsTag(e, "bundle") || isInCloneOrBundle(e.Parent()))
 }
 
-// checkFollowers reports the result of IgnoredFollowChecks.
+// checkFollowers reports the result of IgnoredChecks.
 func checkFollowers(doc *cib.Document) (found []finding.Finding) {
-	for _, f := range IgnoredFollowChecks(doc) {
+	for _, f := range IgnoredChecks(doc) {
 		owner := optionOwner{resource: f.Resource, kind: "meta attribute"}
 		if f.Resource == "" {
 			owner.kind = "resource default"
 		}
-		found = append(found, owner.ignored(option.FollowCheck).WithEvidence("%s", f.Reason).WithFix("%s", f.Fix))
+		found = append(found, owner.ignored(f.Attribute).WithEvidence("%s", f.Reason).WithFix("%s", f.Fix))
 	}
 	return found
 }

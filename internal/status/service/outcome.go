@@ -63,7 +63,7 @@ func (o *outcome) risk(parts []part, lost string, known obstacles) (verdict, boo
 	var missing []part
 	for _, p := range parts {
 		moved := o.parts[o.positions[p.id]]
-		if check, node := moved.failingCheck(); check != "" {
+		if check, node := moved.failingCheck(); check != "" && !o.startsServer(parts, node) {
 			return newVerdict(api.ServiceAtRisk, true, "%s moves to %s, where the check %s fails", p.id, node, check), true
 		}
 		if obstacle, exists := o.obstructedStart(moved, known); exists {
@@ -95,6 +95,11 @@ func (o *outcome) risk(parts []part, lost string, known obstacles) (verdict, boo
 		}
 	}
 	return v, true
+}
+
+// startsServer reports whether more than the addresses of a service start on a node. A check cannot pass there before that.
+func (o *outcome) startsServer(parts []part, node string) bool {
+	return slices.ContainsFunc(parts, func(p part) bool { return !p.has(address) && starts(o.forecast, p.id, node) })
 }
 
 func needsRepair(c decisions.Cause) bool {

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"slices"
 
 	"gpcs/internal/cib/model"
@@ -32,10 +33,10 @@ func (p part) servingNodes() (names []string) {
 	return slices.Compact(names)
 }
 
-// failingCheck returns a check that the part follows and that fails where the part runs, with the name of that node.
+// failingCheck returns a check that the part follows or is tested by, and that fails where the part runs, with the name of that node.
 func (p part) failingCheck() (check, node string) {
 	r := p.instances[0]
-	if check = r.Meta.Get(option.FollowCheck); check != "" && len(p.instances) == 1 && len(r.RunningOn) == 1 &&
+	if check = cmp.Or(r.Meta.Get(option.FollowCheck), r.HealthCheck()); check != "" && len(p.instances) == 1 && len(r.RunningOn) == 1 &&
 		r.RunningOn[0].Verdict(check) == model.VerdictFailed {
 		return check, r.RunningOn[0].Name
 	}

@@ -55,6 +55,9 @@ func assess(in Cluster, includesRisks bool) ([]api.ServiceVerdict, error) {
 	for _, d := range define(c) {
 		s, parts := j.describe(d), d.requiredParts()
 		v := j.withOutage(j.withClientTest(j.availability(d, parts), s.Test, parts), s)
+		if v.state == api.ServiceUp {
+			v = j.withFailedRuns(v, parts)
+		}
 		if v.state == api.ServiceUp && includesRisks {
 			v = j.withErrors(j.withFiles(risks().of(parts), parts), parts)
 		}

@@ -210,6 +210,11 @@ func (c *fakeCluster) Acknowledge(api.AcknowledgeRequest) ([]string, error) {
 	return []string{}, c.change()
 }
 
+// ReportTimerRun implements core.Cluster.
+func (c *fakeCluster) ReportTimerRun(context.Context, api.TimerRun) (api.TimerRunResult, error) {
+	return api.TimerRunResult{}, c.change()
+}
+
 // TestAlert implements core.Cluster.
 func (c *fakeCluster) TestAlert(context.Context, api.AlertTestRequest) ([]api.AlertTestResult, error) {
 	return []api.AlertTestResult{}, c.change()

@@ -389,6 +389,11 @@ func (*Node) TestAlert(context.Context, api.AlertTestRequest) ([]api.AlertTestRe
 	return []api.AlertTestResult{}, nil
 }
 
+// ReportTimerRun implements core.Cluster.
+func (*Node) ReportTimerRun(context.Context, api.TimerRun) (api.TimerRunResult, error) {
+	return api.TimerRunResult{}, nil
+}
+
 // FlushHistory implements core.Cluster.
 func (*Node) FlushHistory(context.Context) error { return nil }
 

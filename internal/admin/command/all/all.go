@@ -4,6 +4,7 @@ package all
 
 import (
 	_ "gpcs/internal/admin/command/accesscmd"
+	_ "gpcs/internal/admin/command/applicationcmd"
 	_ "gpcs/internal/admin/command/boothcmd"
 	_ "gpcs/internal/admin/command/clustercmd"
 	_ "gpcs/internal/admin/command/configcmd"

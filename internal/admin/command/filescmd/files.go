@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/command"
-	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/files"
@@ -145,45 +144,13 @@ var _ = command.Declare(command.Plain, func(r *CompareFiles) command.Descriptor 
 			"keys. Differences do not affect the exit status.",
 		Examples:   []string{"web", "db from=node2"},
 		Permission: auth.Full, Delegate: command.ToDaemon, ReadOnly: true, NotInPcs: true,
-		Syntax: command.Syntax{command.Arg(&r.ID), keywordArgs(keyword{"from", &r.From}), command.Accepts(opt.TextOrJSON)},
+		Syntax: command.Syntax{command.Arg(&r.ID), command.KeywordArgs(command.Keyword{Name: "from", Field: &r.From}), command.Accepts(opt.TextOrJSON)},
 		API:    []command.API{command.NewAPI("resource.files_diff", auth.Full, command.ResourceParam(&r.ID), sourceParam(&r.From)).RequireWholeCIB()},
 	}
 })
 
 func sourceParam(field *string) param.Param {
 	return param.Text("from", field).Optional().Label("Source node").Refers("node").Help("The default is the node that gets the request.")
-}
-
-// keyword is an optional argument of the form NAME=VALUE.
-type keyword struct {
-	name  string
-	field *string
-}
-
-func keywordArgs(keywords ...keyword) command.Term {
-	return command.Irregular(0, func(_ context.Context, in *command.Input) error {
-		if at := slices.IndexFunc(in.Args, func(arg string) bool { return !strings.Contains(arg, "=") }); at >= 0 {
-			var forms []string
-			for _, k := range keywords {
-				forms = append(forms, k.name+"="+in.Args[at])
-			}
-			return grammar.Fail("'%s' is not a valid argument. Did you mean %s?", in.Args[at], strings.Join(forms, " or "))
-		}
-		pairs, err := grammar.ParsePairs(in.Args)
-		for _, p := range pairs {
-			at := slices.IndexFunc(keywords, func(k keyword) bool { return k.name == p.Name })
-			if at < 0 || p.Value == "" {
-				return grammar.Fail("'%s=%s' is not a valid argument. See the command's help", p.Name, p.Value)
-			}
-			*keywords[at].field = p.Value
-		}
-		return err
-	}, func(l command.Line) command.Line {
-		for _, k := range keywords {
-			l = l.Pair(k.name, *k.field)
-		}
-		return l
-	})
 }
 
 // sourceNode returns the named node, or else this one. It fails unless the group has that node.

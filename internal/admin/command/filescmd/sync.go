@@ -7,7 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"gpcs/internal/admin/application"
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/applicationcmd"
 	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/command/postgresqlcmd"
 	"gpcs/internal/admin/files"
@@ -46,10 +48,13 @@ var _ = command.Declare(command.Plain, func(r *SyncFiles) command.Descriptor {
 		Summary: "Copy the files of a resource from this node to the others, test them, and reload the service.",
 		Details: "from selects another source. The service's own test runs on the source, and then on each node before the next one is changed. " +
 			"If a test fails, all files are put back, and nothing is reloaded. The replaced files are kept for 'restore'. " +
+			"An application of 'pcs application create' is restarted on one node after the other, and must pass its health check each time. " +
 			"'pcs plan' shows what the command would do.",
 		Examples:   []string{"web", "db from=node2 --force"},
 		Permission: auth.Full, Plan: command.PlanNodes, Delegate: command.ToDaemon, NotInPcs: true, Prose: true,
-		Syntax: r.Syntax("Allow deleting files, replacing newer ones, and removing ACL entries and capabilities.", command.Arg(&r.ID), keywordArgs(keyword{"from", &r.From})),
+		Syntax: r.Syntax("Allow deleting files, replacing newer ones, removing ACL entries and capabilities, "+
+			"and restarting the only healthy instance of an application.",
+			command.Arg(&r.ID), command.KeywordArgs(command.Keyword{Name: "from", Field: &r.From})),
 		API: []command.API{command.NewAPI("resource.files_sync", auth.Full, command.ResourceParam(&r.ID), sourceParam(&r.From),
 			command.NodeOverridesParam(&r.NodeOverrides)).RequireWholeCIB().ReadsRootFiles()},
 	}
@@ -88,7 +93,7 @@ var _ = command.Declare(command.Plain, func(r *RestoreFiles) command.Descriptor 
 		Examples:   []string{"web", "web node=node2 version=20270104-101500-250k3xq"},
 		Permission: auth.Full, Plan: command.PlanNodes, Delegate: command.ToDaemon, NotInPcs: true, Prose: true,
 		Syntax: r.Syntax("Allow replacing files that have been edited since the copy.", command.Arg(&r.ID),
-			keywordArgs(keyword{"node", &r.Node}, keyword{"version", &r.Version})),
+			command.KeywordArgs(command.Keyword{Name: "node", Field: &r.Node}, command.Keyword{Name: "version", Field: &r.Version})),
 		API: []command.API{command.NewAPI("resource.files_restore", auth.Full, command.ResourceParam(&r.ID), command.OptionalNodeParam(&r.Node),
 			param.Text("version", &r.Version).Optional().Label("Version").Help("The default is the newest."),
 			command.NodeOverridesParam(&r.NodeOverrides)).RequireWholeCIB().ReadsRootFiles()},
@@ -102,13 +107,35 @@ func changeFiles(ctx context.Context, env command.Env, overrides command.NodeOve
 		if err != nil {
 			return nil, err
 		}
-		g = opened
+		if g = opened; g.IsOwnLine == nil {
+			if err := addApplication(ctx, env, g); err != nil {
+				return nil, err
+			}
+		}
 		return plan(g)
 	})
 	if g.Close(); err == nil && g.RestartDue != nil && g.IsOwnLine != nil {
 		awaitPendingRestart(ctx, env, g.Resource, g.RestartDue)
 	}
 	return err
+}
+
+// addApplication makes the health check of a resource, if it has one, verify the new files.
+func addApplication(ctx context.Context, env command.Env, g *filesync.Group) error {
+	s, err := command.Observe(ctx, env)
+	if err != nil || len(s.Primitives(g.Resource)) == 0 {
+		return err
+	}
+	r := s.Primitives(g.Resource)[0]
+	health := applicationcmd.Health{Env: env, ID: g.Resource, Checks: application.ChecksOf(s.Cluster, r)}
+	if health.Checks == nil {
+		return nil
+	}
+	g.Application, g.Reloads = health, r.Agent().Details().Files.Server != ""
+	for _, n := range g.Nodes {
+		n.CanVerify, n.IsServing, n.WasHealthy = health.CanVerify(s, n.Name), health.Serves(s, n.Name), health.Passes(s, n.Name)
+	}
+	return nil
 }
 
 // awaitPendingRestart waits until the next monitors have published the effect of a reload. "pcs postgresql restart" selects its order from

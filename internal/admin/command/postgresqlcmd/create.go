@@ -84,14 +84,7 @@ func (r *CreateDatabase) runLive(ctx context.Context, env command.Env, create co
 
 // waits reports whether the command waits until the database is ready.
 func (r *CreateDatabase) waits(env command.Env, plan database.Plan) bool {
-	return r.Wait.Enabled || r.WaitsIfPossible && !plan.IsDelayed && !mustOnlyEditCIB(env)
-}
-
-// mustOnlyEditCIB reports whether the request is a step of a batch, or a change that the cluster may roll back.
-func mustOnlyEditCIB(env command.Env) bool {
-	_, isBatch := command.OutsideBatch(env)
-	call, isCall := env.(command.Invocation)
-	return isBatch || isCall && call.RollsBack()
+	return r.Wait.Enabled || r.WaitsIfPossible && !plan.IsDelayed && !command.MustOnlyEditCIB(env)
 }
 
 func (r *CreateDatabase) refusal(reason string) error {
@@ -106,7 +99,7 @@ func (r *CreateDatabase) plan(ctx context.Context, env command.Env, c *model.Clu
 		return database.Plan{}, r.refusal("interrupted")
 	}
 	reportFindings(env, findings)
-	plan, err := r.Database.Plan(c, findings, mustOnlyEditCIB(env))
+	plan, err := r.Database.Plan(c, findings, command.MustOnlyEditCIB(env))
 	if err != nil {
 		return plan, r.refusal(err.Error())
 	}

@@ -32,7 +32,9 @@ const (
 type Node struct {
 	Name     string
 	IsActive bool // the resource runs there
-	Call     func(context.Context, api.FileRequest) (api.FileResponse, error)
+	// These fields are set only with Group.Application. CanVerify is true if the health check can test new files on the node.
+	CanVerify, IsServing, WasHealthy bool
+	Call                             func(context.Context, api.FileRequest) (api.FileResponse, error)
 
 	manifest *api.FileManifest
 	versions []api.FileVersion
@@ -50,9 +52,14 @@ type Group struct {
 	// IsOwnLine reports whether a line of a file belongs to its node. It is nil unless the resource is a database.
 	IsOwnLine func(path, line string) bool
 
+	// Application is nil unless the resource has a health check. Reloads is true if the resource is a server whose reload applies its files.
+	Application Application
+	Reloads     bool
+
 	// RestartDue lists the nodes on which the reload was not enough.
 	RestartDue []string
 	changed    []string // the nodes on which this run has replaced files
+	verified   []string // the nodes on which the health check has passed with the new files
 	release    func()
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"gpcs/internal/admin/files"
 	"gpcs/internal/admin/rollout"
@@ -23,27 +24,53 @@ func (g *Group) PlanSync(ctx context.Context, from string) (*rollout.Plan, error
 		reports = append(reports, report.NewWarning(codeNote, from+": "+printable.Line(note)))
 	}
 	plan.Steps = []rollout.Step{g.testStep(source, true)}
+	updates := map[*Node]update{}
 	for _, target := range g.passiveFirst() {
 		if target == source {
 			continue
 		}
-		reports = append(reports, unmatchedRoots(source, target)...)
 		changes := files.Changes(source.manifest, target.manifest)
-		reports = append(reports, unknownGrants(source, target, changes)...)
-		if reports = slices.Concat(reports, g.review(target, changes), g.obstacles(ctx, target, changes)); changes == nil {
+		reports = slices.Concat(reports, unmatchedRoots(source, target), unknownGrants(source, target, changes), g.review(target, changes),
+			g.obstacles(ctx, target, changes))
+		if changes == nil {
 			plan.Steps = append(plan.Steps, g.testStep(target, false))
 			continue
 		}
-		plan.Steps = append(plan.Steps, g.changeStep(target, changes, func(ctx context.Context) error {
-			if err := g.transfer(ctx, source, target, changes); err != nil {
-				return g.fail(ctx, fmt.Errorf("%w\nNo file on %s was changed. The command can be repeated", err, target.Name))
-			}
-			_, err := g.do(ctx, target, api.FileRequest{Action: api.FilesInstall})
-			return err
-		}))
+		updates[target] = update{changes: changes, install: g.request(target, api.FileRequest{Action: api.FilesInstall}),
+			prepare: func(ctx context.Context) error {
+				if err := g.transfer(ctx, source, target, changes); err != nil {
+					return g.fail(ctx, fmt.Errorf("%w\nNo file on %s was changed. The command can be repeated", err, target.Name))
+				}
+				return nil
+			}}
 	}
-	plan.Then = []rollout.Step{g.reloadStep(g.passiveFirst(), from)}
+	g.addUpdates(plan, source, updates)
 	return plan, g.Env.Conclude(reports)
+}
+
+// request returns a function that sends a request to a node, and reports its error.
+func (g *Group) request(n *Node, r api.FileRequest) func(context.Context) error {
+	return func(ctx context.Context) error {
+		_, err := g.do(ctx, n, r)
+		return err
+	}
+}
+
+// addUpdates adds the steps that put the files into effect. The nodes that can verify them come first, so that the others keep their
+// files if that fails. source is nil for a restoration.
+func (g *Group) addUpdates(plan *rollout.Plan, source *Node, updates map[*Node]update) {
+	for _, n := range g.verifiable() {
+		plan.Steps = append(plan.Steps, g.stageStep(n, source, updates[n]))
+	}
+	others := slices.DeleteFunc(g.passiveFirst(), func(n *Node) bool { return n.CanVerify })
+	for _, n := range others {
+		if u, exists := updates[n]; exists {
+			plan.Steps = append(plan.Steps, g.changeStep(n, u))
+		}
+	}
+	if len(others) > 0 {
+		plan.Then = []rollout.Step{g.reloadStep(others, source)}
+	}
 }
 
 // PlanRestore returns the plan that puts a kept version back on each node that has it. An empty version selects the newest.
@@ -58,6 +85,7 @@ func (g *Group) PlanRestore(ctx context.Context, version string) (*rollout.Plan,
 			}
 		}
 	}
+	all := names(g.Nodes)
 	g.Nodes = slices.DeleteFunc(g.Nodes, func(n *Node) bool {
 		return !slices.ContainsFunc(n.versions, func(v api.FileVersion) bool { return v.Name == version })
 	})
@@ -67,7 +95,13 @@ func (g *Group) PlanRestore(ctx context.Context, version string) (*rollout.Plan,
 	}
 	plan := g.Env.NewPlan()
 	plan.Steps = []rollout.Step{rollout.NewStep("reserve the files", names(g.Nodes), g.reserve, nil)}
+	if others := slices.DeleteFunc(all, func(name string) bool { return g.node(name) != nil }); len(others) > 0 {
+		plan.Finally = report.List{report.NewWarning(codeNote, fmt.Sprintf("The files on %s were not changed, because that version is only on %s. "+
+			"To give all nodes the restored files, run 'pcs resource files sync %s from=%s --force'",
+			strings.Join(others, ", "), strings.Join(names(g.Nodes), ", "), g.Resource, g.Nodes[0].Name))}
+	}
 	var reports report.List
+	updates := map[*Node]update{}
 	for _, n := range g.passiveFirst() {
 		preview, err := g.do(ctx, n, api.FileRequest{Action: api.FilesPreview, Version: version})
 		if err != nil {
@@ -79,12 +113,9 @@ func (g *Group) PlanRestore(ctx context.Context, version string) (*rollout.Plan,
 			reports = append(reports, report.NewInfo(codeProgress, n.Name+": the files are already as in the version "+version))
 			continue
 		}
-		plan.Steps = append(plan.Steps, g.changeStep(n, preview.Changes, func(ctx context.Context) error {
-			_, err := g.do(ctx, n, api.FileRequest{Action: api.FilesRestore, Version: version})
-			return err
-		}))
+		updates[n] = update{changes: preview.Changes, install: g.request(n, api.FileRequest{Action: api.FilesRestore, Version: version})}
 	}
-	plan.Then = []rollout.Step{g.reloadStep(g.passiveFirst(), "")}
+	g.addUpdates(plan, nil, updates)
 	return plan, g.Env.Conclude(reports)
 }
 
@@ -155,12 +186,17 @@ func (g *Group) testStep(n *Node, isFirst bool) rollout.Step {
 	}, nil)
 }
 
-// changeStep returns a step that calls install, and that is rolled back if it or a later step fails.
-func (g *Group) changeStep(n *Node, changes []api.FileChange, install func(context.Context) error) rollout.Step {
-	description, isInstalled := files.DescribeAll(changes), false
+// changeStep returns a step that updates a node, and that is rolled back if it or a later step fails.
+func (g *Group) changeStep(n *Node, u update) rollout.Step {
+	description, isInstalled := files.DescribeAll(u.changes), false
 	return rollout.NewStep(description+"; then test the files", []string{n.Name}, func(ctx context.Context) error {
 		g.progress("%s: %s", n.Name, description)
-		err := install(ctx)
+		if u.prepare != nil {
+			if err := u.prepare(ctx); err != nil {
+				return err
+			}
+		}
+		err := u.install(ctx)
 		if isInstalled = err == nil; isInstalled {
 			g.changed = append(g.changed, n.Name)
 			g.progress("%s: done. The former state is kept as the version %s", n.Name, g.Run)
@@ -177,8 +213,8 @@ func (g *Group) changeStep(n *Node, changes []api.FileChange, install func(conte
 	})
 }
 
-// reloadStep reloads one node after the other, and stops at the first failure. source is empty for a restoration.
-func (g *Group) reloadStep(nodes []*Node, source string) rollout.Step {
+// reloadStep reloads one node after the other, and stops at the first failure. source is nil for a restoration.
+func (g *Group) reloadStep(nodes []*Node, source *Node) rollout.Step {
 	return rollout.NewStep("reload the service if it runs there", names(nodes), func(ctx context.Context) error {
 		for _, n := range nodes {
 			response, err := g.do(ctx, n, api.FileRequest{Action: api.FilesReload})
@@ -203,13 +239,13 @@ func (g *Group) reloadStep(nodes []*Node, source string) rollout.Step {
 
 // wayBack returns a sentence with the commands that revert this run, or "" if it has replaced nothing. The source keeps no version, so
 // it gets its old files from another node.
-func (g *Group) wayBack(source string) string {
+func (g *Group) wayBack(source *Node) string {
 	if g.changed == nil {
 		return ""
 	}
 	text := fmt.Sprintf(". To go back instead, run 'pcs resource files restore %s version=%s'", g.Resource, g.Run)
-	if source != "" {
-		text += fmt.Sprintf(", and then, to remove the changes from %s too, 'pcs resource files sync %s from=%s --force'", source, g.Resource, g.changed[0])
+	if source != nil {
+		text += fmt.Sprintf(", and then, to remove the changes from %s too, 'pcs resource files sync %s from=%s --force'", source.Name, g.Resource, g.changed[0])
 	}
 	return text
 }
