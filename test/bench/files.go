@@ -57,7 +57,7 @@ head -c 409600 /dev/urandom | split -b 4096 - %[1]s/$d/; done; sync -f /srv; pcs
 	return err
 }
 
-// copyFiles times a first copy and that of one changed file, in turn with rsync. The sizes also alternate, so that other load affects both.
+// copyFiles times a first copy and the copy of one changed file, in turn with rsync. The sizes also alternate, so that other load affects both.
 func copyFiles(c *failover.Cluster) error {
 	if _, err := exec.LookPath("rsync"); err != nil {
 		return fmt.Errorf("%w; 'scripts/setup rsync' installs it", err)

@@ -11,8 +11,8 @@ import (
 	"gpcs/internal/engine/sched"
 )
 
-// ChecksOf returns the IDs of the health checks that show whether a primitive works. A web server has those of the applications that need
-// it. The result is empty if the primitive is not part of an application.
+// ChecksOf returns the IDs of the health checks that show whether a primitive works. A web server has the checks of the applications that
+// need it. The result is empty if the primitive is not part of an application.
 func ChecksOf(c *model.Cluster, r *model.Resource) (checks []string) {
 	var followed []string
 	needing := []*model.Resource{r.Top()}

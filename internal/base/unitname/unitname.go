@@ -35,7 +35,7 @@ func AgentType(file string) (agentType string, isListed bool) {
 	return file, strings.HasSuffix(file, Service) // "backup.timer.service" needs its suffix
 }
 
-// Files returns the names of the files that can define a unit: its own name and, for an instance, that of its template.
+// Files returns the names of the files that can define a unit: its own name and, for an instance, its template's name.
 func Files(unit string) []string {
 	if prefix, _, isInstance := strings.Cut(unit, "@"); isInstance && prefix+"@"+path.Ext(unit) != unit {
 		return []string{unit, prefix + "@" + path.Ext(unit)}

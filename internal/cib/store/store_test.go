@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/timerrun"
 )
 
 func version(t *testing.T, epoch int64) *cib.Document {
@@ -256,5 +257,21 @@ func TestLastWrite_AdvancesWithCheckpoint(t *testing.T) {
 	}
 	if got := s.LastWrite(); !got.After(before) {
 		t.Errorf("LastWrite() = %v after a checkpoint, want a time after %v", got, before)
+	}
+}
+
+func TestCheckpoint_TimerRunsAreSavedWithoutAnArchive(t *testing.T) {
+	dir, s := saved(t, 1)
+	doc := version(t, 1)
+	for covered := range int64(3) {
+		next := doc.Copy()
+		timerrun.Guard(next, doc, &timerrun.Record{Timer: "a.timer", CoveredUS: covered + 1})
+		if doc = next; errors.Join(s.Save(doc, nil), s.Checkpoint()) != nil {
+			t.Fatal("the CIB cannot be saved")
+		}
+	}
+	archived, _ := filepath.Glob(filepath.Join(dir, "cib-*.raw")) // the pattern is valid
+	if got := timerrun.Read(load(t, dir).Doc, "a.timer"); got.CoveredUS != 3 || len(archived) > 0 {
+		t.Errorf("record = %+v, archived = %q; want the last run and no archive", got, archived)
 	}
 }

@@ -31,7 +31,7 @@ type Record struct {
 	// Running is the run whose end has not been reported, if any. Invocation is systemd's ID for it.
 	Running    Run    `json:"running,omitzero"`
 	Invocation string `json:"invocation,omitempty"`
-	// Failed is the last run that has not succeeded, if any. Failure is a verb phrase that says what has happened to it.
+	// Failed is the last run that has not succeeded, if any. Failure is a verb phrase that describes its end.
 	Failed     Run    `json:"failed,omitzero"`
 	Failure    string `json:"failure,omitempty"`
 	FailedAtMS int64  `json:"failed_at_ms,omitempty"`

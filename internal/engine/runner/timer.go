@@ -92,7 +92,7 @@ func (u unit) timerSettings(ctx context.Context) (s timerSettings, err error) {
 // hasService reports whether the timer starts a service. Other units cannot report their runs.
 func (s timerSettings) hasService() bool { return strings.HasSuffix(s.job, unitname.Service) }
 
-// run runs an action of the timer. timeout is that of the action.
+// run runs an action of the timer. ctx expires after the action's timeout.
 func (t timer) run(ctx context.Context, action string, timeout time.Duration) ophistory.Outcome {
 	switch action {
 	case ophistory.Start:

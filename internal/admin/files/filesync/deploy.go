@@ -160,7 +160,7 @@ func (g *Group) donorFor(source *Node) *Node {
 	return g.Nodes[at]
 }
 
-// putBackSource replaces the files of the source by those of donor. The rejected files become a version.
+// putBackSource copies the files of donor to the source. The rejected files become a version.
 func (g *Group) putBackSource(ctx context.Context, source, donor *Node) error {
 	err := g.transfer(ctx, donor, source, files.Changes(donor.manifest, source.manifest))
 	if err == nil {
