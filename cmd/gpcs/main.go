@@ -95,7 +95,15 @@ func signalContext(args []string) (ctx context.Context, stop func()) {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	if !signal.Ignored(syscall.SIGHUP) {
-		signal.Notify(signals, syscall.SIGHUP)
+		hangups := make(chan os.Signal, 1)
+		signal.Notify(hangups, syscall.SIGHUP)
+		go func() { // a closed terminal sends two, of which the second must not skip a rollback
+			select {
+			case first := <-hangups:
+				signals <- first
+			case <-ctx.Done():
+			}
+		}()
 	}
 	go func() {
 		select {

@@ -21,6 +21,9 @@ const (
 	FileLease = 10 * time.Second
 )
 
+// RejectedSuffix ends the name of a version with files that a health check has rejected. FilesInstall adds it if Version has that value.
+const RejectedSuffix = "-rejected"
+
 // FileAction is a step that a node takes for the files of a resource.
 type FileAction string
 

@@ -136,12 +136,13 @@ func (p *pair) deployBadVersions() {
 		isFromServingNode bool
 	}{
 		{"shop", "echo 'not python' '(' >>/srv/shop/shop.py", true},
+		{"shop", "sed -i s,bin/gunicorn,bin/missing, /etc/systemd/system/shop.service", true},
 		{"shop", "sed -i 's/200 OK/500 Broken/' /srv/shop/shop.py", false},
 		{"shop-web", "sed -i s/8000/8001/ /etc/nginx/sites-available/default && pcs resource update shop-web op start timeout=20s", true},
 	} {
 		source, holder := p.deploymentSource(tc.isFromServingNode), p.holder(siteIP)
 		p.keepServing(site, func() {
-			out, err := p.try(source, tc.edit+" && pcs resource files sync "+tc.resource)
+			out, err := p.try(source, tc.edit+" && pcs plan resource files sync "+tc.resource+" && pcs resource files sync "+tc.resource)
 			if p.logf("%s# %s\n%s", source, tc.edit, out); err == nil || !strings.Contains(out, "healthy with the former files") {
 				p.t.Errorf("the deployment of %q ended with %v, want a failure and a rollback", tc.edit, err)
 			}

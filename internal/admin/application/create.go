@@ -44,6 +44,9 @@ type Agents struct{ Unit, Web, Address, Check metadata.Agent }
 // AddressID returns the ID of the virtual IP.
 func (n New) AddressID() string { return n.ID + "-ip" }
 
+// WebID returns the ID of the web server, unless the application shares an existing one.
+func (n New) WebID() string { return n.ID + "-web" }
+
 // CheckID returns the ID of the health check.
 func (n New) CheckID() string { return n.ID + "-check" }
 
@@ -84,7 +87,7 @@ func Create(doc *cib.Document, n New, agents Agents, now time.Time) report.List 
 	if web := runnerOf(c, n.Web); web != nil {
 		clones = append(clones, web.Top().ID)
 	} else if n.Web != "" {
-		units = append(units, newUnit(n.ID+"-web", agents.Web))
+		units = append(units, newUnit(n.WebID(), agents.Web))
 	}
 	params, _ := resource.AddressParams(n.IP) // checkArguments has parsed it
 	address := resource.New{ID: n.AddressID(), Agent: agents.Address, Attributes: params}

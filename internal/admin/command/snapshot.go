@@ -35,8 +35,13 @@ func Observe(ctx context.Context, env Env) (*Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	cluster, err := model.Unpack(doc, env.Clock().Unix())
-	return &Snapshot{Doc: doc, Cluster: cluster, now: env.Clock(), Reliable: true}, err
+	return NewSnapshot(doc, env.Clock())
+}
+
+// NewSnapshot returns the state that a CIB shows.
+func NewSnapshot(doc *cib.Document, now time.Time) (*Snapshot, error) {
+	cluster, err := model.Unpack(doc, now.Unix())
+	return &Snapshot{Doc: doc, Cluster: cluster, now: now, Reliable: true}, err
 }
 
 // Predict returns the state that the cluster would reach after an edit if every action succeeded.

@@ -121,11 +121,21 @@ func (r Record) Resume(now time.Time) Record {
 	return r.withoutEnd(now)
 }
 
-// Cover returns the record after a node has found that the timer has elapsed there at triggered, and that the job is over. It restores a
-// record that has been discarded with its CIB. triggered may be zero.
-func (r Record) Cover(node string, triggered time.Time) Record {
-	if !triggered.IsZero() && triggered.UnixMicro() > r.CoveredUS {
-		r.CoveredUS, r.TriggeredOn = triggered.UnixMicro(), node
+// Settle returns the record after a node has found that its job is over, and adds what the job could not report. The timer has last
+// elapsed there at triggered, which may be zero. invocation and hasFailed describe the job's last run.
+func (r Record) Settle(node string, triggered time.Time, invocation string, hasFailed bool, now time.Time) Record {
+	failure := ""
+	if hasFailed {
+		failure = "has failed"
+	}
+	r = r.End(invocation, failure, now)
+	if triggered.IsZero() || triggered.UnixMicro() <= r.CoveredUS {
+		return r
+	}
+	// The record has been discarded with its CIB, or the job has never got as far as its report.
+	if r.CoveredUS, r.TriggeredOn = triggered.UnixMicro(), node; hasFailed {
+		r.Failed, r.FailedAtMS, r.HasRecovered = Run{node, triggered.UnixMilli()}, now.UnixMilli(), false
+		r.Failure = "has failed, or has timed out while it waited for the cluster"
 	}
 	return r
 }

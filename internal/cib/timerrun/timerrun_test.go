@@ -78,6 +78,23 @@ func TestRecord_ReportsAFailureUntilALaterRunHasSucceeded(t *testing.T) {
 	}
 }
 
+func TestRecord_SettleAddsWhatTheJobHasNotReported(t *testing.T) {
+	later := noon.Add(time.Minute)
+	running, _ := ranAt("n1", noon).Begin("n1", "x", later, later)
+	for name, tc := range map[string]struct {
+		record    Record
+		hasFailed bool
+	}{
+		"no report of a success": {running, false}, "no report of a failure": {running, true},
+		"record discarded": {ranAt("n1", noon), false}, "timeout before the first report": {ranAt("n1", noon), true},
+	} {
+		got := tc.record.Settle("n1", later, "x", tc.hasFailed, later).Resume(later)
+		if got.CoveredUS != later.UnixMicro() || got.HasCurrentFailure(later) != tc.hasFailed {
+			t.Errorf("%s: record = %+v, want a covered run whose failure is %t", name, got, tc.hasFailed)
+		}
+	}
+}
+
 func TestGuard_KeepsTheRecordsOfConfiguredTimers(t *testing.T) {
 	doc, err := cib.Parse([]byte(`<cib admin_epoch="0" epoch="1" num_updates="0"><configuration><resources>
 <primitive id="a" class="systemd" type="a.timer"/><primitive id="b" class="systemd" type="b.timer"/></resources></configuration><status/></cib>`))

@@ -23,7 +23,7 @@ type overrides struct {
 
 	reloading chan struct{} // holds a value during a daemon-reload
 
-	// mu guards the files, obsolete and scheduled. obsolete holds the units whose overrides the next flush removes.
+	// mu guards the files, obsolete and scheduled. obsolete holds the files that the next flush removes.
 	// scheduled is true while a delayed flush is outstanding.
 	mu        sync.Mutex
 	obsolete  map[string]bool
@@ -57,7 +57,6 @@ const (
 	overrideDropIn = "50-pacemaker.conf"
 	timerDropIn    = "zz-gpcs-timer.conf"
 	catchUpDropIn  = "zz-gpcs-catch-up.conf"
-	jobDropIn      = "zz-gpcs-job.conf"
 )
 
 func (o *overrides) file(unit string) string { return o.dropInFile(unit, overrideDropIn) }
@@ -80,8 +79,8 @@ func (o *overrides) add(unit string) error {
 func (o *overrides) addDropIn(unit, dropIn, text string) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	delete(o.obsolete, unit)
 	file := o.dropInFile(unit, dropIn)
+	delete(o.obsolete, file)
 	if data, err := os.ReadFile(file); err == nil && string(data) == text {
 		return nil
 	}
@@ -97,9 +96,17 @@ func (o *overrides) addDropIn(unit, dropIn, text string) error {
 
 // removeLater arranges for a unit's drop-ins to be removed within removalDelay.
 func (o *overrides) removeLater(unit string) {
+	o.removeDropInsLater(unit, overrideDropIn, timerDropIn, catchUpDropIn)
+}
+
+// removeDropInsLater is like removeLater, for the named drop-ins.
+func (o *overrides) removeDropInsLater(unit string, dropIns ...string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.obsolete[unit] = true; o.scheduled {
+	for _, dropIn := range dropIns {
+		o.obsolete[o.dropInFile(unit, dropIn)] = true
+	}
+	if o.scheduled {
 		return
 	}
 	o.scheduled = true
@@ -141,12 +148,10 @@ func (o *overrides) exclusively(ctx context.Context, f func() error) error {
 func (o *overrides) removeObsolete() (removed bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	for unit := range o.obsolete {
-		for _, dropIn := range []string{overrideDropIn, timerDropIn, catchUpDropIn, jobDropIn} {
-			if os.Remove(o.dropInFile(unit, dropIn)) == nil {
-				_ = os.Remove(filepath.Dir(o.file(unit))) // fails while the directory has other files
-				removed = true
-			}
+	for file := range o.obsolete {
+		if os.Remove(file) == nil {
+			_ = os.Remove(filepath.Dir(file)) // fails while the directory has other files
+			removed = true
 		}
 	}
 	clear(o.obsolete)

@@ -2,6 +2,7 @@ package runner
 
 import (
 	"context"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"os"
@@ -51,6 +52,7 @@ const (
 type timer struct {
 	unit
 	runs           TimerRuns // nil if the runs are not recorded
+	idle           *idleCounter
 	node, stampDir string
 }
 
@@ -65,7 +67,7 @@ type timerSettings struct {
 }
 
 func (r *Runner) timerOf(u unit, req Request) timer {
-	t := timer{unit: u, node: r.opts.Node, stampDir: stampDir}
+	t := timer{unit: u, idle: &r.idle, node: r.opts.Node, stampDir: stampDir}
 	if _, isClone := req.params()["CRM_meta_clone"]; !isClone && r.opts.TimerRuns != nil && r.opts.TimerRuns.IsAvailable() {
 		t.runs = r.opts.TimerRuns
 	}
@@ -138,7 +140,7 @@ func (t timer) prepareRuns(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	errs := []error{t.overrides.addDropIn(s.job, jobDropIn, jobDropInText(program, t.name)),
+	errs := []error{t.overrides.addDropIn(s.job, t.jobDropIn(), jobDropInText(program, t.name)),
 		// With the default accuracy of a minute, two runs can merge into one during a move.
 		t.overrides.addDropIn(t.name, timerDropIn, "[Timer]\nAccuracySec=1us\n")}
 	if s.hasOnlyCalendar { // with a stamp, systemd would never trigger OnBootSec
@@ -153,6 +155,9 @@ func (t timer) prepareRuns(ctx context.Context) error {
 	}
 	return t.overrides.exclusively(ctx, func() error { return t.manager.reload(ctx) })
 }
+
+// jobDropIn returns the name of the job's drop-in. Several timers can start the same job.
+func (t timer) jobDropIn() string { return "zz-gpcs-" + t.name + ".conf" }
 
 // jobDropInText returns the drop-in with which a job reports to the daemon. The drop-in can outlive this release of gpcsd, in a downgrade
 // or a return to Pacemaker. The job then runs without a record.
@@ -184,22 +189,27 @@ func (t timer) monitorWithJob(ctx context.Context) ophistory.Outcome {
 	if err != nil || !s.hasService() {
 		return out
 	}
-	switch isReporting := t.overrides.hasDropIn(s.job, jobDropIn); {
+	switch isReporting := t.overrides.hasDropIn(s.job, t.jobDropIn()); {
 	case out.RC == ophistory.RCNotRunning && isReporting && t.isRunning(ctx, s.job):
 		return failed("systemd unit %s is stopped, but its job %s is still running", t.name, s.job)
 	case out.RC == ophistory.RCOK && !isReporting: // someone else has started the timer, so the record misses its runs
 		t.updateRecord(ctx, timerrun.Record.WithoutCoverage)
-	case out.RC == ophistory.RCOK && !t.isRunning(ctx, s.job):
-		t.cover(ctx, s)
+	case out.RC == ophistory.RCOK:
+		t.settle(ctx, s)
 	}
 	return out
 }
 
-// cover makes sure that the record has the last run on this node, which must be over.
-func (t timer) cover(ctx context.Context, s timerSettings) {
-	if !s.triggered.IsZero() {
-		t.updateRecord(ctx, func(r timerrun.Record) timerrun.Record { return r.Cover(t.node, s.triggered) })
+// settle completes the record of the last run on this node, unless the job is running.
+func (t timer) settle(ctx context.Context, s timerSettings) {
+	p, err := t.manager.properties(ctx, s.job)
+	if err != nil || isJobRunning(p) {
+		return
 	}
+	invocation, _ := p["InvocationID"].([]byte)
+	t.updateRecord(ctx, func(r timerrun.Record) timerrun.Record {
+		return r.Settle(t.node, s.triggered, hex.EncodeToString(invocation), p["ActiveState"] == "failed", time.Now())
+	})
 }
 
 // updateRecord changes the record, and only logs a failure.
@@ -214,10 +224,15 @@ func (t timer) updateRecord(ctx context.Context, change func(timerrun.Record) ti
 	}
 }
 
-// isRunning reports whether a job has processes, or is about to start. It returns true if that is unknown.
+// isRunning is like isJobRunning, and returns true if the state is unknown.
 func (t timer) isRunning(ctx context.Context, job string) bool {
 	p, err := t.manager.properties(ctx, job)
-	return err != nil || hasJob(p) || p["ActiveState"] != "inactive" && p["ActiveState"] != "failed" && p["SubState"] != "exited"
+	return err != nil || isJobRunning(p)
+}
+
+// isJobRunning reports whether the properties of a service show that it has processes, or is about to start.
+func isJobRunning(p map[string]any) bool {
+	return hasJob(p) || p["ActiveState"] != "inactive" && p["ActiveState"] != "failed" && p["SubState"] != "exited"
 }
 
 // stop stops the timer, and gives its job half of the timeout to finish. The job then gets SIGTERM, and SIGKILL after another quarter.
@@ -230,11 +245,11 @@ func (t timer) stop(ctx context.Context, timeout time.Duration) ophistory.Outcom
 	if out := t.unit.run(ctx, ophistory.Stop); out.RC != ophistory.RCOK {
 		return out
 	}
-	defer t.overrides.removeLater(s.job)
+	defer t.overrides.removeDropInsLater(s.job, t.jobDropIn())
 	if t.awaitJob(ctx, s.job, began.Add(timeout/2), func() {}) {
-		coverCtx, cancel := context.WithTimeout(ctx, timeout/4)
+		settleCtx, cancel := context.WithTimeout(ctx, timeout/4)
 		defer cancel()
-		t.cover(coverCtx, s)
+		t.settle(settleCtx, s)
 		return ophistory.Outcome{}
 	}
 	t.manager.log.Warn("terminating the job of a timer", "unit", s.job)
@@ -260,6 +275,10 @@ func (t timer) stop(ctx context.Context, timeout time.Duration) ophistory.Outcom
 
 // awaitJob calls whileRunning until the job has ended, and reports whether that has happened before the deadline.
 func (t timer) awaitJob(ctx context.Context, job string, deadline time.Time, whileRunning func()) bool {
+	if t.idle.onChange != nil && t.isRunning(ctx, job) { // the wait must not hold up the node's other actions
+		t.idle.add(1)
+		defer t.idle.add(-1)
+	}
 	for t.isRunning(ctx, job) {
 		if whileRunning(); !time.Now().Before(deadline) || !ctxtime.Sleep(ctx, jobPollInterval) {
 			return false

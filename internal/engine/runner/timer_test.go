@@ -81,7 +81,7 @@ func (f *fakeTimer) open(t *testing.T) timer {
 	connect, log := func(context.Context) (systemdConn, error) { return f, nil }, slog.New(slog.DiscardHandler)
 	u := unit{manager: &manager{connect: connect, log: log}, name: "a.timer", overrides: newOverrides(t.TempDir(), connect, log), jobCheck: time.Second}
 	t.Cleanup(u.overrides.close)
-	return timer{unit: u, runs: f, node: "n2", stampDir: t.TempDir()}
+	return timer{unit: u, runs: f, idle: &idleCounter{}, node: "n2", stampDir: t.TempDir()}
 }
 
 func TestTimer_StartContinuesFromTheRecord(t *testing.T) {
@@ -103,7 +103,7 @@ func TestTimer_StartContinuesFromTheRecord(t *testing.T) {
 			if info, err := os.Stat(timer.stampDir + "/stamp-a.timer"); err == nil {
 				age = time.Since(info.ModTime())
 			}
-			if out.RC != ophistory.RCOK || age != tc.wantAge || !timer.overrides.hasDropIn("a.service", jobDropIn) {
+			if out.RC != ophistory.RCOK || age != tc.wantAge || !timer.overrides.hasDropIn("a.service", timer.jobDropIn()) {
 				t.Errorf("%s: start = %+v with a stamp of age %v, want %v and the job's drop-in", name, out, age, tc.wantAge)
 			}
 		})
@@ -141,7 +141,7 @@ func TestTimer_MonitorKeepsTheRecordTrue(t *testing.T) {
 		got = append(got, int64(out.RC), f.record.CoveredUS)
 	}
 	monitor() // someone else has started the timer
-	if err := timer.overrides.addDropIn("a.service", jobDropIn, ""); err != nil {
+	if err := timer.overrides.addDropIn("a.service", timer.jobDropIn(), ""); err != nil {
 		t.Fatal(err)
 	}
 	monitor() // the record has been discarded

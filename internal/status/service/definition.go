@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/trait"
 	"gpcs/internal/engine/sched"
 )
@@ -129,8 +130,9 @@ func (p partition) join(a, b *model.Resource) {
 // that clone. The exceptions are the promoted role, and addresses that lead to nothing but the clone.
 func joinColocated(c *model.Cluster, parts []part) partition {
 	hasParts, isMoreThanAddress := map[*model.Resource]bool{}, map[*model.Resource]bool{}
+	isHealthCheck := map[string]bool{} // by the ID of the check
 	for _, p := range parts {
-		hasParts[outermost(p.instances[0])] = true
+		hasParts[outermost(p.instances[0])], isHealthCheck[p.instances[0].HealthCheck()] = true, true
 	}
 	sets, colocations := partition{}, sched.ReadColocations(c)
 	var withClones [][2]*model.Resource // the single resource, and the clone
@@ -155,7 +157,15 @@ func joinColocated(c *model.Cluster, parts []part) partition {
 	}
 	withClones = slices.DeleteFunc(withClones, func(pair [2]*model.Resource) bool { return isMoreThanAddress[sets.root(pair[0])] })
 	for _, pair := range withClones {
-		sets.join(pair[0], pair[1])
+		// Addresses that follow different checks lead to different applications, which only share this clone.
+		check := pair[0].Meta.Get(option.FollowCheck)
+		isRival := func(other [2]*model.Resource) bool {
+			otherCheck := other[0].Meta.Get(option.FollowCheck)
+			return other[1] == pair[1] && otherCheck != "" && otherCheck != check
+		}
+		if check == "" || !isHealthCheck[check] || !slices.ContainsFunc(withClones, isRival) {
+			sets.join(pair[0], pair[1])
+		}
 	}
 	return sets
 }

@@ -4,6 +4,7 @@ package applicationcmd
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"gpcs/internal/admin/application"
 	"gpcs/internal/admin/command"
@@ -66,9 +67,10 @@ func (r CreateApplication) awaitHealth(ctx context.Context, env command.Env, bef
 	if err != nil {
 		return err
 	}
-	if broken := s.BrokenSince(before, []string{n.ID, n.AddressID()}); broken.Failed() {
-		env.Report(broken...)
-		return failure("it does not run everywhere. After a repair, the cluster tries again by itself")
+	for _, f := range s.FailuresSince(before) {
+		if id := f.Resource.ConfiguredID(); slices.Contains([]string{n.ID, n.WebID(), n.CheckID(), n.AddressID()}, id) {
+			return failure(describeFailure(f) + ". After a repair, run 'pcs resource cleanup " + id + "'")
+		}
 	}
 	health := Health{Env: env, ID: n.ID, Checks: []string{n.CheckID()}}
 	for _, instance := range s.Running(n.ID) {

@@ -3,6 +3,7 @@ package applicationcmd
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -54,7 +55,7 @@ func (h Health) await(ctx context.Context, before *command.Snapshot, node string
 		}
 		for _, f := range s.FailuresSince(before) {
 			if f.Node.Name == node && f.Resource.ConfiguredID() == h.ID {
-				return fmt.Errorf("%s has failed on %s: %s", h.ID, node, cmp.Or(f.Entry.ExitReason, "see 'pcs status'"))
+				return errors.New(describeFailure(f))
 			}
 		}
 		switch passes := h.Passes(s, node); {
@@ -82,4 +83,17 @@ func (h Health) Verify(ctx context.Context, node string) error {
 		return err
 	}
 	return h.await(ctx, before, node, application.VerdictDelay(before.Cluster, h.Checks))
+}
+
+// Check returns an error unless Passes is true on a node now.
+func (h Health) Check(ctx context.Context, node string) error {
+	s, err := command.Observe(ctx, h.Env)
+	if err == nil && !h.Passes(s, node) {
+		return fmt.Errorf("%s is not healthy on %s", h.ID, node)
+	}
+	return err
+}
+
+func describeFailure(f model.FailedOp) string {
+	return fmt.Sprintf("%s has failed on %s: %s", f.Resource.ConfiguredID(), f.Node.Name, cmp.Or(f.Entry.ExitReason, "see 'pcs status'"))
 }

@@ -17,6 +17,8 @@ import (
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/agent/postgresql"
 	"gpcs/internal/auth"
+	"gpcs/internal/base/report"
+	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/trait"
 )
 
@@ -122,18 +124,28 @@ func changeFiles(ctx context.Context, env command.Env, overrides command.NodeOve
 
 // addApplication makes the health check of a resource, if it has one, verify the new files.
 func addApplication(ctx context.Context, env command.Env, g *filesync.Group) error {
-	s, err := command.Observe(ctx, env)
+	doc, err := env.LiveCIB(ctx)
+	if err != nil {
+		return err
+	}
+	s, err := command.NewSnapshot(doc.Copy(), env.Clock())
 	if err != nil || len(s.Primitives(g.Resource)) == 0 {
 		return err
 	}
 	r := s.Primitives(g.Resource)[0]
 	health := applicationcmd.Health{Env: env, ID: g.Resource, Checks: application.ChecksOf(s.Cluster, r)}
+	g.RestartsByNode, g.Reloads = r.Top().Kind == model.Clone, r.Agent().Details().Files.Server != ""
 	if health.Checks == nil {
+		if r.HealthCheck() != "" {
+			env.Report(report.NewWarning("FILES_NOT_VERIFIED", "The files are not verified, because the check "+r.HealthCheck()+" is disabled"))
+		}
 		return nil
 	}
-	g.Application, g.Reloads = health, r.Agent().Details().Files.Server != ""
+	g.Application = health
 	for _, n := range g.Nodes {
-		n.CanVerify, n.IsServing, n.WasHealthy = health.CanVerify(s, n.Name), health.Serves(s, n.Name), health.Passes(s, n.Name)
+		n.IsServing, n.WasHealthy = health.Serves(s, n.Name), health.Passes(s, n.Name)
+		// A web server's check also fails for the application behind it. That must not keep a renewed certificate from taking effect.
+		n.CanVerify = health.CanVerify(s, n.Name) && (n.WasHealthy || !g.Reloads)
 	}
 	return nil
 }

@@ -23,6 +23,8 @@ type Application interface {
 	Restart(ctx context.Context, node string, whileStopped func() error) error
 	// Verify waits until the health check passes on a node.
 	Verify(ctx context.Context, node string) error
+	// Check returns an error unless the health check passes on a node now.
+	Check(ctx context.Context, node string) error
 }
 
 // update describes how one node gets its new files. All fields are zero if it already has them.
@@ -54,6 +56,7 @@ func (g *Group) stageStep(n, source *Node, u update) rollout.Step {
 	if u.changes != nil {
 		description = files.DescribeAll(u.changes) + "; then " + description
 	}
+	revert := func(context.Context) {} // a node that has passed keeps its files
 	return rollout.NewStep(description, []string{n.Name}, func(ctx context.Context) error {
 		if !g.Reloads && !g.Env.Force {
 			if err := g.Application.CheckRestart(ctx, n.Name); err != nil {
@@ -75,17 +78,36 @@ func (g *Group) stageStep(n, source *Node, u update) rollout.Step {
 			return err
 		})
 		if err == nil {
-			g.verified = append(g.verified, n.Name)
+			if g.verified = append(g.verified, n.Name); u.install != nil {
+				g.changed = append(g.changed, n.Name)
+			}
 			g.progress("%s: healthy", n.Name)
 			return nil
 		}
 		if !errors.Is(err, rollout.ErrFailed) {
 			_ = g.fail(ctx, err)
 		}
-		if hasNewFiles || ctx.Err() != nil && u.install != nil { // an installation continues after an interruption
-			g.revert(context.WithoutCancel(ctx), n, source, u.install != nil)
+		switch isInterrupted := ctx.Err() != nil; {
+		case isInterrupted && u.install != nil: // an installation continues after an interruption
+			revert = func(ctx context.Context) { g.revert(ctx, n, nil, true) }
+		case isInterrupted:
+			g.progress("%s: it keeps its files, which have not been verified", n.Name)
+		case hasNewFiles:
+			revert = func(ctx context.Context) { g.revert(ctx, n, source, u.install != nil) }
 		}
 		return rollout.ErrFailed
+	}, func(ctx context.Context) { revert(ctx) })
+}
+
+// recheckStep makes sure that the nodes that were updated first are still healthy. They have got the clients only afterwards.
+func (g *Group) recheckStep(nodes []*Node, source *Node) rollout.Step {
+	return rollout.NewStep("check the health once more", names(nodes), func(ctx context.Context) error {
+		for _, n := range nodes {
+			if err := g.Application.Check(ctx, n.Name); err != nil {
+				return g.fail(ctx, fmt.Errorf("%w, although it was healthy at first. The new files are in effect%s", err, g.wayBack(source)))
+			}
+		}
+		return nil
 	}, nil)
 }
 
@@ -112,7 +134,7 @@ func (g *Group) putIntoEffect(ctx context.Context, n *Node, change func() error)
 }
 
 // revert gives a node that has failed its former files. isChanged is true if this run has installed files there. If no node has proven
-// the new files, it also takes them from the source, whose service would otherwise load them at its next start.
+// the new files, it also takes them from the source, whose service would otherwise load them at its next start. source may be nil.
 func (g *Group) revert(ctx context.Context, failed, source *Node, isChanged bool) {
 	donor := g.donorFor(source)
 	if donor != nil && source != failed {
@@ -128,7 +150,8 @@ func (g *Group) revert(ctx context.Context, failed, source *Node, isChanged bool
 	case donor != nil && source == failed:
 		putBack = func() error { return g.putBackSource(ctx, source, donor) }
 	default:
-		g.reportFailure("%s keeps the files, because no node has other ones that were healthy", failed.Name)
+		g.reportFailure("%s keeps the files, because no healthy node has other ones. 'pcs resource files show %s' lists the earlier "+
+			"versions, and 'pcs resource files restore %[2]s' puts the newest one back", failed.Name, g.Resource)
 	}
 	if putBack != nil {
 		g.progress("%s: putting the former files back", failed.Name)
@@ -152,7 +175,7 @@ func (g *Group) donorFor(source *Node) *Node {
 		return nil
 	}
 	at := slices.IndexFunc(g.Nodes, func(n *Node) bool {
-		return n != source && (n.WasHealthy || !n.CanVerify) && files.Changes(n.manifest, source.manifest) != nil
+		return n != source && (n.WasHealthy || !n.CanVerify && !n.IsActive) && files.Changes(n.manifest, source.manifest) != nil
 	})
 	if at < 0 {
 		return nil
@@ -160,19 +183,34 @@ func (g *Group) donorFor(source *Node) *Node {
 	return g.Nodes[at]
 }
 
-// putBackSource copies the files of donor to the source. The rejected files become a version.
+// putBackSource copies the files of donor to the source. The rejected files become a version. It deletes files only with --force, because
+// the service may have written them.
 func (g *Group) putBackSource(ctx context.Context, source, donor *Node) error {
-	err := g.transfer(ctx, donor, source, files.Changes(donor.manifest, source.manifest))
-	if err == nil {
-		_, err = g.call(ctx, source, api.FileRequest{Action: api.FilesInstall})
+	var changes, omitted []api.FileChange
+	for _, c := range files.Changes(donor.manifest, source.manifest) {
+		if c.IsNewer = false; c.New == nil && !g.Env.Force { // the rejected files are always newer
+			omitted = append(omitted, c)
+		} else {
+			changes = append(changes, c)
+		}
 	}
-	if err != nil {
-		g.reportFailure("%v\n%s still has the rejected files. To replace them, run 'pcs resource files sync %s from=%s --force'",
-			err, source.Name, g.Resource, donor.Name)
-		return rollout.ErrFailed
+	syncBack := fmt.Sprintf("pcs resource files sync %s from=%s --force", g.Resource, donor.Name)
+	if changes != nil {
+		err := g.transfer(ctx, donor, source, changes)
+		if err == nil {
+			_, err = g.call(ctx, source, api.FileRequest{Action: api.FilesInstall, Version: api.RejectedSuffix})
+		}
+		if err != nil {
+			g.reportFailure("%v\n%s still has the rejected files. To replace them, run '%s'", err, source.Name, syncBack)
+			return rollout.ErrFailed
+		}
+		g.progress("%s: copied back from %s: %s. The rejected files are kept as the version %s", source.Name, donor.Name,
+			files.DescribeAll(changes), g.Run+api.RejectedSuffix)
 	}
-	g.progress("%s: it has the files of %s again. The rejected files are kept as the version %s; 'pcs resource files show %s' names its archive",
-		source.Name, donor.Name, g.Run, g.Resource)
+	if omitted != nil {
+		g.Env.Report(report.NewWarning(codeNote, fmt.Sprintf("%s: the files that only this node has were left in place. If they are part of the "+
+			"rejected version, run '%s', which would %s", source.Name, syncBack, files.DescribeAll(omitted))))
+	}
 	return nil
 }
 

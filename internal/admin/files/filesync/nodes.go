@@ -49,6 +49,8 @@ type Group struct {
 	Run string
 	// RestartCommand is the command that applies what a reload does not.
 	RestartCommand string
+	// RestartsByNode is true if that command takes a node, so that the other instances keep serving.
+	RestartsByNode bool
 	// IsOwnLine reports whether a line of a file belongs to its node. It is nil unless the resource is a database.
 	IsOwnLine func(path, line string) bool
 

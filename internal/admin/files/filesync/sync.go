@@ -62,6 +62,9 @@ func (g *Group) addUpdates(plan *rollout.Plan, source *Node, updates map[*Node]u
 	for _, n := range g.verifiable() {
 		plan.Steps = append(plan.Steps, g.stageStep(n, source, updates[n]))
 	}
+	if nodes := g.verifiable(); len(nodes) > 1 {
+		plan.Steps = append(plan.Steps, g.recheckStep(nodes[:len(nodes)-1], source))
+	}
 	others := slices.DeleteFunc(g.passiveFirst(), func(n *Node) bool { return n.CanVerify })
 	for _, n := range others {
 		if u, exists := updates[n]; exists {
@@ -81,7 +84,9 @@ func (g *Group) PlanRestore(ctx context.Context, version string) (*rollout.Plan,
 	if version == "" {
 		for _, n := range g.Nodes {
 			for _, v := range n.versions {
-				version = max(version, v.Name)
+				if !strings.HasSuffix(v.Name, api.RejectedSuffix) {
+					version = max(version, v.Name)
+				}
 			}
 		}
 	}
@@ -231,7 +236,14 @@ func (g *Group) reloadStep(nodes []*Node, source *Node) rollout.Step {
 			}
 		}
 		if g.RestartDue != nil {
-			g.Env.Report(report.NewWarning(CodeRestartDue, "To apply the files, run '"+g.RestartCommand+"'"))
+			commands := []string{g.RestartCommand}
+			if g.RestartsByNode {
+				commands = nil
+				for _, node := range g.RestartDue {
+					commands = append(commands, g.RestartCommand+" "+node)
+				}
+			}
+			g.Env.Report(report.NewWarning(CodeRestartDue, "To apply the files, run '"+strings.Join(commands, "', and then '")+"'"))
 		}
 		return nil
 	}, nil)

@@ -18,6 +18,11 @@ import (
 // Install applies the staged changes of a run, and keeps the replaced files as the version with the run's name. It then calls test. After
 // any error, it puts the files back. The result lists what was left undone.
 func (t *Tree) Install(run string, test func() error) (warnings []string, err error) {
+	return t.InstallAs(run, run, test)
+}
+
+// InstallAs is like Install, with another name for the version.
+func (t *Tree) InstallAs(run, version string, test func() error) (warnings []string, err error) {
 	defer func() { _ = t.DiscardStaged() }() // the next run tries again
 	b, err := t.openBundle(stagedPrefix + run)
 	if err != nil {
@@ -34,7 +39,7 @@ func (t *Tree) Install(run string, test func() error) (warnings []string, err er
 	} else if modified != nil {
 		return nil, fmt.Errorf("%s has changed since the command began. Run the command again", modified[0])
 	}
-	return w.install(run, test)
+	return w.install(version, test)
 }
 
 // openVersion prepares the restoration of a version. Each change of a file that was modified in the meantime has IsNewer set.

@@ -67,6 +67,23 @@ func (r *resource) unitFilesChangedAt() (time.Time, error) {
 	return time.UnixMilli(listing.ChangedMS), nil
 }
 
+// loadReplacedUnitFiles makes systemd read the unit files if one has been replaced after the given time, and returns warnings. A copy
+// keeps its modification time, and systemd overlooks a file that is older than the one it has read.
+func (r *resource) loadReplacedUnitFiles(ctx context.Context, after time.Time) (warnings []string) {
+	const clockTick = 20 * time.Millisecond // the time of a file lags behind the clock
+	if r.Unit == "" || !exists(r.root.Join("/run/systemd/system")) {
+		return nil
+	}
+	changedAt, err := r.unitFilesChangedAt()
+	if err == nil && changedAt.After(after.Add(-clockTick)) {
+		_, err = r.systemctl(ctx, "daemon-reload")
+	}
+	if err != nil {
+		return []string{"systemd may not have read the unit files: " + err.Error()}
+	}
+	return nil
+}
+
 // reloadUnit makes systemd read changed unit files, and reloads the unit if it is active. "systemctl reload" starts no unit.
 func (r *resource) reloadUnit(ctx context.Context) (response api.FileResponse, err error) {
 	before, err := r.readUnit(ctx)

@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"slices"
 	"syscall"
 	"time"
 
@@ -103,6 +104,7 @@ func (r *resource) serve(ctx context.Context, request api.FileRequest) (response
 		defer lock.Close()
 	}
 	var warnings []string
+	began := time.Now()
 	switch request.Action {
 	case api.FilesList:
 		response.Manifest, err = r.manifest(ctx)
@@ -122,7 +124,11 @@ func (r *resource) serve(ctx context.Context, request api.FileRequest) (response
 	case api.FilesStage:
 		err = r.tree.Stage(request.Run, request.Changes, request.Data)
 	case api.FilesInstall:
-		warnings, err = r.tree.Install(request.Run, r.tester(ctx, &response, true))
+		if request.Version == api.RejectedSuffix {
+			warnings, err = r.tree.InstallAs(request.Run, request.Run+api.RejectedSuffix, r.tester(ctx, &response, true))
+		} else {
+			warnings, err = r.tree.Install(request.Run, r.tester(ctx, &response, true))
+		}
 	case api.FilesRestore:
 		r.tree.RemoveLeftovers()
 		warnings, err = r.tree.Restore(request.Version, request.Run, r.tester(ctx, &response, true))
@@ -133,6 +139,9 @@ func (r *resource) serve(ctx context.Context, request api.FileRequest) (response
 		response, err = r.reload(ctx)
 	default:
 		err = fmt.Errorf("the action %q is unknown", request.Action)
+	}
+	if slices.Contains([]api.FileAction{api.FilesInstall, api.FilesRestore, api.FilesRollBack}, request.Action) {
+		warnings = append(warnings, r.loadReplacedUnitFiles(ctx, began)...)
 	}
 	response.Warnings = append(response.Warnings, warnings...)
 	return response, err
