@@ -21,7 +21,7 @@ import (
 )
 
 // ErrTooLarge is the error for files beyond the limits.
-var ErrTooLarge = fmt.Errorf("the resource has more than %d files, or more than %d GiB. Exclude its data, and put that on shared storage or copy it with rsync",
+var ErrTooLarge = fmt.Errorf("the resource has more than %d files, or more than %d GiB. Exclude its data, and put that on shared or replicated storage",
 	api.MaxFiles, api.MaxFileBytes>>30)
 
 const (
