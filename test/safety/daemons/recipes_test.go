@@ -80,6 +80,7 @@ var omitted = map[string]string{
 	"postgresql":            "it needs a real server; see test/safety/nemesis/postgresql",
 	"resource bundle":       "it needs a container runtime",
 	"resource follow":       "its check needs a real service",
+	"application":           "it needs systemd; see TestApplication in test/lab",
 	"migrate":               "it needs Pacemaker",
 	"cluster edit":          "it needs an editor",
 	"config apply":          "it needs a file; cluster cib-push makes the same changes",
