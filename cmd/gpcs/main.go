@@ -43,7 +43,7 @@ func main() {
 	if len(os.Args) == 2 && os.Args[1] == runner.WorkerFlag {
 		os.Exit(worker.Main(ctx, paths.FromEnv(), os.Stdin, os.Stdout, os.Stderr))
 	}
-	env := console.Env{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Root: paths.FromEnv()}
+	env := console.Env{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Root: paths.FromEnv(), BeforeRollout: surviveBrokenPipes}
 	_, isTool := tools.Tools()[filepath.Base(os.Args[0])]
 	if !isTool && len(os.Args) > 1 && os.Args[1] == "sandbox" { // the sandbox passes its arguments and streams on unchanged
 		os.Exit(cli.Main(ctx, env, os.Args[1:]))
@@ -74,6 +74,9 @@ func clusterFeatureLevel(ctx context.Context) int {
 	state, _ := call.LocalState(ctx) // an error leaves it zero
 	return state.View.Level
 }
+
+// surviveBrokenPipes keeps a message to a lost SSH connection from ending the process, which could leave nodes partly configured.
+func surviveBrokenPipes() { signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) }
 
 // exitGracePeriod is how long a command may take to exit by itself after a signal.
 const exitGracePeriod = time.Second

@@ -27,7 +27,9 @@ type Env struct {
 	Stdout, Stderr io.Writer
 	Root           paths.Root
 	Machine        machine.Machine
-	Socket         string // socket of the local daemon; see client.Options
+	// BeforeRollout, if set, is called before a plan changes any node.
+	BeforeRollout func()
+	Socket        string // socket of the local daemon; see client.Options
 	// HistoryLine is the command line as the cluster history shows it, with secrets masked.
 	HistoryLine string
 	// Invocation identifies this run of the command in the history. It is set together with HistoryLine.

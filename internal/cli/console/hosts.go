@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"os"
-	"os/signal"
-	"syscall"
 
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/api"
@@ -61,10 +59,9 @@ func (c *Call) RunRollout(ctx context.Context, plan func(*rollout.Env) (*rollout
 		c.Report(p.Done...)
 		return nil
 	}
-	// If an SSH connection is lost, the next message must not end the process between two steps.
-	brokenPipes := make(chan os.Signal, 1)
-	signal.Notify(brokenPipes, syscall.SIGPIPE)
-	defer signal.Stop(brokenPipes)
+	if c.BeforeRollout != nil {
+		c.BeforeRollout()
+	}
 	return c.recorded(ctx, api.CommandRecord{Stops: p.Stops, Starts: p.Starts, IsOrderly: p.IsOrderly}, func() error { return p.Run(ctx) })
 }
 

@@ -257,7 +257,8 @@ func (g *Group) wayBack(source *Node) string {
 	}
 	text := fmt.Sprintf(". To go back instead, run 'pcs resource files restore %s version=%s'", g.Resource, g.Run)
 	if source != nil {
-		text += fmt.Sprintf(", and then, to remove the changes from %s too, 'pcs resource files sync %s from=%s --force'", source.Name, g.Resource, g.changed[0])
+		text += fmt.Sprintf(", and then, to remove the changes from %s too, 'pcs resource files sync %s from=%s --force'",
+			source.Name, g.Resource, g.changed[0])
 	}
 	return text
 }
