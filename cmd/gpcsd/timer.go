@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
 	"gpcs/internal/base/paths"
+	"gpcs/internal/engine/runner"
 )
 
 const (
@@ -19,12 +20,9 @@ const (
 	timerEndTimeout = 20 * time.Second
 )
 
-// runTimer runs "gpcsd timer supported" and "gpcsd timer begin|end TIMER", which systemd runs before and after the job of a timer. If
-// "begin" fails, systemd skips the job. It therefore waits for the cluster without a limit.
+// runTimer runs "gpcsd timer begin|end TIMER", which systemd runs before and after the job of a timer. The job starts only if "begin"
+// succeeds, so that waits for the cluster without a limit.
 func runTimer(args []string) error {
-	if len(args) == 1 && args[0] == "supported" {
-		return nil
-	}
 	run := api.TimerRun{Invocation: os.Getenv("INVOCATION_ID")}
 	if len(args) != 2 || args[0] != "begin" && args[0] != "end" || run.Invocation == "" {
 		return errors.New("only systemd runs 'gpcsd timer'")
@@ -38,7 +36,8 @@ func runTimer(args []string) error {
 		result, err := c.Local().ReportTimerRun(context.Background(), run)
 		switch {
 		case err == nil && result.RanOn != "":
-			return fmt.Errorf("skipping this run, because %s has already started it. Check the clocks of both nodes", result.RanOn)
+			fmt.Fprintf(os.Stderr, "Skipping this run, because %s has already started it. Check the clocks of both nodes\n", result.RanOn)
+			os.Exit(runner.TimerSkipStatus)
 		case err == nil:
 			return nil
 		case run.HasEnded && time.Since(began) > timerEndTimeout:

@@ -159,15 +159,21 @@ func (t timer) prepareRuns(ctx context.Context) error {
 // jobDropIn returns the name of the job's drop-in. Several timers can start the same job.
 func (t timer) jobDropIn() string { return "zz-gpcs-" + t.name + ".conf" }
 
-// jobDropInText returns the drop-in with which a job reports to the daemon. The drop-in can outlive this release of gpcsd, in a downgrade
-// or a return to Pacemaker. The job then runs without a record.
+// TimerSkipStatus is the exit status of "gpcsd timer begin" for a run that another node has started.
+const TimerSkipStatus = 75
+
+// beginScript takes the path of gpcsd and the timer. systemd skips the job after the status 1, and fails it after 255. The job runs
+// without a record only if gpcsd is gone, as after a return to Pacemaker.
+var beginScript = fmt.Sprintf(`[ -e "$0" ] || exit 0; "$0" %s begin "$1"; case $? in 0) ;; %d) exit 1 ;; *) exit 255 ;; esac`,
+	TimerCommand, TimerSkipStatus)
+
+// jobDropInText returns the drop-in with which a job reports to the daemon.
 func jobDropInText(program, timer string) string {
 	quote := func(word string) string {
 		return strings.NewReplacer("%", "%%", "$", "$$").Replace(strconv.Quote(word))
 	}
-	const begin = `"$0" ` + TimerCommand + ` supported 2>/dev/null || exit 0; exec "$0" ` + TimerCommand + ` begin "$1"`
 	return fmt.Sprintf("[Service]\nExecCondition=+/bin/sh -c %s %[2]s %[3]s\nExecStopPost=-+%[2]s %[4]s end %[3]s\n",
-		quote(begin), quote(program), quote(timer), TimerCommand)
+		quote(beginScript), quote(program), quote(timer), TimerCommand)
 }
 
 func (t timer) writeStamp(at time.Time) error {

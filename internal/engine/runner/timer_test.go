@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"os"
+	"os/exec"
 	"slices"
 	"strings"
 	"sync"
@@ -149,5 +150,20 @@ func TestTimer_MonitorKeepsTheRecordTrue(t *testing.T) {
 	monitor() // only the job runs
 	if want := []int64{ophistory.RCOK, 0, ophistory.RCOK, triggeredUS, ophistory.RCError, triggeredUS}; !slices.Equal(got, want) {
 		t.Errorf("exit statuses and coverage = %v, want %v", got, want)
+	}
+}
+
+func TestBeginScript_JobRunsOnlyWithARecord(t *testing.T) {
+	for gpcsd, want := range map[string]int{"exit 0": 0, "exit 75": 1, "exit 1": 255, "exit 2": 255, "kill -9 $$": 255, "": 0} {
+		program := t.TempDir() + "/gpcsd" // it is not installed if its script is empty
+		if gpcsd != "" {
+			if err := os.WriteFile(program, []byte("#!/bin/sh\n"+gpcsd), 0o700); err != nil {
+				t.Fatal(err)
+			}
+		}
+		sh := exec.Command("/bin/sh", "-c", beginScript, program, "a.timer")
+		if err := sh.Run(); sh.ProcessState.ExitCode() != want {
+			t.Errorf("with %q as gpcsd, the script ends with %v, want the status %d", gpcsd, err, want)
+		}
 	}
 }
