@@ -37,8 +37,8 @@ func (r *Runner) runSystemd(ctx context.Context, req Request) ophistory.Outcome 
 	m := &manager{connect: connectSystemd, log: r.log.With("rsc", req.Rsc.ID, "op", req.Action)}
 	defer m.close()
 	u := unit{manager: m, name: unitname.Full(req.Rsc.Type), overrides: r.overrides, jobCheck: time.Second}
-	if unitname.IsTimer(u.name) {
-		return u.withContextError(ctx, r.timerOf(u, req).run(ctx, req.Action, req.Timeout), req.Timeout)
+	if isExclusiveTimer(u, req) {
+		return u.withContextError(ctx, r.timerOf(u).run(ctx, req.Action, req.Timeout), req.Timeout)
 	}
 	out := u.runWithin(ctx, req.Action, req.Timeout)
 	r.recordUnitCgroup(ctx, req, u, out)

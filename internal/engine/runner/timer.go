@@ -66,9 +66,15 @@ type timerSettings struct {
 	triggered       time.Time // zero unless the timer has elapsed on this node since its start
 }
 
-func (r *Runner) timerOf(u unit, req Request) timer {
+// isExclusiveTimer reports whether a unit is a timer whose job must run on only one node. A cloned timer is an ordinary unit.
+func isExclusiveTimer(u unit, req Request) bool {
+	_, isClone := req.params()["CRM_meta_clone"]
+	return unitname.IsTimer(u.name) && !isClone
+}
+
+func (r *Runner) timerOf(u unit) timer {
 	t := timer{unit: u, idle: &r.idle, node: r.opts.Node, stampDir: stampDir}
-	if _, isClone := req.params()["CRM_meta_clone"]; !isClone && r.opts.TimerRuns != nil && r.opts.TimerRuns.IsAvailable() {
+	if r.opts.TimerRuns != nil && r.opts.TimerRuns.IsAvailable() {
 		t.runs = r.opts.TimerRuns
 	}
 	return t
@@ -223,7 +229,11 @@ func (t timer) updateRecord(ctx context.Context, change func(timerrun.Record) ti
 	if t.runs == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, recordTimeout)
+	limit := recordTimeout
+	if deadline, exists := ctx.Deadline(); exists {
+		limit = min(limit, time.Until(deadline)/2)
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	if _, err := t.runs.Update(ctx, t.name, change); err != nil {
 		t.manager.log.Warn("failed to update the record of a timer", "err", err)
@@ -245,6 +255,9 @@ func isJobRunning(p map[string]any) bool {
 func (t timer) stop(ctx context.Context, timeout time.Duration) ophistory.Outcome {
 	began := time.Now()
 	s, err := t.timerSettings(ctx)
+	if job := unitname.DefaultJob(t.name); s.job == "" && t.overrides.hasDropIn(job, t.jobDropIn()) {
+		s.job, err = job, nil // the timer's file has been deleted
+	}
 	if err != nil || !s.hasService() {
 		return t.unit.run(ctx, ophistory.Stop)
 	}
@@ -253,9 +266,7 @@ func (t timer) stop(ctx context.Context, timeout time.Duration) ophistory.Outcom
 	}
 	defer t.overrides.removeDropInsLater(s.job, t.jobDropIn())
 	if t.awaitJob(ctx, s.job, began.Add(timeout/2), func() {}) {
-		settleCtx, cancel := context.WithTimeout(ctx, timeout/4)
-		defer cancel()
-		t.settle(settleCtx, s)
+		t.settle(ctx, s)
 		return ophistory.Outcome{}
 	}
 	t.manager.log.Warn("terminating the job of a timer", "unit", s.job)
