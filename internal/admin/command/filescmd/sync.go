@@ -147,6 +147,9 @@ func addApplication(ctx context.Context, env command.Env, g *filesync.Group) err
 		// A web server's check also fails for the application behind it. That must not keep a renewed certificate from taking effect.
 		n.CanVerify = health.CanVerify(s, n.Name) && (n.WasHealthy || !g.Reloads)
 	}
+	if !slices.ContainsFunc(g.Nodes, func(n *filesync.Node) bool { return n.CanVerify }) {
+		env.Report(report.NewWarning("FILES_NOT_VERIFIED", "The files are not verified, because no node can test "+g.Resource+" now. See 'pcs why'"))
+	}
 	return nil
 }
 

@@ -183,12 +183,12 @@ func (g *Group) donorFor(source *Node) *Node {
 	return g.Nodes[at]
 }
 
-// putBackSource copies the files of donor to the source. The rejected files become a version. It deletes files only with --force, because
+// putBackSource copies the files of donor to the source. The rejected files become a version. It deletes no file, because
 // the service may have written them.
 func (g *Group) putBackSource(ctx context.Context, source, donor *Node) error {
 	var changes, omitted []api.FileChange
 	for _, c := range files.Changes(donor.manifest, source.manifest) {
-		if c.IsNewer = false; c.New == nil && !g.Env.Force { // the rejected files are always newer
+		if c.IsNewer = false; c.New == nil { // the rejected files are always newer
 			omitted = append(omitted, c)
 		} else {
 			changes = append(changes, c)

@@ -79,6 +79,7 @@ func (a *fakeApplication) deploy(ctx context.Context, source, version string) er
 
 func TestPlanSync_RollbackKeepsFilesThatOnlyTheSourceHas(t *testing.T) {
 	a := newDeployment(t, false)
+	a.Env.Force = true // as for any deployment that deletes a file
 	a.write("n1", "/srv/app/upload", "precious")
 	err := a.deploy(t.Context(), "n1", "bad")
 	if _, lost := os.Stat(a.roots["n1"].Join("/srv/app/upload")); err == nil || lost != nil || a.read("n1") != "old" {
