@@ -63,6 +63,18 @@ func TestCreate_AddressWaitsOnlyForLocalData(t *testing.T) {
 	}
 }
 
+func TestCreate_AddressWaitsForOtherClones(t *testing.T) {
+	const marked = `<primitive id="p" class="systemd" type="httpd"><meta_attributes id="m"><nvpair id="r" name="requires" value="fencing"/></meta_attributes></primitive>`
+	for _, member := range []string{volume, marked} {
+		doc := documentWith(t, protected, device+`<clone id="c">`+member+`</clone>`)
+		mustCreate(t, doc, shop)
+		doc.Section("constraints").AddChild(cib.NewElement("rsc_colocation", "id", "k", "rsc", "shop-ip", "with-rsc", "c", "score", "INFINITY"))
+		if got := stateless.NeverReleasable(doc); !slices.Contains(got, "shop-ip") {
+			t.Errorf("with a clone of %s, only %q wait for the fencing, want the address too", member, got)
+		}
+	}
+}
+
 func TestChecksOf_SharedWebServerHasTheChecksOfAllApplications(t *testing.T) {
 	c := mustCreate(t, documentWith(t, protected, device+volume), shop,
 		New{ID: "blog", Web: "nginx.service", IP: "192.0.2.101", Health: "http://[::1]/"},

@@ -11,7 +11,7 @@ import (
 )
 
 // Sets is a union-find structure that partitions resources into sets of related ones. Resources are related if
-// they belong to the same group, clone or bundle, or share an ordering or colocation constraint. A virtual IP that follows a check is not
+// they belong to the same group, clone or bundle, or share an ordering or colocation constraint. The virtual IP of an application is not
 // related to the clones among whose running instances it moves; see floats.
 type Sets struct {
 	parent  map[string]string // another member of the same set, or "" for the root
@@ -48,11 +48,11 @@ func (r Sets) join(a, b string) {
 func Of(doc *cib.Document) Sets {
 	r := Sets{parent: map[string]string{}}
 	read, named := option.NewReader(doc), map[string]bool{}
-	hasFollowers := cib.ContainsPair(doc.Find("resources"), option.FollowCheck)
+	checks := healthChecks(read, doc)
 	for _, e := range cib.Constraints(doc) {
 		if cib.IsTag(e, "rsc_order", "rsc_colocation") {
 			c := cib.ReadConstraint(e)
-			if hasFollowers && floats(read, c) {
+			if len(checks) > 0 && floats(read, c, checks) {
 				continue
 			}
 			ids := c.NamedIDs()
@@ -78,9 +78,26 @@ func Of(doc *cib.Document) Sets {
 	return r
 }
 
-// floats reports whether a constraint only keeps a virtual IP that follows a check on the nodes of an anonymous clone, or stops the address
-// first if both stop anyway. The check moves such an address without an action of the clone, so the address need not wait for one.
-func floats(read *option.Reader, c cib.Constraint) bool {
+func metaOf(read *option.Reader, e *cib.Element, name string) string {
+	return read.Inherited(e, cib.MetaAttributes, read.At(0)).Get(name)
+}
+
+// healthChecks returns the set of the checks that test a primitive.
+func healthChecks(read *option.Reader, doc *cib.Document) map[string]bool {
+	if !cib.ContainsPair(doc.Find("resources"), option.HealthCheck) {
+		return nil
+	}
+	checks := map[string]bool{}
+	for _, p := range cib.AllPrimitives(doc) {
+		checks[metaOf(read, p, option.HealthCheck)] = true
+	}
+	delete(checks, "")
+	return checks
+}
+
+// floats reports whether a constraint only keeps the virtual IP of an application on the nodes of its unit or its web server, or stops the
+// address first if both stop anyway. The check moves such an address without an action of the clone, so the address need not wait for one.
+func floats(read *option.Reader, c cib.Constraint, healthChecks map[string]bool) bool {
 	addressID, cloneID := c.Resource, c.With
 	if c.XML.Tag == "rsc_order" {
 		if addressID, cloneID = c.First, c.Then; c.Kind.Text != "Optional" || c.FirstAction.Text != "stop" {
@@ -88,15 +105,26 @@ func floats(read *option.Reader, c cib.Constraint) bool {
 		}
 	}
 	address, clone := read.Find(addressID), read.Find(cloneID)
-	if address == nil || clone == nil || address.Tag != "primitive" || address.Parent().Tag != "resources" || clone.Tag != "clone" {
+	if address == nil || clone == nil {
 		return false
 	}
 	merged, _ := read.Primitive(address)
-	meta := func(e *cib.Element, name string) string {
-		return read.Inherited(e, cib.MetaAttributes, read.At(0)).Get(name)
+	isLoneAddress := address.Tag == "primitive" && address.Parent().Tag == "resources" && cib.AgentOf(merged).Has(trait.VirtualIP)
+	check := metaOf(read, address, option.FollowCheck)
+	return isLoneAddress && healthChecks[check] && servesOnAllNodes(read, clone, check)
+}
+
+// servesOnAllNodes reports whether e is an anonymous clone of the unit that check tests, or of a web server.
+func servesOnAllNodes(read *option.Reader, e *cib.Element, check string) bool {
+	p := e.SelectElement("primitive")
+	if e.Tag != "clone" || p == nil {
+		return false
 	}
-	return cib.AgentOf(merged).Has(trait.VirtualIP) && meta(address, option.FollowCheck) != "" &&
-		!value.True(meta(clone, "promotable")) && !value.True(meta(clone, "globally-unique")) && meta(clone, "clone-max") != "1"
+	merged, _ := read.Primitive(p)
+	meta := func(name string) string { return metaOf(read, p, name) }
+	isAnonymous := !value.True(meta("promotable")) && !value.True(meta("globally-unique")) && meta("clone-max") != "1"
+	isServer := meta(option.HealthCheck) == check || cib.AgentOf(merged).Has(trait.WebServer)
+	return isAnonymous && isServer && meta("requires") == ""
 }
 
 // addResource joins a resource with its children, and with its template if a constraint refers to the template. named
